@@ -35,6 +35,7 @@ func OpenAccounts(path string) (*Accounts, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", path, err)
 	}
+
 	err = db.Update(func(tx *bolt.Tx) error {
 		meta, err := tx.CreateBucketIfNotExists(metaBucket)
 		if err != nil {
@@ -74,6 +75,7 @@ func (a *Accounts) link(account string, want Link, gone registry.ID, now time.Ti
 				return err
 			}
 		}
+
 		switch {
 		case old.Passport == want.Passport:
 			want.Until = max(want.Until, old.Until)
@@ -81,6 +83,7 @@ func (a *Accounts) link(account string, want Link, gone registry.ID, now time.Ti
 			other = old
 			return nil
 		}
+
 		text, err := json.Marshal(want)
 		if err != nil {
 			return err
@@ -109,6 +112,7 @@ func (a *Accounts) remove(match func(key []byte, l Link) bool) (removed []Link, 
 		ok = json.Unmarshal(text, &l) == nil && match(key, l)
 		return l, ok
 	}
+
 	err = a.db.View(func(tx *bolt.Tx) error {
 		return tx.Bucket(linksBucket).ForEach(func(key, text []byte) error {
 			if _, ok := matches(key, text); ok {
@@ -120,6 +124,7 @@ func (a *Accounts) remove(match func(key []byte, l Link) bool) (removed []Link, 
 	if err != nil || keys == nil {
 		return nil, err
 	}
+
 	err = a.db.Update(func(tx *bolt.Tx) error {
 		links := tx.Bucket(linksBucket)
 		for _, key := range keys {

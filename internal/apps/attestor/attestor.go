@@ -69,11 +69,13 @@ func New(c Config) (*Attestor, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	a := &Attestor{Config: c, mux: http.NewServeMux()}
 	if a.cookies, err = cipher.NewGCMWithRandomNonce(block); err != nil {
 		return nil, err
 	}
 	a.state.Store(&state{notReady: errors.New("the attestor is starting")})
+
 	a.mux.HandleFunc("GET "+attest.PathMetadata, a.metadata)
 	a.mux.HandleFunc("GET "+attest.PathAuthorize, a.authorize)
 	a.mux.HandleFunc("GET "+attest.PathCallback, a.callback)
@@ -93,6 +95,7 @@ func (a *Attestor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		h.Set("Access-Control-Allow-Origin", "*")
 		h.Set("Access-Control-Expose-Headers", "Date")
 	}
+
 	if r.URL.Path == pathKeys && a.Provider.Key != nil { // also before it is ready: the operator registers this key first
 		reply(w, http.StatusOK, map[string]any{"keys": []any{a.Provider.publicKey()}})
 		return
@@ -101,6 +104,7 @@ func (a *Attestor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "This attestor is unavailable. Please try again later.", http.StatusServiceUnavailable)
 		return
 	}
+
 	a.mux.ServeHTTP(w, r)
 }
 
@@ -139,6 +143,7 @@ func (a *Attestor) Run(ctx context.Context) {
 				a.Log.Error("the attestor could not delete its expired accounts", "error", err)
 			}
 		}
+
 		pause := 30 * time.Second
 		if a.NotReady() != nil {
 			pause = time.Second

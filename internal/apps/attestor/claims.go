@@ -24,6 +24,7 @@ func (l *login) addUserInfo(ctx context.Context, token *oauth2.Token, account st
 	if l.oidc.UserInfoEndpoint() == "" {
 		return nil
 	}
+
 	info, err := l.oidc.UserInfo(ctx, oauth2.StaticTokenSource(token))
 	switch {
 	case err != nil && refusedStatus.MatchString(err.Error()):
@@ -33,6 +34,7 @@ func (l *login) addUserInfo(ctx context.Context, token *oauth2.Token, account st
 	case info.Subject != account:
 		return errors.New("the login provider's userinfo response describes a different account than the ID token")
 	}
+
 	var more map[string]any
 	if err := info.Claims(&more); err != nil {
 		return err
@@ -71,6 +73,7 @@ func (l *login) renamed(theirs map[string]any) (ours map[string]any, unflagged [
 	for name, their := range l.Names {
 		ours[name] = theirs[their]
 	}
+
 	for name, value := range ours {
 		their := cmp.Or(l.Names[name], name)
 		flag := theirs[their+"_verified"]
@@ -78,6 +81,7 @@ func (l *login) renamed(theirs map[string]any) (ours map[string]any, unflagged [
 		if theirs[name] != nil { // the flag under our name is about the provider's claim of that name
 			otherFlag = nil
 		}
+
 		needsFlag := l.RequireVerified && value != nil && (hasFlag(name) || hasFlag(their))
 		switch {
 		case isFalse(flag) || isFalse(otherFlag):

@@ -54,12 +54,14 @@ func (l *login) assertion(now time.Time) (url.Values, error) {
 	if l.Key == nil {
 		return nil, nil
 	}
+
 	audience := l.oidc.Endpoint().TokenURL
 	if l.offers.PushURL != "" {
 		audience = l.Issuer // such a provider must accept its issuer (RFC 9126, section 2), and with FAPI 2.0 accepts nothing else
 	}
 	payload, _ := json.Marshal(map[string]any{"iss": l.ClientID, "sub": l.ClientID, "aud": audience, "jti": rand.Text(),
 		"iat": now.Unix(), "exp": now.Add(2 * time.Minute).Unix()}) // texts and numbers only
+
 	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: l.algorithm(), Key: l.Key},
 		new(jose.SignerOptions).WithHeader("kid", l.publicKey().KeyID))
 	if err != nil {
@@ -89,6 +91,7 @@ func (l *login) push(ctx context.Context, form url.Values, now time.Time) (strin
 	for name := range assertion {
 		form.Set(name, assertion.Get(name))
 	}
+
 	answer, err := l.post(ctx, form, l.Secret != "")
 	if err == nil && answer.Error == "invalid_client" && l.Secret != "" { // no metadata says which way this client is registered
 		form.Set("client_secret", l.Secret)
@@ -110,6 +113,7 @@ func (l *login) post(ctx context.Context, form url.Values, basic bool) (p pushed
 	if basic {
 		request.SetBasicAuth(url.QueryEscape(l.ClientID), url.QueryEscape(l.Secret))
 	}
+
 	answer, err := l.Client.Do(request)
 	if err != nil {
 		return p, err

@@ -44,6 +44,7 @@ func (a *Attestor) authorize(w http.ResponseWriter, r *http.Request) {
 	p := pending{Redirect: q.Get("redirect_uri"), State: q.Get("state"), Challenge: q.Get("code_challenge"),
 		Fragment: q.Get("response_mode") == "fragment", OwnState: rand.Text(), Nonce: rand.Text(),
 		Verifier: oauth2.GenerateVerifier(), Until: a.Now().Add(loginLife).Unix()}
+
 	switch {
 	case len(q["redirect_uri"]) != 1 || !slices.Contains(a.Wallets, p.Redirect) && !attest.OnLoopback(p.Redirect):
 		a.OnLogin("unlisted_wallet")
@@ -61,6 +62,7 @@ func (a *Attestor) authorize(w http.ResponseWriter, r *http.Request) {
 		a.back(w, r, p, "", no)
 		return
 	}
+
 	s := a.state.Load()
 	address, err := s.login.address(r.Context(), s.origin, p, a.Now())
 	if err != nil {
@@ -68,6 +70,7 @@ func (a *Attestor) authorize(w http.ResponseWriter, r *http.Request) {
 		a.back(w, r, p, "", refuse("server_error", "the attestor could not begin your login: try again, or tell its staff"))
 		return
 	}
+
 	plain, _ := json.Marshal(p) // all its texts are ASCII
 	a.setCookie(w, jws.EncodeBase64(a.cookies.Seal(nil, nil, plain, nil)), int(loginLife/time.Second))
 	http.Redirect(w, r, address, http.StatusSeeOther)
@@ -78,6 +81,7 @@ func (a *Attestor) complete(p *pending, q url.Values) *refusal {
 	passport, badID := registry.ParseID(q.Get("client_id"))
 	kind := slices.IndexFunc(a.Kinds, func(k grant.LinkKind) bool { return k.VCT() == q.Get("scope") })
 	challenge, _ := jws.DecodeBase64(p.Challenge)
+
 	switch {
 	case repeated(q):
 		return refuse("invalid_request", "a parameter appears twice")
@@ -92,6 +96,7 @@ func (a *Attestor) complete(p *pending, q url.Values) *refusal {
 	case len(challenge) != 32 || q.Get("code_challenge_method") != "S256":
 		return refuse("invalid_request", "expected a code_challenge of the method S256")
 	}
+
 	p.Passport = passport
 	p.Kind = a.Kinds[kind]
 	return nil
@@ -143,12 +148,14 @@ func (a *Attestor) callback(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	a.setCookie(w, "", -1)
+
 	s := a.state.Load()
 	person, err := s.login.finish(r.Context(), s.origin, p, r.URL.Query(), a.Now)
 	if err != nil {
 		a.back(w, r, p, "", a.refusalFor(err))
 		return
 	}
+
 	claims, no := a.claimsOf(person, p.Kind)
 	code := ""
 	if no == nil {
@@ -182,6 +189,7 @@ func (a *Attestor) claimsOf(her *person, kind grant.LinkKind) (map[string]any, *
 		a.Log.Warn("the login provider did not mark some claims as verified (NAME_verified: true), so they are left out",
 			"claims", unflagged)
 	}
+
 	switch {
 	case len(claims) > 0:
 		if her.noInfo != nil {
@@ -207,6 +215,7 @@ func (a *Attestor) back(w http.ResponseWriter, r *http.Request, p pending, code 
 	} else {
 		answer.Set("code", code)
 	}
+
 	separator := "?"
 	if p.Fragment {
 		separator = "#"

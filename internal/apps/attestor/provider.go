@@ -57,6 +57,7 @@ func (p Provider) discover(ctx context.Context) (*login, error) {
 	if err == nil {
 		err = l.oidc.Claims(&l.offers)
 	}
+
 	l.Push = l.Push || l.offers.MustPush
 	switch algorithms := l.offers.Algorithms; {
 	case err != nil:
@@ -94,10 +95,12 @@ func (l *login) address(ctx context.Context, origin string, p pending, now time.
 	if len(l.Levels) > 0 {
 		options = append(options, oauth2.SetAuthURLParam("acr_values", strings.Join(l.Levels, " ")))
 	}
+
 	config := l.config(origin, p.Kind)
 	if !l.Push {
 		return config.AuthCodeURL(p.OwnState, options...), nil
 	}
+
 	page := config.Endpoint.AuthURL
 	separator := "?"
 	if strings.Contains(page, "?") {
@@ -127,11 +130,13 @@ func (l *login) finish(ctx context.Context, origin string, p pending, answer url
 	case answer.Has("error"):
 		return nil, fmt.Errorf("the login provider says %.60q: %.200q", answer.Get("error"), answer.Get("error_description"))
 	}
+
 	ctx = oidc.ClientContext(ctx, l.Client)
 	token, err := l.exchange(ctx, origin, p, answer.Get("code"), now())
 	if err != nil {
 		return nil, fmt.Errorf("cannot exchange the login's authorization code for a token: %.300s", err)
 	}
+
 	text, _ := token.Extra("id_token").(string)
 	id, err := l.oidc.Verifier(&oidc.Config{ClientID: l.ClientID, Now: now}).Verify(ctx, text)
 	switch {
@@ -140,6 +145,7 @@ func (l *login) finish(ctx context.Context, origin string, p pending, answer url
 	case id.Nonce != p.Nonce || id.Subject == "":
 		return nil, errors.New("the login provider's ID token has the nonce of another login, or lacks the claim 'sub'")
 	}
+
 	var claims map[string]any
 	if err := id.Claims(&claims); err != nil {
 		return nil, err
@@ -150,6 +156,7 @@ func (l *login) finish(ctx context.Context, origin string, p pending, answer url
 	if acr, _ := claims["acr"].(string); len(l.Levels) > 0 && !slices.Contains(l.Levels, acr) {
 		return nil, refuse("access_denied", "this way to log in is too weak for a link: use a stronger one")
 	}
+
 	noInfo := l.addUserInfo(ctx, token, id.Subject, claims)
 	her := &person{account: id.Subject, noInfo: noInfo}
 	if her.noInfo != nil && !errors.Is(her.noInfo, errUserInfoRefused) {

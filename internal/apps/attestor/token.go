@@ -50,10 +50,12 @@ func (c *codes) add(i issued) (string, *refusal) {
 		c.byAccount = map[string]string{}
 		c.assertions = map[string]time.Time{}
 	}
+
 	delete(c.byCode, c.byAccount[i.account])
 	if len(c.byCode) >= maxCodes {
 		return "", refuse(unavailable, "too many logins are in progress: try again in a few minutes")
 	}
+
 	code := rand.Text()
 	c.byCode[code] = i
 	c.byAccount[i.account] = code
@@ -77,6 +79,7 @@ func (c *codes) take(code string, now time.Time) (issued, bool) {
 func (c *codes) settle(code string, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	no, told := errors.AsType[*refusal](err)
 	ownTrouble := err != nil && (!told || no.code == unavailable)
 	if i, ok := c.byCode[code]; ok && ownTrouble {
@@ -114,11 +117,13 @@ func (a *Attestor) token(w http.ResponseWriter, r *http.Request) {
 		reply(w, http.StatusOK, attest.Answer{Attestation: attestation.Text()})
 		return
 	}
+
 	no, told := errors.AsType[*refusal](err)
 	if !told {
 		a.Log.Error("an attestation could not be issued", "error", err)
 		no = refuse(unavailable, "the attestor is unavailable: try again later")
 	}
+
 	status := http.StatusBadRequest
 	switch no.code {
 	case "invalid_client":
@@ -127,6 +132,7 @@ func (a *Attestor) token(w http.ResponseWriter, r *http.Request) {
 	case unavailable:
 		status = http.StatusServiceUnavailable
 	}
+
 	switch {
 	case !told:
 		a.OnLogin("server_error")
@@ -150,11 +156,13 @@ func (a *Attestor) redeem(r *http.Request) (_ *grant.Attestation, err error) {
 	case form.Get("grant_type") != "authorization_code":
 		return nil, refuse("unsupported_grant_type", "grant_type: expected authorization_code")
 	}
+
 	login, ok := a.codes.take(form.Get("code"), now)
 	if !ok {
 		return nil, refuse("invalid_grant", "the code is unknown, used or too old: log in again")
 	}
 	defer func() { a.codes.settle(form.Get("code"), err) }()
+
 	switch verifier := form.Get("code_verifier"); {
 	case len(verifier) < 43 || oauth2.S256ChallengeFromVerifier(verifier) != login.Challenge:
 		return nil, refuse("invalid_grant", "code_verifier is not that of this login")
@@ -164,6 +172,7 @@ func (a *Attestor) redeem(r *http.Request) (_ *grant.Attestation, err error) {
 	if err := a.authenticate(r.Context(), form, login.Passport); err != nil {
 		return nil, err
 	}
+
 	exp := now.Unix() + int64(a.Life)*24*60*60
 	attestation, err := grant.Attested{Sub: login.Passport, Kind: login.Kind, Assurance: a.Assurance, Iat: now.Unix(), Exp: exp,
 		Claims: login.claims}.Sign(a.Signer)
@@ -184,6 +193,7 @@ func (a *Attestor) authenticate(ctx context.Context, form url.Values, passport r
 	case assertion.Client != passport:
 		return refuse("invalid_grant", "the login was begun for another passport")
 	}
+
 	holder := a.party(ctx, passport)
 	if holder.Unproved != nil || holder.Moving {
 		return refuse(unavailable, "the passport cannot be verified with its registry now: try again later")
@@ -203,6 +213,7 @@ func (a *Attestor) link(ctx context.Context, account string, want Link) error {
 	if err != nil || other.Passport == "" {
 		return err
 	}
+
 	_, err = a.Resolver.Find(ctx, string(other.Passport), resolver.Query{RecordOnly: true, Fresh: true})
 	if old, ok := errors.AsType[*resolver.Error](err); ok && old.Kind == resolver.Gone {
 		if final := old.Result.FinalAt; old.Result.Status != registry.Erased && final != 0 {
@@ -215,6 +226,7 @@ func (a *Attestor) link(ctx context.Context, account string, want Link) error {
 			return err
 		}
 	}
+
 	return accountLinked("this account is linked to another passport until %s. Deactivate that passport and wait until that is "+
 		"final, or if you have lost it, ask the attestor to release your account",
 		time.Unix(other.Until, 0).UTC().Format("2 January 2006"))

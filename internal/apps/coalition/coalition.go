@@ -97,6 +97,7 @@ func New(ctx context.Context, config Config) (*Coalition, error) {
 	if c.Questions, err = compare.ParseQuestions(c.questions); err != nil {
 		return nil, err
 	}
+
 	if c.founded, err = c.store.open(ctx, c.Signer.ID, c.Now()); err != nil {
 		return nil, err
 	}
@@ -105,6 +106,7 @@ func New(ctx context.Context, config Config) (*Coalition, error) {
 		return nil, err
 	}
 	c.marker.Store(m)
+
 	if len(c.Listing.Links) > 0 && c.Questions.Every != "month" {
 		c.Log.Warn("identity links can expire before a period's comparison table is made, "+
 			"so members who answer early may not be counted: publish every month",
@@ -140,6 +142,7 @@ func (c *Coalition) prepare(ctx context.Context) (err error) {
 	defer func() {
 		c.note(func(s *Status) { s.Problem = textOf(err) })
 	}()
+
 	self := resolver.Party(c.Resolver.Find(ctx, string(c.Signer.ID), resolver.Query{RecordOnly: true, Fresh: true}))
 	switch {
 	case self.Unproved != nil:
@@ -147,6 +150,7 @@ func (c *Coalition) prepare(ctx context.Context) (err error) {
 	case self.Record == nil || self.Record.Domain == "":
 		return fmt.Errorf("%s is not an active organisation with a domain", c.Signer.ID)
 	}
+
 	listing := complete(c.Listing, c.Questions, self.Record.Domain)
 	if _, err := c.Company.Offer(ctx, listing, time.Hour); err != nil {
 		return fmt.Errorf("cannot create the coalition's offer: %w", err)
@@ -165,6 +169,7 @@ func (c *Coalition) prepare(ctx context.Context) (err error) {
 func (c *Coalition) Status() Status {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	s := c.status
 	next := c.next()
 	s.Benchmark = c.Questions.ID

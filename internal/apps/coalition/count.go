@@ -63,6 +63,7 @@ func (c *Coalition) readAll(ctx context.Context) ([]reading, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var mu sync.Mutex
 	var all []reading
 	var work errgroup.Group
@@ -82,6 +83,7 @@ func (c *Coalition) readAll(ctx context.Context) ([]reading, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
+
 	return all, c.tidy(ctx, all)
 }
 
@@ -94,6 +96,7 @@ func (c *Coalition) readGate(ctx context.Context, provider registry.ID) (all []r
 		}
 		all = append(all, r)
 	})
+
 	ctx, cancel := context.WithTimeout(ctx, gateTakes+time.Duration(len(all))*memberTakes)
 	defer cancel()
 	// A gate that has answered for some members may only have been busy for the others.
@@ -119,6 +122,7 @@ func (c *Coalition) readRest(ctx context.Context, all []reading) (unread int) {
 		}
 	}
 	_ = work.Wait() // none fails
+
 	for _, r := range all {
 		if r.outcome == Unread {
 			unread++
@@ -131,6 +135,7 @@ func (c *Coalition) readRest(ctx context.Context, all []reading) (unread int) {
 func (c *Coalition) read(ctx context.Context, r *reading) Outcome {
 	ctx, cancel := context.WithTimeout(ctx, readTakes)
 	defer cancel()
+
 	for range maxSuccessors {
 		err := c.readAnswer(ctx, r)
 		refusal, _ := errors.AsType[*grant.Error](err)
@@ -179,6 +184,7 @@ func (c *Coalition) readAnswer(ctx context.Context, r *reading) error {
 	if err != nil {
 		return err
 	}
+
 	locations := access.Locations()
 	for _, location := range locations[:min(len(locations), maxStrands)] {
 		text, err := fetch(ctx, access.Client(), location+compare.AnswerFile)
@@ -203,6 +209,7 @@ func fetch(ctx context.Context, client *http.Client, address string) (text []byt
 	if err != nil {
 		return nil, err
 	}
+
 	answer, err := client.Do(request)
 	if err == nil && answer.StatusCode != http.StatusOK {
 		return nil, vault.Refusal(answer)
@@ -223,6 +230,7 @@ func (c *Coalition) tidy(ctx context.Context, all []reading) error {
 	moved := func(r reading) bool { return r.at != r.from && (r.outcome == Counted || r.outcome == BadAnswer) }
 	added := map[registry.ID][]change{}
 	removed := map[registry.ID][]change{}
+
 	for _, r := range all {
 		if moved(r) {
 			added[r.at.provider] = append(added[r.at.provider], change{member: r.at, live: true, swap: r.at.provider == r.from.provider})
@@ -231,6 +239,7 @@ func (c *Coalition) tidy(ctx context.Context, all []reading) error {
 	if err := c.applyAll(ctx, added); err != nil { // first, so that a crash loses nobody
 		return err
 	}
+
 	for _, r := range all {
 		gone := r.outcome == Ended || r.outcome == WrongTerms
 		if moved(r) {
@@ -260,6 +269,7 @@ func (c *Coalition) tally(all []reading, revoked map[member]bool) (cells []int64
 	slices.SortFunc(all, func(a, b reading) int {
 		return cmp.Or(cmp.Compare(a.passport, b.passport), cmp.Compare(b.iat, a.iat), cmp.Compare(a.at.grant, b.at.grant))
 	})
+
 	cells = make([]int64, c.Questions.Cells())
 	outcomes = map[Outcome]int{}
 	var last reading

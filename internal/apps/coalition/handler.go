@@ -28,6 +28,7 @@ func (c *Coalition) Handler() http.Handler {
 		w.Header().Set("Content-Type", "application/json")
 		_, _ = w.Write(c.questions) // an error means that the reader has gone
 	})
+
 	mux.HandleFunc("GET "+pathJoined, func(w http.ResponseWriter, r *http.Request) {
 		status := http.StatusServiceUnavailable
 		text := "We cannot check your permission now. Your vault will tell us of it."
@@ -45,14 +46,17 @@ func (c *Coalition) Handler() http.Handler {
 				text = "This is no permission that we can use. Answer again in your wallet, under Compare."
 			}
 		}
+
 		w.WriteHeader(status)
 		fmt.Fprintln(w, text)
 	})
+
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		for name, value := range map[string]string{"Content-Type": "text/plain; charset=utf-8", "Cache-Control": "no-cache",
 			"Access-Control-Allow-Origin": "*", "X-Content-Type-Options": "nosniff"} {
 			w.Header().Set(name, value)
 		}
+
 		switch {
 		case r.URL.Path == compare.PathTables && (r.Method == http.MethodGet || r.Method == http.MethodHead):
 			if t := c.table.Load(); t != nil && t.Questions == c.Questions.Digest { // the file is empty until there is a table

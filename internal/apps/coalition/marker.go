@@ -35,6 +35,7 @@ func openMarker(path string, now time.Time) (*marker, error) {
 	if err := newer.CheckJSON("the coalition's marker", text, format); err != nil {
 		return nil, err
 	}
+
 	if err := json.Unmarshal(text, m); err != nil {
 		return nil, fmt.Errorf("%s is damaged, so delete it: %w", path, err)
 	}

@@ -37,12 +37,14 @@ func (c *Coalition) poll(ctx context.Context) (news, error) {
 	if err != nil {
 		return n, err
 	}
+
 	listed, err := c.Providers(ctx)
 	n.unlisted = err
 	if err != nil && ctx.Err() == nil {
 		c.Log.Warn("not all vaults could be listed, so new members may be missed for now", "why", err)
 	}
 	providers := slices.Compact(slices.Sorted(slices.Values(slices.AppendSeq(listed, maps.Keys(rows)))))
+
 	var mu sync.Mutex
 	problems := map[registry.ID]error{}
 	var work errgroup.Group
@@ -53,6 +55,7 @@ func (c *Coalition) poll(ctx context.Context) (news, error) {
 			if err == nil {
 				err = c.pollDropped(ctx, provider)
 			}
+
 			mu.Lock()
 			defer mu.Unlock()
 			for _, m := range revoked {
@@ -68,6 +71,7 @@ func (c *Coalition) poll(ctx context.Context) (news, error) {
 	if err := work.Wait(); err != nil {
 		return n, err
 	}
+
 	if rows, err = c.store.gates(ctx); err != nil {
 		return n, err
 	}
@@ -87,6 +91,7 @@ func (c *Coalition) poll(ctx context.Context) (news, error) {
 			gates[provider] = Gate{row.Members, textOf(problem)}
 		}
 	}
+
 	c.note(func(s *Status) {
 		s.Gates = gates
 		s.Polled = c.Now()
@@ -117,6 +122,7 @@ func (c *Coalition) pollGate(ctx context.Context, provider registry.ID, cursor s
 				return revoked, errors.Join(errStore, err)
 			}
 		}
+
 		revoked = append(revoked, b.revoked[:min(len(b.revoked), max(0, c.MaxMembers-len(revoked)))]...)
 		cursor = b.cursor
 		if failure != nil {
@@ -153,6 +159,7 @@ type batch struct {
 func (c *Coalition) readReceipts(ctx context.Context, provider registry.ID, after string) (b batch, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, batchTakes)
 	defer cancel()
+
 	b.cursor = after
 	for r, err := range c.Company.Receipts(ctx, provider, after) {
 		if err != nil {

@@ -37,6 +37,7 @@ func (c *Coalition) Run(ctx context.Context) {
 		if err != nil {
 			c.Log.Warn("a background task of the coalition failed", "why", err)
 		}
+
 		wait := c.Poll
 		if s := c.Status(); s.Problem != "" {
 			wait = min(wait, retry)
@@ -67,6 +68,7 @@ func (c *Coalition) Step(ctx context.Context) error {
 		if err := cmp.Or(pollErr, loadErr); err != nil {
 			return err
 		}
+
 		period := c.next()
 		now := c.Now()
 		last := c.Status().Count
@@ -77,6 +79,7 @@ func (c *Coalition) Step(ctx context.Context) error {
 			c.trying = period.Name
 			c.tryingAt = now
 		}
+
 		switch {
 		case period.Start.Before(c.marker.Load().Since):
 			return fmt.Errorf("the comparison table for %s waits for the operator to publish it: "+
@@ -89,6 +92,7 @@ func (c *Coalition) Step(ctx context.Context) error {
 			return fmt.Errorf("the comparison table for %s is delayed: the last count of the members did not produce it, "+
 				"and will be retried later", period.Name)
 		}
+
 		_, err = c.publish(ctx, period, n, lacking{away: !now.Before(c.tryingAt.Add(c.Wait))})
 		return err
 	})
@@ -104,12 +108,14 @@ func (c *Coalition) Publish(ctx context.Context, partial bool) (count *Count, _ 
 		if err := cmp.Or(prepareErr, loadErr); err != nil {
 			return err
 		}
+
 		period := c.next()
 		if period.Start.After(c.Now()) {
 			return registry.Errorf(registry.Conflict, "the comparison table for %s is published, "+
 				"and a period has only one table: the next can be published from %s on",
 				c.marker.Load().Period, period.Start.Format(time.DateOnly))
 		}
+
 		n, err := c.poll(ctx)
 		if err != nil {
 			return err
@@ -178,29 +184,34 @@ func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, 
 			return nil, err
 		}
 	}
+
 	began := time.Now()
 	table := &compare.Table{Questions: c.Questions, Period: period.Name, Iat: c.Now().Unix()}
 	all, err := c.readAll(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	c.unread = nil
 	for _, r := range all {
 		if r.outcome == Unread && len(c.unread) < readsAtOnce {
 			c.unread = append(c.unread, reading{at: r.from})
 		}
 	}
+
 	crowded := n.crowded
 	n, err = c.poll(ctx) // whoever has revoked during the count is left out
 	if err := cmp.Or(err, ctx.Err()); err != nil {
 		return nil, err
 	}
+
 	count := &Count{Period: period.Name}
 	defer func() {
 		count.Ended = c.Now()
 		count.Seconds = time.Since(began).Seconds()
 		c.note(func(s *Status) { s.Count = count })
 	}()
+
 	crowded = append(crowded, n.crowded...)
 	for i, r := range all {
 		if slices.Contains(crowded, r.from.provider) {
@@ -214,6 +225,7 @@ func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, 
 	if err := whole(period, n, count.Outcomes[Unread]); err != nil && !may.away {
 		return nil, err
 	}
+
 	if err := compare.AddNoise(table.Counts, bufio.NewReader(rand.Reader)); err != nil {
 		return nil, err
 	}
@@ -221,6 +233,7 @@ func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, 
 	if err != nil {
 		return nil, err
 	}
+
 	r := release{period.Name, period.End, c.Questions.Digest, text}
 	if err := c.store.release(ctx, period.Start, r); err != nil {
 		return nil, errors.Join(errStore, err)
@@ -228,6 +241,7 @@ func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, 
 	if err := c.serve(&r); err != nil {
 		return nil, err
 	}
+
 	count.Published = true
 	c.unread = nil
 	c.Log.Info("published", "period", period.Name) // logs travel, so they get no exact numbers

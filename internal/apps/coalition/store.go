@@ -95,6 +95,7 @@ func (s store) open(ctx context.Context, id registry.ID, now time.Time) (time.Ti
 		found, err = get(r, keyHead, &h)
 		return err
 	})
+
 	switch {
 	case err == nil && h.Coalition != id:
 		err = registry.Errorf(registry.Invalid, "the stored data belongs to the coalition %s, not to this one: use another directory",
@@ -174,6 +175,7 @@ func (s store) apply(ctx context.Context, provider registry.ID, changes []change
 		if _, err := get(t, prefixGate+string(provider), &row); err != nil {
 			return err
 		}
+
 		for _, c := range changes {
 			known, err := get(t, c.key(), new(int64))
 			switch {
@@ -194,6 +196,7 @@ func (s store) apply(ctx context.Context, provider registry.ID, changes []change
 				return err
 			}
 		}
+
 		if cursor != "" {
 			row.Cursor = cursor
 		}

@@ -42,6 +42,7 @@ func WriteBackup(ctx context.Context, w io.Writer, rows storage.Rows, company re
 	if err != nil {
 		return err
 	}
+
 	out := frames.NewWriter(w, backupMagic)
 	out.Frame(frameHeader, "", header)
 	err = rows.Snapshot(ctx, func(r storage.Reader) error {
@@ -76,6 +77,7 @@ func readBackup(backup io.Reader, row func(key string, value []byte) error) (b B
 	if in.Next() != nil || in.Kind != frameHeader || json.Unmarshal(in.Value, &b) != nil {
 		return b, frames.ErrDamaged
 	}
+
 	for ; ; b.Rows++ {
 		switch err := in.Next(); {
 		case err != nil:
@@ -104,6 +106,7 @@ func Restore(ctx context.Context, backup io.Reader, to storage.Rows) (Backup, er
 		}
 		return nil
 	}
+
 	b, err := readBackup(backup, func(key string, value []byte) error {
 		if key == keyFormat {
 			format = value
@@ -118,6 +121,7 @@ func Restore(ctx context.Context, backup io.Reader, to storage.Rows) (Backup, er
 	if err != nil {
 		return b, err
 	}
+
 	return b, to.Update(ctx, func(t storage.Tx) error {
 		writeErr := write(t)
 		formatErr := t.Put(keyFormat, format)
@@ -142,6 +146,7 @@ func empty(ctx context.Context, rows storage.Rows) error {
 			if err := errors.Join(lockErr, scanErr); err != nil {
 				return err
 			}
+
 			_, err := t.Get(keyRestoring)
 			if errors.Is(err, storage.ErrNotFound) && found > 0 {
 				return errors.New("this store has been used before: restore into a new directory or an empty database")
@@ -149,6 +154,7 @@ func empty(ctx context.Context, rows storage.Rows) error {
 			if err != nil && !errors.Is(err, storage.ErrNotFound) {
 				return err
 			}
+
 			for _, key := range keys {
 				if err := t.Delete(key); err != nil {
 					return err

@@ -84,6 +84,7 @@ func Open(ctx context.Context, config Config) (*Connector, error) {
 func assemble(ctx context.Context, config Config) (*Connector, error) {
 	config.Log = cmp.Or(config.Log, slog.New(slog.DiscardHandler))
 	config.Epoch = cmp.Or(config.Epoch, 1)
+
 	c := &Connector{company: company.New(config.Signer, config.Resolver, company.Options{Transport: config.Vaults}),
 		health: &health{config: config}}
 	if err := c.join(ctx, config); err != nil {
@@ -99,21 +100,25 @@ func (c *Connector) join(ctx context.Context, config Config) (err error) {
 	if err != nil {
 		return err
 	}
+
 	c.Login, err = login.New(login.Config{Issuer: config.URL, ID: id, Epoch: config.Epoch, Company: c.company, Store: c.Store,
 		Rows: config.Rows, Resolver: config.Resolver, Scopes: config.Scopes, Wallets: config.Wallets, Clients: config.Clients,
 		Log: config.Log})
 	if err != nil {
 		return err
 	}
+
 	c.News, err = news.New(news.Config{URL: config.URL, ID: id, Company: c.company, Store: c.Store, Resolver: config.Resolver,
 		Trust: config.Trust, Transport: config.Nodes, Poll: config.Poll, Offers: config.Offers, Clients: config.Clients,
 		Log: config.Log})
 	if err != nil {
 		return err
 	}
+
 	if c.Webhooks, err = webhooks.New(c.Store, webhooks.Config{Transport: config.Hooks, Log: config.Log}); err != nil {
 		return err
 	}
+
 	public := http.NewServeMux()
 	c.News.Mount(public)
 	c.Public = public

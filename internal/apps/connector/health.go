@@ -62,6 +62,7 @@ func (h *health) store(ctx context.Context) (warnings []string, _ error) {
 func (h *health) record(ctx context.Context) string {
 	ctx, cancel := context.WithTimeout(ctx, 2*healthEvery)
 	defer cancel()
+
 	self := resolver.Party(h.config.Resolver.Find(ctx, string(h.config.Signer.ID), resolver.Query{RecordOnly: true}))
 	switch {
 	case self.Unproved != nil:

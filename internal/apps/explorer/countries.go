@@ -90,6 +90,7 @@ func (e *Explorer) atANode(ctx context.Context, c country, ask func(*client.Clie
 	if r.Transport == nil {
 		r.Transport = e.config.Transport
 	}
+
 	for _, url := range r.Nodes {
 		var node *client.Client
 		if node, err = client.New(url, client.Options{Transport: r.Transport, Timeout: 2 * time.Second}); err != nil {

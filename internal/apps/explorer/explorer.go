@@ -124,6 +124,7 @@ func (e *Explorer) serve(w http.ResponseWriter, r *http.Request) error {
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Referrer-Policy", "no-referrer")
 	h.Set("X-Robots-Tag", "noindex")
+
 	switch {
 	case !below:
 		h.Set("Location", "explorer/") // relative, as all links are: a proxy may put the pages under a path of its own
@@ -133,6 +134,7 @@ func (e *Explorer) serve(w http.ResponseWriter, r *http.Request) error {
 		ServeStyle(w, r)
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(r.Context(), deadline)
 	defer cancel()
 	p := visit{e, e.config.Clients.Source(r)}.page(ctx, route, r)
@@ -140,6 +142,7 @@ func (e *Explorer) serve(w http.ResponseWriter, r *http.Request) error {
 	if err := pages.ExecuteTemplate(&body, p.template+".html", p); err != nil {
 		return err
 	}
+
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	h.Set("Cache-Control", "no-store")
 	w.WriteHeader(max(p.status, http.StatusOK))

@@ -24,6 +24,7 @@ func (e visit) log(ctx context.Context, c country) page {
 	if e.ask(c.Code) != nil {
 		return busy
 	}
+
 	content := struct {
 		country
 		Checkpoint proof.Checkpoint
@@ -38,11 +39,13 @@ func (e visit) log(ctx context.Context, c country) page {
 		if content.Checkpoint, err = r.Signers.Open(note); err != nil {
 			return err
 		}
+
 		for _, w := range r.Signers.Witnesses(content.Checkpoint.Origin) {
 			name, _, _ := strings.Cut(w.Key, "+")
 			_, at, _ := w.Cosignature(note)
 			content.Cosigners = append(content.Cosigners, cosigner{name, at})
 		}
+
 		content.Growth = e.growth.get(ctx, c.Code, func(ctx context.Context) *chart {
 			points, err := sample(ctx, node, content.Checkpoint)
 			if err != nil {
@@ -52,6 +55,7 @@ func (e visit) log(ctx context.Context, c country) page {
 		})
 		return nil
 	})
+
 	content.Health = e.healthOf(ctx, c)
 	return page{template: "log", Title: "The log of " + countryName(c.Code), Content: content}
 }
@@ -80,6 +84,7 @@ func sample(ctx context.Context, node *client.Client, c proof.Checkpoint) (point
 				return nil, err
 			}
 		}
+
 		if int(index%leavesPerTile) >= len(leaves) {
 			return nil, errors.New("the registry sent an incomplete tile (a block of its log)")
 		}

@@ -26,6 +26,7 @@ func (e visit) organisations(ctx context.Context, c country, name, after string)
 	if e.ask(c.Code) != nil {
 		return busy
 	}
+
 	var listed wire.OrganisationPage
 	name = input.Trim(name)
 	err := e.atANode(ctx, c, func(node *client.Client, _ resolver.Registry) (err error) {
@@ -38,12 +39,14 @@ func (e visit) organisations(ctx context.Context, c country, name, after string)
 	case err != nil:
 		return message(http.StatusServiceUnavailable, "No list now", e.unproved(ctx, c))
 	}
+
 	content := struct {
 		country
 		Name, Next string
 		Proved     []*resolver.Result
 		Unproved   int
 	}{country: c, Name: name, Next: listed.Next}
+
 	found := make([]*resolver.Result, min(len(listed.Organisations), perPage))
 	var work errgroup.Group
 	work.SetLimit(proofsAtOnce)
@@ -56,6 +59,7 @@ func (e visit) organisations(ctx context.Context, c country, name, after string)
 	if errors.Is(work.Wait(), errBusy) {
 		return busy
 	}
+
 	for _, r := range found {
 		if accredited(r) && r.ID.Country() == c.Code {
 			content.Proved = append(content.Proved, r)
@@ -96,6 +100,7 @@ func (e visit) lookUp(ctx context.Context, typed string) page {
 		return message(http.StatusBadRequest, "Not an identifier",
 			"An identifier begins with did:dcann: and has 69 characters. Nobody can be found by name. ("+err.Error()+")")
 	}
+
 	r, err := e.config.Resolver.Find(ctx, string(id), resolver.Query{Miss: e.ask})
 	status := http.StatusOK
 	if refusal, ok := errors.AsType[*resolver.Error](err); ok && refusal.Result != nil {
@@ -105,6 +110,7 @@ func (e visit) lookUp(ctx context.Context, typed string) page {
 			status = http.StatusNotFound
 		}
 	}
+
 	c, known := e.country(string(id.Country()))
 	switch {
 	case errors.Is(err, errBusy):
@@ -120,6 +126,7 @@ func (e visit) lookUp(ctx context.Context, typed string) page {
 	case err != nil:
 		return message(http.StatusServiceUnavailable, "No proof now", e.unproved(ctx, c))
 	}
+
 	home, _ := proof.SplitOrigin(r.Proof.Origin)
 	return page{template: "record", status: status, Title: titleOf(r), Content: struct {
 		*resolver.Result

@@ -37,6 +37,7 @@ func readFiles(ctx context.Context, access *company.Access) (files []File, _ err
 		if err != nil {
 			return nil, err
 		}
+
 		items = slices.DeleteFunc(items, hasRecords)
 		slices.SortStableFunc(items, func(a, b vault.Item) int { return b.Modified.Compare(a.Modified) })
 		for _, item := range items[:min(len(items), maxFiles)] {

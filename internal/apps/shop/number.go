@@ -30,11 +30,13 @@ func (s *Shop) askNumber(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+
 	id := rand.Text()
 	link := request.Link(s.Wallet)
 	s.keep(id, visit{request: request})
 	http.SetCookie(w, &http.Cookie{Name: numberCookie, Value: id, Path: "/", HttpOnly: true, SameSite: http.SameSiteLaxMode,
 		Secure: strings.HasPrefix(s.URL, "https:")})
+
 	w.Header().Set("Location", link)
 	w.Header().Set("Content-Type", "text/plain")
 	w.WriteHeader(http.StatusSeeOther)
@@ -52,6 +54,7 @@ func (s *Shop) showNumber(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+
 	link := access.Link(grant.LinkMobile)
 	page := Page{Number: link.Claims["phone_number"].(string), Attestor: string(link.Iss)}
 	if p := resolver.Party(s.Resolver.Find(r.Context(), string(link.Iss), resolver.Query{RecordOnly: true})); p.Record != nil {

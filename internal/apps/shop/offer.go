@@ -37,6 +37,7 @@ func (s *Shop) offer(mux *http.ServeMux) {
 		slog.Warn("the shop has no offer", "error", err)
 		return
 	}
+
 	v := &survey{shop: s, offers: offers, members: map[registry.ID]bool{}}
 	mux.Handle("GET "+grant.PathOffers, offers)
 	mux.HandleFunc("GET /accepted", v.accepted)
@@ -66,9 +67,11 @@ func (v *survey) readOnce(ctx context.Context, access *company.Access) error {
 	if known {
 		return nil
 	}
+
 	if _, err := readVault(ctx, access); err != nil {
 		return err
 	}
+
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.members[passport] = true

@@ -99,6 +99,7 @@ func viewOf(p Page) view {
 	if p.Accepted != nil {
 		v.Message = "Thank you. Our offer is accepted, and brings " + p.Accepted.Consideration.String() + "."
 	}
+
 	sums := map[string]float64{}
 	for _, purchase := range p.Purchases {
 		if euros, err := strconv.ParseFloat(purchase.Price, 64); err == nil && purchase.Currency == "EUR" {
@@ -117,6 +118,7 @@ func viewOf(p Page) view {
 			sums[what] += euros
 		}
 	}
+
 	for what, euros := range sums {
 		v.Spent = append(v.Spent, spending{what, euros})
 		v.Total += euros

@@ -40,6 +40,7 @@ func readVault(ctx context.Context, access *company.Access) (p Page, err error) 
 			return p, err
 		}
 	}
+
 	p.Since = g.Since
 	for file, err := range access.Records(ctx, Shape, company.Months{}) {
 		if errors.Is(err, vault.Damaged) || errors.Is(err, vault.TooLarge) || len(p.Purchases) == maxPurchases {

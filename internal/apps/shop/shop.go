@@ -67,6 +67,7 @@ func (s *Shop) Handler() http.Handler {
 			}
 		})
 	}
+
 	s.offer(mux)
 	return http.NewCrossOriginProtection().Handler(mux)
 }
@@ -106,11 +107,13 @@ func (s *Shop) ask(w http.ResponseWriter, r *http.Request, shapes []string, sinc
 	if err != nil {
 		return err
 	}
+
 	id := rand.Text()
 	link := request.Link(s.Wallet)
 	s.keep(id, visit{request: request})
 	http.SetCookie(w, &http.Cookie{Name: cookieName, Value: id, Path: "/", HttpOnly: true, SameSite: http.SameSiteLaxMode,
 		Secure: strings.HasPrefix(s.URL, "https:")})
+
 	w.Header().Set("Location", link)
 	w.Header().Set("Content-Type", "text/plain")
 	w.WriteHeader(http.StatusSeeOther)

@@ -63,6 +63,7 @@ func Files() ([]*File, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	release := releaseDir(texts)
 	var files []*File
 	for name, text := range texts {
@@ -78,6 +79,7 @@ func Files() ([]*File, error) {
 		}
 		files = append(files, newFile(name, mediaType, text))
 	}
+
 	slices.SortFunc(files, func(a, b *File) int { return strings.Compare(a.Path, b.Path) })
 	return files, nil
 }
@@ -190,6 +192,7 @@ func (f *File) serve(w http.ResponseWriter, r *http.Request) {
 		tag += "-gzip"
 		header.Set("Content-Encoding", "gzip")
 	}
+
 	header.Set("Content-Type", f.mediaType)
 	header.Set("Cache-Control", "no-cache")
 	if strings.HasPrefix(f.Path, pathRelease) {
@@ -197,6 +200,7 @@ func (f *File) serve(w http.ResponseWriter, r *http.Request) {
 	}
 	header.Set("Etag", `"`+tag+`"`)
 	header.Set("Vary", "Accept-Encoding")
+
 	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(body))
 }
 

@@ -43,10 +43,12 @@ func New(name string, resolver *resolving.Server) (*Host, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	h := &Host{name: name, resolver: resolver, files: map[string]*File{}, client: map[string]*File{}}
 	h.attestors.list = resolver.Attestors
 	h.providers.list = resolver.Providers
 	h.publishOffers(offers.List{V: 1})
+
 	for _, f := range files {
 		h.files[f.Path] = f
 		if _, module, ok := strings.Cut(f.Path, dirClient); ok {
@@ -55,6 +57,7 @@ func New(name string, resolver *resolving.Server) (*Host, error) {
 			h.client[plain.Path] = &plain
 		}
 	}
+
 	for path, handle := range map[string]func(http.ResponseWriter, *http.Request) error{
 		"/": h.file, pathRelease + "*": h.file, pathPage + "*": h.file, dirClient + "*": h.file,
 		pathWords: h.file, pathVocabulary: h.file,
@@ -71,6 +74,7 @@ func New(name string, resolver *resolving.Server) (*Host, error) {
 func (h *Host) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	anyTest, onlyTest := h.testCountries(r.Context())
 	w = safeWriter{w, anyTest}
+
 	name, port := splitHost(r.Host)
 	localAlias := name == "localhost" && h.name == LocalName && onlyTest
 	switch path := r.URL.Path; {

@@ -54,15 +54,18 @@ func (p *providerLists) of(c resolving.Country) *providerList {
 	if l := p.newest[c.Code]; l != nil && time.Since(l.began) < listKept {
 		return l
 	}
+
 	l := &providerList{began: time.Now(), done: make(chan struct{})}
 	if p.newest == nil {
 		p.newest = map[registry.Country]*providerList{}
 	}
 	p.newest[c.Code] = l
+
 	go func() {
 		defer close(l.done)
 		ctx, cancel := context.WithTimeout(context.Background(), listTakes)
 		defer cancel()
+
 		found, err := p.list(ctx, c)
 		for _, r := range found {
 			record := r.Content()
@@ -92,6 +95,7 @@ func (h *Host) listAll(w http.ResponseWriter, r *http.Request, member string, fr
 	for i, c := range countries {
 		lists[i] = from.of(c)
 	}
+
 	var providers []provider
 	var unreachable []registry.Country
 	for i, l := range lists {
@@ -101,6 +105,7 @@ func (h *Host) listAll(w http.ResponseWriter, r *http.Request, member string, fr
 			unreachable = append(unreachable, countries[i].Code)
 		}
 	}
+
 	for i := range providers {
 		providers[i].Suggested = providers[i].ID == suggested
 	}

@@ -64,6 +64,7 @@ var routes = map[string]func(*call) error{
 func New(config Config) http.Handler {
 	config.Stall = cmp.Or(config.Stall, DefaultStall)
 	config.Log = cmp.Or(config.Log, slog.New(slog.DiscardHandler))
+
 	a := &api{config, map[[sha256.Size]byte]customers.Application{}}
 	for _, application := range config.Store.Applications() {
 		a.applications[sha256.Sum256([]byte(application.Secret))] = application
@@ -71,6 +72,7 @@ func New(config Config) http.Handler {
 			a.applications[sha256.Sum256([]byte(application.SecondSecret))] = application
 		}
 	}
+
 	mux := http.NewServeMux()
 	for pattern, handle := range routes {
 		mux.Handle(pattern, a.handler(handle))
@@ -89,10 +91,12 @@ func (a *api) handler(handle func(*call) error) http.HandlerFunc {
 		h.Set("Cache-Control", "no-store")
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Content-Security-Policy", "sandbox; default-src 'none'")
+
 		ctx, cancel := context.WithCancel(r.Context())
 		defer cancel()
 		c := &call{api: a, w: w, r: r.WithContext(ctx), query: r.URL.Query(), stalled: time.AfterFunc(a.Stall, cancel)}
 		defer c.stalled.Stop()
+
 		err := c.authenticate()
 		if err == nil {
 			c.progress()

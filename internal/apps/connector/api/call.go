@@ -142,6 +142,7 @@ func (c *call) patiently(ctx context.Context, do func() error) error {
 		if refusal.RetryAfter == 0 && refusal.Reason != vault.RateLimited {
 			return err
 		}
+
 		wait := max(refusal.RetryAfter, 100*time.Millisecond)
 		left -= wait
 		if left < 0 || !customers.Sleep(ctx, wait) {

@@ -89,10 +89,12 @@ func listCustomers(c *call) error {
 		return grant.Errorf(vault.Invalid, "the query parameter 'after' is invalid: "+
 			"expected the value of the field 'next' from the previous page")
 	}
+
 	some, err := c.Store.List(c.ctx(), c.application.ID, registry.ID(after), limit+1)
 	if err != nil {
 		return err
 	}
+
 	var page Customers
 	if len(some) > limit {
 		page.Next = some[limit-1].Passport
@@ -143,10 +145,12 @@ func listEvents(c *call) error {
 	if err != nil {
 		return err
 	}
+
 	events, err := c.Store.Events(c.ctx(), c.application.ID, after, limit)
 	if err != nil {
 		return err
 	}
+
 	if len(events) > 0 {
 		after = events[len(events)-1].ID
 	}

@@ -37,6 +37,7 @@ func (c *call) strands(customer *customers.Customer, what string, met need) (fou
 	if err != nil {
 		return nil, err
 	}
+
 	only := c.query.Get("strand")
 	for _, a := range usable {
 		var whole grant.Permission // a strand may have the classes of several scopes without shapes
@@ -45,6 +46,7 @@ func (c *call) strands(customer *customers.Customer, what string, met need) (fou
 				whole.Class = union(whole.Class, scope.Class...)
 			}
 		}
+
 		for _, location := range a.access.Locations() {
 			sum := sha256.Sum256([]byte(location))
 			classes := a.access.Classes(location)
@@ -57,6 +59,7 @@ func (c *call) strands(customer *customers.Customer, what string, met need) (fou
 			}
 		}
 	}
+
 	if found == nil {
 		return nil, grant.Errorf(grant.StrandGone, "the permission no longer covers that strand: list the customer's files again")
 	}
@@ -98,6 +101,7 @@ func listFiles(c *call) error {
 	if err != nil {
 		return err
 	}
+
 	var files []file
 	seen := map[[2]string]bool{} // two permissions may have one strand
 	for _, s := range strands {
@@ -113,6 +117,7 @@ func listFiles(c *call) error {
 			}
 		}
 	}
+
 	slices.SortStableFunc(files, func(a, b file) int { return cmp.Compare(a.Name, b.Name) })
 	return c.json(http.StatusOK, map[string]any{"files": files})
 }
@@ -126,10 +131,12 @@ func getFile(c *call) error {
 	if err := vault.CheckName(name); err != nil {
 		return err
 	}
+
 	strands, err := c.strands(customer, "read files", toRead)
 	if err != nil {
 		return err
 	}
+
 	for _, s := range strands {
 		if !s.shows(name) {
 			continue
@@ -165,23 +172,27 @@ func (c *call) pass(s strand, name string) error {
 	}
 	copyHeaders(r.Header, c.r.Header, toVault)
 	r.Header.Set("Accept-Encoding", "identity")
+
 	answer, err := s.access.Client().Transport.RoundTrip(r)
 	if err != nil {
 		return unreachable(err)
 	}
 	defer answer.Body.Close()
+
 	if !slices.Contains([]int{http.StatusOK, http.StatusPartialContent, http.StatusNotModified}, answer.StatusCode) {
 		if answer.StatusCode == http.StatusRequestedRangeNotSatisfiable {
 			copyHeaders(c.w.Header(), answer.Header, []string{"Content-Range"})
 		}
 		return vault.Refusal(answer)
 	}
+
 	h := c.w.Header()
 	h.Set("Content-Type", "application/octet-stream")
 	copyHeaders(h, answer.Header, fromVault)
 	h.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": path.Base(name)}))
 	c.w.WriteHeader(answer.StatusCode)
 	c.begun = true
+
 	buffer := buffers.Get().(*[256 << 10]byte)
 	defer buffers.Put(buffer)
 	_, err = io.CopyBuffer(c, answer.Body, buffer[:])
@@ -200,6 +211,7 @@ func appendFile(c *call) error {
 	if err != nil {
 		return err
 	}
+
 	return c.once(func(ctx context.Context, t *attempt) (answer appended, _ error) {
 		strands, err := c.strands(customer, "append files", toAppend)
 		if err != nil {
@@ -211,6 +223,7 @@ func appendFile(c *call) error {
 				"such as %s or %s",
 				s.id, strands[i].id)
 		}
+
 		sum := sha256.Sum256(t.body)
 		u := vault.Upload{Size: int64(len(t.body)), Type: c.r.Header.Get("Content-Type"), SHA256: hex.EncodeToString(sum[:])}
 		answer = appended{Permission: s.ID, Strand: s.id}
@@ -249,6 +262,7 @@ func (s strand) appendOnce(ctx context.Context, c *call, t *attempt, u vault.Upl
 			}
 		}
 	}
+
 	u.Body = bytes.NewReader(t.body)
 	receipt, err := s.access.Append(ctx, s.location, u)
 	t.sent(err)

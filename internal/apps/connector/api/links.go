@@ -32,6 +32,7 @@ func listLinks(c *call) error {
 	if err != nil {
 		return err
 	}
+
 	var links []link
 	for _, a := range usable {
 		g := a.access.Grant()
@@ -40,6 +41,7 @@ func listLinks(c *call) error {
 			if !asked {
 				continue
 			}
+
 			alone := &grant.Grant{Content: g.Content} // so that one link's fault does not void another
 			alone.Links = g.Links[i : i+1]
 			ask := grant.LinkAsk{Kind: shown.Kind, Optional: slices.Collect(maps.Keys(shown.Claims))}
@@ -66,6 +68,7 @@ func (r reach) claimsOf(shown *grant.Attestation) (claims map[string]any, asked 
 			if l.Kind != shown.Kind {
 				continue
 			}
+
 			asked = true
 			for name, value := range shown.Claims {
 				if r.Offer != "" || slices.Contains(l.Claims, name) || slices.Contains(l.Optional, name) {

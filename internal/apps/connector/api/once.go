@@ -72,11 +72,13 @@ func (c *call) once(do func(context.Context, *attempt) (appended, error)) error 
 	if err != nil {
 		return err
 	}
+
 	request := hmac.New(sha256.New, []byte(key))
 	fmt.Fprintf(request, "%q %q\n", c.r.URL.Path, c.query.Encode())
 	request.Write(body)
 	id := sha256.Sum256(fmt.Appendf(nil, "%s %s %s", c.application.ID, c.r.PathValue("did"), key))
 	t := &attempt{body: body, id: fmt.Sprintf("%x", id)}
+
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.ctx()), appendTime)
 	defer cancel()
 	if err := c.Rows.Update(ctx, func(tx storage.Tx) error { return t.claim(tx, request.Sum(nil), c.Store.Now()) }); err != nil {
@@ -86,15 +88,18 @@ func (c *call) once(do func(context.Context, *attempt) (appended, error)) error 
 		c.w.Header().Set("Idempotent-Replayed", "true")
 		return c.json(http.StatusCreated, t.Answer)
 	}
+
 	answer, failure := do(ctx, t)
 	if failure == nil {
 		t.Answer = &answer
 	}
+
 	ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), (leaseTime-appendTime)/2)
 	defer cancel()
 	if err := c.Rows.Update(ctx, t.settle); err != nil {
 		return err
 	}
+
 	if failure != nil {
 		return failure
 	}
@@ -109,6 +114,7 @@ func (t *attempt) claim(tx storage.Tx, request []byte, now time.Time) error {
 	if err := expire(tx, now.Add(-keyLife)); err != nil {
 		return err
 	}
+
 	found, err := readKey(tx, t.id, &t.keyRow)
 	switch {
 	case err != nil:
@@ -128,6 +134,7 @@ func (t *attempt) claim(tx storage.Tx, request []byte, now time.Time) error {
 	case !t.Until.IsZero(): // its connector has died
 		t.Sent = true
 	}
+
 	t.Until = now.Add(leaseTime)
 	return writeKey(tx, t.id, t.keyRow)
 }

@@ -73,6 +73,7 @@ func (c *call) problem(err error) Problem {
 		p.Reason = vault.Internal
 		p.Detail = "the connector has failed: its log says why"
 	}
+
 	p.Status = cmp.Or(statuses[p.Reason], vault.StatusOf(p.Reason))
 	p.Title = http.StatusText(p.Status)
 	p.Temporary = vault.Temporary(p.Reason) || p.Reason == vault.Moving || p.Reason == InProgress

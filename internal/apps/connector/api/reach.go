@@ -28,6 +28,7 @@ func (c *call) reachOf(p *customers.Permission) reach {
 		}
 		r.scopes = append(r.scopes, whole)
 	}
+
 	for _, name := range common(p.Scopes, c.application.Scopes) {
 		s, err := c.Ask([]string{name}, p.Granted)
 		if err != nil { // the settings no longer have it
@@ -48,6 +49,7 @@ func (c *call) reachOf(p *customers.Permission) reach {
 				s.Class = nil
 			}
 		}
+
 		s.Links = slices.DeleteFunc(slices.Clone(s.Links), func(l grant.LinkAsk) bool { return !slices.Contains(p.Links, l.Kind) })
 		r.scopes = append(r.scopes, s)
 	}
@@ -88,11 +90,13 @@ func (c *call) reaches(customer *customers.Customer, what string, met need) (fou
 		return nil, grant.Errorf(NoPermission, "the customer has not granted any scope that lets the application %s: "+
 			"request such a scope in a login", what)
 	}
+
 	newest := found[0]
 	found = slices.DeleteFunc(found, func(r reach) bool { return r.State.Ended() })
 	if len(found) == 0 {
 		return []reach{newest}, nil
 	}
+
 	slices.SortStableFunc(found, func(a, b reach) int { // "active" sorts before "suspended"
 		return cmp.Or(cmp.Compare(a.State, b.State), cmp.Compare(a.since(), b.since()))
 	})
@@ -112,6 +116,7 @@ func (c *call) access(customer *customers.Customer, most int, what string, met n
 	if err != nil {
 		return nil, err
 	}
+
 	var refusal error
 	for _, r := range found {
 		var a *company.Access
@@ -131,6 +136,7 @@ func (c *call) access(customer *customers.Customer, most int, what string, met n
 			}
 		}
 	}
+
 	if usable == nil {
 		return nil, refusal
 	}

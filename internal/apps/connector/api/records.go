@@ -66,6 +66,7 @@ func getRecords(c *call) error {
 	if err := months.Check(); err != nil {
 		return err
 	}
+
 	customer, err := c.customer("from", "to", "format", "permission")
 	if err != nil {
 		return err
@@ -74,11 +75,13 @@ func getRecords(c *call) error {
 	if err != nil {
 		return err
 	}
+
 	c.w.Header().Set("Content-Type", mediaType)
 	c.w.Header().Set("Trailer", TrailerBadLines)
 	if sh.Dated {
 		months.From = max(months.From, usable[0].since())
 	}
+
 	bad := 0
 	err = c.patiently(c.ctx(), func() error {
 		bad = 0
@@ -97,6 +100,7 @@ func getRecords(c *call) error {
 		}
 		return nil
 	})
+
 	switch {
 	case err == nil:
 		err = write(&company.RecordFile{}) // a table without rows has its header
@@ -119,11 +123,13 @@ func appendRecords(c *call) error {
 	if err != nil {
 		return err
 	}
+
 	return c.once(func(ctx context.Context, t *attempt) (appended, error) {
 		records, first, err := parseRecords(sh, t.body)
 		if err != nil {
 			return appended{}, err
 		}
+
 		usable, err := c.access(customer, 1, "append the shape "+sh.Name, toRecords(grant.Append, sh))
 		if err != nil {
 			return appended{}, err
@@ -135,6 +141,7 @@ func appendRecords(c *call) error {
 				"a record is dated %s, but the permission covers only records from %s onwards",
 				first, a.since())
 		}
+
 		for _, month := range records { // a repetition is safe, since readers take a signed line once
 			err := c.patiently(ctx, func() error {
 				stored, err := a.access.AppendRecords(ctx, sh.Name, month...)
@@ -170,6 +177,7 @@ func parseRecords(sh shape.Shape, body []byte) (months [][][]byte, first string,
 			values = append(values, value.Clone())
 		}
 	}
+
 	byMonth := map[string][][]byte{}
 	var names []string
 	for i, value := range values {
@@ -186,6 +194,7 @@ func parseRecords(sh shape.Shape, body []byte) (months [][][]byte, first string,
 	if names == nil {
 		return nil, "", grant.Errorf(vault.Invalid, "the body has no records: expected one JSON object on each line")
 	}
+
 	slices.Sort(names)
 	for _, name := range names {
 		months = append(months, byMonth[name])

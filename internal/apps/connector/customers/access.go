@@ -22,6 +22,7 @@ func (s *Store) Access(ctx context.Context, application string, passport registr
 	if err != nil {
 		return nil, err
 	}
+
 	switch p := c.Permission(permission); {
 	case p == nil:
 		return nil, ErrNotFound
@@ -45,6 +46,7 @@ func (s *Store) connect(ctx context.Context, p *Permission, a *company.Access) (
 	} else {
 		_, refusal = a.TokenSource(ctx).Token()
 	}
+
 	var note func(*account, *Permission)
 	switch why := grant.ReasonOf(refusal); {
 	case refusal == nil:
@@ -63,6 +65,7 @@ func (s *Store) connect(ctx context.Context, p *Permission, a *company.Access) (
 	default:
 		note = func(c *account, p *Permission) { c.suspend(p, why) }
 	}
+
 	if err := s.db.update(ctx, func(t *tx) { t.editGrant(p.ref(), note) }); err != nil {
 		return nil, err
 	}
@@ -122,6 +125,7 @@ func (s *Store) release(ctx context.Context, application string, passport regist
 				t.fail(ErrNotFound)
 				return
 			}
+
 			for _, permission := range p.live {
 				released[permission.ref()] = permission.stub()
 			}
@@ -137,6 +141,7 @@ func (s *Store) release(ctx context.Context, application string, passport regist
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, giveUpTime)
 	defer cancel()
 	for ref, g := range released { // unlike the job, this knows the passport, and so can follow a successor
@@ -167,10 +172,12 @@ func (c *accesses) get(name grant.Name) *company.Access {
 func (c *accesses) put(name grant.Name, a *company.Access) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	delete(c.byName, name)
 	if a == nil {
 		return
 	}
+
 	if c.byName == nil {
 		c.byName = map[grant.Name]*company.Access{}
 	}

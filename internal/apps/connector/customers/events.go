@@ -64,6 +64,7 @@ func (c *account) raise(kind EventType, p *Permission) {
 	t.get(keyLastID, &last)
 	last = max(last+1, t.options.Now().UnixMicro()) // a time, so that no id is used again after a restore
 	t.put(keyLastID, last)
+
 	e := Event{idPrefix + timeKey(time.UnixMicro(last)), kind, t.now, EventData{Customer: c.Passport}}
 	if p != nil {
 		e.Data = EventData{c.Passport, p.ID, p.Scopes, p.Offer, p.Expires(), p.Reason, p.DeleteBy()}
@@ -71,6 +72,7 @@ func (c *account) raise(kind EventType, p *Permission) {
 			e.Data.Expires = time.Time{}
 		}
 	}
+
 	t.put(events+c.application+"/"+e.ID, e)
 	t.put(aboutKey(c.application, c.Passport)+e.ID, true)
 	if a, _ := t.application(c.application); a.WebhookURL != "" || t.webhooks()[c.application] {
@@ -95,6 +97,7 @@ func (s *Store) Events(ctx context.Context, application, after string, limit int
 	if after != "" && !idPattern.MatchString(after) {
 		return nil, ErrBadCursor
 	}
+
 	err := s.db.view(ctx, func(t *tx) {
 		for _, r := range scan[Event](t, events+application+"/", after, limit) {
 			some = append(some, r.value)
@@ -179,6 +182,7 @@ func (t *tx) prune(application, after string) (next string, more bool) {
 	a, _ := t.application(application)
 	var removed string
 	t.get(pruned+application, &removed)
+
 	some := scan[Event](t, events+application+"/", after, page)
 	for _, r := range some {
 		if t.now.Sub(r.value.Timestamp) < t.options.Keep {

@@ -160,6 +160,7 @@ func (q Jobs) editSubject(ctx context.Context, j Job, fn func(*account)) error {
 		if !t.get(subjects+j.Subject, &passport) {
 			return
 		}
+
 		t.edit(passport, func(p *person) {
 			for _, c := range p.accounts {
 				fn(c)
@@ -246,6 +247,7 @@ func (t *tx) fanOut(j Job) {
 	if j.Kind != CheckCountry {
 		prefix = Ref{Provider: j.Provider}.key()
 	}
+
 	some := scan[registry.ID](t, prefix, j.Subject, fanOutPage)
 	for _, r := range some {
 		switch ref := (Ref{j.Provider, grant.Name(r.key)}); j.Kind {
@@ -258,6 +260,7 @@ func (t *tx) fanOut(j Job) {
 			t.schedule(grantJob(CheckGrant, ref, t.now))
 		}
 	}
+
 	if t.finish(j) && len(some) == fanOutPage {
 		j.Subject = some[len(some)-1].key
 		j.Due = t.now.Add(2 * time.Second)

@@ -43,6 +43,7 @@ func (s *Store) Watch(ctx context.Context, fn func()) {
 	if s.db.shared {
 		tick.Reset(glance)
 	}
+
 	for ctx.Err() == nil {
 		added := s.db.commits.wait()
 		fn()

@@ -50,10 +50,12 @@ func (t *tx) edit(passport registry.ID, fn func(*person)) {
 	held := p.held()
 	timer := p.timer()
 	known := len(p.accounts) > 0
+
 	fn(p)
 	for _, c := range p.accounts {
 		t.putChanged(customerKey(c.application, passport), &c.Customer)
 	}
+
 	holds := p.held()
 	for _, ref := range held {
 		if !slices.Contains(holds, ref) {
@@ -68,6 +70,7 @@ func (t *tx) edit(passport registry.ID, fn func(*person)) {
 			t.schedule(grantJob(CheckGrant, ref, t.now))
 		}
 	}
+
 	if next := p.timer(); !next.Equal(timer) {
 		if !timer.IsZero() {
 			t.delete(passportJob(Timer, passport, timer).Key())
@@ -76,6 +79,7 @@ func (t *tx) edit(passport registry.ID, fn func(*person)) {
 			t.schedule(passportJob(Timer, passport, next))
 		}
 	}
+
 	switch {
 	case len(p.accounts) == 0 && known:
 		t.delete(subjects + subjectOf(passport))
@@ -205,6 +209,7 @@ func (c *account) admit(a Admission) (id string) {
 	default:
 		c.saw(p, a.Grant)
 	}
+
 	p.Scopes = slices.Compact(slices.Sorted(slices.Values(slices.Concat(p.Scopes, a.Scopes))))
 	p.Subscribed = p.Subscribed || a.Subscribe
 	return p.ID
@@ -259,6 +264,7 @@ func (c *account) suspend(p *Permission, why grant.Reason) {
 	if closed := !p.Closed.IsZero(); closed != (why == grant.PassportInactive) { // her registry decides
 		c.t.schedule(passportJob(CheckPassport, c.Passport, c.t.now))
 	}
+
 	wait := 24 * time.Hour
 	if p.Closed.IsZero() && (p.State != Suspended || p.Reason != why) {
 		p.State = Suspended
@@ -269,6 +275,7 @@ func (c *account) suspend(p *Permission, why grant.Reason) {
 	if why == grant.Paused { // she confirms at her vault, which sends no notice of that
 		wait = time.Hour
 	}
+
 	if !p.Recheck.After(c.t.now) {
 		p.Recheck = c.t.now.Add(wait)
 		c.t.schedule(grantJob(CheckGrant, p.ref(), p.Recheck))
@@ -304,6 +311,7 @@ func (c *account) end(p *Permission, state State, why grant.Reason, at time.Time
 	if at.Before(p.Granted) {
 		at = p.Granted
 	}
+
 	p.State = state
 	p.Reason = why
 	p.Ended = at.UTC()

@@ -100,9 +100,11 @@ func (s Sources) Apply(ctx context.Context, provider registry.ID, n News) error 
 		}
 		v.Cursor = n.Next
 		t.put(vaults+string(provider), v)
+
 		if n.Reset {
 			t.schedule(grantJob(ResetVault, Ref{Provider: provider}, t.now))
 		}
+
 		origins := map[grant.Name]vault.Origin{}
 		for _, o := range n.Origins {
 			origins[o.Grant] = o
@@ -113,6 +115,7 @@ func (s Sources) Apply(ctx context.Context, provider registry.ID, n News) error 
 				t.successorRevoked(o, time.Unix(min(r.Iat, t.now.Unix()), 0))
 			}
 		}
+
 		for _, name := range n.Doubted {
 			t.schedule(grantJob(CheckGrant, Ref{provider, name}, t.now))
 		}

@@ -48,10 +48,12 @@ func Open(ctx context.Context, rows storage.Rows, c *company.Company, o Options)
 			return nil, fmt.Errorf("application %.40q: expected a unique id of lower-case letters, digits and hyphens", a.ID)
 		}
 	}
+
 	o.Keep = cmp.Or(o.Keep, DefaultKeep)
 	if o.Now == nil {
 		o.Now = time.Now
 	}
+
 	_, exclusive := rows.(storage.Exclusive)
 	s := &Store{db: &db{rows: rows, options: o, shared: !exclusive}, company: c}
 	err := s.db.update(ctx, func(t *tx) {
@@ -68,6 +70,7 @@ func Open(ctx context.Context, rows storage.Rows, c *company.Company, o Options)
 			t.fail(fmt.Errorf("the store belongs to the company %s, not to %s: use another directory or database",
 				own.Company, o.Company))
 		}
+
 		before := maps.Clone(own.Webhooks)
 		if before == nil {
 			own.Webhooks = map[string]bool{}
@@ -117,6 +120,7 @@ func (s *Store) Admit(ctx context.Context, a Admission) (permission string, _ er
 	if _, ok := s.db.application(a.Application); !ok {
 		return "", fmt.Errorf("there is no application %.40q", a.Application)
 	}
+
 	err := s.db.update(ctx, func(t *tx) {
 		t.edit(a.Passport, func(p *person) {
 			c := p.join(a.Application)

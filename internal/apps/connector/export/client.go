@@ -33,6 +33,7 @@ func (r *run) get(ctx context.Context, path, mediaType string, query url.Values,
 	defer cancel()
 	silent := time.AfterFunc(silence, cancel)
 	defer silent.Stop()
+
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, r.API+path+"?"+query.Encode(), nil)
 	if err != nil {
 		return nil, err
@@ -43,10 +44,12 @@ func (r *run) get(ctx context.Context, path, mediaType string, query url.Values,
 		return nil, r.gone(err)
 	}
 	defer answer.Body.Close()
+
 	if answer.StatusCode == http.StatusOK && strings.HasPrefix(answer.Header.Get("Content-Type"), mediaType) {
 		answer.Body = watched{answer.Body, silent}
 		return nil, take(answer)
 	}
+
 	p := new(api.Problem)
 	if json.UnmarshalRead(io.LimitReader(answer.Body, 64<<10), p) != nil || p.Reason == "" {
 		return nil, grant.Errorf(vault.Unreachable, "the response from %s (status %d) is not from a connector's API. "+
@@ -96,6 +99,7 @@ func (r *run) list(ctx context.Context) (map[registry.ID][]registry.ID, error) {
 		case refusal != nil:
 			return nil, grant.Errorf(refusal.Reason, "cannot list the customers: %s", refusal.Detail)
 		}
+
 		for _, c := range page.Customers {
 			provider := r.vaultOf(c)
 			byVault[provider] = append(byVault[provider], c.ID)
@@ -124,6 +128,7 @@ func (r *run) read(ctx context.Context, id registry.ID, w io.Writer) (got readin
 		query.Set("format", "csv")
 		before = string(id) + ","
 	}
+
 	refusal, err := r.get(ctx, path, mediaType, query, func(answer *http.Response) error {
 		lines := bufio.NewScanner(answer.Body)
 		var out []byte
@@ -137,6 +142,7 @@ func (r *run) read(ctx context.Context, id registry.ID, w io.Writer) (got readin
 				}
 				return nil
 			}
+
 			if header {
 				continue
 			}
@@ -151,6 +157,7 @@ func (r *run) read(ctx context.Context, id registry.ID, w io.Writer) (got readin
 			}
 			got.records++
 		}
+
 		if err := lines.Err(); err != nil {
 			return r.gone(err)
 		}

@@ -71,6 +71,7 @@ type run struct {
 func Run(ctx context.Context, config Config) (Result, error) {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
+
 	r := &run{Config: config, fail: fail}
 	byVault, err := r.list(ctx)
 	if err != nil {
@@ -83,6 +84,7 @@ func Run(ctx context.Context, config Config) (Result, error) {
 		byVault[provider] = slices.DeleteFunc(ids, r.out.had)
 		r.all += len(byVault[provider])
 	}
+
 	var workers sync.WaitGroup
 	for _, ids := range byVault {
 		rand.Shuffle(len(ids), func(i, j int) { ids[i], ids[j] = ids[j], ids[i] }) // or the same few could end each run's lane
@@ -92,6 +94,7 @@ func Run(ctx context.Context, config Config) (Result, error) {
 		}
 	}
 	workers.Wait()
+
 	r.result.Customers = r.out.customers
 	r.result.Finished = ctx.Err() == nil && !slices.ContainsFunc(r.result.Unread, func(u Unread) bool { return u.Again })
 	slices.SortFunc(r.result.Unread, func(a, b Unread) int { return cmp.Compare(a.Customer, b.Customer) })
@@ -122,11 +125,13 @@ var outages = []grant.Reason{vault.Unreachable, vault.Unavailable, vault.Upstrea
 func (r *run) work(ctx context.Context, l *lane) {
 	s := &spool{beside: r.File}
 	defer s.reset()
+
 	for ctx.Err() == nil {
 		i := int(l.next.Add(1)) - 1
 		if i >= len(l.ids) {
 			return
 		}
+
 		got := reading{refusal: &api.Problem{Reason: vault.Unreachable, Temporary: true,
 			Detail: "not tried: her vault has failed for several customers in a row"}}
 		var err error
@@ -139,6 +144,7 @@ func (r *run) work(ctx context.Context, l *lane) {
 				l.outages.Store(0)
 			}
 		}
+
 		if err == nil && got.refusal == nil {
 			err = r.out.add(l.ids[i], s)
 		}

@@ -57,10 +57,12 @@ func open(c Config) (*output, error) {
 	case !locked:
 		return nil, registry.Errorf(registry.Conflict, "another export is writing %s: wait until it finishes", c.File)
 	}
+
 	if err := o.resume(c, path); err != nil {
 		o.release()
 		return nil, err
 	}
+
 	o.buffer = bufio.NewWriterSize(o.file, 256<<10)
 	if o.size == 0 && c.CSV {
 		header := bytes.NewBufferString(table.Mark + "dcann_customer,")
@@ -85,6 +87,7 @@ func (o *output) resume(c Config, path string) (err error) {
 	if err != nil {
 		return err
 	}
+
 	anew := fmt.Sprintf("To begin anew, remove %s", c.File)
 	lines, same := strings.CutPrefix(string(text), what)
 	if !same {
@@ -93,6 +96,7 @@ func (o *output) resume(c Config, path string) (err error) {
 			"shape and months. %s",
 			c.File, first, anew)
 	}
+
 	var sum uint32
 	whole := len(what)
 	for line := range strings.Lines(lines) {
@@ -108,6 +112,7 @@ func (o *output) resume(c Config, path string) (err error) {
 		whole += len(line)
 	}
 	o.customers = len(o.earlier)
+
 	if o.file, err = os.OpenFile(c.File, os.O_RDWR|os.O_CREATE, 0o600); err != nil {
 		return err
 	}
@@ -117,6 +122,7 @@ func (o *output) resume(c Config, path string) (err error) {
 	case err != nil:
 		return err
 	}
+
 	if err := os.Truncate(path, int64(whole)); err != nil {
 		return err
 	}
@@ -137,11 +143,13 @@ func (o *output) add(id registry.ID, records io.WriterTo) error {
 	if o.err != nil {
 		return o.err
 	}
+
 	n, err := records.WriteTo(io.MultiWriter(o.buffer, o.sum))
 	o.err = err
 	if err != nil {
 		return err
 	}
+
 	o.size += n
 	o.customers++
 	o.pending = fmt.Appendf(o.pending, "%d %08x %s\n", o.size, o.sum.Sum32(), id)

@@ -53,6 +53,7 @@ func (p *Provider) answer(w http.ResponseWriter, r *http.Request, keys *keySet) 
 		return errNoLogin
 	}
 	p.jar.dropLogin(w, id)
+
 	c, err := p.admit(r.Context(), l, answer)
 	if err != nil {
 		return p.turnBack(w, r, l, err)
@@ -61,6 +62,7 @@ func (p *Provider) answer(w http.ResponseWriter, r *http.Request, keys *keySet) 
 	if err != nil {
 		return err
 	}
+
 	p.signedIn.Add(1)
 	p.jar.set(w, cookieWorked, "1", walletMemory)
 	return p.back(w, l, url.Values{"code": {sealed}})
@@ -109,6 +111,7 @@ func (p *Provider) admit(ctx context.Context, l *login, answer url.Values) (*cod
 	case err != nil:
 		return nil, err
 	}
+
 	if err := p.checkEpoch(ctx, true); err != nil {
 		return nil, err
 	}
@@ -118,6 +121,7 @@ func (p *Provider) admit(ctx context.Context, l *login, answer url.Values) (*cod
 	case !first:
 		return nil, errUsed
 	}
+
 	admission := customers.Admission{Application: l.Application, Passport: signIn.Passport, Key: signIn.Key}
 	if signIn.Access != nil {
 		admission.Grant = signIn.Access.Grant()
@@ -128,6 +132,7 @@ func (p *Provider) admit(ctx context.Context, l *login, answer url.Values) (*cod
 			}
 		}
 	}
+
 	c := &code{Login: *l, Time: p.now().Unix(), Passport: signIn.Passport, Key: signIn.Key}
 	c.Login.State = ""
 	c.Login.Language = ""

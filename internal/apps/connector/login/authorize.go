@@ -47,6 +47,7 @@ func (p *Provider) authorize(w http.ResponseWriter, r *http.Request, keys *keySe
 	if err != nil {
 		return misconfigured("its request cannot be read: send a query or a form of at most 16 KiB, with a number in max_age")
 	}
+
 	app, ok := p.config.Store.Application(asked.ClientID)
 	switch {
 	case !ok:
@@ -55,6 +56,7 @@ func (p *Provider) authorize(w http.ResponseWriter, r *http.Request, keys *keySe
 		return misconfigured("redirect_uri is not listed for this application in the connector's settings: " +
 			"add it to redirect-uris, exactly as the client sends it")
 	}
+
 	now := p.now()
 	l := &login{ID: newID(now), Began: now.Unix(), Application: app.ID, RedirectURI: asked.RedirectURI,
 		Challenge: asked.CodeChallenge, State: asked.State, Nonce: asked.Nonce, Language: languageOf(r),
@@ -64,10 +66,12 @@ func (p *Provider) authorize(w http.ResponseWriter, r *http.Request, keys *keySe
 	if returning && !slices.Contains(asked.Prompt, oidc.PromptNone) { // before the login's cookie takes the header's room
 		p.jar.set(w, cookieWorked, "", -time.Second)
 	}
+
 	if err := p.begin(w, r, keys, l, app, asked); err != nil {
 		return p.turnBack(w, r, l, err)
 	}
 	p.begun.Add(1)
+
 	if returning {
 		wallet, ok := p.config.walletURL(p.jar.get(r, cookieWallet))
 		if ok && !slices.Contains(asked.Prompt, oidc.PromptSelectAccount) {
@@ -89,6 +93,7 @@ func (p *Provider) begin(w http.ResponseWriter, r *http.Request, keys *keySet, l
 	if !slices.Contains(l.Scopes, oidc.ScopeOpenID) {
 		return oidc.ErrInvalidScope().WithDescription("scope must have openid: add it to the client's scopes")
 	}
+
 	p.dropUnknownScopes(l, app)
 	sealed, err := keys.seal(asCookie, l)
 	switch {
@@ -97,6 +102,7 @@ func (p *Provider) begin(w http.ResponseWriter, r *http.Request, keys *keySet, l
 	case len(sealed) > maxLogin:
 		return oidc.ErrInvalidRequest().WithDescription("state and nonce are too long: keep them within 1,500 characters together")
 	}
+
 	if _, err := p.request(r.Context(), l, l.ID); err != nil { // so that she chooses no wallet in vain
 		return err
 	}
@@ -130,6 +136,7 @@ func checkBinding(app customers.Application, asked *oidc.AuthRequest) error {
 	case asked.CodeChallengeMethod != "" || asked.CodeChallenge != "":
 		return oidc.ErrInvalidRequest().WithDescription("PKCE is incomplete or plain: " + pkce)
 	}
+
 	sent := customers.BindNonce
 	if asked.Nonce == "" {
 		sent = customers.BindState
@@ -151,6 +158,7 @@ func checkRequest(form url.Values, asked *oidc.AuthRequest) error {
 			return oidc.ErrInvalidRequest().WithDescription("the request has %.40s twice: send it once", name)
 		}
 	}
+
 	switch {
 	case asked.RequestParam != "":
 		return oidc.ErrRequestNotSupported().WithDescription("send plain parameters in place of request")
@@ -179,6 +187,7 @@ func (p *Provider) request(ctx context.Context, l *login, state string) (*grant.
 	ask.RedirectURI = p.config.Issuer + pathAnswer
 	ask.State = state
 	ask.Nonce = l.ID
+
 	request, err := p.config.Company.Request(ctx, ask, max(l.expires().Sub(p.now()), time.Second))
 	if err == nil {
 		err = p.checkEpoch(ctx, false)

@@ -32,11 +32,13 @@ func (p *Provider) claims(ctx context.Context, a *accessClaims) (map[string]any,
 	case !customer.SignedIn(a.Key):
 		return nil, customers.ErrNotFound
 	}
+
 	claims := map[string]any{"sub": a.Passport}
 	if customer.Permission(a.Permission) == nil {
 		return claims, nil
 	}
 	claims[claimPermission] = a.Permission
+
 	ask, _ := p.config.Scopes.Ask(strings.Fields(a.Scope), p.now()) // her grant may cover more than the login asked for
 	ctx, cancel := context.WithTimeout(ctx, vaultTime)
 	defer cancel()
@@ -84,6 +86,7 @@ func addClaims(claims map[string]any, shape string, record []byte) {
 	var address struct {
 		Address oidc.UserInfoAddress `json:"address"`
 	}
+
 	switch {
 	case shape == "name" && json.Unmarshal(record, &name) == nil:
 		for claim, value := range map[string]string{"name": name.Name, "given_name": name.Given, "family_name": name.Family} {

@@ -57,6 +57,7 @@ func (c *Config) validate() error {
 	if !issuerForm.MatchString(c.Issuer) {
 		return fmt.Errorf("url %.80q: expected https://host or https://host/path, with the host in lower case", c.Issuer)
 	}
+
 	for _, w := range c.Wallets {
 		if _, ok := c.walletURL(w.URL); !ok || w.Name == "" {
 			return fmt.Errorf("the wallet %.80q in the settings is invalid: expected a name and an https URL", w.URL)
@@ -65,6 +66,7 @@ func (c *Config) validate() error {
 	if err := c.validateScopes(); err != nil {
 		return err
 	}
+
 	for _, a := range c.Store.Applications() {
 		if !slices.Contains([]customers.Binding{"", customers.BindPKCE, customers.BindNonce, customers.BindState}, a.Require) {
 			return fmt.Errorf("application %s: the setting 'require' is %.40q: expected pkce, nonce or state", a.ID, a.Require)
@@ -105,6 +107,7 @@ func (c *Config) validateScopes() error {
 	if err != nil {
 		return err
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(c.Scopes)) {
 		if !scopeName.MatchString(name) || name == "openid" || name == "offline_access" {
 			return fmt.Errorf("scope %.40q has an invalid name: expected letters, "+
@@ -114,6 +117,7 @@ func (c *Config) validateScopes() error {
 		if err != nil {
 			return err
 		}
+
 		ask.RedirectURI = c.Issuer + pathAnswer
 		ask.State = "state"
 		ask.Nonce = "nonce"
@@ -131,6 +135,7 @@ func (c *Config) walletURL(typed string) (string, bool) {
 	if !strings.Contains(typed, "://") {
 		typed = "https://" + typed
 	}
+
 	u, err := url.Parse(typed)
 	if err != nil || u.Hostname() == "" || u.User != nil {
 		return "", false
@@ -139,6 +144,7 @@ func (c *Config) walletURL(typed string) (string, bool) {
 	if len(typed) > grant.MaxURL || strings.ContainsFunc(typed, odd) {
 		return "", false
 	}
+
 	u.Host = strings.ToLower(u.Host)
 	if u.Path == "" {
 		u.Path = "/"

@@ -80,6 +80,7 @@ func (c cookies) addLogin(w http.ResponseWriter, r *http.Request, id, sealed str
 			}
 		}
 	}
+
 	c.set(w, cookieLogin+id, sealed, loginLife)
 	slices.SortStableFunc(old, func(a, b *http.Cookie) int { return len(b.Value) - len(a.Value) })
 	for _, cookie := range old {

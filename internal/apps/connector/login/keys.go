@@ -64,9 +64,11 @@ func (k *keyring) current(ctx context.Context) (*keySet, error) {
 	if s := k.cached.Load(); s != nil && now.Sub(s.read).Abs() < rereadKeys && periodOf(s.read) == periodOf(now) {
 		return s, nil
 	}
+
 	s, err, _ := k.loading.Do("", func() (any, error) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute) // other requests wait for the result
 		defer cancel()
+
 		s := &keySet{read: now}
 		period := periodOf(now)
 		for _, n := range []int64{period, period + 1, period - 1} {
@@ -82,6 +84,7 @@ func (k *keyring) current(ctx context.Context) (*keySet, error) {
 			}
 			s.keys = append(s.keys, found)
 		}
+
 		k.cached.Store(s)
 		return s, nil
 	})
@@ -104,6 +107,7 @@ func (k *keyring) read(ctx context.Context, period int64) (key, error) {
 	if err != nil {
 		return key{}, err
 	}
+
 	private, err := x509.ParsePKCS1PrivateKey(stored.RSA)
 	if err != nil || len(stored.Seal) != chacha20poly1305.KeySize {
 		return key{}, damaged
@@ -124,6 +128,7 @@ func (k *keyring) create(ctx context.Context, period, oldest int64) (key, error)
 	if err != nil {
 		return key{}, err
 	}
+
 	err = k.rows.Update(ctx, func(tx storage.Tx) error {
 		if err := tx.Lock(rowKeys); err != nil {
 			return err
@@ -139,6 +144,7 @@ func (k *keyring) create(ctx context.Context, period, oldest int64) (key, error)
 	if err != nil {
 		return key{}, err
 	}
+
 	return k.read(ctx, period)
 }
 

@@ -109,6 +109,7 @@ func (p *Provider) page(handle func(http.ResponseWriter, *http.Request, *keySet)
 	policy := "default-src 'none'; style-src " + hashSource(pageCSS) + "; script-src " + hashSource(submit) + "; img-src data:; " +
 		"form-action 'self' https: http://localhost:* http://*.localhost:* http://127.0.0.1:*; " +
 		"frame-ancestors 'none'; base-uri 'none'"
+
 	act := func(w http.ResponseWriter, r *http.Request) error {
 		if inBackground(r) {
 			return &stop{http.StatusForbidden, "background", ""}
@@ -123,11 +124,13 @@ func (p *Provider) page(handle func(http.ResponseWriter, *http.Request, *keySet)
 		}
 		return handle(w, r, keys)
 	}
+
 	return http.MaxBytesHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Security-Policy", policy)
 		w.Header().Set("Cache-Control", "no-store")
 		w.Header().Set("Referrer-Policy", "no-referrer")
 		w.Header().Set("X-Content-Type-Options", "nosniff")
+
 		err := act(w, r)
 		s, ok := errors.AsType[*stop](err)
 		switch {
@@ -150,6 +153,7 @@ func (p *Provider) showWallets(w http.ResponseWriter, r *http.Request, l *login,
 		wallet.URL, _ = p.config.walletURL(wallet.URL)
 		v.Wallets = append(v.Wallets, choice{Wallet: wallet})
 	}
+
 	if address, ok := p.config.walletURL(p.jar.get(r, cookieWallet)); ok {
 		u, _ := url.Parse(address)
 		last := choice{Wallet{u.Host, address}, true}
@@ -159,6 +163,7 @@ func (p *Provider) showWallets(w http.ResponseWriter, r *http.Request, l *login,
 		}
 		v.Wallets = slices.Insert(v.Wallets, 0, last)
 	}
+
 	if refused != nil {
 		return p.show(w, http.StatusBadRequest, v)
 	}
@@ -170,10 +175,12 @@ func (p *Provider) show(w http.ResponseWriter, status int, v view) error {
 	v.Text = texts[v.Language]
 	v.Style = template.CSS(pageCSS)
 	v.Script = submit
+
 	var page bytes.Buffer
 	if err := pageTemplate.Execute(&page, v); err != nil {
 		return err
 	}
+
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(status)
 	_, _ = page.WriteTo(w) // fails only if the browser has left

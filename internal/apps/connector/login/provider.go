@@ -65,6 +65,7 @@ func New(c Config) (*Provider, error) {
 	c.Epoch = cmp.Or(c.Epoch, 1)
 	c.Clients = cmp.Or(c.Clients, new(limit.Clients))
 	c.Log = LimitLog(cmp.Or(c.Log, slog.New(slog.DiscardHandler)))
+
 	if err := c.validate(); err != nil {
 		return nil, err
 	}
@@ -72,6 +73,7 @@ func New(c Config) (*Provider, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	return &Provider{config: c, issuer: issuer, keys: &keyring{rows: c.Rows, now: c.Store.Now}, rows: outcomes{c.Rows, c.Store.Now},
 		jar: cookies{secure: issuer.Scheme == "https"}, pages: limit.NewRates(pageRate, pageBurst),
 		burns: limit.NewRates(burnRate, burnBurst), allBurns: limit.NewBuckets[struct{}](allBurnRate, allBurnBurst)}, nil

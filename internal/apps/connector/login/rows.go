@@ -67,6 +67,7 @@ func (o outcomes) change(ctx context.Context, id string, next func(outcome) outc
 		if err != nil || next(was) == was {
 			return err
 		}
+
 		if was == open {
 			if _, err := customers.DeleteBefore(tx, rowOutcomes, idPrefix(o.now().Add(-outcomeLife))); err != nil {
 				return err

@@ -44,6 +44,7 @@ func (s Scopes) Ask(names []string, now time.Time) (ask grant.Ask, _ error) {
 		if err != nil {
 			return ask, fmt.Errorf("scope %.40s: %w", name, err)
 		}
+
 		if first == "" {
 			first = name
 			ask.Permission = promises(scope.Permission)
@@ -63,6 +64,7 @@ func (s Scopes) Ask(names []string, now time.Time) (ask grant.Ask, _ error) {
 				return ask, apart(firstWithData, name, "mix shapes with whole classes")
 			}
 		}
+
 		if slices.ContainsFunc(scope.Shapes, dated) {
 			months = append(months, scope.Months)
 		}
@@ -80,6 +82,7 @@ func (s Scopes) Ask(names []string, now time.Time) (ask grant.Ask, _ error) {
 			}
 		}
 	}
+
 	if len(months) > 0 && slices.Min(months) > 0 {
 		year, month, _ := now.UTC().Date()
 		ask.Since = time.Date(year, month-time.Month(slices.Max(months)), 1, 0, 0, 0, 0, time.UTC).Format("2006-01")
@@ -93,6 +96,7 @@ func (s Scopes) complete(name string) (Scope, error) {
 	if !ok {
 		return scope, errors.New("the connector's settings do not define the scope")
 	}
+
 	if own, ok := StandardShapes[name]; ok {
 		scope.Shapes = union(scope.Shapes, []string{own})
 	}
@@ -103,6 +107,7 @@ func (s Scopes) complete(name string) (Scope, error) {
 		}
 		scope.Class = union(scope.Class, []string{sh.Class})
 	}
+
 	switch {
 	case len(scope.Class) == 0 && len(scope.Links) == 0:
 		return scope, errors.New("the scope asks for nothing: give it shapes, classes or links")

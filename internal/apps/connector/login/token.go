@@ -99,6 +99,7 @@ func (p *Provider) takeSecret(next http.Handler) http.Handler {
 			p.config.Log.Warn("a client_secret in the token request's URL is deprecated, since proxies log it: " +
 				"send it in the body or with HTTP Basic authentication, and change the secret")
 		}
+
 		if id, raw, ok := r.BasicAuth(); ok {
 			app, _ := p.config.Store.Application(id)
 			if _, err := url.QueryUnescape(raw); err != nil || app.HasSecret(raw) {
@@ -125,6 +126,7 @@ func (s server) exchange(ctx context.Context, application string, asked *oidc.Ac
 	if !keys.open(asCode, asked.Code, &c) || c.Login.Application != application {
 		return nil, oidc.ErrInvalidGrant().WithDescription("the code was not issued to this application: send it whole, with the login's client_id")
 	}
+
 	l := &c.Login
 	now := s.p.now()
 	if fault := c.fault(asked, now); fault != "" {
@@ -133,6 +135,7 @@ func (s server) exchange(ctx context.Context, application string, asked *oidc.Ac
 		}
 		return nil, oidc.ErrInvalidGrant().WithDescription("%s", fault)
 	}
+
 	access := accessClaims{Issuer: s.p.config.Issuer, Audience: s.p.config.Issuer + pathUserinfo, Passport: c.Passport,
 		Application: application, Login: l.ID, Scope: strings.Join(l.Scopes, " "), Iat: now.Unix(), Exp: now.Add(tokenLife).Unix(),
 		Key: c.Key, Permission: c.Permission}
@@ -150,6 +153,7 @@ func (s server) exchange(ctx context.Context, application string, asked *oidc.Ac
 			return nil, err
 		}
 	}
+
 	switch first, err := s.p.rows.redeem(ctx, l.ID); {
 	case err != nil:
 		return nil, err
@@ -209,6 +213,7 @@ func (s server) userinfo(ctx context.Context, token string) (map[string]any, err
 	if json.Unmarshal(keys.verify(typAccess, token), &access) != nil || s.p.now().Unix() >= access.Exp {
 		return nil, customers.ErrNotFound
 	}
+
 	_, listed := s.p.config.Store.Application(access.Application)
 	switch is, err := s.p.rows.get(ctx, access.Login); {
 	case err != nil:

@@ -28,9 +28,11 @@ func (f *feeds) run(ctx context.Context) {
 	if f.config.Trust == nil {
 		return
 	}
+
 	var all sync.WaitGroup
 	defer all.Wait()
 	defer f.failing.names.Clear()
+
 	followed := map[registry.Country]bool{}
 	f.config.Store.Watch(ctx, func() {
 		cursors, _ := f.config.Store.Sources().Feeds(ctx) // the runner of jobs logs a store that fails
@@ -50,6 +52,7 @@ func (f *feeds) follow(ctx context.Context, country registry.Country) {
 		if errors.Is(err, registry.Conflict) { // the registry was restored, and has other events at these positions
 			err = f.config.Store.Sources().DropFeed(ctx, country)
 		}
+
 		pause = min(2*pause+time.Second, f.config.Poll)
 		if err == nil || hour.Err() != nil {
 			pause = time.Second
@@ -73,6 +76,7 @@ func (f *feeds) stream(ctx context.Context, country registry.Country) error {
 	if !ok {
 		return err
 	}
+
 	home, err := f.config.Trust.Registry(ctx, country)
 	if err != nil {
 		return err
@@ -82,6 +86,7 @@ func (f *feeds) stream(ctx context.Context, country registry.Country) error {
 		return err
 	}
 	defer nodes.Close()
+
 	var stored time.Time
 	// An idle registry seals each minute, which shows that the stream works.
 	follow := client.Follow{After: after, Live: true, Seals: true, Disconnected: func(err error) { f.fail(country, err) }}
@@ -105,11 +110,13 @@ func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 	if err != nil {
 		return err
 	}
+
 	for {
 		followed, err := c.Store.Sources().Feeds(ctx)
 		if err != nil {
 			return err
 		}
+
 		asked := c.Store.Now()
 		result, err := c.Resolver.Find(ctx, string(passport), resolver.Query{RecordOnly: true, Fresh: true})
 		holder := resolver.Party(result, err)
@@ -119,9 +126,11 @@ func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 		case holder.Moving:
 			return grant.PassportMoving
 		}
+
 		if err := c.Store.Jobs().SignOut(ctx, j, holder, asked); err != nil || holder.Record == nil {
 			return err
 		}
+
 		home, _ := proof.SplitOrigin(result.Proof.Origin)
 		size := uint64(result.Proof.Size)
 		if string(home) == j.Lane && size < j.Size {

@@ -49,6 +49,7 @@ func (r *runner) run(ctx context.Context) {
 // fill starts as many due jobs as the lane has room for.
 func (r *runner) fill(ctx context.Context, lane string) {
 	due, _ := r.config.Store.Jobs().Due(ctx, lane, 2*laneWidth) // run reports a store that fails
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, j := range due {
@@ -58,11 +59,13 @@ func (r *runner) fill(ctx context.Context, lane string) {
 		if r.running[lane][j.Key()] || len(r.running[lane]) == laneWidth {
 			continue
 		}
+
 		r.running[lane][j.Key()] = true
 		r.all.Go(func() {
 			if r.attempt(ctx, j) != nil {
 				customers.Sleep(ctx, time.Second) // the store fails, so the job is still due
 			}
+
 			r.mu.Lock()
 			delete(r.running[lane], j.Key())
 			if len(r.running[lane]) == 0 {
@@ -80,6 +83,7 @@ func (r *runner) attempt(ctx context.Context, j customers.Job) error {
 	if waits, err := queue.Waits(ctx, j); !waits { // it has ended since fill read it
 		return err
 	}
+
 	err := r.do(ctx, j)
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -87,11 +91,13 @@ func (r *runner) attempt(ctx context.Context, j customers.Job) error {
 	if err == nil {
 		return queue.Done(ctx, j)
 	}
+
 	r.counts.jobFailures.Add(1)
 	if j.Tries >= maxOutages || j.Tries >= maxRefusals && !customers.Passing(err) {
 		r.config.Log.Warn("a job has failed too often, and is dropped", "kind", j.Kind, "lane", j.Lane, why(err))
 		return queue.Done(ctx, j)
 	}
+
 	r.config.Log.Debug("a job has failed", "kind", j.Kind, "lane", j.Lane, why(err))
 	wait := time.Second << min(j.Tries, 12)
 	if refusal, ok := errors.AsType[*grant.Error](err); ok {
@@ -103,6 +109,7 @@ func (r *runner) attempt(ctx context.Context, j customers.Job) error {
 func (r *runner) do(ctx context.Context, j customers.Job) error {
 	ctx, cancel := context.WithTimeout(ctx, jobTime)
 	defer cancel()
+
 	switch j.Kind {
 	case customers.InspectGrant:
 		err := r.inspect(ctx, j.Ref())

@@ -65,6 +65,7 @@ func New(c Config) (*News, error) {
 	c.Poll = cmp.Or(c.Poll, DefaultPoll)
 	c.Clients = cmp.Or(c.Clients, new(limit.Clients))
 	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
+
 	n := &News{config: c}
 	n.vaults = newVaults(c, &n.counts)
 	n.feeds = &feeds{config: c}

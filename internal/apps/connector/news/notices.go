@@ -54,11 +54,13 @@ func (n *notices) take(r *http.Request, provider registry.ID) (status int, wait 
 	if n.vaults.wake(provider) {
 		return http.StatusAccepted, 0
 	}
+
 	now := time.Now()
 	wait = n.bySender.Take(n.config.Clients.Source(r), 1, now)
 	if wait == 0 {
 		wait = n.total.Take(struct{}{}, 1, now)
 	}
+
 	switch {
 	case wait > 0:
 		status = http.StatusTooManyRequests

@@ -38,6 +38,7 @@ func newOffers(c Config, n *notices) (*offers, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot use the connector's address: %w", err)
 	}
+
 	o := &offers{config: c, notices: n, byID: map[string]Offer{}, path: address.EscapedPath()}
 	var listings []grant.Listing
 	for _, offer := range c.Offers {
@@ -54,6 +55,7 @@ func newOffers(c Config, n *notices) (*offers, error) {
 		offer.RedirectURI = base + pathAccepted + offer.ID
 		listings = append(listings, offer.Listing)
 	}
+
 	if o.published, err = c.Company.Publish(listings...); err != nil {
 		return nil, fmt.Errorf("offers: %w", err)
 	}

@@ -91,6 +91,7 @@ func (v *vaults) read(ctx context.Context, provider registry.ID, wanted <-chan s
 			customers.Sleep(ctx, wait)
 			continue
 		}
+
 		var retry <-chan time.Time
 		switch more, err := v.fetch(ctx, provider); {
 		case err == nil && more:
@@ -102,6 +103,7 @@ func (v *vaults) read(ctx context.Context, provider registry.ID, wanted <-chan s
 			retry = time.After(time.Second << failed)
 			failed++
 		}
+
 		select {
 		case <-wanted:
 		case <-retry:
@@ -116,6 +118,7 @@ func (v *vaults) fetch(ctx context.Context, provider registry.ID) (more bool, er
 	if err != nil {
 		return false, err
 	}
+
 	v.counts.fetches.Add(1)
 	news, more, err := v.page(ctx, provider, row.Cursor)
 	if err == nil && (news.Next != news.After || news.Reset) {
@@ -129,6 +132,7 @@ func (v *vaults) fetch(ctx context.Context, provider registry.ID) (more bool, er
 	if ctx.Err() != nil {
 		return false, ctx.Err()
 	}
+
 	if err != nil {
 		v.counts.fetchFailures.Add(1)
 	}
@@ -138,6 +142,7 @@ func (v *vaults) fetch(ctx context.Context, provider registry.ID) (more bool, er
 	case changed && err == nil:
 		v.config.Log.Info("a vault's change feed is readable again after a failure", "provider", provider)
 	}
+
 	if row.Standing == "" {
 		v.stand(ctx, provider)
 	}
@@ -152,6 +157,7 @@ func (v *vaults) page(ctx context.Context, provider registry.ID, after string) (
 	if page.Forged != nil {
 		v.config.Log.Warn("a vault lists a receipt without a valid signature of its provider", "provider", provider)
 	}
+
 	news := customers.News{After: after, Next: page.Next, Changed: page.Changed, Reset: page.Reset, Origins: page.Origins}
 	for _, r := range page.Receipts {
 		if r.Void {

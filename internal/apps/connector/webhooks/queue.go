@@ -76,12 +76,14 @@ func (q *queue) run(ctx context.Context) {
 	for range retryWorkers {
 		workers.Go(func() { q.work(ctx, &q.retry, retryPause) })
 	}
+
 	<-ctx.Done()
 	q.mu.Lock()
 	q.first.added.Broadcast()
 	q.retry.added.Broadcast()
 	q.mu.Unlock()
 	workers.Wait()
+
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for _, l := range q.lines {
@@ -123,6 +125,7 @@ func (q *queue) next(ctx context.Context, from *ready) (*line, string) {
 func (q *queue) settle(l *line, taken bool, wait time.Duration) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+
 	switch {
 	case !taken:
 		if l.failures == 0 {

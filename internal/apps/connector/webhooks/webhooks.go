@@ -79,6 +79,7 @@ func New(store *customers.Store, c Config) (*Sender, error) {
 		t.MaxIdleConnsPerHost = firstWorkers + retryWorkers
 		c.Transport = t
 	}
+
 	s := &Sender{store: store, client: &http.Client{Transport: c.Transport, Timeout: timeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}}
 	for _, a := range store.Applications() {
@@ -96,6 +97,7 @@ func New(store *customers.Store, c Config) (*Sender, error) {
 			return nil, fmt.Errorf("application %s: the webhook's secret must be %s and at least %d random bytes in base64, "+
 				`such as those of "openssl rand -base64 32"`, a.ID, secretPrefix, minSecret)
 		}
+
 		s.endpoints = append(s.endpoints, &endpoint{application: a.ID, url: a.WebhookURL, signers: signers,
 			outbox: store.Outbox(a.ID), client: s.client, log: cmp.Or(c.Log, slog.New(slog.DiscardHandler))})
 	}
@@ -136,9 +138,11 @@ func (e *endpoint) run(ctx context.Context, store *customers.Store) {
 	q := newQueue(e.deliver)
 	e.queue.Store(q)
 	defer e.queue.Store(nil)
+
 	var workers sync.WaitGroup
 	defer workers.Wait()
 	workers.Go(func() { q.run(ctx) })
+
 	after := ""
 	store.Watch(ctx, func() {
 		for {
@@ -165,6 +169,7 @@ func (e *endpoint) deliver(ctx context.Context, id string) (done bool, wait time
 		e.delivered.Add(1)
 		err = e.outbox.Taken(context.WithoutCancel(ctx), id)
 	}
+
 	if err != nil && ctx.Err() == nil {
 		e.failed.Add(1)
 		now := time.Now().Unix()
@@ -182,6 +187,7 @@ func (e *endpoint) post(ctx context.Context, event customers.Event) (wait time.D
 	if err != nil {
 		return 0, err
 	}
+
 	now := time.Now() // of this attempt: receivers refuse an old one
 	signatures := make([]string, len(e.signers))
 	for i, signer := range e.signers {
@@ -189,6 +195,7 @@ func (e *endpoint) post(ctx context.Context, event customers.Event) (wait time.D
 			return 0, err
 		}
 	}
+
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, e.url, bytes.NewReader(body))
 	if err != nil {
 		return 0, err
@@ -197,6 +204,7 @@ func (e *endpoint) post(ctx context.Context, event customers.Event) (wait time.D
 	r.Header.Set(standardwebhooks.HeaderWebhookID, event.ID)
 	r.Header.Set(standardwebhooks.HeaderWebhookTimestamp, strconv.FormatInt(now.Unix(), 10))
 	r.Header.Set(standardwebhooks.HeaderWebhookSignature, strings.Join(signatures, " "))
+
 	answer, err := e.client.Do(r)
 	if err != nil {
 		return 0, cmp.Or(errors.Unwrap(err), err) // without the URL, which may have a secret
