@@ -98,7 +98,10 @@ func (r *Reader) Next() (err error) {
 			return errors.Join(ErrDamaged, err)
 		}
 	}
-	if r.Key, r.Value = string(parts[0]), parts[1]; r.Kind == End && !bytes.Equal(r.Value, r.sum.Sum(nil)) {
+
+	r.Key = string(parts[0])
+	r.Value = parts[1]
+	if r.Kind == End && !bytes.Equal(r.Value, r.sum.Sum(nil)) {
 		return ErrDamaged
 	}
 	r.sum.Write(head(r.Kind, r.Key, r.Value))

@@ -46,9 +46,11 @@ func JSON(text []byte) ([]byte, error) {
 		return nil, errors.New("the input is empty: expected JSON")
 	}
 	for values := jsontext.NewDecoder(bytes.NewBuffer(text)); ; {
-		if _, err := values.ReadValue(); err == io.EOF {
+		_, err := values.ReadValue()
+		if err == io.EOF {
 			return text, nil
-		} else if err != nil {
+		}
+		if err != nil {
 			return nil, explain(text, err)
 		}
 	}
@@ -58,12 +60,13 @@ func JSON(text []byte) ([]byte, error) {
 // unusual space becomes an ordinary one also in strings. Invisible marks stay there, since some words are spelled with
 // them. The error names the line.
 func Unmarshal(text []byte, v any) error {
-	text, err := JSON(bytes.Map(func(r rune) rune {
+	plain := bytes.Map(func(r rune) rune {
 		if unicode.Is(unicode.Zs, r) {
 			return ' '
 		}
 		return r
-	}, text))
+	}, text)
+	text, err := JSON(plain)
 	if err != nil {
 		return err
 	}

@@ -57,7 +57,9 @@ func Nearest(typed string, valid []string) (near []string) {
 		if slips := distance(word, name); slips <= max(1, len(word)/3) && slips < len(word) {
 			rank = 2 * slips
 		}
-		if len(word) >= 2 && strings.HasPrefix(name, word) || len(name) >= 3 && strings.HasPrefix(word, name) {
+		typedPrefix := len(word) >= 2 && strings.HasPrefix(name, word)
+		typedMore := len(name) >= 3 && strings.HasPrefix(word, name)
+		if typedPrefix || typedMore {
 			rank = min(rank, begins)
 		} else if len(word) >= 4 && strings.Contains(name, word) {
 			rank = min(rank, contains)
@@ -92,7 +94,8 @@ func distance(a, b string) int {
 				replaced++
 			}
 			row[j+1] = min(replaced, above[j+1]+1, row[j]+1)
-			if i > 0 && j > 0 && a[i] == b[j-1] && a[i-1] == b[j] {
+			hasNeighbours := i > 0 && j > 0
+			if hasNeighbours && a[i] == b[j-1] && a[i-1] == b[j] {
 				row[j+1] = min(row[j+1], before[j-1]+1)
 			}
 		}

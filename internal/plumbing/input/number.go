@@ -45,7 +45,10 @@ var days = regexp.MustCompile(`^p?(\d{0,4}) ?(|d|days?|w|weeks?)$`)
 // text is only trimmed, so that the parser refuses it. Months and years have no one length.
 func Days(typed string) string {
 	m := days.FindStringSubmatch(lower(spaced(typed)))
-	if m == nil || m[1] == "" && m[2] != "day" && m[2] != "week" {
+	if m == nil {
+		return Trim(typed)
+	}
+	if m[1] == "" && m[2] != "day" && m[2] != "week" {
 		return Trim(typed)
 	}
 	n, err := strconv.Atoi(m[1])

@@ -83,7 +83,8 @@ func Size(typed string) (int64, error) {
 		return 0, fmt.Errorf("the size %s is ambiguous: expected %s%[3]sB or %[2]s%[3]siB", m[2], m[1], strings.ToUpper(m[2]))
 	}
 	n, fits := whole(times(m[1], unit))
-	if !fits || unit == 0 || unit == 1 && strings.Contains(m[1], ".") {
+	partOfByte := unit == 1 && strings.Contains(m[1], ".")
+	if !fits || unit == 0 || partOfByte {
 		return 0, errSize
 	}
 	return n, nil

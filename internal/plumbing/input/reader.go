@@ -141,7 +141,8 @@ func (l *lines) Transform(dst, src []byte, atEOF bool) (written, read int, err e
 			if !atEOF && !utf8.FullRune(src[read:]) {
 				return written, read, transform.ErrShortSrc
 			}
-			if r, size = utf8.DecodeRune(src[read:]); size == 1 {
+			r, size = utf8.DecodeRune(src[read:])
+			if size == 1 {
 				r = charmap.Windows1252.DecodeByte(src[read])
 				if l.guessed == 0 {
 					l.guessed = l.ended + 1
@@ -154,15 +155,17 @@ func (l *lines) Transform(dst, src []byte, atEOF bool) (written, read int, err e
 		case r == '\n' && l.afterCR, r == '\ufeff' && !l.within:
 		case r == '\n', r == '\r':
 			dst[written] = '\n'
-			written = written + 1
-			l.ended = l.ended + 1
+			written++
+			l.ended++
 			l.within = false
 		default:
 			written += utf8.EncodeRune(dst[written:], r)
 			l.within = true
 		}
-		l.loneCR = l.loneCR || l.afterCR && r != '\n' && r != '\r'
-		read = read + size
+		if l.afterCR && r != '\n' && r != '\r' {
+			l.loneCR = true
+		}
+		read += size
 		l.afterCR = r == '\r'
 	}
 	return written, read, nil

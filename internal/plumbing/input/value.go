@@ -68,7 +68,11 @@ func ID(typed string) (registry.ID, error) {
 	if strings.HasSuffix(text, "…") || strings.Contains(typed, "...") {
 		return "", registry.Errorf(registry.Invalid, "identifier %.80q is cut short: %s in full", typed, expected)
 	}
-	foreign := func(r rune) bool { return r != ':' && (r < 'a' || r > 'z') && (r < '0' || r > '9') }
+	foreign := func(r rune) bool {
+		letter := r >= 'a' && r <= 'z'
+		digit := r >= '0' && r <= '9'
+		return r != ':' && !letter && !digit
+	}
 	if stray := Stray(text, foreign); stray != "" && (strings.HasPrefix(text, "did:dcann:") || len(text) >= 69) {
 		return "", registry.Errorf(registry.Invalid, "identifier %.80q has %s: %s", text, stray, expected)
 	}

@@ -33,7 +33,8 @@ func parseJWK(text []byte) (Key, error) {
 	}
 	if len(k.Keys) > 1 {
 		return Key{}, errSeveral
-	} else if len(k.Keys) == 1 {
+	}
+	if len(k.Keys) == 1 {
 		k = k.Keys[0]
 	}
 	x := coordinate(k.X)
@@ -50,14 +51,16 @@ func parseJWK(text []byte) (Key, error) {
 			private = ed25519.NewKeyFromSeed(d)
 		}
 	case k.Type == "EC" && k.Curve == "P-256":
-		if public, err = ecdsa.ParseUncompressedPublicKey(elliptic.P256(), slices.Concat([]byte{4}, x, y)); err == nil && d != nil {
+		public, err = ecdsa.ParseUncompressedPublicKey(elliptic.P256(), slices.Concat([]byte{4}, x, y))
+		if err == nil && d != nil {
 			private, err = ecdsa.ParseRawPrivateKey(elliptic.P256(), d)
 		}
 	default:
 		return Key{}, fmt.Errorf("the JSON file is not a supported key (JWK), as it has kty %.12q and crv %.12q: %s",
 			k.Type, k.Curve, expectedKind)
 	}
-	if err != nil || x == nil || d == nil && k.D != "" {
+	badPrivate := d == nil && k.D != ""
+	if err != nil || x == nil || badPrivate {
 		return Key{}, errDamagedJWK
 	}
 	stated, err := fromPublic(public)

@@ -47,7 +47,8 @@ func Parse(file []byte) (Key, error) {
 	if err != nil {
 		return Key{}, err
 	}
-	switch text = bytes.TrimSpace(input.PlainSpaces(text)); {
+	text = bytes.TrimSpace(input.PlainSpaces(text))
+	switch {
 	case len(text) == 0:
 		return Key{}, errors.New("the file is empty: expected a key")
 	case text[0] == '{':
@@ -104,7 +105,8 @@ func parsePEM(text []byte) (Key, error) {
 				err = ErrSealed
 			}
 			return public, err
-		} else if err != nil {
+		}
+		if err != nil {
 			return Key{}, errors.New("the OpenSSH key is damaged or of an unsupported type: " + expectedKind)
 		}
 		return fromPrivate(key)

@@ -23,7 +23,8 @@ type Clients struct {
 // Source returns the source for which r is counted. Every request calls it, so it parses little in the usual
 // case: a program on this machine, and no trusted proxies.
 func (c *Clients) Source(r *http.Request) Source {
-	if !c.LoopbackToo && len(c.Proxies) == 0 && isLoopback(r.RemoteAddr) && forItself(r) {
+	mayExempt := !c.LoopbackToo && len(c.Proxies) == 0
+	if mayExempt && isLoopback(r.RemoteAddr) && forItself(r) {
 		return Source{Exempt: true}
 	}
 	addr, local := c.Address(r)
@@ -78,7 +79,8 @@ func (c *Clients) Address(r *http.Request) (addr netip.Addr, local bool) {
 			if !ok {
 				return netip.Addr{}, false
 			}
-			if addr = seen; !c.trusted(addr) {
+			addr = seen
+			if !c.trusted(addr) {
 				return addr, false
 			}
 		}

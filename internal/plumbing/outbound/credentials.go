@@ -13,7 +13,10 @@ const hidden = "xxxxx@"
 // Shown returns a URL for a message, without its credentials. The URL may be malformed.
 func Shown(address string) string {
 	at := strings.LastIndex(address, "@")
-	if u, err := url.Parse(address); at < 0 || err == nil && u.User == nil && u.Opaque == "" {
+	if at < 0 {
+		return address
+	}
+	if u, err := url.Parse(address); err == nil && u.User == nil && u.Opaque == "" {
 		return address
 	}
 	if scheme, _, ok := strings.Cut(address[:at], "://"); ok {

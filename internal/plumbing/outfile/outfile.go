@@ -80,7 +80,8 @@ func (d *Draft) Discard() {
 
 // Commit syncs, closes and checks the draft, and gives it its name. With Keep or SetAside, it returns the name with the time.
 func (d *Draft) Commit(check Check) (dated string, _ error) {
-	verdict, err := d.finish(check, d.file.Sync())
+	unsynced := d.file.Sync()
+	verdict, err := d.finish(check, unsynced)
 	if err != nil {
 		return "", err
 	}
@@ -136,14 +137,16 @@ func SaveIn(root *os.Root, name string, content io.Reader) error {
 	if _, err := root.Lstat(name); !errors.Is(err, fs.ErrNotExist) {
 		unsynced = file.Sync()
 	}
-	if _, err = d.finish(Streamed(unread, Replace), unsynced); err == nil {
-		if err = root.Rename(temporary, name); err == nil {
-			return nil
-		}
-		err = NameError{err}
+
+	if _, err := d.finish(Streamed(unread, Replace), unsynced); err != nil {
+		_ = root.Remove(temporary)
+		return err
 	}
-	_ = root.Remove(temporary)
-	return err
+	if err := root.Rename(temporary, name); err != nil {
+		_ = root.Remove(temporary)
+		return NameError{err}
+	}
+	return nil
 }
 
 // renameToNew fails with fs.ErrExist if the name is taken. A hard link makes that atomic, where the file system has them.

@@ -73,12 +73,14 @@ func giveTree(dir string, to ids, since time.Time, except string) error {
 		return err
 	}
 	defer root.Close()
+
+	isNew := func(info fs.FileInfo) bool { return isRoots(info) && !info.ModTime().Before(since) }
 	return fs.WalkDir(root.FS(), ".", func(path string, _ fs.DirEntry, err error) error {
 		var info fs.FileInfo
 		if err == nil {
 			info, err = root.Lstat(path)
 		}
-		if err == nil && path != except && isRoots(info) && !info.ModTime().Before(since) {
+		if err == nil && path != except && isNew(info) {
 			err = root.Lchown(path, to.uid, to.gid)
 		}
 		if errors.Is(err, fs.ErrNotExist) {

@@ -111,7 +111,10 @@ func (l *callLog) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	began := time.Now()
 	returned := false
 	defer func() {
-		if c.stranger && !l.mayLogStranger() || !c.stranger && r.Method == http.MethodGet && slices.Contains(polled, r.URL.Path) {
+		if c.stranger && !l.mayLogStranger() {
+			return
+		}
+		if !c.stranger && r.Method == http.MethodGet && slices.Contains(polled, r.URL.Path) {
 			return
 		}
 		caller, _ := r.Context().Value(callerKey{}).([]any)

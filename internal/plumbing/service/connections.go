@@ -99,7 +99,8 @@ func (c *Connections) admit(conn tcpConn) (n, away *connection) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if crowd := c.crowdFor(n); crowd != nil {
-		if away = longestWaiting(crowd); away == nil {
+		away = longestWaiting(crowd)
+		if away == nil {
 			c.refused++
 			return nil, nil
 		}

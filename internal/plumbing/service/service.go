@@ -72,7 +72,7 @@ func Open(c Config, log *slog.Logger) (s *Service, err error) {
 		return nil, invalid("the setting 'data' is empty: expected the directory for the server's files")
 	}
 	descriptors, err := CountDescriptors()
-	if err = cmp.Or(c.Validate(), err); err != nil {
+	if err := cmp.Or(c.Validate(), err); err != nil {
 		return nil, err
 	}
 	s = &Service{config: c, log: log}
@@ -122,7 +122,7 @@ func (s *Service) Serve(ctx context.Context, h http.Handler) error {
 		server.HTTP2.MaxConcurrentStreams = 2
 	}
 	listener := net.Listener(s.connections)
-	reload := (<-chan time.Time)(nil)
+	var reload <-chan time.Time
 	if s.cert != nil {
 		listener = tls.NewListener(listener, s.cert.TLSConfig())
 		reload = time.Tick(CertificateEvery)

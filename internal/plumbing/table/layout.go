@@ -58,15 +58,19 @@ func (s sampler) separator(key Column) string {
 				alone++
 			}
 			if len(row.Cells) > 1 {
-				split = split + 1
-				cells = cells + len(row.Cells)
+				split++
+				cells += len(row.Cells)
 			}
 		}
-		if slices.ContainsFunc(sample, Row.several) && held >= alone && held > mostHeld && (separator != " " || best == "") {
+
+		holdsMore := held >= alone && held > mostHeld
+		allowed := separator != " " || best == ""
+		if slices.ContainsFunc(sample, Row.several) && holdsMore && allowed {
 			best = separator
 			mostHeld = held
 		}
-		if separator != " " && held+alone == 0 && 2*split > len(sample) && cells > mostCells {
+		splitsMore := 2*split > len(sample) && cells > mostCells
+		if separator != " " && held+alone == 0 && splitsMore {
 			widest = separator
 			mostCells = cells
 		}
@@ -87,7 +91,8 @@ func locate(sample []Row, key Column, list bool) (column int, header Row, err er
 		return sample
 	}
 	if key.Told != "" {
-		if column, header, err = key.told(sample); err == nil && header.Cells == nil {
+		column, header, err = key.told(sample)
+		if err == nil && header.Cells == nil {
 			header = key.header(above(column), column, list)
 		}
 		return column, header, err
@@ -138,8 +143,12 @@ func (c Column) header(rows []Row, column int, list bool) (best Row) {
 		cell := row.Cell(column)
 		numbers := false
 		for i := range row.Cells {
-			numbers = numbers || number.MatchString(row.Cell(i)) && number.MatchString(data.Cell(i))
+			if number.MatchString(row.Cell(i)) && number.MatchString(data.Cell(i)) {
+				numbers = true
+			}
 		}
+		firstTitle := best.Cells == nil && !row.several()
+		wider := cell != "" && row.extent() > best.extent()
 		switch {
 		case c.Holds(cell), strings.Count(cell, ":") > 1: // a value, or what is left of one
 		case list:
@@ -147,11 +156,11 @@ func (c Column) header(rows []Row, column int, list bool) (best Row) {
 				best = row
 			}
 		case numbers && (best.several() || !named(row)): // a header has words above numbers
-		case !best.several() && (cell != "" || best.Cells == nil && !row.several()):
+		case !best.several() && (cell != "" || firstTitle):
 			if row.several() || named(row) || best.Cells == nil {
 				best = row
 			}
-		case cell != "" && row.extent() > best.extent() && (named(row) || !named(best)):
+		case wider && (named(row) || !named(best)):
 			best = row // the earlier one is a title of several cells
 		}
 	}
@@ -199,11 +208,12 @@ func (c Column) choose(headers map[int]Row) (int, error) {
 // told returns the column that the user has named, with its header if that is how.
 func (c Column) told(sample []Row) (column int, header Row, err error) {
 	told := input.Trim(c.Told)
+	byName := !number.MatchString(told) && !isLetter(told)
 	var widest Row
 	for _, row := range sample {
 		is := func(cell string) bool { return strings.EqualFold(input.Trim(cell), told) }
 		at := slices.IndexFunc(row.Cells, is)
-		if at >= 0 && header.filled() < 2 && !number.MatchString(told) && !isLetter(told) {
+		if byName && at >= 0 && header.filled() < 2 {
 			column = at
 			header = row
 			if slices.ContainsFunc(row.Cells[at+1:], is) {

@@ -116,7 +116,8 @@ func (o *Output) skip(text []byte, size int64, next func() (Row, error)) error {
 		row, err := next()
 		if err == io.EOF {
 			break
-		} else if err != nil {
+		}
+		if err != nil {
 			return err
 		}
 		o.add(row)
@@ -137,8 +138,11 @@ func (o *Output) Save(rows []Row, counts map[string]int) (err error) {
 	for _, row := range rows {
 		o.add(row)
 	}
-	o.Rows, o.Sum, o.Counts = o.Rows+len(rows), o.sum.Sum(nil), counts
-	if o.Bytes, err = o.file.Seek(0, io.SeekCurrent); err != nil || o.Rows == 0 {
+	o.Rows += len(rows)
+	o.Sum = o.sum.Sum(nil)
+	o.Counts = counts
+	o.Bytes, err = o.file.Seek(0, io.SeekCurrent)
+	if err != nil || o.Rows == 0 {
 		return err
 	}
 	if err := o.file.Sync(); err != nil {

@@ -111,10 +111,12 @@ func (r *rows) quoted(text string, room *int) (cell, rest string, more bool, err
 		switch {
 		case !found:
 			var cut bool
-			if rest, cut, err = r.readLine(max(*room, 0)); err != nil && err != io.EOF {
+			rest, cut, err = r.readLine(max(*room, 0))
+			if err != nil && err != io.EOF {
 				return "", "", false, err
 			}
-			if *room -= len(rest) + 1; cut || *room < 0 || err != nil {
+			*room -= len(rest) + 1
+			if cut || *room < 0 || err != nil {
 				return "", "", false, unclosed(began)
 			}
 			content.WriteByte('\n')

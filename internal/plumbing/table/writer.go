@@ -47,7 +47,8 @@ func (w *Writer) Write(cells, added []string) error {
 			row = append(row, "")
 		}
 	}
-	row = append(append(row, added...), cells[min(len(cells), len(w.names)):]...)
+	row = append(row, added...)
+	row = append(row, cells[min(len(cells), len(w.names)):]...)
 	for i, cell := range row {
 		if w.Escape != nil {
 			cell = w.Escape(cell)

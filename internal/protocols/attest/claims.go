@@ -20,7 +20,8 @@ func Claims(kind grant.LinkKind, known map[string]any, now time.Time) (claims ma
 	for _, name := range kind.Claims() {
 		value, ok := known[name]
 		if !ok || value == nil {
-			if value = derived(name, known, claims, now); value == nil {
+			value = derived(name, known, claims, now)
+			if value == nil {
 				continue
 			}
 		}
@@ -83,7 +84,8 @@ func tidy(name string, value any, now time.Time) any {
 	if parts, ok := value.(map[string]any); ok && name == "address" {
 		parts = maps.Clone(parts)
 		for part, text := range parts {
-			if parts[part] = tidy("", text, now); text == nil || parts[part] == "" || !slices.Contains(AddressParts, part) {
+			parts[part] = tidy("", text, now)
+			if text == nil || parts[part] == "" || !slices.Contains(AddressParts, part) {
 				delete(parts, part)
 			}
 		}
@@ -93,7 +95,8 @@ func tidy(name string, value any, now time.Time) any {
 	if !ok {
 		return value
 	}
-	switch text = lineEnds.ReplaceAllString(strings.TrimSpace(text), ", "); name {
+	text = lineEnds.ReplaceAllString(strings.TrimSpace(text), ", ")
+	switch name {
 	case "phone_number":
 		text = separator.Replace(trunkZero.ReplaceAllString(input.Token(text), ""))
 		if rest, international := strings.CutPrefix(text, "00"); international {

@@ -61,10 +61,14 @@ type Answer struct {
 // OnLoopback reports whether a browser takes an address for an http URL, without a fragment, on its own machine.
 func OnLoopback(address string) bool {
 	u, err := url.Parse(address)
+	if err != nil || u.Scheme != "http" || u.User != nil {
+		return false
+	}
 	odd := func(c rune) bool { return c <= ' ' || c > '~' || strings.ContainsRune(`\#"<>`, c) }
-	if err != nil || u.Scheme != "http" || u.User != nil || len(address) > grant.MaxURL || strings.ContainsFunc(address, odd) {
+	if len(address) > grant.MaxURL || strings.ContainsFunc(address, odd) {
 		return false
 	}
 	host := u.Hostname()
-	return host == "127.0.0.1" || host == "::1" || host == "localhost" || strings.HasSuffix(host, ".localhost")
+	byNumber := host == "127.0.0.1" || host == "::1"
+	return byNumber || host == "localhost" || strings.HasSuffix(host, ".localhost")
 }

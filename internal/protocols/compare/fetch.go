@@ -40,7 +40,8 @@ func Fetch(ctx context.Context, transport http.RoundTripper, id registry.ID, com
 		if o := line.Offer; o == nil || o.Terms == nil || o.Terms.URI != URL(domain, PathQuestions) {
 			continue
 		}
-		if refusal = line.Err; refusal == nil {
+		refusal = line.Err
+		if refusal == nil {
 			c.Offer = line.Offer
 			break
 		}
@@ -52,7 +53,8 @@ func Fetch(ctx context.Context, transport http.RoundTripper, id registry.ID, com
 	if err != nil {
 		return nil, err
 	}
-	if c.Questions, err = ParseQuestions(text); err == nil && c.Questions.Digest != c.Offer.Terms.S256 {
+	c.Questions, err = ParseQuestions(text)
+	if err == nil && c.Questions.Digest != c.Offer.Terms.S256 {
 		err = registry.Errorf(registry.Unverifiable, "%s serves comparison questions that differ from those named in its offer",
 			company.Record.Name)
 	}

@@ -107,7 +107,8 @@ func (q *Questions) check() error {
 		return invalid("the field 'by', which groups the members, has %d questions: expected 1 to %d", len(q.By), MaxBy)
 	}
 	for name := range q.By {
-		if !registry.ValidLabel(name) || name == Value || name == "questions" || name == "title" {
+		reserved := name == Value || name == "questions" || name == "title"
+		if !registry.ValidLabel(name) || reserved {
 			return invalid("the field 'by' has the invalid question name %.40q: use only a-z, 0-9 and -; the names 'value', "+
 				"'questions' and 'title' are reserved",
 				name)
@@ -119,7 +120,8 @@ func (q *Questions) check() error {
 			return invalid("%s has %d edges (range boundaries): expected 2 to %d", name, len(e), MaxRanges)
 		}
 		for i, n := range e {
-			if n < -maxEdge || n > maxEdge || i > 0 && n <= e[i-1] {
+			ascending := i == 0 || n > e[i-1]
+			if n < -maxEdge || n > maxEdge || !ascending {
 				return invalid("the question %s has an invalid edge (range boundary), %d: "+
 					"expected ascending numbers of at most 15 digits", name, n)
 			}

@@ -38,7 +38,8 @@ rows:
 			d.Size += t.Counts[row*len(t.Edges)+v]
 		}
 	}
-	d.SizeError, d.CountError = errorOf(d.rows*len(t.Edges)), errorOf(d.rows)
+	d.SizeError = errorOf(d.rows * len(t.Edges))
+	d.CountError = errorOf(d.rows)
 	return d
 }
 
@@ -63,7 +64,8 @@ func (d Distribution) Rank(value int) *Rank {
 	high, highError := d.share(value + 1)
 	percent := func(p float64) int { return int(min(max(p, 0), 100)) }
 	r := &Rank{Percent: percent(math.Floor((low+high)/2 + 0.5))}
-	r.Low, r.High = min(percent(math.Floor(low-lowError)), r.Percent), max(percent(math.Ceil(high+highError)), r.Percent)
+	r.Low = min(percent(math.Floor(low-lowError)), r.Percent)
+	r.High = max(percent(math.Ceil(high+highError)), r.Percent)
 	return r
 }
 

@@ -104,19 +104,22 @@ func (q *Questions) VerifyTable(text string, coalition registry.ID, record *regi
 		return nil, invalid("the table: %v", err)
 	}
 	t := &Table{Questions: q, Period: c.Period, Iat: c.Iat}
+	knownFormat := m.Header().Typ == TypTable && c.V == 1 && c.Epsilon == epsilon
+	sameQuestions := c.ID == q.ID && c.Questions == q.Digest
+	sameRanges := slices.Equal(c.Edges, q.Edges) && maps.EqualFunc(c.By, q.By, slices.Equal)
 	switch {
-	case m.Header().Typ != TypTable || c.V != 1 || c.Epsilon != epsilon || c.Iat <= 0 || !periodPattern.MatchString(c.Period):
+	case !knownFormat || c.Iat <= 0 || !periodPattern.MatchString(c.Period):
 		return nil, invalid("the comparison table is malformed: expected the fields typ %s, v 1, epsilon %s, iat and a period",
 			TypTable, epsilon)
-	case c.Iss != coalition || c.ID != q.ID || c.Questions != q.Digest || !slices.Equal(c.Edges, q.Edges) ||
-		!maps.EqualFunc(c.By, q.By, slices.Equal):
+	case c.Iss != coalition || !sameQuestions || !sameRanges:
 		return nil, invalid("the comparison table is from another coalition, or for other questions")
 	case !t.flatten(c.Counts, q.Names()):
 		return nil, invalid("the comparison table's field 'counts' is invalid: expected a whole number for each of the %d cells",
 			q.Cells())
 	}
 	for _, k := range record.Keys {
-		if m.Header().Kid != string(coalition)+"#"+k.ID || !k.Has(registry.UseSign) || k.Retired != nil && *k.Retired <= c.Iat {
+		retired := k.Retired != nil && *k.Retired <= c.Iat
+		if m.Header().Kid != string(coalition)+"#"+k.ID || !k.Has(registry.UseSign) || retired {
 			continue
 		}
 		if key, err := jws.ParseMultikey(string(k.Key)); err == nil && m.Verify(key) == nil {

@@ -128,8 +128,11 @@ func (c *Collector) follow(ctx context.Context, country registry.Country) {
 		ids, err := c.source.Recipients(ctx, country)
 		if err == nil {
 			c.keepOnly(country, ids)
-		} else if next = time.After(min(c.refresh, retryAfter)); !failing && ctx.Err() == nil {
-			c.log.Warn("a country's companies could not be listed", "country", country, "error", err)
+		} else {
+			next = time.After(min(c.refresh, retryAfter))
+			if !failing && ctx.Err() == nil {
+				c.log.Warn("a country's companies could not be listed", "country", country, "error", err)
+			}
 		}
 		failing = err != nil
 		for _, id := range ids {
@@ -181,7 +184,8 @@ func (c *Collector) ask(ctx context.Context, id registry.ID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.busy, id)
-	switch old = c.held[id]; {
+	old = c.held[id]
+	switch {
 	case now == nil || len(now.Offers) == 0:
 		delete(c.held, id)
 		if old != nil {
@@ -204,8 +208,9 @@ func (c *Collector) fetch(ctx context.Context, id registry.ID, old *held) (_ *he
 		return old, "unproved"
 	case party.Unproved != nil:
 		return nil, "unproved"
-	case party.Record == nil || party.Standing != registry.OrgActive || !party.Record.HasRole(registry.RoleRecipient) ||
-		party.Record.Domain == "":
+	case party.Record == nil || party.Standing != registry.OrgActive:
+		return nil, "none"
+	case !party.Record.HasRole(registry.RoleRecipient) || party.Record.Domain == "":
 		return nil, "none"
 	}
 	h := &held{fetched: time.Now(),
@@ -214,7 +219,8 @@ func (c *Collector) fetch(ctx context.Context, id registry.ID, old *held) (_ *he
 	if err != nil {
 		c.log.Debug("a company gives no offers", "error", err)
 	}
-	switch result = "ok"; {
+	result = "ok"
+	switch {
 	case errors.Is(err, registry.NotFound):
 		return nil, "none"
 	case errors.Is(err, registry.Unavailable) && old == nil:
@@ -223,7 +229,8 @@ func (c *Collector) fetch(ctx context.Context, id registry.ID, old *held) (_ *he
 		h.fetched = old.fetched
 		result = "unreachable"
 		for _, text := range old.Offers {
-			file = append(append(file, text...), '\n')
+			file = append(file, text...)
+			file = append(file, '\n')
 		}
 	case err != nil:
 		return nil, "refused"

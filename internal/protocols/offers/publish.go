@@ -46,7 +46,8 @@ func (c *Collector) inForce(now time.Time) (companies []Company, until time.Time
 	ends := []time.Time{now.Add(outage)}
 	for _, h := range all {
 		company := h.Company
-		company.Offers, ends = nil, append(ends, h.fetched.Add(c.refresh+outage))
+		company.Offers = nil
+		ends = append(ends, h.fetched.Add(c.refresh+outage))
 		for i, text := range h.Offers {
 			if now.Before(h.expires[i]) {
 				company.Offers = append(company.Offers, text)
@@ -79,9 +80,9 @@ func limited(companies []Company, most, bytes int) List {
 				list.Omitted++
 				continue
 			}
-			taken[i] = taken[i] + 1
-			most = most - 1
-			bytes = bytes - size
+			taken[i]++
+			most--
+			bytes -= size
 		}
 	}
 	for i, company := range companies {

@@ -59,7 +59,9 @@ func Rank(all []Listed, tags []string, wishes []Wish, today time.Time) []Ranked 
 				r.Tags = append(r.Tags, tags[i])
 			}
 		}
-		if r.worth, r.group = worth(o); r.group != "" {
+
+		r.worth, r.group = worth(o)
+		if r.group != "" {
 			uses[r.group]++
 		}
 		ranked[i] = r
@@ -84,7 +86,8 @@ func worth(o Listed) (_ *big.Int, currency string) {
 	whole, fraction, _ := strings.Cut(c.Amount, ".")
 	amount, _ := new(big.Int).SetString(whole+(fraction + "0000")[:4], 10) // grant.ParseOffer has checked it
 	if period, err := registry.ParseDays(c.Per); err == nil {
-		amount.Quo(amount.Mul(amount, big.NewInt(int64(o.Life))), big.NewInt(int64(period)))
+		amount.Mul(amount, big.NewInt(int64(o.Life)))
+		amount.Quo(amount, big.NewInt(int64(period)))
 	}
 	if amount.Sign() == 0 { // or a promise of nothing would come before each discount
 		return amount, ""

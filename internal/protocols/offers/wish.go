@@ -43,7 +43,8 @@ func NewWish(text, until string, today time.Time) (Wish, error) {
 	if until == "" {
 		return w, nil
 	}
-	switch w.Until = lastDay(until, today); {
+	w.Until = lastDay(until, today)
+	switch {
 	case w.Until == "":
 		return w, registry.Errorf(registry.Invalid, "invalid end date %.40q: expected a day such as 2027-03-15, "+
 			"or a month such as March", until)

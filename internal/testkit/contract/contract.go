@@ -120,7 +120,8 @@ func (c *File) checkBody(response string, answer *http.Response) (err error) {
 	}
 	for values := json.NewDecoder(bytes.NewReader(body)); err == nil && values.More(); {
 		var v any
-		if err = values.Decode(&v); err == nil {
+		err = values.Decode(&v)
+		if err == nil {
 			err = c.validate(response+"/content"+member(mediaType)+"/schema", v)
 		}
 	}

@@ -143,7 +143,10 @@ func (w *World) publish(change func()) {
 	w.seal()
 }
 
-func (w *World) seal() { w.view, w.sealed = w.registry.Seal(), time.Now() }
+func (w *World) seal() {
+	w.view = w.registry.Seal()
+	w.sealed = time.Now()
+}
 
 // Now is the clock of the registry and of all gates.
 func (w *World) Now() time.Time {

@@ -46,6 +46,7 @@ func (l *Ledger) enter(op registry.OpID, position uint64) (string, bool) {
 	case taken && other != op:
 		return fmt.Sprintf("position %d holds %s and %s", position, other, op), false
 	}
-	l.of[op], l.at[position] = position, op
+	l.of[op] = position
+	l.at[position] = op
 	return "", true
 }

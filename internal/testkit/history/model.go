@@ -125,12 +125,15 @@ func (s *Subject) operations() []porcupine.Operation {
 	}
 	open := s.open()
 	for i, e := range s.Events {
-		if e.Action == Read && (e.Level != wire.Linearizable || !e.shows()) || e.Action == Submit && e.Outcome == Unknown && !open[i] {
+		unjudgedRead := e.Action == Read && (e.Level != wire.Linearizable || !e.shows())
+		needlessWrite := e.Action == Submit && e.Outcome == Unknown && !open[i]
+		if unjudgedRead || needlessWrite {
 			continue
 		}
 		client := e.Client
 		if e.Outcome == Unknown { // as a client of its own: the real one made other calls meanwhile
-			client, fresh = fresh, fresh+1
+			client = fresh
+			fresh++
 		}
 		ops = append(ops, porcupine.Operation{
 			ClientId: client, Call: int64(e.Call), Return: int64(e.Return),

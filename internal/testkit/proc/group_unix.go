@@ -34,7 +34,8 @@ func startInGroup(cmd *exec.Cmd) (kill func(), err error) {
 	cmd.SysProcAttr.Setpgid = true
 	cmd.SysProcAttr.Pgid = leader.Process.Pid
 	// Some servers signal their whole group, so the shell must ignore that before cmd starts.
-	if _, err = trapped.Read(make([]byte, 1)); err == nil {
+	_, err = trapped.Read(make([]byte, 1))
+	if err == nil {
 		err = cmd.Start()
 	}
 	if err != nil {

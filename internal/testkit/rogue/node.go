@@ -19,7 +19,7 @@ import (
 // ServeHTTP answers as a node does for checkpoint, tiles and bundles.
 func (v View) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	typ := wire.TypeJSON
-	body := []byte(nil)
+	var body []byte
 	path := r.URL.Path
 	tile, noTile := merkle.ParseTile(path[1:])
 	switch {
@@ -46,7 +46,8 @@ func (v View) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			body = merkle.AppendEntry(body, leaf)
 		}
 	default:
-		typ, body = wire.TypeTile, Must(v.Tile(tile))[:32*tile.Width]
+		typ = wire.TypeTile
+		body = Must(v.Tile(tile))[:32*tile.Width]
 	}
 	w.Header().Set("Content-Type", typ)
 	_, _ = w.Write(body)

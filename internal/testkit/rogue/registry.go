@@ -60,7 +60,8 @@ func New() *Registry {
 		key: testkit.Key(), listed: testkit.Key(), LogKey: testkit.Key(), subjects: map[merkle.Key]subject{},
 	}
 	p := registry.DefaultPolicy(Country)
-	p.Accreditation, p.Iat = r.Accreditation(), r.tick().Unix()
+	p.Accreditation = r.Accreditation()
+	p.Iat = r.tick().Unix()
 	r.enter(merkle.TypePolicy, merkle.PolicyKey(string(Country)), 0, Must(p.Sign(r.key)).Compact())
 
 	r.Vault = r.Create(r.vault("https://vault.example/"))
@@ -78,7 +79,8 @@ func New() *Registry {
 // Fork returns a branch that begins as r is now.
 func (r *Registry) Fork() *Registry {
 	f := *r
-	f.leaves, f.subjects = slices.Clip(r.leaves), maps.Clone(r.subjects)
+	f.leaves = slices.Clip(r.leaves)
+	f.subjects = maps.Clone(r.subjects)
 	return &f
 }
 

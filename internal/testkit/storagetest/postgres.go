@@ -176,7 +176,8 @@ server_round_robin = 1
 server_login_retry = 0
 `), 0o644))
 	cmd := exec.Command(testkit.Tool(t, "pgbouncer"), "ini")
-	cmd.Dir, url = dir, postgresURL("gate", port)
+	cmd.Dir = dir
+	url = postgresURL("gate", port)
 	Must(t, dropRoot(cmd))
 	start(t, cmd, os.Kill, func(ctx context.Context) error { return SQL(ctx, url, "select 1") })
 	return url

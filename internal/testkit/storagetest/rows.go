@@ -119,7 +119,12 @@ func compare(t *testing.T, rng *rand.Rand, r storage.Reader, model map[string]st
 			t.Fatalf("Scan(%q, %q) = %q, want %q", prefix, after, got, want)
 		}
 		value, err := r.Get(after)
-		if is, ok := model[after]; ok && (err != nil || string(value) != is) || !ok && !errors.Is(err, storage.ErrNotFound) {
+		is, ok := model[after]
+		right := errors.Is(err, storage.ErrNotFound)
+		if ok {
+			right = err == nil && string(value) == is
+		}
+		if !right {
 			t.Fatalf("Get(%q) = %q, %v; want %q, present %v", after, value, err, is, ok)
 		}
 	}

@@ -106,7 +106,8 @@ func newDAV(t testing.TB, needed ...string) *dav {
 			t.Logf("the end of error.log:\n%s", log[max(0, len(log)-2000):])
 		}
 	})
-	d.dir, d.address = dir, "127.0.0.1:"+testkit.Port(t)
+	d.dir = dir
+	d.address = "127.0.0.1:" + testkit.Port(t)
 	proc.Output(t, d.command("mkdir", "files"))
 	return d
 }
