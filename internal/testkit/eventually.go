@@ -55,6 +55,7 @@ func Poll(ctx context.Context, patience time.Duration, try func() error) error {
 		if waited > patience {
 			return fmt.Errorf("after %v: %w", patience, err)
 		}
+
 		// The pause grows with the wait and with the cost of a try, so that polling leaves the processors to the servers.
 		pause := min(max(2*time.Millisecond, waited/100, time.Since(tried)), 300*time.Millisecond)
 		select {

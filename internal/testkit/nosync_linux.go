@@ -34,11 +34,13 @@ func skipSyncs() error {
 		{Code: result, K: unix.SECCOMP_RET_ALLOW},
 		{Code: result, K: unix.SECCOMP_RET_ERRNO}, // with the error 0
 	}
+
 	runtime.LockOSThread() // both calls must come from one thread
 	defer runtime.UnlockOSThread()
 	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
 		return err
 	}
+
 	const flags = unix.SECCOMP_FILTER_FLAG_TSYNC | unix.SECCOMP_FILTER_FLAG_SPEC_ALLOW // all threads, at full speed
 	program := &unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}
 	if _, _, err := unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, flags, uintptr(unsafe.Pointer(program))); err != 0 {

@@ -87,6 +87,7 @@ func (r *Reader) Next() (err error) {
 	if r.Kind, err = r.in.ReadByte(); err != nil {
 		return errors.Join(ErrDamaged, err)
 	}
+
 	var parts [2][]byte
 	for i := range parts {
 		n, err := binary.ReadUvarint(r.in)

@@ -45,6 +45,7 @@ func JSON(text []byte) ([]byte, error) {
 	if len(bytes.TrimSpace(text)) == 0 {
 		return nil, errors.New("the input is empty: expected JSON")
 	}
+
 	for values := jsontext.NewDecoder(bytes.NewBuffer(text)); ; {
 		_, err := values.ReadValue()
 		if err == io.EOF {
@@ -70,11 +71,13 @@ func Unmarshal(text []byte, v any) error {
 	if err != nil {
 		return err
 	}
+
 	err = json.Unmarshal(text, v, json.RejectUnknownMembers(true))
 	wrong, ok := errors.AsType[*json.SemanticError](err)
 	if !ok {
 		return explain(text, err)
 	}
+
 	line := lineAt(text, wrong.ByteOffset)
 	member := strings.TrimPrefix(string(wrong.JSONPointer), "/")
 	switch {
@@ -93,6 +96,7 @@ func explain(text []byte, err error) error {
 	if !ok {
 		return err
 	}
+
 	at := min(wrong.ByteOffset, int64(len(text)))
 	r, _ := utf8.DecodeRune(text[at:])
 	cause := fmt.Sprint(wrong.Err)

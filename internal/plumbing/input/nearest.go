@@ -49,6 +49,7 @@ func Nearest(typed string, valid []string) (near []string) {
 	if word == "" || len(word) > 100 {
 		return nil
 	}
+
 	const begins, contains = 3, 5 // ranks between those of one, two and three slips, which count twice
 	best := 7
 	for _, v := range valid {
@@ -64,6 +65,7 @@ func Nearest(typed string, valid []string) (near []string) {
 		} else if len(word) >= 4 && strings.Contains(name, word) {
 			rank = min(rank, contains)
 		}
+
 		if rank < best {
 			best = rank
 			near = nil
@@ -72,6 +74,7 @@ func Nearest(typed string, valid []string) (near []string) {
 			near = append(near, v)
 		}
 	}
+
 	slices.SortFunc(near, func(a, b string) int { return 2*(len(a)-len(b)) + strings.Compare(a, b) })
 	near = slices.Compact(near)
 	return near[:min(len(near), 3)]
@@ -85,6 +88,7 @@ func distance(a, b string) int {
 	for j := range row {
 		row[j] = j
 	}
+
 	for i := range len(a) {
 		before, above, row = above, row, before
 		row[0] = i + 1

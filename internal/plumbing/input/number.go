@@ -51,6 +51,7 @@ func Days(typed string) string {
 	if m[1] == "" && m[2] != "day" && m[2] != "week" {
 		return Trim(typed)
 	}
+
 	n, err := strconv.Atoi(m[1])
 	if err != nil {
 		n = 1 // as in 4/week

@@ -41,6 +41,7 @@ func Duration(typed string) (time.Duration, error) {
 	if rest == "" || thousands.MatchString(rest) {
 		return 0, errDuration
 	}
+
 	sum := new(big.Rat)
 	for rest != "" {
 		m := quantity.FindStringSubmatch(rest)
@@ -57,6 +58,7 @@ func Duration(typed string) (time.Duration, error) {
 		sum.Add(sum, times(m[1], int64(timeUnits[lower(m[2])])))
 		rest = rest[len(m[0]):]
 	}
+
 	n, fits := whole(sum)
 	if !fits {
 		return 0, errors.New("expected a duration of at most 290 years")
@@ -78,10 +80,12 @@ func Size(typed string) (int64, error) {
 	if m == nil || m[0] != text || thousands.MatchString(text) {
 		return 0, errSize
 	}
+
 	unit := sizeUnits[lower(m[2])]
 	if unit == 0 && sizeUnits[lower(m[2])+"ib"] != 0 {
 		return 0, fmt.Errorf("the size %s is ambiguous: expected %s%[3]sB or %[2]s%[3]siB", m[2], m[1], strings.ToUpper(m[2]))
 	}
+
 	n, fits := whole(times(m[1], unit))
 	partOfByte := unit == 1 && strings.Contains(m[1], ".")
 	if !fits || unit == 0 || partOfByte {

@@ -70,12 +70,14 @@ func (r *Reader) begin() error {
 	} else if err != nil {
 		return err
 	}
+
 	start, _ := source.Peek(source.Buffered())
 	for _, format := range formats {
 		if bytes.HasPrefix(start, []byte(format.start)) {
 			return NotText("it is " + format.name + ": expected plain text; " + format.advice)
 		}
 	}
+
 	if wide := wideEncoding(start); wide != nil {
 		r.source = transform.NewReader(r.source, wide.NewDecoder())
 		r.wide = true
@@ -103,6 +105,7 @@ func wideEncoding(start []byte) encoding.Encoding {
 	case bytes.HasPrefix(start, []byte("\xff\xfe")), bytes.HasPrefix(start, []byte("\xfe\xff")):
 		return unicode.UTF16(unicode.LittleEndian, unicode.UseBOM)
 	}
+
 	// Without a mark: each ASCII character has a zero on the same side, and no other text has zeros.
 	var zeros [2]int
 	for i, b := range start {
@@ -135,6 +138,7 @@ func (l *lines) Transform(dst, src []byte, atEOF bool) (written, read int, err e
 		if len(dst)-written < utf8.UTFMax {
 			return written, read, transform.ErrShortDst
 		}
+
 		r := rune(src[read])
 		size := 1
 		if r >= utf8.RuneSelf {
@@ -149,6 +153,7 @@ func (l *lines) Transform(dst, src []byte, atEOF bool) (written, read int, err e
 				}
 			}
 		}
+
 		switch {
 		case r == 0:
 			return written, read, NotText(fmt.Sprintf("line %d has a zero byte: expected plain text in one encoding", l.ended+1))
@@ -162,6 +167,7 @@ func (l *lines) Transform(dst, src []byte, atEOF bool) (written, read int, err e
 			written += utf8.EncodeRune(dst[written:], r)
 			l.within = true
 		}
+
 		if l.afterCR && r != '\n' && r != '\r' {
 			l.loneCR = true
 		}

@@ -39,10 +39,12 @@ func (v Vocabulary) Term(typed string) (string, error) {
 	} else if ok {
 		return word, nil
 	}
+
 	name, all := v.find(word)
 	if name != "" {
 		return name, nil
 	}
+
 	other := Classes
 	if v == Classes {
 		other = Purposes

@@ -32,6 +32,7 @@ func (r *Reader) ReadAll(name string, limit int) ([]byte, error) {
 	if len(text) > limit {
 		return nil, fmt.Errorf("%s is too long: expected at most %d bytes", name, limit)
 	}
+
 	trimmed := text[:0]
 	for line := range bytes.Lines(text) {
 		content, ended := bytes.CutSuffix(line, []byte("\n"))

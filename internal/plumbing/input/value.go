@@ -64,6 +64,7 @@ func ID(typed string) (registry.ID, error) {
 	if err == nil {
 		return id, nil
 	}
+
 	const expected = "expected did:dcann:<country>:<suffix>"
 	if strings.HasSuffix(text, "…") || strings.Contains(typed, "...") {
 		return "", registry.Errorf(registry.Invalid, "identifier %.80q is cut short: %s in full", typed, expected)

@@ -37,6 +37,7 @@ func parseJWK(text []byte) (Key, error) {
 	if len(k.Keys) == 1 {
 		k = k.Keys[0]
 	}
+
 	x := coordinate(k.X)
 	y := coordinate(k.Y)
 	d := coordinate(k.D)
@@ -63,6 +64,7 @@ func parseJWK(text []byte) (Key, error) {
 	if err != nil || x == nil || badPrivate {
 		return Key{}, errDamagedJWK
 	}
+
 	stated, err := fromPublic(public)
 	if err != nil || private == nil {
 		return stated, err

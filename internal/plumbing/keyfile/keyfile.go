@@ -43,6 +43,7 @@ func Parse(file []byte) (Key, error) {
 	if key, err := parseDER(file); !errors.Is(err, errNotDER) {
 		return key, err
 	}
+
 	text, err := input.Text(file, "expected a key")
 	if err != nil {
 		return Key{}, err
@@ -58,6 +59,7 @@ func Parse(file []byte) (Key, error) {
 	case bytes.HasPrefix(text, []byte("PuTTY-User-Key")), bytes.HasPrefix(text, []byte("---- BEGIN SSH2")):
 		return Key{}, errors.New("the key is in PuTTY format: export it as an OpenSSH key")
 	}
+
 	if public, err := ParseMultikey(string(text)); err == nil {
 		return Key{Public: public}, nil
 	}
@@ -88,6 +90,7 @@ func parsePEM(text []byte) (Key, error) {
 			keys = append(keys, block)
 		}
 	}
+
 	switch {
 	case other == "":
 		return Key{}, errors.New("the PEM is damaged or cut short: expected base64 between the lines -----BEGIN and -----END")
@@ -144,6 +147,7 @@ func fromPrivate(key any) (Key, error) {
 	case *rsa.PrivateKey:
 		return Key{}, errRSA
 	}
+
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
 		return Key{}, errNotDER

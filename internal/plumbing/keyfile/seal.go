@@ -43,6 +43,7 @@ func Unseal(file []byte, passphrase string) ([]byte, error) {
 	if !isAge(file) {
 		return unsealSSH(savedPEM(file), passphrase)
 	}
+
 	var sealed io.Reader = bytes.NewReader(file)
 	if !bytes.HasPrefix(file, []byte(ageIntro)) {
 		sealed = armor.NewReader(bytes.NewReader(savedPEM(file)))
@@ -52,6 +53,7 @@ func Unseal(file []byte, passphrase string) ([]byte, error) {
 		return nil, ErrPassphrase // it is empty
 	}
 	identity.SetMaxWorkFactor(maxWork)
+
 	plain, err := age.Decrypt(sealed, identity)
 	if wrong, ok := errors.AsType[*age.NoIdentityMatchError](err); ok {
 		if len(wrong.StanzaTypes) != 1 || wrong.StanzaTypes[0] != "scrypt" {

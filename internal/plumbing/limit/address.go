@@ -27,6 +27,7 @@ func (c *Clients) Source(r *http.Request) Source {
 	if mayExempt && isLoopback(r.RemoteAddr) && forItself(r) {
 		return Source{Exempt: true}
 	}
+
 	addr, local := c.Address(r)
 	from := SourceOf(addr)
 	from.Exempt = local && !c.LoopbackToo
@@ -61,10 +62,12 @@ func (c *Clients) Address(r *http.Request) (addr netip.Addr, local bool) {
 	if err != nil {
 		return netip.Addr{}, r.RemoteAddr == "@" || r.RemoteAddr == "" // a unix socket
 	}
+
 	addr = port.Addr().Unmap().WithZone("")
 	if len(c.Proxies) == 0 || !c.trusted(addr) {
 		return addr, addr.IsLoopback() && forItself(r)
 	}
+
 	hops := r.Header["X-Forwarded-For"]
 	for i := len(hops) - 1; i >= 0; i-- {
 		list := hops[i]
@@ -75,6 +78,7 @@ func (c *Clients) Address(r *http.Request) (addr netip.Addr, local bool) {
 			} else {
 				list, hop = "", list
 			}
+
 			seen, ok := parseHop(strings.TrimSpace(hop))
 			if !ok {
 				return netip.Addr{}, false

@@ -49,6 +49,7 @@ func (b *Budget) takeOf(total int64, from Source, n int64) error {
 	if from.Exempt {
 		return nil
 	}
+
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	address := b.held[from.Address] + n
@@ -121,6 +122,7 @@ func (h *Hold) Resize(size int) error {
 		h.size += more
 		return nil
 	}
+
 	total := h.Of.Total
 	if size > h.Of.Short {
 		total = total / 4 * 3

@@ -141,5 +141,6 @@ func (b *Buckets[K]) forget(s *bucketShard[K], now time.Time) {
 			break
 		}
 	}
+
 	delete(s.entries, victim)
 }

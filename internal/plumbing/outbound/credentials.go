@@ -19,6 +19,7 @@ func Shown(address string) string {
 	if u, err := url.Parse(address); err == nil && u.User == nil && u.Opaque == "" {
 		return address
 	}
+
 	if scheme, _, ok := strings.Cut(address[:at], "://"); ok {
 		return scheme + "://" + hidden + address[at+1:]
 	}

@@ -85,6 +85,7 @@ func (d *Draft) Commit(check Check) (dated string, _ error) {
 	if err != nil {
 		return "", err
 	}
+
 	switch verdict.Existing {
 	case Refuse:
 		return "", renameToNew(d.file.Name(), d.target)
@@ -131,6 +132,7 @@ func SaveIn(root *os.Root, name string, content io.Reader) error {
 	if err != nil {
 		return NameError{err}
 	}
+
 	d := Adopt(file, name)
 	_, unread := io.Copy(d, content)
 	var unsynced error

@@ -52,11 +52,13 @@ func Borrow(lock string) (giveBack func() error) {
 	if !ok {
 		return func() error { return nil }
 	}
+
 	since := time.Now()
 	if info, err := os.Lstat(lock); err == nil && isRoots(info) {
 		since = info.ModTime() // of an earlier process that has crashed
 	}
 	_ = os.Lchown(lock, 0, 0) // some file systems have no owners
+
 	return func() error {
 		if err := giveTree(dir, to, since.Add(-2*time.Second), filepath.Base(lock)); err != nil { // file times can be coarse
 			return fmt.Errorf("cannot change the owner of the new files in %s to %s: %w", dir, Name(to.uid), err)
@@ -96,6 +98,7 @@ func Explain(path string, err error) error {
 	if absent == nil && file.Mode()&fs.ModeSymlink != 0 && errors.Is(err, syscall.ELOOP) {
 		return fmt.Errorf("%w: the path is a symbolic link: expected a plain file: remove the link", err)
 	}
+
 	dir := filepath.Dir(path)
 	parent, missing := os.Stat(dir)
 	if !errors.Is(err, fs.ErrPermission) || missing != nil {

@@ -42,11 +42,13 @@ func stampOf(path string) (stamp, error) {
 	if err != nil || !info.Mode().IsRegular() {
 		return stamp{}, err
 	}
+
 	f, err := os.Open(path)
 	if err != nil {
 		return stamp{}, err
 	}
 	defer f.Close()
+
 	now := stamp{mode: info.Mode().Perm()}
 	sum := sha256.New()
 	if _, err := io.Copy(sum, io.LimitReader(f, MaxBytes+1)); err != nil {
@@ -68,6 +70,7 @@ func LoadPair(cert, key string) (tls.Certificate, error) {
 	if err != nil {
 		return tls.Certificate{}, fmt.Errorf("key: %w", err)
 	}
+
 	pair, err := tls.X509KeyPair(certPEM, keyPEM)
 	switch {
 	case err != nil && bytes.Contains(keyPEM, []byte("ENCRYPTED")):

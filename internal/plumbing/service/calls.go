@@ -117,6 +117,7 @@ func (l *callLog) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if !c.stranger && r.Method == http.MethodGet && slices.Contains(polled, r.URL.Path) {
 			return
 		}
+
 		caller, _ := r.Context().Value(callerKey{}).([]any)
 		outcome, level := c.outcome(returned)
 		args := slices.Concat(caller, []any{"call", fmt.Sprintf("%.10s %.100s", r.Method, r.URL.Path)}, c.notes,
@@ -126,6 +127,7 @@ func (l *callLog) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		l.log.Log(r.Context(), level, CallMessage, args...)
 	}()
+
 	l.next.ServeHTTP(c, r.WithContext(context.WithValue(r.Context(), callKey{}, c)))
 	returned = true
 }
@@ -141,6 +143,7 @@ func (l *callLog) mayLogStranger() bool {
 	count := l.strangers
 	until := l.period.Add(strangerPeriod)
 	l.mu.Unlock()
+
 	if count == strangerLines+1 {
 		l.log.Warn("many unauthorised calls were refused at the operator's (admin) address: "+
 			"for a while, further ones are not logged",

@@ -74,6 +74,7 @@ func (c *Connections) Accept() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		n, away := c.admit(conn.(tcpConn))
 		if away != nil {
 			away.tcpConn.Close()
@@ -96,6 +97,7 @@ func (c *Connections) admit(conn tcpConn) (n, away *connection) {
 		n.from = origins(addr)
 	}
 	n.waits.Store(int64(time.Since(c.opened)))
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if crowd := c.crowdFor(n); crowd != nil {
@@ -234,6 +236,7 @@ func (c *Connections) Serves(s *http.Server) {
 		}
 		return context.WithValue(ctx, connectionKey{}, conn)
 	}
+
 	s.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		n := r.Context().Value(connectionKey{}).(*connection)
 		n.answering.Add(1)

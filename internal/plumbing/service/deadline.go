@@ -26,6 +26,7 @@ var longAgo = time.Unix(1, 0)
 func (d *deadline) set(at time.Time) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	d.at = at
 	switch {
 	case !at.IsZero() && !at.After(longAgo):
@@ -34,6 +35,7 @@ func (d *deadline) set(at time.Time) error {
 	case !at.IsZero() && (d.fires.IsZero() || at.Before(d.fires)):
 		d.fire(at)
 	}
+
 	if d.passed {
 		d.passed = false
 		return d.apply(time.Time{})

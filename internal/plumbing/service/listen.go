@@ -58,11 +58,13 @@ func ListenAdmin(address string) (net.Listener, error) {
 		}
 		return l, nil
 	}
+
 	if info, err := os.Stat(filepath.Dir(path)); err == nil && info.Mode().Perm()&0o002 != 0 && info.Mode()&os.ModeSticky == 0 {
 		return nil, invalid("cannot listen on the admin socket %s: its directory has mode %04o, "+
 			"so every user can replace the socket: expected 0755 or less (chmod o-w %s)",
 			address, info.Mode().Perm(), filepath.Dir(path))
 	}
+
 	if info, err := os.Lstat(path); err == nil && info.Mode()&os.ModeSocket != 0 {
 		if c, err := net.Dial("unix", path); err == nil {
 			c.Close()
@@ -72,6 +74,7 @@ func ListenAdmin(address string) (net.Listener, error) {
 			return nil, fmt.Errorf("admin listener: %w", err)
 		}
 	}
+
 	l, err := Listen(new(net.ListenConfig), context.Background(), "unix", path)
 	if err != nil {
 		return nil, fmt.Errorf("admin listener: %w", err)

@@ -32,6 +32,7 @@ func LockDir(dir string, log *slog.Logger) (*DirLock, error) {
 	if err := checkOwn(dir, log); err != nil {
 		return nil, err
 	}
+
 	lock := flock.New(filepath.Join(dir, "LOCK"), flock.SetFlag(owner.LockFlags))
 	switch locked, err := lock.TryLock(); {
 	case err != nil:
@@ -41,6 +42,7 @@ func LockDir(dir string, log *slog.Logger) (*DirLock, error) {
 			"or choose another directory in the setting 'data'",
 			dir, holder(lock.Path()))
 	}
+
 	giveBack := owner.Borrow(lock.Path())
 	if f, err := os.OpenFile(lock.Path(), owner.LockFlags|os.O_TRUNC, 0o600); err == nil { // only for the message above
 		_, _ = fmt.Fprintln(f, os.Getpid())
@@ -60,6 +62,7 @@ func checkOwn(dir string, log *slog.Logger) error {
 	if err != nil {
 		return fmt.Errorf("data directory: %w", err)
 	}
+
 	self := os.Geteuid()
 	if uid := owner.Of(info); uid != self && uid != 0 {
 		theirs := owner.Name(uid)
@@ -73,6 +76,7 @@ func checkOwn(dir string, log *slog.Logger) error {
 			"it will make that user the owner of the files that it created there",
 			"dir", dir, "owner", theirs, "process_runs_as", own)
 	}
+
 	mode := info.Mode().Perm()
 	if mode&0o022 == 0 {
 		return nil
@@ -85,6 +89,7 @@ func checkOwn(dir string, log *slog.Logger) error {
 		return invalid("other users use the directory %s too (mode %s): the server needs its own data directory, such as %s",
 			dir, shown, filepath.Join(dir, "dcann"))
 	}
+
 	if err := os.Chmod(dir, info.Mode()&^0o022); err == nil {
 		log.Warn("other users could replace the files in the data directory: removed their write permission",
 			"dir", dir, "mode", shown)

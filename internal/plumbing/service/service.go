@@ -75,10 +75,12 @@ func Open(c Config, log *slog.Logger) (s *Service, err error) {
 	if err := cmp.Or(c.Validate(), err); err != nil {
 		return nil, err
 	}
+
 	s = &Service{config: c, log: log}
 	if s.lock, err = LockDir(c.Data, log); err != nil {
 		return nil, err
 	}
+
 	if c.TLSCert != "" {
 		s.cert, err = OpenCertificate(c.TLSCert, c.TLSKey)
 	}
@@ -116,17 +118,20 @@ func (s *Service) Connections() *Connections { return s.connections }
 func (s *Service) Serve(ctx context.Context, h http.Handler) error {
 	var running Handlers
 	defer running.End()
+
 	server := HTTPServer(running.Guard(h), s.log)
 	s.connections.Serves(server)
 	if !s.config.Public {
 		server.HTTP2.MaxConcurrentStreams = 2
 	}
+
 	listener := net.Listener(s.connections)
 	var reload <-chan time.Time
 	if s.cert != nil {
 		listener = tls.NewListener(listener, s.cert.TLSConfig())
 		reload = time.Tick(CertificateEvery)
 	}
+
 	served := make(chan error)
 	go func() { served <- Serve(server, listener) }()
 	for reloads := new(ReloadLog); ; {

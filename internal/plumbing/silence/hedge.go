@@ -64,6 +64,7 @@ func (try Try) one(ctx context.Context, node int, rest, failed []int) (winner in
 		}
 		return -1, false
 	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	ended := make(chan struct{})
@@ -77,6 +78,7 @@ func (try Try) one(ctx context.Context, node int, rest, failed []int) (winner in
 			cancel()
 		}
 	})
+
 	settled := try(ctx, node, backup.postpone)
 	close(ended)
 	if settled {

@@ -54,6 +54,7 @@ type Watcher struct {
 func Watch(ctx context.Context, limit time.Duration, ping func(context.Context) error) (context.Context, *Watcher) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	w := &Watcher{cause: func() error { return context.Cause(ctx) }}
+
 	stopCounting := Every(ctx, limit/steps, func(context.Context) {
 		if w.silent.Add(1) >= steps {
 			cancel(Error(limit))
@@ -64,6 +65,7 @@ func Watch(ctx context.Context, limit time.Duration, ping func(context.Context) 
 			w.silent.Store(0)
 		}
 	})
+
 	w.Stop = sync.OnceFunc(func() {
 		cancel(nil)
 		stopCounting()

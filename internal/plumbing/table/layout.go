@@ -28,6 +28,7 @@ func (s sampler) rows(separator string) (all []Row, broken error) {
 	if !s.whole {
 		text = text[:bytes.LastIndexByte(text, '\n')+1]
 	}
+
 	r := rows{in: bufio.NewReader(bytes.NewReader(text)), separator: separator}
 	for {
 		row, err := r.next()
@@ -83,6 +84,7 @@ func locate(sample []Row, key Column, list bool) (column int, header Row, err er
 	if len(sample) == 0 {
 		return 0, Row{}, nil
 	}
+
 	held := key.heldIn(sample)
 	above := func(column int) []Row {
 		if first, ok := held[column]; ok {
@@ -100,6 +102,7 @@ func locate(sample []Row, key Column, list bool) (column int, header Row, err er
 	if list {
 		return 0, key.header(above(0), 0, true), nil
 	}
+
 	headers := map[int]Row{}
 	for column := range held {
 		headers[column] = key.header(above(column), column, false)
@@ -111,6 +114,7 @@ func locate(sample []Row, key Column, list bool) (column int, header Row, err er
 			}
 		}
 	}
+
 	if len(headers) == 0 {
 		return 0, Row{}, fmt.Errorf("no column has %s up to line %d: choose the column with %s",
 			key.What, sample[len(sample)-1].Line, key.Flag)
@@ -147,6 +151,7 @@ func (c Column) header(rows []Row, column int, list bool) (best Row) {
 				numbers = true
 			}
 		}
+
 		firstTitle := best.Cells == nil && !row.several()
 		wider := cell != "" && row.extent() > best.extent()
 		switch {
@@ -164,6 +169,7 @@ func (c Column) header(rows []Row, column int, list bool) (best Row) {
 			best = row // the earlier one is a title of several cells
 		}
 	}
+
 	if best.filled() == 1 && !list && !named(best) { // a title, and no header
 		return Row{Line: best.Line}
 	}
@@ -192,6 +198,7 @@ func (c Column) choose(headers map[int]Row) (int, error) {
 	rank := func(column int) int { return c.rank(headers[column].Cell(column)) }
 	columns := slices.Sorted(maps.Keys(headers))
 	best := slices.MinFunc(columns, func(x, y int) int { return rank(x) - rank(y) })
+
 	var equal []string
 	for _, column := range columns {
 		if rank(column) == rank(best) {
@@ -224,6 +231,7 @@ func (c Column) told(sample []Row) (column int, header Row, err error) {
 			widest = row
 		}
 	}
+
 	if header.Cells != nil {
 		return column, header, nil
 	}

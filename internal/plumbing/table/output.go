@@ -48,10 +48,12 @@ func Create(path, task string, now time.Time, next func() (Row, error)) (*Output
 	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s is not a regular file", path)
 	}
+
 	lock := flock.New(path+lockSuffix(), flock.SetFlag(os.O_RDWR|os.O_CREATE))
 	if locked, err := lock.TryLock(); !locked && err == nil { // an error may mean a file system without locks
 		return nil, fmt.Errorf("another dcann is writing %s", path)
 	}
+
 	o := &Output{Progress: Progress{V: progressVersion, Began: now}, path: path, lock: lock, sum: sha256.New()}
 	var err error
 	if o.file, err = os.OpenFile(path+".partial", os.O_RDWR|os.O_CREATE, 0o600); err != nil {
@@ -85,6 +87,7 @@ func (o *Output) resume(next func() (Row, error)) error {
 	if err != nil {
 		return err
 	}
+
 	text, err := os.ReadFile(o.path + ".resume")
 	switch {
 	case size == 0 || errors.Is(err, fs.ErrNotExist):
@@ -98,6 +101,7 @@ func (o *Output) resume(next func() (Row, error)) error {
 			return err
 		}
 	}
+
 	if _, err := o.file.Seek(o.Bytes, io.SeekStart); err != nil {
 		return err
 	}
@@ -112,6 +116,7 @@ func (o *Output) skip(text []byte, size int64, next func() (Row, error)) error {
 	if json.Unmarshal(text, &o.Progress) != nil || o.Bytes > size {
 		return fmt.Errorf("the results in %[1]s.partial do not match %[1]s.resume: delete both to start again", o.path)
 	}
+
 	for range o.Rows {
 		row, err := next()
 		if err == io.EOF {
@@ -122,6 +127,7 @@ func (o *Output) skip(text []byte, size int64, next func() (Row, error)) error {
 		}
 		o.add(row)
 	}
+
 	if !bytes.Equal(o.sum.Sum(nil), o.Sum) {
 		return fmt.Errorf("%s.partial has the results of another list, or of a run with other flags: "+
 			"repeat the earlier command to finish that run, or delete the file to start again", o.path)
@@ -145,6 +151,7 @@ func (o *Output) Save(rows []Row, counts map[string]int) (err error) {
 	if err != nil || o.Rows == 0 {
 		return err
 	}
+
 	if err := o.file.Sync(); err != nil {
 		return err
 	}

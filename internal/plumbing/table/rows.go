@@ -76,6 +76,7 @@ func (r *rows) read() (Row, error) {
 		}
 		return Row{r.line, []string{text}}, err
 	}
+
 	rest, cut, err := r.readLine(maxRow)
 	row := Row{Line: r.line}
 	room := maxRow - len(rest)
@@ -86,6 +87,7 @@ func (r *rows) read() (Row, error) {
 		row.Cells = strings.Fields(rest)
 		return row, err
 	}
+
 	for more := true; more && err == nil; {
 		var cell string
 		if strings.HasPrefix(strings.TrimLeft(rest, " "), `"`) {
@@ -108,6 +110,7 @@ func (r *rows) quoted(text string, room *int) (cell, rest string, more bool, err
 		before, after, found := strings.Cut(rest, `"`)
 		content.WriteString(before)
 		following := strings.TrimLeft(after, " ")
+
 		switch {
 		case !found:
 			var cut bool
@@ -151,6 +154,7 @@ func (r *rows) readLine(limit int) (text string, cut bool, err error) {
 		case err != io.EOF || len(part)+len(line) == 0 && !cut:
 			return "", false, err
 		}
+
 		fits := min(len(part), limit-len(line))
 		line = append(line, part[:fits]...)
 		cut = cut || fits < len(part)

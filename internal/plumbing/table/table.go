@@ -75,6 +75,7 @@ func Open(saved io.Reader, key Column) (*Table, error) {
 		return nil, err
 	}
 	t.ahead = bytes.Count(start, []byte("\n"))
+
 	s := sampler{text: start, whole: len(start) < sampleBytes}
 	if told := hint.FindSubmatch(start); told != nil {
 		t.rows.separator = string(told[1])
@@ -82,11 +83,13 @@ func Open(saved io.Reader, key Column) (*Table, error) {
 	} else {
 		t.rows.separator = s.separator(key)
 	}
+
 	var all io.Reader = bytes.NewReader(s.text)
 	if !s.whole { // or a terminal would be asked for its end twice
 		all = io.MultiReader(all, t.text)
 	}
 	t.rows.in = bufio.NewReader(all)
+
 	var broken error
 	t.sample, broken = s.rows(t.rows.separator)
 	t.whole = s.whole && broken == nil
@@ -117,12 +120,14 @@ func (t *Table) Find(c Column) (int, error) {
 		column, _, err := c.told(append([]Row{t.Header}, t.sample...))
 		return column, err
 	}
+
 	headers := map[int]Row{}
 	for column := range t.Header.Cells {
 		if column != t.Key && c.rank(t.Header.Cell(column)) < len(c.Names) {
 			headers[column] = t.Header
 		}
 	}
+
 	held := c.heldIn(t.sample)
 	if len(held) > 0 {
 		clear(headers)
@@ -130,6 +135,7 @@ func (t *Table) Find(c Column) (int, error) {
 	for column := range held {
 		headers[column] = t.Header
 	}
+
 	if len(headers) == 0 {
 		return -1, nil
 	}

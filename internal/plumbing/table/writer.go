@@ -49,6 +49,7 @@ func (w *Writer) Write(cells, added []string) error {
 	}
 	row = append(row, added...)
 	row = append(row, cells[min(len(cells), len(w.names)):]...)
+
 	for i, cell := range row {
 		if w.Escape != nil {
 			cell = w.Escape(cell)

@@ -22,6 +22,7 @@ func Reporter(f *federation.Follower, log *slog.Logger) func(error) {
 		copyFails bool
 		warned    time.Time
 	)
+
 	return func(err error) {
 		switch {
 		case err != nil && (!failure || f.CopyFails() != copyFails):
@@ -32,6 +33,7 @@ func Reporter(f *federation.Follower, log *slog.Logger) func(error) {
 		}
 		failure = err != nil
 		copyFails = f.CopyFails()
+
 		if f.Zone() != nil && Warning(f) != "" && time.Since(warned) > time.Hour {
 			warned = time.Now()
 			log.Warn("root zone", "what", Warning(f))

@@ -25,6 +25,7 @@ func Claims(kind grant.LinkKind, known map[string]any, now time.Time) (claims ma
 				continue
 			}
 		}
+
 		if name == "birthdate" && inFuture(value, now) {
 			wrong = errors.Join(wrong, errors.New("the claim birthdate: the date is in the future"))
 			continue
@@ -91,6 +92,7 @@ func tidy(name string, value any, now time.Time) any {
 		}
 		return parts
 	}
+
 	text, ok := value.(string)
 	if !ok {
 		return value

@@ -68,6 +68,7 @@ func OnLoopback(address string) bool {
 	if len(address) > grant.MaxURL || strings.ContainsFunc(address, odd) {
 		return false
 	}
+
 	host := u.Hostname()
 	byNumber := host == "127.0.0.1" || host == "::1"
 	return byNumber || host == "localhost" || strings.HasSuffix(host, ".localhost")

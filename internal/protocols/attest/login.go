@@ -38,12 +38,14 @@ func Discover(ctx context.Context, id registry.ID, domain string, transport http
 	if domain == "" {
 		return nil, none
 	}
+
 	a := &Attestor{origin: Origin(domain), transport: transport}
 	var m Metadata
 	answer, err := a.call(ctx, PathMetadata, nil, &m)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, vct := range m.Scopes {
 		if kind, err := grant.ParseLinkKind(vct); err == nil { // a later release may have more kinds
 			a.Kinds = append(a.Kinds, kind)
@@ -52,6 +54,7 @@ func Discover(ctx context.Context, id registry.ID, domain string, transport http
 	if m.Attestor != id || m.Issuer != a.origin+PathIssuer || a.Kinds == nil {
 		return nil, none
 	}
+
 	if date, err := http.ParseTime(answer.Header.Get("Date")); err == nil {
 		a.ahead = time.Until(date)
 	}
@@ -62,6 +65,7 @@ func Discover(ctx context.Context, id registry.ID, domain string, transport http
 func (a *Attestor) call(ctx context.Context, path string, form url.Values, into any) (*http.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
+
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, a.origin+path, strings.NewReader(form.Encode()))
 	if err != nil {
 		return nil, err
@@ -70,6 +74,7 @@ func (a *Attestor) call(ctx context.Context, path string, form url.Values, into 
 		r.Method = http.MethodPost
 		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	}
+
 	answer, err := a.transport.RoundTrip(r)
 	if err != nil {
 		return nil, registry.Errorf(registry.Unavailable, "the attestor at %s does not answer: %.300q", a.origin, err)
@@ -115,6 +120,7 @@ func (l *Login) Finish(ctx context.Context, answer url.Values, by grant.Signer) 
 		return nil, registry.Errorf(registry.Forbidden, "the login has failed: %.300q",
 			cmp.Or(answer.Get("error_description"), answer.Get("error")))
 	}
+
 	assertion, err := grant.Assert(by, a.origin+PathIssuer, time.Now().Add(a.ahead))
 	if err != nil {
 		return nil, err
@@ -132,6 +138,7 @@ func (l *Login) Finish(ctx context.Context, answer url.Values, by grant.Signer) 
 		return nil, registry.Errorf(registry.Forbidden, "the attestor did not issue an identity link: %.400q",
 			cmp.Or(got.Description, got.Error))
 	}
+
 	attestation, err := grant.ParseAttestation(got.Attestation)
 	if err != nil {
 		return nil, registry.Errorf(registry.Forbidden, "the attestor sent a malformed identity link: %v", err)
@@ -148,6 +155,7 @@ func (a *Attestor) LogIn(ctx context.Context, by grant.Signer, kind grant.LinkKi
 		return nil, err
 	}
 	l := a.Begin(by.ID, kind, "http://"+listener.Addr().String()+"/")
+
 	answers := make(chan url.Values, 1)
 	server := &http.Server{ReadTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !l.owns(r.URL.Query()) { // any page can send the browser here
@@ -160,6 +168,7 @@ func (a *Attestor) LogIn(ctx context.Context, by grant.Signer, kind grant.LinkKi
 		default:
 		}
 	})}
+
 	served := make(chan error)
 	go func() { served <- server.Serve(listener) }()
 	defer func() {
@@ -169,6 +178,7 @@ func (a *Attestor) LogIn(ctx context.Context, by grant.Signer, kind grant.LinkKi
 		_ = server.Close()
 		<-served
 	}()
+
 	open(l.URL)
 	select {
 	case answer := <-answers:

@@ -36,6 +36,7 @@ func (q *Questions) ParseAnswer(text []byte) (Answer, error) {
 	if json.Unmarshal(members["questions"], &digest) != nil || digest != q.Digest || len(members) != len(q.By)+2 {
 		return nil, invalid("the comparison answer does not match the questions of %s", q.ID)
 	}
+
 	a := Answer{}
 	for _, name := range q.Names() {
 		i, err := strconv.Atoi(string(members[name]))

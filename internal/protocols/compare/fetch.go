@@ -28,12 +28,14 @@ func Fetch(ctx context.Context, transport http.RoundTripper, id registry.ID, com
 	if company.Record == nil || company.Record.Domain == "" {
 		return nil, registry.Errorf(registry.NotFound, "%s is not an active company with a domain", id)
 	}
+
 	c := &Coalition{ID: id, Party: company, transport: transport}
 	domain := company.Record.Domain
 	file, err := offers.Fetch(ctx, transport, domain)
 	if err != nil {
 		return nil, err
 	}
+
 	var refusal error = registry.Errorf(registry.NotFound, "%s is not a coalition that offers comparisons among its members",
 		company.Record.Name)
 	for _, line := range grant.CheckOffers(file, id, company, time.Now()) {
@@ -49,6 +51,7 @@ func Fetch(ctx context.Context, transport http.RoundTripper, id registry.ID, com
 	if refusal != nil {
 		return nil, refusal
 	}
+
 	text, err := c.get(ctx, PathQuestions, MaxQuestions)
 	if err != nil {
 		return nil, err

@@ -81,11 +81,13 @@ func ParseQuestions(text []byte) (*Questions, error) {
 	if err := newer.CheckJSON("the file of questions", text, 1); err != nil {
 		return nil, invalid("%v", err)
 	}
+
 	q := &Questions{}
 	if err := jws.DecodeJSON(text, q); err != nil {
 		return nil, invalid("%v", err)
 	}
 	q.Digest = registry.DigestOf(sha256.Sum256(text))
+
 	if err := q.check(); err != nil {
 		return nil, err
 	}
@@ -106,6 +108,7 @@ func (q *Questions) check() error {
 	case len(q.By) == 0 || len(q.By) > MaxBy:
 		return invalid("the field 'by', which groups the members, has %d questions: expected 1 to %d", len(q.By), MaxBy)
 	}
+
 	for name := range q.By {
 		reserved := name == Value || name == "questions" || name == "title"
 		if !registry.ValidLabel(name) || reserved {
@@ -114,6 +117,7 @@ func (q *Questions) check() error {
 				name)
 		}
 	}
+
 	for _, name := range q.Names() {
 		e := q.EdgesOf(name)
 		if len(e) < 2 || len(e) > MaxRanges {
@@ -127,6 +131,7 @@ func (q *Questions) check() error {
 			}
 		}
 	}
+
 	if q.Cells() > MaxCells {
 		return invalid("the comparison table would have %d cells: expected at most %d, "+
 			"so give the questions fewer ranges",
@@ -141,6 +146,7 @@ func (q *Questions) checkTexts() error {
 	if q.Texts["en"] == nil {
 		return invalid("the field 'texts' has no entry for the language 'en', which wallets use as the fallback")
 	}
+
 	want := append(q.Names(), "title")
 	for language, texts := range q.Texts {
 		if !languagePattern.MatchString(language) || len(texts) != len(want) {

@@ -32,12 +32,14 @@ rows:
 			}
 			rest /= n
 		}
+
 		d.rows++
 		for v := range d.Counts {
 			d.Counts[v] += t.Counts[row*len(t.Edges)+v]
 			d.Size += t.Counts[row*len(t.Edges)+v]
 		}
 	}
+
 	d.SizeError = errorOf(d.rows * len(t.Edges))
 	d.CountError = errorOf(d.rows)
 	return d
@@ -60,6 +62,7 @@ func (d Distribution) Rank(value int) *Rank {
 	if d.Size < MinGroup {
 		return nil
 	}
+
 	low, lowError := d.share(value)
 	high, highError := d.share(value + 1)
 	percent := func(p float64) int { return int(min(max(p, 0), 100)) }

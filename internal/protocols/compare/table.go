@@ -55,6 +55,7 @@ func (t *Table) Sign(by grant.Signer) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	m, err := jws.Sign(by.Key, string(by.ID)+"#"+by.KeyID, TypTable, payload)
 	if err != nil {
 		return "", err
@@ -103,6 +104,7 @@ func (q *Questions) VerifyTable(text string, coalition registry.ID, record *regi
 	if err := jws.DecodeJSON(m.Payload(), &c); err != nil {
 		return nil, invalid("the table: %v", err)
 	}
+
 	t := &Table{Questions: q, Period: c.Period, Iat: c.Iat}
 	knownFormat := m.Header().Typ == TypTable && c.V == 1 && c.Epsilon == epsilon
 	sameQuestions := c.ID == q.ID && c.Questions == q.Digest
@@ -117,6 +119,7 @@ func (q *Questions) VerifyTable(text string, coalition registry.ID, record *regi
 		return nil, invalid("the comparison table's field 'counts' is invalid: expected a whole number for each of the %d cells",
 			q.Cells())
 	}
+
 	for _, k := range record.Keys {
 		retired := k.Retired != nil && *k.Retired <= c.Iat
 		if m.Header().Kid != string(coalition)+"#"+k.ID || !k.Has(registry.UseSign) || retired {

@@ -87,6 +87,7 @@ func (c *Collector) Run(ctx context.Context, publish func(List)) {
 	var work sync.WaitGroup
 	defer work.Wait()
 	work.Go(func() { c.publishChanges(ctx, publish) })
+
 	followed := map[registry.Country]context.CancelFunc{}
 	for tick := time.Tick(time.Second); ; {
 		countries := c.source.Countries(ctx)
@@ -103,6 +104,7 @@ func (c *Collector) Run(ctx context.Context, publish func(List)) {
 				delete(followed, country)
 			}
 		}
+
 		if !wait(ctx, tick) {
 			return
 		}
@@ -135,6 +137,7 @@ func (c *Collector) follow(ctx context.Context, country registry.Country) {
 			}
 		}
 		failing = err != nil
+
 		for _, id := range ids {
 			work.Go(func() { c.ask(ctx, id) })
 			if !wait(ctx, time.After(pace)) {
@@ -179,8 +182,10 @@ func (c *Collector) ask(ctx context.Context, id registry.ID) {
 	if busy {
 		return
 	}
+
 	now, result := c.fetch(ctx, id, old)
 	c.fetches.WithLabelValues(result).Inc()
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.busy, id)
@@ -213,6 +218,7 @@ func (c *Collector) fetch(ctx context.Context, id registry.ID, old *held) (_ *he
 	case !party.Record.HasRole(registry.RoleRecipient) || party.Record.Domain == "":
 		return nil, "none"
 	}
+
 	h := &held{fetched: time.Now(),
 		Company: Company{ID: id, Record: proved.Record, Organisation: *proved.Organisation, AccreditedUses: party.Uses}}
 	file, err := Fetch(ctx, c.source.Transport(ctx), party.Record.Domain)
@@ -235,6 +241,7 @@ func (c *Collector) fetch(ctx context.Context, id registry.ID, old *held) (_ *he
 	case err != nil:
 		return nil, "refused"
 	}
+
 	for _, line := range grant.CheckOffers(file, id, party, time.Now()) {
 		if line.Err != nil {
 			c.refused.Inc()

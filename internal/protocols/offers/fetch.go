@@ -34,6 +34,7 @@ func Get(ctx context.Context, transport http.RoundTripper, url string, most int)
 		return nil, registry.Errorf(registry.Unavailable, "%s: %v", url, err)
 	}
 	defer answer.Body.Close()
+
 	switch status := answer.StatusCode; {
 	case status == http.StatusNotFound || status == http.StatusGone:
 		return nil, registry.Errorf(registry.NotFound, "%s has no offers: it answers with status %d", url, status)
@@ -42,6 +43,7 @@ func Get(ctx context.Context, transport http.RoundTripper, url string, most int)
 	case status != http.StatusOK:
 		return nil, registry.Errorf(registry.Unavailable, "%s answers %d", url, status)
 	}
+
 	body, err := io.ReadAll(io.LimitReader(answer.Body, int64(most)+1))
 	switch {
 	case err != nil:

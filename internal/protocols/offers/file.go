@@ -45,6 +45,7 @@ func ReadFile(path string) (*File, error) {
 	if err != nil {
 		return nil, FileError{err}
 	}
+
 	f := &File{Path: path}
 	for line := range strings.Lines(string(text)) {
 		l := fileLine{text: strings.TrimSpace(line)}
@@ -66,6 +67,7 @@ func EditFile(path string, edit func(*File) error) (*File, error) {
 		return nil, FileError{err}
 	}
 	defer unlock()
+
 	f := &File{Path: path}
 	write := input.Rewrite
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
@@ -73,9 +75,11 @@ func EditFile(path string, edit func(*File) error) (*File, error) {
 	} else if f, err = ReadFile(path); err != nil {
 		return nil, err
 	}
+
 	if err := edit(f); err != nil {
 		return nil, err
 	}
+
 	var text strings.Builder
 	for _, l := range f.lines {
 		text.WriteString(l.text + "\n")
@@ -126,6 +130,7 @@ func (f *File) Put(o *grant.Offer, now time.Time) error {
 	if i := slices.IndexFunc(all, func(old *grant.Offer) bool { return old.Company != o.Company }); i >= 0 {
 		return fileErrorf("the file %s has offers of another company, %s: expected one file for each company", f.Path, all[i].Company)
 	}
+
 	if i := slices.IndexFunc(f.lines, func(l fileLine) bool { return l.offer != nil && l.offer.ID == o.ID }); i >= 0 {
 		f.lines[i] = fileLine{o.Text(), o}
 		return nil

@@ -60,6 +60,7 @@ func ParseList(body []byte, now time.Time) (all []Listed, _ error) {
 		return nil, registry.Errorf(registry.Invalid, "the list of offers has version %d, which only a newer release can read: "+
 			"upgrade dcann", list.V)
 	}
+
 	for _, c := range list.Companies {
 		record, err := registry.ReplayRecord(c.Record)
 		if err != nil {

@@ -20,11 +20,13 @@ func (c *Collector) publishChanges(ctx context.Context, publish func(List)) {
 		companies, until := c.inForce(began)
 		list := limited(companies, MaxListed, MaxListBytes)
 		publish(list)
+
 		count := 0
 		for _, company := range list.Companies {
 			count += len(company.Offers)
 		}
 		c.listed.Set(float64(count))
+
 		if !wait(ctx, time.After(4*time.Since(began))) { // a long list takes a second, and the host has other work
 			return
 		}
@@ -43,6 +45,7 @@ func (c *Collector) inForce(now time.Time) (companies []Company, until time.Time
 	maps.DeleteFunc(c.held, func(_ registry.ID, h *held) bool { return now.Sub(h.fetched) >= c.refresh+outage })
 	all := slices.Collect(maps.Values(c.held))
 	c.mu.Unlock()
+
 	ends := []time.Time{now.Add(outage)}
 	for _, h := range all {
 		company := h.Company
@@ -56,6 +59,7 @@ func (c *Collector) inForce(now time.Time) (companies []Company, until time.Time
 		}
 		companies = append(companies, company)
 	}
+
 	slices.SortFunc(companies, func(a, b Company) int { return cmp.Compare(a.ID, b.ID) })
 	return companies, slices.MinFunc(ends, time.Time.Compare)
 }
@@ -70,12 +74,14 @@ func limited(companies []Company, most, bytes int) List {
 			if turn >= len(company.Offers) {
 				continue
 			}
+
 			size := len(company.Offers[turn]) + len(`"",`)
 			if turn == 0 {
 				company.Offers = nil
 				head, _ := json.Marshal(company) // it was read from JSON
 				size += len(head) + 1
 			}
+
 			if most == 0 || size > bytes || taken[i] < turn {
 				list.Omitted++
 				continue
@@ -85,6 +91,7 @@ func limited(companies []Company, most, bytes int) List {
 			bytes -= size
 		}
 	}
+
 	for i, company := range companies {
 		company.Offers = company.Offers[:taken[i]]
 		if taken[i] > 0 {

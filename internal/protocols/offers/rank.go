@@ -38,6 +38,7 @@ func Rank(all []Listed, tags []string, wishes []Wish, today time.Time) []Ranked 
 	for i, tag := range tags {
 		tagged[i] = stem(tag)
 	}
+
 	ranked := make([]Ranked, len(all))
 	uses := map[string]int{}
 	for i, o := range all {
@@ -46,6 +47,7 @@ func Rank(all []Listed, tags []string, wishes []Wish, today time.Time) []Ranked 
 		for _, tag := range o.Tags {
 			own = append(own, stem(tag))
 		}
+
 		words := Words(o.Title + " " + strings.Join(o.Tags, " "))
 		for i, wish := range wished {
 			isTag := func(word string) bool { return slices.Contains(own, word) }
@@ -66,6 +68,7 @@ func Rank(all []Listed, tags []string, wishes []Wish, today time.Time) []Ranked 
 		}
 		ranked[i] = r
 	}
+
 	slices.SortFunc(ranked, func(a, b Ranked) int {
 		return cmp.Or(cmp.Compare(uses[b.group], uses[a.group]), cmp.Compare(a.group, b.group), b.worth.Cmp(a.worth),
 			cmp.Compare(a.Life, b.Life), cmp.Compare(a.Company, b.Company), cmp.Compare(a.ID, b.ID))
@@ -83,6 +86,7 @@ func worth(o Listed) (_ *big.Int, currency string) {
 	if c.Kind != "money" {
 		return big.NewInt(int64(c.Percent)), ""
 	}
+
 	whole, fraction, _ := strings.Cut(c.Amount, ".")
 	amount, _ := new(big.Int).SetString(whole+(fraction + "0000")[:4], 10) // grant.ParseOffer has checked it
 	if period, err := registry.ParseDays(c.Per); err == nil {

@@ -34,12 +34,14 @@ func NewWish(text, until string, today time.Time) (Wish, error) {
 		w.Text = strings.TrimSuffix(what, ",")
 		until = when
 	}
+
 	if len(Words(w.Text)) == 0 || utf8.RuneCountInString(w.Text) > MaxWish {
 		return w, registry.Errorf(registry.Invalid, "describe what you are looking for in at most %d characters", MaxWish)
 	}
 	if err := names.CheckText(w.Text); err != nil {
 		return w, registry.Errorf(registry.Invalid, "the wish: %v", err)
 	}
+
 	if until == "" {
 		return w, nil
 	}
@@ -58,11 +60,13 @@ func lastDay(typed string, today time.Time) string {
 	if day, err := time.Parse("2006-1-2", typed); err == nil {
 		return day.Format(time.DateOnly)
 	}
+
 	for _, layout := range []string{"2006-1", "January 2006", "Jan 2006", "January", "Jan"} {
 		month, err := time.Parse(layout, typed)
 		if err != nil {
 			continue
 		}
+
 		year := month.Year()
 		if !strings.Contains(layout, "2006") {
 			year = today.Year()

@@ -51,6 +51,7 @@ func CSV(w io.Writer, sh shape.Shape, mark bool) func(*company.RecordFile) error
 	columns := columnsOf(sh)
 	out := table.NewWriter(w, ",", columns, []string{"dcann_source", "dcann_signature", "dcann_signer", "dcann_reason"})
 	out.Escape = func(cell string) string { return afterSemicolon.ReplaceAllString(escapeControls(cell), ";'$1") }
+
 	begun := false
 	return func(f *company.RecordFile) error {
 		if !begun {
@@ -62,6 +63,7 @@ func CSV(w io.Writer, sh shape.Shape, mark bool) func(*company.RecordFile) error
 				return err
 			}
 		}
+
 		origin := []string{f.Source, f.Signature(), string(f.Signer), string(grant.ReasonOf(f.Fault))}
 		for _, record := range f.Records {
 			if err := out.Write(cellsOf(record, columns), origin); err != nil {
@@ -90,6 +92,7 @@ func columnsOf(sh shape.Shape) (columns []string) {
 func cellsOf(record []byte, columns []string) []string {
 	var members map[string]jsontext.Value
 	_ = json.Unmarshal(record, &members)
+
 	cells := make([]string, len(columns))
 	for i, column := range columns {
 		name, inner, nested := strings.Cut(column, ".")

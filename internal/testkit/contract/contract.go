@@ -79,6 +79,7 @@ func (c *File) Check(r *http.Request, answer *http.Response) {
 	if response == nil && answer.StatusCode >= 400 {
 		response, pointer = c.At(operation + "/responses/default")
 	}
+
 	err := errors.New("the file has no such answer")
 	if response != nil {
 		err = errors.Join(c.checkHeaders(pointer, answer.Header), c.checkBody(pointer, answer))
@@ -86,6 +87,7 @@ func (c *File) Check(r *http.Request, answer *http.Response) {
 	if err != nil {
 		c.t.Errorf("%s %s, status %d, is not as %s says: %v", r.Method, r.URL.Path, answer.StatusCode, c.path, err)
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.seen[operation+"/responses/"+strconv.Itoa(answer.StatusCode)] = true
@@ -112,12 +114,14 @@ func (c *File) checkBody(response string, answer *http.Response) (err error) {
 	case !strings.HasSuffix(mediaType, "json"):
 		return nil
 	}
+
 	body, cut := io.ReadAll(answer.Body)
 	answer.Body.Close()
 	answer.Body = io.NopCloser(bytes.NewReader(body))
 	if cut != nil {
 		return nil // the server was killed, and the client finds no whole JSON
 	}
+
 	for values := json.NewDecoder(bytes.NewReader(body)); err == nil && values.More(); {
 		var v any
 		err = values.Decode(&v)
@@ -142,6 +146,7 @@ func (c *File) validate(schema string, v any) error {
 func (c *File) CheckAllSeen() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	paths, _ := c.At("#/paths")
 	for path, item := range paths {
 		for method := range item.(map[string]any) { // "parameters" has no responses

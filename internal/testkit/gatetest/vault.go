@@ -41,10 +41,12 @@ func (w *World) Vault(configure func(*gate.Config)) *Vault {
 		defer v.serving.Add(-1)
 		(*v.handler.Load()).ServeHTTP(to, r)
 	}))
+
 	address := fmt.Sprint("localhost:", server.Listener.Addr().(*net.TCPAddr).Port)
 	w.vaults.Store(address, server.Listener.Addr().String())
 	v.URL = "http://" + address + "/"
 	v.Organisation = w.Provider(v.URL)
+
 	v.Config = gate.Config{Provider: v.ID, Key: v.Signer.Key, Trust: w.Trust, Resolver: w.resolving()}
 	if configure != nil {
 		configure(&v.Config)
@@ -53,6 +55,7 @@ func (w *World) Vault(configure func(*gate.Config)) *Vault {
 		v.URL = v.Endpoints[0].URL
 		v.Config.NoticeTransport = w.Transport
 	}
+
 	w.Stores(&v.Config)
 	v.Gate = v.Sibling()
 	v.Serve(v.Gate)

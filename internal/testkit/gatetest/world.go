@@ -120,6 +120,7 @@ func (w *World) answer(to http.ResponseWriter, r *http.Request) {
 	if r.URL.Path == wire.PathEvents {
 		id = string(Events)
 	}
+
 	w.mu.Lock()
 	w.lookups[registry.ID(id)]++
 	if !w.inBubble && time.Since(w.sealed) > time.Minute { // as a real registry does, or a slow test gets stale proofs
@@ -128,6 +129,7 @@ func (w *World) answer(to http.ResponseWriter, r *http.Request) {
 	view := w.view
 	fault := w.faults[registry.ID(id)]
 	w.mu.Unlock()
+
 	if fault != nil {
 		fault(to, r)
 		return

@@ -17,6 +17,7 @@ func freshness(s *Subject) []Violation {
 		detail := fmt.Sprintf("%s read at %s by client %d, called %v: ", e.Level, e.Node, e.Client, e.Call)
 		found = append(found, Violation{kind, s.ID, detail + fmt.Sprintf(format, args...)})
 	}
+
 	acks := s.Acked()
 	for i := range s.Events {
 		e := &s.Events[i]
@@ -30,6 +31,7 @@ func freshness(s *Subject) []Violation {
 		if e.Level == wire.Bounded && e.Staleness > registry.MaxStaleness {
 			say(TooStale, e, "it says it is %v stale", e.Staleness)
 		}
+
 		for op, ack := range acks {
 			switch {
 			case e.reaches(ack.Seq):

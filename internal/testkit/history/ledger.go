@@ -20,6 +20,7 @@ func (l *Ledger) Enter(s *Subject) []Violation {
 		l.at = map[uint64]registry.OpID{}
 		l.of = map[registry.OpID]uint64{}
 	}
+
 	var found []Violation
 	for i := range s.Events {
 		e := &s.Events[i]

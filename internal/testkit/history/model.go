@@ -69,6 +69,7 @@ func submit(s chain, i in, o out) (bool, chain) {
 	if !known && fits {
 		after = s + chain(i.op)
 	}
+
 	switch o.outcome {
 	case Unknown:
 		return true, after // a write that never took effect fits at the very end
@@ -118,6 +119,7 @@ func (s *Subject) operations() []porcupine.Operation {
 	if len(number) > alien {
 		panic("check: a subject has more operations than the model can number: rotate subjects sooner")
 	}
+
 	var ops []porcupine.Operation
 	fresh := 0
 	for _, e := range s.Events {
@@ -130,6 +132,7 @@ func (s *Subject) operations() []porcupine.Operation {
 		if unjudgedRead || needlessWrite {
 			continue
 		}
+
 		client := e.Client
 		if e.Outcome == Unknown { // as a client of its own: the real one made other calls meanwhile
 			client = fresh
@@ -158,6 +161,7 @@ func (s *Subject) open() map[int]bool {
 			prev[e.Op] = e.Prev
 		}
 	}
+
 	seen := map[registry.OpID]bool{}
 	see := func(op registry.OpID) {
 		for op != "" && !seen[op] {
@@ -171,6 +175,7 @@ func (s *Subject) open() map[int]bool {
 			see(e.Op)
 		}
 	}
+
 	earliest := map[registry.OpID]int{}
 	for i, e := range s.Events {
 		if e.Action != Submit || e.Outcome != Unknown || !seen[e.Op] {
@@ -180,6 +185,7 @@ func (s *Subject) open() map[int]bool {
 			earliest[e.Op] = i
 		}
 	}
+
 	open := map[int]bool{}
 	for _, i := range earliest {
 		open[i] = true

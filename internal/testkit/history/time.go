@@ -28,6 +28,7 @@ func (s *Subject) Timely(op registry.OpID, at registry.Millis, start time.Time) 
 	if last == Open {
 		return Violation{}, true // never acknowledged
 	}
+
 	took := at.Time().Sub(start)
 	if took >= (first-maxClockOffset).Truncate(time.Millisecond) && took <= last+maxClockOffset {
 		return Violation{}, true

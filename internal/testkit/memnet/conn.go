@@ -88,6 +88,7 @@ func (c *conn) Read(b []byte) (int, error) {
 	p := c.in
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	for {
 		switch err := p.reader.err(); {
 		case err != nil:
@@ -106,6 +107,7 @@ func (c *conn) Write(b []byte) (n int, err error) {
 	p := c.out
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	for {
 		if err := p.writer.err(); err != nil {
 			return n, c.failed("write", err)
@@ -113,6 +115,7 @@ func (c *conn) Write(b []byte) (n int, err error) {
 		if p.reader.closed && (time.Since(p.reader.closedAt) >= resetDelay || p.buffer.Len() == bufferBytes) {
 			return n, c.failed("write", syscall.EPIPE)
 		}
+
 		fits := min(len(b)-n, bufferBytes-p.buffer.Len())
 		if fits > 0 {
 			p.buffer.Write(b[n : n+fits])

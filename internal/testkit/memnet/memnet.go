@@ -80,6 +80,7 @@ func DialFrom(ctx context.Context, from net.IP, address string) (net.Conn, error
 	if !ok {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: syscall.ECONNREFUSED}
 	}
+
 	l := found.(*listener)
 	local := &net.TCPAddr{IP: from, Port: 1}
 	there := newPipe()
@@ -89,6 +90,7 @@ func DialFrom(ctx context.Context, from net.IP, address string) (net.Conn, error
 	case <-ctx.Done():
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: ctx.Err()}
 	}
+
 	select {
 	case <-l.closed:
 		l.dropBacklog()

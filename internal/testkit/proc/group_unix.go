@@ -30,6 +30,7 @@ func startInGroup(cmd *exec.Cmd) (kill func(), err error) {
 		_ = syscall.Kill(-leader.Process.Pid, syscall.SIGKILL)
 		_ = leader.Wait()
 	}
+
 	cmd.SysProcAttr = cmp.Or(cmd.SysProcAttr, &syscall.SysProcAttr{})
 	cmd.SysProcAttr.Setpgid = true
 	cmd.SysProcAttr.Pgid = leader.Process.Pid

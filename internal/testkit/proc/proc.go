@@ -42,10 +42,12 @@ func Launch(cmd *exec.Cmd) (*Process, error) {
 	if cmd.WaitDelay == 0 {
 		cmd.WaitDelay = testkit.Patience // a descendant may keep a pipe open
 	}
+
 	killGroup, err := startInGroup(cmd)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("start %s: %w", cmd.Path, err), log.Close())
 	}
+
 	p := &Process{cmd: cmd, log: log, done: make(chan struct{})}
 	go func() {
 		_ = cmd.Wait()
@@ -104,6 +106,7 @@ func (p *Process) Await(ctx context.Context, ready func() error) error {
 		case <-ctx.Done():
 		}
 	}()
+
 	var last error
 	// The last try sees what a process did just before it ended.
 	if testkit.Poll(ctx, awaitPatience, ready) != nil {

@@ -33,6 +33,7 @@ func Exec(ctx context.Context, cmd *exec.Cmd) (Result, error) {
 	if cmd.Stdout == nil {
 		cmd.Stdout = stdout
 	}
+
 	p, err := Launch(cmd)
 	if err != nil {
 		return Result{}, err
@@ -44,6 +45,7 @@ func Exec(ctx context.Context, cmd *exec.Cmd) (Result, error) {
 		err = context.Cause(ctx)
 	}
 	p.Close()
+
 	r := Result{Stdout: read(stdout), Stderr: p.Log(), Code: cmd.ProcessState.ExitCode(), command: commandLine(cmd)}
 	if err != nil {
 		return r, fmt.Errorf("%s: %w\n%s%s", r.command, err, tail(r.Stdout), tail(r.Stderr))

@@ -36,6 +36,7 @@ func Run(t testing.TB, cmd *exec.Cmd) Result {
 			defer cancel()
 		}
 	}
+
 	r, err := Exec(ctx, cmd)
 	if err != nil {
 		t.Fatal(err)

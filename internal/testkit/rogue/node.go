@@ -49,6 +49,7 @@ func (v View) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		typ = wire.TypeTile
 		body = Must(v.Tile(tile))[:32*tile.Width]
 	}
+
 	w.Header().Set("Content-Type", typ)
 	_, _ = w.Write(body)
 }

@@ -100,6 +100,7 @@ func (v View) Bundle(id registry.ID, q proof.Query) *proof.Bundle {
 	if id == "" {
 		return b
 	}
+
 	b.Record = v.history(merkle.RecordKey(string(id)), q.From)
 	b.Record.ID = id
 	switch standing := r.subjects[merkle.RecordKey(string(id))].opening.Standing; {

@@ -20,11 +20,13 @@ func Name() string { return strings.ToLower(rand.Text())[:26] }
 func Blobs(t *testing.T, blobs storage.Blobs, part int) {
 	content := make([]byte, 2*part+3)
 	rand.Read(content)
+
 	t.Run("round trip", func(t *testing.T) {
 		for _, size := range []int{0, 1, 1000, part / 8, part, len(content)} {
 			roundTrip(t, blobs, content[:size])
 		}
 	})
+
 	t.Run("a failed upload leaves nothing", func(t *testing.T) {
 		// A request's body that is cut off ends in ErrUnexpectedEOF, which io.ReadFull also gives for a short end.
 		for _, cause := range []error{errRefused, io.ErrUnexpectedEOF} {
@@ -38,6 +40,7 @@ func Blobs(t *testing.T, blobs storage.Blobs, part int) {
 			}
 		}
 	})
+
 	t.Run("ended context", func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
@@ -47,6 +50,7 @@ func Blobs(t *testing.T, blobs storage.Blobs, part int) {
 		}
 		absent(t, blobs, name)
 	})
+
 	t.Run("bad names", func(t *testing.T) {
 		for _, name := range []string{"", "format", "../" + Name()[3:], strings.ToUpper(Name()), Name() + "a"} {
 			_, err := blobs.Open(t.Context(), name)
@@ -63,6 +67,7 @@ func roundTrip(t *testing.T, blobs storage.Blobs, content []byte) {
 	Must(t, blobs.Put(t.Context(), name, iotest.HalfReader(bytes.NewReader(content))))
 	f, err := blobs.Open(t.Context(), name)
 	Must(t, err)
+
 	for _, seek := range []struct {
 		offset int64
 		whence int
@@ -76,6 +81,7 @@ func roundTrip(t *testing.T, blobs storage.Blobs, content []byte) {
 		}
 	}
 	Must(t, f.Close())
+
 	Must(t, blobs.Delete(t.Context(), name))
 	absent(t, blobs, name)
 	Must(t, blobs.Delete(t.Context(), name))

@@ -161,6 +161,7 @@ func PgBouncer(t testing.TB, database string) (url string) {
 	server, err := pgx.ParseConfig(database)
 	Must(t, err)
 	target := fmt.Sprintf("gate = host=%s port=%d dbname=%s", server.Host, server.Port, server.Database)
+
 	dir := sharedDir(t)
 	port := testkit.Port(t)
 	Must(t, os.WriteFile(filepath.Join(dir, "users"), []byte(`"gate" "`+Password+`"`+"\n"), 0o644))
@@ -175,6 +176,7 @@ pool_mode = transaction
 server_round_robin = 1
 server_login_retry = 0
 `), 0o644))
+
 	cmd := exec.Command(testkit.Tool(t, "pgbouncer"), "ini")
 	cmd.Dir = dir
 	url = postgresURL("gate", port)

@@ -23,6 +23,7 @@ func NginxProxy(t testing.TB, address, directives string) (log string) {
 		error_log errors; events {}
 		http { access_log off; client_body_temp_path 1; proxy_temp_path 2; fastcgi_temp_path 3; uwsgi_temp_path 4; scgi_temp_path 5;
 		`+directives+"\n}"), 0o600))
+
 	start(t, exec.Command(program, "-p", dir, "-e", "errors", "-c", "nginx.conf"), os.Kill, func(ctx context.Context) error {
 		conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 		if err != nil {

@@ -91,6 +91,7 @@ func agreesWithMap(t *testing.T, a, b storage.Rows) {
 		if err != want || runs != 1 {
 			t.Fatalf("Update ran fn %d times and returned %v, want once and %v", runs, err, want)
 		}
+
 		if want == nil {
 			model = next
 		}
@@ -111,6 +112,7 @@ func compare(t *testing.T, rng *rand.Rand, r storage.Reader, model map[string]st
 				want = append(want, key+"="+model[key])
 			}
 		}
+
 		Must(t, r.Scan(prefix, after, func(key string, value []byte) bool {
 			got = append(got, key+"="+string(value))
 			return len(got) < limit
@@ -118,6 +120,7 @@ func compare(t *testing.T, rng *rand.Rand, r storage.Reader, model map[string]st
 		if !slices.Equal(got, want) {
 			t.Fatalf("Scan(%q, %q) = %q, want %q", prefix, after, got, want)
 		}
+
 		value, err := r.Get(after)
 		is, ok := model[after]
 		right := errors.Is(err, storage.ErrNotFound)
@@ -138,10 +141,12 @@ func limits(t *testing.T, a, b storage.Rows) {
 	if got, err := Get(t.Context(), b, string(longest)); err != nil || got != large {
 		t.Errorf("the longest key: %d bytes, %v", len(got), err)
 	}
+
 	Must(t, a.Update(t.Context(), func(tx storage.Tx) error { return tx.Put("nil", nil) }))
 	if got, err := Get(t.Context(), b, "nil"); err != nil || got != "" {
 		t.Errorf("a nil value: %q, %v", got, err)
 	}
+
 	for _, key := range []string{"", string(longest) + "x"} {
 		if Put(t.Context(), a, key, "v") == nil {
 			t.Errorf("a key of %d bytes was written", len(key))
@@ -161,6 +166,7 @@ func longScan(t *testing.T, a, b storage.Rows) {
 		}
 		return err
 	}))
+
 	scan := func(r storage.Reader) error {
 		var values [][]byte
 		Must(t, r.Scan("r/", "", func(k string, value []byte) bool {
@@ -178,6 +184,7 @@ func longScan(t *testing.T, a, b storage.Rows) {
 		}
 		return nil
 	}
+
 	Must(t, b.View(t.Context(), scan))
 	Must(t, b.Snapshot(t.Context(), scan))
 	Must(t, b.Update(t.Context(), func(tx storage.Tx) error { return scan(tx) }))
@@ -204,6 +211,7 @@ func lock(t *testing.T, a, b storage.Rows) {
 		})
 	}
 	wg.Wait()
+
 	if got, err := Get(t.Context(), b, "n"); err != nil || got != "96" {
 		t.Errorf("counted to %s (%v), want 96", got, err)
 	}
@@ -232,6 +240,7 @@ func survivesPanic(t *testing.T, a, b storage.Rows) {
 			panic(errRefused)
 		})
 	}()
+
 	Must(t, b.Update(t.Context(), increment))
 	if got, err := Get(t.Context(), a, "n"); err != nil || got != "1" {
 		t.Errorf("counted to %s (%v), want 1", got, err)

@@ -34,6 +34,7 @@ func S3(t testing.TB) (endpoint string) {
 	identities := `{"identities":[{"name":"gate","credentials":[{"accessKey":"gate","secretKey":"` + Password + `"}],
 		"actions":["Admin","Read","Write","List"]}]}`
 	Must(t, os.WriteFile(filepath.Join(dir, "s3.json"), []byte(identities), 0o600))
+
 	cmd := exec.Command(weed, "server", "-dir=.", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false",
 		"-master.electionTimeout=1s", "-master.volumeSizeLimitMB=1024", "-volume.max=20", "-volume.minFreeSpace=0",
 		"-filer.localSocket=filer.sock", "-s3", "-s3.config=s3.json", "-s3.localSocket=s3.sock", "-s3.port.iceberg=0")
@@ -48,6 +49,7 @@ func S3(t testing.TB) (endpoint string) {
 		// SeaweedFS makes these sockets whatever TMPDIR says, and leaves them when it is killed.
 		t.Cleanup(func() { _ = os.Remove("/tmp/seaweedfs-" + part + "-grpc-" + ports[2*i+1] + ".sock") })
 	}
+
 	host := "127.0.0.1:" + ports[0]
 	client, err := minio.New(host, &minio.Options{Creds: credentials.NewStaticV4("gate", Password, ""), MaxRetries: 1})
 	Must(t, err)
@@ -58,6 +60,7 @@ func S3(t testing.TB) (endpoint string) {
 		}
 		return client.RemoveObject(ctx, "vault", "ready", minio.RemoveObjectOptions{})
 	})
+
 	t.Setenv("AWS_ACCESS_KEY_ID", "gate")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", Password)
 	t.Setenv("AWS_SESSION_TOKEN", "")
@@ -76,12 +79,14 @@ func Solid(t testing.TB) (base string) {
 	if _, err := os.Stat(server); err != nil {
 		t.Fatalf("this test needs a Solid server (%v): run `npm ci --ignore-scripts` in internal/testkit/storagetest/solid", err)
 	}
+
 	// The server has no setting for its address. So it listens on a Unix socket, and forward passes loopback on to that.
 	socket := filepath.Join(sharedDir(t), "s")
 	front, err := net.Listen("tcp", "127.0.0.1:0")
 	Must(t, err)
 	base = "http://" + front.Addr().String() + "/"
 	forward(t, front, socket)
+
 	cmd := exec.Command(testkit.Tool(t, "node"), server, "--socket", socket, "--baseUrl", base, "--loggingLevel", "warn",
 		"--config", "@css:config/file-root.json", "--rootFilePath", "files")
 	cmd.Dir = filepath.Dir(socket)
@@ -98,6 +103,7 @@ func forward(t testing.TB, front net.Listener, socket string) {
 		_ = front.Close()
 		wg.Wait()
 	})
+
 	pipe := func(to, from net.Conn) {
 		_, _ = io.Copy(to, from)
 		_ = to.Close()

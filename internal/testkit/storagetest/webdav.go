@@ -33,6 +33,7 @@ func Apache(t testing.TB) (base string) {
 	t.Helper()
 	const modules = "/usr/lib/apache2/modules/"
 	d := newDAV(t, modules+"mod_dav_fs.so")
+
 	var config string
 	for name := range strings.FieldsSeq("mpm_event authz_core mime dav dav_fs") {
 		config += "LoadModule " + name + "_module " + modules + "mod_" + name + ".so\n"
@@ -61,12 +62,14 @@ func Sabre(t testing.TB) (base string) {
 	if found, _ := filepath.Glob("/usr/sbin/php-fpm*"); len(found) > 0 {
 		fpm = filepath.Base(found[len(found)-1])
 	}
+
 	d.file("dav.php", `<?php
 		error_reporting(E_ERROR);
 		require '`+library+`';
 		$server = new Sabre\DAV\Server(new Sabre\DAV\FSExt\Directory('DIR/files'));
 		$server->setBaseUri('/');
 		$server->exec();`)
+
 	config := d.file("fpm.conf", "error_log = DIR/error.log\n[dav]\nlisten = DIR/fpm.sock\npm = static\npm.max_children = 4\n")
 	p := start(t, d.command(fpm, "--nodaemonize", "--fpm-config", config), syscall.SIGTERM, func(context.Context) error {
 		_, err := os.Stat(filepath.Join(d.dir, "fpm.sock"))
@@ -75,6 +78,7 @@ func Sabre(t testing.TB) (base string) {
 	cancel, err := proc.AtExit("/bin/sh", "-c", fmt.Sprint("kill ", p.Pid())) // PHP-FPM leaves its process group
 	Must(t, err)
 	t.Cleanup(cancel)
+
 	return d.nginx("", `include /etc/nginx/fastcgi_params; fastcgi_param SCRIPT_FILENAME DIR/dav.php;
 		fastcgi_request_buffering off; fastcgi_pass unix:DIR/fpm.sock;`)
 }
@@ -100,6 +104,7 @@ func newDAV(t testing.TB, needed ...string) *dav {
 		_, err := os.Stat(path)
 		testkit.Need(t, path, err)
 	}
+
 	dir := sharedDir(t)
 	t.Cleanup(func() {
 		if log, _ := os.ReadFile(filepath.Join(dir, "error.log")); t.Failed() {
