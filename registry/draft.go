@@ -37,7 +37,8 @@ func (c Content) encode() ([]byte, error) {
 		p.Country = str(string(c.Country))
 	}
 	if want.id {
-		p.ID, p.Prev = str(string(c.ID)), str(string(c.Prev))
+		p.ID = str(string(c.ID))
+		p.Prev = str(string(c.Prev))
 	}
 	if want.undo {
 		p.Undo = str(string(c.Undo))
@@ -59,7 +60,11 @@ func (c Content) encode() ([]byte, error) {
 // with r.
 func (r *Record) Clone() *Record {
 	c := *r
-	c.Rotation, c.Keys, c.Strands = slices.Clone(r.Rotation), slices.Clone(r.Keys), slices.Clone(r.Strands)
-	c.Roles, c.Endpoints, c.Uses = slices.Clone(r.Roles), slices.Clone(r.Endpoints), slices.Clone(r.Uses)
+	c.Rotation = slices.Clone(r.Rotation)
+	c.Keys = slices.Clone(r.Keys)
+	c.Strands = slices.Clone(r.Strands)
+	c.Roles = slices.Clone(r.Roles)
+	c.Endpoints = slices.Clone(r.Endpoints)
+	c.Uses = slices.Clone(r.Uses)
 	return &c
 }

@@ -68,7 +68,7 @@ func checkEndpointURL(s string) error {
 	switch {
 	case err != nil || strings.ContainsFunc(s, func(c rune) bool { return c <= ' ' || c > '~' || c == '\\' }):
 		return invalid("expected an absolute URL in ASCII, without spaces or backslashes")
-	case (u.Scheme != "https" || u.Hostname() == "") && (u.Scheme != "http" || !isLocalhost(u.Host)):
+	case !hasWebOrigin(u):
 		return invalid("expected https://host/…, or in a test country http://localhost:PORT/… with a port other than 80 and 443")
 	case u.User != nil || strings.ContainsAny(s, "?#"):
 		return invalid("the URL must not have userinfo, a query or a fragment")
@@ -84,15 +84,28 @@ func checkEndpointURL(s string) error {
 	segments := strings.Split(u.EscapedPath(), "/")
 	for i, seg := range segments[1 : len(segments)-1] {
 		plain, err := url.PathUnescape(seg)
-		if err != nil || seg == "" || plain == "." || plain == ".." || strings.ContainsFunc(plain, separates) {
+		dots := plain == "." || plain == ".."
+		isName := err == nil && seg != "" && !dots
+		if !isName || strings.ContainsFunc(plain, separates) {
 			return invalid("path segment %d: must not be empty or a dot segment, or contain an encoded separator", i+1)
 		}
 	}
 	return nil
 }
 
+// hasWebOrigin reports whether u begins with https and a host, or with http and localhost:PORT.
+func hasWebOrigin(u *url.URL) bool {
+	if u.Scheme == "http" {
+		return isLocalhost(u.Host)
+	}
+	return u.Scheme == "https" && u.Hostname() != ""
+}
+
 // separates reports whether c is forbidden in a decoded path segment.
-func separates(c rune) bool { return c == '/' || c == '\\' || c == '%' || c < ' ' || c == 0x7f }
+func separates(c rune) bool {
+	control := c < ' ' || c == 0x7f
+	return control || strings.ContainsRune(`/\%`, c)
+}
 
 // checkHost checks the host and the port of u. It accepts lower-case host names and IP addresses in their
 // usual form. It refuses names like 2130706433 and 0x7f.1, which browsers read as IP addresses.
@@ -101,15 +114,17 @@ func checkHost(u *url.URL) error {
 	port := u.Port()
 	if port != "" || strings.HasSuffix(u.Host, ":") {
 		n, err := strconv.ParseUint(port, 10, 16)
-		if err != nil || n == 0 || n == 443 || strconv.FormatUint(n, 10) != port {
+		canonical := err == nil && strconv.FormatUint(n, 10) == port
+		if !canonical || n == 0 || n == 443 {
 			return invalid("port %.8q: expected 1 to 65535; leave the default port 443 out of the URL", port)
 		}
 	}
 	addr, err := netip.ParseAddr(host)
-	switch {
-	case err == nil && addr.Zone() == "" && addr.String() == host:
+	if err == nil && addr.Zone() == "" && addr.String() == host {
 		return nil
-	case err == nil || len(host) > 253 || !hostPattern.MatchString(host) || numericPattern.MatchString(host):
+	}
+	isName := len(host) <= 253 && hostPattern.MatchString(host) && !numericPattern.MatchString(host)
+	if err == nil || !isName {
 		return invalid("host %.80q: expected a lower-case name of letters, digits and hyphens, or an IP address", host)
 	}
 	return nil

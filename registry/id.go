@@ -14,7 +14,8 @@ type Country string
 // ParseCountry checks only the form: two letters a–z. It does not check whether the code exists. The error's
 // kind is Invalid.
 func ParseCountry(s string) (Country, error) {
-	if len(s) != 2 || s[0] < 'a' || s[0] > 'z' || s[1] < 'a' || s[1] > 'z' {
+	letter := func(c byte) bool { return 'a' <= c && c <= 'z' }
+	if len(s) != 2 || !letter(s[0]) || !letter(s[1]) {
 		return "", invalid("country %.8q: expected two lower-case letters of ISO 3166-1", s)
 	}
 	return Country(s), nil

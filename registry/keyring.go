@@ -62,14 +62,16 @@ func KeyringOf(operations []Accepted) (ring Keyring) {
 		}
 		for _, k := range listed {
 			if k.Retired == nil { // unless it is listed again below
-				ends[k.Key], removed[name{k.ID, k.Key}] = keyEnd{stolen: true}, true
+				ends[k.Key] = keyEnd{stolen: true}
+				removed[name{k.ID, k.Key}] = true
 			}
 		}
 		for _, k := range keys {
 			if _, known := removed[name{k.ID, k.Key}]; !known {
 				ring = append(ring, KeySpan{ID: k.ID, Key: k.Key, From: o.Time})
 			}
-			ends[k.Key], removed[name{k.ID, k.Key}] = ends[k.Key].after(k, o), false
+			ends[k.Key] = ends[k.Key].after(k, o)
+			removed[name{k.ID, k.Key}] = false
 		}
 		listed = keys
 	}

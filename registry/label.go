@@ -31,7 +31,8 @@ func newWord(pattern string, most int) *word {
 	w := &word{pattern: pattern, most: most}
 	re := regexp.MustCompile(pattern)
 	for c := range byte(128) {
-		w.first[c], w.rest[c] = re.Match([]byte{c}), re.Match([]byte{'a', c})
+		w.first[c] = re.Match([]byte{c})
+		w.rest[c] = re.Match([]byte{'a', c})
 	}
 	return w
 }

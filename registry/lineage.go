@@ -218,7 +218,8 @@ func (l *Lineage) extend(op *Operation, env Env) (v Verified, base *Record, err 
 	pushed := Standing{Op: op.Name, Act: op.Act, Seq: op.Seq, Time: env.Now, Signer: op.Signer, Base: l.RecordSeq}
 	base = env.InForce
 	if op.Act == Recover {
-		if next.Stack, v.undone, base, err = takeOff(next.Stack, op, env); err != nil {
+		next.Stack, v.undone, base, err = takeOff(next.Stack, op, env)
+		if err != nil {
 			return Verified{}, nil, err
 		}
 		pushed.Base = v.undone[0].Base
@@ -235,7 +236,9 @@ func (l *Lineage) extend(op *Operation, env Env) (v Verified, base *Record, err 
 	} else {
 		next.RecordSeq = op.Seq
 	}
-	if pushed.Strong = base.Rank(op.Signer) == 0; !pushed.Strong {
+
+	pushed.Strong = base.Rank(op.Signer) == 0
+	if !pushed.Strong {
 		pushed.First = base.Rotation[0]
 	}
 	next.Stack = append(next.Stack, pushed)

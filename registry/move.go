@@ -1,7 +1,6 @@
 package registry
 
 import (
-	"cmp"
 	"fmt"
 	"iter"
 	"slices"
@@ -100,7 +99,10 @@ func (l *Lineage) Close(now Millis, window time.Duration) (Lineage, error) {
 			window)
 	}
 	next := *l
-	next.Status, next.Stack, next.Recent, next.Moves = Moved, nil, nil, slices.Clone(l.Moves)
+	next.Status = Moved
+	next.Stack = nil
+	next.Recent = nil
+	next.Moves = slices.Clone(l.Moves)
 	next.Moves[len(next.Moves)-1].Closed = now
 	return next, nil
 }
@@ -191,8 +193,13 @@ func (l *Lineage) Arrive(a *Arrival, env Env) (Lineage, error) {
 		return Lineage{}, invalid("the arrival statement says that the passport comes from %s: expected %s, "+
 			"the country that released it", a.From, from)
 	}
-	if err := cmp.Or(env.Home.After(l).Check(l.ID, env.Policy.Country), a.CheckSigner(env.InForce.Rotation),
-		checkIat(a.Iat, env.Clock, env.Now, env.Policy)); err != nil {
+	if err := env.Home.After(l).Check(l.ID, env.Policy.Country); err != nil {
+		return Lineage{}, err
+	}
+	if err := a.CheckSigner(env.InForce.Rotation); err != nil {
+		return Lineage{}, err
+	}
+	if err := checkIat(a.Iat, env.Clock, env.Now, env.Policy); err != nil {
 		return Lineage{}, err
 	}
 	if early := time.Duration(l.Moves[n].Closed-env.Now) * time.Millisecond; early > 0 {
@@ -200,7 +207,8 @@ func (l *Lineage) Arrive(a *Arrival, env Env) (Lineage, error) {
 			Detail: fmt.Sprintf("the arrival is %s before the closing: the donor's clock is ahead", early)}
 	}
 	next := *l
-	next.Status, next.Moves = Active, slices.Clone(l.Moves)
+	next.Status = Active
+	next.Moves = slices.Clone(l.Moves)
 	next.Moves[n].Arrived = env.Now
 	return next, nil
 }
@@ -225,12 +233,19 @@ type Step struct {
 func (l *Lineage) Steps() iter.Seq[Step] {
 	return func(yield func(Step) bool) {
 		moves := l.closedMoves()
-		for n, seq := 0, uint64(0); seq <= l.Seq && yield(Step{l.Donor(n), 0, seq, n}); seq++ {
+		n := 0 // the number of moves so far
+		for seq := uint64(0); seq <= l.Seq; seq++ {
+			if !yield(Step{l.Donor(n), 0, seq, n}) {
+				return
+			}
 			if n == len(moves) || moves[n].Seq != seq {
 				continue
 			}
-			if !yield(Step{l.Donor(n), EntryMoved, seq, n}) || moves[n].Arrived == 0 ||
-				!yield(Step{moves[n].To, EntryArrived, seq, n}) {
+
+			if !yield(Step{l.Donor(n), EntryMoved, seq, n}) || moves[n].Arrived == 0 {
+				return
+			}
+			if !yield(Step{moves[n].To, EntryArrived, seq, n}) {
 				return
 			}
 			n++

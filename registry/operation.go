@@ -216,13 +216,16 @@ func AppendOperation(dst []byte, message jws.Message, disclosures []Disclosure) 
 	for _, d := range disclosures {
 		size += len(d.Text) + 1
 	}
-	dst = append(slices.Grow(dst, size), input...)
+	dst = slices.Grow(dst, size)
+	dst = append(dst, input...)
 	if len(input) > 0 {
-		dst = base64.RawURLEncoding.AppendEncode(append(dst, '.'), signature)
+		dst = append(dst, '.')
+		dst = base64.RawURLEncoding.AppendEncode(dst, signature)
 	}
 	dst = append(dst, '~')
 	for _, d := range disclosures {
-		dst = append(append(dst, d.Text...), '~')
+		dst = append(dst, d.Text...)
+		dst = append(dst, '~')
 	}
 	return dst
 }

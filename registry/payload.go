@@ -255,7 +255,9 @@ func readRecord(j recordJSON) (*Record, error) {
 }
 
 func (r *Record) readPassport(j recordJSON) error {
-	if j.Name != nil || j.LEI != nil || j.Jurisdiction != nil || j.Roles != nil || j.Domain != nil || j.Endpoints != nil || j.Uses != nil {
+	hasIdentity := j.Name != nil || j.LEI != nil || j.Jurisdiction != nil
+	hasService := j.Roles != nil || j.Domain != nil || j.Endpoints != nil
+	if hasIdentity || hasService || j.Uses != nil {
 		return invalid("record: a passport may have only kind, rotation, keys and strands")
 	}
 	if j.Strands == nil {
@@ -271,12 +273,13 @@ func (r *Record) readPassport(j recordJSON) error {
 }
 
 func (r *Record) readOrganisation(j recordJSON) (err error) {
+	presentButEmpty := func(s *string) bool { return s != nil && *s == "" }
 	switch {
 	case j.Strands != nil:
 		return invalid("record.strands: an organisation must not have strands")
 	case j.Name == nil || j.Jurisdiction == nil || j.Roles == nil:
 		return invalid("record.name, record.jurisdiction, record.roles: an organisation must have all three")
-	case j.LEI != nil && *j.LEI == "" || j.Domain != nil && *j.Domain == "":
+	case presentButEmpty(j.LEI) || presentButEmpty(j.Domain):
 		return invalid("record.lei, record.domain: must not be empty if present")
 	}
 	r.Name = *j.Name

@@ -164,12 +164,15 @@ func (p *Policy) check() error {
 	if _, err := ParseCountry(string(p.Country)); err != nil {
 		return invalid("policy.%v", err)
 	}
+
+	tooManyKeys := max(len(p.Accreditation), len(p.Service), len(p.Checkpoint)) > MaxPolicyKeys
+	perDayInRange := p.PerHour <= p.PerDay && p.PerDay <= MaxPerDay
 	switch {
 	case p.V != 1:
 		return invalid("policy.v is %d: expected 1", p.V)
 	case p.Version < 1:
 		return invalid("policy.version: expected 1 or more")
-	case len(p.Accreditation) < 1 || len(p.Accreditation) > MaxPolicyKeys || len(p.Service) > MaxPolicyKeys || len(p.Checkpoint) > MaxPolicyKeys:
+	case len(p.Accreditation) < 1 || tooManyKeys:
 		return invalid("the policy has too few or too many keys: policy.accreditation has %d keys and needs 1 to %d; "+
 			"the same maximum applies to policy.service and policy.checkpoint", len(p.Accreditation), MaxPolicyKeys)
 	case p.RecoveryWindow < 1 || p.RecoveryWindow > 30*86400:
@@ -180,7 +183,7 @@ func (p *Policy) check() error {
 		return invalid("policy.maxClockSkewSeconds is %d: expected 1 to 3600", p.MaxClockSkew)
 	case p.RecoveryWindow*int64(p.PerDay) > MaxUndoable*86400:
 		return invalid("policy: operationsPerDay multiplied by the recovery window in days must be at most %d", MaxUndoable)
-	case p.PerHour < 1 || p.PerDay < p.PerHour || p.Deactivations < 1 || p.PerDay > MaxPerDay:
+	case p.PerHour < 1 || !perDayInRange || p.Deactivations < 1:
 		return invalid("the policy's quotas are invalid: operationsPerDay must be between operationsPerHour and %d; "+
 			"operationsPerHour and deactivationsPerDay must be at least 1", MaxPerDay)
 	}

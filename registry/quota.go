@@ -67,8 +67,11 @@ func (l *Lineage) refund(since Millis, env Env) {
 	}
 	var kept []Counted
 	for _, c := range l.Recent {
-		c.Undone = c.Undone || c.Time >= since && c.Act == Deactivate // only an undone one can be repeated
-		if c.Time < since || c.Undone || c.Act == Recover || c.Act == Create {
+		if c.Time >= since && c.Act == Deactivate { // only an undone one can be repeated
+			c.Undone = true
+		}
+		neverRefunded := c.Act == Recover || c.Act == Create
+		if c.Time < since || c.Undone || neverRefunded {
 			kept = append(kept, c)
 		}
 	}

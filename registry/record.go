@@ -113,8 +113,11 @@ func (r *Record) HasRole(role Role) bool { return slices.Contains(r.Roles, role)
 // SameIdentity reports whether two records of an organisation agree in the members that its accreditation
 // rests on: name, LEI, jurisdiction, roles and domain (DESIGN 6).
 func (r *Record) SameIdentity(o *Record) bool {
-	return r.Name == o.Name && r.LEI == o.LEI && r.Jurisdiction == o.Jurisdiction &&
-		r.Domain == o.Domain && slices.Equal(slices.Sorted(slices.Values(r.Roles)), slices.Sorted(slices.Values(o.Roles)))
+	sameEntity := r.Name == o.Name && r.LEI == o.LEI && r.Jurisdiction == o.Jurisdiction
+	if !sameEntity || r.Domain != o.Domain {
+		return false
+	}
+	return slices.Equal(slices.Sorted(slices.Values(r.Roles)), slices.Sorted(slices.Values(o.Roles)))
 }
 
 var (
@@ -161,7 +164,8 @@ func (r *Record) checkKeys() error {
 		if seen[string(k.Key)] {
 			return invalid("record.keys[%d].key %s appears in the record twice", i, k.Key)
 		}
-		seen[k.ID], seen[string(k.Key)] = true, true
+		seen[k.ID] = true
+		seen[string(k.Key)] = true
 		if err := r.checkUses(i, k); err != nil {
 			return err
 		}
@@ -209,13 +213,14 @@ func (r *Record) checkStrands() error {
 func compareDigests(a, b Digest) int { return strings.Compare(string(a), string(b)) }
 
 func (r *Record) checkOrganisation() error {
-	if r.Name == "" || len(r.Name) > MaxName || strings.TrimFunc(r.Name, isSpace) != r.Name || strings.ContainsFunc(r.Name, isControl) {
+	badLength := r.Name == "" || len(r.Name) > MaxName
+	if badLength || strings.TrimFunc(r.Name, isSpace) != r.Name || strings.ContainsFunc(r.Name, isControl) {
 		return invalid("record.name %.40q: expected 1 to %d bytes without control characters or outer spaces", r.Name, MaxName)
 	}
 	if r.LEI != "" && !validLEI(r.LEI) {
 		return invalid("record.lei %.24q: expected 20 characters of ISO 17442 with a valid checksum", r.LEI)
 	}
-	if r.Domain != "" && !isLocalhost(r.Domain) && (len(r.Domain) > 253 || !domainPattern.MatchString(r.Domain)) {
+	if r.Domain != "" && !validDomain(r.Domain) {
 		return invalid("record.domain %.64q: expected a host name in lower case with a dot, such as vault.example, "+
 			"or in a test country localhost:PORT", r.Domain)
 	}
@@ -236,10 +241,18 @@ func (r *Record) checkOrganisation() error {
 	return r.checkPurposes()
 }
 
+// validDomain reports whether domain is a host name with a dot, or localhost:PORT.
+func validDomain(domain string) bool {
+	return isLocalhost(domain) || len(domain) <= 253 && domainPattern.MatchString(domain)
+}
+
 // isControl reports whether c is a control character (C0, DEL, C1), a line separator, or a character that
 // changes the direction of text. The latter can make a name look like another one.
 func isControl(c rune) bool {
-	return c < 0x20 || c >= 0x7f && c < 0xa0 || c >= 0x2028 && c <= 0x202e || c >= 0x2066 && c <= 0x2069
+	control := c < 0x20 || c >= 0x7f && c < 0xa0
+	separatorOrOverride := c >= 0x2028 && c <= 0x202e
+	isolate := c >= 0x2066 && c <= 0x2069
+	return control || separatorOrOverride || isolate
 }
 
 // isSpace reports whether c is a Unicode space that isControl does not cover. The list is written out because

@@ -85,8 +85,11 @@ func (r *Replay) SetPolicy(p *Policy) {
 // Clone returns an independent copy of r.
 func (r *Replay) Clone() *Replay {
 	c := *r
-	c.operations, c.known = slices.Clone(r.operations), maps.Clone(r.known)
-	c.disclosures, c.acceptances, c.keys = maps.Clone(r.disclosures), maps.Clone(r.acceptances), maps.Clone(r.keys)
+	c.operations = slices.Clone(r.operations)
+	c.known = maps.Clone(r.known)
+	c.disclosures = maps.Clone(r.disclosures)
+	c.acceptances = maps.Clone(r.acceptances)
+	c.keys = maps.Clone(r.keys)
 	return &c
 }
 

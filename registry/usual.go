@@ -10,13 +10,16 @@ import "github.com/dcann/dcann/registry/jws"
 // usualPayload reads the payload of a create or an update of a passport. ok is false for any other text.
 func usualPayload(text []byte) (p payloadJSON, ok bool) {
 	r := &usualReader{text: text}
-	p.V, p.Act = 1, Act(r.stringAfter(`{"v":1,"act":`))
+	p.V = 1
+	p.Act = Act(r.stringAfter(`{"v":1,"act":`))
 	if r.takes(`,"country":`) {
 		p.Country = new(r.string())
 	} else {
-		p.ID, p.Prev = new(r.stringAfter(`,"id":`)), new(r.stringAfter(`,"prev":`))
+		p.ID = new(r.stringAfter(`,"id":`))
+		p.Prev = new(r.stringAfter(`,"prev":`))
 	}
-	p.Seq, p.Iat = new(uint64(r.numberAfter(`,"seq":`))), r.numberAfter(`,"iat":`)
+	p.Seq = new(uint64(r.numberAfter(`,"seq":`)))
+	p.Iat = r.numberAfter(`,"iat":`)
 	r.expect(`,"record"`)
 	record := &signedRecord{from: int64(r.at)}
 	record.Kind = RecordKind(r.stringAfter(`:{"kind":`))
@@ -37,7 +40,8 @@ func usualPayload(text []byte) (p payloadJSON, ok bool) {
 		return d
 	})
 	r.expect(`}`)
-	record.to, p.Record = int64(r.at), record
+	record.to = int64(r.at)
+	p.Record = record
 	if !r.endsWith(`}`) {
 		return payloadJSON{}, false
 	}

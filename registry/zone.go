@@ -28,7 +28,8 @@ func (z ZoneVersion) Text() string {
 
 // ParseZoneVersion reads what Text returns. The error's kind is Invalid.
 func ParseZoneVersion(text string) (z ZoneVersion, err error) {
-	if len(text) > 256 || jws.DecodeJSON([]byte(text), &z) != nil || z.Text() != text || !z.Root.valid() || !z.Targets.valid() {
+	canonical := len(text) <= 256 && jws.DecodeJSON([]byte(text), &z) == nil && z.Text() == text
+	if !canonical || !z.Root.valid() || !z.Targets.valid() {
 		return ZoneVersion{}, invalid("zone version %.80q: expected the version and SHA-256 of the zone's files root.json "+
 			"and targets.json", text)
 	}

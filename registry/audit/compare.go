@@ -95,7 +95,9 @@ func CompareClocks(trust *proof.Trust, s proof.Sealed) error {
 	var off time.Duration
 	for _, w := range trust.Witnesses(c.Origin) {
 		if _, at, ok := w.Cosignature(c.Note); ok {
-			if names, off = append(names, w.Name), at.Sub(c.Time).Round(time.Second); off.Abs() <= proof.MaxSkew {
+			names = append(names, w.Name)
+			off = at.Sub(c.Time).Round(time.Second)
+			if off.Abs() <= proof.MaxSkew {
 				return nil
 			}
 		}

@@ -160,7 +160,7 @@ func (r *Replay) add(l merkle.Leaf) (err error) {
 	if err != nil {
 		return fmt.Errorf("leaf %d of the log %s, of type %d: %w", r.size, r.origin, l.Type(), err)
 	}
-	r.size = r.size + 1
+	r.size++
 	r.last = l
 	return nil
 }
@@ -183,7 +183,9 @@ func (r *Replay) End() error {
 // addSeal checks the epoch. Only a log whose origin names an epoch begins with the seals of earlier ones.
 func (r *Replay) addSeal(l merkle.Leaf) error {
 	_, epoch, _ := l.Seal()
-	if _, before, ok := r.seal.Seal(); ok && epoch != before && (epoch < before || epoch > r.epoch) {
+	_, before, hasSeal := r.seal.Seal()
+	changed := hasSeal && epoch != before
+	if changed && (epoch < before || epoch > r.epoch) {
 		return fmt.Errorf("a seal (map-root entry) of restore epoch %d follows one of epoch %d: "+
 			"the log was restarted under its old origin (log name), "+
 			"but a restarted log needs a new one", epoch, before)

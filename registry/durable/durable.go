@@ -39,13 +39,17 @@ func WriteVia(tmp, path string, content io.Reader, mode fs.FileMode) error {
 		return err
 	}
 	// The file has another mode under a strict umask. Some file systems have no modes.
-	if err = f.Chmod(mode); errors.Is(err, fs.ErrPermission) || errors.Is(err, errors.ErrUnsupported) {
+	err = f.Chmod(mode)
+	if errors.Is(err, fs.ErrPermission) || errors.Is(err, errors.ErrUnsupported) {
 		err = nil
 	}
 	if err == nil {
 		err = fill(f, content)
 	}
-	if err = errors.Join(err, f.Close()); err == nil {
+	closeErr := f.Close()
+	err = errors.Join(err, closeErr)
+
+	if err == nil {
 		err = os.Rename(tmp, path)
 	}
 	if err != nil {

@@ -82,7 +82,7 @@ func (a Attested) Sign(by Signer) (*Attestation, error) {
 		}
 		disclosure := jws.EncodeBase64(plain)
 		p.Digests = append(p.Digests, digestOf(disclosure))
-		tail = tail + disclosure + "~"
+		tail += disclosure + "~"
 	}
 	slices.Sort(p.Digests)
 	m, err := by.sign(TypAttestation, p)
@@ -133,8 +133,10 @@ func (p *attestationPayload) check() error {
 	if _, err := registry.ParseID(string(p.Sub)); err != nil {
 		return invalid("sub: %v", err)
 	}
+
+	goodTimes := 0 < p.Iat && p.Iat < p.Exp && p.Exp <= lastTime
 	switch n := len(p.Digests); {
-	case p.Iat <= 0 || p.Exp <= p.Iat || p.Exp > lastTime || p.Exp-p.Iat > seconds(MaxAttestationLife):
+	case !goodTimes || p.Exp-p.Iat > seconds(MaxAttestationLife):
 		return invalid("the issue time (iat) is %d and the expiry (exp) %d: expected seconds since 1970, "+
 			"and a life of at most %d days", p.Iat, p.Exp,
 			MaxAttestationLife)
@@ -170,7 +172,8 @@ func (a *Attestation) disclose(text string) error {
 	if a.disclosures[claim] != "" {
 		return invalid("the claim %s is disclosed twice", claim)
 	}
-	a.Claims[claim], a.disclosures[claim] = parts[2], text
+	a.Claims[claim] = parts[2]
+	a.disclosures[claim] = text
 	return nil
 }
 

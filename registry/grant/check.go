@@ -143,6 +143,7 @@ func Check(g *Content, f *Facts) error {
 // CheckScope is the beginning of Check. It needs only Now, Deposit, Path and Action, so a gate can refuse an
 // ended grant without asking any registry.
 func CheckScope(g *Content, f *Facts) error {
+	linksOnly := f.Path == "" && f.Action == "" && g.LinksAlone()
 	switch d := f.Deposit; {
 	case d.Stopped == Revoked:
 		return Errorf(Revoked, "the grant was revoked; ask the holder for a new one")
@@ -155,7 +156,7 @@ func CheckScope(g *Content, f *Facts) error {
 		return Errorf(Expired, "the grant expired at %s; ask the holder for a new one", date(g.Exp))
 	case d.Stopped != "":
 		return Errorf(Paused, "the vault was restored from a backup; the grant is paused until its holder confirms it")
-	case !slices.Contains(g.Paths, f.Path) && !(g.LinksAlone() && f.Path == "" && f.Action == ""):
+	case !slices.Contains(g.Paths, f.Path) && !linksOnly:
 		return Errorf(OutsideGrant, "the grant does not cover this path: use the locations listed in the token response")
 	case f.Action != "" && !g.Allows(f.Action):
 		return Errorf(OutsideGrant, "the grant allows only the actions %v", g.Actions)
@@ -237,7 +238,11 @@ func checkStrand(g *Content, f *Facts) error {
 func checkFrequency(g *Content, f *Facts) error {
 	limit := g.Frequency
 	recent := f.Accesses.Recent
-	if limit.IsZero() || f.Action == "" || f.Action == Read && f.Accesses.Reading(f.Now) || len(recent) < limit.N {
+	if limit.IsZero() || f.Action == "" {
+		return nil
+	}
+	sameAccess := f.Action == Read && f.Accesses.Reading(f.Now)
+	if sameAccess || len(recent) < limit.N {
 		return nil
 	}
 	free := recent[len(recent)-limit.N] + seconds(limit.Per)

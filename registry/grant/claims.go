@@ -135,8 +135,13 @@ var (
 
 func isText(v any) bool {
 	s, _ := v.(string)
-	return s != "" && len(s) <= 200 && utf8.ValidString(s) && !strings.ContainsFunc(s, func(c rune) bool {
-		return unicode.IsControl(c) || 0x202a <= c && c <= 0x202e || 0x2066 <= c && c <= 0x2069
+	if s == "" || len(s) > 200 || !utf8.ValidString(s) {
+		return false
+	}
+	return !strings.ContainsFunc(s, func(c rune) bool {
+		override := 0x202a <= c && c <= 0x202e
+		isolate := 0x2066 <= c && c <= 0x2069
+		return unicode.IsControl(c) || override || isolate
 	})
 }
 

@@ -97,13 +97,17 @@ func (g *Grant) Verify(passport *registry.Record) (registry.Key, error) {
 // vault, set Aud and Paths in it.
 func (g *Grant) Successor(now time.Time) Content {
 	c := g.Content
-	c.Replaces, c.Jti, c.Paths = g.Name, "", slices.Clone(g.Paths)
-	c.Iat, c.Exp = now.Unix(), now.Unix()+g.Exp-g.Iat
+	c.Replaces = g.Name
+	c.Jti = ""
+	c.Paths = slices.Clone(g.Paths)
+	c.Iat = now.Unix()
+	c.Exp = now.Unix() + g.Exp - g.Iat
 	return c
 }
 
 // Succeeds checks that c is a successor of the grant with this name and content. The error's kind is Invalid.
 func (c *Content) Succeeds(name Name, old *Content) error {
+	moreShapes := old.Shapes != nil && (len(c.Shapes) == 0 || !subset(c.Shapes, old.Shapes))
 	switch {
 	case c.Replaces != name:
 		return invalid("the successor grant does not say that it replaces %s", name)
@@ -111,7 +115,7 @@ func (c *Content) Succeeds(name Name, old *Content) error {
 		return invalid("the successor grant was issued by %s: expected one issued by %s", c.Iss, old.Iss)
 	case c.Grantee != old.Grantee || c.Nonce != old.Nonce:
 		return invalid("the successor grant must have the same grantee, epoch and nonce as the grant that it replaces, %s", name)
-	case old.Shapes != nil && (len(c.Shapes) == 0 || !subset(c.Shapes, old.Shapes)) || c.Since < old.Since:
+	case moreShapes || c.Since < old.Since:
 		return invalid("the successor grant covers more record shapes or earlier months than the grant %s that it replaces, "+
 			"which is not allowed", name)
 	}

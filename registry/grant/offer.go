@@ -100,7 +100,9 @@ func ParseOffer(text string) (*Offer, error) {
 		return nil, invalid("an offer is for anybody, so it cannot ask for a sign-in")
 	}
 	asked := o.Ask
-	asked.State, asked.Nonce = "-", "-" // all else has the form that it has in a request
+	// All else has the form that it has in a request.
+	asked.State = "-"
+	asked.Nonce = "-"
 	if err := asked.check(); err != nil {
 		return nil, err
 	}
@@ -212,7 +214,8 @@ func CheckOffers(file []byte, id registry.ID, company Party, now time.Time) []Of
 	seen := map[string]bool{}
 	for text := range bytes.Lines(bytes.TrimPrefix(file, []byte("\ufeff"))) {
 		number++
-		if text = bytes.TrimSpace(text); len(text) == 0 || text[0] == '#' {
+		text = bytes.TrimSpace(text)
+		if len(text) == 0 || text[0] == '#' {
 			continue
 		}
 		l := OfferLine{Number: number}
@@ -220,7 +223,8 @@ func CheckOffers(file []byte, id registry.ID, company Party, now time.Time) []Of
 			l.Err = registry.Errorf(registry.TooLarge, "wallets read only the first %d offers of a file", MaxOffers)
 			return append(all, l)
 		}
-		switch l.Offer, l.Err = ParseOffer(string(text)); {
+		l.Offer, l.Err = ParseOffer(string(text))
+		switch {
 		case l.Err != nil:
 		case l.Offer.Company != id:
 			l.Err = registry.Errorf(registry.Forbidden, "the offer %s belongs to %s, not to %s", l.Offer.ID, l.Offer.Company, id)

@@ -73,7 +73,8 @@ func (p Permission) Allows(a Action) bool { return slices.Contains(p.Actions, a)
 // Equal reports whether two permissions say the same. The order of actions, classes and shapes does not count.
 func (p Permission) Equal(o Permission) bool {
 	for _, x := range []*Permission{&p, &o} {
-		x.Actions, x.Class = slices.Sorted(slices.Values(x.Actions)), slices.Sorted(slices.Values(x.Class))
+		x.Actions = slices.Sorted(slices.Values(x.Actions))
+		x.Class = slices.Sorted(slices.Values(x.Class))
 		x.Shapes = slices.Sorted(slices.Values(x.Shapes))
 	}
 	return reflect.DeepEqual(p, o)
@@ -138,7 +139,8 @@ func (p Permission) check(open bool) error {
 		return invalid("the permission's field 'actions' is empty: expected read, append or both")
 	}
 	for i, a := range p.Actions {
-		if a != Read && a != Append && a != Subscribe || slices.Contains(p.Actions[:i], a) {
+		known := a == Read || a == Append || a == Subscribe
+		if !known || slices.Contains(p.Actions[:i], a) {
 			return invalid("actions[%d] %.16q: expected read, append or subscribe, without duplicates", i, a)
 		}
 	}
@@ -163,7 +165,8 @@ func (p Permission) check(open bool) error {
 
 // checkAlone is check for links alone.
 func (p Permission) checkAlone() error {
-	if p.Actions != nil || p.Class != nil || !p.Frequency.IsZero() || p.Shapes != nil || p.Since != "" {
+	hasAccess := p.Actions != nil || p.Class != nil || !p.Frequency.IsZero()
+	if hasAccess || p.Shapes != nil || p.Since != "" {
 		return invalid("a permission for identity links alone (confirmed identity, no vault data) " +
 			"must not have the fields 'actions', 'class', 'frequency', 'shapes' or 'since'")
 	}
@@ -240,7 +243,10 @@ func webURL(s string) (*url.URL, error) {
 		return nil, invalid("the URL is longer than %d bytes", MaxURL)
 	case err != nil || !printable(s) || strings.ContainsAny(s, ` \<>"`):
 		return nil, invalid("expected a URL in ASCII, without spaces, quotes, angle brackets or backslashes")
-	case u.Hostname() == "" || u.User != nil || u.Scheme != "https" && (u.Scheme != "http" || u.Hostname() != "localhost"):
+	}
+
+	secure := u.Scheme == "https" || u.Scheme == "http" && u.Hostname() == "localhost"
+	if u.Hostname() == "" || u.User != nil || !secure {
 		return nil, invalid("expected https://host/…, without a user name")
 	}
 	return u, nil

@@ -110,18 +110,25 @@ func (r *Receipt) VerifyAt(ring registry.Keyring) error {
 		if k.ID != r.KeyID {
 			continue
 		}
+
 		var public jws.PublicKey
-		if public, err = jws.ParseMultikey(string(k.Key)); err == nil {
-			if err = r.message.Verify(public); err == nil {
-				return nil
-			}
+		public, err = jws.ParseMultikey(string(k.Key))
+		if err != nil {
+			continue
+		}
+		err = r.message.Verify(public)
+		if err == nil {
+			return nil
 		}
 	}
 	return err
 }
 
 func (c *ReceiptContent) check() error {
-	isName := func(n Name) bool { _, err := ParseName(string(n)); return err == nil }
+	isName := func(n Name) bool {
+		_, err := ParseName(string(n))
+		return err == nil
+	}
 	switch {
 	case c.V != 1:
 		return invalid("the format version v is %d: expected 1", c.V)

@@ -116,12 +116,14 @@ func (c *SignInContent) check() error {
 	_, badAud := registry.ParseID(string(c.Aud))
 	_, badProvider := registry.ParseID(string(c.Provider))
 	_, badGrant := ParseName(string(c.Grant))
+	goodTimes := 0 < c.Iat && c.Iat < c.Exp && c.Exp <= lastTime
+
 	switch {
 	case c.V != 1:
 		return invalid("the format version v is %d: expected 1", c.V)
 	case badAud != nil:
 		return invalid("aud: %v", badAud)
-	case c.Iat <= 0 || c.Exp <= c.Iat || c.Exp-c.Iat > int64(MaxSignInLife/time.Second) || c.Exp > lastTime:
+	case !goodTimes || c.Exp-c.Iat > int64(MaxSignInLife/time.Second):
 		return invalid("the sign-in's issue time (iat) is %d and its expiry (exp) %d: expected seconds since 1970, "+
 			"at most 5 minutes apart", c.Iat, c.Exp)
 	case (c.Provider != "" || c.Grant != "") && cmp.Or(badProvider, badGrant) != nil:

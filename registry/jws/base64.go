@@ -50,5 +50,8 @@ func appendBase64(dst, src []byte) ([]byte, error) {
 }
 
 func base64Byte(c byte) bool {
-	return 'A' <= c && c <= 'Z' || 'a' <= c && c <= 'z' || '0' <= c && c <= '9' || c == '-' || c == '_'
+	letter := 'A' <= c && c <= 'Z' || 'a' <= c && c <= 'z'
+	digit := '0' <= c && c <= '9'
+	symbol := c == '-' || c == '_'
+	return letter || digit || symbol
 }

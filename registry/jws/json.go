@@ -101,7 +101,11 @@ func closingQuote(data []byte, open int) int {
 }
 
 func numberByte(c byte) bool {
-	return '0' <= c && c <= '9' || c == '.' || c == 'e' || c == 'E' || c == '+' || c == '-'
+	switch c {
+	case '.', 'e', 'E', '+', '-':
+		return true
+	}
+	return '0' <= c && c <= '9'
 }
 
 // pointerAt returns the JSON pointer of the value at byte offset at, as the beginning of a message. Only
@@ -141,6 +145,7 @@ func jsonError(err error) *Error {
 	var semantic *json.SemanticError
 	if errors.As(err, &semantic) {
 		at := place(semantic.JSONPointer)
+		wrongKind := semantic.Err == nil || errors.Is(semantic.Err, strconv.ErrSyntax)
 		switch {
 		case errors.As(semantic.Err, &own):
 			return &Error{own.Kind, at + own.Msg}
@@ -148,7 +153,7 @@ func jsonError(err error) *Error {
 			return invalid("%sunknown member", at)
 		case errors.Is(semantic.Err, strconv.ErrRange):
 			return invalid("%snumber out of range, expected %s", at, expected(semantic.GoType))
-		case semantic.JSONKind != 0 && semantic.GoType != nil && (semantic.Err == nil || errors.Is(semantic.Err, strconv.ErrSyntax)):
+		case semantic.JSONKind != 0 && semantic.GoType != nil && wrongKind:
 			return invalid("%s%s, expected %s", at, found(semantic.JSONKind), expected(semantic.GoType))
 		case semantic.Err != nil:
 			return invalid("%s%v", at, semantic.Err)

@@ -101,9 +101,7 @@ func NewPublicKey(key crypto.PublicKey) (PublicKey, error) {
 		k, err = newEd25519(key)
 		k.text = multikey(codecEd25519, key)
 	case *ecdsa.PublicKey:
-		// Bytes panics on a key without coordinates.
-		//lint:ignore SA1019 they are only compared with nil
-		if key == nil || key.Curve != elliptic.P256() || key.X == nil || key.Y == nil {
+		if key == nil || key.Curve != elliptic.P256() || !hasCoordinates(key) { // Bytes panics without coordinates
 			return PublicKey{}, invalid("ECDSA key: expected one on P-256")
 		}
 		// Bytes returns an error for a point that is not on the curve.
@@ -121,6 +119,11 @@ func NewPublicKey(key crypto.PublicKey) (PublicKey, error) {
 		return PublicKey{}, invalid("key: %v", err)
 	}
 	return k, nil
+}
+
+func hasCoordinates(key *ecdsa.PublicKey) bool {
+	//lint:ignore SA1019 they are only compared with nil
+	return key.X != nil && key.Y != nil
 }
 
 func newEd25519(b []byte) (PublicKey, error) {

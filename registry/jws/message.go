@@ -74,7 +74,8 @@ func usualHeader(raw []byte) (h Header, ok bool) {
 	rest, begins := bytes.CutPrefix(raw, []byte(`{"alg":"Ed25519","kid":"`))
 	rest, ends := bytes.CutSuffix(rest, []byte(`"}`))
 	kid, typ, _ := bytes.Cut(rest, []byte(`","typ":"`))
-	if !begins || !ends || !unescaped(kid) || !unescaped(typ) {
+	framed := begins && ends
+	if !framed || !unescaped(kid) || !unescaped(typ) {
 		return Header{}, false
 	}
 	return Header{Alg: Ed25519, Kid: string(kid), Typ: string(typ)}, true
@@ -111,10 +112,13 @@ func FromParts(header, payload, sig []byte) Message {
 	encoded := strictBase64.EncodedLen
 	size := encoded(len(header)) + encoded(len(payload)) + encoded(len(sig)) + 2
 	buf := make([]byte, 0, size+len(header)+len(payload)+len(sig))
-	buf = append(strictBase64.AppendEncode(buf, header), '.')
+
+	buf = strictBase64.AppendEncode(buf, header)
+	buf = append(buf, '.')
 	buf = strictBase64.AppendEncode(buf, payload)
 	m := Message{signed: len(buf)}
-	buf = strictBase64.AppendEncode(append(buf, '.'), sig)
+	buf = append(buf, '.')
+	buf = strictBase64.AppendEncode(buf, sig)
 	m.text = buf[:size:size]
 	for _, part := range []struct{ from, to *[]byte }{
 		{&header, &m.rawHeader}, {&payload, &m.payload}, {&sig, &m.sig},
@@ -179,7 +183,8 @@ func Sign(s Signer, kid, typ string, payload []byte) (Message, error) {
 	if err != nil {
 		return Message{}, invalid("sign: kid: %v", err)
 	}
-	header, err = jsontext.AppendQuote(append(header, `,"typ":`...), typ)
+	header = append(header, `,"typ":`...)
+	header, err = jsontext.AppendQuote(header, typ)
 	if err != nil {
 		return Message{}, invalid("sign: typ: %v", err)
 	}

@@ -56,7 +56,8 @@ func ParseName(s string) ([32]byte, error) {
 				quoted(s), c, i)
 		}
 		bits = bits<<5 | uint32(v)
-		if held += 5; held >= 8 {
+		held += 5
+		if held >= 8 {
 			held -= 8
 			hash[n] = byte(bits >> held)
 			n++

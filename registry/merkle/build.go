@@ -53,7 +53,8 @@ func (l *loader) advance() error {
 		return nil
 	}
 	var ok bool
-	if l.at, ok = prefixOf(name); !ok || h == (Hash{}) {
+	l.at, ok = prefixOf(name)
+	if !ok || h == (Hash{}) {
 		return errorf(Damaged, "the stored Merkle map is damaged: bucket %x has the impossible hash %x", name, h[:])
 	}
 	return nil

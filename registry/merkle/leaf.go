@@ -90,7 +90,8 @@ func NewSeal(root Hash, epoch uint64, time int64) (Leaf, error) {
 }
 
 func newLeaf(t Type, subject Key, seq uint64, time int64, commitment [32]byte) (l Leaf, err error) {
-	l.b[0], l.b[atType] = leafVersion, byte(t)
+	l.b[0] = leafVersion
+	l.b[atType] = byte(t)
 	copy(l.b[atSubject:], subject[:])
 	binary.BigEndian.PutUint64(l.b[atSeq:], seq)
 	binary.BigEndian.PutUint64(l.b[atTime:], uint64(time))

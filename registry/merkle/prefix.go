@@ -29,7 +29,10 @@ func (p *prefix) name() []byte {
 // prefixOf is the inverse of name. ok is false for bytes that name does not return.
 func prefixOf(name []byte) (p prefix, ok bool) {
 	last := len(name) - 1
-	if last < 0 || last > len(p.key) || name[last] == 0 || last == len(p.key) && name[last] != 0x80 {
+	if last < 0 || last > len(p.key) || name[last] == 0 {
+		return prefix{}, false
+	}
+	if last == len(p.key) && name[last] != 0x80 {
 		return prefix{}, false
 	}
 	one := bits.TrailingZeros8(name[last])

@@ -45,7 +45,8 @@ func (s *source) read(p prefix, hash Hash) error {
 
 // change applies changes to the subjects that were just read.
 func (s *source) change(changes []Change) {
-	old, read := s.next, len(s.next) // the result is made behind them
+	old := s.next
+	read := len(s.next) // the result is made behind them
 	for _, c := range changes {
 		for ; len(old) > 0 && compare(&old[0].key, &c.Key) <= 0; old = old[1:] {
 			if old[0].key != c.Key {

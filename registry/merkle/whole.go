@@ -69,13 +69,15 @@ func (m *WholeMap[T]) Edit(k Key) (*Opening, *T) {
 	place := &m.top
 	for *place >= 0 && int(m.nodes.at(*place).bit) < bit {
 		b := m.nodes.at(*place)
-		b.current, place = false, &b.below[k.bit(int(b.bit))]
+		b.current = false
+		place = &b.below[k.bit(int(b.bit))]
 	}
 	if e.key != k {
 		added := m.subjects.add(entry[T]{key: k})
 		b := branch{bit: uint8(bit), below: [2]link{*place, *place}}
 		b.below[k.bit(bit)] = ^added
-		*place, e = m.nodes.add(b), m.subjects.at(added)
+		*place = m.nodes.add(b)
+		e = m.subjects.at(added)
 	}
 	return &e.opening, &e.note
 }
@@ -100,7 +102,9 @@ func (m *WholeMap[T]) Prefetch(leaves []Leaf) {
 			}
 			b := m.nodes.at(places[i])
 			places[i] = b.below[(*Key)(leaves[i].b[atSubject:]).bit(int(b.bit))]
-			next[n], next[n+1], n = m.address(b.below[0]), m.address(b.below[1]), n+2
+			next[n] = m.address(b.below[0])
+			next[n+1] = m.address(b.below[1])
+			n += 2
 		}
 		for _, h := range next[:n] {
 			m.fetched += h[0] + h[len(h)-1]

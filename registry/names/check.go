@@ -68,8 +68,9 @@ func CheckText(text string) error { return check(text, space) }
 func check(text string, from kind) error {
 	runes := []rune(text)
 	for i, c := range runes {
+		inside := i > 0 && i < len(runes)-1
 		switch k, _ := classOf(c); {
-		case c == ' ' && i > 0 && i < len(runes)-1 && runes[i-1] != ' ':
+		case c == ' ' && inside && runes[i-1] != ' ':
 		case c == zeroWidthJoiner || c == zeroWidthNonJoiner:
 			if !joins(runes, i) {
 				return wrong(i, c, advice[invisible])
@@ -104,8 +105,10 @@ func joins(text []rune, i int) bool {
 		return false
 	}
 	after, _ := classOf(text[i+1])
-	return before.kind == virama && after.kind == letter ||
-		before.kind == dualJoining && (after.kind == dualJoining || after.kind == rightJoining)
+	if before.kind == virama {
+		return after.kind == letter
+	}
+	return before.kind == dualJoining && (after.kind == dualJoining || after.kind == rightJoining)
 }
 
 // The bits in class.scripts of Latin, and of the two scripts whose letters look like Latin ones.
@@ -115,7 +118,8 @@ const latin, cyrillic, greek = 1 << 0, 1 << 1, 1 << 2
 // name, for errors.
 func checkWord(word []rune, at int) error {
 	const every = 1<<len(scriptNames) - 1
-	together, others := uint32(every), uint32(every) // scripts common to all characters, and to the non-Latin
+	together := uint32(every) // the scripts common to all characters
+	others := uint32(every)   // the scripts common to the non-Latin characters
 	system := -1
 	for i, c := range word {
 		k, span := classOf(c)

@@ -16,7 +16,8 @@ var letters = sync.OnceValue(func() forms {
 	f := forms{parts: make(map[rune][]rune), whole: make(map[[2]rune]rune)}
 	for _, s := range compositions {
 		c := []rune(s)
-		f.parts[c[0]], f.whole[[2]rune(c[1:])] = c[1:], c[0]
+		f.parts[c[0]] = c[1:]
+		f.whole[[2]rune(c[1:])] = c[0]
 	}
 	for _, s := range separations {
 		c := []rune(s)

@@ -36,7 +36,8 @@ func Detach(raw []byte) (statement []byte, b *Bundle, err error) {
 	var a attached
 	var pages []byte
 	each := json.UnmarshalFunc(func(page []byte, _ *jsontext.Value) error { // ends a long list of tiny values early
-		pages = append(append(pages, page...), '\n')
+		pages = append(pages, page...)
+		pages = append(pages, '\n')
 		if len(a.Bundle) > MaxPages {
 			return errors.New("too many pages")
 		}

@@ -205,7 +205,10 @@ func ParsePages(raw []byte) (joined *Bundle, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if joined, raw = page, bytes.TrimSpace(raw[d.InputOffset():]); len(raw) == 0 {
+
+		joined = page
+		raw = bytes.TrimSpace(raw[d.InputOffset():])
+		if len(raw) == 0 {
 			return joined, nil
 		}
 		if _, more := joined.Next(); !more {

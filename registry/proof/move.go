@@ -102,7 +102,7 @@ func (v *verifier) arrive(s *Subject, e *Entry) error {
 	s.country = to
 	s.Opening = left[to]
 	s.left = left
-	s.arrivals = s.arrivals + 1
+	s.arrivals++
 	delete(left, to)
 	under, err := v.stay(s)
 	if err != nil {
@@ -110,7 +110,9 @@ func (v *verifier) arrive(s *Subject, e *Entry) error {
 	}
 	policy := under.at(e.Time)
 	s.history.SetPolicy(&policy.Policy)
-	if err := cmp.Or(policy.checkIat(a.Iat, e.Time), s.history.Arrive(a, e.Time)); err != nil {
+	badIat := policy.checkIat(a.Iat, e.Time)
+	refused := s.history.Arrive(a, e.Time)
+	if err := cmp.Or(badIat, refused); err != nil {
 		return err
 	}
 	return s.add(merkle.TypeArrived, s.history.Lineage().Seq, e, e.Salt)

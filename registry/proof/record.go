@@ -15,8 +15,10 @@ func (v *verifier) record(h *History) (*Subject, error) {
 	}
 	// A passport of foreign birth must come with its history, which shows that it has moved here.
 	before := v.known(merkle.RecordKey(string(h.ID)))
-	if c := h.ID.Country(); c != v.log.country && v.home.Of(h.ID) != v.log.country &&
-		len(h.Closings) == 0 && !h.More && before.From() == 0 {
+	c := h.ID.Country()
+	foreign := c != v.log.country && v.home.Of(h.ID) != v.log.country
+	mayShowMove := len(h.Closings) > 0 || h.More || before.From() != 0
+	if foreign && !mayShowMove {
 		return nil, wrong("%s belongs to country %q, and the checkpoint is of %s, the log of country %q: if it has moved there "+
 			"and its history is gone, only a resolver can prove that (dcann resolve)", h.ID, c, v.answer.Origin, v.log.country)
 	}
@@ -27,10 +29,10 @@ func (v *verifier) record(h *History) (*Subject, error) {
 		return nil, wrong("%s: the bundle does not prove the policy that its entries are judged by", h.ID)
 	}
 	s, err := v.history(h, merkle.RecordKey(string(h.ID)), func(s *Subject, e *Entry) error { return v.apply(s, h.ID, e) })
-	if err == nil {
-		err = v.checkPlace(h, s)
-	}
 	if err != nil {
+		return nil, err
+	}
+	if err := v.checkPlace(h, s); err != nil {
 		return nil, err
 	}
 	switch {
@@ -72,7 +74,8 @@ func checkErased(h *History, s, before *Subject) error {
 // apply judges one entry of a record by the rules of DESIGN 6.
 func (v *verifier) apply(s *Subject, id registry.ID, e *Entry) error {
 	if s.history == nil {
-		s.history, s.country = registry.ReplayPast(id.Country(), *v.policies[0].Policy), id.Country()
+		s.history = registry.ReplayPast(id.Country(), *v.policies[0].Policy)
+		s.country = id.Country()
 	}
 	under, err := v.stay(s)
 	switch l := s.history.Lineage(); {
@@ -99,9 +102,11 @@ func (v *verifier) apply(s *Subject, id registry.ID, e *Entry) error {
 		return err
 	}
 	s.history.SetPolicy(&policy.Policy)
-	if o, err := s.history.Apply(op, e.Time); err != nil {
+	o, err := s.history.Apply(op, e.Time)
+	if err != nil {
 		return err
-	} else if o.Known {
+	}
+	if o.Known {
 		return wrong("operation %s appears twice in the history", op.Name)
 	}
 	if err := s.add(actTypes[op.Act], op.Seq, e, e.Salt); err != nil {
@@ -125,7 +130,7 @@ func (s *Subject) changeStanding(e *Entry) error {
 		return nil
 	}
 	s.standing = standing
-	s.standings = s.standings + 1
+	s.standings++
 	return s.add(standingTypes[standing], s.standings-1, e, *e.Standing)
 }
 
@@ -145,13 +150,15 @@ func (v *verifier) applyStatus(s *Subject, id registry.ID, e *Entry) error {
 		policy.Accreditation = []jws.Multikey{st.Signer}
 	}
 	s.history.SetPolicy(&policy.Policy)
-	if o, err := s.history.ApplyStatus(st, e.Time); err != nil {
+	o, err := s.history.ApplyStatus(st, e.Time)
+	if err != nil {
 		return err
-	} else if o.Known {
+	}
+	if o.Known {
 		return wrong("status %s is there twice", st.Name)
 	}
 	s.standing = st.Status
-	s.standings = s.standings + 1
+	s.standings++
 	return s.add(standingTypes[st.Status], s.standings-1, e, e.Salt)
 }
 

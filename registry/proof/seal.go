@@ -85,7 +85,9 @@ func (b Sealed) open(trust *Trust) (*opened, error) {
 	if err := merkle.CheckLeaf(hashes, c.Size, c.Root, c.Size-1, leaf); err != nil {
 		return nil, wrong("the seal is not the last leaf of the log: %v", err)
 	}
-	c.Epoch, c.Time = b.Seal.Epoch, b.Seal.Time.Time()
+
+	c.Epoch = b.Seal.Epoch
+	c.Time = b.Seal.Time.Time()
 	return c, nil
 }
 
@@ -100,13 +102,17 @@ func openCheckpoint(text string, trust *Trust) (*opened, error) {
 		return nil, wrong("the checkpoint of %s has %d bytes: expected at most %d", name, len(text), MaxCheckpoint)
 	}
 	n, err := note.Open([]byte(text), o.known)
+	notCanonical := func(s note.Signature) bool {
+		_, err := strictBase64.DecodeString(s.Base64)
+		return err != nil
+	}
 	var invalid *note.InvalidSignatureError
 	switch {
 	case errors.As(err, &invalid):
 		return nil, wrong("the signature of %s on the checkpoint is not for this text", invalid.Name)
 	case err != nil:
 		return nil, wrong("checkpoint of %s: expected a note that a key of the trust file signed: %v", name, err)
-	case slices.ContainsFunc(n.Sigs, func(s note.Signature) bool { _, err := strictBase64.DecodeString(s.Base64); return err != nil }):
+	case slices.ContainsFunc(n.Sigs, notCanonical):
 		return nil, wrong("checkpoint of %s: a signature is not in canonical base64", name)
 	case !slices.ContainsFunc(o.logs, func(v note.Verifier) bool { return signedBy(n.Sigs, v) != nil }):
 		return nil, wrong("the checkpoint of %s is not signed by a key that the trust file names for this log", name)

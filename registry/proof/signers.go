@@ -51,8 +51,8 @@ func (t *Trust) Open(signed string) (Checkpoint, error) {
 	name, _, _ := strings.Cut(signed, "\n")
 	var c log.Checkpoint
 	_, err := c.Unmarshal([]byte(signed))
-	if err != nil || len(signed) > MaxCheckpoint || len(c.Hash) != len(merkle.Hash{}) || c.Size > math.MaxInt64 ||
-		!strings.HasPrefix(signed, string(c.Marshal())) {
+	inRange := len(signed) <= MaxCheckpoint && len(c.Hash) == len(merkle.Hash{}) && c.Size <= math.MaxInt64
+	if err != nil || !inRange || !strings.HasPrefix(signed, string(c.Marshal())) {
 		return Checkpoint{}, bad("expected a checkpoint: origin, size and root on a line each, an empty line, and signatures")
 	}
 	if !t.Names(name) {

@@ -94,7 +94,8 @@ func (v *verifier) strand(p *Placement, passport registry.ID, d registry.Disclos
 	}
 	// A statement can be left behind in a move. That hides no more than leaving the strand out would.
 	record := v.answer.Record(passport)
-	if moved := record.arrivals > 0 || record.Status() == registry.Moved; proved.Opening.Count > 0 && (p.Last != nil || !moved) {
+	moved := record.arrivals > 0 || record.Status() == registry.Moved
+	if proved.Opening.Count > 0 && (p.Last != nil || !moved) {
 		err = s.hear(p, record.history.Lineage(), v.log.country, proved, provider.history)
 	} else if p.Last != nil || p.Chain != nil {
 		err = wrong("the bundle has a statement of its provider, and the map has none")
@@ -134,7 +135,10 @@ func (s *Strand) hear(p *Placement, passport *registry.Lineage, here registry.Co
 	if !proved.endsIn(typ, p.Last, *p.Chain) {
 		return wrong("the statement of its provider is not the last one in the log")
 	}
-	s.Last, s.Logged, s.How = a, p.Last.Time, passport.Logged(a, here, p.Last.Time)
+
+	s.Last = a
+	s.Logged = p.Last.Time
+	s.How = passport.Logged(a, here, p.Last.Time)
 	if provider == nil {
 		return nil
 	}
@@ -171,7 +175,8 @@ func (s *Strand) place(provider *Subject) {
 	if provider.history != nil {
 		view.Endpoints = provider.history.InForce().Endpoints
 	}
-	if s.Withheld = registry.Withhold(s.Accepted, view); s.Withheld != "" {
+	s.Withheld = registry.Withhold(s.Accepted, view)
+	if s.Withheld != "" {
 		return
 	}
 	for _, e := range view.Endpoints {

@@ -166,7 +166,8 @@ func (p *trustParser) log(key string, urls []string) error {
 	o := p.logs[v.Name()]
 	if o == nil {
 		o = &origin{country: country}
-		p.logs[v.Name()], p.origins = o, append(p.origins, v.Name())
+		p.logs[v.Name()] = o
+		p.origins = append(p.origins, v.Name())
 	}
 	o.keys = append(o.keys, key)
 	o.logs = append(o.logs, v)
@@ -220,7 +221,9 @@ func (p *trustParser) first(key, log string) error {
 	}
 	public = public[1:] // without the type
 	again := p.logs[name] != nil && slices.Contains(p.logs[name].keys, key)
-	if owner, known := p.keys[string(public)]; known && (log == "" || log != owner || again) {
+	owner, known := p.keys[string(public)]
+	keptOverRestore := log != "" && log == owner && !again
+	if known && !keptOverRestore {
 		return bad("the public key of %.80q already appears in a line above, maybe under another name", key)
 	}
 	p.keys[string(public)] = log
@@ -229,12 +232,13 @@ func (p *trustParser) first(key, log string) error {
 
 func (p *trustParser) group(name, need string, members []string) error {
 	n, err := strconv.Atoi(need)
+	canonical := err == nil && strconv.Itoa(n) == need
 	switch {
 	case need == "any":
 		n = 1
 	case need == "all":
 		n = len(members)
-	case err != nil || strconv.Itoa(n) != need || n < 1 || n > len(members):
+	case !canonical || n < 1 || n > len(members):
 		return bad("group %s has the invalid threshold %.20q for its %d members: expected 'all', 'any' or a number from 1 to %d",
 			name, need, len(members), len(members))
 	}

@@ -191,7 +191,7 @@ func (v *verifier) lookUp(what string, k merkle.Key, proof []byte) (*Subject, er
 			what, opening.Count, before.Opening.Count)
 		return nil, because{hidden, ErrFewer}
 	}
-	if before != nil && before.origin == v.answer.Origin && opening.Count == before.Opening.Count && opening != before.Opening {
+	if before != nil && before.origin == v.answer.Origin && before.contradicts(opening) {
 		return nil, rewritten(what, opening.Count)
 	}
 	s := before
@@ -203,6 +203,11 @@ func (v *verifier) lookUp(what string, k merkle.Key, proof []byte) (*Subject, er
 	}
 	v.answer.subjects[k] = s
 	return s, nil
+}
+
+// contradicts reports whether o has as many entries as s, but other ones.
+func (s *Subject) contradicts(o merkle.Opening) bool {
+	return o.Count == s.Opening.Count && o != s.Opening
 }
 
 // history replays the entries of h and compares them with the map. apply judges one entry and adds its leaves
@@ -237,8 +242,9 @@ func (v *verifier) history(h *History, k merkle.Key, apply func(*Subject, *Entry
 			return nil, wrong("%s, entry %d: %v", h.name(), s.From(), err)
 		}
 		s.last = e.Time
-		if before != nil && before.origin == s.origin && s.country == v.log.country &&
-			before.Opening.Count == s.Opening.Count && before.Opening != s.Opening {
+
+		sameLog := before != nil && before.origin == s.origin && s.country == v.log.country
+		if sameLog && before.contradicts(s.Opening) {
 			return nil, rewritten(h.name(), s.Opening.Count)
 		}
 	}

@@ -98,7 +98,9 @@ func (c *schema) reasons(e *jsonschema.ValidationError) (all []string) {
 
 // decode reads a line as JavaScript does, so that both agree on each record.
 func decode(line []byte) (map[string]any, error) {
-	switch line = bytes.TrimSuffix(bytes.TrimSuffix(line, []byte("\n")), []byte("\r")); {
+	line = bytes.TrimSuffix(line, []byte("\n"))
+	line = bytes.TrimSuffix(line, []byte("\r"))
+	switch {
 	case len(line) > MaxLine:
 		return nil, errTooLong
 	case !utf8.Valid(line):

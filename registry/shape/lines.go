@@ -23,7 +23,8 @@ func (s Shape) Lines(r io.Reader, month string) iter.Seq2[Line, error] {
 	return func(yield func(Line, error) bool) {
 		in := bufio.NewReaderSize(r, MaxLine+len("\ufeff\r\n"))
 		records := 0
-		for number, end := 1, false; !end; number++ {
+		end := false
+		for number := 1; !end; number++ {
 			text, err := in.ReadSlice('\n')
 			if number == 1 {
 				text = bytes.TrimPrefix(text, []byte("\ufeff"))
@@ -33,7 +34,8 @@ func (s Shape) Lines(r io.Reader, month string) iter.Seq2[Line, error] {
 				line = Line{Bad: errTooLong}
 				_, err = in.ReadSlice('\n')
 			}
-			if end = err == io.EOF; err != nil && !end {
+			end = err == io.EOF
+			if err != nil && !end {
 				yield(Line{}, err)
 				return
 			}

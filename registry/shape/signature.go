@@ -41,7 +41,9 @@ func (s Signed) Sign(by grant.Signer, lines []byte) ([]byte, error) {
 	if !bytes.HasSuffix(lines, []byte("\n")) {
 		return nil, registry.Errorf(registry.Invalid, "the lines to sign do not end in a line feed")
 	}
-	s.V, s.Iss, s.S256 = 1, by.ID, registry.DigestOf(sha256.Sum256(lines))
+	s.V = 1
+	s.Iss = by.ID
+	s.S256 = registry.DigestOf(sha256.Sum256(lines))
 	payload, err := json.Marshal(s)
 	if err != nil {
 		return nil, err
@@ -102,7 +104,9 @@ func parseSignature(text []byte) (_ *Signature, err error) {
 	}
 	header := s.message.Header()
 	keyID, ok := strings.CutPrefix(header.Kid, string(s.Iss)+"#")
-	if !ok || !registry.ValidLabel(keyID) || header.Typ != TypSignature || s.V != 1 || s.Epoch == 0 || s.Iat <= 0 {
+	goodHeader := ok && registry.ValidLabel(keyID) && header.Typ == TypSignature
+	goodPayload := s.V == 1 && s.Epoch != 0 && s.Iat > 0
+	if !goodHeader || !goodPayload {
 		return nil, fmt.Errorf("the records' signature has an invalid field: 'typ' must be %s, "+
 			"'kid' must name a key of the issuer, 'v' must be 1, and 'epoch' and 'iat' must be positive", TypSignature)
 	}

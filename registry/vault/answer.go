@@ -127,7 +127,8 @@ func problemOf(r *http.Request, answer *http.Response) (p Problem, own bool) {
 	}
 	reasoned := registry.ValidLabel(string(p.Reason)) &&
 		(strings.HasSuffix(p.Type, "/"+string(p.Reason)) || p.Error+p.Description != "")
-	return p, marked(answer.Header) || reasoned || p.Error == "invalid_client" && answer.StatusCode == http.StatusUnauthorized
+	badClient := p.Error == "invalid_client" && answer.StatusCode == http.StatusUnauthorized
+	return p, marked(answer.Header) || reasoned || badClient
 }
 
 // hasForm reports whether a success without the mark has the status and headers that a gate gives to r. decode checks JSON.

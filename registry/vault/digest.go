@@ -46,7 +46,8 @@ func ParseDigest(h http.Header) (sum []byte, err error) {
 // digest in HeaderDigest. It leaves a partial answer, and one without a digest, as it is. name is for the message.
 func CheckBody(answer *http.Response, name string) {
 	want, err := ParseDigest(answer.Header)
-	if answer.StatusCode == http.StatusOK && answer.Header.Get("Content-Encoding") == "" && (want != nil || err != nil) {
+	whole := answer.StatusCode == http.StatusOK && answer.Header.Get("Content-Encoding") == ""
+	if whole && (want != nil || err != nil) {
 		answer.Body = &checkedBody{ReadCloser: answer.Body, name: name, want: want, left: answer.ContentLength, hash: sha256.New()}
 	}
 }

@@ -194,7 +194,8 @@ func (s *Session) list(ctx context.Context, path, folder, prefix string) (all Li
 				return "", grant.Errorf(WrongGate, "the vault at %s lists %.80q, which is not a valid file name",
 					s.Gate.Issuer, item.Name)
 			}
-			if item.Name = ShownName(item.Name); strings.HasPrefix(item.Name, prefix) { // an earlier gate lists the whole folder
+			item.Name = ShownName(item.Name)
+			if strings.HasPrefix(item.Name, prefix) { // an earlier gate lists the whole folder
 				all.Items = append(all.Items, item)
 			}
 		}
@@ -223,14 +224,21 @@ func (s *Session) FilesWithPrefix(ctx context.Context, path, prefix string) ([]I
 
 func (s *Session) walk(ctx context.Context, path, prefix string) (files []Item, omitted int, _ error) {
 	slash := strings.LastIndex(prefix, "/") + 1
-	for folders, begin := []string{prefix[:slash]}, prefix[slash:]; len(folders) > 0; folders, begin = folders[1:], "" {
-		l, err := s.list(ctx, path, folders[0], begin)
+	folders := []string{prefix[:slash]}
+	begin := prefix[slash:] // applies only to the first folder
+	for len(folders) > 0 {
+		folder := folders[0]
+		folders = folders[1:]
+		l, err := s.list(ctx, path, folder, begin)
 		if err != nil {
 			return nil, 0, err
 		}
+		begin = ""
+
 		omitted += l.Omitted
 		for _, item := range l.Items {
-			if item.Name = folders[0] + item.Name; strings.HasSuffix(item.Name, "/") {
+			item.Name = folder + item.Name
+			if strings.HasSuffix(item.Name, "/") {
 				folders = append(folders, item.Name)
 			} else {
 				files = append(files, item)
@@ -246,7 +254,10 @@ func (s *Session) Deleted(ctx context.Context) (all []Deleted, _ error) {
 		var page DeletedList
 		err := s.call(ctx, http.MethodGet, PathDeleted+query, "", nil, &page)
 		for _, d := range page.Items {
-			d.ID, d.Place, d.Path, d.Name = plain(d.ID), plain(d.Place), plain(d.Path), strings.Map(visible, ShownName(d.Name))
+			d.ID = plain(d.ID)
+			d.Place = plain(d.Place)
+			d.Path = plain(d.Path)
+			d.Name = strings.Map(visible, ShownName(d.Name))
 			all = append(all, d)
 		}
 		return page.Next, err

@@ -68,8 +68,7 @@ func Discover(ctx context.Context, provider registry.ID, record *registry.Record
 	if m.Provider != provider || m.Issuer != g.Issuer {
 		return nil, grant.Errorf(WrongGate, "%s has registered the endpoint %s, but the gate there reports "+
 			"that it belongs to %.80q and that its URL is %.120q",
-			provider,
-			g.Issuer, m.Provider, m.Issuer)
+			provider, g.Issuer, m.Provider, m.Issuer)
 	}
 	if m.Features != nil {
 		g.features = &m.Features

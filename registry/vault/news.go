@@ -64,7 +64,10 @@ func (s *Session) News(ctx context.Context, after string) (n News, err error) {
 	if err != nil {
 		return News{}, err
 	}
-	if len(n.Next) > maxCursor || n.Next == after && !n.Reset && (n.More || len(n.Receipts)+len(n.Changed) > 0) {
+
+	hasNews := n.More || len(n.Receipts)+len(n.Changed) > 0
+	stuck := n.Next == after && !n.Reset && hasNews
+	if len(n.Next) > maxCursor || stuck {
 		return News{}, grant.Errorf(WrongGate, "the gate at %s returned an invalid list of changes: the cursor did not advance, "+
 			"or is longer than %d bytes",
 			s.Gate.Issuer, maxCursor)

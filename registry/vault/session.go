@@ -203,7 +203,8 @@ func (s *Session) end(ctx context.Context, name grant.Name, query string) (*gran
 
 func (s *Session) receiptOf(answer Receipted, name grant.Name, expected func(grant.Event) bool) (*grant.Receipt, error) {
 	r, err := grant.ParseReceipt(answer.Receipt)
-	if err != nil || r.Iss != s.Gate.Provider || name != "" && r.Grant != name || !expected(r.Event) {
+	forGrant := err == nil && (name == "" || r.Grant == name)
+	if !forGrant || r.Iss != s.Gate.Provider || !expected(r.Event) {
 		return nil, grant.Errorf(WrongGate, "the gate at %s answered without a receipt for the request", s.Gate.Issuer)
 	}
 	return r, nil
@@ -217,8 +218,9 @@ func (s *Session) Receipts(ctx context.Context, after string) iter.Seq2[ReceiptL
 			lines, err := s.receipts(ctx, cursor)
 			if err != nil {
 				yield(ReceiptLine{}, err)
+				return
 			}
-			if err != nil || len(lines) == 0 {
+			if len(lines) == 0 {
 				return
 			}
 			for _, line := range lines {

@@ -52,7 +52,8 @@ func (c *Closing) LeaveBehind(strands []registry.Disclosure) error {
 	}
 	for i, s := range last.Strands {
 		if slices.ContainsFunc(strands, func(d registry.Disclosure) bool { return d.Text == s.Disclosure }) {
-			last.Strands[i].Last, last.Strands[i].Chain = nil, nil
+			last.Strands[i].Last = nil
+			last.Strands[i].Chain = nil
 		}
 	}
 	c.Pages = append(c.Pages[:at], last.JSON()...)

@@ -73,7 +73,9 @@ func (w *Wallet) Move(ctx context.Context, move Move) (none client.Result, err e
 
 // leave returns nil once the donor has closed the passport.
 func (m *mover) leave(ctx context.Context) error {
-	for signed, waiting := false, false; ; {
+	signed := false
+	waiting := false
+	for {
 		history, err := m.History(ctx, m.Donor, m.ID)
 		if e, ok := errors.AsType[*registry.Error](err); ok && e.Kind == registry.Misdirected && e.Country == m.To {
 			m.say("2/4: the passport is closed in its old country")
@@ -132,13 +134,13 @@ func (m *mover) arrive(ctx context.Context, from registry.Country) (string, erro
 			err = nil
 		}
 	}
-	if err == nil {
-		m.checkStrands(ctx, closing)
+	if err != nil {
+		return arrival, err
 	}
-	if err == nil {
-		m.say("3/4: the passport has arrived in country %s", m.To)
-	}
-	return arrival, err
+
+	m.checkStrands(ctx, closing)
+	m.say("3/4: the passport has arrived in country %s", m.To)
+	return arrival, nil
 }
 
 // keepArrival keeps the recipient's proof. A wallet that has taken the donor's word for its key now takes the

@@ -83,7 +83,8 @@ func (d Dir) Kept(id registry.ID) (Kept, error) {
 	if err != nil {
 		return k, err
 	}
-	if k.Proof, err = proof.ParsePages(pages); err == nil && (k.Proof.Record == nil || k.Proof.Record.ID != id) {
+	k.Proof, err = proof.ParsePages(pages)
+	if err == nil && (k.Proof.Record == nil || k.Proof.Record.ID != id) {
 		err = errors.New("the proof is about another record")
 	}
 	if err != nil {
@@ -104,13 +105,16 @@ func (d Dir) KeepProof(id registry.ID, before Kept, pages, trust []byte) error {
 	if err := durable.Replace(trustFile, trust, 0o600); err != nil {
 		return err
 	}
-	err := durable.Replace(bundleFile, pages, 0o600)
+	if err := durable.Replace(bundleFile, pages, 0o600); err != nil {
+		return err
+	}
+
 	for op := range before.Since {
-		if err == nil {
-			err = os.RemoveAll(filepath.Join(d.since(id), string(op)))
+		if err := os.RemoveAll(filepath.Join(d.since(id), string(op))); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }
 
 // Home is a registry.Home that knows where the record of the kept proof lives.

@@ -90,7 +90,9 @@ func (w *Wallet) prove(ctx context.Context, c *client.Client, id registry.ID, be
 	if to := t.Bundle.Record.To; to != "" {
 		return t, fact.Emigrated.Of(registry.Errorf(registry.Misdirected, "%s has moved to country %s: ask its registry", id, to))
 	}
-	if t.News, err = t.Kept.Review(t.Bundle, t.Answer.Record(id)); err == nil && t.Kept.Proof != nil {
+
+	t.News, err = t.Kept.Review(t.Bundle, t.Answer.Record(id))
+	if err == nil && t.Kept.Proof != nil {
 		err = t.checkGrowth(ctx, c)
 	}
 	for _, o := range t.News.Operations {

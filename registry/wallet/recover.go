@@ -20,7 +20,8 @@ func Recover(history *registry.Replay, undo registry.OpID) (*Draft, error) {
 			return nil, err
 		}
 		d := follow(history, registry.Recover)
-		d.Undo, d.Record = undo, base.Clone()
+		d.Undo = undo
+		d.Record = base.Clone()
 		return d, nil
 	}
 	return nil, registry.Errorf(registry.Forbidden, "cannot undo %s: it is not an operation of this record, was undone already, "+

@@ -92,7 +92,8 @@ func (w *Wallet) Send(ctx context.Context, c *client.Client, s Submission) (Lett
 // prepare returns the object to send, once all that must outlive a crash is on disk. again is true if the
 // outbox held it before.
 func (w *Wallet) prepare(ctx context.Context, s Submission, iat int64) (l Letter, again bool, err error) {
-	if l, again = s.Outbox.Letter(); again {
+	l, again = s.Outbox.Letter()
+	if again {
 		if err := w.keepStrands(l); err != nil {
 			return l, true, Unanswered{err, l}
 		}

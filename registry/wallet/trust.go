@@ -1,7 +1,6 @@
 package wallet
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -61,8 +60,11 @@ func (w *Wallet) trustFor(ctx context.Context, c *client.Client, b *proof.Bundle
 	}
 	for _, node := range believed {
 		key, err := node.CheckpointKey(ctx)
-		if _, wrong := proof.TrustOnly(key); cmp.Or(err, wrong) != nil {
-			return t, cmp.Or(err, wrong)
+		if err != nil {
+			return t, err
+		}
+		if _, err := proof.TrustOnly(key); err != nil {
+			return t, err
 		}
 		origin, _, _ := strings.Cut(key, "+")
 		if country, _ := proof.SplitOrigin(origin); !t.hasLogOf(country) {
