@@ -42,6 +42,7 @@ func ParseAsk(raw []byte) (*Ask, error) {
 	if a.Statement, err = parseStatement(raw, TypAsk, &a.AskContent); err != nil {
 		return nil, err
 	}
+
 	if _, err := ParseID(string(a.Iss)); err != nil {
 		return nil, invalid("iss: %v", err)
 	}
@@ -54,6 +55,7 @@ func ParseAsk(raw []byte) (*Ask, error) {
 	case a.Iat <= 0:
 		return nil, invalid("invalid signing time iat: expected seconds since 1970")
 	}
+
 	a.Signer = jws.Multikey(a.message.Header().Kid)
 	key, err := parseMultikey(a.Signer)
 	if err != nil {

@@ -18,6 +18,7 @@ func (c Content) Sign(signer jws.Signer, disclosures ...Disclosure) (*Operation,
 			return nil, invalid("record.name %q: %v", c.Record.Name, err)
 		}
 	}
+
 	payload, err := c.encode()
 	if err != nil {
 		return nil, err
@@ -32,6 +33,7 @@ func (c Content) Sign(signer jws.Signer, disclosures ...Disclosure) (*Operation,
 func (c Content) encode() ([]byte, error) {
 	str := func(s string) *string { return &s }
 	p := payloadJSON{V: 1, Act: c.Act, Seq: &c.Seq, Iat: c.Iat}
+
 	want := members[c.Act]
 	if want.country {
 		p.Country = str(string(c.Country))
@@ -53,6 +55,7 @@ func (c Content) encode() ([]byte, error) {
 		}
 		p.Record = &signedRecord{recordJSON: c.Record.form()}
 	}
+
 	return encodeJSON(p)
 }
 

@@ -28,6 +28,7 @@ func (r *Record) checkEndpoints() error {
 	if len(r.Endpoints) > MaxEndpoints {
 		return invalid("record.endpoints has %d entries: expected at most %d", len(r.Endpoints), MaxEndpoints)
 	}
+
 	for i, e := range r.Endpoints {
 		if !protocolPattern().MatchString(e.Protocol) {
 			return invalid("record.endpoints[%d].protocol %.64q: expected an absolute URI", i, e.Protocol)
@@ -64,6 +65,7 @@ func checkEndpointURL(s string) error {
 	if len(s) > MaxURL {
 		return invalid("the URL is longer than %d bytes", MaxURL)
 	}
+
 	u, err := url.Parse(s)
 	switch {
 	case err != nil || strings.ContainsFunc(s, func(c rune) bool { return c <= ' ' || c > '~' || c == '\\' }):
@@ -75,12 +77,14 @@ func checkEndpointURL(s string) error {
 	case !strings.HasSuffix(s, "/") || u.Path == "":
 		return invalid("the URL's path must end in /")
 	}
+
 	if err := checkHost(u); err != nil {
 		return err
 	}
 	if normal := u.Scheme + "://" + u.Host + u.EscapedPath(); normal != s {
 		return invalid("the URL must be written in its normal form %.80q", normal)
 	}
+
 	segments := strings.Split(u.EscapedPath(), "/")
 	for i, seg := range segments[1 : len(segments)-1] {
 		plain, err := url.PathUnescape(seg)
@@ -119,6 +123,7 @@ func checkHost(u *url.URL) error {
 			return invalid("port %.8q: expected 1 to 65535; leave the default port 443 out of the URL", port)
 		}
 	}
+
 	addr, err := netip.ParseAddr(host)
 	if err == nil && addr.Zone() == "" && addr.String() == host {
 		return nil

@@ -48,6 +48,7 @@ func KeyringOf(operations []Accepted) (ring Keyring) {
 		id  string
 		key jws.Multikey
 	}
+
 	ends := map[jws.Multikey]keyEnd{}
 	removed := map[name]bool{}
 	var listed []Key
@@ -55,11 +56,13 @@ func KeyringOf(operations []Accepted) (ring Keyring) {
 		if o.Undone {
 			continue
 		}
+
 		keys := listed
 		deactivated := o.Operation.Record == nil
 		if !deactivated {
 			keys = o.Operation.Record.Keys
 		}
+
 		for _, k := range listed {
 			if k.Retired == nil { // unless it is listed again below
 				ends[k.Key] = keyEnd{stolen: true}
@@ -75,6 +78,7 @@ func KeyringOf(operations []Accepted) (ring Keyring) {
 		}
 		listed = keys
 	}
+
 	for i := range ring {
 		if s := &ring[i]; removed[name{s.ID, s.Key}] {
 			s.Stolen = true

@@ -113,6 +113,7 @@ func (l *Lineage) Check(op *Operation, env Env) (Verified, error) {
 	if op.Act == Create {
 		return l.checkCreate(op, env)
 	}
+
 	if err := l.checkPlace(op); err != nil {
 		return Verified{}, err
 	}
@@ -120,6 +121,7 @@ func (l *Lineage) Check(op *Operation, env Env) (Verified, error) {
 	if err != nil {
 		return Verified{}, err
 	}
+
 	if op.signature != nil {
 		return Verified{}, op.signature
 	}
@@ -129,6 +131,7 @@ func (l *Lineage) Check(op *Operation, env Env) (Verified, error) {
 	if err := checkIat(op.Iat, env.Clock, env.Now, env.Policy); err != nil {
 		return Verified{}, err
 	}
+
 	if err := v.next.count(op, v.undone, env); err != nil {
 		return Verified{}, err
 	}
@@ -155,6 +158,7 @@ func (l *Lineage) checkCreate(op *Operation, env Env) (Verified, error) {
 	case l != nil: // the caller looks for known operations first, so this should not happen
 		return Verified{}, &Error{Kind: Conflict, Head: l.Head, Detail: fmt.Sprintf("%s exists already", op.ID)}
 	}
+
 	if err := op.Hopeless(); err != nil {
 		return Verified{}, err
 	}
@@ -164,6 +168,7 @@ func (l *Lineage) checkCreate(op *Operation, env Env) (Verified, error) {
 	if err := checkIat(op.Iat, env.Clock, env.Now, env.Policy); err != nil {
 		return Verified{}, err
 	}
+
 	next := Lineage{
 		ID: op.ID, Kind: op.Record.Kind, Status: Active, Head: op.Name, Created: env.Now, Updated: env.Now,
 		Recent: []Counted{{Time: env.Now, Act: Create}},
@@ -209,12 +214,14 @@ func (l *Lineage) extend(op *Operation, env Env) (v Verified, base *Record, err 
 		}
 		return v, env.InForce, l.checkErase(op, env)
 	}
+
 	next := *l
 	next.Head = op.Name
 	next.Seq = op.Seq
 	next.Updated = env.Now
 	next.Recent = slices.Clone(l.Recent)
 	next.Stack = l.undoable(env)
+
 	pushed := Standing{Op: op.Name, Act: op.Act, Seq: op.Seq, Time: env.Now, Signer: op.Signer, Base: l.RecordSeq}
 	base = env.InForce
 	if op.Act == Recover {
@@ -228,6 +235,7 @@ func (l *Lineage) extend(op *Operation, env Env) (v Verified, base *Record, err 
 		return Verified{}, nil, Errorf(Forbidden, "%s is signed by %s: expected a key of the record's rotation key list",
 			op.Act, op.Signer)
 	}
+
 	if next.Moves, err = l.movesAfter(op, env.Policy.Country); err != nil {
 		return Verified{}, nil, err
 	}
@@ -241,6 +249,7 @@ func (l *Lineage) extend(op *Operation, env Env) (v Verified, base *Record, err 
 	if !pushed.Strong {
 		pushed.First = base.Rotation[0]
 	}
+
 	next.Stack = append(next.Stack, pushed)
 	v.op = op
 	v.next = next
@@ -265,11 +274,13 @@ func takeOff(stack []Standing, op *Operation, env Env) (rest, undone []Standing,
 		return nil, nil, nil, Errorf(Forbidden, "cannot undo %s: an operation can be undone only if it still stands (was not "+
 			"undone), is not the create operation, and is at most %v old", op.Undo, env.Policy.Window())
 	}
+
 	rest = stack[:at:at]
 	undone = stack[at:]
 	if base, err = env.RecordAt(undone[0].Base); err != nil {
 		return nil, nil, nil, err
 	}
+
 	rank := base.Rank(op.Signer)
 	if rank == len(base.Rotation) {
 		return nil, nil, nil, Errorf(Forbidden, "the recover operation is signed by the wrong key, %s: "+
@@ -348,6 +359,7 @@ func (op *Operation) checkAgainstState(l *Lineage, base *Record, env Env) error 
 	if err := op.Record.checkRetired(base, env.Now); err != nil {
 		return err
 	}
+
 	ids := make(map[string]Digest)
 	for _, k := range op.Record.Keys {
 		ids[k.ID] = ""
@@ -355,6 +367,7 @@ func (op *Operation) checkAgainstState(l *Lineage, base *Record, env Env) error 
 	for _, d := range op.Disclosures {
 		ids[d.Strand.ID] = d.Digest
 	}
+
 	for _, digest := range op.Record.Strands {
 		d, ok := env.Held(digest)
 		if !ok {
@@ -377,6 +390,7 @@ func (r *Record) checkRetired(before *Record, now Millis) error {
 			return invalid("record.keys[%d].retired is %d, which is in the future: the registry's current time is %d",
 				i, *k.Retired, now.Unix())
 		}
+
 		if before == nil {
 			continue
 		}

@@ -98,6 +98,7 @@ func (l *Lineage) Close(now Millis, window time.Duration) (Lineage, error) {
 			"the passport cannot be closed as moved abroad yet, because its transfer is not final: a transfer can be undone for %s",
 			window)
 	}
+
 	next := *l
 	next.Status = Moved
 	next.Stack = nil
@@ -139,6 +140,7 @@ func ParseArrival(raw []byte) (a *Arrival, err error) {
 	if a.Statement, err = parseStatement(raw, TypArrival, &a.ArrivalContent); err != nil {
 		return nil, err
 	}
+
 	if a.V != 1 || a.Iat <= 0 {
 		return nil, invalid("the statement's version or signing time is invalid: the field 'v' must be 1, " +
 			"and the field 'iat' must be a time in seconds since 1970")
@@ -152,6 +154,7 @@ func ParseArrival(raw []byte) (a *Arrival, err error) {
 	if _, err := ParseDigest(string(a.Seal)); err != nil {
 		return nil, invalid("seal: %v", err)
 	}
+
 	a.Signer = jws.Multikey(a.message.Header().Kid)
 	key, err := parseMultikey(a.Signer)
 	if err != nil {
@@ -188,6 +191,7 @@ func (l *Lineage) Arrive(a *Arrival, env Env) (Lineage, error) {
 		return Lineage{}, Errorf(Conflict, "the passport's old registry has not closed %s for a move: "+
 			"first send a transfer operation to that registry", l.ID)
 	}
+
 	n := len(l.Moves) - 1
 	if from := l.Donor(n); a.From != from {
 		return Lineage{}, invalid("the arrival statement says that the passport comes from %s: expected %s, "+
@@ -206,6 +210,7 @@ func (l *Lineage) Arrive(a *Arrival, env Env) (Lineage, error) {
 		return Lineage{}, &Error{Kind: Unavailable, RetryAfter: early,
 			Detail: fmt.Sprintf("the arrival is %s before the closing: the donor's clock is ahead", early)}
 	}
+
 	next := *l
 	next.Status = Active
 	next.Moves = slices.Clone(l.Moves)

@@ -88,6 +88,7 @@ func parse(raw []byte) (*Operation, error) {
 	if len(raw) > MaxOperation {
 		return nil, Errorf(TooLarge, "operation has %d bytes: expected at most %d", len(raw), MaxOperation)
 	}
+
 	jwsText, rest, ok := bytes.Cut(raw, []byte("~"))
 	if n := payloadSize(jwsText); n > MaxPayload {
 		return nil, Errorf(TooLarge, "payload has %d bytes: expected at most %d", n, MaxPayload)
@@ -95,6 +96,7 @@ func parse(raw []byte) (*Operation, error) {
 	if !ok || len(rest) > 0 && rest[len(rest)-1] != '~' {
 		return nil, invalid("operation: expected <JWS>~<disclosure>~…~, ending in ~")
 	}
+
 	msg, err := jws.Parse(jwsText, MaxOperation)
 	if err != nil {
 		return nil, err
@@ -113,6 +115,7 @@ func build(msg jws.Message, disclosures []byte) (*Operation, error) {
 	if typ := msg.Header().Typ; typ != TypOperation {
 		return nil, invalid("the request has the wrong JWT type in header.typ %.40q: expected %s", typ, TypOperation)
 	}
+
 	op := &Operation{message: msg, Name: OpID(msg.Name()), Signer: jws.Multikey(msg.Header().Kid)}
 	if err := op.decodePayload(); err != nil {
 		return nil, err
@@ -130,10 +133,12 @@ func (op *Operation) ReplayDisclosures(rest []byte) error {
 	if len(rest) == 0 {
 		return nil
 	}
+
 	texts := strings.Split(string(rest[:len(rest)-1]), "~")
 	if op.Record == nil || op.Record.Kind != Passport || len(texts) > len(op.Record.Strands) {
 		return invalid("operation has %d strand descriptions (disclosures): more than its record has strand digests", len(texts))
 	}
+
 	op.Disclosures = make([]Disclosure, 0, len(texts))
 	for i, text := range texts {
 		d, err := ReplayDisclosure(text)
@@ -157,6 +162,7 @@ func (op *Operation) checkForm(keys parseKey) (signer jws.PublicKey, err error) 
 	if op.Record == nil {
 		return signer, nil
 	}
+
 	if err := op.Record.check(); err != nil {
 		return signer, err
 	}
@@ -167,6 +173,7 @@ func (op *Operation) checkForm(keys parseKey) (signer jws.PublicKey, err error) 
 	if err := op.Record.checkKeyPoints(op.Signer, keys); err != nil {
 		return signer, err
 	}
+
 	ids := make(map[string]bool, len(op.Record.Keys)+len(op.Disclosures))
 	for _, k := range op.Record.Keys {
 		ids[k.ID] = true
@@ -193,6 +200,7 @@ func (r *Record) checkKeyPoints(good jws.Multikey, keys parseKey) error {
 			return invalid("record.rotation[%d]: %v", i, err)
 		}
 	}
+
 	for i, k := range r.Keys {
 		if k.Key == good {
 			continue
@@ -216,6 +224,7 @@ func AppendOperation(dst []byte, message jws.Message, disclosures []Disclosure) 
 	for _, d := range disclosures {
 		size += len(d.Text) + 1
 	}
+
 	dst = slices.Grow(dst, size)
 	dst = append(dst, input...)
 	if len(input) > 0 {

@@ -61,6 +61,7 @@ func (a Accreditation) Check(s *StatusStatement, env StatusEnv) (Accreditation, 
 	if err := env.Home.Check(s.Sub, env.Policy.Country); err != nil {
 		return a, err
 	}
+
 	next := Accreditation{Status: s.Status, Epoch: s.Epoch, Iat: s.Iat, Reason: s.Reason, Seq: a.Seq}
 	if err := a.checkSubject(s, env, &next); err != nil {
 		return a, err
@@ -80,6 +81,7 @@ func (a Accreditation) Check(s *StatusStatement, env StatusEnv) (Accreditation, 
 	case s.signature != nil:
 		return a, s.signature
 	}
+
 	if err := checkIat(s.Iat, env.Clock, env.Now, env.Policy); err != nil {
 		return a, err
 	}
@@ -96,6 +98,7 @@ func (a Accreditation) checkSubject(s *StatusStatement, env StatusEnv, next *Acc
 	case l.Status != Active && s.Status == OrgActive:
 		return Errorf(Gone, "%s is %s", s.Sub, l.Status)
 	}
+
 	seq, named, err := env.Named(s.Head)
 	switch {
 	case err != nil && KindOf(err) != NotFound:
@@ -103,6 +106,7 @@ func (a Accreditation) checkSubject(s *StatusStatement, env StatusEnv, next *Acc
 	case err != nil:
 		return conflict(l, "head %s is not an operation of %s: the head is %s", s.Head, s.Sub, l.Head)
 	}
+
 	if s.Status != OrgActive {
 		return nil
 	}

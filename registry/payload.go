@@ -109,6 +109,7 @@ func readDigest(dec *jsontext.Decoder) (Digest, error) {
 			return "", invalid(`unknown member: expected {"...":"<digest>"}`)
 		}
 	}
+
 	if kind := dec.PeekKind(); kind != '"' && kind > 0 {
 		return "", invalid(`expected {"...":"<digest>"}`)
 	}
@@ -116,6 +117,7 @@ func readDigest(dec *jsontext.Decoder) (Digest, error) {
 	if err != nil {
 		return "", err
 	}
+
 	if kind := dec.PeekKind(); kind != '}' && kind > 0 {
 		return "", invalid(`unknown member: expected {"...":"<digest>"} and nothing else`)
 	}
@@ -167,12 +169,14 @@ func (op *Operation) decodePayload() error {
 			return invalid("payload: %v", err)
 		}
 	}
+
 	switch {
 	case p.V != 1:
 		return invalid("payload.v: expected 1")
 	case p.Act == "":
 		return invalid("payload.act is missing")
 	}
+
 	want, known := members[p.Act]
 	switch {
 	case !known:
@@ -194,6 +198,7 @@ func (op *Operation) decodePayload() error {
 	case want.country != (*p.Seq == 0):
 		return invalid("payload.seq is %d: expected 0 in a create operation, and more than 0 in any other", *p.Seq)
 	}
+
 	op.Act = p.Act
 	op.Seq = *p.Seq
 	op.Iat = p.Iat
@@ -224,6 +229,7 @@ func (op *Operation) decodeNames(p payloadJSON) (err error) {
 			return invalid("payload.undo: %v", err)
 		}
 	}
+
 	if p.Record != nil {
 		op.record = p.Record.text(op.message.Payload())
 		op.Record, err = readRecord(p.Record.recordJSON)
@@ -241,6 +247,7 @@ func readRecord(j recordJSON) (*Record, error) {
 	case j.Keys == nil:
 		return nil, invalid("record.keys is missing")
 	}
+
 	r := &Record{Kind: j.Kind, Rotation: j.Rotation, Keys: make([]Key, len(j.Keys))}
 	for i, k := range j.Keys {
 		if k.ID == "" || k.Key == "" || k.Use == nil {
@@ -248,6 +255,7 @@ func readRecord(j recordJSON) (*Record, error) {
 		}
 		r.Keys[i] = Key(k)
 	}
+
 	if r.Kind == Passport {
 		return r, r.readPassport(j)
 	}
@@ -263,6 +271,7 @@ func (r *Record) readPassport(j recordJSON) error {
 	if j.Strands == nil {
 		return invalid("record.strands is missing")
 	}
+
 	r.Strands = j.Strands
 	for i, d := range r.Strands {
 		if _, err := ParseDigest(string(d)); err != nil {
@@ -282,6 +291,7 @@ func (r *Record) readOrganisation(j recordJSON) (err error) {
 	case presentButEmpty(j.LEI) || presentButEmpty(j.Domain):
 		return invalid("record.lei, record.domain: must not be empty if present")
 	}
+
 	r.Name = *j.Name
 	r.Roles = j.Roles
 	if r.Jurisdiction, err = ParseCountry(*j.Jurisdiction); err != nil {
@@ -293,12 +303,14 @@ func (r *Record) readOrganisation(j recordJSON) (err error) {
 	if j.Domain != nil {
 		r.Domain = *j.Domain
 	}
+
 	for i, e := range j.Endpoints {
 		if e.Protocol == "" || e.URL == "" {
 			return invalid("record.endpoints[%d].url, .protocol: both are required", i)
 		}
 	}
 	r.Endpoints = j.Endpoints
+
 	for i, u := range j.Uses {
 		if u.Purpose == nil || u.Class == nil {
 			return invalid("record.uses[%d] is incomplete: the fields 'purpose' and 'class' are both required", i)
@@ -314,11 +326,13 @@ func (r *Record) form() recordJSON {
 	for _, k := range r.Keys {
 		j.Keys = append(j.Keys, keyJSON(k))
 	}
+
 	if r.Kind == Passport {
 		j.Strands = append(digestList{}, r.Strands...)
 		slices.SortFunc(j.Strands, compareDigests)
 		return j
 	}
+
 	jurisdiction := string(r.Jurisdiction)
 	j.Name = &r.Name
 	j.Jurisdiction = &jurisdiction

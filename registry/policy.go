@@ -82,6 +82,7 @@ func ParseSignedPolicy(raw []byte) (*SignedPolicy, error) {
 	if err := p.check(); err != nil {
 		return nil, err
 	}
+
 	p.Signer = jws.Multikey(p.message.Header().Kid)
 	key, err := jws.ParseMultikey(string(p.Signer))
 	if err != nil {
@@ -145,6 +146,7 @@ func (p *Policy) follows(current *Policy, signer jws.Multikey) error {
 	} else if p.Version != current.Version+1 {
 		return Errorf(Conflict, "policy.version is %d: expected %d", p.Version, current.Version+1)
 	}
+
 	if p.RecoveryWindow < current.RecoveryWindow {
 		return Errorf(Forbidden, "policy.recoveryWindowSeconds is %d: expected at least %d, since the window cannot be shortened",
 			p.RecoveryWindow, current.RecoveryWindow)
@@ -187,6 +189,7 @@ func (p *Policy) check() error {
 		return invalid("the policy's quotas are invalid: operationsPerDay must be between operationsPerHour and %d; "+
 			"operationsPerHour and deactivationsPerDay must be at least 1", MaxPerDay)
 	}
+
 	for _, k := range slices.Concat(p.Accreditation, p.Service) {
 		if _, err := jws.ParseMultikey(string(k)); err != nil {
 			return invalid("policy key %.60q: %v", k, err)

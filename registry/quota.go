@@ -29,6 +29,7 @@ func (l *Lineage) count(op *Operation, undone []Standing, env Env) error {
 	if op.Act == Recover || op.Act == Erase {
 		return nil
 	}
+
 	any := func(c Counted) bool { return c.Act != Recover && !c.Undone }
 	wait := l.wait(env.Now, hour, env.Policy.PerHour, any)
 	why := fmt.Sprintf("%d operations an hour", env.Policy.PerHour)
@@ -46,6 +47,7 @@ func (l *Lineage) count(op *Operation, undone []Standing, env Env) error {
 	if wait > 0 {
 		return &Error{Kind: Quota, RetryAfter: wait, Detail: fmt.Sprintf("%s has used up its %s: try again in %v", l.ID, why, wait)}
 	}
+
 	l.Recent = append(l.Recent, Counted{Time: env.Now, Act: op.Act})
 	return nil
 }
@@ -65,6 +67,7 @@ func (l *Lineage) refund(since Millis, env Env) {
 	if left <= 0 {
 		return
 	}
+
 	var kept []Counted
 	for _, c := range l.Recent {
 		if c.Time >= since && c.Act == Deactivate { // only an undone one can be repeated

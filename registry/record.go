@@ -147,6 +147,7 @@ func (r *Record) checkKeys() error {
 	if len(r.Keys) > MaxKeys {
 		return invalid("record.keys has %d entries: expected at most %d", len(r.Keys), MaxKeys)
 	}
+
 	seen := make(map[string]bool, len(r.Rotation)+2*len(r.Keys))
 	for i, k := range r.Rotation {
 		if seen[string(k)] {
@@ -154,6 +155,7 @@ func (r *Record) checkKeys() error {
 		}
 		seen[string(k)] = true
 	}
+
 	for i, k := range r.Keys {
 		if !idPattern.MatchString(k.ID) {
 			return invalid("record.keys[%d].id %.40q: expected [a-z][a-z0-9-]{0,31}", i, k.ID)
@@ -177,6 +179,7 @@ func (r *Record) checkUses(i int, k Key) error {
 	if len(k.Use) == 0 {
 		return invalid("record.keys[%d].use is empty", i)
 	}
+
 	for j, u := range k.Use {
 		ok := u == UseGrant || u == UseAuth
 		if r.Kind == Organisation {
@@ -190,6 +193,7 @@ func (r *Record) checkUses(i int, k Key) error {
 			return invalid("record.keys[%d].use names %q twice", i, u)
 		}
 	}
+
 	if k.Retired != nil && *k.Retired < 0 {
 		return invalid("record.keys[%d].retired is %d: expected seconds since 1970", i, *k.Retired)
 	}
@@ -224,6 +228,7 @@ func (r *Record) checkOrganisation() error {
 		return invalid("record.domain %.64q: expected a host name in lower case with a dot, such as vault.example, "+
 			"or in a test country localhost:PORT", r.Domain)
 	}
+
 	if len(r.Roles) == 0 {
 		return invalid("record.roles is empty: expected provider, recipient or attestor")
 	}
@@ -235,6 +240,7 @@ func (r *Record) checkOrganisation() error {
 			return invalid("record.roles names %q twice", role)
 		}
 	}
+
 	if err := r.checkEndpoints(); err != nil {
 		return err
 	}
@@ -273,6 +279,7 @@ func (r *Record) checkPurposes() error {
 	if len(r.Uses) > MaxUses {
 		return invalid("record.uses has %d entries: expected at most %d", len(r.Uses), MaxUses)
 	}
+
 	for i, u := range r.Uses {
 		if n := len(u.Purpose); n == 0 || n > MaxClasses {
 			return invalid("record.uses[%d].purpose has %d entries: expected 1 to %d", i, n, MaxClasses)
@@ -283,6 +290,7 @@ func (r *Record) checkPurposes() error {
 					i, j, p)
 			}
 		}
+
 		if n := len(u.Class); n == 0 {
 			return invalid("record.uses[%d].class is empty", i)
 		}

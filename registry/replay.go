@@ -119,10 +119,12 @@ func (r *Replay) Apply(op *Operation, now Millis) (Outcome, error) {
 		first.Known = true
 		return first, nil
 	}
+
 	v, held, err := r.check(op, now)
 	if err != nil {
 		return Outcome{}, err
 	}
+
 	r.disclosures = held
 	o := r.append(v)
 	r.disclosures = r.heldAt(now)
@@ -158,11 +160,13 @@ func (r *Replay) append(v Verified) Outcome {
 	next := v.Next()
 	r.lineage = &next
 	o := Outcome{ID: op.ID, Name: op.Name, Seq: op.Seq, Time: next.Updated}
+
 	if op.Act == Erase { // DESIGN 6, rule 4: only a tombstone and the name of the erase stay
 		*r = Replay{home: r.home, policy: r.policy, past: r.past, lineage: &next, known: map[OpID]Outcome{op.Name: o},
 			keys: r.keys}
 		return o
 	}
+
 	for _, u := range v.Undone() {
 		r.operations[u.Seq].Undone = true
 	}
@@ -190,9 +194,11 @@ func (r *Replay) heldAt(now Millis) map[Digest]Disclosure {
 			}
 		}
 	}
+
 	if r.lineage == nil || len(r.disclosures) == 0 {
 		return held
 	}
+
 	refers(r.lineage.RecordSeq)
 	for _, s := range r.lineage.Undoable(now, r.policy.Window()) {
 		refers(s.Base)

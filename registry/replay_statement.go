@@ -12,6 +12,7 @@ func (r *Replay) ApplyStatus(s *StatusStatement, now Millis) (Outcome, error) {
 		first.Known = true
 		return first, nil
 	}
+
 	env := StatusEnv{Home: r.home, Now: now, Policy: r.policy, Lineage: r.lineage, InForce: r.InForce(), Named: r.named}
 	next, err := r.accreditation.Check(s, env)
 	if err != nil {
@@ -42,6 +43,7 @@ func (r *Replay) ApplyAcceptance(a *Acceptance, provider *Replay, now Millis) (O
 	if err := r.home.After(r.lineage).Check(a.Sub, r.policy.Country); err != nil {
 		return Outcome{}, err
 	}
+
 	env := AcceptanceEnv{Home: r.home, Now: now, Policy: r.policy, Passport: r.lineage, Provider: provider.lineage,
 		ProviderRecord: provider.InForce()}
 	env.Signature = a.Verify(env.ProviderRecord)
@@ -49,11 +51,13 @@ func (r *Replay) ApplyAcceptance(a *Acceptance, provider *Replay, now Millis) (O
 		first.Known = true
 		return first, nil
 	}
+
 	if record := r.InForce(); record != nil && slices.Contains(record.Strands, a.Strand) {
 		if d, ok := r.disclosures[a.Strand]; ok {
 			env.Strand = &d.Strand
 		}
 	}
+
 	next, err := r.acceptances[a.Strand].Check(a, env)
 	if err != nil {
 		return Outcome{}, err

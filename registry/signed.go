@@ -38,6 +38,7 @@ func parseStatement(raw []byte, typ string, content any) (Statement, error) {
 	if got := msg.Header().Typ; got != typ {
 		return Statement{}, invalid("the request has the wrong JWT type in header.typ %.40q: expected %s", got, typ)
 	}
+
 	if typ == TypPolicy { // operators keep policies as files
 		if err := newer.CheckJSON("the policy", msg.Payload(), 1); err != nil {
 			return Statement{}, invalid("%v", err)

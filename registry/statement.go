@@ -78,6 +78,7 @@ func ReplayStatus(raw []byte) (*StatusStatement, error) {
 		return nil, err
 	}
 	s.Signer = jws.Multikey(s.message.Header().Kid)
+
 	if _, err := ParseID(string(s.Sub)); err != nil {
 		return nil, invalid("sub: %v", err)
 	}
@@ -106,6 +107,7 @@ func ParseAcceptance(raw []byte) (*Acceptance, error) {
 	if a.Statement, err = parseStatement(raw, TypAcceptance, &a.AcceptanceContent); err != nil {
 		return nil, err
 	}
+
 	if _, err := ParseID(string(a.Iss)); err != nil {
 		return nil, invalid("iss: %v", err)
 	}
@@ -126,6 +128,7 @@ func ParseAcceptance(raw []byte) (*Acceptance, error) {
 	case a.Iat <= 0:
 		return nil, invalid("invalid signing time iat: expected seconds since 1970")
 	}
+
 	a.Accepted = *a.AcceptanceContent.Accepted
 	return a, nil
 }
@@ -181,6 +184,7 @@ func (s *AcceptanceState) Check(a *Acceptance, env AcceptanceEnv) (AcceptanceSta
 	if err := a.checkPassport(env); err != nil {
 		return AcceptanceState{}, err
 	}
+
 	strand := env.Strand
 	entitled := a.checkSigner(env)
 	byProvider := entitled == nil && env.Signature == nil && strand != nil && strand.Provider == a.Iss
@@ -200,6 +204,7 @@ func (s *AcceptanceState) Check(a *Acceptance, env AcceptanceEnv) (AcceptanceSta
 	case env.Signature != nil:
 		return AcceptanceState{}, env.Signature
 	}
+
 	if err := checkIat(a.Iat, env.Clock, env.Now, env.Policy); err != nil {
 		return AcceptanceState{}, err
 	}
@@ -208,6 +213,7 @@ func (s *AcceptanceState) Check(a *Acceptance, env AcceptanceEnv) (AcceptanceSta
 		return AcceptanceState{}, conflict(env.Passport,
 			"iat is %d, before the passport has moved: sign the statement again", a.Iat)
 	}
+
 	next := AcceptanceState{Accepted: a.Accepted, Iat: a.Iat, Time: env.Now, Count: 1}
 	if s != nil {
 		next.Count = s.Count + 1

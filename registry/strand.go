@@ -66,12 +66,14 @@ func ReplayDisclosure(text string) (Disclosure, error) {
 	if err != nil {
 		return Disclosure{}, invalid("disclosure: %v", err)
 	}
+
 	j, usual := usualDisclosure(plain)
 	if !usual {
 		if err := jws.DecodeJSON(plain, &j); err != nil {
 			return Disclosure{}, invalid("disclosure: %v", err)
 		}
 	}
+
 	if _, err := jws.DecodeBase64(j.salt); err != nil || len(j.salt) != saltLength {
 		return Disclosure{}, invalid("the strand's disclosure salt is malformed: expected 16 bytes in base64url, %d characters",
 			saltLength)
@@ -157,6 +159,7 @@ func (s Strand) check() error {
 	if _, err := ParseID(string(s.Provider)); err != nil {
 		return invalid("strand.provider: %v", err)
 	}
+
 	segments := strings.Split(s.Path, "/")
 	if len(segments) > 4 {
 		return invalid("strand.path has %d segments: expected 1 to 4", len(segments))
@@ -164,6 +167,7 @@ func (s Strand) check() error {
 	if !ValidPath(s.Path) {
 		return invalid("strand.path %.80q: expected segments of [A-Za-z0-9._~-]{1,64}, never . or ..", s.Path)
 	}
+
 	special, err := checkClasses(s.Class)
 	if err != nil {
 		return invalid("strand.%v", err)

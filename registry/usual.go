@@ -20,6 +20,7 @@ func usualPayload(text []byte) (p payloadJSON, ok bool) {
 	}
 	p.Seq = new(uint64(r.numberAfter(`,"seq":`)))
 	p.Iat = r.numberAfter(`,"iat":`)
+
 	r.expect(`,"record"`)
 	record := &signedRecord{from: int64(r.at)}
 	record.Kind = RecordKind(r.stringAfter(`:{"kind":`))
@@ -33,6 +34,7 @@ func usualPayload(text []byte) (p payloadJSON, ok bool) {
 		r.expect(`}`)
 		return k
 	})
+
 	r.expect(`,"strands":`)
 	record.Strands = usualList(r, 8, func() Digest {
 		d := Digest(r.stringAfter(`{"` + digestMember + `":`))
@@ -42,6 +44,7 @@ func usualPayload(text []byte) (p payloadJSON, ok bool) {
 	r.expect(`}`)
 	record.to = int64(r.at)
 	p.Record = record
+
 	if !r.endsWith(`}`) {
 		return payloadJSON{}, false
 	}
@@ -56,12 +59,14 @@ func usualDisclosure(text []byte) (d disclosureJSON, ok bool) {
 		ID: r.stringAfter(`,{"id":`), Provider: ID(r.stringAfter(`,"provider":`)), Path: r.stringAfter(`,"path":`),
 		Visibility: Visibility(r.stringAfter(`,"visibility":`)),
 	}
+
 	if r.takes(`,"class":`) {
 		d.strand.Class = usualStrings[string](r)
 	}
 	if r.takes(`,"tags":`) {
 		d.strand.Tags = usualStrings[string](r)
 	}
+
 	if !r.endsWith(`}]`) {
 		return disclosureJSON{}, false
 	}
@@ -94,6 +99,7 @@ func (r *usualReader) string() string {
 	if r.differs {
 		return ""
 	}
+
 	rest := r.text[r.at:]
 	for n, c := range rest {
 		if c == '"' {

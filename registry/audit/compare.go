@@ -67,6 +67,7 @@ func CompareSeals(trust *proof.Trust, first, second proof.Sealed) error {
 	if err != nil {
 		return err
 	}
+
 	if a.Time.After(b.Time) {
 		a, b = b, a
 	}
@@ -91,6 +92,7 @@ func CompareClocks(trust *proof.Trust, s proof.Sealed) error {
 	if err != nil {
 		return err
 	}
+
 	var names []string
 	var off time.Duration
 	for _, w := range trust.Witnesses(c.Origin) {
@@ -102,6 +104,7 @@ func CompareClocks(trust *proof.Trust, s proof.Sealed) error {
 			}
 		}
 	}
+
 	e := Evidence{Claim: Clock, Seals: []proof.Sealed{s}}
 	by := strings.Join(names, " and ")
 	switch {

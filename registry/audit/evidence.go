@@ -75,6 +75,7 @@ func Check(file io.Reader, trust *proof.Trust) (*Lie, error) {
 		return nil, registry.Errorf(registry.Unverifiable,
 			"expected evidence from an auditor, which begins with a line of JSON; this file begins with %.40q", line)
 	}
+
 	switch checkpoints, seals := len(e.Checkpoints), len(e.Seals); {
 	case e.Claim == Fork && checkpoints == 2:
 		err = e.fork(trust)
@@ -89,6 +90,7 @@ func Check(file io.Reader, trust *proof.Trust) (*Lie, error) {
 			"or cannot be proved with %d checkpoints and %d seals",
 			e.Claim, checkpoints, seals)
 	}
+
 	if lie, ok := errors.AsType[*Lie](err); ok {
 		return lie, nil
 	}
@@ -121,6 +123,7 @@ func (e Evidence) rule(trust *proof.Trust, leaves io.Reader) error {
 	if !slices.ContainsFunc(trust.Logs(), func(l proof.Log) bool { return l.Origin == c.Origin && l.Country != "" }) {
 		return fmt.Errorf("%s is not the log of a registry", c.Origin)
 	}
+
 	var log merkle.Log
 	var broken error
 	r := NewReplay(c.Origin)
@@ -135,6 +138,7 @@ func (e Evidence) rule(trust *proof.Trust, leaves io.Reader) error {
 	if broken == nil && e.Prefix.Size == c.Size {
 		broken = r.End()
 	}
+
 	switch {
 	case err != nil:
 		return err

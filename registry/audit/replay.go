@@ -160,6 +160,7 @@ func (r *Replay) add(l merkle.Leaf) (err error) {
 	if err != nil {
 		return fmt.Errorf("leaf %d of the log %s, of type %d: %w", r.size, r.origin, l.Type(), err)
 	}
+
 	r.size++
 	r.last = l
 	return nil
@@ -200,6 +201,7 @@ func (r *Replay) addEntry(l merkle.Leaf) error {
 		p.class = classOf(l.Type())
 		p.early = len(r.policies) == 0
 	}
+
 	var err error
 	switch {
 	case p.class != classOf(l.Type()):
@@ -219,6 +221,7 @@ func (r *Replay) addEntry(l merkle.Leaf) error {
 	default:
 		err = p.count(l)
 	}
+
 	*opening = opening.Next(l)
 	return err
 }
@@ -241,6 +244,7 @@ func (r *Replay) judgeRecord(l merkle.Leaf, o merkle.Opening, p *past) error {
 	t := l.Type()
 	status := o.Standing.Record()
 	standing := o.Standing.Organisation()
+
 	switch {
 	case status == merkle.Erased:
 		return errors.New("the log entry is about a record that was already erased, but no entry may follow an erasure")
@@ -268,6 +272,7 @@ func (r *Replay) judgeRecord(l merkle.Leaf, o merkle.Opening, p *past) error {
 	case status == merkle.Deactivated && t != merkle.TypeErase && t != merkle.TypeRecover:
 		return errors.New("the log entry follows a deactivation of its record: only a recovery or an erasure may follow")
 	}
+
 	p.changed = l.Time()
 	p.leaving = t == merkle.TypeTransfer
 	return p.count(l)
@@ -297,6 +302,7 @@ func (r *Replay) judgeMove(l merkle.Leaf, o merkle.Opening, p *past) error {
 			"but a transfer is final only after %s",
 			time.Duration(l.Time()-p.changed)*time.Millisecond, r.window)
 	}
+
 	p.leaving = false
 	return checkSeq(l, uint64(p.next-1))
 }
@@ -306,6 +312,7 @@ func ReadLeaves(from io.Reader, n int64, each func([]merkle.Leaf) error) error {
 	run := min(max(n, 0), 4096)
 	raw := make([]byte, run*merkle.LeafSize)
 	leaves := make([]merkle.Leaf, run)
+
 	for ; n > 0; n -= run {
 		leaves = leaves[:min(n, run)]
 		_, err := io.ReadFull(from, raw[:len(leaves)*merkle.LeafSize])
@@ -315,6 +322,7 @@ func ReadLeaves(from io.Reader, n int64, each func([]merkle.Leaf) error) error {
 		if err != nil {
 			return fmt.Errorf("read leaves: %w", err)
 		}
+
 		if err := each(leaves); err != nil {
 			return err
 		}

@@ -64,6 +64,7 @@ func load(text string) map[string]Term {
 	if err != nil {
 		panic("dpv: bundled vocabulary: " + err.Error())
 	}
+
 	terms := make(map[string]Term, len(rows))
 	for _, row := range rows[1:] {
 		t := Term{IRI: row[0], Label: row[1]}

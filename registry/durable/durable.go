@@ -38,6 +38,7 @@ func WriteVia(tmp, path string, content io.Reader, mode fs.FileMode) error {
 	if err != nil {
 		return err
 	}
+
 	// The file has another mode under a strict umask. Some file systems have no modes.
 	err = f.Chmod(mode)
 	if errors.Is(err, fs.ErrPermission) || errors.Is(err, errors.ErrUnsupported) {
@@ -104,6 +105,7 @@ func MakeDir(dir string, mode fs.FileMode) error {
 	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) || dir == parent {
 		return err
 	}
+
 	if err := MakeDir(parent, mode); err != nil {
 		return err
 	}

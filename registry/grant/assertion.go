@@ -52,12 +52,14 @@ func ParseAssertion(text, issuer string, now time.Time) (*Assertion, error) {
 		return nil, invalid("the client assertion has the wrong aud %.120q: expected the issuer %s, and not the token URL",
 			t.Aud, issuer)
 	}
+
 	if err := checkNonce("jti", claims.Jti); err != nil {
 		return nil, err
 	}
 	if err := t.checkTime(now.Unix(), int64(MaxAssertionLife/time.Second)); err != nil {
 		return nil, err
 	}
+
 	exp := time.Unix(int64(t.Exp), 0)
 	a := &Assertion{Client: t.Iss, Jti: claims.Jti, Issued: exp.Add(-MaxAssertionLife), Until: exp.Add(ClockSkew), jwt: t}
 	if t.Iat != 0 {
@@ -73,6 +75,7 @@ func (a *Assertion) Verify(client *registry.Record, use registry.Use) (jws.Multi
 	if a.jwt.keyID != "" {
 		return a.jwt.verify(client, use)
 	}
+
 	if client != nil {
 		for _, k := range client.Keys {
 			named := a.jwt
@@ -82,6 +85,7 @@ func (a *Assertion) Verify(client *registry.Record, use registry.Use) (jws.Multi
 			}
 		}
 	}
+
 	return "", Errorf(KeyGone, "the client assertion has no kid (key id), "+
 		"and its signature matches no %s key that the client %s currently uses",
 		use, a.Client)

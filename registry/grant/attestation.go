@@ -71,6 +71,7 @@ func (a Attested) Sign(by Signer) (*Attestation, error) {
 	if len(a.Claims) == 0 {
 		return nil, invalid("the attestation has no claims: expected at least one of %s", strings.Join(a.Kind.Claims(), ", "))
 	}
+
 	p := attestationPayload{by.ID, a.Sub, a.Kind.VCT(), a.Assurance, a.Iat, a.Exp, "sha-256", nil}
 	tail := "~"
 	for claim, value := range a.Claims {
@@ -85,6 +86,7 @@ func (a Attested) Sign(by Signer) (*Attestation, error) {
 		tail += disclosure + "~"
 	}
 	slices.Sort(p.Digests)
+
 	m, err := by.sign(TypAttestation, p)
 	if err != nil {
 		return nil, err
@@ -103,11 +105,13 @@ func ParseAttestation(text string) (*Attestation, error) {
 		return nil, invalid("the attestation does not end in ~, so it is cut off or has text appended: " +
 			"expected a whole attestation (an SD-JWT), without a key binding JWT after the last ~")
 	}
+
 	var p attestationPayload
 	m, err := parseStrict(parts[0], TypAttestation, &p)
 	if err != nil {
 		return nil, err
 	}
+
 	a := &Attestation{Attested{p.Iss, p.Sub, "", p.Assurance, p.Iat, p.Exp, map[string]any{}}, "", m, map[string]string{}}
 	if a.KeyID, err = keyIDIn(m.Header().Kid, p.Iss); err != nil {
 		return nil, err
@@ -118,6 +122,7 @@ func ParseAttestation(text string) (*Attestation, error) {
 	if err := p.check(); err != nil {
 		return nil, err
 	}
+
 	for _, disclosure := range parts[1 : len(parts)-1] {
 		if !slices.Contains(p.Digests, digestOf(disclosure)) {
 			return nil, invalid("a disclosed claim was altered, or belongs to another attestation")
@@ -145,6 +150,7 @@ func (p *attestationPayload) check() error {
 	case n == 0 || n > maxDigests:
 		return invalid("the attestation's claim list _sd has %d digests: expected 1 to %d", n, maxDigests)
 	}
+
 	for i, d := range p.Digests {
 		if _, err := registry.ParseDigest(string(d)); err != nil || i > 0 && d <= p.Digests[i-1] {
 			return invalid("the digests in the attestation's claim list are not in strictly ascending order, at _sd[%d]", i)
@@ -161,10 +167,12 @@ func (a *Attestation) disclose(text string) error {
 	if err != nil || jws.DecodeJSON(plain, &parts) != nil || len(parts) != 3 {
 		return invalid("a disclosed claim of the attestation is malformed: expected [salt, claim, value] in base64url")
 	}
+
 	salt, _ := parts[0].(string)
 	if random, err := jws.DecodeBase64(salt); err != nil || len(random) != 16 {
 		return invalid("the salt of a disclosed claim is malformed: expected 16 bytes in base64url")
 	}
+
 	claim, _ := parts[1].(string)
 	if err := a.Kind.CheckClaim(claim, parts[2]); err != nil {
 		return err
@@ -172,6 +180,7 @@ func (a *Attestation) disclose(text string) error {
 	if a.disclosures[claim] != "" {
 		return invalid("the claim %s is disclosed twice", claim)
 	}
+
 	a.Claims[claim] = parts[2]
 	a.disclosures[claim] = text
 	return nil
@@ -204,6 +213,7 @@ func (a *Attestation) Verify(attestor Party, passport registry.ID, now time.Time
 	case !attestor.ActiveAttestor():
 		return Errorf(AttestorInactive, "%s is not an active, accredited attestor", a.Iss)
 	}
+
 	if err := a.verifyKey(attestor.Keyring); err != nil {
 		return err
 	}

@@ -172,6 +172,7 @@ func checkParties(g *Content, f *Facts) error {
 			}
 		}
 	}
+
 	if !f.Provider.active(registry.RoleProvider) {
 		return Errorf(ProviderInactive, "the vault's provider %s is not active", g.Aud)
 	}
@@ -186,6 +187,7 @@ func checkParties(g *Content, f *Facts) error {
 	case !needs.within(f.Grantee.Uses, g.Exp-g.Iat):
 		return needs.notAccredited(g.Grantee.ID, f.Grantee.Uses, g.Exp-g.Iat)
 	}
+
 	switch {
 	case f.Holder.Moving:
 		return Errorf(PassportMoving, "the passport is moving between two countries; try again later")
@@ -223,6 +225,7 @@ func checkStrand(g *Content, f *Facts) error {
 		ready = true
 		covered = covered && g.Covers(s.Class)
 	}
+
 	switch {
 	case g.LinksAlone() && !ready:
 		return Errorf(StrandGone, "the passport has no strand at this vault now")
@@ -245,6 +248,7 @@ func checkFrequency(g *Content, f *Facts) error {
 	if sameAccess || len(recent) < limit.N {
 		return nil
 	}
+
 	free := recent[len(recent)-limit.N] + seconds(limit.Per)
 	if f.Now.Unix() >= free {
 		return nil

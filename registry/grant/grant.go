@@ -132,6 +132,7 @@ func (c *Content) check() error {
 	if err := c.checkGrantee(); err != nil {
 		return err
 	}
+
 	if random, err := jws.DecodeBase64(c.Jti); err != nil || len(random) != 16 {
 		return invalid("invalid unique id jti: expected 128 random bits in base64url, 22 characters")
 	}
@@ -142,12 +143,14 @@ func (c *Content) check() error {
 	if _, err := ParseName(string(c.Replaces)); err != nil && c.Replaces != "" {
 		return invalid("replaces: %v", err)
 	}
+
 	if err := c.checkLinks(); err != nil {
 		return err
 	}
 	if c.LinksAlone() {
 		return c.Permission.checkAlone()
 	}
+
 	if n := len(c.Paths); n == 0 || n > registry.MaxStrands {
 		return invalid("the grant's list of paths has %d entries: expected 1 to %d", n, registry.MaxStrands)
 	}

@@ -60,6 +60,7 @@ func parseJWT(text string, claims any) (t jwt, _ error) {
 	if len(parts) != 3 {
 		return t, invalid("the JWT has %d parts: expected a JWS, header.payload.signature", len(parts))
 	}
+
 	var decoded [3][]byte
 	for i, part := range []string{"header", "payload", "signature"} {
 		var err error
@@ -67,6 +68,7 @@ func parseJWT(text string, claims any) (t jwt, _ error) {
 			return t, invalid("%s: %v", part, err)
 		}
 	}
+
 	if err := json.Unmarshal(decoded[0], &t.header); err != nil {
 		return t, invalid("header: %v", err)
 	}
@@ -75,6 +77,7 @@ func parseJWT(text string, claims any) (t jwt, _ error) {
 			return t, invalid("payload: %.200q", err.Error())
 		}
 	}
+
 	t.text = text
 	t.signature = decoded[2]
 	return t, t.check()
@@ -89,6 +92,7 @@ func (t *jwt) check() (err error) {
 	if h.Alg == "EdDSA" {
 		h.Alg = string(jws.Ed25519)
 	}
+
 	switch {
 	case h.Alg != string(jws.Ed25519) && h.Alg != string(jws.ES256):
 		return invalid("header.alg %.16q: expected Ed25519, EdDSA or ES256", h.Alg)
@@ -99,6 +103,7 @@ func (t *jwt) check() (err error) {
 	case t.Exp <= 0 || min(t.Iat, t.Nbf) < 0 || max(t.Exp, t.Iat, t.Nbf) > lastTime:
 		return invalid("one of the JWT's times exp, iat and nbf is invalid: expected seconds since 1970; exp is required")
 	}
+
 	kid := h.Kid
 	if _, err := registry.ParseID(string(t.Iss)); kid == "" && err == nil {
 		return errNoKid
@@ -139,6 +144,7 @@ func (t *jwt) verify(record *registry.Record, use registry.Use) (jws.Multikey, e
 		return "", registry.Errorf(registry.BadSignature, "header.alg is %s, but the key %s is for %s", t.header.Alg, t.keyID,
 			public.Algorithm())
 	}
+
 	signature := t.signature
 	if public.Algorithm() == jws.ES256 {
 		signature = lowS(signature)

@@ -61,6 +61,7 @@ func checkLinkAsks(links []LinkAsk) error {
 		if _, err := ParseAssurance(string(l.Assurance)); err != nil && l.Assurance != "" {
 			return err
 		}
+
 		all := l.all()
 		for j, claim := range all {
 			if err := l.Kind.checkName(claim); err != nil {
@@ -138,6 +139,7 @@ func (c *Content) checkLinks() error {
 	case c.Links != nil && c.Open():
 		return invalid("an open grant must not include identity links")
 	}
+
 	var kinds []LinkKind
 	for i, text := range c.Links {
 		switch a, err := ParseAttestation(text); {
@@ -181,6 +183,7 @@ func (l LinkAsk) sentence() string {
 		}
 		return strings.Join(all, ", ")
 	}
+
 	s := "They see who has confirmed your " + linkKinds[l.Kind].label + ", and "
 	if len(l.Claims) == 0 {
 		s += "none of its details"

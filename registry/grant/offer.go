@@ -63,6 +63,7 @@ func (l Listing) Sign(by Signer, now time.Time, valid time.Duration) (*Offer, er
 		return nil, invalid("an offer is for anybody, so it must not have the field 'state' or 'nonce', " +
 			"which belong in a request to one person")
 	}
+
 	details, err := l.details()
 	if err != nil {
 		return nil, err
@@ -88,6 +89,7 @@ func ParseOffer(text string) (*Offer, error) {
 	if err := c.check(); err != nil {
 		return nil, err
 	}
+
 	o := &Offer{Listing: Listing{Ask{RedirectURI: c.RedirectURI}, c.ID, c.Title, c.Tags}, Company: c.Iss,
 		Issued: time.Unix(c.Iat, 0), Expires: time.Unix(c.Exp, 0), message: m}
 	if o.jwt, err = parseJWT(text, &struct{}{}); err != nil {
@@ -99,6 +101,7 @@ func ParseOffer(text string) (*Offer, error) {
 	if o.SignIn {
 		return nil, invalid("an offer is for anybody, so it cannot ask for a sign-in")
 	}
+
 	asked := o.Ask
 	// All else has the form that it has in a request.
 	asked.State = "-"
@@ -125,6 +128,7 @@ func (c *offerClaims) check() error {
 	case len(c.Tags) == 0 || len(c.Tags) > registry.MaxTags:
 		return invalid("the offer's field 'tags' has %d entries: expected 1 to %d", len(c.Tags), registry.MaxTags)
 	}
+
 	if err := names.CheckText(c.Title); err != nil {
 		return invalid("title: %v", err)
 	}
@@ -218,11 +222,13 @@ func CheckOffers(file []byte, id registry.ID, company Party, now time.Time) []Of
 		if len(text) == 0 || text[0] == '#' {
 			continue
 		}
+
 		l := OfferLine{Number: number}
 		if len(all) == MaxOffers {
 			l.Err = registry.Errorf(registry.TooLarge, "wallets read only the first %d offers of a file", MaxOffers)
 			return append(all, l)
 		}
+
 		l.Offer, l.Err = ParseOffer(string(text))
 		switch {
 		case l.Err != nil:

@@ -148,6 +148,7 @@ func (p Permission) check(open bool) error {
 		return invalid("the permission's actions include 'subscribe' but not 'read': expected read too, " +
 			"since subscribing requires it")
 	}
+
 	if n := len(p.Class); n == 0 || n > registry.MaxClasses {
 		return invalid("the permission's field 'class' has %d entries: expected 1 to %d", n, registry.MaxClasses)
 	}
@@ -157,6 +158,7 @@ func (p Permission) check(open bool) error {
 				"expected a class that FORMAT.md lists under Terms", i, c)
 		}
 	}
+
 	if err := p.checkShapes(); err != nil {
 		return err
 	}
@@ -179,6 +181,7 @@ func (p Permission) checkPromises(open bool) error {
 			return err
 		}
 	}
+
 	if open {
 		if p.Terms == nil || !p.Equal(Permission{Actions: []Action{Read}, Class: p.Class, Terms: p.Terms,
 			Shapes: p.Shapes, Since: p.Since}) {
@@ -188,6 +191,7 @@ func (p Permission) checkPromises(open bool) error {
 		}
 		return nil
 	}
+
 	if _, ok := dpv.Purpose(p.Purpose); !ok {
 		return invalid("purpose %.80q: expected a purpose that FORMAT.md lists under Terms", p.Purpose)
 	}

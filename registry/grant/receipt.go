@@ -141,6 +141,7 @@ func (c *ReceiptContent) check() error {
 			"a 'granted' receipt has number 0 and no 'prev'; every other has a higher number, "+
 			"and names the previous receipt in 'prev'", c.Seq)
 	}
+
 	rest := *c
 	ok := true
 	switch c.Event {
@@ -162,6 +163,7 @@ func (c *ReceiptContent) check() error {
 	default:
 		return invalid("the receipt's event %.16q: expected granted, read, appended, revoked, replaced or restored", c.Event)
 	}
+
 	if !ok || rest.Path+rest.File+string(rest.S256)+string(rest.Provider)+string(rest.Successor) != "" {
 		return invalid("the receipt has the wrong fields for the event %s: 'read' needs the field path; 'appended' needs path, "+
 			"file and s256; 'replaced' needs provider and successor", c.Event)
@@ -188,6 +190,7 @@ func (c Chains) Add(r *Receipt) error {
 				"as signed evidence against %s",
 			r.Seq, r.Grant, r.Event, last.Seq, last.Event, r.Iss)
 	}
+
 	c[r.Grant] = r
 	switch {
 	case last == nil && r.Seq == 0:

@@ -66,6 +66,7 @@ func (a Ask) Sign(by Signer, now time.Time, valid time.Duration) (*Request, erro
 	if err != nil {
 		return nil, err
 	}
+
 	m, err := by.sign(TypRequest, struct {
 		Iss registry.ID `json:"iss"`
 		Aud string      `json:"aud"`
@@ -86,11 +87,13 @@ func ParseLink(link string) (*Request, error) {
 	if len(link) > 2*MaxText {
 		return nil, registry.Errorf(registry.TooLarge, "the link has %d bytes: expected at most %d", len(link), 2*MaxText)
 	}
+
 	text := strings.Trim(strings.Join(strings.Fields(link), ""), "\ufeff\"'<>“”‘’().,")
 	if _, fragment, ok := strings.Cut(text, "#"); ok {
 		values, _ := url.ParseQuery(fragment)
 		text = values.Get("request")
 	}
+
 	if text == "" || strings.Contains(text, "/") {
 		return nil, invalid("the link has no request: copy the whole link, including the part after #request=")
 	}
@@ -116,6 +119,7 @@ func ParseRequest(text string) (*Request, error) {
 	case c.ResponseType != "none":
 		return nil, invalid("the request has the wrong response_type %.16q: expected the value 'none'", c.ResponseType)
 	}
+
 	r := &Request{Ask{RedirectURI: c.RedirectURI, State: c.State, Nonce: c.Nonce}, t.Iss, time.Unix(int64(t.Exp), 0), t}
 	if err := r.readDetails(c.Details); err != nil {
 		return nil, err
@@ -137,6 +141,7 @@ func (a Ask) details() ([]jsontext.Value, error) {
 	if a.SignIn {
 		all = append(all, signInDetail{SignInDetailType})
 	}
+
 	details := make([]jsontext.Value, len(all))
 	for i, d := range all {
 		var err error
@@ -162,12 +167,14 @@ func (a *Ask) readDetails(details []jsontext.Value) error {
 	if err != nil || len(details) == 0 {
 		return err
 	}
+
 	var d detail // read strictly: a misspelt member must not drop a promise (RFC 9396, section 5)
 	if err := jws.DecodeJSON(details[0], &d); err != nil {
 		return invalid("authorization_details[0]: %v", err)
 	}
 	a.Permission = d.Permission
 	a.Life = d.Life
+
 	for i, text := range details[1:] {
 		l, err := readLinkDetail(text)
 		if err != nil {
@@ -175,6 +182,7 @@ func (a *Ask) readDetails(details []jsontext.Value) error {
 		}
 		a.Links = append(a.Links, l)
 	}
+
 	if d.Type != a.detailType() {
 		return invalid("authorization_details[0].type %.40q: expected %s", d.Type, a.detailType())
 	}
@@ -192,6 +200,7 @@ func (a Ask) check() error {
 	if strings.Contains(a.RedirectURI, "#") {
 		return invalid("redirect_uri %.80q: must not have a fragment", a.RedirectURI)
 	}
+
 	if err := checkNonce("state", a.State); err != nil {
 		return err
 	}
@@ -201,6 +210,7 @@ func (a Ask) check() error {
 	if err := checkLinkAsks(a.Links); err != nil {
 		return err
 	}
+
 	switch {
 	case a.SignInAlone():
 		return nil
@@ -229,12 +239,14 @@ func (r *Request) Check(company Party, now time.Time) error {
 	if !company.active(registry.RoleRecipient) {
 		return company.notARecipient(r.Company)
 	}
+
 	if _, err := r.jwt.verify(company.Record, registry.UseSign); err != nil {
 		return err
 	}
 	if err := r.jwt.checkTime(now.Unix(), int64(MaxRequestLife/time.Second)); err != nil {
 		return invalid("the request is not valid now, so ask the company for a new link: %v", err)
 	}
+
 	if p := r.needs(); !r.SignInAlone() && !p.within(company.Uses, seconds(r.Life)) {
 		return p.notAccredited(r.Company, company.Uses, seconds(r.Life))
 	}

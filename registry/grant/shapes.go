@@ -50,6 +50,7 @@ func (p Permission) checkShapes() error {
 				i, s)
 		}
 	}
+
 	switch {
 	case p.Since == "":
 	case !ValidMonth(p.Since):

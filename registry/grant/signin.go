@@ -130,6 +130,7 @@ func (c *SignInContent) check() error {
 		return invalid("the sign-in's field 'provider' or 'grant' is missing or invalid: " +
 			"expected a provider's identifier and the name of a grant, or neither")
 	}
+
 	return checkNonce("nonce", c.Nonce)
 }
 
@@ -181,6 +182,7 @@ func (a Ask) CoveredBy(g *Content) error {
 	promised.Class = g.Class
 	promised.Shapes = g.Shapes
 	promised.Since = g.Since
+
 	lacks := func(action Action) bool { return !g.Allows(action) }
 	switch {
 	case slices.ContainsFunc(a.Actions, lacks) || !subset(a.Class, g.Class):
@@ -191,6 +193,7 @@ func (a Ask) CoveredBy(g *Content) error {
 		return invalid("the grant has a different purpose, frequency, retention, onward sharing, " +
 			"consideration (payment or discount) or terms than the request")
 	}
+
 	_, err := a.LinksIn(g)
 	return err
 }

@@ -54,12 +54,14 @@ func (p Permission) words(who, howLong string) (w Words) {
 		return Words{[]string{"They can fetch that " + howLong + ", unless you revoke it earlier, and read none of your files."},
 			p.promises()}
 	}
+
 	what := "read"
 	if p.Allows(Append) && p.Allows(Read) {
 		what = "read and add to"
 	} else if p.Allows(Append) {
 		what = "add to, but not read,"
 	}
+
 	var kinds []string
 	for _, c := range p.Class {
 		term, _ := dpv.PersonalData(c)
@@ -72,6 +74,7 @@ func (p Permission) words(who, howLong string) (w Words) {
 	if !p.Frequency.IsZero() {
 		howOften = "at most " + often(p.Frequency)
 	}
+
 	w.Enforced = []string{
 		fmt.Sprintf("%s may %s your data of this kind: %s.", who, what, strings.Join(kinds, ", ")),
 		"That holds " + howLong + ", unless you revoke it earlier.",
@@ -119,6 +122,7 @@ func (p Permission) promises() []string {
 		OnwardNone:       "They pass it on to nobody.",
 		OnwardProcessors: "They pass it on only to firms that work on it for them.",
 	}[p.Onward]}
+
 	if p.Consideration != nil {
 		all = append(all, "You get "+p.Consideration.String()+".")
 	}

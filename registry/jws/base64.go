@@ -33,6 +33,7 @@ func appendBase64(dst, src []byte) ([]byte, error) {
 	if err == nil {
 		return out, nil
 	}
+
 	var at base64.CorruptInputError
 	if errors.As(err, &at) && int(at) < len(src) {
 		switch c := src[at]; {

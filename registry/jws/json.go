@@ -73,6 +73,7 @@ func scanJSON(data []byte) (at int, what string) {
 			for i+1 < len(data) && numberByte(data[i+1]) {
 				i++
 			}
+
 			number := data[start : i+1]
 			if len(number) > 1 && string(number[:2]) == "-0" || bytes.ContainsAny(number, ".eE") {
 				return start, "number " + quoted(string(number)) + ", expected an integer written as an integer"
@@ -90,6 +91,7 @@ func closingQuote(data []byte, open int) int {
 			return len(data)
 		}
 		i += n
+
 		escapes := 0
 		for data[i-1-escapes] == '\\' { // ends at the opening quote at the latest
 			escapes++
@@ -160,6 +162,7 @@ func jsonError(err error) *Error {
 		}
 		return invalid("%sthe JSON value is not of the expected form", at)
 	}
+
 	var syntactic *jsontext.SyntacticError
 	if errors.As(err, &syntactic) {
 		at := place(syntactic.JSONPointer)
@@ -171,6 +174,7 @@ func jsonError(err error) *Error {
 		}
 		return invalid("%snot JSON at byte %d: %v", at, syntactic.ByteOffset, syntactic.Err)
 	}
+
 	if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) {
 		return invalid("the JSON text is empty or ends too early")
 	}
@@ -196,6 +200,7 @@ func expected(t reflect.Type) string {
 	if t == nil {
 		return "another value"
 	}
+
 	switch t.Kind() {
 	case reflect.String:
 		return "a string"

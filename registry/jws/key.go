@@ -73,6 +73,7 @@ func ParseMultikey(s string) (PublicKey, error) {
 	if len(raw) < 2 {
 		return PublicKey{}, invalid("key %s: no multicodec prefix for the key type, expected ed25519-pub or p256-pub", quoted(s))
 	}
+
 	var k PublicKey
 	switch codec, body := string(raw[:2]), raw[2:]; codec {
 	case codecEd25519:
@@ -85,6 +86,7 @@ func ParseMultikey(s string) (PublicKey, error) {
 	if err != nil {
 		return PublicKey{}, invalid("key %s: %v", quoted(s), err)
 	}
+
 	// Base58 texts of the same bytes can differ only in leading 1s. A 1 stands for a zero byte, and no codec
 	// begins with one. So s is the only spelling.
 	k.text = Multikey(s)
@@ -115,6 +117,7 @@ func NewPublicKey(key crypto.PublicKey) (PublicKey, error) {
 	default:
 		return PublicKey{}, invalid("key of type %T: expected Ed25519 or ECDSA on P-256", key)
 	}
+
 	if err != nil {
 		return PublicKey{}, invalid("key: %v", err)
 	}
@@ -134,6 +137,7 @@ func newEd25519(b []byte) (PublicKey, error) {
 	if err != nil {
 		return PublicKey{}, invalid("the public key is not a point of the Ed25519 curve")
 	}
+
 	// SetBytes accepts y ≥ p, as the standard library does when it verifies. It also accepts a sign bit with
 	// x = 0, but these points have order 1 or 2, and the subgroup check refuses them.
 	if !belowFieldPrime(b) {
@@ -168,6 +172,7 @@ func newP256(b []byte) (PublicKey, error) {
 	if x == nil {
 		return PublicKey{}, invalid("the public key is invalid: it is not a point of P-256, the curve that it claims to use")
 	}
+
 	point := make([]byte, 65)
 	point[0] = 4
 	x.FillBytes(point[1:33])
@@ -202,6 +207,7 @@ func (k PublicKey) Verify(signingInput, sig []byte) error {
 	if err := k.checkForm(sig); err != nil {
 		return err
 	}
+
 	var ok bool
 	switch k.alg {
 	case Ed25519:
@@ -212,6 +218,7 @@ func (k PublicKey) Verify(signingInput, sig []byte) error {
 		s := new(big.Int).SetBytes(sig[32:])
 		ok = ecdsa.Verify(k.p256, digest[:], r, s)
 	}
+
 	if !ok {
 		return badSignature("the signature does not match the key %s and this content", k.text)
 	}

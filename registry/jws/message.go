@@ -37,6 +37,7 @@ func Parse(compact []byte, max int) (Message, error) {
 	if first < 0 || first == last || bytes.IndexByte(compact[first+1:], '.') != last-first-1 {
 		return Message{}, invalid("JWS: %d parts, expected three: header.payload.signature", bytes.Count(compact, []byte{'.'})+1)
 	}
+
 	// One allocation holds the text and its decoded parts.
 	buf := make([]byte, len(compact), len(compact)+strictBase64.DecodedLen(len(compact)))
 	copy(buf, compact)
@@ -60,6 +61,7 @@ func Parse(compact []byte, max int) (Message, error) {
 		}
 		*part.to = buf[start:len(buf):len(buf)]
 	}
+
 	if len(m.sig) != SignatureLen {
 		return Message{}, invalid("JWS signature: %d bytes, expected %d", len(m.sig), SignatureLen)
 	}
@@ -90,6 +92,7 @@ func parseHeader(raw []byte) (Header, error) {
 	if h, ok := usualHeader(raw); ok {
 		return h, nil
 	}
+
 	var h Header
 	if err := DecodeJSON(raw, &h); err != nil {
 		return Header{}, invalid("JWS header: %v", err)
@@ -120,6 +123,7 @@ func FromParts(header, payload, sig []byte) Message {
 	buf = append(buf, '.')
 	buf = strictBase64.AppendEncode(buf, sig)
 	m.text = buf[:size:size]
+
 	for _, part := range []struct{ from, to *[]byte }{
 		{&header, &m.rawHeader}, {&payload, &m.payload}, {&sig, &m.sig},
 	} {
@@ -178,6 +182,7 @@ func Sign(s Signer, kid, typ string, payload []byte) (Message, error) {
 	if kid == "" || typ == "" || len(payload) == 0 {
 		return Message{}, invalid("cannot sign: the key id (kid), the type (typ) or the payload is empty")
 	}
+
 	header := []byte(`{"alg":"` + key.Algorithm() + `","kid":`)
 	header, err := jsontext.AppendQuote(header, kid)
 	if err != nil {
@@ -189,6 +194,7 @@ func Sign(s Signer, kid, typ string, payload []byte) (Message, error) {
 		return Message{}, invalid("sign: typ: %v", err)
 	}
 	header = append(header, '}')
+
 	sig, err := s.Sign(FromParts(header, payload, nil).SigningInput())
 	if err != nil {
 		return Message{}, err

@@ -40,6 +40,7 @@ func ParseName(s string) ([32]byte, error) {
 	if len(s) != NameLen || s[0] != 'b' {
 		return [32]byte{}, invalid("hash name %s: expected the letter b and %d characters of base32", quoted(s), NameLen-1)
 	}
+
 	// This does not use encoding/base32, which skips line ends and ignores trailing bits.
 	var bits uint32
 	held := 0
@@ -55,6 +56,7 @@ func ParseName(s string) ([32]byte, error) {
 			return [32]byte{}, invalid("hash name %s has the invalid byte 0x%02x at position %d, expected lower-case base32",
 				quoted(s), c, i)
 		}
+
 		bits = bits<<5 | uint32(v)
 		held += 5
 		if held >= 8 {
@@ -66,6 +68,7 @@ func ParseName(s string) ([32]byte, error) {
 	if bits&(1<<held-1) != 0 {
 		return [32]byte{}, invalid("hash name %s: the trailing bits of its base32 are not zero", quoted(s))
 	}
+
 	decoded, err := multihash.Decode(hash[:])
 	if err != nil || decoded.Code != multihash.SHA2_256 || decoded.Length != sha256.Size {
 		return [32]byte{}, invalid("hash name %s: not a sha2-256 multihash, expected it to begin with bciq", quoted(s))

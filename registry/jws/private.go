@@ -69,6 +69,7 @@ func ParsePrivateKey(pemBytes []byte) (PrivateKey, error) {
 	if len(pemBytes) > maxPEM {
 		return PrivateKey{}, &Error{TooLarge, tooLong("private key", len(pemBytes), maxPEM)}
 	}
+
 	text := bytes.Trim(pemBytes, "\t\r\n ")
 	block, rest := pem.Decode(text)
 	switch {
@@ -81,6 +82,7 @@ func ParsePrivateKey(pemBytes []byte) (PrivateKey, error) {
 	case len(bytes.Trim(rest, "\t\r\n ")) > 0:
 		return PrivateKey{}, invalid("private key: text after the PEM block, expected exactly one block")
 	}
+
 	// The x509 package ignores bytes after the key.
 	var whole asn1.RawValue
 	after, err := asn1.Unmarshal(block.Bytes, &whole)
@@ -107,6 +109,7 @@ func newPrivateKey(key any) (PrivateKey, error) {
 	default:
 		err = invalid("the key has the type %T, expected Ed25519 or P-256", key)
 	}
+
 	if err != nil {
 		return PrivateKey{}, invalid("private key: %v", err)
 	}
@@ -127,6 +130,7 @@ func (k PrivateKey) PEM() ([]byte, error) {
 	default:
 		return nil, invalid("there is no private key to write")
 	}
+
 	if err != nil {
 		return nil, fmt.Errorf("cannot write the private key of %s: %w", k.public, err)
 	}

@@ -69,6 +69,7 @@ func newTangent() tangent {
 	root.SqrtRatio(&k.a2, &k.one)
 	two := t.Add(&k.one, &k.one)
 	k.lambda.Add(&root, two)
+
 	// -λ²(A+2) = (λc)² must be a fourth power, so λc must be a square. It is for exactly one of the two λ,
 	// because their product A-2 is no square.
 	if _, square := new(field.Element).SqrtRatio(new(field.Element).Multiply(&k.lambda, &k.c), &k.one); square == 0 {

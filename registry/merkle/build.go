@@ -52,6 +52,7 @@ func (l *loader) advance() error {
 	if l.end {
 		return nil
 	}
+
 	var ok bool
 	l.at, ok = prefixOf(name)
 	if !ok || h == (Hash{}) {
@@ -69,6 +70,7 @@ func (l *loader) load(p prefix) (t tree, err error) {
 		t.hash = l.hash
 		return t, l.advance()
 	}
+
 	var below [2]tree
 	for bit := range below {
 		if below[bit], err = l.load(p.next(bit)); err != nil {

@@ -104,6 +104,7 @@ func ParseLeaf(b []byte) (Leaf, error) {
 	if len(b) != LeafSize {
 		return Leaf{}, errorf(Invalid, "the log entry has %d bytes: expected %d", len(b), LeafSize)
 	}
+
 	l := Leaf{[LeafSize]byte(b)}
 	switch {
 	case b[0] > leafVersion:

@@ -72,6 +72,7 @@ func (l Log) Append(leaves ...Leaf) (Log, []Piece) {
 	var pieces []Piece
 	edge := append(make([]Hash, 0, bits.Len64(uint64(l.size+int64(len(leaves))))+1), l.edge...)
 	open := make([]int, 0, 4) // by level: the piece that its next hash goes to, plus 1
+
 	for _, leaf := range leaves {
 		h := leaf.Hash()
 		for height := 0; ; height++ {
@@ -87,6 +88,7 @@ func (l Log) Append(leaves ...Leaf) (Log, []Piece) {
 				p := &pieces[open[level]-1]
 				p.Hashes = append(p.Hashes, h[:]...)
 			}
+
 			if n%2 == 0 {
 				break
 			}
@@ -96,6 +98,7 @@ func (l Log) Append(leaves ...Leaf) (Log, []Piece) {
 		edge = append(edge, h)
 		l.size++
 	}
+
 	l.edge = edge
 	return l, pieces
 }
@@ -106,11 +109,13 @@ func (l Log) ProveLeaf(index int64, tiles Tiles) ([]Hash, error) {
 	if index < 0 || index >= l.size {
 		return nil, errorf(Invalid, "leaf %d is out of range for a log of %d leaves", index, l.size)
 	}
+
 	r := reader{tiles}
 	proof, err := tlog.ProveRecord(l.size, index, r)
 	if err != nil {
 		return nil, fmt.Errorf("cannot build the proof for log entry %d: %w", index, err)
 	}
+
 	leaf, err := r.ReadHashes([]int64{tlog.StoredHashIndex(0, index)})
 	if err != nil {
 		return nil, fmt.Errorf("cannot build the proof for log entry %d: %w", index, err)
@@ -131,6 +136,7 @@ func (l Log) ProveGrowth(size int64, tiles Tiles) ([]Hash, error) {
 		return nil, errorf(Invalid, "cannot prove that the log grew from size %d to %d: the old size must be 1 to %d",
 			size, l.size, l.size)
 	}
+
 	old, err := OpenLog(size, tiles)
 	if err != nil {
 		return nil, err
@@ -139,6 +145,7 @@ func (l Log) ProveGrowth(size int64, tiles Tiles) ([]Hash, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot prove that the log grew from size %d: %w", size, err)
 	}
+
 	if tlog.CheckTree(proof, l.size, l.Root(), size, old.Root()) != nil {
 		return nil, errorf(Damaged, "the stored log is damaged: its hashes do not match its root hash at size %d, "+
 			"so its growth from size %d cannot be proved", l.size, size)

@@ -87,6 +87,7 @@ func (b *builder) update(t tree, p prefix, changes []Change) (tree, error) {
 	if t.below == nil {
 		return b.bucket(t, p, changes)
 	}
+
 	at := sort.Search(len(changes), func(i int) bool { return changes[i].Key.bit(p.bits) == 1 })
 	below := *t.below
 	var err error
@@ -120,6 +121,7 @@ func (b *builder) build(p prefix, old Hash) (tree, error) {
 	if err != nil {
 		return tree{}, err
 	}
+
 	if n <= bucketSize {
 		t := tree{hash: hashOf(b.next[:n])}
 		b.next = b.next[n:]
@@ -128,6 +130,7 @@ func (b *builder) build(p prefix, old Hash) (tree, error) {
 		}
 		return t, b.store(p, t.hash)
 	}
+
 	var below [2]tree
 	for bit := range below {
 		if below[bit], err = b.build(p.next(bit), Hash{}); err != nil {

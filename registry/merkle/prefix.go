@@ -35,6 +35,7 @@ func prefixOf(name []byte) (p prefix, ok bool) {
 	if last == len(p.key) && name[last] != 0x80 {
 		return prefix{}, false
 	}
+
 	one := bits.TrailingZeros8(name[last])
 	p.bits = 8*last + 7 - one
 	copy(p.key[:], name)

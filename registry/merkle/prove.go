@@ -31,6 +31,7 @@ func (m Map) Prove(k Key, rows Rows) ([]byte, error) {
 		t = t.below[side]
 		p = p.next(side)
 	}
+
 	s := source{rows: rows, size: m.size}
 	if err := s.read(p, t.hash); err != nil {
 		return nil, err
@@ -39,6 +40,7 @@ func (m Map) Prove(k Key, rows Rows) ([]byte, error) {
 	if len(found) == 0 {
 		return []byte{proofEmpty}, nil
 	}
+
 	for len(found) > 1 {
 		bit, at := divide(found)
 		parts := [2][]subject{found[:at], found[at:]}
@@ -71,6 +73,7 @@ func CheckSubject(proof []byte, root Hash, k Key) (Opening, error) {
 	if len(proof) == 0 {
 		return Opening{}, errorf(Invalid, "the Merkle map proof is empty")
 	}
+
 	form := proof[0]
 	rest := proof[1:]
 	switch {
@@ -107,6 +110,7 @@ func checkPath(steps []byte, root Hash, k, end Key, value Hash) error {
 		return errorf(Invalid, "the Merkle map proof is malformed: its path has %d bytes, expected a multiple of %d",
 			len(steps), stepSize)
 	}
+
 	h := leafOf(&end, &value)
 	below := 8 * len(k)
 	for ; len(steps) > 0; steps = steps[:len(steps)-stepSize] {
@@ -124,6 +128,7 @@ func checkPath(steps []byte, root Hash, k, end Key, value Hash) error {
 			return errorf(Unproven, "the Merkle proof of absence is for another item than the one requested: "+
 				"the path diverges at bit %d", bit)
 		}
+
 		below = bit
 		if end.bit(bit) == 0 {
 			h = inner(bit, &h, &aside)
@@ -131,6 +136,7 @@ func checkPath(steps []byte, root Hash, k, end Key, value Hash) error {
 			h = inner(bit, &aside, &h)
 		}
 	}
+
 	if h != root {
 		return errorf(Unproven, "the Merkle map proof does not match the expected root hash, or is for another item")
 	}

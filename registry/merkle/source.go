@@ -55,6 +55,7 @@ func (s *source) change(changes []Change) {
 		}
 		s.add(c.Key, c.Opening)
 	}
+
 	s.buffer = append(s.next, old...)
 	s.next = s.buffer[read:]
 }
@@ -111,6 +112,7 @@ func (s *source) fill() error {
 			return err
 		}
 	}
+
 	s.buffer = s.next
 	return nil
 }

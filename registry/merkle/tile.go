@@ -65,6 +65,7 @@ func ParseEntries(bundle []byte) ([]Leaf, error) {
 		return nil, errorf(Invalid, "the bundle of log entries has %d bytes: expected 1 to %d entries of %d bytes",
 			len(bundle), tileWidth, size)
 	}
+
 	leaves := make([]Leaf, n)
 	for i := range leaves {
 		entry := bundle[i*size:][:size]

@@ -59,6 +59,7 @@ func (m *WholeMap[T]) Edit(k Key) (*Opening, *T) {
 	if m.Len() == 0 {
 		m.top = ^m.subjects.add(entry[T]{key: k})
 	}
+
 	nearest := m.top
 	for nearest >= 0 {
 		b := m.nodes.at(nearest)
@@ -66,12 +67,14 @@ func (m *WholeMap[T]) Edit(k Key) (*Opening, *T) {
 	}
 	e := m.subjects.at(^nearest)
 	bit := differ(&e.key, &k)
+
 	place := &m.top
 	for *place >= 0 && int(m.nodes.at(*place).bit) < bit {
 		b := m.nodes.at(*place)
 		b.current = false
 		place = &b.below[k.bit(int(b.bit))]
 	}
+
 	if e.key != k {
 		added := m.subjects.add(entry[T]{key: k})
 		b := branch{bit: uint8(bit), below: [2]link{*place, *place}}
@@ -93,6 +96,7 @@ func (m *WholeMap[T]) Prefetch(leaves []Leaf) {
 	for i := range places {
 		places[i] = m.top
 	}
+
 	var next [2 * PrefetchLeaves]*Hash
 	for more := m.Len() > 1; more; {
 		n := 0
@@ -106,6 +110,7 @@ func (m *WholeMap[T]) Prefetch(leaves []Leaf) {
 			next[n+1] = m.address(b.below[1])
 			n += 2
 		}
+
 		for _, h := range next[:n] {
 			m.fetched += h[0] + h[len(h)-1]
 		}

@@ -33,6 +33,7 @@ func Check(name string) error {
 	if err := check(name, letter); err != nil {
 		return err
 	}
+
 	if normal := []rune(Normal(name)); string(normal) != name {
 		for i, c := range []rune(name) {
 			if i >= len(normal) || normal[i] != c {
@@ -40,6 +41,7 @@ func Check(name string) error {
 			}
 		}
 	}
+
 	at := 0
 	named := false
 	for word := range strings.SplitSeq(strings.ReplaceAll(name, "-", " "), " ") { // as in "IT-Парк"
@@ -53,6 +55,7 @@ func Check(name string) error {
 		}
 		at += len(runes) + 1
 	}
+
 	if !named {
 		return fmt.Errorf("the name must contain a letter or a digit")
 	}
@@ -101,6 +104,7 @@ func joins(text []rune, i int) bool {
 	if text[i] == zeroWidthJoiner && (before.kind == virama || slices.Equal(text[i-1:min(i+3, len(text))], raYa)) {
 		return true
 	}
+
 	if i == len(text)-1 || text[i] == zeroWidthJoiner {
 		return false
 	}
@@ -140,6 +144,7 @@ func checkWord(word []rune, at int) error {
 		if (c == 'ª' || c == 'º') && !ordinal(word, i) {
 			return wrong(at+i, c, "an ordinal sign, which looks like a letter: write it after a number or an abbreviation")
 		}
+
 		together &= k.scripts
 		if k.scripts&latin == 0 {
 			others &= k.scripts

@@ -36,11 +36,13 @@ func Normal(name string) string {
 	if !strings.ContainsFunc(name, func(c rune) bool { return c >= firstMark }) {
 		return name
 	}
+
 	f := letters()
 	var apart []rune
 	for _, c := range name {
 		apart = f.separate(apart, c)
 	}
+
 	for from := 0; from < len(apart); from++ { // puts the marks of each letter in order
 		to := from
 		for to < len(apart) && orderOf(apart[to]) > 0 {
@@ -81,6 +83,7 @@ func (f forms) compose(apart []rune) string {
 				continue
 			}
 		}
+
 		last = order
 		if order == 0 {
 			base = len(out)

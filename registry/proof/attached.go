@@ -33,6 +33,7 @@ func Detach(raw []byte) (statement []byte, b *Bundle, err error) {
 			"the statement and its proof bundle have %d bytes: expected at most %d",
 			len(raw), MaxAttached)
 	}
+
 	var a attached
 	var pages []byte
 	each := json.UnmarshalFunc(func(page []byte, _ *jsontext.Value) error { // ends a long list of tiny values early
@@ -46,6 +47,7 @@ func Detach(raw []byte) (statement []byte, b *Bundle, err error) {
 	if err := json.Unmarshal(raw, &a, json.RejectUnknownMembers(true), json.WithUnmarshalers(each)); err != nil {
 		return nil, nil, bad(`expected {"statement":"<JWS>","bundle":[<page>,…]}, with at most %d pages`, MaxPages)
 	}
+
 	if b, err = ParsePages(pages); err != nil {
 		return nil, nil, bad("%v", err)
 	}

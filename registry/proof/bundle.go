@@ -98,6 +98,7 @@ func ParseBundle(raw []byte) (*Bundle, error) {
 	if len(raw) > MaxBundle {
 		return nil, wrong("the bundle has %d bytes: expected at most %d", len(raw), MaxBundle)
 	}
+
 	b := new(Bundle)
 	err := jws.DecodeJSON(raw, b)
 	if err != nil || b.V != 1 { // a good bundle is read only once
@@ -111,6 +112,7 @@ func ParseBundle(raw []byte) (*Bundle, error) {
 	if b.V != 1 {
 		return nil, wrong("the bundle has version %d: expected 1", b.V)
 	}
+
 	if err := b.checkLimits(); err != nil {
 		return nil, err
 	}
@@ -130,6 +132,7 @@ func (b *Bundle) checkLimits() error {
 			return wrong("%s has %d entries on one page: expected at most %d", h.name(), len(h.Entries), MaxEntries)
 		}
 	}
+
 	if len(b.Providers) > registry.MaxStrands || len(b.Strands) > registry.MaxStrands {
 		return wrong("the bundle has %d strands and %d providers: expected at most %d of each", len(b.Strands), len(b.Providers), registry.MaxStrands)
 	}
@@ -174,6 +177,7 @@ func Join(first, second *Bundle) (*Bundle, error) {
 	if end := a.From + a.leaves(); b.From != end {
 		return nil, wrong("%s: the page begins after %d entries: expected %d", b.ID, b.From, end)
 	}
+
 	joined := *second
 	record := *b
 	record.From = a.From
@@ -198,6 +202,7 @@ func ParsePages(raw []byte) (joined *Bundle, err error) {
 		if err != nil {
 			return nil, wrong("page %d of the bundle: expected JSON of at most %d bytes: %v", n+1, MaxBundle, err)
 		}
+
 		page, err := ParseBundle(text)
 		if err == nil && joined != nil {
 			page, err = Join(joined, page)

@@ -83,6 +83,7 @@ func (c Checkpoint) Extends(older Checkpoint, tiles merkle.Tiles) error {
 	case c.Size == older.Size:
 		return nil
 	}
+
 	p, err := c.Prefix(older.Size, tiles)
 	if err == nil && p.Root != older.Root {
 		return wrong("the log %s has forked: its first %d entries are not those of the earlier checkpoint", c.Origin, older.Size)
@@ -104,6 +105,7 @@ func (c Checkpoint) Prefix(size int64, tiles merkle.Tiles) (Prefix, error) {
 	if size == c.Size {
 		return p, nil
 	}
+
 	var part merkle.Log
 	whole, err := merkle.OpenLog(c.Size, tiles)
 	if err == nil {
@@ -113,6 +115,7 @@ func (c Checkpoint) Prefix(size int64, tiles merkle.Tiles) (Prefix, error) {
 		part, err = merkle.OpenLog(size, tiles)
 	}
 	p.Root = part.Root()
+
 	if errors.Is(err, merkle.Damaged) || err == nil && !c.BeginsWith(p) {
 		return p, wrong("the tiles of the log %s do not fit its checkpoint of size %d", c.Origin, c.Size)
 	}

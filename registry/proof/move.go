@@ -96,6 +96,7 @@ func (v *verifier) arrive(s *Subject, e *Entry) error {
 	case a.Seal != registry.DigestOf(v.closings[s.arrivals].root):
 		return wrong("the arrival names another seal than the proof of the closing has")
 	}
+
 	to := s.history.Lineage().LastMove().To
 	left := map[registry.Country]merkle.Opening{s.country: s.Opening}
 	maps.Copy(left, s.left)
@@ -104,6 +105,7 @@ func (v *verifier) arrive(s *Subject, e *Entry) error {
 	s.left = left
 	s.arrivals++
 	delete(left, to)
+
 	under, err := v.stay(s)
 	if err != nil {
 		return err
@@ -124,6 +126,7 @@ func (v *verifier) checkPlace(h *History, s *Subject) error {
 	if len(h.Entries) == 0 {
 		closings = 0
 	}
+
 	_, unnamed := registry.ParseCountry(string(h.To))
 	switch moved := s.Status() == registry.Moved; {
 	case len(h.Closings) != closings:

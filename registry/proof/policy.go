@@ -24,6 +24,7 @@ func (v *verifier) policy(h *History) error {
 	if h.ID != "" || h.Closings != nil || h.To != "" {
 		return wrong("the policy has members that only a record has")
 	}
+
 	s, err := v.history(h, merkle.PolicyKey(string(v.log.country)), v.applyPolicy)
 	if err != nil {
 		return err
@@ -31,6 +32,7 @@ func (v *verifier) policy(h *History) error {
 	if s.policies == nil {
 		return missing(h, s)
 	}
+
 	keys := s.Policy().Checkpoint
 	if len(keys) > 0 && !slices.ContainsFunc(v.log.keys, func(k string) bool { return slices.Contains(keys, k) }) {
 		return wrong("the policy names other keys for checkpoints than the trust file has for %s", v.answer.Origin)
@@ -49,6 +51,7 @@ func (v *verifier) applyPolicy(s *Subject, e *Entry) error {
 	if err != nil {
 		return err
 	}
+
 	if current := s.Policy(); current == nil {
 		err = p.CheckAgain(p.Version)
 	} else {
@@ -61,9 +64,11 @@ func (v *verifier) applyPolicy(s *Subject, e *Entry) error {
 	if err != nil {
 		return err
 	}
+
 	if p.Country != v.log.country {
 		return wrong("the policy is of country %s: expected %s", p.Country, v.log.country)
 	}
+
 	n := len(s.policies)
 	s.policies = append(s.policies[:n:n], inForce{&p.Policy, e.Time, p.Signer})
 	return s.add(merkle.TypePolicy, s.Opening.Count, e, e.Salt)

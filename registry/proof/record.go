@@ -13,6 +13,7 @@ func (v *verifier) record(h *History) (*Subject, error) {
 	if h.ID == "" {
 		return nil, wrong("a record of the bundle has no id")
 	}
+
 	// A passport of foreign birth must come with its history, which shows that it has moved here.
 	before := v.known(merkle.RecordKey(string(h.ID)))
 	c := h.ID.Country()
@@ -22,12 +23,14 @@ func (v *verifier) record(h *History) (*Subject, error) {
 		return nil, wrong("%s belongs to country %q, and the checkpoint is of %s, the log of country %q: if it has moved there "+
 			"and its history is gone, only a resolver can prove that (dcann resolve)", h.ID, c, v.answer.Origin, v.log.country)
 	}
+
 	if err := v.openClosings(h); err != nil {
 		return nil, err
 	}
 	if len(h.Entries) > 0 && v.policies == nil {
 		return nil, wrong("%s: the bundle does not prove the policy that its entries are judged by", h.ID)
 	}
+
 	s, err := v.history(h, merkle.RecordKey(string(h.ID)), func(s *Subject, e *Entry) error { return v.apply(s, h.ID, e) })
 	if err != nil {
 		return nil, err
@@ -35,6 +38,7 @@ func (v *verifier) record(h *History) (*Subject, error) {
 	if err := v.checkPlace(h, s); err != nil {
 		return nil, err
 	}
+
 	switch {
 	case s.Status() == "" && s.Opening.Count > 0:
 		return nil, wrong("%s has standing %d in the map, which this version does not know", h.ID, s.Opening.Standing)
@@ -62,6 +66,7 @@ func checkErased(h *History, s, before *Subject) error {
 			least = before.Opening.Count + 1
 		}
 	}
+
 	if s.Opening.Count < least {
 		return wrong("%s was erased by entry %d: expected a deactivation before that", h.ID, s.Opening.Count)
 	}
@@ -77,6 +82,7 @@ func (v *verifier) apply(s *Subject, id registry.ID, e *Entry) error {
 		s.history = registry.ReplayPast(id.Country(), *v.policies[0].Policy)
 		s.country = id.Country()
 	}
+
 	under, err := v.stay(s)
 	switch l := s.history.Lineage(); {
 	case err != nil:
@@ -90,6 +96,7 @@ func (v *verifier) apply(s *Subject, id registry.ID, e *Entry) error {
 	case l.Leaving() && e.JWS == s.history.Operations()[l.Seq].Operation.Message().Compact():
 		return v.close(s, e, under)
 	}
+
 	op, err := s.history.Parse([]byte(e.JWS + "~"))
 	if err != nil {
 		return err
@@ -97,6 +104,7 @@ func (v *verifier) apply(s *Subject, id registry.ID, e *Entry) error {
 	if op.ID != id {
 		return wrong("the operation is about %s", op.ID)
 	}
+
 	policy := under.at(e.Time)
 	if err := policy.checkIat(op.Iat, e.Time); err != nil {
 		return err
@@ -109,6 +117,7 @@ func (v *verifier) apply(s *Subject, id registry.ID, e *Entry) error {
 	if o.Known {
 		return wrong("operation %s appears twice in the history", op.Name)
 	}
+
 	if err := s.add(actTypes[op.Act], op.Seq, e, e.Salt); err != nil {
 		return err
 	}
@@ -121,6 +130,7 @@ func (s *Subject) changeStanding(e *Entry) error {
 	if l := s.history.Lineage(); l.Kind == registry.Organisation {
 		_, standing = s.history.Accreditation()
 	}
+
 	switch changed := standing != s.standing; {
 	case changed && e.Standing == nil:
 		return wrong("the operation makes the organisation %s: expected the salt of a second leaf for that", standing)
@@ -129,6 +139,7 @@ func (s *Subject) changeStanding(e *Entry) error {
 	case !changed:
 		return nil
 	}
+
 	s.standing = standing
 	s.standings++
 	return s.add(standingTypes[standing], s.standings-1, e, *e.Standing)
@@ -142,6 +153,7 @@ func (v *verifier) applyStatus(s *Subject, id registry.ID, e *Entry) error {
 	if st.Sub != id {
 		return wrong("the status is about %s", st.Sub)
 	}
+
 	policy := v.policies.at(e.Time)
 	if err := policy.checkIat(st.Iat, e.Time); err != nil {
 		return err
@@ -149,6 +161,7 @@ func (v *verifier) applyStatus(s *Subject, id registry.ID, e *Entry) error {
 	if policy.first { // which keys were accredited before the log's first policy, nothing can prove any more
 		policy.Accreditation = []jws.Multikey{st.Signer}
 	}
+
 	s.history.SetPolicy(&policy.Policy)
 	o, err := s.history.ApplyStatus(st, e.Time)
 	if err != nil {
@@ -157,6 +170,7 @@ func (v *verifier) applyStatus(s *Subject, id registry.ID, e *Entry) error {
 	if o.Known {
 		return wrong("status %s is there twice", st.Name)
 	}
+
 	s.standing = st.Status
 	s.standings++
 	return s.add(standingTypes[st.Status], s.standings-1, e, e.Salt)

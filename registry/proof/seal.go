@@ -74,6 +74,7 @@ func (b Sealed) open(trust *Trust) (*opened, error) {
 	if p.Index != uint64(c.Size)-1 {
 		return nil, wrong("the seal is leaf %d of a log of size %d: expected the last leaf", p.Index, c.Size)
 	}
+
 	leaf, err := merkle.NewSeal(merkle.Hash(b.Seal.Root), b.Seal.Epoch, int64(b.Seal.Time))
 	if err != nil {
 		return nil, wrong("seal: %v", err)
@@ -101,6 +102,7 @@ func openCheckpoint(text string, trust *Trust) (*opened, error) {
 	if len(text) > MaxCheckpoint { // it would be of no use as evidence
 		return nil, wrong("the checkpoint of %s has %d bytes: expected at most %d", name, len(text), MaxCheckpoint)
 	}
+
 	n, err := note.Open([]byte(text), o.known)
 	notCanonical := func(s note.Signature) bool {
 		_, err := strictBase64.DecodeString(s.Base64)
@@ -117,6 +119,7 @@ func openCheckpoint(text string, trust *Trust) (*opened, error) {
 	case !slices.ContainsFunc(o.logs, func(v note.Verifier) bool { return signedBy(n.Sigs, v) != nil }):
 		return nil, wrong("the checkpoint of %s is not signed by a key that the trust file names for this log", name)
 	}
+
 	c, err := ParseCheckpoint(text)
 	if err != nil {
 		return nil, err
@@ -139,10 +142,12 @@ func (c *opened) checkTime(seal time.Time, trust *Trust, now time.Time) error {
 	if ahead := seal.Sub(now); ahead > MaxSkew {
 		return wrong("the seal is %s ahead of this machine's clock: expected at most %s", ahead.Round(time.Second), MaxSkew)
 	}
+
 	complete, err := trust.complete(seal, c.sigs)
 	if err != nil {
 		return err
 	}
+
 	c.Quorum = trust.quorum
 	c.Time = seal
 	if !complete.IsZero() && complete.Unix() < seal.Unix() { // a cosignature has whole seconds
@@ -161,6 +166,7 @@ func (t *Trust) complete(seal time.Time, sigs []note.Signature) (time.Time, erro
 	if t.quorum == none {
 		return time.Time{}, nil
 	}
+
 	type cosignature struct {
 		witness string
 		time    time.Time
@@ -181,6 +187,7 @@ func (t *Trust) complete(seal time.Time, sigs []note.Signature) (time.Time, erro
 		}
 		counted = append(counted, cosignature{w.Name, at})
 	}
+
 	slices.SortStableFunc(counted, func(a, b cosignature) int { return a.time.Compare(b.time) })
 	signed := make(map[string]bool, len(counted))
 	for _, s := range counted {
@@ -189,6 +196,7 @@ func (t *Trust) complete(seal time.Time, sigs []note.Signature) (time.Time, erro
 			return s.time, nil
 		}
 	}
+
 	if missing != nil {
 		others += "; there is none of " + strings.Join(missing, ", ")
 	}

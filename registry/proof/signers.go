@@ -55,6 +55,7 @@ func (t *Trust) Open(signed string) (Checkpoint, error) {
 	if err != nil || !inRange || !strings.HasPrefix(signed, string(c.Marshal())) {
 		return Checkpoint{}, bad("expected a checkpoint: origin, size and root on a line each, an empty line, and signatures")
 	}
+
 	if !t.Names(name) {
 		return Checkpoint{}, registry.Errorf(registry.NotFound,
 			"the checkpoint is from the log %.80q, which the trust file does not name", name)
@@ -64,6 +65,7 @@ func (t *Trust) Open(signed string) (Checkpoint, error) {
 		return Checkpoint{}, registry.Errorf(registry.Forbidden, "checkpoint of %s: it has no valid signature of a trusted key: %v",
 			name, err)
 	}
+
 	text := n.Text + "\n"
 	for _, s := range n.Sigs {
 		text += signatureLine(s)

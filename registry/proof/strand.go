@@ -59,6 +59,7 @@ func (v *verifier) strandsIn(b *Bundle, record *registry.Record, proved *[]Stran
 	if record == nil && len(b.Strands) > 0 {
 		return wrong("the bundle has strands without an active record that they are in")
 	}
+
 	for i := range b.Strands {
 		p := &b.Strands[i]
 		d, err := registry.ParseDisclosure(p.Disclosure)
@@ -68,6 +69,7 @@ func (v *verifier) strandsIn(b *Bundle, record *registry.Record, proved *[]Stran
 		if !slices.Contains(record.Strands, d.Digest) {
 			return wrong("strand %q: its digest %s is not in the record", d.Strand.ID, d.Digest)
 		}
+
 		s, err := v.strand(p, b.Record.ID, d)
 		if err != nil {
 			return err
@@ -84,6 +86,7 @@ func (v *verifier) strand(p *Placement, passport registry.ID, d registry.Disclos
 	if err != nil {
 		return s, err
 	}
+
 	provider := v.answer.Record(d.Strand.Provider)
 	foreign := d.Strand.Provider.Country() != v.log.country
 	if foreign {
@@ -92,6 +95,7 @@ func (v *verifier) strand(p *Placement, passport registry.ID, d registry.Disclos
 	if provider == nil {
 		return s, wrong("%s: the bundle does not prove its provider, %s", what, d.Strand.Provider)
 	}
+
 	// A statement can be left behind in a move. That hides no more than leaving the strand out would.
 	record := v.answer.Record(passport)
 	moved := record.arrivals > 0 || record.Status() == registry.Moved
@@ -103,6 +107,7 @@ func (v *verifier) strand(p *Placement, passport registry.ID, d registry.Disclos
 	if err != nil {
 		return s, wrong("%s: %v", what, err)
 	}
+
 	switch {
 	case !foreign:
 		s.place(provider)
@@ -128,6 +133,7 @@ func (s *Strand) hear(p *Placement, passport *registry.Lineage, here registry.Co
 	if a.Sub != passport.ID || a.Strand != s.Digest || a.Iss != s.Strand.Provider {
 		return wrong("the statement of %s is about another strand, or not by its provider", a.Iss)
 	}
+
 	typ := merkle.TypeWithdrawn
 	if a.Accepted {
 		typ = merkle.TypeAccepted
@@ -139,6 +145,7 @@ func (s *Strand) hear(p *Placement, passport *registry.Lineage, here registry.Co
 	s.Last = a
 	s.Logged = p.Last.Time
 	s.How = passport.Logged(a, here, p.Last.Time)
+
 	if provider == nil {
 		return nil
 	}
@@ -172,6 +179,7 @@ func (s *Strand) place(provider *Subject) {
 		s.Withheld = ProviderUnproved
 		return
 	}
+
 	if provider.history != nil {
 		view.Endpoints = provider.history.InForce().Endpoints
 	}

@@ -61,6 +61,7 @@ func parseTrust(text []byte, anyLog bool) (*Trust, error) {
 	if len(text) > MaxTrust && !anyLog {
 		return nil, registry.Errorf(registry.Invalid, "the trust file has %d bytes: expected at most %d", len(text), MaxTrust)
 	}
+
 	p := trustParser{
 		Trust: Trust{logs: map[string]*origin{}, groups: map[string]group{}, sum: sha256.Sum256(text),
 			successors: map[successor]uint64{}},
@@ -71,6 +72,7 @@ func parseTrust(text []byte, anyLog bool) (*Trust, error) {
 			return nil, registry.Errorf(registry.Invalid, "trust file, line %d: %v", i+1, err)
 		}
 	}
+
 	switch {
 	case p.quorum == "" && !anyLog:
 		return nil, registry.Errorf(registry.Invalid, "trust file: the quorum line is missing: expected a line such as: quorum %s",
@@ -78,6 +80,7 @@ func parseTrust(text []byte, anyLog bool) (*Trust, error) {
 	case len(p.logs) == 0:
 		return nil, registry.Errorf(registry.Invalid, "trust file: expected at least one line: log <key>")
 	}
+
 	for name, o := range p.logs {
 		known := slices.Clone(o.logs)
 		for _, w := range p.Witnesses(name) {
@@ -115,6 +118,7 @@ func (p *trustParser) line(line string) error {
 	if i := strings.IndexFunc(line, func(c rune) bool { return c < ' ' && c != '\t' || c == 0x7f }); i >= 0 {
 		return bad("control character at byte %d", i)
 	}
+
 	words := strings.FieldsFunc(line, func(c rune) bool { return c == ' ' || c == '\t' })
 	if len(words) > 0 && words[0] == successorWord {
 		return p.successor(words[1:])
@@ -122,6 +126,7 @@ func (p *trustParser) line(line string) error {
 	if len(words) == 0 || words[0][0] == '#' {
 		return nil
 	}
+
 	switch n := len(words) - 1; words[0] {
 	case "log":
 		if n == 1 || n == 2 {
@@ -163,6 +168,7 @@ func (p *trustParser) log(key string, urls []string) error {
 	if err := p.first(key, Origin(operator(v.Name()), country, 0)); err != nil {
 		return err
 	}
+
 	o := p.logs[v.Name()]
 	if o == nil {
 		o = &origin{country: country}
@@ -219,6 +225,7 @@ func (p *trustParser) first(key, log string) error {
 		return bad("key %.80q: its hash is %x, which does not match the hash written in it: the key is not complete, "+
 			"or has a typing error", key, sum[:4])
 	}
+
 	public = public[1:] // without the type
 	again := p.logs[name] != nil && slices.Contains(p.logs[name].keys, key)
 	owner, known := p.keys[string(public)]
@@ -242,6 +249,7 @@ func (p *trustParser) group(name, need string, members []string) error {
 		return bad("group %s has the invalid threshold %.20q for its %d members: expected 'all', 'any' or a number from 1 to %d",
 			name, need, len(members), len(members))
 	}
+
 	for _, m := range members {
 		if !p.defined(m) {
 			return bad("group %s: %q is unknown: expected a witness or group defined on an earlier line", name, m)
@@ -251,6 +259,7 @@ func (p *trustParser) group(name, need string, members []string) error {
 		}
 		p.used[m] = true
 	}
+
 	if err := p.define(name); err != nil {
 		return err
 	}

@@ -77,6 +77,7 @@ func (under *Verifier) VerifyAt(home registry.Home, b *Bundle, known Known, now 
 	if b.Sealed() != under.sealed {
 		return VerifyAt(home, b, under.trust, known, now)
 	}
+
 	shared, err := under.open()
 	if err != nil {
 		return nil, err
@@ -87,6 +88,7 @@ func (under *Verifier) VerifyAt(home registry.Home, b *Bundle, known Known, now 
 	if unsigned != nil && !errors.Is(unsigned, ErrNoQuorum) {
 		return nil, unsigned
 	}
+
 	v := newVerifier(c, b.Seal, trust, known)
 	v.home = home
 	switch err := v.all(b); {
@@ -136,6 +138,7 @@ func (v *verifier) all(b *Bundle) error {
 			return err
 		}
 	}
+
 	if b.Record != nil {
 		s, err := v.record(b.Record)
 		if err != nil {
@@ -145,6 +148,7 @@ func (v *verifier) all(b *Bundle) error {
 			return missing(b.Record, s)
 		}
 	}
+
 	for i := range b.Providers {
 		if _, err := v.record(&b.Providers[i]); err != nil {
 			return err
@@ -158,6 +162,7 @@ func (v *verifier) subject(l *Lookup) error {
 	if err != nil {
 		return err
 	}
+
 	switch zone := s.Key == merkle.ZoneKey() && s.Opening.Count > 0; {
 	case zone != (l.Last != nil) || zone != (l.Chain != nil):
 		return wrong("the subject: expected its last entry if it is the root zone, and only then")
@@ -166,6 +171,7 @@ func (v *verifier) subject(l *Lookup) error {
 	case !s.endsIn(merkle.TypeZone, l.Last, *l.Chain):
 		return wrong("the version of the root zone is not the last one in the log")
 	}
+
 	if v.answer.Zone, err = registry.ParseZoneVersion(l.Last.JWS); err != nil {
 		return wrong("%v", err)
 	}
@@ -185,6 +191,7 @@ func (v *verifier) lookUp(what string, k merkle.Key, proof []byte) (*Subject, er
 	if v.answer.subjects[k] != nil {
 		return nil, wrong("%s is in the bundle twice", what)
 	}
+
 	before := v.known(k)
 	if before != nil && opening.Count < before.Opening.Count {
 		hidden := wrong("%s has %d entries in the map, and %d were proved before: the registry hides a change",
@@ -194,6 +201,7 @@ func (v *verifier) lookUp(what string, k merkle.Key, proof []byte) (*Subject, er
 	if before != nil && before.origin == v.answer.Origin && before.contradicts(opening) {
 		return nil, rewritten(what, opening.Count)
 	}
+
 	s := before
 	if before == nil || before.Opening != opening {
 		s = &Subject{Key: k, Opening: opening, origin: v.answer.Origin, country: v.log.country}
@@ -223,6 +231,7 @@ func (v *verifier) history(h *History, k merkle.Key, apply func(*Subject, *Entry
 		}
 		return proved, nil
 	}
+
 	before := v.known(k)
 	s := &Subject{Key: k, country: v.log.country}
 	if h.From > 0 {
@@ -232,6 +241,7 @@ func (v *verifier) history(h *History, k merkle.Key, apply func(*Subject, *Entry
 		s = before.full().clone()
 	}
 	s.origin = v.answer.Origin
+
 	for i := range h.Entries {
 		e := &h.Entries[i]
 		if e.Time < s.last || e.Time > v.seal.Time {
@@ -248,6 +258,7 @@ func (v *verifier) history(h *History, k merkle.Key, apply func(*Subject, *Entry
 			return nil, rewritten(h.name(), s.Opening.Count)
 		}
 	}
+
 	if err := compare(h, s.Opening, proved.Opening); err != nil {
 		return nil, err
 	}

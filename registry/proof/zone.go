@@ -47,6 +47,7 @@ func (t *Trust) checkAdmitted(p *registry.Policy) error {
 	if t.zone == nil {
 		return nil
 	}
+
 	for _, key := range p.Accreditation {
 		if !slices.Contains(t.zone.Accreditation, key) {
 			return wrong("the policy of country %s accredits with the key %s, which the root zone lacks", p.Country, key)

@@ -106,6 +106,7 @@ func decode(line []byte) (map[string]any, error) {
 	case !utf8.Valid(line):
 		return nil, errors.New("the line is not UTF-8: save the file as UTF-8")
 	}
+
 	var record map[string]any
 	d := json.NewDecoder(bytes.NewReader(line))
 	d.UseNumber()
@@ -113,6 +114,7 @@ func decode(line []byte) (map[string]any, error) {
 	if _, end := d.Token(); err != nil || record == nil || end != io.EOF {
 		return nil, errors.New("the line must hold exactly one complete JSON object")
 	}
+
 	for member, value := range record {
 		if n, ok := value.(json.Number); ok { // the validator would compute 1e999999 exactly
 			f, _ := n.Float64()

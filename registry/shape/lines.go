@@ -39,12 +39,14 @@ func (s Shape) Lines(r io.Reader, month string) iter.Seq2[Line, error] {
 				yield(Line{}, err)
 				return
 			}
+
 			if line.Record != nil {
 				records++
 				if records > 1 && !s.Dated {
 					line = Line{Bad: errors.New("a file of this record type (shape) may have only one record")}
 				}
 			}
+
 			line.Number = number
 			if (line.Record != nil || line.Bad != nil) && !yield(line, nil) {
 				return
@@ -59,6 +61,7 @@ func (s Shape) judge(text []byte, month string) Line {
 	if len(trimmed) == 0 {
 		return Line{}
 	}
+
 	record, err := decode(text)
 	if err != nil {
 		return Line{Bad: err}
@@ -66,6 +69,7 @@ func (s Shape) judge(text []byte, month string) Line {
 	if _, signature := record["dcann_signature"].(string); signature && len(record) == 1 {
 		return Line{}
 	}
+
 	switch its, err := s.validate(record); {
 	case err != nil:
 		return Line{Bad: err}

@@ -41,6 +41,7 @@ func (s Signed) Sign(by grant.Signer, lines []byte) ([]byte, error) {
 	if !bytes.HasSuffix(lines, []byte("\n")) {
 		return nil, registry.Errorf(registry.Invalid, "the lines to sign do not end in a line feed")
 	}
+
 	s.V = 1
 	s.Iss = by.ID
 	s.S256 = registry.DigestOf(sha256.Sum256(lines))
@@ -48,6 +49,7 @@ func (s Signed) Sign(by grant.Signer, lines []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	m, err := jws.Sign(by.Key, string(by.ID)+"#"+by.KeyID, TypSignature, payload)
 	if err != nil {
 		return nil, err
@@ -74,6 +76,7 @@ func (s Shape) CutSignature(file []byte, passport registry.ID) (lines []byte, _ 
 	if found == nil {
 		return file, nil, nil
 	}
+
 	lines = file[:start]
 	sig, err := parseSignature(found[1])
 	switch {
@@ -102,6 +105,7 @@ func parseSignature(text []byte) (_ *Signature, err error) {
 	if _, err := registry.ParseID(string(s.Iss)); err != nil {
 		return nil, err
 	}
+
 	header := s.message.Header()
 	keyID, ok := strings.CutPrefix(header.Kid, string(s.Iss)+"#")
 	goodHeader := ok && registry.ValidLabel(keyID) && header.Typ == TypSignature

@@ -66,6 +66,7 @@ func (g *Gate) CheckAnswer(r *http.Request, answer *http.Response) error {
 	if own {
 		return nil
 	}
+
 	answer.Body.Close()
 	return foreign("the vault at "+g.Issuer, answer)
 }
@@ -119,12 +120,14 @@ func problemOf(r *http.Request, answer *http.Response) (p Problem, own bool) {
 		io.Reader
 		io.Closer
 	}{io.MultiReader(bytes.NewReader(text), answer.Body), answer.Body}
+
 	if r != nil && r.Method == http.MethodHead {
 		return p, hasGateHeaders(answer.Header)
 	}
 	if json.Unmarshal(text, &p) != nil {
 		return Problem{}, marked(answer.Header)
 	}
+
 	reasoned := registry.ValidLabel(string(p.Reason)) &&
 		(strings.HasSuffix(p.Type, "/"+string(p.Reason)) || p.Error+p.Description != "")
 	badClient := p.Error == "invalid_client" && answer.StatusCode == http.StatusUnauthorized
@@ -137,6 +140,7 @@ func (g *Gate) hasForm(r *http.Request, answer *http.Response) bool {
 	if err != nil {
 		return false
 	}
+
 	route := strings.TrimPrefix(r.URL.Path, issuer.Path)
 	h := answer.Header
 	status := answer.StatusCode
@@ -145,6 +149,7 @@ func (g *Gate) hasForm(r *http.Request, answer *http.Response) bool {
 	data := !strings.HasPrefix(route, PathReserved) && !strings.HasPrefix(r.URL.Path, WellKnown) ||
 		strings.HasPrefix(route, PathDeleted+"/")
 	file := data && !strings.HasSuffix(route, "/")
+
 	switch {
 	case route == PathReceipts:
 		return mediaType == "application/x-ndjson"

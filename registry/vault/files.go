@@ -51,6 +51,7 @@ func (u Upload) request() (http.Header, error) {
 	if !u.Modified.IsZero() {
 		header.Set(HeaderModified, u.Modified.UTC().Format(time.RFC3339))
 	}
+
 	if u.SHA256 != "" {
 		sum, err := hex.DecodeString(u.SHA256)
 		if err != nil || len(sum) != sha256.Size {
@@ -107,6 +108,7 @@ func (s *Session) Put(ctx context.Context, path, name string, u Upload) error {
 	if err != nil {
 		return err
 	}
+
 	sent := &lockedHash{hash: sha256.New()}
 	if !s.Gate.strict && u.Body != nil {
 		u.Body = io.TeeReader(u.Body, sent)
@@ -115,6 +117,7 @@ func (s *Session) Put(ctx context.Context, path, name string, u Upload) error {
 	if err != nil {
 		return err
 	}
+
 	return s.Gate.confirm(answer, func() (bool, error) {
 		stored, err := s.Get(ctx, path, name)
 		if err != nil {
@@ -137,10 +140,12 @@ func (s *Session) Append(ctx context.Context, path string, u Upload) (*grant.Rec
 	if u.Shape != "" || u.Month != "" {
 		to += "?" + url.Values{"shape": {u.Shape}, "month": {u.Month}}.Encode()
 	}
+
 	answer, err := s.upload(ctx, http.MethodPost, to, u)
 	if err != nil {
 		return nil, err
 	}
+
 	var r Receipted
 	if err := s.Gate.decode(answer, &r); err != nil {
 		return nil, err
@@ -154,6 +159,7 @@ func (s *Session) Delete(ctx context.Context, path, name string) error {
 	if err != nil {
 		return err
 	}
+
 	return s.change(ctx, http.MethodDelete, to, http.Header{HeaderSpelling: {"any"}}, func() (bool, error) {
 		ctx, cancel := context.WithTimeout(ctx, callTimeout)
 		defer cancel()
@@ -181,6 +187,7 @@ func (s *Session) list(ctx context.Context, path, folder, prefix string) (all Li
 	if err != nil {
 		return all, err
 	}
+
 	err = s.pages(func(query string) (string, error) {
 		if prefix != "" {
 			query += "&prefix=" + url.QueryEscape(StoredName(prefix))
@@ -189,6 +196,7 @@ func (s *Session) list(ctx context.Context, path, folder, prefix string) (all Li
 		if err := s.call(ctx, http.MethodGet, to+query, "", nil, &page); err != nil {
 			return "", err
 		}
+
 		for _, item := range page.Items {
 			if name := strings.TrimSuffix(item.Name, "/"); CheckStoredName(name) != nil || strings.Contains(name, "/") {
 				return "", grant.Errorf(WrongGate, "the vault at %s lists %.80q, which is not a valid file name",

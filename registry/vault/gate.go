@@ -51,6 +51,7 @@ func Discover(ctx context.Context, provider registry.ID, record *registry.Record
 	if err != nil {
 		return nil, grant.Errorf(WrongGate, "the endpoint of %s: %v", provider, err)
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	address := u.Scheme + "://" + u.Host + WellKnown + strings.TrimSuffix(u.EscapedPath(), "/")
@@ -61,6 +62,7 @@ func Discover(ctx context.Context, provider registry.ID, record *registry.Record
 	if err != nil {
 		return nil, err
 	}
+
 	var m Metadata
 	if err := g.decode(answer, &m); err != nil {
 		return nil, err
@@ -70,6 +72,7 @@ func Discover(ctx context.Context, provider registry.ID, record *registry.Record
 			"that it belongs to %.80q and that its URL is %.120q",
 			provider, g.Issuer, m.Provider, m.Issuer)
 	}
+
 	if m.Features != nil {
 		g.features = &m.Features
 	}
@@ -109,6 +112,7 @@ func (g *Gate) Token(ctx context.Context, by grant.Signer, scope Scope) (*Token,
 	}
 	form := url.Values{"grant_type": {"client_credentials"}, "scope": {string(scope)}, "client_id": {string(by.ID)},
 		"client_assertion_type": {AssertionType}, "client_assertion": {assertion}}
+
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	answer, err := g.send(ctx, http.MethodPost, g.Issuer+PathToken,
@@ -116,6 +120,7 @@ func (g *Gate) Token(ctx context.Context, by grant.Signer, scope Scope) (*Token,
 	if err != nil {
 		return nil, err
 	}
+
 	t := new(Token)
 	if err := g.decode(answer, t); err != nil {
 		return nil, err
@@ -156,6 +161,7 @@ func (g *Gate) send(ctx context.Context, method, address string, header http.Hea
 	if s, ok := body.(sized); ok && s.size >= 0 {
 		r.ContentLength = s.size
 	}
+
 	answer, err := g.transport.RoundTrip(r)
 	if errors.Is(err, Damaged) { // the body is a file from another vault
 		return nil, err
@@ -163,6 +169,7 @@ func (g *Gate) send(ctx context.Context, method, address string, header http.Hea
 	if err != nil {
 		return nil, grant.Errorf(Unreachable, "the vault at %s does not answer: %s", g.Issuer, plain(err.Error()))
 	}
+
 	if err := g.CheckAnswer(r, answer); err != nil {
 		if strings.HasPrefix(r.URL.Path, WellKnown) {
 			return nil, discoveryError(err, answer.StatusCode)

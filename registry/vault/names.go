@@ -39,6 +39,7 @@ func CheckStoredName(name string) error {
 	case StoredName(name) != name:
 		return refuse("the name must have no % before two hexadecimal digits, which some servers would decode again")
 	}
+
 	for segment := range strings.SplitSeq(name, "/") {
 		beforeParameters, _, _ := strings.Cut(segment, ";")
 		if len(segment) > MaxSegment {
@@ -76,6 +77,7 @@ func replaceBeforeHex(name, old, with string) string {
 	if !strings.Contains(name, old) {
 		return name
 	}
+
 	var out strings.Builder
 	for i, part := range strings.Split(name, old) {
 		switch {

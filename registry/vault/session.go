@@ -59,6 +59,7 @@ func (s *Session) send(ctx context.Context, method, route string, header http.He
 	if header == nil {
 		header = http.Header{}
 	}
+
 	for again := true; ; again = false {
 		t, err := s.Token(ctx)
 		if err != nil {
@@ -66,6 +67,7 @@ func (s *Session) send(ctx context.Context, method, route string, header http.He
 		}
 		header = header.Clone()
 		header.Set("Authorization", "Bearer "+t.AccessToken)
+
 		attempt := body
 		small, repeatable := body.(*bytes.Reader)
 		if repeatable {
@@ -75,6 +77,7 @@ func (s *Session) send(ctx context.Context, method, route string, header http.He
 		if !errors.Is(err, Unauthorised) {
 			return answer, err
 		}
+
 		s.token.CompareAndSwap(t, nil)
 		if !again || body != nil && !repeatable {
 			return nil, err
@@ -223,6 +226,7 @@ func (s *Session) Receipts(ctx context.Context, after string) iter.Seq2[ReceiptL
 			if len(lines) == 0 {
 				return
 			}
+
 			for _, line := range lines {
 				cursor = line.Cursor
 				if !yield(line, nil) {
@@ -241,6 +245,7 @@ func (s *Session) receipts(ctx context.Context, after string) (lines []ReceiptLi
 		return nil, err
 	}
 	defer answer.Body.Close()
+
 	text := bufio.NewScanner(io.LimitReader(answer.Body, maxAnswer))
 	for text.Scan() {
 		var line ReceiptLine

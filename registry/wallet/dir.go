@@ -100,6 +100,7 @@ func (d Dir) Keys() ([]string, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
+
 	var names []string
 	for _, e := range entries {
 		if name, ok := strings.CutSuffix(e.Name(), keySuffix); ok && keyName.MatchString(name) {
@@ -146,12 +147,14 @@ func (d Dir) Strands(passport registry.ID) ([]registry.Disclosure, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var list []registry.Disclosure
 	for _, path := range files {
 		text, err := ReadSecret(path)
 		if err != nil {
 			return nil, err
 		}
+
 		var kept keptStrand
 		if err := json.Unmarshal(text, &kept); err != nil {
 			return nil, registry.Errorf(registry.Invalid, "%s: %v", path, err)

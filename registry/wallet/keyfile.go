@@ -35,6 +35,7 @@ func ReadSecret(path string) ([]byte, error) {
 		return nil, fmt.Errorf("key file: %w", err)
 	}
 	defer f.Close()
+
 	info, err := f.Stat()
 	if err != nil {
 		return nil, fmt.Errorf("key file: %w", err)
@@ -42,6 +43,7 @@ func ReadSecret(path string) ([]byte, error) {
 	if mode := info.Mode(); hasModes && mode.IsRegular() && mode.Perm()&0o077 != 0 {
 		return nil, fmt.Errorf("key file %s has mode %04o: others can read it; expected 0600 (chmod 600 %s)", path, mode.Perm(), path)
 	}
+
 	text, err := io.ReadAll(io.LimitReader(f, maxSecret))
 	if err != nil {
 		return nil, fmt.Errorf("key file: %w", err)

@@ -50,6 +50,7 @@ func (c *Closing) LeaveBehind(strands []registry.Disclosure) error {
 	if err != nil {
 		return err
 	}
+
 	for i, s := range last.Strands {
 		if slices.ContainsFunc(strands, func(d registry.Disclosure) bool { return d.Text == s.Disclosure }) {
 			last.Strands[i].Last = nil

@@ -19,6 +19,7 @@ func (m *mover) fetchClosing(ctx context.Context) (Closing, error) {
 	if err != nil || len(bare.Bundle.Record.Entries) == 0 { // it was purged
 		return bare, err
 	}
+
 	record, err := m.Donor.Private(ctx, m.ID, donorOf(bare.Bundle.Record), m.Key)
 	switch {
 	case errors.Is(err, registry.Unavailable), errors.Is(err, registry.Quota), errors.Is(err, registry.Internal), ctx.Err() != nil:
@@ -35,6 +36,7 @@ func (m *mover) fetchClosing(ctx context.Context) (Closing, error) {
 			}
 		}
 	}
+
 	return FetchClosing(m.granted, fetch)
 }
 
@@ -65,6 +67,7 @@ func (m *mover) checkStrands(ctx context.Context, closing Closing) {
 	if len(granted) == 0 {
 		return
 	}
+
 	there, err := m.Recipient.Private(ctx, m.ID, m.To, m.Key)
 	if err != nil {
 		m.say("WARNING: it is not known whether the non-public strands have arrived in the new country: %v", err)

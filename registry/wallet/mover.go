@@ -49,6 +49,7 @@ func (w *Wallet) Move(ctx context.Context, move Move) (none client.Result, err e
 	if m.granted, err = w.Dir.Strands(m.ID); err != nil {
 		return none, err
 	}
+
 	if err := m.leave(ctx); err != nil {
 		return none, err
 	}
@@ -56,6 +57,7 @@ func (w *Wallet) Move(ctx context.Context, move Move) (none client.Result, err e
 	if err != nil {
 		return none, err
 	}
+
 	there, err := m.Recipient.SubjectBundle(ctx, merkle.RecordKey(string(m.ID)), true)
 	if err != nil {
 		return none, err
@@ -84,6 +86,7 @@ func (m *mover) leave(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+
 		l := history.Lineage()
 		final := l.Updated.Add(history.Window())
 		left := final.Time().Sub(m.now())
@@ -127,6 +130,7 @@ func (m *mover) arrive(ctx context.Context, from registry.Country) (string, erro
 	if err != nil {
 		return "", err
 	}
+
 	// Another run may have brought it. The recipient's proof in step 4 decides.
 	_, err = m.Recipient.SubmitWith(ctx, wire.PathArrivals, arrival, closing.Pages)
 	if errors.Is(err, registry.Conflict) || errors.Is(err, registry.Gone) {

@@ -72,6 +72,7 @@ func (b *Outbox) open(ctx context.Context, waits func()) error {
 		if err != nil {
 			return err
 		}
+
 		switch locked, err := tryLock(f); {
 		case locked && isAt(f, b.path):
 			b.file = f
@@ -84,6 +85,7 @@ func (b *Outbox) open(ctx context.Context, waits func()) error {
 			return fmt.Errorf("lock %s: %w", b.path, err)
 		}
 		f.Close()
+
 		if first {
 			waits()
 		}
@@ -117,6 +119,7 @@ func (b *Outbox) Put(l Letter) error {
 	if err != nil {
 		return err
 	}
+
 	if err := b.file.Truncate(0); err != nil {
 		return err
 	}
@@ -129,6 +132,7 @@ func (b *Outbox) Put(l Letter) error {
 	if err := durable.SyncDir(filepath.Dir(b.path)); err != nil {
 		return err
 	}
+
 	b.letter = l
 	return nil
 }

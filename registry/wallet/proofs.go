@@ -51,6 +51,7 @@ func (d Dir) note(op *registry.Operation, own registry.Act) error {
 	if _, err := os.Stat(path); err != nil {
 		return nil
 	}
+
 	if err := durable.MakeDir(d.since(op.ID), 0o700); err != nil {
 		return err
 	}
@@ -75,6 +76,7 @@ func (d Dir) Kept(id registry.ID) (Kept, error) {
 			k.Since[op] = registry.Act(act)
 		}
 	}
+
 	path, _ := d.ProofFiles(id)
 	pages, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -83,6 +85,7 @@ func (d Dir) Kept(id registry.ID) (Kept, error) {
 	if err != nil {
 		return k, err
 	}
+
 	k.Proof, err = proof.ParsePages(pages)
 	if err == nil && (k.Proof.Record == nil || k.Proof.Record.ID != id) {
 		err = errors.New("the proof is about another record")
@@ -131,6 +134,7 @@ func (k Kept) CheckHistory(history *registry.Replay) error {
 	if k.Proof == nil {
 		return nil
 	}
+
 	for _, e := range slices.Backward(k.Proof.Record.Entries) {
 		op, err := registry.ReplayOperation([]byte(e.JWS + "~"))
 		if err != nil {
@@ -160,10 +164,12 @@ func (k Kept) Review(today *proof.Bundle, record *proof.Subject) (news News, err
 	if err := Compare(k.Proof, today); err != nil {
 		return news, err
 	}
+
 	if record.History() == nil {
 		news.Erasure = len(k.Proof.Record.Entries) > 0 && !slices.Contains(slices.Collect(maps.Values(k.Since)), registry.Erase)
 		return news, nil
 	}
+
 	known := make(map[string]bool)
 	missing := maps.Clone(k.Since)
 	for _, e := range k.Proof.Record.Entries {
@@ -175,6 +181,7 @@ func (k Kept) Review(today *proof.Bundle, record *proof.Subject) (news News, err
 			news.Operations = append(news.Operations, o)
 		}
 	}
+
 	if len(missing) > 0 {
 		return news, registry.Errorf(registry.Unverifiable, "the registry's new proof lacks the changes %v, "+
 			"which the registry has acknowledged or proved before", slices.Sorted(maps.Keys(missing)))
@@ -205,6 +212,7 @@ func Compare(kept, today *proof.Bundle) error {
 	case now.Standing.Record() == merkle.Erased:
 		return nil
 	}
+
 	for i, e := range kept.Record.Entries {
 		if i >= len(today.Record.Entries) || !reflect.DeepEqual(e, today.Record.Entries[i]) {
 			return registry.Errorf(registry.Unverifiable, "entry %d of %s is not the one that was proved before: the registry has rewritten it", i, id)

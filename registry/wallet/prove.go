@@ -78,6 +78,7 @@ func (w *Wallet) prove(ctx context.Context, c *client.Client, id registry.ID, be
 			return t, err
 		}
 	}
+
 	if t.Bundle, t.pages, err = c.Bundle(ctx, id, proof.Query{}, true); err != nil {
 		return t, err
 	}
@@ -141,6 +142,7 @@ func (w *Wallet) keepProof(ctx context.Context, c *client.Client, l Letter) {
 	if w.Dir == "" || l.IsStatement() {
 		return
 	}
+
 	op, err := registry.ParseOperation([]byte(l.Object))
 	if err == nil {
 		err = w.Dir.NoteMade(op)
@@ -148,11 +150,13 @@ func (w *Wallet) keepProof(ctx context.Context, c *client.Client, l Letter) {
 	if err == nil && w.ProofWait == 0 {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, w.ProofWait)
 	defer cancel()
 	if err == nil {
 		err = w.proveWrite(ctx, c, op)
 	}
+
 	switch file, _ := w.Dir.ProofFiles(l.ID); {
 	case err == nil:
 		w.say("%s: the registry has published the change; the proof is in %s", l.ID, file)
@@ -170,10 +174,12 @@ func (w *Wallet) proveWrite(ctx context.Context, c *client.Client, op *registry.
 	if who, err := c.Registry(ctx); err != nil || who.CheckpointKey == "" { // then it is no use to wait
 		return cmp.Or(err, client.ErrNoLog)
 	}
+
 	t, err := w.Prove(ctx, c, op.ID)
 	if err != nil {
 		return err
 	}
+
 	s := t.Answer.Record(op.ID)
 	shown := op.Act == registry.Erase && s.Status() == registry.Erased
 	if s.History() != nil {

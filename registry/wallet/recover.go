@@ -15,6 +15,7 @@ func Recover(history *registry.Replay, undo registry.OpID) (*Draft, error) {
 		if s.Op != undo {
 			continue
 		}
+
 		base, err := history.RecordAt(s.Base)
 		if err != nil {
 			return nil, err
@@ -40,6 +41,7 @@ func Undoable(history *registry.Replay, key jws.Signer, now time.Time) (able []r
 		if err != nil {
 			return nil, err
 		}
+
 		// The registry's own rules decide what key can undo, so they are not repeated here.
 		if history.Check(op, registry.MillisOf(now)) == nil {
 			able = append(able, s)

@@ -48,11 +48,13 @@ func (w *Wallet) Send(ctx context.Context, c *client.Client, s Submission) (Lett
 	if s.Outbox == nil {
 		s.Outbox = new(Outbox)
 	}
+
 	for iat := w.now().Unix(); ; iat = w.later(ctx, iat) {
 		l, again, err := w.prepare(ctx, s, iat)
 		if err != nil {
 			return l, client.Result{}, err
 		}
+
 		result, err := s.Submit(c, ctx, []byte(l.Object))
 		if err == nil && result.Op != l.Op {
 			err = registry.Errorf(registry.Unverifiable, "the wallet sent the change %s, "+
@@ -63,6 +65,7 @@ func (w *Wallet) Send(ctx context.Context, c *client.Client, s Submission) (Lett
 		if known {
 			err = w.stillHolds(ctx, c, l, result)
 		}
+
 		switch {
 		case err == nil:
 			w.keepProof(ctx, c, l)
@@ -102,12 +105,14 @@ func (w *Wallet) prepare(ctx context.Context, s Submission, iat int64) (l Letter
 			s.Outbox.path)
 		return l, true, nil
 	}
+
 	if l, err = s.Sign(ctx, time.Unix(iat, 0)); err != nil {
 		return l, false, err
 	}
 	if err := w.keepStrands(l); err != nil {
 		return l, false, err
 	}
+
 	if s.Outbox.file == nil {
 		w.say("%s: sending %s", l.ID, l.Op)
 		return l, false, nil
@@ -129,6 +134,7 @@ func (w *Wallet) keepStrands(l Letter) error {
 	if err != nil {
 		return err
 	}
+
 	for _, d := range op.Disclosures {
 		if d.Strand.Visibility == registry.Public {
 			continue
@@ -160,6 +166,7 @@ func (w *Wallet) stillHolds(ctx context.Context, c *client.Client, l Letter, tak
 	outdated := func(why string) error {
 		return registry.Errorf(registry.Conflict, "the registry already accepted %s, and %s", l.Op, why)
 	}
+
 	if l.IsStatement() {
 		// A record does not show whether the provider of a granted strand accepts it. So the record's
 		// position never matches, and the statement is always signed again.
@@ -172,6 +179,7 @@ func (w *Wallet) stillHolds(ctx context.Context, c *client.Client, l Letter, tak
 	if taken.Seq == 0 { // a create cannot be undone
 		return nil
 	}
+
 	before := taken.Seq - 1
 	page, err := c.History(ctx, l.ID, &before, 2)
 	switch {

@@ -33,12 +33,14 @@ func ReadTrust(path string) (Trusted, error) {
 		return t, err
 	}
 	defer f.Close()
+
 	if t.Text, err = io.ReadAll(io.LimitReader(f, proof.MaxTrust+1)); err != nil {
 		return t, err
 	}
 	if len(t.Text) > proof.MaxTrust {
 		return t, fmt.Errorf("%s is too long: expected at most %d bytes", path, proof.MaxTrust)
 	}
+
 	if t.Trust, err = proof.ParseTrust(t.Text); err != nil {
 		return t, fmt.Errorf("%s: %w", path, err)
 	}
@@ -51,6 +53,7 @@ func (w *Wallet) trustFor(ctx context.Context, c *client.Client, b *proof.Bundle
 	if t, err := w.demanded(ctx, b); !errors.Is(err, ErrNoTrust) {
 		return t, err
 	}
+
 	t, err := w.Dir.pinned(b.Record.ID)
 	if errors.Is(err, fs.ErrNotExist) {
 		t = Trusted{new(proof.Trust), []byte("quorum none\n"), "the key that the registry states"}
@@ -58,6 +61,7 @@ func (w *Wallet) trustFor(ctx context.Context, c *client.Client, b *proof.Bundle
 	} else if err != nil {
 		return t, err
 	}
+
 	for _, node := range believed {
 		key, err := node.CheckpointKey(ctx)
 		if err != nil {
@@ -66,6 +70,7 @@ func (w *Wallet) trustFor(ctx context.Context, c *client.Client, b *proof.Bundle
 		if _, err := proof.TrustOnly(key); err != nil {
 			return t, err
 		}
+
 		origin, _, _ := strings.Cut(key, "+")
 		if country, _ := proof.SplitOrigin(origin); !t.hasLogOf(country) {
 			t.Text = append([]byte("log "+key+"\n"), t.Text...)
