@@ -47,7 +47,8 @@ func LastCopy(dir wallet.Dir) (*Copy, error) {
 }
 
 func readCopyNote(dir wallet.Dir) (note copyNote, err error) {
-	if err = walletfile.Read(copyNotePath(dir), &note); errors.Is(err, fs.ErrNotExist) {
+	err = walletfile.Read(copyNotePath(dir), &note)
+	if errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
 	return note, err
@@ -234,7 +235,8 @@ func (ex *Exports) addStrand(ctx context.Context, e *export, from source) error 
 // list returns the files of a place, and counts the names that its vault cannot pass on.
 func (ex *Exports) list(ctx context.Context, at registry.Strand,
 	s *copyfile.Strand) (place folder, files []vault.Item, omitted int, err error) {
-	if place, err = ex.gates.folder(ctx, at); err == nil {
+	place, err = ex.gates.folder(ctx, at)
+	if err == nil {
 		files, omitted, err = place.Walk(ctx, place.path)
 	}
 	if err != nil {
@@ -255,7 +257,8 @@ func (ex *Exports) addFile(ctx context.Context, e *export, s *copyfile.Strand, f
 	body := &failedReader{Reader: answer.Body}
 	err = e.AddFile(s, copyfile.File{Name: f.Name, Modified: f.Modified, Stored: f.Stored,
 		Type: answer.Header.Get("Content-Type"), Revision: vault.RevisionIn(answer.Header)}, body)
-	if unread = body.failure(); unread != nil {
+	unread = body.failure()
+	if unread != nil {
 		return unread, nil
 	}
 	return nil, err

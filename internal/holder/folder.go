@@ -117,8 +117,8 @@ func (f folder) mayLack(ctx context.Context, files []vault.Item) (bool, error) {
 func (f folder) room(ctx context.Context) (r vault.Room, _ error) {
 	files, err := f.files(ctx)
 	for _, file := range files {
-		r.Files = r.Files + 1
-		r.Bytes = r.Bytes + max(file.Size, 0)
+		r.Files++
+		r.Bytes += max(file.Size, 0)
 		r.Largest = max(r.Largest, file.Size)
 	}
 	return r, err

@@ -36,7 +36,8 @@ func (fp *formerPlaces) open() error {
 	if err := walletfile.Read(fp.path(), &file); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if fp.left = slices.DeleteFunc(slices.Clone(file.Places), fp.record.has); len(fp.left) < len(file.Places) {
+	fp.left = slices.DeleteFunc(slices.Clone(file.Places), fp.record.has)
+	if len(fp.left) < len(file.Places) {
 		return walletfile.Write(fp.path(), leftFile{walletfile.Version, fp.left})
 	}
 	return nil

@@ -66,7 +66,8 @@ func (ms *Moves) Unfinished(ctx context.Context, names ...string) (list []Unfini
 		open, err := ms.unfinished(ctx, d.Strand, true)
 		unreached = errors.Join(unreached, err)
 		for _, u := range open {
-			if unreached = errors.Join(unreached, u.unreached); !u.gone && (u.unreached == nil || !u.inferred) {
+			unreached = errors.Join(unreached, u.unreached)
+			if !u.gone && (u.unreached == nil || !u.inferred) {
 				list = append(list, u)
 			}
 		}
@@ -246,7 +247,8 @@ func moveFilePath(dev *Device, name string) string {
 
 // readMoveFile returns the zero value if the strand has no such file.
 func readMoveFile(dev *Device, name string) (note moveFile, err error) {
-	if err = walletfile.Read(moveFilePath(dev, name), &note); errors.Is(err, fs.ErrNotExist) {
+	err = walletfile.Read(moveFilePath(dev, name), &note)
+	if errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
 	return note, err

@@ -84,7 +84,8 @@ type keys struct{ rotation, grant, auth jws.PrivateKey }
 func (dev *Device) readKeys(n KeyNames) (k keys, err error) {
 	for key, name := range map[*jws.PrivateKey]string{&k.rotation: n.Rotation, &k.grant: n.Grant, &k.auth: n.Auth} {
 		file, _ := dev.Wallet.Dir.KeyFile(name)
-		if *key, err = dev.ReadKey(file); errors.Is(err, keyfile.ErrPassphrase) || errors.Is(err, keyfile.ErrSealed) {
+		*key, err = dev.ReadKey(file)
+		if errors.Is(err, keyfile.ErrPassphrase) || errors.Is(err, keyfile.ErrSealed) {
 			return k, invalid("%v", err)
 		} else if err != nil {
 			return k, fact.KeyUnreadable.Of(invalid("%v: restore the file from a backup", err))
@@ -114,7 +115,8 @@ func newKeys(dir wallet.Dir) (n KeyNames, err error) {
 
 		*name = use
 		for i := 2; ; i++ {
-			if _, err = dir.CreateKey(*name, key); !errors.Is(err, fs.ErrExist) {
+			_, err = dir.CreateKey(*name, key)
+			if !errors.Is(err, fs.ErrExist) {
 				break
 			}
 			*name = fmt.Sprintf("%s-%d", use, i)

@@ -85,7 +85,8 @@ func (ps *parties) trust(ctx context.Context, b *proof.Bundle) (wallet.Trusted, 
 		return t, err
 	}
 	_, file := ps.device.Wallet.Dir.ProofFiles(ps.device.Owner.Passport)
-	if t, err = wallet.ReadTrust(file); err == nil && slices.ContainsFunc(t.Logs(),
+	t, err = wallet.ReadTrust(file)
+	if err == nil && slices.ContainsFunc(t.Logs(),
 		func(l proof.Log) bool { return l.Country == b.Country() }) {
 		return t, nil
 	}

@@ -107,7 +107,8 @@ func (su *Successors) moved(ctx context.Context, old *Grant, provider registry.I
 	left := false
 	c.Aud = provider
 	c.Paths = paths
-	if c.Exp, left = lifecycle.Expiry(&old.grant.Content, c.Iat, 0); !left {
+	c.Exp, left = lifecycle.Expiry(&old.grant.Content, c.Iat, 0)
+	if !left {
 		return c, grant.Errorf(grant.Expired, "grant %s to %s was not reissued: it has expired", old.Name, old.Company)
 	}
 	c.Links, err = su.links.presentLinks(ctx, old)

@@ -236,7 +236,8 @@ func (tr *Trash) undeletePlace(ctx context.Context, name string) (back []Deleted
 	}
 
 	if !found {
-		if d, found = tr.strandOfPlace(ctx, name); !found {
+		d, found = tr.strandOfPlace(ctx, name)
+		if !found {
 			return back, cmp.Or(unreached, missing)
 		}
 	}

@@ -78,7 +78,8 @@ var reserved sync.Map
 func reserve(host string, offsets ...int) (base int, held reservation, err error) {
 	for range 1000 {
 		base = firstPort + rand.IntN(portCount)
-		if held, err = reserveAt(host, base, offsets); err == nil {
+		held, err = reserveAt(host, base, offsets)
+		if err == nil {
 			return base, held, nil
 		}
 	}

@@ -74,7 +74,9 @@ func Create(path string, content []byte, mode fs.FileMode) error {
 	if err != nil {
 		return err
 	}
-	if err = errors.Join(fill(f, bytes.NewReader(content)), f.Close()); err == nil {
+	fillErr := fill(f, bytes.NewReader(content))
+	err = errors.Join(fillErr, f.Close())
+	if err == nil {
 		err = SyncDir(filepath.Dir(path))
 	}
 	if err != nil {

@@ -186,7 +186,8 @@ func newP256(b []byte) (PublicKey, error) {
 
 func multikey(codec string, key []byte) Multikey {
 	var buf [2 + 33]byte
-	raw := append(append(buf[:0], codec...), key...)
+	raw := append(buf[:0], codec...)
+	raw = append(raw, key...)
 	return Multikey("z" + base58.Encode(raw))
 }
 

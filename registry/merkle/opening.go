@@ -90,7 +90,8 @@ func (o Opening) Value() Hash {
 
 func (o Opening) append(b []byte) []byte {
 	b = binary.BigEndian.AppendUint64(b, o.Count)
-	return append(append(b, byte(o.Standing)), o.Chain[:]...)
+	b = append(b, byte(o.Standing))
+	return append(b, o.Chain[:]...)
 }
 
 // openingOf decodes the first openingSize bytes of b.

@@ -52,7 +52,8 @@ func (m Map) Prove(k Key, rows Rows) ([]byte, error) {
 }
 
 func appendStep(steps []byte, bit int, aside Hash) []byte {
-	return append(append(steps, byte(bit)), aside[:]...)
+	steps = append(steps, byte(bit))
+	return append(steps, aside[:]...)
 }
 
 // end returns the beginning of a proof for k, whose path ends at s.
@@ -61,7 +62,8 @@ func (s *subject) end(k Key) []byte {
 		return s.opening.append([]byte{proofPresent})
 	}
 	value := s.opening.Value()
-	return append(append([]byte{proofAbsent}, s.key[:]...), value[:]...)
+	absent := append([]byte{proofAbsent}, s.key[:]...)
+	return append(absent, value[:]...)
 }
 
 // CheckSubject checks a proof from the map with this root, and returns the opening of the subject. It returns

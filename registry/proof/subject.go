@@ -38,7 +38,8 @@ func Remembered(k merkle.Key, o merkle.Opening, origin string, held *Subject) *S
 
 // From returns how many entries the asker already has: the parameter from of the next request. s can be nil.
 func (s *Subject) From() (n uint64) {
-	if s = s.full(); s == nil {
+	s = s.full()
+	if s == nil {
 		return 0
 	}
 	for _, o := range s.left {

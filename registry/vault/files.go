@@ -70,7 +70,8 @@ func route(path, name string, folder bool) (string, error) {
 	if !folder {
 		return path + "/" + escape(StoredName(name)), CheckName(name)
 	}
-	if name = strings.TrimSuffix(name, "/"); name == "" {
+	name = strings.TrimSuffix(name, "/")
+	if name == "" {
 		return path + "/", nil
 	}
 	return path + "/" + escape(StoredName(name)) + "/", CheckName(name)

@@ -28,7 +28,8 @@ type Closing struct {
 // FetchClosing fetches a Closing with the granted strands that the passport still has. The donor is told of
 // no others. fetch is client.Client.Bundle for the passport, and its error is returned.
 func FetchClosing(granted []registry.Disclosure, fetch func(proof.Query) (*proof.Bundle, []byte, error)) (c Closing, err error) {
-	if c.Bundle, c.Pages, err = fetch(proof.Query{}); err != nil || len(c.Bundle.Record.Entries) == 0 {
+	c.Bundle, c.Pages, err = fetch(proof.Query{})
+	if err != nil || len(c.Bundle.Record.Entries) == 0 {
 		return c, err
 	}
 	entries := c.Bundle.Record.Entries

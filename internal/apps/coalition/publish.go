@@ -132,7 +132,8 @@ func (c *Coalition) next() compare.Period {
 	q := c.Questions
 	p := q.PeriodAt(c.founded)
 	if last := c.marker.Load(); last.Period != "" {
-		if p = q.PeriodAt(last.End); p.Start.Before(last.End) {
+		p = q.PeriodAt(last.End)
+		if p.Start.Before(last.End) {
 			p = q.PeriodAt(p.End)
 		}
 	}

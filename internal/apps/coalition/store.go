@@ -131,7 +131,8 @@ func scan[T any](ctx context.Context, s store, prefix string, each func(key stri
 	return s.rows.View(ctx, func(r storage.Reader) (bad error) {
 		err := r.Scan(prefix, "", func(key string, text []byte) bool {
 			var v T
-			if bad = json.Unmarshal(text, &v); bad == nil {
+			bad = json.Unmarshal(text, &v)
+			if bad == nil {
 				each(strings.TrimPrefix(key, prefix), v)
 			}
 			return bad == nil
@@ -144,7 +145,10 @@ func scan[T any](ctx context.Context, s store, prefix string, each func(key stri
 // such grant, or still no room.
 func (s store) rewind(ctx context.Context, provider registry.ID, most int) (*string, error) {
 	var row gateRow
-	read := func(r storage.Reader) error { _, err := get(r, prefixGate+string(provider), &row); return err }
+	read := func(r storage.Reader) error {
+		_, err := get(r, prefixGate+string(provider), &row)
+		return err
+	}
 	if err := s.rows.View(ctx, read); err != nil || row.Dropped == nil || row.Members >= most {
 		return nil, err
 	}

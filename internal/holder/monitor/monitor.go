@@ -160,7 +160,8 @@ func (m Monitor) update(change func(s *checkState, remembers bool) error) error 
 	}
 	err = change(&s, true)
 	s.V = walletfile.Version
-	return cmp.Or(err, walletfile.Write(path, s))
+	writeErr := walletfile.Write(path, s)
+	return cmp.Or(err, writeErr)
 }
 
 // Explain says in indented lines what an operation has changed, and how long it can be undone. until is zero if it cannot.

@@ -39,7 +39,8 @@ func Stream(path string, into any, version *int) error {
 		return err
 	}
 	defer f.Close()
-	if err = json.UnmarshalRead(f, into); err == nil && *version == Version {
+	err = json.UnmarshalRead(f, into)
+	if err == nil && *version == Version {
 		return nil
 	}
 	if cause := Read(path, new(struct{})); cause != nil || err == nil { // it knows a file of a newer release

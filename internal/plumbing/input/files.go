@@ -18,7 +18,8 @@ func TrustFile(path string) ([]byte, error) {
 // Statement reads a file with one signed statement, which may have been broken into lines or put in quotes.
 func Statement(path string) ([]byte, error) {
 	text, err := ReadFile(path, 2*registry.MaxStatement)
-	if text = []byte(Token(string(text))); len(text) == 0 && err == nil {
+	text = []byte(Token(string(text)))
+	if len(text) == 0 && err == nil {
 		err = fmt.Errorf("%s is empty: expected a signed statement", path)
 	}
 	return text, err

@@ -59,7 +59,8 @@ func (v Vocabulary) Term(typed string) (string, error) {
 func (v Vocabulary) find(word string) (name string, all []string) {
 	word = fold(word)
 	for _, term := range v.Terms() {
-		switch all = append(all, Name(term.IRI)); word {
+		all = append(all, Name(term.IRI))
+		switch word {
 		case fold(Name(term.IRI)):
 			return Name(term.IRI), nil
 		case fold(term.Label):

@@ -47,8 +47,10 @@ func (r *Reader) ReadAll(name string, limit int) ([]byte, error) {
 // PEM returns text without the indentation and the empty lines that PEM gets in a mail or in a configuration.
 func PEM(text []byte) (blocks []byte) {
 	for line := range bytes.Lines(text) {
-		if line = bytes.TrimSpace(PlainSpaces(line)); len(line) > 0 {
-			blocks = append(append(blocks, line...), '\n')
+		line = bytes.TrimSpace(PlainSpaces(line))
+		if len(line) > 0 {
+			blocks = append(blocks, line...)
+			blocks = append(blocks, '\n')
 		}
 	}
 	return blocks

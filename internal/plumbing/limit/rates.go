@@ -23,10 +23,12 @@ func (r *Rates) Take(from Source, n float64, now time.Time) (wait time.Duration)
 	if r == nil || from.Exempt {
 		return 0
 	}
-	if wait = r.address.Take(from.Address.Addr(), n, now); wait > 0 || !from.Site.IsValid() {
+	wait = r.address.Take(from.Address.Addr(), n, now)
+	if wait > 0 || !from.Site.IsValid() {
 		return wait
 	}
-	if wait = r.site.Take(from.Site.Addr(), n, now); wait > 0 {
+	wait = r.site.Take(from.Site.Addr(), n, now)
+	if wait > 0 {
 		r.address.Give(from.Address.Addr(), n, now)
 	}
 	return wait

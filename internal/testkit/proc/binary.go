@@ -40,7 +40,8 @@ func Binary(t testing.TB, tags ...string) string {
 	entry, _ := binaries.LoadOrStore(list, new(binary))
 	b := entry.(*binary)
 	b.once.Do(func() {
-		if b.dir, b.err = os.MkdirTemp("", "dcann-binary-"); b.err == nil {
+		b.dir, b.err = os.MkdirTemp("", "dcann-binary-")
+		if b.err == nil {
 			b.err = Build(context.Background(), filepath.Join(b.dir, "dcann"), list)
 		}
 	})

@@ -62,7 +62,8 @@ func (v View) bundles(r *http.Request) []byte {
 	_ = wire.Decode(body, &ids) // none if the client has gone
 	lines := append(v.Bundle("", q).JSON(), '\n')
 	for _, id := range ids {
-		lines = append(append(lines, v.Bundle(id, q).Part()...), '\n')
+		lines = append(lines, v.Bundle(id, q).Part()...)
+		lines = append(lines, '\n')
 	}
 	return lines
 }

@@ -163,6 +163,6 @@ func (r *rows) Next() (k merkle.Key, _ merkle.Row, _ error) {
 		return k, nil, nil
 	}
 	k = r.keys[r.next]
-	r.next = r.next + 1
+	r.next++
 	return k, merkle.Row(nil).With(0, r.of.subjects[k].opening), nil
 }

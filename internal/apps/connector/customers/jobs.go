@@ -131,7 +131,7 @@ func (q Jobs) Retry(ctx context.Context, j Job, after time.Duration) error {
 	return q.store.db.update(ctx, func(t *tx) {
 		if t.finish(j) {
 			j.Due = t.now.Add(after).Truncate(time.Second)
-			j.Tries = j.Tries + 1
+			j.Tries++
 			t.schedule(j)
 		}
 	})

@@ -163,8 +163,8 @@ func (r *run) count(id registry.ID, got reading) {
 		final := !p.Temporary && (p.Status == http.StatusForbidden && p.Reason != vault.Unauthorised || p.Reason == api.NoCustomer)
 		r.result.Unread = append(r.result.Unread, Unread{id, p.Reason, p.Detail, !final})
 	} else {
-		r.result.Records = r.result.Records + got.records
-		r.result.BadLines = r.result.BadLines + got.bad
+		r.result.Records += got.records
+		r.result.BadLines += got.bad
 	}
 	r.done++
 	if r.Progress != nil {

@@ -245,7 +245,8 @@ func (s *Sender) Stats() map[string]Stats {
 		stats := Stats{Delivered: e.delivered.Load(), Failed: e.failed.Load()}
 		if q := e.queue.Load(); q != nil {
 			var oldest customers.Pending
-			if stats.Pending, oldest, stats.Failing = q.backlog(); stats.Pending > 0 {
+			stats.Pending, oldest, stats.Failing = q.backlog()
+			if stats.Pending > 0 {
 				stats.Oldest = s.store.Now().Sub(oldest.Time())
 			}
 		}
