@@ -58,7 +58,10 @@ func TestHostsOfStaticFiles(t *testing.T) {
 				if w.follower.Zone().Version.Targets.Version != 2 {
 					t.Error(w.follower.Zone().Roles)
 				}
-			} else if w.refuses(err, registry.Unavailable, c.want); strings.Contains(err.Error(), "s3cr3t") {
+				return
+			}
+			w.refuses(err, registry.Unavailable, c.want)
+			if strings.Contains(err.Error(), "s3cr3t") {
 				t.Error(err)
 			}
 		})
