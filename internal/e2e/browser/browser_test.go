@@ -22,17 +22,14 @@ func TestJourneys(t *testing.T) {
 	_, err := os.Stat("node_modules/playwright-core")
 	testkit.Need(t, "the npm packages of internal/e2e/browser", err)
 
-	args := []string{"--test-reporter=spec"}
+	cmd := exec.Command(testkit.Tool(t, "node"), "--test-reporter=spec", "all.mjs")
+	cmd.Env = append(os.Environ(), "JOURNEY_ONLY="+*only)
 	passed := `[1-9]\d*`
 	if *only != "" {
-		names := strings.Split(*only, "|")
-		for _, name := range names {
-			args = append(args, "--test-name-pattern=^"+regexp.QuoteMeta(name))
-		}
-		passed = strconv.Itoa(len(names))
+		passed = strconv.Itoa(len(strings.Split(*only, "|")))
 	}
 
-	r := proc.Run(t, exec.Command(testkit.Tool(t, "node"), append(args, "all.mjs")...))
+	r := proc.Run(t, cmd)
 	t.Log(r.Stdout, r.Stderr)
 	if r.Code != 0 {
 		t.Fatalf("the journeys have failed: exit code %d", r.Code)

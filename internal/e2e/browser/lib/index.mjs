@@ -15,6 +15,9 @@ let started;
 
 const timeout = 600_000;
 
+// Node's --test-name-pattern cannot choose journeys: it runs the hook `after` as soon as the first file has none to play.
+const chosen = (process.env.JOURNEY_ONLY ?? '').split('|');
+
 beforeEach(() => avoidMonthEnd(timeout));
 after(() => Promise.all([closeBrowser(), stopWorld()]));
 
@@ -27,6 +30,7 @@ after(() => Promise.all([closeBrowser(), stopWorld()]));
  * @param {{world?: boolean}} [options] world: false for a journey that needs none of its servers
  */
 export function test(name, journey, { world = true } = {}) {
+  if (!chosen.some((start) => name.startsWith(start))) return;
   nodeTest(name, { timeout }, async (t) => {
     if (world) await (started ??= startWorld(process.env.JOURNEY_LIVE ? serveWorkTree : async (port) => port));
     await restoreWorld();
