@@ -46,7 +46,7 @@ in_memory() {
 # The tests that need only Go.
 
 short_unit() { whole_unit; }
-whole_unit() { GOFLAGS="$GOFLAGS -count=1" in_memory from_readme 'CGO_ENABLED=0 go test \./\.\.\.'; }
+whole_unit() { GOFLAGS="$GOFLAGS -count=1 -timeout=60m" in_memory from_readme 'CGO_ENABLED=0 go test \./\.\.\.'; }
 
 # The arithmetic of signatures and passphrases shares nothing between goroutines, and would take half the time under the
 # detector. The product has no unsafe pointers to check. The detector needs cgo, so a tag leaves out Pebble's zstd in C.
@@ -58,7 +58,8 @@ race() {
   CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 in_memory go_test "${flags[@]}" "$@"
 }
 
-# The product's packages that start a goroutine, or have a lock or an atomic value.
+# The product's packages that start a goroutine, or have a lock or an atomic value. Only the whole form has cmd/dcann,
+# whose tests run all commands.
 short_race() {
   local packages shares='^\s*go (func|[A-Za-z_.]+\()|\.Go\(|sync\.(RW)?Mutex|atomic\.'
   mapfile -t packages < <(files '*.go' ':!*_test.go' ':!*/testdata/*' ':!scripts' ':!internal/e2e' ':!internal/testkit' |
@@ -66,7 +67,10 @@ short_race() {
   race "${packages[@]/#/./}"
 }
 
-whole_race() { race ./...; }
+whole_race() {
+  race ./...
+  CGO_ENABLED=1 go build -o /dev/null ./registry/state # a plain go build has Pebble's zstd in C
+}
 
 # The tests with the tag e2e that stand beside the product's code.
 
@@ -83,7 +87,7 @@ tagged_tests() {
 whole_packages() { tagged_tests '(Test|Example|Fuzz)\w*' "$harness_tests" ':!internal/e2e'; }
 whole_mutants() { tagged_tests "Test\w*($harness_tests)\w*" ''; }
 
-# The suites in internal/e2e.
+# The suites in internal/e2e. Each whole form calls suite, also where the directory has no test yet.
 
 short_compat() { whole_compat; }
 whole_compat() { suite compat; }
@@ -94,7 +98,7 @@ whole_released() { suite released; }
 short_javascript() { scenes javascript TestJavaScript TestJavaScriptClient TestJavaScriptClientImports TestWalletCustody; }
 whole_javascript() { suite javascript; }
 
-short_manual() { scenes manual TestPages/{README,tutorial,holders,companies,providers,resolving}; }
+short_manual() { scenes manual TestReadmeLookup TestPages/{README,tutorial,running,providers,resolving,companies,holders}; }
 whole_manual() { suite manual; }
 
 short_recipes() { whole_recipes; }

@@ -117,9 +117,13 @@ tools_of() {
       need_python
       [ "$form" = short ] || need rclone=rclone
       ;;
-    recipes | interop)
-      need_node
+    recipes)
+      need_modules internal/e2e/recipes
       need_python
+      ;;
+    interop)
+      need_node
+      [ "$form" = short ] || need_python
       ;;
     runbook) [ "$form" = short ] || need_networks ;;
     deploy)
@@ -154,7 +158,7 @@ tools_of() {
       need_stores
       need_modules internal/testkit/storagetest/solid
       ;;
-    chaos | countries | hostile) need_networks ;;
+    chaos | countries) need_networks ;;
     mutants)
       need_networks
       need_stores
@@ -169,7 +173,7 @@ tools_of() {
     release)
       need debootstrap=debootstrap systemd-nspawn=systemd-container
       need_networks
-      need_modules .ci/lint
+      need_node
       scripts/release/machine.sh make "$cache/debian-first-day" caddy,prometheus,openssh-server,iproute2
       [ "$form" = whole ] || return 0
       need skopeo=skopeo umoci=umoci man=man-db groff=groff-base lintian=lintian systemd-analyze=systemd

@@ -32,6 +32,8 @@ func TestMain(m *testing.M) {
 		fmt.Println("error", child(dir))
 		os.Exit(1)
 	}
+
+	*wantedSeed = testkit.FaultSeed() // the flag -seed overrides it
 	os.Exit(m.Run())
 }
 
