@@ -52,7 +52,8 @@ standard input.`,
 }
 
 func showBackup(ctx context.Context, a *cli.Session, in *bufio.Reader, size int64, ofGate ShowBackup) error {
-	switch start, _ := in.Peek(32); { // the next read returns the error
+	start, _ := in.Peek(32) // the next read returns the error
+	switch {
 	case strings.HasPrefix(string(start), "dcann-gate-backup"):
 		return ofGate(ctx, a, in)
 	case strings.HasPrefix(string(start), "age-encryption.org/"), strings.HasPrefix(string(start), "-----BEGIN AGE"):
@@ -76,7 +77,10 @@ func showBackup(ctx context.Context, a *cli.Session, in *bufio.Reader, size int6
 		Bytes    int64      `json:"bytes"`
 		Origin   string     `json:"origin,omitzero"`
 		LogSize  int64      `json:"logSize,omitzero"`
-	}{"registry", h.Country, h.Node, h.Created, h.AsOf, h.Version, h.Level, h.Position, sizeOf(h), "", 0}
+	}{
+		Kind: "registry", Country: h.Country, Node: h.Node, Created: h.Created, AsOf: h.AsOf,
+		Version: h.Version, Level: h.Level, Position: h.Position, Bytes: sizeOf(h),
+	}
 	log := "none was published"
 	if last, err := proof.ParseCheckpoint(h.Published); err == nil {
 		shown.Origin = last.Origin

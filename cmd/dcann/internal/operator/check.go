@@ -89,7 +89,8 @@ func writeCheck(w io.Writer, r wire.CheckReport) {
 	case len(wrong) > 0:
 		_ = cli.PrintLine(w, "NOT IN ORDER at index %d: %s", r.Index, strings.Join(wrong, ", "))
 	case len(silent) > 0:
-		_ = cli.PrintLine(w, "equal: %s of %d of %d nodes at index %d; no answer from %s", what, len(r.Nodes)-len(silent), len(r.Nodes), r.Index, strings.Join(silent, ", "))
+		_ = cli.PrintLine(w, "equal: %s of %d of %d nodes at index %d; no answer from %s",
+			what, len(r.Nodes)-len(silent), len(r.Nodes), r.Index, strings.Join(silent, ", "))
 	default:
 		_ = cli.PrintLine(w, "equal: %s of %d nodes at index %d", what, len(r.Nodes), r.Index)
 	}

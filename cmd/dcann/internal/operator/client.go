@@ -52,8 +52,11 @@ func (o *nodeFlags) address(a *cli.Session, c *cobra.Command) (at nodeAddress, e
 	}
 	if o.admin != "" {
 		at.where = o.admin
-		if err := checkOperator(o.admin); err != nil || o.file == "" || strings.HasPrefix(o.admin, "unix:") {
+		if err := checkOperator(o.admin); err != nil {
 			return at, err
+		}
+		if o.file == "" || strings.HasPrefix(o.admin, "unix:") { // there is no token to read
+			return at, nil
 		}
 	}
 	if o.file == "" {
@@ -163,8 +166,11 @@ func (o *admin) askOnce(ctx context.Context, method, path string, body []byte) (
 	res, err := o.http.Do(req)
 	if err != nil {
 		detail := fmt.Sprintf("operator's address %s: %v: is the node running?", o.address.where, err)
-		if timeout, ok := errors.AsType[net.Error](err); ctx.Err() != nil || ok && timeout.Timeout() {
-			detail = fmt.Sprintf("operator's address %s has not answered yet, and is not waited for any longer: the node may be doing it still, see dcann cluster status --config FILE", o.address.where)
+		netErr, ok := errors.AsType[net.Error](err)
+		timedOut := ok && netErr.Timeout()
+		if timedOut || ctx.Err() != nil {
+			detail = fmt.Sprintf("operator's address %s has not answered yet, and is not waited for any longer: "+
+				"the node may be doing it still, see dcann cluster status --config FILE", o.address.where)
 			detail += ". If this node stays silent, ask another node: run that command there, with its settings"
 		}
 		return nil, registry.Errorf(registry.Unavailable, "%s", detail)

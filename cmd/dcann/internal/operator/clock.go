@@ -39,7 +39,8 @@ refused.`,
 				return err
 			}
 			return a.Show(r, func(w io.Writer) {
-				_ = cli.PrintLine(w, "it is %s on node %s, which takes that to be right from now on", r.Time.Format(time.RFC3339), cli.Visible(r.Node))
+				_ = cli.PrintLine(w, "it is %s on node %s, which takes that to be right from now on",
+					r.Time.Format(time.RFC3339), cli.Visible(r.Node))
 				if r.Doubt == "" {
 					_ = cli.PrintLine(w, "nothing spoke against it")
 				}
@@ -58,7 +59,8 @@ func writeAhead(w io.Writer, r wire.ClockReport) {
 		return
 	}
 	ahead := (time.Duration(r.Ahead) * time.Millisecond).Round(time.Second)
-	_ = cli.PrintLine(w, "registry time is %s ahead of the clock of node %s, which says %s: see \"A wrong clock\" in docs/runbook.md", ahead, cli.Visible(r.Node), r.Time.Format(time.RFC3339))
+	_ = cli.PrintLine(w, "registry time is %s ahead of the clock of node %s, which says %s: see \"A wrong clock\" in docs/runbook.md",
+		ahead, cli.Visible(r.Node), r.Time.Format(time.RFC3339))
 	if r.Count == 0 {
 		_ = cli.PrintLine(w, "no entry of the journal is dated later than that: it was the policy")
 		return

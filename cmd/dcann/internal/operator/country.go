@@ -108,7 +108,10 @@ func (i *countryInit) run(s *cli.Session) error {
 	plan := nodesOf(i.servers)
 	d := newClusterDir(layout{Dir: dir, Founders: founders(plan), LogHost: "registry." + i.domain})
 	entry := federation.Country{Code: code, Operator: i.operator, Contact: i.contact}
-	err = d.found(s, string(code), "", func(p *registry.Policy) error { entry.Accreditation = p.Accreditation; return nil })
+	err = d.found(s, string(code), "", func(p *registry.Policy) error {
+		entry.Accreditation = p.Accreditation
+		return nil
+	})
 	if err != nil {
 		return err
 	}
@@ -160,11 +163,11 @@ func (i *countryInit) addServers(d *clusterDir) (map[string]jws.PrivateKey, erro
 	}
 	for _, path := range paths {
 		key, err := jws.GenerateKey(jws.Ed25519)
-		if err == nil {
-			keys[path] = key
-			d.more[path], err = key.PEM()
-		}
 		if err != nil {
+			return nil, err
+		}
+		keys[path] = key
+		if d.more[path], err = key.PEM(); err != nil {
 			return nil, err
 		}
 	}

@@ -191,10 +191,12 @@ func openClusterDir(a *cli.Session, dir string) (clusterDir, []member, error) {
 		if err != nil {
 			return d, nil, err
 		}
-		members = append(members, member{plannedNode{Name: c.Name, Address: serve.OwnAddress(c), HTTP: c.HTTP, Replica: c.Replica}, file, c})
+		planned := plannedNode{Name: c.Name, Address: serve.OwnAddress(c), HTTP: c.HTTP, Replica: c.Replica}
+		members = append(members, member{plannedNode: planned, file: file, config: c})
 	}
 	if len(members) == 0 || len(members[0].config.Nodes) == 0 {
-		return d, nil, cli.Usagef("%s holds no %s that lists founding members: expected a directory that dcann cluster init made", dir, filepath.Join("NAME", nodeFile))
+		return d, nil, cli.Usagef("%s holds no %s that lists founding members: expected a directory that dcann cluster init made",
+			dir, filepath.Join("NAME", nodeFile))
 	}
 	d.Country = members[0].config.Country
 	d.Founders = members[0].config.Nodes
@@ -220,7 +222,8 @@ func (d *clusterDir) agree(members []member) error {
 			continue // it has begun, and needs no first policy
 		}
 		text, err := input.Statement(m.config.Policy)
-		switch text = append(text, '\n'); {
+		text = append(text, '\n')
+		switch {
 		case err != nil:
 			return cli.Usage(fmt.Errorf("%s: policy: %w", m.file, err))
 		case policy == "":
@@ -297,8 +300,9 @@ func addNodes(a *cli.Session, dir string, more []plannedNode, flags extraFlags) 
 			return err
 		}
 	}
-	if _, set := d.extras.settings["tls-cert"]; members[0].config.TLSCert != "" && !set && flags.cert[0] == "" &&
-		d.extras.files["tls-cert"] == nil {
+	_, set := d.extras.settings["tls-cert"]
+	hasCertificate := set || flags.cert[0] != "" || d.extras.files["tls-cert"] != nil
+	if members[0].config.TLSCert != "" && !hasCertificate {
 		a.Say("WARNING: the members use HTTPS, but the new node has no certificate: set tls-cert and tls-key in its node.yaml")
 	}
 	// A founder may have left, and its directory with it.

@@ -70,7 +70,8 @@ func (e *extraFlags) read(d *clusterDir) (err error) {
 		x.settings["zone"] = strings.Join(places, ",")
 	}
 	if e.root != "" {
-		if x.files["zone-root"], err = cli.ReadText(e.root, federation.MaxRole); err == nil {
+		x.files["zone-root"], err = cli.ReadText(e.root, federation.MaxRole)
+		if err == nil {
 			_, err = federation.NewFollower(federation.Config{Root: x.files["zone-root"]})
 		}
 		if err != nil {
@@ -84,7 +85,8 @@ func (e *extraFlags) read(d *clusterDir) (err error) {
 	}
 	for _, setting := range e.settings {
 		name, value, ok := strings.Cut(setting, "=")
-		if name = strings.TrimLeft(strings.TrimSpace(name), "-"); !ok || !settingName.MatchString(name) {
+		name = strings.TrimLeft(strings.TrimSpace(name), "-")
+		if !ok || !settingName.MatchString(name) {
 			return cli.Usagef("--set: expected NAME=VALUE, such as trusted-proxies=10.0.0.0/8")
 		}
 		if slices.Contains([]string{"name", "node", "country", "http", "log-host", "replica"}, name) {
@@ -177,8 +179,11 @@ func (x extras) of(n plannedNode, signs bool) (settings map[string]string, files
 		if _, err = pemfile.LoadPair(cert, key); err != nil {
 			return nil, nil, cli.Usagef("--tls-%w", err)
 		}
-		if copies["tls-cert"], err = pemfile.Read(cert); err == nil {
-			copies["tls-key"], err = pemfile.Read(key)
+		if copies["tls-cert"], err = pemfile.Read(cert); err != nil {
+			return nil, nil, err
+		}
+		if copies["tls-key"], err = pemfile.Read(key); err != nil {
+			return nil, nil, err
 		}
 		delete(settings, "tls-cert") // those of the members
 		delete(settings, "tls-key")
@@ -189,10 +194,11 @@ func (x extras) of(n plannedNode, signs bool) (settings map[string]string, files
 	}
 	for name, text := range copies {
 		if _, set := settings[name]; !set {
-			settings[name], files[extraFiles[name]] = extraFiles[name], text
+			settings[name] = extraFiles[name]
+			files[extraFiles[name]] = text
 		}
 	}
-	return settings, files, err
+	return settings, files, nil
 }
 
 // withSettings returns a node.yaml with these settings. One that it has already keeps its place and its comment.

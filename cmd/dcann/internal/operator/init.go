@@ -104,7 +104,8 @@ func (i *clusterInit) flags(f *pflag.FlagSet) {
 	f.StringArrayVar(&i.add, "add", nil, "a further node for an existing DIR, NAME=ADDRESS,HTTP")
 	f.StringArrayVar(&i.addReplicas, "add-replica", nil, "a further read replica for an existing DIR, NAME=ADDRESS,HTTP")
 	f.StringVar(&i.policyFile, "policy", "", "signed first policy (dcann policy new), instead of a new one with a new accreditation key")
-	f.StringVar(&i.logHost, "log-host", node.TrialLogHost, "the operator's host name, with which the name of the log begins; without it, only a test country signs its log")
+	f.StringVar(&i.logHost, "log-host", node.TrialLogHost,
+		"the operator's host name, with which the name of the log begins; without it, only a test country signs its log")
 	i.parts.add(f)
 	i.extra.add(f)
 }
@@ -190,48 +191,66 @@ func founders(plan []plannedNode) []calls.Peer {
 // accreditation key signs it.
 func (d *clusterDir) found(a *cli.Session, country, policyFile string, change func(*registry.Policy) error) (err error) {
 	if policyFile != "" {
-		if d.policy, err = cli.ReadStatement(policyFile); err != nil {
-			return err
-		}
-		p, err := registry.ParsePolicy(d.policy, nil)
-		if err != nil {
-			return cli.Usage(fmt.Errorf("%s: %w", policyFile, err))
-		}
-		d.Country = p.Country
+		err = d.readPolicy(policyFile)
 	} else {
-		if d.Country, err = registry.ParseCountry(country); err != nil {
-			return cli.Usage(fmt.Errorf("--country: %w", err))
-		}
-		key, err := jws.GenerateKey(jws.Ed25519)
-		if err != nil {
-			return err
-		}
-		p := registry.DefaultPolicy(d.Country)
-		p.Accreditation, p.Iat = []jws.Multikey{key.Public().Multikey()}, a.Clock()
-		if err := change(&p); err != nil {
-			return err
-		}
-		signed, err := p.Sign(key)
-		if err != nil {
-			return cli.Usage(err)
-		}
-		d.policy = []byte(signed.Compact())
-		if d.accreditation, err = key.PEM(); err != nil {
-			return err
-		}
-	}
-	d.policy = append(d.policy, '\n')
-	key, err := jws.GenerateKey(jws.Ed25519)
-	if err == nil {
-		d.checkpointKey, err = key.PEM()
+		err = d.newPolicy(a, country, change)
 	}
 	if err != nil {
 		return err
 	}
+	d.policy = append(d.policy, '\n')
+
+	key, err := jws.GenerateKey(jws.Ed25519)
+	if err != nil {
+		return err
+	}
+	if d.checkpointKey, err = key.PEM(); err != nil {
+		return err
+	}
+
 	if d.authority, err = newAuthority(d.Country, a.Now()); err != nil {
 		return err
 	}
 	d.trusted, _, err = d.authority.PEM()
+	return err
+}
+
+// readPolicy takes the first policy and the country from a file.
+func (d *clusterDir) readPolicy(path string) (err error) {
+	if d.policy, err = cli.ReadStatement(path); err != nil {
+		return err
+	}
+	p, err := registry.ParsePolicy(d.policy, nil)
+	if err != nil {
+		return cli.Usage(fmt.Errorf("%s: %w", path, err))
+	}
+	d.Country = p.Country
+	return nil
+}
+
+// newPolicy makes an accreditation key, and signs the default policy with it after change has edited that.
+func (d *clusterDir) newPolicy(a *cli.Session, country string, change func(*registry.Policy) error) (err error) {
+	if d.Country, err = registry.ParseCountry(country); err != nil {
+		return cli.Usage(fmt.Errorf("--country: %w", err))
+	}
+	key, err := jws.GenerateKey(jws.Ed25519)
+	if err != nil {
+		return err
+	}
+
+	p := registry.DefaultPolicy(d.Country)
+	p.Accreditation = []jws.Multikey{key.Public().Multikey()}
+	p.Iat = a.Clock()
+	if err := change(&p); err != nil {
+		return err
+	}
+
+	signed, err := p.Sign(key)
+	if err != nil {
+		return cli.Usage(err)
+	}
+	d.policy = []byte(signed.Compact())
+	d.accreditation, err = key.PEM()
 	return err
 }
 
@@ -264,7 +283,8 @@ func showPlan(a *cli.Session, d clusterDir, plan []plannedNode, asked string) er
 		}
 	}
 	return a.Show(result, func(w io.Writer) {
-		fmt.Fprintf(w, "The nodes of country %s are written to %s: %s.\nStart each, in any order, every time with the same command:\n\n%s", d.Country, d.Dir, strings.Join(names, ", "), &starts)
+		fmt.Fprintf(w, "The nodes of country %s are written to %s: %s.\nStart each, in any order, every time with the same command:\n\n%s",
+			d.Country, d.Dir, strings.Join(names, ", "), &starts)
 		if joins.Len() > 0 {
 			fmt.Fprintf(w, "\nOnce the registry runs, join the new nodes. --config can name any member that runs:\n\n%s", &joins)
 		}

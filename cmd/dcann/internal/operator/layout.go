@@ -50,9 +50,11 @@ func parsePlannedNode(text string, replica bool) (plannedNode, error) {
 	if err := serve.CheckAddress(address); err != nil {
 		return plannedNode{}, cli.Usage(fmt.Errorf("node %s: %w", name, err))
 	}
-	if _, port, err := net.SplitHostPort(http); err != nil {
+	_, port, err := net.SplitHostPort(http)
+	if err != nil {
 		return plannedNode{}, cli.Usagef("node %s: HTTP address %q: expected HOST:PORT, such as 10.0.0.1:7400", name, http)
-	} else if _, err := net.LookupPort("tcp", port); err != nil {
+	}
+	if _, err := net.LookupPort("tcp", port); err != nil {
 		return plannedNode{}, cli.Usagef("node %s: HTTP address %q: expected a port of 0 to 65535", name, http)
 	}
 	return plannedNode{Name: name, Address: address, HTTP: http, Replica: replica}, nil
@@ -89,7 +91,8 @@ func (n plannedNode) place(address string) string {
 	local := func(address string) bool {
 		host, _, _ := net.SplitHostPort(address)
 		ip := net.ParseIP(host)
-		return host == "" || host == "localhost" || ip.IsUnspecified() || ip.IsLoopback()
+		loopback := host == "localhost" || ip.IsLoopback()
+		return loopback || host == "" || ip.IsUnspecified()
 	}
 	if machine, _, _ := net.SplitHostPort(n.Address); local(address) && !local(n.Address) {
 		return machine + " " + address

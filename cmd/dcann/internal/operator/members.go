@@ -115,7 +115,8 @@ by itself after --remove-dead-after (dcann serve) if three that vote stay.`,
 			}
 			op := dial(a, address, a.Timeout)
 			err = op.json(c.Context(), http.MethodPost, wire.PathRemove, wire.Remove{Name: args[0]}, nil)
-			if gone := op.repeated && errors.Is(err, registry.NotFound); err != nil && !gone {
+			removedByEarlierTry := op.repeated && errors.Is(err, registry.NotFound)
+			if err != nil && !removedByEarlierTry {
 				return err
 			}
 			return a.Did(map[string]string{"removed": args[0]}, "%s is not a member any more", args[0])

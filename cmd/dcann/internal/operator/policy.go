@@ -173,7 +173,8 @@ place of all accreditation keys: name the keys that stay, too.`,
 			return err
 		}
 		p := who.Policy
-		if mine := key.Public().Multikey(); *successor {
+		mine := key.Public().Multikey()
+		if *successor {
 			p.Accreditation = []jws.Multikey{mine}
 			p.Checkpoint = nil
 		} else if !slices.Contains(p.Accreditation, mine) {

@@ -63,47 +63,58 @@ published checkpoint, and what else the queried node warns of.`,
 }
 
 func writeOverview(w io.Writer, o wire.Overview) {
-	if o.Removed {
+	switch {
+	case o.Removed:
 		_ = cli.PrintLine(w, "%s; ask a current member for the status", cluster.Removal(o.Node))
-	} else if o.Leader == "" {
+	case o.Leader == "":
 		_ = cli.PrintLine(w, "no leader: node %s is not in contact with a majority of the voters", o.Node)
-	} else {
+	default:
 		_ = cli.PrintLine(w, "leader: %s, commit index: %d, state level: %d", o.Leader, o.Commit, o.Level)
 	}
+
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "NAME\tADDRESS\tROLE\tLAST\tAPPLIED\tLAG\tCONTACT\tLEVEL\tVERSION\tHEALTHY")
 	for _, n := range o.Nodes {
-		heard := "none"
-		healthy := "no"
-		last := "-"
-		applied := "-"
-		lag := "-"
-		if n.Heard != nil {
-			heard = (time.Duration(*n.Heard) * time.Millisecond).String() + " ago"
-			last = strconv.FormatUint(n.Last, 10)
-			applied = strconv.FormatUint(n.Applied, 10)
-			lag = strconv.FormatUint(n.Lag, 10)
-			if o.Leader == "" {
-				last = fmt.Sprintf("%d/%d", n.LastTerm, n.Last)
-			}
-		}
-		if n.Leader || n.Name == o.Node || o.Leader == "" {
-			heard = "-"
-		}
-		if n.Healthy {
-			healthy = "yes"
-		}
-		if o.Leader == "" {
-			healthy = "unknown" // only a leader hears from the others
-		}
-		if n.Differs {
-			healthy = "no, its state differs (dcann cluster check)"
-		}
+		last, applied, lag := logPositions(o, n)
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", cli.Visible(n.Name), orDash(cli.Visible(n.Address)), role(n),
-			last, applied, lag, heard, known(uint64(n.MaxLevel)), orDash(cli.Visible(n.Version)), healthy)
+			last, applied, lag, lastContact(o, n), known(uint64(n.MaxLevel)), orDash(cli.Visible(n.Version)), health(o, n))
 	}
 	_ = t.Flush()
+
 	writeFindings(w, o)
+}
+
+func logPositions(o wire.Overview, n wire.NodeStatus) (last, applied, lag string) {
+	if n.Heard == nil {
+		return "-", "-", "-"
+	}
+	last = strconv.FormatUint(n.Last, 10)
+	if o.Leader == "" {
+		last = fmt.Sprintf("%d/%d", n.LastTerm, n.Last)
+	}
+	return last, strconv.FormatUint(n.Applied, 10), strconv.FormatUint(n.Lag, 10)
+}
+
+func lastContact(o wire.Overview, n wire.NodeStatus) string {
+	switch {
+	case n.Leader, n.Name == o.Node, o.Leader == "":
+		return "-"
+	case n.Heard == nil:
+		return "none"
+	}
+	return (time.Duration(*n.Heard) * time.Millisecond).String() + " ago"
+}
+
+func health(o wire.Overview, n wire.NodeStatus) string {
+	switch {
+	case n.Differs:
+		return "no, its state differs (dcann cluster check)"
+	case o.Leader == "":
+		return "unknown" // only a leader has contact with the others
+	case n.Healthy:
+		return "yes"
+	}
+	return "no"
 }
 
 // writeFindings writes the lines below the table.

@@ -88,7 +88,8 @@ func levelFor(o wire.Overview) (level uint32, limit string, err error) {
 	var least, newest uint32
 	var holding, silent []string
 	for _, n := range o.Nodes {
-		heard := n.Leader || n.Heard != nil && time.Duration(*n.Heard)*time.Millisecond <= heardLately
+		heardRecently := n.Heard != nil && time.Duration(*n.Heard)*time.Millisecond <= heardLately
+		heard := n.Leader || heardRecently
 		if !heard || n.MaxLevel == 0 {
 			silent = append(silent, n.Name)
 			continue
