@@ -88,5 +88,3 @@ func writePolicy(w io.Writer, p *registry.Policy, signer jws.Multikey) {
 	}
 	line("signed by", "%s", signer)
 }
-
-// newPolicySubmitCommand is dcann cluster policy under a second name, beside the commands that make policies.

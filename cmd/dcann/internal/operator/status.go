@@ -157,7 +157,7 @@ func writeFindings(w io.Writer, o wire.Overview) {
 	}
 }
 
-// holdsUpProofs reports whether a leader with this sickness publishes checkpoints late, or not at all.
+// holdsUpProofs reports whether a leader with this fault publishes checkpoints late, or not at all.
 func holdsUpProofs(s wire.Sickness) bool {
 	return s.Ability == wire.AbilitySign || s.Ability == wire.AbilityPublish
 }
