@@ -46,14 +46,17 @@ The accreditation key is not in it, nor are the certificates of the nodes.`,
   dcann restore --config E/n1/node.yaml xa-2026-07-01.backup`,
 		Args: cli.Exactly(),
 	}
+
 	from.add(c)
 	c.Flags().StringVar(&to, "to", "", "new file to write, or - for standard output")
 	c.Flags().BoolVar(&stale, "stale", false, "also from a node that cannot confirm that it has all that was acknowledged")
+
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		address, err := from.address(a, c)
 		if err != nil {
 			return err
 		}
+
 		op := dial(a, address, long(a, c))
 		var h archive.Header
 		err = a.WriteBackup(to, func(w io.Writer) (err error) {
@@ -63,10 +66,12 @@ The accreditation key is not in it, nor are the certificates of the nodes.`,
 		if err != nil {
 			return err
 		}
+
 		a.Say("%s, verified", describeArchive(h))
 		warnOfStale(a, h)
 		return nil
 	}
+
 	cli.Required(c, "to")
 	c.AddCommand(newBackupShowCommand(a, ofGate))
 	return c
@@ -106,11 +111,13 @@ func (o *admin) backup(ctx context.Context, w io.Writer, stale bool) (archive.He
 	if stale {
 		path += "?stale=true"
 	}
+
 	res, err := o.ask(ctx, http.MethodGet, path, nil)
 	if err != nil {
 		return archive.Header{}, err
 	}
 	defer res.Body.Close()
+
 	p := o.app.Progress("backup")
 	defer p.End()
 	out := &counted{w: w, each: func(done int64) { p.At(done, res.ContentLength) }}
@@ -166,12 +173,14 @@ joined.`,
   dcann restore --config D/n3/node.yaml xa-2026-07-01.backup`,
 		Args: cli.Exactly("ARCHIVE"),
 	}
+
 	c.Flags().StringVar(&file, "config", "", "file that the node will be started with (dcann serve --config)")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		config, err := serve.ConfigOf(a, file)
 		if err != nil {
 			return err
 		}
+
 		var in io.Reader
 		if args[0] == "-" {
 			in = interruptible(c.Context(), a.Stdin)
@@ -183,6 +192,7 @@ joined.`,
 			defer f.Close()
 			in = f
 		}
+
 		p := a.Progress("restore")
 		h, err := node.Restore(c.Context(), config, in, p.At)
 		p.End()
@@ -192,6 +202,7 @@ joined.`,
 		case err != nil:
 			return cli.ConfigError(err)
 		}
+
 		a.Say("%s, was restored into %s", describeArchive(h), config.Data)
 		warnOfStale(a, h)
 		if last, err := proof.ParseCheckpoint(h.Published); err == nil {
@@ -204,6 +215,7 @@ joined.`,
 			a.Now().UTC().Format(time.RFC3339))
 		return nil
 	}
+
 	cli.Required(c, "config")
 	return c
 }

@@ -43,6 +43,7 @@ standard input.`,
 				}
 				in = f
 			}
+
 			if err := showBackup(c.Context(), a, bufio.NewReader(interruptible(c.Context(), in)), size, ofGate); err != nil {
 				return fmt.Errorf("%s: %w", args[0], err)
 			}
@@ -59,12 +60,14 @@ func showBackup(ctx context.Context, a *cli.Session, in *bufio.Reader, size int6
 	case strings.HasPrefix(string(start), "age-encryption.org/"), strings.HasPrefix(string(start), "-----BEGIN AGE"):
 		return cli.Usagef("the backup is encrypted: run age -d … FILE | dcann backup show -")
 	}
+
 	p := a.Progress("verify")
 	h, err := archive.Verify(p.Reader(in, size))
 	p.End()
 	if err != nil {
 		return err
 	}
+
 	shown := struct {
 		Kind     string     `json:"kind"`
 		Country  string     `json:"country"`
@@ -81,12 +84,14 @@ func showBackup(ctx context.Context, a *cli.Session, in *bufio.Reader, size int6
 		Kind: "registry", Country: h.Country, Node: h.Node, Created: h.Created, AsOf: h.AsOf,
 		Version: h.Version, Level: h.Level, Position: h.Position, Bytes: sizeOf(h),
 	}
+
 	log := "none was published"
 	if last, err := proof.ParseCheckpoint(h.Published); err == nil {
 		shown.Origin = last.Origin
 		shown.LogSize = last.Size
 		log = fmt.Sprintf("%s, published up to size %d", last.Origin, last.Size)
 	}
+
 	warnOfStale(a, h)
 	return a.Show(shown, func(w io.Writer) {
 		cli.PrintTable(w, [][]string{

@@ -31,13 +31,16 @@ was written since.`,
   dcann cluster check --config D/n1/node.yaml --full -o json`,
 		Args: cli.Exactly(),
 	}
+
 	flags.add(c)
 	c.Flags().BoolVar(&full, "full", false, "read every row of every node, too")
+
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		address, err := flags.address(a, c)
 		if err != nil {
 			return err
 		}
+
 		var r checked
 		op := dial(a, address, long(a, c))
 		if err := op.json(c.Context(), http.MethodGet, wire.PathClock, nil, &r.Clock); err != nil {
@@ -47,6 +50,7 @@ was written since.`,
 		if refused != nil && r.Clock.Ahead == 0 {
 			return refused
 		}
+
 		err = a.Show(r, func(w io.Writer) {
 			if refused == nil {
 				writeCheck(w, r.CheckReport)
@@ -80,6 +84,7 @@ func writeCheck(w io.Writer, r wire.CheckReport) {
 		rows = append(rows, []string{n.Name, text})
 	}
 	cli.PrintNamed(w, 12, rows)
+
 	what := "hashes"
 	if r.Full {
 		what = "hashes and all rows"

@@ -50,6 +50,7 @@ func (o *nodeFlags) address(a *cli.Session, c *cobra.Command) (at nodeAddress, e
 			return at, err
 		}
 	}
+
 	if o.admin != "" {
 		at.where = o.admin
 		if err := checkOperator(o.admin); err != nil {
@@ -59,6 +60,7 @@ func (o *nodeFlags) address(a *cli.Session, c *cobra.Command) (at nodeAddress, e
 			return at, nil
 		}
 	}
+
 	if o.file == "" {
 		return at, cli.Usagef("%s needs --config (the settings file that a node was started with) or --admin: see %s --help",
 			c.CommandPath(), c.CommandPath())
@@ -67,6 +69,7 @@ func (o *nodeFlags) address(a *cli.Session, c *cobra.Command) (at nodeAddress, e
 	if err != nil {
 		return at, err
 	}
+
 	at.token = filepath.Join(config.Data, node.AdminTokenFile)
 	switch {
 	case at.where != "":
@@ -108,12 +111,14 @@ func dial(a *cli.Session, address nodeAddress, timeout time.Duration) *admin {
 		network = "unix"
 		where = socket
 	}
+
 	transport := &http.Transport{
 		DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return outbound.Dial(new(net.Dialer), ctx, network, where)
 		},
 	}
+
 	client := http.Client{Timeout: timeout, Transport: transport}
 	if timeout == 0 {
 		client.Transport = silence.Transport{Next: transport, Limit: a.Timeout}
@@ -143,6 +148,7 @@ func (o *admin) ask(ctx context.Context, method, path string, body []byte) (*htt
 		if !ok || refusal.Kind != registry.Unavailable {
 			return res, err
 		}
+
 		pause := max(operatorPause, refusal.RetryAfter)
 		if o.app.Now().Add(pause).After(deadline) {
 			return nil, err
@@ -163,6 +169,7 @@ func (o *admin) askOnce(ctx context.Context, method, path string, body []byte) (
 	if err := o.address.authorise(req); err != nil {
 		return nil, err
 	}
+
 	res, err := o.http.Do(req)
 	if err != nil {
 		detail := fmt.Sprintf("operator's address %s: %v: is the node running?", o.address.where, err)
@@ -178,6 +185,7 @@ func (o *admin) askOnce(ctx context.Context, method, path string, body []byte) (
 	if res.StatusCode/100 == 2 {
 		return res, nil
 	}
+
 	defer res.Body.Close()
 	problem, err := io.ReadAll(io.LimitReader(res.Body, maxAnswer))
 	if err != nil {
@@ -192,6 +200,7 @@ func (at nodeAddress) authorise(req *http.Request) error {
 	if at.token == "" || strings.HasPrefix(at.where, "unix:") {
 		return nil
 	}
+
 	token, err := os.ReadFile(at.token)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -224,11 +233,13 @@ func (o *admin) json(ctx context.Context, method, path string, question, answer 
 			return err
 		}
 	}
+
 	res, err := o.ask(ctx, method, path, body)
 	if err != nil {
 		return err
 	}
 	defer res.Body.Close()
+
 	text, err := io.ReadAll(io.LimitReader(res.Body, maxAnswer))
 	if err != nil {
 		return registry.Errorf(registry.Unavailable, "the response from the node's admin address %s was cut off: %v",

@@ -34,10 +34,12 @@ refused.`,
 			if err != nil {
 				return err
 			}
+
 			var r wire.ClockReport
 			if err := dial(a, address, a.Timeout).json(c.Context(), http.MethodPost, wire.PathClock, nil, &r); err != nil {
 				return err
 			}
+
 			return a.Show(r, func(w io.Writer) {
 				_ = cli.PrintLine(w, "it is %s on node %s, which takes that to be right from now on",
 					r.Time.Format(time.RFC3339), cli.Visible(r.Node))
@@ -58,6 +60,7 @@ func writeAhead(w io.Writer, r wire.ClockReport) {
 	if r.Ahead == 0 {
 		return
 	}
+
 	ahead := (time.Duration(r.Ahead) * time.Millisecond).Round(time.Second)
 	_ = cli.PrintLine(w, "registry time is %s ahead of the clock of node %s, which says %s: see \"A wrong clock\" in docs/runbook.md",
 		ahead, cli.Visible(r.Node), r.Time.Format(time.RFC3339))
@@ -65,6 +68,7 @@ func writeAhead(w io.Writer, r wire.ClockReport) {
 		_ = cli.PrintLine(w, "no entry of the journal is dated later than that: it was the policy")
 		return
 	}
+
 	_ = cli.PrintLine(w, "%d entries of the journal are dated later than that:", r.Count)
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "POSITION\tTIME\tTYPE\tRECORD")

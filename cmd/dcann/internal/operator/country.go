@@ -71,6 +71,7 @@ A country such as xa makes the zone that of a test network. It needs no network.
 		Args: cli.Exactly(),
 		RunE: func(*cobra.Command, []string) error { return i.run(s) },
 	}
+
 	f := c.Flags()
 	f.StringVar(&i.dir, "dir", "", "directory to write to: a new or empty one")
 	f.StringVar(&i.code, "country", "", "two letters, lower case")
@@ -95,6 +96,7 @@ func (i *countryInit) run(s *cli.Session) error {
 	if doubt := input.Doubt(code); doubt != "" {
 		s.Say("WARNING: %s", doubt)
 	}
+
 	i.domain = strings.TrimSuffix(strings.ToLower(input.Token(i.domain)), ".")
 	if notary.CheckHost(i.domain) != nil || !strings.Contains(i.domain, ".") {
 		return cli.Usagef("--domain %q: expected a domain name alone, such as fr.example", i.domain)
@@ -105,6 +107,7 @@ func (i *countryInit) run(s *cli.Session) error {
 	if len(i.servers) < 3 {
 		s.Say("one failed server would stop this country's registry: for production, give --node three times")
 	}
+
 	plan := nodesOf(i.servers)
 	d := newClusterDir(layout{Dir: dir, Founders: founders(plan), LogHost: "registry." + i.domain})
 	entry := federation.Country{Code: code, Operator: i.operator, Contact: i.contact}
@@ -120,6 +123,7 @@ func (i *countryInit) run(s *cli.Session) error {
 		return err
 	}
 	entry.Logs = []federation.Log{{Key: log}}
+
 	keys, err := i.addServers(&d)
 	if err != nil {
 		return err
@@ -131,9 +135,11 @@ func (i *countryInit) run(s *cli.Session) error {
 	if d.more[proposalFile], err = p.JSON(); err != nil {
 		return err
 	}
+
 	if err := d.write(plan, s.Now()); err != nil {
 		return err
 	}
+
 	proposal := filepath.Join(i.dir, proposalFile)
 	return s.Show(map[string]any{"dir": dir, "country": code, "proposal": proposal}, func(w io.Writer) {
 		fmt.Fprintf(w, "Country %s is written to %s.\n%d of the %d members must sign: dcann zone sign --key KEY %s\n",
@@ -147,6 +153,7 @@ func (i *countryInit) addServers(d *clusterDir) (map[string]jws.PrivateKey, erro
 	d.extras.settings = map[string]string{"data": "/var/lib/dcann", "trusted-proxies": "127.0.0.1", "zone": i.servers[0].Zone(),
 		"zone-root": extraFiles["zone-root"]}
 	d.more = map[string][]byte{}
+
 	paths := []string{providerKey}
 	keys := map[string]jws.PrivateKey{}
 	for _, server := range i.servers {
@@ -161,6 +168,7 @@ func (i *countryInit) addServers(d *clusterDir) (map[string]jws.PrivateKey, erro
 			paths = append(paths, server.path(keyOf(service)))
 		}
 	}
+
 	for _, path := range paths {
 		key, err := jws.GenerateKey(jws.Ed25519)
 		if err != nil {
@@ -178,6 +186,7 @@ func (i *countryInit) addServers(d *clusterDir) (map[string]jws.PrivateKey, erro
 func (i *countryInit) propose(s *cli.Session, entry federation.Country, keys map[string]jws.PrivateKey) (_ *board.Proposal, err error) {
 	p := board.Propose(nil, s.Now())
 	first := i.servers[0]
+
 	p.Board = &board.Board{Members: map[string]jws.Multikey{}, Threshold: len(i.members)/2 + 1,
 		Online: keys[first.path(keyOf("zone"))].Public().Multikey()}
 	for _, member := range i.members {
@@ -190,6 +199,7 @@ func (i *countryInit) propose(s *cli.Session, entry federation.Country, keys map
 		return nil, fmt.Errorf("--member names %d different members: expected at least three, with no name repeated, "+
 			"so that the board can still sign if one key is lost", len(p.Board.Members))
 	}
+
 	for _, server := range i.servers {
 		auditor, err := cosigner(server.Auditor(), server.auditorURL(), keys[server.path(keyOf("audit"))])
 		if err != nil {
@@ -201,6 +211,7 @@ func (i *countryInit) propose(s *cli.Session, entry federation.Country, keys map
 	if entry.Cosigner, err = cosigner("witness."+i.domain, "https://witness."+i.domain, keys[first.path(keyOf("witness"))]); err != nil {
 		return nil, err
 	}
+
 	p.Countries.Test = entry.Code.UserAssigned()
 	p.Countries.Quorum = federation.Quorum{Witnesses: 1, Auditors: 1} // the least that a real zone may have
 	p.SetCountry(entry, federation.Period{Since: s.Now().UTC().Truncate(time.Second), Decision: "founding", Reason: "the first country"})

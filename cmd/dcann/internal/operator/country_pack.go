@@ -48,6 +48,7 @@ func packCountry(s *cli.Session, nodeKind process.Kind, dir string) error {
 		return cli.Usagef("no server in %s has %szone.env, a file that dcann country init writes for the first server: "+
 			"put the first server's directory back", dir, settingsDir)
 	}
+
 	if err := publishFirst(s, dir, servers[first]); err != nil {
 		return cli.ConfigError(err)
 	}
@@ -56,6 +57,7 @@ func packCountry(s *cli.Session, nodeKind process.Kind, dir string) error {
 	if err != nil {
 		return err
 	}
+
 	paths := make([]string, len(servers))
 	archives := make([][]byte, len(servers))
 	for i, server := range servers {
@@ -70,6 +72,7 @@ func packCountry(s *cli.Session, nodeKind process.Kind, dir string) error {
 			return cli.Usage(err)
 		}
 	}
+
 	for i, path := range paths {
 		if err := replaceFile(path, archives[i], 0o600); err != nil {
 			return err
@@ -95,6 +98,7 @@ func publishFirst(s *cli.Session, dir string, first countryServer) error {
 	if err != nil {
 		return err
 	}
+
 	zone := federation.Dir(filepath.Join(dir, publishedDir))
 	if _, err = board.Published(zone, nil); errors.Is(err, board.ErrNoZone) {
 		err = board.Publish(zone, p, online, s.Now())
@@ -118,6 +122,7 @@ func packServer(s *cli.Session, dir string, server countryServer) ([]byte, error
 		}
 		failure = cmp.Or(failure, err)
 	}
+
 	for _, f := range settings {
 		add(server.path(f.Name), f.Name, "root", 0o644)
 	}
@@ -130,12 +135,14 @@ func packServer(s *cli.Session, dir string, server countryServer) ([]byte, error
 	for _, name := range []string{nodeFile, nodeCertFile, nodeCAFile, nodePolicyFile, extraFiles["zone-root"]} {
 		add(filepath.Join(server.Name, name), settingsDir+name, "root", 0o644)
 	}
+
 	published, err := os.ReadDir(filepath.Join(dir, publishedDir))
 	for _, f := range published {
 		if server.First && !strings.HasPrefix(f.Name(), ".") {
 			add(filepath.Join(publishedDir, f.Name()), "var/lib/dcann-zone-public/"+f.Name(), "dcann-zone", 0o644)
 		}
 	}
+
 	err = cmp.Or(failure, err, w.Close())
 	return archive.Bytes(), err
 }

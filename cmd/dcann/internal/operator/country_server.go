@@ -40,6 +40,7 @@ func parseServers(nodes []string, domain string) (servers []countryServer, _ err
 	if len(nodes) == 0 {
 		return []countryServer{singleServer(domain)}, nil
 	}
+
 	for i, text := range nodes {
 		if !strings.Contains(text, "=") {
 			if !nodeName.MatchString(text) {
@@ -50,6 +51,7 @@ func parseServers(nodes []string, domain string) (servers []countryServer, _ err
 		if !strings.Contains(text, ",") {
 			text += ",127.0.0.1:7400"
 		}
+
 		n, err := parsePlannedNode(text, false)
 		if err != nil {
 			return nil, err
@@ -57,6 +59,7 @@ func parseServers(nodes []string, domain string) (servers []countryServer, _ err
 		if slices.Contains([]string{"etc", "zone", "witness", "vault", "wallet"}, n.Name) {
 			return nil, cli.Usagef("--node %s: that name is reserved: choose another, such as n%d", n.Name, i+1)
 		}
+
 		// On the server itself, its name may lead to loopback or to a router's address.
 		if host, port, _ := net.SplitHostPort(n.Address); net.ParseIP(host) == nil && host != "localhost" {
 			n.Listen = ":" + port
@@ -80,6 +83,7 @@ func findServers(dir string) (servers []countryServer) {
 		_, err := os.Stat(filepath.Join(dir, path))
 		return err == nil
 	}
+
 	for _, e := range entries {
 		s := countryServer{plannedNode: plannedNode{Name: e.Name()}}
 		if has(s.path(settingsDir)) {
@@ -87,6 +91,7 @@ func findServers(dir string) (servers []countryServer) {
 			servers = append(servers, s)
 		}
 	}
+
 	if len(servers) == 0 {
 		return []countryServer{singleServer("")}
 	}

@@ -92,6 +92,7 @@ func (d clusterDir) write(plan []plannedNode, now time.Time) error {
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return cli.Usage(err)
 	}
+
 	_, key, err := d.authority.PEM()
 	if err != nil {
 		return err
@@ -104,6 +105,7 @@ func (d clusterDir) write(plan []plannedNode, now time.Time) error {
 	if text := d.publishedTrust(); text != nil {
 		files[trustFile] = text
 	}
+
 	for _, n := range plan {
 		of, err := d.filesOf(n, now)
 		if err != nil {
@@ -130,11 +132,13 @@ func (d clusterDir) filesOf(n plannedNode, now time.Time) (map[string][]byte, er
 	if err := d.checkYAML(n, text); err != nil {
 		return nil, err
 	}
+
 	// The certificate names the node but no address, so it stays valid when the node moves.
 	cert, key, err := d.authority.Issue(n.Name, nil, now, peer.AuthorityValidity)
 	if err != nil {
 		return nil, err
 	}
+
 	maps.Copy(all, map[string][]byte{nodeFile: text, nodeCertFile: cert, nodeKeyFile: key, nodeCAFile: d.trusted, nodePolicyFile: d.policy})
 	if d.signs(n) {
 		all[node.CheckpointKeyFile] = d.checkpointKey
@@ -165,6 +169,7 @@ func openClusterDir(a *cli.Session, dir string) (clusterDir, []member, error) {
 	if d.trusted, err = pemfile.Read(filepath.Join(dir, authorityCertFile)); err != nil {
 		return d, nil, cli.Usagef("%v: expected a directory that dcann cluster init made", err)
 	}
+
 	key, err := wallet.ReadSecret(filepath.Join(dir, authorityKeyFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return d, nil, cli.Usagef("%v: certificates cannot be issued without the certificate authority's key; "+
@@ -181,6 +186,7 @@ func openClusterDir(a *cli.Session, dir string) (clusterDir, []member, error) {
 	if d.authority, err = peer.LoadAuthority(d.trusted, key); err != nil {
 		return d, nil, cli.Usage(fmt.Errorf("%s: %w", dir, err))
 	}
+
 	found, err := filepath.Glob(filepath.Join(dir, "*", nodeFile))
 	if err != nil {
 		return d, nil, err
@@ -198,6 +204,7 @@ func openClusterDir(a *cli.Session, dir string) (clusterDir, []member, error) {
 		return d, nil, cli.Usagef("%s holds no %s that lists founding members: expected a directory that dcann cluster init made",
 			dir, filepath.Join("NAME", nodeFile))
 	}
+
 	d.Country = members[0].config.Country
 	d.Founders = members[0].config.Nodes
 	return d, members, nil
@@ -218,6 +225,7 @@ func (d *clusterDir) agree(members []member) error {
 					said.name, said.first, first.file, said.here, m.file)
 			}
 		}
+
 		if m.config.Policy == "" {
 			continue // it has begun, and needs no first policy
 		}
@@ -235,6 +243,7 @@ func (d *clusterDir) agree(members []member) error {
 				policy, m.config.Policy)
 		}
 	}
+
 	if policy == "" {
 		return cli.Usagef("the setting 'policy' is missing from every %s in %s: in one of these files, "+
 			"set it to the path of the registry's signed first policy", nodeFile, d.Dir)
@@ -279,6 +288,7 @@ func addNodes(a *cli.Session, dir string, more []plannedNode, flags extraFlags) 
 	if err := flags.read(&d); err != nil {
 		return err
 	}
+
 	var plan []plannedNode
 	for _, m := range members {
 		plan = append(plan, m.plannedNode)
@@ -286,6 +296,7 @@ func addNodes(a *cli.Session, dir string, more []plannedNode, flags extraFlags) 
 	if err := checkPlan(append(plan, more...)); err != nil {
 		return err
 	}
+
 	all := map[string]map[string][]byte{}
 	for _, n := range more {
 		if _, err := os.Lstat(filepath.Join(dir, n.Name)); err == nil {
@@ -295,16 +306,19 @@ func addNodes(a *cli.Session, dir string, more []plannedNode, flags extraFlags) 
 			return err
 		}
 	}
+
 	for name, files := range all {
 		if err := writeTree(filepath.Join(dir, name), files); err != nil {
 			return err
 		}
 	}
+
 	_, set := d.extras.settings["tls-cert"]
 	hasCertificate := set || flags.cert[0] != "" || d.extras.files["tls-cert"] != nil
 	if members[0].config.TLSCert != "" && !hasCertificate {
 		a.Say("WARNING: the members use HTTPS, but the new node has no certificate: set tls-cert and tls-key in its node.yaml")
 	}
+
 	// A founder may have left, and its directory with it.
 	asked := max(0, slices.IndexFunc(members, func(m member) bool { return d.founder(m.Name) }))
 	return showPlan(a, d, more, members[asked].file)
@@ -327,6 +341,7 @@ func writeTree(dir string, tree map[string][]byte) (err error) {
 			err = errors.Join(err, os.RemoveAll(tmp))
 		}
 	}()
+
 	for name, content := range tree {
 		path := filepath.Join(tmp, name)
 		if err := files.MakeDir(vfs.Default, filepath.Dir(path)); err != nil {
@@ -340,6 +355,7 @@ func writeTree(dir string, tree map[string][]byte) (err error) {
 			return err
 		}
 	}
+
 	if err := os.Remove(dir); err != nil && !errors.Is(err, fs.ErrNotExist) { // dir may exist if it is empty
 		return err
 	}
@@ -353,6 +369,7 @@ func replaceFile(path string, content []byte, mode fs.FileMode) (err error) {
 		return cli.Usage(err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(tmp)) }()
+
 	written := filepath.Join(tmp, filepath.Base(path))
 	if err := writeNew(written, content, mode); err != nil {
 		return err

@@ -58,6 +58,7 @@ func (e *extraFlags) read(d *clusterDir) (err error) {
 	if (e.cert[0] == "") != (e.cert[1] == "") {
 		return cli.Usagef("--tls-cert is %q and --tls-key is %q: set both or neither", e.cert[0], e.cert[1])
 	}
+
 	x := &d.extras
 	x.cert = e.cert
 	if len(e.zone) > 0 {
@@ -69,6 +70,7 @@ func (e *extraFlags) read(d *clusterDir) (err error) {
 		}
 		x.settings["zone"] = strings.Join(places, ",")
 	}
+
 	if e.root != "" {
 		x.files["zone-root"], err = cli.ReadText(e.root, federation.MaxRole)
 		if err == nil {
@@ -83,6 +85,7 @@ func (e *extraFlags) read(d *clusterDir) (err error) {
 			return cli.Usagef("--witnesses: %w", err)
 		}
 	}
+
 	for _, setting := range e.settings {
 		name, value, ok := strings.Cut(setting, "=")
 		name = strings.TrimLeft(strings.TrimSpace(name), "-")
@@ -110,9 +113,11 @@ func (d *clusterDir) readWitnesses(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if !bytes.Contains(text, []byte(key)) { // at the end, so that errors name the lines of the file
 		text = fmt.Appendf(bytes.TrimRight(text, "\n"), "\nlog %s\n", key)
 	}
+
 	trust, err := proof.ParseTrust(text)
 	if err == nil {
 		err = notary.CheckWitnesses(trust, d.LogHost)
@@ -130,6 +135,7 @@ func (x *extras) inherit(members []member) {
 	if len(members) == 0 {
 		return
 	}
+
 	for _, m := range slices.Backward(members) {
 		c := m.config
 		if len(c.Zone) > 0 {
@@ -139,6 +145,7 @@ func (x *extras) inherit(members []member) {
 			x.take(m, name, path)
 		}
 	}
+
 	first := members[0]
 	shared := !slices.ContainsFunc(members, func(m member) bool { return !sameCertificate(first.config, m.config) })
 	if shared {
@@ -172,6 +179,7 @@ func (x extras) of(n plannedNode, signs bool) (settings map[string]string, files
 	for name, value := range x.settings {
 		settings[name] = strings.ReplaceAll(value, nodeMark, n.Name)
 	}
+
 	copies := maps.Clone(x.files)
 	if x.cert[0] != "" {
 		cert := strings.ReplaceAll(x.cert[0], nodeMark, n.Name)
@@ -188,10 +196,12 @@ func (x extras) of(n plannedNode, signs bool) (settings map[string]string, files
 		delete(settings, "tls-cert") // those of the members
 		delete(settings, "tls-key")
 	}
+
 	if !signs { // only a leader asks the witnesses
 		delete(settings, "witnesses")
 		delete(copies, "witnesses")
 	}
+
 	for name, text := range copies {
 		if _, set := settings[name]; !set {
 			settings[name] = extraFiles[name]

@@ -67,6 +67,7 @@ func newClusterInitCommand(a *cli.Session) *cobra.Command {
   dcann cluster init --dir D --add n4=127.0.0.1:7504,127.0.0.1:7404`,
 		Args: cli.Exactly(),
 	}
+
 	i.flags(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		var err error
@@ -76,6 +77,7 @@ func newClusterInitCommand(a *cli.Session) *cobra.Command {
 		if err := i.check(c.Flags()); err != nil {
 			return err
 		}
+
 		if i.adds() {
 			plan, err := parsePlan(i.add, i.addReplicas)
 			if err != nil {
@@ -83,6 +85,7 @@ func newClusterInitCommand(a *cli.Session) *cobra.Command {
 			}
 			return addNodes(a, i.dir, plan, i.extra)
 		}
+
 		plan, err := parsePlan(i.nodes, i.replicas)
 		if err != nil {
 			return err
@@ -92,6 +95,7 @@ func newClusterInitCommand(a *cli.Session) *cobra.Command {
 		}
 		return i.foundDir(a, c.Flags(), plan)
 	}
+
 	cli.Required(c, "dir")
 	return c
 }
@@ -137,6 +141,7 @@ func (i *clusterInit) foundDir(a *cli.Session, f *pflag.FlagSet, plan []plannedN
 		a.Say("a cluster of %d voters survives the loss of %d, and so does a cluster of only %d: an odd number of voters is better",
 			n, n/2-1, n-1)
 	}
+
 	err := d.found(a, i.country, i.policyFile, func(p *registry.Policy) error {
 		more, _, err := a.Keyring().Rotation(i.parts.accreditation)
 		if err != nil {
@@ -148,12 +153,14 @@ func (i *clusterInit) foundDir(a *cli.Session, f *pflag.FlagSet, plan []plannedN
 	if err != nil {
 		return err
 	}
+
 	if !d.Country.UserAssigned() && !f.Changed("log-host") {
 		// Clients pin the log's name for good, so a real registry must not sign under the default.
 		d.LogHost = ""
 		a.Say("warning: without --log-host, the registry of country %s signs no checkpoints and cannot prove its answers. "+
 			"Give --log-host your host name, such as registry.example, or set checkpoint-key and log-host on all voters later", d.Country)
 	}
+
 	if err := i.extra.read(&d); err != nil {
 		return err
 	}
@@ -268,6 +275,7 @@ func showPlan(a *cli.Session, d clusterDir, plan []plannedNode, asked string) er
 		Country registry.Country `json:"country"`
 		Nodes   []written        `json:"nodes"`
 	}{Dir: d.Dir, Country: d.Country}
+
 	var names []string
 	var starts, joins strings.Builder
 	for _, n := range plan {
@@ -282,6 +290,7 @@ func showPlan(a *cli.Session, d clusterDir, plan []plannedNode, asked string) er
 			fmt.Fprintf(&joins, "  dcann cluster join --config %s %s=%s\n", asked, n.Name, n.Address)
 		}
 	}
+
 	return a.Show(result, func(w io.Writer) {
 		fmt.Fprintf(w, "The nodes of country %s are written to %s: %s.\nStart each, in any order, every time with the same command:\n\n%s",
 			d.Country, d.Dir, strings.Join(names, ", "), &starts)

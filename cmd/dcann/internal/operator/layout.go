@@ -47,6 +47,7 @@ func parsePlannedNode(text string, replica bool) (plannedNode, error) {
 	if !nodeName.MatchString(name) {
 		return plannedNode{}, cli.Usagef("node %q: the name is %q: expected 1 to 63 of a-z, 0-9 and -", text, name)
 	}
+
 	if err := serve.CheckAddress(address); err != nil {
 		return plannedNode{}, cli.Usage(fmt.Errorf("node %s: %w", name, err))
 	}
@@ -70,6 +71,7 @@ func checkPlan(nodes []plannedNode) error {
 			return cli.Usagef("node %s is named twice: give each node its own name", n.Name)
 		}
 		names[n.Name] = true
+
 		for _, address := range []string{n.Address, n.HTTP} {
 			if strings.HasSuffix(address, ":0") {
 				continue // any free port

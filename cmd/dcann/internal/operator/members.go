@@ -40,8 +40,10 @@ all nodes say; another is refused, since these win.`,
   dcann cluster join --config D/n1/node.yaml --replica r1=127.0.0.1:7505`,
 		Args: cli.Exactly("NAME=HOST:PORT"),
 	}
+
 	node.add(c)
 	c.Flags().BoolVar(&replica, "replica", false, "as a read replica: it never votes (its node.yaml says replica: true)")
+
 	c.RunE = func(c *cobra.Command, args []string) error {
 		p, err := serve.ParsePeer(args[0])
 		if err != nil {
@@ -51,6 +53,7 @@ all nodes say; another is refused, since these win.`,
 		if err != nil {
 			return err
 		}
+
 		question := wire.Join{Name: p.Name, Address: p.Address, Replica: replica}
 		op := dial(a, address, long(a, c))
 		told, stop := context.WithCancel(c.Context())
@@ -62,6 +65,7 @@ all nodes say; another is refused, since these win.`,
 		if err != nil {
 			return err
 		}
+
 		as := "a member that votes"
 		if replica {
 			as = "a read replica"
@@ -82,6 +86,7 @@ func (op *admin) tellJoin(ctx context.Context, name string) {
 			return
 		case <-time.After(joinPoll):
 		}
+
 		var o wire.Overview
 		if err := op.json(ctx, http.MethodGet, wire.PathCluster, nil, &o); err != nil {
 			continue
@@ -113,6 +118,7 @@ by itself after --remove-dead-after (dcann serve) if three that vote stay.`,
 			if err != nil {
 				return err
 			}
+
 			op := dial(a, address, a.Timeout)
 			err = op.json(c.Context(), http.MethodPost, wire.PathRemove, wire.Remove{Name: args[0]}, nil)
 			removedByEarlierTry := op.repeated && errors.Is(err, registry.NotFound)
@@ -139,8 +145,10 @@ order does this by itself.`,
   dcann cluster transfer --config D/n1/node.yaml --to n2`,
 		Args: cli.Exactly(),
 	}
+
 	node.add(c)
 	c.Flags().StringVar(&to, "to", "", "name of the member that is to lead (default: any)")
+
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		address, err := node.address(a, c)
 		if err != nil {
@@ -149,10 +157,12 @@ order does this by itself.`,
 		if to == "" && c.Flags().Changed("to") {
 			return cli.Usagef("--to is empty: name a member, or omit --to to allow any member")
 		}
+
 		op := dial(a, address, a.Timeout)
 		if err := op.json(c.Context(), http.MethodPost, wire.PathTransfer, wire.Transfer{To: to}, nil); err != nil {
 			return err
 		}
+
 		var o wire.Overview
 		if to != "" {
 			o.Leader = to

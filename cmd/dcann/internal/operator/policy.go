@@ -61,6 +61,7 @@ func (o *policyFlags) apply(a *cli.Session, p *registry.Policy, f *pflag.FlagSet
 				key)
 		}
 	}
+
 	if f.Changed("service") {
 		keys, _, err := a.Keyring().Rotation(o.service)
 		if err != nil {
@@ -68,6 +69,7 @@ func (o *policyFlags) apply(a *cli.Session, p *registry.Policy, f *pflag.FlagSet
 		}
 		p.Service = keys
 	}
+
 	for name, d := range map[string]time.Duration{"recovery-window": o.window, "clock-skew": o.skew} {
 		if d%time.Second != 0 {
 			return cli.Usagef("--%s is %v: expected whole seconds", name, d)
@@ -79,6 +81,7 @@ func (o *policyFlags) apply(a *cli.Session, p *registry.Policy, f *pflag.FlagSet
 	if f.Changed("clock-skew") {
 		p.MaxClockSkew = int64(o.skew / time.Second)
 	}
+
 	if f.Changed("per-hour") {
 		p.PerHour = o.perHour
 	}
@@ -118,11 +121,13 @@ key away from the nodes: its holder decides which organisations can be trusted.`
   dcann serve --data /var/lib/dcann --policy fr.jwt`,
 		Args: cli.Exactly(),
 	}
+
 	f := c.Flags()
 	f.StringVar(&country, "country", "", "two letters, lower case; for tests a user-assigned one, such as xz")
 	f.StringVar(&keyFile, "key", "", "key file of the accreditation key to sign with")
 	f.StringVar(&out, "out", "", "file to write the signed policy to")
 	parts.add(f)
+
 	c.RunE = func(*cobra.Command, []string) error {
 		key, err := a.Keyring().Key(keyFile)
 		if err != nil {
@@ -132,6 +137,7 @@ key away from the nodes: its holder decides which organisations can be trusted.`
 		if err != nil {
 			return err
 		}
+
 		p := registry.DefaultPolicy(registry.Country(country))
 		p.Accreditation = append([]jws.Multikey{key.Public().Multikey()}, more...)
 		if err := parts.apply(a, &p, f); err != nil {
@@ -156,6 +162,7 @@ place of all accreditation keys: name the keys that stay, too.`,
   dcann policy submit --admin unix:/var/lib/dcann/admin.sock fr-2.jwt`,
 		Args: cli.Exactly(),
 	}
+
 	f := c.Flags()
 	f.StringVar(&keyFile, "key", "", "key file of an accreditation key in force to sign with")
 	successor := f.Bool("successor", false,
@@ -163,6 +170,7 @@ place of all accreditation keys: name the keys that stay, too.`,
 	f.StringVar(&out, "out", "", "file to write the signed policy to")
 	parts.add(f)
 	f.Lookup("accreditation").Usage = "all accreditation keys from now on: key files or Multikeys"
+
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		key, err := a.Keyring().Key(keyFile)
 		if err != nil {
@@ -172,6 +180,7 @@ place of all accreditation keys: name the keys that stay, too.`,
 		if err != nil {
 			return err
 		}
+
 		p := who.Policy
 		mine := key.Public().Multikey()
 		if *successor {
@@ -180,6 +189,7 @@ place of all accreditation keys: name the keys that stay, too.`,
 		} else if !slices.Contains(p.Accreditation, mine) {
 			return cli.Usagef("--key %s is the key %s: expected one of the accreditation keys in force, %v", keyFile, mine, p.Accreditation)
 		}
+
 		p.Version++
 		if f.Changed("accreditation") {
 			if p.Accreditation, _, err = a.Keyring().Rotation(parts.accreditation); err != nil {

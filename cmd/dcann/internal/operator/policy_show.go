@@ -32,6 +32,7 @@ the registry's to say.`,
 			if err != nil {
 				return fmt.Errorf("%s: %w", args[0], err)
 			}
+
 			if !slices.Contains(p.Accreditation, signer) {
 				a.Say("WARNING: the signer %s is not among the accreditation keys that the policy lists. "+
 					"The registry will accept the policy only if that key is listed in the previous version, policy %d",
@@ -60,6 +61,7 @@ func parsePolicy(text []byte) (*registry.Policy, jws.Multikey, error) {
 	if err := jws.DecodeJSON(msg.Payload(), &said); err != nil {
 		return nil, "", err
 	}
+
 	var before *registry.Policy
 	if said.Version > 1 { // assume a previous policy that names the signer
 		before = &registry.Policy{Version: said.Version - 1, Country: said.Country, Accreditation: []jws.Multikey{signer}}
@@ -72,6 +74,7 @@ func writePolicy(w io.Writer, p *registry.Policy, signer jws.Multikey) {
 	line := func(name, format string, args ...any) {
 		_ = cli.PrintLine(w, "%-16s %s", name, fmt.Sprintf(format, args...))
 	}
+
 	line("country", "%s", p.Country)
 	line("version", "%d", p.Version)
 	line("recovery window", "%v", p.Window())

@@ -39,13 +39,16 @@ this node instead. --force does not ask.`,
   dcann cluster join --config D/n2/node.yaml n1=127.0.0.1:7501`,
 		Args: cli.Exactly(),
 	}
+
 	c.Flags().StringVar(&file, "config", "", "file that the node is started with (dcann serve --config)")
 	c.Flags().BoolVar(&force, "force", false, "without asking the others whether they are lost")
+
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		config, err := serve.ConfigOf(a, file)
 		if err != nil {
 			return err
 		}
+
 		done, err := node.Recover(c.Context(), config, force)
 		if errors.Is(err, registry.Conflict) {
 			return fmt.Errorf("%w; add --force to continue anyway", err)
@@ -53,6 +56,7 @@ this node instead. --force does not ask.`,
 		if err != nil {
 			return cli.ConfigError(err)
 		}
+
 		without := "as before"
 		if len(done.Without) > 0 {
 			without = "without " + strings.Join(done.Without, ", ")

@@ -39,10 +39,12 @@ func newClusterRenewCommand(a *cli.Session) *cobra.Command {
 		Example: `  dcann cluster renew --dir D --days 365 n1
   dcann cluster renew --dir D --add-authority`,
 	}
+
 	c.Flags().StringVar(&dir, "dir", "", "directory that dcann cluster init made")
 	c.Flags().IntVar(&days, "days", maxCertificateDays, "days that the certificates are valid, if the authority is for so long")
 	c.Flags().BoolVar(&add, "add-authority", false, "make another authority, which all nodes trust too, and no certificates")
 	c.Flags().BoolVar(&drop, "drop-authorities", false, "let all nodes trust the newest authority alone, and make no certificates")
+
 	c.RunE = func(c *cobra.Command, names []string) error {
 		if add && drop {
 			return cli.Usagef("--add-authority cannot be used with --drop-authorities, " +
@@ -60,6 +62,7 @@ func newClusterRenewCommand(a *cli.Session) *cobra.Command {
 		if days < 1 || days > maxCertificateDays {
 			return cli.Usagef("--days %d: expected 1 to %d", days, maxCertificateDays)
 		}
+
 		dir, err := filepath.Abs(dir)
 		if err != nil {
 			return cli.Usage(err)
@@ -68,6 +71,7 @@ func newClusterRenewCommand(a *cli.Session) *cobra.Command {
 		if err != nil {
 			return err
 		}
+
 		switch {
 		case add:
 			return addAuthority(a, d, members)
@@ -92,10 +96,12 @@ func renew(a *cli.Session, d clusterDir, members []member, names []string, valid
 			return cli.Usagef("%s: there is no such node in %s", name, d.Dir)
 		}
 	}
+
 	until := a.Now().Add(validity)
 	if end := d.authority.Expires(); end.Before(until) {
 		until = end
 	}
+
 	for _, n := range members {
 		if len(names) > 0 && !slices.Contains(names, n.Name) {
 			continue
@@ -127,6 +133,7 @@ func addAuthority(a *cli.Session, d clusterDir, members []member) error {
 	if err != nil {
 		return err
 	}
+
 	if err := d.trust(members, append(cert, d.trusted...)); err != nil {
 		return err
 	}
@@ -157,6 +164,7 @@ func dropAuthorities(a *cli.Session, d clusterDir, members []member) error {
 				"renew it first with dcann cluster renew --dir %s", path, n.Name, d.Dir)
 		}
 	}
+
 	cert, _, err := d.authority.PEM()
 	if err != nil {
 		return err

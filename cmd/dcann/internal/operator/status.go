@@ -126,6 +126,7 @@ func writeFindings(w io.Writer, o wire.Overview) {
 		}
 		_ = cli.PrintLine(w, "survives the loss of any one machine: %s", cli.Visible(answer))
 	}
+
 	warnings := slices.Clone(o.Warnings) // the asked node also warns of its own sicknesses
 	for _, n := range o.Nodes {
 		if n.Lacks.Reason != "" {
@@ -145,6 +146,7 @@ func writeFindings(w io.Writer, o wire.Overview) {
 			_ = cli.PrintLine(w, "%s", cli.Visible(n.ClockDoubt))
 		}
 	}
+
 	if slices.ContainsFunc(o.Sicknesses[o.Leader], holdsUpProofs) {
 		_ = cli.PrintLine(w, "proofs of new writes have stopped or are late, until %s recovers or a healthy node takes over",
 			cli.Visible(o.Leader))

@@ -39,11 +39,13 @@ says what keeps it from rising, and does nothing while a member cannot be heard.
 			if err != nil {
 				return err
 			}
+
 			op := dial(a, address, a.Timeout)
 			o, level, limit, err := op.level(c.Context())
 			if err != nil {
 				return err
 			}
+
 			raised := map[string]any{"level": level, "before": o.Level, "limit": limit}
 			if level == o.Level {
 				return a.Did(raised, "the state has level %d already; %s", o.Level, limit)
@@ -85,6 +87,7 @@ func levelFor(o wire.Overview) (level uint32, limit string, err error) {
 		return 0, "", registry.Errorf(registry.Unavailable, "node %s knows of no leader: start a majority of the voters, "+
 			"so that they can elect one", o.Node)
 	}
+
 	var least, newest uint32
 	var holding, silent []string
 	for _, n := range o.Nodes {
@@ -109,6 +112,7 @@ func levelFor(o wire.Overview) (level uint32, limit string, err error) {
 			"or remove each node that does not come back (dcann cluster remove --config FILE %s)",
 			strings.Join(silent, ", "), o.Level, silent[0])
 	}
+
 	limit = "all members know no higher one"
 	if newest > least {
 		limit = fmt.Sprintf("level %d waits for a newer release on %s", newest, strings.Join(holding, ", "))
