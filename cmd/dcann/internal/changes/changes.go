@@ -77,7 +77,9 @@ func Of(r *wire.Record) Facts {
 	}
 	f["operation"] = fmt.Sprintf("%d (%s)", r.Seq, r.Head)
 	if o := r.Organisation; o != nil {
-		f["standing"], f["epoch"], f["accredited-uses"] = string(o.Status), fmt.Sprint(o.Epoch), usesText(r.AccreditedUses)
+		f["standing"] = string(o.Status)
+		f["epoch"] = fmt.Sprint(o.Epoch)
+		f["accredited-uses"] = usesText(r.AccreditedUses)
 	}
 	f.addContent(r.Record)
 	for _, s := range r.Strands {
@@ -87,8 +89,10 @@ func Of(r *wire.Record) Facts {
 		} else if s.Withheld != "" {
 			f["strand "+s.ID] = "withheld (" + string(s.Withheld) + ")"
 		}
-		f["strand-provider "+s.ID], f["strand-path "+s.ID] = string(s.Provider), s.Path
-		f["strand-classes "+s.ID], f["strand-tags "+s.ID] = strings.Join(s.Class, " "), strings.Join(s.Tags, " ")
+		f["strand-provider "+s.ID] = string(s.Provider)
+		f["strand-path "+s.ID] = s.Path
+		f["strand-classes "+s.ID] = strings.Join(s.Class, " ")
+		f["strand-tags "+s.ID] = strings.Join(s.Tags, " ")
 	}
 	return f.present()
 }
@@ -106,8 +110,12 @@ func (f Facts) addContent(signed []byte) {
 		Endpoints    []registry.Endpoint `json:"endpoints"`
 	}
 	_ = wire.Decode(signed, &c) // a change of an unreadable part shows as an operation
-	f["rotation-keys"], f["roles"] = strings.Join(c.Rotation, " "), strings.Join(c.Roles, " ")
-	f["name"], f["lei"], f["jurisdiction"], f["domain"] = c.Name, c.LEI, c.Jurisdiction, c.Domain
+	f["rotation-keys"] = strings.Join(c.Rotation, " ")
+	f["roles"] = strings.Join(c.Roles, " ")
+	f["name"] = c.Name
+	f["lei"] = c.LEI
+	f["jurisdiction"] = c.Jurisdiction
+	f["domain"] = c.Domain
 	for _, e := range c.Endpoints {
 		f["endpoints"] = strings.TrimSpace(f["endpoints"] + " " + e.URL)
 	}
@@ -149,12 +157,15 @@ func Compare(was, now Facts) (changes []Change, keep Facts) {
 	for _, fact := range slices.Compact(names) {
 		before := was[fact]
 		after := now[fact]
+		hiddenByOutage := after == unknown && before != ""
+		awayForNow := after == "" && mayReturn && fact != "moving-to"
+		goneWithRecord := after == "" && status != string(registry.Active)
 		switch {
-		case after == unknown && before != "", after == "" && mayReturn && fact != "moving-to":
+		case hiddenByOutage, awayForNow:
 			keep[fact] = before
-		case after == unknown: // a new strand: its endpoint is told once it is known
+		case after == unknown: // a new strand: its endpoint is reported once it is known
 			delete(keep, fact)
-		case before == after, before == unknown, status != string(registry.Active) && after == "":
+		case before == after, before == unknown, goneWithRecord: // nothing to report
 		default:
 			what, name, _ := strings.Cut(fact, " ")
 			changes = append(changes, Change{what, name, before, after})

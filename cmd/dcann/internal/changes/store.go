@@ -21,7 +21,10 @@ import (
 type Store struct{ db *bolt.DB }
 
 // The one bucket has the facts of each identifier as JSON, and the version of the format.
-var bucket, versionKey = []byte("dcann-watch"), []byte("v")
+var (
+	bucket     = []byte("dcann-watch")
+	versionKey = []byte("v")
+)
 
 const version = 1
 
@@ -33,7 +36,8 @@ func Open(path string) (*Store, error) {
 	db, err := bolt.Open(path, 0o600, &bolt.Options{Timeout: time.Millisecond})
 	if errors.Is(err, bolterrors.ErrTimeout) {
 		return nil, fmt.Errorf("another dcann is using %s", path)
-	} else if err != nil {
+	}
+	if err != nil {
 		return nil, fmt.Errorf("%s cannot be opened as the state of dcann watch: %w", path, err)
 	}
 	err = db.Update(func(tx *bolt.Tx) error {

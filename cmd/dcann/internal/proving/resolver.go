@@ -71,8 +71,8 @@ func (p *Prover) resolverTrust(ctx context.Context) (resolver.Trust, error) {
 		return nil, err
 	}
 	nodes := strings.Split(s.Registry, ",")
-	if !s.Command.Flags().Changed("registry") && slices.ContainsFunc(file.Logs(),
-		func(l proof.Log) bool { return len(l.URLs) > 0 }) {
+	namesNodes := slices.ContainsFunc(file.Logs(), func(l proof.Log) bool { return len(l.URLs) > 0 })
+	if namesNodes && !s.Command.Flags().Changed("registry") {
 		nodes = nil
 	}
 	trust, err := resolver.Pinned(file.Text, nodes...)
@@ -115,8 +115,8 @@ func (p *Prover) awaitSeal(ctx context.Context, country registry.Country) bool {
 		ctx, cancel := context.WithTimeout(ctx, sealWait+minority*silence.Patience)
 		defer cancel()
 		transport, _ := p.session.Network().Transport()
-		if c, err := client.New(strings.Join(home.Nodes, ","),
-			client.Options{Transport: cmp.Or(home.Transport, transport), Consistency: wire.Linearizable}); err == nil {
+		options := client.Options{Transport: cmp.Or(home.Transport, transport), Consistency: wire.Linearizable}
+		if c, err := client.New(strings.Join(home.Nodes, ","), options); err == nil {
 			defer c.Close()
 			_, _ = c.SubjectBundle(ctx, merkle.Key{}, true) // the resolver reports what is wrong with a node
 		}
@@ -160,7 +160,7 @@ func (p *Prover) resolveIn(ctx context.Context, batch *resolver.Batch, id regist
 		e.Detail += ". There is no wallet directory for the evidence, which is: " + strings.TrimSpace(string(e.Lie.Evidence.Line()))
 	case e.Kind == resolver.Absent && !current:
 		e.Kind = resolver.Stale
-		e.Detail = e.Detail + "; but the registry is late in publishing, so try again"
+		e.Detail += "; but the registry is late in publishing, so try again"
 	case e.Kind == resolver.CacheFailed:
 		return nil, registry.Errorf(registry.Unavailable, "%s (the cache is in %s)", e.Detail, p.dir)
 	}

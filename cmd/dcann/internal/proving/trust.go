@@ -71,8 +71,10 @@ func zoneTrust(ctx context.Context, s *cli.Session, b *proof.Bundle) (wallet.Tru
 	t := wallet.Trusted{Trust: signers, Text: z.TrustFile(z.Find(b.Country())), From: "the root zone"}
 	named := map[registry.Country]bool{b.Country(): true}
 	for _, closing := range b.Record.Closings {
-		if donor := z.Find((&proof.Bundle{Log: closing.Log}).Country()); donor != nil && !named[donor.Code] {
-			named[donor.Code], t.Text = true, append(t.Text, donor.EverLines()...)
+		donor := z.Find((&proof.Bundle{Log: closing.Log}).Country())
+		if donor != nil && !named[donor.Code] {
+			named[donor.Code] = true
+			t.Text = append(t.Text, donor.EverLines()...)
 		}
 	}
 	return t, nil

@@ -92,7 +92,9 @@ func (v *ProvedView) addSubject(s *proof.Subject) {
 
 func (v *ProvedView) addRecord(id registry.ID, a *proof.Answer) {
 	s := a.Record(id)
-	v.About, v.Status, v.Standing = string(id), string(s.Status()), s.Standing()
+	v.About = string(id)
+	v.Status = string(s.Status())
+	v.Standing = s.Standing()
 	switch s.Status() {
 	case "":
 		v.Status = "absent"

@@ -44,7 +44,8 @@ It is the health check for a container, whose image has neither a shell nor curl
 func runHealth(ctx context.Context, opts *healthOptions) error {
 	s := opts.session
 	u, err := url.Parse(strings.TrimSpace(opts.url))
-	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+	isHTTP := err == nil && (u.Scheme == "http" || u.Scheme == "https")
+	if !isHTTP || u.Host == "" {
 		return cli.Usagef("expected the URL of a server, such as http://127.0.0.1:7400")
 	}
 	said, err := awaitHealth(ctx, s, u)

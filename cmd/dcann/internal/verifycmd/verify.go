@@ -102,16 +102,20 @@ func verifyFile(s *cli.Session, file string, earlier []verified, atSeal bool) (v
 		older := slices.DeleteFunc(slices.Clone(earlier), func(e verified) bool { return e.Time.After(sealed) })
 		answer, err = proof.Verify(b, trust.Trust, knownFrom(older), now)
 	}
-	if err != nil && now.Sub(sealed) > proof.MaxAge {
-		err = fmt.Errorf("%w (--at seal checks an old proof bundle as of the time when it was signed)", err)
+	if err != nil {
+		if now.Sub(sealed) > proof.MaxAge {
+			err = fmt.Errorf("%w (--at seal checks an old proof bundle as of the time when it was signed)", err)
+		}
+		return verified{}, err
 	}
+
 	v := verified{answer, b}
 	for _, e := range earlier {
-		if err == nil {
-			err = checkAgreement(e, v)
+		if err := checkAgreement(e, v); err != nil {
+			return verified{}, err
 		}
 	}
-	return v, err
+	return v, nil
 }
 
 // verified is a bundle with what it proves.
@@ -122,7 +126,11 @@ type verified struct {
 
 // whole returns the bundle's record if the bundle has its whole history, and "" otherwise.
 func (v verified) whole() registry.ID {
-	if r := v.bundle.Record; r != nil && r.From == 0 && (len(r.Entries) > 0 || v.Record(r.ID).History() == nil) {
+	r := v.bundle.Record
+	if r == nil || r.From != 0 {
+		return ""
+	}
+	if len(r.Entries) > 0 || v.Record(r.ID).History() == nil {
 		return r.ID
 	}
 	return ""

@@ -35,13 +35,16 @@ func (w *watching) round(ctx context.Context) error {
 			}
 			return nil
 		}
-		if err := w.resolve.All(ctx, some, note); ctx.Err() != nil {
+		err := w.resolve.All(ctx, some, note)
+		if ctx.Err() != nil {
 			return ctx.Err()
-		} else if err != nil { // the refusal of a whole request says nothing of a record
-			kind := string(registry.Unavailable)
-			missing[kind], example[kind] = missing[kind]+len(some)-asked, err.Error()
 		}
-		err := w.store.Update(seen, func(i int, isFirst bool, changed []changes.Change) error {
+		if err != nil { // the refusal of a whole request says nothing of a record
+			kind := string(registry.Unavailable)
+			missing[kind] += len(some) - asked
+			example[kind] = err.Error()
+		}
+		err = w.store.Update(seen, func(i int, isFirst bool, changed []changes.Change) error {
 			if isFirst {
 				status := seen[i].Facts.Status()
 				if r := answers[i].Shown; r != nil {

@@ -37,7 +37,8 @@ func (n Node) endpoint() string {
 	}
 	if cert := readCertificate(n.TLSCert); cert != nil {
 		hosts := slices.Concat([]string{host, peer}, cert.DNSNames)
-		if i := slices.IndexFunc(hosts, func(h string) bool { return !strings.Contains(h, "*") && cert.VerifyHostname(h) == nil }); i >= 0 {
+		certified := func(h string) bool { return !strings.Contains(h, "*") && cert.VerifyHostname(h) == nil }
+		if i := slices.IndexFunc(hosts, certified); i >= 0 {
 			host = hosts[i]
 		}
 	}
@@ -90,6 +91,7 @@ func tryEndpoint(ctx context.Context, s *cli.Session, entry federation.Country, 
 			return fmt.Errorf("the endpoint uses HTTPS: expected https://%s", rest)
 		}
 	}
+	unlisted := func(k jws.Multikey) bool { return !slices.Contains(who.AccreditationKeys, string(k)) }
 	switch {
 	case err != nil:
 		return fmt.Errorf("no registry answers at this endpoint: %w", err)
@@ -98,8 +100,7 @@ func tryEndpoint(ctx context.Context, s *cli.Session, entry federation.Country, 
 	case who.CheckpointKey != "" && who.CheckpointKey != entry.Logs[0].Key:
 		return fmt.Errorf("the endpoint differs from the country's entry: its log has the key %.200q, and the entry has %q",
 			who.CheckpointKey, entry.Logs[0].Key)
-	case slices.ContainsFunc(entry.Accreditation, func(k jws.Multikey) bool { return !slices.Contains(who.AccreditationKeys, string(k)) }) &&
-		entry.Logs[0].Successor == "":
+	case slices.ContainsFunc(entry.Accreditation, unlisted) && entry.Logs[0].Successor == "":
 		return fmt.Errorf("the endpoint differs from the country's entry: "+
 			"the endpoint's policy has the accreditation keys %.400q, but the entry has %s",
 			who.AccreditationKeys, entry.Accreditation)

@@ -1,7 +1,6 @@
 package zone
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -49,7 +48,8 @@ key of the new log.`,
 	successor := f.String("successor", "", "your accreditation `key`, if you take the country over: a key file or a Multikey")
 	offline := f.Bool("offline", false, "do not try the endpoints")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if entry.Cosigner.Key, entry.Cosigner.URL, _ = strings.Cut(*cosigner, "@"); *cosigner != "" && entry.Cosigner.URL == "" {
+		entry.Cosigner.Key, entry.Cosigner.URL, _ = strings.Cut(*cosigner, "@")
+		if *cosigner != "" && entry.Cosigner.URL == "" {
 			return cli.Usagef("--cosigner %q: expected KEY@URL", *cosigner)
 		}
 		voter, err := readCluster(&entry, *dir, read)
@@ -103,22 +103,31 @@ func readCluster(entry *federation.Country, dir string, read ReadNode) (voter No
 func addKeys(ctx context.Context, s *cli.Session, entry *federation.Country, voter Node, successor string) error {
 	var log federation.Log
 	var epoch uint64
-	if successor == "" && voter.Policy == "" {
+	switch {
+	case successor == "" && voter.Policy == "":
 		return cli.Usagef("the configuration of node %s lacks the setting 'policy': "+
 			"if you are taking over the country from another operator, add --successor",
 			voter.Name)
-	} else if successor == "" {
+
+	case successor == "":
+		var policy *registry.Policy
 		text, err := cli.ReadStatement(voter.Policy)
-		policy, wrong := registry.ParsePolicy(text, nil)
-		if err = cmp.Or(err, wrong); err != nil {
+		if err == nil {
+			policy, err = registry.ParsePolicy(text, nil)
+		}
+		if err != nil {
 			return fmt.Errorf("the setting 'policy' of node %s: %w", voter.Name, err)
 		}
 		entry.Code = policy.Country
 		entry.Accreditation = policy.Accreditation
-	} else {
+
+	default:
+		key, _, err := s.Keyring().PublicKey(successor)
+		if err != nil {
+			return err
+		}
 		who, err := s.Network().Describe(ctx)
-		key, _, wrong := s.Keyring().PublicKey(successor)
-		if err = cmp.Or(wrong, err); err != nil {
+		if err != nil {
 			return err
 		}
 		if who.Incarnation == nil || len(who.FormerCheckpoints) == 0 {

@@ -146,7 +146,7 @@ func (c *changes) changeBoard(p *board.Proposal, base *federation.Zone) (err err
 	if !c.renew && !slices.ContainsFunc([]string{"member", "remove-member", "threshold", "online-key"}, c.flags.Changed) {
 		return nil
 	}
-	p.Board = (&board.Board{Members: map[string]jws.Multikey{}})
+	p.Board = &board.Board{Members: map[string]jws.Multikey{}}
 	if base != nil {
 		p.Board = board.Of(base)
 	}

@@ -200,9 +200,11 @@ the countries in it need.`,
 		}
 		defer f.Close()
 		code := registry.Country(args[0])
-		if _, err := f.Registry(c.Context(), code); f.Zone().Find(code) == nil {
+		_, err = f.Registry(c.Context(), code)
+		if f.Zone().Find(code) == nil {
 			return registry.Errorf(registry.NotFound, "the root zone has no country %.8q", code)
-		} else if err != nil { // evidence against a suspended country must still be checked
+		}
+		if err != nil { // evidence against a suspended country must still be checked
 			s.Say("WARNING: %v", err)
 		}
 		text := string(f.Zone().TrustFile(f.Zone().Find(code)))

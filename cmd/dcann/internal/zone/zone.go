@@ -136,7 +136,8 @@ func sign(s *cli.Session, p *board.Proposal, base *federation.Zone, keyName, pat
 	note := key.File + ".signed"
 	last, _ := os.ReadFile(note)
 	_, _ = fmt.Sscan(string(last), &version, &digest) // a new key has no note
-	if p.Version < version || p.Version == version && p.Digest(base) != digest && !instead {
+	conflicts := p.Version == version && p.Digest(base) != digest
+	if p.Version < version || (conflicts && !instead) {
 		return registry.Errorf(registry.Conflict, "the file %s says that you have signed another proposal, for version %d, "+
 			"and this proposal is for version %d. Get the newest files of the zone; or, "+
 			"if the other proposal was abandoned and will never be published, add --instead", note, version, p.Version)
