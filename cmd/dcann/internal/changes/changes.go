@@ -71,6 +71,7 @@ func Of(r *wire.Record) Facts {
 	if r.Status != registry.Active {
 		return f.present()
 	}
+
 	if r.Proof != nil {
 		country, _ := proof.SplitOrigin(r.Proof.Origin)
 		f["country"] = string(country)
@@ -82,6 +83,7 @@ func Of(r *wire.Record) Facts {
 		f["accredited-uses"] = usesText(r.AccreditedUses)
 	}
 	f.addContent(r.Record)
+
 	for _, s := range r.Strands {
 		f["strand "+s.ID] = strings.Join(s.Endpoint, " ")
 		if s.Withheld == registry.CountryUnreachable {
@@ -110,6 +112,7 @@ func (f Facts) addContent(signed []byte) {
 		Endpoints    []registry.Endpoint `json:"endpoints"`
 	}
 	_ = wire.Decode(signed, &c) // a change of an unreadable part shows as an operation
+
 	f["rotation-keys"] = strings.Join(c.Rotation, " ")
 	f["roles"] = strings.Join(c.Roles, " ")
 	f["name"] = c.Name
@@ -119,6 +122,7 @@ func (f Facts) addContent(signed []byte) {
 	for _, e := range c.Endpoints {
 		f["endpoints"] = strings.TrimSpace(f["endpoints"] + " " + e.URL)
 	}
+
 	for _, k := range c.Keys {
 		f["key "+k.ID] = fmt.Sprintf("%s %s", k.Key, k.Use)
 		if k.Retired != nil {
@@ -150,8 +154,10 @@ func Compare(was, now Facts) (changes []Change, keep Facts) {
 	if was == nil {
 		return nil, keep
 	}
+
 	status := now.Status()
 	mayReturn := status == string(registry.Moved) || status == string(registry.CountrySuspended) || status == untrusted
+
 	names := slices.AppendSeq(slices.Collect(maps.Keys(was)), maps.Keys(now))
 	slices.Sort(names)
 	for _, fact := range slices.Compact(names) {
@@ -171,6 +177,7 @@ func Compare(was, now Facts) (changes []Change, keep Facts) {
 			changes = append(changes, Change{what, name, before, after})
 		}
 	}
+
 	if len(changes) > 1 { // the others say what the operation did
 		changes = slices.DeleteFunc(changes, func(c Change) bool { return c.What == "operation" })
 	}

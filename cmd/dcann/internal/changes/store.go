@@ -40,6 +40,7 @@ func Open(path string) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s cannot be opened as the state of dcann watch: %w", path, err)
 	}
+
 	err = db.Update(func(tx *bolt.Tx) error {
 		if b := tx.Bucket(bucket); b != nil {
 			stored, _ := strconv.Atoi(string(b.Get(versionKey)))
@@ -78,6 +79,7 @@ func (s *Store) Update(answers []Seen, tell func(i int, first bool, changes []Ch
 		return err
 	}
 	defer func() { _ = tx.Rollback() }() // it fails only after Commit
+
 	b := tx.Bucket(bucket)
 	written := false
 	for i, seen := range answers {
@@ -87,12 +89,14 @@ func (s *Store) Update(answers []Seen, tell func(i int, first bool, changes []Ch
 				"changes made before the next lookup will not be reported",
 				s.db.Path())
 		}
+
 		changes, keep := Compare(was, seen.Facts)
 		if was == nil || changes != nil {
 			if err := tell(i, was == nil, changes); err != nil {
 				return err
 			}
 		}
+
 		if maps.Equal(was, keep) {
 			continue
 		}
@@ -105,6 +109,7 @@ func (s *Store) Update(answers []Seen, tell func(i int, first bool, changes []Ch
 		}
 		written = true
 	}
+
 	if !written {
 		return nil
 	}

@@ -69,6 +69,7 @@ func usage(c *cobra.Command) string {
 			sections = append(sections, heading+":\n"+strings.TrimRight(body, " \n"))
 		}
 	}
+
 	forms := "  " + c.UseLine()
 	if c.HasAvailableSubCommands() {
 		forms += "\n  " + c.CommandPath() + " [command]"
@@ -78,9 +79,11 @@ func usage(c *cobra.Command) string {
 		add("Aliases", "  "+c.NameAndAliases())
 	}
 	add("Examples", c.Example)
+
 	for _, g := range Groups(c) {
 		add(g.Heading, g.rows())
 	}
+
 	add("Flags", c.LocalFlags().FlagUsages())
 	add("Global Flags", GlobalFlags(c).FlagUsages())
 	if c.HasAvailableSubCommands() {

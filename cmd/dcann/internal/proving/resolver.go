@@ -63,6 +63,7 @@ func (p *Prover) resolverTrust(ctx context.Context) (resolver.Trust, error) {
 	if err != nil && !errors.Is(err, cli.ErrNoTrust) {
 		return nil, err
 	}
+
 	if zone, err := s.Zone.Follow(ctx, s); !errors.Is(err, cli.ErrNoZone) {
 		p.Follower = zone
 		return resolver.Demanding(zone, cmp.Or(file.Trust, new(proof.Trust))), err
@@ -70,6 +71,7 @@ func (p *Prover) resolverTrust(ctx context.Context) (resolver.Trust, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	nodes := strings.Split(s.Registry, ",")
 	namesNodes := slices.ContainsFunc(file.Logs(), func(l proof.Log) bool { return len(l.URLs) > 0 })
 	if namesNodes && !s.Command.Flags().Changed("registry") {
@@ -92,6 +94,7 @@ func NewWithBackoff(ctx context.Context, s *cli.Session, backoff bool) (p *Prove
 	if p.trust, err = p.resolverTrust(ctx); err != nil {
 		return nil, err
 	}
+
 	o := resolver.Options{Refresh: -1, Backoff: backoff, Timeout: s.Timeout, Now: s.Now}
 	if o.Transport, err = s.Network().Transport(); err != nil {
 		return nil, err
@@ -114,6 +117,7 @@ func (p *Prover) awaitSeal(ctx context.Context, country registry.Country) bool {
 		minority := time.Duration(len(home.Nodes) / 2) // so many nodes may be silent
 		ctx, cancel := context.WithTimeout(ctx, sealWait+minority*silence.Patience)
 		defer cancel()
+
 		transport, _ := p.session.Network().Transport()
 		options := client.Options{Transport: cmp.Or(home.Transport, transport), Consistency: wire.Linearizable}
 		if c, err := client.New(strings.Join(home.Nodes, ","), options); err == nil {
@@ -143,6 +147,7 @@ func (p *Prover) resolveIn(ctx context.Context, batch *resolver.Batch, id regist
 	if failed {
 		r = e.Result
 	}
+
 	if r != nil {
 		p.saying.Lock()
 		defer p.saying.Unlock()
@@ -150,6 +155,7 @@ func (p *Prover) resolveIn(ctx context.Context, batch *resolver.Batch, id regist
 			p.session.Say("WARNING: a node gave an invalid answer, so another node was asked: %v", refusal)
 		}
 	}
+
 	switch {
 	case !failed || e.Kind == resolver.Gone:
 		return r, nil
@@ -177,6 +183,7 @@ func (p *Prover) Show(ctx context.Context, arg string, document bool) error {
 	if err != nil {
 		return err
 	}
+
 	if document {
 		p.session.Say("proved: %s", strings.Join(proofLines(r), "; "))
 		return cli.WriteJSON(p.session.Stdout, jsontext.Value(api.Resolution(r)))
@@ -199,6 +206,7 @@ func (p *Prover) Each(keepGoing bool) lists.Resolver {
 	if keepGoing {
 		retry = p.session.Retry
 	}
+
 	one := func(ctx context.Context, batch *resolver.Batch, it lists.Item) (lists.Answer, error) {
 		r, err := p.resolveIn(ctx, batch, it.ID, retry)
 		switch {
@@ -211,6 +219,7 @@ func (p *Prover) Each(keepGoing bool) lists.Resolver {
 		shown.Proof = &r.Proof
 		return lists.Answer{ID: it.Text, Status: http.StatusOK, Record: r, Shown: &shown}, nil
 	}
+
 	return func(ctx context.Context, items []lists.Item, report func(lists.Answer) error) error {
 		dids := make([]string, len(items))
 		for i, it := range items {

@@ -22,6 +22,7 @@ func Trust(s *cli.Session, id registry.ID) (wallet.Trusted, error) {
 	if s.Wallet == "" {
 		return wallet.Trusted{}, cli.ErrNoTrust
 	}
+
 	t, err := ReadTrust(s.Wallet.TrustFile())
 	if errors.Is(err, fs.ErrNotExist) && id != "" {
 		_, pinned := s.Wallet.ProofFiles(id)
@@ -68,6 +69,7 @@ func zoneTrust(ctx context.Context, s *cli.Session, b *proof.Bundle) (wallet.Tru
 	if err != nil {
 		return wallet.Trusted{}, err
 	}
+
 	t := wallet.Trusted{Trust: signers, Text: z.TrustFile(z.Find(b.Country())), From: "the root zone"}
 	named := map[registry.Country]bool{b.Country(): true}
 	for _, closing := range b.Record.Closings {

@@ -45,6 +45,7 @@ type provedStrand struct {
 func ViewOfProof(b *proof.Bundle, a *proof.Answer) ProvedView {
 	v := ProvedView{About: a.Origin, Origin: a.Origin, Size: a.Size, AsOf: wire.Time(registry.MillisOf(a.Time)), Quorum: a.Quorum}
 	v.AddProved("the log %s signed this, as of %s, when it had %d entries", v.Origin, v.AsOf, v.Size)
+
 	switch {
 	case b.Record != nil:
 		v.addRecord(b.Record.ID, a)
@@ -53,6 +54,7 @@ func ViewOfProof(b *proof.Bundle, a *proof.Answer) ProvedView {
 	default:
 		v.AddNotProved("anything about a record: the bundle has none")
 	}
+
 	if a.Quorum == "none" {
 		v.AddNotProved("that others are shown the same log, or that its map is right: the trust file demands no witness")
 	} else {
@@ -79,6 +81,7 @@ func (v *ProvedView) addSubject(s *proof.Subject) {
 		v.AddProved("no entry of the log is about this subject")
 		return
 	}
+
 	v.AddProved("the log has %s about this subject, whose standing is %d",
 		Counted(int(s.Opening.Count), "entry", "entries"), s.Opening.Standing)
 	switch merkle.Type(s.Opening.Standing) {
@@ -109,6 +112,7 @@ func (v *ProvedView) addRecord(id registry.ID, a *proof.Answer) {
 		v.AddNotProved("who signed the erasure: the operations are gone")
 		return
 	}
+
 	l := s.History().Lineage()
 	operations := s.History().Operations()
 	v.Head = l.Head
@@ -122,6 +126,7 @@ func (v *ProvedView) addRecord(id registry.ID, a *proof.Answer) {
 	if final, ok := l.FinalAt(s.History().Window()); ok && !final.Time().Before(a.Time) {
 		v.AddNotProved("that this is final: a stronger key can undo a change until %s", wire.Time(final))
 	}
+
 	shown := operations[l.RecordSeq].Operation
 	strands := a.Strands
 	if a.Version != nil {
@@ -134,6 +139,7 @@ func (v *ProvedView) addRecord(id registry.ID, a *proof.Answer) {
 			v.AddProved("that version was undone")
 		}
 	}
+
 	v.Record = shown.RecordJSON()
 	v.addStrands(strands)
 	if l.Kind == registry.Passport && l.Status == registry.Active {

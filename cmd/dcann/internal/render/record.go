@@ -21,6 +21,7 @@ func FormatUse(u registry.Purpose) string {
 	if u.Max == nil {
 		return text
 	}
+
 	if u.Max.Life != 0 {
 		text += ",life=" + u.Max.Life.String()
 	}
@@ -63,6 +64,7 @@ func ShowRecord(ctx context.Context, s *cli.Session, arg string) error {
 	if err != nil {
 		return err
 	}
+
 	c, err := s.Network().Client()
 	if err != nil {
 		return err
@@ -81,6 +83,7 @@ func WriteRecord(w io.Writer, r wire.Record) {
 	line := func(name, format string, args ...any) {
 		_ = cli.PrintLine(w, "  %-10s %s", name, fmt.Sprintf(format, args...))
 	}
+
 	line("kind", "%s, %s", r.Kind, Status(r))
 	if r.To != "" {
 		line("moving", "to country %s", r.To)
@@ -91,11 +94,13 @@ func WriteRecord(w io.Writer, r wire.Record) {
 	if r.Head == "" { // a proof of erasure says no more
 		return
 	}
+
 	line("head", "%s (operation %d)", r.Head, r.Seq)
 	line("created", "%s, updated %s", r.Created, r.Updated)
 	if r.FinalAt != 0 {
 		line("recovery", "a stronger rotation key can undo changes until %s", r.FinalAt)
 	}
+
 	s := Shown(r)
 	if o := r.Organisation; o != nil {
 		line("status", "%s, epoch %d%s", Status(r), o.Epoch, After(", ", o.Reason))
@@ -112,6 +117,7 @@ func WriteRecord(w io.Writer, r wire.Record) {
 		}
 		line(cli.First(i, "uses"), "%s (%s)", FormatUse(u), standing)
 	}
+
 	for i, k := range s.Rotation {
 		line(cli.First(i, "rotation"), "%d %s", i+1, k)
 	}
@@ -122,6 +128,7 @@ func WriteRecord(w io.Writer, r wire.Record) {
 		}
 		line(cli.First(i, "keys"), "%s %s (%s%s)", k.ID, k.Key, Uses(k.Use), retired)
 	}
+
 	if r.Kind == registry.Passport && r.Record != nil {
 		line("strands", "%d disclosed (the record has %d digests, with hidden strands and padding)", len(r.Strands), len(s.Strands))
 	}

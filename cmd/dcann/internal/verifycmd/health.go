@@ -48,6 +48,7 @@ func runHealth(ctx context.Context, opts *healthOptions) error {
 	if !isHTTP || u.Host == "" {
 		return cli.Usagef("expected the URL of a server, such as http://127.0.0.1:7400")
 	}
+
 	said, err := awaitHealth(ctx, s, u)
 	if err != nil {
 		return err
@@ -67,6 +68,7 @@ func awaitHealth(ctx context.Context, s *cli.Session, u *url.URL) (string, error
 	}
 	client := &http.Client{Transport: transport, Timeout: s.Timeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+
 	for end := time.Now().Add(s.Retry); ; {
 		said, err := askServer(ctx, client, *u)
 		if err == nil {
@@ -109,6 +111,7 @@ func askHealth(ctx context.Context, client *http.Client, u *url.URL) (string, er
 		return "", err
 	}
 	defer answer.Body.Close()
+
 	if answer.StatusCode == http.StatusUnauthorized {
 		return "", fmt.Errorf("%s %w", u.Redacted(), errWantsToken)
 	}

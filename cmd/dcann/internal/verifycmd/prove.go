@@ -49,6 +49,7 @@ func runProve(ctx context.Context, opts *proveOptions) error {
 			return cli.Usagef("--version: %w", err)
 		}
 	}
+
 	reg, err := s.Network().ClientThatReads(wire.Linearizable)
 	if err != nil {
 		return err

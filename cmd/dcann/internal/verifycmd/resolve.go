@@ -41,6 +41,7 @@ func (r *resolveFlags) prover(ctx context.Context, s *cli.Session, backoff bool)
 	if r.unverified {
 		return nil, cli.ErrNoTrust
 	}
+
 	p, err := proving.NewWithBackoff(ctx, s, backoff)
 	if err == nil {
 		p.Hint = hint
@@ -150,6 +151,7 @@ func resolveDocument(ctx context.Context, s *cli.Session, did string) error {
 	if err != nil {
 		return err
 	}
+
 	defer c.Close()
 	result, err := c.ResolveDID(ctx, did)
 	if result.Document == nil {

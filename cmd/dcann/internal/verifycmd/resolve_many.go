@@ -74,6 +74,7 @@ func recordCells(r *wire.Record, verified bool) []string {
 	status := render.Status(*r)
 	content := render.Shown(*r)
 	asOf := ""
+
 	var endpoints, withheld, keys, details []string
 	for _, s := range r.Strands {
 		for _, url := range s.Endpoint {
@@ -86,11 +87,13 @@ func recordCells(r *wire.Record, verified bool) []string {
 	for _, e := range content.Endpoints {
 		endpoints = append(endpoints, e.URL)
 	}
+
 	for _, k := range content.Keys {
 		if k.Has(registry.UseGrant) && k.Retired == nil {
 			keys = append(keys, k.ID+"="+string(k.Key))
 		}
 	}
+
 	if r.Organisation != nil && r.Status == registry.Active {
 		details = append(details, "organisation "+content.Name)
 	}
@@ -103,6 +106,7 @@ func recordCells(r *wire.Record, verified bool) []string {
 	if verified {
 		asOf = r.Proof.AsOf.String()
 	}
+
 	return []string{status, strings.Join(endpoints, " "), strings.Join(withheld, " "), strings.Join(keys, " "), asOf,
 		strings.Join(details, ", ")}
 }

@@ -61,6 +61,7 @@ func logKey(ctx context.Context, s *cli.Session, keyArg, origin string) (string,
 	if (keyArg == "") != (origin == "") {
 		return "", cli.Usagef("dcann trust needs both --key and --origin, or neither")
 	}
+
 	if keyArg != "" {
 		text, _, err := s.Keyring().PublicKey(keyArg)
 		if err != nil {
@@ -73,6 +74,7 @@ func logKey(ctx context.Context, s *cli.Session, keyArg, origin string) (string,
 		key, err := notary.VerifierKey(origin, public)
 		return key, cli.ConfigError(err)
 	}
+
 	c, err := s.Network().Client()
 	if err != nil {
 		return "", err

@@ -61,6 +61,7 @@ func runVerify(opts *verifyOptions) error {
 	case opts.at != "now" && opts.at != "seal":
 		return cli.Usagef("--at %q: expected now or seal (the time at which the proof was signed)", opts.at)
 	}
+
 	var earlier []verified
 	var all []render.ProvedView
 	for _, file := range opts.files {
@@ -71,6 +72,7 @@ func runVerify(opts *verifyOptions) error {
 		earlier = append(earlier, v)
 		all = append(all, render.ViewOfProof(v.bundle, v.Answer))
 	}
+
 	return s.Show(all, func(w io.Writer) {
 		for _, v := range all {
 			v.Write(w)
@@ -84,6 +86,7 @@ func verifyFile(s *cli.Session, file string, earlier []verified, atSeal bool) (v
 	if err != nil {
 		return verified{}, err
 	}
+
 	var id registry.ID
 	if b.Record != nil {
 		id, _ = registry.ParseID(string(b.Record.ID))
@@ -92,6 +95,7 @@ func verifyFile(s *cli.Session, file string, earlier []verified, atSeal bool) (v
 	if err != nil {
 		return verified{}, err
 	}
+
 	sealed := b.Seal.Time.Time()
 	now := s.Now()
 	if atSeal && sealed.Before(now) {

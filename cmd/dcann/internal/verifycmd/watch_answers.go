@@ -54,10 +54,12 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 	if w.items, err = watched(s, opts.args, opts.Flags); err != nil {
 		return err
 	}
+
 	var background sync.WaitGroup
 	defer background.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	p, err := opts.prover(ctx, s, true)
 	switch {
 	case err == nil:
@@ -79,6 +81,7 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 		defer node.Close()
 		w.resolve = believing(node)
 	}
+
 	if err := w.openStore(opts); err != nil {
 		return cli.Usagef("%w: name another file with --state", err)
 	}
@@ -101,6 +104,7 @@ func (w *watching) rounds(ctx context.Context, opts *watchOptions, p *proving.Pr
 		case opts.untilNow:
 			return w.failure()
 		}
+
 		pause := max(time.Since(began), shortestRest)
 		if opts.every > 0 {
 			pause = opts.every - time.Since(began)
@@ -122,6 +126,7 @@ func watched(s *cli.Session, args []string, flags lists.Flags) (items []lists.It
 		return nil, err
 	}
 	defer l.Close()
+
 	const warnings = 10
 	seen := map[registry.ID]bool{}
 	wrong := 0
@@ -161,6 +166,7 @@ func (w *watching) openStore(opts *watchOptions) (err error) {
 	if path == "" && w.session.Wallet == "" {
 		return errors.New("there is no wallet directory in which to save the last lookup results")
 	}
+
 	if path == "" {
 		name := sha256.New()
 		fmt.Fprintln(name, opts.unverified)
@@ -173,6 +179,7 @@ func (w *watching) openStore(opts *watchOptions) (err error) {
 		}
 		path = filepath.Join(string(w.session.Wallet), "watch", fmt.Sprintf("%.8x.db", name.Sum(nil)))
 	}
+
 	if w.store, err = changes.Open(path); err == nil {
 		w.session.Say("watching %s; the last answers are in %s", render.Counted(len(w.items), "identifier", "identifiers"), path)
 	}

@@ -24,6 +24,7 @@ func watchJournal(ctx context.Context, opts *watchOptions) error {
 	if err != nil {
 		return cli.Usagef("--after %v", err)
 	}
+
 	reg, err := s.Network().Client()
 	if err != nil {
 		return err
@@ -33,6 +34,7 @@ func watchJournal(ctx context.Context, opts *watchOptions) error {
 		s.Say("watching only the record's own entries in one registry: add --answers to also watch vaults, " +
 			"providers and other countries")
 	}
+
 	follow := client.Follow{
 		After: from, Live: !opts.untilNow, Seals: opts.seals,
 		Disconnected: func(err error) { s.Say("connection lost, trying again: %v", err) },

@@ -19,6 +19,7 @@ func (w *watching) round(ctx context.Context) error {
 	first := map[string]int{}
 	missing := map[string]int{}
 	example := map[string]string{}
+
 	for some := range slices.Chunk(w.items, lists.BatchItems) {
 		var answers []lists.Answer
 		var seen []changes.Seen
@@ -44,6 +45,7 @@ func (w *watching) round(ctx context.Context) error {
 			missing[kind] += len(some) - asked
 			example[kind] = err.Error()
 		}
+
 		err = w.store.Update(seen, func(i int, isFirst bool, changed []changes.Change) error {
 			if isFirst {
 				status := seen[i].Facts.Status()
@@ -59,6 +61,7 @@ func (w *watching) round(ctx context.Context) error {
 			return cli.ConfigError(err)
 		}
 	}
+
 	if _, total, text := lists.Tally(first); total > 0 {
 		w.session.Say("first answers: %s", text)
 	}

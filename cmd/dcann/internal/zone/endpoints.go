@@ -32,6 +32,7 @@ func (n Node) endpoint() string {
 	if host == "" || net.ParseIP(host).IsUnspecified() {
 		host = cmp.Or(peer, host)
 	}
+
 	if n.TLSCert == "" {
 		return "http://" + net.JoinHostPort(host, port)
 	}
@@ -64,12 +65,14 @@ func tryEndpoints(ctx context.Context, s *cli.Session, entry federation.Country)
 	if _, err := s.Network().TLS(); err != nil {
 		return err
 	}
+
 	errs := make([]error, len(entry.Endpoints))
 	var work sync.WaitGroup
 	for i, url := range entry.Endpoints {
 		work.Go(func() { errs[i] = tryEndpoint(ctx, s, entry, url) })
 	}
 	work.Wait()
+
 	for i, url := range entry.Endpoints {
 		if errs[i] != nil {
 			s.Say("WARNING: %s: %v", url, errs[i])
@@ -91,6 +94,7 @@ func tryEndpoint(ctx context.Context, s *cli.Session, entry federation.Country, 
 			return fmt.Errorf("the endpoint uses HTTPS: expected https://%s", rest)
 		}
 	}
+
 	unlisted := func(k jws.Multikey) bool { return !slices.Contains(who.AccreditationKeys, string(k)) }
 	switch {
 	case err != nil:

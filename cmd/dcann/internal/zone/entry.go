@@ -38,6 +38,7 @@ key of the new log.`,
       --endpoint https://registry.example > fr.json`,
 		Args: cli.Exactly(),
 	}
+
 	f := c.Flags()
 	dir := f.String("cluster", "", "the directory of dcann cluster init")
 	f.StringVar(&entry.Operator, "operator", "", "who runs the registry")
@@ -47,11 +48,13 @@ key of the new log.`,
 		"the witness that the country runs for the others: `KEY@URL`, with the output of dcann witness key")
 	successor := f.String("successor", "", "your accreditation `key`, if you take the country over: a key file or a Multikey")
 	offline := f.Bool("offline", false, "do not try the endpoints")
+
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		entry.Cosigner.Key, entry.Cosigner.URL, _ = strings.Cut(*cosigner, "@")
 		if *cosigner != "" && entry.Cosigner.URL == "" {
 			return cli.Usagef("--cosigner %q: expected KEY@URL", *cosigner)
 		}
+
 		voter, err := readCluster(&entry, *dir, read)
 		if err != nil {
 			return cli.Usagef("--cluster %s: %w", *dir, err)
@@ -59,6 +62,7 @@ key of the new log.`,
 		if err := addKeys(c.Context(), s, &entry, voter, *successor); err != nil {
 			return cli.ConfigError(err)
 		}
+
 		if !*offline {
 			if err := tryEndpoints(c.Context(), s, entry); err != nil {
 				return err
@@ -92,6 +96,7 @@ func readCluster(entry *federation.Country, dir string, read ReadNode) (voter No
 			entry.Endpoints = append(entry.Endpoints, url)
 		}
 	}
+
 	if voter.CheckpointKey == "" {
 		return voter, errors.New("no node in the directory has a checkpoint key")
 	}
@@ -139,6 +144,7 @@ func addKeys(ctx context.Context, s *cli.Session, entry *federation.Country, vot
 		log.Successor = key
 		epoch = who.Incarnation.Number
 	}
+
 	signer, err := s.Keyring().Key(voter.CheckpointKey)
 	if err == nil {
 		log.Key, err = notary.VerifierKey(proof.Origin(voter.LogHost, entry.Code, epoch), signer.Public())

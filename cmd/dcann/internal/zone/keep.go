@@ -63,6 +63,7 @@ older backup, it signs nothing, and says so. With --http it serves the zone at /
 		Example: `  dcann zone keep --dir /srv/zone --data /var/lib/dcann-zone --key online.pem --http :7480
   dcann zone keep --config /etc/dcann/keeper.yaml`,
 	})
+
 	unit := c.Flags().Bool("systemd-unit", false, "print a unit that runs this command, and end")
 	run := c.RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -83,12 +84,14 @@ func printUnit(s *cli.Session, c *cobra.Command) (err error) {
 				"and use dcann zone keep systemd-unit --config FILE", name)
 		}
 	}
+
 	dir := value("dir")
 	data := value("data")
 	address := value("http")
 	if dir == "" || data == "" || value("key") == "" {
 		return cli.Usagef("--systemd-unit needs --dir, --data and --key: see dcann zone keep --help")
 	}
+
 	s.PassphraseFile = value("passphrase-file")
 	key, err := s.Keyring().Key(value("key"))
 	for _, path := range []*string{&dir, &data, &key.File} {
@@ -99,6 +102,7 @@ func printUnit(s *cli.Session, c *cobra.Command) (err error) {
 	if err != nil {
 		return err
 	}
+
 	return process.Unit{Name: "dcann-zone", Description: Keeper.Title,
 		Arguments: process.CommandQuote("zone", "keep", "--dir", dir, "--data", data, "--key", key.File, "--http="+address),
 		Needs: process.Needs{Data: data, Writes: []string{dir}, Reads: []string{key.File},
@@ -124,6 +128,7 @@ func (k *keeper) Check(s *server.Settings) (err error) {
 			return err
 		}
 	}
+
 	if strings.HasPrefix(filepath.Join(s.Service.Data, followedDir)+"/", k.dir+"/") {
 		return cli.Usagef("--data %s is inside --dir: choose a separate directory, "+
 			"so that restoring --dir from a backup does not also roll back --data",
@@ -155,12 +160,14 @@ func (k *keeper) Open(ctx context.Context, env *server.Env) (_ *server.Parts, er
 	if k.memory, err = federation.NewFollower(federation.Config{Root: k.root, Dir: copied, Now: k.now}); err != nil {
 		return nil, err
 	}
+
 	switch err := k.sign(ctx, env.Log); {
 	case k.once:
 		return &server.Parts{Run: func(context.Context) error { return err }}, nil
 	case errors.Is(err, registry.Forbidden), errors.Is(err, fs.ErrPermission):
 		return nil, err
 	}
+
 	env.Metrics.MustRegister(zonewatch.Metrics(k.memory))
 	look := func() {
 		if k.due(ctx) && ctx.Err() == nil {

@@ -101,6 +101,7 @@ refuse all countries until their nodes have taken it up.
   dcann zone propose --dir zone --out p.json --member ben=z6Mk…      Ben has lost his key`,
 		Args: cli.Exactly(),
 	}
+
 	f := c.Flags()
 	change.add(f)
 	f.StringVar(&dir, "dir", "", "the zone's directory")
@@ -108,6 +109,7 @@ refuse all countries until their nodes have taken it up.
 	f.StringArrayVar(&change.removed, "remove-member", nil, "`name` of a member who leaves the board")
 	f.StringArrayVar(&change.dropped, "remove-auditor", nil, "`name` in the key of an auditor")
 	f.BoolVar(&change.renew, "renew", false, "sign the root for another year, too")
+
 	c.RunE = func(*cobra.Command, []string) error {
 		base, err := board.Published(federation.Dir(dir), nil)
 		if err != nil {
@@ -125,6 +127,7 @@ func (c *changes) propose(base *federation.Zone) error {
 	if err := cmp.Or(c.changeBoard(p, base), c.changeAuditors(&p.Countries), c.changeCountries(p)); err != nil {
 		return cli.Usage(err)
 	}
+
 	if err := p.Check(base, c.Now()); err != nil {
 		p.Countries.Test = true
 		if base == nil && p.Check(base, c.Now()) == nil {
@@ -132,6 +135,7 @@ func (c *changes) propose(base *federation.Zone) error {
 		}
 		return cli.Usagef("%w: see dcann zone propose --help", err)
 	}
+
 	text, err := p.JSON()
 	if err == nil {
 		err = files.Create(c.out, text, 0o644)
@@ -150,6 +154,7 @@ func (c *changes) changeBoard(p *board.Proposal, base *federation.Zone) (err err
 	if base != nil {
 		p.Board = board.Of(base)
 	}
+
 	for _, name := range c.removed {
 		if p.Board.Members[name] == "" {
 			return fmt.Errorf("--remove-member %q: expected one of %s", name, slices.Sorted(maps.Keys(p.Board.Members)))
@@ -162,6 +167,7 @@ func (c *changes) changeBoard(p *board.Proposal, base *federation.Zone) (err err
 			return fmt.Errorf("--member %q: expected NAME=KEY: %w", member, err)
 		}
 	}
+
 	if c.flags.Changed("threshold") {
 		p.Board.Threshold = c.threshold
 	}
@@ -177,6 +183,7 @@ func (c *changes) changeAuditors(cs *federation.Countries) error {
 		cs.Auditors = slices.DeleteFunc(cs.Auditors, func(a federation.Cosigner) bool { return a.Name() == name })
 		return len(cs.Auditors) < before
 	}
+
 	for _, name := range c.dropped {
 		if !drop(name) {
 			return fmt.Errorf("--remove-auditor %q: the zone has no auditor with this name", name)
@@ -188,6 +195,7 @@ func (c *changes) changeAuditors(cs *federation.Countries) error {
 		drop(a.Name())
 		cs.Auditors = append(cs.Auditors, a)
 	}
+
 	if c.flags.Changed("need-witnesses") {
 		cs.Quorum.Witnesses = c.quorum.Witnesses
 	}
@@ -212,6 +220,7 @@ func (c *changes) changeCountries(p *board.Proposal) error {
 		}
 		p.SetCountry(country, c.why)
 	}
+
 	for _, text := range c.statuses {
 		code, status, _ := strings.Cut(strings.ToLower(input.Token(text)), "=")
 		c.why.Status = federation.Status(status)

@@ -47,6 +47,7 @@ func (st status) show(s *cli.Session) error {
 		line := func(name, format string, args ...any) {
 			_ = cli.PrintLine(w, "%-10s %s", name, fmt.Sprintf(format, args...))
 		}
+
 		for _, r := range st.Roles {
 			line(r.Name, "version %d, %s left, until %s",
 				r.Version, federation.Countdown(max(0, r.Expires.Sub(s.Now()))), r.Expires.Format(time.RFC3339))
@@ -54,6 +55,7 @@ func (st status) show(s *cli.Session) error {
 		line("board", "%d of %s", st.Board.Threshold, strings.Join(slices.Sorted(maps.Keys(st.Board.Members)), ", "))
 		line("quorum", "other countries: %d; auditors: %d of %d",
 			st.Zone.Quorum.Witnesses, st.Zone.Quorum.Auditors, len(st.Zone.Auditors))
+
 		for _, c := range st.Zone.Countries {
 			line(string(c.Code), "%s: %s", c.Operator, c.Status)
 			if f, ok := st.Inspected[c.Code]; ok {
@@ -63,6 +65,7 @@ func (st status) show(s *cli.Session) error {
 				}
 			}
 		}
+
 		for _, warning := range st.Warnings {
 			line("WARNING", "%s", warning)
 		}
@@ -83,6 +86,7 @@ The exit code is 1 if a registry's answer was wrong, 3 if one was missing or sta
 		Example: `  dcann zone status --zone https://zone.example --zone-root 1.root.json`,
 		Args:    cli.Exactly(),
 	}
+
 	flags.Add(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		f, err := flags.Follow(c.Context(), s)
@@ -90,6 +94,7 @@ The exit code is 1 if a registry's answer was wrong, 3 if one was missing or sta
 			return err
 		}
 		defer f.Close()
+
 		st := statusOf(f.Zone(), s.Now())
 		st.Inspected = inspect(c.Context(), s, f)
 		return cmp.Or(st.show(s), st.failure())
@@ -104,6 +109,7 @@ func inspect(ctx context.Context, s *cli.Session, zone *federation.Follower) map
 	turns := make(chan struct{}, 16)
 	var mu sync.Mutex
 	var work sync.WaitGroup
+
 	for _, c := range zone.Zone().Countries.Countries {
 		if !c.Serves() {
 			continue
@@ -122,6 +128,7 @@ func inspect(ctx context.Context, s *cli.Session, zone *federation.Follower) map
 					f.Evidence = s.ResolverDir().Path(resolver.Evidence, resolver.EvidenceKey(e.Lie.Origin, e.Lie.Evidence.Claim))
 				}
 			}
+
 			<-turns
 			mu.Lock()
 			defer mu.Unlock()
@@ -154,15 +161,18 @@ place of --zone. It asks no registry and remembers nothing, so it cannot see a r
 		Example: `  dcann zone verify --zone /srv/zone --zone-root 1.root.json`,
 		Args:    cli.Exactly(),
 	}
+
 	flags.Add(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		config, err := flags.Config(s)
 		if err != nil {
 			return err
 		}
+
 		transport, _ := s.Network().Transport() // Config has read the same settings
 		ctx, cancel := context.WithTimeout(c.Context(), cmp.Or(s.Timeout, time.Minute))
 		defer cancel()
+
 		var all []*federation.Zone
 		for _, place := range config.Sources {
 			z, err := federation.Verify(ctx, config.Root, federation.SourceAt(place, transport), s.Now())
@@ -192,6 +202,7 @@ the countries in it need.`,
 		Example: `  dcann zone trust --zone https://zone.example --zone-root 1.root.json fr > trust.txt`,
 		Args:    cli.Exactly("COUNTRY"),
 	}
+
 	flags.Add(c.Flags())
 	c.RunE = func(c *cobra.Command, args []string) error {
 		f, err := flags.Follow(c.Context(), s)
@@ -199,6 +210,7 @@ the countries in it need.`,
 			return err
 		}
 		defer f.Close()
+
 		code := registry.Country(args[0])
 		_, err = f.Registry(c.Context(), code)
 		if f.Zone().Find(code) == nil {
@@ -207,6 +219,7 @@ the countries in it need.`,
 		if err != nil { // evidence against a suspended country must still be checked
 			s.Say("WARNING: %v", err)
 		}
+
 		text := string(f.Zone().TrustFile(f.Zone().Find(code)))
 		return s.Show(map[string]string{"trust": text}, func(w io.Writer) { fmt.Fprint(w, text) })
 	}

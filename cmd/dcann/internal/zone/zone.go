@@ -46,6 +46,7 @@ makes it on a machine without a network, and keeps it there.`,
 		Example: `  dcann zone key --out anna.pem`,
 		Args:    cli.Exactly(),
 	}
+
 	c.Flags().StringVar(&out, "out", "", "file for the private key; it must not exist")
 	c.RunE = func(*cobra.Command, []string) error {
 		key, err := jws.GenerateKey(jws.Ed25519)
@@ -55,6 +56,7 @@ makes it on a machine without a network, and keeps it there.`,
 		if err != nil {
 			return cli.Usage(err)
 		}
+
 		public := key.Public().Multikey()
 		return s.Show(map[string]jws.Multikey{"key": public}, func(w io.Writer) { fmt.Fprintln(w, public) })
 	}
@@ -79,14 +81,17 @@ so KEY.signed notes the version that you signed last.`,
   dcann zone sign --dir /stick/zone --zone-root 1.root.json --key anna.pem /stick/proposal.json`,
 		Args: cli.Exactly("PROPOSAL"),
 	}
+
 	c.Flags().StringVar(&dir, "dir", "", "a copy of the zone as it is published now")
 	c.Flags().StringVar(&root, "zone-root", "", "your own copy of a root of the zone")
 	c.Flags().StringVar(&key, "key", "", "your key; without it, nothing is signed")
 	c.Flags().BoolVar(&instead, "instead", false, "the proposal that you signed last was given up: sign this one for the same version")
+
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		beside := flock.New(filepath.Dir(args[0]), flock.SetFlag(os.O_RDONLY))
 		defer beside.Close()
 		_ = beside.Lock() // or one of two signers at a time is lost
+
 		p, err := readProposal(args[0])
 		if err != nil {
 			return err
@@ -97,6 +102,7 @@ so KEY.signed notes the version that you signed last.`,
 				return err
 			}
 		}
+
 		if err := p.Check(base, s.Now()); err != nil {
 			return err
 		}
@@ -130,6 +136,7 @@ func sign(s *cli.Session, p *board.Proposal, base *federation.Zone, keyName, pat
 	if err := p.Sign(base, key, s.Now()); err != nil {
 		return err
 	}
+
 	// Two signed proposals of one version are a split zone.
 	var version int64
 	var digest string
@@ -145,6 +152,7 @@ func sign(s *cli.Session, p *board.Proposal, base *federation.Zone, keyName, pat
 	if err := files.Replace(note, fmt.Appendln(nil, p.Version, p.Digest(base)), 0o600); err != nil {
 		s.Say("WARNING: cannot save the note that you have signed version %d, so keep your own record of it: %v", p.Version, err)
 	}
+
 	text, err := p.JSON()
 	if err != nil {
 		return err
@@ -163,8 +171,10 @@ it again. If the proposal has a new online key, give that one, and restart dcann
 		Example: `  dcann zone publish --dir /srv/zone --key online.pem proposal.json`,
 		Args:    cobra.ArbitraryArgs,
 	}
+
 	c.Flags().StringVar(&dir, "dir", "", "the zone's directory")
 	c.Flags().StringVar(&key, "key", "", "the online key")
+
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		p, err := readCopies(args)
 		if err != nil {
@@ -174,6 +184,7 @@ it again. If the proposal has a new online key, give that one, and restart dcann
 		if err != nil {
 			return err
 		}
+
 		if err := board.Publish(federation.Dir(dir), p, online, s.Now()); err != nil {
 			return cli.ConfigError(err)
 		}
@@ -189,6 +200,7 @@ func readCopies(paths []string) (p *board.Proposal, err error) {
 	if len(paths) == 0 {
 		return nil, cli.Usagef("dcann zone publish expects the file of a proposal")
 	}
+
 	all := map[jws.Multikey]board.Signatures{}
 	for _, path := range slices.Backward(paths) {
 		if p, err = readProposal(path); err != nil {
