@@ -75,8 +75,7 @@ Nothing leaves this machine; without --data nothing stays.`,
 			return cli.Usagef("--once and --full cannot be used with --no-story")
 		}
 		app = strings.TrimSuffix(strings.TrimSpace(app), "/")
-		u, err := url.Parse(app)
-		if err != nil || u.Scheme != "http" || !limit.NamesLoopback(u.Host) || strings.ContainsAny(app, "?#") {
+		if !isLocalApp(app) {
 			return cli.Usagef("--app %q: expected an address on this machine, such as %s", app, defaultApp)
 		}
 		temporary := data == ""
@@ -98,6 +97,15 @@ Nothing leaves this machine; without --data nothing stays.`,
 	}
 	c.AddCommand(newLoginCommand(s))
 	return c
+}
+
+// isLocalApp reports whether app is a plain HTTP address on this machine, without a query or a fragment.
+func isLocalApp(app string) bool {
+	u, err := url.Parse(app)
+	if err != nil || u.Scheme != "http" {
+		return false
+	}
+	return limit.NamesLoopback(u.Host) && !strings.ContainsAny(app, "?#")
 }
 
 // demo is one demonstration.

@@ -55,7 +55,10 @@ const maxAnswer = 1 << 20
 
 // newStory begins a story in a new directory under data, where earlier stories may have theirs.
 func newStory(session *cli.Session, nodes *fleet, data string) (*story, error) {
-	s := &story{out: session.Stdout, fleet: nodes, country: node.DefaultDevCountry, now: session.Now, keys: map[string]jws.PrivateKey{}, http: http.Client{Timeout: 10 * time.Second}}
+	s := &story{
+		out: session.Stdout, fleet: nodes, country: node.DefaultDevCountry, now: session.Now,
+		keys: map[string]jws.PrivateKey{}, http: http.Client{Timeout: 10 * time.Second},
+	}
 	accreditation, err := session.Keyring().Key(filepath.Join(nodes.dir, node.AccreditationFile))
 	if err != nil {
 		return nil, err
@@ -118,8 +121,9 @@ func (s *story) record(ctx context.Context, id registry.ID, pick ...string) (wir
 
 // get sends a GET request and decodes the answer into v.
 func (s *story) get(ctx context.Context, path, accept string, want int, v any, pick ...string) error {
-	if separator := "?"; s.index != "" { // the answering node must have seen the story's own writes
-		if strings.Contains(path, separator) {
+	if s.index != "" { // the answering node must have seen the story's own writes
+		separator := "?"
+		if strings.Contains(path, "?") {
 			separator = "&"
 		}
 		path += separator + wire.ParamMinIndex + "=" + s.index

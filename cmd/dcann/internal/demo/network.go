@@ -2,7 +2,6 @@ package demo
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -45,7 +44,13 @@ func (s *story) quietly(ctx context.Context, commands ...[]string) error {
 // zone.
 func (s *story) found(ctx context.Context) ([]string, error) {
 	free, err := freeAddresses(2)
-	if err = cmp.Or(err, os.RemoveAll(s.inNetwork("")), os.Mkdir(s.inNetwork(""), 0o700)); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := os.RemoveAll(s.inNetwork("")); err != nil {
+		return nil, err
+	}
+	if err := os.Mkdir(s.inNetwork(""), 0o700); err != nil {
 		return nil, err
 	}
 	commands := [][]string{
@@ -69,8 +74,7 @@ func (s *story) decide(ctx context.Context, reason string, propose ...string) er
 	sign := []string{"zone", "sign", file}
 	if propose[0] != "init" {
 		propose = append(propose, zone...)
-		sign = slices.Concat(sign, zone,
-			[]string{"--zone-root", s.inNetwork("zone/1.root.json")})
+		sign = slices.Concat(sign, zone, []string{"--zone-root", s.inNetwork("zone/1.root.json")})
 	}
 	commands := [][]string{slices.Concat([]string{"zone"}, propose,
 		[]string{"--reason", reason, "--decision", filepath.Base(file), "--out", file})}
@@ -101,7 +105,10 @@ func (s *story) boardAdmits(ctx context.Context) (err error) {
 		var entry bytes.Buffer
 		args := append([]string{"zone", "entry", "--operator", "Registry " + code, "--contact", "ops@example.org",
 			"--cluster"}, cluster...)
-		if err := cmp.Or(s.fleet.dcann(ctx, &entry, args...), s.save(code+".json", entry.Bytes())); err != nil {
+		if err := s.fleet.dcann(ctx, &entry, args...); err != nil {
+			return err
+		}
+		if err := s.save(code+".json", entry.Bytes()); err != nil {
 			return err
 		}
 		propose = append(propose, "--country", filepath.Join(s.dir, code+".json"))
@@ -185,7 +192,11 @@ func (s *story) strandCrossesBorder(ctx context.Context) error {
 		return err
 	}
 	id, err := s.inSecond(ctx, "passport", "create", "--rotation", s.keyFile("bob"))
+	if err != nil {
+		return err
+	}
 	s.bob = registry.ID(strings.TrimSpace(id))
+
 	var shown string
 	for _, args := range [][]string{
 		{"strand", "add", "--key", s.keyFile("bob"), "--id", "purchases", "--provider", string(s.provider), "--path", "s/b0b",
@@ -193,12 +204,11 @@ func (s *story) strandCrossesBorder(ctx context.Context) error {
 		{"strand", "accept", "--key", s.keyFile("vault-sign"), "--id", "purchases"},
 		{"resolve"},
 	} {
-		if err == nil {
-			shown, err = s.inSecond(ctx, append(args, string(s.bob))...)
+		if shown, err = s.inSecond(ctx, append(args, string(s.bob))...); err != nil {
+			return err
 		}
 	}
-	if err = cmp.Or(err, s.expect(strings.Contains(shown, string(registry.ProviderForeign)),
-		"the node to show no endpoint")); err != nil {
+	if err := s.expect(strings.Contains(shown, string(registry.ProviderForeign)), "the node to show no endpoint"); err != nil {
 		return err
 	}
 	s.tell("A node answers only for its own country. The resolver proves both records, and has the endpoint.")
@@ -221,25 +231,40 @@ func (s *story) countryIsSuspended(ctx context.Context) error {
 	return s.resolved(ctx, wire.ProblemBase+string(registry.Suspended), "type", "detail")
 }
 
+// awaitZone waits until all nodes of both countries serve the newest zone.
+func (s *story) awaitZone(ctx context.Context) error {
+	newest, err := os.ReadFile(s.inNetwork("zone/" + federation.TimestampFile))
+	if err != nil {
+		return err
+	}
+
+	timestamp := request{method: http.MethodGet, path: wire.PathZone + federation.TimestampFile, header: "Accept", media: "*/*"}
+	for _, n := range append(slices.Clip(s.fleet.nodes), s.second) {
+		follows := func() bool {
+			_, err := s.try(ctx, n.url, timestamp)
+			return err == nil && bytes.Equal(s.last, newest)
+		}
+		if err := s.until(ctx, n.name+" to follow the zone", follows); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func (s *story) passportMoves(ctx context.Context) error {
 	s.tell("The node comes back, and the board admits xy again. But Bob has had enough, and moves to xz.\n" +
 		"His transfer can be undone for two seconds here; in a real country, for 72 hours.")
-	if err := cmp.Or(s.decide(ctx, "it answers again", "propose", "--status", abroad+"=active"),
-		start(ctx, s.second)); err != nil {
+	if err := s.decide(ctx, "it answers again", "propose", "--status", abroad+"=active"); err != nil {
 		return err
 	}
-	newest, err := os.ReadFile(s.inNetwork("zone/" + federation.TimestampFile))
-	for _, n := range append(slices.Clip(s.fleet.nodes), s.second) {
-		err = cmp.Or(err, s.until(ctx, n.name+" to follow the zone", func() bool {
-			_, err := s.try(ctx, n.url, request{method: http.MethodGet, path: wire.PathZone + federation.TimestampFile,
-				header: "Accept", media: "*/*"})
-			return err == nil && bytes.Equal(s.last, newest)
-		}))
+	if err := start(ctx, s.second); err != nil {
+		return err
 	}
-	if err == nil {
-		_, err = s.inSecond(ctx, "passport", "move", "--key", s.keyFile("bob"), "--to", string(s.country), string(s.bob))
+	if err := s.awaitZone(ctx); err != nil {
+		return err
 	}
-	if err != nil {
+
+	if _, err := s.inSecond(ctx, "passport", "move", "--key", s.keyFile("bob"), "--to", string(s.country), string(s.bob)); err != nil {
 		return err
 	}
 	s.tell("His identifier is the same, and his strand is still accepted. The log of xz proves it now.")

@@ -15,7 +15,7 @@ import (
 // play plays the scenes of the story in order. Each scene signs what it needs, sends it over HTTP, and checks
 // over HTTP that the registry shows the claimed result.
 func (s *story) play(ctx context.Context) error {
-	for _, scene := range []struct {
+	scenes := []struct {
 		title string
 		play  func(context.Context) error
 	}{
@@ -39,7 +39,9 @@ func (s *story) play(ctx context.Context) error {
 		{"a country is cut off", s.countryIsCutOff},
 		{"the country is suspended", s.countryIsSuspended},
 		{"a passport moves to another country", s.passportMoves},
-	} {
+	}
+
+	for _, scene := range scenes {
 		s.begin(scene.title)
 		if err := scene.play(ctx); err != nil {
 			return err
