@@ -27,16 +27,19 @@ func (s *story) alteredStoreIsCaught(ctx context.Context) error {
 	if err := n.alter(ctx, newVaultURL, forgedURL); err != nil {
 		return err
 	}
+
 	believed, _ := s.run(ctx, "resolve", "--retry", "1m", "--registry", n.url, string(s.provider))
 	s.tell("With the trust file, the same command verifies the answer, and refuses it.")
 	verified, refusal := s.run(ctx, "resolve", "--retry", "1m", "--registry", n.url, "--trust", filepath.Join(s.dir, "trust.txt"),
 		string(s.provider))
+
 	s.tell("The operator repairs the store.")
 	mending, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience) // also if the story is interrupted
 	defer cancel()
 	if err := n.alter(mending, forgedURL, newVaultURL); err != nil {
 		return err
 	}
+
 	caught := errors.Is(refusal, registry.Unverifiable) && !strings.Contains(verified, forgedURL)
 	return s.expect(strings.Contains(believed, forgedURL) && caught, "the thief's address from the node, and a refusal of its proof")
 }
@@ -44,6 +47,7 @@ func (s *story) alteredStoreIsCaught(ctx context.Context) error {
 // alter stops the node, replaces a text in all rows of its state, and starts it again.
 func (n *process) alter(ctx context.Context, old, forged string) error {
 	n.signal(syscall.SIGTERM, patience)
+
 	config, err := serve.ReadConfig(n.config)
 	if err != nil {
 		return err
@@ -60,6 +64,7 @@ func (n *process) alter(ctx context.Context, old, forged string) error {
 	if err := errors.Join(replaceAll(db, []byte(old), []byte(forged)), db.Flush(), db.Close()); err != nil {
 		return err
 	}
+
 	if err := n.start(); err != nil {
 		return err
 	}

@@ -64,12 +64,14 @@ Nothing leaves this machine; without --data nothing stays.`,
   dcann demo --once && echo it works`,
 		Args: cli.Exactly(),
 	}
+
 	c.Flags().BoolVar(&once, "once", false, "end after the story; the exit code says whether it went well")
 	c.Flags().BoolVar(&full, "full", false, "tell the long story: failures, theft, proofs, federation, offers, links, comparison")
 	c.Flags().BoolVar(&noStory, "no-story", false, "only start the registries, the vaults, the shop and the wallet")
 	c.Flags().StringVar(&data, "data", "", "directory to keep the registry and the keys in (default: a temporary one)")
 	c.Flags().StringVar(&http, "http", "", "address of the first node (default "+node.DefaultHTTP+", or a free port)")
 	c.Flags().StringVar(&app, "app", defaultApp, "`URL` of your own web application, which may use /callback and /webhook below it")
+
 	c.RunE = func(c *cobra.Command, _ []string) (err error) {
 		if noStory && (once || full) {
 			return cli.Usagef("--once and --full cannot be used with --no-story")
@@ -78,6 +80,7 @@ Nothing leaves this machine; without --data nothing stays.`,
 		if !isLocalApp(app) {
 			return cli.Usagef("--app %q: expected an address on this machine, such as %s", app, defaultApp)
 		}
+
 		temporary := data == ""
 		if temporary {
 			if data, err = os.MkdirTemp("", "dcann-demo-"); err != nil {
@@ -88,6 +91,7 @@ Nothing leaves this machine; without --data nothing stays.`,
 		if data, err = filepath.Abs(data); err != nil {
 			return cli.Usage(err)
 		}
+
 		// Neither signal ends a node, so this process must stop the nodes. SIGPIPE comes when the reader of a
 		// pipe has ended, such as head.
 		ctx, stop := signal.NotifyContext(c.Context(), syscall.SIGHUP, syscall.SIGPIPE)
@@ -127,6 +131,7 @@ func (d *demo) run(ctx context.Context, http string) error {
 			"or one from an earlier dcann demo",
 			d.data)
 	}
+
 	if http == "" {
 		http = freeOr(node.DefaultHTTP)
 	}
@@ -166,6 +171,7 @@ func (d *demo) runFull(ctx context.Context, http string) error {
 	if err != nil {
 		return err
 	}
+
 	nodes, err := d.openFleet(ctx, http)
 	if err != nil {
 		return err
@@ -174,6 +180,7 @@ func (d *demo) runFull(ctx context.Context, http string) error {
 	if err := start(ctx, nodes.nodes...); err != nil {
 		return err
 	}
+
 	s, err := newStory(d.Session, nodes, d.data)
 	if err != nil {
 		return err
@@ -181,6 +188,7 @@ func (d *demo) runFull(ctx context.Context, http string) error {
 	if err := d.tellStory(ctx, s); err != nil {
 		return err
 	}
+
 	fmt.Fprint(d.Stdout, "\nThe last steps need vaults that run, and a shop. They start now, in a network of their own.\n\n")
 	stop, err := uses.open(ctx, "127.0.0.1:0", 1)
 	if err != nil {
@@ -190,6 +198,7 @@ func (d *demo) runFull(ctx context.Context, http string) error {
 	if err := uses.playUses(ctx, s.number+1); err != nil {
 		return err
 	}
+
 	if d.once {
 		d.sayEnded()
 		return nil
@@ -216,6 +225,7 @@ func (d *demo) tellStory(ctx context.Context, s *story) error {
 	if d.temporary {
 		until = ",\nuntil it ends"
 	}
+
 	fmt.Fprintf(d.Stdout, "A registry of country %s runs on three nodes, each a process of its own:\n", s.country)
 	for _, n := range s.fleet.nodes {
 		fmt.Fprintf(d.Stdout, "  %s at %s\n", n.name, n.url)

@@ -16,12 +16,14 @@ func (s *story) providerMoves(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	s.tell(fmt.Sprintf("The registry has three nodes, and %s is the leader. Its process is killed.\nAt that moment Vault One changes its endpoint.", leader.name))
 	fmt.Fprintf(s.out, "\n   $ kill -KILL %d\n", leader.cmd.Process.Pid)
 	s.killed = leader
 	if err := leader.kill(); err != nil {
 		return err
 	}
+
 	begun := time.Now()
 	moved := *s.vault
 	moved.Endpoints = []registry.Endpoint{{Protocol: registry.ProtocolHTTP, URL: newVaultURL}}
@@ -31,6 +33,7 @@ func (s *story) providerMoves(ctx context.Context) error {
 		return err
 	}
 	gap := time.Since(begun).Round(time.Millisecond)
+
 	next, err := s.fleet.leader(ctx)
 	if err != nil {
 		return err
@@ -44,6 +47,7 @@ func (s *story) nodeComesBack(ctx context.Context) error {
 	n := s.killed
 	s.tell(fmt.Sprintf("Node %s is restarted with the same command, and catches up with the leader.\nThen the states of all three are compared.", n.name))
 	fmt.Fprintf(s.out, "\n   $ dcann serve --config %s\n", n.config)
+
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	if err := n.start(); err != nil {
@@ -52,6 +56,7 @@ func (s *story) nodeComesBack(ctx context.Context) error {
 	if err := n.wait(ctx); err != nil {
 		return err
 	}
+
 	fmt.Fprintf(s.out, "   $ dcann cluster check --config %s\n", n.config)
 	var report wire.CheckReport
 	if err := s.fleet.ask(ctx, n, patience, &report, "cluster", "check"); err != nil {
@@ -63,6 +68,7 @@ func (s *story) nodeComesBack(ctx context.Context) error {
 	if !report.Equal {
 		return fmt.Errorf("the demo's nodes should all have the same state, but their states differ: %+v", report)
 	}
+
 	for i := range s.fleet.nodes {
 		if s.fleet.nodes[i] == n {
 			s.asked = i

@@ -50,6 +50,7 @@ func (d *demo) openFleet(ctx context.Context, http string) (*fleet, error) {
 			return nil, err
 		}
 	}
+
 	configs, err := filepath.Glob(filepath.Join(c.dir, "*", nodeFile))
 	if err != nil {
 		return nil, err
@@ -58,6 +59,7 @@ func (d *demo) openFleet(ctx context.Context, http string) (*fleet, error) {
 		return nil, cli.Usagef("--data: %s holds no node's data: expected a new directory, or one from an earlier dcann demo",
 			c.dir)
 	}
+
 	env := d.childEnv()
 	for i, config := range configs {
 		dir := filepath.Dir(config)
@@ -126,6 +128,7 @@ func start(ctx context.Context, nodes ...*process) error {
 			return err
 		}
 	}
+
 	for _, n := range nodes {
 		if err := n.wait(ctx); err != nil {
 			return err
@@ -159,6 +162,7 @@ func (c *fleet) watch(ctx context.Context) error {
 			}
 		}()
 	}
+
 	for range c.nodes {
 		select {
 		case <-ctx.Done():
@@ -192,6 +196,7 @@ func (c *fleet) leader(ctx context.Context) (*process, error) {
 				return c.nodes[i], nil
 			}
 		}
+
 		select {
 		case <-ctx.Done():
 			return nil, registry.Errorf(registry.Unavailable, "the cluster has no leader: %v", ctx.Err())

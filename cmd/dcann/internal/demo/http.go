@@ -105,6 +105,7 @@ func (s *story) post(ctx context.Context, name, path, typ, text string, want int
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		return err
 	}
+
 	ask := request{
 		method: http.MethodPost, path: path, header: "Content-Type", media: typ, body: text,
 		curl: fmt.Sprintf("curl -s -H 'Content-Type: %s' --data-binary @%s", typ, file),
@@ -136,14 +137,17 @@ func (s *story) ask(ctx context.Context, r request, want int, v any, pick ...str
 	if err != nil {
 		return err
 	}
+
 	text := fmt.Sprintf("%d %s", status, http.StatusText(status))
 	s.show(text, pick)
+
 	if tries > 1 && want == http.StatusCreated && status == http.StatusOK {
 		want = status // an earlier try succeeded, but its answer was lost
 	}
 	if err := s.expect(status == want, fmt.Sprintf("HTTP status %d, got %s", want, text)); err != nil {
 		return err
 	}
+
 	if v == nil {
 		return nil
 	}
@@ -165,6 +169,7 @@ func (s *story) show(status string, pick []string) {
 		fmt.Fprintf(s.out, "   %s\n   %.200s\n", status, s.last)
 		return
 	}
+
 	text, err := json.Marshal(shorten(answer, pick), json.Deterministic(true), jsontext.WithIndentPrefix("   "), jsontext.WithIndent("  "))
 	if err != nil {
 		return

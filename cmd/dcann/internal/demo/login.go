@@ -31,6 +31,7 @@ and secret, and checks nothing. So it answers only on this machine.`,
 		Example: "  dcann demo login --http localhost:7461",
 		Args:    cli.Exactly(),
 	}
+
 	address := c.Flags().String("http", "localhost:7461", "address on loopback, host:port")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if !attest.OnLoopback("http://" + *address) {
@@ -63,9 +64,11 @@ func serveLogin(ctx context.Context, address string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	host, _, _ := net.SplitHostPort(address)
 	_, port, _ := net.SplitHostPort(listener.Addr().String())
 	l := madeUpLogin{"http://" + net.JoinHostPort(host, port), key}
+
 	mux := http.NewServeMux()
 	for path, answer := range map[string]any{
 		"/.well-known/openid-configuration": map[string]any{"issuer": l.issuer, "authorization_endpoint": l.issuer + "/authorize",
@@ -77,6 +80,7 @@ func serveLogin(ctx context.Context, address string) (string, error) {
 	}
 	mux.HandleFunc("/authorize", l.authorize)
 	mux.HandleFunc("POST /token", l.token)
+
 	server := &http.Server{Handler: http.MaxBytesHandler(mux, 64<<10), ReadTimeout: patience}
 	context.AfterFunc(ctx, func() { _ = server.Close() })
 	go func() { _ = server.Serve(listener) }()
@@ -118,12 +122,14 @@ func (l madeUpLogin) authorize(w http.ResponseWriter, r *http.Request) {
 		_ = loginPage.Execute(w, loginFields()) // an error means that the browser has gone
 		return
 	}
+
 	claims := map[string]any{"iss": l.issuer, "aud": q.Get("client_id"), "nonce": q.Get("nonce"), "iat": time.Now().Unix(),
 		"auth_time": time.Now().Unix(), "exp": time.Now().Add(time.Minute).Unix(), "phone_number_verified": true}
 	for _, f := range loginFields() {
 		claims[f.Name] = cmp.Or(r.PostFormValue(f.Name), f.Value)
 	}
 	claims["sub"] = claims["account"]
+
 	answer := url.Values{"state": {q.Get("state")}}
 	if payload, err := json.Marshal(claims); err != nil || r.PostForm.Has("cancel") {
 		answer.Set("error", "access_denied")

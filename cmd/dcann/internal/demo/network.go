@@ -53,6 +53,7 @@ func (s *story) found(ctx context.Context) ([]string, error) {
 	if err := os.Mkdir(s.inNetwork(""), 0o700); err != nil {
 		return nil, err
 	}
+
 	commands := [][]string{
 		{"cluster", "init", "--dir", s.inNetwork(abroad), "--country", abroad, "--log-host", abroad + ".localhost",
 			"--recovery-window", "2s", "--node", "n1=" + free[0] + "," + free[1]},
@@ -76,6 +77,7 @@ func (s *story) decide(ctx context.Context, reason string, propose ...string) er
 		propose = append(propose, zone...)
 		sign = slices.Concat(sign, zone, []string{"--zone-root", s.inNetwork("zone/1.root.json")})
 	}
+
 	commands := [][]string{slices.Concat([]string{"zone"}, propose,
 		[]string{"--reason", reason, "--decision", filepath.Base(file), "--out", file})}
 	for _, name := range boardMembers[:2] {
@@ -84,6 +86,7 @@ func (s *story) decide(ctx context.Context, reason string, propose ...string) er
 	if err := s.quietly(ctx, commands...); err != nil {
 		return err
 	}
+
 	_, err := s.run(ctx, append([]string{"zone", "publish", file, "--key", s.inNetwork("online.pem")}, zone...)...)
 	return err
 }
@@ -91,12 +94,14 @@ func (s *story) decide(ctx context.Context, reason string, propose ...string) er
 func (s *story) boardAdmits(ctx context.Context) (err error) {
 	s.tell("Country xy opens a registry of one node. A board of three decides who belongs to the\n" +
 		"network. Anna and Ben sign the root zone: two are enough, and one is not.")
+
 	propose := []string{"propose", "--status", abroad + "=active"}
 	if _, none := os.Stat(s.inNetwork("zone/" + federation.TimestampFile)); none != nil {
 		if propose, err = s.found(ctx); err != nil {
 			return err
 		}
 	}
+
 	first := []string{s.fleet.dir}
 	for _, n := range s.fleet.nodes {
 		first = append(first, "--endpoint", n.url)
@@ -113,12 +118,14 @@ func (s *story) boardAdmits(ctx context.Context) (err error) {
 		}
 		propose = append(propose, "--country", filepath.Join(s.dir, code+".json"))
 	}
+
 	if err := s.decide(ctx, "admitted", propose...); err != nil {
 		return err
 	}
 	if err := s.joinNetwork(ctx); err != nil {
 		return err
 	}
+
 	s.tell(fmt.Sprintf("All nodes follow the zone now; xy is at %s. A company runs a resolver,\n"+
 		"which trusts only the zone's root:\n\n$ dcann %s",
 		s.second.url, strings.Join(s.resolver.command(), " ")))
@@ -131,6 +138,7 @@ func (s *story) joinNetwork(ctx context.Context) error {
 	env := s.fleet.nodes[0].env
 	s.second = &process{name: abroad, config: s.inNetwork(abroad + "/n1/" + nodeFile), ready: s.inNetwork("ready"),
 		log: s.inNetwork("xy.log"), env: env}
+
 	s.fleet.stop()
 	s.fleet.others = []*process{s.second}
 	nodes := append(slices.Clip(s.fleet.nodes), s.second)
@@ -140,6 +148,7 @@ func (s *story) joinNetwork(ctx context.Context) error {
 	if err := start(ctx, nodes...); err != nil {
 		return err
 	}
+
 	free, err := freeAddresses(1)
 	if err != nil {
 		return err
@@ -188,6 +197,7 @@ func (s *story) keyFile(name string) string { return filepath.Join(s.dir, name+"
 func (s *story) strandCrossesBorder(ctx context.Context) error {
 	s.tell("Bob has his passport in xy, and his purchases with Vault One in xz. The vault accepts,\n" +
 		"and brings the proof of its record along. The registry of xy checks that against the zone.")
+
 	if _, err := s.key("bob"); err != nil {
 		return err
 	}
@@ -211,6 +221,7 @@ func (s *story) strandCrossesBorder(ctx context.Context) error {
 	if err := s.expect(strings.Contains(shown, string(registry.ProviderForeign)), "the node to show no endpoint"); err != nil {
 		return err
 	}
+
 	s.tell("A node answers only for its own country. The resolver proves both records, and has the endpoint.")
 	return s.resolved(ctx, newVaultURL+"s/b0b/", "strands.id", "strands.endpoint", "proof")
 }
@@ -254,6 +265,7 @@ func (s *story) awaitZone(ctx context.Context) error {
 func (s *story) passportMoves(ctx context.Context) error {
 	s.tell("The node comes back, and the board admits xy again. But Bob has had enough, and moves to xz.\n" +
 		"His transfer can be undone for two seconds here; in a real country, for 72 hours.")
+
 	if err := s.decide(ctx, "it answers again", "propose", "--status", abroad+"=active"); err != nil {
 		return err
 	}
@@ -267,6 +279,7 @@ func (s *story) passportMoves(ctx context.Context) error {
 	if _, err := s.inSecond(ctx, "passport", "move", "--key", s.keyFile("bob"), "--to", string(s.country), string(s.bob)); err != nil {
 		return err
 	}
+
 	s.tell("His identifier is the same, and his strand is still accepted. The log of xz proves it now.")
 	if err := s.resolved(ctx, `/`+string(s.country)+`"`, "id", "strands.id", "strands.endpoint", "proof"); err != nil {
 		return err

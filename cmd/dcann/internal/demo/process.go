@@ -59,11 +59,13 @@ func (n *process) start() error {
 		return err
 	}
 	defer log.Close()
+
 	cmd := exec.Command(program, n.command()...)
 	cmd.Args[0] = "dcann" // whatever the name of this binary
 	cmd.Env = n.env
 	cmd.Stderr = log
 	endWithParent(cmd)
+
 	started := make(chan error)
 	ended := make(chan struct{})
 	go func() {
@@ -98,6 +100,7 @@ func (n *process) wait(ctx context.Context) error {
 		case <-n.ended:
 			return n.why()
 		}
+
 		text, err := os.ReadFile(n.ready)
 		if errors.Is(err, os.ErrNotExist) {
 			continue
@@ -105,6 +108,7 @@ func (n *process) wait(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+
 		var r cli.Readiness
 		if err := wire.Decode(text, &r); err != nil {
 			return err
@@ -127,6 +131,7 @@ func (n *process) why() error {
 	if n.config != "" {
 		err = fmt.Errorf("node %w", err)
 	}
+
 	switch n.cmd.ProcessState.ExitCode() {
 	case cli.ExitUsage:
 		return cli.Usage(err)

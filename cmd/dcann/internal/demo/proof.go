@@ -26,12 +26,14 @@ func (s *story) companyVerifies(ctx context.Context) error {
 	if err := s.save("trust.txt", trust.Bytes()); err != nil {
 		return err
 	}
+
 	if err := s.fetchProof(ctx, s.provider, "vault.json"); err != nil {
 		return err
 	}
 	if err := s.fetchProof(ctx, s.passport, "alice.json"); err != nil {
 		return err
 	}
+
 	said, err := s.verify(ctx, "vault.json", "alice.json")
 	if err != nil {
 		return err
@@ -49,11 +51,13 @@ func (s *story) alteredProofIsRefused(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	b.Record.Entries = b.Record.Entries[:len(b.Record.Entries)-1]
 	b.Strands = nil
 	if err := s.save("altered.json", b.JSON()); err != nil {
 		return err
 	}
+
 	said, err := s.verify(ctx, "altered.json")
 	return s.expect(errors.Is(err, registry.Unverifiable) && strings.Contains(said, "3 entries in the map, and 2 in the bundle"), "a refusal that counts the missing entry")
 }
@@ -85,6 +89,7 @@ func (s *story) run(ctx context.Context, args ...string) (string, error) {
 	if err != nil {
 		fmt.Fprintf(&said, "dcann: %s: %v", registry.KindOf(err), err)
 	}
+
 	fmt.Fprintf(s.out, "\n   $ dcann %s\n", strings.Join(args, " "))
 	s.tell(strings.TrimSpace(said.String()))
 	return said.String(), err

@@ -25,6 +25,7 @@ type request struct {
 func (s *story) exchange(ctx context.Context, r request) (status, tries int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
+
 	printed := ""
 	for tries = 1; ; tries++ {
 		base := s.fleet.nodes[s.asked].url
@@ -36,6 +37,7 @@ func (s *story) exchange(ctx context.Context, r request) (status, tries int, err
 			fmt.Fprintf(s.out, "\n   $ %s %s\n", r.curl, url)
 			printed = base
 		}
+
 		status, err = s.try(ctx, base, r)
 		switch {
 		case err == nil && status != http.StatusServiceUnavailable:
@@ -48,6 +50,7 @@ func (s *story) exchange(ctx context.Context, r request) (status, tries int, err
 			fmt.Fprintf(s.out, "   no answer: trying the next node\n")
 			s.asked = (s.asked + 1) % len(s.fleet.nodes)
 		}
+
 		select {
 		case <-time.After(20 * time.Millisecond):
 		case <-ctx.Done():
@@ -66,6 +69,7 @@ func (s *story) try(ctx context.Context, base string, r request) (status int, er
 		return 0, err
 	}
 	defer res.Body.Close()
+
 	if index := res.Header.Get(wire.HeaderIndex); r.method == http.MethodPost && index != "" {
 		s.index = index
 	}

@@ -22,9 +22,11 @@ func showPage(w http.ResponseWriter, r *http.Request, p shop.Page) {
 		shop.ShowHTML(w, r, p)
 		return
 	}
+
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.WriteHeader(p.Status())
+
 	switch {
 	case p.Status() == http.StatusServiceUnavailable:
 		fmt.Fprintf(w, "%s cannot go on now: %s\n", shop.Name, cli.Visible(p.Err.Error()))
@@ -43,6 +45,7 @@ func showPage(w http.ResponseWriter, r *http.Request, p shop.Page) {
 	case len(p.Files) == 0:
 		fmt.Fprintf(w, "%s may read, and finds no file\n", shop.Name)
 	}
+
 	for _, f := range p.Files[:min(len(p.Files), shownFiles)] {
 		text := bytes.TrimSpace(f.Text[:min(len(f.Text), shownBytes)])
 		fmt.Fprintln(w, cli.Visible(fmt.Sprintf("%s has read %s at %s: %s", shop.Name, f.Name, p.Vault, text)))

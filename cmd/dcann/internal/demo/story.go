@@ -65,6 +65,7 @@ func (s *story) providerRegisters(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	s.tell("Vault One keeps data for people. It registers its name and its endpoint, signed by its\nown key. It is pending until the operator accredits it.")
 	s.vault = &registry.Record{
 		Kind: registry.Organisation, Rotation: []jws.Multikey{owner.Public().Multikey()},
@@ -77,6 +78,7 @@ func (s *story) providerRegisters(ctx context.Context) error {
 		return err
 	}
 	s.provider = op.ID
+
 	r, err := s.record(ctx, s.provider, "status", "organisation", "record.name")
 	if err != nil {
 		return err
@@ -95,6 +97,7 @@ func (s *story) providerIsAccredited(ctx context.Context) error {
 	if err := s.post(ctx, "provider-status", wire.PathStatuses, wire.TypeStatement, statement.Compact(), http.StatusCreated); err != nil {
 		return err
 	}
+
 	r, err := s.record(ctx, s.provider, "organisation")
 	if err != nil {
 		return err
@@ -115,6 +118,7 @@ func (s *story) personMakesPassport(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	s.tell("Alice makes a key for the safe and one for every day; the first is the stronger. Her\npassport says that her purchases are with Vault One. Its identifier is the hash of what\nshe signed. The provider has not accepted the strand yet, so it has no endpoint.")
 	d, err := registry.NewDisclosure(registry.Strand{
 		ID: "purchases", Provider: s.provider, Path: strandPath, Visibility: registry.Public,
@@ -124,6 +128,7 @@ func (s *story) personMakesPassport(ctx context.Context) error {
 		return err
 	}
 	s.strand = d
+
 	s.alice = &registry.Record{
 		Kind: registry.Passport, Rotation: []jws.Multikey{safe.Public().Multikey(), daily.Public().Multikey()},
 		Keys:    []registry.Key{{ID: "grant-1", Key: phone.Public().Multikey(), Use: []registry.Use{registry.UseGrant}}},
@@ -134,6 +139,7 @@ func (s *story) personMakesPassport(ctx context.Context) error {
 		return err
 	}
 	s.passport = op.ID
+
 	r, err := s.record(ctx, s.passport, "strands")
 	if err != nil {
 		return err
@@ -171,6 +177,7 @@ func (s *story) thiefChangesPassport(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	s.tell("A thief gets hold of the key for every day, and makes the passport his own: his key\ninstead of hers, and her strand removed. The registry accepts that, but the answer says\nuntil when a stronger key can undo it.")
 	stolen := &registry.Record{
 		Kind: registry.Passport, Rotation: []jws.Multikey{thief.Public().Multikey()}, Keys: []registry.Key{}, Strands: registry.PadStrands(nil),
@@ -182,6 +189,7 @@ func (s *story) thiefChangesPassport(ctx context.Context) error {
 		return err
 	}
 	s.theft = op.Name
+
 	r, err := s.record(ctx, s.passport, "head", "finalAt", "record.rotation", "strands")
 	if err != nil {
 		return err
@@ -195,6 +203,7 @@ func (s *story) personRecovers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	back := s.alice.Clone()
 	back.Rotation = []jws.Multikey{s.keys["alice-safe"].Public().Multikey(), fresh.Public().Multikey()}
 	op, err := s.operation(ctx, "recovery", s.keys["alice-safe"], registry.Content{
@@ -207,6 +216,7 @@ func (s *story) personRecovers(ctx context.Context) error {
 	if err := s.leadsTo(ctx, newVaultURL+strandPath+"/"); err != nil {
 		return err
 	}
+
 	s.tell("The thief tries again, with his key. The registry refuses it.")
 	_, err = s.operation(ctx, "thief-again", s.keys["thief"], registry.Content{
 		Act: registry.Update, ID: s.passport, Prev: s.recovery, Seq: 3, Record: back,
@@ -221,6 +231,7 @@ func (s *story) personDeactivates(ctx context.Context) error {
 	}, http.StatusCreated); err != nil {
 		return err
 	}
+
 	var result wire.Resolution
 	if err := s.get(ctx, wire.PathIdentifiers+string(s.passport), wire.TypeResolution, http.StatusGone, &result, "didDocument", "didDocumentMetadata.deactivated"); err != nil {
 		return err
@@ -253,6 +264,7 @@ func (s *story) documentLeadsTo(ctx context.Context, endpoint string) error {
 	if err := s.get(ctx, wire.PathIdentifiers+string(s.passport), wire.TypeResolution, http.StatusOK, &result, "didDocument.assertionMethod", "didDocument.service"); err != nil {
 		return err
 	}
+
 	var document wire.Document
 	if err := wire.Decode(result.Document, &document); err != nil {
 		return err
