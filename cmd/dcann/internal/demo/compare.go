@@ -19,36 +19,36 @@ const (
 
 // startCoalition registers a coalition and starts its server. It sets $club. Made-up people then join it while the story
 // goes on, until s.joined returns. Call stop before the servers end.
-func (s *grantStory) startCoalition(ctx context.Context) (stop func(), _ error) {
+func (s *useScenes) startCoalition(ctx context.Context) (stop func(), _ error) {
 	free, err := freeAddresses(1)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.register(ctx, "club", "Savers Club", home,
+	if err := s.servers.register(ctx, "club", "Savers Club", home,
 		"--role recipient --domain "+localhost(free[0])+" --use NonCommercialResearch:AgeRange+FinancialStatus"); err != nil {
 		return nil, err
 	}
-	if err := os.WriteFile(s.path("savings.json"), []byte(questions), 0o600); err != nil {
+	if err := os.WriteFile(s.sh.path("savings.json"), []byte(questions), 0o600); err != nil {
 		return nil, err
 	}
 	short, err := os.MkdirTemp("", "dcann-") // the path of the data may be too long for a socket
 	if err != nil {
 		return nil, err
 	}
-	s.vars["club_admin"] = "unix:" + filepath.Join(short, "admin")
-	p := s.newProcess("club", "coalition", "--coalition", s.vars["club"], "--http", free[0], "--sign-key", s.path("club-sign.pem"),
-		"--questions", s.path("savings.json"), "--class", "AgeRange,FinancialStatus", "--data", s.path("club"),
-		"--ready-file", s.path("club.ready"))
-	p.args = append(p.args, "--admin", s.vars["club_admin"])
-	s.fleet.others = append(s.fleet.others, p)
+	s.sh.vars["club_admin"] = "unix:" + filepath.Join(short, "admin")
+	p := s.servers.newProcess("club", "coalition", "--coalition", s.sh.vars["club"], "--http", free[0], "--sign-key", s.sh.path("club-sign.pem"),
+		"--questions", s.sh.path("savings.json"), "--class", "AgeRange,FinancialStatus", "--data", s.sh.path("club"),
+		"--ready-file", s.sh.path("club.ready"))
+	p.args = append(p.args, "--admin", s.sh.vars["club_admin"])
+	s.servers.fleet.others = append(s.servers.fleet.others, p)
 	if err := start(ctx, p); err != nil {
 		os.RemoveAll(short)
 		return nil, err
 	}
-	args := strings.Fields(s.expand("bench members $club --provider $vault,$vault2 -n " + madeUpPeople + " --registry $xz" + patiently))
+	args := strings.Fields(s.sh.expand("bench members $club --provider $vault,$vault2 -n " + madeUpPeople + " --registry $xz" + patiently))
 	ctx, cancel := context.WithCancel(ctx)
 	joined := make(chan error, 1)
-	go func() { joined <- s.fleet.dcann(ctx, io.Discard, args...) }()
+	go func() { joined <- s.sh.dcann(ctx, io.Discard, args...) }()
 	s.joined = sync.OnceValue(func() error { return <-joined })
 	return func() {
 		cancel()
@@ -57,24 +57,24 @@ func (s *grantStory) startCoalition(ctx context.Context) (stop func(), _ error) 
 	}, nil
 }
 
-func (s *grantStory) aliceCompares(ctx context.Context) error {
+func (s *useScenes) aliceCompares(ctx context.Context) error {
 	if err := s.joined(); err != nil {
 		return fmt.Errorf("dcann bench members: %w", err)
 	}
-	s.print("# dcann bench members has given each a real passport and grant, and a random answer.")
-	if err := s.alice(ctx, "compare answer $club age=34 value=12000 --provider $vault --yes"); err != nil {
+	s.sh.print("# dcann bench members has given each a real passport and grant, and a random answer.")
+	if err := s.sh.alice(ctx, "compare answer $club age=34 value=12000 --provider $vault --yes"); err != nil {
 		return err
 	}
-	s.print("$ dcann coalition publish\n$ dcann compare show $club | tail -1")
-	if _, err := s.run(ctx, "coalition publish --admin $club_admin"+patiently); err != nil {
+	s.sh.print("$ dcann coalition publish\n$ dcann compare show $club | tail -1")
+	if _, err := s.sh.run(ctx, "coalition publish --admin $club_admin"+patiently); err != nil {
 		return err
 	}
-	chart, err := s.run(ctx, "compare show $club"+asAlice)
+	chart, err := s.sh.run(ctx, "compare show $club"+asAlice)
 	if err != nil {
 		return err
 	}
 	rank := chart[strings.LastIndex(chart, "\n")+1:]
-	s.print(rank)
+	s.sh.print(rank)
 	if !strings.Contains(rank, "have less than you") {
 		return fmt.Errorf("the comparison should show the holder's rank among her peers, but it printed %s", chart)
 	}

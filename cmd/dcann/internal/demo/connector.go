@@ -14,14 +14,14 @@ const defaultApp = "http://localhost:3000"
 
 // startConnector sets up and starts a connector for the reader's application at $app. It sets $issuer, $api, $secret and
 // $webhook_secret.
-func (s *grantStory) startConnector(ctx context.Context) error {
+func (s *servers) startConnector(ctx context.Context) error {
 	free, err := freeAddresses(2)
 	if err != nil {
 		return err
 	}
-	s.vars["issuer"], s.vars["api"] = "http://"+localhost(free[0]), "http://"+free[1]
-	s.vars["name"], s.vars["wallet_url"] = "Your Application", s.walletURL()
-	printed, err := s.run(ctx, "connector init --dir $dir/connector --name $name --url $issuer "+
+	s.sh.vars["issuer"], s.sh.vars["api"] = "http://"+localhost(free[0]), "http://"+free[1]
+	s.sh.vars["name"], s.sh.vars["wallet_url"] = "Your Application", s.walletURL()
+	printed, err := s.sh.run(ctx, "connector init --dir $dir/connector --name $name --url $issuer "+
 		"--scope profile,email,address,purchases --redirect-uri $app/callback --webhook $app/webhook "+
 		"--wallet-url $wallet_url --wallet $dir/connector/wallet -o json"+inZone)
 	if err != nil {
@@ -34,17 +34,17 @@ func (s *grantStory) startConnector(ctx context.Context) error {
 		return fmt.Errorf("dcann connector init: %w", err)
 	}
 	for name, file := range map[string]string{"secret": "app.secret", "webhook_secret": "app.webhook-secret"} {
-		secret, err := os.ReadFile(s.path("connector", file))
+		secret, err := os.ReadFile(s.sh.path("connector", file))
 		if err != nil {
 			return err
 		}
-		s.vars[name] = strings.TrimSpace(string(secret))
+		s.sh.vars[name] = strings.TrimSpace(string(secret))
 	}
 	if err := s.accredit(ctx, made.Company, home); err != nil {
 		return err
 	}
-	p := s.newProcess("connector", "connector", "--config", s.path("connector", "connector.yaml"), "--api", free[1],
-		"--refresh", "1s", "--ready-file", s.path("connector.ready"))
+	p := s.newProcess("connector", "connector", "--config", s.sh.path("connector", "connector.yaml"), "--api", free[1],
+		"--refresh", "1s", "--ready-file", s.sh.path("connector.ready"))
 	s.fleet.others = append(s.fleet.others, p)
 	return start(ctx, p)
 }

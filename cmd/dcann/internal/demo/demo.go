@@ -1,6 +1,6 @@
 // Package demo is dcann demo: real servers on this machine, and a story told on them that verifies what it says.
 //
-// The short story, in grants.go, is that of a passport and a grant: two registries, two gates and a shop. The long one, in
+// The short story, in short.go, is that of a passport and a grant: two registries, two gates and a shop. The long one, in
 // story.go, is that of a registry under faults. It speaks plain HTTP, like the curl commands that it prints. Both
 // manage their servers with the commands that an operator types.
 package demo
@@ -204,7 +204,7 @@ func (d *demo) runFull(ctx context.Context, http string) error {
 		return nil
 	}
 	s.farewell()
-	uses.fleet.nodes = append(uses.fleet.nodes, nodes.nodes...) // so that the end of any node is reported
+	uses.servers.fleet.nodes = append(uses.servers.fleet.nodes, nodes.nodes...) // so that the end of any node is reported
 	return uses.handOver(ctx, filepath.Join(d.data, envFile))
 }
 

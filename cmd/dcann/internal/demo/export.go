@@ -21,7 +21,11 @@ import (
 	"github.com/dcann/dcann/registry/shape"
 )
 
-// This file makes up an export of Amazon orders, and imports it.
+// orders makes up an export of Alice's Amazon orders, and imports it.
+type orders struct {
+	sh        *shell
+	purchases []shop.Purchase // set by writeExport
+}
 
 const (
 	exportFile   = "orders.zip"
@@ -64,41 +68,41 @@ func exportOf(purchases []shop.Purchase) ([]byte, error) {
 }
 
 // writeExport writes the export, and sets $orders to its path.
-func (s *grantStory) writeExport() error {
-	s.purchases, s.vars["orders"] = madeUpPurchases(time.Now()), s.path(exportFile)
-	export, err := exportOf(s.purchases)
+func (o *orders) writeExport() error {
+	o.purchases, o.sh.vars["orders"] = madeUpPurchases(time.Now()), o.sh.path(exportFile)
+	export, err := exportOf(o.purchases)
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(s.vars["orders"], export, 0o600)
+	return os.WriteFile(o.sh.vars["orders"], export, 0o600)
 }
 
 // importExport turns the export into files of records in $records. The importer needs Node.js, and the demo only Go.
-func (s *grantStory) importExport(ctx context.Context) error {
-	s.vars["records"] = s.path("records")
+func (o *orders) importExport(ctx context.Context) error {
+	o.sh.vars["records"] = o.sh.path("records")
 	if exec.CommandContext(ctx, "node", "-e", `process.exit(+(parseInt(process.versions.node) < 22))`).Run() != nil {
-		s.print("No Node.js 22 here to run the importer: the demo writes the same purchases itself.")
-		return s.writeRecords()
+		o.sh.print("No Node.js 22 here to run the importer: the demo writes the same purchases itself.")
+		return o.writeRecords()
 	}
-	if err := errors.Join(os.CopyFS(s.path("js"), js.Modules),
-		os.WriteFile(s.path("js", "package.json"), []byte(`{"type":"module"}`), 0o600)); err != nil {
+	if err := errors.Join(os.CopyFS(o.sh.path("js"), js.Modules),
+		os.WriteFile(o.sh.path("js", "package.json"), []byte(`{"type":"module"}`), 0o600)); err != nil {
 		return err
 	}
-	s.print("$ node bin/dcann-import.js $orders --out $records")
-	importer := s.path("js", "bin", "dcann-import.js")
-	said, err := exec.CommandContext(ctx, "node", importer, s.vars["orders"], "--out", s.vars["records"]).CombinedOutput()
+	o.sh.print("$ node bin/dcann-import.js $orders --out $records")
+	importer := o.sh.path("js", "bin", "dcann-import.js")
+	said, err := exec.CommandContext(ctx, "node", importer, o.sh.vars["orders"], "--out", o.sh.vars["records"]).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("the importer failed: %w: %s", err, said)
 	}
 	first, _, _ := strings.Cut(string(said), "\n")
-	s.print(path.Base(first)) // the line begins with the file's path in the ZIP
+	o.sh.print(path.Base(first)) // the line begins with the file's path in the ZIP
 	return nil
 }
 
 // writeRecords writes the made-up purchases to $records, in the files that the importer would make.
-func (s *grantStory) writeRecords() error {
+func (o *orders) writeRecords() error {
 	files := map[string][]byte{}
-	for _, p := range s.purchases {
+	for _, p := range o.purchases {
 		line, err := json.Marshal(p)
 		if err != nil {
 			return err
@@ -106,9 +110,9 @@ func (s *grantStory) writeRecords() error {
 		name := shape.Name{Shape: shop.Shape, Month: monthOf(p), Source: "amazon"}.String()
 		files[name] = append(append(files[name], line...), '\n')
 	}
-	err := os.MkdirAll(s.path("records", shop.Shape), 0o700)
+	err := os.MkdirAll(o.sh.path("records", shop.Shape), 0o700)
 	for name, content := range files {
-		err = errors.Join(err, os.WriteFile(s.path("records", name), content, 0o600))
+		err = errors.Join(err, os.WriteFile(o.sh.path("records", name), content, 0o600))
 	}
 	return err
 }
@@ -116,9 +120,9 @@ func (s *grantStory) writeRecords() error {
 func monthOf(p shop.Purchase) string { return p.Date[:len("2026-03")] }
 
 // lastYear returns what the shop must say of the purchases from the month since on.
-func (s *grantStory) lastYear(since string) string {
+func (o *orders) lastYear(since string) string {
 	page := shop.Page{Since: since}
-	for _, p := range s.purchases {
+	for _, p := range o.purchases {
 		if monthOf(p) >= since {
 			page.Purchases = append(page.Purchases, p)
 		}

@@ -23,7 +23,7 @@ func TestAliceGetsTheSamePurchasesWithAndWithoutNode(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv("PATH", path)
 			var out strings.Builder
-			s := &grantStory{out: &out, vars: map[string]string{"dir": t.TempDir()}}
+			s := &orders{sh: &shell{out: &out, vars: map[string]string{"dir": t.TempDir()}}}
 			if err := s.writeExport(); err != nil {
 				t.Fatal(err)
 			}
@@ -33,7 +33,7 @@ func TestAliceGetsTheSamePurchasesWithAndWithoutNode(t *testing.T) {
 			if missing := strings.Contains(out.String(), "No Node.js"); missing == (name == "importer") {
 				t.Fatalf("the demo says %q", &out)
 			}
-			got := purchasesIn(t, s.path("records", shop.Shape))
+			got := purchasesIn(t, s.sh.path("records", shop.Shape))
 			for _, want := range s.purchases {
 				want.ID = ""
 				if len(got) != len(s.purchases) || !slices.Contains(got, want) {

@@ -17,43 +17,49 @@ const (
 	envHead = "# Settings for a shell beside dcann demo.\n"
 )
 
-// handOver starts the servers that the reader needs, writes the file env, and keeps everything running until ctx ends.
-func (s *grantStory) handOver(ctx context.Context, env string) error {
-	if err := s.startSites(ctx, "wallet", "explorer"); err != nil {
+// handover prepares the running demo for its reader.
+type handover struct {
+	sh      *shell
+	servers *servers
+}
+
+// run starts the servers that the reader needs, writes the file env, and keeps everything running until ctx ends.
+func (h *handover) run(ctx context.Context, env string) error {
+	if err := h.servers.startSites(ctx, "wallet", "explorer"); err != nil {
 		return err
 	}
-	if err := s.startConnector(ctx); err != nil {
+	if err := h.servers.startConnector(ctx); err != nil {
 		return err
 	}
-	stop, err := s.startWebsite()
+	stop, err := h.startWebsite()
 	if err != nil {
 		return err
 	}
 	defer stop()
-	if err := s.invite(env); err != nil {
+	if err := h.invite(env); err != nil {
 		return err
 	}
 	defer os.Remove(env)
-	return s.fleet.watch(ctx)
+	return h.servers.fleet.watch(ctx)
 }
 
 // startWebsite serves the directory $www at $domain. An organisation that the reader registers proves its domain there.
-func (s *grantStory) startWebsite() (stop func(), _ error) {
-	if err := os.MkdirAll(s.path("www", ".well-known"), 0o700); err != nil {
+func (h *handover) startWebsite() (stop func(), _ error) {
+	if err := os.MkdirAll(h.sh.path("www", ".well-known"), 0o700); err != nil {
 		return nil, err
 	}
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
-	s.vars["www"], s.vars["domain"] = s.path("www"), localhost(listener.Addr().String())
-	return serveOn(listener, http.FileServer(http.Dir(s.vars["www"]))), nil
+	h.sh.vars["www"], h.sh.vars["domain"] = h.sh.path("www"), localhost(listener.Addr().String())
+	return serveOn(listener, http.FileServer(http.Dir(h.sh.vars["www"]))), nil
 }
 
 // invite writes the settings of a new holder to a file, and prints her links. Her wallet is one of the
 // demonstration, so that a real one stays as it is.
-func (s *grantStory) invite(file string) error {
-	s.vars["resolver"] = urlOf(s.vars["explorer"])
+func (h *handover) invite(file string) error {
+	h.sh.vars["resolver"] = urlOf(h.sh.vars["explorer"])
 	var text strings.Builder
 	text.WriteString(envHead)
 	for _, v := range [][2]string{
@@ -64,23 +70,23 @@ func (s *grantStory) invite(file string) error {
 		{"export APP_URL", "$app"}, {"export CONNECTOR_ISSUER", "$issuer"}, {"export CONNECTOR_API", "$api"},
 		{"export CONNECTOR_SECRET", "$secret"}, {"export CONNECTOR_WEBHOOK_SECRET", "$webhook_secret"},
 	} {
-		fmt.Fprintf(&text, "%s=%s\n", v[0], quoted(s.expand(v[1])))
+		fmt.Fprintf(&text, "%s=%s\n", v[0], quoted(h.sh.expand(v[1])))
 	}
 	text.WriteString("unset DCANN_TRUST\n") // it would take the place of the zone
 	if err := durable.Create(file, []byte(text.String()), 0o600); err != nil {
 		return err
 	}
-	fmt.Fprint(s.out, s.expand(connectorHint))
-	fmt.Fprintf(s.out, `
+	fmt.Fprint(h.sh.out, h.sh.expand(connectorHint))
+	fmt.Fprintf(h.sh.out, `
 The servers keep running until Ctrl-C. Try them in your browser:
    shop      %-34s begin here: connect a passport, and buy something
    wallet    %-34s see who has read your data, and revoke a grant
    explorer  %-34s the countries, and who is accredited
 Made-up orders for the wallet's import: %s
 For a terminal (docs/holders.md): . %s
-`, s.vars["site"]+"/", s.walletURL(), "http://"+localhost(s.vars["explorer"])+"/explorer/", s.vars["orders"], quoted(file))
-	if s.vars["alice"] != "" {
-		fmt.Fprint(s.out, s.expand(lookupHint))
+`, h.sh.vars["site"]+"/", h.servers.walletURL(), "http://"+localhost(h.sh.vars["explorer"])+"/explorer/", h.sh.vars["orders"], quoted(file))
+	if h.sh.vars["alice"] != "" {
+		fmt.Fprint(h.sh.out, h.sh.expand(lookupHint))
 	}
 	return nil
 }

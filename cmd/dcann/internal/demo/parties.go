@@ -7,7 +7,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -23,14 +22,41 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// This file starts the parties of the story of a grant: two registries under a root zone, two vaults and a shop.
+// servers starts the parties of a grantStory: two registries under a root zone, two vaults, a shop, and further ones
+// as the scenes need them.
+type servers struct {
+	sh      *shell
+	browser *browser // to wait until a server answers
+	fleet   *fleet   // nodes has the two registries, others the gates, the wallet and the explorer
+	env     []string // of these processes
+}
 
 // home is the country of Alice and the shop. The vaults are abroad.
 const home = string(node.DefaultDevCountry)
 
+// open starts the countries, that of Alice on so many nodes, and the shop. stop ends all servers of the story.
+func (s *servers) open(ctx context.Context, listen string, nodes int) (stop func(), err error) {
+	defer func() {
+		if err != nil {
+			s.fleet.stop()
+		}
+	}()
+	if err := s.startCountries(ctx, listen, nodes); err != nil {
+		return nil, err
+	}
+	stopShop, err := s.startShop(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return func() {
+		stopShop()
+		s.fleet.stop()
+	}, nil
+}
+
 // startCountries starts the registry of home on so many nodes, the first at the address listen, and that of abroad on
 // one. It sets $registry to the URL of the first node.
-func (s *grantStory) startCountries(ctx context.Context, listen string, nodes int) error {
+func (s *servers) startCountries(ctx context.Context, listen string, nodes int) error {
 	free, err := freeAddresses(addressesOfNode * (nodes + 1))
 	if err != nil {
 		return err
@@ -40,7 +66,7 @@ func (s *grantStory) startCountries(ctx context.Context, listen string, nodes in
 	if _, port, _ := net.SplitHostPort(listen); port == "0" {
 		listen = here[1]
 	}
-	s.vars["registry"] = urlOf(listen)
+	s.sh.vars["registry"] = urlOf(listen)
 	if err := errors.Join(s.initCountry(ctx, home, listen, here), s.initCountry(ctx, abroad, there[1], there)); err != nil {
 		return err
 	}
@@ -50,8 +76,8 @@ func (s *grantStory) startCountries(ctx context.Context, listen string, nodes in
 	if err := start(ctx, s.fleet.nodes...); err != nil {
 		return err
 	}
-	for url := range strings.SplitSeq(s.expand("$xz,$xy"), ",") { // a node names another country only once it follows the zone
-		if _, err := s.await(ctx, url+wire.PathZone+federation.TimestampFile, http.StatusOK); err != nil {
+	for url := range strings.SplitSeq(s.sh.expand("$xz,$xy"), ",") { // a node names another country only once it follows the zone
+		if _, err := s.browser.await(ctx, url+wire.PathZone+federation.TimestampFile, http.StatusOK); err != nil {
 			return err
 		}
 	}
@@ -63,7 +89,7 @@ const addressesOfNode = 3
 
 // initCountry writes the settings of a country's nodes, and its entry for the zone. The first node answers clients at
 // listen. It sets the variable code to the URLs of all nodes.
-func (s *grantStory) initCountry(ctx context.Context, code, listen string, free []string) error {
+func (s *servers) initCountry(ctx context.Context, code, listen string, free []string) error {
 	found := fmt.Sprintf("cluster init --dir $dir/%s --country %[1]s --log-host %[1]s.localhost", code)
 	var urls []string
 	for at := range slices.Chunk(free, addressesOfNode) {
@@ -73,7 +99,7 @@ func (s *grantStory) initCountry(ctx context.Context, code, listen string, free 
 		}
 		found, urls = fmt.Sprintf("%s --node %s=%s,%s", found, name, at[0], at[1]), append(urls, urlOf(listen))
 		n := s.newProcess(code+"-"+name, "--http", listen)
-		n.config = s.path(code, name, nodeFile)
+		n.config = s.sh.path(code, name, nodeFile)
 		if len(free) > addressesOfNode { // the story asks who leads, and the path of the data may be too long for a socket
 			n.name = name
 			n.operator = at[2]
@@ -81,8 +107,8 @@ func (s *grantStory) initCountry(ctx context.Context, code, listen string, free 
 		}
 		s.fleet.nodes = append(s.fleet.nodes, n)
 	}
-	s.vars[code] = strings.Join(urls, ",")
-	return s.runAll(ctx, found, fmt.Sprintf(
+	s.sh.vars[code] = strings.Join(urls, ",")
+	return s.sh.runAll(ctx, found, fmt.Sprintf(
 		"zone entry --cluster $dir/%s --operator Registry-%[1]s --contact ops@example.org --endpoint %s > $dir/%[1]s.json",
 		code, strings.Join(urls, " --endpoint ")))
 }
@@ -96,8 +122,8 @@ func urlOf(listen string) string {
 	return "http://" + net.JoinHostPort(host, port)
 }
 
-func (s *grantStory) foundZone(ctx context.Context) error {
-	return s.runAll(ctx,
+func (s *servers) foundZone(ctx context.Context) error {
+	return s.sh.runAll(ctx,
 		"zone key --out $dir/anna.pem", "zone key --out $dir/ben.pem", "zone key --out $dir/cleo.pem", "zone key --out $dir/online.pem",
 		"zone init --test --member anna=$dir/anna.pem --member ben=$dir/ben.pem --member cleo=$dir/cleo.pem --threshold 2 "+
 			"--online-key $dir/online.pem --country $dir/xz.json --country $dir/xy.json "+
@@ -108,48 +134,48 @@ func (s *grantStory) foundZone(ctx context.Context) error {
 }
 
 // newProcess describes a server that follows the zone.
-func (s *grantStory) newProcess(name string, args ...string) *process {
-	return &process{name: name, ready: s.path(name + ".ready"), log: s.path(name + ".log"), env: s.env,
-		args: slices.Concat(args, []string{"--admin", "off", "--zone", s.vars["zone"], "--zone-root", s.vars["root"]})}
+func (s *servers) newProcess(name string, args ...string) *process {
+	return &process{name: name, ready: s.sh.path(name + ".ready"), log: s.sh.path(name + ".log"), env: s.env,
+		args: slices.Concat(args, []string{"--admin", "off", "--zone", s.sh.vars["zone"], "--zone-root", s.sh.vars["root"]})}
 }
 
 // register makes and accredits an organisation, and sets the variable id to its identifier. It returns when others can
 // prove that.
-func (s *grantStory) register(ctx context.Context, id, name, country, flags string) (err error) {
+func (s *servers) register(ctx context.Context, id, name, country, flags string) (err error) {
 	at := " --registry $" + country + patiently
-	if err := s.runAll(ctx, "key new --out $dir/"+id+".pem", "key new --out $dir/"+id+"-sign.pem"); err != nil {
+	if err := s.sh.runAll(ctx, "key new --out $dir/"+id+".pem", "key new --out $dir/"+id+"-sign.pem"); err != nil {
 		return err
 	}
-	s.vars["name"] = name
+	s.sh.vars["name"] = name
 	create := fmt.Sprintf("org create --rotation $dir/%s.pem --sign-key $dir/%[1]s-sign.pem --name $name ", id)
-	s.vars[id], err = s.run(ctx, create+flags+at)
+	s.sh.vars[id], err = s.sh.run(ctx, create+flags+at)
 	if err != nil {
 		return err
 	}
-	return s.accredit(ctx, s.vars[id], country)
+	return s.accredit(ctx, s.sh.vars[id], country)
 }
 
 // accredit returns when others can prove that the organisation is accredited.
-func (s *grantStory) accredit(ctx context.Context, id, country string) error {
+func (s *servers) accredit(ctx context.Context, id, country string) error {
 	at := " --registry $" + country + patiently
-	return s.runAll(ctx,
+	return s.sh.runAll(ctx,
 		fmt.Sprintf("org status --accreditation-key $dir/%s/%s --status active %s", country, node.AccreditationFile, id)+at,
 		"prove "+id+at)
 }
 
 // startVaults registers two providers and starts their gates. It sets $vault and $vault2.
-func (s *grantStory) startVaults(ctx context.Context) error {
+func (s *servers) startVaults(ctx context.Context) error {
 	free, err := freeAddresses(2)
 	if err != nil {
 		return err
 	}
 	for i, v := range []struct{ id, name string }{{"vault", "Vault One"}, {"vault2", "Vault Two"}} {
-		s.vars[v.id+"_url"] = "http://" + localhost(free[i]) + "/"
+		s.sh.vars[v.id+"_url"] = "http://" + localhost(free[i]) + "/"
 		if err := s.register(ctx, v.id, v.name, abroad, "--role provider --endpoint $"+v.id+"_url"); err != nil {
 			return err
 		}
-		s.fleet.others = append(s.fleet.others, s.newProcess(v.id, "gate", "--provider", s.vars[v.id], "--http", free[i],
-			"--sign-key", "sign-1="+s.path(v.id+"-sign.pem"), "--data", s.path(v.id), "--ready-file", s.path(v.id+".ready"),
+		s.fleet.others = append(s.fleet.others, s.newProcess(v.id, "gate", "--provider", s.sh.vars[v.id], "--http", free[i],
+			"--sign-key", "sign-1="+s.sh.path(v.id+"-sign.pem"), "--data", s.sh.path(v.id), "--ready-file", s.sh.path(v.id+".ready"),
 			"--refresh", "1s", "--min-free", minFree, "--price", "free"))
 	}
 	return start(ctx, s.fleet.others...)
@@ -160,12 +186,12 @@ func localhost(address string) string { return strings.Replace(address, "127.0.0
 
 // startShop registers the shop and serves its site in this process, until stop is called. It sets $shop and $site,
 // and chooses the addresses $wallet and $explorer.
-func (s *grantStory) startShop(ctx context.Context) (stop func(), err error) {
+func (s *servers) startShop(ctx context.Context) (stop func(), err error) {
 	free, err := freeAddresses(2)
 	if err != nil {
 		return nil, err
 	}
-	s.vars["wallet"], s.vars["explorer"] = free[0], free[1]
+	s.sh.vars["wallet"], s.sh.vars["explorer"] = free[0], free[1]
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
@@ -175,8 +201,8 @@ func (s *grantStory) startShop(ctx context.Context) (stop func(), err error) {
 		listener.Close()
 		return nil, err
 	}
-	s.vars["site"] = site.URL
-	id := s.vars["shop"]
+	s.sh.vars["site"] = site.URL
+	id := s.sh.vars["shop"]
 	mux := http.NewServeMux()
 	mux.Handle("/", site.Handler())
 	mux.HandleFunc("GET /.well-known/dcann-organisation", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, id) })
@@ -201,22 +227,22 @@ func serveOn(listener net.Listener, h http.Handler) (stop func()) {
 	}
 }
 
-func (s *grantStory) openShop(ctx context.Context, domain string) (_ *shop.Shop, closeShop func(), _ error) {
+func (s *servers) openShop(ctx context.Context, domain string) (_ *shop.Shop, closeShop func(), _ error) {
 	flags := fmt.Sprintf("--role recipient --domain %s --use %s:%s", domain, shop.Purpose, shop.Class)
 	flags += " --use " + shop.NumberPurpose + ":" + shop.NumberClass
 	if err := s.register(ctx, "shop", shop.Name, home, flags); err != nil {
 		return nil, nil, err
 	}
-	key, err := wallet.ReadKey(s.path("shop-sign.pem"))
+	key, err := wallet.ReadKey(s.sh.path("shop-sign.pem"))
 	if err != nil {
 		return nil, nil, err
 	}
-	root, err := os.ReadFile(s.vars["root"])
+	root, err := os.ReadFile(s.sh.vars["root"])
 	if err != nil {
 		return nil, nil, err
 	}
 	zone, err := federation.NewFollower(federation.Config{
-		Root: root, Sources: []string{s.vars["zone"]}, Dir: federation.Dir(s.path("shop-zone")), Now: time.Now})
+		Root: root, Sources: []string{s.sh.vars["zone"]}, Dir: federation.Dir(s.sh.path("shop-zone")), Now: time.Now})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -225,7 +251,7 @@ func (s *grantStory) openShop(ctx context.Context, domain string) (_ *shop.Shop,
 		return nil, nil, err
 	}
 	r := resolver.New(zone, resolver.Options{})
-	c := company.New(grant.Signer{ID: registry.ID(s.vars["shop"]), KeyID: "sign-1", Key: key}, r, company.Options{})
+	c := company.New(grant.Signer{ID: registry.ID(s.sh.vars["shop"]), KeyID: "sign-1", Key: key}, r, company.Options{})
 	return &shop.Shop{URL: "http://" + domain, Wallet: s.walletURL(), Company: c, Resolver: r, Show: showPage}, func() {
 		c.Close()
 		r.Close()
@@ -234,12 +260,12 @@ func (s *grantStory) openShop(ctx context.Context, domain string) (_ *shop.Shop,
 }
 
 // walletURL has plain localhost, which every browser finds. So the passkeys of a trial stay apart from those of a real wallet.
-func (s *grantStory) walletURL() string { return "http://" + localhost(s.vars["wallet"]) + "/" }
+func (s *servers) walletURL() string { return "http://" + localhost(s.sh.vars["wallet"]) + "/" }
 
 // startSites starts the wallet's host or a resolver for its explorer, unless they run.
-func (s *grantStory) startSites(ctx context.Context, names ...string) error {
+func (s *servers) startSites(ctx context.Context, names ...string) error {
 	commands := map[string][]string{
-		"wallet":   {"wallet", "serve", "--offers-refresh", "2s", "--suggest-vault", s.vars["vault"]},
+		"wallet":   {"wallet", "serve", "--offers-refresh", "2s", "--suggest-vault", s.sh.vars["vault"]},
 		"explorer": {"resolver"},
 	}
 	for _, name := range names {
@@ -247,21 +273,39 @@ func (s *grantStory) startSites(ctx context.Context, names ...string) error {
 			continue
 		}
 		command := commands[name]
-		p := &process{name: name, log: s.path(name + ".log"), env: s.env, args: append(command, "--listen", s.vars[name],
-			"--data", s.path(name), "--refresh", "1s", "--min-free", minFree, "--zone", s.vars["zone"], "--zone-root", s.vars["root"])}
+		p := &process{name: name, log: s.sh.path(name + ".log"), env: s.env, args: append(command, "--listen", s.sh.vars[name],
+			"--data", s.sh.path(name), "--refresh", "1s", "--min-free", minFree, "--zone", s.sh.vars["zone"], "--zone-root", s.sh.vars["root"])}
 		s.fleet.others = append(s.fleet.others, p)
 		if err := p.start(); err != nil {
 			return err
 		}
 	}
 	for _, name := range names {
-		if _, err := s.await(ctx, urlOf(s.vars[name])+wire.PathReady, http.StatusOK); err != nil {
+		if _, err := s.browser.await(ctx, urlOf(s.sh.vars[name])+wire.PathReady, http.StatusOK); err != nil {
 			return fmt.Errorf("the %s failed to start: %w", name, err)
 		}
 	}
 	return nil
 }
 
-func (s *grantStory) path(parts ...string) string {
-	return filepath.Join(s.vars["dir"], filepath.Join(parts...))
+const attestorName = "Example Telecom"
+
+// startAttestor registers an attestor of all kinds, and starts it before a made-up login. It sets $telecom.
+func (s *servers) startAttestor(ctx context.Context) error {
+	issuer, err := serveLogin(ctx, "localhost:0")
+	if err != nil {
+		return err
+	}
+	free, err := freeAddresses(1)
+	if err != nil {
+		return err
+	}
+	if err := s.register(ctx, "telecom", attestorName, home, "--role attestor --domain "+localhost(free[0])); err != nil {
+		return err
+	}
+	p := s.newProcess("telecom", "attestor", "--attestor", s.sh.vars["telecom"], "--http", free[0], "--data", s.sh.path("telecom"),
+		"--sign-key", s.sh.path("telecom-sign.pem"), "--ready-file", s.sh.path("telecom.ready"), "--kind", "mobile,passport,broadband,bank",
+		"--oidc-issuer", issuer, "--oidc-client-id", "attestor", "--oidc-require-verified", "--wallet-url", s.walletURL())
+	s.fleet.others = append(s.fleet.others, p)
+	return start(ctx, p)
 }

@@ -16,38 +16,44 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The short story begins with the registry's main job: a passport leads to a vault, also when a node fails.
+// passportScenes begin the short story with the registry's main job: a passport leads to a vault, also when a node fails.
+type passportScenes struct {
+	sh      *shell
+	browser *browser
+	servers *servers
+	orders  *orders
+}
 
-func (s *grantStory) providerRegisters(ctx context.Context) error {
-	if err := s.startVaults(ctx); err != nil {
+func (s *passportScenes) providerRegisters(ctx context.Context) error {
+	if err := s.servers.startVaults(ctx); err != nil {
 		return err
 	}
-	s.print(`$ vault=$(dcann org create --rotation $dir/vault.pem --sign-key $dir/vault-sign.pem \` + "\n" +
-		`    --name "Vault One" --role provider --endpoint ` + s.vars["vault_url"] + ")\n" +
+	s.sh.print(`$ vault=$(dcann org create --rotation $dir/vault.pem --sign-key $dir/vault-sign.pem \` + "\n" +
+		`    --name "Vault One" --role provider --endpoint ` + s.sh.vars["vault_url"] + ")\n" +
 		"$ dcann org status --accreditation-key $dir/xy/accreditation.pem --status active $vault")
 	return nil
 }
 
-func (s *grantStory) aliceFillsVault(ctx context.Context) (err error) {
-	if err := s.importExport(ctx); err != nil {
+func (s *passportScenes) aliceFillsVault(ctx context.Context) (err error) {
+	if err := s.orders.importExport(ctx); err != nil {
 		return err
 	}
 	const line = "wallet init --sheet $dir/sheet.txt"
-	s.print("$ alice=$(dcann " + line + ")")
-	if s.vars["alice"], err = s.run(ctx, line+asAlice); err != nil {
+	s.sh.print("$ alice=$(dcann " + line + ")")
+	if s.sh.vars["alice"], err = s.sh.run(ctx, line+asAlice); err != nil {
 		return err
 	}
-	s.vars["class"] = shop.Class
-	return s.alice(ctx, "vault add purchases --class $class --provider $vault --visibility public --yes",
+	s.sh.vars["class"] = shop.Class
+	return s.sh.alice(ctx, "vault add purchases --class $class --provider $vault --visibility public --yes",
 		"vault put purchases $records/purchase")
 }
 
 // resolveAlice asks the company's resolver until ok accepts its proved answer.
-func (s *grantStory) resolveAlice(ctx context.Context, ok func(resolution) bool) (resolution, error) {
-	s.print("$ curl -s $resolver" + wire.PathIdentifiers + "$alice")
+func (s *passportScenes) resolveAlice(ctx context.Context, ok func(resolution) bool) (resolution, error) {
+	s.sh.print("$ curl -s $resolver" + wire.PathIdentifiers + "$alice")
 	for end := time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) {
 		var r resolution
-		text, err := s.await(ctx, urlOf(s.vars["explorer"])+wire.PathIdentifiers+s.vars["alice"], http.StatusOK)
+		text, err := s.browser.await(ctx, urlOf(s.sh.vars["explorer"])+wire.PathIdentifiers+s.sh.vars["alice"], http.StatusOK)
 		if err == nil {
 			err = json.Unmarshal([]byte(text), &r)
 		}
@@ -81,8 +87,8 @@ func (r resolution) proof() string {
 		r.Metadata.Proved.Size)
 }
 
-func (s *grantStory) companyResolves(ctx context.Context) error {
-	if err := s.startSites(ctx, "explorer"); err != nil {
+func (s *passportScenes) companyResolves(ctx context.Context) error {
+	if err := s.servers.startSites(ctx, "explorer"); err != nil {
 		return err
 	}
 	r, err := s.resolveAlice(ctx, func(r resolution) bool { return len(r.Document.Service) > 0 })
@@ -90,34 +96,34 @@ func (s *grantStory) companyResolves(ctx context.Context) error {
 		return err
 	}
 	endpoint := strings.Join(r.Document.Service[0].Endpoint, " ")
-	if !strings.HasPrefix(endpoint, s.vars["vault_url"]) || len(r.Document.VerificationMethod) == 0 {
+	if !strings.HasPrefix(endpoint, s.sh.vars["vault_url"]) || len(r.Document.VerificationMethod) == 0 {
 		return fmt.Errorf("the demo expected the holder's keys and a folder at Vault One, got %+v", r.Document)
 	}
-	s.print("vault      " + endpoint)
+	s.sh.print("vault      " + endpoint)
 	for _, key := range r.Document.VerificationMethod {
-		s.print(fmt.Sprintf("%-10s %s", r.keyLabel(key), key.PublicKeyMultibase))
+		s.sh.print(fmt.Sprintf("%-10s %s", r.keyLabel(key), key.PublicKeyMultibase))
 	}
-	s.print(r.proof())
-	s.vars["version"] = string(r.Metadata.VersionID)
+	s.sh.print(r.proof())
+	s.sh.vars["version"] = string(r.Metadata.VersionID)
 	return nil
 }
 
 // leaderIsKilled starts the node again only after the other two have made and proved her change.
-func (s *grantStory) leaderIsKilled(ctx context.Context) error {
-	cluster := *s.fleet
+func (s *passportScenes) leaderIsKilled(ctx context.Context) error {
+	cluster := *s.servers.fleet
 	cluster.nodes = slices.DeleteFunc(slices.Clone(cluster.nodes), func(n *process) bool { return n.operator == "" })
 	killed, err := cluster.leader(ctx)
 	if err != nil {
 		return err
 	}
-	s.print(fmt.Sprintf("$ kill -KILL %d", killed.cmd.Process.Pid))
+	s.sh.print(fmt.Sprintf("$ kill -KILL %d", killed.cmd.Process.Pid))
 	if err := killed.kill(); err != nil {
 		return err
 	}
 	if err := s.aliceAddsHealth(ctx); err != nil {
 		return err
 	}
-	r, err := s.resolveAlice(ctx, func(r resolution) bool { return string(r.Metadata.VersionID) != s.vars["version"] })
+	r, err := s.resolveAlice(ctx, func(r resolution) bool { return string(r.Metadata.VersionID) != s.sh.vars["version"] })
 	if err != nil {
 		return err
 	}
@@ -128,17 +134,17 @@ func (s *grantStory) leaderIsKilled(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.print(fmt.Sprintf("%s\n%s is the new leader. %s is restarted.", r.proof(), next.name, killed.name))
+	s.sh.print(fmt.Sprintf("%s\n%s is the new leader. %s is restarted.", r.proof(), next.name, killed.name))
 	return start(ctx, killed)
 }
 
 const health = `{"allergy":"nuts"}`
 
 // aliceAddsHealth sets $health to the URL of a file in a strand that is not public.
-func (s *grantStory) aliceAddsHealth(ctx context.Context) error {
+func (s *passportScenes) aliceAddsHealth(ctx context.Context) error {
 	const line = "vault add health --class Health"
-	s.print("$ dcann " + line)
-	added, err := s.run(ctx, line+" -o json"+asAlice)
+	s.sh.print("$ dcann " + line)
+	added, err := s.sh.run(ctx, line+" -o json"+asAlice)
 	if err != nil {
 		return err
 	}
@@ -148,9 +154,9 @@ func (s *grantStory) aliceAddsHealth(ctx context.Context) error {
 	if err := json.Unmarshal([]byte(added), &strand); err != nil || strand.Path == "" {
 		return fmt.Errorf("the demo expected a strand with its path, got %s", added)
 	}
-	s.vars["health"] = s.vars["vault_url"] + strand.Path + "/allergies.json"
-	if err := os.WriteFile(s.path("allergies.json"), []byte(health), 0o600); err != nil {
+	s.sh.vars["health"] = s.sh.vars["vault_url"] + strand.Path + "/allergies.json"
+	if err := os.WriteFile(s.sh.path("allergies.json"), []byte(health), 0o600); err != nil {
 		return err
 	}
-	return s.runAll(ctx, "vault put health $dir/allergies.json"+asAlice)
+	return s.sh.runAll(ctx, "vault put health $dir/allergies.json"+asAlice)
 }

@@ -1,0 +1,103 @@
+package demo
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/cookiejar"
+	"net/url"
+	"strings"
+	"time"
+)
+
+// browser sends Alice's HTTP requests, and keeps her cookies.
+type browser struct {
+	sh     *shell
+	client http.Client
+}
+
+func newBrowser(sh *shell) (*browser, error) {
+	jar, err := cookiejar.New(nil)
+	if err != nil {
+		return nil, err
+	}
+	return &browser{sh: sh, client: http.Client{Jar: jar, Timeout: patience, CheckRedirect: stay}}, nil
+}
+
+// stay follows no redirect, like curl.
+func stay(*http.Request, []*http.Request) error {
+	return http.ErrUseLastResponse
+}
+
+// get sends a request from Alice's browser. token may be empty.
+func (b *browser) get(ctx context.Context, url, token string) (*http.Response, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return nil, err
+	}
+	if token != "" {
+		request.Header.Set("Authorization", "Bearer "+token)
+	}
+	return b.client.Do(request)
+}
+
+// fetch returns the text of an answer, and an error unless it has the status want.
+func (b *browser) fetch(ctx context.Context, url string, want int) (string, error) {
+	answer, err := b.get(ctx, url, "")
+	if err != nil {
+		return "", err
+	}
+	defer answer.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswer))
+	text := strings.TrimSpace(string(body))
+	if err == nil && answer.StatusCode != want {
+		err = fmt.Errorf("the demo expected HTTP status %d, got %s: %.300s", want, answer.Status, text)
+	}
+	return text, err
+}
+
+// await is fetch for an answer that comes only after a refresh of a cache or of the zone.
+func (b *browser) await(ctx context.Context, url string, want int) (string, error) {
+	for end := time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) {
+		if text, err := b.fetch(ctx, url, want); err == nil || ctx.Err() != nil || time.Now().After(end) {
+			return text, err
+		}
+	}
+}
+
+// visit opens a page of the shop with fetch, and prints its first line, which must end in want.
+func (b *browser) visit(ctx context.Context, fetch fetcher, url string, status int, want string) error {
+	b.sh.print("$ curl -sb $jar " + url)
+	text, err := fetch(ctx, b.sh.expand(url), status)
+	if err != nil {
+		return err
+	}
+	line, _, _ := strings.Cut(text, "\n")
+	b.sh.print(line)
+	if !strings.HasSuffix(line, want) {
+		return fmt.Errorf("the demo expected %q, but the shop answered %s", want, text)
+	}
+	return nil
+}
+
+type fetcher func(ctx context.Context, url string, status int) (string, error)
+
+// logIn does what her browser does: it follows the attestor to its login, sends the form, and follows it back.
+func (b *browser) logIn(ctx context.Context, address string) error {
+	answer, err := b.get(ctx, address, "")
+	if err != nil {
+		return err
+	}
+	answer.Body.Close()
+	follower := b.client
+	follower.CheckRedirect = nil
+	if answer, err = follower.PostForm(answer.Header.Get("Location"), url.Values{"account": {"alice"}}); err != nil {
+		return err
+	}
+	defer answer.Body.Close()
+	if text, _ := io.ReadAll(io.LimitReader(answer.Body, maxAnswer)); answer.StatusCode != http.StatusOK {
+		return fmt.Errorf("the demo's login failed with HTTP status %s: %s", answer.Status, text)
+	}
+	return nil
+}
