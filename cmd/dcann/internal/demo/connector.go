@@ -19,8 +19,10 @@ func (s *servers) startConnector(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.sh.vars["issuer"], s.sh.vars["api"] = "http://"+localhost(free[0]), "http://"+free[1]
-	s.sh.vars["name"], s.sh.vars["wallet_url"] = "Your Application", s.walletURL()
+	s.sh.vars["issuer"] = "http://" + localhost(free[0])
+	s.sh.vars["api"] = "http://" + free[1]
+	s.sh.vars["name"] = "Your Application"
+	s.sh.vars["wallet_url"] = s.walletURL()
 	printed, err := s.sh.run(ctx, "connector init --dir $dir/connector --name $name --url $issuer "+
 		"--scope profile,email,address,purchases --redirect-uri $app/callback --webhook $app/webhook "+
 		"--wallet-url $wallet_url --wallet $dir/connector/wallet -o json"+inZone)

@@ -69,7 +69,8 @@ func exportOf(purchases []shop.Purchase) ([]byte, error) {
 
 // writeExport writes the export, and sets $orders to its path.
 func (o *orders) writeExport() error {
-	o.purchases, o.sh.vars["orders"] = madeUpPurchases(time.Now()), o.sh.path(exportFile)
+	o.purchases = madeUpPurchases(time.Now())
+	o.sh.vars["orders"] = o.sh.path(exportFile)
 	export, err := exportOf(o.purchases)
 	if err != nil {
 		return err
@@ -84,8 +85,10 @@ func (o *orders) importExport(ctx context.Context) error {
 		o.sh.print("No Node.js 22 here to run the importer: the demo writes the same purchases itself.")
 		return o.writeRecords()
 	}
-	if err := errors.Join(os.CopyFS(o.sh.path("js"), js.Modules),
-		os.WriteFile(o.sh.path("js", "package.json"), []byte(`{"type":"module"}`), 0o600)); err != nil {
+	if err := os.CopyFS(o.sh.path("js"), js.Modules); err != nil {
+		return err
+	}
+	if err := os.WriteFile(o.sh.path("js", "package.json"), []byte(`{"type":"module"}`), 0o600); err != nil {
 		return err
 	}
 	o.sh.print("$ node bin/dcann-import.js $orders --out $records")

@@ -101,7 +101,8 @@ func (s *grantScenes) aliceReadsReceipts(ctx context.Context) error {
 	}
 	s.sh.print(table)
 	for event, want := range map[string]int{"granted": 2, "read": 2, "replaced": 1, "revoked": 1} {
-		if got := len(regexp.MustCompile(` `+event+` +`+shop.Name+` `).FindAllString(table, -1)); got != want {
+		rows := regexp.MustCompile(` `+event+` +`+shop.Name+` `).FindAllString(table, -1)
+		if got := len(rows); got != want {
 			return fmt.Errorf("the demo expected %d receipts that say %s, got %d", want, event, got)
 		}
 	}

@@ -52,7 +52,8 @@ func (h *handover) startWebsite() (stop func(), _ error) {
 	if err != nil {
 		return nil, err
 	}
-	h.sh.vars["www"], h.sh.vars["domain"] = h.sh.path("www"), localhost(listener.Addr().String())
+	h.sh.vars["www"] = h.sh.path("www")
+	h.sh.vars["domain"] = localhost(listener.Addr().String())
 	return serveOn(listener, http.FileServer(http.Dir(h.sh.vars["www"]))), nil
 }
 
@@ -84,7 +85,8 @@ The servers keep running until Ctrl-C. Try them in your browser:
    explorer  %-34s the countries, and who is accredited
 Made-up orders for the wallet's import: %s
 For a terminal (docs/holders.md): . %s
-`, h.sh.vars["site"]+"/", h.servers.walletURL(), "http://"+localhost(h.sh.vars["explorer"])+"/explorer/", h.sh.vars["orders"], quoted(file))
+`, h.sh.vars["site"]+"/", h.servers.walletURL(), "http://"+localhost(h.sh.vars["explorer"])+"/explorer/",
+		h.sh.vars["orders"], quoted(file))
 	if h.sh.vars["alice"] != "" {
 		fmt.Fprint(h.sh.out, h.sh.expand(lookupHint))
 	}

@@ -28,7 +28,8 @@ func (s *useScenes) aliceAcceptsOffer(ctx context.Context) (err error) {
 		return err
 	}
 	const asVisitor = " --wallet-url $host" + asAlice
-	s.sh.vars["host"], s.sh.vars["offer"] = s.servers.walletURL(), shop.OfferID+"@"+strings.TrimPrefix(s.sh.vars["site"], "http://")
+	s.sh.vars["host"] = s.servers.walletURL()
+	s.sh.vars["offer"] = shop.OfferID + "@" + strings.TrimPrefix(s.sh.vars["site"], "http://")
 	s.sh.print("$ dcann offer find")
 	var found string
 	for end := time.Now().Add(patience); !strings.Contains(found, s.sh.vars["offer"]); time.Sleep(100 * time.Millisecond) {

@@ -2,7 +2,6 @@ package demo
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -67,7 +66,10 @@ func (s *servers) startCountries(ctx context.Context, listen string, nodes int) 
 		listen = here[1]
 	}
 	s.sh.vars["registry"] = urlOf(listen)
-	if err := errors.Join(s.initCountry(ctx, home, listen, here), s.initCountry(ctx, abroad, there[1], there)); err != nil {
+	if err := s.initCountry(ctx, home, listen, here); err != nil {
+		return err
+	}
+	if err := s.initCountry(ctx, abroad, there[1], there); err != nil {
 		return err
 	}
 	if err := s.foundZone(ctx); err != nil {
@@ -97,7 +99,8 @@ func (s *servers) initCountry(ctx context.Context, code, listen string, free []s
 		if len(urls) > 0 {
 			listen = at[1]
 		}
-		found, urls = fmt.Sprintf("%s --node %s=%s,%s", found, name, at[0], at[1]), append(urls, urlOf(listen))
+		found += fmt.Sprintf(" --node %s=%s,%s", name, at[0], at[1])
+		urls = append(urls, urlOf(listen))
 		n := s.newProcess(code+"-"+name, "--http", listen)
 		n.config = s.sh.path(code, name, nodeFile)
 		if len(free) > addressesOfNode { // the story asks who leads, and the path of the data may be too long for a socket
@@ -191,7 +194,8 @@ func (s *servers) startShop(ctx context.Context) (stop func(), err error) {
 	if err != nil {
 		return nil, err
 	}
-	s.sh.vars["wallet"], s.sh.vars["explorer"] = free[0], free[1]
+	s.sh.vars["wallet"] = free[0]
+	s.sh.vars["explorer"] = free[1]
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
@@ -272,9 +276,9 @@ func (s *servers) startSites(ctx context.Context, names ...string) error {
 		if slices.ContainsFunc(s.fleet.others, func(p *process) bool { return p.name == name }) {
 			continue
 		}
-		command := commands[name]
-		p := &process{name: name, log: s.sh.path(name + ".log"), env: s.env, args: append(command, "--listen", s.sh.vars[name],
-			"--data", s.sh.path(name), "--refresh", "1s", "--min-free", minFree, "--zone", s.sh.vars["zone"], "--zone-root", s.sh.vars["root"])}
+		args := append(commands[name], "--listen", s.sh.vars[name], "--data", s.sh.path(name), "--refresh", "1s",
+			"--min-free", minFree, "--zone", s.sh.vars["zone"], "--zone-root", s.sh.vars["root"])
+		p := &process{name: name, log: s.sh.path(name + ".log"), env: s.env, args: args}
 		s.fleet.others = append(s.fleet.others, p)
 		if err := p.start(); err != nil {
 			return err
@@ -303,9 +307,10 @@ func (s *servers) startAttestor(ctx context.Context) error {
 	if err := s.register(ctx, "telecom", attestorName, home, "--role attestor --domain "+localhost(free[0])); err != nil {
 		return err
 	}
-	p := s.newProcess("telecom", "attestor", "--attestor", s.sh.vars["telecom"], "--http", free[0], "--data", s.sh.path("telecom"),
-		"--sign-key", s.sh.path("telecom-sign.pem"), "--ready-file", s.sh.path("telecom.ready"), "--kind", "mobile,passport,broadband,bank",
-		"--oidc-issuer", issuer, "--oidc-client-id", "attestor", "--oidc-require-verified", "--wallet-url", s.walletURL())
+	p := s.newProcess("telecom", "attestor", "--attestor", s.sh.vars["telecom"], "--http", free[0],
+		"--data", s.sh.path("telecom"), "--sign-key", s.sh.path("telecom-sign.pem"), "--ready-file", s.sh.path("telecom.ready"),
+		"--kind", "mobile,passport,broadband,bank", "--wallet-url", s.walletURL(),
+		"--oidc-issuer", issuer, "--oidc-client-id", "attestor", "--oidc-require-verified")
 	s.fleet.others = append(s.fleet.others, p)
 	return start(ctx, p)
 }

@@ -54,11 +54,15 @@ func (s *passportScenes) resolveAlice(ctx context.Context, ok func(resolution) b
 	for end := time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) {
 		var r resolution
 		text, err := s.browser.await(ctx, urlOf(s.sh.vars["explorer"])+wire.PathIdentifiers+s.sh.vars["alice"], http.StatusOK)
-		if err == nil {
-			err = json.Unmarshal([]byte(text), &r)
-		}
-		if err != nil || r.Metadata.Proved != nil && ok(r) {
+		if err != nil {
 			return r, err
+		}
+		if err := json.Unmarshal([]byte(text), &r); err != nil {
+			return r, err
+		}
+
+		if r.Metadata.Proved != nil && ok(r) {
+			return r, nil
 		}
 		if time.Now().After(end) {
 			return r, fmt.Errorf("the demo expected the holder's last change with its proof, got %s", text)

@@ -72,7 +72,8 @@ func (d *demo) newGrantStory() (*grantStory, error) {
 		return nil, cli.Usagef("--data: %w", err)
 	}
 	env := filepath.Join(d.data, envFile)
-	switch old, err := cli.ReadAtMost(env, maxAnswer); {
+	old, err := cli.ReadAtMost(env, maxAnswer)
+	switch {
 	case errors.Is(err, fs.ErrNotExist):
 	case err != nil || !strings.HasPrefix(string(old), envHead):
 		return nil, cli.Usagef("--data: the file %s was not written by dcann demo: expected a new directory, "+

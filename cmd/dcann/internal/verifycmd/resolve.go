@@ -151,8 +151,8 @@ func resolveDocument(ctx context.Context, s *cli.Session, did string) error {
 	if err != nil {
 		return err
 	}
-
 	defer c.Close()
+
 	result, err := c.ResolveDID(ctx, did)
 	if result.Document == nil {
 		return err
