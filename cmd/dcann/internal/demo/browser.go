@@ -49,6 +49,7 @@ func (b *browser) fetch(ctx context.Context, url string, want int) (string, erro
 		return "", err
 	}
 	defer answer.Body.Close()
+
 	body, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswer))
 	text := strings.TrimSpace(string(body))
 	if err == nil && answer.StatusCode != want {
@@ -73,6 +74,7 @@ func (b *browser) visit(ctx context.Context, fetch fetcher, url string, status i
 	if err != nil {
 		return err
 	}
+
 	line, _, _ := strings.Cut(text, "\n")
 	b.sh.print(line)
 	if !strings.HasSuffix(line, want) {
@@ -90,6 +92,7 @@ func (b *browser) logIn(ctx context.Context, address string) error {
 		return err
 	}
 	answer.Body.Close()
+
 	follower := b.client
 	follower.CheckRedirect = nil
 	if answer, err = follower.PostForm(answer.Header.Get("Location"), url.Values{"account": {"alice"}}); err != nil {

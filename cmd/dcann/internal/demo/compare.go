@@ -31,6 +31,7 @@ func (s *useScenes) startCoalition(ctx context.Context) (stop func(), _ error) {
 	if err := os.WriteFile(s.sh.path("savings.json"), []byte(questions), 0o600); err != nil {
 		return nil, err
 	}
+
 	short, err := os.MkdirTemp("", "dcann-") // the path of the data may be too long for a socket
 	if err != nil {
 		return nil, err
@@ -45,6 +46,7 @@ func (s *useScenes) startCoalition(ctx context.Context) (stop func(), _ error) {
 		os.RemoveAll(short)
 		return nil, err
 	}
+
 	args := strings.Fields(s.sh.expand("bench members $club --provider $vault,$vault2 -n " + madeUpPeople + " --registry $xz" + patiently))
 	ctx, cancel := context.WithCancel(ctx)
 	joined := make(chan error, 1)
@@ -65,6 +67,7 @@ func (s *useScenes) aliceCompares(ctx context.Context) error {
 	if err := s.sh.alice(ctx, "compare answer $club age=34 value=12000 --provider $vault --yes"); err != nil {
 		return err
 	}
+
 	s.sh.print("$ dcann coalition publish\n$ dcann compare show $club | tail -1")
 	if _, err := s.sh.run(ctx, "coalition publish --admin $club_admin"+patiently); err != nil {
 		return err
@@ -73,6 +76,7 @@ func (s *useScenes) aliceCompares(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	rank := chart[strings.LastIndex(chart, "\n")+1:]
 	s.sh.print(rank)
 	if !strings.Contains(rank, "have less than you") {

@@ -23,6 +23,7 @@ func (s *servers) startConnector(ctx context.Context) error {
 	s.sh.vars["api"] = "http://" + free[1]
 	s.sh.vars["name"] = "Your Application"
 	s.sh.vars["wallet_url"] = s.walletURL()
+
 	printed, err := s.sh.run(ctx, "connector init --dir $dir/connector --name $name --url $issuer "+
 		"--scope profile,email,address,purchases --redirect-uri $app/callback --webhook $app/webhook "+
 		"--wallet-url $wallet_url --wallet $dir/connector/wallet -o json"+inZone)
@@ -35,6 +36,7 @@ func (s *servers) startConnector(ctx context.Context) error {
 	if err := json.Unmarshal([]byte(printed), &made); err != nil {
 		return fmt.Errorf("dcann connector init: %w", err)
 	}
+
 	for name, file := range map[string]string{"secret": "app.secret", "webhook_secret": "app.webhook-secret"} {
 		secret, err := os.ReadFile(s.sh.path("connector", file))
 		if err != nil {
@@ -42,6 +44,7 @@ func (s *servers) startConnector(ctx context.Context) error {
 		}
 		s.sh.vars[name] = strings.TrimSpace(string(secret))
 	}
+
 	if err := s.accredit(ctx, made.Company, home); err != nil {
 		return err
 	}

@@ -37,6 +37,7 @@ func madeUpPurchases(now time.Time) (all []shop.Purchase) {
 	coffee := [2]string{"Coffee beans", "14.50"}
 	others := [][2]string{{"Running shoes", "64.00"}, {"Paperback novel", "11.99"}, {"Olive oil", "11.00"},
 		{"Bicycle light", "19.95"}, {"Wool socks", "8.40"}, {"Dark chocolate", "3.20"}, {"Board game", "32.50"}}
+
 	year, month, _ := now.UTC().Date()
 	for i := range exportMonths {
 		date := time.Date(year, month+time.Month(i+1-exportMonths), 1, 0, 0, 0, 0, time.UTC)
@@ -57,6 +58,7 @@ func exportOf(purchases []shop.Purchase) ([]byte, error) {
 		rows = append(rows, []string{p.Seller, p.ID, p.Date + "T00:00:00Z", p.Currency, p.Price, "0", "0", p.Price,
 			fmt.Sprintf("MADEUP%04d", i), strconv.Itoa(int(p.Quantity)), "Closed", "Alice, 1 Example Street", p.Name})
 	}
+
 	var export bytes.Buffer
 	archive := zip.NewWriter(&export)
 	file, err := archive.Create("Retail.OrderHistory.1/Retail.OrderHistory.1.csv")
@@ -85,12 +87,14 @@ func (o *orders) importExport(ctx context.Context) error {
 		o.sh.print("No Node.js 22 here to run the importer: the demo writes the same purchases itself.")
 		return o.writeRecords()
 	}
+
 	if err := os.CopyFS(o.sh.path("js"), js.Modules); err != nil {
 		return err
 	}
 	if err := os.WriteFile(o.sh.path("js", "package.json"), []byte(`{"type":"module"}`), 0o600); err != nil {
 		return err
 	}
+
 	o.sh.print("$ node bin/dcann-import.js $orders --out $records")
 	importer := o.sh.path("js", "bin", "dcann-import.js")
 	said, err := exec.CommandContext(ctx, "node", importer, o.sh.vars["orders"], "--out", o.sh.vars["records"]).CombinedOutput()
@@ -113,6 +117,7 @@ func (o *orders) writeRecords() error {
 		name := shape.Name{Shape: shop.Shape, Month: monthOf(p), Source: "amazon"}.String()
 		files[name] = append(append(files[name], line...), '\n')
 	}
+
 	err := os.MkdirAll(o.sh.path("records", shop.Shape), 0o700)
 	for name, content := range files {
 		err = errors.Join(err, os.WriteFile(o.sh.path("records", name), content, 0o600))

@@ -35,6 +35,7 @@ func (s *grantScenes) shopReads(ctx context.Context) error {
 	if err := s.approve(ctx); err != nil {
 		return err
 	}
+
 	request, err := grant.ParseLink(s.sh.vars["link"])
 	if err != nil {
 		return err
@@ -56,6 +57,7 @@ func (s *grantScenes) restIsRefused(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	s.sh.vars["purchases"], _, _ = strings.Cut(listed, "/"+shop.Shape+"/")
 	older := shape.Name{Shape: shop.Shape, Month: monthOf(s.orders.purchases[0]), Source: "amazon"}
 	if err := s.refused(ctx, "$purchases/"+older.String(), token, vault.NotFound); err != nil {
@@ -70,6 +72,7 @@ func (s *grantScenes) refused(ctx context.Context, url, token string, want grant
 	if err != nil {
 		return err
 	}
+
 	refusal := vault.Refusal(answer)
 	s.sh.print(fmt.Sprintf("%s: %s", answer.Status, grant.ReasonOf(refusal)))
 	if answer.StatusCode != vault.StatusOf(want) || !errors.Is(refusal, want) {
@@ -100,6 +103,7 @@ func (s *grantScenes) aliceReadsReceipts(ctx context.Context) error {
 		return err
 	}
 	s.sh.print(table)
+
 	for event, want := range map[string]int{"granted": 2, "read": 2, "replaced": 1, "revoked": 1} {
 		rows := regexp.MustCompile(` `+event+` +`+shop.Name+` `).FindAllString(table, -1)
 		if got := len(rows); got != want {
@@ -117,6 +121,7 @@ func (s *grantScenes) shopIsSold(ctx context.Context) error {
 	if _, err := s.browser.await(ctx, s.sh.vars["back"], http.StatusOK); err != nil {
 		return err
 	}
+
 	const sale = "org accredit --accreditation-key $operator --epoch 2 --yes $shop"
 	s.sh.print("$ dcann " + sale)
 	if _, err := s.sh.run(ctx, sale+" --registry $xz"+patiently); err != nil {

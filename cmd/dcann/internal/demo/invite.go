@@ -36,6 +36,7 @@ func (h *handover) run(ctx context.Context, env string) error {
 		return err
 	}
 	defer stop()
+
 	if err := h.invite(env); err != nil {
 		return err
 	}
@@ -61,6 +62,7 @@ func (h *handover) startWebsite() (stop func(), _ error) {
 // demonstration, so that a real one stays as it is.
 func (h *handover) invite(file string) error {
 	h.sh.vars["resolver"] = urlOf(h.sh.vars["explorer"])
+
 	var text strings.Builder
 	text.WriteString(envHead)
 	for _, v := range [][2]string{
@@ -77,6 +79,7 @@ func (h *handover) invite(file string) error {
 	if err := durable.Create(file, []byte(text.String()), 0o600); err != nil {
 		return err
 	}
+
 	fmt.Fprint(h.sh.out, h.sh.expand(connectorHint))
 	fmt.Fprintf(h.sh.out, `
 The servers keep running until Ctrl-C. Try them in your browser:

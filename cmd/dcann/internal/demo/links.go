@@ -14,6 +14,7 @@ func (s *useScenes) aliceShowsHerNumber(ctx context.Context) (err error) {
 	if err := s.getLink(ctx, "link get --kind mobile --provider $vault $telecom"); err != nil {
 		return err
 	}
+
 	s.sh.print("$ link=$(curl -sc $jar $site/confirm)\n$ back=$(dcann grant approve --yes $link)")
 	if s.sh.vars["link"], err = s.browser.await(ctx, s.sh.expand("$site/confirm"), http.StatusSeeOther); err != nil {
 		return err
@@ -31,6 +32,7 @@ func (s *useScenes) getLink(ctx context.Context, line string) error {
 	for i := range args {
 		args[i] = s.sh.expand(args[i])
 	}
+
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	err := s.sh.dcann(ctx, writerFunc(func(address string) {

@@ -23,10 +23,12 @@ func (s *useScenes) aliceAcceptsOffer(ctx context.Context) (err error) {
 	if err := s.servers.startSites(ctx, "wallet"); err != nil {
 		return err
 	}
+
 	s.sh.print("$ dcann wish add coffee --until March")
 	if err := s.sh.runAll(ctx, "wish add coffee --until March --wallet $dir/alice"); err != nil {
 		return err
 	}
+
 	const asVisitor = " --wallet-url $host" + asAlice
 	s.sh.vars["host"] = s.servers.walletURL()
 	s.sh.vars["offer"] = shop.OfferID + "@" + strings.TrimPrefix(s.sh.vars["site"], "http://")
@@ -40,6 +42,7 @@ func (s *useScenes) aliceAcceptsOffer(ctx context.Context) (err error) {
 			return err
 		}
 	}
+
 	s.sh.print(found + "\n$ back=$(dcann offer accept --yes $offer)")
 	if s.sh.vars["back"], err = s.sh.run(ctx, "offer accept --yes $offer"+asVisitor); err != nil {
 		return err
@@ -47,6 +50,7 @@ func (s *useScenes) aliceAcceptsOffer(ctx context.Context) (err error) {
 	if err := s.browser.visit(ctx, s.browser.await, "$back", http.StatusOK, "for each access"); err != nil {
 		return err
 	}
+
 	s.sh.print("$ dcann owed | tail -1")
 	statement, err := s.sh.run(ctx, "owed"+asAlice)
 	if err != nil {

@@ -40,6 +40,7 @@ func (s *servers) open(ctx context.Context, listen string, nodes int) (stop func
 			s.fleet.stop()
 		}
 	}()
+
 	if err := s.startCountries(ctx, listen, nodes); err != nil {
 		return nil, err
 	}
@@ -66,6 +67,7 @@ func (s *servers) startCountries(ctx context.Context, listen string, nodes int) 
 		listen = here[1]
 	}
 	s.sh.vars["registry"] = urlOf(listen)
+
 	if err := s.initCountry(ctx, home, listen, here); err != nil {
 		return err
 	}
@@ -75,6 +77,7 @@ func (s *servers) startCountries(ctx context.Context, listen string, nodes int) 
 	if err := s.foundZone(ctx); err != nil {
 		return err
 	}
+
 	if err := start(ctx, s.fleet.nodes...); err != nil {
 		return err
 	}
@@ -101,6 +104,7 @@ func (s *servers) initCountry(ctx context.Context, code, listen string, free []s
 		}
 		found += fmt.Sprintf(" --node %s=%s,%s", name, at[0], at[1])
 		urls = append(urls, urlOf(listen))
+
 		n := s.newProcess(code+"-"+name, "--http", listen)
 		n.config = s.sh.path(code, name, nodeFile)
 		if len(free) > addressesOfNode { // the story asks who leads, and the path of the data may be too long for a socket
@@ -110,6 +114,7 @@ func (s *servers) initCountry(ctx context.Context, code, listen string, free []s
 		}
 		s.fleet.nodes = append(s.fleet.nodes, n)
 	}
+
 	s.sh.vars[code] = strings.Join(urls, ",")
 	return s.sh.runAll(ctx, found, fmt.Sprintf(
 		"zone entry --cluster $dir/%s --operator Registry-%[1]s --contact ops@example.org --endpoint %s > $dir/%[1]s.json",
@@ -149,6 +154,7 @@ func (s *servers) register(ctx context.Context, id, name, country, flags string)
 	if err := s.sh.runAll(ctx, "key new --out $dir/"+id+".pem", "key new --out $dir/"+id+"-sign.pem"); err != nil {
 		return err
 	}
+
 	s.sh.vars["name"] = name
 	create := fmt.Sprintf("org create --rotation $dir/%s.pem --sign-key $dir/%[1]s-sign.pem --name $name ", id)
 	s.sh.vars[id], err = s.sh.run(ctx, create+flags+at)
@@ -172,6 +178,7 @@ func (s *servers) startVaults(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	for i, v := range []struct{ id, name string }{{"vault", "Vault One"}, {"vault2", "Vault Two"}} {
 		s.sh.vars[v.id+"_url"] = "http://" + localhost(free[i]) + "/"
 		if err := s.register(ctx, v.id, v.name, abroad, "--role provider --endpoint $"+v.id+"_url"); err != nil {
@@ -196,6 +203,7 @@ func (s *servers) startShop(ctx context.Context) (stop func(), err error) {
 	}
 	s.sh.vars["wallet"] = free[0]
 	s.sh.vars["explorer"] = free[1]
+
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
@@ -205,6 +213,7 @@ func (s *servers) startShop(ctx context.Context) (stop func(), err error) {
 		listener.Close()
 		return nil, err
 	}
+
 	s.sh.vars["site"] = site.URL
 	id := s.sh.vars["shop"]
 	mux := http.NewServeMux()
@@ -237,6 +246,7 @@ func (s *servers) openShop(ctx context.Context, domain string) (_ *shop.Shop, cl
 	if err := s.register(ctx, "shop", shop.Name, home, flags); err != nil {
 		return nil, nil, err
 	}
+
 	key, err := wallet.ReadKey(s.sh.path("shop-sign.pem"))
 	if err != nil {
 		return nil, nil, err
@@ -254,6 +264,7 @@ func (s *servers) openShop(ctx context.Context, domain string) (_ *shop.Shop, cl
 		zone.Close()
 		return nil, nil, err
 	}
+
 	r := resolver.New(zone, resolver.Options{})
 	c := company.New(grant.Signer{ID: registry.ID(s.sh.vars["shop"]), KeyID: "sign-1", Key: key}, r, company.Options{})
 	return &shop.Shop{URL: "http://" + domain, Wallet: s.walletURL(), Company: c, Resolver: r, Show: showPage}, func() {
@@ -272,6 +283,7 @@ func (s *servers) startSites(ctx context.Context, names ...string) error {
 		"wallet":   {"wallet", "serve", "--offers-refresh", "2s", "--suggest-vault", s.sh.vars["vault"]},
 		"explorer": {"resolver"},
 	}
+
 	for _, name := range names {
 		if slices.ContainsFunc(s.fleet.others, func(p *process) bool { return p.name == name }) {
 			continue
@@ -284,6 +296,7 @@ func (s *servers) startSites(ctx context.Context, names ...string) error {
 			return err
 		}
 	}
+
 	for _, name := range names {
 		if _, err := s.browser.await(ctx, urlOf(s.sh.vars[name])+wire.PathReady, http.StatusOK); err != nil {
 			return fmt.Errorf("the %s failed to start: %w", name, err)
@@ -300,6 +313,7 @@ func (s *servers) startAttestor(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	free, err := freeAddresses(1)
 	if err != nil {
 		return err
@@ -307,6 +321,7 @@ func (s *servers) startAttestor(ctx context.Context) error {
 	if err := s.register(ctx, "telecom", attestorName, home, "--role attestor --domain "+localhost(free[0])); err != nil {
 		return err
 	}
+
 	p := s.newProcess("telecom", "attestor", "--attestor", s.sh.vars["telecom"], "--http", free[0],
 		"--data", s.sh.path("telecom"), "--sign-key", s.sh.path("telecom-sign.pem"), "--ready-file", s.sh.path("telecom.ready"),
 		"--kind", "mobile,passport,broadband,bank", "--wallet-url", s.walletURL(),

@@ -38,11 +38,13 @@ func (s *passportScenes) aliceFillsVault(ctx context.Context) (err error) {
 	if err := s.orders.importExport(ctx); err != nil {
 		return err
 	}
+
 	const line = "wallet init --sheet $dir/sheet.txt"
 	s.sh.print("$ alice=$(dcann " + line + ")")
 	if s.sh.vars["alice"], err = s.sh.run(ctx, line+asAlice); err != nil {
 		return err
 	}
+
 	s.sh.vars["class"] = shop.Class
 	return s.sh.alice(ctx, "vault add purchases --class $class --provider $vault --visibility public --yes",
 		"vault put purchases $records/purchase")
@@ -99,10 +101,12 @@ func (s *passportScenes) companyResolves(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	endpoint := strings.Join(r.Document.Service[0].Endpoint, " ")
 	if !strings.HasPrefix(endpoint, s.sh.vars["vault_url"]) || len(r.Document.VerificationMethod) == 0 {
 		return fmt.Errorf("the demo expected the holder's keys and a folder at Vault One, got %+v", r.Document)
 	}
+
 	s.sh.print("vault      " + endpoint)
 	for _, key := range r.Document.VerificationMethod {
 		s.sh.print(fmt.Sprintf("%-10s %s", r.keyLabel(key), key.PublicKeyMultibase))
@@ -120,10 +124,12 @@ func (s *passportScenes) leaderIsKilled(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	s.sh.print(fmt.Sprintf("$ kill -KILL %d", killed.cmd.Process.Pid))
 	if err := killed.kill(); err != nil {
 		return err
 	}
+
 	if err := s.aliceAddsHealth(ctx); err != nil {
 		return err
 	}
@@ -134,6 +140,7 @@ func (s *passportScenes) leaderIsKilled(ctx context.Context) error {
 	if len(r.Document.Service) > 1 {
 		return errors.New("the demo holder's health data was shown: expected it to be hidden")
 	}
+
 	next, err := cluster.leader(ctx)
 	if err != nil {
 		return err
@@ -152,12 +159,14 @@ func (s *passportScenes) aliceAddsHealth(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	var strand struct {
 		Path string `json:"path"`
 	}
 	if err := json.Unmarshal([]byte(added), &strand); err != nil || strand.Path == "" {
 		return fmt.Errorf("the demo expected a strand with its path, got %s", added)
 	}
+
 	s.sh.vars["health"] = s.sh.vars["vault_url"] + strand.Path + "/allergies.json"
 	if err := os.WriteFile(s.sh.path("allergies.json"), []byte(health), 0o600); err != nil {
 		return err

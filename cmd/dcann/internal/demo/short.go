@@ -36,6 +36,7 @@ func (d *demo) runGrants(ctx context.Context, listen string) error {
 	if err != nil {
 		return err
 	}
+
 	nodes := 1
 	begin := s.servers.startVaults
 	if d.noStory {
@@ -46,6 +47,7 @@ func (d *demo) runGrants(ctx context.Context, listen string) error {
 		nodes = 3
 		begin = s.playShort
 	}
+
 	stop, err := s.open(ctx, listen, nodes)
 	if err != nil {
 		return err
@@ -54,6 +56,7 @@ func (d *demo) runGrants(ctx context.Context, listen string) error {
 	if err := begin(ctx); err != nil {
 		return err
 	}
+
 	if d.once {
 		fmt.Fprint(s.sh.out, "\nThe servers have stopped. Without --once they keep running. --full shows more.\n")
 		return nil
@@ -71,6 +74,7 @@ func (d *demo) newGrantStory() (*grantStory, error) {
 	if err := os.MkdirAll(d.data, 0o700); err != nil {
 		return nil, cli.Usagef("--data: %w", err)
 	}
+
 	env := filepath.Join(d.data, envFile)
 	old, err := cli.ReadAtMost(env, maxAnswer)
 	switch {
@@ -84,6 +88,7 @@ func (d *demo) newGrantStory() (*grantStory, error) {
 			return nil, err
 		}
 	}
+
 	dir, err := newDir(d.data, "grants")
 	if err != nil {
 		return nil, err
@@ -165,6 +170,7 @@ func (s *grantStory) playUses(ctx context.Context, first int) error {
 		return err
 	}
 	defer stopJoining()
+
 	return s.play(ctx, first, []step{
 		{"Alice gets a new passport. She imports three years of made-up orders into her vault.", s.passport.aliceFillsVault},
 		{"She wishes for coffee. Her own machine finds an offer, and the shop owes her money.", s.uses.aliceAcceptsOffer},

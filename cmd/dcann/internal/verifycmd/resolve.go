@@ -120,6 +120,7 @@ func runResolve(ctx context.Context, opts *resolveOptions) error {
 	case opts.document && !strings.HasPrefix(strings.ToLower(input.Token(args[0])), "did:"):
 		return cli.Usagef("--document %q: expected an identifier, did:…", args[0])
 	}
+
 	p, err := opts.prover(ctx, s, opts.keepGoing)
 	switch {
 	case err == nil:
@@ -135,6 +136,7 @@ func runResolve(ctx context.Context, opts *resolveOptions) error {
 	case one:
 		return render.ShowRecord(ctx, s, args[0])
 	}
+
 	node, err := s.Network().Client()
 	if err != nil {
 		return err
