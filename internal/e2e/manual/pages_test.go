@@ -63,7 +63,7 @@ func TestTrialPage(t *testing.T) {
 // TestReadmeLookup runs the curl command that the demo prints last, and compares it and its answer with the README.
 func TestReadmeLookup(t *testing.T) {
 	t.Parallel()
-	shown := regexp.MustCompile("(?ms)^```text\n(\\$ curl .*?)^```$").FindStringSubmatch(readDocument(t, "README.md"))
+	shown := regexp.MustCompile("(?ms)^```text\n(\\$ curl .*?)^```$").FindStringSubmatch(e2e.ReadFile(t, "README.md"))
 	if shown == nil {
 		t.Fatal("README.md shows no curl command")
 	}
