@@ -52,7 +52,8 @@ func (r *release) identify(repository string) error {
 		return nil
 	}
 	own, err := git("tag", "--points-at", "HEAD")
-	if r.version = highest(own); r.version != "" || err != nil {
+	r.version = highest(own)
+	if r.version != "" || err != nil {
 		return err
 	}
 	earlier, err := git("tag", "--merged", "HEAD")
@@ -74,7 +75,8 @@ func highest(tags string) (version string) {
 
 func (r *release) goCommand(t target, args ...string) (string, error) {
 	c := exec.Command("go", args...)
-	c.Dir, c.Env = r.source(), append(os.Environ(), "GOOS="+t.os, "GOARCH="+t.arch)
+	c.Dir = r.source()
+	c.Env = append(os.Environ(), "GOOS="+t.os, "GOARCH="+t.arch)
 	return output(c)
 }
 

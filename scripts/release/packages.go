@@ -48,7 +48,8 @@ func (r *release) writePackages(t target, all []file) error {
 		info.RPM.Summary = summary
 		contents := all
 		if format == "deb" {
-			info.Depends, contents = []string{"passwd", "procps"}, r.forDebian(all) // systemctl reload runs /bin/kill
+			info.Depends = []string{"passwd", "procps"} // systemctl reload runs /bin/kill
+			contents = r.forDebian(all)
 		} else {
 			info.Depends = []string{"/usr/bin/awk", "/usr/bin/find"} // for the generator
 			info.RPM.Requires.Post = []string{"/usr/sbin/useradd"}

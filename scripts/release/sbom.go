@@ -40,7 +40,8 @@ func (r *release) components(t target) ([]component, error) {
 	// A package may have a licence of its own, in its directory or in one between that and its module's.
 	dirs := map[[3]string][]string{}
 	modules := [][3]string{{strings.TrimPrefix(homepage, "https://"), r.version}, {"stdlib", goVersion}}
-	dirs[modules[0]], dirs[modules[1]] = []string{r.source()}, []string{goRoot}
+	dirs[modules[0]] = []string{r.source()}
+	dirs[modules[1]] = []string{goRoot}
 	for _, line := range slices.Sorted(strings.Lines(listed)) {
 		fields := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
 		module := [3]string(fields)
@@ -87,7 +88,8 @@ func (c *component) readNotices(dirs []string) error {
 			}
 		}
 	}
-	if c.licences = slices.Compact(slices.Sorted(slices.Values(c.licences))); len(c.licences) == 0 {
+	c.licences = slices.Compact(slices.Sorted(slices.Values(c.licences)))
+	if len(c.licences) == 0 {
 		return fmt.Errorf("found no known licence of %s in %s: it may not be passed on without one", c.path, dirs[0])
 	}
 	return nil
