@@ -64,6 +64,7 @@ func (r *release) writeZip(t target, files []file) error {
 		} else if !isDocument {
 			continue
 		}
+
 		entry, err := w.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Deflate, Modified: r.time})
 		if err != nil {
 			return err
@@ -72,6 +73,7 @@ func (r *release) writeZip(t target, files []file) error {
 			return err
 		}
 	}
+
 	if err := w.Close(); err != nil {
 		return err
 	}

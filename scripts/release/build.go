@@ -36,6 +36,7 @@ func (r *release) identify(repository string) error {
 	git := func(args ...string) (string, error) {
 		return output(exec.Command("git", append([]string{"-C", repository}, args...)...))
 	}
+
 	head, err := git("log", "-1", "--no-show-signature", "--format=%H %ct")
 	if err != nil {
 		return err
@@ -45,17 +46,20 @@ func (r *release) identify(repository string) error {
 		return fmt.Errorf("git log prints %q: %w", head, err)
 	}
 	r.time = time.Unix(seconds, 0).UTC()
+
 	if r.version != "" {
 		if !isVersion(r.version) {
 			return fmt.Errorf("--version is %q: expected one such as v1.2.3 or v1.2.3-rc.1", r.version)
 		}
 		return nil
 	}
+
 	own, err := git("tag", "--points-at", "HEAD")
 	r.version = highest(own)
 	if r.version != "" || err != nil {
 		return err
 	}
+
 	earlier, err := git("tag", "--merged", "HEAD")
 	r.version = module.PseudoVersion("", highest(earlier), r.time, r.commit[:12])
 	return err

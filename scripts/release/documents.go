@@ -33,6 +33,7 @@ func (r *release) documents() (files []file, err error) {
 			files = append(files, text(c[1]+name[strings.LastIndex(fixed, "/")+1:], content))
 		}
 	}
+
 	for i, f := range files {
 		if strings.HasSuffix(f.path, ".md") {
 			files[i].content = r.relink(f, files)

@@ -35,6 +35,7 @@ func baseFiles() []file {
 			roots = append(roots, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: root.Certificate})...)
 		}
 	}
+
 	return []file{
 		text("etc/passwd", fmt.Appendf(nil, "root:x:0:0::/:/sbin/nologin\ndcann:x:%d:%[1]d::%s:/sbin/nologin\n", imageUser, imageData)),
 		text("etc/group", fmt.Appendf(nil, "root:x:0:\ndcann:x:%d:\n", imageUser)),
@@ -80,12 +81,14 @@ func (r *release) image(t target, own []file) (v1.Image, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, files := range [][]file{baseFiles(), below("usr/", own)} {
 		archive, err := r.tar(withDirectories(files))
 		if err != nil {
 			return nil, err
 		}
 		archive = compress(archive, gzip.DefaultCompression)
+
 		layer, err := tarball.LayerFromOpener(func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(archive)), nil },
 			tarball.WithMediaType(types.OCILayer))
 		if err != nil {
@@ -104,6 +107,7 @@ func (r *release) writeImage(t target, own []file) error {
 	if err != nil {
 		return err
 	}
+
 	dir, err := os.MkdirTemp(r.work, "image")
 	if err != nil {
 		return err
@@ -112,11 +116,13 @@ func (r *release) writeImage(t target, own []file) error {
 	if err != nil {
 		return err
 	}
+
 	name := "dcann:" + r.version
 	if err := index.AppendImage(image, layout.WithPlatform(v1.Platform{OS: t.os, Architecture: t.arch}), layout.WithAnnotations(
 		map[string]string{"org.opencontainers.image.ref.name": r.version, "io.containerd.image.name": "docker.io/library/" + name})); err != nil {
 		return err
 	}
+
 	forDocker, err := dockerManifest(image, name)
 	if err != nil {
 		return err
@@ -132,6 +138,7 @@ func (r *release) writeImage(t target, own []file) error {
 	}); err != nil {
 		return err
 	}
+
 	archive, err := r.tar(withDirectories(files))
 	if err != nil {
 		return err

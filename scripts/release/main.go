@@ -75,12 +75,14 @@ func (r *release) run(repository string, args []string) error {
 	if err := r.identify(repository); err != nil {
 		return err
 	}
+
 	if left, _ := os.ReadDir(r.out); len(left) > 0 {
 		return fmt.Errorf("%s is not empty: delete it, or name another directory with --out", r.out)
 	}
 	if err := os.MkdirAll(r.out, 0o755); err != nil {
 		return err
 	}
+
 	if err := r.writeNPM(); err != nil {
 		return err
 	}
@@ -92,6 +94,7 @@ func (r *release) run(repository string, args []string) error {
 			return fmt.Errorf("%s/%s: %w", t.os, t.arch, err)
 		}
 	}
+
 	return r.writeChecksums()
 }
 
@@ -114,6 +117,7 @@ func (r *release) describe() error {
 	if host.os == "windows" {
 		return fmt.Errorf("the program for Windows knows no servers: make the release on Linux or macOS")
 	}
+
 	program, err := r.build(host)
 	if err != nil {
 		return err
@@ -122,6 +126,7 @@ func (r *release) describe() error {
 	if err != nil {
 		return err
 	}
+
 	if r.shared, err = r.sharedFiles(program, commands); err != nil {
 		return err
 	}
@@ -139,6 +144,7 @@ func (r *release) make(t target) error {
 	if err != nil {
 		return err
 	}
+
 	parts, err := r.components(t)
 	if err != nil {
 		return err
@@ -150,12 +156,14 @@ func (r *release) make(t target) error {
 	if err := r.write(r.name(t)+".cdx.json", sbom); err != nil {
 		return err
 	}
+
 	own := []file{
 		{path: "bin/dcann", content: content, mode: 0o755},
 		text(docDir+"sbom.cdx.json", sbom),
 		text(docDir+"copyright", notices(parts)),
 	}
 	all := slices.Concat(own, r.shared)
+
 	if t.os == "windows" {
 		return r.writeZip(t, all)
 	}

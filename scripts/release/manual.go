@@ -107,12 +107,14 @@ func (r *release) manualPage(c command) []byte {
 			page = fmt.Appendf(page, ".PP\n%s\n", roff(paragraph))
 		}
 	}
+
 	if len(c.below) > 0 {
 		page = append(page, ".SH COMMANDS\n"...)
 	}
 	for _, below := range c.below {
 		page = fmt.Appendf(page, ".TP\n.BR %s (1)\n%s\n", roff(pageName(below[0])), roff(below[1]))
 	}
+
 	page = append(page, ".SH OPTIONS\n"...)
 	for line := range strings.SplitSeq(strings.TrimRight(c.sections["Flags"]+"\n"+c.sections["Global Flags"], "\n"), "\n") {
 		if m := flagRow.FindStringSubmatch(line); m != nil {
@@ -121,6 +123,7 @@ func (r *release) manualPage(c command) []byte {
 			page = fmt.Appendf(page, "%s\n", roff(strings.TrimSpace(line)))
 		}
 	}
+
 	if examples := c.sections["Examples"]; examples != "" {
 		page = fmt.Appendf(page, ".SH EXAMPLES\n%s", lines(examples))
 	}

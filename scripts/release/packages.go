@@ -37,6 +37,7 @@ func (r *release) writePackages(t target, all []file) error {
 	for _, u := range r.units {
 		all = append(all, text("lib/systemd/system/"+u.name+".service", []byte(u.content)))
 	}
+
 	for format, packager := range map[string]nfpm.Packager{"deb": deb.Default, "rpm": rpm.DefaultRPM} {
 		info := &nfpm.Info{
 			Name: "dcann", Arch: t.arch, Version: packageVersion(r.version), VersionSchema: "none", MTime: r.time,
@@ -46,6 +47,7 @@ func (r *release) writePackages(t target, all []file) error {
 		info.Recommends = []string{"ca-certificates"}
 		info.RPM.BuildHost = "localhost"
 		info.RPM.Summary = summary
+
 		contents := all
 		if format == "deb" {
 			info.Depends = []string{"passwd", "procps"} // systemctl reload runs /bin/kill
@@ -57,6 +59,7 @@ func (r *release) writePackages(t target, all []file) error {
 		if err := r.stage(info, format, contents); err != nil {
 			return err
 		}
+
 		var b bytes.Buffer
 		if err := packager.Package(nfpm.WithDefaults(info), &b); err != nil {
 			return err
@@ -91,6 +94,7 @@ func (r *release) stage(info *nfpm.Info, format string, all []file) error {
 		_, err = f.Write(content)
 		return f.Name()
 	}
+
 	own := []string{"/etc/dcann"} // rpm removes only the directories that a package names
 	for _, f := range below("/usr/", all) {
 		info.Contents = append(info.Contents, &files.Content{Source: save(f.content), Destination: f.path,
@@ -102,6 +106,7 @@ func (r *release) stage(info *nfpm.Info, format string, all []file) error {
 	for _, name := range own {
 		info.Contents = append(info.Contents, &files.Content{Destination: name, Type: files.TypeDir})
 	}
+
 	fill := r.scriptValues()
 	info.Scripts.PostInstall = save([]byte(fill.Replace(afterInstall)))
 	info.Scripts.PreRemove = save([]byte(fill.Replace(beforeRemoval)))
@@ -122,6 +127,7 @@ func (r *release) scriptValues() *strings.Replacer {
 			dirs = append(dirs, u.name+":"+mode+":"+dir)
 		}
 	}
+
 	slices.Sort(users)
 	slices.Reverse(users) // after-install.sh makes dcann last
 	return strings.NewReplacer("@UNITS@", strings.Join(users, ".service ")+".service", "@USERS@", strings.Join(users, " "),

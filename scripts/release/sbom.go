@@ -32,11 +32,13 @@ func (r *release) components(t target) ([]component, error) {
 		return nil, err
 	}
 	goVersion, goRoot, _ := strings.Cut(strings.TrimSpace(env), "\n")
+
 	listed, err := r.goCommand(t, "list", "-deps", "-f",
 		"{{with .Module}}{{if not .Main}}{{.Path}}\t{{.Version}}\t{{.Sum}}\t{{.Dir}}\t{{$.Dir}}{{end}}{{end}}", "./cmd/dcann")
 	if err != nil {
 		return nil, err
 	}
+
 	// A package may have a licence of its own, in its directory or in one between that and its module's.
 	dirs := map[[3]string][]string{}
 	modules := [][3]string{{strings.TrimPrefix(homepage, "https://"), r.version}, {"stdlib", goVersion}}
@@ -52,6 +54,7 @@ func (r *release) components(t target) ([]component, error) {
 			dirs[module] = append(dirs[module], dir)
 		}
 	}
+
 	var all []component
 	for _, m := range modules {
 		c := component{path: m[0], version: m[1], sum: m[2]}
@@ -73,6 +76,7 @@ func (c *component) readNotices(dirs []string) error {
 			if e.IsDir() || !noticeName.MatchString(e.Name()) {
 				continue
 			}
+
 			content, err := os.ReadFile(filepath.Join(dir, e.Name()))
 			if err != nil {
 				return err
@@ -80,6 +84,7 @@ func (c *component) readNotices(dirs []string) error {
 			if bytes.Contains(c.notices, content) {
 				continue
 			}
+
 			c.notices = append(append(c.notices, content...), '\n')
 			for _, found := range licensecheck.Scan(content).Match {
 				if found.ID != "GooglePatentsFile" { // a grant of patents, which SPDX does not list
@@ -88,6 +93,7 @@ func (c *component) readNotices(dirs []string) error {
 			}
 		}
 	}
+
 	c.licences = slices.Compact(slices.Sorted(slices.Values(c.licences)))
 	if len(c.licences) == 0 {
 		return fmt.Errorf("found no known licence of %s in %s: it may not be passed on without one", c.path, dirs[0])
@@ -126,16 +132,19 @@ func (r *release) sbom(t target, program []byte, all []component) ([]byte, error
 	self.Type = cdx.ComponentTypeApplication
 	self.Hashes = &[]cdx.Hash{{Algorithm: cdx.HashAlgoSHA256, Value: fmt.Sprintf("%x", sha256.Sum256(program))}}
 	self.Properties = &[]cdx.Property{{Name: "GOOS", Value: t.os}, {Name: "GOARCH", Value: t.arch}, {Name: "commit", Value: r.commit}}
+
 	var entries []cdx.Component
 	var refs []string
 	for _, c := range all[1:] {
 		entries = append(entries, c.entry())
 		refs = append(refs, c.entry().BOMRef)
 	}
+
 	bom := cdx.NewBOM()
 	bom.Metadata = &cdx.Metadata{Timestamp: r.time.Format(time.RFC3339), Component: &self}
 	bom.Components = &entries
 	bom.Dependencies = &[]cdx.Dependency{{Ref: self.BOMRef, Dependencies: &refs}}
+
 	var b bytes.Buffer
 	err := cdx.NewBOMEncoder(&b, cdx.BOMFileFormatJSON).SetPretty(true).EncodeVersion(bom, cdx.SpecVersion1_6)
 	return b.Bytes(), err

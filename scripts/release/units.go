@@ -45,18 +45,21 @@ func (r *release) askForUnits(program string, commands []command) (units []unit,
 		return nil, err
 	}
 	installed := strings.NewReplacer(program, "/usr/bin/dcann", etc, "/etc/dcann")
+
 	for _, c := range commands {
 		words := strings.Fields(c.path)[1:]
 		hasFlags := func(s flagUnit) bool { return s.name == words[0] }
 		if !strings.HasSuffix(c.path, " systemd-unit") || slices.ContainsFunc(byFlags, hasFlags) {
 			continue
 		}
+
 		name := "dcann-" + words[0]
 		config := words[0] + ".yaml"
 		if len(words) == 1 {
 			name = "dcann"
 			config = "node.yaml"
 		}
+
 		printed, err := ask(program, append(words, "--config", filepath.Join(etc, config))...)
 		if err != nil {
 			return nil, fmt.Errorf("the unit %s needs a valid scripts/release/examples/%s: %w", name, config, err)
@@ -64,6 +67,7 @@ func (r *release) askForUnits(program string, commands []command) (units []unit,
 		printed = nodeName.ReplaceAllString(printed, "$1")
 		units = append(units, packaged(name, config, installed.Replace(printed)))
 	}
+
 	for _, s := range byFlags {
 		data := "/var/lib/dcann-" + s.name
 		config := s.name + ".env"
@@ -72,6 +76,7 @@ func (r *release) askForUnits(program string, commands []command) (units []unit,
 		if err != nil {
 			return nil, err
 		}
+
 		printed = description.ReplaceAllLiteralString(installed.Replace(printed), "Description=DCANN, "+s.what)
 		printed = execStart.ReplaceAllLiteralString(printed,
 			"EnvironmentFile=/etc/dcann/"+config+"\nExecStart=/usr/bin/dcann "+s.command+" --data "+data+" $OPTIONS")
@@ -102,6 +107,7 @@ func (r *release) prepareExamples(program, dir string) error {
 	if err := os.CopyFS(dir, os.DirFS(r.source("scripts", "release", "examples"))); err != nil {
 		return err
 	}
+
 	examples, err := os.ReadDir(dir)
 	if err != nil {
 		return err
@@ -116,11 +122,13 @@ func (r *release) prepareExamples(program, dir string) error {
 			keys[name] = true
 		}
 	}
+
 	for name := range keys {
 		if _, err := ask(program, "key", "new", "--out", filepath.Join(dir, name)); err != nil {
 			return err
 		}
 	}
+
 	trust, err := ask(program, "trust", "--key", filepath.Join(dir, "checkpoint-key.pem"), "--origin", "registry.example/xz")
 	if err != nil {
 		return err

@@ -18,6 +18,7 @@ func main() {
 	if len(os.Args) < 3 {
 		log.Fatal("usage: typecheck PATTERN SYSTEM/PROCESSOR...")
 	}
+
 	for _, target := range os.Args[2:] {
 		system, arch, _ := strings.Cut(target, "/")
 		loaded, err := packages.Load(&packages.Config{
