@@ -123,7 +123,8 @@ func (r *readAhead) take(ctx context.Context, country registry.Country, id regis
 	if r.options.Refresh > 0 {
 		life = min(life, r.options.Refresh)
 	}
-	if !(period{g.fetched, g.fetched.Add(life)}).has(r.options.Now()) || p.turn != r.store.forgettings.turn(id) {
+	expired := !period{g.fetched, g.fetched.Add(life)}.has(r.options.Now())
+	if expired || p.turn != r.store.forgettings.turn(id) {
 		return part{}
 	}
 	return p
@@ -148,7 +149,10 @@ func (r *readAhead) reach(at place, home Registry, fresh bool) (own *group) {
 	guard := r.guardOf(q.country)
 	now := r.options.Now()
 	size := min(q.credit, wire.MaxBundles, len(q.ids)-next)
-	if size < 2 || r.life.Err() != nil || q.pause.has(now) || guard.pauses(now) {
+	if size < 2 || r.life.Err() != nil {
+		return own
+	}
+	if q.pause.has(now) || guard.pauses(now) {
 		return own
 	}
 	if len(q.groups) == groupsKept {
@@ -165,7 +169,9 @@ func (r *readAhead) reach(at place, home Registry, fresh bool) (own *group) {
 	}
 	var ended func()
 	g.waiting, ended = context.WithTimeout(r.life, wait)
-	q.groups, q.credit, r.queues[q] = append(q.groups, g), q.credit-size, true
+	q.groups = append(q.groups, g)
+	q.credit -= size
+	r.queues[q] = true
 	r.running.Go(func() {
 		defer ended()
 		defer close(g.done)
@@ -236,12 +242,20 @@ func (r *readAhead) close() {
 func (l *lookup) fetchedAhead(id registry.ID, q proof.Query) *proof.Bundle {
 	p := l.ahead
 	l.ahead = part{}
-	if p.group == nil || p.node != l.url || p.signers != l.signers || q.Version != "" ||
-		p.policyFrom > 0 && (p.policyFrom != q.PolicyFrom || p.head.Seal.Epoch != l.epoch) {
+	if p.group == nil || q.Version != "" {
 		return nil
 	}
+	sameSource := p.node == l.url && p.signers == l.signers
+	policyFits := p.policyFrom == 0 || p.policyFrom == q.PolicyFrom && p.head.Seal.Epoch == l.epoch
+	if !sameSource || !policyFits {
+		return nil
+	}
+
 	b, err := p.head.WithPart(p.text)
-	if err != nil || b.Record.ID != id || b.Record.More || b.Record.From > 0 {
+	if err != nil || b.Record.ID != id {
+		return nil
+	}
+	if incomplete := b.Record.More || b.Record.From > 0; incomplete {
 		return nil
 	}
 	l.early = b

@@ -64,7 +64,7 @@ func (a *answer) deriveUses() {
 func (a *answer) sumCounts(of func(merkle.Key) (uint64, error)) (own, all uint64, err error) {
 	add := func(k merkle.Key) {
 		n, failed := of(k)
-		all = all + n
+		all += n
 		err = cmp.Or(err, failed)
 	}
 	for _, k := range a.strands {
@@ -137,7 +137,9 @@ func (a *answer) marshal(signers *proof.Trust) []byte {
 	if err != nil {
 		return nil
 	}
-	raw := binary.AppendUvarint(binary.AppendUvarint(markOf(a.ID, signers), uint64(a.fetched.UnixMilli())), a.counts)
+	raw := markOf(a.ID, signers)
+	raw = binary.AppendUvarint(raw, uint64(a.fetched.UnixMilli()))
+	raw = binary.AppendUvarint(raw, a.counts)
 	raw = append(raw, byte(len(a.strands)))
 	for _, k := range a.strands {
 		raw = append(raw, k[:]...)
@@ -173,9 +175,10 @@ func fetchedOf(raw []byte) time.Time {
 	return time.UnixMilli(int64(fetched))
 }
 
-// goodFor returns when the answer was fetched less than within ago, and its seal is at most maxAge old.
+// goodFor returns the period in which the answer was fetched less than within ago, and its seal is at most maxAge old.
 func (a *answer) goodFor(within, maxAge time.Duration) period {
-	return period{a.fetched, a.fetched.Add(min(within, (a.Proof.AsOf.Millis().Add(maxAge) + 1).Time().Sub(a.fetched)))}
+	sealExpires := (a.Proof.AsOf.Millis().Add(maxAge) + 1).Time()
+	return period{a.fetched, a.fetched.Add(min(within, sealExpires.Sub(a.fetched)))}
 }
 
 // under adds what the root zone says now.
@@ -187,14 +190,19 @@ func (a *answer) under(home Registry) *answer {
 // clone returns a copy whose Result can be modified.
 func (a *answer) clone() *answer {
 	c := *a
-	c.Record, c.Strands, c.Refused = slices.Clone(a.Record), slices.Clone(a.Strands), slices.Clone(a.Refused)
+	c.Record = slices.Clone(a.Record)
+	c.Strands = slices.Clone(a.Strands)
+	c.Refused = slices.Clone(a.Refused)
 	for i := range c.Strands {
 		s := &c.Strands[i]
-		s.Class, s.Tags, s.Endpoint = slices.Clone(s.Class), slices.Clone(s.Tags), slices.Clone(s.Endpoint)
+		s.Class = slices.Clone(s.Class)
+		s.Tags = slices.Clone(s.Tags)
+		s.Endpoint = slices.Clone(s.Endpoint)
 	}
 	if a.Organisation != nil {
 		c.Organisation = new(*a.Organisation)
-		c.AccreditedUses, c.Keyring = cloneUses(a.AccreditedUses), slices.Clone(a.Keyring)
+		c.AccreditedUses = cloneUses(a.AccreditedUses)
+		c.Keyring = slices.Clone(a.Keyring)
 	}
 	return &c
 }

@@ -114,14 +114,17 @@ func (s shelves) swap(ctx context.Context, shelf Shelf, k Key, before []byte, v 
 		return false, cacheError(shelf, k, err)
 	}
 	raw, err := wire.Encode(v)
-	if err == nil {
-		raw = withChecksum(raw)
-		err = s.Update(shelf, k, func(old []byte) []byte {
-			if done = bytes.Equal(old, before); done {
-				return raw
-			}
-			return old
-		})
+	if err != nil {
+		return false, cacheError(shelf, k, err)
 	}
+	raw = withChecksum(raw)
+
+	err = s.Update(shelf, k, func(old []byte) []byte {
+		done = bytes.Equal(old, before)
+		if done {
+			return raw
+		}
+		return old
+	})
 	return done, cacheError(shelf, k, err)
 }

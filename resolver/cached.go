@@ -87,8 +87,11 @@ const absenceLife = 2 * time.Second
 // recent returns the stored answer, unless it is too old, or anything that was learned since speaks against it.
 func (c *answerCache) recent(s shelves, id registry.ID, home Registry, within time.Duration, search bool) *answer {
 	a, log := s.answer(id, home.Signers)
-	if a == nil || a.outdated() || !bytes.Equal(a.mark, markOf(id, home.Signers)) || log.Origin != a.Proof.Origin ||
-		c.fetcher.compareZones(s.country, home.Zone) != nil {
+	if a == nil || a.outdated() {
+		return nil
+	}
+	sameTrustAndLog := bytes.Equal(a.mark, markOf(id, home.Signers)) && log.Origin == a.Proof.Origin
+	if !sameTrustAndLog || c.fetcher.compareZones(s.country, home.Zone) != nil {
 		return nil
 	}
 	if a.Status == "" && search { // nearly all countries say so, and searches have a budget
@@ -145,9 +148,11 @@ func (c *answerCache) standIn(s shelves, id registry.ID, home Registry) *answer 
 
 // mayStandIn reports whether a stored answer, which can be nil, may stand in as far as its counts allow.
 func (c *answerCache) mayStandIn(a *answer, log present, home Registry) bool {
-	return a != nil && c.mayBeStale(a) && a.stillTrusted(home) &&
-		(log.Origin == a.Proof.Origin || log.Restarted == a.Proof.Origin) &&
-		!errors.Is(c.fetcher.compareZones(a.country, home.Zone), Unverifiable)
+	if a == nil || !c.mayBeStale(a) || !a.stillTrusted(home) {
+		return false
+	}
+	currentOrPreviousLog := log.Origin == a.Proof.Origin || log.Restarted == a.Proof.Origin
+	return currentOrPreviousLog && !errors.Is(c.fetcher.compareZones(a.country, home.Zone), Unverifiable)
 }
 
 // mayBeStale reports whether an answer is young enough to stand in. Beyond MaxAge, nobody is said to be suspended
@@ -168,14 +173,16 @@ func (a *answer) stillTrusted(home Registry) bool {
 		return true
 	}
 	admitted := keysOf(home.Signers, a.Proof.Origin)
-	return !home.demanded && a.Keys != nil && !slices.ContainsFunc(a.Keys, func(k uint32) bool { return !slices.Contains(admitted, k) })
+	withdrawn := func(k uint32) bool { return !slices.Contains(admitted, k) }
+	return !home.demanded && a.Keys != nil && !slices.ContainsFunc(a.Keys, withdrawn)
 }
 
 // fetchOnce lets all who want the same record at the same time share one fetch. That goes on when its callers
 // have given up, so that the next one finds the answer.
 func (c *answerCache) fetchOnce(ctx context.Context, country registry.Country, id registry.ID, home Registry,
 	q Query) (*answer, *Error) {
-	if q.Fresh || q.past() || c.options.Refresh < 0 || ctx.Err() != nil {
+	bypassesCache := q.Fresh || q.past() || c.options.Refresh < 0
+	if bypassesCache || ctx.Err() != nil {
 		return c.fetch(ctx, country, id, home, q)
 	}
 	sum := home.Signers.Sum()
@@ -219,8 +226,8 @@ func growStack() {
 func (c *answerCache) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query) (*answer, *Error) {
 	began := c.store.forgettings.turn(id)
 	a, failure := c.fetcher.fetch(ctx, country, id, home, q, c.keeper(id, home, began))
-	if failure != nil && (failure.Kind == Stale || failure.Kind == Unverifiable && failure.Lie == nil) {
-		if now, changed := c.present(ctx, country, home); changed { // the country may use a key that was admitted meanwhile
+	if failure != nil && mayBeUnknownKey(failure) {
+		if now, changed := c.present(ctx, country, home); changed {
 			a, failure = c.fetcher.fetch(ctx, country, id, now, q, c.keeper(id, now, began))
 		}
 	}
@@ -228,6 +235,11 @@ func (c *answerCache) fetch(ctx context.Context, country registry.Country, id re
 		_ = c.store.shelves(country, nil).dropAnswer(id) // the failure says more
 	}
 	return a, failure
+}
+
+// mayBeUnknownKey reports whether a failure could come from a key that the root zone has admitted during the fetch.
+func mayBeUnknownKey(failure *Error) bool {
+	return failure.Kind == Stale || failure.Kind == Unverifiable && failure.Lie == nil
 }
 
 // keeper stores the answers of a fetch of id. A record that was proved along the way only replaces a stored answer
@@ -245,7 +257,10 @@ func (c *answerCache) keeper(id registry.ID, home Registry, began turn) keeper {
 		turn.keep(func() {
 			if !asked || a.partial {
 				stored, log := s.answer(a.ID, home.Signers)
-				if !asked && stored == nil || c.mayStandIn(stored, log, home) && stored.sameOwn(a) {
+				if !asked && stored == nil {
+					return
+				}
+				if c.mayStandIn(stored, log, home) && stored.sameOwn(a) {
 					return
 				}
 			}
@@ -332,8 +347,14 @@ func (s shelves) answer(id registry.ID, signers *proof.Trust) (a *answer, log pr
 		return nil, log
 	}
 	a = parseAnswer(raw, s.country, id)
-	if _, err := s.read(Logs, keyOf(string(s.country)), &log); a == nil || err != nil ||
-		s.checkEvidence(a.Proof.Origin, signers) != nil || log.Origin != a.Proof.Origin && s.checkEvidence(log.Origin, signers) != nil {
+	if _, err := s.read(Logs, keyOf(string(s.country)), &log); a == nil || err != nil {
+		return nil, log
+	}
+
+	if s.checkEvidence(a.Proof.Origin, signers) != nil {
+		return nil, log
+	}
+	if log.Origin != a.Proof.Origin && s.checkEvidence(log.Origin, signers) != nil {
 		return nil, log
 	}
 	return a, log
@@ -364,8 +385,9 @@ func (s shelves) dropAnswer(id registry.ID) (err error) {
 	key := s.answerKey(id)
 	for _, place := range []Cache{s, s.of.absent} {
 		if old, unread := place.Get(Answers, key); old != nil || unread != nil {
-			err = cmp.Or(err, place.Update(Answers, key, func([]byte) []byte { return nil }))
-			s.of.versions[slotOf(key)].Add(1) // also for an absence, which is not in the Cache
+			failed := place.Update(Answers, key, func([]byte) []byte { return nil })
+			err = cmp.Or(err, failed)
+			s.of.versions[slotOf(key)].Add(1) // the negative cache does not increment the version itself
 		}
 	}
 	return err

@@ -102,7 +102,8 @@ func (l *lookup) askWitnesses(ctx context.Context, c proof.Checkpoint) error {
 	var work sync.WaitGroup
 	for i, w := range all {
 		work.Go(func() {
-			if seen[i], errs[i] = l.askWitness(asking, w, c.Origin); seen[i].Size > 0 {
+			seen[i], errs[i] = l.askWitness(asking, w, c.Origin)
+			if seen[i].Size > 0 {
 				late.Reset(lateWitnesses)
 			}
 		})
@@ -146,7 +147,8 @@ func (l *lookup) explain(ctx context.Context, s proof.Sealed, refusal error) err
 		return err
 	}
 	behind, err := l.compare(ctx, known.Sealed, s, c)
-	if behind = behind && errors.Is(refusal, proof.ErrFewer); behind && err == nil {
+	behind = behind && errors.Is(refusal, proof.ErrFewer)
+	if behind && err == nil {
 		return errBehind
 	}
 	if !isLie(err) && (known.Trust != l.signers.Sum() || l.mayConsult()) {

@@ -20,8 +20,10 @@ type count struct {
 }
 
 func (c count) bytes() []byte {
-	raw := binary.AppendUvarint(append(c.Chain[:], byte(c.Standing)), c.Count)
-	return binary.AppendUvarint(binary.AppendUvarint(raw, c.epoch), c.iat)
+	raw := append(c.Chain[:], byte(c.Standing))
+	raw = binary.AppendUvarint(raw, c.Count)
+	raw = binary.AppendUvarint(raw, c.epoch)
+	return binary.AppendUvarint(raw, c.iat)
 }
 
 // parseCount returns the zero count for nil.
@@ -64,7 +66,8 @@ func (s shelves) countrywide(k merkle.Key) bool {
 func (l *lookup) subject(k, asked merkle.Key, under proof.Checkpoint) (*proof.Subject, error) {
 	held := l.history(k)
 	c, err := l.count(k)
-	if err != nil || c.Count == 0 || c.epoch < under.Epoch && (k != asked || l.cache.countrywide(k)) {
+	notEnforced := c.epoch < under.Epoch && (k != asked || l.cache.countrywide(k))
+	if err != nil || c.Count == 0 || notEnforced {
 		return held, err
 	}
 	if c.epoch != under.Epoch {
@@ -119,11 +122,14 @@ func (c count) lostIn(proved count, record bool) bool {
 	if c.epoch >= proved.epoch {
 		return false
 	}
-	_, refusal := c.after(proved)
-	was := c.Standing
-	is := proved.Standing
-	return refusal != nil || record && (was.Record() == merkle.Erased && is.Record() != merkle.Erased ||
-		was.Organisation() == merkle.OrgRevoked && is.Organisation() != merkle.OrgRevoked)
+	if _, refusal := c.after(proved); refusal != nil {
+		return true
+	}
+
+	was, is := c.Standing, proved.Standing
+	erasureLost := was.Record() == merkle.Erased && is.Record() != merkle.Erased
+	revocationLost := was.Organisation() == merkle.OrgRevoked && is.Organisation() != merkle.OrgRevoked
+	return record && (erasureLost || revocationLost)
 }
 
 // raise stores a count, unless more was proved: the error is then that of count.after.

@@ -36,8 +36,12 @@ func closeWithChecksum(open []byte) []byte {
 // decodeStored decodes a stored JSON object into v, and checks its checksum if it has one.
 func decodeStored(raw []byte, v any) error {
 	at := max(0, len(raw)-len(checksumMember)-len(`01234567"}`))
-	if bytes.HasPrefix(raw[at:], []byte(checksumMember)) && !bytes.Equal(raw, closeWithChecksum(raw[:at])) ||
-		wire.Decode(raw, v) != nil {
+	hasChecksum := bytes.HasPrefix(raw[at:], []byte(checksumMember))
+	if hasChecksum && !bytes.Equal(raw, closeWithChecksum(raw[:at])) {
+		return errDamaged
+	}
+
+	if wire.Decode(raw, v) != nil {
 		return errDamaged
 	}
 	return nil

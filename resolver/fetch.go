@@ -36,14 +36,22 @@ func (f *fetcher) fetch(ctx context.Context, country registry.Country, id regist
 	keep keeper) (*answer, *Error) {
 	var ahead atomic.Pointer[part] // only for the first try
 	if q.Batch != nil && !q.byHash && !q.past() {
-		ahead.Store(new(q.Batch.ahead.take(ctx, country, id, home, q.Fresh)))
+		prefetch := q.Batch.ahead.take(ctx, country, id, home, q.Fresh)
+		ahead.Store(&prefetch)
 	}
 	found, failure := f.askGuarded(ctx, country, id, home, func(ctx context.Context, l *lookup) error {
-		l.keep, l.ahead = keep, *cmp.Or(ahead.Swap(nil), new(part))
+		l.keep = keep
+		if prefetch := ahead.Swap(nil); prefetch != nil {
+			l.ahead = *prefetch
+		} else {
+			l.ahead = part{}
+		}
+
 		a, err := l.resolve(ctx, id, q)
 		l.found.answer = a
 		if a != nil && (err == nil || classify(err).Kind.outage()) {
-			return cmp.Or(err, l.settle(a, true))
+			commitErr := l.settle(a, true)
+			return cmp.Or(err, commitErr)
 		}
 		return err
 	})
@@ -148,13 +156,17 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 
 // decisive reports whether no other node's answer can make up for a failure, which may be nil.
 func decisive(e *Error) bool {
-	return e != nil && (e.Lie != nil && e.Lie.Evidence.Claim != audit.Clock || gravity[e.Kind] == 0)
+	if e == nil {
+		return false
+	}
+	logMisbehaved := e.Lie != nil && e.Lie.Evidence.Claim != audit.Clock
+	return logMisbehaved || gravity[e.Kind] == 0
 }
 
 // weigh names the node in each failure. It returns the wrong answers in the order of asking, and the gravest failure.
 func weigh(nodes []string, failures []*Error, first int) (refused []error, worst *Error) {
-	for turn := range nodes {
-		i := (first + turn) % len(nodes)
+	for offset := range nodes {
+		i := (first + offset) % len(nodes)
 		url := nodes[i]
 		e := failures[i]
 		if e == nil {
@@ -189,14 +201,20 @@ func (l *lookup) askNode(ctx context.Context, q question) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, l.options.Timeout)
 	defer cancel()
 	for _, how := range []wire.Consistency{"", wire.Linearizable, wire.Linearizable} {
-		if l.node, err = client.New(l.url, client.Options{Transport: l.transport, Timeout: l.options.Timeout,
-			Consistency: how, Long: l.guardOf(l.country).takeLong}); err != nil {
+		l.node, err = client.New(l.url, client.Options{Transport: l.transport, Timeout: l.options.Timeout,
+			Consistency: how, Long: l.guardOf(l.country).takeLong})
+		if err != nil {
 			return errorf(Invalid, "%v", err)
 		}
 		l.histories = map[merkle.Key]*proof.Subject{}
 		l.lost = map[merkle.Key]uint64{}
-		for err = l.writeRest(q(ctx, l)); waitedForQuota(ctx, err); {
-			err = l.writeRest(q(ctx, l))
+
+		for {
+			err = q(ctx, l)
+			err = l.writeRest(err)
+			if !waitedForQuota(ctx, err) {
+				break
+			}
 		}
 		if !errors.Is(err, errBehind) {
 			break
@@ -211,7 +229,10 @@ func (l *lookup) askNode(ctx context.Context, q question) (err error) {
 // waitedForQuota pauses if a node limits the rate of requests, unless that takes longer than ctx allows.
 func waitedForQuota(ctx context.Context, err error) bool {
 	e, ok := errors.AsType[*registry.Error](err)
-	if end, _ := ctx.Deadline(); !ok || e.Kind != registry.Quota || e.RetryAfter <= 0 || e.RetryAfter > time.Until(end) {
+	if !ok || e.Kind != registry.Quota {
+		return false
+	}
+	if deadline, _ := ctx.Deadline(); e.RetryAfter <= 0 || e.RetryAfter > time.Until(deadline) {
 		return false
 	}
 	select {

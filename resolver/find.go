@@ -54,8 +54,9 @@ func (r *Resolver) Find(ctx context.Context, did string, q Query) (*Result, erro
 		return nil, errorf(Invalid, "%v", err)
 	}
 	a, err := r.follow(ctx, id, q, r.options.Refresh)
-	if _, unsure := errors.AsType[mismatch](err); unsure { // one of the answers may only be old
-		q.Batch = nil // and so may a bundle that was fetched ahead
+	if _, unsure := errors.AsType[mismatch](err); unsure {
+		// A cached answer or a prefetched bundle may be out of date, so retry with fresher data.
+		q.Batch = nil
 		a, err = r.follow(ctx, id, q, min(r.options.Refresh, time.Second))
 	}
 	if m, ok := errors.AsType[mismatch](err); ok {
@@ -136,7 +137,8 @@ func (r *Resolver) home(id registry.ID, stamp *Stamp) (registry.Country, error) 
 
 func (r *Resolver) keepHome(id registry.ID, country registry.Country) error {
 	key := keyOf(string(id))
-	return cacheError(Homes, key, r.store.shelves("", nil).Update(Homes, key, func([]byte) []byte { return []byte(country) }))
+	err := r.store.shelves("", nil).Update(Homes, key, func([]byte) []byte { return []byte(country) })
+	return cacheError(Homes, key, err)
 }
 
 // purged reports whether a donor's answer has no history. Its To is then only the word of a node.
@@ -177,7 +179,9 @@ func (r *Resolver) inTransit(donors []*answer, last *answer) error {
 func (a *answer) continues(donors []*answer) error {
 	for _, d := range donors {
 		_, restored := proof.SplitOrigin(d.Proof.Origin)
-		switch has, closed := a.Openings[d.country], d.Openings[d.country]; {
+		has := a.Openings[d.country]
+		closed := d.Openings[d.country]
+		switch {
 		case has == closed:
 		case has.Count == closed.Count && restored > 0: // its backup had only the transfer, so it has closed again
 		case has.Count != closed.Count && has.Count > 0:

@@ -23,7 +23,8 @@ func (r *Resolver) Forget(id registry.ID) error {
 	}
 	// The Cache may be older than this process, so the first country and the last known one count too.
 	home, err := r.home(id, nil)
-	return cmp.Or(r.answers.forget(id, id.Country(), home), err)
+	evictErr := r.answers.forget(id, id.Country(), home)
+	return cmp.Or(evictErr, err)
 }
 
 // forgettings counts the calls of Forget. Identifiers share the slots, which only costs a fetch now and then.

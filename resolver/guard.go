@@ -76,10 +76,11 @@ type outage struct {
 }
 
 func (o outage) prolonged(failure Error, now time.Time) outage {
-	if now.Sub(o.pause.until) > longestPause { // nobody has asked since, so it is not known to have lasted
+	if now.Sub(o.pause.until) > longestPause { // no request since then, so this counts as a new outage
 		o.since = now
 	}
-	return outage{failure, o.since, period{now, now.Add(min(max(now.Sub(o.since)/4, shortestPause), longestPause))}}
+	backoff := min(max(now.Sub(o.since)/4, shortestPause), longestPause)
+	return outage{failure, o.since, period{now, now.Add(backoff)}}
 }
 
 // admit returns the failure to repeat, or nil. After a pause of the whole country it admits one fetch.

@@ -33,9 +33,11 @@ func (h *held) get(k merkle.Key) heldSubject {
 func (h *held) put(s heldSubject) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.entries -= h.subjects[s.Key].From(); h.subjects == nil || h.entries > maxHeld {
+	h.entries -= h.subjects[s.Key].From()
+	if h.subjects == nil || h.entries > maxHeld {
 		h.subjects = map[merkle.Key]heldSubject{}
 		h.entries = 0
 	}
-	h.subjects[s.Key], h.entries = s, h.entries+s.From()
+	h.subjects[s.Key] = s
+	h.entries += s.From()
 }

@@ -131,7 +131,8 @@ func (l *lookup) answerOf(id registry.ID, b *proof.Bundle, a *proof.Answer, vers
 	}
 	found.Proof = l.proofOf(a)
 	if found.Status == registry.Moved {
-		found.To, found.Openings = b.Record.To, map[registry.Country]merkle.Opening{l.country: a.Record(id).Opening}
+		found.To = b.Record.To
+		found.Openings = map[registry.Country]merkle.Opening{l.country: a.Record(id).Opening}
 		maps.Copy(found.Openings, a.Record(id).Left())
 	}
 	for i, s := range strandsOf(a)[:len(found.Strands)] {
@@ -145,7 +146,13 @@ func (l *lookup) answerOf(id registry.ID, b *proof.Bundle, a *proof.Answer, vers
 		}
 	}
 	found.Own, found.counts, _ = found.sumCounts(func(k merkle.Key) (uint64, error) {
-		return cmp.Or(l.lost[k], cmp.Or(a.Subject(k), new(proof.Subject)).Opening.Count), nil
+		if count := l.lost[k]; count > 0 {
+			return count, nil
+		}
+		if s := a.Subject(k); s != nil {
+			return s.Opening.Count, nil
+		}
+		return 0, nil
 	})
 	return found
 }
@@ -178,8 +185,10 @@ func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpI
 		}
 	}
 	b, _, err := l.node.Bundle(ctx, id, q, false)
-	if q.From+q.PolicyFrom > 0 && (errors.Is(err, registry.Conflict) || err == nil && b.Seal.Epoch != l.epoch) {
-		b, _, err = l.node.Bundle(ctx, id, proof.Query{Version: version}, false) // the node lacks what is held
+	incremental := q.From+q.PolicyFrom > 0
+	nodeLacksPrefix := errors.Is(err, registry.Conflict) || err == nil && b.Seal.Epoch != l.epoch
+	if incremental && nodeLacksPrefix {
+		b, _, err = l.node.Bundle(ctx, id, proof.Query{Version: version}, false)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -246,12 +255,15 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 			claimed.Origin, l.country)
 	}
 	common := l.commonOf(b)
-	if _, err := common.honest.run(l, func() (struct{}, error) {
+	_, err = common.honest.run(l, func() (struct{}, error) {
 		return struct{}{}, l.cache.checkEvidence(claimed.Origin, l.signers)
-	}); err != nil {
+	})
+	if err != nil {
 		return nil, err
 	}
-	if claimed.Epoch = b.Seal.Epoch; claimed.Epoch != l.epoch {
+
+	claimed.Epoch = b.Seal.Epoch
+	if claimed.Epoch != l.epoch {
 		l.epoch = claimed.Epoch
 		clear(l.histories)
 	}
@@ -274,7 +286,8 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 		return nil, unread
 	case err != nil:
 		l.unknownKey = l.unknownKeyIn(b)
-		return nil, l.cache.keepEvidence(l.explain(ctx, b.Sealed(), err), l.signers)
+		cause := l.explain(ctx, b.Sealed(), err)
+		return nil, l.cache.keepEvidence(cause, l.signers)
 	}
 	l.restarted, err = common.restarted.run(l, func() (string, error) { return l.advance(ctx, b.Sealed(), a.Checkpoint) })
 	if err != nil {

@@ -24,7 +24,8 @@ func Party(r *Result, err error) grant.Party {
 	}
 	unproved := &grant.Error{Reason: grant.CountryUnreachable, Detail: err.Error()}
 	if e, ok := errors.AsType[*Error](err); ok {
-		switch unproved.RetryAfter = e.RetryAfter; e.Kind {
+		unproved.RetryAfter = e.RetryAfter
+		switch e.Kind {
 		case Invalid, Absent, Gone:
 			if e.Result != nil { // the receipts of a deactivated provider can still be checked
 				return grant.Party{Keyring: e.Result.Keyring, LastEndpoints: e.Result.LastEndpoints}

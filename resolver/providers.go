@@ -84,7 +84,8 @@ func (f foreign) place(s *wire.Strand, provider *Result) {
 	var accepted *registry.AcceptanceState
 	if statement, err := registry.ParseAcceptance([]byte(f.Statement)); err == nil {
 		logged := registry.Logged{Time: f.Logged, Abroad: true, Carried: f.Carried}
-		if s.Accepted = provider.keyring().Counts(statement, logged); s.Accepted {
+		s.Accepted = provider.keyring().Counts(statement, logged)
+		if s.Accepted {
 			accepted = &registry.AcceptanceState{Accepted: true}
 		}
 	}
@@ -93,7 +94,8 @@ func (f foreign) place(s *wire.Strand, provider *Result) {
 		view.Known = true
 		view.Standing = provider.Organisation.Status
 	}
-	if s.Withheld = registry.Withhold(accepted, view); s.Withheld == "" {
+	s.Withheld = registry.Withhold(accepted, view)
+	if s.Withheld == "" {
 		for _, e := range view.Endpoints {
 			s.Endpoint = append(s.Endpoint, registry.Strand{Path: s.Path}.Endpoint(e))
 		}

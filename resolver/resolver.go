@@ -72,7 +72,8 @@ type Resolver struct {
 // New returns a Resolver. It does no I/O.
 func New(trust Trust, o Options) *Resolver {
 	o.MaxAge = min(cmp.Or(o.MaxAge, proof.MaxAge), proof.MaxAge)
-	o.Refresh, o.Timeout = cmp.Or(o.Refresh, DefaultRefresh), cmp.Or(o.Timeout, DefaultTimeout)
+	o.Refresh = cmp.Or(o.Refresh, DefaultRefresh)
+	o.Timeout = cmp.Or(o.Timeout, DefaultTimeout)
 	if o.Cache == nil {
 		o.Cache = NewMemory(DefaultAnswers)
 	}

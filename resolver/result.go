@@ -117,14 +117,19 @@ func resultOf(id registry.ID, a *proof.Answer, version registry.OpID) Result {
 		return r
 	}
 	l := history.Lineage()
-	r.Kind, r.Head, r.Seq, r.Created, r.Updated = l.Kind, l.Head, l.Seq, wire.Time(l.Created), wire.Time(l.Updated)
+	r.Kind = l.Kind
+	r.Head = l.Head
+	r.Seq = l.Seq
+	r.Created = wire.Time(l.Created)
+	r.Updated = wire.Time(l.Updated)
 	if final, ok := l.FinalAt(history.Window()); ok && final >= asOf {
 		r.FinalAt = wire.Time(final)
 	}
 	if l.Kind == registry.Organisation {
 		status, _ := history.Accreditation()
 		r.Organisation = &wire.Standing{Status: s.Standing(), Epoch: status.Epoch, Reason: status.Reason}
-		r.AccreditedUses, r.Keyring = cloneUses(history.AccreditedUses()), slices.Clone(history.Keyring())
+		r.AccreditedUses = cloneUses(history.AccreditedUses())
+		r.Keyring = slices.Clone(history.Keyring())
 		for _, o := range history.Operations() {
 			if r.Status == registry.Deactivated && !o.Undone && o.Operation.Record != nil {
 				r.LastEndpoints = slices.Clone(o.Operation.Record.Endpoints)

@@ -95,7 +95,7 @@ func (s *search) askAll(ctx context.Context, countries []registry.Country) {
 // ask asks one country. Only a history counts that shows how the passport has moved out of the country that has
 // left, and that has all entries which were proved there. Any country could claim an erasure or a purged move.
 func (s *search) ask(ctx context.Context, country registry.Country, budgeted bool) {
-	a, err := s.answers.at(ctx, country, s.id, Query{Fresh: s.query.Fresh, byHash: true, Miss: func(registry.Country) error {
+	throttle := func(registry.Country) error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if s.query.Miss != nil { // first, so that a caller beyond its own limit does not use up the budget of all
@@ -107,7 +107,8 @@ func (s *search) ask(ctx context.Context, country registry.Country, budgeted boo
 			return &Error{Kind: Unreachable, RetryAfter: wait, Detail: "too many searches: try again later, or give a hint"}
 		}
 		return nil
-	}}, s.within)
+	}
+	a, err := s.answers.at(ctx, country, s.id, Query{Fresh: s.query.Fresh, byHash: true, Miss: throttle}, s.within)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if e, ok := errors.AsType[*Error](err); ok && e.Kind != CacheFailed {
@@ -120,9 +121,14 @@ func (s *search) ask(ctx context.Context, country registry.Country, budgeted boo
 	if err != nil || a.purged() || a.Openings[s.left].Count < max(s.proved, 1) {
 		return
 	}
-	if s.best == nil || a.Seq > s.best.Seq || a.Seq == s.best.Seq && a.Status != registry.Moved {
+	if s.best == nil || a.supersedes(s.best) {
 		s.best = a
 	}
+}
+
+// supersedes reports whether a shows a later state of a passport than other. At equal length, an arrival beats a departure.
+func (a *answer) supersedes(other *answer) bool {
+	return a.Seq > other.Seq || a.Seq == other.Seq && a.Status != registry.Moved
 }
 
 // failureOf returns what the failure of one country means for the search. A wrong answer counts as one only if

@@ -91,7 +91,8 @@ func (l *lookup) settle(a *answer, asked bool) error {
 // more meanwhile.
 func (l *lookup) writeCounts(subjects []merkle.Key) (err error) {
 	for _, k := range subjects {
-		err = cmp.Or(err, l.cache.raise(k, l.due[k]))
+		failed := l.cache.raise(k, l.due[k])
+		err = cmp.Or(err, failed)
 		delete(l.due, k)
 	}
 	return err
@@ -99,7 +100,9 @@ func (l *lookup) writeCounts(subjects []merkle.Key) (err error) {
 
 // writeRest writes all counts that are still held back, however a question has ended. It returns its error first.
 func (l *lookup) writeRest(err error) error {
-	return cmp.Or(err, l.writeCounts(slices.Collect(maps.Keys(l.due))))
+	subjects := slices.Collect(maps.Keys(l.due))
+	writeErr := l.writeCounts(subjects)
+	return cmp.Or(err, writeErr)
 }
 
 // completeCounts writes the counts that a stored answer carries. A failure shows in counts that do not fit.

@@ -56,8 +56,11 @@ func (r *Resolver) Current(s *Stamp) bool {
 	now := r.options.Now()
 	for _, a := range s.asked {
 		home, err := r.trust.Registry(r.answers.life, a.country)
-		if err != nil || !a.good.has(now) || home.Signers != a.signers || home.zoneStale() != a.zoneStale ||
-			r.fetcher.compareZones(a.country, home.Zone) != nil {
+		if err != nil || !a.good.has(now) {
+			return false
+		}
+		sameTrust := home.Signers == a.signers && home.zoneStale() == a.zoneStale
+		if !sameTrust || r.fetcher.compareZones(a.country, home.Zone) != nil {
 			return false
 		}
 	}

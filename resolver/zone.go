@@ -43,11 +43,17 @@ func (l *lookup) proveSubject(ctx context.Context, k merkle.Key) (*proof.Answer,
 		return nil, err
 	}
 	a, err := l.verify(ctx, b)
-	if err == nil && (a.Subject(k) == nil || k == merkle.PolicyKey(string(l.country)) && a.Subject(k).Policy() == nil) {
+	if err != nil {
+		return a, err
+	}
+
+	s := a.Subject(k)
+	isPolicy := k == merkle.PolicyKey(string(l.country))
+	if s == nil || isPolicy && s.Policy() == nil {
 		return nil, errorf(Unverifiable, "the resolver asked for the proof of the log item %x, "+
 			"but the node answered about something else", k)
 	}
-	return a, err
+	return a, nil
 }
 
 // askZone has the registry prove its policy, and which zone it follows. That is the zero version if it
@@ -75,7 +81,10 @@ func (l *lookup) proveZone(ctx context.Context) (*proof.Answer, error) {
 func (l *lookup) explainKeys(ctx context.Context, node string, refusal error) error {
 	key := l.unknownKey
 	policy := errors.Is(refusal, proof.ErrNotAdmitted)
-	if e := classify(refusal); e.Kind != Unverifiable || e.Lie != nil || key == "" && !policy {
+	if e := classify(refusal); e.Kind != Unverifiable || e.Lie != nil {
+		return refusal
+	}
+	if key == "" && !policy {
 		return refusal
 	}
 	l.zone.Behind()
@@ -83,7 +92,8 @@ func (l *lookup) explainKeys(ctx context.Context, node string, refusal error) er
 		key = cause.Detail // it names the key
 		// The registry may prove that it follows a later zone. A node that does not say is an outage.
 		a, err := l.proveZone(ctx)
-		if err = l.writeRest(err); err != nil && (a != nil || classify(err).Kind.outage()) {
+		err = l.writeRest(err)
+		if err != nil && (a != nil || classify(err).Kind.outage()) {
 			return err
 		}
 	}
@@ -134,8 +144,13 @@ func unknownKey(log string, known *proof.Trust) (key string) {
 
 // checkZone calls askZone at most once in DefaultRefresh, unless the zones differ.
 func (l *lookup) checkZone(ctx context.Context) error {
+	if l.zone == nil {
+		return nil
+	}
+
 	known, ok := l.zones.Load(l.country)
-	if l.zone == nil || ok && l.options.Now().Sub(known.(followed).at) < DefaultRefresh && l.compareZones(l.country, l.zone) == nil {
+	checkedRecently := ok && l.options.Now().Sub(known.(followed).at) < DefaultRefresh
+	if checkedRecently && l.compareZones(l.country, l.zone) == nil {
 		return nil
 	}
 	_, err := l.askZone(ctx)
@@ -178,7 +193,8 @@ func (r *Resolver) Inspect(ctx context.Context, country registry.Country) (p Pro
 		}
 		l.found.proof = l.proofOf(a)
 		l.found.zone = a.Zone
-		return l.cache.keepEvidence(l.askWitnesses(ctx, a.Checkpoint), l.signers)
+		err = l.askWitnesses(ctx, a.Checkpoint)
+		return l.cache.keepEvidence(err, l.signers)
 	})
 	if failure != nil {
 		return Proof{}, registry.ZoneVersion{}, failure

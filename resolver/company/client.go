@@ -49,7 +49,8 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 		return answer, nil
 	}
 	answer.Body.Close()
-	if r = r.Clone(r.Context()); r.GetBody != nil {
+	r = r.Clone(r.Context())
+	if r.GetBody != nil {
 		if r.Body, err = r.GetBody(); err != nil {
 			return nil, err
 		}

@@ -58,7 +58,8 @@ func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.
 	for _, path := range g.Paths {
 		names := func(d vault.Detail) bool { return slices.Contains(d.Locations, conn.location(path)) }
 		if i := slices.IndexFunc(t.Details, names); i >= 0 {
-			conn.usable, conn.classes[path] = append(conn.usable, path), t.Details[i].Classes[conn.location(path)]
+			conn.usable = append(conn.usable, path)
+			conn.classes[path] = t.Details[i].Classes[conn.location(path)]
 		}
 	}
 	if conn.usable == nil && !g.LinksAlone() {
@@ -72,7 +73,8 @@ func (c *Company) reconnect(ctx context.Context, provider registry.ID, name gran
 	verified *grant.Grant) (*connection, error) {
 	conn, err := c.connect(ctx, provider, name, verified)
 	if errors.Is(err, grant.ProviderInactive) {
-		err = cmp.Or(c.replacedAt(ctx, provider, name), err)
+		replaced := c.replacedAt(ctx, provider, name)
+		err = cmp.Or(replaced, err)
 	}
 	return conn, err
 }
@@ -175,7 +177,8 @@ func (c *Company) follow(ctx context.Context, old, verified *grant.Grant) (*conn
 // followFrom goes on from the result of connecting to old. A gate does not show a replaced grant, so the
 // grants in between are never seen. The last one must fit old all the same.
 func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connection, err error) (*connection, error) {
-	for last, n := old.Name, 0; ; n++ {
+	last := old.Name
+	for n := 0; ; n++ {
 		replaced, ok := errors.AsType[*grant.Error](err)
 		if !ok || replaced.Reason != grant.Replaced {
 			return conn, err

@@ -65,7 +65,8 @@ func (c *Company) AcceptOffer(ctx context.Context, offers []*grant.Offer, answer
 		if o.ID != id || time.Since(o.Expires) > offerGrace {
 			continue
 		}
-		if err = o.AcceptedBy(&conn.grant.Content); err == nil {
+		err = o.AcceptedBy(&conn.grant.Content)
+		if err == nil {
 			access, err := c.accepted(ctx, conn, o.Links)
 			return access, o, err
 		}

@@ -88,7 +88,8 @@ func (l *receiptList) check(ctx context.Context, line vault.ReceiptLine) (Receip
 	}
 	unsigned := r.VerifyAt(l.keys)
 	if unsigned != nil && !l.proved[r.KeyID] { // the provider may have taken up a new key
-		if l.keys, err = l.company.keysOf(ctx, l.provider, r); err != nil && !errors.Is(err, vault.WrongGate) {
+		l.keys, err = l.company.keysOf(ctx, l.provider, r)
+		if err != nil && !errors.Is(err, vault.WrongGate) {
 			return Receipt{}, err
 		}
 		unsigned = r.VerifyAt(l.keys)

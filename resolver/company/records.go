@@ -135,7 +135,9 @@ func (a *Access) locationsOf(ctx context.Context, shapeName string) (_ shape.Sha
 		return sh, nil, grant.Errorf(vault.Invalid, "there is no shape %.40q: "+
 			"dcann shape list shows the known shapes (record formats)", shapeName)
 	}
-	if g := a.Grant(); !slices.Contains(g.Class, sh.Class) || g.Shapes != nil && !slices.Contains(g.Shapes, sh.Name) {
+	g := a.Grant()
+	shapeExcluded := g.Shapes != nil && !slices.Contains(g.Shapes, sh.Name)
+	if !slices.Contains(g.Class, sh.Class) || shapeExcluded {
 		return sh, nil, grant.Errorf(grant.OutsideGrant, "the grant does not cover records of the shape %s: "+
 			"request a grant that does", sh.Name)
 	}

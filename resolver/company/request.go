@@ -23,7 +23,8 @@ func (c *Company) Request(ctx context.Context, ask grant.Ask, valid time.Duratio
 		return nil, registry.Errorf(registry.Invalid, "the request's validity period is %s: expected 1s to %s",
 			valid, grant.MaxRequestLife)
 	}
-	ask.State, ask.Nonce = cmp.Or(ask.State, rand.Text()), cmp.Or(ask.Nonce, rand.Text())
+	ask.State = cmp.Or(ask.State, rand.Text())
+	ask.Nonce = cmp.Or(ask.Nonce, rand.Text())
 	now := time.Now()
 	r, err := ask.Sign(c.by, now, valid)
 	if err != nil {
