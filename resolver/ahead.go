@@ -15,24 +15,24 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file fetches the bundles of a Batch in groups, ahead of their lookups. It judges nothing: a lookup verifies
-// its bundle like any other. A lookup whose bundle does not come in time, or at all, asks for it alone.
+// This file prefetches the bundles of a Batch, many in one request. It verifies nothing: a lookup verifies a prefetched
+// bundle like any other. If a bundle arrives late or not at all, its lookup fetches it with a request of its own.
 
 const (
-	groupsKept    = 3                // of one country in one batch: the next, the present one, and one for stragglers
-	groupsAtOnce  = 12               // of one country in all batches; each has at most wire.MaxPageBytes
-	groupLife     = 10 * time.Second // an older bundle is not used, nor one older than Options.Refresh
-	groupPause    = time.Second      // after a failure; a node of an earlier release has no route for groups
-	aheadPerFetch = 2                // bundles that may be fetched ahead for each that a caller has needed
+	groupsKept    = 3                // per country and batch: the next group, the current one, and one for slow lookups
+	groupsAtOnce  = 12               // per country, over all batches; a group has at most wire.MaxPageBytes
+	groupLife     = 10 * time.Second // maximum age of a prefetched bundle; Options.Refresh limits it too
+	groupPause    = time.Second      // backoff after a failed request; nodes of earlier releases lack the route
+	aheadPerFetch = 2                // prefetch credit, in bundles, that each cache miss earns
 )
 
-// readAhead is the state of a Batch.
+// prefetcher holds the queues and the running requests of one Batch.
 type readAhead struct {
 	*fetcher
 	places func() map[registry.ID]place
-	wanted func(id registry.ID, fresh bool) bool // whether a lookup in the country of the identifier is to be expected
+	wanted func(id registry.ID, fresh bool) bool // predicts whether the lookup of id will miss the cache and ask id's country
 
-	life    context.Context // of the requests
+	life    context.Context // cancelled by close, which aborts the requests
 	end     context.CancelFunc
 	running sync.WaitGroup
 
@@ -40,7 +40,7 @@ type readAhead struct {
 	queues map[*queue]bool
 }
 
-// place is where an identifier stands in the queue of its country.
+// position locates an identifier in the queue of its country.
 type place struct {
 	*queue
 	index int
@@ -51,18 +51,18 @@ type queue struct {
 	country registry.Country
 	ids     []registry.ID
 	groups  []*group // oldest first
-	credit  int      // for how many more bundles; so a caller whom Query.Miss limits cannot flood a node
-	pause   period
+	credit  int      // bundles that may still be prefetched; keeps a caller that Query.Miss throttles from flooding a node
+	pause   period   // no request starts during this backoff
 }
 
-// group is one request, for the identifiers of a queue from one index up to another.
+// group is one prefetch request, for the identifiers queue.ids[from:to].
 type group struct {
 	from, to int
 	node     string
 	signers  *proof.Trust
 	fetched  time.Time       // when the request began
-	waiting  context.Context // ends when the request has, or has taken too long to wait for
-	done     chan struct{}   // the fields below are set
+	waiting  context.Context // done when the request has finished, or lookups should stop waiting for it
+	done     chan struct{}   // closed once the fields below are set
 
 	policyFrom uint64
 	head       *proof.Bundle
@@ -70,13 +70,14 @@ type group struct {
 	parts      map[registry.ID]part
 }
 
-// part is what a node has sent of one record. It is read by the lookup, so on all processors.
+// prefetched is the unparsed part of a response that is about one record. The lookup parses it, so parsing runs in parallel.
 type part struct {
 	*group
 	text []byte
-	turn turn // before the request
+	turn turn // of the record, read before the request was sent
 }
 
+// positionsOf sorts the identifiers into one queue per country. It skips invalid identifiers and duplicates.
 func placesOf(dids []string) map[registry.ID]place {
 	places := make(map[registry.ID]place, len(dids))
 	queues := map[registry.Country]*queue{}
@@ -96,7 +97,8 @@ func placesOf(dids []string) map[registry.ID]place {
 	return places
 }
 
-// take returns the part of a record, once, or the zero part. It begins the next group when that is due.
+// take removes and returns the prefetched data of a record, or the zero value if there is none that can be used.
+// It also starts the request for the next group when that is due.
 func (r *readAhead) take(ctx context.Context, country registry.Country, id registry.ID, home Registry, fresh bool) part {
 	at, listed := r.places()[id]
 	if !listed || at.country != country || len(home.Nodes) == 0 {
@@ -130,7 +132,7 @@ func (r *readAhead) take(ctx context.Context, country registry.Country, id regis
 	return p
 }
 
-// reach returns the group of a place, or nil. If no later group has begun, it begins one.
+// advanceTo returns the group that covers a position, or nil. It starts the following group, unless one has started already.
 func (r *readAhead) reach(at place, home Registry, fresh bool) (own *group) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -180,7 +182,7 @@ func (r *readAhead) reach(at place, home Registry, fresh bool) (own *group) {
 	return own
 }
 
-// fill fetches the bundles of a group that are wanted.
+// fill fetches the bundles of a group, except those that are cached. It refunds the credit for the skipped ones.
 func (r *readAhead) fill(q *queue, g *group, home Registry, fresh bool) {
 	ids := slices.DeleteFunc(slices.Clone(q.ids[g.from:g.to]), func(id registry.ID) bool { return !r.wanted(id, fresh) })
 	var err error
@@ -195,6 +197,7 @@ func (r *readAhead) fill(q *queue, g *group, home Registry, fresh bool) {
 	}
 }
 
+// request sends the request for a group, within the country's concurrency limit, and stores the response in g.
 func (r *readAhead) request(country registry.Country, g *group, home Registry, ids []registry.ID) error {
 	node, err := client.New(g.node,
 		client.Options{Transport: cmp.Or(home.Transport, r.options.Transport), Timeout: r.options.Timeout})
@@ -226,6 +229,7 @@ func (r *readAhead) request(country registry.Country, g *group, home Registry, i
 	return nil
 }
 
+// close aborts all requests, releases the batch's share of groupsAtOnce, and waits for the goroutines.
 func (r *readAhead) close() {
 	r.end()
 	r.mu.Lock()
@@ -237,8 +241,8 @@ func (r *readAhead) close() {
 	r.running.Wait()
 }
 
-// fetchedAhead returns the bundle that was fetched for this lookup, once, if it is what q asks of this node. Otherwise
-// it returns nil.
+// takePrefetched returns the bundle that was prefetched for this lookup, if it is what the lookup's node would answer to q.
+// Otherwise, and on any later call, it returns nil.
 func (l *lookup) fetchedAhead(id registry.ID, q proof.Query) *proof.Bundle {
 	p := l.ahead
 	l.ahead = part{}

@@ -18,36 +18,39 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// answer is a Result in the cache. It is stored as mark 8 ‖ fetched ‖ counts ‖ number of strands 1 ‖ their
-// keys ‖ its compressed JSON, the numbers as varints.
+// This file defines a cached answer and its encoding. The caching policy is in answercache.go.
+
+// answer is a Result together with the data that decides whether a cached copy is still valid. Its stored form is:
+//
+//	fingerprint (8 bytes) ‖ fetched (varint) ‖ counts (varint) ‖ number of strands (1 byte) ‖ strand keys ‖ zstd(JSON)
 type answer struct {
 	Result
-	Format   int                                 `json:"v,omitzero"` // answerFormat, of an organisation
+	Format   int                                 `json:"v,omitzero"` // answerFormat; set only for an organisation
 	Foreign  []foreign                           `json:"foreign,omitempty"`
-	Openings map[registry.Country]merkle.Opening `json:"openings,omitempty"` // in the countries that a passport has left
-	Own      uint64                              `json:"own,omitzero"`       // see sumCounts
-	Keys     []uint32                            `json:"keys,omitempty"`     // see keysOf
-	Due      []dueCount                          `json:"due,omitempty"`      // see lookup.settle
+	Openings map[registry.Country]merkle.Opening `json:"openings,omitempty"` // the passport's map entries in countries that it has left
+	Own      uint64                              `json:"own,omitzero"`       // like counts, but without the providers
+	Keys     []uint32                            `json:"keys,omitempty"`     // see trustedKeyHashes
+	Due      []dueCount                          `json:"due,omitempty"`      // counts to write after this answer: see commit.go
 
-	country registry.Country // that has answered
-	mark    []byte           // of a stored answer: see markOf
-	past    bool             // its strands are those of a version that was asked for
+	country registry.Country // the country that gave the answer
+	mark    []byte           // set when read from the cache: see fingerprintOf
+	past    bool             // the answer is about an earlier version of the record
 	partial bool             // a provider is not proved, or has changed since
 	fetched time.Time
 	strands []merkle.Key
-	counts  uint64 // see sumCounts; since no count falls, it changes if any does
+	counts  uint64 // sum of the entry counts of record, strands and providers; counts only grow, so any change alters the sum
 }
 
 // answerFormat is the version of a stored answer about an organisation. Version 0 has no accredited uses and no keyring.
 const answerFormat = 1
 
-// outdated reports whether a stored answer lacks members that this release stores. Such an answer is fetched again, and
-// stands in until that succeeds.
+// outdated reports whether an earlier release stored the answer, without members that this release needs. Such an answer is
+// fetched again, and serves only as a fallback during an outage.
 func (a *answer) outdated() bool { return a.Organisation != nil && a.Format < answerFormat }
 
-// deriveUses fills in the accredited uses of an outdated answer, or notes that they are unknown. An active status of an
-// organisation that has only one operation names that operation, so all uses are accredited. After an update, only the
-// history would tell.
+// deriveUses fills in the accredited uses of an outdated answer, or marks them as unknown. If an active organisation has
+// only one operation, its accreditation refers to that operation and covers all its uses. After an update, that can only be
+// decided from the history, which is not cached.
 func (a *answer) deriveUses() {
 	record := a.Content()
 	switch {
@@ -59,8 +62,8 @@ func (a *answer) deriveUses() {
 	}
 }
 
-// sumCounts adds up the counts of the subjects that other answers may prove more of. own has the record and its
-// strands, and all also their providers.
+// sumCounts adds up the entry counts of the subjects that the answer depends on. own covers the record and its strands.
+// all also covers the strands' providers in the same country.
 func (a *answer) sumCounts(of func(merkle.Key) (uint64, error)) (own, all uint64, err error) {
 	add := func(k merkle.Key) {
 		n, failed := of(k)
@@ -80,12 +83,12 @@ func (a *answer) sumCounts(of func(merkle.Key) (uint64, error)) (own, all uint64
 	return own, all, err
 }
 
-// sameOwn reports whether a stored answer has the record and the strands that a new one has.
+// sameOwn reports whether the stored answer a and the new answer next agree on the record and its strands.
 func (a *answer) sameOwn(next *answer) bool {
 	return a.Seq == next.Seq && cmp.Or(a.Own, a.counts) == next.Own
 }
 
-// markOf ties a stored answer to its record, and to the trust file that it was verified by.
+// fingerprintOf identifies the record of a stored answer, and the trust file that it was verified with.
 func markOf(id registry.ID, signers *proof.Trust) []byte {
 	sum := signers.Sum()
 	sum = sha256.Sum256(append(sum[:], id...))
@@ -94,8 +97,8 @@ func markOf(id registry.ID, signers *proof.Trust) []byte {
 
 const markSize = 8
 
-// keysOf returns short hashes of the keys that a root zone admits for a log and its accreditations. It returns nil
-// without a root zone. A log that a restore has ended keeps its keys.
+// trustedKeyHashes returns short hashes of the log keys and accreditation keys that the root zone lists for a log. It returns
+// nil without a root zone. For a log that a restore has replaced, it uses the keys that the zone used to list.
 func keysOf(signers *proof.Trust, origin string) (hashes []uint32) {
 	zone := signers.Zone()
 	if zone == nil {
@@ -123,7 +126,7 @@ func keysOf(signers *proof.Trust, origin string) (hashes []uint32) {
 	return hashes
 }
 
-// marshal returns the stored form, or nil if there is none.
+// marshal returns the stored form, or nil if the answer cannot be encoded.
 func (a *answer) marshal(signers *proof.Trust) []byte {
 	result := *a
 	result.ID = ""
@@ -148,7 +151,7 @@ func (a *answer) marshal(signers *proof.Trust) []byte {
 	return encoder.EncodeAll(text, raw)
 }
 
-// parseAnswer reads the stored form. It returns nil if that is damaged, or of a later release.
+// parseAnswer decodes the stored form. It returns nil if the value is damaged, or a later release wrote it.
 func parseAnswer(raw []byte, country registry.Country, id registry.ID) *answer {
 	r := bytes.NewBuffer(raw)
 	a := &answer{Result: Result{ID: id}, country: country, mark: r.Next(markSize)}
@@ -169,7 +172,7 @@ func parseAnswer(raw []byte, country registry.Country, id registry.ID) *answer {
 	return a
 }
 
-// fetchedOf returns when a stored answer, which is longer than its mark, was fetched.
+// fetchedOf reads only the fetch time of a stored answer. raw must be longer than fingerprintSize.
 func fetchedOf(raw []byte) time.Time {
 	fetched, _ := binary.Uvarint(raw[markSize:])
 	return time.UnixMilli(int64(fetched))
@@ -181,7 +184,7 @@ func (a *answer) goodFor(within, maxAge time.Duration) period {
 	return period{a.fetched, a.fetched.Add(min(within, sealExpires.Sub(a.fetched)))}
 }
 
-// under adds what the root zone says now.
+// withZoneStatus sets Proof.ZoneStale from the current root zone, and returns a.
 func (a *answer) under(home Registry) *answer {
 	a.Proof.ZoneStale = home.zoneStale()
 	return a
@@ -207,14 +210,14 @@ func (a *answer) clone() *answer {
 	return &c
 }
 
-// usual is what most results have in common. With it, a result takes about half as many bytes.
+// zstdDictionary has the text that most results share. It halves their compressed size, and is part of the stored format.
 const usual = `{"kind":"passport","status":"active","head":"bciq","seq":0,"created":"202Z","updated":"202Z","finalAt":"202` +
 	`Z","record":{"kind":"passport","rotation":["z6Mk","zDnae"],"keys":[{"id":"grant-1","key":"z6Mk","use":["grant"]},` +
 	`{"id":"auth-1","key":"zDnae","use":["auth"]}],"strands":["]},"strands":[{"id":"","digest":"","provider":"did:dcann:","path":"` +
 	`","visibility":"public","class":["https://w3id.org/dpv/pd#"],"tags":[""],"accepted":true,"endpoint":"https://` +
 	`/"}],"proof":{"origin":"registry.","size":,"asOf":"202Z","quorum":"`
 
-// coders are safe for concurrent use. They check that a stored answer is whole.
+// coders returns the shared zstd encoder and decoder, which are safe for concurrent use. Their checksum detects damage.
 var coders = sync.OnceValues(func() (*zstd.Encoder, *zstd.Decoder) {
 	encoder, err := zstd.NewWriter(nil, zstd.WithEncoderDictRaw(1, []byte(usual)), zstd.WithWindowSize(1<<16),
 		zstd.WithEncoderConcurrency(2), zstd.WithEncoderLevel(zstd.SpeedFastest))

@@ -12,10 +12,11 @@ import (
 // as proof.ParsePages and dcann verify read it. A record that is absent or gone has a bundle, too. The endpoints of
 // strands are proved by the bundles of their providers.
 //
-// The bundle is fetched at each call, from the country in which the record lives, and is verified like any answer.
-// So there is none during an outage. With q.Fresh it waits for the seal of all that the node has acknowledged.
-// The errors are those of Find. It is Unverifiable, too, while a restore has lost a proved change of one of the
-// strands or of their providers.
+// Each call fetches the bundle from the record's current country and verifies it, so Bundle fails during an outage.
+// With q.Fresh, the node first waits until all writes that it has acknowledged are sealed.
+//
+// The errors are those of Find. The kind is also Unverifiable if a restore of the registry has lost a proved change to one
+// of the strands or their providers.
 func (r *Resolver) Bundle(ctx context.Context, did string, q Query) ([]byte, error) {
 	q.RecordOnly = true
 	q.Stamp.spoil()

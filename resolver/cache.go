@@ -14,25 +14,27 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Cache stores what a resolver has learned. It must be safe for concurrent use. It is trusted: whoever can
-// write to it decides what the resolver answers.
+// Cache is the key-value storage of a resolver. It must be safe for concurrent use. Its content is trusted: write access
+// to it is enough to control the resolver's answers.
 type Cache interface {
 	// Get returns a value, or nil if there is none.
 	Get(Shelf, Key) ([]byte, error)
 
-	// Update replaces a value by what change makes of it, in one atomic step. nil stands for no value. change
-	// is fast, and does not use the Cache.
+	// Update atomically replaces a value with the result of change. nil means no value. change is fast, and does not
+	// call the Cache.
 	Update(s Shelf, k Key, change func(old []byte) []byte) error
 }
 
-// Key is the name of a value on its shelf. It is a SHA-256 hash.
+// Key identifies a value within a Shelf. It is a SHA-256 hash.
 type Key = merkle.Key
 
 func keyOf(name string) Key { return sha256.Sum256([]byte(name)) }
 
-// Shelf is a sort of values. A Cache may drop Answers at any time. All other values must be kept, and should
-// be durable when Update returns: with each that is lost, a registry can take something back unnoticed. An answer is
-// written before its counts; if a crash keeps only those, no answer stands in for that record during an outage.
+// Shelf is a namespace of a Cache, like a bucket in bbolt. A Cache may evict Answers at any time. It must keep all other
+// values, and should make them durable before Update returns: each lost value lets a registry roll something back unnoticed.
+//
+// An answer is written before its counts. If a crash loses the answer and keeps the counts, that record has no stale
+// fallback during an outage.
 type Shelf string
 
 // The shelves.
@@ -41,17 +43,17 @@ const (
 	Counts   Shelf = "counts"   // 45 bytes for each record and strand that was ever proved to exist
 	Homes    Shelf = "homes"    // the country of each passport that was proved to have moved
 	Logs     Shelf = "logs"     // the largest checkpoint of each log; of each country, the present log and removed keys
-	Evidence Shelf = "evidence" // files for audit.Check: see EvidenceKey
-	Unproved Shelf = "unproved" // of each log, the last two checkpoints that a node did not connect
+	Evidence Shelf = "evidence" // proofs of a log's misbehaviour, for audit.Check: see EvidenceKey
+	Unproved Shelf = "unproved" // per log, the last two checkpoints for which a node gave no consistency proof
 )
 
-// store is a Cache with what one process keeps beside it. All layers use it.
+// store wraps the Cache with this process's locks and version counters. All layers share one store.
 type store struct {
 	cache       Cache
-	absent      *Memory                     // answers about records that do not exist; a flood must not push out the others
-	versions    [versionSlots]atomic.Uint32 // see Stamp
-	writing     [1 << 12]sync.Mutex         // see shelves.lock
-	swapping    sync.Map                    // by country: a channel of capacity 1; see shelves.swap
+	absent      *Memory                     // negative cache; separate, so that a flood of unknown identifiers evicts no real answer
+	versions    [versionSlots]atomic.Uint32 // incremented on each write: see Stamp
+	writing     [1 << 12]sync.Mutex         // striped record locks: see countryStore.lock
+	swapping    sync.Map                    // country -> chan struct{}, a lock that can be waited for with a context: see compareAndSwap
 	forgettings forgettings
 }
 
@@ -61,19 +63,19 @@ func newStore(c Cache) *store {
 	return s
 }
 
-// shelves reads and writes the values of a Cache that are about one country.
+// countryStore is a view of the store for the values of one country.
 type shelves struct {
 	of      *store
 	country registry.Country
-	stamp   *Stamp // can be nil
+	stamp   *Stamp // records the reads; may be nil
 }
 
 func (s *store) shelves(country registry.Country, stamp *Stamp) shelves {
 	return shelves{s, country, stamp}
 }
 
-// SubjectKey returns the key of a subject on the shelves Answers and Counts. It depends on the country: a
-// passport may have entries in several logs, and no log may speak for another.
+// SubjectKey returns the key of a subject in Answers and Counts. It includes the country, because a passport may have
+// entries in several logs, and one log must not affect what is stored for another.
 func SubjectKey(country registry.Country, subject merkle.Key) Key {
 	return sha256.Sum256(append(subject[:], country...))
 }
@@ -85,7 +87,7 @@ func cacheError(s Shelf, k Key, err error) error {
 	return errorf(CacheFailed, "the resolver's cache, %s: %v", filepath.ToSlash(Dir("").Path(s, k)), err)
 }
 
-// read decodes a value of JSON into v, if there is one, and also returns its bytes.
+// read decodes a stored JSON value into v, and also returns its bytes. If there is no value, v is unchanged.
 func (s shelves) read(shelf Shelf, k Key, v any) ([]byte, error) {
 	raw, err := s.Get(shelf, k)
 	if err == nil && raw != nil {
@@ -94,13 +96,13 @@ func (s shelves) read(shelf Shelf, k Key, v any) ([]byte, error) {
 	return raw, cacheError(shelf, k, err)
 }
 
-// swap stores v as JSON, if the value is still the one that read has returned. The swaps of a country take
-// turns, so those that lose never call Update, which may wait for the disk and for all other countries.
+// compareAndSwap stores v as JSON if the stored value still equals before. Calls for one country are serialised, so a call
+// that loses the race never reaches Cache.Update, which may block on the disk and on other countries.
 func (s shelves) swap(ctx context.Context, shelf Shelf, k Key, before []byte, v any) (done bool, err error) {
 	known, _ := s.of.swapping.LoadOrStore(s.country, make(chan struct{}, 1))
 	busy := known.(chan struct{})
 	select {
-	case busy <- struct{}{}: // also after ctx has ended: what was proved is kept
+	case busy <- struct{}{}: // tried first, so that a verified value is stored even if ctx has ended
 	default:
 		select {
 		case busy <- struct{}{}:

@@ -19,8 +19,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// answerCache is the middle layer: it says what one country says of one record, and asks the fetcher only if it
-// must. Only this file reads and writes the shelf Answers.
+// answerCache is the middle layer. It returns one country's answer about one record, and calls the fetcher on a cache miss.
+// Only this file reads and writes the namespace Answers.
 type answerCache struct {
 	trust   Trust
 	options Options
@@ -28,8 +28,8 @@ type answerCache struct {
 	fetcher *fetcher
 
 	flights singleflight.Group
-	flying  sync.RWMutex    // each flight holds it for reading
-	life    context.Context // of flights
+	flying  sync.RWMutex    // each shared fetch holds a read lock, so that close can wait for them
+	life    context.Context // of the shared fetches; cancelled by close
 	end     context.CancelFunc
 }
 
@@ -39,15 +39,15 @@ func newAnswerCache(trust Trust, f *fetcher) *answerCache {
 	return c
 }
 
-// close ends all flights, and waits for them.
+// close cancels all shared fetches, and waits for them.
 func (c *answerCache) close() {
 	c.end()
 	c.flying.Lock()
 	defer c.flying.Unlock()
 }
 
-// at returns what one country says of a record: from the cache if that was fetched less than within ago, from its
-// nodes, or stale during an outage.
+// get returns one country's answer about a record. It uses the cached answer if that was fetched less than within ago.
+// Otherwise it asks the country's nodes. During an outage it falls back to a stale answer.
 func (c *answerCache) at(ctx context.Context, country registry.Country, id registry.ID, q Query,
 	within time.Duration) (*answer, error) {
 	home, err := c.trust.Registry(ctx, country)
@@ -72,7 +72,7 @@ func (c *answerCache) at(ctx context.Context, country registry.Country, id regis
 		return a.under(home), nil
 	}
 	if cacheable && failure.Kind.outage() {
-		home, _ = c.present(ctx, country, home) // the stored answer may rest on the keys of a later zone by now
+		home, _ = c.present(ctx, country, home) // meanwhile, another call may have stored an answer under a newer root zone
 		if a := c.standIn(c.store.shelves(country, nil), id, home); a != nil {
 			return a.under(home), nil
 		}
@@ -80,11 +80,11 @@ func (c *answerCache) at(ctx context.Context, country registry.Country, id regis
 	return nil, failure
 }
 
-// absenceLife is how long a proved absence is used. A node that is a moment behind proves the absence of a new
-// passport, whose holder is waiting.
+// absenceLife is the TTL of a proved absence. It is short because a node that lags slightly proves the absence of a
+// passport that was just created, and its holder is waiting.
 const absenceLife = 2 * time.Second
 
-// recent returns the stored answer, unless it is too old, or anything that was learned since speaks against it.
+// recent returns the cached answer, or nil if it has expired or something that was proved later invalidates it.
 func (c *answerCache) recent(s shelves, id registry.ID, home Registry, within time.Duration, search bool) *answer {
 	a, log := s.answer(id, home.Signers)
 	if a == nil || a.outdated() {
@@ -94,7 +94,7 @@ func (c *answerCache) recent(s shelves, id registry.ID, home Registry, within ti
 	if !sameTrustAndLog || c.fetcher.compareZones(s.country, home.Zone) != nil {
 		return nil
 	}
-	if a.Status == "" && search { // nearly all countries say so, and searches have a budget
+	if a.Status == "" && search { // a search finds an absence in nearly every country, and its requests are rate-limited
 		within = min(within, DefaultRefresh)
 	} else if a.Status == "" {
 		within = min(within, absenceLife)
@@ -107,7 +107,7 @@ func (c *answerCache) recent(s shelves, id registry.ID, home Registry, within ti
 	return a
 }
 
-// hasRecent guesses whether recent would return an answer. It reads only when that was fetched.
+// hasRecent cheaply predicts whether recent would return an answer. It checks only the fetch time.
 func (c *answerCache) hasRecent(country registry.Country, id registry.ID) bool {
 	s := c.store.shelves(country, nil)
 	within := c.options.Refresh
@@ -120,9 +120,9 @@ func (c *answerCache) hasRecent(country registry.Country, id registry.ID) bool {
 	return len(raw) > markSize && c.options.Now().Sub(fetchedOf(raw)) < within
 }
 
-// standIn returns the stored answer, marked as stale, if it may stand in during an outage. It outlasts what is
-// routine: a change of the root zone that removes none of its keys, a restore, and a change of a provider, whose
-// strands it then withholds.
+// staleFallback returns the cached answer, marked as stale, or nil if it must not be used during an outage. Routine events
+// do not invalidate it: a new root zone that keeps the answer's keys, a restore, or a change to a provider. After a change
+// to a provider, the strands of this country's providers are withheld.
 func (c *answerCache) standIn(s shelves, id registry.ID, home Registry) *answer {
 	defer s.lock(id).Unlock()
 	a, log := s.answer(id, home.Signers)
@@ -130,7 +130,7 @@ func (c *answerCache) standIn(s shelves, id registry.ID, home Registry) *answer 
 		return nil
 	}
 	own, all, err := a.sumCounts(s.entries)
-	if all != a.counts && a.Due != nil { // a process may have ended before it wrote them
+	if all != a.counts && a.Due != nil { // a process may have crashed between writing the answer and its counts
 		s.completeCounts(a)
 		own, all, err = a.sumCounts(s.entries)
 	}
@@ -146,7 +146,7 @@ func (c *answerCache) standIn(s shelves, id registry.ID, home Registry) *answer 
 	return a
 }
 
-// mayStandIn reports whether a stored answer, which can be nil, may stand in as far as its counts allow.
+// usableAsFallback makes all checks of staleFallback except that of the counts. a may be nil.
 func (c *answerCache) mayStandIn(a *answer, log present, home Registry) bool {
 	if a == nil || !c.mayBeStale(a) || !a.stillTrusted(home) {
 		return false
@@ -155,8 +155,8 @@ func (c *answerCache) mayStandIn(a *answer, log present, home Registry) bool {
 	return currentOrPreviousLog && !errors.Is(c.fetcher.compareZones(a.country, home.Zone), Unverifiable)
 }
 
-// mayBeStale reports whether an answer is young enough to stand in. Beyond MaxAge, nobody is said to be suspended
-// or revoked. An absence never stands in: it is an error, which has no mark.
+// withinMaxStale reports whether an answer is young enough to serve as a fallback. An organisation is never reported as
+// suspended or revoked beyond MaxAge. An absence is no fallback: it is returned as an error, which cannot be marked as stale.
 func (c *answerCache) mayBeStale(a *answer) bool {
 	age := c.options.MaxStale
 	standing := cmp.Or(a.Organisation, new(wire.Standing)).Status
@@ -166,8 +166,8 @@ func (c *answerCache) mayBeStale(a *answer) bool {
 	return a.Status != "" && a.goodFor(age, age).has(c.options.Now())
 }
 
-// stillTrusted reports whether a stored answer was verified by these signers, or under a root zone whose keys for
-// it are all still admitted.
+// stillTrusted reports whether a stored answer was verified with the current trust file, or with keys that the current
+// root zone still lists.
 func (a *answer) stillTrusted(home Registry) bool {
 	if bytes.Equal(a.mark, markOf(a.ID, home.Signers)) {
 		return true
@@ -177,8 +177,8 @@ func (a *answer) stillTrusted(home Registry) bool {
 	return !home.demanded && a.Keys != nil && !slices.ContainsFunc(a.Keys, withdrawn)
 }
 
-// fetchOnce lets all who want the same record at the same time share one fetch. That goes on when its callers
-// have given up, so that the next one finds the answer.
+// fetchShared merges concurrent fetches of the same record into one. The fetch continues after its callers have given up,
+// so that the next caller finds the answer in the cache.
 func (c *answerCache) fetchOnce(ctx context.Context, country registry.Country, id registry.ID, home Registry,
 	q Query) (*answer, *Error) {
 	bypassesCache := q.Fresh || q.past() || c.options.Refresh < 0
@@ -189,7 +189,7 @@ func (c *answerCache) fetchOnce(ctx context.Context, country registry.Country, i
 	name := string(country) + string(id) + string(sum[:]) + strconv.FormatUint(c.store.forgettings.turn(id).times, 10)
 	flight := c.flights.DoChan(name, func() (_ any, err error) {
 		defer func() {
-			if p := recover(); p != nil { // no caller could recover it, so it would end the process
+			if p := recover(); p != nil { // singleflight would re-panic where no caller can recover, and crash the process
 				err = errorf(Unverifiable, "internal error in this resolver while reading an answer from country %s: %v", country, p)
 			}
 		}()
@@ -213,8 +213,8 @@ func (c *answerCache) fetchOnce(ctx context.Context, country registry.Country, i
 	}
 }
 
-// growStack gives a new goroutine the stack that a fetch needs. Growing it step by step, deep in the calls, takes a
-// twentieth of a fetch's time.
+// growStack grows a new goroutine's stack to the size that a fetch needs, in one step. Growing it repeatedly, deep in the
+// call chain, costs 5 % of a fetch's time.
 //
 //go:noinline
 func growStack() {
@@ -222,7 +222,7 @@ func growStack() {
 	runtime.KeepAlive(&frame)
 }
 
-// fetch asks the fetcher, and stores the answer. A wrong answer removes the stored one; an outage leaves it.
+// fetch calls the fetcher and caches the answer. An invalid answer evicts the cached one; an outage does not.
 func (c *answerCache) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query) (*answer, *Error) {
 	began := c.store.forgettings.turn(id)
 	a, failure := c.fetcher.fetch(ctx, country, id, home, q, c.keeper(id, home, began))
@@ -232,7 +232,7 @@ func (c *answerCache) fetch(ctx context.Context, country registry.Country, id re
 		}
 	}
 	if failure != nil && (failure.Kind == Unverifiable || failure.Kind == CacheFailed) {
-		_ = c.store.shelves(country, nil).dropAnswer(id) // the failure says more
+		_ = c.store.shelves(country, nil).dropAnswer(id) // failure is the more useful error
 	}
 	return a, failure
 }
@@ -242,8 +242,8 @@ func mayBeUnknownKey(failure *Error) bool {
 	return failure.Kind == Stale || failure.Kind == Unverifiable && failure.Lie == nil
 }
 
-// keeper stores the answers of a fetch of id. A record that was proved along the way only replaces a stored answer
-// that it outdates. A partial answer is stored only if no other could stand in.
+// answerSaver returns the function that caches the answers of a fetch of id. An answer about another record, such as a
+// provider, only replaces a cached answer that it makes obsolete. A partial answer never replaces a usable fallback.
 func (c *answerCache) keeper(id registry.ID, home Registry, began turn) keeper {
 	return func(a *answer, asked bool) {
 		if c.options.Refresh <= 0 || !asked && a.Due == nil {
@@ -265,7 +265,7 @@ func (c *answerCache) keeper(id registry.ID, home Registry, began turn) keeper {
 				}
 			}
 			kept := *a
-			if a.partial { // with counts that never fit, it only stands in, and its strands are withheld
+			if a.partial { // a sum that never matches: the answer serves only as a fallback, with its strands withheld
 				kept.counts = 0
 			}
 			s.keepAnswer(&kept, home.Signers)
@@ -273,7 +273,7 @@ func (c *answerCache) keeper(id registry.ID, home Registry, began turn) keeper {
 	}
 }
 
-// bundle fetches the pages of a record's bundle. They are not cached, and a wrong one removes the stored answer.
+// bundle fetches the pages of a record's bundle. They are not cached. An invalid bundle evicts the cached answer.
 func (c *answerCache) bundle(ctx context.Context, country registry.Country, id registry.ID, version registry.OpID,
 	q Query) (pages []byte, err error) {
 	home, err := c.trust.Registry(ctx, country)
@@ -292,7 +292,7 @@ func (c *answerCache) bundle(ctx context.Context, country registry.Country, id r
 		l.found.lost = len(l.lost) > 0
 		return err
 	})
-	if failure == nil && found.lost { // no failure of the record: its answer stays, with the strand withheld
+	if failure == nil && found.lost { // the record itself is valid, so its answer stays cached, with the strand withheld
 		return nil, errorf(Unverifiable, "the proof of %s is incomplete: "+
 			"a change to a strand or its provider was lost when the registry was restored. "+
 			"Whoever made that change must sign it again", id)
@@ -301,12 +301,12 @@ func (c *answerCache) bundle(ctx context.Context, country registry.Country, id r
 		return found.pages, nil
 	}
 	if failure.Kind == Unverifiable {
-		_ = c.store.shelves(country, nil).dropAnswer(id) // the failure says more
+		_ = c.store.shelves(country, nil).dropAnswer(id) // failure is the more useful error
 	}
 	return nil, failure
 }
 
-// present returns what the Trust says of a country now, if its signers have changed since before.
+// reloadTrust asks the Trust for a country's registry again. It returns before if the signers have not changed.
 func (c *answerCache) present(ctx context.Context, country registry.Country, before Registry) (_ Registry, changed bool) {
 	now, err := c.trust.Registry(ctx, country)
 	if err != nil || now.Signers.Sum() == before.Signers.Sum() {
@@ -315,15 +315,15 @@ func (c *answerCache) present(ctx context.Context, country registry.Country, bef
 	return now, true
 }
 
-// doubt drops an answer that rests on the word of a node. The next fetch asks another node.
+// distrust evicts an answer that depends on an unproved claim of a node. The next fetch starts at another node.
 func (c *answerCache) doubt(country registry.Country, id registry.ID) {
-	_ = c.store.shelves(country, nil).dropAnswer(id) // or it ends with its age
+	_ = c.store.shelves(country, nil).dropAnswer(id) // if this fails, the answer still expires
 	if home, err := c.trust.Registry(c.life, country); err == nil {
 		c.fetcher.passOver(country, home.Nodes, c.fetcher.firstOf(country, home.Nodes))
 	}
 }
 
-// forget drops the answers about a record, in these countries and in all that this process has asked.
+// forget evicts the answers about a record, for the given countries and for all that this process has contacted.
 func (c *answerCache) forget(id registry.ID, countries ...registry.Country) (err error) {
 	f := c.store.forgettings.of(id)
 	f.mu.Lock()
@@ -339,8 +339,8 @@ func (c *answerCache) forget(id registry.ID, countries ...registry.Country) (err
 	return cacheError(Answers, keyOf(string(id)), err)
 }
 
-// answer returns the stored answer, and the present log of its country. It returns nil if there is none, or if its
-// log has lied.
+// answer returns the cached answer, and the current log of its country. It returns nil if there is no answer, or if there is
+// evidence of a fork against the answer's log or the current log.
 func (s shelves) answer(id registry.ID, signers *proof.Trust) (a *answer, log present) {
 	raw := s.rawAnswer(id)
 	if raw == nil {
@@ -370,7 +370,7 @@ func (s shelves) rawAnswer(id registry.ID) []byte {
 	return raw
 }
 
-// keepAnswer stores an answer. If that fails, it is fetched again.
+// putAnswer caches an answer. It ignores errors, which only cause another fetch.
 func (s shelves) keepAnswer(a *answer, signers *proof.Trust) {
 	var place Cache = s
 	if a.Status == "" {
@@ -380,7 +380,7 @@ func (s shelves) keepAnswer(a *answer, signers *proof.Trust) {
 	_ = place.Update(Answers, s.answerKey(a.ID), func([]byte) []byte { return raw })
 }
 
-// dropAnswer removes the stored answer, and ends the stamps that rest on it.
+// dropAnswer evicts the cached answer, and invalidates the stamps that depend on it.
 func (s shelves) dropAnswer(id registry.ID) (err error) {
 	key := s.answerKey(id)
 	for _, place := range []Cache{s, s.of.absent} {

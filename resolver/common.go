@@ -6,19 +6,20 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// common has the checks of a bundle that depend only on its seal and its policy. The bundles of a group share one.
+// sharedChecks memoises the checks that depend only on a bundle's seal and policy. All bundles of a prefetch group have the
+// same seal and policy, so they share one sharedChecks.
 type common struct {
 	*proof.Verifier
-	honest    check[struct{}]    // there is no evidence against the log
-	restarted check[string]      // the checkpoint is of the same log as all before it: see Proof.Restarted
-	removed   check[removedKeys] // see keepRemovals
+	honest    check[struct{}]    // there is no evidence of a fork of the log
+	restarted check[string]      // the checkpoint is consistent with all earlier ones; the result is Proof.Restarted
+	removed   check[removedKeys] // see recordRemovals
 }
 
 func newCommon(b *proof.Bundle, signers *proof.Trust) *common {
 	return &common{Verifier: proof.NewVerifier(b.Sealed(), signers)}
 }
 
-// commonOf returns the checks that b shares with other bundles, or else new ones.
+// sharedChecksOf returns the checks of b's prefetch group, or new ones if b was fetched alone.
 func (l *lookup) commonOf(b *proof.Bundle) *common {
 	if b == l.early {
 		return l.earlyGroup.common
@@ -26,7 +27,7 @@ func (l *lookup) commonOf(b *proof.Bundle) *common {
 	return newCommon(b, l.signers)
 }
 
-// check is a check that has been passed, until this process changes a value of the Cache that it has read.
+// memo caches the result of a successful check, until this process writes a value of the Cache that the check has read.
 type check[T any] struct{ passed atomic.Pointer[passed[T]] }
 
 type passed[T any] struct {
@@ -34,7 +35,8 @@ type passed[T any] struct {
 	stamp  Stamp
 }
 
-// run calls do, unless the check stands as passed. do reads from l.cache. A failure is not remembered.
+// run returns the cached result if that is still valid, and otherwise calls do. do must read through l.cache, so that its
+// reads are recorded. Errors are not cached.
 func (c *check[T]) run(l *lookup, do func() (T, error)) (_ T, err error) {
 	if p := c.passed.Load(); p != nil && l.store.unchanged(&p.stamp) {
 		return p.result, nil

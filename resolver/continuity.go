@@ -17,14 +17,17 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// largest is the largest verified checkpoint of a log.
+// This file checks that a log is append-only. It compares each checkpoint with the largest one seen so far and with those
+// of the witnesses, and stores the evidence if a log has forked. A "lie" is misbehaviour that signed data proves (audit.Lie).
+
+// largestCheckpoint is the stored form of the largest verified checkpoint of a log.
 type largest struct {
 	Sealed proof.Sealed  `json:"sealed"`
-	Trust  proof.Bytes32 `json:"trust"` // sum of the trust file whose witnesses were asked
+	Trust  proof.Bytes32 `json:"trust"` // hash of the trust file whose witnesses were consulted
 }
 
-// advance checks that a verified checkpoint is of the same log as all before it, and remembers the largest.
-// restarted is as for enterLog.
+// advance checks that a verified checkpoint is consistent with all earlier ones, and stores it if it is the largest.
+// restarted is the origin of the country's previous log, if any.
 func (l *lookup) advance(ctx context.Context, s proof.Sealed, c proof.Checkpoint) (restarted string, _ error) {
 	for done := false; !done; { // another call, or another process, may store a checkpoint meanwhile
 		var known largest
@@ -53,7 +56,7 @@ func (l *lookup) advance(ctx context.Context, s proof.Sealed, c proof.Checkpoint
 	return l.cache.enterLog(ctx, c, l.signers)
 }
 
-// compare holds a signed seal against the known one. behind is true if the known one is larger.
+// compare checks that the seal s is consistent with the stored seal known. behind is true if the known log is larger.
 func (l *lookup) compare(ctx context.Context, known, s proof.Sealed, c proof.Checkpoint) (behind bool, err error) {
 	if known == s {
 		return false, nil
@@ -73,7 +76,8 @@ func (l *lookup) compare(ctx context.Context, known, s proof.Sealed, c proof.Che
 	return k.Size > c.Size, l.sameLog(ctx, k, c, "this resolver")
 }
 
-// sameLog has the node prove that two signed checkpoints are of one log. source says who has the first.
+// checkConsistency verifies with the node's tiles that two signed checkpoints belong to one log. source says who
+// holds other, for the error message.
 func (l *lookup) sameLog(ctx context.Context, other, c proof.Checkpoint, source string) error {
 	err := audit.Compare(other, c, func(larger proof.Checkpoint) merkle.Tiles { return l.node.Tiles(ctx, larger) })
 	if err == nil || isLie(err) {
@@ -86,11 +90,11 @@ func (l *lookup) sameLog(ctx context.Context, other, c proof.Checkpoint, source 
 		source, c.Origin, other.Size, c.Size, err)
 }
 
-// lateWitnesses is how long the other witnesses may take once one has shown a checkpoint.
+// witnessGrace is how long to wait for the remaining witnesses after the first has returned a checkpoint.
 const lateWitnesses = 2 * time.Second
 
-// askWitnesses compares c with the checkpoints that the witnesses have. They are believed no more than a
-// node: only what the log has signed counts.
+// askWitnesses compares c with the latest checkpoint of each witness. A witness is not trusted either: only a checkpoint
+// that the log has signed is used.
 func (l *lookup) askWitnesses(ctx context.Context, c proof.Checkpoint) error {
 	all := slices.DeleteFunc(l.signers.Witnesses(c.Origin), func(w proof.Witness) bool { return w.URL == "" })
 	seen := make([]proof.Checkpoint, len(all))
@@ -109,7 +113,7 @@ func (l *lookup) askWitnesses(ctx context.Context, c proof.Checkpoint) error {
 		})
 	}
 	work.Wait()
-	// A witness need not have a page. If one says so, the quorum's cosignatures are all that there is to compare.
+	// A witness need not publish checkpoints. If one answers that it has none, the quorum's cosignatures have to suffice.
 	cosigned := slices.Contains(errs, nil) && !l.signers.IsQuorum(nil)
 	if err := cmp.Or(errs...); err != nil && cmp.Or(seen...).Size == 0 && !cosigned {
 		return errorf(Unreachable, "cannot trust the log %s yet: its first checkpoint must be compared with that of a witness, "+
@@ -135,8 +139,8 @@ func (l *lookup) askWitness(ctx context.Context, w proof.Witness, origin string)
 	return l.signers.Open(signed)
 }
 
-// explain looks for the cause of a refusal by proof.Verify. A forked log mostly lacks its quorum, and a node
-// that is behind seems to hide a change.
+// diagnose returns a more precise error for a bundle that proof.Verify has refused. The first error can mislead: a forked
+// log usually fails for lack of cosignatures, and a lagging node looks as if it hid a change.
 func (l *lookup) explain(ctx context.Context, s proof.Sealed, refusal error) error {
 	c, err := s.Open(l.signers)
 	if err != nil {
@@ -156,7 +160,7 @@ func (l *lookup) explain(ctx context.Context, s proof.Sealed, refusal error) err
 			err = theirs
 		}
 	}
-	if err != nil && (behind || classify(err).Kind == Unverifiable) { // a node that is cut off is behind, and has no tiles
+	if err != nil && (behind || classify(err).Kind == Unverifiable) { // a partitioned node lags, and lacks the newer tiles
 		return err
 	}
 	if _, epoch := proof.SplitOrigin(c.Origin); epoch != 0 && errors.Is(refusal, proof.ErrFewer) {
@@ -165,8 +169,8 @@ func (l *lookup) explain(ctx context.Context, s proof.Sealed, refusal error) err
 	return cmp.Or(audit.CompareClocks(l.signers, s), refusal)
 }
 
-// unknownSigner explains a checkpoint that no key of the trust file has signed. A restored registry has a later
-// log, which the trust file or the root zone names only some time after. Until then, that is an outage.
+// unknownSigner returns the error for a checkpoint that no trusted key has signed. After a restore, a registry starts a log
+// with a higher epoch, and the trust file or root zone lists that log only later. That gap counts as an outage.
 func (l *lookup) unknownSigner(s proof.Sealed, refusal error) error {
 	if l.zone != nil {
 		l.zone.Behind()
@@ -191,22 +195,22 @@ func (l *lookup) unknownSigner(s proof.Sealed, refusal error) error {
 
 func isLie(err error) bool { return err != nil && classify(err).Lie != nil }
 
-// mayConsult limits how often a refusal makes the resolver ask the witnesses of a country: once a second.
+// mayConsult reports whether a refused bundle may trigger requests to the country's witnesses. The limit is once a second.
 func (l *lookup) mayConsult() bool {
 	now := l.options.Now().Unix()
 	before, _ := l.consulted.Swap(l.country, now)
 	return before != now
 }
 
-// present is the newest log of a country.
+// currentLog is the stored form of a country's newest log.
 type present struct {
 	Origin    string `json:"origin"`
 	Epoch     uint64 `json:"epoch"`
-	Restarted string `json:"restarted,omitzero"` // origin of the log before
+	Restarted string `json:"restarted,omitzero"` // origin of the previous log
 }
 
-// enterLog notes that c is of the present log of its country, and returns the origin of the log before. It
-// refuses a log that has a successor. Otherwise a registry could go on with both.
+// setCurrentLog records c's log as the current log of its country, and returns the origin of the previous log. It refuses a
+// log that has been replaced, since a registry could otherwise continue both logs.
 func (s shelves) enterLog(ctx context.Context, c proof.Checkpoint, signers *proof.Trust) (restarted string, err error) {
 	country, _ := proof.SplitOrigin(c.Origin)
 	for {
@@ -216,7 +220,7 @@ func (s shelves) enterLog(ctx context.Context, c proof.Checkpoint, signers *proo
 		switch {
 		case err != nil || p == next:
 			return p.Restarted, err
-		case p.Origin == c.Origin: // of a key that is no longer trusted
+		case p.Origin == c.Origin: // the stored epoch came from a key that is no longer trusted
 		case p.Epoch > c.Epoch && signers.Names(p.Origin):
 			return "", errorf(Stale, "the answer is from the log %s, which has ended: %s has replaced it", c.Origin, p.Origin)
 		case p.Epoch != c.Epoch:
@@ -228,8 +232,8 @@ func (s shelves) enterLog(ctx context.Context, c proof.Checkpoint, signers *proo
 	}
 }
 
-// EvidenceKey returns the key under which the evidence of a lie is kept, on the shelf Evidence. Evidence of a
-// wrong clock has a key of its own, because it does not end the trust in a log.
+// EvidenceKey returns the key in Evidence under which the proof of a log's misbehaviour is stored. Evidence of a wrong clock
+// has a separate key, because the log stays trusted after it.
 func EvidenceKey(origin string, claim audit.Claim) Key {
 	if claim == audit.Clock {
 		return keyOf(origin + "\nclock")
@@ -237,7 +241,7 @@ func EvidenceKey(origin string, claim audit.Claim) Key {
 	return keyOf(origin)
 }
 
-// keepEvidence keeps the evidence that err may have, unless there is good evidence already. It returns err.
+// saveEvidence stores the evidence in err, if it has any and no valid evidence is stored yet. It returns err.
 func (s shelves) keepEvidence(err error, signers *proof.Trust) error {
 	lie, ok := errors.AsType[*audit.Lie](err)
 	if !ok {
@@ -262,8 +266,7 @@ func (s shelves) checkEvidence(origin string, signers *proof.Trust) error {
 	return err
 }
 
-// evidence returns the lie that kept evidence proves. Evidence against a key which is no longer trusted
-// proves none.
+// evidence reads and verifies stored evidence. It returns nil for evidence against a key that is no longer trusted.
 func (s shelves) evidence(k Key, signers *proof.Trust) (lie *audit.Lie, err error) {
 	text, err := s.read(Evidence, k, new(audit.Evidence))
 	if text != nil {

@@ -11,12 +11,16 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// count is the most that was proved of a subject. It is stored as chain 32 ‖ standing 1 ‖ count ‖ epoch ‖
-// iat, the last three as varints.
+// This file detects rollbacks. A subject is a key of the registry's Merkle map: a record, a strand, the policy or the zone.
+// The resolver stores the highest number of log entries that was proved for each subject, and refuses a proof of fewer.
+
+// count is that high-water mark for one subject. Its stored form is:
+//
+//	chain (32 bytes) ‖ standing (1 byte) ‖ count (varint) ‖ epoch (varint) ‖ iat (varint)
 type count struct {
 	merkle.Opening
-	epoch uint64 // of the log that has proved it
-	iat   uint64 // of the newest statement about a strand
+	epoch uint64 // restore epoch of the log that proved it
+	iat   uint64 // for a strand: the issue time of the provider's newest statement
 }
 
 func (c count) bytes() []byte {
@@ -54,15 +58,15 @@ func (s shelves) entries(k merkle.Key) (uint64, error) {
 	return c.Count, err
 }
 
-// countrywide reports whether all answers of the country rest on a subject. If a restore has lost a change of
-// such a subject, the count begins again: whoever trusts the new log has accepted its policy and its zone. Only
-// the keys that a lost policy has removed stay refused: see removals.
+// countrywide reports whether a subject is the policy or the zone, on which all answers of the country depend. Their counts
+// restart after a restore, because trusting the new log means accepting its policy and zone. Keys that a lost policy has
+// removed are still refused: see removedkeys.go.
 func (s shelves) countrywide(k merkle.Key) bool {
 	return k == merkle.ZoneKey() || k == merkle.PolicyKey(string(s.country))
 }
 
-// subject returns what proof.Verify must know of a subject for a bundle under this checkpoint. What an earlier log
-// has proved binds only the subject that was asked for: noteCounts compares the others.
+// subject returns the prior knowledge about subject k that proof.Verify needs for a bundle with the checkpoint under.
+// A count from before a restore is enforced here only for the requested subject. collectCounts checks the others.
 func (l *lookup) subject(k, asked merkle.Key, under proof.Checkpoint) (*proof.Subject, error) {
 	held := l.history(k)
 	c, err := l.count(k)
@@ -76,9 +80,8 @@ func (l *lookup) subject(k, asked merkle.Key, under proof.Checkpoint) (*proof.Su
 	return proof.Remembered(k, c.Opening, under.Origin, held), nil
 }
 
-// noteCounts adds to l.due the counts that the answer about a record raises. Strands and providers of which a
-// restore has lost a change keep their counts, and are added to l.lost. The error is errBehind if another call has
-// proved more meanwhile.
+// collectCounts adds the counts that an answer raises to l.due. If a restore has lost a change to a strand or provider, that
+// subject keeps its old count and is added to l.lost. The error is errBehind if a concurrent call has proved a higher count.
 func (l *lookup) noteCounts(id registry.ID, a *proof.Answer) error {
 	iats := map[merkle.Key]uint64{}
 	providers := map[merkle.Key]bool{}
@@ -108,7 +111,7 @@ func (l *lookup) noteCounts(id registry.ID, a *proof.Answer) error {
 		if err != nil {
 			return err
 		}
-		if next != known && next.Count+known.Count > 0 { // absent subjects take no room
+		if next != known && next.Count+known.Count > 0 { // nothing is stored for an absent subject
 			raised[subject.Key] = next
 		}
 	}
@@ -116,8 +119,8 @@ func (l *lookup) noteCounts(id registry.ID, a *proof.Answer) error {
 	return nil
 }
 
-// lostIn reports whether a later log lacks something that was proved. The erasure and the revocation of a record
-// are final, however many entries it has later.
+// lostIn reports whether proved, from a log after a restore, lacks a change that c includes. For a record, erasure and
+// revocation are final: a log that undoes either has lost a change, even if its count is higher.
 func (c count) lostIn(proved count, record bool) bool {
 	if c.epoch >= proved.epoch {
 		return false
@@ -132,7 +135,7 @@ func (c count) lostIn(proved count, record bool) bool {
 	return record && (erasureLost || revocationLost)
 }
 
-// raise stores a count, unless more was proved: the error is then that of count.after.
+// raise stores a count. If the stored count is ahead of it, raise keeps that and returns the error of count.merge.
 func (s shelves) raise(k merkle.Key, proved count) (refusal error) {
 	key := SubjectKey(s.country, k)
 	err := s.Update(Counts, key, func(old []byte) []byte {
@@ -147,7 +150,7 @@ func (s shelves) raise(k merkle.Key, proved count) (refusal error) {
 	return cmp.Or(cacheError(Counts, key, err), refusal)
 }
 
-// after is count.after, but the count of a countrywide subject begins again with each log.
+// merge is count.merge, except that the count of a countrywide subject restarts with each new log.
 func (s shelves) after(k merkle.Key, known, proved count) (count, error) {
 	if known.epoch < proved.epoch && s.countrywide(k) {
 		return proved, nil
@@ -155,12 +158,12 @@ func (s shelves) after(k merkle.Key, known, proved count) (count, error) {
 	return known.after(proved)
 }
 
-// after returns what is known once more was proved, or c itself and an error.
+// merge returns the high-water mark after a new proof. If the proof is a rollback, it returns c and an error.
 func (c count) after(proved count) (count, error) {
 	switch {
 	case proved.Count < c.Count:
 		return c, errBehind
-	case proved.iat != 0 && proved.iat < c.iat: // DESIGN 6; an auditor cannot see that in a leaf
+	case proved.iat != 0 && proved.iat < c.iat: // a replay (DESIGN 6); auditors cannot detect it from the log's leaves
 		return c, errorf(Unverifiable, "the registry has logged an outdated statement again: "+
 			"the provider's statement about a strand is %d s older than one that was proved before", c.iat-proved.iat)
 	}

@@ -16,14 +16,14 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file finds damaged values in a Cache. The resolver never drops or replaces one, unless it is an answer: the value
-// may be all that would show a rollback, so the operator decides.
+// This file detects corrupt values in a Cache. Apart from answers, the resolver never deletes or overwrites a corrupt value.
+// It may be the only record that would reveal a rollback, so the operator has to decide.
 
 var errDamaged = errors.New("the file is damaged: move it away to continue; the resolver then forgets the proofs that it held, " +
 	"and cannot detect a rollback of those records")
 
-// checksumMember is the last member of a value on the shelf Logs. Earlier releases do not write it, and skip it.
-// Without it, a changed digit in a stored checkpoint would be taken for a fault of the registry.
+// checksumMember starts the last JSON member of a value in Logs. Earlier releases neither write nor read it. Without a
+// checksum, a flipped digit in a stored checkpoint would be blamed on the registry.
 const checksumMember = `,"crc32":"`
 
 // withChecksum adds the checksum to a JSON object that has members.
@@ -62,7 +62,8 @@ func (d Dir) Check() error {
 	return d.each(Logs, s.checkLog)
 }
 
-// checkLog reads any value of the shelf Logs. For a country's present log, it also reads the countrywide counts.
+// checkLog validates a value in Logs, which has one of three types. For a currentLog, it also validates the country's
+// counts of zone and policy.
 func (s shelves) checkLog(k Key) error {
 	var value struct {
 		largest
@@ -83,7 +84,7 @@ func (s shelves) checkLog(k Key) error {
 	return err
 }
 
-// each calls do with the key of each value on a shelf that has no subdirectories, until it returns an error.
+// each calls do for each key in a namespace, and stops at the first error. It does not descend into subdirectories.
 func (d Dir) each(s Shelf, do func(Key) error) error {
 	files, err := os.ReadDir(filepath.Join(string(d), string(s)))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

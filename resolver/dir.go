@@ -14,9 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/durable"
 )
 
-// Dir is a Cache in a directory, which is made when it is first needed. Each value is a file that only its
-// owner can read. Several processes may use the same directory at once. Answers that are too old to be used
-// are deleted as new ones come.
+// Dir is a Cache in a directory, which is created on first use. Each value is a file that only its owner can read. Several
+// processes may share the directory. Expired answers are deleted when new ones are written.
 type Dir string
 
 // Path returns the file of a value.
@@ -61,7 +60,7 @@ func (d Dir) Update(s Shelf, k Key, change func([]byte) []byte) error {
 		return nil
 	case value == nil:
 		return os.Remove(path)
-	case s == Answers: // without a sync: a reader notices one that a power cut has damaged, and fetches it again
+	case s == Answers: // no fsync: a reader detects an answer that a power cut has damaged, and fetches it again
 		next := filepath.Join(dir, nextFile)
 		if err := os.WriteFile(next, value, 0o600); err != nil {
 			return err
@@ -77,8 +76,8 @@ const (
 	nextFile = ".next" // an answer that is being written, under the lock
 )
 
-// sweep deletes the old answers in a locked directory. The time of its lock file says when that was last
-// done.
+// sweep deletes the expired answers in a directory that the caller has locked. It runs at most once in LongestStale: the
+// modification time of the lock file records the last run.
 func sweep(dir string) {
 	old := func(name string) bool {
 		info, err := os.Stat(filepath.Join(dir, name))

@@ -1,4 +1,4 @@
-// Package resolver resolves data passports, and believes no node (DESIGN 13). It is the package that a
+// Package resolver resolves data passports without trusting any node (DESIGN 13). It is the package that a
 // company imports:
 //
 //	trust, err := resolver.Pinned(trustFile, "https://registry.example")
@@ -10,15 +10,16 @@
 //
 // # What a resolver remembers
 //
-// Package proof checks one answer. A resolver also holds each answer against the earlier ones:
+// Package proof verifies a single answer. A resolver also compares each answer with earlier ones:
 //
-//   - A checkpoint must be of the same log as the largest one so far. If it is proved not to be, the evidence is
-//     kept, and nothing of that log is accepted any more, not even from the cache.
-//   - The first checkpoint of a log is compared with those of the witnesses whose addresses the trust file has.
-//     One must show one, or say that it has none; under "quorum none", all must say that.
-//     So a fork that is shown only to newcomers is found.
-//   - No subject may have fewer entries than were proved before, even after a restore. So a proved withdrawal
-//     stays. If a restore has lost a change of a strand or its provider, only that strand is withheld.
+//   - A checkpoint must be consistent with the largest one seen so far. If it proves a fork, the resolver stores the
+//     evidence and refuses all answers of that log, including cached ones.
+//   - The first checkpoint of a log is compared with those of the witnesses that have a URL in the trust file. This detects
+//     a fork that is shown only to new clients. At least one witness must return a checkpoint or answer that it has none.
+//     Under "quorum none", one must return a checkpoint or all must answer that they have none.
+//   - No subject (a record, a strand, the policy) may have fewer log entries than were proved before, even after a restore.
+//     So a proved withdrawal cannot be rolled back. If a restore has lost a change to a strand or its provider, only that
+//     strand is withheld.
 //   - After a restore, the registry has a log with a new origin, which the trust file must name. Once that log
 //     was seen, the old one is refused, and results say Restarted.
 //
@@ -27,16 +28,16 @@
 // # Freshness
 //
 // A result is as of a seal that is at most Options.MaxAge old. It comes from the cache for Options.Refresh,
-// and longer only during an outage: then it says Proof.Stale, and may be as old as Options.MaxStale. An outage
-// is a failure that says nothing against the registry: no answer, an answer of another server, a proof that is
-// too old, one that only lacks cosignatures, or a new key until the root zone was refreshed for it. A false answer
-// removes the cached one.
+// and longer only during an outage: then it has Proof.Stale set, and may be as old as Options.MaxStale. An outage
+// is a failure that does not suggest misbehaviour: no response, a response from some other server, a proof that is
+// too old or only lacks cosignatures, or an unknown key before the root zone has been refreshed. An invalid answer
+// evicts the cached one.
 //
 // # Several countries
 //
 // A passport that has moved is followed to its new country, also after the old one has left a [Federation].
-// A provider in another country is proved there. At most
-// 32 fetches for one country are under way, and callers who want the same record share one.
+// A provider in another country is proved there. At most 32 fetches for one country run at a time, and concurrent calls
+// for the same record share one fetch.
 //
 // # Layers
 //
@@ -44,11 +45,10 @@
 //
 //   - find.go follows moves. search.go finds a passport whose country has left, and providers.go proves the
 //     providers of other countries.
-//   - cached.go answers for one country from the cache, and alone reads and writes cached answers.
-//   - fetch.go asks the nodes of one country, within the limits of guard.go. lookup.go verifies what one node
-//     says, continuity.go compares checkpoints, and counts.go compares subjects. settle.go hands each answer to the
-//     cache before it writes its counts. For a [Batch], ahead.go fetches bundles in groups, and common.go checks once
-//     what they have in common.
+//   - answercache.go answers for one country from the cache. No other file reads or writes cached answers.
+//   - fetch.go asks the nodes of one country, within the limits of guard.go. lookup.go verifies one node's answer,
+//     consistency.go detects forks, and counts.go detects rollbacks. commit.go orders the writes to the cache.
+//     For a [Batch], prefetch.go fetches bundles in bulk, and sharedchecks.go verifies their seal and policy once.
 //
-// damage.go finds stored values that are damaged.
+// corruption.go detects damaged values in the cache.
 package resolver

@@ -25,13 +25,13 @@ const (
 	Gone         Kind = "gone"         // proved: it is deactivated or erased
 	Moved        Kind = "moved"        // proved: it has left one country, and has not arrived in the next
 	Stale        Kind = "stale"        // the answer is genuine, but too old, or older than what was proved before
-	Unverifiable Kind = "unverifiable" // an answer came, and is wrong: somebody lies, or something is broken
-	CacheFailed  Kind = "cache-failed" // what was proved before cannot be read, or the new cannot be kept
+	Unverifiable Kind = "unverifiable" // an answer failed verification: a node or log is dishonest or broken
+	CacheFailed  Kind = "cache-failed" // the Cache cannot be read or written
 )
 
 func (k Kind) Error() string { return string(k) }
 
-// outage reports whether a failure says nothing against the last proved answer.
+// outage reports whether a failure is one of availability, so that the last proved answer may still be used.
 func (k Kind) outage() bool { return k == Unreachable || k == Stale }
 
 // Error is the type of the errors of Resolve.
@@ -49,14 +49,14 @@ func (e *Error) Error() string { return e.Detail }
 // Unwrap returns the kind, for errors.Is.
 func (e *Error) Unwrap() error { return e.Kind }
 
-// refusals has the kind of problem for each Kind.
+// refusals maps each Kind to the registry.Kind that a server reports for it.
 var refusals = map[Kind]registry.Kind{
 	Invalid: registry.Invalid, Untrusted: registry.Misdirected, Suspended: registry.Suspended, Unreachable: registry.Unavailable,
 	Absent: registry.NotFound, Gone: registry.Gone, Moved: registry.InTransit, Stale: registry.Stale,
 	Unverifiable: registry.Unverifiable, CacheFailed: registry.Internal,
 }
 
-// Refusal returns the error as a server tells it (DESIGN 10). No two kinds become the same.
+// Refusal converts the error to the form that a server sends to clients (DESIGN 10). Distinct kinds stay distinct.
 func (e *Error) Refusal() *registry.Error {
 	return &registry.Error{Kind: refusals[e.Kind], Detail: e.Detail, RetryAfter: e.RetryAfter,
 		Country: cmp.Or(e.Result, new(Result)).To}
@@ -66,8 +66,8 @@ func errorf(k Kind, format string, args ...any) *Error {
 	return &Error{Kind: k, Detail: fmt.Sprintf(format, args...)}
 }
 
-// classify gives a kind to an error of the packages below. A node's own word that a record is unknown or gone
-// proves nothing, so it is Unverifiable.
+// classify converts an error of a lower package to an *Error. A node's claim that a record is unknown or gone has no proof,
+// so it becomes Unverifiable.
 func classify(err error) *Error {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e

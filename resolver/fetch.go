@@ -19,19 +19,20 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// fetcher is the lowest layer: it asks the nodes of one country, and verifies what they say. It reads and writes
-// what was proved (checkpoints, counts, evidence), and knows nothing of cached answers or of moves.
+// fetcher is the lowest layer: it asks the nodes of one country, and verifies their answers. It reads and writes
+// checkpoints, counts and evidence. It knows nothing of cached answers or of passports that move.
 type fetcher struct {
 	options   Options
 	store     *store
 	held      held
-	first     sync.Map // by country: the URL of the node to ask first
-	zones     sync.Map // by country: followed
-	guards    sync.Map // by country: *guard
-	consulted sync.Map // by country: see mayConsult
+	first     sync.Map // country -> URL of the node to ask first
+	zones     sync.Map // country -> loggedZone
+	guards    sync.Map // country -> *guard
+	consulted sync.Map // country -> Unix time of the last witness check: see mayConsult
 }
 
-// fetch asks the nodes of a country for a record. keep also gets an answer whose providers an outage has left unproved.
+// fetch asks the nodes of a country for a record, and passes the answer to keep. If an outage prevents only the proof of a
+// provider, keep still gets the partial answer.
 func (f *fetcher) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query,
 	keep keeper) (*answer, *Error) {
 	var ahead atomic.Pointer[part] // only for the first try
@@ -62,7 +63,7 @@ func (f *fetcher) fetch(ctx context.Context, country registry.Country, id regist
 	return found.answer, nil
 }
 
-// askGuarded is ask behind the bulkhead and the breaker of the country. q is about the record id.
+// askGuarded calls ask within the country's concurrency limit and circuit breaker. id is the record that q is about.
 func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id registry.ID, home Registry,
 	q question) (*findings, *Error) {
 	g := f.guardOf(country)
@@ -83,7 +84,7 @@ func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id r
 	}
 	began := f.store.forgettings.turn(id)
 	found, failure := f.ask(ctx, country, home, q)
-	if failure != nil && failure.Kind == Unreachable && ctx.Err() == context.Canceled { // the caller has gone, which says nothing
+	if failure != nil && failure.Kind == Unreachable && ctx.Err() == context.Canceled { // not the country's fault
 		return nil, failure
 	}
 	if f.options.Backoff {
@@ -95,14 +96,14 @@ func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id r
 	return found, failure
 }
 
-// gravity orders the failures of nodes after which the next node is asked.
+// severity ranks the failures after which the next node is tried. All other kinds have severity 0, and are fatal.
 var gravity = map[Kind]int{Unreachable: 1, Stale: 2, Unverifiable: 3}
 
-// question is what is asked of one node. It may run for several nodes at once, so it puts its results into
-// lookup.found.
+// nodeRequest is the work to do against one node. It may run for several nodes at once, so it stores its results in
+// lookup.found and not in shared variables.
 type question func(context.Context, *lookup) error
 
-// findings are the results of a question. Each question sets those that its caller reads.
+// nodeResult is the output of a nodeRequest. Each request sets only the fields that its caller reads.
 type findings struct {
 	answer *answer
 	pages  []byte // of a bundle
@@ -113,14 +114,14 @@ type findings struct {
 	refused []error // the wrong answers of other nodes
 }
 
-// ask puts a question to one node after the other, as silence.Hedge does.
+// ask runs q against the country's nodes until one succeeds. It hedges: if a node is slow, the next is tried in parallel.
 func (f *fetcher) ask(ctx context.Context, country registry.Country, home Registry, q question) (*findings, *Error) {
 	first := f.firstOf(country, home.Nodes)
 	n := len(home.Nodes)
 	found := make([]*findings, n)
 	failures := make([]*Error, n)
 	winner := silence.Hedge(ctx, n, first, func(try context.Context, i int, _ func()) bool {
-		if i != first { // callers with little time then get past several silent nodes
+		if i != first { // later calls start here, so that even short deadlines get past several unresponsive nodes
 			f.first.Store(country, home.Nodes[i])
 		}
 		l := &lookup{fetcher: f, country: country, url: home.Nodes[i], cache: f.store.shelves(country, nil), signers: home.Signers,
@@ -132,7 +133,7 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 			return true
 		}
 		e := classify(err)
-		if try.Err() == nil { // the caller may have no time left for a node that works
+		if try.Err() == nil { // start elsewhere next time, since this caller may have no time left for another node
 			f.passOver(country, home.Nodes, i)
 		} else if ctx.Err() == nil && e.Lie == nil { // another node was faster
 			return false
@@ -154,7 +155,7 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 	return found[winner], nil
 }
 
-// decisive reports whether no other node's answer can make up for a failure, which may be nil.
+// isFatal reports whether a failure ends the fetch, whatever other nodes would answer. e may be nil.
 func decisive(e *Error) bool {
 	if e == nil {
 		return false
@@ -163,7 +164,8 @@ func decisive(e *Error) bool {
 	return logMisbehaved || gravity[e.Kind] == 0
 }
 
-// weigh names the node in each failure. It returns the wrong answers in the order of asking, and the gravest failure.
+// summarizeFailures adds the node's URL to each failure. It returns the Unverifiable failures in the order in which the nodes
+// were asked, and the most severe failure.
 func weigh(nodes []string, failures []*Error, first int) (refused []error, worst *Error) {
 	for offset := range nodes {
 		i := (first + offset) % len(nodes)
@@ -191,12 +193,12 @@ func (f *fetcher) firstOf(country registry.Country, nodes []string) int {
 	return max(0, slices.IndexFunc(nodes, func(url string) bool { return url == first }))
 }
 
-// passOver makes later calls begin after the node with this index.
+// skipNode makes later calls start at the node after nodes[i].
 func (f *fetcher) passOver(country registry.Country, nodes []string, i int) {
 	f.first.Store(country, nodes[(i+1)%len(nodes)])
 }
 
-// askNode puts a question to one node. A node that is behind is asked again, to catch up first.
+// askNode runs q against one node. If the node lags, askNode retries twice with linearizable reads, which make it catch up.
 func (l *lookup) askNode(ctx context.Context, q question) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, l.options.Timeout)
 	defer cancel()
@@ -226,7 +228,7 @@ func (l *lookup) askNode(ctx context.Context, q question) (err error) {
 	return err
 }
 
-// waitedForQuota pauses if a node limits the rate of requests, unless that takes longer than ctx allows.
+// waitedForQuota sleeps for RetryAfter if err is a rate limit and ctx leaves enough time. It reports whether to retry.
 func waitedForQuota(ctx context.Context, err error) bool {
 	e, ok := errors.AsType[*registry.Error](err)
 	if !ok || e.Kind != registry.Quota {

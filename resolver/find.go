@@ -12,7 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file is the top layer: it follows a passport from country to country. It asks answerCache.
+// This file is the top layer: it follows a passport from country to country, and gets each country's answer from answerCache.
+// A donor is a registry that the passport has moved out of. It eventually purges the history, and keeps only a pointer.
 
 // Query has the settings of one call of Find. The zero Query is that of Resolve.
 type Query struct {
@@ -28,21 +29,21 @@ type Query struct {
 	// strands have no endpoints then.
 	RecordOnly bool
 
-	// Hint is where the asker believes a passport to live. It is asked first if a country on the passport's way has
-	// left the federation, and is not used otherwise. A wrong hint changes no result.
+	// Hint is the country in which the caller expects the passport. It is used only if a country on the passport's route has
+	// left the federation, and is then asked first. A wrong hint changes no result.
 	Hint registry.Country
 
-	// Miss is called before a registry is asked. If it returns an error, Find returns that as it is. It may
-	// be nil.
+	// Miss is called on a cache miss, before a registry is asked. If it returns an error, Find returns that error unchanged.
+	// It may be nil.
 	Miss func(registry.Country) error
 
-	// Stamp is set to what the result rests on: see Resolver.Current. It may be nil.
+	// Stamp receives the dependencies of the result: see Resolver.Current. It may be nil.
 	Stamp *Stamp
 
 	// Batch is the list that the identifier is in: see Resolver.NewBatch. It may be nil.
 	Batch *Batch
 
-	byHash bool // the country learns the identifier only after it has proved that it knows its hash
+	byHash bool // for privacy: reveal the identifier only to a country that proves that it has the identifier's hash
 }
 
 func (q Query) past() bool { return q.Version != "" || q.Time != 0 }
@@ -71,19 +72,18 @@ func (r *Resolver) Find(ctx context.Context, did string, q Query) (*Result, erro
 	return a.outcome()
 }
 
-// mismatch says that the answers of several countries do not lead to a passport.
+// mismatch wraps an error that arose because the answers of several countries do not fit together.
 type mismatch struct{ error }
 
-// follow asks one country after the other, until the record has not moved on (DESIGN 14). It begins where the
-// passport was last proved to live, so a country that it has left cannot hold it up. Cached answers may be as
-// old as within.
+// follow follows a record's moves to its current country (DESIGN 14). It starts at the last proved country, so an outage of
+// an earlier one does not matter. It uses cached answers that were fetched less than within ago.
 func (r *Resolver) follow(ctx context.Context, id registry.ID, q Query, within time.Duration) (*answer, error) {
 	known, err := r.home(id, q.Stamp)
 	if err != nil {
 		return nil, err
 	}
 	var donors []*answer
-	var left registry.Country // the country on the way that has left the federation
+	var left registry.Country // a country on the route that has left the federation
 	for country := known; len(donors) <= registry.MaxMoves; {
 		a, err := r.answers.at(ctx, country, id, q, within)
 		switch {
@@ -97,7 +97,7 @@ func (r *Resolver) follow(ctx context.Context, id registry.ID, q Query, within t
 		case err != nil:
 			return nil, err
 		case a.Status == registry.Moved:
-			// The way of an earlier stay only leads back. The counts show that, even if its history is purged.
+			// A pointer from an earlier stay in this country leads backwards. The counts reveal that, even after a purge.
 			earlierStay := donors != nil && a.Openings[country].Count <= donors[len(donors)-1].Openings[country].Count
 			if earlierStay || slices.ContainsFunc(donors, func(d *answer) bool { return d.country == a.To }) {
 				return nil, r.inCircle(append(donors, a))
@@ -108,7 +108,7 @@ func (r *Resolver) follow(ctx context.Context, id registry.ID, q Query, within t
 			return a, nil
 		case a.Status == "" && donors != nil:
 			return nil, r.inTransit(donors, donors[len(donors)-1])
-		case a.Head == "": // it is erased: no history shows that it lived here, so the way is not remembered
+		case a.Head == "": // erased: no history proves that it lived here, so the country is not stored
 			return a, nil
 		default:
 			if err := a.continues(donors); err != nil {
@@ -141,11 +141,11 @@ func (r *Resolver) keepHome(id registry.ID, country registry.Country) error {
 	return cacheError(Homes, key, err)
 }
 
-// purged reports whether a donor's answer has no history. Its To is then only the word of a node.
+// purged reports whether a donor's answer has no history. Its To is then an unproved claim of the node.
 func (a *answer) purged() bool { return a.Head == "" }
 
-// misled returns the error for a way that ends nowhere, although donors purge only after an arrival. The next
-// try asks other nodes.
+// deadEndError returns the error for a purged donor that points to a country without the passport. Donors purge only after
+// the passport has arrived, so the pointer is false. The purged answers are evicted, and the next try asks other nodes.
 func (r *Resolver) misled(donors []*answer) error {
 	for _, d := range donors {
 		if d.purged() {
@@ -156,16 +156,16 @@ func (r *Resolver) misled(donors []*answer) error {
 		donors[0].ID)}
 }
 
-// inCircle returns the error for donors that refer to each other. The one with the longest history has closed
-// last.
+// cycleError returns the error for donors that point to each other. The passport is then in transit from the donor with the
+// longest history.
 func (r *Resolver) inCircle(donors []*answer) error {
-	if i := slices.IndexFunc(donors, func(d *answer) bool { return d.Proof.Stale }); i >= 0 { // it may be back there
+	if i := slices.IndexFunc(donors, func(d *answer) bool { return d.Proof.Stale }); i >= 0 { // it may have moved back there
 		return late(donors[i].country)
 	}
 	return r.inTransit(donors, slices.MaxFunc(donors, func(a, b *answer) int { return cmp.Compare(a.Seq, b.Seq) }))
 }
 
-// inTransit returns the error for a passport that has not arrived since last has closed it.
+// inTransitError returns the error for a passport that has left the donor last, and has not arrived anywhere.
 func (r *Resolver) inTransit(donors []*answer, last *answer) error {
 	if last.purged() {
 		return r.misled(donors)
@@ -175,7 +175,7 @@ func (r *Resolver) inTransit(donors []*answer, last *answer) error {
 			last.ID, last.country, last.To)}}
 }
 
-// continues checks that a's history is the one that the donors have closed.
+// continues checks that a's history extends the history that each donor had when the passport left it.
 func (a *answer) continues(donors []*answer) error {
 	for _, d := range donors {
 		_, restored := proof.SplitOrigin(d.Proof.Origin)
@@ -183,7 +183,7 @@ func (a *answer) continues(donors []*answer) error {
 		closed := d.Openings[d.country]
 		switch {
 		case has == closed:
-		case has.Count == closed.Count && restored > 0: // its backup had only the transfer, so it has closed again
+		case has.Count == closed.Count && restored > 0: // the donor's backup had only the transfer, so it closed the history again
 		case has.Count != closed.Count && has.Count > 0:
 			return mismatch{errorf(Stale, "the registries of countries %s and %s show different stages of the move of passport "+
 				"%s: one of them may be behind, so try again later", d.country,

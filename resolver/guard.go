@@ -21,25 +21,25 @@ const (
 	breakAfter  = 3      // fetches in a row that reach no node
 	maxFailures = 10_000 // records of one country whose failures are remembered
 
-	shortestPause, longestPause = time.Second, 5 * time.Minute
+	shortestPause, longestPause = time.Second, 5 * time.Minute // bounds of the backoff
 )
 
 func late(country registry.Country) *Error {
 	return errorf(Unreachable, "no node of country %s has answered in time", country)
 }
 
-// guard is the bulkhead and the breaker of one country.
+// guard is the concurrency limit and the circuit breaker of one country.
 type guard struct {
-	slots  chan struct{}
-	long   chan struct{} // the one fetch that may hold many pages
-	queued atomic.Int64
-	groups atomic.Int64 // that batches hold: see readAhead
+	slots  chan struct{} // semaphore for running fetches
+	long   chan struct{} // semaphore for the one fetch that may buffer a history of many pages
+	queued atomic.Int64  // fetches that are running or waiting
+	groups atomic.Int64  // prefetch groups that batches hold: see prefetcher
 
 	mu        sync.Mutex
-	signers   *proof.Trust // under which the failures happened
-	unreached int          // fetches in a row
-	country   outage
-	records   map[registry.ID]outage
+	signers   *proof.Trust           // the trust file under which the failures below happened
+	unreached int                    // consecutive fetches that reached no node
+	country   outage                 // the open breaker, if any
+	records   map[registry.ID]outage // failures of single records
 }
 
 func (f *fetcher) guardOf(country registry.Country) *guard {
@@ -61,20 +61,21 @@ func (g *guard) takeLong(ctx context.Context) (done func(), _ error) {
 	}
 }
 
-// pauses reports whether the breaker is open.
+// isOpen reports whether the circuit breaker is open.
 func (g *guard) pauses(now time.Time) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.country.pause.has(now)
 }
 
-// outage is a failure that is repeated instead of asking again. The pause grows as the outage lasts.
+// outage is a cached failure. During the pause, callers get the failure and no request is sent.
 type outage struct {
 	failure Error
 	since   time.Time
 	pause   period
 }
 
+// prolonged returns the outage after another failure. The new pause is a quarter of the outage's duration, within the bounds.
 func (o outage) prolonged(failure Error, now time.Time) outage {
 	if now.Sub(o.pause.until) > longestPause { // no request since then, so this counts as a new outage
 		o.since = now
@@ -83,11 +84,12 @@ func (o outage) prolonged(failure Error, now time.Time) outage {
 	return outage{failure, o.since, period{now, now.Add(backoff)}}
 }
 
-// admit returns the failure to repeat, or nil. After a pause of the whole country it admits one fetch.
+// admit returns nil if a fetch may start, and otherwise the cached failure. When the country's pause has ended, the breaker
+// is half open: admit lets one fetch through, and starts the next pause.
 func (g *guard) admit(id registry.ID, signers *proof.Trust, now time.Time) *Error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.signers != signers { // the board may have mended it
+	if g.signers != signers { // a new root zone may have fixed the cause
 		g.signers = signers
 		g.unreached = 0
 		g.country = outage{}
@@ -105,7 +107,7 @@ func (g *guard) admit(id registry.ID, signers *proof.Trust, now time.Time) *Erro
 	return nil
 }
 
-// note records how a fetch has ended. failure is nil if it has succeeded.
+// recordResult updates the breaker with the result of a fetch. failure is nil for a success.
 func (g *guard) note(id registry.ID, signers *proof.Trust, failure *Error, now time.Time) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -7,21 +7,21 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// held has the whole histories of policies and organisations. Many passports share them, so they are fetched
-// once, and then only continued.
+// historyCache keeps the verified histories of policies and organisations in memory. The bundles of many passports need the
+// same ones, so each is fetched once, and later requests ask only for new entries.
 type held struct {
 	mu       sync.RWMutex
 	subjects map[merkle.Key]heldSubject
-	entries  uint64 // of all of them
+	entries  uint64 // total over all histories
 }
 
 type heldSubject struct {
 	*proof.Subject
-	epoch   uint64 // of the log that has proved it
+	epoch   uint64 // restore epoch of the log that proved it
 	signers *proof.Trust
 }
 
-// maxHeld is how many entries are held, of about 4 KB each.
+// maxCachedEntries limits the historyCache. An entry takes about 4 KB.
 const maxHeld = 20_000
 
 func (h *held) get(k merkle.Key) heldSubject {
@@ -30,6 +30,7 @@ func (h *held) get(k merkle.Key) heldSubject {
 	return h.subjects[k]
 }
 
+// put adds or replaces a history. If the cache is over its limit, put empties it first.
 func (h *held) put(s heldSubject) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

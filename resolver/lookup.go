@@ -16,7 +16,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// lookup is one try to resolve at one node.
+// lookup is one attempt to resolve a record at one node. It fetches bundles (a record's history with its Merkle proofs),
+// and verifies them against the trust file and against everything that was proved before.
 type lookup struct {
 	*fetcher
 	country   registry.Country
@@ -29,30 +30,30 @@ type lookup struct {
 	restarted string // see Proof.Restarted
 	found     findings
 
-	histories map[merkle.Key]*proof.Subject // fetched or continued in this lookup, all of one log
-	epoch     uint64                        // of that log
+	histories map[merkle.Key]*proof.Subject // the complete histories that this lookup uses, all from one log
+	epoch     uint64                        // restore epoch of that log
 
-	lost map[merkle.Key]uint64 // strands and providers of which a restore has lost a change, with their proved counts
+	lost map[merkle.Key]uint64 // strands and providers that a restore has rolled back, with their counts from before it
 
-	due    map[merkle.Key]count // proved, and not written yet: see settle.go
-	keep   keeper
+	due    map[merkle.Key]count     // counts that are proved but not yet written: see commit.go
+	keep   keeper                   // caches an answer
 	counts map[merkle.Key]readCount // see storedCount
 
-	ahead      part          // see fetchedAhead
-	early      *proof.Bundle // that it has returned
-	earlyGroup *group
+	ahead      part          // prefetched data, until takePrefetched consumes it
+	early      *proof.Bundle // the bundle that takePrefetched returned
+	earlyGroup *group        // the group of that bundle
 
-	unknownKey string // has signed a part of a refused bundle, and is not in the root zone
+	unknownKey string // a key that signed part of a refused bundle, and is not in the root zone
 }
 
-// errBehind says that an answer is genuine, and older than what is known.
+// errBehind means that an answer is valid, but older than one that was proved before.
 var errBehind = fmt.Errorf("the registry's answer is older than one that was proved before: %w", proof.ErrStale)
 
-// errArrived says that a passport is in the log of a country. A node that has denied that is behind.
+// errArrived means that a country's log contains the passport. If a node has denied that, the node lags.
 var errArrived = fmt.Errorf("a node denied having the passport, but its country's log contains it: %w", errBehind)
 
-// resolve proves a record, and the providers of its strands. If only a provider fails, the error comes with the
-// answer as far as it is proved.
+// resolve proves a record and the providers of its strands. If only a provider fails, it returns a partial answer together
+// with the error.
 func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer, error) {
 	if err := l.checkZone(ctx); err != nil {
 		return nil, err
@@ -70,7 +71,7 @@ func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer,
 		return nil, err
 	}
 	version, err := q.versionIn(a.Record(id))
-	if version != "" && a.Record(id).Standing() == "" { // for the strands of that time
+	if version != "" && a.Record(id).Standing() == "" { // a passport: fetch again, to get the strands of that version
 		if err = l.settle(l.answerOf(id, b, a, ""), false); err == nil {
 			b, a, err = l.prove(ctx, id, version)
 		}
@@ -82,7 +83,7 @@ func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer,
 	return l.answerOf(id, b, a, version), err
 }
 
-// withProviders proves the providers that a lacks, and verifies b again. After an error it returns a as it is.
+// withProviders proves the providers that a lacks, and verifies b again. If that fails, it returns a with the error.
 func (l *lookup) withProviders(ctx context.Context, b *proof.Bundle, a *proof.Answer) (*proof.Answer, error) {
 	providers := l.unproved(a)
 	if len(providers) == 0 {
@@ -100,7 +101,7 @@ func (l *lookup) withProviders(ctx context.Context, b *proof.Bundle, a *proof.An
 		}
 	}
 	whole, err := l.verify(ctx, b)
-	if err != nil { // it may need tiles, since the provider's checkpoint can be a later one
+	if err != nil { // this can need a request for tiles, if a provider came with a later checkpoint
 		return a, err
 	}
 	if len(l.unproved(whole)) > 0 { // a provider has changed in between
@@ -109,7 +110,7 @@ func (l *lookup) withProviders(ctx context.Context, b *proof.Bundle, a *proof.An
 	return whole, nil
 }
 
-// notArrived has a node prove that a passport never lived in its country.
+// proveAbsent has the node prove that a passport was never in its country. If it was, the error is errArrived.
 func (l *lookup) notArrived(ctx context.Context, id registry.ID) (*answer, error) {
 	a, err := l.proveSubject(ctx, merkle.RecordKey(string(id)))
 	if err != nil {
@@ -121,7 +122,7 @@ func (l *lookup) notArrived(ctx context.Context, id registry.ID) (*answer, error
 	return l.answerOf(id, nil, a, ""), nil
 }
 
-// answerOf returns what b has proved. b can be nil for a record that is absent.
+// answerOf builds the answer from the bundle b and its verified content a. b may be nil for an absent record.
 func (l *lookup) answerOf(id registry.ID, b *proof.Bundle, a *proof.Answer, version registry.OpID) *answer {
 	found := &answer{Result: resultOf(id, a, version), Openings: a.Record(id).Left(), country: l.country,
 		fetched: l.options.Now(), Keys: keysOf(l.signers, a.Origin), partial: len(l.unproved(a)) > 0,
@@ -161,7 +162,7 @@ func (l *lookup) lostProvider(s proof.Strand) bool {
 	return l.lost[merkle.RecordKey(string(s.Strand.Provider))] > 0
 }
 
-// unproved returns the providers whose histories are needed for their endpoints.
+// unproved returns the providers whose histories must still be fetched to get the strands' endpoints.
 func (l *lookup) unproved(a *proof.Answer) (providers []registry.ID) {
 	for _, s := range strandsOf(a) {
 		if s.Withheld == proof.ProviderUnproved && !l.lostProvider(s) && !slices.Contains(providers, s.Strand.Provider) {
@@ -171,7 +172,7 @@ func (l *lookup) unproved(a *proof.Answer) (providers []registry.ID) {
 	return providers
 }
 
-// prove fetches and verifies the bundle of a record. It asks only for entries that are not held.
+// prove fetches and verifies the bundle of a record. It requests only the entries that the historyCache lacks.
 func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpID) (*proof.Bundle, *proof.Answer, error) {
 	record := merkle.RecordKey(string(id))
 	policy := merkle.PolicyKey(string(l.country))
@@ -180,7 +181,7 @@ func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpI
 	}
 	q := proof.Query{From: l.history(record).From(), PolicyFrom: l.history(policy).From(), Version: version}
 	if b := l.fetchedAhead(id, q); b != nil {
-		if a, err := l.verifyAndHold(ctx, b); err == nil || !classify(err).Kind.outage() { // or it has only aged
+		if a, err := l.verifyAndHold(ctx, b); err == nil || !classify(err).Kind.outage() { // if it is only too old, fetch anew
 			return b, a, err
 		}
 	}
@@ -197,7 +198,7 @@ func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpI
 	return b, a, err
 }
 
-// verifyAndHold verifies the bundle of a record, and holds the histories that other bundles build on.
+// verifyAndCache verifies the bundle of a record, and adds the policy and any organisation to the historyCache.
 func (l *lookup) verifyAndHold(ctx context.Context, b *proof.Bundle) (*proof.Answer, error) {
 	a, err := l.verify(ctx, b)
 	if err != nil {
@@ -211,7 +212,7 @@ func (l *lookup) verifyAndHold(ctx context.Context, b *proof.Bundle) (*proof.Ans
 	return a, nil
 }
 
-// wholeBundle fetches and verifies a bundle that does not build on what is held, and returns its pages.
+// wholeBundle fetches and verifies a self-contained bundle, and returns its pages.
 func (l *lookup) wholeBundle(ctx context.Context, id registry.ID, version registry.OpID, sealed bool) ([]byte, error) {
 	if err := l.checkZone(ctx); err != nil {
 		return nil, err
@@ -228,12 +229,12 @@ func (l *lookup) wholeBundle(ctx context.Context, id registry.ID, version regist
 		return nil, err
 	}
 	here := func(registry.ID) registry.Country { return l.country }
-	_, err = proof.VerifyAt(here, b, l.signers, nil, l.options.Now()) // as its reader will, who remembers nothing
+	_, err = proof.VerifyAt(here, b, l.signers, nil, l.options.Now()) // it must also verify for a reader without any state
 	return pages, err
 }
 
-// history returns what is held in full of a subject, or nil. Within one lookup that stays the same, whatever
-// other lookups learn: the node was asked for what follows it.
+// history returns the cached complete history of a subject, or nil. The first result is pinned for the rest of the lookup,
+// because the node is asked for the entries after it, and concurrent lookups may extend the historyCache.
 func (l *lookup) history(k merkle.Key) *proof.Subject {
 	if _, seen := l.histories[k]; !seen {
 		l.histories[k] = nil
@@ -244,7 +245,8 @@ func (l *lookup) history(k merkle.Key) *proof.Subject {
 	return l.histories[k]
 }
 
-// verify checks a bundle by itself and against all that was proved before, and notes what it proves.
+// verify checks a bundle's proofs, its consistency with earlier checkpoints and counts, and its age. It collects the new
+// counts in l.due.
 func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, error) {
 	claimed, err := b.Checkpoint()
 	if err != nil {
@@ -275,7 +277,7 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 		asked = merkle.Key(b.Subject.Key)
 	}
 	now := l.options.Now()
-	here := func(registry.ID) registry.Country { return l.country } // Resolver.follow has led to it
+	here := func(registry.ID) registry.Country { return l.country } // Resolver.follow checks that this is the right country
 	a, err := common.VerifyAt(here, b, func(k merkle.Key) *proof.Subject {
 		s, err := l.subject(k, asked, claimed)
 		unread = cmp.Or(unread, err)

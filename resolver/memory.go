@@ -8,22 +8,22 @@ import (
 	"sync"
 )
 
-// Memory is a Cache in memory. A passport with one strand takes about 950 bytes, of which 150 stay when its
-// answer is dropped. Go's collector takes up to as much again, unless GOMEMLIMIT forbids that.
+// Memory is a Cache in memory. A passport with one strand takes about 950 bytes, of which 150 remain after its answer is
+// evicted. The garbage collector's headroom can double that, unless GOMEMLIMIT prevents it.
 type Memory struct {
 	seed maphash.Seed
 
 	mu      sync.RWMutex
 	shelves map[Shelf]map[uint32]bucket
-	room    int // for how many more answers
+	room    int // how many more answers fit
 }
 
-// bucket has a few values in a row, each after the beginning of its key and its length in 4 bytes. With an
-// entry of a map for each value, a million passports would take a fifth more. A bucket is never changed.
+// bucket is an immutable hash bucket: a sequence of entries, each key prefix (keyBytes) ‖ length (4 bytes) ‖ value.
+// With one map entry per value, a million passports would take 20 % more memory.
 type bucket []byte
 
 const (
-	buckets  = 1 << 17 // of a shelf, at most
+	buckets  = 1 << 17 // maximum per Shelf
 	keyBytes = 20
 )
 
@@ -45,7 +45,7 @@ func (b bucket) find(k Key) (value []byte, before, after bucket) {
 	return nil, b, nil
 }
 
-// NewMemory returns a Memory that keeps so many answers at most. To make room, it drops one at random.
+// NewMemory returns a Memory that holds at most the given number of answers. When it is full, it evicts one at random.
 func NewMemory(answers int) *Memory {
 	return &Memory{seed: maphash.MakeSeed(), room: max(answers, 0), shelves: map[Shelf]map[uint32]bucket{}}
 }
@@ -71,13 +71,14 @@ func (m *Memory) Update(s Shelf, k Key, change func([]byte) []byte) error {
 		head = binary.BigEndian.AppendUint32(k[:keyBytes:keyBytes], uint32(len(value)))
 	}
 	m.set(s, m.place(k), slices.Concat(before, after, head, value))
+	// Keep the number of answers within the limit.
 	switch {
 	case s != Answers || (old == nil) == (value == nil):
 	case value == nil:
 		m.room++
 	case m.room > 0:
 		m.room--
-	default:
+	default: // full: evict from the first bucket of the map's random iteration order
 		for place, b := range m.shelves[s] {
 			_, rest := b.first()
 			m.set(s, place, bytes.Clone(rest))

@@ -6,8 +6,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Party turns what Resolve or Find has returned into what the checks of package grant need. It takes a stale
-// result like any other, unless that does not say which uses are accredited.
+// Party converts the return values of Resolve or Find to the input of package grant's checks. It accepts a stale result,
+// unless that lacks the organisation's accredited uses.
 func Party(r *Result, err error) grant.Party {
 	if err == nil && r.usesUnknown {
 		err = errorf(Unreachable, "country %s cannot be reached, "+

@@ -9,21 +9,23 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// withheldFor says why a strand has no endpoint if its foreign provider is not proved.
+// This file resolves the endpoints of strands whose vault provider is registered in another country than the passport.
+
+// withheldFor maps a failed lookup of a foreign provider to the reason that is reported for the strand's missing endpoint.
 var withheldFor = map[Kind]registry.Withheld{
 	Untrusted: registry.ProviderForeign, Suspended: registry.CountrySuspended, Unverifiable: registry.CountryUnverifiable,
 	Unreachable: registry.CountryUnreachable, Stale: registry.CountryUnreachable,
 }
 
-// withhold takes the endpoints from a strand whose acceptance is not proved to stand.
+// withhold removes the endpoints from a strand whose acceptance by its provider cannot be proved.
 func withhold(s *wire.Strand, why registry.Withheld) {
 	s.Accepted = false
 	s.Endpoint = nil
 	s.Withheld = why
 }
 
-// placeAbroad proves the providers of other countries, and fills in their strands. A country that fails
-// withholds only the strands with its own providers.
+// resolveForeignProviders proves the providers in other countries, and fills in the endpoints of their strands. If a country
+// fails, only the strands with providers in that country are withheld.
 func (r *Resolver) placeAbroad(ctx context.Context, a *answer, q Query) error {
 	q.Version = ""
 	q.Time = 0
@@ -35,7 +37,7 @@ func (r *Resolver) placeAbroad(ctx context.Context, a *answer, q Query) error {
 	}
 	for country, all := range byCountry {
 		share := ctx
-		if end, ok := ctx.Deadline(); ok { // a country that hangs leaves time for the others
+		if end, ok := ctx.Deadline(); ok { // split the remaining time, so that one slow country cannot use it all
 			var cancel func()
 			share, cancel = context.WithTimeout(ctx, time.Until(end)/time.Duration(len(byCountry)))
 			defer cancel()
@@ -48,6 +50,7 @@ func (r *Resolver) placeAbroad(ctx context.Context, a *answer, q Query) error {
 	return nil
 }
 
+// resolveProvidersIn does the work of resolveForeignProviders for the strands of one country.
 func (r *Resolver) placeIn(ctx context.Context, a *answer, all []foreign, q Query) error {
 	for _, said := range all {
 		s := &a.Strands[said.Strand]
@@ -70,8 +73,8 @@ func (r *Resolver) placeIn(ctx context.Context, a *answer, all []foreign, q Quer
 	return nil
 }
 
-// foreign is the acceptance of a provider of another country. The log has it; its signature is not checked
-// yet.
+// foreign is a statement in which a provider in another country accepts a strand. It is proved to be in the log, but its
+// signature is not checked yet.
 type foreign struct {
 	Strand    int             `json:"strand"` // index in Result.Strands
 	Statement string          `json:"statement"`
@@ -79,6 +82,7 @@ type foreign struct {
 	Carried   bool            `json:"carried,omitzero"` // see registry.Logged
 }
 
+// apply checks the statement against the provider's proved record, and sets the strand's endpoints or why it has none.
 func (f foreign) place(s *wire.Strand, provider *Result) {
 	record := provider.content()
 	var accepted *registry.AcceptanceState

@@ -15,8 +15,8 @@ import (
 
 // This file keeps a restore from bringing back an accreditation key that a proved policy has removed (DESIGN 13).
 
-// removals is what the longest proved history of a country's policy has removed. It is on the shelf Logs, once
-// there is such a key.
+// removals lists the accreditation keys that the longest proved history of a country's policy has removed. It is stored in
+// Logs, once there is such a key.
 type removals struct {
 	V        int         `json:"v"`
 	Policies uint64      `json:"policies"` // the length of that history
@@ -34,8 +34,8 @@ var errRemovedKey = registry.Errorf(registry.Unverifiable,
 	"the organisation's status is signed by an accreditation key that was removed by a policy. "+
 		"That policy was lost when the registry was restored: the operator must submit the policy again")
 
-// checkStatuses refuses a verified bundle if the status of its record rests on a removed key, and adds such
-// providers to l.lost. A refused history is never held, so the entries of the bundle are enough.
+// checkStatuses refuses a verified bundle if a removed key has signed its record's accreditation status. It adds providers
+// with such a status to l.lost. A refused history is never cached, so it suffices to check the entries in the bundle.
 func (l *lookup) checkStatuses(ctx context.Context, b *proof.Bundle, a *proof.Answer, common *common) error {
 	if b.Policy == nil {
 		return nil
@@ -61,8 +61,8 @@ func (l *lookup) checkStatuses(ctx context.Context, b *proof.Bundle, a *proof.An
 	return nil
 }
 
-// signedLastStatus reports whether one of the keys has signed the last status, and that was logged after its
-// removal. What it has signed before stands, as it did under the lost policy.
+// signedLastStatus reports whether the last status in entries was signed by one of the keys, and logged after that key's
+// removal. Statuses from before the removal stay valid, as they did under the lost policy.
 func (r removedKeys) signedLastStatus(entries []proof.Entry) bool {
 	for _, e := range slices.Backward(entries) {
 		if status, err := registry.ReplayStatus([]byte(e.JWS)); err == nil {
@@ -73,8 +73,9 @@ func (r removedKeys) signedLastStatus(entries []proof.Entry) bool {
 	return false
 }
 
-// keepRemovals remembers the keys that a verified history of the policy removes. before has the keys of the policy
-// before its first entry. If the history is shorter than one that was proved, it returns what that has removed.
+// recordRemovals stores the keys that a verified policy history removes. before lists the keys in force before h's first
+// entry. If h is shorter than a history that was proved earlier, a restore has lost policies: recordRemovals then returns
+// the keys that the longer history removed. Otherwise it returns nil.
 func (s shelves) keepRemovals(ctx context.Context, h *proof.History, before []jws.Multikey) (removedKeys, error) {
 	key := keyOf(string(s.country) + "\nremoved")
 	for {
@@ -103,7 +104,7 @@ func (s shelves) keepRemovals(ctx context.Context, h *proof.History, before []jw
 	}
 }
 
-// follow adds the keys that these policies remove, and takes out those that they list again.
+// replay adds the keys that these policies remove, and deletes the keys that they list again. listed has the initial keys.
 func (r removedKeys) follow(listed []jws.Multikey, policies []proof.Entry) error {
 	for _, e := range policies {
 		p, err := registry.ParseSignedPolicy([]byte(e.JWS))

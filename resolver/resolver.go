@@ -13,7 +13,7 @@ import (
 
 // Options are the settings of a Resolver. The zero value of each field means its default.
 type Options struct {
-	// Cache keeps answers, and what was proved. Default: NewMemory(DefaultAnswers), which a restart forgets.
+	// Cache stores answers, checkpoints and counts. Default: NewMemory(DefaultAnswers), which is lost on restart.
 	Cache Cache
 
 	// MaxAge is the greatest age of a result, from its seal on. Default and at most: proof.MaxAge, 5 minutes.
@@ -29,8 +29,8 @@ type Options struct {
 	// Default and at least: MaxAge. At most: LongestStale.
 	MaxStale time.Duration
 
-	// Backoff is for servers. With it, a failure is repeated without asking again, for 1 s at first and up to
-	// 5 minutes as it lasts. That holds for a whole country once three records in a row were unreachable.
+	// Backoff enables a circuit breaker, for servers. A failure is then returned again without a request, for 1 s at first
+	// and up to 5 minutes as it lasts. After three unreachable records in a row, that applies to the whole country.
 	Backoff bool
 
 	// OnFetch is called each time that a country was asked. failure is nil for a proved answer. It may be
@@ -89,15 +89,15 @@ func New(trust Trust, o Options) *Resolver {
 	return &Resolver{trust: trust, options: o, store: s, fetcher: f, answers: newAnswerCache(trust, f)}
 }
 
-// Close ends the fetches whose callers have given up, and closes the idle connections.
+// Close cancels the fetches that continue in the background, and closes the idle connections.
 func (r *Resolver) Close() {
 	r.answers.close()
 	(&http.Client{Transport: r.options.Transport}).CloseIdleConnections()
 }
 
-// Resolve returns an active passport or organisation. It asks one node after the other, until an answer is
-// proved or the log is found to lie. The error is an *Error. If nodes fail in different ways, Unverifiable
-// comes before Stale, and Stale before Unreachable. When ctx ends, the kind is Unreachable.
+// Resolve returns an active passport or organisation. It tries the nodes in turn, until an answer verifies or the log is
+// proved dishonest. The error is an *Error. If nodes fail in different ways, Unverifiable takes precedence over Stale, and
+// Stale over Unreachable. When ctx ends, the kind is Unreachable.
 func (r *Resolver) Resolve(ctx context.Context, did string) (*Result, error) {
 	return r.Find(ctx, did, Query{})
 }

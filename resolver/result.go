@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Result is a record as it was proved. It has nothing that only a node has said. Its JSON form is that of
+// Result is a verified record. It contains no unproved claim of a node. Its JSON form is that of
 // GET /v1/records/{did}, without position and since, and with the member proof. The caller may modify it.
 type Result struct {
 	ID      registry.ID         `json:"id,omitzero"`
@@ -34,8 +34,8 @@ type Result struct {
 	// Only an active organisation has any. A stale result that release 2f6334b has cached may lack them.
 	AccreditedUses []registry.Purpose `json:"accreditedUses,omitempty"`
 
-	// Keyring has all keys that an organisation has and had, also if Version is set. Its method At returns those
-	// that count for a time.
+	// Keyring has all current and former keys of an organisation, also if Version is set. Its method At returns the keys
+	// that were valid at a given time.
 	Keyring registry.Keyring `json:"keyring,omitempty"`
 
 	// LastEndpoints are those of a deactivated organisation. The customers of a provider need them to leave.
@@ -57,7 +57,7 @@ type Result struct {
 	usesUnknown bool // see answer.deriveUses
 }
 
-// Proof says what a Result rests on. Look at Stale.
+// Proof identifies the checkpoint that a Result was verified against. Callers should check Stale.
 type Proof = wire.Proof
 
 // Version is an operation of a record that is not its head.
@@ -73,8 +73,8 @@ type Version struct {
 // Keys returns the keys that the record lists, retired ones too.
 func (r *Result) Keys() []registry.Key { return r.content().Keys }
 
-// keyring returns Keyring. An answer that an earlier release has cached lacks it: then only the listed keys count,
-// up to their time retired.
+// keyring returns Keyring. An answer cached by an earlier release has none. It is then derived from the keys that the record
+// lists, each valid until it was retired.
 func (r *Result) keyring() registry.Keyring {
 	if r.Keyring != nil || r.Organisation == nil {
 		return r.Keyring
@@ -107,7 +107,7 @@ func (l *lookup) proofOf(a *proof.Answer) Proof {
 		Restarted: l.restarted}
 }
 
-// resultOf returns the record as of the operation with this name, or as it is now.
+// resultOf builds the Result for the given version of a record, or for its head if version is empty.
 func resultOf(id registry.ID, a *proof.Answer, version registry.OpID) Result {
 	s := a.Record(id)
 	asOf := registry.MillisOf(a.Time)
@@ -188,7 +188,7 @@ func strandsOf(a *proof.Answer) []proof.Strand {
 	return a.Strands
 }
 
-// versionIn returns the operation that q asks for. It is empty for the head, and if the history is not here.
+// versionIn returns the operation that q selects. It returns "" for the head, and if this country does not have the history.
 func (q Query) versionIn(s *proof.Subject) (registry.OpID, error) {
 	if !q.past() || s.History() == nil || s.Status() == registry.Moved {
 		return "", nil
@@ -207,7 +207,7 @@ func (q Query) versionIn(s *proof.Subject) (registry.OpID, error) {
 	return all[i].Operation.Name, nil
 }
 
-// outcome returns r if its record is active, and otherwise the error that says what it is.
+// outcome returns r if its record is active, and otherwise an error of kind Absent or Gone.
 func (r *Result) outcome() (*Result, error) {
 	switch r.Status {
 	case registry.Active:

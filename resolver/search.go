@@ -14,16 +14,18 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// This file finds a passport whose way leads through a country that has left the federation (DESIGN 14).
+// This file finds a passport whose chain of moves is broken, because a country on it has left the federation (DESIGN 14).
 
 const (
 	searchesAtOnce     = 16   // countries that one search asks at the same time
-	questionsPerMinute = 6000 // of all searches together; a hint and the country of birth cost nothing
+	questionsPerMinute = 6000 // rate limit over all searches; requests to the hint and the identifier's country are exempt
 )
 
-// search returns the remaining country in which a passport lives, or its last one if it is moving. It asks for the
-// hash of the subject, first at the hint and the country of birth, and then everywhere. refusal is the error for
-// the country left. It is returned if that is only suspended, or if all others prove that the passport is not there.
+// search returns the country in which a passport lives, or the last one that it was in if it is in transit. It looks up the
+// identifier's hash, first in the hinted country and the identifier's own, and then in all others.
+//
+// refusal is the error that the country left has caused. search returns it if that country is only suspended, or if all
+// other countries prove that they do not have the passport.
 func (r *Resolver) search(ctx context.Context, id registry.ID, left registry.Country, refusal error, q Query,
 	within time.Duration) (registry.Country, error) {
 	others := remaining(r.trust, left)
@@ -56,12 +58,12 @@ type search struct {
 	*Resolver
 	id     registry.ID
 	left   registry.Country
-	proved uint64 // how many entries of the passport the log of that country was proved to have
+	proved uint64 // the passport's highest proved entry count in the country that has left
 	within time.Duration
 	query  Query
 
-	mu      sync.Mutex // also makes the calls of Query.Miss take turns
-	best    *answer    // with the longest history
+	mu      sync.Mutex // also serialises the calls of Query.Miss
+	best    *answer    // the answer with the longest history so far
 	failure error      // why a country that may have the passport gave no answer
 }
 
@@ -71,7 +73,7 @@ func (s *search) found() bool {
 	return s.best != nil && s.best.Status != registry.Moved
 }
 
-// askAll ends when the passport is found, so that a country that hangs does not hold up the answer.
+// askAll asks the countries in parallel. It cancels the rest once the passport is found, so a slow country causes no delay.
 func (s *search) askAll(ctx context.Context, countries []registry.Country) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -92,8 +94,8 @@ func (s *search) askAll(ctx context.Context, countries []registry.Country) {
 	_ = work.Wait() // ask keeps the failures
 }
 
-// ask asks one country. Only a history counts that shows how the passport has moved out of the country that has
-// left, and that has all entries which were proved there. Any country could claim an erasure or a purged move.
+// ask asks one country, and updates s.best or s.failure. It accepts only a history that includes the move out of s.left, with
+// all entries that were proved there. An answer without a history is ignored: any country could claim an erasure or a purge.
 func (s *search) ask(ctx context.Context, country registry.Country, budgeted bool) {
 	throttle := func(registry.Country) error {
 		s.mu.Lock()
@@ -114,7 +116,7 @@ func (s *search) ask(ctx context.Context, country registry.Country, budgeted boo
 	if e, ok := errors.AsType[*Error](err); ok && e.Kind != CacheFailed {
 		err = s.failureOf(country, e)
 	}
-	if errors.Is(err, Unverifiable) { // it comes before the outages of other countries
+	if errors.Is(err, Unverifiable) { // takes precedence over the outages of other countries
 		s.failure = err
 	}
 	s.failure = cmp.Or(s.failure, err)
@@ -131,8 +133,8 @@ func (a *answer) supersedes(other *answer) bool {
 	return a.Seq > other.Seq || a.Seq == other.Seq && a.Status != registry.Moved
 }
 
-// failureOf returns what the failure of one country means for the search. A wrong answer counts as one only if
-// the country has proved that it has the passport's hash. Any other may have nothing to do with the passport.
+// failureOf converts one country's failure to an error of the search. Unverifiable is kept only if the country has proved
+// that it has the passport's hash. Otherwise the country may be unrelated to the passport, and the kind is Unreachable.
 func (s *search) failureOf(country registry.Country, e *Error) error {
 	failure := errorf(Unreachable, "country %s has left the network, and %s may have moved to country %s, "+
 		"but the look-up there failed: %v",
@@ -151,14 +153,14 @@ func (s *search) failureOf(country registry.Country, e *Error) error {
 	return failure
 }
 
-// budget counts the questions of searches in the present minute.
+// budget is a fixed-window rate limiter for the requests of searches.
 type budget struct {
 	mu     sync.Mutex
 	minute period
 	spent  int
 }
 
-// take returns how long to wait, or 0 if the question may be asked.
+// take returns 0 if a request may be sent, and otherwise how long to wait. If costs is false, the request is exempt.
 func (b *budget) take(costs bool, now time.Time) time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -11,27 +11,30 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file orders the writes of a lookup. A stored answer is used only while it fits the stored counts, and a Cache
-// changes one value at a time. So a lookup holds its counts back until it has the answer. The answer is written first
-// and carries them, and whoever finds it after a crash writes them.
+// This file orders the cache writes of a lookup, so that a crash between them is harmless.
+//
+// A cached answer is valid only while it matches the stored counts (counts.go), but a Cache has no transactions. Writing the
+// counts first would invalidate the old answer before the new one exists. So a lookup buffers its counts in lookup.due,
+// writes the answer with a copy of them, and then writes the counts. After a crash, the next reader completes the writes.
 
-// keeper stores an answer whose counts are written next. asked is false for a record that was proved along the way.
+// answerSaver caches an answer. asked is false for a record that was proved only as a side effect, such as a provider.
 type keeper func(a *answer, asked bool)
 
-// dueCount is a count that is written after the answer that carries it.
+// dueCount is the copy of a pending count inside a stored answer.
 type dueCount struct {
 	Subject proof.Bytes32 `json:"subject"`
 	Count   []byte        `json:"count"`
 }
 
-// lock keeps this process from seeing a record's answer and its counts while only some of them are written.
+// lock locks a record, and returns the mutex to unlock. Within this process, it makes the writes of the record's answer and
+// counts appear atomic.
 func (s shelves) lock(id registry.ID) *sync.Mutex {
 	mu := &s.of.writing[slotOf(s.answerKey(id))%uint32(len(s.of.writing))]
 	mu.Lock()
 	return mu
 }
 
-// count returns the most that was proved of a subject, also in this lookup.
+// count returns the highest proved count of a subject, including the counts that this lookup has not written yet.
 func (l *lookup) count(k merkle.Key) (count, error) {
 	c, err := l.storedCount(k)
 	if due, ok := l.due[k]; ok && err == nil {
@@ -46,7 +49,7 @@ type readCount struct {
 	seen
 }
 
-// storedCount reads a count, unless that was done for this bundle, and this process has not written it since.
+// storedCount reads a count from the store. The result is reused for the current bundle, unless this process writes the count.
 func (l *lookup) storedCount(k merkle.Key) (count, error) {
 	if r, ok := l.counts[k]; ok && l.store.versions[r.slot].Load() == r.version {
 		return r.count, nil
@@ -59,7 +62,7 @@ func (l *lookup) storedCount(k merkle.Key) (count, error) {
 	return c, err
 }
 
-// settle hands an answer to the keeper, unless another call has proved more of its record, and writes its counts.
+// commit caches an answer and then writes its counts. It skips the answer if a concurrent call has proved a newer one.
 func (l *lookup) settle(a *answer, asked bool) error {
 	defer l.cache.lock(a.ID).Unlock()
 	before, err := l.storedCount(merkle.RecordKey(string(a.ID)))
@@ -70,7 +73,7 @@ func (l *lookup) settle(a *answer, asked bool) error {
 	own, all, err := a.sumCounts(func(k merkle.Key) (uint64, error) {
 		if due, ok := l.due[k]; ok && !slices.Contains(subjects, k) {
 			subjects = append(subjects, k)
-			if before.Count > 0 { // a first answer replaces none, and is smaller so
+			if before.Count > 0 { // a record's first answer replaces no fallback, so it can omit the copy and save space
 				a.Due = append(a.Due, dueCount{proof.Bytes32(k), due.bytes()})
 			}
 		}
@@ -87,8 +90,7 @@ func (l *lookup) settle(a *answer, asked bool) error {
 	return l.writeCounts(subjects)
 }
 
-// writeCounts writes counts that were held back. The error is errBehind if another call has proved
-// more meanwhile.
+// writeCounts writes the buffered counts of these subjects. The error is errBehind if a concurrent call has proved a higher one.
 func (l *lookup) writeCounts(subjects []merkle.Key) (err error) {
 	for _, k := range subjects {
 		failed := l.cache.raise(k, l.due[k])
@@ -98,14 +100,14 @@ func (l *lookup) writeCounts(subjects []merkle.Key) (err error) {
 	return err
 }
 
-// writeRest writes all counts that are still held back, however a question has ended. It returns its error first.
+// flushCounts writes all buffered counts, even after a failed request. It returns err, or else the error of the writes.
 func (l *lookup) writeRest(err error) error {
 	subjects := slices.Collect(maps.Keys(l.due))
 	writeErr := l.writeCounts(subjects)
 	return cmp.Or(err, writeErr)
 }
 
-// completeCounts writes the counts that a stored answer carries. A failure shows in counts that do not fit.
+// completeCounts writes the pending counts of a stored answer. It ignores errors: the caller then finds that the counts differ.
 func (s shelves) completeCounts(a *answer) {
 	for _, due := range a.Due {
 		if c, ok := parseCount(due.Count); ok {

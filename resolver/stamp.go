@@ -10,19 +10,19 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Stamp says what a cached result was made from. With it, a server can keep what it has rendered for exactly
-// as long as Find would return the same. It does not notice what other processes write to the Cache. The zero
-// Stamp is never current.
+// Stamp records the dependencies of a cached result, like an ETag. A server can keep its rendering of the result for as long
+// as Resolver.Current reports true. A Stamp does not detect writes of other processes to the Cache. The zero Stamp is never
+// current.
 type Stamp struct {
 	spoilt bool
 	read   []seen
 	asked  []asked
 }
 
-// seen is the version of a value in the Cache. Several values share a slot.
+// slotVersion is the version that a Cache value had when it was read. Keys are hashed to slots, so values share versions.
 type seen struct{ slot, version uint32 }
 
-// asked is a country whose cached answer was used.
+// countryDependency records under which trust, and for how long, a country's cached answer is valid.
 type asked struct {
 	country   registry.Country
 	signers   *proof.Trust
@@ -30,20 +30,21 @@ type asked struct {
 	good      period
 }
 
-// period ends just before until.
+// period is the half-open interval [from, until).
 type period struct{ from, until time.Time }
 
 func (p period) has(t time.Time) bool { return !t.Before(p.from) && t.Before(p.until) }
 
-// spoil makes sure that s is never current. s can be nil, also for limit.
+// invalidate makes sure that s is never current. s may be nil.
 func (s *Stamp) spoil() {
 	if s != nil {
 		s.spoilt = true
 	}
 }
 
+// addDependency records that the result uses a country's cached answer. s may be nil.
 func (s *Stamp) limit(good period, country registry.Country, home Registry) {
-	if s != nil { // the country may be a part of a long request, which must not stay in memory
+	if s != nil { // clone the country: it may be a substring of a large request, which must not stay in memory
 		s.asked = append(s.asked, asked{registry.Country(strings.Clone(string(country))), home.Signers, home.zoneStale(), good})
 	}
 }
@@ -76,7 +77,7 @@ const versionSlots = 1 << 18
 
 func slotOf(k Key) uint32 { return binary.BigEndian.Uint32(k[:]) % versionSlots }
 
-// Get is Cache.Get, and adds the value to the stamp.
+// Get calls Cache.Get, and records the read in the stamp.
 func (s shelves) Get(shelf Shelf, k Key) ([]byte, error) {
 	if s.stamp != nil {
 		s.stamp.read = append(s.stamp.read, seen{slotOf(k), s.of.versions[slotOf(k)].Load()})
@@ -84,7 +85,7 @@ func (s shelves) Get(shelf Shelf, k Key) ([]byte, error) {
 	return s.of.cache.Get(shelf, k)
 }
 
-// Update is Cache.Update, and ends all stamps that have the value.
+// Update calls Cache.Update, and invalidates all stamps that have read the value.
 func (s shelves) Update(shelf Shelf, k Key, change func([]byte) []byte) error {
 	defer s.of.versions[slotOf(k)].Add(1)
 	return s.of.cache.Update(shelf, k, change)

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Trust says whom a resolver asks, and whose signatures it demands. It must be safe for concurrent use.
+// Trust tells a resolver which nodes to ask, and which signatures to require. It must be safe for concurrent use.
 // [Pinned] returns one, and a federation.Follower is one.
 type Trust interface {
 	// Registry is called for every Resolve, so it must be fast. An *Error is passed on as it is.
@@ -27,11 +27,11 @@ type Registry struct {
 	Zone      *Zone             // nil without a root zone
 	Transport http.RoundTripper // for its nodes and witnesses; nil: Options.Transport
 
-	demanded bool // Signers are those of a trust file, although there is a root zone
+	demanded bool // Signers come from a trust file that overrides the root zone: see Demanding
 }
 
-// Federation is a Trust that knows which countries have left. With it, a passport is still found after a country
-// on its way has left. A federation.Follower is one.
+// Federation is a Trust that knows which countries have left the federation. It lets a resolver find a passport that has
+// moved through such a country. A federation.Follower is one.
 type Federation interface {
 	Trust
 
@@ -91,8 +91,8 @@ func (p pinned) Registry(_ context.Context, country registry.Country) (Registry,
 	return r, nil
 }
 
-// Demanding returns a Trust that takes the signers from a trust file, for the countries that the file has a
-// log of. So a company can demand other witnesses than the root zone does. All else is as in t.
+// Demanding returns a Trust that overrides t's signers with those of a trust file, for the countries that the file lists.
+// With it, a company can require other witnesses than the root zone does. Everything else comes from t.
 func Demanding(t Trust, signers *proof.Trust) Trust {
 	return demanding{t, signers, signers.Logs(), new(sync.Map)}
 }
@@ -101,7 +101,7 @@ type demanding struct {
 	Trust
 	signers *proof.Trust
 	logs    []proof.Log
-	inZone  *sync.Map // by country: signers, with what the root zone last said of it
+	inZone  *sync.Map // country -> *proof.Trust: see signersIn
 }
 
 func (d demanding) Registry(ctx context.Context, country registry.Country) (Registry, error) {
@@ -128,7 +128,8 @@ func (d demanding) Remaining(left registry.Country) []registry.Country {
 	return remaining(d.Trust, left)
 }
 
-// in returns the same value for as long as the zone is the same: what was proved is tied to it.
+// signersIn combines the signers with a country's root zone. It returns the same pointer while the zone is unchanged, because
+// cached histories and stamps compare that pointer.
 func (d demanding) in(z *proof.Zone, country registry.Country) *proof.Trust {
 	if known, ok := d.inZone.Load(country); ok && known.(*proof.Trust).Zone() == z {
 		return known.(*proof.Trust)

@@ -16,27 +16,30 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Zone is what a root zone says of a registry beside its signers (DESIGN 14).
+// This file compares the resolver's root zone with the version that a registry has recorded in its log. The root zone is the
+// signed list of all countries and their keys, which a board publishes.
+
+// Zone describes the root zone that a Registry came from (DESIGN 14).
 type Zone struct {
 	Version registry.ZoneVersion
 	Stale   bool   // its timestamp has expired
-	Behind  func() // is called when the registry follows a later zone; must not block
+	Behind  func() // called when the registry may follow a newer zone, to trigger a refresh; must not block
 
-	// IsNewest is called when a node has shown a key that the zone of the version have lacks. It may refresh the zone.
-	// It returns true if a refresh since that key was first seen has brought no later zone: only then is the key
-	// taken for a lie. nil stands for true.
+	// IsNewest is called when a node has used a key that is missing from the zone version have. It may refresh the zone.
+	// It returns true if a refresh after the key was first seen has found no newer zone. Only then is the answer treated as
+	// Unverifiable. A nil IsNewest counts as true.
 	IsNewest func(ctx context.Context, node, key string, have registry.ZoneVersion) bool
 }
 
 func (r Registry) zoneStale() bool { return r.Zone != nil && r.Zone.Stale }
 
-// followed is the zone that a registry was proved to follow, and when it was asked.
+// loggedZone is the zone version that a registry was proved to follow, and the time of that proof.
 type followed struct {
 	version registry.ZoneVersion
 	at      time.Time
 }
 
-// proveSubject verifies what the map says of a subject.
+// proveSubject fetches and verifies the entry of one subject in the registry's Merkle map.
 func (l *lookup) proveSubject(ctx context.Context, k merkle.Key) (*proof.Answer, error) {
 	b, err := l.node.SubjectBundle(ctx, k, false)
 	if err != nil {
@@ -56,8 +59,7 @@ func (l *lookup) proveSubject(ctx context.Context, k merkle.Key) (*proof.Answer,
 	return a, nil
 }
 
-// askZone has the registry prove its policy, and which zone it follows. That is the zero version if it
-// follows none.
+// provePolicyAndZone verifies the registry's policy and its zone version. The version is zero if it follows no zone.
 func (l *lookup) askZone(ctx context.Context) (*proof.Answer, error) {
 	if _, err := l.proveSubject(ctx, merkle.PolicyKey(string(l.country))); err != nil {
 		return nil, err
@@ -65,7 +67,7 @@ func (l *lookup) askZone(ctx context.Context) (*proof.Answer, error) {
 	return l.proveZone(ctx)
 }
 
-// proveZone is askZone without the policy.
+// proveZone verifies and remembers the registry's zone version, and compares it with ours.
 func (l *lookup) proveZone(ctx context.Context) (*proof.Answer, error) {
 	a, err := l.proveSubject(ctx, merkle.ZoneKey())
 	if err != nil {
@@ -75,9 +77,9 @@ func (l *lookup) proveZone(ctx context.Context) (*proof.Answer, error) {
 	return a, l.compareZones(l.country, l.zone)
 }
 
-// explainKeys looks whether a later zone may lift a refusal: the board admits a key before a registry uses it, and
-// our zone can lag. The answer is Stale and no lie, until a refresh has shown that the board has not admitted the
-// key. Any other error is returned as it is.
+// diagnoseUnknownKey decides whether a refusal may be due to an outdated root zone. The board admits a key before a registry
+// uses it, but our copy of the zone can lag. So an unknown key is reported as Stale, until a refresh confirms that the board
+// has not admitted it. Any other error is returned unchanged.
 func (l *lookup) explainKeys(ctx context.Context, node string, refusal error) error {
 	key := l.unknownKey
 	policy := errors.Is(refusal, proof.ErrNotAdmitted)
@@ -90,7 +92,7 @@ func (l *lookup) explainKeys(ctx context.Context, node string, refusal error) er
 	l.zone.Behind()
 	if cause, ok := errors.AsType[*registry.Error](refusal); ok && policy {
 		key = cause.Detail // it names the key
-		// The registry may prove that it follows a later zone. A node that does not say is an outage.
+		// The registry may prove that it follows a newer zone. If the node does not answer, that is an outage.
 		a, err := l.proveZone(ctx)
 		err = l.writeRest(err)
 		if err != nil && (a != nil || classify(err).Kind.outage()) {
@@ -103,8 +105,8 @@ func (l *lookup) explainKeys(ctx context.Context, node string, refusal error) er
 	return errorf(Stale, "this resolver's root zone may be out of date: %v", refusal)
 }
 
-// unknownKeyIn names the key of a checkpoint in b that no known key has signed, or returns "". The checkpoints are
-// that of the bundle, and those of the countries that its passport has left.
+// unknownKeyIn returns the first unknown key that has signed a checkpoint in b, or "". It checks the bundle's own checkpoint,
+// and those from the countries that the passport has left.
 func (l *lookup) unknownKeyIn(b *proof.Bundle) string {
 	key := unknownKey(b.Log, l.signers)
 	zone := l.signers.Zone()
@@ -119,8 +121,8 @@ func (l *lookup) unknownKeyIn(b *proof.Bundle) string {
 	return key
 }
 
-// unknownKey returns name and hash of the key with which a log has signed the checkpoint in a tlog-proof. It returns ""
-// if a signature claims one of the known keys: whether that is good does not depend on the zone.
+// unknownKey returns the name and hash of the key that has signed the checkpoint in a tlog-proof. It returns "" if any
+// signature names a known key, because a newer zone cannot change whether that signature is valid.
 func unknownKey(log string, known *proof.Trust) (key string) {
 	c, _ := (&proof.Bundle{Log: log}).Checkpoint() // without one there are no signatures
 	_, err := note.Open([]byte(c.Note), note.VerifierList())
@@ -142,7 +144,7 @@ func unknownKey(log string, known *proof.Trust) (key string) {
 	return key
 }
 
-// checkZone calls askZone at most once in DefaultRefresh, unless the zones differ.
+// checkZone calls provePolicyAndZone at most once in DefaultRefresh, or each time while the zone versions conflict.
 func (l *lookup) checkZone(ctx context.Context) error {
 	if l.zone == nil {
 		return nil
@@ -157,8 +159,8 @@ func (l *lookup) checkZone(ctx context.Context) error {
 	return err
 }
 
-// compareZones refuses a registry that was proved to follow a later or another zone than ours. Only that
-// registry's answers are refused: otherwise one country could stop all with a version that it has made up.
+// compareZones returns an error if a registry follows a newer zone than ours, or a conflicting one. Only that registry's
+// answers are refused. Otherwise one country could block all others by logging a made-up version.
 func (f *fetcher) compareZones(country registry.Country, ours *Zone) error {
 	known, ok := f.zones.Load(country)
 	if !ok || ours == nil {

@@ -17,15 +17,15 @@ import (
 // provider is still active. It is safe for concurrent use.
 type Access struct {
 	company  *Company
-	renewing chan struct{} // holds a value while one caller gets a token for all
+	renewing chan struct{} // lock held by the one caller that renews the token
 	state    atomic.Pointer[state]
 	links    *[]*grant.Attestation // verified; a pointer, so that an Access is comparable
 }
 
-// state is the present connection of an Access, and where its earlier locations lead. It is immutable.
+// state is an immutable snapshot of an Access: its current connection, and the mapping of strand URLs to paths.
 type state struct {
 	*connection
-	paths map[string]string // by present or earlier location: the path in the present grant
+	paths map[string]string // current or former strand URL -> path in the current grant
 }
 
 func newAccess(c *Company, conn *connection) *Access {
@@ -34,7 +34,8 @@ func newAccess(c *Company, conn *connection) *Access {
 	return a
 }
 
-// next returns the state with another connection. A successor with as many paths has them in the same order.
+// next returns the state for a new connection, in which former URLs stay usable. If a successor grant has as many paths as
+// the old one, they correspond by position.
 func (s *state) next(conn *connection) *state {
 	paths := map[string]string{}
 	maps.Copy(paths, s.paths)
@@ -58,8 +59,8 @@ func (s *state) next(conn *connection) *state {
 func (a *Access) Grant() *grant.Grant { return a.state.Load().grant }
 
 // Locations returns the URLs of the granted strands that the gate allowed at the last token. There is at least one,
-// unless the grant is for links alone. Each ends in "/". After a change of vault there are new ones, and this
-// Access takes the old ones for them.
+// unless the grant is for links alone. Each ends in "/". After a change of vault the URLs change, and this Access maps the
+// old ones to the new ones.
 func (a *Access) Locations() (locations []string) {
 	s := a.state.Load()
 	for _, path := range s.usable {
@@ -77,7 +78,8 @@ func (a *Access) Classes(location string) []string {
 	return slices.Clone(s.grant.Class)
 }
 
-// current returns a state whose token is good for a while. refused is a state that the gate has refused, or nil.
+// current returns a state with a valid token, and renews the token if needed. refused is a state whose token the gate has
+// just rejected, or nil.
 func (a *Access) current(ctx context.Context, refused *state) (*state, error) {
 	good := func(s *state) bool { return s != refused && time.Now().Before(s.renew) }
 	if s := a.state.Load(); good(s) {
@@ -103,8 +105,8 @@ func (a *Access) current(ctx context.Context, refused *state) (*state, error) {
 }
 
 // TokenSource returns the tokens of the Access, for libraries that take such a source. ctx applies to all its calls.
-// Whoever has a token can use the grant for some minutes, so send it only to Locations, and read them after the token.
-// Client takes care of that.
+// A token is a bearer credential for some minutes, so send it only to Locations. Call Locations after getting the token,
+// since they can change with it. Client does both for you.
 func (a *Access) TokenSource(ctx context.Context) oauth2.TokenSource {
 	return tokenSource(func() (*oauth2.Token, error) {
 		s, err := a.current(ctx, nil)

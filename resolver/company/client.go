@@ -26,10 +26,11 @@ func (a *Access) Client() *http.Client {
 	}
 }
 
+// transport is the http.RoundTripper of Access.Client.
 type transport struct{ *Access }
 
-// RoundTrip sends r. If the gate refuses the token, RoundTrip asks for another, and so learns of a successor. It
-// sends r again if that can help, unless the body cannot be read twice.
+// RoundTrip sends r. If the gate rejects the token, RoundTrip renews it, which also discovers a successor grant. It then
+// retries once, unless the body cannot be replayed or the same grant would be forbidden again.
 func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	s, err := t.current(r.Context(), nil)
 	if err != nil {
@@ -88,8 +89,8 @@ func unsent(r *http.Request, err error) error {
 	return err
 }
 
-// target returns where a URL below a present or earlier location leads now. It is built anew from the proved
-// location and a checked name, so nothing else of u can steer it.
+// target maps a URL below a current or former strand URL to the URL to request. It rebuilds the URL from the proved location
+// and a validated file name, so that no other part of u can redirect the token.
 func (s *state) target(u *url.URL) (*url.URL, error) {
 	address := u.Scheme + "://" + u.Host + u.EscapedPath()
 	for location, path := range s.paths {

@@ -16,8 +16,8 @@ import (
 // The reasons that this package gives beside those of packages grant and vault.
 const (
 	Denied         grant.Reason = "access-denied"   // the person said no
-	WrongAnswer    grant.Reason = "wrong-answer"    // the answer, or its grant, is not that to this request
-	FalseSuccessor grant.Reason = "false-successor" // a gate named a successor that is none
+	WrongAnswer    grant.Reason = "wrong-answer"    // the wallet's answer, or its grant, does not match the request
+	FalseSuccessor grant.Reason = "false-successor" // a gate named a successor grant that is invalid
 )
 
 // Options are the settings of a Company. The zero value of each field means its default.
@@ -37,8 +37,8 @@ type Company struct {
 	by       grant.Signer
 	resolver *resolver.Resolver
 	options  Options
-	local    http.RoundTripper // options.Transport, and localhost
-	gates    sync.Map          // by provider: discovered
+	local    http.RoundTripper // like options.Transport, but also allows localhost
+	gates    sync.Map          // provider ID -> discovered
 }
 
 // New returns a Company. by is a sign key that the company's record lists. New does no I/O.
@@ -52,8 +52,8 @@ func New(by grant.Signer, r *resolver.Resolver, o Options) *Company {
 // Close closes the idle connections to gates. It leaves the resolver open.
 func (c *Company) Close() { (&http.Client{Transport: c.local}).CloseIdleConnections() }
 
-// withParty calls check with a proved record. If check fails, the record may have changed a moment ago, so it is
-// called again with one that is not from the cache.
+// withParty resolves a record and calls check with it. If check fails, the cached record may be out of date, so withParty
+// retries once without the cache.
 func (c *Company) withParty(ctx context.Context, id registry.ID, check func(grant.Party) error) (err error) {
 	for _, fresh := range []bool{false, true} {
 		p := resolver.Party(c.resolver.Find(ctx, string(id), resolver.Query{RecordOnly: true, Fresh: fresh}))
@@ -67,9 +67,10 @@ func (c *Company) withParty(ctx context.Context, id registry.ID, check func(gran
 	return err
 }
 
-// rediscover is how long it is believed that a gate is its provider's, and what its clock says.
+// discoveryTTL is how long a gate's verified metadata, including its clock offset, is cached.
 const rediscover = 10 * time.Minute
 
+// discovered is the cached result of a gate's discovery.
 type discovered struct {
 	gate    *vault.Gate
 	grantee *vault.Session // shared, so that its token is used again
@@ -84,7 +85,7 @@ func (c *Company) gateOf(ctx context.Context, provider registry.ID) (*vault.Gate
 
 func briefly(*vault.Gate) time.Duration { return rediscover }
 
-// discover is gateOf, with the company's session there. life says how long an earlier discovery counts.
+// discover is like gateOf, but also returns the company's session at the gate. life gives the TTL of a cached discovery.
 func (c *Company) discover(ctx context.Context, provider registry.ID, life func(*vault.Gate) time.Duration) (discovered, error) {
 	var record *registry.Record
 	err := c.withParty(ctx, provider, func(p grant.Party) error {

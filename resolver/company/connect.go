@@ -15,7 +15,10 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// maxSuccessors is how many replacements are followed at once. Gates can name them without end.
+// This file gets a token for a grant, verifies the grant, and follows its successors. A successor is a grant that replaces
+// another, after the holder has renewed it or moved to another vault.
+
+// maxSuccessors limits the chain of successors that one call follows, since gates could name them endlessly.
 const maxSuccessors = 32
 
 // connection is a verified grant with one token for it. It is immutable.
@@ -23,10 +26,10 @@ type connection struct {
 	grant   *grant.Grant
 	session *vault.Session // has the same token
 	token   *oauth2.Token
-	renew   time.Time // before the session would get a token by itself
+	renew   time.Time // when to renew the token; earlier than the session would do it by itself
 	usable  []string  // the grant's paths that the gate allows now
 
-	classes map[string][]string // by path, where the gate names them
+	classes map[string][]string // path -> classes of data, if the gate reports them
 }
 
 // connect gets a token for the grant with this name, and verifies the grant. verified is a grant whose signature was
@@ -68,7 +71,7 @@ func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.
 	return conn, nil
 }
 
-// reconnect is connect for a grant whose provider was active once, and may not be now.
+// reconnect is connect for a stored grant. If its provider is no longer active, it still asks that provider for a successor.
 func (c *Company) reconnect(ctx context.Context, provider registry.ID, name grant.Name,
 	verified *grant.Grant) (*connection, error) {
 	conn, err := c.connect(ctx, provider, name, verified)
@@ -79,8 +82,8 @@ func (c *Company) reconnect(ctx context.Context, provider registry.ID, name gran
 	return conn, err
 }
 
-// replacedAt asks a provider that is no longer active where a grant went, and returns its answer if that is grant.Replaced.
-// Nothing else is taken from such a provider. A successor proves itself: she has signed it, and it names the old grant.
+// replacedAt asks an inactive provider about a grant, and returns its error only if that is grant.Replaced. This needs no
+// trust in the provider: the holder has signed the successor, and the successor names the old grant.
 func (c *Company) replacedAt(ctx context.Context, provider registry.ID, name grant.Name) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second) // such a gate is often dead
 	defer cancel()
@@ -98,8 +101,8 @@ func (c *Company) replacedAt(ctx context.Context, provider registry.ID, name gra
 	return nil
 }
 
-// inForce refuses a grant for which an honest gate gives no token: it is no consent now. The time is that of the
-// company's proved record. While that cannot be proved, only this machine's clock is asked.
+// inForce refuses a grant that is no longer valid, even if a dishonest gate has issued a token for it. It takes the time from
+// the proof of the company's own record, or from the local clock if there is no fresh proof.
 func (c *Company) inForce(ctx context.Context, g *grant.Grant) error {
 	now := time.Now()
 	own, err := c.resolver.Find(ctx, string(c.by.ID), resolver.Query{RecordOnly: true})
@@ -109,7 +112,7 @@ func (c *Company) inForce(ctx context.Context, g *grant.Grant) error {
 	switch {
 	case now.Unix() >= g.Exp:
 		return grant.Errorf(grant.Expired, "the grant %s has expired, although the provider %s still honours it", g.Name, g.Aud)
-	case g.Iat > now.Add(25*time.Hour).Unix(): // a wallet follows a gate's clock for a day
+	case g.Iat > now.Add(25*time.Hour).Unix(): // a wallet adopts a gate's clock if that is off by up to a day
 		return grant.Errorf(vault.WrongGate, "the provider %s returned a grant that is dated in the future", g.Aud)
 	case err == nil && own.Organisation != nil && own.Organisation.Epoch > g.Grantee.Epoch:
 		return grant.Errorf(grant.EpochChanged,
@@ -155,8 +158,8 @@ func (c *Company) verify(ctx context.Context, provider registry.ID, name grant.N
 	})
 }
 
-// ResumeAt is Resume for a grant whose vault is dead, and so cannot name its successor. The holder has told the company
-// the successor's name and provider. It is verified like one that a gate names, and Options.OnReplaced gets it.
+// ResumeAt is Resume for a grant whose vault is gone, and so cannot name the successor. The holder has given the company the
+// successor's name and provider instead. The successor is verified as usual, and passed to Options.OnReplaced.
 func (c *Company) ResumeAt(ctx context.Context, g *grant.Grant, provider registry.ID, successor grant.Name) (*Access, error) {
 	if g.Aud == provider && g.Name == successor {
 		return c.Resume(ctx, g)
@@ -174,8 +177,8 @@ func (c *Company) follow(ctx context.Context, old, verified *grant.Grant) (*conn
 	return c.followFrom(ctx, old, conn, err)
 }
 
-// followFrom goes on from the result of connecting to old. A gate does not show a replaced grant, so the
-// grants in between are never seen. The last one must fit old all the same.
+// followFrom follows the chain of successors, given the result of connecting to old. A gate does not return a replaced grant,
+// so intermediate grants cannot be verified. The last one is checked against old.
 func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connection, err error) (*connection, error) {
 	last := old.Name
 	for n := 0; ; n++ {
@@ -197,7 +200,8 @@ func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connec
 	}
 }
 
-// successor connects to the grant that is said to replace last, which is old or one of its successors.
+// successor connects to the grant that a gate has named as the replacement of last, and checks that it gives the same
+// permission as old. last is old or one of its successors.
 func (c *Company) successor(ctx context.Context, old *grant.Grant, last grant.Name, said *grant.Error) (*connection, error) {
 	_, badProvider := registry.ParseID(string(said.Provider))
 	if _, badName := grant.ParseName(string(said.Successor)); badProvider != nil || badName != nil {

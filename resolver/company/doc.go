@@ -1,14 +1,14 @@
 // Package company asks people for permission, and uses what they grant (DESIGN 7). It brings no storage engine, Raft or
 // web server with it.
 //
-//	request, err := c.Request(ctx, ask, time.Hour)       // keep it in the session; send her to request.Link(wallet)
+//	request, err := c.Request(ctx, ask, time.Hour)       // keep it in the session; redirect to request.Link(wallet)
 //	access, err := c.Accept(ctx, request, r.URL.Query()) // at the redirect URI; store access.Grant().Text()
 //	answer, err := access.Client().Get(access.Locations()[0] + "2026.json")
 //	for file, err := range access.Records(ctx, "purchase", company.Months{From: "2026-01"}) { … }
 //	access, err = c.Resume(ctx, stored)                  // on another day
 //
-// Neither the browser nor the vault is believed. The vault's address comes from the proved record of an active
-// provider. A grant counts if a proved key of its passport has signed it, and it says what was asked. When the holder
+// Neither the browser nor the vault is trusted. The vault's address comes from the proved record of an active provider.
+// A grant is accepted if a proved key of its passport has signed it, and it matches the request. When the holder
 // renews a grant or changes her vault, an Access goes on with the successor.
 //
 // A refusal is a *grant.Error. errors.Is finds its reason, such as grant.Revoked or Denied, and vault.Temporary says

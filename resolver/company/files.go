@@ -13,12 +13,12 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// stale reports whether another token may help after err.
+// needsNewToken reports whether a request that failed with err may succeed with a new token.
 func stale(err error) bool {
 	return errors.Is(err, grant.Replaced) || errors.Is(err, vault.Unauthorised)
 }
 
-// at is current, and also returns the path to which one of the Locations leads.
+// stateFor returns the current state, and the path in the grant that one of the Locations maps to.
 func (a *Access) at(ctx context.Context, location string, refused *state) (*state, string, error) {
 	s, err := a.current(ctx, refused)
 	if err != nil {
@@ -31,7 +31,7 @@ func (a *Access) at(ctx context.Context, location string, refused *state) (*stat
 	return s, path, nil
 }
 
-// retrying calls do with the session and the path of one of the Locations, and once more if another token may help.
+// retrying calls do with the session and the path of one of the Locations. It retries once if a new token may help.
 func (a *Access) retrying(ctx context.Context, location string, do func(_ *vault.Session, path string) error) error {
 	s, path, err := a.at(ctx, location, nil)
 	if err != nil {
@@ -90,7 +90,7 @@ func (a *Access) Append(ctx context.Context, location string, u vault.Upload) (*
 type hashed struct {
 	body io.Reader
 
-	mu  sync.Mutex // a transport may still read when the answer has come
+	mu  sync.Mutex // a transport may still read the body after the response has arrived
 	sum hash.Hash
 }
 

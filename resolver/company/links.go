@@ -8,10 +8,10 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// VerifyLinks checks that a grant shows the links that were asked for, and that each counts now: its attestor is
-// active and accredited as one, has signed it with a key that counts, and says it of the grant's passport. g is a
-// grant that an Access has given. Accept calls it; call it again to learn whether the links of a stored grant, or of
-// its successor, still count. Any accredited attestor passes: look at Iss to take only some.
+// VerifyLinks checks that a grant contains the requested identity links (attestations), and that each is valid now: its
+// attestor is active and accredited, has signed it with a valid key, and has issued it for the grant's passport. g must come
+// from an Access. Accept calls VerifyLinks; call it again to re-check a stored grant or its successor. Any accredited
+// attestor passes, so check Iss if you trust only some.
 //
 // The reason is WrongAnswer, or one of grant.Attestation.Verify.
 func (c *Company) VerifyLinks(ctx context.Context, g *grant.Grant, asked []grant.LinkAsk) ([]*grant.Attestation, error) {
@@ -35,7 +35,7 @@ func (c *Company) verifyAttestations(ctx context.Context, passport registry.ID, 
 	return nil
 }
 
-// accepted returns the Access of a grant that answers a request, if its links count.
+// accepted verifies the links of a newly accepted grant, and returns its Access.
 func (c *Company) accepted(ctx context.Context, conn *connection, asked []grant.LinkAsk) (*Access, error) {
 	links, err := c.VerifyLinks(ctx, conn.grant, asked)
 	if err != nil {

@@ -11,13 +11,13 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// News is a page of what has happened to the company's grants at one provider.
+// News is one page of a provider's change feed for the company's grants.
 type News struct {
 	Receipts []Receipt    // oldest first, verified as by Company.Receipts
-	Changed  []grant.Name // grants with the action subscribe that show something else than before
+	Changed  []grant.Name // grants with the action subscribe whose data has changed
 
-	// Origins tell which grant at another vault a revoked one has replaced. The holder has not signed them. Believe one only
-	// with its receipt, and if the other vault no longer honours that grant.
+	// Origins tell which grant at another vault a revoked grant had replaced. The holder has not signed them. Trust one only
+	// together with its receipt, and only if the other vault no longer honours that grant.
 	Origins []vault.Origin
 
 	Next string // the cursor for what follows; store it together with what you have done about the page
@@ -32,10 +32,10 @@ type News struct {
 }
 
 // Changes returns the page after a cursor, which is "" at first. Call it when a vault.Notice comes, and every few
-// minutes in case one was lost. It costs one request beside tokens, and is no access. A gate without vault.FeatureNews
-// gives only receipts.
+// minutes in case one was lost. It costs one request apart from tokens, and does not count as an access. A gate without
+// vault.FeatureNews returns only receipts.
 //
-// A receipt "granted" may be that of a successor from a vault that is dead. Resume verifies the grant with that Name
+// A "granted" receipt may belong to the successor of a grant whose vault is gone. Resume verifies the grant with that Name
 // and Aud, and grant.Grant.Succeeds tells whether it replaces a stored one.
 func (c *Company) Changes(ctx context.Context, provider registry.ID, after string) (News, error) {
 	d, err := c.discover(ctx, provider, func(g *vault.Gate) time.Duration {

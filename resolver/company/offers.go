@@ -17,9 +17,9 @@ import (
 const OfferEnded grant.Reason = "offer-ended"
 
 const (
-	offerGrace = time.Hour // after an offer's end, for a person who accepted it in time to come back
-	offerLife  = 7 * 24 * time.Hour
-	offerAge   = 24 * time.Hour // at which Offers signs again
+	offerGrace = time.Hour          // how long after an offer's expiry an acceptance may still arrive
+	offerLife  = 7 * 24 * time.Hour // validity of an offer that Publish signs
+	offerAge   = 24 * time.Hour     // age at which Offers signs an offer again
 )
 
 // Offer signs an offer that anybody can accept for the time valid, at most grant.MaxOfferLife. Serve its Text as a line
@@ -42,9 +42,9 @@ func (c *Company) Offer(ctx context.Context, l grant.Listing, valid time.Duratio
 // AcceptOffer takes the query with which a browser has come to the redirect URI of one of these offers: provider and
 // grant. It fetches the grant from its vault, verifies it, and returns the offer that it accepts.
 //
-// Attach the grant to no session and to no account that the browser has: nothing shows that the grant is this person's,
-// since anybody can send his answer to another. Store it under Grant().Iss, and show the browser nothing that you read
-// under it. An answer can come twice, and a person can accept twice: count what you give by passport and offer.
+// Do not attach the grant to the browser's session or account. Nothing proves that the grant belongs to this visitor, since
+// an attacker can make a victim open the attacker's answer. Store it under Grant().Iss, and show the browser no data that you
+// read with it. An answer can arrive twice, and a person can accept twice, so deduplicate rewards by passport and offer.
 //
 // The reason is WrongAnswer, OfferEnded, or one that Resume gives. With grant.Replaced, the error names the successor.
 func (c *Company) AcceptOffer(ctx context.Context, offers []*grant.Offer, answer url.Values) (*Access, *grant.Offer, error) {
@@ -105,7 +105,8 @@ func (c *Company) Publish(listings ...grant.Listing) (*Offers, error) {
 	return p, nil
 }
 
-// current signs those offers again that are old. One that cannot be signed now stays as it is, for its week.
+// current returns the offers, and first re-signs any that are older than offerAge. If signing fails, the old signature is
+// served; it is valid for offerLife.
 func (p *Offers) current() []*grant.Offer {
 	p.mu.Lock()
 	all := slices.Clone(p.signed)

@@ -14,13 +14,13 @@ import (
 // Receipt is a receipt that its provider has signed.
 type Receipt struct {
 	*grant.Receipt
-	Cursor string // as after, it selects the receipts that follow this one
+	Cursor string // pass it as the argument after, to get the receipts that follow this one
 
 	// Fault is not nil if the receipt is void, or does not follow the one before it, as grant.Chains.Add says. Keep
 	// such a receipt: it is evidence against the provider.
 	Fault error
 
-	// Void says that the key did not count at the receipt's time, as after a theft. Such a receipt proves nothing.
+	// Void means that the signing key was not valid at the receipt's time, as after a theft. Such a receipt proves nothing.
 	Void bool
 }
 
@@ -66,7 +66,7 @@ type receiptList struct {
 	resumed  bool // the list begins after a cursor
 
 	keys   registry.Keyring
-	proved map[string]bool // the ids of keys that have failed against a fresh keyring
+	proved map[string]bool // IDs of keys that have failed against a fresh keyring, which is not fetched again for them
 	chains grant.Chains
 	void   grant.Chains // the last void receipt of each grant
 }
@@ -87,7 +87,7 @@ func (l *receiptList) check(ctx context.Context, line vault.ReceiptLine) (Receip
 			"as its issuer", l.provider, r.Iss)
 	}
 	unsigned := r.VerifyAt(l.keys)
-	if unsigned != nil && !l.proved[r.KeyID] { // the provider may have taken up a new key
+	if unsigned != nil && !l.proved[r.KeyID] { // the provider may have added a key
 		l.keys, err = l.company.keysOf(ctx, l.provider, r)
 		if err != nil && !errors.Is(err, vault.WrongGate) {
 			return Receipt{}, err
@@ -103,6 +103,7 @@ func (l *receiptList) check(ctx context.Context, line vault.ReceiptLine) (Receip
 		fault := registry.Errorf(registry.Unverifiable, "receipt %d of the grant %s is void: %v", r.Seq, r.Grant, unsigned)
 		return Receipt{Receipt: r, Cursor: line.Cursor, Fault: fault, Void: true}, nil
 	}
+	// Restart the hash chain after a void receipt, and at a grant's first receipt after a cursor.
 	last := l.chains[r.Grant]
 	void := l.void[r.Grant]
 	followsVoid := void != nil && r.Prev == void.Name && (last == nil || !last.Event.Ends())
@@ -112,7 +113,7 @@ func (l *receiptList) check(ctx context.Context, line vault.ReceiptLine) (Receip
 	return Receipt{Receipt: r, Cursor: line.Cursor, Fault: l.chains.Add(r)}, nil
 }
 
-// atAnyTime returns the keys of a ring without their bounds in time.
+// atAnyTime returns the keys of a ring without their validity periods.
 func atAnyTime(ring registry.Keyring) (all registry.Keyring) {
 	for _, k := range ring {
 		all = append(all, registry.KeySpan{ID: k.ID, Key: k.Key})
@@ -120,7 +121,7 @@ func atAnyTime(ring registry.Keyring) (all registry.Keyring) {
 	return all
 }
 
-// keysOf returns the proved keyring of a provider. The error is WrongGate unless a key that counted then has signed r.
+// keysOf returns the proved keyring of a provider. The error is WrongGate unless r is signed by a key that was valid at its time.
 func (c *Company) keysOf(ctx context.Context, provider registry.ID, r *grant.Receipt) (keys registry.Keyring, _ error) {
 	err := c.withParty(ctx, provider, func(p grant.Party) error {
 		keys = p.Keyring
@@ -144,7 +145,7 @@ func (c *Company) GiveUp(ctx context.Context, g *grant.Grant) (*grant.Receipt, e
 		if err == nil && r.Event == grant.EventRevoked {
 			return r, nil
 		}
-		if err != nil && !errors.Is(err, grant.ProviderInactive) { // she may have left that provider
+		if err != nil && !errors.Is(err, grant.ProviderInactive) { // the holder may have moved to another provider
 			return nil, err
 		}
 		conn, err := c.follow(ctx, g, nil) // verifies it: a gate could name the grant of another customer

@@ -44,7 +44,7 @@ func (m Months) Check() error {
 
 func (m Months) has(month string) bool { return month >= m.From && (m.To == "" || month <= m.To) }
 
-// prefix returns what all these months begin with.
+// prefix returns the common prefix of all months in the range.
 func (m Months) prefix() string {
 	n := 0
 	for n < min(len(m.From), len(m.To)) && m.From[n] == m.To[n] {
@@ -57,7 +57,7 @@ func (m Months) prefix() string {
 type RecordFile struct {
 	Name   string // in its strand
 	Month  string // empty for a shape without dates
-	Source string // from the name, which the holder can choose: "amazon" is her word
+	Source string // from the file name, which the holder chooses; it is not verified
 
 	// Records are JSON objects that have the shape. They may have any further members, and none twice.
 	Records  [][]byte
@@ -116,7 +116,7 @@ func (a *Access) records(ctx context.Context, shapeName string, months Months, y
 	for _, f := range files {
 		content, err := a.readRecordFile(ctx, f.location, f.Name)
 		switch {
-		case errors.Is(err, vault.NotFound): // she has deleted it since the listing
+		case errors.Is(err, vault.NotFound): // the holder has deleted it since the listing
 		case errors.Is(err, vault.Damaged), errors.Is(err, vault.TooLarge):
 			leftOut = cmp.Or(leftOut, err)
 		case err != nil:
@@ -221,7 +221,7 @@ func (a *Access) readRecordFile(ctx context.Context, location, name string) ([]b
 	return content.Bytes(), nil
 }
 
-// waitedOut waits if err is a limit on the rate of requests, which many small files can reach. It reports whether to try again.
+// waitedForRateLimit sleeps if err is a rate limit, which reading many small files can hit. It reports whether to retry.
 func waitedOut(ctx context.Context, err error) bool {
 	refusal, ok := errors.AsType[*grant.Error](err)
 	if !ok || refusal.Reason != vault.RateLimited {

@@ -13,14 +13,14 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// recordReader checks the files of one reading, in the order of their months.
+// recordReader verifies and parses the files of one call of Records, in the order of their months.
 type recordReader struct {
 	company  *Company
 	shape    shape.Shape
 	passport registry.ID
 	signers  map[registry.ID]*signer
 
-	// A company may repeat an append after a time-out, and the holder may copy a signed file. Neither doubles a record.
+	// For deduplication: a company may repeat an append after a timeout, and the holder may copy a signed file.
 	month  string
 	signed map[signedLine]bool // of that month
 }
@@ -30,7 +30,7 @@ type signedLine struct {
 	sum [sha256.Size]byte
 }
 
-// signer is the record of a company that has signed. A reading looks it up at most twice, however many files it has.
+// signer is the record of a company that has signed a file. A recordReader resolves it at most twice: cached, then fresh.
 type signer struct {
 	grant.Party
 	fresh bool
@@ -52,7 +52,7 @@ func (r *recordReader) parse(ctx context.Context, f RecordFile, content []byte) 
 	}
 	for line := range r.shape.Lines(bytes.NewReader(lines), f.Month) {
 		switch {
-		case line.Bad != nil, !jsontext.Value(line.Record).IsValid(): // parsers differ on a member that stands twice
+		case line.Bad != nil, !jsontext.Value(line.Record).IsValid(): // refuses duplicate members, on which parsers disagree
 			f.Bad++
 		case f.Signer != "" && r.repeats(f.Signer, line.Record):
 			f.Repeated++
@@ -70,7 +70,7 @@ func (r *recordReader) repeats(by registry.ID, line []byte) bool {
 	return seen
 }
 
-// verify asks past the resolver's cache before it refuses, since the signer may have taken up a key a moment ago.
+// verify checks a file's signature. On failure it retries without the resolver's cache, since the key may be new.
 func (r *recordReader) verify(ctx context.Context, signature *shape.Signature) error {
 	find := func(fresh bool) *signer {
 		found, err := r.company.resolver.Find(ctx, string(signature.Iss), resolver.Query{RecordOnly: true, Fresh: fresh})

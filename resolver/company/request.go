@@ -14,9 +14,9 @@ import (
 )
 
 // Request signs a request that a person can answer for the time valid, at most grant.MaxRequestLife. It makes State
-// and Nonce if they are empty. Keep the request's Text in the person's session, and send her to its Link.
+// and Nonce if they are empty. Keep the request's Text in the person's session, and redirect the browser to its Link.
 //
-// Request checks the request as her wallet will, with the company's proved record. So a use that is not accredited is
+// Request checks the request as a wallet will, with the company's proved record. So a use that is not accredited is
 // refused here, before anybody sees it. The errors are those of grant.Ask.Sign and grant.Request.Check.
 func (c *Company) Request(ctx context.Context, ask grant.Ask, valid time.Duration) (*grant.Request, error) {
 	if valid < time.Second || valid > grant.MaxRequestLife {
@@ -40,11 +40,11 @@ func (c *Company) Request(ctx context.Context, ask grant.Ask, valid time.Duratio
 // grant from its vault, and verifies it. Grant().Iss is then the person's passport, and Link gives the identities that
 // were asked for.
 //
-// Take request from the session of that browser, by its cookie, and then remove it there. Never look it up by a value
-// in answer: somebody could send his answer to another person, whose account would then get his grant.
+// Take request from that browser's session, by its cookie, and then remove it from the session. Never look it up by a value
+// in answer: an attacker could make a victim open the attacker's answer, and so attach a foreign grant to the victim's account.
 //
-// The reason is Denied if she said no, WrongAnswer, or one that Resume or VerifyLinks gives. It is grant.Replaced if
-// she has replaced the grant already: nothing then shows whose the successor must be, so ask again.
+// The reason is Denied if the person declined, WrongAnswer, or one that Resume or VerifyLinks gives. It is grant.Replaced if
+// the holder has already replaced the grant. The successor cannot be tied to this request, so send a new one.
 func (c *Company) Accept(ctx context.Context, request *grant.Request, answer url.Values) (*Access, error) {
 	if request.SignIn {
 		return nil, registry.Errorf(registry.Invalid, "the request asks for a sign-in: pass its answer to SignIn, not to Accept")

@@ -15,20 +15,20 @@ import (
 // SignIn is a verified sign-in.
 type SignIn struct {
 	Passport registry.ID
-	Key      jws.Multikey // her grant key that has signed; end her session when her record no longer lists it
+	Key      jws.Multikey // the holder's grant key that signed; end the session when the passport no longer lists it
 	Nonce    string       // of the request
 	Until    time.Time    // from then on, Company.SignIn refuses the same answer
 
-	// Access is nil for a sign-in alone. Its grant may be an earlier one, which can give more than the request asks for,
-	// from another first month.
+	// Access is nil if the request asked for no grant. Its grant may be an earlier one, which can allow more than was
+	// requested, and can have another first month.
 	Access *Access
 }
 
-// SignIn takes the answer to a request with Ask.SignIn, and returns who has answered. It proves her record and the
-// company's anew, and fetches the grant that covers the request, if that asks for one.
+// SignIn verifies the answer to a request with Ask.SignIn, and returns the passport that signed in. It resolves the holder's
+// record and the company's without the cache. If the request asks for a grant, SignIn also fetches that.
 //
-// SignIn keeps no state, so the caller must take each request once: take it from the session of that browser, by its
-// cookie, and remove it there. Never look it up by a value in answer.
+// SignIn keeps no state, so the caller must prevent replays: take the request from that browser's session, by its cookie,
+// and remove it from the session. Never look it up by a value in answer.
 //
 // The reason is Denied, WrongAnswer, grant.Expired, grant.KeyGone, grant.PassportInactive, grant.PassportMoving,
 // grant.GranteeInactive, grant.EpochChanged, one for a record that cannot be proved, or one that Accept gives.
@@ -106,7 +106,7 @@ func signerOf(text *grant.SignIn, holder grant.Party) (jws.Multikey, error) {
 	return key, err
 }
 
-// covering returns the Access of the grant that a verified sign-in names.
+// coveringAccess returns the Access of the grant that a verified sign-in names, after checking that it covers the request.
 func (c *Company) covering(ctx context.Context, ask grant.Ask, text *grant.SignIn, epoch uint64) (*Access, error) {
 	conn, err := c.connect(ctx, text.Provider, text.Grant, nil)
 	if errors.Is(err, grant.Replaced) {
