@@ -86,11 +86,13 @@ func placesOf(dids []string) map[registry.ID]place {
 		if _, twice := places[id]; err != nil || twice {
 			continue
 		}
+
 		q := queues[id.Country()]
 		if q == nil {
 			q = &queue{country: id.Country()}
 			queues[q.country] = q
 		}
+
 		places[id] = place{q, len(q.ids)}
 		q.ids = append(q.ids, id)
 	}
@@ -104,10 +106,12 @@ func (r *readAhead) take(ctx context.Context, country registry.Country, id regis
 	if !listed || at.country != country || len(home.Nodes) == 0 {
 		return part{}
 	}
+
 	g := r.reach(at, home, fresh)
 	if g == nil {
 		return part{}
 	}
+
 	select {
 	case <-g.waiting.Done():
 	case <-ctx.Done():
@@ -117,10 +121,12 @@ func (r *readAhead) take(ctx context.Context, country registry.Country, id regis
 	default:
 		return part{}
 	}
+
 	r.mu.Lock()
 	p := g.parts[id]
 	delete(g.parts, id)
 	r.mu.Unlock()
+
 	life := groupLife
 	if r.options.Refresh > 0 {
 		life = min(life, r.options.Refresh)
@@ -136,6 +142,7 @@ func (r *readAhead) take(ctx context.Context, country registry.Country, id regis
 func (r *readAhead) reach(at place, home Registry, fresh bool) (own *group) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	q := at.queue
 	next := at.index + 1
 	q.credit += aheadPerFetch
@@ -148,6 +155,7 @@ func (r *readAhead) reach(at place, home Registry, fresh bool) (own *group) {
 			next = g.to
 		}
 	}
+
 	guard := r.guardOf(q.country)
 	now := r.options.Now()
 	size := min(q.credit, wire.MaxBundles, len(q.ids)-next)
@@ -157,12 +165,14 @@ func (r *readAhead) reach(at place, home Registry, fresh bool) (own *group) {
 	if q.pause.has(now) || guard.pauses(now) {
 		return own
 	}
+
 	if len(q.groups) == groupsKept {
 		q.groups = slices.Delete(q.groups, 0, 1)
 	} else if guard.groups.Add(1) > groupsAtOnce {
 		guard.groups.Add(-1)
 		return own
 	}
+
 	g := &group{from: next, to: next + size, node: home.Nodes[r.firstOf(q.country, home.Nodes)], signers: home.Signers,
 		fetched: now, done: make(chan struct{})}
 	wait := r.options.Timeout / 4 // leaves a caller the time for a second node
@@ -174,6 +184,7 @@ func (r *readAhead) reach(at place, home Registry, fresh bool) (own *group) {
 	q.groups = append(q.groups, g)
 	q.credit -= size
 	r.queues[q] = true
+
 	r.running.Go(func() {
 		defer ended()
 		defer close(g.done)
@@ -189,6 +200,7 @@ func (r *readAhead) fill(q *queue, g *group, home Registry, fresh bool) {
 	if len(ids) > 1 {
 		err = r.request(q.country, g, home, ids)
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	q.credit += g.to - g.from - len(ids)
@@ -204,12 +216,14 @@ func (r *readAhead) request(country registry.Country, g *group, home Registry, i
 	if err != nil {
 		return err
 	}
+
 	select {
 	case r.guardOf(country).slots <- struct{}{}:
 		defer func() { <-r.guardOf(country).slots }()
 	case <-g.waiting.Done():
 		return late(country)
 	}
+
 	turns := make([]turn, len(ids))
 	for i, id := range ids {
 		turns[i] = r.store.forgettings.turn(id)
@@ -217,10 +231,12 @@ func (r *readAhead) request(country registry.Country, g *group, home Registry, i
 	if policy := r.held.get(merkle.PolicyKey(string(country))); policy.signers == g.signers {
 		g.policyFrom = policy.From()
 	}
+
 	var texts [][]byte
 	if g.head, texts, err = node.Bundles(r.life, ids, g.policyFrom); err != nil {
 		return err
 	}
+
 	g.common = newCommon(g.head, g.signers)
 	g.parts = make(map[registry.ID]part, len(texts))
 	for i, text := range texts {
@@ -232,12 +248,14 @@ func (r *readAhead) request(country registry.Country, g *group, home Registry, i
 // close aborts all requests, releases the batch's share of groupsAtOnce, and waits for the goroutines.
 func (r *readAhead) close() {
 	r.end()
+
 	r.mu.Lock()
 	for q := range r.queues {
 		r.guardOf(q.country).groups.Add(-int64(len(q.groups)))
 		q.groups = nil
 	}
 	r.mu.Unlock()
+
 	r.running.Wait()
 }
 
@@ -262,6 +280,7 @@ func (l *lookup) fetchedAhead(id registry.ID, q proof.Query) *proof.Bundle {
 	if incomplete := b.Record.More || b.Record.From > 0; incomplete {
 		return nil
 	}
+
 	l.early = b
 	l.earlyGroup = p.group
 	return b

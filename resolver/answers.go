@@ -70,11 +70,13 @@ func (a *answer) sumCounts(of func(merkle.Key) (uint64, error)) (own, all uint64
 		all += n
 		err = cmp.Or(err, failed)
 	}
+
 	for _, k := range a.strands {
 		add(k)
 	}
 	add(merkle.RecordKey(string(a.ID)))
 	own = all
+
 	for _, s := range a.Strands {
 		if s.Provider.Country() == a.country {
 			add(merkle.RecordKey(string(s.Provider)))
@@ -104,6 +106,7 @@ func keysOf(signers *proof.Trust, origin string) (hashes []uint32) {
 	if zone == nil {
 		return nil
 	}
+
 	add := func(key string) {
 		sum := keyOf(key)
 		hashes = append(hashes, binary.BigEndian.Uint32(sum[:]))
@@ -111,11 +114,13 @@ func keysOf(signers *proof.Trust, origin string) (hashes []uint32) {
 	for _, key := range zone.Accreditation {
 		add(string(key))
 	}
+
 	country, epoch := proof.SplitOrigin(origin)
 	later := func(log proof.Log) bool { _, e := proof.SplitOrigin(log.Origin); return e > epoch }
 	if !signers.Names(origin) && zone.Ever != nil && slices.ContainsFunc(signers.Logs(), later) {
 		signers = cmp.Or(zone.Ever(country), signers)
 	}
+
 	for _, log := range signers.Logs() {
 		if log.Origin == origin {
 			for _, key := range log.Keys {
@@ -136,10 +141,12 @@ func (a *answer) marshal(signers *proof.Trust) []byte {
 	if len(a.Strands) == 0 {
 		result.Own = 0 // it equals counts
 	}
+
 	text, err := json.Marshal(&result, jsontext.PreserveRawStrings(true))
 	if err != nil {
 		return nil
 	}
+
 	raw := markOf(a.ID, signers)
 	raw = binary.AppendUvarint(raw, uint64(a.fetched.UnixMilli()))
 	raw = binary.AppendUvarint(raw, a.counts)
@@ -147,6 +154,7 @@ func (a *answer) marshal(signers *proof.Trust) []byte {
 	for _, k := range a.strands {
 		raw = append(raw, k[:]...)
 	}
+
 	encoder, _ := coders()
 	return encoder.EncodeAll(text, raw)
 }
@@ -161,11 +169,13 @@ func parseAnswer(raw []byte, country registry.Country, id registry.ID) *answer {
 	for n, _ := r.ReadByte(); n > 0 && r.Len() >= len(Key{}); n-- {
 		a.strands = append(a.strands, Key(r.Next(len(Key{}))))
 	}
+
 	_, decoder := coders()
 	text, err := decoder.DecodeAll(r.Bytes(), make([]byte, 0, 4*len(raw)))
 	if err != nil || json.Unmarshal(text, a) != nil || a.Format > answerFormat {
 		return nil
 	}
+
 	if a.outdated() {
 		a.deriveUses()
 	}
@@ -196,12 +206,14 @@ func (a *answer) clone() *answer {
 	c.Record = slices.Clone(a.Record)
 	c.Strands = slices.Clone(a.Strands)
 	c.Refused = slices.Clone(a.Refused)
+
 	for i := range c.Strands {
 		s := &c.Strands[i]
 		s.Class = slices.Clone(s.Class)
 		s.Tags = slices.Clone(s.Tags)
 		s.Endpoint = slices.Clone(s.Endpoint)
 	}
+
 	if a.Organisation != nil {
 		c.Organisation = new(*a.Organisation)
 		c.AccreditedUses = cloneUses(a.AccreditedUses)

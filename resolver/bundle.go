@@ -28,6 +28,7 @@ func (r *Resolver) Bundle(ctx context.Context, did string, q Query) ([]byte, err
 	if err != nil {
 		return nil, err
 	}
+
 	var version registry.OpID
 	if found.Version != nil {
 		version = found.Version.Op

@@ -112,9 +112,11 @@ func (s shelves) swap(ctx context.Context, shelf Shelf, k Key, before []byte, v 
 		}
 	}
 	defer func() { <-busy }()
+
 	if now, err := s.Get(shelf, k); err != nil || !bytes.Equal(now, before) {
 		return false, cacheError(shelf, k, err)
 	}
+
 	raw, err := wire.Encode(v)
 	if err != nil {
 		return false, cacheError(shelf, k, err)

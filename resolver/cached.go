@@ -55,22 +55,26 @@ func (c *answerCache) at(ctx context.Context, country registry.Country, id regis
 		q.Stamp.spoil()
 		return nil, classify(err)
 	}
+
 	cacheable := c.options.Refresh > 0 && !q.Fresh && !q.past()
 	if cacheable {
 		if a := c.recent(c.store.shelves(country, q.Stamp), id, home, within, q.byHash); a != nil {
 			return a.under(home), nil
 		}
 	}
+
 	q.Stamp.spoil()
 	if q.Miss != nil && !c.fetcher.guardOf(country).pauses(c.options.Now()) {
 		if err := q.Miss(country); err != nil {
 			return nil, err
 		}
 	}
+
 	a, failure := c.fetchOnce(ctx, country, id, home, q)
 	if failure == nil {
 		return a.under(home), nil
 	}
+
 	if cacheable && failure.Kind.outage() {
 		home, _ = c.present(ctx, country, home) // meanwhile, another call may have stored an answer under a newer root zone
 		if a := c.standIn(c.store.shelves(country, nil), id, home); a != nil {
@@ -94,6 +98,7 @@ func (c *answerCache) recent(s shelves, id registry.ID, home Registry, within ti
 	if !sameTrustAndLog || c.fetcher.compareZones(s.country, home.Zone) != nil {
 		return nil
 	}
+
 	if a.Status == "" && search { // a search finds an absence in nearly every country, and its requests are rate-limited
 		within = min(within, DefaultRefresh)
 	} else if a.Status == "" {
@@ -103,6 +108,7 @@ func (c *answerCache) recent(s shelves, id registry.ID, home Registry, within ti
 	if _, all, err := a.sumCounts(s.entries); err != nil || all != a.counts || !good.has(c.options.Now()) {
 		return nil
 	}
+
 	s.stamp.limit(good, s.country, home)
 	return a
 }
@@ -125,10 +131,12 @@ func (c *answerCache) hasRecent(country registry.Country, id registry.ID) bool {
 // to a provider, the strands of this country's providers are withheld.
 func (c *answerCache) standIn(s shelves, id registry.ID, home Registry) *answer {
 	defer s.lock(id).Unlock()
+
 	a, log := s.answer(id, home.Signers)
 	if !c.mayStandIn(a, log, home) {
 		return nil
 	}
+
 	own, all, err := a.sumCounts(s.entries)
 	if all != a.counts && a.Due != nil { // a process may have crashed between writing the answer and its counts
 		s.completeCounts(a)
@@ -137,6 +145,7 @@ func (c *answerCache) standIn(s shelves, id registry.ID, home Registry) *answer 
 	if err != nil || all != a.counts && own != a.Own {
 		return nil
 	}
+
 	for i := range a.Strands {
 		if all != a.counts && a.Strands[i].Provider.Country() == s.country {
 			withhold(&a.Strands[i], registry.CountryUnreachable)
@@ -185,6 +194,7 @@ func (c *answerCache) fetchOnce(ctx context.Context, country registry.Country, i
 	if bypassesCache || ctx.Err() != nil {
 		return c.fetch(ctx, country, id, home, q)
 	}
+
 	sum := home.Signers.Sum()
 	name := string(country) + string(id) + string(sum[:]) + strconv.FormatUint(c.store.forgettings.turn(id).times, 10)
 	flight := c.flights.DoChan(name, func() (_ any, err error) {
@@ -193,15 +203,18 @@ func (c *answerCache) fetchOnce(ctx context.Context, country registry.Country, i
 				err = errorf(Unverifiable, "internal error in this resolver while reading an answer from country %s: %v", country, p)
 			}
 		}()
+
 		growStack()
 		c.flying.RLock()
 		defer c.flying.RUnlock()
+
 		a, failure := c.fetch(c.life, country, id, home, Query{Batch: q.Batch, byHash: q.byHash})
 		if failure != nil {
 			return nil, failure
 		}
 		return a, nil
 	})
+
 	select {
 	case <-ctx.Done():
 		return nil, late(country)
@@ -231,6 +244,7 @@ func (c *answerCache) fetch(ctx context.Context, country registry.Country, id re
 			a, failure = c.fetcher.fetch(ctx, country, id, now, q, c.keeper(id, now, began))
 		}
 	}
+
 	if failure != nil && (failure.Kind == Unverifiable || failure.Kind == CacheFailed) {
 		_ = c.store.shelves(country, nil).dropAnswer(id) // failure is the more useful error
 	}
@@ -249,11 +263,13 @@ func (c *answerCache) keeper(id registry.ID, home Registry, began turn) keeper {
 		if c.options.Refresh <= 0 || !asked && a.Due == nil {
 			return
 		}
+
 		s := c.store.shelves(a.country, nil)
 		turn := began
 		if a.ID != id {
 			turn = c.store.forgettings.turn(a.ID)
 		}
+
 		turn.keep(func() {
 			if !asked || a.partial {
 				stored, log := s.answer(a.ID, home.Signers)
@@ -264,6 +280,7 @@ func (c *answerCache) keeper(id registry.ID, home Registry, began turn) keeper {
 					return
 				}
 			}
+
 			kept := *a
 			if a.partial { // a sum that never matches: the answer serves only as a fallback, with its strands withheld
 				kept.counts = 0
@@ -285,6 +302,7 @@ func (c *answerCache) bundle(ctx context.Context, country registry.Country, id r
 			return nil, err
 		}
 	}
+
 	keep := c.keeper(id, home, c.store.forgettings.turn(id))
 	found, failure := c.fetcher.askGuarded(ctx, country, id, home, func(ctx context.Context, l *lookup) (err error) {
 		l.keep = keep
@@ -292,6 +310,7 @@ func (c *answerCache) bundle(ctx context.Context, country registry.Country, id r
 		l.found.lost = len(l.lost) > 0
 		return err
 	})
+
 	if failure == nil && found.lost { // the record itself is valid, so its answer stays cached, with the strand withheld
 		return nil, errorf(Unverifiable, "the proof of %s is incomplete: "+
 			"a change to a strand or its provider was lost when the registry was restored. "+
@@ -329,6 +348,7 @@ func (c *answerCache) forget(id registry.ID, countries ...registry.Country) (err
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.times++
+
 	for country, g := range c.fetcher.guards.Range {
 		countries = append(countries, country.(registry.Country))
 		g.(*guard).forget(id)
@@ -346,6 +366,7 @@ func (s shelves) answer(id registry.ID, signers *proof.Trust) (a *answer, log pr
 	if raw == nil {
 		return nil, log
 	}
+
 	a = parseAnswer(raw, s.country, id)
 	if _, err := s.read(Logs, keyOf(string(s.country)), &log); a == nil || err != nil {
 		return nil, log

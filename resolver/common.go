@@ -41,10 +41,12 @@ func (c *check[T]) run(l *lookup, do func() (T, error)) (_ T, err error) {
 	if p := c.passed.Load(); p != nil && l.store.unchanged(&p.stamp) {
 		return p.result, nil
 	}
+
 	p := new(passed[T])
 	l.cache.stamp = &p.stamp
 	p.result, err = do()
 	l.cache.stamp = nil
+
 	if err == nil {
 		c.passed.Store(p)
 	}

@@ -35,6 +35,7 @@ func (l *lookup) advance(ctx context.Context, s proof.Sealed, c proof.Checkpoint
 		if err != nil {
 			return "", err
 		}
+
 		next := largest{s, l.signers.Sum()}
 		behind, err := l.compare(ctx, known.Sealed, s, c)
 		if err == nil && known.Trust != next.Trust {
@@ -43,6 +44,7 @@ func (l *lookup) advance(ctx context.Context, s proof.Sealed, c proof.Checkpoint
 		if err != nil {
 			return "", err
 		}
+
 		if behind {
 			next.Sealed = known.Sealed
 		}
@@ -53,6 +55,7 @@ func (l *lookup) advance(ctx context.Context, s proof.Sealed, c proof.Checkpoint
 			return "", err
 		}
 	}
+
 	return l.cache.enterLog(ctx, c, l.signers)
 }
 
@@ -61,6 +64,7 @@ func (l *lookup) compare(ctx context.Context, known, s proof.Sealed, c proof.Che
 	if known == s {
 		return false, nil
 	}
+
 	k, err := known.Open(l.signers)
 	switch {
 	case err == nil:
@@ -73,6 +77,7 @@ func (l *lookup) compare(ctx context.Context, known, s proof.Sealed, c proof.Che
 	if err != nil {
 		return false, err
 	}
+
 	return k.Size > c.Size, l.sameLog(ctx, k, c, "this resolver")
 }
 
@@ -83,6 +88,7 @@ func (l *lookup) sameLog(ctx context.Context, other, c proof.Checkpoint, source 
 	if err == nil || isLie(err) {
 		return err
 	}
+
 	// Keep both: the tiles of the larger log could later prove a fork.
 	both := audit.Evidence{Claim: audit.Fork, Checkpoints: []string{other.Note, c.Note}}.Line()
 	_ = l.cache.Update(Unproved, keyOf(c.Origin), func([]byte) []byte { return both })
@@ -99,10 +105,12 @@ func (l *lookup) askWitnesses(ctx context.Context, c proof.Checkpoint) error {
 	all := slices.DeleteFunc(l.signers.Witnesses(c.Origin), func(w proof.Witness) bool { return w.URL == "" })
 	seen := make([]proof.Checkpoint, len(all))
 	errs := make([]error, len(all))
+
 	asking, cancel := context.WithTimeout(ctx, l.options.Timeout/2)
 	defer cancel()
 	late := time.AfterFunc(l.options.Timeout, cancel)
 	defer late.Stop()
+
 	var work sync.WaitGroup
 	for i, w := range all {
 		work.Go(func() {
@@ -113,12 +121,14 @@ func (l *lookup) askWitnesses(ctx context.Context, c proof.Checkpoint) error {
 		})
 	}
 	work.Wait()
+
 	// A witness need not publish checkpoints. If one answers that it has none, the quorum's cosignatures have to suffice.
 	cosigned := slices.Contains(errs, nil) && !l.signers.IsQuorum(nil)
 	if err := cmp.Or(errs...); err != nil && cmp.Or(seen...).Size == 0 && !cosigned {
 		return errorf(Unreachable, "cannot trust the log %s yet: its first checkpoint must be compared with that of a witness, "+
 			"and no witness has one: %v", c.Origin, err)
 	}
+
 	for i, w := range all {
 		if err := l.sameLog(ctx, seen[i], c, "witness "+w.Name); err != nil {
 			return err
@@ -146,15 +156,18 @@ func (l *lookup) explain(ctx context.Context, s proof.Sealed, refusal error) err
 	if err != nil {
 		return l.unknownSigner(s, refusal)
 	}
+
 	var known largest
 	if _, err := l.cache.read(Logs, keyOf(c.Origin), &known); err != nil {
 		return err
 	}
+
 	behind, err := l.compare(ctx, known.Sealed, s, c)
 	behind = behind && errors.Is(refusal, proof.ErrFewer)
 	if behind && err == nil {
 		return errBehind
 	}
+
 	if !isLie(err) && (known.Trust != l.signers.Sum() || l.mayConsult()) {
 		if theirs := l.askWitnesses(ctx, c); err == nil || isLie(theirs) {
 			err = theirs
@@ -163,6 +176,7 @@ func (l *lookup) explain(ctx context.Context, s proof.Sealed, refusal error) err
 	if err != nil && (behind || classify(err).Kind == Unverifiable) { // a partitioned node lags, and lacks the newer tiles
 		return err
 	}
+
 	if _, epoch := proof.SplitOrigin(c.Origin); epoch != 0 && errors.Is(refusal, proof.ErrFewer) {
 		return fmt.Errorf("%w, or has lost it in a restore; the change's author must sign it again", refusal)
 	}
@@ -177,6 +191,7 @@ func (l *lookup) unknownSigner(s proof.Sealed, refusal error) error {
 	}
 	refusal = fmt.Errorf("%w (if the registry was restored from a backup or has a new signing key, "+
 		"get the new trust file from the operator)", refusal)
+
 	c, _ := (&proof.Bundle{Log: s.Log}).Checkpoint() // verify has parsed it
 	host, _, _ := strings.Cut(c.Origin, "/")
 	_, epoch := proof.SplitOrigin(c.Origin)
@@ -187,6 +202,7 @@ func (l *lookup) unknownSigner(s proof.Sealed, refusal error) error {
 		}
 		restored = restored || log.Country == l.country && strings.HasPrefix(log.Origin, host+"/")
 	}
+
 	if restored {
 		return errorf(Unreachable, "%v", refusal)
 	}
@@ -226,6 +242,7 @@ func (s shelves) enterLog(ctx context.Context, c proof.Checkpoint, signers *proo
 		case p.Epoch != c.Epoch:
 			next.Restarted = p.Origin
 		}
+
 		if _, err := s.swap(ctx, Logs, keyOf(string(country)), before, next); err != nil {
 			return "", err
 		}
@@ -247,10 +264,12 @@ func (s shelves) keepEvidence(err error, signers *proof.Trust) error {
 	if !ok {
 		return err
 	}
+
 	k := EvidenceKey(lie.Origin, lie.Evidence.Claim)
 	if old, _ := s.evidence(k, signers); old != nil {
 		return err
 	}
+
 	if failed := s.Update(Evidence, k, func([]byte) []byte { return lie.Evidence.Line() }); failed != nil {
 		return fmt.Errorf("%w (the evidence could not be kept: %v)", err, failed)
 	}

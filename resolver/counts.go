@@ -74,6 +74,7 @@ func (l *lookup) subject(k, asked merkle.Key, under proof.Checkpoint) (*proof.Su
 	if err != nil || c.Count == 0 || notEnforced {
 		return held, err
 	}
+
 	if c.epoch != under.Epoch {
 		under.Origin = ""
 	}
@@ -95,6 +96,7 @@ func (l *lookup) noteCounts(id registry.ID, a *proof.Answer) error {
 			providers[merkle.RecordKey(string(strand.Strand.Provider))] = true
 		}
 	}
+
 	raised := map[merkle.Key]count{}
 	for subject := range a.Subjects() {
 		iat, strand := iats[subject.Key]
@@ -103,10 +105,12 @@ func (l *lookup) noteCounts(id registry.ID, a *proof.Answer) error {
 		if err != nil {
 			return err
 		}
+
 		if provider := providers[subject.Key]; (strand || provider) && known.lostIn(proved, provider) {
 			l.lost[subject.Key] = known.Count
 			continue
 		}
+
 		next, err := l.cache.after(subject.Key, known, proved)
 		if err != nil {
 			return err
@@ -115,6 +119,7 @@ func (l *lookup) noteCounts(id registry.ID, a *proof.Answer) error {
 			raised[subject.Key] = next
 		}
 	}
+
 	maps.Copy(l.due, raised)
 	return nil
 }

@@ -76,6 +76,7 @@ func (s shelves) checkLog(k Key) error {
 	if value.Origin == "" {
 		return cacheError(Logs, k, value.removals.checkFormat())
 	}
+
 	s.country, _ = proof.SplitOrigin(value.Origin)
 	if _, err := s.count(merkle.ZoneKey()); err != nil {
 		return err
@@ -90,6 +91,7 @@ func (d Dir) each(s Shelf, do func(Key) error) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return errorf(CacheFailed, "the resolver's cache: %v", err)
 	}
+
 	for _, f := range files {
 		if k, err := hex.DecodeString(f.Name()); err == nil && len(k) == len(Key{}) {
 			if err := do(Key(k)); err != nil {

@@ -43,18 +43,22 @@ func (d Dir) Update(s Shelf, k Key, change func([]byte) []byte) error {
 	if err := durable.MakeDir(dir, 0o700); err != nil {
 		return err
 	}
+
 	lock, err := lockedfile.OpenFile(filepath.Join(dir, lockFile), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
 	}
 	defer lock.Close()
+
 	if s == Answers {
 		sweep(dir)
 	}
+
 	old, err := d.Get(s, k)
 	if err != nil {
 		return err
 	}
+
 	switch value := change(old); {
 	case bytes.Equal(value, old):
 		return nil
@@ -86,6 +90,7 @@ func sweep(dir string) {
 	if !old(lockFile) || os.Chtimes(filepath.Join(dir, lockFile), time.Time{}, time.Now()) != nil {
 		return
 	}
+
 	files, _ := os.ReadDir(dir)
 	for _, f := range files {
 		if f.Name() != lockFile && old(f.Name()) {

@@ -72,6 +72,7 @@ func classify(err error) *Error {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e
 	}
+
 	e := &Error{Kind: Unverifiable, Detail: err.Error()}
 	e.Lie, _ = errors.AsType[*audit.Lie](err)
 	switch kind := registry.KindOf(err); {

@@ -40,6 +40,7 @@ func (f *fetcher) fetch(ctx context.Context, country registry.Country, id regist
 		prefetch := q.Batch.ahead.take(ctx, country, id, home, q.Fresh)
 		ahead.Store(&prefetch)
 	}
+
 	found, failure := f.askGuarded(ctx, country, id, home, func(ctx context.Context, l *lookup) error {
 		l.keep = keep
 		if prefetch := ahead.Swap(nil); prefetch != nil {
@@ -59,6 +60,7 @@ func (f *fetcher) fetch(ctx context.Context, country registry.Country, id regist
 	if failure != nil {
 		return nil, failure
 	}
+
 	found.answer.Refused = found.refused
 	return found.answer, nil
 }
@@ -79,14 +81,17 @@ func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id r
 	if ctx.Err() != nil {
 		return nil, late(country)
 	}
+
 	if failure := g.admit(id, home.Signers, f.options.Now()); failure != nil {
 		return nil, failure
 	}
+
 	began := f.store.forgettings.turn(id)
 	found, failure := f.ask(ctx, country, home, q)
 	if failure != nil && failure.Kind == Unreachable && ctx.Err() == context.Canceled { // not the country's fault
 		return nil, failure
 	}
+
 	if f.options.Backoff {
 		began.keep(func() { g.note(id, home.Signers, failure, f.options.Now()) })
 	}
@@ -120,10 +125,12 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 	n := len(home.Nodes)
 	found := make([]*findings, n)
 	failures := make([]*Error, n)
+
 	winner := silence.Hedge(ctx, n, first, func(try context.Context, i int, _ func()) bool {
 		if i != first { // later calls start here, so that even short deadlines get past several unresponsive nodes
 			f.first.Store(country, home.Nodes[i])
 		}
+
 		l := &lookup{fetcher: f, country: country, url: home.Nodes[i], cache: f.store.shelves(country, nil), signers: home.Signers,
 			zone: home.Zone, transport: cmp.Or(home.Transport, f.options.Transport), due: map[merkle.Key]count{},
 			counts: map[merkle.Key]readCount{}}
@@ -132,17 +139,20 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 			found[i] = &l.found
 			return true
 		}
+
 		e := classify(err)
 		if try.Err() == nil { // start elsewhere next time, since this caller may have no time left for another node
 			f.passOver(country, home.Nodes, i)
 		} else if ctx.Err() == nil && e.Lie == nil { // another node was faster
 			return false
 		}
+
 		if failures[i] == nil || decisive(e) || gravity[e.Kind] >= gravity[failures[i].Kind] {
 			failures[i] = e
 		}
 		return decisive(e)
 	})
+
 	if i := slices.IndexFunc(failures, decisive); i >= 0 {
 		return nil, failures[i]
 	}
@@ -150,6 +160,7 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 	if winner < 0 {
 		return nil, cmp.Or(worst, errorf(Unreachable, "no node of country %s is known", country))
 	}
+
 	f.first.Store(country, home.Nodes[winner])
 	found[winner].refused = refused
 	return found[winner], nil
@@ -174,6 +185,7 @@ func weigh(nodes []string, failures []*Error, first int) (refused []error, worst
 		if e == nil {
 			continue
 		}
+
 		if !strings.Contains(e.Detail, url) {
 			e.Detail = "node " + url + ": " + e.Detail
 		}
@@ -202,6 +214,7 @@ func (f *fetcher) passOver(country registry.Country, nodes []string, i int) {
 func (l *lookup) askNode(ctx context.Context, q question) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, l.options.Timeout)
 	defer cancel()
+
 	for _, how := range []wire.Consistency{"", wire.Linearizable, wire.Linearizable} {
 		l.node, err = client.New(l.url, client.Options{Transport: l.transport, Timeout: l.options.Timeout,
 			Consistency: how, Long: l.guardOf(l.country).takeLong})
@@ -222,6 +235,7 @@ func (l *lookup) askNode(ctx context.Context, q question) (err error) {
 			break
 		}
 	}
+
 	if l.zone != nil && err != nil {
 		return l.explainKeys(ctx, l.url, err)
 	}
@@ -237,6 +251,7 @@ func waitedForQuota(ctx context.Context, err error) bool {
 	if deadline, _ := ctx.Deadline(); e.RetryAfter <= 0 || e.RetryAfter > time.Until(deadline) {
 		return false
 	}
+
 	select {
 	case <-time.After(e.RetryAfter):
 	case <-ctx.Done():

@@ -54,6 +54,7 @@ func (r *Resolver) Find(ctx context.Context, did string, q Query) (*Result, erro
 	if err != nil {
 		return nil, errorf(Invalid, "%v", err)
 	}
+
 	a, err := r.follow(ctx, id, q, r.options.Refresh)
 	if _, unsure := errors.AsType[mismatch](err); unsure {
 		// A cached answer or a prefetched bundle may be out of date, so retry with fresher data.
@@ -63,6 +64,7 @@ func (r *Resolver) Find(ctx context.Context, did string, q Query) (*Result, erro
 	if m, ok := errors.AsType[mismatch](err); ok {
 		return nil, m.error
 	}
+
 	if err == nil && !q.RecordOnly {
 		err = r.placeAbroad(ctx, a, q)
 	}
@@ -82,6 +84,7 @@ func (r *Resolver) follow(ctx context.Context, id registry.ID, q Query, within t
 	if err != nil {
 		return nil, err
 	}
+
 	var donors []*answer
 	var left registry.Country // a country on the route that has left the federation
 	for country := known; len(donors) <= registry.MaxMoves; {
@@ -128,6 +131,7 @@ func (r *Resolver) home(id registry.ID, stamp *Stamp) (registry.Country, error) 
 	if err != nil || known == nil {
 		return id.Country(), cacheError(Homes, key, err)
 	}
+
 	country, err := registry.ParseCountry(string(known))
 	if err != nil {
 		return "", cacheError(Homes, key, errDamaged)

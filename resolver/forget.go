@@ -21,6 +21,7 @@ func (r *Resolver) Forget(id registry.ID) error {
 	if _, err := registry.ParseID(string(id)); err != nil {
 		return errorf(Invalid, "%v", err)
 	}
+
 	// Earlier processes may have cached answers, so also evict for the identifier's country and the last known one.
 	home, err := r.home(id, nil)
 	evictErr := r.answers.forget(id, id.Country(), home)

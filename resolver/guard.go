@@ -89,18 +89,21 @@ func (o outage) prolonged(failure Error, now time.Time) outage {
 func (g *guard) admit(id registry.ID, signers *proof.Trust, now time.Time) *Error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	if g.signers != signers { // a new root zone may have fixed the cause
 		g.signers = signers
 		g.unreached = 0
 		g.country = outage{}
 		g.records = map[registry.ID]outage{}
 	}
+
 	for _, o := range []outage{g.records[id], g.country} {
 		if o.pause.has(now) {
 			o.failure.RetryAfter = o.pause.until.Sub(now)
 			return &o.failure
 		}
 	}
+
 	if g.unreached >= breakAfter {
 		g.country = g.country.prolonged(g.country.failure, now)
 	}
@@ -111,9 +114,11 @@ func (g *guard) admit(id registry.ID, signers *proof.Trust, now time.Time) *Erro
 func (g *guard) note(id registry.ID, signers *proof.Trust, failure *Error, now time.Time) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	if g.signers != signers { // the zone has changed during the fetch
 		return
 	}
+
 	if failure == nil || failure.Kind != Unreachable {
 		g.unreached = 0
 		g.country = outage{}
@@ -123,6 +128,7 @@ func (g *guard) note(id registry.ID, signers *proof.Trust, failure *Error, now t
 			g.country = g.country.prolonged(*errorf(Unreachable, "no node of this country has returned a proof recently"), now)
 		}
 	}
+
 	if failure == nil || gravity[failure.Kind] == 0 {
 		delete(g.records, id)
 		return

@@ -34,11 +34,13 @@ func (h *held) get(k merkle.Key) heldSubject {
 func (h *held) put(s heldSubject) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	h.entries -= h.subjects[s.Key].From()
 	if h.subjects == nil || h.entries > maxHeld {
 		h.subjects = map[merkle.Key]heldSubject{}
 		h.entries = 0
 	}
+
 	h.subjects[s.Key] = s
 	h.entries += s.From()
 }

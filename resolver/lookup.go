@@ -63,6 +63,7 @@ func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer,
 			return absent, err
 		}
 	}
+
 	b, a, err := l.prove(ctx, id, "")
 	if errors.Is(err, registry.Misdirected) && id.Country() != l.country {
 		return l.notArrived(ctx, id)
@@ -70,6 +71,7 @@ func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer,
 	if err != nil {
 		return nil, err
 	}
+
 	version, err := q.versionIn(a.Record(id))
 	if version != "" && a.Record(id).Standing() == "" { // a passport: fetch again, to get the strands of that version
 		if err = l.settle(l.answerOf(id, b, a, ""), false); err == nil {
@@ -79,6 +81,7 @@ func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer,
 	if err != nil {
 		return nil, err
 	}
+
 	a, err = l.withProviders(ctx, b, a)
 	return l.answerOf(id, b, a, version), err
 }
@@ -89,6 +92,7 @@ func (l *lookup) withProviders(ctx context.Context, b *proof.Bundle, a *proof.An
 	if len(providers) == 0 {
 		return a, nil
 	}
+
 	for _, provider := range providers {
 		its, proved, err := l.prove(ctx, provider, "")
 		if err == nil {
@@ -100,6 +104,7 @@ func (l *lookup) withProviders(ctx context.Context, b *proof.Bundle, a *proof.An
 			return a, fmt.Errorf("cannot verify the record of the passport's vault provider %s: %w", provider, err)
 		}
 	}
+
 	whole, err := l.verify(ctx, b)
 	if err != nil { // this can need a request for tiles, if a provider came with a later checkpoint
 		return a, err
@@ -136,6 +141,7 @@ func (l *lookup) answerOf(id registry.ID, b *proof.Bundle, a *proof.Answer, vers
 		found.Openings = map[registry.Country]merkle.Opening{l.country: a.Record(id).Opening}
 		maps.Copy(found.Openings, a.Record(id).Left())
 	}
+
 	for i, s := range strandsOf(a)[:len(found.Strands)] {
 		key := merkle.StrandKey(string(id), s.Text)
 		found.strands = append(found.strands, key)
@@ -146,6 +152,7 @@ func (l *lookup) answerOf(id registry.ID, b *proof.Bundle, a *proof.Answer, vers
 			found.Foreign = append(found.Foreign, foreign{i, string(s.Last.Bytes()), s.Logged, s.How.Carried})
 		}
 	}
+
 	found.Own, found.counts, _ = found.sumCounts(func(k merkle.Key) (uint64, error) {
 		if count := l.lost[k]; count > 0 {
 			return count, nil
@@ -180,11 +187,13 @@ func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpI
 		l.epoch = l.held.get(policy).epoch
 	}
 	q := proof.Query{From: l.history(record).From(), PolicyFrom: l.history(policy).From(), Version: version}
+
 	if b := l.fetchedAhead(id, q); b != nil {
 		if a, err := l.verifyAndHold(ctx, b); err == nil || !classify(err).Kind.outage() { // if it is only too old, fetch anew
 			return b, a, err
 		}
 	}
+
 	b, _, err := l.node.Bundle(ctx, id, q, false)
 	incremental := q.From+q.PolicyFrom > 0
 	nodeLacksPrefix := errors.Is(err, registry.Conflict) || err == nil && b.Seal.Epoch != l.epoch
@@ -194,6 +203,7 @@ func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpI
 	if err != nil {
 		return nil, nil, err
 	}
+
 	a, err := l.verifyAndHold(ctx, b)
 	return b, a, err
 }
@@ -221,6 +231,7 @@ func (l *lookup) wholeBundle(ctx context.Context, id registry.ID, version regist
 	if err != nil {
 		return nil, err
 	}
+
 	a, err := l.verify(ctx, b)
 	if err == nil {
 		err = l.settle(l.answerOf(id, b, a, version), false)
@@ -228,6 +239,7 @@ func (l *lookup) wholeBundle(ctx context.Context, id registry.ID, version regist
 	if err != nil {
 		return nil, err
 	}
+
 	here := func(registry.ID) registry.Country { return l.country }
 	_, err = proof.VerifyAt(here, b, l.signers, nil, l.options.Now()) // it must also verify for a reader without any state
 	return pages, err
@@ -256,6 +268,7 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 		return nil, errorf(Unverifiable, "the proof is from the log %.80q, which is not a log of country %s",
 			claimed.Origin, l.country)
 	}
+
 	common := l.commonOf(b)
 	_, err = common.honest.run(l, func() (struct{}, error) {
 		return struct{}{}, l.cache.checkEvidence(claimed.Origin, l.signers)
@@ -269,6 +282,7 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 		l.epoch = claimed.Epoch
 		clear(l.histories)
 	}
+
 	clear(l.counts) // another process may have written them
 	var unread error
 	id := cmp.Or(b.Record, new(proof.History)).ID
@@ -276,6 +290,7 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 	if b.Record == nil && b.Subject != nil {
 		asked = merkle.Key(b.Subject.Key)
 	}
+
 	now := l.options.Now()
 	here := func(registry.ID) registry.Country { return l.country } // Resolver.follow checks that this is the right country
 	a, err := common.VerifyAt(here, b, func(k merkle.Key) *proof.Subject {
@@ -291,6 +306,7 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 		cause := l.explain(ctx, b.Sealed(), err)
 		return nil, l.cache.keepEvidence(cause, l.signers)
 	}
+
 	l.restarted, err = common.restarted.run(l, func() (string, error) { return l.advance(ctx, b.Sealed(), a.Checkpoint) })
 	if err != nil {
 		return nil, l.cache.keepEvidence(err, l.signers)
@@ -301,6 +317,7 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 	if err := l.checkStatuses(ctx, b, a, common); err != nil {
 		return nil, err
 	}
+
 	if age := now.Sub(a.Time); age > l.options.MaxAge {
 		return nil, errorf(Stale, "the answer is %s old: expected a seal (the registry's signed timestamp) from the last %s",
 			age.Round(time.Second), l.options.MaxAge)

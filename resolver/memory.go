@@ -64,6 +64,7 @@ func (m *Memory) Get(s Shelf, k Key) ([]byte, error) {
 func (m *Memory) Update(s Shelf, k Key, change func([]byte) []byte) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	old, before, after := m.shelves[s][m.place(k)].find(k)
 	value := change(old)
 	head := []byte(nil)
@@ -71,6 +72,7 @@ func (m *Memory) Update(s Shelf, k Key, change func([]byte) []byte) error {
 		head = binary.BigEndian.AppendUint32(k[:keyBytes:keyBytes], uint32(len(value)))
 	}
 	m.set(s, m.place(k), slices.Concat(before, after, head, value))
+
 	// Keep the number of answers within the limit.
 	switch {
 	case s != Answers || (old == nil) == (value == nil):

@@ -14,6 +14,7 @@ func Party(r *Result, err error) grant.Party {
 			"and the cached answer about the organisation %s does not say which uses of data it is accredited for",
 			r.ID.Country(), r.ID)
 	}
+
 	if err == nil {
 		p := grant.Party{Record: r.Content(), Uses: r.AccreditedUses, Keyring: r.keyring()}
 		if r.Organisation != nil {
@@ -22,6 +23,7 @@ func Party(r *Result, err error) grant.Party {
 		}
 		return p
 	}
+
 	unproved := &grant.Error{Reason: grant.CountryUnreachable, Detail: err.Error()}
 	if e, ok := errors.AsType[*Error](err); ok {
 		unproved.RetryAfter = e.RetryAfter

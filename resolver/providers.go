@@ -30,11 +30,13 @@ func (r *Resolver) placeAbroad(ctx context.Context, a *answer, q Query) error {
 	q.Version = ""
 	q.Time = 0
 	q.Batch = nil
+
 	byCountry := map[registry.Country][]foreign{}
 	for _, said := range a.Foreign {
 		country := a.Strands[said.Strand].Provider.Country()
 		byCountry[country] = append(byCountry[country], said)
 	}
+
 	for country, all := range byCountry {
 		share := ctx
 		if end, ok := ctx.Deadline(); ok { // split the remaining time, so that one slow country cannot use it all
@@ -62,6 +64,7 @@ func (r *Resolver) placeIn(ctx context.Context, a *answer, all []foreign, q Quer
 		if err != nil {
 			return err
 		}
+
 		said.place(s, &provider.Result)
 		if a.Proofs == nil {
 			a.Proofs = map[registry.ID]Proof{a.ID: a.Proof}
@@ -93,11 +96,13 @@ func (f foreign) place(s *wire.Strand, provider *Result) {
 			accepted = &registry.AcceptanceState{Accepted: true}
 		}
 	}
+
 	view := registry.ProviderView{Reachable: true, Status: provider.Status, Endpoints: record.Endpoints}
 	if provider.Organisation != nil {
 		view.Known = true
 		view.Standing = provider.Organisation.Status
 	}
+
 	s.Withheld = registry.Withhold(accepted, view)
 	if s.Withheld == "" {
 		for _, e := range view.Endpoints {

@@ -40,16 +40,19 @@ func (l *lookup) checkStatuses(ctx context.Context, b *proof.Bundle, a *proof.An
 	if b.Policy == nil {
 		return nil
 	}
+
 	key := merkle.PolicyKey(string(l.country))
 	policies := &proof.History{Entries: b.Policy.Entries, From: a.Subject(key).Opening.Count - uint64(len(b.Policy.Entries))}
 	var before []jws.Multikey
 	if held := l.history(key); policies.From > 0 && held != nil {
 		before = held.Policy().Accreditation
 	}
+
 	removed, err := common.removed.run(l, func() (removedKeys, error) { return l.cache.keepRemovals(ctx, policies, before) })
 	if err != nil || len(removed) == 0 {
 		return err
 	}
+
 	for _, provider := range b.Providers {
 		if s := a.Record(provider.ID); removed.signedLastStatus(provider.Entries) {
 			l.lost[s.Key] = s.Opening.Count
@@ -87,14 +90,17 @@ func (s shelves) keepRemovals(ctx context.Context, h *proof.History, before []jw
 		if err != nil {
 			return nil, err
 		}
+
 		next := removals{removalsFormat, h.From + uint64(len(h.Entries)), removedKeys{}}
 		if next.Policies < known.Policies {
 			return known.Keys, nil
 		}
+
 		maps.Copy(next.Keys, known.Keys)
 		if err := next.Keys.follow(before, h.Entries); err != nil {
 			return nil, err
 		}
+
 		if maps.Equal(next.Keys, known.Keys) && (len(next.Keys) == 0 || next.Policies == known.Policies) {
 			return nil, nil
 		}

@@ -84,6 +84,7 @@ func New(trust Trust, o Options) *Resolver {
 		o.Now = time.Now
 	}
 	o.MaxStale = min(max(o.MaxStale, o.MaxAge), LongestStale)
+
 	s := newStore(o.Cache)
 	f := &fetcher{options: o, store: s}
 	return &Resolver{trust: trust, options: o, store: s, fetcher: f, answers: newAnswerCache(trust, f)}

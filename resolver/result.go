@@ -116,6 +116,7 @@ func resultOf(id registry.ID, a *proof.Answer, version registry.OpID) Result {
 	if history == nil {
 		return r
 	}
+
 	l := history.Lineage()
 	r.Kind = l.Kind
 	r.Head = l.Head
@@ -125,6 +126,7 @@ func resultOf(id registry.ID, a *proof.Answer, version registry.OpID) Result {
 	if final, ok := l.FinalAt(history.Window()); ok && final >= asOf {
 		r.FinalAt = wire.Time(final)
 	}
+
 	if l.Kind == registry.Organisation {
 		status, _ := history.Accreditation()
 		r.Organisation = &wire.Standing{Status: s.Standing(), Epoch: status.Epoch, Reason: status.Reason}
@@ -139,6 +141,7 @@ func resultOf(id registry.ID, a *proof.Answer, version registry.OpID) Result {
 	if l.Leaving() {
 		r.To = l.LastMove().To
 	}
+
 	all := history.Operations()
 	seq := int(l.RecordSeq)
 	if i := indexOf(all, version); i >= 0 && i < len(all)-1 {
@@ -153,6 +156,7 @@ func resultOf(id registry.ID, a *proof.Answer, version registry.OpID) Result {
 	if r.Status != registry.Active {
 		return r
 	}
+
 	r.Record = slices.Clone(all[seq].Operation.RecordJSON())
 	for _, p := range strandsOf(a) {
 		s := p.Strand
@@ -193,11 +197,13 @@ func (q Query) versionIn(s *proof.Subject) (registry.OpID, error) {
 	if !q.past() || s.History() == nil || s.Status() == registry.Moved {
 		return "", nil
 	}
+
 	all := s.History().Operations()
 	i := indexOf(all, q.Version)
 	if q.Version == "" {
 		i = sort.Search(len(all), func(i int) bool { return all[i].Time > q.Time }) - 1
 	}
+
 	switch i {
 	case -1:
 		return "", errorf(Absent, "the log proves that the record has no such version")

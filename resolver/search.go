@@ -36,6 +36,7 @@ func (r *Resolver) search(ctx context.Context, id registry.ID, left registry.Cou
 	if err != nil {
 		return "", err
 	}
+
 	s := &search{Resolver: r, id: id, left: left, proved: proved, within: within, query: q}
 	for _, likely := range []registry.Country{q.Hint, id.Country()} {
 		if i := slices.Index(others, likely); i >= 0 && !s.found() {
@@ -44,6 +45,7 @@ func (r *Resolver) search(ctx context.Context, id registry.ID, left registry.Cou
 		}
 	}
 	s.askAll(ctx, others)
+
 	switch {
 	case s.found() || s.best != nil && s.failure == nil:
 		return s.best.country, nil
@@ -77,6 +79,7 @@ func (s *search) found() bool {
 func (s *search) askAll(ctx context.Context, countries []registry.Country) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	var work errgroup.Group
 	work.SetLimit(searchesAtOnce)
 	for _, country := range countries {
@@ -111,6 +114,7 @@ func (s *search) ask(ctx context.Context, country registry.Country, budgeted boo
 		return nil
 	}
 	a, err := s.answers.at(ctx, country, s.id, Query{Fresh: s.query.Fresh, byHash: true, Miss: throttle}, s.within)
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if e, ok := errors.AsType[*Error](err); ok && e.Kind != CacheFailed {
@@ -120,6 +124,7 @@ func (s *search) ask(ctx context.Context, country registry.Country, budgeted boo
 		s.failure = err
 	}
 	s.failure = cmp.Or(s.failure, err)
+
 	if err != nil || a.purged() || a.Openings[s.left].Count < max(s.proved, 1) {
 		return
 	}
@@ -164,10 +169,12 @@ type budget struct {
 func (b *budget) take(costs bool, now time.Time) time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	if !b.minute.has(now) {
 		b.minute = period{now, now.Add(time.Minute)}
 		b.spent = 0
 	}
+
 	if !costs {
 		return 0
 	}

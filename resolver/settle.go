@@ -54,6 +54,7 @@ func (l *lookup) storedCount(k merkle.Key) (count, error) {
 	if r, ok := l.counts[k]; ok && l.store.versions[r.slot].Load() == r.version {
 		return r.count, nil
 	}
+
 	var stamp Stamp
 	c, err := l.store.shelves(l.country, &stamp).count(k)
 	if err == nil {
@@ -65,10 +66,12 @@ func (l *lookup) storedCount(k merkle.Key) (count, error) {
 // commit caches an answer and then writes its counts. It skips the answer if a concurrent call has proved a newer one.
 func (l *lookup) settle(a *answer, asked bool) error {
 	defer l.cache.lock(a.ID).Unlock()
+
 	before, err := l.storedCount(merkle.RecordKey(string(a.ID)))
 	if err != nil {
 		return err
 	}
+
 	var subjects []merkle.Key
 	own, all, err := a.sumCounts(func(k merkle.Key) (uint64, error) {
 		if due, ok := l.due[k]; ok && !slices.Contains(subjects, k) {
@@ -83,6 +86,7 @@ func (l *lookup) settle(a *answer, asked bool) error {
 	if err != nil {
 		return err
 	}
+
 	a.partial = a.partial || all != a.counts
 	if own == a.Own && !a.past {
 		l.keep(a, asked)

@@ -54,6 +54,7 @@ func (r *Resolver) Current(s *Stamp) bool {
 	if s.spoilt || !r.store.unchanged(s) {
 		return false
 	}
+
 	now := r.options.Now()
 	for _, a := range s.asked {
 		home, err := r.trust.Registry(r.answers.life, a.country)

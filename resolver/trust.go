@@ -54,6 +54,7 @@ func Pinned(trustFile []byte, nodes ...string) (Trust, error) {
 	if err != nil {
 		return nil, errorf(Invalid, "%v", err)
 	}
+
 	p := pinned{}
 	for _, log := range signers.Logs() {
 		r := Registry{Nodes: p[log.Country].Nodes, Signers: signers}
@@ -71,6 +72,7 @@ func Pinned(trustFile []byte, nodes ...string) (Trust, error) {
 		}
 		p[log.Country] = r
 	}
+
 	for country, r := range p {
 		if len(r.Nodes) == 0 {
 			return nil, errorf(Invalid, "no node of country %s is known: give a node's URL, "+
@@ -109,6 +111,7 @@ func (d demanding) Registry(ctx context.Context, country registry.Country) (Regi
 	if err != nil {
 		return r, err
 	}
+
 	admitted := r.Signers
 	for _, log := range d.logs {
 		if log.Country != country {

@@ -45,6 +45,7 @@ func (l *lookup) proveSubject(ctx context.Context, k merkle.Key) (*proof.Answer,
 	if err != nil {
 		return nil, err
 	}
+
 	a, err := l.verify(ctx, b)
 	if err != nil {
 		return a, err
@@ -89,6 +90,7 @@ func (l *lookup) explainKeys(ctx context.Context, node string, refusal error) er
 	if key == "" && !policy {
 		return refusal
 	}
+
 	l.zone.Behind()
 	if cause, ok := errors.AsType[*registry.Error](refusal); ok && policy {
 		key = cause.Detail // it names the key
@@ -99,6 +101,7 @@ func (l *lookup) explainKeys(ctx context.Context, node string, refusal error) er
 			return err
 		}
 	}
+
 	if l.zone.IsNewest == nil || l.zone.IsNewest(ctx, node, key, l.zone.Version) {
 		return refusal
 	}
@@ -130,6 +133,7 @@ func unknownKey(log string, known *proof.Trust) (key string) {
 	if !ok {
 		return ""
 	}
+
 	for _, s := range unverified.Note.UnverifiedSigs {
 		name := fmt.Sprintf("%s+%08x+", s.Name, s.Hash)
 		for _, l := range known.Logs() {
@@ -155,6 +159,7 @@ func (l *lookup) checkZone(ctx context.Context) error {
 	if checkedRecently && l.compareZones(l.country, l.zone) == nil {
 		return nil
 	}
+
 	_, err := l.askZone(ctx)
 	return err
 }
@@ -188,6 +193,7 @@ func (r *Resolver) Inspect(ctx context.Context, country registry.Country) (p Pro
 	if err != nil {
 		return p, z, classify(err)
 	}
+
 	found, failure := r.fetcher.ask(ctx, country, home, func(ctx context.Context, l *lookup) error {
 		a, err := l.askZone(ctx)
 		if err != nil {

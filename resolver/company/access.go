@@ -49,6 +49,7 @@ func (s *state) next(conn *connection) *state {
 			delete(paths, location)
 		}
 	}
+
 	for _, path := range now.Paths {
 		paths[conn.location(path)] = path
 	}
@@ -85,6 +86,7 @@ func (a *Access) current(ctx context.Context, refused *state) (*state, error) {
 	if s := a.state.Load(); good(s) {
 		return s, nil
 	}
+
 	select {
 	case a.renewing <- struct{}{}:
 		defer func() { <-a.renewing }()
@@ -95,6 +97,7 @@ func (a *Access) current(ctx context.Context, refused *state) (*state, error) {
 	if good(s) {
 		return s, nil
 	}
+
 	conn, err := a.company.follow(ctx, s.grant, s.grant)
 	if err != nil {
 		return nil, err

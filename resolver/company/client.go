@@ -36,10 +36,12 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, unsent(r, err)
 	}
+
 	answer, err := t.send(s, r)
 	if err != nil || answer.StatusCode != http.StatusUnauthorized && answer.StatusCode != http.StatusForbidden {
 		return answer, err
 	}
+
 	next, err := t.current(r.Context(), s)
 	if err != nil {
 		answer.Body.Close()
@@ -49,6 +51,7 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if stream || answer.StatusCode == http.StatusForbidden && next.grant == s.grant {
 		return answer, nil
 	}
+
 	answer.Body.Close()
 	r = r.Clone(r.Context())
 	if r.GetBody != nil {
@@ -64,6 +67,7 @@ func (t transport) send(s *state, r *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, unsent(r, err)
 	}
+
 	out := r.Clone(r.Context())
 	out.URL = to
 	out.Host = ""
@@ -75,6 +79,7 @@ func (t transport) send(s *state, r *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if r.Method != http.MethodHead {
 		vault.CheckBody(answer, path.Base(r.URL.Path))
 	}
@@ -98,6 +103,7 @@ func (s *state) target(u *url.URL) (*url.URL, error) {
 		if !below {
 			continue
 		}
+
 		if name, _ := url.PathUnescape(rest); rest != "" {
 			if err := vault.CheckName(strings.TrimSuffix(name, "/")); err != nil {
 				return nil, err
@@ -106,6 +112,7 @@ func (s *state) target(u *url.URL) (*url.URL, error) {
 				rest = (&url.URL{Path: stored}).EscapedPath()
 			}
 		}
+
 		to, err := url.Parse(s.location(path) + rest)
 		if err != nil {
 			return nil, grant.Errorf(vault.Invalid, "%v", err)

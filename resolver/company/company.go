@@ -98,11 +98,13 @@ func (c *Company) discover(ctx context.Context, provider registry.ID, life func(
 	if err != nil {
 		return discovered{}, err
 	}
+
 	if known, ok := c.gates.Load(provider); ok {
 		if d := known.(discovered); d.gate.Issuer == record.Endpoints[0].URL && time.Since(d.at) < life(d.gate) {
 			return d, nil
 		}
 	}
+
 	gate, err := vault.Discover(ctx, provider, record, c.transportTo(provider))
 	if err != nil {
 		return discovered{}, err

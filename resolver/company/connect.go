@@ -40,12 +40,14 @@ func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.
 	if err != nil {
 		return nil, err
 	}
+
 	asked := time.Now()
 	session := gate.As(c.by, vault.ScopeOf(name))
 	t, err := session.Token(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	g := verified
 	if g == nil || g.Name != name {
 		if g, err = c.verify(ctx, provider, name, t.Grant); err != nil {
@@ -55,6 +57,7 @@ func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.
 	if err := c.inForce(ctx, g); err != nil {
 		return nil, err
 	}
+
 	life := time.Duration(min(t.ExpiresIn, 3600)) * time.Second
 	conn := &connection{grant: g, session: session, renew: asked.Add(life * 3 / 4), classes: map[string][]string{},
 		token: &oauth2.Token{AccessToken: t.AccessToken, TokenType: "Bearer", Expiry: asked.Add(life)}}
@@ -137,6 +140,7 @@ func (c *Company) verify(ctx context.Context, provider registry.ID, name grant.N
 		return nil, grant.Errorf(vault.WrongGate, "%s returned a grant for another company or vault: it is for %s at %s",
 			provider, g.Grantee.ID, g.Aud)
 	}
+
 	return g, c.withParty(ctx, g.Iss, func(holder grant.Party) error {
 		switch {
 		case holder.Moving:
@@ -144,6 +148,7 @@ func (c *Company) verify(ctx context.Context, provider registry.ID, name grant.N
 		case holder.Record == nil:
 			return grant.Errorf(grant.PassportInactive, "%s does not exist, or was deactivated or erased", g.Iss)
 		}
+
 		key, err := g.Verify(holder.Record)
 		switch {
 		case errors.Is(err, grant.KeyGone):
@@ -192,6 +197,7 @@ func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connec
 					"for the grant %s",
 				n, old.Name)
 		}
+
 		conn, err = c.successor(ctx, old, last, replaced)
 		last = replaced.Successor
 		if err == nil && c.options.OnReplaced != nil {
@@ -207,10 +213,12 @@ func (c *Company) successor(ctx context.Context, old *grant.Grant, last grant.Na
 	if _, badName := grant.ParseName(string(said.Successor)); badProvider != nil || badName != nil {
 		return nil, grant.Errorf(FalseSuccessor, "the gate says that the grant %s was replaced, but names no successor", last)
 	}
+
 	conn, err := c.reconnect(ctx, said.Provider, said.Successor, nil)
 	if err != nil {
 		return nil, err
 	}
+
 	if err := conn.grant.Succeeds(last, &old.Content); err != nil {
 		return nil, grant.Errorf(FalseSuccessor, "%v", err)
 	}

@@ -37,6 +37,7 @@ func (a *Access) retrying(ctx context.Context, location string, do func(_ *vault
 	if err != nil {
 		return err
 	}
+
 	if err := do(s.session, path); !stale(err) {
 		return err
 	}
@@ -66,6 +67,7 @@ func (a *Access) Append(ctx context.Context, location string, u vault.Upload) (*
 	if err != nil {
 		return nil, err
 	}
+
 	body := &hashed{body: u.Body, sum: sha256.New()}
 	u.Body = body
 	r, err := s.session.Append(ctx, path, u)
@@ -77,6 +79,7 @@ func (a *Access) Append(ctx context.Context, location string, u vault.Upload) (*
 	if err != nil {
 		return nil, err
 	}
+
 	if r.Grant != s.grant.Name || r.Path != path || r.S256 != body.digest() {
 		return nil, grant.Errorf(vault.WrongGate, "the receipt from %s is not for the file that was sent", s.grant.Aud)
 	}

@@ -47,15 +47,18 @@ func (c *Company) Changes(ctx context.Context, provider registry.ID, after strin
 	if err != nil {
 		return News{}, err
 	}
+
 	page, err := d.grantee.News(ctx, after)
 	if err != nil {
 		c.gates.CompareAndDelete(provider, d) // its clock or its features may have changed
 		return News{}, err
 	}
+
 	n := News{Next: page.Next, More: page.More, Reset: page.Reset, Origins: page.Origins}
 	for _, change := range page.Changed {
 		n.Changed = append(n.Changed, change.Grant)
 	}
+
 	list := c.newReceiptList(provider, after != "" && !page.Reset)
 	for _, line := range page.Receipts {
 		switch r, err := list.check(ctx, line); {

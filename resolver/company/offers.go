@@ -56,10 +56,12 @@ func (c *Company) AcceptOffer(ctx context.Context, offers []*grant.Offer, answer
 	if err != nil {
 		return nil, nil, err
 	}
+
 	id := conn.grant.OfferID()
 	if id == "" {
 		return nil, nil, grant.Errorf(WrongAnswer, "the grant was issued for a request, not for an offer")
 	}
+
 	err = grant.Errorf(OfferEnded, "the offer %s was withdrawn, or has expired", id)
 	for _, o := range offers {
 		if o.ID != id || time.Since(o.Expires) > offerGrace {
@@ -91,6 +93,7 @@ func (c *Company) Publish(listings ...grant.Listing) (*Offers, error) {
 		return nil, registry.Errorf(registry.TooLarge, "cannot publish %d offers: wallets read at most %d",
 			len(listings), grant.MaxOffers)
 	}
+
 	p := &Offers{company: c}
 	for _, l := range listings {
 		if slices.ContainsFunc(p.signed, func(o *grant.Offer) bool { return o.ID == l.ID }) {
@@ -111,6 +114,7 @@ func (p *Offers) current() []*grant.Offer {
 	p.mu.Lock()
 	all := slices.Clone(p.signed)
 	p.mu.Unlock()
+
 	for i, o := range all {
 		if time.Since(o.Issued).Abs() < offerAge {
 			continue

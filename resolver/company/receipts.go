@@ -86,6 +86,7 @@ func (l *receiptList) check(ctx context.Context, line vault.ReceiptLine) (Receip
 		return Receipt{}, grant.Errorf(vault.WrongGate, "the provider %s returned a receipt that names another provider, %s, "+
 			"as its issuer", l.provider, r.Iss)
 	}
+
 	unsigned := r.VerifyAt(l.keys)
 	if unsigned != nil && !l.proved[r.KeyID] { // the provider may have added a key
 		l.keys, err = l.company.keysOf(ctx, l.provider, r)
@@ -95,6 +96,7 @@ func (l *receiptList) check(ctx context.Context, line vault.ReceiptLine) (Receip
 		unsigned = r.VerifyAt(l.keys)
 		l.proved[r.KeyID] = unsigned != nil
 	}
+
 	if unsigned != nil {
 		if r.VerifyAt(atAnyTime(l.keys)) != nil {
 			return Receipt{}, grant.Errorf(vault.WrongGate, "receipt %d of the grant %s: %v", r.Seq, r.Grant, unsigned)
@@ -103,6 +105,7 @@ func (l *receiptList) check(ctx context.Context, line vault.ReceiptLine) (Receip
 		fault := registry.Errorf(registry.Unverifiable, "receipt %d of the grant %s is void: %v", r.Seq, r.Grant, unsigned)
 		return Receipt{Receipt: r, Cursor: line.Cursor, Fault: fault, Void: true}, nil
 	}
+
 	// Restart the hash chain after a void receipt, and at a grant's first receipt after a cursor.
 	last := l.chains[r.Grant]
 	void := l.void[r.Grant]
@@ -148,6 +151,7 @@ func (c *Company) GiveUp(ctx context.Context, g *grant.Grant) (*grant.Receipt, e
 		if err != nil && !errors.Is(err, grant.ProviderInactive) { // the holder may have moved to another provider
 			return nil, err
 		}
+
 		conn, err := c.follow(ctx, g, nil) // verifies it: a gate could name the grant of another customer
 		if err != nil {
 			return nil, err

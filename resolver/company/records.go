@@ -103,6 +103,7 @@ func (a *Access) records(ctx context.Context, shapeName string, months Months, y
 	if err := months.Check(); err != nil {
 		return err
 	}
+
 	sh, locations, err := a.locationsOf(ctx, shapeName)
 	if err != nil {
 		return err
@@ -111,6 +112,7 @@ func (a *Access) records(ctx context.Context, shapeName string, months Months, y
 	if err != nil {
 		return err
 	}
+
 	r := recordReader{company: a.company, shape: sh, passport: a.Grant().Iss, signers: map[registry.ID]*signer{}}
 	var leftOut error
 	for _, f := range files {
@@ -135,16 +137,19 @@ func (a *Access) locationsOf(ctx context.Context, shapeName string) (_ shape.Sha
 		return sh, nil, grant.Errorf(vault.Invalid, "there is no shape %.40q: "+
 			"dcann shape list shows the known shapes (record formats)", shapeName)
 	}
+
 	g := a.Grant()
 	shapeExcluded := g.Shapes != nil && !slices.Contains(g.Shapes, sh.Name)
 	if !slices.Contains(g.Class, sh.Class) || shapeExcluded {
 		return sh, nil, grant.Errorf(grant.OutsideGrant, "the grant does not cover records of the shape %s: "+
 			"request a grant that does", sh.Name)
 	}
+
 	s, err := a.current(ctx, nil)
 	if err != nil {
 		return sh, nil, err
 	}
+
 	for _, path := range s.usable {
 		if classes := s.classes[path]; classes == nil || slices.Contains(classes, sh.Class) {
 			locations = append(locations, s.location(path))
@@ -173,6 +178,7 @@ func (a *Access) recordFiles(ctx context.Context, sh shape.Shape, locations []st
 			"the requested months end with %s, but the grant covers only records from %s on",
 			m.To, m.From)
 	}
+
 	for _, location := range locations {
 		var items []vault.Item
 		err := a.retrying(ctx, location, func(s *vault.Session, path string) (err error) {
@@ -188,6 +194,7 @@ func (a *Access) recordFiles(ctx context.Context, sh shape.Shape, locations []st
 			}
 		}
 	}
+
 	slices.SortStableFunc(files, func(a, b listedFile) int { return cmp.Compare(a.Name, b.Name) })
 	return files, nil
 }
@@ -195,6 +202,7 @@ func (a *Access) recordFiles(ctx context.Context, sh shape.Shape, locations []st
 func (a *Access) readRecordFile(ctx context.Context, location, name string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, fileTimeout)
 	defer cancel()
+
 	var content bytes.Buffer
 	read := func(s *vault.Session, path string) error {
 		answer, err := s.Get(ctx, path, name)
@@ -211,6 +219,7 @@ func (a *Access) readRecordFile(ctx context.Context, location, name string) ([]b
 		}
 		return err
 	}
+
 	err := a.retrying(ctx, location, read)
 	for waitedOut(ctx, err) {
 		err = a.retrying(ctx, location, read)

@@ -25,11 +25,13 @@ func (a *Access) AppendRecords(ctx context.Context, shapeName string, records ..
 	if err != nil {
 		return nil, err
 	}
+
 	g := a.Grant()
 	files, err := signedFiles(a.company.by, g, sh, records)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, month := range slices.Sorted(maps.Keys(files)) {
 		send := func() (*grant.Receipt, error) {
 			return a.Append(ctx, locations[0], vault.Upload{Body: bytes.NewReader(files[month]), Size: int64(len(files[month])),
@@ -56,6 +58,7 @@ func signedFiles(by grant.Signer, g *grant.Grant, sh shape.Shape, records [][]by
 		return nil, grant.Errorf(grant.OutsideGrant, "the grant names no shapes (record types): to append records, "+
 			"ask for the shape %s", sh.Name)
 	}
+
 	files := map[string][]byte{}
 	for i, record := range records {
 		line := jsontext.Value(bytes.Clone(record))
@@ -72,6 +75,7 @@ func signedFiles(by grant.Signer, g *grant.Grant, sh shape.Shape, records [][]by
 		}
 		files[month] = append(append(files[month], line...), '\n')
 	}
+
 	signed := shape.Signed{Epoch: g.Grantee.Epoch, Sub: g.Iss, Shape: sh.Name, Iat: time.Now().Unix()}
 	for month, lines := range files {
 		file, err := signed.Sign(by, lines)

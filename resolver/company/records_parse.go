@@ -46,10 +46,12 @@ func (r *recordReader) parse(ctx context.Context, f RecordFile, content []byte) 
 	if signature != nil && fault == nil {
 		f.Signer = signature.Iss
 	}
+
 	if r.signed == nil || r.month != f.Month {
 		r.month = f.Month
 		r.signed = map[signedLine]bool{}
 	}
+
 	for line := range r.shape.Lines(bytes.NewReader(lines), f.Month) {
 		switch {
 		case line.Bad != nil, !jsontext.Value(line.Record).IsValid(): // refuses duplicate members, on which parsers disagree
@@ -77,10 +79,12 @@ func (r *recordReader) verify(ctx context.Context, signature *shape.Signature) e
 		r.signers[signature.Iss] = &signer{resolver.Party(found, err), fresh}
 		return r.signers[signature.Iss]
 	}
+
 	s := r.signers[signature.Iss]
 	if s == nil {
 		s = find(false)
 	}
+
 	err := signature.Verify(s.Party)
 	if err != nil && !s.fresh && s.Unproved == nil {
 		err = signature.Verify(find(true).Party)

@@ -23,6 +23,7 @@ func (c *Company) Request(ctx context.Context, ask grant.Ask, valid time.Duratio
 		return nil, registry.Errorf(registry.Invalid, "the request's validity period is %s: expected 1s to %s",
 			valid, grant.MaxRequestLife)
 	}
+
 	ask.State = cmp.Or(ask.State, rand.Text())
 	ask.Nonce = cmp.Or(ask.Nonce, rand.Text())
 	now := time.Now()
@@ -30,6 +31,7 @@ func (c *Company) Request(ctx context.Context, ask grant.Ask, valid time.Duratio
 	if err != nil {
 		return nil, err
 	}
+
 	if err := c.withParty(ctx, c.by.ID, func(self grant.Party) error { return r.Check(self, now) }); err != nil {
 		return nil, err
 	}
@@ -53,6 +55,7 @@ func (c *Company) Accept(ctx context.Context, request *grant.Request, answer url
 	if err != nil {
 		return nil, err
 	}
+
 	conn, err := c.connect(ctx, provider, name, nil)
 	if errors.Is(err, grant.Replaced) {
 		return nil, grant.Errorf(grant.Replaced, "the grant was replaced before it was fetched: ask the holder again")
@@ -60,6 +63,7 @@ func (c *Company) Accept(ctx context.Context, request *grant.Request, answer url
 	if err != nil {
 		return nil, err
 	}
+
 	if err := request.AnsweredBy(&conn.grant.Content, c.by.ID); err != nil {
 		return nil, grant.Errorf(WrongAnswer, "%v", err)
 	}

@@ -36,6 +36,7 @@ func (c *Company) SignIn(ctx context.Context, request *grant.Request, answer url
 	if !request.SignIn || request.Company != c.by.ID {
 		return nil, registry.Errorf(registry.Invalid, "the request is not a sign-in request from %s: set Ask.SignIn", c.by.ID)
 	}
+
 	now := time.Now()
 	text, err := readSignIn(request, answer, now)
 	if err != nil {
@@ -45,12 +46,14 @@ func (c *Company) SignIn(ctx context.Context, request *grant.Request, answer url
 	if err != nil {
 		return nil, err
 	}
+
 	self := c.freshParty(ctx, c.by.ID)
 	if err := request.Check(self, now); errors.Is(err, registry.Invalid) {
 		return nil, grant.Errorf(grant.Expired, "%v", err)
 	} else if err != nil {
 		return nil, err
 	}
+
 	in := &SignIn{Passport: text.Iss, Key: key, Nonce: text.Nonce, Until: text.Until()}
 	if !request.SignInAlone() {
 		if in.Access, err = c.covering(ctx, request.Ask, text, self.Epoch); err != nil {
@@ -73,6 +76,7 @@ func readSignIn(request *grant.Request, answer url.Values, now time.Time) (*gran
 		return nil, grant.Errorf(WrongAnswer, "the wallet's answer has no sign-in, "+
 			"and a grant alone does not prove the person's identity")
 	}
+
 	text, err := grant.ParseSignIn(answer.Get("signin"))
 	if err == nil {
 		err = text.Answers(request, now)
@@ -115,6 +119,7 @@ func (c *Company) covering(ctx context.Context, ask grant.Ask, text *grant.SignI
 	if err != nil {
 		return nil, err
 	}
+
 	g := conn.grant
 	switch err := ask.CoveredBy(&g.Content); {
 	case g.Iss != text.Iss:
@@ -127,6 +132,7 @@ func (c *Company) covering(ctx context.Context, ask grant.Ask, text *grant.SignI
 	case err != nil:
 		return nil, grant.Errorf(WrongAnswer, "%v", err)
 	}
+
 	links, _ := ask.LinksIn(&g.Content) // CoveredBy has found them
 	if err := c.verifyAttestations(ctx, g.Iss, links); err != nil {
 		return nil, err
