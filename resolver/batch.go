@@ -10,7 +10,7 @@ import (
 // Batch is a list of identifiers that a caller is about to resolve. It lets the resolver prefetch the proofs of uncached
 // identifiers in bulk, and verify their checkpoint once. It changes no result. It is safe for concurrent use.
 type Batch struct {
-	ahead readAhead
+	ahead prefetcher
 }
 
 // NewBatch returns the Batch of these identifiers. It does no I/O. Call Find for each of them, roughly in their order,
@@ -20,9 +20,9 @@ type Batch struct {
 // A proof may be fetched a few seconds before its call of Find, but not before NewBatch, and not longer ago than a
 // positive Options.Refresh. That holds with Query.Fresh too.
 func (r *Resolver) NewBatch(dids []string) *Batch {
-	b := &Batch{readAhead{fetcher: r.fetcher, queues: map[*queue]bool{}}}
+	b := &Batch{prefetcher{fetcher: r.fetcher, queues: map[*queue]bool{}}}
 	b.ahead.life, b.ahead.end = context.WithCancel(r.answers.life)
-	b.ahead.places = sync.OnceValue(func() map[registry.ID]place { return placesOf(dids) }) // lazy: not needed if all are cached
+	b.ahead.positions = sync.OnceValue(func() map[registry.ID]position { return positionsOf(dids) }) // lazy: not needed if all are cached
 	b.ahead.wanted = func(id registry.ID, fresh bool) bool {
 		home, err := r.home(id, nil) // a passport that has moved is not looked up in its old country
 		return err == nil && home == id.Country() && (fresh || !r.answers.hasRecent(home, id))

@@ -187,7 +187,7 @@ func TestABundleFetchedAheadUndoesNothing(t *testing.T) {
 	}{
 		"proved more": {func(w *world, _ *rogue.Registry) { withdraw(w); w.resolves(w.Alice) }, `"withheld"`},
 		"forgotten":   {func(w *world, _ *rogue.Registry) { withdraw(w); _ = w.resolver.Forget(w.Alice) }, `"withheld"`},
-		"aged":        {func(w *world, _ *rogue.Registry) { withdraw(w); w.pass(groupLife) }, `"withheld"`},
+		"aged":        {func(w *world, _ *rogue.Registry) { withdraw(w); w.pass(groupMaxAge) }, `"withheld"`},
 		"a fork": {func(w *world, fork *rogue.Registry) {
 			v := w.publish()
 			fork.Grow(9)
@@ -280,7 +280,7 @@ func TestABatchFetchesLittleMoreThanMissAllows(t *testing.T) {
 	}
 	q.Batch.ahead.running.Wait()
 	q.Batch.Close()
-	if ahead.Load() != 2*aheadPerFetch {
+	if ahead.Load() != 2*creditPerMiss {
 		t.Errorf("%d bundles were fetched ahead for 2 misses", ahead.Load())
 	}
 }

@@ -19,7 +19,7 @@ import (
 // of the strands or their providers.
 func (r *Resolver) Bundle(ctx context.Context, did string, q Query) ([]byte, error) {
 	q.RecordOnly = true
-	q.Stamp.spoil()
+	q.Stamp.invalidate()
 	found, err := r.Find(ctx, did, q)
 	if e, ok := errors.AsType[*Error](err); ok && e.Result != nil && e.Kind != Moved {
 		found = e.Result

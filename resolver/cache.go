@@ -54,24 +54,24 @@ type store struct {
 	versions    [versionSlots]atomic.Uint32 // incremented on each write: see Stamp
 	writing     [1 << 12]sync.Mutex         // striped record locks: see countryStore.lock
 	swapping    sync.Map                    // country -> chan struct{}, a lock that can be waited for with a context: see compareAndSwap
-	forgettings forgettings
+	generations generations
 }
 
 func newStore(c Cache) *store {
 	s := &store{cache: c, absent: NewMemory(DefaultAnswers)}
-	s.forgettings.seed = maphash.MakeSeed()
+	s.generations.seed = maphash.MakeSeed()
 	return s
 }
 
 // countryStore is a view of the store for the values of one country.
-type shelves struct {
+type countryStore struct {
 	of      *store
 	country registry.Country
 	stamp   *Stamp // records the reads; may be nil
 }
 
-func (s *store) shelves(country registry.Country, stamp *Stamp) shelves {
-	return shelves{s, country, stamp}
+func (s *store) forCountry(country registry.Country, stamp *Stamp) countryStore {
+	return countryStore{s, country, stamp}
 }
 
 // SubjectKey returns the key of a subject in Answers and Counts. It includes the country, because a passport may have
@@ -88,7 +88,7 @@ func cacheError(s Shelf, k Key, err error) error {
 }
 
 // read decodes a stored JSON value into v, and also returns its bytes. If there is no value, v is unchanged.
-func (s shelves) read(shelf Shelf, k Key, v any) ([]byte, error) {
+func (s countryStore) read(shelf Shelf, k Key, v any) ([]byte, error) {
 	raw, err := s.Get(shelf, k)
 	if err == nil && raw != nil {
 		err = decodeStored(raw, v)
@@ -98,7 +98,7 @@ func (s shelves) read(shelf Shelf, k Key, v any) ([]byte, error) {
 
 // compareAndSwap stores v as JSON if the stored value still equals before. Calls for one country are serialised, so a call
 // that loses the race never reaches Cache.Update, which may block on the disk and on other countries.
-func (s shelves) swap(ctx context.Context, shelf Shelf, k Key, before []byte, v any) (done bool, err error) {
+func (s countryStore) compareAndSwap(ctx context.Context, shelf Shelf, k Key, before []byte, v any) (done bool, err error) {
 	known, _ := s.of.swapping.LoadOrStore(s.country, make(chan struct{}, 1))
 	busy := known.(chan struct{})
 	select {

@@ -43,7 +43,7 @@ func parseCount(raw []byte) (c count, ok bool) {
 	return c, raw == nil || err == nil && r.Len() == 0
 }
 
-func (s shelves) count(k merkle.Key) (count, error) {
+func (s countryStore) count(k merkle.Key) (count, error) {
 	k = SubjectKey(s.country, k)
 	raw, err := s.Get(Counts, k)
 	c, ok := parseCount(raw)
@@ -53,7 +53,7 @@ func (s shelves) count(k merkle.Key) (count, error) {
 	return c, cacheError(Counts, k, err)
 }
 
-func (s shelves) entries(k merkle.Key) (uint64, error) {
+func (s countryStore) entries(k merkle.Key) (uint64, error) {
 	c, err := s.count(k)
 	return c.Count, err
 }
@@ -61,7 +61,7 @@ func (s shelves) entries(k merkle.Key) (uint64, error) {
 // countrywide reports whether a subject is the policy or the zone, on which all answers of the country depend. Their counts
 // restart after a restore, because trusting the new log means accepting its policy and zone. Keys that a lost policy has
 // removed are still refused: see removedkeys.go.
-func (s shelves) countrywide(k merkle.Key) bool {
+func (s countryStore) countrywide(k merkle.Key) bool {
 	return k == merkle.ZoneKey() || k == merkle.PolicyKey(string(s.country))
 }
 
@@ -83,7 +83,7 @@ func (l *lookup) subject(k, asked merkle.Key, under proof.Checkpoint) (*proof.Su
 
 // collectCounts adds the counts that an answer raises to l.due. If a restore has lost a change to a strand or provider, that
 // subject keeps its old count and is added to l.lost. The error is errBehind if a concurrent call has proved a higher count.
-func (l *lookup) noteCounts(id registry.ID, a *proof.Answer) error {
+func (l *lookup) collectCounts(id registry.ID, a *proof.Answer) error {
 	iats := map[merkle.Key]uint64{}
 	providers := map[merkle.Key]bool{}
 	for _, strand := range strandsOf(a) {
@@ -111,7 +111,7 @@ func (l *lookup) noteCounts(id registry.ID, a *proof.Answer) error {
 			continue
 		}
 
-		next, err := l.cache.after(subject.Key, known, proved)
+		next, err := l.cache.merge(subject.Key, known, proved)
 		if err != nil {
 			return err
 		}
@@ -130,7 +130,7 @@ func (c count) lostIn(proved count, record bool) bool {
 	if c.epoch >= proved.epoch {
 		return false
 	}
-	if _, refusal := c.after(proved); refusal != nil {
+	if _, refusal := c.merge(proved); refusal != nil {
 		return true
 	}
 
@@ -141,7 +141,7 @@ func (c count) lostIn(proved count, record bool) bool {
 }
 
 // raise stores a count. If the stored count is ahead of it, raise keeps that and returns the error of count.merge.
-func (s shelves) raise(k merkle.Key, proved count) (refusal error) {
+func (s countryStore) raise(k merkle.Key, proved count) (refusal error) {
 	key := SubjectKey(s.country, k)
 	err := s.Update(Counts, key, func(old []byte) []byte {
 		known, ok := parseCount(old)
@@ -149,22 +149,22 @@ func (s shelves) raise(k merkle.Key, proved count) (refusal error) {
 			refusal = cacheError(Counts, key, errDamaged)
 			return old
 		}
-		known, refusal = s.after(k, known, proved)
+		known, refusal = s.merge(k, known, proved)
 		return known.bytes()
 	})
 	return cmp.Or(cacheError(Counts, key, err), refusal)
 }
 
 // merge is count.merge, except that the count of a countrywide subject restarts with each new log.
-func (s shelves) after(k merkle.Key, known, proved count) (count, error) {
+func (s countryStore) merge(k merkle.Key, known, proved count) (count, error) {
 	if known.epoch < proved.epoch && s.countrywide(k) {
 		return proved, nil
 	}
-	return known.after(proved)
+	return known.merge(proved)
 }
 
 // merge returns the high-water mark after a new proof. If the proof is a rollback, it returns c and an error.
-func (c count) after(proved count) (count, error) {
+func (c count) merge(proved count) (count, error) {
 	switch {
 	case proved.Count < c.Count:
 		return c, errBehind

@@ -22,20 +22,20 @@ import (
 // fetcher is the lowest layer: it asks the nodes of one country, and verifies their answers. It reads and writes
 // checkpoints, counts and evidence. It knows nothing of cached answers or of passports that move.
 type fetcher struct {
-	options   Options
-	store     *store
-	held      held
-	first     sync.Map // country -> URL of the node to ask first
-	zones     sync.Map // country -> loggedZone
-	guards    sync.Map // country -> *guard
-	consulted sync.Map // country -> Unix time of the last witness check: see mayConsult
+	options      Options
+	store        *store
+	historyCache historyCache
+	first        sync.Map // country -> URL of the node to ask first
+	zones        sync.Map // country -> loggedZone
+	guards       sync.Map // country -> *guard
+	consulted    sync.Map // country -> Unix time of the last witness check: see mayConsult
 }
 
 // fetch asks the nodes of a country for a record, and passes the answer to keep. If an outage prevents only the proof of a
 // provider, keep still gets the partial answer.
 func (f *fetcher) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query,
-	keep keeper) (*answer, *Error) {
-	var ahead atomic.Pointer[part] // only for the first try
+	keep answerSaver) (*answer, *Error) {
+	var ahead atomic.Pointer[prefetched] // only for the first try
 	if q.Batch != nil && !q.byHash && !q.past() {
 		prefetch := q.Batch.ahead.take(ctx, country, id, home, q.Fresh)
 		ahead.Store(&prefetch)
@@ -46,13 +46,13 @@ func (f *fetcher) fetch(ctx context.Context, country registry.Country, id regist
 		if prefetch := ahead.Swap(nil); prefetch != nil {
 			l.ahead = *prefetch
 		} else {
-			l.ahead = part{}
+			l.ahead = prefetched{}
 		}
 
 		a, err := l.resolve(ctx, id, q)
 		l.found.answer = a
 		if a != nil && (err == nil || classify(err).Kind.outage()) {
-			commitErr := l.settle(a, true)
+			commitErr := l.commit(a, true)
 			return cmp.Or(err, commitErr)
 		}
 		return err
@@ -67,7 +67,7 @@ func (f *fetcher) fetch(ctx context.Context, country registry.Country, id regist
 
 // askGuarded calls ask within the country's concurrency limit and circuit breaker. id is the record that q is about.
 func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id registry.ID, home Registry,
-	q question) (*findings, *Error) {
+	q nodeRequest) (*nodeResult, *Error) {
 	g := f.guardOf(country)
 	defer g.queued.Add(-1)
 	if g.queued.Add(1) > fetchesQueued {
@@ -79,21 +79,21 @@ func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id r
 	case <-ctx.Done():
 	}
 	if ctx.Err() != nil {
-		return nil, late(country)
+		return nil, timeoutError(country)
 	}
 
 	if failure := g.admit(id, home.Signers, f.options.Now()); failure != nil {
 		return nil, failure
 	}
 
-	began := f.store.forgettings.turn(id)
+	began := f.store.generations.generation(id)
 	found, failure := f.ask(ctx, country, home, q)
 	if failure != nil && failure.Kind == Unreachable && ctx.Err() == context.Canceled { // not the country's fault
 		return nil, failure
 	}
 
 	if f.options.Backoff {
-		began.keep(func() { g.note(id, home.Signers, failure, f.options.Now()) })
+		began.ifCurrent(func() { g.recordResult(id, home.Signers, failure, f.options.Now()) })
 	}
 	if f.options.OnFetch != nil {
 		f.options.OnFetch(country, failure)
@@ -102,14 +102,14 @@ func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id r
 }
 
 // severity ranks the failures after which the next node is tried. All other kinds have severity 0, and are fatal.
-var gravity = map[Kind]int{Unreachable: 1, Stale: 2, Unverifiable: 3}
+var severity = map[Kind]int{Unreachable: 1, Stale: 2, Unverifiable: 3}
 
 // nodeRequest is the work to do against one node. It may run for several nodes at once, so it stores its results in
 // lookup.found and not in shared variables.
-type question func(context.Context, *lookup) error
+type nodeRequest func(context.Context, *lookup) error
 
 // nodeResult is the output of a nodeRequest. Each request sets only the fields that its caller reads.
-type findings struct {
+type nodeResult struct {
 	answer *answer
 	pages  []byte // of a bundle
 	lost   bool   // the pages lack a change that a restore has lost
@@ -120,10 +120,10 @@ type findings struct {
 }
 
 // ask runs q against the country's nodes until one succeeds. It hedges: if a node is slow, the next is tried in parallel.
-func (f *fetcher) ask(ctx context.Context, country registry.Country, home Registry, q question) (*findings, *Error) {
+func (f *fetcher) ask(ctx context.Context, country registry.Country, home Registry, q nodeRequest) (*nodeResult, *Error) {
 	first := f.firstOf(country, home.Nodes)
 	n := len(home.Nodes)
-	found := make([]*findings, n)
+	found := make([]*nodeResult, n)
 	failures := make([]*Error, n)
 
 	winner := silence.Hedge(ctx, n, first, func(try context.Context, i int, _ func()) bool {
@@ -131,7 +131,7 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 			f.first.Store(country, home.Nodes[i])
 		}
 
-		l := &lookup{fetcher: f, country: country, url: home.Nodes[i], cache: f.store.shelves(country, nil), signers: home.Signers,
+		l := &lookup{fetcher: f, country: country, url: home.Nodes[i], cache: f.store.forCountry(country, nil), signers: home.Signers,
 			zone: home.Zone, transport: cmp.Or(home.Transport, f.options.Transport), due: map[merkle.Key]count{},
 			counts: map[merkle.Key]readCount{}}
 		err := l.askNode(try, q)
@@ -142,21 +142,21 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 
 		e := classify(err)
 		if try.Err() == nil { // start elsewhere next time, since this caller may have no time left for another node
-			f.passOver(country, home.Nodes, i)
+			f.skipNode(country, home.Nodes, i)
 		} else if ctx.Err() == nil && e.Lie == nil { // another node was faster
 			return false
 		}
 
-		if failures[i] == nil || decisive(e) || gravity[e.Kind] >= gravity[failures[i].Kind] {
+		if failures[i] == nil || isFatal(e) || severity[e.Kind] >= severity[failures[i].Kind] {
 			failures[i] = e
 		}
-		return decisive(e)
+		return isFatal(e)
 	})
 
-	if i := slices.IndexFunc(failures, decisive); i >= 0 {
+	if i := slices.IndexFunc(failures, isFatal); i >= 0 {
 		return nil, failures[i]
 	}
-	refused, worst := weigh(home.Nodes, failures, first)
+	refused, worst := summarizeFailures(home.Nodes, failures, first)
 	if winner < 0 {
 		return nil, cmp.Or(worst, errorf(Unreachable, "no node of country %s is known", country))
 	}
@@ -167,17 +167,17 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 }
 
 // isFatal reports whether a failure ends the fetch, whatever other nodes would answer. e may be nil.
-func decisive(e *Error) bool {
+func isFatal(e *Error) bool {
 	if e == nil {
 		return false
 	}
 	logMisbehaved := e.Lie != nil && e.Lie.Evidence.Claim != audit.Clock
-	return logMisbehaved || gravity[e.Kind] == 0
+	return logMisbehaved || severity[e.Kind] == 0
 }
 
 // summarizeFailures adds the node's URL to each failure. It returns the Unverifiable failures in the order in which the nodes
 // were asked, and the most severe failure.
-func weigh(nodes []string, failures []*Error, first int) (refused []error, worst *Error) {
+func summarizeFailures(nodes []string, failures []*Error, first int) (refused []error, worst *Error) {
 	for offset := range nodes {
 		i := (first + offset) % len(nodes)
 		url := nodes[i]
@@ -192,7 +192,7 @@ func weigh(nodes []string, failures []*Error, first int) (refused []error, worst
 		if e.Kind == Unverifiable {
 			refused = append(refused, e)
 		}
-		if worst == nil || gravity[e.Kind] >= gravity[worst.Kind] {
+		if worst == nil || severity[e.Kind] >= severity[worst.Kind] {
 			worst = e
 		}
 	}
@@ -206,12 +206,12 @@ func (f *fetcher) firstOf(country registry.Country, nodes []string) int {
 }
 
 // skipNode makes later calls start at the node after nodes[i].
-func (f *fetcher) passOver(country registry.Country, nodes []string, i int) {
+func (f *fetcher) skipNode(country registry.Country, nodes []string, i int) {
 	f.first.Store(country, nodes[(i+1)%len(nodes)])
 }
 
 // askNode runs q against one node. If the node lags, askNode retries twice with linearizable reads, which make it catch up.
-func (l *lookup) askNode(ctx context.Context, q question) (err error) {
+func (l *lookup) askNode(ctx context.Context, q nodeRequest) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, l.options.Timeout)
 	defer cancel()
 
@@ -226,7 +226,7 @@ func (l *lookup) askNode(ctx context.Context, q question) (err error) {
 
 		for {
 			err = q(ctx, l)
-			err = l.writeRest(err)
+			err = l.flushCounts(err)
 			if !waitedForQuota(ctx, err) {
 				break
 			}
@@ -237,7 +237,7 @@ func (l *lookup) askNode(ctx context.Context, q question) (err error) {
 	}
 
 	if l.zone != nil && err != nil {
-		return l.explainKeys(ctx, l.url, err)
+		return l.diagnoseUnknownKey(ctx, l.url, err)
 	}
 	return err
 }

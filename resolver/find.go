@@ -66,7 +66,7 @@ func (r *Resolver) Find(ctx context.Context, did string, q Query) (*Result, erro
 	}
 
 	if err == nil && !q.RecordOnly {
-		err = r.placeAbroad(ctx, a, q)
+		err = r.resolveForeignProviders(ctx, a, q)
 	}
 	if err != nil {
 		return nil, err
@@ -88,7 +88,7 @@ func (r *Resolver) follow(ctx context.Context, id registry.ID, q Query, within t
 	var donors []*answer
 	var left registry.Country // a country on the route that has left the federation
 	for country := known; len(donors) <= registry.MaxMoves; {
-		a, err := r.answers.at(ctx, country, id, q, within)
+		a, err := r.answers.get(ctx, country, id, q, within)
 		switch {
 		case errors.Is(err, Suspended) && left == "":
 			left = country
@@ -96,28 +96,28 @@ func (r *Resolver) follow(ctx context.Context, id registry.ID, q Query, within t
 				return nil, err
 			}
 		case donors != nil && errors.Is(err, Untrusted) && donors[len(donors)-1].purged():
-			return nil, r.misled(donors)
+			return nil, r.deadEndError(donors)
 		case err != nil:
 			return nil, err
 		case a.Status == registry.Moved:
 			// A pointer from an earlier stay in this country leads backwards. The counts reveal that, even after a purge.
 			earlierStay := donors != nil && a.Openings[country].Count <= donors[len(donors)-1].Openings[country].Count
 			if earlierStay || slices.ContainsFunc(donors, func(d *answer) bool { return d.country == a.To }) {
-				return nil, r.inCircle(append(donors, a))
+				return nil, r.cycleError(append(donors, a))
 			}
 			donors = append(donors, a)
 			country = a.To
 		case donors == nil && left == "":
 			return a, nil
 		case a.Status == "" && donors != nil:
-			return nil, r.inTransit(donors, donors[len(donors)-1])
+			return nil, r.inTransitError(donors, donors[len(donors)-1])
 		case a.Head == "": // erased: no history proves that it lived here, so the country is not stored
 			return a, nil
 		default:
 			if err := a.continues(donors); err != nil {
 				return nil, err
 			}
-			return a, r.keepHome(id, country)
+			return a, r.saveHome(id, country)
 		}
 	}
 	return nil, errorf(Unverifiable, "the passport %s cannot be resolved: "+
@@ -127,7 +127,7 @@ func (r *Resolver) follow(ctx context.Context, id registry.ID, q Query, within t
 // home returns the country in which a record was last proved to live, or else that of its identifier.
 func (r *Resolver) home(id registry.ID, stamp *Stamp) (registry.Country, error) {
 	key := keyOf(string(id))
-	known, err := r.store.shelves("", stamp).Get(Homes, key)
+	known, err := r.store.forCountry("", stamp).Get(Homes, key)
 	if err != nil || known == nil {
 		return id.Country(), cacheError(Homes, key, err)
 	}
@@ -139,9 +139,9 @@ func (r *Resolver) home(id registry.ID, stamp *Stamp) (registry.Country, error) 
 	return country, nil
 }
 
-func (r *Resolver) keepHome(id registry.ID, country registry.Country) error {
+func (r *Resolver) saveHome(id registry.ID, country registry.Country) error {
 	key := keyOf(string(id))
-	err := r.store.shelves("", nil).Update(Homes, key, func([]byte) []byte { return []byte(country) })
+	err := r.store.forCountry("", nil).Update(Homes, key, func([]byte) []byte { return []byte(country) })
 	return cacheError(Homes, key, err)
 }
 
@@ -150,10 +150,10 @@ func (a *answer) purged() bool { return a.Head == "" }
 
 // deadEndError returns the error for a purged donor that points to a country without the passport. Donors purge only after
 // the passport has arrived, so the pointer is false. The purged answers are evicted, and the next try asks other nodes.
-func (r *Resolver) misled(donors []*answer) error {
+func (r *Resolver) deadEndError(donors []*answer) error {
 	for _, d := range donors {
 		if d.purged() {
-			r.answers.doubt(d.country, d.ID)
+			r.answers.distrust(d.country, d.ID)
 		}
 	}
 	return mismatch{errorf(Unverifiable, "%s has moved, but was not found in the country that its old registry points to",
@@ -162,17 +162,17 @@ func (r *Resolver) misled(donors []*answer) error {
 
 // cycleError returns the error for donors that point to each other. The passport is then in transit from the donor with the
 // longest history.
-func (r *Resolver) inCircle(donors []*answer) error {
+func (r *Resolver) cycleError(donors []*answer) error {
 	if i := slices.IndexFunc(donors, func(d *answer) bool { return d.Proof.Stale }); i >= 0 { // it may have moved back there
-		return late(donors[i].country)
+		return timeoutError(donors[i].country)
 	}
-	return r.inTransit(donors, slices.MaxFunc(donors, func(a, b *answer) int { return cmp.Compare(a.Seq, b.Seq) }))
+	return r.inTransitError(donors, slices.MaxFunc(donors, func(a, b *answer) int { return cmp.Compare(a.Seq, b.Seq) }))
 }
 
 // inTransitError returns the error for a passport that has left the donor last, and has not arrived anywhere.
-func (r *Resolver) inTransit(donors []*answer, last *answer) error {
+func (r *Resolver) inTransitError(donors []*answer, last *answer) error {
 	if last.purged() {
-		return r.misled(donors)
+		return r.deadEndError(donors)
 	}
 	return mismatch{&Error{Kind: Moved, Result: &last.Result,
 		Detail: fmt.Sprintf("%s has left country %s for %s, and has not arrived: its holder has yet to bring it there",

@@ -30,39 +30,39 @@ func (r *Resolver) Forget(id registry.ID) error {
 
 // generations counts the calls of Forget per identifier, so that a fetch can detect a Forget that happened while it ran.
 // Identifiers are hashed to slots. A collision only causes an extra fetch.
-type forgettings struct {
+type generations struct {
 	seed  maphash.Seed
-	slots [1 << 12]forgetting
+	slots [1 << 12]generationSlot
 }
 
-type forgetting struct {
-	mu    sync.RWMutex // held for reading while the outcome of a fetch is stored
-	times uint64
+type generationSlot struct {
+	mu     sync.RWMutex // held for reading while the outcome of a fetch is stored
+	number uint64
 }
 
-func (f *forgettings) of(id registry.ID) *forgetting {
+func (f *generations) of(id registry.ID) *generationSlot {
 	return &f.slots[maphash.String(f.seed, string(id))%uint64(len(f.slots))]
 }
 
 // generation is the value of an identifier's counter at one moment.
-type turn struct {
-	of    *forgetting
-	times uint64
+type generation struct {
+	of     *generationSlot
+	number uint64
 }
 
 // generation returns the current generation of id.
-func (f *forgettings) turn(id registry.ID) turn {
+func (f *generations) generation(id registry.ID) generation {
 	slot := f.of(id)
 	slot.mu.RLock()
 	defer slot.mu.RUnlock()
-	return turn{slot, slot.times}
+	return generation{slot, slot.number}
 }
 
 // ifCurrent calls store, unless Forget was called since the generation was read. A concurrent Forget waits for store.
-func (t turn) keep(store func()) {
+func (t generation) ifCurrent(store func()) {
 	t.of.mu.RLock()
 	defer t.of.mu.RUnlock()
-	if t.of.times == t.times {
+	if t.of.number == t.number {
 		store()
 	}
 }

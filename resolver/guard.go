@@ -24,7 +24,7 @@ const (
 	shortestPause, longestPause = time.Second, 5 * time.Minute // bounds of the backoff
 )
 
-func late(country registry.Country) *Error {
+func timeoutError(country registry.Country) *Error {
 	return errorf(Unreachable, "no node of country %s has answered in time", country)
 }
 
@@ -62,7 +62,7 @@ func (g *guard) takeLong(ctx context.Context) (done func(), _ error) {
 }
 
 // isOpen reports whether the circuit breaker is open.
-func (g *guard) pauses(now time.Time) bool {
+func (g *guard) isOpen(now time.Time) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.country.pause.has(now)
@@ -111,7 +111,7 @@ func (g *guard) admit(id registry.ID, signers *proof.Trust, now time.Time) *Erro
 }
 
 // recordResult updates the breaker with the result of a fetch. failure is nil for a success.
-func (g *guard) note(id registry.ID, signers *proof.Trust, failure *Error, now time.Time) {
+func (g *guard) recordResult(id registry.ID, signers *proof.Trust, failure *Error, now time.Time) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
@@ -129,7 +129,7 @@ func (g *guard) note(id registry.ID, signers *proof.Trust, failure *Error, now t
 		}
 	}
 
-	if failure == nil || gravity[failure.Kind] == 0 {
+	if failure == nil || severity[failure.Kind] == 0 {
 		delete(g.records, id)
 		return
 	}

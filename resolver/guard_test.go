@@ -170,9 +170,9 @@ func TestAFloodOfUnknownIdentifiers(t *testing.T) {
 func TestAnotherCountrysBundleAndAnOlderPolicy(t *testing.T) {
 	serving(t, func(w *world, node *http.Handler, _ *atomic.Int64) {
 		policy := merkle.PolicyKey("xz")
-		rogue.Must(0, w.resolver.store.shelves("xa", nil).raise(policy, count{Opening: merkle.Opening{Count: 2}, epoch: w.Epoch}))
+		rogue.Must(0, w.resolver.store.forCountry("xa", nil).raise(policy, count{Opening: merkle.Opening{Count: 2}, epoch: w.Epoch}))
 		w.resolves(w.Vault) // what the log of xa says of that subject is its own affair
-		rogue.Must(0, w.resolver.store.shelves("xz", nil).raise(policy, count{Opening: merkle.Opening{Count: 2}, epoch: w.Epoch}))
+		rogue.Must(0, w.resolver.store.forCountry("xz", nil).raise(policy, count{Opening: merkle.Opening{Count: 2}, epoch: w.Epoch}))
 		w.fails(w.Alice, Unverifiable, "the policy has 1 entries in the map, and 2 were proved before")
 		w.Origin = "other.example/xa"
 		*node = w.Seal()
@@ -247,7 +247,7 @@ func TestSearchesHaveABudget(t *testing.T) {
 		w.resolver.trust = withoutXA{w.resolver.trust}
 		w.resolver.answers.trust, *node = w.resolver.trust, nil
 		w.resolver.searches.take(true, time.Now())
-		w.resolver.searches.spent = questionsPerMinute
+		w.resolver.searches.spent = searchRequestsPerMinute
 		if e := w.fails(nobody("xa", 1), Unreachable, "too many searches"); e.RetryAfter != time.Minute || asked.Load() > 0 {
 			w.Errorf("%+v, after %d requests", e, asked.Load())
 		}

@@ -153,7 +153,7 @@ func TestAFailureUnderEarlierSignersIsNotRepeated(t *testing.T) {
 	g, before, after, now := new(guard), signers().Signers, signers().Signers, time.Now()
 	g.admit(w.Alice, before, now)
 	g.admit(w.Vault, after, now)
-	g.note(w.Alice, before, errorf(Unverifiable, "the zone lacks its key"), now)
+	g.recordResult(w.Alice, before, errorf(Unverifiable, "the zone lacks its key"), now)
 	if failure := g.admit(w.Alice, after, now); failure != nil {
 		t.Error(failure)
 	}

@@ -21,14 +21,14 @@ import (
 type lookup struct {
 	*fetcher
 	country   registry.Country
-	cache     shelves
+	cache     countryStore
 	zone      *Zone
 	transport http.RoundTripper
 	signers   *proof.Trust
 	url       string // of the node
 	node      *client.Client
 	restarted string // see Proof.Restarted
-	found     findings
+	found     nodeResult
 
 	histories map[merkle.Key]*proof.Subject // the complete histories that this lookup uses, all from one log
 	epoch     uint64                        // restore epoch of that log
@@ -36,12 +36,12 @@ type lookup struct {
 	lost map[merkle.Key]uint64 // strands and providers that a restore has rolled back, with their counts from before it
 
 	due    map[merkle.Key]count     // counts that are proved but not yet written: see commit.go
-	keep   keeper                   // caches an answer
+	keep   answerSaver              // caches an answer
 	counts map[merkle.Key]readCount // see storedCount
 
-	ahead      part          // prefetched data, until takePrefetched consumes it
-	early      *proof.Bundle // the bundle that takePrefetched returned
-	earlyGroup *group        // the group of that bundle
+	ahead            prefetched    // prefetched data, until takePrefetched consumes it
+	prefetchedBundle *proof.Bundle // the bundle that takePrefetched returned
+	prefetchedGroup  *group        // the group of that bundle
 
 	unknownKey string // a key that signed part of a refused bundle, and is not in the root zone
 }
@@ -59,14 +59,14 @@ func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer,
 		return nil, err
 	}
 	if q.byHash {
-		if absent, err := l.notArrived(ctx, id); !errors.Is(err, errArrived) {
+		if absent, err := l.proveAbsent(ctx, id); !errors.Is(err, errArrived) {
 			return absent, err
 		}
 	}
 
 	b, a, err := l.prove(ctx, id, "")
 	if errors.Is(err, registry.Misdirected) && id.Country() != l.country {
-		return l.notArrived(ctx, id)
+		return l.proveAbsent(ctx, id)
 	}
 	if err != nil {
 		return nil, err
@@ -74,7 +74,7 @@ func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer,
 
 	version, err := q.versionIn(a.Record(id))
 	if version != "" && a.Record(id).Standing() == "" { // a passport: fetch again, to get the strands of that version
-		if err = l.settle(l.answerOf(id, b, a, ""), false); err == nil {
+		if err = l.commit(l.answerOf(id, b, a, ""), false); err == nil {
 			b, a, err = l.prove(ctx, id, version)
 		}
 	}
@@ -96,7 +96,7 @@ func (l *lookup) withProviders(ctx context.Context, b *proof.Bundle, a *proof.An
 	for _, provider := range providers {
 		its, proved, err := l.prove(ctx, provider, "")
 		if err == nil {
-			err = l.settle(l.answerOf(provider, its, proved, ""), false)
+			err = l.commit(l.answerOf(provider, its, proved, ""), false)
 		}
 		if errors.Is(err, errRemovedKey) {
 			l.lost[a.Record(provider).Key] = a.Record(provider).Opening.Count
@@ -116,7 +116,7 @@ func (l *lookup) withProviders(ctx context.Context, b *proof.Bundle, a *proof.An
 }
 
 // proveAbsent has the node prove that a passport was never in its country. If it was, the error is errArrived.
-func (l *lookup) notArrived(ctx context.Context, id registry.ID) (*answer, error) {
+func (l *lookup) proveAbsent(ctx context.Context, id registry.ID) (*answer, error) {
 	a, err := l.proveSubject(ctx, merkle.RecordKey(string(id)))
 	if err != nil {
 		return nil, err
@@ -130,10 +130,10 @@ func (l *lookup) notArrived(ctx context.Context, id registry.ID) (*answer, error
 // answerOf builds the answer from the bundle b and its verified content a. b may be nil for an absent record.
 func (l *lookup) answerOf(id registry.ID, b *proof.Bundle, a *proof.Answer, version registry.OpID) *answer {
 	found := &answer{Result: resultOf(id, a, version), Openings: a.Record(id).Left(), country: l.country,
-		fetched: l.options.Now(), Keys: keysOf(l.signers, a.Origin), partial: len(l.unproved(a)) > 0,
+		fetched: l.options.Now(), Keys: trustedKeyHashes(l.signers, a.Origin), partial: len(l.unproved(a)) > 0,
 		past: version != ""}
-	if b != nil && b == l.early {
-		found.fetched = l.earlyGroup.fetched
+	if b != nil && b == l.prefetchedBundle {
+		found.fetched = l.prefetchedGroup.fetched
 	}
 	found.Proof = l.proofOf(a)
 	if found.Status == registry.Moved {
@@ -184,12 +184,12 @@ func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpI
 	record := merkle.RecordKey(string(id))
 	policy := merkle.PolicyKey(string(l.country))
 	if l.epoch == 0 {
-		l.epoch = l.held.get(policy).epoch
+		l.epoch = l.historyCache.get(policy).epoch
 	}
 	q := proof.Query{From: l.history(record).From(), PolicyFrom: l.history(policy).From(), Version: version}
 
-	if b := l.fetchedAhead(id, q); b != nil {
-		if a, err := l.verifyAndHold(ctx, b); err == nil || !classify(err).Kind.outage() { // if it is only too old, fetch anew
+	if b := l.takePrefetched(id, q); b != nil {
+		if a, err := l.verifyAndCache(ctx, b); err == nil || !classify(err).Kind.outage() { // if it is only too old, fetch anew
 			return b, a, err
 		}
 	}
@@ -204,19 +204,19 @@ func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpI
 		return nil, nil, err
 	}
 
-	a, err := l.verifyAndHold(ctx, b)
+	a, err := l.verifyAndCache(ctx, b)
 	return b, a, err
 }
 
 // verifyAndCache verifies the bundle of a record, and adds the policy and any organisation to the historyCache.
-func (l *lookup) verifyAndHold(ctx context.Context, b *proof.Bundle) (*proof.Answer, error) {
+func (l *lookup) verifyAndCache(ctx context.Context, b *proof.Bundle) (*proof.Answer, error) {
 	a, err := l.verify(ctx, b)
 	if err != nil {
 		return nil, err
 	}
 	for _, s := range []*proof.Subject{a.Subject(merkle.PolicyKey(string(l.country))), a.Record(b.Record.ID)} {
 		if s != nil && (s.Policy() != nil || s.Standing() != "") {
-			l.held.put(heldSubject{s, l.epoch, l.signers})
+			l.historyCache.put(cachedHistory{s, l.epoch, l.signers})
 		}
 	}
 	return a, nil
@@ -234,7 +234,7 @@ func (l *lookup) wholeBundle(ctx context.Context, id registry.ID, version regist
 
 	a, err := l.verify(ctx, b)
 	if err == nil {
-		err = l.settle(l.answerOf(id, b, a, version), false)
+		err = l.commit(l.answerOf(id, b, a, version), false)
 	}
 	if err != nil {
 		return nil, err
@@ -250,7 +250,7 @@ func (l *lookup) wholeBundle(ctx context.Context, id registry.ID, version regist
 func (l *lookup) history(k merkle.Key) *proof.Subject {
 	if _, seen := l.histories[k]; !seen {
 		l.histories[k] = nil
-		if h := l.held.get(k); h.epoch == l.epoch && h.signers == l.signers {
+		if h := l.historyCache.get(k); h.epoch == l.epoch && h.signers == l.signers {
 			l.histories[k] = h.Subject
 		}
 	}
@@ -269,8 +269,8 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 			claimed.Origin, l.country)
 	}
 
-	common := l.commonOf(b)
-	_, err = common.honest.run(l, func() (struct{}, error) {
+	shared := l.sharedChecksOf(b)
+	_, err = shared.honest.run(l, func() (struct{}, error) {
 		return struct{}{}, l.cache.checkEvidence(claimed.Origin, l.signers)
 	})
 	if err != nil {
@@ -293,7 +293,7 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 
 	now := l.options.Now()
 	here := func(registry.ID) registry.Country { return l.country } // Resolver.follow checks that this is the right country
-	a, err := common.VerifyAt(here, b, func(k merkle.Key) *proof.Subject {
+	a, err := shared.VerifyAt(here, b, func(k merkle.Key) *proof.Subject {
 		s, err := l.subject(k, asked, claimed)
 		unread = cmp.Or(unread, err)
 		return s
@@ -303,18 +303,18 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 		return nil, unread
 	case err != nil:
 		l.unknownKey = l.unknownKeyIn(b)
-		cause := l.explain(ctx, b.Sealed(), err)
-		return nil, l.cache.keepEvidence(cause, l.signers)
+		cause := l.diagnose(ctx, b.Sealed(), err)
+		return nil, l.cache.saveEvidence(cause, l.signers)
 	}
 
-	l.restarted, err = common.restarted.run(l, func() (string, error) { return l.advance(ctx, b.Sealed(), a.Checkpoint) })
+	l.restarted, err = shared.restarted.run(l, func() (string, error) { return l.advance(ctx, b.Sealed(), a.Checkpoint) })
 	if err != nil {
-		return nil, l.cache.keepEvidence(err, l.signers)
+		return nil, l.cache.saveEvidence(err, l.signers)
 	}
-	if err := l.noteCounts(id, a); err != nil {
+	if err := l.collectCounts(id, a); err != nil {
 		return nil, err
 	}
-	if err := l.checkStatuses(ctx, b, a, common); err != nil {
+	if err := l.checkStatuses(ctx, b, a, shared); err != nil {
 		return nil, err
 	}
 

@@ -50,13 +50,13 @@ func NewMemory(answers int) *Memory {
 	return &Memory{seed: maphash.MakeSeed(), room: max(answers, 0), shelves: map[Shelf]map[uint32]bucket{}}
 }
 
-func (m *Memory) place(k Key) uint32 { return uint32(maphash.Bytes(m.seed, k[:]) % buckets) }
+func (m *Memory) index(k Key) uint32 { return uint32(maphash.Bytes(m.seed, k[:]) % buckets) }
 
 // Get implements Cache.
 func (m *Memory) Get(s Shelf, k Key) ([]byte, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	value, _, _ := m.shelves[s][m.place(k)].find(k)
+	value, _, _ := m.shelves[s][m.index(k)].find(k)
 	return value, nil
 }
 
@@ -65,13 +65,13 @@ func (m *Memory) Update(s Shelf, k Key, change func([]byte) []byte) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	old, before, after := m.shelves[s][m.place(k)].find(k)
+	old, before, after := m.shelves[s][m.index(k)].find(k)
 	value := change(old)
 	head := []byte(nil)
 	if value != nil {
 		head = binary.BigEndian.AppendUint32(k[:keyBytes:keyBytes], uint32(len(value)))
 	}
-	m.set(s, m.place(k), slices.Concat(before, after, head, value))
+	m.set(s, m.index(k), slices.Concat(before, after, head, value))
 
 	// Keep the number of answers within the limit.
 	switch {
@@ -81,21 +81,21 @@ func (m *Memory) Update(s Shelf, k Key, change func([]byte) []byte) error {
 	case m.room > 0:
 		m.room--
 	default: // full: evict from the first bucket of the map's random iteration order
-		for place, b := range m.shelves[s] {
+		for index, b := range m.shelves[s] {
 			_, rest := b.first()
-			m.set(s, place, bytes.Clone(rest))
+			m.set(s, index, bytes.Clone(rest))
 			break
 		}
 	}
 	return nil
 }
 
-func (m *Memory) set(s Shelf, place uint32, b bucket) {
+func (m *Memory) set(s Shelf, index uint32, b bucket) {
 	if m.shelves[s] == nil {
 		m.shelves[s] = map[uint32]bucket{}
 	}
-	m.shelves[s][place] = b
+	m.shelves[s][index] = b
 	if len(b) == 0 {
-		delete(m.shelves[s], place)
+		delete(m.shelves[s], index)
 	}
 }

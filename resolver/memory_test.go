@@ -32,7 +32,7 @@ func UsualPassport(provider registry.ID) (*registry.Operation, registry.Disclosu
 // BenchmarkMemory stores what a resolver stores for b.N usual passports, without fetching them.
 func BenchmarkMemory(b *testing.B) {
 	r := rogue.New()
-	cache, signers := New(nil, Options{Cache: NewMemory(b.N)}).store.shelves("xz",
+	cache, signers := New(nil, Options{Cache: NewMemory(b.N)}).store.forCountry("xz",
 		nil), rogue.Must(proof.ParseLogs([]byte("log "+r.Key())))
 	op, d := UsualPassport(r.Vault)
 	now := wire.Time(time.Now().UnixMilli())
@@ -46,7 +46,7 @@ func BenchmarkMemory(b *testing.B) {
 	}}
 	for range b.N { // each answer is compressed by itself, so equal ones take as much room as different ones
 		a.ID = registry.ID(rand.Text())
-		cache.keepAnswer(a, signers)
+		cache.putAnswer(a, signers)
 		for _, k := range []Key{merkle.RecordKey(string(a.ID)), merkle.StrandKey(string(a.ID), d.Text)} {
 			_ = cache.Update(Counts, k, func([]byte) []byte { return count{merkle.Opening{Count: 3}, uint64(now), uint64(op.Iat)}.bytes() })
 		}

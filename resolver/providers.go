@@ -26,15 +26,15 @@ func withhold(s *wire.Strand, why registry.Withheld) {
 
 // resolveForeignProviders proves the providers in other countries, and fills in the endpoints of their strands. If a country
 // fails, only the strands with providers in that country are withheld.
-func (r *Resolver) placeAbroad(ctx context.Context, a *answer, q Query) error {
+func (r *Resolver) resolveForeignProviders(ctx context.Context, a *answer, q Query) error {
 	q.Version = ""
 	q.Time = 0
 	q.Batch = nil
 
 	byCountry := map[registry.Country][]foreign{}
-	for _, said := range a.Foreign {
-		country := a.Strands[said.Strand].Provider.Country()
-		byCountry[country] = append(byCountry[country], said)
+	for _, acceptance := range a.Foreign {
+		country := a.Strands[acceptance.Strand].Provider.Country()
+		byCountry[country] = append(byCountry[country], acceptance)
 	}
 
 	for country, all := range byCountry {
@@ -44,7 +44,7 @@ func (r *Resolver) placeAbroad(ctx context.Context, a *answer, q Query) error {
 			share, cancel = context.WithTimeout(ctx, time.Until(end)/time.Duration(len(byCountry)))
 			defer cancel()
 		}
-		if err := r.placeIn(share, a, all, q); err != nil {
+		if err := r.resolveProvidersIn(share, a, all, q); err != nil {
 			return err
 		}
 		delete(byCountry, country)
@@ -53,10 +53,10 @@ func (r *Resolver) placeAbroad(ctx context.Context, a *answer, q Query) error {
 }
 
 // resolveProvidersIn does the work of resolveForeignProviders for the strands of one country.
-func (r *Resolver) placeIn(ctx context.Context, a *answer, all []foreign, q Query) error {
-	for _, said := range all {
-		s := &a.Strands[said.Strand]
-		provider, err := r.answers.at(ctx, s.Provider.Country(), s.Provider, q, r.options.Refresh)
+func (r *Resolver) resolveProvidersIn(ctx context.Context, a *answer, all []foreign, q Query) error {
+	for _, acceptance := range all {
+		s := &a.Strands[acceptance.Strand]
+		provider, err := r.answers.get(ctx, s.Provider.Country(), s.Provider, q, r.options.Refresh)
 		if e, ok := errors.AsType[*Error](err); ok && withheldFor[e.Kind] != "" {
 			s.Withheld = withheldFor[e.Kind]
 			continue
@@ -65,7 +65,7 @@ func (r *Resolver) placeIn(ctx context.Context, a *answer, all []foreign, q Quer
 			return err
 		}
 
-		said.place(s, &provider.Result)
+		acceptance.apply(s, &provider.Result)
 		if a.Proofs == nil {
 			a.Proofs = map[registry.ID]Proof{a.ID: a.Proof}
 		}
@@ -86,7 +86,7 @@ type foreign struct {
 }
 
 // apply checks the statement against the provider's proved record, and sets the strand's endpoints or why it has none.
-func (f foreign) place(s *wire.Strand, provider *Result) {
+func (f foreign) apply(s *wire.Strand, provider *Result) {
 	record := provider.content()
 	var accepted *registry.AcceptanceState
 	if statement, err := registry.ParseAcceptance([]byte(f.Statement)); err == nil {

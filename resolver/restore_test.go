@@ -77,7 +77,7 @@ func TestARestoreRefusesTheRecordThatLostAChange(t *testing.T) {
 func TestARestoreThatLostAPolicyRefusesNobody(t *testing.T) {
 	withEachCache(t, func(w *world) {
 		w.resolves(w.Alice)
-		s, policy := w.resolver.store.shelves(rogue.Country, nil), merkle.PolicyKey(string(rogue.Country))
+		s, policy := w.resolver.store.forCountry(rogue.Country, nil), merkle.PolicyKey(string(rogue.Country))
 		rogue.Must(0, s.raise(policy, count{Opening: merkle.Opening{Count: 3}, epoch: w.Epoch}))
 		w.restore(w.Fork())
 		w.leadsTo(endpoint)
@@ -120,7 +120,7 @@ func (w *world) proveRemoval() {
 		history.Entries = append(history.Entries,
 			proof.Entry{Time: registry.MillisOf(w.Seal().Time), JWS: rogue.Must(p.Sign(key)).Compact()})
 	}
-	rogue.Must(w.resolver.store.shelves(rogue.Country, nil).keepRemovals(w.Context(), history, nil))
+	rogue.Must(w.resolver.store.forCountry(rogue.Country, nil).recordRemovals(w.Context(), history, nil))
 }
 
 func TestARestoreBringsNoRemovedKeyBack(t *testing.T) {
@@ -145,7 +145,7 @@ func TestARestoreBringsNoRemovedKeyBack(t *testing.T) {
 
 func TestRemovedKeysCountUntilThePolicyHasCaughtUp(t *testing.T) {
 	t.Parallel()
-	s, signer := newStore(NewMemory(0)).shelves(rogue.Country, nil), testkit.Key()
+	s, signer := newStore(NewMemory(0)).forCountry(rogue.Country, nil), testkit.Key()
 	key := func() jws.Multikey { return testkit.Key().Public().Multikey() }
 	first, stolen, next, successor := key(), key(), key(), key()
 	for i, step := range []struct {
@@ -164,7 +164,7 @@ func TestRemovedKeysCountUntilThePolicyHasCaughtUp(t *testing.T) {
 			p.Accreditation, p.Iat = []jws.Multikey{k}, time.Now().Unix()
 			h.Entries = append(h.Entries, proof.Entry{Time: 1, JWS: rogue.Must(p.Sign(signer)).Compact()})
 		}
-		got := slices.Sorted(maps.Keys(rogue.Must(s.keepRemovals(t.Context(), h, step.held[max(len(step.held)-1, 0):]))))
+		got := slices.Sorted(maps.Keys(rogue.Must(s.recordRemovals(t.Context(), h, step.held[max(len(step.held)-1, 0):]))))
 		slices.Sort(step.refused)
 		if !slices.Equal(got, step.refused) {
 			t.Errorf("step %d: %v are refused: expected %v", i, got, step.refused)

@@ -17,8 +17,8 @@ import (
 // This file finds a passport whose chain of moves is broken, because a country on it has left the federation (DESIGN 14).
 
 const (
-	searchesAtOnce     = 16   // countries that one search asks at the same time
-	questionsPerMinute = 6000 // rate limit over all searches; requests to the hint and the identifier's country are exempt
+	searchesAtOnce          = 16   // countries that one search asks at the same time
+	searchRequestsPerMinute = 6000 // rate limit over all searches; requests to the hint and the identifier's country are exempt
 )
 
 // search returns the country in which a passport lives, or the last one that it was in if it is in transit. It looks up the
@@ -32,7 +32,7 @@ func (r *Resolver) search(ctx context.Context, id registry.ID, left registry.Cou
 	if len(others) == 0 {
 		return "", refusal
 	}
-	proved, err := r.store.shelves(left, nil).entries(merkle.RecordKey(string(id)))
+	proved, err := r.store.forCountry(left, nil).entries(merkle.RecordKey(string(id)))
 	if err != nil {
 		return "", err
 	}
@@ -113,7 +113,7 @@ func (s *search) ask(ctx context.Context, country registry.Country, budgeted boo
 		}
 		return nil
 	}
-	a, err := s.answers.at(ctx, country, s.id, Query{Fresh: s.query.Fresh, byHash: true, Miss: throttle}, s.within)
+	a, err := s.answers.get(ctx, country, s.id, Query{Fresh: s.query.Fresh, byHash: true, Miss: throttle}, s.within)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -146,7 +146,7 @@ func (s *search) failureOf(country registry.Country, e *Error) error {
 		s.left, s.id, country, e)
 	failure.RetryAfter = e.RetryAfter
 	if e.Kind == Unverifiable {
-		entries, err := s.store.shelves(country, nil).entries(merkle.RecordKey(string(s.id)))
+		entries, err := s.store.forCountry(country, nil).entries(merkle.RecordKey(string(s.id)))
 		if err != nil {
 			return err
 		}
@@ -178,7 +178,7 @@ func (b *budget) take(costs bool, now time.Time) time.Duration {
 	if !costs {
 		return 0
 	}
-	if b.spent >= questionsPerMinute {
+	if b.spent >= searchRequestsPerMinute {
 		return b.minute.until.Sub(now)
 	}
 	b.spent++

@@ -48,7 +48,7 @@ func TestASearchTellsALieFromAnOutage(t *testing.T) {
 			w := newWorld(t, NewMemory(100))
 			w.resolver = New(afterLeaving{w.resolver.trust}, w.options)
 			t.Cleanup(w.resolver.Close)
-			rogue.Must(0, w.resolver.keepHome(w.Alice, "xa"))
+			rogue.Must(0, w.resolver.saveHome(w.Alice, "xa"))
 			earlier := w.Fork()
 			w.Grow(1)
 			whole, then := w.Seal().Bundle(w.Alice, proof.Query{}), c.then(w, earlier)

@@ -14,16 +14,16 @@ import (
 // as Resolver.Current reports true. A Stamp does not detect writes of other processes to the Cache. The zero Stamp is never
 // current.
 type Stamp struct {
-	spoilt bool
-	read   []seen
-	asked  []asked
+	invalid   bool
+	read      []slotVersion
+	countries []countryDependency
 }
 
 // slotVersion is the version that a Cache value had when it was read. Keys are hashed to slots, so values share versions.
-type seen struct{ slot, version uint32 }
+type slotVersion struct{ slot, version uint32 }
 
 // countryDependency records under which trust, and for how long, a country's cached answer is valid.
-type asked struct {
+type countryDependency struct {
 	country   registry.Country
 	signers   *proof.Trust
 	zoneStale bool
@@ -36,27 +36,27 @@ type period struct{ from, until time.Time }
 func (p period) has(t time.Time) bool { return !t.Before(p.from) && t.Before(p.until) }
 
 // invalidate makes sure that s is never current. s may be nil.
-func (s *Stamp) spoil() {
+func (s *Stamp) invalidate() {
 	if s != nil {
-		s.spoilt = true
+		s.invalid = true
 	}
 }
 
 // addDependency records that the result uses a country's cached answer. s may be nil.
-func (s *Stamp) limit(good period, country registry.Country, home Registry) {
+func (s *Stamp) addDependency(good period, country registry.Country, home Registry) {
 	if s != nil { // clone the country: it may be a substring of a large request, which must not stay in memory
-		s.asked = append(s.asked, asked{registry.Country(strings.Clone(string(country))), home.Signers, home.zoneStale(), good})
+		s.countries = append(s.countries, countryDependency{registry.Country(strings.Clone(string(country))), home.Signers, home.zoneStale(), good})
 	}
 }
 
 // Current reports whether Find would return the same result again. It reads nothing from the Cache.
 func (r *Resolver) Current(s *Stamp) bool {
-	if s.spoilt || !r.store.unchanged(s) {
+	if s.invalid || !r.store.unchanged(s) {
 		return false
 	}
 
 	now := r.options.Now()
-	for _, a := range s.asked {
+	for _, a := range s.countries {
 		home, err := r.trust.Registry(r.answers.life, a.country)
 		if err != nil || !a.good.has(now) {
 			return false
@@ -66,12 +66,12 @@ func (r *Resolver) Current(s *Stamp) bool {
 			return false
 		}
 	}
-	return len(s.asked) > 0
+	return len(s.countries) > 0
 }
 
 // unchanged reports whether this process has written none of the values that a stamp has read.
 func (s *store) unchanged(stamp *Stamp) bool {
-	return !slices.ContainsFunc(stamp.read, func(x seen) bool { return s.versions[x.slot].Load() != x.version })
+	return !slices.ContainsFunc(stamp.read, func(x slotVersion) bool { return s.versions[x.slot].Load() != x.version })
 }
 
 const versionSlots = 1 << 18
@@ -79,15 +79,15 @@ const versionSlots = 1 << 18
 func slotOf(k Key) uint32 { return binary.BigEndian.Uint32(k[:]) % versionSlots }
 
 // Get calls Cache.Get, and records the read in the stamp.
-func (s shelves) Get(shelf Shelf, k Key) ([]byte, error) {
+func (s countryStore) Get(shelf Shelf, k Key) ([]byte, error) {
 	if s.stamp != nil {
-		s.stamp.read = append(s.stamp.read, seen{slotOf(k), s.of.versions[slotOf(k)].Load()})
+		s.stamp.read = append(s.stamp.read, slotVersion{slotOf(k), s.of.versions[slotOf(k)].Load()})
 	}
 	return s.of.cache.Get(shelf, k)
 }
 
 // Update calls Cache.Update, and invalidates all stamps that have read the value.
-func (s shelves) Update(shelf Shelf, k Key, change func([]byte) []byte) error {
+func (s countryStore) Update(shelf Shelf, k Key, change func([]byte) []byte) error {
 	defer s.of.versions[slotOf(k)].Add(1)
 	return s.of.cache.Update(shelf, k, change)
 }

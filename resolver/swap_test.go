@@ -25,11 +25,11 @@ func (d *stalledDisk) Update(s Shelf, k Key, change func([]byte) []byte) error {
 func TestASwapThatLosesDoesNotWriteAndKeepsItsDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := &stalledDisk{Cache: NewMemory(1), goOn: make(chan struct{})}
-		s := newStore(disk).shelves("xa", nil)
+		s := newStore(disk).forCountry("xa", nil)
 		var won atomic.Int64
 		for i := range 6 {
 			go func() {
-				if done, err := s.swap(t.Context(), Logs, keyOf("xa"), nil, i); err != nil {
+				if done, err := s.compareAndSwap(t.Context(), Logs, keyOf("xa"), nil, i); err != nil {
 					t.Error(err)
 				} else if done {
 					won.Add(1)
@@ -39,7 +39,7 @@ func TestASwapThatLosesDoesNotWriteAndKeepsItsDeadline(t *testing.T) {
 		synctest.Wait()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if _, err := s.swap(ctx, Logs, keyOf("xa"), nil, 6); !errors.Is(err, Unreachable) {
+		if _, err := s.compareAndSwap(ctx, Logs, keyOf("xa"), nil, 6); !errors.Is(err, Unreachable) {
 			t.Errorf("past its deadline: %v", err)
 		}
 		close(disk.goOn)

@@ -117,7 +117,7 @@ func (d demanding) Registry(ctx context.Context, country registry.Country) (Regi
 		if log.Country != country {
 			continue
 		}
-		r.Signers = d.in(admitted.Zone(), country)
+		r.Signers = d.signersIn(admitted.Zone(), country)
 		r.demanded = true
 		if slices.ContainsFunc(log.Keys, func(key string) bool { return !admitted.HasKey(key) }) {
 			return Registry{}, errorf(Untrusted, "the trust file has a key for the log %s that the root zone lacks: remove that line",
@@ -133,7 +133,7 @@ func (d demanding) Remaining(left registry.Country) []registry.Country {
 
 // signersIn combines the signers with a country's root zone. It returns the same pointer while the zone is unchanged, because
 // cached histories and stamps compare that pointer.
-func (d demanding) in(z *proof.Zone, country registry.Country) *proof.Trust {
+func (d demanding) signersIn(z *proof.Zone, country registry.Country) *proof.Trust {
 	if known, ok := d.inZone.Load(country); ok && known.(*proof.Trust).Zone() == z {
 		return known.(*proof.Trust)
 	}

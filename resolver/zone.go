@@ -34,7 +34,7 @@ type Zone struct {
 func (r Registry) zoneStale() bool { return r.Zone != nil && r.Zone.Stale }
 
 // loggedZone is the zone version that a registry was proved to follow, and the time of that proof.
-type followed struct {
+type loggedZone struct {
 	version registry.ZoneVersion
 	at      time.Time
 }
@@ -61,7 +61,7 @@ func (l *lookup) proveSubject(ctx context.Context, k merkle.Key) (*proof.Answer,
 }
 
 // provePolicyAndZone verifies the registry's policy and its zone version. The version is zero if it follows no zone.
-func (l *lookup) askZone(ctx context.Context) (*proof.Answer, error) {
+func (l *lookup) provePolicyAndZone(ctx context.Context) (*proof.Answer, error) {
 	if _, err := l.proveSubject(ctx, merkle.PolicyKey(string(l.country))); err != nil {
 		return nil, err
 	}
@@ -74,14 +74,14 @@ func (l *lookup) proveZone(ctx context.Context) (*proof.Answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	l.zones.Store(l.country, followed{a.Zone, l.options.Now()})
+	l.zones.Store(l.country, loggedZone{a.Zone, l.options.Now()})
 	return a, l.compareZones(l.country, l.zone)
 }
 
 // diagnoseUnknownKey decides whether a refusal may be due to an outdated root zone. The board admits a key before a registry
 // uses it, but our copy of the zone can lag. So an unknown key is reported as Stale, until a refresh confirms that the board
 // has not admitted it. Any other error is returned unchanged.
-func (l *lookup) explainKeys(ctx context.Context, node string, refusal error) error {
+func (l *lookup) diagnoseUnknownKey(ctx context.Context, node string, refusal error) error {
 	key := l.unknownKey
 	policy := errors.Is(refusal, proof.ErrNotAdmitted)
 	if e := classify(refusal); e.Kind != Unverifiable || e.Lie != nil {
@@ -96,7 +96,7 @@ func (l *lookup) explainKeys(ctx context.Context, node string, refusal error) er
 		key = cause.Detail // it names the key
 		// The registry may prove that it follows a newer zone. If the node does not answer, that is an outage.
 		a, err := l.proveZone(ctx)
-		err = l.writeRest(err)
+		err = l.flushCounts(err)
 		if err != nil && (a != nil || classify(err).Kind.outage()) {
 			return err
 		}
@@ -155,12 +155,12 @@ func (l *lookup) checkZone(ctx context.Context) error {
 	}
 
 	known, ok := l.zones.Load(l.country)
-	checkedRecently := ok && l.options.Now().Sub(known.(followed).at) < DefaultRefresh
+	checkedRecently := ok && l.options.Now().Sub(known.(loggedZone).at) < DefaultRefresh
 	if checkedRecently && l.compareZones(l.country, l.zone) == nil {
 		return nil
 	}
 
-	_, err := l.askZone(ctx)
+	_, err := l.provePolicyAndZone(ctx)
 	return err
 }
 
@@ -171,7 +171,7 @@ func (f *fetcher) compareZones(country registry.Country, ours *Zone) error {
 	if !ok || ours == nil {
 		return nil
 	}
-	switch theirs := known.(followed).version; {
+	switch theirs := known.(loggedZone).version; {
 	case theirs == ours.Version || ours.Version.After(theirs):
 		return nil
 	case theirs.Contradicts(ours.Version):
@@ -195,14 +195,14 @@ func (r *Resolver) Inspect(ctx context.Context, country registry.Country) (p Pro
 	}
 
 	found, failure := r.fetcher.ask(ctx, country, home, func(ctx context.Context, l *lookup) error {
-		a, err := l.askZone(ctx)
+		a, err := l.provePolicyAndZone(ctx)
 		if err != nil {
 			return err
 		}
 		l.found.proof = l.proofOf(a)
 		l.found.zone = a.Zone
 		err = l.askWitnesses(ctx, a.Checkpoint)
-		return l.cache.keepEvidence(err, l.signers)
+		return l.cache.saveEvidence(err, l.signers)
 	})
 	if failure != nil {
 		return Proof{}, registry.ZoneVersion{}, failure

@@ -68,7 +68,7 @@ func (c *Company) withParty(ctx context.Context, id registry.ID, check func(gran
 }
 
 // discoveryTTL is how long a gate's verified metadata, including its clock offset, is cached.
-const rediscover = 10 * time.Minute
+const discoveryTTL = 10 * time.Minute
 
 // discovered is the cached result of a gate's discovery.
 type discovered struct {
@@ -79,11 +79,11 @@ type discovered struct {
 
 // gateOf returns the gate of a provider that is proved to be active now.
 func (c *Company) gateOf(ctx context.Context, provider registry.ID) (*vault.Gate, error) {
-	d, err := c.discover(ctx, provider, briefly)
+	d, err := c.discover(ctx, provider, defaultTTL)
 	return d.gate, err
 }
 
-func briefly(*vault.Gate) time.Duration { return rediscover }
+func defaultTTL(*vault.Gate) time.Duration { return discoveryTTL }
 
 // discover is like gateOf, but also returns the company's session at the gate. life gives the TTL of a cached discovery.
 func (c *Company) discover(ctx context.Context, provider registry.ID, life func(*vault.Gate) time.Duration) (discovered, error) {

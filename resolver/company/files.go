@@ -14,12 +14,12 @@ import (
 )
 
 // needsNewToken reports whether a request that failed with err may succeed with a new token.
-func stale(err error) bool {
+func needsNewToken(err error) bool {
 	return errors.Is(err, grant.Replaced) || errors.Is(err, vault.Unauthorised)
 }
 
 // stateFor returns the current state, and the path in the grant that one of the Locations maps to.
-func (a *Access) at(ctx context.Context, location string, refused *state) (*state, string, error) {
+func (a *Access) stateFor(ctx context.Context, location string, refused *state) (*state, string, error) {
 	s, err := a.current(ctx, refused)
 	if err != nil {
 		return nil, "", err
@@ -33,15 +33,15 @@ func (a *Access) at(ctx context.Context, location string, refused *state) (*stat
 
 // retrying calls do with the session and the path of one of the Locations. It retries once if a new token may help.
 func (a *Access) retrying(ctx context.Context, location string, do func(_ *vault.Session, path string) error) error {
-	s, path, err := a.at(ctx, location, nil)
+	s, path, err := a.stateFor(ctx, location, nil)
 	if err != nil {
 		return err
 	}
 
-	if err := do(s.session, path); !stale(err) {
+	if err := do(s.session, path); !needsNewToken(err) {
 		return err
 	}
-	if s, path, err = a.at(ctx, location, s); err != nil {
+	if s, path, err = a.stateFor(ctx, location, s); err != nil {
 		return err
 	}
 	return do(s.session, path)
@@ -63,7 +63,7 @@ func (a *Access) Files(ctx context.Context, location string) (files []vault.Item
 // Append cannot read the body twice. After an error with the reason grant.Replaced or vault.Unauthorised, nothing was
 // stored and the Access has a new token: call it again. After vault.Unreachable the file may have been stored.
 func (a *Access) Append(ctx context.Context, location string, u vault.Upload) (*grant.Receipt, error) {
-	s, path, err := a.at(ctx, location, nil)
+	s, path, err := a.stateFor(ctx, location, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -71,7 +71,7 @@ func (a *Access) Append(ctx context.Context, location string, u vault.Upload) (*
 	body := &hashed{body: u.Body, sum: sha256.New()}
 	u.Body = body
 	r, err := s.session.Append(ctx, path, u)
-	if stale(err) {
+	if needsNewToken(err) {
 		if _, err := a.current(ctx, s); err != nil {
 			return nil, err
 		}

@@ -42,7 +42,7 @@ func (c *Company) Changes(ctx context.Context, provider registry.ID, after strin
 		if g.Has(vault.FeatureNews) {
 			return 24 * time.Hour // an idle company asks only for its news
 		}
-		return rediscover
+		return discoveryTTL
 	})
 	if err != nil {
 		return News{}, err

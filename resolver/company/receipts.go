@@ -36,7 +36,7 @@ func (c *Company) Receipts(ctx context.Context, provider registry.ID, after stri
 }
 
 func (c *Company) receipts(ctx context.Context, provider registry.ID, after string, yield func(Receipt) bool) error {
-	d, err := c.discover(ctx, provider, briefly)
+	d, err := c.discover(ctx, provider, defaultTTL)
 	if err != nil {
 		return err
 	}
@@ -163,7 +163,7 @@ func (c *Company) GiveUp(ctx context.Context, g *grant.Grant) (*grant.Receipt, e
 
 // revoke ends one grant at its vault, and returns its verified last receipt.
 func (c *Company) revoke(ctx context.Context, g *grant.Grant) (*grant.Receipt, error) {
-	d, err := c.discover(ctx, g.Aud, briefly)
+	d, err := c.discover(ctx, g.Aud, defaultTTL)
 	if err != nil {
 		return nil, err
 	}

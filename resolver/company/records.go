@@ -221,7 +221,7 @@ func (a *Access) readRecordFile(ctx context.Context, location, name string) ([]b
 	}
 
 	err := a.retrying(ctx, location, read)
-	for waitedOut(ctx, err) {
+	for waitedForRateLimit(ctx, err) {
 		err = a.retrying(ctx, location, read)
 	}
 	if err != nil {
@@ -231,7 +231,7 @@ func (a *Access) readRecordFile(ctx context.Context, location, name string) ([]b
 }
 
 // waitedForRateLimit sleeps if err is a rate limit, which reading many small files can hit. It reports whether to retry.
-func waitedOut(ctx context.Context, err error) bool {
+func waitedForRateLimit(ctx context.Context, err error) bool {
 	refusal, ok := errors.AsType[*grant.Error](err)
 	if !ok || refusal.Reason != vault.RateLimited {
 		return false

@@ -38,7 +38,7 @@ func (a *Access) AppendRecords(ctx context.Context, shapeName string, records ..
 				Type: "application/x-ndjson", Shape: sh.Name, Month: month})
 		}
 		r, err := send()
-		if stale(err) {
+		if needsNewToken(err) {
 			r, err = send()
 		}
 		if err != nil {

@@ -56,7 +56,7 @@ func (c *Company) SignIn(ctx context.Context, request *grant.Request, answer url
 
 	in := &SignIn{Passport: text.Iss, Key: key, Nonce: text.Nonce, Until: text.Until()}
 	if !request.SignInAlone() {
-		if in.Access, err = c.covering(ctx, request.Ask, text, self.Epoch); err != nil {
+		if in.Access, err = c.coveringAccess(ctx, request.Ask, text, self.Epoch); err != nil {
 			return nil, err
 		}
 	}
@@ -111,7 +111,7 @@ func signerOf(text *grant.SignIn, holder grant.Party) (jws.Multikey, error) {
 }
 
 // coveringAccess returns the Access of the grant that a verified sign-in names, after checking that it covers the request.
-func (c *Company) covering(ctx context.Context, ask grant.Ask, text *grant.SignIn, epoch uint64) (*Access, error) {
+func (c *Company) coveringAccess(ctx context.Context, ask grant.Ask, text *grant.SignIn, epoch uint64) (*Access, error) {
 	conn, err := c.connect(ctx, text.Provider, text.Grant, nil)
 	if errors.Is(err, grant.Replaced) {
 		return nil, grant.Errorf(grant.Replaced, "the grant was replaced before it was fetched: sign in again")

@@ -51,7 +51,7 @@ func decodeStored(raw []byte, v any) error {
 // It returns an *Error of kind CacheFailed that names the first one that is damaged or cannot be read. It reads about five
 // small files for each country, and changes nothing. A server calls it to tell whether it is ready.
 func (d Dir) Check() error {
-	s := shelves{of: &store{cache: d}}
+	s := countryStore{of: &store{cache: d}}
 	err := d.each(Evidence, func(k Key) error {
 		_, err := s.read(Evidence, k, new(audit.Evidence))
 		return err
@@ -64,10 +64,10 @@ func (d Dir) Check() error {
 
 // checkLog validates a value in Logs, which has one of three types. For a currentLog, it also validates the country's
 // counts of zone and policy.
-func (s shelves) checkLog(k Key) error {
+func (s countryStore) checkLog(k Key) error {
 	var value struct {
-		largest
-		present
+		largestCheckpoint
+		currentLog
 		removals
 	}
 	if _, err := s.read(Logs, k, &value); err != nil {

@@ -13,10 +13,10 @@ import (
 // rewriteAnswer replaces texts in the JSON of a stored answer. pairs has each old text before its new one.
 func (w *world) rewriteAnswer(id registry.ID, pairs ...string) {
 	w.Helper()
-	s := w.resolver.store.shelves(id.Country(), nil)
+	s := w.resolver.store.forCountry(id.Country(), nil)
 	encoder, decoder := coders()
 	raw := s.rawAnswer(id)
-	at := bytes.Index(raw[markSize:], []byte("\x28\xb5\x2f\xfd")) + markSize // where a frame of zstd begins
+	at := bytes.Index(raw[fingerprintSize:], []byte("\x28\xb5\x2f\xfd")) + fingerprintSize // where a frame of zstd begins
 	text := rogue.Must(decoder.DecodeAll(raw[at:], nil))
 	for i := 0; i < len(pairs); i += 2 {
 		if !bytes.Contains(text, []byte(pairs[i])) {

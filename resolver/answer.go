@@ -32,13 +32,13 @@ type answer struct {
 	Keys     []uint32                            `json:"keys,omitempty"`     // see trustedKeyHashes
 	Due      []dueCount                          `json:"due,omitempty"`      // counts to write after this answer: see commit.go
 
-	country registry.Country // the country that gave the answer
-	mark    []byte           // set when read from the cache: see fingerprintOf
-	past    bool             // the answer is about an earlier version of the record
-	partial bool             // a provider is not proved, or has changed since
-	fetched time.Time
-	strands []merkle.Key
-	counts  uint64 // sum of the entry counts of record, strands and providers; counts only grow, so any change alters the sum
+	country     registry.Country // the country that gave the answer
+	fingerprint []byte           // set when read from the cache: see fingerprintOf
+	past        bool             // the answer is about an earlier version of the record
+	partial     bool             // a provider is not proved, or has changed since
+	fetched     time.Time
+	strands     []merkle.Key
+	counts      uint64 // sum of the entry counts of record, strands and providers; counts only grow, so any change alters the sum
 }
 
 // answerFormat is the version of a stored answer about an organisation. Version 0 has no accredited uses and no keyring.
@@ -91,17 +91,17 @@ func (a *answer) sameOwn(next *answer) bool {
 }
 
 // fingerprintOf identifies the record of a stored answer, and the trust file that it was verified with.
-func markOf(id registry.ID, signers *proof.Trust) []byte {
+func fingerprintOf(id registry.ID, signers *proof.Trust) []byte {
 	sum := signers.Sum()
 	sum = sha256.Sum256(append(sum[:], id...))
-	return sum[:markSize]
+	return sum[:fingerprintSize]
 }
 
-const markSize = 8
+const fingerprintSize = 8
 
 // trustedKeyHashes returns short hashes of the log keys and accreditation keys that the root zone lists for a log. It returns
 // nil without a root zone. For a log that a restore has replaced, it uses the keys that the zone used to list.
-func keysOf(signers *proof.Trust, origin string) (hashes []uint32) {
+func trustedKeyHashes(signers *proof.Trust, origin string) (hashes []uint32) {
 	zone := signers.Zone()
 	if zone == nil {
 		return nil
@@ -147,7 +147,7 @@ func (a *answer) marshal(signers *proof.Trust) []byte {
 		return nil
 	}
 
-	raw := markOf(a.ID, signers)
+	raw := fingerprintOf(a.ID, signers)
 	raw = binary.AppendUvarint(raw, uint64(a.fetched.UnixMilli()))
 	raw = binary.AppendUvarint(raw, a.counts)
 	raw = append(raw, byte(len(a.strands)))
@@ -162,7 +162,7 @@ func (a *answer) marshal(signers *proof.Trust) []byte {
 // parseAnswer decodes the stored form. It returns nil if the value is damaged, or a later release wrote it.
 func parseAnswer(raw []byte, country registry.Country, id registry.ID) *answer {
 	r := bytes.NewBuffer(raw)
-	a := &answer{Result: Result{ID: id}, country: country, mark: r.Next(markSize)}
+	a := &answer{Result: Result{ID: id}, country: country, fingerprint: r.Next(fingerprintSize)}
 	fetched, _ := binary.ReadUvarint(r)
 	a.fetched = time.UnixMilli(int64(fetched))
 	a.counts, _ = binary.ReadUvarint(r)
@@ -184,7 +184,7 @@ func parseAnswer(raw []byte, country registry.Country, id registry.ID) *answer {
 
 // fetchedOf reads only the fetch time of a stored answer. raw must be longer than fingerprintSize.
 func fetchedOf(raw []byte) time.Time {
-	fetched, _ := binary.Uvarint(raw[markSize:])
+	fetched, _ := binary.Uvarint(raw[fingerprintSize:])
 	return time.UnixMilli(int64(fetched))
 }
 
@@ -195,7 +195,7 @@ func (a *answer) goodFor(within, maxAge time.Duration) period {
 }
 
 // withZoneStatus sets Proof.ZoneStale from the current root zone, and returns a.
-func (a *answer) under(home Registry) *answer {
+func (a *answer) withZoneStatus(home Registry) *answer {
 	a.Proof.ZoneStale = home.zoneStale()
 	return a
 }
@@ -223,7 +223,7 @@ func (a *answer) clone() *answer {
 }
 
 // zstdDictionary has the text that most results share. It halves their compressed size, and is part of the stored format.
-const usual = `{"kind":"passport","status":"active","head":"bciq","seq":0,"created":"202Z","updated":"202Z","finalAt":"202` +
+const zstdDictionary = `{"kind":"passport","status":"active","head":"bciq","seq":0,"created":"202Z","updated":"202Z","finalAt":"202` +
 	`Z","record":{"kind":"passport","rotation":["z6Mk","zDnae"],"keys":[{"id":"grant-1","key":"z6Mk","use":["grant"]},` +
 	`{"id":"auth-1","key":"zDnae","use":["auth"]}],"strands":["]},"strands":[{"id":"","digest":"","provider":"did:dcann:","path":"` +
 	`","visibility":"public","class":["https://w3id.org/dpv/pd#"],"tags":[""],"accepted":true,"endpoint":"https://` +
@@ -231,9 +231,9 @@ const usual = `{"kind":"passport","status":"active","head":"bciq","seq":0,"creat
 
 // coders returns the shared zstd encoder and decoder, which are safe for concurrent use. Their checksum detects damage.
 var coders = sync.OnceValues(func() (*zstd.Encoder, *zstd.Decoder) {
-	encoder, err := zstd.NewWriter(nil, zstd.WithEncoderDictRaw(1, []byte(usual)), zstd.WithWindowSize(1<<16),
+	encoder, err := zstd.NewWriter(nil, zstd.WithEncoderDictRaw(1, []byte(zstdDictionary)), zstd.WithWindowSize(1<<16),
 		zstd.WithEncoderConcurrency(2), zstd.WithEncoderLevel(zstd.SpeedFastest))
-	decoder, other := zstd.NewReader(nil, zstd.WithDecoderDictRaw(1, []byte(usual)), zstd.WithDecoderMaxMemory(proof.MaxBundle),
+	decoder, other := zstd.NewReader(nil, zstd.WithDecoderDictRaw(1, []byte(zstdDictionary)), zstd.WithDecoderMaxMemory(proof.MaxBundle),
 		zstd.WithDecoderConcurrency(0))
 	if err = cmp.Or(err, other); err != nil {
 		panic(err) // the options are constants

@@ -21,16 +21,16 @@ import (
 const (
 	groupsKept    = 3                // per country and batch: the next group, the current one, and one for slow lookups
 	groupsAtOnce  = 12               // per country, over all batches; a group has at most wire.MaxPageBytes
-	groupLife     = 10 * time.Second // maximum age of a prefetched bundle; Options.Refresh limits it too
+	groupMaxAge   = 10 * time.Second // maximum age of a prefetched bundle; Options.Refresh limits it too
 	groupPause    = time.Second      // backoff after a failed request; nodes of earlier releases lack the route
-	aheadPerFetch = 2                // prefetch credit, in bundles, that each cache miss earns
+	creditPerMiss = 2                // prefetch credit, in bundles, that each cache miss earns
 )
 
 // prefetcher holds the queues and the running requests of one Batch.
-type readAhead struct {
+type prefetcher struct {
 	*fetcher
-	places func() map[registry.ID]place
-	wanted func(id registry.ID, fresh bool) bool // predicts whether the lookup of id will miss the cache and ask id's country
+	positions func() map[registry.ID]position
+	wanted    func(id registry.ID, fresh bool) bool // predicts whether the lookup of id will miss the cache and ask id's country
 
 	life    context.Context // cancelled by close, which aborts the requests
 	end     context.CancelFunc
@@ -41,7 +41,7 @@ type readAhead struct {
 }
 
 // position locates an identifier in the queue of its country.
-type place struct {
+type position struct {
 	*queue
 	index int
 }
@@ -66,24 +66,24 @@ type group struct {
 
 	policyFrom uint64
 	head       *proof.Bundle
-	common     *common
-	parts      map[registry.ID]part
+	shared     *sharedChecks
+	parts      map[registry.ID]prefetched
 }
 
 // prefetched is the unparsed part of a response that is about one record. The lookup parses it, so parsing runs in parallel.
-type part struct {
+type prefetched struct {
 	*group
-	text []byte
-	turn turn // of the record, read before the request was sent
+	text       []byte
+	generation generation // of the record, read before the request was sent
 }
 
 // positionsOf sorts the identifiers into one queue per country. It skips invalid identifiers and duplicates.
-func placesOf(dids []string) map[registry.ID]place {
-	places := make(map[registry.ID]place, len(dids))
+func positionsOf(dids []string) map[registry.ID]position {
+	positions := make(map[registry.ID]position, len(dids))
 	queues := map[registry.Country]*queue{}
 	for _, did := range dids {
 		id, err := registry.ParseID(did)
-		if _, twice := places[id]; err != nil || twice {
+		if _, twice := positions[id]; err != nil || twice {
 			continue
 		}
 
@@ -93,23 +93,23 @@ func placesOf(dids []string) map[registry.ID]place {
 			queues[q.country] = q
 		}
 
-		places[id] = place{q, len(q.ids)}
+		positions[id] = position{q, len(q.ids)}
 		q.ids = append(q.ids, id)
 	}
-	return places
+	return positions
 }
 
 // take removes and returns the prefetched data of a record, or the zero value if there is none that can be used.
 // It also starts the request for the next group when that is due.
-func (r *readAhead) take(ctx context.Context, country registry.Country, id registry.ID, home Registry, fresh bool) part {
-	at, listed := r.places()[id]
+func (r *prefetcher) take(ctx context.Context, country registry.Country, id registry.ID, home Registry, fresh bool) prefetched {
+	at, listed := r.positions()[id]
 	if !listed || at.country != country || len(home.Nodes) == 0 {
-		return part{}
+		return prefetched{}
 	}
 
-	g := r.reach(at, home, fresh)
+	g := r.advanceTo(at, home, fresh)
 	if g == nil {
-		return part{}
+		return prefetched{}
 	}
 
 	select {
@@ -119,7 +119,7 @@ func (r *readAhead) take(ctx context.Context, country registry.Country, id regis
 	select {
 	case <-g.done:
 	default:
-		return part{}
+		return prefetched{}
 	}
 
 	r.mu.Lock()
@@ -127,25 +127,25 @@ func (r *readAhead) take(ctx context.Context, country registry.Country, id regis
 	delete(g.parts, id)
 	r.mu.Unlock()
 
-	life := groupLife
+	life := groupMaxAge
 	if r.options.Refresh > 0 {
 		life = min(life, r.options.Refresh)
 	}
 	expired := !period{g.fetched, g.fetched.Add(life)}.has(r.options.Now())
-	if expired || p.turn != r.store.forgettings.turn(id) {
-		return part{}
+	if expired || p.generation != r.store.generations.generation(id) {
+		return prefetched{}
 	}
 	return p
 }
 
 // advanceTo returns the group that covers a position, or nil. It starts the following group, unless one has started already.
-func (r *readAhead) reach(at place, home Registry, fresh bool) (own *group) {
+func (r *prefetcher) advanceTo(at position, home Registry, fresh bool) (own *group) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
 	q := at.queue
 	next := at.index + 1
-	q.credit += aheadPerFetch
+	q.credit += creditPerMiss
 	for _, g := range q.groups {
 		switch {
 		case at.index < g.from:
@@ -162,7 +162,7 @@ func (r *readAhead) reach(at place, home Registry, fresh bool) (own *group) {
 	if size < 2 || r.life.Err() != nil {
 		return own
 	}
-	if q.pause.has(now) || guard.pauses(now) {
+	if q.pause.has(now) || guard.isOpen(now) {
 		return own
 	}
 
@@ -194,7 +194,7 @@ func (r *readAhead) reach(at place, home Registry, fresh bool) (own *group) {
 }
 
 // fill fetches the bundles of a group, except those that are cached. It refunds the credit for the skipped ones.
-func (r *readAhead) fill(q *queue, g *group, home Registry, fresh bool) {
+func (r *prefetcher) fill(q *queue, g *group, home Registry, fresh bool) {
 	ids := slices.DeleteFunc(slices.Clone(q.ids[g.from:g.to]), func(id registry.ID) bool { return !r.wanted(id, fresh) })
 	var err error
 	if len(ids) > 1 {
@@ -210,7 +210,7 @@ func (r *readAhead) fill(q *queue, g *group, home Registry, fresh bool) {
 }
 
 // request sends the request for a group, within the country's concurrency limit, and stores the response in g.
-func (r *readAhead) request(country registry.Country, g *group, home Registry, ids []registry.ID) error {
+func (r *prefetcher) request(country registry.Country, g *group, home Registry, ids []registry.ID) error {
 	node, err := client.New(g.node,
 		client.Options{Transport: cmp.Or(home.Transport, r.options.Transport), Timeout: r.options.Timeout})
 	if err != nil {
@@ -221,14 +221,14 @@ func (r *readAhead) request(country registry.Country, g *group, home Registry, i
 	case r.guardOf(country).slots <- struct{}{}:
 		defer func() { <-r.guardOf(country).slots }()
 	case <-g.waiting.Done():
-		return late(country)
+		return timeoutError(country)
 	}
 
-	turns := make([]turn, len(ids))
+	generations := make([]generation, len(ids))
 	for i, id := range ids {
-		turns[i] = r.store.forgettings.turn(id)
+		generations[i] = r.store.generations.generation(id)
 	}
-	if policy := r.held.get(merkle.PolicyKey(string(country))); policy.signers == g.signers {
+	if policy := r.historyCache.get(merkle.PolicyKey(string(country))); policy.signers == g.signers {
 		g.policyFrom = policy.From()
 	}
 
@@ -237,16 +237,16 @@ func (r *readAhead) request(country registry.Country, g *group, home Registry, i
 		return err
 	}
 
-	g.common = newCommon(g.head, g.signers)
-	g.parts = make(map[registry.ID]part, len(texts))
+	g.shared = newSharedChecks(g.head, g.signers)
+	g.parts = make(map[registry.ID]prefetched, len(texts))
 	for i, text := range texts {
-		g.parts[ids[i]] = part{g, text, turns[i]}
+		g.parts[ids[i]] = prefetched{g, text, generations[i]}
 	}
 	return nil
 }
 
 // close aborts all requests, releases the batch's share of groupsAtOnce, and waits for the goroutines.
-func (r *readAhead) close() {
+func (r *prefetcher) close() {
 	r.end()
 
 	r.mu.Lock()
@@ -261,9 +261,9 @@ func (r *readAhead) close() {
 
 // takePrefetched returns the bundle that was prefetched for this lookup, if it is what the lookup's node would answer to q.
 // Otherwise, and on any later call, it returns nil.
-func (l *lookup) fetchedAhead(id registry.ID, q proof.Query) *proof.Bundle {
+func (l *lookup) takePrefetched(id registry.ID, q proof.Query) *proof.Bundle {
 	p := l.ahead
-	l.ahead = part{}
+	l.ahead = prefetched{}
 	if p.group == nil || q.Version != "" {
 		return nil
 	}
@@ -281,7 +281,7 @@ func (l *lookup) fetchedAhead(id registry.ID, q proof.Query) *proof.Bundle {
 		return nil
 	}
 
-	l.early = b
-	l.earlyGroup = p.group
+	l.prefetchedBundle = b
+	l.prefetchedGroup = p.group
 	return b
 }

@@ -9,35 +9,35 @@ import (
 
 // historyCache keeps the verified histories of policies and organisations in memory. The bundles of many passports need the
 // same ones, so each is fetched once, and later requests ask only for new entries.
-type held struct {
+type historyCache struct {
 	mu       sync.RWMutex
-	subjects map[merkle.Key]heldSubject
+	subjects map[merkle.Key]cachedHistory
 	entries  uint64 // total over all histories
 }
 
-type heldSubject struct {
+type cachedHistory struct {
 	*proof.Subject
 	epoch   uint64 // restore epoch of the log that proved it
 	signers *proof.Trust
 }
 
 // maxCachedEntries limits the historyCache. An entry takes about 4 KB.
-const maxHeld = 20_000
+const maxCachedEntries = 20_000
 
-func (h *held) get(k merkle.Key) heldSubject {
+func (h *historyCache) get(k merkle.Key) cachedHistory {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	return h.subjects[k]
 }
 
 // put adds or replaces a history. If the cache is over its limit, put empties it first.
-func (h *held) put(s heldSubject) {
+func (h *historyCache) put(s cachedHistory) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
 	h.entries -= h.subjects[s.Key].From()
-	if h.subjects == nil || h.entries > maxHeld {
-		h.subjects = map[merkle.Key]heldSubject{}
+	if h.subjects == nil || h.entries > maxCachedEntries {
+		h.subjects = map[merkle.Key]cachedHistory{}
 		h.entries = 0
 	}
 

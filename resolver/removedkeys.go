@@ -36,7 +36,7 @@ var errRemovedKey = registry.Errorf(registry.Unverifiable,
 
 // checkStatuses refuses a verified bundle if a removed key has signed its record's accreditation status. It adds providers
 // with such a status to l.lost. A refused history is never cached, so it suffices to check the entries in the bundle.
-func (l *lookup) checkStatuses(ctx context.Context, b *proof.Bundle, a *proof.Answer, common *common) error {
+func (l *lookup) checkStatuses(ctx context.Context, b *proof.Bundle, a *proof.Answer, shared *sharedChecks) error {
 	if b.Policy == nil {
 		return nil
 	}
@@ -48,7 +48,7 @@ func (l *lookup) checkStatuses(ctx context.Context, b *proof.Bundle, a *proof.An
 		before = held.Policy().Accreditation
 	}
 
-	removed, err := common.removed.run(l, func() (removedKeys, error) { return l.cache.keepRemovals(ctx, policies, before) })
+	removed, err := shared.removed.run(l, func() (removedKeys, error) { return l.cache.recordRemovals(ctx, policies, before) })
 	if err != nil || len(removed) == 0 {
 		return err
 	}
@@ -79,7 +79,7 @@ func (r removedKeys) signedLastStatus(entries []proof.Entry) bool {
 // recordRemovals stores the keys that a verified policy history removes. before lists the keys in force before h's first
 // entry. If h is shorter than a history that was proved earlier, a restore has lost policies: recordRemovals then returns
 // the keys that the longer history removed. Otherwise it returns nil.
-func (s shelves) keepRemovals(ctx context.Context, h *proof.History, before []jws.Multikey) (removedKeys, error) {
+func (s countryStore) recordRemovals(ctx context.Context, h *proof.History, before []jws.Multikey) (removedKeys, error) {
 	key := keyOf(string(s.country) + "\nremoved")
 	for {
 		var known removals
@@ -97,21 +97,21 @@ func (s shelves) keepRemovals(ctx context.Context, h *proof.History, before []jw
 		}
 
 		maps.Copy(next.Keys, known.Keys)
-		if err := next.Keys.follow(before, h.Entries); err != nil {
+		if err := next.Keys.replay(before, h.Entries); err != nil {
 			return nil, err
 		}
 
 		if maps.Equal(next.Keys, known.Keys) && (len(next.Keys) == 0 || next.Policies == known.Policies) {
 			return nil, nil
 		}
-		if done, err := s.swap(ctx, Logs, key, raw, next); done || err != nil {
+		if done, err := s.compareAndSwap(ctx, Logs, key, raw, next); done || err != nil {
 			return nil, err
 		}
 	}
 }
 
 // replay adds the keys that these policies remove, and deletes the keys that they list again. listed has the initial keys.
-func (r removedKeys) follow(listed []jws.Multikey, policies []proof.Entry) error {
+func (r removedKeys) replay(listed []jws.Multikey, policies []proof.Entry) error {
 	for _, e := range policies {
 		p, err := registry.ParseSignedPolicy([]byte(e.JWS))
 		if err != nil {

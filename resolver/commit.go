@@ -18,7 +18,7 @@ import (
 // writes the answer with a copy of them, and then writes the counts. After a crash, the next reader completes the writes.
 
 // answerSaver caches an answer. asked is false for a record that was proved only as a side effect, such as a provider.
-type keeper func(a *answer, asked bool)
+type answerSaver func(a *answer, asked bool)
 
 // dueCount is the copy of a pending count inside a stored answer.
 type dueCount struct {
@@ -28,7 +28,7 @@ type dueCount struct {
 
 // lock locks a record, and returns the mutex to unlock. Within this process, it makes the writes of the record's answer and
 // counts appear atomic.
-func (s shelves) lock(id registry.ID) *sync.Mutex {
+func (s countryStore) lock(id registry.ID) *sync.Mutex {
 	mu := &s.of.writing[slotOf(s.answerKey(id))%uint32(len(s.of.writing))]
 	mu.Lock()
 	return mu
@@ -38,7 +38,7 @@ func (s shelves) lock(id registry.ID) *sync.Mutex {
 func (l *lookup) count(k merkle.Key) (count, error) {
 	c, err := l.storedCount(k)
 	if due, ok := l.due[k]; ok && err == nil {
-		c, _ = l.cache.after(k, c, due)
+		c, _ = l.cache.merge(k, c, due)
 	}
 	return c, err
 }
@@ -46,7 +46,7 @@ func (l *lookup) count(k merkle.Key) (count, error) {
 // readCount is a count as it was read, with the version of its slot in the store.
 type readCount struct {
 	count
-	seen
+	slotVersion
 }
 
 // storedCount reads a count from the store. The result is reused for the current bundle, unless this process writes the count.
@@ -56,7 +56,7 @@ func (l *lookup) storedCount(k merkle.Key) (count, error) {
 	}
 
 	var stamp Stamp
-	c, err := l.store.shelves(l.country, &stamp).count(k)
+	c, err := l.store.forCountry(l.country, &stamp).count(k)
 	if err == nil {
 		l.counts[k] = readCount{c, stamp.read[0]}
 	}
@@ -64,7 +64,7 @@ func (l *lookup) storedCount(k merkle.Key) (count, error) {
 }
 
 // commit caches an answer and then writes its counts. It skips the answer if a concurrent call has proved a newer one.
-func (l *lookup) settle(a *answer, asked bool) error {
+func (l *lookup) commit(a *answer, asked bool) error {
 	defer l.cache.lock(a.ID).Unlock()
 
 	before, err := l.storedCount(merkle.RecordKey(string(a.ID)))
@@ -105,14 +105,14 @@ func (l *lookup) writeCounts(subjects []merkle.Key) (err error) {
 }
 
 // flushCounts writes all buffered counts, even after a failed request. It returns err, or else the error of the writes.
-func (l *lookup) writeRest(err error) error {
+func (l *lookup) flushCounts(err error) error {
 	subjects := slices.Collect(maps.Keys(l.due))
 	writeErr := l.writeCounts(subjects)
 	return cmp.Or(err, writeErr)
 }
 
 // completeCounts writes the pending counts of a stored answer. It ignores errors: the caller then finds that the counts differ.
-func (s shelves) completeCounts(a *answer) {
+func (s countryStore) completeCounts(a *answer) {
 	for _, due := range a.Due {
 		if c, ok := parseCount(due.Count); ok {
 			_ = s.raise(merkle.Key(due.Subject), c)

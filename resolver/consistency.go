@@ -21,7 +21,7 @@ import (
 // of the witnesses, and stores the evidence if a log has forked. A "lie" is misbehaviour that signed data proves (audit.Lie).
 
 // largestCheckpoint is the stored form of the largest verified checkpoint of a log.
-type largest struct {
+type largestCheckpoint struct {
 	Sealed proof.Sealed  `json:"sealed"`
 	Trust  proof.Bytes32 `json:"trust"` // hash of the trust file whose witnesses were consulted
 }
@@ -30,13 +30,13 @@ type largest struct {
 // restarted is the origin of the country's previous log, if any.
 func (l *lookup) advance(ctx context.Context, s proof.Sealed, c proof.Checkpoint) (restarted string, _ error) {
 	for done := false; !done; { // another call, or another process, may store a checkpoint meanwhile
-		var known largest
+		var known largestCheckpoint
 		before, err := l.cache.read(Logs, keyOf(c.Origin), &known)
 		if err != nil {
 			return "", err
 		}
 
-		next := largest{s, l.signers.Sum()}
+		next := largestCheckpoint{s, l.signers.Sum()}
 		behind, err := l.compare(ctx, known.Sealed, s, c)
 		if err == nil && known.Trust != next.Trust {
 			err = l.askWitnesses(ctx, c)
@@ -51,12 +51,12 @@ func (l *lookup) advance(ctx context.Context, s proof.Sealed, c proof.Checkpoint
 		if next == known {
 			break
 		}
-		if done, err = l.cache.swap(ctx, Logs, keyOf(c.Origin), before, next); err != nil {
+		if done, err = l.cache.compareAndSwap(ctx, Logs, keyOf(c.Origin), before, next); err != nil {
 			return "", err
 		}
 	}
 
-	return l.cache.enterLog(ctx, c, l.signers)
+	return l.cache.setCurrentLog(ctx, c, l.signers)
 }
 
 // compare checks that the seal s is consistent with the stored seal known. behind is true if the known log is larger.
@@ -78,12 +78,12 @@ func (l *lookup) compare(ctx context.Context, known, s proof.Sealed, c proof.Che
 		return false, err
 	}
 
-	return k.Size > c.Size, l.sameLog(ctx, k, c, "this resolver")
+	return k.Size > c.Size, l.checkConsistency(ctx, k, c, "this resolver")
 }
 
 // checkConsistency verifies with the node's tiles that two signed checkpoints belong to one log. source says who
 // holds other, for the error message.
-func (l *lookup) sameLog(ctx context.Context, other, c proof.Checkpoint, source string) error {
+func (l *lookup) checkConsistency(ctx context.Context, other, c proof.Checkpoint, source string) error {
 	err := audit.Compare(other, c, func(larger proof.Checkpoint) merkle.Tiles { return l.node.Tiles(ctx, larger) })
 	if err == nil || isLie(err) {
 		return err
@@ -97,7 +97,7 @@ func (l *lookup) sameLog(ctx context.Context, other, c proof.Checkpoint, source 
 }
 
 // witnessGrace is how long to wait for the remaining witnesses after the first has returned a checkpoint.
-const lateWitnesses = 2 * time.Second
+const witnessGrace = 2 * time.Second
 
 // askWitnesses compares c with the latest checkpoint of each witness. A witness is not trusted either: only a checkpoint
 // that the log has signed is used.
@@ -108,15 +108,15 @@ func (l *lookup) askWitnesses(ctx context.Context, c proof.Checkpoint) error {
 
 	asking, cancel := context.WithTimeout(ctx, l.options.Timeout/2)
 	defer cancel()
-	late := time.AfterFunc(l.options.Timeout, cancel)
-	defer late.Stop()
+	timeoutError := time.AfterFunc(l.options.Timeout, cancel)
+	defer timeoutError.Stop()
 
 	var work sync.WaitGroup
 	for i, w := range all {
 		work.Go(func() {
 			seen[i], errs[i] = l.askWitness(asking, w, c.Origin)
 			if seen[i].Size > 0 {
-				late.Reset(lateWitnesses)
+				timeoutError.Reset(witnessGrace)
 			}
 		})
 	}
@@ -130,7 +130,7 @@ func (l *lookup) askWitnesses(ctx context.Context, c proof.Checkpoint) error {
 	}
 
 	for i, w := range all {
-		if err := l.sameLog(ctx, seen[i], c, "witness "+w.Name); err != nil {
+		if err := l.checkConsistency(ctx, seen[i], c, "witness "+w.Name); err != nil {
 			return err
 		}
 	}
@@ -151,13 +151,13 @@ func (l *lookup) askWitness(ctx context.Context, w proof.Witness, origin string)
 
 // diagnose returns a more precise error for a bundle that proof.Verify has refused. The first error can mislead: a forked
 // log usually fails for lack of cosignatures, and a lagging node looks as if it hid a change.
-func (l *lookup) explain(ctx context.Context, s proof.Sealed, refusal error) error {
+func (l *lookup) diagnose(ctx context.Context, s proof.Sealed, refusal error) error {
 	c, err := s.Open(l.signers)
 	if err != nil {
 		return l.unknownSigner(s, refusal)
 	}
 
-	var known largest
+	var known largestCheckpoint
 	if _, err := l.cache.read(Logs, keyOf(c.Origin), &known); err != nil {
 		return err
 	}
@@ -219,7 +219,7 @@ func (l *lookup) mayConsult() bool {
 }
 
 // currentLog is the stored form of a country's newest log.
-type present struct {
+type currentLog struct {
 	Origin    string `json:"origin"`
 	Epoch     uint64 `json:"epoch"`
 	Restarted string `json:"restarted,omitzero"` // origin of the previous log
@@ -227,12 +227,12 @@ type present struct {
 
 // setCurrentLog records c's log as the current log of its country, and returns the origin of the previous log. It refuses a
 // log that has been replaced, since a registry could otherwise continue both logs.
-func (s shelves) enterLog(ctx context.Context, c proof.Checkpoint, signers *proof.Trust) (restarted string, err error) {
+func (s countryStore) setCurrentLog(ctx context.Context, c proof.Checkpoint, signers *proof.Trust) (restarted string, err error) {
 	country, _ := proof.SplitOrigin(c.Origin)
 	for {
-		var p present
+		var p currentLog
 		before, err := s.read(Logs, keyOf(string(country)), &p)
-		next := present{c.Origin, c.Epoch, p.Restarted}
+		next := currentLog{c.Origin, c.Epoch, p.Restarted}
 		switch {
 		case err != nil || p == next:
 			return p.Restarted, err
@@ -243,7 +243,7 @@ func (s shelves) enterLog(ctx context.Context, c proof.Checkpoint, signers *proo
 			next.Restarted = p.Origin
 		}
 
-		if _, err := s.swap(ctx, Logs, keyOf(string(country)), before, next); err != nil {
+		if _, err := s.compareAndSwap(ctx, Logs, keyOf(string(country)), before, next); err != nil {
 			return "", err
 		}
 	}
@@ -259,7 +259,7 @@ func EvidenceKey(origin string, claim audit.Claim) Key {
 }
 
 // saveEvidence stores the evidence in err, if it has any and no valid evidence is stored yet. It returns err.
-func (s shelves) keepEvidence(err error, signers *proof.Trust) error {
+func (s countryStore) saveEvidence(err error, signers *proof.Trust) error {
 	lie, ok := errors.AsType[*audit.Lie](err)
 	if !ok {
 		return err
@@ -277,7 +277,7 @@ func (s shelves) keepEvidence(err error, signers *proof.Trust) error {
 }
 
 // checkEvidence returns the *audit.Lie of a log that is known to have forked.
-func (s shelves) checkEvidence(origin string, signers *proof.Trust) error {
+func (s countryStore) checkEvidence(origin string, signers *proof.Trust) error {
 	lie, err := s.evidence(EvidenceKey(origin, audit.Fork), signers)
 	if lie != nil {
 		return lie
@@ -286,7 +286,7 @@ func (s shelves) checkEvidence(origin string, signers *proof.Trust) error {
 }
 
 // evidence reads and verifies stored evidence. It returns nil for evidence against a key that is no longer trusted.
-func (s shelves) evidence(k Key, signers *proof.Trust) (lie *audit.Lie, err error) {
+func (s countryStore) evidence(k Key, signers *proof.Trust) (lie *audit.Lie, err error) {
 	text, err := s.read(Evidence, k, new(audit.Evidence))
 	if text != nil {
 		lie, _ = audit.Check(bytes.NewReader(text), signers)

@@ -48,37 +48,37 @@ func (c *answerCache) close() {
 
 // get returns one country's answer about a record. It uses the cached answer if that was fetched less than within ago.
 // Otherwise it asks the country's nodes. During an outage it falls back to a stale answer.
-func (c *answerCache) at(ctx context.Context, country registry.Country, id registry.ID, q Query,
+func (c *answerCache) get(ctx context.Context, country registry.Country, id registry.ID, q Query,
 	within time.Duration) (*answer, error) {
 	home, err := c.trust.Registry(ctx, country)
 	if err != nil {
-		q.Stamp.spoil()
+		q.Stamp.invalidate()
 		return nil, classify(err)
 	}
 
 	cacheable := c.options.Refresh > 0 && !q.Fresh && !q.past()
 	if cacheable {
-		if a := c.recent(c.store.shelves(country, q.Stamp), id, home, within, q.byHash); a != nil {
-			return a.under(home), nil
+		if a := c.recent(c.store.forCountry(country, q.Stamp), id, home, within, q.byHash); a != nil {
+			return a.withZoneStatus(home), nil
 		}
 	}
 
-	q.Stamp.spoil()
-	if q.Miss != nil && !c.fetcher.guardOf(country).pauses(c.options.Now()) {
+	q.Stamp.invalidate()
+	if q.Miss != nil && !c.fetcher.guardOf(country).isOpen(c.options.Now()) {
 		if err := q.Miss(country); err != nil {
 			return nil, err
 		}
 	}
 
-	a, failure := c.fetchOnce(ctx, country, id, home, q)
+	a, failure := c.fetchShared(ctx, country, id, home, q)
 	if failure == nil {
-		return a.under(home), nil
+		return a.withZoneStatus(home), nil
 	}
 
 	if cacheable && failure.Kind.outage() {
-		home, _ = c.present(ctx, country, home) // meanwhile, another call may have stored an answer under a newer root zone
-		if a := c.standIn(c.store.shelves(country, nil), id, home); a != nil {
-			return a.under(home), nil
+		home, _ = c.reloadTrust(ctx, country, home) // meanwhile, another call may have stored an answer under a newer root zone
+		if a := c.staleFallback(c.store.forCountry(country, nil), id, home); a != nil {
+			return a.withZoneStatus(home), nil
 		}
 	}
 	return nil, failure
@@ -89,12 +89,12 @@ func (c *answerCache) at(ctx context.Context, country registry.Country, id regis
 const absenceLife = 2 * time.Second
 
 // recent returns the cached answer, or nil if it has expired or something that was proved later invalidates it.
-func (c *answerCache) recent(s shelves, id registry.ID, home Registry, within time.Duration, search bool) *answer {
+func (c *answerCache) recent(s countryStore, id registry.ID, home Registry, within time.Duration, search bool) *answer {
 	a, log := s.answer(id, home.Signers)
 	if a == nil || a.outdated() {
 		return nil
 	}
-	sameTrustAndLog := bytes.Equal(a.mark, markOf(id, home.Signers)) && log.Origin == a.Proof.Origin
+	sameTrustAndLog := bytes.Equal(a.fingerprint, fingerprintOf(id, home.Signers)) && log.Origin == a.Proof.Origin
 	if !sameTrustAndLog || c.fetcher.compareZones(s.country, home.Zone) != nil {
 		return nil
 	}
@@ -109,13 +109,13 @@ func (c *answerCache) recent(s shelves, id registry.ID, home Registry, within ti
 		return nil
 	}
 
-	s.stamp.limit(good, s.country, home)
+	s.stamp.addDependency(good, s.country, home)
 	return a
 }
 
 // hasRecent cheaply predicts whether recent would return an answer. It checks only the fetch time.
 func (c *answerCache) hasRecent(country registry.Country, id registry.ID) bool {
-	s := c.store.shelves(country, nil)
+	s := c.store.forCountry(country, nil)
 	within := c.options.Refresh
 	key := s.answerKey(id)
 	raw, _ := s.Get(Answers, key)
@@ -123,17 +123,17 @@ func (c *answerCache) hasRecent(country registry.Country, id registry.ID) bool {
 		raw, _ = c.store.absent.Get(Answers, key)
 		within = min(within, absenceLife)
 	}
-	return len(raw) > markSize && c.options.Now().Sub(fetchedOf(raw)) < within
+	return len(raw) > fingerprintSize && c.options.Now().Sub(fetchedOf(raw)) < within
 }
 
 // staleFallback returns the cached answer, marked as stale, or nil if it must not be used during an outage. Routine events
 // do not invalidate it: a new root zone that keeps the answer's keys, a restore, or a change to a provider. After a change
 // to a provider, the strands of this country's providers are withheld.
-func (c *answerCache) standIn(s shelves, id registry.ID, home Registry) *answer {
+func (c *answerCache) staleFallback(s countryStore, id registry.ID, home Registry) *answer {
 	defer s.lock(id).Unlock()
 
 	a, log := s.answer(id, home.Signers)
-	if !c.mayStandIn(a, log, home) {
+	if !c.usableAsFallback(a, log, home) {
 		return nil
 	}
 
@@ -156,8 +156,8 @@ func (c *answerCache) standIn(s shelves, id registry.ID, home Registry) *answer 
 }
 
 // usableAsFallback makes all checks of staleFallback except that of the counts. a may be nil.
-func (c *answerCache) mayStandIn(a *answer, log present, home Registry) bool {
-	if a == nil || !c.mayBeStale(a) || !a.stillTrusted(home) {
+func (c *answerCache) usableAsFallback(a *answer, log currentLog, home Registry) bool {
+	if a == nil || !c.withinMaxStale(a) || !a.stillTrusted(home) {
 		return false
 	}
 	currentOrPreviousLog := log.Origin == a.Proof.Origin || log.Restarted == a.Proof.Origin
@@ -166,7 +166,7 @@ func (c *answerCache) mayStandIn(a *answer, log present, home Registry) bool {
 
 // withinMaxStale reports whether an answer is young enough to serve as a fallback. An organisation is never reported as
 // suspended or revoked beyond MaxAge. An absence is no fallback: it is returned as an error, which cannot be marked as stale.
-func (c *answerCache) mayBeStale(a *answer) bool {
+func (c *answerCache) withinMaxStale(a *answer) bool {
 	age := c.options.MaxStale
 	standing := cmp.Or(a.Organisation, new(wire.Standing)).Status
 	if standing == registry.OrgSuspended || standing == registry.OrgRevoked {
@@ -178,17 +178,17 @@ func (c *answerCache) mayBeStale(a *answer) bool {
 // stillTrusted reports whether a stored answer was verified with the current trust file, or with keys that the current
 // root zone still lists.
 func (a *answer) stillTrusted(home Registry) bool {
-	if bytes.Equal(a.mark, markOf(a.ID, home.Signers)) {
+	if bytes.Equal(a.fingerprint, fingerprintOf(a.ID, home.Signers)) {
 		return true
 	}
-	admitted := keysOf(home.Signers, a.Proof.Origin)
+	admitted := trustedKeyHashes(home.Signers, a.Proof.Origin)
 	withdrawn := func(k uint32) bool { return !slices.Contains(admitted, k) }
 	return !home.demanded && a.Keys != nil && !slices.ContainsFunc(a.Keys, withdrawn)
 }
 
 // fetchShared merges concurrent fetches of the same record into one. The fetch continues after its callers have given up,
 // so that the next caller finds the answer in the cache.
-func (c *answerCache) fetchOnce(ctx context.Context, country registry.Country, id registry.ID, home Registry,
+func (c *answerCache) fetchShared(ctx context.Context, country registry.Country, id registry.ID, home Registry,
 	q Query) (*answer, *Error) {
 	bypassesCache := q.Fresh || q.past() || c.options.Refresh < 0
 	if bypassesCache || ctx.Err() != nil {
@@ -196,7 +196,7 @@ func (c *answerCache) fetchOnce(ctx context.Context, country registry.Country, i
 	}
 
 	sum := home.Signers.Sum()
-	name := string(country) + string(id) + string(sum[:]) + strconv.FormatUint(c.store.forgettings.turn(id).times, 10)
+	name := string(country) + string(id) + string(sum[:]) + strconv.FormatUint(c.store.generations.generation(id).number, 10)
 	flight := c.flights.DoChan(name, func() (_ any, err error) {
 		defer func() {
 			if p := recover(); p != nil { // singleflight would re-panic where no caller can recover, and crash the process
@@ -217,7 +217,7 @@ func (c *answerCache) fetchOnce(ctx context.Context, country registry.Country, i
 
 	select {
 	case <-ctx.Done():
-		return nil, late(country)
+		return nil, timeoutError(country)
 	case done := <-flight:
 		if done.Err != nil {
 			return nil, new(*classify(done.Err))
@@ -237,16 +237,16 @@ func growStack() {
 
 // fetch calls the fetcher and caches the answer. An invalid answer evicts the cached one; an outage does not.
 func (c *answerCache) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query) (*answer, *Error) {
-	began := c.store.forgettings.turn(id)
-	a, failure := c.fetcher.fetch(ctx, country, id, home, q, c.keeper(id, home, began))
+	began := c.store.generations.generation(id)
+	a, failure := c.fetcher.fetch(ctx, country, id, home, q, c.answerSaver(id, home, began))
 	if failure != nil && mayBeUnknownKey(failure) {
-		if now, changed := c.present(ctx, country, home); changed {
-			a, failure = c.fetcher.fetch(ctx, country, id, now, q, c.keeper(id, now, began))
+		if now, changed := c.reloadTrust(ctx, country, home); changed {
+			a, failure = c.fetcher.fetch(ctx, country, id, now, q, c.answerSaver(id, now, began))
 		}
 	}
 
 	if failure != nil && (failure.Kind == Unverifiable || failure.Kind == CacheFailed) {
-		_ = c.store.shelves(country, nil).dropAnswer(id) // failure is the more useful error
+		_ = c.store.forCountry(country, nil).dropAnswer(id) // failure is the more useful error
 	}
 	return a, failure
 }
@@ -258,25 +258,25 @@ func mayBeUnknownKey(failure *Error) bool {
 
 // answerSaver returns the function that caches the answers of a fetch of id. An answer about another record, such as a
 // provider, only replaces a cached answer that it makes obsolete. A partial answer never replaces a usable fallback.
-func (c *answerCache) keeper(id registry.ID, home Registry, began turn) keeper {
+func (c *answerCache) answerSaver(id registry.ID, home Registry, began generation) answerSaver {
 	return func(a *answer, asked bool) {
 		if c.options.Refresh <= 0 || !asked && a.Due == nil {
 			return
 		}
 
-		s := c.store.shelves(a.country, nil)
-		turn := began
+		s := c.store.forCountry(a.country, nil)
+		generation := began
 		if a.ID != id {
-			turn = c.store.forgettings.turn(a.ID)
+			generation = c.store.generations.generation(a.ID)
 		}
 
-		turn.keep(func() {
+		generation.ifCurrent(func() {
 			if !asked || a.partial {
 				stored, log := s.answer(a.ID, home.Signers)
 				if !asked && stored == nil {
 					return
 				}
-				if c.mayStandIn(stored, log, home) && stored.sameOwn(a) {
+				if c.usableAsFallback(stored, log, home) && stored.sameOwn(a) {
 					return
 				}
 			}
@@ -285,7 +285,7 @@ func (c *answerCache) keeper(id registry.ID, home Registry, began turn) keeper {
 			if a.partial { // a sum that never matches: the answer serves only as a fallback, with its strands withheld
 				kept.counts = 0
 			}
-			s.keepAnswer(&kept, home.Signers)
+			s.putAnswer(&kept, home.Signers)
 		})
 	}
 }
@@ -303,7 +303,7 @@ func (c *answerCache) bundle(ctx context.Context, country registry.Country, id r
 		}
 	}
 
-	keep := c.keeper(id, home, c.store.forgettings.turn(id))
+	keep := c.answerSaver(id, home, c.store.generations.generation(id))
 	found, failure := c.fetcher.askGuarded(ctx, country, id, home, func(ctx context.Context, l *lookup) (err error) {
 		l.keep = keep
 		l.found.pages, err = l.wholeBundle(ctx, id, version, q.Fresh)
@@ -320,13 +320,13 @@ func (c *answerCache) bundle(ctx context.Context, country registry.Country, id r
 		return found.pages, nil
 	}
 	if failure.Kind == Unverifiable {
-		_ = c.store.shelves(country, nil).dropAnswer(id) // failure is the more useful error
+		_ = c.store.forCountry(country, nil).dropAnswer(id) // failure is the more useful error
 	}
 	return nil, failure
 }
 
 // reloadTrust asks the Trust for a country's registry again. It returns before if the signers have not changed.
-func (c *answerCache) present(ctx context.Context, country registry.Country, before Registry) (_ Registry, changed bool) {
+func (c *answerCache) reloadTrust(ctx context.Context, country registry.Country, before Registry) (_ Registry, changed bool) {
 	now, err := c.trust.Registry(ctx, country)
 	if err != nil || now.Signers.Sum() == before.Signers.Sum() {
 		return before, false
@@ -335,33 +335,33 @@ func (c *answerCache) present(ctx context.Context, country registry.Country, bef
 }
 
 // distrust evicts an answer that depends on an unproved claim of a node. The next fetch starts at another node.
-func (c *answerCache) doubt(country registry.Country, id registry.ID) {
-	_ = c.store.shelves(country, nil).dropAnswer(id) // if this fails, the answer still expires
+func (c *answerCache) distrust(country registry.Country, id registry.ID) {
+	_ = c.store.forCountry(country, nil).dropAnswer(id) // if this fails, the answer still expires
 	if home, err := c.trust.Registry(c.life, country); err == nil {
-		c.fetcher.passOver(country, home.Nodes, c.fetcher.firstOf(country, home.Nodes))
+		c.fetcher.skipNode(country, home.Nodes, c.fetcher.firstOf(country, home.Nodes))
 	}
 }
 
 // forget evicts the answers about a record, for the given countries and for all that this process has contacted.
 func (c *answerCache) forget(id registry.ID, countries ...registry.Country) (err error) {
-	f := c.store.forgettings.of(id)
+	f := c.store.generations.of(id)
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.times++
+	f.number++
 
 	for country, g := range c.fetcher.guards.Range {
 		countries = append(countries, country.(registry.Country))
 		g.(*guard).forget(id)
 	}
 	for _, country := range countries {
-		err = errors.Join(err, c.store.shelves(country, nil).dropAnswer(id))
+		err = errors.Join(err, c.store.forCountry(country, nil).dropAnswer(id))
 	}
 	return cacheError(Answers, keyOf(string(id)), err)
 }
 
 // answer returns the cached answer, and the current log of its country. It returns nil if there is no answer, or if there is
 // evidence of a fork against the answer's log or the current log.
-func (s shelves) answer(id registry.ID, signers *proof.Trust) (a *answer, log present) {
+func (s countryStore) answer(id registry.ID, signers *proof.Trust) (a *answer, log currentLog) {
 	raw := s.rawAnswer(id)
 	if raw == nil {
 		return nil, log
@@ -382,7 +382,7 @@ func (s shelves) answer(id registry.ID, signers *proof.Trust) (a *answer, log pr
 }
 
 // rawAnswer returns the stored form of an answer, or nil.
-func (s shelves) rawAnswer(id registry.ID) []byte {
+func (s countryStore) rawAnswer(id registry.ID) []byte {
 	key := s.answerKey(id)
 	raw, _ := s.Get(Answers, key)
 	if raw == nil {
@@ -392,21 +392,21 @@ func (s shelves) rawAnswer(id registry.ID) []byte {
 }
 
 // putAnswer caches an answer. It ignores errors, which only cause another fetch.
-func (s shelves) keepAnswer(a *answer, signers *proof.Trust) {
-	var place Cache = s
+func (s countryStore) putAnswer(a *answer, signers *proof.Trust) {
+	var cache Cache = s
 	if a.Status == "" {
-		place = s.of.absent
+		cache = s.of.absent
 	}
 	raw := a.marshal(signers)
-	_ = place.Update(Answers, s.answerKey(a.ID), func([]byte) []byte { return raw })
+	_ = cache.Update(Answers, s.answerKey(a.ID), func([]byte) []byte { return raw })
 }
 
 // dropAnswer evicts the cached answer, and invalidates the stamps that depend on it.
-func (s shelves) dropAnswer(id registry.ID) (err error) {
+func (s countryStore) dropAnswer(id registry.ID) (err error) {
 	key := s.answerKey(id)
-	for _, place := range []Cache{s, s.of.absent} {
-		if old, unread := place.Get(Answers, key); old != nil || unread != nil {
-			failed := place.Update(Answers, key, func([]byte) []byte { return nil })
+	for _, cache := range []Cache{s, s.of.absent} {
+		if old, unread := cache.Get(Answers, key); old != nil || unread != nil {
+			failed := cache.Update(Answers, key, func([]byte) []byte { return nil })
 			err = cmp.Or(err, failed)
 			s.of.versions[slotOf(key)].Add(1) // the negative cache does not increment the version itself
 		}
@@ -414,6 +414,6 @@ func (s shelves) dropAnswer(id registry.ID) (err error) {
 	return err
 }
 
-func (s shelves) answerKey(id registry.ID) Key {
+func (s countryStore) answerKey(id registry.ID) Key {
 	return SubjectKey(s.country, merkle.RecordKey(string(id)))
 }
