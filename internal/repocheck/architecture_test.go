@@ -14,11 +14,11 @@ const architecture = "ARCHITECTURE.md"
 
 var namedRow = regexp.MustCompile("(?m)^\\| `([^`]+)` \\| [^|]+ \\|$")
 
-// tableNames returns the first column of the table under a heading of ARCHITECTURE.md.
+// tableNames returns the first column of the tables in a section of ARCHITECTURE.md, subsections included, in their order.
 func tableNames(t *testing.T, heading string) (names []string) {
 	t.Helper()
 	_, section, _ := strings.Cut(e2e.ReadFile(t, architecture), "\n## "+heading+"\n")
-	section, _, _ = strings.Cut(section, "\n#")
+	section, _, _ = strings.Cut(section, "\n## ")
 	for _, row := range namedRow.FindAllStringSubmatch(section, -1) {
 		names = append(names, row[1])
 	}

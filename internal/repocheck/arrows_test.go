@@ -22,7 +22,7 @@ const module = "github.com/dcann/dcann/"
 // light lists the packages that third parties import. They must not get the modules in heavy with them
 // (DESIGN 2).
 var (
-	light = []string{"registry/client", "resolver", "resolver/company", "resolver/gate"}
+	light = []string{"registry/client", "registry/proof", "registry/wallet", "resolver", "resolver/company", "resolver/gate"}
 	heavy = []string{
 		"github.com/hashicorp/raft", "github.com/cockroachdb/pebble", "go.etcd.io/bbolt", "github.com/labstack/echo",
 		"github.com/theupdateframework/",
