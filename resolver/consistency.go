@@ -92,7 +92,8 @@ func (l *lookup) checkConsistency(ctx context.Context, other, c proof.Checkpoint
 	// Keep both: the tiles of the larger log could later prove a fork.
 	both := audit.Evidence{Claim: audit.Fork, Checkpoints: []string{other.Note, c.Note}}.Line()
 	_ = l.cache.Update(Unproved, keyOf(c.Origin), func([]byte) []byte { return both })
-	return errorf(classify(err).Kind, "%s has a checkpoint of the log %s at size %d, and the node does not prove that its own, at size %d, is of the same log: %v",
+	return errorf(classify(err).Kind, "%s has a checkpoint of the log %s at size %d, "+
+		"and the node does not prove that its own, at size %d, is of the same log: %v",
 		source, c.Origin, other.Size, c.Size, err)
 }
 

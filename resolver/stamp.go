@@ -45,7 +45,8 @@ func (s *Stamp) invalidate() {
 // addDependency records that the result uses a country's cached answer. s may be nil.
 func (s *Stamp) addDependency(good period, country registry.Country, home Registry) {
 	if s != nil { // clone the country: it may be a substring of a large request, which must not stay in memory
-		s.countries = append(s.countries, countryDependency{registry.Country(strings.Clone(string(country))), home.Signers, home.zoneStale(), good})
+		country = registry.Country(strings.Clone(string(country)))
+		s.countries = append(s.countries, countryDependency{country, home.Signers, home.zoneStale(), good})
 	}
 }
 
