@@ -26,7 +26,7 @@ Name your country's registry.
 var audiences = []audience{{
 	name: "operators", singular: "operator", title: "registry operators",
 	commands: "cluster serve country policy backup restore zone health",
-	byName: "config systemd-unit bench",
+	byName:   "config systemd-unit bench",
 	steps: `An operator runs the registry of a country, and accredits its organisations.
 
 1. Write the keys and settings of three nodes. xa is a country for tests.
@@ -84,7 +84,7 @@ For a real first country with all its servers, see dcann country --help. To join
 }, {
 	name: "companies", singular: "company", title: "companies",
 	commands: "resolve resolver watch trust connector request fetch",
-	byName: "token vocabulary shape attest attestor coalition",
+	byName:   "token vocabulary shape attest attestor coalition",
 	steps: `A company asks a person for a grant, and then reads her data from her vault.
 
 ` + nameRegistry + `
