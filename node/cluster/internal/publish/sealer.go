@@ -60,7 +60,7 @@ func (s *Sealer) Run() {
 	ctx, cancel := context.WithCancel(s.Life.Context())
 	defer cancel()
 
-	for ctx.Err() == nil && s.Life.Err() == nil {
+	for {
 		// Subscribe before Step reads the journal, or an entry in between would be missed.
 		grown := s.State.Grown(false)
 		pause, wakeOnGrowth := s.Step(ctx)
@@ -76,6 +76,10 @@ func (s *Sealer) Run() {
 		case <-s.Life.Done():
 		}
 		timer.Stop()
+
+		if ctx.Err() != nil || s.Life.Err() != nil {
+			return
+		}
 	}
 }
 
