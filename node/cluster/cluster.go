@@ -59,9 +59,11 @@ type Cluster struct {
 	quarantine    *maintenance.Quarantine
 	compactor     *maintenance.Compactor
 	watchdog      *maintenance.Watchdog
+	hasher        *maintenance.Hasher
 	comparer      *maintenance.Comparer
 	signer        *publish.Signer
 	witnessProbe  *publish.WitnessProbe
+	objections    *publish.Objections
 	publisher     *publish.Publisher
 	sealer        *publish.Sealer
 
@@ -216,7 +218,7 @@ func (c *Cluster) Objections() []notary.Objection {
 		return nil
 	}
 	defer release()
-	return c.publisher.Objections.Standing()
+	return c.objections.Standing()
 }
 
 // Overrule sets aside a witness's objection to the log. The other voters learn of that before the next checkpoint is signed.
@@ -227,5 +229,5 @@ func (c *Cluster) Overrule(witness string) error {
 		return err
 	}
 	defer release()
-	return c.publisher.Objections.Overrule(witness)
+	return c.objections.Overrule(witness)
 }

@@ -63,7 +63,7 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 	case calls.MethodCheck:
 		return calls.Respond(ctx, request, c.comparer.HandleCheck)
 	case calls.MethodHash:
-		return calls.Respond(ctx, request, c.comparer.HandleHash)
+		return calls.Respond(ctx, request, c.hasher.HandleHash)
 	case calls.MethodDiffers:
 		return calls.Respond(ctx, request, func(_ context.Context, r maintenance.DiffersRequest) (calls.None, error) {
 			c.comparer.HandleDiffers(from, r)

@@ -296,8 +296,8 @@ func TestWhoHasTheDataOfBeforeIsNotJoined(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		for _, begun := range []bool{true, false} {
-			others := &begin.Others{Links: answersProbe{hello: begin.HelloReply{Begun: begun}}}
-			m := &membership.Changer{Data: n.data, Raft: n.raft, Others: others}
+			m := *n.changer.Prober
+			m.Links = answersProbe{hello: begin.HelloReply{Begun: begun}}
 			record, err := calls.Encode(begin.RecoveryRecord{Index: 1, Term: 1, FormerMembers: []string{"n2"}})
 			if err := errors.Join(err, n.data.Log.Set([]byte("dcann-recovered"), record)); err != nil {
 				t.Fatal(err)

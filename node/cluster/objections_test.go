@@ -172,7 +172,7 @@ func TestAnOverrulingEndsWhenTheWitnessCosignsAgain(t *testing.T) {
 				f.fill("n1", 1)
 				time.Sleep(200 * time.Millisecond)
 				return !slices.ContainsFunc(f.servers, func(s *server) bool {
-					return !slices.ContainsFunc(s.node().publisher.Objections.Store.Of(origin), is)
+					return !slices.ContainsFunc(s.node().objections.Store.Of(origin), is)
 				})
 			})
 		}

@@ -2,6 +2,9 @@ package cluster
 
 // This file builds the parts of a running node, and gives each one the settings and the other parts that it needs. It has no
 // logic of its own. DESIGN.md, "Packages", has the map.
+//
+// Raft starts after the parts are built. So pass the handle c.raft itself: a method value such as c.raft.CommitIndex would be
+// bound to a nil instance.
 
 import (
 	"context"
@@ -36,9 +39,15 @@ func newCluster(cfg *Config, life *lifecycle.Lifetime, ready begin.Ready, watch 
 		reports:       new(report.Table),
 	}
 	c.machine = fsm.New(c.data.State, c.data.StateDir, storageHooks{c})
-	c.self = &membership.Self{Name: cfg.Name, Raft: c.raft, Data: c.data, OnChange: cfg.OnChange}
-	c.duplicates = &membership.Duplicates{Life: life, Data: c.data, Others: c.others}
-	c.quarantine = &maintenance.Quarantine{Name: cfg.Name, Life: life, Raft: c.raft, Data: c.data}
+	c.self = &membership.Self{Name: cfg.Name, Raft: c.raft, RemovedByOwnState: c.data.RemovedByOwnState, OnChange: cfg.OnChange}
+	c.duplicates = &membership.Duplicates{Life: life, HasBegun: c.data.HasBegun, CopyError: c.data.CopyError, Others: c.others}
+	c.quarantine = &maintenance.Quarantine{
+		Name:      cfg.Name,
+		Life:      life,
+		Raft:      c.raft,
+		State:     c.data.State,
+		MarkUnfit: c.data.MarkUnfit,
+	}
 
 	// Each step uses only parts from the steps before it.
 	c.buildClocks(watch)
@@ -150,9 +159,11 @@ func (c *Cluster) buildHandover() {
 		CatchUpTimeout:  c.cfg.LeaderWait,
 		Life:            c.life,
 		Raft:            c.raft,
-		Others:          c.others,
+		AddressOf:       c.others.AddressOf,
 		Reports:         c.reports,
 		Health:          c.health,
+		Contacts:        c.health.Contacts,
+		Clocks:          c.clocks,
 		Replication:     c.replication,
 		Transfers:       c.transferWatch,
 	}
@@ -161,12 +172,22 @@ func (c *Cluster) buildHandover() {
 		Life:          c.life,
 		Raft:          c.raft,
 		Health:        c.health,
+		Contacts:      c.health.Contacts,
+		Clocks:        c.clocks,
 		Replication:   c.replication,
 		Coordinator:   c.handover,
 		SetClockFault: c.leadership.clockFault.Set,
 		OnChange:      c.cfg.OnChange,
 	}
-	c.candidacy = &handover.Candidacy{Name: c.cfg.Name, ElectionTimeout: c.cfg.HeartbeatTimeout, Raft: c.raft, Health: c.health}
+	c.candidacy = &handover.Candidacy{
+		Name:            c.cfg.Name,
+		ElectionTimeout: c.cfg.HeartbeatTimeout,
+		Raft:            c.raft,
+		Health:          c.health,
+		Contacts:        c.health.Contacts,
+		Clocks:          c.clocks,
+		DiskExhausted:   c.health.Storage.Exhausted,
+	}
 }
 
 // buildRequestPaths builds the parts that serve reads and writes.
@@ -236,25 +257,38 @@ func (c *Cluster) newProposer() *proposer {
 	}
 }
 
-func (c *Cluster) buildMembership() {
-	c.eligibility = &membership.Eligibility{Data: c.data, OwnReport: c.follower.ownReport}
-	c.changer = &membership.Changer{
+func (c *Cluster) membershipSettings() membership.Settings {
+	return membership.Settings{
 		Name:            c.cfg.Name,
 		Configured:      c.cfg.Nodes,
 		ElectionTimeout: c.cfg.HeartbeatTimeout,
 		ProposeTimeout:  c.cfg.ProposeTimeout,
 		OnChange:        c.cfg.OnChange,
-		Life:            c.life,
-		Raft:            c.raft,
-		Data:            c.data,
-		Others:          c.others,
-		Reports:         c.reports,
-		Self:            c.self,
-		Duplicates:      c.duplicates,
-		Leader:          c.leadership,
-		Reads:           c.reads,
-		Handover:        c.handover,
-		Overview:        c.leaderOverview,
+	}
+}
+
+func (c *Cluster) buildMembership() {
+	c.eligibility = &membership.Eligibility{CommittedMembers: c.data.CommittedMembers, OwnReport: c.follower.ownReport}
+	prober := &membership.Prober{
+		Raft:           c.raft,
+		Links:          c.others.Links,
+		Hello:          c.duplicates.Hello,
+		Level:          c.data.State.Level,
+		RecoveryRecord: c.data.RecoveryRecord,
+	}
+	c.changer = &membership.Changer{
+		Settings: c.membershipSettings(),
+		Life:     c.life,
+		Raft:     c.raft,
+		Data:     c.data,
+		Others:   c.others,
+		Reports:  c.reports,
+		Self:     c.self,
+		Prober:   prober,
+		Leader:   c.leadership,
+		Reads:    c.reads,
+		Handover: c.handover,
+		Overview: c.leaderOverview,
 	}
 }
 
@@ -266,7 +300,9 @@ func (c *Cluster) buildMaintenance() {
 		OnChange:    c.cfg.OnChange,
 		Life:        c.life,
 		Raft:        c.raft,
-		Data:        c.data,
+		Log:         c.data.Log,
+		State:       c.data.State,
+		Scrubs:      c.data,
 		Machine:     c.machine,
 		Leader:      c.leadership,
 	}
@@ -276,28 +312,33 @@ func (c *Cluster) buildMaintenance() {
 		ProbeDisk:    func() error { return c.cfg.Disk.Probe(c.cfg.Dir) },
 		Life:         c.life,
 		Raft:         c.raft,
-		Data:         c.data,
+		Log:          c.data.Log,
+		State:        c.data.State,
 		Machine:      c.machine,
 	}
 
+	c.hasher = &maintenance.Hasher{
+		Name:      c.cfg.Name,
+		State:     c.data.State,
+		StateDir:  c.data.StateDir,
+		Compactor: c.compactor,
+		WaitIndex: c.reads.WaitIndex,
+	}
 	c.comparer = &maintenance.Comparer{
 		Name:       c.cfg.Name,
 		Interval:   c.cfg.CompareEvery,
 		OnChange:   c.cfg.OnChange,
 		Life:       c.life,
 		Raft:       c.raft,
-		Data:       c.data,
 		Others:     c.others,
-		Compactor:  c.compactor,
+		Hasher:     c.hasher,
 		Quarantine: c.quarantine,
 		Leader:     c.leadership,
-		Finder:     c.leadership,
-		WaitIndex:  c.reads.WaitIndex,
 	}
 }
 
 func (c *Cluster) buildPublishing() {
-	objections := &publish.Objections{
+	c.objections = &publish.Objections{
 		Notary: c.cfg.Notary,
 		State:  c.data.State,
 		Leader: c.leadership,
@@ -307,38 +348,47 @@ func (c *Cluster) buildPublishing() {
 		},
 	}
 	if c.cfg.Notary != nil {
-		objections.Store = c.cfg.Notary.OpenObjections()
+		c.objections.Store = c.cfg.Notary.OpenObjections()
 	}
 
 	cosigner := &publish.Cosigner{
-		Name:          c.cfg.Name,
-		Notary:        c.cfg.Notary,
-		Witnesses:     c.cfg.Witnesses,
-		Zone:          c.cfg.Zone,
-		QuorumTimeout: c.cfg.QuorumWait,
-		MaxUnsealed:   c.cfg.MaxUnsealed,
-		OnChange:      c.cfg.OnChange,
-		Life:          c.life,
-		Data:          c.data,
-		Others:        c.others,
-		Objections:    objections,
-		Leader:        c.leadership,
+		Name:             c.cfg.Name,
+		Notary:           c.cfg.Notary,
+		Witnesses:        c.cfg.Witnesses,
+		Zone:             c.cfg.Zone,
+		QuorumTimeout:    c.cfg.QuorumWait,
+		MaxUnsealed:      c.cfg.MaxUnsealed,
+		OnChange:         c.cfg.OnChange,
+		Life:             c.life,
+		State:            c.data.State,
+		CommittedMembers: c.data.CommittedMembers,
+		Others:           c.others,
+		Objections:       c.objections,
+		Leader:           c.leadership,
 	}
-	c.publisher = &publish.Publisher{
+	rootCheck := &publish.RootCheck{
 		Name:       c.cfg.Name,
-		Notary:     c.cfg.Notary,
 		Timeout:    c.cfg.ProposeTimeout,
-		OnChange:   c.cfg.OnChange,
 		Life:       c.life,
 		Raft:       c.raft,
-		Data:       c.data,
+		State:      c.data.State,
 		Others:     c.others,
-		Signer:     c.signer,
-		Cosigner:   cosigner,
-		Objections: objections,
-		Leader:     c.leadership,
+		Objections: c.objections,
 		WaitIndex:  c.reads.WaitIndex,
 		Quarantine: c.quarantine.Fail,
+	}
+
+	c.publisher = &publish.Publisher{
+		Notary:           c.cfg.Notary,
+		Timeout:          c.cfg.ProposeTimeout,
+		OnChange:         c.cfg.OnChange,
+		Life:             c.life,
+		State:            c.data.State,
+		CommittedMembers: c.data.CommittedMembers,
+		Leader:           c.leadership,
+		RootCheck:        rootCheck,
+		Signer:           c.signer,
+		Cosigner:         cosigner,
 	}
 	c.sealer = &publish.Sealer{
 		Zone:        c.cfg.Zone,
@@ -400,7 +450,8 @@ func (c *Cluster) newRoutine() *maintenance.Routine {
 		FlushInterval:  c.cfg.FlushInterval,
 		FlushBytes:     c.cfg.FlushBytes,
 		Life:           c.life,
-		Data:           c.data,
+		Log:            c.data.Log,
+		StateDir:       c.data.StateDir,
 		Machine:        c.machine,
 		Clock:          c.clocks.Watch,
 		Compactor:      c.compactor,
@@ -411,44 +462,40 @@ func (c *Cluster) newRoutine() *maintenance.Routine {
 
 func (c *Cluster) newAutopilot(logger hclog.Logger) *membership.Autopilot {
 	return &membership.Autopilot{
-		Name:            c.cfg.Name,
-		RemoveDeadAfter: c.cfg.RemoveDeadAfter,
-		ProposeTimeout:  c.cfg.ProposeTimeout,
-		OnChange:        c.cfg.OnChange,
-		Logger:          logger,
-		Life:            c.life,
-		Raft:            c.raft,
-		Data:            c.data,
-		Reports:         c.reports,
-		Eligibility:     c.eligibility,
-		Leader:          c.leadership,
+		Settings:         c.membershipSettings(),
+		RemoveDeadAfter:  c.cfg.RemoveDeadAfter,
+		Logger:           logger,
+		Life:             c.life,
+		Raft:             c.raft,
+		CommittedMembers: c.data.CommittedMembers,
+		LogEnd:           c.data.LogEnd,
+		Reports:          c.reports,
+		Eligibility:      c.eligibility,
+		Leader:           c.leadership,
 	}
 }
 
 func (c *Cluster) newDiscovery() *membership.Discovery {
 	return &membership.Discovery{
-		Name:            c.cfg.Name,
-		ElectionTimeout: c.cfg.HeartbeatTimeout,
-		Life:            c.life,
-		Raft:            c.raft,
-		Data:            c.data,
-		Others:          c.others,
-		Reports:         c.reports,
-		Self:            c.self,
-		Hello:           c.duplicates.Hello,
+		Settings: c.membershipSettings(),
+		Life:     c.life,
+		Raft:     c.raft,
+		HasBegun: c.data.HasBegun,
+		Others:   c.others,
+		Reports:  c.reports,
+		Self:     c.self,
+		Hello:    c.duplicates.Hello,
 	}
 }
 
 func (c *Cluster) newStartupCheck() *membership.StartupCheck {
 	return &membership.StartupCheck{
-		Name:            c.cfg.Name,
-		Dir:             c.cfg.Dir,
-		ElectionTimeout: c.cfg.HeartbeatTimeout,
-		OnChange:        c.cfg.OnChange,
-		Life:            c.life,
-		Raft:            c.raft,
-		Data:            c.data,
-		Others:          c.others,
-		Hello:           c.duplicates.Hello,
+		Settings: c.membershipSettings(),
+		Dir:      c.cfg.Dir,
+		Life:     c.life,
+		Raft:     c.raft,
+		Data:     c.data,
+		AskKnown: c.others.AskKnown,
+		Hello:    c.duplicates.Hello,
 	}
 }

@@ -41,7 +41,7 @@ func TestACheckWaitsForASlowNodeAndNotForASilentOne(t *testing.T) {
 		f := startClusterOn(t, 3, network, inMemory, nil)
 		leader := f.allUp()
 		name := f.followers(leader)[0]
-		scanning := &f.server(name).node().comparer.Scanning
+		scanning := &f.server(name).node().hasher.Scanning
 		scanning.Lock()
 		time.AfterFunc(time.Minute, scanning.Unlock)
 		if report, err := leader.Check(t.Context(), true); err != nil || !report.Equal {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/health"
-	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -17,8 +16,12 @@ import (
 type Candidacy struct {
 	Name            string // of this node
 	ElectionTimeout time.Duration
-	Raft            *lifecycle.Raft
-	Health          *health.Monitor
+
+	Raft          Raft
+	Health        Health
+	Contacts      Contacts
+	Clocks        Clocks
+	DiskExhausted func() bool // reports whether the disk has no room for even one entry
 
 	leaderSeenAt atomic.Int64 // health.Instant.Monotonic, in ns, when this node last knew a leader
 }
@@ -31,8 +34,8 @@ func (c *Candidacy) CheckPreVote() error {
 	<-c.Raft.Started()
 
 	faults := c.Health.Assess().All()
-	exhausted := c.Health.Storage.Exhausted()
-	leaderless := c.Health.Clocks.Monotonic() - time.Duration(c.leaderSeenAt.Load())
+	exhausted := c.DiskExhausted()
+	leaderless := c.Clocks.Monotonic() - time.Duration(c.leaderSeenAt.Load())
 
 	if exhausted || leaderless < electionDelay(faults.Grade(), c.ElectionTimeout) {
 		return calls.Unavailable("node %s leaves the election to fitter nodes: %s", c.Name, faults)
@@ -64,7 +67,7 @@ func (c *Candidacy) RefuseTimeoutNow(rpc raft.RPC) bool {
 	if len(request.ID) == 0 { // the only voter has sent it to itself
 		return false
 	}
-	if c.Health.Contacts.RecentlyPolled() { // the leader knows this node's health, and chose it anyway
+	if c.Contacts.RecentlyPolled() { // the leader knows this node's health, and chose it anyway
 		return false
 	}
 

@@ -7,22 +7,10 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
-	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/cluster/internal/report"
 )
-
-// Replication is the leader's outgoing Raft traffic.
-type Replication interface {
-	// CanSend reports whether Raft could send an entry to the node without delay.
-	CanSend(name string, term uint64) bool
-	// Mute drops all heartbeats and entries that this node sends in the term.
-	Mute(term uint64)
-	// IsMuted reports whether Mute was called for the term.
-	IsMuted(term uint64) bool
-}
 
 // Coordinator transfers leadership from this node to the healthiest other voter. It is safe for concurrent use.
 type Coordinator struct {
@@ -31,10 +19,12 @@ type Coordinator struct {
 	CatchUpTimeout  time.Duration // how long to wait for a successor that is behind
 
 	Life        *lifecycle.Lifetime
-	Raft        *lifecycle.Raft
-	Others      *begin.Others
+	Raft        TransferRaft
+	AddressOf   func(name string) (address string, known bool)
 	Reports     *report.Table
-	Health      *health.Monitor
+	Health      Health
+	Contacts    Contacts
+	Clocks      Clocks
 	Replication Replication
 	Transfers   *TransferWatch
 }
@@ -87,7 +77,7 @@ func (c *Coordinator) TransferTo(name string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 4*c.ElectionTimeout)
 	defer cancel()
 
-	address, _ := c.Others.AddressOf(name)
+	address, _ := c.AddressOf(name)
 	future := c.Raft.LeadershipTransferToServer(raft.ServerID(name), raft.ServerAddress(address))
 	err := c.Life.Await(ctx, future)
 	if ctx.Err() == nil && !errors.Is(err, raft.ErrLeadershipTransferInProgress) {

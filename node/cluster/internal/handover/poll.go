@@ -54,12 +54,12 @@ func (c *Coordinator) poll(ctx context.Context, index uint64, accept filter) pol
 
 // pollVoter asks one voter for its report.
 func (c *Coordinator) pollVoter(ctx context.Context, name string, index uint64) candidate {
-	reply, err := c.Health.Contacts.Ping(ctx, name, health.PingRequest{WantReport: true})
+	reply, err := c.Contacts.Ping(ctx, name, health.PingRequest{WantReport: true})
 	if err != nil {
 		return candidate{name: name, err: err}
 	}
 
-	now := c.Health.Clocks.Instant()
+	now := c.Clocks.Instant()
 	term := c.Raft.CurrentTerm()
 	voter := candidate{name: name, caughtUp: c.Replication.CanSend(name, term)}
 	if reply.Report != nil {

@@ -30,8 +30,10 @@ const (
 type StepDown struct {
 	Name          string // of this node
 	Life          *lifecycle.Lifetime
-	Raft          *lifecycle.Raft
-	Health        *health.Monitor
+	Raft          Raft
+	Health        Health
+	Contacts      Contacts
+	Clocks        Clocks
 	Replication   Replication
 	Coordinator   *Coordinator
 	SetClockFault func(error)          // sets the error that writers get while this node leads with a wrong clock
@@ -55,7 +57,7 @@ func (s *StepDown) Run() { s.Life.Repeat(checkInterval, s.check) }
 
 func (s *StepDown) check() {
 	term := s.Raft.CurrentTerm()
-	if s.Health.Contacts.Fault() == nil {
+	if s.Contacts.Fault() == nil {
 		s.mutedWhenCutOff = false
 	}
 
@@ -73,7 +75,7 @@ func (s *StepDown) check() {
 
 	// If this node still leads, tell writers about a wrong clock at once. They need not wait for another leader.
 	if s.Raft.IsLeader() {
-		s.SetClockFault(s.Health.Clocks.Fault())
+		s.SetClockFault(s.Clocks.Fault())
 	}
 }
 

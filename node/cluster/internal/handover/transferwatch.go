@@ -9,14 +9,6 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 )
 
-// Leader is this node in its role as the leader.
-type Leader interface {
-	// Leading returns the current leader term, or nil if this node must not propose.
-	Leading() *lifecycle.LeaderTerm
-	// AppendTick appends a tick, which is an entry without a client's command, and waits until it is applied.
-	AppendTick(ctx context.Context) (index uint64, err error)
-}
-
 // TransferWatch fails the node when a leadership transfer hangs.
 //
 // After an interrupted transfer, hashicorp/raft can refuse all writes with ErrLeadershipTransferInProgress forever. Only a
@@ -25,7 +17,7 @@ type TransferWatch struct {
 	Interval time.Duration // between two checks
 	Timeout  time.Duration // how long one transfer may block writes
 	Life     *lifecycle.Lifetime
-	Raft     *lifecycle.Raft
+	Raft     Raft
 
 	// Events since the last check.
 	suspected   atomic.Bool // see Suspect

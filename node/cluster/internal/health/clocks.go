@@ -8,7 +8,6 @@ import (
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/clock"
-	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/cluster/internal/report"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
@@ -28,7 +27,7 @@ type Clocks struct {
 	Epoch       time.Time // the moment at which Instant.Monotonic is 0
 	Watch       *clock.Watch
 	State       *state.Store
-	Raft        *lifecycle.Raft
+	Raft        Raft
 	Reports     *report.Table
 	IsSoleVoter func() bool
 	OnChange    func(message string) // logs an event for the operator

@@ -40,8 +40,8 @@ type Contacts struct {
 	Address string        // of this node
 	Timeout time.Duration // how long a voter may be silent
 	Life    *lifecycle.Lifetime
-	Raft    *lifecycle.Raft
-	Others  *begin.Others
+	Raft    Raft
+	Others  Caller
 
 	fault lifecycle.LastError
 

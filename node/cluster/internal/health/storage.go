@@ -20,7 +20,7 @@ type Storage struct {
 	StallTimeout time.Duration // how long the storage may be slow or stuck before that is a fault
 	Space        *FreeSpace
 	Life         *lifecycle.Lifetime
-	Raft         *lifecycle.Raft
+	Raft         Raft
 	Log          *raftlog.Log
 	State        *state.Store
 	Machine      *fsm.Machine

@@ -29,7 +29,7 @@ func (c *Comparer) Check(ctx context.Context, full bool) (wire.CheckReport, erro
 	defer cancel()
 
 	var result wire.CheckReport
-	err = c.Finder.RetryUntilLeader(ctx, func() (err error) {
+	err = c.Leader.RetryUntilLeader(ctx, func() (err error) {
 		result, err = c.sendCheck(ctx, CheckRequest{Full: full})
 		return err
 	})
@@ -43,7 +43,7 @@ func (c *Comparer) sendCheck(ctx context.Context, request CheckRequest) (wire.Ch
 		return c.HandleCheck(ctx, request)
 	}
 	if leader == "" {
-		return wire.CheckReport{}, c.Finder.Explain(calls.ErrNoLeader)
+		return wire.CheckReport{}, c.Leader.Explain(calls.ErrNoLeader)
 	}
 
 	var result wire.CheckReport
@@ -57,7 +57,7 @@ func (c *Comparer) sendCheck(ctx context.Context, request CheckRequest) (wire.Ch
 // HandleCheck runs a check on the leader. It appends an entry, and compares the members' hashes at that entry's index.
 func (c *Comparer) HandleCheck(ctx context.Context, request CheckRequest) (wire.CheckReport, error) {
 	if c.Leader.Leading() == nil {
-		return wire.CheckReport{}, c.Finder.Explain(calls.ErrNoLeader)
+		return wire.CheckReport{}, c.Leader.Explain(calls.ErrNoLeader)
 	}
 	index, err := c.Leader.AppendTick(ctx)
 	if err != nil {

@@ -5,9 +5,10 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/raftlog"
+	"github.com/dcann/dcann/registry/state"
 )
 
 // SnapshotLogFactor multiplies the limit of the log while a snapshot is being sent. If the log were truncated meanwhile, the
@@ -25,14 +26,6 @@ const (
 	shrinkRetryDelay    = 10 * time.Minute // after a failed rewrite
 )
 
-// Leader is this node in its role as the leader.
-type Leader interface {
-	// Leading returns the current leader term, or nil if this node must not propose.
-	Leading() *lifecycle.LeaderTerm
-	// AppendTick appends a tick, which is an entry without a client's command, and returns its index once it is applied.
-	AppendTick(ctx context.Context) (index uint64, err error)
-}
-
 // Compactor truncates the Raft log and shrinks its file. It also removes erased data (scrub.go). It is safe for concurrent use.
 type Compactor struct {
 	MaxLogBytes int64                // the limit of the log
@@ -41,8 +34,10 @@ type Compactor struct {
 	OnChange    func(message string) // logs an event for the operator
 
 	Life    *lifecycle.Lifetime
-	Raft    *lifecycle.Raft
-	Data    *begin.Data
+	Raft    SnapshotRaft
+	Log     *raftlog.Log
+	State   *state.Store
+	Scrubs  ScrubRecord
 	Machine *fsm.Machine
 	Leader  Leader
 
@@ -52,7 +47,7 @@ type Compactor struct {
 
 // trimIfDue truncates a log that is over its limit. It truncates to below the limit, so that the next trim is not due at once.
 func (c *Compactor) trimIfDue() {
-	size := c.Data.Log.Bytes()
+	size := c.Log.Bytes()
 	if size <= c.MaxLogBytes {
 		return
 	}
@@ -67,7 +62,7 @@ func (c *Compactor) trimIfDue() {
 	defer c.Compacting.Unlock()
 
 	target := c.MaxLogBytes - min(c.MaxLogBytes/4, maxTrimBytes)
-	_ = c.Truncate(c.Data.Log.Trailing(target)) // after an error, the next call tries again
+	_ = c.Truncate(c.Log.Trailing(target)) // after an error, the next call tries again
 }
 
 // Truncate deletes all but the last keep entries of the log; at least one stays. It has Raft take a snapshot, which flushes
@@ -91,7 +86,7 @@ func (c *Compactor) truncateThrough(index uint64) error {
 		return fmt.Errorf("cannot truncate the Raft log after entry %d: %w", index, err)
 	}
 
-	first, err := c.Data.Log.FirstIndex()
+	first, err := c.Log.FirstIndex()
 	if err != nil {
 		return err
 	}
@@ -119,15 +114,14 @@ func (c *Compactor) Run() {
 // Shrink rewrites the log's file if it is mostly free pages, as it is after the log was far over its limit. It does nothing if
 // the copy would leave less than MinFree on the disk.
 func (c *Compactor) Shrink() error {
-	log := c.Data.Log
-	if log.FreeBytes() <= maxFreeBytes {
+	if c.Log.FreeBytes() <= maxFreeBytes {
 		return nil
 	}
-	if c.MeasureFree() <= c.MinFree+uint64(log.Bytes()) {
+	if c.MeasureFree() <= c.MinFree+uint64(c.Log.Bytes()) {
 		return nil
 	}
 
 	c.Compacting.Lock()
 	defer c.Compacting.Unlock()
-	return log.Rewrite()
+	return c.Log.Rewrite()
 }

@@ -9,20 +9,11 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
 )
-
-// LeaderFinder helps a request to find the leader.
-type LeaderFinder interface {
-	// RetryUntilLeader repeats try for a limited time while it returns calls.ErrNoLeader.
-	RetryUntilLeader(ctx context.Context, try func() error) error
-	// Explain replaces an unspecific error by its cause, if this node knows one.
-	Explain(err error) error
-}
 
 // DiffersRequest tells a node that its state at Index differs from the majority's. It is the request of calls.MethodDiffers.
 type DiffersRequest struct {
@@ -40,17 +31,11 @@ type Comparer struct {
 	OnChange func(message string) // logs an event for the operator
 
 	Life       *lifecycle.Lifetime
-	Raft       *lifecycle.Raft
-	Data       *begin.Data
-	Others     *begin.Others
-	Compactor  *Compactor
+	Raft       Raft
+	Others     Caller
+	Leader     LeaderFinder
+	Hasher     *Hasher
 	Quarantine *Quarantine
-	Leader     Leader
-	Finder     LeaderFinder
-	WaitIndex  func(ctx context.Context, index uint64) error // waits until this node has applied the index
-
-	// Scanning is held while a full check reads all rows of the state.
-	Scanning lifecycle.Mutex
 
 	mu      sync.Mutex
 	differs map[string]bool // by member: the result of its last comparison
@@ -70,7 +55,7 @@ func (c *Comparer) Run() {
 // A node that differs from a majority of the voters is wrong, and is stopped, even if it is the leader. If no majority agrees,
 // as in a cluster of two, it is unknown which state is right. Then all nodes keep running, and the difference is logged.
 func (c *Comparer) CompareOnce(ctx context.Context) {
-	index, _ := c.Data.State.Applied()
+	index := c.Hasher.applied()
 	members := c.Raft.Members().Servers
 	results := c.collectHashes(ctx, members, HashRequest{Index: index})
 
@@ -140,7 +125,7 @@ func (c *Comparer) stopMember(ctx context.Context, name string, request DiffersR
 
 // HandleDiffers quarantines this node, if the request comes from its leader and its own hash really differs.
 func (c *Comparer) HandleDiffers(from string, request DiffersRequest) {
-	hash, known := c.hashAt(request.Index)
+	hash, known := c.Hasher.hashAt(request.Index)
 	if from != c.Raft.LeaderName() || !known || hash == request.Hash {
 		return
 	}

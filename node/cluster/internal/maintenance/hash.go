@@ -12,6 +12,9 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -46,7 +49,7 @@ func (c *Comparer) askHash(ctx context.Context, name string, request HashRequest
 	var reply HashReply
 	var err error
 	if name == c.Name {
-		reply, err = c.HandleHash(ctx, request)
+		reply, err = c.Hasher.HandleHash(ctx, request)
 	} else {
 		err = c.Others.Call(ctx, name, calls.MethodHash, request, &reply)
 	}
@@ -57,24 +60,36 @@ func (c *Comparer) askHash(ctx context.Context, name string, request HashRequest
 	return wire.NodeCheck{Name: name, Hash: reply.Hash, Problem: reply.Problem}
 }
 
+// Hasher answers a HashRequest for this node. It is safe for concurrent use.
+type Hasher struct {
+	Name      string // of this node
+	State     *state.Store
+	StateDir  *fsm.Dir // nil if this node cannot install snapshots
+	Compactor *Compactor
+	WaitIndex func(ctx context.Context, index uint64) error // waits until this node has applied the index
+
+	// Scanning is held while a full check reads all rows of the state.
+	Scanning lifecycle.Mutex
+}
+
 // HandleHash waits until this node has applied the requested index, and returns the hash of its state at that index.
-func (c *Comparer) HandleHash(ctx context.Context, request HashRequest) (HashReply, error) {
+func (h *Hasher) HandleHash(ctx context.Context, request HashRequest) (HashReply, error) {
 	waitCtx, cancel := context.WithTimeout(ctx, applyTimeout)
 	defer cancel()
-	if err := c.WaitIndex(waitCtx, request.Index); err != nil {
+	if err := h.WaitIndex(waitCtx, request.Index); err != nil {
 		return HashReply{}, err
 	}
 
-	hash, known := c.hashAt(request.Index)
+	hash, known := h.hashAt(request.Index)
 	if !known {
 		return HashReply{}, calls.Unavailable("node %s no longer knows the hash of its state at index %d: try again",
-			c.Name, request.Index)
+			h.Name, request.Index)
 	}
 	reply := HashReply{Hash: hash}
 
 	if request.Full {
-		stateErr := c.verifyState(ctx)
-		logErr := c.Compactor.verifyLog(ctx)
+		stateErr := h.verifyState(ctx)
+		logErr := h.Compactor.verifyLog(ctx)
 		if err := errors.Join(stateErr, logErr); err != nil {
 			reply.Problem = err.Error()
 		}
@@ -82,18 +97,24 @@ func (c *Comparer) HandleHash(ctx context.Context, request HashRequest) (HashRep
 	return reply, nil
 }
 
+// applied returns the index of the last entry in this node's state.
+func (h *Hasher) applied() uint64 {
+	index, _ := h.State.Applied()
+	return index
+}
+
 // hashAt returns the hash of this node's state at a recent index, in hex.
-func (c *Comparer) hashAt(index uint64) (hash string, known bool) {
-	sum, known := c.Data.State.HashAt(index)
+func (h *Hasher) hashAt(index uint64) (hash string, known bool) {
+	sum, known := h.State.HashAt(index)
 	return hex.EncodeToString(sum[:]), known
 }
 
 // verifyState reads all rows of a snapshot of the state from disk, and compares them with its hash. That is expensive, and any
 // member can ask for it, so only one scan runs at a time.
-func (c *Comparer) verifyState(ctx context.Context) error {
-	if !c.Scanning.LockContext(ctx) {
-		return calls.Unavailable("another check was reading the state of node %s for as long as there was time: try again", c.Name)
+func (h *Hasher) verifyState(ctx context.Context) error {
+	if !h.Scanning.LockContext(ctx) {
+		return calls.Unavailable("another check was reading the state of node %s for as long as there was time: try again", h.Name)
 	}
-	defer c.Scanning.Unlock()
-	return c.Data.StateDir.VerifyCopy(ctx, c.Data.State)
+	defer h.Scanning.Unlock()
+	return h.StateDir.VerifyCopy(ctx, h.State)
 }

@@ -7,19 +7,21 @@ import (
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/registry/state"
 )
 
 // Quarantine takes a node out of service when its state cannot be trusted. It is safe for concurrent use.
 type Quarantine struct {
-	Name string // of this node
-	Life *lifecycle.Lifetime
-	Raft *lifecycle.Raft
-	Data *begin.Data
+	Name      string // of this node
+	Life      *lifecycle.Lifetime
+	Raft      Raft
+	State     *state.Store
+	MarkUnfit func(reason error) error // writes the marker file
 }
 
 // Fail fails the node, and writes a marker file that keeps it from starting on this state again.
 func (q *Quarantine) Fail(reason error) {
-	markErr := q.Data.MarkUnfit(reason)
+	markErr := q.MarkUnfit(reason)
 	q.Life.Fail(errors.Join(reason, markErr))
 }
 
@@ -28,7 +30,7 @@ func (q *Quarantine) Fail(reason error) {
 // The only voter keeps running, because no other node could take over. It reports that it is not ready, fails the requests
 // that need the damaged file, and serves all others.
 func (q *Quarantine) FailIfDamaged() bool {
-	damage := q.Data.State.Damage()
+	damage := q.State.Damage()
 	if damage == nil || begin.SoleVoter(q.Raft.Members(), q.Name) {
 		return false
 	}

@@ -5,11 +5,11 @@ import (
 	"os"
 	"time"
 
-	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -20,7 +20,8 @@ type Routine struct {
 	FlushBytes    int64         // the most bytes of applied entries that stay unflushed
 
 	Life           *lifecycle.Lifetime
-	Data           *begin.Data
+	Log            *raftlog.Log
+	StateDir       *fsm.Dir // nil if this node cannot install snapshots
 	Machine        *fsm.Machine
 	Clock          *clock.Watch
 	Compactor      *Compactor
@@ -74,11 +75,11 @@ func (r *Routine) flushDue(lastFlush time.Time) bool {
 //
 // The error's kind is Invalid, because a restart does not help: the node would find no data, and might start a new registry.
 func (r *Routine) checkFilesExist() error {
-	path := r.Data.Log.Path()
+	path := r.Log.Path()
 	_, err := os.Stat(path)
-	if err == nil && r.Data.StateDir != nil {
-		path = r.Data.StateDir.Path()
-		_, err = r.Data.StateDir.FS().Stat(path)
+	if err == nil && r.StateDir != nil {
+		path = r.StateDir.Path()
+		_, err = r.StateDir.FS().Stat(path)
 	}
 
 	if !errors.Is(err, os.ErrNotExist) {

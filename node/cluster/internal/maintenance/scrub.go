@@ -23,7 +23,7 @@ func (c *Compactor) Scrub(ctx context.Context) error {
 
 	c.Compacting.Lock()
 	defer c.Compacting.Unlock()
-	if c.Data.State.ErasureIndex() == c.Data.Scrubbed() {
+	if c.State.ErasureIndex() == c.Scrubs.Scrubbed() {
 		return nil
 	}
 
@@ -34,22 +34,22 @@ func (c *Compactor) Scrub(ctx context.Context) error {
 	if err := c.truncateThrough(erasure); err != nil {
 		return fmt.Errorf("cannot remove erased data from the Raft log up to entry %d: %w", erasure, err)
 	}
-	if err := c.Data.Log.Rewrite(); err != nil {
+	if err := c.Log.Rewrite(); err != nil {
 		return fmt.Errorf("cannot rewrite the Raft log: %w", err)
 	}
-	if err := c.Data.State.CompactErased(ctx); err != nil {
+	if err := c.State.CompactErased(ctx); err != nil {
 		return err
 	}
 
 	// Record the success last, so that an interrupted scrub is repeated.
-	return c.Data.NoteScrubbed(erasure)
+	return c.Scrubs.NoteScrubbed(erasure)
 }
 
 // ensureEntryAfterErasure returns the index of the latest erasure, once the log has an entry after it. Raft never deletes its
 // last entry, so a leader appends a tick if necessary. That tick can trigger another erasure that is due, hence the loop.
 func (c *Compactor) ensureEntryAfterErasure(ctx context.Context) (uint64, error) {
 	for {
-		erasure := c.Data.State.ErasureIndex()
+		erasure := c.State.ErasureIndex()
 		if c.Raft.LastIndex() > erasure {
 			return erasure, nil
 		}
@@ -66,7 +66,7 @@ func (c *Compactor) ensureEntryAfterErasure(ctx context.Context) (uint64, error)
 // verifyLog reads the whole Raft log. If an entry is damaged, it truncates the log through that entry, because this node could
 // not send it to a follower. It returns an error even if that repair works, so that the operator checks the disk.
 func (c *Compactor) verifyLog(ctx context.Context) error {
-	damaged, err := c.Data.Log.Scan(ctx)
+	damaged, err := c.Log.Scan(ctx)
 	if err != nil || damaged == 0 {
 		return err
 	}

@@ -8,6 +8,8 @@ import (
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/raftlog"
+	"github.com/dcann/dcann/registry/state"
 )
 
 // ProgressInterval is how often Alive checks whether a busy loop has made progress.
@@ -20,8 +22,9 @@ type Watchdog struct {
 	ProbeDisk    func() error  // makes one synced write to the disk of the Raft log
 
 	Life    *lifecycle.Lifetime
-	Raft    *lifecycle.Raft
-	Data    *begin.Data
+	Raft    WatchedRaft
+	Log     *raftlog.Log
+	State   *state.Store
 	Machine *fsm.Machine
 }
 
@@ -32,7 +35,7 @@ type Watchdog struct {
 func (w *Watchdog) Run() {
 	detector := stallDetector{timeout: w.StallTimeout}
 	w.Life.Repeat(detector.interval(), func() {
-		stalled := w.Data.Log.Stalled()
+		stalled := w.Log.Stalled()
 		hangs := detector.hangs(time.Now(), stalled)
 		if hangs && !begin.SoleVoter(w.Raft.Members(), w.Name) {
 			w.Life.Fail(calls.Unavailable("a write to the Raft log has taken %s so far: expected less than %s",
@@ -85,7 +88,7 @@ func (w *Watchdog) Alive(ctx context.Context) error {
 		case <-pending:
 			pending = nil
 		case <-ticker.C:
-			if w.Machine.Progress() != initial || w.Data.State.DiskError() != nil {
+			if w.Machine.Progress() != initial || w.State.DiskError() != nil {
 				return nil
 			}
 		case <-ctx.Done():

@@ -10,7 +10,6 @@ import (
 	"github.com/hashicorp/raft"
 	autopilot "github.com/hashicorp/raft-autopilot"
 
-	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/cluster/internal/report"
 )
@@ -36,18 +35,17 @@ const (
 // Autopilot runs hashicorp/raft-autopilot while this node leads. It promotes nonvoters that have caught up, and removes voters
 // that have been silent for RemoveDeadAfter (DESIGN 9).
 type Autopilot struct {
-	Name            string        // of this node
+	Settings
 	RemoveDeadAfter time.Duration // negative: never
-	ProposeTimeout  time.Duration
-	OnChange        func(message string) // logs an event for the operator
 	Logger          hclog.Logger
 
-	Life        *lifecycle.Lifetime
-	Raft        *lifecycle.Raft
-	Data        *begin.Data
-	Reports     *report.Table
-	Eligibility *Eligibility
-	Leader      Leader
+	Life             *lifecycle.Lifetime
+	Raft             AutopilotRaft
+	CommittedMembers CommittedMembersFunc
+	LogEnd           func() (index, term uint64) // of this node's last entry
+	Reports          *report.Table
+	Eligibility      *Eligibility
+	Leader           Leader
 }
 
 // Run starts raft-autopilot whenever this node leads, and stops it when it does not. It returns when the node closes.
@@ -75,7 +73,7 @@ func (a *Autopilot) Run() {
 
 func (a *Autopilot) start(ctx context.Context) *autopilot.Autopilot {
 	d := &delegate{node: a}
-	pilot := autopilot.New(SafePromoter{Raft: a.Raft.Raft, Committed: a.Data.CommittedMembers}, d,
+	pilot := autopilot.New(SafePromoter{Raft: a.Raft, Committed: a.CommittedMembers}, d,
 		autopilot.WithPromoter(d),
 		autopilot.WithLogger(a.Logger.Named("autopilot")),
 		autopilot.WithUpdateInterval(AutopilotInterval),
@@ -117,7 +115,7 @@ func (d *delegate) FetchServerStats(
 		stats[raft.ServerID(name)] = &autopilot.ServerStats{LastContact: time.Since(r.At), LastTerm: r.LastTerm, LastIndex: r.Last}
 	}
 
-	last, term := d.node.Data.LogEnd()
+	last, term := d.node.LogEnd()
 	stats[raft.ServerID(d.node.Name)] = &autopilot.ServerStats{LastTerm: term, LastIndex: last}
 	return stats
 }

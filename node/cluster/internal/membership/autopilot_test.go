@@ -16,7 +16,7 @@ func TestALeadersPauseIsNobodysSilence(t *testing.T) {
 	t.Parallel()
 	began := time.Now()
 	members := raft.Configuration{Servers: []raft.Server{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}}
-	leader := &Autopilot{Name: "n1", RemoveDeadAfter: time.Hour, Reports: new(report.Table)}
+	leader := &Autopilot{Settings: Settings{Name: "n1"}, RemoveDeadAfter: time.Hour, Reports: new(report.Table)}
 	leader.Reports.Put("n3", report.Received{At: began})
 
 	for name, tt := range map[string]struct {

@@ -36,7 +36,7 @@ func (c *Changer) awaitPromotion(ctx context.Context, name string) error {
 		if name == c.Name {
 			return nil
 		}
-		return calls.Ping(ctx, c.Others.Links, name)
+		return c.Prober.ping(ctx, name)
 	})
 	defer watcher.Stop()
 

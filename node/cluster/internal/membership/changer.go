@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -16,32 +15,6 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
-
-// Leader is this node's view of leadership.
-type Leader interface {
-	// Leading returns the current leader term, or nil if this node must not propose.
-	Leading() *lifecycle.LeaderTerm
-	// Explain replaces an unspecific error by its cause, if this node knows one.
-	Explain(err error) error
-	// RetryUntilLeader repeats try for a limited time while it returns calls.ErrNoLeader.
-	RetryUntilLeader(ctx context.Context, try func() error) error
-}
-
-// ReadBarrier waits until this node's state holds everything that the cluster has acknowledged.
-type ReadBarrier interface {
-	// ReadIndex works on any node.
-	ReadIndex(ctx context.Context) error
-	// ReadAsLeader fails unless a majority confirms that this node leads.
-	ReadAsLeader(ctx context.Context) error
-}
-
-// Handover transfers leadership to another voter.
-type Handover interface {
-	// TransferToBest takes the healthiest voter.
-	TransferToBest(ctx context.Context) error
-	// TransferOnRequest takes the named voter, or the healthiest if name is empty. It refuses a less healthy one.
-	TransferOnRequest(ctx context.Context, name string) error
-}
 
 // The values of Request.Change.
 const (
@@ -65,23 +38,19 @@ type Request struct {
 // Changer changes the members of the cluster. Any node accepts a change and sends it to the leader, which carries out one
 // change at a time. It is safe for concurrent use.
 type Changer struct {
-	Name            string       // of this node
-	Configured      []calls.Peer // the nodes in this node's settings
-	ElectionTimeout time.Duration
-	ProposeTimeout  time.Duration
-	OnChange        func(message string) // logs an event for the operator
+	Settings
 
-	Life       *lifecycle.Lifetime
-	Raft       *lifecycle.Raft
-	Data       *begin.Data
-	Others     *begin.Others
-	Reports    *report.Table
-	Self       *Self
-	Duplicates *Duplicates
-	Leader     Leader
-	Reads      ReadBarrier
-	Handover   Handover
-	Overview   func(context.Context) wire.Overview // asks the leader for the status of all members
+	Life     *lifecycle.Lifetime
+	Raft     ChangeRaft
+	Data     StoredMembers
+	Others   Caller
+	Reports  *report.Table
+	Self     *Self
+	Prober   *Prober
+	Leader   Leader
+	Reads    ReadBarrier
+	Handover Handover
+	Overview func(context.Context) wire.Overview // asks the leader for the status of all members
 
 	// Changing is held on the leader during each change.
 	Changing lifecycle.Mutex

@@ -15,18 +15,26 @@ import (
 // maxFindLeaderBackoff is the longest pause between two rounds of FindLeader.
 const maxFindLeaderBackoff = 10 * time.Second
 
+// KnownNodes asks the nodes that this node knows, and learns of others from their answers. begin.Others implements it.
+type KnownNodes interface {
+	KnownPeers() []calls.Peer
+	AskKnown(ctx context.Context, greet begin.Greeting) []begin.Answer
+	AskViews(ctx context.Context, peers []calls.Peer, greet begin.Greeting) []begin.View
+	// ForgetTold forgets the nodes that were learned from answers.
+	ForgetTold()
+}
+
 // Discovery uses hello calls to keep this node in contact with nodes that Raft's own messages do not reach.
 type Discovery struct {
-	Name            string // of this node
-	ElectionTimeout time.Duration
+	Settings
 
-	Life    *lifecycle.Lifetime
-	Raft    *lifecycle.Raft
-	Data    *begin.Data
-	Others  *begin.Others
-	Reports *report.Table
-	Self    *Self
-	Hello   begin.Greeting
+	Life     *lifecycle.Lifetime
+	Raft     Raft
+	HasBegun func() (bool, error) // reports whether this node's cluster has ever run
+	Others   KnownNodes
+	Reports  *report.Table
+	Self     *Self
+	Hello    begin.Greeting
 }
 
 // FindLeader asks all known nodes for their voters whenever this node has no leader, and checks whether it was removed. It
@@ -102,7 +110,7 @@ func (d *Discovery) Announce() {
 // silentNodes returns the nodes that Announce calls now, out of the members and the founders in the settings (even removed
 // ones). A leader calls the nodes that send it no reports. A node without a leader calls all.
 func (d *Discovery) silentNodes() []string {
-	if begun, err := d.Data.HasBegun(); err != nil || !begun {
+	if begun, err := d.HasBegun(); err != nil || !begun {
 		return nil // there is no cluster to announce
 	}
 	leader := d.Raft.LeaderName()

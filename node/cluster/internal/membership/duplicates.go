@@ -10,15 +10,22 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 )
 
+// Greeter sends and answers hellos. begin.Others implements it.
+type Greeter interface {
+	Hello(ctx context.Context, peer calls.Peer, begun bool) begin.Answer
+	Introduce(from string) (begin.HelloReply, error)
+}
+
 // Duplicates detects two processes that run under one node name, for example after a machine was cloned. Together they would
 // vote twice, and each would lack entries that the other has acknowledged.
 //
 // Every process sends a process ID, which is its start time. The process that answers at the node's address is the original.
 // Any other gets calls.ErrTwin, and stops. Duplicates is safe for concurrent use.
 type Duplicates struct {
-	Life   *lifecycle.Lifetime
-	Data   *begin.Data
-	Others *begin.Others
+	Life      *lifecycle.Lifetime
+	HasBegun  func() (bool, error) // reports whether this node's cluster has ever run
+	CopyError func() error         // returns the error with which a duplicate stops
+	Others    Greeter
 
 	// The maps are by node name.
 	mu        sync.Mutex
@@ -75,13 +82,13 @@ func (d *Duplicates) findOriginal(name string, caller uint64) {
 // FailIfDuplicate fails this node if err, the reply of another node, says that this process is a duplicate.
 func (d *Duplicates) FailIfDuplicate(err error) {
 	if errors.Is(err, calls.ErrTwin) {
-		d.Life.Fail(d.Data.CopyError())
+		d.Life.Fail(d.CopyError())
 	}
 }
 
 // Hello sends a hello to another node, and fails this node if the reply calls it a duplicate. It is a begin.Greeting.
 func (d *Duplicates) Hello(ctx context.Context, peer calls.Peer) begin.Answer {
-	begun, err := d.Data.HasBegun()
+	begun, err := d.HasBegun()
 	if err != nil {
 		return begin.Answer{Peer: peer, Err: err}
 	}

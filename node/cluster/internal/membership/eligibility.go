@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/report"
 	"github.com/dcann/dcann/registry/wire"
@@ -18,14 +17,14 @@ const abilitySettings wire.Ability = "settings"
 // A voter must be able to replace the leader. A member that lacks one of the leader's settings or abilities is not promoted:
 // the cluster would seem to tolerate the loss of its leader, but would not.
 type Eligibility struct {
-	Data      *begin.Data
-	OwnReport func() report.Report // the leader's own, current report
+	CommittedMembers CommittedMembersFunc
+	OwnReport        func() report.Report // the leader's own, current report
 }
 
 // MayVote reports whether the member that sent this report may be promoted. If not, blocker says what it lacks. blocker is
 // zero for a replica, and for a member whose report is too old to decide.
 func (e *Eligibility) MayVote(member report.Received) (ok bool, blocker wire.Sickness) {
-	_, configIndex := e.Data.CommittedMembers()
+	_, configIndex := e.CommittedMembers()
 	if !isPromotable(member, configIndex, time.Now()) {
 		return false, wire.Sickness{}
 	}

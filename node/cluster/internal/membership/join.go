@@ -6,17 +6,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry"
 )
-
-// probeTimeout is how long a node that is to join may take to answer.
-const probeTimeout = 5 * time.Second
 
 // Join adds a node as a nonvoter, or changes a member's address. Unless the node is a replica, Join then waits until the
 // autopilot has promoted it.
@@ -98,7 +93,7 @@ func (c *Changer) handleJoin(ctx context.Context, request Request) error {
 		}
 	}
 
-	if err := c.Probe(ctx, request); err != nil {
+	if err := c.Prober.Probe(ctx, request); err != nil {
 		return err
 	}
 	c.OnChange(fmt.Sprintf("node %s at %s joins", id, address))
@@ -114,100 +109,16 @@ func (c *Changer) rejoinVoter(ctx context.Context, voter raft.Server, request Re
 	}
 	address := raft.ServerAddress(request.Address)
 	if voter.Address == address {
-		return c.checkVoterHasData(ctx, request.Name)
+		if request.Name == c.Name {
+			return nil
+		}
+		return c.Prober.checkVoterHasData(ctx, request.Name)
 	}
 
-	if err := c.Probe(ctx, request); err != nil {
+	if err := c.Prober.Probe(ctx, request); err != nil {
 		return err
 	}
 	c.OnChange(fmt.Sprintf("node %s moves to %s", voter.ID, address))
 	future := c.Raft.AddVoter(voter.ID, address, 0, c.ProposeTimeout)
 	return c.awaitCommit(ctx, future)
-}
-
-// checkVoterHasData returns an error if a voter does not answer or has no data. If the join succeeded, an operator who
-// replaces disks one by one would go on to the next disk too early.
-func (c *Changer) checkVoterHasData(ctx context.Context, name string) error {
-	if name == c.Name {
-		return nil
-	}
-
-	answer := c.Duplicates.Hello(ctx, calls.Peer{Name: name})
-	switch {
-	case answer.Err != nil:
-		return calls.Unavailable("node %s votes, and does not answer: start it, and ask again: %v", name, answer.Err)
-	case !answer.Hello.Begun:
-		return calls.Unavailable("node %s votes, and has no data yet: it gets them from the others; ask again in a moment", name)
-	}
-	return nil
-}
-
-// Probe checks, before the configuration is changed, that the node answers at the requested address and can be a member. A
-// wrong address would cut the node off.
-func (c *Changer) Probe(ctx context.Context, request Request) error {
-	prober, ok := c.Others.Links.(calls.Prober)
-	if !ok {
-		return nil
-	}
-
-	name := request.Name
-	hello, err := helloWithRetry(ctx, prober, name, request.Address)
-	switch {
-	case err != nil:
-		return calls.Unavailable("node %s does not answer at %s: %v; nothing was changed: start it first, or say where it is",
-			name, request.Address, err)
-	case hello.Begun && c.isFormerMember(name):
-		return registry.Errorf(registry.Invalid, "node %s was left out when the cluster was recovered, "+
-			"and still has its old data: stop it, empty its data directory, start it and join it", name)
-	case hello.MaxLevel < c.Data.State.Level():
-		return registry.Errorf(registry.Conflict, "node %s runs version %s, which supports levels up to %d, "+
-			"and this registry is at level %d (its cluster version): "+
-			"upgrade that node first", name, hello.Version, hello.MaxLevel, c.Data.State.Level())
-	case hello.Replica && !request.Replica:
-		return registry.Errorf(registry.Invalid, "node %s is a replica by its own settings: join it as one (--replica), "+
-			"or change its settings", name)
-	case request.Replica && !hello.Replica:
-		return registry.Errorf(registry.Invalid, "node %s is not configured as a replica: set replica: true in its settings, "+
-			"or join it as a voter, without --replica", name)
-	}
-	return nil
-}
-
-// isFormerMember reports whether a disaster recovery left the named node behind, and it has not rejoined since.
-func (c *Changer) isFormerMember(name string) bool {
-	recovery, err := c.Data.RecoveryRecord()
-	if err != nil || recovery == nil {
-		return false
-	}
-	return slices.Contains(recovery.FormerMembers, name) && !begin.IsMember(c.Raft.Members(), name)
-}
-
-// helloWithRetry sends a hello to a node at an address. It retries for up to probeTimeout, since the node may be starting.
-func helloWithRetry(ctx context.Context, prober calls.Prober, name, address string) (begin.HelloReply, error) {
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
-	defer cancel()
-
-	var hello begin.HelloReply
-	request, err := calls.Encode(calls.None{})
-	if err != nil {
-		return hello, err
-	}
-
-	var lastErr error
-	for {
-		reply, err := prober.Probe(ctx, name, address, calls.MethodHello, request)
-		if err == nil {
-			err = calls.Open(reply, &hello)
-			return hello, err
-		}
-		if lastErr == nil || ctx.Err() == nil { // an earlier error says more than the timeout
-			lastErr = err
-		}
-
-		select {
-		case <-time.After(begin.Poll):
-		case <-ctx.Done():
-			return hello, lastErr
-		}
-	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	autopilot "github.com/hashicorp/raft-autopilot"
 )
 
 // SafePromoter wraps Raft for raft-autopilot, to make AddVoter safe against concurrent configuration changes.
@@ -12,10 +13,8 @@ import (
 // The autopilot decides on data that are up to one interval old, and Raft's AddVoter adds any node at any address. So a late
 // promotion could bring back a node that was removed, or give a node that has moved its old address again.
 type SafePromoter struct {
-	*raft.Raft
-
-	// Committed returns the latest committed configuration and its index, which raft.Raft does not expose.
-	Committed func() (servers []raft.Server, index uint64)
+	autopilot.Raft
+	Committed CommittedMembersFunc
 }
 
 // AddVoter promotes a nonvoter, at its current address. It fails if the configuration changes meanwhile; the autopilot then

@@ -6,16 +6,15 @@ import (
 
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
-	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 )
 
 // Self caches two facts about this node's own membership: whether it is the only voter, and whether it was removed. Reading
 // them is cheap enough for every request. It is safe for concurrent use.
 type Self struct {
-	Name     string // of this node
-	Raft     *lifecycle.Raft
-	Data     *begin.Data
-	OnChange func(message string) // logs an event for the operator
+	Name              string // of this node
+	Raft              Raft
+	RemovedByOwnState func() bool          // reports whether the committed configuration excludes this node
+	OnChange          func(message string) // logs an event for the operator
 
 	soleVoter       atomic.Bool
 	removed         atomic.Bool
@@ -40,7 +39,7 @@ func (s *Self) UpdateRemoved() {
 		s.removed.Store(true)
 		return
 	}
-	s.removed.Store(s.Raft.LeaderName() == "" && s.Data.RemovedByOwnState())
+	s.removed.Store(s.Raft.LeaderName() == "" && s.RemovedByOwnState())
 }
 
 // RecordRemoval records whether other nodes say that this node was removed. It logs the removal when it is new.

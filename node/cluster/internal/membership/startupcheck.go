@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/registry"
@@ -18,6 +20,17 @@ import (
 // the leader for admission (Changer.Admit).
 var ErrRolledBack = errors.New("this node's data are an older copy: they lack entries that this node has acknowledged")
 
+// CheckedData are the data that the StartupCheck verifies. begin.Data implements it.
+type CheckedData interface {
+	CommittedMembers() (servers []raft.Server, index uint64)
+	// Registry returns the ID of the registry that the data belong to, or nil.
+	Registry() []byte
+	// StillReaches reports whether the data cover a high-water mark.
+	StillReaches(known begin.Reach) bool
+	// MarkForgot records that the data were rolled back.
+	MarkForgot() error
+}
+
 // StartupCheck verifies this node's data against the other members before the node takes part in Raft.
 //
 // The data directory may have been replaced by an older copy, for example when a machine image was rolled back. The node's
@@ -26,16 +39,14 @@ var ErrRolledBack = errors.New("this node's data are an older copy: they lack en
 //
 // The check also refuses data that belong to another registry. node/cluster/DESIGN.md lists the cases that it misses.
 type StartupCheck struct {
-	Name            string // of this node
-	Dir             string // its data directory, for messages
-	ElectionTimeout time.Duration
-	OnChange        func(message string) // logs an event for the operator
+	Settings
+	Dir string // this node's data directory, for messages
 
-	Life   *lifecycle.Lifetime
-	Raft   *lifecycle.Raft
-	Data   *begin.Data
-	Others *begin.Others
-	Hello  begin.Greeting
+	Life     *lifecycle.Lifetime
+	Raft     Raft
+	Data     CheckedData
+	AskKnown func(context.Context, begin.Greeting) []begin.Answer // greets all known nodes
+	Hello    begin.Greeting
 }
 
 // Run asks the other nodes until a majority has answered, and reports whether the check has passed. It returns false if the
@@ -68,7 +79,7 @@ func (s *StartupCheck) checkOnce(timeout time.Duration) ([]begin.Answer, error) 
 	ctx, cancel := context.WithTimeout(s.Life.Context(), timeout)
 	defer cancel()
 
-	answers := s.Others.AskKnown(ctx, s.Hello)
+	answers := s.AskKnown(ctx, s.Hello)
 	answers, err := s.dropForeign(answers, s.Data.Registry(), begin.VotersAmong(s.Raft.Members()))
 	if err != nil {
 		return nil, err

@@ -18,7 +18,7 @@ func TestReplicasOfAnotherRegistryDoNotCount(t *testing.T) {
 		{Peer: calls.Peer{Name: "r2"}, Hello: begin.HelloReply{Registry: own}},
 	}
 
-	check := StartupCheck{Name: "n1", OnChange: func(string) {}}
+	check := StartupCheck{Settings: Settings{Name: "n1", OnChange: func(string) {}}}
 	if left, err := check.dropForeign(replies, own, []string{"n1"}); err != nil || len(left) != 1 || left[0].Peer.Name != "r2" {
 		t.Errorf("%+v, %v: expected r2 alone", left, err)
 	}

@@ -67,7 +67,7 @@ func (c *Cosigner) consult(ctx context.Context, term *lifecycle.LeaderTerm, chec
 // checkWitnessesKnown refuses to start a new log before the root zone, which lists the witnesses, is loaded. The log may only
 // look new because the node has lost its disk, and only the witnesses can tell.
 func (c *Cosigner) checkWitnessesKnown(key string) error {
-	if c.Zone == nil || c.Data.State.Log().Published() != nil {
+	if c.Zone == nil || c.State.Log().Published() != nil {
 		return nil
 	}
 	if zone, _ := c.Zone(key); zone == (registry.ZoneVersion{}) {
@@ -83,7 +83,7 @@ func (c *Cosigner) updateClient(term *lifecycle.LeaderTerm) {
 	if c.Witnesses == nil {
 		return
 	}
-	trust, transport := c.Witnesses(c.Data.State.Policy().Country)
+	trust, transport := c.Witnesses(c.State.Policy().Country)
 	if c.term == term && sameTrust(trust, c.trust) {
 		return
 	}
@@ -113,10 +113,10 @@ func sameTrust(a, b *proof.Trust) bool {
 // prepareConsultation fills in the parts of the consultation that stay the same at each attempt. first is the first checkpoint
 // that this leader wants to sign. No earlier leader can have signed a larger one.
 func (c *Cosigner) prepareConsultation(first proof.Checkpoint, key string) error {
-	log := c.Data.State.Log()
+	log := c.State.Log()
 	c.consultation = notary.Consultation{
 		Inherited: first.Size,
-		Keys:      append([]string{key}, c.Data.State.Policy().Checkpoint...),
+		Keys:      append([]string{key}, c.State.Policy().Checkpoint...),
 		Log:       log,
 		Sealed:    func(size int64) bool { return mayEndInSeal(log, size) },
 	}

@@ -8,11 +8,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/state"
 )
 
 const (
@@ -43,11 +43,12 @@ type Cosigner struct {
 	MaxUnsealed   uint64               // so many new journal entries end the wait early
 	OnChange      func(message string) // logs an event for the operator
 
-	Life       *lifecycle.Lifetime
-	Data       *begin.Data
-	Others     *begin.Others
-	Objections *Objections
-	Leader     Leader
+	Life             *lifecycle.Lifetime
+	State            *state.Store
+	CommittedMembers CommittedMembersFunc
+	Others           Caller
+	Objections       *Objections
+	Leader           Leader
 
 	trust  *proof.Trust
 	client *notary.Witnesses // for the witnesses in trust; nil if there are none
@@ -88,7 +89,7 @@ func (c *Cosigner) collect(ctx context.Context, term *lifecycle.LeaderTerm, chec
 	waitCtx, cancel := c.waitContext(ctx, term, checkpoint, timeout)
 	defer cancel()
 
-	round := c.client.Ask(ctx, checkpoint, c.Data.State.Log())
+	round := c.client.Ask(ctx, checkpoint, c.State.Log())
 	cosigned, quorum := round.Wait(waitCtx)
 	if err := c.checkObjections(ctx, term, checkpoint.Origin); err != nil {
 		return "", err
@@ -132,7 +133,7 @@ func (c *Cosigner) waitContext(
 		started := time.Now()
 		for ctx.Err() == nil && c.Life.Err() == nil && c.Leader.Leading() == term {
 			waitedEnough := timeout > minWitnessWait && time.Since(started) > minWitnessWait
-			if waitedEnough && c.Data.State.NextPosition() >= uint64(checkpoint.Size)+c.MaxUnsealed {
+			if waitedEnough && c.State.NextPosition() >= uint64(checkpoint.Size)+c.MaxUnsealed {
 				return
 			}
 

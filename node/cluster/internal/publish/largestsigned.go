@@ -21,14 +21,14 @@ const FoundingIndex = 1
 // events change the Raft configuration. So the answers are complete only if the configuration has never changed, or if some
 // voter has signed since the last change.
 func (c *Cosigner) largestSigned(ctx context.Context, epoch uint64) (size int64, known bool) {
-	if published := c.Data.State.Log().Published(); published != nil {
+	if published := c.State.Log().Published(); published != nil {
 		size = published.Size
 	}
 	if c.Others.Alone() {
 		return max(size, c.Notary.Signed(epoch)), true
 	}
 
-	servers, configIndex := c.Data.CommittedMembers()
+	servers, configIndex := c.CommittedMembers()
 	voters := begin.VotersAmong(raft.Configuration{Servers: servers})
 
 	allAnswered := true
@@ -48,7 +48,7 @@ func (c *Cosigner) largestSigned(ctx context.Context, epoch uint64) (size int64,
 		}
 	}
 
-	_, configIndexNow := c.Data.CommittedMembers()
+	_, configIndexNow := c.CommittedMembers()
 	return size, allAnswered && signedSinceChange && configIndexNow == configIndex
 }
 
@@ -58,7 +58,7 @@ func (c *Cosigner) askLastSigned(ctx context.Context, voters []string) []*notary
 	ctx, cancel := context.WithTimeout(ctx, lateReplyTimeout)
 	defer cancel()
 
-	index, _ := c.Data.State.Applied()
+	index, _ := c.State.Applied()
 	all := []*notary.Last{c.Notary.Last()}
 	others := slices.DeleteFunc(voters, func(name string) bool { return name == c.Name })
 

@@ -5,7 +5,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/notary"
@@ -17,33 +16,21 @@ import (
 // failureLogInterval is how often a lasting failure to publish is logged.
 const failureLogInterval = time.Minute
 
-// Leader is this node in its role as the leader.
-type Leader interface {
-	// Leading returns the current leader term, or nil if this node must not propose.
-	Leading() *lifecycle.LeaderTerm
-	// AppendOwn appends an entry with one command, and returns its index once it is applied.
-	AppendOwn(ctx context.Context, proposal state.Proposal) (index uint64, err error)
-}
-
 // Publisher turns the latest seal into a published checkpoint. Clients' writes never wait for it.
 //
 // Only the Sealer's goroutine publishes. HandleRoot may be called concurrently.
 type Publisher struct {
-	Name     string               // of this node
 	Notary   *notary.Notary       // nil if this node has no checkpoint key
-	Timeout  time.Duration        // for confirming the root hash, and for proposing the checkpoint
+	Timeout  time.Duration        // for proposing the checkpoint
 	OnChange func(message string) // logs an event for the operator
 
-	Life       *lifecycle.Lifetime
-	Raft       *lifecycle.Raft
-	Data       *begin.Data
-	Others     *begin.Others
-	Signer     *Signer
-	Cosigner   *Cosigner
-	Objections *Objections
-	Leader     Leader
-	WaitIndex  func(ctx context.Context, index uint64) error // waits until this node has applied the index
-	Quarantine func(reason error)                            // stops this node, whose state is wrong
+	Life             *lifecycle.Lifetime
+	State            *state.Store
+	CommittedMembers CommittedMembersFunc
+	Leader           Leader
+	RootCheck        *RootCheck
+	Signer           *Signer
+	Cosigner         *Cosigner
 
 	signing         atomic.Bool // sign is running
 	failureLoggedAt time.Time   // zero while publishing works
@@ -51,7 +38,7 @@ type Publisher struct {
 
 // publish publishes the latest seal, unless that is done already. It returns false if the caller should try again later.
 func (p *Publisher) publish(ctx context.Context, term *lifecycle.LeaderTerm) bool {
-	log := p.Data.State.Log()
+	log := p.State.Log()
 	if p.Notary == nil {
 		if log.Published() != nil {
 			p.logFailure(errNoKey)
@@ -88,7 +75,7 @@ func (p *Publisher) signAndPropose(ctx context.Context, term *lifecycle.LeaderTe
 	}
 
 	// A signature cannot be taken back, so first check the checkpoint with the voters and with the witnesses.
-	if err := p.confirmRoot(ctx, checkpoint); err != nil {
+	if err := p.RootCheck.confirm(ctx, checkpoint); err != nil {
 		return err
 	}
 	if err := p.Cosigner.consult(ctx, term, checkpoint, key); err != nil {
@@ -119,7 +106,7 @@ func (p *Publisher) sign(term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint
 	p.signing.Store(true)
 	defer p.signing.Store(false)
 
-	_, configIndex := p.Data.CommittedMembers()
+	_, configIndex := p.CommittedMembers()
 	if p.Leader.Leading() != term {
 		return "", calls.ErrNoLeader
 	}

@@ -47,15 +47,10 @@ type RootReply struct {
 
 // HandleRoot answers the leader's RootRequest.
 func (p *Publisher) HandleRoot(ctx context.Context, request RootRequest) (RootReply, error) {
-	ctx, cancel := context.WithTimeout(ctx, applyTimeout)
-	defer cancel()
-	if err := p.WaitIndex(ctx, request.Index); err != nil {
+	reply, err := p.RootCheck.answer(ctx, request)
+	if err != nil {
 		return RootReply{}, err
 	}
-
-	size, root := p.Data.State.Log().Head()
-	objections := p.Objections.exchange(request.Objections)
-	reply := RootReply{Size: size, Root: root, Objections: objections}
 
 	if request.WantSigned && p.Notary != nil && !p.maySign() {
 		reply.Signed = p.Notary.Last()
@@ -67,22 +62,49 @@ func (p *Publisher) HandleRoot(ctx context.Context, request RootRequest) (RootRe
 // just deposed can still be inside sign, but cannot enter it again.
 func (p *Publisher) maySign() bool { return p.Leader.Leading() != nil || p.signing.Load() }
 
-// confirmRoot returns nil once a majority of the voters has the checkpoint's root hash. If a majority has another one, this
+// RootCheck compares the log's root hash among the voters, before the leader signs it. It is safe for concurrent use.
+type RootCheck struct {
+	Name    string        // of this node
+	Timeout time.Duration // for a majority to answer
+
+	Life       *lifecycle.Lifetime
+	Raft       Raft
+	State      *state.Store
+	Others     Caller
+	Objections *Objections
+	WaitIndex  func(ctx context.Context, index uint64) error // waits until this node has applied the index
+	Quarantine func(reason error)                            // stops this node, whose state is wrong
+}
+
+// answer returns this node's reply to a request, without RootReply.Signed.
+func (r *RootCheck) answer(ctx context.Context, request RootRequest) (RootReply, error) {
+	ctx, cancel := context.WithTimeout(ctx, applyTimeout)
+	defer cancel()
+	if err := r.WaitIndex(ctx, request.Index); err != nil {
+		return RootReply{}, err
+	}
+
+	size, root := r.State.Log().Head()
+	objections := r.Objections.exchange(request.Objections)
+	return RootReply{Size: size, Root: root, Objections: objections}, nil
+}
+
+// confirm returns nil once a majority of the voters has the checkpoint's root hash. If a majority has another one, this
 // node's state is wrong, and the node is quarantined.
-func (p *Publisher) confirmRoot(ctx context.Context, checkpoint proof.Checkpoint) error {
-	ctx, cancel := context.WithTimeout(ctx, p.Timeout)
+func (r *RootCheck) confirm(ctx context.Context, checkpoint proof.Checkpoint) error {
+	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
 	defer cancel()
 
-	index, _ := p.Data.State.Applied()
-	request := RootRequest{Index: index, Objections: p.Objections.exchange(nil)}
-	voters := begin.VotersAmong(p.Raft.Members())
+	index, _ := r.State.Applied()
+	request := RootRequest{Index: index, Objections: r.Objections.exchange(nil)}
+	voters := begin.VotersAmong(r.Raft.Members())
 
 	// The calls outlive this function by lateReplyTimeout.
-	callCtx, cancelCalls := context.WithCancel(p.Life.Context())
+	callCtx, cancelCalls := context.WithCancel(r.Life.Context())
 	defer time.AfterFunc(lateReplyTimeout, cancelCalls)
 	replies := make(chan RootReply, len(voters))
 	for _, name := range voters {
-		p.Life.Go(func() { replies <- p.askRoot(callCtx, name, request, checkpoint) })
+		r.Life.Go(func() { replies <- r.askRoot(callCtx, name, request, checkpoint) })
 	}
 
 	votes := make(map[merkle.Hash]int)
@@ -103,9 +125,9 @@ func (p *Publisher) confirmRoot(ctx context.Context, checkpoint proof.Checkpoint
 		if reply.Root == checkpoint.Root {
 			return nil
 		}
-		p.Quarantine(fmt.Errorf("the log of node %s has the root hash %s at size %d, but a majority of the voters has %s, "+
+		r.Quarantine(fmt.Errorf("the log of node %s has the root hash %s at size %d, but a majority of the voters has %s, "+
 			"so nothing was signed: %s",
-			p.Name, checkpoint.Root, checkpoint.Size, merkle.Hash(reply.Root), state.IfRootDiffers))
+			r.Name, checkpoint.Root, checkpoint.Size, merkle.Hash(reply.Root), state.IfRootDiffers))
 		return lifecycle.ErrStopped
 	}
 
@@ -115,13 +137,13 @@ func (p *Publisher) confirmRoot(ctx context.Context, checkpoint proof.Checkpoint
 }
 
 // askRoot returns the reply of one voter, or a zero reply if the call fails. This node itself votes for its own checkpoint.
-func (p *Publisher) askRoot(ctx context.Context, name string, request RootRequest, own proof.Checkpoint) RootReply {
-	if name == p.Name {
+func (r *RootCheck) askRoot(ctx context.Context, name string, request RootRequest, own proof.Checkpoint) RootReply {
+	if name == r.Name {
 		return RootReply{Size: own.Size, Root: own.Root}
 	}
 
 	var reply RootReply
-	_ = p.Others.Call(ctx, name, calls.MethodRoot, request, &reply)
-	p.Objections.exchange(reply.Objections)
+	_ = r.Others.Call(ctx, name, calls.MethodRoot, request, &reply)
+	r.Objections.exchange(reply.Objections)
 	return reply
 }

@@ -17,16 +17,6 @@ import (
 // state.Store.SealDue decides how often the journal is sealed.
 const idleInterval = time.Second
 
-// Writer proposes commands through the same queue as clients' writes.
-type Writer interface {
-	// CheckWritable returns an error if nothing can be proposed now. term may be nil, which is such an error.
-	CheckWritable(term *lifecycle.LeaderTerm) error
-	// Propose waits until the command is applied. The error includes a refusal by the state.
-	Propose(ctx context.Context, term *lifecycle.LeaderTerm, proposal state.Proposal) error
-	// CheckSpace returns an error if the disk is nearly full.
-	CheckSpace() error
-}
-
 // Sealer seals the journal while this node leads, and has each seal published.
 //
 // Seals need a minimum level (cluster version). Below that level, the Sealer of every node backfills the log from the journal

@@ -10,14 +10,6 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// Candidacy decides whether this node is healthy enough to stand for election.
-type Candidacy interface {
-	// CheckPreVote returns an error if this node must not ask for pre-votes now.
-	CheckPreVote() error
-	// RefuseTimeoutNow answers a TimeoutNow request that must not reach Raft, and reports whether it did.
-	RefuseTimeoutNow(rpc raft.RPC) bool
-}
-
 // FilterConfig is what a Filter needs from its node.
 type FilterConfig struct {
 	Name            string // of this node
@@ -25,7 +17,7 @@ type FilterConfig struct {
 	OnChange        func(message string) // logs an event for the operator
 
 	Life          *lifecycle.Lifetime
-	Raft          *lifecycle.Raft
+	Raft          Raft
 	Participation *lifecycle.Participation
 	State         *state.Store
 	Links         calls.Links // nil on a standalone node

@@ -8,7 +8,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/registry/state"
 )
@@ -23,7 +22,7 @@ import (
 type FormerMembers struct {
 	Name     string // of this node
 	Recovery *begin.RecoveryRecord
-	Raft     *lifecycle.Raft
+	Raft     Raft
 	Log      *raftlog.Log
 	State    *state.Store
 	OnChange func(message string) // logs an event for the operator

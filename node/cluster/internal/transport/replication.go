@@ -19,7 +19,7 @@ type Replication struct {
 	Name            string // of this node
 	ElectionTimeout time.Duration
 	StallTimeout    time.Duration // how long entries may go unanswered before that is a fault
-	Raft            *lifecycle.Raft
+	Raft            Raft
 
 	mutedTerm atomic.Uint64
 	fault     lifecycle.LastError

@@ -1,0 +1,91 @@
+package membership
+
+// This file declares what the package needs from the rest of the node.
+
+import (
+	"context"
+	"time"
+
+	"github.com/hashicorp/raft"
+	autopilot "github.com/hashicorp/raft-autopilot"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+)
+
+// Settings are the node's settings that concern membership.
+type Settings struct {
+	Name            string       // of this node
+	Configured      []calls.Peer // the nodes that the settings list
+	ElectionTimeout time.Duration
+	ProposeTimeout  time.Duration
+	OnChange        func(message string) // logs an event for the operator
+}
+
+// Raft is what this package reads from Raft.
+type Raft interface {
+	LeaderName() string
+	// Members returns the latest configuration. It may not be committed yet.
+	Members() raft.Configuration
+}
+
+// ChangeRaft can also change the configuration. Only the Changer has it.
+type ChangeRaft interface {
+	Raft
+	AddVoter(id raft.ServerID, address raft.ServerAddress, prevIndex uint64, timeout time.Duration) raft.IndexFuture
+	AddNonvoter(id raft.ServerID, address raft.ServerAddress, prevIndex uint64, timeout time.Duration) raft.IndexFuture
+	DemoteVoter(id raft.ServerID, prevIndex uint64, timeout time.Duration) raft.IndexFuture
+	RemoveServer(id raft.ServerID, prevIndex uint64, timeout time.Duration) raft.IndexFuture
+}
+
+// AutopilotRaft is what raft-autopilot demands. That includes a leadership transfer, which our promoter never asks for.
+type AutopilotRaft interface {
+	Raft
+	autopilot.Raft
+}
+
+// CommittedMembersFunc returns the latest committed configuration and its index, which raft.Raft does not expose.
+type CommittedMembersFunc func() (servers []raft.Server, index uint64)
+
+// StoredMembers is what this node has stored about the members. Its configuration is committed. begin.Data implements it.
+type StoredMembers interface {
+	CommittedMembers() (servers []raft.Server, index uint64)
+	Members() raft.Configuration
+	IsNonvoter(name string) bool
+	RecoveryRecord() (*begin.RecoveryRecord, error)
+}
+
+// Caller calls the other nodes. begin.Others implements it.
+type Caller interface {
+	// Alone reports whether this node is standalone.
+	Alone() bool
+	AddressOf(name string) (address string, known bool)
+	Call(ctx context.Context, name, method string, request, reply any) error
+}
+
+// Leader is this node's view of leadership.
+type Leader interface {
+	// Leading returns the current leader term, or nil if this node must not propose.
+	Leading() *lifecycle.LeaderTerm
+	// Explain replaces an unspecific error by its cause, if this node knows one.
+	Explain(err error) error
+	// RetryUntilLeader repeats try for a limited time while it returns calls.ErrNoLeader.
+	RetryUntilLeader(ctx context.Context, try func() error) error
+}
+
+// ReadBarrier waits until this node's state holds everything that the cluster has acknowledged.
+type ReadBarrier interface {
+	// ReadIndex works on any node.
+	ReadIndex(ctx context.Context) error
+	// ReadAsLeader fails unless a majority confirms that this node leads.
+	ReadAsLeader(ctx context.Context) error
+}
+
+// Handover transfers leadership to another voter.
+type Handover interface {
+	// TransferToBest takes the healthiest voter.
+	TransferToBest(ctx context.Context) error
+	// TransferOnRequest takes the named voter, or the healthiest if name is empty. It refuses a less healthy one.
+	TransferOnRequest(ctx context.Context, name string) error
+}

@@ -1,0 +1,109 @@
+package membership
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/registry"
+)
+
+// probeTimeout is how long a node that is to join may take to answer.
+const probeTimeout = 5 * time.Second
+
+// Prober examines a node that is joining. It changes nothing, and is safe for concurrent use.
+type Prober struct {
+	Raft           Raft
+	Links          calls.Links // nil on a standalone node
+	Hello          begin.Greeting
+	Level          func() uint32 // returns the registry's level (cluster version)
+	RecoveryRecord func() (*begin.RecoveryRecord, error)
+}
+
+// ping returns nil if the member answers.
+func (p *Prober) ping(ctx context.Context, name string) error { return calls.Ping(ctx, p.Links, name) }
+
+// checkVoterHasData returns an error if a voter does not answer or has no data. If the join succeeded, an operator who
+// replaces disks one by one would go on to the next disk too early.
+func (p *Prober) checkVoterHasData(ctx context.Context, name string) error {
+	answer := p.Hello(ctx, calls.Peer{Name: name})
+	switch {
+	case answer.Err != nil:
+		return calls.Unavailable("node %s votes, and does not answer: start it, and ask again: %v", name, answer.Err)
+	case !answer.Hello.Begun:
+		return calls.Unavailable("node %s votes, and has no data yet: it gets them from the others; ask again in a moment", name)
+	}
+	return nil
+}
+
+// Probe checks, before the configuration is changed, that the node answers at the requested address and can be a member. A
+// wrong address would cut the node off.
+func (p *Prober) Probe(ctx context.Context, request Request) error {
+	prober, ok := p.Links.(calls.Prober)
+	if !ok {
+		return nil
+	}
+
+	name := request.Name
+	hello, err := helloWithRetry(ctx, prober, name, request.Address)
+	switch {
+	case err != nil:
+		return calls.Unavailable("node %s does not answer at %s: %v; nothing was changed: start it first, or say where it is",
+			name, request.Address, err)
+	case hello.Begun && p.isFormerMember(name):
+		return registry.Errorf(registry.Invalid, "node %s was left out when the cluster was recovered, "+
+			"and still has its old data: stop it, empty its data directory, start it and join it", name)
+	case hello.MaxLevel < p.Level():
+		return registry.Errorf(registry.Conflict, "node %s runs version %s, which supports levels up to %d, "+
+			"and this registry is at level %d (its cluster version): "+
+			"upgrade that node first", name, hello.Version, hello.MaxLevel, p.Level())
+	case hello.Replica && !request.Replica:
+		return registry.Errorf(registry.Invalid, "node %s is a replica by its own settings: join it as one (--replica), "+
+			"or change its settings", name)
+	case request.Replica && !hello.Replica:
+		return registry.Errorf(registry.Invalid, "node %s is not configured as a replica: set replica: true in its settings, "+
+			"or join it as a voter, without --replica", name)
+	}
+	return nil
+}
+
+// isFormerMember reports whether a disaster recovery left the named node behind, and it has not rejoined since.
+func (p *Prober) isFormerMember(name string) bool {
+	recovery, err := p.RecoveryRecord()
+	if err != nil || recovery == nil {
+		return false
+	}
+	return slices.Contains(recovery.FormerMembers, name) && !begin.IsMember(p.Raft.Members(), name)
+}
+
+// helloWithRetry sends a hello to a node at an address. It retries for up to probeTimeout, since the node may be starting.
+func helloWithRetry(ctx context.Context, prober calls.Prober, name, address string) (begin.HelloReply, error) {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+
+	var hello begin.HelloReply
+	request, err := calls.Encode(calls.None{})
+	if err != nil {
+		return hello, err
+	}
+
+	var lastErr error
+	for {
+		reply, err := prober.Probe(ctx, name, address, calls.MethodHello, request)
+		if err == nil {
+			err = calls.Open(reply, &hello)
+			return hello, err
+		}
+		if lastErr == nil || ctx.Err() == nil { // an earlier error says more than the timeout
+			lastErr = err
+		}
+
+		select {
+		case <-time.After(begin.Poll):
+		case <-ctx.Done():
+			return hello, lastErr
+		}
+	}
+}

@@ -1,0 +1,45 @@
+package publish
+
+// This file declares what the package needs from the rest of the node.
+
+import (
+	"context"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/registry/state"
+)
+
+// Raft is what this package reads from Raft.
+type Raft interface {
+	Members() raft.Configuration
+}
+
+// Caller calls the other nodes. begin.Others implements it.
+type Caller interface {
+	// Alone reports whether this node is standalone.
+	Alone() bool
+	Call(ctx context.Context, name, method string, request, reply any) error
+}
+
+// CommittedMembersFunc returns the latest committed Raft configuration and its index.
+type CommittedMembersFunc func() (servers []raft.Server, index uint64)
+
+// Leader is this node in its role as the leader.
+type Leader interface {
+	// Leading returns the current leader term, or nil if this node must not propose.
+	Leading() *lifecycle.LeaderTerm
+	// AppendOwn appends an entry with one command, and returns its index once it is applied.
+	AppendOwn(ctx context.Context, proposal state.Proposal) (index uint64, err error)
+}
+
+// Writer proposes commands through the same queue as clients' writes.
+type Writer interface {
+	// CheckWritable returns an error if nothing can be proposed now. term may be nil, which is such an error.
+	CheckWritable(term *lifecycle.LeaderTerm) error
+	// Propose waits until the command is applied. The error includes a refusal by the state.
+	Propose(ctx context.Context, term *lifecycle.LeaderTerm, proposal state.Proposal) error
+	// CheckSpace returns an error if the disk is nearly full.
+	CheckSpace() error
+}

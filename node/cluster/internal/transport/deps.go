@@ -1,0 +1,26 @@
+package transport
+
+// This file declares what the package needs from the rest of the node.
+
+import (
+	"github.com/hashicorp/raft"
+)
+
+// Raft is what this package reads from Raft. Raft uses its transport while it is still starting: such calls must wait for
+// Started before they use another method.
+type Raft interface {
+	Started() <-chan struct{}
+	State() raft.RaftState
+	IsLeader() bool
+	CurrentTerm() uint64
+	LastIndex() uint64
+	Members() raft.Configuration
+}
+
+// Candidacy decides whether this node is healthy enough to stand for election.
+type Candidacy interface {
+	// CheckPreVote returns an error if this node must not ask for pre-votes now.
+	CheckPreVote() error
+	// RefuseTimeoutNow answers a TimeoutNow request that must not reach Raft, and reports whether it did.
+	RefuseTimeoutNow(rpc raft.RPC) bool
+}
