@@ -84,7 +84,7 @@ func (w *writes) levelSubmission(level uint32) submission {
 
 // checkLevel returns an error unless all members are ready for the level.
 func (w *writes) checkLevel(level uint32) error {
-	return membership.CheckLevel(level, w.cfg.Name, w.state.Unlogged(), w.raft.Members(), w.reports.All())
+	return membership.CheckLevel(level, w.cfg.Name, w.state.Unlogged(), w.raft.Members(), w.reports.All(), time.Now())
 }
 
 // submit writes s, on this node or through the leader. If there is no leader, it waits for one.

@@ -2,7 +2,6 @@ package handover
 
 import (
 	"fmt"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -14,10 +13,6 @@ import (
 const (
 	// checkInterval is how often a leader checks its own health.
 	checkInterval = 200 * time.Millisecond
-
-	// stepDownDelay is how long another voter must have been healthier before the leader steps down. It covers two probes,
-	// so a fault that all nodes share shows on the other voter too, and leadership stays where it is.
-	stepDownDelay = 2*health.ProbeInterval + health.ProbeInterval/4
 
 	// retryDelay follows a failed transfer by an impaired leader, because each attempt blocks writes for a moment.
 	retryDelay = 5 * time.Second
@@ -45,7 +40,7 @@ type StepDown struct {
 	stepDownAt      time.Time // zero while there is no reason to step down
 	nextPollAt      time.Time
 	mutedWhenCutOff bool   // during the current network fault, the node has muted itself without knowing a successor
-	minCommitToMute uint64 // see stepDown
+	minCommitToMute uint64 // see electionHelps
 	lastCountedTerm uint64
 }
 
@@ -87,46 +82,32 @@ func (s *StepDown) faultsAsLeader(term uint64) health.Faults {
 	return s.Health.Assess().Active
 }
 
-// pollAndAct polls the other voters, and steps down if there has been a reason for stepDownDelay.
+// pollAndAct polls the other voters, and does what decideStepDown says.
 func (s *StepDown) pollAndAct(term uint64, faults health.Faults) {
-	healthier := healthierFilter(faults.Rank())
-	poll := s.Coordinator.poll(s.Life.Context(), s.Raft.CommitIndex(), healthier)
+	poll := s.Coordinator.poll(s.Life.Context(), s.Raft.CommitIndex(), healthierFilter(faults.Rank()))
+	now := time.Now()
 
-	foundHealthier := slices.ContainsFunc(poll.answered, func(c candidate) bool { return healthier(c) == nil })
-	cutOff := !poll.majorityAnswered() && faults.Has(wire.AbilityNetwork) && !s.mutedWhenCutOff
-	if !foundHealthier && !cutOff {
-		s.stepDownAt = time.Time{}
-		s.nextPollAt = time.Now().Add(health.SampleInterval)
-		return
-	}
+	next, stepDownAt := decideStepDown(faults, poll, s.mutedWhenCutOff, s.stepDownAt, now)
+	s.stepDownAt = stepDownAt
 
-	// A clock fault needs no delay, because the poll has just compared all clocks.
-	if s.stepDownAt.IsZero() {
-		s.stepDownAt = time.Now().Add(stepDownDelay)
+	switch next {
+	case actionStay:
+		s.nextPollAt = now.Add(health.SampleInterval)
+	case actionWait: // the next check polls again
+	case actionTransfer:
+		s.stepDown(term, faults, poll)
+	case actionMute:
+		s.mutedWhenCutOff = true
+		s.mute(term, faults)
 	}
-	if time.Now().Before(s.stepDownAt) && !faults.Has(wire.AbilityClock) {
-		return
-	}
-
-	if foundHealthier {
-		s.stepDown(term, faults, poll.healthyMajority())
-		return
-	}
-	s.mutedWhenCutOff = true
-	s.mute(term, faults)
 }
 
 // stepDown transfers leadership to a healthier voter. If that fails, a node that is unable to lead mutes itself.
-func (s *StepDown) stepDown(term uint64, faults health.Faults, healthyMajority bool) {
-	unable := faults.Grade() == wire.Unable
-
+func (s *StepDown) stepDown(term uint64, faults health.Faults, poll pollResult) {
 	successor, err := s.Coordinator.findSuccessor(s.Life.Context(), healthierFilter(faults.Rank()))
 	if err != nil {
-		// The fault itself may keep the others from catching up, so force an election. If this node wins it again, it does
-		// not repeat that before something new is committed.
 		commit := s.Raft.CommitIndex()
-		electionHelps := unable && healthyMajority && commit >= s.minCommitToMute
-		if electionHelps && s.Raft.IsLeader() {
+		if electionHelps(faults, poll, commit, s.minCommitToMute) && s.Raft.IsLeader() {
 			s.minCommitToMute = commit + 1
 			s.mute(term, faults)
 		}
@@ -139,7 +120,7 @@ func (s *StepDown) stepDown(term uint64, faults health.Faults, healthyMajority b
 		return
 	}
 
-	if unable {
+	if faults.Grade() == wire.Unable {
 		s.mute(term, faults)
 		return
 	}

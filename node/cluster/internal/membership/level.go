@@ -21,7 +21,7 @@ const maxUnlogged = 8192
 // Every member must have reported recently that its release supports the level. A member that does not would stop at the
 // first command of that level.
 func CheckLevel(
-	level uint32, leader string, ownUnlogged uint64, members raft.Configuration, reports map[string]report.Received,
+	level uint32, leader string, ownUnlogged uint64, members raft.Configuration, reports map[string]report.Received, now time.Time,
 ) error {
 	if err := checkUnlogged(level, leader, ownUnlogged); err != nil {
 		return err
@@ -34,7 +34,7 @@ func CheckLevel(
 		}
 
 		r, ok := reports[name]
-		if !ok || time.Since(r.At) > report.MaxAge {
+		if !ok || now.Sub(r.At) > report.MaxAge {
 			return registry.Errorf(registry.Conflict, "cannot upgrade to level %d: node %s has not been heard from lately, "+
 				"so it is not known what its release supports: bring it back, or remove it", level, name)
 		}
