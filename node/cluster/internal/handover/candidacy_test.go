@@ -1,0 +1,21 @@
+package handover
+
+import (
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func TestElectionDelay(t *testing.T) {
+	t.Parallel()
+	for grade, want := range map[wire.Fitness]time.Duration{
+		wire.Fit:      0,
+		wire.Impaired: 10 * time.Second,
+		wire.Unable:   16 * time.Second,
+	} {
+		if got := electionDelay(grade, 2*time.Second); got != want {
+			t.Errorf("%v: %s: expected %s", grade, got, want)
+		}
+	}
+}

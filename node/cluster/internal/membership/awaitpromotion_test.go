@@ -1,0 +1,33 @@
+package membership
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func TestCheckBlocker(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		ability wire.Ability
+		timeout time.Duration
+		want    registry.Kind
+	}{
+		{abilitySettings, settingsTimeout, registry.Conflict},
+		{wire.AbilitySign, settingsTimeout, registry.Conflict},
+		{wire.AbilityStore, faultTimeout, registry.Unavailable},
+		{wire.AbilityClock, faultTimeout, registry.Unavailable},
+		{wire.AbilityNetwork, faultTimeout, registry.Unavailable},
+	} {
+		blocker := wire.Sickness{Ability: tt.ability, Reason: "a reason"}
+		if err := checkBlocker("n4", blocker, tt.timeout-1); err != nil {
+			t.Errorf("%s, just before %s: %v: expected to keep waiting", tt.ability, tt.timeout, err)
+		}
+		if err := checkBlocker("n4", blocker, tt.timeout); !errors.Is(err, tt.want) {
+			t.Errorf("%s, after %s: %v: expected %v", tt.ability, tt.timeout, err, tt.want)
+		}
+	}
+}
