@@ -1,11 +1,14 @@
 package cluster
 
 import (
+	"context"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry"
 )
@@ -77,6 +80,29 @@ func TestARecoveryIsGreeted(t *testing.T) {
 		}
 		if _, err := Recover(t.Context(), s.config(s.dir), stateDir, false); !errors.Is(err, registry.Conflict) {
 			t.Errorf("recover n3 beside n2: %v: expected a conflict, since they are a majority", err)
+		}
+	})
+}
+
+// The check takes the registry's ID and the voters from the running node. A replica of another registry does not stop it.
+func TestStartupCheckIgnoresAReplicaOfAnotherRegistry(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		var logged []string
+		check := n.newStartupCheck()
+		check.OnChange = func(message string) { logged = append(logged, message) }
+		check.AskKnown = func(context.Context, begin.Greeting) []begin.Answer {
+			return []begin.Answer{
+				{Peer: calls.Peer{Name: "r1"}, Hello: begin.HelloReply{Registry: []byte("another")}},
+				{Peer: calls.Peer{Name: "r2"}, Hello: begin.HelloReply{Registry: n.data.Registry()}},
+			}
+		}
+
+		if passed := check.Run(); !passed {
+			t.Fatalf("the check failed: %v", n.Err())
+		}
+		if len(logged) != 1 || !strings.Contains(logged[0], "those of r1 are of another") {
+			t.Errorf("logged %q: expected that r1 alone does not count", logged)
 		}
 	})
 }

@@ -2,6 +2,7 @@ package membership
 
 import (
 	"io"
+	"runtime/debug"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -15,6 +16,13 @@ import (
 func TestRemovedIsNotPromoted(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
+		// Raft's timers keep the clock going, so synctest does not notice a test that waits for ever.
+		hangs := time.AfterFunc(2*time.Minute, func() {
+			debug.SetTraceback("all")
+			panic(t.Name() + " hangs")
+		})
+		t.Cleanup(func() { hangs.Stop() })
+
 		config := raft.DefaultConfig()
 		config.LocalID, config.LogOutput = "n1", io.Discard
 		config.HeartbeatTimeout, config.ElectionTimeout = 50*time.Millisecond, 50*time.Millisecond
