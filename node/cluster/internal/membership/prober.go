@@ -13,7 +13,7 @@ import (
 // probeTimeout is how long a node that is to join may take to answer.
 const probeTimeout = 5 * time.Second
 
-// Prober examines a node that is joining. It changes nothing, and is safe for concurrent use.
+// Prober examines a node that is joining, for the Changer. It is safe for concurrent use.
 type Prober struct {
 	Raft           Raft
 	Links          calls.Links // nil on a standalone node
