@@ -35,17 +35,18 @@ func appendContext(dst []byte, context string) []byte {
 	return dst
 }
 
-// withoutStolen returns the keys of an organisation without those that its keyring calls stolen. A document must not
-// have them, not even in an earlier version: libraries such as did-jwt accept any key that is listed, and the thief
-// chooses the version in the token's issuer.
+// withoutStolen returns the keys of an organisation's view that its keyring has, and does not call stolen. A key that only
+// an undone operation lists is not in the keyring. A document must not have these keys, not even in an earlier version:
+// libraries such as did-jwt accept any key that is listed, and the thief chooses the version in the token's issuer.
 //
-// An answer that an earlier release has cached has no keyring. Then every retired key may be a stolen one.
-func withoutStolen(keys []registry.Key, ring registry.Keyring) []registry.Key {
-	return slices.DeleteFunc(slices.Clone(keys), func(k registry.Key) bool {
+// An answer that an earlier release has cached has no keyring, nor has an organisation that never had a key of its own.
+// Then every retired key may be a stolen one, and so may every key of an undone version.
+func withoutStolen(v *state.View, ring registry.Keyring) []registry.Key {
+	return slices.DeleteFunc(slices.Clone(v.Keys), func(k registry.Key) bool {
 		if ring == nil {
-			return k.Retired != nil
+			return k.Retired != nil || v.Undone
 		}
-		return slices.ContainsFunc(ring, func(s registry.KeySpan) bool { return s.Stolen && s.ID == k.ID && s.Key == k.Key })
+		return !slices.ContainsFunc(ring, func(s registry.KeySpan) bool { return !s.Stolen && s.ID == k.ID && s.Key == k.Key })
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -86,11 +87,39 @@ func TestDocumentLeavesOutStolenKeys(t *testing.T) {
 	})
 }
 
+func TestUndoneVersionLeavesOutTheThiefsKey(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		b := newBorder(t, -1)
+		vault := b.home.provider("https://a.example/")
+		strong, weak := vault.rotation[0], testkit.Key()
+		vault.update(func(r *registry.Record) { r.Rotation = append(r.Rotation, weak.Public().Multikey()) })
+
+		vault.rotation[0] = weak
+		vault.update(func(r *registry.Record) { r.Keys = append(r.Keys, newKey("thief", registry.UseSign)) })
+		theft := vault.head
+
+		vault.rotation[0] = strong
+		vault.record.Keys = vault.record.Keys[:1]
+		vault.send(vault.sign(func(c *registry.Content) { c.Act, c.Undo = registry.Recover, theft }))
+
+		path := wire.PathIdentifiers + string(vault.id) + "?versionId=" + string(theft)
+		for server, a := range map[string]answer{"node": b.home.get(path), "resolver": b.ask(t, path)} {
+			if got, want := keysOf(t, a), "sign-1 authenticates asserts"; got != want {
+				t.Errorf("%s: the keys are %q, expected %q", server, got, want)
+			}
+		}
+	})
+}
+
 func TestRetiredKeysAreSuspectWithoutAKeyring(t *testing.T) {
 	t.Parallel()
 	keys := []registry.Key{newKey("old", registry.UseSign), newKey("new", registry.UseSign)}
 	keys[0].Retired = new(int64)
-	if got := withoutStolen(keys, nil); len(got) != 1 || got[0].ID != "new" {
+	if got := withoutStolen(&state.View{Keys: keys}, nil); len(got) != 1 || got[0].ID != "new" {
 		t.Errorf("got %+v, expected only the key in use", got)
+	}
+	if got := withoutStolen(&state.View{Keys: keys, Undone: true}, nil); len(got) != 0 {
+		t.Errorf("got %+v, expected no key in an undone version", got)
 	}
 }

@@ -89,7 +89,7 @@ func (o nodeRecords) view(_ *http.Request, w lookup) (*state.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	v.Keys = withoutStolen(v.Keys, ring)
+	v.Keys = withoutStolen(v, ring)
 	return v, nil
 }
 

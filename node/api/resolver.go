@@ -171,7 +171,7 @@ func viewOf(r *resolver.Result) *state.View {
 	if o := r.Organisation; o != nil {
 		v.Organisation = &state.OrganisationView{Standing: o.Status, Epoch: o.Epoch, Reason: o.Reason,
 			Record: &registry.Record{Endpoints: r.Endpoints()}}
-		v.Keys = withoutStolen(v.Keys, r.Keyring)
+		v.Keys = withoutStolen(v, r.Keyring)
 	}
 
 	for _, s := range r.Strands {
