@@ -10,7 +10,8 @@ import { Registry } from './registry.js'
  * @typedef {object} ResolutionResult
  * @property {DIDDocument | null} didDocument null after an error, and for a deactivated record
  * @property {{contentType?: string, error?: string, message?: string}} didResolutionMetadata
- * @property {{created?: string, updated?: string, versionId?: string, deactivated?: boolean}} didDocumentMetadata
+ * @property {{created?: string, updated?: string, versionId?: string, deactivated?: boolean,
+ *   proved?: {asOf: string, stale?: boolean}}} didDocumentMetadata
  */
 
 /** @type {Record<string, string | undefined>} did-resolver's names for the errors of W3C DID Resolution that are final. */
@@ -25,6 +26,7 @@ const finalErrors = {
  * The argument of did-resolver's `new Resolver`. It trusts the server at url, which should be your own `dcann resolver`.
  *
  * An outage or a failed proof rejects the promise. It is no result, because did-resolver's cache would keep that for ever.
+ * A resolver's stale answer counts as an outage, since it may list a key that was removed up to --max-stale ago.
  * @param {{url: string | URL}} options
  * @returns {{dcann: (did: string, parsed?: {query?: string}) => Promise<ResolutionResult>}}
  */
@@ -43,6 +45,9 @@ export function getResolver({ url }) {
         if (!name) throw new Error(`${url} cannot resolve ${did}: ${message}`, { cause: error })
         return { ...result, didResolutionMetadata: { error: name, message } }
       }
+
+      const { proved } = result.didDocumentMetadata
+      if (proved?.stale) throw new Error(`${url} cannot reach the registry of ${did}: its last answer is as of ${proved.asOf}`)
 
       // In a document without this member, did-jwt would take every key for assertions, even an auth key.
       if (result.didDocument) result.didDocument.assertionMethod ??= []

@@ -48,6 +48,18 @@ await once(failing, 'listening')
 await assert.rejects(getResolver({ url: `http://127.0.0.1:${failing.address().port}` }).dcann(made.id), /no leader/)
 failing.close()
 
+// Nor is the last answer that a resolver gives during an outage.
+const last = await resolver.resolve(made.id)
+assert.ok(last.didDocumentMetadata.proved.asOf)
+last.didDocumentMetadata.proved.stale = true
+const cutOff = createServer((_, response) => {
+  response.writeHead(200, { 'content-type': 'application/did-resolution', 'dcann-stale': 'true', connection: 'close' })
+  response.end(JSON.stringify(last))
+}).listen(0, '127.0.0.1')
+await once(cutOff, 'listening')
+await assert.rejects(getResolver({ url: `http://127.0.0.1:${cutOff.address().port}` }).dcann(made.id), /cannot reach the registry/)
+cutOff.close()
+
 // The entry loads the HTTP client and what that needs, and nothing else.
 const loaded = new Set([import.meta.resolve('@dcann/client/resolver')])
 for (const file of loaded) {
