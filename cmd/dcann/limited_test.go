@@ -49,6 +49,7 @@ func TestLimitedLookupExitsAsUnavailableAndAWriteAsRefused(t *testing.T) {
 
 		for _, args := range [][]string{
 			{"resolve", id}, {"resolve", "--document", id}, {"resolve", id, id}, {"prove", id}, {"watch", "--until-now"},
+			{"org", "show", id}, {"org", "history", id}, {"org", "list"}, {"passport", "show", id}, {"trust"},
 		} {
 			p.fails(cli.ExitUnavailable, "too many requests", args...)
 		}

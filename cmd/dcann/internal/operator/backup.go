@@ -35,9 +35,9 @@ What comes is verified while it is written, and the file gets its name only when
 on disk. Until then it is FILE.dcann-partial-N; the next backup into that directory removes what
 one that was killed has left. --to - writes to standard output instead; then the exit code says whether it is whole.
 
-A node that cannot confirm that it has all that was acknowledged, since nobody leads or it is
-cut off or no member any more, refuses: ask another. When there is none, --stale takes what it
-has, and says as of when that is.
+A node refuses if it cannot confirm that it has every acknowledged write: the cluster has no
+leader, or the node is cut off or no longer a member. Ask another node. If there is none, --stale
+takes what the node has, and says as of when that is.
 
 The file holds everything, also what people share with a few only: keep it as safe as a node.
 The accreditation key is not in it, nor are the certificates of the nodes.`,

@@ -56,7 +56,7 @@ func ViewOfProof(b *proof.Bundle, a *proof.Answer) ProvedView {
 	}
 
 	if a.Quorum == "none" {
-		v.AddNotProved("that others are shown the same log, or that its map is right: the trust file demands no witness")
+		v.AddNotProved("that others are shown the same log, or that its map is right: no witness cosignature required")
 	} else {
 		v.AddProved("the quorum %q of witnesses has seen the same log", a.Quorum)
 	}

@@ -32,7 +32,7 @@ pages, one a line. This command checks nothing: dcann verify does.`,
 	c.Flags().StringVar(&opts.version, "version", "", "an operation of the record: prove the record as that operation left it")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		opts.id = args[0]
-		return cli.LookupError(runProve(c.Context(), opts))
+		return runProve(c.Context(), opts)
 	}
 	return c
 }

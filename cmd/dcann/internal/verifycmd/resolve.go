@@ -84,6 +84,9 @@ With --zone and --zone-root, the root zone has the nodes and the trust file of e
 An organisation's status is its accreditation: pending, active, suspended or revoked. In JSON,
 that is organisation.status, and status says only whether the record has ended.
 
+After a 429, the command asks again for as long as --retry says. That time starts anew for each
+batch of up to 1,000 identifiers, or for each identifier if the answers are verified.
+
 The exit code is 0 when every one was found, 1 when some were not, and 3 when asking again
 may find more.`,
 		Example: `  dcann resolve did:dcann:xz:b…
@@ -96,7 +99,7 @@ may find more.`,
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
 		opts.args = args
-		return cli.LookupError(runResolve(c.Context(), opts))
+		return runResolve(c.Context(), opts)
 	}
 	c.Flags().BoolVar(&opts.document, "document", false, "the DID document with its metadata")
 	c.Flags().BoolVar(&opts.keepGoing, "keep-going", false,

@@ -24,9 +24,9 @@ func NewTrustCommand(s *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "trust [--key KEY --origin ORIGIN]",
 		Short: "print a trust file for the log of a registry",
-		Long: `Prints a trust file (C2SP tlog-policy) that names the key of a registry's log, and demands
-no witness. Proofs are checked against such a file: the one of --trust, or trust.txt in
-your wallet directory.
+		Long: `Prints a trust file (C2SP tlog-policy) that names the key of a registry's log, and requires
+no witness cosignature. Proofs are checked against such a file: the one of --trust, or trust.txt
+in your wallet directory.
 
 Without flags, the registry is asked for its key. Compare that key with the one that the
 operator has published elsewhere. An operator makes the file from the checkpoint key itself.`,

@@ -71,7 +71,7 @@ is from this registry. If it is, forget everything and begin with --after start.
 	c.RunE = func(c *cobra.Command, args []string) error {
 		opts.args = args
 		opts.given = f.Changed
-		return cli.LookupError(runWatch(c.Context(), opts))
+		return runWatch(c.Context(), opts)
 	}
 	return c
 }

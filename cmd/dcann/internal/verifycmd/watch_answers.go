@@ -25,6 +25,7 @@ const watchAnswersHelp = `With a list, or with --answers and identifiers, it rep
 a vault moves or withdraws, a provider is suspended, keys change, a passport moves or ends. It
 resolves all of them in rounds, as dcann resolve does: with a trust file, or in all countries of
 a root zone. With -o json, each line has the changes of one identifier and its new answer.
+As in dcann resolve, the time of --retry starts anew for each batch or verified identifier.
 
 ` + lists.Help + `
 
