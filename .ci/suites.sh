@@ -98,7 +98,7 @@ whole_released() { suite released; }
 short_javascript() { scenes javascript TestJavaScript TestJavaScriptClient TestJavaScriptClientImports TestWalletCustody; }
 whole_javascript() { suite javascript; }
 
-short_manual() { scenes manual TestReadmeLookup TestPages/{README,tutorial,running,providers,resolving,companies,holders}; }
+short_manual() { scenes manual TestReadmeLookup TestPages/{README,tutorial,running,endpoints,providers,resolving,companies,holders}; }
 whole_manual() { suite manual; }
 
 short_recipes() { whole_recipes; }

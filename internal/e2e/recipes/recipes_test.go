@@ -61,7 +61,7 @@ func (s *scene) testGrants(t *testing.T) {
 			for _, c := range tokens {
 				args := slices.Concat(program[1:], []string{c.Text, c.Passport, company})
 				r := proc.Run(t, s.command(program[0], args...))
-				if c.Good && (r.Code != 0 || !strings.Contains(r.Stdout, vault)) {
+				if c.Good && (r.Code != 0 || strings.TrimSpace(r.Stdout) != vault) {
 					t.Errorf("%s: exit code %d, %s%s: expected the vault's identifier", c.Name, r.Code, r.Stdout, r.Stderr)
 				}
 				if !c.Good && r.Code == 0 {
