@@ -70,7 +70,8 @@ func validateAcceptanceBy(in inputs, acc *registry.Acceptance, provider *registr
 // applyAcceptance stores a valid statement and updates the passport's row. next is the strand's new acceptance state.
 func (a *applier) applyAcceptance(acc *registry.Acceptance, passport *record, strand *strandRow,
 	next registry.AcceptanceState) (Result, error) {
-	res, err := a.storeAcceptance(acc, passport.ref, strand, next, 0)
+	const firstEntry = 0 // the command writes only one journal entry
+	res, err := a.storeAcceptance(acc, passport.ref, strand, next, firstEntry)
 	if err != nil {
 		return res, err
 	}

@@ -70,7 +70,7 @@ type importedStrand struct {
 
 // admit checks that the passport may arrive with this move. rec is the record that remains from an earlier stay
 // here, or nil. away says how much is staged. known is the original result if the arrival is a duplicate.
-func (c *arrivalPage) admit(in inputs) (rec *record, away awayRow, known *Result, err error) {
+func (c *arrivalPage) checkAllowed(in inputs) (rec *record, away awayRow, known *Result, err error) {
 	rec, err = loadRecord(in, c.ID)
 	if err != nil {
 		return nil, away, nil, err
@@ -175,7 +175,7 @@ func checkArrival(in inputs, arrival *registry.Arrival, o *bundledStatement) (*a
 	}
 
 	c := &arrivalPage{ID: l.ID, Name: arrival.Name, Move: len(l.Moves) - 1, Chain: s.Opening.Chain}
-	rec, away, known, err := c.admit(in)
+	rec, away, known, err := c.checkAllowed(in)
 	if known != nil || err != nil {
 		return nil, known, err
 	}
@@ -304,7 +304,7 @@ var errStaged = registry.Errorf(registry.Unavailable, "the registry has stored o
 // applyArrivalPage stages a page, and completes the arrival if it is the last one. All checks that can reject the
 // command come before the first write.
 func (a *applier) applyArrivalPage(c *arrivalPage) (Result, error) {
-	rec, away, known, err := c.admit(a.inputs())
+	rec, away, known, err := c.checkAllowed(a.inputs())
 	if known != nil || err != nil {
 		return resultOf(known), err
 	}
@@ -324,7 +324,7 @@ func (a *applier) applyArrivalPage(c *arrivalPage) (Result, error) {
 		if err != nil {
 			return Result{}, err
 		}
-		next = awayRow{}
+		next = awayRow{} // the passport resides here from now on, so cancel the purge of its staged rows
 	}
 
 	of, _ := refOf(c.ID)

@@ -161,14 +161,14 @@ func (p *prover) record(id registry.ID, q proof.Query) error {
 	switch {
 	case err != nil:
 		return err
-	case opening.Count == 0 && q.From == 0:
+	case opening.Count == 0 && q.From == 0: // the map proves absence, if the record belongs to this country
 		return p.home.Check(id, p.country)
 	case opening.Count == 0:
 		if err := p.home.Check(id, p.country); err != nil {
 			return err
 		}
 		return unknownEntries("from", q.From, 0)
-	case opening.Standing.Record() == merkle.Erased:
+	case opening.Standing.Record() == merkle.Erased: // the map alone proves the erasure
 		return nil
 	}
 
@@ -341,7 +341,7 @@ func (w *historyCursor) next(p *prover, rec *record) (e proof.Entry, err error) 
 	if op == nil {
 		return e, errors.New("the database is inconsistent: its Merkle map counts more log entries for a record than are stored")
 	}
-	own := objectRef{ref: rec.ref, seq: w.operations}
+	thisOperation := objectRef{ref: rec.ref, seq: w.operations}
 	w.operations++
 
 	e, err = p.entry(op.Position, op.Message.message().Compact())
@@ -351,7 +351,7 @@ func (w *historyCursor) next(p *prover, rec *record) (e proof.Entry, err error) 
 
 	// An operation that changed the organisation's standing has a second journal entry.
 	second, err := p.journal(op.Position + 1) // at least the seal follows
-	if err == nil && second.object != nil && *second.object == own {
+	if err == nil && second.object != nil && *second.object == thisOperation {
 		w.standings++
 		e.Standing = (*proof.Bytes32)(second.entry.Salt)
 	}

@@ -19,13 +19,13 @@ func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) 
 
 	// Find the last step that the seal covers.
 	var last registry.Step
-	var all, own uint64 // steps up to last: in all countries, and in this one
+	var stepsAnywhere, stepsHere uint64 // up to and including last
 	for step := range l.Steps() {
 		last = step
-		all++
+		stepsAnywhere++
 		if step.Country == p.country {
-			own++
-			if own == sealed.Count {
+			stepsHere++
+			if stepsHere == sealed.Count {
 				break
 			}
 		}
@@ -34,19 +34,23 @@ func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) 
 		h.To = l.Moves[last.Move].To
 	}
 
+	purged := rec.Op == nil // only a tombstone remains of a passport that has left
+	leftBeforeSeal := h.To != ""
+	returnedSinceSeal := leftBeforeSeal && last.Move < rec.arrivals()
+
 	switch {
-	case rec.Op == nil && h.To == "":
+	case purged && !leftBeforeSeal:
 		return registry.Errorf(registry.Unavailable, "%s has moved after the newest published checkpoint, "+
 			"so there is no proof of that yet: try again", rec.id)
-	case rec.Op == nil || h.To != "" && last.Move < rec.arrivals(): // it was purged, or has returned since the seal
+	case purged || returnedSinceSeal: // prove only that the passport has left, without its history
 		return nil
-	case q.From > all:
-		return unknownEntries("from", q.From, all)
-	case q.From < all:
+	case q.From > stepsAnywhere:
+		return unknownEntries("from", q.From, stepsAnywhere)
+	case q.From < stepsAnywhere:
 		if err := p.policies(q.PolicyFrom); err != nil {
 			return err
 		}
-		if err := p.steps(rec, q.From, all); err != nil || h.More {
+		if err := p.steps(rec, q.From, stepsAnywhere); err != nil || h.More {
 			return err
 		}
 		// The bundle needs the closing proof of each move that is complete.
@@ -109,7 +113,7 @@ func (p *prover) stepEntry(rec *record, step registry.Step) (e proof.Entry, err 
 	case step.Type == registry.EntryArrived:
 		move, err = loadMove(p, rec.ref, step.Move)
 		e = proof.Entry{Time: rec.lineage.Moves[step.Move].Arrived, Salt: move.ArrivedSalt, JWS: move.Arrival}
-	case rec.isCarried(step.Seq):
+	case rec.isCarried(step.Seq): // accepted abroad, so its salt is not in this registry's journal
 		err = mustRead(p, rec.ref.salt(step.Seq), (*[32]byte)(&e.Salt))
 	default:
 		return p.entry(op.Position, e.JWS)

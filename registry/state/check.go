@@ -67,7 +67,8 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 
 	in := inputs{home: s.home, checkTimes: cur.times(now), policy: cur.policy, counters: cur.counters, proposing: true,
 		zone: s.rootZone, epoch: cur.incarnations.Present().Number}
-	if op, ok := o.(*registry.Operation); ok && op.Act == registry.Create { // the record usually does not exist
+	if op, ok := o.(*registry.Operation); ok && op.Act == registry.Create {
+		// The record usually does not exist, and Bloom filters tell that without reading from the disk.
 		r := &bloomReader{db: s.db}
 		defer r.close()
 		in.reader = r

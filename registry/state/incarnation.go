@@ -83,12 +83,12 @@ func (a *applier) applyIncarnation(c *Command) (Result, error) {
 	position := binary.BigEndian.Uint64(c.Bytes)
 	index := binary.BigEndian.Uint64(c.Bytes[8:])
 	next := a.counters.NextPosition
-	now := a.w.applied.Index
-	if position > next || index >= now {
+	applied := a.w.applied.Index
+	if position > next || index >= applied {
 		return Result{}, registry.Errorf(registry.Invalid,
 			"the restore point (journal position %d, Raft index %d) is ahead of this node's data: "+
 				"expected at most position %d and an index before %d",
-			position, index, next, now)
+			position, index, next, applied)
 	}
 	return a.beginIncarnation(position, index)
 }
@@ -96,7 +96,7 @@ func (a *applier) applyIncarnation(c *Command) (Result, error) {
 // beginIncarnation adds an incarnation. Its number is at least the registry time, rather than a simple count. So two
 // registries that were restored from the same backup get different numbers, as does a registry that was founded again.
 func (a *applier) beginIncarnation(position, index uint64) (Result, error) {
-	salt := a.salt(0)
+	salt := a.salt(0) // random bytes that are the same on all nodes
 	i := Incarnation{
 		Number: max(a.pending.incarnations.Present().Number+1, uint64(a.now)), Name: [16]byte(salt[:16]),
 		Position: position, Index: index, Began: a.w.applied.Index,
@@ -108,7 +108,7 @@ func (a *applier) beginIncarnation(position, index uint64) (Result, error) {
 		i.Number += uint64(binary.BigEndian.Uint32(salt[16:]))
 	}
 
-	a.pending.endPublication()
+	a.pending.endPublication() // the last signed root of the log belongs to the old incarnation
 	a.pending.incarnations = append(slices.Clip(a.pending.incarnations), i)
 	return Result{Seq: i.Number}, a.w.setRow(incarnationKey(i.Number), &incarnationRow{
 		Name: i.Name, Position: i.Position, Index: i.Index, Began: i.Began})

@@ -78,7 +78,7 @@ func (s *Store) validAcceptance(passport *record, strand *strandRow, provider *o
 	if last == nil || last.fromEarlierStay() {
 		return nil, nil
 	}
-	if provider.record == nil {
+	if provider.record == nil { // not registered here
 		return last.state(), nil
 	}
 

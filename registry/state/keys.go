@@ -39,7 +39,8 @@ type ref [34]byte
 
 // refOf returns the ref of a parsed identifier. ok is false if id has the wrong length or an invalid digest.
 func refOf(id registry.ID) (r ref, ok bool) {
-	if len(id) != 69 {
+	const idLength = 69 // all identifiers have the same length
+	if len(id) != idLength {
 		return r, false
 	}
 	d := id.Create().Digest()

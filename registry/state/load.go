@@ -25,7 +25,7 @@ func loadRecord(r reader, id registry.ID) (rec *record, err error) {
 
 // operationAt reads one of the record's operations. It fails if there is none with this seq.
 func operationAt(r reader, rec *record, seq uint64) (*operationRow, error) {
-	if seq == rec.lineage.RecordSeq {
+	if seq == rec.lineage.RecordSeq { // the current version, which is in the record's row
 		return rec.Op, nil
 	}
 
@@ -37,7 +37,9 @@ func operationAt(r reader, rec *record, seq uint64) (*operationRow, error) {
 	if err == nil {
 		err = row.check()
 	}
-	if err == nil && row.Position == carriedPosition { // accepted abroad: report the position of the arrival
+	if err == nil && row.Position == carriedPosition {
+		// Another country accepted the operation, so it has no entry in this registry's journal. Report the position
+		// of the entry with which the passport arrived.
 		var move moveRow
 		move, err = loadMove(r, rec.ref, rec.arrivals()-1)
 		row.Position = move.Position
@@ -74,7 +76,7 @@ func heldAt(r reader, rec *record, d registry.Digest, now registry.Millis) (*str
 		return s, nil
 	}
 
-	if rec.Kept == 0 {
+	if rec.Kept == 0 { // no disclosures of older versions are stored
 		return nil, nil
 	}
 

@@ -60,7 +60,7 @@ func (a *applier) applySeal(c *Command) (Result, error) {
 		return Result{}, c.unreadable(fmt.Errorf("the Raft command is malformed: it has %d bytes of content: expected none",
 			len(c.Bytes)))
 	}
-	if a.w.trees != nil {
+	if a.w.trees != nil { // set by an earlier seal in this Raft entry
 		return Result{}, registry.Errorf(registry.Conflict, "internal error: one Raft entry contains more than one command to "+
 			"seal the journal for a checkpoint")
 	}

@@ -110,13 +110,12 @@ func (a *applier) refold(due []byte, r ref, budget int) (int, error) {
 			return 0, err
 		}
 	}
-	return len(keys) + 1, nil
+	return len(keys) + 1, nil // one more for deleting the task
 }
 
 // refoldFrom schedules refold to run immediately, beginning with organisation r.
 func (a *applier) refoldFrom(r ref) error {
-	a.w.due(0)
-	return a.w.set(dueKey(0, refoldNames, r, nil), []byte{})
+	return a.schedule(0, refoldNames, r) // time 0 is always due
 }
 
 // foldName folds names at levels 1 and 2. It folds only the case of the Latin, Greek and Cyrillic letters in
@@ -130,9 +129,9 @@ func foldRune(c rune) rune {
 	case c >= 'A' && c <= 'Z', c >= 0xc0 && c <= 0xde && c != 0xd7, // ASCII, Latin-1
 		c >= 0x391 && c <= 0x3a9, c >= 0x410 && c <= 0x42f: // Greek, Cyrillic
 		return c + 0x20
-	case c >= 0x400 && c <= 0x40f:
+	case c >= 0x400 && c <= 0x40f: // Cyrillic Ѐ to Џ
 		return c + 0x50
-	case c == 0x178:
+	case c == 0x178: // Ÿ
 		return 0xff
 	// Latin Extended-A: pairs of upper and lower case
 	case c >= 0x100 && c <= 0x12f, c >= 0x132 && c <= 0x137, c >= 0x14a && c <= 0x177:

@@ -188,7 +188,8 @@ func (a *applier) newDisclosure(rec *record, d registry.Disclosure) (*strandRow,
 		return &s, err
 	}
 
-	if accepted.Time < rec.lineage.LastMove().Arrived { // from an earlier stay: it may have been withdrawn abroad
+	if accepted.Time < rec.lineage.LastMove().Arrived {
+		// The passport has been abroad since, where the provider may have withdrawn. Keep only the count.
 		accepted = &acceptedRow{Count: accepted.Count}
 	}
 	s.Accepted = accepted

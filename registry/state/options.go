@@ -126,7 +126,7 @@ func (o Options) pebble(d *diskHealth) *pebble.Options {
 	for i := range p.Levels {
 		l := &p.Levels[i]
 		l.BlockSize = blockSize
-		l.FilterPolicy = bloom.FilterPolicy(10)
+		l.FilterPolicy = bloom.FilterPolicy(10) // bits per key
 		l.Compression = func() *sstable.CompressionProfile { return sstable.SnappyCompression }
 	}
 	for i := range p.TargetFileSizes {

@@ -52,7 +52,7 @@ func (s *Store) provider(id registry.ID, st *Stamp) (*organisation, error) {
 		return &organisation{ProviderView: s.foreign(id)}, nil
 	}
 
-	if !ok {
+	if !ok { // a malformed identifier: report an unknown provider, rather than an unreachable registry
 		return &organisation{ProviderView: registry.ProviderView{Reachable: true}}, nil
 	}
 	o, err := s.organisation(ref)
@@ -82,7 +82,7 @@ func (s *Store) organisation(ref ref) (*organisation, error) {
 	}
 
 	o := &organisation{ref: ref, loaded: s.versions.read(slot)}
-	o.Reachable = true
+	o.Reachable = true // the provider's registry is this one
 	rec, err := loadRecord(committed{s.db}, ref.id())
 	if err != nil {
 		return nil, err

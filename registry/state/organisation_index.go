@@ -65,9 +65,9 @@ func indexPrefix(by byte, value string) []byte {
 
 func indexKey(by byte, value string, r ref) []byte { return append(indexPrefix(by, value), r[:]...) }
 
-// index updates the indexes for an organisation whose record changes from old to now. old is nil for a new
+// index updates the indexes for an organisation whose record changes from old to updated. old is nil for a new
 // organisation.
-func (a *applier) index(r ref, old, now *registry.Record) error {
+func (a *applier) index(r ref, old, updated *registry.Record) error {
 	if old == nil {
 		old = new(registry.Record)
 		if err := a.w.set(indexKey(indexAll, "", r), []byte{}); err != nil {
@@ -75,15 +75,16 @@ func (a *applier) index(r ref, old, now *registry.Record) error {
 		}
 	}
 
+	// How names are normalised depends on the cluster version. During a migration, the old row may have either form.
 	oldNames := indexForms(a.counters.Level, old.Name)
-	newName := indexForms(a.counters.Level, now.Name)[0]
+	newName := indexForms(a.counters.Level, updated.Name)[0]
 	if err := a.reindex(r, indexName, oldNames, newName); err != nil {
 		return err
 	}
-	if err := a.reindex(r, indexDomain, []string{old.Domain}, now.Domain); err != nil {
+	if err := a.reindex(r, indexDomain, []string{old.Domain}, updated.Domain); err != nil {
 		return err
 	}
-	return a.reindex(r, indexLEI, []string{old.LEI}, now.LEI)
+	return a.reindex(r, indexLEI, []string{old.LEI}, updated.LEI)
 }
 
 // reindex moves an organisation's row in the index by to newValue. The row may currently be under any of oldValues.

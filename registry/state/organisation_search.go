@@ -92,7 +92,7 @@ func (s *Store) Organisations(q OrganisationQuery) (views []*View, next string, 
 			views = append(views, v)
 		}
 	}
-	if ok {
+	if ok { // the loop stopped before the end of the index
 		next = jws.EncodeBase64(last)
 	}
 	if err := errors.Join(err, plainError(it.Close())); err != nil {
@@ -130,7 +130,7 @@ func (s *Store) selected(r reader, key []byte, q *OrganisationQuery) (*View, err
 		}
 	}
 
-	stamp := s.stamp(ref)
+	stamp := s.stamp(ref) // lets the caller cache the view; must be taken before the read
 	rec, err := loadRecord(r, ref.id())
 	if err == nil && rec == nil {
 		err = fmt.Errorf("the database is inconsistent: the journal refers to the record %s, but its row is missing", ref.id())

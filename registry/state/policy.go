@@ -17,11 +17,11 @@ import (
 // treats both as duplicates. ApplyBatch also verifies the signature again, which is cheap because policies are rare.
 func validatePolicy(in inputs, p *registry.SignedPolicy) (outcome, error) {
 	if p.Version <= in.counters.Policy {
-		_, before, err := loadPolicy(in, p.Version)
+		_, storedName, err := loadPolicy(in, p.Version)
 		if err != nil {
 			return outcome{}, err
 		}
-		if before == p.Name {
+		if storedName == p.Name { // a name is a hash, so this is the same policy
 			if in.proposing {
 				err = p.CheckAgain(in.counters.Policy)
 			}

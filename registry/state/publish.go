@@ -96,7 +96,7 @@ func (a *applier) applyCheckpoint(c *Command) (Result, error) {
 	if err := a.addSealProof(p); err != nil {
 		return Result{}, err
 	}
-	t.Kept = p.Size
+	t.Kept = p.Size // later seals must preserve the map of this size, because proofs are built against it
 	p.subjects = &t.Map
 	a.pending.trees = &t
 	a.pending.publication = p

@@ -171,7 +171,7 @@ func (rec *record) check() error {
 		return fmt.Errorf("the stored record is damaged: it has no operation")
 	case (l.Kind == registry.Organisation) != (rec.Standing != nil):
 		return fmt.Errorf("the stored record is damaged: the accreditation data does not match the record's kind, %s", l.Kind)
-	case rec.Op.Record[1] == 0:
+	case rec.Op.Record[1] == 0: // the end offset of the record's JSON in the payload
 		return fmt.Errorf("the stored record is damaged: its content is missing from its current operation")
 	}
 	return rec.Op.check()

@@ -83,7 +83,7 @@ func (a *applier) inputs() inputs {
 // env converts the inputs for the rules of package registry.
 func (in inputs) env(inForce *registry.Record) registry.Env {
 	return registry.Env{Home: in.home, Now: in.now, Clock: in.clock, Policy: in.policy, InForce: inForce,
-		CountUndone: in.counters.Level < grantsLevel}
+		CountUndone: in.counters.Level < grantsLevel} // at older cluster versions, undone operations still use up quota
 }
 
 // loadResident returns a record, or nil if there is none. The error's kind is Misdirected if the record resides in

@@ -29,7 +29,7 @@ func (a *applier) erase(before, tombstone *record) error {
 		return err
 	}
 	a.w.scrub(before.ref.key())
-	if err := a.schedule(0, purgeErased, before.ref); err != nil {
+	if err := a.schedule(0, purgeErased, before.ref); err != nil { // time 0 is always due
 		return err
 	}
 	return a.w.setRow(tombstone.ref.key(), &tombstone.recordRow)

@@ -30,7 +30,7 @@ func validateOperation(in inputs, op *registry.Operation) (outcome, error) {
 		return outcome{known: known}, err
 	}
 
-	env := in.env(nil)
+	env := in.env(nil) // InForce is set below if the record exists
 	var lineage *registry.Lineage
 	var storeErr error // set by env.Held, which cannot return an error
 	if rec != nil {

@@ -167,8 +167,8 @@ func (v *View) organisation(r reader, rec *record, row *operationRow) error {
 	if err != nil {
 		return err
 	}
-	named, err := recordAt(r, rec, st.Seq)
-	v.AccreditedUses = registry.AccreditedUses(inForce, named)
+	accredited, err := recordAt(r, rec, st.Seq)
+	v.AccreditedUses = registry.AccreditedUses(inForce, accredited)
 	return err
 }
 
@@ -289,7 +289,7 @@ func (s *Store) viewAt(r committed, rec *record, seq uint64, stamp Stamp) (*View
 		VersionSeq: seq, VersionTime: row.Time, Undone: row.Undone,
 		Rotation: op.Record.Rotation, Keys: op.Record.Keys, RecordJSON: carrier.recordJSON(),
 	}
-	if carrier != row {
+	if carrier != row { // only a deactivation contains no record of its own
 		v.Status = registry.Deactivated
 	}
 	if policy := s.Policy(); policy != nil {

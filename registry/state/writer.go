@@ -77,7 +77,8 @@ func (w *writer) cacheRow(key []byte, o *overlayRow) {
 		w.rows[key[0]] = space
 	}
 	space[string(key)] = o
-	w.size += len(key) + len(o.value) + 64
+	const overhead = 64 // estimated bytes for the map entry and the overlayRow
+	w.size += len(key) + len(o.value) + overhead
 }
 
 // view implements reader.

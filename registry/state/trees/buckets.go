@@ -55,7 +55,7 @@ func readBuckets(r pebble.Reader, to chan<- []bucket) (err error) {
 		batch := make([]bucket, 0, bucketBatchSize)
 		names := make([]byte, 0, 4*bucketBatchSize) // one allocation for the names of the whole batch
 		for ; it.Valid() && len(batch) < bucketBatchSize; it.Next() {
-			name := it.Key()[2:]
+			name := it.Key()[2:] // after the two bytes of the key space
 			hash := it.Value()
 			if len(hash) != len(merkle.Hash{}) {
 				return fmt.Errorf("the stored Merkle map is invalid: bucket %x has a hash of %d bytes", name, len(hash))

@@ -99,7 +99,8 @@ func (t Trees) Append(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf) (T
 // Seal is like Append, and also appends a seal of all leaves before it, which it returns. epoch is the epoch
 // of the log, and time is registry time in ms.
 func (t Trees) Seal(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, epoch uint64, time int64) (Trees, merkle.Leaf, error) {
-	next, err := t.add(r, b, leaves, t.Log.Size()+int64(len(leaves))+1) // a seal does not change the map
+	size := t.Log.Size() + int64(len(leaves)) + 1 // with the seal, which does not change the map
+	next, err := t.add(r, b, leaves, size)
 	if err != nil {
 		return Trees{}, merkle.Leaf{}, err
 	}
@@ -127,7 +128,7 @@ func (t Trees) add(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, size 
 	}
 	t.Map, err = t.Map.Update(size, changes, rows, func(name []byte, h merkle.Hash) error {
 		key := append([]byte{local, spaceBucket}, name...)
-		if h == (merkle.Hash{}) {
+		if h == (merkle.Hash{}) { // the subtree is empty
 			return b.Delete(key, nil)
 		}
 		return b.Set(key, h[:], nil)
