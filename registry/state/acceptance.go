@@ -7,8 +7,11 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file validates and applies acceptances. An acceptance is a provider's signed statement that it stores a
-// strand of a passport, or the withdrawal of such a statement.
+// This file validates and applies acceptances. A strand is a part of a person's data that one provider stores. An
+// acceptance is the provider's signed statement that it stores the strand, or the withdrawal of such a statement.
+//
+// A strand is either public, or granted: visible only to the parties that the passport's holder has chosen. Nothing
+// here may reveal a granted strand to anyone else.
 
 // validateAcceptance validates the statement of a provider that is registered in this country.
 // AcceptanceState.Check lists the kinds of error.
@@ -43,8 +46,9 @@ func validateAcceptanceBy(in inputs, acc *registry.Acceptance, provider *registr
 		env.Signature = acc.Verify(env.ProviderRecord)
 	}
 
-	// Look for a duplicate only if the signature is valid. Otherwise anyone could guess what a provider has signed,
-	// and learn from the answer which passport has the granted strand.
+	// Look for a duplicate only if the signature is valid (env.Signature is the error of its check). Otherwise anyone
+	// could send an unsigned guess at a provider's statement, and the answer "duplicate" would confirm that the
+	// passport has this granted strand.
 	if env.Signature == nil {
 		if known, err := knownStatement(in, acc.Name); known != nil || err != nil {
 			return outcome{known: known}, err
@@ -83,7 +87,8 @@ func (a *applier) applyAcceptance(acc *registry.Acceptance, passport *record, st
 	return res, a.w.setRow(passport.ref.key(), &passport.recordRow)
 }
 
-// storeAcceptance stores a statement, appends its journal entry, and updates strand in memory. nth is entrySpec.nth.
+// storeAcceptance stores a statement, appends its journal entry, and updates strand in memory. nth is the number of
+// journal entries that the current command has written before; it makes the salt of each entry different.
 func (a *applier) storeAcceptance(acc *registry.Acceptance, passport ref, strand *strandRow,
 	next registry.AcceptanceState, nth byte) (Result, error) {
 	digest := acc.Strand.Bytes()
@@ -91,8 +96,9 @@ func (a *applier) storeAcceptance(acc *registry.Acceptance, passport ref, strand
 
 	count := next.Count - 1
 	if a.preservesAcceptances() {
-		// A strand could lose its count at level 1, so skip the numbers that are in use. A state at level 1 skips
-		// this search and overwrites the old row. That corrupts the content hash, but matches the first release.
+		// The statements about a strand are numbered, and the number is part of the key. The rules of level 1 (the
+		// first cluster version) could reset a strand's count, so count may be in use already: skip to a free number.
+		// A cluster that is still at level 1 overwrites the old row instead, because all its nodes must write alike.
 		var err error
 		count, err = a.firstUnused(count, key)
 		if err != nil {

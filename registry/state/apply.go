@@ -12,6 +12,10 @@ import (
 )
 
 // This file is the core of the state machine: it applies committed Raft entries and commits their writes to Pebble.
+//
+// An entry holds a batch of commands. Each accepted command writes rows, and most also append to the journal, the
+// registry's change feed. Around the commands runs the sweep: a bounded amount of scheduled work, such as deleting
+// expired data. All of it uses registry time, which is the leader's clock as recorded in the entry.
 
 // ApplyBatch applies committed entries in order. It returns one list of results per entry, with one result per
 // command. The list of a configuration entry is empty.
@@ -164,11 +168,12 @@ func (a *applier) applyCommand(c *Command) (Result, error) {
 	return res, nil
 }
 
-// errMoved is the result of a command whose pins are out of date.
+// errMoved is the result of a command that the leader checked against a record which has changed since.
 var errMoved = registry.Errorf(registry.Unavailable, "the request was not applied, "+
 	"because a record has changed since the request was checked: send the request again")
 
-// pinsChanged reports whether the head of a pinned record has changed since the leader checked the command.
+// pinsChanged reports whether a command's preconditions fail. Each pin names a record and its head (its newest
+// operation) as the leader saw them when it checked the command.
 func (a *applier) pinsChanged(pins []Pin) (bool, error) {
 	for _, p := range pins {
 		rec, err := loadRecord(a.w, p.ID)
@@ -183,8 +188,11 @@ func noPolicy() error {
 	return registry.Errorf(registry.Unavailable, "registry has no policy yet")
 }
 
-// salt returns the salt for a journal entry of the current command (DESIGN 8). The first entry (nth is 0) gets
-// SHA-256(seed ‖ command index as 8 bytes). For each further entry, the byte nth is appended to the input.
+// salt returns the salt for a journal entry of the current command (DESIGN 8). An entry publishes only a salted hash
+// of its signed object, so that nobody can confirm a guess at the object.
+//
+// The command's first entry (nth is 0) gets SHA-256(seed ‖ command index as 8 bytes). For each further entry, the
+// byte nth is appended to the input.
 func (a *applier) salt(nth byte) [32]byte {
 	seed := a.batch.Seed[:len(a.batch.Seed):len(a.batch.Seed)] // at full capacity, so append copies it
 	b := binary.BigEndian.AppendUint64(seed, uint64(a.command))
@@ -222,6 +230,7 @@ func (a *applier) appendRow(row journalRow) (position uint64) {
 	position = a.counters.NextPosition
 	a.w.add(journalKey(position), row.encode()) // the key is new: Store.load has checked where the journal ends
 
+	// Note for commit which readers to wake. Most ignore a seal, the periodic entry with the Merkle map's root.
 	if row.entry.Type == registry.EntrySeal {
 		a.w.sealed = true
 	} else {
@@ -262,8 +271,9 @@ func (a *applier) times() checkTimes { return checkTimes{now: a.now, clock: a.ba
 
 // commit writes the applied entries to Pebble and makes them visible to reads. They are durable only after a flush.
 //
-// The order matters: first the rows, then the version counters, then the applied index. A reader that has waited for
-// an index therefore never mistakes an older cached answer for a current one.
+// Readers cache answers, and tag each with the version counters of the records that it was built from (a Stamp).
+// So the order matters: first write the rows, then increment the counters, then publish the applied index. A reader
+// that has waited for an index then never mistakes an older cached answer for a current one.
 func (a *applier) commit() error {
 	grown := a.w.grown
 	sealed := a.w.sealed
@@ -302,8 +312,8 @@ func (a *applier) commit() error {
 	next.firstDue = a.w.firstDue
 	a.Store.visible.Store(&next)
 
-	// Bump it again afterwards: a stamp taken between the two steps has the new version, but its answer may have
-	// been built under the old policy.
+	// Increment the policy's counter once more. A reader that ran between the first increment and the line above has
+	// tagged its answer with the new counter, although it still saw the old policy.
 	if policies {
 		a.versions.bump(policySlot)
 	}

@@ -20,6 +20,10 @@ import (
 // A history can be too large for one Raft entry. So the leader verifies the whole history and then proposes it page
 // by page. Each page writes its rows under their final keys; this is called staging. Reads cannot reach the staged
 // rows until the last page has written the record's own row.
+//
+// A move has three steps: the holder signs a transfer operation, the donor closes (freezes) the passport, and the
+// holder sends an arrival statement here, with the donor's proof of the history. A passport can leave and return;
+// each period in this registry is called a stay.
 
 const (
 	maxPageBytes   = 256 << 10      // limit for the encoded pieces of one page
@@ -35,7 +39,7 @@ type arrivalPage struct {
 	ID     registry.ID
 	Name   registry.OpID // name of the arrival statement
 	Move   int           // number of the passport's earlier moves
-	Chain  merkle.Hash   // identifies the history; see awayRow
+	Chain  merkle.Hash   // the donor's hash chain over the history; tells two histories of a passport apart
 	From   uint64        // number of pieces in earlier pages
 	Pieces []piece
 	Last   *lastPage
@@ -54,22 +58,24 @@ type piece struct {
 // lastPage has the data that completes an arrival, in addition to the staged rows.
 type lastPage struct {
 	_        struct{}   `cbor:",toarray"`
-	Lineage  lineageRow // as it was when the donor closed the passport
+	Lineage  lineageRow // summary of the history, as of the time when the donor closed the passport
 	Moves    []lineageMove
 	Transfer piece
 	Move     moveRow // without ArrivedSalt and Position
 	Strands  []importedStrand
 }
 
-// importedStrand is a strand that arrives with its passport.
+// importedStrand is a strand (a part of the holder's data, stored by one provider) that arrives with its passport.
+// Disclosure is the clear text that describes the strand.
 type importedStrand struct {
 	_          struct{} `cbor:",toarray"`
 	Disclosure string
 	Statement  string // the provider's last statement about the strand; empty if none is imported
 }
 
-// admit checks that the passport may arrive with this move. rec is the record that remains from an earlier stay
-// here, or nil. away says how much is staged. known is the original result if the arrival is a duplicate.
+// checkAllowed checks that the passport may arrive with this move. It returns the record that remains from an
+// earlier stay here (or nil), and in away the progress of staging. If this arrival is complete already, known is its
+// original result.
 func (c *arrivalPage) checkAllowed(in inputs) (rec *record, away awayRow, known *Result, err error) {
 	rec, err = loadRecord(in, c.ID)
 	if err != nil {
@@ -84,6 +90,7 @@ func (c *arrivalPage) checkAllowed(in inputs) (rec *record, away awayRow, known 
 	case rec.lineage.Status == registry.Erased:
 		return nil, away, nil, registry.Errorf(registry.Gone, "%s was erased", c.ID)
 	case rec.lineage.Status != registry.Moved || c.Move < len(rec.lineage.Moves):
+		// The passport resides here, or has left again after this move. Only a retry of its arrival is no error.
 		known, err = knownArrival(in, rec, c.Name)
 		if known == nil && err == nil {
 			err = registry.Errorf(registry.Conflict, "the passport %s has arrived at this registry already, "+
@@ -205,9 +212,11 @@ func piecesOf(history *registry.Replay, b *proof.Bundle) (pieces []piece, last *
 	l := history.Lineage()
 	operations := history.Operations()
 	entries := b.Record.Entries
+	// The bundle lists the closing proofs of earlier moves. For the present move, its own proofs are the closing proof.
 	closings := append(slices.Clip(b.Record.Closings),
 		proof.Closing{Log: b.Log, Seal: b.Seal, Policy: *b.Policy, Map: b.Record.Map})
 
+	// The bundle has one entry for each step of the history: an operation, a closing or an arrival.
 	for step := range l.Steps() {
 		e := entries[0]
 		entries = entries[1:]
@@ -222,6 +231,7 @@ func piecesOf(history *registry.Replay, b *proof.Bundle) (pieces []piece, last *
 			}
 			pieces = append(pieces, piece{N: uint64(step.Move), Move: move})
 		case registry.EntryArrived:
+			// An arrival directly follows its closing, and completes the piece of that move.
 			move := pieces[len(pieces)-1].Move
 			move.Arrival = e.JWS
 			move.ArrivedSalt = e.Salt
@@ -240,8 +250,10 @@ func piecesOf(history *registry.Replay, b *proof.Bundle) (pieces []piece, last *
 
 // strandsToImport returns the proved strands in the order of the record, each with its provider's last statement.
 //
-// A statement is left out in two cases. If it is dated in the future, the provider could not replace it. If its
-// provider is registered here, it must still be valid, because this registry then serves the provider's endpoints.
+// A statement is left out in two cases:
+//   - It is dated in the future. Only a statement with a later date can replace it, so the provider would be stuck.
+//   - Its provider is registered here, and the statement is not valid under the provider's keys. Importing it would
+//     make this registry serve the provider's endpoints for the strand.
 func strandsToImport(in inputs, inForce *registry.Record, proved []proof.Strand) (all []importedStrand, _ error) {
 	ids := map[string]bool{}
 	for _, digest := range inForce.Strands {
@@ -352,6 +364,8 @@ func (a *applier) stage(of ref, p piece) error {
 		return a.w.setRow(of.move(int(p.N)), p.Move)
 	}
 
+	// If an earlier stay has left a row for this operation, its journal entry here loses its salt below. Once the row
+	// is overwritten, an erasure could no longer find that entry.
 	old := operationRow{Position: carriedPosition}
 	if _, err := a.w.view(of.operation(p.N), func(v []byte) error { return decodeRow(v, &old) }); err != nil {
 		return err

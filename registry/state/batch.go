@@ -8,6 +8,9 @@ import (
 )
 
 // This file defines the content of a Raft entry, a Batch of commands, and its encoding.
+//
+// A command usually carries one signed object from a client. Applying it appends an entry to the journal, the
+// registry's change feed. The level, which some results mention, is the cluster version.
 
 // Limits of one Raft entry (DESIGN 8).
 const (
@@ -20,9 +23,9 @@ const (
 // batchVersion is the first byte of an encoded batch.
 const batchVersion = 1
 
-// Pin is a precondition of a command: it names a record that the leader's check relied on, and the record's head at
-// that time. If the head has changed when the command is applied, the command is rejected with Result.Moved, and the
-// leader must check it again.
+// Pin is a precondition of a command: it names a record that the leader's check relied on, and the record's head (its
+// newest operation) at that time. If the head has changed when the command is applied, the command is rejected with
+// Result.Moved, and the leader must check it again.
 type Pin struct {
 	_    struct{} `cbor:",toarray"`
 	ID   registry.ID
@@ -48,8 +51,8 @@ func (c *Command) Size() int {
 	return n
 }
 
-// Batch is the content of one Raft entry: the leader's time, a random seed for the salts, and 1 to
-// MaxCommands commands. The commands have at most MaxBatchBytes together.
+// Batch is the content of one Raft entry: the leader's time, a random seed, and 1 to MaxCommands commands. The
+// commands have at most MaxBatchBytes together. All nodes derive the same salts for the journal's hashes from Seed.
 type Batch struct {
 	Time     registry.Millis
 	Seed     [32]byte
@@ -76,8 +79,10 @@ type Result struct {
 	// Known means that the object is a duplicate. ID, Op, Seq and Position then describe the original.
 	Known bool
 
-	// Moved means that the head of a pinned record has changed, so nothing was applied. More means that one page of
-	// an arrival was applied and others remain. In both cases Err is set, and the leader must check and propose again.
+	// In these two cases Err is set, and the leader must check the request and propose it again.
+	//
+	// Moved means that a Pin failed, so nothing was applied. More means that the command stored one page of the
+	// history of a passport that arrives from another country, and that other pages remain.
 	Moved bool
 	More  bool
 
@@ -86,7 +91,8 @@ type Result struct {
 	Seq      uint64        // JournalEntry.Seq, or the number of the policy version, level or incarnation
 	Position uint64        // position in the journal; 0 for a policy and for a command without a journal entry
 
-	// Incarnation is the number of the journal's incarnation that Index and Position belong to. It is 0 at level 1.
+	// Incarnation says which history Index and Position belong to: it changes when the cluster is restored from a
+	// backup. It is 0 at level 1.
 	Incarnation uint64
 }
 
@@ -105,6 +111,7 @@ func (b *Batch) Encode() ([]byte, error) {
 		return nil, fmt.Errorf("encode batch: %w", err)
 	}
 
+	// Estimate the encoded size, with some room for CBOR's framing.
 	size := 64
 	for i := range b.Commands {
 		size += b.Commands[i].Size() + 16

@@ -15,6 +15,11 @@ import (
 
 // This file builds proof bundles (DESIGN 13). A bundle proves a record to a client that does not trust this node. It
 // has the record's signed history, and Merkle proofs that tie the history to the published checkpoint.
+//
+// Each accepted change is a journal entry, and a leaf of the Merkle log. The Merkle map has one value for each subject
+// (a record, a strand of a passport's data, or the policy). That value, the opening, has the number of the subject's
+// leaves and a hash chain over them. A seal is a leaf with the root of the map, and a checkpoint is the signed root
+// of a log that ends in a seal. So a proof leads from the checkpoint to the seal, to the opening, to the history.
 
 // ErrUnpublished means that no checkpoint has been published, so nothing can be proved. Its kind is Unavailable.
 var ErrUnpublished = registry.Errorf(registry.Unavailable,
@@ -22,8 +27,8 @@ var ErrUnpublished = registry.Errorf(registry.Unavailable,
 		"its operator must check that its witnesses answer, or set checkpoint-key on all voters and run dcann cluster upgrade")
 
 // Bundle returns one page of the proof of a record, or of its absence, as of the published seal. The bundle includes
-// the public strands and those of q.Disclosures. step is called for each entry and strand, and can abort the work by
-// returning an error.
+// the public strands, and the private ones whose clear text the client has sent in q.Disclosures. step is called for
+// each entry and strand, and can abort the work by returning an error.
 //
 // The error's kind is:
 //   - Unavailable if nothing is published, or if the record was erased after the seal;
@@ -39,8 +44,9 @@ func (l Log) Bundle(ctx context.Context, id registry.ID, q proof.Query, step fun
 
 // SubjectBundle returns the proof of the published map's entry for any subject. The error's kind is Unavailable.
 //
-// The bundle contains no signed objects, because anyone can read subjects from the log, and an acceptance would reveal
-// its passport. The exceptions are public: the policy comes with its history, and the root zone with its last entry.
+// The bundle contains no signed objects. Anyone can read subjects from the log, and a provider's statement about a
+// strand would tell them which passport has the strand. The exceptions are public: the policy comes with its history,
+// and the root zone (the list of all registries) with its last entry.
 func (l Log) SubjectBundle(ctx context.Context, subject merkle.Key) (*proof.Bundle, error) {
 	return l.prove(ctx, func(p *prover) error {
 		p.step = ctx.Err
@@ -110,6 +116,7 @@ func (l Log) proveUnder(pub *Publication, fill func(*prover) error) (*proof.Bund
 		bundle:    &proof.Bundle{V: 1, Log: pub.sealProof, Seal: pub.seal},
 	}
 
+	// The stored row ends in the text of the newest checkpoint. Check that pub is still that checkpoint.
 	var row checkpointRow
 	if err := mustRead(p, checkpointKey(pub.Epoch), &row); err != nil {
 		return nil, err
@@ -214,7 +221,7 @@ func (p *prover) contents(rec *record, seq uint64, opening merkle.Opening, q pro
 	return p.strands(rec, seq, q.Disclosures)
 }
 
-// unknownEntries returns the error for a query that claims to know from entries of a history that has only count.
+// unknownEntries returns the error for a query that asks to skip more entries (from) than the history has (count).
 func unknownEntries(parameter string, from, count uint64) error {
 	return registry.Errorf(registry.Conflict,
 		"the parameter '%s' is %d, but the published log has only %d entries for the requested item: this node may be behind; "+
@@ -274,8 +281,8 @@ const pageBytes = proof.MaxBundle / 4
 
 // history adds one page of the entries of a record that has count leaves, skipping the first from leaves.
 func (p *prover) history(rec *record, from, count uint64) error {
-	// A passport has one leaf per operation, so the cursor can jump to from. An organisation also has leaves for
-	// its standing, so its history is read from the start.
+	// A passport has one leaf per operation, so the cursor can jump to from. An organisation also has a leaf for each
+	// change of its standing (its accreditation status), so its history is read from the start.
 	var w historyCursor
 	if rec.lineage.Kind == registry.Passport {
 		w.operations = from
@@ -361,7 +368,8 @@ func (w *historyCursor) next(p *prover, rec *record) (e proof.Entry, err error) 
 // strands adds the strands of the record version seq, and their providers. It includes the public strands and the
 // strands whose disclosures the client has sent (known).
 func (p *prover) strands(rec *record, seq uint64, known []registry.Disclosure) error {
-	// Fast path: the record's row has all strands of its current version, in the right order.
+	// Fast path: seq is the current version, no disclosures of older versions are stored (Kept), and the client has
+	// sent none. The record's row then has all strands, in the right order.
 	if seq == rec.lineage.RecordSeq && rec.Kept == 0 && len(known) == 0 {
 		for i := range rec.Strands {
 			if s := &rec.Strands[i]; s.public() {
@@ -420,9 +428,10 @@ func (p *prover) strand(rec *record, d registry.Disclosure) error {
 		case err != nil:
 			return err
 		case n > 0 && (!found || row.Time < rec.lineage.Moves[n-1].Arrived):
-		// The statement dates from an earlier stay of the passport, and is no longer valid.
+			// The statement was made before the passport moved abroad and returned. It is no longer valid, so omit it.
 		case !found || row.Position >= uint64(p.pub.Size):
-			// The strand lost its count at level 1, so a verifier would reject the numbers of its leaves.
+			// The rules of the first cluster version could reset the count of a strand's statements. A verifier would
+			// reject the numbers of such a strand's leaves, so omit the strand.
 			return nil
 		default:
 			last, err := p.entry(row.Position, row.Message.message().Compact())

@@ -8,12 +8,16 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Bundles proves several records against the same checkpoint, and passes the bundles to the callback each. The first
-// bundle proves the policy, skipping its first policyFrom entries. One bundle per record follows, in the order of
-// ids and without the policy. An error from each aborts the work.
+// This file builds proof bundles for many records at once. A bundle has a record's signed history, and the Merkle
+// proofs that tie the history to the published checkpoint (the signed root of the log).
+
+// Bundles proves several records against the same checkpoint, and calls the function each with every bundle. The
+// first bundle proves the history of the registry's policy, skipping its first policyFrom entries. One bundle per
+// record follows, in the order of ids and without the policy. If the callback fails, Bundles returns its error.
 //
-// each receives nil for a record if Bundle would fail for it, or if its bundle needs more than steps entries and
-// strands, or more than one page. The error's kind is Unavailable, or Conflict if policyFrom is too high.
+// steps limits the work for one record: each history entry and each strand of a passport counts as one step. The
+// callback receives nil for a record that exceeds this limit, that needs more than one page, or for which Bundle
+// would fail. Bundles' own error has the kind Unavailable, or Conflict if policyFrom is too high.
 func (l Log) Bundles(ctx context.Context, ids []registry.ID, policyFrom uint64, steps int, each func(*proof.Bundle) error) error {
 	_, err := l.prove(ctx, func(p *prover) error {
 		p.step = ctx.Err
@@ -54,7 +58,8 @@ func (l Log) Bundles(ctx context.Context, ids []registry.ID, policyFrom uint64, 
 	return err
 }
 
-// provider returns the map proof of a provider. It uses the cache p.providers if there is one.
+// provider returns the Merkle proof of a storage provider's record. Many passports name the same provider, so
+// Bundles caches these proofs in p.providers.
 func (p *prover) provider(id registry.ID) (proof.Bytes, error) {
 	if cached := p.providers[id]; cached != nil {
 		return cached, nil

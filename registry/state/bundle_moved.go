@@ -9,10 +9,13 @@ import (
 )
 
 // This file builds the proof bundle of a passport that has moved between countries. Its history is a sequence of
-// steps: operations, the closing by each old registry, and the arrival at each new one.
+// steps: operations, the closing (release) by each old registry, and the arrival at each new one.
+//
+// Each step is a leaf in the Merkle log of the country where it happened. A bundle proves the history only up to the
+// seal, the last leaf of this registry's published log. The stored record may be newer than that.
 
-// movedRecord adds the proof of a passport that has a transfer operation. q.From counts the steps in all countries,
-// whereas sealed.Count counts only the leaves of this registry's log.
+// movedRecord adds the proof of a passport that has a transfer operation. sealed.Count is the number of its leaves in
+// this registry's log up to the seal. q.From is the number of steps, in all countries, that the client has already.
 func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) error {
 	h := p.bundle.Record
 	l := rec.lineage
@@ -53,7 +56,8 @@ func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) 
 		if err := p.steps(rec, q.From, stepsAnywhere); err != nil || h.More {
 			return err
 		}
-		// The bundle needs the closing proof of each move that is complete.
+		// For each complete move, the bundle needs the old registry's proof of the closing. last.Move counts from
+		// 0, so it is the number of complete moves, unless the last step itself completes one.
 		if last.Type == registry.EntryArrived {
 			last.Move++
 		}

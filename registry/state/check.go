@@ -7,6 +7,8 @@ import (
 )
 
 // This file has the checks that the leader runs before it proposes a command to Raft.
+//
+// Some checks depend on the level, which is the cluster version. An operator raises it once all nodes are upgraded.
 
 // Proposal is a command that has passed its checks. Only this package can construct one, so an unchecked command
 // cannot be proposed.
@@ -20,10 +22,12 @@ func (cur *visibleState) times(clock registry.Millis) checkTimes {
 	return checkTimes{now: max(clock, cur.counters.LastTime+1), clock: clock}
 }
 
-// withIndex sets Index and Incarnation in the result of a duplicate. It passes err and a nil result through.
+// withIndex completes known, the result of a duplicate, with the applied index and the incarnation (the number that
+// changes when the cluster is restored from a backup). It passes err and a nil result through.
 //
-// The index is read from the database after all other rows, because cur may be older than those rows. The incarnation
-// in cur is up to date: a node that must begin a new incarnation does so before it accepts writes as leader.
+// The index must cover the rows in which the duplicate was found. cur may be older than those rows, so the index is
+// read from the database. The incarnation can come from cur, because a leader begins a new incarnation before it
+// accepts any write.
 func (cur *visibleState) withIndex(r reader, known *Result, err error) (*Result, error) {
 	if err != nil || known == nil {
 		return nil, err
@@ -90,11 +94,14 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 		return Proposal{}, known, err
 	}
 
+	// Validation can ask for another command, such as one with only the verified facts of a large proof.
 	if out.replacement != nil {
 		return Proposal{*out.replacement}, nil, nil
 	}
 
 	c := Command{Type: spec.command, Bytes: o.Bytes(), object: o}
+	// The signature was verified with a key from the issuer's record. Pin the record's newest operation, so that the
+	// command is rejected if the record changes before the command is applied.
 	if in.issuer != nil {
 		c.Pins = []Pin{{ID: in.issuer.id, Head: in.issuer.lineage.Head}}
 	}

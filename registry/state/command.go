@@ -8,6 +8,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// This file looks up how each type of Raft command is handled, and applies the two commands that maintain the cluster:
+// raising the level (the cluster version), and the tick.
+
 // commandSpec describes how the state machine handles one type of command. The table commands (level.go) has one
 // spec for each type.
 type commandSpec struct {
@@ -22,12 +25,12 @@ type commandSpec struct {
 	parse    func([]byte) (registry.Signed, error)
 	validate func(inputs, registry.Signed) (outcome, error)
 
-	// space is the key space that stores statements of this type. A key is space ‖ ref ‖ … ‖ count (8 bytes), where
-	// ref is the record that the statement is about. Erasing the record removes these rows, the salts of their
-	// journal entries, and their rows in spaceStatement.
+	// space is the first byte of the database keys of statements of this type. A key is space ‖ ref ‖ … ‖ count
+	// (8 bytes), where ref identifies the record that the statement is about. Erasing the record removes these rows,
+	// and everything else that is stored about the statements.
 	space byte
 
-	// entries are the types of the journal entries of these statements.
+	// entries are the types of entry that these statements append to the journal, the registry's change feed.
 	entries []registry.EntryType
 }
 
@@ -74,21 +77,23 @@ func (a *applier) applyLevel(c *Command) (Result, error) {
 	before := a.counters.Level
 	a.counters.Level = level
 
-	// Level 2 begins the first incarnation. No other history exists, so it diverges from nothing.
+	// From level 2 on, the journal has incarnations: each restore from a backup begins a new one, at the point where
+	// the histories diverge. The first incarnation has no predecessor, and simply begins here.
 	if before < 2 {
 		if _, err := a.beginIncarnation(a.counters.NextPosition, a.w.applied.Index); err != nil {
 			return Result{}, err
 		}
 	}
 
-	// The index of names is rewritten in the background.
+	// From namesLevel on, searches for organisations ignore accents. Schedule a rewrite of the whole index of names;
+	// the zero ref sorts before every organisation.
 	if before < namesLevel && level >= namesLevel {
 		if err := a.refoldFrom(ref{}); err != nil {
 			return Result{}, err
 		}
 	}
 
-	// The log needs an entry for the policy in force.
+	// From LogLevel on, each policy has a journal entry, so that clients can verify it. Add one for the policy in force.
 	if before < LogLevel && level >= LogLevel && a.pending.policy != nil {
 		message, err := policyMessage(a.w, a.counters.Policy)
 		if err != nil {

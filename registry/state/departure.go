@@ -14,15 +14,18 @@ import (
 // This file handles a passport that moves from this registry, the donor, to another one (DESIGN 14):
 //
 //  1. The holder signs a transfer operation (checkTransfer).
-//  2. When the transfer can no longer be undone, the donor closes the passport (closeIfFinal).
+//  2. When the transfer can no longer be undone, the donor closes (freezes) the passport (closeIfFinal).
 //  3. The donor receives the proof that the passport has arrived (applyDeparture).
 //  4. After keptAfterArrival, the donor deletes all but a tombstone (purgeAway).
+//
+// A transfer can be undone during the recovery window, which the registry's policy sets. The closing and the arrival
+// are each a journal entry, and so a leaf in the Merkle log of their country.
 
 // keptAfterArrival is how long the donor keeps a passport's rows after it has received the proof of arrival.
 const keptAfterArrival = 30 * 24 * time.Hour
 
-// moveRow is a row of spaceMove. It has the data that the two leaves of a move commit to, including their salts,
-// which the journal entries do not store. At the donor, only MovedSalt is set.
+// moveRow is the stored data of one move. The leaves of its closing and its arrival contain only salted hashes, and
+// this row has the salts and texts that a proof needs beside them. At the donor, only MovedSalt is set.
 type moveRow struct {
 	_           struct{} `cbor:",toarray"`
 	MovedSalt   [32]byte
@@ -32,8 +35,8 @@ type moveRow struct {
 	Position    uint64 // journal position of the arrival, at the recipient
 }
 
-// awayRow is a row of spaceAway. It exists for a passport that has rows here but does not reside here: the passport
-// has left, or its arrival is being staged. The rows are purged after Until.
+// awayRow exists for a passport that has rows here but does not reside here. Either the passport has left, or it is
+// arriving and its history is being stored piece by piece (staged). The rows are purged after Until.
 type awayRow struct {
 	_      struct{} `cbor:",toarray"`
 	Until  registry.Millis
@@ -71,8 +74,8 @@ func checkTransfer(in inputs, op *registry.Operation, rec *record) error {
 		return err
 	}
 
-	// The closing proof, like each page of the bundle, contains all policies. They may fill half of its size limit;
-	// the other half is reserved for the checkpoint.
+	// The destination needs the donor's proof of the closing, and limits its size. That proof contains all versions of
+	// the donor's policy. They may fill half of the limit; the other half is reserved for the log's signed checkpoint.
 	policyBytes := 0
 	for version := uint64(1); version <= in.counters.Policy; version++ {
 		m, err := policyMessage(in, version)
@@ -148,8 +151,8 @@ type departure struct {
 	Seq  uint64        // seq of the transfer operation
 }
 
-// loadClosed returns the closed passport that c is about, and the result of c. The result is Known if the passport is
-// purged already, or its purge is scheduled.
+// loadClosed returns the closed passport that c is about, and the result of c. The result is a duplicate (Known) if
+// the passport is purged already, or its purge is scheduled. c.Seq is 0 until the leader has looked it up here.
 func (c *departure) loadClosed(r reader) (*record, Result, error) {
 	rec, err := loadRecord(r, c.ID)
 	switch {
@@ -226,8 +229,9 @@ func (a *applier) tombstoneMoved(rec *record) error {
 	return a.w.setRow(rec.ref.key(), &recordRow{Lineage: rec.Lineage, Position: rec.Position})
 }
 
-// purgeAway removes up to budget rows of a passport that does not reside here, and returns the budget used. It keeps
-// the acceptance counts in spaceStrand, because the log continues these counts if the passport returns.
+// purgeAway runs the scheduled task with the key due. It removes up to budget rows of a passport that does not reside
+// here, and returns the budget used. It keeps spaceStrand, which counts each provider's statements about the passport,
+// because the log continues these counts if the passport returns.
 func (a *applier) purgeAway(due []byte, of ref, budget int) (int, error) {
 	rec, err := loadRecord(a.w, of.id())
 	if err != nil {

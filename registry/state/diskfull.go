@@ -75,7 +75,7 @@ func (d *diskHealth) fail(err error) {
 	}
 }
 
-// spoilt records that a read found a damaged file.
+// recordDamage records that a read found a damaged file.
 func (d *diskHealth) recordDamage(err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -6,7 +6,7 @@ import "strings"
 // %+v, and their text can end in a marker line that means nothing to an operator.
 type fileError struct{ err error }
 
-// plain wraps err as a fileError. It returns nil if err is nil.
+// plainError wraps err as a fileError. It returns nil if err is nil.
 func plainError(err error) error {
 	if err == nil {
 		return nil

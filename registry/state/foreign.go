@@ -6,11 +6,15 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file handles statements that depend on the log of another country (DESIGN 14). Such a statement comes with
-// a proof bundle from that log. The leader verifies the bundle against the root zone before it proposes. The Raft
-// command contains only the verified facts, so ApplyBatch does not need the root zone.
+// This file handles statements that depend on another country's registry (DESIGN 14), such as a foreign provider's
+// acceptance (its promise to store a part of a passport's data). Such a statement comes with a bundle of Merkle
+// proofs from that registry's log.
+//
+// The leader verifies the bundle before it proposes. It takes the other registry's keys from the root zone, the signed
+// list of all registries. The Raft command contains only the verified facts, so ApplyBatch does not need the root zone.
 
-// Zone returns the keys and the quorum that the root zone requires for the checkpoints of a country. It does no I/O.
+// Zone returns the keys and the quorum that the root zone requires for a country's checkpoints (the signed roots of
+// its log). It does no I/O.
 //
 // The error's kind is Forbidden if the country is not in the zone or is suspended, and Unavailable while there is no
 // valid zone.
@@ -94,9 +98,11 @@ func bundleCommand[T registry.Signed, C any](spec commandSpec, parse func([]byte
 	return spec
 }
 
-// prove verifies that the bundle comes from country, and returns what it proves about the record id. The result of
-// the verification is cached, because an arrival is checked again for each of its pages. The error's kind is
-// Invalid, or a kind that Zone returns.
+// prove verifies that the bundle comes from country, and returns what it proves about the record id. The error's kind
+// is Invalid, or a kind that Zone returns.
+//
+// The verification is cached. The history of a passport that moves here can need several Raft entries, and the leader
+// checks the same bundle before each of them.
 func (o *bundledStatement) prove(in inputs, country registry.Country, id registry.ID) (*proof.Subject, error) {
 	trust, err := in.zone(country)
 	if err != nil {
@@ -129,8 +135,8 @@ type foreignAcceptance struct {
 	Statement []byte
 	Head      registry.OpID // the provider's newest operation
 	Key       jws.Multikey  // the provider's key that signed Statement
-	Origin    string        // origin of the log that proved Head and Key
-	Size      int64         // size of that log; its last leaf is the seal
+	Origin    string        // name of the log that proved Head and Key
+	Size      int64         // size of that log at the time of the proof
 }
 
 // checkForeignAcceptance validates a foreign provider's statement against the provider's record in the bundle.

@@ -11,6 +11,10 @@ import (
 )
 
 // This file reads the history of a record: all its signed operations, in order.
+//
+// A passport's operations list its strands (the parts of the holder's data) only as digests. The clear text of a
+// strand, its disclosure, is stored separately. A history includes the disclosures of public strands, and must not
+// reveal the others, which are called granted. A recovery is an operation that undoes recent ones.
 
 // HistoryEntry is one operation of a record's history.
 type HistoryEntry struct {
@@ -19,7 +23,7 @@ type HistoryEntry struct {
 	Time          registry.Millis
 	Undone        bool // a recovery has undone the operation
 
-	// Set only for a transfer operation whose move is complete.
+	// Set only for an operation that transfers the passport to another country, once the passport has arrived there.
 	Move    registry.Move
 	Arrival string // the signed arrival statement
 }
@@ -93,8 +97,8 @@ func publicStrands(r committed, rec *record) (map[registry.Digest]*strandRow, er
 	return strands, err
 }
 
-// keptStrands returns the stored disclosures of rec that the record in force does not refer to. It includes expired
-// ones that have not been swept yet.
+// keptStrands returns the disclosures that only earlier versions of rec refer to. They are kept for a while, in case a
+// recovery restores such a version. The result includes expired ones that have not been deleted yet.
 func keptStrands(r committed, rec *record) (kept []*keptRow, err error) {
 	prefix := rec.ref.keyIn(spaceDisclosure)
 	it, err := r.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: prefixEnd(prefix)})

@@ -12,9 +12,11 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Incarnation is a restore epoch of the journal (DESIGN 8). Raising the level to 2 begins the first incarnation. A
-// restore from a backup begins a new one, and so does a quorum recovery that may have lost entries. From Position on,
-// the journal may then differ from what readers saw before, and the new number lets them detect that.
+// Incarnation is a restore epoch of the journal, the registry's change feed (DESIGN 8). A restore from a backup begins
+// a new incarnation, and so does a quorum recovery that may have lost entries. From Position on, the journal may then
+// differ from what readers saw before, and the new number lets them detect that.
+//
+// The first incarnation begins when the level (the cluster version) is raised to 2. At level 1 there is none.
 type Incarnation struct {
 	Number   uint64   // rises with each incarnation
 	Name     [16]byte // random
@@ -93,8 +95,9 @@ func (a *applier) applyIncarnation(c *Command) (Result, error) {
 	return a.beginIncarnation(position, index)
 }
 
-// beginIncarnation adds an incarnation. Its number is at least the registry time, rather than a simple count. So two
-// registries that were restored from the same backup get different numbers, as does a registry that was founded again.
+// beginIncarnation adds an incarnation. Its number is at least the current time in milliseconds, rather than a simple
+// count. So two registries that were restored from the same backup get different numbers, as does a registry that was
+// founded again.
 func (a *applier) beginIncarnation(position, index uint64) (Result, error) {
 	salt := a.salt(0) // random bytes that are the same on all nodes
 	i := Incarnation{
@@ -102,8 +105,9 @@ func (a *applier) beginIncarnation(position, index uint64) (Result, error) {
 		Position: position, Index: index, Began: a.w.applied.Index,
 	}
 
-	// If the leader's clock is behind, the number depends only on the backup. Two restores of that backup would then
-	// sign different logs under the same origin, so add a random offset.
+	// If the leader's clock is behind the times in the backup, the number above depends only on the backup. The number
+	// is part of the name under which the Merkle log is signed, so two restores of that backup would sign different
+	// logs under one name. A random offset prevents that.
 	if a.counters.Level >= LogLevel && len(a.pending.incarnations) > 0 && i.Number > uint64(a.batch.Time) {
 		i.Number += uint64(binary.BigEndian.Uint32(salt[16:]))
 	}

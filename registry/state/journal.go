@@ -9,6 +9,10 @@ import (
 )
 
 // This file defines the entries of the journal, the registry's change feed, and their encoding.
+//
+// An entry is about one subject: a record, a strand (a part of a passport's data), the policy or the root zone. It
+// commits to a signed object by a salted hash. Each entry is also a leaf of the Merkle log. A seal is a periodic entry
+// with the root of the Merkle map, which summarises the entries of every subject.
 
 // actEntries maps the act of an operation to the type of its journal entry.
 var actEntries = map[registry.Act]registry.EntryType{
@@ -23,13 +27,13 @@ var standingEntries = map[registry.OrgStatus]registry.EntryType{
 }
 
 // JournalEntry records one accepted signed object (DESIGN 8). An operation that also changes its organisation's
-// standing has a second entry. From level 4 on, policies and seals have entries too. A seal has no signed object: its
-// Subject is the root of the map, and its Seq is the epoch of the log.
+// standing has a second entry. From level (cluster version) 4 on, policies and seals have entries too. A seal has no
+// signed object: its Subject is the root of the map, and its Seq is the number of the incarnation.
 //
 // Seq counts from 0 within the subject:
 //   - for an operation, it is the operation's seq;
-//   - for an acceptance, it is the number of earlier acceptances of the strand;
-//   - for a change of standing (types 16 to 19), it is the number of earlier such changes.
+//   - for an acceptance (a provider's statement that it stores a strand), it is the number of earlier ones;
+//   - for a change of standing, it is the number of earlier such changes.
 type JournalEntry struct {
 	Position   uint64 // from 0, without gaps
 	Type       registry.EntryType
@@ -41,7 +45,7 @@ type JournalEntry struct {
 	ID         registry.ID     // of an organisation; empty for any other subject
 	Object     []byte          // compact JWS without disclosures; only for organisations, policies and zones
 
-	Incarnation uint64 // number of the present incarnation when the entry was read
+	Incarnation uint64 // the journal's restore epoch when the entry was read; see type Incarnation
 }
 
 // Leaf returns the entry as a leaf of the log (DESIGN 11).
@@ -52,9 +56,9 @@ func (e *JournalEntry) Leaf() (merkle.Leaf, error) {
 	return merkle.NewLeaf(merkle.Type(e.Type), merkle.Key(e.Subject), e.Seq, int64(e.Time), e.Commitment)
 }
 
-// objectRef locates the signed object of a public entry. For an organisation, the object is an operation or a
-// statement, and the entry's type determines the statement's key space. For a policy, ref has only the country, and
-// seq is the version.
+// objectRef says where the signed object of a public entry is stored. For an organisation, it is either operation
+// number seq or, if statement is set, status statement number seq. For a policy, ref has only the country, and seq is
+// the version.
 type objectRef struct {
 	ref       ref
 	statement bool

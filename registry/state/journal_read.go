@@ -13,14 +13,18 @@ import (
 )
 
 // This file reads the journal, which is the registry's change feed, and notifies readers of new entries.
+//
+// An entry is about one subject. Passports and their strands (parts of the holder's data) are private subjects.
+// Organisations, the policy and the root zone (the list of all registries) are public ones. The journal also has
+// seals: periodic entries with the root of the Merkle map, which change no record.
 
 // Journal returns up to limit entries, beginning at position from. It returns fewer only at the end of the journal.
 //
 // Entries of passports and strands identify their subject only by its hash. Entries of organisations and policies
 // contain the signed object, which costs one or two more reads each.
 //
-// The entries and their Incarnation come from the same commit. Otherwise an entry could be labelled with an
-// incarnation that has a different entry at that position.
+// The entries and their Incarnation (the number that changes with each restore from a backup) come from the same
+// commit. Otherwise an entry could be labelled with an incarnation that has a different entry at that position.
 func (s *Store) Journal(from uint64, limit int) ([]JournalEntry, error) {
 	cur := s.visible.Load() // before the snapshot, which may be newer
 	if from >= cur.counters.NextPosition {
@@ -146,7 +150,7 @@ type notifier struct {
 	entries chan struct{} // closed when there is a new entry other than a seal
 	all     chan struct{} // closed when there is any new entry
 
-	published chan struct{} // closed when there is a new checkpoint
+	published chan struct{} // closed when there is a new checkpoint (signed root of the Merkle log)
 }
 
 // notify signals what a commit has added: entries other than seals, a seal, or a checkpoint.

@@ -7,8 +7,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// JournalAfter returns up to limit entries whose registry time is later than t, oldest first. count is the total
-// number of such entries, regardless of limit.
+// JournalAfter returns up to limit entries of the journal (the change feed) that were written after t, oldest first.
+// count is the total number of such entries, regardless of limit. t is a registry time: the leader's clock as recorded
+// in each Raft entry.
 func (s *Store) JournalAfter(t registry.Millis, limit int) (entries []JournalEntry, count uint64, err error) {
 	end := s.NextPosition()
 

@@ -8,8 +8,10 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file decides whether a stored acceptance is still valid. It becomes invalid if the provider later reports the
-// signing key as stolen, or undoes the operation that added the key.
+// This file decides whether a stored acceptance is still valid. An acceptance is a provider's signed statement that it
+// stores a strand, a part of a passport's data. It becomes invalid if the provider later reports the signing key as
+// stolen, or undoes the operation that added the key. To tell, one needs the provider's keyring: all keys that it has
+// ever had, with the period of each.
 
 // providerKeys is the key history of a cached organisation. It is loaded on first use, as searches do not need it.
 type providerKeys struct {
@@ -17,8 +19,9 @@ type providerKeys struct {
 	read bool
 	ring registry.Keyring
 
-	// recheckUntil is the registry time up to which stored statements must be checked against ring again. Later
-	// statements were checked against the current keys. It is 0 if no key was stolen and no operation was undone.
+	// recheckUntil saves most signature checks. It is 0 if the provider never had a key stolen or an operation undone.
+	// Otherwise it is the time of the provider's newest operation. A statement stored after that time was checked
+	// against today's keys when it was stored, so only older statements need another check against ring.
 	recheckUntil registry.Millis
 }
 
@@ -70,8 +73,8 @@ func operationsOf(r reader, rec *record) (all []registry.Accepted, _ error) {
 }
 
 // validAcceptance returns the acceptance state of a strand if its last statement is valid, and nil otherwise. It
-// applies the same rule as a verifier of proofs. The keys of a foreign provider are not stored here, so its statement
-// is assumed to be valid; only a resolver can tell otherwise.
+// applies the same rule as a client that verifies proofs. The keys of a provider in another country are not stored
+// here, so its statement is assumed to be valid.
 func (s *Store) validAcceptance(passport *record, strand *strandRow, provider *organisation) (*registry.AcceptanceState, error) {
 	last := strand.Accepted
 	r := committed{s.db}
@@ -89,6 +92,7 @@ func (s *Store) validAcceptance(passport *record, strand *strandRow, provider *o
 		return last.state(), nil
 	}
 
+	// The statement may have been signed with a key that was later disowned. Read it, and check it against the keyring.
 	var row statementRow
 	key := passport.ref.acceptance(strand.digest().Bytes(), last.Count-1)
 	found, err := r.view(key, func(v []byte) error { return decodeRow(v, &row) })
@@ -110,15 +114,17 @@ func (s *Store) validAcceptance(passport *record, strand *strandRow, provider *o
 	return last.state(), nil
 }
 
-// validAfterImport reports whether the statement of a local provider may be imported with an arriving passport. It
-// must be valid both as the old registry logged it and as this registry will log it.
+// validAfterImport reports whether a passport that moves here may bring along the statement of a local provider.
+// logged says when the old registry stored the statement. The signing key must have been valid at that time, and must
+// also be valid for the entry that this registry will write now.
 func validAfterImport(in inputs, a *registry.Acceptance, logged registry.Logged) (bool, error) {
 	rec, err := loadRecord(in, a.Iss)
 	if err != nil {
 		return false, err
 	}
 
-	// Earlier releases serve every imported statement without checking it again, so only current keys qualify.
+	// Below this level (cluster version), some nodes may run a release that never checks an imported statement again.
+	// So import it only if the provider's current record still lists the key.
 	if in.counters.Level < grantsLevel {
 		provider, err := rec.inForce()
 		stands, _ := a.Stands(provider, in.now)

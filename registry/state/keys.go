@@ -6,19 +6,25 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file builds the database keys.
+// This file builds the database keys. The comments use these terms:
+//
+//   - An operation is a signed change of a record. Its seq is its number in the record's history, and its name is its
+//     hash. A recovery is an operation that undoes recent ones.
+//   - A strand is a part of a passport's data. Keys identify it by a digest; its disclosure is its clear text.
+//   - A statement is a provider's acceptance (or withdrawal) of a strand, or the status of an organisation.
+//   - The journal is the change feed. Registry time is the leader's clock, as recorded in each Raft entry.
 
 // The key spaces, which are the first byte of a key. Each comment gives the rest of the key, with sizes in bytes, and
 // then the value. DESIGN.md has the full table. Package trees stores its rows in spaceLocal.
 const (
 	spaceAcceptance = 'a' // ref ‖ strand ‖ count 8: an acceptance or withdrawal
 	spaceStrand     = 'b' // ref ‖ strand: acceptance of a strand whose disclosure was dropped
-	spaceSalt       = 'c' // ref ‖ seq 8: salt of an operation that came with an arrival
+	spaceSalt       = 'c' // ref ‖ seq 8: salt of an operation that another country accepted
 	spaceDisclosure = 'd' // ref ‖ strand: disclosure that only a recovery could need
 	spaceMove       = 'h' // ref ‖ number 1: a move of a passport
 	spaceJournal    = 'j' // position 8: a journal entry
 	spaceStatement  = 'k' // name 32: the result of an accepted statement, to detect duplicates
-	spaceLocal      = 'l' // local to this node, not in the hashes
+	spaceLocal      = 'l' // local to this node, and left out when nodes compare their states
 	spaceMeta       = 'm' // a text: counters, policies, checkpoints and other registry-wide rows
 	spaceOperation  = 'o' // ref ‖ seq 8: any operation except the one that contains the record in force
 	spaceRecord     = 'r' // ref: a record
@@ -101,8 +107,8 @@ func statementKey(name registry.OpID) []byte {
 const (
 	dropDisclosure = 1 // drop a disclosure; the key ends in the strand's digest, 32 bytes
 	purgeErased    = 2 // remove the rows of an erased record; at time 0, so due at once
-	refoldNames    = 3 // rewrite the index of names from ref on; at time 0, so due at once
-	closeMoved     = 4 // close a passport whose transfer is final
+	refoldNames    = 3 // rewrite the index of organisation names from ref on; at time 0, so due at once
+	closeMoved     = 4 // freeze a passport whose transfer to another country can no longer be undone
 	purgeAway      = 5 // remove the rows of a passport that does not reside here; see awayRow
 )
 
@@ -115,6 +121,7 @@ func dueKey(t registry.Millis, what byte, r ref, strand []byte) []byte {
 
 // dueParts splits a key of spaceDue. ok is false for a key that this release does not write.
 func dueParts(k []byte) (t registry.Millis, what byte, r ref, strand []byte, ok bool) {
+	// The space, the time and the kind take the first 10 bytes.
 	if len(k) < 10+len(r) || k[0] != spaceDue {
 		return 0, 0, r, nil, false
 	}
@@ -180,7 +187,8 @@ func prefixEnd(prefix []byte) []byte {
 	return nil
 }
 
-// keyZones stores how many versions of the root zone were logged. zoneKey returns the key of each version.
+// keyZones stores how many versions of the root zone (the list of all registries) are in the journal. zoneKey returns
+// the key of each version.
 var keyZones = []byte("mzones")
 
 func zoneKey(seq uint64) []byte { return binary.BigEndian.AppendUint64([]byte("mfollowed"), seq) }

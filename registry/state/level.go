@@ -17,17 +17,19 @@ const (
 	firstLevel = 1
 	MaxLevel   = 7 // the newest level that this release knows
 
-	// LogLevel adds the Merkle log: journal entries for policies and seals, and published checkpoints.
+	// LogLevel adds the Merkle log over the journal (the change feed). Policies get journal entries. So do seals, which
+	// record the root of the Merkle map. Checkpoints, the signed roots of the log, are published.
 	LogLevel = 4
 
-	// zoneLevel adds journal entries for the versions of the root zone.
+	// zoneLevel adds journal entries for the versions of the root zone, the signed list of all registries.
 	zoneLevel = 5
 
 	// federationLevel adds statements of foreign providers, moves between countries, and the change of operator.
 	federationLevel = 6
 
-	// grantsLevel adds the bounds of uses, and localhost in test countries. From this level on, undone operations do
-	// not count against quotas, and acceptances that were signed by retired keys move with their passport.
+	// grantsLevel adds two things to an organisation's record: a bound (max) on each declared use of data, and
+	// localhost addresses in test countries. It also changes two rules. Undone operations no longer count against
+	// quotas. A passport that moves here brings along a provider's statement even if the signing key has been retired.
 	grantsLevel = 7
 )
 
@@ -43,12 +45,12 @@ const (
 	LevelCommand      CommandType = 5 // Bytes: the level, 4 bytes big-endian
 	TickCommand       CommandType = 6 // Bytes: none; triggers the scheduled work that is due
 
-	IncarnationCommand CommandType = 7  // Bytes: journal position and Raft index where the histories diverge, 8 bytes each
+	IncarnationCommand CommandType = 7  // marks a restore; Bytes: journal position and Raft index of the fork, 8 bytes each
 	SealCommand        CommandType = 8  // Bytes: none; seals all journal entries before it
 	CheckpointCommand  CommandType = 9  // Bytes: the note verifier key, a line feed, the signed checkpoint
 	ZoneCommand        CommandType = 10 // Bytes: the text of a registry.ZoneVersion
 
-	// For the next three, the client sends a statement with a proof bundle, joined by proof.Attach.
+	// For the next three, the client sends a statement with Merkle proofs from another country, joined by proof.Attach.
 	ForeignAcceptanceCommand CommandType = 11 // Bytes: a foreignAcceptance
 	ArrivalCommand           CommandType = 12 // Bytes: an arrivalPage
 	DepartureCommand         CommandType = 13 // Bytes: a departure

@@ -9,6 +9,10 @@ import (
 )
 
 // This file reads a record, its operations and its disclosures. Validation, ApplyBatch and lookups share these functions.
+//
+// A record's history is a list of signed operations, numbered by seq. A disclosure is the clear text of a strand (a
+// part of a passport's data); the operations have only its digest. The record's own row holds the current version
+// with its disclosures. Older operations, and disclosures that only older versions need, have rows of their own.
 
 // loadRecord returns a record, or nil without an error if there is none.
 func loadRecord(r reader, id registry.ID) (rec *record, err error) {
@@ -69,8 +73,8 @@ func recordAt(r reader, rec *record, seq uint64) (*registry.Record, error) {
 	return op.Record, nil
 }
 
-// heldAt returns the record's stored disclosure with digest d, or nil. A disclosure that has expired by now counts as
-// missing, even if the sweep has not removed it yet.
+// heldAt returns the record's stored disclosure with digest d, or nil. A disclosure of an older version expires, and
+// then counts as missing even if its row has not been deleted yet.
 func heldAt(r reader, rec *record, d registry.Digest, now registry.Millis) (*strandRow, error) {
 	if s := rec.strand(d); s != nil {
 		return s, nil
@@ -87,7 +91,7 @@ func heldAt(r reader, rec *record, d registry.Digest, now registry.Millis) (*str
 	return &kept.Strand, nil
 }
 
-// loadKept reads a row of spaceDisclosure. It returns nil without an error if there is none.
+// loadKept reads a disclosure that only older versions refer to. It returns nil without an error if there is none.
 func loadKept(r reader, ref ref, d registry.Digest) (*keptRow, error) {
 	row := new(keptRow)
 	found, err := r.view(ref.disclosure(d.Bytes()), func(v []byte) error { return decodeRow(v, row) })
@@ -112,7 +116,8 @@ func (rec *record) strand(d registry.Digest) *strandRow {
 
 func (s *strandRow) digest() registry.Digest { return digestOf(jws.EncodeBase64(s.Plain)) }
 
-// findOperation returns the seq of the record's operation with this name.
+// findOperation returns the seq of the record's operation with the name (hash) op. The record's row knows the names of
+// the first operation, the newest one, and the one with the current version. An index has the others.
 func findOperation(r reader, rec *record, op registry.OpID) (seq uint64, found bool, err error) {
 	switch op {
 	case rec.id.Create():

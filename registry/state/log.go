@@ -14,11 +14,14 @@ import (
 	"github.com/dcann/dcann/registry/state/trees"
 )
 
-// This file maintains the Merkle log and the Merkle map (DESIGN 11). Both are computed from the journal, and are
-// updated only when the leader proposes a seal. A seal is a journal entry that records the root of the map.
+// This file maintains two Merkle trees over the journal, the registry's change feed (DESIGN 11). The log has one leaf
+// for each journal entry. The map has one value for each subject, such as a record, that summarises its entries.
 //
-// Below LogLevel there are no seals. A node then builds both trees in the background with FollowLog, so that the
-// first seal has little to do.
+// Both trees are updated only when the leader proposes a seal. A seal is a journal entry that records the root of the
+// map. Entries after the newest seal are called unsealed.
+//
+// While the level (the cluster version) is below LogLevel, there are no seals. A node then builds both trees in the
+// background with FollowLog, so that the first seal has little to do.
 
 // When the next seal is due.
 const (
@@ -31,8 +34,8 @@ const (
 const logChunk = 4096
 
 // SealDue returns the time, by the leader's clock, at which the next seal is due. The zero time means now: at least
-// sealEntries entries are unsealed, or this incarnation has no seal yet. ok is false if nothing can be sealed,
-// because the journal is empty or the level is too low.
+// sealEntries entries are unsealed, or there was no seal since the cluster was founded or last restored. ok is false
+// if nothing can be sealed, because the journal is empty or the level is too low.
 func (s *Store) SealDue() (due time.Time, ok bool) {
 	cur := s.visible.Load()
 	sealed := uint64(cur.trees.Log.Size())
@@ -130,6 +133,7 @@ func (s *Store) followFrom(cur *visibleState) (more bool, err error) {
 	if err == nil {
 		err = s.commitTrees(cur.trees, next, batch)
 	}
+	// If ApplyBatch has changed the trees meanwhile, an error is a false alarm, and the caller just tries again.
 	if err := errors.Join(err, batch.Close()); err != nil && !s.treesChanged(cur) {
 		return false, fmt.Errorf("cannot add the journal's new entries to the Merkle log: %w", err)
 	}
@@ -173,8 +177,8 @@ func (s *Store) follow(t *trees.Trees, end uint64, batch *pebble.Batch) (*trees.
 	return &next, err
 }
 
-// commitTrees commits batch, which turns the trees from into to, and makes to visible. It does nothing if the level
-// has risen meanwhile and a seal has changed the trees.
+// commitTrees commits batch, and replaces the visible trees (from) by the extended ones (to). It does nothing if the
+// level has risen meanwhile and a seal has changed the trees.
 func (s *Store) commitTrees(from, to *trees.Trees, batch *pebble.Batch) error {
 	s.applying.Lock()
 	defer s.applying.Unlock()

@@ -12,7 +12,7 @@ import (
 // This file handles the names of organisations. It rejects deceptive names, and folds names for the search index.
 // Folding normalises a name, so that a search ignores case and, from namesLevel on, accents.
 
-// namesLevel is the first level at which package names validates new names and folds the names in the index.
+// namesLevel is the first level (cluster version) at which new names are checked, and the index uses names.Fold.
 const namesLevel = 3
 
 // checkName rejects an operation that gives an organisation a deceptive name. A name that was accepted at a lower
@@ -30,6 +30,8 @@ func checkName(r reader, level uint32, valid validatedOp) error {
 		return nil
 	}
 
+	// The name is exempt if the version that this operation builds on (its base) has it too. The newest element of
+	// the stack describes this operation.
 	if valid.before != nil {
 		stack := valid.Next().Stack
 		base, err := recordAt(r, valid.before, stack[len(stack)-1].Base)
@@ -76,8 +78,9 @@ func indexForms(level uint32, name string) []string {
 	return slices.Compact([]string{names.Fold(name), foldName(name)}) // the old form remains until refold reaches it
 }
 
-// refold is the migration of the name index to namesLevel. It rewrites up to budget names, beginning with organisation
-// r, and schedules itself again if more remain. due is the key of the task. It returns the budget used.
+// refold migrates the name index to names.Fold, as a scheduled task with the key due. One Raft entry may do only
+// limited work, so refold rewrites up to budget names, beginning with organisation r, and schedules itself again if
+// more remain. It returns how much of the budget it used.
 func (a *applier) refold(due []byte, r ref, budget int) (int, error) {
 	all := indexPrefix(indexAll, "")
 	keys, err := a.w.keysFrom(indexKey(indexAll, "", r), all, budget+1)
@@ -133,7 +136,8 @@ func foldRune(c rune) rune {
 		return c + 0x50
 	case c == 0x178: // Ÿ
 		return 0xff
-	// Latin Extended-A: pairs of upper and lower case
+		// In Latin Extended-A, each lower-case letter follows its upper-case one. The latter is even in the ranges of the
+		// first case, and odd in those of the second.
 	case c >= 0x100 && c <= 0x12f, c >= 0x132 && c <= 0x137, c >= 0x14a && c <= 0x177:
 		return c | 1
 	case c >= 0x139 && c <= 0x148, c >= 0x179 && c <= 0x17e:

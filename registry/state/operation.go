@@ -7,6 +7,11 @@ import (
 )
 
 // This file applies operations, the signed changes of a record, after validate.go has validated them.
+//
+// A passport's record lists its strands (the parts of the holder's data) as digests. A disclosure is the clear text
+// behind a digest, and is stored with the strand's acceptance: the provider's statement that it stores the strand.
+// A disclosure that leaves the record is "kept" in a row of its own for as long as a recovery, which undoes recent
+// operations, could bring it back. After that it is dropped.
 
 // applyOperation appends the operation's journal entry and writes the new version of the record.
 func (a *applier) applyOperation(valid validatedOp) (Result, error) {
@@ -31,6 +36,7 @@ func (a *applier) applyOperation(valid validatedOp) (Result, error) {
 		err = a.replace(valid, next)
 	}
 
+	// A transfer to another country can be undone during the recovery window. Close the passport when the window ends.
 	if err == nil && op.Act == registry.Transfer {
 		err = a.schedule(now.Add(a.pending.policy.Window()), closeMoved, ref)
 	}
@@ -89,8 +95,8 @@ func (a *applier) replace(valid validatedOp, next *record) error {
 	return a.w.setRow(next.ref.key(), &next.recordRow)
 }
 
-// storeOperation writes an operation to spaceOperation, and its name to the index spaceVersion. Both keys are new,
-// because Lineage.Check makes seq rise and each operation is stored here only once.
+// storeOperation writes an operation to a row of its own, and indexes its seq by its name (its hash). addRow needs keys
+// that do not exist. These cannot, because each operation has a higher seq than the last and is stored here only once.
 func (a *applier) storeOperation(rec *record, seq uint64, row *operationRow) error {
 	if err := a.w.addRow(rec.ref.operation(seq), row); err != nil {
 		return err
@@ -159,7 +165,8 @@ func (a *applier) takeStrand(before, next *record, digest registry.Digest, sent 
 			return nil, err
 		}
 
-		// An expired disclosure is restored only if the operation has sent it again.
+		// An expired disclosure counts as gone, unless the operation has sent it again. Reusing its row then preserves
+		// the strand's acceptance.
 		resent := i >= 0 && a.preservesAcceptances()
 		if kept != nil && (kept.Until >= a.now || resent) {
 			next.Kept--

@@ -29,12 +29,12 @@ type Options struct {
 	// it must give the same answer on all nodes for the same entry.
 	Home registry.Home
 
-	// Foreign looks up providers that are registered in other countries. Only reads use it. If it is nil, the
-	// endpoints of their strands are withheld with the reason registry.ProviderForeign.
+	// Foreign looks up storage providers that are registered in other countries. Only reads use it. If it is nil,
+	// a lookup of a passport omits the endpoints of such providers, with the reason registry.ProviderForeign.
 	Foreign ForeignProviders
 
-	// Zone is the root zone. Only Check uses it. If it is nil, Check rejects transfers and everything that comes from
-	// another country.
+	// Zone is the root zone, the signed list of all countries' registries. Only Check uses it. If it is nil, Check
+	// rejects transfers and everything that comes from another country.
 	Zone Zone
 
 	// CacheBytes is the size of the cache for decompressed blocks. 0 means DefaultCacheBytes.
@@ -129,13 +129,14 @@ func (o Options) pebble(d *diskHealth) *pebble.Options {
 		l.FilterPolicy = bloom.FilterPolicy(10) // bits per key
 		l.Compression = func() *sstable.CompressionProfile { return sstable.SnappyCompression }
 	}
+	// Files have 4 MiB in the first level, and twice as much in each further one, up to lastLevelFiles.
 	for i := range p.TargetFileSizes {
 		p.TargetFileSizes[i] = min(int64(4<<20)<<i, lastLevelFiles)
 	}
 	return p
 }
 
-// quiet is Pebble's logger. It logs nothing: packages below node do not log, and the store learns what
+// pebbleLogger is Pebble's logger. It logs nothing: packages below node do not log, and the store learns what
 // matters from events and errors.
 type pebbleLogger struct{ fatal func(error) }
 

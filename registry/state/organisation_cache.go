@@ -14,15 +14,18 @@ const (
 )
 
 // organisationCache is a lock-free, set-associative cache of organisations. It serves lookups of passports, which need
-// the provider of each strand, and searches by role or status, which examine thousands of organisations.
+// the organisations that store the holder's data (providers), and searches by role or status, which examine thousands
+// of organisations.
 //
-// An entry is valid while the organisation's version counter is unchanged, so writes need not invalidate it. When a
-// set is full, a random entry is evicted.
+// Each record has a version counter in Store.versions, which every change of the record increments. A cache entry is
+// valid while that counter is unchanged, so writes need not touch the cache. When a set is full, a random entry is
+// evicted.
 type organisationCache [organisationSets][organisationPlaces]atomic.Pointer[organisation]
 
 func newOrganisationCache() *organisationCache { return new(organisationCache) }
 
-// organisation is an entry of the cache. Goroutines share it, so only keys may be modified.
+// organisation is an entry of the cache. Goroutines share it, so it is immutable, except that the field keys is
+// loaded lazily under its own lock.
 type organisation struct {
 	registry.ProviderView
 	ref    ref
@@ -35,13 +38,14 @@ type organisation struct {
 // concurrent use. Whenever its answer for a provider changes, call Store.ForeignChanged.
 type ForeignProviders func(registry.ID) registry.ProviderView
 
-// ForeignChanged invalidates all stamps that depend on this provider of another country.
+// ForeignChanged invalidates all cached answers that depend on this provider of another country.
 func (s *Store) ForeignChanged(id registry.ID) {
 	ref, _ := refOf(id)
 	s.versions.bump(slotOf(ref))
 }
 
-// provider returns the provider with this identifier, local or foreign, and adds its version to the stamp st.
+// provider returns the provider with this identifier, local or foreign. It adds the provider's version counter to st,
+// the list of counters that the caller's answer depends on.
 func (s *Store) provider(id registry.ID, st *Stamp) (*organisation, error) {
 	ref, ok := refOf(id)
 	if policy := s.Policy(); policy == nil || s.home.Of(id) != policy.Country {
@@ -66,7 +70,7 @@ func (s *Store) provider(id registry.ID, st *Stamp) (*organisation, error) {
 func (s *Store) organisation(ref ref) (*organisation, error) {
 	slot := slotOf(ref)
 	set := &s.orgs[slot%organisationSets]
-	// Look for a current entry. On a miss, prefer an empty or outdated place to a random one.
+	// Look for a current entry. Meanwhile choose the place to fill on a miss: an empty or outdated one, or else any.
 	place := &set[rand.IntN(len(set))]
 	for i := range set {
 		cached := set[i].Load()

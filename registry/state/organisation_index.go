@@ -5,6 +5,9 @@ import "github.com/dcann/dcann/registry"
 // This file updates what the state derives from an organisation's record: its standing and the search indexes. The
 // standing is the effective accreditation status. It follows from the operator's last status statement, and from
 // whether the record still matches the version that was accredited.
+//
+// For example, an accredited organisation that changes its name becomes pending, until the operator accredits the new
+// version.
 
 // organisationChanged carries the accreditation over to next, the organisation's new record, and updates the indexes.
 // If the operation changes the standing, it appends a second journal entry.
@@ -22,6 +25,7 @@ func (a *applier) organisationChanged(valid validatedOp, next *record) error {
 	}
 	next.Standing = &standing
 
+	// If the organisation is accredited, load the version of its record that the operator accredited.
 	acc := standing.accreditation()
 	var accredited *registry.Record
 	if acc.Status == registry.OrgActive {
@@ -32,6 +36,7 @@ func (a *applier) organisationChanged(valid validatedOp, next *record) error {
 		}
 	}
 
+	// Journal a change of standing. nth is 1 because the operation itself was this command's first entry.
 	if derived := acc.Standing(op.Record, accredited); derived != standing.Standing {
 		next.Position, standing.Since = a.appendEntry(entrySpec{
 			typ: standingEntries[derived], seq: standing.Count, message: op.Message(), nth: 1,
@@ -44,11 +49,11 @@ func (a *applier) organisationChanged(valid validatedOp, next *record) error {
 	return a.index(next.ref, old, op.Record)
 }
 
-// The indexes of organisations. A key is spaceIndex ‖ index (1 byte) ‖ value ‖ 0 ‖ ref. A key of indexAll has neither
-// the value nor the 0.
+// The indexes of organisations. A key is spaceIndex ‖ index (1 byte) ‖ value ‖ 0 ‖ ref, where ref is the organisation's
+// identifier in binary. indexAll lists every organisation; its keys have neither the value nor the 0.
 const (
 	indexAll    = 'a'
-	indexName   = 'n' // the value is the folded name; see indexForms
+	indexName   = 'n' // the value is the normalised name
 	indexDomain = 'd'
 	indexLEI    = 'l'
 )
@@ -87,8 +92,8 @@ func (a *applier) index(r ref, old, updated *registry.Record) error {
 	return a.reindex(r, indexLEI, []string{old.LEI}, updated.LEI)
 }
 
-// reindex moves an organisation's row in the index by to newValue. The row may currently be under any of oldValues.
-// An empty value has no row.
+// reindex moves an organisation's row to newValue in one index, which the argument by selects. The row may currently
+// be under any of oldValues. An empty value has no row.
 func (a *applier) reindex(r ref, by byte, oldValues []string, newValue string) error {
 	if len(oldValues) == 1 && oldValues[0] == newValue {
 		return nil

@@ -27,13 +27,13 @@ type OrganisationQuery struct {
 	Domain, LEI        string // exact
 	Status             registry.OrgStatus
 	IncludeDeactivated bool
-	After              string // cursor: the next that the previous call returned
+	After              string // cursor: the result "next" of the previous call
 	Limit              int    // at most MaxOrganisations; 0 is DefaultOrganisations
 
-	fold func(string) string // folds names as the index does
+	fold func(string) string // normalises case and accents as the index does
 }
 
-// foldingIn returns the function that normalises names for the index at the level of r.
+// foldingIn returns the function that normalises names for the index. It depends on the cluster version stored in r.
 func foldingIn(r reader) (func(string) string, error) {
 	var counters countersRow
 	if _, err := r.view(keyCounters, func(v []byte) error { return decodeRow(v, &counters) }); err != nil {
@@ -146,7 +146,8 @@ func (s *Store) selected(r reader, key []byte, q *OrganisationQuery) (*View, err
 	return v, nil
 }
 
-// selects reports whether an organisation matches all filters of q.
+// selects reports whether an organisation matches all filters of q. status says whether its record is active or
+// deactivated. standing is its accreditation status, which q.Status filters.
 func (q *OrganisationQuery) selects(status registry.Status, standing registry.OrgStatus, r *registry.Record) bool {
 	switch {
 	case status != registry.Active && !q.IncludeDeactivated:

@@ -13,8 +13,9 @@ import (
 
 // validatePolicy validates a signed policy. SignedPolicy.Check lists the kinds of error.
 //
-// The leader treats only the policy in force as a duplicate, and rejects an earlier one with kind Conflict. ApplyBatch
-// treats both as duplicates. ApplyBatch also verifies the signature again, which is cheap because policies are rare.
+// The leader (in.proposing) answers a repeat of the policy in force as a duplicate, and rejects a repeat of an earlier
+// policy with kind Conflict. ApplyBatch treats both repeats as duplicates. It also verifies the signature again, which
+// is cheap because policies are rare.
 func validatePolicy(in inputs, p *registry.SignedPolicy) (outcome, error) {
 	if p.Version <= in.counters.Policy {
 		_, storedName, err := loadPolicy(in, p.Version)
@@ -31,7 +32,8 @@ func validatePolicy(in inputs, p *registry.SignedPolicy) (outcome, error) {
 
 	refusal := p.Check(in.policy)
 
-	// A signer that the current policy does not list may be a new operator that the root zone has appointed.
+	// The current policy does not list the signer. The signer may still be the registry's new operator, appointed in
+	// the root zone (the signed list of all registries). The leader then proposes a SuccessionCommand instead.
 	if in.proposing && in.policy != nil && errors.Is(refusal, registry.Forbidden) {
 		successor, err := isSuccessor(in, p)
 		if err != nil {
@@ -64,9 +66,10 @@ func (a *applier) applyPolicy(p *registry.SignedPolicy) (Result, error) {
 	return res, a.appendPolicyEntry(p.Version, p.Message())
 }
 
-// appendPolicyEntry appends the journal entry of an accepted policy. The entry with seq 0 belongs to the policy that
-// was in force when the state reached LogLevel, whatever its version (DESIGN 11). So seq is the version minus that
-// first version.
+// appendPolicyEntry appends an accepted policy to the journal, the registry's change feed (DESIGN 11).
+//
+// Policies have entries only once the cluster version has reached LogLevel, and the entries are numbered (seq) from 0.
+// For example, if version 3 was in force at that time, it has seq 0, and version 4 has seq 1.
 func (a *applier) appendPolicyEntry(version uint64, message jws.Message) error {
 	first := version
 	found, err := a.w.view(keyFirstPolicy, func(v []byte) error { return decodeRow(v, &first) })

@@ -6,10 +6,14 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// This file serves a passport holder's view of her own record. A passport consists of strands, the parts of her data.
+// Other clients see only the public strands; she also sees the private ("granted") ones.
+
 // maxEarlier limits the length of View.Earlier. It is eight times the maximum number of strands in a passport.
 const maxEarlier = 512
 
-// Private returns the holder's own view of her record, after verifying her signed request ask. now is the node's clock.
+// Private returns the holder's own view of her record. ask is her signed request, which Private verifies. now is the
+// node's clock.
 //
 // Unlike Record, it includes the granted strands. It also works for a passport that has moved and is not purged yet,
 // and for a deactivated one. The view must not be cached or shown to anyone else.
@@ -43,7 +47,7 @@ func (s *Store) Private(ask *registry.Ask, now registry.Millis) (*View, error) {
 		}
 	}
 
-	// Add the disclosures that a recovery could still restore.
+	// Add the clear text of the strands that she has removed recently. Undoing the removal would bring them back.
 	kept, err := keptStrands(committed{s.db}, rec)
 	if err != nil {
 		return nil, err

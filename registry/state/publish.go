@@ -16,6 +16,10 @@ import (
 
 // This file stores the published checkpoint, which is the signed size and root of the Merkle log, and gives signers
 // and readers access to the log.
+//
+// The log has one leaf for each entry of the journal, the registry's change feed. A checkpoint always ends in a seal:
+// a leaf with the root of the Merkle map, which summarises the entries of each record. A restore from a backup begins
+// a new incarnation (or epoch) of the journal. Each incarnation signs under its own log name, the origin.
 
 // Publication is the newest signed checkpoint in one incarnation of the journal (DESIGN 11). It must not be modified.
 type Publication struct {
@@ -75,9 +79,9 @@ func (a *applier) applyCheckpoint(c *Command) (Result, error) {
 		return Result{}, c.unreadable(err)
 	}
 
-	// A checkpoint must not share its Raft entry with a seal. A seal can commit parts of the log before its entry is
-	// committed. A node that replays the entry after a crash would then find the log ahead of the checkpoint, and
-	// reject a command that the other nodes accepted.
+	// A checkpoint must not share its Raft entry with a seal. A seal with a large backlog writes parts of the log to
+	// Pebble before the rest of its Raft entry is written. After a crash in between, the node would replay the entry
+	// with a log that is ahead of the checkpoint, and reject a command that the other nodes accepted.
 	if len(a.batch.Commands) != 1 {
 		return Result{}, registry.Errorf(registry.Invalid, "internal error: a checkpoint must be the only command in its Raft entry")
 	}
@@ -128,6 +132,7 @@ func (s *Store) loadPublications(into *visibleState) error {
 	for _, i := range into.incarnations {
 		var row checkpointRow
 		found, err := committed{s.db}.view(checkpointKey(i.Number), func(v []byte) error { return decodeRow(v, &row) })
+		// The checkpoint of the previous incarnation, if there was one, becomes a former checkpoint.
 		into.endPublication()
 		if found && err == nil {
 			into.publication, err = parsePublication(row.Command)
@@ -217,8 +222,8 @@ func (l Log) Unpublished(host string) (c proof.Checkpoint, ok bool) {
 		return c, false
 	}
 
-	// The origin omits the epoch only if the journal was certainly never restored. That is unknown for a journal with
-	// entries from level 1, which did not record restores.
+	// The origin ends in the incarnation's number, unless the journal was certainly never restored. That is certain
+	// only if the first incarnation began with an empty journal: the first cluster version did not record restores.
 	suffix := present.Number
 	if len(cur.incarnations) == 1 && present.Position == 0 {
 		suffix = 0
@@ -286,7 +291,7 @@ func (l Log) proveSeal(size int64, root merkle.Hash) (seal merkle.Leaf, hashes [
 	return seal, hashes, nil
 }
 
-// Tile returns a tile of hashes or of entries as C2SP tlog-tiles specifies, at most 21 KiB. The error's kind
+// Tile returns a tile (a block of up to 256 hashes or entries) as C2SP tlog-tiles specifies, at most 21 KiB. The error's kind
 // is NotFound if the published log does not have the whole tile.
 func (l Log) Tile(t merkle.Tile) ([]byte, error) {
 	if p := l.Published(); p == nil || !t.In(p.Size) {

@@ -11,6 +11,10 @@ import (
 )
 
 // This file converts between the stored rows of a record (rows.go) and the types of package registry.
+//
+// A record's history is a list of signed operations. An operation's act is its type, such as create or update, and the
+// newest operation is the head. The lineage is a summary of the history, with what the rules need to check the next
+// operation. A passport also has strands, the parts of the holder's data; a disclosure is the clear text of a strand.
 
 // The numeric codes that rows use for kinds, statuses and acts. The meaning of a code must never change.
 var (
@@ -22,7 +26,7 @@ var (
 	}
 )
 
-// codeOf returns the code of v, or 0 if it has none.
+// codeOf returns the code of v, which is its index in codes, or 0 if it has none.
 func codeOf[T comparable](codes []T, v T) uint8 { return uint8(max(0, slices.Index(codes[1:], v)+1)) }
 
 // ofCode is the inverse of codeOf.
@@ -148,8 +152,8 @@ func decodeRecord(r ref, value []byte) (*record, error) {
 	return rec, nil
 }
 
-// checkHome returns an error of kind Misdirected if the record id does not reside in the country here. rec is nil if
-// the record has no row.
+// checkHome returns an error of kind Misdirected if the record id does not reside in this registry's country, here.
+// given maps identifiers to countries, and the record's own moves override it. rec is nil if the record has no row.
 func (rec *record) checkHome(given registry.Home, id registry.ID, here registry.Country) error {
 	if rec == nil {
 		return given.Check(id, here)
@@ -297,7 +301,8 @@ func (a *acceptedRow) state() *registry.AcceptanceState {
 	return &registry.AcceptanceState{Accepted: a.Accepted, Iat: a.Iat, Time: a.Time, Count: a.Count}
 }
 
-// fromEarlierStay reports whether the last statement was made before the passport left and returned. a may be nil.
+// fromEarlierStay reports whether the provider's last statement about a strand was made before the passport moved
+// abroad and returned. Such a row has only its Count. a may be nil.
 func (a *acceptedRow) fromEarlierStay() bool { return a != nil && a.Time == 0 }
 
 func newAcceptedRow(s registry.AcceptanceState) *acceptedRow {

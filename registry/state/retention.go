@@ -6,16 +6,15 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file decides how long disclosures are kept (DESIGN 5). A disclosure is the clear text of a strand; the signed
-// record has only its digest.
+// This file decides how long disclosures are kept (DESIGN 5). A disclosure is the clear text of a strand, a part of a
+// passport's data; the signed record has only its digest.
 //
-// A disclosure is kept while the record in force refers to it, or while a recovery could restore a version that does.
-// Undoing an operation restores the version before it, called its base. So a disclosure that the record in force does
-// not refer to expires at the latest value of
+// For some time after an operation (the recovery window), the holder can undo it with a stronger key. This is called a
+// recovery. It restores the version before the operation, called the operation's base. So a disclosure must be kept
+// while the current record refers to it, or the base of an undoable operation does.
 //
-//	registry time of op + recovery window
-//
-// over all undoable operations op whose base contains its digest.
+// For example, with a window of three days, an update on Monday removes a strand. Its disclosure is kept until
+// Thursday. If the bases of several undoable operations refer to a disclosure, the newest operation counts.
 //
 // Such disclosures are stored in spaceDisclosure, and each has a task in spaceDue that drops it when it expires. A
 // later policy with a longer window does not by itself change these times.
@@ -50,8 +49,9 @@ func (ret *retention) until(d registry.Digest) (registry.Millis, error) {
 	return 0, nil
 }
 
-// noLongerUndoable returns the operations that were undoable before this operation and are not afterwards. Either a
-// recovery undid them, their window has ended, or the strongest key of their base has signed a later operation.
+// noLongerUndoable returns the operations that were undoable before the current one and are not afterwards. There are
+// three causes: a recovery undid them, their window has ended, or the holder's strongest key has since signed an
+// operation, which no key can overrule.
 func (ret *retention) noLongerUndoable() (ended []registry.Standing) {
 	before := ret.before.lineage
 	for _, s := range before.Undoable(before.Updated, ret.a.pending.policy.Window()) {
@@ -109,9 +109,10 @@ func (a *applier) keepStrands(valid validatedOp, next *record) error {
 	return a.reviseKept(ret, next)
 }
 
-// reviseKept recomputes the expiry of the disclosures that were kept for operations that are no longer undoable. An
-// expiry can also move later: a recovery can itself be undone, which restores the base of the first operation that it
-// undid.
+// reviseKept recomputes the expiry of the disclosures that were kept for operations that are no longer undoable.
+//
+// An expiry can also become later. If recovery R undoes update U, then R can itself be undone, and takes over the base
+// of U. The disclosures of that base are then kept until the window of R ends.
 func (a *applier) reviseKept(ret *retention, next *record) error {
 	var affected []registry.Digest
 	for _, s := range ret.noLongerUndoable() {
@@ -167,8 +168,10 @@ func (a *applier) keep(r ref, digest registry.Digest, row *keptRow) error {
 	return a.w.set(dueKey(row.Until, dropDisclosure, r, d[:]), []byte{})
 }
 
-// drop finishes the removal of a disclosure whose row is gone: it queues the old bytes for scrubbing. It preserves the
-// strand's acceptance state, because the log continues the count of acceptances if the disclosure is sent again.
+// drop finishes the removal of a disclosure whose row is gone: it queues the old bytes to be wiped from the files.
+//
+// It preserves the state of the provider's statements about the strand (Accepted). These statements are numbered in the
+// public log, and the numbers must continue if the disclosure is sent again.
 func (a *applier) drop(r ref, digest registry.Digest, s *strandRow) error {
 	d := digest.Bytes()
 	a.w.scrub(r.disclosure(d))

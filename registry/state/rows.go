@@ -15,7 +15,15 @@ import (
 // (journal.go).
 //
 // These structs are a stored format, and must encode identically on all nodes. Changing one needs a new row version
-// and a new level.
+// and a new level (cluster version).
+//
+// The comments use these terms:
+//
+//   - An operation is a signed change of a record. Its seq is its number, its act is its type, and the newest one is
+//     the head. A recovery is an operation that undoes recent ones.
+//   - A strand is a part of a passport's data, and its disclosure is the clear text that describes it. An acceptance
+//     is a provider's signed statement that it stores the strand.
+//   - The journal is the change feed. Registry time is the leader's clock, as recorded in each Raft entry.
 
 const rowVersion = 1
 
@@ -33,7 +41,7 @@ type recordRow struct {
 	Keys     []keyRow
 	Op       *operationRow // the operation that contains the record in force; its seq is Lineage.RecordSeq
 	Strands  []strandRow   // disclosed strands, in the order of their digests
-	Kept     uint64        // number of rows in spaceDisclosure
+	Kept     uint64        // number of disclosures that are stored only for older versions, in spaceDisclosure
 	Standing *standingRow  // nil for a passport
 }
 
@@ -46,10 +54,10 @@ type lineageRow struct {
 	Seq       uint64
 	Created   registry.Millis
 	Updated   registry.Millis
-	RecordSeq uint64
+	RecordSeq uint64 // seq of the operation that contains the record in force
 	Stack     []stackRow
 	Recent    []recentRow
-	Moves     []lineageMove `cbor:"-"` // see movedRow
+	Moves     []lineageMove `cbor:"-"` // moves between countries; stored by movedRow
 }
 
 // movedRow is how a recordRow with moves is stored. Its first byte is movedVersion.
@@ -77,7 +85,7 @@ type stackRow struct {
 	Seq    uint64
 	Time   registry.Millis
 	Signer jws.Multikey
-	Base   uint64
+	Base   uint64 // seq of the version that undoing this operation restores
 	Strong bool
 	First  jws.Multikey
 }
@@ -166,7 +174,7 @@ type standingRow struct {
 	Seq      uint64             // the operation that the last active status accredited
 	Standing registry.OrgStatus // derived from Status and the record in force
 	Since    registry.Millis    // when Standing began
-	Count    uint64             // number of journal entries of types 16 to 19
+	Count    uint64             // number of journal entries about the standing
 }
 
 // statementRow is an accepted status or acceptance, or a policy that has a journal entry.

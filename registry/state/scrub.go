@@ -10,9 +10,9 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// This file wipes erased data from the disk. Deleting a key in Pebble only adds a tombstone, and the old value stays
-// in the files until a compaction. So ApplyBatch queues each such key in spaceScrub, and CompactErased forces the
-// compactions.
+// This file wipes erased data from the disk, which is called scrubbing. Deleting a key in Pebble only adds a
+// tombstone, and the old value stays in the files until a compaction. So ApplyBatch queues each such key as a row in
+// the key space spaceScrub, and CompactErased forces the compactions.
 
 // maxSingleKeys is the largest number of keys that CompactErased compacts one by one. With more keys it compacts
 // whole key spaces.
@@ -138,6 +138,7 @@ func spansOf(keys [][]byte) (spans [][2][]byte) {
 		}
 		return spans
 	}
+	// One range for each key space, which is the first byte of a key.
 	for i, k := range keys {
 		if i == 0 || k[0] != keys[i-1][0] {
 			spans = append(spans, [2][]byte{{k[0]}, prefixEnd(k[:1])})

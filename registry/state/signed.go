@@ -68,11 +68,11 @@ type inputs struct {
 	issuer *record
 
 	// proposing is true in Store.Check, and false in ApplyBatch. Some rules, such as those for names, apply only when
-	// proposing. The leader also verifies the signature with the issuer's key and pins the issuer's record, so
-	// ApplyBatch does not need to verify it again.
+	// proposing. So does the check of the signature with the issuer's key. The leader then pins the issuer's record:
+	// the command names the record's version, and is rejected if that has changed when the command is applied.
 	proposing bool
-	zone      Zone   // set only when proposing
-	epoch     uint64 // number of the present incarnation; set only when proposing
+	zone      Zone   // the keys of other countries' registries; set only when proposing
+	epoch     uint64 // changes with each restore from a backup (see Incarnation); set only when proposing
 }
 
 // inputs returns the inputs for validating the current command.
@@ -80,7 +80,7 @@ func (a *applier) inputs() inputs {
 	return inputs{home: a.home, reader: a.w, checkTimes: a.times(), policy: a.pending.policy, counters: a.counters}
 }
 
-// env converts the inputs for the rules of package registry.
+// env converts the inputs for the rules of package registry. inForce is the current version of the record.
 func (in inputs) env(inForce *registry.Record) registry.Env {
 	return registry.Env{Home: in.home, Now: in.now, Clock: in.clock, Policy: in.policy, InForce: inForce,
 		CountUndone: in.counters.Level < grantsLevel} // at older cluster versions, undone operations still use up quota

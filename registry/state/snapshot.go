@@ -7,7 +7,7 @@ import (
 )
 
 // snapshots tracks Pebble's open read snapshots, so that CompactErased can wait for the ones that can still read erased
-// data. Snapshots are counted in generations, and each call of older starts a new generation.
+// data. Snapshots are counted in generations, and each call of endGeneration starts a new one.
 type snapshots struct {
 	mu  sync.Mutex
 	gen *sync.WaitGroup // counts the open snapshots of the current generation; nil before the first

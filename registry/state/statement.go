@@ -9,7 +9,8 @@ import (
 )
 
 // This file has the storage that all statements share. A statement is a signed object about someone else's record: a
-// status statement about an organisation, or an acceptance of a strand.
+// status statement about an organisation, or a provider's acceptance (its promise to store a part of a passport's
+// data). A statement's name is its hash. Each accepted statement has an entry in the journal, the change feed.
 
 // knownStatement detects a duplicate: it returns the original result if the statement was accepted before, and nil
 // otherwise. Statements about an erased record are not recognised.
@@ -28,7 +29,7 @@ func knownStatement(r reader, name registry.OpID) (*Result, error) {
 }
 
 // addStatement stores an accepted statement at key, and appends its journal entry e. It also stores the result for
-// knownStatement. key must be new, which holds if it ends in the number of earlier statements.
+// knownStatement. key must not exist yet; callers ensure that by numbering the statements in their keys.
 func (a *applier) addStatement(s *registry.Statement, about ref, key []byte, e entrySpec) (Result, error) {
 	e.message = s.Message()
 	position, now := a.appendEntry(e)
@@ -40,8 +41,8 @@ func (a *applier) addStatement(s *registry.Statement, about ref, key []byte, e e
 	return res, a.w.setRow(statementKey(s.Name), &knownRow{ID: about, Seq: e.seq, Position: position})
 }
 
-// firstUnused returns the first number from count on whose key has no row. The used numbers have no gaps, so an
-// exponential search followed by a binary search finds it in a few reads.
+// firstUnused returns the lowest number n, at least count, for which key(n) has no row. The used numbers have no gaps,
+// so an exponential search followed by a binary search finds it in a few reads.
 func (a *applier) firstUnused(count uint64, key func(count uint64) []byte) (uint64, error) {
 	var failed error
 	used := func(i int) bool {
@@ -68,8 +69,8 @@ func spaceOfEntry(t registry.EntryType) (space byte, ok bool) {
 	return 0, false
 }
 
-// erasedSpaces returns the key spaces from which an erased record's rows are purged, in order. The state hash depends
-// on the order of writes, so changing this order needs a new level.
+// erasedSpaces returns the key spaces (first bytes of keys) from which an erased record's rows are purged, in order.
+// Nodes compare a hash over their writes, so changing this order needs a new cluster version.
 func erasedSpaces() []byte {
 	spaces := []byte{spaceDisclosure, spaceStrand}
 	for i := range commands {

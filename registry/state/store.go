@@ -13,6 +13,13 @@ import (
 	"github.com/dcann/dcann/registry/state/trees"
 )
 
+// This file opens and closes the store, and has its simple accessors. The comments use these terms:
+//
+//   - The journal is the change feed. The log is the Merkle tree over its entries.
+//   - A seal is a periodic journal entry at which the log is brought up to date. A checkpoint is the log's signed root.
+//   - An incarnation is a restore epoch: a restore from a backup begins a new one.
+//   - Registry time is the leader's clock, as recorded in each Raft entry.
+
 // Store is the state of one node. Only one goroutine at a time may call ApplyBatch. All other methods except
 // Close are safe for concurrent use. Of these, only CompactErased, SetConfiguration, FollowLog and TrySeal
 // wait for ApplyBatch.
@@ -25,16 +32,16 @@ type Store struct {
 	db       *pebble.DB
 	disk     *diskHealth
 	readOnly bool
-	versions *versionTable
+	versions *versionTable // change counters of the records, for caches
 	orgs     *organisationCache
 	snaps    snapshots
-	chunk    uint64 // logChunk except in tests
+	chunk    uint64 // journal entries that one Pebble batch adds to the log; logChunk except in tests
 
 	writer   writer      // used by ApplyBatch only
 	counters countersRow // as applied; used by ApplyBatch only
 
-	hashes hashRing // state hashes of the newest entries
-	own    ownBatches
+	hashes hashRing   // state hashes of the newest entries
+	own    ownBatches // batches that this node has proposed, cached to save decoding them
 
 	// visible is what reads use besides the rows. Each commit replaces it atomically.
 	visible atomic.Pointer[visibleState]
@@ -285,8 +292,8 @@ func (s *Store) StateHash() (index uint64, hash [32]byte) {
 // truncate the Raft log up to this index and call CompactErased.
 func (s *Store) ErasureIndex() uint64 { return s.visible.Load().applied.Erasure }
 
-// DueTick reports whether scheduled work is due at registry time now. Applying any Batch runs such work, so an idle
-// leader proposes a tick.
+// DueTick reports whether scheduled work, such as deleting expired data, is due at registry time now. Applying any
+// Batch runs such work, so an idle leader then proposes an empty command, a tick.
 func (s *Store) DueTick(now registry.Millis) bool { return s.visible.Load().firstDue < now }
 
 // checkHome calls record.checkHome with this registry's country. It returns nil while there is no policy.

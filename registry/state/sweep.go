@@ -12,14 +12,19 @@ import (
 // This file runs scheduled tasks, such as dropping an expired disclosure or purging an erased record. A task is a row
 // in spaceDue, keyed by the registry time after which it is due. Each Raft entry runs a bounded amount of due work, the
 // sweep, so that all nodes do the same work at the same index.
+//
+// Registry time is the leader's clock, as recorded in each Raft entry. A disclosure is the clear text of a strand, a
+// part of a passport's data. When a strand leaves the record, its disclosure is kept until the removal can no longer be
+// undone. To scrub a key is to queue its old values to be wiped from the files.
 
 // maxSweep is the sweep's budget: how many rows one Raft entry may process, in addition to its commands.
 const maxSweep = 256
 
-// preservesAcceptances reports whether the rules of level 2 apply to disclosures that have expired but are not swept.
+// preservesAcceptances reports whether the level (the cluster version) is at least 2.
 //
-// From level 2 on, such a disclosure counts as gone. If it is sent again, its strand keeps its acceptance and its count
-// of acceptances. At level 1 the strand lost both, and the journal reused sequence numbers.
+// It matters for a disclosure that has expired, and is sent again before the sweep has dropped it. From level 2 on, the
+// strand keeps its acceptances, the provider's numbered statements that it stores the strand. At level 1 the strand
+// loses them, and their numbers start again.
 func (a *applier) preservesAcceptances() bool { return a.counters.Level >= 2 }
 
 // erase replaces a record by a tombstone. purge removes the other rows of the record, usually at the end of
@@ -41,8 +46,8 @@ func (a *applier) schedule(t registry.Millis, what byte, of ref) error {
 	return a.w.set(dueKey(t, what, of, nil), []byte{})
 }
 
-// removeSalt removes the salt from a journal entry. Without the salt, nobody can test a guessed object against the
-// entry's commitment.
+// removeSalt removes the salt from an entry of the journal (the change feed). The entry stays public, and has a salted
+// hash of a signed object. Without the salt, nobody can test a guessed object against that hash.
 func (a *applier) removeSalt(position uint64) error {
 	key := journalKey(position)
 	var row journalRow
@@ -103,7 +108,8 @@ func (a *applier) doDue(key []byte, budget int) (int, error) {
 	return a.dropExpired(key, ref, registry.DigestOf([32]byte(strand)), until)
 }
 
-// dropExpired runs the task due, which drops a kept disclosure that expired at until. It returns the budget used.
+// dropExpired drops a kept disclosure. due is the key of the task, and until is the expiry for which the task was
+// scheduled. It returns the budget used.
 func (a *applier) dropExpired(due []byte, ref ref, digest registry.Digest, until registry.Millis) (int, error) {
 	kept, err := loadKept(a.w, ref, digest)
 	if err != nil {
@@ -137,8 +143,8 @@ func (a *applier) dropExpired(due []byte, ref ref, digest registry.Digest, until
 	return 1, a.w.setRow(ref.key(), &rec.recordRow)
 }
 
-// purge removes up to budget rows of a record from these spaces, and returns the budget used. After the last row it
-// also removes the task due, and done is true.
+// purge removes up to budget rows of a record from these key spaces, and returns the budget used. After the last row it
+// also deletes its own task, whose key is due, and returns done as true.
 func (a *applier) purge(due []byte, r ref, spaces []byte, budget int) (n int, done bool, _ error) {
 	for _, space := range spaces {
 		keys, err := a.w.keysWithPrefix(r.keyIn(space), budget-n)

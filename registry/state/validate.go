@@ -6,6 +6,9 @@ import (
 
 // This file validates operations, the signed changes of a record. The leader's Check and ApplyBatch run the same code
 // with different readers. An error without a kind of package registry is a failure of the store, not a rejection.
+//
+// Operations are numbered by seq, and an operation's name is its hash. Package registry has the rules; this file gives
+// them the stored data, mostly the record's lineage, which is a summary of its history.
 
 // validatedOp is an operation that has passed validation, together with the record that it changes.
 type validatedOp struct {
@@ -15,8 +18,8 @@ type validatedOp struct {
 
 // checkTimes are the two times that validation uses.
 type checkTimes struct {
-	now   registry.Millis // registry time of the entry
-	clock registry.Millis // the leader's clock; the object's iat is compared with it
+	now   registry.Millis // the time of the Raft entry: the leader's clock, adjusted so that it never goes backwards
+	clock registry.Millis // the leader's clock as it was; the time of signing (iat) is compared with it
 }
 
 // validateOperation runs the checks of DESIGN 6 in order, beginning with the check that the record resides here.
@@ -41,6 +44,8 @@ func validateOperation(in inputs, op *registry.Operation) (outcome, error) {
 		}
 		env.RecordAt = func(seq uint64) (*registry.Record, error) { return recordAt(in, rec, seq) }
 	}
+	// A passport lists its parts by their digests. An operation need not resend the clear text (the disclosure) behind
+	// a digest if the registry holds it already.
 	env.Held = func(d registry.Digest) (registry.Disclosure, bool) {
 		if rec == nil {
 			return registry.Disclosure{}, false

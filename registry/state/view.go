@@ -12,6 +12,11 @@ import (
 )
 
 // This file serves lookups: it turns the stored rows of a record into a View, at the current version or an older one.
+//
+// Each signed operation makes a version. Operations are numbered by seq, and the newest is the head. A recovery is an
+// operation that undoes recent ones. A passport consists of strands: parts of the holder's data, each stored by a
+// provider. A strand is public or private ("granted"). Its disclosure is the clear text that describes it, and its
+// acceptance is the provider's signed statement that it stores the strand.
 
 // View is a record at one of its versions. The caller may modify it, except StrandView.Endpoints.
 //
@@ -26,7 +31,7 @@ type View struct {
 	Head             registry.OpID // present head; Seq, Created, Updated and FinalAt are present values too
 	Seq              uint64
 	Created, Updated registry.Millis
-	FinalAt          registry.Millis // see Lineage.FinalAt; 0 if nothing can be undone
+	FinalAt          registry.Millis // until when a recovery is possible; 0 if nothing can be undone
 
 	Version     registry.OpID // operation that made this version; the head, unless another was asked for
 	VersionSeq  uint64
@@ -45,7 +50,7 @@ type View struct {
 	AccreditedUses []registry.Purpose // the currently accredited uses of an active organisation
 
 	Position uint64 // journal position of the last operation, status, or acceptance of a public strand
-	Stamp    Stamp  // covers this record and the providers of its public strands
+	Stamp    Stamp  // a cached view is valid while Store.Current(Stamp); covers the providers of public strands too
 
 	Proof *ProofView // set only by a resolver, instead of Position and Stamp
 }
@@ -57,7 +62,7 @@ type ProofView struct {
 	Stale   bool
 	Current func() bool // as Store.Current
 
-	Incomplete registry.Withheld // wire.DocumentMetadata.Incomplete
+	Incomplete registry.Withheld // why the view is incomplete, if it is; sent as wire.DocumentMetadata.Incomplete
 }
 
 // StrandView is a disclosed strand, with the state of its acceptance and the provider's endpoints.
@@ -162,7 +167,8 @@ func (v *View) organisation(r reader, rec *record, row *operationRow) error {
 		return nil
 	}
 
-	// r may be newer than rec. That is safe, because an organisation's stored operations never change.
+	// The accredited uses follow from the current record and the version that the operator accredited (st.Seq). r may
+	// be newer than rec. That is safe, because an organisation's stored operations never change.
 	inForce, err := rec.inForce()
 	if err != nil {
 		return err

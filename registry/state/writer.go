@@ -16,23 +16,27 @@ import (
 // can exceed the limit.
 const maxOverlay = 8 << 20
 
-// writer buffers the writes of one or more Raft entries in an in-memory overlay, and updates the state hash with each
-// write. Reads through the writer see the buffered writes. Only ApplyBatch uses it.
+// writer buffers the writes of one or more Raft entries in an in-memory overlay. Reads through the writer see the
+// buffered writes. Only ApplyBatch uses it.
+//
+// Each write also updates the state hash, which nodes compare to detect divergence. It has two parts: chain is a running
+// hash over all writes, and content is the sum of the hashes of all current rows.
 type writer struct {
 	db     *bloomReader                    // for point reads
 	scan   pebble.Reader                   // for range scans
-	rows   map[byte]map[string]*overlayRow // the overlay; by key space, so that a scan looks at one space only
+	rows   map[byte]map[string]*overlayRow // the overlay; by a key's first byte (its space), so that scans are short
 	size   int                             // approximate size of the overlay in bytes
 	limit  int                             // size that triggers a commit; maxOverlay except in tests
-	sweeps int                             // rows that one entry may sweep; maxSweep except in tests
+	sweeps int                             // rows of scheduled work per Raft entry; maxSweep except in tests
 
 	applied  appliedRow
 	chain    [32]byte
 	content  contentHash
 	scratch  []byte          // buffer for rowHash
-	firstDue registry.Millis // no task in spaceDue has an earlier time; noneDue if there is no task
+	firstDue registry.Millis // no scheduled task has an earlier time; noneDue if there is no task
 
-	// What has happened since the last commit.
+	// What has happened since the last commit. The journal is the change feed. A seal is a periodic journal entry that
+	// updates two Merkle trees, the log and the map. A checkpoint is the log's signed root.
 	changed   []ref         // records whose version counters the commit must increment
 	policies  bool          // the policy has changed
 	grown     bool          // the journal has new entries other than seals
@@ -100,8 +104,9 @@ func (w *writer) set(key, value []byte) error {
 	return nil
 }
 
-// add is like set, but does not read the old value. That saves a tenth of the cost of a create. Use it only for a key
-// that cannot exist, and say at the call why it cannot. If add overwrites a row, the content hash is permanently wrong.
+// add is like set, but does not read the old value, which makes creating a record a tenth cheaper. Use it only for a
+// key that cannot exist, and say at the call why it cannot. If add overwrites a row, the old row's hash is never
+// subtracted, and the content hash is permanently wrong.
 func (w *writer) add(key, value []byte) {
 	o := w.rows[key[0]][string(key)]
 	if o == nil {
@@ -274,7 +279,7 @@ func (w *writer) reset() {
 
 // mustCommit reports whether the writes so far must be committed before the next Raft entry is applied.
 func (w *writer) mustCommit() bool {
-	// The next seal reads the rows that the last seal wrote. It also drops the map of the previous checkpoint, so a
-	// new checkpoint must be committed first.
+	// A seal reads the trees from Pebble, so the previous seal's changes must be committed first. A seal also discards
+	// the version of the map that belongs to any checkpoint but the newest, so a new checkpoint must be committed too.
 	return w.size > w.limit || w.trees != nil || w.published
 }

@@ -9,8 +9,9 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file records in the log which versions of the root zone the registry has followed. The root zone is the signed
-// list of all countries' registries.
+// This file records which versions of the root zone the registry has followed. The root zone is the signed list of all
+// countries' registries. Each version becomes an entry of the journal (the change feed) and so a leaf of the public
+// Merkle log, where clients can verify it. Here, to log a version means to append that entry.
 
 // zoneRow is one logged version of the root zone.
 type zoneRow struct {
@@ -22,7 +23,8 @@ type zoneRow struct {
 }
 
 // ZoneProposal returns a proposal to log a version of the root zone, which the leader must have verified (DESIGN 11).
-// The error's kind is Conflict if the version is not above the last logged one, and Invalid if the level is too low.
+// The error's kind is Conflict if the version is not above the last logged one, and Invalid if the cluster version
+// (the level) is too low.
 func (s *Store) ZoneProposal(z registry.ZoneVersion) (Proposal, error) {
 	if level := s.Level(); level < zoneLevel {
 		return Proposal{}, levelTooLow("a version of the root zone", zoneLevel, level)
@@ -66,7 +68,8 @@ func loadZone(r reader, seq uint64) (row zoneRow, err error) {
 	return row, err
 }
 
-// applyZone logs a version of the root zone. The salt of its entry is zero, because the version is public.
+// applyZone logs a version of the root zone. Other entries hide their content behind a random salt. This one has a
+// zero salt, because the version is public.
 func (a *applier) applyZone(c *Command) (Result, error) {
 	z, err := registry.ParseZoneVersion(string(c.Bytes))
 	if err != nil {
@@ -100,7 +103,8 @@ func (a *applier) applyZone(c *Command) (Result, error) {
 	return Result{Seq: count, Position: position}, a.w.setRow(keyZones, new(count+1))
 }
 
-// zone adds the newest sealed version of the root zone to the bundle. count is the number of sealed versions.
+// zone adds a version of the root zone to the proof that p builds: the newest one that the published log covers. count
+// is the number of versions that it covers.
 func (p *prover) zone(count uint64) error {
 	row, err := loadZone(p, count-1)
 	if err != nil {

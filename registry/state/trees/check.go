@@ -10,8 +10,13 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
+// This file verifies the two stored Merkle trees. The log has one leaf for each entry of the journal (the change feed),
+// and its hashes are stored in blocks called tiles. The map has one row for each subject, such as a record. A seal is a
+// leaf of the log that records the root of the map.
+
 // Check verifies the stored trees. It rebuilds the log from the journal and the map from its rows, and compares both
-// with what is stored. If the log ends in a seal, the map must also have the root that the seal records.
+// with what is stored. If the log ends in a seal, the map must also have the root that the seal records. Last, it
+// checks the links: the intermediate hashes that are stored to speed up proofs.
 //
 // journal must return at least one leaf, beginning at position from. r must not change during the call.
 func Check(ctx context.Context, r pebble.Reader, journal func(from int64) ([]merkle.Leaf, error)) error {
@@ -53,7 +58,7 @@ func Check(ctx context.Context, r pebble.Reader, journal func(from int64) ([]mer
 	return stored.checkLinks(ctx, r)
 }
 
-// checkPiece checks that the stored tile contains the hashes of p, a part of a rebuilt tile.
+// checkPiece checks that the stored tile contains the rebuilt hashes p.Hashes, beginning with hash number p.At.
 func checkPiece(r pebble.Reader, p merkle.Piece) error {
 	tile := merkle.Tile{Level: p.Level, Index: p.Index, Width: p.At + len(p.Hashes)/len(merkle.Hash{})}
 	hashes, err := Tiles{r}.Tile(tile)

@@ -13,6 +13,10 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
+// This file builds proofs from the Merkle map. The map has one value for each subject, such as a record or a strand (a
+// part of a passport's data). That value is the subject's opening: the number of its leaves in the Merkle log, and a
+// hash chain over them. The leaves of a strand are its provider's statements that it accepts or withdraws the strand.
+
 // Prove returns the opening of a subject in m, and the proof of it. m must be the newest map in r, or the map from
 // [Trees.KeptMap].
 func Prove(r pebble.Reader, m merkle.Map, subject merkle.Key) (merkle.Opening, []byte, error) {
@@ -29,7 +33,8 @@ func Prove(r pebble.Reader, m merkle.Map, subject merkle.Key) (merkle.Opening, [
 	return opening, proof, err
 }
 
-// KeptMap rolls the map back to the log size t.Kept. since must be all leaves of the log from that size on.
+// KeptMap rolls the map back to the log size t.Kept, which is the size that was last signed and published. since must
+// be all leaves of the log from that size on.
 func (t Trees) KeptMap(r pebble.Reader, since []merkle.Leaf) (m merkle.Map, err error) {
 	rows, err := openRows(r)
 	if err != nil {
@@ -49,8 +54,10 @@ func (t Trees) KeptMap(r pebble.Reader, since []merkle.Leaf) (m merkle.Map, err 
 	return t.Map.Update(t.Kept, changes, rows, nil)
 }
 
-// linkSize is the size of a link. A link is a row with one leaf of a strand and the strand's hash chain before that
-// leaf. A proof of the strand's last statement needs that chain. Without links, each proof would have to read all
+// linkSize is the size of a link. A link is a row with the hash chain of a strand before one of its leaves, followed by
+// that leaf.
+//
+// A proof of the strand's last statement needs the chain before it. Without links, each proof would have to read all
 // earlier statements, and no quota limits their number. The first leaf has no link, because the chain before it is zero.
 const linkSize = 32 + merkle.LeafSize
 

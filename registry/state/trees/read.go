@@ -10,7 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Tiles reads the tiles of the log. It implements merkle.Tiles.
+// Tiles reads the tiles of the Merkle log. A tile is a block of up to 256 hashes at one level of the tree. Tiles
+// implements merkle.Tiles.
 type Tiles struct{ pebble.Reader }
 
 func tileKey(level int, index int64) []byte {
@@ -28,6 +29,7 @@ func (r Tiles) Tile(t merkle.Tile) ([]byte, error) {
 
 	var hashes []byte
 	for ok := it.First(); ok && err == nil; ok = it.Next() {
+		// The last byte of the key is the number of the piece's first hash. The pieces must join without a gap.
 		if at := int(it.Key()[len(from)]); at*len(merkle.Hash{}) != len(hashes) {
 			err = fmt.Errorf("a stored block of log hashes (tile) has the wrong length: %d bytes before hash %d", len(hashes), at)
 		}
@@ -39,7 +41,8 @@ func (r Tiles) Tile(t merkle.Tile) ([]byte, error) {
 	return hashes, nil
 }
 
-// rows iterates over the map's rows, one per subject, in key order. It implements merkle.Rows.
+// rows iterates over the rows of the Merkle map in key order. There is one row for each subject, such as a record. It
+// implements merkle.Rows.
 type rows struct{ it *pebble.Iterator }
 
 func openRows(r pebble.Reader) (rows, error) {

@@ -11,14 +11,18 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
+// This file loads and extends two Merkle trees. The log has one leaf for each entry of the journal, the registry's
+// change feed. The map has one value for each subject, such as a record. That value is the subject's opening: the
+// number of its leaves and a hash chain over them. A seal is a leaf that records the root of the map.
+
 // Trees are the log and the map at one log size. A value is immutable, and so safe for concurrent use. The zero value
 // is the trees of an empty journal.
 type Trees struct {
 	Log merkle.Log
 	Map merkle.Map // at the size of the log
 
-	// Kept is the log size of an older map that must stay provable, which is that of the published checkpoint. It is 0
-	// if there is none.
+	// Kept is the log size of the published checkpoint (the log's last signed root), or 0 if there is none. Proofs are
+	// built against the map of that size, so the map's rows keep their openings of that size beside the newest.
 	Kept int64
 }
 
@@ -29,11 +33,11 @@ const local = 'l'
 
 // The second bytes of keys.
 const (
-	spaceHead   = 'H'
-	spaceTile   = 'L'
-	spaceRow    = 'M'
-	spaceBucket = 'B'
-	spaceLink   = 'C'
+	spaceHead   = 'H' // the size and the roots
+	spaceTile   = 'L' // blocks of the log's hashes
+	spaceRow    = 'M' // the openings of each subject
+	spaceBucket = 'B' // the hashes of the map's small subtrees, from which its top is rebuilt
+	spaceLink   = 'C' // intermediate values of hash chains, for proofs
 )
 
 // headSize is the size of the head row: the log's size and root, and the map's root.
@@ -96,8 +100,8 @@ func (t Trees) Append(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf) (T
 	return next, next.save(b)
 }
 
-// Seal is like Append, and also appends a seal of all leaves before it, which it returns. epoch is the epoch
-// of the log, and time is registry time in ms.
+// Seal is like Append, and also appends a seal of all leaves before it, which it returns. The seal records epoch, the
+// number that changes with each restore from a backup, and time, in Unix milliseconds.
 func (t Trees) Seal(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, epoch uint64, time int64) (Trees, merkle.Leaf, error) {
 	size := t.Log.Size() + int64(len(leaves)) + 1 // with the seal, which does not change the map
 	next, err := t.add(r, b, leaves, size)
