@@ -153,9 +153,9 @@ func (a *applier) applyCommand(c *Command) (Result, error) {
 		return Result{}, &UnknownVersionError{"command type", uint64(c.Type), uint64(newest)}
 	}
 
-	moved, err := a.pinsChanged(c.Pins)
-	if moved || err != nil {
-		return Result{Moved: moved, Err: errMoved}, err
+	outdated, err := a.pinsChanged(c.Pins)
+	if outdated || err != nil {
+		return Result{Moved: outdated, Err: errMoved}, err
 	}
 
 	res, err := spec.apply(a, c)

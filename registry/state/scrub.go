@@ -33,7 +33,7 @@ func (s *Store) CompactErased(ctx context.Context) error {
 
 	// Flushes and compactions keep everything that an open snapshot can read. So first wait until the
 	// snapshots that can read the erased data are closed.
-	if err := waitGroup(ctx, s.snaps.older()); err != nil {
+	if err := waitGroup(ctx, s.snaps.endGeneration()); err != nil {
 		return fmt.Errorf("cannot compact erased data while waiting for readers to finish: %w", err)
 	}
 

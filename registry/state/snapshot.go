@@ -35,8 +35,8 @@ func (s snapshot) close() {
 	s.gen.Done()
 }
 
-// older ends the current generation, and returns a WaitGroup that is done when all its snapshots are closed.
-func (s *snapshots) older() *sync.WaitGroup {
+// endGeneration ends the current generation, and returns a WaitGroup that is done when all its snapshots are closed.
+func (s *snapshots) endGeneration() *sync.WaitGroup {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	gen := s.gen
