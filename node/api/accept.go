@@ -215,7 +215,7 @@ func negotiate(header []string, offers ...representation) (best representation, 
 	}
 
 	i, ok := preferred(header, types...)
-	if i == len(offers) {
+	if i == len(offers) { // the client prefers application/ld+json, which was appended to the offers above
 		i = resolution
 	}
 	return offers[i], ok

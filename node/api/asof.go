@@ -15,7 +15,13 @@ import (
 
 // asOf holds the freshness headers of a response: Dcann-Index, Dcann-Staleness, Dcann-Sealed, Dcann-Stale and
 // Dcann-Incomplete. The values are preformatted and shared between requests, so that a cached read allocates nothing.
-type asOf struct{ index, staleness, sealed, stale, incomplete []string }
+type asOf struct {
+	index      []string // Dcann-Index: the Raft index that this node has applied
+	staleness  []string // Dcann-Staleness: how many seconds the data may be behind
+	sealed     []string // Dcann-Sealed: the size of the transparency log at its last published checkpoint
+	stale      []string // Dcann-Stale: a resolver has answered from an outdated proof
+	incomplete []string // Dcann-Incomplete: why a resolver's document may lack a service
+}
 
 func (at asOf) put(h http.Header) {
 	h["Dcann-Index"] = at.index
@@ -41,7 +47,9 @@ func (s *resolveHandlers) proved(at asOf, p *state.ProofView) asOf {
 		return at
 	}
 
-	at.staleness = stalenessValue(time.Duration(s.records.now()-p.AsOf)*time.Millisecond, true)
+	age := time.Duration(s.records.now()-p.AsOf) * time.Millisecond
+	const ageKnown = true
+	at.staleness = stalenessValue(age, ageKnown)
 	if p.Stale {
 		at.stale = []string{"true"}
 	}
@@ -54,8 +62,9 @@ func (s *resolveHandlers) proved(at asOf, p *state.ProofView) asOf {
 // markNotFound returns err. If err is a "not found", it also sets the freshness headers, because the absence of a record
 // can be out of date too.
 func (at asOf) markNotFound(c echo.Context, err error) error {
-	re, ok := errors.AsType[*resolutionError](err)
-	if registry.KindOf(err) == registry.NotFound || ok && re.code == wire.DIDNotFound {
+	re, isResolution := errors.AsType[*resolutionError](err)
+	didNotFound := isResolution && re.code == wire.DIDNotFound
+	if registry.KindOf(err) == registry.NotFound || didNotFound {
 		at.put(c.Response().Header())
 	}
 	return err

@@ -79,7 +79,8 @@ func (b *timedBody) Read(p []byte) (int, error) {
 
 	took := time.Since(start)
 	b.timeLeft -= took
-	b.silenceLeft = min(b.silenceLeft-took+time.Duration(n)*time.Second/wire.BodyRate, b.maxSilence)
+	refill := time.Duration(n) * time.Second / wire.BodyRate
+	b.silenceLeft = min(b.silenceLeft-took+refill, b.maxSilence)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		detail := fmt.Sprintf("the body came too slowly: expected %d bytes a second, no silence of %v, and all of it within %v. "+
 			"Send it again, or less at a time", wire.BodyRate, b.maxSilence, b.timeout)
@@ -107,7 +108,8 @@ func (s *sharedState) readBody(c echo.Context, maxBytes int, memory *limit.Hold)
 
 	var buf bytes.Buffer
 	if r.ContentLength > 0 {
-		buf.Grow(min(int(r.ContentLength), 4<<10) + bytes.MinRead) // the announced bytes may never come
+		const maxPreallocated = 4 << 10 // the announced bytes may never come
+		buf.Grow(min(int(r.ContentLength), maxPreallocated) + bytes.MinRead)
 	}
 	body := newTimedBody(c, &s.config)
 	body.memory = memory

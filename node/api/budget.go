@@ -21,7 +21,7 @@ func newBudget(m *metrics, name, what string, total, share int64) *limit.Budget 
 	b := &limit.Budget{Total: total, Share: share, Short: requestBytes, Refuse: func(kind registry.Kind) error {
 		refused.Inc()
 		detail := "this node has as many " + what + " under way as it can: ask again, or ask another node"
-		if kind == registry.Quota {
+		if kind == registry.Quota { // the client's share is used up, not the total
 			detail = "more " + what + " at a time from this address, or from its IPv6 /48, than its share: " +
 				"wait for the end of some. See limits at " + wire.PathRegistry
 		}

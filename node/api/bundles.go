@@ -55,9 +55,9 @@ func (s proofHandlers) serveBundles(c echo.Context, as format) error {
 	if err != nil {
 		return err
 	}
-	at.sealed = s.sealedValue()
+	at.sealed = s.sealedValue() // the header Dcann-Sealed: the size of the published log
 
-	return s.page(c, at, 0, func(ctx context.Context, p *page) error {
+	return s.page(c, at, noEntryLimit, func(ctx context.Context, p *page) error {
 		if err := s.renderBundles(ctx, p, ids, policyFrom); err != nil {
 			return err
 		}
@@ -95,13 +95,13 @@ func (s proofHandlers) renderBundles(ctx context.Context, p *page, ids []registr
 	p.body = make([]byte, 0, len(ids)*typicalPartBytes)
 
 	lines := 0
-	read := 0                                                             // entries, which count towards the client's rate limit
+	read := 0                                                             // log entries; every wire.ScanCost of them count as one request in the client's rate limit
 	defer func() { s.limits.charge(p.memory.From, read/wire.ScanCost) }() // even if the client has disconnected
 
 	err := s.state.Log().Bundles(ctx, ids, policyFrom, pageStep, func(b *proof.Bundle) error {
 		var line []byte
 		switch {
-		case b == nil: // the client has to ask for this record alone
+		case b == nil: // the proof has failed or needs more than pageStep entries, so the client has to ask for this record alone
 			line = []byte("{}")
 			read += pageStep
 		case b.Record == nil: // the policy
@@ -120,11 +120,11 @@ func (s proofHandlers) renderBundles(ctx context.Context, p *page, ids []registr
 		if lines%pageStep != 0 {
 			return nil
 		}
-		return p.endStep(ctx, 0)
+		return p.checkIn(ctx)
 	})
 
 	if err != nil && !errors.Is(err, errPageFull) {
 		return err
 	}
-	return p.endStep(ctx, 0)
+	return p.checkIn(ctx)
 }

@@ -36,11 +36,13 @@ const (
 
 // rendered is a complete response, except for the freshness headers (asOf). Requests share it, so it is immutable.
 type rendered struct {
-	status  int
-	body    []byte
-	stamp   state.Stamp      // the versions of the rows that it was rendered from; it is valid while they are current
-	proof   *state.ProofView // in a resolver, instead of stamp
-	expires registry.Millis  // the time finalAt in the body, after which the body is outdated; 0: never
+	status int
+	body   []byte
+	stamp  state.Stamp      // on a node: the versions of the database rows that body was rendered from
+	proof  *state.ProofView // in a resolver: the proof that body was rendered from
+	// expires is the body's member finalAt: the time until which the record's last change can be undone. After it, the
+	// member must be left out, so the body is outdated. 0: the body does not expire.
+	expires registry.Millis
 
 	// Preformatted header values. A nil value is not sent.
 	contentType, length, etag, vary, coding []string
@@ -76,10 +78,12 @@ func etagOf(body []byte, proved *state.ProofView) string {
 		_ = wire.Decode(proved.JSON, &p) // this server has encoded it
 		p.AsOf = 0
 		p.Size = 0
-		marks, _ := wire.Encode(p)
-		// Hash the marks (stale, incomplete) even if only a header has them: a 304 cannot remove a cached header.
+		timeless, _ := wire.Encode(p)
+
+		// Hash the body with the timeless proof in place of the real one. The hash covers "stale" and "incomplete" even where
+		// only a header reports them. If they change, the client must get a full response: a 304 cannot remove a cached header.
 		body = bytes.Replace(body, proved.JSON, nil, 1)
-		body = append(body, marks...)
+		body = append(body, timeless...)
 		body = append(body, proved.Incomplete...)
 		etag = append(etag[:0], `W/"`...)
 	}
@@ -165,9 +169,11 @@ type cache struct {
 
 // seenRecently reports whether id was requested recently in this representation, and records this request.
 func (c *cache) seenRecently(id registry.ID, as representation) bool {
-	h := maphash.String(c.seed, string(id)) + uint64(as)*0x9e3779b97f4a7c15
-	mark := uint32(h>>32) | 1 // 0 is an empty slot
-	return c.doorkeeper[h%uint64(len(c.doorkeeper))].Swap(mark) == mark
+	const goldenRatio = 0x9e3779b97f4a7c15 // spreads the representations of one id over the slots
+	h := maphash.String(c.seed, string(id)) + uint64(as)*goldenRatio
+	fingerprint := uint32(h>>32) | 1 // never 0, which is an empty slot
+	slot := &c.doorkeeper[h%uint64(len(c.doorkeeper))]
+	return slot.Swap(fingerprint) == fingerprint
 }
 
 // entryOverhead is about how many bytes an entry takes besides its body: the key, the header values and the cache's node.

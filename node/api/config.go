@@ -115,7 +115,7 @@ type Cluster interface {
 
 	Ready() error             // nil if this node is ready for requests, else the reason
 	Space() error             // nil unless writes are refused because this node's disk is too full
-	TimeAhead() time.Duration // how far registry time is ahead of this clock; 0 if within the tolerance
+	TimeAhead() time.Duration // how far the time in the newest entries is ahead of this clock; 0 if within the tolerance
 }
 
 func (c Config) withDefaults() Config {

@@ -42,7 +42,7 @@ func (s *localState) checkCaughtUp(ctx context.Context, check func() error) erro
 // validateCursor checks that the journal still has the entries that a client has read up to c. It returns c, with the
 // current incarnation if c names none. The error's kind is Conflict.
 func (s *localState) validateCursor(c wire.Cursor) (wire.Cursor, error) {
-	history := s.state.Incarnations() // read first: the journal only grows
+	history := s.state.Incarnations() // before NextPosition, which only grows, and so covers all of this history
 	return validateCursorIn(history, s.state.NextPosition(), c)
 }
 
@@ -55,7 +55,7 @@ const cursorAdvice = "Check the cursor. If it is as a registry told it, that was
 func validateCursorIn(history state.Incarnations, end uint64, c wire.Cursor) (wire.Cursor, error) {
 	position, _, known := history.Shared(c.Incarnation)
 	switch {
-	case c.Next == 0:
+	case c.Next == 0: // the client has read nothing yet
 		return c, nil
 	case !known: // of another registry, or of an incarnation after the restored backup
 		return c, divergedError(wire.Cursor{}, "cursor %s: this registry has no incarnation %d. "+cursorAdvice, c, c.Incarnation)

@@ -79,7 +79,8 @@ func appendMethod(dst []byte, v *state.View, k *registry.Key) []byte {
 	dst = appendMember(dst, "controller", v.ID)
 	dst = appendMember(dst, "publicKeyMultibase", k.Key)
 	if k.Retired != nil { // W3C Controlled Identifiers 1.0, section 2.2
-		dst = appendSecond(appendName(dst, "revoked"), registry.Millis(*k.Retired*1000))
+		retired := registry.Millis(*k.Retired * 1000) // from Unix seconds
+		dst = appendSecond(appendName(dst, "revoked"), retired)
 	}
 	return append(dst, '}')
 }
@@ -117,7 +118,7 @@ func appendRelationship(dst []byte, name string, v *state.View, has func(*regist
 
 // appendDocumentMetadata writes wire.DocumentMetadata of v.
 func appendDocumentMetadata(dst []byte, v *state.View, now registry.Millis) []byte {
-	if v.Head == "" { // a proof of erasure has no times
+	if v.Head == "" { // no newest operation: a resolver has proved only that the record is erased, and knows no times
 		return closeProved(append(dst, `{"deactivated":true`...), "proved", v)
 	}
 
@@ -147,7 +148,7 @@ func appendDocumentMetadata(dst []byte, v *state.View, now registry.Millis) []by
 	if v.Undone {
 		dst = append(dst, `,"undone":true`...)
 	}
-	if v.FinalAt != 0 && now <= v.FinalAt {
+	if v.FinalAt != 0 && now <= v.FinalAt { // a change can still be undone
 		dst = appendSecond(appendName(dst, "finalAt"), v.FinalAt)
 	}
 	if why := incomplete(v); why != "" {

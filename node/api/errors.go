@@ -82,7 +82,9 @@ type errorResponse struct {
 	contentType string
 	body        []byte
 	retryAfter  int64
-	retryStream []byte // from ComeAgain; if not nil, it is sent instead of body, with status 200
+	// retryStream is set for a browser's EventSource, which would never reconnect after an error status. It is an empty
+	// event stream that says when to retry, and is sent instead of body, with status 200.
+	retryStream []byte
 }
 
 // reply sends err as a problem document (DESIGN 10), or as an error of DID Resolution. A server error is logged with the
@@ -99,9 +101,11 @@ func (s *router) reply(c echo.Context, rt *route, err error) {
 	}
 
 	h := c.Response().Header()
+	// Errors have no freshness headers (asOf), with two exceptions. A 404 keeps those that its handler has set, because the
+	// absence of a record can be out of date too. A retry stream has them like any other event stream.
 	var at asOf
-	if out.status == http.StatusNotFound { // keep the headers that asOf.markNotFound has set
-		at = asOf{h["Dcann-Index"], h["Dcann-Staleness"], h[wire.HeaderSealed], h[wire.HeaderStale], nil}
+	if out.status == http.StatusNotFound {
+		at = asOf{index: h["Dcann-Index"], staleness: h["Dcann-Staleness"], sealed: h[wire.HeaderSealed], stale: h[wire.HeaderStale]}
 	}
 	if out.retryStream != nil {
 		out = errorResponse{status: http.StatusOK, contentType: wire.TypeEventStream, body: out.retryStream}

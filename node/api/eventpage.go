@@ -30,7 +30,7 @@ type eventPage struct {
 // few render it. It is safe for concurrent use.
 type eventPages struct {
 	mu    sync.Mutex
-	from  journalState
+	from  journalState // the state in which all of pages were rendered
 	pages map[eventKey]*eventPage
 }
 
@@ -49,6 +49,9 @@ type eventKey struct {
 
 func (want *eventQuery) key() eventKey { return eventKey{want.after, want.sse, want.seals} }
 
+// hasLimit reports whether the client has limited the number of events.
+func (want *eventQuery) hasLimit() bool { return want.limit != math.MaxInt }
+
 // maxEventPages is how many pages are cached. Each has at most eventBytes, plus one event.
 const maxEventPages = 128
 
@@ -58,7 +61,7 @@ func (p *eventPages) get(now journalState, end uint64, want *eventQuery) *eventP
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	if p.from != now || want.limit != math.MaxInt {
+	if p.from != now || want.hasLimit() {
 		return nil
 	}
 	if page := p.pages[want.key()]; page != nil && (page.more || page.end == end) {
@@ -69,13 +72,13 @@ func (p *eventPages) get(now journalState, end uint64, want *eventQuery) *eventP
 
 // put caches a page. from is the state that the journal had before the page was rendered.
 func (p *eventPages) put(from journalState, want *eventQuery, page *eventPage) {
-	if want.limit != math.MaxInt {
+	if want.hasLimit() {
 		return
 	}
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if from.before(p.from) {
+	if from.before(p.from) { // the page is outdated already
 		return
 	}
 	if p.pages == nil || p.from != from || len(p.pages) >= maxEventPages {
@@ -155,7 +158,7 @@ func (s *eventHandlers) appendEvents(buf *[]byte, want *eventQuery, page *eventP
 			}
 		}
 
-		want.page = min(2*want.page, maxJournalRead)
+		want.page = min(2*want.page, maxJournalRead) // all entries have fitted, so read more at a time
 		if len(entries) < asked {
 			return nil
 		}
@@ -216,7 +219,7 @@ func appendEventObject(dst []byte, e *state.JournalEntry) ([]byte, error) {
 		return dst, nil
 	}
 	if e.Type == registry.EntryZone {
-		return append(appendName(dst, "zone"), e.Object...), nil
+		return append(appendName(dst, "zone"), e.Object...), nil // JSON already, unlike the objects below
 	}
 
 	msg, err := jws.Parse(e.Object, registry.MaxOperation)
@@ -224,7 +227,7 @@ func appendEventObject(dst []byte, e *state.JournalEntry) ([]byte, error) {
 		return dst, err
 	}
 	dst = appendMember(dst, "op", msg.Name())
-	if msg.Header().Typ == registry.TypOperation {
+	if msg.Header().Typ == registry.TypOperation { // an operation is an SD-JWT, which ends in ~
 		return appendMember(dst, "operation", string(e.Object)+"~"), nil
 	}
 	return appendMember(dst, "statement", string(e.Object)), nil

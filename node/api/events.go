@@ -31,7 +31,7 @@ type eventQuery struct {
 	limit  int  // how many events may still be sent
 	page   int  // how many entries to read from the journal at a time
 	follow bool // wait for new events at the end of the journal
-	seals  bool // include the seals of the log
+	seals  bool // include the seals
 	sse    bool // send server-sent events instead of NDJSON
 	stale  bool // continue even if this node has lost contact with the leader
 
@@ -126,7 +126,7 @@ func (s *eventHandlers) openEvents(c echo.Context, want eventQuery, at asOf) *st
 func parseEventQuery(header http.Header, q url.Values) (want eventQuery, err error) {
 	want.sse = acceptsEvents(header["Accept"])
 	want.limit = math.MaxInt
-	want.page = 8
+	want.page = 8 // for the first read; appendEvents adapts it to the size of the entries
 
 	if q.Has(wire.ParamAfter) {
 		if want.after, err = parseCursor(q.Get(wire.ParamAfter)); err != nil {
@@ -142,7 +142,7 @@ func parseEventQuery(header http.Header, q url.Values) (want eventQuery, err err
 	}
 
 	if q.Has(wire.ParamLimit) {
-		if want.limit, err = limitOf(q, 0, 1<<31-1); err != nil {
+		if want.limit, err = limitOf(q, 0, math.MaxInt32); err != nil {
 			return want, err
 		}
 	}
@@ -170,9 +170,11 @@ func (s *eventHandlers) follow(r *http.Request, w *stream, want eventQuery) erro
 	defer heartbeat.Stop()
 
 	for {
-		grown := s.state.Grown(want.seals) // before the read, so that no new entry is missed
+		grown := s.state.Grown(want.seals) // signals a new entry; obtained before the read, so that none is missed
+
+		// A stream that is catching up needs a token even for a cached page, because sending full pages is bulk work too.
 		page := s.cachedPage(&want)
-		if page == nil || page.more { // a stream that is catching up needs a token even for a cached page
+		if page == nil || page.more {
 			var over bool
 			w.withoutDeadline(func() { over = s.acquireToken(ctx, w, heartbeat.C, want) })
 			if over {
@@ -200,12 +202,12 @@ func (s *eventHandlers) follow(r *http.Request, w *stream, want eventQuery) erro
 		}
 
 		switch {
-		case want.limit == 0, !want.follow && !page.more:
+		case want.limit == 0, !want.follow && !page.more: // the client has all that it asked for
 			_ = w.end()
 			return nil
-		case page.more && !s.shouldEnd(ctx):
+		case page.more && !s.shouldEnd(ctx): // still catching up
 			continue
-		case !want.follow:
+		case !want.follow: // events remain, but the stream must end
 			return s.endEarly(w, want)
 		}
 		if done := s.waitForEvents(ctx, w, grown, heartbeat.C, want); done {
@@ -231,7 +233,7 @@ var errDiverged = errors.New("the journal's entries have been replaced since thi
 // end, and no token was taken.
 func (s *eventHandlers) acquireToken(ctx context.Context, w *stream, beat <-chan time.Time, want eventQuery) (over bool) {
 	if !want.follow {
-		beat = nil // without follow, the client expects only events
+		beat = nil // a client that does not follow the journal expects no heartbeats
 	}
 
 	s.renderingStreams.Add(1)
@@ -281,7 +283,7 @@ func (s *eventHandlers) writeEvents(w *stream, want *eventQuery, page *eventPage
 	}
 
 	want.after = page.next
-	if want.limit != math.MaxInt {
+	if want.hasLimit() {
 		want.limit -= page.count
 	}
 	return nil
@@ -316,7 +318,7 @@ func (s *eventHandlers) sendHeartbeat(w *stream, want eventQuery) bool {
 
 // waitForEvents waits until the journal grows, and sends heartbeats meanwhile. If done is true, the stream has ended.
 func (s *eventHandlers) waitForEvents(ctx context.Context, w *stream, grown <-chan struct{}, beat <-chan time.Time, want eventQuery) (done bool) {
-	var due <-chan time.Time
+	var due <-chan time.Time // fires a random delay after the journal has grown
 	for {
 		select {
 		case <-grown:

@@ -60,8 +60,11 @@ func (s recordHandlers) renderHistory(ctx context.Context, p *page, id registry.
 	p.body = append(p.body, `{"operations":[`...)
 	more := true
 	first := true
-	all := p.left
-	defer func() { s.limits.charge(p.memory.From, (all-p.left)/wire.ScanCost) }() // even if the client has disconnected
+	pageSize := p.left
+	defer func() { // charge the client's rate limit for the work, even if the client has disconnected
+		written := pageSize - p.left
+		s.limits.charge(p.memory.From, written/wire.ScanCost)
+	}()
 
 	for more && p.next() > 0 {
 		var entries []state.HistoryEntry
@@ -97,7 +100,7 @@ func appendHistoryEntry(dst []byte, e *state.HistoryEntry) []byte {
 	dst = appendUint(dst, "position", e.Position)
 	dst = appendTime(dst, "time", e.Time)
 	dst = strconv.AppendBool(appendName(dst, "undone"), e.Undone)
-	if e.Arrival != "" {
+	if e.Arrival != "" { // the passport has moved here from another country
 		dst = appendTime(appendTime(dst, "closed", e.Move.Closed), "arrived", e.Move.Arrived)
 		dst = appendMember(dst, "arrival", e.Arrival)
 	}

@@ -17,6 +17,8 @@ type limits struct {
 	requests, creations *limit.Rates // nil: no limit
 	scrapes             *limit.Rates // for /metrics, which is more expensive than other reads
 
+	// Budgets limit what the requests in flight hold at a time: bytes of memory, event streams, batches of operations,
+	// batches of identifiers, and expensive responses (pages).
 	memory, streams, batches, resolves, pages *limit.Budget
 }
 
@@ -39,10 +41,14 @@ func newLimits(c Config, m *metrics) *limits {
 	}
 
 	if n := c.RequestsPerSecond; n > 0 {
-		l.requests = limit.NewRates(float64(n), float64(2*n))
+		perSecond := float64(n)
+		burst := float64(2 * n)
+		l.requests = limit.NewRates(perSecond, burst)
 	}
 	if n := c.CreationsPerHour; n > 0 {
-		l.creations = limit.NewRates(float64(n)/3600, float64(n))
+		perSecond := float64(n) / time.Hour.Seconds()
+		burst := float64(n)
+		l.creations = limit.NewRates(perSecond, burst)
 	}
 	return l
 }

@@ -14,8 +14,8 @@ type localState struct {
 	*sharedState
 	cluster Cluster
 	state   *state.Store
-	index   atomic.Pointer[indexHeader]
-	sealed  atomic.Pointer[sealedHeader]
+	index   atomic.Pointer[indexHeader]  // caches the header Dcann-Index: the applied Raft index
+	sealed  atomic.Pointer[sealedHeader] // caches the header Dcann-Sealed: the size of the published transparency log
 }
 
 func newLocalState(f *sharedState, cl Cluster, st *state.Store) *localState {

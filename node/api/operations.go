@@ -92,7 +92,8 @@ func (s *writeHandlers) submitWithBundle(c echo.Context, how wire.Submission) (s
 		return state.Result{}, err
 	}
 
-	s.limits.charge(memory.From, len(body)>>10)
+	kibibytes := len(body) >> 10
+	s.limits.charge(memory.From, kibibytes)
 	if len(body) > wire.MaxOperation {
 		select {
 		case s.bundleTokens <- struct{}{}:
@@ -148,14 +149,16 @@ func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, q
 	}
 
 	now := registry.MillisOf(s.config.Clock.Now())
-	_, known, err := s.state.Check(op, now)
+	_, earlier, err := s.state.Check(op, now)
+	signedAt := registry.Millis(op.Iat * 1000) // iat is in Unix seconds
 	switch {
-	case known != nil:
-		return *known, known.Err
+	case earlier != nil: // a repetition gets the result of the first submission
+		return *earlier, earlier.Err
 	case err == nil || passes(now.Add(-maxClockSkew)) || passes(now.Add(maxClockSkew)):
 		// The leader might accept it, so the limit applies.
-	case passes(registry.Millis(op.Iat * 1000)):
-		return s.cluster.Submit(ctx, op) // only its date is wrong, and by so much that the leader refuses it too
+	case passes(signedAt):
+		// Only its date is wrong, and by so much that the leader refuses it too. Let the leader give the error.
+		return s.cluster.Submit(ctx, op)
 	default:
 		return state.Result{}, err
 	}

@@ -81,10 +81,11 @@ func (s *writeHandlers) operationBatch(c echo.Context) error {
 	w.header()["Cache-Control"] = valueNoStore
 	w.header()["Dcann-Index"] = s.writtenValue(highestCursor(items))
 
+	const writeBytes = 32 << 10 // lines are collected until they have this length
 	var line []byte
 	for _, item := range items {
 		line = s.appendItem(line, item, requestID(c))
-		if len(line) >= 32<<10 {
+		if len(line) >= writeBytes {
 			if w.write(line) != nil {
 				return nil // the client has disconnected
 			}
@@ -112,8 +113,8 @@ func highestCursor(items []*batchItem) (index wire.Cursor) {
 func (s *writeHandlers) submitLines(c echo.Context, results *limit.Hold) ([]*batchItem, error) {
 	var (
 		items   []*batchItem
-		last    = make(map[registry.ID]*batchItem)
-		window  = make(chan struct{}, maxLinesPerBatch)
+		last    = make(map[registry.ID]*batchItem)      // the latest line for each identifier
+		window  = make(chan struct{}, maxLinesPerBatch) // a semaphore for this batch; s.lineTokens is that for all batches
 		running sync.WaitGroup
 	)
 	defer running.Wait()
@@ -175,7 +176,7 @@ func batchLine(text []byte) (raw []byte, id registry.ID, err error) {
 		return nil, "", invalid("a line of the batch is invalid: %v: expected a JSON string of an operation", err)
 	}
 	raw = []byte(operation)
-	op, err := registry.ReplayOperation(raw)
+	op, err := registry.ReplayOperation(raw) // parses without verifying the signature
 	if err != nil {
 		return nil, "", err
 	}
@@ -222,7 +223,7 @@ func (s *writeHandlers) appendItem(dst []byte, item *batchItem, request string) 
 	case item.err != nil:
 		problem = s.lineProblem(request, item.err)
 		status = problem.Status
-	case item.result.Known:
+	case item.result.Known: // the operation had been accepted earlier
 		status = http.StatusOK
 	}
 
@@ -245,8 +246,8 @@ func (s *writeHandlers) appendItem(dst []byte, item *batchItem, request string) 
 // lineReader reads NDJSON. It limits the length of each line, and of the whole body.
 type lineReader struct {
 	in     *bufio.Reader
-	left   int64
-	number int
+	left   int64 // how many more bytes the body may have
+	number int   // of the last line read
 }
 
 func newLineReader(body io.Reader) *lineReader {

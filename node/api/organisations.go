@@ -53,7 +53,7 @@ func (s recordHandlers) renderOrganisations(ctx context.Context, p *page, want s
 		}
 
 		if len(views) < want.Limit {
-			examined += state.LookedAt // too few matched, so the query has scanned its maximum
+			examined += state.LookedAt // too few matched, so assume that the store has examined its maximum for one call
 		} else {
 			examined += len(views)
 		}

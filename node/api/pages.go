@@ -20,6 +20,9 @@ const (
 	maxExamined = 4096 // a page of organisations also ends after this many were examined
 )
 
+// noEntryLimit is the maxEntries of a page whose renderer decides by itself where to end, and does not call page.next.
+const noEntryLimit = 0
+
 // page is a page that is being rendered, with its reservation in the memory budget.
 type page struct {
 	body   []byte
@@ -93,15 +96,21 @@ func (p *page) endStep(ctx context.Context, n int) error {
 		return err
 	}
 
-	if p.memory.Size() > 0 || len(p.body) <= requestBytes {
+	// Every request has reserved requestBytes. A page that outgrows this reserves its maximum size at once. If pages reserved
+	// bit by bit, they could use up the budget together, and none could finish.
+	reserved := p.memory.Size() > 0
+	if reserved || len(p.body) <= requestBytes {
 		return nil
 	}
-	return p.memory.Resize(wire.MaxPageBytes) // all at once: pages that grew side by side could all run out
+	return p.memory.Resize(wire.MaxPageBytes)
 }
+
+// checkIn is endStep for a page with noEntryLimit: it pauses if necessary, notices a disconnect, and reserves memory.
+func (p *page) checkIn(ctx context.Context) error { return p.endStep(ctx, 0) }
 
 // send writes the page.
 func (p *page) send(c echo.Context, s *sharedState, at asOf) error {
-	if p.memory.Size() > 0 {
+	if p.memory.Size() > 0 { // endStep has reserved the maximum; adjust that to the real size
 		if err := p.memory.Resize(cap(p.body)); err != nil {
 			return err
 		}

@@ -16,14 +16,15 @@ func evalPreconditions(r *http.Request, etag string) (notModified bool, err erro
 	reads := r.Method == http.MethodGet || r.Method == http.MethodHead
 	exists := reads || etag != "" // a path that only accepts POST has no representation
 
-	if list := r.Header["If-Match"]; list != nil && !(exists && etagMatches(list, etag, false)) {
+	const strongly, weakly = false, true // how ETags are compared
+	if list := r.Header["If-Match"]; list != nil && !(exists && etagMatches(list, etag, strongly)) {
 		if etag == "" {
 			return false, preconditionFailed("If-Match", "nothing at this address has an ETag. Leave the header out")
 		}
 		return false, preconditionFailed("If-Match", "the ETag is "+etag+" now. Read again what has changed, or leave the header out")
 	}
 
-	if list := r.Header["If-None-Match"]; list != nil && exists && etagMatches(list, etag, true) {
+	if list := r.Header["If-None-Match"]; list != nil && exists && etagMatches(list, etag, weakly) {
 		if !reads {
 			return false, preconditionFailed("If-None-Match", "the ETag is still "+etag+". Leave the header out, or use GET, which answers 304 then")
 		}
@@ -51,8 +52,8 @@ func etagMatches(lists []string, etag string, weakly bool) bool {
 			if !strings.HasPrefix(tag, `"`) {
 				break // the end, or no entity tag
 			}
-			end := strings.IndexByte(tag[1:], '"') + 2
-			if end < 2 {
+			end := strings.IndexByte(tag[1:], '"') + 2 // the length of the tag, with both quotes
+			if end < 2 {                               // no closing quote
 				break
 			}
 

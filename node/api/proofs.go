@@ -111,7 +111,8 @@ func (s proofHandlers) tile(c echo.Context) error {
 	var body []byte
 	keep := valueFullTile
 	namesLog := prefix != "" || epoch != 0
-	if t.Width < 256 || !namesLog {
+	const fullWidth = 256
+	if t.Width < fullWidth || !namesLog {
 		keep = valuePartialTile
 	}
 	err = s.checkCaughtUp(r.Context(), func() (err error) { // the client may have its checkpoint from another node
@@ -259,7 +260,7 @@ func (s proofHandlers) bundle(c echo.Context, q url.Values, fresh freshness, pro
 		return at.markNotFound(c, err)
 	}
 
-	return s.page(c, at, 0, func(ctx context.Context, p *page) error {
+	return s.page(c, at, noEntryLimit, func(ctx context.Context, p *page) error {
 		read := 0
 		defer func() { s.limits.charge(p.memory.From, read/wire.ScanCost) }() // even if the client has disconnected
 		b, err := prove(ctx, func() error {
@@ -267,13 +268,13 @@ func (s proofHandlers) bundle(c echo.Context, q url.Values, fresh freshness, pro
 			if read%pageStep != 0 {
 				return nil
 			}
-			return p.endStep(ctx, 0)
+			return p.checkIn(ctx)
 		})
 		if err != nil {
 			return err
 		}
 		p.body = b.JSON()
-		return p.endStep(ctx, 0)
+		return p.checkIn(ctx)
 	})
 }
 

@@ -72,7 +72,8 @@ func (s *resolveHandlers) serveRecord(c echo.Context, as representation, render 
 
 // sizeHint estimates the length of the rendered v, so that rendering allocates only once.
 func sizeHint(v *state.View) int {
-	return 640 + len(v.RecordJSON) + 300*len(v.Keys) + 640*len(v.Strands)
+	const fixedBytes, keyBytes, strandBytes = 640, 300, 640 // a strand is an entry that points to data in a vault
+	return fixedBytes + len(v.RecordJSON) + keyBytes*len(v.Keys) + strandBytes*len(v.Strands)
 }
 
 // idParam returns the identifier in the path. The error's kind is Invalid.

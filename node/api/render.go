@@ -15,7 +15,7 @@ type audience int
 
 const (
 	everybody audience = iota
-	holder             // also sees disclosures, and the content of a record that is not active
+	holder             // the passport's owner; also sees disclosures, and the content of a record that is not active
 )
 
 // appendRecord writes v as wire.Record. It leaves finalAt out if that time is before now.
@@ -28,10 +28,10 @@ func appendRecordFor(who audience, dst []byte, v *state.View, now registry.Milli
 	dst = appendString(dst, v.ID)
 	dst = appendMember(dst, "kind", v.Kind)
 	dst = appendMember(dst, "status", v.Status)
-	if v.To != "" {
+	if v.To != "" { // the country to which the passport moves
 		dst = appendMember(dst, "to", v.To)
 	}
-	if v.Head == "" { // a resolver's proof of an erased record has no more than this
+	if v.Head == "" { // no newest operation: a resolver has proved only that the record is erased
 		return closeProved(dst, "proof", v)
 	}
 
@@ -42,7 +42,7 @@ func appendRecordFor(who audience, dst []byte, v *state.View, now registry.Milli
 	if v.FinalAt != 0 && now <= v.FinalAt {
 		dst = appendTime(dst, "finalAt", v.FinalAt)
 	}
-	if v.Proof == nil {
+	if v.Proof == nil { // only a node knows the position in its journal
 		dst = appendUint(dst, "position", v.Position)
 	}
 
@@ -114,7 +114,7 @@ func appendStrand(who audience, dst []byte, v *state.StrandView) []byte {
 	} else {
 		dst = append(dst, `,"accepted":false`...)
 	}
-	if v.Withheld != "" {
+	if v.Withheld != "" { // the reason why the endpoint is not shown
 		dst = appendMember(dst, "withheld", v.Withheld)
 	} else {
 		dst = appendEndpoints(appendName(dst, "endpoint"), s, v.Endpoints)
@@ -150,7 +150,7 @@ func appendEndpoints(dst []byte, s *registry.Strand, endpoints []registry.Endpoi
 func appendStanding(dst []byte, o *state.OrganisationView) []byte {
 	dst = append(dst, `{"status":`...)
 	dst = appendString(dst, o.Standing)
-	dst = appendUint(dst, "epoch", o.Epoch)
+	dst = appendUint(dst, "epoch", o.Epoch) // rises when the organisation's legal identity changes, as by a sale
 	if o.Since != 0 {
 		dst = appendTime(dst, "since", o.Since)
 	}

@@ -40,8 +40,9 @@ func (s *resolveHandlers) identifier(c echo.Context) error {
 	r := c.Request()
 	target := identifierText(r)
 	if as, ok := quickAccept(r.Header["Accept"]); ok && r.URL.RawQuery == "" {
-		if at, ok := s.records.tryBarrier(); ok { // otherwise resolve waits or refuses
-			if a, ok := s.cached(registry.ID(target), as, false); ok {
+		if at, ok := s.records.tryBarrier(); ok { // the data is fresh enough; otherwise resolve waits or refuses
+			const fresh = false // without a query, the client cannot demand the newest data
+			if a, ok := s.cached(registry.ID(target), as, fresh); ok {
 				s.metrics.hits.Inc()
 				return s.send(c, a, at)
 			}
@@ -131,7 +132,8 @@ func (s *resolveHandlers) answer(c echo.Context, req *resolution) (err error) {
 	}
 	if req.partial() {
 		err := s.dereference(c, req, v, at, now)
-		return s.proved(at, v.Proof).markNotFound(c, err)
+		at = s.proved(at, v.Proof) // a resolver takes the freshness headers from its proof
+		return at.markNotFound(c, err)
 	}
 
 	a := renderResolution(req.as, v, now)

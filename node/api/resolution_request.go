@@ -18,12 +18,12 @@ import (
 // resolution is a valid request for DID Resolution. Its record may not exist.
 type resolution struct {
 	id          registry.ID
-	as          representation
+	as          representation // the media type of the response
 	versionID   registry.OpID
 	versionTime registry.Millis // the last millisecond of the requested second
 	noCache     bool
-	fresh       freshness
-	hint        registry.Country
+	fresh       freshness        // the options consistency and min_index
+	hint        registry.Country // the country that a resolver should ask first
 
 	// Only for a DID URL that is more than a DID.
 	path        string
@@ -214,7 +214,7 @@ func addMembers(options url.Values, body []byte) (err error) {
 		options.Add(name, string(text))
 		switch {
 		case kind == '"', slices.Contains(booleans, name): // parseOptions checks the text of a boolean
-		case kind == '0' && name == wire.ParamMinIndex:
+		case kind == '0' && name == wire.ParamMinIndex: // '0' is jsontext's kind for any number
 		default:
 			err = invalid("option %.40q: expected a string", name)
 		}
@@ -250,11 +250,11 @@ func (r *resolution) parseOptions(o url.Values) *resolutionError {
 		return refused(wire.InvalidOptions, err.Error())
 	}
 
-	named := o.Has(wire.ParamConsistency)
+	consistencyGiven := o.Has(wire.ParamConsistency) // before extractFreshness deletes it
 	if r.fresh, err = extractFreshness(o); err != nil {
 		return refused(wire.InvalidOptions, err.Error())
 	}
-	if r.noCache && !named {
+	if r.noCache && !consistencyGiven {
 		r.fresh.level = wire.Linearizable // noCache asks for the newest version, which a lagging node may lack
 	}
 	return nil
@@ -289,7 +289,8 @@ func (r *resolution) parseVersion(o url.Values) *resolutionError {
 		}
 		// Times in metadata are truncated to the second, so a client that sends one back means the end of that second. The
 		// result is at least 1, because 0 means that no time was given.
-		r.versionTime = max(registry.MillisOf(t)+999, 1)
+		const restOfSecond = 999 // milliseconds
+		r.versionTime = max(registry.MillisOf(t)+restOfSecond, 1)
 	}
 	return nil
 }
@@ -307,8 +308,10 @@ func (r *resolution) parseAccept(accept []string) *resolutionError {
 		return nil
 	}
 
-	if r.fragment != "" { // a fragment is never sent as a resolution result, but its error can be
-		offers = offers[:4]
+	// A fragment cannot be sent as a resolution result, so choose again without that offer. If nothing else is acceptable,
+	// r.as keeps the first choice, which then decides the format of the error.
+	if r.fragment != "" {
+		offers = offers[:len(offers)-1] // asResolution is the last
 		var part representation
 		if part, ok = negotiate(accept, offers...); ok {
 			r.as = part

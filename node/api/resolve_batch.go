@@ -88,7 +88,8 @@ func (s batchResolver) resolveBatch(c echo.Context) error {
 		return err
 	}
 	chunksInMemory := min(len(ids)/chunkSize, batchWidth+chunkAhead)
-	if err := memory.Resize(2*len(body) + chunksInMemory*chunkBytes); err != nil {
+	bodyBytes := 2 * len(body) // the text and its parsed form
+	if err := memory.Resize(bodyBytes + chunksInMemory*chunkBytes); err != nil {
 		return err
 	}
 
@@ -96,7 +97,7 @@ func (s batchResolver) resolveBatch(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	s.limits.charge(from, len(ids)/wire.ResolveCost)
+	s.limits.charge(from, len(ids)/wire.ResolveCost) // a long batch counts as several requests in the rate limit
 	s.metrics.ids.Add(float64(len(ids)))
 
 	w := s.newCompressedStream(c)
@@ -139,7 +140,8 @@ func scanStrings(text string) (list []string, ok bool) {
 	if i == len(text) || text[i] != '[' {
 		return nil, false
 	}
-	list = make([]string, 0, min(len(text)/72+1, wire.MaxResolve+1))
+	const elementBytes = 72 // about the length of an identifier with its quotes and comma
+	list = make([]string, 0, min(len(text)/elementBytes+1, wire.MaxResolve+1))
 	i = skipSpace(text, i+1)
 	if i < len(text) && text[i] == ']' {
 		return list, skipSpace(text, i+1) == len(text)
@@ -272,7 +274,7 @@ func (s batchResolver) writeInOrder(ctx context.Context, order <-chan *chunk, cr
 
 // renderChunk renders the next lines of part, up to chunkBytes.
 func (s batchResolver) renderChunk(part *chunk, request string) {
-	s.workerTokens <- struct{}{} // shared by all batches, so that they leave processor time for other requests
+	s.workerTokens <- struct{}{} // a semaphore for all batches, so that they leave processor time for other requests
 	defer func() { <-s.workerTokens }()
 	defer s.throttle.pauseAfter(time.Now())
 	for len(part.ids) > 0 && len(*part.out) < chunkBytes {

@@ -56,7 +56,7 @@ func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, e
 		return nil, err
 	}
 
-	s.metrics.limited.WithLabelValues("misses")
+	s.metrics.limited.WithLabelValues("misses")           // creates the counter at 0
 	s.metrics.inUse("lines", func() float64 { return 0 }) // a resolver takes no writes, but has the metrics of a node
 
 	s.route([]string{http.MethodGet, http.MethodHead}, wire.PathRecords+":did"+wire.SuffixBundle, p.bundle).vary = valueVaryCoding
@@ -76,7 +76,7 @@ const missBurstSeconds = 120
 type resolverRecords struct {
 	ResolverConfig
 	sharedState *sharedState
-	misses      *limit.Rates
+	misses      *limit.Rates // the rate limit on cache misses; nil: none
 }
 
 func (p *resolverRecords) ready(c echo.Context) error {
@@ -107,10 +107,10 @@ func (p *resolverRecords) current(a *rendered) bool { return a.proof.Current() }
 func (p *resolverRecords) view(r *http.Request, w lookup) (*state.View, error) {
 	ctx, cancel := context.WithTimeout(r.Context(), p.Deadline)
 	defer cancel()
-	stamp := new(resolver.Stamp)
+	stamp := new(resolver.Stamp) // Find notes in it what the result depends on, so that Current can detect a change
 	found, err := p.Resolver.Find(ctx, string(w.id), p.query(r, w, stamp))
 	if e, failed := errors.AsType[*resolver.Error](err); failed && e.Kind == resolver.Gone {
-		found = e.Result
+		found = e.Result // a deactivated or erased record is a proved result too
 	} else if err != nil {
 		return nil, resolverRefusal(w.id, err)
 	}
@@ -134,7 +134,7 @@ func resolverRefusal(id registry.ID, err error) error {
 		return err
 	}
 	refusal := e.Refusal()
-	if e.Kind == resolver.Untrusted {
+	if e.Kind == resolver.Untrusted { // this resolver does not serve the identifier's country
 		refusal.Country = id.Country()
 	}
 	return refusal

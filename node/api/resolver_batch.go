@@ -16,7 +16,7 @@ import (
 // A resolver groups the identifiers of a batch by country, and gives each country its own goroutines. So a slow country
 // delays only the writing of the response, which keeps the order of the request, and not the lookups in other countries.
 const (
-	batchFetches   = 64      // goroutines of a batch, unless it has more countries
+	batchFetches   = 64      // goroutines of a batch; with more countries than that, each country still gets one
 	countryFetches = 16      // the most goroutines for one country
 	bufferPerID    = 2 << 10 // bytes for each identifier, to buffer lines until they are written
 )
@@ -33,7 +33,7 @@ type fetchedBatch struct {
 	request   *http.Request // its context ends when the handler returns
 	requestID string
 	ids       []string
-	how       lookup
+	how       lookup // the options for each lookup
 
 	lines    []pendingLine // one for each of ids
 	buffered atomic.Int64  // bytes in lines that are not written yet
@@ -45,7 +45,7 @@ func (p *resolverRecords) lines(b batchResolver, c echo.Context, ids []string, h
 		return err
 	}
 
-	how.batch = p.Resolver.NewBatch(ids)
+	how.batch = p.Resolver.NewBatch(ids) // tells the resolver all identifiers, so that it can prefetch their proofs
 	var fetching, closing sync.WaitGroup
 	defer closing.Wait()
 	ctx, stop := context.WithCancel(c.Request().Context())
@@ -75,7 +75,7 @@ func (b *fetchedBatch) start(fetching *sync.WaitGroup) {
 	}
 
 	for _, indexes := range byCountry {
-		var taken atomic.Int64
+		var taken atomic.Int64 // how many of indexes the goroutines have claimed
 		goroutines := min(len(indexes), countryFetches, max(1, batchFetches/len(byCountry)))
 		for range goroutines {
 			fetching.Go(func() {
@@ -121,7 +121,8 @@ func (b *fetchedBatch) writeTo(w lineWriter) error {
 		b.buffered.Add(-int64(len(line.text)))
 		line.text = nil
 
-		if len(out) < chunkBytes/2 && i < len(b.lines)-1 {
+		isLast := i == len(b.lines)-1
+		if len(out) < chunkBytes/2 && !isLast { // collect more lines for one write
 			continue
 		}
 		if ctx.Err() != nil || w.write(out) != nil {

@@ -53,8 +53,9 @@ func (p *resolverRecords) bundle(c echo.Context) error {
 	if err := answer.memory.Resize(len(answer.body)); err != nil {
 		return err
 	}
-	age := time.Duration(p.now()-b.Seal.Time) * time.Millisecond
-	return answer.send(c, p.sharedState, asOf{staleness: stalenessValue(age, true)})
+	age := time.Duration(p.now()-b.Seal.Time) * time.Millisecond // the seal is the log entry that dates the proof
+	const ageKnown = true
+	return answer.send(c, p.sharedState, asOf{staleness: stalenessValue(age, ageKnown)})
 }
 
 // pageFrom returns the page of a bundle that skips the first from entries. The error's kind is Conflict if there is none.

@@ -26,10 +26,12 @@ type route struct {
 // router passes requests to their handlers, and renders the errors that they return (errors.go).
 type router struct {
 	*sharedState
-	echo          *echo.Echo
-	routes        []*route
-	asOf          func() asOf
-	logUnanswered bool // log 502 and 503; false in a resolver, which logs these itself, without identifiers
+	echo   *echo.Echo
+	routes []*route
+	asOf   func() asOf // returns the headers that say how fresh this server's data is
+	// logUnanswered makes the router log 502 and 503. It is false in a resolver, which logs failed lookups elsewhere,
+	// without the DIDs that they were for.
+	logUnanswered bool
 }
 
 func newRouter(f *sharedState, at func() asOf) *router {
@@ -85,7 +87,7 @@ func (s *router) runLimited(c echo.Context, rt *route) (err error) {
 	}
 
 	from := s.limits.Source(c.Request())
-	if !from.Exempt {
+	if !from.Exempt { // clients on this machine are usually exempt from the limits per address
 		s.limits.WarnOfProxy(c.Request(), s.log)
 	}
 	if err := s.limits.request(from); err != nil {

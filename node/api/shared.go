@@ -16,12 +16,12 @@ type sharedState struct {
 
 	// Semaphores for work that keeps a processor busy: a goroutine sends to take a token, and receives to release it. They
 	// leave processor time for Raft. A leader whose own work queued behind a thousand clients would lose its leadership.
-	workerTokens   chan struct{} // for rendering a chunk of a batch or a short bundle, which may wait for the disk
+	workerTokens   chan struct{} // for rendering a chunk of a batch, or a short proof; large, as that may wait for the disk
 	parseTokens    chan struct{} // for verifying a signature
-	pageTokens     chan struct{} // for rendering a page
+	pageTokens     chan struct{} // for rendering an expensive response, such as a record's history (pages.go)
 	compressTokens chan struct{} // for compressing a chunk of a response
 
-	renderingStreams atomic.Int64 // streams that hold one of eventHandlers.renderTokens, or wait for one
+	renderingStreams atomic.Int64 // event streams that are rendering, or waiting for their turn to render
 	throttle         throttle     // slows bulk work down while the machine is overloaded
 }
 

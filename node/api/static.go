@@ -26,6 +26,7 @@ const contextFile = `{"@context":` + wire.ContextTerms + "}\n"
 
 // static returns a handler that serves a fixed body.
 func (s *resolveHandlers) static(mediaType string, text []byte) echo.HandlerFunc {
+	// The body is not from a record. So it has an empty view, no header Vary, no time, and no freshness headers (asOf).
 	a := newRendered(http.StatusOK, []string{mediaType}, nil, text, new(state.View), 0)
 	return func(c echo.Context) error {
 		setCommonHeaders(c.Response().Header())

@@ -39,7 +39,7 @@ func (s statusHandlers) registry(c echo.Context) error {
 	}
 
 	s.asOf().put(c.Response().Header())
-	var incarnation *wire.Incarnation
+	var incarnation *wire.Incarnation // the restore epoch, which rises when the registry is restored from a backup
 	if i := s.state.Incarnations().Present(); i.Number > 0 {
 		incarnation = &wire.Incarnation{Number: i.Number, Name: hex.EncodeToString(i.Name[:]), Position: i.Position}
 	}
@@ -109,8 +109,8 @@ const maxPublishLag = 90 * time.Second
 // notReady wraps a cause in an error of kind Unavailable, and keeps its RetryAfter.
 func notReady(why error) error {
 	unready := &registry.Error{Kind: registry.Unavailable, Detail: "not ready: " + why.Error()}
-	if own, ok := errors.AsType[*registry.Error](why); ok {
-		unready.RetryAfter = own.RetryAfter
+	if cause, ok := errors.AsType[*registry.Error](why); ok {
+		unready.RetryAfter = cause.RetryAfter
 	}
 	return unready
 }

@@ -65,7 +65,8 @@ func (s *throttle) pause(delay time.Duration) {
 // pauseFor returns how long to pause after a piece of work of this duration.
 func (s *throttle) pauseFor(work time.Duration) time.Duration {
 	s.inUse.Store(true)
-	lag := time.Duration(s.lag.Load()) / lagUnit
-	others := time.Duration(s.inFlight() - 1)
-	return min(work*max(0, min(others, maxCompetitors))*lag, maxPause)
+	lagUnits := time.Duration(s.lag.Load()) / lagUnit
+	others := time.Duration(s.inFlight() - 1) // a count, like lagUnits; the type only allows the multiplication
+	competitors := max(0, min(others, maxCompetitors))
+	return min(work*competitors*lagUnits, maxPause)
 }

@@ -18,7 +18,8 @@ func (s statusHandlers) zoneFile(c echo.Context) error {
 	}
 
 	from := s.limits.Source(r)
-	if err := s.limits.pages.Take(from, 1); err != nil { // each answer holds an open file
+	// Each answer holds an open file. So it counts towards the client's limit on concurrent expensive responses (pages).
+	if err := s.limits.pages.Take(from, 1); err != nil {
 		return err
 	}
 	defer s.limits.pages.Give(from, 1)
@@ -41,7 +42,7 @@ func (s statusHandlers) zoneFile(c echo.Context) error {
 	w.header()["Content-Type"] = valueJSON
 	w.header()["Cache-Control"] = valueNoStore
 
-	piece := make([]byte, requestBytes/2)
+	piece := make([]byte, requestBytes/2) // fits into the memory that every request reserves
 	for {
 		n, err := f.Read(piece)
 		if err == io.EOF {

@@ -120,12 +120,12 @@ func (s *Server) active(ctx context.Context, c Country, role registry.Role) ([]*
 func (s *Server) verifyListed(ctx context.Context, claimed wire.Record, role registry.Role) (*resolver.Result, error) {
 	r, err := s.resolver.Find(ctx, string(claimed.ID), resolver.Query{RecordOnly: true})
 	party := resolver.Party(r, err)
-	if !isActive(party, role) || r.Head != claimed.Head { // the cache may be out of date
+	if !isActive(party, role) || r.Head != claimed.Head { // the cache disagrees with the node's list, and may be out of date
 		r, err = s.resolver.Find(ctx, string(claimed.ID), resolver.Query{RecordOnly: true, Fresh: true})
 		party = resolver.Party(r, err)
 	}
 
-	if party.Unproved != nil || !isActive(party, role) {
+	if party.Unproved != nil || !isActive(party, role) { // Unproved is the error if the record could not be verified
 		return nil, party.Unproved
 	}
 	return r, nil

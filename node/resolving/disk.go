@@ -49,7 +49,8 @@ func (b *backgroundErrors) fail(err error) {
 func (b *backgroundErrors) failing() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return time.Since(b.failed) < 20*retryPause
+	const window = 20 * retryPause // while a fault lasts, Pebble's retries fail much more often than that
+	return time.Since(b.failed) < window
 }
 
 // open is pebble.Open, but returns at the first background error. pebble.Open cannot be interrupted, so it keeps trying until
@@ -79,11 +80,12 @@ func (b *backgroundErrors) open(path string, o *pebble.Options) (*pebble.DB, err
 // checkRoomToOpen refuses a disk that has no room to flush the write-ahead logs into tables. Pebble would end the process if it
 // could not write its manifest. The error's kind is Unavailable.
 func checkRoomToOpen(dir, path string) error {
-	need := uint64(1 << 20)
-	entries, _ := os.ReadDir(path) // Pebble reports what is wrong with it
+	const margin = 1 << 20
+	need := uint64(margin)         // plus the size of the largest write-ahead log
+	entries, _ := os.ReadDir(path) // if this fails, pebble.Open will report why
 	for _, entry := range entries {
 		if info, err := entry.Info(); err == nil && filepath.Ext(entry.Name()) == ".log" {
-			need = max(need, 1<<20+uint64(info.Size()))
+			need = max(need, margin+uint64(info.Size()))
 		}
 	}
 

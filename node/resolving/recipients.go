@@ -18,7 +18,7 @@ const maxRecipients = 10_000 // of one country
 // Recipients returns the first 10,000 companies that a node of a country lists as active. The list is not verified: call Prove
 // for each identifier.
 func (s *Server) Recipients(ctx context.Context, c Country) (ids []registry.ID, err error) {
-	if c.transport == nil {
+	if c.transport == nil { // only a country from the root zone comes with a transport
 		own := client.NewTransport()
 		own.TLSClientConfig = s.config.Zone.TLS.Clone()
 		defer own.CloseIdleConnections()
@@ -39,8 +39,10 @@ func (s *Server) recipientsAt(ctx context.Context, url string, transport http.Ro
 	}
 
 	query := wire.OrganisationQuery{Role: registry.RoleRecipient, Status: registry.OrgActive, Limit: wire.MaxPage}
-	for range maxRecipients / 10 { // a node could send empty pages without end
-		ctx, cancel := context.WithTimeout(ctx, 5*cmp.Or(s.config.NodeTimeout, DefaultNodeTimeout))
+	const maxPages = maxRecipients / 10                                 // a node could send empty pages without end
+	pageTimeout := 5 * cmp.Or(s.config.NodeTimeout, DefaultNodeTimeout) // NodeTimeout is meant for a single record
+	for range maxPages {
+		ctx, cancel := context.WithTimeout(ctx, pageTimeout)
 		page, err := node.Organisations(ctx, query)
 		cancel()
 		if err != nil {

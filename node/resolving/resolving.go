@@ -43,7 +43,7 @@ type Config struct {
 	Data        string            // the directory; the caller has locked it
 	Zone        federation.Config // Dir is ignored; Now is also the resolver's clock
 	ZoneRefresh time.Duration
-	Trust       *proof.Trust // see resolver.Demanding; can be nil
+	Trust       *proof.Trust // for the countries that it lists, overrides which signers the root zone requires; can be nil
 
 	// Pinned is for a resolver without a root zone: see resolver.Pinned. Trust is then ignored, and of Zone only Now and TLS
 	// are used.
@@ -159,7 +159,7 @@ func (s *Server) Run(ctx context.Context) {
 	}
 
 	syncs := time.Tick(time.Second)
-	sweeps := time.After(time.Minute)
+	sweeps := time.After(time.Minute) // a sweep deletes the expired answers
 	for {
 		var err error
 		select {
@@ -194,7 +194,7 @@ var identifiers = regexp.MustCompile(`did:dcann:[a-z]{2}:[a-z2-7]*`)
 func (s *Server) fetched(country registry.Country, e *resolver.Error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if e == nil || e.Kind == resolver.Absent {
+	if e == nil || e.Kind == resolver.Absent { // a proof that the record does not exist is a success too
 		s.fetches.WithLabelValues(string(country), "proved").Inc()
 		delete(s.failing, country)
 		return

@@ -47,7 +47,8 @@ func openStoreOn(disk vfs.FS, dir string, reserve uint64, now func() time.Time, 
 	o := &pebble.Options{FS: disk, CacheSize: 64 << 20, MemTableSize: 16 << 20, Logger: pebbleLog{log},
 		// With an earlier format, Pebble mistakes corruption in its write-ahead log for the end, and drops the counts after it.
 		FormatMajorVersion: pebble.FormatWALSyncChunks}
-	o.Levels[0].FilterPolicy = bloom.FilterPolicy(10)
+	const bitsPerKey = 10
+	o.Levels[0].FilterPolicy = bloom.FilterPolicy(bitsPerKey)
 
 	path := filepath.Join(dir, "records")
 	s := &store{Dir: resolver.Dir(dir), now: now, reserve: reserve, background: &backgroundErrors{log: log, first: make(chan error, 1)}}
@@ -95,7 +96,8 @@ func (s *store) lock(k resolver.Key) *sync.RWMutex {
 
 // syncInterval is pebble.Options.WALMinSyncInterval. It lets many concurrent writes share one fsync, and does not delay a few.
 func (s *store) syncInterval() time.Duration {
-	if s.syncing.Load() < 4 {
+	const manyWrites = 4
+	if s.syncing.Load() < manyWrites {
 		return 0
 	}
 	return time.Millisecond
@@ -122,7 +124,7 @@ func (s *store) read(key []byte) ([]byte, error) {
 		return nil, err
 	}
 	defer closer.Close()
-	return bytes.Clone(value[8:]), nil
+	return bytes.Clone(value[8:]), nil // without the time of the write
 }
 
 // Update implements resolver.Cache. It waits for an fsync, unless it stores an answer, which can be fetched again.
@@ -182,7 +184,7 @@ func (s *store) checkSpace() error {
 // sync makes the answers durable.
 func (s *store) sync() error {
 	if s.checkSpace() != nil {
-		return nil // nothing was written
+		return nil // the disk is too full, so Update is storing no answers
 	}
 	return s.db.LogData(nil, pebble.Sync)
 }
@@ -205,7 +207,10 @@ func (s *store) sweep(ctx context.Context, age time.Duration) error {
 	}
 
 	for it.First(); it.Valid() && err == nil && ctx.Err() == nil; it.Next() {
-		if it.Key()[0] == prefix && int64(binary.BigEndian.Uint64(it.Value())) < oldest {
+		if it.Key()[0] != prefix {
+			continue
+		}
+		if written := int64(binary.BigEndian.Uint64(it.Value())); written < oldest {
 			err = s.db.Delete(it.Key(), pebble.NoSync)
 		}
 	}
