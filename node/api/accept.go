@@ -173,8 +173,8 @@ func codingOf(header []string) string {
 	return ""
 }
 
-// quickAccept is the fast path of negotiate. It handles what nearly all clients send: no Accept header, */*, or one exact
-// type. It returns false for any other header.
+// quickAccept is the fast path of negotiate, which picks the representation (media type) of a resolved DID. It handles what
+// nearly all clients send: no Accept header, */*, or one exact type. It returns false for any other header.
 func quickAccept(header []string) (representation, bool) {
 	if len(header) == 0 {
 		return asResolution, true

@@ -13,8 +13,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// asOf holds the freshness headers of a response: Dcann-Index, Dcann-Staleness, Dcann-Sealed, Dcann-Stale and
-// Dcann-Incomplete. The values are preformatted and shared between requests, so that a cached read allocates nothing.
+// This file builds the headers that tell a client how fresh a response is. A node answers from its own replica, and a
+// resolver from proofs that it has fetched and cached, so both may be behind the leader.
+
+// asOf holds the freshness headers of a response. The values are preformatted and shared between requests, so that a cached
+// read allocates nothing.
 type asOf struct {
 	index      []string // Dcann-Index: the Raft index that this node has applied
 	staleness  []string // Dcann-Staleness: how many seconds the data may be behind
@@ -41,7 +44,8 @@ func (at asOf) put(h http.Header) {
 	}
 }
 
-// proved returns at, with the age and the marks of a resolver's proof. On a node p is nil, and at is returned unchanged.
+// proved returns at, with the headers that describe a resolver's proof: its age, and whether it is stale or incomplete. On a
+// node p is nil, and at is returned unchanged.
 func (s *resolveHandlers) proved(at asOf, p *state.ProofView) asOf {
 	if p == nil {
 		return at
@@ -103,7 +107,7 @@ type sealedHeader struct {
 	value []string
 }
 
-// sealedValue returns the published size as a header value, or nil if nothing is published.
+// sealedValue returns the value of Dcann-Sealed, or nil if no checkpoint has been published yet.
 func (s *localState) sealedValue() []string {
 	p := s.state.Log().Published()
 	last := s.sealed.Load()

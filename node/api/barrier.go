@@ -11,7 +11,13 @@ import (
 
 // This file has the read barrier: it delays or refuses a read until this node's state is as fresh as the client requires.
 
-// freshness is how fresh the client requires a read to be (DESIGN 9).
+// freshness is how fresh the client requires a read to be (DESIGN 9). level is one of:
+//
+//   - stale: whatever this node has.
+//   - bounded (the default): data that is at most wire.MaxStaleness behind the leader.
+//   - linearizable: every write that was acknowledged before the read.
+//
+// minIndex is a Raft index that this node must have applied. A client sends it to read its own writes.
 type freshness struct {
 	level    wire.Consistency
 	minIndex wire.Cursor
@@ -46,7 +52,7 @@ func extractFreshness(q url.Values) (freshness, error) {
 // readBarrier waits until this node's state satisfies f, and returns the freshness headers. Call it before the lookup.
 // Each wait, for min_index and for the leader, takes at most wire.MaxWait.
 //
-// The error's kind is Unavailable, or Conflict if the registry has lost the entry at min_index.
+// The error's kind is Unavailable, or Conflict if a restore from a backup has lost the Raft entry at min_index.
 func (s *localState) readBarrier(ctx context.Context, f freshness) (asOf, error) {
 	if f.minIndex.Number() > 0 {
 		if err := s.waitIndex(ctx, f); err != nil {
@@ -69,8 +75,10 @@ func (s *localState) readBarrier(ctx context.Context, f freshness) (asOf, error)
 	return s.asOf(), nil
 }
 
-// bounded returns the freshness headers for a bounded read, or refuses the read. It checks the same age that it puts into
-// the header: between two readings of the age, the clock may jump or the process may be paused.
+// bounded returns the freshness headers for a bounded read, or refuses the read.
+//
+// cluster.Bounded has checked the data's age already. But the clock may jump, or the process may be paused, before the age is
+// read again for the header. So the second reading is checked too, and the header never shows an age above the bound.
 func (s *localState) bounded() (asOf, error) {
 	if err := s.cluster.Bounded(); err != nil {
 		return asOf{}, err
@@ -102,7 +110,7 @@ func (s *localState) justStarted() bool {
 }
 
 // waitIndex waits until this node has applied min_index. It fails early if a bounded read would be refused anyway.
-// readBarrier still checks the consistency level afterwards, because it may have changed during the wait.
+// readBarrier repeats that check afterwards, because this node may lose its leader during the wait.
 func (s *localState) waitIndex(ctx context.Context, f freshness) error {
 	check := func() error { return validateMinIndex(s.state.Incarnations(), f.minIndex) }
 	if err := s.checkCaughtUp(ctx, check); err != nil {

@@ -19,7 +19,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file reads request bodies, with limits on their media type, size and speed.
+// This file reads request bodies, with limits on their media type, size and speed. The bytes of a body are reserved in the
+// memory budget, which limits what all requests in flight may hold together. A limit.Hold is one request's reservation.
 
 // expectType refuses a body with 415 if its media type is not one of expected, or if it has a content coding. Browsers let
 // any web page send text/plain and forms without a preflight request, so such a body must never cause a write.
@@ -95,8 +96,9 @@ func (b *timedBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// readBody reads a whole body of up to maxBytes. It refuses a longer one without reading the rest (DESIGN 6: 413 comes
-// first). memory accounts for the bytes received; it may be nil if the body fits into requestBytes.
+// readBody reads a whole body of up to maxBytes. It refuses a longer one without reading the rest, because 413 takes precedence
+// over errors in the content (DESIGN 6). memory grows with the bytes received. It may be nil for a body that fits into
+// requestBytes, the amount that every request reserves anyway.
 //
 // The error's kind is TooLarge or Invalid, or that of the memory budget.
 func (s *sharedState) readBody(c echo.Context, maxBytes int, memory *limit.Hold) ([]byte, error) {
@@ -121,7 +123,7 @@ func (s *sharedState) readBody(c echo.Context, maxBytes int, memory *limit.Hold)
 		return nil, bodyReadError(err)
 	}
 
-	// The body has arrived, so from here on the request counts in full: see router.withBody.
+	// While the body was on its way, router.withBody reserved only a small amount for the request. Reserve the full amount now.
 	if h, ok := c.Get(announcedKey).(*limit.Hold); ok {
 		if err := h.Resize(requestBytes); err != nil {
 			return nil, err
@@ -149,7 +151,7 @@ func quoted(s string) string {
 	return strconv.Quote(s)
 }
 
-// readSigned reads the body of a signed object.
+// readSigned checks the media type and the HTTP preconditions of a request that carries a signed object, and reads its body.
 func (s *sharedState) readSigned(c echo.Context, mediaType string, limit int, memory *limit.Hold) ([]byte, error) {
 	if err := expectType(c.Request(), mediaType); err != nil {
 		return nil, err

@@ -14,8 +14,9 @@ const (
 	announcedBytes     = 8 << 10 // instead of requestBytes, until the request's body has arrived
 )
 
-// newBudget returns a budget of total units, of which one address may hold share. name is its label in the metrics. what
-// names the limited things in a refusal, such as "streams of events".
+// newBudget returns a limit on what the requests in flight may hold at a time, such as bytes or open streams. All clients
+// together may hold total, and one IP address at most share. name is the budget's label in the metrics. what names the limited
+// things in the error message, such as "streams of events".
 func newBudget(m *metrics, name, what string, total, share int64) *limit.Budget {
 	refused := m.limited.WithLabelValues(name)
 	b := &limit.Budget{Total: total, Share: share, Short: requestBytes, Refuse: func(kind registry.Kind) error {

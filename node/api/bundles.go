@@ -13,7 +13,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// typicalPartBytes is about the length of the line for a passport with one strand.
+// This file serves the proofs of many records in one response. A bundle is a proof against a checkpoint (the signed tree head)
+// of the transparency log. The first line of the response is the bundle of the registry's policy, with the checkpoint. Each
+// further line is a "part": the bundle of one record, without what the first line has already.
+
+// typicalPartBytes is about the length of the part for a passport with one strand (a pointer to data in a vault).
 const typicalPartBytes = 5 << 10
 
 var errPageFull = errors.New("the response page has reached its size limit")
@@ -24,8 +28,8 @@ func (s proofHandlers) bundles(c echo.Context) error { return s.serveBundles(c, 
 // bundlesAsJSON answers POST /v1/bundles.json.
 func (s proofHandlers) bundlesAsJSON(c echo.Context) error { return s.serveBundles(c, asPlainJSON) }
 
-// serveBundles sends the proofs of several records under one checkpoint. The response is rendered as a page (pages.go), so
-// it is queued and throttled.
+// serveBundles sends the proofs of several records under one checkpoint. That is expensive, so the response is rendered as a
+// page (pages.go): it waits in a queue, and pauses between steps while the machine is overloaded.
 func (s proofHandlers) serveBundles(c echo.Context, as format) error {
 	r := c.Request()
 	if err := expectType(r, wire.TypeJSON); err != nil {
@@ -89,7 +93,8 @@ func parseBundleIDs(body []byte) ([]registry.ID, error) {
 	return ids, nil
 }
 
-// renderBundles writes the bundle of the policy, and a line for each record that fits into the page.
+// renderBundles writes the bundle of the policy, and a line for each record that fits into the page. It skips the first
+// policyFrom entries of the policy's history, which the client has already.
 func (s proofHandlers) renderBundles(ctx context.Context, p *page, ids []registry.ID, policyFrom uint64) error {
 	p.contentType = valueNDJSON
 	p.body = make([]byte, 0, len(ids)*typicalPartBytes)

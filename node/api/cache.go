@@ -20,6 +20,10 @@ import (
 )
 
 // This file has the cache of rendered responses, and the code that sends them.
+//
+// Two kinds of server use it. A registry node renders a record from the rows of its own database. A resolver renders it from a
+// proof that it has fetched from the record's registry. Nothing evicts an entry when its record changes. Instead, each entry
+// remembers what it was rendered from, and each hit checks that this source is still current.
 
 // representation is a form in which a record is rendered.
 type representation uint8
@@ -58,6 +62,8 @@ func newRendered(status int, contentType, vary []string, body []byte, v *state.V
 		etag:  []string{etagOf(body, v.Proof)},
 		stamp: v.Stamp, proof: v.Proof,
 	}
+	// Responses without Vary always set their length. The others, which include DID Resolution (the hot path), leave a short
+	// body's length to net/http.
 	if vary == nil || len(body) > autoLengthBytes {
 		a.length = []string{strconv.Itoa(len(body))}
 	}
@@ -69,8 +75,9 @@ func newRendered(status int, contentType, vary []string, body []byte, v *state.V
 
 // etagOf returns the ETag of a response. proved is nil on a node.
 //
-// The time and the log size in a resolver's proof change with each seal, even if the record does not. They are left out of
-// the hash, which makes the tag weak (RFC 9110, section 8.8.1). A 304 still gives the new age, in Dcann-Staleness.
+// A resolver's response contains a summary of its proof, with the time and the log size of a checkpoint. These two change with
+// each new checkpoint, even if the record does not. They are left out of the hash, which makes the tag weak (RFC 9110,
+// section 8.8.1). A 304 still gives the new age, in the header Dcann-Staleness.
 func etagOf(body []byte, proved *state.ProofView) string {
 	etag := append(make([]byte, 0, 36), '"')
 	if proved != nil {
@@ -136,8 +143,8 @@ func (s *resolveHandlers) send(c echo.Context, a *rendered, at asOf) error {
 	return nil
 }
 
-// sendLong writes a body of more than requestBytes, and reserves its size in the memory budget. Only openapi.yaml and records
-// whose strands have many endpoints are that long.
+// sendLong writes a body that is longer than requestBytes, the memory that every request reserves. It reserves the body's size
+// in addition. Only openapi.yaml and records with many vault endpoints are that long.
 func (s *resolveHandlers) sendLong(c echo.Context, a *rendered) error {
 	memory := limit.Hold{Of: s.limits.memory, From: s.limits.Source(c.Request())}
 	defer memory.Release()
@@ -206,8 +213,9 @@ func (c *cache) close() {
 	}
 }
 
-// cached returns the cached response for id, if it is still valid. With fresh, a resolver's entry is never valid, because
-// only the registry knows whether the record has changed.
+// cached returns the cached response for id, if it is still valid. fresh means that the client demands the newest data. A node
+// can still use its entry then, because it checks the entry against its database. A resolver cannot: only the registry knows
+// whether the record has changed.
 func (s *resolveHandlers) cached(id registry.ID, as representation, fresh bool) (*rendered, bool) {
 	if s.cache == nil {
 		return nil, false

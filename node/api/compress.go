@@ -34,8 +34,8 @@ func newCompressor(coding string, to io.Writer) compressor {
 	return gzkp.NewWriter(to, gzip.BestSpeed)
 }
 
-// chunkCompressor compresses one response, a chunk at a time. It writes to a buffer, so that a slow client does not hold a
-// compression token.
+// chunkCompressor compresses one response, a chunk at a time. A semaphore (compressTokens) limits how many chunks are being
+// compressed at once. The output goes to a buffer, so that the semaphore is not held while a slow client reads.
 type chunkCompressor struct {
 	sharedState *sharedState
 	memory      limit.Hold
@@ -53,8 +53,8 @@ func (s *sharedState) newChunkCompressor(coding string, from limit.Source) *chun
 	return p
 }
 
-// compress waits for a token, calls step with the compressor, and returns the compressed bytes. They are valid until the
-// next call.
+// compress acquires the semaphore, calls step to write to, flush or close the compressor, and returns the compressed bytes.
+// They are valid until the next call. If the machine is overloaded, compress pauses before it releases the semaphore.
 func (p *chunkCompressor) compress(step func(compressor) error) ([]byte, error) {
 	p.sharedState.compressTokens <- struct{}{}
 	defer func() { <-p.sharedState.compressTokens }()

@@ -18,10 +18,11 @@ import (
 
 // Config is the configuration of a Server. The zero value of each field means its default.
 type Config struct {
-	// LogWarning returns a further warning about the published log for /readyz, or "". It may be nil.
+	// LogWarning returns a further warning for /readyz about the published transparency log, or "". It may be nil.
 	LogWarning func(state.Log) string
 
-	// ZoneFile opens a file of the root zone, or returns fs.ErrNotExist. Default: there is none.
+	// ZoneFile opens a file of the root zone (the signed list of all countries' registries), or returns fs.ErrNotExist.
+	// Default: there is none.
 	ZoneFile func(ctx context.Context, name string) (io.ReadCloser, error)
 
 	// Endpoints returns the base URLs of another country, for status 421. Default: none are known.
@@ -70,7 +71,8 @@ type Config struct {
 	// take. Default wire.BodySilence and wire.BodyTimeout.
 	BodySilence, BodyTimeout time.Duration
 
-	// SealWait is how long a request with sealed=true waits for a checkpoint. Default wire.MaxWait.
+	// SealWait is how long a request with sealed=true waits until a signed checkpoint of the transparency log covers its
+	// data. Default wire.MaxWait.
 	SealWait time.Duration
 
 	// Heartbeat is how long a stream of events may be silent. Default wire.Heartbeat.
@@ -100,7 +102,8 @@ const (
 // Cluster is what the server needs from Raft. *cluster.Cluster implements it. All methods are safe for
 // concurrent use.
 type Cluster interface {
-	// Submit returns the result of Apply, or its refusal as the error. The error has a registry kind.
+	// Submit proposes a signed object to Raft, and returns the result of applying it. If the state machine refuses the
+	// object, the error has a registry.Kind.
 	Submit(context.Context, registry.Signed) (state.Result, error)
 
 	Bounded() error                          // Unavailable unless the leader was heard from at most 5 s ago

@@ -10,11 +10,13 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file validates the cursors that clients send back: journal positions for events, and Raft indexes for min_index.
+// This file validates the cursors that clients send back. A cursor is written <incarnation>.<number>. For events, the number
+// is a position in the journal, the list of all accepted changes. For the parameter min_index, it is a Raft index.
 //
 // A restore from a backup, or a recovery from a node that lacks entries, starts a new incarnation (restore epoch). The
 // registry then reuses the numbers of the lost entries for new ones. A cursor beyond the point where the two histories
-// diverge is refused.
+// diverge is refused. For example, if incarnation 2 was restored from a backup that ends at position 100, then the cursor
+// 1.90 is still valid, and 1.120 is not.
 
 // parseCursor is wire.ParseCursor, but a number alone may have leading zeros, like other numbers in a query.
 func parseCursor(text string) (wire.Cursor, error) {
@@ -53,6 +55,8 @@ const cursorAdvice = "Check the cursor. If it is as a registry told it, that was
 
 // validateCursorIn is validateCursor for a journal that has this history of incarnations, and ends at the position end.
 func validateCursorIn(history state.Incarnations, end uint64, c wire.Cursor) (wire.Cursor, error) {
+	// c's incarnation and the current one have the same entries before position. c.Next is the first position that the
+	// client has not read.
 	position, _, known := history.Shared(c.Incarnation)
 	switch {
 	case c.Next == 0: // the client has read nothing yet

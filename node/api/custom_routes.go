@@ -19,8 +19,9 @@ func (s *Server) Handle(path string, handle func(http.ResponseWriter, *http.Requ
 	s.route([]string{http.MethodGet, http.MethodHead}, path, func(c echo.Context) error { return handle(c.Response(), c.Request()) })
 }
 
-// Find looks up and verifies a record for a handler that was added with Handle. The resolver's deadline and the client's rate
-// limit apply. A deactivated or erased record is a result, not an error. Find works only on a Server from NewResolver.
+// Find looks up and verifies a record for a handler that was added with Handle. fresh bypasses the resolver's cache. The
+// resolver's deadline and the client's rate limit apply. A deactivated or erased record is a result, not an error. Find works
+// only on a Server from NewResolver.
 func (s *Server) Find(r *http.Request, id registry.ID, fresh bool) (*resolver.Result, error) {
 	p, ok := s.resolves.records.(*resolverRecords)
 	if !ok {

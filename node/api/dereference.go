@@ -15,7 +15,8 @@ import (
 
 // This file dereferences DID URLs (W3C DID Resolution): it returns one key or service, or redirects to a service's URL.
 
-// dereference answers a DID URL that names a service or a fragment of the document.
+// dereference answers a DID URL that names a service or a fragment of the document. v is the record, and at has the headers
+// that say how fresh it is.
 func (s *resolveHandlers) dereference(c echo.Context, req *resolution, v *state.View, at asOf, now registry.Millis) error {
 	if req.service != "" {
 		chosen, ok := findService(v, req.service)
@@ -57,8 +58,8 @@ func dereferenced(content []byte, v *state.View, now registry.Millis) []byte {
 	return append(appendDocumentMetadata(body, v, now), '}')
 }
 
-// appendPart writes the key or the service that fragment names. It returns nil if there is none. If only is not empty, it
-// is the only service that may match.
+// appendPart writes the key or the service that fragment names. It returns nil if there is none. If onlyService is not empty,
+// no other service may match. context is the JSON-LD context, or empty.
 func appendPart(dst []byte, v *state.View, context, only, fragment string) []byte {
 	for i := range v.Keys {
 		if v.Keys[i].ID == fragment {
@@ -162,8 +163,8 @@ func isBelow(base, path string) bool {
 	return true
 }
 
-// decodeFully decodes %XX until none is left. One pass is enough, because it decodes at once when a decoded
-// byte completes another %XX.
+// decodeFully decodes %XX until none is left: %252e becomes %2e, and then a dot. One pass is enough, because the inner loop
+// decodes again whenever a decoded byte completes another %XX.
 func decodeFully(s string) string {
 	out := make([]byte, 0, len(s))
 	for i := range len(s) {

@@ -9,9 +9,12 @@ import (
 )
 
 // This file renders a record as a W3C DID document.
+//
+// A record changes through signed operations, and each operation makes a new version of it. If a key is stolen, the owner can
+// use a stronger key to undo the thief's operations for a limited time. The undone versions can still be requested.
 
 // appendDocument writes v as wire.Document (DESIGN 12). context is the JSON-LD context of the representation,
-// or empty for none. If only is not empty, the document has only the service with that fragment.
+// or empty for none. If onlyService is not empty, the document has only the service with that fragment.
 func appendDocument(dst []byte, v *state.View, context, only string) []byte {
 	dst = appendContext(dst, context)
 	dst = append(dst, `"id":`...)
@@ -35,12 +38,15 @@ func appendContext(dst []byte, context string) []byte {
 	return dst
 }
 
-// withoutStolen returns the keys of an organisation's view that its keyring has, and does not call stolen. A key that only
-// an undone operation lists is not in the keyring. A document must not have these keys, not even in an earlier version:
-// libraries such as did-jwt accept any key that is listed, and the thief chooses the version in the token's issuer.
+// withoutStolen returns the keys of an organisation's view v, without those that a thief may hold. A document must not list
+// these, not even in an earlier version. Libraries such as did-jwt accept any listed key, and a thief can name any version
+// in the issuer of his JWT.
 //
-// An answer that an earlier release has cached has no keyring, nor has an organisation that never had a key of its own.
-// Then every retired key may be a stolen one, and so may every key of an undone version.
+// ring is the organisation's key history: all keys of its operations that were not undone. A key is kept if ring has it, and
+// does not mark it as stolen.
+//
+// ring is nil if the organisation never had a key of its own, or if a resolver has the record from a cache that an earlier
+// release wrote. Stolen keys cannot be told apart then. So all retired keys are dropped, and all keys of an undone version.
 func withoutStolen(v *state.View, ring registry.Keyring) []registry.Key {
 	return slices.DeleteFunc(slices.Clone(v.Keys), func(k registry.Key) bool {
 		if ring == nil {
@@ -116,7 +122,8 @@ func appendRelationship(dst []byte, name string, v *state.View, has func(*regist
 	return dst
 }
 
-// appendDocumentMetadata writes wire.DocumentMetadata of v.
+// appendDocumentMetadata writes wire.DocumentMetadata of v. closeProved ends the object; in a resolver, it first adds a
+// summary of the proof as the member "proved".
 func appendDocumentMetadata(dst []byte, v *state.View, now registry.Millis) []byte {
 	if v.Head == "" { // no newest operation: a resolver has proved only that the record is erased, and knows no times
 		return closeProved(append(dst, `{"deactivated":true`...), "proved", v)

@@ -196,6 +196,7 @@ func (s *sharedState) problem(err error) wire.Problem {
 	return p
 }
 
+// logFailure logs a server error: always a 500, and a 502 or 503 only if logUnanswered is set.
 func (s *router) logFailure(c echo.Context, rt *route, status int, err error) {
 	args := append([]any{"route", rt.name, "method", c.Request().Method, "status", status}, failureAttrs(requestID(c), err)...)
 	switch {

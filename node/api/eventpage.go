@@ -14,7 +14,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file renders journal entries as events, and caches the rendered pages for the streams in events.go.
+// This file renders the entries of the journal (the list of all accepted changes) as events. It renders them a page at a time,
+// and caches the pages for the streams in events.go. An eventQuery, always named want, says which page a stream needs next.
+//
+// Some entries are seals. A seal changes no record: it commits the root hash of all records to the transparency log. Seals are
+// skipped unless the client asks for them.
 
 // eventPage is a run of rendered events. It is immutable, so any number of streams can write it.
 type eventPage struct {
@@ -34,8 +38,9 @@ type eventPages struct {
 	pages map[eventKey]*eventPage
 }
 
-// journalState changes when existing entries would render differently, which invalidates the cache. An erasure may remove
-// content from an event, and a new incarnation changes the cursors.
+// journalState changes when existing entries would render differently, which invalidates the cache. erasure rises when a record
+// is erased, which may remove content from its events. incarnation rises with a restore from a backup, and is part of each
+// event's cursor.
 type journalState struct{ erasure, incarnation uint64 }
 
 func (a journalState) before(b journalState) bool {
@@ -97,7 +102,8 @@ func (s *eventHandlers) journalState() journalState {
 	return journalState{s.state.ErasureIndex(), s.state.Incarnations().Present().Number}
 }
 
-// renderEvents renders the next page for want. It releases the token that acquireToken took.
+// renderEvents renders the next page for want. The caller has acquired the semaphore renderTokens, and renderEvents releases
+// it. If the machine is overloaded, it first pauses in proportion to the time that the rendering took.
 func (s *eventHandlers) renderEvents(want *eventQuery) (*eventPage, error) {
 	defer func() {
 		<-s.renderTokens
@@ -191,6 +197,7 @@ func appendEvent(dst []byte, e *state.JournalEntry, sse bool) ([]byte, error) {
 	dst = appendMember(dst, "type", kind)
 	dst = appendTime(dst, "time", e.Time)
 
+	// The same two fields of an entry have other names in a seal: the root hash, and the incarnation ("epoch").
 	subject := "subject"
 	seq := "seq"
 	if e.Type == registry.EntrySeal {

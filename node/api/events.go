@@ -16,7 +16,12 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file serves GET /v1/events, which streams the journal: first the existing entries, then new ones as they are applied.
+// This file serves GET /v1/events, which streams the journal (the list of all accepted changes): first the existing entries,
+// then new ones as they are applied. A stream renders and writes one page of events at a time. A semaphore limits how many
+// streams render at once; "a token" is one of its slots.
+//
+// Some entries are seals. A seal changes no record: it commits the root hash of all records to the transparency log. Seals are
+// skipped unless the client asks for them.
 
 // The limits of one page of events.
 const (
@@ -91,8 +96,8 @@ func (s *eventHandlers) events(c echo.Context) error {
 	return s.follow(r, w, want)
 }
 
-// validateStart validates the cursor at which the client wants to start. If that is from the header Last-Event-ID, the error
-// names the header.
+// validateStart validates the cursor at which the client wants to start. If the cursor came from the header Last-Event-ID, the
+// error names that header.
 func (s *eventHandlers) validateStart(want *eventQuery) (err error) {
 	want.after, err = s.validateCursor(want.after)
 	if refusal, ok := errors.AsType[*registry.Error](err); ok && want.resumed {
@@ -153,11 +158,11 @@ func parseEventQuery(header http.Header, q url.Values) (want eventQuery, err err
 	return want, err
 }
 
-// follow writes events until it reaches the limit, the end of the journal (without follow) or the stream's lifetime, or until
-// the client disconnects or the server closes.
+// follow writes events until the client's limit is reached, the stream's lifetime ends, the client disconnects or the server
+// closes. If want.follow is false, it also stops at the end of the journal.
 //
-// If a new incarnation begins meanwhile, the stream continues as long as the journal still has every entry that was sent.
-// Otherwise it ends, and the client learns the reason when it reconnects.
+// If the registry is restored from a backup meanwhile, the stream continues as long as the journal still has every entry that
+// was sent. Otherwise it ends, and the client learns the reason when it reconnects.
 func (s *eventHandlers) follow(r *http.Request, w *stream, want eventQuery) error {
 	ctx := r.Context()
 	if want.follow {
@@ -216,8 +221,9 @@ func (s *eventHandlers) follow(r *http.Request, w *stream, want eventQuery) erro
 	}
 }
 
-// endEarly ends a stream that still has events to send. With follow, it ends cleanly, and the client reconnects. Without
-// follow, a clean end would claim that the journal ends here, so it returns an error, which aborts the connection.
+// endEarly ends a stream that still has events to send. A client that follows the journal reconnects, so its stream ends
+// cleanly. Any other client would take a clean end for the end of the journal. For that client endEarly returns an error,
+// which aborts the connection.
 func (s *eventHandlers) endEarly(w *stream, want eventQuery) error {
 	if !want.follow {
 		return registry.Errorf(registry.Unavailable, "this node is being stopped, or the client disconnected")
@@ -229,8 +235,8 @@ func (s *eventHandlers) endEarly(w *stream, want eventQuery) error {
 // errDiverged means that a restore has replaced entries that the client has received.
 var errDiverged = errors.New("the journal's entries have been replaced since this client read them")
 
-// acquireToken waits for one of eventHandlers.renderTokens, and sends heartbeats meanwhile. If over is true, the stream must
-// end, and no token was taken.
+// acquireToken waits for one of eventHandlers.renderTokens, and sends heartbeats meanwhile. If mustEnd is true, no token was
+// taken.
 func (s *eventHandlers) acquireToken(ctx context.Context, w *stream, beat <-chan time.Time, want eventQuery) (over bool) {
 	if !want.follow {
 		beat = nil // a client that does not follow the journal expects no heartbeats
@@ -274,7 +280,8 @@ func (s *eventHandlers) writeEvents(w *stream, want *eventQuery, page *eventPage
 	if w.write(page.text) != nil {
 		return errClientGone
 	}
-	// The first write decides on compression. So the headers go out with the first event, or once there is none to wait for.
+	// A flush sends the headers, and with them the decision on compression, which needs the first event. So an empty page is
+	// flushed only if the stream has caught up, and the client has no headers yet.
 	headersDue := !page.more && !w.response.Committed
 	if len(page.text) > 0 || headersDue {
 		if w.flush() != nil {

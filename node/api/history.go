@@ -12,12 +12,12 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// recordHandlers serve the reads of records that a node has and a resolver lacks: histories, the list of organisations, and
-// private reads.
+// recordHandlers serve the reads that only a registry node offers, and a resolver does not: the history of a record, the list
+// of organisations, and a holder's read of her own non-public data.
 type recordHandlers struct{ *localState }
 
 // history answers GET /v1/records/{did}/operations with all accepted operations, the oldest first. It
-// includes operations that were undone.
+// includes operations that a key recovery has undone.
 func (s recordHandlers) history(c echo.Context) error {
 	r := c.Request()
 	id, err := idParam(c)
@@ -55,7 +55,8 @@ func historyQuery(q url.Values) (after *uint64, limit int, err error) {
 	return after, limit, err
 }
 
-// renderHistory writes wire.History.
+// renderHistory writes wire.History: the operations whose sequence number is above *after, or all if after is nil. It reads
+// them in steps of p.next() operations, until the page is full.
 func (s recordHandlers) renderHistory(ctx context.Context, p *page, id registry.ID, after *uint64) error {
 	p.body = append(p.body, `{"operations":[`...)
 	more := true

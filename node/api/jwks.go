@@ -19,8 +19,9 @@ import (
 
 var valueJWKSet = []string{wire.TypeJWKSet}
 
-// jwks answers GET /v1/records/{did}/jwks with the keys that may sign now, as a JWK Set (RFC 7517): a passport's grant
-// keys, or an organisation's sign keys. A JOSE library accepts every key of a set, so it has no retired or auth keys.
+// jwks answers GET /v1/records/{did}/jwks with the keys that may sign now, as a JWK Set (RFC 7517). These are a passport's keys
+// for signing grants, or an organisation's signing keys. The set leaves out retired keys, and keys that are only for
+// authentication, because a JOSE library accepts every key of a set.
 func (s *resolveHandlers) jwks(c echo.Context) error {
 	return s.serveRecord(c, asJWKSet, renderJWKSet)
 }
@@ -53,10 +54,10 @@ func renderJWKSet(v *state.View, now registry.Millis) (*rendered, error) {
 	return newRendered(http.StatusOK, valueJWKSet, nil, body, v, now), nil
 }
 
-// appendJWK writes one key. Its kid is the one in the header of a signed text.
+// appendJWK writes one key. Its kid is the key's DID URL, as in the header of a JWS that the key has signed.
 //
-// It has no alg, since crv fixes the algorithm, and no value suits all libraries. Our headers say Ed25519 (RFC 9864):
-// jose skips a key that says EdDSA, and PyJWT skips one that says Ed25519.
+// The JWK has no alg, since crv fixes the algorithm, and no value suits all libraries. Our JWS headers have the alg Ed25519
+// (RFC 9864). The library jose then skips a key whose alg is EdDSA, while PyJWT skips a key whose alg is Ed25519.
 func appendJWK(dst []byte, owner registry.ID, key *registry.Key) ([]byte, error) {
 	x, y, err := coordinates(key.Key)
 	if err != nil {
@@ -78,6 +79,7 @@ func appendJWK(dst []byte, owner registry.ID, key *registry.Key) ([]byte, error)
 // coordinates decodes a key into the members x and y of its JWK. y is nil for Ed25519. The key was validated when its
 // operation was accepted. jws.ParseMultikey would do that again, which takes longer than all the rest of a lookup.
 func coordinates(key jws.Multikey) (x, y []byte, err error) {
+	// A Multikey is "z", followed by the base58 of a two-byte codec and the public key.
 	const codecBytes, coordinateBytes = 2, 32
 	raw, err := base58.Decode(strings.TrimPrefix(string(key), "z"))
 	if err != nil || len(raw) < codecBytes {

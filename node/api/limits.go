@@ -62,7 +62,8 @@ func (l *limits) request(from limit.Source) error {
 	return nil
 }
 
-// charge counts an accepted request as n more requests, for the work that it has caused. It never refuses.
+// charge counts an accepted request as n more requests, for the work that it has caused. It gives back a negative amount,
+// because Give, unlike Take, never refuses.
 func (l *limits) charge(from limit.Source, n int) { l.requests.Give(from, -float64(n), time.Now()) }
 
 // creation counts one new record against the client's limit. The caller calls refund if no record was created after all.

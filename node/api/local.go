@@ -24,14 +24,15 @@ func newLocalState(f *sharedState, cl Cluster, st *state.Store) *localState {
 	return s
 }
 
-// now returns the time for which responses are rendered. It is registry time, which never goes back, and which the next
-// operation would be validated against.
+// now returns the time for which responses are rendered: this node's clock, or the time of the newest entry if that is later.
+// The next write would be validated against the same time, because the times of entries never go back.
 func (s *localState) now() registry.Millis {
 	return max(registry.MillisOf(s.config.Clock.Now()), s.state.LastTime())
 }
 
-// noPolicy returns the error for a node that has no policy yet, with the likely cause. A node that has not caught up may not
-// have received the policy. A node whose disk is full cannot write the first one.
+// noPolicy returns the error for a node that has no policy yet, with the likely cause. The policy is the registry's signed
+// settings, without which it cannot answer. A node that has not caught up may not have received the policy. A node whose
+// disk is full cannot write the first one.
 func (s *localState) noPolicy() error {
 	if err := cmp.Or(s.cluster.Ready(), s.cluster.Space()); err != nil {
 		return notReady(err)

@@ -14,7 +14,13 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// writeHandlers parse signed objects (operations and statements), and submit them to the cluster.
+// This file serves the writes. Each write is a signed object: an operation, with which an owner changes her own record, or a
+// statement about another's record, such as a provider's acceptance (its confirmation that it stores a person's data).
+//
+// A statement that depends on another country's registry comes with a bundle: a proof against that registry's transparency
+// log. Examples are the arrival and the departure of a passport that moves between countries.
+
+// writeHandlers parse signed objects, and submit them to the cluster. A "token" is a slot of one of the semaphores.
 type writeHandlers struct {
 	*localState
 	lineTokens   chan struct{} // a semaphore for the lines in flight of all batches of operations
@@ -25,8 +31,8 @@ func newWriteHandlers(local *localState) *writeHandlers {
 	return &writeHandlers{localState: local, lineTokens: make(chan struct{}, maxLinesInFlight), bundleTokens: longWorkTokens()}
 }
 
-// submission returns the handler for one type of signed object. With sealed=true, it responds only when a published
-// checkpoint covers the write.
+// submission returns the handler for one type of signed object. If the query has sealed=true, the handler responds only when a
+// published checkpoint of the transparency log covers the write.
 func (s *writeHandlers) submission(how wire.Submission) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		q, err := query(c.Request(), wire.ParamSealed)
@@ -38,8 +44,8 @@ func (s *writeHandlers) submission(how wire.Submission) echo.HandlerFunc {
 			return err
 		}
 
-		// Arrivals and departures have no media type of their own, and always come with a bundle. An acceptance has one if
-		// it is sent as JSON.
+		// Arrivals and departures have no media type of their own, and always come with a bundle. An acceptance has a bundle
+		// only if it is sent as JSON.
 		isJSON := wire.IsMediaType(c.Request().Header.Get("Content-Type"), wire.TypeJSON)
 		submit := s.submitSigned
 		if withBundle[how.Path] != 0 && (how.Type == "" || isJSON) {
@@ -82,8 +88,8 @@ var withBundle = map[string]state.CommandType{
 	wire.PathDepartures: state.DepartureCommand,
 }
 
-// submitWithBundle submits a statement that comes with a bundle. Each KiB counts as one request, because it has about one
-// signature to verify. A long bundle also needs a token.
+// submitWithBundle submits a statement that comes with a bundle. In the client's rate limit each KiB counts as one request,
+// because a KiB has about one signature to verify. Only a few long bundles are verified at a time.
 func (s *writeHandlers) submitWithBundle(c echo.Context, how wire.Submission) (state.Result, error) {
 	memory := limit.Hold{Of: s.limits.memory, From: s.limits.Source(c.Request())}
 	defer memory.Release()
@@ -135,9 +141,11 @@ func (s *writeHandlers) submit(r *http.Request, object registry.Signed) (state.R
 	return result, err
 }
 
-// overLimit answers a creation from an address that has used up its limit. 429 comes last in the order of checks, so only a
-// creation that would succeed gets quota; any other gets its usual response. This node validates the operation itself, after
-// it has caught up, because a lagging node could refuse it wrongly (DESIGN 2).
+// overLimit answers an operation that creates a record, from an address that has used up its limit on creations.
+//
+// 429 comes last in the order of checks. So only a creation that would succeed gets limitErr, and any other gets its usual
+// response. Submitting the operation would create the record, so this node validates it locally. It first catches up with the
+// leader, because a lagging node could refuse the operation wrongly (DESIGN 2).
 func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, quota error) (state.Result, error) {
 	if err := s.cluster.ReadIndex(ctx); err != nil {
 		return state.Result{}, waitError(err, "a confirmation of leadership")

@@ -18,9 +18,12 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// This file serves batches of operations (signed changes of records). The request and the response are NDJSON, with one line
+// for each operation.
+
 // Limits on the lines that are in flight. They allow enough lines to fill a Raft entry, and bound their memory to about
-// 128 MiB. A line is in flight from when it has been read completely until the cluster has answered. So a slow sender holds
-// no token while the node waits for its next line, and cannot block other batches.
+// 128 MiB. A line is in flight from when it has been read completely until the cluster has answered. So a line that is still
+// arriving does not count, and a slow sender cannot block other batches.
 const (
 	maxLinesInFlight = 1024 // for all batches on this node
 	maxLinesPerBatch = 256  // for one batch
@@ -98,7 +101,7 @@ func (s *writeHandlers) operationBatch(c echo.Context) error {
 	return nil
 }
 
-// highestCursor returns the highest Raft index among the results. A node that has applied it shows all items.
+// highestCursor returns the highest Raft index among the results. A node that has applied it has all writes of the batch.
 func highestCursor(items []*batchItem) (index wire.Cursor) {
 	for _, item := range items {
 		if at := cursorOf(item.result); index.Before(at) {
@@ -183,8 +186,9 @@ func batchLine(text []byte) (raw []byte, id registry.ID, err error) {
 	return raw, op.ID, nil
 }
 
-// submitItem submits one line after the line before has finished, and stores the result in item. before may be nil. A panic
-// becomes the error of the line: outside the handler's goroutine, it would end the process.
+// submitItem submits one line, and stores the result in item. It first waits for previous, the preceding line for the same
+// identifier, unless that is nil. A panic becomes the error of the line: outside the handler's goroutine, it would end the
+// process.
 func (s *writeHandlers) submitItem(r *http.Request, item, before *batchItem, raw []byte) {
 	defer func() {
 		if p := recover(); p != nil {

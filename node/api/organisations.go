@@ -31,7 +31,9 @@ func (s recordHandlers) organisations(c echo.Context) error {
 	return s.page(c, at, want.Limit, func(ctx context.Context, p *page) error { return s.renderOrganisations(ctx, p, want) })
 }
 
-// renderOrganisations writes wire.OrganisationPage.
+// renderOrganisations writes wire.OrganisationPage. It searches in steps of p.next() results, until the page is full, the list
+// ends, or maxExamined organisations have been examined. The client's rate limit is charged for the examined organisations,
+// because a search with few matches is work too.
 func (s recordHandlers) renderOrganisations(ctx context.Context, p *page, want state.OrganisationQuery) error {
 	p.body = append(p.body, `{"organisations":[`...)
 	now := s.now()

@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A page is a response that is expensive to render, such as a history, a list of organisations or a long bundle. Only a few
-// are rendered at a time. Each is rendered in steps, with a pause after each step if the machine is overloaded. A page ends
-// with the step that reaches the client's limit or wire.MaxPageBytes.
+// A page is a response that is expensive to render, such as a record's history, a list of organisations or a long proof. A
+// semaphore (pageTokens) lets only a few be rendered at a time. Each is rendered in steps, with a pause after each step if the
+// machine is overloaded. A page ends with the step that reaches the client's limit or wire.MaxPageBytes.
 const (
 	pageStep    = 16   // entries in one step
 	maxExamined = 4096 // a page of organisations also ends after this many were examined
@@ -36,7 +36,7 @@ type page struct {
 	paused   time.Duration // the sum of all pauses
 }
 
-// page calls render to fill a page of at most maxEntries entries, and sends it.
+// page calls render to fill a page of at most maxEntries entries, and sends it with the freshness headers at.
 func (s *sharedState) page(c echo.Context, at asOf, maxEntries int, render func(context.Context, *page) error) error {
 	ctx := c.Request().Context()
 	p := &page{memory: limit.Hold{Of: s.limits.memory, From: s.limits.Source(c.Request())}, left: maxEntries}
@@ -47,7 +47,7 @@ func (s *sharedState) page(c echo.Context, at asOf, maxEntries int, render func(
 	return p.send(c, s, at)
 }
 
-// renderPage waits for a token, and renders the page. One address may have only a few pages waiting, so that it cannot
+// renderPage acquires the semaphore, and renders the page. One address may have only a few pages waiting, so that it cannot
 // starve other clients.
 func (s *sharedState) renderPage(ctx context.Context, p *page, render func(context.Context, *page) error) error {
 	if err := s.limits.pages.Take(p.memory.From, 1); err != nil {
@@ -71,8 +71,8 @@ func (s *sharedState) renderPage(ctx context.Context, p *page, render func(conte
 	return render(ctx, p)
 }
 
-// pauseAfterStep throttles the page, which can keep a processor busy for a tenth of a second. The pauses of one page add up
-// to at most maxPause, because other pages wait for its token.
+// pauseAfterStep pauses if the machine is overloaded. Without pauses, a page can keep a processor busy for a tenth of a second.
+// The pauses of one page add up to at most maxPause, because other pages wait for the semaphore meanwhile.
 func (p *page) pauseAfterStep() {
 	delay := min(p.throttle.pauseFor(time.Since(p.began)), maxPause-p.paused)
 	p.throttle.pause(delay)

@@ -41,7 +41,8 @@ func (a *arrayStream) write(lines []byte) error {
 		return nil
 	}
 
-	// Each newline after an element becomes a comma before it, so the text keeps its length.
+	// Each newline after an element becomes a comma before it, so the text keeps its length: "a\nb\n" becomes ",a,b". In the
+	// first write, the leading comma is replaced by the opening bracket.
 	copy(lines[1:], joinLines(lines))
 	lines[0] = ','
 	if !a.opened {
@@ -75,7 +76,8 @@ func joinLines(lines []byte) []byte {
 	}
 }
 
-// bundleListOf converts the answer of POST /v1/bundles into that of POST /v1/bundles.json.
+// bundleListOf converts the answer of POST /v1/bundles into that of POST /v1/bundles.json. The first line is the proof of the
+// registry's policy, and each further line (a "part") the proof of one record.
 func bundleListOf(lines []byte) []byte {
 	policy, parts, _ := bytes.Cut(lines, []byte("\n"))
 
@@ -90,7 +92,8 @@ func bundleListOf(lines []byte) []byte {
 // maxEventSteps limits the work for one page of events. A step ends after eventBytes of text or maxPageEntries entries.
 const maxEventSteps = 16
 
-// eventsAsJSON answers GET /v1/events.json with one page of the journal. It never waits for new events.
+// eventsAsJSON answers GET /v1/events.json with one page of the journal, the list of all accepted changes. It never waits for
+// new events.
 func (s *eventHandlers) eventsAsJSON(c echo.Context) error {
 	r := c.Request()
 	q, fresh, err := readQuery(r, wire.ParamAfter, wire.ParamLimit, wire.ParamSeals)
@@ -129,7 +132,7 @@ func (s *eventHandlers) renderEventList(ctx context.Context, p *page, want event
 		if err := s.appendEvents(&step.text, &want, &step); err != nil {
 			return err
 		}
-		// A restore during the read must not mix two histories in one page.
+		// If the registry was restored from a backup during the read, the new events may not continue the earlier ones.
 		if _, err := s.validateCursor(want.after); err != nil {
 			return err
 		}

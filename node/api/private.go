@@ -9,7 +9,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// paramEarlier also asks for the disclosures of earlier versions, which a key recovery could bring back.
+// A strand is an entry of a passport that points to data in a vault. The signed record has only a digest of each strand. The
+// strand itself, with its salt, is a separate SD-JWT disclosure.
+
+// paramEarlier also asks for the disclosures of earlier versions of the passport. They matter to the holder because a key
+// recovery can undo recent changes, which brings an earlier version back.
 const paramEarlier = "earlier"
 
 // private answers POST /v1/records/{did}/private, with which the holder of a passport reads all its strands, including the
@@ -44,7 +48,8 @@ func (s recordHandlers) private(c echo.Context) error {
 		return s.noPolicy()
 	}
 
-	// Validate the request's age by this node's clock. Registry time can be far ahead of the holder's clock.
+	// Validate the request's age by this node's clock, not by s.now(). That follows the time of the newest entry, which never
+	// goes back, and so can be far ahead of the holder's clock.
 	v, err := s.state.Private(ask, registry.MillisOf(s.config.Clock.Now()))
 	if err != nil {
 		return at.markNotFound(c, err)

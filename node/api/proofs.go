@@ -23,9 +23,13 @@ import (
 )
 
 // This file serves the transparency log (C2SP tlog-tiles), and the bundles that prove a record against it.
+//
+// A checkpoint is the log's signed size and root hash. A tile is a block of up to 256 hashes or entries. A bundle has a record's
+// entries, with the Merkle proofs that tie them to a checkpoint. The log's origin is its name, such as registry.example/fr. A
+// restore from a backup starts a new log. Its epoch is the number of that restore, and is the last part of its origin.
 
 // The values of Cache-Control for tiles. A full tile never changes within one log. The short lifetime is for a partial tile,
-// which is soon superseded, and for a tile whose URL names no log, because a restore changes its content.
+// which is soon superseded. It is also for a URL that names no particular log: after a restore, that URL has other content.
 var (
 	valueFullTile    = []string{"public, max-age=31536000, immutable"}
 	valuePartialTile = []string{"public, max-age=60"}
@@ -49,7 +53,7 @@ func logPrefix(c echo.Context) string {
 
 var encodedSlashes = strings.NewReplacer("%2F", "/", "%2f", "/")
 
-// checkPrefix refuses a prefix that names another log than the published one. p can be nil.
+// checkPrefix refuses a prefix that names another log than that of the published checkpoint p. p is nil if there is none yet.
 func checkPrefix(prefix string, p *state.Publication) error {
 	if prefix == "" {
 		return nil
@@ -86,7 +90,8 @@ func (s proofHandlers) checkpoint(c echo.Context) error {
 	return writeText(c, p.Note)
 }
 
-// tile answers GET /tile/… with hashes or entries of the published log.
+// tile answers GET /tile/… with hashes or entries of the published log. With pending=true, it also serves tiles that no
+// published checkpoint covers yet. An auditor needs these before it cosigns the next checkpoint.
 func (s proofHandlers) tile(c echo.Context) error {
 	r := c.Request()
 	q, err := query(r, wire.ParamEpoch, wire.ParamPending)
@@ -143,7 +148,7 @@ func (s proofHandlers) tile(c echo.Context) error {
 	return nil
 }
 
-// recordBundle answers GET and POST /v1/records/{did}/bundle. A record that does not exist has a bundle, too.
+// recordBundle answers GET and POST /v1/records/{did}/bundle. For a record that does not exist, the bundle proves its absence.
 func (s proofHandlers) recordBundle(c echo.Context) error {
 	id, err := idParam(c)
 	if err != nil {
@@ -175,7 +180,8 @@ func (s proofHandlers) recordBundle(c echo.Context) error {
 	})
 }
 
-// readDisclosures reads the body of a POST: the disclosures of the granted strands that the client wants proved.
+// readDisclosures reads the body of a POST. A passport lists its non-public strands (pointers to data in a vault) only by their
+// digests. A client that was granted access to such strands sends their SD-JWT disclosures, to have them proved too.
 func (s proofHandlers) readDisclosures(c echo.Context, memory *limit.Hold) (all []registry.Disclosure, _ error) {
 	text, err := s.readSigned(c, wire.TypeJSON, wire.MaxDisclosures, memory)
 	if err != nil {
@@ -212,7 +218,7 @@ func bundleQuery(q url.Values) (want proof.Query, err error) {
 	return want, err
 }
 
-// subjectBundle answers GET /v1/subjects/{subject}/bundle.
+// subjectBundle answers GET /v1/subjects/{subject}/bundle. A subject is the hash that identifies a record or a strand in the log.
 func (s proofHandlers) subjectBundle(c echo.Context) error {
 	text := c.Param("subject")
 	key, err := hex.DecodeString(text)
@@ -232,8 +238,10 @@ func (s proofHandlers) subjectBundle(c echo.Context) error {
 // prover builds a bundle. It calls step for each entry that it reads, and stops if step returns an error.
 type prover func(ctx context.Context, step func() error) (*proof.Bundle, error)
 
-// bundle sends the bundle that prove builds. Most bundles are short, and are built at once. If it turns out to be long, it is
-// built again as a page (pages.go), which is queued and throttled.
+// bundle sends the bundle that prove builds. Most bundles are short, and are built at once. A bundle that turns out to be long
+// is built again as a page (pages.go), which waits in a queue, and pauses while the machine is overloaded.
+//
+// If the query has sealed=true, bundle first waits until a published checkpoint covers all entries that this node has.
 func (s proofHandlers) bundle(c echo.Context, q url.Values, fresh freshness, prove prover) error {
 	sealed, err := parseBool(q, wire.ParamSealed, false)
 	if err != nil {

@@ -85,7 +85,7 @@ func parseBool(q url.Values, name string, def bool) (bool, error) {
 	}
 }
 
-// limitOf returns the parameter limit, which must be between 1 and most, or def if it is not given.
+// limitOf returns the query parameter "limit", which must be between 1 and maximum. It returns def if the query has none.
 func limitOf(q url.Values, def, maximum int) (int, error) {
 	if !q.Has(wire.ParamLimit) {
 		return def, nil

@@ -24,7 +24,8 @@ func renderRecord(v *state.View, now registry.Millis) (*rendered, error) {
 	return newRendered(http.StatusOK, valueJSON, nil, body, v, now), nil
 }
 
-// serveRecord answers with the record in the path, from the cache or from render.
+// serveRecord answers with the record that the path names, in the representation as. It first waits until the data is as fresh
+// as the client requires. It then sends the cached response, or else calls render.
 func (s *resolveHandlers) serveRecord(c echo.Context, as representation, render recordRenderer) error {
 	r := c.Request()
 	did, err := didParam(c)
@@ -45,6 +46,7 @@ func (s *resolveHandlers) serveRecord(c echo.Context, as representation, render 
 		return err
 	}
 	linearizable := fresh.level == wire.Linearizable
+	// The cache has only valid identifiers, so did needs no parsing for this lookup.
 	if a, ok := s.cached(registry.ID(did), as, linearizable); ok {
 		s.metrics.hits.Inc()
 		return s.send(c, a, at)

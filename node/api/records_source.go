@@ -36,7 +36,8 @@ type recordSource interface {
 	// current reports whether a cached response is still valid.
 	current(*rendered) bool
 
-	// lines writes the response to a batch. Of how, only fresh and hint are set. An error means that the response is incomplete.
+	// lines looks up a batch of ids, and writes a line of NDJSON for each to w. In how, only the fields fresh and hint are set.
+	// An error means that the response is incomplete.
 	lines(b batchResolver, c echo.Context, ids []string, how lookup, w lineWriter, memory *limit.Hold) error
 }
 
@@ -49,7 +50,8 @@ type lookup struct {
 	hint    registry.Country // only for a resolver: the country to ask first
 	batch   *resolver.Batch  // only for a resolver; can be nil
 
-	// forDocument leaves stolen keys out of the view's Keys. For a node that may mean reading an organisation's history.
+	// forDocument says that the view is for a DID document, which must not list keys that were stolen. To find these, a node
+	// may have to read an organisation's whole history.
 	forDocument bool
 }
 
@@ -79,7 +81,8 @@ func (o nodeRecords) view(_ *http.Request, w lookup) (*state.View, error) {
 		return v, err
 	}
 
-	// A key that is in use at the head is never stolen, so most documents need no keyring.
+	// Reading the keyring (the history of the organisation's keys) is expensive. A stolen key is either retired, or only in
+	// an earlier version. So the newest version (the head) needs no keyring, unless it has retired keys.
 	hasRetired := slices.ContainsFunc(v.Keys, func(k registry.Key) bool { return k.Retired != nil })
 	if v.Version == v.Head && !hasRetired {
 		return v, nil

@@ -9,6 +9,9 @@ import (
 )
 
 // This file renders a record as the JSON of GET /v1/records/{did}, with the append functions of json.go.
+//
+// A passport's record has strands. A strand points to a part of the person's data, in a vault that a provider runs. The signed
+// record has only each strand's digest. The strand itself, with its salt, is called its disclosure (as in SD-JWT).
 
 // audience says who reads a rendered record.
 type audience int
@@ -18,7 +21,7 @@ const (
 	holder             // the passport's owner; also sees disclosures, and the content of a record that is not active
 )
 
-// appendRecord writes v as wire.Record. It leaves finalAt out if that time is before now.
+// appendRecord writes v as wire.Record. finalAt, the time until which a change can be undone, is left out once it has passed.
 func appendRecord(dst []byte, v *state.View, now registry.Millis) []byte {
 	return appendRecordFor(everybody, dst, v, now)
 }
@@ -65,7 +68,7 @@ func appendRecordFor(who audience, dst []byte, v *state.View, now registry.Milli
 	return closeProved(dst, "proof", v)
 }
 
-// closeProved closes an object. For a resolver, it first writes wire.Proof under this name.
+// closeProved closes a JSON object. If v is from a resolver, it first adds a summary of the proof (wire.Proof) as the member name.
 func closeProved(dst []byte, name string, v *state.View) []byte {
 	if v.Proof != nil {
 		dst = append(appendName(dst, name), v.Proof.JSON...)
@@ -109,6 +112,7 @@ func appendStrand(who audience, dst []byte, v *state.StrandView) []byte {
 		dst = appendStrings(appendName(dst, "tags"), s.Tags)
 	}
 
+	// An acceptance is the provider's signed confirmation that the strand is in its vault.
 	if v.Acceptance != nil && v.Acceptance.Accepted {
 		dst = append(dst, `,"accepted":true`...)
 	} else {

@@ -12,8 +12,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// representations holds the Content-Type of each representation, and its JSON-LD contexts: one for a
-// document, and one for a part that stands alone.
+// This file answers W3C DID Resolution. Resolving turns a DID into its document. Dereferencing turns a DID URL into a part of
+// the document, such as one key, or into a redirect to a service.
+
+// representations holds the Content-Type of each representation, and two JSON-LD contexts: context is for a whole document,
+// and part for a key or a service that is sent alone.
 var representations = [...]struct {
 	contentType   []string
 	context, part string
@@ -79,6 +82,7 @@ func (s *resolveHandlers) resolve(c echo.Context, target string, body []byte) er
 	r := c.Request()
 	req, rerr := parseResolution(target, r.URL.RawQuery, body, r.Header["Accept"])
 	if rerr != nil {
+		// markNotFound adds the freshness headers to a "not found", and returns any error unchanged.
 		return s.records.asOf().markNotFound(c, rerr)
 	}
 
@@ -90,8 +94,8 @@ func (s *resolveHandlers) resolve(c echo.Context, target string, body []byte) er
 		return req.refusal(rerr)
 	}
 
-	// Use the error format of DID Resolution where it has a code for the error. It has none for another country, a timeout
-	// or a rate limit, which stay problem documents.
+	// Use the error format of DID Resolution where the specification has a code for the error. It has no code for a DID of
+	// another country, a timeout or a rate limit. These are sent as ordinary problem documents (RFC 9457).
 	switch registry.KindOf(err) {
 	case registry.NotFound:
 		return req.refusal(refused(wire.DIDNotFound, err.Error()))

@@ -41,13 +41,15 @@ func (r *resolution) cacheable() bool {
 	return !r.partial() && r.versionID == "" && r.versionTime == 0 && !r.noCache
 }
 
-// redirects reports whether the answer redirects to the URL of a service (303).
+// redirects reports whether the answer redirects to the URL of a service (303). A client that names a service gets the
+// redirect, unless it asks for one of the media types of a DID document.
 func (r *resolution) redirects() bool {
 	return r.service != "" && r.as != asDID && r.as != asDIDJSON && r.as != asDIDLD
 }
 
 // dereferences reports whether the request is for dereferencing a DID URL, and not for resolving a DID. The specification
-// gives these two functions different results and errors.
+// gives these two functions different results and errors. If the client accepts the result type of one function, that decides.
+// Otherwise the form of the identifier does.
 func (r *resolution) dereferences() bool {
 	return r.as == asDereferenced || r.as != asResolution && r.isDIDURL()
 }

@@ -112,6 +112,7 @@ func (s batchResolver) resolveBatch(c echo.Context) error {
 		w.header()["Content-Type"] = valueJSON
 		out = &arrayStream{stream: w}
 	}
+	// On a node, lines calls resolveAll below. A resolver has its own implementation (resolver_batch.go).
 	return s.records.lines(s, c, ids, lookup{fresh: fresh.level == wire.Linearizable, hint: hint}, out, &memory)
 }
 
@@ -195,6 +196,8 @@ func skipSpace(s string, i int) int {
 // resolveAll renders the lines of all ids and writes them in order. It returns when all its goroutines have ended. An error
 // means that the response is incomplete; a disconnected client is not an error. request is the request's ID, for the log.
 func (s batchResolver) resolveAll(ctx context.Context, ids []string, w lineWriter, request string) error {
+	// One goroutine cuts ids into chunks, and sends each chunk to two channels. From work, one of width goroutines takes it
+	// and renders it. From order, writeInOrder takes it, waits until it is rendered, and writes it.
 	width := min(batchWidth, (len(ids)+chunkSize-1)/chunkSize)
 	work := make(chan *chunk)
 	order := make(chan *chunk, width+chunkAhead)
@@ -252,6 +255,7 @@ func (s batchResolver) writeInOrder(ctx context.Context, order <-chan *chunk, cr
 	for part := range order {
 		w.withoutDeadline(func() { <-part.done })
 		err := w.write(*part.out)
+		// A chunk that reached chunkBytes has identifiers left. Render and write these here.
 		for err == nil && len(part.ids) > 0 && ctx.Err() == nil {
 			*part.out = (*part.out)[:0]
 			w.withoutDeadline(func() { s.renderChunk(part, request) })
@@ -283,8 +287,9 @@ func (s batchResolver) renderChunk(part *chunk, request string) {
 	}
 }
 
-// appendResolved writes one line (wire.ResolveLine). Only a resolver uses r and how. A panic becomes the error of the line:
-// outside the handler's goroutine, it would end the process.
+// appendResolved looks did up, and writes its line (wire.ResolveLine). r and how are the HTTP request and the lookup's options,
+// which only a resolver needs; a node passes zero values. request is the request's ID, for the log. A panic becomes the error
+// of the line: outside the handler's goroutine, it would end the process.
 func (s batchResolver) appendResolved(dst []byte, r *http.Request, did string, how lookup, request string) (out []byte) {
 	start := len(dst)
 	defer func() {

@@ -18,7 +18,9 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file adapts package resolver to the handlers, so that a resolver serves the same reads as a node.
+// This file adapts package resolver to the handlers, so that a resolver serves the same reads as a node. A node reads its own
+// country's database. A resolver has no such database: it fetches each record from its country's registry, verifies the proof
+// that comes with it, and caches the result.
 
 // ResolverConfig is what the Server of a resolver needs beside its Config. Zero numbers mean the defaults.
 type ResolverConfig struct {
@@ -69,7 +71,8 @@ func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, e
 	return s, nil
 }
 
-// missBurstSeconds is the burst of cache misses, in seconds of their rate. By default it covers a full batch with its providers.
+// missBurstSeconds is the burst of cache misses, in seconds of their rate. By default it covers the largest batch of passports,
+// and the lookups of the providers that these passports name.
 const missBurstSeconds = 120
 
 // resolverRecords is the recordSource of a resolver: it fetches records from their countries, and verifies their proofs.
@@ -89,6 +92,7 @@ func (p *resolverRecords) ready(c echo.Context) error {
 	return writeText(c, "ok\n")
 }
 
+// readBarrier never waits, and returns empty freshness headers. A resolver takes these headers from each record's proof.
 func (p *resolverRecords) readBarrier(_ context.Context, f freshness) (asOf, error) {
 	if f.minIndex != (wire.Cursor{}) {
 		return asOf{}, invalid("min_index: a resolver has no Raft index to wait for: ask with consistency=linearizable, " +
@@ -104,6 +108,7 @@ func (p *resolverRecords) now() registry.Millis {
 }
 func (p *resolverRecords) current(a *rendered) bool { return a.proof.Current() }
 
+// view implements recordSource.
 func (p *resolverRecords) view(r *http.Request, w lookup) (*state.View, error) {
 	ctx, cancel := context.WithTimeout(r.Context(), p.Deadline)
 	defer cancel()
@@ -122,6 +127,7 @@ func (p *resolverRecords) view(r *http.Request, w lookup) (*state.View, error) {
 	return v, err
 }
 
+// query converts a lookup into the resolver's query. stamp may be nil. The resolver calls Miss before it asks a registry.
 func (p *resolverRecords) query(r *http.Request, w lookup, stamp *resolver.Stamp) resolver.Query {
 	return resolver.Query{Version: w.version, Time: w.time, Fresh: w.fresh, Hint: w.hint, Stamp: stamp, Batch: w.batch,
 		Miss: func(registry.Country) error { return p.miss(r) }}
@@ -174,6 +180,8 @@ func viewOf(r *resolver.Result) *state.View {
 		v.Keys = withoutStolen(v, r.Keyring)
 	}
 
+	// A strand points to data in a provider's vault. The resolver's result has its full URLs, but a view has the provider's
+	// base URLs, to which rendering appends the strand's path. So the path is cut off here.
 	for _, s := range r.Strands {
 		shown := state.StrandView{Acceptance: &registry.AcceptanceState{Accepted: s.Accepted}, Withheld: s.Withheld}
 		shown.Digest = s.Digest

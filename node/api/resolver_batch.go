@@ -13,6 +13,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// This file answers POST /v1/resolve at a resolver, which fetches each record from the registry of its country. The response
+// has one line of NDJSON for each identifier.
+//
 // A resolver groups the identifiers of a batch by country, and gives each country its own goroutines. So a slow country
 // delays only the writing of the response, which keeps the order of the request, and not the lookups in other countries.
 const (

@@ -13,8 +13,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// bundle answers GET /v1/records/{did}/bundle at a resolver. It fetches and verifies the whole bundle, and sends one page of
-// it, as a node does. It ignores policy_from, and always sends the policy's whole history.
+// bundle answers GET /v1/records/{did}/bundle at a resolver. A bundle is the proof of a record against the transparency log of
+// its registry. A long bundle has several pages. The resolver fetches and verifies all pages, and sends one, as a node does.
+//
+// A bundle also proves the history of the registry's policy (its signed settings). A node skips the first policy_from entries
+// of that history. A resolver ignores the parameter, and sends them all.
 func (p *resolverRecords) bundle(c echo.Context) error {
 	r := c.Request()
 	id, err := idParam(c)
@@ -30,6 +33,7 @@ func (p *resolverRecords) bundle(c echo.Context) error {
 		return err
 	}
 	w := lookup{id: id, version: want.Version, hint: registry.Country(q.Get(wire.ParamHint))}
+	// sealed=true asks for a proof of the newest state, so it bypasses the cache. Without it, the consistency level decides.
 	if w.fresh, err = parseBool(q, wire.ParamSealed, fresh.level == wire.Linearizable); err != nil {
 		return err
 	}
@@ -58,7 +62,8 @@ func (p *resolverRecords) bundle(c echo.Context) error {
 	return answer.send(c, p.sharedState, asOf{staleness: stalenessValue(age, ageKnown)})
 }
 
-// pageFrom returns the page of a bundle that skips the first from entries. The error's kind is Conflict if there is none.
+// pageFrom returns the page of a bundle that begins at the record's entry number from. pages has one page in each line. The
+// error's kind is Conflict if no page begins there.
 func pageFrom(pages []byte, from uint64) (*proof.Bundle, error) {
 	for text := range bytes.Lines(pages) {
 		if b, err := proof.ParseBundle(text); err == nil && b.Record.From == from {

@@ -95,6 +95,7 @@ func (s *router) runLimited(c echo.Context, rt *route) (err error) {
 		return err
 	}
 
+	// Reserve the request's memory in the budget that all requests in flight share.
 	if c.Request().ContentLength != 0 {
 		return s.withBody(c, rt, from)
 	}
@@ -105,7 +106,8 @@ func (s *router) runLimited(c echo.Context, rt *route) (err error) {
 	return rt.handle(c)
 }
 
-// announcedKey is the key in a request's context for the *limit.Hold that withBody makes.
+// announcedKey is the key in a request's context for the memory reservation (*limit.Hold) that withBody makes. readBody
+// enlarges that reservation when the body has arrived.
 const announcedKey = "announced"
 
 // withBody handles a request that has a body. Until the body has arrived, the request reserves only announcedBytes. So clients

@@ -13,7 +13,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Server answers the HTTP requests of one node, or of a resolver. It is safe for concurrent use.
+// Server answers the HTTP requests of a node or of a resolver. A node is a member of one country's registry, and serves reads
+// and writes. A resolver serves only reads, which it fetches from the registries and verifies. A Server is safe for concurrent
+// use.
 type Server struct {
 	*router
 	resolves *resolveHandlers
@@ -33,6 +35,7 @@ func New(config Config, cl Cluster, st *state.Store, log *slog.Logger) (*Server,
 	s.logUnanswered = true
 	s.writes = newWriteHandlers(local)
 	s.events = &eventHandlers{localState: local, renderTokens: longWorkTokens()}
+	// A gauge for the lines of batches of operations that are in flight.
 	s.metrics.inUse("lines", func() float64 { return float64(len(s.writes.lineTokens)) })
 	s.register(local)
 	return s, nil
@@ -72,8 +75,8 @@ func (s *Server) Close() {
 	})
 }
 
-// registerReads registers the routes of both nodes and resolvers (DESIGN 12). Every route with GET also has
-// HEAD.
+// registerReads registers the routes of both nodes and resolvers (DESIGN 12). Every route with GET also has HEAD. A route's
+// field vary is the header Vary of its errors, and unlimited exempts it from the limits on requests and memory.
 func (s *Server) registerReads(ready echo.HandlerFunc) {
 	get := []string{http.MethodGet, http.MethodHead}
 	post := []string{http.MethodPost}
@@ -117,6 +120,8 @@ func (s *Server) register(local *localState) {
 	}
 	s.route(get, wire.PathZone+":file", status.zoneFile)
 
+	// The signed writes. wire.Submissions lacks the two for a passport that moves between countries, which have no media type
+	// of their own.
 	for _, how := range append([]wire.Submission{{Path: wire.PathArrivals}, {Path: wire.PathDepartures}}, wire.Submissions...) {
 		s.route(post, how.Path, s.writes.submission(how))
 	}

@@ -10,6 +10,9 @@ import (
 )
 
 // This file finds and renders the services of a DID document.
+//
+// The services of a person's passport are its strands. A strand points to a part of her data, in a vault that a provider runs.
+// A strand is "withheld" if its URL must not be shown, for example because its provider is suspended.
 
 // service is an entry in the services of a DID document: a strand of a passport, or an endpoint of a
 // provider.
@@ -19,9 +22,8 @@ type service struct {
 	endpoint registry.Endpoint
 }
 
-// services yields the services of a DID document. For a passport, these are the public strands whose endpoint
-// is shown. For an active provider, these are its endpoints. If only is not empty, services yields only the
-// service with that fragment.
+// services yields the services of a DID document. For a passport, these are the public strands that are not withheld. For an
+// active provider, these are its endpoints. If onlyService is not empty, services yields only the service with that fragment.
 func services(v *state.View, only string) iter.Seq[service] {
 	return func(yield func(service) bool) {
 		for i := range v.Strands {
@@ -51,8 +53,9 @@ func findService(v *state.View, fragment string) (found service, ok bool) {
 	return found, false
 }
 
-// unprovedServices maps the reasons for which only a resolver withholds a strand to error kinds. In these cases it has no proof
-// from the provider's country, and so cannot say whether the service exists.
+// A strand's provider may be registered in another country than the passport. If a resolver gets no proof from that country, it
+// withholds the strand, and cannot say whether the service exists. unprovedServices maps these reasons for withholding to the
+// kind of error that a request for the service gets. A registry node never has these reasons.
 var unprovedServices = map[registry.Withheld]registry.Kind{registry.CountryUnreachable: registry.Unavailable,
 	registry.CountrySuspended: registry.Suspended, registry.CountryUnverifiable: registry.Unverifiable}
 
@@ -111,7 +114,8 @@ func (e *service) append(dst []byte, id registry.ID) []byte {
 	return append(dst, '}')
 }
 
-// appendServices writes the document's member service, unless there are none. only is as for services.
+// appendServices writes the document's member "service", unless there are no services. If onlyService is not empty, it writes
+// only the service with that fragment.
 func appendServices(dst []byte, v *state.View, only string) []byte {
 	first := true
 	for e := range services(v, only) {

@@ -25,10 +25,11 @@ import (
 //go:embed openapi.yaml
 var openAPI []byte
 
-// statusHandlers describe the registry, its root zone, and whether this node is ready.
+// statusHandlers describe the registry, its copy of the root zone (the signed list of all countries), and whether this node is
+// ready.
 type statusHandlers struct{ *localState }
 
-// registry answers GET /.well-known/dcann-registry with the registry's country, keys, policy and limits.
+// registry answers GET /.well-known/dcann-registry with the registry's country, keys, policy (its signed settings) and limits.
 func (s statusHandlers) registry(c echo.Context) error {
 	if _, err := query(c.Request()); err != nil {
 		return err
@@ -82,6 +83,7 @@ func (s statusHandlers) ready(c echo.Context) error {
 		return s.noPolicy()
 	}
 
+	// Registry time is the leader's time as recorded in the entries. It never goes back, so it stays ahead after a clock error.
 	if ahead := s.cluster.TimeAhead(); ahead > 0 {
 		return writeText(c, fmt.Sprintf("ok, but registry time is %s ahead of this node's clock\n", ahead.Round(time.Second)))
 	}
@@ -102,8 +104,8 @@ func (s statusHandlers) ready(c echo.Context) error {
 	return writeText(c, "ok\n")
 }
 
-// maxPublishLag is how far the published checkpoint may lag behind the journal before /readyz warns. An idle registry
-// publishes one each minute.
+// maxPublishLag is how much older than the newest entry the transparency log's published checkpoint may be, before /readyz
+// warns. Even an idle registry publishes a checkpoint each minute.
 const maxPublishLag = 90 * time.Second
 
 // notReady wraps a cause in an error of kind Unavailable, and keeps its RetryAfter.

@@ -11,8 +11,9 @@ import (
 // errClientGone means that the client has disconnected, or has stopped reading.
 var errClientGone = errors.New("the client disconnected")
 
-// minReadRate is the average rate, in bytes a second, at which a client must read a long response. The node holds the response
-// in memory until then. The client gets one write timeout on top, and time spent on compression does not count.
+// minReadRate is the average rate, in bytes a second, at which a client must read a long response. There is a minimum because
+// the response stays in memory until it is read. The client gets one write timeout in addition, and time spent on compression
+// does not count.
 const minReadRate = 16 << 10
 
 // stream writes a long response. Each piece has its own write deadline, so that a client that stops reading is cut off.
@@ -89,8 +90,11 @@ func (s *stream) write(b []byte) error {
 	return nil
 }
 
-// send writes part, and returns how long the write took. On a compressed stream it calls step instead, and writes the
-// compressor's output. The write may take up to left, but no longer than the timeout for one piece.
+// send writes part, and returns how long the write took. The write may take up to timeLeft, but no longer than the timeout for
+// one piece.
+//
+// A compressed stream ignores part. It calls step, which writes to, flushes or closes the compressor, and sends what the
+// compressor puts out.
 func (s *stream) send(part []byte, step func(compressor) error, left time.Duration) (took time.Duration, err error) {
 	if s.chunkCompressor != nil {
 		s.withoutDeadline(func() { part, err = s.chunkCompressor.compress(step) })

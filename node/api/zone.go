@@ -10,7 +10,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// zoneFile answers GET /zone/… with a file of the root zone that this node has followed (DESIGN 14).
+// zoneFile answers GET /zone/… with a file of the root zone, the signed list of all countries' registries. A node keeps a copy
+// of the zone, and serves it as a mirror (DESIGN 14).
 func (s statusHandlers) zoneFile(c echo.Context) error {
 	r := c.Request()
 	if _, err := query(r); err != nil {

@@ -20,7 +20,11 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file lists the countries that a resolver serves, and their providers and attestors, for the explorer and the web wallet.
+// This file lists the countries that a resolver serves, and their providers (which run vaults) and attestors (which confirm
+// identities), for the explorer and the web wallet.
+//
+// A resolver learns the countries from the root zone, the signed list of all registries. Without a root zone, it is "pinned":
+// it has the keys and nodes from a local trust file.
 
 // API returns the HTTP server, to which a program may add routes of its own.
 func (s *Server) API() *api.Server { return s.api }
@@ -34,8 +38,8 @@ type Country struct {
 	transport http.RoundTripper // nil without a root zone
 }
 
-// Countries returns the countries that are resolved now, by code. Without a root zone, these are the countries of
-// Config.Trust. There are none until the first root zone has arrived.
+// Countries returns the countries that the resolver can answer for now, sorted by code. A pinned resolver has the countries of
+// Config.Trust. Any other has those of the root zone, and so has none until the first zone has arrived.
 func (s *Server) Countries(ctx context.Context) (all []Country) {
 	trust := s.config.Pinned
 	operators := map[registry.Country]string{}
@@ -61,6 +65,7 @@ func (s *Server) Countries(ctx context.Context) (all []Country) {
 	return all
 }
 
+// serveExplorer adds the routes of the explorer, a web page for looking records up.
 func (s *Server) serveExplorer(trust resolver.Trust, transport http.RoundTripper) {
 	c := explorer.Config{Resolver: s.resolver, Trust: trust, Transport: transport, Basis: "this resolver's trust file",
 		Clients: &limit.Clients{Proxies: s.config.HTTP.TrustedProxies, LoopbackToo: s.config.HTTP.LimitLoopback},

@@ -78,7 +78,7 @@ func (b *backgroundErrors) open(path string, o *pebble.Options) (*pebble.DB, err
 }
 
 // checkRoomToOpen refuses a disk that has no room to flush the write-ahead logs into tables. Pebble would end the process if it
-// could not write its manifest. The error's kind is Unavailable.
+// could not write its manifest. dir is the data directory, and path the database in it. The error's kind is Unavailable.
 func checkRoomToOpen(dir, path string) error {
 	const margin = 1 << 20
 	need := uint64(margin)         // plus the size of the largest write-ahead log

@@ -11,15 +11,17 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// This file reports to /readyz whether the store can be read. A load balancer sends no lookups to a resolver that is not
-// ready. So each check probes the store itself, to notice when its fault has ended.
+// This file reports to /readyz whether the resolver's store can be read. A load balancer sends no lookups to a resolver that is
+// not ready, so no lookup would ever show that a fault has ended. Each readiness check therefore retries the failed read.
 
-// damageAdvice tells the operator what to do about a corrupt records/. The resolver does not delete it by itself, because it
-// would lose the counts with which it detects the rollback of a record.
+// damageAdvice tells the operator what to do about a corrupt records/, the directory of the Pebble database. The resolver does
+// not delete the database by itself, because it is more than a cache. It also has the number of log entries that the resolver
+// has seen of each record. A registry that later shows fewer entries has rolled the record back.
 const damageAdvice = "only records/ must go: move it away, and keep logs/, evidence/ and zone/. The resolver then still refuses " +
 	"a log that is rolled back, but forgets what it has proved of each record"
 
-// filesCheckedFor is how long the result of checkFiles is cached. /readyz has no rate limit.
+// filesCheckedFor is how long the result of checkFiles is cached. Without that, anyone could cause disk reads through /readyz,
+// which has no rate limit.
 const filesCheckedFor = time.Second
 
 // faults holds the known faults of a store. It is safe for concurrent use.
@@ -57,7 +59,8 @@ func (s *store) checkReadable() error {
 	return s.checkFiles()
 }
 
-// checkFiles checks that the files with checkpoints and evidence can be read.
+// checkFiles checks that the part of the store outside Pebble can be read: the last checkpoint of each registry's transparency
+// log, and the evidence against registries that have misbehaved.
 func (s *store) checkFiles() error {
 	f := &s.faults
 	f.mu.Lock()

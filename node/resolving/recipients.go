@@ -15,8 +15,8 @@ import (
 
 const maxRecipients = 10_000 // of one country
 
-// Recipients returns the first 10,000 companies that a node of a country lists as active. The list is not verified: call Prove
-// for each identifier.
+// Recipients returns the first 10,000 active recipients of a country: the companies that are accredited to receive people's
+// data. The list is from the first node that answers, and is not verified: call Prove for each identifier.
 func (s *Server) Recipients(ctx context.Context, c Country) (ids []registry.ID, err error) {
 	if c.transport == nil { // only a country from the root zone comes with a transport
 		own := client.NewTransport()

@@ -1,12 +1,16 @@
-// Package resolving is the server that dcann resolver runs (DESIGN 14). It wires together a follower of the root zone, a
-// resolver.Resolver with a cache on disk, and the HTTP server of package api. All verification is in package resolver.
+// Package resolving is the server that dcann resolver runs (DESIGN 14). It fetches records from the registries of all countries,
+// and verifies each against its registry's transparency log. It learns the registries' nodes and keys from the root zone, the
+// signed list of all countries.
+//
+// The package wires together a follower of the root zone, a resolver.Resolver with a cache on disk, and the HTTP server of
+// package api. All verification is in package resolver.
 //
 // Its data directory has:
 //
 //	zone/      the root zone
-//	records/   cached answers, and the number of entries seen of each record, which reveals a rollback
-//	logs/      the largest checkpoint seen of each log
-//	evidence/  a file for each log that was proved to misbehave
+//	records/   cached answers, and how many log entries were seen of each record; fewer entries later reveal a rollback
+//	logs/      the largest checkpoint (signed tree head) seen of each transparency log
+//	evidence/  a file for each "lie": a proof that a transparency log has misbehaved
 package resolving
 
 import (
@@ -45,8 +49,8 @@ type Config struct {
 	ZoneRefresh time.Duration
 	Trust       *proof.Trust // for the countries that it lists, overrides which signers the root zone requires; can be nil
 
-	// Pinned is for a resolver without a root zone: see resolver.Pinned. Trust is then ignored, and of Zone only Now and TLS
-	// are used.
+	// Pinned replaces the root zone by the keys and nodes of a local trust file: see resolver.Pinned. The field Trust then
+	// overrides no signers, and only the fields Now and TLS of Zone are used.
 	Pinned resolver.Trust
 
 	// MinFree is the free disk space, in bytes, below which nothing new is stored. Pebble would end the process on a full disk.
@@ -223,7 +227,7 @@ func (s *Server) fetched(country registry.Country, e *resolver.Error) {
 	}
 }
 
-// evidence counts the files of evidence.
+// evidence counts the files in evidence/. Files with a dot in their name, such as temporary ones, are not evidence.
 func (s *Server) evidence() int {
 	all, _ := os.ReadDir(filepath.Join(s.config.Data, string(resolver.Evidence)))
 	return len(slices.DeleteFunc(all, func(f fs.DirEntry) bool { return strings.Contains(f.Name(), ".") }))
@@ -233,7 +237,8 @@ func (s *Server) evidence() int {
 func (s *Server) ready() (string, error) {
 	var warnings []string
 	if s.zone != nil {
-		// A valid zone answers Untrusted for the empty country. Any other error means that it is missing or has expired.
+		// Probe the zone with a country that cannot exist. A valid zone answers Untrusted ("not listed"). Any other error
+		// means that the zone is missing or has expired.
 		if _, err := s.zone.Registry(context.Background(), ""); !errors.Is(err, resolver.Untrusted) {
 			return "", err
 		}

@@ -23,11 +23,17 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// store is a resolver.Cache for millions of records. A resolver.Shelf is a kind of entry, like a table.
+// store is a resolver.Cache for millions of records. A resolver.Shelf is a kind of entry, like a table. Three shelves grow with
+// the number of records, and are in Pebble:
 //
-// The shelves that grow with the number of records are in Pebble. A key there is the first letter of the shelf, followed by the
-// resolver's key. A value is the Unix time of the write, in 8 bytes, followed by the resolver's value. Checkpoints and evidence
-// are few, and stay in readable files (resolver.Dir).
+//   - Answers: verified results. These can be fetched again.
+//   - Counts: how many log entries the resolver has seen of each record. A registry that later shows fewer has rolled the
+//     record back, so a count must never be lost.
+//   - Homes: the country of each passport that has moved.
+//
+// A key in Pebble is the first letter of the shelf, followed by the resolver's key. A value is the Unix time of the write, in
+// 8 bytes, followed by the resolver's value. The other shelves (the checkpoints of the registries' logs, and evidence against
+// registries) are small, and stay in plain files (resolver.Dir).
 type store struct {
 	resolver.Dir
 	db         *pebble.DB
@@ -45,7 +51,7 @@ func openStore(dir string, reserve uint64, now func() time.Time, log *slog.Logge
 
 func openStoreOn(disk vfs.FS, dir string, reserve uint64, now func() time.Time, log *slog.Logger) (*store, error) {
 	o := &pebble.Options{FS: disk, CacheSize: 64 << 20, MemTableSize: 16 << 20, Logger: pebbleLog{log},
-		// With an earlier format, Pebble mistakes corruption in its write-ahead log for the end, and drops the counts after it.
+		// With an earlier format, Pebble takes corruption in its write-ahead log for the log's end, and drops the writes after it.
 		FormatMajorVersion: pebble.FormatWALSyncChunks}
 	const bitsPerKey = 10
 	o.Levels[0].FilterPolicy = bloom.FilterPolicy(bitsPerKey)
@@ -88,13 +94,13 @@ func rowKey(s resolver.Shelf, k resolver.Key) []byte {
 	return append([]byte{s[0]}, k[:]...)
 }
 
-// lock returns the striped lock for k. A writer holds it until its write is synced. Pebble makes a write visible before that,
-// and an answer must not rely on a count that a crash can lose.
+// lock returns the striped lock for k. A writer holds it until its write is synced, because Pebble makes a write visible
+// earlier. Without the lock, a reader could act on a new count that a crash then loses.
 func (s *store) lock(k resolver.Key) *sync.RWMutex {
 	return &s.locks[int(binary.BigEndian.Uint16(k[:]))%len(s.locks)]
 }
 
-// syncInterval is pebble.Options.WALMinSyncInterval. It lets many concurrent writes share one fsync, and does not delay a few.
+// syncInterval is pebble.Options.WALMinSyncInterval. While many writes are waiting, it delays the fsync so that they share it.
 func (s *store) syncInterval() time.Duration {
 	const manyWrites = 4
 	if s.syncing.Load() < manyWrites {
@@ -181,7 +187,7 @@ func (s *store) checkSpace() error {
 	return nil
 }
 
-// sync makes the answers durable.
+// sync makes the answers durable, which Update writes without an fsync.
 func (s *store) sync() error {
 	if s.checkSpace() != nil {
 		return nil // the disk is too full, so Update is storing no answers
