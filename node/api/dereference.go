@@ -60,13 +60,13 @@ func dereferenced(content []byte, v *state.View, now registry.Millis) []byte {
 
 // appendPart writes the key or the service that fragment names. It returns nil if there is none. If onlyService is not empty,
 // no other service may match. context is the JSON-LD context, or empty.
-func appendPart(dst []byte, v *state.View, context, only, fragment string) []byte {
+func appendPart(dst []byte, v *state.View, context, onlyService, fragment string) []byte {
 	for i := range v.Keys {
 		if v.Keys[i].ID == fragment {
 			return appendMethod(appendContext(dst, context), v, &v.Keys[i])
 		}
 	}
-	for e := range services(v, only) {
+	for e := range services(v, onlyService) {
 		if e.fragment == fragment {
 			return e.append(appendContext(dst, context), v.ID)
 		}

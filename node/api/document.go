@@ -15,7 +15,7 @@ import (
 
 // appendDocument writes v as wire.Document (DESIGN 12). context is the JSON-LD context of the representation,
 // or empty for none. If onlyService is not empty, the document has only the service with that fragment.
-func appendDocument(dst []byte, v *state.View, context, only string) []byte {
+func appendDocument(dst []byte, v *state.View, context, onlyService string) []byte {
 	dst = appendContext(dst, context)
 	dst = append(dst, `"id":`...)
 	dst = appendString(dst, v.ID)
@@ -24,7 +24,7 @@ func appendDocument(dst []byte, v *state.View, context, only string) []byte {
 		dst = appendRelationship(dst, "authentication", v, authenticates)
 		dst = appendRelationship(dst, "assertionMethod", v, asserts)
 	}
-	dst = appendServices(dst, v, only)
+	dst = appendServices(dst, v, onlyService)
 	return append(dst, '}')
 }
 

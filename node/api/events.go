@@ -180,9 +180,9 @@ func (s *eventHandlers) follow(r *http.Request, w *stream, want eventQuery) erro
 		// A stream that is catching up needs a token even for a cached page, because sending full pages is bulk work too.
 		page := s.cachedPage(&want)
 		if page == nil || page.more {
-			var over bool
-			w.withoutDeadline(func() { over = s.acquireToken(ctx, w, heartbeat.C, want) })
-			if over {
+			var mustEnd bool
+			w.withoutDeadline(func() { mustEnd = s.acquireToken(ctx, w, heartbeat.C, want) })
+			if mustEnd {
 				return s.endEarly(w, want)
 			}
 			var err error
@@ -237,7 +237,7 @@ var errDiverged = errors.New("the journal's entries have been replaced since thi
 
 // acquireToken waits for one of eventHandlers.renderTokens, and sends heartbeats meanwhile. If mustEnd is true, no token was
 // taken.
-func (s *eventHandlers) acquireToken(ctx context.Context, w *stream, beat <-chan time.Time, want eventQuery) (over bool) {
+func (s *eventHandlers) acquireToken(ctx context.Context, w *stream, beat <-chan time.Time, want eventQuery) (mustEnd bool) {
 	if !want.follow {
 		beat = nil // a client that does not follow the journal expects no heartbeats
 	}
@@ -250,7 +250,7 @@ func (s *eventHandlers) acquireToken(ctx context.Context, w *stream, beat <-chan
 	}
 
 	defer func() {
-		if over {
+		if mustEnd {
 			s.renderingStreams.Add(-1)
 		}
 	}()
@@ -316,11 +316,11 @@ func (s *eventHandlers) sendHeartbeat(w *stream, want eventQuery) bool {
 		return false
 	}
 
-	sign := "\n"
+	heartbeat := "\n"
 	if want.sse {
-		sign = ":\n\n"
+		heartbeat = ":\n\n"
 	}
-	return w.write([]byte(sign)) == nil && w.flush() == nil
+	return w.write([]byte(heartbeat)) == nil && w.flush() == nil
 }
 
 // waitForEvents waits until the journal grows, and sends heartbeats meanwhile. If done is true, the stream has ended.

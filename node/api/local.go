@@ -18,8 +18,8 @@ type localState struct {
 	sealed  atomic.Pointer[sealedHeader] // caches the header Dcann-Sealed: the size of the published transparency log
 }
 
-func newLocalState(f *sharedState, cl Cluster, st *state.Store) *localState {
-	s := &localState{sharedState: f, cluster: cl, state: st}
+func newLocalState(shared *sharedState, cl Cluster, st *state.Store) *localState {
+	s := &localState{sharedState: shared, cluster: cl, state: st}
 	s.index.Store(new(indexHeader))
 	return s
 }

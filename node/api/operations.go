@@ -130,9 +130,9 @@ func (s *writeHandlers) submit(r *http.Request, object registry.Signed) (state.R
 		return s.cluster.Submit(ctx, object)
 	}
 
-	refund, quota := s.limits.creation(r)
-	if quota != nil {
-		return s.overLimit(ctx, op, quota)
+	refund, limitErr := s.limits.creation(r)
+	if limitErr != nil {
+		return s.overLimit(ctx, op, limitErr)
 	}
 	result, err := s.cluster.Submit(ctx, op)
 	if err != nil || result.Known {
@@ -146,7 +146,7 @@ func (s *writeHandlers) submit(r *http.Request, object registry.Signed) (state.R
 // 429 comes last in the order of checks. So only a creation that would succeed gets limitErr, and any other gets its usual
 // response. Submitting the operation would create the record, so this node validates it locally. It first catches up with the
 // leader, because a lagging node could refuse the operation wrongly (DESIGN 2).
-func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, quota error) (state.Result, error) {
+func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, limitErr error) (state.Result, error) {
 	if err := s.cluster.ReadIndex(ctx); err != nil {
 		return state.Result{}, waitError(err, "a confirmation of leadership")
 	}
@@ -171,7 +171,7 @@ func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, q
 		return state.Result{}, err
 	}
 	s.metrics.limited.WithLabelValues("creations").Inc()
-	return state.Result{}, quota
+	return state.Result{}, limitErr
 }
 
 // maxClockSkew is how far this node's clock may differ from the leader's, which validates iat (DESIGN 6, rule 5). Within this

@@ -154,7 +154,7 @@ func (s *writeHandlers) submitLines(c echo.Context, results *limit.Hold) ([]*bat
 			continue
 		}
 
-		before := last[id]
+		previous := last[id]
 		last[id] = item
 		s.lineTokens <- struct{}{}
 		running.Go(func() {
@@ -163,7 +163,7 @@ func (s *writeHandlers) submitLines(c echo.Context, results *limit.Hold) ([]*bat
 				<-window
 			}()
 			defer close(item.done)
-			s.submitItem(r, item, before, raw)
+			s.submitItem(r, item, previous, raw)
 		})
 	}
 
@@ -189,7 +189,7 @@ func batchLine(text []byte) (raw []byte, id registry.ID, err error) {
 // submitItem submits one line, and stores the result in item. It first waits for previous, the preceding line for the same
 // identifier, unless that is nil. A panic becomes the error of the line: outside the handler's goroutine, it would end the
 // process.
-func (s *writeHandlers) submitItem(r *http.Request, item, before *batchItem, raw []byte) {
+func (s *writeHandlers) submitItem(r *http.Request, item, previous *batchItem, raw []byte) {
 	defer func() {
 		if p := recover(); p != nil {
 			item.err = newPanicError(p)
@@ -203,9 +203,9 @@ func (s *writeHandlers) submitItem(r *http.Request, item, before *batchItem, raw
 	}
 	op := object.(*registry.Operation)
 
-	if before != nil {
-		<-before.done
-		if before.err != nil {
+	if previous != nil {
+		<-previous.done
+		if previous.err != nil {
 			item.err = registry.Errorf(registry.Conflict, "this line was skipped, "+
 				"because an earlier line of this batch for %s failed", op.ID)
 			item.result = state.Result{ID: op.ID, Op: op.Name}

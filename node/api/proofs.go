@@ -114,17 +114,17 @@ func (s proofHandlers) tile(c echo.Context) error {
 	}
 
 	var body []byte
-	keep := valueFullTile
+	cacheControl := valueFullTile
 	namesLog := prefix != "" || epoch != 0
 	const fullWidth = 256
 	if t.Width < fullWidth || !namesLog {
-		keep = valuePartialTile
+		cacheControl = valuePartialTile
 	}
 	err = s.checkCaughtUp(r.Context(), func() (err error) { // the client may have its checkpoint from another node
 		body, err = s.state.Log().Tile(t)
 		if pending && errors.Is(err, registry.NotFound) {
 			body, err = s.state.Log().PendingTile(t)
-			keep = valueNoStore // no majority has confirmed these hashes yet
+			cacheControl = valueNoStore // no majority has confirmed these hashes yet
 		}
 
 		if present := s.state.Incarnations().Present().Number; epoch != 0 && epoch != present {
@@ -142,7 +142,7 @@ func (s proofHandlers) tile(c echo.Context) error {
 	}
 	h := c.Response().Header()
 	setCommonHeaders(h)
-	h["Cache-Control"] = keep
+	h["Cache-Control"] = cacheControl
 	h["Content-Length"] = []string{strconv.Itoa(len(body))}
 	_ = c.Blob(http.StatusOK, wire.TypeTile, body) // an error means that the client has disconnected
 	return nil

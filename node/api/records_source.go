@@ -75,9 +75,9 @@ func (o nodeRecords) tryBarrier() (asOf, bool) {
 	return at, err == nil
 }
 
-func (o nodeRecords) view(_ *http.Request, w lookup) (*state.View, error) {
-	v, err := o.version(w)
-	if err != nil || !w.forDocument || v.Organisation == nil {
+func (o nodeRecords) view(_ *http.Request, want lookup) (*state.View, error) {
+	v, err := o.version(want)
+	if err != nil || !want.forDocument || v.Organisation == nil {
 		return v, err
 	}
 
@@ -96,17 +96,17 @@ func (o nodeRecords) view(_ *http.Request, w lookup) (*state.View, error) {
 	return v, nil
 }
 
-// version reads the record at the version that w names.
-func (o nodeRecords) version(w lookup) (*state.View, error) {
+// version reads the record at the version that want names.
+func (o nodeRecords) version(want lookup) (*state.View, error) {
 	switch {
 	case o.state.Policy() == nil:
 		return nil, o.noPolicy()
-	case w.version != "":
-		return o.state.RecordAtVersion(w.id, w.version)
-	case w.time != 0:
-		return o.state.RecordAtTime(w.id, w.time)
+	case want.version != "":
+		return o.state.RecordAtVersion(want.id, want.version)
+	case want.time != 0:
+		return o.state.RecordAtTime(want.id, want.time)
 	}
-	return o.state.Record(w.id)
+	return o.state.Record(want.id)
 }
 
 func (o nodeRecords) current(a *rendered) bool { return o.state.Current(a.stamp) }

@@ -34,8 +34,8 @@ type router struct {
 	logUnanswered bool
 }
 
-func newRouter(f *sharedState, at func() asOf) *router {
-	r := &router{sharedState: f, echo: echo.New(), asOf: at}
+func newRouter(shared *sharedState, at func() asOf) *router {
+	r := &router{sharedState: shared, echo: echo.New(), asOf: at}
 	r.echo.HideBanner = true
 	r.echo.HidePort = true
 	r.echo.HTTPErrorHandler = r.fail

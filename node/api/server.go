@@ -42,14 +42,14 @@ func New(config Config, cl Cluster, st *state.Store, log *slog.Logger) (*Server,
 }
 
 // newBase returns a server with the routes of both nodes and resolvers.
-func newBase(f *sharedState, from recordSource, ready echo.HandlerFunc) (*Server, error) {
-	cache, err := newCache(f.config.CacheBytes)
+func newBase(shared *sharedState, from recordSource, ready echo.HandlerFunc) (*Server, error) {
+	cache, err := newCache(shared.config.CacheBytes)
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{router: newRouter(f, from.asOf), resolves: &resolveHandlers{sharedState: f, records: from, cache: cache}}
+	s := &Server{router: newRouter(shared, from.asOf), resolves: &resolveHandlers{sharedState: shared, records: from, cache: cache}}
 	s.registerReads(ready)
-	go f.throttle.watch()
+	go shared.throttle.watch()
 	return s, nil
 }
 

@@ -24,12 +24,12 @@ type service struct {
 
 // services yields the services of a DID document. For a passport, these are the public strands that are not withheld. For an
 // active provider, these are its endpoints. If onlyService is not empty, services yields only the service with that fragment.
-func services(v *state.View, only string) iter.Seq[service] {
+func services(v *state.View, onlyService string) iter.Seq[service] {
 	return func(yield func(service) bool) {
 		for i := range v.Strands {
 			s := &v.Strands[i]
 			withheld := s.Withheld != "" || len(s.Endpoints) == 0
-			if withheld || only != "" && only != s.Strand.ID {
+			if withheld || onlyService != "" && onlyService != s.Strand.ID {
 				continue
 			}
 			if !yield(service{fragment: s.Strand.ID, strand: s}) {
@@ -39,7 +39,7 @@ func services(v *state.View, only string) iter.Seq[service] {
 
 		for i, e := range providerEndpoints(v) {
 			fragment := "endpoint." + strconv.Itoa(i+1) // a key's id has no dot, so this cannot collide with one
-			if (only == "" || only == fragment) && !yield(service{fragment: fragment, endpoint: e}) {
+			if (onlyService == "" || onlyService == fragment) && !yield(service{fragment: fragment, endpoint: e}) {
 				return
 			}
 		}
@@ -116,9 +116,9 @@ func (e *service) append(dst []byte, id registry.ID) []byte {
 
 // appendServices writes the document's member "service", unless there are no services. If onlyService is not empty, it writes
 // only the service with that fragment.
-func appendServices(dst []byte, v *state.View, only string) []byte {
+func appendServices(dst []byte, v *state.View, onlyService string) []byte {
 	first := true
-	for e := range services(v, only) {
+	for e := range services(v, onlyService) {
 		if first {
 			dst = append(appendName(dst, "service"), '[')
 		} else {

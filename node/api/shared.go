@@ -27,7 +27,7 @@ type sharedState struct {
 
 func newSharedState(config Config, log *slog.Logger) *sharedState {
 	config = config.withDefaults()
-	f := &sharedState{
+	shared := &sharedState{
 		config:         config,
 		log:            log,
 		metrics:        newMetrics(config.Metrics),
@@ -37,10 +37,12 @@ func newSharedState(config Config, log *slog.Logger) *sharedState {
 		pageTokens:     longWorkTokens(),
 		compressTokens: longWorkTokens(),
 	}
-	f.limits = newLimits(config, f.metrics)
-	f.throttle.closed = f.closed
-	f.throttle.inFlight = func() int64 { return f.limits.pages.Used() + f.limits.resolves.Used() + f.renderingStreams.Load() }
-	return f
+	shared.limits = newLimits(config, shared.metrics)
+	shared.throttle.closed = shared.closed
+	shared.throttle.inFlight = func() int64 {
+		return shared.limits.pages.Used() + shared.limits.resolves.Used() + shared.renderingStreams.Load()
+	}
+	return shared
 }
 
 // longWorkTokens returns a semaphore for half of the processors, which leaves the others to short requests.

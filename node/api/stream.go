@@ -73,7 +73,7 @@ func (s *stream) write(b []byte) error {
 		s.begin = nil
 	}
 
-	left := s.timeout + time.Duration(len(b))*time.Second/minReadRate
+	timeLeft := s.timeout + time.Duration(len(b))*time.Second/minReadRate
 	for len(b) > 0 {
 		part := b[:min(piece, len(b))]
 		b = b[len(part):]
@@ -81,11 +81,11 @@ func (s *stream) write(b []byte) error {
 			_, err := to.Write(part)
 			return err
 		}
-		took, err := s.send(part, compress, left)
+		took, err := s.send(part, compress, timeLeft)
 		if err != nil {
 			return err
 		}
-		left -= took
+		timeLeft -= took
 	}
 	return nil
 }
@@ -95,7 +95,7 @@ func (s *stream) write(b []byte) error {
 //
 // A compressed stream ignores part. It calls step, which writes to, flushes or closes the compressor, and sends what the
 // compressor puts out.
-func (s *stream) send(part []byte, step func(compressor) error, left time.Duration) (took time.Duration, err error) {
+func (s *stream) send(part []byte, step func(compressor) error, timeLeft time.Duration) (took time.Duration, err error) {
 	if s.chunkCompressor != nil {
 		s.withoutDeadline(func() { part, err = s.chunkCompressor.compress(step) })
 	}
@@ -104,7 +104,7 @@ func (s *stream) send(part []byte, step func(compressor) error, left time.Durati
 	}
 
 	began := time.Now()
-	_ = s.control.SetWriteDeadline(began.Add(min(left, s.timeout)))
+	_ = s.control.SetWriteDeadline(began.Add(min(timeLeft, s.timeout)))
 	_, err = s.response.Write(part)
 	return time.Since(began), err
 }

@@ -149,10 +149,10 @@ func isActive(p grant.Party, role registry.Role) bool {
 // listActive returns the unverified list from the first node of the country that answers.
 func (s *Server) listActive(ctx context.Context, c Country, role registry.Role) (_ []wire.Record, err error) {
 	if c.transport == nil {
-		own := client.NewTransport()
-		own.TLSClientConfig = s.config.Zone.TLS.Clone()
-		defer own.CloseIdleConnections()
-		c.transport = own
+		transport := client.NewTransport()
+		transport.TLSClientConfig = s.config.Zone.TLS.Clone()
+		defer transport.CloseIdleConnections()
+		c.transport = transport
 	}
 
 	for _, url := range c.Nodes {
