@@ -100,7 +100,9 @@ func (s proofHandlers) renderBundles(ctx context.Context, p *page, ids []registr
 	p.body = make([]byte, 0, len(ids)*typicalPartBytes)
 
 	lines := 0
-	read := 0                                                             // log entries; every wire.ScanCost of them count as one request in the client's rate limit
+
+	// The client's rate limit is charged one request for every wire.ScanCost log entries that were read.
+	read := 0
 	defer func() { s.limits.charge(p.memory.From, read/wire.ScanCost) }() // even if the client has disconnected
 
 	err := s.state.Log().Bundles(ctx, ids, policyFrom, pageStep, func(b *proof.Bundle) error {

@@ -101,7 +101,7 @@ func appendHistoryEntry(dst []byte, e *state.HistoryEntry) []byte {
 	dst = appendUint(dst, "position", e.Position)
 	dst = appendTime(dst, "time", e.Time)
 	dst = strconv.AppendBool(appendName(dst, "undone"), e.Undone)
-	if e.Arrival != "" { // the passport has moved here from another country
+	if e.Arrival != "" { // the operation moved the passport to another country, and the move is complete
 		dst = appendTime(appendTime(dst, "closed", e.Move.Closed), "arrived", e.Move.Arrived)
 		dst = appendMember(dst, "arrival", e.Arrival)
 	}

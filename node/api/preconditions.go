@@ -52,8 +52,9 @@ func etagMatches(lists []string, etag string, weakly bool) bool {
 			if !strings.HasPrefix(tag, `"`) {
 				break // the end, or no entity tag
 			}
-			end := strings.IndexByte(tag[1:], '"') + 2 // the length of the tag, with both quotes
-			if end < 2 {                               // no closing quote
+			// end is the length of the tag with both quotes, or 1 if the closing quote is missing.
+			end := strings.IndexByte(tag[1:], '"') + 2
+			if end < 2 {
 				break
 			}
 

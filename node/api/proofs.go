@@ -26,7 +26,7 @@ import (
 //
 // A checkpoint is the log's signed size and root hash. A tile is a block of up to 256 hashes or entries. A bundle has a record's
 // entries, with the Merkle proofs that tie them to a checkpoint. The log's origin is its name, such as registry.example/fr. A
-// restore from a backup starts a new log. Its epoch is the number of that restore, and is the last part of its origin.
+// restore from a backup starts a new log. Its epoch is a number that identifies the restore, and is the last part of its origin.
 
 // The values of Cache-Control for tiles. A full tile never changes within one log. The short lifetime is for a partial tile,
 // which is soon superseded. It is also for a URL that names no particular log: after a restore, that URL has other content.
