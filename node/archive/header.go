@@ -41,10 +41,10 @@ type Header struct {
 	Country            string    `json:"country"`
 	Node               string    `json:"node"`          // name of the node that made it
 	Version            string    `json:"version"`       // version of the release that made it
-	Level              uint32    `json:"level"`         // level of the state (DESIGN 8)
+	Level              uint32    `json:"level"`         // version of the state machine's rules in force (DESIGN 8)
 	Index              uint64    `json:"index"`         // Raft index of the last applied entry
 	Term               uint64    `json:"term"`          // Raft term of that entry
-	Position           uint64    `json:"position"`      // next journal position
+	Position           uint64    `json:"position"`      // next position in the journal, the state's list of changes
 	StateHash          string    `json:"stateHash"`     // hexadecimal, at Index
 	Configuration      []byte    `json:"configuration"` // encoded Raft configuration
 	ConfigurationIndex uint64    `json:"configurationIndex"`

@@ -76,7 +76,7 @@ type Receiver struct {
 	// modify that of its caller.
 	scratch []byte
 
-	made   bool // the temporary directory exists
+	made   bool // the temporary directory has been created, so remove must delete it
 	err    error
 	closed bool // finished or aborted
 }
@@ -113,7 +113,8 @@ func (r *Receiver) Write(p []byte) (n int, err error) {
 		}
 	}
 
-	if r.err == nil && r.total > 0 && r.done-r.reported >= 1<<20 {
+	const progressEvery = 1 << 20 // bytes
+	if r.err == nil && r.total > 0 && r.done-r.reported >= progressEvery {
 		r.reportProgress()
 	}
 	return n, r.err
@@ -192,7 +193,7 @@ func (r *Receiver) onPrefix(b []byte) error {
 // onHeader keeps the header's JSON until its checksum has arrived.
 func (r *Receiver) onHeader(b []byte) error {
 	r.text = b
-	r.field = nil
+	r.field = nil // text keeps the buffer, so the next field must not reuse it
 	r.collect(sumLen, r.onHeaderSum)
 	return nil
 }
@@ -214,7 +215,7 @@ func (r *Receiver) onHeaderSum(sum []byte) error {
 		return r.diskError(err)
 	}
 
-	r.index = -1
+	r.index = -1 // nextFile advances to the first file
 	return r.nextFile()
 }
 
@@ -286,7 +287,8 @@ func (r *Receiver) nextFile() error {
 func (r *Receiver) onFileSum(sum []byte) error {
 	f := r.header.Files[r.index]
 	if got := r.fileHash.Sum(nil); !bytes.Equal(got, sum) {
-		return mismatch(r.start-f.Size, f.Name, got, sum)
+		fileStart := r.start - f.Size // r.start is the offset of the checksum, which follows the file
+		return mismatch(fileStart, f.Name, got, sum)
 	}
 
 	err := r.file.Sync()

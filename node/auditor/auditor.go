@@ -63,17 +63,17 @@ type registryConfig struct {
 // Progress describes how far the audit has got.
 type Progress struct {
 	Origin   string    `json:"origin"`
-	Audited  int64     `json:"audited"` // number of audited leaves
-	Size     int64     `json:"size"`    // size of the largest checkpoint
-	Subjects int       `json:"subjects"`
-	Time     wire.Time `json:"time"` // of the last audited leaf
+	Audited  int64     `json:"audited"`  // number of audited leaves
+	Size     int64     `json:"size"`     // size of the largest checkpoint
+	Subjects int       `json:"subjects"` // number of distinct things, such as passports, that the leaves are about
+	Time     wire.Time `json:"time"`     // of the last audited leaf
 }
 
 // Finding is the error for a log that has provably misbehaved. Its kind is Unverifiable.
 type Finding struct {
 	Detail   string
 	Evidence string // path of the evidence file
-	Final    bool   // the finding is permanent; a wrong clock is not
+	Final    bool   // the log will never be approved again; false if only its clock is wrong
 }
 
 func (f *Finding) Error() string { return f.Detail }
@@ -125,7 +125,7 @@ func (a *Auditor) AuditPublished(ctx context.Context) error {
 
 	err := errs[0] // the result if no node has answered
 	for _, c := range all {
-		a.epoch.Store(all[len(all)-1].Epoch)
+		a.epoch.Store(all[len(all)-1].Epoch) // from now on, Audit refuses checkpoints of older epochs
 		err = a.Audit(ctx, c.Note)
 		if f, found := errors.AsType[*Finding](err); found && f.Final {
 			break
@@ -153,10 +153,10 @@ func (a *Auditor) published(ctx context.Context, node *client.Client) (c proof.C
 // The error is a *Finding, audit.ErrUnknownType or an error of the disk. Or it is of kind Unverifiable for a wrong signature
 // or time, Unavailable if the registry does not serve the signed log, or Invalid if the auditor's own files are corrupt.
 func (a *Auditor) Audit(ctx context.Context, signed string) error {
-	seen := a.config.Now()
-	c, err := a.registry.Load().trust.Open(signed)
+	receivedAt := a.config.Now()
+	c, err := a.registry.Load().trust.Open(signed) // verifies the log's signature
 	if err == nil {
-		_, err = proof.ParseCheckpoint(signed)
+		_, err = proof.ParseCheckpoint(signed) // Open accepts any C2SP log; this requires a registry's log
 	}
 	if err != nil {
 		return registry.Errorf(registry.Unverifiable, "%v", err)
@@ -181,7 +181,7 @@ func (a *Auditor) Audit(ctx context.Context, signed string) error {
 	err = a.catchUp(ctx, l, c)
 	if err == nil {
 		c.Note = signed // with the cosignatures
-		err = a.checkSeal(l, c, seen)
+		err = a.checkSeal(l, c, receivedAt)
 	}
 	if lie, ok := errors.AsType[*audit.Lie](err); ok {
 		return l.keepEvidence(lie)
@@ -209,20 +209,22 @@ func (a *Auditor) replica(ctx context.Context, origin string) (*replica, error) 
 
 // checkSeal checks that c ends in a seal, the timestamped leaf that closes each checkpoint, and that the seal's time is close
 // to the time seen, at which the auditor received c.
-func (a *Auditor) checkSeal(l *replica, c proof.Checkpoint, seen time.Time) error {
+func (a *Auditor) checkSeal(l *replica, c proof.Checkpoint, receivedAt time.Time) error {
 	sealed, err := l.finalSeal(c)
 	if err != nil {
 		return err
 	}
 
-	off := sealed.Seal.Time.Time().Sub(seen)
-	if off.Abs() <= proof.MaxSkew {
+	skew := sealed.Seal.Time.Time().Sub(receivedAt)
+	if skew.Abs() <= proof.MaxSkew {
 		return nil
 	}
+
+	// The auditor's own clock proves nothing to others. Only the signed times of cosigners can be evidence against the log.
 	if err := audit.CompareClocks(a.registry.Load().trust, sealed); err != nil {
 		return err
 	}
 	return registry.Errorf(registry.Unverifiable, "the newest timestamp (seal) of the log %s at size %d is dated %s, "+
 		"and the auditor's clock says %s: expected at most %s between them; a clock is wrong, or the log has stalled",
-		c.Origin, c.Size, wire.Time(sealed.Seal.Time), wire.Time(registry.MillisOf(seen)), proof.MaxSkew)
+		c.Origin, c.Size, wire.Time(sealed.Seal.Time), wire.Time(registry.MillisOf(receivedAt)), proof.MaxSkew)
 }

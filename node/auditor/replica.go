@@ -20,13 +20,18 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// replica is the auditor's local copy of one log. It holds the leaves that have been validated.
+// tileWidth is the number of hashes in a full tile. A Merkle tree is read in tiles (C2SP tlog-tiles): those of level 0 hold
+// the hashes of consecutive leaves, and each hash of a higher level covers one full tile of the level below.
+const tileWidth = 256
+
+// replica is the auditor's local copy of one transparency log. It holds the leaves that have been validated, that is,
+// replayed against the registry's rules. It grows toward a target, the largest signed checkpoint (size and root hash) seen.
 type replica struct {
 	dir      witness.Dir
-	file     *os.File // the leaves; any bytes after the validated ones are left over from a crash
-	log      merkle.Log
-	upper    map[merkle.Tile][]byte // the tiles above level 0, by level and index
-	replay   *audit.Replay
+	file     *os.File                  // the leaves; any bytes after the validated ones are left over from a crash
+	log      merkle.Log                // the Merkle tree of the validated leaves
+	upper    map[merkle.Tile][]byte    // the tiles above level 0, by level and index; level 0 is computed from file
+	replay   *audit.Replay             // checks each new leaf against the rules
 	target   proof.Checkpoint          // the largest checkpoint seen; log is a prefix of it
 	failed   error                     // once set, no more leaves are validated
 	progress *atomic.Pointer[Progress] // the Auditor's progress
@@ -46,14 +51,14 @@ func (l *replica) open(ctx context.Context, trust *proof.Trust) (err error) {
 	}
 
 	text, err := os.ReadFile(l.dir.File(auditedFile))
-	first := errors.Is(err, fs.ErrNotExist)
-	if err != nil && !first {
+	neverAudited := errors.Is(err, fs.ErrNotExist)
+	if err != nil && !neverAudited {
 		return err
 	}
 
 	l.upper = map[merkle.Tile][]byte{}
 	l.file, err = os.OpenFile(l.dir.File("leaves"), os.O_RDWR|os.O_CREATE, 0o600)
-	if err != nil || first {
+	if err != nil || neverAudited {
 		return err
 	}
 
@@ -140,10 +145,10 @@ func (l *replica) extend(leaves []merkle.Leaf, p proof.Prefix, policies []proof.
 	l.replay.Learn(policies)
 	err := l.replay.Add(leaves...)
 	if err == nil && p.Size == l.target.Size {
-		err = l.replay.End()
+		err = l.replay.End() // the checks that apply only at the end of a checkpoint
 	}
 	l.failed = err
-	if errors.Is(err, audit.ErrUnknownType) {
+	if errors.Is(err, audit.ErrUnknownType) { // this release is too old for the leaf, which is not the log's fault
 		return err
 	}
 	if err != nil {
@@ -170,11 +175,11 @@ func (l *replica) grow(log merkle.Log, pieces []merkle.Piece) {
 // keepEvidence stores the evidence of a misbehaviour, and returns the Finding.
 func (l *replica) keepEvidence(lie *audit.Lie) error {
 	e := lie.Evidence
-	leaves := int64(0)
-	if e.Claim == audit.Rule {
-		leaves = e.Prefix.Size
+	leafCount := int64(0)
+	if e.Claim == audit.Rule { // to confirm a broken rule, a third party must replay the leaves
+		leafCount = e.Prefix.Size
 	}
-	path, err := l.dir.Keep(e, l.section(0, leaves))
+	path, err := l.dir.Keep(e, l.section(0, leafCount))
 
 	f := &Finding{Detail: lie.Detail, Evidence: path, Final: e.Claim != audit.Clock}
 	if err != nil {
@@ -198,7 +203,7 @@ func (l *replica) Tile(t merkle.Tile) (hashes []byte, err error) {
 	if t.Level > 0 {
 		return l.upper[merkle.Tile{Level: t.Level, Index: t.Index}], nil
 	}
-	err = audit.ReadLeaves(l.section(256*t.Index, 256), int64(t.Width), func(leaves []merkle.Leaf) error {
+	err = audit.ReadLeaves(l.section(tileWidth*t.Index, tileWidth), int64(t.Width), func(leaves []merkle.Leaf) error {
 		for _, leaf := range leaves {
 			h := leaf.Hash()
 			hashes = append(hashes, h[:]...)
@@ -220,8 +225,9 @@ func (l *replica) finalSeal(c proof.Checkpoint) (s proof.Sealed, err error) {
 	}
 
 	err = audit.ReadLeaves(l.section(c.Size-1, 1), 1, func(last []merkle.Leaf) error {
-		root, epoch, ok := last[0].Seal()
-		if !ok || c.Epoch != 0 && epoch != c.Epoch {
+		root, epoch, isSeal := last[0].Seal()
+		otherEpoch := c.Epoch != 0 && epoch != c.Epoch
+		if !isSeal || otherEpoch {
 			return registry.Errorf(registry.Unverifiable, "the checkpoint of the log %s at size %d does not end in a seal "+
 				"(closing entry) that belongs to this log",
 				c.Origin, c.Size)

@@ -58,17 +58,17 @@ func (s source) catchUp(ctx context.Context, l *replica, c proof.Checkpoint) err
 	l.publishProgress()
 	for l.log.Size() < l.target.Size {
 		size := min(l.log.Size()+batchLeaves, l.target.Size)
-		p, err := l.target.Prefix(size, s.node.Tiles(ctx, l.target))
+		prefix, err := l.target.Prefix(size, s.node.Tiles(ctx, l.target)) // the proved root hash at the end of this batch
 		if err != nil {
 			return errNotServed(err)
 		}
-		leaves, err := s.fetch(ctx, l.target, l.log.Size(), p.Size)
+		leaves, err := s.fetch(ctx, l.target, l.log.Size(), prefix.Size)
 		if err != nil {
 			return errNotServed(err)
 		}
 
 		policies := s.policies(ctx, l, leaves)
-		if err := l.extend(leaves, p, policies); err != nil {
+		if err := l.extend(leaves, prefix, policies); err != nil {
 			return err
 		}
 		l.publishProgress()
@@ -92,13 +92,13 @@ func (s source) fetch(ctx context.Context, c proof.Checkpoint, from, to int64) (
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 
-	start := from - from%256
+	start := from - from%tileWidth
 	leaves := make([]merkle.Leaf, to-start)
 	var work sync.WaitGroup
 	for i := range int64(fetchers) {
 		work.Go(func() {
-			for at := start + 256*i; at < to && ctx.Err() == nil; at += 256 * fetchers {
-				tile, err := s.node.Leaves(ctx, c, at/256)
+			for at := start + tileWidth*i; at < to && ctx.Err() == nil; at += tileWidth * fetchers {
+				tile, err := s.node.Leaves(ctx, c, at/tileWidth)
 				copy(leaves[at-start:], tile)
 				if err != nil {
 					fail(err)
@@ -112,9 +112,10 @@ func (s source) fetch(ctx context.Context, c proof.Checkpoint, from, to int64) (
 
 // policies fetches the history of the registry's policy, if validating the leaves next requires it. If the request fails,
 // policies returns nil, and the next batch of leaves tries again.
-func (s source) policies(ctx context.Context, l *replica, next []merkle.Leaf) []proof.Entry {
+func (s source) policies(ctx context.Context, l *replica, batch []merkle.Leaf) []proof.Entry {
 	_, complete := l.replay.Policies()
-	if complete && !slices.ContainsFunc(next, func(l merkle.Leaf) bool { return l.Type() == merkle.TypePolicy }) {
+	isPolicy := func(leaf merkle.Leaf) bool { return leaf.Type() == merkle.TypePolicy }
+	if complete && !slices.ContainsFunc(batch, isPolicy) {
 		return nil
 	}
 

@@ -90,7 +90,7 @@ func (f *File) GetLog(index uint64, l *raft.Log) (err error) {
 
 	switch {
 	case errors.Is(err, berrors.ErrDatabaseNotOpen), errors.Is(err, berrors.ErrInvalidMapping):
-		return err
+		return err // the database is closed or unusable, which says nothing about the file's content
 	case errors.Is(err, raft.ErrLogNotFound):
 		err = errMissing
 	case err == nil:
@@ -144,7 +144,7 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // entryChecksum returns the CRC-32C of an entry's index, term, type and data.
 func entryChecksum(l *raft.Log) []byte {
-	head := make([]byte, 0, 17)
+	head := make([]byte, 0, 8+8+1) // index, term and type
 	head = binary.BigEndian.AppendUint64(head, l.Index)
 	head = binary.BigEndian.AppendUint64(head, l.Term)
 	head = append(head, byte(l.Type))

@@ -20,8 +20,8 @@ type File struct {
 	// writing is held during each write, until the cached bounds and record match the file again. Readers of these two
 	// take no lock, so that a hung disk does not block them.
 	writing sync.Mutex
-	bounds  atomic.Pointer[bounds]
-	record  atomic.Pointer[record]
+	bounds  atomic.Pointer[bounds] // the indexes of the first and the last entry
+	record  atomic.Pointer[record] // the metadata record: Raft's term, vote and other stable-store values
 }
 
 // Options returns Bolt's options for a log. mapped is the initial size of Bolt's memory map in bytes. When the file
@@ -34,7 +34,7 @@ func Options(mapped int64) *bbolt.Options {
 // The error is a *DamageError if the file is corrupt. If another process has locked the file, or a newer release
 // wrote it, the error's text says so.
 func Open(path string, o *bbolt.Options) (f *File, err error) {
-	r, current, err := checkFile(path)
+	r, current, err := checkFile(path) // current is false if the file does not store the metadata record r yet
 	if err != nil {
 		return nil, fmt.Errorf("cannot open the Raft log: %w", err)
 	}
@@ -70,7 +70,7 @@ func open(path string, o bbolt.Options, r *record) (*File, error) {
 		err = f.checkEnds()
 	}
 	if err == nil && !o.ReadOnly {
-		err = f.repairCopies()
+		err = f.repairCopies() // of the record's values, which are kept for a downgrade
 	}
 	if err != nil {
 		return nil, errors.Join(err, store.Close())

@@ -23,8 +23,11 @@ func legacyRecord(tx *bbolt.Tx) (*record, error) {
 	values := tx.Bucket(bucketValues).Cursor()
 	first, _ := logs.First()
 	last, _ := logs.Last()
-	held := bounds{indexOf(first), indexOf(last)}
-	r := &record{ChecksumsFrom: held.last + 1, Values: make(map[cbor.ByteString][]byte)}
+	actual := bounds{indexOf(first), indexOf(last)}
+	r := &record{
+		ChecksumsFrom: actual.last + 1, // unless the summary says otherwise, no existing entry needs a checksum
+		Values:        make(map[cbor.ByteString][]byte),
+	}
 
 	// Collect the values, and compute their checksum as the summary defines it.
 	var summary []byte
@@ -61,7 +64,7 @@ func legacyRecord(tx *bbolt.Tx) (*record, error) {
 		return nil, errValues
 	}
 	r.ChecksumsFrom = checksumsFrom
-	return r, held.expect(want)
+	return r, actual.expect(want)
 }
 
 // Release 2f6334b writes a summary of the file in each transaction. It holds, big-endian, the transaction ID, the first

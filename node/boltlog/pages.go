@@ -31,7 +31,10 @@ type pageChecker struct {
 }
 
 const (
-	pageHeader   = 16
+	pageHeader = 16 // size of a page's header in bytes
+	metaPages  = 2  // pages 0 and 1 are meta pages, and belong to neither the tree nor the freelist
+
+	// The kinds of pages.
 	branchPage   = 1
 	leafPage     = 2
 	freelistPage = 16
@@ -103,13 +106,13 @@ func (p *pageChecker) freelist(number uint64) error {
 
 	for i := range count {
 		free := native.Uint64(list[8*i:])
-		if free < 2 || free >= uint64(len(p.seen)) || p.seen[free] {
+		if free < metaPages || free >= uint64(len(p.seen)) || p.seen[free] {
 			return fmt.Errorf("page %d of the Raft log's file is listed as free, but is in use or does not exist", free)
 		}
 		p.seen[free] = true
 	}
-	if lost := slices.Index(p.seen[2:], false); lost >= 0 {
-		return fmt.Errorf("page %d of the Raft log's file is neither in use nor free", 2+lost)
+	if lost := slices.Index(p.seen[metaPages:], false); lost >= 0 {
+		return fmt.Errorf("page %d of the Raft log's file is neither in use nor free", metaPages+lost)
 	}
 	return nil
 }
@@ -132,7 +135,7 @@ func readMeta(f io.ReaderAt, at int64) (h metaPage, err error) {
 	if _, err := f.ReadAt(b, at+pageHeader); err != nil {
 		return h, err
 	}
-	const summed = 56
+	const summed = 56 // the checksum covers this many bytes, and follows them
 	sum := fnv.New64a()
 	_, _ = sum.Write(b[:summed])
 	if native.Uint64(b[summed:]) != sum.Sum64() {
@@ -161,7 +164,7 @@ func (p *pageChecker) tree(number uint64, from, to []byte) error {
 		p.path[p.depth-1] = b
 		err = p.page(b, from, to)
 	}
-	isRoot := from == nil && to == nil
+	isRoot := from == nil && to == nil // only a bucket's root page has no bounds; the children's errors pass through it
 	if err != nil && isRoot {
 		return fmt.Errorf("page %d of the Raft log's file, or one of its child pages: %w", number, err)
 	}
@@ -171,7 +174,7 @@ func (p *pageChecker) tree(number uint64, from, to []byte) error {
 // read reads a page with its overflow pages, and marks them as seen. It reads into b, and grows b if necessary.
 func (p *pageChecker) read(number uint64, b []byte) ([]byte, error) {
 	end := uint64(len(p.seen))
-	if number < 2 || number >= end {
+	if number < metaPages || number >= end {
 		return nil, fmt.Errorf("the Raft log's file refers to page %d, which is out of range", number)
 	}
 

@@ -25,7 +25,7 @@ type Dir struct {
 	fs      vfs.FS
 	dir     string
 	current string        // name of the active state's directory
-	index   uint64        // Raft index of the active state when it was installed; 0 if it was not installed
+	index   uint64        // Raft index of the snapshot or backup that the active state began as; 0 if it began empty
 	term    uint64        // Raft term at that index
 	count   atomic.Uint64 // makes directory names unique
 }
@@ -40,7 +40,7 @@ const (
 	statePrefix     = "state-"
 	snapshotPrefix  = "checkpoint-"
 	maxPointerBytes = 256
-	pointerFields   = 3
+	pointerFields   = 3 // the pointer file is one line: directory name, Raft index, Raft term
 )
 
 // ownName matches every name that a Dir creates. Nothing else may be removed: an operator may keep a key or a backup
@@ -130,7 +130,8 @@ func (d *Dir) removeStale() error {
 func (d *Dir) Open(o state.Options) (*state.Store, error) {
 	o.FS = d.fs
 	st, err := state.Open(d.Path(), o)
-	if _, newer := errors.AsType[*state.UnknownVersionError](err); err == nil || newer {
+	_, fromNewerRelease := errors.AsType[*state.UnknownVersionError](err)
+	if err == nil || fromNewerRelease { // a newer release's state is not damaged
 		return st, err
 	}
 	return nil, fmt.Errorf("%w: %s", err, IfDamaged)
@@ -185,7 +186,7 @@ func (d *Dir) newName(index, term uint64) string {
 
 // discard removes the state in the directory name after activate has failed. activate may have written the pointer file
 // and then failed to sync it. So discard keeps the state, and sets left, if the pointer file names it or is unreadable.
-func (d *Dir) discard(name string) (left bool, err error) {
+func (d *Dir) discard(name string) (kept bool, err error) {
 	text, err := readSmall(d.fs, d.fs.PathJoin(d.dir, pointerFile))
 	unreadable := err != nil && !errors.Is(err, os.ErrNotExist)
 	if unreadable || strings.HasPrefix(text, name+" ") {

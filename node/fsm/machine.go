@@ -33,9 +33,9 @@ type Machine struct {
 	applied appliedIndex
 	snaps   *Snapshots
 
-	failed    error // once set, no more entries are applied
-	unflushed atomic.Int64
-	applying  atomic.Bool // ApplyBatch is running
+	failed    error        // once set, no more entries are applied
+	unflushed atomic.Int64 // bytes of entries applied since the last Flush
+	applying  atomic.Bool  // ApplyBatch is running
 }
 
 // New returns the FSM for the state st, which lives in dir. If dir is nil, the node can neither send nor install

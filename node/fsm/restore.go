@@ -17,17 +17,17 @@ import (
 // Restore unpacks a backup archive as the state of a new node, stores configuration as its Raft membership, and activates
 // the state. If fit is not nil, it is called with the archive's header and may reject the archive. A rejected, truncated
 // or altered archive leaves nothing behind. After an error, inForce reports whether the state was activated anyway.
-func (d *Dir) Restore(ctx context.Context, r io.Reader, configuration []byte, fit func(archive.Header) error,
-	progress func(done, total int64)) (h archive.Header, inForce bool, err error) {
-	name := d.newName(0, 0)
+func (d *Dir) Restore(ctx context.Context, r io.Reader, configuration []byte, checkHeader func(archive.Header) error,
+	progress func(done, total int64)) (h archive.Header, activated bool, err error) {
+	name := d.newName(0, 0) // the archive's Raft index and term are not known yet
 	path := d.fs.PathJoin(d.dir, name)
 	h, err = archive.Receive(d.fs, contextReader{ctx, r}, path, archive.Limits{Reserve: receiveReserve}, progress)
 	if err != nil {
 		return h, false, err
 	}
 
-	if fit != nil {
-		err = fit(h)
+	if checkHeader != nil {
+		err = checkHeader(h)
 	}
 	if err == nil {
 		err = d.prepareRestored(path, h, configuration)
@@ -37,8 +37,8 @@ func (d *Dir) Restore(ctx context.Context, r io.Reader, configuration []byte, fi
 	}
 
 	if err := d.activate(name, h.Index, h.Term); err != nil {
-		left, discardErr := d.discard(name)
-		return h, left, errors.Join(err, discardErr)
+		kept, discardErr := d.discard(name) // keeps the state if the pointer file may name it
+		return h, kept, errors.Join(err, discardErr)
 	}
 	return h, true, nil
 }
@@ -66,7 +66,7 @@ func (d *Dir) prepareRestored(path string, h archive.Header, configuration []byt
 func RemoveAll(dir string) error {
 	all, err := filepath.Glob(filepath.Join(dir, firstState+"*"))
 	for _, path := range all {
-		if ownName.MatchString(filepath.Base(path)) {
+		if ownName.MatchString(filepath.Base(path)) { // spare an operator's files with similar names
 			err = errors.Join(err, os.RemoveAll(path))
 		}
 	}

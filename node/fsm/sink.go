@@ -126,7 +126,7 @@ func (s *sink) finishReceiving() error {
 	}
 	s.snaps.received[s.id] = receivedSnapshot{
 		name: s.name, meta: *metaOf(s.id, s.index, s.term, s.configuration, s.configurationIndex, s.size),
-		Reader: bytes.NewReader(nil), Closer: io.NopCloser(nil),
+		Reader: bytes.NewReader(nil), Closer: io.NopCloser(nil), // Raft requires a stream, but the data are on disk already
 	}
 	return nil
 }

@@ -73,18 +73,19 @@ func (s *Snapshots) List() ([]*raft.SnapshotMeta, error) {
 		return nil, nil
 	}
 
-	data, at := s.st.Configuration()
-	if len(data) == 0 {
+	configuration, configurationIndex := s.st.Configuration()
+	if len(configuration) == 0 {
 		return nil, fmt.Errorf("the state at index %d holds no Raft configuration: %s", index, boltlog.Wipe)
 	}
 	id := fmt.Sprintf("%d-%d", term, index)
-	return []*raft.SnapshotMeta{metaOf(id, index, term, data, at, 0)}, nil
+	const size = 0 // the synthetic snapshot has no data
+	return []*raft.SnapshotMeta{metaOf(id, index, term, configuration, configurationIndex, size)}, nil
 }
 
-func metaOf(id string, index, term uint64, configuration []byte, at uint64, size int64) *raft.SnapshotMeta {
+func metaOf(id string, index, term uint64, configuration []byte, configurationIndex uint64, size int64) *raft.SnapshotMeta {
 	return &raft.SnapshotMeta{
 		Version: raft.SnapshotVersionMax, ID: id, Index: index, Term: term,
-		Configuration: raft.DecodeConfiguration(configuration), ConfigurationIndex: at, Size: size,
+		Configuration: raft.DecodeConfiguration(configuration), ConfigurationIndex: configurationIndex, Size: size,
 	}
 }
 
@@ -117,16 +118,17 @@ func (s *Snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 
 // Create implements raft.SnapshotStore. Raft calls it both to receive a snapshot from another node and to take a local
 // one (see sink).
-func (s *Snapshots) Create(_ raft.SnapshotVersion, index, term uint64, c raft.Configuration, at uint64,
+func (s *Snapshots) Create(_ raft.SnapshotVersion, index, term uint64, c raft.Configuration, configurationIndex uint64,
 	_ raft.Transport) (raft.SnapshotSink, error) {
+	// A snapshot beyond the applied index is expected from another node, which may stall before its first byte.
 	if applied, _ := s.st.Applied(); index > applied {
-		s.waitingSince.Store(int64(clock.Steady())) // the sender may stall before its first byte
+		s.waitingSince.Store(int64(clock.Steady()))
 	}
 
 	id := fmt.Sprintf("%d-%d-%d", term, index, time.Now().UnixNano())
 	return &sink{
 		snaps: s, id: id, index: index, term: term,
-		configuration: raft.EncodeConfiguration(c), configurationIndex: at,
+		configuration: raft.EncodeConfiguration(c), configurationIndex: configurationIndex,
 	}, nil
 }
 

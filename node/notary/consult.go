@@ -57,10 +57,10 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 		ws.work.Go(func() { answers <- answer{w.Name, ws.consult(ctx, w, q)} })
 	}
 
-	agree := map[string]bool{}
+	agree := map[string]bool{} // by name: the witness has confirmed the log
 	failures := ""
 	for range all {
-		if ws.trust.IsQuorum(agree) {
+		if ws.trust.IsQuorum(agree) { // enough have confirmed, so the rest get only a short time to object
 			timer := time.AfterFunc(objectionGrace, cancel)
 			defer timer.Stop()
 		}
@@ -68,7 +68,7 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 		agree[a.name] = a.err == nil
 		if a.err != nil {
 			failures += fmt.Sprintf("; %s: %v", a.name, a.err)
-			ws.states[a.name].prompt.Store(false)
+			ws.states[a.name].prompt.Store(false) // the next checkpoint does not wait for this witness
 		}
 	}
 
@@ -156,7 +156,8 @@ func (ws *Witnesses) checkLatest(ctx context.Context, w proof.Witness, q Consult
 	if c.Origin == q.Next.Origin && signedByAny(c.Note, q.Keys) {
 		ws.ahead.Store(&c)
 		if lacks {
-			ws.addObjection(w, c.Origin, c.Size, true)
+			const proved = true
+			ws.addObjection(w, c.Origin, c.Size, proved)
 		}
 	}
 	return cmp.Or(readErr, fmt.Errorf("the witness shows a different log, of size %d, which conflicts with this node's log",
@@ -205,11 +206,14 @@ func (ws *Witnesses) askSize(ctx context.Context, w proof.Witness, q Consultatio
 	size, reported := errors.AsType[wire.WitnessSize](err)
 	switch {
 	case reported && q.neverSigned(int64(size)):
-		ws.addObjection(w, q.Next.Origin, int64(size), false)
+		const proved = false // the witness has only named a size
+		ws.addObjection(w, q.Next.Origin, int64(size), proved)
 		return fmt.Errorf("the witness has cosigned a checkpoint of size %d, which this log has not signed", size)
 	case reported:
 		return nil
-	case errors.Is(err, registry.Unverifiable): // an auditor that has cosigned nothing refuses an old seal
+	case errors.Is(err, registry.Unverifiable):
+		// The old size of 0 was accepted, so the witness has cosigned nothing. It refuses for another reason: a witness
+		// that also audits the log rejects a checkpoint whose timestamp is old.
 		return nil
 	case errors.Is(err, registry.Forbidden) && q.Published == "": // the witness does not know the new log yet
 		return nil

@@ -92,7 +92,7 @@ func (n *Notary) SignAmong(c proof.Checkpoint, log Log, members uint64) (string,
 
 	guard := fmt.Appendf(nil, guardFormat, c.Epoch, c.Size, c.Root)
 	if members > 0 {
-		guard = fmt.Appendf(guard, membersFormat, 1, members)
+		guard = fmt.Appendf(guard, membersFormat, guardVersion, members)
 	}
 	if err := files.Replace(n.Guard, guard, 0o600); err != nil {
 		return "", fmt.Errorf("cannot record the checkpoint before signing: %w", err)
@@ -157,6 +157,7 @@ type noteSigner struct {
 const (
 	guardFormat   = "epoch %d size %d root %s\n"
 	membersFormat = "version %d members %d\n" // an optional second line, which earlier releases ignore
+	guardVersion  = 1                         // the format version in the second line
 )
 
 // newerGuard is the error for a guard file that a newer release wrote. Such a file is not corrupt.
@@ -175,8 +176,8 @@ func (n *Notary) readGuard() (last proof.Checkpoint, members uint64, err error) 
 
 	_, second, _ := strings.Cut(string(text), "\n")
 	var version int
-	_, _ = fmt.Sscanf(second, membersFormat, &version, &members)
-	if err := newer.Check(n.Guard, version, 1); err != nil {
+	_, _ = fmt.Sscanf(second, membersFormat, &version, &members) // both stay 0 if the line is missing
+	if err := newer.Check(n.Guard, version, guardVersion); err != nil {
 		return last, 0, newerGuard{err}
 	}
 	return last, members, err

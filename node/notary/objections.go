@@ -18,7 +18,7 @@ import (
 // Objection is a witness's report that it has cosigned a checkpoint which this registry's log does not contain (DESIGN 11).
 // While an objection stands, the log is not signed. As an error, it tells the operator what to do.
 type Objection struct {
-	Origin  string `json:"origin"`
+	Origin  string `json:"origin"`  // the log's name
 	Witness string `json:"witness"` // name in the trust file
 	Key     string `json:"key"`     // the witness's key
 	Size    int64  `json:"size"`    // the size that the witness has cosigned
@@ -80,8 +80,10 @@ type Objections struct {
 	dirty   bool  // all has changes that are not in the file
 }
 
+const objectionsVersion = 1 // of the file's format
+
 type objectionsFile struct {
-	V          int         `json:"v"`
+	V          int         `json:"v"` // objectionsVersion
 	Objections []Objection `json:"objections"`
 }
 
@@ -92,7 +94,7 @@ func (n *Notary) OpenObjections() *Objections {
 	if errors.Is(err, fs.ErrNotExist) {
 		return s
 	}
-	s.readErr = newer.CheckJSON(s.path, text, 1)
+	s.readErr = newer.CheckJSON(s.path, text, objectionsVersion)
 	if s.readErr != nil {
 		return s
 	}
@@ -123,7 +125,7 @@ func (s *Objections) Standing(origin string, received ...Objection) []Objection 
 	all := s.Of(origin)
 	for _, o := range received {
 		if i := slices.IndexFunc(all, o.same); i >= 0 && all[i].Ended {
-			o.Earlier = all[i].Earlier + 1
+			o.Earlier = all[i].Earlier + 1 // the stored objection has ended, so this is a new one
 		}
 		all = merge(all, o)
 	}
@@ -143,7 +145,7 @@ func (s *Objections) Add(more ...Objection) error {
 		return s.readErr
 	}
 
-	text, err := json.Marshal(objectionsFile{1, s.all})
+	text, err := json.Marshal(objectionsFile{objectionsVersion, s.all})
 	if err == nil {
 		err = files.Replace(s.path, append(text, '\n'), 0o600)
 	}

@@ -38,7 +38,7 @@ type Witnesses struct {
 	notify    func(string)
 	states    map[string]*witnessState // by name
 	work      sync.WaitGroup
-	endRound  func()
+	endRound  func() // stops the retries for the previous checkpoint
 
 	ahead atomic.Pointer[proof.Checkpoint] // a signed checkpoint from a witness that could not be found in the log
 
@@ -54,7 +54,7 @@ type witnessState struct {
 
 	lock   chan struct{} // a lock, held while the witness is asked; guards the fields below
 	size   int64         // the size that the witness has cosigned; a wrong value costs one extra request
-	ours   bool          // size belongs to a checkpoint that this node sent
+	ours   bool          // the witness has cosigned size at this node's request, so it is known to be on this log's history
 	failed bool          // the last request failed, and the operator was notified
 }
 
@@ -91,16 +91,16 @@ func isHTTPURL(address string) bool {
 // for the operator, from any goroutine.
 func NewWitnesses(trust *proof.Trust, transport http.RoundTripper, notify func(string)) *Witnesses {
 	if transport == nil {
-		own := client.NewTransport()
-		own.MaxResponseHeaderBytes = wire.MaxHeaderBytes
-		transport = own
+		standard := client.NewTransport()
+		standard.MaxResponseHeaderBytes = wire.MaxHeaderBytes
+		transport = standard
 	}
 
 	ws := &Witnesses{
 		trust: trust, transport: transport, notify: notify, endRound: func() {},
 		states: map[string]*witnessState{}, cosigned: map[string]string{},
 	}
-	for _, w := range trust.Witnesses("") {
+	for _, w := range trust.Witnesses("") { // all witnesses, for any log
 		ws.states[w.Name] = &witnessState{lock: make(chan struct{}, 1)}
 		ws.states[w.Name].prompt.Store(true)
 	}
@@ -162,7 +162,12 @@ func (ws *Witnesses) Ask(ctx context.Context, c proof.Checkpoint, log Log) *Roun
 	round, end := context.WithTimeout(ctx, QuorumWait)
 	ws.endRound = end
 
-	r := &Round{c, ws.trust, map[string]bool{}, make(chan cosignature, 2*len(ws.states))}
+	r := &Round{
+		checkpoint: c,
+		trust:      ws.trust,
+		awaited:    map[string]bool{},
+		answers:    make(chan cosignature, 2*len(ws.states)), // each witness sends at most two, and must not block
+	}
 	for _, w := range ws.trust.Witnesses(c.Origin) {
 		if ws.states[w.Name].prompt.Swap(false) {
 			r.awaited[w.Name] = true
@@ -233,7 +238,8 @@ func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkp
 
 	if err != nil {
 		if ws.contradicts(ctx, w, c, log, request.Old, err) {
-			ws.addObjection(w, c.Origin, a.size, false)
+			const proved = false // the witness has not shown a conflicting checkpoint
+			ws.addObjection(w, c.Origin, a.size, proved)
 		}
 		return s, err
 	}
@@ -260,7 +266,7 @@ func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkp
 func (ws *Witnesses) contradicts(ctx context.Context, w proof.Witness, c proof.Checkpoint, log Log, old int64, refusal error) bool {
 	size, conflict := errors.AsType[wire.WitnessSize](refusal)
 	if conflict && int64(size) != old {
-		return int64(size) > c.Size
+		return int64(size) > c.Size // the witness has cosigned more entries than this log has
 	}
 
 	// The witness is at the old size. The refusal can be an objection only if it rejects the proof or the root.

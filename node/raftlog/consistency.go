@@ -98,11 +98,11 @@ func (l *Log) deleteTail(from, last uint64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for last >= from {
-		first := from + (last-from)/deleteBatch*deleteBatch
-		if err := l.file.DeleteRange(first, last); err != nil {
+		batchStart := from + (last-from)/deleteBatch*deleteBatch // the start of the batch that contains last
+		if err := l.file.DeleteRange(batchStart, last); err != nil {
 			return err
 		}
-		last = first - 1
+		last = batchStart - 1
 	}
 	return nil
 }

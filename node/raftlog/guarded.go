@@ -47,16 +47,16 @@ func (g *Guarded) GetLog(index uint64, into *raft.Log) error {
 
 	// An entry that is outside the log, or in a gap that the state covers, is no corruption. Raft sends a snapshot instead.
 	held, running := g.node.HeldByState()
-	outsideLog := err == raft.ErrLogNotFound // a gap yields a wrapped error
+	outsideLog := err == raft.ErrLogNotFound // not errors.Is: the error for a gap wraps ErrLogNotFound
 	coveredGap := errors.Is(err, raft.ErrLogNotFound) && index <= held
 	if outsideLog || coveredGap {
 		return raft.ErrLogNotFound
 	}
-	if !boltlog.IsDamage(err) || !running {
+	if !boltlog.IsDamage(err) || !running { // while Raft is starting, an error simply fails the start
 		return err
 	}
 
-	g.stopNode(err, err)
+	g.stopNode(err, err) // err is both what later writes return and why the node stops
 	runtime.Goexit()
 	return err
 }

@@ -49,11 +49,11 @@ type Log struct {
 
 	size              sizeEstimate
 	times             prometheus.Histogram  // durations of StoreLogs
-	writingSince      atomic.Int64          // start of Raft's current write, in ns since epoch; 0: none
-	exclusiveSince    atomic.Int64          // start of the current call of Exclusively, in ns since epoch; 0: none
+	writingSince      atomic.Int64          // start of Raft's current write, in ns since openedAt; 0: none
+	exclusiveSince    atomic.Int64          // start of the current call of Exclusively, in ns since openedAt; 0: none
 	lowestOverwritten atomic.Uint64         // lowest index that a new leader has overwritten during a rewrite
 	full              atomic.Bool           // the last write found the disk full
-	epoch             time.Time             // when the log was opened
+	openedAt          time.Time             // when the log was opened
 	broken            atomic.Pointer[error] // the error that every write returns; nil while writes work
 
 	// mu is held for reading by every use of file, and for writing while Rewrite replaces it.
@@ -70,7 +70,7 @@ func Open(path string, open func(path string) (File, error), fail func(error)) (
 	}
 
 	l := &Log{
-		path: path, open: open, fail: fail, mu: newRWLock(), file: file, epoch: time.Now(), times: newHistogram(),
+		path: path, open: open, fail: fail, mu: newRWLock(), file: file, openedAt: time.Now(), times: newHistogram(),
 		syncDir: func(dir string) error { return files.SyncDir(vfs.Default, dir) },
 	}
 	if err := l.measure(); err != nil {
@@ -192,7 +192,7 @@ func (l *Log) DeleteRange(from, to uint64) error {
 	if to >= last {
 		defer l.startTiming(&l.writingSince)() // like an append, it blocks Raft's main goroutine
 		return l.write(func() error {
-			l.noteOverwrite(from)
+			l.noteOverwrite(from) // a running Rewrite may have copied these entries already
 			return l.file.DeleteRange(from, to)
 		})
 	}
@@ -237,9 +237,9 @@ func (l *Log) GetUint64(key []byte) (uint64, error) {
 func (l *Log) Refuse(err error) { l.broken.CompareAndSwap(nil, &err) }
 
 // stopNode makes every later write fail with err, and stops the node with the reason why.
-func (l *Log) stopNode(err, why error) {
-	l.Refuse(err)
-	l.fail(why)
+func (l *Log) stopNode(writeErr, reason error) {
+	l.Refuse(writeErr)
+	l.fail(reason)
 }
 
 // Close closes the file.
@@ -259,16 +259,16 @@ func (l *Log) Exclusively(do func() error) error {
 
 // startTiming stores the current time in what, for Stalled. The returned function clears it. Callers start timing
 // before they take the lock, because Raft waits for the lock too.
-func (l *Log) startTiming(what *atomic.Int64) (end func()) {
-	what.Store(max(int64(time.Since(l.epoch)), 1))
-	return func() { what.Store(0) }
+func (l *Log) startTiming(since *atomic.Int64) (end func()) {
+	since.Store(max(int64(time.Since(l.openedAt)), 1)) // at least 1, because 0 means that nothing is running
+	return func() { since.Store(0) }
 }
 
 // Stalled returns how long Raft has been waiting for the log, or 0 if it is not waiting.
 func (l *Log) Stalled() (longest time.Duration) {
-	for _, what := range []*atomic.Int64{&l.writingSince, &l.exclusiveSince} {
-		if began := what.Load(); began != 0 {
-			longest = max(longest, time.Since(l.epoch)-time.Duration(began))
+	for _, since := range []*atomic.Int64{&l.writingSince, &l.exclusiveSince} {
+		if began := since.Load(); began != 0 {
+			longest = max(longest, time.Since(l.openedAt)-time.Duration(began))
 		}
 	}
 	return longest

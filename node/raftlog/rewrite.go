@@ -91,7 +91,7 @@ func (l *Log) copyAhead(dst File) error {
 		return nil
 	})
 
-	for ahead := 0; ahead < maxCopyAheadBytes; {
+	for copiedBytes := 0; copiedBytes < maxCopyAheadBytes; {
 		n, left, err := l.copySome(dst)
 		if err != nil {
 			return err
@@ -99,7 +99,7 @@ func (l *Log) copyAhead(dst File) error {
 		if left <= fewLeft {
 			return nil
 		}
-		ahead += n
+		copiedBytes += n
 	}
 	return errors.New("the Raft log cannot be rewritten: entries are appended faster than they are copied")
 }
@@ -132,8 +132,10 @@ func (l *Log) copyRest(dst File) error {
 	if err != nil {
 		return err
 	}
-	low := min(l.lowestOverwritten.Load(), last+1)
-	if err := keepOnly(dst, first, low); err != nil {
+
+	// Since copyAhead began, Raft may have compacted the start of the log, and a new leader may have overwritten its end.
+	firstStale := min(l.lowestOverwritten.Load(), last+1)
+	if err := keepOnly(dst, first, firstStale); err != nil {
 		return err
 	}
 
@@ -148,7 +150,7 @@ func (l *Log) copyRest(dst File) error {
 // keepOnly deletes the entries of dst that are outside the range first..end-1.
 func keepOnly(dst File, first, end uint64) error {
 	from, to, err := dst.Bounds()
-	if err != nil || from == 0 {
+	if err != nil || from == 0 { // 0: dst is empty
 		return err
 	}
 
@@ -163,9 +165,9 @@ func keepOnly(dst File, first, end uint64) error {
 
 // copyLogs copies the entries first..last from src to dst, but stops once it has copied enough bytes. It returns the index
 // of the last entry that it examined, and the number of bytes copied.
-func copyLogs(dst, src File, first, last uint64, enough int) (upTo uint64, bytes int, err error) {
-	var logs []*raft.Log
-	size := 0
+func copyLogs(dst, src File, first, last uint64, maxBytes int) (upTo uint64, bytes int, err error) {
+	var logs []*raft.Log // the batch that has been read, but not stored yet
+	size := 0            // bytes in that batch
 	store := func() error {
 		if len(logs) == 0 {
 			return nil
@@ -178,7 +180,7 @@ func copyLogs(dst, src File, first, last uint64, enough int) (upTo uint64, bytes
 	}
 
 	upTo = first - 1
-	for i := first; i <= last && bytes+size < enough; i++ {
+	for i := first; i <= last && bytes+size < maxBytes; i++ {
 		upTo = i
 		entry := new(raft.Log)
 		err := src.GetLog(i, entry)

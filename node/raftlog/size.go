@@ -30,7 +30,7 @@ func (s *sizeEstimate) start(first, last uint64, size int64) {
 	s.marks = nil
 	s.last = last
 	s.total = 0
-	if first == 0 {
+	if first == 0 { // the log is empty
 		s.marks = []mark{{index: last}}
 		return
 	}
@@ -48,11 +48,16 @@ func (s *sizeEstimate) start(first, last uint64, size int64) {
 // ascending order, Bolt splits a leaf at half a page, but never below two entries, and a large leaf takes
 // whole pages. So small entries take up to three times their size.
 func boltCost(n int) int64 {
-	const page, header, overhead = 4096, 16, 100
+	const (
+		page     = 4096 // bytes of a Bolt page
+		header   = 16   // bytes of a page's header
+		overhead = 100  // approximate bytes per entry for its key and its other fields
+	)
+
 	size := n + overhead
-	inLeaf := max(2, (page/2-header)/size)
-	pages := (header + inLeaf*size + page - 1) / page
-	return int64(pages * page / inLeaf)
+	entriesPerLeaf := max(2, (page/2-header)/size)
+	pagesPerLeaf := (header + entriesPerLeaf*size + page - 1) / page // rounded up
+	return int64(pagesPerLeaf * page / entriesPerLeaf)
 }
 
 // stored records an append of the given size that ended at index last.

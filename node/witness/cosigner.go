@@ -74,7 +74,7 @@ func (c *Cosigner) checkKeyNotReused(trust *proof.Trust) error {
 	for _, log := range trust.Logs() {
 		keys = append(keys, log.Keys...)
 	}
-	for _, w := range trust.Witnesses("") {
+	for _, w := range trust.Witnesses("") { // all witnesses, for any log
 		keys = append(keys, w.Key)
 	}
 

@@ -196,7 +196,9 @@ func checkConsistency(last, c proof.Checkpoint, a wire.AddCheckpoint) error {
 		return registry.Errorf(registry.Unverifiable, "the checkpoint conflicts with what this witness knows of the log: "+
 			"the log's root hash at size %d is %s: expected %s",
 			c.Size, c.Root, last.Root)
-	case a.Old == 0 && len(a.Growth) == 0, c.BeginsWith(proof.Prefix{Size: a.Old, Root: last.Root, Growth: a.Growth}):
+	case a.Old == 0 && len(a.Growth) == 0: // every checkpoint extends the empty log
+		return nil
+	case c.BeginsWith(proof.Prefix{Size: a.Old, Root: last.Root, Growth: a.Growth}):
 		return nil
 	}
 	return registry.Errorf(registry.Unverifiable, "the proof does not show that the log grew from size %d to %d", a.Old, c.Size)
@@ -206,10 +208,10 @@ func checkConsistency(last, c proof.Checkpoint, a wire.AddCheckpoint) error {
 func (l *logState) replace(last, next *proof.Checkpoint) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	switch now := l.last.Load(); {
-	case now.Size != last.Size:
-		return wire.WitnessSize(now.Size)
-	case now.Size == next.Size && now.Note != "": // anybody can replay a checkpoint, so that must not cause a write
+	switch stored := l.last.Load(); {
+	case stored.Size != last.Size:
+		return wire.WitnessSize(stored.Size)
+	case stored.Size == next.Size && stored.Note != "": // anybody can replay a checkpoint, so that must not cause a write
 		return nil
 	}
 
