@@ -15,6 +15,11 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/newer"
 )
 
+// This file defines the header of an archive, and encodes and decodes it. An archive is a stream that holds the files of
+// a node's state database, as a backup or as a Raft snapshot. The stream begins with a prefix (the magic and the length
+// of the header), the header as JSON, and the header's SHA-256. Each file follows with its SHA-256, and a SHA-256 of
+// the whole stream comes last.
+
 // The limits of the format, for writers and readers.
 const (
 	// MaxHeader is the size of the largest header in bytes of JSON. It has room for some 200,000 files: six
@@ -50,13 +55,13 @@ type Header struct {
 	ConfigurationIndex uint64    `json:"configurationIndex"`
 	Created            time.Time `json:"created"` // UTC
 
-	// AsOf is nil if the node confirmed that its state was the newest. Otherwise the archive holds everything
-	// that was acknowledged before AsOf (UTC), and may lack some of what was acknowledged later. The zero
+	// AsOf says how recent the archive is. It is nil if the node confirmed that its state was up to date. Otherwise the
+	// archive holds every write that was acknowledged before AsOf (UTC), and may lack later ones. A pointer to the zero
 	// time means that the age is not known.
 	AsOf *time.Time `json:"asOf,omitzero"`
 
-	// Published is the last signed checkpoint of the log, with its origin, size and root. It is empty if
-	// there is none.
+	// Published is the last signed checkpoint (name, size and root hash) of the registry's transparency log. It is empty
+	// if there is none.
 	Published string `json:"published,omitzero"`
 
 	Files []File `json:"files"` // in the order of their names; set by New

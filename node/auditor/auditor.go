@@ -1,6 +1,10 @@
-// Package auditor follows the transparency log of a registry, and replays every leaf (DESIGN 11). Package audit has the
-// rules. This package fetches and stores the leaves, and stores the evidence if the registry breaks a rule. A witness
-// becomes an auditor by calling [Auditor.Audit] before it cosigns.
+// Package auditor follows the transparency log of a registry, a Merkle tree with one leaf for each change (DESIGN 11). It
+// replays every leaf to check that the registry has obeyed the rules, which package audit implements. This package fetches
+// and stores the leaves, and stores the evidence if the registry breaks a rule. A witness, which only checks that the log
+// is append-only, becomes an auditor by calling [Auditor.Audit] before it cosigns.
+//
+// A checkpoint is the log's origin (its name), size and root hash, signed by the registry. The last leaf of each
+// checkpoint is a seal: a leaf that records the time and the root hash of the registry's data.
 //
 // A leaf is validated only after it is proved to be in a signed log. So a broken node or an attacker on the network can
 // delay the auditor, but cannot make it accuse the registry.
@@ -11,7 +15,7 @@
 //	audited      how many leaves were validated, their root, and the largest checkpoint seen
 //	*.evidence   proof of misbehaviour; any such file except clock.evidence blocks all further approvals
 //
-// At startup the auditor replays the stored leaves to rebuild its in-memory map, and fetches only the new ones. Start
+// At startup the auditor replays the stored leaves to rebuild its in-memory state, and fetches only the new ones. Start
 // reading at Auditor.Audit; replica.go handles the files.
 package auditor
 
@@ -207,8 +211,7 @@ func (a *Auditor) replica(ctx context.Context, origin string) (*replica, error) 
 	return l, l.checkEvidence()
 }
 
-// checkSeal checks that c ends in a seal, the timestamped leaf that closes each checkpoint, and that the seal's time is close
-// to the time seen, at which the auditor received c.
+// checkSeal checks that c ends in a seal whose time is close to receivedAt, when the auditor received c.
 func (a *Auditor) checkSeal(l *replica, c proof.Checkpoint, receivedAt time.Time) error {
 	sealed, err := l.finalSeal(c)
 	if err != nil {

@@ -102,8 +102,8 @@ func (l *replica) load(ctx context.Context, audited string, trust *proof.Trust) 
 	return err
 }
 
-// checkEvidence returns an error if there is evidence that the log has misbehaved. The witness that shares the directory may
-// have written it.
+// checkEvidence returns an error if an evidence file shows that the log has forked or broken a rule. An auditor also runs
+// a witness in the same directory, and that witness may have written the file.
 func (l *replica) checkEvidence() error {
 	for _, claim := range []audit.Claim{audit.Fork, audit.Rule} {
 		if path, kept := l.dir.Evidence(claim); kept && l.failed == nil {
@@ -124,7 +124,8 @@ func (l *replica) publishProgress() {
 	})
 }
 
-// extend stores and validates the next leaves. With them, the log must have the root of p, a proved prefix of the target.
+// extend stores and validates the next leaves. p is the size and root that the log must have with these leaves; the caller
+// has proved that the target begins with p. policies are the registry's policy entries, which set parameters of the rules.
 func (l *replica) extend(leaves []merkle.Leaf, p proof.Prefix, policies []proof.Entry) error {
 	log, pieces := l.log.Append(leaves...)
 	if log.Root() != p.Root {
@@ -181,6 +182,7 @@ func (l *replica) keepEvidence(lie *audit.Lie) error {
 	}
 	path, err := l.dir.Keep(e, l.section(0, leafCount))
 
+	// A wrong clock can be corrected, so only the other findings end the audit of this log for good.
 	f := &Finding{Detail: lie.Detail, Evidence: path, Final: e.Claim != audit.Clock}
 	if err != nil {
 		f.Detail = fmt.Sprintf("%s; the evidence could not be written: %v", lie, err)
@@ -213,7 +215,9 @@ func (l *replica) Tile(t merkle.Tile) (hashes []byte, err error) {
 	return hashes, err
 }
 
-// finalSeal returns the seal that is the last leaf of the checkpoint c, with its inclusion proof.
+// finalSeal returns the seal of the checkpoint c, with its inclusion proof. A seal is the leaf with which the registry ends
+// each checkpoint. It records the time, the root hash of the registry's data, and the epoch, which rises whenever the
+// registry is restored from a backup.
 func (l *replica) finalSeal(c proof.Checkpoint) (s proof.Sealed, err error) {
 	log, err := merkle.OpenLog(c.Size, l)
 	if err != nil {

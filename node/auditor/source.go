@@ -15,6 +15,10 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
+// This file fetches the leaves of a registry's transparency log from the registry's nodes, and passes them to the
+// auditor's local copy (replica), which validates them. The nodes are not trusted: every batch of leaves must match a
+// checkpoint, the size and root hash that the registry has signed. The replica's target is the largest such checkpoint.
+
 // catchUp brings the local copy l up to the checkpoint c. It tries the registry's nodes in turn, until one serves the log.
 func (a *Auditor) catchUp(ctx context.Context, l *replica, c proof.Checkpoint) (err error) {
 	nodes := a.registry.Load().nodes
@@ -42,6 +46,8 @@ const (
 
 // catchUp checks that c is consistent with the largest checkpoint so far, and then fetches and validates all missing leaves.
 func (s source) catchUp(ctx context.Context, l *replica, c proof.Checkpoint) error {
+	// The consistency proof is built from the hashes (tiles) of the larger checkpoint's tree. If the local copy is that
+	// tree, use it: a node that has forked may not serve it any more.
 	err := audit.Compare(c, l.target, func(larger proof.Checkpoint) merkle.Tiles {
 		if larger.Size == l.log.Size() {
 			return l
@@ -87,7 +93,8 @@ func errNotServed(err error) error {
 		err)
 }
 
-// fetch returns the leaves of c with the indexes from..to-1. It fetches whole tiles of 256 leaves, in parallel.
+// fetch returns the leaves of c with the indexes from..to-1. Nodes serve leaves in tiles of tileWidth. The goroutines take
+// turns: goroutine i fetches the tiles i, i+fetchers, and so on.
 func (s source) fetch(ctx context.Context, c proof.Checkpoint, from, to int64) ([]merkle.Leaf, error) {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -110,8 +117,9 @@ func (s source) fetch(ctx context.Context, c proof.Checkpoint, from, to int64) (
 	return leaves[from-start:], context.Cause(ctx)
 }
 
-// policies fetches the history of the registry's policy, if validating the leaves next requires it. If the request fails,
-// policies returns nil, and the next batch of leaves tries again.
+// policies fetches all versions of the registry's policy, the settings on which some rules depend. A leaf holds only the
+// hash of a policy, so the content must be fetched separately. policies returns nil if the replay has all versions and
+// batch adds none. It also returns nil if the request fails, and the next batch then tries again.
 func (s source) policies(ctx context.Context, l *replica, batch []merkle.Leaf) []proof.Entry {
 	_, complete := l.replay.Policies()
 	isPolicy := func(leaf merkle.Leaf) bool { return leaf.Type() == merkle.TypePolicy }
@@ -120,8 +128,8 @@ func (s source) policies(ctx context.Context, l *replica, batch []merkle.Leaf) [
 	}
 
 	country, _ := proof.SplitOrigin(l.target.Origin)
-	// Ignore cancellation: without the policy, a shorter recovery window is assumed, and the sender of a checkpoint must
-	// not be able to force that by disconnecting.
+	// The policy sets how long the recovery of a passport must wait. Without the policy, the replay assumes a shorter wait,
+	// and so checks less strictly. The sender of a checkpoint could cancel ctx by disconnecting, so cancellation is ignored.
 	b, err := s.node.SubjectBundle(context.WithoutCancel(ctx), merkle.PolicyKey(string(country)), false)
 	if err != nil || b.Policy == nil {
 		return nil

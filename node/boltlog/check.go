@@ -18,9 +18,11 @@ var (
 	bucketValues = []byte("conf")
 )
 
-// checkFile verifies the whole file before Bolt opens it for writing, and returns its metadata record. current is
-// false if that record is not stored in the file yet, because the file is new or from an earlier release. The error is
-// a *DamageError if the file is corrupt. A missing or empty file is a new log, and no error.
+// checkFile verifies a Raft log's whole file before Bolt opens it for writing. It returns the file's metadata record, which
+// holds Raft's term and vote under one checksum. current reports whether the file stores that record. It is false if the
+// file is new or an earlier release wrote it last: the record was then built here, and the caller must store it.
+//
+// The error is a *DamageError if the file is corrupt. A missing or empty file is a new log, and no error.
 func checkFile(path string) (r *record, current bool, err error) {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0 {
@@ -70,8 +72,9 @@ func readRecord(tx *bbolt.Tx, hasFreelist bool) (r *record, current bool, err er
 		return nil, false, errors.New("the Raft log's entries or metadata are missing")
 	}
 
-	// The stored record is valid only if this release wrote last, which the freelist shows (see legacy.go). Otherwise, or
-	// if a flipped bit hides the record's key, the record is rebuilt from the values under their own keys.
+	// Earlier releases store the term and the vote under separate keys, and do not update the record. So after a downgrade
+	// and a new upgrade, the stored record may be stale. The freelist tells the cases apart: this release always writes
+	// one, and earlier releases never do. Without a freelist, or without a record, build the record from the separate keys.
 	if b := values.Get([]byte(keyRecord)); b != nil {
 		r, err = decodeRecord(b)
 		if err != nil || hasFreelist {

@@ -11,6 +11,9 @@ import (
 	berrors "go.etcd.io/bbolt/errors"
 )
 
+// This file implements raft.LogStore on top of a BoltStore. It keeps a checksum in the Extensions field of each entry, and
+// verifies the checksum whenever the entry is read.
+
 // bounds are the indexes of the first and the last entry; 0 and 0 if there is none.
 type bounds struct{ first, last uint64 }
 
@@ -43,8 +46,9 @@ func (f *File) loadBounds() error {
 	return nil
 }
 
-// checkEnds checks the keys of the first and the last entry. A flipped bit in any other key breaks the key order, which
-// checkPages detects. Other corruption of these two entries is left to GetLog, because the node may never need them.
+// checkEnds checks that the first and the last entry are stored under their own indexes. checkPages detects a corrupt key
+// elsewhere, because it breaks the order of the keys. But the first key can shrink, and the last one grow, with the order
+// intact. Corrupt content of these two entries is left to GetLog, because the node may never need them.
 func (f *File) checkEnds() error {
 	b := f.bounds.Load()
 	for _, index := range []uint64{b.first, b.last} {
@@ -94,6 +98,7 @@ func (f *File) GetLog(index uint64, l *raft.Log) (err error) {
 	case errors.Is(err, raft.ErrLogNotFound):
 		err = errMissing
 	case err == nil:
+		// Entries that an earlier release wrote, before the index ChecksumsFrom, have no checksum. Only their index is checked.
 		predatesChecksums := len(l.Extensions) == 0 && index < f.record.Load().ChecksumsFrom
 		if !predatesChecksums || l.Index != index {
 			err = verifyEntry(l, index)

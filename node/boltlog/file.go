@@ -12,7 +12,8 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// File is an open log. It implements raft.LogStore and raft.StableStore. Safe for concurrent use.
+// File is an open Raft log: a BoltStore with checks for corruption. It implements raft.LogStore and raft.StableStore. Safe
+// for concurrent use.
 type File struct {
 	store *raftboltdb.BoltStore
 	path  string

@@ -10,11 +10,13 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// This file migrates log files from earlier releases. They use the same buckets and the same encoding of entries, but
-// they have no metadata record: each stable-store value is only under its own key.
+// This file migrates Raft log files from earlier releases. This release keeps Raft's stable-store values (term and vote)
+// together in one checksummed metadata record. Earlier releases use the same buckets and the same encoding of entries, but
+// store each value only under its own key. Some of them also store a summary, which is described at keySummary.
 //
-// Earlier releases write no freelist. So Bolt's meta pages, which have checksums, show whether an earlier release wrote
-// the file last. That also covers a temporary downgrade.
+// An operator may downgrade and upgrade again, and the record in the file is then stale. Bolt's freelist reveals that
+// case: this release always writes a freelist, and earlier releases never do. So a file without a freelist is migrated,
+// even if it has a record.
 
 // legacyRecord builds the metadata record for a file that an earlier release wrote last. If the file has an up-to-date
 // summary, legacyRecord verifies the log's bounds and the values against it.

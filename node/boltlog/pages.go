@@ -223,7 +223,8 @@ func (p *pageChecker) page(b, from, to []byte) error {
 	if at > len(b) {
 		return errElements
 	}
-	// The offset of the first key confirms the count, unless that is 0. Bolt leaves the rest of an empty page zeroed.
+	// A corrupt count shows in the loop below: the first key must begin right after the last element. If the count was
+	// corrupted to 0, that loop does not run. So check that the place of the first element is zeroed, as in an empty page.
 	if count == 0 && len(bytes.Trim(b[at:min(at+elementSize, len(b))], "\x00")) > 0 {
 		return errors.New("a page of the Raft log's file is damaged: it has elements, but its count is zero")
 	}

@@ -19,8 +19,8 @@ import (
 // (1 byte), the record in CBOR, and the CRC-32C of both (4 bytes, big-endian). Future formats must keep the key, the
 // version byte and the checksum, so that this release can recognise and refuse them.
 //
-// Each of Values is also copied under its own key. Only earlier releases read the copies. They need them to find the
-// term and the vote after a downgrade.
+// Each of Values is also stored as a copy, a separate Bolt value under the key that Raft has given. Earlier releases do not
+// know the record, so after a downgrade they read the term and the vote from these copies. This release relies on the record.
 type record struct {
 	ChecksumsFrom uint64                     `cbor:"1,keyasint"` // from this index on, every entry has a checksum
 	Values        map[cbor.ByteString][]byte `cbor:"2,keyasint"`
@@ -99,6 +99,7 @@ func (f *File) Set(key, value []byte) error {
 		return fmt.Errorf("cannot store a value in the Raft log's file: the key %s is reserved (this is a bug in dcann)", key)
 	}
 	return f.write(func() error {
+		// Write the copy, then the record. After a crash in between, the record's old value counts (see repairCopies).
 		if err := f.store.Set(key, value); err != nil {
 			return err
 		}

@@ -12,8 +12,10 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// sentSnapshot is a snapshot that is being streamed to another node. The Raft log is not truncated while it is open, nor
-// for keepLogAfterSend afterwards. Raft closes it exactly once.
+// This file makes snapshots of the state, the registry's Pebble database: to send to another node, to back up, or to verify.
+
+// sentSnapshot is a snapshot that is being streamed to another node. The receiver will need the Raft entries that follow
+// it, so the Raft log is not truncated while it is open, nor for keepLogAfterSend afterwards. Raft closes it exactly once.
 type sentSnapshot struct {
 	*Checkpoint
 	snaps *Snapshots
@@ -87,8 +89,9 @@ func describe(h *archive.Header, st *state.Store) {
 	}
 }
 
-// VerifyCopy takes a snapshot of st, reads all of its rows from the disk, and checks them against the state hash. It does
-// not block writes to st. If d is nil, it reads st itself.
+// VerifyCopy detects corruption on disk. It takes a snapshot of st, reads all of its rows, and checks them against the hash
+// that the state keeps of its content. It does not block writes to st. If d is nil, there is no place for a snapshot, so it
+// reads st itself.
 func (d *Dir) VerifyCopy(ctx context.Context, st *state.Store) error {
 	if d == nil {
 		return st.VerifyContent(ctx)

@@ -88,8 +88,9 @@ func readSmall(fs vfs.FS, path string) (string, error) {
 	return string(text), errors.Join(err, f.Close())
 }
 
-// checkNoPointerNeeded is called when the pointer file is missing. It returns an error if the directory holds an installed
-// state but no firstState, because removeStale would then delete the node's only state.
+// checkNoPointerNeeded is called when the pointer file is missing. That is normal if the node has never installed a
+// snapshot or a backup, and so uses firstState. But if there is an installed state and no firstState, the pointer file
+// was lost. That is an error, because removeStale would go on to delete the node's only state.
 func (d *Dir) checkNoPointerNeeded() error {
 	names, err := d.fs.List(d.dir)
 	if err != nil || slices.Contains(names, firstState) {
@@ -184,8 +185,9 @@ func (d *Dir) newName(index, term uint64) string {
 	}
 }
 
-// discard removes the state in the directory name after activate has failed. activate may have written the pointer file
-// and then failed to sync it. So discard keeps the state, and sets left, if the pointer file names it or is unreadable.
+// discard removes the state in the directory name after activate has failed. activate may have failed only after it had
+// replaced the pointer file, and the next start would then need this state. So if the pointer file names the state, or
+// cannot be read, discard removes nothing and reports kept.
 func (d *Dir) discard(name string) (kept bool, err error) {
 	text, err := readSmall(d.fs, d.fs.PathJoin(d.dir, pointerFile))
 	unreadable := err != nil && !errors.Is(err, os.ErrNotExist)

@@ -85,8 +85,8 @@ func (m *Machine) Flush() error {
 }
 
 // ApplyBatch implements raft.BatchingFSM. It applies the entries as one batch of the store. The response for each entry
-// is a []state.Result, or an error once the store has failed. Such an entry is still committed, and the healthy nodes
-// apply it.
+// is a []state.Result, or an error once this node's store has failed. The error does not mean that the entry was
+// rejected: Raft has committed the entry, and the healthy nodes apply it.
 func (m *Machine) ApplyBatch(logs []*raft.Log) []any {
 	responses := make([]any, len(logs))
 	results, err := m.apply(logs)
@@ -134,7 +134,8 @@ func (m *Machine) apply(logs []*raft.Log) ([][]state.Result, error) {
 // Apply implements raft.FSM.
 func (m *Machine) Apply(l *raft.Log) any { return m.ApplyBatch([]*raft.Log{l})[0] }
 
-// Snapshot implements raft.FSM. It copies nothing: the state itself is the snapshot (DESIGN 9, rule 4).
+// Snapshot implements raft.FSM. Raft takes a snapshot so that it can truncate its log. The state is a database on disk, so
+// nothing needs to be copied: flushing the state is enough (DESIGN 9, rule 4).
 func (m *Machine) Snapshot() (raft.FSMSnapshot, error) {
 	if m.failed != nil {
 		return nil, m.failed
@@ -143,8 +144,9 @@ func (m *Machine) Snapshot() (raft.FSMSnapshot, error) {
 	return &flushSnapshot{st: m.st, index: index}, nil
 }
 
-// Restore implements raft.FSM. It durably activates the received snapshot. The old state takes no more entries, and the
-// node stops, so that it can be reopened on the new state.
+// Restore implements raft.FSM. The snapshot store has already unpacked the received snapshot beside the current state, and
+// r only identifies it. Restore durably marks the snapshot as the state to open next. The current state takes no more
+// entries, and the node stops, so that it can be reopened on the new state.
 func (m *Machine) Restore(r io.ReadCloser) error {
 	err := m.snaps.install(unwrap(r))
 	err = errors.Join(err, r.Close())

@@ -37,7 +37,8 @@ func (s *sink) Write(p []byte) (int, error) {
 		}
 	}
 
-	// Time spent writing to the local disk must not count as a stall of the sender.
+	// waitingSince records since when this node has been waiting for the sender, to detect a stalled transfer. Clear it
+	// during the write, because time spent on the local disk is not the sender's fault.
 	s.snaps.waitingSince.Store(0)
 	n, err := s.receiver.Write(p)
 	s.size += int64(n)
@@ -56,8 +57,10 @@ func (s *sink) startReceiving() error {
 			"but this node has applied %d already", s.index, index)
 	}
 
-	// Raft's term is now at least the sender's. A snapshot from an even higher term comes from a deposed leader that has
-	// since caught up with its successor. Installing it would put the state's term above Raft's.
+	// Raft has raised this node's term to the term in the sender's request, so the snapshot's term is normally no higher.
+	// The exception is a leader that was deposed after it prepared the request, and applied its successor's entries before
+	// it took the snapshot. Installing that snapshot would put the state's term above Raft's, and at its next start the
+	// node would conclude that its Raft log was rolled back.
 	if term, err := s.snaps.node.Term(); err != nil || s.term > term {
 		return errors.Join(err, fmt.Errorf("refused a snapshot: a former leader, of term %d or earlier, "+
 			"sent a snapshot from the later term %d: "+
@@ -92,7 +95,8 @@ func (s *sink) Close() error {
 		return s.finishReceiving()
 	}
 
-	// This is a local snapshot. Raft will now truncate the log, so the state must hold the configuration durably.
+	// Nothing was written, so this is a local snapshot. Raft will now truncate its log, which may hold the only other copy
+	// of the cluster's configuration. So the state must hold that configuration durably.
 	data, configurationIndex := s.snaps.st.Configuration()
 	if bytes.Equal(data, s.configuration) || configurationIndex > s.index {
 		return nil // unchanged, or the state has applied a newer one since

@@ -16,9 +16,9 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// Snapshots is Raft's snapshot store (DESIGN 9, rule 3). It keeps no copies of the state. It lists one synthetic
-// snapshot, with the index, term and configuration of the live state. So Raft starts from the state as it is on disk, and
-// replays only the entries that the state had not flushed.
+// Snapshots is Raft's snapshot store (DESIGN 9, rule 3). The state is a database on disk, so the store keeps no copies of
+// it. It lists one synthetic snapshot, with the index, term and configuration of the live state. So Raft starts from the
+// state as it is on disk, and replays only the entries that the state had not flushed.
 //
 // A real snapshot is made and streamed only when another node needs the whole state (rule 4). Safe for concurrent use.
 type Snapshots struct {
@@ -32,8 +32,8 @@ type Snapshots struct {
 	sent    atomic.Uint64 // snapshots made for other nodes
 	sending atomic.Int64  // snapshots being sent
 
-	// waitingSince is the clock.Steady time, in ns, since which this node has been waiting for the next bytes of a
-	// snapshot. It is 0 if the node is not waiting.
+	// waitingSince is the time since which this node has been waiting for the next bytes of a snapshot, in ns of the
+	// monotonic clock.Steady. It is 0 if the node is not waiting.
 	waitingSince atomic.Int64
 
 	// keepLogUntil is the clock.Steady time, in ns, until which KeepLog stays true after the last snapshot was sent.
@@ -133,8 +133,8 @@ func (s *Snapshots) Create(_ raft.SnapshotVersion, index, term uint64, c raft.Co
 }
 
 // stallAfter is how long this node waits for the next bytes of a snapshot before it gives up. Raft's main loop receives
-// the snapshot, so this node neither votes nor leads in the meantime. A hung sender would leave the other nodes waiting
-// for this node's vote.
+// the snapshot, so this node cannot vote in the meantime. If the sending leader hangs, the other nodes may need this
+// node's vote to elect a new one.
 //
 // Only time spent waiting for the sender counts. If the local disk is slow, restarting the transfer does not help.
 const stallAfter = 5 * time.Second

@@ -15,8 +15,10 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file has the check that a new leader makes before it signs: it asks the witnesses whether they have seen a
-// checkpoint that its own log does not contain.
+// This file has the check that a new leader makes before it signs a checkpoint (origin, size and root hash) of the
+// registry's transparency log. The origin is the log's name. Witnesses are independent servers that cosign checkpoints and
+// remember the last one. The leader asks them whether they have seen a checkpoint that its own log does not contain. If
+// so, the registry has lost entries, and signing would fork the log. A witness's report of that is called an objection.
 
 // Consultation is the input of Witnesses.Consult.
 type Consultation struct {
@@ -26,11 +28,12 @@ type Consultation struct {
 	Keys      []string         // note verifier keys that have signed the log
 	Log       Log
 
-	// Empty is the result of Notary.SignEmpty. A witness reports its size only in response to a signed checkpoint, so
-	// Empty is needed if Published is empty or was signed with another key.
+	// Empty is the signed checkpoint of size 0 (Notary.SignEmpty). A witness reports its size only in response to a
+	// checkpoint whose signature it accepts. Empty serves for that if there is no Published, or the witness rejects its key.
 	Empty string
-	// Sealed reports whether the first size leaves of the log end in a seal, which is true for every size that was ever
-	// signed. It can be nil.
+
+	// Sealed reports whether the first size leaves of the log end in a seal, the leaf with which a leader closes each
+	// checkpoint. If they do not, no checkpoint of that size was ever signed. Sealed can be nil.
 	Sealed func(size int64) bool
 }
 
@@ -72,7 +75,8 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 		}
 	}
 
-	// Compare again on each call: a deposed leader may have received the missing entries since.
+	// ws.ahead is a checkpoint that a witness has shown, in this call or an earlier one, and that was not found in the log.
+	// Look for it again: another leader may have signed it, and this node may have received those entries since.
 	if c := ws.ahead.Load(); c != nil && c.Origin == q.Next.Origin {
 		lacks, err := q.lacks(*c)
 		if err != nil {
@@ -92,8 +96,8 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 	return nil
 }
 
-// Remember copies state from the Witnesses that ws replaces: a conflicting checkpoint that was presented, and the pauses
-// that witnesses have requested. before can be nil.
+// Remember copies what must outlast a change of the list of witnesses from before, the client that ws replaces: a
+// conflicting checkpoint that a witness has shown, and the pauses that witnesses have requested. before can be nil.
 func (ws *Witnesses) Remember(before *Witnesses) {
 	if before == nil {
 		return
@@ -125,8 +129,8 @@ func (q Consultation) lacks(c proof.Checkpoint) (bool, error) {
 	return false, fmt.Errorf("cannot compare the checkpoint of a witness with this node's log: %w", err)
 }
 
-// consult asks one witness for its size, and reads its monitoring endpoint in parallel. That endpoint is optional and may
-// lag, so it can only raise an objection, and never confirms the log.
+// consult asks one witness for its size. In parallel it reads the witness's monitoring endpoint, which serves the last
+// cosigned checkpoint. That endpoint is optional and may lag, so it can only raise an objection, and never confirms the log.
 func (ws *Witnesses) consult(ctx context.Context, w proof.Witness, q Consultation) error {
 	latest := make(chan error, 1)
 	ws.work.Go(func() { latest <- ws.checkLatest(ctx, w, q) })
@@ -153,6 +157,7 @@ func (ws *Witnesses) checkLatest(ctx context.Context, w proof.Witness, q Consult
 		return nil
 	}
 
+	// A witness could make up a checkpoint. Only one with the log's own signature proves the conflict.
 	if c.Origin == q.Next.Origin && signedByAny(c.Note, q.Keys) {
 		ws.ahead.Store(&c)
 		if lacks {
@@ -245,8 +250,9 @@ func (ws *Witnesses) Objections() []Objection {
 	return slices.Clone(ws.objections)
 }
 
-// EndOverrulings marks an overruled objection as ended if its witness has cosigned the log since. The witness's next
-// objection then counts again. The error is that of Objections.Add.
+// EndOverrulings ends the operator's overruling of a witness once that witness has cosigned the log again. While an
+// objection is overruled, the leader ignores it; afterwards, a new objection of the witness counts. kept is the node's
+// store of objections. The error is that of Objections.Add.
 func (ws *Witnesses) EndOverrulings(kept *Objections, origin string) error {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()

@@ -1,11 +1,13 @@
-// Package notary signs the checkpoints of a registry's transparency log (DESIGN 11). Two signed checkpoints that contradict
-// each other are permanent proof of a fork. So a Notary records each checkpoint in a guard file before it signs, and signs
-// only checkpoints that extend the recorded one.
+// Package notary signs the checkpoints of a registry's transparency log (DESIGN 11). A checkpoint is the log's origin (its
+// name), size and root hash. Two signed checkpoints that contradict each other are permanent proof of a fork. So a Notary
+// records each checkpoint in a guard file before it signs, and signs only checkpoints that extend the recorded one.
 //
-// The guard file is the last of three safeguards. Raft delivers only committed entries, and the leader first compares the
-// root with a majority (node/cluster). The guard cannot detect that the node's whole disk was rolled back. [Witnesses] can:
-// a new leader consults them first, and then asks them to cosign each checkpoint. Their reports of a conflicting log are
-// stored in [Objections].
+// Two safeguards come before the guard file: only entries that Raft has committed reach the log, and the leader compares
+// its root hash with a majority of the nodes (node/cluster).
+//
+// If a node's whole disk is rolled back, the guard file is rolled back with it. So a new leader first asks independent
+// servers, the [Witnesses], what they have seen, and then has them cosign each checkpoint. Their reports of a conflicting
+// log are stored in [Objections].
 package notary
 
 import (
@@ -64,12 +66,16 @@ func VerifierKey(origin string, key jws.PublicKey) (string, error) {
 	return note.NewEd25519VerifierKey(origin, public)
 }
 
-// Sign returns the origin, size and root of c as a signed note. It refuses a checkpoint that log does not contain, one from
-// an earlier epoch than the last signed one, and one from the same epoch that does not extend the last signed one. A
-// restore from a backup starts a new epoch.
+// Sign returns the origin, size and root of c as a signed note. Each restore from a backup begins a new log, which has a
+// higher epoch. Sign refuses c if
+//
+//   - log does not contain c;
+//   - c has a lower epoch than the last signed checkpoint;
+//   - c has the same epoch as the last signed checkpoint, but does not extend it.
 func (n *Notary) Sign(c proof.Checkpoint, log Log) (string, error) { return n.SignAmong(c, log, 0) }
 
-// SignAmong is like Sign, and also records members as Last.Members.
+// SignAmong is like Sign, and also records in the guard file which membership the cluster had when c was signed. members is
+// the Raft index of the cluster's configuration, or 0 if it is unknown. Last returns it.
 func (n *Notary) SignAmong(c proof.Checkpoint, log Log, members uint64) (string, error) {
 	signer, err := n.signer(c.Origin)
 	if err != nil {

@@ -15,8 +15,17 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// This file stores the objections of witnesses. A witness is an independent server that cosigns the checkpoints (size and
+// root hash) of the registry's transparency log. An objection goes through these stages:
+//
+//  1. It stands, and the leader signs no checkpoint, because that might fork the log.
+//  2. The operator overrules it, and the leader signs again. Repetitions of the objection are ignored.
+//  3. The witness cosigns the log again, which ends the objection.
+//
+// If the same witness objects after that, the new objection is of the next generation, and starts at stage 1.
+
 // Objection is a witness's report that it has cosigned a checkpoint which this registry's log does not contain (DESIGN 11).
-// While an objection stands, the log is not signed. As an error, it tells the operator what to do.
+// As an error, it tells the operator what to do.
 type Objection struct {
 	Origin  string `json:"origin"`  // the log's name
 	Witness string `json:"witness"` // name in the trust file
@@ -29,7 +38,7 @@ type Objection struct {
 	Overruled bool `json:"overruled,omitzero"`
 	// Ended is true if the witness has cosigned the log since it was overruled. Its next objection counts again.
 	Ended bool `json:"ended,omitzero"`
-	// Earlier is a generation number: how many overruled objections of this witness had ended before this one.
+	// Earlier is the generation: the number of this witness's earlier objections that were overruled and have ended.
 	Earlier uint64 `json:"earlier,omitzero"`
 }
 
@@ -49,9 +58,9 @@ func (o Objection) same(other Objection) bool {
 	return o.Origin == other.Origin && o.Key == other.Key && o.Proved == other.Proved
 }
 
-// merge returns a copy of known with more added. It keeps one objection for each log, witness and value of Proved. That
-// objection only moves forward: it is overruled, then it ends, then the next generation replaces it. So nodes that
-// exchange their lists in any order converge on the same objections.
+// merge returns a copy of known, extended by the objections in more. It keeps one objection for each log, witness and value
+// of Proved: that of the latest generation, at the latest stage. So nodes that exchange their lists in any order converge
+// on the same objections.
 func merge(known []Objection, more ...Objection) []Objection {
 	known = slices.Clone(known)
 	for _, o := range more {
@@ -69,8 +78,8 @@ func merge(known []Objection, more ...Objection) []Objection {
 	return known
 }
 
-// Objections stores the objections that a node knows, in a file beside its guard file. They must survive a restart: once
-// the log has grown past the size that a witness reported, the conflict could go unnoticed. Safe for concurrent use.
+// Objections stores the objections that a node knows in a file. They must survive a restart: once the log has grown past
+// the size that a witness reported, the conflict could go unnoticed. Safe for concurrent use.
 type Objections struct {
 	path string
 

@@ -16,6 +16,12 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// This file collects cosignatures for the checkpoints of the registry's transparency log. A checkpoint is the log's origin
+// (its name), size and root hash, signed by the leader. A witness is an independent server that cosigns a checkpoint if a
+// consistency proof shows that it extends the last one that the witness has cosigned. The size of that last one is the
+// request's "old size". An auditor is a witness that also checks the log's entries. The trust file lists both, and says
+// how many make a quorum. If a refusal shows that a witness has seen another history, it is recorded as an objection.
+
 // QuorumWait is how long a checkpoint waits for a quorum of cosignatures (DESIGN 11).
 const QuorumWait = 30 * time.Second
 
@@ -177,8 +183,9 @@ func (ws *Witnesses) Ask(ctx context.Context, c proof.Checkpoint, log Log) *Roun
 	return r
 }
 
-// cosignWithRetries asks one witness to cosign the checkpoint of r, until it succeeds or round is done. It sends r the
-// first result and the success, so at most two answers.
+// cosignWithRetries asks one witness to cosign the checkpoint of r, until it succeeds or round is done. ctx cancels a
+// request in flight, while round only stops the retries. If the first attempt fails, r gets an empty answer, so that it
+// stops waiting for this witness. Later failures are not sent.
 func (ws *Witnesses) cosignWithRetries(ctx, round context.Context, w proof.Witness, log Log, r *Round) {
 	a := ws.states[w.Name]
 	select {
@@ -232,6 +239,7 @@ func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkp
 		if !conflict {
 			break
 		}
+		// The witness is at another size than the request said. Remember that size, for the second attempt.
 		a.ours = a.ours && a.size == int64(size)
 		a.size = int64(size)
 	}
@@ -244,8 +252,9 @@ func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkp
 		return s, err
 	}
 
-	// An empty line in the answer would change which text the cosignature covers. So the cosignature's line is verified a
-	// second time, on its own.
+	// Pick the witness's signature line out of its answer. In a signed note, the signatures cover the text before the last
+	// empty line. So an answer that contains an empty line could verify as a signature of some longer text. To exclude
+	// that, the line is verified a second time, appended directly to the checkpoint.
 	line, _, _ := w.Cosignature(c.Note + lines)
 	var ok bool
 	s.line, s.at, ok = w.Cosignature(c.Note + line)
@@ -279,6 +288,8 @@ func (ws *Witnesses) contradicts(ctx context.Context, w proof.Witness, c proof.C
 		return false
 	}
 
+	// Ask the witness for its last checkpoint. The refusal is harmless only if that checkpoint has the old size, and this
+	// log does not have a different root hash at that size.
 	last, ok := ws.fetchLatest(ctx, w, c.Origin)
 	if ctx.Err() != nil {
 		return false
@@ -332,7 +343,8 @@ func timely(cosigned time.Time, c proof.Checkpoint) bool {
 	return cosigned.Sub(c.Time).Abs() <= proof.MaxSkew
 }
 
-// Cosigners maps each witness's name to whether it has cosigned c in time. c.Time must be the time of the checkpoint's seal.
+// Cosigners maps each witness's name to whether it has cosigned c in time. A signed checkpoint carries no time, so the
+// caller must set c.Time, from the timestamped leaf (the seal) with which c ends.
 func Cosigners(trust *proof.Trust, c proof.Checkpoint) map[string]bool {
 	names := map[string]bool{}
 	for _, w := range trust.Witnesses(c.Origin) {

@@ -9,8 +9,9 @@ import (
 	"github.com/dcann/dcann/node/boltlog"
 )
 
-// CheckFits is the startup check that the log and the state belong together (DESIGN 9, rule 2). durable and term identify
-// the last entry that the state holds on disk. CheckFits returns an error if
+// CheckFits is the startup check that the Raft log and the state, the database to which entries are applied, belong
+// together (DESIGN 9, rule 2). durable and term are the index and the term of the last entry whose effects the state holds
+// on disk. CheckFits returns an error if
 //
 //   - the log begins after durable+1: the entries in between are lost;
 //   - the state has a higher term than the log's stable store: the log file was lost or rolled back, and the node's vote
@@ -61,7 +62,8 @@ func (l *Log) CheckFits(durable, term uint64) error {
 //
 // All entries in a snapshot are committed, so FitTo deletes the log up to index. Later entries stay if they belong to the
 // same history. If the log's entry at index has a different term, that entry and all later ones conflict with what was
-// committed, and are deleted too. If they stayed, Raft would reject every message forever (DESIGN 9).
+// committed, and are deleted too. Otherwise Raft would compare the leader's appends with those stale entries, and reject
+// them forever (DESIGN 9).
 func (l *Log) FitTo(index, term uint64) error {
 	first, last, err := l.Bounds()
 	if err != nil {

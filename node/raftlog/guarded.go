@@ -10,7 +10,8 @@ import (
 	"github.com/dcann/dcann/node/boltlog"
 )
 
-// Node is what Guarded needs to know about the node that owns the log.
+// Node is what Guarded needs to know about the node that owns the Raft log. The node's "state" is the database to which it
+// applies committed entries.
 type Node interface {
 	// DurableIndex returns the index up to which the state is on disk, and so survives a crash without the log.
 	DurableIndex() (uint64, error)
@@ -45,7 +46,8 @@ func (g *Guarded) GetLog(index uint64, into *raft.Log) error {
 		return nil
 	}
 
-	// An entry that is outside the log, or in a gap that the state covers, is no corruption. Raft sends a snapshot instead.
+	// Installing a snapshot beyond the end of the log leaves a gap in the indexes. An entry that is missing from such a gap,
+	// or is outside the log, is no corruption. Raft then sends a snapshot to the follower that needs the entry.
 	held, running := g.node.HeldByState()
 	outsideLog := err == raft.ErrLogNotFound // not errors.Is: the error for a gap wraps ErrLogNotFound
 	coveredGap := errors.Is(err, raft.ErrLogNotFound) && index <= held
@@ -106,14 +108,14 @@ func (g *Guarded) store(entries []*raft.Log) error {
 
 // DeleteRange implements raft.LogStore.
 //
-// Raft deletes a prefix after a snapshot. The snapshot's index can be that of a no-op or a barrier, which the state
-// never sees, so it can be above the state's durable index. A prefix is therefore deleted only up to the durable index
-// (DESIGN 9, rule 2).
+// Raft deletes a prefix after it has taken a snapshot. The snapshot's index can be that of a no-op or a barrier entry. Raft
+// does not pass those to the state, so the state's durable index can be lower. The prefix is deleted only up to the
+// durable index, because at startup the log must continue where the state ends (DESIGN 9, rule 2).
 //
-// A range that ends at the last index is a suffix, which conflicts with a new leader's log. A prefix never ends there,
-// because TrailingLogs is at least 1. A suffix is deleted completely, unless it holds committed entries. Only a leader
-// from a different history overwrites those. The node cannot undo what it has applied, and its state would diverge from
-// all others, so it stops.
+// Raft deletes a suffix when it conflicts with a new leader's log. A range that ends at the last index is always a suffix,
+// because Raft is configured to keep at least one entry after a snapshot (TrailingLogs). If the suffix holds committed
+// entries, the leader comes from a different history. The node cannot undo what it has applied, so it stops instead of
+// deleting them.
 func (g *Guarded) DeleteRange(from, to uint64) error {
 	last, err := g.LastIndex()
 	if err != nil {

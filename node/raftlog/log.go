@@ -236,7 +236,7 @@ func (l *Log) GetUint64(key []byte) (uint64, error) {
 // Refuse makes every later write fail with err. Only the first call has an effect.
 func (l *Log) Refuse(err error) { l.broken.CompareAndSwap(nil, &err) }
 
-// stopNode makes every later write fail with err, and stops the node with the reason why.
+// stopNode makes every later write fail with writeErr, and stops the node for the given reason.
 func (l *Log) stopNode(writeErr, reason error) {
 	l.Refuse(writeErr)
 	l.fail(reason)
@@ -257,8 +257,8 @@ func (l *Log) Exclusively(do func() error) error {
 	return do()
 }
 
-// startTiming stores the current time in what, for Stalled. The returned function clears it. Callers start timing
-// before they take the lock, because Raft waits for the lock too.
+// startTiming stores the current time in since, which Stalled reads. The returned function clears since. Callers start
+// timing before they take the lock, because Raft waits for the lock too.
 func (l *Log) startTiming(since *atomic.Int64) (end func()) {
 	since.Store(max(int64(time.Since(l.openedAt)), 1)) // at least 1, because 0 means that nothing is running
 	return func() { since.Store(0) }

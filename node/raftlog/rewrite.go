@@ -12,8 +12,11 @@ import (
 	"github.com/dcann/dcann/node/files"
 )
 
-// Rewrite copies the log into a new file, and replaces the old file with it. That removes the erased data which Bolt
-// keeps in free pages. Appends are blocked only while the last few entries are copied. Only one rewrite may run at a time.
+// Rewrite copies the log into a new file, and replaces the old file with it. Bolt leaves deleted entries in its free pages,
+// so only a rewrite removes personal data that must be erased. Only one rewrite may run at a time.
+//
+// The copy has two phases. copyAhead copies most entries while Raft keeps writing. Then writes are blocked, and copyRest
+// copies the last few and drops the copies of entries that Raft has deleted in the meantime.
 //
 // After an error the log uses either the old file or the new one. If it is unknown which of the two a crash would leave,
 // the log refuses further writes and stops the node.
@@ -163,8 +166,8 @@ func keepOnly(dst File, first, end uint64) error {
 	return err
 }
 
-// copyLogs copies the entries first..last from src to dst, but stops once it has copied enough bytes. It returns the index
-// of the last entry that it examined, and the number of bytes copied.
+// copyLogs copies the entries first..last from src to dst, but stops once it has copied maxBytes or more. It returns the
+// index of the last entry that it examined, and the number of bytes copied.
 func copyLogs(dst, src File, first, last uint64, maxBytes int) (upTo uint64, bytes int, err error) {
 	var logs []*raft.Log // the batch that has been read, but not stored yet
 	size := 0            // bytes in that batch

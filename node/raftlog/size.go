@@ -2,7 +2,10 @@ package raftlog
 
 import "sync"
 
-// sizeEstimate tracks the approximate size of the log's entries, so that the log can be truncated to a size in bytes.
+// sizeEstimate tracks the approximate size of the Raft log's entries, so that the log can be truncated to a size in bytes.
+// It keeps a running total of the bytes appended, and samples that total now and then in a mark. The entries after a mark
+// then take the current total minus the mark's total.
+//
 // An entry that this process has written counts with its boltCost. The entries found at startup are assumed to share the
 // file's size evenly.
 type sizeEstimate struct {
@@ -12,7 +15,7 @@ type sizeEstimate struct {
 	total int64  // running total of bytes up to last; deletions do not reduce it
 }
 
-// mark is a sample of the running total: it was bytes when the log ended at index.
+// mark is a sample of the running total: its value, in bytes, at the time when the entry at index was the last one.
 type mark struct {
 	index uint64
 	bytes int64
@@ -35,6 +38,7 @@ func (s *sizeEstimate) start(first, last uint64, size int64) {
 		return
 	}
 
+	// Divide the entries and the file's size into equal steps of about markEvery bytes, with a mark after each step.
 	s.marks = []mark{{index: first - 1}}
 	steps := max(size/markEvery, 1)
 	for i := range steps {

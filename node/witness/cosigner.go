@@ -17,7 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Cosigner creates timestamped cosignatures of checkpoints (C2SP tlog-cosignature, Ed25519). It is safe for concurrent use.
+// Cosigner creates timestamped cosignatures (C2SP tlog-cosignature, Ed25519). A cosignature is a witness's signature on a
+// checkpoint, the size and root hash that a transparency log has signed. It is safe for concurrent use.
 type Cosigner struct {
 	key      jws.Signer
 	text     string // the public key as a note verifier key
@@ -67,8 +68,9 @@ func (c *Cosigner) Cosign(signed string, now time.Time) (string, error) {
 	return "— " + c.verifier.Name() + " " + base64.StdEncoding.EncodeToString(raw) + "\n", nil
 }
 
-// checkKeyNotReused refuses a key that the trust file lists under another name. A cosignature does not cover the key's name.
-// If one key served both a witness and an auditor, anybody could present the witness's cosignature as the auditor's.
+// checkKeyNotReused returns an error if the trust file, the list of known logs and witnesses, has c's key under another
+// name. A cosignature does not cover the key's name, so anybody can relabel it. If one key served both a witness and an
+// auditor, which also checks the log's entries, the witness's cosignature could be presented as the auditor's.
 func (c *Cosigner) checkKeyNotReused(trust *proof.Trust) error {
 	var keys []string
 	for _, log := range trust.Logs() {

@@ -13,10 +13,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Dir is the directory in which a witness or an auditor stores its data about one log.
+// Dir is the directory in which a witness or an auditor stores its data about one transparency log that it watches. The
+// data include evidence files, each of which proves one kind of misbehaviour (a claim), such as a fork.
 type Dir string
 
-// MakeDir durably creates the directory for the log with this origin under data, if it is missing.
+// MakeDir durably creates the directory for one log under the directory data, if it is missing. origin is the log's name.
 func MakeDir(data, origin string) (Dir, error) {
 	dir := filepath.Join(data, wire.OriginHash(origin))
 	return Dir(dir), durable.MakeDir(dir, 0o700)
@@ -32,8 +33,9 @@ func (d Dir) Evidence(claim audit.Claim) (path string, kept bool) {
 	return path, err == nil
 }
 
-// Keep durably writes an evidence file: e, followed by the leaves, if any. Only the first evidence for each claim is kept,
-// so a dishonest log can neither replace it nor fill the disk. Keep is safe for concurrent use.
+// Keep durably writes an evidence file: e, followed by the log's leaves if they are needed to check the claim. Only the
+// first evidence for each claim is kept, so a dishonest log can neither replace it nor fill the disk. Keep is safe for
+// concurrent use.
 func (d Dir) Keep(e audit.Evidence, leaves ...io.Reader) (path string, err error) {
 	path, kept := d.Evidence(e.Claim)
 	if kept {

@@ -1,6 +1,7 @@
-// Package witness implements a witness of transparency logs (DESIGN 11, C2SP tlog-witness). A witness cosigns a checkpoint
-// only if it extends the last one that it cosigned, which attests that the log is append-only. It works for any log with
-// C2SP checkpoints, and never sees the log's entries. An auditor is a witness with [Config.Approve].
+// Package witness implements a witness of transparency logs (DESIGN 11, C2SP tlog-witness). A log signs checkpoints: its
+// origin (name), size and root hash. A witness cosigns a checkpoint only if it extends the last one that the witness has
+// cosigned, which attests that the log is append-only. It works for any log with C2SP checkpoints, and never sees the log's
+// entries. An auditor is a witness that also checks the entries, in [Config.Approve].
 //
 // Each log has a directory, named by the SHA-256 of its origin:
 //
@@ -184,7 +185,8 @@ func (w *Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error)
 	return line, nil
 }
 
-// checkConsistency checks that c extends last. It makes the checks of C2SP tlog-witness, in the order given there.
+// checkConsistency checks that c extends last. It makes the checks of C2SP tlog-witness, in the order given there. In the
+// request a, Old is the size that the log believes last to have, and Growth is the consistency proof from that size to c.
 func checkConsistency(last, c proof.Checkpoint, a wire.AddCheckpoint) error {
 	switch {
 	case a.Old > c.Size:
@@ -229,6 +231,8 @@ func (w *Witness) keepEvidence(l *logState, last, c proof.Checkpoint, a wire.Add
 		return
 	}
 
+	// Compute the root hash that the request's proof implies for the size of last. If the proof leads from that root to c,
+	// and the root is not that of last, then the log has signed two histories.
 	claimed := proof.Prefix{Size: last.Size, Root: merkle.GrownFrom(a.Growth, c.Size, last.Size), Growth: a.Growth}
 	if lie, ok := errors.AsType[*audit.Lie](audit.ComparePrefix(last, c, claimed)); ok {
 		path, err := l.dir.Keep(lie.Evidence)
