@@ -44,9 +44,9 @@ type Country struct {
 	Status   Period           `json:"status,omitzero"`
 	History  []Period         `json:"history,omitempty"` // earlier periods, oldest first
 
-	Endpoints     []string       `json:"endpoints"` // base URLs of 1 to 16 nodes
-	Logs          []Log          `json:"logs"`      // 1 to 16 current logs, and all ended ones
-	Accreditation []jws.Multikey `json:"accreditationKeys"`
+	Endpoints     []string       `json:"endpoints"`         // base URLs of 1 to 16 nodes
+	Logs          []Log          `json:"logs"`              // 1 to 16 current logs, and all ended ones
+	Accreditation []jws.Multikey `json:"accreditationKeys"` // sign the registry's policy, its settings and admitted parties
 	Cosigner      Cosigner       `json:"cosigner,omitzero"` // the witness that it runs for other countries
 
 	// WitnessedBy are the countries whose cosignatures count for this one, at most 24. Default: all others.
@@ -68,7 +68,7 @@ type Status string
 const (
 	Active    Status = "active"
 	Suspended Status = "suspended"
-	Leaving   Status = "leaving" // still resolved
+	Leaving   Status = "leaving" // has announced that it will leave; clients still resolve its records
 	Left      Status = "left"
 )
 
@@ -76,15 +76,21 @@ const (
 func (c Country) Serves() bool { return c.Status.Status == Active || c.Status.Status == Leaving }
 
 // LogLines returns the trust file's lines for the country's current logs, without URLs.
-func (c Country) LogLines() string { return c.logLines(false, "") }
+func (c Country) LogLines() string { return c.logLines(currentLogs, "") }
 
 // EverLines is like LogLines, but includes the ended logs.
-func (c Country) EverLines() string { return c.logLines(true, "") }
+func (c Country) EverLines() string { return c.logLines(allLogs, "") }
 
-// logLines returns the lines for the current logs, or for all logs. It appends suffix to each "log" line.
-func (c Country) logLines(all bool, suffix string) (text string) {
+// The values for the parameter includeEnded of logLines.
+const (
+	currentLogs = false
+	allLogs     = true
+)
+
+// logLines returns the trust file's lines for the country's logs. It appends suffix to each "log" line.
+func (c Country) logLines(includeEnded bool, suffix string) (text string) {
 	for _, l := range c.Logs {
-		if all || !l.Ended {
+		if includeEnded || !l.Ended {
 			text += "log " + l.Key + suffix + "\n"
 		}
 		if l.Successor != "" {
@@ -167,7 +173,7 @@ func (cs Countries) TrustFile(c *Country) []byte {
 	// A resolver drops its cached answers when this file changes. The accreditation keys are in the comment line so
 	// that a change of them has the same effect.
 	text := fmt.Appendf(nil, "# country %s, as the root zone has it; accreditation keys %s\n", c.Code, c.Accreditation)
-	text = append(text, c.logLines(false, " "+c.Endpoints[0])...)
+	text = append(text, c.logLines(currentLogs, " "+c.Endpoints[0])...)
 
 	var countries, auditors, groups []string
 	for _, w := range cs.Witnesses(c) {

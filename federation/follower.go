@@ -117,15 +117,21 @@ const maxFallbackSources = 3
 // Refresh fetches the zone from all configured sources. If none has a zone with a fresh timestamp, it also tries a few
 // of the registries in the zone. It returns nil if any source had a valid zone, unless another one reveals ErrSplit. The
 // Follower always keeps its last valid zone.
-func (f *Follower) Refresh(ctx context.Context) error { return f.refresh(ctx, false) }
+func (f *Follower) Refresh(ctx context.Context) error {
+	const stopAtFresh = false
+	return f.refresh(ctx, stopAtFresh)
+}
 
 // RefreshQuickly is like Refresh, for a caller that is waiting for the result. It abandons a source after 2 s if
 // another one has a fresh zone.
-func (f *Follower) RefreshQuickly(ctx context.Context) error { return f.refresh(ctx, true) }
+func (f *Follower) RefreshQuickly(ctx context.Context) error {
+	const stopAtFresh = true
+	return f.refresh(ctx, stopAtFresh)
+}
 
 // pollSources refreshes from the configured sources in order, and returns one result for each. If a source takes longer
 // than 2 s, the next one is started concurrently. With quickly, the first fresh zone cancels the sources still running.
-func (f *Follower) pollSources(ctx context.Context, quickly bool) []error {
+func (f *Follower) pollSources(ctx context.Context, stopAtFresh bool) []error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
@@ -146,7 +152,7 @@ func (f *Follower) pollSources(ctx context.Context, quickly bool) []error {
 
 	for range errs {
 		err := <-ended
-		if quickly && isGood(err) && f.isFresh(f.Zone()) {
+		if stopAtFresh && isGood(err) && f.isFresh(f.Zone()) {
 			cancel()
 		}
 	}
@@ -157,14 +163,16 @@ func (f *Follower) pollSources(ctx context.Context, quickly bool) []error {
 func (f *Follower) isFresh(z *Zone) bool { return z.Timestamp().Warning(f.config.Now()) == "" }
 
 // refresh implements Refresh and RefreshQuickly.
-func (f *Follower) refresh(ctx context.Context, quickly bool) error {
+func (f *Follower) refresh(ctx context.Context, stopAtFresh bool) error {
 	before := f.Zone()
-	outdated := f.outdated.Swap(false)
-	errs := f.pollSources(ctx, quickly)
+	expectsNewer := f.outdated.Swap(false)
+	errs := f.pollSources(ctx, stopAtFresh)
 
+	// Fall back on the registries if the sources have failed, or seem to lag.
 	if z := f.Zone(); z != nil {
-		stillOutdated := outdated && before != nil && before.Version == z.Version
-		if stillOutdated || !slices.ContainsFunc(errs, isGood) || !f.isFresh(z) {
+		stillOutdated := expectsNewer && before != nil && before.Version == z.Version
+		allFailed := !slices.ContainsFunc(errs, isGood)
+		if stillOutdated || allFailed || !f.isFresh(z) {
 			errs = append(errs, f.pollRegistries(ctx, z)...)
 		}
 	}
@@ -248,7 +256,7 @@ type cachingSource struct {
 }
 
 func (c cachingSource) Open(ctx context.Context, name string) (io.ReadCloser, error) {
-	if c.current != nil && c.current.files[0].Name == name {
+	if c.current != nil && c.current.files[0].Name == name { // files[0] is countries.json
 		return memorySource(c.current.files).Open(ctx, name)
 	}
 	return c.Source.Open(ctx, name)
@@ -306,7 +314,7 @@ func (f *Follower) Registry(_ context.Context, code registry.Country) (r resolve
 		return r, &resolver.Error{Kind: resolver.Unreachable, Detail: "the root zone has not been fetched yet"}
 	}
 
-	for _, role := range z.Roles[:3] { // all but the timestamp, whose expiry only marks answers as stale
+	for _, role := range z.Roles[:timestampIndex] { // all files but the timestamp, whose expiry only marks answers as stale
 		if !role.Expires.After(now) {
 			return r, &resolver.Error{Kind: resolver.Stale, Detail: role.Warning(now)}
 		}
@@ -322,16 +330,20 @@ func (f *Follower) Registry(_ context.Context, code registry.Country) (r resolve
 
 	r.Nodes = c.Endpoints
 	r.Transport = f.Transport()
-	r.Zone = &resolver.Zone{Version: z.Version, Stale: !z.Timestamp().Expires.After(now),
-		Behind: f.Hurry, IsNewest: f.isNewest}
+	r.Zone = &resolver.Zone{
+		Version:  z.Version,
+		Stale:    !z.Timestamp().Expires.After(now),
+		Behind:   f.Hurry,    // the resolver calls it if the registry may have a newer zone
+		IsNewest: f.isNewest, // the resolver calls it if the registry uses a key that z does not list
+	}
 	r.Signers, err = z.Signers(c)
 	return r, err
 }
 
 // Remaining implements resolver.Federation.
-func (f *Follower) Remaining(left registry.Country) (all []registry.Country) {
+func (f *Follower) Remaining(departed registry.Country) (all []registry.Country) {
 	z := f.Zone()
-	if z == nil || z.Find(left) == nil || z.Find(left).Status.Status != Left {
+	if z == nil || z.Find(departed) == nil || z.Find(departed).Status.Status != Left {
 		return nil
 	}
 

@@ -93,9 +93,11 @@ func checkResponse(res *http.Response, body *bufio.Reader) error {
 		return err
 	}
 
-	start = bytes.TrimLeft(start, "\ufeff \t\r\n")
-	html := wire.IsMediaType(res.Header.Get("Content-Type"), "text/html")
-	if bytes.HasPrefix(start, []byte("<")) || html && !bytes.HasPrefix(start, []byte("{")) {
+	start = bytes.TrimLeft(start, "\ufeff \t\r\n") // a byte order mark and whitespace
+	labelledHTML := wire.IsMediaType(res.Header.Get("Content-Type"), "text/html")
+	looksLikeHTML := bytes.HasPrefix(start, []byte("<"))
+	looksLikeJSON := bytes.HasPrefix(start, []byte("{"))
+	if looksLikeHTML || labelledHTML && !looksLikeJSON {
 		return errPage
 	}
 	return nil

@@ -27,7 +27,9 @@ var errConcurrentRefresh error = registry.Errorf(registry.Unavailable, "timed ou
 	"because concurrent refreshes kept updating the local copy")
 
 // Load reads the zone from the local copy, if there is one. It makes no network request.
-func (f *Follower) Load() error { return f.withLock(func(error) error { return nil }) }
+func (f *Follower) Load() error {
+	return f.withLock(func(error) error { return nil }) // withLock itself does the loading
+}
 
 // CopyFails reports whether the local copy was damaged or could not be written at the last attempt.
 func (f *Follower) CopyFails() bool { return f.copyFailed.Load() }
@@ -63,7 +65,7 @@ func (f *Follower) load() error {
 	if err != nil {
 		return err
 	}
-	if len(roots) >= len(f.roots) {
+	if len(roots) >= len(f.roots) { // otherwise memory has newer roots, which could not be written
 		f.roots = roots
 	}
 
@@ -96,7 +98,7 @@ func (f *Follower) setZone(z *Zone) {
 		if bytes.Equal(old.timestampText(), z.timestampText()) {
 			return // nothing has changed; z may be in use already, so it must not be modified
 		}
-		z.signers = old.signers
+		z.signers = old.signers // only the timestamp is new, so the cache of the countries' parsed keys stays valid
 	}
 	f.zone.Store(z)
 }

@@ -26,9 +26,9 @@ type missingKeys struct {
 
 // isNewest implements resolver.Zone.IsNewest. It reports whether have is confirmed to be the newest version of the zone,
 // after node has used a key that this version does not list.
-func (f *Follower) isNewest(ctx context.Context, node, key string, have registry.ZoneVersion) bool {
+func (f *Follower) isNewest(ctx context.Context, node, key string, version registry.ZoneVersion) bool {
 	m := &f.missingKeys
-	name := sha256.Sum256([]byte(key))
+	keyHash := sha256.Sum256([]byte(key))
 	select {
 	case m.sem <- struct{}{}:
 		defer func() { <-m.sem }()
@@ -36,11 +36,12 @@ func (f *Follower) isNewest(ctx context.Context, node, key string, have registry
 		return false
 	}
 
-	unchanged := func() bool { return f.Zone().Version == have }
-	if !unchanged() || m.refreshed[name] {
+	// No refresh is needed if a newer zone has arrived meanwhile, or if this key has caused a refresh before.
+	unchanged := func() bool { return f.Zone().Version == version }
+	if !unchanged() || m.refreshed[keyHash] {
 		return unchanged()
 	}
-	if f.config.Now().Sub(m.lastTry).Abs() < minRefreshInterval {
+	if f.config.Now().Sub(m.lastTry).Abs() < minRefreshInterval { // Abs, because the clock may have been set back
 		return false
 	}
 	defer func() { m.lastTry = f.config.Now() }()
@@ -59,6 +60,6 @@ func (f *Follower) isNewest(ctx context.Context, node, key string, have registry
 	if m.refreshed == nil || len(m.refreshed) >= maxMissingKeys {
 		m.refreshed = map[[sha256.Size]byte]bool{}
 	}
-	m.refreshed[name] = true
+	m.refreshed[keyHash] = true
 	return true
 }

@@ -47,10 +47,13 @@ const MaxRole = 64 << 10
 // Read returns the content of a file. The error's kind is Unverifiable if the file is too long, and Unavailable if it
 // cannot be read.
 func Read(ctx context.Context, from Source, name string) ([]byte, error) {
-	return readAtMost(ctx, from, name, 0)
+	return readAtMost(ctx, from, name, unknownLength)
 }
 
-// readAtMost is like Read, for a file whose length is known from signed metadata. A length of 0 means unknown.
+// unknownLength is the length of a file that no signed metadata describes.
+const unknownLength = 0
+
+// readAtMost is like Read, but also rejects a file that is longer than length, which comes from signed metadata.
 func readAtMost(ctx context.Context, from Source, name string, length int64) ([]byte, error) {
 	limit := MaxRole
 	if strings.HasSuffix(name, Target) {
@@ -97,7 +100,7 @@ func (d Dir) Lock(mode fs.FileMode) (unlock func(), err error) {
 	path := filepath.Join(string(d), ".lock")
 	lock, err := lockedfile.OpenFile(path, owner.LockFlags, 0o666)
 	if err == nil {
-		owner.Give(path)
+		owner.Give(path) // if root has created the file, hand it to the directory's owner
 		return func() { _ = lock.Close() }, nil
 	}
 

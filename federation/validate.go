@@ -69,7 +69,8 @@ func (cs Countries) Validate() error {
 		if err := v.checkCountry(c); err != nil {
 			return invalid("country %.8q: %v", c.Code, err)
 		}
-		if n := len(cs.TrustFile(c)); n > proof.MaxTrust && c.Serves() { // keys of ML-DSA-44 are long
+		// Even a permitted number of witnesses can overflow the trust file, if they have long ML-DSA-44 keys.
+		if n := len(cs.TrustFile(c)); n > proof.MaxTrust && c.Serves() {
 			return invalid("country %s: its trust file has %d bytes: expected at most %d: "+
 				"name fewer countries in the field 'witnessedBy'", c.Code, n, proof.MaxTrust)
 		}
@@ -170,7 +171,7 @@ func (v validator) checkKeys(c *Country) error {
 
 	owner := "country " + string(c.Code)
 	for _, l := range c.Logs {
-		origin, _, _ := strings.Cut(l.Key, "+")
+		origin, _, _ := strings.Cut(l.Key, "+") // the key's name is the log's name (origin), which contains the country
 		if country, _ := proof.SplitOrigin(origin); country != c.Code {
 			return fmt.Errorf("log %.80q: expected a key whose origin is HOST/%s, as dcann trust prints it", l.Key, c.Code)
 		}
@@ -184,6 +185,8 @@ func (v validator) checkKeys(c *Country) error {
 			return fmt.Errorf("log %.80q: %w", origin, err)
 		}
 	}
+
+	// Let the parser of trust files check the keys of all logs, ended ones included. It requires a line for the quorum.
 	if _, err := proof.ParseTrust([]byte(c.EverLines() + "quorum none")); err != nil {
 		return err
 	}
@@ -216,6 +219,9 @@ func (v validator) checkCosigner(c Cosigner, owner string) error {
 // checkNoteKey checks a note verifier key (NAME+HASH+KEY). The public key must have a single owner and use, and the host
 // in NAME a single owner. Otherwise one party could count twice towards a quorum, or cosign its own log.
 func (v validator) checkNoteKey(key, owner, use string) error {
+	// KEY is the base64 of one byte for the algorithm and the public key. The length tells the two algorithms apart. An
+	// ML-DSA-44 key is longer than isToken allows, so only its NAME+HASH+ is checked that way. Its KEY must equal the
+	// re-encoded bytes, which excludes stray characters.
 	parts := strings.SplitN(key, "+", 3)
 	raw, _ := base64.StdEncoding.DecodeString(parts[len(parts)-1])
 	encoded := base64.StdEncoding.EncodeToString(raw)
@@ -226,7 +232,7 @@ func (v validator) checkNoteKey(key, owner, use string) error {
 	var public string
 	switch {
 	case isEd25519:
-		public = string(MultikeyOf(raw[1:]))
+		public = string(MultikeyOf(raw[1:])) // the form of accreditation keys, so that reuse as such a key is detected
 	case isMLDSA && use == "cosigner":
 		public = encoded
 	default:
@@ -263,7 +269,7 @@ func (v validator) checkQuorum(c *Country) error {
 	}
 
 	quorum := v.Quorum.Witnesses
-	listed := len(slices.Compact(slices.Sorted(slices.Values(c.WitnessedBy))))
+	listed := len(slices.Compact(slices.Sorted(slices.Values(c.WitnessedBy)))) // without duplicates
 	if listed > 0 && listed < quorum && c.Serves() {
 		return fmt.Errorf("the field 'witnessedBy' has only %d countries: "+
 			"expected at least the quorum of witnesses that the zone requires, which is %d", listed, quorum)

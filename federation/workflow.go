@@ -28,7 +28,7 @@ import (
 // update is one run of the workflow against one source.
 type update struct {
 	start   time.Time // 5.1: every check uses this one time
-	roots   []File    // 5.2: from the pinned root to the newest trusted one; 5.3 appends to them
+	roots   []File    // 5.2: from the root that the user has supplied to the newest trusted one; 5.3 appends to them
 	current *Zone     // the trusted timestamp, snapshot and targets; can be nil
 	from    Source
 }
@@ -50,8 +50,9 @@ func (u *update) run(ctx context.Context) (*Zone, error) {
 	if err := r.updateTimestamp(ctx); err != nil {
 		return nil, err
 	}
-	sameRoot := u.current != nil && u.current.Roles[0].Version == r.root().Version
-	if sameRoot && bytes.Equal(r.files[0].Text, u.current.timestampText()) {
+	sameRoot := u.current != nil && u.current.Roles[rootIndex].Version == r.root().Version
+	timestamp := r.files[0].Text // the only file that r has fetched so far
+	if sameRoot && bytes.Equal(timestamp, u.current.timestampText()) {
 		return u.current, u.current.CheckTime(u.start) // 5.4.3.1: nothing is new
 	}
 
@@ -77,7 +78,7 @@ func (u *update) run(ctx context.Context) (*Zone, error) {
 func (u *update) updateRoot(ctx context.Context) error {
 	newest := len(u.roots) - 1
 	later, err := Roots(ctx, u.roots[newest].Text, u.from)
-	if len(later) > 0 {
+	if len(later) > 0 { // later begins with u.roots[newest] itself
 		u.roots = slices.Concat(u.roots[:newest], later)
 	}
 	return err
@@ -91,7 +92,7 @@ func (u *update) trustsOnlineFiles() bool {
 	if u.current == nil {
 		return false
 	}
-	snapshot := u.current.Roles[2]
+	snapshot := u.current.Roles[snapshotIndex]
 	if max(snapshot.Version, u.current.Timestamp().Version) > u.start.Add(maxClockSkew).Unix() {
 		return false
 	}
@@ -125,7 +126,7 @@ func (u *update) checkRollback(z *Zone) error {
 		return err
 	}
 
-	for i := 2; i < len(z.Roles); i++ { // snapshot and timestamp
+	for _, i := range []int{snapshotIndex, timestampIndex} {
 		r := z.Roles[i]
 		was := u.current.Roles[i].Version
 		if r.Version < was && u.trustsOnlineFiles() {
@@ -205,7 +206,7 @@ func (r *loader) fetchFile(ctx context.Context, name string, length int64, verif
 func (r *loader) updateTimestamp(ctx context.Context) (err error) {
 	defer recoverMalformed(&err)
 
-	err = r.fetchFile(ctx, TimestampFile, 0, func(b []byte) error {
+	err = r.fetchFile(ctx, TimestampFile, unknownLength, func(b []byte) error {
 		_, err := r.trusted.UpdateTimestamp(b)
 		return err
 	})
@@ -220,7 +221,8 @@ func (r *loader) updateSnapshot(ctx context.Context) error {
 	meta := r.trusted.Timestamp.Signed.Meta["snapshot.json"]
 	name := RoleFile(metadata.SNAPSHOT, meta.Version)
 	err := r.fetchFile(ctx, name, meta.Length, func(b []byte) error {
-		_, err := r.trusted.UpdateSnapshot(b, false)
+		const isTrusted = false // the file comes from the source, so go-tuf must check its hash
+		_, err := r.trusted.UpdateSnapshot(b, isTrusted)
 		return err
 	})
 	if err != nil {
@@ -249,6 +251,8 @@ func (r *loader) updateTargets(ctx context.Context) error {
 	if err := checkSpec(name, targets.SpecVersion); err != nil {
 		return err
 	}
+
+	// Beyond TUF, the targets name the root that they were signed for. So a source cannot withhold the newest root.
 	if targets.UnrecognizedFields[RootMember] != Digest(r.trusted.Root.Signed) {
 		return unverifiable("%s was not signed for the zone's root file version %d: either a root file is missing from the source, "+
 			"or a new one is still being published",

@@ -38,6 +38,14 @@ type Zone struct {
 	signers *sync.Map // cache of *proof.Trust by country; shared with other zones of the same Version
 }
 
+// The indexes of Zone.Roles.
+const (
+	rootIndex = iota
+	targetsIndex
+	snapshotIndex
+	timestampIndex
+)
+
 // Role describes the signed file of one TUF role.
 type Role struct {
 	Name     string        `json:"name"`
@@ -76,7 +84,7 @@ func Countdown(left time.Duration) string {
 }
 
 // Timestamp returns the role of timestamp.json.
-func (z *Zone) Timestamp() Role { return z.Roles[3] }
+func (z *Zone) Timestamp() Role { return z.Roles[timestampIndex] }
 
 func (z *Zone) timestampText() []byte { return z.files[len(z.files)-1].Text }
 
@@ -113,9 +121,9 @@ func (z *Zone) ever(code registry.Country) *proof.Trust {
 		return nil
 	}
 
-	known, ok := z.signers.Load("ever " + code)
+	known, ok := z.signers.Load("ever " + code) // shares the cache with Signers, under a prefixed key
 	if !ok {
-		trust, _ := proof.ParseLogs([]byte(c.EverLines())) // Validate has parsed it
+		trust, _ := proof.ParseLogs([]byte(c.EverLines())) // cannot fail: Countries.Validate has parsed the same lines
 		known, _ = z.signers.LoadOrStore("ever "+code, trust)
 	}
 	return known.(*proof.Trust)
@@ -170,14 +178,14 @@ func rootsUpTo(ctx context.Context, trusted []byte, from Source, limit int) (cha
 func (d Dir) HasRoot(root []byte) bool {
 	var err error
 	defer recoverMalformed(&err)
-	pinned, err := trustedmetadata.New(root)
+	wanted, err := trustedmetadata.New(root)
 	if err != nil {
 		return false
 	}
 
-	text, _ := Read(context.Background(), d, RoleFile(metadata.ROOT, pinned.Root.Signed.Version))
-	own, err := trustedmetadata.New(text)
-	return err == nil && Digest(own.Root.Signed) == Digest(pinned.Root.Signed)
+	text, _ := Read(context.Background(), d, RoleFile(metadata.ROOT, wanted.Root.Signed.Version))
+	stored, err := trustedmetadata.New(text)
+	return err == nil && Digest(stored.Root.Signed) == Digest(wanted.Root.Signed)
 }
 
 // recoverMalformed turns a panic into an error, and must be deferred. go-tuf panics on some files with null fields.

@@ -88,8 +88,8 @@ func (b *Board) root(expires time.Time) *metadata.Metadata[metadata.RootType] {
 	root := metadata.Root(expires)
 
 	// add gives a key these roles, and returns its key id.
-	add := func(of jws.Multikey, threshold int, roles ...string) string {
-		_, key, id := tufKey(of)
+	add := func(multikey jws.Multikey, threshold int, roles ...string) string {
+		_, key, id := tufKey(multikey)
 		for _, role := range roles {
 			_ = root.Signed.AddKey(key, role) // fails only for an unknown role
 			root.Signed.Roles[role].Threshold = threshold
@@ -102,7 +102,8 @@ func (b *Board) root(expires time.Time) *metadata.Metadata[metadata.RootType] {
 		id := add(b.Members[name], b.Threshold, metadata.ROOT, metadata.TARGETS)
 		names[id] = name
 	}
-	add(b.Online, 1, metadata.SNAPSHOT, metadata.TIMESTAMP)
+	const onlineThreshold = 1
+	add(b.Online, onlineThreshold, metadata.SNAPSHOT, metadata.TIMESTAMP)
 	root.Signed.UnrecognizedFields = map[string]any{namesField: names}
 	return root
 }
@@ -138,6 +139,7 @@ func addSignature[T metadata.Roles](m *metadata.Metadata[T], key jws.Multikey, s
 
 // fileOf encodes m as the file with this name.
 func fileOf[T metadata.Roles](name string, m *metadata.Metadata[T]) federation.File {
-	text, _ := m.ToBytes(true) // cannot fail: canonical has encoded the same value
+	const indented = true
+	text, _ := m.ToBytes(indented) // cannot fail: canonical has encoded the same value
 	return federation.File{Name: name, Text: text}
 }

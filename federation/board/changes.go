@@ -19,9 +19,9 @@ func (p *Proposal) Changes(base *federation.Zone) []string {
 	if base != nil {
 		before = facts(base.Countries)
 	}
-	what := "the countries"
-	if p.Board != nil {
-		what = "the board and the countries"
+	toBeSigned := "the countries"
+	if p.Board != nil { // the proposal also renews or changes the board
+		toBeSigned = "the board and the countries"
 		after = append(p.Board.facts(), after...)
 		if base != nil {
 			before = append(Of(base).facts(), before...)
@@ -29,8 +29,9 @@ func (p *Proposal) Changes(base *federation.Zone) []string {
 	}
 
 	lines := []string{fmt.Sprintf("version %d of the zone: %s are signed until %s",
-		p.Version, what, p.Expires.UTC().Format(time.DateOnly))}
+		p.Version, toBeSigned, p.Expires.UTC().Format(time.DateOnly))}
 	if base != nil {
+		// Show when base was last confirmed as current, so that a member notices an outdated copy.
 		confirmed := base.Timestamp().Expires.Add(-federation.TimestampValidity)
 		lines = append(lines, fmt.Sprintf("compared with the zone of %s, under root %d",
 			confirmed.Format(time.RFC3339), base.Version.Root.Version))
@@ -48,9 +49,9 @@ func (p *Proposal) Changes(base *federation.Zone) []string {
 	}
 
 	lines = append(lines, quorumWarnings(p.Countries, base)...)
-	_, signed := p.drafts(base)
-	for _, key := range slices.Sorted(maps.Keys(signed)) {
-		if !signed[key] {
+	_, isValid := p.drafts(base) // by the key of each member who has signed
+	for _, key := range slices.Sorted(maps.Keys(isValid)) {
+		if !isValid[key] {
 			lines = append(lines, fmt.Sprintf(
 				"WARNING: the signature of %.80q does not count: was the proposal changed after it?", key))
 		}

@@ -55,6 +55,9 @@ func Propose(base *federation.Zone, now time.Time) *Proposal {
 	return p
 }
 
+// clockSlack is how far the clock of another machine may be ahead.
+const clockSlack = time.Hour
+
 // MaxProposal is the maximum size of a proposal, in bytes.
 const MaxProposal = 2 * federation.MaxCountries
 
@@ -132,26 +135,28 @@ func (p *Proposal) SetStatus(code registry.Country, next federation.Period) erro
 // not follow base, and otherwise Invalid.
 func (p *Proposal) Check(base *federation.Zone, now time.Time) error {
 	next := Propose(base, now).Version
-	left := p.Expires.Sub(now)
+	validity := p.Expires.Sub(now)
 	switch {
 	case p.Version != next:
 		return registry.Errorf(registry.Conflict, "the proposal is for version %d of the zone, "+
 			"but the zone's next version is %d: get the newest files of the zone, or make a new proposal", p.Version, next)
-	case left < federation.BoardValidity/2 || left > federation.BoardValidity+time.Hour:
+	case validity < federation.BoardValidity/2 || validity > federation.BoardValidity+clockSlack:
 		return invalid("the proposal expires at %s: expected 6 to 12 months from now; is this machine's clock right?",
 			p.Expires.Format(time.RFC3339))
-	case p.Board == nil && (base == nil || !base.Roles[0].Expires.After(now)):
+	case p.Board == nil && (base == nil || !base.Roles[0].Expires.After(now)): // Roles[0] is the root file
 		return invalid("the board's members are unknown: " +
 			"the proposal does not list them, and the zone's root file is missing or has expired; propose with --renew")
 	}
 
 	for _, c := range p.Countries.Countries {
-		if c.Status.Since.After(now.Add(time.Hour)) { // it would block later changes of status until then
+		// A later status must not begin before this one, so a start in the future would block changes until then.
+		if c.Status.Since.After(now.Add(clockSlack)) {
 			return invalid("the status of country %.8q begins at %s: it must not be in the future",
 				c.Code, c.Status.Since.Format(time.RFC3339))
 		}
 	}
 
+	// Validate the list in the form in which clients will parse it.
 	text, err := encode(p.Countries)
 	if err != nil {
 		return invalid("%v", err)

@@ -70,11 +70,11 @@ func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) er
 		return registry.Errorf(registry.Forbidden, "too few signatures: %s (dcann zone sign)", strings.Join(missing, "; "))
 	}
 
-	made, _ := p.drafts(base)
-	signed := []federation.File{fileOf(federation.RoleFile(metadata.TARGETS, p.Version), made.targets)}
+	drafts, _ := p.drafts(base)
+	signed := []federation.File{fileOf(federation.RoleFile(metadata.TARGETS, p.Version), drafts.targets)}
 	board := p.Board
 	if board != nil {
-		signed = append(signed, fileOf(federation.RoleFile(metadata.ROOT, made.root.Signed.Version), made.root))
+		signed = append(signed, fileOf(federation.RoleFile(metadata.ROOT, drafts.root.Signed.Version), drafts.root))
 	} else {
 		board = Of(base)
 	}
@@ -82,11 +82,14 @@ func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) er
 		return err
 	}
 
-	fresh, err := signOnlineFiles(base, board, signed[0].Text, p.Version, online, now)
+	targets := signed[0].Text
+	onlineFiles, err := signOnlineFiles(base, board, targets, p.Version, online, now)
 	if err != nil {
 		return err
 	}
-	return d.Write(slices.Concat([]federation.File{made.countries}, signed, fresh)...)
+
+	// The timestamp is written last, because clients find the new targets through it.
+	return d.Write(slices.Concat([]federation.File{drafts.countries}, signed, onlineFiles)...)
 }
 
 // keepPublished handles files that an interrupted Publish has written already. Clients may have fetched them, so they
@@ -99,7 +102,7 @@ func keepPublished(d federation.Dir, files []federation.File) error {
 			continue
 		}
 
-		signedPart := f.Text[bytes.Index(f.Text, []byte(`"signed":`)):] // it follows the signatures
+		signedPart := f.Text[bytes.Index(f.Text, []byte(`"signed":`)):] // the last member of the JSON, after the signatures
 		if !bytes.HasSuffix(old, signedPart) {
 			return registry.Errorf(registry.Conflict, "the directory %s has a different %s already, "+
 				"which nodes and resolvers may have fetched, so it cannot be replaced: "+
@@ -122,7 +125,7 @@ func signOnlineFiles(base *federation.Zone, b *Board, targets []byte, version in
 	now = now.UTC().Truncate(time.Second)
 	next := now.Unix()
 	// The version must exceed the last one, unless a wrong clock has put that so far ahead that followers reject it.
-	if base != nil && base.Timestamp().Version < now.Add(time.Hour).Unix() {
+	if base != nil && base.Timestamp().Version < now.Add(clockSlack).Unix() {
 		next = max(next, base.Timestamp().Version+1)
 	}
 
@@ -200,5 +203,5 @@ func Keep(ctx context.Context, d federation.Dir, follower *federation.Follower, 
 	if err := d.Write(fresh...); err != nil {
 		return err
 	}
-	return follower.RefreshFrom(ctx, d)
+	return follower.RefreshFrom(ctx, d) // verifies what was written, and remembers its version
 }

@@ -39,7 +39,7 @@ func (r route) dial(ctx context.Context, network, address string) (net.Conn, err
 	}
 
 	conn, err := outbound.Dial(r.direct, ctx, network, address)
-	if err != nil && proxy != nil {
+	if err != nil && proxy != nil { // a proxy is configured but was not used, which may be why the dial failed
 		return nil, fmt.Errorf("%w (HTTPS_PROXY is used for this address only with --proxy-all or --proxy-by-name)", err)
 	}
 	return conn, err
@@ -79,7 +79,7 @@ func (r route) dialThrough(ctx context.Context, proxy *url.URL, address string) 
 	var first error
 	for _, ip := range all {
 		target := net.JoinHostPort(ip.Unmap().String(), port)
-		if err := r.direct.Control(networkOf(ip), target, nil); err != nil {
+		if err := r.direct.Control(networkOf(ip), target, nil); err != nil { // the same check as for a direct connection
 			first = cmp.Or(first, err)
 			continue
 		}
@@ -121,7 +121,7 @@ func (r route) tunnel(ctx context.Context, proxy *url.URL, target string) (net.C
 	// Closing the connection interrupts the CONNECT request when ctx ends.
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
 	err = connect(conn, proxy.User, target)
-	if !stop() {
+	if interrupted := !stop(); interrupted {
 		err = ctx.Err()
 	}
 	if err != nil {
@@ -133,6 +133,7 @@ func (r route) tunnel(ctx context.Context, proxy *url.URL, target string) (net.C
 
 // connect sends a CONNECT request (RFC 9110, 9.3.6) and reads the response. user has the proxy's credentials, or is nil.
 func connect(conn net.Conn, user *url.Userinfo, target string) error {
+	// Authorize turns the URL's credentials into an Authorization header. A proxy expects them under another name.
 	req := &http.Request{Method: http.MethodConnect, URL: &url.URL{Opaque: target, User: user}, Host: target, Header: http.Header{}}
 	outbound.Authorize(req)
 	req.Header = http.Header{"Proxy-Authorization": req.Header["Authorization"]}
@@ -141,7 +142,8 @@ func connect(conn net.Conn, user *url.Userinfo, target string) error {
 	}
 
 	// The buffered reader cannot swallow data of the tunnel, because in TLS the client sends first.
-	res, err := http.ReadResponse(bufio.NewReader(io.LimitReader(conn, 64<<10)), req)
+	const maxResponseBytes = 64 << 10
+	res, err := http.ReadResponse(bufio.NewReader(io.LimitReader(conn, maxResponseBytes)), req)
 	if err != nil {
 		return err
 	}
