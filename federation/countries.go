@@ -15,12 +15,20 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
+// This file defines the content of the root zone, the signed list of all countries' registries. A board of several people
+// signs it. Each registry keeps a transparency log, and signs checkpoints of it: the log's origin (name), size and root hash.
+// A client accepts a checkpoint once enough others have cosigned it: witnesses, which other countries run and which check
+// that the log is append-only, and auditors, which also check its entries.
+//
+// A trust file lists the keys and the quorum for one country. The keys of logs and cosigners are note verifier keys, of the
+// form NAME+HASH+KEY (golang.org/x/mod/sumdb/note).
+
 // Countries is the content of countries.json, the root zone's list of all registries and their keys.
 type Countries struct {
 	V int `json:"v"` // 1
 
-	// Test marks the zone of a test network. Only such a zone has user-assigned country codes (DESIGN 3), and only it
-	// may use http, private addresses and a quorum of zero. The value never changes.
+	// Test marks the zone of a test network. Only such a zone has ISO 3166 user-assigned country codes, such as xa
+	// (DESIGN 3), and may use http, private addresses and a quorum of zero. The value never changes.
 	Test bool `json:"test,omitzero"`
 
 	Countries []Country  `json:"countries"` // by ascending code; none is ever deleted
@@ -78,7 +86,7 @@ func (c Country) Serves() bool { return c.Status.Status == Active || c.Status.St
 // LogLines returns the trust file's lines for the country's current logs, without URLs.
 func (c Country) LogLines() string { return c.logLines(currentLogs, "") }
 
-// EverLines is like LogLines, but includes the ended logs.
+// EverLines returns the trust file's lines for all logs that the country has ever had, including the ended ones.
 func (c Country) EverLines() string { return c.logLines(allLogs, "") }
 
 // The values for the parameter includeEnded of logLines.
@@ -101,18 +109,19 @@ func (c Country) logLines(includeEnded bool, suffix string) (text string) {
 	return text
 }
 
-// Log is one signing key of a country's log. A restore, a new key and a new operator each need a new Log, and a
-// decision of the board.
+// Log is one signing key of a country's log. A restore from a backup, a new key and a new operator each need a new Log, and
+// a decision of the board.
 type Log struct {
 	Key      string `json:"key"` // note verifier key; its name is the origin
 	Decision string `json:"decision,omitzero"`
 
-	// Successor is set if the board hands the country to a new operator with this log. It is an accreditation key of
-	// that operator, and may sign one policy although the previous policy does not list it.
+	// Successor is set if the board hands the country to a new operator with this log. It is an accreditation key of the
+	// new operator. A registry's policy must normally be signed by a key that the previous policy lists. This key may
+	// sign one policy without being listed, so the handover does not depend on the old operator.
 	Successor jws.Multikey `json:"successor,omitzero"`
 
-	// Ended means that the key is no longer accepted for new checkpoints. It stays in the zone, because the histories
-	// of passports that have moved away contain its signatures.
+	// Ended means that the key is no longer accepted for new checkpoints. It stays in the zone, because the record of a
+	// person who has moved to another country still contains checkpoints that this key has signed.
 	Ended bool `json:"ended,omitzero"`
 }
 
@@ -185,6 +194,7 @@ func (cs Countries) TrustFile(c *Country) []byte {
 		text = fmt.Appendf(text, "witness auditor:%s %s %s\n", a.Name(), a.Key, a.URL)
 	}
 
+	// Define a group for each kind of cosigner that is required. The quorum then demands all of these groups.
 	group := func(name string, need int, members []string) {
 		need = min(need, len(members))
 		if need > 0 {

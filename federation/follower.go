@@ -25,6 +25,11 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
+// This file keeps a verified copy of the root zone up to date. The root zone is the signed list of all countries' registries,
+// published as a repository of The Update Framework (TUF). Its root files list the keys that may sign it, and each root is
+// signed by the keys of the previous one. The user supplies ("pins") the first root to trust. The zone's timestamp file is
+// signed again regularly, to show that the zone is current.
+
 // Config says which zone a Follower follows.
 type Config struct {
 	Root    []byte   // the pinned root file, obtained from a trusted party; required
@@ -130,7 +135,8 @@ func (f *Follower) RefreshQuickly(ctx context.Context) error {
 }
 
 // pollSources refreshes from the configured sources in order, and returns one result for each. If a source takes longer
-// than 2 s, the next one is started concurrently. With quickly, the first fresh zone cancels the sources still running.
+// than silence.Patience (2 s), the next one is started concurrently. If stopAtFresh is set, the first fresh zone cancels
+// the sources that are still running.
 func (f *Follower) pollSources(ctx context.Context, stopAtFresh bool) []error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -159,7 +165,7 @@ func (f *Follower) pollSources(ctx context.Context, stopAtFresh bool) []error {
 	return errs
 }
 
-// isFresh reports whether the timestamp of z has at least half of its validity left.
+// isFresh reports whether the timestamp of z has at least half of its validity left, which is when it has no warning.
 func (f *Follower) isFresh(z *Zone) bool { return z.Timestamp().Warning(f.config.Now()) == "" }
 
 // refresh implements Refresh and RefreshQuickly.
@@ -202,7 +208,7 @@ func (f *Follower) sourceAtNode(baseURL string) Source {
 }
 
 // combineResults returns the most significant result of several sources. From most to least significant, these are:
-// ErrSplit, success, ErrNotStored, and the first other error.
+// ErrSplit (two conflicting zones were signed), success, ErrNotStored (valid, but not on disk), and the first other error.
 func combineResults(errs []error) error {
 	if i := slices.IndexFunc(errs, func(err error) bool { return errors.Is(err, ErrSplit) }); i >= 0 {
 		return errs[i]
@@ -295,8 +301,8 @@ func (f *Follower) Run(ctx context.Context, every time.Duration, report func(err
 	}
 }
 
-// Hurry makes Run refresh soon. Call it when there is a sign of a newer zone, such as a registry that follows one. It
-// does not block.
+// Hurry makes Run refresh soon. Call it when there is a sign of a newer zone, for example when a registry reports a higher
+// version of the zone. It does not block.
 func (f *Follower) Hurry() {
 	f.outdated.Store(true)
 	select {
@@ -340,7 +346,8 @@ func (f *Follower) Registry(_ context.Context, code registry.Country) (r resolve
 	return r, err
 }
 
-// Remaining implements resolver.Federation.
+// Remaining implements resolver.Federation. If the country departed has left the network, Remaining returns the countries
+// that clients still resolve. For any other country it returns nil.
 func (f *Follower) Remaining(departed registry.Country) (all []registry.Country) {
 	z := f.Zone()
 	if z == nil || z.Find(departed) == nil || z.Find(departed).Status.Status != Left {

@@ -24,7 +24,7 @@ func SourceAt(location string, transport http.RoundTripper) Source {
 	return Dir(location)
 }
 
-// httpSource fetches the files of a zone from a web server.
+// httpSource fetches the files of the root zone, the signed list of all registries, from a web server.
 type httpSource struct {
 	url       string
 	transport http.RoundTripper
@@ -38,9 +38,10 @@ var (
 	errPage      = errors.New("the host or a proxy has answered with a page of its own instead of the file")
 )
 
-// isAbsent reports whether err suggests that a file does not exist. A storage bucket that forbids listing answers 403
-// for a missing file, and the host of a single-page application answers with its index page. Treating these as "not
-// found" adds no risk, because a malicious source could just as well answer 404.
+// isAbsent reports whether err suggests that a file does not exist. A client finds the newest root file of the zone by
+// asking for the next version until one is missing, so a missing file is normal. A storage bucket that forbids listing
+// answers 403 for it, and the host of a single-page application answers with its index page. Treating these as "not found"
+// adds no risk, because a malicious source could just as well answer 404.
 func isAbsent(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, errForbidden) || errors.Is(err, errPage)
 }

@@ -15,8 +15,12 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file keeps a Follower in sync with its local copy of the zone, the files in Config.Dir. Several processes may
+// This file keeps a Follower in sync with its local copy of the root zone, the files in Config.Dir. Several processes may
 // share that directory, so every access takes a file lock and first reloads what the others have written.
+//
+// The zone, the signed list of all registries, is a repository of The Update Framework (TUF). Its "roots" are a chain of
+// files that list the signing keys, beginning with the pinned root, which the user has supplied (Config.Root). Its
+// timestamp file leads, by hashes, to all the other current files.
 
 // ErrNotStored means that a fetched zone is valid and in use, but could not be written to the directory, which may be
 // full or read-only. A process that starts later begins with the older copy. Its kind is Unavailable.
@@ -70,7 +74,8 @@ func (f *Follower) load() error {
 	}
 
 	if _, err := Read(ctx, d, roots[0].Name); errors.Is(err, fs.ErrNotExist) {
-		// The copy belongs to another pinned root. Without its timestamp, the next refresh starts from the new root.
+		// The directory lacks the pinned root, so any zone in it was verified against a different one. Remove the timestamp,
+		// which marks the directory as holding no zone. The next refresh then fetches everything.
 		_ = os.Remove(filepath.Join(string(d), TimestampFile))
 		return nil
 	}
@@ -83,7 +88,7 @@ func (f *Follower) load() error {
 		return err
 	}
 
-	// The zone in memory can be newer than the copy, if that could not be written.
+	// If the last fetched zone could not be written, the zone in memory is newer than the copy, and must stay in use.
 	u := update{start: f.config.Now(), roots: roots, current: f.Zone()}
 	if u.checkRollback(z) == nil {
 		f.setZone(z)

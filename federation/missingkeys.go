@@ -8,9 +8,10 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file handles a checkpoint that is signed by a key which the zone does not list. Either the node is lying, or this
-// Follower's zone is out of date. The resolver finds out with isNewest, which refreshes the zone. These refreshes are
-// rate-limited, because any node can trigger them.
+// The root zone is the signed list of all registries and their keys. This file handles a registry's node that answers with
+// a signature by a key which the zone does not list. Either the node is lying, or this Follower's zone is out of date. The
+// resolver finds out with isNewest, which refreshes the zone. These refreshes are rate-limited, because any node can
+// trigger them.
 
 const (
 	minRefreshInterval = 5 * time.Second // between two refreshes that a registry has triggered
@@ -24,8 +25,9 @@ type missingKeys struct {
 	refreshed map[[sha256.Size]byte]bool // hashes of the keys for which a refresh found no newer zone
 }
 
-// isNewest implements resolver.Zone.IsNewest. It reports whether have is confirmed to be the newest version of the zone,
-// after node has used a key that this version does not list.
+// isNewest implements resolver.Zone.IsNewest. The node at the URL node has used a key that the zone of the given version
+// does not list. isNewest returns true if a refresh has confirmed that there is no newer zone, so the key is really
+// unknown. It returns false if there is a newer zone, or if it cannot tell yet.
 func (f *Follower) isNewest(ctx context.Context, node, key string, version registry.ZoneVersion) bool {
 	m := &f.missingKeys
 	keyHash := sha256.Sum256([]byte(key))

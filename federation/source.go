@@ -20,7 +20,9 @@ import (
 	"github.com/dcann/dcann/registry/durable"
 )
 
-// Source provides the files of a zone. It need not be trusted, because all files are verified.
+// Source provides the files of the root zone, the signed list of all registries. The zone is a repository of The Update
+// Framework (TUF): one signed file of metadata for each TUF role, and the list itself, countries.json, as the only
+// "target". A Source need not be trusted, because all files are verified.
 type Source interface {
 	// Open opens a file. The error is fs.ErrNotExist only if the source reports that the file does not exist.
 	Open(ctx context.Context, name string) (io.ReadCloser, error)
@@ -41,7 +43,7 @@ func TargetFile(sum []byte) string { return fmt.Sprintf("%x.%s", sum, Target) }
 // fileName matches the names of all files of a zone.
 var fileName = regexp.MustCompile(`^(timestamp|[1-9][0-9]{0,18}\.(root|targets|snapshot)|[0-9a-f]{64}\.countries)\.json$`)
 
-// MaxRole is the maximum size of any file but countries.json, in bytes.
+// MaxRole is the maximum size of a TUF role's file, that is, of any file but countries.json, in bytes.
 const MaxRole = 64 << 10
 
 // Read returns the content of a file. The error's kind is Unverifiable if the file is too long, and Unavailable if it

@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// errLaterSpec means that a file uses a later major version of the TUF specification. Its kind is Unverifiable.
+// errLaterSpec means that a file of the root zone uses a later major version of the specification of The Update Framework
+// (TUF). Its kind is Unverifiable.
 var errLaterSpec = unverifiable("this release reads only version 1 of TUF, so upgrade dcann")
 
 // checkSpec rejects a signed file unless its spec_version has the major version 1. Another major version may give the

@@ -20,7 +20,13 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file validates the content of countries.json. Signatures and versions are checked in workflow.go.
+// This file validates countries.json, the root zone's list of all registries. Signatures and versions are checked in
+// workflow.go.
+//
+// Each country's registry signs checkpoints of its transparency log, and clients require a quorum of cosignatures on them.
+// The cosigners are the witnesses that other countries run, and independent auditors. From a country's entry, clients derive
+// its trust file: lines of space-separated tokens with the keys and the quorum. A country's accreditation keys sign its
+// registry's policy.
 
 // Limits of the zone. All cosignatures of a country must fit into one checkpoint.
 const (
@@ -246,7 +252,8 @@ func (v validator) checkNoteKey(key, owner, use string) error {
 	return v.claim("host", host, owner)
 }
 
-// MultikeyOf returns an Ed25519 key as a Multikey. It does not check the key.
+// MultikeyOf returns an Ed25519 key as a W3C Multikey: "z" for base58, and the multicodec prefix 0xed01 before the key.
+// It does not check the key.
 func MultikeyOf(key ed25519.PublicKey) jws.Multikey {
 	return jws.Multikey("z" + base58.Encode(append([]byte{0xed, 0x01}, key...)))
 }
@@ -275,6 +282,7 @@ func (v validator) checkQuorum(c *Country) error {
 			"expected at least the quorum of witnesses that the zone requires, which is %d", listed, quorum)
 	}
 
+	// If half of the witnesses were enough, each half could cosign a different fork of the log.
 	witnesses := len(v.Witnesses(c))
 	noMajority := c.Serves() && quorum > 0 && 2*quorum <= witnesses
 	if witnesses > maxWitnesses || noMajority {

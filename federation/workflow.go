@@ -13,13 +13,18 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file implements the client workflow of the TUF specification 1.0.34. Numbers such as 5.3.10 refer to its steps.
-// It deviates from the specification as follows:
+// This file fetches and verifies the root zone, the signed list of all registries (countries.json). The zone is a repository
+// of The Update Framework (TUF). A board of several people signs its root and targets files, and an online key regularly
+// signs its snapshot and timestamp, the "online files". The version of an online file is the Unix time of its signing. The
+// zone is "split" if the board has signed two different files with the same version.
+//
+// The code follows the client workflow of the TUF specification 1.0.34. Numbers such as 5.3.10 refer to its steps. It
+// deviates from the specification as follows:
 //
 //   - Rollback (5.4.3, 5.5.5) and expiry (5.4.4, 5.5.6, 5.6.5) are checked after all files are fetched. This lets the
 //     same code open a stored zone that has expired, and detect a split (ErrSplit), which only the later files reveal.
-//   - A different timestamp with the trusted version number is discarded (5.4.3.1). Errors in the files that it names
-//     are still reported, because such a timestamp means that someone else has the online key.
+//   - A timestamp that has the trusted version number but different content is discarded (5.4.3.1). The files that it
+//     names are still fetched, and their errors reported, because such a timestamp means that someone else has the online key.
 //   - Files are persisted at the end, under the names by which they are served, so that the local copy can itself be a
 //     source. Valid roots are always persisted (5.3.8). The other files (5.4.5, 5.5.7, 5.6.6, 5.7.3) are accepted all
 //     together or not at all.
@@ -84,10 +89,11 @@ func (u *update) updateRoot(ctx context.Context) error {
 	return err
 }
 
-// trustsOnlineFiles reports whether the versions of the current timestamp and snapshot are still a lower bound for new
-// ones. They are not if a later root has changed the keys of either role (5.3.11), because a thief of the old key may
-// have signed very high versions. Nor are they if they lie in the future, because the clock was ahead when they were
-// accepted.
+// trustsOnlineFiles reports whether a new timestamp and snapshot must have at least the versions of the current ones. That
+// is the normal case, with two exceptions in which the current versions may be too high:
+//
+//   - They lie in the future, because this machine's clock was ahead when it accepted them.
+//   - A later root has changed the online key (5.3.11). A thief of the old key may have signed very high versions.
 func (u *update) trustsOnlineFiles() bool {
 	if u.current == nil {
 		return false
@@ -134,7 +140,8 @@ func (u *update) checkRollback(z *Zone) error {
 		}
 	}
 
-	// A versioned file must never change. A crash while it is being replaced would leave the copy without a valid zone.
+	// A file with a version or hash in its name must never change. The local copy would have to overwrite it, and after a
+	// crash at that point, the stored timestamp would lead to a file with the wrong hash.
 	for i, f := range u.current.files {
 		if f.Name != TimestampFile && f.Name == z.files[i].Name && !bytes.Equal(f.Text, z.files[i].Text) {
 			return unverifiable("the zone's %s has changed without a new version number, so it is rejected", f.Name)

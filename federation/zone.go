@@ -17,13 +17,18 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
+// The root zone is the signed list of all countries' registries. It is a repository of The Update Framework (TUF), with one
+// file for each of TUF's four roles. A board of several people signs the root, which lists the signing keys, and the targets,
+// which hold the hash of the list. An online key regularly signs the snapshot and the timestamp, to show that the zone is
+// current. The version of these two is the Unix time of their signing.
+
 // How long the files are valid (DESIGN 14).
 const (
 	BoardValidity     = 365 * 24 * time.Hour // of root and targets
 	SnapshotValidity  = 7 * 24 * time.Hour
 	TimestampValidity = 24 * time.Hour
 
-	// clockSlack is how far a signer's clock may be ahead.
+	// maxClockSkew is how far a signer's clock may be ahead.
 	maxClockSkew = time.Hour
 )
 
@@ -98,8 +103,8 @@ func (z *Zone) Warnings(now time.Time) (all []string) {
 	return all
 }
 
-// Signers returns the parsed Countries.TrustFile of a country. It returns the same pointer until the board changes the
-// zone.
+// Signers returns the keys whose signatures a client requires on a country's transparency log: the parsed result of
+// Countries.TrustFile. It returns the same pointer until the board changes the zone.
 func (z *Zone) Signers(c *Country) (*proof.Trust, error) {
 	if cached, ok := z.signers.Load(c.Code); ok {
 		return cached.(*proof.Trust), nil
@@ -209,9 +214,9 @@ func Verify(ctx context.Context, root []byte, from Source, now time.Time) (*Zone
 	return z, z.CheckTime(now)
 }
 
-// OpenOwn is like Open, for a directory that only the caller writes to. New roots are written before the files that
-// belong to them, so it tries the roots from newest to oldest and returns the first zone that verifies. If none does,
-// it returns the error for the newest root.
+// OpenOwn is like Open, for a directory that only the caller writes to. A new root is written before the other files that
+// belong to it, so after an interruption these files may still belong to an older root. OpenOwn therefore tries the roots
+// from newest to oldest, and returns the first zone that verifies. If none does, it returns the error for the newest root.
 func OpenOwn(roots []File, d Dir) (z *Zone, first error) {
 	for _, root := range slices.Backward(roots) {
 		z, err := Open(context.Background(), root.Text, d)
@@ -223,8 +228,9 @@ func OpenOwn(roots []File, d Dir) (z *Zone, first error) {
 	return nil, first
 }
 
-// RootMember is a custom field of the targets file. It has the Digest of the root that the targets were signed for.
-// Without it, a source could hide the newest root, as long as enough of its signers were also in the previous board.
+// RootMember is the name of a custom JSON member of the targets file. Its value is the Digest of the root that the targets
+// were signed for. Suppose that a new root replaces one board member. New targets may then still have enough signatures
+// for the old root, and without this member a source could withhold the new root unnoticed.
 const RootMember = "x-dcann-root"
 
 // Digest returns the SHA-256 of the signed part of a file, in hexadecimal. A hash of the whole file would not identify
@@ -249,7 +255,8 @@ func (z *Zone) CheckTime(now time.Time) error {
 			return unverifiable("the zone's %s has the implausible version %d: it must not exceed the current Unix time",
 				r.Name, r.Version)
 		case r.Expires.Sub(time.Unix(r.Version, 0)) < r.Validity-maxClockSkew:
-			// Otherwise a stolen online key could make the zone expire immediately.
+			// The version serves as the time of signing. Without this check, a thief of the online key could sign a file that
+			// expires at once, and so take the zone out of service. Root and targets, with their small versions, always pass.
 			return unverifiable("the zone's %s expires at %s, too soon after it was signed: expected it to be valid for %s",
 				r.Name, r.Expires.Format(time.RFC3339), Countdown(r.Validity))
 		}
@@ -260,8 +267,9 @@ func (z *Zone) CheckTime(now time.Time) error {
 // ErrSplit means that the board has signed two different zones with the same version. Its kind is Unverifiable.
 var ErrSplit = unverifiable("the zone is split into conflicting versions")
 
-// CheckBoardFollows rejects z if its root or targets are older than those of an earlier zone, or contradict them.
-// earlier may be nil. The error's kind is Unverifiable.
+// CheckBoardFollows checks that the files which the board signs, root and targets, are a valid continuation of an earlier
+// zone. It rejects z if they are older than those of earlier, or contradict them. earlier may be nil. The error's kind is
+// Unverifiable.
 func (z *Zone) CheckBoardFollows(earlier *Zone) error {
 	switch {
 	case earlier == nil || z.Version == earlier.Version:

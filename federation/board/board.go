@@ -16,7 +16,9 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Board is the content of the zone's TUF root file: who may sign the zone. All keys are Ed25519 keys.
+// Board says who may sign the root zone, the list of all countries' registries. The zone is a repository of The Update
+// Framework (TUF), and a Board is the content of its root file. The members are people, who sign changes offline. The
+// online key is on a server, and regularly signs that the zone is still current. All keys are Ed25519 keys.
 type Board struct {
 	Members   map[string]jws.Multikey `json:"members"`   // by name; they sign root and targets
 	Threshold int                     `json:"threshold"` // how many members must sign

@@ -10,8 +10,9 @@ import (
 	"github.com/dcann/dcann/federation"
 )
 
-// Changes describes everything that the proposal would change, one line per change, for the members to review before
-// they sign. Warnings follow at the end. p must have passed Check.
+// Changes describes everything that the proposal would change in the root zone, the list of all countries' registries. It
+// returns one line per change, for the members of the board to review before they sign. Warnings follow at the end. base
+// is the current zone, or nil for the first proposal. p must have passed Check.
 func (p *Proposal) Changes(base *federation.Zone) []string {
 	// Describe both zones as lists of facts. The changes are the difference between the lists.
 	var before []string

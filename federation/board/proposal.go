@@ -1,9 +1,11 @@
-// Package board writes the root zone (DESIGN 14). The board is the group of people whose keys sign the zone. One of them
-// creates a [Proposal], the members sign it on offline machines, and it is published once enough have signed. Between
-// proposals, the online key regularly signs that the zone is still current ([Keep]).
+// Package board writes the root zone, the signed list of all countries' registries (DESIGN 14). The board is the group of
+// people whose keys sign the zone. One of them creates a [Proposal], the members sign it on offline machines, and it is
+// published once enough have signed. Between proposals, an online key regularly signs that the zone is still current ([Keep]).
 //
-// A proposal contains no TUF metadata, only the facts from which each signer rebuilds it. So a member signs nothing that
-// [Proposal.Changes] does not show. Start reading at Proposal; publish.go writes the files.
+// The zone is a repository of The Update Framework (TUF). The board signs two of its files: the root, which lists the
+// board's keys, and the targets, which hold the hash of the list of countries. A proposal contains neither file, only the
+// facts from which each signer rebuilds them. So a member signs nothing that [Proposal.Changes] does not show. Start
+// reading at Proposal; publish.go writes the files.
 package board
 
 import (
@@ -86,8 +88,11 @@ func encode(v any) ([]byte, error) {
 	return append(text, '\n'), err
 }
 
-// SetCountry adds a country, or replaces its entry. The Status and History of c are ignored. why is the first period of
-// a new country, and its Decision is recorded for each new log. Existing logs that c does not list are marked as ended.
+// SetCountry adds a country, or replaces its entry. The Status and History of c are ignored: an existing country keeps its
+// own, and a new one becomes active with the time, reason and decision in why.
+//
+// c.Logs are the signing keys of the country's transparency log. Each new key is recorded with why.Decision, the reference
+// to the board's decision. Existing keys that c does not list stay in the entry, marked as ended.
 func (p *Proposal) SetCountry(c federation.Country, why federation.Period) {
 	all := &p.Countries.Countries
 	why.Status = federation.Active
@@ -101,7 +106,8 @@ func (p *Proposal) SetCountry(c federation.Country, why federation.Period) {
 	c.History = old.History
 	c.Logs = slices.Clone(c.Logs)
 
-	// A log that exists already keeps its decision, unless it gets a new successor.
+	// A key that is listed already keeps its decision. The exception is a new Successor, which hands the country to another
+	// operator, and so needs a new decision.
 	for i, l := range c.Logs {
 		c.Logs[i].Decision = why.Decision
 		j := slices.IndexFunc(old.Logs, func(o federation.Log) bool { return o.Key == l.Key })
@@ -120,7 +126,7 @@ func (p *Proposal) SetCountry(c federation.Country, why federation.Period) {
 	*old = c
 }
 
-// SetStatus begins a new period of a country. The error's kind is Invalid.
+// SetStatus gives a country a new status, and moves the previous one to its history. The error's kind is Invalid.
 func (p *Proposal) SetStatus(code registry.Country, next federation.Period) error {
 	c := p.Countries.Find(code)
 	if c == nil {
@@ -131,8 +137,8 @@ func (p *Proposal) SetStatus(code registry.Country, next federation.Period) erro
 	return nil
 }
 
-// Check returns an error if followers would refuse the proposal. Its kind is Conflict if the proposal does
-// not follow base, and otherwise Invalid.
+// Check returns an error if the zone's clients would refuse the proposal. Its kind is Conflict if the proposal is not for
+// the version after base, and otherwise Invalid.
 func (p *Proposal) Check(base *federation.Zone, now time.Time) error {
 	next := Propose(base, now).Version
 	validity := p.Expires.Sub(now)
@@ -202,6 +208,7 @@ func (p *Proposal) drafts(base *federation.Zone) (d drafts, signed map[jws.Multi
 		}
 	}
 
+	// The targets name the root that they belong to, so that no server can pair them with an older root.
 	root := d.root
 	if root == nil {
 		root = base.Root

@@ -19,6 +19,10 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
+// This file writes the root zone, the signed list of all registries, to the directory from which it is served. The zone is a
+// repository of The Update Framework (TUF). The members of the board have signed its root and targets files in a Proposal.
+// The snapshot and the timestamp are signed here, with the online key. Their version is the Unix time of their signing.
+
 // Published returns the zone in the board's directory, even if it has expired. root is the trusted root; if it is nil,
 // the directory's 1.root.json is used. The error is ErrNoZone before the first Publish.
 func Published(d federation.Dir, root []byte) (_ *federation.Zone, err error) {
@@ -48,7 +52,8 @@ var ErrNoZone = invalid("the zone's directory has no timestamp.json: copy it bac
 // online key. If it is interrupted, call it again. The error is one of Proposal.Check, or has kind Forbidden for too few
 // signatures or a wrong online key.
 func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) error {
-	// Check before locking, because Lock would create a mistyped directory.
+	// Only the first proposal may begin a new directory. Check that before locking, because Lock would create a directory
+	// whose name was mistyped.
 	if _, err := Published(d, nil); err != nil && p.Version > 1 {
 		return err
 	}
@@ -92,9 +97,9 @@ func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) er
 	return d.Write(slices.Concat([]federation.File{drafts.countries}, signed, onlineFiles)...)
 }
 
-// keepPublished handles files that an interrupted Publish has written already. Clients may have fetched them, so they
-// must not change. If such a file has the same signed content, perhaps signed by other members, its text replaces the
-// one in files. Otherwise the error's kind is Conflict.
+// keepPublished handles files that an interrupted Publish has written to d already. Clients may have fetched them, so they
+// must not change. If the file in d has the same signed content, perhaps with the signatures of other members,
+// keepPublished puts its text into files, so that it is not rewritten. Otherwise the error's kind is Conflict.
 func keepPublished(d federation.Dir, files []federation.File) error {
 	for i, f := range files {
 		old, err := federation.Read(context.Background(), d, f.Name)
@@ -124,7 +129,8 @@ func signOnlineFiles(base *federation.Zone, b *Board, targets []byte, version in
 
 	now = now.UTC().Truncate(time.Second)
 	next := now.Unix()
-	// The version must exceed the last one, unless a wrong clock has put that so far ahead that followers reject it.
+	// Clients refuse a version below the last one, so go above it. The exception is a last version far in the future, from
+	// a wrong clock: clients have refused that one, and would refuse any higher one too.
 	if base != nil && base.Timestamp().Version < now.Add(clockSlack).Unix() {
 		next = max(next, base.Timestamp().Version+1)
 	}
@@ -166,8 +172,9 @@ func signedFile[T metadata.Roles](name string, m *metadata.Metadata[T], key jws.
 
 // Keep keeps the zone in d fresh: it signs a new snapshot and a new timestamp. It cannot change anything else.
 //
-// follower follows d, and has its own directory. It remembers the newest version, so that Keep does not sign files that
-// were restored from an older copy. The error's kind is Unverifiable for such files, and Forbidden for a wrong online key.
+// follower is a client of the zone in d, with its own copy in another directory. That copy remembers the newest version.
+// So if d was restored from an old backup, Keep notices, and does not sign the outdated files as current. The error's kind
+// is Unverifiable in that case, and Forbidden for a wrong online key.
 func Keep(ctx context.Context, d federation.Dir, follower *federation.Follower, online jws.Signer, now time.Time) error {
 	unlock, err := d.Lock(0o755)
 	if err != nil {

@@ -6,8 +6,9 @@ import (
 	"github.com/dcann/dcann/federation"
 )
 
-// quorumWarnings returns a warning for each country that could not collect the cosignatures that cs requires. base is
-// the previous zone, or nil.
+// quorumWarnings checks a proposed list of countries, cs, for countries that could not meet its quorum. Clients accept a
+// country's answers only if enough others have cosigned its transparency log: witnesses, which other countries run, and
+// auditors. The result has one line for each problem. base is the current zone, or nil.
 func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines) {
 	for i := range cs.Countries {
 		c := &cs.Countries[i]
@@ -26,7 +27,7 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines
 				"and it cannot prove anything new while one is away", c.Code, quorum, n)
 		}
 
-		// A new witness needs time before it cosigns, so count only the witnesses that the country has already.
+		// A new witness needs time before it cosigns. Until then, the quorum must be met by those that stay from base.
 		if base == nil || base.Find(c.Code) == nil || !base.Find(c.Code).Serves() {
 			continue // the country is not served yet, so no client loses answers
 		}
@@ -41,7 +42,7 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines
 		}
 	}
 
-	// The same holds for auditors, which all countries share.
+	// A new auditor needs time too. All countries share the auditors, so this matters if any country is served today.
 	if base == nil || !slices.ContainsFunc(base.Countries.Countries, federation.Country.Serves) {
 		return s
 	}

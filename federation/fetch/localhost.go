@@ -10,7 +10,8 @@ import (
 )
 
 // WithLocalhost returns a transport that connects directly to http://localhost:PORT, and passes all other requests to
-// next. Use it only for URLs from a test country; no other country allows such URLs (DESIGN 5).
+// next. It makes an exception to this package's rule that only public addresses are reached. Use it only for URLs from the
+// registry of a test network, where developers may register a server on their own machine (DESIGN 5).
 func WithLocalhost(next http.RoundTripper) http.RoundTripper {
 	dialer := outbound.NewDialer()
 	dialer.Control = onlyLoopback

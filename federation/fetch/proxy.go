@@ -19,7 +19,8 @@ import (
 // tunnelTimeout limits the DNS lookup and the setup of the tunnel through the proxy together.
 const tunnelTimeout = 20 * time.Second
 
-// route connects to public addresses, directly or through a proxy.
+// route connects to public addresses, directly or through a proxy. It refuses private addresses, because a third party has
+// chosen the URL, and must not be able to reach this machine's network or the proxy's.
 type route struct {
 	direct   *net.Dialer                           // its Control function refuses private addresses
 	config   *tls.Config                           // for a proxy that uses HTTPS; may be nil
