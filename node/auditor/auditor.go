@@ -160,7 +160,7 @@ func (a *Auditor) Audit(ctx context.Context, signed string) error {
 	receivedAt := a.config.Now()
 	c, err := a.registry.Load().trust.Open(signed) // verifies the log's signature
 	if err == nil {
-		_, err = proof.ParseCheckpoint(signed) // Open accepts any C2SP log; this requires a registry's log
+		_, err = proof.ParseCheckpoint(signed) // stricter than Open: refuses size 0 and additional lines
 	}
 	if err != nil {
 		return registry.Errorf(registry.Unverifiable, "%v", err)
