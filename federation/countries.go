@@ -54,7 +54,7 @@ type Country struct {
 
 	Endpoints     []string       `json:"endpoints"`         // base URLs of 1 to 16 nodes
 	Logs          []Log          `json:"logs"`              // 1 to 16 current logs, and all ended ones
-	Accreditation []jws.Multikey `json:"accreditationKeys"` // sign the registry's policy, its settings and admitted parties
+	Accreditation []jws.Multikey `json:"accreditationKeys"` // sign the registry's settings (its policy) and accreditations
 	Cosigner      Cosigner       `json:"cosigner,omitzero"` // the witness that it runs for other countries
 
 	// WitnessedBy are the countries whose cosignatures count for this one, at most 24. Default: all others.

@@ -58,7 +58,7 @@ func (s *sink) startReceiving() error {
 	}
 
 	// Raft has raised this node's term to the term in the sender's request, so the snapshot's term is normally no higher.
-	// The exception is a leader that was deposed after it prepared the request, and applied its successor's entries before
+	// The exception is a deposed leader that still sends under its old term, but had applied its successor's entries when
 	// it took the snapshot. Installing that snapshot would put the state's term above Raft's, and at its next start the
 	// node would conclude that its Raft log was rolled back.
 	if term, err := s.snaps.node.Term(); err != nil || s.term > term {
