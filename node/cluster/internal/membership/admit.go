@@ -56,7 +56,7 @@ func (c *Changer) checkNotRunning(ctx context.Context, name string, process uint
 
 	var hello begin.HelloReply
 	err := c.Others.Call(ctx, name, calls.MethodHello, calls.None{}, &hello)
-	if err != nil || !hello.Begun || hello.Process == process {
+	if err != nil || !hello.Begun || hello.Process == process { // Begun: the node has data
 		return nil // the node is down, has no data, or is the process that asks
 	}
 
@@ -76,11 +76,12 @@ func (c *Changer) demote(ctx context.Context, name string) error {
 
 	if slices.Contains(begin.VotersAmong(members), name) {
 		c.OnChange(fmt.Sprintf("node %s has lost its data: it votes again when it has caught up", name))
-		future := c.Raft.DemoteVoter(raft.ServerID(name), 0, c.ProposeTimeout)
+		future := c.Raft.DemoteVoter(raft.ServerID(name), anyConfigIndex, c.ProposeTimeout)
 		return c.awaitCommit(ctx, future)
 	}
 
-	if !c.Data.IsNonvoter(name) { // an earlier demotion is not committed yet
+	// The latest configuration has the member as a nonvoter already, but that configuration may not be committed yet.
+	if !c.Data.IsNonvoter(name) {
 		return calls.Unavailable("that node %s does not vote is not certain yet: a majority must know of it", name)
 	}
 	return nil

@@ -88,8 +88,8 @@ type delegate struct {
 	node *Autopilot
 
 	mu           sync.Mutex
-	runningSince time.Time // see lastResume
-	lastCall     time.Time // of lastResume
+	runningSince time.Time // since when this leader has run without a long process pause
+	lastCall     time.Time // when lastResume was last called
 }
 
 // AutopilotConfig implements autopilot.ApplicationIntegration.
@@ -174,7 +174,7 @@ func (d *delegate) lastResume(now time.Time) time.Time {
 func (d *delegate) RemoveFailedServer(server *autopilot.Server) {
 	d.node.OnChange(fmt.Sprintf("node %s was silent for more than %s: it is taken out of the cluster",
 		server.Name, d.node.RemoveDeadAfter))
-	d.node.Raft.RemoveServer(server.ID, 0, d.node.ProposeTimeout)
+	d.node.Raft.RemoveServer(server.ID, anyConfigIndex, d.node.ProposeTimeout)
 }
 
 // FilterFailedServerRemovals implements autopilot.Promoter. It removes only dead voters, because they count for the quorum. A

@@ -100,6 +100,7 @@ func (c *Changer) askForBlocker(ctx context.Context, name string) wire.Sickness 
 func checkBlocker(name string, blocker wire.Sickness, lasted time.Duration) error {
 	kind := registry.Unavailable
 	timeout := faultTimeout
+	// Missing settings and a key that cannot sign need an operator. Other faults may pass by themselves.
 	if blocker.Ability == abilitySettings || blocker.Ability == wire.AbilitySign {
 		kind = registry.Conflict
 		timeout = settingsTimeout

@@ -23,6 +23,9 @@ const (
 	ChangeTransfer = "transfer"
 )
 
+// anyConfigIndex, as the prevIndex of a Raft configuration change, makes the change whatever the current configuration is.
+const anyConfigIndex = 0
+
 // Request asks the leader for one change. It is the request of calls.MethodMembership.
 type Request struct {
 	Change  string `cbor:"1,keyasint"`
@@ -160,7 +163,7 @@ func (c *Changer) handleRemove(ctx context.Context, name string) error {
 	}
 
 	c.OnChange(fmt.Sprintf("node %s leaves", name))
-	future := c.Raft.RemoveServer(raft.ServerID(name), 0, c.ProposeTimeout)
+	future := c.Raft.RemoveServer(raft.ServerID(name), anyConfigIndex, c.ProposeTimeout)
 	return c.awaitCommit(ctx, future)
 }
 

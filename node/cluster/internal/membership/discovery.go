@@ -18,7 +18,9 @@ const maxFindLeaderBackoff = 10 * time.Second
 // KnownNodes asks the nodes that this node knows, and learns of others from their answers. begin.Others implements it.
 type KnownNodes interface {
 	KnownPeers() []calls.Peer
+	// AskKnown sends a hello to all known nodes, and remembers the voters that they name.
 	AskKnown(ctx context.Context, greet begin.Greeting) []begin.Answer
+	// AskViews asks each peer how it sees the cluster, and whether this node is a member.
 	AskViews(ctx context.Context, peers []calls.Peer, greet begin.Greeting) []begin.View
 	// ForgetTold forgets the nodes that were learned from answers.
 	ForgetTold()
@@ -53,7 +55,7 @@ func (d *Discovery) FindLeader() {
 			d.checkRemoved(ctx)
 			pause = min(2*pause, maxFindLeaderBackoff)
 		case begin.IsMember(d.Raft.Members(), leader):
-			d.Others.ForgetTold() // this node's own configuration has caught up
+			d.Others.ForgetTold() // this node's own configuration names the leader, so the learned names are not needed
 			pause = d.ElectionTimeout
 		}
 	}
@@ -68,7 +70,7 @@ func (d *Discovery) checkRemoved(ctx context.Context) {
 
 	var sayRemoved, sayMember int
 	for _, view := range d.Others.AskViews(ctx, d.Others.KnownPeers(), d.Hello) {
-		if !view.Begun || !slices.Contains(voters, view.Name) {
+		if !view.Begun || !slices.Contains(voters, view.Name) { // only voters that have data count
 			continue
 		}
 		if view.NotMember {

@@ -74,7 +74,8 @@ func (d *Duplicates) findOriginal(name string, caller uint64) {
 		return
 	}
 	d.original[name] = original
-	if original != caller { // also if the node was just restarted; that is harmless, since caller has exited
+	// If the node was just restarted, caller is its previous process and is marked too. That is harmless: it has exited.
+	if original != caller {
 		d.duplicate[name] = caller
 	}
 }

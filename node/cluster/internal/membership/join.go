@@ -62,7 +62,8 @@ func (c *Changer) checkMovable(ctx context.Context, peer calls.Peer) error {
 		return nil
 	}
 
-	voters, alive := c.countAlive(ctx, c.Raft.Members(), "")
+	const excludeNone = ""
+	voters, alive := c.countAlive(ctx, c.Raft.Members(), excludeNone)
 	if alive <= voters/2 {
 		return registry.Errorf(registry.Conflict, "only %d of %d voters answer at their known addresses, "+
 			"so no leader can change the address of node %s. On each voter, "+
@@ -97,7 +98,7 @@ func (c *Changer) handleJoin(ctx context.Context, request Request) error {
 		return err
 	}
 	c.OnChange(fmt.Sprintf("node %s at %s joins", id, address))
-	future := c.Raft.AddNonvoter(id, address, 0, c.ProposeTimeout)
+	future := c.Raft.AddNonvoter(id, address, anyConfigIndex, c.ProposeTimeout)
 	return c.awaitCommit(ctx, future)
 }
 
@@ -119,6 +120,6 @@ func (c *Changer) rejoinVoter(ctx context.Context, voter raft.Server, request Re
 		return err
 	}
 	c.OnChange(fmt.Sprintf("node %s moves to %s", voter.ID, address))
-	future := c.Raft.AddVoter(voter.ID, address, 0, c.ProposeTimeout)
+	future := c.Raft.AddVoter(voter.ID, address, anyConfigIndex, c.ProposeTimeout)
 	return c.awaitCommit(ctx, future)
 }

@@ -43,7 +43,7 @@ func (p *Prober) checkVoterHasData(ctx context.Context, name string) error {
 func (p *Prober) Probe(ctx context.Context, request Request) error {
 	prober, ok := p.Links.(calls.Prober)
 	if !ok {
-		return nil
+		return nil // this network cannot call a node at an arbitrary address
 	}
 
 	name := request.Name

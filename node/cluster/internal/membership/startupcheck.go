@@ -151,6 +151,7 @@ func latestVoters(ownVoters []string, ownIndex uint64, answers []begin.Answer) [
 	voters := ownVoters
 	latest := ownIndex
 	for _, answer := range answers {
+		// Begun says that the node has data, and Changed is the index of its latest committed configuration.
 		if answer.Err != nil || !answer.Hello.Begun || answer.Hello.Changed <= latest {
 			continue
 		}
@@ -177,7 +178,8 @@ func majorityAnswered(self string, voters []string, answers []begin.Answer) bool
 			continue
 		}
 		hasData := answer.Hello.Begun || answer.Hello.Founded
-		if hasData && !answer.Hello.Forgot {
+		rolledBack := answer.Hello.Forgot
+		if hasData && !rolledBack {
 			count++
 		}
 	}

@@ -28,7 +28,7 @@ func (c *Cosigner) consult(ctx context.Context, term *lifecycle.LeaderTerm, chec
 		return err
 	}
 	c.updateClient(term)
-	if c.client == nil || c.consulted {
+	if c.client == nil || c.consulted { // there are no witnesses, or they have answered in this term already
 		return nil
 	}
 
@@ -39,6 +39,8 @@ func (c *Cosigner) consult(ctx context.Context, term *lifecycle.LeaderTerm, chec
 		c.term = term
 		c.inheritedExact = false
 	}
+	// Inherited is the largest size that an earlier leader can have signed; a witness that reports more is objecting. It
+	// starts as an upper bound, and is lowered to the exact size as soon as the voters can tell what they have signed.
 	if !c.inheritedExact {
 		if size, known := c.largestSigned(ctx, checkpoint.Epoch); known {
 			c.consultation.Inherited = min(c.consultation.Inherited, size)
@@ -126,6 +128,7 @@ func (c *Cosigner) prepareConsultation(first proof.Checkpoint, key string) error
 		c.OnChange("a new log begins; the trust files of its witnesses, auditors and users need this line: log " + key)
 		last = new(state.Publication)
 	}
+	// The origin is the name of a log. A checkpoint that was published under another name says nothing about this log.
 	if last.Origin == first.Origin {
 		c.consultation.Published = last.Note
 		c.consultation.Keys = append(c.consultation.Keys, last.Key)
@@ -141,7 +144,7 @@ func (c *Cosigner) prepareConsultation(first proof.Checkpoint, key string) error
 
 // mayEndInSeal reports whether the last of the log's first size leaves is a seal, or cannot be read.
 func mayEndInSeal(log state.Log, size int64) bool {
-	const tileWidth = 256
+	const tileWidth = 256 // the leaves are stored in tiles of this many
 	last := size - 1
 	tile, err := log.PendingTile(merkle.Tile{Level: merkle.Entries, Index: last / tileWidth, Width: int(last%tileWidth) + 1})
 	if err != nil {

@@ -38,9 +38,9 @@ type Cosigner struct {
 	Name          string // of this node
 	Notary        *notary.Notary
 	Witnesses     WitnessFunc          // nil if none are configured
-	Zone          ZoneFunc             // nil if the node follows no root zone
+	Zone          ZoneFunc             // nil if the node follows no root zone (the signed list of all registries)
 	QuorumTimeout time.Duration        // after this wait, a checkpoint is published without a quorum of cosignatures
-	MaxUnsealed   uint64               // so many new journal entries end the wait early
+	MaxUnsealed   uint64               // a checkpoint is abandoned once this many newer entries wait for the next seal
 	OnChange      func(message string) // logs an event for the operator
 
 	Life             *lifecycle.Lifetime
@@ -53,10 +53,11 @@ type Cosigner struct {
 	trust  *proof.Trust
 	client *notary.Witnesses // for the witnesses in trust; nil if there are none
 
-	// The consultation. It starts over when the term or the witnesses change.
-	term           *lifecycle.LeaderTerm // nil until consultation is prepared
+	// A new leader asks the witnesses what they have cosigned before it signs anything (consult.go). This consultation starts
+	// over when the term or the witnesses change.
+	term           *lifecycle.LeaderTerm // for which consultation was prepared; nil before that
 	consultation   notary.Consultation
-	inheritedExact bool // consultation.Inherited is confirmed by largestSigned, and no longer an upper bound
+	inheritedExact bool // consultation.Inherited, the largest size that earlier leaders signed, is exact and not an upper bound
 	consulted      bool // a quorum of witnesses has answered
 
 	waitingSince time.Time // when the wait for a quorum of cosignatures began; zero if there is no wait
@@ -94,7 +95,8 @@ func (c *Cosigner) collect(ctx context.Context, term *lifecycle.LeaderTerm, chec
 	if err := c.checkObjections(ctx, term, checkpoint.Origin); err != nil {
 		return "", err
 	}
-	if !quorum && !errors.Is(waitCtx.Err(), context.DeadlineExceeded) {
+	timedOut := errors.Is(waitCtx.Err(), context.DeadlineExceeded)
+	if !quorum && !timedOut {
 		return "", registry.Errorf(registry.Unavailable,
 			"the checkpoint was abandoned before a quorum of witnesses had cosigned it")
 	}
@@ -133,7 +135,8 @@ func (c *Cosigner) waitContext(
 		started := time.Now()
 		for ctx.Err() == nil && c.Life.Err() == nil && c.Leader.Leading() == term {
 			waitedEnough := timeout > minWitnessWait && time.Since(started) > minWitnessWait
-			if waitedEnough && c.State.NextPosition() >= uint64(checkpoint.Size)+c.MaxUnsealed {
+			unsealedLimit := uint64(checkpoint.Size) + c.MaxUnsealed // a position in the journal
+			if waitedEnough && c.State.NextPosition() >= unsealedLimit {
 				return
 			}
 

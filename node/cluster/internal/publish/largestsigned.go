@@ -32,7 +32,7 @@ func (c *Cosigner) largestSigned(ctx context.Context, epoch uint64) (size int64,
 	voters := begin.VotersAmong(raft.Configuration{Servers: servers})
 
 	allAnswered := true
-	signedSinceChange := configIndex == FoundingIndex
+	complete := configIndex == FoundingIndex // the first case above
 	for _, last := range c.askLastSigned(ctx, voters) {
 		if last == nil {
 			allAnswered = false
@@ -43,13 +43,15 @@ func (c *Cosigner) largestSigned(ctx context.Context, epoch uint64) (size int64,
 		}
 
 		size = max(size, last.Size)
+		// last.Members is the index of the configuration under which the voter signed, or 0 if that is unknown.
 		if configIndex > 0 && last.Members == configIndex {
-			signedSinceChange = true
+			complete = true // the second case above
 		}
 	}
 
+	// A change of the configuration during the calls makes the answers incomplete again.
 	_, configIndexNow := c.CommittedMembers()
-	return size, allAnswered && signedSinceChange && configIndexNow == configIndex
+	return size, allAnswered && complete && configIndexNow == configIndex
 }
 
 // askLastSigned returns the last signed checkpoint of this node and of each other voter, in any order. An element is nil if

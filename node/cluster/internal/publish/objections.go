@@ -44,8 +44,11 @@ func (o *Objections) Overrule(witness string) error {
 // the log with this origin stands.
 func (o *Objections) check(ctx context.Context, term *lifecycle.LeaderTerm, origin string, received []notary.Objection) error {
 	var toStore []notary.Objection
-	if combined := o.Store.Standing(origin, received...); len(combined) > len(o.Store.Standing(origin)) {
-		// A new objection counts only if this node still leads. A newer leader may rightly have signed a longer log.
+	combined := o.Store.Standing(origin, received...)
+	stored := o.Store.Standing(origin)
+	if len(combined) > len(stored) {
+		// There is a new objection. It counts only if this node still leads. Otherwise the checkpoint that this node lacks may
+		// be one that a newer leader has rightly signed.
 		if err := o.ConfirmLeadership(ctx); err != nil || o.Leader.Leading() != term {
 			return calls.ErrNoLeader
 		}

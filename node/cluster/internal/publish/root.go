@@ -96,7 +96,8 @@ func (r *RootCheck) confirm(ctx context.Context, checkpoint proof.Checkpoint) er
 	defer cancel()
 
 	index, _ := r.State.Applied()
-	request := RootRequest{Index: index, Objections: r.Objections.exchange(nil)}
+	ownObjections := r.Objections.exchange(nil) // nothing was received yet
+	request := RootRequest{Index: index, Objections: ownObjections}
 	voters := begin.VotersAmong(r.Raft.Members())
 
 	// The calls outlive this function by lateReplyTimeout.
@@ -115,7 +116,7 @@ func (r *RootCheck) confirm(ctx context.Context, checkpoint proof.Checkpoint) er
 		case <-ctx.Done():
 		}
 		if reply.Size != checkpoint.Size {
-			continue // no reply, or one about another seal
+			continue // no reply, or the voter's log has another size, so its hash cannot be compared
 		}
 
 		votes[reply.Root]++

@@ -52,7 +52,8 @@ func (s *Sealer) Run() {
 
 	for {
 		// Subscribe before Step reads the journal, or an entry in between would be missed.
-		grown := s.State.Grown(false)
+		const wakeOnSeals = false // only a client's entry is a reason for another seal
+		grown := s.State.Grown(wakeOnSeals)
 		pause, wakeOnGrowth := s.Step(ctx)
 		if !wakeOnGrowth {
 			grown = nil
@@ -78,11 +79,13 @@ func (s *Sealer) Run() {
 func (s *Sealer) Step(ctx context.Context) (pause time.Duration, wakeOnGrowth bool) {
 	if _, sealsEnabled := s.State.SealDue(); !sealsEnabled {
 		pause = s.backfill()
-		return pause, s.State.NextPosition() == 0
+		journalEmpty := s.State.NextPosition() == 0 // then the first entry may make a seal possible
+		return pause, journalEmpty
 	}
 
 	term := s.Leader.Leading()
-	s.Signer.probe(term != nil)
+	isLeader := term != nil
+	s.Signer.probe(isLeader) // followers test their key too
 	if s.Writer.CheckWritable(term) != nil || s.State.Damage() != nil {
 		return idleInterval, false
 	}
@@ -139,7 +142,7 @@ func (s *Sealer) logZone(ctx context.Context, term *lifecycle.LeaderTerm) {
 	if err == nil {
 		err = s.Writer.Propose(ctx, term, proposal)
 	}
-	if err == nil || errors.Is(err, registry.Conflict) {
+	if err == nil || errors.Is(err, registry.Conflict) { // Conflict: the log has this version or a later one already
 		s.loggedZone = zone
 	}
 }

@@ -97,6 +97,7 @@ func (s *Signer) probe(isLeader bool) {
 		return
 	}
 
+	// Probe sooner than keyProbeInterval to notice the end of a fault, or if the leader may pick this node as its successor.
 	urgent := s.Fault() != nil || s.RecentlyPolled()
 	if !urgent && time.Since(s.keyProbedAt) < keyProbeInterval {
 		return
