@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Admit lets a member run Raft although its data are missing or outdated. It works only on the leader. process identifies the
-// process that asks (begin.Others.Process).
+// Admit lets a member run Raft although its data are missing or outdated. It works only on the leader. process is the ID of the
+// calling process, which tells apart two processes that use the same node name.
 //
 // Admit first demotes the member to a nonvoter. Otherwise its vote could elect a leader that lacks entries which the member
 // acknowledged before it lost them. The autopilot promotes it again when it has caught up.
@@ -38,7 +38,8 @@ func (c *Changer) Admit(ctx context.Context, name string, process uint64) (begin
 		return begin.AdmitReply{}, err
 	}
 
-	// Drop the reports from before the data loss. They show the member as caught up, so the autopilot would promote it at once.
+	// Drop the member's status reports from before the data loss. They show it as caught up, so the autopilot would promote it
+	// at once. Drop them again at the end, in case a delayed one arrives meanwhile.
 	c.Reports.Forget(name)
 	defer c.Reports.Forget(name)
 
@@ -89,14 +90,16 @@ func (c *Changer) demote(ctx context.Context, name string) error {
 
 // admitReply builds the reply for an admitted member.
 //
-// It fails if the term in which the admission began is over, even if this node leads again. Other nodes may have led in
-// between, and a member that starts in the old term would accept their outdated messages.
+// The reply tells the member in which term to start, and the member ignores leaders of earlier terms. So admitReply fails if the
+// term in which the admission began is over, even if this node leads again. Other nodes may have led in between, and a member
+// that started in the old term would accept their delayed messages.
 func (c *Changer) admitReply(term *lifecycle.LeaderTerm, name string) (begin.AdmitReply, error) {
 	if c.Leader.Leading() != term {
 		return begin.AdmitReply{}, calls.ErrNoLeader
 	}
 
-	// After a disaster recovery, the member must ignore the nodes that were left behind and have not rejoined.
+	// After a disaster recovery, nodes of the old cluster may still run. Tell the member which ones have not rejoined, so that
+	// it ignores their Raft messages.
 	recovery, err := c.Data.RecoveryRecord()
 	if err != nil {
 		return begin.AdmitReply{}, err

@@ -188,7 +188,8 @@ func (d *delegate) FilterFailedServerRemovals(
 }
 
 // CalculatePromotionsAndDemotions implements autopilot.Promoter. Of the members that raft-autopilot would promote, it keeps
-// the eligible ones. A member that was just readmitted must first report for StabilizationTime.
+// the ones that could also replace the leader (Eligibility). A member that has just come back after losing its data must first
+// send reports for StabilizationTime, because raft-autopilot may still count it as healthy from before the loss.
 func (d *delegate) CalculatePromotionsAndDemotions(cfg *autopilot.Config, state *autopilot.State) autopilot.RaftChanges {
 	changes := d.StablePromoter.CalculatePromotionsAndDemotions(cfg, state)
 	reports := d.node.Reports.All()

@@ -1,6 +1,8 @@
 package membership
 
-// This file has the last step of a join: waiting until the new member votes.
+// This file has the last step of a join. The new member starts as a nonvoter, and Join waits until the leader has promoted it.
+// The leader holds a promotion back while the member has a blocker: a fault or a missing setting that would keep it from leading.
+// The API's type for a fault is wire.Sickness.
 
 import (
 	"context"
@@ -21,8 +23,8 @@ const (
 	// answer while it opens a received snapshot.
 	JoinSilenceTimeout = time.Minute
 
-	// settingsTimeout is how long Join tolerates wrong settings on the new member. It outlasts a report that the member sent
-	// before it was restarted with the right ones.
+	// settingsTimeout is how long Join tolerates wrong settings on the new member. The operator may just have corrected them
+	// and restarted the member. So Join waits until a status report from before that restart is too old to count.
 	settingsTimeout = MaxSilence + time.Second
 
 	// faultTimeout is how long Join tolerates a fault of the new member's disk, clock or network, which may pass by itself.
@@ -32,6 +34,7 @@ const (
 // awaitPromotion waits until a member votes. It gives up if the member is removed, stops answering, or has a lasting problem
 // that keeps the leader from promoting it.
 func (c *Changer) awaitPromotion(ctx context.Context, name string) error {
+	// The watcher cancels ctx if the member answers no ping for JoinSilenceTimeout.
 	ctx, watcher := silence.Watch(ctx, JoinSilenceTimeout, func(ctx context.Context) error {
 		if name == c.Name {
 			return nil

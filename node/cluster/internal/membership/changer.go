@@ -115,7 +115,8 @@ func (c *Changer) Handle(ctx context.Context, request Request) error {
 		return err
 	}
 
-	// Ignore an outdated request. If its sender is still waiting, it retries with the current index.
+	// Refuse a request that is older than the configuration. The error is ErrNoLeader because that makes a sender that is still
+	// waiting retry, with the current index.
 	if _, latest := c.Data.CommittedMembers(); request.Seen != 0 && request.Seen < latest {
 		return calls.ErrNoLeader
 	}
@@ -177,8 +178,8 @@ func (c *Changer) handleTransfer(ctx context.Context, name string) error {
 	return c.Handover.TransferOnRequest(ctx, name)
 }
 
-// countAlive calls all voters except the excluded one, and returns how many there are and how many answer. Stored reports
-// are not enough: a node may have died since its last one, and a new leader has none.
+// countAlive calls all voters except the excluded one, and returns how many there are and how many answer. The status reports
+// that the leader has stored are not enough: a node may have died since its last report, and a new leader has no reports yet.
 func (c *Changer) countAlive(ctx context.Context, members raft.Configuration, excluded string) (voters, alive int) {
 	ctx, cancel := context.WithTimeout(ctx, 4*c.ElectionTimeout)
 	defer cancel()

@@ -1,5 +1,8 @@
 package membership
 
+// This file sends hellos. A hello is a call outside Raft that works between any two nodes, members or not. Its reply says whether
+// the other node has data, and which voters it knows.
+
 import (
 	"context"
 	"slices"
@@ -109,8 +112,8 @@ func (d *Discovery) Announce() {
 	})
 }
 
-// silentNodes returns the nodes that Announce calls now, out of the members and the founders in the settings (even removed
-// ones). A leader calls the nodes that send it no reports. A node without a leader calls all.
+// silentNodes returns the nodes that Announce calls now. It chooses among the members and the founding members in the settings,
+// even removed ones. A leader calls the nodes that send it no status reports. A node without a leader calls all of them.
 func (d *Discovery) silentNodes() []string {
 	if begun, err := d.HasBegun(); err != nil || !begun {
 		return nil // there is no cluster to announce

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 )
 
-// Greeter sends and answers hellos. begin.Others implements it.
+// Greeter sends and answers hellos, the calls outside Raft with which nodes describe themselves. begin.Others implements it.
 type Greeter interface {
 	Hello(ctx context.Context, peer calls.Peer, begun bool) begin.Answer
 	Introduce(from string) (begin.HelloReply, error)

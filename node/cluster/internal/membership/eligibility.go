@@ -14,15 +14,16 @@ const abilitySettings wire.Ability = "settings"
 
 // Eligibility decides, on the leader, whether a nonvoter may be promoted to voter.
 //
-// A voter must be able to replace the leader. A member that lacks one of the leader's settings or abilities is not promoted:
-// the cluster would seem to tolerate the loss of its leader, but would not.
+// A voter must be able to replace the leader. So a member is not promoted while it lacks an optional setting of the leader, such
+// as the signing key, or has a fault that the leader does not have, such as a full disk. Otherwise the cluster would seem to
+// tolerate the loss of its leader, but would not. The API calls a fault a wire.Sickness, and the affected area a wire.Ability.
 type Eligibility struct {
 	CommittedMembers CommittedMembersFunc
 	OwnReport        func() report.Report // the leader's own, current report
 }
 
-// MayVote reports whether the member that sent this report may be promoted. If not, blocker says what it lacks. blocker is
-// zero for a replica, and for a member whose report is too old to decide.
+// MayVote reports whether the member that sent this status report may be promoted. If not, blocker says what it lacks. blocker
+// is zero for a replica (a node that never votes), and for a member whose report is too old to decide.
 func (e *Eligibility) MayVote(member report.Received) (ok bool, blocker wire.Sickness) {
 	_, configIndex := e.CommittedMembers()
 	if !isPromotable(member, configIndex, time.Now()) {
@@ -36,8 +37,10 @@ func (e *Eligibility) MayVote(member report.Received) (ok bool, blocker wire.Sic
 	return !found, blocker
 }
 
-// isPromotable reports whether the member is no replica, and its report is recent enough to decide on. The member must have
-// applied the latest configuration, because it checks its signing key against its own state.
+// isPromotable reports whether the member is not a replica, and its report is recent enough to decide on.
+//
+// The member must also have applied the latest configuration. It checks its signing key against the allowed keys in its own
+// state, so a member that is still far behind could report no fault although its key is wrong.
 func isPromotable(member report.Received, configIndex uint64, now time.Time) bool {
 	return !member.Replica && now.Sub(member.At) <= MaxSilence && member.Applied >= configIndex
 }

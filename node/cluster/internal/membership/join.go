@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Join adds a node as a nonvoter, or changes a member's address. Unless the node is a replica, Join then waits until the
-// autopilot has promoted it.
+// Join adds a node as a nonvoter, or changes a member's address. Join then waits until the autopilot has promoted the node to
+// voter, unless it is a replica, which only serves reads and never votes.
 func (c *Changer) Join(ctx context.Context, peer calls.Peer, replica bool) error {
 	if err := peer.Validate(); err != nil {
 		return registry.Errorf(registry.Invalid, "%s", err.Error())
@@ -41,7 +41,8 @@ func (c *Changer) Join(ctx context.Context, peer calls.Peer, replica bool) error
 	return c.awaitPromotion(ctx, peer.Name)
 }
 
-// checkConfiguredAddress refuses an address that differs from the one in this node's settings, which would override it.
+// checkConfiguredAddress refuses an address that differs from the one in this node's settings. The settings take precedence over
+// the Raft configuration, so the new address would have no effect.
 func (c *Changer) checkConfiguredAddress(name, address string) error {
 	i := slices.IndexFunc(c.Configured, func(p calls.Peer) bool { return p.Name == name })
 	if i < 0 || c.Configured[i].Address == address {
@@ -109,6 +110,7 @@ func (c *Changer) rejoinVoter(ctx context.Context, voter raft.Server, request Re
 			"then join it as a replica", voter.ID)
 	}
 	address := raft.ServerAddress(request.Address)
+	// With the same address there is nothing to change. The join succeeds if the voter runs and has its data.
 	if voter.Address == address {
 		if request.Name == c.Name {
 			return nil

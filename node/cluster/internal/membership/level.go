@@ -1,5 +1,10 @@
 package membership
 
+// This file guards upgrades of the level, which is the cluster version: it says which commands the leader may propose.
+//
+// From state.LogLevel on, every node keeps a Merkle log over its journal (the list of accepted writes). A node builds that log in
+// the background before the upgrade. The journal entries that it has not added yet are called unlogged.
+
 import (
 	"time"
 
@@ -15,8 +20,8 @@ import (
 // that many takes a fraction of a second.
 const maxUnlogged = 8192
 
-// CheckLevel decides whether the leader may raise the level, which is the cluster version (DESIGN 8). ownUnlogged is the
-// leader's state.Store.Unlogged.
+// CheckLevel returns nil if the leader may raise the level (DESIGN 8). ownUnlogged is the number of the leader's own unlogged
+// entries; the other members state theirs in their reports.
 //
 // Every member must have reported recently that its release supports the level. A member that does not would stop at the
 // first command of that level.

@@ -13,7 +13,8 @@ import (
 // probeTimeout is how long a node that is to join may take to answer.
 const probeTimeout = 5 * time.Second
 
-// Prober examines a node that is joining, for the Changer. It is safe for concurrent use.
+// Prober examines a node that is joining, for the Changer. It sends the node a hello, a call outside Raft whose reply states the
+// node's release and settings, and whether it has data (HelloReply.Begun). Prober is safe for concurrent use.
 type Prober struct {
 	Raft           Raft
 	Links          calls.Links // nil on a standalone node
@@ -25,8 +26,9 @@ type Prober struct {
 // ping returns nil if the member answers.
 func (p *Prober) ping(ctx context.Context, name string) error { return calls.Ping(ctx, p.Links, name) }
 
-// checkVoterHasData returns an error if a voter does not answer or has no data. If the join succeeded, an operator who
-// replaces disks one by one would go on to the next disk too early.
+// checkVoterHasData returns an error if a voter does not answer or has no data. It is for a join of a node that is a voter
+// already. An operator who replaces disks one by one runs such a join to learn that the node is back. If the join succeeded while
+// the node was still empty, the operator would go on to the next disk too early.
 func (p *Prober) checkVoterHasData(ctx context.Context, name string) error {
 	answer := p.Hello(ctx, calls.Peer{Name: name})
 	switch {

@@ -25,7 +25,7 @@ type CheckedData interface {
 	CommittedMembers() (servers []raft.Server, index uint64)
 	// Registry returns the ID of the registry that the data belong to, or nil.
 	Registry() []byte
-	// StillReaches reports whether the data cover a high-water mark.
+	// StillReaches reports whether the data still hold the entry that another node has seen this node apply.
 	StillReaches(known begin.Reach) bool
 	// MarkForgot records that the data were rolled back.
 	MarkForgot() error
@@ -34,8 +34,9 @@ type CheckedData interface {
 // StartupCheck verifies this node's data against the other members before the node takes part in Raft.
 //
 // The data directory may have been replaced by an older copy, for example when a machine image was rolled back. The node's
-// vote could then elect a leader that lacks entries which the node has acknowledged. To detect that, every member remembers
-// a high-water mark of every other member's data (begin.Reach).
+// vote could then elect a leader that lacks entries which the node has acknowledged. To detect that, every member remembers the
+// last entry that each other member has applied: its high-water mark (begin.Reach). A starting node sends the others a hello, a
+// call outside Raft, and each reply contains the starting node's mark. If its data end before that mark, they were rolled back.
 //
 // The check also refuses data that belong to another registry. node/cluster/DESIGN.md lists the cases that it misses.
 type StartupCheck struct {

@@ -1,7 +1,11 @@
 package publish
 
-// Before a new leader signs its first checkpoint, it consults the witnesses: it asks them for the latest checkpoint that they
-// have cosigned. That detects a registry whose disks were all rolled back, before it signs a fork.
+// This file has the check that a new leader makes before it signs its first checkpoint. A checkpoint is the signed size and root
+// hash of the registry's Merkle log, and witnesses are external servers that cosign checkpoints.
+//
+// If all disks of the registry were rolled back, no node would know that a longer log was signed before, and the leader would
+// sign a fork. So the leader first consults the witnesses: it asks them for the latest checkpoint that they have cosigned. A
+// witness that knows a checkpoint which this log lacks raises an objection, and nothing is signed while the objection stands.
 
 import (
 	"context"
@@ -16,14 +20,14 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// consult returns nil if the checkpoint may be signed with key: a quorum of witnesses was consulted in this term, and no
-// objection stands.
+// consult returns nil if the checkpoint may be signed: a quorum of witnesses was consulted in this term, and no objection stands.
+// key is the public key with which this node would sign.
 func (c *Cosigner) consult(ctx context.Context, term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint, key string) error {
 	if err := c.checkWitnessesKnown(key); err != nil {
 		return err
 	}
 
-	// Store the objections first, because updateClient may drop them together with the old client.
+	// The witness client holds the objections that it has received in memory. Store them before updateClient may replace it.
 	if err := c.checkObjections(ctx, term, checkpoint.Origin); err != nil {
 		return err
 	}
@@ -32,6 +36,7 @@ func (c *Cosigner) consult(ctx context.Context, term *lifecycle.LeaderTerm, chec
 		return nil
 	}
 
+	// The first attempt in a term prepares the consultation. Later attempts reuse it.
 	if c.term != term {
 		if err := c.prepareConsultation(checkpoint, key); err != nil {
 			return err
@@ -66,8 +71,9 @@ func (c *Cosigner) consult(ctx context.Context, term *lifecycle.LeaderTerm, chec
 	return nil
 }
 
-// checkWitnessesKnown refuses to start a new log before the root zone, which lists the witnesses, is loaded. The log may only
-// look new because the node has lost its disk, and only the witnesses can tell.
+// checkWitnessesKnown refuses to sign the first checkpoint of a log until the root zone is loaded. The root zone is the signed
+// list of all registries and their witnesses. A log without a checkpoint may be new, but it may also belong to a node that has
+// lost its disk, and only the witnesses can tell which.
 func (c *Cosigner) checkWitnessesKnown(key string) error {
 	if c.Zone == nil || c.State.Log().Published() != nil {
 		return nil
@@ -113,7 +119,7 @@ func sameTrust(a, b *proof.Trust) bool {
 }
 
 // prepareConsultation fills in the parts of the consultation that stay the same at each attempt. first is the first checkpoint
-// that this leader wants to sign. No earlier leader can have signed a larger one.
+// that this leader wants to sign. The log only grows, so no earlier leader can have signed a larger checkpoint.
 func (c *Cosigner) prepareConsultation(first proof.Checkpoint, key string) error {
 	log := c.State.Log()
 	c.consultation = notary.Consultation{
@@ -134,7 +140,8 @@ func (c *Cosigner) prepareConsultation(first proof.Checkpoint, key string) error
 		c.consultation.Keys = append(c.consultation.Keys, last.Key)
 	}
 
-	// A witness answers only to a checkpoint that is signed with the current key. If there is none, sign the empty log.
+	// A witness reveals the size that it knows only in reply to a checkpoint that is signed with the current key. If the last
+	// published checkpoint has another key, or there is none, sign the checkpoint of size 0, which contradicts no log.
 	var err error
 	if last.Key != key {
 		c.consultation.Empty, err = c.Notary.SignEmpty(first.Origin)
@@ -142,7 +149,8 @@ func (c *Cosigner) prepareConsultation(first proof.Checkpoint, key string) error
 	return err
 }
 
-// mayEndInSeal reports whether the last of the log's first size leaves is a seal, or cannot be read.
+// mayEndInSeal reports whether the log, cut to size leaves, ends in a seal. A seal is the leaf that closes a batch of entries.
+// Checkpoints are signed only at seals, so any other size was never signed. If the leaf cannot be read, the result is true.
 func mayEndInSeal(log state.Log, size int64) bool {
 	const tileWidth = 256 // the leaves are stored in tiles of this many
 	last := size - 1

@@ -1,5 +1,9 @@
 package publish
 
+// This file collects cosignatures for checkpoints. A checkpoint is the signed size and root hash of the registry's Merkle log.
+// The leader makes one for each seal, which is the leaf that closes a batch of new journal entries (the accepted writes).
+// Witnesses are external servers that cosign a checkpoint if it extends the ones that they have seen, and otherwise object.
+
 import (
 	"context"
 	"errors"
@@ -33,7 +37,7 @@ type WitnessFunc func(registry.Country) (*proof.Trust, http.RoundTripper)
 // Cosigner gets checkpoints cosigned by the external witnesses. Package notary speaks the witness protocol; Cosigner decides
 // when to ask, and how long to wait.
 //
-// Only the Sealer's goroutine uses it, except for Unwitnessed.
+// Only the Sealer's goroutine uses a Cosigner. The exception is Unwitnessed, which any goroutine may call.
 type Cosigner struct {
 	Name          string // of this node
 	Notary        *notary.Notary
@@ -67,21 +71,23 @@ type Cosigner struct {
 // Unwitnessed returns how many checkpoints were published without a quorum of cosignatures.
 func (c *Cosigner) Unwitnessed() uint64 { return c.unwitnessed.Load() }
 
-// close waits for the requests to the witnesses. Their context must be cancelled.
+// close waits for the requests to the witnesses to end. The caller must have cancelled their context.
 func (c *Cosigner) close() {
 	if c.client != nil {
 		c.client.Close()
 	}
 }
 
-// collect asks the witnesses to cosign a signed checkpoint, and returns its note with the cosignatures. If there is no quorum
-// within QuorumTimeout, the note has the cosignatures that did arrive. If a witness objects, collect returns an error.
+// collect asks the witnesses to cosign a signed checkpoint, and returns its note (its signed text) with the cosignatures. If
+// there is no quorum within QuorumTimeout, the note has the cosignatures that did arrive. If a witness objects, collect returns
+// an error.
 func (c *Cosigner) collect(ctx context.Context, term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint) (string, error) {
 	if c.client == nil {
 		return checkpoint.Note, nil
 	}
 
-	// The timeout runs on across abandoned checkpoints, but each checkpoint gets at least minWitnessWait.
+	// QuorumTimeout does not restart when a checkpoint is abandoned for a newer one. Otherwise a busy registry whose witnesses
+	// are down would never publish. But each checkpoint gets at least minWitnessWait.
 	if c.waitingSince.IsZero() {
 		c.waitingSince = time.Now()
 	}
@@ -101,6 +107,7 @@ func (c *Cosigner) collect(ctx context.Context, term *lifecycle.LeaderTerm, chec
 			"the checkpoint was abandoned before a quorum of witnesses had cosigned it")
 	}
 
+	// An operator can overrule a witness's objection. Once that witness has cosigned again, its next objection counts again.
 	_ = c.client.EndOverrulings(c.Objections.Store, checkpoint.Origin) // the next checkObjections reports a write error
 	c.waitingSince = time.Time{}
 	if !quorum {
@@ -140,7 +147,8 @@ func (c *Cosigner) waitContext(
 				return
 			}
 
-			// Before signing, keep waiting after an objection: the witness may still deliver the proof for it.
+			// An objection ends the wait for cosignatures. It does not end the consultation, which comes before the signature:
+			// the witness may still present the conflicting checkpoint, and so prove its objection.
 			signed := checkpoint.Note != ""
 			if signed && len(c.Objections.Store.Standing(checkpoint.Origin, client.Objections()...)) > 0 {
 				return

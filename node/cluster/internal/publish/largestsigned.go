@@ -1,5 +1,9 @@
 package publish
 
+// This file finds the size of the largest checkpoint (a signed size and root hash of the Merkle log) that any node has signed. A
+// new leader compares it with what the external witnesses claim to have cosigned. The last published checkpoint is not enough:
+// an earlier leader may have signed a larger one, sent it to the witnesses, and failed before publishing it.
+
 import (
 	"context"
 	"slices"
@@ -14,12 +18,13 @@ import (
 // FoundingIndex is the Raft index of a cluster's first configuration.
 const FoundingIndex = 1
 
-// largestSigned asks all voters for the largest checkpoint that they have signed in an epoch of the log (DESIGN 11). An honest
-// witness cannot have seen a larger one. known is false unless every node that may have signed has answered.
+// largestSigned asks all voters for the largest checkpoint that they have signed in an epoch of the log. A new epoch begins when
+// the registry is restored or recovered (DESIGN 11). known is false unless the answers are certain to be complete.
 //
-// A node that was removed, or that lost its disk and rejoined, may have signed a checkpoint that was never published. Both
-// events change the Raft configuration. So the answers are complete only if the configuration has never changed, or if some
-// voter has signed since the last change.
+// The current voters may not be the only nodes that have signed: a signer may since have been removed, or have lost its disk and
+// rejoined. Both events change the Raft configuration. So the answers are complete in two cases. Either the configuration has
+// never changed, or some voter has signed under the current configuration: the log only grows, so that checkpoint is at least as
+// large as any that was signed before the change.
 func (c *Cosigner) largestSigned(ctx context.Context, epoch uint64) (size int64, known bool) {
 	if published := c.State.Log().Published(); published != nil {
 		size = published.Size

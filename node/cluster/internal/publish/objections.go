@@ -10,10 +10,14 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// Objections stops signing while a witness objects to the log. A witness objects by stating that it has cosigned a checkpoint
-// which this log lacks (DESIGN 11). Objections are stored on disk, and shared among the voters.
+// Objections stops the signing of the registry's Merkle log while a witness objects to it. Witnesses are external servers that
+// cosign the log's checkpoints (its signed size and root hash). A witness objects by stating that it has cosigned a checkpoint
+// which this log lacks, as happens when all of the registry's disks were rolled back (DESIGN 11).
 //
-// It is safe for concurrent use.
+// An objection is proven if the witness has presented that checkpoint with the registry's own signature. An operator may overrule
+// an unproven one. An objection that is not overruled is said to stand.
+//
+// Objections are stored on disk, and shared among the voters. The type is safe for concurrent use.
 type Objections struct {
 	Notary *notary.Notary     // nil if this node has no checkpoint key
 	Store  *notary.Objections // nil if Notary is nil
@@ -41,7 +45,7 @@ func (o *Objections) Overrule(witness string) error {
 }
 
 // check stores the objections that this node has received as the leader of term. It returns an error while any objection to
-// the log with this origin stands.
+// the log stands. origin is the name of the log.
 func (o *Objections) check(ctx context.Context, term *lifecycle.LeaderTerm, origin string, received []notary.Objection) error {
 	var toStore []notary.Objection
 	combined := o.Store.Standing(origin, received...)
@@ -55,7 +59,7 @@ func (o *Objections) check(ctx context.Context, term *lifecycle.LeaderTerm, orig
 		toStore = combined
 	}
 
-	// Add also retries an earlier write that failed.
+	// Call Add even with nothing to store: it also retries an earlier write to disk that failed.
 	storeErr := o.Store.Add(toStore...)
 	if objection := mostSerious(o.Store.Standing(origin)); objection != nil {
 		return objection
@@ -83,7 +87,8 @@ func (o *Objections) exchange(theirs []notary.Objection) []notary.Objection {
 	return o.Store.Of(o.origin())
 }
 
-// origin returns the name of the current log, or "" before its first seal.
+// origin returns the name of the current log. It takes the name from the checkpoint that is to be signed next or, if none is
+// due, from the last published one. It returns "" while there is neither.
 func (o *Objections) origin() string {
 	log := o.State.Log()
 	next, due := log.Unpublished(o.Notary.Host)

@@ -16,9 +16,11 @@ import (
 // failureLogInterval is how often a lasting failure to publish is logged.
 const failureLogInterval = time.Minute
 
-// Publisher turns the latest seal into a published checkpoint. Clients' writes never wait for it.
+// Publisher publishes checkpoints of the registry's Merkle log. A checkpoint is the log's signed size and root hash at a seal,
+// which is the leaf that closes a batch of entries. To publish one, the leader signs it, has external servers (the witnesses)
+// cosign it, and commits it through Raft, so that every node serves it. Clients' writes never wait for that.
 //
-// Only the Sealer's goroutine publishes. HandleRoot may be called concurrently.
+// Only the Sealer's goroutine publishes. HandleRoot (root.go) may be called concurrently.
 type Publisher struct {
 	Notary   *notary.Notary       // nil if this node has no checkpoint key
 	Timeout  time.Duration        // for proposing the checkpoint
@@ -36,9 +38,11 @@ type Publisher struct {
 	failureLoggedAt time.Time   // zero while publishing works
 }
 
-// publish publishes the latest seal, unless that is done already. It returns false if the caller should try again later.
+// publish publishes the checkpoint of the latest seal, unless that is done already. It returns false if the caller should try
+// again later.
 func (p *Publisher) publish(ctx context.Context, term *lifecycle.LeaderTerm) bool {
 	log := p.State.Log()
+	// Without a key there is nothing to retry. That is a failure only if the registry has published checkpoints before.
 	if p.Notary == nil {
 		if log.Published() != nil {
 			p.logFailure(errNoKey)
@@ -57,7 +61,7 @@ func (p *Publisher) publish(ctx context.Context, term *lifecycle.LeaderTerm) boo
 		return true
 	}
 
-	// Errors that come with a change of leader or a shutdown pass by themselves, and are not logged.
+	// Tell the operator only about unexpected errors. The ones caused by a change of leader or a shutdown pass by themselves.
 	stillLeading := p.Leader.Leading() == term && p.Life.Context().Err() == nil
 	if stillLeading && registry.KindOf(err) == registry.Internal {
 		p.logFailure(err)
@@ -65,6 +69,7 @@ func (p *Publisher) publish(ctx context.Context, term *lifecycle.LeaderTerm) boo
 	return false
 }
 
+// signAndPropose takes one checkpoint through all steps: check, sign, cosign and commit.
 func (p *Publisher) signAndPropose(ctx context.Context, term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint) error {
 	key, err := notary.VerifierKey(checkpoint.Origin, p.Notary.Key.Public())
 	if err != nil {
@@ -101,7 +106,8 @@ func (p *Publisher) signAndPropose(ctx context.Context, term *lifecycle.LeaderTe
 	return err
 }
 
-// sign returns the signed note of the checkpoint, if this node still leads.
+// sign returns the signed text of the checkpoint, if this node still leads. The notary records with the signature under which
+// Raft configuration it was made, for later leaders (largestsigned.go).
 func (p *Publisher) sign(term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint) (string, error) {
 	p.signing.Store(true)
 	defer p.signing.Store(false)

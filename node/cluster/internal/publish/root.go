@@ -1,6 +1,7 @@
 package publish
 
-// This file has both sides of calls.MethodRoot, with which the leader compares the log's root hash with the other voters.
+// This file has both sides of calls.MethodRoot. Before the leader signs a checkpoint (the size and root hash of the registry's
+// Merkle log), it compares that root hash with the other voters'. So a leader with a corrupt state never signs a wrong log.
 
 import (
 	"context"
@@ -27,7 +28,8 @@ const (
 
 // RootRequest asks a voter for the size and root hash of its log, once it has applied Index.
 //
-// Request and reply also carry the witnesses' objections. So a majority of the voters stores them, and every later leader
+// Request and reply also carry objections: claims by external witnesses that they have cosigned a checkpoint which this log
+// lacks. Nothing is signed while there is one. By this exchange a majority of the voters stores them, and so every later leader
 // learns of them before it signs.
 type RootRequest struct {
 	Index      uint64             `cbor:"1,keyasint"`
@@ -52,14 +54,16 @@ func (p *Publisher) HandleRoot(ctx context.Context, request RootRequest) (RootRe
 		return RootReply{}, err
 	}
 
+	// A node that is about to sign does not report its last signature, because the answer could be outdated at once.
 	if request.WantSigned && p.Notary != nil && !p.maySign() {
 		reply.Signed = p.Notary.Last()
 	}
 	return reply, nil
 }
 
-// maySign reports whether this node may be about to sign a checkpoint. The order of the two checks matters: a leader that was
-// just deposed can still be inside sign, but cannot enter it again.
+// maySign reports whether this node may be about to sign a checkpoint: it leads, or it was just deposed and is still inside
+// Publisher.sign. Leadership must be checked first. In the other order, a leader could enter sign and be deposed between the two
+// checks, and both would be false.
 func (p *Publisher) maySign() bool { return p.Leader.Leading() != nil || p.signing.Load() }
 
 // RootCheck compares the log's root hash among the voters, before the leader signs it. It is safe for concurrent use.
@@ -108,6 +112,7 @@ func (r *RootCheck) confirm(ctx context.Context, checkpoint proof.Checkpoint) er
 		r.Life.Go(func() { replies <- r.askRoot(callCtx, name, request, checkpoint) })
 	}
 
+	// Count the replies by root hash, until one hash has a majority.
 	votes := make(map[merkle.Hash]int)
 	for range voters {
 		var reply RootReply

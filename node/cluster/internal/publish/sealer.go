@@ -1,5 +1,9 @@
 package publish
 
+// This file drives the registry's transparency log, a Merkle tree over the journal (the list of all accepted writes). "The log"
+// below is this tree and not the Raft log. The leader regularly proposes a seal: a command that adds the new journal entries to
+// the log and closes them with a leaf of its own. Publisher then signs the log's size and root hash at that seal.
+
 import (
 	"context"
 	"errors"
@@ -19,8 +23,8 @@ const idleInterval = time.Second
 
 // Sealer seals the journal while this node leads, and has each seal published.
 //
-// Seals need a minimum level (cluster version). Below that level, the Sealer of every node backfills the log from the journal
-// instead, so that the level can be raised later without a pause.
+// Seals need a minimum level (cluster version). Below that level, every node backfills instead: it builds the log from its
+// journal locally, in the background. So the first seal after an upgrade has little to add, and does not block writes for long.
 type Sealer struct {
 	Zone        ZoneFunc // nil if the node follows no root zone
 	Now         func() registry.Millis
@@ -41,7 +45,8 @@ type Sealer struct {
 	loggedZone  registry.ZoneVersion // the last version that logZone has finished with
 }
 
-// ZoneFunc returns the version of the root zone that this node has verified, or zero, and whether that zone lists logKey.
+// ZoneFunc returns the version of the root zone that this node has verified, or zero. The root zone is the signed list of all
+// registries. admitted says whether that version lists logKey, the public key of this registry's log.
 type ZoneFunc func(logKey string) (version registry.ZoneVersion, admitted bool)
 
 // Run calls Step whenever work may be due, until the node closes or fails.
@@ -94,6 +99,8 @@ func (s *Sealer) Step(ctx context.Context) (pause time.Duration, wakeOnGrowth bo
 	published := s.Publisher.publish(ctx, term)
 	s.logZone(ctx, term)
 
+	// Sleep until the next seal is due. After a failure to publish, new entries must not cut the sleep short, or each of them
+	// would cause another attempt.
 	due, _ := s.State.SealDue()
 	registryTime := max(s.Now(), s.State.LastTime())
 	if wait := due.Sub(registryTime.Time()); wait > 0 {
@@ -113,8 +120,9 @@ func (s *Sealer) Step(ctx context.Context) (pause time.Duration, wakeOnGrowth bo
 	return 0, true
 }
 
-// dryRun checks, on the only voter, that a seal could be applied. The only voter keeps running with a damaged file. If it
-// committed a seal that needs this file, it would fail, and fail again at every start.
+// dryRun checks that a seal could be applied, if this node is the only voter. Other nodes stop when they find a damaged file,
+// but the only voter keeps running. If it committed a seal that needs this file, it would fail to apply the seal, and would fail
+// again at every start.
 func (s *Sealer) dryRun() error {
 	if !s.IsSoleVoter() {
 		return nil
@@ -125,7 +133,7 @@ func (s *Sealer) dryRun() error {
 	return s.dryRunErr
 }
 
-// logZone records a new version of the root zone in the log (DESIGN 14). After a failure, the next call tries again.
+// logZone appends a new version of the root zone to the Merkle log (DESIGN 14). After a failure, the next call tries again.
 func (s *Sealer) logZone(ctx context.Context, term *lifecycle.LeaderTerm) {
 	published := s.State.Log().Published()
 	if s.Zone == nil || published == nil {

@@ -22,8 +22,11 @@ const keyProbeInterval = 10 * time.Second
 var errNoKey = errors.New("this node has no checkpoint-key: " +
 	"give it the same 'checkpoint-key' and 'log-host' settings as the other voters")
 
-// Signer signs checkpoints with this node's key. It is also the health check for signing: followers probe their key too, so
-// that a node which cannot sign is not made leader.
+// Signer signs checkpoints with this node's key. A checkpoint is the size and root hash of the registry's Merkle log, and its
+// origin is the name of that log, HOST/NAME. The notary holds the key, and remembers on disk what it has signed last.
+//
+// Signer is also the health check for signing. Followers probe their key with test signatures, so that a node which cannot sign
+// is not made leader.
 //
 // Only the Sealer's goroutine signs and probes. Fault and Slow are safe for concurrent use.
 type Signer struct {
@@ -59,7 +62,8 @@ func (s *Signer) Fault() error {
 // Slow reports whether signing is slow now, even if that is not a fault yet.
 func (s *Signer) Slow() bool { return s.latency.SlowFor() > 0 }
 
-// sign returns the signed note of a checkpoint. configIndex is the index of the current Raft configuration.
+// sign returns the signed text of a checkpoint. configIndex is the index of the current Raft configuration, which the notary
+// records with the signature.
 func (s *Signer) sign(checkpoint proof.Checkpoint, configIndex uint64) (string, error) {
 	note, err := s.timedNotary().SignAmong(checkpoint, s.State.Log(), configIndex)
 	s.signErr.Set(err)
@@ -106,7 +110,8 @@ func (s *Signer) probe(isLeader bool) {
 	_, err := s.timedNotary().SignEmpty(s.Notary.Host + "/probe") // no real log has this origin
 	s.probeErr.Set(err)
 
-	// A former leader makes no more real signatures, so its last error would stay forever. Repeat one to clear it.
+	// Only a successful real signature clears signErr, and only a leader makes those. So a former leader would keep its last
+	// error forever. It signs the published checkpoint once more instead.
 	if err == nil && !isLeader && s.signErr.Get() != nil {
 		if err := s.signAgain(published.Checkpoint); err == nil {
 			s.signErr.Set(nil)
@@ -114,8 +119,10 @@ func (s *Signer) probe(isLeader bool) {
 	}
 }
 
-// signAgain goes through all steps of signing, for a checkpoint that is published already. It keeps notary.Last.Members as it
-// is, because largestSigned takes that field as proof that a leader has signed under that configuration.
+// signAgain goes through all steps of signing, for a checkpoint that is published already.
+//
+// It passes the notary the configuration index of the previous signature, not the current one. A later leader would take the
+// current index as proof that a leader has signed under the current configuration (largestsigned.go), and this node does not lead.
 func (s *Signer) signAgain(checkpoint proof.Checkpoint) error {
 	var configIndex uint64
 	if last := s.Notary.Last(); last != nil && last.Epoch == checkpoint.Epoch {

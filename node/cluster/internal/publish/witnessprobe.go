@@ -1,5 +1,8 @@
 package publish
 
+// This file tests the network path to the witnesses: the external servers that cosign each checkpoint (a signed size and root
+// hash of the registry's Merkle log) before the leader publishes it.
+
 import (
 	"context"
 	"fmt"
@@ -41,8 +44,9 @@ func (w *WitnessProbe) Fault() error { return w.fault.Get() }
 // Reached reports whether the last round probed the witnesses and reached a quorum.
 func (w *WitnessProbe) Reached() bool { return w.reached.Load() }
 
-// Run probes while a seal has waited a whole interval for its checkpoint, and while there is a fault. It returns when the node
-// closes, or at once on a node that never publishes.
+// Run probes the witnesses while a checkpoint is overdue, and while this node has a fault. A checkpoint is overdue if one was
+// pending in two rounds in a row, and none was published in between. Run returns when the node closes, or at once on a node that
+// never publishes.
 func (w *WitnessProbe) Run() {
 	if w.Witnesses == nil || w.Notary == nil || w.Replica {
 		return
@@ -67,7 +71,8 @@ func (w *WitnessProbe) Run() {
 
 // probe updates the fault, and reports whether this node reaches a quorum of witnesses.
 func (w *WitnessProbe) probe() bool {
-	// Read this before probing. If the witnesses come back during the probe, this node must not get the blame.
+	// Read the other voters' result before probing. If all witnesses were down during this node's probe and came back just
+	// after it, a later result would show another voter reaching them, and this node would be blamed wrongly.
 	other := w.OtherVoterReaching()
 
 	trust, transport := w.Witnesses(w.State.Policy().Country)
