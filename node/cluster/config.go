@@ -45,9 +45,13 @@ const (
 	MaxClockOffset = clock.MaxOffset
 
 	// MaxLeaseTimeout is the longest LeaseTimeout with which a cluster of several voters can answer bounded reads.
-	// A follower's state counts as at least two lease timeouts old, since a deposed leader may take that long to
-	// notice. The rest of MaxContactAge covers the time between two reports to the leader, and late replies.
-	MaxLeaseTimeout = (MaxContactAge - report.Interval - 800*time.Millisecond) / 2
+	//
+	// A deposed leader may take two lease timeouts to notice, so a follower counts its state as at least that old. The state
+	// ages further until the follower's next report to the leader is answered. The sum must stay within MaxContactAge.
+	MaxLeaseTimeout = (MaxContactAge - report.Interval - lateReplyMargin) / 2
+
+	// lateReplyMargin is the part of MaxContactAge that is reserved for a leader's reply that comes late.
+	lateReplyMargin = 800 * time.Millisecond
 )
 
 // Disk measures and probes the file system of a directory. It must be safe for concurrent use.
@@ -229,7 +233,8 @@ func (c Config) withDefaults() Config {
 
 	if c.OpenLog == nil {
 		c.OpenLog = func(path string) (raftlog.File, error) {
-			return boltlog.Open(path, boltlog.Options(2*c.TrailingBytes))
+			mappedBytes := 2 * c.TrailingBytes // large enough that Bolt rarely has to remap the file
+			return boltlog.Open(path, boltlog.Options(mappedBytes))
 		}
 	}
 	if c.StartRaft == nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/cluster/internal/report"
 	"github.com/dcann/dcann/registry/state"
@@ -70,14 +71,14 @@ func (l *leadership) establish() {
 
 	l.current.Store(&lifecycle.LeaderTerm{Term: term})
 	l.hasLed.Store(true)
-	l.self.UpdateSoleVoter(true)
+	l.self.UpdateSoleVoter(l.hasLed.Load())
 }
 
 // awaitClockAgreement waits until a majority has reported its clocks, and reports whether this node's clock is right (DESIGN 6,
 // rule 5). While it is not, this node proposes nothing, and handover.StepDown looks for a healthier voter.
 func (l *leadership) awaitClockAgreement(term uint64) bool {
 	for l.raft.IsLeader() && l.raft.CurrentTerm() == term {
-		if l.clocks.Warning(true) != nil {
+		if l.clocks.Warning(health.AsLeader) != nil { // a local sign of a wrong clock, such as a step
 			return false
 		}
 
@@ -104,7 +105,8 @@ func (l *leadership) awaitClockAgreement(term uint64) bool {
 // registry starts at its current level, and an operator raises it later.
 func (l *leadership) raiseInitialLevel(ctx context.Context) bool {
 	store := l.data.State
-	if store.NextPosition() > 0 || store.Policy() != nil || store.Level() >= state.MaxLevel {
+	isEmpty := store.NextPosition() == 0 && store.Policy() == nil
+	if !isEmpty || store.Level() >= state.MaxLevel {
 		return true
 	}
 
@@ -113,7 +115,8 @@ func (l *leadership) raiseInitialLevel(ctx context.Context) bool {
 		if !l.raft.IsLeader() || l.life.Err() != nil {
 			return false
 		}
-		if waited.Lap(time.Now(), 2*l.cfg.HeartbeatTimeout) > l.cfg.ReportWait {
+		maxGap := 2 * l.cfg.HeartbeatTimeout // a longer gap between two rounds is a process pause, and counts only in part
+		if waited.Lap(time.Now(), maxGap) > l.cfg.ReportWait {
 			return true
 		}
 		if !l.life.Sleep(tickInterval) {
@@ -158,7 +161,8 @@ func (l *leadership) allSupportMaxLevel() bool {
 // After a restore, new entries reuse the positions of lost ones. The incarnation number lets readers tell them apart, so it has
 // to change before the first write. Level 1 has no incarnations.
 func (l *leadership) beginIncarnation(ctx context.Context) error {
-	if l.data.State.Level() < 2 {
+	const incarnationLevel = 2 // the first level that has incarnations
+	if l.data.State.Level() < incarnationLevel {
 		return nil
 	}
 

@@ -110,11 +110,11 @@ func (w *writes) forwardFailed(err error) error {
 		w.forwardErrors.Add(1)
 	}
 
-	unreached, noReply := errors.AsType[*calls.Unreached](err)
-	switch {
-	case !noReply: // the error is the leader's answer
-		return err
-	case errors.Is(unreached.Cause, calls.ErrNotSent): // the leader has done nothing, so a retry is safe
+	unreached, isUnreached := errors.AsType[*calls.Unreached](err)
+	if !isUnreached {
+		return err // the leader has answered with this error
+	}
+	if errors.Is(unreached.Cause, calls.ErrNotSent) { // the leader has done nothing, so a retry is safe
 		return w.leadership.Explain(calls.ErrNoLeader)
 	}
 	return w.leadership.Explain(errOutcomeUnknown)

@@ -108,7 +108,7 @@ func (l *leadership) applyFailed(err error) error {
 func (l *leadership) checkedTime() (registry.Millis, error) {
 	// Read the clock before checking it, so that a step between the two cannot get into the entry.
 	now := l.clocks.Instant()
-	warning := l.clocks.Warning(true)
+	warning := l.clocks.Warning(health.AsLeader)
 	if warning == nil && !l.clocks.Jumped(now) {
 		return registry.MillisOf(now.Wall), nil
 	}
@@ -128,7 +128,7 @@ func (l *leadership) watchClock() {
 		if !isLeader {
 			l.clockFault.Set(nil) // the next term starts with a new comparison
 		}
-		warning := l.clocks.Warning(isLeader) // also on a follower: the check logs a new warning
+		warning := l.clocks.Warning(isLeader) // called on a follower too, because the call logs each new warning
 		if l.Leading() == nil {
 			return
 		}
@@ -165,7 +165,7 @@ func (l *leadership) Explain(err error) error {
 		return fault
 	}
 	if begin.SoleVoter(l.raft.Members(), l.cfg.Name) { // no other node can take over, so the caller need not wait
-		if warning := l.clocks.Warning(true); warning != nil {
+		if warning := l.clocks.Warning(health.AsLeader); warning != nil {
 			return warning
 		}
 	}

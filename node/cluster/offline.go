@@ -44,12 +44,12 @@ func Recover(ctx context.Context, cfg Config, stateDir *fsm.Dir, force bool) (Re
 // entry of the backup can be old.
 func Restore(
 	ctx context.Context, cfg Config, dir string, r io.Reader, members []calls.Peer,
-	fit func(archive.Header) error, progress func(done, total int64),
+	checkHeader func(archive.Header) error, progress func(done, total int64),
 ) (archive.Header, error) {
 	if err := cfg.Validate(); err != nil {
 		return archive.Header{}, err
 	}
-	return begin.Restore(ctx, cfg.withDefaults().beginConfig(), dir, r, members, fit, progress)
+	return begin.Restore(ctx, cfg.withDefaults().beginConfig(), dir, r, members, checkHeader, progress)
 }
 
 // RestoreInterrupted reports whether a restore into dir was begun and did not complete.

@@ -72,7 +72,7 @@ func (c *Cluster) localOverview() wire.Overview {
 		node := c.describeMember(member, overview.Leader)
 		received, hasReported := reports[node.Name]
 		if hasReported && !node.Voter {
-			_, node.Lacks = c.eligibility.MayVote(received)
+			_, node.Lacks = c.eligibility.MayVote(received) // what keeps the nonvoter from being promoted
 		}
 
 		if node.Name == c.cfg.Name {
@@ -112,7 +112,7 @@ func (c *Cluster) describeMember(member raft.Server, leader string) wire.NodeSta
 // addReport fills in the part of a member's status that comes from its report.
 func addReport(node *wire.NodeStatus, r report.Received, overview wire.Overview) {
 	age := time.Since(r.At)
-	node.Heard = new(age.Milliseconds())
+	node.Heard = new(age.Milliseconds()) // how long ago the member last reported
 	node.Version = r.Version
 	node.MaxLevel = r.MaxLevel
 	node.Replica = r.Replica && !node.Voter

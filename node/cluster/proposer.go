@@ -101,7 +101,9 @@ func (p *proposer) run() {
 // awaitCommands lets the queue grow while other batches are in flight.
 func (p *proposer) awaitCommands() {
 	var timeout <-chan time.Time
-	for len(p.slots) > 0 && len(p.queue) < min(largeBatch, p.cfg.BatchCommands-1) {
+	// The caller has taken one command from the queue already, so BatchCommands-1 more fill the batch.
+	enough := min(largeBatch, p.cfg.BatchCommands-1)
+	for len(p.slots) > 0 && len(p.queue) < enough {
 		if timeout == nil {
 			timeout = time.After(batchWait)
 		}

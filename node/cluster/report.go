@@ -43,10 +43,11 @@ func (f *follower) reportToLeader(ctx context.Context, leader string) {
 	err := f.others.Call(ctx, leader, calls.MethodFollow, f.ownReport(), &reply)
 
 	// Any reply, even an error, shows whether the leader still counts this node as a member.
-	if _, noReply := errors.AsType[*calls.Unreached](err); !noReply {
+	_, isUnreached := errors.AsType[*calls.Unreached](err)
+	if answered := !isUnreached; answered {
 		f.self.RecordRemoval(errors.Is(err, calls.ErrCallerNotMember))
 	}
-	f.duplicates.FailIfDuplicate(err)
+	f.duplicates.FailIfDuplicate(err) // the leader may say that another process runs under this node's name
 	if err != nil {
 		return
 	}

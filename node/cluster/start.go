@@ -65,7 +65,7 @@ func raftConfig(cfg Config, logger hclog.Logger) *raft.Config {
 
 	c.NoSnapshotRestoreOnStart = true // the state is on disk already
 	c.SnapshotInterval = never
-	c.SnapshotThreshold = 1 << 62
+	c.SnapshotThreshold = 1 << 62 // never reached
 	return c
 }
 
@@ -91,7 +91,7 @@ func Open(ctx context.Context, cfg Config, st *state.Store, stateDir *fsm.Dir, l
 	if err := files.RemoveTemporary(cfg.Dir); err != nil {
 		return nil, err
 	}
-	if err := begin.CheckFit(cfg.Dir, stateDir); err != nil {
+	if err := begin.CheckFit(cfg.Dir, stateDir); err != nil { // refuses a state that an earlier run has marked as wrong
 		return nil, err
 	}
 
@@ -138,7 +138,7 @@ func startNode(cfg *Config, life *lifecycle.Lifetime, ready begin.Ready, watch *
 		return nil, fmt.Errorf("start Raft: %w", err)
 	}
 	c.raft.Set(instance)
-	c.others.Enter(c.raft.Members, c.dispatch)
+	c.others.Enter(c.raft.Members, c.dispatch) // from here on, dispatch answers the calls of other nodes
 
 	c.startLocalLoops(filter)
 	if !c.others.Alone() {

@@ -39,7 +39,7 @@ type Status struct {
 	LogBytes          int64         // of the entries; estimated for entries from before the start
 	LogStalled        time.Duration // how long the current write to the log has taken so far
 	LogFull           bool          // the last write found the disk full
-	Scrubbed          uint64        // index of the last erasure that Scrub has removed from the files
+	Scrubbed          uint64        // index of the last erasure of personal data whose bytes Scrub has removed from the files
 	Free              uint64        // free bytes of the file system, at most a second old
 
 	Batches, Commands uint64 // proposed since the start
@@ -179,7 +179,7 @@ func (c *Cluster) checkServesReads() error {
 	if c.self.IsRemoved() {
 		return c.self.RemovedError()
 	}
-	if err := c.clocks.Warning(false); err != nil {
+	if err := c.clocks.Warning(health.AnyRole); err != nil {
 		return err
 	}
 	if err := c.data.State.Damage(); err != nil {

@@ -60,7 +60,7 @@ func (w *writes) signedSubmission(object registry.Signed) submission {
 	return submission{
 		kind:          state.CommandFor(object),
 		bytes:         object.Bytes,
-		alwaysInvalid: isOperation && op.Hopeless() != nil,
+		alwaysInvalid: isOperation && op.Hopeless() != nil, // it creates a record, and its signature does not match its own keys
 		validate: func(now registry.Millis) (state.Proposal, *state.Result, error) {
 			return w.state.Check(object, now)
 		},
@@ -154,7 +154,9 @@ func (w *writes) submitAsLeader(ctx context.Context, validate validateFunc) (sta
 		switch {
 		case out.result.Moved: // a record changed between validation and Apply
 			attempts++
-		case out.result.More: // a record that arrives from another country is applied page by page: propose the next page
+		case out.result.More:
+			// The write imports a record from another country's registry, and its history is too long for one command. One
+			// page of it was applied. The next round proposes the next page, and does not count as an attempt.
 		default:
 			return out.result, out.err
 		}

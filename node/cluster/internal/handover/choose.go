@@ -20,11 +20,11 @@ type candidate struct {
 	name       string
 	err        error         // why it did not answer; if set, the fields below are zero
 	caughtUp   bool          // it holds all committed entries, and Raft can send to it without delay
-	clockAhead time.Duration // of this node's clock
+	clockAhead time.Duration // how far its clock is ahead of this node's
 
 	faults    health.Faults
-	recovered bool        // all of its faults have just ended
-	penalty   health.Rank // for running an older release, and for slowness that is not a fault yet
+	recovered bool        // all of its faults have just ended; they stay listed for a few seconds
+	penalty   health.Rank // added to its rank for running an older release, and for slowness that is not a fault yet
 }
 
 func (c candidate) rank() health.Rank { return c.faults.Rank() | c.penalty }
@@ -89,7 +89,7 @@ type pollResult struct {
 
 // majorityAnswered reports whether other voters answered, and form a majority together with this node.
 func (p pollResult) majorityAnswered() bool {
-	return len(p.answered) > 0 && len(p.answered) >= p.voters/2
+	return len(p.answered) > 0 && len(p.answered) >= p.voters/2 // this node is the one more that a majority needs
 }
 
 // healthyMajority reports whether the healthy voters can elect a leader without this node.

@@ -72,6 +72,7 @@ func (c *Coordinator) pollVoter(ctx context.Context, name string, index uint64) 
 	voter.penalty = health.RankUnknown
 	stored := c.Reports.All()[name]
 	if time.Since(stored.At) <= report.MaxAge {
+		// The stored offset is relative to this node's clock at that time. Correct it if that clock has been set since.
 		ownClockStep := now.Skew() - stored.Skew
 		voter.clockAhead = stored.ClockAhead - ownClockStep
 		voter.addReport(&stored.Report, term, index)
@@ -87,6 +88,7 @@ func (c *candidate) addReport(r *report.Report, term, index uint64) {
 
 	c.faults = slices.Clone(r.Faults)
 	c.recovered = r.Recovered
+	// Suspected lists what is slow on that node but not a fault yet. Rank the node as if it were.
 	for _, ability := range r.Suspected {
 		c.penalty |= health.RankOf(ability, wire.Impaired)
 	}

@@ -40,7 +40,7 @@ type StepDown struct {
 	stepDownAt      time.Time // zero while there is no reason to step down
 	nextPollAt      time.Time
 	mutedWhenCutOff bool   // during the current network fault, the node has muted itself without knowing a successor
-	minCommitToMute uint64 // see electionHelps
+	minCommitToMute uint64 // after forcing an election, the node forces no other until the commit index has reached this
 	lastCountedTerm uint64
 }
 

@@ -56,7 +56,8 @@ func (w *TransferWatch) Run(leader Leader) {
 			blocked.Reset()
 		}
 
-		if elapsed := blocked.Lap(time.Now(), 2*w.Interval); elapsed > w.Timeout {
+		maxGap := 2 * w.Interval // a longer gap between two checks is a process pause, and counts only in part
+		if elapsed := blocked.Lap(time.Now(), maxGap); elapsed > w.Timeout {
 			w.Life.Fail(fmt.Errorf("a leadership transfer has not ended after %s, and is blocking all writes: "+
 				"the node must be restarted", elapsed.Round(time.Millisecond)))
 			return

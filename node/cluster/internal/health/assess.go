@@ -16,7 +16,7 @@ type Result struct {
 	Ability wire.Ability
 	grade   wire.Fitness // the node's grade if the check fails
 	err     error        // nil if the check passes
-	lingers bool         // a failure is followed by recoveryPeriod
+	lingers bool         // after a failure has ended, the node stays impaired for recoveryPeriod
 }
 
 // Assessment is the health of a node. It has at most one fault for each ability.

@@ -38,14 +38,14 @@ type Clocks struct {
 
 // clockAgreement is the last comparison in which this node's clock agreed with the majority's.
 type clockAgreement struct {
-	skew  time.Duration // Instant.Skew at that time
-	ahead time.Duration // of the majority's clock
+	skew  time.Duration // the wall clock minus the monotonic clock at that time; it changes when the wall clock is set
+	ahead time.Duration // how far this node's clock was ahead of the majority's
 }
 
 // clockMismatch is a comparison that found this node's clock wrong.
 type clockMismatch struct {
 	at    Instant
-	ahead time.Duration // of the other nodes' clock
+	ahead time.Duration // how far this node's clock was ahead of the other nodes'
 }
 
 // Now returns the wall clock, without any check.
@@ -61,6 +61,12 @@ func (c *Clocks) Instant() Instant {
 	return Instant{Monotonic: monotonic, Wall: c.Source.Now().Round(0)}
 }
 
+// The values for the argument of Clocks.Warning.
+const (
+	AsLeader = true  // also run the checks for a node that is about to date an entry
+	AnyRole  = false // run only the checks that apply to every voter
+)
+
 // Warning returns why the local check suspects this machine's clock, or nil. isLeader adds the checks for a node that is
 // about to write an entry. A replica writes nothing, and so never gets a warning.
 func (c *Clocks) Warning(isLeader bool) error {
@@ -72,7 +78,7 @@ func (c *Clocks) Warning(isLeader bool) error {
 
 // WarningText returns the Warning for a report, or "".
 func (c *Clocks) WarningText() string {
-	if err := c.Warning(false); err != nil {
+	if err := c.Warning(AnyRole); err != nil {
 		return err.Error()
 	}
 	return ""
@@ -83,7 +89,7 @@ func (c *Clocks) Fault() error {
 	if c.Replica {
 		return nil
 	}
-	if err := c.Warning(false); err != nil {
+	if err := c.Warning(AnyRole); err != nil {
 		return err
 	}
 
@@ -128,7 +134,8 @@ func (c *Clocks) Jumped(now Instant) bool {
 		return false
 	}
 
-	ahead := agreement.ahead + now.Skew() - agreement.skew
+	setBy := now.Skew() - agreement.skew // how far the wall clock was set since the comparison
+	ahead := agreement.ahead + setBy
 	return ahead.Abs() > clock.MaxOffset
 }
 

@@ -23,7 +23,7 @@ type PingRequest struct {
 // PingReply is the reply of calls.MethodPing.
 type PingReply struct {
 	Report           *report.Report `cbor:"1,keyasint,omitempty"`
-	ReachesWitnesses bool           `cbor:"2,keyasint,omitempty"` // the node's last probe reached a quorum of witnesses
+	ReachesWitnesses bool           `cbor:"2,keyasint,omitempty"` // the node reaches the external servers that cosign the log
 
 	olderRelease bool // not sent: the node answered, but its release has no ping
 }

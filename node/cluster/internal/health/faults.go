@@ -69,10 +69,10 @@ type Rank uint
 const (
 	RankUnknown        Rank = 1 << iota // the node runs an older release, which does not report its health
 	rankSlow                            // writes are slow
-	rankNoCosignatures                  // checkpoints are published without witnesses
-	rankNoProofs                        // no checkpoints are signed
+	rankNoCosignatures                  // the transparency log is signed, but external witnesses do not cosign it
+	rankNoProofs                        // the transparency log is not signed, so clients get no proofs for new writes
 	rankNoWrites                        // nothing can be written
-	rankNoTime                          // nothing can be written, and followers serve no bounded reads
+	rankNoTime                          // the clock is wrong: nothing can be written, and followers serve no bounded reads
 	rankNoCalls                         // the leader cannot be reached
 )
 

@@ -51,7 +51,7 @@ type Monitor struct {
 	Replication ReplicationCheck
 	Backlog     Check // fails when committed entries stay unapplied
 	Signer      SignerCheck
-	Witnesses   Check // fails when this node is cut off from the witnesses
+	Witnesses   Check // fails when this node is cut off from the external servers that cosign the transparency log
 
 	mu   sync.Mutex
 	past map[wire.Ability]pastFailure
@@ -113,7 +113,7 @@ func (m *Monitor) Run() {
 
 		// clock.Watch logs its own warning about a suspect clock. Do not log that twice.
 		faults := m.Assess().All()
-		if m.Clocks.Warning(false) != nil && !logged.Has(wire.AbilityClock) {
+		if m.Clocks.Warning(AnyRole) != nil && !logged.Has(wire.AbilityClock) {
 			faults = slices.DeleteFunc(faults, func(f wire.Sickness) bool { return f.Ability == wire.AbilityClock })
 		}
 

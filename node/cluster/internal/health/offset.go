@@ -35,7 +35,7 @@ func offsetFromMajority(
 	if len(offsets) < len(voters)/2+1 {
 		return 0, false
 	}
-	return -Median(offsets), true
+	return -Median(offsets), true // offsets says how far the others are ahead of this node, so invert the sign
 }
 
 // Median returns the median of offsets, which must not be empty. It sorts the slice.

@@ -141,7 +141,8 @@ func (s *Storage) slowFor() time.Duration {
 // append. It stays true until space is freed. Log.Full alone would not: a small write, such as a new term, can succeed and
 // reset it.
 func (s *Storage) Exhausted() bool {
-	exhausted := s.Space.Free() < 1<<20 && (s.wasExhausted.Load() || s.Log.Full())
+	const minRoom = 1 << 20 // bytes
+	exhausted := s.Space.Free() < minRoom && (s.wasExhausted.Load() || s.Log.Full())
 	s.wasExhausted.Store(exhausted)
 	return exhausted
 }

@@ -15,7 +15,7 @@ import (
 
 // CheckRequest is the request of calls.MethodCheck.
 type CheckRequest struct {
-	Full bool `cbor:"1,keyasint"` // see HashRequest.Full
+	Full bool `cbor:"1,keyasint"` // each member also reads its whole state and Raft log from disk, to find damage
 }
 
 // Check has the leader compare the states of all members. It works on any node, and waits for a leader if there is none.

@@ -17,7 +17,7 @@ const SnapshotLogFactor = 8
 
 // Bolt rewrites its list of free pages with every append, 2 KiB for each free MiB. These limits keep that list short.
 const (
-	maxTrimBytes = 16 << 20  // how far below its limit the log is truncated
+	maxTrimBytes = 16 << 20  // a log over its size limit is truncated to at most this much below the limit
 	maxFreeBytes = 128 << 20 // a file with more free bytes is rewritten
 )
 
@@ -51,7 +51,8 @@ func (c *Compactor) trimIfDue() {
 	if size <= c.MaxLogBytes {
 		return
 	}
-	if c.Machine.Snapshots().KeepLog() && size <= SnapshotLogFactor*c.MaxLogBytes {
+	sendingSnapshot := c.Machine.Snapshots().KeepLog()
+	if sendingSnapshot && size <= SnapshotLogFactor*c.MaxLogBytes {
 		return
 	}
 
@@ -62,7 +63,8 @@ func (c *Compactor) trimIfDue() {
 	defer c.Compacting.Unlock()
 
 	target := c.MaxLogBytes - min(c.MaxLogBytes/4, maxTrimBytes)
-	_ = c.Truncate(c.Log.Trailing(target)) // after an error, the next call tries again
+	keep := c.Log.Trailing(target) // how many of the last entries fit into target bytes
+	_ = c.Truncate(keep)           // after an error, the next call tries again
 }
 
 // Truncate deletes all but the last keep entries of the log; at least one stays. It has Raft take a snapshot, which flushes
@@ -81,7 +83,7 @@ func (c *Compactor) Truncate(keep uint64) error {
 // truncateThrough deletes all entries up to and including index. If it returns nil, the state holds them durably. The caller
 // holds Compacting.
 func (c *Compactor) truncateThrough(index uint64) error {
-	keep := max(c.Raft.LastIndex(), index+1) - index
+	keep := max(c.Raft.LastIndex(), index+1) - index // the entries after index, and at least one
 	if err := c.Truncate(keep); err != nil {
 		return fmt.Errorf("cannot truncate the Raft log after entry %d: %w", index, err)
 	}

@@ -99,8 +99,8 @@ func referenceHash(members []raft.Server, results []wire.NodeCheck, leader strin
 	}
 
 	// A leader that has just been removed is not in members. The first member then stands in for it.
-	own := slices.IndexFunc(members, func(s raft.Server) bool { return s.ID == raft.ServerID(leader) })
-	return results[max(own, 0)].Hash, false
+	leaderIndex := slices.IndexFunc(members, func(s raft.Server) bool { return s.ID == raft.ServerID(leader) })
+	return results[max(leaderIndex, 0)].Hash, false
 }
 
 func (c *Comparer) logDifference(name string, index uint64, byMajority bool) {

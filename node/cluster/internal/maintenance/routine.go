@@ -26,7 +26,7 @@ type Routine struct {
 	Clock          *clock.Watch
 	Compactor      *Compactor
 	Quarantine     *Quarantine
-	ProposeDueTick func() // on the leader, proposes a tick if the state has timed work that is due
+	ProposeDueTick func() // on the leader, appends an empty entry if the state machine has timed work that waits for one
 }
 
 // Run does the tasks until the node closes or fails. A task that fails is tried again in the next round.
@@ -57,7 +57,7 @@ func (r *Routine) Run() {
 		}
 
 		r.Compactor.trimIfDue()
-		_ = r.Clock.Save()
+		_ = r.Clock.Save() // stores what is known about this machine's clock, for the next start
 		r.ProposeDueTick()
 	}
 }

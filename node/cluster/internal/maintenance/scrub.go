@@ -24,7 +24,7 @@ func (c *Compactor) Scrub(ctx context.Context) error {
 	c.Compacting.Lock()
 	defer c.Compacting.Unlock()
 	if c.State.ErasureIndex() == c.Scrubs.Scrubbed() {
-		return nil
+		return nil // nothing was erased since the last scrub
 	}
 
 	erasure, err := c.ensureEntryAfterErasure(ctx)

@@ -60,6 +60,7 @@ func (d *stallDetector) hangs(now time.Time, stalled time.Duration) bool {
 		d.observed.Reset()
 		return false
 	}
+	// A gap between two checks counts for at most one interval. So more than one interval takes at least three checks.
 	observed := d.observed.Lap(now, d.interval())
 	return observed > d.interval() && stalled > d.timeout
 }

@@ -33,10 +33,10 @@ type Report struct {
 	MaxLevel     uint32          `cbor:"7,keyasint"` // the highest level (cluster version) that its release supports
 	Version      string          `cbor:"8,keyasint"`
 	Replica      bool            `cbor:"9,keyasint"`
-	Reach        begin.Reach     `cbor:"10,keyasint"`           // the high-water mark of its data
-	Process      uint64          `cbor:"11,keyasint"`           // see begin.Others.Process
+	Reach        begin.Reach     `cbor:"10,keyasint"`           // the last entry that it has applied, to detect a later rollback
+	Process      uint64          `cbor:"11,keyasint"`           // an ID of its process, to detect two that use one node name
 	ClockWarning string          `cbor:"12,keyasint,omitempty"` // why its clock may be wrong
-	Unlogged     uint64          `cbor:"13,keyasint,omitempty"` // see state.Store.Unlogged
+	Unlogged     uint64          `cbor:"13,keyasint,omitempty"` // how many writes it has yet to add to its Merkle log
 
 	Grade     wire.Fitness    `cbor:"14,keyasint,omitempty"` // its overall health; empty from an older release
 	Faults    []wire.Sickness `cbor:"15,keyasint,omitempty"`

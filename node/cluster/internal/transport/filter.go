@@ -120,7 +120,7 @@ func (f *Filter) correctAppend(request *raft.AppendEntriesRequest) {
 	// and on a match turn Raft's own comparison off.
 	index, term := f.State.Applied()
 	if request.PrevLogEntry == index && request.PrevLogTerm == term {
-		request.PrevLogEntry = 0
+		request.PrevLogEntry = 0 // Raft checks the previous entry only if its index is positive
 		request.PrevLogTerm = 0
 	}
 }
