@@ -18,8 +18,8 @@ import (
 // good one. That takes minutes on a large state.
 //
 // If the node cannot confirm that its state is complete, it refuses with an error of kind Unavailable: there is no leader, or
-// the node is cut off or was removed. Restoring an incomplete snapshot would silently lose acknowledged writes. With stale,
-// Backup returns what the node has, and the header's AsOf says how old that is.
+// the node is cut off or was removed. Restoring an incomplete snapshot would silently lose acknowledged writes. If stale is
+// true, Backup returns what the node has anyway, and the field AsOf of the archive's header says how old that is.
 func (c *Cluster) Backup(ctx context.Context, stale bool) (*fsm.Checkpoint, error) {
 	if c.data.StateDir == nil {
 		return nil, fsm.ErrNoDir

@@ -71,8 +71,8 @@ type Cluster struct {
 	closeErr  error
 }
 
-// failure gives Cluster its methods Done and Err. It is embedded because both are released as methods of a Cluster value, and
-// declaring them with a value receiver would copy the Cluster.
+// failure gives Cluster its methods Done and Err. The released API has both in the method set of Cluster, not only of *Cluster.
+// Declaring them on Cluster with a value receiver would copy the whole struct at each call, so they come from this small one.
 type failure struct{ lifetime *lifecycle.Lifetime }
 
 // Done is closed when the node cannot go on. For example, the state could not apply an entry, the log could not be written, or
@@ -134,7 +134,7 @@ func (c *Cluster) WaitReady(ctx context.Context) error { return c.freshness.wait
 //
 // A new voter first catches up as a nonvoter, because a voter counts for the quorum (DESIGN 9). Join returns when the node
 // votes. If ctx ends while the node catches up, the error's kind is Unavailable, and the node is still promoted later. A
-// replica never votes: Join returns as soon as it is a member.
+// replica, which only serves reads, never votes: Join returns as soon as it is a member.
 func (c *Cluster) Join(ctx context.Context, p calls.Peer, replica bool) error {
 	return c.changer.Join(ctx, p, replica)
 }
@@ -165,9 +165,9 @@ func (c *Cluster) Check(ctx context.Context, full bool) (wire.CheckReport, error
 	return c.comparer.Check(ctx, full)
 }
 
-// Scrub removes erased data from this node's files. It truncates the Raft log through the last erasure, rewrites the log's
-// file, since Bolt keeps old bytes in free pages, and compacts the state. If nothing was erased since the last Scrub, it does
-// nothing.
+// Scrub removes erased data from this node's files. An erasure deletes a person's record from the state, but its bytes remain
+// on disk. So Scrub truncates the Raft log through the last erasure, rewrites the log's file, since Bolt keeps old bytes in free
+// pages, and compacts the state. If nothing was erased since the last Scrub, it does nothing.
 //
 // Writes go on while the new file is written, except for its last part. A crash does no harm, but some files may still hold
 // erased data. The next Scrub then repeats all steps.
@@ -197,13 +197,15 @@ func (c *Cluster) Clock() wire.ClockReport {
 	}
 }
 
-// TimeAhead is how far registry time is ahead of this node's clock. It is 0 up to MaxClockOffset, by which clocks may differ.
-// Above 0, this clock is wrong, or an entry was written with a wrong clock.
+// TimeAhead is how far registry time, which is the time of the last applied entry, is ahead of this node's clock. Clocks may
+// differ by MaxClockOffset, so up to that much the result is 0. A positive result means that this clock is wrong, or that an
+// entry was written with a wrong clock.
 func (c *Cluster) TimeAhead() time.Duration { return c.clocks.TimeAhead() }
 
-// ConfirmClock records an operator's confirmation that this machine's clock is right. That holds after a restart too. It
-// returns the report from before the call, with the warning that is now cleared. If the clock disagrees with the majority's,
-// this node still writes nothing.
+// ConfirmClock records an operator's confirmation that this machine's clock is right. A node that suspects its clock, for example
+// because the clock was set, writes nothing until then. The confirmation survives a restart. ConfirmClock returns the report from
+// before the call, with the warning that is now cleared. If the clock disagrees with the majority's, this node still writes
+// nothing.
 func (c *Cluster) ConfirmClock() (wire.ClockReport, error) {
 	before := c.Clock()
 	c.clocks.Watch.Confirm()
@@ -211,7 +213,9 @@ func (c *Cluster) ConfirmClock() (wire.ClockReport, error) {
 	return before, c.clocks.Watch.Save()
 }
 
-// Objections returns the objections of witnesses that keep the log from being signed. Only voters know them.
+// Objections returns the objections that keep the registry's transparency log from being signed. Witnesses are external servers
+// that cosign that log, and a witness objects if it has cosigned a version that the log does not extend. Only voters know of
+// objections.
 func (c *Cluster) Objections() []notary.Objection {
 	release, err := c.life.AcquireState()
 	if err != nil {
@@ -221,7 +225,7 @@ func (c *Cluster) Objections() []notary.Objection {
 	return c.objections.Standing()
 }
 
-// Overrule sets aside a witness's objection to the log. The other voters learn of that before the next checkpoint is signed.
+// Overrule sets aside a witness's objection. The other voters learn of that before the transparency log is signed again.
 // The errors are those of notary.Objections.Overrule.
 func (c *Cluster) Overrule(witness string) error {
 	release, err := c.life.AcquireState()

@@ -32,7 +32,7 @@ func (r *reads) confirmLeadership(ctx context.Context, term *lifecycle.LeaderTer
 		return nil
 	}
 
-	// The timeout covers two queries: one that is in flight already, and then ours.
+	// Only one query to a voter is in flight at a time (termQueries). So the timeout covers an earlier query, and then ours.
 	ctx, cancel := context.WithTimeout(ctx, 2*r.termQueryTimeout())
 	defer cancel()
 	replies := make(chan uint64, len(others))
@@ -108,7 +108,8 @@ func (r *reads) handleConfirm(context.Context, calls.None) (confirmReply, error)
 // caller never gets the reply to a query that was sent before it arrived. It is safe for concurrent use.
 type termQueries struct {
 	mu sync.Mutex
-	// waiting holds, by voter, the callers of the next query. A voter has a key while a goroutine serves it.
+	// waiting holds, by voter, the callers of the next query. A voter is in the map exactly while serve runs for it, even if
+	// its list is empty.
 	waiting map[string][]chan<- uint64
 	closed  bool
 	serving sync.WaitGroup

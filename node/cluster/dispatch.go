@@ -17,7 +17,8 @@ import (
 // A handler's error is encoded in the reply. dispatch itself fails only for an unknown method, or if it cannot decode the
 // request or encode the reply.
 func (c *Cluster) dispatch(ctx context.Context, from, method string, request []byte) ([]byte, error) {
-	// The kind of this error is Unavailable: the caller may pass it on to a client, whose write is not at fault.
+	// Only members may call most methods. The error's kind is Unavailable and not Forbidden: a removed node may pass it on to
+	// a client whose write it forwarded, and that client should retry at another node.
 	if !openToNonMembers(method) && !begin.IsMember(c.raft.Members(), from) {
 		return calls.Reply(calls.None{}, calls.ErrCallerNotMember)
 	}
@@ -75,7 +76,8 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 	return nil, calls.UnknownMethod(method)
 }
 
-// openToNonMembers reports whether a node that is not in this node's configuration may call the method.
+// openToNonMembers reports whether a node that is not in this node's configuration may call the method. These are the calls
+// with which a node finds the cluster (hello), asks to take part without data (admit), and asks for this node's term (confirm).
 func openToNonMembers(method string) bool {
 	return method == calls.MethodHello || method == calls.MethodAdmit || method == calls.MethodConfirm
 }

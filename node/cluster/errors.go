@@ -10,8 +10,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// ErrForgot is the error of a Cluster that stopped because its data were rolled back: they are an older copy of its own. The
-// caller closes it and its Store, and opens both again at once. The leader then readmits the node, and sends it what it lacks.
+// ErrForgot is the error of a Cluster that stopped because its data directory was replaced by an older copy, so that the node has
+// forgotten entries that it acknowledged. The caller closes the Cluster and its Store, and opens both again at once. The leader
+// then readmits the node, and sends it what it lacks.
 var ErrForgot = membership.ErrRolledBack
 
 // The errors of a write whose outcome is unknown: it may or may not be applied.

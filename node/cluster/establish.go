@@ -1,6 +1,7 @@
 package cluster
 
-// This file has the steps between winning an election and accepting the first write.
+// This file has the steps between winning an election and accepting the first write. The new leader checks its clock, because
+// that clock dates every entry, and applies an entry of its own term. A new or restored registry needs one more entry each.
 
 import (
 	"context"
@@ -55,8 +56,10 @@ func (l *leadership) establish() {
 	ctx, cancel := context.WithTimeout(context.Background(), l.cfg.ProposeTimeout)
 	defer cancel()
 
-	// Once an entry of this term is applied, so are all earlier ones. The entry is a tick and not a Raft barrier, because the
-	// state never sees a barrier. From the tick on, every entry moves the applied index, so a reader can wait for any commit index.
+	// Append a tick, an entry without a client's command. Once an entry of this term is applied, so are all earlier ones.
+	//
+	// A Raft barrier would show that too, but Raft does not pass barriers to the state machine. The commit index would then be
+	// ahead of the state's applied index, and a linearizable read would wait for the next write.
 	_, err := l.AppendTick(ctx)
 	if err != nil || l.raft.CurrentTerm() != term {
 		return
@@ -132,8 +135,9 @@ func (l *leadership) raiseInitialLevel(ctx context.Context) bool {
 	return err == nil
 }
 
-// allSupportMaxLevel reports whether every member supports state.MaxLevel. It asks each member that has not said so in a recent
-// report. A founding member that missed the first election sends no reports: it waits for this leader to admit it.
+// allSupportMaxLevel reports whether every member supports state.MaxLevel. Members state that in their regular status reports.
+// A member without such a report is asked directly: a founding member that missed the first election does not run Raft yet, and
+// so sends no reports.
 func (l *leadership) allSupportMaxLevel() bool {
 	ctx, cancel := context.WithTimeout(l.life.Context(), l.cfg.HeartbeatTimeout)
 	defer cancel()
@@ -158,8 +162,9 @@ func (l *leadership) allSupportMaxLevel() bool {
 
 // beginIncarnation starts a new incarnation of the journal, if this node was restored or recovered and none has started since.
 //
-// After a restore, new entries reuse the positions of lost ones. The incarnation number lets readers tell them apart, so it has
-// to change before the first write. Level 1 has no incarnations.
+// The journal is the numbered list of all accepted writes, which clients follow. A restore loses its end, so new writes reuse
+// the positions of lost ones. The incarnation is a generation number that lets clients tell the two apart, so it has to change
+// before the first write.
 func (l *leadership) beginIncarnation(ctx context.Context) error {
 	const incarnationLevel = 2 // the first level that has incarnations
 	if l.data.State.Level() < incarnationLevel {

@@ -21,8 +21,9 @@ const tickInterval = 25 * time.Millisecond
 
 // follower is the loop that keeps this node in step with the cluster. It runs on every node, the leader included.
 //
-// Its main job is to renew freshness every report.Interval: a follower reports to its leader and learns the commit index
-// (report.go), and a leader confirms its leadership.
+// Its main job is to renew freshness: the knowledge of how old this node's state is at most, which reads with bounded staleness
+// rely on. Every report.Interval, a follower reports to its leader and learns the commit index (report.go), and a leader has a
+// majority confirm that it still leads.
 type follower struct {
 	cfg          *Config
 	life         *lifecycle.Lifetime
@@ -60,7 +61,7 @@ func (f *follower) run() {
 	f.life.Repeat(tickInterval, f.tick)
 }
 
-// tick must not wait for other nodes, or countPause would take that wait for a process pause.
+// tick is one round of the loop. It must not wait for other nodes, or countPause would take that wait for a process pause.
 func (f *follower) tick() {
 	now := f.clocks.Instant()
 	f.countPause(now)
@@ -135,8 +136,8 @@ type knownLeader struct {
 	term uint64
 }
 
-// changed stores the current leader and term, and reports whether they differ from the stored ones. The first leader is not a
-// change, and neither is a time without a leader.
+// changed both updates k and compares: it stores the current leader and term, and reports whether they differ from the
+// previous ones. The first leader is not a change, and neither is a time without a leader.
 func (k *knownLeader) changed(name string, term uint64) bool {
 	current := knownLeader{name: name, term: term}
 	if name == "" || current == *k {

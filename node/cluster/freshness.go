@@ -23,7 +23,8 @@ type freshness struct {
 	// Everything that the cluster acknowledged before asOf is in the state. nil: no such moment is known yet.
 	asOf atomic.Pointer[health.Instant]
 
-	// The target is a commit index that this node has yet to apply. Once it has, asOf advances to targetAsOf.
+	// A follower learns from its leader: "at time T, the commit index was N". If it has not applied N yet, it keeps the pair as
+	// its target. Once it has applied targetIndex, asOf advances to targetAsOf.
 	mu          lifecycle.Mutex
 	targetAsOf  atomic.Pointer[health.Instant] // nil if there is no target; may be read without mu
 	targetIndex uint64

@@ -29,8 +29,8 @@ func (h storageHooks) Committed() uint64 {
 	return max(applied, h.c.raft.CommitIndex())
 }
 
-// HeldByState implements raftlog.Node. Raft's applied index also covers a snapshot that was just installed, which the state
-// machine shows only after the node is reopened.
+// HeldByState implements raftlog.Node. It returns the last index that the state holds, and whether Raft runs. After a snapshot
+// was installed, the state machine shows the old index until the node is reopened, so Raft's applied index counts too.
 func (h storageHooks) HeldByState() (index uint64, running bool) {
 	if !h.c.raft.HasStarted() {
 		return h.c.machine.Applied(), false

@@ -56,14 +56,16 @@ func (l *leadership) Leading() *lifecycle.LeaderTerm {
 	return term
 }
 
-// AppendTick appends a tick, and returns its index once it is applied. A tick has no command of a client. It advances registry
-// time, and so triggers the state's timed work.
+// AppendTick appends a tick, and returns its index once it is applied. A tick is an entry without a client's command. The state
+// machine never reads a clock: its "registry time" is the time that the leader put into the last entry. So a tick advances
+// registry time, and triggers the work that has become due by then.
 func (l *leadership) AppendTick(ctx context.Context) (index uint64, err error) {
 	return l.AppendOwn(ctx, state.TickProposal())
 }
 
-// AppendOwn appends an entry with one command of this node's own, and returns its index once it is applied. It bypasses the
-// proposer, and works even before Leading is set. If the state refuses the command, the error is that refusal.
+// AppendOwn appends an entry with one command that this node itself has made, and returns its index once it is applied. It
+// bypasses the queue of clients' writes (proposer.go), and works even while Leading returns nil. If the state refuses the
+// command, the error is that refusal.
 func (l *leadership) AppendOwn(ctx context.Context, p state.Proposal) (index uint64, err error) {
 	now, err := l.checkedTime()
 	if err != nil {
@@ -106,7 +108,7 @@ func (l *leadership) applyFailed(err error) error {
 //
 // If the clock is suspect, the node stops proposing. The error then says that nothing was written, and that a retry is safe.
 func (l *leadership) checkedTime() (registry.Millis, error) {
-	// Read the clock before checking it, so that a step between the two cannot get into the entry.
+	// Read the clock first and check it afterwards. In the other order, a clock that was set between the two would date the entry.
 	now := l.clocks.Instant()
 	warning := l.clocks.Warning(health.AsLeader)
 	if warning == nil && !l.clocks.Jumped(now) {
@@ -140,7 +142,8 @@ func (l *leadership) watchClock() {
 	})
 }
 
-// stopProposing ends the current leader term. Nothing is proposed until run has compared the clocks again.
+// stopProposing makes Leading return nil, although Raft may still lead. Nothing is proposed until run (establish.go) has compared
+// the clocks again.
 func (l *leadership) stopProposing() {
 	l.current.Store(nil)
 	l.retryNow()

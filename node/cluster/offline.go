@@ -34,8 +34,8 @@ func Recover(ctx context.Context, cfg Config, stateDir *fsm.Dir, force bool) (Re
 // Restore creates the data of a node from an archive that Backup wrote: the state as it was, and a Raft log that continues it
 // with the given members. To restore a cluster, restore the same archive on every member.
 //
-// If fit is not nil, Restore calls it to validate the archive's header. If fit returns an error, or if the archive is truncated
-// or altered, Restore leaves nothing behind.
+// If checkHeader is not nil, Restore calls it to validate the archive's header. If it returns an error, or if the archive is
+// truncated or altered, Restore leaves nothing behind.
 //
 // A crash can leave incomplete data. RestoreInterrupted then reports true, and no node starts on this data. The next Restore
 // removes it.

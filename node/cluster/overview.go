@@ -1,6 +1,7 @@
 package cluster
 
-// This file builds the table of all members that "dcann cluster status" shows.
+// This file builds the table of all members that "dcann cluster status" shows. Its source is the status report that each member
+// regularly sends to the leader. The API calls a member's faults "sicknesses", and its overall health "fitness".
 
 import (
 	"context"
@@ -75,6 +76,7 @@ func (c *Cluster) localOverview() wire.Overview {
 			_, node.Lacks = c.eligibility.MayVote(received) // what keeps the nonvoter from being promoted
 		}
 
+		// This node sends no report to itself, so make one.
 		if node.Name == c.cfg.Name {
 			received.Report = c.follower.ownReport()
 			received.At = time.Now()

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// minBatchBytes is the size of a batch with room for the largest command.
+	// minBatchBytes is the size of a batch with room for the largest command: a signed operation, plus 4 KiB to spare.
 	minBatchBytes = registry.MaxOperation + 4<<10
 
 	// queueLength is how many commands can wait for a batch. Beyond that, submitters block.
@@ -30,7 +30,7 @@ const (
 )
 
 // proposer packs the commands of many submitters into batches, and proposes each batch as one Raft entry. That matters because
-// an entry costs every node two fsyncs and a message, as much processor time as several creates.
+// an entry costs every node two fsyncs and a message, which take as much processor time as applying several commands.
 //
 // A batch is sent at once if no other is in flight, and otherwise fills for a moment. So batches are small under a light load
 // and large under a heavy one. At most Config.Pipeline batches are in flight.
@@ -118,8 +118,9 @@ func (p *proposer) awaitCommands() {
 	}
 }
 
-// keepPaceWithClock pauses if registry time is ahead of the clock. Each entry advances registry time by at least a millisecond,
-// so more than a thousand entries a second would push it ever further ahead.
+// keepPaceWithClock pauses if registry time, which is the time of the last applied entry, is ahead of the clock. Each entry's
+// time is at least a millisecond after that of the entry before. So more than a thousand entries a second would push registry
+// time ever further ahead.
 func (p *proposer) keepPaceWithClock() {
 	if p.state.LastTime() > p.clocks.Now() {
 		time.Sleep(time.Millisecond)
@@ -159,7 +160,8 @@ func (p *proposer) send(proposals []proposal) {
 		return
 	}
 
-	// Leave out the commands that were validated in another leader term.
+	// Leave out the commands that were validated in an earlier period of leadership. Another leader may have changed the state
+	// since. Their submitters get ErrNoLeader, and so validate them again.
 	included := make([]proposal, 0, len(proposals))
 	batch := state.Batch{Time: now, Commands: make([]state.Command, 0, len(proposals))}
 	for _, pr := range proposals {

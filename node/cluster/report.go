@@ -1,7 +1,10 @@
 package cluster
 
-// This file has both sides of calls.MethodFollow: every follower regularly sends its status to the leader, and the reply tells
-// it the leader's commit index.
+// This file has both sides of calls.MethodFollow. Every follower regularly sends a status report to the leader. The reply has
+// the leader's commit index, from which the follower learns how fresh its own state is.
+//
+// The call also spreads each member's "reach" (begin.Reach): the last entry that the member has applied. All members store these
+// high-water marks. If a member restarts with an older copy of its data, the others can then tell it so.
 
 import (
 	"context"
@@ -30,7 +33,8 @@ type reportReply struct {
 	Clock registry.Millis `cbor:"4,keyasint"` // the leader's wall clock; 0 from an older release
 }
 
-// maxLeaderStaleness is how long ago a majority may last have confirmed a leader that still answers reports.
+// maxLeaderStaleness limits how long a deposed leader can go on answering reports. A leader answers only if a majority has
+// confirmed its leadership within this time.
 func (f *follower) maxLeaderStaleness() time.Duration { return 2 * f.cfg.LeaseTimeout }
 
 // reportToLeader sends this node's report, and renews its freshness from the reply.
@@ -57,7 +61,8 @@ func (f *follower) reportToLeader(ctx context.Context, leader string) {
 		return
 	}
 
-	// The leader may have been deposed without knowing it, so its commit index is only certain for an earlier moment.
+	// The leader may have been deposed up to maxLeaderStaleness ago without knowing it. So its commit index is certain to cover
+	// only the writes that were acknowledged that long before the request was sent.
 	f.freshness.recordCommit(sent.Minus(f.maxLeaderStaleness()), reply.Commit, f.machine.Applied())
 	f.clocks.CompareWithLeader(sent, reply.Clock)
 }
@@ -67,7 +72,8 @@ func (f *follower) ownReport() report.Report {
 	durable, _ := f.data.State.DurableIndex()
 	last, lastTerm := f.data.LogEnd()
 
-	// In this order: membership.Eligibility relies on the assessment being of a state that has applied at least this index.
+	// Read the applied index before assessing health. Some checks depend on the state, and the leader promotes a nonvoter on the
+	// assumption that the reported faults were found in a state with at least the reported index (membership.Eligibility).
 	applied := f.machine.Applied()
 	assessment := f.health.Assess()
 	faults := assessment.All()
@@ -94,8 +100,8 @@ func (f *follower) ownReport() report.Report {
 	}
 }
 
-// leaderSettings names the optional settings that this node has and that a leader uses. A registry can run without any of them,
-// so only a comparison with the leader shows that one is missing.
+// leaderSettings names the optional settings that this node has and that a leader uses. A missing one is not a fault in itself.
+// But the leader compares the list with its own, and does not promote a nonvoter that lacks one of its settings.
 func (f *follower) leaderSettings() []string {
 	names := []string{} // not nil, which would mean an older release
 	if f.cfg.Notary != nil {
@@ -122,7 +128,8 @@ func (f *follower) handleReport(from string, r report.Report) (reportReply, erro
 		return reportReply{}, calls.ErrTwin
 	}
 
-	// Store the report even if this leader may not propose yet: it needs a majority's clocks to get there.
+	// Store the report even if this leader may not propose yet. It may propose only after it has compared its clock with a
+	// majority's, and the reports are where it gets their clocks.
 	f.health.Contacts.RecordCall(from)
 	now := f.clocks.Instant()
 	clockAhead := time.Duration(r.Clock-registry.MillisOf(now.Wall)) * time.Millisecond

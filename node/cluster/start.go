@@ -145,6 +145,8 @@ func startNode(cfg *Config, life *lifecycle.Lifetime, ready begin.Ready, watch *
 		c.startPeerLoops(logger)
 	}
 
+	// Raft runs, but the filter keeps it from voting and from receiving messages until participate is called. A node that
+	// restarts with data first asks the others whether these data are an older copy (membership.StartupCheck).
 	if ready.TakesPart {
 		c.participate()
 		return c, nil

@@ -65,7 +65,8 @@ type Status struct {
 	LeaderChanges uint64
 	// FitnessHandovers counts the terms in which this node stepped down, or tried to, because it was unhealthy.
 	FitnessHandovers uint64
-	// Unwitnessed counts the checkpoints that were published without a quorum of cosignatures.
+	// Unwitnessed counts the checkpoints of the transparency log that were published although too few of the external witnesses
+	// had cosigned them.
 	Unwitnessed uint64
 	// Forwarded counts the writes sent to the leader. ForwardErrors counts the ones whose outcome is unknown, or that the leader
 	// could not accept.
@@ -195,6 +196,8 @@ func (c *Cluster) checkServesReads() error {
 	return c.health.Storage.CheckHang()
 }
 
+// startupCheckPendingError is for a node that has just started, and still waits for a majority to confirm that its data are not
+// an older copy (membership.StartupCheck).
 func (c *Cluster) startupCheckPendingError() error {
 	voters := "the voters"
 	if names := begin.VotersAmong(c.data.Members()); len(names) > 0 {

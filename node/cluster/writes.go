@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// maxAttempts is how often a write is validated and proposed at most. It is repeated when a record that its validation read has
-// changed before it was applied, which means that another write has succeeded.
+// maxAttempts is how often a write is validated and proposed at most. Validation takes no lock, so another write may change a
+// record between this write's validation and its Apply. Apply then refuses this write, and it is validated again.
 const maxAttempts = 16
 
 // writes accepts the writes of clients. The leader validates each write against its state, in the caller's goroutine and without
@@ -50,8 +50,8 @@ type submission struct {
 	alwaysInvalid bool // no state could accept it, so a follower may refuse it without asking the leader
 }
 
-// validateFunc validates a write against the current state. It returns one of three things: the command to propose, the first
-// result if the write was applied before, or the reason for refusing it.
+// validateFunc validates a write against the current state. It returns one of three things: p, the command to propose; known, the
+// original result if the same write was applied before; or err, the reason for refusing the write.
 type validateFunc func(now registry.Millis) (p state.Proposal, known *state.Result, err error)
 
 // signedSubmission returns the submission that writes a signed object.
@@ -67,7 +67,7 @@ func (w *writes) signedSubmission(object registry.Signed) submission {
 	}
 }
 
-// levelSubmission returns the submission that raises the level.
+// levelSubmission returns the submission that raises the level, which is the cluster version.
 func (w *writes) levelSubmission(level uint32) submission {
 	return submission{
 		kind:  state.LevelCommand,
@@ -95,8 +95,9 @@ func (w *writes) submit(ctx context.Context, s submission) (state.Result, error)
 	}
 	defer release()
 
-	// Refuse an invalid write here, without loading the leader. Only the error can differ from the leader's answer: for a forged
-	// copy of a create that this node has not applied yet, the leader would return the result of the original.
+	// Refuse a write that can never be valid here, without loading the leader. The answer differs from the leader's in one
+	// harmless case: the write is a badly signed copy of a valid one that this node has not applied yet. The leader would
+	// return the valid write's result, and this node returns an error. Without a policy, this node cannot validate anything yet.
 	if s.alwaysInvalid && w.state.Policy() != nil {
 		_, known, err := s.validate(w.clocks.Now())
 		if known != nil {
@@ -240,8 +241,8 @@ func (w *writes) Propose(ctx context.Context, term *lifecycle.LeaderTerm, p stat
 	return w.enqueueAndWait(ctx, term, p).err
 }
 
-// proposeDueTick proposes a tick if this node leads, and the state has timed work that is due. Without it, that work would wait
-// for the next write of a client.
+// proposeDueTick proposes a tick, an entry without a client's command, if this node leads and the state has timed work that is
+// due. The state machine learns the time only from entries, so without a tick that work would wait for the next client's write.
 func (w *writes) proposeDueTick() {
 	term := w.leadership.Leading()
 	if term == nil {

@@ -11,8 +11,10 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Candidacy keeps an unhealthy node from becoming the leader while a healthier one could. The node still votes as usual. It
-// is safe for concurrent use.
+// Candidacy keeps an unhealthy node from becoming the leader while a healthier one could. The node still votes as usual. A node's
+// health has one of three grades (wire.Fitness): fit, impaired (for example by a slow disk), or unable to lead.
+//
+// Candidacy is safe for concurrent use.
 type Candidacy struct {
 	Name            string // of this node
 	ElectionTimeout time.Duration

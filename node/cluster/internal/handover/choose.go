@@ -1,6 +1,7 @@
 package handover
 
-// This file decides who should lead next. Its functions are pure: poll.go gathers their inputs.
+// This file decides who should lead next. Its functions are pure: poll.go gathers their inputs by asking the other voters for
+// their health. Voters are compared by health.Rank, a bit set of their faults in which a lower value is healthier.
 
 import (
 	"cmp"
@@ -29,7 +30,8 @@ type candidate struct {
 
 func (c candidate) rank() health.Rank { return c.faults.Rank() | c.penalty }
 
-// healthy reports whether nothing is known against the candidate's health.
+// healthy reports whether nothing is known against the candidate's health. RankUnknown, the lowest bit, only says that the
+// candidate runs an older release which does not report its health.
 func (c candidate) healthy() bool { return c.rank() <= health.RankUnknown }
 
 // canLead reports whether the candidate could take over at once, without any drawback.
@@ -92,14 +94,15 @@ func (p pollResult) majorityAnswered() bool {
 	return len(p.answered) > 0 && len(p.answered) >= p.voters/2 // this node is the one more that a majority needs
 }
 
-// healthyMajority reports whether the healthy voters can elect a leader without this node.
+// healthyMajority reports whether the healthy voters can elect a leader without this node. answered is sorted, so if the voter at
+// index voters/2 is healthy, then voters/2+1 of them are.
 func (p pollResult) healthyMajority() bool {
 	return len(p.answered) > p.voters/2 && p.answered[p.voters/2].healthy()
 }
 
 // sortByHealth sorts the candidates, the healthiest first. Before that, it gives a clock fault to each candidate whose clock
-// is far from the median. A voter cannot always report that itself: it compares its clock only with a leader whose clock is
-// right.
+// is far from the median. A voter cannot always find that fault itself: it learns the right time only from its leader, and a
+// leader whose own clock is wrong does not answer.
 func sortByHealth(candidates []candidate) {
 	offsets := []time.Duration{0} // this node's own clock
 	for _, c := range candidates {

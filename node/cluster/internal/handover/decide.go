@@ -1,7 +1,10 @@
 package handover
 
-// This file decides whether an unhealthy leader gives up leadership. Its functions are pure: stepdown.go gathers their inputs,
-// and acts.
+// This file decides whether an unhealthy leader gives up leadership. Its functions are pure: stepdown.go polls the other voters
+// for their health, passes the result in, and acts.
+//
+// A leader has two ways to give up. It can transfer leadership to a healthier voter. Or it can mute itself: it stops sending
+// heartbeats, so that the others time out and hold an election.
 
 import (
 	"slices"
@@ -11,8 +14,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// stepDownDelay is how long another voter must have been healthier before the leader steps down. It covers two probes, so a
-// fault that all nodes share shows on the other voter too, and leadership stays where it is.
+// stepDownDelay is how long another voter must have been healthier before the leader steps down. A fault may hit all nodes at
+// once, and the leader may merely be the first to notice. The delay gives the other voter two rounds of health probes to notice
+// it too, so that leadership does not move for nothing.
 const stepDownDelay = 2*health.ProbeInterval + health.ProbeInterval/4
 
 // action is what an unhealthy leader does after a poll.
@@ -25,9 +29,9 @@ const (
 	actionMute     action = "mute"     // the leader is cut off from the majority, and knows no successor
 )
 
-// decideStepDown returns what a leader with these faults does, and when its step-down is due. That time is zero while there is
-// no reason to step down; pass it as dueAt to the next call. hasMuted says that the leader has muted itself already during the
-// current network fault.
+// decideStepDown returns what a leader with these faults does, and when its step-down is due. The caller passes that time as
+// dueAt to the next call; it is zero while there is no reason to step down. hasMuted says that the leader has muted itself already
+// during the current network fault, which it does only once.
 func decideStepDown(faults health.Faults, poll pollResult, hasMuted bool, dueAt, now time.Time) (action, time.Time) {
 	healthier := healthierFilter(faults.Rank())
 	foundHealthier := slices.ContainsFunc(poll.answered, func(c candidate) bool { return healthier(c) == nil })
@@ -50,9 +54,11 @@ func decideStepDown(faults health.Faults, poll pollResult, hasMuted bool, dueAt,
 	return actionMute, dueAt
 }
 
-// electionHelps reports whether a leader that has found no successor should mute itself, to force an election. Its fault may be
-// what keeps the others from catching up. If it wins that election too, minCommit keeps it from forcing another one before
-// something new is committed.
+// electionHelps reports whether a leader that has found no successor should mute itself, to force an election. That helps if it
+// is unable to lead while a majority is healthy: its own fault may be what keeps these voters from catching up.
+//
+// The same node may win that election again. To avoid an endless series of elections, the caller then sets minCommit above the
+// commit index, so that the node mutes itself again only after something new was committed.
 func electionHelps(faults health.Faults, poll pollResult, commit, minCommit uint64) bool {
 	return faults.Grade() == wire.Unable && poll.healthyMajority() && commit >= minCommit
 }

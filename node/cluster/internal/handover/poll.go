@@ -11,12 +11,13 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// poll asks all other voters in parallel for a fresh report. A voter has caught up if it holds the entry at index.
+// poll asks all other voters in parallel for a fresh status report, to find a successor for this leader. A voter has caught up if
+// it holds the entry at index.
 //
-// The reports that the leader has stored are not enough: a node may have died since its last one, and a leader that cannot
-// be called has none.
+// Followers also send reports regularly, but these are not enough: a node may have died since its last one, and a leader that
+// the others cannot reach receives none.
 //
-// The poll ends early once a majority has answered and one acceptable voter could lead.
+// The poll ends early once a majority has answered, and one voter could lead and passes the filter accept.
 func (c *Coordinator) poll(ctx context.Context, index uint64, accept filter) pollResult {
 	ctx, cancel := context.WithTimeout(ctx, 4*c.ElectionTimeout)
 	defer cancel()

@@ -14,14 +14,15 @@ const (
 	// checkInterval is how often a leader checks its own health.
 	checkInterval = 200 * time.Millisecond
 
-	// retryDelay follows a failed transfer by an impaired leader, because each attempt blocks writes for a moment.
+	// retryDelay is the pause after a failed transfer, because each attempt blocks writes for a moment.
 	retryDelay = 5 * time.Second
 )
 
 // StepDown makes an unhealthy leader give up leadership.
 //
-// Normally it transfers leadership to a healthier voter. If the node is unable to lead and no transfer works, it mutes its
-// Raft traffic instead, so that the others time out and elect a new leader.
+// An unhealthy node is either impaired, for example by a slow disk, or unable to lead. Both transfer leadership to a healthier
+// voter. If no transfer works, an impaired leader stays and tries again. An unable one mutes its Raft traffic, so that the others
+// time out and elect a new leader.
 type StepDown struct {
 	Name          string // of this node
 	Life          *lifecycle.Lifetime
@@ -68,7 +69,8 @@ func (s *StepDown) check() {
 
 	s.pollAndAct(term, faults)
 
-	// If this node still leads, tell writers about a wrong clock at once. They need not wait for another leader.
+	// If this node still leads, no other leader is coming. So if its clock is wrong, let writes fail at once with that reason,
+	// instead of waiting for a new leader.
 	if s.Raft.IsLeader() {
 		s.SetClockFault(s.Clocks.Fault())
 	}

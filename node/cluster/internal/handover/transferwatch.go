@@ -65,7 +65,8 @@ func (w *TransferWatch) Run(leader Leader) {
 	}
 }
 
-// probe attempts a write. If Raft refuses it because of a transfer, the leader calls Suspect.
+// probe attempts a write: a tick, which is an entry without a client's command. The result can be ignored, because AppendTick
+// itself calls Suspect if Raft refuses the write because of a transfer.
 func (w *TransferWatch) probe(leader Leader) {
 	ctx, cancel := context.WithTimeout(context.Background(), w.Interval)
 	defer cancel()

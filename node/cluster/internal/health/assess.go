@@ -1,5 +1,8 @@
 package health
 
+// This file turns the results of the health checks into a list of faults. Each check tests one ability that a leader needs, such
+// as the network or the disk. A failed check gives the node a grade: impaired, or unable to lead.
+
 import (
 	"slices"
 	"time"
@@ -31,7 +34,7 @@ func (a Assessment) All() Faults { return slices.Concat(a.Active, a.Recovering) 
 // Recovered reports whether the node has faults, but all of them have just ended.
 func (a Assessment) Recovered() bool { return len(a.Active) == 0 && len(a.Recovering) > 0 }
 
-// pastFailure is the last time that a lingering check failed.
+// pastFailure is the latest failure of a check whose failures linger (Result.lingers).
 type pastFailure struct {
 	err error
 	at  time.Time

@@ -13,11 +13,11 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// Clocks reads this node's clock and checks that it is right. The leader's clock dates every entry, and registry time never
-// goes back, so one entry with a wrong time affects all later ones.
+// Clocks reads this node's clock and checks that it is right. The leader's clock dates every entry, and the dates of entries
+// ("registry time") never go back. So one entry that is dated too late affects all later ones.
 //
-// There are two checks (node/cluster/DESIGN.md, "Clocks"). Watch notices locally that the clock was set, and then gives a
-// warning. The comparisons notice that the clock differs from the other nodes' by more than clock.MaxOffset.
+// There are two checks (node/cluster/DESIGN.md, "Clocks"). The local check, in Watch, notices that the clock was set, and then
+// gives a warning. The comparisons notice that the clock differs from the other nodes' by more than clock.MaxOffset.
 //
 // Clocks is safe for concurrent use.
 type Clocks struct {
@@ -139,8 +139,8 @@ func (c *Clocks) Jumped(now Instant) bool {
 	return ahead.Abs() > clock.MaxOffset
 }
 
-// CompareWithLeader compares a follower's clock with the clock in the leader's reply, which the leader has compared with the
-// majority's. sent is when the follower sent its request.
+// CompareWithLeader compares a follower's clock with the clock in the leader's reply. That is as good as a comparison with the
+// majority, because a leader replies only while its clock agrees with the majority's. sent is when the follower sent its request.
 func (c *Clocks) CompareWithLeader(sent Instant, leaderClock registry.Millis) {
 	now := c.Instant()
 	if leaderClock == 0 { // an older release sends no clock

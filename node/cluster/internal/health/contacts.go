@@ -63,6 +63,7 @@ func (c *Contacts) Fault() error { return c.fault.Get() }
 
 // Run pings the other voters, from when this node takes part in Raft until it closes.
 func (c *Contacts) Run(participation *lifecycle.Participation) {
+	// Ping at least minSilentRounds times within Timeout, but no faster than nodes send reports, and no slower than ProbeInterval.
 	interval := min(ProbeInterval, max(c.Timeout/minSilentRounds, report.Interval))
 	maxRounds := max(int(c.Timeout/interval), minSilentRounds)
 
@@ -162,8 +163,8 @@ func (c *Contacts) RecordCall(from string) {
 	}
 }
 
-// RecordPing records an incoming ping. On a leader it does not count as a call: a leader cannot propose without the
-// followers' reports, so only these count.
+// RecordPing records an incoming ping. A follower counts it as a call from that voter. A leader does not: it cannot propose
+// without the status reports of its followers, so only a report shows that the link works well enough.
 func (c *Contacts) RecordPing(from string, request PingRequest) {
 	if !c.Raft.IsLeader() {
 		c.RecordCall(from)
@@ -183,7 +184,8 @@ func (c *Contacts) RecentlyPolled() bool {
 	return time.Since(c.polledAt) < c.Timeout
 }
 
-// VoterReachingWitnesses returns the name of another voter that reaches a quorum of witnesses, or "".
+// VoterReachingWitnesses returns the name of another voter that reaches a quorum of the witnesses, or "". Witnesses are external
+// servers that cosign the registry's log; see publish.WitnessProbe.
 func (c *Contacts) VoterReachingWitnesses() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -29,7 +29,8 @@ func (l *Latency) Measure(operation func() error) error {
 	return operation()
 }
 
-// record counts a finished operation. A very long one counts only in part, because the whole process may have been paused.
+// record counts a finished operation. A very long one counts only in part, because the whole process may have been paused, and
+// a single pause must not look like a lasting slowness.
 func (l *Latency) record(took time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

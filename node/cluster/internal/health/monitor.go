@@ -31,7 +31,7 @@ type ReplicationCheck interface {
 	Sample()
 }
 
-// SignerCheck fails when the node cannot sign checkpoints.
+// SignerCheck fails when the node cannot sign the registry's transparency log.
 type SignerCheck interface {
 	Check
 	// Slow reports whether signing is slow now, even if that is not a fault yet.
@@ -57,9 +57,12 @@ type Monitor struct {
 	past map[wire.Ability]pastFailure
 }
 
-// Results returns the latest result of every check. For each ability, the checks with the worse grade come first.
+// Results returns the latest result of every check. Each check tests one ability that a leader needs, and its grade says whether
+// a failure leaves the node impaired or unable to lead. For each ability, the checks with the worse grade come first.
 //
-// The clock and the backlog are measured directly and not probed. Their recovery is certain, so their failures do not linger.
+// Most failures linger: the node counts as impaired for a few more seconds after them, because one good probe does not prove that
+// the fault is over. The clock and the backlog are measured directly, so their recovery is certain and their failures do not
+// linger.
 func (m *Monitor) Results() []Result {
 	return []Result{
 		{Ability: wire.AbilityNetwork, grade: wire.Unable, err: m.Contacts.Fault(), lingers: true},

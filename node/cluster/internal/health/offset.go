@@ -13,7 +13,8 @@ import (
 const maxClockStep = clock.MaxOffset / 10
 
 // offsetFromMajority returns how far the clock of node self is ahead of the median of the voters' clocks, its own included.
-// skew is the node's current Instant.Skew. known is false if less than a majority of the voters has a usable report.
+// reports holds the status report that each voter last sent to this node. skew is this node's wall clock minus its monotonic
+// clock, which changes only when the wall clock is set. known is false if less than a majority of the voters has a usable report.
 func offsetFromMajority(
 	self string, voters []string, reports map[string]report.Received, skew time.Duration, now time.Time,
 ) (ahead time.Duration, known bool) {

@@ -137,9 +137,10 @@ func (s *Storage) slowFor() time.Duration {
 	return max(s.probeLatency.SlowFor(), s.appendLatency.SlowFor())
 }
 
-// Exhausted reports whether the disk has no room for even one entry, so that Raft would depose this node at its first
-// append. It stays true until space is freed. Log.Full alone would not: a small write, such as a new term, can succeed and
-// reset it.
+// Exhausted reports whether the disk has no room for even one entry, so that Raft would depose this node at its first append.
+//
+// It becomes true when a write to the log finds the disk full, and stays true until space is freed. Log.Full alone is not enough,
+// because it describes only the last write: a small one, such as storing a new term, can succeed on a full disk.
 func (s *Storage) Exhausted() bool {
 	const minRoom = 1 << 20 // bytes
 	exhausted := s.Space.Free() < minRoom && (s.wasExhausted.Load() || s.Log.Full())

@@ -65,8 +65,9 @@ func NotAppended(err error) bool {
 // Compare LeaderTerms by pointer. A leader that stops proposing and resumes in the same Raft term gets a new one.
 type LeaderTerm struct{ Term uint64 }
 
-// Participation tells whether this node takes part in Raft yet. Until the startup check has passed, Raft runs and the node
-// serves stale reads, but it receives no Raft messages and does not stand for election. It is safe for concurrent use.
+// Participation tells whether this node takes part in Raft yet. A starting node first asks the others whether its data are an
+// older copy, with which it must not vote. Until then, Raft runs and the node serves stale reads, but it receives no Raft messages
+// and does not stand for election. Participation is safe for concurrent use.
 type Participation struct {
 	once    sync.Once
 	started chan struct{}

@@ -54,7 +54,8 @@ func (c *Comparer) sendCheck(ctx context.Context, request CheckRequest) (wire.Ch
 	return result, err
 }
 
-// HandleCheck runs a check on the leader. It appends an entry, and compares the members' hashes at that entry's index.
+// HandleCheck runs a check on the leader. It appends a tick, which is an entry without a client's command, and compares the
+// members' hashes at that entry's index.
 func (c *Comparer) HandleCheck(ctx context.Context, request CheckRequest) (wire.CheckReport, error) {
 	if c.Leader.Leading() == nil {
 		return wire.CheckReport{}, c.Leader.Explain(calls.ErrNoLeader)

@@ -11,11 +11,12 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// SnapshotLogFactor multiplies the limit of the log while a snapshot is being sent. If the log were truncated meanwhile, the
-// receiver could not continue from the snapshot, and would need another.
+// SnapshotLogFactor multiplies the size limit of the Raft log while a snapshot is being sent to a follower. That follower next
+// needs the entries after the snapshot. If they were truncated meanwhile, it would need another snapshot.
 const SnapshotLogFactor = 8
 
-// Bolt rewrites its list of free pages with every append, 2 KiB for each free MiB. These limits keep that list short.
+// The Raft log is stored in a Bolt file. Truncating the log frees pages in that file, and Bolt rewrites its list of free pages
+// with every append, 2 KiB for each free MiB. These limits keep that list short.
 const (
 	maxTrimBytes = 16 << 20  // a log over its size limit is truncated to at most this much below the limit
 	maxFreeBytes = 128 << 20 // a file with more free bytes is rewritten

@@ -123,7 +123,8 @@ func (c *Comparer) stopMember(ctx context.Context, name string, request DiffersR
 	_ = c.Others.Call(ctx, name, calls.MethodDiffers, request, &calls.None{})
 }
 
-// HandleDiffers quarantines this node, if the request comes from its leader and its own hash really differs.
+// HandleDiffers stops this node and keeps it from restarting on this state. It does so only if the request comes from its leader,
+// and its own hash really differs.
 func (c *Comparer) HandleDiffers(from string, request DiffersRequest) {
 	hash, known := c.Hasher.hashAt(request.Index)
 	if from != c.Raft.LeaderName() || !known || hash == request.Hash {

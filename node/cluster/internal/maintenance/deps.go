@@ -30,7 +30,8 @@ type WatchedRaft interface {
 	VerifyLeader() raft.Future
 }
 
-// ScrubRecord durably stores the Raft index of the last erasure that was scrubbed. begin.Data implements it.
+// ScrubRecord durably stores how far scrubbing has come: the Raft index of the last erasure of personal data whose bytes were
+// removed from this node's files. begin.Data implements it.
 type ScrubRecord interface {
 	Scrubbed() uint64
 	NoteScrubbed(index uint64) error

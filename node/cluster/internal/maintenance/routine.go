@@ -26,7 +26,7 @@ type Routine struct {
 	Clock          *clock.Watch
 	Compactor      *Compactor
 	Quarantine     *Quarantine
-	ProposeDueTick func() // on the leader, appends an empty entry if the state machine has timed work that waits for one
+	ProposeDueTick func() // on the leader, appends an entry that only advances time, if the state has timed work that is due
 }
 
 // Run does the tasks until the node closes or fails. A task that fails is tried again in the next round.

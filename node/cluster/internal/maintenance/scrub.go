@@ -45,8 +45,9 @@ func (c *Compactor) Scrub(ctx context.Context) error {
 	return c.Scrubs.NoteScrubbed(erasure)
 }
 
-// ensureEntryAfterErasure returns the index of the latest erasure, once the log has an entry after it. Raft never deletes its
-// last entry, so a leader appends a tick if necessary. That tick can trigger another erasure that is due, hence the loop.
+// ensureEntryAfterErasure returns the Raft index of the latest erasure, once the log has an entry after it. Raft never deletes its
+// last entry. So if the erasure is the last one, a leader appends a tick, an entry without a client's command. Applying the tick
+// can carry out another erasure whose time has come, hence the loop.
 func (c *Compactor) ensureEntryAfterErasure(ctx context.Context) (uint64, error) {
 	for {
 		erasure := c.State.ErasureIndex()

@@ -73,7 +73,7 @@ func (t *Table) Put(name string, r Received) {
 	t.latest[name] = r
 }
 
-// Forget drops the report of a node, and restarts its ReportingFor.
+// Forget drops the report of a node that has lost its data, and makes ReportingFor count from now.
 func (t *Table) Forget(name string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -26,7 +26,9 @@ type FilterConfig struct {
 	FormerMembers *FormerMembers // nil if no recovery left a member behind
 }
 
-// Filter is the raft.Transport that Raft uses. This file handles the incoming messages, and outgoing.go the outgoing ones.
+// Filter is the raft.Transport that Raft uses. It holds back or corrects the messages that would trigger known defects of
+// hashicorp/raft, and keeps this node out of elections while it must not lead. This file handles the incoming messages, and
+// outgoing.go the outgoing ones.
 type Filter struct {
 	raft.Transport // the unfiltered transport
 	FilterConfig
@@ -45,7 +47,8 @@ func (f *Filter) Consumer() <-chan raft.RPC { return f.accepted }
 // Close implements raft.WithClose.
 func (f *Filter) Close() error { return closeTransport(f.Transport) }
 
-// Run passes incoming messages to Raft, from when this node takes part in Raft until it closes.
+// Run passes incoming messages to Raft, until the node closes. It begins only when the node takes part in Raft, which is after
+// the other nodes have confirmed that its data are not an older copy.
 func (f *Filter) Run() {
 	if !f.waitForParticipation() {
 		return

@@ -31,8 +31,8 @@ type FormerMembers struct {
 	logged map[string]bool // the former members that the operator was warned about
 }
 
-// Refuse answers rpc itself if Raft must not receive it, and reports whether it did. Its answers never reveal this node's
-// term, or the former members would adopt that term and catch up with it.
+// Refuse answers rpc itself if Raft must not receive it, and reports whether it did. Its answers never reveal this node's term.
+// The former members would adopt that term, and could then win an election in a later one.
 func (f *FormerMembers) Refuse(rpc raft.RPC) bool {
 	command, ok := rpc.Command.(raft.WithRPCHeader)
 	if !ok {
@@ -47,6 +47,8 @@ func (f *FormerMembers) Refuse(rpc raft.RPC) bool {
 	if rejoined {
 		return false
 	}
+	// It is not known yet whether the sender has rejoined. Answer as a follower that is behind would, so that the sender tries
+	// again from the entry at retryAt, which this node can compare with its own.
 	if request, ok := rpc.Command.(*raft.AppendEntriesRequest); ok && retryAt > 0 {
 		rpc.Respond(&raft.AppendEntriesResponse{Term: request.Term, LastLog: retryAt, NoRetryBackoff: true}, nil)
 		return true
@@ -59,10 +61,11 @@ func (f *FormerMembers) Refuse(rpc raft.RPC) bool {
 	return true
 }
 
-// hasRejoined reports whether a former member has joined the recovered cluster since. For retryAt, see SharesHistory.
+// hasRejoined reports whether a former member has joined the recovered cluster since. If the request does not tell, but one that
+// continues an earlier entry could, retryAt is the index of that entry. Otherwise retryAt is 0.
 func (f *FormerMembers) hasRejoined(sender string, rpc raft.RPC) (rejoined bool, retryAt uint64) {
-	// A node that has just joined does not have the recovery entry yet. Its configuration is from before the recovery, and
-	// so says nothing about who is a member now.
+	// This node may itself have just joined, and not have the recovery entry yet. Its configuration is then from before the
+	// recovery, and so says nothing about who is a member now.
 	if f.Raft.LastIndex() < f.Recovery.Index {
 		return f.isFromLeaderSinceRecovery(rpc), 0
 	}

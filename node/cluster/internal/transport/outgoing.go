@@ -15,7 +15,8 @@ import (
 
 var errMuted = errors.New("this leader is unhealthy, and has stopped sending Raft messages so that another node takes over")
 
-// AppendEntries implements raft.Transport. It records the result in Replication, and sends nothing while the leader is muted.
+// AppendEntries implements raft.Transport. It records in Replication whether the follower answered, for the health check. It
+// sends nothing after an unhealthy leader has muted itself, so that the followers time out and elect another leader.
 func (f *Filter) AppendEntries(
 	id raft.ServerID, target raft.ServerAddress, request *raft.AppendEntriesRequest, response *raft.AppendEntriesResponse,
 ) error {
@@ -82,8 +83,9 @@ func (f *Filter) TimeoutNow(
 	}
 }
 
-// RequestPreVote implements raft.WithPreVote. It fails while this node does not take part in Raft yet, or is held back as
-// unhealthy. Without pre-votes, the node starts no election.
+// RequestPreVote implements raft.WithPreVote. Raft starts an election only after it has won a pre-vote, so an error here keeps
+// this node from standing. That is wanted in two cases: the node has just started and its data are not verified yet, or it is
+// unhealthy and should let healthier nodes go first.
 func (f *Filter) RequestPreVote(
 	id raft.ServerID, target raft.ServerAddress, request *raft.RequestPreVoteRequest, response *raft.RequestPreVoteResponse,
 ) error {
