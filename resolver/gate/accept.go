@@ -18,6 +18,9 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
+// This file confirms to a registry that this vault stores a holder's strand (one part of the holder's data, listed in their
+// registry record). At the vault, the strand's folder is called a place.
+
 // acceptor signs acceptances and submits them to the holders' registries. An acceptance is the provider's public statement
 // that it stores a strand.
 type acceptor struct {
@@ -28,17 +31,19 @@ type acceptor struct {
 	log       *slog.Logger
 }
 
-// accept submits an acceptance for the public strand of the place p. It does nothing if the registry has one already, or if
-// the provider has withdrawn it. A strand that is not public gets no acceptance, because the acceptance's timestamp would
-// link the strand to the holder's update.
+// accept submits an acceptance for the public strand of the place p. It does nothing if the registry has an acceptance
+// already, or if the provider has withdrawn it.
+//
+// A strand that is not public gets no acceptance. The holder's record hides which provider has such a strand. An acceptance,
+// logged seconds after the holder added the strand to the record, would give the provider away.
 func (ar *acceptor) accept(ctx context.Context, holder *party, p *place) error {
-	in := p.inRecord(holder.Record)
-	if in == nil || !in.Public {
+	listed := p.inRecord(holder.Record)
+	if listed == nil || !listed.Public {
 		return nil
 	}
 
 	for _, s := range holder.strands {
-		if s.Digest != in.Digest || s.Accepted || s.Withheld == registry.Withdrawn {
+		if s.Digest != listed.Digest || s.Accepted || s.Withheld == registry.Withdrawn {
 			continue
 		}
 
@@ -60,32 +65,33 @@ func (ar *acceptor) submit(ctx context.Context, holder *party, strand registry.D
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
 
-	by := ar.provider.signer()
-	statement, err := registry.AcceptanceContent{Iss: by.ID, Sub: holder.id, Strand: strand, Accepted: new(true),
-		Iat: ar.now().Unix()}.Sign(by.Key, by.KeyID)
+	signer := ar.provider.signer()
+	statement, err := registry.AcceptanceContent{Iss: signer.ID, Sub: holder.id, Strand: strand, Accepted: new(true),
+		Iat: ar.now().Unix()}.Sign(signer.Key, signer.KeyID)
 	if err != nil {
 		return err
 	}
 
-	home, err := ar.registryOf(ctx, holder.home)
+	holderRegistry, err := ar.registryOf(ctx, holder.home)
 	if err != nil {
 		return err
 	}
-	if holder.home == by.ID.Country() {
-		_, err = home.Submit(ctx, []byte(statement.Compact()))
+	if holder.home == signer.ID.Country() {
+		_, err = holderRegistry.Submit(ctx, []byte(statement.Compact()))
 		return err
 	}
 
 	// A registry in another country also needs a proof of the provider's record.
-	storeRow, err := ar.registryOf(ctx, by.ID.Country())
+	providerRegistry, err := ar.registryOf(ctx, signer.ID.Country())
 	if err != nil {
 		return err
 	}
-	_, pages, err := storeRow.Bundle(ctx, by.ID, proof.Query{}, true)
+	const awaitPublication = true // the node first waits until all that it shows is published
+	_, providerProof, err := providerRegistry.Bundle(ctx, signer.ID, proof.Query{}, awaitPublication)
 	if err != nil {
 		return err
 	}
-	_, err = home.SubmitWith(ctx, wire.PathAcceptances, statement.Compact(), pages)
+	_, err = holderRegistry.SubmitWith(ctx, wire.PathAcceptances, statement.Compact(), providerProof)
 	return err
 }
 

@@ -11,6 +11,10 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// This file checks requests against grants. In a grant, a holder allows a company (the grantee) to use some strands of their
+// data. Each strand is stored in a folder, called a place, which the grant names by its path. A grant is valid only while
+// the registries prove the records of holder, grantee and provider.
+
 // accessChecker decides what a grant allows at this moment. It gathers the facts for grant.Check, and records each access
 // with a receipt.
 type accessChecker struct {
@@ -32,7 +36,7 @@ type grantedAccess struct {
 }
 
 // authorize checks an action on one strand of a grant. choose picks the strand's path from the grant's paths. An empty
-// action checks only that the grant is valid.
+// action checks only that the grant is valid. key is the key with which the client got its token.
 func (ac *accessChecker) authorize(ctx context.Context, name grant.Name, key jws.Multikey, action grant.Action,
 	choose func(paths []string) string) (*grantedAccess, error) {
 	a := new(grantedAccess)
@@ -53,9 +57,12 @@ func (ac *accessChecker) authorize(ctx context.Context, name grant.Name, key jws
 		}
 
 		getCached(t, prefixAccount+string(content.Iss), &holder)
+
+		// Collect the strands that the holder has disclosed to this vault. grant.Check requires the holder's record to list
+		// one of them.
 		switch p := (place{}); {
 		case holder.Blocked: // no strands, so the check fails
-		case content.LinksAlone():
+		case content.LinksAlone(): // the grant names no path, so a strand of any place will do
 			p = t.allPlaces(content.Iss)
 			f.Strands = p.strands()
 		case getCached(t, prefixPlace+f.Path, &p) && p.belongsTo(content.Iss):
@@ -69,7 +76,7 @@ func (ac *accessChecker) authorize(ctx context.Context, name grant.Name, key jws
 		return nil, err
 	}
 
-	// During an outage a read may use an older proof. An append always needs a fresh one.
+	// While a registry is unreachable, a read may rely on an older proof of a record. An append always needs a recent proof.
 	maxAge := ac.outage
 	if action == grant.Append {
 		maxAge = maxProofAge
@@ -122,7 +129,8 @@ func (ac *accessChecker) authorizeOpen(ctx context.Context, route string) (*gran
 
 	refusal := error(errNoToken)
 	for _, e := range open {
-		a, err := ac.authorize(ctx, grant.Name(e.key), "", grant.Read, pathContaining(route))
+		const noTokenKey = ""
+		a, err := ac.authorize(ctx, grant.Name(e.key), noTokenKey, grant.Read, pathContaining(route))
 		if err == nil {
 			return a, nil
 		}
@@ -152,13 +160,14 @@ func (ac *accessChecker) record(t *txn, a *grantedAccess, c grant.ReceiptContent
 	return ac.receipts.add(t, a.name, &a.row, c)
 }
 
-// recordRead writes the receipt of a read, unless an earlier receipt still covers it. It signs the receipt before it takes
-// the holder's lock, so that the lock is held briefly.
+// recordRead writes the receipt of a read. Reads in quick succession count as one access with one receipt, so it does
+// nothing while such an access is under way (Accesses.Reading). It signs the receipt before it takes the holder's lock, so
+// that the lock is held briefly.
 func (ac *accessChecker) recordRead(ctx context.Context, a *grantedAccess) error {
 	if a.facts.Accesses.Reading(ac.now()) {
 		return nil
 	}
-	if err := ac.readOnly.check(); err != nil { // a migration would lose the new receipt
+	if err := ac.readOnly.check(); err != nil { // the store is being copied, and the copy would lack the receipt
 		return err
 	}
 
@@ -202,7 +211,8 @@ func (ac *accessChecker) transferChecks(ctx context.Context, a *grantedAccess) (
 	}
 
 	allowed = func() error {
-		_, err := ac.authorize(ctx, a.name, key, "", func([]string) string { return path })
+		const noAction = "" // checks only that the grant is still valid
+		_, err := ac.authorize(ctx, a.name, key, noAction, func([]string) string { return path })
 		return err
 	}
 	return ended, allowed

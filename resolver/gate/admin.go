@@ -10,7 +10,11 @@ import (
 )
 
 // This file has the provider's administrative operations. A rejected operation returns a *grant.Error with a reason of
-// package vault. A "place" is the folder of one strand of a holder.
+// package vault.
+//
+// A place is the folder of one strand (one part of a holder's data). A gate keeps its state as key-value rows in a store.
+// File contents are either blobs, which the gate stores itself, or at an upstream: an existing storage server behind the
+// gate.
 
 // Invite returns a code with which one passport gets its first place. The code expires after valid.
 func (g *Gate) Invite(ctx context.Context, valid time.Duration) (code string, _ error) {
@@ -52,7 +56,8 @@ func (g *Gate) MapPlace(ctx context.Context, passport registry.ID, id, folder st
 		p.Warning = "the upstream has no folder with this name, so the customer will find the place empty: check its spelling"
 	}
 
-	g.upstream.recordFolder(ctx, target{holder: passport, path: p.Path}, true)
+	// Remember the folder, so that the gate notices if the upstream loses it.
+	g.upstream.recordFolder(ctx, target{holder: passport, path: p.Path}, expectFolder)
 	return p, nil
 }
 
@@ -72,14 +77,19 @@ func (g *Gate) Block(ctx context.Context, passport registry.ID, blocked bool) er
 // name.
 func (g *Gate) RemoveFile(ctx context.Context, route string) error { return g.files.remove(ctx, route) }
 
-// Upgrade raises the format version of the store. That enables grants with shapes or subscribe at all gates that share the
-// store. Call it once no gate of an earlier release runs, because such a gate no longer starts on the store. It is
-// idempotent and cannot be undone. A gate with a storage.Exclusive store needs no call.
+// Upgrade raises the format version of the store. That enables grants that are limited to certain kinds of records (shapes),
+// and grants that report file changes (subscribe), at all gates that share the store.
+//
+// Call it once no gate of an earlier release runs, because such a gate no longer starts on the store. It is idempotent and
+// cannot be undone. A gate with a storage.Exclusive store needs no call.
 func (g *Gate) Upgrade(ctx context.Context) error { return g.format.raise(ctx) }
 
 // Scrub reads all files now, at full speed, and updates the list of damaged files. It also adds the digests and checksums
 // that files and grants of earlier releases lack. A gate does the same slowly, once a week.
-func (g *Gate) Scrub(ctx context.Context) error { return newScrub(g.damages, false).all(ctx) }
+func (g *Gate) Scrub(ctx context.Context) error {
+	const slow = false
+	return newScrub(g.damages, slow).all(ctx)
+}
 
 // DamagedFiles calls fn for each file that a read, a backup or the scrub has found damaged, and stops at the first error.
 func (g *Gate) DamagedFiles(ctx context.Context, fn func(DamagedFile) error) error {
@@ -113,13 +123,17 @@ func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
 	var storeRow gateRow
 	if _, err := g.store.read(ctx, keyGate, &storeRow); err != nil {
 		return err
-	} else if storeRow.id() != g.guard.stamps.storeID {
+	} else if storeRow.id() != g.guard.stamps.storeID { // not the store that the gate started with
 		return errStoreReplaced
 	}
 
-	_ = g.meter.save(ctx) // a backup must work even if the store is full
+	// Include the latest traffic counts if possible. A backup must work even if the store is full.
+	_ = g.meter.save(ctx)
+
+	// 0 would say that the store has no customer data, so unknownTime (1) is the minimum.
+	lastWrite := max(g.guard.stamps.lastWrite.Load(), unknownTime)
 	header := backupHeader{Format: storeRow.Format, Provider: g.config.Provider, Time: g.now().Unix(),
 		Files: withFiles && g.config.Blobs != nil, ReadOnly: g.config.ReadOnly,
-		Written: max(g.guard.stamps.lastWrite.Load(), unknownTime)}
+		Written: lastWrite}
 	return writeBackup(ctx, w, g.damages, header)
 }

@@ -11,10 +11,10 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The journal and the log outlive an erased customer, so they must not contain passports or file names. They contain aliases
-// instead, which are hashes.
+// The gate's log and its journal (a file of revocations and deletions) outlive an erased customer. So they must not contain
+// passport identifiers or file names. They contain aliases instead, which are hashes.
 
-// alias returns the hash that stands for a passport, a place or a file name.
+// alias returns the hash that stands for a passport, a customer's folder or a file name.
 func alias(parts ...string) string {
 	sum := sha256.Sum256([]byte("dcann-journal\x00" + strings.Join(parts, "\x00")))
 	return fmt.Sprintf("%x", sum[:16])

@@ -19,7 +19,7 @@ import (
 // gate's own blobs (backend_blob.go), and an existing server behind the gate (backend_upstream.go).
 //
 // The caller has authorised the request. read and write take a ResponseWriter, because http.ServeContent and the proxy
-// stream to one.
+// stream to one. A target is a file or a folder within a place.
 type fileBackend interface {
 	// read answers a GET or HEAD.
 	read(w http.ResponseWriter, r *http.Request, at target) error
@@ -56,7 +56,7 @@ func parseCursor(r *http.Request) (string, error) {
 type listQuery struct {
 	after, prefix string
 	limit         int                    // number of items; 0 for a full page
-	filter        func(name string) bool // a filter; nil for all items
+	filter        func(name string) bool // nil for all items
 }
 
 func (q listQuery) matches(name string) bool {
@@ -107,6 +107,8 @@ func errorForStatus(status int) error {
 	if status/100 == 4 {
 		reason = cmp.Or(reason, vault.Invalid)
 	}
+
+	// A 401 is about the gate's own credentials for the backend, so the client must not take it for a bad token.
 	if reason == "" || reason == vault.Unauthorised {
 		return fmt.Errorf("%w: the server behind the gate answered %d", vault.UpstreamFailed, status)
 	}

@@ -16,8 +16,12 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
+// This file stores customers' files as blobs, in a directory or a bucket. Each file lies in a place, the folder of one
+// strand of a holder's data; a target names a file or folder in a place. A deleted or overwritten version stays in the trash
+// for some days, and still counts against the holder's quota.
+
 // blobBackend is the fileBackend of a gate that stores the files itself. A file is a row that refers to a blob. A blob is
-// immutable and has a random name (see nameOrigin), so no customer's file name ever reaches a disk or a bucket.
+// immutable and has a random name (see origin.go), so no customer's file name ever reaches a disk or a bucket.
 type blobBackend struct {
 	store    store
 	blobs    storage.Blobs
@@ -30,7 +34,7 @@ type blobBackend struct {
 
 func (f file) etag() string { return `"` + f.Blob + `"` }
 
-// time returns the time that listings show.
+// time returns the time that listings show: the one that the holder gave, or else the time of the upload.
 func (f file) time() time.Time { return time.Unix(*cmp.Or(f.Given, &f.Modified), 0).UTC() }
 
 // givenTime returns the modification time that a request sets for its file, or nil.
@@ -70,7 +74,7 @@ func (s *blobBackend) read(w http.ResponseWriter, r *http.Request, at target) er
 	switch {
 	case !damaged:
 		return err
-	case !s.damages.markDamaged(r.Context(), prefixFile+at.route(), f.Blob, why):
+	case !s.damages.markDamaged(r.Context(), prefixFile+at.route(), f.Blob, why): // replaced or removed meanwhile
 		return errNoFile
 	}
 	return grant.Errorf(vault.Damaged, "the file %q is damaged at the vault: %v. Its holder can store it again, "+
@@ -79,7 +83,8 @@ func (s *blobBackend) read(w http.ResponseWriter, r *http.Request, at target) er
 
 // serve sends a file. If the error is a damageKind, it has not written to w.
 func (s *blobBackend) serve(w http.ResponseWriter, r *http.Request, at target, f file) error {
-	// A large file's digest is not verified on a read, so rely on what the scrub has found.
+	// Hashing a large file before each read would take too long. So rely on the mark that the scrub, the background check of
+	// all files, leaves on a damaged file.
 	if f.Size > maxPreverifiedSize {
 		var m damageMark
 		if _, err := s.store.read(r.Context(), prefixDamage+prefixFile+at.route(), &m); err != nil {
@@ -117,7 +122,10 @@ func (s *blobBackend) list(ctx context.Context, at target, q listQuery) (l vault
 	after := q.after
 	end := ""
 	maxItems := cmp.Or(q.limit, pageSize)
-	if last := len(q.prefix) - 1; last >= 0 { // no name contains the byte 0xff
+
+	// The scan excludes both bounds, and no name contains the byte 0xff. So for the prefix "ab", scan from "aa\xff" to
+	// "ab\xff".
+	if last := len(q.prefix) - 1; last >= 0 {
 		after = max(after, q.prefix[:last]+string([]byte{q.prefix[last] - 1, 0xff}))
 		end = q.prefix + "\xff"
 	}
@@ -136,6 +144,8 @@ func (s *blobBackend) list(ctx context.Context, at target, q listQuery) (l vault
 			for _, e := range batch {
 				item := vault.Item{Name: e.key, Size: e.value.Size, Modified: e.value.time(),
 					SHA256: hex.EncodeToString(e.value.SHA256), Stored: time.Unix(e.value.Modified, 0).UTC()}
+
+				// Folders have no rows. A file such as "a/b" appears in the listing as the subfolder "a/".
 				if folder, _, nested := strings.Cut(e.key, "/"); nested {
 					item = vault.Item{Name: folder + "/"}
 				} else if m := (damageMark{}); anyMarked && t.get(prefixDamage+prefixFile+at.route()+e.key, &m) {
@@ -224,46 +234,52 @@ func (s *blobBackend) add(ctx context.Context, at target, body *upload, commit f
 }
 
 // put stores the blob, and then the row that refers to it. Until the row exists the blob is scheduled for deletion, so a
-// crash leaves nothing behind. check is the precondition. given and commit may be nil.
+// crash leaves nothing behind.
+//
+// given is the modification time that the holder set, or nil. check is the precondition. commit, unless nil, runs in the
+// transaction that writes the row.
 func (s *blobBackend) put(ctx context.Context, at target, body *upload, given *int64, check func(old *file) error,
 	commit func(*txn) error) (file, error) {
 	f := file{Type: body.mediaType, Size: max(body.declaredSize, 0), Given: given}
 	began := s.now()
-	var cleanup string
-	var full error
+
+	// Before the upload: check it, name its blob, and limit its size to the room in the quota.
+	var cleanupJob string
+	var errOverQuota error
 	err := s.store.update(ctx, at.holder, func(t *txn) error {
 		room, err := s.admit(t, at, f, check)
 		if err != nil {
 			return err
 		}
 		f.Blob = t.origin(s.provider, at.holder).newName()
-		cleanup = t.schedule(began.Add(day), jobDeleteBlob, f.Blob)
-		full = grant.Errorf(vault.Quota, "the file is larger than the %d bytes left in the passport's quota", room)
-		return body.limit(room, full)
+		cleanupJob = t.schedule(began.Add(day), jobDeleteBlob, f.Blob)
+		errOverQuota = grant.Errorf(vault.Quota, "the file is larger than the %d bytes left in the passport's quota", room)
+		return body.limit(room, errOverQuota)
 	})
 	if err != nil {
 		return f, err
 	}
 
 	if err := s.blobs.Put(ctx, f.Blob, body); err != nil {
-		if body.result(err) == full {
+		if body.result(err) == errOverQuota {
 			s.explainFull(ctx, at, body)
 		}
 		return f, err
 	}
 
+	// After the upload: check again, because other requests may have changed the file or the quota, and write the row.
 	f.Size = body.size
 	f.Modified = s.now().Unix()
 	f.SHA256 = body.hash.Sum(nil)
 	err = s.store.update(ctx, at.holder, func(t *txn) error {
-		if s.now().Sub(began) > day/2 { // well before Sweep deletes the blob
+		if s.now().Sub(began) > day/2 { // the cleanup job deletes the blob after a day, so keep a margin
 			return grant.Errorf(vault.Invalid, "the upload took more than twelve hours, and was not stored: send it again")
 		}
 		if _, err := s.admit(t, at, f, check); err != nil {
 			return err
 		}
 
-		t.delete(cleanup)
+		t.delete(cleanupJob)
 		s.trash.replace(t, at, &f, usage{Files: 1, Bytes: f.Size})
 		if commit != nil {
 			return commit(t)
@@ -271,14 +287,17 @@ func (s *blobBackend) put(ctx context.Context, at target, body *upload, given *i
 		return nil
 	})
 
-	if _, refused := errors.AsType[*grant.Error](err); refused { // after any other error, the row may have been committed
+	// After a refusal no row refers to the blob. After any other error the row may have been committed, so the blob is left
+	// to the cleanup job.
+	if _, refused := errors.AsType[*grant.Error](err); refused {
 		_ = s.blobs.Delete(ctx, f.Blob)
 	}
 	return f, err
 }
 
 // explainFull improves the error of an upload of unknown size that has exceeded the quota. If the trash took the space, the
-// new error says when it will be free. That time is valid for any size within the quota.
+// new error says when that space will be free. The upload's real size is unknown, so explainFull asks for the largest size
+// that the quota could allow.
 func (s *blobBackend) explainFull(ctx context.Context, at target, body *upload) {
 	err := s.store.view(ctx, func(t *txn) error {
 		a, q := s.quotaFor(t, at)
@@ -295,7 +314,7 @@ func (s *blobBackend) explainFull(ctx context.Context, at target, body *upload) 
 func (s *blobBackend) quotaFor(t *txn, at target) (account, quota) {
 	a := t.account(at.holder)
 	if old := t.file(at); old != nil {
-		a.Live.add(-1, usage{Files: 1, Bytes: old.Size})
+		a.Live.add(-1, usage{Files: 1, Bytes: old.Size}) // subtracts
 	}
 	return a, t.quota(s.limits, at.holder, s.now())
 }
@@ -313,6 +332,8 @@ func (s *blobBackend) admit(t *txn, at target, f file, check func(old *file) err
 	}
 
 	a, q := s.quotaFor(t, at)
+
+	// Live files may fill the quota once. Live files and the trash together (Held) may fill it twice.
 	room = max(0, min(q.Bytes-a.Live.Bytes, 2*q.Bytes-a.Held.Bytes))
 	return room, q.admit(t, a, usage{Files: 1, Bytes: f.Size})
 }
@@ -330,7 +351,7 @@ func (s *blobBackend) delete(ctx context.Context, at target, check func(old *fil
 			return err
 		}
 
-		s.trash.replace(t, at, nil, usage{})
+		s.trash.replace(t, at, nil, usage{}) // no new version, and no added usage
 		return nil
 	})
 }
@@ -344,7 +365,8 @@ func (s *blobBackend) remove(ctx context.Context, at target) error {
 
 		prefix := prefixTrash + string(at.holder) + "/"
 		found := false
-		for _, e := range scan[trashItem](t, prefix, "", 1<<30) {
+		const noLimit = 1 << 30
+		for _, e := range scan[trashItem](t, prefix, "", noLimit) {
 			if e.value.Path == at.path && e.value.Name == at.name {
 				t.delete(prefix + e.key)
 				s.trash.dropFile(t, at.holder, e.value.File)
@@ -356,7 +378,7 @@ func (s *blobBackend) remove(ctx context.Context, at target) error {
 		if !found || !t.get(prefixPlace+at.path, &p) {
 			return errNoFile
 		}
-		t.recordEntry(at.holder, s.now(), p.newEntry(entryRemove, at.name))
+		t.recordEntry(at.holder, s.now(), p.newEntry(entryRemove, at.name)) // journalled, so that a restore repeats the removal
 		return nil
 	})
 }

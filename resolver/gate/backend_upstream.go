@@ -16,10 +16,21 @@ import (
 )
 
 // upstreamBackend is the fileBackend of a gate in front of an existing WebDAV or Solid server, the upstream. The upstream
-// has the files. The gate's store has only the places (the strands' folders) and the revisions of its own writes.
+// has the files. The gate's store has only the places (each the folder of one strand of a holder's data), and a revision
+// number for each file that the gate has written.
+//
+// An upstream that has lost its disk looks like one with no files. To tell the two apart, recordFolder remembers folders
+// that the upstream has, and verify fails if all of them are gone.
 type upstreamBackend struct{ upstreamFolders }
 
-// toUpstream returns the target with the path that its place has at the upstream. That differs only for a mapped place.
+// What a caller of recordFolder expects to find at the upstream.
+const (
+	expectFolder   = true
+	expectNoFolder = false
+)
+
+// toUpstream returns the target with the path that its place has at the upstream. The two paths differ only if the provider
+// has mapped the place to an existing folder, such as anna@example.org.
 func (p upstreamBackend) toUpstream(ctx context.Context, at target) (_ target, err error) {
 	if strings.HasPrefix(at.path, mappedPrefix) {
 		err = p.store.view(ctx, func(t *txn) error {
@@ -45,7 +56,7 @@ func (p upstreamBackend) listAll(ctx context.Context, at target) ([]upstream.Ite
 	if len(items) == 0 {
 		return nil, p.verify(ctx)
 	}
-	p.recordFolder(ctx, at, true)
+	p.recordFolder(ctx, at, expectFolder)
 	return items, nil
 }
 
@@ -67,12 +78,14 @@ func (p upstreamBackend) delete(ctx context.Context, at target, check func(*upst
 		return wrapUpstreamError(err)
 	}
 
-	p.recordFolder(context.WithoutCancel(ctx), at, false) // a server backed by a bucket drops a folder with its last file
+	// The folder may be gone now: a server backed by a bucket drops a folder with its last file.
+	p.recordFolder(context.WithoutCancel(ctx), at, expectNoFolder)
 	p.store.dropRevision(context.WithoutCancel(ctx), at)
 	return nil
 }
 
-// forward proxies a request. It returns an error if the transfer is interrupted, and w then knows whether a part was sent.
+// forward proxies a request to the upstream. The proxy panics with http.ErrAbortHandler if the transfer is interrupted, and
+// forward turns that panic into an error. A part of the response may have been sent by then.
 func (p upstreamBackend) forward(w http.ResponseWriter, r *http.Request, at target) (err error) {
 	defer func() {
 		if cause := recover(); cause == http.ErrAbortHandler {
@@ -136,6 +149,7 @@ func (p upstreamBackend) list(ctx context.Context, at target, q listQuery) (l va
 			break
 		}
 
+		// Omit, but count, the names that could not be requested through the gate.
 		validAtGate := vault.CheckStoredName(strings.TrimSuffix(at.name+item.Name, "/")) == nil
 		if !validAtGate || upstream.CheckPath(at.route()+item.Name) != nil {
 			l.Omitted++
@@ -171,6 +185,7 @@ func (p upstreamBackend) write(w http.ResponseWriter, r *http.Request, at target
 		return err
 	}
 
+	// Companies may have subscribed to changes of this file.
 	if err := p.store.markChange(r.Context(), at); err != nil {
 		return err
 	}
@@ -225,14 +240,14 @@ func (p upstreamBackend) put(ctx context.Context, at target, body *upload,
 	}
 	f, created, err := p.vault.Put(ctx, remote.path+"/", remote.name, content)
 	if err == nil {
-		p.recordFolder(ctx, at, true)
+		p.recordFolder(ctx, at, expectFolder)
 		p.store.recordRevision(context.WithoutCancel(ctx), at, replaced, f, body.hash.Sum(nil))
 	}
 	return f, created, wrapUpstreamError(err)
 }
 
-// deadlineLifter is an upload that removes the response's write deadline at the end of the body. A spooled upload is sent to
-// the upstream only then, which can take long.
+// deadlineLifter is an upload that removes the response's write deadline at the end of the body. Some uploads are first
+// buffered on disk, and sent to the upstream only when they are complete. That can take longer than the deadline allows.
 type deadlineLifter struct{ *upload }
 
 func (a deadlineLifter) Read(b []byte) (int, error) {
@@ -271,8 +286,8 @@ func (p upstreamBackend) clearPlace(ctx context.Context, path string) error {
 		return err
 	}
 
+	// Forget the folder first, so that verify does not take its absence for a lost disk.
 	err = p.store.deleteAll(ctx, []string{prefixFolderSeen + path})
-
 	if err != nil {
 		return err
 	}

@@ -18,6 +18,9 @@ import (
 )
 
 // This file writes a backup of the gate, and defines its format. restore.go reads it.
+//
+// The gate's state is key-value rows. A file is a row that refers to a blob, which has the content. A damage mark is a row
+// that says that a file's blob was found missing or changed.
 
 // A backup is the line backupMagic, followed by frames of the kinds below.
 const backupMagic = "dcann-gate-backup\n"
@@ -32,9 +35,9 @@ type backupHeader struct {
 	Format   int
 	Provider registry.ID
 	Time     int64
-	Files    bool
-	ReadOnly bool  `cbor:",omitempty"`
-	Written  int64 `cbor:",omitempty"` // the gate's last write, as in markerFile; absent in backups of earlier releases
+	Files    bool  // the backup includes the blobs
+	ReadOnly bool  `cbor:",omitempty"` // the gate was read-only
+	Written  int64 `cbor:",omitempty"` // the last write of customer data, in Unix microseconds; 0 in older backups
 }
 
 // writeBackup writes a snapshot of the rows. If h.Files is set, it then writes the blobs that these rows refer to.
@@ -103,6 +106,8 @@ func backUpRows(ctx context.Context, s store, out *frames.Writer, names io.Write
 	})
 }
 
+// omittedFromBackup reports whether a row stays out of a backup: the row with the gate's secret, the position of the
+// background file check, the used sign-in assertions and, in a backup with files, the damage marks.
 func omittedFromBackup(key string, withFiles bool) bool {
 	if key == keyGate || key == keyScrub || strings.HasPrefix(key, prefixAssertion) {
 		return true
@@ -118,7 +123,7 @@ func backUpBlobs(ctx context.Context, d *damageTracker, out *frames.Writer, name
 	}
 
 	list := cbor.NewDecoder(names)
-	part := make([]byte, chunkBytes)
+	buffer := make([]byte, chunkBytes)
 	for out.Err == nil {
 		var next listedFile
 		if err := list.Decode(&next); err == io.EOF {
@@ -133,7 +138,7 @@ func backUpBlobs(ctx context.Context, d *damageTracker, out *frames.Writer, name
 			out.Frame(frameBlob, name, b)
 			return len(b), cmp.Or(out.Err, ctx.Err())
 		})
-		_, err := d.copy(ctx, toFrames, next.File, part)
+		_, err := d.copy(ctx, toFrames, next.File, buffer)
 		why, damaged := errors.AsType[damageKind](err)
 		if err != nil && !damaged {
 			return fmt.Errorf("cannot back up the blob %s: %w", name, err)
@@ -149,7 +154,7 @@ func backUpBlobs(ctx context.Context, d *damageTracker, out *frames.Writer, name
 		}
 
 		if why != damageMissing {
-			out.Frame(frameBlob, name, nil)
+			out.Frame(frameBlob, name, nil) // the empty chunk ends the blob
 		}
 	}
 	return out.Err

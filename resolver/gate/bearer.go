@@ -21,7 +21,8 @@ type bearer struct {
 	expires int64 // Unix time
 }
 
-// grant returns the name of the grant in the token's scope. It reports false for a holder's or a grantee's general token.
+// grant returns the name of the grant that the token is for. It reports false for a token that is not for one grant, such as
+// a holder's token for their own data.
 func (b bearer) grant() (grant.Name, bool) {
 	text, ok := strings.CutPrefix(string(b.scope), vault.ScopePrefix)
 	if !ok {

@@ -21,10 +21,10 @@ import (
 type call struct {
 	w      http.ResponseWriter
 	r      *http.Request
-	from   limit.Source
-	self   *identity
-	route  string // the route's name in metrics
-	status int    // 0 until the response header is written
+	from   limit.Source // the client's address, for rate limits
+	self   *identity    // the gate's own URL and key
+	route  string       // the route's name in metrics
+	status int          // 0 until the response header is written
 
 	// For billing (meter.go): the customer whose file is transferred, and the content bytes sent and received.
 	holder registry.ID
@@ -47,7 +47,7 @@ var commonHeaders = http.Header{
 func (c *call) resetHeader() {
 	h := c.w.Header()
 	for name, value := range commonHeaders {
-		h[name] = value[:1:1]
+		h[name] = value[:1:1] // no spare capacity, so an append cannot change the shared slice
 	}
 }
 
@@ -96,7 +96,7 @@ func (c *call) writeError(e *grant.Error) {
 	status := vault.StatusOf(e.Reason)
 	p := vault.Problem{Reason: e.Reason, Provider: e.Provider, Successor: e.Successor}
 	if e.RetryAfter > 0 {
-		p.RetryAfter = int64((e.RetryAfter + time.Second - 1) / time.Second)
+		p.RetryAfter = int64((e.RetryAfter + time.Second - 1) / time.Second) // rounded up
 		c.w.Header().Set("Retry-After", strconv.FormatInt(p.RetryAfter, 10))
 	}
 
@@ -155,6 +155,7 @@ func (c *call) drainBeforeError() (unread bool) {
 		return false
 	}
 
+	// Do not wait for a body that may be long, or that the client sends only after "100 Continue".
 	unread = length < 0 || length > shortBody || c.r.Header.Get("Expect") != ""
 	if !unread {
 		if _, err := io.Copy(io.Discard, c.r.Body); err == nil {

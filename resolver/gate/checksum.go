@@ -12,10 +12,12 @@ import (
 // This file encodes and decodes rows as CBOR, and protects the rows that control access with a checksum.
 
 // checksumMember begins the last member of a checksummed row's CBOR map. The member is named "~crc", and holds the CRC-32C
-// of the row's key and of all preceding bytes. An earlier release ignores it, and drops it on a write.
+// of the row's key and of all preceding bytes. An earlier release ignores the member, and drops it when it rewrites the row.
+// So a row without a checksum can be valid.
 //
-// The member is located by its position, not by decoding. So a flipped bit either fails the checksum, or hits checksumMember
-// itself and leaves the other members intact. No text field can imitate these bytes, because they are not valid UTF-8.
+// The member is found by its position at the end of the row, not by decoding. A flipped bit therefore has one of two
+// effects. In the data or the CRC, it fails the checksum. In checksumMember itself, it makes the row look as if it had no
+// checksum, but the data are then intact. No text field can imitate these bytes, because they are not valid UTF-8.
 const checksumMember = "\x64~crc\x81\x44" // the name, and an array with one string of four bytes
 
 // checksummed is implemented by the row types that get a checksum. Such a type must be a struct with fewer than 23 fields,
@@ -36,7 +38,7 @@ func rowSum(key string, value []byte) uint32 {
 }
 
 func hasChecksum(value []byte) bool {
-	return len(value) > 4 && bytes.HasSuffix(value[:len(value)-4], []byte(checksumMember))
+	return len(value) > crc32.Size && bytes.HasSuffix(value[:len(value)-crc32.Size], []byte(checksumMember))
 }
 
 // encodeRow encodes v, and appends a checksum if v is checksummed.
@@ -46,7 +48,7 @@ func encodeRow(key string, v any) ([]byte, error) {
 		return value, err
 	}
 
-	value[0]++ // one more member in the map
+	value[0]++ // the first byte holds the number of the map's members
 	value = append(value, checksumMember...)
 	return binary.BigEndian.AppendUint32(value, rowSum(key, value)), nil
 }
@@ -60,7 +62,7 @@ func decodeRow(key string, value []byte, v any) error {
 
 	err := cbor.Unmarshal(value, v)
 	row, ok := v.(checksummed)
-	switch end := len(value) - 4; {
+	switch end := len(value) - crc32.Size; {
 	case !ok || err != nil:
 		return err
 	case !hasChecksum(value):

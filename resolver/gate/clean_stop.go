@@ -5,15 +5,19 @@ import (
 	"time"
 )
 
-// After a rollback of the store, grants stay paused until every gate that was running has replayed its journal
-// (rollback.go). This file records clean shutdowns, so that nobody waits for the journal of a gate that was not running.
-
-// cleanStop is what a gate records in the store when it shuts down cleanly. It deletes the record at its next start.
+// Several gates can share one store. Each also writes its revocations to a file of its own, its journal. If the store loses
+// commits (a rollback), grants stay paused until every gate that was running has replayed its journal into the store
+// (rollback.go).
 //
-// After a rollback this record alone proves nothing, because the gate may have run again in the lost time span. Only another
-// gate that watched the store until the loss knows that it did not.
+// This file records clean shutdowns, so that nobody waits for the journal of a gate that was not running.
+
+// cleanStop is what a gate records in the store when it shuts down cleanly. The gate deletes the record at its next start.
+//
+// After a rollback the record alone proves nothing: the gate may have started again, and the rollback may have undone the
+// deletion. So each running gate reads these records at every check of the store, and after a rollback relies on the ones
+// that it last saw (rollbackGuard.stopped).
 type cleanStop struct {
-	Time int64 // of the gate's last heartbeat
+	Time int64 // of the gate's last heartbeat, the timestamp that a running gate regularly writes to the store
 	Size int64 // of its journal
 }
 
@@ -39,9 +43,12 @@ func (t *txn) stoppedGates() map[string]int64 {
 
 	sizes := map[string]int64{}
 	for id, s := range all {
-		var recorded int64
-		t.get(prefixHeartbeat+id, &recorded)
-		if recorded == s.Time { // a later heartbeat means that an earlier release started, which does not delete the record
+		var heartbeat int64
+		t.get(prefixHeartbeat+id, &heartbeat)
+
+		// A gate of an earlier release does not delete the record when it starts. Only its later heartbeat shows that it
+		// ran.
+		if heartbeat == s.Time {
 			sizes[id] = s.Size
 		}
 	}

@@ -17,6 +17,10 @@ import (
 )
 
 // This file authenticates the requests that carry an access token. tokens.go issues the tokens.
+//
+// A client gets a token by signing with a key from its registry record. Each request checks that the record still lists that
+// key, using a proof from the registry. The client's account, its row in the store that all gates of the provider share, has
+// the newest keys that any of these gates has seen proved, and the record's version (Seq).
 
 // caller is the sender of a request, before authentication.
 type caller struct {
@@ -26,7 +30,7 @@ type caller struct {
 
 // client is a holder or a grantee with a valid token.
 type client struct {
-	*party
+	*party  // its registry record
 	token   bearer
 	account account
 	holder  bool // false for a grantee
@@ -36,9 +40,9 @@ type client struct {
 type freshness int
 
 const (
-	lastProof   freshness = iota // for revoking and listing: the last proved keys, up to KeepKeys old
+	lastProof   freshness = iota // for revoking and listing: the last proved keys, up to KeepKeys (a day) old
 	recentProof                  // for a holder's own data: a proof of at most maxProofAge
-	newProof                     // for a disclosure or a deposit: ask the registry now, if the rate limit allows
+	newProof                     // for storing a strand's description or a grant: ask the registry now, if the rate limit allows
 )
 
 // open verifies the token in an Authorization header. The error is errNoToken if the header has none.
@@ -63,7 +67,7 @@ func (tk *tokens) open(authorization string) (bearer, error) {
 }
 
 // client authenticates a request whose token has one of the scopes.
-func (tk *tokens) client(ctx context.Context, c caller, n freshness, scopes ...vault.Scope) (*client, error) {
+func (tk *tokens) client(ctx context.Context, c caller, need freshness, scopes ...vault.Scope) (*client, error) {
 	b, err := tk.open(c.authorization)
 	if err != nil {
 		return nil, err
@@ -71,18 +75,18 @@ func (tk *tokens) client(ctx context.Context, c caller, n freshness, scopes ...v
 	if !slices.Contains(scopes, b.scope) {
 		return nil, grant.Errorf(vault.WrongScope, "this request needs a token with one of the scopes %v", scopes)
 	}
-	return tk.verify(ctx, c.from, n, b)
+	return tk.verify(ctx, c.from, need, b)
 }
 
 // verify checks that the client's record still lists the key with which the token was obtained.
-func (tk *tokens) verify(ctx context.Context, from limit.Source, n freshness, b bearer) (who *client, err error) {
+func (tk *tokens) verify(ctx context.Context, from limit.Source, need freshness, b bearer) (who *client, err error) {
 	who = &client{token: b, holder: b.scope == vault.ScopeHolder}
 	if _, err := tk.store.read(ctx, prefixAccount+string(b.client), &who.account); err != nil {
 		return nil, err
 	}
 
 	// Get the record. It must not be older than the version that any gate has stored in the account.
-	if n == newProof && tk.parties.mayLookUp(from) {
+	if need == newProof && tk.parties.mayLookUp(from) {
 		who.party = tk.parties.getFresh(ctx, b.client)
 	}
 	if who.party == nil || who.seq < who.account.Seq {
@@ -91,10 +95,11 @@ func (tk *tokens) verify(ctx context.Context, from limit.Source, n freshness, b 
 
 	keys := who.withMaxAge(maxProofAge, tk.now())
 	err = requireProved(keys)
-	if n == lastProof {
+	if need == lastProof {
 		keys, err = lastKeys(who.party, who.account, tk.now())
 	}
 
+	// A holder signs in with an authentication key, and a company with a signing key.
 	use := registry.UseSign
 	if who.holder {
 		use = registry.UseAuth
@@ -120,7 +125,7 @@ func lastKeys(p *party, a account, now time.Time) (grant.Party, error) {
 
 	storedIsRecent := now.Sub(time.Unix(a.Proved, 0)) <= KeepKeys
 	if storedIsRecent && (err != nil || p.seq < a.Seq) {
-		if a.Keys == nil {
+		if a.Keys == nil { // the record was deactivated or erased
 			return grant.Party{}, nil
 		}
 		return grant.Party{Record: &registry.Record{Keys: a.Keys}}, nil

@@ -25,17 +25,18 @@ import (
 // Config has the settings of a Gate. Provider, Key, Trust, Rows, and Blobs or Upstream are required. The zero
 // value of any other field means its default.
 type Config struct {
-	// Provider is the organisation that runs the vault. The first endpoint in its record is the gate's issuer,
-	// and all routes lie below that.
+	// Provider is the organisation that runs the vault. The first endpoint in its record is the gate's base URL
+	// (its OAuth issuer).
 	Provider registry.ID
 
-	// Key signs receipts and acceptances. The provider's record must list it as a sign key, under KeyID if that
-	// is not empty.
+	// Key signs receipts, and acceptances (statements that the vault stores a strand). The provider's record must list it as
+	// a sign key, under KeyID if that is not empty.
 	Key   jws.Signer
 	KeyID string
 
-	// Trust and Resolver are for the gate's own resolver. The gate sets MaxStale and Backoff. Resolver.Now is
-	// the gate's clock, too. The default of Resolver.Timeout is 3 s.
+	// Trust and Resolver configure the resolver with which the gate gets proved records from the registries. The gate
+	// overwrites Resolver.MaxStale and Resolver.Backoff. Resolver.Now is the gate's clock, too. The default of
+	// Resolver.Timeout is 3 s.
 	Trust    resolver.Trust
 	Resolver resolver.Options
 
@@ -52,14 +53,14 @@ type Config struct {
 	// Revocations is the path of the gate's journal, which gets each revocation, deletion and block. Put it on another
 	// disk than Rows, and give each gate its own: New refuses a journal that another gate has open. The gate also
 	// writes two small files, with ".seen" and ".lock" after that name.
-	// Without a journal, the gate cannot detect a rollback of its store, and Restore pauses all grants.
+	// Without a journal, the gate cannot detect that its store has lost commits, and Restore pauses all grants.
 	Revocations string
 
 	// AcceptLoss lets the gate serve although its stores lack data from before this time: see ErrWrongStore. It deletes
 	// nothing, and a later loss is still detected. The store remembers it. It must not be in the future.
 	AcceptLoss time.Time
 
-	// Invitations lets only passports with an invitation get their first place.
+	// Invitations lets only passports with an invitation become customers.
 	Invitations bool
 
 	// Price and Terms are published in the gate's metadata, and wallets show them when a person chooses a vault. Price is
@@ -69,8 +70,9 @@ type Config struct {
 	// KeepGrants is how long after its expiry a grant is kept, with its receipts. At least a day. Default: forever.
 	KeepGrants time.Duration
 
-	// ReadOnly rejects every write that is not also written to the journal, so that Migrate loses nothing. Holders can read
-	// and revoke. A company's read is rejected if it needs a new receipt.
+	// ReadOnly is for the time in which the provider copies the store with Migrate. The gate then accepts only the writes
+	// that also go to the journal, from which the copy gets them. Holders can read and revoke. A company's read is rejected
+	// if it needs a new receipt.
 	ReadOnly bool
 
 	// NoNotices turns off the notices that the gate posts to companies. They then learn of revocations by polling.
@@ -99,7 +101,8 @@ type Config struct {
 	OnAnswer func(route string, status int, reason grant.Reason, took time.Duration)
 }
 
-// Limits bound what one passport, one grant or one IP address may use. A field that is 0 takes its value from DefaultLimits.
+// Limits bound what one passport, one grant or one IP address may use. A place is the folder of one strand of a holder's
+// data, and to deposit a grant is to upload it to the gate. A field that is 0 takes its value from DefaultLimits.
 type Limits struct {
 	// Per passport. Live data and the trash together may be twice as much. With an upstream, the gate does not enforce Files
 	// and Bytes.
@@ -126,8 +129,8 @@ func DefaultLimits() Limits {
 const (
 	DefaultOutage = time.Hour
 	TokenLife     = 5 * time.Minute
-	KeepDeleted   = 4 * day // time in the trash; longer than the three days in which a thief's operations can be undone
-	KeepKeys      = day     // how long the last proved keys allow revoking and listing
+	KeepDeleted   = 4 * day // time in the trash; outlasts the three days that a holder has to recover a stolen passport
+	KeepKeys      = day     // while a registry is unreachable, how long its last proof lets a client revoke and list
 
 	// maxProofAge is the maximum age of a proof for creating anything, and for a holder's access to their own data.
 	maxProofAge = proof.MaxAge

@@ -13,6 +13,10 @@ import (
 )
 
 // This file has the provider's operations on customers: invite, list, change, block, purge and erase.
+//
+// A customer's account is the row with their usage and status. The trash keeps deleted files for some days. An upstream is
+// an existing storage server behind the gate. Blocks, purges and erases are also written to the journal, a file outside the
+// store, which is replayed if the store is restored from a backup or loses commits (a rollback).
 
 // Customer is the provider's view of a passport that has, or had, a place (a strand's folder) in this vault. With an
 // upstream, the gate does not know the sizes of files.
@@ -135,7 +139,7 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 		}
 
 		c = Customer{Passport: passport, Alias: Alias(passport), Profile: row.Profile, Status: "active",
-			Since: timeOrZero(row.Since / 1e6), Places: a.Live.Places, Grants: a.Grants, Files: a.Live.Files,
+			Since: timeOrZero(time.UnixMicro(row.Since).Unix()), Places: a.Live.Places, Grants: a.Grants, Files: a.Live.Files,
 			Bytes: a.Live.Bytes, DeletedBytes: a.Held.Bytes - a.Live.Bytes}
 
 		switch {
@@ -195,7 +199,7 @@ func (cs *Customers) block(ctx context.Context, passport registry.ID, blocked bo
 
 		a = t.account(passport) // recordEntry has changed it
 		a.Blocked = blocked
-		a.BlockAct = counter
+		a.BlockAct = counter // the entry's sequence number, so that a replay skips older blocks and unblocks
 		t.putAccount(passport, a)
 		return nil
 	})
@@ -212,13 +216,14 @@ func (cs *Customers) Purge(ctx context.Context, passport registry.ID) error {
 		return err
 	}
 
-	// Ids in the trash begin with the time of the deletion.
+	// Ids in the trash begin with the time of the deletion, so this comparison skips what is deleted from now on.
 	began := timeKey(cs.now().Add(time.Microsecond))
 	err := each(ctx, cs.store, prefixTrash+string(passport)+"/", func(id string, _ rawValue) error {
 		if id >= began {
 			return nil
 		}
-		return cs.trash.purge(ctx, string(passport)+"/"+id, true)
+		const onRequest = true // as opposed to expiry
+		return cs.trash.purge(ctx, string(passport)+"/"+id, onRequest)
 	})
 	if errors.Is(err, errPurgeOnHold) {
 		return grant.Errorf(vault.Conflict, "the purge was stopped, "+
@@ -229,8 +234,8 @@ func (cs *Customers) Purge(ctx context.Context, passport registry.ID) error {
 }
 
 // Erase ends a customer's grants, and permanently removes their places, files, trash, grants, receipts, profile and usage.
-// It also deletes their orphans, and their folders at an upstream. A restore with the journal erases the customer again.
-// After a failure the customer stays blocked, and Sweep finishes the erase.
+// It also deletes their orphans (stored contents that no row refers to), and their folders at an upstream. A restore with
+// the journal erases the customer again. After a failure the customer stays blocked, and Sweep finishes the erase.
 //
 // Each gate has its own cache of records, so call Erase at every gate. known is false if the stores had no data of the
 // customer.
@@ -241,7 +246,10 @@ func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known boo
 		}
 
 		now := cs.now()
-		if a.BlockAct != 0 { // otherwise a replay would block the customer after they join again
+
+		// The journal may have a block of this passport. Cancel it, or a replay would block the customer after they join
+		// again.
+		if a.BlockAct != 0 {
 			t.recordEntry(passport, now, journalEntry{kind: entryUnblock, subject: alias(string(passport))})
 		}
 		counter := t.recordEntry(passport, now, journalEntry{kind: entryErase, subject: t.customer(passport).alias(passport)})
@@ -251,7 +259,7 @@ func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known boo
 		a.Counter = counter
 		a.BlockAct = counter
 		t.putAccount(passport, a)
-		t.schedule(now.Add(10*time.Minute), jobErase, string(passport))
+		t.schedule(now.Add(10*time.Minute), jobErase, string(passport)) // resumes the erase after a failure
 		return nil
 	})
 
@@ -287,7 +295,8 @@ func (cs *Customers) finishErase(ctx context.Context, passport registry.ID) erro
 	if err := cs.provider.requireIdentity(ctx); err != nil { // receipts need the id of the gate's key
 		return err
 	}
-	if err := cs.grants.revokeAll(ctx, passport, ""); err != nil {
+	const anyPlace = ""
+	if err := cs.grants.revokeAll(ctx, passport, anyPlace); err != nil {
 		return err
 	}
 

@@ -20,6 +20,9 @@ import (
 )
 
 // This file checks blobs against the size and digest in their rows, and keeps the list of damaged files.
+//
+// A file is a row in the store that refers to a blob, which has the content. A file is either live, in a place (the folder
+// of one strand of a holder's data), or deleted and still in the trash.
 
 // DamagedFile is a file whose content a gate has found missing or changed.
 type DamagedFile struct {
@@ -76,14 +79,14 @@ type fileVersion struct {
 func decodeVersion(key string, value []byte) (v fileVersion, ok bool) {
 	v.key = key
 	if strings.HasPrefix(key, prefixTrash) {
-		return v, decodeRow(key, value, &v.trashItem) == nil && v.Name != ""
+		return v, decodeRow(key, value, &v.trashItem) == nil && v.Name != "" // a deleted place has no Name
 	}
 
 	if !strings.HasPrefix(key, prefixFile) {
 		return v, false
 	}
 	if decodeRow(key, value, &v.File) != nil {
-		v.File.failClosed()
+		v.File.failClosed() // a file with a damaged row counts as one whose content is missing
 	}
 	return v, true
 }
@@ -97,7 +100,7 @@ func (t *txn) version(key, blob string) (v fileVersion, holder registry.ID, ok b
 		return v, "", false
 	}
 
-	// Split the route into the place's path and the file's name.
+	// Find the place that has the file, by trying each prefix of the file's full path. The place's row names the holder.
 	route := strings.TrimPrefix(key, prefixFile)
 	if v.Name != "" {
 		route = v.Path + "/" + v.Name
@@ -170,7 +173,8 @@ func (d *damageTracker) copy(ctx context.Context, w io.Writer, f file, buffer []
 	defer content.Close()
 
 	hash := sha256.New()
-	size, err := io.CopyBuffer(io.MultiWriter(hash, w), struct{ io.Reader }{content}, buffer)
+	plain := struct{ io.Reader }{content} // hides any WriteTo method, so that the buffer is used
+	size, err := io.CopyBuffer(io.MultiWriter(hash, w), plain, buffer)
 	if err != nil {
 		return nil, asDamage(err)
 	}
@@ -185,14 +189,14 @@ func (f writerFunc) Write(b []byte) (int, error) { return f(b) }
 // logs a failure of the store, because the damage will be found again.
 func (d *damageTracker) markDamaged(ctx context.Context, key, blob string, why damageKind) (current bool) {
 	var v fileVersion
-	var known damageMark
+	var oldMark damageMark
 	err := d.store.view(ctx, func(t *txn) error {
 		v, _, current = t.version(key, blob)
-		t.get(prefixDamage+key, &known)
+		t.get(prefixDamage+key, &oldMark)
 		return nil
 	})
 
-	alreadyMarked := known.Blob == blob && known.Why == why
+	alreadyMarked := oldMark.Blob == blob && oldMark.Why == why
 	if err == nil && (!current || alreadyMarked) {
 		return current
 	}
@@ -204,7 +208,7 @@ func (d *damageTracker) markDamaged(ctx context.Context, key, blob string, why d
 	})
 	if err != nil {
 		d.log.Error("a damaged file could not be added to the list of damaged files", "blob", blob, "error", err)
-	} else if known.Why == "" {
+	} else if oldMark.Why == "" {
 		d.count.Add(1)
 	}
 	return true

@@ -10,6 +10,10 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// This file serves the files in places. A place is the folder of one strand (one part of a holder's data), and a route is a
+// URL path relative to the gate's base URL. A grant is a holder's permission for a company; an open grant lets anyone read.
+// The files are in the gate's own blobs, or at an upstream: an existing storage server behind the gate.
+
 // dataHandlers answer the HTTP requests for files and folders: from their holder, from a company with a grant, or from
 // anyone under an open grant.
 type dataHandlers struct {
@@ -56,8 +60,9 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 		return err
 	}
 
-	// Only a read, or a write that asks for it, finds a name under another Unicode normalisation. An earlier wallet's move
-	// writes both forms of a name, and one must not overwrite the other.
+	// A name such as "é" has two Unicode spellings. A read finds the file under either. A write does so only if it asks,
+	// because older wallets copy both spellings as separate files when they move a strand, and one must not overwrite the
+	// other.
 	if reading || c.r.Header.Get(vault.HeaderSpelling) == "any" {
 		if at, err = resolveUnicodeName(c.r.Context(), h.backend, at); err != nil {
 			return err
@@ -71,13 +76,16 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	}
 
 	w := &transfer{call: c}
-	if !reading && h.moves.upstream { // an upstream does not write under the holder's lock, so check before and after the write
+
+	// A move to another vault freezes the place. The blob backend checks that when it commits. A write to an upstream is
+	// outside any transaction, so check now, and again before the response begins.
+	if !reading && h.moves.upstream {
 		if err := writable(); err != nil {
 			return err
 		}
 		w.begin = writable
 	}
-	w.watch(nil, stillAuthorized)
+	w.watch(nil, stillAuthorized) // nil: a holder has no grant that could end
 
 	switch method := c.r.Method; {
 	case reading:
@@ -90,7 +98,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 		return grant.Errorf(vault.WrongMethod, "a holder cannot use POST here, or write to a folder's URL: "+
 			"send PUT or DELETE to the URL of a file")
 	case method == http.MethodDelete:
-		return w.result(h.backend.write(w, c.r, at, nil))
+		return w.result(h.backend.write(w, c.r, at, nil)) // a write without a body deletes
 	case who.account.Blocked:
 		return errBlocked
 	}
@@ -126,7 +134,8 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 	if _, err := h.files.store.read(ctx, prefixTrash+string(who.id)+"/"+id, &d); err != nil {
 		return err
 	}
-	if !hasTrash || d.Name == "" {
+	if !hasTrash || d.Name == "" { // no such item, or a whole place
+
 		return grant.Errorf(vault.NotFound, "no deleted file has this id: it was restored already, or is over four days old")
 	}
 
@@ -169,6 +178,8 @@ func (h *dataHandlers) read(c *call, a *grantedAccess, route string, begin func(
 	c.holder = a.row.Content.Iss
 	at, err := targetOf(a.row.Content.Iss, a.facts.Path, route)
 	p := a.row.Content.Permission
+
+	// A grant with shapes covers only certain kinds of records, which readFiltered selects by their exact names.
 	if err == nil && len(p.Shapes) == 0 {
 		at, err = resolveUnicodeName(c.r.Context(), h.backend, at)
 	}
@@ -200,7 +211,7 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 			"and the vault chooses the file's name")
 	}
 
-	file, err := recordsName(c.r.URL.Query(), a.row.Content.Permission)
+	fileName, err := recordsName(c.r.URL.Query(), a.row.Content.Permission)
 	if err != nil {
 		return err
 	}
@@ -213,7 +224,7 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 	c.holder = a.row.Content.Iss
 	c.upload = body
 
-	at, receipt, err := h.files.append(ctx, a, file, body)
+	at, receipt, err := h.files.append(ctx, a, fileName, body)
 	if err != nil {
 		return err
 	}

@@ -24,7 +24,8 @@ type Absence struct {
 // maxAbsences is how many of a customer's latest absences the store keeps.
 const maxAbsences = 24
 
-// away reports whether the customer's latest absence has not ended.
+// away reports whether the customer's latest absence has not ended. Each element of c.Away is a pair of Unix times, start
+// and end. The end is 0 while the customer is away.
 func (c customerRow) away() bool { return len(c.Away) > 0 && c.Away[len(c.Away)-1][1] == 0 }
 
 // setAway records that a customer left or came back at a time. It does nothing if the row says so already.
@@ -33,9 +34,9 @@ func (t *txn) setAway(holder registry.ID, away bool, at time.Time) {
 	switch last := len(c.Away) - 1; {
 	case c.away() == away:
 		return
-	case away:
+	case away: // begin an absence, and drop the oldest if the list is full
 		c.Away = append(c.Away[max(0, len(c.Away)+1-maxAbsences):], [2]int64{at.Unix(), 0})
-	default:
+	default: // end the last absence, but not before its start
 		c.Away[last][1] = max(at.Unix(), c.Away[last][0])
 	}
 	t.put(prefixCustomer+string(holder), c)
@@ -58,7 +59,7 @@ func (c customerRow) absences(a account, months []Usage) (all []Absence) {
 		return all
 	}
 
-	from := c.Since / 1e6
+	from := time.UnixMicro(c.Since).Unix()
 	if len(months) > 0 {
 		last, _ := time.Parse(monthLayout, months[len(months)-1].Month)
 		from = max(from, last.Unix())
@@ -71,7 +72,7 @@ func (c customerRow) absences(a account, months []Usage) (all []Absence) {
 // customers are left unchanged.
 func findDepartures(ctx context.Context, s store, ps *partyResolver) (unchecked *sync.Map, _ error) {
 	var lookups errgroup.Group
-	var unreachable sync.Map // of countries
+	var unreachable sync.Map // countries whose registry did not answer; their other customers are skipped
 	unchecked = new(sync.Map)
 	lookups.SetLimit(16)
 
@@ -107,7 +108,7 @@ func findDepartures(ctx context.Context, s store, ps *partyResolver) (unchecked 
 // findWithRetries asks a registry up to three times, because many lookups in a row can hit its rate limit.
 func (ps *partyResolver) findWithRetries(ctx context.Context, id registry.ID) *party {
 	for try := 1; ; try++ {
-		p := ps.find(ctx, id, true)
+		p := ps.find(ctx, id, bypassCache)
 		if !p.unreachable() || try == 3 {
 			return p
 		}
@@ -117,8 +118,8 @@ func (ps *partyResolver) findWithRetries(ctx context.Context, id registry.ID) *p
 	}
 }
 
-// updateAbsence records whether a customer's proved record still points to this vault. A place that has no strand yet counts
-// as in use.
+// updateAbsence records whether a customer's registry record still points to this vault, by listing the strand of one of
+// their places. A change is dated to the record's last update.
 func updateAbsence(ctx context.Context, s store, holder *party, now time.Time) error {
 	at := holder.updated
 	if at.Unix() <= 0 { // an erased passport has no history
@@ -126,12 +127,16 @@ func updateAbsence(ctx context.Context, s store, holder *party, now time.Time) e
 	}
 
 	inUse := func(p place) bool {
+		// A wallet creates the place first, and adds its strand to the record afterwards. In between, the place counts as in
+		// use.
 		awaitsStrand := len(p.Strands) == 0 || p.Created > at.Unix()
 		return p.Deleted == "" && (awaitsStrand || p.inRecord(holder.Record) != nil)
 	}
 	evaluate := func(t *txn) (away, changed bool) {
 		away = holder.closed || !slices.ContainsFunc(t.placesOf(holder.id), inUse)
 		a := t.account(holder.id)
+
+		// Ignore a record that is older than the version (Seq) that a gate has already seen.
 		changed = a.Live.Places > 0 && holder.seq >= a.Seq && away != t.customer(holder.id).away()
 		return away, changed
 	}

@@ -11,6 +11,12 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
+// This file removes an erased customer's rows from the store. Customers.Erase uses it, and so does a replay of the journal
+// (the file of revocations and deletions that is applied again after the store has lost commits).
+//
+// A place is the folder of one strand of the customer's data. A blob is a file's content. An orphan is a blob, or a folder
+// at an upstream storage server, that no row refers to. A job is a row that schedules background work.
+
 // keepEndings is how long a company can still list its receipts after their holder was erased. The receipts contain no
 // passport, and the last one tells the company that the grant has ended.
 const keepEndings = 30 * day
@@ -28,7 +34,9 @@ type erasure struct {
 	now    func() time.Time
 	holder registry.ID
 
-	replayed bool // the customer may have joined again since, and orphans of that later period must stay
+	// replayed is true if the erase comes from the journal. The customer may have joined again since, and the orphans of
+	// that later period must stay.
+	replayed bool
 }
 
 func (e erasure) run(ctx context.Context) error {
@@ -108,6 +116,8 @@ func (e erasure) dropBatch(t *txn, paths *[]string) bool {
 		if !slices.Contains(*paths, p.Path) {
 			*paths = append(*paths, p.Path)
 		}
+
+		// First delete the marks on the place's damaged files, and the place itself once none is left.
 		if !t.deleteBatch(prefixDamage + prefixFile + p.Path + "/") {
 			e.trash.dropPlace(t, p)
 		}
@@ -129,8 +139,8 @@ func (e erasure) dropBatch(t *txn, paths *[]string) bool {
 	return t.deleteBatch(prefixReceipt + holderKey)
 }
 
-// isGrantee reports whether an identifier's receipts belong to grants that others gave to it. An erase must keep such
-// receipts: a provider can give a company a place by mistake, and then erase it.
+// isGrantee reports whether id is a company, whose receipts belong to grants that others gave to it. A provider can give a
+// company a place by mistake, and then erase that customer. The company's receipts must survive this.
 func (t *txn) isGrantee(id registry.ID) bool {
 	var text string
 	var row grantRow
@@ -143,8 +153,8 @@ func (t *txn) isGrantee(id registry.ID) bool {
 	return err == nil && t.get(prefixGrant+string(r.Grant), &row) && row.Content.Grantee.ID == id
 }
 
-// stripGrant ends a grant, and keeps only the fields that identify no passport: the grantee, the expiry and the ending. They
-// tell the grantee that the grant has ended, and prevent a second deposit. retention removes the row later.
+// stripGrant ends a grant, and keeps only the fields that identify no passport: the grantee, the expiry and how it ended.
+// They tell the grantee that the grant has ended, and prevent a second deposit. retention.go removes the row later.
 func (e erasure) stripGrant(t *txn, name grant.Name) {
 	var row grantRow
 	var signed grantTexts
@@ -154,10 +164,10 @@ func (e erasure) stripGrant(t *txn, name grant.Name) {
 
 	if row.isLive() {
 		t.applyEnding(grantEnding{Grant: name}, &row)
-		t.schedule(e.now(), jobReceipt, key)
+		t.schedule(e.now(), jobReceipt, key) // signs the receipt of the revocation
 	}
 
-	t.deleteBatch(prefixGrant + key + "/")
+	t.deleteBatch(prefixGrant + key + "/") // the access counts
 	row.Content = grant.Content{Grantee: row.Content.Grantee, Exp: row.Content.Exp}
 	row.Appended = usage{}
 	row.Deposit.Key = ""
@@ -171,20 +181,22 @@ func (e erasure) stripGrant(t *txn, name grant.Name) {
 
 // dropAccount deletes the account, its usage and the jobs with these keys. It schedules the removal of orphans, and the
 // wiping of the store's free pages.
-func (e erasure) dropAccount(t *txn, work []string) {
+func (e erasure) dropAccount(t *txn, jobKeys []string) {
 	holderKey := string(e.holder)
-	orphans := Alias(e.holder)
+
+	// The job's subject is the hash of the passport. After a replay, a second hash limits it to the erased period.
+	orphansOf := Alias(e.holder)
 	if e.replayed {
-		orphans += " " + t.customer(e.holder).alias(e.holder)
+		orphansOf += " " + t.customer(e.holder).alias(e.holder)
 	}
-	t.schedule(e.now(), jobOrphans, orphans)
+	t.schedule(e.now(), jobOrphans, orphansOf)
 
 	t.lock(prefixUsage)
 	t.deleteBatch(prefixUsage + holderKey + "/")
 	if !t.isGrantee(e.holder) {
-		t.delete(prefixReceipt + holderKey + "~")
+		t.delete(prefixReceipt + holderKey + "~") // the time of the last receipt
 	}
-	for _, key := range append(work, prefixAccount+holderKey, prefixCustomer+holderKey) {
+	for _, key := range append(jobKeys, prefixAccount+holderKey, prefixCustomer+holderKey) {
 		t.delete(key)
 	}
 
@@ -193,11 +205,12 @@ func (e erasure) dropAccount(t *txn, work []string) {
 	t.schedule(e.now(), jobWipe, "")
 }
 
-// rewindScrub resets the scrub's saved position if it has this prefix, because that key identifies the erased customer. The
-// scrub restarts at the first row of the same type.
+// rewindScrub resets the saved position of the scrub, the background check of all files, if the position has this prefix.
+// The position is a row's key, and so could identify the erased customer. The scrub restarts at the first row of the same
+// type.
 func (t *txn) rewindScrub(prefix string) {
 	if at := (scrubRow{}); t.get(keyScrub, &at) && strings.HasPrefix(at.After, prefix) {
-		at.After = prefix[:2]
+		at.After = prefix[:2] // the row type, such as "f/"
 		t.put(keyScrub, at)
 	}
 }

@@ -10,6 +10,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// A holder's files lie in places, one folder for each strand of their data. A route is a place's path, a slash and a file's
+// name. A target is a route that has been split into these parts, with the holder.
+
 // fileSet has the file operations that are the same for both backends: locating a file, appending one under a grant, and
 // removing one for the provider.
 type fileSet struct {
@@ -37,15 +40,16 @@ func (fs *fileSet) locate(ctx context.Context, holder registry.ID, route string)
 // append stores a grantee's upload as a new file, and generates the name if name is empty. The grant is checked again in the
 // same transaction that writes the receipt, under the holder's lock.
 func (fs *fileSet) append(ctx context.Context, a *grantedAccess, name string, body *upload) (at target, receipt string, _ error) {
-	l := fs.limits
-	usedUp := grant.Errorf(vault.Quota, "a grant may add at most %d files with %d bytes in total", l.AppendFiles, l.AppendBytes)
-	if a.row.Appended.Files >= l.AppendFiles {
+	limits := fs.limits
+	usedUp := grant.Errorf(vault.Quota, "a grant may add at most %d files with %d bytes in total",
+		limits.AppendFiles, limits.AppendBytes)
+	if a.row.Appended.Files >= limits.AppendFiles {
 		return at, "", usedUp
 	}
-	if err := body.limit(l.AppendBytes-a.row.Appended.Bytes, usedUp); err != nil {
+	if err := body.limit(limits.AppendBytes-a.row.Appended.Bytes, usedUp); err != nil {
 		return at, "", err
 	}
-	body.watch(fs.access.transferChecks(ctx, a))
+	body.watch(fs.access.transferChecks(ctx, a)) // aborts the upload if the grant ends
 
 	if name == "" {
 		name = fs.now().UTC().Format("20060102T150405Z-") + randomName()[:10] + body.extension()
@@ -64,7 +68,7 @@ func (fs *fileSet) append(ctx context.Context, a *grantedAccess, name string, bo
 		}
 
 		a.row.Appended.add(1, usage{Files: 1, Bytes: body.size})
-		if a.row.Appended.Files > l.AppendFiles || a.row.Appended.Bytes > l.AppendBytes {
+		if a.row.Appended.Files > limits.AppendFiles || a.row.Appended.Bytes > limits.AppendBytes {
 			return usedUp
 		}
 
@@ -101,7 +105,7 @@ func (fs *fileSet) remove(ctx context.Context, route string) error {
 	if err != nil {
 		return err
 	}
-	if at.folder() {
+	if at.folder() { // also true if no place was found
 		return grant.Errorf(vault.NotFound, "%.120q is not a file in a strand's folder: expected the folder's path, "+
 			"a slash and a file name", route)
 	}

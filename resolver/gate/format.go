@@ -9,12 +9,13 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// storeFormat manages the format version of the store, which gates newer features: grants with shapes or subscribe, and
-// places with mappedPrefix.
+// storeFormat manages the format version of the store. These features need the version formatShapes: grants that are limited
+// to certain kinds of records (shapes) or months, grants that report file changes (subscribe), and folders that are mapped
+// to another name at the storage server behind the gate.
 //
-// A gate of an earlier release that shares the store would ignore shapes and since, count no changes, and use the wrong
-// folder. Such a gate refuses to start on a store with formatShapes, so the features are allowed only once the store has
-// that version.
+// Several gates may share a store. A gate of an earlier release would ignore those limits, report no changes, and use the
+// wrong folder. Such a gate refuses to start on a store with formatShapes, so the features are safe once the store has that
+// version.
 type storeFormat struct {
 	store     store
 	exclusive bool        // no other gate can have the store open
@@ -22,9 +23,9 @@ type storeFormat struct {
 }
 
 func (s store) format(ctx context.Context) (int, error) {
-	var storeRow gateRow
-	_, err := s.read(ctx, keyGate, &storeRow)
-	return storeRow.Format, err
+	var row gateRow
+	_, err := s.read(ctx, keyGate, &row)
+	return row.Format, err
 }
 
 // offersShapes reports whether the gate accepts grants with shapes or subscribe. It reads a shared store on every call until
@@ -36,11 +37,11 @@ func (f *storeFormat) offersShapes(ctx context.Context) (bool, error) {
 
 	ctx, cancel := context.WithTimeout(ctx, time.Second) // the metadata route must answer even while the store is down
 	defer cancel()
-	found, err := f.store.format(ctx)
-	if found >= formatShapes {
+	version, err := f.store.format(ctx)
+	if version >= formatShapes {
 		f.raised.Store(true)
 	}
-	return found >= formatShapes, err
+	return version >= formatShapes, err
 }
 
 // admit checks that the store's format supports the permission p, and raises the format if necessary.
@@ -54,8 +55,10 @@ func (f *storeFormat) admit(ctx context.Context, p grant.Permission) error {
 	return nil
 }
 
-// require raises the format, or returns an error that says the vault cannot yet do feature. A single gate raises its format
-// only when a feature needs it, so that the provider can downgrade until then.
+// require makes sure that the store has formatShapes. feature completes the error "this vault cannot ...".
+//
+// The provider must raise the version of a shared store by hand. A gate with an exclusive store raises it here, at the first
+// use of a feature, so that the provider can downgrade until then.
 func (f *storeFormat) require(ctx context.Context, feature string) error {
 	switch offered, err := f.offersShapes(ctx); {
 	case err != nil:
@@ -69,14 +72,14 @@ func (f *storeFormat) require(ctx context.Context, feature string) error {
 
 // raise sets the store's format version to formatShapes, unless it is that high already.
 func (f *storeFormat) raise(ctx context.Context) error {
-	if found, err := f.store.format(ctx); err != nil || found >= formatShapes {
+	if version, err := f.store.format(ctx); err != nil || version >= formatShapes {
 		return err
 	}
 
 	return f.store.update(ctx, keyGate, func(t *txn) error {
-		if storeRow := (gateRow{}); t.get(keyGate, &storeRow) {
-			storeRow.Format = max(storeRow.Format, formatShapes)
-			t.put(keyGate, storeRow)
+		if row := (gateRow{}); t.get(keyGate, &row) {
+			row.Format = max(row.Format, formatShapes)
+			t.put(keyGate, row)
 		}
 		return nil
 	})

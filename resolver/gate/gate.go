@@ -15,6 +15,12 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
+// This file builds a Gate from its components, and starts and stops its background work.
+//
+// A gate keeps its state in a store, which several gates of one provider may share. Each gate also appends revocations and
+// deletions to a file of its own, the journal, and replays them if the store loses commits. The gate's identity (its URL,
+// called the issuer, and the id of its key) comes from the provider's record in the registry.
+
 // Gate is the HTTP handler of a vault. It is safe for concurrent use.
 type Gate struct {
 	config Config
@@ -53,7 +59,7 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 
 	g := &Gate{config: c, now: c.Resolver.Now, store: newStore(c.Rows)}
 	g.store.cache.log = c.Log
-	last, err := g.openStore(ctx)
+	lastIdentity, err := g.openStore(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -64,8 +70,8 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 	}
 	g.assemble()
 	// With the identity from its last run, the gate can serve before the registry answers.
-	if last.Issuer != "" && last.Key == c.Key.Public().Multikey() {
-		g.provider.self.Store(&last)
+	if lastIdentity.Issuer != "" && lastIdentity.Key == c.Key.Public().Multikey() {
+		g.provider.self.Store(&lastIdentity)
 	}
 
 	ctx, g.stop = context.WithCancel(context.WithoutCancel(ctx))
@@ -78,9 +84,11 @@ func (g *Gate) startBackground(ctx context.Context) {
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.Sweep) })
 	g.startNews(ctx)
 	if g.config.Upstream != nil {
+		// Learn some folders of the storage server behind the gate, so that a loss of its disk is noticed.
 		g.stopped.Go(func() { g.upstream.recordFirstFolders(ctx) })
 	}
 
+	// Detect a store that has lost commits: save what this gate has committed, and compare the store with that.
 	g.stopped.Go(func() { g.guard.stamps.saveLoop(ctx) })
 	g.stopped.Go(func() {
 		g.every(ctx, time.Second, func(ctx context.Context) error {
@@ -95,9 +103,11 @@ func (g *Gate) startBackground(ctx context.Context) {
 		})
 	})
 
+	// Count the damaged files, and look for more: the scrub slowly reads and checks all files.
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.damages.recount) })
 	g.stopped.Go(func() {
-		s := newScrub(g.damages, true)
+		const slow = true
+		s := newScrub(g.damages, slow)
 		if err := s.pause(ctx, scrubDelay); err != nil {
 			return
 		}
@@ -130,6 +140,8 @@ func (g *Gate) openStore(ctx context.Context) (identity, error) {
 	if err != nil {
 		return identity{}, err
 	}
+
+	// The marker file says which store the gate used last. claimStore refuses another store that lacks data.
 	marker, err := j.marker()
 	if err != nil {
 		c.Log.Warn("the gate's marker file (*.seen) beside the revocation journal cannot be read: "+
@@ -144,12 +156,13 @@ func (g *Gate) openStore(ctx context.Context) (identity, error) {
 		return last, errors.Join(err, j.close())
 	}
 
+	// From here on, all use of the store goes through the guard, which writes the journal and detects lost commits.
 	g.secret = storeRow.Secret
 	g.store.Rows = g.guard
 	g.guard.replay = func(ctx context.Context, s store, lines io.Reader) (int, error) {
 		r := newReplay(s, g.now)
 		err := r.run(ctx, lines)
-		return r.endings + r.others, err
+		return r.endings + r.others, err // the number of changes
 	}
 
 	// The gate starts even if this fails, as on a full store. It serves no company until the replay has succeeded.
@@ -217,7 +230,7 @@ func (g *Gate) assemble() {
 		meter:    g.meter,
 		readOnly: readOnly(c.ReadOnly),
 		clients:  limit.Clients{Proxies: c.TrustedProxies, LoopbackToo: c.LimitLoopback},
-		requests: rates(c.Limits.RequestsPerSecond, 2),
+		requests: rates(c.Limits.RequestsPerSecond, requestBurstSeconds),
 		now:      now,
 		log:      c.Log,
 		onAnswer: c.OnAnswer,

@@ -7,10 +7,10 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// This file applies the ending of a grant (a revocation or a replacement) to the rows. Requests and journal replays share
-// it.
+// This file applies the ending of a grant (a revocation or a replacement) to the store's rows. A request does that, and so
+// does a replay of the journal, the file from which endings are recovered after the store has lost them.
 
-// applyTo returns a grant's state d as it is after the ending.
+// applyTo returns a grant's state d as it is after the ending. A grant.Deposit is the state of a grant at a vault.
 func (ending grantEnding) applyTo(d grant.Deposit) grant.Deposit {
 	d.Stopped = grant.Revoked
 	if ending.Successor != "" {
@@ -29,8 +29,8 @@ func (t *txn) applyEnding(ending grantEnding, row *grantRow) {
 	}
 }
 
-// releaseGrant removes a grant that is about to end from its holder's quota, and from the indexes of open grants and
-// subscribers.
+// releaseGrant removes a grant that is about to end from its holder's quota, and from the indexes of open grants (which let
+// anyone read) and of grants that subscribe to file changes.
 func (t *txn) releaseGrant(name grant.Name, row *grantRow) {
 	if row.Content.Iss == "" || !row.isLive() {
 		return
@@ -50,8 +50,8 @@ func (t *txn) releaseGrant(name grant.Name, row *grantRow) {
 	}
 }
 
-// replayEnding applies an ending from the journal, and schedules its receipt for Sweep. A grant that is not in the store
-// gets a row, so that it cannot be deposited again.
+// replayEnding applies an ending from the journal, and schedules a job that signs its receipt. A grant that is not in the
+// store gets a row too, so that nobody can upload that grant again and revive it.
 func replayEnding(ctx context.Context, s store, ending grantEnding) (changed bool, _ error) {
 	var row grantRow
 	key := prefixGrant + string(ending.Grant)

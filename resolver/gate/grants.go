@@ -12,6 +12,10 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// A grant is a holder's signed permission for a company, the grantee, or for anyone (an open grant). It covers strands of
+// the holder's data, and names each by the path of its place, the strand's folder in this vault. A grant for "links alone"
+// shows only links, and names no place. The gate signs a receipt for each event of a grant.
+
 // grantSet manages the grants. It accepts deposits (a holder uploads a signed grant), lists grants, and ends them
 // (revoke.go).
 type grantSet struct {
@@ -28,39 +32,39 @@ type grantSet struct {
 
 // deposit stores a holder's grant, and returns its first receipt. known is true if the grant was stored already.
 func (gs *grantSet) deposit(ctx context.Context, from limit.Source, holder *party,
-	given *grant.Grant) (receipt string, known bool, err error) {
+	g *grant.Grant) (receipt string, known bool, err error) {
 	switch {
-	case given.Iss != holder.id:
+	case g.Iss != holder.id:
 		return "", false, grant.Errorf(grant.NotYours, "the grant was issued by %s, but the token belongs to %s",
-			given.Iss, holder.id)
-	case given.Aud != gs.provider.id:
+			g.Iss, holder.id)
+	case g.Aud != gs.provider.id:
 		return "", false, grant.Errorf(grant.NotYours, "the grant is for the vault of %s, but this vault's provider is %s",
-			given.Aud, gs.provider.id)
+			g.Aud, gs.provider.id)
 	}
 
 	var row grantRow
-	known, err = gs.store.read(ctx, prefixGrant+string(given.Name), &row)
+	known, err = gs.store.read(ctx, prefixGrant+string(g.Name), &row)
 	if err != nil {
 		return "", false, err
 	}
 
 	var grantee *party
 	if !known {
-		row.Deposit, grantee, err = gs.checkDeposit(ctx, from, holder, given)
+		row.Deposit, grantee, err = gs.checkDeposit(ctx, from, holder, g)
 		if err != nil {
 			return "", false, err
 		}
-		if err := gs.format.admit(ctx, given.Permission); err != nil {
+		if err := gs.format.admit(ctx, g.Permission); err != nil {
 			return "", false, err
 		}
 	}
 
 	err = gs.store.update(ctx, holder.id, func(t *txn) (err error) {
-		known = t.get(prefixGrant+string(given.Name), &row) // a concurrent request may have stored it
+		known = t.get(prefixGrant+string(g.Name), &row) // a concurrent request may have stored it
 		if known {
-			receipt, err = gs.confirm(t, given, row)
+			receipt, err = gs.confirm(t, g, row)
 		} else {
-			receipt, err = gs.add(t, given, row.Deposit, holder, grantee)
+			receipt, err = gs.add(t, g, row.Deposit, holder, grantee)
 		}
 		return err
 	})
@@ -69,21 +73,21 @@ func (gs *grantSet) deposit(ctx context.Context, from limit.Source, holder *part
 
 // checkDeposit validates a new grant. It returns the grantee's record, or nil for an open grant.
 func (gs *grantSet) checkDeposit(ctx context.Context, from limit.Source, holder *party,
-	given *grant.Grant) (d grant.Deposit, grantee *party, _ error) {
+	g *grant.Grant) (d grant.Deposit, grantee *party, _ error) {
 	now := gs.now()
-	key, err := given.Verify(holder.Record)
+	key, err := g.Verify(holder.Record)
 	switch {
 	case err != nil:
 		return d, nil, err
 	case key.Retired != nil:
 		return d, nil, grant.Errorf(grant.KeyGone, "the passport has retired its key %s: sign with another", key.ID)
-	case given.Iat > now.Add(grant.ClockSkew).Unix():
+	case g.Iat > now.Add(grant.ClockSkew).Unix():
 		return d, nil, grant.Errorf(vault.Invalid, "the grant's issue time (iat) is in the future: check your clock; "+
 			"the time here is %s",
 			now.UTC().Format(time.RFC3339))
 	}
 
-	all, err := gs.grantedPlaces(ctx, holder, given)
+	all, err := gs.grantedPlaces(ctx, holder, g)
 	if err != nil {
 		return d, nil, err
 	}
@@ -91,15 +95,17 @@ func (gs *grantSet) checkDeposit(ctx context.Context, from limit.Source, holder 
 	provider, _ := gs.provider.record(ctx) // grant.Check reports an inactive or unproved provider
 	f := grant.Facts{Now: now, Deposit: grant.Deposit{Time: now.Unix(), Key: key.Key}, Holder: holder.Party,
 		Provider: provider.withMaxAge(maxProofAge, now)}
+
+	// check runs grant.Check for each place, with the grantee's record from resolve.
 	check := func(resolve func(context.Context, registry.ID) *party) error {
-		if !given.Open() {
-			grantee = resolve(ctx, given.Grantee.ID)
+		if !g.Open() {
+			grantee = resolve(ctx, g.Grantee.ID)
 			f.Grantee = grantee.withMaxAge(maxProofAge, now)
 		}
 		for _, p := range all {
 			f.Path = p.Path
 			f.Strands = p.strands()
-			if err := grant.Check(&given.Content, &f); err != nil {
+			if err := grant.Check(&g.Content, &f); err != nil {
 				return err
 			}
 		}
@@ -114,16 +120,16 @@ func (gs *grantSet) checkDeposit(ctx context.Context, from limit.Source, holder 
 }
 
 // grantedPlaces returns the places that a grant covers. Each must be the holder's, and have a strand in the holder's record.
-func (gs *grantSet) grantedPlaces(ctx context.Context, holder *party, given *grant.Grant) (all []place, _ error) {
+func (gs *grantSet) grantedPlaces(ctx context.Context, holder *party, g *grant.Grant) (all []place, _ error) {
 	err := gs.store.view(ctx, func(t *txn) error {
-		if given.LinksAlone() {
+		if g.LinksAlone() {
 			all = []place{t.allPlaces(holder.id)}
 			if all[0].inRecord(holder.Record) == nil {
 				return grant.Errorf(grant.NotYours, "this passport has no strand at this vault: send the grant to one of its vaults")
 			}
 		}
 
-		for _, path := range given.Paths {
+		for _, path := range g.Paths {
 			p, ok := t.placeOf(holder.id, path)
 			if !ok || p.inRecord(holder.Record) == nil {
 				return grant.Errorf(grant.NotYours,
@@ -137,11 +143,11 @@ func (gs *grantSet) grantedPlaces(ctx context.Context, holder *party, given *gra
 }
 
 // add stores a validated grant if the holder's quota allows it, and returns its first receipt.
-func (gs *grantSet) add(t *txn, given *grant.Grant, d grant.Deposit, holder, grantee *party) (string, error) {
-	name := string(given.Name)
+func (gs *grantSet) add(t *txn, g *grant.Grant, d grant.Deposit, holder, grantee *party) (string, error) {
+	name := string(g.Name)
 	a := t.account(holder.id)
 	l := gs.limits
-	if today := d.Time / int64(day/time.Second); a.Day != today {
+	if today := d.Time / int64(day/time.Second); a.Day != today { // days since 1970; a new day resets the daily count
 		a.Day = today
 		a.Deposits = 0
 	}
@@ -151,29 +157,32 @@ func (gs *grantSet) add(t *txn, given *grant.Grant, d grant.Deposit, holder, gra
 	switch {
 	case a.Blocked:
 		return "", errBlocked
-	case given.LinksAlone() && len(t.placesOf(holder.id)) == 0: // the holder was erased since checkDeposit
+	case g.LinksAlone() && len(t.placesOf(holder.id)) == 0: // the holder was erased since checkDeposit
 		return "", errNotYours
-	case t.get(prefixGrantTexts+name, new(rawValue)): // the grant's state row is lost, and may have recorded a revocation
+	case t.get(prefixGrantTexts+name, new(rawValue)):
+		// The grant's text is stored, but its state row is lost. That row may have recorded a revocation.
 		return "", grant.Errorf(grant.Revoked, "this vault has lost the state of the grant, "+
 			"and cannot tell whether it was revoked: issue a new grant")
-	case a.Grants > l.Grants && !gs.replacesLive(t, given, a):
+	case a.Grants > l.Grants && !gs.replacesLive(t, g, a):
 		return "", grant.Errorf(vault.Quota, "a passport may have at most %d live grants here: revoke some", l.Grants)
 	case a.Deposits > l.Deposits:
 		return "", grant.Errorf(vault.Quota, "a passport may deposit at most %d grants a day here: try again tomorrow", l.Deposits)
 	}
 
-	// Mark the places as used, and add the grant to the indexes.
-	for _, path := range given.Paths {
+	// Update the places, and add the grant to the indexes.
+	for _, path := range g.Paths {
 		p, ok := t.placeOf(holder.id, path)
 		if !ok {
 			return "", errNotYours
 		}
+
+		// A place that was never used is removed automatically.
 		if !p.Used {
 			p.Used = true
 			t.put(prefixPlace+path, p)
 		}
 
-		if !given.Open() {
+		if !g.Open() {
 			continue
 		}
 		if len(scan[rawValue](t, prefixOpenGrant+path+" ", "", maxOpenGrants)) == maxOpenGrants {
@@ -182,8 +191,8 @@ func (gs *grantSet) add(t *txn, given *grant.Grant, d grant.Deposit, holder, gra
 		}
 		t.put(prefixOpenGrant+path+" "+name, true)
 	}
-	if given.Allows(grant.Subscribe) {
-		t.subscribe(given.Name, &given.Content)
+	if g.Allows(grant.Subscribe) {
+		t.subscribe(g.Name, &g.Content)
 	}
 
 	// Store the keys of both parties, so that they can revoke during an outage of the registry.
@@ -191,58 +200,61 @@ func (gs *grantSet) add(t *txn, given *grant.Grant, d grant.Deposit, holder, gra
 	t.putAccount(holder.id, a)
 	if grantee != nil {
 		t.lock(grantee.id)
-		theirs := t.account(grantee.id)
-		theirs.setProvedKeys(grantee)
-		t.putAccount(grantee.id, theirs)
+		granteeAccount := t.account(grantee.id)
+		granteeAccount.setProvedKeys(grantee)
+		t.putAccount(grantee.id, granteeAccount)
 	}
 
 	t.put(prefixHolderGrant+string(holder.id)+"/"+name, true)
-	t.schedule(time.Unix(given.Exp, 0), jobExpire, name)
-	receipt, err := gs.receipts.add(t, given.Name, &grantRow{Content: given.Content, Deposit: d},
+	t.schedule(time.Unix(g.Exp, 0), jobExpire, name)
+	receipt, err := gs.receipts.add(t, g.Name, &grantRow{Content: g.Content, Deposit: d},
 		grant.ReceiptContent{Event: grant.EventGranted})
-	t.put(prefixGrantTexts+name, grantTexts{Grant: given.Text(), Granted: receipt})
+	t.put(prefixGrantTexts+name, grantTexts{Grant: g.Text(), Granted: receipt})
 	return receipt, err
 }
 
-// replacesLive reports whether a grant replaces a live one. That is allowed even if the holder's quota of grants is full.
-func (gs *grantSet) replacesLive(t *txn, given *grant.Grant, a account) bool {
-	if given.Replaces == "" || a.Grants > 2*gs.limits.Grants {
+// replacesLive reports whether a grant replaces a live one. That is allowed even if the holder's quota of grants is full, up
+// to twice the quota, because the old grant can be ended only after the new one is stored.
+func (gs *grantSet) replacesLive(t *txn, g *grant.Grant, a account) bool {
+	if g.Replaces == "" || a.Grants > 2*gs.limits.Grants {
 		return false
 	}
 
 	var old grantRow
-	if !t.get(prefixGrant+string(given.Replaces), &old) {
+	if !t.get(prefixGrant+string(g.Replaces), &old) {
 		return false
 	}
-	return old.isLive() && given.Succeeds(given.Replaces, &old.Content) == nil
+	return old.isLive() && g.Succeeds(g.Replaces, &old.Content) == nil
 }
 
-// confirm answers a repeated deposit with the first receipt. It also resumes a grant that a restore or a rollback has
-// paused.
-func (gs *grantSet) confirm(t *txn, given *grant.Grant, row grantRow) (string, error) {
-	if row.Deposit.Stopped == grant.Paused { // paused by a restore without a journal
+// confirm answers a repeated deposit with the first receipt.
+//
+// It also resumes a paused grant. Grants are paused when the store may have lost revocations: after a restore from a backup,
+// or after a rollback (a loss of commits). By depositing the grant again, the holder shows that it still stands.
+func (gs *grantSet) confirm(t *txn, g *grant.Grant, row grantRow) (string, error) {
+	if row.Deposit.Stopped == grant.Paused { // a restore records the pause in the row
 		row.Deposit.Stopped = ""
-		t.put(prefixGrant+string(given.Name), row)
+		t.put(prefixGrant+string(g.Name), row)
 	}
-	if gs.guard.effectiveDeposit(given.Name, &row).Stopped == grant.Paused { // paused by a rollback
-		if err := gs.receipts.addRestoredReceipt(t, given.Name, &row); err != nil {
+	if gs.guard.effectiveDeposit(g.Name, &row).Stopped == grant.Paused { // a rollback does not
+		if err := gs.receipts.addRestoredReceipt(t, g.Name, &row); err != nil {
 			return "", err
 		}
 	}
 
 	var signed grantTexts
-	t.get(prefixGrantTexts+string(given.Name), &signed)
-	f := grant.Facts{Now: gs.now(), Deposit: gs.guard.effectiveDeposit(given.Name, &row)}
-	if !given.LinksAlone() {
-		f.Path = given.Paths[0]
+	t.get(prefixGrantTexts+string(g.Name), &signed)
+	f := grant.Facts{Now: gs.now(), Deposit: gs.guard.effectiveDeposit(g.Name, &row)}
+	if !g.LinksAlone() {
+		f.Path = g.Paths[0]
 	}
-	return signed.Granted, grant.CheckScope(&given.Content, &f)
+	return signed.Granted, grant.CheckScope(&g.Content, &f)
 }
 
 // list returns a page of a holder's grants, and the cursor of the next one.
 func (gs *grantSet) list(t *txn, holder registry.ID, after string) (all []vault.Held, next string) {
-	const most = 500
-	for _, e := range scan[rawValue](t, prefixHolderGrant+string(holder)+"/", after, most) {
+	const maxItems = 500
+	for _, e := range scan[rawValue](t, prefixHolderGrant+string(holder)+"/", after, maxItems) {
 		var row grantRow
 		var signed grantTexts
 		t.get(prefixGrant+e.key, &row)
@@ -255,7 +267,7 @@ func (gs *grantSet) list(t *txn, holder registry.ID, after string) (all []vault.
 
 		all = append(all, vault.Held{Name: grant.Name(e.key), Grant: signed.Grant, Status: cmp.Or(string(d.Stopped), vault.Live),
 			Provider: d.Provider, Successor: d.Successor, Receipt: signed.Ended})
-		if len(all) == most {
+		if len(all) == maxItems {
 			next = e.key
 		}
 	}

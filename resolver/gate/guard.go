@@ -14,6 +14,18 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
+// Terms in this file:
+//
+// The journal is this gate's own file of revocations and deletions. To replay it is to apply it to the store again.
+//
+// A stamp is a counter in the store that each update raises. The gate remembers its stamps, across restarts in the marker
+// file. To verify the store is to compare its stamps with the remembered ones: a lower stamp shows that commits were lost,
+// and leads to a replay.
+//
+// A heartbeat is a regular write that tells other gates that this one runs, and how much of its journal the store has.
+//
+// The ending of a grant is its revocation or replacement. A paused grant allows nothing, because its ending may be lost.
+
 // rollbackGuard keeps revocations and deletions in force even if the store is rolled back, that is, loses committed writes
 // (registry/DESIGN.md, section 7). It wraps the store for the rest of the gate. It appends each transaction's entries to the
 // journal, and delays reads and writes until the store is verified. rollback.go has the verification.
@@ -37,16 +49,21 @@ type rollbackGuard struct {
 
 	replaced atomic.Bool // the last verification found a different store
 
-	mu            sync.Mutex
-	journaledKeys []string // keys of jobJournal rows whose entries are in the journal; the next heartbeat deletes them
+	mu sync.Mutex
+
+	// An update stores each journal entry as a job row too, in case the append fails. These are the keys of the rows whose
+	// entries have reached the journal. The next heartbeat deletes the rows.
+	journaledKeys []string
 
 	checkLock chan struct{} // a mutex with a timeout, held during a verification; guards the fields below
-	// needsReplay is true until the first replay. stampsMissing is true until then if the marker file had no usable stamps.
-	needsReplay, stampsMissing bool
-	lastHeartbeat              time.Time
-	journalWarning             string           // a warning about the journal, until the next start
-	stopped                    map[string]int64 // the result of stoppedGates at the last verification
-	closing                    bool
+	// Both flags are cleared by the first replay.
+	needsReplay   bool
+	stampsMissing bool // the marker file had no stamps for this store
+
+	lastHeartbeat  time.Time
+	journalWarning string           // a warning about the journal, until the next start
+	stopped        map[string]int64 // journal sizes of the gates that were shut down at the last verification
+	closing        bool
 }
 
 // restoreState is what requests need to know about the store's restores and rollbacks.
@@ -71,26 +88,27 @@ func newGuard(ctx context.Context, s store, c Config, j *journal, storeRow gateR
 	}
 	gd.reconnect, _ = c.Rows.(storage.Reconnector)
 	gd.state.Store(&restoreState{restored: storeRow.Restored})
-	gd.invalidations.Store(1)
+	gd.invalidations.Store(1) // the store starts out unverified
 	if j.file == nil {
 		return gd, nil
 	}
 
-	var used bool
-	if err := s.view(ctx, func(t *txn) error { used = t.hasPlaces(); return nil }); err != nil {
+	var hasCustomers bool
+	if err := s.view(ctx, func(t *txn) error { hasCustomers = t.hasPlaces(); return nil }); err != nil {
 		return nil, err
 	}
 
+	// Decide whether the stamps of the last run apply to this store.
 	switch {
 	case last.store == storeRow.id(): // the same store as in the last run
 		gd.stamps.resume(last.stamps)
 		gd.stamps.restored = last.restored
-	case !used: // another store, without customers
+	case !hasCustomers: // another store, without customers
 		gd.stampsMissing = true
 		last.lastWrite = 0
-	case last.missingFrom(storeRow): // an accepted older store; its missing stamps count as a rollback
+	case last.missingFrom(storeRow): // an older store, allowed by Config.AcceptLoss: treat it as rolled back
 		gd.stamps.resume(last.stamps)
-	default:
+	default: // a restored or migrated store, or no marker file
 		gd.stampsMissing = true
 	}
 	gd.stamps.lastWrite.Store(last.lastWrite)
@@ -156,7 +174,7 @@ func (gd *rollbackGuard) ensureVerified(ctx context.Context) error {
 	})
 }
 
-// readVerified runs read, and then makes sure that the store is verified. It runs read again if that may have seen a
+// readVerified runs read, and then makes sure that the store is verified. It runs read again if read may have seen a
 // rolled-back store.
 func (gd *rollbackGuard) readVerified(ctx context.Context, read func() error) error {
 	for {
@@ -241,6 +259,7 @@ func (gd *rollbackGuard) updateOnce(ctx context.Context, fn func(storage.Tx) err
 		return gd.Rows.Update(ctx, ifVerified)
 	}
 
+	// Concurrent updates use different stamps, numbered by slot, so that they do not all wait for one row.
 	slot := gd.stamps.acquireSlot()
 	defer gd.stamps.releaseSlot(slot)
 	var committed *stampedTx
@@ -258,7 +277,7 @@ func (gd *rollbackGuard) updateOnce(ctx context.Context, fn func(storage.Tx) err
 
 	if err := gd.journal.append(committed.entries...); err != nil {
 		gd.log.Error("the revocation journal could not be written: the gate will retry", "error", err)
-		return nil
+		return nil // the update is committed, and its job rows will append the entries
 	}
 
 	gd.mu.Lock()
@@ -274,8 +293,10 @@ type internalRows struct {
 }
 
 func (r internalRows) Update(ctx context.Context, fn func(storage.Tx) error) error {
-	// The wrapper hides the type *stampedTx from txn.queueEntry.
-	return r.stamps.update(ctx, 0, func(tx *stampedTx) error { return fn(struct{ storage.Tx }{tx}) })
+	const guardSlot = 0 // the stamp reserved for these updates
+
+	// txn.queueEntry adds journal entries only if it is given a *stampedTx. The wrapper hides that type.
+	return r.stamps.update(ctx, guardSlot, func(tx *stampedTx) error { return fn(struct{ storage.Tx }{tx}) })
 }
 
 func (gd *rollbackGuard) internalStore() store {

@@ -17,7 +17,11 @@ import (
 )
 
 // handlers answer the HTTP routes below dcann/. Each parses and authenticates its request, calls one component, and replies.
-// A "place" is the folder of one strand of a holder.
+// A place is the folder of one strand (one part of a holder's data).
+//
+// tokens.client authenticates a request against the client's registry record. Its third argument says how fresh the proof of
+// that record must be. lastProof accepts an old proof, so that revoking and listing work while a registry is down.
+// recentProof needs a recent one, and newProof asks the registry now.
 type handlers struct {
 	provider *provider
 	tokens   *tokens
@@ -34,7 +38,7 @@ type handlers struct {
 
 // metadata answers the well-known request for the vault's OAuth server metadata (RFC 8414).
 func (h *handlers) metadata(c *call) error {
-	_, _ = h.provider.record(c.r.Context()) // refreshes the issuer; an inactive provider still gets metadata
+	_, _ = h.provider.record(c.r.Context()) // refreshes the issuer (the gate's URL); an inactive provider still gets metadata
 	self := h.provider.identity()
 	if strings.TrimSuffix(c.r.URL.Path, "/")+"/" != vault.WellKnown+self.Base {
 		return grant.Errorf(vault.NotFound, "this is not the vault's URL: use %s", self.Issuer)
@@ -46,7 +50,7 @@ func (h *handlers) metadata(c *call) error {
 	}
 	space := h.config.Limits.Bytes
 	if h.config.Upstream != nil {
-		space = 0
+		space = 0 // the storage server behind the gate has its own quota
 	}
 
 	return c.writeJSON(http.StatusOK, vault.Metadata{
@@ -184,35 +188,35 @@ func (h *handlers) listHolder(c *call) error {
 	return c.writeJSON(http.StatusOK, all)
 }
 
-// deposit answers POST dcann/grants.
+// deposit answers POST dcann/grants, with which a holder uploads a signed grant.
 func (h *handlers) deposit(c *call) error {
 	who, err := h.tokens.client(c.r.Context(), c.caller(), newProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
 
-	body, err := c.body("application/jwt", grant.MaxText+2)
+	body, err := c.body("application/jwt", grant.MaxText+len("\r\n"))
 	if err != nil {
 		return err
 	}
-	given, err := grant.Parse(string(bytes.TrimSpace(body)))
-	if err != nil {
-		return err
-	}
-
-	receipt, known, err := h.grants.deposit(c.r.Context(), c.from, who.party, given)
+	g, err := grant.Parse(string(bytes.TrimSpace(body)))
 	if err != nil {
 		return err
 	}
 
-	answer := vault.Receipted{Name: string(given.Name), Receipt: receipt}
+	receipt, known, err := h.grants.deposit(c.r.Context(), c.from, who.party, g)
+	if err != nil {
+		return err
+	}
+
+	answer := vault.Receipted{Name: string(g.Name), Receipt: receipt}
 	if known {
 		return c.writeJSON(http.StatusOK, answer)
 	}
 	return c.writeJSON(http.StatusCreated, answer)
 }
 
-// deleteGrant answers DELETE dcann/grants/{name}.
+// deleteGrant answers DELETE dcann/grants/{name}. It revokes the grant, or marks it as replaced if the query names a successor.
 func (h *handlers) deleteGrant(c *call, text string) error {
 	who, err := h.tokens.client(c.r.Context(), c.caller(), lastProof, vault.ScopeHolder, vault.ScopeGrantee)
 	if err != nil {
@@ -226,7 +230,8 @@ func (h *handlers) deleteGrant(c *call, text string) error {
 	q := c.r.URL.Query()
 	ending := grantEnding{Grant: name, Provider: registry.ID(q.Get("provider")), Successor: grant.Name(q.Get("successor"))}
 
-	receipt, err := h.grants.revoke(c.r.Context(), who, ending, q.Has("provider") || q.Has("successor"))
+	replace := q.Has("provider") || q.Has("successor")
+	receipt, err := h.grants.revoke(c.r.Context(), who, ending, replace)
 	if err != nil {
 		return err
 	}
@@ -273,6 +278,7 @@ func parseReceiptQuery(r *http.Request) (receiptQuery, error) {
 		return receiptQuery{}, grant.Errorf(vault.Invalid, "the query parameter 'limit' is invalid: expected 1 to %d", pageSize)
 	}
 
+	// A cursor is a time in 14 hexadecimal digits, which are 56 bits. An empty "before" starts at the newest receipt.
 	before, err := strconv.ParseUint(cmp.Or(query.Get("before"), afterAllTimes), 16, 56)
 	if err != nil || query.Has("before") && after != "" {
 		return receiptQuery{}, grant.Errorf(vault.Invalid, "query parameter 'before' must be empty or a receipt's cursor, "+
@@ -281,7 +287,7 @@ func parseReceiptQuery(r *http.Request) (receiptQuery, error) {
 	return receiptQuery{after: after, backwards: query.Has("before"), before: int64(before), limit: limit}, nil
 }
 
-// listNews answers GET dcann/news.
+// listNews answers GET dcann/news: a company's new receipts, and the file changes under its grants.
 func (h *handlers) listNews(c *call) error {
 	who, err := h.tokens.client(c.r.Context(), c.caller(), lastProof, vault.ScopeGrantee)
 	if err != nil {

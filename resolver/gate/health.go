@@ -10,7 +10,8 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// Each store's server is checked at most once per checkEvery, because a bucket charges for requests.
+// A gate keeps its data in a database, and its files possibly in a bucket or at an upstream (a storage server behind the
+// gate). Each of these servers is checked at most once per checkEvery, because a bucket charges for requests.
 const (
 	checkEvery   = 10 * time.Second
 	checkTimeout = 5 * time.Second
@@ -20,17 +21,17 @@ const (
 type storeHealth struct {
 	upstream upstreamFolders
 
-	mu       sync.Mutex // held during a check, so that concurrent callers share its result
-	at       time.Time
-	warnings []string
+	mu        sync.Mutex // held during a check, so that concurrent callers share its result
+	checkedAt time.Time
+	warnings  []string
 }
 
 func (h *storeHealth) check(ctx context.Context, c Config, now time.Time) []string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	if now.Sub(h.at).Abs() >= checkEvery {
-		h.at = now
+	if now.Sub(h.checkedAt).Abs() >= checkEvery {
+		h.checkedAt = now
 		h.warnings = slices.Concat(
 			checkStore(ctx, c.Rows, c.Log, "the gate cannot check the database's replication: its log says why"),
 			checkStore(ctx, c.Blobs, c.Log, "the bucket does not serve: files cannot be read or stored"),
@@ -39,9 +40,9 @@ func (h *storeHealth) check(ctx context.Context, c Config, now time.Time) []stri
 	return h.warnings
 }
 
-// checkStore returns the store's warnings, or the text failure if the check fails. The cause goes only to the log, because
+// checkStore returns the store's warnings, or failureWarning if the check fails. The cause goes only to the log, because
 // it contains internal addresses.
-func checkStore(ctx context.Context, store any, log *slog.Logger, failure string) []string {
+func checkStore(ctx context.Context, store any, log *slog.Logger, failureWarning string) []string {
 	checker, ok := store.(storage.Checker)
 	if !ok {
 		return nil
@@ -52,7 +53,7 @@ func checkStore(ctx context.Context, store any, log *slog.Logger, failure string
 	warnings, err := checker.Check(ctx)
 	if err != nil {
 		log.Error("the check of a store failed", "error", err)
-		return []string{failure}
+		return []string{failureWarning}
 	}
 	return warnings
 }

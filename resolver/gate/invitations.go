@@ -14,7 +14,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file manages invitations: one-time codes with which a passport becomes a customer of the vault.
+// This file manages invitations: one-time codes with which a passport becomes a customer of the vault. An invitation carries
+// the Profile, such as the quota, that the new customer gets.
+//
+// An invitation has two rows, both keyed by the hash of its code. The row under prefixInvitation has the expiry time, and
+// exists only until the code is redeemed. The row under prefixInvitationInfo is an invitationRow, and stays afterwards.
 
 // Invitation is the provider's view of an invitation. The gate stores only a hash of its code.
 type Invitation struct {
@@ -27,12 +31,11 @@ type Invitation struct {
 	Redeemed time.Time   `json:"redeemed,omitzero"`
 }
 
-// invitationRow holds an invitation's profile and its redemption. A code is valid only while it also has a row under
-// prefixInvitation. An invitation of an earlier release has only that other row.
+// invitationRow holds an invitation's profile and its redemption. Invitations made by an earlier release lack this row.
 type invitationRow struct {
 	Profile                  Profile
 	Created, Until, Redeemed int64
-	By                       registry.ID
+	By                       registry.ID // the passport that redeemed it
 }
 
 // hashOfCode returns the hash under which a code's rows are stored. It ignores case, spaces, and quotes or dots around the
@@ -44,8 +47,8 @@ func hashOfCode(code string) string {
 	return jws.EncodeBase64(sum[:])
 }
 
-// invitationAlias returns the hash that stands for an invitation in the journal. Its first 12 characters are the
-// invitation's id.
+// invitationAlias returns the hash that stands for an invitation in the journal, the file from which cancellations are
+// repeated after a restore. Its first 12 characters are the invitation's id.
 func invitationAlias(hash string) string { return alias(prefixInvitation, hash) }
 
 func timeOrZero(unix int64) time.Time {
@@ -157,8 +160,9 @@ func (is *invitationSet) cancel(ctx context.Context, id string) error {
 
 var errRemoved = grant.Errorf(vault.InvitationNeeded, "the provider has removed this customer: ask the provider for a new invitation")
 
-// admit checks that a passport may get a new place. A new or removed customer redeems the invitation code, and gets its
-// profile. If the gate does not require invitations, it ignores an invalid code.
+// admit checks that a passport may get a new place (a folder in this vault). a is the passport's account. A new or removed
+// customer redeems the invitation code, and gets its profile. If the gate does not require invitations, it ignores an
+// invalid code.
 func (is *invitationSet) admit(t *txn, passport registry.ID, a account, code string) error {
 	if a.Blocked {
 		return errBlocked
@@ -187,6 +191,7 @@ func (is *invitationSet) admit(t *txn, passport registry.ID, a account, code str
 		return grant.Errorf(vault.InvitationNeeded, "the invitation is mistyped, used or expired: ask the provider for a new one")
 	}
 
+	// Redeem the code.
 	row := invitationRow{Until: until}
 	t.get(prefixInvitationInfo+hash, &row)
 	row.By = passport

@@ -70,6 +70,7 @@ func openJournal(path string, log *slog.Logger) (*journal, error) {
 			path), f.Close())
 	}
 
+	// If root runs this, hand the files to the owner of their directory.
 	owner.Give(path)
 	owner.Give(lock.Path())
 	return &journal{file: f, lock: lock, id: id, writing: make(chan struct{}, 64)}, nil
@@ -97,7 +98,7 @@ func (j *journal) append(entries ...string) (err error) {
 
 	defer func() { j.failing.Store(err != nil) }()
 	done := make(chan error, 1)
-	late := time.After(appendTimeout)
+	timeout := time.After(appendTimeout)
 	select {
 	case j.writing <- struct{}{}:
 		go func() { // on a hung disk this write may never return
@@ -105,14 +106,14 @@ func (j *journal) append(entries ...string) (err error) {
 			_, err := j.file.Write(lines)
 			done <- errors.Join(err, j.file.Sync())
 		}()
-	case <-late:
+	case <-timeout:
 		return errSlowJournal
 	}
 
 	select {
 	case err := <-done:
 		return err
-	case <-late:
+	case <-timeout:
 		return errSlowJournal
 	}
 }
@@ -139,7 +140,7 @@ func (j *journal) size() (int64, error) {
 // header.
 func (j *journal) after(offset int64) io.Reader {
 	r := bufio.NewReader(io.NewSectionReader(j.file, offset, math.MaxInt64))
-	_, _ = r.ReadString('\n') // the next read returns the same error
+	_, _ = r.ReadString('\n') // after an error, the caller's first read fails in the same way
 	return r
 }
 
@@ -165,16 +166,16 @@ var errDamagedEntry = errors.New("the entry is damaged: use another copy of the 
 func readEntries(r io.Reader, fn func(journalEntry) error) error {
 	var firstBad error
 	lines := bufio.NewReader(r)
-	for number := 2; ; number++ {
+	for number := 2; ; number++ { // line 1 is the header
 		line, readErr := lines.ReadString('\n')
 		if readErr != nil && readErr != io.EOF {
 			return fmt.Errorf("cannot read the journal: %w", readErr)
 		}
 
 		line, complete := strings.CutSuffix(strings.TrimSpace(line), ";")
-		a, parseErr := parseLine(line)
+		entry, parseErr := parseLine(line)
 		if parseErr == nil {
-			if err := fn(a); err != nil {
+			if err := fn(entry); err != nil {
 				return err
 			}
 		} else if complete && firstBad == nil {

@@ -13,7 +13,12 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// This file defines the entries of the journal (journal.go), and how a transaction adds one.
+// This file defines the entries of the journal, and how a transaction adds one. The journal (journal.go) is a file outside
+// the store. It is replayed if the store loses commits, so that revoked or deleted things do not come back.
+//
+// A replay must know whether an entry is newer than the state in the store. So each holder's account row has a counter,
+// which rises with each entry and each stored file. If a file was deleted at 5 and stored again at 7, a replay skips the
+// deletion. A place is the folder of one strand of a holder's data.
 
 // journalEntry records an operation that takes access away, or undoes such an operation. Its text is one of:
 //
@@ -56,11 +61,11 @@ type grantEnding struct {
 	Successor grant.Name
 }
 
-func (a journalEntry) String() string {
-	if a.kind == entryEndGrant {
-		return strings.TrimSpace(fmt.Sprintf("%s %s %s", a.ending.Grant, a.ending.Provider, a.ending.Successor))
+func (e journalEntry) String() string {
+	if e.kind == entryEndGrant {
+		return strings.TrimSpace(fmt.Sprintf("%s %s %s", e.ending.Grant, e.ending.Provider, e.ending.Successor))
 	}
-	return fmt.Sprintf("%s %d %s %s %s", a.kind, a.counter, a.subject, cmp.Or(a.name, "-"), cmp.Or(a.version, "-"))
+	return fmt.Sprintf("%s %d %s %s %s", e.kind, e.counter, e.subject, cmp.Or(e.name, "-"), cmp.Or(e.version, "-"))
 }
 
 var errNewerEntry = errors.New("the revocation journal's entry is from a newer release: upgrade dcann")
@@ -69,9 +74,9 @@ var errNewerEntry = errors.New("the revocation journal's entry is from a newer r
 func parseEntry(f []string) (journalEntry, error) {
 	kinds := []entryKind{entryDelete, entryUndelete, entryRemove, entryPurge, entryBlock, entryUnblock, entryErase, entryCancel}
 	switch {
-	case len(f) == 1:
+	case len(f) == 1: // a revocation
 		return journalEntry{ending: grantEnding{Grant: grant.Name(f[0])}}, nil
-	case len(f) == 3:
+	case len(f) == 3: // a replacement
 		return journalEntry{ending: grantEnding{grant.Name(f[0]), registry.ID(f[1]), grant.Name(f[2])}}, nil
 	case len(f) == 5 && slices.Contains(kinds, entryKind(f[0])):
 		if n, err := strconv.ParseInt(f[1], 10, 64); err == nil {
@@ -90,11 +95,11 @@ func (p place) alias() string {
 
 // newEntry returns an entry for the place's file with this name, or for the place itself if name is empty.
 func (p place) newEntry(kind entryKind, name string) journalEntry {
-	a := journalEntry{kind: kind, subject: p.alias()}
+	e := journalEntry{kind: kind, subject: p.alias()}
 	if name != "" {
-		a.name = alias(a.subject, name)
+		e.name = alias(e.subject, name)
 	}
-	return a
+	return e
 }
 
 // nextCounter increments an account's counter and returns it. The counter is at least the time in microseconds, so it keeps
@@ -108,28 +113,28 @@ func (t *txn) nextCounter(holder registry.ID, now time.Time) int64 {
 
 // recordEntry queues an entry with the account's next counter, and returns that counter. The caller holds the account's
 // lock. recordEntry writes the account, so the caller must read it again before changing it.
-func (t *txn) recordEntry(holder registry.ID, now time.Time, a journalEntry) int64 {
-	if a.kind != entryEndGrant {
-		a.counter = t.nextCounter(holder, now)
+func (t *txn) recordEntry(holder registry.ID, now time.Time, e journalEntry) int64 {
+	if e.kind != entryEndGrant {
+		e.counter = t.nextCounter(holder, now)
 	}
-	t.queueEntry(now, a)
-	return a.counter
+	t.queueEntry(now, e)
+	return e.counter
 }
 
-// queueEntry has an entry appended to the journal after the transaction commits, before the update returns. It does nothing
-// at a gate without a journal.
-func (t *txn) queueEntry(now time.Time, a journalEntry) {
+// queueEntry queues an entry, which the update appends to the journal after the commit and before it returns. It does
+// nothing at a gate without a journal, where the transaction is not a *stampedTx.
+func (t *txn) queueEntry(now time.Time, e journalEntry) {
 	tx, ok := t.tx.(*stampedTx)
 	if !ok {
 		return
 	}
 
-	// The job makes Sweep append the entry after a crash, or if the journal cannot be written now.
-	key := t.schedule(now, jobJournal, a.String())
-	tx.entries = append(tx.entries, a.String())
+	// This scheduled job appends the entry after a crash, or if the journal cannot be written now.
+	key := t.schedule(now, jobJournal, e.String())
+	tx.entries = append(tx.entries, e.String())
 	tx.jobKeys = append(tx.jobKeys, key)
 }
 
 // storedCounter returns the account's counter at the time this version was stored. For a file of an earlier release, which
 // has no counter, it returns the modification time in microseconds.
-func (f file) storedCounter() int64 { return cmp.Or(f.Counter, f.Modified*1e6) }
+func (f file) storedCounter() int64 { return cmp.Or(f.Counter, time.Unix(f.Modified, 0).UnixMicro()) }

@@ -10,21 +10,25 @@ import (
 	"time"
 )
 
+// A gate must not start on a wrong store, or on one that has lost commits (a rollback), without noticing. So it keeps a few
+// facts about its store outside of it, beside its journal (its own file of revocations and deletions). Among them are the
+// stamps: counters in the store that each update raises. A store with lower stamps has lost commits.
+
 // markerFile is the small file *.seen beside the journal. It records which store the gate used, and what the gate saw
 // committed there, so that the next start detects a wrong or rolled-back store.
 //
-// The file is overwritten in place, and synced only at startup. Stale content is safe: it only detects less. It has two
+// The file is overwritten in place, and synced only at startup. Stale content raises no false alarm. The file has two
 // lines, of which earlier releases know only the first:
 //
-//	1 <journal's id> <store> <restored> <stamp>... <CRC-32 of that>
-//	<written> <CRC-32 of the first line's CRC and that>
+//	1 <journal's id> <store> <restored> <stamp>... <CRC-32 of the preceding fields>
+//	<lastWrite> <CRC-32 of the first line's CRC and lastWrite>
 type markerFile struct {
-	store    string // gateRow.id; empty if the file is missing or damaged
+	store    string // the store's id; empty if the file is missing or damaged
 	restored int64  // the time of the last restore that the gate knows of
 	stamps   []int64
 
-	// lastWrite is the time of the last write of customer data, which a read-only gate would have rejected, in microseconds.
-	// It rises with each such write. It is 0 while the store has nothing to lose.
+	// lastWrite is the time of the last write of customer data, in Unix microseconds. Writes that a read-only gate allows,
+	// such as revocations, do not count. It is 0 while the store has nothing to lose.
 	lastWrite int64
 }
 
@@ -44,7 +48,8 @@ func readMarker(path, journal string) (marker markerFile, _ error) {
 
 	first, rest, _ := strings.Cut(string(text), "\n")
 	fields := strings.Fields(first)
-	if len(fields) < 6 {
+	const minFields = 6 // with one stamp
+	if len(fields) < minFields {
 		return marker, err
 	}
 	sum := fields[len(fields)-1]
@@ -82,24 +87,28 @@ func (j *journal) marker() (markerFile, error) {
 		return markerFile{}, nil
 	}
 	marker, err := readMarker(j.file.Name(), j.id)
-	if marker.store == "" && readEntries(j.after(0), func(journalEntry) error { return errStopIteration }) == errStopIteration {
+	stopAtFirst := func(journalEntry) error { return errStopIteration }
+	if marker.store == "" && readEntries(j.after(0), stopAtFirst) == errStopIteration {
 		marker.lastWrite = unknownTime
 	}
 	return marker, err
 }
 
-// missingFrom reports whether the store with storeRow differs from the gate's last store, and lacks writes that no
-// restore has declared lost.
+// missingFrom reports whether the gate's data is missing from the store that storeRow describes. That is so if it is another
+// store than in the last run, and was not filled by a migration or a restore that came after the gate's last write.
 func (f markerFile) missingFrom(storeRow gateRow) bool {
 	switch {
 	case f.lastWrite == 0 || f.store == storeRow.id(): // nothing to lose, or the same store
 		return false
 	case f.store == "": // no marker file, so only an empty store is known to be wrong
 		return storeRow.unused()
-	case storeRow.Migrated != 0:
+	case storeRow.Migrated != 0: // the time of the last write that the migration copied
 		return f.lastWrite > storeRow.Migrated
 	}
-	return storeRow.Restored == 0 || f.lastWrite/1e6 > storeRow.Restored
+
+	neverRestored := storeRow.Restored == 0
+	writtenAfterRestore := time.UnixMicro(f.lastWrite).Unix() > storeRow.Restored
+	return neverRestored || writtenAfterRestore
 }
 
 // ErrWrongStore says that the store, the files directory, the bucket or the upstream lacks data that the gate had. See

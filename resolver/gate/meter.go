@@ -20,7 +20,7 @@ type Usage struct {
 	Received int64  `json:"receivedBytes"`  // from the customer and from companies
 }
 
-// failClosed bills nothing for a damaged row. The damage is logged.
+// failClosed is called when a row cannot be decoded, so that a damaged row bills nothing. The damage is logged.
 func (u *Usage) failClosed() { *u = Usage{} }
 
 const monthLayout = "2006-01"
@@ -46,8 +46,8 @@ func (m *meter) add(holder registry.ID, sent, received int64) {
 	m.unsaved[holder] = traffic{old.sent + sent, old.received + received}
 }
 
-// save adds the counts to the current month's rows. After a failure it keeps the counts that were certainly not stored for
-// the next call. It drops those whose commit has an unknown outcome, so that nothing is billed twice.
+// save adds the counts to the current month's rows. After a failure, the counts that were certainly not stored are kept for
+// the next call. If the outcome of a commit is unknown, its counts are dropped, so that nothing is billed twice.
 func (m *meter) save(ctx context.Context) error {
 	m.saving.Lock()
 	defer m.saving.Unlock()
@@ -112,8 +112,8 @@ func (m *meter) beginMonth(ctx context.Context) error {
 	}
 
 	err := each(ctx, m.store, prefixAccount, func(id string, a account) error {
-		if a.Held.Bytes > 0 {
-			m.add(registry.ID(id), 0, 0)
+		if a.Held.Bytes > 0 { // live files and the trash
+			m.add(registry.ID(id), 0, 0) // no traffic, but save then writes the month's row with its peak
 		}
 		return nil
 	})

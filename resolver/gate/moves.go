@@ -14,6 +14,10 @@ import (
 // moveSet records the state of a strand's move between vaults (registry/FORMAT.md, "Moving a strand") in its place, the
 // strand's folder at this vault. The holder's wallet drives the move: the gate contacts no other gate, and has no timeout
 // for it.
+//
+// The wallet asks the new vault for a place, and names the source (From) and the space needed (Room). It tells the old vault
+// the destination (To), and freezes the old place, which then refuses writes. When the files are copied, it tells the new
+// vault that they have arrived. Cancel undoes To and the freeze.
 type moveSet struct {
 	store    store
 	limits   Limits
@@ -41,6 +45,7 @@ func checkMove(r vault.PlaceRequest) error {
 		}
 	}
 
+	needsPath := r.To != none || r.Cancel || r.Arrived
 	switch {
 	case steps > 1:
 		return grant.Errorf(vault.Invalid, "the request may set only one of the fields 'disclosure', 'from', 'to', "+
@@ -48,7 +53,7 @@ func checkMove(r vault.PlaceRequest) error {
 	case r.Freeze && r.To == none, r.Room != vault.Room{} && r.From == none:
 		return grant.Errorf(vault.Invalid, "in a request to move a strand, the field 'freeze' needs 'to', "+
 			"and the field 'room' needs 'from'")
-	case (r.To != none || r.Cancel || r.Arrived) != registry.ValidPath(r.Path):
+	case needsPath != registry.ValidPath(r.Path):
 		return grant.Errorf(vault.Invalid, "in a request to move a strand, the field 'path' is required with 'to', "+
 			"'cancel' or 'arrived', and not allowed otherwise")
 	case min(r.Room.Files, r.Room.Bytes, r.Room.Largest) < 0 || max(r.Room.Files, r.Room.Bytes) > 1<<60:
@@ -70,7 +75,8 @@ func (ms *moveSet) applyRequest(t *txn, p *place, r vault.PlaceRequest) error {
 			return err
 		}
 
-		// The files may be the last copies of another place's files, so the place must not be removed as unused.
+		// The gate automatically removes a place that is not marked as used. Files that came from elsewhere than this move's
+		// source may have no other copy, so mark the place.
 		hadOtherSource := p.From != nil && *p.From != r.From
 		hasOwnFiles := p.From == nil && p.Usage.Files > 0
 		if hadOtherSource || hasOwnFiles {
@@ -137,7 +143,7 @@ func (ms *moveSet) writable(ctx context.Context, at target) error {
 	return ms.store.view(ctx, func(t *txn) error { return t.writable(at) })
 }
 
-// toAPI returns the holder's view of a place.
+// toAPI returns the holder's view of a place. The place is ready once the holder's registry record lists its strand.
 func (p *place) toAPI(holder grant.Party) vault.Place {
 	state := vault.Waiting
 	if holder.Record == nil {

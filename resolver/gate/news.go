@@ -13,9 +13,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// newsFeed serves GET dcann/news, where a company polls for its new receipts and for file changes under its grants. It also
-// counts these changes: a write first marks them in a prefixUncounted row (subscriptions.go), and count then checks the
-// grant.
+// newsFeed serves GET dcann/news, where a company polls for its new receipts and for file changes under its grants.
+//
+// A company learns only how many changes there were under a grant, and only while the grant is valid. Checking that may need
+// a registry, which a write must not wait for. So a write only marks the change, in a prefixUncounted row with the key
+// "<folder's path> <grant's name>" (subscriptions.go). count later checks the grant, and adds the marks to its count.
 type newsFeed struct {
 	store  store
 	guard  *rollbackGuard
@@ -32,7 +34,7 @@ func (nf *newsFeed) countMarked(ctx context.Context, key string, _ <-chan struct
 	sleep(ctx, noticeGap) // coalesces the many writes of an import
 }
 
-// countAll counts the marked changes that a crash, an outage or a replay has left behind.
+// countAll counts the marked changes that a crash, an outage or a repair of the store has left behind.
 func (nf *newsFeed) countAll(ctx context.Context) error {
 	return each(ctx, nf.store, prefixUncounted, func(key string, _ rawValue) error { return nf.count(ctx, key) })
 }
@@ -41,7 +43,8 @@ func (nf *newsFeed) countAll(ctx context.Context) error {
 // them for later if that cannot be decided now.
 func (nf *newsFeed) count(ctx context.Context, key string) error {
 	path, name, _ := strings.Cut(key, " ")
-	a, refusal := nf.access.authorize(ctx, grant.Name(name), "", "", func([]string) string { return path })
+	const noTokenKey, noAction = "", "" // check only that the grant is valid
+	a, refusal := nf.access.authorize(ctx, grant.Name(name), noTokenKey, noAction, func([]string) string { return path })
 	reason := grant.ReasonOf(refusal)
 	if refusal != nil && reason == "" { // a failure of the gate, not an answer about the grant
 		return refusal
@@ -104,36 +107,36 @@ func (nf *newsFeed) list(ctx context.Context, grantee registry.ID, after newsCur
 	receipts := prefixReceipt + string(grantee)
 	changed := prefixChangeList + string(grantee)
 	read := func(t *txn) error {
-		at := after
+		cursor := after
 		restored := strconv.FormatInt(nf.guard.state.Load().restored, 10)
 		var newest int64
-		t.get(changed+"~", &newest)
+		t.get(changed+"~", &newest) // this row has the time of the list's last entry
 
 		// A cursor from before a restore, or one that points to rows which the store lacks, starts again from the beginning.
-		restoredSince := at.restored != "" && at.restored != restored
-		changeLost := at.change > timeKey(time.UnixMicro(newest))
+		restoredSince := cursor.restored != "" && cursor.restored != restored
+		changeLost := cursor.change > timeKey(time.UnixMicro(newest))
 		n = vault.News{Reset: restoredSince || changeLost}
-		if !n.Reset && at.receipt != "" {
-			n.Reset = !t.get(receipts+"/"+at.receipt, new(rawValue))
+		if !n.Reset && cursor.receipt != "" {
+			n.Reset = !t.get(receipts+"/"+cursor.receipt, new(rawValue))
 		}
 		if n.Reset {
-			at = newsCursor{}
+			cursor = newsCursor{}
 		}
 
-		for _, e := range scan[string](t, receipts+"/", at.receipt, pageSize) {
+		for _, e := range scan[string](t, receipts+"/", cursor.receipt, pageSize) {
 			n.Receipts = append(n.Receipts, vault.ReceiptLine{Cursor: e.key, Receipt: e.value})
-			at.receipt = e.key
+			cursor.receipt = e.key
 			if origin, ok := t.originOf(e.value); ok {
 				n.Origins = append(n.Origins, origin)
 			}
 		}
 
-		for _, e := range scan[vault.Change](t, changed+"/", at.change, pageSize) {
+		for _, e := range scan[vault.Change](t, changed+"/", cursor.change, pageSize) {
 			n.Changed = append(n.Changed, e.value)
-			at.change = e.key
+			cursor.change = e.key
 		}
 
-		n.Next = at.receipt + "." + at.change + "." + restored
+		n.Next = cursor.receipt + "." + cursor.change + "." + restored
 		n.More = len(n.Receipts) == pageSize || len(n.Changed) == pageSize
 		return nil
 	}
@@ -145,8 +148,9 @@ func (nf *newsFeed) list(ctx context.Context, grantee registry.ID, after newsCur
 // maxRenewals limits how many replaced grants originOf follows.
 const maxRenewals = 32
 
-// originOf follows the chain of replacements of the grant that a receipt revokes. If the chain leads to a grant that is not
-// in this vault, as after a move, it returns that origin.
+// originOf helps a company to recognise a revoked grant that it knows only under an older name. A grant can replace an
+// earlier one, which can replace another. originOf follows this chain back from the grant that the receipt revokes. If the
+// chain leads to a grant that this vault does not have, as after a move from another vault, it returns that link.
 func (t *txn) originOf(receipt string) (_ vault.Origin, ok bool) {
 	r, err := grant.ParseReceipt(receipt)
 	var row grantRow
@@ -163,7 +167,7 @@ func (t *txn) originOf(receipt string) (_ vault.Origin, ok bool) {
 		if !t.get(prefixGrant+string(c.Replaces), &row) {
 			return vault.Origin{Grant: r.Grant, Holder: c.Iss, Replaces: c.Replaces, Iat: c.Iat}, true
 		}
-		if c.Succeeds(c.Replaces, &row.Content) != nil {
+		if c.Succeeds(c.Replaces, &row.Content) != nil { // not a valid replacement
 			break
 		}
 	}

@@ -29,8 +29,9 @@ const (
 	maxSkipped           = 100_000                // addresses in skipUntil
 )
 
-// notifier posts a notice to a company when the gate has news for it (registry/DESIGN.md, section 7). It keeps nothing in
-// the store, so a restart loses the queued notices. Companies also poll, which covers that case.
+// notifier posts a notice to a company when the gate has news for it, such as a revocation (registry/DESIGN.md, section 7).
+// The notice names only the provider, and the company then fetches the news. The notifier keeps nothing in the store, so a
+// restart loses the queued notices. Companies also poll, which covers that case.
 type notifier struct {
 	record   func(context.Context, registry.ID) grant.Party
 	provider registry.ID
@@ -60,8 +61,9 @@ func (n *notifier) close() {
 	n.skipUntil.StopAllGoroutines()
 }
 
-// deliver sends a notice to a company, and retries with exponential backoff for a day. A value on news restarts that day and
-// cuts the backoff short, so a company that is back up learns of the next revocation at once.
+// deliver sends a notice to a company, and retries with exponential backoff for a day. The channel news signals that there
+// is more to tell. A signal restarts the day and cuts the backoff short, so a company that is back up learns of the next
+// revocation at once.
 func (n *notifier) deliver(ctx context.Context, company string, news <-chan struct{}) {
 	until := n.now().Add(day)
 	for pause := time.Second; ; pause = min(2*pause, longestRetry) {
@@ -82,14 +84,14 @@ func (n *notifier) deliver(ctx context.Context, company string, news <-chan stru
 		}
 
 		// Always wait as long as the company asked for. Only the rest of the backoff can be cut short.
-		least := min(max(retryAfter, time.Second), longestRetry)
-		if !sleep(ctx, least) {
+		minPause := min(max(retryAfter, time.Second), longestRetry)
+		if !sleep(ctx, minPause) {
 			return
 		}
 		select {
 		case <-news:
 			until = n.now().Add(day)
-		case <-time.After(pause - least):
+		case <-time.After(pause - minPause):
 		case <-ctx.Done():
 			return
 		}
@@ -99,7 +101,7 @@ func (n *notifier) deliver(ctx context.Context, company string, news <-chan stru
 // send makes one attempt. After an error, the caller may retry once retryAfter has passed.
 func (n *notifier) send(ctx context.Context, company registry.ID) (retryAfter time.Duration, _ error) {
 	p := n.record(ctx, company)
-	if p.Unproved != nil {
+	if p.Unproved != nil { // the registry gave no proof of the company's record
 		return p.Unproved.RetryAfter, p.Unproved
 	}
 	address := noticeAddress(p)
@@ -142,7 +144,7 @@ func (n *notifier) post(ctx context.Context, company registry.ID, address string
 	r.Header.Set("Content-Type", wire.TypeJSON)
 
 	transport := n.public
-	if n.provider.Country().UserAssigned() && company.Country().UserAssigned() {
+	if n.provider.Country().UserAssigned() && company.Country().UserAssigned() { // both are test countries
 		transport = n.local
 	}
 

@@ -9,17 +9,18 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// nameOrigin identifies the customer for whom a gate created a blob, or a folder at an upstream. It is encoded in the name,
-// so an erase finds the object even if its rows were lost. A name has 26 characters:
+// nameOrigin says for which customer a gate created a blob (a file's content), or a folder at the storage server behind the
+// gate. The origin is encoded in the object's name. So erasing a customer finds their objects even if the store has lost
+// the rows that refer to them. A name has 26 characters:
 //
 //	12 random, 4 for the provider, 7 for the customer, 3 for the period as a customer
 //
-// Each part is a hash salted with the random characters, so two names of one customer look unrelated. The hash has no secret
-// key, because a restore could lose the key.
+// A customer who is erased and joins again begins a new period. Each part is a hash salted with the random characters, so
+// two names of one customer look unrelated. The hash has no secret key, because a restore from a backup could lose the key.
 type nameOrigin struct {
 	provider registry.ID
-	customer string // the passport's Alias; empty matches any
-	period   string // customerRow.alias; empty matches any
+	customer string // a hash of the passport (Alias); empty matches any
+	period   string // a hash of the passport and the time of joining; empty matches any
 }
 
 const randomChars = 12

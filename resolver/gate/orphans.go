@@ -13,8 +13,12 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// Orphan is a blob, or a place's folder at an upstream, that no row refers to. A restore or a failover orphans the files
-// that were stored in the lost time span, so an orphan may be somebody's only copy.
+// This file finds stored data that the gate's store has forgotten. The store's rows refer to blobs (the contents of files),
+// or to places (customers' folders) at an upstream, a storage server behind the gate. The names of both contain hashes that
+// identify the customer: see nameOrigin.
+
+// Orphan is a blob, or a place's folder at an upstream, that no row refers to. If a restore or a failover takes the store
+// back in time, the files stored since then become orphans. So an orphan may be somebody's only copy.
 type Orphan struct {
 	Name string `json:"name"` // of the blob, or the path of the folder
 
@@ -44,7 +48,8 @@ func (o *orphanSet) list(ctx context.Context, fn func(name string)) error {
 		return err
 	}
 	items, err := o.upstream.vault.List(ctx, placePrefix)
-	if err != nil { // the gate may have permissions only inside its customers' folders
+	if err != nil {
+		// The gate may have permissions only inside its customers' folders. It then cannot see their parent, or list it.
 		if visible, failure := o.upstream.vault.HasFolder(ctx, placePrefix); !visible && failure == nil {
 			return fmt.Errorf("%w: %w", errors.ErrUnsupported, err)
 		}
@@ -58,7 +63,8 @@ func (o *orphanSet) list(ctx context.Context, fn func(name string)) error {
 	return wrapUpstreamError(err)
 }
 
-// referenced returns a function that reports whether any row refers to a blob or folder. It uses 8 bytes of memory per row.
+// referenced returns a function that reports whether any row refers to a blob or folder. To save memory it keeps only
+// a 64-bit hash per row. A collision merely hides an orphan.
 func (o *orphanSet) referenced(ctx context.Context) (func(name string) bool, error) {
 	var hashes []uint64
 	seed := maphash.MakeSeed()
@@ -73,7 +79,8 @@ func (o *orphanSet) referenced(ctx context.Context) (func(name string) bool, err
 		return true
 	}
 
-	err := o.store.Snapshot(ctx, func(r storage.Reader) error { // one snapshot, because a reference moves between these rows
+	// Use one snapshot. A blob's name moves from a job's row to a file's row to the trash, so separate scans could miss it.
+	err := o.store.Snapshot(ctx, func(r storage.Reader) error {
 		var errs []error
 		for _, prefix := range []string{prefixJob, prefixFile, prefixPlace, prefixTrash} {
 			errs = append(errs, r.Scan(prefix, "", add))
@@ -88,12 +95,12 @@ func (o *orphanSet) referenced(ctx context.Context) (func(name string) bool, err
 	}, err
 }
 
-// find returns the orphans among the names that keep accepts, sorted. It reads the rows after the listing: a row is written
-// before its blob or folder, so a new upload is never mistaken for an orphan.
-func (o *orphanSet) find(ctx context.Context, keep func(name string) bool) (found []Orphan, _ error) {
+// find returns the orphans among the names for which include returns true, sorted. It reads the rows after the listing: a
+// row is written before its blob or folder, so a new upload is never mistaken for an orphan.
+func (o *orphanSet) find(ctx context.Context, include func(name string) bool) (found []Orphan, _ error) {
 	var names []string
 	err := o.list(ctx, func(name string) {
-		if keep(path.Base(name)) {
+		if include(path.Base(name)) {
 			names = append(names, name)
 		}
 	})
@@ -127,8 +134,10 @@ func (o *orphanSet) of(ctx context.Context, passport registry.ID) ([]Orphan, err
 	return o.find(ctx, func(name string) bool { return !referenced(name) })
 }
 
-// erase deletes the orphans of a customer, and reports whether there were any. subject is nameOrigin.customer. After a
-// replayed erase, a space and nameOrigin.period follow.
+// erase deletes the orphans of a customer, and reports whether there were any. subject is the hash of the passport.
+//
+// If the erase is being repeated from the gate's journal (a replay), the customer may have joined again since. subject then
+// continues with a space and the hash of the erased period, so that newer orphans stay.
 func (o *orphanSet) erase(ctx context.Context, subject string) (had bool, _ error) {
 	customer, period, replayed := strings.Cut(subject, " ")
 	if customer == "" || replayed && o.blobs == nil { // a replay never contacts an upstream

@@ -18,19 +18,22 @@ import (
 )
 
 // This file resolves and caches the registry records of the parties to a grant: holders, companies and the provider.
+//
+// A record is proved if the registry has sent a valid proof of it. It changes by operations, and for some days the owner can
+// undo a thief's operation by a recovery. A party's account is its row in the store that the provider's gates share.
 
 // party is the result of resolving a record, with what the gate needs from its proof. It is immutable.
 type party struct {
 	grant.Party
 	id      registry.ID
 	home    registry.Country // the country whose registry has the record
-	seq     uint64
-	asOf    time.Time     // the time of the proof; zero without one
-	finalAt time.Time     // until then, a recovery can undo the newest operation
-	updated time.Time     // the time of the newest operation
-	closed  bool          // deactivated or erased
-	strands []wire.Strand // the public ones
-	stamp   resolver.Stamp
+	seq     uint64           // the record's version
+	asOf    time.Time        // the time of the proof; zero without one
+	finalAt time.Time        // until then, a recovery can undo the newest operation
+	updated time.Time        // the time of the newest operation
+	closed  bool             // deactivated or erased
+	strands []wire.Strand    // the public ones
+	stamp   resolver.Stamp   // lets the resolver tell whether this result is still current
 }
 
 // withMaxAge returns the record if its proof is at most maxAge old. Otherwise it returns an unproved party.
@@ -89,10 +92,24 @@ type partyResolver struct {
 	warned    *otter.Cache[registry.Country, bool] // countries for which a warning was logged in the last minute
 }
 
+// parsedParties is the capacity of the cache of parsed records.
 const parsedParties = 20_000
 
+// A client address may use up this many seconds of its rate limit at once.
+const (
+	requestBurstSeconds = 2
+	lookupBurstSeconds  = 20
+)
+
+// The values for the argument fresh of partyResolver.find.
+const (
+	useCache    = false
+	bypassCache = true
+)
+
 func newParties(s store, c Config) *partyResolver {
-	return &partyResolver{resolver: resolver.New(c.Trust, c.Resolver), store: s, lookups: rates(c.Limits.LookupsPerSecond, 20),
+	return &partyResolver{resolver: resolver.New(c.Trust, c.Resolver), store: s,
+		lookups: rates(c.Limits.LookupsPerSecond, lookupBurstSeconds),
 		timeout: c.Resolver.Timeout, now: c.Resolver.Now, log: c.Log,
 		parsed: otter.Must(&otter.Options[registry.ID, *party]{MaximumSize: parsedParties}),
 		warned: otter.Must(&otter.Options[registry.Country, bool]{MaximumSize: 1000,
@@ -105,13 +122,13 @@ func (ps *partyResolver) close() {
 	ps.warned.StopAllGoroutines()
 }
 
-// rates returns a rate limiter that allows perSecond on average, with a burst of that many seconds' worth. A negative rate
+// rates returns a rate limiter that allows perSecond on average, and bursts of perSecond * burstSeconds. A negative rate
 // means no limit.
-func rates(perSecond, seconds float64) *limit.Rates {
+func rates(perSecond, burstSeconds float64) *limit.Rates {
 	if perSecond < 0 {
 		return nil
 	}
-	return limit.NewRates(perSecond, max(perSecond*seconds, 1))
+	return limit.NewRates(perSecond, max(perSecond*burstSeconds, 1))
 }
 
 // takeLookup charges an address for one immediate query to a registry. It returns 0, or how long the address
@@ -123,17 +140,17 @@ func (ps *partyResolver) takeLookup(from limit.Source) time.Duration {
 // mayLookUp charges the address like takeLookup, and reports whether the query is allowed.
 func (ps *partyResolver) mayLookUp(from limit.Source) bool { return ps.takeLookup(from) == 0 }
 
-// get returns a record from the cache, or from its registry once the cache is older than Refresh.
+// get returns a record from the cache, or from its registry once the cache is older than resolver.Options.Refresh.
 func (ps *partyResolver) get(ctx context.Context, id registry.ID) *party {
 	if p, ok := ps.parsed.GetIfPresent(id); ok && ps.resolver.Current(&p.stamp) {
 		return p
 	}
-	return ps.find(ctx, id, false)
+	return ps.find(ctx, id, useCache)
 }
 
 // getFresh asks the registry. If the registry is unreachable, it falls back to the last proof.
 func (ps *partyResolver) getFresh(ctx context.Context, id registry.ID) *party {
-	p := ps.find(ctx, id, true)
+	p := ps.find(ctx, id, bypassCache)
 	if !p.unreachable() {
 		return p
 	}
@@ -149,6 +166,8 @@ func (ps *partyResolver) getAtLeast(ctx context.Context, id registry.ID, seq uin
 		return p
 	}
 
+	// The cached record is too old. Concurrent requests share one query. If even its answer is too old, the registry's node
+	// lags behind, and the record counts as unproved.
 	result, _, _ := ps.refreshes.Do(string(id), func() (any, error) {
 		return ps.getFresh(context.WithoutCancel(ctx), id), nil
 	})
@@ -188,7 +207,7 @@ func (ps *partyResolver) find(ctx context.Context, id registry.ID, fresh bool) *
 		p.finalAt = r.FinalAt.Millis().Time()
 		p.updated = r.Updated.Millis().Time()
 		p.closed = r.Status == registry.Deactivated || r.Status == registry.Erased
-		if r.Status == registry.Erased { // it has no history any more, and no later version can follow
+		if r.Status == registry.Erased { // an erased record has no version, and must count as newer than any other
 			p.seq = 1 << 62
 		}
 		if err := ps.storeKeys(ctx, p); err != nil && ctx.Err() == nil {

@@ -12,8 +12,12 @@ import (
 
 const maxDisclosures = 64 // per place
 
-// placeSet manages places and their disclosures. A place is the folder of one strand. A disclosure is the plain text behind
-// the strand's digest in the holder's record. A place is ready once that record contains one of its disclosed strands.
+// placeSet manages places and their disclosures. A place is the folder of one strand, which is one part of a holder's data.
+// The holder's registry record lists each strand by a digest, and a disclosure is the plain text behind that digest. A place
+// is ready once the record contains one of its disclosed strands.
+//
+// A wallet first creates the place, and then discloses the strand and adds it to the record. For a public strand the gate
+// then sends the registry an acceptance, which confirms that this vault stores the strand.
 type placeSet struct {
 	store       store
 	parties     *partyResolver
@@ -53,7 +57,9 @@ func (ps *placeSet) create(ctx context.Context, holder *party, id string,
 			}
 		}
 
-		if ps.moves.upstream { // an erase must find the folder even if this row is lost
+		// The folder will be on the storage server behind the gate. Encode the customer in its name, so that erasing the
+		// customer finds the folder even if the store loses this row.
+		if ps.moves.upstream {
 			p.Path = placePrefix + "/" + t.origin(ps.provider.id, holder.id).newName()
 		}
 		a := t.account(holder.id)
@@ -76,7 +82,10 @@ func (ps *placeSet) add(t *txn, a account, p place) error {
 	now := ps.now()
 	p.Usage = usage{Places: 1}
 	p.Created = now.Unix()
-	p.Act = a.Counter // so that a replay skips the entries for an earlier place at this path
+
+	// The account's counter numbers the holder's deletions, which are repeated from the journal after a restore. Act makes
+	// that replay skip the deletion of an earlier place at this path.
+	p.Act = a.Counter
 
 	if a.Erasing {
 		return errBlocked
@@ -94,7 +103,7 @@ func (ps *placeSet) add(t *txn, a account, p place) error {
 	a.Customer = true
 	a.Removed = false
 	a.Live.add(1, p.Usage)
-	a.Held.add(1, p.Usage)
+	a.Held.add(1, p.Usage) // Held is Live plus the trash
 	t.putAccount(p.Holder, a)
 
 	t.put(prefixPlace+p.Path, p)
@@ -115,9 +124,13 @@ func (ps *placeSet) disclose(ctx context.Context, holder *party, id string, d re
 			return errNotYours
 		}
 
-		if p.inRecord(holder.Record) != nil || strand.In(holder.Record) { // cancels a move, as in moveSet.applyRequest
+		// A move to another vault freezes the place. Older wallets cannot cancel a move, so a disclosure unfreezes a place
+		// that the record still points to.
+		if p.inRecord(holder.Record) != nil || strand.In(holder.Record) {
 			p.Frozen = false
 		}
+
+		// The strand cannot be accepted before the record has it, so try again later.
 		if strand.Public && !strand.In(holder.Record) {
 			t.schedule(ps.now().Add(time.Minute), jobAccept, p.Path)
 		}
@@ -130,8 +143,11 @@ func (ps *placeSet) disclose(ctx context.Context, holder *party, id string, d re
 	return p.toAPI(holder.Party), err
 }
 
-// addDisclosure adds a disclosure to the place's earlier ones. It drops an old one only once no recovery can bring its
-// strand back, so a thief cannot push out the owner's disclosures.
+// addDisclosure adds a disclosure to the place's earlier ones, and drops those that are no longer needed.
+//
+// A thief with the holder's key could replace the strand in the record, and the holder can undo that for some days by a
+// recovery. So an old disclosure is kept until the record has lacked its strand for KeepDeleted, and can no longer be
+// undone.
 func (ps *placeSet) addDisclosure(t *txn, p *place, holder *party, strand grant.Strand, text string) error {
 	if !slices.ContainsFunc(p.Strands, func(s disclosedStrand) bool { return s.Digest == strand.Digest }) {
 		p.Strands = append(p.Strands, disclosedStrand{Strand: strand})
@@ -145,7 +161,7 @@ func (ps *placeSet) addDisclosure(t *txn, p *place, holder *party, strand grant.
 		case s.In(holder.Record):
 			s.Missing = 0
 			p.Used = true
-		case s.Missing == 0 || s.Digest == strand.Digest:
+		case s.Missing == 0 || s.Digest == strand.Digest: // start the waiting time
 			s.Missing = now.Unix()
 		case now.Sub(time.Unix(s.Missing, 0)) > KeepDeleted && holder.isFinal(now):
 			t.delete(prefixDisclosure + p.Path + " " + string(s.Digest))
@@ -184,7 +200,8 @@ func (ps *placeSet) delete(ctx context.Context, holder registry.ID, id, path str
 	if p.Holder != holder || p.ID != id {
 		return nil
 	}
-	return ps.remove(ctx, p, "")
+	const byHolder = ""
+	return ps.remove(ctx, p, byHolder)
 }
 
 // remove revokes the grants of a place, and moves the place to the trash. by is byProvider, or empty if the holder asked.
@@ -200,7 +217,7 @@ func (ps *placeSet) remove(ctx context.Context, p place, by string) error {
 	}
 }
 
-// tryRemove is one attempt of remove. It leaves the place and returns false if the holder deposited a grant during the
+// tryRemove is one attempt of remove. It leaves the place and returns false if the holder uploaded a grant during the
 // attempt, because that grant may not have been revoked.
 func (ps *placeSet) tryRemove(ctx context.Context, p place, by string) (done bool, _ error) {
 	var before account
@@ -214,10 +231,10 @@ func (ps *placeSet) tryRemove(ctx context.Context, p place, by string) (done boo
 
 	err := ps.store.update(ctx, p.Holder, func(t *txn) error {
 		a := t.account(p.Holder)
-		done = a.Day == before.Day && a.Deposits == before.Deposits
+		done = a.Day == before.Day && a.Deposits == before.Deposits // the daily count of new grants is unchanged
 		if current, ok := t.placeOf(p.Holder, p.Path); ok && done {
 			entry := current.newEntry(entryDelete, "")
-			entry.version = by
+			entry.version = by // for a place, this field of the journal entry says who deleted it
 			current.Act = t.recordEntry(p.Holder, ps.now(), entry)
 			ps.trash.deletePlace(t, current)
 		}
@@ -256,7 +273,7 @@ func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
 			return nil
 		}
 
-		if !t.hasDeleted(current) {
+		if !t.hasDeleted(current) { // none of its files is in the trash
 			ps.trash.dropPlace(t, current)
 			t.markAwayIfNoPlaces(p.Holder, ps.now())
 		}
@@ -269,6 +286,8 @@ func (ps *placeSet) holdings(ctx context.Context, holder *party, after string) (
 	var all vault.Holder
 	list := func(t *txn) error {
 		ownPlaces := t.placesOf(holder.id)
+
+		// Lost lists the time spans whose writes the store has lost, if they may concern this holder.
 		all = vault.Holder{Lost: t.rollbacks().lostSpansFor(ownPlaces, ps.now())}
 		for _, p := range ownPlaces {
 			if p.Deleted != "" {
@@ -276,6 +295,8 @@ func (ps *placeSet) holdings(ctx context.Context, holder *party, after string) (
 			}
 
 			shown := p.toAPI(holder.Party)
+
+			// Show the disclosure of the strand that is in the record, or else the newest disclosure.
 			s := p.inRecord(holder.Record)
 			if s == nil && len(p.Strands) > 0 {
 				s = &p.Strands[len(p.Strands)-1]

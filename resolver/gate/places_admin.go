@@ -13,6 +13,10 @@ import (
 )
 
 // This file has the provider's operations on places, the folders of the holders' strands: list, add and remove.
+//
+// The files may be at an upstream, an existing storage server behind the gate. A place's path is normally also its folder
+// there. A folder such as anna@example.org is not a valid path, so its place gets a random path that is mapped to the
+// folder.
 
 // PlaceInfo is the provider's view of a place. With an upstream, Files and Bytes are 0.
 type PlaceInfo struct {
@@ -51,6 +55,7 @@ func (ps *placeSet) each(ctx context.Context, filter PlaceFilter, fn func(PlaceI
 
 	var unproved error
 	err := each(ctx, ps.store, prefix, func(key string, _ rawValue) error {
+		// The row's full key is prefixHolderPlace + passport + "/" + path.
 		_, path, _ := strings.Cut((prefix + key)[len(prefixHolderPlace):], "/")
 		var p place
 		var a account
@@ -59,8 +64,8 @@ func (ps *placeSet) each(ctx context.Context, filter PlaceFilter, fn func(PlaceI
 			if t.get(prefixPlace+path, &p) {
 				a = t.account(p.Holder)
 			}
-			if other := t.folder(path); other != path {
-				folder = other
+			if mapped := t.folder(path); mapped != path {
+				folder = mapped
 			}
 			return nil
 		})
@@ -100,6 +105,7 @@ func (ps *placeSet) addAt(ctx context.Context, passport registry.ID, id, folder 
 	}
 
 	if !registry.ValidPath(folder) {
+		// Gates of earlier releases cannot map folders, so the store must have the format version that keeps them out.
 		if err := ps.grants.format.require(ctx, "take a folder with such a name"); err != nil {
 			return MappedPlace{}, err
 		}
@@ -107,7 +113,7 @@ func (ps *placeSet) addAt(ctx context.Context, passport registry.ID, id, folder 
 
 	path := folder
 	err := ps.store.update(ctx, passport, func(t *txn) error {
-		t.lock(prefixPlace)
+		t.lock(prefixPlace) // so that two passports cannot get overlapping folders at the same time
 		for _, p := range t.placesOf(passport) {
 			if p.ID != id || p.Deleted != "" {
 				continue

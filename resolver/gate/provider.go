@@ -14,7 +14,8 @@ import (
 )
 
 // provider tracks the registry record of the organisation that runs the gate, and signs in its name. The record gives the
-// gate its identity: its URL (the issuer) and the id of its key.
+// gate its identity: its URL (the OAuth issuer) and the id of its key. The record counts only if it is proved, that is, if the
+// registry has sent a valid proof of it. A provider is active once the registry has accredited it.
 type provider struct {
 	store   store
 	parties *partyResolver
@@ -39,7 +40,7 @@ func (pv *provider) requireIdentity(ctx context.Context) error {
 }
 
 // record returns the provider's record, and updates the identity from it. An error says why the gate may not act for the
-// provider. The returned party is then not an active provider.
+// provider. The result then has no record, so a caller that ignores the error still cannot pass an access check.
 func (pv *provider) record(ctx context.Context) (*party, error) {
 	p := pv.parties.get(ctx, pv.id)
 	if p.Unproved != nil {
@@ -82,17 +83,17 @@ func (pv *provider) updateIdentity(ctx context.Context, p *party) error {
 	}
 
 	key := pv.key.Public().Multikey()
-	at := slices.IndexFunc(p.Record.Keys, func(k registry.Key) bool {
+	keyIndex := slices.IndexFunc(p.Record.Keys, func(k registry.Key) bool {
 		return k.Key == key && k.Retired == nil && (pv.keyID == "" || pv.keyID == k.ID)
 	})
-	if at < 0 {
+	if keyIndex < 0 {
 		return grant.Errorf(grant.ProviderInactive, "the record of %s does not list the gate's key %s as a current sign key, "+
 			"or lists it under another key id",
 			p.id, key)
 	}
 
 	issuer := p.Record.Endpoints[0].URL
-	keyID := p.Record.Keys[at].ID
+	keyID := p.Record.Keys[keyIndex].ID
 	if old := pv.self.Load(); old != nil && old.Issuer == issuer && old.KeyID == keyID {
 		return nil
 	}
