@@ -21,12 +21,17 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// This file serves the admin API, which the operator's commands call. Most routes need the current session. A session is
+// the node's open state database, Raft cluster and API server. The node replaces its session after it has installed a
+// snapshot, so at times it has none.
+
 // adminServer returns the HTTP server of the admin API. adminAccess guards it. Any node can serve a call that
 // concerns the whole registry. Bodies are JSON unless noted.
 //
 //	POST /scrub             removes erased data from the files at once, without waiting for Config.ScrubEvery
-//	POST /policy            applies the next policy (compact JWS); an accreditation key of the current policy
-//	                        must have signed it, and the root zone must list its keys
+//	POST /policy            applies the next policy, the registry's signed settings and keys (compact JWS); an
+//	                        accreditation key of the current policy must have signed it, and the root zone
+//	                        (the signed list of all registries) must list the new policy's keys
 //	POST /level             raises the feature level (a number, DESIGN 8); all nodes must run a release that
 //	                        supports it
 //	GET  /cluster           wire.Overview: the leader's view of all nodes
@@ -37,7 +42,8 @@ import (
 //	POST /cluster/check     wire.Check -> wire.CheckReport: compares the states of all nodes
 //	GET  /cluster/clock     wire.ClockReport: the time on this node, and the entries with a later time
 //	POST /cluster/clock     the same, and confirms that this node's clock is right, which clears a clock warning
-//	POST /cluster/overrule  wire.Overrule: resumes signing the log despite a witness's objection
+//	POST /cluster/overrule  wire.Overrule: resumes signing the transparency log, although a witness (an
+//	                        outside server that cosigns this log) has objected to it
 //	GET  /backup            the state as an archive (node/archive), which ends in its checksum; with
 //	                        stale=true even if the node cannot confirm that it has all acknowledged writes
 //	GET  /metrics           the same as on the public listener
@@ -65,7 +71,7 @@ func (n *Node) adminServer() *http.Server {
 	return server
 }
 
-// adminWrites mounts the routes that change the registry's data or its log.
+// adminWrites mounts the routes that change the registry's data or its transparency log.
 func (n *Node) adminWrites(mux *http.ServeMux) {
 	mux.Handle("POST "+wire.PathScrub, n.adminCall(func(s *session, r *http.Request) error { return s.cluster.Scrub(r.Context()) }))
 
@@ -98,7 +104,7 @@ func (n *Node) adminWrites(mux *http.ServeMux) {
 	}))
 
 	mux.Handle("POST "+wire.PathLevel, n.adminCall(func(s *session, r *http.Request) error {
-		text, err := io.ReadAll(io.LimitReader(r.Body, maxLevel))
+		text, err := io.ReadAll(io.LimitReader(r.Body, maxLevelBody))
 		if err != nil {
 			return invalid("level: %v", err)
 		}
@@ -165,10 +171,10 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 	}))
 
 	mux.Handle("POST "+wire.PathClock, n.adminHandler(func(s *session, w http.ResponseWriter, r *http.Request) {
-		before, err := s.cluster.ConfirmClock()
+		beforeConfirming, err := s.cluster.ConfirmClock()
 		var report wire.ClockReport
 		if err == nil {
-			report, err = s.clockReport(before)
+			report, err = s.clockReport(beforeConfirming)
 		}
 		n.respond(w, r, report, err)
 	}))
@@ -177,19 +183,19 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 // maxAdminBody is the maximum size of the JSON body of an operator's call, in bytes.
 const maxAdminBody = 64 << 10
 
-// readAdmin decodes the JSON body of a call and adds it to the call's log line. The type of to must therefore
-// hold no secret.
-func readAdmin(r *http.Request, to any) error {
+// readAdmin decodes the JSON body of a call into target. It also writes the decoded arguments to the node's log of admin
+// calls, so target must hold no secret.
+func readAdmin(r *http.Request, target any) error {
 	body, err := io.ReadAll(io.LimitReader(r.Body, maxAdminBody))
 	if err != nil {
 		return invalid("the request: %v", err)
 	}
 
-	if err := jws.DecodeJSON(body, to); err != nil {
+	if err := jws.DecodeJSON(body, target); err != nil {
 		return err
 	}
 
-	arguments, _ := wire.Encode(to) // it was decoded from JSON
+	arguments, _ := wire.Encode(target) // it was decoded from JSON
 	service.NoteCall(r, "arguments", fmt.Sprintf("%.500s", arguments))
 	return nil
 }
@@ -204,22 +210,23 @@ func (n *Node) backup(s *session, w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	copied, err := s.cluster.Backup(r.Context(), stale)
+	snapshot, err := s.cluster.Backup(r.Context(), stale)
 	if err != nil {
 		n.respond(w, r, nil, err)
 		return
 	}
 
 	w.Header().Set("Content-Type", "application/octet-stream")
-	w.Header().Set("Content-Length", strconv.FormatInt(copied.Size(), 10))
-	sent, err := copied.WriteTo(contextWriter{r.Context(), w})
-	err = errors.Join(err, copied.Close())
+	w.Header().Set("Content-Length", strconv.FormatInt(snapshot.Size(), 10))
+	sent, err := snapshot.WriteTo(contextWriter{r.Context(), w})
+	err = errors.Join(err, snapshot.Close())
 	if err != nil {
 		n.log.Error("backup failed", "sent_bytes", sent, "error", err)
 		panic(http.ErrAbortHandler)
 	}
 
-	h := copied.Header()
+	h := snapshot.Header()
+	// AsOf is set only in a stale backup, which is complete only up to that time.
 	if h.AsOf != nil {
 		n.log.Warn("backup done, but it may lack writes that other nodes acknowledged",
 			"index", h.Index, "bytes", sent, "as_of", *h.AsOf)
@@ -255,8 +262,8 @@ func (w contextWriter) Write(p []byte) (int, error) {
 	return w.w.Write(p)
 }
 
-// maxLevel is the maximum size of the body of POST /level, in bytes.
-const maxLevel = 16
+// maxLevelBody is the maximum size of the body of POST /level, in bytes.
+const maxLevelBody = 16
 
 // sessionEndGrace is how long a client may take to finish its request once the session has ended. The next
 // session cannot start until all requests have finished, so a stalled client would otherwise block the node.

@@ -31,12 +31,15 @@ func newAdminToken(data string) (string, error) {
 func (n *Node) adminAccess(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		token, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
+		overTCP := n.adminToken != "" // a unix socket has no token
+
+		// NoteStranger records in the call's log line that the caller is not the operator.
 		switch {
-		case api.FromPage(r), n.adminToken != "" && !api.NamesLoopback(r.Host):
+		case api.FromPage(r), overTCP && !api.NamesLoopback(r.Host):
 			service.NoteStranger(r)
 			n.writeProblem(w, registry.Errorf(registry.Forbidden, "the node's admin routes are not for web pages: "+
 				"expected a request without Origin and Sec-Fetch-Site headers, whose Host is localhost or a loopback address"))
-		case n.adminToken != "" && subtle.ConstantTimeCompare([]byte(token), []byte(n.adminToken)) != 1:
+		case overTCP && subtle.ConstantTimeCompare([]byte(token), []byte(n.adminToken)) != 1:
 			service.NoteStranger(r)
 			w.Header().Set("WWW-Authenticate", "Bearer")
 			n.writeProblem(w, registry.Errorf(registry.Unauthorised, "the admin token is missing or wrong: "+

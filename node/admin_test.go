@@ -37,7 +37,7 @@ func TestAdminLevel(t *testing.T) {
 		{"no number", "newest", registry.Invalid, "expected a number"},
 		{"nothing", "", registry.Invalid, "expected a number"},
 		{"larger than any level", "4294967297", registry.Invalid, "expected a number"},
-		{"too long", strings.Repeat(" ", maxLevel) + "1", registry.Invalid, "expected a number"},
+		{"too long", strings.Repeat(" ", maxLevelBody) + "1", registry.Invalid, "expected a number"},
 	} {
 		w := httptest.NewRecorder()
 		admin.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/level", strings.NewReader(tt.body)))

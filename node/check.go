@@ -11,30 +11,32 @@ import (
 // it is safe while the node runs.
 func (c Config) CheckFiles() (problems []error) {
 	c = c.withDefaults()
-	note := func(_ any, err error) { // takes the results of a function that opens a file
+	collect := func(_ any, err error) { // takes a loader's two results, and keeps only the error
 		if err != nil {
 			problems = append(problems, err)
 		}
 	}
 
+	// A founding node with an empty data directory will create the registry. For that it needs the first policy, the file
+	// with the registry's signed settings. Under Dev the node makes that policy itself.
 	entries, _ := os.ReadDir(c.Data)
 	n := Node{config: c}
 	willFound := len(entries) == 0 && n.isFounder()
 	if !c.Dev && (c.Policy != "" || willFound) {
-		note(firstPolicy(c))
+		collect(firstPolicy(c))
 	}
 	if c.CheckpointKey != "" {
-		note(openNotary(c))
+		collect(openNotary(c))
 	}
 	if c.Witnesses != "" {
-		note(readWitnesses(c))
+		collect(readWitnesses(c))
 	}
 	if c.ZoneRoot != "" {
-		note(newFollower(c, nil))
+		collect(newFollower(c, nil))
 	}
 	if c.clustered() {
-		note(nil, peer.Config{Name: c.Name, Cert: c.NodeCert, Key: c.NodeKey, CA: c.NodeCA}.CheckFiles())
+		collect(nil, peer.Config{Name: c.Name, Cert: c.NodeCert, Key: c.NodeKey, CA: c.NodeCA}.CheckFiles())
 	}
-	note(c.clientTLS())
+	collect(c.clientTLS())
 	return problems
 }

@@ -11,6 +11,9 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
+// This file loads the checkpoint key. The registry keeps a transparency log of all changes, and signs the log's current
+// size and root hash (a checkpoint) with this key. Witnesses are outside servers that cosign the checkpoints.
+
 const (
 	// CheckpointKeyFile is the name of the checkpoint key that Config.Dev creates under Config.Data.
 	CheckpointKeyFile = "checkpoint-key.pem"
@@ -18,7 +21,8 @@ const (
 	// TrialLogHost is the Config.LogHost of a test registry.
 	TrialLogHost = "localhost"
 
-	guardFile = "last-signed" // beside the Raft log: see notary.Notary.Guard
+	// guardFile, beside the Raft log, records the last checkpoint that this node signed (see notary.Notary.Guard).
+	guardFile = "last-signed"
 )
 
 // signs reports whether the node has a checkpoint key.
@@ -59,7 +63,7 @@ func openNotary(c Config) (*notary.Notary, error) {
 	case n.Key != nil: // Parts.CheckpointSigner replaces the key file
 	case c.CheckpointKey != "":
 		n.Key, err = wallet.ReadKey(c.CheckpointKey)
-	default:
+	default: // Config.Dev without a key file
 		path := filepath.Join(c.Data, CheckpointKeyFile)
 		n.Key, err = wallet.ReadKey(path)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -68,7 +72,7 @@ func openNotary(c Config) (*notary.Notary, error) {
 	}
 
 	if err == nil {
-		_, err = notary.VerifierKey(n.Host, n.Key.Public())
+		_, err = notary.VerifierKey(n.Host, n.Key.Public()) // only checks that host and key are usable
 	}
 	if err != nil {
 		return nil, invalid("checkpoint-key: %v", err)

@@ -7,8 +7,9 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
 )
 
-// clientTLS returns the TLS configuration for outgoing connections to the root zone's hosts and to witnesses. It
-// trusts the system's certificate authorities and the ones in Config.CA. The error's kind is Invalid.
+// clientTLS returns the TLS configuration for outgoing connections: to the hosts of the root zone (the signed list of all
+// registries), and to witnesses (the servers that cosign this registry's log). It trusts the system's certificate
+// authorities and the ones in Config.CA. The error's kind is Invalid.
 func (c Config) clientTLS() (*tls.Config, error) {
 	if c.CA == "" {
 		return new(tls.Config), nil

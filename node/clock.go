@@ -6,32 +6,41 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// This file completes the report that an operator sees before confirming a node's clock. The journal is the list of all
+// changes to the registry. Each entry is dated with registry time, which is taken from the leader's clock and never goes
+// backwards. So after a leader's clock was too fast, registry time stays ahead of a correct clock.
+
 // maxAhead is the maximum number of journal entries in a wire.ClockReport.
 const maxAhead = 100
 
-// clockReport completes a report from package cluster. If registry time is ahead of this node's clock, some journal
-// entries are dated in the future. clockReport adds the first of these entries and their total count.
+// clockReport adds to r the journal entries that are dated in the future by this node's clock: the first maxAhead of them
+// in r.Written, and their total number in r.Count.
 func (s *session) clockReport(r wire.ClockReport) (wire.ClockReport, error) {
 	if r.Ahead == 0 {
 		return r, nil
 	}
 
-	entries, count, err := s.store.JournalAfter(registry.MillisOf(r.Time.Add(cluster.MaxClockOffset)), maxAhead)
+	latestPlausible := registry.MillisOf(r.Time.Add(cluster.MaxClockOffset))
+	entries, count, err := s.store.JournalAfter(latestPlausible, maxAhead)
 	if err != nil {
 		return r, err
 	}
 
 	r.Count = count
 	for _, e := range entries {
-		written := wire.Event{Position: e.Position, Type: e.Type.String(), Time: wire.Time(e.Time), ID: e.ID}
-		if subject := wire.Subject(e.Subject); e.Type == registry.EntrySeal {
-			written.Root = subject.String()
-			written.Epoch = e.Seq
+		event := wire.Event{Position: e.Position, Type: e.Type.String(), Time: wire.Time(e.Time), ID: e.ID}
+		subject := wire.Subject(e.Subject)
+
+		// Most entries change one record: Subject identifies the record, and Seq numbers the change. A seal is an entry
+		// that commits to all entries before it. It reuses the two fields for a Merkle root and the epoch of the log.
+		if e.Type == registry.EntrySeal {
+			event.Root = subject.String()
+			event.Epoch = e.Seq
 		} else {
-			written.Subject = subject
-			written.Seq = &e.Seq
+			event.Subject = subject
+			event.Seq = &e.Seq
 		}
-		r.Written = append(r.Written, written)
+		r.Written = append(r.Written, event)
 	}
 	return r, nil
 }

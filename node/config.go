@@ -180,7 +180,8 @@ type Parts struct {
 	Wire func(*cluster.Config)
 }
 
-// Limits of ElectionTimeout. Bounded reads need data at most 5 s old, which a node cannot guarantee with a longer timeout.
+// Limits of ElectionTimeout. A read with consistency=bounded must return data at most 5 s old, which limits the leader's
+// lease to cluster.MaxLeaseTimeout. The lease is 4/5 of the election timeout (leaseTimeout), hence the 5/4.
 const (
 	minElectionTimeout = 50 * time.Millisecond
 	maxElectionTimeout = cluster.MaxLeaseTimeout * 5 / 4
@@ -192,6 +193,9 @@ const (
 	minCacheBytes      = 1 << 20
 	minRemoveDeadAfter = 30 * time.Second
 )
+
+// minLogBytes is the lower limit of LogBytes.
+const minLogBytes = 256 << 10
 
 // leaseTimeout returns how long a leader keeps leading without contact to a majority.
 func (c Config) leaseTimeout() time.Duration { return c.ElectionTimeout * 4 / 5 }
@@ -273,8 +277,8 @@ func (c Config) Validate() error {
 	switch {
 	case c.ScrubEvery < 0:
 		return invalid("the setting 'scrub-every' is %v: it must not be negative", c.ScrubEvery)
-	case c.LogBytes != 0 && c.LogBytes < 256<<10:
-		return invalid("the setting 'log-bytes' is %d: expected at least %d", c.LogBytes, 256<<10)
+	case c.LogBytes != 0 && c.LogBytes < minLogBytes:
+		return invalid("the setting 'log-bytes' is %d: expected at least %d", c.LogBytes, minLogBytes)
 	case c.ShutdownGrace < 0:
 		return invalid("the setting 'shutdown-grace' is %v: it must not be negative", c.ShutdownGrace)
 	case c.CacheBytes != 0 && c.CacheBytes < minCacheBytes:

@@ -34,10 +34,10 @@ func checkData(data string) (exists bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	switch held, err := stateDir.Holds(); {
+	switch hasState, err := stateDir.Holds(); {
 	case err != nil:
 		return false, err
-	case held:
+	case hasState:
 		return false, invalid("%s holds a state database, but its Raft log, %s, is missing: put it back, "+
 			"or restore both from one backup, or wipe both to start again", data, filepath.Join(data, raftDir))
 	}
@@ -45,8 +45,8 @@ func checkData(data string) (exists bool, err error) {
 }
 
 // restrictDir creates dir if needed, and removes the group's and others' permissions from it, because its files
-// contain personal data (granted strands, DESIGN 5). It restricts each file too, since a file may be linked or
-// copied elsewhere.
+// contain personal data, such as non-public pointers to people's vaults (DESIGN 5). It restricts each file too, since
+// a file may be linked or copied elsewhere.
 func restrictDir(dir string) error {
 	if err := files.MakeDir(vfs.Default, dir); err != nil {
 		return err

@@ -11,7 +11,7 @@ import (
 // connections of members and the admin API.
 type descriptors int
 
-// public returns the budget for connections to the public listener.
+// public returns the budget for connections to the public listener: at most half of the descriptors.
 func (d descriptors) public() int { return service.Places(int(d)) }
 
 // state returns the budget for the files of the state database.

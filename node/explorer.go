@@ -14,11 +14,15 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
+// This file sets up the explorer, a web page for looking up records. The page shows only answers whose proofs a resolver
+// (the verifying client library) has checked against a registry's signed log. The resolver needs that log's key. It gets
+// the key from the root zone, the signed list of all registries, or from this node if no root zone is configured.
+
 // explorerAnswers is how many records the explorer's resolver caches.
 const explorerAnswers = 1000
 
-// serveExplorer mounts the explorer, a web page for looking up records, on the session's API server. With a root
-// zone, the explorer resolves all countries as any other resolver does. Without one, it verifies this node's own proofs.
+// serveExplorer mounts the explorer on the API server of s. With a root zone, the explorer resolves the records of all
+// countries. Without a root zone, it resolves only this registry's records.
 func (n *Node) serveExplorer(s *session) {
 	c := explorer.Config{
 		Trust:     ownLog{n, s},
@@ -30,7 +34,7 @@ func (n *Node) serveExplorer(s *session) {
 	if n.zone != nil {
 		c.Trust = n.zone.Follower
 		c.Zone = n.zone.Zone
-		c.Countries = func() []registry.Country { return nil }
+		c.Countries = func() []registry.Country { return nil } // the zone lists them
 	}
 
 	s.explored = resolver.New(c.Trust, resolver.Options{Cache: resolver.NewMemory(explorerAnswers), Backoff: true})
@@ -56,12 +60,15 @@ func (o ownLog) Registry(ctx context.Context, country registry.Country) (resolve
 			"checkpoint of its log"}
 	}
 
+	// Build a minimal trust file: it accepts this log's key, and requires no cosignatures of witnesses.
 	pinned, err := resolver.Pinned([]byte("log "+p.Key+"\nquorum none\n"), "http://"+ownHost)
 	if err != nil {
 		return resolver.Registry{}, err
 	}
 
 	r, err := pinned.Registry(ctx, country)
+	// If the operator's trust file (Config.Witnesses) names this log, verify against that file instead, so that the
+	// witnesses' cosignatures are checked too.
 	if w := o.node.witnesses; w != nil && w.Names(p.Origin) {
 		r.Signers = w
 	}
@@ -69,8 +76,9 @@ func (o ownLog) Registry(ctx context.Context, country registry.Country) (resolve
 	return r, err
 }
 
-// RoundTrip implements http.RoundTripper. It calls the API handler directly and not through inSession: the explorer's
-// request already holds the session, and a shutdown may be waiting for that request.
+// RoundTrip implements http.RoundTripper. It calls the session's API handler directly. The node's public handler would
+// first acquire the session, which fails or waits during a shutdown. That is not needed: the browser's request to the
+// explorer already keeps the session open.
 func (o ownLog) RoundTrip(r *http.Request) (_ *http.Response, err error) {
 	if r.URL.Host != ownHost { // a request to a witness
 		return o.node.transport.RoundTrip(r)

@@ -15,7 +15,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file answers one question of dcann cluster status: would the registry survive the loss of any one machine?
+// This file answers one question of dcann cluster status: would the registry survive the loss of any one machine? Three
+// groups of servers matter: the Raft voters; the registry's public endpoints, as the root zone (the signed list of all
+// registries) names them; and the witnesses, outside servers whose cosignatures make the registry's proofs valid.
 
 // probeTimeout limits the DNS lookups and requests for one group of servers.
 const probeTimeout = 2 * time.Second
@@ -52,6 +54,7 @@ func (n *Node) faultTolerance(ctx context.Context, s *session, o wire.Overview) 
 		}
 	}
 
+	// Redundancy does not help if clients reject the registry's proofs even now.
 	if err := n.selfCheckError(s); err != nil {
 		return &wire.Survival{Detail: "resolvers refuse this registry already"}
 	}
@@ -77,7 +80,7 @@ func voterGroup(o wire.Overview) serverGroup {
 	for _, n := range o.Nodes {
 		if n.Voter {
 			hosts[n.Name] = hostOf("//" + n.Address)
-			healthy[n.Name] = n.Healthy && !n.Differs
+			healthy[n.Name] = n.Healthy && !n.Differs // Differs: its state diverges from the majority's
 		}
 	}
 
@@ -125,7 +128,7 @@ func (g serverGroup) singlePointOfFailure(ctx context.Context) string {
 		note = fmt.Sprintf(" (%s: %s)", g.failing, strings.Join(failing, ", "))
 	}
 
-	without := func(lost []string) map[string]bool {
+	workingWithout := func(lost []string) map[string]bool {
 		working := map[string]bool{}
 		for name := range g.hosts {
 			if !slices.Contains(failing, name) && !slices.Contains(lost, name) {
@@ -135,11 +138,11 @@ func (g serverGroup) singlePointOfFailure(ctx context.Context) string {
 		return working
 	}
 
-	if !g.enough(without(nil)) {
+	if !g.enough(workingWithout(nil)) {
 		return fmt.Sprintf("there is no %s even now%s", g.needed, note)
 	}
 	for _, lost := range machines {
-		if !g.enough(without(lost)) {
+		if !g.enough(workingWithout(lost)) {
 			return fmt.Sprintf("without the machine of %s, no %s is left%s", strings.Join(lost, " and "), g.needed, note)
 		}
 	}
@@ -154,17 +157,17 @@ func (g serverGroup) inspect(ctx context.Context) (machines [][]string, failing 
 
 	var asking sync.WaitGroup
 	var mu sync.Mutex
-	on := map[string][]string{}
+	serversByMachine := map[string][]string{}
 	for name, host := range g.hosts {
 		asking.Go(func() {
 			works := g.works(ctx, name)
-			if works && len(g.hosts) > 1 {
+			if works && len(g.hosts) > 1 { // a single server shares no machine, so skip the DNS lookup
 				host = machineOf(ctx, host)
 			}
 			mu.Lock()
 			defer mu.Unlock()
 			if works {
-				on[host] = append(on[host], name)
+				serversByMachine[host] = append(serversByMachine[host], name)
 			} else {
 				failing = append(failing, name)
 			}
@@ -172,7 +175,7 @@ func (g serverGroup) inspect(ctx context.Context) (machines [][]string, failing 
 	}
 	asking.Wait()
 
-	for _, names := range on {
+	for _, names := range serversByMachine {
 		slices.Sort(names)
 		machines = append(machines, names)
 	}

@@ -19,18 +19,20 @@ import (
 type foundingMarkers []string
 
 // foundingMarkers returns the possible paths of the marker: one beside the node's key, and one in Parts.MarkDir. It
-// returns none if the node has no policy file, or neither a checkpoint key nor a node key.
+// returns none if the node has no file with the first policy (the registry's signed settings), or if it has neither a key
+// for signing the log (n.notary) nor a TLS key for the cluster.
 //
-// The file name contains a hash of the log's origin and key, or else of the first policy. A marker therefore does
-// not block the founding of a different registry.
+// The file name contains a hash that identifies the registry, so that a marker does not block the founding of a different
+// registry. The hash covers the log's name and public key or, if the node signs no log, the policy file.
 func (n *Node) foundingMarkers() (markers foundingMarkers) {
 	c := n.config
-	identity, policy, err := readPolicy(c.Policy)
+	policyFile, policy, err := readPolicy(c.Policy)
 	keyless := n.notary == nil && !c.clustered()
 	if err != nil || keyless {
 		return nil
 	}
 
+	identity := policyFile
 	if n.notary != nil {
 		identity = fmt.Appendf(nil, "%s/%s %s", n.notary.Host, policy.Country, n.notary.Key.Public().Multikey())
 	}

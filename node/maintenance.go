@@ -10,8 +10,8 @@ import (
 // diskEvery is how often the node checks the free disk space in order to log a shortage.
 const diskEvery = 2 * time.Second
 
-// maintain runs the node's periodic tasks until ctx is done: it watches the free disk space, reloads certificates,
-// and scrubs erased data.
+// maintain runs the node's periodic tasks until ctx is done: it watches the free disk space, reloads certificates, and
+// scrubs, that is, rewrites the database files that still hold erased data.
 func (n *Node) maintain(ctx context.Context) {
 	disk := time.NewTicker(diskEvery)
 	defer disk.Stop()
@@ -21,7 +21,7 @@ func (n *Node) maintain(ctx context.Context) {
 	defer scrubs.Stop()
 
 	watch := diskLog{min: n.config.MinFree}
-	var public, own service.ReloadLog // for the public listener's certificate and the node certificate
+	var publicCertLog, nodeCertLog service.ReloadLog // each remembers what it has logged
 	for {
 		select {
 		case <-ctx.Done():
@@ -29,12 +29,13 @@ func (n *Node) maintain(ctx context.Context) {
 		case <-disk.C:
 			n.withSession(func(s *session) { watch.check(s.cluster.Status().Free, n.log) })
 		case <-certificates.C:
-			n.followCertificates(&public, &own)
+			n.followCertificates(&publicCertLog, &nodeCertLog)
 		case <-n.reload:
 			n.log.Info("reload requested: checking for new certificates")
-			public = service.ReloadLog{}
-			own = service.ReloadLog{}
-			n.followCertificates(&public, &own)
+			// Forget what was logged, so that the operator sees a lasting error again.
+			publicCertLog = service.ReloadLog{}
+			nodeCertLog = service.ReloadLog{}
+			n.followCertificates(&publicCertLog, &nodeCertLog)
 		case <-scrubs.C:
 			n.withSession(func(s *session) { n.scrub(ctx, s) })
 		}
@@ -50,7 +51,8 @@ func (n *Node) Reload() {
 	}
 }
 
-// withSession calls do with the current session, if there is one. The session stays open until do returns.
+// withSession calls do with the current session (the open state database and Raft cluster). The session stays open until
+// do returns. While the node opens or reopens its data there is no session, and do is not called.
 func (n *Node) withSession(do func(*session)) {
 	if s := n.current.Load(); s != nil {
 		s.handlers.Run(func() { do(s) })
@@ -69,13 +71,13 @@ func (n *Node) scrub(ctx context.Context, s *session) {
 	}
 }
 
-// followCertificates reloads the certificates whose files have changed. public and own log the results.
-func (n *Node) followCertificates(public, own *service.ReloadLog) {
+// followCertificates reloads the certificates whose files have changed. The two arguments log the results.
+func (n *Node) followCertificates(publicCertLog, nodeCertLog *service.ReloadLog) {
 	if n.cert != nil {
-		n.cert.Follow(n.log, public)
+		n.cert.Follow(n.log, publicCertLog)
 	}
 	if n.mesh != nil {
 		changed, err := n.mesh.Reload()
-		own.Add(n.log, "node certificate", changed, err, "file", n.config.NodeCert)
+		nodeCertLog.Add(n.log, "node certificate", changed, err, "file", n.config.NodeCert)
 	}
 }

@@ -24,6 +24,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// This file connects package cluster to the other nodes. The mesh is the node's peer port and its mutual-TLS connections
+// (package peer). It carries Raft's messages, and the calls (RPCs) between nodes, such as a forwarded write.
+
 // cluster returns the configuration for package cluster. links is nil if the node calls no other node: it runs
 // alone, or the configuration is only validated, or it is used for Restore or a forced Recover.
 func (c Config) cluster(links calls.Network) cluster.Config {
@@ -52,7 +55,7 @@ func (c Config) cluster(links calls.Network) cluster.Config {
 // Limits of calls between nodes.
 const (
 	raftTimeout  = 5 * time.Second  // per Raft message; for a snapshot, per 256 KiB
-	maxNodeConns = 1024             // for Raft and for calls each; enough for eight peers at their maximum
+	maxNodeConns = 1024             // accepted connections; Raft and calls each have this limit
 	raftPool     = 3                // idle Raft connections kept for each peer
 	callTimeout  = 30 * time.Second // for reading the body of a call
 
@@ -77,8 +80,8 @@ func openMesh(n *Node) (*peer.Mesh, error) {
 	return m, nil
 }
 
-// peerConfig returns the settings of the peer port. The cluster decides which nodes may connect. While there is
-// no session, every node with a valid certificate may connect.
+// peerConfig returns the settings of the peer port. Only nodes that the cluster knows may connect. While this node is
+// opening its data (n.current is nil), it knows no members yet, so every node with a valid certificate may connect.
 func (n *Node) peerConfig() peer.Config {
 	c := n.config
 	return peer.Config{
@@ -93,19 +96,20 @@ func (n *Node) peerConfig() peer.Config {
 	}
 }
 
-// meshLinks are the connections of one cluster session to the other nodes.
+// meshLinks implements calls.Links: the connections of one open cluster to the other nodes. When the node reopens its
+// data, it gets new meshLinks on the same mesh.
 type meshLinks struct {
 	mesh    *mesh
-	address func(string) (string, bool)
+	address func(string) (string, bool) // returns the host:port of a node name
 
 	// Forwarded writes have their own client. A write that waits for the leader must not delay control calls, such
 	// as the calls that ask for the leader and its commit index.
 	control, writes *http.Client
 
-	server    *http.Server
-	served    chan struct{} // closed when server has ended
-	answering service.Handlers
-	raft      *raftLayer
+	server       *http.Server
+	served       chan struct{} // closed when server has ended
+	runningCalls service.Handlers
+	raft         *raftLayer
 }
 
 // peerName is the context key for the authenticated name of the calling node.
@@ -128,7 +132,7 @@ func (m *mesh) Connect(address func(string) (string, bool), answer calls.Answer)
 	}
 
 	mux.HandleFunc("POST /call/{method}", func(w http.ResponseWriter, r *http.Request) {
-		served := l.answering.Run(func() { answerCall(w, r, answer) })
+		served := l.runningCalls.Run(func() { answerCall(w, r, answer) })
 		if !served {
 			http.Error(w, "this node is shutting down", http.StatusServiceUnavailable)
 		}
@@ -196,8 +200,8 @@ func (l *meshLinks) Call(ctx context.Context, name, method string, request []byt
 // post sends one call to the named node and returns the reply. The error wraps calls.ErrNotSent if no connection
 // was established, so that the caller knows that a retry is safe.
 func post(ctx context.Context, client *http.Client, name, method string, request []byte) ([]byte, error) {
-	reached := false
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { reached = true }})
+	connected := false
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected = true }})
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+name+"/call/"+method, bytes.NewReader(request))
 	if err != nil {
 		return nil, err
@@ -207,7 +211,7 @@ func post(ctx context.Context, client *http.Client, name, method string, request
 	if outer, ok := errors.AsType[*url.Error](err); ok {
 		err = outer.Err // the inner error names the node too
 	}
-	if err != nil && !reached {
+	if err != nil && !connected {
 		return nil, fmt.Errorf("%w: %w", calls.ErrNotSent, err)
 	}
 	if err != nil {
@@ -282,7 +286,7 @@ func (l *raftLayer) interrupt() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for c := range l.accepted {
-		_ = c.SetReadDeadline(time.Unix(1, 0))
+		_ = c.SetReadDeadline(time.Unix(1, 0)) // a deadline in the past ends a blocked read
 	}
 }
 
@@ -290,7 +294,7 @@ func (l *raftLayer) interrupt() {
 func (l *meshLinks) Close() error {
 	err := l.server.Close()
 	<-l.served
-	l.answering.End()
+	l.runningCalls.End()
 	l.control.CloseIdleConnections()
 	l.writes.CloseIdleConnections()
 	if errors.Is(err, net.ErrClosed) {

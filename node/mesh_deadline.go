@@ -17,35 +17,36 @@ const (
 
 // progressConn is an outgoing Raft connection whose deadline is renewed as long as a write makes progress.
 //
-// Raft sets one deadline for a whole message, and scales it by the size for a snapshot. A slow link would miss that
-// deadline on every attempt, while a stalled receiver would block a large snapshot for hours.
+// Raft sets one deadline for a whole message. For a snapshot, that deadline grows with the snapshot's size. This has two
+// faults: a slow link misses the deadline on every attempt, and a stalled receiver blocks a large snapshot for hours. So
+// progressConn gives each chunk its own, capped deadline.
 //
 // Only Read and Close are safe for concurrent use.
 type progressConn struct {
 	net.Conn
-	allowed time.Duration // the timeout that the last SetDeadline implied; 0: Write renews no deadline
+	timeout time.Duration // the timeout that the last SetDeadline implied; 0: Write renews no deadline
 }
 
 // SetDeadline sets the deadline, and remembers the time until then as the timeout of each chunk.
 func (c *progressConn) SetDeadline(t time.Time) error {
-	c.allowed = max(time.Until(t), 0)
+	c.timeout = max(time.Until(t), 0)
 	return c.Conn.SetDeadline(t)
 }
 
 // SetWriteDeadline sets a fixed deadline, which Write does not renew.
 func (c *progressConn) SetWriteDeadline(t time.Time) error {
-	c.allowed = 0
+	c.timeout = 0
 	return c.Conn.SetWriteDeadline(t)
 }
 
 // Write writes p in chunks, each with a new deadline. Then it sets the read deadline for the reply.
 func (c *progressConn) Write(p []byte) (written int, err error) {
-	if c.allowed == 0 {
+	if c.timeout == 0 {
 		return c.Conn.Write(p)
 	}
 
 	for part := range slices.Chunk(p, chunkBytes) {
-		if err := c.Conn.SetWriteDeadline(time.Now().Add(min(c.allowed, maxWriteTimeout))); err != nil {
+		if err := c.Conn.SetWriteDeadline(time.Now().Add(min(c.timeout, maxWriteTimeout))); err != nil {
 			return written, err
 		}
 		n, err := c.Conn.Write(part)
@@ -55,7 +56,7 @@ func (c *progressConn) Write(p []byte) (written int, err error) {
 		}
 	}
 
-	return written, c.Conn.SetReadDeadline(time.Now().Add(min(c.allowed, maxReplyTimeout)))
+	return written, c.Conn.SetReadDeadline(time.Now().Add(min(c.timeout, maxReplyTimeout)))
 }
 
 // Dial implements raft.StreamLayer.

@@ -24,17 +24,18 @@ type scrape struct {
 	metrics
 	cluster.Status
 	ready     bool
-	known     wire.Overview
-	cosigners map[string]bool
+	known     wire.Overview   // what this node knows of the members
+	cosigners map[string]bool // witness name -> whether it has cosigned the published transparency log
 	zone      *rootZone
 }
 
-// metric is one metric family. Each scrape calls the function of, which calls emit once for each sample.
+// metric is one metric family. Each scrape calls the field 'of', which calls emit once for each sample. A histogram has no
+// such function: Collect builds it.
 type metric struct {
 	desc *prometheus.Desc
 	name string
 	help string
-	kind prometheus.ValueType // 0: a histogram
+	kind prometheus.ValueType // gauge, counter or histogram
 	of   func(v scrape, emit func(value float64, labels ...string))
 }
 
@@ -50,8 +51,17 @@ func metricOf(name, help string, kind prometheus.ValueType, of func(scrape, func
 	return metric{prometheus.NewDesc(name, help, labels, nil), name, help, kind, of}
 }
 
+// Values for the parameter includeSilent of memberGauge.
+const (
+	allMembers    = true
+	onlyAnswering = false
+)
+
+// histogram is the metric.kind of a histogram, for which Prometheus has no ValueType.
+const histogram prometheus.ValueType = 0
+
 // memberGauge returns a gauge with one sample for each member. Only the leader reports it. Members that have never
-// answered the leader are included only if silent is true.
+// answered the leader are included only if includeSilent is true.
 func memberGauge(name, help string, includeSilent bool, of func(wire.NodeStatus) float64) metric {
 	return metricOf(name, help, prometheus.GaugeValue, func(v scrape, emit func(float64, ...string)) {
 		if v.Role != "leader" {
@@ -98,12 +108,12 @@ var healthMetrics = []metric{
 		}),
 	gauge("dcann_clock_doubted", "1 if this node writes nothing because its clock may be wrong.", func(v scrape) float64 { return boolValue(v.session.cluster.Clock().Doubt != "") }),
 	gauge("dcann_registry_time_ahead_seconds", "How far registry time is ahead of this node's clock, 0 if no more than clocks may differ.", func(v scrape) float64 { return v.session.cluster.TimeAhead().Seconds() }),
-	memberGauge("dcann_member_clock_offset_seconds", "How far a member's clock is ahead of the leader's.", false, func(m wire.NodeStatus) float64 {
+	memberGauge("dcann_member_clock_offset_seconds", "How far a member's clock is ahead of the leader's.", onlyAnswering, func(m wire.NodeStatus) float64 {
 		return (time.Duration(m.ClockOffset) * time.Millisecond).Seconds()
 	}),
-	memberGauge("dcann_member_healthy", "1 if the leader has heard from a member lately, and it has caught up and is fit.", true, func(m wire.NodeStatus) float64 { return boolValue(m.Healthy) }),
-	memberGauge("dcann_member_state_differs", "1 if a member's state is not that of the majority, as the leader finds every minute.", true, func(m wire.NodeStatus) float64 { return boolValue(m.Differs) }),
-	memberGauge("dcann_member_lag_entries", "Entries that a member has yet to apply, as it last said.", false, func(m wire.NodeStatus) float64 { return float64(m.Lag) }),
+	memberGauge("dcann_member_healthy", "1 if the leader has heard from a member lately, and it has caught up and is fit.", allMembers, func(m wire.NodeStatus) float64 { return boolValue(m.Healthy) }),
+	memberGauge("dcann_member_state_differs", "1 if a member's state is not that of the majority, as the leader finds every minute.", allMembers, func(m wire.NodeStatus) float64 { return boolValue(m.Differs) }),
+	memberGauge("dcann_member_lag_entries", "Entries that a member has yet to apply, as it last said.", onlyAnswering, func(m wire.NodeStatus) float64 { return float64(m.Lag) }),
 	counter("dcann_log_lines_dropped_total", "Log lines that were dropped because the reader of the log was slow or gone.", func(v scrape) float64 {
 		// The log handler drops lines when its reader is slow.
 		if log, ok := v.node.log.Handler().(interface{ Dropped() uint64 }); ok {
@@ -114,7 +124,8 @@ var healthMetrics = []metric{
 	metricOf("dcann_certificate_expiry_timestamp_seconds", "When a certificate in use ends: node for the other nodes, public for HTTPS.", prometheus.GaugeValue, certificates, "certificate"),
 }
 
-// emitFaults reports for each ability of the node whether it is healthy (0), impaired (1) or lost (2).
+// emitFaults reports on each ability that a leader needs, such as writing to its disk: 0 is healthy, 1 impaired and 2
+// lost. Status.Sicknesses lists the abilities that are not healthy.
 func emitFaults(v scrape, emit func(float64, ...string)) {
 	grades := map[wire.Ability]float64{
 		wire.AbilityStore: 0, wire.AbilityClock: 0, wire.AbilityNetwork: 0, wire.AbilitySign: 0, wire.AbilityPublish: 0,
@@ -168,14 +179,14 @@ var raftMetrics = []metric{
 	gauge("dcann_raft_leader_known", "1 if this node knows who leads.", func(v scrape) float64 { return boolValue(v.Leader != "") }),
 	counter("dcann_raft_leader_changes_total", "Changes of the leader, or of its term.", func(v scrape) float64 { return float64(v.LeaderChanges) }),
 	gauge("dcann_raft_term", "Raft term.", func(v scrape) float64 { return float64(v.Term) }),
-	gauge("dcann_raft_voters", "Members that vote.", func(v scrape) float64 { return members(v, true) }),
-	gauge("dcann_raft_nonvoters", "Members that do not vote: read replicas, and new nodes that have not caught up.", func(v scrape) float64 { return members(v, false) }),
+	gauge("dcann_raft_voters", "Members that vote.", func(v scrape) float64 { return countMembers(v, isVoter) }),
+	gauge("dcann_raft_nonvoters", "Members that do not vote: read replicas, and new nodes that have not caught up.", func(v scrape) float64 { return countMembers(v, isNonvoter) }),
 	gauge("dcann_raft_commit_index", "Index that a majority has, as far as this node knows.", func(v scrape) float64 { return float64(v.Commit) }),
 	gauge("dcann_raft_applied_index", "Index that the state shows.", func(v scrape) float64 { return float64(v.Applied) }),
 	gauge("dcann_raft_durable_index", "Index that the state on disk holds.", func(v scrape) float64 { return float64(v.Durable) }),
 	gauge("dcann_raft_apply_lag_entries", "Entries committed and not applied.", func(v scrape) float64 { return behind(v.Applied, v.Commit) }),
 	gauge("dcann_raft_durable_lag_entries", "Entries applied and not flushed, to be replayed after a crash.", func(v scrape) float64 { return behind(v.Durable, v.Applied) }),
-	metricOf("dcann_raft_log_write_seconds", "Time of a write to the Raft log, fsync included.", 0, nil),
+	metricOf("dcann_raft_log_write_seconds", "Time of a write to the Raft log, fsync included.", histogram, nil),
 	gauge("dcann_raft_log_stalled_seconds", "How long the write to the log under way has taken.", func(v scrape) float64 { return v.LogStalled.Seconds() }),
 	gauge("dcann_raft_log_bytes", "Bytes of the entries in the Raft log.", func(v scrape) float64 { return float64(v.LogBytes) }),
 	gauge("dcann_raft_queued_commands", "Commands that wait for a batch.", func(v scrape) float64 { return float64(v.Queued) }),
@@ -185,8 +196,14 @@ var raftMetrics = []metric{
 	counter("dcann_raft_states_installed_total", "Whole states taken from other nodes.", func(v scrape) float64 { return float64(v.node.installed.Load()) }),
 }
 
-// members counts the voters, or the non-voters.
-func members(v scrape, voters bool) float64 {
+// Values for the parameter voters of countMembers.
+const (
+	isVoter    = true
+	isNonvoter = false
+)
+
+// countMembers counts the voters, or the non-voters.
+func countMembers(v scrape, voters bool) float64 {
 	n := 0
 	for _, m := range v.Members {
 		if m.Voter == voters {
@@ -196,10 +213,12 @@ func members(v scrape, voters bool) float64 {
 	return float64(n)
 }
 
-// behind returns how many entries index lags behind of. The two are not read atomically, so index may be the higher
+// behind returns how many entries index lags behind target. The two are not read atomically, so index may be the higher
 // one. The result is then 0.
-func behind(index, of uint64) float64 { return float64(of - min(index, of)) }
+func behind(index, target uint64) float64 { return float64(target - min(index, target)) }
 
+// In diskMetrics, the level is the feature level of the stored format, and the journal is the list of all changes. The log
+// is the transparency log over that journal, not the Raft log. A seal is the journal entry up to which it is signed.
 var diskMetrics = []metric{
 	gauge("dcann_disk_free_bytes", "Bytes that may still be written where the data is.", func(v scrape) float64 { return float64(v.Free) }),
 	gauge("dcann_disk_low", "1 if writes are refused because the disk is too full.", func(v scrape) float64 { return boolValue(v.Free < v.node.config.MinFree) }),
@@ -241,7 +260,7 @@ func (m metrics) Collect(ch chan<- prometheus.Metric) {
 	}
 
 	for _, f := range nodeMetrics {
-		if f.kind == 0 { // the only histogram: dcann_raft_log_write_seconds
+		if f.kind == histogram { // there is only one: dcann_raft_log_write_seconds
 			h := v.LogWrites
 			ch <- prometheus.MustNewConstHistogram(f.desc, h.Count, h.Sum.Seconds(), h.Counts)
 			continue

@@ -25,6 +25,10 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
+// This file has the life cycle of a node. Listeners, keys and the directory lock last as long as the Node. The rest is in
+// a session. A session is the node's open state database, Raft cluster and API server. The node replaces its session after
+// it has installed a snapshot, so at times it has none.
+
 // raftDir is the directory of the Raft log under Config.Data. fsm.Dir manages the states beside it.
 const raftDir = "raft"
 
@@ -34,26 +38,26 @@ type Node struct {
 	version   string
 	log       *slog.Logger
 	lock      *service.DirLock
-	cert      *service.Certificate // nil without TLS
-	mesh      *peer.Mesh           // nil in a single-node registry
-	notary    *notary.Notary       // nil without a checkpoint key
-	witnesses *proof.Trust         // nil if none is configured
-	transport http.RoundTripper    // for the witnesses of Config.Witnesses
-	zone      *rootZone            // nil if the node follows no root zone
-	self      selfCheck
+	cert      *service.Certificate    // nil without TLS
+	mesh      *peer.Mesh              // connections to the other nodes; nil in a single-node registry
+	notary    *notary.Notary          // signs the transparency log; nil without a checkpoint key
+	witnesses *proof.Trust            // outside servers that cosign that log; nil if none is configured
+	transport http.RoundTripper       // for the witnesses of Config.Witnesses
+	zone      *rootZone               // the signed list of all registries; nil if the node follows none
+	self      selfCheck               // whether clients would accept this registry's proofs
 	current   atomic.Pointer[session] // nil between sessions
 	waiting   atomic.Pointer[string]  // what the startup is waiting for, while there is no session
 
 	sessionEnded atomic.Pointer[time.Time] // when the last session ended; nil if none has
 	installed    atomic.Uint64             // snapshots installed; each one started a new session
 
-	descriptors   descriptors
+	descriptors   descriptors          // the process's limit of open files
 	connections   *service.Connections // the TCP listener under public
 	public, admin net.Listener         // admin is nil if it is off
 	adminToken    string               // token for calls to admin; empty for a unix socket
-	ready, broken chan struct{}
-	stopping      chan struct{} // closed when Run begins to stop
-	reload        chan struct{} // holds one request of Reload for the maintenance loop
+	ready, broken chan struct{}        // see Ready and Broken
+	stopping      chan struct{}        // closed when Run begins to stop
+	reload        chan struct{}        // holds one request of Reload for the maintenance loop
 	closeOnce     sync.Once
 	closeErr      error
 }
@@ -102,22 +106,23 @@ func (c Config) complete() (Config, error) {
 	}
 	c.Data = data
 	c = c.withDefaults()
-	return c, c.Validate() // again, because the path of the socket may now be longer
+	return c, c.Validate() // again, because the default admin socket is under Data, and its path may now be too long
 }
 
 // open opens the parts of n. After an error, Close closes the parts that are open.
 func (n *Node) open(ctx context.Context) (err error) {
 	data := n.config.Data
-	most, err := service.CountDescriptors()
+	maxOpenFiles, err := service.CountDescriptors()
 	if err != nil {
 		return err
 	}
-	n.descriptors = descriptors(most)
+	n.descriptors = descriptors(maxOpenFiles)
 	if err := checkSpace(data, min(startFree, n.config.MinFree)); err != nil {
 		return err
 	}
 
-	// Check what a first start needs before the state and the Raft log are created.
+	// A first start needs the first policy, the registry's signed settings. Check that file before the state and the Raft
+	// log are created.
 	hasData, err := checkData(data)
 	if err != nil {
 		return err
@@ -131,6 +136,9 @@ func (n *Node) open(ctx context.Context) (err error) {
 	if err := n.openSigners(ctx); err != nil {
 		return err
 	}
+
+	// A marker file outside the data directory shows that this registry has run before. A single node without data would
+	// found it a second time, so refuse to start. A node of a cluster waits for the other members instead.
 	if markers := n.foundingMarkers().existing(); len(markers) > 0 && !hasData && !n.config.clustered() {
 		return invalid("%s holds no data, but this registry was founded before: %s", data, markers.advice())
 	}

@@ -18,6 +18,8 @@ import (
 	"github.com/dcann/dcann/node/peer"
 )
 
+// This file has the two operations on a stopped node's data directory: Restore and Recover.
+
 // Restore creates the data of a new node from a backup archive, as GET /backup of the admin API returns it. The
 // node must have no data yet. A truncated or altered archive is refused as a whole.
 //
@@ -31,6 +33,7 @@ func Restore(ctx context.Context, config Config, r io.Reader, progress func(done
 		return archive.Header{}, err
 	}
 
+	// A node that runs alone has no peer address, so its name stands in for one.
 	members := []calls.Peer{{Name: config.Name, Address: config.Name}}
 	if config.clustered() {
 		members = config.Nodes
@@ -42,14 +45,15 @@ func Restore(ctx context.Context, config Config, r io.Reader, progress func(done
 		}
 	}
 
-	fit := func(h archive.Header) error {
+	checkArchiveCountry := func(h archive.Header) error {
 		if config.Country != "" && h.Country != "" && string(config.Country) != h.Country {
 			return invalid("the archive is from the registry of country %s, but the settings say %s", h.Country, config.Country)
 		}
 		return nil
 	}
 
-	h, err := cluster.Restore(ctx, config.cluster(nil), config.Data, r, members, fit, progress)
+	var noNetwork calls.Network // a restore calls no other node
+	h, err := cluster.Restore(ctx, config.cluster(noNetwork), config.Data, r, members, checkArchiveCountry, progress)
 	return h, errors.Join(err, release())
 }
 
@@ -74,14 +78,15 @@ func Recover(ctx context.Context, config Config, force bool) (cluster.Recovery, 
 	return done, errors.Join(err, release())
 }
 
-// recoverOffline runs cluster.Recover. Unless force is set, it opens a temporary mesh for polling the other members.
+// recoverOffline runs cluster.Recover. Unless force is set, it first sets up mutual TLS (a mesh), over which
+// cluster.Recover polls the other members.
 func recoverOffline(ctx context.Context, config Config, force bool) (done cluster.Recovery, err error) {
 	stateDir, err := fsm.OpenDir(vfs.Default, config.Data)
 	if err != nil {
 		return done, err
 	}
 
-	var links calls.Network
+	var network calls.Network
 	if config.clustered() && !force {
 		m, err := peer.Open(peer.Config{
 			Name: config.Name, Listen: offlineListen, Cert: config.NodeCert, Key: config.NodeKey, CA: config.NodeCA,
@@ -91,10 +96,10 @@ func recoverOffline(ctx context.Context, config Config, force bool) (done cluste
 			return done, invalid("cannot check whether the other nodes are lost: %v", err)
 		}
 		defer func() { err = errors.Join(err, m.Close()) }()
-		links = &mesh{peer: m, log: slog.New(slog.DiscardHandler)}
+		network = &mesh{peer: m, log: slog.New(slog.DiscardHandler)}
 	}
 
-	return cluster.Recover(ctx, config.cluster(links), stateDir, force)
+	return cluster.Recover(ctx, config.cluster(network), stateDir, force)
 }
 
 // offlineListen is the listen address of an offline command, which calls other nodes but accepts no calls.

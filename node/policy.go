@@ -17,6 +17,11 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
+// This file handles the policy: the signed document with a registry's country, limits and keys. It is stored in the
+// replicated state, and a node is not ready without it. At the first start a founding node proposes the first
+// policy through Raft. At every start the node checks its own settings against the stored policy. A policy is signed with
+// an accreditation key, the key with which the registry's authority also approves organisations.
+
 // AccreditationFile is the name of the key file that Config.Dev creates under Config.Data.
 const AccreditationFile = "accreditation.pem"
 
@@ -56,9 +61,8 @@ func devPolicy(c Config, now time.Time) ([]byte, error) {
 	return []byte(signed.Compact()), nil
 }
 
-// devKey returns the accreditation key under dir. If there is neither a key nor a registry, it creates the
-// key. The key is stored before the policy that names it is proposed, so a crash between the two loses
-// nothing.
+// devKey returns the accreditation key under dir. If there is neither a key nor a registry, it creates the key. The key is
+// on disk before the first policy is proposed, so a crash cannot leave a policy whose key is lost.
 func devKey(dir string) (jws.PrivateKey, error) {
 	path := filepath.Join(dir, AccreditationFile)
 	if info, err := os.Stat(path); err == nil && info.Mode().Perm()&0o007 != 0 {
@@ -79,6 +83,7 @@ func devKey(dir string) (jws.PrivateKey, error) {
 		return jws.PrivateKey{}, err
 	}
 
+	// The key is missing. Create one only for a new registry.
 	if hasData, err := checkData(dir); hasData || err != nil {
 		return jws.PrivateKey{}, errors.Join(err, invalid("the accreditation key %s is missing, "+
 			"and the existing registry would not accept a new key: put the file back, "+
@@ -133,6 +138,8 @@ func checkAgainstPolicy(c Config, p *registry.Policy) error {
 		if err != nil {
 			return err
 		}
+		// The file may hold another version than the stored policy, since policies are updated. But two different policies
+		// with the same version belong to two registries.
 		conflicts := given.Version == p.Version && !reflect.DeepEqual(given, p)
 		if given.Country != p.Country || conflicts {
 			return invalid("the data under %s belong to another registry than the policy file %s: the stored policy is %s, "+
@@ -218,8 +225,11 @@ func (n *Node) ensurePolicy(ctx context.Context, s *session) error {
 // policyPoll is how often ensurePolicy checks whether the node has caught up.
 const policyPoll = 5 * time.Millisecond
 
-// propose submits the first policy, and retries until this node has applied a policy. That may be one that another
-// founding node proposed.
+// proposeRetry is the pause between two attempts to propose the first policy.
+const proposeRetry = 10 * policyPoll
+
+// propose submits the first policy, and retries until this node has applied a policy. The applied policy may come from
+// another founding node.
 func (n *Node) propose(ctx context.Context, s *session, first *registry.SignedPolicy) (*registry.Policy, error) {
 	for {
 		_, err := s.cluster.Submit(ctx, first)
@@ -231,7 +241,7 @@ func (n *Node) propose(ctx context.Context, s *session, first *registry.SignedPo
 		}
 
 		select {
-		case <-time.After(10 * policyPoll):
+		case <-time.After(proposeRetry):
 		case <-ctx.Done():
 			return nil, errors.Join(err, ctx.Err())
 		case <-s.cluster.Done():

@@ -11,8 +11,10 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file checks a policy against the root zone. Resolvers trust only the keys that the zone lists for a country,
-// so a policy with other keys would make them reject every answer of this registry.
+// This file checks a policy against the root zone. A policy is the signed document with a registry's settings and keys:
+// accreditation keys, which approve organisations, and checkpoint keys, which sign the transparency log. The root zone is
+// the signed list of all registries, and a board publishes it. Resolvers (verifying clients) trust only the keys that the
+// zone lists for a country, so a policy with other keys would make them reject every answer of this registry.
 
 // policyRefresh limits the refresh of the root zone that is tried before a policy is refused.
 const policyRefresh = 5 * time.Second
@@ -28,7 +30,7 @@ func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.P
 		return nil // Submit validates these cases
 	}
 
-	origin := ""
+	origin := "" // the name of this registry's log
 	if p := s.store.Log().Published(); p != nil {
 		origin = p.Origin
 	}
@@ -62,39 +64,40 @@ func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.P
 		return nil
 	}
 
+	// This node's copy of the zone may be out of date, so fetch the zone and check once more.
 	ctx, cancel := context.WithTimeout(ctx, policyRefresh)
 	defer cancel()
-	_ = n.zone.Refresh(ctx) // the board may just have published a new zone; Run reports a failed fetch
+	_ = n.zone.Refresh(ctx) // the periodic refresh logs a failure
 	return check()
 }
 
-// checkAdmitted checks that the country's entry c in the root zone admits policy p, as package proof requires. The
-// error says what to ask the zone's board for. origin is the origin of the published log, or "" if there is none.
+// checkAdmitted checks that c, the country's entry in the root zone, lists the keys of policy p. The error says what to
+// ask the zone's board for. origin is the name of the published log, or "" if none is published.
 func checkAdmitted(c *federation.Country, p *registry.Policy, origin string) error {
 	// The zone must list every key of the policy.
-	var asks []string
+	var toAdd []string
 	for _, key := range p.Accreditation {
 		if !slices.Contains(c.Accreditation, key) {
-			asks = append(asks, fmt.Sprintf("%s to accreditationKeys", key))
+			toAdd = append(toAdd, fmt.Sprintf("%s to accreditationKeys", key))
 		}
 	}
 	for _, key := range p.Checkpoint {
 		if !slices.ContainsFunc(c.Logs, func(l federation.Log) bool { return l.Key == key }) {
-			asks = append(asks, key+" to logs")
+			toAdd = append(toAdd, key+" to logs")
 		}
 	}
-	if asks != nil {
+	if toAdd != nil {
 		return fmt.Errorf("policy %d has keys that the root zone lacks: "+
 			"ask the board to add %s, in the entry of country %s in the root zone",
-			p.Version, strings.Join(asks, " and "), c.Code)
+			p.Version, strings.Join(toAdd, " and "), c.Code)
 	}
 
 	// At least one of the policy's checkpoint keys must be allowed to sign the current log.
-	signs := func(l federation.Log) bool {
-		forCurrentLog := origin == "" || strings.HasPrefix(l.Key, origin+"+")
+	maySign := func(l federation.Log) bool {
+		forCurrentLog := origin == "" || strings.HasPrefix(l.Key, origin+"+") // a key is written as NAME+HASH+KEY
 		return !l.Ended && slices.Contains(p.Checkpoint, l.Key) && forCurrentLog
 	}
-	if len(p.Checkpoint) > 0 && !slices.ContainsFunc(c.Logs, signs) {
+	if len(p.Checkpoint) > 0 && !slices.ContainsFunc(c.Logs, maySign) {
 		return fmt.Errorf("policy %d lists no checkpoint key that the root zone allows for the current log: "+
 			"add one to the policy, or ask the board to list one of the policy's keys for country %s", p.Version, c.Code)
 	}

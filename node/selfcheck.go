@@ -16,8 +16,13 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// selfCheck caches the results of the node's self-check, in which it verifies its own registry as an outside
-// resolver would (DESIGN 14). A failure becomes a warning in /readyz and dcann cluster status.
+// This file lets a node verify its own registry as a resolver (a verifying client) would. A resolver accepts an answer
+// only with a proof against a checkpoint, the signed head of the registry's transparency log. Enough witnesses (outside
+// servers) must have cosigned that checkpoint. The keys to trust (a proof.Trust) come from the root zone, which is the
+// signed list of all registries, or else from the operator's witnesses file.
+
+// selfCheck caches the results of the self-check (DESIGN 14). A failure becomes a warning in /readyz and dcann cluster
+// status.
 type selfCheck struct {
 	proof   atomic.Pointer[checkedProof]
 	outside atomic.Pointer[error] // result of the last run of probeFromOutside; nil before the first
@@ -53,8 +58,8 @@ func (n *Node) selfCheckError(s *session) error {
 	return nil
 }
 
-// checkProof verifies this node's own proof of the current policy. It trusts what the root zone lists, or else the
-// witnesses file. It uses no network.
+// checkProof builds a proof from this node's state and verifies it, without using the network. The proof is for the policy
+// (the registry's signed settings), because every registry has one.
 func (n *Node) checkProof(s *session) error {
 	if !n.checksItself() {
 		return nil
@@ -120,7 +125,8 @@ func (n *Node) probeFromOutside(ctx context.Context) {
 		provable := false
 		n.withSession(func(s *session) { provable = n.checkProof(s) == nil })
 		var err error
-		// If the local check fails, skip the probe: checkProof gives the better reason, and clears it without delay.
+		// If checkProof fails, skip the probe. It would fail too, but with a vaguer reason, and its stored error would
+		// outlast the cause until the next tick.
 		if provable {
 			r := resolver.New(n.zone.Follower, resolver.Options{}) // a new resolver has no cached answers of witnesses
 			_, _, err = r.Inspect(ctx, n.Country())
@@ -134,13 +140,13 @@ func (n *Node) probeFromOutside(ctx context.Context) {
 // and the root zone.
 func (n *Node) warnings(s *session) (all []string) {
 	all = s.cluster.Warnings()
-	for _, o := range s.cluster.Objections() {
+	for _, o := range s.cluster.Objections() { // a witness's objection stops the signing
 		all = append(all, "the log is not signed: "+o.Error())
 	}
 
-	zone := n.zone.warning()
-	if zone != "" {
-		all = append(all, zone)
+	zoneWarning := n.zone.warning()
+	if zoneWarning != "" {
+		all = append(all, zoneWarning)
 	}
 	if err := n.selfCheckError(s); err != nil {
 		all = append(all, "resolvers refuse this registry: "+err.Error())
@@ -148,7 +154,7 @@ func (n *Node) warnings(s *session) (all []string) {
 
 	cosigners := n.cosigners(s.store.Log())
 	switch trust, _ := n.witnessesOf(n.Country()); {
-	case n.notary != nil && trust == nil && zone == "":
+	case n.notary != nil && trust == nil && zoneWarning == "": // a zone that could not be fetched may list witnesses
 		all = append(all, "no witness is configured")
 	case trust != nil && !trust.IsQuorum(cosigners):
 		missing := strings.Join(silentWitnesses(cosigners), ", ")

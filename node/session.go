@@ -24,8 +24,9 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// Between two sessions, a request waits for the next one, which usually opens within tens of milliseconds. The
-// request polls every openingPoll, for at most openingWait. After that it is refused, with retryOpening as Retry-After.
+// A request that arrives between two sessions (see session) waits for the next one, which usually opens within tens of
+// milliseconds. The request polls every openingPoll, for at most openingWait. After that it is refused, with retryOpening
+// as Retry-After.
 const (
 	openingWait  = 2 * time.Second
 	openingPoll  = 5 * time.Millisecond
@@ -39,10 +40,10 @@ type session struct {
 	store    *state.Store
 	cluster  *cluster.Cluster
 	api      *api.Server
-	explored *resolver.Resolver // for the explorer
+	explored *resolver.Resolver // resolves records for the explorer, a web page for lookups
 	metrics  *prometheus.Registry
 	handlers service.Handlers // running handlers that use the fields above
-	ended    context.Context
+	ended    context.Context  // done once the session begins to close
 	end      context.CancelFunc
 }
 
@@ -105,9 +106,9 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 	return nil
 }
 
-// onStateBroken ends the session when the state can no longer be written. Pebble calls it from a write that never
-// returns, so Close will block, and the process must exit when Broken is closed. No acknowledged write is lost,
-// because each is in the Raft log.
+// onStateBroken stops the cluster when the state can no longer be written. Pebble calls it from inside the failed write,
+// and that write never returns. Node.Close will therefore block, so the process must exit when the channel of Node.Broken
+// is closed. No acknowledged write is lost, because each is in the Raft log.
 func (n *Node) onStateBroken(err error) {
 	s := n.current.Load()
 	if s == nil { // the session is still opening, so there is no cluster to report the failure to
@@ -130,6 +131,8 @@ func (n *Node) clusterConfig() cluster.Config {
 		c.Zone = n.zone.followed
 	}
 
+	// A marker file outside the data directory shows that this registry has run before. A node without data then waits for
+	// a member, and founds no second registry. Its log line says what to do if no member is left.
 	log := n.log
 	if markers := n.foundingMarkers().existing(); len(markers) > 0 {
 		c.Founded = true
@@ -215,7 +218,8 @@ func (n *Node) runSessions(ctx context.Context) error {
 	}
 }
 
-// announceReady writes the founding marker and closes the channel of Ready. It must run only once.
+// announceReady writes the marker file which records that the registry was founded, and closes the channel of Ready. It
+// must run only once.
 func (n *Node) announceReady() {
 	if err := n.foundingMarkers().write(); err != nil {
 		n.log.Info("cannot write the marker file which records that this registry was founded. The node keeps running. "+
@@ -230,10 +234,10 @@ func (n *Node) announceReady() {
 // Otherwise it marks the node as broken and returns the cause.
 func (n *Node) endSession(s *session) error {
 	switch err := s.cluster.Err(); {
-	case errors.Is(err, fsm.ErrReplaced):
+	case errors.Is(err, fsm.ErrReplaced): // a snapshot was installed
 		n.installed.Add(1)
 		n.log.Info("this node has installed a copy of another node's state, and is opening it")
-	case errors.Is(err, cluster.ErrForgot):
+	case errors.Is(err, cluster.ErrForgot): // the node's data turned out to be an older copy
 		n.log.Info("reopening this node's data, so that it can ask the leader to rejoin the cluster")
 	default:
 		close(n.broken)
@@ -263,30 +267,30 @@ func (n *Node) publicHandler() http.Handler {
 		w.Header().Set("Access-Control-Allow-Origin", "*")
 
 		// A browser's EventSource gives up on an error status, so it gets an empty stream with a retry time instead.
-		if again := api.ComeAgain(r, wire.ProblemOf(why)); again != nil {
+		if retryStream := api.ComeAgain(r, wire.ProblemOf(why)); retryStream != nil {
 			w.Header().Set("Content-Type", wire.TypeEventStream)
 			w.Header().Set("Cache-Control", "no-store")
-			_, _ = w.Write(again)
+			_, _ = w.Write(retryStream)
 			return
 		}
 		n.writeProblem(w, why)
 	})
 }
 
-// inSession returns a handler that passes each request to the handler that of returns for the current session. If
-// there is no session, the request waits up to openingWait for one, and then goes to without. It does not wait if
-// the node itself is waiting for other nodes.
-func (n *Node) inSession(of func(*session) http.Handler, without http.HandlerFunc) http.Handler {
+// inSession returns a handler that serves each request with handlerFor(the current session). If there is no session, the
+// request waits up to openingWait for one, and is then passed to noSession. The request does not wait while the node is
+// waiting for other nodes, which can take long.
+func (n *Node) inSession(handlerFor func(*session) http.Handler, noSession http.HandlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		serve := func() bool {
 			s := n.current.Load()
-			return s != nil && s.handlers.Run(func() { of(s).ServeHTTP(w, r) })
+			return s != nil && s.handlers.Run(func() { handlerFor(s).ServeHTTP(w, r) })
 		}
 		if serve() {
 			return
 		}
 
-		// Health probes ask about this moment, so they do not wait.
+		// Health probes ask about this moment, so they keep the zero deadline, which has already passed.
 		var deadline time.Time
 		if r.URL.Path != wire.PathLive && r.URL.Path != wire.PathReady {
 			deadline = time.Now().Add(openingWait)
@@ -294,13 +298,13 @@ func (n *Node) inSession(of func(*session) http.Handler, without http.HandlerFun
 
 		for {
 			if n.waiting.Load() != nil || time.Now().After(deadline) {
-				without(w, r)
+				noSession(w, r)
 				return
 			}
 			select {
 			case <-time.After(openingPoll):
 			case <-n.stopping:
-				deadline = time.Time{}
+				deadline = time.Time{} // no session will come, so stop waiting
 			case <-r.Context().Done():
 				return
 			}

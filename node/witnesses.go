@@ -17,6 +17,11 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
+// This file connects the node to its witnesses. The registry signs checkpoints, the heads of its transparency log. A
+// witness is an outside server that cosigns a checkpoint if it extends the earlier ones, so that the registry cannot show
+// different logs to different clients. The list of witnesses (a proof.Trust) comes from a file, or from the root zone,
+// which is the signed list of all registries.
+
 // openSigners loads what the node needs to sign its log and get it cosigned: the checkpoint key, the list of
 // witnesses and the root zone. Each of them is optional.
 func (n *Node) openSigners(ctx context.Context) error {
@@ -77,6 +82,8 @@ func (n *Node) cosigners(log state.Log) map[string]bool {
 		return nil
 	}
 
+	// Before the first checkpoint is published, use an empty one, which no witness has cosigned. Its origin (the log's
+	// name) only serves to leave out the witnesses of the log's own operator.
 	c := proof.Checkpoint{Origin: n.config.logHost()}
 	if p := log.Published(); p != nil {
 		c = p.Checkpoint

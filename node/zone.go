@@ -29,9 +29,10 @@ import (
 // zoneDir is the directory under Config.Data with all files of the root zone that the node has followed.
 const zoneDir = "zone"
 
-// rootZone is the node's follower of the root zone, the signed list of all countries' registries and keys (DESIGN 14).
-// The node's own answers never depend on the zone, so its errors are only reported. A node without a zone has a nil
-// *rootZone.
+// rootZone keeps the node's copy of the root zone up to date. The root zone is the signed list of all countries'
+// registries, with their addresses, the keys of their transparency logs, and their witnesses (servers that cosign a log;
+// DESIGN 14). The node keeps running if the zone cannot be fetched, and only reports the error. A node without a zone has
+// a nil *rootZone; the methods that check for nil may be called on it.
 type rootZone struct {
 	*federation.Follower
 	report func(error) // logs the result of each refresh
@@ -59,7 +60,8 @@ func openZone(ctx context.Context, c Config, authorities *tls.Config, log *slog.
 
 	z := &rootZone{Follower: follower}
 	z.report = zonewatch.Reporter(z.Follower, log)
-	if z.Load() != nil || z.Zone() == nil {
+	loadErr := z.Load()
+	if loadErr != nil || z.Zone() == nil {
 		z.report(z.Refresh(ctx))
 	}
 	return z, nil
@@ -96,12 +98,13 @@ func (z *rootZone) warning() string {
 
 // followed implements cluster.Config.Zone. It returns the zone's version, and whether the zone lists logKey as the
 // key of an active log.
-func (z *rootZone) followed(logKey string) (v registry.ZoneVersion, admitted bool) {
+func (z *rootZone) followed(logKey string) (v registry.ZoneVersion, listed bool) {
 	zone := z.Zone()
 	if zone == nil {
 		return v, false
 	}
 
+	// A log's key is written as ORIGIN+HASH+KEY. The origin is the log's name, and contains the country code.
 	origin, _, _ := strings.Cut(logKey, "+")
 	code, _ := proof.SplitOrigin(origin)
 	c := zone.Find(code)
@@ -109,7 +112,7 @@ func (z *rootZone) followed(logKey string) (v registry.ZoneVersion, admitted boo
 		slices.ContainsFunc(c.Logs, func(l federation.Log) bool { return l.Key == logKey && !l.Ended })
 }
 
-// file implements api.Config.ZoneFile.
+// file implements api.Config.ZoneFile. It opens a file of the node's copy of the zone, which the node serves to clients.
 func (z *rootZone) file(ctx context.Context, name string) (io.ReadCloser, error) {
 	if z == nil {
 		return nil, fs.ErrNotExist
@@ -117,7 +120,7 @@ func (z *rootZone) file(ctx context.Context, name string) (io.ReadCloser, error)
 	return z.Dir().Open(ctx, name)
 }
 
-// endpoints implements api.Config.Endpoints.
+// endpoints implements api.Config.Endpoints. It returns the URLs that the zone lists for a country's registry.
 func (z *rootZone) endpoints(code registry.Country) []string {
 	if z == nil {
 		return nil
@@ -152,7 +155,7 @@ func (z *rootZone) witnesses(code registry.Country) (*proof.Trust, http.RoundTri
 	}
 
 	trust, err := zone.Signers(zone.Find(code))
-	if err != nil || len(trust.Witnesses("")) == 0 {
+	if err != nil || len(trust.Witnesses("")) == 0 { // "": leave out no operator's witnesses
 		return nil, nil
 	}
 	return trust, z.Transport()

@@ -38,7 +38,7 @@ type startup struct {
 	cfg        Config
 	data       *Data
 	others     *Others
-	rolledBack bool // at startup, the data were marked as rolled back (identity.Forgot)
+	rolledBack bool // an earlier run found that the data are an older copy, such as a disk snapshot
 }
 
 // Ready is the result of Prepare: a node that may start Raft.
@@ -46,8 +46,8 @@ type Ready struct {
 	Data   *Data
 	Others *Others
 
-	// TakesPart is true if the node may take part in Raft at once. Otherwise it must first ask its peers whether
-	// its data were rolled back (see Reach).
+	// TakesPart is true if the node may take part in Raft at once. Otherwise it must first ask its peers whether its data
+	// were rolled back, that is, replaced by an older copy that lacks entries which the node has acknowledged.
 	TakesPart bool
 }
 
@@ -59,10 +59,12 @@ func Prepare(ctx, lifetime context.Context, cfg Config, data *Data) (Ready, erro
 	return newStartup(lifetime, cfg, data, process).run(ctx)
 }
 
-// newStartup returns the startup of a node. process becomes Others.Process. lifetime ends when the node closes.
+// newStartup returns the startup of a node. process distinguishes this process from others with the same node name.
+// lifetime ends when the node closes.
 func newStartup(lifetime context.Context, cfg Config, data *Data, process uint64) *startup {
 	others := &Others{cfg: cfg, data: data, ctx: lifetime, Process: process}
 	b := &startup{cfg: cfg, data: data, others: others, rolledBack: data.own.Forgot}
+	// Until Raft starts, the membership comes from the stored data, and b.answer serves the peers' calls.
 	b.others.Enter(data.Members, b.answer)
 	return b
 }
@@ -100,7 +102,8 @@ func (b *startup) run(ctx context.Context) (_ Ready, err error) {
 	return Ready{Data: b.data, Others: b.others, TakesPart: takesPart}, ctx.Err()
 }
 
-// answer serves the calls of other nodes. Before Raft starts, only the hello call is available.
+// answer serves the calls of other nodes. Before Raft starts, only the hello call is available, in which two nodes
+// exchange their status.
 func (b *startup) answer(ctx context.Context, from, method string, request []byte) ([]byte, error) {
 	if err := calls.CheckMethod(method); err != nil {
 		return nil, err
@@ -112,8 +115,8 @@ func (b *startup) answer(ctx context.Context, from, method string, request []byt
 	return calls.Reply(calls.None{}, calls.Unavailable("node %s has not begun yet", b.cfg.Name))
 }
 
-// hello serves the hello call. If the caller is a member of a running cluster that expects this node, its address is
-// remembered. This node then polls it for a leader, along with the nodes in its settings.
+// hello serves the hello call. q.Begun means that the caller is a member of a running cluster that expects this node. This
+// node then remembers the caller's address, and polls the caller along with the nodes in its settings.
 func (b *startup) hello(from string, q HelloRequest) (HelloReply, error) {
 	if q.Begun {
 		b.others.learned.add([]calls.Peer{{Name: from, Address: q.Address}})
@@ -123,9 +126,10 @@ func (b *startup) hello(from string, q HelloRequest) (HelloReply, error) {
 	return answer, err
 }
 
-// sendHello is the Greeting of a node that has not started Raft.
+// sendHello sends a hello to p, as a node that has not started Raft.
 func (b *startup) sendHello(ctx context.Context, p calls.Peer) Answer {
-	return b.others.Hello(ctx, p, false)
+	const begun = false // this node does not speak for a running cluster
+	return b.others.Hello(ctx, p, begun)
 }
 
 // checkAlone checks a node that is configured to run alone, without a Network. Its stored Raft configuration must

@@ -16,6 +16,10 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
+// This file gets a node without data into a cluster. Either the founding members (Config.Nodes) bootstrap a new cluster
+// together, or the leader of an existing cluster admits the node as a non-voter. To find out which, the node sends each
+// peer a hello, a call that returns the peer's status. Hello.Begun means that the peer's cluster has run.
+
 // Poll is the longest interval at which a waiting node polls its peers. A node without data polls at least every
 // quarter of HeartbeatTimeout: if a founding member polled too late, the others would already have elected a leader,
 // and that leader would demote it to a non-voter.
@@ -55,7 +59,9 @@ func (b *startup) bootstrapOrJoin(ctx context.Context) (takesPart bool, err erro
 	if err := b.others.connect(); err != nil {
 		return false, err
 	}
-	if !empty && !b.data.own.Forgot {
+	rolledBack := b.data.own.Forgot
+	if !empty && !rolledBack {
+		// The usual restart. It waits only if the data were just restored from a backup.
 		return false, b.awaitRestored(ctx)
 	}
 
@@ -126,24 +132,26 @@ func samePeers(a, b []calls.Peer) bool {
 	return slices.Equal(a, b)
 }
 
-// storeAdmission stores the term in which this node was admitted, and the former members whose Raft messages it must
-// drop. It runs before Raft starts.
+// storeAdmission stores the term in which this node was admitted. If the cluster was once recovered from a lost majority,
+// it also stores the members that were dropped then, whose Raft messages this node must ignore. It runs before Raft
+// starts.
 func (b *startup) storeAdmission(admission AdmitReply) error {
 	if err := b.data.storeReceivedRecovery(admission.Recovered); err != nil {
 		return err
 	}
 
-	known, err := b.data.Log.GetUint64(raftlog.KeyCurrentTerm)
+	storedTerm, err := b.data.Log.GetUint64(raftlog.KeyCurrentTerm)
 	if err != nil && !notFound(err) {
 		return err
 	}
-	if known < admission.Term {
+	if storedTerm < admission.Term {
 		if err := b.data.Log.SetUint64(raftlog.KeyCurrentTerm, admission.Term); err != nil {
 			return err
 		}
 	}
 
-	// The identity comes last: after a crash before this write, the node asks for admission again.
+	// The identity record, which marks the data as this node's and clears the rolled-back flag, is written last. After a
+	// crash before this write, the node asks for admission again.
 	return b.data.setIdentity(admission.Term)
 }
 
@@ -157,42 +165,43 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor string, canBootst
 	if err := ctx.Err(); err != nil {
 		return "", false, err
 	}
-	if i := slices.IndexFunc(replies, func(m Answer) bool { return m.admitted }); i >= 0 {
+	if i := slices.IndexFunc(replies, func(reply Answer) bool { return reply.admitted }); i >= 0 {
 		return "", false, b.storeAdmission(replies[i].admission)
 	}
 
 	var missing []string
-	begun := ""     // a node whose cluster has run
-	forbidden := "" // why that cluster refuses to admit this node
-	mismatch := ""  // describes a node that has another list of founding members
-	for _, m := range replies {
+	runningPeer := "" // a node whose cluster has run
+	forbidden := ""   // why that cluster refuses to admit this node
+	mismatch := ""    // describes a node that has another list of founding members
+	for _, reply := range replies {
 		switch {
-		// A duplicate name is fatal only with rolled-back data. An empty node may be the other process's replacement.
-		case errors.Is(m.Err, calls.ErrTwin) && b.data.own.Forgot:
+		// ErrTwin: another process runs under this node's name. If this node's data are rolled back (Forgot), they are a
+		// copy of that process's data, which is fatal. An empty node keeps waiting: it may be that process's replacement.
+		case errors.Is(reply.Err, calls.ErrTwin) && b.data.own.Forgot:
 			return "", false, b.data.CopyError()
-		case m.Err != nil:
-			missing = append(missing, fmt.Sprintf("%s at %s (%v)", m.Peer.Name, m.Peer.Address, m.Err))
-		case m.Hello.Begun && m.Hello.Level > state.MaxLevel:
+		case reply.Err != nil:
+			missing = append(missing, fmt.Sprintf("%s at %s (%v)", reply.Peer.Name, reply.Peer.Address, reply.Err))
+		case reply.Hello.Begun && reply.Hello.Level > state.MaxLevel:
 			return "", false, registry.Errorf(registry.Invalid,
 				"node %s, which runs version %s, is at feature level %d, but this node's version %s supports levels up to %d: "+
 					"upgrade this node first",
-				m.Peer.Name, m.Hello.Version, m.Hello.Level, b.cfg.Version, state.MaxLevel)
-		case m.Hello.Begun:
-			begun = m.Peer.Name
-			if errors.Is(m.refused, registry.Forbidden) {
-				forbidden = m.refused.Error()
+				reply.Peer.Name, reply.Hello.Version, reply.Hello.Level, b.cfg.Version, state.MaxLevel)
+		case reply.Hello.Begun:
+			runningPeer = reply.Peer.Name
+			if errors.Is(reply.refused, registry.Forbidden) {
+				forbidden = reply.refused.Error()
 			}
-		case b.isFounder() && !samePeers(m.Hello.Nodes, b.cfg.Nodes):
+		case b.isFounder() && !samePeers(reply.Hello.Nodes, b.cfg.Nodes):
 			mismatch = fmt.Sprintf("node %s was told the founding members %v, and this node %v: expected the same",
-				m.Peer.Name, m.Hello.Nodes, b.cfg.Nodes)
+				reply.Peer.Name, reply.Hello.Nodes, b.cfg.Nodes)
 		}
 	}
 
 	switch {
 	case forbidden != "":
 		return "an operator: " + forbidden, false, nil
-	case begun != "":
-		return fmt.Sprintf("a leader of the cluster that %s belongs to", begun), false, nil
+	case runningPeer != "":
+		return fmt.Sprintf("a leader of the cluster that %s belongs to", runningPeer), false, nil
 	case mismatch != "":
 		return mismatch, false, nil
 	case len(missing) > 0 && !b.isFounder():
@@ -208,8 +217,9 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor string, canBootst
 // bootstrap writes the first log entry, a configuration with servers as voters, if both log and state are empty.
 // Unlike raft.BootstrapCluster, it can be repeated after a crash between its steps.
 //
-// A node that bootstraps alone continues in a random, high term. It might later lose its data and bootstrap a second
-// cluster while the other members are down. The two clusters must not share terms.
+// A node that bootstraps alone continues in a random, high term. Other nodes may join it later. If it then loses its data
+// while they are down, it bootstraps a second cluster. Raft takes entries with the same index and term to be equal, so the
+// two clusters must not share terms.
 func bootstrap(log *raftlog.Log, st *state.Store, servers []raft.Server) error {
 	index, _ := st.Applied()
 	last, err := log.LastIndex()
@@ -230,25 +240,27 @@ func bootstrap(log *raftlog.Log, st *state.Store, servers []raft.Server) error {
 		return err
 	}
 
-	if len(servers) > 1 { // a second bootstrap would need all of these nodes
+	// Several founders need no random term: they bootstrap again only if all of them have lost their data.
+	if len(servers) > 1 {
 		return nil
 	}
-	// The term comes last: with this term but no log entry, a repeated bootstrap would do nothing.
+	// The high term is written last. If a crash left it without the log entry, the check for term > 1 above would skip the
+	// bootstrap at the next start.
 	return log.SetUint64(raftlog.KeyCurrentTerm, distantTerm(1))
 }
 
 // requestAdmission sends a hello to p. If p belongs to a cluster that has run, it asks p to admit this node.
 func (b *startup) requestAdmission(ctx context.Context, p calls.Peer) Answer {
-	m := Greeting(b.sendHello).askForVoters(ctx, p)
-	if m.Err != nil || !m.Hello.Begun || m.Hello.Level > state.MaxLevel {
-		return m
+	reply := Greeting(b.sendHello).askForVoters(ctx, p)
+	if reply.Err != nil || !reply.Hello.Begun || reply.Hello.Level > state.MaxLevel {
+		return reply
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
 	defer cancel()
-	m.refused = b.others.Call(ctx, p.Name, calls.MethodAdmit, AdmitRequest{Process: b.others.Process}, &m.admission)
-	m.admitted = m.refused == nil
-	return m
+	reply.refused = b.others.Call(ctx, p.Name, calls.MethodAdmit, AdmitRequest{Process: b.others.Process}, &reply.admission)
+	reply.admitted = reply.refused == nil
+	return reply
 }
 
 // quietTimer measures for how long the founding members have been ready to bootstrap without interruption.

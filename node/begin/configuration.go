@@ -33,14 +33,14 @@ func peersOf(c raft.Configuration) []calls.Peer {
 // SoleVoter reports whether name is the only voter of c. Then no other node can commit anything.
 func SoleVoter(c raft.Configuration, name string) bool {
 	voters := 0
-	own := false
+	isVoter := false
 	for _, s := range c.Servers {
 		if s.Suffrage == raft.Voter {
 			voters++
-			own = own || s.ID == raft.ServerID(name)
+			isVoter = isVoter || s.ID == raft.ServerID(name)
 		}
 	}
-	return own && voters == 1
+	return isVoter && voters == 1
 }
 
 // hasOtherVoters reports whether c has a voter other than name.

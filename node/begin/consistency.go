@@ -37,7 +37,7 @@ func (d *Data) alignLogWithSnapshot() error {
 // again until the next check.
 const invalidStateFile = "unfit"
 
-// MarkUnfit marks the current state as invalid, so that the node refuses to start on it again.
+// MarkUnfit marks the current state as invalid (unfit), so that the node refuses to start on that state again.
 func (d *Data) MarkUnfit(why error) error {
 	return files.Replace(filepath.Join(d.dir, invalidStateFile), []byte(d.StateDir.Name()+"\n"+why.Error()), 0o600)
 }

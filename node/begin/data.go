@@ -25,12 +25,12 @@ type Data struct {
 	Log      *raftlog.Log
 	State    *state.Store
 	StateDir *fsm.Dir // nil if this node cannot install snapshots
-	Reaches  *Reaches // the high-water mark of each member's data
+	Reaches  *Reaches // the last entry that each member is known to have applied
 
-	node     string   // name of the node
-	dir      string   // directory of the Raft log
-	own      identity // the stored identity record; does not change while Raft runs
-	scrubbed atomic.Uint64
+	node     string        // name of the node
+	dir      string        // directory of the Raft log
+	own      identity      // the stored record of which node owns these data; does not change while Raft runs
+	scrubbed atomic.Uint64 // see Scrubbed
 }
 
 // OpenData opens the Raft log that belongs to the state st. It refuses the data of another node. fail is called
@@ -119,9 +119,9 @@ func (d *Data) IsNonvoter(name string) bool {
 	return i >= 0 && servers[i].Suffrage != raft.Voter
 }
 
-// RemovedByOwnState reports whether the configuration in the node's own state excludes the node. The result is
-// meaningful only while the node has no leader, because a node that is catching up applies configurations from before
-// it joined.
+// RemovedByOwnState reports whether the configuration in the node's own state excludes the node. Use the result only while
+// the node has no leader. A new member that catches up from a leader replays configurations from before it joined, and
+// would seem removed.
 func (d *Data) RemovedByOwnState() bool {
 	members := d.Members()
 	return len(members.Servers) > 0 && !IsMember(members, d.node)
@@ -163,7 +163,8 @@ func (d *Data) newestConfiguration() (raft.Configuration, error) {
 	return all[len(all)-1], nil
 }
 
-// Registry returns the random ID of the registry to which this node's data belong. It is nil below feature level 2.
+// Registry returns the random ID of the registry to which this node's data belong. It is nil while the state has the
+// oldest format (feature level 1), which stores no such ID.
 func (d *Data) Registry() []byte {
 	name, ok := d.State.Registry()
 	if !ok {
@@ -182,7 +183,8 @@ const wipeAdvice = boltlog.Wipe
 // scrubbedFile is a file beside the Raft log that holds the value of Scrubbed.
 const scrubbedFile = "scrubbed"
 
-// Scrubbed returns the Raft index of the last erasure whose data have been physically removed from the files.
+// Scrubbed returns the Raft index up to which erased data are physically gone. An erasure only deletes keys in the
+// database; a later scrub rewrites the files that still hold the old values.
 func (d *Data) Scrubbed() uint64 { return d.scrubbed.Load() }
 
 // NoteScrubbed durably records index as the value of Scrubbed.

@@ -5,8 +5,9 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// This file has the messages of two calls between nodes. With "hello", two nodes exchange their status. With "admit",
-// a node without data asks to join a running cluster.
+// This file has the messages of two calls between nodes. With "hello", two nodes exchange their status. With "admit", a
+// node without data asks to join a running cluster. The bootstrap entry is the first entry of a cluster's Raft log. A node
+// has "begun" once it holds a later entry, which shows that its cluster has run.
 
 // HelloRequest describes the sender of a hello call.
 type HelloRequest struct {
@@ -14,7 +15,7 @@ type HelloRequest struct {
 	Begun bool `cbor:"1,keyasint,omitempty"`
 	// Address is the sender's address.
 	Address string `cbor:"2,keyasint,omitempty"`
-	// Process is the sender's Others.Process.
+	// Process is the start time of the sender's process. It distinguishes two processes with the same node name.
 	Process uint64 `cbor:"3,keyasint,omitempty"`
 }
 
@@ -34,9 +35,12 @@ type HelloReply struct {
 	MaxLevel uint32 `cbor:"7,keyasint,omitempty"` // the highest level that the node's release supports
 	Version  string `cbor:"8,keyasint,omitempty"` // the node's software version
 
-	Reached  Reach  `cbor:"9,keyasint"`            // the high-water mark that the node has recorded for the caller
-	Process  uint64 `cbor:"10,keyasint,omitempty"` // Others.Process
-	Registry []byte `cbor:"11,keyasint,omitempty"` // state.Store.Registry; nil before level 2
+	// Reached is the last entry that the caller is known to have applied. If the caller's data end before that entry,
+	// they were rolled back: replaced by an older copy.
+	Reached Reach `cbor:"9,keyasint"`
+
+	Process  uint64 `cbor:"10,keyasint,omitempty"` // as in HelloRequest
+	Registry []byte `cbor:"11,keyasint,omitempty"` // random ID of the node's registry; nil below feature level 2
 	Founded  bool   `cbor:"12,keyasint,omitempty"` // the node has data, at least the bootstrap entry
 	Changed  uint64 `cbor:"13,keyasint,omitempty"` // index of the node's newest committed configuration
 	Forgot   bool   `cbor:"14,keyasint,omitempty"` // the node's data were rolled back; it is waiting for admission
@@ -49,9 +53,9 @@ func (o *Others) Introduce(from string) (HelloReply, error) {
 		return HelloReply{}, err
 	}
 
-	r, err := o.data.restoreRecord()
+	restored, err := o.data.restoreRecord()
 	answer := HelloReply{
-		Begun: begun, Nodes: o.cfg.Nodes, Replica: o.cfg.Replica, Restored: r,
+		Begun: begun, Nodes: o.cfg.Nodes, Replica: o.cfg.Replica, Restored: restored,
 		Level: o.data.State.Level(), MaxLevel: state.MaxLevel, Version: o.cfg.Version, Voters: o.learned.all(),
 		Reached: o.data.Reaches.Known(from), Process: o.Process, Registry: o.data.Registry(),
 	}
@@ -67,17 +71,17 @@ func (o *Others) Introduce(from string) (HelloReply, error) {
 
 // AdmitRequest asks a leader to admit the sender.
 type AdmitRequest struct {
-	Process uint64 `cbor:"1,keyasint,omitempty"` // Others.Process
+	Process uint64 `cbor:"1,keyasint,omitempty"` // as in HelloRequest
 }
 
 // AdmitReply allows a node without data to run Raft.
 type AdmitReply struct {
-	// Term is the term in which the node was admitted. The node ignores leaders of earlier terms, because after a
-	// recovery, former members may still be running with their old data and a configuration that includes this node.
+	// Term is the term in which the node was admitted. The node ignores leaders of earlier terms. That matters after a
+	// recovery, in which an operator makes one survivor of a lost majority the only member: the dropped members may still
+	// be running, with an old configuration that includes the admitted node.
 	Term uint64 `cbor:"1,keyasint"`
 
-	// Recovered is the admitting node's record of a recovery, minus the nodes that have rejoined. The new member drops
-	// Raft messages from the former members in it. Otherwise they could learn its term, win its vote and become its
-	// leader.
+	// Recovered lists the members that a recovery dropped and that have not rejoined. The admitted node ignores their Raft
+	// messages. Otherwise one of them could learn the current term from it, win its vote and become its leader.
 	Recovered *RecoveryRecord `cbor:"2,keyasint,omitempty"`
 }

@@ -15,12 +15,14 @@ var keyIdentity = []byte("dcann-identity")
 type identity struct {
 	Node string `cbor:"1,keyasint"`
 
-	// Since identifies the generation of the node's data. It is the Raft term in which the node was bootstrapped,
-	// admitted, restored or recovered. Terms only increase, so a newer generation has a higher number.
+	// Since identifies the generation of the node's data. A generation begins whenever the node gets a fresh start: it
+	// bootstraps a cluster, is admitted to one, is restored from a backup, or is recovered after a lost majority. Since is
+	// the Raft term of that moment. Terms only increase, so a newer generation has a higher number.
 	Since uint64 `cbor:"2,keyasint"`
 
-	// Forgot is true if the data were rolled back: they lack entries that the node acknowledged in this generation. At
-	// its next start the node asks for admission, like a node without data.
+	// Forgot is true if the data were rolled back to an older copy, such as a disk snapshot: they lack entries that the
+	// node acknowledged in this generation. At its next start the node asks the leader for admission, like a node without
+	// data.
 	Forgot bool `cbor:"3,keyasint,omitempty"`
 }
 
@@ -38,9 +40,9 @@ func (d *Data) setIdentity(since uint64) error {
 
 // MarkForgot records that the data were rolled back, and so lack entries that the node acknowledged.
 func (d *Data) MarkForgot() error {
-	own := d.own
-	own.Forgot = true
-	return d.writeIdentity(own)
+	marked := d.own // a copy: d.own must not change while Raft runs
+	marked.Forgot = true
+	return d.writeIdentity(marked)
 }
 
 func (d *Data) writeIdentity(id identity) error {

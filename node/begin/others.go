@@ -20,7 +20,7 @@ type Others struct {
 	cfg     Config
 	data    *Data
 	ctx     context.Context // ends when this node closes
-	learned learnedPeers
+	learned learnedPeers    // peers that this node has heard of from other nodes
 	phase   atomic.Pointer[phase]
 }
 
@@ -124,22 +124,23 @@ func (o *Others) voters() (voters []calls.Peer) {
 	return voters
 }
 
-// learnedPeers holds the addresses of nodes that other nodes have named, or that sent this node a hello before Raft
-// started. It is cleared once this node follows a leader that is in its own configuration.
+// learnedPeers holds the addresses of peers that this node's settings and Raft configuration may lack. A new node, for
+// example, may not know the current leader. It learns of a peer when another node names that peer, or when the peer calls
+// it before Raft has started. The list is cleared once this node follows a leader that its own configuration lists.
 type learnedPeers struct {
-	mu sync.Mutex
-	at map[string]string // node name -> address
+	mu        sync.Mutex
+	addresses map[string]string // node name -> address
 }
 
 func (v *learnedPeers) add(peers []calls.Peer) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.at == nil {
-		v.at = make(map[string]string)
+	if v.addresses == nil {
+		v.addresses = make(map[string]string)
 	}
 	for _, p := range peers {
-		if p.Validate() == nil && len(v.at) < maxLearnedPeers {
-			v.at[p.Name] = p.Address
+		if p.Validate() == nil && len(v.addresses) < maxLearnedPeers {
+			v.addresses[p.Name] = p.Address
 		}
 	}
 }
@@ -147,14 +148,14 @@ func (v *learnedPeers) add(peers []calls.Peer) {
 func (v *learnedPeers) addressOf(name string) (address string, ok bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	address, ok = v.at[name]
+	address, ok = v.addresses[name]
 	return address, ok
 }
 
 func (v *learnedPeers) all() (peers []calls.Peer) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	for name, address := range v.at {
+	for name, address := range v.addresses {
 		peers = append(peers, calls.Peer{Name: name, Address: address})
 	}
 	return peers
@@ -163,7 +164,7 @@ func (v *learnedPeers) all() (peers []calls.Peer) {
 func (v *learnedPeers) clear() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.at = nil
+	v.addresses = nil
 }
 
 // maxLearnedPeers limits how many nodes are polled or remembered because other nodes named them.

@@ -10,6 +10,9 @@ import (
 	"github.com/dcann/dcann/node/calls"
 )
 
+// This file polls the other nodes in parallel. The basic call is the hello, which returns a node's status and the voters
+// that it knows. A node without data also asks to be admitted, that is, to be accepted into a running cluster.
+
 // AskTimeout is the timeout of one call to another node. Each node gets its own timeout, so that a machine that
 // is down does not use up the time for the others.
 const AskTimeout = 10 * Poll
@@ -20,21 +23,22 @@ type Answer struct {
 	Hello HelloReply
 	Err   error // why the hello call failed
 
-	admitted  bool         // the node admitted this one to its cluster
+	admitted  bool         // the polled node admitted the caller to its cluster
 	admission AdmitReply   // the reply, if admitted
-	refused   error        // why this node was not admitted
+	refused   error        // why the caller was not admitted
 	others    []calls.Peer // further nodes that the reply named; they are polled too
 }
 
-// Hello sends a HelloRequest to another node. begun is HelloRequest.Begun.
+// Hello sends a HelloRequest to p. begun is true if this node is a member of a cluster that has run, and expects p to be a
+// member too.
 func (o *Others) Hello(ctx context.Context, p calls.Peer, begun bool) Answer {
 	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
 	defer cancel()
 
 	request := HelloRequest{Begun: begun, Address: o.cfg.Address, Process: o.Process}
-	m := Answer{Peer: p}
-	m.Err = o.Call(ctx, p.Name, calls.MethodHello, request, &m.Hello)
-	return m
+	answer := Answer{Peer: p}
+	answer.Err = o.Call(ctx, p.Name, calls.MethodHello, request, &answer.Hello)
+	return answer
 }
 
 // Greeting is a function that sends a hello to another node. There are two: one for the time before Raft starts, and
@@ -43,9 +47,9 @@ type Greeting func(context.Context, calls.Peer) Answer
 
 // askForVoters sends a hello to p, and marks the voters in its reply for polling.
 func (greet Greeting) askForVoters(ctx context.Context, p calls.Peer) Answer {
-	m := greet(ctx, p)
-	m.others = m.Hello.Voters
-	return m
+	answer := greet(ctx, p)
+	answer.others = answer.Hello.Voters
+	return answer
 }
 
 // AskKnown sends a hello to all KnownPeers, and to the voters that their replies name.
@@ -76,14 +80,14 @@ func (o *Others) pollNodes(ctx context.Context, peers []calls.Peer, ask func(con
 	}
 
 	for pending := askAll(peers); pending > 0; pending-- {
-		m := <-answers
-		replies = append(replies, m)
-		if m.admitted {
+		answer := <-answers
+		replies = append(replies, answer)
+		if answer.admitted {
 			return replies
 		}
-		if len(asked)+len(m.others) <= maxLearnedPeers {
-			o.learned.add(m.others)
-			pending += askAll(m.others)
+		if len(asked)+len(answer.others) <= maxLearnedPeers {
+			o.learned.add(answer.others)
+			pending += askAll(answer.others)
 		}
 	}
 
@@ -91,13 +95,14 @@ func (o *Others) pollNodes(ctx context.Context, peers []calls.Peer, ask func(con
 	return replies
 }
 
-// View is another node's view of its cluster, and of this node's membership.
+// View is what a polled peer says about its cluster, and about the caller's membership. If the peer gave no clear answer,
+// both NotMember and IsMember are false.
 type View struct {
 	Name      string
-	Begun     bool   // the node answered, and has data that were not rolled back
-	leader    string // the leader, as far as that node knows
-	NotMember bool   // the node says that this node is not a member
-	IsMember  bool   // the node says that this node is a member
+	Begun     bool   // the peer answered, its cluster has run, and its data are not an outdated copy
+	leader    string // the leader, as far as the peer knows
+	NotMember bool   // the peer says that the caller is not a member
+	IsMember  bool   // the peer says that the caller is a member
 }
 
 // AskViews polls all peers in parallel for their View. It takes at most AskTimeout.
@@ -115,24 +120,24 @@ func (o *Others) AskViews(ctx context.Context, peers []calls.Peer, greet Greetin
 		go func() { answers <- o.askView(ctx, greet(ctx, p)) }()
 	}
 
-	for range len(asked) - 1 {
+	for range len(asked) - 1 { // asked includes this node, which was not called
 		all = append(all, <-answers)
 	}
 	return all
 }
 
-// askView completes the answer to a hello. If the node has data, it requests that node's cluster overview, which
-// only members may request.
-func (o *Others) askView(ctx context.Context, m Answer) View {
-	w := View{Name: m.Peer.Name, Begun: m.Err == nil && m.Hello.Begun && !m.Hello.Forgot}
-	if w.Begun {
-		var view struct { // the part of wire.Overview that is needed here
+// askView turns a peer's answer to a hello into a View. If the peer has usable data, askView requests its cluster
+// overview. A peer gives that only to members, so success or refusal shows whether it counts this node as a member.
+func (o *Others) askView(ctx context.Context, answer Answer) View {
+	view := View{Name: answer.Peer.Name, Begun: answer.Err == nil && answer.Hello.Begun && !answer.Hello.Forgot}
+	if view.Begun {
+		var overview struct { // the part of wire.Overview that is needed here
 			Leader string `json:"leader"`
 		}
-		err := o.Call(ctx, m.Peer.Name, calls.MethodOverview, calls.None{}, &view)
-		w.leader = view.Leader
-		w.NotMember = errors.Is(err, calls.ErrCallerNotMember)
-		w.IsMember = err == nil
+		err := o.Call(ctx, answer.Peer.Name, calls.MethodOverview, calls.None{}, &overview)
+		view.leader = overview.Leader
+		view.NotMember = errors.Is(err, calls.ErrCallerNotMember)
+		view.IsMember = err == nil
 	}
-	return w
+	return view
 }

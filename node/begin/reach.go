@@ -12,11 +12,12 @@ import (
 	"github.com/dcann/dcann/node/files"
 )
 
-// Reach is a high-water mark of a node's data: the last entry that the node has applied, in one generation of its data
-// (see identity.Since). An applied entry is committed, so the node held it durably and must never lose it. A node whose
-// data end before its mark has been rolled back to an older copy, for example to a snapshot of its disk.
+// Reach is a high-water mark of a node's data: the last entry that the node has applied. An applied entry is committed, so
+// the node held it durably and must never lose it. A node whose data end before its mark has been rolled back to an older
+// copy, for example to a snapshot of its disk. A node may legitimately start afresh, as when it rejoins with an empty
+// disk. That begins a new generation of its data, to which the older marks do not apply.
 type Reach struct {
-	Since uint64 `cbor:"1,keyasint"` // the generation
+	Since uint64 `cbor:"1,keyasint"` // the generation: the Raft term in which it began
 	Index uint64 `cbor:"2,keyasint"`
 	Term  uint64 `cbor:"3,keyasint"` // of the entry at Index
 }
@@ -35,8 +36,8 @@ type Reaches struct {
 	path string
 
 	mu    sync.Mutex
-	of    map[string]Reach
-	dirty bool // the file is out of date
+	marks map[string]Reach // by node name
+	dirty bool             // the file is out of date
 }
 
 // reachFile is the name of the file, beside the Raft log.
@@ -44,13 +45,13 @@ const reachFile = "reach"
 
 // readReaches reads the file in dir. An unreadable file counts as empty: the marks only serve to check other nodes.
 func readReaches(dir string) *Reaches {
-	r := &Reaches{path: filepath.Join(dir, reachFile), of: make(map[string]Reach)}
+	r := &Reaches{path: filepath.Join(dir, reachFile), marks: make(map[string]Reach)}
 	data, err := os.ReadFile(r.path)
 	if err != nil {
 		return r
 	}
-	if err := calls.Decode(data, &r.of); err != nil {
-		r.of = make(map[string]Reach)
+	if err := calls.Decode(data, &r.marks); err != nil {
+		r.marks = make(map[string]Reach)
 	}
 	return r
 }
@@ -61,11 +62,11 @@ func (r *Reaches) Note(all map[string]Reach) {
 	defer r.mu.Unlock()
 
 	for name, mark := range all {
-		old, known := r.of[name]
+		old, known := r.marks[name]
 		newer := known && old.Before(mark)
-		hasRoom := !known && len(r.of) < maxLearnedPeers
+		hasRoom := !known && len(r.marks) < maxLearnedPeers
 		if newer || hasRoom {
-			r.of[name] = mark
+			r.marks[name] = mark
 			r.dirty = true
 		}
 	}
@@ -75,22 +76,22 @@ func (r *Reaches) Note(all map[string]Reach) {
 func (r *Reaches) Known(name string) Reach {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.of[name]
+	return r.marks[name]
 }
 
 // All drops the marks of nodes that are no longer members, and returns a copy of the rest.
 func (r *Reaches) All(members raft.Configuration) map[string]Reach {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.of, func(name string, _ Reach) bool { return !IsMember(members, name) })
-	return maps.Clone(r.of)
+	maps.DeleteFunc(r.marks, func(name string, _ Reach) bool { return !IsMember(members, name) })
+	return maps.Clone(r.marks)
 }
 
 // Save writes the file if it is out of date. If that fails, for example on a full disk, the next call tries
 // again.
 func (r *Reaches) Save() {
 	r.mu.Lock()
-	data, err := calls.Encode(r.of)
+	data, err := calls.Encode(r.marks)
 	dirty := r.dirty
 	r.dirty = false
 	r.mu.Unlock()
@@ -116,7 +117,7 @@ func (d *Data) OwnReach() Reach {
 func (d *Data) StillReaches(known Reach) bool {
 	switch index, _ := d.State.Applied(); {
 	case d.own.Since != known.Since:
-		return d.own.Since > known.Since
+		return d.own.Since > known.Since // a newer generation supersedes the mark; an older one is a rollback
 	case known.Index <= index:
 		return true
 	}

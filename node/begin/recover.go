@@ -27,7 +27,8 @@ func Recover(ctx context.Context, cfg Config, stateDir *fsm.Dir, force bool) (Re
 	}
 	defer st.Close()
 
-	d, err := OpenData(cfg, st, stateDir, func(error) {})
+	ignoreFailure := func(error) {} // there is no running cluster to stop
+	d, err := OpenData(cfg, st, stateDir, ignoreFailure)
 	if err != nil {
 		return Recovery{}, err
 	}
@@ -47,15 +48,18 @@ func Recover(ctx context.Context, cfg Config, stateDir *fsm.Dir, force bool) (Re
 		return Recovery{}, err
 	}
 	if !force {
-		if err := newStartup(ctx, cfg, d, 0).checkMajorityLost(ctx); err != nil {
+		const noProcess = 0 // only a running node identifies its process to the peers
+		if err := newStartup(ctx, cfg, d, noProcess).checkMajorityLost(ctx); err != nil {
 			return Recovery{}, err
 		}
 	}
 
 	address := cfg.Address
 	if address == "" {
-		address = cfg.Name
+		address = cfg.Name // a node without a peer address uses its name
 	}
+
+	// If the data were just restored from a backup, the node must not wait for the other restored members.
 	if err := d.startRestoredAlone(); err != nil {
 		return Recovery{}, err
 	}

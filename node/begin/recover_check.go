@@ -34,44 +34,46 @@ func (b *startup) checkMajorityLost(ctx context.Context) (err error) {
 	}
 	defer func() { err = errors.Join(err, b.others.Close()) }()
 
-	var begun []string   // the nodes that answered and have data
-	var voting []string  // the voters among them, and this node
-	var leading []string // signs that the cluster is running without this node
+	var withData []string    // the nodes that answered and have data
+	var liveVoters []string  // the voters among them, and this node
+	var signsOfLife []string // signs that the cluster is running without this node
 	voters := VotersAmong(conf)
-	for _, w := range b.others.AskViews(ctx, peers, b.sendHello) {
-		if !w.Begun {
+	for _, view := range b.others.AskViews(ctx, peers, b.sendHello) {
+		if !view.Begun {
 			continue
 		}
-		begun = append(begun, w.Name)
-		if slices.Contains(voters, w.Name) {
-			voting = append(voting, w.Name)
+		withData = append(withData, view.Name)
+		if slices.Contains(voters, view.Name) {
+			liveVoters = append(liveVoters, view.Name)
 		}
 		switch {
-		case w.NotMember:
-			leading = append(leading, fmt.Sprintf("%s goes on without %s", w.Name, b.cfg.Name))
-		case w.leader != "" && w.leader != b.cfg.Name:
-			leading = append(leading, fmt.Sprintf("%s says that %s leads", w.Name, w.leader))
+		case view.NotMember:
+			signsOfLife = append(signsOfLife, fmt.Sprintf("%s goes on without %s", view.Name, b.cfg.Name))
+		case view.leader != "" && view.leader != b.cfg.Name:
+			signsOfLife = append(signsOfLife, fmt.Sprintf("%s says that %s leads", view.Name, view.leader))
 		}
 	}
 	if slices.Contains(voters, b.cfg.Name) {
-		voting = append(voting, b.cfg.Name)
+		liveVoters = append(liveVoters, b.cfg.Name)
 	}
 
-	lacksMajority := len(begun) == 0 || len(voting) < len(voters)/2+1
-	if len(leading) == 0 && lacksMajority {
+	// Recovery is safe if nothing shows a running cluster, and the live voters could not elect a leader. If no peer with
+	// data answered, that holds even if this node alone is a majority.
+	lacksMajority := len(withData) == 0 || len(liveVoters) < len(voters)/2+1
+	if len(signsOfLife) == 0 && lacksMajority {
 		return nil
 	}
 
-	what := fmt.Sprintf("with node %s, %d of the %d that vote are there", b.cfg.Name, len(voting), len(voters))
-	if len(leading) > 0 {
-		slices.Sort(leading)
-		what = strings.Join(leading, ", ")
+	what := fmt.Sprintf("with node %s, %d of the %d that vote are there", b.cfg.Name, len(liveVoters), len(voters))
+	if len(signsOfLife) > 0 {
+		slices.Sort(signsOfLife)
+		what = strings.Join(signsOfLife, ", ")
 	}
-	slices.Sort(begun)
+	slices.Sort(withData)
 	return registry.Errorf(registry.Conflict,
 		"the majority is not lost: %s answered and have data; %s. "+
 			"Recovering node %s alone would create a second registry of the same country. Nothing was changed. "+
 			"Start node %s normally, so that it rejoins the cluster. If that fails, "+
 			"remove it (dcann cluster remove --config FILE %s) and empty its data directory",
-		strings.Join(begun, ", "), what, b.cfg.Name, b.cfg.Name, b.cfg.Name)
+		strings.Join(withData, ", "), what, b.cfg.Name, b.cfg.Name, b.cfg.Name)
 }

@@ -12,6 +12,11 @@ import (
 	"github.com/dcann/dcann/node/raftlog"
 )
 
+// This file has what a recovery writes. When a cluster has lost its majority for good, an operator runs Recover on one
+// surviving node, which becomes the only member. The last writes of the old cluster may be lost. So the journal, the
+// numbered list of changes that clients follow, may continue differently from what they have seen. To tell them, the next
+// leader begins a new incarnation (an epoch) of the journal.
+
 var keyRecovered = []byte("dcann-recovered")
 
 // RecoveryRecord is what a node stores in Raft's stable store after Recover has made it the only member.
@@ -20,8 +25,8 @@ var keyRecovered = []byte("dcann-recovered")
 // Raft would make this node follow them and discard the writes that it has acknowledged since. So this node ignores
 // their Raft messages until they have rejoined.
 //
-// A node that is admitted after the recovery ignores them too. It may be in their old configuration, and its vote
-// could then elect one of them. It receives this record in the AdmitReply.
+// A node that joins after the recovery ignores the former members too. Their old configuration may list that node, and its
+// vote could then elect one of them. The joining node receives this record in the AdmitReply.
 type RecoveryRecord struct {
 	FormerMembers []string `cbor:"1,keyasint"`
 
@@ -45,18 +50,21 @@ func (d *Data) RecoveryRecord() (*RecoveryRecord, error) {
 // the only member. The former members are the nodes in known, the members of all stored configurations, and the former
 // members of an earlier recovery.
 func (d *Data) recordRecovery(index, term uint64, known []calls.Peer) error {
-	before, err := d.RecoveryRecord()
+	earlier, err := d.RecoveryRecord()
 	if err != nil {
 		return err
 	}
 
 	r := RecoveryRecord{Index: index, Term: term, Position: d.State.NextPosition()}
 	r.Applied, _ = d.State.Applied()
-	if before != nil {
-		r.FormerMembers = before.FormerMembers
-		if d.State.Incarnations().Present().Began <= before.Index { // no leader since the earlier recovery
-			r.Position = min(r.Position, before.Position)
-			r.Applied = min(r.Applied, before.Applied)
+	if earlier != nil {
+		r.FormerMembers = earlier.FormerMembers
+
+		// If no incarnation has begun since the earlier recovery, clients have not been told of that recovery yet. So keep
+		// the earlier point from which the history may differ.
+		if d.State.Incarnations().Present().Began <= earlier.Index {
+			r.Position = min(r.Position, earlier.Position)
+			r.Applied = min(r.Applied, earlier.Applied)
 		}
 	}
 
@@ -81,19 +89,19 @@ func (d *Data) recordRecovery(index, term uint64, known []calls.Peer) error {
 // storeReceivedRecovery stores the record that the admitting node sent. received is nil if that node knows of no
 // recovery, and then nothing changes.
 //
-// An existing record comes from an earlier admission that did not complete. The membership may have changed since, so
-// the new record replaces it. With the old one, this node might ignore the very nodes that could inform it of the change.
-// An existing record with a higher term is kept: a leader that knows only an older recovery was itself dropped by the
-// later one.
-func (d *Data) storeReceivedRecovery(learned *RecoveryRecord) error {
-	before, err := d.RecoveryRecord()
-	if err != nil || learned == nil {
+// If this node already has a record, that record is from an earlier admission that did not complete. It may list former
+// members that have rejoined since, and this node would wrongly ignore them. So the received record replaces it. The
+// exception is a stored record with a higher term: then the sender knows only an older recovery, so the sender was itself
+// dropped by the later one.
+func (d *Data) storeReceivedRecovery(received *RecoveryRecord) error {
+	earlier, err := d.RecoveryRecord()
+	if err != nil || received == nil {
 		return err
 	}
-	if before != nil && before.Term > learned.Term {
+	if earlier != nil && earlier.Term > received.Term {
 		return nil
 	}
-	return d.saveRecoveryRecord(*learned)
+	return d.saveRecoveryRecord(*received)
 }
 
 func (d *Data) saveRecoveryRecord(r RecoveryRecord) error {
@@ -134,15 +142,15 @@ func (d *Data) appendConfiguration(conf raft.Configuration, known []calls.Peer) 
 // distantTerm returns a random term far above last. Lost members that still run and hold elections cannot reach it.
 func distantTerm(last uint64) uint64 {
 	var b [4]byte
-	_, _ = rand.Read(b[:]) // never fails
-	const elections = 1 << 30
+	_, _ = rand.Read(b[:])    // never fails
+	const elections = 1 << 30 // more elections than a cluster will ever hold
 	return last + elections + uint64(binary.BigEndian.Uint32(b[:]))%elections
 }
 
 // Divergence returns the journal position and the Raft index from which the current history may differ from what
-// clients saw before a restore or a recovery. parted is false if there has been neither since the current incarnation
+// clients saw before a restore or a recovery. diverged is false if there has been neither since the current incarnation
 // of the journal began (DESIGN 8).
-func (d *Data) Divergence() (position, index uint64, parted bool, err error) {
+func (d *Data) Divergence() (position, index uint64, diverged bool, err error) {
 	began := d.State.Incarnations().Present().Began
 	position = d.State.NextPosition()
 	index, _ = d.State.Applied()
@@ -154,7 +162,7 @@ func (d *Data) Divergence() (position, index uint64, parted bool, err error) {
 	if restored != nil && began <= restored.Index {
 		position = min(position, restored.Position)
 		index = min(index, restored.Index)
-		parted = true
+		diverged = true
 	}
 
 	recovered, err := d.RecoveryRecord()
@@ -164,8 +172,8 @@ func (d *Data) Divergence() (position, index uint64, parted bool, err error) {
 	if recovered != nil && began <= recovered.Index {
 		position = min(position, recovered.Position)
 		index = min(index, recovered.Applied)
-		parted = true
+		diverged = true
 	}
 
-	return position, index, parted, nil
+	return position, index, diverged, nil
 }

@@ -21,9 +21,9 @@ import (
 )
 
 // Restore installs the backup archive from r as the state under dir, with members as the voters, and creates an empty
-// Raft log. fit may reject the archive by its header. Restore implements cluster.Restore, which validates cfg.
+// Raft log. checkHeader may reject the archive. Restore implements cluster.Restore, which validates cfg.
 func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members []calls.Peer,
-	fit func(archive.Header) error, progress func(done, total int64)) (archive.Header, error) {
+	checkHeader func(archive.Header) error, progress func(done, total int64)) (archive.Header, error) {
 	if err := clearInterrupted(cfg, dir); err != nil {
 		return archive.Header{}, err
 	}
@@ -37,7 +37,7 @@ func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members [
 	if err != nil {
 		return archive.Header{}, err
 	}
-	if held, err := stateDir.Holds(); err != nil || held {
+	if hasState, err := stateDir.Holds(); err != nil || hasState {
 		return archive.Header{}, errors.Join(err, fmt.Errorf("the directory %s holds a state database: "+
 			"expected no data in the directory to restore into; move it away first",
 			dir))
@@ -47,13 +47,15 @@ func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members [
 		return archive.Header{}, err
 	}
 	configuration := raft.EncodeConfiguration(configurationOf(members))
-	h, installed, err := stateDir.Restore(ctx, r, configuration, fit, progress)
+	h, installed, err := stateDir.Restore(ctx, r, configuration, checkHeader, progress)
 	if err == nil {
 		err = createRestoredLog(cfg, h)
 	}
 	if err == nil {
 		err = confirmClock(cfg)
 	}
+
+	// After a failure that installed nothing, the directory is still clean, so restoringFile is removed as on success.
 	if installed && err != nil {
 		return h, err // restoringFile stays, so the next restore removes the incomplete data
 	}
@@ -113,14 +115,15 @@ func initRestoredLog(db raft.StableStore, node string, h archive.Header) error {
 		return err
 	}
 
-	// The term comes last, because no node starts on a log without one.
+	// The term comes last. No node starts on a log without a term, so none starts on a half-written log.
 	return db.SetUint64(raftlog.KeyCurrentTerm, term)
 }
 
-// confirmClock marks the clock as correct. Otherwise the time that has passed since the backup could look like a jump
-// of the clock.
+// confirmClock records that this machine's clock is correct. A node refuses writes if its clock is far ahead of the
+// registry's last entry, because the clock may have jumped. After the restore of an old backup, such a gap is expected.
 func confirmClock(cfg Config) error {
-	w, err := clock.NewWatch(cfg.Dir, cfg.Name, cfg.Clock, func() registry.Millis { return 0 })
+	noLastEntry := func() registry.Millis { return 0 }
+	w, err := clock.NewWatch(cfg.Dir, cfg.Name, cfg.Clock, noLastEntry)
 	if err != nil {
 		return err
 	}

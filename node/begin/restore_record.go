@@ -21,11 +21,12 @@ type restoreRecord struct {
 	Hash  string `cbor:"2,keyasint"` // hash of the state in the backup
 	Life  []byte `cbor:"3,keyasint"` // the restore ID: random, and new for each restore of each node
 
-	// With maps the name of each node that this node starts with, itself included, to that node's restore ID. It is nil
-	// until the node may start Raft.
+	// With lists the nodes that start the restored cluster together, this node included. It maps each node's name to its
+	// restore ID (Life). It is nil while this node still waits for the others, and is set just before Raft starts.
 	With map[string][]byte `cbor:"4,keyasint,omitempty"`
 
-	// Position is the first journal position after the backup. The old and the new history differ from there on.
+	// Position is the first position in the journal (the numbered list of all changes) that the backup lacks. The old and
+	// the new history differ from there on.
 	Position uint64 `cbor:"5,keyasint,omitempty"`
 }
 
@@ -49,11 +50,11 @@ func (d *Data) recordRestoredMembers(r *restoreRecord, with map[string][]byte) e
 
 // startRestoredAlone lets a restored node start without waiting for other nodes. On any other node it does nothing.
 func (d *Data) startRestoredAlone() error {
-	own, err := d.restoreRecord()
-	if err != nil || own == nil || own.With != nil {
+	record, err := d.restoreRecord()
+	if err != nil || record == nil || record.With != nil {
 		return err
 	}
-	return d.recordRestoredMembers(own, map[string][]byte{d.node: own.Life})
+	return d.recordRestoredMembers(record, map[string][]byte{d.node: record.Life})
 }
 
 // writeRestoreRecord writes the record into a new log.

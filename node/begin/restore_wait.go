@@ -10,22 +10,27 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// This file makes nodes that were restored from a backup start together. A restored node has lost the writes that it
+// acknowledged after the backup, so it must not vote among nodes that kept running. Each restored node has a restoreRecord
+// with the backup's index and hash, and a random restore ID (the field Life). The field With is nil while the node waits.
+// When the node starts, it stores there the restore IDs of all nodes that start with it.
+
 // awaitRestored blocks a node that was restored from a backup until it may start Raft: all other members must have
 // been restored from the same backup (see restoreRecord). On any other node it returns at once.
 func (b *startup) awaitRestored(ctx context.Context) error {
-	own, err := b.data.restoreRecord()
-	if err != nil || own == nil || own.With != nil {
+	local, err := b.data.restoreRecord()
+	if err != nil || local == nil || local.With != nil {
 		return err
 	}
 
 	reported := ""
 	for {
-		with, waitingFor, err := b.checkPeersRestored(ctx, own)
+		with, waitingFor, err := b.checkPeersRestored(ctx, local)
 		if err != nil {
 			return err
 		}
 		if with != nil {
-			return b.data.recordRestoredMembers(own, with)
+			return b.data.recordRestoredMembers(local, with)
 		}
 
 		if waitingFor != reported {
@@ -43,40 +48,43 @@ func (b *startup) awaitRestored(ctx context.Context) error {
 // checkPeersRestored polls all members once. If this node may start Raft, with maps the name of each node that it
 // starts with to that node's restore ID (restoreRecord.Life). Otherwise with is nil, and waitingFor names the nodes
 // that are missing. The error's kind is Invalid when waiting does not help.
-func (b *startup) checkPeersRestored(ctx context.Context, own *restoreRecord) (with map[string][]byte, waitingFor string, err error) {
-	with = map[string][]byte{b.cfg.Name: own.Life}
+func (b *startup) checkPeersRestored(ctx context.Context,
+	local *restoreRecord) (with map[string][]byte, waitingFor string, err error) {
+	with = map[string][]byte{b.cfg.Name: local.Life}
 	replies := b.others.pollNodes(ctx, peersOf(b.data.Members()), b.sendHello)
-	fromSameBackup := func(r *restoreRecord) bool { return r != nil && r.Index == own.Index && r.Hash == own.Hash }
+	fromSameBackup := func(remote *restoreRecord) bool {
+		return remote != nil && remote.Index == local.Index && remote.Hash == local.Hash
+	}
 
-	// A node that has already started, and recorded this node's restore ID, is proof enough. The other nodes may have
-	// lost their data since then, and with it their records.
-	for _, m := range replies {
-		r := m.Hello.Restored
-		sameBackup := m.Err == nil && m.Hello.Begun && fromSameBackup(r)
-		if sameBackup && bytes.Equal(r.With[b.cfg.Name], own.Life) {
-			return r.With, "", nil
+	// If a peer has already started and lists this node's restore ID, that peer has checked all members, so this node may
+	// start too. Checking them again could block forever: a member may have lost its data and its record since then.
+	for _, reply := range replies {
+		remote := reply.Hello.Restored
+		sameBackup := reply.Err == nil && reply.Hello.Begun && fromSameBackup(remote)
+		if sameBackup && bytes.Equal(remote.With[b.cfg.Name], local.Life) {
+			return remote.With, "", nil
 		}
 	}
 
 	// Otherwise every member must have been restored from the same backup, and must not have started yet.
 	var missing []string
-	for _, m := range replies {
-		name := m.Peer.Name
-		other := m.Hello
-		switch r := other.Restored; {
-		case m.Err != nil:
-			missing = append(missing, fmt.Sprintf("%s (%v)", name, m.Err))
-		case !other.Begun:
+	for _, reply := range replies {
+		name := reply.Peer.Name
+		other := reply.Hello
+		switch remote := other.Restored; {
+		case reply.Err != nil:
+			missing = append(missing, fmt.Sprintf("%s (%v)", name, reply.Err))
+		case !other.Begun: // an empty node
 			missing = append(missing, name+" (it has no data: restore the same backup there)")
-		case r != nil && r.With == nil && !fromSameBackup(r):
+		case remote != nil && remote.With == nil && !fromSameBackup(remote): // waiting too, but with another backup
 			return nil, "", registry.Errorf(registry.Invalid,
 				"nodes %s and %s were restored from different backups, which end at entries %d and %d: "+
 					"restore the same backup on every founding node, the newest, each time into an empty data directory",
-				b.cfg.Name, name, own.Index, r.Index)
-		case !fromSameBackup(r) || r.With != nil:
+				b.cfg.Name, name, local.Index, remote.Index)
+		case !fromSameBackup(remote) || remote.With != nil: // never restored, or started without this node
 			return nil, "", errRestoredAlone(name, b.cfg.Name)
 		default:
-			with[name] = r.Life
+			with[name] = remote.Life
 		}
 	}
 

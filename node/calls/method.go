@@ -18,7 +18,7 @@ import (
 // of their structs, and an older one skips them.
 const (
 	MethodHello      = "hello"      // to any node: returns its status, and what it knows about the caller
-	MethodAdmit      = "admit"      // to the leader: admits a node without data as a non-voter
+	MethodAdmit      = "admit"      // to the leader: lets a node without data join as a non-voter
 	MethodFollow     = "follow"     // to the leader: reports a follower's progress, and returns the leader's
 	MethodConfirm    = "confirm"    // from the leader: returns the node's current term, which confirms the leadership
 	MethodReadIndex  = "read-index" // to the leader: returns the commit index, for a linearizable read
@@ -52,8 +52,8 @@ func UnknownMethod(method string) error {
 		"check whether the nodes run different releases", method)
 }
 
-// MaxCall is the maximum size of a request or reply, in bytes. The largest is a forwarded write that moves a record
-// in from another country, with its proof attached.
+// MaxCall is the maximum size of a request or reply, in bytes. The largest is a forwarded write that imports a record from
+// another country's registry: it carries a proof of the record's history. 1 KiB is added for the rest of the call.
 const MaxCall = proof.MaxAttached + 1<<10
 
 // None is a request or reply without content.
@@ -78,12 +78,12 @@ type envelope struct {
 type Problem struct {
 	Kind       registry.Kind    `cbor:"1,keyasint"`
 	Detail     string           `cbor:"2,keyasint,omitempty"`
-	Head       registry.OpID    `cbor:"3,keyasint,omitempty"`
+	Head       registry.OpID    `cbor:"3,keyasint,omitempty"` // as in registry.Error, like the next two
 	Country    registry.Country `cbor:"4,keyasint,omitempty"`
 	RetryAfter time.Duration    `cbor:"5,keyasint,omitempty"`
 	NotWritten bool             `cbor:"6,keyasint,omitempty"` // the error is ErrNoLeader
 	Stranger   bool             `cbor:"7,keyasint,omitempty"` // the error is ErrCallerNotMember
-	Twin       bool             `cbor:"8,keyasint,omitempty"` // the error is ErrTwin
+	Twin       bool             `cbor:"8,keyasint,omitempty"` // the error is ErrTwin: two processes use one node name
 }
 
 // ProblemOf converts err to its wire form. It returns nil for nil.
@@ -99,10 +99,10 @@ func ProblemOf(err error) *Problem {
 		Stranger:   errors.Is(err, ErrCallerNotMember),
 		Twin:       errors.Is(err, ErrTwin),
 	}
-	if own, ok := errors.AsType[*registry.Error](err); ok {
-		p.Head = own.Head
-		p.Country = own.Country
-		p.RetryAfter = own.RetryAfter
+	if registryErr, ok := errors.AsType[*registry.Error](err); ok {
+		p.Head = registryErr.Head
+		p.Country = registryErr.Country
+		p.RetryAfter = registryErr.RetryAfter
 	}
 	return p
 }
@@ -141,7 +141,7 @@ func Open(data []byte, to any) error {
 		return err
 	}
 	if e.Problem != nil || to == nil {
-		return e.Problem.Err()
+		return e.Problem.Err() // nil if there is no problem
 	}
 	return Decode(e.Body, to)
 }
@@ -223,10 +223,11 @@ func callWhileAlive(ctx context.Context, links Links, name, method string, reque
 	if errors.Is(err, ErrNotSent) {
 		return nil, err
 	}
-	return answer, watcher.Explain(err)
+	return answer, watcher.Explain(err) // if the watcher cancelled the call, the error says so
 }
 
-// Ping returns nil if the named node answers, even with a refusal.
+// Ping returns nil if the named node answers, even with a refusal. It sends the cheap MethodConfirm, and ignores the
+// reply. MethodPing is a different call, the health check between voters.
 func Ping(ctx context.Context, links Links, name string) error {
 	request, err := Encode(None{})
 	if err != nil {

@@ -14,6 +14,10 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// This file detects a wrong wall clock. Each entry of the journal (the registry's list of changes) is dated by the
+// leader's clock. These timestamps, called registry time, never go backwards. So one entry from a clock that is far ahead
+// would misdate all later entries.
+
 // MaxOffset is the largest tolerated error of a clock (DESIGN 6, rule 5).
 const MaxOffset = 5 * time.Second
 
@@ -21,8 +25,8 @@ const MaxOffset = 5 * time.Second
 // correct (DESIGN 6, rule 5).
 const maxGap = 30 * 24 * time.Hour
 
-// noteEvery is how often a node records that its clock is correct. Small steps of the clock between two records add up,
-// and count as one step.
+// noteEvery is how often a node records that its clock is correct. Each record resets the baseline against which a step of
+// the clock is measured. So small steps add up only until the next record.
 const noteEvery = time.Minute
 
 // watchFile is the name of the file that holds the savedState.
@@ -43,8 +47,9 @@ type Watch struct {
 	clocks Clocks
 	last   func() registry.Millis // registry time of the last entry
 
-	// Right is called with each new warning. If it returns true, the clock is confirmed anyway. Otherwise Changed is
-	// called with the warning, and again when the warning ends. Both must be set before Check is called.
+	// Right is asked about each new warning, and returns true if the clock is right despite the warning. The clock is then
+	// confirmed. Otherwise Changed is called with the warning, and again when the warning ends. Both functions must be set
+	// before Check is called.
 	Right   func(warning string) bool
 	Changed func(what string)
 
@@ -107,7 +112,7 @@ func NewWatch(dir, node string, clocks Clocks, last func() registry.Millis) (*Wa
 func (w *Watch) Check(leads bool) error {
 	now, warning, why, previous := w.update(leads)
 	switch {
-	case warning == previous:
+	case warning == previous: // nothing new to report
 	case warning == noWarning:
 		w.Changed(fmt.Sprintf("the clock of node %s is not doubted any more: it says %s", w.node, formatTime(now)))
 	case w.Right(why):
@@ -148,34 +153,42 @@ const retryAfter = 10 * time.Second
 
 // read returns the wall clock, and its offset from the uptime. The offset changes when the wall clock is stepped.
 func (w *Watch) read() (now time.Time, offset time.Duration) {
-	now = w.clocks.Now().Round(0)
+	now = w.clocks.Now().Round(0) // strips the monotonic reading, which would hide a step
 	return now, time.Duration(now.UnixNano()) - w.clocks.SinceBoot()
 }
 
+// Values for the parameter leads of evaluate. Only a leader is checked for a long gap, so asLeader is the stricter check.
+const (
+	asLeader   = true
+	asFollower = false
+)
+
 // evaluate returns the first reason to suspect the clock, and a message for it. The caller holds mu.
 func (w *Watch) evaluate(now time.Time, offset time.Duration, leads bool) (warningKind, string) {
-	m := &w.state
+	saved := &w.state
 	last := w.last()
-	entry := last.Time()
+	lastEntry := last.Time()
 
-	if m.Offset != nil {
-		if by := offset - *m.Offset; by.Abs() > MaxOffset {
+	if saved.Offset != nil {
+		if step := offset - *saved.Offset; step.Abs() > MaxOffset {
 			return clockStepped, w.message("says %s: it was set %s, by %s, while the machine ran",
-				formatTime(now), direction(by), by.Abs().Round(time.Second))
+				formatTime(now), direction(step), step.Abs().Round(time.Second))
 		}
 	}
 
-	if behind := entry.Sub(now); behind > m.Behind+MaxOffset {
+	if behind := lastEntry.Sub(now); behind > saved.Behind+MaxOffset {
 		return clockBehind, w.message("says %s, which is %s before the registry's last entry",
 			formatTime(now), behind.Round(time.Second))
 	}
 
-	known := entry
-	if right := m.Right.Time(); right.After(known) {
-		known = right
+	// Without a saved offset, as after a reboot, a step cannot be measured. Then only a long gap since the last trusted
+	// moment shows that the clock may have jumped forward. last is 0 if the registry has no entry yet.
+	lastTrusted := lastEntry
+	if right := saved.Right.Time(); right.After(lastTrusted) {
+		lastTrusted = right
 	}
-	gap := now.Sub(known)
-	unverifiedGap := m.Offset == nil && last > 0 && gap > maxGap
+	gap := now.Sub(lastTrusted)
+	unverifiedGap := saved.Offset == nil && last > 0 && gap > maxGap
 	matters := leads || w.warning == clockUnverified // once raised, the warning outlasts the leadership
 	if unverifiedGap && matters {
 		return clockUnverified, w.message("says %s: that is %d days after the registry's last entry, "+
@@ -193,8 +206,8 @@ func (w *Watch) message(format string, args ...any) string {
 
 func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
-func direction(by time.Duration) string {
-	if by < 0 {
+func direction(step time.Duration) string {
+	if step < 0 {
 		return "back"
 	}
 	return "forward"
@@ -207,11 +220,11 @@ func (w *Watch) NoteRight() {
 	defer w.mu.Unlock()
 
 	now, offset := w.read()
-	m := &w.state
-	if m.Offset != nil && (now.Sub(m.Right.Time())).Abs() < noteEvery {
+	saved := &w.state
+	if saved.Offset != nil && (now.Sub(saved.Right.Time())).Abs() < noteEvery {
 		return
 	}
-	if kind, _ := w.evaluate(now, offset, true); kind != noWarning {
+	if kind, _ := w.evaluate(now, offset, asLeader); kind != noWarning {
 		return
 	}
 	w.recordCorrect(now, offset)
@@ -223,19 +236,19 @@ func (w *Watch) NoteAgreesWithLeader() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now, offset := w.read()
-	if kind, _ := w.evaluate(now, offset, true); kind == clockStepped || kind == clockUnverified {
+	if kind, _ := w.evaluate(now, offset, asLeader); kind == clockStepped || kind == clockUnverified {
 		w.recordCorrect(now, offset)
 	}
 }
 
-// NoteDiffersFromLeader records that the clock is far from the leader's. If it has not been stepped, it has drifted by
-// itself, as on a virtual machine that was paused. Correcting it must not raise a warning about a step, so
-// NoteDiffersFromLeader forgets the saved offset.
+// NoteDiffersFromLeader records that the clock is far from the leader's. If the clock has not been stepped, it has
+// drifted, as on a virtual machine that was paused. NTP or an operator will then step it to the correct time. That step
+// must not raise a warning, so this method forgets the saved offset against which steps are measured.
 func (w *Watch) NoteDiffersFromLeader() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now, offset := w.read()
-	if kind, _ := w.evaluate(now, offset, false); kind != clockStepped && w.state.Offset != nil {
+	if kind, _ := w.evaluate(now, offset, asFollower); kind != clockStepped && w.state.Offset != nil {
 		w.state.Offset = nil
 		w.unsaved = true
 	}
@@ -243,12 +256,12 @@ func (w *Watch) NoteDiffersFromLeader() {
 
 // recordCorrect records that the clock is correct at this moment. The caller holds mu.
 func (w *Watch) recordCorrect(now time.Time, offset time.Duration) {
-	m := &w.state
-	m.Boot = w.boot
-	m.Offset = &offset
-	m.Right = registry.MillisOf(now)
+	saved := &w.state
+	saved.Boot = w.boot
+	saved.Offset = &offset
+	saved.Right = registry.MillisOf(now)
 	if behind := w.last().Time().Sub(now); behind <= 0 {
-		m.Behind = 0
+		saved.Behind = 0 // the clock has caught up with the last entry
 	}
 	w.unsaved = true
 }

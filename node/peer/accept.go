@@ -10,7 +10,10 @@ import (
 	"time"
 )
 
-// This file is the accepting side of a connection. The package comment describes the protocol.
+// This file is the accepting side of a connection between two nodes. After the mutual TLS handshake, the dialler sends one
+// byte for the kind of the connection: Raft, or calls (RPCs). This side answers with one byte, and hands the connection to
+// the layer of that kind, which is the net.Listener of Raft or of the HTTP server. A link is the TCP connection beneath
+// TLS. The number of unauthenticated links is limited, so a new one may evict an older one.
 
 // The acceptor's answer to the dialler's first byte.
 const (
@@ -35,7 +38,7 @@ func (m *Mesh) accept() {
 			continue
 		}
 
-		l, evicted, err := m.add(raw, kindNew, nil)
+		l, evicted, err := m.add(raw, kindNew, nil) // no layer owns it yet
 		if err != nil {
 			raw.Close()
 			m.logRefusal(raw.RemoteAddr(), "", err)
@@ -61,6 +64,7 @@ func (m *Mesh) serveConn(l *link) {
 	}
 
 	config := m.identity.Load().tlsConfig()
+	// This hook only notices that the ClientHello has arrived. Eviction counts such links separately from idle ones.
 	config.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
@@ -68,7 +72,7 @@ func (m *Mesh) serveConn(l *link) {
 		return nil, nil // nil keeps the current config
 	}
 	conn := tls.Server(l, config)
-	name, to, err := m.handshake(l, conn)
+	name, target, err := m.handshake(l, conn)
 	if err != nil {
 		// Close the link and not the TLS connection, whose Close can block until the peer reads the last bytes.
 		l.Close()
@@ -79,12 +83,12 @@ func (m *Mesh) serveConn(l *link) {
 	}
 
 	select {
-	case to.conns <- conn:
+	case target.conns <- conn:
 		return
-	case <-to.done:
+	case <-target.done:
 	case <-m.done:
 	case <-timeout.C:
-		reason := fmt.Errorf("the %s connection was not accepted within %s", to.kind, m.config.HandshakeTimeout)
+		reason := fmt.Errorf("the %s connection was not accepted within %s", target.kind, m.config.HandshakeTimeout)
 		m.logRefusal(l.RemoteAddr(), name, reason)
 	}
 	l.Close()
@@ -92,7 +96,7 @@ func (m *Mesh) serveConn(l *link) {
 
 // handshake runs the TLS handshake, reads the first byte and answers it. Once the TLS handshake has succeeded, name is
 // set even if there is an error.
-func (m *Mesh) handshake(l *link, conn *tls.Conn) (name string, to *layer, err error) {
+func (m *Mesh) handshake(l *link, conn *tls.Conn) (name string, target *layer, err error) {
 	if err := conn.Handshake(); err != nil {
 		return "", nil, fmt.Errorf("expected TLS 1.3 with a certificate signed by %s: %w", m.config.CA, err)
 	}
@@ -107,7 +111,7 @@ func (m *Mesh) handshake(l *link, conn *tls.Conn) (name string, to *layer, err e
 	if _, err := io.ReadFull(conn, first[:]); err != nil {
 		return name, nil, fmt.Errorf("the peer sent no data within %s: %w", m.config.HandshakeTimeout, err)
 	}
-	to, err = m.authorize(l, name, kind(first[0]))
+	target, err = m.authorize(l, name, kind(first[0]))
 	if err != nil {
 		// Best effort: if the reason does not arrive, the dialler still sees the connection close.
 		_, _ = conn.Write(encodeRefusal(err))
@@ -120,7 +124,7 @@ func (m *Mesh) handshake(l *link, conn *tls.Conn) (name string, to *layer, err e
 	if err := conn.SetDeadline(time.Time{}); err != nil {
 		return name, nil, err
 	}
-	return name, to, nil
+	return name, target, nil
 }
 
 // authorize checks that the named node may connect and asks for a known kind of connection. It returns the layer of
@@ -131,7 +135,7 @@ func (m *Mesh) authorize(l *link, name string, k kind) (*layer, error) {
 			m.config.Name, name, name)
 	}
 
-	m.noteMember(l, name)
+	m.noteMember(l, name) // from here on, the link cannot be evicted
 	if k != kindRaft && k != kindCalls {
 		return nil, fmt.Errorf("the peer sent the first byte 0x%02x, expected 'R' for Raft or 'C' for calls", byte(k))
 	}
@@ -140,16 +144,16 @@ func (m *Mesh) authorize(l *link, name string, k kind) (*layer, error) {
 
 // awaitLayer assigns a connection to the layer of kind k. If that layer is not open, it waits up to OpenWait for it.
 func (m *Mesh) awaitLayer(l *link, k kind) (*layer, error) {
-	late := time.NewTimer(m.config.OpenWait)
-	defer late.Stop()
+	timeout := time.NewTimer(m.config.OpenWait)
+	defer timeout.Stop()
 	for {
-		to, opened, err := m.assign(l, k)
-		if opened == nil {
-			return to, err
+		target, opened, err := m.assign(l, k)
+		if opened == nil { // assigned, or refused for a reason that waiting does not cure
+			return target, err
 		}
 		select {
 		case <-opened:
-		case <-late.C:
+		case <-timeout.C:
 			return nil, err
 		case <-m.done:
 			return nil, err

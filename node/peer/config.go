@@ -8,6 +8,9 @@ import (
 	"time"
 )
 
+// This file has the settings of a Mesh, a node's mutual-TLS port for the other nodes. The port carries Raft's streams and
+// calls (RPCs over HTTP). After the TLS handshake, the dialler's first byte says which of the two it wants.
+
 // The default limits of a mesh.
 const (
 	// DefaultHandshakeTimeout covers the TLS handshake, the first byte, and the wait until Raft or the HTTP server
@@ -15,8 +18,9 @@ const (
 	DefaultHandshakeTimeout = 5 * time.Second
 	// DefaultDialTimeout covers a dial until the other node has accepted it.
 	DefaultDialTimeout = 5 * time.Second
-	// DefaultOpenWait is how long an incoming connection waits while Raft restarts. If it were refused, the leader would
-	// back off exponentially, and a node that took one second to open its state would then wait ten for the leader.
+	// DefaultOpenWait is how long an incoming connection waits while this node's Raft restarts. Refusing the connection
+	// would make the leader back off exponentially. A node that took one second to restart could then wait ten seconds for
+	// the leader's next attempt.
 	DefaultOpenWait = 2 * time.Second
 	// DefaultMaxConns is enough for four peers with CallsPerNode concurrent calls each.
 	DefaultMaxConns = 256
@@ -57,7 +61,8 @@ type Config struct {
 
 	// HandshakeTimeout covers an accepted connection until Raft or the HTTP server takes it.
 	HandshakeTimeout time.Duration
-	// OpenWait is the part of HandshakeTimeout for which the connection waits until Raft or calls are open.
+	// OpenWait is how long an accepted connection waits if Raft or the HTTP server is not listening yet. It counts toward
+	// HandshakeTimeout.
 	OpenWait time.Duration
 	// DialTimeout covers the dial of a call until the other node has accepted it. Raft passes its own timeout.
 	DialTimeout time.Duration

@@ -13,6 +13,10 @@ import (
 	"time"
 )
 
+// This file is the dialling side of a connection between two nodes. After the mutual TLS handshake, it sends one byte for
+// the kind of the connection: Raft, or calls (RPCs). The other node answers '+', or '-' and a reason. A link is the TCP
+// connection beneath TLS, and a layer is the listener that holds the connections of one kind.
+
 // callIdleTimeout is how long an idle connection for calls stays open.
 const callIdleTimeout = 90 * time.Second
 
@@ -40,14 +44,15 @@ func (m *Mesh) connect(ctx context.Context, name, hostport string, k kind, owner
 		return nil, err
 	}
 
-	// Record the peer's address before the handshake. If unauthenticated connections flood the ports of both nodes, each
-	// node must know the other's address in order to give it a reserved slot.
+	// Record the peer's address before the handshake. A node reserves handshake slots for its members' addresses, so that
+	// a flood of unauthenticated connections cannot lock members out. If both nodes are flooded, no handshake may succeed,
+	// so each has to learn the other's address from its own attempt to dial.
 	m.noteMember(l, name)
 
 	// If ctx is cancelled, close the connection at once and do not wait for the deadline.
 	stop := context.AfterFunc(ctx, func() { l.Close() })
 	conn, err := m.clientHandshake(ctx, l, name, k)
-	if !stop() {
+	if !stop() { // ctx ended, and the link is being closed
 		err = errors.Join(context.Cause(ctx), err)
 	}
 	if err != nil {
@@ -138,7 +143,7 @@ func (m *Mesh) RoundTripper(address func(name string) (hostport string, ok bool)
 			// net/http does not cancel a dial together with its request, since another request may use the connection.
 			ctx, cancel := context.WithTimeout(ctx, m.config.DialTimeout)
 			defer cancel()
-			conn, err := m.dial(ctx, name, where, kindCalls, nil)
+			conn, err := m.dial(ctx, name, where, kindCalls, nil) // no layer owns it: net/http closes it
 			if err != nil {
 				return nil, err // a nil *tls.Conn would be a non-nil net.Conn
 			}

@@ -130,18 +130,20 @@ func (m *Mesh) Reload() (changed bool, err error) {
 
 // reload is Reload without closing connections. The caller holds m.reloading.
 func (m *Mesh) reload() (changed bool, err error) {
-	fresh, err := m.seen.Changed(m.config.Cert, m.config.Key, m.config.CA)
+	filesChanged, err := m.seen.Changed(m.config.Cert, m.config.Key, m.config.CA)
 	if err != nil {
 		return false, fmt.Errorf("cannot read the file given as node-cert, node-key or node-ca: %w", err)
 	}
-	if !fresh && !m.refused {
+
+	// Files that were refused are tried again even if unchanged: a certificate may have become valid in the meantime.
+	if !filesChanged && !m.refused {
 		return false, nil
 	}
 
 	id, err := m.config.load(time.Now())
 	m.refused = err != nil
 	switch {
-	case err != nil && !fresh: // this error was already reported
+	case err != nil && !filesChanged: // this error was already reported
 		return false, nil
 	case err != nil:
 		return false, err

@@ -174,9 +174,9 @@ func (a *Authority) Issue(name string, hosts []string, now time.Time, validity t
 	return certToPEM(cert), keyPEM, nil
 }
 
-// sign creates a certificate for key, signed with the key by. crypto/x509 picks a random serial number.
-func sign(template, parent *x509.Certificate, key, by *ecdsa.PrivateKey) (*x509.Certificate, error) {
-	der, err := x509.CreateCertificate(rand.Reader, template, parent, key.Public(), by)
+// sign creates a certificate for key, signed with signer. crypto/x509 picks a random serial number.
+func sign(template, parent *x509.Certificate, key, signer *ecdsa.PrivateKey) (*x509.Certificate, error) {
+	der, err := x509.CreateCertificate(rand.Reader, template, parent, key.Public(), signer)
 	if err != nil {
 		return nil, err
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// layer is a net.Listener for the authenticated connections of one kind, Raft or calls. The mesh shares its one port
-// between the two layers, and passes each connection through conns. Safe for concurrent use.
+// layer is a net.Listener for the authenticated connections of one kind: Raft, or calls (RPCs) between nodes. The mesh
+// shares its one TLS port between the two layers, and passes each connection through conns. Safe for concurrent use.
 type layer struct {
 	mesh  *Mesh
 	kind  kind
@@ -67,29 +67,30 @@ func (l *layer) Accept() (net.Conn, error) {
 	}
 }
 
-// Close closes the layer. Closing a Raft layer also closes all its connections.
+// Close closes the layer. Closing a Raft layer also closes all its connections (links). Connections for calls have no
+// owner and stay open, because the HTTP server may still be answering on them.
 func (l *layer) Close() error {
 	l.mesh.mu.Lock()
 	l.end()
 	if l.mesh.layers[l.kind] == l {
 		delete(l.mesh.layers, l.kind)
 	}
-	var own []*link
+	var owned []*link
 	for link := range l.mesh.links {
 		if link.owner == l {
-			own = append(own, link)
+			owned = append(owned, link)
 		}
 	}
 	l.mesh.mu.Unlock()
 
-	for _, link := range own {
+	for _, link := range owned {
 		link.Close()
 	}
 	return nil
 }
 
-// Addr returns the layer's address in the form of Target, because Raft advertises it to other nodes. The host may be
-// unreachable for them, such as 0.0.0.0.
+// Addr returns the layer's address as NAME=HOST:PORT (see Target), because Raft advertises it to other nodes. The host
+// is the bound one, and may be unreachable for them, such as 0.0.0.0.
 func (l *layer) Addr() net.Addr { return address(Target(l.mesh.config.Name, l.mesh.Addr())) }
 
 // address is a net.Addr in the form of Target.

@@ -14,14 +14,15 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Mesh is a node's peer port and all of its connections to other nodes. Safe for concurrent use.
+// Mesh is a node's peer port and all of its connections to other nodes. The port carries two kinds of traffic over mutual
+// TLS: Raft, and calls (RPCs). Each kind has its own net.Listener, called a layer. Safe for concurrent use.
 type Mesh struct {
 	config   Config
 	log      *slog.Logger
 	network  network
 	listener net.Listener
 	identity atomic.Pointer[identity]
-	refusals refusals
+	refusals refusals      // rate-limits the log lines about refused connections
 	done     chan struct{} // closed by Close
 	running  sync.WaitGroup
 
@@ -32,8 +33,8 @@ type Mesh struct {
 	mu      sync.Mutex // guards the fields below; no I/O under it
 	closed  bool
 	links   map[*link]struct{}
-	count   map[kind]int
-	pending pendingConns
+	count   map[kind]int    // number of links of each kind
+	pending pendingConns    // the links that are not yet authenticated
 	layers  map[kind]*layer // the open layers
 	opened  chan struct{}   // closed and replaced when a layer is opened
 }
@@ -70,7 +71,7 @@ type link struct {
 	// Guarded by mesh.mu:
 	kind     kind
 	owner    *layer   // the Raft layer that closes it, or nil
-	groups   [3]*int  // the size counters of its groups, while it is in pendingConns
+	groups   [3]*int  // while unauthenticated: the counters by which pendingConns picks a link to evict
 	peerCert peerCert // set after the TLS handshake
 }
 
@@ -205,8 +206,8 @@ func (m *Mesh) add(conn net.Conn, k kind, owner *layer) (l, evicted *link, err e
 	return l, evicted, nil
 }
 
-// assign moves an authenticated connection to the layer of kind k. If that layer is not open, it returns an error and the
-// channel opened, which is closed when the next layer opens.
+// assign moves an authenticated connection to the layer of kind k. If that layer is not open, assign returns an error
+// together with a channel, which is closed when the next layer opens. The caller may wait on it and try again.
 func (m *Mesh) assign(l *link, k kind) (to *layer, opened <-chan struct{}, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

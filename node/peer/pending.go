@@ -14,7 +14,8 @@ import (
 //
 // Each connection belongs to three nested groups, which are compared in this order:
 //
-//   - the connections from members' addresses, or all others. This reserves half of the slots for the members;
+//   - the connections from members' addresses, or all others. Since the larger of the two loses a
+//     connection, the members can always keep half of the slots;
 //   - the connections from the same address;
 //   - among these, the idle connections, or the ones that have started a TLS handshake.
 //
@@ -28,6 +29,12 @@ type pendingConns struct {
 	from            map[netip.Addr]*addrCounts // group sizes for each address that has a connection
 	known           map[memberKey]netip.Addr   // the members' addresses
 }
+
+// Indexes into link.groups. Index 0 is the top-level group.
+const (
+	addressGroup  = 1 // the connections from the same address
+	progressGroup = 2 // among those, the idle or the handshaking ones
+)
 
 // addrCounts holds the sizes of the groups of one address.
 type addrCounts struct{ all, idle, handshaking int }
@@ -54,6 +61,7 @@ func (s *pendingConns) add(l *link) (evicted *link) {
 		s.from[Network(addr)] = from
 	}
 
+	// The link points to the shared size counters of its three groups, from the widest to the narrowest.
 	l.groups = [3]*int{topGroup, &from.all, &from.idle}
 	for _, size := range l.groups {
 		*size++
@@ -85,7 +93,7 @@ func (s *pendingConns) startedHandshake(l *link) {
 		from := s.from[Network(IP(l.RemoteAddr()))]
 		from.idle--
 		from.handshaking++
-		l.groups[2] = &from.handshaking
+		l.groups[progressGroup] = &from.handshaking
 	}
 }
 
@@ -100,7 +108,7 @@ func (s *pendingConns) remove(l *link) {
 	for _, size := range l.groups {
 		*size--
 	}
-	if *l.groups[1] == 0 {
+	if *l.groups[addressGroup] == 0 {
 		delete(s.from, Network(IP(l.RemoteAddr())))
 	}
 }
@@ -111,7 +119,7 @@ func (m *Mesh) noteMember(l *link, name string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.pending.remove(l)
-	m.pending.known[memberKey{name, l.kind == kindOut}] = IP(l.RemoteAddr())
+	m.pending.known[memberKey{member: name, dialled: l.kind == kindOut}] = IP(l.RemoteAddr())
 }
 
 // Strangers returns the number of unauthenticated connections, and how many were evicted so far to make room for others.

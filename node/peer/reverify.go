@@ -37,20 +37,20 @@ func (m *Mesh) closeUnverified(now time.Time) {
 		usage       x509.ExtKeyUsage
 	}
 	verified := map[key]error{} // caches the results, since many connections share a certificate
-	for l, s := range m.peerCerts() {
-		k := key{string(s.chain[0].Raw), s.usage}
-		err, known := verified[k]
-		if !known {
-			err = verify(s.chain, id.ca, s.usage, now)
+	for l, cert := range m.peerCerts() {
+		k := key{string(cert.chain[0].Raw), cert.usage}
+		err, cached := verified[k]
+		if !cached {
+			err = verify(cert.chain, id.ca, cert.usage, now)
 			verified[k] = err
 		}
 		if err == nil {
 			continue
 		}
 
-		if !known { // log once for each certificate
+		if !cached { // log once for each certificate
 			m.log.Warn("connections closed, the certificate of the other node is no longer valid",
-				"peer", s.chain[0].DNSNames[0], "remote", l.RemoteAddr().String(), "reason", err)
+				"peer", cert.chain[0].DNSNames[0], "remote", l.RemoteAddr().String(), "reason", err)
 		}
 		l.Close()
 	}

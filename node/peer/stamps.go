@@ -6,7 +6,8 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
 )
 
-// Stamps detects changes to a set of files, such as certificates. Not safe for concurrent use.
+// Stamps detects changes to a set of files, such as certificates, by remembering a fingerprint (stamp) of them.
+// Not safe for concurrent use.
 type Stamps pemfile.Stamps
 
 // Changed reports whether the contents or the mode of one of the files have changed since the last call. The
