@@ -12,7 +12,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file has a customer's profile, and enforces the quota on places, files and bytes.
+// This file has a customer's profile, and enforces the quota on places, files and bytes. A customer is a passport holder
+// with data in this vault, and a place is the folder of one of the holder's strands.
+//
+// Deleted and overwritten data stays in the trash for KeepDeleted, so that the holder can undelete it. An account therefore
+// has two totals: Live without the trash, and Held with it.
 
 // Profile is what a provider has set for one customer. The gate shows Label and Plan only to the provider.
 type Profile struct {
@@ -37,8 +41,8 @@ func (p Profile) check() error {
 	return nil
 }
 
-// customerRow has what the gate stores about a customer for the provider. It is separate from the account, so that an
-// earlier release, which rewrites accounts, does not drop its fields.
+// customerRow has what the gate stores about a customer for the provider. These fields are not in the account's row, because
+// a gate of an earlier release would drop the fields that it does not know whenever it rewrites that row.
 type customerRow struct {
 	Profile Profile
 	Since   int64 // when the customer joined, in microseconds; 0 if that was under an earlier release
@@ -46,7 +50,7 @@ type customerRow struct {
 	Away [][2]int64 `cbor:",omitempty"` // absences as [from, to], oldest first; to is 0 while the customer is away
 }
 
-// failClosed gives the customer the gate's default quota.
+// failClosed is called if the stored row is damaged. The customer then has the gate's default quota.
 func (c *customerRow) failClosed() { *c = customerRow{} }
 
 func (t *txn) customer(passport registry.ID) (c customerRow) {
@@ -71,11 +75,11 @@ func (t *txn) quota(l Limits, holder registry.ID, now time.Time) quota {
 // admit checks that an account may grow by growth. Live data must stay within the limit, and live data plus trash within
 // twice the limit. If only the trash is in the way, the error and its RetryAfter say when it will have been purged.
 func (q quota) admit(t *txn, a account, growth usage) error {
-	var over usage
+	var over usage // by how much live data plus trash would exceed twice the limit
 	limits := []struct {
-		what                    string
-		most, live, held, added int64
-		over                    *int64
+		what                     string
+		limit, live, held, added int64
+		excess                   *int64
 	}{
 		{"places", q.Places, a.Live.Places, a.Held.Places, growth.Places, &over.Places},
 		{"files", q.Files, a.Live.Files, a.Held.Files, growth.Files, &over.Files},
@@ -86,11 +90,11 @@ func (q quota) admit(t *txn, a account, growth usage) error {
 		if l.added <= 0 {
 			continue
 		}
-		if l.live+l.added > l.most {
+		if l.live+l.added > l.limit {
 			return grant.Errorf(vault.Quota, "a passport may have at most %d %s here, and this one has %d: delete some",
-				l.most, l.what, l.live)
+				l.limit, l.what, l.live)
 		}
-		*l.over = l.held + l.added - 2*l.most
+		*l.excess = l.held + l.added - 2*l.limit
 	}
 
 	if !over.positive() {
@@ -107,9 +111,12 @@ func (q quota) admit(t *txn, a account, growth usage) error {
 
 func (u usage) positive() bool { return max(u.Places, u.Files, u.Bytes) > 0 }
 
-// freedAt returns the minute by which Sweep will have purged the amount over from a holder's trash.
+// freedAt predicts when the periodic maintenance (Sweep) will have purged enough of a holder's trash to free the amount
+// over. Items are purged oldest first, so it adds up the oldest items until they reach that amount.
 func (t *txn) freedAt(holder registry.ID, over usage, now time.Time) time.Time {
-	last := t.rollbacks().purgeHoldStart()
+	// An item is purged KeepDeleted after its deletion. After the store has lost writes, that wait starts anew for all
+	// items.
+	waitStart := t.rollbacks().purgeHoldStart()
 	prefix := prefixTrash + string(holder) + "/"
 	after := ""
 	for over.positive() {
@@ -126,22 +133,22 @@ func (t *txn) freedAt(holder registry.ID, over usage, now time.Time) time.Time {
 				t.get(prefixPlace+d.Path, &p)
 			}
 			over.add(-1, p.Usage)
-			last = max(last, d.Time)
+			waitStart = max(waitStart, d.Time)
 		}
 	}
 
-	purge := time.Unix(max(time.Unix(last, 0).Add(KeepDeleted).Unix(), now.Unix()), 0)
+	purge := time.Unix(max(time.Unix(waitStart, 0).Add(KeepDeleted).Unix(), now.Unix()), 0)
 	return purge.UTC().Truncate(time.Minute).Add(3 * time.Minute) // Sweep pauses for a minute between its rounds
 }
 
-// addPlaceUsage adds change to the usage of a place and to its holder's live usage, and stores both. It adds held to the
-// holder's total usage, which includes the trash.
-func (t *txn) addPlaceUsage(p place, change, held usage) {
+// addPlaceUsage adds liveChange to the usage of a place, and to its holder's Live total unless the place is in the trash. It
+// adds heldChange to the holder's Held total. It stores the place and the account.
+func (t *txn) addPlaceUsage(p place, liveChange, heldChange usage) {
 	a := t.account(p.Holder)
-	p.Usage.add(1, change)
-	a.Held.add(1, held)
+	p.Usage.add(1, liveChange)
+	a.Held.add(1, heldChange)
 	if p.Deleted == "" {
-		a.Live.add(1, change)
+		a.Live.add(1, liveChange)
 	}
 	t.put(prefixPlace+p.Path, p)
 	t.putAccount(p.Holder, a)

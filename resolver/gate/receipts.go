@@ -10,8 +10,11 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// receiptLog signs receipts, and keeps a list of them for each holder and each grantee. The receipts of one grant form a
-// hash chain with consecutive numbers.
+// receiptLog signs receipts. A receipt is the provider's signed statement of one event under a grant, such as a read or the
+// revocation. The receipts of one grant form a hash chain with consecutive numbers.
+//
+// Each receipt goes into the lists of both parties: the holder who gave the grant, and the grantee, the company that got it.
+// In a list, a receipt's key is its cursor: a time in microseconds, in hexadecimal.
 type receiptLog struct {
 	store    store
 	provider *provider
@@ -27,6 +30,7 @@ func (rl *receiptLog) add(t *txn, name grant.Name, row *grantRow, c grant.Receip
 	}
 
 	now := rl.now()
+	// The caller may have signed a receipt before it took the lock. Use that one if it is still the next in the chain.
 	receipt := t.presigned
 	c = rl.next(name, row, c, now)
 	if receipt == nil || receipt.ReceiptContent != c {
@@ -44,7 +48,7 @@ func (rl *receiptLog) add(t *txn, name grant.Name, row *grantRow, c grant.Receip
 	if row.Content.Iss != "" { // otherwise the holder was erased
 		t.listReceipt(row.Content.Iss, text, now)
 	}
-	if !row.Content.Open() {
+	if !row.Content.Open() { // an open grant is for everybody, so it has no grantee
 		t.lock(row.Content.Grantee.ID)
 		t.listReceipt(row.Content.Grantee.ID, text, now)
 
@@ -65,11 +69,12 @@ func (rl *receiptLog) addRestoredReceipt(t *txn, name grant.Name, row *grantRow)
 	}
 
 	row.Restored = restored
-	if row.Seq == 0 {
+	if row.Seq == 0 { // a new grant, which the restore has not affected
 		return nil
 	}
 
-	// Holder and grantee may have receipts that the store has lost. Skip far ahead, so that no number is used twice.
+	// Holder and grantee may have receipts that the store has lost, so the next numbers may be taken. Continue at the time
+	// of the restore in milliseconds, which is far beyond any number used before.
 	row.Seq = max(row.Seq, uint64(restored)*1000)
 	_, err := rl.add(t, name, row, grant.ReceiptContent{Event: grant.EventRestored})
 	return err
@@ -122,7 +127,7 @@ const afterAllTimes = "ffffffffffffff"
 // to the density of receipts. Its cost grows with n and with the logarithm of the gaps, not with the length of the list.
 func (t *txn) receiptsBefore(id registry.ID, end int64, n int) (found []keyValue[string]) {
 	prefix := prefixReceipt + string(id) + "/"
-	var last int64
+	var last int64 // the time of the newest receipt, which the row with the suffix "~" keeps
 	oldest := scan[rawValue](t, prefix, "", 1)
 	if len(oldest) == 0 || !t.get(prefixReceipt+string(id)+"~", &last) {
 		return nil
@@ -133,7 +138,9 @@ func (t *txn) receiptsBefore(id registry.ID, end int64, n int) (found []keyValue
 	for span := time.Second.Microseconds(); end > first && len(found) < n && t.err == nil; {
 		start := max(end-span, first)
 		batch := scanBelow[string](t, prefix, timeKey(time.UnixMicro(start-1)), timeKey(time.UnixMicro(end)), 2*n+1)
-		if len(batch) > 2*n { // the scan may have missed the window's newest receipts; a window of 1 has at most one
+		if len(batch) > 2*n {
+			// The scan stopped at its limit, and may have missed the window's newest receipts. Retry with a smaller
+			// window. The retries end, because one microsecond has at most one receipt.
 			span = max(1, (end-start)/4)
 			continue
 		}

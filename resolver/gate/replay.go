@@ -12,20 +12,30 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// replay applies journal entries to a store that may have lost them. An entry changes only state that is older than the
-// entry, so journals can be replayed in any order, and more than once. A replay changes only rows, and never contacts an
-// upstream.
+// This file repairs a store that has lost writes, as after a restore from a backup. The journal is a file outside the store,
+// with an entry for each revocation, deletion, block and the like. Replaying it keeps these in force.
 //
-// Endings of grants are applied at once. Other entries name their subjects by aliases (hashes), so they are collected in a
-// batch, and flush then scans the store for the subjects.
+// A place is the folder of one of a holder's strands. Deleted places and files stay in the trash until they are purged.
+//
+// An entry's counter rises within the holder's account, and is about the time in microseconds. A row keeps the
+// counter of the last entry that changed it, in the field Act (BlockAct in an account). Comparing the two counters tells
+// whether an entry is newer than the row.
+
+// replay applies journal entries to a store that may have lost them. An entry changes only rows that are older than the
+// entry, so journals can be replayed in any order, and more than once. A replay changes only rows, and never contacts an
+// upstream storage server.
+//
+// An ending, which revokes or replaces a grant, names its grant and is applied at once. Other entries name their subject (a
+// place, a customer or an invitation) only by a hash, its alias, which cannot be looked up. They are collected in a batch,
+// and flush then scans the store for the subjects with these aliases.
 type replay struct {
 	store store
 	trash *trash
 
-	batch           map[string][]journalEntry // by subject
+	batch           map[string][]journalEntry // by the subject's alias
 	size            int                       // the number of entries in batch
-	erases          bool                      // an entry erases a customer
-	endings, others int                       // the number of entries that have changed something
+	erases          bool                      // some entry read so far erases a customer
+	endings, others int                       // how many endings, and how many other entries, have changed something
 }
 
 // replayBatch limits the memory of a replay. Each batch scans all places once, to match their aliases.
@@ -35,7 +45,7 @@ func newReplay(s store, now func() time.Time) *replay {
 	return &replay{store: s, trash: &trash{store: s, now: now}, batch: map[string][]journalEntry{}}
 }
 
-// run replays the lines of a journal. After a *lineError, all other lines have been replayed.
+// run replays the lines of a journal. If it returns a *lineError, a line was unreadable, and all other lines were replayed.
 func (r *replay) run(ctx context.Context, lines io.Reader) error {
 	err := readEntries(lines, func(a journalEntry) error {
 		if a.kind == entryEndGrant {
@@ -55,7 +65,7 @@ func (r *replay) run(ctx context.Context, lines io.Reader) error {
 		return r.flush(ctx)
 	})
 
-	if _, unread := errors.AsType[*lineError](err); err != nil && !unread {
+	if _, badLine := errors.AsType[*lineError](err); err != nil && !badLine {
 		return err
 	}
 	flushErr := r.flush(ctx)
@@ -105,6 +115,7 @@ func (r *replay) placeAndFiles(ctx context.Context, p place) error {
 	}
 
 	entries := byName[""] // for the place itself
+	// Apply the place's newest delete or undelete. Then purge the place, if a purge is its newest entry of all.
 	if i := slices.IndexFunc(entries, func(a journalEntry) bool { return a.kind != entryPurge }); i >= 0 {
 		if err := r.place(ctx, p, entries[i]); err != nil {
 			return err
@@ -135,21 +146,25 @@ func (r *replay) block(ctx context.Context, passport registry.ID, last journalEn
 	})
 }
 
-// erase repeats the erase of a customer. It leaves an erase that is in progress to Sweep, which also deletes at an upstream.
+// erase repeats the erase of a customer, if the batch has one. It skips a customer whose erase is already in progress: the
+// periodic maintenance (Sweep) finishes that erase, and also deletes the files at an upstream.
 func (r *replay) erase(ctx context.Context, passport registry.ID) error {
 	if !r.erases {
 		return nil
 	}
-	var erased bool
+	var mustErase bool
 	err := r.store.view(ctx, func(t *txn) error {
 		if entries := r.batch[t.customer(passport).alias(passport)]; entries != nil {
-			// A gate of an earlier release sets no Since when a customer joins again, so check the places' times too.
-			joined := slices.ContainsFunc(t.placesOf(passport), func(p place) bool { return p.Created > entries[0].counter/1e6 })
-			erased = !t.account(passport).Erasing && (t.customer(passport).Since != 0 || !joined)
+			// A customer who has joined again after the erase must stay. Usually the entry does not match then, because the
+			// customer's alias includes Since, the time of joining. But an earlier release leaves Since at 0. In that case,
+			// a place that is newer than the erase shows that the customer has returned.
+			erasedAt := entries[0].counter / 1e6 // in seconds, like Created
+			hasNewerPlace := slices.ContainsFunc(t.placesOf(passport), func(p place) bool { return p.Created > erasedAt })
+			mustErase = !t.account(passport).Erasing && (t.customer(passport).Since != 0 || !hasNewerPlace)
 		}
 		return nil
 	})
-	if err != nil || !erased {
+	if err != nil || !mustErase {
 		return err
 	}
 
@@ -184,23 +199,23 @@ func (r *replay) cancel(ctx context.Context) error {
 // place applies a place's newest delete or undelete, unless the place has a newer one.
 func (r *replay) place(ctx context.Context, p place, last journalEntry) error {
 	return r.store.update(ctx, p.Holder, func(t *txn) error {
-		var now place
-		if !t.get(prefixPlace+p.Path, &now) || now.alias() != last.subject || now.Act >= last.counter {
+		var current place
+		if !t.get(prefixPlace+p.Path, &current) || current.alias() != last.subject || current.Act >= last.counter {
 			return nil
 		}
 
-		t.delete(prefixFolderSeen + p.Path) // the deletion has removed the folder at an upstream
-		now.Act = last.counter
+		t.delete(prefixFolderSeen + p.Path) // a deletion removed the upstream's folder, so do not expect it there
+		current.Act = last.counter
 		switch {
-		case last.kind == entryDelete && now.Deleted == "":
-			r.trash.deletePlace(t, now)
-			if last.version == byProvider {
-				t.markRemoved(now.Holder)
+		case last.kind == entryDelete && current.Deleted == "":
+			r.trash.deletePlace(t, current)
+			if last.version == byProvider { // the provider deleted the place, not its holder
+				t.markRemoved(current.Holder)
 			}
-		case last.kind == entryUndelete && now.Deleted != "":
-			r.trash.undeletePlace(t, now)
+		case last.kind == entryUndelete && current.Deleted != "":
+			r.trash.undeletePlace(t, current)
 		default:
-			t.put(prefixPlace+p.Path, now)
+			t.put(prefixPlace+p.Path, current)
 		}
 
 		r.others++
@@ -324,7 +339,7 @@ func (r *replay) remove(t *txn, at target, versions []string, entries []journalE
 	}
 
 	if live := t.file(at); live != nil && gone(*live) {
-		key := r.trash.swap(t, at, nil, usage{}, 0)
+		key := r.trash.swap(t, at, nil, usage{}, 0) // move it to the trash, where the loop below drops it
 		versions = append(slices.Clip(versions), key)
 	}
 	for _, key := range versions {

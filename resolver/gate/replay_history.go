@@ -5,19 +5,24 @@ import (
 	"slices"
 )
 
-// fileHistory decides which version of a file is live, when deletes and undeletes are replayed from a journal into a store
-// that may have lost some versions. The result must not depend on the order of the journals, so all of its inputs are kept
-// in the rows.
+// This file replays the deletes and undeletes of one file from the journal, into a store that has lost writes, as after a
+// restore from a backup. A file has at most one live version, and any number of deleted or overwritten ones in the trash.
 //
-// The rules are:
+// Events are ordered by a counter that rises within the holder's account. Each journal entry has one. A version keeps the
+// counter from when it was stored, and in File.Act the counter of its last delete or undelete.
+
+// fileHistory decides which version of a file is live. Several gates may replay their journals one after another, and the
+// result must not depend on their order. So whatever a replay learns is saved in the versions' rows for the next replay.
 //
-//   - An entry for a version that the store has changes only that version, and only if it is that version's newest entry.
-//   - The version that was most recently stored, deleted or undeleted is the current one.
-//   - The current version substitutes for newer versions that the store has lost. If the newest entry for those is a
-//     delete, the current version goes into the trash. An undelete of a lost version brings it back.
+// The current version is the one that was most recently stored, deleted or undeleted. It is the only candidate for being
+// live. An entry for a version that the store has changes only that version, and only if the entry is newer.
+//
+// The current version also substitutes for newer versions that the store has lost. For example, the store has only v1, while
+// the holder went on to write v2 and then deleted v2. The replay moves v1 to the trash instead of v2, and marks it with
+// trashItem.Instead. If a later entry undeletes v2, then v1 comes back.
 type fileHistory struct {
 	versions []*pastVersion // the live version, if there is one, comes first
-	lost     lostCounters
+	lost     lostCounters   // the newest delete and undelete of versions that the store has lost
 }
 
 type pastVersion struct {
@@ -27,7 +32,7 @@ type pastVersion struct {
 	changed bool // the row must be written back
 }
 
-// counter returns the account's counter at the version's last store, delete or undelete.
+// counter returns the counter of the version's last store, delete or undelete.
 func (v *pastVersion) counter() int64 { return max(v.row.File.storedCounter(), v.row.File.Act) }
 
 // readHistory reads the live file at a target, and its versions in the trash under keys.
@@ -56,7 +61,7 @@ func (h *fileHistory) apply(a journalEntry) {
 	switch {
 	case i < 0 && a.kind == entryDelete: // a version that the store has lost
 		h.lost.Delete = max(h.lost.Delete, a.counter)
-	case i < 0:
+	case i < 0: // an undelete of a lost version
 		h.lost.Undelete = max(h.lost.Undelete, a.counter)
 	case h.versions[i].counter() < a.counter:
 		v := h.versions[i]
@@ -66,8 +71,8 @@ func (h *fileHistory) apply(a journalEntry) {
 	}
 }
 
-// current returns the current version. The live version stays current unless a replayed entry says otherwise, because
-// earlier releases kept no counters.
+// current returns the version with the highest counter, if this replay has changed that version. Otherwise it prefers the
+// live version: an earlier release may have undeleted that version without raising its counter.
 func (h *fileHistory) current() *pastVersion {
 	latest := slices.MaxFunc(h.versions, func(a, b *pastVersion) int { return cmp.Compare(a.counter(), b.counter()) })
 	if !latest.changed && h.versions[0].key == "" {
@@ -99,7 +104,10 @@ func (h *fileHistory) store(t *txn, at target, tr *trash) (changed bool) {
 		}
 	}
 
-	live := current.wanted && h.lost.Delete <= max(current.counter(), h.lost.Undelete)
+	// The file exists unless the holder has deleted the current version, or the newest event is the delete of a lost one.
+	// The calls of swap change no total usage and have no deletion's counter to record, so they pass zeros.
+	lostDeleteIsNewest := h.lost.Delete > max(current.counter(), h.lost.Undelete)
+	live := current.wanted && !lostDeleteIsNewest
 	switch {
 	case live && current.key != "" && t.checkFolders(at) == nil: // bring the current version back from the trash
 		t.delete(current.key)

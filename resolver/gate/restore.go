@@ -19,7 +19,11 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// This file restores a backup (backup.go) into an empty store, and replays the journals on top of it.
+// This file restores a backup (backup.go) into an empty store. A backup is a stream of frames, each with one row of the
+// store or one part of a blob, the content of a file. A damage mark is a row which says that a blob is corrupt or missing.
+//
+// A restore must not bring back what was revoked or deleted after the backup. Each gate therefore writes these operations to
+// its journal, a file outside the store, and the restore replays the journals on top of the backup.
 
 // Restored is the result of a restore or a migration.
 type Restored struct {
@@ -49,7 +53,7 @@ type Restored struct {
 // After a failure no gate starts on the store, and Restore can be repeated.
 func Restore(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs,
 	revocations ...io.Reader) (Restored, error) {
-	r := &restore{store: newStore(to), blobs: blobs, in: frames.NewReader(backup)}
+	r := &restore{store: newStore(to), blobs: blobs, backup: frames.NewReader(backup)}
 	return r.run(ctx, revocations)
 }
 
@@ -60,7 +64,7 @@ func Restore(ctx context.Context, backup io.Reader, to storage.Rows, blobs stora
 // Migrate rejects a backup that was not made read-only, or that refers to another journal. If the gate has accepted writes
 // since the backup, New rejects the new store. MigrateJournal detects that before it restores.
 func Migrate(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, journal io.Reader) (Restored, error) {
-	r := &restore{store: newStore(to), blobs: blobs, in: frames.NewReader(backup), migrating: true}
+	r := &restore{store: newStore(to), blobs: blobs, backup: frames.NewReader(backup), migrating: true}
 	return r.run(ctx, []io.Reader{journal})
 }
 
@@ -73,7 +77,9 @@ func MigrateJournal(ctx context.Context, backup io.Reader, to storage.Rows, blob
 	}
 	defer journal.Close()
 
-	id, err := readJournalHeader(bufio.NewReader(io.NewSectionReader(journal, 0, 1<<10)))
+	// The marker file beside the journal has the time of the gate's last write. Finding it needs the journal's id.
+	const maxHeader = 1 << 10
+	id, err := readJournalHeader(bufio.NewReader(io.NewSectionReader(journal, 0, maxHeader)))
 	if err != nil {
 		return Restored{}, err
 	}
@@ -82,7 +88,7 @@ func MigrateJournal(ctx context.Context, backup io.Reader, to storage.Rows, blob
 		return Restored{}, err
 	}
 
-	r := &restore{store: newStore(to), blobs: blobs, in: frames.NewReader(backup), migrating: true, lastWrite: marker.lastWrite}
+	r := &restore{store: newStore(to), blobs: blobs, backup: frames.NewReader(backup), migrating: true, lastWrite: marker.lastWrite}
 	return r.run(ctx, []io.Reader{journal})
 }
 
@@ -111,7 +117,9 @@ func (r *restore) run(ctx context.Context, revocations []io.Reader) (Restored, e
 	if err := r.pauseIfJournalMissing(ctx, ids); err != nil {
 		return Restored{}, err
 	}
-	if err := r.writeGateRow(ctx, false); err != nil {
+
+	const stillRestoring = false
+	if err := r.writeGateRow(ctx, stillRestoring); err != nil {
 		return Restored{}, err
 	}
 	return r.result, nil
@@ -125,10 +133,10 @@ type restore struct {
 	format int // of the backup
 
 	migrating bool
-	lastWrite int64 // the last write of the migrating gate, if known
-	migrated  int64 // the last write that its backup contains
+	lastWrite int64 // when the old gate last wrote customer data, in microseconds; 0 if unknown
+	migrated  int64 // the time of the last such write that the backup contains
 
-	in *frames.Reader
+	backup *frames.Reader
 
 	damaged string       // the blob in the last damage mark that was read
 	changes []func(*txn) // the batch that is not yet written
@@ -156,11 +164,11 @@ func (r *restore) flush(ctx context.Context) error {
 
 // begin validates the backup's header and the target store, and deletes the rows that a failed restore has left.
 func (r *restore) begin(ctx context.Context) error {
-	if !r.in.Begins(backupMagic) {
+	if !r.backup.Begins(backupMagic) {
 		return errors.New("this is not the backup of a gate")
 	}
 	var h backupHeader
-	if err := r.in.Next(); err != nil || r.in.Kind != frameHeader || cbor.Unmarshal(r.in.Value, &h) != nil {
+	if err := r.backup.Next(); err != nil || r.backup.Kind != frameHeader || cbor.Unmarshal(r.backup.Value, &h) != nil {
 		return frames.ErrDamaged
 	}
 	if err := checkFormat("the backup", h.Format, formatShapes); err != nil {
@@ -168,6 +176,7 @@ func (r *restore) begin(ctx context.Context) error {
 	}
 
 	if r.migrating {
+		// If the header lacks the time of the last write, take the end of the backup's second, in microseconds.
 		r.migrated = cmp.Or(h.Written, (h.Time+1)*1e6)
 	}
 	if r.migrating && (!h.ReadOnly || r.lastWrite > r.migrated) {
@@ -189,7 +198,8 @@ func (r *restore) begin(ctx context.Context) error {
 			"restore into a new directory or an empty database")
 	}
 
-	if err := r.writeGateRow(ctx, true); err != nil {
+	const stillRestoring = true
+	if err := r.writeGateRow(ctx, stillRestoring); err != nil {
 		return err
 	}
 	return each(ctx, r.store, "", func(key string, _ rawValue) error {
@@ -212,10 +222,10 @@ func (r *restore) writeGateRow(ctx context.Context, restoring bool) error {
 // copy writes the backup's rows and blobs to the stores.
 func (r *restore) copy(ctx context.Context) error {
 	for {
-		if err := r.in.Next(); err != nil {
+		if err := r.backup.Next(); err != nil {
 			return err
 		}
-		if r.in.Kind == frames.End {
+		if r.backup.Kind == frames.End {
 			return r.flush(ctx)
 		}
 		if err := r.copyFrame(ctx); err != nil {
@@ -226,18 +236,18 @@ func (r *restore) copy(ctx context.Context) error {
 
 // copyFrame restores the row in the current frame, or the blob that begins with it.
 func (r *restore) copyFrame(ctx context.Context) error {
-	key := r.in.Key
-	value := r.in.Value
+	key := r.backup.Key
+	value := r.backup.Value
 
 	switch {
-	case r.in.Kind == frameRow && strings.HasPrefix(key, prefixJournalOffset):
-		return nil // without its offset, each gate replays its whole journal at startup
-	case r.in.Kind == frameRow && key != keyGate && cbor.Wellformed(value) == nil:
+	case r.backup.Kind == frameRow && strings.HasPrefix(key, prefixJournalOffset):
+		return nil // drop the records of how far each journal was applied, so that each gate replays all of its own
+	case r.backup.Kind == frameRow && key != keyGate && cbor.Wellformed(value) == nil:
 		return r.copyRow(ctx, key, value)
-	case r.in.Kind == frameBlob && r.blobs != nil:
+	case r.backup.Kind == frameBlob && r.blobs != nil:
 		parts := &blobFrames{restore: r, name: key, ended: len(value) == 0}
 		err := r.blobs.Put(ctx, key, parts.reader(ctx))
-		if parts.kept {
+		if parts.keptExisting {
 			return nil
 		}
 		return err
@@ -260,9 +270,9 @@ func (r *restore) copyRow(ctx context.Context, key string, value []byte) error {
 // blobFrames reads the content of one blob from the backup, beginning with the current frame.
 type blobFrames struct {
 	*restore
-	name  string
-	ended bool
-	kept  bool // the backup's copy is damaged, and the store has its own copy, which may have been repaired
+	name         string
+	ended        bool // the empty frame that ends the blob has been read
+	keptExisting bool // the backup's copy is damaged, so the copy that the blob store already has was left in place
 }
 
 type readerFunc func([]byte) (int, error)
@@ -273,18 +283,20 @@ func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 // store discard the upload.
 func (b *blobFrames) reader(ctx context.Context) io.Reader {
 	return readerFunc(func(p []byte) (int, error) {
-		if len(b.in.Value) == 0 && !b.ended {
+		if len(b.backup.Value) == 0 && !b.ended {
 			if err := b.nextPart(ctx); err != nil {
 				return 0, err
 			}
 		}
 
 		if !b.ended {
-			n := copy(p, b.in.Value)
-			b.in.Value = b.in.Value[n:]
+			n := copy(p, b.backup.Value)
+			b.backup.Value = b.backup.Value[n:]
 			return n, nil
 		}
 
+		// The blob is complete. Let the store commit it, unless it is marked as damaged and would overwrite an existing
+		// copy.
 		if b.damaged != b.name {
 			return 0, io.EOF
 		}
@@ -295,7 +307,7 @@ func (b *blobFrames) reader(ctx context.Context) io.Reader {
 			return 0, err
 		}
 
-		b.kept = true
+		b.keptExisting = true
 		return 0, errors.Join(errors.New("the backup's copy of this file is damaged, and the store already has a copy, "+
 			"so the restore does not overwrite it"), existing.Close())
 	})
@@ -303,18 +315,18 @@ func (b *blobFrames) reader(ctx context.Context) io.Reader {
 
 // nextPart reads the blob's next frame, and the damage mark that may precede it.
 func (b *blobFrames) nextPart(ctx context.Context) error {
-	err := b.in.Next()
-	if err == nil && b.in.Kind == frameRow && strings.HasPrefix(b.in.Key, prefixDamage) {
-		if err := b.copyRow(ctx, b.in.Key, b.in.Value); err != nil {
+	err := b.backup.Next()
+	if err == nil && b.backup.Kind == frameRow && strings.HasPrefix(b.backup.Key, prefixDamage) {
+		if err := b.copyRow(ctx, b.backup.Key, b.backup.Value); err != nil {
 			return err
 		}
-		err = b.in.Next()
+		err = b.backup.Next()
 	}
 
-	if err != nil || b.in.Kind != frameBlob || b.in.Key != b.name {
+	if err != nil || b.backup.Kind != frameBlob || b.backup.Key != b.name {
 		return frames.ErrDamaged
 	}
-	b.ended = len(b.in.Value) == 0
+	b.ended = len(b.backup.Value) == 0
 	return nil
 }
 
@@ -336,7 +348,7 @@ func (r *restore) replay(ctx context.Context, ids []string, inputs []io.Reader) 
 			past.addLostSpan(r.result.Time.Unix(), r.now()+1)
 		}
 		for _, id := range ids {
-			delete(past.Waiting, id)
+			delete(past.Waiting, id) // nobody needs to wait for this journal's replay any more
 		}
 		t.put(keyRollbacks, past)
 		return nil
@@ -346,8 +358,9 @@ func (r *restore) replay(ctx context.Context, ids []string, inputs []io.Reader) 
 // now returns the time of the restore, which is never before the backup.
 func (r *restore) now() int64 { return max(time.Now().Unix(), r.result.Time.Unix()) }
 
-// pauseIfJournalMissing pauses all live grants and puts purges on hold, unless ids has every journal that was in use at the
-// time of the backup.
+// pauseIfJournalMissing checks that ids has every journal that was in use at the time of the backup, as the gates' heartbeat
+// rows show. A missing journal may have revocations and undeletes. So in that case all live grants are paused until their
+// holders confirm them, and purges of the trash are put off.
 func (r *restore) pauseIfJournalMissing(ctx context.Context, ids []string) error {
 	complete := len(ids) > 0
 	err := each(ctx, r.store, prefixHeartbeat, func(id string, heartbeat int64) error {

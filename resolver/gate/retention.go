@@ -17,14 +17,18 @@ import (
 //
 // A grant's receipts form a chain. Clients treat a chain that lacks its beginning as the provider's fault, but accept one
 // that is missing entirely. So a chain is always deleted completely, starting from its newest receipt.
+//
+// When a customer is erased, each grant is stripped down to what prevents its reuse. A row under prefixStripped then says
+// when retention is to look at that grant again.
 type retention struct {
 	store store
 	now   func() time.Time
 	keep  time.Duration // Config.KeepGrants
-	next  atomic.Int64  // the Unix time of the next pass
+	next  atomic.Int64  // the Unix time of the next daily pass
 }
 
-// retentionBatch limits the grants of one round. A round scans the receipt lists of all their holders and grantees once.
+// retentionBatch limits the number of grants that are removed together. Each batch scans the receipt lists of all its
+// holders and grantees once.
 const retentionBatch = 20_000
 
 var errBatchFull = errors.New("the clean-up of old grants has reached its batch limit")
@@ -155,9 +159,11 @@ func (rt *retention) dropReceipts(ctx context.Context, id registry.ID, old map[g
 	return rt.store.deleteAll(ctx, keys)
 }
 
-// drop deletes a grant's rows. It keeps the state of a grant until a day after its expiry, or the grant could be deposited
-// again.
+// drop deletes a grant's rows. Until a day after the grant's expiry it keeps the row with the grant's state, and only
+// schedules another visit. Without that row, somebody could upload the signed grant to the gate again, and undo its
+// revocation.
 func (g oldGrant) drop(t *txn, name string, now time.Time) {
+	// Delete the count of file changes that a subscribed grantee was shown.
 	if c := (changeRow{}); t.get(prefixChangeCount+name, &c) {
 		t.delete(prefixChangeList + string(g.grantee) + "/" + c.Cursor)
 		t.delete(prefixChangeCount + name)
@@ -177,7 +183,8 @@ func (g oldGrant) drop(t *txn, name string, now time.Time) {
 // deleteAll deletes rows in the order of keys, pageSize in each transaction.
 func (s store) deleteAll(ctx context.Context, keys []string) error {
 	for batch := range slices.Chunk(keys, pageSize) {
-		err := s.update(ctx, prefixStripped, func(t *txn) error {
+		const lock = prefixStripped // the rows belong to no single passport
+		err := s.update(ctx, lock, func(t *txn) error {
 			for _, key := range batch {
 				t.delete(key)
 			}

@@ -11,9 +11,13 @@ import (
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
-// This file numbers the versions of a file that the gate writes to an upstream (registry/FORMAT.md, "Files"). The numbers
-// tell a wallet that a version supersedes one that it has. A missing or stale revision only makes the wallet keep an old
-// version needlessly, so no failure here fails a request.
+// This file numbers the versions of a file that the gate writes to an upstream, an existing storage server behind the gate
+// (registry/FORMAT.md, "Files"). A revision is a random series name and a number. Within one series, a higher number tells
+// the holder's wallet that this version supersedes the one that it has.
+//
+// Others can write to the upstream without the gate's knowledge. So the gate continues a series only if the file is
+// unchanged since the gate's last write. A missing or stale revision only makes the wallet keep an old version needlessly,
+// so no failure here fails a request.
 
 // revisionRow describes the gate's last write of a file at an upstream.
 type revisionRow struct {
@@ -23,26 +27,29 @@ type revisionRow struct {
 
 func revisionKey(at target) string { return prefixRevision + at.path + " " + alias(at.path, at.name) }
 
-// validatorOf returns a hash that identifies the state of an upstream's file. It changes when anybody writes the file. It
-// also changes when the store is restored or rolled back, because the lost writes may have used the series' next numbers. It
-// is empty if the upstream gives neither an ETag nor a modification time.
+// validatorOf returns a hash that identifies the state of an upstream's file, and so changes when anybody writes the file.
+// It is empty if the upstream gives neither an ETag nor a modification time.
+//
+// The hash also covers the store's id and its record of lost writes. After a restore or a rollback, the lost writes may
+// already have used a series' next numbers, so every file must begin a new series.
 func (t *txn) validatorOf(f upstream.File) string {
 	if f.ETag == "" && f.Modified.IsZero() {
 		return ""
 	}
 
 	var storeRow gateRow
-	var past rawValue
+	var lostWrites rawValue
 	t.get(keyGate, &storeRow)
-	t.get(keyRollbacks, &past)
+	t.get(keyRollbacks, &lostWrites)
 	tag := strings.TrimPrefix(f.ETag, "W/") // Apache marks an ETag as weak for a second after the write
-	return alias(storeRow.id(), string(past), tag, strconv.FormatInt(f.Size, 10), strconv.FormatInt(f.Modified.Unix(), 10))
+	return alias(storeRow.id(), string(lostWrites), tag, strconv.FormatInt(f.Size, 10), strconv.FormatInt(f.Modified.Unix(), 10))
 }
 
 // recordRevision records a write. It continues the series if the replaced file was the gate's last write, and otherwise
 // begins a new one.
 func (s store) recordRevision(ctx context.Context, at target, replaced, written upstream.File, sum []byte) {
 	_ = s.update(ctx, at.holder, func(t *txn) error {
+		// Leave no row behind if the file's folder (its place) was deleted meanwhile, or its holder is being erased.
 		if _, live := t.placeOf(at.holder, at.path); !live || t.account(at.holder).Erasing {
 			return nil
 		}

@@ -11,7 +11,9 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// This file ends grants: by revocation, by replacement with a successor, and by expiry.
+// This file ends grants. An ending is a revocation, or a replacement with a successor grant, and it is final. The gate
+// answers it with a signed receipt, and also writes it to the journal, a file outside the store that survives a restore. A
+// grant that merely expires is only marked as expired.
 
 // revoke ends a grant at the request of its holder or its grantee, and returns the receipt. If replace is set, ending must
 // name a successor.
@@ -64,11 +66,13 @@ func (gs *grantSet) end(ctx context.Context, ending grantEnding) (receipt string
 	return gs.endFor(ctx, "", ending)
 }
 
-// endFor is like end, at the request of actor. A grantee that gives up a grant gets no notice of that.
+// endFor is like end. actor is the client that asked for the ending, or empty. If actor is the grantee, the gate sends the
+// grantee no notice of the ending.
 func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, ending grantEnding) (receipt string, _ error) {
 	var row grantRow
 	var signed grantTexts
 	key := string(ending.Grant)
+	// Read the grant's state and its signed texts. The guard repeats the read if the store may have lost writes meanwhile.
 	err := gs.guard.readVerified(ctx, func() error {
 		row = grantRow{}
 		signed = grantTexts{}
@@ -81,6 +85,7 @@ func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, ending grantE
 	if err != nil {
 		return signed.Ended, err
 	}
+	// signed.Ended is the final receipt. If there is one, the grant has ended before.
 	if signed.Ended != "" {
 		holderErased := row.Content.Iss == ""
 		if holderErased || !gs.needsResigning(ctx, signed.Ended) {
@@ -89,7 +94,7 @@ func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, ending grantE
 	}
 
 	staleReceipt := signed.Ended // empty, or the receipt to sign again
-	live := !row.ended()
+	wasInForce := !row.ended()
 	err = gs.store.update(ctx, row.Content.Iss, func(t *txn) (err error) {
 		t.get(prefixGrantTexts+key, &signed)
 		endedMeanwhile := signed.Ended != "" && signed.Ended != staleReceipt
@@ -111,7 +116,7 @@ func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, ending grantE
 	})
 
 	// A revocation must take effect even if the store fails, so fall back to the journal alone.
-	if err != nil && live && gs.guard.addPending(ending) {
+	if err != nil && wasInForce && gs.guard.addPending(ending) {
 		gs.log.Error("the store failed to save a revocation; it is in the journal, and is enforced at this gate", "error", err)
 		reason := vault.Unavailable
 		if errors.Is(err, storage.ErrFull) {
@@ -123,12 +128,13 @@ func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, ending grantE
 	return signed.Ended, err
 }
 
-// needsResigning reports whether a receipt no longer verifies against the provider's record, while the gate's current key
-// does.
+// needsResigning reports whether a receipt should be signed again, as after the provider has replaced its key. That is so if
+// the receipt no longer verifies against the provider's registry record. It reports false if that record is unavailable or
+// lacks the gate's current key, since a new signature would not help then.
 func (gs *grantSet) needsResigning(ctx context.Context, receipt string) bool {
-	p, unproved := gs.provider.record(ctx)
+	p, recordErr := gs.provider.record(ctx)
 	r, err := grant.ParseReceipt(receipt)
-	return unproved == nil && (err != nil || r.Verify(p.Record) != nil)
+	return recordErr == nil && (err != nil || r.Verify(p.Record) != nil)
 }
 
 // resignEndings replaces the final receipts in a holder's list that were signed with a key that is no longer valid. It stops
@@ -150,7 +156,7 @@ func (gs *grantSet) resignEndings(ctx context.Context, list []vault.Held) {
 	}
 }
 
-// revokeAll revokes every live grant of a holder that covers the place at path. An empty path matches every grant.
+// revokeAll revokes every live grant of a holder that covers the strand's folder at path. An empty path matches every grant.
 func (gs *grantSet) revokeAll(ctx context.Context, holder registry.ID, path string) error {
 	return each(ctx, gs.store, prefixHolderGrant+string(holder)+"/", func(name string, _ rawValue) error {
 		var row grantRow

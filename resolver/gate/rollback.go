@@ -12,8 +12,15 @@ import (
 )
 
 // This file detects a rollback of the store and repairs it (DESIGN.md, "Rollbacks"). A rollback is a loss of committed
-// writes, as after a failover or a restored disk snapshot. The gate notices it by its stamps (stamps.go), records it in the
-// store, and replays its journal. Grants stay paused until every gate that was running has replayed its journal.
+// writes, as after a failover or a restored disk snapshot. It could bring a revoked grant back.
+//
+// Detection uses stamps (stamps.go): counters in the store that each write raises, and that the gate also remembers. If the
+// store has a lower stamp than the gate remembers, it has lost writes.
+//
+// The repair uses the journal: each gate's own file of revocations and deletions, outside the store. The gate records the
+// rollback in the store, and replays its journal. Several gates may share the store, so grants stay paused until every gate
+// that was running has replayed its journal. The code treats a rollback like a restore from a backup, and the fields named
+// "restored" have the time of either.
 
 const (
 	// heartbeatInterval is how often an idle gate writes to its store. The write shows that it could store a revocation.
@@ -64,12 +71,14 @@ func (r rollbacks) waitingSince() (last int64) {
 	return last
 }
 
-// purgeHoldStart returns the last time at which the store may have lost an undelete that no replay has repaired, or 0.
-// Nothing is purged from the trash for KeepDeleted after that time.
+// purgeHoldStart returns the time of the latest restore or rollback for which a journal was not replayed, or 0. That journal
+// may say that a holder has undeleted a file which the store still has in the trash. So nothing is purged from the trash for
+// KeepDeleted after that time.
 func (r rollbacks) purgeHoldStart() int64 { return max(r.waitingSince(), r.Incomplete) }
 
-// lostSpansFor returns the recent spans in which the holder of these places may have lost writes. A holder without places
-// gets all spans, since the places themselves may have been lost.
+// lostSpansFor returns the recent spans in which a holder may have lost writes. ownPlaces are the folders of the holder's
+// strands. A span does not concern a holder whose places are all newer. A holder without places gets all spans, since the
+// places themselves may have been lost.
 func (r rollbacks) lostSpansFor(ownPlaces []place, now time.Time) (all []vault.Span) {
 	for _, span := range r.Lost {
 		from := time.Unix(span[0], 0).UTC()
@@ -82,8 +91,8 @@ func (r rollbacks) lostSpansFor(ownPlaces []place, now time.Time) (all []vault.S
 	return all
 }
 
-// check verifies the store, retries pending endings, and writes a heartbeat if one is due. An error means that the gate
-// cannot store revocations.
+// check verifies the store, retries the revocations that the store failed to save, and writes a heartbeat if one is due. An
+// error means that the gate cannot store revocations.
 func (gd *rollbackGuard) check(ctx context.Context) (warnings []string, _ error) {
 	err := gd.withCheckLock(ctx, func() error {
 		if err := gd.verify(ctx); err != nil {
@@ -97,6 +106,7 @@ func (gd *rollbackGuard) check(ctx context.Context) (warnings []string, _ error)
 			return err
 		}
 
+		// A heartbeat is due after any update (dirty), and otherwise after heartbeatInterval.
 		if !gd.dirty.Load() && gd.now().Sub(gd.lastHeartbeat).Abs() < heartbeatInterval {
 			return nil
 		}
@@ -116,14 +126,16 @@ func (gd *rollbackGuard) check(ctx context.Context) (warnings []string, _ error)
 // nothing to repair. The caller holds checkLock.
 func (gd *rollbackGuard) verify(ctx context.Context) error {
 	for {
+		// The generation rises whenever a rollback is suspected: with each new database connection, and with each increment
+		// of invalidations. Requests wait until gd.verified has caught up with it.
 		generation := gd.generation()
-		seen, known := gd.stamps.snapshot()
+		seen, knownRestore := gd.stamps.snapshot()
 
 		var storeRow gateRow
 		var past rollbacks
-		var offset int64
+		var offset int64 // up to which byte the store has this gate's journal
 		var behind bool
-		var stopped map[string]int64
+		var stopped map[string]int64 // the gates that have shut down cleanly
 		err := gd.stamps.store.view(ctx, func(t *txn) error {
 			behind = gd.stamps.storeIsBehind(t, seen)
 			t.get(keyGate, &storeRow) // read before keyRollbacks, which is written together with it
@@ -138,17 +150,17 @@ func (gd *rollbackGuard) verify(ctx context.Context) error {
 		}
 
 		gd.replaced.Store(storeRow.id() != gd.stamps.storeID)
-		_, waited := past.Waiting[gd.journal.id]
+		_, awaited := past.Waiting[gd.journal.id]
 		switch {
 		case gd.replaced.Load():
 			gd.invalidations.Add(1)
 			return errStoreReplaced
 		case behind:
 			gd.invalidations.Add(1)
-			err = gd.recordRollback(ctx, seen, known)
-		case gd.needsReplay || waited && gd.journal.file != nil: // at startup, or after a rollback
+			err = gd.recordRollback(ctx, seen, knownRestore)
+		case gd.needsReplay || awaited && gd.journal.file != nil: // at startup, or after a rollback
 			gd.invalidations.Add(1)
-			err = gd.catchUp(ctx, offset, waited)
+			err = gd.catchUp(ctx, offset, awaited)
 		default: // the store is up to date
 			gd.stopped = stopped
 			gd.adoptRestoreState(storeRow.Restored, past)
@@ -164,7 +176,7 @@ func (gd *rollbackGuard) verify(ctx context.Context) error {
 
 // adoptRestoreState updates the gate's in-memory state from the store's record of restores.
 func (gd *rollbackGuard) adoptRestoreState(restored int64, past rollbacks) {
-	if _, known := gd.stamps.snapshot(); known != restored {
+	if _, knownRestore := gd.stamps.snapshot(); knownRestore != restored {
 		gd.stamps.forget(nil, restored)
 	}
 
@@ -183,11 +195,11 @@ func (gd *rollbackGuard) adoptRestoreState(restored int64, past rollbacks) {
 }
 
 // recordRollback records in the store that it was rolled back, and which journals must be replayed. seen are the stamps that
-// the store lacks. known is the time of the last restore that this gate knows of.
-func (gd *rollbackGuard) recordRollback(ctx context.Context, seen []int64, known int64) error {
+// this gate remembers. knownRestore is the time of the last restore or rollback that this gate knows of.
+func (gd *rollbackGuard) recordRollback(ctx context.Context, seen []int64, knownRestore int64) error {
 	var storeRow gateRow
 	var from int64
-	var first bool
+	var firstToNotice bool
 	err := gd.stamps.store.update(ctx, keyGate, func(t *txn) error {
 		past := rollbacks{Waiting: map[string]int64{}}
 		t.get(keyRollbacks, &past)
@@ -195,9 +207,9 @@ func (gd *rollbackGuard) recordRollback(ctx context.Context, seen []int64, known
 			return errStoreReplaced
 		}
 
-		first = storeRow.Restored <= known // otherwise another gate or a restore has recorded this rollback already
-		if first {
-			storeRow.Restored = max(gd.now().Unix(), known+1)
+		firstToNotice = storeRow.Restored <= knownRestore // otherwise another gate or a restore has recorded this rollback already
+		if firstToNotice {
+			storeRow.Restored = max(gd.now().Unix(), knownRestore+1)
 			from = gd.awaitJournals(t, &past, storeRow.Restored)
 			past.addLostSpan(from, storeRow.Restored+1)
 			t.put(keyGate, storeRow)
@@ -212,7 +224,7 @@ func (gd *rollbackGuard) recordRollback(ctx context.Context, seen []int64, known
 	}
 
 	gd.stamps.forget(seen, storeRow.Restored)
-	if first {
+	if firstToNotice {
 		gd.log.Error("the store has gone back to an earlier state: recent writes are lost, and the access counts of grants are reset",
 			"lost_since", time.Unix(from, 0).UTC())
 	}
@@ -222,8 +234,10 @@ func (gd *rollbackGuard) recordRollback(ctx context.Context, seen []int64, known
 // awaitJournals adds to past.Waiting each journal that may have entries which the store has lost. It returns the time
 // at which the loss began, at the earliest.
 func (gd *rollbackGuard) awaitJournals(t *txn, past *rollbacks, restored int64) (lostSince int64) {
-	// This gate's last surviving heartbeat is older than every lost write. Another gate's heartbeat may be newer.
-	heartbeats := scan[int64](t, prefixHeartbeat, "", 1<<30)
+	// The store has this gate's writes up to its last surviving heartbeat, so the loss began after that time. If no
+	// heartbeat of this gate has survived, assume the oldest heartbeat of any gate.
+	const noLimit = 1 << 30
+	heartbeats := scan[int64](t, prefixHeartbeat, "", noLimit)
 	if !t.get(prefixHeartbeat+gd.journal.id, &lostSince) && len(heartbeats) > 0 {
 		oldest := slices.MinFunc(heartbeats, func(a, b keyValue[int64]) int { return int(a.value - b.value) })
 		lostSince = oldest.value
@@ -238,27 +252,27 @@ func (gd *rollbackGuard) awaitJournals(t *txn, past *rollbacks, restored int64) 
 	return lostSince
 }
 
-// catchUp replays the journal from a byte offset. waited says that rollbacks.Waiting lists this journal, and catchUp then
+// catchUp replays the journal from a byte offset. awaited says that rollbacks.Waiting lists this journal, and catchUp then
 // removes it from there.
-func (gd *rollbackGuard) catchUp(ctx context.Context, offset int64, waited bool) error {
+func (gd *rollbackGuard) catchUp(ctx context.Context, offset int64, awaited bool) error {
 	size, err := gd.journal.size()
 	if err != nil {
 		return err
 	}
 
-	short := size < offset
+	truncated := size < offset // the store has seen more of this journal than the file has now
 	hadOffset := offset > 0
-	if short {
+	if truncated {
 		offset = 0
 		gd.journalWarning = "the journal is older than the store: make a backup now, because restoring an earlier one could undo revocations"
 	}
 
 	changed, err := gd.replay(ctx, gd.internalStore(), gd.journal.after(offset))
-	gd.state.Store(new(*gd.state.Load())) // a new pointer makes concurrent reads retry
-	unread, damaged := errors.AsType[*lineError](err)
+	gd.state.Store(new(*gd.state.Load())) // same value, new pointer: readVerified then repeats concurrent reads
+	lineErr, damaged := errors.AsType[*lineError](err)
 	if damaged {
 		gd.journalWarning = "the journal has a line that cannot be read: make a backup now, and then start with a new journal"
-		gd.log.Error("the replay has skipped an unreadable line of the revocation journal", "after_byte", offset, "error", unread)
+		gd.log.Error("the replay has skipped an unreadable line of the revocation journal", "after_byte", offset, "error", lineErr)
 	} else if err != nil {
 		return err
 	}
@@ -266,17 +280,20 @@ func (gd *rollbackGuard) catchUp(ctx context.Context, offset int64, waited bool)
 		gd.log.Warn("the gate has replayed journal entries that the store lacked", "acts", changed)
 	}
 
-	// Without stamps, entries that the store lacked are the only sign of a rollback. With stamps they would be known to be
-	// endings that the store never accepted. Earlier releases left such endings too, but stored no offset.
+	// The replay has found entries that the store lacked. Is that a rollback? If the gate has the stamps of its last run,
+	// they have answered that already, and the entries are just revocations that the store failed to save. Without stamps
+	// the gate cannot tell, and assumes a rollback. The exception is a store without an offset: it is from an earlier
+	// release, which left unsaved revocations behind in normal operation.
 	lostEntries := hadOffset && changed > 0
-	if gd.stampsMissing && lostEntries && !waited {
-		seen, known := gd.stamps.snapshot()
-		return gd.recordRollback(ctx, seen, known)
+	if gd.stampsMissing && lostEntries && !awaited {
+		seen, knownRestore := gd.stamps.snapshot()
+		return gd.recordRollback(ctx, seen, knownRestore)
 	}
 
-	if waited {
+	if awaited {
 		err := gd.heartbeat(ctx, func(past *rollbacks) {
-			if damaged || short {
+			// Entries may be missing, so grants must stay paused. No gate has the id unreadable, so none removes it.
+			if damaged || truncated {
 				past.Waiting[unreadable] = past.Waiting[gd.journal.id]
 			}
 			delete(past.Waiting, gd.journal.id)
@@ -291,7 +308,8 @@ func (gd *rollbackGuard) catchUp(ctx context.Context, offset int64, waited bool)
 	return nil
 }
 
-// flushPending writes the pending endings, which are in the journal but which the store failed to save.
+// flushPending writes the pending endings: revocations and replacements that are in the journal, but that the store failed
+// to save.
 func (gd *rollbackGuard) flushPending(ctx context.Context) error {
 	for name, ending := range gd.pending.Range {
 		if _, err := replayEnding(ctx, gd.internalStore(), ending.(grantEnding)); err != nil {
@@ -310,13 +328,13 @@ func (gd *rollbackGuard) hasPending() bool {
 	return false
 }
 
-// heartbeat records in the store that the journal is in use, and up to which byte the store has its entries. replayed is not
-// nil right after a replay: it edits the rollbacks row in the same transaction.
-func (gd *rollbackGuard) heartbeat(ctx context.Context, replayed func(*rollbacks)) error {
+// heartbeat records in the store that the journal is in use, and up to which byte the store has its entries. Right after a
+// replay, the caller passes afterReplay to edit the rollbacks row in the same transaction. Otherwise afterReplay is nil.
+func (gd *rollbackGuard) heartbeat(ctx context.Context, afterReplay func(*rollbacks)) error {
 	gd.dirty.Store(false)
 
-	// An entry is committed, or is pending, before it is appended to the journal. So the stamps that are read after the
-	// journal's size cover every entry up to that size.
+	// Read the journal's size first, and the stamps afterwards. An entry is appended only once it is committed or pending.
+	// So if nothing is pending and the store has these stamps, it also has every entry up to that size.
 	now := gd.now()
 	size, err := gd.journal.size()
 	if err != nil {
@@ -337,16 +355,17 @@ func (gd *rollbackGuard) heartbeat(ctx context.Context, replayed func(*rollbacks
 			return errRolledBack
 		}
 
-		_, waited := past.Waiting[gd.journal.id]
-		awaitsReplay := waited && replayed == nil
+		_, awaited := past.Waiting[gd.journal.id]
+		awaitsReplay := awaited && afterReplay == nil
 		hasAllEntries := !hasPending && !awaitsReplay
-		if replayed != nil {
-			replayed(&past)
+		if afterReplay != nil {
+			afterReplay(&past)
 			t.put(keyRollbacks, past)
 		}
 
 		stoppedCleanly := gd.closing && hasAllEntries && !gd.journal.failing.Load()
 		t.recordStop(gd.journal.id, now, size, stoppedCleanly)
+		// These rows are jobs that would append an entry after a crash. Their entries are in the journal by now.
 		for _, key := range journaledKeys {
 			t.delete(key)
 		}

@@ -35,6 +35,7 @@ func (rt *router) serve(w http.ResponseWriter, r *http.Request) {
 	c.resetHeader()
 
 	err := rt.route(c)
+	// Count the file traffic for the customer whose data it is.
 	if received := c.upload.received(); c.sent+received > 0 {
 		rt.meter.add(c.holder, c.sent, received)
 	}
@@ -49,6 +50,8 @@ func (rt *router) serve(w http.ResponseWriter, r *http.Request) {
 		panic(http.ErrAbortHandler) // abort, so that the client cannot mistake a partial response for a complete one
 	}
 
+	// A client that is still uploading may not see the error if the connection closes on unread data. So discard a short
+	// request body before the response, and any other one for a limited time afterwards (linger).
 	unread := c.drainBeforeError()
 	c.writeError(refusal)
 	rt.report(c, refusal.Reason, began)
@@ -71,6 +74,7 @@ func (rt *router) route(c *call) error {
 		return c.preflight()
 	}
 
+	// The gate takes its own URL and key id from the provider's registry record. If it has none yet, fetch the record now.
 	c.self = rt.provider.identity()
 	if c.self == nil {
 		_, err := rt.provider.record(c.r.Context())
@@ -81,9 +85,9 @@ func (rt *router) route(c *call) error {
 		}
 	}
 
-	route, below := strings.CutPrefix(c.r.URL.Path, c.self.Base)
+	route, insideVault := strings.CutPrefix(c.r.URL.Path, c.self.Base)
 	name, isGrant := strings.CutPrefix(route, vault.PathGrants+"/")
-	if below && isGrant && c.r.Method == http.MethodDelete { // a revocation is exempt from the rate limit and read-only mode
+	if insideVault && isGrant && c.r.Method == http.MethodDelete { // a revocation is exempt from the rate limit and read-only mode
 		return c.dispatch("grants", func(c *call) error { return rt.handlers.deleteGrant(c, name) }, http.MethodDelete)
 	}
 
@@ -99,7 +103,7 @@ func (rt *router) route(c *call) error {
 	switch {
 	case strings.HasPrefix(c.r.URL.Path, vault.WellKnown):
 		return c.dispatch("metadata", rt.handlers.metadata, http.MethodGet, http.MethodHead)
-	case !below:
+	case !insideVault:
 		return grant.Errorf(vault.NotFound, "this URL is outside the vault: its URLs begin with %s", c.self.Issuer)
 	case !strings.HasPrefix(route, vault.PathReserved):
 		return c.dispatch("data", func(c *call) error { return rt.data.serve(c, route) },
@@ -151,7 +155,7 @@ func (c *call) preflight() error {
 	h := c.w.Header()
 	h.Set("Access-Control-Allow-Methods", "GET, HEAD, PUT, POST, DELETE")
 	h.Set("Access-Control-Allow-Headers", "Authorization, *") // the wildcard does not cover Authorization
-	h.Set("Access-Control-Max-Age", "86400")
+	h.Set("Access-Control-Max-Age", "86400")                  // one day
 	return c.writeStatus(http.StatusNoContent)
 }
 

@@ -13,8 +13,9 @@ const (
 	maxCachedRowSize = 2 << 10 // a larger row is decoded each time
 )
 
-// rowCache caches the decoded values of recently read rows. It is indexed by a hash of a row's value and not by its key, so
-// it cannot be stale. A new row evicts the row in its slot.
+// rowCache caches the decoded values of recently read rows. The caller always reads a row's bytes from the store, and the
+// cache only maps these bytes to their decoded form. So it cannot be stale. A hash of the bytes selects a slot, and a new
+// row evicts the row in its slot.
 type rowCache struct {
 	seed  maphash.Seed
 	slots [cacheSlots]atomic.Pointer[cachedRow]

@@ -14,12 +14,24 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file is the schema of the gate's store: the keys, the types of the rows, and simple queries.
+// This file is the schema of the gate's store: the keys, the types of the rows, and simple queries. Its terms:
+//
+// A place is the folder of one strand of a holder. To deposit a grant is to upload it to the gate. The trash keeps deleted
+// files and places until they are purged. Sweep is the periodic maintenance, and the scrub reads all files to find damage.
+// An upstream is an existing storage server that has the files instead of the gate's own blob store.
+//
+// The journal is a file outside the store that lists revocations and deletions. It is replayed after a restore or a
+// rollback, in which the store loses writes. A counter in each account orders the account's journal entries. The fields
+// named Act keep the counter of the last entry that has changed their row.
+//
+// Some row types have two methods for damaged data (checksum.go). failClosed turns a damaged row into one that allows
+// nothing. validUnchecked says whether a row without a checksum, as earlier releases wrote it, can be trusted.
 
-// The format versions of the store and its backups. A new store has formatFirst, and a journal always has.
+// The format versions of the store and its backups.
 const (
+	// The format of a new store, and of every journal.
 	formatFirst  = 1
-	formatShapes = 2 // grants may have shapes, since and subscribe, and places a mapped folder: see storeFormat
+	formatShapes = 2 // adds grants for certain record types (shapes) or months, subscriptions, and prefixFolder
 )
 
 // The keys of all rows. A comment gives the rest of the key, and after the colon the value. Values are CBOR maps keyed by
@@ -97,7 +109,7 @@ func checkFormat(what string, found, newest int) error {
 
 // account is what the gate stores about a passport or a grantee.
 type account struct {
-	// The keys and the sequence number of the record as any gate last proved it, and the time of that proof.
+	// The keys and the sequence number of the party's registry record, as any gate last verified it, and when that was.
 	Keys   []registry.Key `cbor:",omitempty"`
 	Seq    uint64
 	Proved int64
@@ -147,11 +159,11 @@ type place struct {
 	Strands  []disclosedStrand `cbor:",omitempty"` // oldest first
 	Usage    usage             // the place itself and its files
 	Created  int64
-	Used     bool   `cbor:",omitempty"` // it was ready once, the provider mapped it, or another move filled it; see dropUnused
+	Used     bool   `cbor:",omitempty"` // it has been put to use, so dropUnused must not remove it
 	Deleted  string `cbor:",omitempty"` // its id in the trash, if it is deleted
 	Act      int64  `cbor:",omitempty"` // the counter of its last delete or undelete
 
-	// The state of a move, as in vault.Place.
+	// The state of the strand's move from or to another vault, as in vault.Place.
 	From, To        *vault.End `cbor:",omitempty"`
 	Arrived, Frozen bool       `cbor:",omitempty"`
 }
@@ -178,10 +190,11 @@ func (p *place) strands() []grant.Strand {
 
 var errNotYours = grant.Errorf(grant.NotYours, "this vault has no folder at that path for your passport")
 
-// disclosedStrand is one version of a place's strand, as its holder has disclosed it to the gate.
+// disclosedStrand is one version of a place's strand. The registry record may have only a strand's digest, so the holder
+// discloses the content to the gate.
 type disclosedStrand struct {
 	grant.Strand
-	Missing int64 `cbor:",omitempty"` // the time since which the holder's record is known to lack it
+	Missing int64 `cbor:",omitempty"` // since when the holder's record is known to lack this version
 }
 
 // file is one version of a file. Its content is in the blob store.
@@ -223,9 +236,9 @@ type grantRow struct {
 	Restored int64 `cbor:",omitempty"` // the time of the last restore that its receipts have reported
 }
 
-// storedGrant is the encoding of a grantRow. A grant with shapes has its actions in Shaped, and none in Content. So a gate
-// of an earlier release, which ignores shapes, allows nothing under the grant instead of all files. That matters if such a
-// gate was left running when the store's format was raised.
+// storedGrant is the encoding of a grantRow. A grant with shapes covers only certain types of records. A gate of an earlier
+// release ignores shapes, and if it is still running it would allow all files under such a grant. To prevent that, the
+// grant's actions are stored in Shaped and not in Content, so that the old gate sees a grant that allows nothing.
 type storedGrant struct {
 	plainGrantRow
 	Shaped []grant.Action `cbor:",omitempty"`
@@ -301,7 +314,7 @@ func (t *txn) placeOf(holder registry.ID, path string) (p place, ok bool) {
 	return p, ok
 }
 
-// prefixHolderPlace returns all places of a passport, including deleted ones.
+// placesOf returns all places of a passport, including deleted ones.
 func (t *txn) placesOf(holder registry.ID) (all []place) {
 	for _, e := range scan[rawValue](t, prefixHolderPlace+string(holder)+"/", "", 1<<30) {
 		if p := (place{}); t.get(prefixPlace+e.key, &p) {
@@ -311,8 +324,9 @@ func (t *txn) placesOf(holder registry.ID) (all []place) {
 	return all
 }
 
-// allPlaces merges the disclosed strands of all the holder's places into one place without a path. A grant for links alone
-// is valid while the holder's record has one of these strands.
+// allPlaces merges the disclosed strands of all the holder's places into one place without a path. It is for checking a
+// grant that only shows links (attestations), and so names no place. Such a grant is valid while the holder's record has one
+// of these strands.
 func (t *txn) allPlaces(holder registry.ID) (all place) {
 	for _, p := range t.placesOf(holder) {
 		if p.belongsTo(holder) {

@@ -21,8 +21,11 @@ const (
 	scrubPage    = 100                   // rows between two saves of the position
 )
 
-// scrub reads all files to find damage. It also adds the digests and checksums that files and rows of earlier releases lack.
-// It is not safe for concurrent use.
+// scrub reads the content of all stored files, to find those that are corrupt or missing. It records each such file in a
+// row, its damage mark. It also adds what earlier releases did not store: the SHA-256 of a file, and the checksum of a row.
+//
+// A pass goes through the rows in the order of their keys, one page at a time. The background pass saves its position after
+// each page, so that it survives a restart. A scrub is not safe for concurrent use.
 type scrub struct {
 	*damageTracker
 	slow      bool // throttle, as in the background
@@ -39,7 +42,7 @@ func (s *scrub) all(ctx context.Context) (failure error) {
 	for after := ""; ; {
 		next, err := s.page(ctx, after)
 		failure = cmp.Or(failure, err)
-		if next == "" || next == after {
+		if next == "" || next == after { // finished, or stuck
 			recountErr := s.recount(ctx)
 			return errors.Join(failure, recountErr)
 		}
@@ -51,6 +54,7 @@ func (s *scrub) all(ctx context.Context) (failure error) {
 // or a check fails.
 func (s *scrub) resume(ctx context.Context) error {
 	for {
+		// Check the files with a damage mark again.
 		if s.now().Sub(s.rechecked) > scrubRecheck {
 			s.rechecked = s.now()
 			if err := s.each(ctx, func(v fileVersion, _ DamagedFile) error { return s.checkFile(ctx, v) }); err != nil {
@@ -58,25 +62,26 @@ func (s *scrub) resume(ctx context.Context) error {
 			}
 		}
 
-		var at scrubRow
-		_, err := s.store.read(ctx, keyScrub, &at)
-		resting := at.After == "" && s.now().Sub(time.Unix(at.Finished, 0)) < scrubRest
+		var position scrubRow
+		_, err := s.store.read(ctx, keyScrub, &position)
+		resting := position.After == "" && s.now().Sub(time.Unix(position.Finished, 0)) < scrubRest
 		if err != nil || resting {
 			return err
 		}
 
-		next, failure := s.page(ctx, at.After)
-		if failure != nil && next == at.After {
+		next, failure := s.page(ctx, position.After)
+		if failure != nil && next == position.After {
 			return failure
 		}
 
-		at.After = next
+		position.After = next
 		if next == "" {
-			at.Finished = s.now().Unix()
+			position.Finished = s.now().Unix()
 		}
 		err = s.store.update(ctx, keyScrub, func(t *txn) error {
-			if next == "" || t.get(next, new(rawValue)) { // never save the key of a deleted row: it may identify an erased customer
-				t.put(keyScrub, at)
+			// Never save the key of a row that was deleted meanwhile: it may identify an erased customer.
+			if next == "" || t.get(next, new(rawValue)) {
+				t.put(keyScrub, position)
 			}
 			return nil
 		})
@@ -90,6 +95,8 @@ func (s *scrub) resume(ctx context.Context) error {
 // row whose check fails, and counts that row as done, so that one file cannot block the scrub.
 func (s *scrub) page(ctx context.Context, after string) (string, error) {
 	for _, prefix := range []string{prefixAccount, prefixFile, prefixGrant, prefixTrash} { // in the order of keys
+		// Skip the prefixes that the pass has finished. Resume inside the prefix that it has reached, and begin later ones
+		// at their start.
 		from, within := strings.CutPrefix(after, prefix)
 		if !within && after > prefix {
 			continue
@@ -130,7 +137,7 @@ func (s *scrub) checkRow(ctx context.Context, key string, value []byte) error {
 	if id, ok := strings.CutPrefix(key, prefixAccount); ok {
 		return addChecksum(ctx, s, key, value, func(*account) registry.ID { return registry.ID(id) })
 	}
-	if name, ok := strings.CutPrefix(key, prefixGrant); ok && !strings.Contains(name, "/") {
+	if name, ok := strings.CutPrefix(key, prefixGrant); ok && !strings.Contains(name, "/") { // a slash marks a row of accesses
 		return addChecksum(ctx, s, key, value, func(row *grantRow) registry.ID { return row.Content.Iss })
 	}
 	return nil
@@ -150,7 +157,7 @@ func addChecksum[V any](ctx context.Context, s *scrub, key string, value []byte,
 	}
 
 	err := s.store.update(ctx, lock(&row), func(t *txn) error {
-		if now, _ := t.bytes(key); string(now) == string(value) {
+		if current, _ := t.bytes(key); string(current) == string(value) {
 			t.put(key, &row)
 		}
 		return nil
@@ -185,6 +192,7 @@ func (s *scrub) checkFile(ctx context.Context, v fileVersion) error {
 		}
 	}
 
+	// The file is intact, so remove its damage mark if it has one.
 	if marked, err := s.store.read(ctx, prefixDamage+v.key, new(rawValue)); !marked {
 		return err
 	}

@@ -12,8 +12,10 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file enforces grants that are limited to shapes and months. A shape is a type of record, such as "purchase". Its
-// records are in files named <shape>/<month>…, so the gate filters by name, and never reads content.
+// This file enforces grants that are limited to shapes and months. A shape is a type of record, such as "purchase". In a
+// strand's folder (a place), each shape has a subfolder, and the names of its files begin with their month, as in
+// purchase/2026-03.ndjson. So the gate filters by name, and never reads content. Permission.Shows reports whether a
+// permission covers a name.
 
 // readFiltered answers a GET or HEAD under a permission with shapes. A file that the permission does not cover appears not
 // to exist. A listing is always in the gate's own format, because an upstream's listing cannot be filtered.
@@ -23,6 +25,7 @@ func readFiltered(w http.ResponseWriter, r *http.Request, backend fileBackend, a
 		if !p.Shows(at.name) {
 			return errNoFile
 		}
+		// A storage server that ignores case could otherwise serve a file that p does not cover.
 		exact, err := backend.hasExactName(ctx, at)
 		if err != nil {
 			return err
@@ -59,7 +62,8 @@ func listShapeFolder(ctx context.Context, backend fileBackend, at target, p gran
 		return vault.Listing{}, err
 	}
 
-	q.after = max(q.after, p.Since) // skips the earlier months; "current" sorts after all months
+	// Begin at the first month that p covers. A name may also begin with "current" in place of a month, which sorts last.
+	q.after = max(q.after, p.Since)
 	q.filter = func(name string) bool { return p.Shows(at.name + name) }
 	l, err := backend.list(ctx, at, q)
 	l.Omitted = 0 // the count would reveal files that p does not cover

@@ -17,13 +17,14 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// stamps detects a rollback of the store. A stamp is a counter in the store that each writing transaction raises, and that
-// the gate also remembers. A store with a lower stamp than the gate remembers has lost commits.
+// stamps detects a rollback of the store: a loss of committed writes, as after a database failover. A stamp is a counter in
+// the store that each writing transaction raises, and that the gate also remembers. A store with a lower stamp than the gate
+// remembers has lost commits. The rollbackGuard then replays the journal, the gate's file of revocations and deletions.
 //
 // A single stamp would serialise all transactions on one row. So each concurrent transaction uses its own stamp, in a
 // numbered slot. Slot 0 is for the rollbackGuard's own updates.
 //
-// The markerFile keeps the stamps across restarts.
+// To remember the stamps across restarts, the gate saves them in the marker file, a small file beside the journal.
 type stamps struct {
 	store     store  // not wrapped by the rollbackGuard
 	journal   string // the journal's id
@@ -31,12 +32,12 @@ type stamps struct {
 	now       func() time.Time
 	file      *os.File      // the marker file; nil if there is none
 	changed   chan struct{} // wakes saveLoop
-	lastWrite atomic.Int64  // as in markerFile
+	lastWrite atomic.Int64  // when the gate last wrote customer data, in microseconds; 0 while there is none
 
 	mu       sync.Mutex
 	seen     []int64 // the last committed stamp, by slot
 	free     []int   // slots that no transaction uses
-	restored int64   // as in markerFile
+	restored int64   // the time of the last restore or rollback that the gate knows of
 }
 
 // resume continues from the stamps of the gate's last run.
@@ -52,7 +53,7 @@ func (s *stamps) open(path string) (err error) {
 	if s.file, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600); err != nil {
 		return err
 	}
-	owner.Give(path)
+	owner.Give(path) // when run as root, hand the file to the directory's owner
 	return errors.Join(s.save(), s.file.Sync(), durable.SyncDir(filepath.Dir(path)))
 }
 
@@ -71,7 +72,8 @@ func (s *stamps) recordWrite() {
 	s.change(func() { s.lastWrite.Store(max(s.lastWrite.Load()+1, now)) })
 }
 
-// recordHasCustomers records that the store has data to lose, even if only other gates have written it.
+// recordHasCustomers makes lastWrite non-zero if the store has any customer's folder, even if only other gates have written
+// to it. The next start then refuses an empty store.
 func (s *stamps) recordHasCustomers(t *txn) {
 	if s.lastWrite.Load() == 0 && t.hasPlaces() {
 		s.change(func() { s.lastWrite.CompareAndSwap(0, unknownTime) })
@@ -137,17 +139,18 @@ func (s *stamps) releaseSlot(slot int) {
 
 func (s *stamps) prefix() string { return prefixJournalOffset + s.journal + "/" }
 
-// storeIsBehind reports whether a stamp in the store is lower than in seen. The caller must take seen from snapshot before
-// the view begins.
+// storeIsBehind reports whether a stamp in the store is lower than in seen. The caller must take seen from snapshot before t
+// begins. Otherwise seen could include a commit that t cannot see yet, which would look like a rollback.
 func (s *stamps) storeIsBehind(t *txn, seen []int64) bool {
 	stored := map[string]int64{}
-	for _, e := range scan[int64](t, s.prefix(), "", 1<<30) {
+	const noLimit = 1 << 30
+	for _, e := range scan[int64](t, s.prefix(), "", noLimit) {
 		stored[e.key] = e.value
 	}
 
 	for slot, stamp := range seen {
 		if stored[strconv.Itoa(slot)] < stamp {
-			return t.err == nil
+			return t.err == nil // a failed read proves nothing
 		}
 	}
 	return false
@@ -190,6 +193,7 @@ func (s *stamps) update(ctx context.Context, slot int, fn func(*stampedTx) error
 				return err
 			}
 
+			// A stamp is at least the time, so that it does not repeat a value that a rollback has lost.
 			stamp = max(stamp+1, s.now().UnixMicro())
 			t.put(key, stamp)
 			return nil
@@ -208,7 +212,7 @@ type stampedTx struct {
 	wrote             bool
 	wroteCustomerData bool     // it has written a row under a prefix in customerData
 	entries           []string // to append to the journal after the commit
-	jobKeys           []string // the keys of the jobs that make Sweep append the entries after a crash
+	jobKeys           []string // the keys of the stored jobs that append the entries, should the gate crash before it does
 }
 
 // customerData are the key prefixes of the rows whose loss a customer, a company or the provider would notice.

@@ -9,13 +9,18 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// This file has the startup checks that keep a gate from running on the wrong or an empty store (DESIGN.md, "The right
-// store"). They compare data and not addresses, so a provider can move a store. upstream_check.go checks an upstream while
-// the gate runs.
+// This file has the startup checks that keep a gate from running on the wrong or an empty store, as when a disk is not
+// mounted (DESIGN.md, "The right store"). They compare data and not addresses, so a provider can move a store.
+//
+// The main evidence is the marker file, which the gate keeps outside the store, beside its journal of revocations. It says
+// which store the gate last used, and when the gate last wrote customer data. A provider whose data is really lost sets
+// Config.AcceptLoss to a time, and the checks then ignore data from before that time.
+//
+// Files at an upstream, an existing storage server behind the gate, are checked while the gate runs (upstream_check.go).
 
-// claimStore checks that the store belongs to this gate, and initialises it if it is empty. It returns the gate's row and
-// the last stored identity, which may be zero. It writes nothing to a store that it rejects, so that a restore can still
-// fill that store.
+// claimStore checks that the store belongs to this gate, and initialises it if it is empty. It returns the row that
+// describes the store, and the gate's URL and key as last stored, which may be zero. It writes nothing to a store that it
+// rejects, so that a restore can still fill that store.
 func claimStore(ctx context.Context, s store, c Config, marker markerFile) (storeRow gateRow, last identity, _ error) {
 	if err := checkNewStore(ctx, s, c); err != nil {
 		return storeRow, last, err
@@ -48,15 +53,19 @@ func checkStoreRow(storeRow gateRow, c Config, marker markerFile) error {
 		return err
 	}
 
+	lossAccepted := marker.lastWrite/1e6 <= c.AcceptLoss.Unix() // lastWrite is in microseconds
+	// A restore leaves Secret empty, and the first start sets it.
+	firstStartAfterRestore := storeRow.Secret == nil && storeRow.Restored != 0 && storeRow.Migrated == 0
+
 	switch {
 	case storeRow.Provider != c.Provider:
 		return fmt.Errorf("the gate's store belongs to the provider %s, not to %s: check the settings 'provider', 'data' and 'store'",
 			storeRow.Provider, c.Provider)
 	case storeRow.Restoring:
 		return errors.New("the restore into the gate's store did not finish: restore again")
-	case !marker.missingFrom(storeRow) || marker.lastWrite/1e6 <= c.AcceptLoss.Unix(): // nothing is lost, or the loss is accepted
+	case !marker.missingFrom(storeRow) || lossAccepted: // the store has the gate's last write, or need not have it
 		return nil
-	case storeRow.Secret == nil && storeRow.Restored != 0 && storeRow.Migrated == 0: // the first start after a restore
+	case firstStartAfterRestore: // the provider has chosen this backup
 		return nil
 	case storeRow.unused():
 		return wrongStore(c.Resolver.Now(),
@@ -84,7 +93,7 @@ func checkNewStore(ctx context.Context, s store, c Config) error {
 
 	probes := 0
 	return ignoreStop(lister.List(ctx, func(name string) error {
-		if (nameOrigin{provider: c.Provider}).matches(name) {
+		if (nameOrigin{provider: c.Provider}).matches(name) { // a blob's name includes a hash of its provider
 			return wrongStore(c.Resolver.Now(),
 				"the store is empty, but the bucket or the files directory has this gate's files. "+findStore)
 		}
@@ -138,17 +147,17 @@ func checkFiles(ctx context.Context, s store, c Config) error {
 // sampleFiles calls fn for the first files in the store, and then for one file in every pageSize, so that the sample covers
 // several customers. It skips files that are known to be damaged, or whose loss the provider has accepted.
 func sampleFiles(ctx context.Context, s store, fn func(file) error) error {
-	var accepted int64
-	if _, err := s.read(ctx, keyLoss, &accepted); err != nil {
+	var lossAcceptedUntil int64
+	if _, err := s.read(ctx, keyLoss, &lossAcceptedUntil); err != nil {
 		return err
 	}
 
-	passed := 0
+	scanned := 0
 	probes := 0
 	return ignoreStop(eachReadable(ctx, s, prefixFile, func(route string, f file) error {
-		passed++
-		inSample := probes < maxProbes/2 || passed%pageSize == 0
-		if !inSample || f.Modified <= accepted || storage.CheckName(f.Blob) != nil {
+		scanned++
+		inSample := probes < maxProbes/2 || scanned%pageSize == 0
+		if !inSample || f.Modified <= lossAcceptedUntil || storage.CheckName(f.Blob) != nil {
 			return nil
 		}
 		if damaged, err := s.read(ctx, prefixDamage+prefixFile+route, new(rawValue)); damaged || err != nil {

@@ -18,9 +18,9 @@ type store struct {
 	storage.Rows
 	cache *rowCache
 
-	// A committed update triggers tasks in these queues. Either may be nil.
-	countQueue  *taskQueue // keyed by a row's key under prefixUncounted
-	noticeQueue *taskQueue // keyed by company
+	// After a commit, update starts background work in these queues. Either may be nil.
+	countQueue  *taskQueue // counts file changes for subscribed grants; keyed by a row's key under prefixUncounted
+	noticeQueue *taskQueue // tells companies that they have new receipts; keyed by company
 }
 
 func newStore(r storage.Rows) store {
@@ -30,13 +30,16 @@ func newStore(r storage.Rows) store {
 // txn is one read-only view or one update. Its errors are sticky: after a storage failure its methods do nothing, and the
 // view or update returns that failure.
 type txn struct {
-	reader    storage.Reader
-	tx        storage.Tx // nil in a view
-	cache     *rowCache
-	presigned *grant.Receipt // a receipt signed before the lock was taken; used if it is still the next one
-	err       error
+	reader storage.Reader
+	tx     storage.Tx // nil in a view
+	cache  *rowCache
+	err    error
 
-	actor    registry.ID   // the client that asked for the update, if that may be a company
+	// presigned is a receipt that the caller signed before the update, so as to hold the lock for less time. It may be nil.
+	// receiptLog.add signs again if another receipt was added to the grant meanwhile.
+	presigned *grant.Receipt
+
+	actor    registry.ID   // the client that asked for the update, or empty; it is not notified of its own actions
 	toCount  []string      // keys for store.countQueue
 	toNotify []registry.ID // companies for store.noticeQueue
 }
@@ -107,7 +110,8 @@ func (t *txn) bytes(key string) ([]byte, bool) {
 	return value, err == nil
 }
 
-// decode decodes a row into v. A damaged row fails the transaction, unless v is a failsClosed.
+// decode decodes a row into v. A damaged row fails the transaction, unless v has a failClosed method. That method replaces v
+// with a value that allows nothing, such as a revoked grant, and the transaction continues.
 func (t *txn) decode(key string, value []byte, v any) bool {
 	err := decodeRow(key, value, v)
 	if row, ok := v.(failsClosed); ok && err != nil {

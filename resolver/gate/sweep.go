@@ -11,10 +11,14 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// maintenance runs the scheduled jobs (jobs.go), and deletes expired rows.
+// maintenance does the gate's periodic clean-up. One run of it is a sweep.
+//
+// Most of the work is in jobs (jobs.go): rows that a transaction leaves behind for later work, such as deleting a blob or
+// purging a deleted file from the trash. A job has a due time, a kind, and a subject that names what to work on. A sweep
+// runs the jobs that are due, and then deletes expired rows.
 type maintenance struct {
 	store     store
-	blobs     storage.Blobs // nil with an upstream
+	blobs     storage.Blobs // nil if another storage server has the files
 	journal   *journal
 	provider  *provider
 	grants    *grantSet
@@ -33,7 +37,7 @@ const retryJobAfter = 10 * time.Minute
 
 // sweep runs all maintenance that is due. It continues after a failed job, and includes the last failure in its error.
 func (m *maintenance) sweep(ctx context.Context) error {
-	// Save the meter first, because purges lower the stored bytes that it records.
+	// The meter records each customer's traffic and stored bytes. Save it first, because purges lower the stored bytes.
 	saveErr := m.meter.save(ctx)
 	monthErr := m.meter.beginMonth(ctx)
 	run := &sweepRun{failure: errors.Join(saveErr, monthErr)}
@@ -57,17 +61,17 @@ func (m *maintenance) sweep(ctx context.Context) error {
 
 // sweepRun is what one sweep remembers between its passes over the jobs.
 type sweepRun struct {
-	purgesOnHold bool  // a purge has returned errPurgeOnHold, so all purges stay due for the next sweep
-	failure      error // the last one
+	purgesOnHold bool  // purges are suspended, because the store has lost writes; their jobs stay for a later sweep
+	failure      error // the error of the last job that failed
 }
 
-// runDueJobs makes one pass over the jobs that are due now, and returns how many it ran. The error is a failure of the
-// store. A job's own failure goes to run.
+// runDueJobs makes one pass over the jobs that are due now, and returns how many it ran. It returns only failures of the
+// store. A job's own failure goes to run.failure.
 func (m *maintenance) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _ error) {
-	now := timeKey(m.now().Add(time.Microsecond))
+	notYetDue := timeKey(m.now().Add(time.Microsecond))
 	err := each(ctx, m.store, prefixJob, func(key string, _ rawValue) error {
 		j := parseJob(key)
-		if j.due >= now {
+		if j.due >= notYetDue {
 			return errStopIteration // keys sort by time
 		}
 		if j.kind == jobPurge && run.purgesOnHold {
@@ -107,20 +111,21 @@ func (m *maintenance) runJob(ctx context.Context, kind jobKind, subject string) 
 			return nil
 		}
 		return m.blobs.Delete(ctx, subject)
-	case jobJournal:
+	case jobJournal: // the subject is an entry that may be missing from the journal of revocations and deletions
 		return m.journal.append(subject)
 	case jobPurge:
-		return m.trash.purge(ctx, subject, false)
-	case jobDropUnused:
+		const requested = false // the item has expired; nobody asked for the purge
+		return m.trash.purge(ctx, subject, requested)
+	case jobDropUnused: // remove a strand's folder that was created but never used
 		return m.places.dropUnused(ctx, subject)
-	case jobAccept:
+	case jobAccept: // confirm to the registry that this vault hosts a public strand
 		return m.places.acceptAt(ctx, subject)
 	case jobErase:
 		return m.customers.finishErase(ctx, registry.ID(subject))
-	case jobOrphans:
+	case jobOrphans: // remove an erased customer's blobs and folders that no row refers to
 		_, err := m.orphans.erase(ctx, subject)
 		return err
-	case jobWipe:
+	case jobWipe: // overwrite deleted values in the database file
 		if m.wiper == nil {
 			return nil
 		}
@@ -141,9 +146,9 @@ func (m *maintenance) runGrantJob(ctx context.Context, kind jobKind, subject str
 	switch kind {
 	case jobExpire:
 		return m.grants.expire(ctx, ending.Grant, row.Content.Iss)
-	case jobCopyEnding:
+	case jobCopyEnding: // write the grant's revocation or replacement to the journal
 		return m.journal.append(journalEntry{ending: ending}.String())
-	case jobReceipt:
+	case jobReceipt: // sign the final receipt of a grant that has ended without one
 		if err := m.provider.requireIdentity(ctx); err != nil {
 			return err
 		}
@@ -169,9 +174,9 @@ func (m *maintenance) dropExpired(ctx context.Context, prefix string) error {
 		})
 	}
 
-	passed := m.now().Add(-grant.ClockSkew).Unix()
+	cutoff := m.now().Add(-grant.ClockSkew).Unix()
 	err := each(ctx, m.store, prefix, func(key string, until int64) error {
-		if until < passed {
+		if until < cutoff {
 			keys = append(keys, key)
 		}
 		if len(keys) < pageSize {

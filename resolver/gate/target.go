@@ -9,7 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// target identifies a file or a folder in a place, the folder of one strand.
+// target identifies a file or a folder in a place. A place is the top folder of one strand of a holder. For example, the
+// route "s/k3v/2026/a.json" has the place's path "s/k3v", and the name "2026/a.json".
 type target struct {
 	holder registry.ID
 	path   string // of the place
@@ -50,14 +51,15 @@ func pathsIn(route string) iter.Seq[string] {
 // placePrefix is the first segment of each path that the gate chooses.
 const placePrefix = "s"
 
-// mappedPrefix begins the path of a place whose folder at the upstream has a name that is not a valid path, such as
-// anna@example.org.
+// mappedPrefix begins the path of a mapped place. A provider can map a place to an existing folder on its upstream, the
+// storage server behind the gate. If that folder's name is not a valid path, such as anna@example.org, the place gets a path
+// with this prefix, and a row under prefixFolder has the real name.
 const mappedPrefix = "s/~"
 
 // folder returns the upstream folder of the place at a path. It is the path itself, unless the place is mapped.
 func (t *txn) folder(path string) string {
 	if strings.HasPrefix(path, mappedPrefix) {
-		getCached(t, prefixFolder+path, &path)
+		getCached(t, prefixFolder+path, &path) // replaces path if the row exists
 	}
 	return path
 }
@@ -76,7 +78,8 @@ var errMoving = grant.Errorf(vault.Moving, "this strand is moving to another vau
 	"Writes are refused until the holder finishes or cancels the move or closure. If the wallet is too old to cancel it, "+
 	"edit the strand or add it again")
 
-// writable checks that the place of a target exists, and that no move has frozen it.
+// writable checks that the place of a target exists, and is not frozen. A place is frozen while its files move to another
+// vault, or while its passport is being closed.
 func (t *txn) writable(at target) error {
 	switch p, ok := t.placeOf(at.holder, at.path); {
 	case !ok:

@@ -15,7 +15,10 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// tokens issues access tokens, and authenticates the requests that carry them.
+// tokens issues the gate's OAuth access tokens, and authenticates the requests that carry them.
+//
+// A client asks for a token with an assertion: a short-lived JWT, signed with one of the keys in the client's registry
+// record. The token's scope says in which role the client acts: as a holder, as a company, or under one grant.
 type tokens struct {
 	store   store
 	parties *partyResolver
@@ -52,7 +55,7 @@ func (tk *tokens) issue(ctx context.Context, req tokenRequest) (answer vault.Tok
 		return vault.Token{}, err
 	}
 
-	answer.AccessToken = b.seal(tk.secret)
+	answer.AccessToken = b.seal(tk.secret) // encodes b, and adds an HMAC
 	return answer, nil
 }
 
@@ -76,8 +79,12 @@ func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenReques
 		return "", err
 	}
 
+	const noAction = "" // makes authorize check only that the grant is valid
+
+	// A grant may give no strand, and only show links (attestations about the holder). It has no locations to list.
 	if row.Content.LinksAlone() {
-		if _, err := tk.access.authorize(ctx, name, key, "", func([]string) string { return "" }); err != nil {
+		noPath := func([]string) string { return "" }
+		if _, err := tk.access.authorize(ctx, name, key, noAction, noPath); err != nil {
 			return "", err
 		}
 		answer.Grant = signed.Grant
@@ -87,11 +94,12 @@ func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenReques
 	// List the strands that the grant allows now. The request fails only if it allows none.
 	detail := vault.Detail{Type: grant.DetailType, Actions: row.Content.Actions}
 	if len(row.Content.Shapes) > 0 || len(row.Content.Class) > 1 {
-		detail.Classes = map[string][]string{}
+		detail.Classes = map[string][]string{} // tell the client which classes of data each location has
 	}
 	var refusal error
 	for _, path := range row.Content.Paths {
-		a, err := tk.access.authorize(ctx, name, key, "", func([]string) string { return path })
+		thisPath := func([]string) string { return path }
+		a, err := tk.access.authorize(ctx, name, key, noAction, thisPath)
 		if err != nil {
 			refusal = cmp.Or(refusal, err)
 			continue
@@ -128,26 +136,31 @@ func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.
 		use = registry.UseAuth
 	}
 
+	// verify checks the assertion against the newest known keys: those in the registry record p, or those that the client's
+	// account has saved. If the check fails and p could not be proved recently, it returns that error, so that the answer is
+	// the same with and without an account.
 	verify := func(p *party) (jws.Multikey, error) {
 		keys, err := lastKeys(p, known, tk.now())
 		if err != nil {
 			return "", err
 		}
 		key, err := a.Verify(keys.Record, use)
-		if unknown := requireProved(p.withMaxAge(KeepKeys, tk.now())); err != nil && unknown != nil {
-			return "", unknown // the same error as for a client without an account
+		if unproved := requireProved(p.withMaxAge(KeepKeys, tk.now())); err != nil && unproved != nil {
+			return "", unproved
 		}
 		return key, err
 	}
 
-	// A company with an account is first checked against the cached record. A holder's record is always fetched, so that
-	// the holder's sign-in after a theft locks the thief out. No error reveals whether the client is a customer.
+	// A company with an account is first checked against the cached record. A holder's record is always fetched anew. After
+	// a key theft, the holder replaces the key and signs in; the gate then learns of the new record, and rejects the thief
+	// at once.
 	if found && scope != vault.ScopeHolder {
 		if key, err := verify(tk.parties.getAtLeast(ctx, a.Client, known.Seq)); err == nil {
 			return key, tk.spend(ctx, a)
 		}
 	}
 
+	// Ask the registry, if the client's network address has not exceeded its rate limit for such lookups.
 	wait := tk.parties.takeLookup(from)
 	if wait == 0 {
 		key, err := verify(tk.parties.getFresh(ctx, a.Client))
@@ -166,7 +179,7 @@ func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.
 		}
 		failure = err
 	}
-	if strings.HasPrefix(string(scope), vault.ScopePrefix) {
+	if strings.HasPrefix(string(scope), vault.ScopePrefix) { // a rate-limit error would reveal that the grant exists
 		return "", notAuthenticated(failure, scope)
 	}
 	return "", &grant.Error{Reason: vault.RateLimited, Detail: "too many sign-ins from this address: try again later",

@@ -15,14 +15,16 @@ import (
 // smallFile is the size up to which one write of header and content is cheaper than sendfile(2).
 const smallFile = 16 << 10
 
-// transfer is the http.ResponseWriter through which a backend sends a file or a listing. It sends nothing of a successful
-// response until begin, which writes the receipt, has succeeded. It stops if the access is revoked meanwhile. It turns every
-// error status into an error, so that the router sends a problem document.
+// transfer is the http.ResponseWriter through which a file or a listing is sent to a client.
+//
+// A company's read must leave a signed receipt, so transfer sends nothing of a successful response until begin has stored
+// that receipt. Between chunks it checks the access again (runDueChecks), and stops if the grant was revoked. It turns every
+// error status into a Go error, so that the router answers in the gate's own error format.
 type transfer struct {
-	*call
-	transferMonitor
-	begin func() error // may be nil
-	err   error        // the first failure; nothing is sent after it
+	*call                        // the request, the real ResponseWriter w, and the status and number of bytes sent so far
+	transferMonitor              // decides when the next check is due
+	begin           func() error // nil if no receipt is needed
+	err             error        // the first failure; nothing is sent after it
 }
 
 func (t *transfer) Header() http.Header { return t.w.Header() }
@@ -50,7 +52,7 @@ func (t *transfer) WriteHeader(status int) {
 	if !success {
 		t.err = cmp.Or(t.err, errorForStatus(status))
 	} else if t.err == nil {
-		t.resetHeader() // an upstream must not weaken the security headers
+		t.resetHeader() // set the gate's security headers again, in case a storage server's headers replaced them
 		t.Header()["Cache-Control"] = revalidate
 		_ = t.writeStatus(status)
 	}
@@ -85,7 +87,7 @@ func (t *transfer) Write(b []byte) (int, error) {
 func (t *transfer) ReadFrom(r io.Reader) (sent int64, _ error) {
 	rest, limited := r.(*io.LimitedReader)
 	if !limited || rest.N <= smallFile {
-		return io.Copy(struct{ io.Writer }{t}, r)
+		return io.Copy(struct{ io.Writer }{t}, r) // the wrapper hides ReadFrom, which io.Copy would call again
 	}
 
 	for rest.N > 0 && t.mayWrite() {
@@ -109,11 +111,14 @@ func (t *transfer) result(err error) error {
 		err = t.err
 	}
 
-	if err != nil && t.status == 0 { // the headers describe the file, and an error response must not reveal them
+	// If nothing was sent yet, an error response follows. It must not reveal the headers that describe the file.
+	if err != nil && t.status == 0 {
 		size := t.Header()["Content-Range"]
 		clear(t.Header())
 		t.resetHeader()
-		if size != nil && errors.Is(err, vault.BadRange) { // required by RFC 9110, section 15.5.17; begin has allowed it
+
+		// A 416 states the file's size (RFC 9110, section 15.5.17). WriteHeader has stored a receipt for that.
+		if size != nil && errors.Is(err, vault.BadRange) {
 			t.Header()["Content-Range"] = size
 		}
 	}

@@ -14,11 +14,17 @@ import (
 
 // trash keeps deleted places (the strands' folders), and deleted or overwritten files, for KeepDeleted. The holder can
 // undelete them in that time. Then a scheduled job purges them.
+//
+// An account has two totals for its quota: Live without the trash, and Held with it.
+//
+// Deletes and undeletes also go into the journal, a file outside the store that is replayed if the store loses writes. Each
+// journal entry gets the next value of a counter in the holder's account, about the time in microseconds. The place or file
+// keeps that value in its field Act, so that a replay can tell whether an entry is newer than the row.
 type trash struct {
 	store store
 	now   func() time.Time
 
-	byInvitation bool // Config.Invitations
+	byInvitation bool // a new customer needs an invitation from the provider
 }
 
 // keep puts a file of a place into the trash, or the place itself if name is empty. It returns the id for undelete.
@@ -32,25 +38,26 @@ func (tr *trash) keep(t *txn, p place, name string, f file) (id string) {
 }
 
 // replace makes f the file at a target, or deletes that file if f is nil. The old version goes into the trash, and a
-// deletion into the journal. held is added to the account's total usage.
-func (tr *trash) replace(t *txn, at target, f *file, held usage) {
+// deletion into the journal. heldChange is added to the account's Held total: a new upload adds to it, while a move to or
+// from the trash does not.
+func (tr *trash) replace(t *txn, at target, f *file, heldChange usage) {
 	var counter int64
 	if p := (place{}); f == nil && t.get(prefixPlace+at.path, &p) {
-		gone := p.newEntry(entryDelete, at.name)
+		entry := p.newEntry(entryDelete, at.name)
 		if old := t.file(at); old != nil {
-			gone.version = old.Blob
+			entry.version = old.Blob
 		}
-		counter = t.recordEntry(at.holder, tr.now(), gone)
+		counter = t.recordEntry(at.holder, tr.now(), entry)
 	} else if f != nil && f.Act == 0 { // a new version, not an undeleted one
 		f.Counter = t.nextCounter(at.holder, tr.now())
 	}
 
-	tr.swap(t, at, f, held, counter)
+	tr.swap(t, at, f, heldChange, counter)
 }
 
 // swap is like replace, but adds no journal entry. counter is the deletion's counter, or 0. It returns the key of the old
 // version in the trash.
-func (tr *trash) swap(t *txn, at target, f *file, held usage, counter int64) (key string) {
+func (tr *trash) swap(t *txn, at target, f *file, heldChange usage, counter int64) (key string) {
 	var p place
 	var change usage
 	t.get(prefixPlace+at.path, &p)
@@ -69,8 +76,8 @@ func (tr *trash) swap(t *txn, at target, f *file, held usage, counter int64) (ke
 		change.add(1, usage{Files: 1, Bytes: f.Size})
 	}
 
-	t.addPlaceUsage(p, change, held)
-	t.markChange(at)
+	t.addPlaceUsage(p, change, heldChange)
+	t.markChange(at) // for the companies that subscribe to changes
 	return key
 }
 
@@ -79,10 +86,10 @@ func (tr *trash) deletePlace(t *txn, p place) {
 	a := t.account(p.Holder)
 	a.Live.add(-1, p.Usage)
 	p.Deleted = tr.keep(t, p, "", file{Size: p.Usage.Bytes})
-	p.Frozen = false
+	p.Frozen = false // the deletion ends a move to another vault
 	t.putAccount(p.Holder, a)
 	t.put(prefixPlace+p.Path, p)
-	t.markAwayIfNoPlaces(p.Holder, time.UnixMicro(p.Act))
+	t.markAwayIfNoPlaces(p.Holder, time.UnixMicro(p.Act)) // a customer without places has left
 }
 
 // markRemoved marks a customer without any place as removed. Such a customer needs a new invitation.
@@ -102,18 +109,20 @@ func (tr *trash) undeletePlace(t *txn, p place) {
 	a.Removed = false
 	t.putAccount(p.Holder, a)
 	t.put(prefixPlace+p.Path, p)
-	t.setAway(p.Holder, false, time.UnixMicro(p.Act))
+
+	const away = false // with a place, the holder is a customer again
+	t.setAway(p.Holder, away, time.UnixMicro(p.Act))
 }
 
 // list returns a page of a holder's trash.
 func (tr *trash) list(ctx context.Context, holder registry.ID, after string) (vault.DeletedList, error) {
 	var l vault.DeletedList
 	err := tr.store.view(ctx, func(t *txn) error {
-		held := t.rollbacks().purgeHoldStart()
+		holdStart := t.rollbacks().purgeHoldStart() // after lost writes, each item's time in the trash starts anew
 		for i, e := range scan[trashItem](t, prefixTrash+string(holder)+"/", after, pageSize) {
 			d := e.value
 			item := vault.Deleted{ID: e.key, Place: d.Place, Path: d.Path, Name: d.Name, Size: d.File.Size,
-				Deleted: time.Unix(d.Time, 0).UTC(), Until: time.Unix(max(d.Time, held), 0).UTC().Add(KeepDeleted)}
+				Deleted: time.Unix(d.Time, 0).UTC(), Until: time.Unix(max(d.Time, holdStart), 0).UTC().Add(KeepDeleted)}
 			if d.Name != "" {
 				item.SHA256 = hex.EncodeToString(d.File.SHA256)
 				item.Stored = time.Unix(d.File.Modified, 0).UTC()
@@ -161,9 +170,9 @@ func (tr *trash) undelete(ctx context.Context, who *client, id string) error {
 			return err
 		}
 
-		back := p.newEntry(entryUndelete, d.Name)
-		back.version = d.File.Blob
-		d.File.Act = t.recordEntry(who.id, tr.now(), back)
+		entry := p.newEntry(entryUndelete, d.Name)
+		entry.version = d.File.Blob
+		d.File.Act = t.recordEntry(who.id, tr.now(), entry)
 		tr.replace(t, at, &d.File, usage{})
 		return nil
 	})
@@ -171,11 +180,12 @@ func (tr *trash) undelete(ctx context.Context, who *client, id string) error {
 
 var errPurgeOnHold = errors.New("the store is waiting for a revocation journal to be replayed")
 
-// purge permanently removes an item from the trash. key is passport + "/" + id. It returns errPurgeOnHold after a rollback,
-// while the store may lack a journal entry that has undeleted the item.
+// purge permanently removes an item from the trash. key is passport + "/" + id. requested says that somebody asked for the
+// purge; otherwise the item's time is up. purge returns errPurgeOnHold if the store has recently lost writes and a journal
+// is not yet replayed, because that journal may undelete the item.
 //
-// Only a requested purge goes into the journal. A version that merely expired may be the best one that a backup has, so a
-// replay must not remove it.
+// Only a requested purge goes into the journal. After a restore from a backup, a version that merely expired may be the
+// newest one left, so a replay must not remove it.
 func (tr *trash) purge(ctx context.Context, key string, requested bool) error {
 	passport, _, _ := strings.Cut(key, "/")
 	holder := registry.ID(passport)
@@ -232,6 +242,7 @@ func (tr *trash) dropFile(t *txn, holder registry.ID, f file) {
 // dropPlace permanently removes one batch of a place's files. With the last batch it removes the place too, and returns
 // true.
 func (tr *trash) dropPlace(t *txn, p place) (done bool) {
+	// First delete the rows that number the files' versions. If more are left, continue with the next batch.
 	revisionKeys := prefixRevision + p.Path + " "
 	found := t.deleteBatch(revisionKeys)
 	if found && len(scan[rawValue](t, revisionKeys, "", 1)) > 0 {

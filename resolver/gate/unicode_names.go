@@ -12,13 +12,16 @@ import (
 )
 
 // This file finds files regardless of the Unicode normalisation of their names. A letter such as "é" has two encodings:
-// keyboards produce NFC, and macOS file names are NFD.
+// keyboards produce NFC (one code point), and macOS file names are NFD ("e" and an accent). Files are stored under the name
+// that the client sent, so a lookup tries both forms.
 
-// resolveUnicodeName returns the target with the name under which its file or folder exists. An exact match wins, so a place
-// that has both forms can serve both. A new file goes into the existing folders, and keeps its own form unless that mixes
-// NFC and NFD.
+// resolveUnicodeName returns the target with the name under which its file or folder exists. An exact match wins, so a
+// folder that has both forms can serve both.
+//
+// If there is no such file, the result is the name for creating it. Folders that exist keep their stored form. The other
+// segments stay as the client sent them, except that a segment which mixes both forms becomes NFC.
 func resolveUnicodeName(ctx context.Context, backend fileBackend, at target) (target, error) {
-	if norm.NFD.IsNormalString(at.name) && norm.NFC.IsNormalString(at.name) {
+	if norm.NFD.IsNormalString(at.name) && norm.NFC.IsNormalString(at.name) { // only one form, as for ASCII
 		return at, nil
 	}
 	if found, err := backend.has(ctx, at); found || err != nil {
@@ -43,7 +46,8 @@ func resolveBelow(ctx context.Context, backend fileBackend, folder target, rest 
 	forms := []string{first, norm.NFC.String(first), norm.NFD.String(first)}
 	for i, form := range forms {
 		at := target{folder.holder, folder.path, folder.name + form}
-		if slices.Index(forms, form) < i || vault.CheckName(strings.TrimSuffix(at.name, "/")) != nil {
+		alreadyTried := slices.Index(forms, form) < i
+		if alreadyTried || vault.CheckName(strings.TrimSuffix(at.name, "/")) != nil {
 			continue
 		}
 

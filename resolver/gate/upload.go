@@ -21,7 +21,7 @@ import (
 // space before it counts against a quota.
 type uploads struct {
 	limits  Limits
-	hasRoom func() bool
+	hasRoom func() bool // reports whether the disk has enough free space
 
 	mu      sync.Mutex
 	running map[jws.Multikey]int // running uploads, by the client's key
@@ -62,7 +62,7 @@ type upload struct {
 	renew      func(time.Time) error // extends the connection's deadlines
 	hasRoom    func() bool
 
-	mu       sync.Mutex // a transport may still read after the handler has returned
+	mu       sync.Mutex // an HTTP client that forwards the upload may still read after the handler has returned
 	maxSize  int64
 	tooLarge error // the error for exceeding maxSize
 	size     int64 // bytes read so far
@@ -72,8 +72,8 @@ type upload struct {
 
 var errFull = grant.Errorf(vault.Full, "the vault's disk is full; try again later")
 
-// begin makes the checks that need no content, and returns the upload. The caller must call its watch before reading, and
-// its end afterwards.
+// begin makes the checks that need no content, and returns the upload. Before reading, the caller must pass its access
+// checks to upload.watch. Afterwards it must call upload.end.
 func (us *uploads) begin(r *http.Request, connection *http.ResponseController, client jws.Multikey) (*upload, error) {
 	h := r.Header
 	mediaType, parameters, err := mime.ParseMediaType(cmp.Or(h.Get("Content-Type"), "application/octet-stream"))
@@ -91,8 +91,10 @@ func (us *uploads) begin(r *http.Request, connection *http.ResponseController, c
 	}
 
 	maxSize := us.limits.FileBytes
+	// Start with maxSize + 1, so that the call of limit below lowers the maximum and sets its error.
 	u := &upload{mediaType: mediaType, declaredSize: r.ContentLength, body: r.Body, maxSize: maxSize + 1, hasRoom: us.hasRoom}
 	u.connection = connection
+	// After end, every Read fails: the request's body must not be read once the handler has returned.
 	u.end = func() {
 		us.add(client, -1)
 		u.mu.Lock()
@@ -185,7 +187,8 @@ func (u *upload) checkAndRead(b []byte, newChunk bool) (int, error) {
 		return n, errClientGone
 	}
 
-	// Check the access again at the end: a thief may delay the last byte until after the holder's recovery.
+	// Check the access again at the end. A thief with a stolen key could otherwise hold back the last byte, and complete the
+	// upload after the holder has replaced that key.
 	if err := u.checkAllowed(); err != nil {
 		return 0, err
 	}

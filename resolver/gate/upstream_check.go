@@ -12,9 +12,13 @@ import (
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
-// upstreamFolders detects an upstream server that has lost its disk, which otherwise looks like one with no files. The store
-// records each place (a strand's folder) that the gate has seen at the upstream. If the upstream has none of these folders,
-// it is the wrong store.
+// upstreamFolders checks the upstream, the existing storage server behind the gate that has the customers' files. An
+// upstream that has lost its disk looks like one with no files, and the gate must not tell customers that their files do not
+// exist.
+//
+// So the gate's own store records each place (a strand's folder) that the gate has seen at the upstream, and when. If the
+// upstream has none of these folders, the gate refuses to use it. A provider whose files are really lost sets
+// Config.AcceptLoss to a time, and folders seen before that time no longer count.
 type upstreamFolders struct {
 	vault *upstream.Vault
 	store store
@@ -27,7 +31,7 @@ const maxFolders = 16
 // knownFolders returns up to maxFolders folders that the upstream should have.
 func (s store) knownFolders(ctx context.Context) (known []string, _ error) {
 	err := s.view(ctx, func(t *txn) error {
-		accepted := t.acceptedLoss()
+		lossAcceptedUntil := t.acceptedLoss()
 		for after := ""; len(known) < maxFolders; {
 			next := scan[int64](t, prefixFolderSeen, after, maxFolders-len(known))
 			if len(next) == 0 {
@@ -37,7 +41,7 @@ func (s store) knownFolders(ctx context.Context) (known []string, _ error) {
 				// Check the place too: an earlier release deletes a place without deleting this row.
 				var p place
 				after = e.key
-				if e.value > accepted && t.get(prefixPlace+e.key, &p) && p.Deleted == "" {
+				if e.value > lossAcceptedUntil && t.get(prefixPlace+e.key, &p) && p.Deleted == "" {
 					known = append(known, t.folder(e.key))
 				}
 			}
@@ -75,8 +79,9 @@ func (u upstreamFolders) verify(ctx context.Context) error {
 
 const lostFolders = "the upstream lacks the customers' folders. Mount its disk, or correct the setting upstream"
 
-// recordFolder asks the upstream whether it has a place's folder, and records the answer. It skips the request if the store
-// already says what the caller expects. It ignores failures, because the next request tries again.
+// recordFolder asks the upstream whether it has a place's folder, and records the answer. expected says whether the caller
+// expects the folder to exist; if the store already says the same, no request is made. Failures are ignored, because the
+// next call tries again.
 func (u upstreamFolders) recordFolder(ctx context.Context, at target, expected bool) {
 	var known bool
 	var folder string
@@ -115,7 +120,8 @@ func (u upstreamFolders) recordFirstFolders(ctx context.Context) {
 	})
 
 	for _, e := range first {
-		u.recordFolder(ctx, target{holder: e.value.Holder, path: e.value.Path}, true)
+		const expected = true
+		u.recordFolder(ctx, target{holder: e.value.Holder, path: e.value.Path}, expected)
 	}
 }
 

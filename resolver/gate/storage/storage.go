@@ -43,12 +43,15 @@ type Rows interface {
 
 // Reconnector is a Rows on a database server. After a failover or a restore, that server may lack committed writes.
 type Reconnector interface {
-	// Epoch rises with each new connection, and when a different server answers behind a connection pooler. It rises before
-	// a read from that server returns, and before an Update or Snapshot on it calls its function. It costs one atomic load.
+	// Epoch returns a number that rises whenever the server may have changed, which tells the gate to check for lost writes.
+	// It rises with each new connection, and when a different server answers behind a connection pooler. It rises before a
+	// read from that server returns, and before an Update or Snapshot on it calls its function. A call costs one atomic
+	// load.
 	Epoch() uint64
 }
 
-// Exclusive is a Rows that only one process can have open. A gate raises the format version of such a store automatically.
+// Exclusive is a Rows that only one process can have open. No gate of an earlier release can be using such a store, so a
+// gate raises its format version automatically.
 type Exclusive interface{ Exclusive() }
 
 // Wiper is a Rows whose file keeps old values until Wipe overwrites them.

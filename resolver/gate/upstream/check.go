@@ -12,7 +12,9 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// This file implements "dcann gate check", which tests an upstream server for quirks that the gate must work around.
+// This file implements "dcann gate check", which tests an upstream, the storage server behind a gate, for quirks that the
+// gate must work around. Each check method returns a description of the quirk (a habit), or "" if the server does not have
+// it. The checks run in order in one temporary folder, and later ones use the files of earlier ones.
 
 // Finding is the result of one test of an upstream. Habit and Err are both zero if the upstream behaves as it should.
 type Finding struct {
@@ -28,7 +30,8 @@ func (v *Vault) Check(ctx context.Context) (findings []Finding) {
 		return []Finding{{Test: "root", Err: err}}
 	}
 
-	f, err := v.open(ctx, scratchName()+"/", true)
+	const create = true
+	f, err := v.open(ctx, scratchName()+"/", create)
 	findings = append(findings, Finding{Test: "root", Err: err})
 	if err != nil {
 		v.cleanUp(ctx, f.dir)
@@ -77,6 +80,8 @@ func (f folder) store(ctx context.Context, name, content string) (File, error) {
 	return file, err
 }
 
+// checkContent writes a binary file that is too large for the memory buffer, and reads it back. Its name ends in .gz,
+// because some servers label such files as encoded.
 func (f folder) checkContent(ctx context.Context) (string, error) {
 	content := bytes.Repeat([]byte("\x00\xff\r\n"), inMemory)
 	if _, err := f.store(ctx, "file.gz", string(content)); err != nil {
@@ -115,6 +120,7 @@ func (f folder) checkLarge(ctx context.Context) (string, error) {
 	return "", nil
 }
 
+// checkLength sends a body without a Content-Length.
 func (f folder) checkLength(ctx context.Context) (string, error) {
 	status, err := f.status(ctx, putRequest(f.dir+"chunked", "", strings.NewReader(strings.Repeat("x", inMemory)), -1))
 	if ctx.Err() != nil {
@@ -165,6 +171,7 @@ func (f folder) checkDelete(ctx context.Context) (string, error) {
 		return "", err
 	}
 
+	// Delete "folder" without its slash, as if it were a file, and see whether the file inside survives.
 	if _, err := f.status(ctx, request{method: http.MethodDelete, path: f.dir + "folder"}); err != nil {
 		return "", err
 	}

@@ -12,7 +12,8 @@ import (
 
 // This file finds out what exists at the upstream, and creates folders. It works with and without WebDAV.
 
-// folder is the upstream folder of one place (a holder's strand), for the duration of one operation.
+// folder is a folder at the upstream, the storage server behind the gate, for the duration of one operation. It is usually
+// the top folder of one holder's strand.
 type folder struct {
 	*Vault
 	dir string // ends in a slash, or is empty for the root
@@ -31,6 +32,7 @@ func (v *Vault) open(ctx context.Context, dir string, create bool) (folder, erro
 		return f, unexpected("PROPFIND", status)
 	}
 
+	// The folder is absent, or the server has no WebDAV. Rule out a server that is down or has lost its root.
 	if status != http.StatusMultiStatus {
 		if err := v.Ping(ctx); err != nil {
 			return f, err
@@ -92,6 +94,7 @@ func (f folder) kindOf(ctx context.Context, path string) (kind, error) {
 		return kindAbsent, nil
 	}
 
+	// Any other status is a failure. If the server only rejects an unusual name, that is the client's error.
 	dir := parent(path)
 	if name := path[len(dir):]; !isPortable(name) && f.refusesName(ctx, resp.StatusCode, dir) {
 		return kindAbsent, errName(name, "refuses")
@@ -153,7 +156,7 @@ func (v *Vault) makeFolder(ctx context.Context, dir string) error {
 		return nil
 	}
 	status, err := v.status(ctx, propfindRequest(dir))
-	if err != nil || status != http.StatusNotFound {
+	if err != nil || status != http.StatusNotFound { // the folder exists, or the server has no WebDAV
 		return err
 	}
 

@@ -34,8 +34,9 @@ const unknownType = "application/octet-stream"
 var buffers = sync.Pool{New: func() any { return new([64 << 10]byte) }}
 
 // Forward proxies a GET, HEAD, PUT or DELETE for path to the upstream, and streams the response to w. It ignores r's URL. An
-// error status that the client has caused, such as 404 or 412, is passed on without the upstream's body. A 404 is an error
-// if the root is missing too. PUT and DELETE get none of the checks of Put and Delete.
+// error status that the client has caused, such as 404 or 412, is passed on without the upstream's body. If the upstream
+// answers 404 for its root too, it is broken, and Forward returns an error instead. A forwarded PUT or DELETE gets none of
+// the checks that the methods Put and Delete make.
 //
 // If Forward returns an error, it has not written to w. If the transfer fails later, it panics with http.ErrAbortHandler, as
 // httputil.ReverseProxy does, so that no client mistakes a partial response for a complete one.
@@ -94,7 +95,8 @@ func (v *Vault) statusForClient(ctx context.Context, r request, status int) (int
 		return status, v.Ping(ctx)
 	}
 
-	// Servers answer a read of a folder under a file's name in many ways. For the client, there is no such file.
+	// If a client reads "a" and the upstream has the folder "a/", servers answer with a redirect, 405 or 501. If PROPFIND
+	// confirms that it is a folder, tell the client that there is no such file.
 	reading := r.method == http.MethodGet || r.method == http.MethodHead
 	oddForAFile := status/100 == 3 || status == http.StatusMethodNotAllowed || status == http.StatusNotImplemented
 	if reading && oddForAFile && !isFolder(r.path) {
@@ -115,7 +117,7 @@ func stream(w http.ResponseWriter, resp *http.Response) error {
 	defer buffers.Put(buf)
 
 	// Read before writing the header. If the upstream fails before its first byte, the client then gets a proper error, and
-	// a grantee is not charged an access.
+	// the read does not count against the number of accesses that its grant allows.
 	n, err := resp.Body.Read(buf[:])
 	if err != nil && err != io.EOF {
 		return fmt.Errorf("cannot read from the upstream: %w", err)

@@ -15,7 +15,8 @@ import (
 // maxListing limits the size of an upstream's listing in bytes. That is enough for some 50,000 files in one folder.
 const maxListing = 32 << 20
 
-// scratchMaxAge is the age at which a scratch file counts as left behind by a killed gate. ListAll then removes it.
+// scratchMaxAge is the age at which a scratch file, the temporary file of an upload, counts as left behind by a killed gate.
+// ListAll then removes it.
 const scratchMaxAge = 48 * time.Hour
 
 // Item is a file or a folder in a listing. Size and Modified are zero if the upstream does not report them.
@@ -93,9 +94,11 @@ func (v *Vault) list(ctx context.Context, dir string) ([]Item, error) {
 
 	switch {
 	case isAbsent(resp.StatusCode) && (davStatus == http.StatusForbidden || davStatus/100 == 3):
-		// Apache answers 404 to a GET of any folder.
+		// The PROPFIND was forbidden or redirected. The 404 does not prove that the folder is absent, because Apache
+		// answers 404 to a GET of any folder.
 		return nil, unexpected("PROPFIND", davStatus)
 	case isAbsent(resp.StatusCode):
+		// If the root exists, err is nil and the absent folder counts as empty. A server without folders cannot list at all.
 		if err := v.checkRoot(ctx); err != errNoFolders {
 			return nil, err
 		}

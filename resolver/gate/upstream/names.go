@@ -15,8 +15,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Some servers hide, change or merge file names: they ignore case, filter .profile, or add an extension. This file detects
-// that, so that the gate never stores a file under a name that cannot be read back, or overwrites another file.
+// Some storage servers hide, change or merge file names: they ignore case, filter .profile, or add an extension. This file
+// detects that, so that the gate never stores a file under a name that cannot be read back, or overwrites another file.
+//
+// A name that is known to work on every server is called portable. Any other name is first tried out in a scratch folder, a
+// temporary folder with a random name.
 
 var (
 	scratchNames  = regexp.MustCompile(`^dcann-scratch-[a-z2-7]{26}/?$`)
@@ -48,8 +51,9 @@ func errName(name, does string) error {
 	return grant.Errorf(vault.Invalid, "the server behind this vault %s the name %.80q: choose another", does, name)
 }
 
-// refusesName reports whether an unusual name in dir has caused an error status. Solid answers 401 or 500 for a name that is
-// too long for its disk. So these statuses count too, if a control write with a portable name succeeds.
+// refusesName reports whether status, the server's answer to a request with an unusual name in dir, means that the server
+// rejects this name. Most 4xx statuses do. Solid answers 401 or 500 for a name that is too long for its disk. To tell that
+// from a real failure, refusesName writes a file with a portable name: if this works, the name was at fault.
 func (f folder) refusesName(ctx context.Context, status int, dir string) bool {
 	if status == http.StatusUnauthorized || status == http.StatusInternalServerError {
 		control := dir + scratchName()
@@ -108,7 +112,8 @@ func (v *Vault) Has(ctx context.Context, dir, name string) (bool, error) {
 	if err := CheckPath(dir + name); err != nil {
 		return false, err
 	}
-	f, err := v.open(ctx, dir, false)
+	const create = false
+	f, err := v.open(ctx, dir, create)
 	if err != nil {
 		return false, err
 	}
@@ -131,12 +136,14 @@ func (v *Vault) Has(ctx context.Context, dir, name string) (bool, error) {
 
 // listedName returns the name under which dir lists an existing file or folder, or "" if the listing omits it.
 func (f folder) listedName(ctx context.Context, dir, name string) (string, error) {
-	if isPortable(name) { // a listing can be long, so first test whether the server is case-sensitive
-		other := strings.Map(swapCase, name)
-		if other == name {
+	// A listing can be long, so try a shortcut. A portable name can differ from the stored one only in case. If the name
+	// with swapped case does not exist, the server is case-sensitive, and so the name is exact.
+	if isPortable(name) {
+		swapped := strings.Map(swapCase, name)
+		if swapped == name {
 			return name, nil
 		}
-		if kind, err := f.kindOf(ctx, dir+other); err != nil || kind == kindAbsent {
+		if kind, err := f.kindOf(ctx, dir+swapped); err != nil || kind == kindAbsent {
 			return name, err
 		}
 	}

@@ -51,9 +51,9 @@ func parseMultistatus(r io.Reader) ([]entry, error) {
 	return entries, nil
 }
 
-// parseContainer parses a Solid container in JSON-LD (Solid Protocol, section 4.2). It fetches no JSON-LD context. It
-// recognises ldp:contains, stat:size and dcterms:modified by the last word of their names, in both expanded and compact
-// form.
+// parseContainer parses a Solid container, which is Solid's folder listing, in JSON-LD (Solid Protocol, section 4.2). It is
+// no full JSON-LD processor, and fetches no context. It recognises the properties ldp:contains, stat:size and
+// dcterms:modified by the last word of their names, so "ldp:contains" and "http://www.w3.org/ns/ldp#contains" both match.
 func parseContainer(r io.Reader) ([]entry, error) {
 	var document any
 	if err := json.NewDecoder(r).Decode(&document); err != nil {
@@ -77,13 +77,15 @@ type graph struct {
 	items     map[string]Item // by @id, which several objects may share
 }
 
+// add collects the properties of one JSON-LD node, or of a list of nodes.
 func (g *graph) add(nodes any) {
 	for _, node := range asList(nodes) {
 		object, _ := node.(map[string]any)
 		id := literal(object)
 		for key, values := range object {
 			for _, value := range asList(values) {
-				g.addProperty(id, key[strings.LastIndexAny(key, "#/:")+1:], value)
+				lastWord := key[strings.LastIndexAny(key, "#/:")+1:]
+				g.addProperty(id, lastWord, value)
 			}
 		}
 	}

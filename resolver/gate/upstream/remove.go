@@ -15,7 +15,8 @@ func (v *Vault) Delete(ctx context.Context, dir, name string, check func(old *Fi
 	if err := checkFile(dir, name); err != nil {
 		return err
 	}
-	f, err := v.open(ctx, dir, false)
+	const create = false
+	f, err := v.open(ctx, dir, create)
 	if err != nil {
 		return err
 	}
@@ -30,7 +31,7 @@ func (v *Vault) Delete(ctx context.Context, dir, name string, check func(old *Fi
 	if err != nil {
 		return err
 	}
-	if len(at.missing) > 0 {
+	if len(at.missing) > 0 { // some segment of the name does not exist
 		return grant.Errorf(vault.NotFound, "there is no such file")
 	}
 	if _, err := f.checkOld(ctx, name, check); err != nil {
@@ -56,7 +57,8 @@ func (v *Vault) RemoveAll(ctx context.Context, dir string) error {
 	return v.remove(ctx, dir)
 }
 
-// remove deletes a file or a folder. It trusts a 404 only if the upstream's root exists.
+// remove deletes a file or a folder. A 404 counts as success, but only if the server's root exists: a proxy in front of a
+// dead server answers 404 too, and the file would then survive.
 func (v *Vault) remove(ctx context.Context, path string) error {
 	status, err := v.status(ctx, request{method: http.MethodDelete, path: path})
 	if status == http.StatusConflict && isFolder(path) { // Solid removes only empty folders

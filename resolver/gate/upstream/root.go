@@ -43,7 +43,10 @@ func (v *Vault) checkRoot(ctx context.Context) error {
 	}
 	discard(resp)
 
-	solid := resp.Header.Get("Link") != "" // Solid links to a resource's description even if the resource is absent
+	// A 404 for the root has two meanings. On a server that has folders, the root is missing. Such a server is WebDAV if
+	// PROPFIND got a 404 too, or Solid if it sends a Link header, which Solid does even for an absent resource. Any other
+	// server is a plain HTTP store, for which that 404 is normal.
+	solid := resp.Header.Get("Link") != ""
 	switch status := resp.StatusCode; {
 	case isAbsent(status) && (isAbsent(davStatus) || solid):
 		return errNoRoot
@@ -62,7 +65,9 @@ func (v *Vault) HasFolder(ctx context.Context, dir string) (bool, error) {
 		return false, err
 	}
 
-	f, err := v.open(ctx, dir, false)
+	// open sends a PROPFIND for the folder, and sets f.dav if that finds it. Otherwise try HEAD, for servers without WebDAV.
+	const create = false
+	f, err := v.open(ctx, dir, create)
 	if err != nil || f.dav {
 		return f.dav, err
 	}

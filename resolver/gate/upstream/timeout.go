@@ -11,8 +11,8 @@ import (
 // This file implements the idle timeout of requests to the upstream. A transfer may take any time, as long as it makes
 // progress.
 
-// idleTimer cancels a request when the upstream makes no progress for too long. It is stopped while the gate waits for its
-// own client.
+// idleTimer cancels a request when the upstream, the storage server behind the gate, makes no progress for too long. The
+// timer is stopped while the gate waits for its own client, because a slow client is not the upstream's fault.
 type idleTimer struct {
 	timeout time.Duration
 	timer   *time.Timer
@@ -38,8 +38,10 @@ func (idle *idleTimer) end() (err error) {
 	return err
 }
 
-// upload is the request body, which comes from the gate's client. A transport may keep reading it after an early response,
-// when the gate's handler has already returned. So idleTimer.end makes further reads fail.
+// upload is the body of a request to the upstream. It reads from the body of the request that the gate's client has sent.
+//
+// If the upstream answers early, the HTTP transport may keep reading after the gate's handler has returned, and net/http
+// forbids that. So idleTimer.end makes further reads fail.
 type upload struct {
 	*idleTimer
 

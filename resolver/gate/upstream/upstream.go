@@ -78,7 +78,7 @@ func New(base string, o Options) (*Vault, error) {
 	u.Path = "/" + strings.TrimPrefix(u.Path, "/")
 	u.RawPath = u.EscapedPath()
 
-	o.Authorization = strings.TrimSpace(strings.TrimPrefix(o.Authorization, "\ufeff"))
+	o.Authorization = strings.TrimSpace(strings.TrimPrefix(o.Authorization, "\ufeff")) // an editor may add a byte order mark
 	if strings.ContainsFunc(o.Authorization, unicode.IsControl) {
 		return nil, errors.New(`the credential for the upstream must be one line of UTF-8, such as "Bearer …" or "Basic …"`)
 	}
@@ -107,9 +107,9 @@ func CheckPath(path string) error {
 	return nil
 }
 
-// reserved reports whether a file with this name could change the upstream's access control, as Solid's auxiliary resources
-// and Apache's .htaccess do. It also matches other ways to write such names: Windows ignores case, trailing dots and spaces,
-// and "::$DATA", and Solid servers store "x" as "x$.ttl".
+// reserved reports whether a file with this name could change the upstream's access control, as Solid's .acl files and
+// Apache's .htaccess do. It also matches other spellings that a server would take for such a name. Windows ignores case,
+// trailing dots and spaces, and the suffix "::$DATA". Solid servers store the resource "x" in a file such as "x$.ttl".
 func reserved(name string) bool {
 	name = strings.ToLower(strings.TrimRight(name, ". "))
 	if name == "" || strings.Contains(name, "$.") || strings.Contains(name, ":$") {
@@ -163,7 +163,8 @@ func (v *Vault) send(ctx context.Context, r request) (*http.Response, error) {
 		req.Body = idle.upload
 		req.ContentLength = r.length
 	} else {
-		r.header["Idempotency-Key"] = nil // not sent; lets the transport retry if an idle connection was closed
+		// With this key, net/http retries a request of any method if its idle connection was closed. A nil value is not sent.
+		r.header["Idempotency-Key"] = nil
 	}
 
 	resp, err := v.options.Transport.RoundTrip(req.WithContext(ctx))

@@ -15,7 +15,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file uploads files, so that an interrupted upload never replaces the old version.
+// This file uploads files to the upstream, the storage server behind the gate. Some servers write in place, so an
+// interrupted upload would destroy the old version. The gate therefore stages an upload under a temporary scratch name, and
+// then commits it with WebDAV's MOVE.
 
 // Upload is the content of a file.
 type Upload struct {
@@ -23,8 +25,9 @@ type Upload struct {
 	Size int64     // -1 if unknown
 	Type string    // default application/octet-stream
 
-	// Check is the write's precondition, and may be nil. old is nil if there is no such file. No other Put or Delete of this
-	// Vault runs between its last call and the write. Its error is returned unchanged.
+	// Check is the write's precondition, and may be nil. old is nil if there is no such file. Check may be called twice.
+	// Between the last call and the write, no other Put or Delete of this Vault changes the file. Check's error is returned
+	// unchanged.
 	Check func(old *File) error
 
 	// Replacing is called with the old file's metadata right before it is overwritten, if the server provides that. Unlike
@@ -43,22 +46,26 @@ func (v *Vault) Put(ctx context.Context, dir, name string, u Upload) (_ File, cr
 	if err := checkFile(dir, name); err != nil {
 		return File{}, false, err
 	}
-	f, err := v.open(ctx, dir, true)
+	const create = true
+	f, err := v.open(ctx, dir, create)
 	if err != nil {
 		return File{}, false, err
 	}
 
 	if u.Size < 0 || u.Size > inMemory { // reject a large upload before its content is sent
-		if _, _, err := f.admit(ctx, name, u.Check); err != nil {
+		if _, _, err := f.checkWrite(ctx, name, u.Check); err != nil {
 			return File{}, false, err
 		}
 	}
 
-	moves, err := f.canMove(ctx)
+	canMove, err := f.canMove(ctx)
 	if err != nil {
 		return File{}, false, err
 	}
-	if u.Size < 0 || !moves { // PHP behind FastCGI stores nothing of a body without a length
+
+	// Buffer the whole upload at the gate if it will be written in place, or if its length is unknown: PHP behind FastCGI
+	// stores nothing of a body without a length.
+	if u.Size < 0 || !canMove {
 		whole, size, err := spool(v.options.Spool, u.Body)
 		if err != nil {
 			return File{}, false, err
@@ -68,7 +75,7 @@ func (v *Vault) Put(ctx context.Context, dir, name string, u Upload) (_ File, cr
 		u.Size = size
 	}
 
-	if !moves {
+	if !canMove {
 		return f.commit(ctx, name, u, "")
 	}
 
@@ -168,7 +175,8 @@ func (f folder) canMove(ctx context.Context) (bool, error) {
 	}
 
 	status, err := f.status(ctx, f.moveRequest(from, to, false))
-	if err == nil && isOutage(status) && status != http.StatusBadGateway { // 502: the server knows itself under another URL
+	// A 502 is no outage here. A server behind a proxy sends it if it takes the Destination URL for another server's.
+	if err == nil && isOutage(status) && status != http.StatusBadGateway {
 		err = unexpected("MOVE", status)
 	}
 	if succeeded(status) {
@@ -193,8 +201,9 @@ func (f folder) stage(ctx context.Context, path string, u Upload) error {
 	return err
 }
 
-// admit checks the name and the precondition of a write. old is nil unless the file exists and check is set.
-func (f folder) admit(ctx context.Context, name string, check func(*File) error) (at lookup, old *File, _ error) {
+// checkWrite checks that the server can store a file under this name, and that the precondition check holds. at says which
+// segments of the name do not exist yet. old is nil unless the file exists and check is set.
+func (f folder) checkWrite(ctx context.Context, name string, check func(*File) error) (at lookup, old *File, _ error) {
 	at, err := f.find(ctx, name)
 	if err != nil {
 		return at, nil, err
@@ -203,6 +212,7 @@ func (f folder) admit(ctx context.Context, name string, check func(*File) error)
 		return at, nil, errName(at.unlisted, "hides or changes")
 	}
 
+	// Try out each new segment that has an unusual name, since the server may hide or change it.
 	for _, part := range at.missing {
 		if isPortable(part) {
 			continue
@@ -240,9 +250,9 @@ func (f folder) commit(ctx context.Context, name string, u Upload, staged string
 	}
 	defer unlock()
 
-	at, old, err := f.admit(ctx, name, u.Check)
+	at, old, err := f.checkWrite(ctx, name, u.Check)
 	path := f.dir + name
-	if err == nil && len(at.missing) > 1 {
+	if err == nil && len(at.missing) > 1 { // a parent folder is missing too
 		err = f.makeFolder(ctx, parent(path))
 	}
 	if err != nil {
@@ -264,7 +274,7 @@ func (f folder) commit(ctx context.Context, name string, u Upload, staged string
 		r = f.moveRequest(staged, path, !created)
 	case created:
 		r.header.Set("If-None-Match", "*")
-	case old != nil && strings.HasPrefix(old.ETag, `"`):
+	case old != nil && strings.HasPrefix(old.ETag, `"`): // If-Match needs a strong ETag
 		r.header.Set("If-Match", old.ETag)
 	}
 
@@ -296,7 +306,8 @@ type writeState struct {
 	locks map[string]chan struct{} // each channel is closed when its lock is released
 }
 
-// lock serialises the writes in dir whose names have the same first segment, in any spelling.
+// lock serialises the writes in dir whose names have the same first segment. It ignores differences such as case, because
+// the server may treat "Notes/a" and "notes/b" as being in one folder.
 func (w *writeState) lock(ctx context.Context, dir, name string) (unlock func(), _ error) {
 	first, _, _ := strings.Cut(name, "/")
 	key := dir + fold(first)

@@ -32,7 +32,7 @@ var (
 	formatKey  = []byte("format")
 )
 
-// Store is a storage.Rows.
+// Store is a storage.Rows. Concurrent Updates form a group, which shares one bbolt transaction and one commit (update.go).
 type Store struct {
 	db         *bolt.DB
 	committing atomic.Pointer[group] // the latest group whose commit has begun
@@ -67,8 +67,9 @@ func Open(path string) (*Store, error) {
 	return &Store{db: db}, nil
 }
 
-// mapSize returns the initial size of the memory mapping, far beyond the file's size. Address space costs no memory. To grow
-// a mapping bbolt must wait for all readers, so a long Snapshot would block the writers.
+// mapSize returns the initial size of bbolt's memory mapping of the file. To grow a mapping, bbolt must wait for all
+// readers, so a long Snapshot would block the writers. The mapping is therefore far larger than the file: 64 GiB or four
+// times the file's size. That costs only address space, and no memory.
 func mapSize(path string) int {
 	if runtime.GOOS == "windows" { // Windows would grow the file to this size
 		return 0
@@ -77,7 +78,7 @@ func mapSize(path string) int {
 	if info, err := os.Stat(path); err == nil {
 		size = max(size, 4*info.Size())
 	}
-	return int(min(size, math.MaxInt/4))
+	return int(min(size, math.MaxInt/4)) // the limit matters on 32-bit platforms
 }
 
 // prepare checks the format, or creates the buckets in a new file. It writes nothing to an existing file, so that a gate can
@@ -153,8 +154,8 @@ func (s *Store) View(ctx context.Context, fn func(storage.Reader) error) error {
 	}
 	defer func() { _ = tx.Rollback() }()
 
-	// bbolt makes a commit visible before its last fsync has finished, so wait for that. A gate must not act on a receipt
-	// that a power failure could still undo.
+	// bbolt makes a commit visible before its last fsync has finished. If this View sees such a commit, wait until it is
+	// durable. Otherwise the gate could act on a write that a power failure can still undo.
 	if g := s.committing.Load(); g != nil && g.id == tx.ID() {
 		<-g.done
 	}

@@ -27,6 +27,7 @@ func (r *reader) Scan(prefix, after string, fn func(string, []byte) bool) error 
 	c := r.rows.Cursor()
 	wanted := []byte(prefix)
 
+	// Appending a zero byte gives the smallest key that is greater than after.
 	key, value := c.Seek([]byte(max(prefix, after+"\x00")))
 	for ; key != nil && bytes.HasPrefix(key, wanted); key, value = c.Next() {
 		if err := r.ctxErr(); err != nil {
@@ -56,7 +57,7 @@ func (w *writer) Put(key string, value []byte) error {
 	if err := storage.CheckKey(key); err != nil {
 		return err
 	}
-	return w.write(row{[]byte(key), append([]byte{}, value...)})
+	return w.write(row{[]byte(key), append([]byte{}, value...)}) // a copy that is never nil, which would mean absent
 }
 
 func (w *writer) Delete(key string) error { return w.write(row{key: []byte(key)}) }

@@ -35,7 +35,8 @@ func (s *Store) Update(ctx context.Context, fn func(storage.Tx) error) error {
 		return err
 	}
 
-	// Wait even if fn failed: its error may depend on the group's uncommitted writes, as "revoked already" does.
+	// Wait for the commit even if fn failed, because fn may have read the uncommitted writes of another Update in the group.
+	// For example, the error "revoked already" is true only once that revocation is committed.
 	<-g.done
 	if g.err != nil {
 		return fmt.Errorf("write rows: %w", markFull(g.err))
@@ -43,7 +44,8 @@ func (s *Store) Update(ctx context.Context, fn func(storage.Tx) error) error {
 	return err
 }
 
-// run runs fn in the open group. It returns fn's error, and the group if the result depends on its commit.
+// run runs fn in the open group's transaction, and opens a group if there is none. It returns fn's error. It also returns
+// the group if any Update in it has written so far, since the caller must then wait for the commit.
 func (s *Store) run(ctx context.Context, fn func(storage.Tx) error) (*group, error) {
 	s.waiting.Add(1)
 	s.mu.Lock()
@@ -66,7 +68,8 @@ func (s *Store) run(ctx context.Context, fn func(storage.Tx) error) (*group, err
 	g.size++
 
 	w := &writer{reader: reader{rows: g.tx.Bucket(rowsBucket), ctxErr: ctx.Err}}
-	defer func() { g.err = errors.Join(g.err, w.rollBack()) }() // undoes fn's writes if it fails or panics
+	// Undo fn's writes if it fails or panics. After a success the undo log is cleared below, so nothing is undone.
+	defer func() { g.err = errors.Join(g.err, w.rollBack()) }()
 	err := fn(w)
 	if err == nil && len(w.undo) > 0 {
 		g.written = true

@@ -14,8 +14,9 @@ import (
 // wipePages is the number of pages that Wipe checks in one step, during which it blocks Updates.
 const wipePages = 1024
 
-// Wipe implements storage.Wiper. bbolt never changes a page in place, so deleted values remain in its free pages. Wipe
-// overwrites these pages with zeros. It waits for running Snapshots.
+// Wipe implements storage.Wiper. bbolt never changes a page in place, so deleted values, such as an erased customer's data,
+// remain in its free pages. Wipe overwrites these pages with zeros, through a second handle of the file. It waits for
+// running Snapshots.
 func (s *Store) Wipe(ctx context.Context) error {
 	f, err := os.OpenFile(s.db.Path(), os.O_RDWR, 0)
 	if err != nil {
@@ -38,11 +39,14 @@ func (s *Store) Wipe(ctx context.Context) error {
 
 // wipeFrom wipes the free pages among the wipePages pages from first on. It returns io.EOF at the end of the file.
 func (s *Store) wipeFrom(ctx context.Context, f *os.File, first int) error {
-	s.snapshots.Lock() // taken before the Update, so that other Updates do not wait for a backup
+	// Wait for running Snapshots here, and not inside the Update below, where the wait would block all other Updates.
+	s.snapshots.Lock()
 	defer s.snapshots.Unlock()
 
+	// The Update writes no row. It only keeps other writers from reusing a free page while that page is overwritten.
 	return s.Update(ctx, func(storage.Tx) error {
-		// Wait for running Views: one that began before the last commit may still read a free page. Later Views cannot.
+		// Taking the lock waits for the running Views. A View that began before the last commit may still read a page that
+		// is free by now. Views that begin later cannot, so the lock is released at once.
 		s.views.Lock()
 		size := s.db.Info().PageSize
 		s.views.Unlock()
@@ -50,7 +54,8 @@ func (s *Store) wipeFrom(ctx context.Context, f *os.File, first int) error {
 		page := make([]byte, size)
 		zeros := make([]byte, size)
 		for id := first; id < first+wipePages; id++ {
-			info, err := s.open.tx.Page(id) // nil beyond the last page in use, where a failed commit may have written
+			// info is nil beyond the last page in use. Wipe those pages too, since a failed commit may have written there.
+			info, err := s.open.tx.Page(id)
 			if err != nil {
 				return err
 			}

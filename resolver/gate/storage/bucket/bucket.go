@@ -81,8 +81,8 @@ func Open(ctx context.Context, location string, o Options) (*Store, error) {
 	return s, nil
 }
 
-// isPlainURL reports whether u has only a host and a path. An @ in the path counts as credentials: it is the end of a secret
-// that contains a slash.
+// isPlainURL reports whether u has only a host and a path. An @ in the path counts as credentials: if the secret in
+// KEY:SECRET@HOST contains a slash, the URL parser takes everything from that slash on for the path.
 func isPlainURL(u *url.URL) bool {
 	hasCredentials := u.User != nil || strings.Contains(u.Path, "@")
 	hasExtras := u.RawQuery != "" || u.Fragment != ""
@@ -145,6 +145,7 @@ func (s *Store) Check(ctx context.Context) (warnings []string, _ error) {
 
 // expiresVersions reports whether a rule removes the deleted versions of all blobs.
 func (s *Store) expiresVersions(r lifecycle.Rule) bool {
+	// Take the prefix out of the filter. The rule covers all blobs only if the filter has no other condition, such as a tag.
 	filter := r.RuleFilter
 	expiry := r.NoncurrentVersionExpiration
 	prefix := cmp.Or(filter.Prefix, r.Prefix)

@@ -19,7 +19,8 @@ import (
 )
 
 const (
-	// A blob below this size is uploaded without one of the store's buffers. Its connection takes about as much memory.
+	// A blob below this size gets a buffer of its own, and takes none of the store's shared buffers. Such buffers need no
+	// limit, since each is about as large as the memory that the upload's connection takes anyway.
 	smallBlob = 32 << 10
 	// S3 allows 10,000 parts, so a blob has at most 78 GiB.
 	partSize = 8 << 20
@@ -35,6 +36,7 @@ func (s *Store) Put(ctx context.Context, name string, r io.Reader) (err error) {
 		return err
 	}
 
+	// The size is unknown, so read the beginning to see whether the blob is small.
 	head, err := io.ReadAll(io.LimitReader(r, smallBlob))
 	if err != nil {
 		return fmt.Errorf("cannot write blob %s: %w", name, err)
@@ -52,6 +54,7 @@ func (s *Store) Put(ctx context.Context, name string, r io.Reader) (err error) {
 		r = io.MultiReader(bytes.NewReader(head), r)
 	}
 
+	// If the first part is full, more may follow. Otherwise it is the whole blob, and one request is enough.
 	first, err := b.fill(r)
 	if err != nil {
 		return fmt.Errorf("cannot write blob %s: %w", name, err)
@@ -136,7 +139,7 @@ func (s *Store) returnBuffer(b *buffer, sent bool) {
 		_ = os.Remove(b.file.Name())
 	case sent:
 		s.memory <- b.memory
-	default: // the transport may still read the memory of a failed request
+	default: // the transport may still read the memory of a failed request, so the next upload must allocate anew
 		s.memory <- nil
 	}
 }

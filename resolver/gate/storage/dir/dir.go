@@ -30,8 +30,8 @@ const (
 	uploads  = "uploads"
 	alphabet = "abcdefghijklmnopqrstuvwxyz234567"
 
-	// After the first step of fill, a file is written in large pieces. Linux then caches it in large pages, and sends it
-	// faster.
+	// The buffer sizes of fill. The start of a file is written with the small buffer, so that small files need little
+	// memory. The rest is written in large pieces, which Linux caches in large pages and later sends faster.
 	smallWrite, largeWrite = 64 << 10, 256 << 10
 	// Uploads leave this many bytes of the disk free, or an eighth of a small disk. The gate's rows are often on the same
 	// disk, and an upload must never keep a revocation from being written.
@@ -89,6 +89,7 @@ func (s *Store) open(dir string) (err error) {
 		return err
 	}
 
+	// Mark a new directory with its format, and make its entry in the parent directory durable.
 	if fresh {
 		if err := s.write(context.Background(), "format", strings.NewReader(strconv.Itoa(format)+"\n")); err != nil {
 			return err
@@ -194,7 +195,7 @@ func (s *Store) write(ctx context.Context, target string, r io.Reader) (err erro
 		}
 	}()
 
-	tryLock(f) // keeps another process's Open from removing the file
+	tryLock(f) // another process's Open removes unlocked files from uploads/, as leftovers of a crash
 	if err := fill(ctx, f, r); err != nil {
 		return err
 	}

@@ -4,11 +4,18 @@ package dir
 
 import "os"
 
-// tryLock always succeeds, because this platform has no flock. So Open makes the running uploads of another process fail.
-// That loses no acknowledged write.
+// This file has the fallbacks for platforms other than Linux, macOS and FreeBSD, mainly Windows. os_unix.go has the full
+// versions.
+
+// tryLock reports success without locking, because this platform has no flock.
+//
+// On other platforms, an upload locks its temporary file, and Open deletes only the unlocked ones, as leftovers of a crash.
+// Here Open cannot tell the difference, so it may delete the file of an upload that another process is running. That upload
+// then fails with an error. No write that was reported as successful is lost.
 func tryLock(*os.File) bool { return true }
 
-// space returns zeros, which turns the check of free space off.
+// space would return the free and the total bytes of the file system. Zeros mean unknown, and make uploads skip their check
+// of free space.
 func space(*os.File) (free, total int64) { return 0, 0 }
 
 // syncDir only closes the directory: Windows cannot sync one.

@@ -24,7 +24,7 @@ func space(f *os.File) (free, total int64) {
 	return int64(disk.Bavail) * int64(disk.Bsize), int64(disk.Blocks) * int64(disk.Bsize)
 }
 
-// syncDir syncs and closes a directory. Its arguments are the results of opening it.
+// syncDir syncs and closes a directory. It takes both results of an open call, as in syncDir(os.Open(path)).
 func syncDir(d *os.File, err error) error {
 	if err != nil {
 		return err
@@ -32,8 +32,8 @@ func syncDir(d *os.File, err error) error {
 	return errors.Join(d.Sync(), d.Close())
 }
 
-// openRegular opens a regular file, with a single path lookup. It rejects every symbolic link, even one to another blob,
-// which os.Root would follow.
+// openRegular opens a regular file in the folder, with a single path lookup. It calls openat directly, because os.Root would
+// follow a symbolic link to another blob, and every link must be rejected.
 func (d folder) openRegular(name string) (*os.File, error) {
 	const flags = unix.O_RDONLY | unix.O_NOFOLLOW | unix.O_CLOEXEC | unix.O_NONBLOCK // opening a named pipe would block
 	fd := -1
@@ -41,7 +41,7 @@ func (d folder) openRegular(name string) (*os.File, error) {
 	for err == unix.EINTR {
 		fd, err = unix.Openat(int(d.file.Fd()), name, flags, 0)
 	}
-	if err == unix.ELOOP {
+	if err == unix.ELOOP { // the name is a symbolic link
 		return nil, errNotRegular
 	} else if err != nil {
 		return nil, err

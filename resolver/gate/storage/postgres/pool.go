@@ -21,7 +21,8 @@ import (
 const (
 	responseTimeout  = 5 * time.Second  // for a connect, a read, and the start of a transaction
 	statementTimeout = 15 * time.Second // for a free connection, and for the statements of a transaction
-	lockTimeout      = 40 * time.Second // for a lock; longer than a frozen gate can keep its locks
+	// For a lock. It is longer than the 30 s after which the server ends a frozen gate's transaction, and frees its locks.
+	lockTimeout = 40 * time.Second
 )
 
 // serverIdentity is an SQL expression whose value differs between servers, and between two runs of one server. It is empty
@@ -36,7 +37,7 @@ var errReadOnly = errors.New("the server is a standby or read-only, and a gate n
 type pool struct {
 	conns           *pgxpool.Pool
 	responseTimeout time.Duration
-	epoch           atomic.Uint64 // see storage.Reconnector
+	epoch           atomic.Uint64 // rises whenever the server may have changed, so that the gate checks for lost writes
 	behindPooler    atomic.Bool   // a connection pooler, such as PgBouncer, is in front of the server
 
 	mu     sync.Mutex
@@ -58,7 +59,8 @@ func (p *pool) validate(ctx context.Context, conn *pgconn.PgConn) error {
 		return err
 	}
 
-	if string(row[1]) != strconv.FormatUint(uint64(conn.PID()), 10) { // a pooler reports a made-up process id at login
+	// A server announces its process id at login. A pooler announces a made-up one, which differs from pg_backend_pid.
+	if string(row[1]) != strconv.FormatUint(uint64(conn.PID()), 10) {
 		p.behindPooler.Store(true)
 	}
 
@@ -112,9 +114,9 @@ type connection struct {
 	lost error // why the connection was dropped; nil while it works
 }
 
-// acquire returns a connection on which first has succeeded. An idle connection may have died unnoticed, so acquire retries
-// once with a new connection.
-func (p *pool) acquire(ctx context.Context, first statement) (*connection, error) {
+// acquire takes a connection from the pool, runs the caller's first statement on it, and returns the connection if that
+// succeeds. An idle connection may have died unnoticed, so acquire retries once with a new connection.
+func (p *pool) acquire(ctx context.Context, firstStatement statement) (*connection, error) {
 	for attempt := 1; ; attempt++ {
 		waiting, cancel := context.WithTimeout(ctx, statementTimeout)
 		conn, err := p.conns.Acquire(waiting)
@@ -127,7 +129,7 @@ func (p *pool) acquire(ctx context.Context, first statement) (*connection, error
 		}
 
 		c := &connection{pool: p, conn: conn}
-		err = c.run(ctx, p.responseTimeout, first)
+		err = c.run(ctx, p.responseTimeout, firstStatement)
 		if err == nil {
 			return c, nil
 		}
@@ -157,8 +159,8 @@ func (c *connection) run(ctx context.Context, timeout time.Duration, do statemen
 		return err
 	}
 
-	// Take the connection out of the pool. It would otherwise keep its slot for as long as pgx tries to cancel its
-	// statement.
+	// The server is lost. Take the connection out of the pool before closing it. Otherwise it would count against the pool's
+	// size while pgx tries to cancel the statement at the dead server.
 	_ = c.conn.Hijack().Close(limited)
 	c.conns.Reset()
 	c.lost = fmt.Errorf("%w: %w", storage.ErrUnavailable, err)
@@ -169,7 +171,7 @@ func (c *connection) release() { c.conn.Release() }
 
 // isOutage reports whether an error means that the server is gone, shutting down, or no longer the primary.
 func isOutage(err error) bool {
-	const connectionException, shutdown, readOnly = "08", "57P", "25006"
+	const connectionException, shutdown, readOnly = "08", "57P", "25006" // SQLSTATE codes and their prefixes
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
 		return strings.HasPrefix(e.Code, connectionException) || strings.HasPrefix(e.Code, shutdown) || e.Code == readOnly
 	}

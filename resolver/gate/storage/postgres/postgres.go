@@ -17,8 +17,11 @@ import (
 const (
 	format = 1
 
-	// Under read committed, each statement sees everything that was committed before it, which Lock relies on. The timeout
-	// releases the locks of a frozen gate. synchronous_commit is turned on if it is off, so that a commit is durable.
+	// These scripts begin a transaction. Each ends by selecting serverIdentity, so that the pool notices a failover.
+	//
+	// An update uses read committed, so that the reads after Lock see what the lock's previous owner has committed. The idle
+	// timeout releases the locks of a frozen gate. synchronous_commit is turned on if it is off, so that a commit is
+	// durable.
 	beginUpdate = `begin isolation level read committed;
 		set local idle_in_transaction_session_timeout = '30s';
 		select set_config('synchronous_commit', 'on', true) where current_setting('synchronous_commit') = 'off';
@@ -55,6 +58,7 @@ func Open(ctx context.Context, url string) (*Store, error) {
 
 // prepare checks the format, or creates the tables. Once they exist, a gate needs no permission to create tables.
 func prepare(s *session) error {
+	// Several gates may start at once, and only one must create the tables.
 	if err := s.Lock("\x00dcann_gate_format"); err != nil {
 		return err
 	}
@@ -113,13 +117,13 @@ func (s *Store) transact(ctx context.Context, begin string, fn func(*session) er
 
 	tx := &session{ctx, s.pool, c}
 	// Commit and rollback ignore the cancellation of ctx: a client that disconnects must not leave the outcome unknown.
-	ending := context.WithoutCancel(ctx)
+	uncancelled := context.WithoutCancel(ctx)
 	if err := fn(tx); err != nil {
-		_ = tx.script(ending, "rollback")
+		_ = tx.script(uncancelled, "rollback")
 		return err
 	}
 
-	err = c.run(ending, statementTimeout, func(ctx context.Context, conn *pgx.Conn) error {
+	err = c.run(uncancelled, statementTimeout, func(ctx context.Context, conn *pgx.Conn) error {
 		tag, err := conn.Exec(ctx, "commit")
 		if err == nil && tag.String() == "ROLLBACK" { // fn has ignored a failed statement
 			return pgx.ErrTxCommitRollback

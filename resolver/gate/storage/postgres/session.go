@@ -63,7 +63,8 @@ type row struct{ key, value []byte }
 
 // page returns at most size rows, in order, with from <= key < end.
 func (s *session) page(from, end []byte, size int) (page []row, _ error) {
-	// The left join returns one row without a key for an empty page, so that the server's identity is always returned.
+	// The query also selects serverIdentity, so that the pool notices a failover. An empty page would have no row to carry
+	// that value, so the left join then returns one row with a NULL key.
 	const query = `select key, value, server from (select ` + serverIdentity + ` as server offset 0) one
 		left join (select key, value from dcann_gate_rows where key >= $1 and key < $2 order by key limit $3) page on true
 		order by key`
@@ -71,7 +72,7 @@ func (s *session) page(from, end []byte, size int) (page []row, _ error) {
 	err := s.read(func(ctx context.Context, conn *pgx.Conn) error {
 		var r row
 		var server string
-		page = nil
+		page = nil                                                              // read may run this function twice
 		rows, _ := conn.Query(ctx, query, s.pool.arguments(from, end, size)...) // ForEachRow reports the error
 		_, err := pgx.ForEachRow(rows, []any{&r.key, &r.value, &server}, func() error {
 			if r.key != nil {
@@ -89,7 +90,7 @@ func (s *session) page(from, end []byte, size int) (page []row, _ error) {
 
 // Scan reads each page completely before it calls fn, so that fn can use the connection.
 func (s *session) Scan(prefix, after string, fn func(string, []byte) bool) error {
-	from := []byte(max(prefix, after+"\x00"))
+	from := []byte(max(prefix, after+"\x00")) // a zero byte gives the smallest key that is greater than after
 	end := endOf(prefix)
 	for size := firstPage; ; size = min(4*size, largestPage) {
 		page, err := s.page(from, end, size)
@@ -109,7 +110,8 @@ func (s *session) Scan(prefix, after string, fn func(string, []byte) bool) error
 	}
 }
 
-// endOf returns the exclusive upper bound of the keys with this prefix.
+// endOf returns the exclusive upper bound of the keys with this prefix: "ac" for "ab". If the prefix is empty or all 0xff,
+// the result is greater than every key.
 func endOf(prefix string) []byte {
 	for end := []byte(prefix); len(end) > 0; end = end[:len(end)-1] {
 		if last := &end[len(end)-1]; *last < 0xff {

@@ -67,6 +67,7 @@ func applyKeepalives(c *pgconn.Config) error {
 		}
 	}
 
+	// The negative KeepAlive turns Go's default probes off, so that only KeepAliveConfig counts.
 	c.DialFunc = (&net.Dialer{Timeout: c.ConnectTimeout, KeepAlive: -1, KeepAliveConfig: net.KeepAliveConfig{
 		Enable:   values["keepalives"] != 0,
 		Idle:     time.Duration(values["keepalives_idle"]) * time.Second,
@@ -107,12 +108,13 @@ func applyTLSVersions(c *pgconn.Config) error {
 	// Versions before 1.2 are never used.
 	versions := map[string]uint16{"": 0, "tlsv1": tls.VersionTLS12, "tlsv1.1": tls.VersionTLS12, "tlsv1.2": tls.VersionTLS12,
 		"tlsv1.3": tls.VersionTLS13}
-	minVersion, knownLeast := versions[strings.ToLower(takeParam(c, "ssl_min_protocol_version"))]
-	maxVersion, knownMost := versions[strings.ToLower(takeParam(c, "ssl_max_protocol_version"))]
-	if !knownLeast || !knownMost {
+	minVersion, minKnown := versions[strings.ToLower(takeParam(c, "ssl_min_protocol_version"))]
+	maxVersion, maxKnown := versions[strings.ToLower(takeParam(c, "ssl_max_protocol_version"))]
+	if !minKnown || !maxKnown {
 		return badParameter("ssl_min_protocol_version or ssl_max_protocol_version", "expected TLSv1.2 or TLSv1.3")
 	}
 
+	// pgx keeps the first host's TLS settings in c itself, and those of further hosts in c.Fallbacks.
 	for _, host := range append([]*pgconn.FallbackConfig{{TLSConfig: c.TLSConfig}}, c.Fallbacks...) {
 		if host.TLSConfig != nil {
 			host.TLSConfig.MinVersion = minVersion
