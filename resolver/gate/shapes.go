@@ -13,9 +13,9 @@ import (
 )
 
 // This file enforces grants that are limited to shapes and months. A shape is a type of record, such as "purchase". In a
-// strand's folder (a place), each shape has a subfolder, and the names of its files begin with their month, as in
-// purchase/2026-03.ndjson. So the gate filters by name, and never reads content. Permission.Shows reports whether a
-// permission covers a name.
+// strand's folder (a place), each shape has a subfolder. Its files are named by month and source, as in
+// purchase/2026-03.shop.ndjson, or are purchase/current.ndjson. So the gate filters by name, and never reads content.
+// Permission.Shows reports whether a permission covers a name.
 
 // readFiltered answers a GET or HEAD under a permission with shapes. A file that the permission does not cover appears not
 // to exist. A listing is always in the gate's own format, because an upstream's listing cannot be filtered.
@@ -62,7 +62,7 @@ func listShapeFolder(ctx context.Context, backend fileBackend, at target, p gran
 		return vault.Listing{}, err
 	}
 
-	// Begin at the first month that p covers. A name may also begin with "current" in place of a month, which sorts last.
+	// Begin at the first month that p covers. That keeps current.ndjson, which sorts after all months.
 	q.after = max(q.after, p.Since)
 	q.filter = func(name string) bool { return p.Shows(at.name + name) }
 	l, err := backend.list(ctx, at, q)
