@@ -19,18 +19,22 @@ import (
 )
 
 // This file defines a cached answer and its encoding. The caching policy is in answercache.go.
+//
+// An answer depends on several items of a registry's log, called subjects: the record, its strands (its pointers to vaults),
+// and the records of the vaults' providers. A subject's count is its number of log entries. An answer stores the sum of these
+// counts. If a later proof raises one of them, the sum no longer matches, and the answer is known to be out of date.
 
 // answer is a Result together with the data that decides whether a cached copy is still valid. Its stored form is:
 //
 //	fingerprint (8 bytes) ‖ fetched (varint) ‖ counts (varint) ‖ number of strands (1 byte) ‖ strand keys ‖ zstd(JSON)
 type answer struct {
 	Result
-	Format   int                                 `json:"v,omitzero"` // answerFormat; set only for an organisation
-	Foreign  []foreign                           `json:"foreign,omitempty"`
-	Openings map[registry.Country]merkle.Opening `json:"openings,omitempty"` // the passport's map entries in countries that it has left
-	Own      uint64                              `json:"own,omitzero"`       // like counts, but without the providers
-	Keys     []uint32                            `json:"keys,omitempty"`     // see trustedKeyHashes
-	Due      []dueCount                          `json:"due,omitempty"`      // counts to write after this answer: see commit.go
+	Format   int                                 `json:"v,omitzero"`         // answerFormat; only for an organisation
+	Foreign  []foreign                           `json:"foreign,omitempty"`  // strands with a provider in another country
+	Openings map[registry.Country]merkle.Opening `json:"openings,omitempty"` // its final count and hash in each former country
+	Own      uint64                              `json:"own,omitzero"`       // sum of the counts of record and strands only
+	Keys     []uint32                            `json:"keys,omitempty"`     // hashes of the keys that were trusted at the fetch
+	Due      []dueCount                          `json:"due,omitempty"`      // counts to store after the answer; for crash recovery
 
 	country     registry.Country // the country that gave the answer
 	fingerprint []byte           // set when read from the cache: see fingerprintOf
@@ -48,14 +52,16 @@ const answerFormat = 1
 // fetched again, and serves only as a fallback during an outage.
 func (a *answer) outdated() bool { return a.Organisation != nil && a.Format < answerFormat }
 
-// deriveUses fills in the accredited uses of an outdated answer, or marks them as unknown. If an active organisation has
-// only one operation, its accreditation refers to that operation and covers all its uses. After an update, that can only be
-// decided from the history, which is not cached.
+// deriveUses fills in AccreditedUses, the uses of data that an organisation is accredited for, in an outdated answer.
+//
+// An accreditation refers to one version of the record. If the record was never updated, that is the cached version, so all
+// its uses are accredited. After an update, only the history could tell. The history is not cached, so the uses are marked as
+// unknown.
 func (a *answer) deriveUses() {
 	record := a.Content()
 	switch {
-	case a.Organisation.Status != registry.OrgActive || record == nil || len(record.Uses) == 0:
-	case a.Seq == 0:
+	case a.Organisation.Status != registry.OrgActive || record == nil || len(record.Uses) == 0: // there are no accredited uses
+	case a.Seq == 0: // never updated
 		a.AccreditedUses = record.Uses
 	default:
 		a.usesUnknown = true
@@ -64,9 +70,9 @@ func (a *answer) deriveUses() {
 
 // sumCounts adds up the entry counts of the subjects that the answer depends on. own covers the record and its strands.
 // all also covers the strands' providers in the same country.
-func (a *answer) sumCounts(of func(merkle.Key) (uint64, error)) (own, all uint64, err error) {
+func (a *answer) sumCounts(countOf func(merkle.Key) (uint64, error)) (own, all uint64, err error) {
 	add := func(k merkle.Key) {
-		n, failed := of(k)
+		n, failed := countOf(k)
 		all += n
 		err = cmp.Or(err, failed)
 	}
@@ -87,6 +93,7 @@ func (a *answer) sumCounts(of func(merkle.Key) (uint64, error)) (own, all uint64
 
 // sameOwn reports whether the stored answer a and the new answer next agree on the record and its strands.
 func (a *answer) sameOwn(next *answer) bool {
+	// A stored answer without strands omits Own, which then equals counts.
 	return a.Seq == next.Seq && cmp.Or(a.Own, a.counts) == next.Own
 }
 
@@ -99,8 +106,8 @@ func fingerprintOf(id registry.ID, signers *proof.Trust) []byte {
 
 const fingerprintSize = 8
 
-// trustedKeyHashes returns short hashes of the log keys and accreditation keys that the root zone lists for a log. It returns
-// nil without a root zone. For a log that a restore has replaced, it uses the keys that the zone used to list.
+// trustedKeyHashes returns short hashes of the log keys and accreditation keys that the root zone (the signed list of
+// all countries and their keys) has for the log named origin. It returns nil without a root zone.
 func trustedKeyHashes(signers *proof.Trust, origin string) (hashes []uint32) {
 	zone := signers.Zone()
 	if zone == nil {
@@ -115,6 +122,8 @@ func trustedKeyHashes(signers *proof.Trust, origin string) (hashes []uint32) {
 		add(string(key))
 	}
 
+	// A registry that is restored from a backup starts a new log, with a higher epoch, and the zone then drops the old log.
+	// For such a replaced log, use the keys that the zone used to list.
 	country, epoch := proof.SplitOrigin(origin)
 	later := func(log proof.Log) bool { _, e := proof.SplitOrigin(log.Origin); return e > epoch }
 	if !signers.Names(origin) && zone.Ever != nil && slices.ContainsFunc(signers.Logs(), later) {
@@ -134,7 +143,7 @@ func trustedKeyHashes(signers *proof.Trust, origin string) (hashes []uint32) {
 // marshal returns the stored form, or nil if the answer cannot be encoded.
 func (a *answer) marshal(signers *proof.Trust) []byte {
 	result := *a
-	result.ID = ""
+	result.ID = "" // saves space; the reader knows the identifier
 	if a.Organisation != nil {
 		result.Format = answerFormat
 	}
@@ -188,10 +197,11 @@ func fetchedOf(raw []byte) time.Time {
 	return time.UnixMilli(int64(fetched))
 }
 
-// goodFor returns the period in which the answer was fetched less than within ago, and its seal is at most maxAge old.
-func (a *answer) goodFor(within, maxAge time.Duration) period {
-	sealExpires := (a.Proof.AsOf.Millis().Add(maxAge) + 1).Time()
-	return period{a.fetched, a.fetched.Add(min(within, sealExpires.Sub(a.fetched)))}
+// goodFor returns the period in which the answer may be used. It starts at the fetch. It ends after ttl, or earlier if the
+// answer's seal (the registry's signed timestamp) becomes older than maxAge.
+func (a *answer) goodFor(ttl, maxAge time.Duration) period {
+	sealExpires := (a.Proof.AsOf.Millis().Add(maxAge) + 1).Time() // + 1 ms, since a period excludes its end
+	return period{a.fetched, a.fetched.Add(min(ttl, sealExpires.Sub(a.fetched)))}
 }
 
 // withZoneStatus sets Proof.ZoneStale from the current root zone, and returns a.

@@ -19,6 +19,17 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// This file caches verified answers, and decides when a cached answer may be used:
+//
+// Normally an answer is used until its TTL ends. While its country is unreachable, it is used for longer, as a "fallback" that
+// is marked as stale. In both cases it must agree with the stored counts. A count is the highest number of log entries that
+// was proved for a record, or for one of its strands (pointers to vaults) or their providers. A count that has risen reveals a
+// change that the answer lacks.
+//
+// Throughout, home is the registry of the country that is asked: its nodes, and the keys that are trusted for it. These keys
+// come from a trust file, or from the root zone, which is the signed list of all countries. An answer with an empty Status
+// proves that the record does not exist.
+
 // answerCache is the middle layer. It returns one country's answer about one record, and calls the fetcher on a cache miss.
 // Only this file reads and writes the namespace Answers.
 type answerCache struct {
@@ -46,10 +57,10 @@ func (c *answerCache) close() {
 	defer c.flying.Unlock()
 }
 
-// get returns one country's answer about a record. It uses the cached answer if that was fetched less than within ago.
-// Otherwise it asks the country's nodes. During an outage it falls back to a stale answer.
+// get returns one country's answer about a record. It uses the cached answer if that is younger than ttl. Otherwise it asks
+// the country's nodes. During an outage it falls back to a stale answer.
 func (c *answerCache) get(ctx context.Context, country registry.Country, id registry.ID, q Query,
-	within time.Duration) (*answer, error) {
+	ttl time.Duration) (*answer, error) {
 	home, err := c.trust.Registry(ctx, country)
 	if err != nil {
 		q.Stamp.invalidate()
@@ -58,11 +69,13 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 
 	cacheable := c.options.Refresh > 0 && !q.Fresh && !q.past()
 	if cacheable {
-		if a := c.recent(c.store.forCountry(country, q.Stamp), id, home, within, q.byHash); a != nil {
+		if a := c.recent(c.store.forCountry(country, q.Stamp), id, home, ttl, q.byHash); a != nil {
 			return a.withZoneStatus(home), nil
 		}
 	}
 
+	// A cache miss. Only cached results get a valid Stamp (a kind of ETag). The caller's hook Miss may veto the request; it
+	// is skipped while the circuit breaker is open, since no request is sent then.
 	q.Stamp.invalidate()
 	if q.Miss != nil && !c.fetcher.guardOf(country).isOpen(c.options.Now()) {
 		if err := q.Miss(country); err != nil {
@@ -89,7 +102,7 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 const absenceLife = 2 * time.Second
 
 // recent returns the cached answer, or nil if it has expired or something that was proved later invalidates it.
-func (c *answerCache) recent(s countryStore, id registry.ID, home Registry, within time.Duration, search bool) *answer {
+func (c *answerCache) recent(s countryStore, id registry.ID, home Registry, ttl time.Duration, search bool) *answer {
 	a, log := s.answer(id, home.Signers)
 	if a == nil || a.outdated() {
 		return nil
@@ -99,12 +112,14 @@ func (c *answerCache) recent(s countryStore, id registry.ID, home Registry, with
 		return nil
 	}
 
-	if a.Status == "" && search { // a search finds an absence in nearly every country, and its requests are rate-limited
-		within = min(within, DefaultRefresh)
+	// An absence gets a short TTL. The exception is a search, which asks all countries for one passport: it finds an absence
+	// in nearly every country, and its requests are rate-limited.
+	if a.Status == "" && search {
+		ttl = min(ttl, DefaultRefresh)
 	} else if a.Status == "" {
-		within = min(within, absenceLife)
+		ttl = min(ttl, absenceLife)
 	}
-	good := a.goodFor(within, c.options.MaxAge)
+	good := a.goodFor(ttl, c.options.MaxAge)
 	if _, all, err := a.sumCounts(s.entries); err != nil || all != a.counts || !good.has(c.options.Now()) {
 		return nil
 	}
@@ -116,19 +131,21 @@ func (c *answerCache) recent(s countryStore, id registry.ID, home Registry, with
 // hasRecent cheaply predicts whether recent would return an answer. It checks only the fetch time.
 func (c *answerCache) hasRecent(country registry.Country, id registry.ID) bool {
 	s := c.store.forCountry(country, nil)
-	within := c.options.Refresh
+	ttl := c.options.Refresh
 	key := s.answerKey(id)
 	raw, _ := s.Get(Answers, key)
 	if raw == nil {
 		raw, _ = c.store.absent.Get(Answers, key)
-		within = min(within, absenceLife)
+		ttl = min(ttl, absenceLife)
 	}
-	return len(raw) > fingerprintSize && c.options.Now().Sub(fetchedOf(raw)) < within
+	return len(raw) > fingerprintSize && c.options.Now().Sub(fetchedOf(raw)) < ttl
 }
 
-// staleFallback returns the cached answer, marked as stale, or nil if it must not be used during an outage. Routine events
-// do not invalidate it: a new root zone that keeps the answer's keys, a restore, or a change to a provider. After a change
-// to a provider, the strands of this country's providers are withheld.
+// staleFallback returns the cached answer, marked as stale, or nil if it must not be used during an outage.
+//
+// Routine events do not invalidate a fallback: a new root zone that keeps the answer's keys, a restore of the registry from a
+// backup, or a change to a provider's record. In the last case the answer is returned without the endpoints of providers in
+// this country, since these may have changed.
 func (c *answerCache) staleFallback(s countryStore, id registry.ID, home Registry) *answer {
 	defer s.lock(id).Unlock()
 
@@ -137,17 +154,20 @@ func (c *answerCache) staleFallback(s countryStore, id registry.ID, home Registr
 		return nil
 	}
 
+	// own sums the counts of the record and its strands. all also includes the providers.
 	own, all, err := a.sumCounts(s.entries)
 	if all != a.counts && a.Due != nil { // a process may have crashed between writing the answer and its counts
 		s.completeCounts(a)
 		own, all, err = a.sumCounts(s.entries)
 	}
-	if err != nil || all != a.counts && own != a.Own {
+	changed := all != a.counts
+	recordChanged := changed && own != a.Own
+	if err != nil || recordChanged {
 		return nil
 	}
 
 	for i := range a.Strands {
-		if all != a.counts && a.Strands[i].Provider.Country() == s.country {
+		if changed && a.Strands[i].Provider.Country() == s.country {
 			withhold(&a.Strands[i], registry.CountryUnreachable)
 		}
 	}
@@ -181,8 +201,10 @@ func (a *answer) stillTrusted(home Registry) bool {
 	if bytes.Equal(a.fingerprint, fingerprintOf(a.ID, home.Signers)) {
 		return true
 	}
-	admitted := trustedKeyHashes(home.Signers, a.Proof.Origin)
-	withdrawn := func(k uint32) bool { return !slices.Contains(admitted, k) }
+	trusted := trustedKeyHashes(home.Signers, a.Proof.Origin)
+	withdrawn := func(k uint32) bool { return !slices.Contains(trusted, k) }
+
+	// If the user's own trust file overrides the zone (demanded), only an exact match of the fingerprint is enough.
 	return !home.demanded && a.Keys != nil && !slices.ContainsFunc(a.Keys, withdrawn)
 }
 
@@ -195,6 +217,7 @@ func (c *answerCache) fetchShared(ctx context.Context, country registry.Country,
 		return c.fetch(ctx, country, id, home, q)
 	}
 
+	// Calls share a fetch only if they trust the same keys, and no Forget (which raises the generation) came between them.
 	sum := home.Signers.Sum()
 	name := string(country) + string(id) + string(sum[:]) + strconv.FormatUint(c.store.generations.generation(id).number, 10)
 	flight := c.flights.DoChan(name, func() (_ any, err error) {
@@ -240,8 +263,8 @@ func (c *answerCache) fetch(ctx context.Context, country registry.Country, id re
 	began := c.store.generations.generation(id)
 	a, failure := c.fetcher.fetch(ctx, country, id, home, q, c.answerSaver(id, home, began))
 	if failure != nil && mayBeUnknownKey(failure) {
-		if now, changed := c.reloadTrust(ctx, country, home); changed {
-			a, failure = c.fetcher.fetch(ctx, country, id, now, q, c.answerSaver(id, now, began))
+		if reloaded, changed := c.reloadTrust(ctx, country, home); changed {
+			a, failure = c.fetcher.fetch(ctx, country, id, reloaded, q, c.answerSaver(id, reloaded, began))
 		}
 	}
 
@@ -251,16 +274,20 @@ func (c *answerCache) fetch(ctx context.Context, country registry.Country, id re
 	return a, failure
 }
 
-// mayBeUnknownKey reports whether a failure could come from a key that the root zone has admitted during the fetch.
+// mayBeUnknownKey reports whether a failure could come from a key that was added to the root zone during the fetch.
 func mayBeUnknownKey(failure *Error) bool {
 	return failure.Kind == Stale || failure.Kind == Unverifiable && failure.Lie == nil
 }
 
-// answerSaver returns the function that caches the answers of a fetch of id. An answer about another record, such as a
-// provider, only replaces a cached answer that it makes obsolete. A partial answer never replaces a usable fallback.
+// answerSaver returns the function that caches the answers of a fetch of id. It stores nothing if Forget was called after the
+// fetch began.
+//
+// A fetch can also prove records that nobody asked for, such as a provider's. Such an answer is stored only to replace a
+// cached one that it makes obsolete. A partial answer, which lacks the proof of a provider, never replaces a usable fallback.
 func (c *answerCache) answerSaver(id registry.ID, home Registry, began generation) answerSaver {
 	return func(a *answer, asked bool) {
-		if c.options.Refresh <= 0 || !asked && a.Due == nil {
+		replacesNothing := !asked && a.Due == nil // Due is set if the answer raises the counts of a known record
+		if c.options.Refresh <= 0 || replacesNothing {
 			return
 		}
 
@@ -290,7 +317,7 @@ func (c *answerCache) answerSaver(id registry.ID, home Registry, began generatio
 	}
 }
 
-// bundle fetches the pages of a record's bundle. They are not cached. An invalid bundle evicts the cached answer.
+// bundle fetches a record's history with its proofs, which is not cached. An invalid bundle evicts the cached answer.
 func (c *answerCache) bundle(ctx context.Context, country registry.Country, id registry.ID, version registry.OpID,
 	q Query) (pages []byte, err error) {
 	home, err := c.trust.Registry(ctx, country)

@@ -23,8 +23,11 @@ func (r *Resolver) NewBatch(dids []string) *Batch {
 	b := &Batch{prefetcher{fetcher: r.fetcher, queues: map[*queue]bool{}}}
 	b.ahead.life, b.ahead.end = context.WithCancel(r.answers.life)
 	b.ahead.positions = sync.OnceValue(func() map[registry.ID]position { return positionsOf(dids) }) // lazy: not needed if all are cached
+
+	// A proof is worth prefetching if Find will ask for it, in the country that the identifier names. That excludes cached
+	// answers, and passports that are known to have moved.
 	b.ahead.wanted = func(id registry.ID, fresh bool) bool {
-		home, err := r.home(id, nil) // a passport that has moved is not looked up in its old country
+		home, err := r.home(id, nil)
 		return err == nil && home == id.Country() && (fresh || !r.answers.hasRecent(home, id))
 	}
 	return b

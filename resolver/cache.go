@@ -14,6 +14,10 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// This file defines the resolver's storage. Besides answers, it holds what was proved earlier, so that the resolver notices if
+// a registry rolls back or forks its log. A subject is an item in that log: a record, or a strand (a passport's pointer to a
+// vault). Its count is the highest number of log entries that was proved for it.
+
 // Cache is the key-value storage of a resolver. It must be safe for concurrent use. Its content is trusted: write access
 // to it is enough to control the resolver's answers.
 type Cache interface {
@@ -33,8 +37,8 @@ func keyOf(name string) Key { return sha256.Sum256([]byte(name)) }
 // Shelf is a namespace of a Cache, like a bucket in bbolt. A Cache may evict Answers at any time. It must keep all other
 // values, and should make them durable before Update returns: each lost value lets a registry roll something back unnoticed.
 //
-// An answer is written before its counts. If a crash loses the answer and keeps the counts, that record has no stale
-// fallback during an outage.
+// Losing an answer does little harm: the record is fetched again. Only if its country is unreachable then, there is no
+// stale answer to fall back on. The resolver writes an answer before it writes the counts that the answer proves.
 type Shelf string
 
 // The shelves.
@@ -51,10 +55,10 @@ const (
 type store struct {
 	cache       Cache
 	absent      *Memory                     // negative cache; separate, so that a flood of unknown identifiers evicts no real answer
-	versions    [versionSlots]atomic.Uint32 // incremented on each write: see Stamp
+	versions    [versionSlots]atomic.Uint32 // by hash of a key; incremented on each write, so that readers notice it
 	writing     [1 << 12]sync.Mutex         // striped record locks: see countryStore.lock
 	swapping    sync.Map                    // country -> chan struct{}, a lock that can be waited for with a context: see compareAndSwap
-	generations generations
+	generations generations                 // detects a call of Forget during a fetch
 }
 
 func newStore(c Cache) *store {
@@ -67,7 +71,7 @@ func newStore(c Cache) *store {
 type countryStore struct {
 	of      *store
 	country registry.Country
-	stamp   *Stamp // records the reads; may be nil
+	stamp   *Stamp // collects the versions of the values that are read; may be nil
 }
 
 func (s *store) forCountry(country registry.Country, stamp *Stamp) countryStore {
@@ -99,6 +103,7 @@ func (s countryStore) read(shelf Shelf, k Key, v any) ([]byte, error) {
 // compareAndSwap stores v as JSON if the stored value still equals before. Calls for one country are serialised, so a call
 // that loses the race never reaches Cache.Update, which may block on the disk and on other countries.
 func (s countryStore) compareAndSwap(ctx context.Context, shelf Shelf, k Key, before []byte, v any) (done bool, err error) {
+	// Take the country's lock.
 	known, _ := s.of.swapping.LoadOrStore(s.country, make(chan struct{}, 1))
 	busy := known.(chan struct{})
 	select {
@@ -113,7 +118,7 @@ func (s countryStore) compareAndSwap(ctx context.Context, shelf Shelf, k Key, be
 	}
 	defer func() { <-busy }()
 
-	if now, err := s.Get(shelf, k); err != nil || !bytes.Equal(now, before) {
+	if current, err := s.Get(shelf, k); err != nil || !bytes.Equal(current, before) {
 		return false, cacheError(shelf, k, err)
 	}
 
@@ -123,6 +128,7 @@ func (s countryStore) compareAndSwap(ctx context.Context, shelf Shelf, k Key, be
 	}
 	raw = withChecksum(raw)
 
+	// Compare again within Update, since another process may share the Cache.
 	err = s.Update(shelf, k, func(old []byte) []byte {
 		done = bytes.Equal(old, before)
 		if done {

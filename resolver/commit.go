@@ -13,9 +13,11 @@ import (
 
 // This file orders the cache writes of a lookup, so that a crash between them is harmless.
 //
-// A cached answer is valid only while it matches the stored counts (counts.go), but a Cache has no transactions. Writing the
-// counts first would invalidate the old answer before the new one exists. So a lookup buffers its counts in lookup.due,
-// writes the answer with a copy of them, and then writes the counts. After a crash, the next reader completes the writes.
+// To detect rollbacks, the resolver stores a count for each subject (a record, or a passport's pointer to a vault): the
+// highest number of log entries that was proved for it. A cached answer is valid only while it matches the stored counts, but
+// a Cache has no transactions. Writing the counts first would invalidate the old answer before the new one exists. So a lookup
+// buffers its counts in lookup.due, writes the answer with a copy of them, and then writes the counts. After a crash, the next
+// reader completes the writes from that copy.
 
 // answerSaver caches an answer. asked is false for a record that was proved only as a side effect, such as a provider.
 type answerSaver func(a *answer, asked bool)
@@ -43,7 +45,7 @@ func (l *lookup) count(k merkle.Key) (count, error) {
 	return c, err
 }
 
-// readCount is a count as it was read, with the version of its slot in the store.
+// readCount is a count as it was read. slotVersion tells whether this process has written the count since.
 type readCount struct {
 	count
 	slotVersion
@@ -55,7 +57,7 @@ func (l *lookup) storedCount(k merkle.Key) (count, error) {
 		return r.count, nil
 	}
 
-	var stamp Stamp
+	var stamp Stamp // captures the version of the one value that is read
 	c, err := l.store.forCountry(l.country, &stamp).count(k)
 	if err == nil {
 		l.counts[k] = readCount{c, stamp.read[0]}
@@ -72,11 +74,13 @@ func (l *lookup) commit(a *answer, asked bool) error {
 		return err
 	}
 
+	// Add up the newest known counts: own for the record and its pointers to vaults, all with the vaults' providers too. On
+	// the way, collect the subjects that have a buffered count.
 	var subjects []merkle.Key
 	own, all, err := a.sumCounts(func(k merkle.Key) (uint64, error) {
 		if due, ok := l.due[k]; ok && !slices.Contains(subjects, k) {
 			subjects = append(subjects, k)
-			if before.Count > 0 { // a record's first answer replaces no fallback, so it can omit the copy and save space
+			if before.Count > 0 { // a record's first answer has no old answer to protect, so it saves the space
 				a.Due = append(a.Due, dueCount{proof.Bytes32(k), due.bytes()})
 			}
 		}
@@ -87,6 +91,8 @@ func (l *lookup) commit(a *answer, asked bool) error {
 		return err
 	}
 
+	// If a sum differs from the answer's, a concurrent call has proved something newer. If only a provider has changed, the
+	// answer is still cached, but as partial: it then serves only during an outage.
 	a.partial = a.partial || all != a.counts
 	if own == a.Own && !a.past {
 		l.keep(a, asked)

@@ -17,8 +17,13 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file checks that a log is append-only. It compares each checkpoint with the largest one seen so far and with those
-// of the witnesses, and stores the evidence if a log has forked. A "lie" is misbehaviour that signed data proves (audit.Lie).
+// This file checks that a log is append-only. It compares each checkpoint (the signed size and root hash of the log) with the
+// largest one seen so far and with those of the witnesses, and stores the evidence if a log has forked.
+//
+// A checkpoint arrives together with a seal (proof.Sealed): the log's last leaf, which states the time and the epoch. The
+// epoch rises when a registry is restored from a backup; the registry then starts a new log. A log's name is its origin. Tiles
+// are blocks of a log's Merkle tree, from which consistency proofs are computed. A "lie" is misbehaviour that signed data
+// proves (audit.Lie).
 
 // largestCheckpoint is the stored form of the largest verified checkpoint of a log.
 type largestCheckpoint struct {
@@ -38,7 +43,7 @@ func (l *lookup) advance(ctx context.Context, s proof.Sealed, c proof.Checkpoint
 
 		next := largestCheckpoint{s, l.signers.Sum()}
 		behind, err := l.compare(ctx, known.Sealed, s, c)
-		if err == nil && known.Trust != next.Trust {
+		if err == nil && known.Trust != next.Trust { // first contact with this log, or a new trust file
 			err = l.askWitnesses(ctx, c)
 		}
 		if err != nil {
@@ -69,7 +74,7 @@ func (l *lookup) compare(ctx context.Context, known, s proof.Sealed, c proof.Che
 	switch {
 	case err == nil:
 		err = audit.CompareSeals(l.signers, known, s)
-	case known.Log != "" && known.Seal.Epoch == c.Epoch: // the log has another key now
+	case known.Log != "" && known.Seal.Epoch == c.Epoch: // the same log, signed with a key that has since been replaced
 		k, err = (&proof.Bundle{Log: known.Log}).Checkpoint()
 	default: // none is known, or the user has trusted another registry of the same name
 		return false, nil
@@ -109,23 +114,27 @@ func (l *lookup) askWitnesses(ctx context.Context, c proof.Checkpoint) error {
 
 	asking, cancel := context.WithTimeout(ctx, l.options.Timeout/2)
 	defer cancel()
-	timeoutError := time.AfterFunc(l.options.Timeout, cancel)
-	defer timeoutError.Stop()
+	graceTimer := time.AfterFunc(l.options.Timeout, cancel) // has no effect until a witness's checkpoint shortens it
+	defer graceTimer.Stop()
 
 	var work sync.WaitGroup
 	for i, w := range all {
 		work.Go(func() {
 			seen[i], errs[i] = l.askWitness(asking, w, c.Origin)
 			if seen[i].Size > 0 {
-				timeoutError.Reset(witnessGrace)
+				graceTimer.Reset(witnessGrace)
 			}
 		})
 	}
 	work.Wait()
 
-	// A witness need not publish checkpoints. If one answers that it has none, the quorum's cosignatures have to suffice.
-	cosigned := slices.Contains(errs, nil) && !l.signers.IsQuorum(nil)
-	if err := cmp.Or(errs...); err != nil && cmp.Or(seen...).Size == 0 && !cosigned {
+	// Fail if a witness gave an error and none returned a checkpoint. There is one exception, because a witness need not
+	// publish checkpoints: some witness has answered without an error, and the trust file requires cosignatures, which then
+	// have to suffice.
+	needsCosignatures := !l.signers.IsQuorum(nil) // the empty set of witnesses is no quorum
+	cosignaturesSuffice := slices.Contains(errs, nil) && needsCosignatures
+	noCheckpoint := cmp.Or(seen...).Size == 0
+	if err := cmp.Or(errs...); err != nil && noCheckpoint && !cosignaturesSuffice {
 		return errorf(Unreachable, "cannot trust the log %s yet: its first checkpoint must be compared with that of a witness, "+
 			"and no witness has one: %v", c.Origin, err)
 	}
@@ -163,18 +172,23 @@ func (l *lookup) diagnose(ctx context.Context, s proof.Sealed, refusal error) er
 		return err
 	}
 
+	// A proof with too few entries is harmless if it comes from an earlier state of the same log: the node only lags.
 	behind, err := l.compare(ctx, known.Sealed, s, c)
 	behind = behind && errors.Is(refusal, proof.ErrFewer)
 	if behind && err == nil {
 		return errBehind
 	}
 
+	// Look for a fork: a witness may hold a checkpoint that contradicts this one.
 	if !isLie(err) && (known.Trust != l.signers.Sum() || l.mayConsult()) {
 		if theirs := l.askWitnesses(ctx, c); err == nil || isLie(theirs) {
 			err = theirs
 		}
 	}
-	if err != nil && (behind || classify(err).Kind == Unverifiable) { // a partitioned node lags, and lacks the newer tiles
+
+	// Prefer the comparison's error if it suggests misbehaviour, or if the node lags. A node that is cut off from its cluster
+	// lacks the newer tiles, so it cannot prove consistency, and that is only an outage.
+	if err != nil && (behind || classify(err).Kind == Unverifiable) {
 		return err
 	}
 
@@ -188,11 +202,12 @@ func (l *lookup) diagnose(ctx context.Context, s proof.Sealed, refusal error) er
 // with a higher epoch, and the trust file or root zone lists that log only later. That gap counts as an outage.
 func (l *lookup) unknownSigner(s proof.Sealed, refusal error) error {
 	if l.zone != nil {
-		l.zone.Behind()
+		l.zone.Behind() // triggers a refresh of the root zone, the signed list of all countries' keys
 	}
 	refusal = fmt.Errorf("%w (if the registry was restored from a backup or has a new signing key, "+
 		"get the new trust file from the operator)", refusal)
 
+	// It looks like a restore if a trusted log of the country has the same host, and all its trusted logs have lower epochs.
 	c, _ := (&proof.Bundle{Log: s.Log}).Checkpoint() // verify has parsed it
 	host, _, _ := strings.Cut(c.Origin, "/")
 	_, epoch := proof.SplitOrigin(c.Origin)

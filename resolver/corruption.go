@@ -22,13 +22,14 @@ import (
 var errDamaged = errors.New("the file is damaged: move it away to continue; the resolver then forgets the proofs that it held, " +
 	"and cannot detect a rollback of those records")
 
-// checksumMember starts the last JSON member of a value in Logs. Earlier releases neither write nor read it. Without a
-// checksum, a flipped digit in a stored checkpoint would be blamed on the registry.
+// checksumMember starts the last JSON member of a value in Logs. Without a checksum, a flipped digit in a stored
+// checkpoint would be blamed on the registry. It is optional, because earlier releases neither write nor read it.
 const checksumMember = `,"crc32":"`
 
 // withChecksum adds the checksum to a JSON object that has members.
 func withChecksum(object []byte) []byte { return closeWithChecksum(object[:len(object)-1]) }
 
+// closeWithChecksum takes a JSON object without its closing brace, and appends the checksum of that text and the brace.
 func closeWithChecksum(open []byte) []byte {
 	return fmt.Appendf(bytes.Clone(open), `%s%08x"}`, checksumMember, crc32.ChecksumIEEE(open))
 }
@@ -47,9 +48,10 @@ func decodeStored(raw []byte, v any) error {
 	return nil
 }
 
-// Check reads the values that all look-ups in a country need: checkpoints, evidence, and the counts of policy and zone.
-// It returns an *Error of kind CacheFailed that names the first one that is damaged or cannot be read. It reads about five
-// small files for each country, and changes nothing. A server calls it to tell whether it is ready.
+// Check reads the values that all look-ups in a country need: checkpoints, evidence of forks, and the numbers of log entries
+// that were proved for the country's policy and for the root zone (their "counts"). It returns an *Error of kind CacheFailed
+// that names the first value that is damaged or cannot be read. It reads about five small files for each country, and changes
+// nothing. A server calls it to tell whether it is ready.
 func (d Dir) Check() error {
 	s := countryStore{of: &store{cache: d}}
 	err := d.each(Evidence, func(k Key) error {
@@ -73,7 +75,7 @@ func (s countryStore) checkLog(k Key) error {
 	if _, err := s.read(Logs, k, &value); err != nil {
 		return err
 	}
-	if value.Origin == "" {
+	if value.Origin == "" { // not a currentLog; of the other two types, only removals has a format version
 		return cacheError(Logs, k, value.removals.checkFormat())
 	}
 

@@ -11,16 +11,20 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file detects rollbacks. A subject is a key of the registry's Merkle map: a record, a strand, the policy or the zone.
-// The resolver stores the highest number of log entries that was proved for each subject, and refuses a proof of fewer.
+// This file detects rollbacks. A subject is a key of the registry's Merkle map: a record, a strand (a passport's pointer to a
+// vault), the country's policy, or the version of the root zone that the country follows. The resolver stores the highest
+// number of log entries that was proved for each subject, and refuses a proof of fewer.
+//
+// A registry that is restored from a backup starts a new log with a higher epoch, and may have lost its latest changes. Counts
+// carry over to the new log, so such a loss is detected too.
 
-// count is that high-water mark for one subject. Its stored form is:
+// count is the high-water mark for one subject. Its stored form is:
 //
 //	chain (32 bytes) ‖ standing (1 byte) ‖ count (varint) ‖ epoch (varint) ‖ iat (varint)
 type count struct {
-	merkle.Opening
-	epoch uint64 // restore epoch of the log that proved it
-	iat   uint64 // for a strand: the issue time of the provider's newest statement
+	merkle.Opening        // the number of entries (Count), their hash (Chain), and the subject's status (Standing)
+	epoch          uint64 // restore epoch of the log that proved it
+	iat            uint64 // for a strand: when the vault's provider last signed that it accepts or drops it
 }
 
 func (c count) bytes() []byte {
@@ -65,25 +69,31 @@ func (s countryStore) countrywide(k merkle.Key) bool {
 	return k == merkle.ZoneKey() || k == merkle.PolicyKey(string(s.country))
 }
 
-// subject returns the prior knowledge about subject k that proof.Verify needs for a bundle with the checkpoint under.
-// A count from before a restore is enforced here only for the requested subject. collectCounts checks the others.
-func (l *lookup) subject(k, asked merkle.Key, under proof.Checkpoint) (*proof.Subject, error) {
+// subject tells proof.Verify what was proved earlier about subject k, so that Verify can refuse a proof of less. asked is the
+// subject that the request was for, and checkpoint is that of the proof.
+//
+// A count from before a restore is enforced here only for the requested subject. If the restore has lost a change to another
+// subject, such as one strand, the whole proof need not fail: collectCounts deals with that.
+func (l *lookup) subject(k, asked merkle.Key, checkpoint proof.Checkpoint) (*proof.Subject, error) {
 	held := l.history(k)
 	c, err := l.count(k)
-	notEnforced := c.epoch < under.Epoch && (k != asked || l.cache.countrywide(k))
+	notEnforced := c.epoch < checkpoint.Epoch && (k != asked || l.cache.countrywide(k))
 	if err != nil || c.Count == 0 || notEnforced {
 		return held, err
 	}
 
-	if c.epoch != under.Epoch {
-		under.Origin = ""
+	if c.epoch != checkpoint.Epoch {
+		checkpoint.Origin = "" // tells Remembered that the count is from another log
 	}
-	return proof.Remembered(k, c.Opening, under.Origin, held), nil
+	return proof.Remembered(k, c.Opening, checkpoint.Origin, held), nil
 }
 
-// collectCounts adds the counts that an answer raises to l.due. If a restore has lost a change to a strand or provider, that
+// collectCounts buffers in l.due the counts that an answer raises.
+// If a restore has lost a change to a strand or provider, that
 // subject keeps its old count and is added to l.lost. The error is errBehind if a concurrent call has proved a higher count.
 func (l *lookup) collectCounts(id registry.ID, a *proof.Answer) error {
+	// Find out which subjects are strands, and which are providers. A strand gets the issue time of its provider's last
+	// statement, if that statement is verified, or is from a provider abroad and so cannot be verified here.
 	iats := map[merkle.Key]uint64{}
 	providers := map[merkle.Key]bool{}
 	for _, strand := range strandsOf(a) {
@@ -99,14 +109,14 @@ func (l *lookup) collectCounts(id registry.ID, a *proof.Answer) error {
 
 	raised := map[merkle.Key]count{}
 	for subject := range a.Subjects() {
-		iat, strand := iats[subject.Key]
+		iat, isStrand := iats[subject.Key]
 		proved := count{subject.Opening, a.Epoch, iat}
 		known, err := l.count(subject.Key)
 		if err != nil {
 			return err
 		}
 
-		if provider := providers[subject.Key]; (strand || provider) && known.lostIn(proved, provider) {
+		if isProvider := providers[subject.Key]; (isStrand || isProvider) && known.lostIn(proved, isProvider) {
 			l.lost[subject.Key] = known.Count
 			continue
 		}
@@ -126,7 +136,7 @@ func (l *lookup) collectCounts(id registry.ID, a *proof.Answer) error {
 
 // lostIn reports whether proved, from a log after a restore, lacks a change that c includes. For a record, erasure and
 // revocation are final: a log that undoes either has lost a change, even if its count is higher.
-func (c count) lostIn(proved count, record bool) bool {
+func (c count) lostIn(proved count, isRecord bool) bool {
 	if c.epoch >= proved.epoch {
 		return false
 	}
@@ -137,7 +147,7 @@ func (c count) lostIn(proved count, record bool) bool {
 	was, is := c.Standing, proved.Standing
 	erasureLost := was.Record() == merkle.Erased && is.Record() != merkle.Erased
 	revocationLost := was.Organisation() == merkle.OrgRevoked && is.Organisation() != merkle.OrgRevoked
-	return record && (erasureLost || revocationLost)
+	return isRecord && (erasureLost || revocationLost)
 }
 
 // raise stores a count. If the stored count is ahead of it, raise keeps that and returns the error of count.merge.

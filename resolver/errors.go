@@ -19,7 +19,7 @@ type Kind string
 const (
 	Invalid      Kind = "invalid"      // the text is no identifier
 	Untrusted    Kind = "untrusted"    // the Trust has no registry for its country
-	Suspended    Kind = "suspended"    // the root zone has suspended its country, or that has left
+	Suspended    Kind = "suspended"    // its country is suspended from the federation, or has left it
 	Unreachable  Kind = "unreachable"  // an outage: no node has answered, or witnesses are missing; try again
 	Absent       Kind = "absent"       // proved: there never was such a record
 	Gone         Kind = "gone"         // proved: it is deactivated or erased
@@ -78,10 +78,12 @@ func classify(err error) *Error {
 	switch kind := registry.KindOf(err); {
 	case errors.Is(err, proof.ErrStale):
 		e.Kind = Stale
+	// Missing cosignatures, or a reply from something other than a registry, are an outage unless misbehaviour is proved.
 	case e.Lie == nil && (errors.Is(err, proof.ErrNoQuorum) || errors.Is(err, client.ErrNoRegistry)):
 		e.Kind = Unreachable
 	case kind == registry.Unavailable, kind == registry.Quota, kind == registry.Internal:
 		e.Kind = Unreachable
+	// Any other refusal is an unproved claim of the node.
 	case kind != registry.Unverifiable:
 		e.Detail = fmt.Sprintf("expected a proof, and the node only says: %s: %s", kind, e.Detail)
 	}

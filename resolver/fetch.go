@@ -19,23 +19,29 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// This file sends a request to the nodes of one country, and picks the outcome. No node is trusted, so a failure at one node
+// usually means trying the next. The work at a single node is a lookup (lookup.go). Throughout, home is the country's
+// registry: its nodes, and the keys that are trusted for it.
+
 // fetcher is the lowest layer: it asks the nodes of one country, and verifies their answers. It reads and writes
-// checkpoints, counts and evidence. It knows nothing of cached answers or of passports that move.
+// what detects a dishonest log: checkpoints, the proved number of entries of each record ("counts"), and evidence of forks.
+// It knows nothing of cached answers or of passports that move.
 type fetcher struct {
 	options      Options
 	store        *store
 	historyCache historyCache
 	first        sync.Map // country -> URL of the node to ask first
-	zones        sync.Map // country -> loggedZone
+	zones        sync.Map // country -> loggedZone, the version of the root zone that it follows
 	guards       sync.Map // country -> *guard
 	consulted    sync.Map // country -> Unix time of the last witness check: see mayConsult
 }
 
-// fetch asks the nodes of a country for a record, and passes the answer to keep. If an outage prevents only the proof of a
-// provider, keep still gets the partial answer.
+// fetch asks the nodes of a country for a record, and passes the answer to keep, which caches it. A passport's answer includes
+// the records of its vault providers. If an outage prevents only the proof of a provider, keep still gets the partial answer.
 func (f *fetcher) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query,
 	keep answerSaver) (*answer, *Error) {
-	var ahead atomic.Pointer[prefetched] // only for the first try
+	// A Batch may have prefetched the proof. Only the first attempt gets it; the pointer is atomic since attempts can overlap.
+	var ahead atomic.Pointer[prefetched]
 	if q.Batch != nil && !q.byHash && !q.past() {
 		prefetch := q.Batch.ahead.take(ctx, country, id, home, q.Fresh)
 		ahead.Store(&prefetch)
@@ -52,7 +58,8 @@ func (f *fetcher) fetch(ctx context.Context, country registry.Country, id regist
 		a, err := l.resolve(ctx, id, q)
 		l.found.answer = a
 		if a != nil && (err == nil || classify(err).Kind.outage()) {
-			commitErr := l.commit(a, true)
+			const asked = true // the requested record, not one that was proved on the side
+			commitErr := l.commit(a, asked)
 			return cmp.Or(err, commitErr)
 		}
 		return err
@@ -93,6 +100,7 @@ func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id r
 	}
 
 	if f.options.Backoff {
+		// Skipped if Forget was called for the record during the fetch.
 		began.ifCurrent(func() { g.recordResult(id, home.Signers, failure, f.options.Now()) })
 	}
 	if f.options.OnFetch != nil {
@@ -112,7 +120,7 @@ type nodeRequest func(context.Context, *lookup) error
 type nodeResult struct {
 	answer *answer
 	pages  []byte // of a bundle
-	lost   bool   // the pages lack a change that a restore has lost
+	lost   bool   // the pages lack a change that was lost when the registry was restored from a backup
 	proof  Proof
 	zone   registry.ZoneVersion
 
@@ -126,8 +134,12 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 	found := make([]*nodeResult, n)
 	failures := make([]*Error, n)
 
+	// The function makes one attempt, at node i. It returns true to end the whole fetch. Its context try is cancelled once the
+	// fetch has ended.
 	winner := silence.Hedge(ctx, n, first, func(try context.Context, i int, _ func()) bool {
-		if i != first { // later calls start here, so that even short deadlines get past several unresponsive nodes
+		// The nodes before this one were slow or have failed. Let later calls start here, so that even callers with short
+		// deadlines get past several unresponsive nodes over time.
+		if i != first {
 			f.first.Store(country, home.Nodes[i])
 		}
 
@@ -141,9 +153,9 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 		}
 
 		e := classify(err)
-		if try.Err() == nil { // start elsewhere next time, since this caller may have no time left for another node
+		if try.Err() == nil { // the node itself has failed, so later calls start at the next one
 			f.skipNode(country, home.Nodes, i)
-		} else if ctx.Err() == nil && e.Lie == nil { // another node was faster
+		} else if ctx.Err() == nil && e.Lie == nil { // cancelled because another node was faster: no failure
 			return false
 		}
 
@@ -171,6 +183,8 @@ func isFatal(e *Error) bool {
 	if e == nil {
 		return false
 	}
+
+	// Lie is signed evidence against the log, so no other node can do better. A wrong clock is the exception.
 	logMisbehaved := e.Lie != nil && e.Lie.Evidence.Claim != audit.Clock
 	return logMisbehaved || severity[e.Kind] == 0
 }
@@ -210,7 +224,8 @@ func (f *fetcher) skipNode(country registry.Country, nodes []string, i int) {
 	f.first.Store(country, nodes[(i+1)%len(nodes)])
 }
 
-// askNode runs q against one node. If the node lags, askNode retries twice with linearizable reads, which make it catch up.
+// askNode runs q against one node. If the node lags (errBehind), askNode retries twice with linearizable reads,
+// which make the node catch up.
 func (l *lookup) askNode(ctx context.Context, q nodeRequest) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, l.options.Timeout)
 	defer cancel()
@@ -236,6 +251,7 @@ func (l *lookup) askNode(ctx context.Context, q nodeRequest) (err error) {
 		}
 	}
 
+	// The failure may be ours: our copy of the root zone, which lists each country's keys, may lack a new key.
 	if l.zone != nil && err != nil {
 		return l.diagnoseUnknownKey(ctx, l.url, err)
 	}

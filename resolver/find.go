@@ -13,31 +13,36 @@ import (
 )
 
 // This file is the top layer: it follows a passport from country to country, and gets each country's answer from answerCache.
-// A donor is a registry that the passport has moved out of. It eventually purges the history, and keeps only a pointer.
+//
+// A donor is a registry that the passport has moved out of. It closes the passport's history, and answers with the status
+// Moved and a pointer (To) to the next country. It eventually purges the history, and keeps only the pointer. An answer's
+// Openings has, for each country that the passport has left, the number (Count) and the hash of the log entries that the
+// passport had there when it left. Comparing them shows whether the answers of two countries fit together.
 
 // Query has the settings of one call of Find. The zero Query is that of Resolve.
 type Query struct {
 	// Version or Time asks for the record as an operation left it, or as it was at a registry time.
-	// Acceptances and endpoints are the present ones. Such answers are not cached.
+	// The vaults' endpoints, and whether their providers accept the passport, are still as of now. Such answers are not cached.
 	Version registry.OpID
 	Time    registry.Millis
 
 	// Fresh forbids answers from the cache. During an outage the call fails, and the cached answer stays.
 	Fresh bool
 
-	// RecordOnly leaves out the providers of other countries, so that the result does not depend on them. Their
-	// strands have no endpoints then.
+	// RecordOnly leaves out the providers of other countries, so that the result does not depend on them. The
+	// passport's strands (its pointers to vaults) at these providers have no endpoints then.
 	RecordOnly bool
 
 	// Hint is the country in which the caller expects the passport. It is used only if a country on the passport's route has
 	// left the federation, and is then asked first. A wrong hint changes no result.
 	Hint registry.Country
 
-	// Miss is called on a cache miss, before a registry is asked. If it returns an error, Find returns that error unchanged.
+	// Miss lets a server rate-limit its clients.
+	// It is called on a cache miss, before a registry is asked. If it returns an error, Find returns that error unchanged.
 	// It may be nil.
 	Miss func(registry.Country) error
 
-	// Stamp receives the dependencies of the result: see Resolver.Current. It may be nil.
+	// Stamp is filled in like an ETag: Resolver.Current later tells from it whether the result still holds. It may be nil.
 	Stamp *Stamp
 
 	// Batch is the list that the identifier is in: see Resolver.NewBatch. It may be nil.
@@ -78,38 +83,41 @@ func (r *Resolver) Find(ctx context.Context, did string, q Query) (*Result, erro
 type mismatch struct{ error }
 
 // follow follows a record's moves to its current country (DESIGN 14). It starts at the last proved country, so an outage of
-// an earlier one does not matter. It uses cached answers that were fetched less than within ago.
-func (r *Resolver) follow(ctx context.Context, id registry.ID, q Query, within time.Duration) (*answer, error) {
+// an earlier one does not matter. It uses cached answers that are younger than ttl.
+func (r *Resolver) follow(ctx context.Context, id registry.ID, q Query, ttl time.Duration) (*answer, error) {
 	known, err := r.home(id, q.Stamp)
 	if err != nil {
 		return nil, err
 	}
 
 	var donors []*answer
-	var left registry.Country // a country on the route that has left the federation
+	var exMember registry.Country // a country on the route that has left the federation
 	for country := known; len(donors) <= registry.MaxMoves; {
-		a, err := r.answers.get(ctx, country, id, q, within)
+		a, err := r.answers.get(ctx, country, id, q, ttl)
 		switch {
-		case errors.Is(err, Suspended) && left == "":
-			left = country
-			if country, err = r.search(ctx, id, left, err, q, within); err != nil {
+		// This country can no longer be asked where the passport went, so ask all the others.
+		case errors.Is(err, Suspended) && exMember == "":
+			exMember = country
+			if country, err = r.search(ctx, id, exMember, err, q, ttl); err != nil {
 				return nil, err
 			}
+		// A donor's unproved pointer leads to an unknown country.
 		case donors != nil && errors.Is(err, Untrusted) && donors[len(donors)-1].purged():
 			return nil, r.deadEndError(donors)
 		case err != nil:
 			return nil, err
 		case a.Status == registry.Moved:
-			// A pointer from an earlier stay in this country leads backwards. The counts reveal that, even after a purge.
+			// A passport can return to a country. A lagging node there may still show the pointer from the first stay, which
+			// leads backwards. That is so if the previous donor already knew all the entries that this answer has.
 			earlierStay := donors != nil && a.Openings[country].Count <= donors[len(donors)-1].Openings[country].Count
 			if earlierStay || slices.ContainsFunc(donors, func(d *answer) bool { return d.country == a.To }) {
 				return nil, r.cycleError(append(donors, a))
 			}
 			donors = append(donors, a)
 			country = a.To
-		case donors == nil && left == "":
+		case donors == nil && exMember == "": // the usual case: no move since the last look-up
 			return a, nil
-		case a.Status == "" && donors != nil:
+		case a.Status == "" && donors != nil: // the destination proves that it does not have the passport
 			return nil, r.inTransitError(donors, donors[len(donors)-1])
 		case a.Head == "": // erased: no history proves that it lived here, so the country is not stored
 			return a, nil
@@ -169,7 +177,7 @@ func (r *Resolver) cycleError(donors []*answer) error {
 	return r.inTransitError(donors, slices.MaxFunc(donors, func(a, b *answer) int { return cmp.Compare(a.Seq, b.Seq) }))
 }
 
-// inTransitError returns the error for a passport that has left the donor last, and has not arrived anywhere.
+// inTransitError returns the error for a passport that has not arrived anywhere. last is the donor that it left most recently.
 func (r *Resolver) inTransitError(donors []*answer, last *answer) error {
 	if last.purged() {
 		return r.deadEndError(donors)
@@ -182,13 +190,15 @@ func (r *Resolver) inTransitError(donors []*answer, last *answer) error {
 // continues checks that a's history extends the history that each donor had when the passport left it.
 func (a *answer) continues(donors []*answer) error {
 	for _, d := range donors {
-		_, restored := proof.SplitOrigin(d.Proof.Origin)
-		has := a.Openings[d.country]
-		closed := d.Openings[d.country]
+		_, restoreEpoch := proof.SplitOrigin(d.Proof.Origin)
+		carried := a.Openings[d.country] // the donor's part of the history, according to the new country
+		closed := d.Openings[d.country]  // the same part, according to the donor
 		switch {
-		case has == closed:
-		case has.Count == closed.Count && restored > 0: // the donor's backup had only the transfer, so it closed the history again
-		case has.Count != closed.Count && has.Count > 0:
+		case carried == closed:
+		case carried.Count == closed.Count && restoreEpoch > 0:
+			// The donor was restored from a backup that had the move, but not the closing entry. It wrote that entry again,
+			// so only the hash differs.
+		case carried.Count != closed.Count && carried.Count > 0:
 			return mismatch{errorf(Stale, "the registries of countries %s and %s show different stages of the move of passport "+
 				"%s: one of them may be behind, so try again later", d.country,
 				a.country, a.ID)}

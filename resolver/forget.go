@@ -12,8 +12,9 @@ import (
 // there is no such record, and a remembered failure of that record. A fetch that began before the call is
 // neither cached nor shared with later callers.
 //
-// Forget keeps counts, checkpoints, evidence and the passport's current country. It also keeps the backoff of an
-// unreachable country (Options.Backoff). Until the next successful fetch, the record has no stale fallback
+// Forget keeps what detects a rollback or fork of the log: proved numbers of entries, checkpoints and evidence. It also keeps
+// the passport's current country, and the backoff of an unreachable country (Options.Backoff).
+// Until the next successful fetch, the record has no stale fallback
 // (Options.MaxStale). Other processes on the same Cache may store an answer at any time.
 //
 // The error is an *Error of kind Invalid or CacheFailed.
@@ -22,7 +23,8 @@ func (r *Resolver) Forget(id registry.ID) error {
 		return errorf(Invalid, "%v", err)
 	}
 
-	// Earlier processes may have cached answers, so also evict for the identifier's country and the last known one.
+	// Answers are cached per country, and forget covers the countries that this process has contacted. An earlier process may
+	// have used the same Cache, so add the identifier's country and home, the passport's last known one.
 	home, err := r.home(id, nil)
 	evictErr := r.answers.forget(id, id.Country(), home)
 	return cmp.Or(evictErr, err)

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file keeps one country from slowing down the others, and a resolver from flooding a country (DESIGN
-// 14).
+// This file keeps one country from slowing down the others, and a resolver from flooding a country (DESIGN 14). Each country
+// has a limit on concurrent fetches, and a circuit breaker. Failures of single records are backed off separately.
 
 const (
 	fetchesAtOnce = 32   // for one country
@@ -33,10 +33,10 @@ type guard struct {
 	slots  chan struct{} // semaphore for running fetches
 	long   chan struct{} // semaphore for the one fetch that may buffer a history of many pages
 	queued atomic.Int64  // fetches that are running or waiting
-	groups atomic.Int64  // prefetch groups that batches hold: see prefetcher
+	groups atomic.Int64  // bulk requests whose responses the batches hold in memory
 
 	mu        sync.Mutex
-	signers   *proof.Trust           // the trust file under which the failures below happened
+	signers   *proof.Trust           // the keys that were trusted when the failures below happened
 	unreached int                    // consecutive fetches that reached no node
 	country   outage                 // the open breaker, if any
 	records   map[registry.ID]outage // failures of single records
@@ -50,7 +50,7 @@ func (f *fetcher) guardOf(country registry.Country) *guard {
 	return known.(*guard)
 }
 
-// takeLong implements client.Options.Long.
+// takeLong waits for the right to buffer a long history, which bounds memory. It implements client.Options.Long.
 func (g *guard) takeLong(ctx context.Context) (done func(), _ error) {
 	select {
 	case g.long <- struct{}{}:
@@ -77,7 +77,8 @@ type outage struct {
 
 // prolonged returns the outage after another failure. The new pause is a quarter of the outage's duration, within the bounds.
 func (o outage) prolonged(failure Error, now time.Time) outage {
-	if now.Sub(o.pause.until) > longestPause { // no request since then, so this counts as a new outage
+	// If the last pause ended long ago, nothing shows that the outage has lasted in between. Count this as a new one.
+	if now.Sub(o.pause.until) > longestPause {
 		o.since = now
 	}
 	backoff := min(max(now.Sub(o.since)/4, shortestPause), longestPause)
@@ -90,7 +91,7 @@ func (g *guard) admit(id registry.ID, signers *proof.Trust, now time.Time) *Erro
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	if g.signers != signers { // a new root zone may have fixed the cause
+	if g.signers != signers { // the trusted keys have changed, which may have fixed the failures
 		g.signers = signers
 		g.unreached = 0
 		g.country = outage{}
@@ -115,10 +116,11 @@ func (g *guard) recordResult(id registry.ID, signers *proof.Trust, failure *Erro
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	if g.signers != signers { // the zone has changed during the fetch
+	if g.signers != signers { // the trusted keys have changed during the fetch
 		return
 	}
 
+	// Update the country's breaker. Any answer closes it. Only a record's first failure counts towards opening it.
 	if failure == nil || failure.Kind != Unreachable {
 		g.unreached = 0
 		g.country = outage{}
@@ -129,6 +131,7 @@ func (g *guard) recordResult(id registry.ID, signers *proof.Trust, failure *Erro
 		}
 	}
 
+	// Update the record's backoff. Failures of severity 0, such as a broken cache, are not the nodes' fault and get none.
 	if failure == nil || severity[failure.Kind] == 0 {
 		delete(g.records, id)
 		return
@@ -136,6 +139,7 @@ func (g *guard) recordResult(id registry.ID, signers *proof.Trust, failure *Erro
 	if len(g.records) >= maxFailures {
 		clear(g.records)
 	}
+	// Clone id, which may be a substring of a large request.
 	g.records[registry.ID(strings.Clone(string(id)))] = g.records[id].prolonged(*failure, now)
 }
 

@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// historyCache keeps the verified histories of policies and organisations in memory. The bundles of many passports need the
-// same ones, so each is fetched once, and later requests ask only for new entries.
+// historyCache keeps in memory the verified log entries (histories) of countries' policies and of organisations. The proofs of
+// many passports need the same ones, so each is fetched once, and later requests ask only for new entries.
 type historyCache struct {
 	mu       sync.RWMutex
 	subjects map[merkle.Key]cachedHistory
@@ -16,9 +16,9 @@ type historyCache struct {
 }
 
 type cachedHistory struct {
-	*proof.Subject
-	epoch   uint64 // restore epoch of the log that proved it
-	signers *proof.Trust
+	*proof.Subject              // its method From returns the number of entries
+	epoch          uint64       // of the log that proved it; rises when the registry is restored from a backup
+	signers        *proof.Trust // the keys that it was verified with
 }
 
 // maxCachedEntries limits the historyCache. An entry takes about 4 KB.

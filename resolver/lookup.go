@@ -16,18 +16,25 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
+// This file verifies what one node says about a record. Its terms:
+//
+// A subject is an item with its own entries in the registry's log: a record, the country's policy, or a strand, which is a
+// passport's pointer to a vault at some provider. A subject's count is its number of entries; the resolver stores the highest
+// proved count, to detect rollbacks. A seal is the log's latest leaf, with the time and the epoch. The epoch rises when the
+// registry is restored from a backup, which starts a new log and can lose recent changes.
+
 // lookup is one attempt to resolve a record at one node. It fetches bundles (a record's history with its Merkle proofs),
 // and verifies them against the trust file and against everything that was proved before.
 type lookup struct {
 	*fetcher
 	country   registry.Country
 	cache     countryStore
-	zone      *Zone
+	zone      *Zone // the root zone, which lists each country's keys; may be nil
 	transport http.RoundTripper
 	signers   *proof.Trust
 	url       string // of the node
 	node      *client.Client
-	restarted string // see Proof.Restarted
+	restarted string // name of the log that a restore has replaced, if any
 	found     nodeResult
 
 	histories map[merkle.Key]*proof.Subject // the complete histories that this lookup uses, all from one log
@@ -37,7 +44,7 @@ type lookup struct {
 
 	due    map[merkle.Key]count     // counts that are proved but not yet written: see commit.go
 	keep   answerSaver              // caches an answer
-	counts map[merkle.Key]readCount // see storedCount
+	counts map[merkle.Key]readCount // counts that were already read from the cache
 
 	ahead            prefetched    // prefetched data, until takePrefetched consumes it
 	prefetchedBundle *proof.Bundle // the bundle that takePrefetched returned
@@ -52,20 +59,29 @@ var errBehind = fmt.Errorf("the registry's answer is older than one that was pro
 // errArrived means that a country's log contains the passport. If a node has denied that, the node lags.
 var errArrived = fmt.Errorf("a node denied having the passport, but its country's log contains it: %w", errBehind)
 
+// Named values for boolean arguments.
+const (
+	notAsked = false // for commit: the answer is a by-product, not the one that the caller asked for
+	dontWait = false // for a node's bundles: do not wait until its latest writes are sealed
+)
+
+// isOrganisation reports whether a record is an organisation's. Only these have a standing (an accreditation status).
+func isOrganisation(record *proof.Subject) bool { return record.Standing() != "" }
+
 // resolve proves a record and the providers of its strands. If only a provider fails, it returns a partial answer together
 // with the error.
 func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer, error) {
 	if err := l.checkZone(ctx); err != nil {
 		return nil, err
 	}
-	if q.byHash {
+	if q.byHash { // for privacy, ask by hash first, and send the identifier only if the country has the passport
 		if absent, err := l.proveAbsent(ctx, id); !errors.Is(err, errArrived) {
 			return absent, err
 		}
 	}
 
 	b, a, err := l.prove(ctx, id, "")
-	if errors.Is(err, registry.Misdirected) && id.Country() != l.country {
+	if errors.Is(err, registry.Misdirected) && id.Country() != l.country { // the node denies that it moved here: demand proof
 		return l.proveAbsent(ctx, id)
 	}
 	if err != nil {
@@ -73,8 +89,8 @@ func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer,
 	}
 
 	version, err := q.versionIn(a.Record(id))
-	if version != "" && a.Record(id).Standing() == "" { // a passport: fetch again, to get the strands of that version
-		if err = l.commit(l.answerOf(id, b, a, ""), false); err == nil {
+	if version != "" && !isOrganisation(a.Record(id)) { // fetch again, to get the passport's strands in that version
+		if err = l.commit(l.answerOf(id, b, a, ""), notAsked); err == nil {
 			b, a, err = l.prove(ctx, id, version)
 		}
 	}
@@ -94,11 +110,11 @@ func (l *lookup) withProviders(ctx context.Context, b *proof.Bundle, a *proof.An
 	}
 
 	for _, provider := range providers {
-		its, proved, err := l.prove(ctx, provider, "")
+		providerBundle, proved, err := l.prove(ctx, provider, "")
 		if err == nil {
-			err = l.commit(l.answerOf(provider, its, proved, ""), false)
+			err = l.commit(l.answerOf(provider, providerBundle, proved, ""), notAsked)
 		}
-		if errors.Is(err, errRemovedKey) {
+		if errors.Is(err, errRemovedKey) { // accredited with a removed key: only this provider's strands are withheld
 			l.lost[a.Record(provider).Key] = a.Record(provider).Opening.Count
 		} else if err != nil {
 			return a, fmt.Errorf("cannot verify the record of the passport's vault provider %s: %w", provider, err)
@@ -142,6 +158,8 @@ func (l *lookup) answerOf(id registry.ID, b *proof.Bundle, a *proof.Answer, vers
 		maps.Copy(found.Openings, a.Record(id).Left())
 	}
 
+	// Withhold the endpoints of strands that a restore has rolled back. Note the strands whose provider is in another country,
+	// for the caller to prove there.
 	for i, s := range strandsOf(a)[:len(found.Strands)] {
 		key := merkle.StrandKey(string(id), s.Text)
 		found.strands = append(found.strands, key)
@@ -153,6 +171,7 @@ func (l *lookup) answerOf(id registry.ID, b *proof.Bundle, a *proof.Answer, vers
 		}
 	}
 
+	// These sums must match the stored counts for the cached answer to be valid. A lost subject keeps its old stored count.
 	found.Own, found.counts, _ = found.sumCounts(func(k merkle.Key) (uint64, error) {
 		if count := l.lost[k]; count > 0 {
 			return count, nil
@@ -179,7 +198,8 @@ func (l *lookup) unproved(a *proof.Answer) (providers []registry.ID) {
 	return providers
 }
 
-// prove fetches and verifies the bundle of a record. It requests only the entries that the historyCache lacks.
+// prove fetches and verifies the bundle of a record, in the given version or ("") the latest.
+// It requests only the entries that the historyCache lacks.
 func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpID) (*proof.Bundle, *proof.Answer, error) {
 	record := merkle.RecordKey(string(id))
 	policy := merkle.PolicyKey(string(l.country))
@@ -194,11 +214,11 @@ func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpI
 		}
 	}
 
-	b, _, err := l.node.Bundle(ctx, id, q, false)
+	b, _, err := l.node.Bundle(ctx, id, q, dontWait)
 	incremental := q.From+q.PolicyFrom > 0
 	nodeLacksPrefix := errors.Is(err, registry.Conflict) || err == nil && b.Seal.Epoch != l.epoch
 	if incremental && nodeLacksPrefix {
-		b, _, err = l.node.Bundle(ctx, id, proof.Query{Version: version}, false)
+		b, _, err = l.node.Bundle(ctx, id, proof.Query{Version: version}, dontWait)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -215,7 +235,7 @@ func (l *lookup) verifyAndCache(ctx context.Context, b *proof.Bundle) (*proof.An
 		return nil, err
 	}
 	for _, s := range []*proof.Subject{a.Subject(merkle.PolicyKey(string(l.country))), a.Record(b.Record.ID)} {
-		if s != nil && (s.Policy() != nil || s.Standing() != "") {
+		if s != nil && (s.Policy() != nil || isOrganisation(s)) {
 			l.historyCache.put(cachedHistory{s, l.epoch, l.signers})
 		}
 	}
@@ -234,7 +254,7 @@ func (l *lookup) wholeBundle(ctx context.Context, id registry.ID, version regist
 
 	a, err := l.verify(ctx, b)
 	if err == nil {
-		err = l.commit(l.answerOf(id, b, a, version), false)
+		err = l.commit(l.answerOf(id, b, a, version), notAsked)
 	}
 	if err != nil {
 		return nil, err
@@ -245,8 +265,9 @@ func (l *lookup) wholeBundle(ctx context.Context, id registry.ID, version regist
 	return pages, err
 }
 
-// history returns the cached complete history of a subject, or nil. The first result is pinned for the rest of the lookup,
-// because the node is asked for the entries after it, and concurrent lookups may extend the historyCache.
+// history returns the cached complete history of a subject, or nil. It returns the same for the rest of the lookup, even if a
+// concurrent lookup extends the historyCache. The node was asked only for the entries after this history, so its answer must
+// be verified against exactly this one.
 func (l *lookup) history(k merkle.Key) *proof.Subject {
 	if _, seen := l.histories[k]; !seen {
 		l.histories[k] = nil
@@ -269,6 +290,7 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 			claimed.Origin, l.country)
 	}
 
+	// Refuse a log that is known to have forked. Bundles that were prefetched together run the shared checks only once.
 	shared := l.sharedChecksOf(b)
 	_, err = shared.honest.run(l, func() (struct{}, error) {
 		return struct{}{}, l.cache.checkEvidence(claimed.Origin, l.signers)
@@ -277,14 +299,16 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 		return nil, err
 	}
 
+	// Histories from the log of another epoch cannot be continued.
 	claimed.Epoch = b.Seal.Epoch
 	if claimed.Epoch != l.epoch {
 		l.epoch = claimed.Epoch
 		clear(l.histories)
 	}
 
+	// Verify the proofs. The callback supplies what was proved earlier about each subject.
 	clear(l.counts) // another process may have written them
-	var unread error
+	var cacheErr error
 	id := cmp.Or(b.Record, new(proof.History)).ID
 	asked := merkle.RecordKey(string(id))
 	if b.Record == nil && b.Subject != nil {
@@ -295,18 +319,19 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 	here := func(registry.ID) registry.Country { return l.country } // Resolver.follow checks that this is the right country
 	a, err := shared.VerifyAt(here, b, func(k merkle.Key) *proof.Subject {
 		s, err := l.subject(k, asked, claimed)
-		unread = cmp.Or(unread, err)
+		cacheErr = cmp.Or(cacheErr, err)
 		return s
 	}, now)
 	switch {
-	case unread != nil:
-		return nil, unread
+	case cacheErr != nil:
+		return nil, cacheErr
 	case err != nil:
 		l.unknownKey = l.unknownKeyIn(b)
 		cause := l.diagnose(ctx, b.Sealed(), err)
 		return nil, l.cache.saveEvidence(cause, l.signers)
 	}
 
+	// Check that the log extends the earlier checkpoints, that no count has fallen, and that no removed key was used.
 	l.restarted, err = shared.restarted.run(l, func() (string, error) { return l.advance(ctx, b.Sealed(), a.Checkpoint) })
 	if err != nil {
 		return nil, l.cache.saveEvidence(err, l.signers)
@@ -322,7 +347,7 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 		return nil, errorf(Stale, "the answer is %s old: expected a seal (the registry's signed timestamp) from the last %s",
 			age.Round(time.Second), l.options.MaxAge)
 	}
-	if s := a.Record(id); s != nil && s.Standing() != "" {
+	if s := a.Record(id); s != nil && isOrganisation(s) {
 		l.histories[s.Key] = s
 	}
 	return a, nil

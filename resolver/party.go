@@ -6,8 +6,11 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Party converts the return values of Resolve or Find to the input of package grant's checks. It accepts a stale result,
-// unless that lacks the organisation's accredited uses.
+// Party converts the return values of Resolve or Find to a grant.Party: what is proved about a holder or an organisation, in
+// the form that the checks of package grant take. An error becomes part of the Party.
+//
+// A stale result, served from the cache during an outage, counts as proved. The exception is a result that an earlier release
+// cached without the uses of data that the organisation is accredited for.
 func Party(r *Result, err error) grant.Party {
 	if err == nil && r.usesUnknown {
 		err = errorf(Unreachable, "country %s cannot be reached, "+
@@ -24,6 +27,7 @@ func Party(r *Result, err error) grant.Party {
 		return p
 	}
 
+	// Some errors say something definite: there is no active record, or the passport is moving. All others mean "no proof".
 	unproved := &grant.Error{Reason: grant.CountryUnreachable, Detail: err.Error()}
 	if e, ok := errors.AsType[*Error](err); ok {
 		unproved.RetryAfter = e.RetryAfter

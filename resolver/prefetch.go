@@ -15,8 +15,13 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file prefetches the bundles of a Batch, many in one request. It verifies nothing: a lookup verifies a prefetched
-// bundle like any other. If a bundle arrives late or not at all, its lookup fetches it with a request of its own.
+// This file prefetches the bundles (proofs) of the records in a Batch, many in one request. It verifies nothing: a lookup
+// verifies a prefetched bundle like any other. If a bundle arrives late or not at all, its lookup fetches it with a request of
+// its own.
+//
+// It works like read-ahead in a file system. The identifiers of each country form a queue. A lookup that misses the cache
+// starts the request for the next run of identifiers, called a group. Each miss earns credit, and each prefetched bundle costs
+// credit. So groups start small, and grow only while the caller really consumes them.
 
 const (
 	groupsKept    = 3                // per country and batch: the next group, the current one, and one for slow lookups
@@ -51,7 +56,7 @@ type queue struct {
 	country registry.Country
 	ids     []registry.ID
 	groups  []*group // oldest first
-	credit  int      // bundles that may still be prefetched; keeps a caller that Query.Miss throttles from flooding a node
+	credit  int      // how many bundles may still be prefetched
 	pause   period   // no request starts during this backoff
 }
 
@@ -64,9 +69,9 @@ type group struct {
 	waiting  context.Context // done when the request has finished, or lookups should stop waiting for it
 	done     chan struct{}   // closed once the fields below are set
 
-	policyFrom uint64
-	head       *proof.Bundle
-	shared     *sharedChecks
+	policyFrom uint64        // entries of the country's policy that we had, and that the response omits
+	head       *proof.Bundle // the part that all bundles have in common: checkpoint and policy
+	shared     *sharedChecks // verifies head once for all of them
 	parts      map[registry.ID]prefetched
 }
 
@@ -74,7 +79,7 @@ type group struct {
 type prefetched struct {
 	*group
 	text       []byte
-	generation generation // of the record, read before the request was sent
+	generation generation // read before the request was sent; changes if Forget is called for the record
 }
 
 // positionsOf sorts the identifiers into one queue per country. It skips invalid identifiers and duplicates.
@@ -112,6 +117,7 @@ func (r *prefetcher) take(ctx context.Context, country registry.Country, id regi
 		return prefetched{}
 	}
 
+	// Wait briefly for the response. Give up if it has not arrived by then.
 	select {
 	case <-g.waiting.Done():
 	case <-ctx.Done():
@@ -139,7 +145,7 @@ func (r *prefetcher) take(ctx context.Context, country registry.Country, id regi
 }
 
 // advanceTo returns the group that covers a position, or nil. It starts the following group, unless one has started already.
-func (r *prefetcher) advanceTo(at position, home Registry, fresh bool) (own *group) {
+func (r *prefetcher) advanceTo(at position, home Registry, fresh bool) (covering *group) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -148,10 +154,10 @@ func (r *prefetcher) advanceTo(at position, home Registry, fresh bool) (own *gro
 	q.credit += creditPerMiss
 	for _, g := range q.groups {
 		switch {
-		case at.index < g.from:
-			return own
+		case at.index < g.from: // a later group has started already
+			return covering
 		case at.index < g.to:
-			own = g
+			covering = g
 			next = g.to
 		}
 	}
@@ -159,18 +165,19 @@ func (r *prefetcher) advanceTo(at position, home Registry, fresh bool) (own *gro
 	guard := r.guardOf(q.country)
 	now := r.options.Now()
 	size := min(q.credit, wire.MaxBundles, len(q.ids)-next)
-	if size < 2 || r.life.Err() != nil {
-		return own
+	if size < 2 || r.life.Err() != nil { // a single bundle is not worth a bulk request
+		return covering
 	}
 	if q.pause.has(now) || guard.isOpen(now) {
-		return own
+		return covering
 	}
 
+	// Make room: replace the queue's oldest group, or else take one of the places that all batches of the country share.
 	if len(q.groups) == groupsKept {
 		q.groups = slices.Delete(q.groups, 0, 1)
 	} else if guard.groups.Add(1) > groupsAtOnce {
 		guard.groups.Add(-1)
-		return own
+		return covering
 	}
 
 	g := &group{from: next, to: next + size, node: home.Nodes[r.firstOf(q.country, home.Nodes)], signers: home.Signers,
@@ -179,18 +186,18 @@ func (r *prefetcher) advanceTo(at position, home Registry, fresh bool) (own *gro
 	if len(home.Nodes) > 1 {
 		wait = min(wait, silence.Patience)
 	}
-	var ended func()
-	g.waiting, ended = context.WithTimeout(r.life, wait)
+	var stopWaiting func()
+	g.waiting, stopWaiting = context.WithTimeout(r.life, wait)
 	q.groups = append(q.groups, g)
 	q.credit -= size
 	r.queues[q] = true
 
 	r.running.Go(func() {
-		defer ended()
+		defer stopWaiting()
 		defer close(g.done)
 		r.fill(q, g, home, fresh)
 	})
-	return own
+	return covering
 }
 
 // fill fetches the bundles of a group, except those that are cached. It refunds the credit for the skipped ones.

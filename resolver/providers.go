@@ -10,6 +10,10 @@ import (
 )
 
 // This file resolves the endpoints of strands whose vault provider is registered in another country than the passport.
+//
+// A strand is a passport's pointer to a vault. It gets endpoints only if the vault's provider has signed a statement that
+// accepts it. The passport's country logs that statement, but the provider's keys and endpoints must be proved in the
+// provider's own country. If that fails, the strand is "withheld": it is returned with a reason instead of endpoints.
 
 // withheldFor maps a failed lookup of a foreign provider to the reason that is reported for the strand's missing endpoint.
 var withheldFor = map[Kind]registry.Withheld{
@@ -27,6 +31,7 @@ func withhold(s *wire.Strand, why registry.Withheld) {
 // resolveForeignProviders proves the providers in other countries, and fills in the endpoints of their strands. If a country
 // fails, only the strands with providers in that country are withheld.
 func (r *Resolver) resolveForeignProviders(ctx context.Context, a *answer, q Query) error {
+	// Always ask for a provider's current record. The batch lists only the caller's identifiers.
 	q.Version = ""
 	q.Time = 0
 	q.Batch = nil
@@ -38,16 +43,16 @@ func (r *Resolver) resolveForeignProviders(ctx context.Context, a *answer, q Que
 	}
 
 	for country, all := range byCountry {
-		share := ctx
+		countryCtx := ctx
 		if end, ok := ctx.Deadline(); ok { // split the remaining time, so that one slow country cannot use it all
 			var cancel func()
-			share, cancel = context.WithTimeout(ctx, time.Until(end)/time.Duration(len(byCountry)))
+			countryCtx, cancel = context.WithTimeout(ctx, time.Until(end)/time.Duration(len(byCountry)))
 			defer cancel()
 		}
-		if err := r.resolveProvidersIn(share, a, all, q); err != nil {
+		if err := r.resolveProvidersIn(countryCtx, a, all, q); err != nil {
 			return err
 		}
-		delete(byCountry, country)
+		delete(byCountry, country) // the next country divides the time by the number that remain
 	}
 	return nil
 }
@@ -66,6 +71,8 @@ func (r *Resolver) resolveProvidersIn(ctx context.Context, a *answer, all []fore
 		}
 
 		acceptance.apply(s, &provider.Result)
+
+		// The result now rests on several proofs, and is only as fresh as the oldest.
 		if a.Proofs == nil {
 			a.Proofs = map[registry.ID]Proof{a.ID: a.Proof}
 		}
@@ -82,7 +89,7 @@ type foreign struct {
 	Strand    int             `json:"strand"` // index in Result.Strands
 	Statement string          `json:"statement"`
 	Logged    registry.Millis `json:"logged"`
-	Carried   bool            `json:"carried,omitzero"` // see registry.Logged
+	Carried   bool            `json:"carried,omitzero"` // it came along when the passport moved here; Logged is then the arrival
 }
 
 // apply checks the statement against the provider's proved record, and sets the strand's endpoints or why it has none.
@@ -91,7 +98,7 @@ func (f foreign) apply(s *wire.Strand, provider *Result) {
 	var accepted *registry.AcceptanceState
 	if statement, err := registry.ParseAcceptance([]byte(f.Statement)); err == nil {
 		logged := registry.Logged{Time: f.Logged, Abroad: true, Carried: f.Carried}
-		s.Accepted = provider.keyring().Counts(statement, logged)
+		s.Accepted = provider.keyring().Counts(statement, logged) // signed by a key that was valid when it was logged
 		if s.Accepted {
 			accepted = &registry.AcceptanceState{Accepted: true}
 		}

@@ -14,6 +14,11 @@ import (
 )
 
 // This file keeps a restore from bringing back an accreditation key that a proved policy has removed (DESIGN 13).
+//
+// A country's policy lists the accreditation keys, which sign the status of organisations (active, suspended and so on).
+// Suppose that a key is stolen, a new policy removes it, and the registry is then restored from an older backup. The restored
+// log lacks the new policy, so it would accept the thief's statuses. The resolver therefore remembers removed keys, and
+// refuses the statuses that they sign after their removal.
 
 // removals lists the accreditation keys that the longest proved history of a country's policy has removed. It is stored in
 // Logs, once there is such a key.
@@ -34,13 +39,17 @@ var errRemovedKey = registry.Errorf(registry.Unverifiable,
 	"the organisation's status is signed by an accreditation key that was removed by a policy. "+
 		"That policy was lost when the registry was restored: the operator must submit the policy again")
 
-// checkStatuses refuses a verified bundle if a removed key has signed its record's accreditation status. It adds providers
-// with such a status to l.lost. A refused history is never cached, so it suffices to check the entries in the bundle.
+// checkStatuses refuses a verified bundle (a record's proof) if a removed key has signed the record's status. If such a key
+// has signed the status of one of the record's vault providers, that provider is added to l.lost, so that only its endpoints
+// are withheld.
+//
+// A bundle omits the entries that are already cached. These need no check, because a refused history is never cached.
 func (l *lookup) checkStatuses(ctx context.Context, b *proof.Bundle, a *proof.Answer, shared *sharedChecks) error {
 	if b.Policy == nil {
 		return nil
 	}
 
+	// The bundle may have only the newest policies. The keys in force before them then come from the cached history.
 	key := merkle.PolicyKey(string(l.country))
 	policies := &proof.History{Entries: b.Policy.Entries, From: a.Subject(key).Opening.Count - uint64(len(b.Policy.Entries))}
 	var before []jws.Multikey
@@ -101,6 +110,7 @@ func (s countryStore) recordRemovals(ctx context.Context, h *proof.History, befo
 			return nil, err
 		}
 
+		// Skip the write if nothing has changed. Without any removed key, the length alone is not worth storing.
 		if maps.Equal(next.Keys, known.Keys) && (len(next.Keys) == 0 || next.Policies == known.Policies) {
 			return nil, nil
 		}

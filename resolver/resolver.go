@@ -13,11 +13,13 @@ import (
 
 // Options are the settings of a Resolver. The zero value of each field means its default.
 type Options struct {
-	// Cache stores answers, checkpoints and counts. Default: NewMemory(DefaultAnswers), which is lost on restart.
+	// Cache stores answers. It also stores checkpoints and counts (the number of log entries proved for each record), which
+	// reveal a fork or a rollback of a log. Default: NewMemory(DefaultAnswers), which is lost on restart.
 	Cache Cache
 
-	// MaxAge is the greatest age of a result, from its seal on. Default and at most: proof.MaxAge, 5 minutes.
-	// An idle registry seals once a minute, so with less than that, answers are often Stale.
+	// MaxAge is the greatest age of a result, measured from its seal: the timestamp that the registry has signed into
+	// its log. Default and at most: proof.MaxAge, 5 minutes.
+	// An idle registry seals once a minute, so with a MaxAge below a minute, calls often fail with Stale.
 	MaxAge time.Duration
 
 	// Refresh is how long an answer is used without asking again. Default 1 minute. If it is negative, no
@@ -25,7 +27,7 @@ type Options struct {
 	Refresh time.Duration
 
 	// MaxStale is the greatest age of a result during an outage of its country: while asking it fails with
-	// Unreachable or Stale. Such a result says Stale.
+	// Unreachable or Stale. Such a result has Proof.Stale set.
 	// Default and at least: MaxAge. At most: LongestStale.
 	MaxStale time.Duration
 
@@ -66,7 +68,7 @@ type Resolver struct {
 	answers *answerCache
 	fetcher *fetcher
 
-	searches budget
+	searches budget // rate limit on asking all countries for a passport whose country has left the federation
 }
 
 // New returns a Resolver. It does no I/O.

@@ -13,8 +13,12 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// This file builds a Result from a verified proof. A record is a chain of signed operations, and its head is the newest one. A
+// passport's record lists strands, which are its pointers to vaults. An organisation's record lists endpoints, and the uses of
+// data that it wants to be accredited for.
+
 // Result is a verified record. It contains no unproved claim of a node. Its JSON form is that of
-// GET /v1/records/{did}, without position and since, and with the member proof. The caller may modify it.
+// GET /v1/records/{did}, without the members "position" and "since", and with "proof". The caller may modify it.
 type Result struct {
 	ID      registry.ID         `json:"id,omitzero"`
 	Kind    registry.RecordKind `json:"kind,omitzero"`
@@ -24,14 +28,14 @@ type Result struct {
 	Seq     uint64              `json:"seq"`           // of the head
 	Created wire.Time           `json:"created,omitzero"`
 	Updated wire.Time           `json:"updated,omitzero"`
-	FinalAt wire.Time           `json:"finalAt,omitzero"` // until then, a stronger key can undo the head
+	FinalAt wire.Time           `json:"finalAt,omitzero"` // until then, a higher-ranked key of the record can undo the head
 
 	Record       jsontext.Value `json:"record,omitzero"`       // as signed; Keys and Endpoints read it
 	Strands      []wire.Strand  `json:"strands,omitzero"`      // the public ones that the node has shown
 	Organisation *wire.Standing `json:"organisation,omitzero"` // look at its Status: it may be suspended
 
 	// AccreditedUses are the uses of an organisation that its accreditation covers now, also if Version is set.
-	// Only an active organisation has any. A stale result that release 2f6334b has cached may lack them.
+	// Only an active organisation has any. A stale result may lack them, if an earlier release has cached it.
 	AccreditedUses []registry.Purpose `json:"accreditedUses,omitempty"`
 
 	// Keyring has all current and former keys of an organisation, also if Version is set. Its method At returns the keys
@@ -41,8 +45,8 @@ type Result struct {
 	// LastEndpoints are those of a deactivated organisation. The customers of a provider need them to leave.
 	LastEndpoints []registry.Endpoint `json:"lastEndpoints,omitempty"`
 
-	// Version is set if a Query has asked for an earlier one. Status, Record and Strands are then as it left
-	// them.
+	// Version is set if a Query has asked for an earlier one. Status, Record and Strands are then as of
+	// that version.
 	Version *Version `json:"version,omitzero"`
 
 	Proof Proof `json:"proof"`
@@ -54,7 +58,7 @@ type Result struct {
 	// Refused has the errors of nodes that gave a wrong answer in this call, before another gave a good one.
 	Refused []error `json:"-"`
 
-	usesUnknown bool // see answer.deriveUses
+	usesUnknown bool // an earlier release cached the result without AccreditedUses, and they cannot be derived
 }
 
 // Proof identifies the checkpoint that a Result was verified against. Callers should check Stale.
@@ -79,6 +83,8 @@ func (r *Result) keyring() registry.Keyring {
 	if r.Keyring != nil || r.Organisation == nil {
 		return r.Keyring
 	}
+
+	// KeyringOf takes a history, so make up one with a single operation that lists the keys.
 	listing := registry.Content{Iat: math.MaxInt64, Record: &registry.Record{Keys: r.Keys()}}
 	return registry.KeyringOf([]registry.Accepted{{Operation: &registry.Operation{Content: listing}}})
 }
@@ -117,33 +123,34 @@ func resultOf(id registry.ID, a *proof.Answer, version registry.OpID) Result {
 		return r
 	}
 
-	l := history.Lineage()
-	r.Kind = l.Kind
-	r.Head = l.Head
-	r.Seq = l.Seq
-	r.Created = wire.Time(l.Created)
-	r.Updated = wire.Time(l.Updated)
-	if final, ok := l.FinalAt(history.Window()); ok && final >= asOf {
+	lineage := history.Lineage() // the summary of all operations
+	r.Kind = lineage.Kind
+	r.Head = lineage.Head
+	r.Seq = lineage.Seq
+	r.Created = wire.Time(lineage.Created)
+	r.Updated = wire.Time(lineage.Updated)
+	if final, ok := lineage.FinalAt(history.Window()); ok && final >= asOf {
 		r.FinalAt = wire.Time(final)
 	}
 
-	if l.Kind == registry.Organisation {
+	if lineage.Kind == registry.Organisation {
 		status, _ := history.Accreditation()
 		r.Organisation = &wire.Standing{Status: s.Standing(), Epoch: status.Epoch, Reason: status.Reason}
 		r.AccreditedUses = cloneUses(history.AccreditedUses())
 		r.Keyring = slices.Clone(history.Keyring())
-		for _, o := range history.Operations() {
+		for _, o := range history.Operations() { // the last record that was not undone wins
 			if r.Status == registry.Deactivated && !o.Undone && o.Operation.Record != nil {
 				r.LastEndpoints = slices.Clone(o.Operation.Record.Endpoints)
 			}
 		}
 	}
-	if l.Leaving() {
-		r.To = l.LastMove().To
+	if lineage.Leaving() {
+		r.To = lineage.LastMove().To
 	}
 
+	// Choose the operation whose record is returned: the one in force, or the earlier one that was asked for.
 	all := history.Operations()
-	seq := int(l.RecordSeq)
+	seq := int(lineage.RecordSeq)
 	if i := indexOf(all, version); i >= 0 && i < len(all)-1 {
 		r.Version = &Version{Op: version, Seq: uint64(i), Time: wire.Time(all[i].Time), Undone: all[i].Undone,
 			Next: all[i+1].Operation.Name, NextTime: wire.Time(all[i+1].Time)}
@@ -200,7 +207,7 @@ func (q Query) versionIn(s *proof.Subject) (registry.OpID, error) {
 
 	all := s.History().Operations()
 	i := indexOf(all, q.Version)
-	if q.Version == "" {
+	if q.Version == "" { // by time: the last operation at or before q.Time
 		i = sort.Search(len(all), func(i int) bool { return all[i].Time > q.Time }) - 1
 	}
 

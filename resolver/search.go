@@ -14,39 +14,49 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// This file finds a passport whose chain of moves is broken, because a country on it has left the federation (DESIGN 14).
+// This file finds a passport whose chain of moves is broken (DESIGN 14). Normally each country that a passport has moved out
+// of points to the next. If one of them has left the federation, it can no longer be asked, and so all other countries are.
+// The country that has left is called the ex-member here.
 
 const (
 	searchesAtOnce          = 16   // countries that one search asks at the same time
 	searchRequestsPerMinute = 6000 // rate limit over all searches; requests to the hint and the identifier's country are exempt
 )
 
+// The values of the argument budgeted of search.ask.
+const (
+	rateLimited = true
+	exempt      = false
+)
+
 // search returns the country in which a passport lives, or the last one that it was in if it is in transit. It looks up the
-// identifier's hash, first in the hinted country and the identifier's own, and then in all others.
+// identifier's hash, first in the hinted country and the identifier's own, and then in all others. It uses cached answers that
+// are younger than ttl.
 //
-// refusal is the error that the country left has caused. search returns it if that country is only suspended, or if all
-// other countries prove that they do not have the passport.
-func (r *Resolver) search(ctx context.Context, id registry.ID, left registry.Country, refusal error, q Query,
-	within time.Duration) (registry.Country, error) {
-	others := remaining(r.trust, left)
+// refusal is the error that the caller got for exMember. search returns refusal if that country is only suspended and has not
+// left, or if all other countries prove that they do not have the passport.
+func (r *Resolver) search(ctx context.Context, id registry.ID, exMember registry.Country, refusal error, q Query,
+	ttl time.Duration) (registry.Country, error) {
+	others := remaining(r.trust, exMember)
 	if len(others) == 0 {
 		return "", refusal
 	}
-	proved, err := r.store.forCountry(left, nil).entries(merkle.RecordKey(string(id)))
+	provedEntries, err := r.store.forCountry(exMember, nil).entries(merkle.RecordKey(string(id)))
 	if err != nil {
 		return "", err
 	}
 
-	s := &search{Resolver: r, id: id, left: left, proved: proved, within: within, query: q}
+	s := &search{Resolver: r, id: id, exMember: exMember, provedEntries: provedEntries, ttl: ttl, query: q}
 	for _, likely := range []registry.Country{q.Hint, id.Country()} {
 		if i := slices.Index(others, likely); i >= 0 && !s.found() {
 			others = slices.Concat(others[:i], others[i+1:])
-			s.ask(ctx, likely, false)
+			s.ask(ctx, likely, exempt)
 		}
 	}
 	s.askAll(ctx, others)
 
 	switch {
+	// An answer that says "moved on" is the last word only if no country has failed: the passport may have arrived there.
 	case s.found() || s.best != nil && s.failure == nil:
 		return s.best.country, nil
 	case s.failure != nil:
@@ -58,17 +68,18 @@ func (r *Resolver) search(ctx context.Context, id registry.ID, left registry.Cou
 // search is one search for one passport.
 type search struct {
 	*Resolver
-	id     registry.ID
-	left   registry.Country
-	proved uint64 // the passport's highest proved entry count in the country that has left
-	within time.Duration
-	query  Query
+	id            registry.ID
+	exMember      registry.Country
+	provedEntries uint64 // how many log entries the passport is known to have had in exMember
+	ttl           time.Duration
+	query         Query
 
-	mu      sync.Mutex // also serialises the calls of Query.Miss
+	mu      sync.Mutex // also serialises the calls of Query.Miss, the caller's own rate limit
 	best    *answer    // the answer with the longest history so far
 	failure error      // why a country that may have the passport gave no answer
 }
 
+// found reports whether a country has proved that the passport lives there.
 func (s *search) found() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -87,7 +98,7 @@ func (s *search) askAll(ctx context.Context, countries []registry.Country) {
 			break
 		}
 		work.Go(func() error {
-			s.ask(ctx, country, true)
+			s.ask(ctx, country, rateLimited)
 			if s.found() {
 				cancel()
 			}
@@ -97,8 +108,9 @@ func (s *search) askAll(ctx context.Context, countries []registry.Country) {
 	_ = work.Wait() // ask keeps the failures
 }
 
-// ask asks one country, and updates s.best or s.failure. It accepts only a history that includes the move out of s.left, with
-// all entries that were proved there. An answer without a history is ignored: any country could claim an erasure or a purge.
+// ask asks one country, and updates s.best or s.failure. It accepts only an answer whose history shows the move out of the
+// ex-member, with at least as many entries there as were proved before. An answer without a history is ignored: any country
+// could claim that it has erased the passport, or deleted its history after a move.
 func (s *search) ask(ctx context.Context, country registry.Country, budgeted bool) {
 	throttle := func(registry.Country) error {
 		s.mu.Lock()
@@ -113,7 +125,7 @@ func (s *search) ask(ctx context.Context, country registry.Country, budgeted boo
 		}
 		return nil
 	}
-	a, err := s.answers.get(ctx, country, s.id, Query{Fresh: s.query.Fresh, byHash: true, Miss: throttle}, s.within)
+	a, err := s.answers.get(ctx, country, s.id, Query{Fresh: s.query.Fresh, byHash: true, Miss: throttle}, s.ttl)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -125,7 +137,8 @@ func (s *search) ask(ctx context.Context, country registry.Country, budgeted boo
 	}
 	s.failure = cmp.Or(s.failure, err)
 
-	if err != nil || a.purged() || a.Openings[s.left].Count < max(s.proved, 1) {
+	// Openings has the number of entries that the passport had in each country that it has moved out of.
+	if err != nil || a.purged() || a.Openings[s.exMember].Count < max(s.provedEntries, 1) {
 		return
 	}
 	if s.best == nil || a.supersedes(s.best) {
@@ -143,7 +156,7 @@ func (a *answer) supersedes(other *answer) bool {
 func (s *search) failureOf(country registry.Country, e *Error) error {
 	failure := errorf(Unreachable, "country %s has left the network, and %s may have moved to country %s, "+
 		"but the look-up there failed: %v",
-		s.left, s.id, country, e)
+		s.exMember, s.id, country, e)
 	failure.RetryAfter = e.RetryAfter
 	if e.Kind == Unverifiable {
 		entries, err := s.store.forCountry(country, nil).entries(merkle.RecordKey(string(s.id)))

@@ -6,13 +6,14 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// sharedChecks memoises the checks that depend only on a bundle's seal and policy. All bundles of a prefetch group have the
-// same seal and policy, so they share one sharedChecks.
+// sharedChecks memoises the checks that do not depend on a record. A bundle (the proof of a record) begins with the log's
+// signed checkpoint and the country's policy. Bundles that were prefetched in one request, a group, have the same checkpoint
+// and policy. They share one sharedChecks, so each check runs once for the group.
 type sharedChecks struct {
 	*proof.Verifier
 	honest    memo[struct{}]    // there is no evidence of a fork of the log
-	restarted memo[string]      // the checkpoint is consistent with all earlier ones; the result is Proof.Restarted
-	removed   memo[removedKeys] // see recordRemovals
+	restarted memo[string]      // the checkpoint fits all earlier ones; yields the log that a restore replaced, if any
+	removed   memo[removedKeys] // yields the accreditation keys whose removal a restore has lost
 }
 
 func newSharedChecks(b *proof.Bundle, signers *proof.Trust) *sharedChecks {
@@ -28,27 +29,28 @@ func (l *lookup) sharedChecksOf(b *proof.Bundle) *sharedChecks {
 }
 
 // memo caches the result of a successful check, until this process writes a value of the Cache that the check has read.
-type memo[T any] struct{ passed atomic.Pointer[passed[T]] }
+type memo[T any] struct{ last atomic.Pointer[success[T]] }
 
-type passed[T any] struct {
+// success is the result of a check that has passed.
+type success[T any] struct {
 	result T
-	stamp  Stamp
+	stamp  Stamp // the versions of the Cache values that the check has read
 }
 
 // run returns the cached result if that is still valid, and otherwise calls do. do must read through l.cache, so that its
 // reads are recorded. Errors are not cached.
 func (c *memo[T]) run(l *lookup, do func() (T, error)) (_ T, err error) {
-	if p := c.passed.Load(); p != nil && l.store.unchanged(&p.stamp) {
+	if p := c.last.Load(); p != nil && l.store.unchanged(&p.stamp) {
 		return p.result, nil
 	}
 
-	p := new(passed[T])
+	p := new(success[T])
 	l.cache.stamp = &p.stamp
 	p.result, err = do()
 	l.cache.stamp = nil
 
 	if err == nil {
-		c.passed.Store(p)
+		c.last.Store(p)
 	}
 	return p.result, err
 }

@@ -10,6 +10,10 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
+// This file tells cheaply whether a result is still current. The store has an array of version counters, called slots. Each
+// key of the Cache hashes to a slot, and each write increments that slot. A Stamp lists the slots that were read for a result,
+// with their versions. If none has changed, and neither time nor the trusted keys rule it out, the result still holds.
+
 // Stamp records the dependencies of a cached result, like an ETag. A server can keep its rendering of the result for as long
 // as Resolver.Current reports true. A Stamp does not detect writes of other processes to the Cache. The zero Stamp is never
 // current.
@@ -26,8 +30,8 @@ type slotVersion struct{ slot, version uint32 }
 type countryDependency struct {
 	country   registry.Country
 	signers   *proof.Trust
-	zoneStale bool
-	good      period
+	zoneStale bool   // the root zone, the signed list of countries, had expired
+	good      period // when the answer may be used
 }
 
 // period is the half-open interval [from, until).
@@ -67,7 +71,7 @@ func (r *Resolver) Current(s *Stamp) bool {
 			return false
 		}
 	}
-	return len(s.countries) > 0
+	return len(s.countries) > 0 // false for the zero Stamp
 }
 
 // unchanged reports whether this process has written none of the values that a stamp has read.

@@ -12,6 +12,9 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
+// This file defines where a resolver learns each country's nodes and keys. There are two sources: a trust file that the user
+// supplies (Pinned), and the root zone, which is the federation's signed list of all countries. Demanding combines them.
+
 // Trust tells a resolver which nodes to ask, and which signatures to require. It must be safe for concurrent use.
 // [Pinned] returns one, and a federation.Follower is one.
 type Trust interface {
@@ -21,8 +24,8 @@ type Trust interface {
 
 // Registry is the registry of one country.
 type Registry struct {
-	Nodes   []string // base URLs, at least one; none of them needs to be honest
-	Signers *proof.Trust
+	Nodes   []string     // base URLs, at least one; none of them needs to be honest
+	Signers *proof.Trust // the keys of the log and of its witnesses, and the quorum
 
 	Zone      *Zone             // nil without a root zone
 	Transport http.RoundTripper // for its nodes and witnesses; nil: Options.Transport
@@ -35,7 +38,8 @@ type Registry struct {
 type Federation interface {
 	Trust
 
-	// Remaining returns the countries that are resolved, if this one has left. Otherwise it returns nil.
+	// Remaining returns the countries that can still be asked, if the given country has left the federation. Otherwise it
+	// returns nil.
 	Remaining(left registry.Country) []registry.Country
 }
 
@@ -112,14 +116,16 @@ func (d demanding) Registry(ctx context.Context, country registry.Country) (Regi
 		return r, err
 	}
 
-	admitted := r.Signers
+	zoneSigners := r.Signers
+
+	// The trust file may choose other witnesses, but it must not add a log key that the root zone lacks.
 	for _, log := range d.logs {
 		if log.Country != country {
 			continue
 		}
-		r.Signers = d.signersIn(admitted.Zone(), country)
+		r.Signers = d.signersIn(zoneSigners.Zone(), country)
 		r.demanded = true
-		if slices.ContainsFunc(log.Keys, func(key string) bool { return !admitted.HasKey(key) }) {
+		if slices.ContainsFunc(log.Keys, func(key string) bool { return !zoneSigners.HasKey(key) }) {
 			return Registry{}, errorf(Untrusted, "the trust file has a key for the log %s that the root zone lacks: remove that line",
 				log.Origin)
 		}
@@ -132,7 +138,7 @@ func (d demanding) Remaining(left registry.Country) []registry.Country {
 }
 
 // signersIn combines the signers with a country's root zone. It returns the same pointer while the zone is unchanged, because
-// cached histories and stamps compare that pointer.
+// the resolver's in-memory caches compare that pointer, and take a new one for a change of keys.
 func (d demanding) signersIn(z *proof.Zone, country registry.Country) *proof.Trust {
 	if known, ok := d.inZone.Load(country); ok && known.(*proof.Trust).Zone() == z {
 		return known.(*proof.Trust)

@@ -17,7 +17,8 @@ import (
 )
 
 // This file compares the resolver's root zone with the version that a registry has recorded in its log. The root zone is the
-// signed list of all countries and their keys, which a board publishes.
+// signed list of all countries and their keys, which a board publishes. Each registry logs the version that it follows. So a
+// resolver can notice that its own copy is out of date, or that it was shown another zone than the registry was.
 
 // Zone describes the root zone that a Registry came from (DESIGN 14).
 type Zone struct {
@@ -25,9 +26,9 @@ type Zone struct {
 	Stale   bool   // its timestamp has expired
 	Behind  func() // called when the registry may follow a newer zone, to trigger a refresh; must not block
 
-	// IsNewest is called when a node has used a key that is missing from the zone version have. It may refresh the zone.
-	// It returns true if a refresh after the key was first seen has found no newer zone. Only then is the answer treated as
-	// Unverifiable. A nil IsNewest counts as true.
+	// IsNewest is called when a node has used a key that our zone lacks. The parameter have is our zone's version. IsNewest
+	// may refresh the zone. It returns true if it has done so since the key was first seen, and found no newer zone. Only then
+	// is the node's answer treated as Unverifiable. A nil IsNewest counts as true.
 	IsNewest func(ctx context.Context, node, key string, have registry.ZoneVersion) bool
 }
 
@@ -39,9 +40,9 @@ type loggedZone struct {
 	at      time.Time
 }
 
-// proveSubject fetches and verifies the entry of one subject in the registry's Merkle map.
+// proveSubject fetches and verifies one entry of the registry's Merkle map, such as the policy or the zone version.
 func (l *lookup) proveSubject(ctx context.Context, k merkle.Key) (*proof.Answer, error) {
-	b, err := l.node.SubjectBundle(ctx, k, false)
+	b, err := l.node.SubjectBundle(ctx, k, dontWait)
 	if err != nil {
 		return nil, err
 	}
@@ -82,22 +83,24 @@ func (l *lookup) proveZone(ctx context.Context) (*proof.Answer, error) {
 // uses it, but our copy of the zone can lag. So an unknown key is reported as Stale, until a refresh confirms that the board
 // has not admitted it. Any other error is returned unchanged.
 func (l *lookup) diagnoseUnknownKey(ctx context.Context, node string, refusal error) error {
+	// An unknown key shows up in one of two ways: it has signed a checkpoint, or the country's policy lists it.
 	key := l.unknownKey
-	policy := errors.Is(refusal, proof.ErrNotAdmitted)
+	inPolicy := errors.Is(refusal, proof.ErrNotAdmitted)
 	if e := classify(refusal); e.Kind != Unverifiable || e.Lie != nil {
 		return refusal
 	}
-	if key == "" && !policy {
+	if key == "" && !inPolicy {
 		return refusal
 	}
 
 	l.zone.Behind()
-	if cause, ok := errors.AsType[*registry.Error](refusal); ok && policy {
+	if cause, ok := errors.AsType[*registry.Error](refusal); ok && inPolicy {
 		key = cause.Detail // it names the key
 		// The registry may prove that it follows a newer zone. If the node does not answer, that is an outage.
 		a, err := l.proveZone(ctx)
-		err = l.flushCounts(err)
-		if err != nil && (a != nil || classify(err).Kind.outage()) {
+		err = l.flushCounts(err) // stores what was proved
+		zoneProved := a != nil   // err then usually says how the two zones differ
+		if err != nil && (zoneProved || classify(err).Kind.outage()) {
 			return err
 		}
 	}
@@ -116,6 +119,8 @@ func (l *lookup) unknownKeyIn(b *proof.Bundle) string {
 	if zone == nil || zone.Ever == nil || b.Record == nil {
 		return key
 	}
+
+	// A closing proves that the passport has left a country. Ever returns all keys that this country has ever had.
 	for _, c := range b.Record.Closings {
 		if ever := zone.Ever((&proof.Bundle{Log: c.Log}).Country()); key == "" {
 			key = unknownKey(c.Log, cmp.Or(ever, new(proof.Trust)))
@@ -128,6 +133,8 @@ func (l *lookup) unknownKeyIn(b *proof.Bundle) string {
 // signature names a known key, because a newer zone cannot change whether that signature is valid.
 func unknownKey(log string, known *proof.Trust) (key string) {
 	c, _ := (&proof.Bundle{Log: log}).Checkpoint() // without one there are no signatures
+
+	// Opening the note without any keys fails, with an error that lists all its signatures.
 	_, err := note.Open([]byte(c.Note), note.VerifierList())
 	unverified, ok := errors.AsType[*note.UnverifiedNoteError](err)
 	if !ok {

@@ -13,13 +13,17 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// This file keeps a grant usable over time. A grant is a holder's signed permission to use some of her strands, which are
+// folders in her vault. The gate is the vault's server, and issues short-lived OAuth access tokens for a grant. When the
+// holder renews the grant or changes her vault, a new grant replaces it: its successor.
+
 // Access uses one grant, and then its successors. It gets tokens as it needs them, and each time checks that the
 // provider is still active. It is safe for concurrent use.
 type Access struct {
 	company  *Company
 	renewing chan struct{} // lock held by the one caller that renews the token
 	state    atomic.Pointer[state]
-	links    *[]*grant.Attestation // verified; a pointer, so that an Access is comparable
+	links    *[]*grant.Attestation // verified statements about the holder's identity; a pointer keeps Access comparable
 }
 
 // state is an immutable snapshot of an Access: its current connection, and the mapping of strand URLs to paths.
@@ -39,18 +43,18 @@ func newAccess(c *Company, conn *connection) *Access {
 func (s *state) next(conn *connection) *state {
 	paths := map[string]string{}
 	maps.Copy(paths, s.paths)
-	now := conn.grant
+	next := conn.grant
 	for location, path := range paths {
 		switch old := s.grant; {
-		case old.Aud == now.Aud && slices.Contains(now.Paths, path):
-		case len(old.Paths) == len(now.Paths):
-			paths[location] = now.Paths[slices.Index(old.Paths, path)]
+		case old.Aud == next.Aud && slices.Contains(next.Paths, path): // same provider, and still granted: keep it
+		case len(old.Paths) == len(next.Paths):
+			paths[location] = next.Paths[slices.Index(old.Paths, path)]
 		default:
 			delete(paths, location)
 		}
 	}
 
-	for _, path := range now.Paths {
+	for _, path := range next.Paths {
 		paths[conn.location(path)] = path
 	}
 	return &state{conn, paths}
@@ -60,7 +64,8 @@ func (s *state) next(conn *connection) *state {
 func (a *Access) Grant() *grant.Grant { return a.state.Load().grant }
 
 // Locations returns the URLs of the granted strands that the gate allowed at the last token. There is at least one,
-// unless the grant is for links alone. Each ends in "/". After a change of vault the URLs change, and this Access maps the
+// unless the grant only shows identity links (attestations) and gives no data. Each ends in "/".
+// After a change of vault the URLs change, and this Access maps the
 // old ones to the new ones.
 func (a *Access) Locations() (locations []string) {
 	s := a.state.Load()
@@ -70,7 +75,7 @@ func (a *Access) Locations() (locations []string) {
 	return locations
 }
 
-// Classes returns the classes of the strand at one of the Locations. If the gate does not name them, they are the grant's.
+// Classes returns the classes of data in the strand at one of the Locations. If the gate does not name them, they are the grant's.
 func (a *Access) Classes(location string) []string {
 	s := a.state.Load()
 	if classes := s.classes[s.paths[location]]; classes != nil {
@@ -94,10 +99,11 @@ func (a *Access) current(ctx context.Context, refused *state) (*state, error) {
 		return nil, grant.Errorf(vault.Unreachable, "stopped waiting for the vault's access token: %v", ctx.Err())
 	}
 	s := a.state.Load()
-	if good(s) {
+	if good(s) { // another caller has renewed it while this one waited
 		return s, nil
 	}
 
+	// Get a new token, for the grant or for its successor. The second s.grant says that its signature needs no new check.
 	conn, err := a.company.follow(ctx, s.grant, s.grant)
 	if err != nil {
 		return nil, err

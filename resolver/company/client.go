@@ -12,6 +12,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// This file is the HTTP client of an Access. It adds the grant's access token to requests for the granted strands, which are
+// folders in the holder's vault. The gate is the vault's server.
+
 // Client returns an HTTP client for the URLs below Locations. It refuses all others with grant.OutsideGrant, and
 // follows no redirect, so the token goes nowhere else. It has no time limit: give each request a context. The vault
 // chooses how long a file is, so limit what you read. The last read of a damaged file fails with vault.Damaged.
@@ -29,8 +32,8 @@ func (a *Access) Client() *http.Client {
 // transport is the http.RoundTripper of Access.Client.
 type transport struct{ *Access }
 
-// RoundTrip sends r. If the gate rejects the token, RoundTrip renews it, which also discovers a successor grant. It then
-// retries once, unless the body cannot be replayed or the same grant would be forbidden again.
+// RoundTrip sends r. If the gate rejects the token, RoundTrip renews it, which also discovers a grant that has replaced
+// this one. It then retries once, unless the body cannot be replayed or the same grant would be forbidden again.
 func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	s, err := t.current(r.Context(), nil)
 	if err != nil {
@@ -47,8 +50,9 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 		answer.Body.Close()
 		return nil, err
 	}
-	stream := r.Body != nil && r.Body != http.NoBody && r.GetBody == nil
-	if stream || answer.StatusCode == http.StatusForbidden && next.grant == s.grant {
+	cannotReplay := r.Body != nil && r.Body != http.NoBody && r.GetBody == nil
+	stillForbidden := answer.StatusCode == http.StatusForbidden && next.grant == s.grant
+	if cannotReplay || stillForbidden {
 		return answer, nil
 	}
 
@@ -81,7 +85,7 @@ func (t transport) send(s *state, r *http.Request) (*http.Response, error) {
 	}
 
 	if r.Method != http.MethodHead {
-		vault.CheckBody(answer, path.Base(r.URL.Path))
+		vault.CheckBody(answer, path.Base(r.URL.Path)) // wraps the body, so that reading a damaged file fails
 	}
 	return answer, nil
 }
@@ -104,6 +108,7 @@ func (s *state) target(u *url.URL) (*url.URL, error) {
 			continue
 		}
 
+		// Validate the file name, and spell it as the vault stores it.
 		if name, _ := url.PathUnescape(rest); rest != "" {
 			if err := vault.CheckName(strings.TrimSuffix(name, "/")); err != nil {
 				return nil, err

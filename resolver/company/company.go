@@ -13,11 +13,14 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
+// This file defines Company, and finds the gates that it talks to. A gate is the server in front of a provider's vaults. Its
+// address comes from the provider's proved record, and "discovery" fetches its metadata from there.
+
 // The reasons that this package gives beside those of packages grant and vault.
 const (
 	Denied         grant.Reason = "access-denied"   // the person said no
 	WrongAnswer    grant.Reason = "wrong-answer"    // the wallet's answer, or its grant, does not match the request
-	FalseSuccessor grant.Reason = "false-successor" // a gate named a successor grant that is invalid
+	FalseSuccessor grant.Reason = "false-successor" // a gate named an invalid grant as the replacement of another
 )
 
 // Options are the settings of a Company. The zero value of each field means its default.
@@ -32,7 +35,7 @@ type Options struct {
 	OnReplaced func(old, successor *grant.Grant)
 }
 
-// Company acts for one recipient. It is safe for concurrent use.
+// Company acts for one organisation that receives grants. It is safe for concurrent use.
 type Company struct {
 	by       grant.Signer
 	resolver *resolver.Resolver
@@ -41,7 +44,8 @@ type Company struct {
 	gates    sync.Map          // provider ID -> discovered
 }
 
-// New returns a Company. by is a sign key that the company's record lists. New does no I/O.
+// New returns a Company. by signs for the company, with a key that its record lists for the use "sign".
+// New does no I/O.
 func New(by grant.Signer, r *resolver.Resolver, o Options) *Company {
 	if o.Transport == nil {
 		o.Transport = fetch.NewTransport(nil)
@@ -73,7 +77,7 @@ const discoveryTTL = 10 * time.Minute
 // discovered is the cached result of a gate's discovery.
 type discovered struct {
 	gate    *vault.Gate
-	grantee *vault.Session // shared, so that its token is used again
+	grantee *vault.Session // for calls about all the company's grants; shared, so that its token is reused
 	at      time.Time
 }
 
@@ -114,6 +118,7 @@ func (c *Company) discover(ctx context.Context, provider registry.ID, life func(
 	return d, nil
 }
 
+// transportTo allows localhost only if both parties are of test countries, which have user-assigned ISO codes.
 func (c *Company) transportTo(provider registry.ID) http.RoundTripper {
 	if c.by.ID.Country().UserAssigned() && provider.Country().UserAssigned() {
 		return c.local

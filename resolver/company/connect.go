@@ -15,11 +15,22 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file gets a token for a grant, verifies the grant, and follows its successors. A successor is a grant that replaces
-// another, after the holder has renewed it or moved to another vault.
+// This file gets an access token for a grant from the gate (the server of the holder's vault), verifies the grant, and follows
+// its successors. A successor is a grant that replaces another, after the holder has renewed it or moved to another vault.
+//
+// A grant's fields have JWT names: Iss is the holder who signed it, Aud the vault's provider, Iat the issue time, and Exp the
+// expiry. Its Paths name the granted strands, which are folders in the vault.
 
 // maxSuccessors limits the chain of successors that one call follows, since gates could name them endlessly.
 const maxSuccessors = 32
+
+const (
+	maxTokenSeconds = 3600 // a token is used for at most this long, whatever the gate says
+
+	// maxClockLead is how far in the future a grant may be dated. A wallet adopts its gate's clock, if that is off by up
+	// to a day.
+	maxClockLead = 25 * time.Hour
+)
 
 // connection is a verified grant with one token for it. It is immutable.
 type connection struct {
@@ -41,7 +52,7 @@ func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.
 		return nil, err
 	}
 
-	asked := time.Now()
+	requestedAt := time.Now()
 	session := gate.As(c.by, vault.ScopeOf(name))
 	t, err := session.Token(ctx)
 	if err != nil {
@@ -58,9 +69,11 @@ func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.
 		return nil, err
 	}
 
-	life := time.Duration(min(t.ExpiresIn, 3600)) * time.Second
-	conn := &connection{grant: g, session: session, renew: asked.Add(life * 3 / 4), classes: map[string][]string{},
-		token: &oauth2.Token{AccessToken: t.AccessToken, TokenType: "Bearer", Expiry: asked.Add(life)}}
+	life := time.Duration(min(t.ExpiresIn, maxTokenSeconds)) * time.Second
+	conn := &connection{grant: g, session: session, renew: requestedAt.Add(life * 3 / 4), classes: map[string][]string{},
+		token: &oauth2.Token{AccessToken: t.AccessToken, TokenType: "Bearer", Expiry: requestedAt.Add(life)}}
+
+	// A granted path is usable if the token's details list its URL.
 	for _, path := range g.Paths {
 		names := func(d vault.Detail) bool { return slices.Contains(d.Locations, conn.location(path)) }
 		if i := slices.IndexFunc(t.Details, names); i >= 0 {
@@ -68,7 +81,7 @@ func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.
 			conn.classes[path] = t.Details[i].Classes[conn.location(path)]
 		}
 	}
-	if conn.usable == nil && !g.LinksAlone() {
+	if conn.usable == nil && !g.LinksAlone() { // a grant that only attests the holder's identity has no paths
 		return nil, grant.Errorf(vault.WrongGate, "the gate at %s returned no strand URL for the grant", gate.Issuer)
 	}
 	return conn, nil
@@ -91,7 +104,7 @@ func (c *Company) replacedAt(ctx context.Context, provider registry.ID, name gra
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second) // such a gate is often dead
 	defer cancel()
 	p := resolver.Party(c.resolver.Find(ctx, string(provider), resolver.Query{RecordOnly: true}))
-	if p.Standing == registry.OrgPending {
+	if p.Standing == registry.OrgPending { // its present record is not accredited, so its address is not contacted
 		return nil
 	}
 	gate, err := vault.DiscoverLast(ctx, provider, p, c.transportTo(provider))
@@ -108,16 +121,17 @@ func (c *Company) replacedAt(ctx context.Context, provider registry.ID, name gra
 // the proof of the company's own record, or from the local clock if there is no fresh proof.
 func (c *Company) inForce(ctx context.Context, g *grant.Grant) error {
 	now := time.Now()
-	own, err := c.resolver.Find(ctx, string(c.by.ID), resolver.Query{RecordOnly: true})
-	if err == nil && !own.Proof.Stale {
-		now = own.Proof.AsOf.Millis().Time()
+	self, err := c.resolver.Find(ctx, string(c.by.ID), resolver.Query{RecordOnly: true})
+	if err == nil && !self.Proof.Stale {
+		now = self.Proof.AsOf.Millis().Time()
 	}
 	switch {
 	case now.Unix() >= g.Exp:
 		return grant.Errorf(grant.Expired, "the grant %s has expired, although the provider %s still honours it", g.Name, g.Aud)
-	case g.Iat > now.Add(25*time.Hour).Unix(): // a wallet adopts a gate's clock if that is off by up to a day
+	case g.Iat > now.Add(maxClockLead).Unix():
 		return grant.Errorf(vault.WrongGate, "the provider %s returned a grant that is dated in the future", g.Aud)
-	case err == nil && own.Organisation != nil && own.Organisation.Epoch > g.Grantee.Epoch:
+	// An organisation's epoch rises when its legal identity changes, which ends its grants.
+	case err == nil && self.Organisation != nil && self.Organisation.Epoch > g.Grantee.Epoch:
 		return grant.Errorf(grant.EpochChanged,
 			"the grant %s is from before this company was sold or merged: ask the holder again",
 			g.Name)
@@ -182,8 +196,9 @@ func (c *Company) follow(ctx context.Context, old, verified *grant.Grant) (*conn
 	return c.followFrom(ctx, old, conn, err)
 }
 
-// followFrom follows the chain of successors, given the result of connecting to old. A gate does not return a replaced grant,
-// so intermediate grants cannot be verified. The last one is checked against old.
+// followFrom follows the chain of successors. conn and err are the result of connecting to old. While err says "replaced", it
+// connects to the successor that err names. A gate does not return a replaced grant, so the grants in the middle of the chain
+// cannot be verified. The final one is checked against old.
 func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connection, err error) (*connection, error) {
 	last := old.Name
 	for n := 0; ; n++ {
@@ -208,13 +223,13 @@ func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connec
 
 // successor connects to the grant that a gate has named as the replacement of last, and checks that it gives the same
 // permission as old. last is old or one of its successors.
-func (c *Company) successor(ctx context.Context, old *grant.Grant, last grant.Name, said *grant.Error) (*connection, error) {
-	_, badProvider := registry.ParseID(string(said.Provider))
-	if _, badName := grant.ParseName(string(said.Successor)); badProvider != nil || badName != nil {
+func (c *Company) successor(ctx context.Context, old *grant.Grant, last grant.Name, refusal *grant.Error) (*connection, error) {
+	_, badProvider := registry.ParseID(string(refusal.Provider))
+	if _, badName := grant.ParseName(string(refusal.Successor)); badProvider != nil || badName != nil {
 		return nil, grant.Errorf(FalseSuccessor, "the gate says that the grant %s was replaced, but names no successor", last)
 	}
 
-	conn, err := c.reconnect(ctx, said.Provider, said.Successor, nil)
+	conn, err := c.reconnect(ctx, refusal.Provider, refusal.Successor, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -223,7 +238,7 @@ func (c *Company) successor(ctx context.Context, old *grant.Grant, last grant.Na
 		return nil, grant.Errorf(FalseSuccessor, "%v", err)
 	}
 	before := old.Permission
-	before.Since = conn.grant.Since // Succeeds has refused an earlier month
+	before.Since = conn.grant.Since // the first month of data may differ: Succeeds has checked that it is not earlier
 	if !conn.grant.Permission.Equal(before) {
 		return nil, grant.Errorf(FalseSuccessor, "the grant that replaces %s has different actions, classes, purpose or terms",
 			old.Name)

@@ -13,12 +13,15 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// This file lists and adds files in a granted strand, which is a folder in the holder's vault. The gate is the vault's server.
+
 // needsNewToken reports whether a request that failed with err may succeed with a new token.
 func needsNewToken(err error) bool {
 	return errors.Is(err, grant.Replaced) || errors.Is(err, vault.Unauthorised)
 }
 
-// stateFor returns the current state, and the path in the grant that one of the Locations maps to.
+// stateFor returns a state with a valid access token, and the grant's path for location, which is one of the Locations.
+// refused is a state whose token the gate has just rejected, or nil.
 func (a *Access) stateFor(ctx context.Context, location string, refused *state) (*state, string, error) {
 	s, err := a.current(ctx, refused)
 	if err != nil {
@@ -48,7 +51,7 @@ func (a *Access) retrying(ctx context.Context, location string, do func(_ *vault
 }
 
 // Files lists all files of the strand at one of the Locations, with names such as "2026/march.json". To read one, join
-// location and name with url.JoinPath. A listing is an access, like a read.
+// location and name with url.JoinPath. Like a read, a listing counts as an access to the holder's data.
 func (a *Access) Files(ctx context.Context, location string) (files []vault.Item, _ error) {
 	err := a.retrying(ctx, location, func(s *vault.Session, path string) (err error) {
 		files, err = s.Files(ctx, path)
@@ -80,6 +83,7 @@ func (a *Access) Append(ctx context.Context, location string, u vault.Upload) (*
 		return nil, err
 	}
 
+	// The receipt must name this grant, this path and the hash of what was sent, and be signed by the provider (Aud).
 	if r.Grant != s.grant.Name || r.Path != path || r.S256 != body.digest() {
 		return nil, grant.Errorf(vault.WrongGate, "the receipt from %s is not for the file that was sent", s.grant.Aud)
 	}

@@ -11,13 +11,18 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// This file reads the change feed of a provider's gate, the server in front of its vaults. The feed has receipts, which are
+// the provider's signed records of what happened to each grant, and it names the grants whose data has changed.
+
 // News is one page of a provider's change feed for the company's grants.
 type News struct {
 	Receipts []Receipt    // oldest first, verified as by Company.Receipts
 	Changed  []grant.Name // grants with the action subscribe whose data has changed
 
-	// Origins tell which grant at another vault a revoked grant had replaced. The holder has not signed them. Trust one only
-	// together with its receipt, and only if the other vault no longer honours that grant.
+	// Origins covers this case: a holder moves to this provider, replaces her old grant with a new one here, and revokes the
+	// new one before the company has fetched it. A gate shows no revoked grant, so an Origin tells which old grant it had
+	// replaced. The holder has not signed that claim. Trust it only together with the receipt of the revocation, and only if
+	// the old vault no longer honours the old grant.
 	Origins []vault.Origin
 
 	Next string // the cursor for what follows; store it together with what you have done about the page
@@ -35,12 +40,13 @@ type News struct {
 // minutes in case one was lost. It costs one request apart from tokens, and does not count as an access. A gate without
 // vault.FeatureNews returns only receipts.
 //
-// A "granted" receipt may belong to the successor of a grant whose vault is gone. Resume verifies the grant with that Name
-// and Aud, and grant.Grant.Succeeds tells whether it replaces a stored one.
+// A "granted" receipt may announce a grant that replaces one whose vault is gone. To find out, call Resume with a Grant that
+// has only the receipt's grant as Name and the provider as Aud. Then grant.Grant.Succeeds tells whether the verified grant
+// replaces a stored one.
 func (c *Company) Changes(ctx context.Context, provider registry.ID, after string) (News, error) {
 	d, err := c.discover(ctx, provider, func(g *vault.Gate) time.Duration {
 		if g.Has(vault.FeatureNews) {
-			return 24 * time.Hour // an idle company asks only for its news
+			return 24 * time.Hour // cache the gate's metadata for long, so that polling costs no extra requests
 		}
 		return discoveryTTL
 	})
@@ -59,7 +65,8 @@ func (c *Company) Changes(ctx context.Context, provider registry.ID, after strin
 		n.Changed = append(n.Changed, change.Grant)
 	}
 
-	list := c.newReceiptList(provider, after != "" && !page.Reset)
+	resumed := after != "" && !page.Reset // the page may then begin in the middle of a grant's receipts
+	list := c.newReceiptList(provider, resumed)
 	for _, line := range page.Receipts {
 		switch r, err := list.check(ctx, line); {
 		case errors.Is(err, vault.WrongGate):

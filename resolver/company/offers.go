@@ -13,6 +13,9 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
+// This file publishes offers, and verifies the grants that accept them. An offer is a signed request for data that is
+// addressed to nobody in particular: any holder may accept it in her wallet. A grant.Listing is its unsigned content.
+
 // OfferEnded is the reason for a grant that accepts an offer which was withdrawn, or has expired.
 const OfferEnded grant.Reason = "offer-ended"
 
@@ -22,7 +25,8 @@ const (
 	offerAge   = 24 * time.Hour     // age at which Offers signs an offer again
 )
 
-// Offer signs an offer that anybody can accept for the time valid, at most grant.MaxOfferLife. Serve its Text as a line
+// Offer signs an offer that anybody can accept. valid is its lifetime, at most grant.MaxOfferLife.
+// Serve its Text as a line
 // of grant.PathOffers, or let Publish do both.
 //
 // Offer checks the offer as a wallet will, with the company's proved record. The errors are those of
@@ -43,11 +47,13 @@ func (c *Company) Offer(ctx context.Context, l grant.Listing, valid time.Duratio
 // grant. It fetches the grant from its vault, verifies it, and returns the offer that it accepts.
 //
 // Do not attach the grant to the browser's session or account. Nothing proves that the grant belongs to this visitor, since
-// an attacker can make a victim open the attacker's answer. Store it under Grant().Iss, and show the browser no data that you
+// an attacker can make a victim open the attacker's answer. Store it under its passport, Grant().Iss,
+// and show the browser no data that you
 // read with it. An answer can arrive twice, and a person can accept twice, so deduplicate rewards by passport and offer.
 //
 // The reason is WrongAnswer, OfferEnded, or one that Resume gives. With grant.Replaced, the error names the successor.
 func (c *Company) AcceptOffer(ctx context.Context, offers []*grant.Offer, answer url.Values) (*Access, *grant.Offer, error) {
+	// There was no request, so the answer is checked against an empty one: it must have no state parameter.
 	provider, name, err := readAnswer(new(grant.Request), answer)
 	if err != nil {
 		return nil, nil, err
@@ -62,6 +68,7 @@ func (c *Company) AcceptOffer(ctx context.Context, offers []*grant.Offer, answer
 		return nil, nil, grant.Errorf(WrongAnswer, "the grant was issued for a request, not for an offer")
 	}
 
+	// Several offers may have this ID, and any of them may match. If none does, err has the last reason.
 	err = grant.Errorf(OfferEnded, "the offer %s was withdrawn, or has expired", id)
 	for _, o := range offers {
 		if o.ID != id || time.Since(o.Expires) > offerGrace {

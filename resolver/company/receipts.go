@@ -11,10 +11,14 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// This file reads and verifies receipts. A receipt is a provider's signed record of one event of a grant, such as an access or
+// a revocation. The receipts of each grant form a hash chain, so a missing or altered one is noticed. They come from the gate,
+// the provider's vault server, which is not trusted.
+
 // Receipt is a receipt that its provider has signed.
 type Receipt struct {
 	*grant.Receipt
-	Cursor string // pass it as the argument after, to get the receipts that follow this one
+	Cursor string // pass it to Receipts, to get the receipts that follow this one
 
 	// Fault is not nil if the receipt is void, or does not follow the one before it, as grant.Chains.Add says. Keep
 	// such a receipt: it is evidence against the provider.
@@ -65,15 +69,15 @@ type receiptList struct {
 	provider registry.ID
 	resumed  bool // the list begins after a cursor
 
-	keys   registry.Keyring
-	proved map[string]bool // IDs of keys that have failed against a fresh keyring, which is not fetched again for them
-	chains grant.Chains
-	void   grant.Chains // the last void receipt of each grant
+	keys      registry.Keyring
+	refetched map[string]bool // key IDs that failed even after keys was fetched anew; they cause no further fetch
+	chains    grant.Chains    // the last valid receipt of each grant
+	void      grant.Chains    // the last void receipt of each grant
 }
 
 func (c *Company) newReceiptList(provider registry.ID, resumed bool) *receiptList {
 	return &receiptList{company: c, provider: provider, resumed: resumed, chains: grant.Chains{}, void: grant.Chains{},
-		proved: map[string]bool{}}
+		refetched: map[string]bool{}}
 }
 
 // check verifies a line. The error is WrongGate if no key that the provider ever had has signed it.
@@ -87,26 +91,29 @@ func (l *receiptList) check(ctx context.Context, line vault.ReceiptLine) (Receip
 			"as its issuer", l.provider, r.Iss)
 	}
 
-	unsigned := r.VerifyAt(l.keys)
-	if unsigned != nil && !l.proved[r.KeyID] { // the provider may have added a key
+	signatureErr := r.VerifyAt(l.keys)
+	if signatureErr != nil && !l.refetched[r.KeyID] { // the provider may have added a key
 		l.keys, err = l.company.keysOf(ctx, l.provider, r)
 		if err != nil && !errors.Is(err, vault.WrongGate) {
 			return Receipt{}, err
 		}
-		unsigned = r.VerifyAt(l.keys)
-		l.proved[r.KeyID] = unsigned != nil
+		signatureErr = r.VerifyAt(l.keys)
+		l.refetched[r.KeyID] = signatureErr != nil
 	}
 
-	if unsigned != nil {
+	// If no key of the provider has signed it, the receipt is forged. If one has, but outside its validity, it is void.
+	if signatureErr != nil {
 		if r.VerifyAt(atAnyTime(l.keys)) != nil {
-			return Receipt{}, grant.Errorf(vault.WrongGate, "receipt %d of the grant %s: %v", r.Seq, r.Grant, unsigned)
+			return Receipt{}, grant.Errorf(vault.WrongGate, "receipt %d of the grant %s: %v", r.Seq, r.Grant, signatureErr)
 		}
 		l.void[r.Grant] = r
-		fault := registry.Errorf(registry.Unverifiable, "receipt %d of the grant %s is void: %v", r.Seq, r.Grant, unsigned)
+		fault := registry.Errorf(registry.Unverifiable, "receipt %d of the grant %s is void: %v", r.Seq, r.Grant, signatureErr)
 		return Receipt{Receipt: r, Cursor: line.Cursor, Fault: fault, Void: true}, nil
 	}
 
-	// Restart the hash chain after a void receipt, and at a grant's first receipt after a cursor.
+	// Chains.Add reports a gap if r's predecessor is not in the chain. In two cases that is no fault: the predecessor is void,
+	// or it came before the cursor. Then r is made the chain's last receipt, which Add accepts as a repetition. A chain that
+	// has ended, as with a revocation, is not restarted.
 	last := l.chains[r.Grant]
 	void := l.void[r.Grant]
 	followsVoid := void != nil && r.Prev == void.Name && (last == nil || !last.Event.Ends())
@@ -152,7 +159,9 @@ func (c *Company) GiveUp(ctx context.Context, g *grant.Grant) (*grant.Receipt, e
 			return nil, err
 		}
 
-		conn, err := c.follow(ctx, g, nil) // verifies it: a gate could name the grant of another customer
+		// The grant was replaced, so revoke its successor next. follow verifies the successor first: a gate could otherwise
+		// make us give up the grant of another customer.
+		conn, err := c.follow(ctx, g, nil)
 		if err != nil {
 			return nil, err
 		}

@@ -17,6 +17,10 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// This file reads structured records from a holder's vault. A shape is a standard format of records, such as "purchase". The
+// records are JSON lines, in files whose names give the shape, the month and the source. A file may end with the signature of
+// the company that wrote it. The files are in strands, the folders of the vault that a grant covers.
+
 // MaxRecordFile is the size in bytes of the largest file of records that is read or appended. A reader holds one
 // file in memory, because the signature is in its last line.
 const MaxRecordFile = 16 << 20
@@ -86,7 +90,7 @@ func (f *RecordFile) Signature() string {
 }
 
 // Records yields the files of a shape, oldest month first, and reads each when the loop asks for it. All reads of a
-// strand within an hour are one access, however many files it has. To go on after an error, read again from the
+// strand within an hour count as one access to the holder's data. To go on after an error, read again from the
 // Month of the last file. If the vault limits the rate of requests, Records waits.
 //
 // An error ends the sequence. A file that is damaged, or larger than MaxRecordFile, is left out, and its error
@@ -151,6 +155,7 @@ func (a *Access) locationsOf(ctx context.Context, shapeName string) (_ shape.Sha
 	}
 
 	for _, path := range s.usable {
+		// If the vault does not say which classes of data a strand has, it may have any.
 		if classes := s.classes[path]; classes == nil || slices.Contains(classes, sh.Class) {
 			locations = append(locations, s.location(path))
 		}
@@ -169,7 +174,7 @@ type listedFile struct {
 
 // recordFiles lists the files of these months, sorted by name and so by month.
 func (a *Access) recordFiles(ctx context.Context, sh shape.Shape, locations []string, m Months) (files []listedFile, _ error) {
-	m.From = max(m.From, a.Grant().Since)
+	m.From = max(m.From, a.Grant().Since) // Since is the first month that the grant covers
 	if !sh.Dated {
 		m = Months{}
 	}

@@ -14,12 +14,16 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// This file writes structured records to a holder's vault. A shape is a standard format of records, such as "purchase". A
+// strand is a folder of the vault that the grant covers.
+
 // AppendRecords signs records, each a JSON object, and adds them to the holder's strand of that shape. It makes one
-// file for each month, oldest first, and each file is an access. The grant must name the shape in Shapes.
+// file for each month, oldest first, and each file counts as one use of the grant.
+// The grant must name the shape in Shapes.
 //
 // Nothing is sent unless all records are valid and in the grant's months: the reason is then vault.Invalid,
 // vault.TooLarge or grant.OutsideGrant. After other errors, AppendRecords also returns the receipts of the files
-// that were stored. It is safe to repeat with the same records, because Records yields a signed line once.
+// that were stored. It is safe to repeat with the same records, because Records skips duplicates of signed lines.
 func (a *Access) AppendRecords(ctx context.Context, shapeName string, records ...[]byte) (stored []*grant.Receipt, _ error) {
 	sh, locations, err := a.locationsOf(ctx, shapeName)
 	if err != nil {
@@ -76,6 +80,8 @@ func signedFiles(by grant.Signer, g *grant.Grant, sh shape.Shape, records [][]by
 		files[month] = append(append(files[month], line...), '\n')
 	}
 
+	// The signature binds each file to the holder's passport (Sub), the shape, and the company's present legal identity
+	// (Epoch).
 	signed := shape.Signed{Epoch: g.Grantee.Epoch, Sub: g.Iss, Shape: sh.Name, Iat: time.Now().Unix()}
 	for month, lines := range files {
 		file, err := signed.Sign(by, lines)

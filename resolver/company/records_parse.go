@@ -13,6 +13,9 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
+// This file parses a file of records from a holder's vault. Each line is a JSON object in a standard format, the shape. The
+// last line may be the signature of the company that wrote the file.
+
 // recordReader verifies and parses the files of one call of Records, in the order of their months.
 type recordReader struct {
 	company  *Company
@@ -33,7 +36,7 @@ type signedLine struct {
 // signer is the record of a company that has signed a file. A recordReader resolves it at most twice: cached, then fresh.
 type signer struct {
 	grant.Party
-	fresh bool
+	fresh bool // resolved without the resolver's cache
 }
 
 // parse completes f from the content of its file.
@@ -65,6 +68,7 @@ func (r *recordReader) parse(ctx context.Context, f RecordFile, content []byte) 
 	return &f
 }
 
+// repeats remembers a signed line, and reports whether the same company has already signed it in this month.
 func (r *recordReader) repeats(by registry.ID, line []byte) bool {
 	key := signedLine{by, sha256.Sum256(line)}
 	seen := r.signed[key]
@@ -74,6 +78,7 @@ func (r *recordReader) repeats(by registry.ID, line []byte) bool {
 
 // verify checks a file's signature. On failure it retries without the resolver's cache, since the key may be new.
 func (r *recordReader) verify(ctx context.Context, signature *shape.Signature) error {
+	const cached, uncached = false, true
 	find := func(fresh bool) *signer {
 		found, err := r.company.resolver.Find(ctx, string(signature.Iss), resolver.Query{RecordOnly: true, Fresh: fresh})
 		r.signers[signature.Iss] = &signer{resolver.Party(found, err), fresh}
@@ -82,12 +87,12 @@ func (r *recordReader) verify(ctx context.Context, signature *shape.Signature) e
 
 	s := r.signers[signature.Iss]
 	if s == nil {
-		s = find(false)
+		s = find(cached)
 	}
 
 	err := signature.Verify(s.Party)
 	if err != nil && !s.fresh && s.Unproved == nil {
-		err = signature.Verify(find(true).Party)
+		err = signature.Verify(find(uncached).Party)
 	}
 	return err
 }

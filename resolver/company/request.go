@@ -13,8 +13,9 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Request signs a request that a person can answer for the time valid, at most grant.MaxRequestLife. It makes State
-// and Nonce if they are empty. Keep the request's Text in the person's session, and redirect the browser to its Link.
+// Request signs a request that a person can answer in her wallet. valid is its lifetime, at most grant.MaxRequestLife.
+// If ask.State or ask.Nonce is empty, it gets a random value.
+// Keep the request's Text in the person's session, and redirect the browser to its Link.
 //
 // Request checks the request as a wallet will, with the company's proved record. So a use that is not accredited is
 // refused here, before anybody sees it. The errors are those of grant.Ask.Sign and grant.Request.Check.
@@ -39,14 +40,14 @@ func (c *Company) Request(ctx context.Context, ask grant.Ask, valid time.Duratio
 }
 
 // Accept takes the answer to a request: the query with which the browser has come to the redirect URI. It fetches the
-// grant from its vault, and verifies it. Grant().Iss is then the person's passport, and Link gives the identities that
-// were asked for.
+// grant from its vault, and verifies it. Grant().Iss is then the person's passport, and Access.Link gives the attested
+// identities that were asked for.
 //
 // Take request from that browser's session, by its cookie, and then remove it from the session. Never look it up by a value
 // in answer: an attacker could make a victim open the attacker's answer, and so attach a foreign grant to the victim's account.
 //
 // The reason is Denied if the person declined, WrongAnswer, or one that Resume or VerifyLinks gives. It is grant.Replaced if
-// the holder has already replaced the grant. The successor cannot be tied to this request, so send a new one.
+// the holder has already replaced the grant. The replacement cannot be tied to this request, so send a new request.
 func (c *Company) Accept(ctx context.Context, request *grant.Request, answer url.Values) (*Access, error) {
 	if request.SignIn {
 		return nil, registry.Errorf(registry.Invalid, "the request asks for a sign-in: pass its answer to SignIn, not to Accept")
@@ -103,10 +104,10 @@ func readAnswer(request *grant.Request, answer url.Values) (registry.ID, grant.N
 	return provider, name, nil
 }
 
-// Resume goes on with a grant that Accept or OnReplaced has given and that you have stored, or with its successor.
+// Resume goes on with a grant that Accept or OnReplaced has given and that you have stored, or with the grant that has replaced it.
 //
-// The reason is one of grant.Check, FalseSuccessor, or one of package vault. It is vault.WrongGate if the gate is not the
-// provider's or gives a false grant, and vault.Unauthorised if it knows no such grant for this company.
+// The reason is one of grant.Check, FalseSuccessor, or one of package vault. It is vault.WrongGate if the gate (the vault's
+// server) is not the provider's or gives a false grant, and vault.Unauthorised if it knows no such grant for this company.
 func (c *Company) Resume(ctx context.Context, g *grant.Grant) (*Access, error) {
 	conn, err := c.follow(ctx, g, nil)
 	if err != nil {

@@ -12,6 +12,9 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
+// This file verifies a sign-in: a statement in which a holder proves to the company that she controls her passport (Iss). She
+// signs it in her wallet, in answer to the company's request. It may also name a grant, if the request asked for data.
+
 // SignIn is a verified sign-in.
 type SignIn struct {
 	Passport registry.ID
@@ -38,15 +41,17 @@ func (c *Company) SignIn(ctx context.Context, request *grant.Request, answer url
 	}
 
 	now := time.Now()
-	text, err := readSignIn(request, answer, now)
+	statement, err := readSignIn(request, answer, now)
 	if err != nil {
 		return nil, err
 	}
-	key, err := signerOf(text, c.freshParty(ctx, text.Iss))
+	key, err := signerOf(statement, c.freshParty(ctx, statement.Iss))
 	if err != nil {
 		return nil, err
 	}
 
+	// Check the request again, against the company's current record. It was valid when it was signed, so Invalid is reported
+	// as an expiry.
 	self := c.freshParty(ctx, c.by.ID)
 	if err := request.Check(self, now); errors.Is(err, registry.Invalid) {
 		return nil, grant.Errorf(grant.Expired, "%v", err)
@@ -54,13 +59,13 @@ func (c *Company) SignIn(ctx context.Context, request *grant.Request, answer url
 		return nil, err
 	}
 
-	in := &SignIn{Passport: text.Iss, Key: key, Nonce: text.Nonce, Until: text.Until()}
+	result := &SignIn{Passport: statement.Iss, Key: key, Nonce: statement.Nonce, Until: statement.Until()}
 	if !request.SignInAlone() {
-		if in.Access, err = c.coveringAccess(ctx, request.Ask, text, self.Epoch); err != nil {
+		if result.Access, err = c.coveringAccess(ctx, request.Ask, statement, self.Epoch); err != nil {
 			return nil, err
 		}
 	}
-	return in, nil
+	return result, nil
 }
 
 func (c *Company) freshParty(ctx context.Context, id registry.ID) grant.Party {
@@ -77,42 +82,43 @@ func readSignIn(request *grant.Request, answer url.Values, now time.Time) (*gran
 			"and a grant alone does not prove the person's identity")
 	}
 
-	text, err := grant.ParseSignIn(answer.Get("signin"))
+	statement, err := grant.ParseSignIn(answer.Get("signin"))
 	if err == nil {
-		err = text.Answers(request, now)
+		err = statement.Answers(request, now)
 	}
 	switch {
 	case errors.Is(err, grant.Expired):
 		return nil, err
 	case err != nil:
 		return nil, grant.Errorf(WrongAnswer, "the parameter 'signin' in the wallet's answer is invalid: %v", err)
-	case answer.Get("provider") != string(text.Provider) || answer.Get("grant") != string(text.Grant):
+	case answer.Get("provider") != string(statement.Provider) || answer.Get("grant") != string(statement.Grant):
 		return nil, grant.Errorf(WrongAnswer, "the wallet's answer is inconsistent: "+
 			"its parameter 'grant' or 'provider' differs from the value signed in 'signin'")
 	}
-	return text, nil
+	return statement, nil
 }
 
 // signerOf returns the holder's key that has signed a sign-in.
-func signerOf(text *grant.SignIn, holder grant.Party) (jws.Multikey, error) {
+func signerOf(statement *grant.SignIn, holder grant.Party) (jws.Multikey, error) {
 	switch {
 	case holder.Unproved != nil:
 		return "", holder.Unproved
 	case holder.Moving:
-		return "", grant.Errorf(grant.PassportMoving, "%s is moving between two countries; try again later", text.Iss)
+		return "", grant.Errorf(grant.PassportMoving, "%s is moving between two countries; try again later", statement.Iss)
 	case holder.Record == nil || holder.Record.Kind != registry.Passport:
-		return "", grant.Errorf(grant.PassportInactive, "%s is not a passport, or was deactivated or erased", text.Iss)
+		return "", grant.Errorf(grant.PassportInactive, "%s is not a passport, or was deactivated or erased", statement.Iss)
 	}
-	key, err := text.Verify(holder.Record)
+	key, err := statement.Verify(holder.Record)
 	if err != nil && !errors.Is(err, grant.KeyGone) {
-		return "", grant.Errorf(WrongAnswer, "the sign-in has no valid signature of the passport %s", text.Iss)
+		return "", grant.Errorf(WrongAnswer, "the sign-in has no valid signature of the passport %s", statement.Iss)
 	}
 	return key, err
 }
 
 // coveringAccess returns the Access of the grant that a verified sign-in names, after checking that it covers the request.
-func (c *Company) coveringAccess(ctx context.Context, ask grant.Ask, text *grant.SignIn, epoch uint64) (*Access, error) {
-	conn, err := c.connect(ctx, text.Provider, text.Grant, nil)
+// epoch is the company's current one; it rises when the company is sold or merged.
+func (c *Company) coveringAccess(ctx context.Context, ask grant.Ask, statement *grant.SignIn, epoch uint64) (*Access, error) {
+	conn, err := c.connect(ctx, statement.Provider, statement.Grant, nil)
 	if errors.Is(err, grant.Replaced) {
 		return nil, grant.Errorf(grant.Replaced, "the grant was replaced before it was fetched: sign in again")
 	}
@@ -122,7 +128,7 @@ func (c *Company) coveringAccess(ctx context.Context, ask grant.Ask, text *grant
 
 	g := conn.grant
 	switch err := ask.CoveredBy(&g.Content); {
-	case g.Iss != text.Iss:
+	case g.Iss != statement.Iss:
 		return nil, grant.Errorf(WrongAnswer, "the sign-in names a grant of another passport")
 	case g.Grantee.Epoch != epoch:
 		return nil, grant.Errorf(grant.EpochChanged,
@@ -133,6 +139,7 @@ func (c *Company) coveringAccess(ctx context.Context, ask grant.Ask, text *grant
 		return nil, grant.Errorf(WrongAnswer, "%v", err)
 	}
 
+	// Verify the identity attestations (links) that the request asked for.
 	links, _ := ask.LinksIn(&g.Content) // CoveredBy has found them
 	if err := c.verifyAttestations(ctx, g.Iss, links); err != nil {
 		return nil, err
