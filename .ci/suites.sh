@@ -99,7 +99,8 @@ short_javascript() { scenes javascript TestJavaScript TestJavaScriptClient TestJ
 whole_javascript() { suite javascript; }
 
 short_manual() { scenes manual TestReadmeLookup TestPages/{README,tutorial,running,endpoints,providers,resolving,companies,holders}; }
-whole_manual() { suite manual; }
+# Most pages start a demo of ten processes.
+whole_manual() { suite manual -parallel 4; }
 
 short_recipes() { whole_recipes; }
 whole_recipes() { suite recipes; }
