@@ -75,11 +75,6 @@ func TestTessera(t *testing.T) {
 	}
 }
 
-func needNode(t *testing.T) {
-	t.Helper()
-	testkit.Tool(t, "node")
-}
-
 // installModules returns a copy of scripts/interop with the packages that it needs. All tests share it.
 func installModules(t *testing.T) string {
 	t.Helper()
