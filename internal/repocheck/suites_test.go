@@ -187,7 +187,7 @@ func whyGoTestIsUnrun(tree fs.FS, file, text, suites string) string {
 		return "" // the suite packages
 	}
 	name := inSuite.FindStringSubmatch(file)
-	if name == nil || !regexp.MustCompile(`(?m)\bsuite `+regexp.QuoteMeta(name[1])+`(;|$)`).MatchString(suites) {
+	if name == nil || !regexp.MustCompile(`(?m)\bsuite `+regexp.QuoteMeta(name[1])+`( -parallel \d+)?(;|$)`).MatchString(suites) {
 		return "put it into internal/e2e/NAME, and let whole_NAME of .ci/suites.sh call `suite NAME`"
 	}
 	return ""
