@@ -14,17 +14,16 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file serves the writes. Each write is a signed object: an operation, with which an owner changes her own record, or a
-// statement about another's record, such as a provider's acceptance (its confirmation that it stores a person's data).
-//
-// A statement that depends on another country's registry comes with a bundle: a proof against that registry's transparency
-// log. Examples are the arrival and the departure of a passport that moves between countries.
+// This file serves the writes. It reads a signed object from the request, verifies it, and submits it to the cluster. The object
+// is an operation, with which an owner changes her own record, or a statement about another's record.
 
-// writeHandlers parse signed objects, and submit them to the cluster. A "token" is a slot of one of the semaphores.
+// writeHandlers parse signed objects, and submit them to the cluster.
 type writeHandlers struct {
 	*localState
-	lineTokens   chan struct{} // a semaphore for the lines in flight of all batches of operations
-	bundleTokens chan struct{} // a semaphore for statements that come with a long bundle
+
+	// Two semaphores: a goroutine sends to the channel before its work, and receives from it afterwards.
+	lineTokens   chan struct{} // limits the operations in progress from all batch requests, which have one operation per line
+	bundleTokens chan struct{} // limits the long proof bundles that are verified at once; see submitWithBundle
 }
 
 func newWriteHandlers(local *localState) *writeHandlers {
@@ -44,8 +43,11 @@ func (s *writeHandlers) submission(how wire.Submission) echo.HandlerFunc {
 			return err
 		}
 
-		// Arrivals and departures have no media type of their own, and always come with a bundle. An acceptance has a bundle
-		// only if it is sent as JSON.
+		// A statement that depends on another country's registry comes with a bundle: a proof from that registry's log.
+		// withBundle has the three paths where that can happen:
+		//   - The arrival and the departure of a passport that moves between countries always have a bundle. These two
+		//     paths have no media type of their own, so how.Type is empty.
+		//   - An acceptance (a provider's confirmation that it stores a person's data) has a bundle only if it is sent as JSON.
 		isJSON := wire.IsMediaType(c.Request().Header.Get("Content-Type"), wire.TypeJSON)
 		submit := s.submitSigned
 		if withBundle[how.Path] != 0 && (how.Type == "" || isJSON) {
@@ -56,6 +58,7 @@ func (s *writeHandlers) submission(how wire.Submission) echo.HandlerFunc {
 			return err
 		}
 
+		// Positions count from 0, so the log must have Position+1 entries to include this write.
 		if sealed && !s.awaitPublished(c.Request().Context(), result.Position+1) {
 			return registry.Errorf(registry.Unavailable,
 				"the change %s was accepted at position %d, but no published checkpoint covers it yet: to wait longer, "+
@@ -66,6 +69,8 @@ func (s *writeHandlers) submission(how wire.Submission) echo.HandlerFunc {
 	}
 }
 
+// submitSigned submits a signed object that comes without a bundle. how.Type is the media type that the HTTP request must have.
+// how.Typ is the "typ" in the object's JWS header, and selects the command for the state machine.
 func (s *writeHandlers) submitSigned(c echo.Context, how wire.Submission) (state.Result, error) {
 	body, err := s.readSigned(c, how.Type, how.MaxBytes, nil)
 	if err != nil {
@@ -143,14 +148,18 @@ func (s *writeHandlers) submit(r *http.Request, object registry.Signed) (state.R
 
 // overLimit answers an operation that creates a record, from an address that has used up its limit on creations.
 //
-// 429 comes last in the order of checks. So only a creation that would succeed gets limitErr, and any other gets its usual
-// response. Submitting the operation would create the record, so this node validates it locally. It first catches up with the
-// leader, because a lagging node could refuse the operation wrongly (DESIGN 2).
+// The answer is not always limitErr (429). The API checks the limit last, so a creation that is invalid, or that repeats an
+// earlier one, must get its usual response. Only a creation that would succeed gets limitErr.
+//
+// Submitting the operation to find out would create the record. So this node predicts the leader's verdict from its own state.
+// It first catches up with the leader, because a lagging node could refuse the operation wrongly (DESIGN 2).
 func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, limitErr error) (state.Result, error) {
 	if err := s.cluster.ReadIndex(ctx); err != nil {
 		return state.Result{}, waitError(err, "a confirmation of leadership")
 	}
 
+	// The verdict also depends on the leader's clock, because the operation's time of signing (iat) must be close to it.
+	// passes reports whether a leader with the given clock would accept the operation.
 	passes := func(clock registry.Millis) bool {
 		_, _, err := s.state.Check(op, clock)
 		return err == nil
@@ -163,20 +172,19 @@ func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, l
 	case earlier != nil: // a repetition gets the result of the first submission
 		return *earlier, earlier.Err
 	case err == nil || passes(now.Add(-maxClockSkew)) || passes(now.Add(maxClockSkew)):
-		// The leader might accept it, so the limit applies.
+		// It is valid by a clock that the leader may have. So it might succeed, and gets limitErr below.
 	case passes(signedAt):
-		// Only its date is wrong, and by so much that the leader refuses it too. Let the leader give the error.
+		// Only its time of signing is wrong, and by so much that the leader is sure to refuse it. So it is safe to submit,
+		// and the client gets the leader's own error.
 		return s.cluster.Submit(ctx, op)
-	default:
+	default: // it is invalid for a reason other than the time
 		return state.Result{}, err
 	}
 	s.metrics.limited.WithLabelValues("creations").Inc()
 	return state.Result{}, limitErr
 }
 
-// maxClockSkew is how far this node's clock may differ from the leader's, which validates iat (DESIGN 6, rule 5). Within this
-// margin, overLimit cannot tell whether a creation's date is wrong. It cannot ask the leader either, which might accept the
-// creation although the limit is used up.
+// maxClockSkew is how far overLimit assumes that the leader's clock may be from this node's (DESIGN 6, rule 5).
 const maxClockSkew = time.Minute
 
 // submitted sends the response for a signed object that was accepted, now (201) or earlier (200).

@@ -12,7 +12,7 @@ import (
 
 // checkMajorityLost is the safety check of Recover, which must run only if the cluster has really lost its majority.
 // It polls all known nodes once, in parallel. It returns an error of kind Conflict in three cases:
-//   - A majority of the voters, this node included, has data.
+//   - Another node answers and has data, and the voters with data, this node included, are a majority.
 //   - A node reports that another node is the leader.
 //   - A node reports that this node is not a member.
 //
@@ -20,7 +20,7 @@ import (
 // other nodes are gone.
 func (b *startup) checkMajorityLost(ctx context.Context) (err error) {
 	if b.cfg.Net == nil {
-		return nil
+		return nil // this node runs alone, without a peer network, so there is nobody to ask
 	}
 	conf, err := b.data.newestConfiguration()
 	if err != nil {
@@ -57,8 +57,10 @@ func (b *startup) checkMajorityLost(ctx context.Context) (err error) {
 		liveVoters = append(liveVoters, b.cfg.Name)
 	}
 
-	// Recovery is safe if nothing shows a running cluster, and the live voters could not elect a leader. If no peer with
-	// data answered, that holds even if this node alone is a majority.
+	// Recovery is safe if nothing shows a running cluster, and the live voters are too few to elect a leader.
+	//
+	// The test of withData is for a cluster whose only voter is this node. By the count alone, such a node would always be
+	// a majority and could never be recovered. It may be, as long as no other node with data answers.
 	lacksMajority := len(withData) == 0 || len(liveVoters) < len(voters)/2+1
 	if len(signsOfLife) == 0 && lacksMajority {
 		return nil

@@ -25,8 +25,9 @@ const MaxOffset = 5 * time.Second
 // correct (DESIGN 6, rule 5).
 const maxGap = 30 * 24 * time.Hour
 
-// noteEvery is how often a node records that its clock is correct. Each record resets the baseline against which a step of
-// the clock is measured. So small steps add up only until the next record.
+// noteEvery is how often NoteRight records that the clock is correct. A step (a jump of the wall clock, as when someone sets
+// it) is measured from the latest record. That is deliberate: small corrections, such as NTP makes, must not add up over weeks
+// to more than MaxOffset and raise a warning.
 const noteEvery = time.Minute
 
 // watchFile is the name of the file that holds the savedState.
@@ -37,20 +38,24 @@ const watchFile = "clock.json"
 //   - if it was stepped by more than MaxOffset since it was last known to be correct. Watch detects that by comparing it
 //     with the uptime, which cannot be set;
 //   - if it is more than MaxOffset behind the registry's last entry;
-//   - if this node is the leader, the machine has rebooted since the clock was last known to be correct, and both that
-//     moment and the last entry are more than maxGap ago.
+//   - if this node is the leader, and cannot rule out that the clock jumped far ahead during a reboot. That is so if the
+//     clock has not been found correct since the reboot, and shows a time more than maxGap after both the last entry
+//     and the last time at which it was found correct.
 //
-// The warning ends when its cause does, for example when the clock is corrected, or when an operator confirms the clock.
-// Exported names and messages call such a warning a doubt. Safe for concurrent use.
+// While the clock is suspect, Watch has a warning that says why ("doubt" in messages and in other packages). The warning
+// ends when the clock is corrected, or when an operator confirms that it is right. Safe for concurrent use.
 type Watch struct {
 	node   string
 	clocks Clocks
 	last   func() registry.Millis // registry time of the last entry
 
-	// Right is asked about each new warning, and returns true if the clock is right despite the warning. The clock is then
-	// confirmed. Otherwise Changed is called with the warning, and again when the warning ends. Both functions must be set
-	// before Check is called.
-	Right   func(warning string) bool
+	// Right lets the owner overrule a warning. Check calls it when a warning begins. If it returns true, Watch drops the
+	// warning and trusts the clock, as after Confirm. A development node always returns true, and a production node false.
+	// It must be set before Check is called.
+	Right func(warning string) bool
+
+	// Changed gets a message for the operator when a warning begins, unless Right overrules it, and when a warning ends.
+	// It must be set before Check is called.
 	Changed func(what string)
 
 	mu      sync.Mutex
@@ -66,8 +71,8 @@ type Watch struct {
 // savedState is what a node knows about its clock. It survives a restart.
 type savedState struct {
 	Boot   string          `json:"boot"`             // boot ID when the clock was last known to be correct
-	Offset *time.Duration  `json:"offset,omitempty"` // wall clock minus uptime at that moment; nil if unknown
-	Right  registry.Millis `json:"right"`            // that moment, by the wall clock
+	Offset *time.Duration  `json:"offset,omitempty"` // wall clock minus uptime when it was last known to be correct; nil if unknown
+	Right  registry.Millis `json:"right"`            // what the wall clock showed when it was last known to be correct
 
 	// Behind is how far the clock was behind the last entry when it was confirmed. The clock may stay that
 	// far behind.

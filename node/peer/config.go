@@ -24,9 +24,10 @@ const (
 	DefaultOpenWait = 2 * time.Second
 	// DefaultMaxConns is enough for four peers with CallsPerNode concurrent calls each.
 	DefaultMaxConns = 256
-	// DefaultMaxHandshakes limits the memory and processor time that unauthenticated connections can take. Half of the
-	// slots are reserved for the members' addresses. That is enough for four peers that open all their connections at
-	// once, for example when many clients start to write through the followers.
+	// DefaultMaxHandshakes limits the memory and processor time that unauthenticated connections can take. It must still let
+	// four peers open all their connections at once, as when many clients start to write through the followers. Their calls
+	// need DefaultMaxConns slots, and the further CallsPerNode slots leave room for Raft's connections. The sum is doubled
+	// because connections from unknown addresses can take up to half of all slots.
 	DefaultMaxHandshakes = 2 * (DefaultMaxConns + CallsPerNode)
 	// CallsPerNode is how many concurrent calls one RoundTripper makes to one node. Further calls wait.
 	CallsPerNode = 64

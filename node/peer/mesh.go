@@ -69,9 +69,14 @@ type link struct {
 	mesh *Mesh
 
 	// Guarded by mesh.mu:
-	kind     kind
-	owner    *layer   // the Raft layer that closes it, or nil
-	groups   [3]*int  // while unauthenticated: the counters by which pendingConns picks a link to evict
+	kind  kind
+	owner *layer // the Raft layer that closes it, or nil
+
+	// groups is used only until the link is authenticated. When too many such links are open, pendingConns closes one from
+	// the largest group. These point to the shared sizes of the link's three groups, from the widest to the narrowest: links
+	// from members' addresses (or from all others), links from its address, and among those the idle (or handshaking) ones.
+	groups [3]*int
+
 	peerCert peerCert // set after the TLS handshake
 }
 
@@ -87,8 +92,8 @@ func (l *link) Close() error {
 	return l.Conn.Close()
 }
 
-// Open checks the files, binds the port, and accepts connections from then on. The error says which setting
-// or file is wrong, and what was expected.
+// Open loads and checks the node's certificate, key and CA files, binds the port, and accepts connections from then on. The
+// error says which setting or file is wrong, and what was expected.
 func Open(c Config) (*Mesh, error) {
 	listen := net.ListenConfig{KeepAliveConfig: keepAlive()}
 	dialer := net.Dialer{KeepAliveConfig: keepAlive()}

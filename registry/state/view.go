@@ -11,12 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// This file serves lookups: it turns the stored rows of a record into a View, at the current version or an older one.
-//
-// Each signed operation makes a version. Operations are numbered by seq, and the newest is the head. A recovery is an
-// operation that undoes recent ones. A passport consists of strands: parts of the holder's data, each stored by a
-// provider. A strand is public or private ("granted"). Its disclosure is the clear text that describes it, and its
-// acceptance is the provider's signed statement that it stores the strand.
+// This file serves lookups: it turns the stored rows of a record (a person's passport, or an organisation) into a View. The
+// owner changes her record by signed operations, and each operation makes a new version. A lookup can ask for any version.
 
 // View is a record at one of its versions. The caller may modify it, except StrandView.Endpoints.
 //
@@ -28,10 +24,11 @@ type View struct {
 	Status registry.Status  // at this version
 	To     registry.Country // where a passport has moved, or will once its transfer is final
 
-	Head             registry.OpID // present head; Seq, Created, Updated and FinalAt are present values too
-	Seq              uint64
+	// These describe the record as it is today, whichever version the view shows.
+	Head             registry.OpID // the newest operation
+	Seq              uint64        // the number of Head; a record's operations count from 0
 	Created, Updated registry.Millis
-	FinalAt          registry.Millis // until when a recovery is possible; 0 if nothing can be undone
+	FinalAt          registry.Millis // until then the owner can undo recent operations, by a "recovery"; 0 if there are none
 
 	Version     registry.OpID // operation that made this version; the head, unless another was asked for
 	VersionSeq  uint64
@@ -45,27 +42,35 @@ type View struct {
 	RecordJSON   []byte            // as signed
 	Strands      []StrandView      // public strands only, except from Store.Private
 	Organisation *OrganisationView // nil for a passport
-	Earlier      []string          // only from Store.Private: the disclosures that a recovery could restore
+	// Earlier is set only by Store.Private, the owner's own lookup. It has the disclosures (see StrandView) of strands that
+	// recent operations have removed. A recovery could bring these strands back.
+	Earlier []string
 
 	AccreditedUses []registry.Purpose // the currently accredited uses of an active organisation
 
 	Position uint64 // journal position of the last operation, status, or acceptance of a public strand
-	Stamp    Stamp  // a cached view is valid while Store.Current(Stamp); covers the providers of public strands too
 
-	Proof *ProofView // set only by a resolver, instead of Position and Stamp
+	// Stamp lets a caller cache the view. Store.Current(Stamp) is true until the record changes, or the record of a provider
+	// that Strands names.
+	Stamp Stamp
+
+	// Proof is set only by a resolver, which builds its views from a registry's proofs and has no Store. Such a view has no
+	// Position or Stamp.
+	Proof *ProofView
 }
 
 // ProofView is what a resolver adds to a View that it has built from a verified proof.
 type ProofView struct {
 	JSON    []byte // wire.Proof
 	AsOf    registry.Millis
-	Stale   bool
-	Current func() bool // as Store.Current
+	Stale   bool        // the registry cannot be reached, so this is an earlier answer
+	Current func() bool // reports whether a cached copy of the view may still be used; it replaces View.Stamp
 
 	Incomplete registry.Withheld // why the view is incomplete, if it is; sent as wire.DocumentMetadata.Incomplete
 }
 
-// StrandView is a disclosed strand, with the state of its acceptance and the provider's endpoints.
+// StrandView is a strand: a part of a person's data that one provider stores. The Disclosure is the clear text that describes
+// the strand. The Acceptance comes from the provider's signed statement that it stores the strand.
 type StrandView struct {
 	registry.Disclosure
 	Acceptance *registry.AcceptanceState // nil if the provider has no valid statement
@@ -77,7 +82,7 @@ type StrandView struct {
 // the view.
 type OrganisationView struct {
 	Standing registry.OrgStatus
-	Epoch    uint64
+	Epoch    uint64          // rises when the legal identity changes, as in a sale; that ends the grants to the old one
 	Since    registry.Millis // when Standing began
 	Reason   string
 	Record   *registry.Record
@@ -122,6 +127,8 @@ func (s *Store) view(rec *record, stamp Stamp) (*View, error) {
 		ID: rec.id, Kind: l.Kind, Status: l.Status, Head: l.Head, Seq: l.Seq, Created: l.Created, Updated: l.Updated,
 		Position: rec.Position, Stamp: stamp,
 	}
+	// Arrived is set only in the registry that has received the passport. There the move is over, and To stays empty. It also
+	// stays empty if the passport has never moved, because LastMove is then zero.
 	if move := l.LastMove(); move.Arrived == 0 {
 		v.To = move.To
 	}
@@ -161,14 +168,19 @@ func (v *View) organisation(r reader, rec *record, row *operationRow) error {
 		Standing: st.Standing, Epoch: st.Epoch, Since: st.Since, Reason: st.Reason, Record: op.Record,
 	}
 
+	// Only an active organisation has accredited uses, and only among the uses that its current version declares. If row is
+	// that version and declares none, the reads below can be skipped. An older row says nothing about the current uses.
 	active := st.Standing == registry.OrgActive && rec.lineage.Status == registry.Active
 	noUses := row == rec.Op && len(op.Record.Uses) == 0
 	if !active || noUses {
 		return nil
 	}
 
-	// The accredited uses follow from the current record and the version that the operator accredited (st.Seq). r may
-	// be newer than rec. That is safe, because an organisation's stored operations never change.
+	// A use is accredited if two versions of the record both declare it: the current one, and the one that the registry's
+	// operator examined when accrediting the organisation (st.Seq).
+	//
+	// r may read the live database, which can have changed since rec was loaded. It still returns the same version st.Seq,
+	// because an organisation's stored operations never change.
 	inForce, err := rec.inForce()
 	if err != nil {
 		return err
@@ -178,8 +190,8 @@ func (v *View) organisation(r reader, rec *record, row *operationRow) error {
 	return err
 }
 
-// addPublicStrand calls addStrand if the strand is public. It does no work for a granted strand, because the time to
-// look up its provider could tell a client which provider it is (DESIGN 7).
+// addPublicStrand calls addStrand if the strand is public. It does no work for a private ("granted") strand, because the
+// time to look up its provider could tell a client which provider it is (DESIGN 7).
 func (s *Store) addPublicStrand(v *View, rec *record, row *strandRow) error {
 	if !row.public() {
 		return nil

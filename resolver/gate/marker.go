@@ -10,42 +10,51 @@ import (
 	"time"
 )
 
-// A gate must not start on a wrong store, or on one that has lost commits (a rollback), without noticing. So it keeps a few
-// facts about its store outside of it, beside its journal (its own file of revocations and deletions). Among them are the
-// stamps: counters in the store that each update raises. A store with lower stamps has lost commits.
+// A gate must notice at startup if its store is the wrong one, or has lost commits (a rollback). The store cannot tell that
+// itself. So the gate keeps a few facts about the store in a file outside of it, and compares them with the store when it starts.
 
-// markerFile is the small file *.seen beside the journal. It records which store the gate used, and what the gate saw
-// committed there, so that the next start detects a wrong or rolled-back store.
+// markerFile is the content of that file, *.seen. It lies beside the journal, the gate's own file of revocations and deletions.
 //
-// The file is overwritten in place, and synced only at startup. Stale content raises no false alarm. The file has two
-// lines, of which earlier releases know only the first:
+// The file is overwritten in place and synced only at startup, so after a crash it may lag behind the store. That raises no
+// false alarm, because the gate objects only to a store that is behind the file.
+//
+// The file has two lines, of which earlier releases know only the first:
 //
 //	1 <journal's id> <store> <restored> <stamp>... <CRC-32 of the preceding fields>
 //	<lastWrite> <CRC-32 of the first line's CRC and lastWrite>
 type markerFile struct {
 	store    string // the store's id; empty if the file is missing or damaged
-	restored int64  // the time of the last restore that the gate knows of
-	stamps   []int64
+	restored int64  // the time of the last restore that the gate knows of, in Unix seconds
+
+	// stamps are the last committed values of counters in the store. Each update raises one counter; there are several so
+	// that concurrent updates do not wait for one row. The rollbackGuard compares these values with the store's. If a counter
+	// in the store is lower, the store has lost commits.
+	stamps []int64
 
 	// lastWrite is the time of the last write of customer data, in Unix microseconds. Writes that a read-only gate allows,
-	// such as revocations, do not count. It is 0 while the store has nothing to lose.
+	// such as revocations, do not count. Two values are special:
+	//   - 0: the store has no customer data, so there is nothing to lose;
+	//   - unknownTime: the store has customer data, but the time of the last write is unknown.
 	lastWrite int64
 }
 
-// unknownTime is the value of markerFile.lastWrite if the store has data, but the time of its last write is unknown.
+// unknownTime is a special value of markerFile.lastWrite. It is the earliest time that is not 0, so any restore or migration
+// counts as having come after it.
 const unknownTime = 1
 
 // markerSuffix is appended to the journal's path to give the marker file's path.
 const markerSuffix = ".seen"
 
-// readMarker reads the marker file of the journal with this path and id. The result is zero if the file is missing or
-// invalid.
+// readMarker reads the marker file of the journal with this path and id. If the file is missing, damaged or belongs to another
+// journal, the marker is zero and there is no error. The only error is a failure to read the file.
 func readMarker(path, journal string) (marker markerFile, _ error) {
 	text, err := os.ReadFile(path + markerSuffix)
 	if errors.Is(err, fs.ErrNotExist) {
 		return marker, nil
 	}
 
+	// Any other read error leaves no valid text. So one of the next two checks fails, and returns err with the zero marker.
+	// If the file was read but is invalid, they return a nil err.
 	first, rest, _ := strings.Cut(string(text), "\n")
 	fields := strings.Fields(first)
 	const minFields = 6 // with one stamp
@@ -67,6 +76,7 @@ func readMarker(path, journal string) (marker markerFile, _ error) {
 		marker.stamps = append(marker.stamps, number(stamp))
 	}
 
+	// Without a valid second line, lastWrite stays unknownTime.
 	if second := strings.Fields(rest); len(second) >= 2 && second[1] == checksum(sum+second[0]) {
 		marker.lastWrite = number(second[0])
 	}
@@ -94,18 +104,22 @@ func (j *journal) marker() (markerFile, error) {
 	return marker, err
 }
 
-// missingFrom reports whether the gate's data is missing from the store that storeRow describes. That is so if it is another
-// store than in the last run, and was not filled by a migration or a restore that came after the gate's last write.
+// missingFrom reports whether a store lacks data that the gate wrote in its last run. storeRow is the row in which that store
+// describes itself.
+//
+// A store with another id than in the last run can still have the data: it may have been filled from the old one, by a migration
+// or by restoring a backup. It is accepted if that happened after the gate's last write.
 func (f markerFile) missingFrom(storeRow gateRow) bool {
 	switch {
 	case f.lastWrite == 0 || f.store == storeRow.id(): // nothing to lose, or the same store
 		return false
 	case f.store == "": // no marker file, so only an empty store is known to be wrong
 		return storeRow.unused()
-	case storeRow.Migrated != 0: // the time of the last write that the migration copied
+	case storeRow.Migrated != 0: // the time of the last write that the migration copied, in microseconds like lastWrite
 		return f.lastWrite > storeRow.Migrated
 	}
 
+	// Unlike Migrated, Restored is in Unix seconds.
 	neverRestored := storeRow.Restored == 0
 	writtenAfterRestore := time.UnixMicro(f.lastWrite).Unix() > storeRow.Restored
 	return neverRestored || writtenAfterRestore

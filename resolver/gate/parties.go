@@ -17,22 +17,27 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file resolves and caches the registry records of the parties to a grant: holders, companies and the provider.
-//
-// A record is proved if the registry has sent a valid proof of it. It changes by operations, and for some days the owner can
-// undo a thief's operation by a recovery. A party's account is its row in the store that the provider's gates share.
+// This file looks up the registry records of the parties to a grant: the person who grants access to her data, the company
+// that gets it, and the provider that runs this gate. The gate needs their current keys and status for its access checks, so it
+// caches the records. It relies on a record only if the record is proved: the registry has sent a valid proof of it.
 
 // party is the result of resolving a record, with what the gate needs from its proof. It is immutable.
+//
+// The embedded grant.Party is in one of four states:
+//   - active: Record is set;
+//   - unproved: Unproved says why there is no usable proof;
+//   - moving between two countries: Moving is true;
+//   - gone: none of the three is set.
 type party struct {
 	grant.Party
 	id      registry.ID
 	home    registry.Country // the country whose registry has the record
 	seq     uint64           // the record's version
 	asOf    time.Time        // the time of the proof; zero without one
-	finalAt time.Time        // until then, a recovery can undo the newest operation
-	updated time.Time        // the time of the newest operation
+	finalAt time.Time        // until then, the newest change can be undone; see isFinal
+	updated time.Time        // the time of the newest change
 	closed  bool             // deactivated or erased
-	strands []wire.Strand    // the public ones
+	strands []wire.Strand    // the parts of a person's data that her record lists publicly
 	stamp   resolver.Stamp   // lets the resolver tell whether this result is still current
 }
 
@@ -44,14 +49,16 @@ func (p *party) withMaxAge(maxAge time.Duration, now time.Time) grant.Party {
 	return p.Party
 }
 
-// gone reports whether the record is proved to be absent, deactivated or erased.
+// gone reports whether the record is proved to be absent, deactivated or erased. That state has no field of its own: it is what
+// remains if the record is not active, not unproved and not moving.
 func (p *party) gone() bool { return p.Record == nil && p.Unproved == nil && !p.Moving }
 
 func (p *party) unreachable() bool {
 	return p.Unproved != nil && p.Unproved.Reason == grant.CountryUnreachable
 }
 
-// isFinal reports whether a recovery can no longer undo the record's newest operation.
+// isFinal reports whether the record's newest change is permanent. For some days after a change the owner can undo it, in case
+// a thief has made it with a stolen key.
 func (p *party) isFinal(now time.Time) bool { return now.After(p.finalAt) }
 
 // unproved returns the error for clients when a record cannot be proved. The resolver's own error contains the addresses of
@@ -95,10 +102,11 @@ type partyResolver struct {
 // parsedParties is the capacity of the cache of parsed records.
 const parsedParties = 20_000
 
-// A client address may use up this many seconds of its rate limit at once.
+// The bursts of the two rate limits for each client address, as multiples of the limit per second. For example, with a limit of
+// 5 lookups a second, an address that has been idle may make 5 * 20 = 100 lookups at once.
 const (
-	requestBurstSeconds = 2
-	lookupBurstSeconds  = 20
+	requestBurstSeconds = 2  // for all requests to the gate
+	lookupBurstSeconds  = 20 // for the queries to a registry that a client causes
 )
 
 // The values for the argument fresh of partyResolver.find.
@@ -157,8 +165,8 @@ func (ps *partyResolver) getFresh(ctx context.Context, id registry.ID) *party {
 	return ps.get(ctx, id)
 }
 
-// getAtLeast is like get, but never returns a record older than seq, the version that some gate of the provider has acted
-// on.
+// getAtLeast is like get, but never returns an active record that is older than version seq. The caller passes the newest
+// version that any gate of the provider has seen. An older one could still list a key that the owner has since removed.
 func (ps *partyResolver) getAtLeast(ctx context.Context, id registry.ID, seq uint64) *party {
 	p := ps.get(ctx, id)
 	behind := func() bool { return p.Unproved == nil && !p.Moving && p.seq < seq }
@@ -166,12 +174,13 @@ func (ps *partyResolver) getAtLeast(ctx context.Context, id registry.ID, seq uin
 		return p
 	}
 
-	// The cached record is too old. Concurrent requests share one query. If even its answer is too old, the registry's node
-	// lags behind, and the record counts as unproved.
+	// The cached record is too old, so ask the registry. Concurrent requests share one query.
 	result, _, _ := ps.refreshes.Do(string(id), func() (any, error) {
 		return ps.getFresh(context.WithoutCancel(ctx), id), nil
 	})
 	p = result.(*party)
+	// If even this answer is too old, the registry's node lags behind, and an active record counts as unproved. A gone record
+	// is returned as it is. It has no keys and so grants nothing, and an absent record has no version to compare.
 	if behind() && p.Record != nil {
 		return &party{id: id, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, id, 0)}}
 	}
@@ -221,11 +230,13 @@ func (ps *partyResolver) find(ctx context.Context, id registry.ID, fresh bool) *
 	return p
 }
 
-// storeKeys copies a record's keys into its account, if it has one. With these keys the owner can revoke while the registry
-// gives no proof, even after a restart or at another gate.
+// storeKeys copies a record's keys into the party's account, if it has one. The account is the party's row in the store that
+// the provider's gates share. With these keys the owner can revoke a grant while the registry gives no proof, even after a
+// restart or at another gate.
 func (ps *partyResolver) storeKeys(ctx context.Context, p *party) error {
 	var a account
 	found, err := ps.store.read(ctx, prefixAccount+string(p.id), &a)
+	// While the version stays the same, only the time of the proof changes. That is not worth a write for every lookup.
 	storedRecently := p.seq == a.Seq && p.asOf.Sub(time.Unix(a.Proved, 0)) < 10*time.Minute
 	if !found || p.seq < a.Seq || storedRecently {
 		return err

@@ -16,9 +16,9 @@ import (
 // upstream that has lost its disk looks like one with no files, and the gate must not tell customers that their files do not
 // exist.
 //
-// So the gate's own store records each place (a strand's folder) that the gate has seen at the upstream, and when. If the
-// upstream has none of these folders, the gate refuses to use it. A provider whose files are really lost sets
-// Config.AcceptLoss to a time, and folders seen before that time no longer count.
+// So the gate records in its own store which customers' folders it has seen at the upstream, and when. If the upstream has none
+// of these folders, the gate refuses to use it. A provider whose files are really lost sets Config.AcceptLoss to a time, and
+// folders seen before that time no longer count.
 type upstreamFolders struct {
 	vault *upstream.Vault
 	store store
@@ -38,7 +38,9 @@ func (s store) knownFolders(ctx context.Context) (known []string, _ error) {
 				break
 			}
 			for _, e := range next {
-				// Check the place too: an earlier release deletes a place without deleting this row.
+				// The row e says when the folder at the path e.key was seen. The folder is expected only if its place, the
+				// gate's row for a customer's folder, still exists. That must be checked, because an earlier release deletes
+				// a place and leaves e behind.
 				var p place
 				after = e.key
 				if e.value > lossAcceptedUntil && t.get(prefixPlace+e.key, &p) && p.Deleted == "" {
@@ -60,6 +62,8 @@ func (u upstreamFolders) verify(ctx context.Context) error {
 			return err
 		}
 
+		// One folder that exists shows that the upstream has its disk: err is then nil, and so is the result. A failed request
+		// also ends the check, with its error.
 		for _, folder := range known {
 			if found, err := u.vault.HasFolder(ctx, folder); found || err != nil {
 				return wrapUpstreamError(err)
@@ -79,9 +83,12 @@ func (u upstreamFolders) verify(ctx context.Context) error {
 
 const lostFolders = "the upstream lacks the customers' folders. Mount its disk, or correct the setting upstream"
 
-// recordFolder asks the upstream whether it has a place's folder, and records the answer. expected says whether the caller
-// expects the folder to exist; if the store already says the same, no request is made. Failures are ignored, because the
+// recordFolder keeps the store's record of one customer's folder in step with the upstream. Failures are ignored, because the
 // next call tries again.
+//
+// It is called after ordinary requests, so it avoids asking the upstream each time. expected is the caller's guess whether the
+// folder exists: true after an upload, for example, and false after a deletion. The guess only decides whether to ask. What is
+// recorded is always the upstream's answer.
 func (u upstreamFolders) recordFolder(ctx context.Context, at target, expected bool) {
 	var known bool
 	var folder string
@@ -92,19 +99,22 @@ func (u upstreamFolders) recordFolder(ctx context.Context, at target, expected b
 		return nil
 	})
 	if err != nil || known == expected {
-		return
+		return // the record agrees with the caller's guess, so there is no reason to ask
 	}
 
 	found, err := u.vault.HasFolder(ctx, folder)
 	if err != nil || found == known {
-		return
+		return // the record is right after all, or the upstream gave no answer
 	}
 
 	_ = u.store.update(ctx, at.holder, func(t *txn) error {
+		// The place may have been deleted meanwhile, or its customer's data may be being erased. Then add no row for it.
 		_, live := t.placeOf(at.holder, at.path)
 		if !found {
 			t.delete(prefixFolderSeen + at.path)
 		} else if live && !t.account(at.holder).Erasing {
+			// Only a time after the accepted loss counts. The folder exists now, so it must count even if that time is still
+			// ahead of this gate's clock.
 			t.put(prefixFolderSeen+at.path, max(u.now().Unix(), t.acceptedLoss()+1))
 		}
 		return nil

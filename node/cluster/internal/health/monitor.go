@@ -114,7 +114,9 @@ func (m *Monitor) Run() {
 		m.Storage.sample()
 		m.Replication.Sample()
 
-		// clock.Watch logs its own warning about a suspect clock. Do not log that twice.
+		// If the node's own clock check (clock.Watch) has a warning, it has logged that itself. So leave the clock's fault
+		// out, or it would be logged twice. The exception is a clock fault that this loop has logged already, as when the
+		// clock differed from the other nodes'. That must stay in the list, or logChanges would report a recovery.
 		faults := m.Assess().All()
 		if m.Clocks.Warning(AnyRole) != nil && !logged.Has(wire.AbilityClock) {
 			faults = slices.DeleteFunc(faults, func(f wire.Sickness) bool { return f.Ability == wire.AbilityClock })

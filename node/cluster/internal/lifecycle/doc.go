@@ -1,6 +1,10 @@
 // Package lifecycle tracks the phases of a running cluster node, so that its goroutines start and stop in order.
 //
-// A node first starts Raft (Raft), then takes part in it (Participation), may lead for some terms (LeaderTerm), and at
-// last is closed or fails (Lifetime). The package also has the small synchronization types that the node's background
-// loops need. Start reading at Lifetime.
+// Each phase has a type:
+//   - Lifetime spans the whole run, until the node is closed or fails. It owns the background goroutines. Start reading here.
+//   - Raft is a handle to the Raft library's instance, and tells whether that has started.
+//   - Participation begins later, once the node has checked that its data are not an old copy. Only then may it vote.
+//   - LeaderTerm is a period in which the node leads and may propose entries.
+//
+// The package also has the small synchronization types that the node's background loops need.
 package lifecycle

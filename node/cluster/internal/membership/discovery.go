@@ -83,6 +83,8 @@ func (d *Discovery) checkRemoved(ctx context.Context) {
 		}
 	}
 
+	// A majority proves the removal. Short of that, one voter that lists this node is enough to withdraw an earlier finding
+	// of removal. If neither is the case, as when nobody answers, the earlier finding stands.
 	if sayRemoved >= len(voters)/2+1 {
 		d.Self.RecordRemoval(true)
 	} else if sayMember > 0 {
@@ -112,8 +114,11 @@ func (d *Discovery) Announce() {
 	})
 }
 
-// silentNodes returns the nodes that Announce calls now. It chooses among the members and the founding members in the settings,
-// even removed ones. A leader calls the nodes that send it no status reports. A node without a leader calls all of them.
+// silentNodes returns the nodes that Announce calls now. A leader calls the nodes that send it no status reports. A node without
+// a leader calls all nodes.
+//
+// The candidates are the current members, and the founding members that the settings list. A founding member is called even
+// after its removal from the cluster, because it could still start with an empty disk and bootstrap a second cluster.
 func (d *Discovery) silentNodes() []string {
 	if begun, err := d.HasBegun(); err != nil || !begun {
 		return nil // there is no cluster to announce

@@ -28,13 +28,18 @@ const (
 
 // RootRequest asks a voter for the size and root hash of its log, once it has applied Index.
 //
-// Request and reply also carry objections: claims by external witnesses that they have cosigned a checkpoint which this log
-// lacks. Nothing is signed while there is one. By this exchange a majority of the voters stores them, and so every later leader
-// learns of them before it signs.
+// The call has a second job: the leader and the voter swap their objections. An objection arises when a witness, an external
+// server that cosigns checkpoints, claims to have cosigned a checkpoint which this log lacks. The log may then have lost entries,
+// so the leader must sign nothing while there is an objection.
+//
+// The next leader must not sign either. Sending the objections with this call stores them on a majority of the voters. A later
+// leader also has to call a majority before it signs, so at least one reply tells it of them.
 type RootRequest struct {
 	Index      uint64             `cbor:"1,keyasint"`
 	Objections []notary.Objection `cbor:"2,keyasint,omitempty"`
-	WantSigned bool               `cbor:"3,keyasint,omitempty"` // asks for RootReply.Signed
+	// WantSigned asks for RootReply.Signed. A new leader sets it to find the largest checkpoint that any voter has signed.
+	// It needs that to judge a witness's claim, because an earlier leader may have signed a checkpoint without publishing it.
+	WantSigned bool `cbor:"3,keyasint,omitempty"`
 }
 
 // RootReply answers a RootRequest.
@@ -54,7 +59,8 @@ func (p *Publisher) HandleRoot(ctx context.Context, request RootRequest) (RootRe
 		return RootReply{}, err
 	}
 
-	// A node that is about to sign does not report its last signature, because the answer could be outdated at once.
+	// The caller takes Signed as the largest checkpoint that this node has signed. That would be wrong if this node signed
+	// another one a moment later. So a node that may still sign leaves Signed nil, which means "cannot tell".
 	if request.WantSigned && p.Notary != nil && !p.maySign() {
 		reply.Signed = p.Notary.Last()
 	}
@@ -62,8 +68,11 @@ func (p *Publisher) HandleRoot(ctx context.Context, request RootRequest) (RootRe
 }
 
 // maySign reports whether this node may be about to sign a checkpoint: it leads, or it was just deposed and is still inside
-// Publisher.sign. Leadership must be checked first. In the other order, a leader could enter sign and be deposed between the two
-// checks, and both would be false.
+// Publisher.sign.
+//
+// The order of the two checks matters. sign sets p.signing, and only then verifies that the node leads. So once the node is seen
+// not to lead, any call of sign that can still succeed has set the flag. If the flag were read first, a leader could enter sign
+// and be deposed between the two checks, and both would be false.
 func (p *Publisher) maySign() bool { return p.Leader.Leading() != nil || p.signing.Load() }
 
 // RootCheck compares the log's root hash among the voters, before the leader signs it. It is safe for concurrent use.
@@ -99,8 +108,9 @@ func (r *RootCheck) confirm(ctx context.Context, checkpoint proof.Checkpoint) er
 	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
 	defer cancel()
 
+	// exchange stores the objections that it is given, and returns all that this node has. With nil, it only reads.
 	index, _ := r.State.Applied()
-	ownObjections := r.Objections.exchange(nil) // nothing was received yet
+	ownObjections := r.Objections.exchange(nil)
 	request := RootRequest{Index: index, Objections: ownObjections}
 	voters := begin.VotersAmong(r.Raft.Members())
 
@@ -150,6 +160,6 @@ func (r *RootCheck) askRoot(ctx context.Context, name string, request RootReques
 
 	var reply RootReply
 	_ = r.Others.Call(ctx, name, calls.MethodRoot, request, &reply)
-	r.Objections.exchange(reply.Objections)
+	r.Objections.exchange(reply.Objections) // stores the voter's objections
 	return reply
 }

@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	// A blob below this size gets a buffer of its own, and takes none of the store's shared buffers. Such buffers need no
-	// limit, since each is about as large as the memory that the upload's connection takes anyway.
+	// A blob below this size is read into memory that is allocated just for it, and does not count towards partsInMemory.
+	// The number of such uploads needs no limit: each one's connection already takes about as much memory as its blob.
 	smallBlob = 32 << 10
 	// S3 allows 10,000 parts, so a blob has at most 78 GiB.
 	partSize = 8 << 20

@@ -33,8 +33,10 @@ const (
 	// The buffer sizes of fill. The start of a file is written with the small buffer, so that small files need little
 	// memory. The rest is written in large pieces, which Linux caches in large pages and later sends faster.
 	smallWrite, largeWrite = 64 << 10, 256 << 10
-	// Uploads leave this many bytes of the disk free, or an eighth of a small disk. The gate's rows are often on the same
-	// disk, and an upload must never keep a revocation from being written.
+
+	// reserve is how many bytes of the disk uploads must leave free; on a disk under 2 GiB, it is an eighth of the disk
+	// instead. The gate's database is often on the same disk. If uploads filled it, the gate could no longer record that
+	// a customer has revoked somebody's access.
 	reserve = 256 << 20
 )
 
@@ -44,10 +46,11 @@ type Store struct {
 	folders map[string]folder
 }
 
-// folder is a subdirectory that is kept open, which saves two system calls for each read.
+// folder is a subdirectory that is kept open, which saves two system calls for each read. It has two handles to the same
+// directory, because an os.Root does not expose its file descriptor.
 type folder struct {
 	*os.Root
-	file *os.File
+	file *os.File // gives openRegular the descriptor for openat(2)
 }
 
 var errNotRegular = errors.New("the path is not a regular file")
