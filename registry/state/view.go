@@ -42,6 +42,7 @@ type View struct {
 	RecordJSON   []byte            // as signed
 	Strands      []StrandView      // public strands only, except from Store.Private
 	Organisation *OrganisationView // nil for a passport
+
 	// Earlier is set only by Store.Private, the owner's own lookup. It has the disclosures (see StrandView) of strands that
 	// recent operations have removed. A recovery could bring these strands back.
 	Earlier []string

@@ -179,6 +179,7 @@ func (ps *partyResolver) getAtLeast(ctx context.Context, id registry.ID, seq uin
 		return ps.getFresh(context.WithoutCancel(ctx), id), nil
 	})
 	p = result.(*party)
+
 	// If even this answer is too old, the registry's node lags behind, and an active record counts as unproved. A gone record
 	// is returned as it is. It has no keys and so grants nothing, and an absent record has no version to compare.
 	if behind() && p.Record != nil {

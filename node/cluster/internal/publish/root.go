@@ -37,6 +37,7 @@ const (
 type RootRequest struct {
 	Index      uint64             `cbor:"1,keyasint"`
 	Objections []notary.Objection `cbor:"2,keyasint,omitempty"`
+
 	// WantSigned asks for RootReply.Signed. A new leader sets it to find the largest checkpoint that any voter has signed.
 	// It needs that to judge a witness's claim, because an earlier leader may have signed a checkpoint without publishing it.
 	WantSigned bool `cbor:"3,keyasint,omitempty"`
