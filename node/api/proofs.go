@@ -22,11 +22,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file serves the transparency log (C2SP tlog-tiles), and the bundles that prove a record against it.
-//
-// A checkpoint is the log's signed size and root hash. A tile is a block of up to 256 hashes or entries. A bundle has a record's
-// entries, with the Merkle proofs that tie them to a checkpoint. The log's origin is its name, such as registry.example/fr. A
-// restore from a backup starts a new log. Its epoch is a number that identifies the restore, and is the last part of its origin.
+// This file serves the registry's transparency log, so that clients can verify answers without trusting this node. As in C2SP
+// tlog-tiles, it serves a checkpoint (the log's signed size and root hash) and tiles (blocks of up to 256 hashes or entries).
+// For a client that wants just one record, it serves a bundle: the record's entries, with Merkle proofs up to a checkpoint.
 
 // The values of Cache-Control for tiles. A full tile never changes within one log. The short lifetime is for a partial tile,
 // which is soon superseded. It is also for a URL that names no particular log: after a restore, that URL has other content.
@@ -35,8 +33,9 @@ var (
 	valuePartialTile = []string{"public, max-age=60"}
 )
 
-// logPrefixes are the routes under which the current log is served: the root, and the path of the log's origin, where clients
-// of C2SP tlog-tiles expect it.
+// logPrefixes are the routes under which the current log is served: the root, and the path in the log's name (its "origin"),
+// where clients of C2SP tlog-tiles expect it. For registry.example/fr that path is /fr. A restore from a backup starts a new log,
+// whose origin ends in a number, the epoch: registry.example/fr/1795000000000.
 var logPrefixes = []string{"", "/:country", "/:country/:epoch"}
 
 // logPrefix returns the part of the request's path that names a log, or "".

@@ -6,31 +6,27 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file builds the database keys. The comments use these terms:
-//
-//   - An operation is a signed change of a record. Its seq is its number in the record's history, and its name is its
-//     hash. A recovery is an operation that undoes recent ones.
-//   - A strand is a part of a passport's data. Keys identify it by a digest; its disclosure is its clear text.
-//   - A statement is a provider's acceptance (or withdrawal) of a strand, or the status of an organisation.
-//   - The journal is the change feed. Registry time is the leader's clock, as recorded in each Raft entry.
+// This file builds the database keys. All rows of one kind and one record share a prefix, so they can be read as a range.
 
 // The key spaces, which are the first byte of a key. Each comment gives the rest of the key, with sizes in bytes, and
-// then the value. DESIGN.md has the full table. Package trees stores its rows in spaceLocal.
+// then the value. "ref" identifies a record (see the type ref). DESIGN.md has the full table.
 const (
-	spaceAcceptance = 'a' // ref ‖ strand ‖ count 8: an acceptance or withdrawal
-	spaceStrand     = 'b' // ref ‖ strand: acceptance of a strand whose disclosure was dropped
-	spaceSalt       = 'c' // ref ‖ seq 8: salt of an operation that another country accepted
-	spaceDisclosure = 'd' // ref ‖ strand: disclosure that only a recovery could need
+	// A strand is a part of a passport's data. In keys, it is the digest of its disclosure, the clear text that describes it.
+	spaceAcceptance = 'a' // ref ‖ strand ‖ count 8: a provider's statement that it stores the strand, or no longer does
+	spaceStrand     = 'b' // ref ‖ strand: whether the provider stores a strand whose disclosure was dropped
+
+	spaceSalt       = 'c' // ref ‖ seq 8: salt of a change that another country accepted; seq numbers a record's changes
+	spaceDisclosure = 'd' // ref ‖ strand: disclosure of a removed strand, kept while the removal can be undone
 	spaceMove       = 'h' // ref ‖ number 1: a move of a passport
-	spaceJournal    = 'j' // position 8: a journal entry
-	spaceStatement  = 'k' // name 32: the result of an accepted statement, to detect duplicates
-	spaceLocal      = 'l' // local to this node, and left out when nodes compare their states
+	spaceJournal    = 'j' // position 8: an entry of the journal, the registry's change feed
+	spaceStatement  = 'k' // hash 32: the result of an accepted statement (see 'a' and 's'), to detect duplicates
+	spaceLocal      = 'l' // local to this node, and left out when nodes compare their states; also used by package trees
 	spaceMeta       = 'm' // a text: counters, policies, checkpoints and other registry-wide rows
-	spaceOperation  = 'o' // ref ‖ seq 8: any operation except the one that contains the record in force
+	spaceOperation  = 'o' // ref ‖ seq 8: an operation (signed change), except the one that contains the record in force
 	spaceRecord     = 'r' // ref: a record
-	spaceStatus     = 's' // ref ‖ count 8: a status statement
-	spaceDue        = 't' // time 8 ‖ kind 1 ‖ ref ‖ …: a task that is due after this registry time
-	spaceVersion    = 'v' // ref ‖ name 32: seq of an operation in 'o'
+	spaceStatus     = 's' // ref ‖ count 8: a statement about the status of an organisation
+	spaceDue        = 't' // time 8 ‖ kind 1 ‖ ref ‖ …: a task that is due after this time
+	spaceVersion    = 'v' // ref ‖ hash 32: seq of the operation in 'o' that has this hash
 	spaceAway       = 'w' // ref: when the rows of a passport that lives elsewhere are purged
 	spaceIndex      = 'x' // indexes of organisations: see organisation_index.go
 	spaceScrub      = 'y' // index 8 ‖ key: old versions of key must be wiped from the files; local
@@ -103,7 +99,8 @@ func statementKey(name registry.OpID) []byte {
 	return append([]byte{spaceStatement}, d[:]...)
 }
 
-// The kinds of task in spaceDue. A task runs once registry time is later than the time in its key.
+// The kinds of task in spaceDue. A task runs once the time in its key has passed. The clock is registry time: the leader's
+// clock as recorded in each Raft entry, so that all nodes run the task at the same entry.
 const (
 	dropDisclosure = 1 // drop a disclosure; the key ends in the strand's digest, 32 bytes
 	purgeErased    = 2 // remove the rows of an erased record; at time 0, so due at once

@@ -11,12 +11,9 @@ import (
 )
 
 // This file converts between the stored rows of a record (rows.go) and the types of package registry.
-//
-// A record's history is a list of signed operations. An operation's act is its type, such as create or update, and the
-// newest operation is the head. The lineage is a summary of the history, with what the rules need to check the next
-// operation. A passport also has strands, the parts of the holder's data; a disclosure is the clear text of a strand.
 
-// The numeric codes that rows use for kinds, statuses and acts. The meaning of a code must never change.
+// The numeric codes that rows use for a record's kind and status, and for the type ("act") of an operation, which is a signed
+// change of a record. The meaning of a code must never change.
 var (
 	kindCodes   = []registry.RecordKind{1: registry.Passport, 2: registry.Organisation}
 	statusCodes = []registry.Status{1: registry.Active, 2: registry.Deactivated, 3: registry.Erased, 4: registry.Moved}
@@ -49,7 +46,8 @@ func opIDOf(b []byte) (registry.OpID, error) {
 	return registry.OpIDOf([32]byte(b)), nil
 }
 
-// lineageToRow converts a lineage to its stored form.
+// lineageToRow converts a lineage to its stored form. A lineage summarises a record's operations, with what the rules need to
+// check the next one. Its Head is the newest operation.
 func lineageToRow(l registry.Lineage) lineageRow {
 	row := lineageRow{
 		Kind: codeOf(kindCodes, l.Kind), Status: codeOf(statusCodes, l.Status), Head: []byte{},
@@ -269,6 +267,7 @@ func keyRows(keys []registry.Key) []keyRow {
 	return rows
 }
 
+// newStrandRow converts a disclosure, the clear text that describes one strand (part) of a passport's data, to its stored form.
 func newStrandRow(d registry.Disclosure) (strandRow, error) {
 	plain, err := jws.DecodeBase64(d.Text)
 	if err != nil {

@@ -16,18 +16,10 @@ import (
 //
 // These structs are a stored format, and must encode identically on all nodes. Changing one needs a new row version
 // and a new level (cluster version).
-//
-// The comments use these terms:
-//
-//   - An operation is a signed change of a record. Its seq is its number, its act is its type, and the newest one is
-//     the head. A recovery is an operation that undoes recent ones.
-//   - A strand is a part of a passport's data, and its disclosure is the clear text that describes it. An acceptance
-//     is a provider's signed statement that it stores the strand.
-//   - The journal is the change feed. Registry time is the leader's clock, as recorded in each Raft entry.
 
 const rowVersion = 1
 
-// maxRow limits the size of a row to decode. It is far above the largest legal row, which has 64 disclosures and one
+// maxRow limits the size of a row to decode. It is far above the largest legal row, a passport with 64 strandRows and one
 // day of quota counts.
 const maxRow = 4 << 20
 
@@ -36,21 +28,22 @@ const maxRow = 4 << 20
 type recordRow struct {
 	_        struct{} `cbor:",toarray"`
 	Lineage  lineageRow
-	Position uint64 // journal position of the last operation, status, or acceptance of a public strand
+	Position uint64 // position in the journal (the change feed) of the record's last public change
 	Rotation []jws.Multikey
 	Keys     []keyRow
-	Op       *operationRow // the operation that contains the record in force; its seq is Lineage.RecordSeq
-	Strands  []strandRow   // disclosed strands, in the order of their digests
-	Kept     uint64        // number of disclosures that are stored only for older versions, in spaceDisclosure
+	Op       *operationRow // the signed change that contains the record in force; its number is Lineage.RecordSeq
+	Strands  []strandRow   // the parts of a passport's data whose description is stored, in the order of their digests
+	Kept     uint64        // number of strandRows that are stored only for older versions, in spaceDisclosure
 	Standing *standingRow  // nil for a passport
 }
 
-// lineageRow is a stored registry.Lineage: what the rules need to know about a record's past.
+// lineageRow is a stored registry.Lineage: what the rules need to know about a record's past. That past is a list of signed
+// changes, called operations, which are numbered by seq.
 type lineageRow struct {
 	_         struct{} `cbor:",toarray"`
 	Kind      uint8
 	Status    uint8
-	Head      []byte // empty if the head is the create
+	Head      []byte // hash of the newest operation; empty if that is the one that created the record
 	Seq       uint64
 	Created   registry.Millis
 	Updated   registry.Millis
@@ -77,11 +70,11 @@ type lineageMove struct {
 	Closed, Arrived registry.Millis
 }
 
-// stackRow is a stored registry.Standing: an operation that is in effect, and that a recovery might undo.
+// stackRow is a stored registry.Standing: an operation that is in effect, but that the owner might still undo.
 type stackRow struct {
 	_      struct{} `cbor:",toarray"`
 	Op     []byte
-	Act    uint8
+	Act    uint8 // the operation's type; see actCodes
 	Seq    uint64
 	Time   registry.Millis
 	Signer jws.Multikey
@@ -97,7 +90,7 @@ type recentRow struct {
 	Act  uint8 // with undoneBit
 }
 
-// undoneBit marks an act that was undone, from level 7 on.
+// undoneBit in recentRow.Act marks an operation that was undone, from level 7 on.
 const undoneBit = 0x80
 
 // keyRow is a stored registry.Key.
@@ -117,7 +110,7 @@ type messageRow struct {
 	Signature []byte
 }
 
-// operationRow is an accepted operation with its journal position and registry time.
+// operationRow is an accepted operation, with its position in the journal and the leader's time when it was accepted.
 type operationRow struct {
 	_        struct{} `cbor:",toarray"`
 	Message  messageRow
@@ -127,8 +120,8 @@ type operationRow struct {
 	Undone   bool
 }
 
-// strandRow is a disclosure. Plain is the JSON text, and Strand is the same text decoded. Having both costs
-// hardly any disk space, because compression finds the repetition.
+// strandRow is a strand, one part of a passport's data. Plain is its disclosure, the JSON text that describes it. Strand is the
+// same text decoded. Having both costs hardly any disk space, because compression finds the repetition.
 type strandRow struct {
 	_        struct{} `cbor:",toarray"`
 	Plain    []byte
@@ -147,8 +140,8 @@ type strandValue struct {
 	Tags       []string
 }
 
-// acceptedRow is a stored registry.AcceptanceState. If the last statement was made before the passport left and
-// returned, only Count is set.
+// acceptedRow is a stored registry.AcceptanceState: whether a strand's provider has accepted it, by a signed statement that it
+// stores the strand. If the last statement was made before the passport moved abroad and returned, only Count is set.
 type acceptedRow struct {
 	_        struct{} `cbor:",toarray"`
 	Accepted bool
@@ -157,7 +150,7 @@ type acceptedRow struct {
 	Count    uint64
 }
 
-// keptRow is a row of spaceDisclosure: a disclosure that is held until registry time is later than Until.
+// keptRow is a row of spaceDisclosure: a strand that only older versions have. It is kept until the time Until has passed.
 type keptRow struct {
 	_      struct{} `cbor:",toarray"`
 	Strand strandRow

@@ -10,12 +10,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file serves the files in places. A place is the folder of one strand (one part of a holder's data), and a route is a
-// URL path relative to the gate's base URL. A grant is a holder's permission for a company; an open grant lets anyone read.
-// The files are in the gate's own blobs, or at an upstream: an existing storage server behind the gate.
+// This file serves customers' files over HTTP. It decides who is asking and whether they may, and leaves the transfer to the
+// backend. That is either the gate's own blob storage, or an upstream: an existing storage server behind the gate.
 
-// dataHandlers answer the HTTP requests for files and folders: from their holder, from a company with a grant, or from
-// anyone under an open grant.
+// dataHandlers answer the HTTP requests for files and folders. A request comes from the holder (the data's owner), from a company
+// that has her permission (a grant), or from anyone if she has made an open grant, which lets everybody read.
 type dataHandlers struct {
 	access  *accessChecker
 	tokens  *tokens
@@ -25,7 +24,7 @@ type dataHandlers struct {
 	moves   *moveSet
 }
 
-// serve chooses the handler by the request's token and method.
+// serve chooses the handler by the request's token and method. route is the URL's path, relative to the gate's base URL.
 func (h *dataHandlers) serve(c *call, route string) error {
 	if raw := c.r.URL.RawPath; strings.Contains(raw, "%2f") || strings.Contains(raw, "%2F") {
 		return grant.Errorf(vault.Invalid, "the path has an encoded slash: a name cannot contain one")
@@ -47,7 +46,8 @@ func (h *dataHandlers) serve(c *call, route string) error {
 	return h.ownData(c, route, reading)
 }
 
-// ownData answers a holder's request for their own files. The place need not be in the holder's record yet.
+// ownData answers a holder's request for their own files. Each strand (part) of a holder's data has its own folder, called a
+// place. The holder may use a place even before her registry record lists it.
 func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	who, err := h.tokens.client(c.r.Context(), c.caller(), recentProof, vault.ScopeHolder)
 	if err != nil {

@@ -14,8 +14,8 @@ import (
 // This file removes an erased customer's rows from the store. Customers.Erase uses it, and so does a replay of the journal
 // (the file of revocations and deletions that is applied again after the store has lost commits).
 //
-// A place is the folder of one strand of the customer's data. A blob is a file's content. An orphan is a blob, or a folder
-// at an upstream storage server, that no row refers to. A job is a row that schedules background work.
+// Only rows are removed here. For the contents of the customer's files, the erasure schedules jobs: rows that make the gate do
+// the work later, in the background.
 
 // keepEndings is how long a company can still list its receipts after their holder was erased. The receipts contain no
 // passport, and the last one tells the company that the grant has ended.
@@ -27,14 +27,14 @@ func (c customerRow) alias(passport registry.ID) string {
 	return alias(string(passport), "since", strconv.FormatInt(c.Since, 10))
 }
 
-// erasure removes all rows of one customer. It never contacts an upstream, and can be repeated after a failure.
+// erasure removes all rows of one customer. It uses only the store, and can be repeated after a failure.
 type erasure struct {
 	store  store
 	trash  *trash
 	now    func() time.Time
 	holder registry.ID
 
-	// replayed is true if the erase comes from the journal. The customer may have joined again since, and the orphans of
+	// replayed is true if the erase comes from the journal. The customer may have joined again since, and the files of
 	// that later period must stay.
 	replayed bool
 }
@@ -100,8 +100,8 @@ func (e erasure) update(ctx context.Context, fn func(*txn)) error {
 	return e.store.update(ctx, e.holder, func(t *txn) error { fn(t); return nil })
 }
 
-// dropBatch removes one batch of the customer's rows: first grants, then places, then the trash and the lists. It reports
-// whether it found any. It appends the paths of the places to paths.
+// dropBatch removes one batch of the customer's rows: first grants, then places (the customer's folders), then the trash and
+// the lists. It reports whether it found any. It appends the paths of the places to paths.
 func (e erasure) dropBatch(t *txn, paths *[]string) bool {
 	holderKey := string(e.holder) + "/"
 	if batch := scan[rawValue](t, prefixHolderGrant+holderKey, "", pageSize); len(batch) > 0 {
@@ -179,8 +179,8 @@ func (e erasure) stripGrant(t *txn, name grant.Name) {
 	t.delete(prefixHolderGrant + string(e.holder) + "/" + key)
 }
 
-// dropAccount deletes the account, its usage and the jobs with these keys. It schedules the removal of orphans, and the
-// wiping of the store's free pages.
+// dropAccount deletes the account, its usage and the jobs with these keys. It schedules the wiping of the store's free pages,
+// and the removal of the customer's orphans: stored contents and folders that no row refers to any more.
 func (e erasure) dropAccount(t *txn, jobKeys []string) {
 	holderKey := string(e.holder)
 

@@ -14,21 +14,16 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// Terms in this file:
-//
-// The journal is this gate's own file of revocations and deletions. To replay it is to apply it to the store again.
-//
-// A stamp is a counter in the store that each update raises. The gate remembers its stamps, across restarts in the marker
-// file. To verify the store is to compare its stamps with the remembered ones: a lower stamp shows that commits were lost,
-// and leads to a replay.
-//
-// A heartbeat is a regular write that tells other gates that this one runs, and how much of its journal the store has.
-//
-// The ending of a grant is its revocation or replacement. A paused grant allows nothing, because its ending may be lost.
+// A store can be rolled back, that is, lose committed writes, as in a database failover. A lost revocation would give a company
+// its access back. So the gate also appends each revocation and deletion to a file of its own, the journal. When it finds that
+// the store was rolled back, it replays the journal: it applies the entries to the store again.
 
-// rollbackGuard keeps revocations and deletions in force even if the store is rolled back, that is, loses committed writes
-// (registry/DESIGN.md, section 7). It wraps the store for the rest of the gate. It appends each transaction's entries to the
-// journal, and delays reads and writes until the store is verified. rollback.go has the verification.
+// rollbackGuard wraps the store for the rest of the gate, and keeps revocations and deletions in force across a rollback
+// (registry/DESIGN.md, section 7). It appends each transaction's entries to the journal. It also delays reads and writes until
+// the store is verified, which means checked for a rollback.
+//
+// The check (rollback.go) uses stamps: counters in the store that each update raises. The gate remembers their values, so a
+// lower stamp in the store shows that commits were lost.
 type rollbackGuard struct {
 	storage.Rows // the underlying store
 
@@ -43,9 +38,15 @@ type rollbackGuard struct {
 	// The store is trusted while verified >= generation(). Each suspected rollback increments invalidations.
 	invalidations, verified atomic.Uint64
 
-	state   atomic.Pointer[restoreState] // replaced by a new pointer whenever earlier reads may be wrong
-	pending sync.Map                     // grant.Name to grantEnding: in the journal, but the store failed to save it
-	dirty   atomic.Bool                  // an update has run or failed since the last heartbeat
+	state atomic.Pointer[restoreState] // replaced by a new pointer whenever earlier reads may be wrong
+
+	// pending has the endings of grants (revocations and replacements) that are in the journal, but that the store failed to
+	// save. It maps a grant.Name to a grantEnding.
+	pending sync.Map
+
+	// dirty is true if an update has run or failed since the last heartbeat. The heartbeat is a regular write that tells other
+	// gates that this one runs, and how much of its journal the store has.
+	dirty atomic.Bool
 
 	replaced atomic.Bool // the last verification found a different store
 
@@ -58,7 +59,7 @@ type rollbackGuard struct {
 	checkLock chan struct{} // a mutex with a timeout, held during a verification; guards the fields below
 	// Both flags are cleared by the first replay.
 	needsReplay   bool
-	stampsMissing bool // the marker file had no stamps for this store
+	stampsMissing bool // the gate has no stamps from its last run that apply to this store
 
 	lastHeartbeat  time.Time
 	journalWarning string           // a warning about the journal, until the next start
@@ -69,11 +70,14 @@ type rollbackGuard struct {
 // restoreState is what requests need to know about the store's restores and rollbacks.
 type restoreState struct {
 	restored int64 // the time of the last one; 0 if there was none
-	paused   int64 // a grant is paused if its grantRow.Restored is older than this time
+
+	// A grant is paused if its grantRow.Restored is older than this time. A paused grant allows nothing, because the store may
+	// have lost its revocation.
+	paused int64
 }
 
-// newGuard returns a guard that owns the journal j. last is the marker file of the gate's last run, which may have been on
-// another store.
+// newGuard returns a guard that owns the journal j. last is the marker file, in which the gate's last run has saved its stamps.
+// That run may have been on another store.
 func newGuard(ctx context.Context, s store, c Config, j *journal, storeRow gateRow, last markerFile) (*rollbackGuard, error) {
 	gd := &rollbackGuard{
 		Rows:    s.Rows,

@@ -7,9 +7,6 @@ import (
 
 // This file defines jobs: work that is scheduled as a row in the store, and that Gate.Sweep runs when it is due. A job is
 // committed together with the change that needs it, so it survives a crash.
-//
-// A blob is a file's content. A place is the folder of one strand of a holder's data. The journal is the gate's file of
-// revocations and deletions, which is replayed into a store that has lost them.
 
 // jobKind says what a job does. Every job is idempotent, so gates that share a store need not agree on which of them runs
 // it.
@@ -17,17 +14,22 @@ type jobKind string
 
 // The kinds of jobs. Each comment says what the job does and, after the colon, what the job's subject is.
 const (
-	jobDeleteBlob jobKind = "blob"    // delete a blob that no row refers to: its name
-	jobPurge      jobKind = "purge"   // purge an item from the trash: passport + "/" + id
-	jobDropUnused jobKind = "unused"  // remove a place that is empty and whose strand never got into the registry: its path
-	jobAccept     jobKind = "accept"  // confirm to the registry that the vault stores a public strand: the place's path
+	// Files, and places (a customer's folders).
+	jobDeleteBlob jobKind = "blob"   // delete a blob (a file's content) that no row refers to: its name
+	jobPurge      jobKind = "purge"  // purge an item from the trash: passport + "/" + id
+	jobDropUnused jobKind = "unused" // remove an empty place that the customer never listed in her registry record: its path
+	jobAccept     jobKind = "accept" // confirm to the registry that the vault stores a publicly listed place: its path
+
+	// Grants, and the journal: the gate's file of revocations and deletions, which is replayed into a store that has lost them.
 	jobExpire     jobKind = "expire"  // free the quota of an expired grant: its name
 	jobCopyEnding jobKind = "copy"    // append an ended grant to the journal; only earlier releases schedule this: its name
 	jobJournal    jobKind = "journal" // append an entry to the journal: its text
 	jobReceipt    jobKind = "receipt" // sign the last receipt of a grant that a replay has ended: its name
-	jobErase      jobKind = "erase"   // finish the erase of a customer: the passport
-	jobOrphans    jobKind = "orphans" // delete an erased customer's leftover blobs or folders: see orphanSet.erase
-	jobWipe       jobKind = "wipe"    // overwrite the remains of deleted rows in the store's file: none
+
+	// Erasure.
+	jobErase   jobKind = "erase"   // finish the erase of a customer: the passport
+	jobOrphans jobKind = "orphans" // delete an erased customer's leftover blobs or folders: see orphanSet.erase
+	jobWipe    jobKind = "wipe"    // overwrite the remains of deleted rows in the store's file: none
 )
 
 // job is the parsed key of a job's row.
