@@ -43,7 +43,7 @@ const watchFile = "clock.json"
 //     and the last time at which it was found correct.
 //
 // While the clock is suspect, Watch has a warning that says why ("doubt" in messages and in other packages). The warning
-// ends when the clock is corrected, or when an operator confirms that it is right. Safe for concurrent use.
+// ends once the clock is known to be right, as when it is corrected or an operator confirms it. Safe for concurrent use.
 type Watch struct {
 	node   string
 	clocks Clocks

@@ -109,9 +109,8 @@ func (r *RootCheck) confirm(ctx context.Context, checkpoint proof.Checkpoint) er
 	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
 	defer cancel()
 
-	// exchange stores the objections that it is given, and returns all that this node has. With nil, it only reads.
 	index, _ := r.State.Applied()
-	ownObjections := r.Objections.exchange(nil)
+	ownObjections := r.Objections.exchange(nil) // stores its argument and returns this node's objections, so nil only reads
 	request := RootRequest{Index: index, Objections: ownObjections}
 	voters := begin.VotersAmong(r.Raft.Members())
 
