@@ -71,28 +71,16 @@ async function screenOf(page, name) {
 }
 
 /**
- * Checks what the page shows now, at 360 px. At each visit, nothing scrolls sideways. At a screen's first visit, axe-core also finds
- * nothing serious, and the keyboard reaches all. axe-core's second run is in dark mode, and for a screen of the wallet also at 200% text
- * and in each other language. With JOURNEY_CHECK=every-visit, each visit is checked like the first.
- * If JOURNEY_SHOTS names a directory, it gets pictures of each visit.
+ * Returns what is wrong with the page at 360 px, by axe-core, by its layout and by the keyboard. axe-core's second run is in dark
+ * mode, and for a screen of the wallet also at 200% text and in each other language.
  * @param {Page} page
  * @param {string} name
+ * @param {{width: number, height: number}} ownSize the size at which the keyboard is tried
  */
-export async function check(page, name) {
+async function accessibilityFaults(page, name, ownSize) {
   const found = [];
   const note = (/** @type {string} */ when, /** @type {string[]} */ faults) => found.push(...faults.map((text) => when + text));
-  const before = page.viewportSize() ?? phoneSize;
-  await page.setViewportSize(phoneSize);
-  note('', await layoutFaults(page));
-
-  const screen = await screenOf(page, name);
-  if (checked.has(screen) && process.env.JOURNEY_CHECK !== 'every-visit' && !process.env.JOURNEY_SHOTS) {
-    await page.setViewportSize(before);
-    assert.ok(found.length === 0, `the screen ${name}:\n${found.join('\n')}`);
-    return;
-  }
-  checked.add(screen);
-  note('', await violations(page, grave));
+  note('', [...await violations(page, grave), ...await layoutFaults(page)]);
 
   const inDark = async (/** @type {string} */ when) => {
     await page.emulateMedia({ colorScheme: 'dark' });
@@ -113,7 +101,27 @@ export async function check(page, name) {
   }
 
   if (process.env.JOURNEY_SHOTS) await saveShots(page, join(process.env.JOURNEY_SHOTS, name), languages);
+  await page.setViewportSize(ownSize);
+  return [...found, ...await keyboardFaults(page)];
+}
+
+/**
+ * Checks what the page shows now, at 360 px: the accessibility at a screen's first visit, and only the layout at later ones.
+ * With JOURNEY_CHECK=every-visit, each visit counts as the first. So it does if JOURNEY_SHOTS names a directory for pictures.
+ * @param {Page} page
+ * @param {string} name
+ * @param {{first?: boolean}} [options] first makes this visit count as the first
+ */
+export async function check(page, name, { first = false } = {}) {
+  const before = page.viewportSize() ?? phoneSize;
+  await page.setViewportSize(phoneSize);
+
+  const screen = await screenOf(page, name);
+  const everyVisit = process.env.JOURNEY_CHECK === 'every-visit' || process.env.JOURNEY_SHOTS;
+  const whole = first || everyVisit || !checked.has(screen);
+  checked.add(screen);
+
+  const found = whole ? await accessibilityFaults(page, name, before) : await layoutFaults(page);
   await page.setViewportSize(before);
-  found.push(...await keyboardFaults(page));
   assert.ok(found.length === 0, `the screen ${name}:\n${found.join('\n')}`);
 }

@@ -49,8 +49,10 @@ test('a journey notices a bad screen, an error, and a request that reaches the h
       document.querySelector('main').append(Object.assign(document.createElement('p'), { textContent: text, style }));
     }
   });
-  await assert.rejects(check(p.page, 'large'),
+  await assert.rejects(check(p.page, 'large', { first: true }),
     /200% text, it is \d+ px wide[^]*200% text, the word Vault[^]*\nin de, the word Zurück/);
+  await p.page.evaluate(() => document.querySelector('main').append(Object.assign(document.createElement('hr'), { style: 'width: 500px' })));
+  await assert.rejects(check(p.page, 'wide'), /scrolls sideways/); // a later visit of the screen
   await p.page.evaluate(async () => {
     console.error('an error');
     await fetch('/wallet.json?request=eyJhbGci');
