@@ -39,7 +39,7 @@ func newTransport(r route) http.RoundTripper {
 	t.Proxy = nil // r.dial handles the proxy
 	t.DialContext = r.dial
 	t.MaxIdleConnsPerHost = 32
-	return httpsOnly{t}
+	return httpsOnly{outbound.Failover(t)}
 }
 
 // newDialer returns a dialer that refuses addresses that are not public.
@@ -54,11 +54,14 @@ func newDialer() *net.Dialer {
 var ErrNotHTTPS = errors.New("the address must begin with https://")
 
 // httpsOnly is a transport that rejects all schemes but https.
-type httpsOnly struct{ *http.Transport }
+type httpsOnly struct{ next http.RoundTripper }
+
+// CloseIdleConnections is called by the method of http.Client with that name.
+func (t httpsOnly) CloseIdleConnections() { outbound.CloseIdle(t.next) }
 
 func (t httpsOnly) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.URL.Scheme == "https" {
-		return t.Transport.RoundTrip(r)
+		return t.next.RoundTrip(r)
 	}
 	if r.Body != nil {
 		r.Body.Close() // a RoundTripper must close the body even on an error

@@ -39,7 +39,7 @@ func (r route) dial(ctx context.Context, network, address string) (net.Conn, err
 		return r.dialThrough(ctx, proxy, address)
 	}
 
-	conn, err := outbound.Dial(r.direct, ctx, network, address)
+	conn, err := outbound.Using(r.direct)(ctx, network, address)
 	if err != nil && proxy != nil { // a proxy is configured but was not used, which may be why the dial failed
 		return nil, fmt.Errorf("%w (HTTPS_PROXY is used for this address only with --proxy-all or --proxy-by-name)", err)
 	}

@@ -13,7 +13,8 @@ import (
 // Options are the settings of a Client. The zero value of each field means its default.
 type Options struct {
 	// Transport makes the requests. Default: what NewTransport returns. If no public authority has signed the
-	// registry's certificate, set RootCAs in its TLSClientConfig.
+	// registry's certificate, set RootCAs in its TLSClientConfig. Only the default moves on to another
+	// address of a DNS name after a 503: with a transport of your own, list the nodes.
 	Transport http.RoundTripper
 
 	// Abroad makes the requests to other countries that a registry refers to. With it, Record, Resolve and
@@ -86,7 +87,7 @@ func New(baseURL string, o Options) (*Client, error) {
 		o.UserAgent = "dcann"
 	}
 	if o.Transport == nil {
-		o.Transport = NewTransport()
+		o.Transport = outbound.Failover(NewTransport())
 	}
 
 	return &Client{

@@ -37,6 +37,9 @@ func New(config *tls.Config) *http.Transport {
 	}
 }
 
+// NewFailover is New with Failover, for a caller that changes no setting.
+func NewFailover(config *tls.Config) http.RoundTripper { return Failover(New(config)) }
+
 // NewDialer returns the dialer of New. Its keep-alive probes find the silent peers of HTTP/1.1, which has no ping.
 func NewDialer() *net.Dialer {
 	return &net.Dialer{Timeout: connectTimeout,
@@ -49,6 +52,6 @@ var Dial = (*net.Dialer).DialContext
 // Using returns the DialContext of a transport that connects with d.
 func Using(d *net.Dialer) func(ctx context.Context, network, address string) (net.Conn, error) {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
-		return Dial(d, ctx, network, address)
+		return dialAvoiding(ctx, d, network, address)
 	}
 }

@@ -1,0 +1,177 @@
+package outbound
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"net"
+	"net/http"
+	"net/http/httptrace"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+)
+
+const (
+	avoidFor     = time.Minute     // how long after a failure new connections prefer the host's other addresses
+	avoidTimeout = 3 * time.Second // for connecting to those, before any address will do
+
+	// An overloaded server must not get new TLS handshakes for each 503. So an address that fails again causes a new pool only
+	// after this time.
+	reconnectAfter = 5 * time.Second
+
+	// Strangers choose some of the hosts, so the memory has limits.
+	maxFailedHosts     = 256
+	maxFailedAddresses = 8
+)
+
+// Failover returns a transport that moves away from a failing address. An http.Transport keeps its connections after a 503, so
+// it would never try a name's other addresses, or see a new DNS answer.
+//
+// After status 502, 503 or 504, or a connection that gave no answer, later requests to that host use a new pool of connections.
+// Requests under way are not disturbed, and none is repeated. t must dial with Using.
+func Failover(t *http.Transport) http.RoundTripper {
+	return &failover{shared: &pool{transport: t}, pools: map[string]*pool{}}
+}
+
+type failover struct {
+	shared *pool // for the hosts that have not failed
+
+	mu    sync.Mutex
+	pools map[string]*pool // by URL.Host
+}
+
+// pool is a set of connections. Its fields do not change.
+type pool struct {
+	transport *http.Transport
+	created   time.Time
+	failed    []string // IP:PORT, the latest failure last
+}
+
+// avoided returns the addresses that a new connection should avoid.
+func (p *pool) avoided() []string {
+	if time.Since(p.created) > avoidFor {
+		return nil
+	}
+	return p.failed
+}
+
+// avoidedKey is the context key under which the dialer finds pool.avoided.
+type avoidedKey struct{}
+
+func (f *failover) RoundTrip(r *http.Request) (*http.Response, error) {
+	if name := r.URL.Hostname(); name == "localhost" || net.ParseIP(name) != nil {
+		return f.shared.transport.RoundTrip(r)
+	}
+
+	f.mu.Lock()
+	used := f.poolOf(r.URL.Host)
+	f.mu.Unlock()
+
+	var connected, dialled atomic.Pointer[string]
+	ctx := context.WithValue(r.Context(), avoidedKey{}, used.avoided())
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+		GotConn: func(c httptrace.GotConnInfo) { connected.Store(new(c.Conn.RemoteAddr().String())) },
+		ConnectDone: func(_, address string, err error) { // there is no GotConn if the TLS handshake fails
+			if err == nil {
+				dialled.Store(&address)
+			}
+		},
+	})
+
+	answer, err := used.transport.RoundTrip(r.WithContext(ctx))
+	address := cmp.Or(connected.Load(), dialled.Load())
+	if address != nil && isServerFailure(answer, err) {
+		f.replace(r.URL.Host, used, *address)
+	}
+	return answer, err
+}
+
+func isServerFailure(answer *http.Response, err error) bool {
+	if err != nil {
+		return !errors.Is(err, context.Canceled)
+	}
+	return answer.StatusCode >= http.StatusBadGateway && answer.StatusCode <= http.StatusGatewayTimeout
+}
+
+// poolOf returns the current pool of a host. The caller holds f.mu.
+func (f *failover) poolOf(host string) *pool { return cmp.Or(f.pools[host], f.shared) }
+
+// replace gives a host a new pool, because address has failed in old.
+func (f *failover) replace(host string, old *pool, address string) {
+	if slices.Contains(old.failed, address) && time.Since(old.created) < reconnectAfter {
+		return
+	}
+
+	failed := slices.DeleteFunc(slices.Clone(old.avoided()), func(other string) bool { return other == address })
+	failed = append(failed, address)
+	if len(failed) > maxFailedAddresses {
+		failed = failed[1:]
+	}
+
+	next := &pool{transport: f.shared.transport.Clone(), created: time.Now(), failed: failed}
+	if unused := f.swap(host, old, next); unused != nil {
+		unused.transport.CloseIdleConnections() // the busy ones end with their idle timeout
+	}
+}
+
+// swap installs next, unless another request has replaced old already. It returns the pool that has made room, or nil.
+func (f *failover) swap(host string, old, next *pool) (unused *pool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.poolOf(host) != old {
+		return nil
+	}
+
+	unused = f.pools[host]
+	if unused == nil && len(f.pools) >= maxFailedHosts {
+		for other := range f.pools { // any one
+			unused = f.pools[other]
+			delete(f.pools, other)
+			break
+		}
+	}
+	f.pools[host] = next
+	return unused
+}
+
+// CloseIdleConnections is called by the method of http.Client with that name.
+func (f *failover) CloseIdleConnections() {
+	f.mu.Lock()
+	pools := slices.Collect(maps.Values(f.pools))
+	f.mu.Unlock()
+
+	for _, p := range append(pools, f.shared) {
+		p.transport.CloseIdleConnections()
+	}
+}
+
+var errAvoided = errors.New("this address has failed recently")
+
+// dialAvoiding prefers an address that has not failed, and then the one whose failure is oldest.
+func dialAvoiding(ctx context.Context, d *net.Dialer, network, address string) (net.Conn, error) {
+	avoided, _ := ctx.Value(avoidedKey{}).([]string)
+	deadline := time.Now().Add(avoidTimeout)
+
+	for i := range avoided {
+		selective := *d
+		selective.Deadline = deadline
+		selective.Control = func(network, resolved string, c syscall.RawConn) error {
+			if slices.Contains(avoided[i:], resolved) {
+				return errAvoided
+			}
+			if d.Control != nil { // the guard against private addresses
+				return d.Control(network, resolved, c)
+			}
+			return nil
+		}
+
+		if conn, err := Dial(&selective, ctx, network, address); err == nil {
+			return conn, nil
+		}
+	}
+	return Dial(d, ctx, network, address)
+}

@@ -1,0 +1,43 @@
+package outbound
+
+import (
+	"crypto/tls"
+	"net/http"
+	"sync/atomic"
+)
+
+// Reloading returns a transport that is built anew whenever config returns another pointer, as after a change of the file
+// with the authorities. No later request uses a connection that was verified with the old settings.
+func Reloading(config func() *tls.Config, build func(*tls.Config) http.RoundTripper) http.RoundTripper {
+	t := &reloading{config: config, build: build}
+	first := config()
+	t.current.Store(&configured{build(first), first})
+	return t
+}
+
+type reloading struct {
+	config  func() *tls.Config
+	build   func(*tls.Config) http.RoundTripper
+	current atomic.Pointer[configured]
+}
+
+// configured is a transport, and the settings from which it was built.
+type configured struct {
+	transport http.RoundTripper
+	config    *tls.Config
+}
+
+func (t *reloading) RoundTrip(r *http.Request) (*http.Response, error) {
+	old := t.current.Load()
+	if config := t.config(); config != old.config {
+		t.current.CompareAndSwap(old, &configured{t.build(config), config})
+		CloseIdle(old.transport)
+	}
+	return t.current.Load().transport.RoundTrip(r)
+}
+
+// CloseIdleConnections is called by the method of http.Client with that name.
+func (t *reloading) CloseIdleConnections() { CloseIdle(t.current.Load().transport) }
+
+// CloseIdle closes the idle connections of a transport, if it has any.
+func CloseIdle(t http.RoundTripper) { (&http.Client{Transport: t}).CloseIdleConnections() }
