@@ -26,10 +26,12 @@ type Access struct {
 	links    *[]*grant.Attestation // verified statements about the holder's identity; a pointer keeps Access comparable
 }
 
-// state is an immutable snapshot of an Access: its current connection, and the mapping of strand URLs to paths.
+// state is a snapshot of an Access: its current connection, and the mapping of strand URLs to paths.
 type state struct {
 	*connection
 	paths map[string]string // current or former strand URL -> path in the current grant
+
+	suspect atomic.Bool // the gate's URL must be checked before the next request; no other field changes
 }
 
 func newAccess(c *Company, conn *connection) *Access {
@@ -57,7 +59,7 @@ func (s *state) next(conn *connection) *state {
 	for _, path := range next.Paths {
 		paths[conn.location(path)] = path
 	}
-	return &state{conn, paths}
+	return &state{connection: conn, paths: paths}
 }
 
 // Grant returns the verified grant: the one with which the Access began, or its newest successor.
@@ -87,6 +89,12 @@ func (a *Access) Classes(location string) []string {
 // current returns a state with a valid token, and renews the token if needed. refused is a state whose token the gate has
 // just rejected, or nil.
 func (a *Access) current(ctx context.Context, refused *state) (*state, error) {
+	if s := a.state.Load(); s != refused && s.suspect.Load() {
+		if a.checkRelocation(ctx, s) {
+			refused = s
+		}
+	}
+
 	good := func(s *state) bool { return s != refused && time.Now().Before(s.renew) }
 	if s := a.state.Load(); good(s) {
 		return s, nil

@@ -41,6 +41,15 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 
 	answer, err := t.send(s, r)
+	if t.readAtFormerURL(s, r, answer, err) {
+		if err == nil {
+			answer.Body.Close()
+		}
+		if s, err = t.current(r.Context(), s); err != nil {
+			return nil, err
+		}
+		answer, err = t.send(s, r)
+	}
 	if err != nil || answer.StatusCode != http.StatusUnauthorized && answer.StatusCode != http.StatusForbidden {
 		return answer, err
 	}
@@ -64,6 +73,20 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 		}
 	}
 	return t.send(next, r)
+}
+
+// readAtFormerURL reports whether r has failed because the gate has a new URL, and can be sent again. A write cannot, since it
+// may have been stored. The next request goes to the new URL in either case.
+func (t transport) readAtFormerURL(s *state, r *http.Request, answer *http.Response, err error) bool {
+	noAnswer := err != nil && grant.ReasonOf(err) == ""
+	notFound := err == nil && answer.StatusCode == http.StatusNotFound
+	if !noAnswer && !notFound && !mayHaveRelocated(err) {
+		return false
+	}
+
+	relocated := t.checkRelocation(r.Context(), s)
+	isRead := r.Method == http.MethodGet || r.Method == http.MethodHead
+	return relocated && isRead
 }
 
 func (t transport) send(s *state, r *http.Request) (*http.Response, error) {

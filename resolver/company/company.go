@@ -37,11 +37,12 @@ type Options struct {
 
 // Company acts for one organisation that receives grants. It is safe for concurrent use.
 type Company struct {
-	by       grant.Signer
-	resolver *resolver.Resolver
-	options  Options
-	local    http.RoundTripper // like options.Transport, but also allows localhost
-	gates    sync.Map          // provider ID -> discovered
+	by        grant.Signer
+	resolver  *resolver.Resolver
+	options   Options
+	local     http.RoundTripper // like options.Transport, but also allows localhost
+	gates     sync.Map          // provider ID -> discovered
+	rechecked sync.Map          // provider ID -> time.Time: see takeRecheck
 }
 
 // New returns a Company. by signs for the company, with a key that its record lists for the use "sign".
@@ -81,16 +82,10 @@ type discovered struct {
 	at      time.Time
 }
 
-// gateOf returns the gate of a provider that is proved to be active now.
-func (c *Company) gateOf(ctx context.Context, provider registry.ID) (*vault.Gate, error) {
-	d, err := c.discover(ctx, provider, defaultTTL)
-	return d.gate, err
-}
-
 func defaultTTL(*vault.Gate) time.Duration { return discoveryTTL }
 
-// discover is like gateOf, but also returns the company's session at the gate. life gives the TTL of a cached discovery.
-func (c *Company) discover(ctx context.Context, provider registry.ID, life func(*vault.Gate) time.Duration) (discovered, error) {
+// activeProvider returns the record of a provider that is proved to be active now.
+func (c *Company) activeProvider(ctx context.Context, provider registry.ID) (*registry.Record, error) {
 	var record *registry.Record
 	err := c.withParty(ctx, provider, func(p grant.Party) error {
 		record = p.Record
@@ -99,10 +94,12 @@ func (c *Company) discover(ctx context.Context, provider registry.ID, life func(
 		}
 		return nil
 	})
-	if err != nil {
-		return discovered{}, err
-	}
+	return record, err
+}
 
+// discover returns the gate in a provider's record, and the company's session there. life gives the TTL of a cached discovery.
+func (c *Company) discover(ctx context.Context, provider registry.ID, record *registry.Record,
+	life func(*vault.Gate) time.Duration) (discovered, error) {
 	if known, ok := c.gates.Load(provider); ok {
 		if d := known.(discovered); d.gate.Issuer == record.Endpoints[0].URL && time.Since(d.at) < life(d.gate) {
 			return d, nil

@@ -47,11 +47,17 @@ type connection struct {
 // checked before, or nil.
 func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.Name,
 	verified *grant.Grant) (*connection, error) {
-	gate, err := c.gateOf(ctx, provider)
-	if err != nil {
-		return nil, err
-	}
+	var conn *connection
+	err := c.atGate(ctx, provider, defaultTTL, func(d discovered) (err error) {
+		conn, err = c.connectAt(ctx, d.gate, provider, name, verified)
+		return err
+	})
+	return conn, err
+}
 
+// connectAt is connect at a known gate.
+func (c *Company) connectAt(ctx context.Context, gate *vault.Gate, provider registry.ID, name grant.Name,
+	verified *grant.Grant) (*connection, error) {
 	requestedAt := time.Now()
 	session := gate.As(c.by, vault.ScopeOf(name))
 	t, err := session.Token(ctx)

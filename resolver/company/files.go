@@ -34,16 +34,22 @@ func (a *Access) stateFor(ctx context.Context, location string, refused *state) 
 	return s, path, nil
 }
 
-// retrying calls do with the session and the path of one of the Locations. It retries once if a new token may help.
+// retrying calls do with the session and the path of one of the Locations. It retries once if a new token or URL may help.
 func (a *Access) retrying(ctx context.Context, location string, do func(_ *vault.Session, path string) error) error {
 	s, path, err := a.stateFor(ctx, location, nil)
 	if err != nil {
 		return err
 	}
 
-	if err := do(s.session, path); !needsNewToken(err) {
+	err = do(s.session, path)
+	retry := needsNewToken(err)
+	if !retry && mayHaveRelocated(err) {
+		retry = a.checkRelocation(ctx, s)
+	}
+	if !retry {
 		return err
 	}
+
 	if s, path, err = a.stateFor(ctx, location, s); err != nil {
 		return err
 	}
@@ -78,6 +84,9 @@ func (a *Access) Append(ctx context.Context, location string, u vault.Upload) (*
 		if _, err := a.current(ctx, s); err != nil {
 			return nil, err
 		}
+	}
+	if mayHaveRelocated(err) {
+		s.suspect.Store(true)
 	}
 	if err != nil {
 		return nil, err

@@ -44,19 +44,22 @@ type News struct {
 // has only the receipt's grant as Name and the provider as Aud. Then grant.Grant.Succeeds tells whether the verified grant
 // replaces a stored one.
 func (c *Company) Changes(ctx context.Context, provider registry.ID, after string) (News, error) {
-	d, err := c.discover(ctx, provider, func(g *vault.Gate) time.Duration {
+	life := func(g *vault.Gate) time.Duration {
 		if g.Has(vault.FeatureNews) {
 			return 24 * time.Hour // cache the gate's metadata for long, so that polling costs no extra requests
 		}
 		return discoveryTTL
-	})
-	if err != nil {
-		return News{}, err
 	}
 
-	page, err := d.grantee.News(ctx, after)
+	var page vault.News
+	err := c.atGate(ctx, provider, life, func(d discovered) (err error) {
+		page, err = d.grantee.News(ctx, after)
+		if err != nil {
+			c.gates.CompareAndDelete(provider, d) // its clock or its features may have changed
+		}
+		return err
+	})
 	if err != nil {
-		c.gates.CompareAndDelete(provider, d) // its clock or its features may have changed
 		return News{}, err
 	}
 

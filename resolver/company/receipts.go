@@ -40,10 +40,23 @@ func (c *Company) Receipts(ctx context.Context, provider registry.ID, after stri
 }
 
 func (c *Company) receipts(ctx context.Context, provider registry.ID, after string, yield func(Receipt) bool) error {
-	d, err := c.discover(ctx, provider, defaultTTL)
-	if err != nil {
+	var late error // after the first receipt, when a second attempt would yield receipts twice
+	err := c.atGate(ctx, provider, defaultTTL, func(d discovered) error {
+		begun := false
+		err := c.receiptsAt(ctx, d, provider, after, func(r Receipt) bool {
+			begun = true
+			return yield(r)
+		})
+		if begun {
+			late = err
+			return nil
+		}
 		return err
-	}
+	})
+	return cmp.Or(err, late)
+}
+
+func (c *Company) receiptsAt(ctx context.Context, d discovered, provider registry.ID, after string, yield func(Receipt) bool) error {
 	list := c.newReceiptList(provider, after != "")
 	var forged error
 	for line, err := range d.grantee.Receipts(ctx, after) {
@@ -172,11 +185,11 @@ func (c *Company) GiveUp(ctx context.Context, g *grant.Grant) (*grant.Receipt, e
 
 // revoke ends one grant at its vault, and returns its verified last receipt.
 func (c *Company) revoke(ctx context.Context, g *grant.Grant) (*grant.Receipt, error) {
-	d, err := c.discover(ctx, g.Aud, defaultTTL)
-	if err != nil {
-		return nil, err
-	}
-	r, err := d.grantee.Revoke(ctx, g.Name)
+	var r *grant.Receipt
+	err := c.atGate(ctx, g.Aud, defaultTTL, func(d discovered) (err error) {
+		r, err = d.grantee.Revoke(ctx, g.Name)
+		return err
+	})
 	if err == nil {
 		_, err = c.keysOf(ctx, g.Aud, r)
 	}

@@ -215,6 +215,7 @@ func (a *Access) readRecordFile(ctx context.Context, location, name string) ([]b
 			return err
 		}
 		defer answer.Body.Close()
+		content.Reset() // an earlier attempt may have read a part
 		_, err = content.ReadFrom(io.LimitReader(answer.Body, MaxRecordFile+1))
 		switch {
 		case err != nil && grant.ReasonOf(err) == "":
