@@ -20,6 +20,8 @@ var (
 	ErrFull = errors.New("the store is full")
 	// ErrUnavailable says that the store's server is unreachable or not serving. A retry may succeed.
 	ErrUnavailable = errors.New("the store is unavailable")
+	// ErrReadOnly comes with ErrUnavailable if the server answers, but was set to refuse writes. Its operator must act.
+	ErrReadOnly = errors.New("the database is read-only")
 )
 
 // MaxKey is the size of the longest key, in bytes.
@@ -122,7 +124,7 @@ func CheckName(name string) error {
 	return nil
 }
 
-// SettingError says that the address of a store is malformed, so a retry cannot help.
+// SettingError says that the address of a store is malformed or wrong, so a retry cannot help.
 type SettingError string
 
 func (e SettingError) Error() string { return string(e) }

@@ -16,14 +16,13 @@ import (
 	"net/url"
 	"os"
 	"path"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
-	"github.com/minio/minio-go/v7/pkg/lifecycle"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -48,6 +47,9 @@ type Options struct {
 type Store struct {
 	client         minio.Core
 	transport      *http.Transport
+	failover       http.RoundTripper // wraps transport
+	credentials    *credentials.Credentials
+	region         string // empty if the client finds it
 	bucket, prefix string
 	tempDir        string
 	memory         chan []byte // the free buffers for parts; a nil one is not yet allocated
@@ -75,7 +77,20 @@ func Open(ctx context.Context, location string, o Options) (*Store, error) {
 	if err := s.connect(o); err != nil {
 		return nil, fmt.Errorf("cannot open bucket %s: %w", s.bucket, err)
 	}
-	if err := s.exists(ctx); err != nil {
+
+	// Without the permission GetBucketLocation, the client assumes us-east-1. The refusal names the right region.
+	err = s.exists(ctx)
+	if region := s.otherRegion(err); region != "" && s.region == "" {
+		outbound.CloseIdle(s.failover)
+		o.Region = region
+		if err := s.connect(o); err != nil {
+			return nil, fmt.Errorf("cannot open bucket %s: %w", s.bucket, err)
+		}
+		err = s.exists(ctx)
+	}
+
+	if err != nil {
+		err = s.explain(ctx, err)
 		return nil, errors.Join(fmt.Errorf("cannot open bucket %s at %s: %w", s.bucket, s.client.EndpointURL(), err), s.Close())
 	}
 	return s, nil
@@ -98,9 +113,9 @@ func (s *Store) connect(o Options) error {
 		return storage.SettingError("write its endpoint as https://HOST or http://HOST:PORT, without credentials or a path")
 	}
 
-	creds := credentials.NewChainCredentials(credentialSources(o))
-	if found, err := creds.GetWithContext(nil); err != nil || found.AccessKeyID == "" {
-		return errors.New("there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
+	s.credentials = credentials.NewChainCredentials(credentialSources(o))
+	if err := s.checkCredentials(); err != nil {
+		return err
 	}
 
 	secure := endpoint.Scheme == "https"
@@ -110,12 +125,29 @@ func (s *Store) connect(o Options) error {
 	s.transport.DisableCompression = true
 	s.transport.MaxIdleConnsPerHost = 256
 	s.transport.ResponseHeaderTimeout = time.Minute
+	s.failover = outbound.Failover(s.transport)
 
+	s.region = cmp.Or(o.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))
 	s.client.Client, err = minio.New(endpoint.Host, &minio.Options{
-		Creds: creds, Secure: secure, Transport: s.transport, MaxRetries: 4,
-		Region: cmp.Or(o.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")),
+		Creds: s.credentials, Secure: secure, Transport: s.failover, MaxRetries: 4, Region: s.region,
 	})
 	return err
+}
+
+// checkCredentials returns an error if no source has keys now. The client then sends anonymous requests.
+func (s *Store) checkCredentials() error {
+	if found, err := s.credentials.GetWithContext(nil); err == nil && found.AccessKeyID != "" {
+		return nil
+	}
+
+	if os.Getenv("AWS_SHARED_CREDENTIALS_FILE") == "" {
+		return errors.New("there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
+	}
+
+	// The chain of sources discards their errors. The parser's own text may quote a key.
+	_, err := new(credentials.FileAWSCredentials).RetrieveWithCredContext(nil)
+	return fmt.Errorf("there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, "+
+		"or check AWS_SHARED_CREDENTIALS_FILE: %s", cmp.Or(cause.Of(err), "it has no keys for the profile"))
 }
 
 func credentialSources(o Options) []credentials.Provider {
@@ -124,44 +156,6 @@ func credentialSources(o Options) []credentials.Provider {
 		list = append(list, &credentials.IAM{})
 	}
 	return list
-}
-
-// Check implements storage.Checker. It warns if the bucket keeps deleted objects forever. It needs the permission
-// GetBucketVersioning to detect that, and GetLifecycleConfiguration to see a rule that removes them.
-func (s *Store) Check(ctx context.Context) (warnings []string, _ error) {
-	if err := s.exists(ctx); err != nil {
-		return nil, fmt.Errorf("bucket %s: %w", s.bucket, err)
-	}
-
-	if versioning, err := s.client.GetBucketVersioning(ctx, s.bucket); err != nil || !versioning.Enabled() {
-		return nil, nil
-	}
-	if rules, err := s.client.GetBucketLifecycle(ctx, s.bucket); err == nil && slices.ContainsFunc(rules.Rules, s.expiresVersions) {
-		return nil, nil
-	}
-	return []string{"the bucket has versioning, so it keeps the files that customers delete: " +
-		"turn that off, or let a lifecycle rule expire noncurrent versions"}, nil
-}
-
-// expiresVersions reports whether a rule removes the deleted versions of all blobs.
-func (s *Store) expiresVersions(r lifecycle.Rule) bool {
-	// Take the prefix out of the filter. The rule covers all blobs only if the filter has no other condition, such as a tag.
-	filter := r.RuleFilter
-	expiry := r.NoncurrentVersionExpiration
-	prefix := cmp.Or(filter.Prefix, r.Prefix)
-	filter.Prefix = ""
-
-	expiresAll := expiry.NoncurrentDays > 0 && expiry.NewerNoncurrentVersions == 0
-	coversBlobs := filter.IsNull() && strings.HasPrefix(strings.TrimPrefix(s.prefix+"/", "/"), prefix)
-	return r.Status == "Enabled" && expiresAll && coversBlobs
-}
-
-func (s *Store) exists(ctx context.Context) error {
-	exists, err := s.client.BucketExists(ctx, s.bucket)
-	if err == nil && !exists {
-		return errors.New("the bucket does not exist: create it first")
-	}
-	return err
 }
 
 // Open begins to fetch the blob. Reading it from the start takes no further request.
@@ -218,7 +212,7 @@ func (s *Store) List(ctx context.Context, fn func(name string) error) error {
 
 // Close closes the idle connections.
 func (s *Store) Close() error {
-	s.transport.CloseIdleConnections()
+	outbound.CloseIdle(s.failover)
 	return nil
 }
 

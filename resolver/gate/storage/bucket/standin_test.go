@@ -11,6 +11,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"runtime"
 	"strings"
@@ -114,6 +115,7 @@ func TestUploadsShareTheirMemory(t *testing.T) {
 
 func TestCheck(t *testing.T) {
 	const versioned = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
+	const suspended = "<VersioningConfiguration><Status>Suspended</Status></VersioningConfiguration>"
 	rule := func(prefix string) string {
 		return "<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter><Prefix>" + prefix + "</Prefix></Filter>" +
 			"<NoncurrentVersionExpiration><NoncurrentDays>7</NoncurrentDays></NoncurrentVersionExpiration></Rule></LifecycleConfiguration>"
@@ -125,6 +127,8 @@ func TestCheck(t *testing.T) {
 		{"no versions", "<VersioningConfiguration/>", "", 0},
 		{"no right to ask", "", "", 0},
 		{"versions", versioned, "", 1},
+		{"suspended", suspended, "", 1},
+		{"suspended, and versions expire", suspended, rule(""), 0},
 		{"versions that expire", versioned, rule("files/"), 0},
 		{"versions that expire elsewhere", versioned, rule("logs/"), 1},
 	} {
@@ -162,5 +166,31 @@ func TestOutage(t *testing.T) {
 			}
 			wg.Wait()
 		})
+	}
+}
+
+func TestBucketInAnotherRegion(t *testing.T) {
+	t.Setenv("AWS_ACCESS_KEY_ID", "gate")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "only-for-this-test")
+	t.Setenv("AWS_REGION", "")
+	t.Setenv("AWS_DEFAULT_REGION", "")
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.URL.Query().Has("location"):
+			w.WriteHeader(http.StatusForbidden)
+		case !strings.Contains(r.Header.Get("Authorization"), "/eu-west-3/"):
+			w.Header().Set("X-Amz-Bucket-Region", "eu-west-3")
+			w.WriteHeader(http.StatusMovedPermanently)
+		}
+	}))
+	defer server.Close()
+
+	s, err := Open(t.Context(), "s3://vault", Options{Endpoint: server.URL})
+	must(t, err)
+	must(t, s.Close())
+
+	_, err = Open(t.Context(), "s3://vault", Options{Endpoint: server.URL, Region: "eu-north-1"})
+	if refusal, _ := errors.AsType[storage.SettingError](err); !strings.Contains(string(refusal), "eu-west-3") {
+		t.Errorf("with a wrong region: %v", err)
 	}
 }

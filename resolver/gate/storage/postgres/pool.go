@@ -25,17 +25,23 @@ const (
 	lockTimeout = 40 * time.Second
 )
 
-// serverIdentity is an SQL expression whose value differs between servers, and between two runs of one server. It is empty
-// at a read-only server, which may lack the latest revocation. Every read selects it, because a connection pooler can change
+// serverIdentity is an SQL expression whose value differs between servers, and between two runs of one server. It is "standby" or
+// "read-only" at a server that may lack the latest revocation. Every read selects it, because a connection pooler can change
 // the server behind an open connection.
-const serverIdentity = `case when pg_is_in_recovery() or current_setting('default_transaction_read_only')::bool then ''
+const serverIdentity = `case when pg_is_in_recovery() then 'standby'
+	when current_setting('default_transaction_read_only')::bool then 'read-only'
 	else extract(epoch from pg_postmaster_start_time())::text end`
 
-var errReadOnly = errors.New("the server is a standby or read-only, and a gate needs the primary")
+var (
+	errStandby  = errors.New("the server is a standby: name the primary in the URL, or promote this server")
+	errReadOnly = fmt.Errorf("%w (default_transaction_read_only is on): a managed PostgreSQL does that when its disk is "+
+		"nearly full, so check its free space, and then turn the setting off", storage.ErrReadOnly)
+)
 
 // pool holds the connections to the primary. It drops them all when the primary fails or is demoted.
 type pool struct {
 	conns           *pgxpool.Pool
+	credentials     *credentials
 	responseTimeout time.Duration
 	epoch           atomic.Uint64 // rises whenever the server may have changed, so that the gate checks for lost writes
 	behindPooler    atomic.Bool   // a connection pooler, such as PgBouncer, is in front of the server
@@ -44,8 +50,9 @@ type pool struct {
 	server string // the last value of serverIdentity
 }
 
-func newPool(ctx context.Context, config *pgxpool.Config) (p *pool, err error) {
-	p = &pool{responseTimeout: responseTimeout}
+func newPool(ctx context.Context, url string, config *pgxpool.Config) (p *pool, err error) {
+	p = &pool{responseTimeout: responseTimeout, credentials: &credentials{url: url, last: config.ConnConfig.Copy()}}
+	config.BeforeConnect = p.credentials.apply
 	config.ConnConfig.ValidateConnect = p.validate
 	config.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false } // acquire retries instead
 	p.conns, err = pgxpool.NewWithConfig(context.WithoutCancel(ctx), config)
@@ -83,9 +90,13 @@ func lastRow(ctx context.Context, conn *pgconn.PgConn, sql string) ([][]byte, er
 // observeServer takes a value of serverIdentity, and raises the epoch if the server has changed. It fails for a read-only
 // server.
 func (p *pool) observeServer(server string) error {
-	if server == "" {
+	switch server {
+	case "standby":
+		return errStandby
+	case "read-only":
 		return errReadOnly
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if server != p.server {
@@ -122,7 +133,7 @@ func (p *pool) acquire(ctx context.Context, firstStatement statement) (*connecti
 		conn, err := p.conns.Acquire(waiting)
 		cancel()
 		if err != nil && ctx.Err() == nil {
-			err = fmt.Errorf("%w: %w", storage.ErrUnavailable, err)
+			err = fmt.Errorf("%w: %w", storage.ErrUnavailable, p.credentials.explain(err))
 		}
 		if err != nil {
 			return nil, err
@@ -175,5 +186,5 @@ func isOutage(err error) bool {
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
 		return strings.HasPrefix(e.Code, connectionException) || strings.HasPrefix(e.Code, shutdown) || e.Code == readOnly
 	}
-	return errors.Is(err, errReadOnly)
+	return errors.Is(err, errStandby) || errors.Is(err, errReadOnly)
 }

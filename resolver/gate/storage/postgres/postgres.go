@@ -36,14 +36,15 @@ type Store struct{ pool *pool }
 
 // Open connects to a libpq URL, such as postgres://gate@db.example/gate, and reads PGPASSWORD and PGPASSFILE. The URL may
 // name several hosts, of which the store uses the primary, or a connection pooler in transaction mode. The parameter
-// pool_max_conns is 16 by default. No error contains the password.
+// pool_max_conns is 16 by default. No error contains the password. The password file and the certificates are read for each
+// new connection.
 func Open(ctx context.Context, url string) (*Store, error) {
 	config, err := parse(url)
 	if err != nil {
 		return nil, err
 	}
 
-	pool, err := newPool(ctx, config)
+	pool, err := newPool(ctx, url, config)
 	if err != nil {
 		return nil, fmt.Errorf("open PostgreSQL: %w", err)
 	}

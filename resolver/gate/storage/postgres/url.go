@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"errors"
 	"net"
 	"slices"
 	"strconv"
@@ -21,6 +22,10 @@ import (
 func parse(url string) (*pgxpool.Config, error) {
 	url = strings.TrimSpace(url)
 	config, err := pgxpool.ParseConfig(url)
+	if inner := errors.Unwrap(err); inner != nil && strings.Contains(err.Error(), "failed to configure TLS") {
+		return nil, storage.SettingError("the TLS settings in the URL of PostgreSQL cannot be used: " + inner.Error())
+	}
+
 	// Do not show the parser's error, which may quote the password. An @ in the host or database means that a part of an
 	// unescaped password has ended up there.
 	if err != nil || strings.Contains(config.ConnConfig.Host+config.ConnConfig.Database, "@") {

@@ -2,10 +2,16 @@ package postgres
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/jackc/pgx/v5"
+
+	"github.com/dcann/dcann/internal/testkit/pemtest"
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -45,5 +51,31 @@ func TestParametersOfLibpq(t *testing.T) {
 		if refusal, _ := errors.AsType[storage.SettingError](err); !strings.Contains(string(refusal), name) {
 			t.Errorf("%s: %v", bad, err)
 		}
+	}
+}
+
+func TestEachConnectionReadsTheAuthorities(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "root.crt")
+	c := &credentials{url: "host=db.example sslmode=verify-full sslrootcert=" + file, last: new(pgx.ConnConfig)}
+	authorities := func() *x509.CertPool {
+		var config pgx.ConnConfig
+		must(t, c.apply(t.Context(), &config))
+		return config.TLSConfig.RootCAs
+	}
+
+	pemtest.WriteCertificate(t, file, file+".key", 1)
+	first := authorities()
+	pemtest.WriteCertificate(t, file, file+".key", 2)
+	second := authorities()
+	if second.Equal(first) {
+		t.Error("the old authority is still in use")
+	}
+
+	must(t, os.Remove(file))
+	if !authorities().Equal(second) {
+		t.Error("without the file, the last authority is not in use")
+	}
+	if err := c.explain(errors.New("refused")); !strings.Contains(err.Error(), file) {
+		t.Errorf("the missing file is not named: %v", err)
 	}
 }

@@ -1,0 +1,117 @@
+package bucket
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/lifecycle"
+
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// Check implements storage.Checker. It warns if the bucket keeps deleted objects forever. It needs the permission
+// GetBucketVersioning to detect that, and GetLifecycleConfiguration to see a rule that removes them.
+func (s *Store) Check(ctx context.Context) (warnings []string, _ error) {
+	if err := s.exists(ctx); err != nil {
+		return nil, fmt.Errorf("bucket %s: %w", s.bucket, s.explain(ctx, err))
+	}
+	if warning := s.versioningWarning(ctx); warning != "" {
+		return []string{warning}, nil
+	}
+	return nil, nil
+}
+
+func (s *Store) versioningWarning(ctx context.Context) string {
+	versioning, err := s.client.GetBucketVersioning(ctx, s.bucket)
+	status := minio.ToErrorResponse(err).StatusCode
+
+	var warning string
+	switch {
+	case status/100 == 4, status == http.StatusNotImplemented: // the permission is optional, and so is the feature
+		return ""
+	case err != nil:
+		return "the bucket's versioning cannot be checked: " + err.Error()
+	case versioning.Enabled():
+		warning = "the bucket has versioning, so it keeps the files that customers delete"
+	case versioning.Suspended():
+		warning = "the bucket's versioning is only suspended, so it still keeps the earlier files that customers delete"
+	default:
+		return ""
+	}
+	warning += ": add a lifecycle rule that expires all noncurrent versions (NoncurrentVersionExpiration)"
+
+	rules, err := s.client.GetBucketLifecycle(ctx, s.bucket)
+	switch {
+	case err == nil && slices.ContainsFunc(rules.Rules, s.expiresVersions):
+		return ""
+	case err != nil && minio.ToErrorResponse(err).StatusCode != http.StatusNotFound:
+		return warning + "; the gate cannot see such a rule, because GetLifecycleConfiguration fails: " + err.Error()
+	}
+	return warning
+}
+
+// expiresVersions reports whether a rule removes the deleted versions of all blobs.
+func (s *Store) expiresVersions(r lifecycle.Rule) bool {
+	// Take the prefix out of the filter. The rule covers all blobs only if the filter has no other condition, such as a tag.
+	filter := r.RuleFilter
+	expiry := r.NoncurrentVersionExpiration
+	prefix := cmp.Or(filter.Prefix, r.Prefix)
+	filter.Prefix = ""
+
+	expiresAll := expiry.NoncurrentDays > 0 && expiry.NewerNoncurrentVersions == 0
+	coversBlobs := filter.IsNull() && strings.HasPrefix(strings.TrimPrefix(s.prefix+"/", "/"), prefix)
+	return r.Status == "Enabled" && expiresAll && coversBlobs
+}
+
+func (s *Store) exists(ctx context.Context) error {
+	exists, err := s.client.BucketExists(ctx, s.bucket)
+	if err == nil && !exists {
+		return errors.New("the bucket does not exist: create it first")
+	}
+	return err
+}
+
+// otherRegion returns the bucket's region if err says that the request was for another one. Otherwise it returns "".
+func (s *Store) otherRegion(err error) string {
+	refusal := minio.ToErrorResponse(err)
+	misdirected := refusal.StatusCode == http.StatusMovedPermanently || refusal.StatusCode == http.StatusBadRequest
+	if !misdirected || refusal.Region == s.region {
+		return ""
+	}
+	return refusal.Region
+}
+
+// explain finds the cause of an error of exists.
+func (s *Store) explain(ctx context.Context, err error) error {
+	// The answer to HEAD has no body, so a wrong key, a wrong clock and a missing permission look alike. A listing tells them apart.
+	status := minio.ToErrorResponse(err).StatusCode
+	region := s.otherRegion(err)
+	if status == http.StatusBadRequest || status == http.StatusForbidden {
+		options := minio.ListObjectsOptions{Prefix: strings.TrimPrefix(s.prefix+"/", "/"), MaxKeys: 1}
+		for first := range s.client.ListObjectsIter(ctx, s.bucket, options) {
+			err = cmp.Or(first.Err, err)
+			break
+		}
+	}
+
+	switch minio.ToErrorResponse(err).Code {
+	case "RequestTimeTooSkewed":
+		return fmt.Errorf("this machine's clock differs from that of the bucket's server: %w", err)
+	case "InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken":
+		return fmt.Errorf("the gate's keys are wrong or have expired: %w", err)
+	}
+
+	if named := cmp.Or(region, s.otherRegion(err)); named != "" {
+		return storage.SettingError(fmt.Sprintf("the bucket is in the region %.40q: set bucket-region to that", named))
+	}
+	if status == http.StatusMovedPermanently {
+		return storage.SettingError("the bucket is at another endpoint: set bucket-endpoint to that of its region")
+	}
+	return cmp.Or(s.checkCredentials(), err)
+}
