@@ -39,6 +39,10 @@ type Config struct {
 	TLS *tls.Config      // for the sources and for the addresses in the zone; nil: the system's authorities
 	Now func() time.Time // nil: time.Now
 
+	// CurrentTLS replaces TLS if the settings can change. It is called for each request, and must return the same pointer
+	// until they do. It may be nil.
+	CurrentTLS func() *tls.Config
+
 	// ProxyAll sends requests to the addresses in the zone through the proxy of HTTPS_PROXY. Sources always use it.
 	ProxyAll bool
 
@@ -56,10 +60,11 @@ type Follower struct {
 	unguarded http.RoundTripper // for Config.Sources and test networks: reaches any address
 	guarded   http.RoundTripper // for addresses in the zone: reaches only public addresses
 
-	zone        atomic.Pointer[Zone] // stored only under mu
-	wake        chan struct{}        // Hurry sends on it to wake Run
-	outdated    atomic.Bool          // Hurry was called since the last refresh began
-	copyFailed  atomic.Bool          // see CopyFails
+	zone        atomic.Pointer[Zone]    // stored only under mu
+	wake        chan struct{}           // Hurry sends on it to wake Run
+	outdated    atomic.Bool             // Hurry was called since the last refresh began
+	copyErr     atomic.Pointer[error]   // see CopyError
+	sourceErrs  atomic.Pointer[[]error] // see SourceErrors
 	missingKeys missingKeys
 
 	mu    sync.Mutex   // held together with the directory's lock, and never while fetching from a source
@@ -74,6 +79,9 @@ func NewFollower(c Config) (*Follower, error) {
 	if c.Now == nil {
 		c.Now = time.Now
 	}
+	if c.CurrentTLS == nil {
+		c.CurrentTLS = func() *tls.Config { return c.TLS }
+	}
 
 	guarded := fetch.NewTransport
 	if c.ProxyByName {
@@ -84,8 +92,8 @@ func NewFollower(c Config) (*Follower, error) {
 
 	return &Follower{
 		config:      c,
-		unguarded:   outbound.New(c.TLS),
-		guarded:     guarded(c.TLS),
+		unguarded:   outbound.Reloading(c.CurrentTLS, outbound.NewFailover),
+		guarded:     outbound.Reloading(c.CurrentTLS, guarded),
 		wake:        make(chan struct{}, 1),
 		missingKeys: missingKeys{sem: make(chan struct{}, 1)},
 	}, nil
@@ -173,6 +181,9 @@ func (f *Follower) refresh(ctx context.Context, stopAtFresh bool) error {
 	before := f.Zone()
 	expectsNewer := f.outdated.Swap(false)
 	errs := f.pollSources(ctx, stopAtFresh)
+	if !stopAtFresh && ctx.Err() == nil { // otherwise a good source may have been cancelled
+		f.recordSources(errs)
+	}
 
 	// Fall back on the registries if the sources have failed, or seem to lag.
 	if z := f.Zone(); z != nil {
@@ -183,6 +194,26 @@ func (f *Follower) refresh(ctx context.Context, stopAtFresh bool) error {
 		}
 	}
 	return combineResults(errs)
+}
+
+// SourceErrors returns why each of Config.Sources was unusable at the last Refresh, with nil for one that was not. Refresh
+// itself succeeds as long as another source or a registry's node has the zone.
+func (f *Follower) SourceErrors() []error {
+	if errs := f.sourceErrs.Load(); errs != nil {
+		return slices.Clone(*errs)
+	}
+	return nil
+}
+
+func (f *Follower) recordSources(results []error) {
+	errs := make([]error, len(results))
+	for i, err := range results {
+		localFault := errors.Is(err, registry.Invalid) && f.CopyFails()
+		if !isGood(err) && !localFault {
+			errs[i] = err
+		}
+	}
+	f.sourceErrs.Store(&errs)
 }
 
 // pollRegistries refreshes from a few random nodes of the registries in z, and returns one result for each. Every node
@@ -271,8 +302,11 @@ func (c cachingSource) Open(ctx context.Context, name string) (io.ReadCloser, er
 // DefaultRefresh is the usual interval between refreshes. A country's suspension can take that long to take effect.
 const DefaultRefresh = time.Minute
 
-// Run refreshes at the interval every until ctx is done, and calls report with each result. While there is no zone, and
-// after a call of Hurry, it refreshes sooner, but at most every 5 s.
+// sourceRetryInterval is the longest interval between refreshes while a source is unusable.
+const sourceRetryInterval = 20 * time.Second
+
+// Run refreshes at the interval every until ctx is done, and calls report with each result. While there is no zone or a source
+// is unusable, and after a call of Hurry, it refreshes sooner, but at most every 5 s.
 func (f *Follower) Run(ctx context.Context, every time.Duration, report func(error)) {
 	for {
 		err := f.Refresh(ctx)
@@ -287,6 +321,9 @@ func (f *Follower) Run(ctx context.Context, every time.Duration, report func(err
 
 		// Wait for the interval or for Hurry, but at least for minRefreshInterval.
 		due := time.After(every)
+		if errors.Join(f.SourceErrors()...) != nil {
+			due = time.After(min(every, sourceRetryInterval))
+		}
 		earliest := time.After(min(every, minRefreshInterval))
 		select {
 		case <-due:

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
+	"github.com/dcann/dcann/internal/plumbing/zonewatch"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver"
@@ -228,6 +230,17 @@ func TestRegistriesStandInForTheRootHost(t *testing.T) {
 	w.must(w.follower.Refresh(t.Context()))
 	if w.follower.Zone().Version.Targets.Version != 2 {
 		t.Error(w.follower.Zone().Roles)
+	}
+
+	warning := zonewatch.RefreshWarnings(w.follower)
+	if len(warning) != 1 || !strings.HasSuffix(warning[0], "'zone' gives no usable root zone: no such file or directory") {
+		t.Errorf("while a node's copy serves, the warnings are %q, for %v", warning, w.follower.SourceErrors())
+	}
+
+	w.must(os.Rename(mirror, string(w.dir)))
+	w.must(w.follower.Refresh(t.Context()))
+	if warning := zonewatch.RefreshWarnings(w.follower); warning != nil {
+		t.Errorf("after the host's return, the warnings are %q", warning)
 	}
 }
 

@@ -36,7 +36,15 @@ func (f *Follower) Load() error {
 }
 
 // CopyFails reports whether the local copy was damaged or could not be written at the last attempt.
-func (f *Follower) CopyFails() bool { return f.copyFailed.Load() }
+func (f *Follower) CopyFails() bool { return f.CopyError() != nil }
+
+// CopyError returns why CopyFails is true, or nil.
+func (f *Follower) CopyError() error {
+	if err := f.copyErr.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
 
 // withLock locks the directory, reloads the zone from it, and calls do. If the directory cannot be locked, it is still
 // read. do then receives the error of the lock, and must not write.
@@ -50,7 +58,7 @@ func (f *Follower) withLock(do func(lockErr error) error) error {
 	}
 
 	if err := f.load(); err != nil {
-		f.copyFailed.Store(true)
+		f.copyErr.Store(&err)
 		if errors.Is(err, errLaterSpec) {
 			return invalid("cannot use the copy of the root zone in %s: %v", f.config.Dir, err)
 		}
@@ -148,13 +156,13 @@ func (f *Follower) refreshOnce(ctx context.Context, from Source) error {
 		f.roots = u.roots
 		if updateErr != nil {
 			if err := f.store(lockErr, u.roots); err != nil {
-				f.copyFailed.Store(true)
+				f.copyErr.Store(&err)
 			}
 			return updateErr
 		}
 
 		err := f.store(lockErr, slices.Concat(u.roots, z.files))
-		f.copyFailed.Store(err != nil)
+		f.copyErr.Store(&err)
 		f.setZone(z)
 		return err
 	})

@@ -29,7 +29,7 @@ func (n *Node) openSigners(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	n.transport = outbound.New(authorities)
+	n.transport = outbound.NewFailover(authorities)
 
 	if n.config.signs() {
 		n.notary, err = openNotary(n.config)

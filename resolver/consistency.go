@@ -220,7 +220,7 @@ func (l *lookup) unknownSigner(s proof.Sealed, refusal error) error {
 	}
 
 	if restored {
-		return errorf(Unreachable, "%v", refusal)
+		return &Error{Kind: Unreachable, Detail: refusal.Error(), UnknownLog: l.trustsFile}
 	}
 	return refusal
 }

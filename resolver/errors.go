@@ -42,6 +42,10 @@ type Error struct {
 	Lie    *audit.Lie // for Unverifiable, if there is evidence against the log; it is kept in the Cache
 
 	RetryAfter time.Duration // with Options.Backoff: how long this error is repeated without asking
+
+	// UnknownLog is set for Unreachable if the registry seems to have been restored, and the trust file lacks its new log.
+	// Waiting does not help then.
+	UnknownLog bool
 }
 
 func (e *Error) Error() string { return e.Detail }

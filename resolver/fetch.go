@@ -145,7 +145,7 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 
 		l := &lookup{fetcher: f, country: country, url: home.Nodes[i], cache: f.store.forCountry(country, nil), signers: home.Signers,
 			zone: home.Zone, transport: cmp.Or(home.Transport, f.options.Transport), due: map[merkle.Key]count{},
-			counts: map[merkle.Key]readCount{}}
+			counts: map[merkle.Key]readCount{}, trustsFile: home.Zone == nil || home.demanded}
 		err := l.askNode(try, q)
 		if err == nil {
 			found[i] = &l.found
@@ -205,6 +205,9 @@ func summarizeFailures(nodes []string, failures []*Error, first int) (refused []
 		}
 		if e.Kind == Unverifiable {
 			refused = append(refused, e)
+		}
+		if worst != nil && worst.UnknownLog && e.Kind == Unreachable { // a node that is down must not hide that cause
+			continue
 		}
 		if worst == nil || severity[e.Kind] >= severity[worst.Kind] {
 			worst = e

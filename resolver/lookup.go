@@ -50,6 +50,7 @@ type lookup struct {
 	prefetchedBundle *proof.Bundle // the bundle that takePrefetched returned
 	prefetchedGroup  *group        // the group of that bundle
 
+	trustsFile bool   // the signers are those of a trust file
 	unknownKey string // a key that signed part of a refused bundle, and is not in the root zone
 }
 

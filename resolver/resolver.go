@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"
@@ -80,7 +81,7 @@ func New(trust Trust, o Options) *Resolver {
 		o.Cache = NewMemory(DefaultAnswers)
 	}
 	if o.Transport == nil {
-		o.Transport = client.NewTransport()
+		o.Transport = outbound.Failover(client.NewTransport())
 	}
 	if o.Now == nil {
 		o.Now = time.Now

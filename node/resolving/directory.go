@@ -15,7 +15,6 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/grant"
-	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
 )
@@ -44,7 +43,7 @@ func (s *Server) Countries(ctx context.Context) (all []Country) {
 	trust := s.config.Pinned
 	operators := map[registry.Country]string{}
 	if s.zone == nil {
-		for _, log := range cmp.Or(s.config.Trust, new(proof.Trust)).Logs() {
+		for _, log := range s.config.CurrentTrust().Logs() {
 			operators[log.Country] = ""
 		}
 	} else {
@@ -149,10 +148,7 @@ func isActive(p grant.Party, role registry.Role) bool {
 // listActive returns the unverified list from the first node of the country that answers.
 func (s *Server) listActive(ctx context.Context, c Country, role registry.Role) (_ []wire.Record, err error) {
 	if c.transport == nil {
-		transport := client.NewTransport()
-		transport.TLSClientConfig = s.config.Zone.TLS.Clone()
-		defer transport.CloseIdleConnections()
-		c.transport = transport
+		c.transport = s.transport
 	}
 
 	for _, url := range c.Nodes {

@@ -25,12 +25,14 @@ type backgroundErrors struct {
 	first chan error // gets the first failure
 
 	mu             sync.Mutex
+	last           error
 	failed, logged time.Time // when the last error occurred, and when one was last logged
 }
 
 // fail is pebble.EventListener.BackgroundError. It logs at most once a minute, and sleeps to slow Pebble's retries down.
 func (b *backgroundErrors) fail(err error) {
 	b.mu.Lock()
+	b.last = err
 	b.failed = time.Now()
 	if time.Since(b.logged) > time.Minute {
 		b.logged = b.failed
@@ -45,12 +47,15 @@ func (b *backgroundErrors) fail(err error) {
 	time.Sleep(retryPause)
 }
 
-// failing reports whether there was an error in the last few seconds.
-func (b *backgroundErrors) failing() bool {
+// recent returns the latest error of the last few seconds, or nil.
+func (b *backgroundErrors) recent() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	const window = 20 * retryPause // while a fault lasts, Pebble's retries fail much more often than that
-	return time.Since(b.failed) < window
+	if time.Since(b.failed) >= window {
+		return nil
+	}
+	return b.last
 }
 
 // open is pebble.Open, but returns at the first background error. pebble.Open cannot be interrupted, so it keeps trying until

@@ -19,10 +19,7 @@ const maxRecipients = 10_000 // of one country
 // data. The list is from the first node that answers, and is not verified: call Prove for each identifier.
 func (s *Server) Recipients(ctx context.Context, c Country) (ids []registry.ID, err error) {
 	if c.transport == nil { // only a country from the root zone comes with a transport
-		transport := client.NewTransport()
-		transport.TLSClientConfig = s.config.Zone.TLS.Clone()
-		defer transport.CloseIdleConnections()
-		c.transport = transport
+		c.transport = s.transport
 	}
 
 	ids, err = silence.First(ctx, c.Nodes, func(ctx context.Context, url string) ([]registry.ID, error) {

@@ -16,6 +16,7 @@ package resolving
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -24,7 +25,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -34,10 +34,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/plumbing/trustfile"
 	"github.com/dcann/dcann/internal/plumbing/zonewatch"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/resolver"
 )
@@ -49,8 +51,14 @@ type Config struct {
 	ZoneRefresh time.Duration
 	Trust       *proof.Trust // for the countries that it lists, overrides which signers the root zone requires; can be nil
 
+	// CurrentTrust replaces Trust if that can change. It must return the same pointer until it does. It may be nil.
+	CurrentTrust func() *proof.Trust
+
+	// Warnings returns further warnings for /readyz, which strangers can read. It may be nil.
+	Warnings func() []string
+
 	// Pinned replaces the root zone by the keys and nodes of a local trust file: see resolver.Pinned. The field Trust then
-	// overrides no signers, and only the fields Now and TLS of Zone are used.
+	// overrides no signers, and only the fields Now, TLS and CurrentTLS of Zone are used.
 	Pinned resolver.Trust
 
 	// MinFree is the free disk space, in bytes, below which nothing new is stored. Pebble would end the process on a full disk.
@@ -80,10 +88,12 @@ type Server struct {
 	resolver *resolver.Resolver
 	api      *api.Server
 
+	transport http.RoundTripper // only for pinned nodes: a root zone has its own
+
 	fetches *prometheus.CounterVec
 	mu      sync.Mutex
-	failing map[registry.Country]resolver.Kind // the countries whose last fetch has failed, and how
-	logged  map[string]time.Time               // when a failure was last logged, by country and result
+	failing map[registry.Country]string // the countries whose last fetch has failed, and how
+	logged  map[string]time.Time        // when a failure was last logged, by country and result
 }
 
 // Open loads the resolver's state from disk. It makes no request. The error's kind is Invalid for a wrong root, or a damaged
@@ -95,8 +105,15 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	if c.Zone.Now == nil {
 		c.Zone.Now = time.Now
 	}
+	if c.Zone.CurrentTLS == nil {
+		c.Zone.CurrentTLS = func() *tls.Config { return c.Zone.TLS }
+	}
+	if c.CurrentTrust == nil {
+		signers := cmp.Or(c.Trust, new(proof.Trust))
+		c.CurrentTrust = func() *proof.Trust { return signers }
+	}
 
-	s = &Server{config: c, log: log, failing: map[registry.Country]resolver.Kind{}, logged: map[string]time.Time{}}
+	s = &Server{config: c, log: log, failing: map[registry.Country]string{}, logged: map[string]time.Time{}}
 	trust, err := s.openTrust()
 	if err != nil {
 		return nil, err
@@ -105,11 +122,10 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 		return nil, err
 	}
 
-	transport := client.NewTransport() // only for pinned nodes: a root zone has its own transport
-	transport.TLSClientConfig = c.Zone.TLS.Clone()
+	s.transport = outbound.Reloading(c.Zone.CurrentTLS, outbound.NewFailover)
 	s.resolver = resolver.New(trust, resolver.Options{
 		Cache: s.store, Refresh: c.Refresh, MaxStale: c.MaxStale, Timeout: cmp.Or(c.NodeTimeout, DefaultNodeTimeout),
-		Backoff: true, OnFetch: s.fetched, Now: c.Zone.Now, Transport: transport,
+		Backoff: true, OnFetch: s.fetched, Now: c.Zone.Now, Transport: s.transport,
 	})
 
 	s.fetches = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_resolver_fetches_total",
@@ -125,7 +141,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	if err != nil {
 		return nil, errors.Join(err, s.store.db.Close())
 	}
-	s.serveExplorer(trust, transport)
+	s.serveExplorer(trust, s.transport)
 	s.Handler = s.api.Handler()
 	return s, nil
 }
@@ -143,7 +159,7 @@ func (s *Server) openTrust() (_ resolver.Trust, err error) {
 		return nil, err
 	}
 	s.config.HTTP.Metrics.MustRegister(zonewatch.Metrics(s.zone))
-	return resolver.Demanding(s.zone, cmp.Or(s.config.Trust, new(proof.Trust))), nil
+	return trustfile.Demanding(s.zone, s.config.CurrentTrust), nil
 }
 
 // Metrics returns the registry behind /metrics, so that the caller can add its own.
@@ -191,9 +207,6 @@ func (s *Server) Close() error {
 	return s.store.db.Close()
 }
 
-// identifiers matches DIDs, which must not reach the log: they reveal which people a company has looked up.
-var identifiers = regexp.MustCompile(`did:dcann:[a-z]{2}:[a-z2-7]*`)
-
 // fetched is resolver.Options.OnFetch. It counts the fetch, and logs each kind of failure of a country at most once a minute.
 func (s *Server) fetched(country registry.Country, e *resolver.Error) {
 	s.mu.Lock()
@@ -219,11 +232,11 @@ func (s *Server) fetched(country registry.Country, e *resolver.Error) {
 	}
 
 	s.fetches.WithLabelValues(string(country), result).Inc()
-	s.failing[country] = e.Kind
+	s.failing[country] = fmt.Sprintf("country %s was %s when it was last asked%s", country, e.Kind, cause.Suffix(e))
 	if time.Since(s.logged[string(country)+result]) > time.Minute {
 		s.logged[string(country)+result] = time.Now()
 		s.log.Log(context.Background(), level, message,
-			append(args, "error", identifiers.ReplaceAllString(e.Detail, "a record"))...)
+			append(args, "error", cause.ForOperator(e))...)
 	}
 }
 
@@ -240,9 +253,12 @@ func (s *Server) ready() (string, error) {
 		// Probe the zone with a country that cannot exist. A valid zone answers Untrusted ("not listed"). Any other error
 		// means that the zone is missing or has expired.
 		if _, err := s.zone.Registry(context.Background(), ""); !errors.Is(err, resolver.Untrusted) {
-			return "", err
+			return "", zonewatch.WithCause(s.zone, err)
 		}
-		warnings = append(s.zone.Zone().Warnings(s.config.Zone.Now()), zonewatch.CopyWarnings(s.zone)...)
+		warnings = append(s.zone.Zone().Warnings(s.config.Zone.Now()), zonewatch.RefreshWarnings(s.zone)...)
+	}
+	if s.config.Warnings != nil {
+		warnings = append(warnings, s.config.Warnings()...)
 	}
 	if n := s.evidence(); n > 0 {
 		warnings = append(warnings, fmt.Sprintf("there is evidence of lies (%d): see dcann evidence", n))
@@ -251,7 +267,7 @@ func (s *Server) ready() (string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, country := range slices.Sorted(maps.Keys(s.failing)) {
-		warnings = append(warnings, fmt.Sprintf("country %s was %s when it was last asked", country, s.failing[country]))
+		warnings = append(warnings, s.failing[country])
 	}
 	return strings.Join(warnings, "; "), s.store.check()
 }

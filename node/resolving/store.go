@@ -19,6 +19,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/resolver"
 )
@@ -174,8 +175,8 @@ func (s *store) checkWritable() error {
 	if err := s.checkSpace(); err != nil {
 		return err
 	}
-	if s.background.failing() {
-		return errors.New("the cache cannot be written: the resolver's log says why")
+	if err := s.background.recent(); err != nil {
+		return errors.New("the cache cannot be written: " + cause.OrLog(err))
 	}
 	return nil
 }

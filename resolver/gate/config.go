@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation/fetch"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/registry"
 	registryclient "github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/grant"
@@ -188,7 +189,7 @@ func (c *Config) complete() error {
 	r.Backoff = true
 	r.Timeout = cmp.Or(r.Timeout, 3*time.Second)
 	if r.Transport == nil {
-		r.Transport = registryclient.NewTransport()
+		r.Transport = outbound.Failover(registryclient.NewTransport())
 	}
 	if r.Now == nil {
 		r.Now = time.Now

@@ -293,6 +293,7 @@ func (g *Gate) Issuer() string {
 
 // Ready returns an error if the gate cannot answer any request, or cannot store a revocation. Otherwise it returns a warning
 // for each thing that the gate cannot do now. With warnings holders can still revoke, so the gate should stay in service.
+// The texts are for the operator: they can name internal addresses.
 func (g *Gate) Ready(ctx context.Context) (warnings []string, _ error) {
 	warnings, err := g.guard.check(ctx)
 	if err != nil {
@@ -301,17 +302,20 @@ func (g *Gate) Ready(ctx context.Context) (warnings []string, _ error) {
 
 	p, err := g.provider.record(ctx)
 	if g.provider.identity() == nil {
-		return nil, err
+		return nil, g.provider.parties.withCause(g.provider.id, err)
 	}
 	if err == nil && p.withMaxAge(maxProofAge, g.now()).Unproved != nil {
 		err = p.withMaxAge(maxProofAge, g.now()).Unproved
 	}
 	if err != nil {
-		warnings = append(warnings, err.Error())
+		warnings = append(warnings, g.provider.parties.withCause(g.provider.id, err).Error())
 	}
 
 	warnings = append(warnings, g.damages.warnings()...)
 	warnings = append(warnings, g.health.check(ctx, g.config, g.now())...)
+	if g.config.Upstream != nil {
+		warnings = append(warnings, g.config.Upstream.Warnings()...)
+	}
 	if g.config.ReadOnly {
 		warnings = append(warnings, "the gate is read-only: holders can only read and revoke")
 	}

@@ -33,15 +33,14 @@ func (h *storeHealth) check(ctx context.Context, c Config, now time.Time) []stri
 	if now.Sub(h.checkedAt).Abs() >= checkEvery {
 		h.checkedAt = now
 		h.warnings = slices.Concat(
-			checkStore(ctx, c.Rows, c.Log, "the gate cannot check the database's replication: its log says why"),
-			checkStore(ctx, c.Blobs, c.Log, "the bucket does not serve: files cannot be read or stored"),
-			checkStore(ctx, h.upstream, c.Log, "the upstream does not serve: files cannot be read or stored"))
+			checkStore(ctx, c.Rows, c.Log, "the gate cannot check the database's replication"),
+			checkStore(ctx, c.Blobs, c.Log, "the bucket does not serve, so files cannot be read or stored"),
+			checkStore(ctx, h.upstream, c.Log, "the upstream does not serve, so files cannot be read or stored"))
 	}
 	return h.warnings
 }
 
-// checkStore returns the store's warnings, or failureWarning if the check fails. The cause goes only to the log, because
-// it contains internal addresses.
+// checkStore returns the store's warnings, or failureWarning with the cause if the check fails.
 func checkStore(ctx context.Context, store any, log *slog.Logger, failureWarning string) []string {
 	checker, ok := store.(storage.Checker)
 	if !ok {
@@ -53,7 +52,7 @@ func checkStore(ctx context.Context, store any, log *slog.Logger, failureWarning
 	warnings, err := checker.Check(ctx)
 	if err != nil {
 		log.Error("the check of a store failed", "error", err)
-		return []string{failureWarning}
+		return []string{failureWarning + ": " + err.Error()}
 	}
 	return warnings
 }

@@ -32,8 +32,8 @@ type journal struct {
 	file    *os.File // nil if the gate has no journal
 	lock    *flock.Flock
 	id      string
-	writing chan struct{} // a semaphore that limits the goroutines which a hung disk can block
-	failing atomic.Bool   // the last append failed
+	writing chan struct{}         // a semaphore that limits the goroutines which a hung disk can block
+	failure atomic.Pointer[error] // the result of the last append
 }
 
 const journalHeader = "dcann-revocations %d %s\n"
@@ -96,7 +96,7 @@ func (j *journal) append(entries ...string) (err error) {
 		lines = fmt.Appendf(lines, "\n%s %s ;\n", text, checksum(text))
 	}
 
-	defer func() { j.failing.Store(err != nil) }()
+	defer func() { j.failure.Store(new(err)) }()
 	done := make(chan error, 1)
 	timeout := time.After(appendTimeout)
 	select {
@@ -196,4 +196,12 @@ func parseLine(line string) (journalEntry, error) {
 		return journalEntry{}, errDamagedEntry
 	}
 	return parseEntry(fields[:last])
+}
+
+// lastError returns why the last append failed, or nil.
+func (j *journal) lastError() error {
+	if err := j.failure.Load(); err != nil {
+		return *err
+	}
+	return nil
 }

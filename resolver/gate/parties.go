@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"sync"
 	"time"
 
 	"github.com/maypok86/otter/v2"
@@ -39,11 +40,16 @@ type party struct {
 	closed  bool             // deactivated or erased
 	strands []wire.Strand    // the parts of a person's data that her record lists publicly
 	stamp   resolver.Stamp   // lets the resolver tell whether this result is still current
+
+	unknownLog bool // the gate's trust file lacks the current log of the record's registry
 }
 
 // withMaxAge returns the record if its proof is at most maxAge old. Otherwise it returns an unproved party.
 func (p *party) withMaxAge(maxAge time.Duration, now time.Time) grant.Party {
 	if p.Record != nil && now.Sub(p.asOf) > maxAge {
+		if p.unknownLog {
+			return grant.Party{Unproved: errUnknownLog}
+		}
 		return grant.Party{Unproved: unproved(grant.CountryUnreachable, p.id, 0)}
 	}
 	return p.Party
@@ -97,6 +103,7 @@ type partyResolver struct {
 	now       func() time.Time
 	log       *slog.Logger
 	warned    *otter.Cache[registry.Country, bool] // countries for which a warning was logged in the last minute
+	failures  sync.Map                             // country -> *resolver.Error, if its last fetch has failed
 }
 
 // parsedParties is the capacity of the cache of parsed records.
@@ -116,12 +123,22 @@ const (
 )
 
 func newParties(s store, c Config) *partyResolver {
-	return &partyResolver{resolver: resolver.New(c.Trust, c.Resolver), store: s,
+	ps := &partyResolver{store: s,
 		lookups: rates(c.Limits.LookupsPerSecond, lookupBurstSeconds),
 		timeout: c.Resolver.Timeout, now: c.Resolver.Now, log: c.Log,
 		parsed: otter.Must(&otter.Options[registry.ID, *party]{MaximumSize: parsedParties}),
 		warned: otter.Must(&otter.Options[registry.Country, bool]{MaximumSize: 1000,
 			ExpiryCalculator: otter.ExpiryCreating[registry.Country, bool](time.Minute)})}
+
+	options := c.Resolver
+	options.OnFetch = func(country registry.Country, failure *resolver.Error) {
+		ps.recordFetch(country, failure)
+		if c.Resolver.OnFetch != nil {
+			c.Resolver.OnFetch(country, failure)
+		}
+	}
+	ps.resolver = resolver.New(c.Trust, options)
+	return ps
 }
 
 func (ps *partyResolver) close() {
@@ -202,6 +219,9 @@ func (ps *partyResolver) find(ctx context.Context, id registry.ID, fresh bool) *
 				slog.String("country", string(id.Country())), slog.Any("error", err))
 		}
 		p.Unproved = unproved(p.Unproved.Reason, id, p.Unproved.RetryAfter)
+		if e, ok := errors.AsType[*resolver.Error](err); ok && e.UnknownLog {
+			p.Unproved = errUnknownLog
+		}
 		return p
 	}
 
@@ -214,6 +234,9 @@ func (ps *partyResolver) find(ctx context.Context, id registry.ID, fresh bool) *
 		p.asOf = r.Proof.AsOf.Millis().Time()
 		p.strands = r.Strands
 		p.home, _ = proof.SplitOrigin(r.Proof.Origin)
+		if failure := ps.lastFailure(p.home); failure != nil {
+			p.unknownLog = failure.UnknownLog
+		}
 		p.finalAt = r.FinalAt.Millis().Time()
 		p.updated = r.Updated.Millis().Time()
 		p.closed = r.Status == registry.Deactivated || r.Status == registry.Erased

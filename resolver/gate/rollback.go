@@ -116,8 +116,8 @@ func (gd *rollbackGuard) check(ctx context.Context) (warnings []string, _ error)
 		return nil, fmt.Errorf("the gate cannot store revocations: %w", err)
 	}
 
-	if gd.journal.failing.Load() {
-		warnings = append(warnings, "the journal cannot be written: a restore now would miss revocations and deletions")
+	if err := gd.journal.lastError(); err != nil {
+		warnings = append(warnings, "the journal cannot be written: a restore now would miss revocations and deletions: "+err.Error())
 	}
 	return warnings, nil
 }
@@ -363,7 +363,7 @@ func (gd *rollbackGuard) heartbeat(ctx context.Context, afterReplay func(*rollba
 			t.put(keyRollbacks, past)
 		}
 
-		stoppedCleanly := gd.closing && hasAllEntries && !gd.journal.failing.Load()
+		stoppedCleanly := gd.closing && hasAllEntries && gd.journal.lastError() == nil
 		t.recordStop(gd.journal.id, now, size, stoppedCleanly)
 		// These rows are jobs that would append an entry after a crash. Their entries are in the journal by now.
 		for _, key := range journaledKeys {

@@ -177,6 +177,9 @@ func (rt *router) clientError(c *call, err error) *grant.Error {
 	switch {
 	case errors.Is(err, storage.ErrFull):
 		return errFull
+	case errors.Is(err, storage.ErrReadOnly):
+		return &grant.Error{Reason: vault.Unavailable, Detail: "the vault's database is read-only: tell its provider if this lasts",
+			RetryAfter: 5 * time.Second}
 	case errors.Is(err, storage.ErrUnavailable), errors.Is(err, errStoreReplaced):
 		return &grant.Error{Reason: vault.Unavailable, Detail: "the vault cannot reach its storage; try again later",
 			RetryAfter: 5 * time.Second}

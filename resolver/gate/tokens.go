@@ -190,6 +190,8 @@ func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.
 func notAuthenticated(err error, scope vault.Scope) error {
 	_, isGrant := bearer{scope: scope}.grant()
 	switch {
+	case isGrant && errors.Is(err, errUnknownLog):
+		return &grant.Error{Reason: vault.Unavailable, RetryAfter: errUnknownLog.RetryAfter, Detail: errUnknownLog.Detail}
 	case isGrant && vault.Temporary(err):
 		return &grant.Error{Reason: vault.Unavailable, RetryAfter: 5 * time.Second,
 			Detail: "the vault cannot verify the client's keys with the registry now: try again later"}

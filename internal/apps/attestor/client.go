@@ -92,9 +92,9 @@ func (l *login) push(ctx context.Context, form url.Values, now time.Time) (strin
 		form.Set(name, assertion.Get(name))
 	}
 
-	answer, err := l.post(ctx, form, l.Secret != "")
-	if err == nil && answer.Error == "invalid_client" && l.Secret != "" { // no metadata says which way this client is registered
-		form.Set("client_secret", l.Secret)
+	answer, err := l.post(ctx, form, l.secret() != "")
+	if err == nil && answer.Error == "invalid_client" && l.secret() != "" { // no metadata says which way this client is registered
+		form.Set("client_secret", l.secret())
 		answer, err = l.post(ctx, form, false)
 	}
 	if err == nil && answer.URI == "" {
@@ -111,7 +111,7 @@ func (l *login) post(ctx context.Context, form url.Values, basic bool) (p pushed
 	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	request.Header.Set("Accept", "application/json")
 	if basic {
-		request.SetBasicAuth(url.QueryEscape(l.ClientID), url.QueryEscape(l.Secret))
+		request.SetBasicAuth(url.QueryEscape(l.ClientID), url.QueryEscape(l.secret()))
 	}
 
 	answer, err := l.Client.Do(request)

@@ -23,6 +23,8 @@ type Provider struct {
 	Issuer, ClientID, Secret string
 	Client                   *http.Client // with a time-out
 
+	CurrentSecret func() string // replaces Secret if that can change; may be nil
+
 	Key   crypto.Signer // for private_key_jwt, in place of Secret: RSA, P-256 or Ed25519
 	KeyID string        // its kid, if that is not its thumbprint
 	Push  bool          // push authorization requests, also if the provider does not demand that of all clients
@@ -32,6 +34,13 @@ type Provider struct {
 	Scopes []string          // in place of the standard scopes of the kind
 	Levels []string          // values of acr, one of which a login must have; none for any
 	Names  map[string]string // by our name of a claim, the provider's, where that differs
+}
+
+func (p Provider) secret() string {
+	if p.CurrentSecret != nil {
+		return p.CurrentSecret()
+	}
+	return p.Secret
 }
 
 var standardScopes = map[grant.LinkKind][]string{
@@ -83,7 +92,7 @@ func (l *login) config(origin string, kind grant.LinkKind) *oauth2.Config {
 	if l.Key != nil {
 		endpoint.AuthStyle = oauth2.AuthStyleInParams // or the library would first try an empty password
 	}
-	return &oauth2.Config{ClientID: l.ClientID, ClientSecret: l.Secret, Endpoint: endpoint,
+	return &oauth2.Config{ClientID: l.ClientID, ClientSecret: l.secret(), Endpoint: endpoint,
 		RedirectURL: origin + attest.PathCallback, Scopes: append([]string{oidc.ScopeOpenID}, scopes...)}
 }
 

@@ -139,12 +139,12 @@ func (c *Connector) Run(ctx context.Context) {
 func (c *Connector) Ready() (warnings []string, notReady error) {
 	warnings, notReady = c.health.last()
 	if n := c.News.Stats().VaultsFailing; n > 0 {
-		warnings = append(warnings, fmt.Sprintf("the news of %d of the customers' vaults cannot be read: see the log", n))
+		warnings = append(warnings, fmt.Sprintf("the news of %d of the customers' vaults cannot be read: %s", n, c.News.VaultCauses()))
 	}
 	hooks := c.Webhooks.Stats()
 	for _, a := range c.Store.Applications() {
 		if hooks[a.ID].Failing {
-			warnings = append(warnings, fmt.Sprintf("the webhook of the application %s keeps failing: see the log", a.ID))
+			warnings = append(warnings, fmt.Sprintf("the webhook of the application %s keeps failing: %s", a.ID, hooks[a.ID].Cause))
 		}
 	}
 	return warnings, notReady

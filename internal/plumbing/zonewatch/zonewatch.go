@@ -3,13 +3,17 @@
 package zonewatch
 
 import (
+	"errors"
+	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -21,6 +25,7 @@ func Reporter(f *federation.Follower, log *slog.Logger) func(error) {
 		failure   bool
 		copyFails bool
 		warned    time.Time
+		sources   []string
 	)
 
 	return func(err error) {
@@ -33,6 +38,12 @@ func Reporter(f *federation.Follower, log *slog.Logger) func(error) {
 		}
 		failure = err != nil
 		copyFails = f.CopyFails()
+
+		unusable := sourceWarnings(f)
+		if len(unusable) > 0 && err == nil && !slices.Equal(unusable, sources) {
+			log.Warn("a source of the root zone is unusable, and another copy serves", "error", errors.Join(f.SourceErrors()...))
+		}
+		sources = unusable
 
 		if f.Zone() != nil && Warning(f) != "" && time.Since(warned) > time.Hour {
 			warned = time.Now()
@@ -47,15 +58,40 @@ func Warning(f *federation.Follower) string {
 	if z := f.Zone(); z != nil {
 		warnings = z.Warnings(time.Now())
 	}
-	return strings.Join(append(warnings, CopyWarnings(f)...), "; ")
+	return strings.Join(append(warnings, RefreshWarnings(f)...), "; ")
 }
 
-// CopyWarnings returns what is wrong with the server's own copy of the zone.
-func CopyWarnings(f *federation.Follower) []string {
-	if f.CopyFails() {
-		return []string{"the copy of the root zone is damaged or cannot be written: the log says why"}
+// RefreshWarnings returns what is wrong with the zone's sources, and with the server's own copy. It names no host or path.
+func RefreshWarnings(f *federation.Follower) []string {
+	warnings := sourceWarnings(f)
+	if err := f.CopyError(); err != nil {
+		warnings = append(warnings, "the copy of the root zone is damaged or cannot be written: "+cause.OrLog(err))
 	}
-	return nil
+	return warnings
+}
+
+// WithCause adds RefreshWarnings to err, which says that the zone is missing or has expired.
+func WithCause(f *federation.Follower, err error) error {
+	for _, warning := range RefreshWarnings(f) {
+		err = fmt.Errorf("%w; %s", err, warning)
+	}
+	return err
+}
+
+func sourceWarnings(f *federation.Follower) (warnings []string) {
+	errs := f.SourceErrors()
+	for i, err := range errs {
+		if err == nil {
+			continue
+		}
+
+		source := "the address"
+		if len(errs) > 1 {
+			source = fmt.Sprint("address ", i+1)
+		}
+		warnings = append(warnings, source+" in the setting 'zone' gives no usable root zone: "+cause.OrLog(err))
+	}
+	return warnings
 }
 
 // Gauge is a metric with one value for each signed file of the zone, under the label role.

@@ -22,14 +22,19 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/plumbing/pemfile"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
 // DefaultTimeout is the default of Options.Timeout.
 const DefaultTimeout = time.Minute
 
-const maxPath = 2048
+const (
+	maxPath       = 2048
+	maxCredential = 16 << 10 // bytes of Options.AuthorizationFile
+)
 
 var (
 	// ErrPath says that a path is not clean, or contains a name that has a special meaning to the upstream. It is the
@@ -45,6 +50,8 @@ var (
 type Options struct {
 	// Authorization is the gate's own credential, as the value of that header.
 	Authorization string
+	// AuthorizationFile replaces Authorization by the content of a file, which is read again when it changes.
+	AuthorizationFile string
 	// Transport defaults to one that keeps many idle connections and uses no proxy.
 	Transport http.RoundTripper
 	// Timeout is how long a request may make no progress. A transfer that progresses may take any time.
@@ -57,9 +64,10 @@ type Options struct {
 // Vault is a client for one upstream. It is safe for concurrent use. Its errors wrap storage.ErrFull if the upstream has no
 // space. They are meant for the provider's log: they never contain the credential, but may contain the upstream's address.
 type Vault struct {
-	base    url.URL // its path ends in a slash
-	options Options
-	writes  *writeState
+	base       url.URL // its path ends in a slash
+	options    Options
+	credential *pemfile.Watched[string]
+	writes     *writeState
 }
 
 // New returns a client for the upstream whose root is the URL base. It sends no request.
@@ -78,9 +86,9 @@ func New(base string, o Options) (*Vault, error) {
 	u.Path = "/" + strings.TrimPrefix(u.Path, "/")
 	u.RawPath = u.EscapedPath()
 
-	o.Authorization = strings.TrimSpace(strings.TrimPrefix(o.Authorization, "\ufeff")) // an editor may add a byte order mark
-	if strings.ContainsFunc(o.Authorization, unicode.IsControl) {
-		return nil, errors.New(`the credential for the upstream must be one line of UTF-8, such as "Bearer …" or "Basic …"`)
+	credential, err := pemfile.Watch(o.AuthorizationFile, o.readCredential)
+	if err != nil {
+		return nil, err
 	}
 
 	o.Timeout = cmp.Or(o.Timeout, DefaultTimeout)
@@ -92,10 +100,30 @@ func New(base string, o Options) (*Vault, error) {
 		// Apache and Node close an idle connection after 5 s. An upload on a connection that they are closing cannot be
 		// retried.
 		t.IdleConnTimeout = 4 * time.Second
-		o.Transport = t
+		o.Transport = outbound.Failover(t)
 	}
-	return &Vault{base: *u, options: o, writes: &writeState{locks: map[string]chan struct{}{}}}, nil
+	return &Vault{base: *u, options: o, credential: credential, writes: &writeState{locks: map[string]chan struct{}{}}}, nil
 }
+
+func (o Options) readCredential() (string, error) {
+	credential := o.Authorization
+	if o.AuthorizationFile != "" {
+		text, err := input.ReadFile(o.AuthorizationFile, maxCredential)
+		if err != nil {
+			return "", fmt.Errorf("upstream-auth-file: %w", err)
+		}
+		credential = string(text)
+	}
+
+	credential = strings.TrimSpace(strings.TrimPrefix(credential, "\ufeff")) // an editor may add a byte order mark
+	if strings.ContainsFunc(credential, unicode.IsControl) {
+		return "", errors.New(`the credential for the upstream must be one line of UTF-8, such as "Bearer …" or "Basic …"`)
+	}
+	return credential, nil
+}
+
+// Warnings says if Options.AuthorizationFile has become unusable.
+func (v *Vault) Warnings() []string { return v.credential.Warnings("upstream-auth-file") }
 
 // CheckPath returns ErrPath for a path that the methods of Vault reject.
 func CheckPath(path string) error {
@@ -152,8 +180,8 @@ func (v *Vault) send(ctx context.Context, r request) (*http.Response, error) {
 	}
 	r.header["Accept-Encoding"] = []string{"identity"} // otherwise the transport would request gzip, and decompress it
 	r.header["User-Agent"] = []string{"dcann-gate"}
-	if v.options.Authorization != "" {
-		r.header["Authorization"] = []string{v.options.Authorization}
+	if credential := v.credential.Value(); credential != "" {
+		r.header["Authorization"] = []string{credential}
 	}
 
 	ctx, idle := newIdleTimer(ctx, v.options.Timeout)

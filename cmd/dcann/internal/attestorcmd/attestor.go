@@ -21,6 +21,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/apps/attestor"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/plumbing/pemfile"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/internal/protocols/attest"
 	"github.com/dcann/dcann/registry"
@@ -84,6 +85,7 @@ type role struct {
 	config                attestor.Config
 	kinds, names          []string
 	assurance, secretFile string
+	secret                *pemfile.Watched[string] // nil without secretFile
 	keyFile               string
 	days                  int
 }
@@ -187,15 +189,25 @@ func (r *role) Load(s *server.Settings) (err error) {
 	if r.secretFile == "" {
 		return nil
 	}
-	secret, err := cli.ReadText(r.secretFile, 4<<10)
-	p.Secret = strings.TrimSpace(string(secret))
+	r.secret, err = pemfile.Watch(r.secretFile, r.readSecret)
 	if err != nil {
-		return cli.Usagef("--oidc-client-secret-file: %w", err)
+		return err
 	}
-	if p.Secret == "" || strings.Contains(p.Secret, "\n") {
-		return cli.Usagef("--oidc-client-secret-file: expected the secret alone in %s, on one line", r.secretFile)
-	}
+	p.CurrentSecret = r.secret.Value
 	return nil
+}
+
+func (r *role) readSecret() (string, error) {
+	text, err := cli.ReadText(r.secretFile, 4<<10)
+	if err != nil {
+		return "", cli.Usagef("--oidc-client-secret-file: %w", err)
+	}
+
+	secret := strings.TrimSpace(string(text))
+	if secret == "" || strings.Contains(secret, "\n") {
+		return "", cli.Usagef("--oidc-client-secret-file: expected the secret alone in %s, on one line", r.secretFile)
+	}
+	return secret, nil
 }
 
 // webURL reads a setting that is a URL. The message leaves it out, since it may hold a password.
@@ -256,5 +268,5 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	}))
 
 	return &server.Parts{Public: handler, Admin: admin, Run: server.Runs(handler.Run), Close: c.Accounts.Close,
-		Ready: func() ([]string, error) { return nil, handler.NotReady() }}, nil
+		Ready: func() ([]string, error) { return r.secret.Warnings("oidc-client-secret-file"), handler.NotReady() }}, nil
 }

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/pemfile"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
@@ -20,7 +21,7 @@ import (
 // Network makes the clients and transports of one run, as --registry, --ca, --insecure and --proxy-all say.
 type Network struct {
 	session *Session
-	tls     *tls.Config // the result of TLS; nil before its first call
+	tls     *pemfile.Watched[*tls.Config] // the result of TLS; nil before its first call
 	refused atomic.Bool
 }
 

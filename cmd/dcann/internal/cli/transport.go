@@ -15,55 +15,81 @@ import (
 // TLS returns the settings for an https registry. It trusts the authorities in --ca, or else those
 // of the system. The first call of a run reads the file, and warns of --insecure.
 func (n *Network) TLS() (*tls.Config, error) {
+	current, err := n.CurrentTLS()
+	if err != nil {
+		return nil, err
+	}
+	return current(), nil
+}
+
+// CurrentTLS is TLS for a program that runs for long. The function follows the changes of the file in --ca.
+func (n *Network) CurrentTLS() (func() *tls.Config, error) {
 	if n.tls != nil {
-		return n.tls, nil
+		return n.tls.Value, nil
 	}
 
-	config := &tls.Config{InsecureSkipVerify: n.session.Insecure}
-	if n.session.Insecure {
+	ca := n.session.CA
+	insecure := n.session.Insecure
+	if insecure {
 		n.session.Say("WARNING: --insecure: the registry's certificate is not checked. " +
 			"Anybody on the network path can impersonate the registry. For trials only.")
 	}
 
-	if n.session.CA != "" {
-		text, err := pemfile.Read(n.session.CA)
-		if err != nil {
-			return nil, Usage(fmt.Errorf("--ca: %w", err))
-		}
-		config.RootCAs = x509.NewCertPool()
-		if !config.RootCAs.AppendCertsFromPEM(text) {
-			return nil, Usagef("--ca %s holds no certificate: expected PEM, which begins with -----BEGIN CERTIFICATE-----: "+
-				"ask the registry's operator for the CA certificate", n.session.CA)
-		}
+	watched, err := pemfile.Watch(ca, func() (*tls.Config, error) { return loadTLS(ca, insecure) })
+	if err != nil {
+		return nil, err
+	}
+	n.tls = watched
+	return watched.Value, nil
+}
+
+// Warnings returns a function that says if the file in --ca has become unusable. Call it after the transports were made.
+func (n *Network) Warnings() func() []string {
+	watched := n.tls
+	return func() []string { return watched.Warnings("ca") }
+}
+
+func loadTLS(ca string, insecure bool) (*tls.Config, error) {
+	config := &tls.Config{InsecureSkipVerify: insecure}
+	if ca == "" {
+		return config, nil
 	}
 
-	n.tls = config
+	text, err := pemfile.Read(ca)
+	if err != nil {
+		return nil, Usage(fmt.Errorf("--ca: %w", err))
+	}
+	config.RootCAs = x509.NewCertPool()
+	if !config.RootCAs.AppendCertsFromPEM(text) {
+		return nil, Usagef("--ca %s holds no certificate: expected PEM, which begins with -----BEGIN CERTIFICATE-----: "+
+			"ask the registry's operator for the CA certificate", ca)
+	}
 	return config, nil
 }
 
 // transport sends a client's requests. If the registry's certificate is refused, its error says what to type.
 type transport struct {
-	*http.Transport
-	ca string // --ca
+	next http.RoundTripper
+	ca   string // --ca
 }
 
 // Transport returns a transport with the settings of --ca and --insecure.
 func (n *Network) Transport() (http.RoundTripper, error) {
-	config, err := n.TLS()
+	config, err := n.CurrentTLS()
 	if err != nil {
 		return nil, err
 	}
-	return transport{outbound.New(config), n.session.CA}, nil
+	return transport{outbound.Reloading(config, outbound.NewFailover), n.session.CA}, nil
 }
 
 // GuardedTransport returns a transport for addresses that others have chosen, with the settings of --ca, --insecure
 // and the flags for a proxy.
 func (n *Network) GuardedTransport() (http.RoundTripper, error) {
-	config, err := n.TLS()
+	config, err := n.CurrentTLS()
 	if err != nil {
 		return nil, err
 	}
-	return n.GuardedWith(config), nil
+	return outbound.Reloading(config, n.GuardedWith), nil
 }
 
 // GuardedWith is GuardedTransport with other settings for TLS, which can be nil.
@@ -84,12 +110,15 @@ const (
 )
 
 func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
-	res, err := t.Transport.RoundTrip(r)
+	res, err := t.next.RoundTrip(r)
 	if _, unproved := errors.AsType[*tls.CertificateVerificationError](err); unproved {
 		err = fmt.Errorf("%w: %s; for a trial only, add --insecure", err, t.advice(err))
 	}
 	return res, err
 }
+
+// CloseIdleConnections is called by the method of http.Client with that name.
+func (t transport) CloseIdleConnections() { outbound.CloseIdle(t.next) }
 
 // advice says what helps against a refused certificate.
 func (t transport) advice(err error) string {

@@ -60,7 +60,7 @@ func (z *ZoneFlags) Config(s *Session) (c federation.Config, err error) {
 	if c.Root, err = ReadJSON(z.root, federation.MaxRole); err != nil {
 		return c, err
 	}
-	c.TLS, err = s.Network().TLS()
+	c.CurrentTLS, err = s.Network().CurrentTLS()
 	return c, err
 }
 

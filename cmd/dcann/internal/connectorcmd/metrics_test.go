@@ -63,7 +63,8 @@ func TestAReceiverThatKeepsFailingShowsAsAWarningAndAMetric(t *testing.T) {
 		rogue.Must(c.Store.Admit(ctx, customers.Admission{Application: "shop", Passport: alice.ID,
 			Grant: alice.Give(v, w.Draft(v, shop, path))}))
 		after(4*time.Minute, "", "0")
-		after(2*time.Minute, "the webhook of the application shop keeps failing: see the log", "1")
+		after(2*time.Minute, "the webhook of the application shop keeps failing: "+
+			"the application answered with status 410: expected 2xx", "1")
 		mended.Store(true)
 		after(6*time.Minute, "", "0")
 	})

@@ -3,7 +3,6 @@ package gatecmd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -29,9 +28,6 @@ const (
 	filesDir        = "files"
 	revocationsFile = "revocations"
 )
-
-// maxCredential is the size of the largest file for --upstream-auth-file, in bytes.
-const maxCredential = 16 << 10
 
 // storeSettings say where a gate keeps what. The URLs may hold secrets, so no message shows them.
 type storeSettings struct {
@@ -137,13 +133,7 @@ func (s *storeSettings) loadUpstream(data string) (err error) {
 	if s.upstream == "" {
 		return nil
 	}
-	var credential []byte
-	if s.upstreamAuth != "" {
-		if credential, err = cli.ReadText(s.upstreamAuth, maxCredential); err != nil {
-			return fmt.Errorf("--upstream-auth-file: %w", err)
-		}
-	}
-	if s.vault, err = upstream.New(s.upstream, upstream.Options{Authorization: string(credential), Spool: data}); err != nil {
+	if s.vault, err = upstream.New(s.upstream, upstream.Options{AuthorizationFile: s.upstreamAuth, Spool: data}); err != nil {
 		return cli.Usagef("--upstream: %v", err)
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/plumbing/trustfile"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/resolving"
 	"github.com/dcann/dcann/registry/proof"
@@ -75,24 +76,33 @@ func (r *resolverRole) Check(s *server.Settings) error {
 func (r *resolverRole) Load(s *server.Settings) (err error) {
 	a := s.Session
 	c := &r.config
-	var text []byte
-	if r.trust != "" {
-		if text, err = cli.ReadTrust(r.trust); err == nil {
-			c.Trust, err = proof.ParseTrust(text)
-		}
-		if err != nil {
-			return err
-		}
+	zone, zoneErr := server.LoadZone(a, &r.zone)
+	pinned := errors.Is(zoneErr, cli.ErrNoZone) && r.trust != ""
+	var nodes trustfile.Nodes
+	if pinned {
+		nodes = func(*proof.Trust) []string { return r.nodes }
 	}
 
-	if c.Zone, err = server.LoadZone(a, &r.zone); !errors.Is(err, cli.ErrNoZone) {
-		return err
-	}
-	if c.Pinned, err = resolver.Pinned(text, r.nodes...); err != nil {
+	file, err := trustfile.Open(r.trust, nodes)
+	switch {
+	case errors.Is(err, resolver.Invalid):
 		return cli.Usagef("--trust and --registry: %w", err)
+	case err != nil:
+		return cli.Usage(err)
+	case zoneErr != nil && !pinned:
+		return zoneErr
 	}
-	c.Zone.Now = a.Now
-	c.Zone.TLS, err = a.Network().TLS()
+
+	c.Zone = zone
+	c.CurrentTrust = file.Signers
+	if pinned {
+		c.Pinned = file
+		c.Zone.Now = a.Now
+		c.Zone.CurrentTLS, err = a.Network().CurrentTLS()
+	}
+
+	network := a.Network().Warnings()
+	c.Warnings = func() []string { return append(file.Warnings(), network()...) }
 	return err
 }
 

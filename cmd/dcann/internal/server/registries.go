@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/plumbing/trustfile"
 	"github.com/dcann/dcann/internal/plumbing/zonewatch"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
@@ -69,7 +70,7 @@ type Registries struct {
 	Trust   resolver.Trust
 	Options resolver.Options
 
-	signers *proof.Trust         // of the trust file
+	file    *trustfile.File
 	zone    *federation.Follower // nil with a trust file alone
 	refresh time.Duration        // of the zone
 
@@ -116,7 +117,10 @@ func (s *registrySettings) open(a *cli.Session, data string, metrics prometheus.
 	r.Trust = trust
 	r.Options = resolver.Options{
 		Cache: r.cache, Refresh: s.refresh, Transport: transport,
-		OnFetch: func(c registry.Country, e *resolver.Error) { fetches.WithLabelValues(string(c), resultOf(e)).Inc() },
+		OnFetch: func(c registry.Country, e *resolver.Error) {
+			fetches.WithLabelValues(string(c), resultOf(e)).Inc()
+			r.file.Observe(c, e)
+		},
 	}
 	return r, nil
 }
@@ -133,42 +137,39 @@ func resultOf(e *resolver.Error) string {
 
 // openTrust returns whom to believe. With a root zone, it sets r.zone.
 func (s *registrySettings) openTrust(a *cli.Session, data string, r *Registries) (resolver.Trust, error) {
-	var text []byte
-	signers := new(proof.Trust)
-	if s.trust != "" {
-		var err error
-		if text, err = cli.ReadTrust(s.trust); err == nil {
-			signers, err = proof.ParseTrust(text)
-		}
-		if err != nil {
-			return nil, cli.Usage(fmt.Errorf("--trust: %w", err))
-		}
+	zone, zoneErr := s.zone.Config(a)
+	pinned := errors.Is(zoneErr, cli.ErrNoZone)
+	var nodes trustfile.Nodes
+	if pinned {
+		nodes = s.nodesFor
 	}
-	r.signers = signers
 
-	zone, err := s.zone.Config(a)
+	var err error
+	r.file, err = trustfile.Open(s.trust, nodes)
 	switch {
-	case errors.Is(err, cli.ErrNoZone) && s.trust == "":
-		return nil, cli.Usagef("the server needs --trust, or --zone and --zone-root: they say which registries the server trusts")
-	case errors.Is(err, cli.ErrNoZone):
-		nodes := s.nodes
-		if len(nodes) == 0 && !slices.ContainsFunc(signers.Logs(), func(l proof.Log) bool { return len(l.URLs) > 0 }) {
-			nodes = []string{defaultNode}
-		}
-		trust, err := resolver.Pinned(text, nodes...)
-		if err != nil {
-			return nil, cli.Usage(err)
-		}
-		return trust, nil
 	case err != nil:
-		return nil, err
+		return nil, cli.Usage(fmt.Errorf("--trust: %w", err))
+	case pinned && s.trust == "":
+		return nil, cli.Usagef("the server needs --trust, or --zone and --zone-root: they say which registries the server trusts")
+	case pinned:
+		return r.file, nil
+	case zoneErr != nil:
+		return nil, zoneErr
 	}
 
 	zone.Dir = federation.Dir(filepath.Join(data, zoneDir))
 	if r.zone, err = federation.NewFollower(zone); err != nil {
 		return nil, cli.Usagef("--zone-root: %v", err)
 	}
-	return resolver.Demanding(r.zone, signers), r.zone.Load()
+	return trustfile.Demanding(r.zone, r.file.Signers), r.zone.Load()
+}
+
+// nodesFor implements trustfile.Nodes.
+func (s *registrySettings) nodesFor(signers *proof.Trust) []string {
+	if len(s.nodes) == 0 && !slices.ContainsFunc(signers.Logs(), func(l proof.Log) bool { return len(l.URLs) > 0 }) {
+		return []string{defaultNode}
+	}
+	return s.nodes
 }
 
 // follow refreshes the root zone, if there is one, until ctx is done.
@@ -202,7 +203,7 @@ func (r *Registries) close() {
 // Countries returns the countries of the root zone, or else those of the trust file.
 func (r *Registries) Countries() (all []registry.Country) {
 	if r.zone == nil {
-		for _, log := range r.signers.Logs() {
+		for _, log := range r.file.Signers().Logs() {
 			all = append(all, log.Country)
 		}
 	} else if zone := r.zone.Zone(); zone != nil {

@@ -39,6 +39,8 @@ type frame struct {
 	metrics *prometheus.Registry
 	manager *process.Notifier // nil without Kind.Watchdog, or outside systemd
 
+	networkWarnings func() []string
+
 	ready     Readiness
 	announced bool // whether the ready file was written
 }
@@ -78,6 +80,7 @@ func (s *Settings) run(parent context.Context, log *slog.Logger) (err error) {
 		return err
 	}
 
+	f.networkWarnings = s.Session.Network().Warnings()
 	work := &group{stop: stop}
 	if err := f.start(ctx, work); err != nil {
 		work.run(func() error { return err })
@@ -148,11 +151,12 @@ func (f *frame) health() (warnings []string, notReady error) {
 	if f.parts.Ready != nil {
 		warnings, notReady = f.parts.Ready()
 	}
+	warnings = slices.Concat(warnings, f.networkWarnings()) // a copy, since the role may share its slice
 	if f.Registries == nil {
 		return warnings, notReady
 	}
 
-	warnings = slices.Clip(warnings) // the role may share its slice
+	warnings = append(warnings, f.Registries.file.Warnings()...)
 	if zone := f.Registries.warning(); zone != "" {
 		warnings = append(warnings, zone)
 	}

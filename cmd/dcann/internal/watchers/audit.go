@@ -198,7 +198,7 @@ func (a *auditing) follow(ctx context.Context) error {
 			return cli.ConfigError(err)
 		}
 
-		a.readiness.setAudit(a.country, lastAudit{a.auditor.Progress().Audited, causeOf(err)})
+		a.readiness.setAudit(a.country, lastAudit{a.auditor.Progress().Audited, causeOf(err), err})
 		var trouble *string
 		if err != nil {
 			trouble = new(err.Error())

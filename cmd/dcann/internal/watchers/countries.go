@@ -77,7 +77,7 @@ func (p *cosigning) auditCountries(ctx context.Context) (*server.Parts, error) {
 	return parts, err
 }
 
-var errNoZone = errors.New("this witness has no root zone yet: its log says why")
+var errNoZone = errors.New("this witness has no root zone yet")
 
 // zoneWitness is a witness whose logs come from the root zone.
 type zoneWitness struct {
@@ -118,6 +118,7 @@ func (z *zoneWitness) start(parent context.Context) (run func(context.Context) e
 	var failure error
 	warned := false
 	update := func(err error) {
+		err = cmp.Or(err, errors.Join(z.follower.SourceErrors()...))
 		if err != nil && !warned {
 			z.Log.Warn("the root zone cannot be refreshed", "error", err)
 		}
@@ -184,7 +185,7 @@ func (z *zoneWitness) onceAssigned(next http.Handler) http.Handler {
 
 func (z *zoneWitness) ready() (warnings []string, notReady error) {
 	if z.assigned.Load() == nil {
-		return nil, errNoZone
+		return nil, zonewatch.WithCause(z.follower, errNoZone)
 	}
 	warnings, notReady = z.cosigning.ready()
 	if z.unused.Load() {

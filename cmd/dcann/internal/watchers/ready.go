@@ -1,6 +1,7 @@
 package watchers
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"os"
@@ -9,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/node/witness"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
@@ -41,6 +43,7 @@ func (r *readiness) setLogs(trust *proof.Trust) {
 type lastAudit struct {
 	leaves int64
 	cause  string // of its failure, or ""
+	err    error
 }
 
 func (r *readiness) setAudit(country registry.Country, a lastAudit) {
@@ -73,8 +76,8 @@ func (p *cosigning) ready() (warnings []string, _ error) {
 		}
 		dirs = append(dirs, dir)
 	}
-	if p.probe(dirs) != nil {
-		return nil, errors.New("the data directory is full or cannot be written, so nothing new is cosigned: the log says why")
+	if err := p.probe(dirs); err != nil {
+		return nil, errors.New("the data directory is full or cannot be written, so nothing new is cosigned: " + cause.OrLog(err))
 	}
 
 	for _, country := range slices.Sorted(maps.Keys(audits)) {
@@ -82,15 +85,16 @@ func (p *cosigning) ready() (warnings []string, _ error) {
 		if country != "" {
 			name = "country " + string(country)
 		}
+		why := cause.Suffix(audits[country].err)
 		switch audits[country].cause {
 		case unreachable:
-			warnings = append(warnings, name+" does not serve its log now")
+			warnings = append(warnings, name+" does not serve its log now"+why)
 		case brokenRules:
 			warnings = append(warnings, name+" fails the audit: the auditor's output says why")
 		case laterRelease:
 			warnings = append(warnings, name+" runs a later release: upgrade the auditor")
 		case ownFiles:
-			return nil, errors.New("the auditor cannot use its files for " + name + ": its output says why")
+			return nil, errors.New("the auditor cannot use its files for " + name + cmp.Or(why, ": its output says why"))
 		}
 	}
 	return warnings, nil

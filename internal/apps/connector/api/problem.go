@@ -68,6 +68,9 @@ func (c *call) problem(err error) Problem {
 		c.Log.Warn("an API request failed, because the connector's store is full or unavailable", "route", c.r.Pattern, "error", err)
 		p.Reason = vault.Unavailable
 		p.Detail = "the connector's store is full or does not answer: try again later"
+		if errors.Is(err, storage.ErrReadOnly) {
+			p.Detail = "the connector's database is read-only: check whether its disk is full"
+		}
 	default:
 		c.Log.Error("a request to the API failed", "route", c.r.Pattern, "application", c.application.ID, "error", err)
 		p.Reason = vault.Internal

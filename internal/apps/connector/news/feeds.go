@@ -64,7 +64,7 @@ func (f *feeds) follow(ctx context.Context, country registry.Country) {
 }
 
 func (f *feeds) fail(country registry.Country, err error) {
-	if f.failing.set(string(country), true) {
+	if f.failing.set(string(country), err) {
 		f.config.Log.Warn("cannot follow the events of a registry", "country", country, "error", err)
 	}
 }
@@ -91,7 +91,7 @@ func (f *feeds) stream(ctx context.Context, country registry.Country) error {
 	// An idle registry seals each minute, which shows that the stream works.
 	follow := client.Follow{After: after, Live: true, Seals: true, Disconnected: func(err error) { f.fail(country, err) }}
 	return nodes.Events(ctx, follow, func(e wire.Event) error {
-		f.failing.set(string(country), false)
+		f.failing.set(string(country), nil)
 		concerns, err := sources.Concerns(ctx, e)
 		if err != nil || !concerns && time.Since(stored) < time.Minute {
 			return err

@@ -37,7 +37,7 @@ func (r *runner) run(ctx context.Context) {
 	var store failures
 	r.config.Store.Watch(ctx, func() {
 		lanes, err := r.config.Store.Jobs().Lanes(ctx)
-		if store.set("", err != nil) && err != nil && ctx.Err() == nil {
+		if store.set("", err) && err != nil && ctx.Err() == nil {
 			r.config.Log.Error("cannot read the store", why(err))
 		}
 		for _, lane := range lanes {

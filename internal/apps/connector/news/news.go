@@ -11,11 +11,14 @@ import (
 	"context"
 	"log/slog"
 	"net/http"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -123,6 +126,18 @@ func (n *News) Stats() Stats {
 		n.vaults.failing.count(), n.feeds.failing.count()}
 }
 
+// VaultCauses lists the distinct causes of Stats.VaultsFailing.
+func (n *News) VaultCauses() string {
+	var causes []string
+	for _, stored := range n.vaults.failing.names.Range {
+		err := stored.(error)
+		causes = append(causes, cmp.Or(cause.Of(err), string(grant.ReasonOf(err)), "the log says why"))
+	}
+
+	slices.Sort(causes)
+	return strings.Join(slices.Compact(causes), "; ")
+}
+
 // why is an error for the log. Of a refusal it has only the reason, because the text may name a passport or a file.
 func why(err error) slog.Attr {
 	if reason := grant.ReasonOf(err); reason != "" {
@@ -131,13 +146,13 @@ func why(err error) slog.Attr {
 	return slog.Any("error", err)
 }
 
-// failures is the set of the servers that fail now.
+// failures has the last error of each server that fails now.
 type failures struct{ names sync.Map }
 
-// set reports whether that is a change.
-func (f *failures) set(name string, failing bool) bool {
-	if failing {
-		_, was := f.names.LoadOrStore(name, true)
+// set records a server's result, and reports whether it has begun or ceased to fail.
+func (f *failures) set(name string, err error) bool {
+	if err != nil {
+		_, was := f.names.Swap(name, err)
 		return !was
 	}
 	_, was := f.names.LoadAndDelete(name)

@@ -11,6 +11,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver"
@@ -136,9 +137,13 @@ func (v *vaults) fetch(ctx context.Context, provider registry.ID) (more bool, er
 	if err != nil {
 		v.counts.fetchFailures.Add(1)
 	}
-	switch changed := v.failing.set(string(provider), err != nil && used); {
-	case changed && err != nil && used:
-		v.config.Log.Warn("cannot read a vault's change feed", "provider", provider, why(err))
+	var failure error
+	if used {
+		failure = err
+	}
+	switch changed := v.failing.set(string(provider), failure); {
+	case changed && failure != nil:
+		v.config.Log.Warn("cannot read a vault's change feed", "provider", provider, why(err), "cause", cause.Of(err))
 	case changed && err == nil:
 		v.config.Log.Info("a vault's change feed is readable again after a failure", "provider", provider)
 	}

@@ -59,6 +59,7 @@ type endpoint struct {
 	outbox           customers.Outbox
 	client           *http.Client
 	log              *slog.Logger
+	lastError        atomic.Value // a string
 
 	queue             atomic.Pointer[queue] // nil unless this connector leads
 	delivered, failed atomic.Uint64
@@ -77,7 +78,7 @@ func New(store *customers.Store, c Config) (*Sender, error) {
 	if c.Transport == nil {
 		t := outbound.New(nil)
 		t.MaxIdleConnsPerHost = firstWorkers + retryWorkers
-		c.Transport = t
+		c.Transport = outbound.Failover(t)
 	}
 
 	s := &Sender{store: store, client: &http.Client{Transport: c.Transport, Timeout: timeout,
@@ -172,6 +173,7 @@ func (e *endpoint) deliver(ctx context.Context, id string) (done bool, wait time
 
 	if err != nil && ctx.Err() == nil {
 		e.failed.Add(1)
+		e.lastError.Store(err.Error())
 		now := time.Now().Unix()
 		last := e.warned.Load()
 		if now-last >= 60 && e.warned.CompareAndSwap(last, now) {
@@ -235,7 +237,8 @@ type Stats struct {
 	Pending int
 	Oldest  time.Duration
 
-	Failing bool // the first failed attempt at an event that still waits was at least five minutes ago
+	Failing bool   // the first failed attempt at an event that still waits was at least five minutes ago
+	Cause   string // with Failing: the error of the last failed attempt
 }
 
 // Stats returns the numbers of each application that has a webhook.
@@ -249,6 +252,9 @@ func (s *Sender) Stats() map[string]Stats {
 			if stats.Pending > 0 {
 				stats.Oldest = s.store.Now().Sub(oldest.Time())
 			}
+		}
+		if stats.Failing {
+			stats.Cause, _ = e.lastError.Load().(string)
 		}
 		all[e.application] = stats
 	}

@@ -1,0 +1,34 @@
+package upstream
+
+import (
+	"net/http"
+	"os"
+	"path/filepath"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/memnet"
+	"github.com/dcann/dcann/internal/testkit/storagetest"
+)
+
+func TestTheCredentialsFileIsReloaded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := memnet.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.Header.Get("Authorization") != "Bearer new" {
+				w.WriteHeader(http.StatusUnauthorized)
+			}
+		}))
+		file := filepath.Join(t.TempDir(), "credential")
+		storagetest.Must(t, os.WriteFile(file, []byte("Bearer old\n"), 0o600))
+		v, err := New(server.URL, Options{AuthorizationFile: file, Transport: memnet.Transport()})
+		storagetest.Must(t, err)
+		if v.Ping(t.Context()) == nil {
+			t.Error("the old credential is accepted")
+		}
+
+		storagetest.Must(t, os.WriteFile(file, []byte("Bearer new\r\n"), 0o600))
+		time.Sleep(time.Second)
+		storagetest.Must(t, v.Ping(t.Context()))
+	})
+}
