@@ -114,6 +114,8 @@ whole_runbook() { suite runbook; }
 short_deploy() { scenes deploy TestAlertsFire; }
 whole_deploy() { suite deploy; }
 
+whole_dependencies() { suite dependencies; }
+
 short_logins() { scenes logins TestOtherPeoplesLibrariesSignIn/express-openid-connect; }
 whole_logins() { suite logins; }
 

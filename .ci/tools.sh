@@ -140,6 +140,11 @@ tools_of() {
       need ruby=ruby /usr/share/doc/ruby-omniauth-openid-connect=ruby-omniauth-openid-connect /usr/share/doc/ruby-webrick=ruby-webrick
       need_conda django-admin "django-allauth=$allauth_version" requests pyjwt cryptography
       ;;
+    dependencies)
+      need dnsmasq=dnsmasq-base
+      need_networks
+      need_stores
+      ;;
     custody) need_stores ;;
     browser | accessibility)
       need chromium-headless-shell=chromium-headless-shell
