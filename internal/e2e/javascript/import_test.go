@@ -13,7 +13,9 @@ import (
 func TestJavaScriptClientImports(t *testing.T) {
 	t.Parallel()
 	testkit.Tool(t, "node")
-	for _, name := range []string{"import.mjs", "import-fuzz.mjs", "import-command.mjs", "import-banks.mjs", "import-law.mjs"} {
+	for _, name := range []string{
+		"import.mjs", "import-formats.mjs", "import-fuzz.mjs", "import-command.mjs", "import-banks.mjs", "import-law.mjs",
+	} {
 		e2e.Run(t, "registry/client/js/test", nil, "node", name)
 	}
 }

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { checkRecord, shapes } from '../../../../registry/client/js/shapes.js';
+import { xlsxFile } from '../../../../registry/client/js/test/formats.js';
 import { check, month, monthName, phone, register, test, world } from '../lib/index.mjs';
 import { choose, filesUnder, openLink, requestLink, says, sentBack } from './steps-grants.mjs';
 import { answer, begin, comeBack, complains, follow, press, shows, visit } from './steps-passport.mjs';
@@ -109,7 +110,7 @@ test('she imports an export, sees her chart, and the shop gets the last year and
   await shows(p, 'Import an export');
   assert.deepEqual((await sent()).filter(({ url }) => url.includes('/js/import/')), []);
   await read(p, '%PDF-1.7\n\0\0');
-  await complains(p, 'is not an export that the wallet knows');
+  await complains(p, 'has the format PDF');
   await check(p.page, 'import');
   await read(p, amazon(range(14, 2), { status: 'Cancelled' }, { date: 'some day' }));
   await shows(p, 'What the wallet found');
@@ -238,6 +239,27 @@ test('she sees her sums, turns a sign round, and takes back an import that had a
   await press(p, /^Take back the import of/);
   await answer(p, 'Take back');
   await store(p, 5);
+});
+
+test('she imports a workbook with an unknown status and damaged letters', async () => {
+  const p = await phone();
+  await begin(p);
+  await follow(p, /Import an export/);
+
+  const day = new Date('2026-03-02');
+  const rows = [['Date', 'Description', 'Memo', 'Amount EUR', 'Tila'], [day, '', 'BÃ¤cker', -4.2, 'Kirjattu'],
+    [day, '', 'Rent', -700, 'Kirjattu'], [day, '', 'Taxi', -18, 'Odottaa']];
+  await read(p, await xlsxFile({ rows }));
+  await says(p, 'The wallet also uses “Memo” for this.');
+  await p.page.getByLabel('What does the status “Kirjattu” mean?').selectOption('booked');
+  await p.page.getByLabel('What does the status “Odottaa” mean?').selectOption('unbooked');
+  await press(p, 'Continue');
+
+  await shows(p, 'What the wallet found');
+  await says(p, 'may be wrong, as in “BÃ¤cker”');
+  assert.equal(await fact(p, 'Money out'), '€704.20');
+  await check(p.page, 'import-workbook');
+  await store(p, 2);
 });
 
 test('she imports from a request and comes back; a stop and a full vault lose nothing', async (t) => {

@@ -17,21 +17,21 @@ const roles = ['date', 'valueDate', 'amount', 'debit', 'credit', 'direction', 'c
 
 const usage = `dcann-import FILE… [--out FOLDER] [flags]
 
-Turns bank files (CSV, OFX, CAMT.053) and the exports of Amazon, Spotify and Netflix, loose or
-in their ZIP, into records. Without --out it only shows what it finds. Records that FOLDER has
-already are kept, and not added twice.
+Turns bank files (CSV, XLSX, OFX, CAMT.052, CAMT.053) and the exports of Amazon, Spotify and
+Netflix, loose or in their ZIP, into records. Without --out it only shows what it finds.
+Records that FOLDER has already are kept, and not added twice.
 
 Flags:
   --out FOLDER            write FOLDER/SHAPE/MONTH.SOURCE.ndjson
   --account NAME          your name for a bank account; give each account its own
-  --columns ROLE=N,…      all columns of a bank's CSV, counted from 1, such as date=1,amount=3,text=2
+  --columns ROLE=N,…      all columns of a bank's table, counted from 1, such as date=1,amount=3,text=2
                           roles: ${roles.join(' ')}
   --date-order ORDER      dmy, mdy or ymd
   --decimal MARK          . or ,
   --sign MEANING          received or spent: what an amount without a sign is
   --currency CODE         such as EUR, for rows that name none
   --profile NAME          yours, in a Netflix household
-  --answer ID=CHOICE      settles a doubt about a bank's CSV, as its warning spells it; may be repeated
+  --answer ID=CHOICE      settles a doubt about a bank's file, as its warning spells it; may be repeated
   --allow-doubles         also write transactions that look like others in FOLDER or in another FILE
   --take-back CODE        delete from FOLDER the earlier transactions that a warning has listed with this code
 
@@ -59,15 +59,19 @@ const doubtWords = {
   column: (text) => `The column "${text}" also holds money. Is it a fee on top of the amount, or the amount in your account?`,
   row: (text) => `Is the row "${text}" a payment, or a balance?`,
   table: () => 'Another table begins. Is an amount without a minus sign there money that you received or spent?',
-  balance: () => 'The balance differs from the amounts, however they are read. Rows may be missing, or the columns wrong. ' +
+  balance: () => 'The balance differs from the amounts, however they are read. Rows may be missing, or read wrongly. ' +
     'To ignore the difference keeps every row.',
 }
 
-/** @type {Record<Note['kind'], (where: string) => string>} */
+/** @type {Record<Note['kind'], (where: string, note: Note) => string>} */
 const noteWords = {
   sign: () => 'guessed: a minus marks money that you spent, since most amounts have one. If not, add --sign spent',
   card: () => "WARNING: this may be a card's statement, whose sign is guessed. If in and out are swapped, add --sign spent",
   minus: (where) => `guessed: a credit with a minus, as in ${where}, is money that you received`,
+  types: () => 'guessed: no amount has a minus, so the type of each transaction gives its direction. ' +
+    'If all of them are money that you received, add --sign received',
+  encoding: (_, { file, text }) => `WARNING: ${file}: its encoding is unknown or damaged, so letters may be wrong, as in "${text}". ` +
+    'Download or save it as UTF-8',
   gap: (where) => `WARNING: ${where}: the balance differs here, and agrees elsewhere. Rows may be missing`,
 }
 
@@ -131,7 +135,7 @@ function reportMoney({ shape, sums, notes, unread, questions }) {
       (confirmed ? 'confirmed by the balance' : 'not confirmed by a balance'))
     for (const record of largest) say(inWords(record), '    among the largest payments: ')
   }
-  for (const { kind, file, row } of notes) say(noteWords[kind](`${file}:${row}`))
+  for (const note of notes) say(noteWords[note.kind](`${note.file}:${note.row}`, note))
   for (const { id, kind, file, row, text, choices, firm, assumed, answer } of questions?.doubts ?? []) {
     if (answer) say(`answer: ${id}=${answer}`)
     else {
@@ -182,6 +186,10 @@ function report(part) {
     // Unused columns may have account numbers, which do not belong in a log.
     if (role || open.includes('columns')) say(`column ${i + 1}${name && ` "${name}"`}: ${role || 'not used'}`)
   })
+  for (const [role, list = []] of Object.entries(questions?.words ?? {})) {
+    const isChanged = list.some((i) => i !== columns[/** @type {keyof Columns} */ (role)])
+    if (isChanged) say(`the records take their ${role} from column ${list.map((i) => i + 1).join(', or else ')}`)
+  }
   for (const [name, answer] of Object.entries(answers)) say(`${name.replace('dateOrder', 'date-order')}: ${answer}`)
   reportMoney(part)
   for (const { reason, count } of leftOut) say(`left out: ${count} ${leftOutWords[reason]}`)
@@ -305,6 +313,7 @@ async function run(args) {
   // The line is printed as it is, since it has only her own arguments.
   if (offers) console.log(`To delete the listed transactions and keep this export's, run:\n  ${takeBackCommand(args, codeOf(lacking))}`)
   if (ignored.length > 0) say(`Other files, which were not imported: ${ignored.length}`, '')
+  for (const name of ignored.slice(0, 10)) say(name)
   if (obstacle || out === undefined) say(`Nothing was written: ${obstacle || 'add --out FOLDER'}.`, '')
   return obstacle ? 2 : Number(parts.some(({ unread }) => unread.length > 0))
 }

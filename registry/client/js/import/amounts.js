@@ -8,15 +8,19 @@
  * @property {string} [currency]
  */
 
-const codes = new Set(Intl.supportedValuesOf('currency'))
+/** Old statements have withdrawn codes, which not every platform lists. */
+const withdrawn = 'ANG ATS AZM BEF BGL BGN BYR CSD CSK CUC CYP DEM EEK ESP FIM FRF GHC GRD HRK IEP ITL LTL LUF LVL MGF MRO MTL MXP ' +
+  'MZM NLG PLZ PTE ROL SDD SIT SKK SLL SRG STD TMM TRL VEB VEF XEU YUM ZMK ZWD ZWL'
+const codes = new Set([...Intl.supportedValuesOf('currency'), ...withdrawn.split(' ')])
+/** What banks write in place of a currency's present code. */
 const symbols = new Map(Object.entries({ '€': 'EUR', EURO: 'EUR', '£': 'GBP', US$: 'USD', R$: 'BRL', ZŁ: 'PLN', KČ: 'CZK',
-  '₹': 'INR' }))
+  '₹': 'INR', RUR: 'RUB', РУБ: 'RUB', 'РУБ.': 'RUB', NIS: 'ILS', RMB: 'CNY', YTL: 'TRY' }))
 const sharedSymbol = /^([A-Z]{0,2}\$|¥|KR\.?|FR\.?|FT|\p{Sc})$/u
 
 /** The ISO 4217 code of a code or of a symbol that only one currency has. @param {string} text */
 export function readCurrency(text) {
   const upper = text.toUpperCase()
-  return codes.has(upper) ? upper : symbols.get(upper)
+  return symbols.get(upper) ?? (codes.has(upper) ? upper : undefined)
 }
 
 /** @param {string} text @returns {Amount['direction']} */

@@ -38,6 +38,16 @@ const names = {
 const unwanted =
   /balance|saldo|solde|original|ursprung|foreign|puvodni|iban|\bbic\b|account|konto|card|add?ress|street|city|zip|\bid\b/
 
+/** @param {string} name plain */
+export const isUnwanted = (name) => unwanted.test(name)
+
+/** @param {keyof typeof names} role @param {string} name plain */
+export const namesRole = (role, name) => names[role].some((pattern) => pattern.test(name))
+
+/** Whether a column is named as a party or a text. @param {string} name plain */
+export const namesWords = (name) => namesRole('name', name) || namesRole('text', name) ||
+  [columnNames.payer, columnNames.payee, columnNames.party, columnNames.holder, columnNames.text].some((words) => words.test(name))
+
 /** @param {string[]} header @param {(role: string, column: number) => boolean} [fits] @returns {Columns} */
 function byName(header, fits = () => true) {
   /** @type {Record<string, number>} */
@@ -125,8 +135,13 @@ export function guessColumns({ header, rows, bank }) {
     const marks = new Set(rows.filter(({ cells }) => cells[amount] && cells[named]).map(({ cells }) => cells[named]))
     columns.direction ??= marks.size > 1 && marks.size <= 12 ? named : free().find(hasMarks)
   }
-  columns.status ??= free().find((i) => columnNames.status.test(plainName(header[i]))) ??
-    free().find((i) => mostly(i, (cell) => /\p{L}/u.test(cell) && readStatus(cell) === 'booked'))
+
+  // The column with the most letters may be the status.
+  const candidates = columns.text === undefined || namesWords(plainName(header[columns.text])) ? free() : [...free(), columns.text]
+  const statusOf = (/** @type {string} */ cell) => /\p{L}/u.test(cell) && readStatus(cell)
+  columns.status ??= candidates.find((i) => columnNames.status.test(plainName(header[i]))) ??
+    candidates.find((i) => mostly(i, statusOf) && sample[i].some((cell) => statusOf(cell) === 'booked'))
+
   return { columns: Object.fromEntries(Object.entries(columns).filter(([, i]) => i !== undefined)), sure }
 }
 

@@ -2,11 +2,12 @@
 import { splitAmount } from './amounts.js'
 import { complete, firstValues, guessColumns, isHeader, namedHeader } from './bank-columns.js'
 import { chooseReading } from './bank-reading.js'
-import { accountColumn, amountOf, betterWords, cellOf, headerCurrency, herSides, leftOutTest, wordId } from './bank-rows.js'
+import { accountColumn, amountOf, cellOf, headerCurrency, herSides, leftOutTest, shiftedTest, wordId } from './bank-rows.js'
+import { wordColumns, wordReader } from './bank-texts.js'
 import { card, pendingTitle } from './bank-words.js'
 import { addTransactions } from './bank.js'
 import { bankOf } from './banks.js'
-import { overflows, plainName, readTable } from './csv.js'
+import { plainName, readTable } from './csv.js'
 import { isDate } from './dates.js'
 import { digest } from './tally.js'
 import { oneLine } from './words.js'
@@ -47,7 +48,8 @@ function reader(delimiter, header, firstLine) {
       const [first, ...later] = await tablesOf({ header, titles, rows }, tally), { bank } = first, { questions, given } = tally
       const guess = guessColumns(first), columns = tally.answered.columns ?? recalled(given.columns, guess.columns, first)
       // She may have chosen other columns to keep some words out.
-      if (bank && wordRoles.some((role) => columns[role] !== guess.columns[role])) first.bank = { ...bank, words: undefined }
+      if (wordRoles.every((role) => columns[role] === guess.columns[role])) first.words = wordColumns(first, guess.columns)
+      questions.words ??= first.words
       const usable = complete(columns) && Object.values(columns).every((i) => i === undefined || i in header)
       tally.ask('columns', usable ? columns : undefined, null)
       if (!guess.sure && !given.columns) questions.unsure = true
@@ -111,7 +113,10 @@ async function laterEntries(table, first, columns, currency, tally) {
   const fits = /** @type {const} */ (['date', 'amount', 'debit', 'credit']).every((role) => own[role] === columns[role])
   const { currency: code = columns.currency, direction = columns.direction, status = columns.status } = own
   const kept = fits ? { ...columns, currency: code, direction, status } : columns
-  const read = await entriesOf(table, fits || !complete(own) ? kept : own, 'guessed', tally), { entries } = read
+  const chosen = fits || !complete(own) ? kept : own
+  if (first.words) table.words = same ? first.words : wordColumns(table, chosen)
+
+  const read = await entriesOf(table, chosen, 'guessed', tally), { entries } = read
   const named = headerCurrency(table.header, read.columns)
   if (named !== currency) for (const entry of entries) entry.currency ||= entry.amount?.currency ?? named
   // It may be a card's, whose payments have no minus.
@@ -135,7 +140,9 @@ async function entriesOf(table, guess, origin, tally) {
   const fees = []
   /** @type {Entry[]} */
   const omitted = []
-  const account = accountColumn(header), settled = tally.given.settled ?? {}, better = betterWords(table)
+  const account = accountColumn(header), settled = tally.given.settled ?? {}
+  const wordsOf = wordReader(table, columns)
+  const isShifted = shiftedTest(header, columns)
   /** The first row of each word for a direction that she must explain, or has explained. @type {Map<string, Row>} */
   const marks = new Map()
   await tally.run.each(rows, (row) => {
@@ -149,14 +156,14 @@ async function entriesOf(table, guess, origin, tally) {
       const other = cellOf(row, column)
       if (/[1-9]/.test(other)) omitted.push({ row: row.line, date: cell('date'), written: other, amount: splitAmount(other) })
     }
-    if (overflows(row, header.length)) return tally.fail(row.line, 'columns')
+    if (isShifted(row)) return tally.fail(row.line, 'columns')
     if (mark && !marks.has(mark) && (unclear === mark || (tally.given.settled && settled[wordId('direction', mark)])))
       marks.set(mark, row)
     if (unclear) return tally.fail(row.line, 'direction', unclear, written)
     const entry = {
       row: row.line, date: cell('date'), valueDate: cell('valueDate'), written, amount, currency: cell('currency'),
       payee: cell(columns.name === undefined ? 'payer' : 'name'), payer: cell(columns.payer === undefined ? 'name' : 'payer'),
-      text: cell('text'), account: cellOf(row, account), confirmed: confirms(row), words: better?.(row),
+      text: cell('text'), account: cellOf(row, account), confirmed: confirms(row), words: wordsOf(row),
     }
     entries.push(entry)
     // A fee is a record of its own, so its payment has the same id with and without it.

@@ -1,8 +1,8 @@
 // Lists what the header and the words of a bank's table leave open.
 import { readCurrency } from './amounts.js'
 import { filledCells, isAmount } from './bank-columns.js'
-import { cellOf, headerCurrency, wordId } from './bank-rows.js'
-import { columnNames, readStatus } from './bank-words.js'
+import { cellOf, headerCurrency } from './bank-rows.js'
+import { columnNames } from './bank-words.js'
 import { plainName } from './csv.js'
 import { digest } from './tally.js'
 
@@ -28,19 +28,6 @@ export function withAmount({ header }, rows, columns, amount) {
   const currency = headerCurrency(header, { amount }) ? undefined
     : [amount + 1, amount - 1].find((i) => hasCodes(i) && (i > amount || i !== columns.currency))
   return { ...columns, amount, currency, debit: undefined, credit: undefined }
-}
-
-/** A doubt for each unknown word in the column of the status. @param {Table} table @param {Row[]} rows @param {Columns} columns
- * @returns {Doubt[]} */
-export function statusDoubts({ header }, rows, { status }) {
-  /** @type {Map<string, Row>} */
-  const words = new Map()
-  for (const row of rows) if (!words.has(cellOf(row, status)) && words.set(cellOf(row, status), row).size > 12) return []
-  // "Info" and "State" may also hold free text or a part of an address.
-  const isStatus = columnNames.status.test(plainName(header[status ?? -1] ?? '')) ||
-    [...words.keys()].some((w) => w && readStatus(w))
-  return [...words].filter(([word]) => isStatus && !readStatus(word)).map(([word, { line }]) =>
-    ({ id: wordId('status', word), kind: 'status', row: line, text: word, choices: ['booked', 'unbooked'] }))
 }
 
 /** An answer about a row holds for that row alone, so its id has the row's digest.

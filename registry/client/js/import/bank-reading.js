@@ -1,14 +1,16 @@
 // Chooses how to read a bank's table: of all ways that its doubts allow, the one that agrees best with its balances.
 // A doubt that the balances do not decide goes to her.
-import { splitAmount, valueOf } from './amounts.js'
+import { splitAmount } from './amounts.js'
 import { bridges, followBalance, summingRows, sumOf } from './balance.js'
 import { filledCells } from './bank-columns.js'
-import { moneyColumns, rowDoubt, statusDoubts, withAmount } from './bank-doubts.js'
-import { accountColumn, amountOf, cellOf, leftOutTest, wordId } from './bank-rows.js'
+import { moneyColumns, rowDoubt, withAmount } from './bank-doubts.js'
+import { accountColumn, amountOf, cellOf, leftOutTest } from './bank-rows.js'
+import { suspectedStatuses, unknownStatuses } from './bank-status.js'
 import { closing, columnNames, opening } from './bank-words.js'
 import { leavingTest } from './bank.js'
 import { plainName } from './csv.js'
 import { isDate } from './dates.js'
+import { signedValue } from './statement.js'
 
 /** @import { Amount } from './amounts.js' */
 /** @import { Payment } from './balance.js' */
@@ -62,7 +64,8 @@ export async function chooseReading(table, columns, origin, tally) {
   const rivals = readings.filter(({ rank, outcome }) => rank === best.rank && outcome !== best.outcome)
   for (const doubt of doubts) {
     const { id } = doubt, open = untried.has(id) || rivals.some(({ way }) => way[id] !== best.way[id])
-    if (settled[id] || (open && !sheet.quiet.has(id))) tally.doubt(doubt, best.way[id])
+    const dropsOnSuspicion = sheet.suspected.has(id) && best.way[id] === 'unbooked'
+    if (settled[id] || dropsOnSuspicion || (open && !sheet.quiet.has(id))) tally.doubt(doubt, best.way[id])
   }
   for (const [at, reason] of best.dropped) left.set(sheet.rows[at], reason)
   for (const [row, reason] of left) if (reason === 'named' && best.way[sheet.named.get(row) ?? ''] === 'payment') left.delete(row)
@@ -84,6 +87,10 @@ class Sheet {
   quiet = new Set()
   /** The doubt's id for each row that calls itself a balance and may be a payment. @type {Map<Row, string>} */
   named = new Map()
+  /** The doubts about words that may be no status at all. */
+  suspected = new Set()
+  /** The rows that each doubt about a status concerns. @type {Map<string, Row[]>} */
+  #marked = new Map()
   /** @type {Map<string, number[]>} */
   #numbers = new Map()
   #table
@@ -123,8 +130,7 @@ class Sheet {
 
   /** @param {Amount} [amount] @returns {number} NaN if there is none */
   #value(amount) {
-    const size = Math.round(Number(amount && valueOf(amount, this.mark)) * 10_000)
-    return amount?.sign === '-' || amount?.direction === 'debit' ? -size : size
+    return signedValue(amount, amount?.sign === '-' || amount?.direction === 'debit', this.mark)
   }
 
   /** @param {string} key @param {() => Promise<number[]>} read */
@@ -178,7 +184,29 @@ class Sheet {
       if (at < first || at > last) this.quiet.add(doubt.id)
       doubts.push(doubt)
     }
-    return [...doubts, ...statusDoubts(this.#table, rows, this.#columns)]
+    return [...doubts, ...this.#statusDoubts()]
+  }
+
+  #statusDoubts() {
+    const moving = this.#rowsWithOwnBalance()
+    const suspected = suspectedStatuses(this.#table, this.rows, this.#columns)
+      .filter(({ doubt, rows }) => doubt.choices[0] === 'unbooked' || !rows.some((row) => moving.has(row)))
+    for (const { doubt } of suspected) this.suspected.add(doubt.id)
+
+    const doubts = []
+    for (const { doubt, rows } of [...unknownStatuses(this.#table, this.rows, this.#columns), ...suspected]) {
+      if (!this.#marked.has(doubt.id)) doubts.push(doubt)
+      this.#marked.set(doubt.id, rows.concat(this.#marked.get(doubt.id) ?? []))
+    }
+    return doubts
+  }
+
+  /** A row whose running balance differs from that of both neighbours is booked. */
+  #rowsWithOwnBalance() {
+    const balances = this.rows.map((row) => cellOf(row, this.balances[0]))
+    const isOwn = (/** @type {number} */ at) => balances[at] !== balances[at - 1] && balances[at] !== balances[at + 1]
+
+    return new Set(this.rows.filter((_, at) => /[1-9]/.test(balances[at]) && isOwn(at)))
   }
 
   /** The readings that these choices allow. @param {Choices} way */
@@ -188,13 +216,13 @@ class Sheet {
     const columns = { ...amount === undefined ? this.#columns : withAmount(this.#table, this.rows, this.#columns, amount), fee }
     const amounts = await this.#amounts(columns), fees = fee === undefined ? [] : await this.#column(fee)
     const feeSign = fees.filter((value) => value < 0).length > fees.filter((value) => value > 0).length ? 1 : -1
-    const account = accountColumn(this.#table.header), hasUnbooked = Object.values(way).includes('unbooked')
+    const account = accountColumn(this.#table.header)
+    const unbooked = new Set([...this.#marked].flatMap(([id, rows]) => (way[id] === 'unbooked' ? rows : [])))
     /** @type {[number, LeftOutReason][]} */
     const dropped = []
     const counted = [...this.rows.keys()].filter((at) => {
       const row = this.rows[at]
-      if (!hasUnbooked || way[wordId('status', cellOf(row, columns.status))] !== 'unbooked')
-        return !this.#left.has(row) || way[this.named.get(row) ?? ''] === 'payment'
+      if (!unbooked.has(row)) return !this.#left.has(row) || way[this.named.get(row) ?? ''] === 'payment'
       dropped.push([at, 'cancelled'])
       return false
     })

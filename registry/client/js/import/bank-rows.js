@@ -1,12 +1,12 @@
 // Reads single rows of a bank's CSV.
-import { readCurrency, splitAmount } from './amounts.js'
-import { directionOf, namesBalance, pending, readStatus } from './bank-words.js'
-import { plainName } from './csv.js'
+import { readCurrency, readDirection, splitAmount } from './amounts.js'
+import { columnNames, directionOf, namesBalance, pending, readStatus } from './bank-words.js'
+import { overflows, plainName } from './csv.js'
 import { isDate } from './dates.js'
 
 /** @import { Bank } from './banks.js' */
 /** @import { Row } from './csv.js' */
-/** @import { Columns, LeftOutReason } from './index.js' */
+/** @import { Columns, LeftOutReason, WordColumns } from './index.js' */
 
 /**
  * @typedef {object} Table
@@ -14,6 +14,7 @@ import { isDate } from './dates.js'
  * @property {Row[]} titles the rows between the header and the last transaction above it
  * @property {Row[]} rows
  * @property {Bank} [bank]
+ * @property {WordColumns} [words] unless the holder has chosen the columns of names and text
  * @property {boolean} [isPending] its title says so
  */
 
@@ -49,14 +50,33 @@ export function herSides({ header, rows, bank }) {
   })
 }
 
-/** Returns a function that gives a row's words from its bank's better columns, if there are any. @param {Table} table */
-export function betterWords({ header, bank }) {
-  const { name, payer = name, text } = bank?.words ?? {}, names = header.map(plainName)
-  const [payees, payers, texts] = [name, payer, text].map((some) => some?.split('|').map((one) => names.indexOf(one)))
-  /** @param {Row} row @param {number[]} [columns] */
-  const first = (row, columns) => columns && (columns.map((i) => cellOf(row, i)).find(Boolean) ?? '')
-  return bank?.words &&
-    ((/** @type {Row} */ row) => ({ payee: first(row, payees), payer: first(row, payers), text: first(row, texts) }))
+/**
+ * Returns a test for rows whose values may stand in the wrong columns, as after a delimiter that lacks its quotes.
+ * Such a row is longer than the header, and has a value where only text should follow.
+ * @param {string[]} header @param {Columns} columns
+ * @returns {(row: Row) => boolean}
+ */
+export function shiftedTest(header, columns) {
+  const { amount = -1, debit = -1, credit = -1, fee = -1, currency = -1, direction = -1, status = -1 } = columns
+  const balance = header.findLastIndex((name) => columnNames.balance.test(plainName(name)))
+  const lastNumber = Math.max(amount, debit, credit, fee, balance)
+  const lastValue = Math.max(lastNumber, currency, direction, status)
+  const marksCanFollow = lastValue > lastNumber || lastValue === header.length - 1
+  const isMark = (/** @type {string} */ cell) => readCurrency(cell) ?? readDirection(cell) ?? readStatus(cell)
+
+  return (row) => {
+    if (!overflows(row, header.length)) return false
+    if (!amountOf(row, columns, {}).amount) return true
+
+    const surplus = row.cells.length - header.length
+    const after = (/** @type {number} */ column) => row.cells.slice(column + 1, column + 1 + surplus).filter(Boolean)
+    if (marksCanFollow && after(lastValue).some(isMark)) return true
+
+    // An amount with its decimals, right after a date or a currency, is no piece of a text.
+    const before = cellOf(row, amount - 1)
+    const inPlace = fee < 0 && /[.,]\d\d$/.test(cellOf(row, amount)) && (isDate(before) || readCurrency(before))
+    return !inPlace && after(lastNumber).some(splitAmount)
+  }
 }
 
 /** Names a word of the file in a doubt's id. @param {'status' | 'direction'} kind @param {string} text */

@@ -8,11 +8,17 @@ const oneOf = (...words) => new RegExp(`^(${words.join('|')})$`)
 const statuses = /** @type {const} */ ([
   ['booked', oneOf('booked|posted|cleared|completed?|settled|issued|executed|processed|paid|success(ful)?',
     '(umsatz )?gebucht|abgeschlossen|ausgefuhrt|termine|effectue|comptabilise|accepte|completad[oa]|contabilizado|concluido',
-    'completat[oa]|contabilizzato|eseguito|geaccepteerd|voltooid|geboekt|zakonczon[oa]|zrealizowan[oa]|zaksiegowan[oa]|udf.rt')],
-  ['pending', oneOf('ausstehend|in sospeso|autorizzato|retenid[oa]|in behandeling|pendente|oczekuj\\w*|blokada|venter|on hold|scheduled')],
+    'completat[oa]|contabilizzato|eseguito|geaccepteerd|voltooid|geboekt|zakonczon[oa]|zrealizowan[oa]|zaksiegowan[oa]|udf.rt',
+    'bokford|bokført|bogført|genomford|zauctovano|provedeno|konyvelt|teljesult|efetivad[oa]|tamamlandı',
+    '(исполнен|выполнен|проведен|обработан|завершен)[ао]?|успешно|виконано')],
+  ['pending', oneOf('ausstehend|in sospeso|autorizzato|retenid[oa]|in behandeling|pendente|oczekuj\\w*|blokada|venter',
+    'on hold|scheduled|processing|in progress|uncleared',
+    'in bearbeitung|en cours|en proceso|em processamento|afventer|blokace|fuggoben|beklemede',
+    'в обработке|обрабатывается|ожидает( подтверждения)?|в обробці')],
   ['cancelled', oneOf('reverted|declined|failed|cancell?ed|denied|rejected|refused|abgelehnt|fehlgeschlagen|refusee?|annulee?',
     'rechazad[oa]|denegad[oa]|cancelad[oa]|recusad[oa]|rifiutat[oa]|annullat[oa]|geweigerd|geannuleerd',
-    'odrzucon[oa]|cofniet[oa]|anulowan[oa]')],
+    'odrzucon[oa]|cofniet[oa]|anulowan[oa]|avvist|afvist|nekad|zamitnuto|elutasitva|reddedildi',
+    '(отклонен|отменен)[ао]?|відхилено|скасовано')],
 ])
 export const pending = /\bpending|vorgemerkt|en attente|pendiente|in attesa|^(authori[sz]ed|reserv\w*|offen)$/i
 export const pendingTitle = oneOf('(pending|vorgemerkte)( \\w+)?', '\\w+ (en attente|pendientes|in attesa)')
@@ -34,7 +40,19 @@ export function directionOf(text) {
 }
 
 export const columnNames = {
-  status: /^((transaction|payment) )?(status|statut|estado|stato|etat|stan|statetype)( transakcji| operacji)?$/,
+  status: /^((transaction|payment) )?(status|statut|estado|stato|etat|stan|statetype|статус)( transakcji| operacji| операции)?$/,
+  statusPart: /status|statut|estado|статус/,
+  /** Columns with a few repeating words that are no status. */
+  category: /typ|tipo|art$|[ck]ategor|soort|rodzaj|vorgang|method|channel|product|country|land$|location|\btags?$|тип|категори/,
+  payer: new RegExp('payer|debtor|sender|remitter|^from$|auftraggeber|zahlungspflicht|zahler|opdrachtgever|donneur|emetteur|' +
+    'ordenante|remitente|pagador|ordinante|nadawc|avsandare|maksaja|плательщик|отправитель'),
+  payee: /payee|creditor|recipient|receiver|^to$|empfa(e)?nger|begu(e)?nstig|beneficia|destinata|odbiorc|mottagare|saaja|получатель/,
+  party: /counter ?party|partner|tegenpartij|contrepartie|gegenpartei|kontrahent|контрагент/,
+  partyDetail: /bank|blz|kto|swift|code|number|nummer|country|ref|typ|rachun|rekening|банк|счет/,
+  contact: /adres|anschrift|stra(ss|ß)e|direccion|indirizzo|endereco|mail|phone|telefon|адрес/,
+  holder: oneOf('(account|card) ?(holder|owner)( name)?|(konto|karten)inhaber( ?in)?|(rekening|kaart)houder',
+    'titulaire|titular|intestatario'),
+  text: /purpose|^notes?$|message|comment|communication|betreff|historico|назначение|основание/,
   direction: oneOf('direction|richtung|sens|d ?[ck]|c ?d|dr ?cr|cr ?dr|s ?h|soll haben|af bij|in out',
     '(deb[ie]to? ?[ck]redito?|[ck]redito? ?deb[ie]to?)( indicator)?'),
   balance: /balance|\bbal$|saldo|solde|kontostand|guthaben|zustatek|egyenleg|остаток/,
@@ -43,12 +61,20 @@ export const columnNames = {
   aside: /original|ursprung|oorspr|foreign|fremd|local|puvodni|\brate\b|kurs|koers|cours|\btax|\bvat\b|limit|time|zeit/,
 }
 
+/** Words for a kind of payment. A column that has one is no status. */
+export const paymentType = new RegExp('^(card|pos|atm|visa|transfer|purchase|sale|fee|direct debit|standing order|karte|' +
+  'kartenzahlung|uberweisung|lastschrift|dauerauftrag|virement|prelevement|compra|transferencia|bonifico|przelew)( payment)?$')
+
 export const opening = new RegExp('(opening|beginning|starting|previous) balance|balance brought forward|(anfangs|begin)saldo|' +
   'alter kontostand|saldo (anterior|inicial|iniziale|poczatkowe)|solde (initial|precedent)|ancien solde')
 export const closing = new RegExp('(closing|ending) balance|balance carried forward|(end|eind|schluss)saldo|neuer kontostand|' +
   'saldo (finale?|koncowe)|solde final|nouveau solde')
 const english = /^((opening|closing|beginning|ending) balance|balance \w+ forward|(anfangs|end)saldo|(alter|neuer) kontostand)\b/i
-const whole = oneOf(opening.source, closing.source, 's ?a ?l ?d ?o|saldo do dia|turnover')
+const whole = oneOf(opening.source, closing.source, 's ?a ?l ?d ?o|turnover',
+  'saldo (total |final )?(disponivel )?(do |del )?dia|(daily|end of day) balance|tages(end)?saldo')
+
+/** Whether a text is the name of a balance, and nothing else. @param {string} text as written */
+export const isBalanceLabel = (text) => namesBalance(text) && whole.test(plainName(text))
 
 /** Whether a cell calls its row a balance or a turnover. @param {string} text as written */
 export const namesBalance = (text) =>

@@ -1,87 +1,173 @@
-// CAMT.053, the account statement of ISO 20022, in all its versions.
+// The account statement (CAMT.053) and the account report (CAMT.052) of ISO 20022, in all their versions.
 import { readDirection, splitAmount } from './amounts.js'
+import { wordId } from './bank-rows.js'
+import { readStatus } from './bank-words.js'
 import { addTransactions } from './bank.js'
+import { plainName } from './csv.js'
 import { tokensOf } from './markup.js'
 import { limits, refusal } from './refusals.js'
+import { reconcile, reportBalances, signedValue } from './statement.js'
 
 /** @import { Entry } from './bank.js' */
 /** @import { Reader } from './index.js' */
+/** @import { Statement } from './statement.js' */
 /** @import { Tally } from './tally.js' */
 
-const details = 'NtryDtls/TxDtls'
+/** @typedef {Record<string, string[]>} Values of an entry or a balance */
 
-/** The paths below Ntry that are read, and the name under which each is kept. */
+const details = 'NtryDtls/TxDtls'
+const roots = new Set(['Stmt', 'Rpt', 'Ntry', 'Bal'])
+
+/** The paths below Ntry and Bal that are read, and the name under which each is kept. */
 const paths = new Map(Object.entries({
-  Amt: 'amount', CdtDbtInd: 'direction', RvslInd: 'reversal', Sts: 'status', 'Sts/Cd': 'status', AcctSvcrRef: 'reference',
+  Amt: 'amount', CdtDbtInd: 'direction', RvslInd: 'reversal', AcctSvcrRef: 'reference',
+  Sts: 'status', 'Sts/Cd': 'status', 'Sts/Prtry': 'ownStatus', 'Tp/CdOrPrtry/Cd': 'type', 'Tp/Cd': 'type',
   'BookgDt/Dt': 'date', 'BookgDt/DtTm': 'date', 'ValDt/Dt': 'valueDate', 'ValDt/DtTm': 'valueDate', AddtlNtryInf: 'note',
   [`${details}/RltdPties/Cdtr/Nm`]: 'creditor', [`${details}/RltdPties/Cdtr/Pty/Nm`]: 'creditor',
   [`${details}/RltdPties/Dbtr/Nm`]: 'debtor', [`${details}/RltdPties/Dbtr/Pty/Nm`]: 'debtor', [`${details}/RmtInf/Ustrd`]: 'text',
+  'TxDtls/RltdPties/Cdtr/Nm': 'creditor', 'TxDtls/RltdPties/Dbtr/Nm': 'debtor', 'TxDtls/RmtInf/Ustrd': 'text', // version 1
 }))
 
 /** @param {string} head @returns {Reader | undefined} */
 export const camt = (head) =>
-  (/^\s*</.test(head) && /[<:]BkToCstmrStmt[\s>]/.test(head) ? { kind: 'camt', key: 'camt', read } : undefined)
+  (/^\s*</.test(head) && /[<:]BkToCstmr(Stmt|AcctRpt)(V01)?[\s>]/.test(head) ? { kind: 'camt', key: 'camt', read } : undefined)
+
+/** The value, unless the payments of a batch differ in it. @param {string[]} [values] */
+const one = (values = []) => (new Set(values).size === 1 ? values[0] : '')
 
 /** @param {AsyncIterable<string>} texts @param {Tally} tally */
 async function read(texts, tally) {
   /** @type {Entry[]} */
   const entries = []
+  /** @type {ReturnType<typeof reconcile>[]} */
+  const results = []
+  /** @type {Values[]} */
+  let balances = []
+  let start = 0 // of this statement's entries
   let row = 0
-  await eachEntry(texts, (values) => {
-    if (++row > limits.rows) throw refusal('too_many_rows')
-    /** The value, unless the payments of a batch differ in it. @param {string} name */
-    const one = (name) => (new Set(values[name]).size === 1 ? values[name][0] : '')
-    if (one('status') && one('status') !== 'BOOK') return tally.leave('pending')
-    const amount = splitAmount(one('amount')), direction = readDirection(one('direction'))
-    if (!direction) return tally.fail(row, 'direction', one('direction'))
-    // A reversal names the parties of the payment that it takes back.
-    const [payee, payer] = /^(true|1)$/.test(one('reversal')) ? ['debtor', 'creditor'] : ['creditor', 'debtor']
-    entries.push({
-      row, date: one('date').slice(0, 10), valueDate: one('valueDate').slice(0, 10), written: one('amount'),
-      amount: amount && { ...amount, direction }, currency: one('currency'), payee: one(payee), payer: one(payer),
-      text: values.text?.join(' ') ?? one('note'), account: one('account'), reference: one('reference'),
-    })
+
+  await eachRoot(texts, (name, values) => {
+    if (name === 'Bal') {
+      balances.push(values)
+    } else if (name === 'Ntry') {
+      row++
+      if (!isBooked(values, row, tally)) tally.leave('pending')
+      else if (!readDirection(one(values.direction))) tally.fail(row, 'direction', one(values.direction))
+      else entries.push(entryOf(values, row))
+    } else {
+      if (entries.length > start) results.push(reconcile(statementOf(entries.slice(start), balances)))
+      start = entries.length
+      balances = []
+    }
+    if (Math.max(row, balances.length) > limits.rows) throw refusal('too_many_rows')
   })
   if (row === 0) throw refusal('no_transactions')
+
+  reportBalances(results, tally)
   await addTransactions(entries, tally, { decimal: '.' })
 }
 
+/** Asks about a status that is not known. @param {Values} values @param {number} row @param {Tally} tally */
+function isBooked({ status, ownStatus }, row, tally) {
+  const text = one(status ?? ownStatus)
+  if (/^(BOOK|PDNG|INFO|FUTR)$/.test(text)) return text === 'BOOK'
+  if (readStatus(text)) return readStatus(text) === 'booked'
+
+  // Of the standard's codes, only BOOK is booked.
+  const assumed = status ? 'unbooked' : 'booked'
+  const answer = tally.doubt({ id: wordId('status', text), kind: 'status', row, text, choices: ['booked', 'unbooked'] }, assumed)
+  return (answer ?? assumed) === 'booked'
+}
+
+/** @param {Values} values @param {number} row @returns {Entry} */
+function entryOf(values, row) {
+  const amount = splitAmount(one(values.amount))
+
+  // A reversal names the parties of the payment that it takes back.
+  const isReversal = /^(true|1)$/.test(one(values.reversal))
+  const payee = one(isReversal ? values.debtor : values.creditor)
+  const payer = one(isReversal ? values.creditor : values.debtor)
+
+  // Banks differ in that, so the name of the account's owner decides.
+  const owner = plainName(one(values.owner))
+  const others = [payee, payer].filter((name) => plainName(name) !== owner)
+  const other = owner && others.length === 1 && others[0]
+
+  return {
+    row, date: one(values.date).slice(0, 10), valueDate: one(values.valueDate).slice(0, 10), written: one(values.amount),
+    amount: amount && { ...amount, direction: readDirection(one(values.direction)) }, currency: one(values.currency),
+    payee, payer, words: other ? { payee: other, payer: other } : undefined,
+    text: values.text?.join(' ') ?? one(values.note), account: one(values.account), reference: one(values.reference),
+  }
+}
+
 /**
- * Calls visit with the values of each Ntry.
- * @param {AsyncIterable<string>} texts
- * @param {(values: Record<string, string[]>) => void} visit
+ * Only booked balances count. A report during the day, and a page of a long statement, have interim ones (ITBD).
+ * @param {Entry[]} entries @param {Values[]} balances @returns {Statement}
  */
-async function eachEntry(texts, visit) {
-  /** @type {{name: string, path: string}[]} the open elements; a path begins below the last Stmt or Ntry */
+function statementOf(entries, balances) {
+  const { currency } = entries[0]
+  const lines = entries.map((entry) =>
+    ({ entry, value: entry.currency === currency ? signedValue(entry.amount, entry.amount?.direction === 'debit') : NaN }))
+
+  /** @param {string} type */
+  const stated = (type) => balances
+    .filter((balance) => one(balance.type) === type && one(balance.currency) === currency)
+    .map(({ amount, direction }) => signedValue(splitAmount(one(amount)), one(direction) === 'DBIT'))
+
+  const interim = stated('ITBD')
+  const closing = stated('CLBD').at(-1) ?? interim.pop() ?? NaN
+  const opening = stated('OPBD').at(0) ?? stated('PRCD').at(0) ?? interim.at(0) ?? NaN
+  return { lines, opening, closing }
+}
+
+/**
+ * Calls visit at the end of each entry, balance and statement.
+ * @param {AsyncIterable<string>} texts
+ * @param {(name: string, values: Values) => void} visit
+ */
+async function eachRoot(texts, visit) {
+  /** @type {{name: string, path: string, values?: Values}[]} the open elements; a path begins below the last root */
   const stack = []
-  /** @type {Record<string, string[]> | undefined} */
-  let values
-  let account = '', text = ''
+  let account = ''
+  let owner = ''
+  let text = ''
+
   for await (const tokens of tokensOf(texts)) {
     for (const token of tokens) {
       if (token.text !== undefined) {
-        if ((text += token.text).length > limits.length) throw refusal('too_long')
+        text += token.text
+        if (text.length > limits.length) throw refusal('too_long')
         continue
       }
-      const name = token.open ?? token.close, local = name.slice(name.indexOf(':') + 1, 100)
-      if (token.open !== undefined) {
-        const above = stack.at(-1)?.path, path = local === 'Stmt' || local === 'Ntry' ? '' : above ? `${above}/${local}` : local
-        if (stack.push({ name, path }) > limits.depth) throw refusal('too_deep')
-        if (local === 'Ntry') values = { account: [account] }
-        if (values && path === 'Amt') values.currency = [token.attributes.Ccy ?? '']
-      } else {
-        const element = stack.pop()
-        if (element?.name !== name) throw refusal('damaged')
-        const member = paths.get(element.path)
-        if (values && member && text.trim()) (values[member] ??= []).push(text.trim())
-        if (element.path === 'Acct/Id/IBAN' || element.path === 'Acct/Id/Othr/Id') account = text.trim()
-        if (values && local === 'Ntry') {
-          visit(values)
-          values = undefined
-        }
-      }
+
+      const name = token.open ?? token.close
+      const local = name.slice(name.indexOf(':') + 1, 100)
+      const content = text.trim()
       text = ''
+
+      if (token.open !== undefined) {
+        const { path: above, values } = stack.at(-1) ?? {}
+        const path = above ? `${above}/${local}` : local
+        stack.push(roots.has(local) ? { name, path: '', values: { account: [account], owner: [owner] } } : { name, path, values })
+        if (stack.length > limits.depth) throw refusal('too_deep')
+
+        if (values && path === 'Amt') values.currency = [token.attributes.Ccy ?? '']
+        if (path === 'Acct') owner = ''
+        continue
+      }
+
+      const element = stack.pop()
+      if (element?.name !== name) throw refusal('damaged')
+
+      const { path, values } = element
+      const member = paths.get(path)
+      if (values && member && content) (values[member] ??= []).push(content)
+      if (path === 'Acct/Id/IBAN' || path === 'Acct/Id/Othr/Id') account = content
+      if (path === 'Acct/Ownr/Nm') owner = content
+      if (values && roots.has(local)) visit(local, values)
     }
   }
+
   if (stack.length > 0) throw refusal('damaged')
 }

@@ -1,26 +1,19 @@
 // Turns the exports of banks, Amazon, Spotify and Netflix into records. It makes no request.
 import { Refusal } from '../form.js'
 import { monthOf } from '../shapes.js'
-import { isZip, readZip } from '../zip.js'
-import { amazon } from './amazon.js'
 import { readCurrency } from './amounts.js'
-import { bankCSV, unnamedBankCSV } from './bank-csv.js'
 import { bankSource } from './bank.js'
-import { camt } from './camt.js'
-import { previews } from './csv.js'
-import { netflix } from './netflix.js'
-import { ofx } from './ofx.js'
+import { inputsOf, services } from './inputs.js'
 import { limits, refusal } from './refusals.js'
-import { spotify } from './spotify.js'
 import { sumsOf } from './sums.js'
 import { Run, Tally } from './tally.js'
-import { chunksOf, decode, headOf } from './text.js'
+import { chunksOf, damagedWord, decode } from './text.js'
 
 export { limits }
 
 /**
  * @typedef {{id: string, [member: string]: any}} DataRecord
- * @typedef {'bank-csv' | 'ofx' | 'camt' | 'amazon' | 'spotify' | 'netflix'} Kind
+ * @typedef {'bank-csv' | 'ofx' | 'camt' | 'amazon' | 'spotify' | 'netflix'} Kind bank-csv is also a bank's XLSX
  *
  * @typedef {object} Columns The columns of a bank's CSV, counted from 0. It needs date, and amount or debit and credit.
  * @property {number} [date]
@@ -36,6 +29,9 @@ export { limits }
  * @property {number} [status] says which rows are pending
  * @property {number} [fee] money that leaves beside the amount
  *
+ * @typedef {Partial<Record<'name' | 'payer' | 'text', number[]>>} WordColumns Columns that replace those of Columns in a
+ *   record, but not in its id. The first one that is filled counts.
+ *
  * @typedef {object} Answers All members can be stored as JSON.
  * @property {Columns} [columns] replaces the guess as a whole
  * @property {'dmy' | 'mdy' | 'ymd'} [dateOrder]
@@ -46,7 +42,7 @@ export { limits }
  * @property {string} [account] her name for a bank account, which makes the source bank-NAME; never asked for
  * @property {Record<string, string>} [settled] her choice for each Doubt, by its id
  *
- * @typedef {object} Doubt What a bank's CSV leaves open, and no balance decides. Ask her, or at least show it.
+ * @typedef {object} Doubt What a bank's file leaves open, and no balance decides. Ask her, or at least show it.
  * @property {string} id
  * @property {'status' | 'direction' | 'column' | 'row' | 'table' | 'balance'} kind an unknown word for a status or a direction;
  *   an unused column with money; a row that may be a balance; the sign in a further table; balances that no reading agrees with
@@ -59,10 +55,12 @@ export { limits }
  * @property {string} [answer] hers
  *
  * @typedef {object} Note A guess or a finding that she must be shown.
- * @property {'sign' | 'card' | 'minus' | 'gap'} kind sign is guessed from most rows; card is the same in what looks like a card's
- *   statement; minus takes credits with a minus for money that arrives; gap is a balance that differs, among others that agree
+ * @property {'sign' | 'card' | 'minus' | 'types' | 'gap' | 'encoding'} kind sign is guessed from most rows; card is the same in
+ *   what looks like a card's statement; minus takes credits with a minus for money that arrives; types takes the directions of an
+ *   OFX file from its types; gap is a balance that differs, among others that agree; encoding says that letters may be wrong
  * @property {string} file
- * @property {number} row
+ * @property {number} row 1 if it concerns the whole file
+ * @property {string} [text] for encoding, a word that looks wrong
  *
  * @typedef {object} Sums The transactions of one currency.
  * @property {string} currency
@@ -83,6 +81,7 @@ export { limits }
  * @property {string} [bank] a bank's CSV: the name of the bank, if its header is known
  * @property {Doubt[]} [doubts]
  * @property {string[]} [header] a bank's CSV: the name of each column, or '' where it has none
+ * @property {WordColumns} [words] a bank's CSV: set while the columns of names and text are the guessed ones
  * @property {string[][]} [rows] a bank's CSV: its first rows that are not left out
  * @property {string} [date] a date as the file has it, for the question dateOrder
  * @property {string} [amount] an amount as the file has it, for the questions sign and decimal
@@ -121,14 +120,13 @@ export { limits }
  * @typedef {{name: string, size: number, stream: () => ReadableStream<Uint8Array>}} Input
  */
 
-/** The shapes of the services. All other kinds are a bank's. @type {Partial<Record<Kind, string>>} */
-const services = { amazon: 'purchase', spotify: 'listening', netflix: 'viewing' }
-
 /**
- * Reads exports, loose or in ZIPs, and knows each by its content. ignored names the other files in the ZIPs.
+ * Reads exports, loose or in ZIPs, and knows each by its content. ignored names the other files in the ZIPs, and the other
+ * sheets of workbooks.
  *
  * It throws a Refusal with the name of the file in its member file. The reason is one of unknown_kind, empty, spreadsheet,
  * no_transactions, damaged, too_large, too_many_rows, too_long, too_deep, doctype, zip_nested, or of those of readZip.
+ * Its member format names a bank's format that has no reader: XLS, MT940, QIF, PDF or CAMT.054.
  * @param {Iterable<Blob & {name?: string}>} files
  * @param {Options} [options]
  * @returns {Promise<{parts: Part[], ignored: string[]}>}
@@ -144,20 +142,25 @@ export async function readExport(files, { answers = {}, remembered = {}, signal,
     await naming(file.name ?? '', async () => {
       for (const input of await inputsOf(file, ignored, run)) {
         const isTable = ['bank-csv', 'amazon', 'netflix'].includes(input.kind)
-        if ((total += input.size) > limits.size || (isTable && input.size > limits.table)) throw refusal('too_large')
+        if (isTable && input.size > limits.table) throw refusal('too_large')
+        run.countBytes(input.size)
+
+        total += input.size
         inputs.push(input)
       }
     })
   }
-  /** @param {Input} input */
-  async function* textsOf(input) {
+  /** @param {Input} input @param {Tally} tally */
+  async function* textsOf(input, tally) {
     async function* counted() {
       for await (const chunk of chunksOf(input.stream())) {
         yield chunk
         onProgress?.(done += chunk.length, total)
       }
     }
-    for await (const text of decode(counted())) {
+    const warn = (/** @type {string | undefined} */ word) => word && tally.note('encoding', 1, word)
+    for await (const text of decode(counted(), warn)) {
+      warn(damagedWord(text))
       await run.rest()
       yield text
     }
@@ -169,7 +172,7 @@ export async function readExport(files, { answers = {}, remembered = {}, signal,
     const group = groups.get(key) ?? { kind, tally: new Tally(run, key, given, valid(answers[key])) }
     groups.set(key, group)
     group.tally.begin(input.name)
-    await naming(input.name, () => input.read(textsOf(input), group.tally))
+    await naming(input.name, () => input.read(textsOf(input, group.tally), group.tally))
   }
   const parts = []
   for (const { kind, tally } of groups.values()) parts.push(await partOf(kind, tally))
@@ -191,56 +194,6 @@ function valid({ dateOrder, decimal, sign, currency, ...rest } = {}) {
   const among = (answer, ...allowed) => (allowed.includes(String(answer)) ? answer : undefined)
   return { ...rest, dateOrder: among(dateOrder, 'dmy', 'mdy', 'ymd'), decimal: among(decimal, '.', ','),
     sign: among(sign, 'received', 'spent'), currency: readCurrency(currency?.trim() ?? '') }
-}
-
-/** @param {string} head @param {boolean} loose whether she has chosen this very file @returns {Reader | undefined} */
-function recognise(head, loose) {
-  if (head.slice(0, 1024).split('\0').length > 2 || head.startsWith('%PDF')) return
-  const reader = ofx(head) ?? camt(head) ?? spotify(head)
-  if (reader || /^\s*[<{]|^\s*\[\s*[[{]/.test(head)) return reader
-  const tables = previews(head)
-  for (const layout of loose ? [amazon, netflix, bankCSV, unnamedBankCSV] : [amazon, netflix, bankCSV]) {
-    for (const { rows, delimiter } of tables) {
-      const found = layout(rows, delimiter)
-      if (found) return found
-    }
-  }
-}
-
-/**
- * The file itself, or the exports in it if it is a ZIP.
- * @param {Blob & {name?: string}} file
- * @param {string[]} ignored
- * @param {Run} run
- */
-async function inputsOf(file, ignored, run) {
-  if (file.size > limits.size) throw refusal('too_large')
-  const { bytes, text } = await headOf(file.stream())
-  if (!isZip(bytes)) {
-    const reader = recognise(text, true)
-    if (reader) return [{ name: file.name ?? '', size: file.size, stream: () => file.stream(), ...reader }]
-    if (bytes[0] === 0xd0 && bytes[1] === 0xcf) throw refusal('spreadsheet') // Excel's old format
-    throw refusal(/^\s*(\[\s*\]\s*)?$/.test(text) ? 'empty' : 'unknown_kind')
-  }
-  const entries = await readZip(file, limits.zip)
-  if (entries.some(({ name }) => name === '[Content_Types].xml' || name === 'mimetype')) throw refusal('spreadsheet')
-  /** @type {(Input & Reader)[]} */
-  let inputs = []
-  let nested = false
-  for (const entry of entries) {
-    await run.rest()
-    const head = await headOf(entry.stream()), reader = recognise(head.text, false)
-    nested ||= isZip(head.bytes)
-    if (reader) inputs.push({ ...entry, ...reader })
-    else ignored.push(entry.name)
-  }
-  // The services also send tables of refunds and bills, which would pass for a bank's.
-  if (inputs.some(({ kind }) => services[kind])) {
-    ignored.push(...inputs.filter(({ kind }) => !services[kind]).map(({ name }) => name))
-    inputs = inputs.filter(({ kind }) => services[kind])
-  }
-  if (inputs.length === 0) throw refusal(nested ? 'zip_nested' : 'unknown_kind')
-  return inputs
 }
 
 /** @param {Kind} kind @param {Tally} tally @returns {Promise<Part>} */

@@ -1,16 +1,25 @@
 // OFX 1 (SGML, where values have no end tags) and OFX 2 (XML), for accounts and cards.
-import { splitAmount } from './amounts.js'
+import { markOf, splitAmount } from './amounts.js'
 import { addTransactions } from './bank.js'
 import { tokensOf } from './markup.js'
+import { balanceLines, oldestFirst } from './ofx-balances.js'
+import { setDirections } from './ofx-directions.js'
 import { limits, refusal } from './refusals.js'
+import { reconcile, reportBalances, signedValue } from './statement.js'
 
 /** @import { Entry } from './bank.js' */
 /** @import { Reader } from './index.js' */
+/** @import { TypedEntry } from './ofx-directions.js' */
+/** @import { Statement } from './statement.js' */
 /** @import { Tally } from './tally.js' */
 
+/** @typedef {Record<string, string>} Values by the name of their element */
+/** @typedef {{values: Values, isCard: boolean}} Account what a statement says beside its transactions */
+
 const maxValue = 2000 // characters; the standard allows 390
-const members = new Set(['TRNTYPE', 'DTPOSTED', 'DTAVAIL', 'TRNAMT', 'FITID', 'NAME', 'MEMO', 'CURSYM', 'ORIGCURRENCY'])
-const debitTypes = /^(DEBIT|POS|ATM|CHECK|FEE|SRVCHG|DIRECTDEBIT|CASH)$/i, creditTypes = /^(CREDIT|DEP|DIRECTDEP|DIV)$/i
+const transactionMembers = new Set(['TRNTYPE', 'DTPOSTED', 'DTAVAIL', 'TRNAMT', 'FITID', 'NAME', 'MEMO', 'CURSYM', 'ORIGCURRENCY'])
+const statementMembers = new Set(['CURDEF', 'ACCTID', 'DTEND'])
+const ledgerMembers = new Set(['BALAMT', 'DTASOF'])
 
 /** @param {string} head @returns {Reader | undefined} */
 export const ofx = (head) =>
@@ -21,50 +30,114 @@ async function read(texts, tally) {
   const { transactions, pending } = await transactionsOf(texts)
   if (transactions.length + pending === 0) throw refusal('no_transactions')
   for (let i = 0; i < pending; i++) tally.leave('pending')
-  // The standard wants signed amounts. If most debits have no minus, she is asked.
-  const debits = transactions.filter((t) => debitTypes.test(t.TRNTYPE?.trim()))
-  const unsigned = debits.filter((t) => !t.TRNAMT?.includes('-')).length * 2 > debits.length
-  /** @type {Entry[]} */
-  const entries = []
-  await tally.run.each(transactions, (t) => {
-    /** @param {string} name */
-    const value = (name) => t[name]?.trim() ?? ''
-    const amount = splitAmount(value('TRNAMT'))
-    if (amount && amount.sign !== '-' && unsigned && creditTypes.test(value('TRNTYPE'))) amount.direction = 'credit'
-    entries.push({
-      row: entries.length + 1, date: value('DTPOSTED').slice(0, 8), valueDate: value('DTAVAIL').slice(0, 8),
-      written: value('TRNAMT'), amount, payee: t.NAME, payer: t.NAME, text: t.MEMO, account: value('ACCTID'),
-      reference: value('FITID'),
-      // Under ORIGCURRENCY the amount has been converted to the statement's currency. Under CURRENCY it has not.
-      currency: (t.ORIGCURRENCY === undefined && value('CURSYM')) || value('CURDEF'),
-    })
+
+  /** @type {Map<Account, TypedEntry[]>} */
+  const accounts = new Map()
+  await tally.run.each(transactions.entries(), ([at, { values, account }]) => {
+    const entry = entryOf(values, at + 1, account.isCard)
+    if (entry.type === 'HOLD') return tally.leave('pending')
+
+    if (!accounts.has(account)) accounts.set(account, [])
+    accounts.get(account)?.push(entry)
   })
-  await addTransactions(entries, tally, unsigned ? {} : { sign: 'received' })
+
+  const entries = [...accounts.values()].flat()
+  const isSigned = setDirections(entries, tally)
+  const mark = tally.given.decimal ?? markOf(entries.map(({ amount }) => amount))?.mark
+
+  /** @type {Set<Entry>} */
+  const omitted = new Set()
+  /** @type {ReturnType<typeof reconcile>[]} */
+  const results = []
+  await tally.run.each(tally.waiting ? [] : accounts, ([{ values }, own]) => {
+    const statement = statementOf(values, own, isSigned, mark)
+    const balances = balanceLines(statement, tally)
+    results.push(reconcile(statement, balances))
+
+    for (const { entry } of balances) {
+      omitted.add(entry)
+      tally.leave('no_transaction')
+    }
+  })
+  reportBalances(results, tally)
+
+  await addTransactions(entries.filter((entry) => !omitted.has(entry)), tally, { sign: 'received', omitted: [...omitted] })
+}
+
+/** @param {string} [time] such as 20260314233000.000[-5:EST] */
+const dayOf = (time = '') => time.trim().slice(0, 8)
+
+/** @param {Values} values @param {number} row @param {boolean} isCard @returns {TypedEntry} */
+function entryOf(values, row, isCard) {
+  /** @param {string} name */
+  const value = (name) => values[name]?.trim() ?? ''
+
+  return {
+    row, isCard, type: value('TRNTYPE').toUpperCase(), date: dayOf(values.DTPOSTED), valueDate: dayOf(values.DTAVAIL),
+    written: value('TRNAMT'), amount: splitAmount(value('TRNAMT')), payee: values.NAME, payer: values.NAME, text: values.MEMO,
+    account: value('ACCTID'), reference: value('FITID'),
+    // Under ORIGCURRENCY the amount has been converted to the statement's currency. Under CURRENCY it has not.
+    currency: (values.ORIGCURRENCY === undefined && value('CURSYM')) || value('CURDEF'),
+  }
+}
+
+/**
+ * OFX has no element for the opening balance. Its closing balance is often that of the day of the download.
+ * @param {Values} values @param {Entry[]} entries @param {boolean} isSigned @param {'.' | ','} [mark]
+ * @returns {Statement}
+ */
+function statementOf({ CURDEF = '', BALAMT = '', DTASOF, DTEND }, entries, isSigned, mark) {
+  const lines = oldestFirst(entries.map((entry) =>
+    ({ entry, value: entry.currency === CURDEF.trim() ? signedValue(entry.amount, Boolean(entry.out), mark) : NaN })))
+
+  const ledger = splitAmount(BALAMT.trim())
+  const lastDay = lines[lines.length - 1].entry.date
+  const day = dayOf(DTASOF) || lastDay
+  const endsPeriod = day === lastDay || (day > lastDay && day <= dayOf(DTEND))
+
+  return { lines, opening: NaN, closing: signedValue(ledger, ledger?.sign === '-', mark), mayDiffer: !endsPeriod || !isSigned }
 }
 
 /** The values of each transaction, with CURDEF and ACCTID of its statement. @param {AsyncIterable<string>} texts */
 async function transactionsOf(texts) {
-  /** @type {Record<string, string>[]} */
+  /** @type {{values: Values, account: Account}[]} */
   const transactions = []
-  /** @type {Record<string, string>} */
-  let statement = {}
-  let into = statement, name = '', pending = 0, ended = false
+  /** @type {Account} */
+  let account = { values: {}, isCard: false }
+  let into = account.values
+  let members = statementMembers
+  let name = ''
+  let pending = 0
+  let ended = false
+
   for await (const tokens of tokensOf(texts)) {
     for (const token of tokens) {
       if (token.text !== undefined) {
         if (name) into[name] = (into[name] + token.text).slice(0, maxValue)
         continue
       }
-      const open = token.open?.toUpperCase() ?? '', close = token.close?.toUpperCase() ?? ''
+
+      const open = token.open?.toUpperCase() ?? ''
+      const close = token.close?.toUpperCase() ?? ''
       if (open === 'OFX' || close === 'OFX') ended = close === 'OFX'
-      if (open.endsWith('STMTRS')) into = statement = {}
-      if (open === 'STMTTRN' && transactions.push(into = { ...statement }) > limits.rows) throw refusal('too_many_rows')
-      if (open === 'STMTTRNP' && ++pending > limits.rows) throw refusal('too_many_rows')
-      if (close === 'STMTTRN' || close === 'BANKTRANLIST') into = statement
-      name = (into === statement ? open === 'CURDEF' || open === 'ACCTID' : members.has(open)) ? open : ''
+      if (open === 'STMTTRNP') pending++
+      if (open.endsWith('STMTRS')) account = { values: {}, isCard: open === 'CCSTMTRS' }
+
+      if (open === 'STMTTRN') {
+        into = { ...account.values }
+        members = transactionMembers
+        transactions.push({ values: into, account })
+      } else if (/STMTRS$|^(LEDGER|AVAIL)BAL$/.test(open) || /^(STMTTRN|BANKTRANLIST|LEDGERBAL)$/.test(close)) {
+        into = account.values
+        members = open === 'LEDGERBAL' ? ledgerMembers : statementMembers
+      }
+      if (transactions.length + pending > limits.rows) throw refusal('too_many_rows')
+
+      name = members.has(open) ? open : ''
       if (name) into[name] = ''
     }
   }
+
   if (!ended) throw refusal('damaged')
   return { transactions, pending }
 }

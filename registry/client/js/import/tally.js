@@ -40,6 +40,7 @@ function withoutEmpty(record) {
 export class Run {
   #signal
   #rows = 0
+  #bytes = 0
   #rested = performance.now()
 
   /** @param {AbortSignal} [signal] */
@@ -49,6 +50,12 @@ export class Run {
 
   count() {
     if (++this.#rows > limits.rows) throw refusal('too_many_rows')
+  }
+
+  /** @param {number} size unpacked */
+  countBytes(size) {
+    this.#bytes += size
+    if (this.#bytes > limits.size) throw refusal('too_large')
   }
 
   /** Lets other tasks run, if they have waited 20 ms. A timer would take a second in a tab that is hidden. */
@@ -97,6 +104,8 @@ export class Tally {
   questions
   /** @type {Map<string, number>} how often each key has occurred in this file */
   #seen = new Map()
+  /** @type {Set<string>} */
+  #doubtIds = new Set()
 
   /** @param {Run} run @param {string} key @param {Answers} given
    * @param {Answers} answered those of them that she has given for these very files */
@@ -158,17 +167,20 @@ export class Tally {
     if (day > span[1]) span[1] = day
   }
 
-  /** Keeps the first note of each kind. @param {Note['kind']} kind @param {number} row */
-  note(kind, row) {
-    if (!this.notes.some((note) => note.kind === kind)) this.notes.push({ kind, file: this.files[this.files.length - 1], row })
+  /** Keeps the first note of each kind. @param {Note['kind']} kind @param {number} row @param {string} [text] */
+  note(kind, row, text) {
+    if (this.notes.some((note) => note.kind === kind)) return
+
+    this.notes.push({ kind, file: this.files[this.files.length - 1], row, ...text && { text: oneLine(text, 30) } })
   }
 
   /** Lists a doubt, and returns her answer if she has given one. @param {Doubt} doubt @param {string} [assumed] */
   doubt(doubt, assumed) {
     const { id, choices, firm, text } = doubt, { questions } = this, doubts = (questions.doubts ??= [])
     const answer = choices.find((choice) => choice === this.given.settled?.[id])
-    if (!doubts.some((other) => other.id === id))
+    if (!this.#doubtIds.has(id))
       doubts.push({ ...doubt, text: withoutNumbers(text).slice(0, 60), file: this.files[this.files.length - 1], assumed, answer })
+    this.#doubtIds.add(id)
     if (firm && !answer && !questions.open.includes('settled')) questions.open.push('settled')
     return answer
   }

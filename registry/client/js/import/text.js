@@ -42,11 +42,51 @@ function likeliest(sample) {
   return best.encoding
 }
 
+const symbols = /[€£¥¢§©®™°²³½×·•«»–—‘’´“”„…№\xa0\xad]/g
+const cyrillic = /^[а-яёіїєґўјљњћђџ]+$/
+/** What other scripts give when they are read in these encodings. @type {Record<string, RegExp>} */
+const misspelt = {
+  'windows-1251': /^[ьъы]|щ[^аеёиіоуьнярт]|[бвгджзклмнпрстфхцчшщ]й|[аеиоуыэюя][ьъы]|[бвгджзклмнпрстфхцчшщ]{5}/,
+  'windows-1252': /^ð|.þ|..ý$/,
+}
+
+/** Whether some language that is written in this encoding could have the word. @param {string} word @param {string} encoding */
+function isPlausible(word, encoding) {
+  if (/\p{Ll}(?![A-Z])\p{Lu}|\p{L}[„”™£¥¢§³]\p{L}/u.test(word)) return false
+
+  const letters = word.replace(symbols, '').toLowerCase()
+  const special = [...letters.replace(/[a-z]/g, '')]
+  if (special.length === 0) return true
+  if (misspelt[encoding]?.test(letters)) return false
+  if (encoding === 'windows-1251') return cyrillic.test(letters)
+
+  const languages = encoding === 'windows-1250' ? central : western
+  return languages.some((known) => special.every((letter) => known.includes(letter)))
+}
+
+/** An example, if many words of a sample look wrong in an encoding of one byte. @param {string} sample @param {string} encoding */
+function misfit(sample, encoding) {
+  const words = [...new Set(sample.match(/[a-zA-Z\x80-\uffff]+/g))].filter((word) => /[^a-zA-Z]/.test(word))
+  const wrong = words.filter((word) => !isPlausible(word, encoding))
+  return wrong.length * 5 > words.length ? wrong[0] : undefined
+}
+
+/** The first word with a byte that could not be decoded, or with UTF-8 that was encoded twice. @param {string} text */
+export function damagedWord(text) {
+  const at = text.search(/\ufffd|Ã[\x80-\x9f\xa1-\xbfŸœ]|â€/)
+  if (at < 0) return undefined
+
+  const before = /\p{L}*$/u.exec(text.slice(Math.max(at - 12, 0), at))
+  const after = /^[a-zA-Z\x80-\uffff]*/.exec(text.slice(at, at + 12))
+  return `${before?.[0]}${after?.[0]}`
+}
+
 /**
  * Yields the text of a file in pieces of about 64 KiB. ASCII leaves the encoding open; the bytes from the first other on decide.
  * @param {Chunks} chunks
+ * @param {(word: string) => void} [onMisfit] gets an example if even the likeliest encoding fits badly
  */
-export async function* decode(chunks) {
+export async function* decode(chunks, onMisfit) {
   const ascii = new TextDecoder()
   /** @type {TextDecoder | undefined} */
   let decoder
@@ -59,7 +99,13 @@ export async function* decode(chunks) {
     const text = ascii.decode(end < 0 ? held : held.subarray(0, end))
     held = held.subarray(text.length)
     if (held.length < (last ? 1 : sampleSize)) return text + (encoding ? start(encoding) : '')
-    return text + start(encoding ?? likeliest(held))
+
+    const chosen = encoding ?? likeliest(held)
+    const sample = text + start(chosen)
+    const word = onMisfit && !chosen.startsWith('utf') && misfit(sample, chosen)
+    if (word) onMisfit(word)
+
+    return sample
   }
   /** @param {string} encoding */
   const start = (encoding) => (decoder = new TextDecoder(encoding)).decode(held, stream)

@@ -7,6 +7,7 @@ import { elementsOf } from '../import/json.js'
 import { Tokenizer } from '../import/markup.js'
 import { checkRecord } from '../shapes.js'
 import { samples, seeded, zip } from './exports.js'
+import { xlsxParts } from './formats.js'
 
 const rounds = Number(process.argv[2] ?? 60), below = seeded(Number(process.argv[3] ?? 1))
 const pieces = [...'"\',;<>/&[]{}\\\r\n\0-.:09ä', '""', '<!--', '<![CDATA[', '&#xd800;', '&#9999999;', 'null', '1e99',
@@ -26,10 +27,19 @@ function damage(content) {
 const answers = new Proxy({},
   { get: () => ({ currency: 'EUR', dateOrder: 'dmy', decimal: '.', sign: 'received', profile: 'Ana' }) })
 
-for (const [name, content] of Object.entries({ ...samples, zip: await zip({ a: samples.bank, b: samples.ofx1 }) })) {
+const xlsx = xlsxParts({ rows: [['Date', 'Text', 'Amount'], [new Date('2026-03-02'), 'Tea', -4.2]] })
+
+/** Damages one part before it is packed, since the ZIP's checksum would find any later damage. */
+function damageWorkbook() {
+  const names = Object.keys(xlsx)
+  const name = names[below(names.length)]
+  return zip({ ...xlsx, [name]: damage(xlsx[name]) })
+}
+
+for (const [name, content] of Object.entries({ ...samples, xlsx, zip: await zip({ a: samples.bank, b: samples.ofx1 }) })) {
   test(`${name} gives valid records or a refusal`, async () => {
     for (let i = 0; i < rounds; i++) {
-      const bytes = damage(content)
+      const bytes = content === xlsx ? Buffer.from(await damageWorkbook()) : damage(content)
       const { parts = [] } = await readExport([new Blob([bytes])], { answers }).catch((err) => {
         assert.equal(err.name, 'Refusal', `${err.stack}\n${bytes.toString('base64')}`)
         return {}

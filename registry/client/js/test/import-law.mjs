@@ -4,14 +4,15 @@ import { test } from 'node:test'
 import { readExport } from '../import/index.js'
 import { seeded } from './exports.js'
 import { drawLayout } from './layouts.js'
+import { drawCAMT, drawOFX } from './statements.js'
 
 const count = Number(process.argv[2] ?? 2000), below = seeded(Number(process.argv[3] ?? 1))
 
 /** Imports a layout, and answers truly what is asked. She turns the sign round only if the summary names it as a guess. */
-async function play({ text, truth, settle }) {
+async function play({ text, file = text, truth, settle }) {
   const answers = { settled: {} }, asked = new Set()
   for (let round = 0; round < 8; round++) {
-    const { parts: [part] } = await readExport([new Blob([text])], { answers: new Proxy({}, { get: () => answers }) })
+    const { parts: [part] } = await readExport([new Blob([file])], { answers: new Proxy({}, { get: () => answers }) })
     const { open, unsure, doubts = [] } = part.questions, unanswered = doubts.filter(({ answer }) => !answer)
     const guessed = part.notes.some(({ kind }) => kind === 'sign' || kind === 'card')
     const questions = [...open.filter((name) => name !== 'settled'), ...unsure ? ['columns'] : [], ...guessed ? ['sign'] : []]
@@ -25,27 +26,39 @@ async function play({ text, truth, settle }) {
 
 const withoutZeros = (days) => Object.entries(days).filter(([, sum]) => sum !== 0).map(([day, sum]) => `${day} ${sum}`).sort()
 
-// This runs before the test, whose tracking of promises would slow it down.
-let refused = 0, askedForColumns = 0, confirmed = 0
-const wrong = []
-for (let i = 0; i < count; i++) {
-  const layout = drawLayout(below), { part, asked } = await play(layout), days = {}
-  for (const { bookingDate, transactionAmount: { amount, currency } } of [...part.months.values()].flat()) {
-    const day = currency === 'EUR' && bookingDate.startsWith('2026-03') ? Number(bookingDate.slice(8)) : bookingDate + currency
-    days[day] = (days[day] ?? 0) + Math.round(amount * 100)
+async function playAll(draw, count) {
+  let refused = 0, askedForColumns = 0, confirmed = 0
+  const wrong = []
+  for (let i = 0; i < count; i++) {
+    const layout = await draw(below), { part, asked } = await play(layout), days = {}
+    for (const { bookingDate, transactionAmount: { amount, currency } } of [...part.months.values()].flat()) {
+      const day = currency === 'EUR' && bookingDate.startsWith('2026-03') ? Number(bookingDate.slice(8)) : bookingDate + currency
+      days[day] = (days[day] ?? 0) + Math.round(amount * 100)
+    }
+    const isExact = String(withoutZeros(days)) === String(withoutZeros(layout.days)), isConfirmed = part.sums[0]?.confirmed
+    // An unread row, and a balance that differs, are named with their row. She need not go on after them.
+    if (part.unread.length > 0 || (!isExact && asked.has('balance'))) refused++
+    else if (!isExact) {
+      wrong.push(`layout ${i}\n${layout.text}got  ${withoutZeros(days)}\nwant ${withoutZeros(layout.days)}\nasked ${[...asked]}`)
+    }
+    askedForColumns += Number(asked.has('columns') || asked.has('column'))
+    confirmed += Number(Boolean(isConfirmed))
   }
-  const isExact = String(withoutZeros(days)) === String(withoutZeros(layout.days)), isConfirmed = part.sums[0]?.confirmed
-  // An unread row, and a balance that differs, are named with their row. She need not go on after them.
-  if (part.unread.length > 0 || (!isExact && asked.has('balance'))) refused++
-  else if (!isExact) {
-    wrong.push(`layout ${i}\n${layout.text}got  ${withoutZeros(days)}\nwant ${withoutZeros(layout.days)}\nasked ${[...asked]}`)
-  }
-  askedForColumns += Number(asked.has('columns') || asked.has('column'))
-  confirmed += Number(Boolean(isConfirmed))
+  return { count, refused, askedForColumns, confirmed, wrong }
 }
 
-test(`of ${count} layouts, none is wrong in silence`, (t) => {
-  t.diagnostic(`${refused} refused, ${askedForColumns} with a question about columns, ${confirmed} confirmed by a balance`)
-  assert.equal(wrong.length, 0, `${wrong.length} are wrong:\n${wrong.sort((a, b) => a.length - b.length).slice(0, 12).join('\n\n')}`)
-  assert.ok(refused <= count * 0.05 && askedForColumns <= count * 0.3)
-})
+// This runs before the tests, whose tracking of promises would slow it down.
+const results = {
+  CSV: await playAll(drawLayout, count),
+  XLSX: await playAll((below) => drawLayout(below, true), Math.ceil(count / 20)),
+  OFX: await playAll(drawOFX, Math.ceil(count / 2)),
+  CAMT: await playAll(drawCAMT, Math.ceil(count / 8)),
+}
+
+for (const [format, { count, refused, askedForColumns, confirmed, wrong }] of Object.entries(results)) {
+  test(`of ${count} layouts in ${format}, none is wrong in silence`, (t) => {
+    t.diagnostic(`${refused} refused, ${askedForColumns} with a question about columns, ${confirmed} confirmed by a balance`)
+    assert.equal(wrong.length, 0, `${wrong.length} are wrong:\n${wrong.sort((a, b) => a.length - b.length).slice(0, 12).join('\n\n')}`)
+    assert.ok(refused <= count * 0.05 && askedForColumns <= count * 0.3 && confirmed >= count * 0.4)
+  })
+}

@@ -131,7 +131,7 @@ test('what is ambiguous is asked at once, and gives no record until it is answer
   for (const [dates, open] of [['13/01/2026 01/14/2026', ['dateOrder']], ['26/03/14 26/03/15', ['dateOrder']],
     ['14/03/26 15/03/26', []], ['26-03-14', ['dateOrder']],
     ['01/01/2026', []]]) assert.deepEqual((await read(`Date,Amount\n${dates.replace(/ |$/g, ',-1 EUR\n')}`)).open, open, dates)
-  assert.deepEqual((await read(ofx1.replace(/<CURDEF>USD|(?<=AMT>)-/g, ''))).open, ['currency', 'sign'])
+  assert.deepEqual((await read(ofx1.replace(/<CURDEF>USD|(?<=AMT>)-/g, ''))).open, ['currency'])
   assert.deepEqual((await read(samples.netflix)).questions.profiles, ['Ana', 'Kids'])
   assert.deepEqual((await read(samples.netflix)).open, ['profile'])
   assert.deepEqual((await read(netflix([viewings[3]]), ana)).open, ['profile'])

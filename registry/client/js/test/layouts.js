@@ -1,5 +1,6 @@
-// Draws a ledger and the layout of a bank's CSV at random. Amounts are in cents.
+// Draws a ledger and the layout of a bank's CSV or XLSX at random. Amounts are in cents.
 import { csv } from './exports.js'
+import { march, xlsxFile } from './formats.js'
 
 /** The import knows some of these words, and none of the last language but its date and amount. */
 const languages = [
@@ -24,9 +25,14 @@ const languages = [
  * Returns the file, the true sum of each day, and her true answers.
  * @param {(n: number) => number} below
  */
-export function drawLayout(below) {
+export async function drawLayout(below, asWorkbook = false) {
   const pick = (...all) => all[below(all.length)], oneIn = (n) => below(n) === 0
-  const { names, marks, states, labels } = pick(...languages), decimal = pick('.', ','), dateOrder = pick('dmy', 'mdy', 'ymd')
+  const language = pick(...languages)
+  const { marks, labels } = language
+  const invented = () => Array.from({ length: 4 }, () => pick(...'kmnvz') + pick(...'aeiou')).join('')
+  const names = { ...language.names, status: pick(language.names.status, invented()) }
+  const states = pick(language.states, language.states, [invented(), invented(), invented()], language.states.with(0, ''))
+  const decimal = pick('.', ','), dateOrder = pick('dmy', 'mdy', 'ymd')
   const signs = pick('signed', 'signed', 'card', 'flag', ...names.debit ? ['split', 'split minus', 'credit minus'] : [])
   const [hasFee, hasStatus, running] = [oneIn(4), oneIn(3), oneIn(2)], hasForeign = !signs.includes(' ') && signs !== 'split' && oneIn(5)
   const ends = pick('', '', 'titles', 'rows', 'rows and turnovers'), isFiltered = running && !ends && oneIn(5)
@@ -34,7 +40,7 @@ export function drawLayout(below) {
 
   let balance = opening, day = 1
   const rows = Array.from({ length: 4 + below(12) }, (_, i) => {
-    const state = hasStatus && oneIn(6) ? 2 : 0, value = (oneIn(4) ? 1 : -1) * (100 + below(pick(5000, 200_000)))
+    const state = hasStatus && i > 1 && oneIn(5) ? 2 : 0, value = (oneIn(4) ? 1 : -1) * (100 + below(pick(5000, 200_000)))
     const fee = hasFee && oneIn(3) ? 10 + below(300) : 0
     if (state === 0) balance += value - fee
     return { day: day += below(3), text: i === 2 && oneIn(8) ? 'Closing balance of loan' : `Shop ${'ABCDEFGHIJKLMNOP'[i]}`, value, fee,
@@ -54,8 +60,10 @@ export function drawLayout(below) {
   if (oneIn(2)) rows.reverse()
 
   const grouped = oneIn(2)
-  const number = (cents) => (cents === undefined ? '' : (cents / 100).toFixed(2).replace('.', decimal)
+  const typed = asWorkbook && !oneIn(4) // some banks write every cell as text
+  const written = (cents) => (cents === undefined ? '' : (cents / 100).toFixed(2).replace('.', decimal)
     .replace(/\B(?=\d{3}[.,])/, grouped ? { '.': ',', ',': '.' }[decimal] : ''))
+  const number = (cents) => (typed && cents !== undefined ? cents / 100 : written(cents))
   const signed = (value) => number(signs === 'flag' ? Math.abs(value) : debt * value)
   const cells = {
     date: ({ day }) => ({ dmy: '_.03.2026', mdy: '03/_/2026', ymd: '2026-03-_' })[dateOrder].replace('_', String(day).padStart(2, '0')),
@@ -70,6 +78,7 @@ export function drawLayout(below) {
     billed: ({ value }) => signed(value),
     status: ({ state }) => states[state] ?? '',
   }
+  if (typed) cells.date = ({ day }) => new Date(march(day))
   const groups = [['date'], ['text'], /split|credit/.test(signs) ? ['debit', 'credit'] : hasForeign ? ['currency', 'amount', 'billed'] : ['amount'],
     signs === 'flag' && ['direction'], hasFee && ['fee'], running && ['balance'], hasStatus && ['status'], !hasForeign && oneIn(2) && ['currency']]
   const roles = groups.filter(Boolean).map((group) => [below(100), group]).sort(([a], [b]) => a - b).flatMap(([, group]) => group)
@@ -88,6 +97,8 @@ export function drawLayout(below) {
   })[kind]
   const columns = Object.fromEntries(roles.map((role, i) => [role, i]).filter(([role]) => role !== 'balance' && role !== 'billed'))
   if (hasForeign) Object.assign(columns, { amount: roles.indexOf('billed'), currency: undefined })
-  return { text: csv(lines, pick(',', ';', '\t', '|')), days, settle,
+  const file = asWorkbook ? await xlsxFile({ lines }, { inline: oneIn(2), date1904: oneIn(4),
+    dateFormat: pick(undefined, 'dd/mm/yyyy', 'm/d/yy h:mm'), numberFormat: pick('General', '#,##0.00;[Red]\\-#,##0.00') }) : undefined
+  return { file, text: csv(lines, pick(',', ';', '\t', '|')), days, settle,
     truth: { columns, dateOrder, decimal, sign, currency: 'EUR' } }
 }

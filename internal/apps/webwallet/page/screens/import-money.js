@@ -24,8 +24,10 @@ export const sums = (part) => [
     [t('import.fact.out'), money(spent, currency)],
     [t('import.fact.balance'), t(confirmed ? 'import.confirmed' : 'import.unconfirmed')],
   ]))),
-  part.notes.map(({ kind, file, row }) =>
-    (kind === 'gap' ? notice('warning', t('import.note.gap', { at: row, file })) : note(t(`import.note.${kind}`)))),
+  part.notes.map(({ kind, file, row, text = '' }) => {
+    const words = t(`import.note.${kind}`, { at: row, file, text })
+    return kind === 'gap' || kind === 'encoding' ? notice('warning', words) : note(words)
+  }),
 ]
 
 /** @param {Part} part */

@@ -112,11 +112,12 @@ function currencies(chosen) {
 
 /** Which column of a bank's CSV holds what. Roles that the file seems to lack are folded away.
  * @param {Questions} questions @param {string} prefix @param {Change} change */
-function columns({ header, rows = [], open, answers: { columns: chosen = {} } }, prefix, change) {
+function columns({ header, rows = [], words = {}, open, answers: { columns: chosen = {} } }, prefix, change) {
   if (!header) return undefined
   const values = (/** @type {number} */ at) => rows.map((row) => row[at]?.trim().slice(0, 40)).filter(Boolean).slice(0, 3)
-  const options = [{ value: '', label: t('import.column.none') }, ...header.map((name, at) =>
-    ({ value: String(at), label: dotted(name.slice(0, 40) || t('import.column.number', { at: at + 1 }), values(at)[0]) }))]
+  const nameOf = (/** @type {number} */ at) => header[at].slice(0, 40) || t('import.column.number', { at: at + 1 })
+  const options = [{ value: '', label: t('import.column.none') }, ...header.map((_, at) =>
+    ({ value: String(at), label: dotted(nameOf(at), values(at)[0]) }))]
   const control = (/** @type {keyof Columns} */ role) => {
     const at = chosen[role]
     const onchange = (/** @type {{ target: HTMLSelectElement }} */ { target: { value } }) => {
@@ -126,12 +127,15 @@ function columns({ header, rows = [], open, answers: { columns: chosen = {} } },
       if (value && ['debit', 'credit'].includes(role)) next.amount = undefined
       change({ columns: JSON.parse(JSON.stringify(next)) })
     }
-    return field({ label: t(`import.column.${role}`), hint: at === undefined ? undefined : dotted(...values(at)) },
+
+    const others = (words[/** @type {keyof typeof words} */ (role)] ?? []).filter((column) => column !== at)
+    const hint = dotted(...values(at ?? -1), ...others.map((column) => t('import.column.also', { name: nameOf(column) })))
+    return field({ label: t(`import.column.${role}`), hint: hint || undefined },
       select(options, { id: `${prefix}-column-${role}`, value: String(at ?? ''), onchange }))
   }
   const split = chosen.debit !== undefined || chosen.credit !== undefined
   const usual = ['date', 'name', 'text', ...(split ? ['debit', 'credit'] : ['amount'])]
-  const shown = roles.filter((role) => usual.includes(role) || chosen[role] !== undefined)
+  const shown = roles.filter((role) => usual.includes(role) || chosen[role] !== undefined || (role === 'payer' && words.payer))
   return [
     open.includes('columns') && notice('warning', t('import.column.missing')),
     shown.map(control),

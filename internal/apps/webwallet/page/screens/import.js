@@ -112,8 +112,12 @@ export function flowOf(session, files, next, signal) {
 function inWords(error) {
   if (['NotReadableError', 'NotFoundError'].includes(error?.name)) throw new Problem('error.import.unreadable')
   if (!(error instanceof Refusal)) throw error
+
+  const { file = '', format } = /** @type {{ file?: string, format?: string }} */ (error)
+  if (format) throw new Problem(format === 'XLS' ? 'error.import.xls' : 'error.import.format', { file, format })
+
   const key = `error.import.${error.reason}`
-  throw new Problem(hasText(key) ? key : 'error.import.damaged', { file: /** @type {any} */ (error).file ?? '' })
+  throw new Problem(hasText(key) ? key : 'error.import.damaged', { file })
 }
 
 /** @param {Session} session */

@@ -61,7 +61,7 @@ export default {
   'import.comparing': 'Vergleich mit Ihren Einträgen: Datei {at} von {of} …',
   'import.where': 'Wo Sie Ihren Export bekommen',
   'import.where.bank':
-    'Öffnen Sie im Online-Banking die Umsätze eines Kontos und exportieren Sie sie als CSV, OFX oder CAMT.053. Ein PDF geht ' +
+    'Öffnen Sie im Online-Banking die Umsätze eines Kontos und exportieren Sie sie als CSV, XLSX, OFX oder CAMT. Ein PDF geht ' +
     'nicht.',
   'import.where.amazon':
     'Wählen Sie unter Mein Konto „Meine Daten anfordern“ und dann Ihre Bestellungen. Amazon schickt Ihnen einen Link zu einer ' +
@@ -88,6 +88,7 @@ export default {
   'import.column.valueDate': 'Wertstellung',
   'import.column.status': 'Kennzeichen für vorgemerkte Umsätze',
   'import.column.fee': 'Gebühr zusätzlich zum Betrag',
+  'import.column.also': 'Die Wallet nutzt dafür auch „{name}“.',
   'import.column.none': 'Keine solche Spalte',
   'import.column.number': 'Spalte {at}',
   'import.column.more': 'Weitere Spalten',
@@ -141,7 +142,10 @@ export default {
     'entfernt.',
   'import.never.listening': 'IP-Adressen, Geräte und Länder werden nicht übernommen.',
   'import.never.viewing': 'Profilnamen, Geräte und Länder werden nicht übernommen.',
-  'import.ignored': { one: '1 weitere Datei wird nicht importiert', other: '{count} weitere Dateien werden nicht importiert' },
+  'import.ignored': {
+    one: '1 weitere Datei oder Tabelle wird nicht importiert',
+    other: '{count} weitere Dateien oder Tabellen werden nicht importiert',
+  },
   'import.unread': { one: '1 Zeile lässt sich nicht lesen.', other: '{count} Zeilen lassen sich nicht lesen.' },
   'import.unread.note': 'Sie können den Rest importieren und später eine berichtigte Datei.',
   'import.row': 'Zeile {at} in {file}',
@@ -187,6 +191,9 @@ export default {
   'import.note.sign': 'Eine Vermutung: Ein Minus steht für Ausgaben, weil die meisten Beträge eines haben.',
   'import.note.card': 'Das kann die Abrechnung einer Karte sein, auf der ein Minus für erhaltenes Geld stehen kann.',
   'import.note.minus': 'Eine Vermutung: Eine Gutschrift mit Minus ist Geld, das Sie erhalten haben.',
+  'import.note.types': 'Eine Vermutung: Kein Betrag hat ein Minus, daher entscheidet die Art des Umsatzes über Ausgabe oder Einnahme.',
+  'import.note.encoding':
+    'Manche Buchstaben in {file} sind vielleicht falsch, etwa in „{text}“. Exportieren oder speichern Sie die Datei dann als UTF-8.',
   'import.note.gap': 'Der Saldo weicht in Zeile {at} in {file} ab und stimmt sonst. Vielleicht fehlen Zeilen.',
   'import.doubt.status': 'Was bedeutet der Status „{text}“?',
   'import.doubt.direction': 'Wofür steht „{text}“?',
@@ -194,7 +201,7 @@ export default {
   'import.doubt.row': 'Ist diese Zeile eine Zahlung oder ein Saldo?',
   'import.doubt.table': 'Eine weitere Tabelle beginnt. Was ist dort ein Betrag ohne Minuszeichen?',
   'import.doubt.balance':
-    'Der Saldo weicht von den Beträgen ab. Berichtigen Sie die Spalten oder verzichten Sie auf diese Prüfung.',
+    'Der Saldo weicht von den Beträgen ab. Vielleicht fehlen Zeilen, oder sie werden falsch gelesen.',
   'import.choice.booked': 'Die Zahlung wurde ausgeführt',
   'import.choice.unbooked': 'Sie ist vorgemerkt oder wurde nicht ausgeführt',
   'import.choice.spent': 'Geld, das ich ausgegeben habe',
@@ -242,10 +249,16 @@ export default {
   'error.import.unreadable':
     'Der Browser kann die Datei nicht mehr lesen. Vielleicht wurde sie verschoben oder geändert. Wählen Sie sie erneut.',
   'error.import.unknown_kind':
-    '„{file}“ ist kein Export, den die Wallet kennt. Sie liest die von Banken (CSV, OFX, CAMT.053), Amazon, Spotify und ' +
+    '„{file}“ ist kein Export, den die Wallet kennt. Sie liest die von Banken (CSV, XLSX, OFX, CAMT), Amazon, Spotify und ' +
     'Netflix.',
   'error.import.empty': '„{file}“ ist leer. Laden Sie die Datei erneut herunter.',
-  'error.import.spreadsheet': '„{file}“ ist eine Tabellendatei. Speichern Sie sie als CSV und wählen Sie diese Datei.',
+  'error.import.spreadsheet': '„{file}“ ist eine Office-Datei, die die Wallet nicht liest. Speichern Sie sie als XLSX oder CSV.',
+  'error.import.format':
+    '„{file}“ hat das Format {format}, das die Wallet nicht lesen kann. Laden Sie Ihre Umsätze bei Ihrer Bank als CSV, XLSX, ' +
+    'OFX oder CAMT.053 herunter.',
+  'error.import.xls':
+    '„{file}“ hat das alte Excel-Format XLS oder ein Passwort. Speichern Sie die Datei ohne Passwort als XLSX oder laden Sie ' +
+    'Ihre Umsätze bei Ihrer Bank als CSV herunter.',
   'error.import.no_transactions': '„{file}“ enthält keine Umsätze. Exportieren Sie einen Zeitraum mit Umsätzen.',
   'error.import.damaged': '„{file}“ ist unvollständig oder beschädigt. Laden Sie die Datei erneut herunter.',
   'error.import.too_large': '„{file}“ ist zu groß. Exportieren Sie einen kürzeren Zeitraum.',
@@ -254,7 +267,7 @@ export default {
   'error.import.too_long': '„{file}“ hat eine Zeile, die für einen Export zu lang ist. Laden Sie die Datei erneut herunter.',
   'error.import.too_deep': '„{file}“ ist für einen Export zu tief verschachtelt. Laden Sie die Datei erneut herunter.',
   'error.import.doctype': '„{file}“ hat einen DOCTYPE, den kein Kontoauszug hat. Exportieren Sie ihn erneut bei Ihrer Bank.',
-  'error.import.zip_nested': '„{file}“ ist ein ZIP in einem ZIP oder enthält eines. Entpacken Sie zuerst das äußere.',
+  'error.import.zip_nested': '„{file}“ enthält ein weiteres ZIP oder eine XLSX-Datei. Entpacken Sie die Datei zuerst.',
   'error.import.zip_encrypted':
     '„{file}“ ist verschlüsselt. Entpacken Sie die Datei mit ihrem Passwort und wählen Sie die Dateien daraus.',
   'error.import.zip_method':

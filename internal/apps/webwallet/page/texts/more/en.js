@@ -60,7 +60,7 @@ export default {
   'import.comparing': 'Comparing with your records: file {at} of {of}…',
   'import.where': 'Where to get your export',
   'import.where.bank':
-    'In online banking, open the transactions of an account, and export them as CSV, OFX or CAMT.053. A PDF does not work.',
+    'In online banking, open the transactions of an account, and export them as CSV, XLSX, OFX or CAMT. A PDF does not work.',
   'import.where.amazon': 'Under Your Account, choose Request your data, and then Your Orders. Amazon emails you a link to a ZIP.',
   'import.where.spotify':
     'On your account page, open Account privacy, and Download your data. The extended streaming history has all years.',
@@ -82,6 +82,7 @@ export default {
   'import.column.valueDate': 'Value date',
   'import.column.status': 'Mark for pending payments',
   'import.column.fee': 'Fee on top of the amount',
+  'import.column.also': 'The wallet also uses “{name}” for this.',
   'import.column.none': 'No such column',
   'import.column.number': 'Column {at}',
   'import.column.more': 'More columns',
@@ -134,7 +135,7 @@ export default {
     'Columns with account numbers or balances are not copied. Long numbers in names and descriptions are removed.',
   'import.never.listening': 'IP addresses, devices and countries are not copied.',
   'import.never.viewing': 'Profile names, devices and countries are not copied.',
-  'import.ignored': { one: '1 other file is not imported', other: '{count} other files are not imported' },
+  'import.ignored': { one: '1 other file or sheet is not imported', other: '{count} other files or sheets are not imported' },
   'import.unread': { one: '1 row cannot be read.', other: '{count} rows cannot be read.' },
   'import.unread.note': 'You can import the rest, and later a corrected file.',
   'import.row': 'Row {at} of {file}',
@@ -179,13 +180,15 @@ export default {
   'import.note.sign': 'A guess: a minus marks money that you spent, since most amounts have one.',
   'import.note.card': 'This may be the statement of a card, on which a minus can mark money that you received.',
   'import.note.minus': 'A guess: a credit with a minus is money that you received.',
+  'import.note.types': 'A guess: no amount has a minus, so the type of each transaction says whether you spent or received it.',
+  'import.note.encoding': 'Some letters in {file} may be wrong, as in “{text}”. If so, download or save the file as UTF-8.',
   'import.note.gap': 'The balance differs in row {at} of {file}, and agrees elsewhere. Rows may be missing.',
   'import.doubt.status': 'What does the status “{text}” mean?',
   'import.doubt.direction': 'What does “{text}” mark?',
   'import.doubt.column': 'The column “{text}” also holds money. What is it?',
   'import.doubt.row': 'Is this row a payment or a balance?',
   'import.doubt.table': 'Another table begins. What is an amount without a minus sign there?',
-  'import.doubt.balance': 'The balance differs from the amounts. Correct the columns, or go on without this check.',
+  'import.doubt.balance': 'The balance differs from the amounts. Rows may be missing, or read wrongly.',
   'import.choice.booked': 'The payment was made',
   'import.choice.unbooked': 'It is pending, or was not made',
   'import.choice.spent': 'Money that I spent',
@@ -227,10 +230,16 @@ export default {
   'error.import.note': 'This wallet cannot read the list of what that import added. Delete its records under My data instead.',
   'error.import.unreadable': 'The browser can no longer read the file. It may have been moved or changed. Choose it again.',
   'error.import.unknown_kind':
-    '“{file}” is not an export that the wallet knows. It reads those of banks (CSV, OFX, CAMT.053), Amazon, Spotify and ' +
+    '“{file}” is not an export that the wallet knows. It reads those of banks (CSV, XLSX, OFX, CAMT), Amazon, Spotify and ' +
     'Netflix.',
   'error.import.empty': '“{file}” is empty. Download it again.',
-  'error.import.spreadsheet': '“{file}” is a spreadsheet. Save it as CSV, and choose that file.',
+  'error.import.spreadsheet': '“{file}” is an office document that the wallet cannot read. Save it as XLSX or CSV.',
+  'error.import.format':
+    '“{file}” has the format {format}, which the wallet cannot read. Download your transactions from your bank as CSV, XLSX, ' +
+    'OFX or CAMT.053.',
+  'error.import.xls':
+    '“{file}” has Excel’s old format XLS, or a password. Save it as XLSX without a password, or download your transactions ' +
+    'from your bank as CSV.',
   'error.import.no_transactions': '“{file}” has no transactions. Export a period that has some.',
   'error.import.damaged': '“{file}” is incomplete or damaged. Download it again.',
   'error.import.too_large': '“{file}” is too large. Export a shorter period.',
@@ -238,7 +247,7 @@ export default {
   'error.import.too_long': '“{file}” has a row that is too long for an export. Download it again.',
   'error.import.too_deep': '“{file}” is nested too deeply for an export. Download it again.',
   'error.import.doctype': '“{file}” has a DOCTYPE, which no bank statement has. Export it again from your bank.',
-  'error.import.zip_nested': '“{file}” is a ZIP inside a ZIP, or holds one. Unpack the outer one first.',
+  'error.import.zip_nested': '“{file}” holds another ZIP or an XLSX file. Unpack it first.',
   'error.import.zip_encrypted': '“{file}” is encrypted. Unpack it with its password, and choose the files from it.',
   'error.import.zip_method':
     '“{file}” is compressed in a way that the wallet cannot read. Unpack it, and choose the files from it.',

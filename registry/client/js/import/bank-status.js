@@ -1,0 +1,97 @@
+// Finds the columns of a bank's table that may say whether a row is booked, and lists the words to ask about.
+import { readCurrency } from './amounts.js'
+import { isUnwanted, namesWords } from './bank-columns.js'
+import { cellOf, wordId } from './bank-rows.js'
+import { columnNames, directionOf, paymentType, readStatus } from './bank-words.js'
+import { plainName } from './csv.js'
+
+/** @import { Table } from './bank-rows.js' */
+/** @import { Row } from './csv.js' */
+/** @import { Columns, Doubt } from './index.js' */
+
+/** @typedef {Map<string, Row[]>} Groups the rows that have each text of a column */
+
+const maxWords = 12
+const maxUnknownWords = 5
+
+/** Empty if the column has too many different texts for a status. @param {Row[]} rows @param {number} column */
+function groupsOf(rows, column) {
+  /** @type {Groups} */
+  const groups = new Map()
+  for (const row of rows) {
+    const word = cellOf(row, column)
+    if (!groups.has(word)) groups.set(word, [])
+    groups.get(word)?.push(row)
+
+    if (groups.size > maxWords) {
+      groups.clear()
+      break
+    }
+  }
+  return groups
+}
+
+/** @param {string} word */
+const isFilled = (word) => !/^[-–—]*$/.test(word)
+
+/** @param {string} word */
+const isUnbooked = (word) => readStatus(word) === 'pending' || readStatus(word) === 'cancelled'
+
+/** @param {string} word */
+const canBeStatus = (word) =>
+  word.length <= 40 && !/\d/.test(word) && !readCurrency(word) && !paymentType.test(plainName(word))
+
+/** Whether a column has the form of a status in any language: a few short texts that repeat.
+ * @param {Row[]} rows @param {number} column */
+export function looksLikeStatus(rows, column) {
+  const groups = groupsOf(rows, column)
+  const words = [...groups.keys()].filter(isFilled)
+  if (words.length > maxUnknownWords || words.every(directionOf)) return false
+  if (words.some(readStatus)) return true
+  if (groups.size < 2 || !words.every(canBeStatus)) return false
+
+  // Some banks mark only the rows that are not booked.
+  if (words.length <= 2 && words.length < groups.size) return rows.length > groups.size
+
+  const filled = words.reduce((sum, word) => sum + (groups.get(word)?.length ?? 0), 0)
+  return words.length * 4 <= filled * 3
+}
+
+/** @param {string} word @param {Row[]} rows @param {string[]} choices @returns {{doubt: Doubt, rows: Row[]}} */
+const question = (word, rows, choices = ['booked', 'unbooked']) =>
+  ({ doubt: { id: wordId('status', word), kind: 'status', row: rows[0].line, text: word, choices }, rows })
+
+/** The unknown words in the column of the status. @param {Table} table @param {Row[]} rows @param {Columns} columns */
+export function unknownStatuses({ header }, rows, { status }) {
+  if (status === undefined) return []
+
+  // "Info" and "State" may also hold free text or a part of an address.
+  const groups = [...groupsOf(rows, status)]
+  const isStatus = columnNames.status.test(plainName(header[status] ?? '')) || groups.some(([word]) => word && readStatus(word)) ||
+    (groups.some(([word]) => word.length > 3) && looksLikeStatus(rows, status))
+
+  return groups.filter(([word]) => isStatus && !readStatus(word)).map(([word, own]) => question(word, own))
+}
+
+/** The words in unused columns that may be a status. @param {Table} table @param {Row[]} rows @param {Columns} columns */
+export function suspectedStatuses({ header, bank, words }, rows, columns) {
+  if (bank) return []
+
+  const used = Object.values({ ...columns, text: words?.text?.[0] ?? columns.text })
+  const hasStatus = columnNames.status.test(plainName(header[columns.status ?? -1] ?? ''))
+
+  return header.flatMap((title, column) => {
+    if (used.includes(column)) return []
+
+    const name = plainName(title)
+    const isOther = !columnNames.statusPart.test(name) && (isUnwanted(name) || namesWords(name) || columnNames.category.test(name))
+    const groups = [...groupsOf(rows, column)].filter(([word]) => isFilled(word))
+    if (isOther || hasStatus || !looksLikeStatus(rows, column))
+      return groups.filter(([word]) => isUnbooked(word)).map(([word, own]) => question(word, own))
+
+    // One known word among unknown ones may be a category, such as "Reservations".
+    const hasKnownWords = groups.filter(([word]) => readStatus(word)).length * 2 > groups.length
+    return groups.filter(([word]) => readStatus(word) !== 'booked')
+      .map(([word, own]) => question(word, own, isUnbooked(word) && hasKnownWords ? ['unbooked', 'booked'] : undefined))
+  })
+}

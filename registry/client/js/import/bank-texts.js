@@ -1,0 +1,144 @@
+// Chooses the columns for the names and the text of a record. Stored ids depend on the columns of guessColumns, so those
+// stay as they are, and the choice here changes only a record's words.
+import { readCurrency } from './amounts.js'
+import { filledCells, isUnwanted, namesRole } from './bank-columns.js'
+import { amountOf, cellOf } from './bank-rows.js'
+import { looksLikeStatus } from './bank-status.js'
+import { columnNames, directionOf } from './bank-words.js'
+import { overflows, plainName } from './csv.js'
+import { isDate } from './dates.js'
+
+/** @import { Entry } from './bank.js' */
+/** @import { Table } from './bank-rows.js' */
+/** @import { Row } from './csv.js' */
+/** @import { Columns, WordColumns } from './index.js' */
+
+/** @param {string} cell */
+const hasWords = (cell) => /\p{L}{2}/u.test(cell) && !isDate(cell) && !readCurrency(cell) && !directionOf(cell) &&
+  !/^\S*\d{4}\S*$/.test(cell.slice(0, 60))
+
+/** @param {string} name plain */
+const namesText = (name = '') => !isUnwanted(name) && (namesRole('text', name) || columnNames.text.test(name))
+
+/** The columns that are better than the guessed ones. @param {Table} table @param {Columns} columns @returns {WordColumns} */
+export function wordColumns(table, columns) {
+  const names = table.header.map(plainName)
+  if (table.bank) {
+    const { name, payer = name, text } = table.bank.words ?? {}
+    const find = (/** @type {string | undefined} */ list) => list?.split('|').map((one) => names.indexOf(one)).filter((i) => i >= 0)
+    return { name: find(name), payer: find(payer), text: find(text) }
+  }
+
+  const rows = table.rows.filter((row) => /\d/.test(cellOf(row, columns.date)))
+  const samples = names.map((_, i) => filledCells(rows, i))
+  const variety = samples.map((cells) => new Set(cells).size)
+  const free = [...names.keys()].filter((i) => !Object.values(columns).includes(i) && !isUnwanted(names[i]) &&
+    !columnNames.holder.test(names[i]) && !columnNames.contact.test(names[i]) &&
+    samples[i].filter(hasWords).length * 2 >= samples[i].length)
+
+  const parties = partyColumns({ names, rows, variety, free }, columns)
+  const taken = Object.values(parties).flat()
+  const hasParty = (parties.name ?? [columns.name ?? columns.payer ?? -1]).some((i) => variety[i] > 0)
+  const rest = free.filter((i) => variety[i] > 0 && !taken.includes(i))
+  return { ...parties, text: textColumns({ names, rows, variety, free: rest }, columns, hasParty) }
+}
+
+/**
+ * @typedef {object} Survey
+ * @property {string[]} names plain
+ * @property {Row[]} rows
+ * @property {number[]} variety the number of different texts in each column
+ * @property {number[]} free the unused columns that may be copied
+ */
+
+/** @param {Survey} survey @param {Columns} columns @returns {WordColumns} */
+function partyColumns({ names, rows, variety, free }, columns) {
+  const parties = free.filter((i) => !namesText(names[i]) && !columnNames.partyDetail.test(names[i]))
+  const isPayer = (/** @type {number} */ i) => columnNames.payer.test(names[i]) && !columnNames.payee.test(names[i])
+  const isPayee = (/** @type {number} */ i) => columnNames.payee.test(names[i]) && !columnNames.payer.test(names[i])
+
+  // Where each side has a column, one of the two names the holder.
+  const sides = [columns.name ?? [], columns.text ?? [], parties].flat().filter((i) => !namesText(names[i]))
+  const payer = columns.payer ?? sides.find(isPayer)
+  const payee = sides.find(isPayee)
+  const guessed = columns.name ?? columns.payer
+  const hasOwnColumn = guessed !== payer && guessed !== payee && variety[guessed ?? -1] > 1
+  if (payer !== undefined && payee !== undefined && variety[payer] + variety[payee] > 0 && !hasOwnColumn) {
+    // With several names in each direction, the payee's column has the other party of all rows.
+    const hasBoth = variety[payer] === 0 && namesByDirection(rows, columns, payee).every(({ size }) => size > 1)
+    return { name: [payee], payer: [hasBoth ? payee : payer] }
+  }
+
+  if (guessed === undefined || variety[guessed] > 1) return {}
+
+  const better = parties.find((i) => variety[i] > variety[guessed] && (namesRole('name', names[i]) || columnNames.party.test(names[i])))
+  if (better !== undefined) return { name: [better], payer: [better] }
+
+  // One name on all rows, whatever their text and direction, is the holder's.
+  const isHolder = rows.every((row) => cellOf(row, guessed)) && namesByDirection(rows, columns, guessed).length > 1 &&
+    variety[columns.text ?? -1] > 2
+  return isHolder ? { name: [], payer: [] } : {}
+}
+
+/** The different names in a column, for each direction that occurs. @param {Row[]} rows @param {Columns} columns
+ * @param {number} column */
+function namesByDirection(rows, columns, column) {
+  const names = [new Set(), new Set()]
+  for (const row of rows.slice(0, 200)) {
+    const { direction, sign } = amountOf(row, columns, {}).amount ?? {}
+    const isDebit = direction ? direction === 'debit' : sign === '-'
+    if (cellOf(row, column)) names[Number(isDebit)].add(plainName(cellOf(row, column)))
+  }
+  return names.filter(({ size }) => size > 0)
+}
+
+/** @param {Survey} survey @param {Columns} columns @param {boolean} hasParty */
+function textColumns({ names, rows, variety, free }, { text }, hasParty) {
+  const named = free.filter((i) => namesText(names[i])).sort((a, b) => variety[b] - variety[a])
+  const unnamed = free.filter((i) => !hasParty && !columnNames.category.test(names[i]) && !looksLikeStatus(rows, i))
+    .sort((a, b) => variety[b] - variety[a])
+  const candidates = [...named, ...unnamed]
+  if (text === undefined) return hasParty ? undefined : candidates.slice(0, 1)
+
+  // Without a known name, the guess is the column with the most letters. That can be a status, or one of the parties.
+  const isParty = hasParty && (columnNames.payer.test(names[text]) || columnNames.payee.test(names[text]))
+  if (!namesText(names[text]) && isParty) return named
+  if (!namesText(names[text]) && looksLikeStatus(rows, text) && variety[candidates[0]] >= variety[text]) return [candidates[0]]
+
+  const filled = filledCells(rows, text).length
+  const isConstant = variety[text] === 1 && filled > 1 && filled * 2 > Math.min(rows.length, 200)
+  const better = isConstant || filled === 0 ? candidates.find((i) => variety[i] > variety[text]) : undefined
+  if (better !== undefined) return [better, text]
+
+  return rows.every((row) => cellOf(row, text)) ? undefined : [text, ...named]
+}
+
+/**
+ * Returns a function that gives the words of a row's record.
+ * @param {Table} table @param {Columns} columns
+ * @returns {(row: Row) => Entry['words']}
+ */
+export function wordReader({ header, titles, words }, columns) {
+  const names = header.map(plainName)
+  const holderColumn = names.findIndex((name) => columnNames.holder.test(name))
+  const holderTitle = titles.find(({ cells }) => columnNames.holder.test(plainName(cells[0])))?.cells[1]
+
+  // Cells beyond the header continue its last column.
+  const last = header.findLastIndex(Boolean)
+  const continuesText = last === columns.text || (words && last >= 0 && namesText(names[last]))
+
+  /** @param {Row} row @param {number[]} [list] */
+  const firstFilled = (row, list) => list && (list.map((i) => cellOf(row, i)).find(Boolean) ?? '')
+
+  return (row) => {
+    let payer = firstFilled(row, words?.payer)
+    const holder = holderTitle || cellOf(row, holderColumn)
+    if (words && holder && plainName(payer ?? cellOf(row, columns.payer ?? columns.name)) === plainName(holder)) payer = ''
+
+    let text = firstFilled(row, words?.text)
+    if (continuesText && overflows(row, header.length))
+      text = [...new Set([text ?? cellOf(row, columns.text), ...row.cells.slice(last)])].join(' ')
+
+    return { payee: firstFilled(row, words?.name), payer, text }
+  }
+}

@@ -1,0 +1,128 @@
+// Finds the exports in a file, a ZIP or a workbook, and the reader for each.
+import { isZip, readZip } from '../zip.js'
+import { amazon } from './amazon.js'
+import { bankCSV, unnamedBankCSV } from './bank-csv.js'
+import { pendingTitle } from './bank-words.js'
+import { camt } from './camt.js'
+import { plainName, previews } from './csv.js'
+import { netflix } from './netflix.js'
+import { ofx } from './ofx.js'
+import { formatRefusal, limits, refusal } from './refusals.js'
+import { spotify } from './spotify.js'
+import { headOf } from './text.js'
+import { oneLine } from './words.js'
+import { isWorkbook, readWorkbook } from './xlsx.js'
+
+/** @import { Entry } from '../zip.js' */
+/** @import { Input, Kind, Reader } from './index.js' */
+/** @import { Run } from './tally.js' */
+
+/** The shapes of the services. All other kinds are a bank's. @type {Partial<Record<Kind, string>>} */
+export const services = { amazon: 'purchase', spotify: 'listening', netflix: 'viewing' }
+
+/**
+ * The file itself, or the exports in it.
+ * @param {Blob & {name?: string}} file
+ * @param {string[]} ignored gets the names of the other files and sheets in it
+ * @param {Run} run
+ * @returns {Promise<(Input & Reader)[]>}
+ */
+export async function inputsOf(file, ignored, run) {
+  if (file.size > limits.size) throw refusal('too_large')
+
+  const name = file.name ?? ''
+  const head = await headOf(file.stream())
+  if (isZip(head.bytes)) {
+    const entries = await readZip(file, limits.zip)
+    return isWorkbook(entries) ? sheetInputs(name, entries, ignored, run) : zipInputs(entries, ignored, run)
+  }
+
+  const format = unsupportedFormat(head)
+  if (format) throw formatRefusal(format, isCompoundFile(head.bytes) ? 'spreadsheet' : 'unknown_kind')
+
+  const reader = recognise(head.text, true)
+  if (reader) return [{ name, size: file.size, stream: () => file.stream(), ...reader }]
+
+  // Many banks give a web page the name of an Excel file.
+  if (/\.xls$/i.test(name) && /^\s*</.test(head.text)) throw formatRefusal('XLS')
+  throw refusal(/^(\[\s*\])?$/.test(head.text.trim()) ? 'empty' : 'unknown_kind')
+}
+
+/** The container of XLS, and of XLSX with a password. @param {Uint8Array} bytes */
+const isCompoundFile = (bytes) => bytes[0] === 0xd0 && bytes[1] === 0xcf && bytes[2] === 0x11
+
+/** The name of a format that banks offer, and that has no reader. @param {{bytes: Uint8Array, text: string}} head */
+function unsupportedFormat({ bytes, text }) {
+  const start = text.trimStart()
+  if (isCompoundFile(bytes)) return 'XLS'
+  if (start.startsWith('%PDF')) return 'PDF'
+  if (/^!(Type:|Account|Option:|Clear:)/i.test(start)) return 'QIF'
+  if (/^:25:/m.test(start) && /^:(60[FM]|61):/m.test(start)) return 'MT940'
+  if (!start.startsWith('<')) return undefined
+
+  if (/urn:schemas-microsoft-com:office:(excel|spreadsheet)/.test(start)) return 'XLS'
+  if (/[<:]BkToCstmrDbtCdtNtfctn/.test(start)) return 'CAMT.054'
+}
+
+/** @param {string} head @param {boolean} loose whether she has chosen this very file @returns {Reader | undefined} */
+function recognise(head, loose) {
+  if (head.slice(0, 1024).split('\0').length > 2 || head.startsWith('%PDF')) return
+  const reader = ofx(head) ?? camt(head) ?? spotify(head)
+  if (reader || /^\s*[<{]|^\s*\[\s*[[{]/.test(head)) return reader
+  const tables = previews(head)
+  for (const layout of loose ? [amazon, netflix, bankCSV, unnamedBankCSV] : [amazon, netflix, bankCSV]) {
+    for (const { rows, delimiter } of tables) {
+      const found = layout(rows, delimiter)
+      if (found) return found
+    }
+  }
+}
+
+/** @param {Entry[]} entries @param {string[]} ignored @param {Run} run */
+async function zipInputs(entries, ignored, run) {
+  if (entries.some(({ name }) => name === '[Content_Types].xml' || name === 'mimetype')) throw refusal('spreadsheet')
+
+  const inputs = []
+  let nested = false
+  let format
+  for (const entry of entries) {
+    await run.rest()
+    const head = await headOf(entry.stream())
+    nested ||= isZip(head.bytes)
+    format ??= unsupportedFormat(head)
+
+    const reader = recognise(head.text, false)
+    if (reader) inputs.push({ ...entry, ...reader })
+    else ignored.push(entry.name)
+  }
+
+  // The services also send tables of refunds and bills, which would pass for a bank's.
+  if (inputs.some(({ kind }) => services[kind])) {
+    ignored.push(...inputs.filter(({ kind }) => !services[kind]).map(({ name }) => name))
+    return inputs.filter(({ kind }) => services[kind])
+  }
+
+  if (inputs.length > 0) return inputs
+  if (nested) throw refusal('zip_nested')
+  throw format ? formatRefusal(format) : refusal('unknown_kind')
+}
+
+/** Each sheet counts as a file. @param {string} file @param {Entry[]} entries @param {string[]} ignored @param {Run} run */
+async function sheetInputs(file, entries, ignored, run) {
+  const sheets = await readWorkbook(entries, run)
+  if (sheets.length === 0) throw refusal('empty')
+
+  const inputs = []
+  for (const { name: title, csv } of sheets) {
+    await run.rest()
+    const name = sheets.length > 1 ? `${file} [${oneLine(title, 40)}]` : file
+    const isPending = sheets.length > 1 && pendingTitle.test(plainName(title))
+
+    const reader = csv && !isPending && recognise((await headOf(csv.stream())).text, true)
+    if (reader) inputs.push({ name, size: csv.size, stream: () => csv.stream(), ...reader })
+    else ignored.push(name)
+  }
+
+  if (inputs.length === 0) throw refusal('no_transactions')
+  return inputs
+}

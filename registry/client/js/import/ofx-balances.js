@@ -1,0 +1,96 @@
+// Finds the balances that some banks list among the transactions of an OFX statement.
+import { isBalanceLabel, namesBalance } from './bank-words.js'
+import { entryDoubt, reconcile } from './statement.js'
+
+/** @import { Entry } from './bank.js' */
+/** @import { Line, Statement } from './statement.js' */
+/** @import { Tally } from './tally.js' */
+
+/** More lines than this that call themselves a balance are the balances of days. */
+const maxSuspects = 6
+
+/** @param {Entry} entry */
+const wordsOf = ({ payee = '', text = '' }) => [payee.trim(), text.trim()].filter(Boolean)
+
+/** Whether an entry has no other words than those for a balance. @param {Entry} entry */
+export const isLabelled = (entry) => wordsOf(entry).length > 0 && wordsOf(entry).every(isBalanceLabel)
+
+/**
+ * Returns the lines that are balances. Where words and sums do not both say so, the holder is asked.
+ * @param {Statement} statement
+ * @param {Tally} tally
+ */
+export function balanceLines(statement, tally) {
+  const named = new Set(statement.lines.filter(({ entry }) => wordsOf(entry).some(namesBalance)))
+
+  for (const candidates of [runningBalances(statement.lines), withoutReference(statement.lines)]) {
+    const unnamed = candidates.find((line) => !named.has(line))
+    if (!unnamed) continue
+
+    const { agree, differing } = reconcile(statement, new Set(candidates))
+    if (agree === 0 || differing.length > 0) continue
+
+    // Chance can explain one step.
+    const assumed = agree > 1 ? 'balance' : 'payment'
+    if (ask(unnamed, assumed, tally) === 'balance') return new Set(candidates)
+  }
+
+  return withoutPayments(named, statement, tally)
+}
+
+/** Within one day, only the balances show the order. @param {Line[]} lines not empty */
+export function oldestFirst(lines) {
+  const reversed = lines.toReversed()
+  const first = lines[0].entry.date
+  const last = reversed[0].entry.date
+
+  const isNewestFirst = first === last ? runningBalances(reversed).length > runningBalances(lines).length : first > last
+  return isNewestFirst ? reversed : lines
+}
+
+/** The lines that are balances if the first and the last are. @param {Line[]} lines */
+function runningBalances(lines) {
+  const balances = lines.slice(0, 1)
+  let expected = lines[0]?.value
+  for (const line of lines.slice(1)) {
+    if (line.value === expected) balances.push(line)
+    else expected += line.value
+  }
+
+  // Equal payments, such as those of a savings plan, look like a balance that does not change.
+  const changes = balances.some(({ value }) => value !== lines[0].value)
+  return changes && balances.at(-1) === lines.at(-1) ? balances : []
+}
+
+/** The lines without the bank's id, if others have one. @param {Line[]} lines */
+function withoutReference(lines) {
+  const bare = lines.filter(({ entry }) => !entry.reference)
+  return bare.length < lines.length ? bare : []
+}
+
+/** Takes out real payments, such as "Closing balance of loan". @param {Set<Line>} named @param {Statement} statement
+ * @param {Tally} tally */
+function withoutPayments(named, statement, tally) {
+  const balances = new Set(named)
+  let best = reconcile(statement, balances)
+  const unexplained = () => [...balances].filter((line) => !best.explained.has(line))
+
+  for (const line of unexplained().slice(0, maxSuspects)) {
+    balances.delete(line)
+    const trial = reconcile(statement, balances)
+    if (trial.agree > best.agree) best = trial
+    else balances.add(line)
+  }
+
+  const suspects = unexplained()
+  for (const line of suspects) {
+    const labelled = isLabelled(line.entry)
+    if (labelled && (!line.entry.reference || suspects.length > maxSuspects)) continue
+
+    if (ask(line, labelled ? 'balance' : 'payment', tally) === 'payment') balances.delete(line)
+  }
+  return balances
+}
+
+/** @param {Line} line @param {string} assumed @param {Tally} tally */
+const ask = ({ entry }, assumed, tally) => tally.doubt(entryDoubt('row', entry, ['balance', 'payment']), assumed) ?? assumed

@@ -1,0 +1,104 @@
+// Decides whether money leaves or arrives in OFX. The standard wants signed amounts, but some banks give only the type.
+import { leavingTest } from './bank.js'
+import { isLabelled } from './ofx-balances.js'
+import { entryDoubt } from './statement.js'
+import { digest } from './tally.js'
+import { withoutNumbers } from './words.js'
+
+/** @import { Entry } from './bank.js' */
+/** @import { Tally } from './tally.js' */
+
+/** @typedef {Entry & {type: string, isCard: boolean}} TypedEntry type is TRNTYPE */
+
+const debitTypes = new Set(['DEBIT', 'POS', 'ATM', 'CHECK', 'FEE', 'SRVCHG', 'DIRECTDEBIT', 'CASH', 'REPEATPMT'])
+const creditTypes = new Set(['CREDIT', 'DEP', 'DIRECTDEP', 'DIV'])
+
+/** With more open entries than this, those with the same type and words share a question. */
+const maxSingleQuestions = 20
+
+/** A card's PAYMENT may also pay off its debt. @param {TypedEntry} entry */
+const isDebit = ({ type, isCard }) => debitTypes.has(type) || (type === 'PAYMENT' && !isCard)
+
+/** @param {TypedEntry} entry */
+const isCredit = ({ type }) => creditTypes.has(type)
+
+/** @param {Entry} entry */
+const hasMinus = ({ amount }) => amount?.sign === '-'
+
+/**
+ * Sets out in each entry, and returns whether the signs are those of the standard.
+ * @param {TypedEntry[]} entries
+ * @param {Tally} tally
+ */
+export function setDirections(entries, tally) {
+  const payments = entries.filter((entry) => /[1-9]/.test(entry.amount?.digits ?? '') && !isLabelled(entry))
+  const debits = payments.filter(isDebit)
+  const anyMinus = payments.some(hasMinus)
+  const debitsLackMinus = debits.filter(hasMinus).length * 2 < debits.length
+  const sign = debitsLackMinus ? askSign(debits, anyMinus, tally) : standardSign(payments, tally)
+
+  const leaves = leavingTest(entries.map(({ amount }) => amount), sign)
+  for (const entry of entries) {
+    if (debitsLackMinus && isCredit(entry) && !hasMinus(entry)) entry.out = false
+    else if (isLabelled(entry) && !anyMinus) entry.out = hasMinus(entry) || (sign === 'spent' && isDebit(entry))
+    else entry.out = entry.amount && leaves(entry.amount)
+  }
+
+  const plain = payments.filter(({ amount }) => amount?.sign === '' && !amount.direction)
+  const open = plain.filter((entry) => !isDebit(entry) && !isCredit(entry))
+  if (sign === 'spent' && (!anyMinus || plain.some(isCredit))) {
+    askDirections(open, (entry) => likelyDirection(entry) ?? tally.answered.sign, tally)
+  } else if (!anyMinus && debits.length === 0) {
+    // Nothing shows whether this bank writes signs.
+    askDirections(open.filter((entry) => likelyDirection(entry) !== 'received'), () => 'received', tally)
+  }
+
+  return sign === 'received'
+}
+
+/** Without any minus, the types decide. With some, the signs may be reversed.
+ * @param {Entry[]} debits @param {boolean} anyMinus @param {Tally} tally */
+function askSign(debits, anyMinus, tally) {
+  const example = debits.find((entry) => !hasMinus(entry)) ?? debits[0]
+  tally.questions.amount ??= example.written
+
+  const sign = tally.ask('sign', anyMinus || example.amount?.sign === '+' ? undefined : 'spent')
+  if (sign && !tally.given.sign) tally.note('types', example.row)
+
+  return sign
+}
+
+/** The standard's sign is only a guess if all entries are credits with a minus. @param {TypedEntry[]} payments @param {Tally} tally */
+function standardSign(payments, tally) {
+  const mayBeReversed = payments.length > 0 && payments.every((entry) => isCredit(entry) && hasMinus(entry))
+  if (!mayBeReversed) return 'received'
+
+  if (!tally.given.sign) tally.note('card', payments[0].row)
+  return tally.ask('sign', 'received')
+}
+
+/** @param {TypedEntry} entry */
+function likelyDirection({ type, isCard }) {
+  if (type === 'INT') return isCard ? 'spent' : 'received'
+  if (type === 'PAYMENT') return 'received'
+}
+
+/**
+ * Asks about entries whose type can go both ways, such as XFER.
+ * @param {TypedEntry[]} entries
+ * @param {(entry: TypedEntry) => string | undefined} assume
+ * @param {Tally} tally
+ */
+function askDirections(entries, assume, tally) {
+  for (const entry of entries) {
+    const doubt = entryDoubt('direction', entry, ['spent', 'received'])
+    if (entries.length > maxSingleQuestions) {
+      doubt.text = [entry.type, entry.payee, entry.text].map(withoutNumbers).filter(Boolean).join(' · ')
+      doubt.id = `direction:${digest(doubt.text).slice(-5)}`
+    }
+
+    const assumed = assume(entry)
+    const answer = tally.doubt({ ...doubt, firm: !assumed }, assumed)
+    entry.out = (answer ?? assumed) === 'spent'
+  }
+}

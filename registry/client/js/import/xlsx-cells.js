@@ -1,0 +1,74 @@
+// Writes the value of an XLSX cell as text that leaves neither the order of a date nor the decimal mark open.
+import { readCurrency } from './amounts.js'
+import { refusal } from './refusals.js'
+
+/**
+ * @typedef {{value: string, hasFormula?: boolean}} Cell
+ * @typedef {{hasDate?: boolean, hasTime?: boolean, hasDecimals?: boolean, currency?: string}} NumberFormat
+ * @typedef {object} Lookups What the cells of a workbook refer to.
+ * @property {string[]} strings
+ * @property {NumberFormat[]} formats by the number of the style
+ * @property {boolean} date1904 days count from 1904, not from 1900
+ */
+
+/** Ranges of built-in formats (ECMA-376, part 1, 18.8.30), with a code of their kind. @type {[number, number, string][]} */
+const builtIn = [
+  [2, 2, '0.00'], [4, 4, '0.00'], [7, 8, '0.00'], [14, 17, 'ymd'], [18, 21, 'h'], [22, 22, 'ymd h'], [27, 31, 'ymd'],
+  [32, 33, 'h'], [34, 36, 'ymd'], [39, 40, '0.00'], [43, 44, '0.00'], [45, 47, 'h'], [50, 58, 'ymd'],
+]
+
+const maxCodeLength = 255
+const lastDay = 2_957_000 // in the year 9999
+const literals = /"[^"]*"|\[[^\]]*\]|[\\_*]./g
+
+/** @param {number} id @param {string} [ownCode] if the workbook defines the format @returns {NumberFormat} */
+export function numberFormat(id, ownCode) {
+  const code = ownCode?.slice(0, maxCodeLength) ?? builtIn.find(([first, last]) => first <= id && id <= last)?.[2] ?? ''
+  const bare = code.replace(literals, '').replace(/general|standard|(?<=s)\.0+/gi, '')
+  if (!/[0#]/.test(bare)) return { hasDate: /[dy]/i.test(bare), hasTime: /[hs]/i.test(bare) }
+
+  // "_€" only leaves a gap as wide as that sign.
+  const words = code.replace(/_.|\\|\[\$/g, '').match(/[\p{L}\p{Sc}]+/gu) ?? []
+  return { hasDecimals: bare.includes('.0'), currency: words.map(readCurrency).find(Boolean) }
+}
+
+/** The cell as one line. @param {Cell} cell @param {Record<string, string>} attributes @param {Lookups} lookups */
+export function cellText({ value, hasFormula }, { t: type = 'n', s: style = '0' }, { strings, formats, date1904 }) {
+  // A formula whose result was not saved must not pass for an empty cell.
+  if (value.trim() === '') return hasFormula && type === 'n' ? '#FORMULA' : ''
+  if (type === 'b') return value === '1' ? 'TRUE' : 'FALSE'
+
+  const number = Number(value)
+  if (type === 'n' && Number.isFinite(number)) {
+    const format = formats[Number(style)] ?? {}
+    const isMoment = (format.hasDate || format.hasTime) && number >= 0 && number <= lastDay
+    return isMoment ? momentText(number, format, date1904) : numberText(number, format)
+  }
+
+  const text = type === 's' ? strings[number] : value
+  if (text === undefined) throw refusal('damaged')
+
+  return text.replace(/_x([\da-fA-F]{4})_/g, (_, hex) => String.fromCharCode(parseInt(hex, 16))).replace(/[\0\r\n]/g, ' ')
+}
+
+/** @param {number} days @param {NumberFormat} format @param {boolean} date1904 */
+function momentText(days, { hasDate, hasTime }, date1904) {
+  const epoch = date1904 ? Date.UTC(1904, 0, 1) : Date.UTC(1899, 11, 30)
+  const [date, time] = new Date(epoch + Math.round(days * 86_400_000)).toISOString().split(/[T.]/)
+  if (!hasDate) return time
+
+  return hasTime ? `${date} ${time}` : date
+}
+
+/** @param {number} number @param {NumberFormat} format */
+function numberText(number, { hasDecimals, currency }) {
+  // A cell holds a binary fraction, so 4.20 may be stored as 4.1999999999999993.
+  const rounded = Number(Number(number.toPrecision(15)).toFixed(7))
+  let text = String(rounded)
+
+  const decimals = text.split('.')[1]?.length ?? 0
+  if (decimals === 1 || (decimals === 0 && hasDecimals)) text = rounded.toFixed(2)
+  if (decimals === 3) text += '0' // 1.234 could be read as 1234
+
+  return currency ? `${text} ${currency}` : text
+}

@@ -1,0 +1,217 @@
+// The checks that every bank format gets, the words of a record, and XLSX.
+import assert from 'node:assert/strict'
+import { File } from 'node:buffer'
+import { test } from 'node:test'
+import { limits, readExport } from '../import/index.js'
+import { zip } from './exports.js'
+import { camtFile, march, ofxFile, xlsxFile, xlsxParts } from './formats.js'
+
+async function read(content, answers = {}) {
+  const file = new File([Array.isArray(content) ? content.join('\n') : await content], 'file')
+  const { parts: [part], ignored } = await readExport([file], { answers: new Proxy({}, { get: () => answers }) })
+  const records = [...part.months.values()].flat()
+  const doubts = part.questions.doubts ?? []
+
+  return {
+    ...part, ignored, records, doubts,
+    amounts: records.map((record) => record.transactionAmount.amount).join(' '),
+    words: records.map((r) => `${r.creditorName ?? r.debtorName ?? ''}/${r.remittanceInformationUnstructured ?? ''}`),
+    findings: [...part.notes, ...doubts].map(({ kind }) => kind).filter((kind) => kind !== 'sign'),
+    confirmed: part.sums[0]?.confirmed,
+    failed: part.unread.map(({ row, reason }) => `${row} ${reason}`),
+  }
+}
+
+test('OFX balances are no transactions, and check the sums', async () => {
+  const rows = [['CREDIT', 1, 100, 'Saldo Anterior', ''], ['DEBIT', 2, -30, 'Closing balance of loan'], ['DEBIT', 3, -5, 'Tea']]
+  const right = await read(ofxFile(rows, { ledger: 65 }))
+  assert.deepEqual([right.amounts, right.confirmed, right.findings], ['-30.00 -5.00', true, []])
+
+  const short = [rows[0], rows[2]]
+  assert.deepEqual((await read(ofxFile(short, { ledger: 65 }))).findings, ['balance'])
+
+  const later = await read(ofxFile(short, { ledger: 65, asOf: '20260420' }))
+  assert.deepEqual([later.confirmed, later.findings], [false, []])
+})
+
+test('OFX of one day may begin with its closing balance', async () => {
+  const rows = [['CREDIT', 1, 95, 'Lopussa'], ['DEBIT', 1, -5, 'Tea'], ['CREDIT', 1, 100, 'Alussa']]
+  const { amounts, findings } = await read(ofxFile(rows, { ledger: 95 }))
+  assert.deepEqual([amounts, findings], ['-5.00', ['row']])
+})
+
+test('OFX with nothing but negative credits may have its signs reversed', async () => {
+  const file = ofxFile([['CREDIT', 1, -9, 'Refund']])
+  assert.deepEqual([(await read(file)).findings, (await read(file, { sign: 'spent' })).amounts], [['card'], '9.00'])
+})
+
+test('OFX payments that equal the balance stay', async () => {
+  const saved = await read(ofxFile([1, 2, 3].map((day) => ['CREDIT', day, 50, 'Savings']), { ledger: 150 }))
+  assert.deepEqual([saved.count, saved.findings], [3, []])
+
+  const toppedUp = [1, 2, 3, 4, 5, 6, 7].map((day) => (day % 3 === 2 ? ['POS', day, -50, 'Fuel'] : ['CREDIT', day, 50, 'Top-up']))
+  assert.equal((await read(ofxFile(toppedUp, { ledger: 150 }))).count, 7)
+})
+
+test('OFX without signs goes by its types, and asks about a transfer', async () => {
+  const rows = [['PAYMENT', 1, 7, 'Gas'], ['REPEATPMT', 2, 8, 'Rent'], ['DIRECTDEP', 3, 90, 'Wages']]
+  const typed = await read(ofxFile(rows))
+  assert.deepEqual([typed.amounts, typed.findings], ['-7.00 -8.00 90.00', ['types']])
+  assert.equal((await read(ofxFile(rows.slice(0, 1), { isCard: true }))).amounts, '7.00')
+
+  const file = ofxFile([...rows, ['XFER', 4, 1, 'Savings'], ['XFER', 5, 2, 'Savings']])
+  const { count, doubts } = await read(file)
+  const settled = { [doubts[0].id]: 'received', [doubts[1].id]: 'spent' }
+  assert.deepEqual([count, (await read(file, { settled })).amounts], [0, '-7.00 -8.00 90.00 1.00 -2.00'])
+})
+
+test('CAMT balances check the sums, and a report has the ids of the statement', async () => {
+  const statements = (closing) => [{ balances: [['OPBD', 10], ['CLBD', closing]], entries: [{ day: 2, amount: -30 }] }]
+  const right = await read(camtFile(statements(-20)))
+  const wrong = await read(camtFile(statements(20)))
+
+  assert.deepEqual([right.confirmed, right.findings, wrong.confirmed, wrong.findings], [true, [], false, ['balance']])
+  assert.deepEqual((await read(camtFile(statements(-20), { isReport: true }))).records, right.records)
+})
+
+test('a status is found by its values', async () => {
+  const table = (name, ...words) =>
+    [`Date,Text,Amount EUR,${name}`, ...words.map((word, i) => `${march(i + 1)},Shop ${i},-${2 ** i}.00,${word}`)]
+  const known = await read(table('Xyz', 'Исполнено', 'В обработке', 'Отклонено'))
+  assert.deepEqual([known.amounts, known.findings], ['-1.00', []])
+
+  const unknown = table('Tila', 'Kirjattu', 'Kirjattu', 'Odottaa')
+  assert.deepEqual((await read(unknown)).doubts.map(({ text }) => text), ['Kirjattu', 'Odottaa'])
+  assert.equal((await read(unknown, { settled: { 'status:odottaa': 'unbooked' } })).amounts, '-1.00 -2.00')
+
+  const sparse = await read(table('Xyz', '', '', 'Pending'))
+  assert.deepEqual([sparse.amounts, sparse.findings], ['-1.00 -2.00', ['status']])
+
+  assert.deepEqual((await read(table('Category', 'Food', 'Food', 'Travel'))).findings, [])
+  assert.equal((await read(table('Category', 'Food', 'Food', 'Reservations'))).count, 3)
+  assert.equal((await read(table('Xyz', 'Food', 'Food', 'Reservations'))).count, 3)
+})
+
+test('text beyond the header is kept, and a shifted value is not misread', async () => {
+  const part = await read(['Date,Amount EUR,Text', '2026-03-01,-4.20,Bread,rolls,12', '2026-03-02,-1,250.00,Rent'])
+  assert.deepEqual([part.words, part.failed], [['/Bread rolls 12'], ['3 columns']])
+
+  for (const table of [
+    ['Date,Text,Amount EUR,Note', '2026-03-01,Gate,12,-4.20,Tea'],
+    ['Date,Amount EUR,Text,Status', '2026-03-01,-4.20,Shop,Inc,Pending'],
+    ['Date,Text,Amount EUR', '2026-03-01,Tea,4.20,CR'],
+  ]) assert.deepEqual((await read(table)).failed, ['2 columns'], table[1])
+})
+
+test('an old currency code loses no row', async () => {
+  const { sums } = await read(['Date,Amount,Currency', '2026-03-01,-1,RUR', '2001-03-01,-2,DEM'])
+  assert.deepEqual(sums.map(({ currency }) => currency), ['DEM', 'RUB'])
+})
+
+test('the holder is not her own payer', async () => {
+  for (const [header, out, incoming] of [
+    ['Auftraggebername,Empfängername', 'Ana,Inn', 'Werft,Ana'],
+    ['Payer,Recipient', 'Ana,Inn', 'Werft,Ana'],
+    ['Naam opdrachtgever,Beneficiary', 'Ana,Inn', 'Werft,Ana'],
+    ['Naam,Naam tegenpartij', 'Ana,Inn', 'Ana,Werft'],
+  ]) {
+    const { words } = await read([`Date,Amount EUR,${header}`, `2026-03-01,-4,${out}`, `2026-03-02,9,${incoming}`],
+      { sign: 'received' })
+    assert.deepEqual(words, ['Inn/', 'Werft/'], header)
+  }
+
+  const titled = await read(['Account holder,Ana', 'Date,Amount EUR,Payee,Text', '2026-03-02,9,ANA,Wages'], { sign: 'received' })
+  assert.deepEqual(titled.words, ['/Wages'])
+
+  const entries = [{ day: 2, amount: 4, isReversal: true, debtor: 'Inn', creditor: 'Ana' }]
+  assert.deepEqual((await read(camtFile([{ entries }]))).words, ['Inn/'])
+})
+
+test('a filled column beats a constant or empty one, changes no id, and yields to her choice', async () => {
+  for (const poor of ['', 'Payment']) {
+    const table = ['Date,Amount EUR,Description,Memo', `2026-03-01,-4,${poor},Tea`, `2026-03-02,-5,${poor},Rent`]
+    const part = await read(table)
+    const without = await read(table.map((line) => line.replace(/,\w+$/, '')))
+
+    assert.deepEqual(part.words, ['/Tea', '/Rent'])
+    assert.deepEqual(part.records.map(({ id }) => id), without.records.map(({ id }) => id))
+    assert.deepEqual((await read(table, { columns: { date: 0, amount: 1 } })).words, ['/', '/'])
+    assert.deepEqual((await read(table.with(0, 'Date,Amount EUR,Description,Anschrift'))).words, without.words)
+  }
+})
+
+test('an encoding that fits badly gives a warning', async () => {
+  const findings = async (encoding, text) => {
+    const letters = new TextDecoder(encoding).decode(Uint8Array.from({ length: 256 }, (_, i) => i), { stream: true })
+    return (await read(Uint8Array.from(`Date,Amount EUR,Text\n2026-03-01,-4,${text}`, (c) => letters.indexOf(c)))).findings
+  }
+
+  for (const [encoding, text] of [['windows-1252', 'Café Größe 3 €'], ['windows-1250', 'Opłata żółć'],
+    ['windows-1251', 'Оплата услуг']])
+    assert.deepEqual(await findings(encoding, text), [], text)
+  for (const [encoding, text] of [['windows-1253', 'Αγορά με κάρτα'], ['windows-1254', 'Alışveriş'], ['koi8-r', 'Оплата услуг'],
+    ['ibm866', 'Оплата услуг'], ['windows-1255', 'כרטיס אשראי'], ['windows-1257', 'Mokėjimas už šildymą']])
+    assert.deepEqual(await findings(encoding, text), ['encoding'], encoding)
+
+  const { notes } = await read(['Date,Amount EUR,Text', '2026-03-01,-4,Zum BÃ¤cker'])
+  assert.equal(notes[0].text, 'BÃ¤cker')
+})
+
+const header = ['Date', 'Text', 'Amount EUR']
+const day = new Date(march(2))
+
+test('XLSX gives the records of the same CSV, with no question about dates or decimals', async () => {
+  const { records } = await read([header, '2026-03-02,"Tea & ""cake""",-4.20', '2026-03-02,Fuel,-1.234'])
+  const rows = [['Statement'], [], header, [day, 'Tea &\n"cake"', -4.1 - 0.1], [new Date('2026-03-02T23:59:59.7Z'), 'Fuel', -1.234]]
+
+  for (const options of [{}, { inline: true, date1904: true }, { dateFormat: '[$-407]d\\. mmm yy h:mm', numberFormat: '[Red]0.0 "d"' }])
+    assert.deepEqual((await read(xlsxFile({ rows }, options))).records, records)
+  assert.equal((await read(xlsxFile({ rows: [header, rows[4]] }))).amounts, '-1.234')
+})
+
+test('XLSX: rich text, formulas, a currency in the format, and the number of an unread row', async () => {
+  const rich = { xml: '<x:c t="inlineStr"><is><r><t>Te</t></r><r><t>a_x000D_</t></r><rPh><t>ti</t></rPh></is></x:c>' }
+  const rows = [header, [day, rich, { xml: '<c s="2"><f>1-3</f><v>-2</v></c>' }], [], [day, 'a', { xml: '<c><f>1</f></c>' }]]
+  const part = await read(xlsxFile({ rows }, { numberFormat: '[$£-809]0.00' }))
+
+  assert.deepEqual([part.words, part.amounts, part.sums[0].currency, part.failed], [['/Tea'], '-2.00', 'GBP', ['4 amount']])
+})
+
+test('XLSX: each sheet is read or named', async () => {
+  const table = (amount) => [header, [day, 'Tea', amount]]
+  const parts = xlsxParts({ Cover: [['Bank']], A: table(-1), B: table(-2), Old: table(-3), Pending: table(-4), Blank: [] })
+  parts['xl/workbook.xml'] = parts['xl/workbook.xml'].replace('"Old"', '"Old" state="hidden"')
+
+  const { amounts, ignored } = await read(zip(parts))
+  assert.deepEqual([amounts, ignored], ['-1.00 -2.00', ['file [Cover]', 'file [Old]', 'file [Pending]']])
+})
+
+test('XLSX keeps to the limits', async (t) => {
+  const before = { ...limits }
+  t.after(() => Object.assign(limits, before))
+  Object.assign(limits, { table: 10_000, workbook: 100_000 })
+
+  const parts = xlsxParts({ rows: [['x'.repeat(1000)]] })
+  const cell = '<c t="s"><v>0</v></c>'
+  for (const [reason, rows] of [
+    ['too_large', `<row>${cell.repeat(11)}</row>`],
+    ['too_large', ' '.repeat(100_000)],
+    ['zip_ratio', ' '.repeat(1 << 22)],
+    ['too_long', '<row><c r="XFD1"><v>1</v></c></row>'],
+    ['too_many_rows', `<row r="99999999999">${cell}</row>`],
+    ['too_deep', '<a>'.repeat(99)],
+    ['doctype', '<!DOCTYPE a>'],
+    ['damaged', '<row>'],
+    ['damaged', '<row><c t="s"><v>7</v></c></row>'],
+  ]) await assert.rejects(read(zip({ ...parts, 'xl/sheet0.xml': `<sheetData>${rows}</sheetData>` })), { reason })
+})
+
+test('other formats are named, with what to download', async () => {
+  for (const [format, content] of Object.entries({
+    XLS: Uint8Array.of(0xd0, 0xcf, 0x11, 0xe0), PDF: '%PDF-1.7', QIF: '!Type:CCard\nD1/2/26\nT-1\n^',
+    MT940: '{1:F01}{4:\r\n:20:1\r\n:25:2\r\n:60F:C260101EUR1,00', 'CAMT.054': '<Document><BkToCstmrDbtCdtNtfctn>',
+  })) {
+    for (const file of [content, zip({ content })])
+      await assert.rejects(read(file), { format, message: new RegExp(`${format}.*download.*CSV`) })
+  }
+})
