@@ -9,13 +9,12 @@ import { t, useLanguage } from './ui/text.js'
 import { followUpgrade } from './ui/upgrade.js'
 
 async function checkBrowser() {
-  if (!isSecureContext || /^[\d.]+$|^\[/.test(location.hostname)) throw new Problem('error.address')
   try {
     await crypto.subtle.generateKey('Ed25519', false, ['sign'])
   } catch {
     throw new Problem('error.browser')
   }
-  if (!window.PublicKeyCredential || !navigator.locks) throw new Problem('error.browser')
+  if (!navigator.locks) throw new Problem('error.browser')
 }
 
 const home = () => tabs.map(({ name }) => `#/${name}`).find((hash) => routes.some((route) => route.hash.test(hash))) ?? ''
@@ -32,6 +31,11 @@ try {
   if (window.top !== window.self) {
     // The host forbids frames too, but a proxy may drop its header.
     show(page({ title: t('app') }, notice('danger', t('error.framed'))))
+  } else if (!isSecureContext || /^[\d.]+$|^\[/.test(location.hostname)) {
+    throw new Problem('error.address')
+  } else if (!window.PublicKeyCredential) {
+    const { noPasskeys } = await import('./screens/no-passkeys.js')
+    show(noPasskeys())
   } else {
     const [host] = await Promise.all([loading, checkBrowser()])
     start({ routes, host, home, frame: drawFrame })

@@ -39,8 +39,15 @@ let askForTap = async () => false
  */
 export const whenTapNeeded = (ask) => void (askForTap = ask)
 
+let onBlocked = () => {}
+let hasWorked = false // a passkey has answered on this page
+
+/** @param {() => void} listener is called when a prompt fails as it does in an app's embedded browser */
+export const whenBlocked = (listener) => void (onBlocked = listener)
+
 /**
- * Runs one prompt. A browser that wants a tap gives the error of a cancelled prompt, but at once.
+ * Runs one prompt. A browser that wants a tap gives the error of a cancelled prompt, but at once. So does an app's embedded
+ * browser, even after a tap.
  * @param {() => Promise<Credential | null>} prompt
  * @param {boolean} [tapped] whether a tap has come since the last prompt, and still counts
  * @returns {Promise<{ credential: PublicKeyCredential, secret: Uint8Array<ArrayBuffer> }>} secret is empty without a PRF
@@ -51,11 +58,17 @@ async function ceremony(prompt, tapped = navigator.userActivation?.isActive) {
     const credential = /** @type {PublicKeyCredential} */ (await prompt())
     // 1Password gives a plain array of numbers.
     const secret = new Uint8Array(/** @type {ArrayBuffer} */ (credential.getClientExtensionResults().prf?.results?.first ?? []))
+    hasWorked = true
     return { credential, secret }
   } catch (cause) {
     const declined = cause instanceof DOMException && ['NotAllowedError', 'AbortError'].includes(cause.name)
-    if (declined && !tapped && performance.now() - began < 2000 && (await askForTap())) return ceremony(prompt, true)
-    throw new Problem(declined ? 'error.passkey.declined' : 'error.passkey.failed', {}, { cause })
+    const atOnce = performance.now() - began < 2000
+    if (declined && !tapped && atOnce && (await askForTap())) return ceremony(prompt, true)
+
+    const mayBeEmbedded = atOnce && !hasWorked
+    if (mayBeEmbedded) onBlocked()
+    const problem = new Problem(declined ? 'error.passkey.declined' : 'error.passkey.failed', {}, { cause })
+    throw Object.assign(problem, { mayBeEmbedded })
   }
 }
 

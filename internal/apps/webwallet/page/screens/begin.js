@@ -51,7 +51,7 @@ function countryStep({ host, signal }) {
       say(t('begin.creating'))
       begun = await createPassport(host, chosen())
       settings.set('begun', begun.id)
-      if (location.hash === '#/begin') show(sheetStep(host, begun))
+      if (!signal.aborted || location.hash === '#/begin') show(sheetStep(host, begun))
     },
     options.length > 6
       ? field({ label: legend }, select([{ value: '', label: '' }, ...options], { name: 'country', value: guess }))

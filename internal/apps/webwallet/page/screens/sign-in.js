@@ -1,9 +1,10 @@
 // What the screens share that end with an open passport.
-import { createPasskey, forgetPasskey, whenTapNeeded } from '../model/passkey.js'
+import { createPasskey, forgetPasskey, whenBlocked, whenTapNeeded } from '../model/passkey.js'
 import { Session } from '../model/session.js'
 import { confirm } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
 import { list, note, row } from '../ui/parts.js'
+import { restoreRequestAddress } from '../ui/router.js'
 import { date, t } from '../ui/text.js'
 import { folderName } from '../ui/words.js'
 
@@ -32,6 +33,7 @@ export async function openSession(host, device) {
   return session
 }
 
+whenBlocked(restoreRequestAddress)
 whenTapNeeded(() => confirm({ title: t('passkey.tap'), body: t('passkey.tap.body'), yes: t('passkey.tap.yes') }))
 
 /** The name by which the browser lists a passkey. @param {string} id the passport */

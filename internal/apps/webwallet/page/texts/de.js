@@ -286,6 +286,15 @@ export default {
   'error.address':
     'Unter dieser Adresse funktionieren keine Passkeys. Öffnen Sie die Wallet unter ihrem Namen, mit https oder unter ' +
     'dcann-wallet.localhost.',
+  'embedded.title': 'Passkeys funktionieren hier nicht',
+  'embedded.advice':
+    'Falls Sie in einer anderen App sind, etwa Ihrer Mail-App, öffnen Sie diese Seite in Ihrem Browser: Suchen Sie im Menü ' +
+    'der App „Im Browser öffnen“. Eine Anmeldung bei einer Website beginnen Sie im Browser neu.',
+  'embedded.link': 'Oder fügen Sie diesen Link im Browser ein',
+  'embedded.copy': 'Link kopieren',
+  'embedded.copied': 'Der Link ist kopiert',
+  'embedded.old': 'Schon im Browser? Aktualisieren Sie ihn oder nutzen Sie einen aktuellen Chrome, Edge, Firefox oder Safari.',
+  'error.clipboard': 'Diese Seite darf hier nicht kopieren. Halten Sie den Link gedrückt und kopieren Sie ihn ganz.',
   'error.browser':
     'Dieser Browser ist zu alt für die Wallet. Aktualisieren Sie ihn oder nutzen Sie einen aktuellen Chrome, Edge, Firefox ' +
     'oder Safari.',

@@ -268,6 +268,15 @@ export default {
     'Another site is showing the wallet inside its own page, where it could trick you. Close that page, and open the wallet ' +
     'in a window of its own.',
   'error.address': 'Passkeys do not work at this address. Open the wallet by its name, with https or at dcann-wallet.localhost.',
+  'embedded.title': 'Passkeys do not work here',
+  'embedded.advice':
+    'If you are inside another app, such as your mail, open this page in your browser: look for “Open in browser” in the ' +
+    'app’s menu. If you were signing in to a site, start that again in your browser.',
+  'embedded.link': 'Or paste this link into your browser',
+  'embedded.copy': 'Copy the link',
+  'embedded.copied': 'The link is copied',
+  'embedded.old': 'Already in your browser? Update it, or use a current Chrome, Edge, Firefox or Safari.',
+  'error.clipboard': 'This page may not copy here. Press and hold the link, and copy all of it.',
   'error.browser': 'This browser is too old for the wallet. Update it, or use a current Chrome, Edge, Firefox or Safari.',
   'error.newer': 'A newer version of the wallet has stored data in this browser. Use that version.',
   'error.country': 'This wallet does not serve the country {code}. Use a wallet that does.',

@@ -9,6 +9,7 @@ import { dateTime, hasText, span, t } from './text.js'
  * @returns {string}
  */
 export function explain(error) {
+  if (error?.mayBeEmbedded) return `${t(error.key)} ${t('embedded.advice')}`
   if (error instanceof Problem) return t(error.key, error.parameters)
   if (error instanceof SheetError) return t(`error.sheet.${error.fault}`, { place: error.place, next: (error.place ?? 0) + 1 })
   if (error instanceof PassportFull) return t(`error.full.${error.list}`)

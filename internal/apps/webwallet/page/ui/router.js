@@ -21,7 +21,7 @@ import { followUpgrade } from './upgrade.js'
  * @typedef {object} Route
  * @property {RegExp} hash
  * @property {() => Promise<{ default: (context: Context) => HTMLElement | Promise<HTMLElement> }>} load
- * @property {Route['load']} [locked] stands in for the welcome screen while this route waits for her passkey
+ * @property {Route['load']} [locked] is shown in its place, at the same address, until she has used her passkey
  * @property {string} [tab] the one that is marked in the navigation
  * @property {'public' | 'any-state'} [access] by default, a screen needs a passport that this device can use
  */
@@ -85,6 +85,12 @@ export const requestWaits = () => destination.get().startsWith('#request=')
 /** The link of that request, or an empty text. */
 export const waitingRequest = () => (requestWaits() ? destination.get() : '')
 
+/** Puts a waiting request back into the address, and leaves the screen as it is. An app's "Open in browser" passes on only
+ * the address. */
+export function restoreRequestAddress() {
+  if (requestWaits()) history.replaceState(null, '', waitingRequest())
+}
+
 /** Takes her answer to a company. No request waits after that. @param {string} address */
 export function leaveFor(address) {
   destination.set('')
@@ -136,10 +142,12 @@ const screenOfState = { removed: '#/safety', deactivated: '#/leave', between: '#
 /** @param {Route | undefined} route */
 function detour(route) {
   if (!route) return session ? app.home() : '#/welcome'
+  if (!session && location.hash === '#/welcome') return waitingRequest()
   if (route.access === 'public') return undefined
+
   const other = session ? route.access !== 'any-state' && screenOfState[session.state] : '#/welcome'
   if (other && (!requestWaits() || location.hash.startsWith('#request='))) destination.set(location.hash)
-  return other
+  return !session && route.locked ? undefined : other
 }
 
 /** Builds the present screen anew. @returns {Promise<void>} */
@@ -157,8 +165,8 @@ export async function redraw() {
   try {
     const params = (route.hash.exec(location.hash) ?? []).slice(1).map(decode)
     const welcome = location.hash === '#/welcome'
-    const load = (welcome && routeOf(destination.get())?.locked) || route.load
-    const [loaded] = await Promise.all([load(), (welcome && !requestWaits() && !loginWaits()) || loadMoreTexts()])
+    const load = (!session && route.locked) || route.load
+    const [loaded] = await Promise.all([load(), (welcome && !loginWaits()) || loadMoreTexts()])
     screen = await loaded.default({ session: /** @type {Session} */ (session), host: app.host, params, signal })
   } catch (error) {
     await followUpgrade(error)
