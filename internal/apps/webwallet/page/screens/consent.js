@@ -12,8 +12,9 @@ import { h, replace } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
 import { badge, field, list, note, notice, page, row, select } from '../ui/parts.js'
 import { leaveFor, redraw, show } from '../ui/router.js'
+import { furtherTerms, mainTerms, terms } from '../ui/terms.js'
 import { countryName, hasText, t } from '../ui/text.js'
-import { days, kindName, labelOf, linkName, listOf, terms } from '../ui/words.js'
+import { days, kindName, labelOf, linkName, listOf } from '../ui/words.js'
 import { openSession } from './sign-in.js'
 
 /** @import { Grant } from '../../../../../registry/client/js/grants.js' */
@@ -24,13 +25,15 @@ import { openSession } from './sign-in.js'
 
 /** @typedef {Awaited<ReturnType<typeof import('../model/answer.js').checkRequest>>} Company */
 
+/** @param {string} id of a company */
+const accredited = (id) => badge(t('request.accredited', { country: countryName(id.split(':')[2]) }), 'good')
+
 /** Who asks, as the registry has it. @param {Company} company */
 const companyRow = ({ id, record: { name, domain } }) =>
   list(row({
     icon: 'building',
     title: name,
-    detail: [h('div', null, domain),
-      h('span', { class: 'marks' }, badge(t('request.accredited', { country: countryName(id.split(':')[2]) }), 'good'))],
+    detail: [h('div', null, domain), h('span', { class: 'marks' }, accredited(id))],
   }))
 
 /**
@@ -65,28 +68,39 @@ export async function refusedScreen(session, error, request, home) {
 }
 
 /**
- * Who asks for what. Its element of the class decision stays in view.
+ * Who asks for what. The main terms come first. The answer's element of the class decision stays in view, but never above their end.
  * @param {import('../model/host.js').Host} host @param {GrantRequest} request
  * @param {Company} company @param {Decision} decision
- * @param {{ lead?: Child, above: Child, answer: Child }} parts above stands before the terms
+ * @param {(further: Child) => Child} answer gives the rest of the screen, which must have the further terms
  */
-export async function consentPage(host, request, company, decision, { lead = linksAsked(request), above, answer }) {
+export async function consentPage(host, request, company, decision, answer) {
   const { name } = company.record
+  if (request.signInAlone) {
+    const rest = h('div', { class: 'asking' }, answer(undefined))
+    return page({ title: t('login.title', { company: name }) }, companyRow(company), rest)
+  }
+
   const { classes } = await host.file('vocabulary.json')
-  const screen = page({ title: t(request.signInAlone ? 'login.title' : 'request.title', { company: name }), lead },
-    companyRow(company),
-    above,
-    !request.signInAlone && chosenTerms(decision, name, classes),
-    answer)
-  screen.classList.add('asking')
+  const context = () => ({ company: name, classes, howLong: howLong(decision) })
+  const main = h('div', { class: 'card main-terms' })
+  decision.follow(() => replace(main, mainTerms(decision.permission, context())))
+
+  const screen = page({ title: t('request.title', { company: name }) },
+    h('div', { class: 'marks' }, h('strong', null, company.record.domain), accredited(company.id)),
+    request.links.length > 0 && h('p', { class: 'value' }, linksAsked(request)),
+    main,
+    h('div', { class: 'asking' }, answer(furtherTerms(decision.permission, context()))))
+  screen.classList.add('consent')
   return screen
 }
+
+/** @param {Decision} decision */
+const howLong = (decision) => t('request.long', { days: days(decision.chosen.days) })
 
 /** The terms of a yes. What her vault enforces changes with her choices.
  * @param {Decision} decision @param {string} company @param {Parameters<typeof terms>[1]['classes']} classes */
 export function chosenTerms(decision, company, classes) {
-  const draw = () => /** @type {HTMLElement[]} */ (
-    terms(decision.permission, { company, classes, howLong: t('request.long', { days: days(decision.chosen.days) }) }))
+  const draw = () => terms(decision.permission, { company, classes, howLong: howLong(decision) })
   const sections = draw()
   decision.follow(() => replace(sections[0], [...draw()[0].children]))
   return sections

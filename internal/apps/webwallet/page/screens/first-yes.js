@@ -9,11 +9,10 @@ import { Problem } from '../model/problem.js'
 import { Store, tabDraft } from '../model/store.js'
 import { activeVaults } from '../model/vaults.js'
 import { actions, button, link } from '../ui/actions.js'
-import { h, replace } from '../ui/dom.js'
+import { h } from '../ui/dom.js'
 import { card, note, notice } from '../ui/parts.js'
 import { enter } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { kindName, listOf, purposeName, recordsIn } from '../ui/words.js'
 import { answerYes, cancel, consentPage, daysChoice, decisionForm, decline, folderFor, inWords } from './consent.js'
 import { detailField, tidy } from './details.js'
 import { exportChoice, homeChoice } from './first-choices.js'
@@ -40,9 +39,6 @@ export async function firstYes(context, request, company, { open, ways }) {
   const { host } = context
   const { permission, links, signInAlone } = request
   const decision = new Decision(request)
-  const what = () => (permission.shapes ? recordsIn(decision.permission) : listOf(permission.class.map(kindName)))
-  const lead = what() && h('span')
-  if (lead) decision.follow(() => replace(lead, t('first.lead', { what: what(), purpose: purposeName(permission.purpose) })))
   const top = signInAlone
     ? [actions(button(t('login.yes'), open, { kind: 'primary' })), h('h2', null, t('first.none'))]
     : h('div', { class: 'returning' }, note(t('first.have')),
@@ -56,12 +52,14 @@ export async function firstYes(context, request, company, { open, ways }) {
     return cancel(host, request)
   }
   if (impossible || links.length > 0) {
-    return consentPage(host, request, company, decision, { above: top, answer: [
+    return consentPage(host, request, company, decision, (further) => [
+      top,
       impossible ? notice('warning', impossible) : notice('info', t('first.links')),
+      further,
       ways,
       h('div', { class: 'decision' }, actions(!impossible && link(t('welcome.begin'), '#/begin', { kind: 'primary' }),
         button(t('request.no'), no, { kind: 'primary' }))),
-    ] })
+    ])
   }
 
   const saved = tabDraft.get(company.id) ?? {}
@@ -98,10 +96,11 @@ export async function firstYes(context, request, company, { open, ways }) {
     !permission.shapes && note(t('first.whole')))
   const later = permission.actions.includes('read') && (permission.shapes || !given) && note(t('request.goes.note'))
   const more = [note(t('first.note')), note(t('login.same')), !host.testOnly && localWarning(host)]
-  const screen = await consentPage(host, request, company, decision, { lead, above: top, answer: form })
-  // What her yes makes comes before the terms, so that it is in view with Yes.
-  form.prepend(h('div', { class: 'stack' }, given, home.element, later, [...screen.querySelectorAll(':scope > .section')], more))
-  return screen
+  return consentPage(host, request, company, decision, (further) => {
+    // What her yes makes comes first, so that it is in view with Yes.
+    form.prepend(h('div', { class: 'stack' }, home.element, given, later, further, more))
+    return [top, form]
+  })
 }
 
 /** The steps after her yes. A second run goes on where the first has failed, also after a reload. */

@@ -53,7 +53,7 @@ export default async function question({ session, host, signal }) {
   if (earlier) return answered(request, name, earlier)
   const decision = new Decision(request)
   const answer = await answerForm(session, request, name, decision, signal)
-  return consentPage(host, request, company, decision, { above: hasAlready(session, request, name, signal), answer })
+  return consentPage(host, request, company, decision, (further) => [hasAlready(session, request, name, signal), further, answer])
 }
 
 /**

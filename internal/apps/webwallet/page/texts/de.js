@@ -544,6 +544,8 @@ export default {
   'terms.often.any': 'Beliebig oft',
   'terms.often.limit': { one: 'Höchstens einmal je {days}', other: 'Höchstens {count}-mal je {days}' },
   'terms.promised': '{company} verspricht',
+  'terms.enforced.more': 'Außerdem durchgesetzt',
+  'terms.promised.more': 'Außerdem versprochen',
   'terms.promised.note': 'Das Unternehmen hat das unterschrieben. Kein Tresor kann es durchsetzen, sobald Daten gelesen sind.',
   'terms.purpose': 'Einziger Zweck',
   'terms.reward': 'Was Sie bekommen',

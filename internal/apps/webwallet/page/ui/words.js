@@ -1,15 +1,13 @@
 // Folders, permissions and amounts in everyday words.
-import { daysOf, frequencyOf } from '../../../../../registry/client/js/index.js'
+import { daysOf } from '../../../../../registry/client/js/index.js'
 import { shapes } from '../../../../../registry/client/js/shapes.js'
 import { isCoalitionEnd, linkStrandId } from '../model/permissions.js'
-import { h } from './dom.js'
-import { badge, card, note, points, section } from './parts.js'
+import { badge } from './parts.js'
 import { date, dateTime, hasText, locale, t } from './text.js'
 
 /** @import { Permission } from '../../../../../registry/client/js/permission.js' */
 /** @import { Permit } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
-/** @import { Child } from './dom.js' */
 
 /** @param {string} kind @param {string} iri */
 function term(kind, iri) {
@@ -118,49 +116,6 @@ export const licences = {
   by: 'https://creativecommons.org/licenses/by/4.0/',
   nc: 'https://creativecommons.org/licenses/by-nc/4.0/',
   zero: 'https://creativecommons.org/publicdomain/zero/1.0/',
-}
-
-/** A link to a stranger's page. It says where it leads. @param {string} key @param {string} href */
-const outside = (key, href) =>
-  h('a', { href, target: '_blank', rel: 'noopener noreferrer' }, t(key, { site: new URL(href).host }))
-
-/** @type {(label: string, value: Child) => Child} */
-const labelled = (label, value) => [h('div', { class: 'note' }, t(label)), h('div', { class: 'value' }, value)]
-
-/**
- * What the vault enforces, apart from what is only promised.
- * @param {Permission} p
- * @param {{ company: string, howLong: Child, classes: Record<string, { special?: boolean }> }} context
- */
-export function terms(p, { company, howLong, classes }) {
-  const often = frequencyOf(p.frequency)
-  const kinds = p.class.map((iri) =>
-    h('div', null, kindName(iri), classes[iri]?.special && [' ', badge(t('kind.special'), 'warning')]))
-  // With shapes, the classes say in which folders the records may lie. Those of the shapes themselves tell her nothing new.
-  const implied = (p.shapes ?? []).map((name) => shapes[name]?.class).filter((iri) => !classes[iri]?.special)
-  const beyond = kinds.filter((_, i) => !implied.includes(p.class[i]))
-  const only = p.shapes &&
-    [h('div', null, recordsIn(p)), note(t('terms.shapes.only')), beyond.length > 0 && [note(t('terms.shapes.in')), beyond]]
-  /** @type {[import('./icons.js').IconName, Child]} */
-  const long = ['clock', labelled('terms.long', howLong)]
-  const enforced = section(t('terms.enforced'), card(points(p.actions.length === 0 ? [long] : [
-    ['folder', labelled(`terms.${p.actions.filter((action) => action !== 'subscribe').toSorted().join('+')}`,
-      [p.shapes ? only : kinds, p.actions.includes('subscribe') && h('div', null, t('terms.subscribe'))])],
-    long,
-    ['eye', labelled('terms.often',
-      often ? t('terms.often.limit', { count: often.times, days: days(often.days) }) : t('terms.often.any'))],
-  ])))
-  if (!p.purpose) return [enforced, note(t('publish.copies'), ' ', p.terms && outside('terms.licence', p.terms.uri))]
-  return [enforced, section(t('terms.promised', { company }), card(
-    points([
-      ['info', labelled('terms.purpose', purposeName(p.purpose))],
-      ['good', labelled('terms.reward', reward(p))],
-      ['trash', labelled('terms.keep',
-        p.retention ? t('terms.keep.days', { days: days(daysOf(p.retention)) }) : t('terms.unsaid'))],
-      ['leave', labelled('terms.onward', t(p.onward ? `terms.onward.${p.onward}` : 'terms.unsaid'))],
-    ]),
-    p.terms && h('p', null, outside('terms.link', p.terms.uri)),
-    note(t('terms.promised.note'))))]
 }
 
 /** @param {string} id of a grantee @param {string} name as nameOf gives it */

@@ -3,7 +3,6 @@
 /** @type {import('../../ui/text.js').Texts} */
 export default {
   // The first yes
-  'first.lead': '{what}. Zweck: {purpose}.',
   'first.have': 'Schon einen Pass?',
   'first.none': 'Noch keinen Pass?',
   'first.yes': 'Ja, mit neuem Pass',

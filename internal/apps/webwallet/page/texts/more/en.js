@@ -3,7 +3,6 @@
 /** @type {import('../../ui/text.js').Texts} */
 export default {
   // The first yes
-  'first.lead': '{what}. Purpose: {purpose}.',
   'first.have': 'Have a passport?',
   'first.none': 'No passport yet?',
   'first.yes': 'Yes, with a new passport',
