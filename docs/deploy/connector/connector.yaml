@@ -9,7 +9,7 @@ trust: trust.txt # or zone and zone-root
 registry: https://registry.example
 data: /var/lib/dcann/data
 log-format: json
-wallets: {wallet.example: "https://wallet.example/"}
+wallets: {Example Wallet: "https://wallet.example/"}
 scope-defaults: {purpose: ServiceProvision, life: P365D, retention: P30D, action: [read, subscribe]}
 scopes: {profile: {}, email: {}}
 applications:

@@ -12,7 +12,7 @@ monitor: 127.0.0.1:7482
 # For all countries, set zone and zone-root in place of these two.
 trust: trust.txt
 registry: https://registry.example
-wallets: {wallet.example: "https://wallet.example/"}
+wallets: {Example Wallet: "https://wallet.example/"}
 scope-defaults: {purpose: ServiceProvision, life: P365D, retention: P30D, action: [read, subscribe]}
 scopes:
   profile: {}

@@ -162,3 +162,22 @@ func TestAReturningCustomerSkipsThePage(t *testing.T) {
 	b.authorize() // her wallet is gone, so this login never ends
 	s.says(b.authorize(), 200, "Used last time")
 }
+
+func TestChooserNamesEachWalletInWords(t *testing.T) {
+	s := newScene(t)
+	s.config.Wallets = append(s.config.Wallets, login.Wallet{Name: "plain.example", URL: "https://plain.example/"})
+	s.restart()
+
+	b := s.browser()
+	b.choose(b.authorize(), "typed.example")
+	for language, names := range map[string][]string{
+		"en": {"First", "Wallet that this site suggests", "Your own wallet"},
+		"de": {"First", "Von dieser Website empfohlene Wallet", "Ihre eigene Wallet"},
+	} {
+		page := b.authorize("ui_locales", language)
+		for _, name := range names {
+			s.says(page, 200, "<strong>"+name+"</strong>")
+		}
+		s.says(page, 200, "https://plain.example/</small>")
+	}
+}

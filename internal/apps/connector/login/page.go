@@ -151,12 +151,14 @@ func (p *Provider) showWallets(w http.ResponseWriter, r *http.Request, l *login,
 	v := view{Language: l.Language, Action: p.issuer.Path + pathWallet, Login: l.ID, Typed: refused}
 	for _, wallet := range p.config.Wallets {
 		wallet.URL, _ = p.config.walletURL(wallet.URL)
+		if isAddressOf(wallet.Name, wallet.URL) {
+			wallet.Name = texts[l.Language]["suggested"]
+		}
 		v.Wallets = append(v.Wallets, choice{Wallet: wallet})
 	}
 
 	if address, ok := p.config.walletURL(p.jar.get(r, cookieWallet)); ok {
-		u, _ := url.Parse(address)
-		last := choice{Wallet{u.Host, address}, true}
+		last := choice{Wallet{texts[l.Language]["own"], address}, true}
 		if i := slices.IndexFunc(v.Wallets, func(c choice) bool { return c.URL == address }); i >= 0 {
 			last.Name = v.Wallets[i].Name
 			v.Wallets = slices.Delete(v.Wallets, i, i+1)
@@ -168,6 +170,12 @@ func (p *Provider) showWallets(w http.ResponseWriter, r *http.Request, l *login,
 		return p.show(w, http.StatusBadRequest, v)
 	}
 	return p.show(w, http.StatusOK, v)
+}
+
+// isAddressOf reports whether a wallet's name only repeats its address, as "dcann connector init" writes it by default.
+func isAddressOf(name, address string) bool {
+	u, err := url.Parse(address)
+	return strings.Contains(name, "://") || err == nil && strings.EqualFold(name, u.Host)
 }
 
 func (p *Provider) show(w http.ResponseWriter, status int, v view) error {

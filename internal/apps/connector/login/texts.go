@@ -18,6 +18,8 @@ var texts = map[string]map[string]string{
 		"background": "A page has loaded this address in the background. Open it as a page of its own to sign in.",
 		"notNow":     "Signing in does not work at the moment. Try again in a few minutes.",
 		"toTheSite":  "Signing in to",
+		"suggested":  "Wallet that this site suggests",
+		"own":        "Your own wallet",
 	},
 	"de": {
 		"title":    "Mit Ihrem Pass anmelden",
@@ -36,5 +38,7 @@ var texts = map[string]map[string]string{
 		"background": "Eine Seite hat diese Adresse im Hintergrund geladen. Öffnen Sie sie als eigene Seite, um sich anzumelden.",
 		"notNow":     "Die Anmeldung funktioniert gerade nicht. Versuchen Sie es in ein paar Minuten noch einmal.",
 		"toTheSite":  "Anmeldung bei",
+		"suggested":  "Von dieser Website empfohlene Wallet",
+		"own":        "Ihre eigene Wallet",
 	},
 }
