@@ -4,14 +4,16 @@ import { offerIdOf } from '../../../../../registry/client/js/offer.js'
 import { maxLifeDays } from '../../../../../registry/client/js/permission.js'
 import { keptGrants } from './endings.js'
 import { Listing } from './listing.js'
-import { day, grantsAt, revoke } from './permissions.js'
+import { day, grantsAt, listedAt, revoke } from './permissions.js'
 import { Problem } from './problem.js'
+import { revokeByName } from './unreadable.js'
 import { isEnding, settle, takeBack } from './unsettled.js'
 
 /** @import { Grant } from '../../../../../registry/client/js/grants.js' */
 /** @import { GrantRequest } from '../../../../../registry/client/js/index.js' */
 /** @import { Permit } from './permissions.js' */
 /** @import { Session } from './session.js' */
+/** @import { Unreadable } from './unreadable.js' */
 
 const atOnce = 8
 const slack = 3600 // seconds by which a gate's clock may differ. Her choices differ by a day or more
@@ -23,6 +25,7 @@ export const keptAt = async (session, unreached) => (unreached.length > 0 ? awai
 
 /**
  * A company's grants that have not ended, newest first. For a silent vault, those that this browser has kept stand in.
+ * The unreadable ones name this company, or none.
  * @param {Session} session
  * @param {string} company
  */
@@ -30,7 +33,8 @@ export async function heldBy(session, company) {
   const listing = await Listing.open(session)
   const { unreached, former } = listing
   const all = [...(await listing.of(company)), ...(await keptAt(session, unreached))]
-  return { open: all.filter(({ ended, content }) => !ended && content.grantee.id === company), unreached, former }
+  const open = all.filter(({ ended, content }) => !ended && content.grantee.id === company)
+  return { open, unreadable: listing.unreadable, unreached, former }
 }
 
 /**
@@ -49,12 +53,16 @@ export const withdrawals = (session) => Object.fromEntries(Object.entries(sessio
 const noteWithdrawal = (session, company, withdrawal) =>
   session.store.set('withdrawals', { ...withdrawals(session), [company]: withdrawal })
 
+/** Whether a withdrawal means a grant.
+ * @param {Withdrawal} withdrawal @param {{ name: string, provider: string, iat: number }} grant */
+const means = ({ time, done, names }, { name, provider, iat }) => names.includes(name) || (iat < time && !done.includes(provider))
+
 /** Whether she has taken back a grant, or one that it succeeds. @param {Session} session @param {Permit} grant
  * @returns {boolean} */
 export function isWithdrawn(session, { name, content, replaced }) {
   const noted = withdrawals(session)[content.grantee.id]
-  const earlier = noted && content.iat < noted.time && !noted.done.includes(content.aud)
-  if (earlier || noted?.names.includes(name) || isEnding(session, name)) return true
+  const meant = noted && means(noted, { name, provider: content.aud, iat: content.iat })
+  if (meant || isEnding(session, name)) return true
   return replaced !== undefined && isWithdrawn(session, replaced)
 }
 
@@ -64,40 +72,64 @@ export function isWithdrawn(session, { name, content, replaced }) {
  * @param {Session} session
  * @param {string} company
  * @param {Withdrawal} [noted] for another try
- * @returns the grants that are left, how many have ended, the first failure, and the vaults that have not listed theirs
+ * @returns the grants that are left, how many have ended, the first failure, and the vaults that have not listed theirs.
+ *   unreadable are the unreadable grants that are left: their end has failed, or they name no company
  */
 export async function endAll(session, company, noted) {
   const vaults = [...new Set(session.known.map((d) => d.strand.provider))]
   const withdrawal = noted ?? { time: session.now(), names: [], vaults, done: [] }
   if (!noted) noteWithdrawal(session, company, withdrawal)
-  const { open: listed, unreached, former } = await heldBy(session, company)
+  const held = await heldBy(session, company)
+  const { unreached, former } = held
   const silent = new Set(unreached.map(({ provider }) => provider))
   let error = unreached[0]?.error
-  const end = async (/** @type {Permit[]} */ grants) => {
-    const meant = grants.filter((g) => !g.ended && g.content.grantee.id === company && (!noted || isWithdrawn(session, g)))
+
+  /** @type {(provider: string, act: () => Promise<unknown>) => Promise<boolean>} */
+  const attempt = async (provider, act) => {
+    if (silent.has(provider)) return false
+    try {
+      await act()
+      return true
+    } catch (failure) {
+      error ??= failure
+      if (failure instanceof Refusal && failure.temporary) silent.add(provider)
+      return false
+    }
+  }
+
+  /** @type {Unreadable[]} */
+  const unreadable = []
+  const end = async (/** @type {{ grants: Permit[], unreadable: Unreadable[] }} */ listed) => {
+    const meant = listed.grants.filter((g) => !g.ended && g.content.grantee.id === company && (!noted || isWithdrawn(session, g)))
     for (let at = 0; at < meant.length; at += atOnce)
-      await Promise.all(meant.slice(at, at + atOnce).filter(({ content }) => !silent.has(content.aud)).map((grant) =>
-        (isEnding(session, grant.name) ? takeBack : revoke)(session, grant).catch((failure) => {
-          error ??= failure
-          if (failure instanceof Refusal && failure.temporary) silent.add(grant.content.aud)
-        })))
+      await Promise.all(meant.slice(at, at + atOnce).map((grant) =>
+        attempt(grant.content.aud, () => (isEnding(session, grant.name) ? takeBack : revoke)(session, grant))))
+
+    unreadable.push(...listed.unreadable.filter((grant) => !grant.company))
+    for (const grant of listed.unreadable.filter((g) => g.company === company && (!noted || means(noted, g)))) {
+      const ended = await attempt(grant.provider, () => revokeByName(session, grant))
+      if (!ended) unreadable.push(grant)
+    }
     return meant
   }
+
   // A listing gives a vault that she has left little time. Here it gets the usual time, and the others do not wait for it.
-  const late = former.map((vault) => grantsAt(session, vault.provider).catch((failure) => {
+  const late = former.map((vault) => listedAt(session, vault.provider).catch(async (failure) => {
     error ??= failure
     silent.add(vault.provider)
     unreached.push(vault)
-    return keptAt(session, [vault])
+    return { grants: await keptAt(session, [vault]), unreadable: [] }
   }).then(end))
-  const open = (await Promise.all([end(listed), ...late])).flat()
+  const open = (await Promise.all([end({ grants: held.open, unreadable: held.unreadable }), ...late])).flat()
+
   const left = open.filter(({ ended }) => !ended)
-  const waiting = [...new Set([...silent, ...left.map(({ content }) => content.aud)])]
+  const failed = [...left.map(({ name, content }) => ({ name, provider: content.aud })), ...unreadable.filter((g) => g.company)]
+  const waiting = [...new Set([...silent, ...failed.map(({ provider }) => provider)])]
   const done = [...new Set([...withdrawal.done, ...vaults.filter((vault) => !waiting.includes(vault))])]
-  const rest = { ...withdrawal, names: left.map(({ name }) => name), vaults: waiting, done }
+  const rest = { ...withdrawal, names: failed.map(({ name }) => name), vaults: waiting, done }
   if (withdrawals(session)[company]?.time === withdrawal.time) // or she has pressed again meanwhile
     noteWithdrawal(session, company, error ? rest : undefined)
-  return { left, count: open.length - left.length, error, unreached }
+  return { left, unreadable, count: open.length - left.length, error, unreached }
 }
 
 /** Tries each withdrawal again, and each end of a single grant. @param {Session} session */

@@ -1,26 +1,17 @@
 // The grants that her vaults list. To verify a thousand takes a second, so a screen verifies first those that it shows.
 import { atEachVault, gateOf } from './parties.js'
 import { keepEnds, link, permitOf } from './permissions.js'
+import { peek, unreadableOf } from './unreadable.js'
 
 /** @import { Held } from '../../../../../registry/client/js/session.js' */
 /** @import { Unreached } from './parties.js' */
 /** @import { Permit } from './permissions.js' */
 /** @import { Session } from './session.js' */
+/** @import { Claims, Unreadable } from './unreadable.js' */
 
-/** @typedef {Held & { provider: string, iat: number, exp: number, replaces?: string, company?: string }} Listed
- *   Nothing in it is verified. */
+/** @typedef {Held & Claims & { provider: string }} Listed Nothing in it is verified. It serves to choose which to verify. */
 
 const atOnce = 50
-
-/** What a grant says of itself. It serves only to choose which to verify. @param {string} text */
-function peek(text) {
-  try {
-    const { iat, exp, replaces, grantee } = JSON.parse(atob(text.split('.')[1].replaceAll('-', '+').replaceAll('_', '/')))
-    return { iat: Number(iat), exp: Number(exp), replaces, company: grantee?.id }
-  } catch {
-    return { iat: 0, exp: 0 }
-  }
-}
 
 /** Each method but of returns all grants that are verified by then, newest first, and a grant is always the same object. */
 export class Listing {
@@ -36,6 +27,8 @@ export class Listing {
   moving = false
   /** @type {Unreached[]} the silent ones of the vaults that she has left */
   former = []
+  /** @type {Unreadable[]} among the grants that the methods have looked at so far */
+  unreadable = []
 
   /** @param {Session} session @param {(part: Listing) => void} [onPart] gets the first page of a vault that has more */
   static async open(session, onPart) {
@@ -92,16 +85,25 @@ export class Listing {
     return this.#verify(this.#listed, signal)
   }
 
-  /** Verifies the grants of one company, and returns only these. @param {string} company */
+  /** Verifies the grants of one company, and returns only these. It also looks at those that name no company.
+   * @param {string} company */
   async of(company) {
-    const verified = await this.#verify(this.#listed.filter((held) => held.company === company))
+    const verified = await this.#verify(this.#listed.filter((held) => !held.company || held.company === company))
     return verified.filter(({ content }) => content.grantee.id === company)
   }
 
   /** @param {Listed} held */
   #permit(held) {
-    if (!this.#permits.has(held)) this.#permits.set(held, permitOf(this.#session, held.provider, held, this.#noted))
+    if (!this.#permits.has(held)) this.#permits.set(held, this.#read(held))
     return this.#permits.get(held)
+  }
+
+  /** @param {Listed} held */
+  async #read(held) {
+    const permit = await permitOf(this.#session, held.provider, held, this.#noted)
+    const unreadable = !permit && (await unreadableOf(this.#session, held.provider, held))
+    if (unreadable) this.unreadable.push(unreadable)
+    return permit
   }
 
   /** It takes a few at a time, so that the page keeps answering. @param {Listed[]} some @param {AbortSignal} [signal] */

@@ -4,9 +4,10 @@ import { Copier, maxPasses, noFindings } from './copier.js'
 import { carryGrants, sortGrants } from './move-grants.js'
 import { forget, noteOf, stillAt, task } from './move-state.js'
 import { activeGateOf, gateOf } from './parties.js'
-import { belongsTo, endLeft, grantsAt } from './permissions.js'
+import { belongsTo, endLeft, grantsAt, listedAt } from './permissions.js'
 import { Place, roomFor } from './place.js'
 import { Problem } from './problem.js'
+import { mayCover } from './unreadable.js'
 import { keepsNoDeleted, lastSigned, same, samePlace, setStrands, strandOf } from './vaults.js'
 
 /** @import { Item } from '../../../../../registry/client/js/files.js' */
@@ -34,7 +35,8 @@ import { keepsNoDeleted, lastSigned, same, samePlace, setStrands, strandOf } fro
  *   the strands that share one with them go too.
  */
 export async function survey(session, { from, to, strands: [...strands] }) {
-  const all = (await grantsAt(session, from)).filter((grant) => !grant.ended)
+  const listed = await listedAt(session, from)
+  const all = listed.grants.filter((grant) => !grant.ended)
   const grantsOf = (/** @type {Strand} */ strand) => all.filter(({ content }) => belongsTo(content, strand))
   for (const strand of strands)
     for (const { strand: other } of session.strands)
@@ -45,6 +47,7 @@ export async function survey(session, { from, to, strands: [...strands] }) {
   return {
     strands,
     room: roomFor(files),
+    unreadable: listed.unreadable.filter((grant) => mayCover(grant, strands)).length,
     final: keepsNoDeleted(await gateOf(session, from)),
     earlier: !(await gateOf(session, to)).gate.has('moves'),
     ...(await sortGrants(session, [...new Set(strands.flatMap(grantsOf))], to)),

@@ -1,5 +1,7 @@
 // Companies and providers as the host's resolver proves them, and her sessions at their gates.
-import { Gate, GateSession, isActive, Refusal, verifyReceipt } from '../../../../../registry/client/js/index.js'
+import {
+  ends, Gate, GateSession, isActive, readReceipt, Refusal, verifyReceipt,
+} from '../../../../../registry/client/js/index.js'
 import { isOutage, Problem } from './problem.js'
 
 /** @import { Party } from '../../../../../registry/client/js/permission.js' */
@@ -130,6 +132,14 @@ export async function isSignedBy(session, provider, receipt) {
     if (await verifyReceipt(receipt, provider, keys).then(() => true, () => false)) return true
   }
   return false
+}
+
+/** What a receipt says, if it proves the end of a grant.
+ * @param {Session} session @param {string} provider @param {string} name of the grant @param {string} text */
+export async function provedEnd(session, provider, name, text) {
+  const receipt = await readReceipt(text).catch(() => undefined)
+  const fits = receipt?.content.grant === name && ends(receipt.content.event)
+  return fits && (await isSignedBy(session, provider, receipt).catch(() => false)) ? receipt.content : undefined
 }
 
 /** As isSignedBy, also with a key that did not count then. @param {Session} session @param {string} provider

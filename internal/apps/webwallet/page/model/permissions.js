@@ -1,11 +1,10 @@
 // Her grants: what her vaults list, how each stands, and how they end or go on.
-import {
-  ends, isOpen, readGrant, readReceipt, Refusal, signGrant, successorOf, verifyGrant,
-} from '../../../../../registry/client/js/index.js'
+import { isOpen, readGrant, Refusal, signGrant, successorOf, verifyGrant } from '../../../../../registry/client/js/index.js'
 import { expiry, isFinal, judge, nextStep, strays } from './lifecycle.js'
-import { activeGateOf, atEachVault, gateOf, isSignedBy, party, remember } from './parties.js'
+import { activeGateOf, atEachVault, gateOf, isSignedBy, party, provedEnd, remember } from './parties.js'
 import { Problem } from './problem.js'
 import { Store } from './store.js'
+import { revokeByName, unreadableOf } from './unreadable.js'
 
 /** @import { Draft, Grant } from '../../../../../registry/client/js/grants.js' */
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
@@ -44,11 +43,18 @@ export const belongsTo = ({ aud, paths }, strand) =>
   aud === strand.provider && (paths.length > 0 ? paths.includes(strand.path) : isLinkStrand(strand))
 
 /** Her grants at one vault, newest first. @param {Session} session @param {string} provider */
-export async function grantsAt(session, provider) {
+export const grantsAt = async (session, provider) => (await listedAt(session, provider)).grants
+
+/** As grantsAt, with those beside them that this wallet cannot read. @param {Session} session @param {string} provider */
+export async function listedAt(session, provider) {
   const { grants: listed } = await (await gateOf(session, provider)).holder()
   const noted = session.store.get('ends') ?? {}
   const all = await Promise.all(listed.map((held) => permitOf(session, provider, held, noted)))
-  return keepEnds(session, link(all.filter((grant) => grant !== undefined)))
+  const others = await Promise.all(listed.filter((_, i) => !all[i]).map((held) => unreadableOf(session, provider, held)))
+  return {
+    grants: keepEnds(session, link(all.filter((grant) => grant !== undefined))),
+    unreadable: others.filter((grant) => grant !== undefined),
+  }
 }
 
 /**
@@ -104,7 +110,7 @@ function keepGrants(session, grants) {
 export async function permitOf(session, provider, { grant: text, status, receipt }, noted) {
   const grant = await hers(session, text).catch(() => undefined)
   if (grant?.content.aud !== provider) return undefined
-  const end = noted[grant.name] ?? (receipt ? await endIn(session, grant, receipt) : undefined)
+  const end = noted[grant.name] ?? (receipt ? await provedEnd(session, provider, grant.name, receipt) : undefined)
   const permit = { ...grant, held: status, end, ended: false, status: '', movable: false, company: '', successors: [] }
   if (assess(session, permit).status === 'disputed') await endAgain(session, permit).catch(() => {}) // it stays disputed
   return /** @type {Permit} */ (permit)
@@ -129,13 +135,6 @@ const hers = (session, text) =>
     const { key } = await verifyGrant(grant, grant.content.iss === session.id ? session.grantKeys : [])
     return { ...grant, key }
   })
-
-/** What a receipt says, if it proves the end of a grant. @param {Session} session @param {Grant} grant @param {string} text */
-async function endIn(session, { name, content: { aud } }, text) {
-  const receipt = await readReceipt(text).catch(() => undefined)
-  const fits = receipt?.content.grant === name && ends(receipt.content.event)
-  return fits && (await isSignedBy(session, aud, receipt).catch(() => false)) ? receipt.content : undefined
-}
 
 /** Sets successors and replaced, and returns the grants newest first. @param {Permit[]} grants */
 export function link(grants) {
@@ -274,8 +273,11 @@ async function revokeLine(session, grant) {
   const { provider, successor } = grant.ended && grant.end ? grant.end : await end(session, grant)
   await settleRenewal(session, grant)
   let next = grant.successors
-  if (provider && !next.some((g) => g.name === successor)) // another tab or device has signed it since
-    next = [...next, ...(await grantsAt(session, provider)).filter((g) => g.content.replaces === grant.name)]
+  if (provider && !next.some((g) => g.name === successor)) { // another tab or device has signed it since
+    const { grants, unreadable } = await listedAt(session, provider)
+    next = [...next, ...grants.filter((g) => g.content.replaces === grant.name)]
+    if (unreadable.some(({ name }) => name === successor)) await revokeByName(session, { provider, name: successor })
+  }
   for (const g of next) await revokeLine(session, g)
 }
 

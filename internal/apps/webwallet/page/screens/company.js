@@ -19,6 +19,7 @@ import { t } from '../ui/text.js'
 import { companyName, granteeName, listOf } from '../ui/words.js'
 import { owedCard } from './owed-card.js'
 import { offerTakeOut } from './take-out.js'
+import { unreadableSection } from './unreadable.js'
 
 /** @import { Permit } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
@@ -34,9 +35,10 @@ export default async function company({ session, params: [id], signal }) {
   return page({ title, back: '#/permissions' },
     await unconfirmed(session, signal, id),
     missing([...listing.unreached, ...listing.former], 'permissions.unreached'),
-    open.length + listing.unreached.length + listing.former.length === 0
+    open.length + listing.unreadable.length + listing.unreached.length + listing.former.length === 0
       ? empty('key', h('p', null, t('company.none', { company: title })))
       : actions(button(t('company.revoke'), () => stopAll(session, id, title), { kind: 'danger' })),
+    await unreadableSection(session, listing.unreadable),
     await group('permissions.open', open),
     owedCard(session, grants, signal),
     await group('permissions.ended', grants.filter(({ ended, successors }) => ended && successors.length === 0)))
@@ -97,22 +99,29 @@ export async function stop(session, grant) {
     throw error instanceof Refusal && error.temporary ? new Problem('error.grant.silent') : error
   }
   const [id, company] = [grant.content.grantee.id, granteeName(grant)]
-  const [{ open }] = await Promise.all([heldBy(session, id), redraw()])
-  if (open.length === 0) return toast(t('grant.revoked', { company }))
-  const title = t('company.remains', { company, count: open.length })
-  const question = { title, body: await summary(session, open), yes: t('company.revoke'), no: t('company.keep'), danger: true }
+  const [{ open, unreadable }] = await Promise.all([heldBy(session, id), redraw()])
+  const unread = unreadable.filter((other) => other.company === id).length
+  if (open.length + unread === 0) return toast(t('grant.revoked', { company }))
+
+  const title = t('company.remains', { company, count: open.length + unread })
+  const body = [await summary(session, open), unread > 0 && notice('warning', t('unreadable.left', { count: unread }))]
+  const question = { title, body, yes: t('company.revoke'), no: t('company.keep'), danger: true }
   if (await confirm(question)) await stopAll(session, id, company)
 }
 
 /** Revokes all grants of a company. The error names each that is left.
  * @param {Session} session @param {string} id @param {string} company its name */
 export async function stopAll(session, id, company) {
-  const { left, count, error, unreached } = await endAll(session, id)
+  const { left, unreadable, count, error, unreached } = await endAll(session, id)
   if (count > 0 || !error) await redraw()
+  if (!error && unreadable.length > 0) throw new Problem('error.company.unreadable', { company })
   if (!error) return toast(t('company.revoked', { company }))
-  if (count === 0 && left.every(({ content }) => content.paths.length > 0) && (await takenOut(session, left, error))) return
+
+  const onlyFolders = unreadable.length === 0 && left.every(({ content }) => content.paths.length > 0)
+  if (count === 0 && onlyFolders && (await takenOut(session, left, error))) return
   const vaults = await Promise.all([...Map.groupBy(left, ({ content }) => content.aud)].map(async ([provider, grants]) =>
     t('company.left', { vault: await nameOf(session, provider), what: allowedIn(session, grants).join('; ') })))
   const unknown = unreached.map(({ name }) => t('company.unknown', { company, vault: name }))
+  if (unreadable.length > 0) unknown.push(t('unreadable.left', { count: unreadable.length }))
   throw new Problem('error.company.left', { what: [...vaults, ...unknown, t('company.again')].join(' '), why: explain(error) })
 }

@@ -3,6 +3,7 @@ import { isOpen } from '../../../../../registry/client/js/index.js'
 import { Listing } from '../model/listing.js'
 import { nameOf } from '../model/parties.js'
 import { isLinkStrand } from '../model/permissions.js'
+import { mayCover } from '../model/unreadable.js'
 import { actions, button, link } from '../ui/actions.js'
 import { h, replace } from '../ui/dom.js'
 import { badge, empty, list, notice, page, row, section } from '../ui/parts.js'
@@ -41,7 +42,7 @@ export default async function data({ session, signal }) {
     const grants = await listing.all(signal)
     if (!signal.aborted) groups.forEach((group, i) => {
       const known = !listing.unreached.some(({ provider }) => group.some((strand) => strand.provider === provider))
-      replace(marks[i], audience(group, known ? grants : undefined))
+      replace(marks[i], audience(group, known ? grants : undefined, listing.unreadable))
       replace(titles[i], entrance(group[0]).title) // a grant may have shown that this is her answer to a coalition
     })
   })
@@ -99,14 +100,16 @@ export const grantsOf = ({ provider, path }, grants) =>
   grants.filter(({ ended, content }) => !ended && content.aud === provider && content.paths.includes(path))
 
 /** Badges that say who may read any of some strands, and their tags. Nothing is called private until her grants are known.
- * @param {Strand[]} strands @param {Permit[]} [all] */
-export function audience(strands, all) {
+ * @param {Strand[]} strands @param {Permit[]} [all] @param {import('../model/unreadable.js').Unreadable[]} [unreadable] */
+export function audience(strands, all, unreadable = []) {
+  const unsure = unreadable.some((grant) => mayCover(grant, strands))
   const grants = strands.flatMap((strand) => grantsOf(strand, all ?? [])).filter((grant) => grant.status === 'live')
   const listed = strands.some((strand) => strand.visibility === 'public')
   const companies = new Set(grants.filter((g) => !isOpen(g.content)).map((g) => g.content.grantee.id)).size
   return [
     grants.some((g) => isOpen(g.content)) ? badge(t('folder.open'), 'warning') : listed && badge(t('folder.public')),
-    all && !listed && grants.length === 0 && badge(t('folder.granted')),
+    unsure && badge(t('unreadable.badge'), 'warning'),
+    all && !listed && !unsure && grants.length === 0 && badge(t('folder.granted')),
     companies > 0 && badge(t('folder.shared', { count: companies }), 'info'),
     [...new Set(strands.flatMap((strand) => strand.tags ?? []))].map((tag) => h('span', { class: 'tag' }, `#${tag}`)),
   ]

@@ -2,9 +2,10 @@
 import { isFileName, Refusal } from '../../../../../registry/client/js/index.js'
 import { parseName } from '../../../../../registry/client/js/shapes.js'
 import { nameOf } from '../model/parties.js'
-import { grantsAt, isLinkStrand } from '../model/permissions.js'
+import { isLinkStrand, listedAt } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
 import { strandsOf } from '../model/records.js'
+import { mayCover } from '../model/unreadable.js'
 import { deleteStrand, filesOf, finalVault, strandOf } from '../model/vaults.js'
 import { actions, button, run } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
@@ -18,6 +19,7 @@ import { dotted, fileName, folderName, kindName, listOf, size } from '../ui/word
 import { audience, downloadButton, grantsOf } from './data.js'
 import { grantList } from './company.js'
 import { offerTakeOut } from './take-out.js'
+import { unreadableSection } from './unreadable.js'
 
 /** @import { Files, Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Session } from '../model/session.js' */
@@ -32,16 +34,19 @@ export function named(session, id) {
 /** @param {import('../ui/router.js').Context} context */
 export default async function folder({ session, params: [id], signal }) {
   const strand = named(session, id)
-  const [marks, readers] = [h('div', { class: 'marks' }, audience([strand])), h('div', { hidden: true })]
+  const [marks, readers] = [h('div', { class: 'marks' }, audience([strand])), h('div', { class: 'stack', hidden: true })]
   const [vault, content] = await Promise.all([
     nameOf(session, strand.provider),
     contents(session, strand).catch((error) => trouble(session, strand, error)),
   ])
-  grantsAt(session, strand.provider).then(async (all) => {
-    const grants = grantsOf(strand, all)
-    replace(marks, audience([strand], grants))
-    if (signal.aborted || grants.length === 0) return
-    replace(readers, section(t('folder.readers'), await grantList(session, grants)))
+  listedAt(session, strand.provider).then(async (all) => {
+    const grants = grantsOf(strand, all.grants)
+    const unreadable = all.unreadable.filter((grant) => mayCover(grant, [strand]))
+    replace(marks, audience([strand], grants, unreadable))
+    if (signal.aborted || grants.length + unreadable.length === 0) return
+    replace(readers,
+      grants.length > 0 && section(t('folder.readers'), await grantList(session, grants)),
+      await unreadableSection(session, unreadable))
     readers.hidden = false
   }, () => {}) // the list of files has told of that
   const lead = dotted(listOf((strand.class ?? []).map(kindName)), vault)

@@ -35,13 +35,14 @@ export const fromChoice = async (session, strands) =>
 /**
  * The grants that cannot go on, and the choice among the others. Its name is keep.
  * @param {Session} session
- * @param {{ movable: Permit[], shaped: Permit[], ending: number }} grants
+ * @param {{ movable: Permit[], shaped: Permit[], ending: number, unreadable?: number }} grants
  * @param {{ from: string, to: string }} names
  * @param {(grant: Permit) => boolean} ticked
  * @param {string} hint
  */
-export const grantChoice = (session, { movable, shaped, ending: count }, names, ticked, hint) => [
+export const grantChoice = (session, { movable, shaped, ending: count, unreadable = 0 }, names, ticked, hint) => [
   count > 0 && notice('warning', t('moveVault.ending', { count })),
+  unreadable > 0 && notice('warning', t('unreadable.move', { count: unreadable })),
   shaped.length > 0 &&
     notice('warning', t('moveVault.shaped', { ...names, companies: listOf([...new Set(shaped.map(granteeName))]) })),
   movable.length > 0 && [

@@ -15,6 +15,7 @@ import { date, dateTime, t } from '../ui/text.js'
 import { days, ending, folderAt, granteeName, linkName, listOf, statusBadge } from '../ui/words.js'
 import { stop } from './company.js'
 import { owedCard } from './owed-card.js'
+import { unreadableSection } from './unreadable.js'
 
 /** @import { Permit } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
@@ -23,6 +24,8 @@ import { owedCard } from './owed-card.js'
 export default async function permission({ session, host, params: [name], signal }) {
   const [listing, { classes }] = await Promise.all([Listing.open(session), host.file('vocabulary.json')])
   const grant = (await listing.named([name])).find((g) => g.name === name)
+  const unreadable = await unreadableSection(session, listing.unreadable)
+  if (!grant && unreadable) return page({ title: t('tab.permissions'), back: '#/permissions' }, unreadable)
   if (!grant) throw listing.unreached[0]?.error ?? new Problem('error.grant.missing')
   const { content } = grant
   const [vault] = await Promise.all([nameOf(session, content.aud), describe(session, [grant])])
@@ -43,6 +46,7 @@ export default async function permission({ session, host, params: [name], signal
       }),
       ['live', 'expired', 'key-gone'].includes(status) && !next && button(t('grant.renew'), () => prolong(session, grant)),
       next && link(t('grant.next'), `#/permissions/${next.name}`)),
+    unreadable,
     card(facts([
       [t('grant.folders'), listOf(content.paths.map((path) => folderAt(session, content.aud, path)))],
       [t('grant.part'), !content.shapes && content.paths.length > 0 && content.actions.includes('read') && t('grant.part.all')],

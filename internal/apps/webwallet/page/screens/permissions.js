@@ -14,6 +14,7 @@ import { granteeName } from '../ui/words.js'
 import { stopAll, unconfirmed } from './company.js'
 import { owedCard, owedFrame } from './owed-card.js'
 import { offerTakeOut } from './take-out.js'
+import { unreadableSection } from './unreadable.js'
 
 /** @import { Permit } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
@@ -25,11 +26,14 @@ export default async function permissions({ session, signal }) {
   const waiting = unconfirmed(session, signal)
   const first = await Promise.race([listing, part])
   const whole = async () => {
-    const [{ unreached, former }, grants] = await Promise.all([listing, listing.then((found) => found.all(signal))])
+    const [{ unreached, former, unreadable }, grants] = await Promise.all([listing, listing.then((found) => found.all(signal))])
+    const kept = await keptAt(session, unreached)
+    const unsure = [...kept.map(({ content }) => content.grantee.id), ...unreadable.flatMap(({ company }) => company ?? [])]
     return !signal.aborted && [
       silentVaults(session, unreached),
-      await overview(session, grants, true, signal, await keptAt(session, unreached)),
-      grants.length + unreached.length === 0 && empty('key', h('p', null, t('permissions.none'))),
+      await unreadableSection(session, unreadable),
+      await overview(session, grants, true, signal, unsure),
+      grants.length + unreadable.length + unreached.length === 0 && empty('key', h('p', null, t('permissions.none'))),
       former.map(({ name }) => note(t('permissions.unreached', { vault: name }))),
     ]
   }
@@ -66,14 +70,13 @@ function silentVaults(session, unreached) {
  * @param {Permit[]} grants
  * @param {boolean} whole
  * @param {AbortSignal} signal
- * @param {Permit[]} [kept] those at silent vaults, whose companies do not count as ended either
+ * @param {string[]} [unsure] companies with an unreadable grant, or one at a silent vault. They do not count as ended either
  */
-async function overview(session, grants, whole, signal, kept = []) {
+async function overview(session, grants, whole, signal, unsure = []) {
   const latest = grants.filter(({ ended, successors }) => !ended || successors.length === 0)
   const companies = Map.groupBy(Map.groupBy(latest, ({ content }) => content.grantee.id).values(), (own) => {
     const open = own.filter(({ ended }) => !ended)
-    if (open.length === 0)
-      return kept.some(({ content }) => content.grantee.id === own[0].content.grantee.id) ? 'unknown' : 'ended'
+    if (open.length === 0) return unsure.includes(own[0].content.grantee.id) ? 'unknown' : 'ended'
     return open.some(({ status }) => ['paused', 'disputed', 'unconfirmed'].includes(status)) ? 'urgent' : 'open'
   })
   const groups = await Promise.all(/** @type {const} */ (['urgent', 'open', 'ended']).map(async (key) => {

@@ -358,6 +358,24 @@ export default {
   'may.append+read': 'Darf lesen und ergänzen: {what}',
   'may.subscribe': 'Erfährt von Änderungen',
   'may.see': 'Darf sehen: {what}',
+  'unreadable.title': 'Nicht lesbar ({count})',
+  'unreadable.why': {
+    one: 'Diese Wallet kann die Freigabe weder lesen noch prüfen. Sie kann von einer neueren Wallet stammen und gelten.',
+    other: 'Diese Wallet kann die Freigaben weder lesen noch prüfen. Sie können von einer neueren Wallet stammen und gelten.',
+  },
+  'unreadable.nobody': 'Unbekanntes Unternehmen',
+  'unreadable.badge': 'Vielleicht freigegeben',
+  'unreadable.left': {
+    one: '1 Freigabe, die diese Wallet nicht lesen kann, ist nicht widerrufen.',
+    other: '{count} Freigaben, die diese Wallet nicht lesen kann, sind nicht widerrufen.',
+  },
+  'unreadable.move': {
+    one: '1 Freigabe, die diese Wallet nicht lesen kann, zieht nicht mit um.',
+    other: '{count} Freigaben, die diese Wallet nicht lesen kann, ziehen nicht mit um.',
+  },
+  'error.company.unreadable':
+    'Die Freigaben, die {company} nennen, sind widerrufen. Auch eine unter „Nicht lesbar“ kann diesem Unternehmen gehören. ' +
+    'Widerrufen Sie zur Sicherheit, was dort steht.',
   'company.more': 'Und {count} weitere',
   'company.none': '{company} hat keine eigene Freigabe.',
   'company.revoke': 'Alles widerrufen',

@@ -328,6 +328,24 @@ export default {
   'may.append+read': 'May read and add to: {what}',
   'may.subscribe': 'Is told of changes',
   'may.see': 'May see: {what}',
+  'unreadable.title': 'Cannot be read ({count})',
+  'unreadable.why': {
+    one: 'This wallet cannot read or check this permission. A newer wallet may have made it, and it may be in force.',
+    other: 'This wallet cannot read or check these permissions. A newer wallet may have made them, and they may be in force.',
+  },
+  'unreadable.nobody': 'Unknown company',
+  'unreadable.badge': 'May be shared',
+  'unreadable.left': {
+    one: '1 permission that this wallet cannot read is not taken back.',
+    other: '{count} permissions that this wallet cannot read are not taken back.',
+  },
+  'unreadable.move': {
+    one: '1 permission that this wallet cannot read does not move with you.',
+    other: '{count} permissions that this wallet cannot read do not move with you.',
+  },
+  'error.company.unreadable':
+    'The permissions that name {company} are taken back. One under “Cannot be read” may be theirs too. To be sure, take ' +
+    'back what is listed there.',
   'company.more': 'And {count} more',
   'company.none': '{company} has no permission of its own.',
   'company.revoke': 'Take all back',
