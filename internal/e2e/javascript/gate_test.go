@@ -41,6 +41,18 @@ func TestJavaScriptClientAtAGate(t *testing.T) {
 	e2e.Run(t, "registry/client/js/test", nil, "node", "gate.mjs", gateScene(t, w, vault, faulty.URL))
 }
 
+// TestJavaScriptClientResumesDownloads fetches files from a real gate over a line that breaks.
+func TestJavaScriptClientResumesDownloads(t *testing.T) {
+	t.Parallel()
+	testkit.Tool(t, "node")
+	w := gatetest.New(t)
+	vault := w.Vault(func(c *gate.Config) {
+		c.Limits = gate.DefaultLimits()
+		c.Limits.RequestsPerSecond = -1
+	})
+	e2e.Run(t, "registry/client/js/test", nil, "node", "transfers.mjs", gateScene(t, w, vault, ""), t.TempDir())
+}
+
 // TestJavaScriptClientBehindAProxy lets each request of each method meet each fault of a proxy, before a real gate and a
 // real node.
 func TestJavaScriptClientBehindAProxy(t *testing.T) {

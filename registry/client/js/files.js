@@ -2,6 +2,7 @@
 import { forms } from './answer.js'
 import { toHex, utf8 } from './bytes.js'
 import { hashedAtOnce, sha256Of } from './digest.js'
+import { digestIn, download, strongTag } from './download.js'
 import { demand, isPath, plain, quote, Refusal } from './form.js'
 
 /**
@@ -85,11 +86,14 @@ export class Files {
 
   /** A file's content, with the media type that it was stored with. With most, only its first bytes. A damaged file is
    * refused with the reason damaged, and the refusal's member file has its name. version is for ifMatch of put and delete.
+   * The download of a whole file goes on where the line has broken.
    * @param {string} name @param {{most?: number}} [options] */
   async get(name, { most } = {}) {
-    const call = most ? { headers: { range: `bytes=0-${most - 1}` }, most: 8 * most } : { most: Infinity }
+    const route = this.#route(name)
     try {
-      const { headers, body } = await this.#session.send(this.#route(name), { ...call, form: forms.file })
+      const { headers, body } = most
+        ? await this.#session.send(route, { headers: { range: `bytes=0-${most - 1}` }, most: 8 * most, form: forms.file })
+        : await download(this.#session, route)
       await checkDigest(name, headers, body)
       const version = headers.get('etag')?.replace(/^W\//, '') // Apache calls an ETag weak for a second after a write
       return { content: body.slice(0, most, headers.get('content-type') ?? ''), etag: strongTag(headers), version }
@@ -101,8 +105,7 @@ export class Files {
   /** A deleted version of a file, also of a deleted place. The gate needs the feature moves. It is checked as in get.
    * @param {{id: string, name?: string}} deleted */
   async getDeleted({ id, name = '' }) {
-    const call = { most: Infinity, form: forms.file }
-    const { headers, body } = await this.#session.send(`dcann/deleted/${encodeURIComponent(id)}`, call)
+    const { headers, body } = await download(this.#session, `dcann/deleted/${encodeURIComponent(id)}`)
     await checkDigest(name, headers, body)
     const time = Date.parse(headers.get('dcann-modified') ?? headers.get('last-modified') ?? '')
     return { content: body.slice(0, undefined, headers.get('content-type') ?? ''), modified: time ? new Date(time) : undefined }
@@ -117,9 +120,21 @@ export class Files {
    * So is, with ifMatch, a file that no longer has that version.
    * It replaces a file whose name differs only in Unicode normalisation, unless exact is set, as a copy of a place needs.
    * modified becomes the file's time in listings, at a gate with the feature times.
+   * The reason local-file says that content is a file on this device which has changed or cannot be read.
    * @param {string} name @param {Blob} content
    * @param {{isNew?: boolean, ifMatch?: string, exact?: boolean, modified?: Date}} [options] */
-  async put(name, content, { isNew = false, ifMatch, exact = false, modified } = {}) {
+  async put(name, content, options = {}) {
+    try {
+      await this.#put(name, content, options)
+    } catch (error) {
+      // fetch reports a body that it cannot read as it does a dead line.
+      if (!(error instanceof Refusal) || error.reason === 'unreachable') await demandReadable(name, content)
+      throw error
+    }
+  }
+
+  /** @param {string} name @param {Blob} content @param {Parameters<Files['put']>[2]} options */
+  async #put(name, content, { isNew = false, ifMatch, exact = false, modified } = {}) {
     const headers = {
       'content-type': content.type || 'application/octet-stream',
       ...(content.size <= hashedAtOnce && { 'repr-digest': `sha-256=:${await digestText(content)}:` }),
@@ -166,11 +181,20 @@ const digestText = async (content) => btoa(String.fromCharCode(...(await sha256O
 /** Throws unless a body has the digest in its answer. A part of a file passes.
  * @param {string} name @param {Headers} headers @param {Blob} body */
 async function checkDigest(name, headers, body) {
-  const digest = headers.get('repr-digest')?.match(/(?:^|,)\s*sha-256=:([^:]*):/)?.[1]
+  const digest = digestIn(headers)
   const range = headers.get('content-range')
   if (digest !== undefined && (!range || range.endsWith(`/${body.size}`)) && digest !== (await digestText(body)))
     throw new Refusal('damaged', `the file ${quote(name)} is damaged: it does not have the digest with which it was stored`)
 }
 
-/** @param {Headers} headers */
-const strongTag = (headers) => headers.get('etag')?.match(/^".*"$/)?.[0]
+/** Throws unless all of a Blob can be read. One that stands for a file on disk cannot, once that has changed.
+ * @param {string} name @param {Blob} content */
+async function demandReadable(name, content) {
+  const step = 4 << 20
+  try {
+    if (content.size === 0) await content.arrayBuffer() // a deleted file has no size
+    for (let at = 0; at < content.size; at += step) await content.slice(at, at + step).arrayBuffer()
+  } catch {
+    throw new Refusal('local-file', `the local file for ${quote(name)} has changed or cannot be read: open it again`)
+  }
+}

@@ -14,9 +14,10 @@ import { signText } from './jws.js'
  * @property {number} [retryFor] for how many ms a request is repeated as Retry-After says; default 0. After a 503, patience
  *   bounds that too.
  *
- * @typedef {{method?: string, headers?: Record<string, string>, body?: string | Blob, most?: number,
+ * @typedef {{method?: string, headers?: Record<string, string>, body?: string | Blob, most?: number, partial?: boolean,
  *   form?: (answer: import('./answer.js').Answer) => boolean}} Call
- *   most is the largest answer in bytes; default 8 MiB. form tells the success of a gate without the mark from a proxy's
+ *   most is the largest answer in bytes; default 8 MiB. form tells the success of a gate without the mark from a proxy's.
+ *   With partial, a success whose body breaks off is returned as far as it has come, and its member broken is the error
  * @typedef {{access_token: string, expires_in: number, grant?: string,
  *   authorization_details?: {actions: string[], locations: string[]}[]}} Token
  */
@@ -127,7 +128,7 @@ export class Gate {
 
   /** Makes one request, and reads all of the answer. Unless the status is 2xx, it throws a Refusal. Its reason is
    * unreachable if the answer is not the gate's: the request may then have taken effect or not.
-   * @param {string} address @param {Call} [call] @returns {Promise<{headers: Headers, body: Blob}>} */
+   * @param {string} address @param {Call} [call] @returns {Promise<{headers: Headers, body: Blob, broken?: Refusal}>} */
   async send(address, call = {}) {
     const { retryFor, patience } = this.#options
     for (const began = Date.now(); ;) {
@@ -143,7 +144,7 @@ export class Gate {
   }
 
   /** @param {string} address @param {Call} call */
-  async #sendOnce(address, { most = 8 << 20, form, ...init }) {
+  async #sendOnce(address, { most = 8 << 20, form, partial, ...init }) {
     const { fetch, patience } = this.#options
     const stop = new AbortController()
     let timer = setTimeout(() => stop.abort(), patience + (init.body instanceof Blob ? init.body.size / slowestUpload : 0))
@@ -155,6 +156,11 @@ export class Gate {
         to.enqueue(chunk)
       },
     })
+    const silence = (/** @type {any} */ error) =>
+      new Refusal('unreachable', `the ${this.#noun} at ${this.issuer} does not answer: ${error?.message}`)
+
+    /** @type {Refusal | undefined} */
+    let broken
     let response, body
     try {
       response = await fetch(address, {
@@ -164,14 +170,16 @@ export class Gate {
         credentials: 'omit',
         referrerPolicy: 'no-referrer',
       })
-      body = await new Response(response.body?.pipeThrough(watched)).blob()
+      let stream = response.body?.pipeThrough(watched)
+      if (stream && partial && response.ok) stream = untilBreak(stream, (error) => (broken = silence(error)))
+      body = await new Response(stream).blob()
     } catch (error) {
-      const { message } = /** @type {Error} */ (error)
-      throw new Refusal('unreachable', `the ${this.#noun} at ${this.issuer} does not answer: ${message}`)
+      throw silence(error)
     } finally {
       clearTimeout(timer)
     }
-    const answer = { status: response.status, headers: response.headers, body }
+
+    const answer = { status: response.status, headers: response.headers, body, ...(broken && { broken }) }
     if (this.#noun === 'vault' && !(await isFromGate(answer, { ...init, form }, this.#strict))) // an attestor has no mark
       throw proxyRefusal(answer, this.issuer)
     if (response.status === 401) this.#refusedAt = Date.parse(response.headers.get('date') ?? '') / 1000
@@ -192,6 +200,18 @@ export class Gate {
   wrong(what) {
     return new Refusal('wrong-gate', `the gate at ${this.issuer} ${what}`)
   }
+}
+
+/** A stream that ends where another fails. @param {ReadableStream} stream @param {(error: unknown) => void} onBreak */
+function untilBreak(stream, onBreak) {
+  const reader = stream.getReader()
+  return new ReadableStream({
+    async pull(to) {
+      const next = await reader.read().catch((error) => void onBreak(error))
+      if (!next || next.done) to.close()
+      else to.enqueue(next.value)
+    },
+  })
 }
 
 /** The parameters by which a client signs in (RFC 7523). @param {Signer} by @param {string} aud @param {number} iat */

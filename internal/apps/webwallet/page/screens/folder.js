@@ -94,20 +94,34 @@ function uploader(place, vault) {
   input.addEventListener('change', () => run(control, async (say) => {
     const chosen = [...(input.files ?? [])]
     input.value = ''
-    let count = 0
-    for (const [at, file] of chosen.entries()) {
-      say(t('file.progress', { at: at + 1, of: chosen.length }))
-      try {
-        if (await store(place, file, vault)) count++
-      } catch (error) {
-        await (count > 0 && redraw())
-        throw new Problem('error.upload', { name: fitName(file.name), why: explain(error) })
-      }
-    }
-    if (count > 0) toast(t('folder.uploaded', { count }))
-    await redraw()
+    await storeAll(place, chosen, say, vault)
   }))
   return [control, input]
+}
+
+/** A file that this device cannot read stops no other. Any other failure stops the rest.
+ * @param {Files} place @param {File[]} files @param {import('../ui/actions.js').Say} say @param {string} [vault] */
+async function storeAll(place, files, say, vault) {
+  const unread = []
+  let count = 0
+  let stopped = ''
+  for (const [at, file] of files.entries()) {
+    say(t('file.progress', { at: at + 1, of: files.length }))
+    try {
+      if (await store(place, file, vault)) count++
+    } catch (error) {
+      if (!(error instanceof Refusal) || error.reason !== 'local-file') {
+        stopped = t('error.upload', { name: fitName(file.name), why: explain(error) })
+        break
+      }
+      unread.push(fitName(file.name))
+    }
+  }
+
+  if (count > 0) toast(t('folder.uploaded', { count }))
+  if (count > 0 || !stopped) await redraw()
+  const local = unread.length > 0 ? t('error.upload.local', { names: listOf(unread) }) : ''
+  if (local || stopped) throw new Problem('error.upload.both', { local, stopped })
 }
 
 /** Stores a file, and asks before it replaces another. @param {Files} place @param {File} file @param {string} [vault] */

@@ -626,6 +626,10 @@ export default {
   'error.form.vault': 'Wählen Sie zuerst einen Tresor.',
   'error.form.noVault': 'Gerade ist kein weiterer zugelassener Tresor zu finden. Versuchen Sie es später noch einmal.',
   'error.upload': '„{name}“ wurde nicht gespeichert, die folgenden Dateien auch nicht. {why}',
+  'error.upload.local':
+    'Nicht gespeichert, weil auf diesem Gerät inzwischen geändert oder nicht lesbar: {names}. Wählen Sie erneut aus, was ' +
+    'fehlt.',
+  'error.upload.both': '{local} {stopped}',
   'error.move.omitted':
     'Ihr Tresor kann die Namen einiger Einträge ({count}) nicht weitergeben; ein Umzug würde sie verlieren. Bitten Sie ihn ' +
     'erst, sie umzubenennen.',
@@ -711,6 +715,7 @@ export default {
   'error.file.damaged':
     'Die Datei „{name}“ ist in Ihrem Tresor beschädigt. Fügen Sie sie neu hinzu, oder bitten Sie den Tresor um eine Kopie aus ' +
     'seiner Sicherung.',
+  'error.gate.local-file': 'Eine Datei auf diesem Gerät wurde geändert oder ist nicht lesbar. Wählen Sie sie erneut aus.',
   'error.gate.damaged':
     'Die Datei wurde unterwegs beschädigt, daher hat der Tresor sie nicht gespeichert. Versuchen Sie es erneut.',
   'error.gate.conflict': 'Der Tresor hat unter diesem Namen etwas anderes. Wählen Sie einen anderen Namen.',

@@ -580,6 +580,9 @@ export default {
   'error.form.vault': 'Choose a vault first.',
   'error.form.noVault': 'No other accredited vault can be found right now. Try again later.',
   'error.upload': '“{name}” was not stored, nor any file after it. {why}',
+  'error.upload.local':
+    'Not stored, because changed meanwhile or not readable on this device: {names}. Choose again what is missing.',
+  'error.upload.both': '{local} {stopped}',
   'error.move.omitted':
     'Your vault cannot pass on the names of some items ({count}), so a move would lose them. Ask it to rename them first.',
   'error.move.elsewhere':
@@ -641,6 +644,7 @@ export default {
   'error.gate.not-yours': 'The vault does not have this folder ready. Try again in a minute, or look under Recently deleted.',
   'error.gate.file-name': 'No file can have that name. Go back to the folder.',
   'error.file.damaged': 'The file “{name}” is damaged at your vault. Add it again, or ask the vault for a copy from its backup.',
+  'error.gate.local-file': 'A file on this device has changed or cannot be read. Choose it again.',
   'error.gate.damaged': 'The file was damaged on its way, so the vault has not stored it. Try again.',
   'error.gate.conflict': 'The vault has something else under that name. Choose another name.',
   'error.gate.invitation':

@@ -1,0 +1,76 @@
+// Downloads a file, and goes on where the line has broken (RFC 9110, 13.1.5 and 14).
+import { forms } from './answer.js'
+import { Refusal } from './form.js'
+
+/** The ms to wait before each further request while none brings the download forward. */
+const pauses = [0, 250, 1000, 2000, 4000, 8000]
+const mostRestarts = 3
+
+/** @param {Headers} headers */
+export const strongTag = (headers) => headers.get('etag')?.match(/^".*"$/)?.[0]
+
+/** The SHA-256 of the whole file, in base64 (RFC 9530). @param {Headers} headers */
+export const digestIn = (headers) => headers.get('repr-digest')?.match(/(?:^|,)\s*sha-256=:([^:]*):/)?.[1]
+
+/** What tells one content of a file from another. fetch decodes a compressed body, so its ETag is not that of our bytes.
+ * @param {Headers} headers */
+const versionIn = (headers) => digestIn(headers) ?? (headers.has('content-encoding') ? undefined : strongTag(headers))
+
+/**
+ * Returns one version of a file, whole. It begins again if the file changes, or if the server ignores ranges. The caller checks
+ * the digest.
+ * @param {import('./session.js').GateSession} session @param {string} route
+ * @returns {Promise<{headers: Headers, body: Blob}>}
+ */
+export async function download(session, route) {
+  /** @type {Get} */
+  const get = (headers) => session.send(route, { headers, most: Infinity, form: forms.file, partial: true })
+
+  let answer = await get({})
+  for (let restarts = 0; answer.broken; restarts++) {
+    if (restarts > mostRestarts) throw answer.broken
+    answer = versionIn(answer.headers) ? await resume(get, answer) : await get({})
+  }
+  return answer
+}
+
+/**
+ * @typedef {{status?: number, headers: Headers, body: Blob, broken?: Refusal}} Received
+ * @typedef {(headers: Record<string, string>) => Promise<Received>} Get
+ */
+
+/** Fetches the rest of a broken answer. It returns the whole file, or else a new answer that begins at the first byte.
+ * @param {Get} get @param {Received} first @returns {Promise<Received>} */
+async function resume(get, first) {
+  const tag = strongTag(first.headers)
+  const parts = [first.body]
+  let size = first.body.size
+  let failure = first.broken
+
+  for (let tries = 0; tries < pauses.length;) {
+    if (tries > 0) await new Promise((resolve) => setTimeout(resolve, pauses[tries]))
+    tries++
+
+    let next
+    try {
+      next = await get({ range: `bytes=${size}-`, ...(tag && { 'if-range': tag }) })
+    } catch (error) {
+      if (!(error instanceof Refusal) || !(error.status === 416 || error.reason === 'unreachable')) throw error
+      if (error.status === 416) return get({})
+      failure = error
+      continue
+    }
+
+    if (next.status === 200) return next
+    const range = next.headers.get('content-range') ?? ''
+    const [, from, total] = (/^bytes (\d+)-\d+\/(\d+)$/.exec(range) ?? []).map(Number)
+    const fits = from === size && size + next.body.size <= total && versionIn(next.headers) === versionIn(first.headers)
+    if (!fits) return get({})
+
+    parts.push(next.body)
+    size += next.body.size
+    if (size === total) return { headers: first.headers, body: new Blob(parts) }
+    if (next.body.size > 0) tries = 0
+  }
+  throw failure
+}
