@@ -22,6 +22,7 @@ import { signText } from './jws.js'
  *   authorization_details?: {actions: string[], locations: string[]}[]}} Token
  */
 
+const clockSlack = 15 // seconds by which a gate's Date may differ from our time without a correction
 const slowestUpload = 10 // bytes in a ms; fetch does not tell how far an upload has come
 
 /** The gate of one provider. Get it from Gate.discover. */
@@ -65,10 +66,15 @@ export class Gate {
     const answer = await this.send(`${origin}/.well-known/oauth-authorization-server${pathname.slice(0, -1)}`)
     const said = await this.json(answer, 'issuer')
     this.#strict ||= hasGateHeaders(answer)
-    const ahead = Date.parse(answer.headers.get('date') ?? '') / 1000 - this.#options.now()
-    if (Math.abs(ahead) > 15) this.#ahead = ahead
+    this.#noteClock(Date.parse(answer.headers.get('date') ?? '') / 1000)
     this.#features = Array.isArray(said.dcann_features) ? said.dcann_features : []
     return said
+  }
+
+  /** @param {number} time the gate's, in seconds; NaN if it has not told it */
+  #noteClock(time) {
+    const ahead = time - this.#options.now()
+    if (Math.abs(ahead - this.#ahead) > clockSlack) this.#ahead = ahead
   }
 
   /** Whether the gate lists a feature in its metadata, such as moves. An earlier gate lists none. @param {string} feature */
@@ -101,8 +107,12 @@ export class Gate {
     const iat = Math.floor(this.#options.now() + this.#ahead)
     return this.#token(by, scope, iat).catch((error) => {
       // A gate that was just restored refuses an assertion of an earlier second, and our clock may lag.
-      if (error?.status === 401 && this.#refusedAt > iat) return this.#token(by, scope, this.#refusedAt)
-      throw error
+      // Our clock may also have been set since the gate last told its time.
+      const misdated = this.#refusedAt > iat || this.#refusedAt < iat - clockSlack
+      if (error?.status !== 401 || !misdated) throw error
+
+      this.#noteClock(this.#refusedAt)
+      return this.#token(by, scope, this.#refusedAt)
     })
   }
 

@@ -16,6 +16,11 @@ const gate = await Gate.discover(scene.vault, { now: () => Date.now() / 1000 - 3
 const holder = new GateSession(gate, auth)
 await refused('wrong-gate', Gate.discover({ ...scene.vault, id: scene.shop.id }))
 
+// Her clock is set while the client runs.
+let offset = 0
+const stepped = await Gate.discover(scene.vault, { now: () => Date.now() / 1000 + offset })
+for (offset of [90, -90, 420, -420, 7200, -7200, 0]) await stepped.token(auth, 'holder')
+
 const place = await holder.place('purchases')
 assert.equal(place.state, 'ready')
 const files = new Files(holder, place.path)

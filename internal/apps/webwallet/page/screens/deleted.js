@@ -54,7 +54,8 @@ export default async function deleted({ session }) {
 async function backToTime(session, data, say) {
   const [strand, time] = [strandOf(session, String(data.get('folder'))), new Date(String(data.get('at')))]
   if (!strand) throw new Problem('error.folder.missing')
-  if (!(time.getTime() <= Date.now())) throw new Problem('error.deleted.time')
+  const latest = Math.max(Date.now(), session.now() * 1000) // her clock may be slow
+  if (!(time.getTime() <= latest)) throw new Problem('error.deleted.time')
   const { chosen, newer, moved } = await versionsAt(session, strand, time.getTime())
   const body = [
     h('p', null, t(chosen.length > 0 ? 'deleted.at.chosen' : 'deleted.at.none',
