@@ -111,6 +111,7 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
   await arrive();
   await press(p, firstYes);
   await complains(p, 'Fill in what they ask for');
+  await p.page.locator('[name=name]:focus').waitFor();
   await p.page.getByLabel('Full name').fill('Ada Example');
   await p.page.getByLabel('Email address').fill('ada.example.org');
   await press(p, firstYes);

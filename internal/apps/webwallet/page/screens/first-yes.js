@@ -73,7 +73,7 @@ export async function firstYes(context, request, company, { open, ways }) {
     const typed = Object.fromEntries(names.map((name) => [name, tidy(data.get(name))]))
     const filled = Object.keys(fields).filter((shape) => withChanges(/** @type {any} */ (shape), undefined, typed))
     if (names.length > 0 && filled.length === 0) {
-      form.querySelector('input')?.focus()
+      if (given) given.querySelector('input')?.focus()
       throw new Problem('error.first.empty')
     }
     const parts = picked.parts()

@@ -360,8 +360,8 @@ export default {
   'may.see': 'Darf sehen: {what}',
   'unreadable.title': 'Nicht lesbar ({count})',
   'unreadable.why': {
-    one: 'Diese Wallet kann die Freigabe weder lesen noch prüfen. Sie kann von einer neueren Wallet stammen und gelten.',
-    other: 'Diese Wallet kann die Freigaben weder lesen noch prüfen. Sie können von einer neueren Wallet stammen und gelten.',
+    one: 'Diese Wallet kann die Freigabe weder lesen noch prüfen. Vielleicht stammt sie von einer neueren und gilt noch.',
+    other: 'Diese Wallet kann die Freigaben weder lesen noch prüfen. Vielleicht stammen sie von einer neueren und gelten noch.',
   },
   'unreadable.nobody': 'Unbekanntes Unternehmen',
   'unreadable.badge': 'Vielleicht freigegeben',
