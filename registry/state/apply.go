@@ -280,9 +280,11 @@ func (a *applier) commit() error {
 	published := a.w.published
 	policies := a.w.policies
 
+	a.tallyPassports()
 	if err := a.w.commit(a.db); err != nil {
 		return err
 	}
+	a.orgCounts.noteWrites(a.w.records)
 
 	for _, r := range a.w.changed {
 		a.versions.bump(slotOf(r))

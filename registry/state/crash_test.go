@@ -63,6 +63,7 @@ func TestCrash(t *testing.T) {
 				rt.Fatalf("opened at %d, durable %d, applied before %d, durable before %d", index, d, next, durable)
 			}
 			must(rt, s.VerifyContent(t.Context()))
+			checkCounts(rt, s)
 			next = int(index)
 		}
 		sameDump(rt, "after crashes", dump(rt, s), want)

@@ -192,6 +192,7 @@ func (w *world) record(id registry.ID) *View {
 func (w *world) verify() {
 	w.t.Helper()
 	must(w.t, w.s.VerifyContent(context.Background()))
+	checkCounts(w.t, w.s)
 }
 
 // person is a holder with the rotation keys, strongest first, and the head of the record.

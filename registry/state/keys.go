@@ -149,6 +149,7 @@ const scrubPrefix = 1 + 8
 var (
 	keyApplied       = []byte("lapplied")
 	keyConfiguration = []byte("lconfiguration")
+	keyPassports     = []byte("lpassports")
 	keyCounters      = []byte("mcounters")
 	keyIncarnation   = []byte("mincarnation")
 	keyFirstPolicy   = []byte("mfirstpolicy")

@@ -710,6 +710,7 @@ func TestRandomHistories(t *testing.T) {
 		sameDump(rt, "other batches", dump(rt, other), want)
 		sameTrees(rt, other, a.s)
 		must(rt, other.VerifyContent(t.Context()))
+		checkCounts(rt, other)
 		a.m.compare(rt, other)
 	})
 }

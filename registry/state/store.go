@@ -21,8 +21,8 @@ import (
 //   - Registry time is the leader's clock, as recorded in each Raft entry.
 
 // Store is the state of one node. Only one goroutine at a time may call ApplyBatch. All other methods except
-// Close are safe for concurrent use. Of these, only CompactErased, SetConfiguration, FollowLog and TrySeal
-// wait for ApplyBatch.
+// Close are safe for concurrent use. Of these, only CompactErased, SetConfiguration, FollowLog, TrySeal and
+// UpdateCounts wait for ApplyBatch.
 type Store struct {
 	// From Options.
 	home     registry.Home
@@ -46,9 +46,13 @@ type Store struct {
 	// visible is what reads use besides the rows. Each commit replaces it atomically.
 	visible atomic.Pointer[visibleState]
 
+	counting     sync.Mutex // allows one UpdateCounts at a time
+	orgCounts    organisationCounter
+	passportScan *passportScan // nil unless UpdateCounts is scanning; guarded by applying
+
 	notifier  notifier
 	scrubbing sync.Mutex // allows one CompactErased at a time
-	applying  sync.Mutex // held by ApplyBatch, and briefly by CompactErased, SetConfiguration and FollowLog
+	applying  sync.Mutex // held by ApplyBatch, and briefly by CompactErased, SetConfiguration, FollowLog and UpdateCounts
 }
 
 // visibleState is the part of the state that is kept in memory, as of one commit. It is immutable once it is stored in
@@ -61,6 +65,7 @@ type visibleState struct {
 	policyName    registry.OpID
 	firstDue      registry.Millis // time of the earliest scheduled task
 	incarnations  Incarnations
+	passports     passportTally
 	trees         *trees.Trees // up to the last seal; below LogLevel, as far as FollowLog has got
 	lastLeaf      merkle.Leaf  // last leaf of the log; from the first seal on, it is always a seal
 	publication   *Publication // nil if none of the present incarnation is published
@@ -134,6 +139,10 @@ func (s *Store) load() error {
 		}
 	}
 	cur.incarnations, err = loadIncarnations(s.db)
+	if err != nil {
+		return err
+	}
+	cur.passports, err = loadPassportTally(r, cur.applied)
 	if err != nil {
 		return err
 	}

@@ -38,6 +38,7 @@ type writer struct {
 	// What has happened since the last commit. The journal is the change feed. A seal is a periodic journal entry that
 	// updates two Merkle trees, the log and the map. A checkpoint is the log's signed root.
 	changed   []ref         // records whose version counters the commit must increment
+	records   []recordWrite // for the counts of records
 	policies  bool          // the policy has changed
 	grown     bool          // the journal has new entries other than seals
 	sealed    bool          // the journal has a new seal
@@ -131,6 +132,10 @@ func (w *writer) write(key []byte, o *overlayRow, value []byte) {
 	if replicated(key[0]) {
 		w.updateHashes(key, o.value, value)
 	}
+	if key[0] == spaceRecord {
+		w.records = append(w.records, recordWrite{ref: ref(key[1:]), before: classOf(o.value), after: classOf(value)})
+	}
+
 	w.size += len(value)
 	o.value = value
 	o.dirty = true
@@ -267,6 +272,7 @@ func (w *writer) reset() {
 	clear(w.rows)
 	w.size = 0
 	w.changed = w.changed[:0]
+	w.records = w.records[:0]
 	w.policies = false
 	w.grown = false
 	w.sealed = false

@@ -1,0 +1,156 @@
+package state
+
+import (
+	"bytes"
+	"context"
+	"maps"
+	"slices"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// checkCounts finishes counting, and compares the result with the decoded rows.
+func checkCounts(t failer, s *Store) Counts {
+	t.Helper()
+	for more := true; more; {
+		var err error
+		more, err = s.UpdateCounts()
+		must(t, err)
+	}
+
+	passports := map[registry.Status]int64{registry.Active: 0, registry.Deactivated: 0, registry.Erased: 0, registry.Moved: 0}
+	organisations := map[string]int64{"pending": 0, "active": 0, "suspended": 0, "revoked": 0, "deactivated": 0}
+	must(t, s.Scan(context.Background(), func(key, value []byte) error {
+		if key[0] != spaceRecord {
+			return nil
+		}
+		switch rec, err := decodeRecord(ref(key[1:]), value); {
+		case err != nil:
+			return err
+		case rec.lineage.Kind == registry.Passport:
+			passports[rec.lineage.Status]++
+		case rec.lineage.Status == registry.Active:
+			organisations[string(rec.Standing.Standing)]++
+		default:
+			organisations["deactivated"]++
+		}
+		return nil
+	}))
+
+	got := s.Counts()
+	if !maps.Equal(got.Passports, passports) || !maps.Equal(got.Organisations, organisations) {
+		t.Fatalf("the counts are %+v: the rows have %v and %v", got, passports, organisations)
+	}
+	return got
+}
+
+func TestCountsAfterAnEarlierReleaseHasWritten(t *testing.T) {
+	fs := vfs.NewMem()
+	w := bareWorld(t, openMem(t, fs))
+	defer func() { must(t, w.s.Close()) }()
+	restart := func() {
+		must(t, w.s.Close())
+		w.s = openMem(t, fs)
+	}
+
+	// An earlier release adds passports, and leaves the tally as it was.
+	before := w.s.visible.Load()
+	var people []*person
+	for range 12 {
+		people = append(people, w.create())
+	}
+	must(t, w.s.db.Set(keyPassports, before.passports.encode(before.applied.Content), pebble.NoSync))
+	slices.SortFunc(people, func(a, b *person) int {
+		first, _ := refOf(a.id)
+		second, _ := refOf(b.id)
+		return bytes.Compare(first[:], second[:])
+	})
+
+	// Each scan reads four records. Meanwhile, passports change before, within and beyond its range.
+	for scan := range 3 {
+		restart()
+		if got := w.s.Counts().Passports; got != nil {
+			t.Fatalf("before scan %d, the counts are %v: expected none", scan, got)
+		}
+
+		it, err := w.s.beginPassportScan()
+		must(t, err)
+		for i := scan; i < len(people); i += 4 {
+			w.do(people[i], w.op(people[i], registry.Deactivate, 0, "", nil))
+		}
+		must(t, w.s.finishPassportScan(it, 4))
+	}
+
+	w.create()
+	restart()
+	if got := w.s.Counts().Passports; got[registry.Active] != 4 || got[registry.Deactivated] != 9 {
+		t.Errorf("right after a restart, the counts are %v: expected 4 active and 9 deactivated", got)
+	}
+
+	rows := dump(t, w.s)
+	must(t, w.s.db.Delete(keyPassports, pebble.NoSync))
+	restart()
+	w.verify()
+	sameDump(t, "after counting", dump(t, w.s), rows)
+}
+
+func TestCountsReadTheRowOfAMovedPassport(t *testing.T) {
+	lineage := lineageRow{Kind: codeOf(kindCodes, registry.Passport), Status: codeOf(statusCodes, registry.Moved),
+		Moves: []lineageMove{{To: "xb"}}}
+	value, err := encodeRow(&recordRow{Lineage: lineage})
+	must(t, err)
+
+	if got := classOf(value); got != (recordClass{lineage.Kind, lineage.Status}) {
+		t.Errorf("got %+v: expected a moved passport", got)
+	}
+}
+
+func TestCountsOfApplications(t *testing.T) {
+	w := newWorld(t)
+	expect := func(applications int64, oldest registry.Millis) {
+		t.Helper()
+		if got := checkCounts(t, w.s); got.Applications != applications || got.OldestApplication != oldest {
+			t.Fatalf("got %+v: expected %d applications, the oldest of %d", got, applications, oldest)
+		}
+		w.now += 60_000
+	}
+	expect(0, 0)
+
+	first := w.organisation("First")
+	applied := w.now
+	expect(1, applied)
+	second := w.organisation("Second")
+	appliedLater := w.now
+	expect(2, applied)
+
+	w.ok(w.status(first.id, first.head, registry.OrgActive, 1))
+	expect(1, appliedLater)
+	w.do(&second.person, w.op(&second.person, registry.Deactivate, 0, "", nil))
+	expect(0, 0)
+
+	// A new role needs a decision, and so does a new use. A new endpoint does not.
+	record := first.orgRecord()
+	update := func() { w.do(&first.person, w.op(&first.person, registry.Update, 0, "", record)) }
+	record.Roles = append(record.Roles, registry.RoleRecipient)
+	update()
+	expect(1, w.now)
+
+	w.ok(w.status(first.id, first.head, registry.OrgActive, 2))
+	record.Endpoints[0].URL += "new/"
+	update()
+	expect(0, 0)
+
+	record.Uses = []registry.Purpose{{Purpose: []string{"https://w3id.org/dpv#ServiceProvision"}, Class: []string{purchases}}}
+	update()
+	oldest := w.now
+	expect(1, oldest)
+
+	for range organisationsPerStep + 1 {
+		w.organisation("Another")
+	}
+	expect(organisationsPerStep+2, oldest)
+}
