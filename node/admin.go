@@ -14,6 +14,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/dcann/dcann/internal/plumbing/caching"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry"
@@ -64,7 +65,7 @@ func (n *Node) adminServer() *http.Server {
 	mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
 
 	server := &http.Server{
-		Handler: n.adminAccess(mux), MaxHeaderBytes: wire.MaxHeaderBytes, ReadHeaderTimeout: 10 * time.Second,
+		Handler: caching.OffByDefault(n.adminAccess(mux)), MaxHeaderBytes: wire.MaxHeaderBytes, ReadHeaderTimeout: 10 * time.Second,
 		ErrorLog: slog.NewLogLogger(n.log.Handler(), slog.LevelDebug),
 	}
 	service.LogCalls(server, n.log)

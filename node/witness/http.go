@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/dcann/dcann/internal/plumbing/caching"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/wire"
@@ -46,7 +47,7 @@ func (w *Witness) Handler(more ...prometheus.Collector) http.Handler {
 	mux.Handle("POST "+wire.PathAddCheckpoint, w.handle(w.addCheckpoint))
 	mux.Handle("GET /{log}"+wire.PathCheckpoint, w.handle(w.latest))
 	mux.Handle("GET /{$}", w.handle(w.overview))
-	return mux
+	return caching.OffByDefault(mux)
 }
 
 // Metrics returns the witness's own metrics, for a caller that serves /metrics itself.
@@ -56,7 +57,6 @@ func (w *Witness) Metrics() prometheus.Collector { return prometheus.CollectorFu
 func (w *Witness) handle(answer func(http.ResponseWriter, *http.Request) (string, error)) http.HandlerFunc {
 	return func(out http.ResponseWriter, r *http.Request) {
 		text, err := answer(out, r)
-		out.Header().Set("Cache-Control", "no-store")
 
 		size, conflict := errors.AsType[wire.WitnessSize](err)
 		switch status := statuses[registry.KindOf(err)]; {

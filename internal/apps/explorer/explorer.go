@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/plumbing/caching"
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/resolver"
@@ -70,7 +71,7 @@ var pages = template.Must(template.New("").Funcs(Words).ParseFS(files, "pages/*.
 // ServeStyle answers with the style sheet of the pages.
 func ServeStyle(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Cache-Control", "max-age=3600")
-	http.ServeFileFS(w, r, files, "pages/style.css")
+	http.ServeFileFS(caching.OffForErrors(w), r, files, "pages/style.css")
 }
 
 // page is what a template gets.

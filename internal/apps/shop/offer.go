@@ -46,7 +46,6 @@ func (s *Shop) offer(mux *http.ServeMux) {
 // accepted takes the wallet's answer. Anybody can send such a link to another person. So it neither reads nor sets the
 // cookie, and shows nothing from the vault.
 func (v *survey) accepted(w http.ResponseWriter, r *http.Request) {
-	w.Header().Set("Cache-Control", "no-store")
 	access, offer, err := v.offers.Accept(r.Context(), r.URL.Query())
 	if err == nil {
 		err = v.readOnce(r.Context(), access)

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/caching"
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver"
@@ -61,7 +62,6 @@ func (s *Shop) Handler() http.Handler {
 		"POST /buy": s.buy, "GET /confirm": s.askNumber, "GET /confirmed": s.showNumber,
 	} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
-			w.Header().Set("Cache-Control", "no-store")
 			if err := handle(w, r); err != nil {
 				s.Show(w, r, Page{Err: err})
 			}
@@ -69,7 +69,7 @@ func (s *Shop) Handler() http.Handler {
 	}
 
 	s.offer(mux)
-	return http.NewCrossOriginProtection().Handler(mux)
+	return caching.OffByDefault(http.NewCrossOriginProtection().Handler(mux))
 }
 
 func (s *Shop) home(w http.ResponseWriter, r *http.Request) error {

@@ -18,6 +18,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/caching"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client/js"
 )
@@ -201,7 +202,7 @@ func (f *File) serve(w http.ResponseWriter, r *http.Request) {
 	header.Set("Etag", `"`+tag+`"`)
 	header.Set("Vary", "Accept-Encoding")
 
-	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(body))
+	http.ServeContent(caching.OffForErrors(w), r, "", time.Time{}, bytes.NewReader(body))
 }
 
 func acceptsGzip(r *http.Request) bool {

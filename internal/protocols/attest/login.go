@@ -158,6 +158,7 @@ func (a *Attestor) LogIn(ctx context.Context, by grant.Signer, kind grant.LinkKi
 
 	answers := make(chan url.Values, 1)
 	server := &http.Server{ReadTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Cache-Control", "no-store")
 		if !l.owns(r.URL.Query()) { // any page can send the browser here
 			http.Error(w, "This login does not match the one that dcann started.", http.StatusBadRequest)
 			return

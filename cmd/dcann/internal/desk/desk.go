@@ -25,6 +25,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/accreditation"
 	"github.com/dcann/dcann/internal/apps/explorer"
+	"github.com/dcann/dcann/internal/plumbing/caching"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/durable"
@@ -95,7 +96,9 @@ func (d *Desk) handler() http.Handler {
 	mux.Handle("GET /queue.csv", handle(d.spreadsheet))
 	mux.Handle("GET /decisions.json", handle(d.decisions))
 	mux.HandleFunc("GET /style.css", explorer.ServeStyle)
-	mux.HandleFunc("GET /desk.css", func(w http.ResponseWriter, r *http.Request) { http.ServeFileFS(w, r, files, "pages/desk.css") })
+	mux.HandleFunc("GET /desk.css", func(w http.ResponseWriter, r *http.Request) {
+		http.ServeFileFS(caching.OffForErrors(w), r, files, "pages/desk.css")
+	})
 	routes := http.NewCrossOriginProtection().Handler(http.StripPrefix("/"+d.token, mux))
 
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
