@@ -125,7 +125,11 @@ tools_of() {
       need_node
       [ "$form" = short ] || need_python
       ;;
-    runbook) [ "$form" = short ] || need_networks ;;
+    runbook)
+      [ "$form" = whole ] || return 0
+      need haproxy=haproxy
+      need_networks
+      ;;
     deploy)
       need promtool=prometheus
       [ "$form" = whole ] || return 0

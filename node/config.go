@@ -141,6 +141,10 @@ type Config struct {
 	// ScrubEvery is how often the node rewrites the files that still hold erased data. Default 1 h.
 	ScrubEvery time.Duration
 
+	// ShutdownDelay is how long the node serves on after it is asked to stop, while /readyz fails. Make it longer than
+	// your load balancer takes to notice that. At most 1 h. Default 0.
+	ShutdownDelay time.Duration
+
 	// ShutdownGrace is how long running requests may take to end when the node stops. Default 10 s.
 	ShutdownGrace time.Duration
 
@@ -279,6 +283,8 @@ func (c Config) Validate() error {
 		return invalid("the setting 'scrub-every' is %v: it must not be negative", c.ScrubEvery)
 	case c.LogBytes != 0 && c.LogBytes < minLogBytes:
 		return invalid("the setting 'log-bytes' is %d: expected at least %d", c.LogBytes, minLogBytes)
+	case c.ShutdownDelay < 0 || c.ShutdownDelay > time.Hour:
+		return invalid("the setting 'shutdown-delay' is %v: expected 0s to 1h", c.ShutdownDelay)
 	case c.ShutdownGrace < 0:
 		return invalid("the setting 'shutdown-grace' is %v: it must not be negative", c.ShutdownGrace)
 	case c.CacheBytes != 0 && c.CacheBytes < minCacheBytes:

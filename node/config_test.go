@@ -50,6 +50,7 @@ func TestConfigValidate(t *testing.T) {
 		{"two at an address", several(Config{Nodes: []calls.Peer{{Name: "n1", Address: "a:1"}, {Name: "n2", Address: "a:1"}}}), []string{"the members n1 and n2 are both at a:1"}},
 		{"a member of a bad name", several(Config{Nodes: []calls.Peer{{Name: "n1", Address: "a:1"}, {Name: "N2", Address: "a:2"}}}), []string{`node N2=a:2: the name is "N2"`}},
 		{"a replica that founds", several(Config{Replica: true}), []string{"replica, but n1 is among"}},
+		{"negative delay", Config{ShutdownDelay: -1}, []string{"shutdown-delay", "0s to 1h"}},
 		{"negative grace", Config{ShutdownGrace: -1}, []string{"shutdown-grace", "negative"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/dcann/dcann/node/cluster"
+	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -27,6 +28,7 @@ type scrape struct {
 	known     wire.Overview   // what this node knows of the members
 	cosigners map[string]bool // witness name -> whether it has cosigned the published transparency log
 	zone      *rootZone
+	counts    state.Counts
 }
 
 // metric is one metric family. Each scrape calls the field 'of', which calls emit once for each sample. A histogram has no
@@ -83,7 +85,7 @@ func boolValue(b bool) float64 {
 }
 
 // nodeMetrics lists all metrics of this package.
-var nodeMetrics = slices.Concat(healthMetrics, connectionMetrics, raftMetrics, diskMetrics, witnessMetrics, zoneMetrics)
+var nodeMetrics = slices.Concat(healthMetrics, connectionMetrics, raftMetrics, diskMetrics, countMetrics, witnessMetrics, zoneMetrics)
 
 var healthMetrics = []metric{
 	gauge("dcann_node_ready", "1 if /readyz says that this node may be sent requests.", func(v scrape) float64 { return boolValue(v.ready) }),
@@ -253,10 +255,11 @@ func (m metrics) Collect(ch chan<- prometheus.Metric) {
 	v := scrape{
 		metrics:   m,
 		Status:    s.cluster.Status(),
-		ready:     s.cluster.Ready() == nil && s.store.Policy() != nil,
+		ready:     s.cluster.Ready() == nil && s.store.Policy() != nil && !m.node.drain.Begun(),
 		known:     s.cluster.Known(),
 		cosigners: m.node.cosigners(s.store.Log()),
 		zone:      m.node.zone,
+		counts:    s.store.Counts(),
 	}
 
 	for _, f := range nodeMetrics {

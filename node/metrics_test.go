@@ -186,14 +186,15 @@ func TestMetricsOfANodeAlone(t *testing.T) {
 		return got
 	}
 	var got map[string]float64
-	testkit.Eventually(t, "the last seal is applied", func() bool {
+	testkit.Eventually(t, "the last seal is applied, and the organisations are counted", func() bool {
 		got = gather()
-		return got["dcann_raft_apply_lag_entries"] <= 0
+		_, counted := got["dcann_organisations"]
+		return counted && got["dcann_raft_apply_lag_entries"] <= 0
 	})
 	for name, want := range map[string]float64{
 		"dcann_node_ready": 1, "dcann_raft_leader": 1, "dcann_raft_leader_known": 1, "dcann_raft_voters": 1, "dcann_raft_nonvoters": 0,
 		"dcann_staleness_seconds": 0, "dcann_raft_apply_lag_entries": 0, "dcann_member_healthy": 1, "dcann_disk_low": 0, "dcann_state_level": state.MaxLevel,
-		"dcann_clock_offset_seconds": 0,
+		"dcann_clock_offset_seconds": 0, "dcann_application_oldest_age_seconds": 0,
 	} {
 		if value, ok := got[name]; !ok || value != want {
 			t.Errorf("%s is %v (told: %t): expected %v", name, value, ok, want)

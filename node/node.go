@@ -56,7 +56,8 @@ type Node struct {
 	public, admin net.Listener         // admin is nil if it is off
 	adminToken    string               // token for calls to admin; empty for a unix socket
 	ready, broken chan struct{}        // see Ready and Broken
-	stopping      chan struct{}        // closed when Run begins to stop
+	drain         service.Drain        // begins when Run is asked to stop
+	stopping      chan struct{}        // closed when Run stops accepting requests
 	reload        chan struct{}        // holds one request of Reload for the maintenance loop
 	closeOnce     sync.Once
 	closeErr      error
@@ -270,11 +271,11 @@ func (n *Node) Close() error {
 	return n.closeErr
 }
 
-// Run answers requests until parent is done. Then it accepts no new requests, gives the running ones
-// Config.ShutdownGrace to end, and returns nil. It returns an error if the node cannot go on. The process
-// must then end, and may be started again. Run may be called only once.
+// Run answers requests until parent is done. It then fails /readyz, and serves on for Config.ShutdownDelay. After that it
+// accepts no new requests, gives the running ones Config.ShutdownGrace to end, and returns nil. It returns an error if the
+// node cannot go on. The process must then end, and may be started again. Run may be called only once.
 func (n *Node) Run(parent context.Context) error {
-	ctx, cancel := context.WithCancelCause(parent)
+	ctx, cancel := context.WithCancelCause(context.WithoutCancel(parent))
 	defer cancel(nil)
 	var work sync.WaitGroup
 	start := func(what string, f func() error) {
@@ -285,7 +286,7 @@ func (n *Node) Run(parent context.Context) error {
 		})
 	}
 
-	public := api.HTTPServer(n.publicHandler(), n.log)
+	public := api.HTTPServer(n.drain.Handler(n.publicHandler()), n.log)
 	n.connections.Serves(public)
 	servers := []*http.Server{public}
 	start("http listener", func() error { return service.Serve(public, n.public) })
@@ -305,26 +306,29 @@ func (n *Node) Run(parent context.Context) error {
 		n.maintain(ctx)
 		return nil
 	})
+	work.Go(func() { n.updateCounts(ctx) })
 
-	var failure error
-	<-ctx.Done()
-	if parent.Err() == nil { // no request to stop, so something failed
-		failure = context.Cause(ctx)
+	select {
+	case <-parent.Done():
+		n.runDrain(ctx)
+	case <-ctx.Done():
 	}
+	failure := context.Cause(ctx) // nil unless a part has failed
+	cancel(nil)
 
 	n.log.Info("stopping")
 	close(n.stopping)
 	if s := n.current.Load(); s != nil {
 		s.api.Close()
 	}
-	n.drain(servers)
+	n.shutDown(servers)
 	work.Wait()
 	return failure
 }
 
-// drain waits for the running requests, and cuts them off after the grace period. When it returns, no handler
+// shutDown waits for the running requests, and cuts them off after the grace period. When it returns, no handler
 // uses the session any more, so the session may be closed.
-func (n *Node) drain(servers []*http.Server) {
+func (n *Node) shutDown(servers []*http.Server) {
 	ctx, cancel := context.WithTimeout(context.Background(), n.config.ShutdownGrace)
 	defer cancel()
 	for _, s := range servers {

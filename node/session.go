@@ -157,7 +157,7 @@ func (n *Node) apiConfig(s *session) api.Config {
 	return api.Config{
 		Version: n.version, TrustedProxies: n.config.TrustedProxies, LimitLoopback: n.config.LimitLoopback,
 		RequestsPerSecond: n.config.RequestsPerSecond, CreationsPerHour: n.config.CreationsPerHour,
-		Metrics: s.metrics, Clock: n.config.Clock, ZoneFile: n.zone.file, Endpoints: n.zone.endpoints,
+		Metrics: s.metrics, Clock: n.config.Clock, ZoneFile: n.zone.file, Endpoints: n.zone.endpoints, Stopping: n.drain.Begun,
 		LogWarning: func(state.Log) string { return strings.Join(n.warnings(s), "; and ") },
 	}
 }
@@ -257,6 +257,7 @@ func (n *Node) endSession(s *session) error {
 // itself and refuses other requests with the reason.
 func (n *Node) publicHandler() http.Handler {
 	return n.inSession(func(s *session) http.Handler { return s.api.Handler() }, func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Cache-Control", "no-store")
 		if r.URL.Path == wire.PathLive {
 			_, _ = w.Write([]byte("ok\n"))
 			return
@@ -269,7 +270,6 @@ func (n *Node) publicHandler() http.Handler {
 		// A browser's EventSource gives up on an error status, so it gets an empty stream with a retry time instead.
 		if retryStream := api.ComeAgain(r, wire.ProblemOf(why)); retryStream != nil {
 			w.Header().Set("Content-Type", wire.TypeEventStream)
-			w.Header().Set("Cache-Control", "no-store")
 			_, _ = w.Write(retryStream)
 			return
 		}

@@ -37,10 +37,8 @@ type framed struct {
 	dir string
 }
 
-// TestEveryServer holds each server in the frame to what docs/configuration.md says that all of them share.
-func TestEveryServer(t *testing.T) {
-	t.Parallel()
-	w := troubleWorld(t)
+// framedServers returns a row for each server in the frame, and makes what their settings name.
+func framedServers(t *testing.T, w troubled) []framed {
 	organisation := func(name string, flags ...string) string {
 		id := w.must(append([]string{"org", "create", "--rotation", w.file("vault.pem"), "--sign-key", w.file("sign.pem"),
 			"--name", name, "--domain", name + ".example", "--role"}, flags...)...)
@@ -55,11 +53,11 @@ func TestEveryServer(t *testing.T) {
 	t.Cleanup(oidc.Close)
 	writeText(t, w.file("questions.json"), `{"v": 1, "id": "age", "every": "quarter", "by": {"age": [18, 50]}, "edges": [0, 10],
 		"texts": {"en": {"title": "Ages", "age": "Age", "value": "Years at work"}}}`)
-	const allShort = "CONFIG DATA HTTP LISTEN KEY NAME DIR URL ONCE TLS_CERT LOG_LEVEL READY_FILE SHUTDOWN_GRACE TRUSTED_PROXIES"
+	const allShort = "CONFIG DATA HTTP LISTEN KEY NAME DIR URL ONCE TLS_CERT LOG_LEVEL READY_FILE SHUTDOWN_DELAY SHUTDOWN_GRACE TRUSTED_PROXIES"
 	resolves := "trust: ../trust.txt\nregistry: " + w.registry + "\n"
 	signs := resolves + "sign-key: ../sign.pem\nadmin: off\nmonitor: 127.0.0.1:0\ncontact: a@b.example\n"
 	cosigns := "trust: ../trust.txt\nkey: ../sign.pem\nname: cosigner.example\n"
-	for _, s := range []framed{
+	return []framed{
 		{name: "gate", command: "gate", alias: "listen", ignored: "LISTEN", probes: "/dcann", organisation: w.vault,
 			settings: signs + "min-free: 1MiB\nprovider: " + w.vault},
 		{name: "attestor", command: "attestor", alias: "listen", ignored: "LISTEN", organisation: attestor,
@@ -76,7 +74,14 @@ func TestEveryServer(t *testing.T) {
 		{name: "witness", command: "witness", alias: "listen", ignored: allShort, settings: cosigns},
 		{name: "auditor", command: "audit", alias: "listen", ignored: allShort, settings: cosigns + "url: " + w.registry},
 		{name: "keeper", command: "zone keep", alias: "listen", ignored: allShort, settings: "dir: ../zone\nkey: ../online.pem"},
-	} {
+	}
+}
+
+// TestEveryServer holds each server in the frame to what docs/configuration.md says that all of them share.
+func TestEveryServer(t *testing.T) {
+	t.Parallel()
+	w := troubleWorld(t)
+	for _, s := range framedServers(t, w) {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
 			s.dir = w.file(s.name + "-server")
@@ -85,7 +90,7 @@ func TestEveryServer(t *testing.T) {
 			}
 			pemtest.WriteCertificate(t, s.file("cert.pem"), s.file("key.pem"), 1)
 			writeText(t, s.file("server.yaml"), s.settings+"\n"+s.alias+": 127.0.0.1:0\n"+
-				"data: of-file\nready-file: of-file.json\ntls-cert: cert.pem\ntls-key: key.pem\nlog-format: json\n")
+				"data: of-file\nready-file: of-file.json\ntls-cert: cert.pem\ntls-key: key.pem\nlog-format: json\nshutdown-delay: 10ms\n")
 			s.checkSettings(t)
 			s.checkUnit(t)
 			s.checkProcess(t)

@@ -21,6 +21,9 @@ type Config struct {
 	// LogWarning returns a further warning for /readyz about the published transparency log, or "". It may be nil.
 	LogWarning func(state.Log) string
 
+	// Stopping reports whether the server is about to close its port. /readyz then fails. It may be nil.
+	Stopping func() bool
+
 	// ZoneFile opens a file of the root zone (the signed list of all countries' registries), or returns fs.ErrNotExist.
 	// Default: there is none.
 	ZoneFile func(ctx context.Context, name string) (io.ReadCloser, error)

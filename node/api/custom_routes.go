@@ -16,7 +16,10 @@ import (
 // Handle adds a route for GET and HEAD, with the limits and metrics of all routes. A path that ends in * matches by prefix.
 // An error of handle is sent as a problem document. Call Handle before the first request.
 func (s *Server) Handle(path string, handle func(http.ResponseWriter, *http.Request) error) {
-	s.route([]string{http.MethodGet, http.MethodHead}, path, func(c echo.Context) error { return handle(c.Response(), c.Request()) })
+	s.route([]string{http.MethodGet, http.MethodHead}, path, func(c echo.Context) error {
+		c.Response().Header()["Cache-Control"] = valueNoStore // unless handle sets another
+		return handle(c.Response(), c.Request())
+	})
 }
 
 // Find looks up and verifies a record for a handler that was added with Handle. fresh bypasses the resolver's cache. The

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"runtime/debug"
 	"strconv"
@@ -112,8 +113,8 @@ func (s *router) reply(c echo.Context, rt *route, err error) {
 		at = s.asOf()
 	}
 
-	// Drop the headers that the handler has set for a successful response.
-	clear(h)
+	// Drop the headers that the handler has set for a successful response. A server that is stopping sets Connection.
+	maps.DeleteFunc(h, func(name string, _ []string) bool { return name != "Connection" })
 	if rt.vary != nil {
 		h["Vary"] = rt.vary
 	}

@@ -1238,6 +1238,8 @@ paths:
         It may when it answers bounded reads, so once it has caught up, and has a policy in force. Otherwise the
         problem's detail says what it lacks. A node whose clock may be wrong is not ready. A sick node whose reads are good stays
         ready, such as one with a nearly full disk.
+
+        A server that was asked to stop is not ready, although it serves on for its `shutdown-delay`.
       responses:
         "200":
           description: It may. The text names each sickness, and warns if registry time is ahead, or if the log is not published or not witnessed
@@ -1259,6 +1261,7 @@ paths:
         "200":
           description: Metrics
           headers:
+            Cache-Control: {$ref: "#/components/headers/CacheControl"}
             Vary: {schema: {type: string, const: "Accept, Accept-Encoding"}}
           content:
             text/plain: {schema: {type: string}}

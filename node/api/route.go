@@ -141,6 +141,7 @@ func (s *router) preflight(path string) echo.HandlerFunc {
 		h.Set("Access-Control-Allow-Headers",
 			"Accept, Content-Type, If-Match, If-None-Match, "+wire.HeaderLastEventID+", "+wire.HeaderRequestID)
 		h.Set("Access-Control-Max-Age", "86400")
+		h["Cache-Control"] = valueNoStore // browsers keep a preflight by the header above
 		return c.NoContent(http.StatusNoContent)
 	}
 }

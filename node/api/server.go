@@ -93,7 +93,7 @@ func (s *Server) registerReads(ready echo.HandlerFunc) {
 	s.route(get, wire.PathTerms, s.resolves.static("text/html; charset=utf-8", termsPage))
 	s.route(get, wire.PathContext, s.resolves.static(wire.TypeJSONLD, []byte(contextFile)))
 	s.route(get, wire.PathLive, s.live).unlimited = true
-	s.route(get, wire.PathReady, ready).unlimited = true
+	s.registerReadiness(ready)
 	metrics := s.route(get, wire.PathMetrics, s.serveMetrics())
 	metrics.unlimited = true
 	metrics.vary = valueVaryBoth

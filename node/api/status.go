@@ -170,6 +170,8 @@ func (s *sharedState) serveMetrics() echo.HandlerFunc {
 		if err := checkPreconditions(c.Request()); err != nil {
 			return err
 		}
+
+		c.Response().Header()["Cache-Control"] = valueNoStore
 		return serve(c)
 	}
 }

@@ -3,6 +3,7 @@ company: YOUR-IDENTIFIER
 sign-key: sign.pem
 url: https://shop.example/passport
 http: 0.0.0.0:7480
+shutdown-delay: 5s
 api: 0.0.0.0:7481 # for your applications alone
 monitor: 0.0.0.0:7482
 trust: trust.txt # or zone and zone-root

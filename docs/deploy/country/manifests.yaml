@@ -24,7 +24,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false # their variables could be taken for DCANN_* settings
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 60 # more than shutdown-delay and shutdown-grace together
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -47,6 +47,7 @@ spec:
             - {name: DCANN_CONFIG, value: "/etc/dcann/$(POD).yaml"}
             - {name: DCANN_NODE_CERT, value: "/etc/dcann/$(POD).crt"}
             - {name: DCANN_NODE_KEY, value: "/etc/dcann/$(POD).key"}
+            - {name: DCANN_SHUTDOWN_DELAY, value: 5s} # until the Service sends no new requests
             - {name: DCANN_TRUSTED_PROXIES, value: 10.0.0.0/8} # where the pods of your ingress controller are
           ports:
             - {name: http, containerPort: 7400}
@@ -63,9 +64,6 @@ spec:
             httpGet: {path: /readyz, port: http}
             periodSeconds: 2
             timeoutSeconds: 2
-          lifecycle:
-            preStop:
-              sleep: {seconds: 5} # until the Service sends no new requests
           resources: # no limit of processors: it would stall the server
             requests: {cpu: 1, memory: 2Gi}
             limits: {memory: 2Gi}

@@ -24,7 +24,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false # their variables could be taken for DCANN_* settings
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 60 # more than shutdown-delay and shutdown-grace together
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -58,9 +58,6 @@ spec:
             httpGet: {path: /readyz, port: http}
             periodSeconds: 2
             timeoutSeconds: 2
-          lifecycle:
-            preStop:
-              sleep: {seconds: 5} # until the Service sends no new requests
           resources: # no limit of processors: it would stall the server
             requests: {cpu: 500m, memory: 1Gi}
             limits: {memory: 1Gi}

@@ -218,7 +218,7 @@ func (n *network) addCountry(nodes int) *country {
 		members += fmt.Sprintf(" --node n%d=%s,%s", i, p.peer, p.address)
 	}
 	n.dcann("cluster init --dir %s --country %[1]s --log-host %[1]s.example "+
-		"--recovery-window 2s --per-hour 1000 --per-day 1000%s", c.code, members)
+		"--recovery-window 2s --per-hour 1000 --per-day 1000 --set shutdown-delay=0s%s", c.code, members)
 
 	var err error
 	c.client, err = client.New(strings.Join(urls, ","),

@@ -1,6 +1,7 @@
 # An attestor of identity links (docs/links.md). Paths are from this file's directory.
 data: /var/lib/dcann-attestor
 http: :443
+shutdown-delay: 5s
 tls-cert: attestor.crt
 tls-key: attestor.key
 # Your organisation, and a sign key of its record.

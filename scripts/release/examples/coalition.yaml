@@ -1,6 +1,7 @@
 # A coalition (docs/comparison.md). Paths are from this file's directory.
 data: /var/lib/dcann-coalition
 http: :443
+shutdown-delay: 5s
 tls-cert: coalition.crt
 tls-key: coalition.key
 # Your organisation, and a sign key of its record.

@@ -6,6 +6,7 @@ company: did:dcann:xz:bciqd5lspvuwjfzknd5ye6wotcnxbiyqv3upf3szih35g36u5km5ripy
 sign-key: connector-sign.pem
 url: https://shop.example/passport
 http: 127.0.0.1:7480 # behind the proxy of your site
+shutdown-delay: 5s
 trusted-proxies: 127.0.0.1
 api: 127.0.0.1:7481
 monitor: 127.0.0.1:7482

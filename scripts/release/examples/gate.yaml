@@ -1,6 +1,7 @@
 # A vault provider's gate (docs/gate.md). Paths are from this file's directory.
 data: /var/lib/dcann-gate
 http: :443
+shutdown-delay: 5s
 tls-cert: gate.crt
 tls-key: gate.key
 # Your organisation, and a sign key of its record.

@@ -2,6 +2,7 @@
 # Paths are from this file's directory.
 data: /var/lib/dcann
 http: :443
+shutdown-delay: 5s
 tls-cert: node.crt
 tls-key: node.key
 policy: policy.jwt

@@ -116,6 +116,9 @@ func (o *initOptions) draft(ctx context.Context) (_ []byte, err error) {
 	return text.Bytes(), err
 }
 
+// BehindProxy reports whether browsers reach the connector by way of a proxy, as they do in production.
+func (s firstSettings) BehindProxy() bool { return strings.HasPrefix(s.URL, "https://") }
+
 // derive sets the fields that follow from the flags.
 func (s *firstSettings) derive() (err error) {
 	s.URL = strings.TrimSuffix(input.Trim(s.URL), "/")

@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/apps/connector"
 	"github.com/dcann/dcann/internal/apps/connector/login"
+	"github.com/dcann/dcann/internal/plumbing/caching"
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/registry"
@@ -88,6 +89,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err 
 func serveAPI(ctx context.Context, env *server.Env, l net.Listener, api http.Handler) error {
 	var running service.Handlers
 	defer running.End()
+	api = env.Drain.Handler(caching.OffByDefault(api))
 	s := service.HTTPServer(running.Guard(api), env.Log)
 	defer s.Close()
 

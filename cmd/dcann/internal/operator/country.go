@@ -151,7 +151,7 @@ func (i *countryInit) run(s *cli.Session) error {
 // addServers adds the settings and keys of all servers to d, and returns the keys by their paths.
 func (i *countryInit) addServers(d *clusterDir) (map[string]jws.PrivateKey, error) {
 	d.extras.settings = map[string]string{"data": "/var/lib/dcann", "trusted-proxies": "127.0.0.1", "zone": i.servers[0].Zone(),
-		"zone-root": extraFiles["zone-root"]}
+		"zone-root": extraFiles["zone-root"], "shutdown-delay": "5s"}
 	d.more = map[string][]byte{}
 
 	paths := []string{providerKey}

@@ -2,6 +2,7 @@ package operator
 
 import (
 	"bytes"
+	"net"
 	"path/filepath"
 	"slices"
 	"text/template"
@@ -25,6 +26,17 @@ func (l layout) path(name, file string) string { return filepath.Join(l.Dir, nam
 // signs reports whether a node gets the checkpoint key. A replica never leads, so it needs none.
 func (l layout) signs(n plannedNode) bool { return l.LogHost != "" && !n.Replica }
 
+// isTrial reports whether a node is for trying things out: its country is a test country, and no other machine reaches it.
+func (l layout) isTrial(n plannedNode) bool {
+	for _, address := range []string{n.Address, n.HTTP} {
+		host, _, _ := net.SplitHostPort(address)
+		if host != "localhost" && !net.ParseIP(host).IsLoopback() {
+			return false
+		}
+	}
+	return l.Country.UserAssigned()
+}
+
 // nodeYAML is the template of a node's configuration. An operator with a certificate authority of their own
 // writes the same by hand. Strings are quoted, because YAML 1.1 reads an unquoted no, Norway's country code,
 // as false. The output of Go's %q is also a valid YAML string.
@@ -44,6 +56,11 @@ data: {{printf "%q" .Data}}
 
 # The public address, for wallets and companies.
 http: {{printf "%q" .Node.HTTP}}
+{{- if not .Trial}}
+
+# At a stop, the node fails /readyz and serves on for so long, so that a load balancer can take it out first.
+shutdown-delay: "5s"
+{{- end}}
 
 # The signed first policy, the same file for all nodes. It is used when the registry is founded.
 policy: {{printf "%q" .Policy}}
@@ -86,7 +103,7 @@ replica: true
 func (l layout) yaml(n plannedNode) ([]byte, error) {
 	var text bytes.Buffer
 	err := nodeYAML.Execute(&text, map[string]any{
-		"Node": n, "Country": l.Country, "Founders": l.Founders,
+		"Node": n, "Country": l.Country, "Founders": l.Founders, "Trial": l.isTrial(n),
 		"Signs": l.signs(n), "CheckpointKey": node.CheckpointKeyFile, "LogHost": l.LogHost,
 		"Founder": slices.ContainsFunc(l.Founders, func(p calls.Peer) bool { return p.Name == n.Name }),
 		"File":    nodeFile, "Data": nodeDataDir, "Policy": nodePolicyFile, "Cert": nodeCertFile, "Key": nodeKeyFile, "CA": nodeCAFile,

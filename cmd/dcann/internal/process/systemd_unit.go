@@ -26,7 +26,7 @@ type Unit struct {
 
 	// Watchdog is set for a server that reports to systemd: how long it may go without a sign of life.
 	Watchdog time.Duration
-	Grace    time.Duration // how long its requests may take to end at a stop
+	Grace    time.Duration // how long it may go on serving at a stop: shutdown-delay and shutdown-grace
 	Waits    bool          // it reports its start only when other servers answer
 	Founds   bool          // it notes outside its data directory that its registry was founded
 	Secrets  string        // a file with variables, or ""

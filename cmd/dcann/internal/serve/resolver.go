@@ -107,6 +107,7 @@ func (r *resolverRole) Load(s *server.Settings) (err error) {
 }
 
 func (r *resolverRole) Open(_ context.Context, env *server.Env) (*server.Parts, error) {
+	r.config.HTTP.Stopping = env.Drain.Begun
 	s, err := resolving.Open(r.config, env.Log)
 	if err != nil {
 		return nil, err

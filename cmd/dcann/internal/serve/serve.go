@@ -67,6 +67,7 @@ func (s *serveFlags) add(f *pflag.FlagSet) {
 	f.Var(process.Size[uint64]{Bytes: &c.MinFree}, "min-free", "free disk below which writes are refused, in bytes or as 512MiB")
 	f.Var(process.Size[int64]{Bytes: &c.LogBytes}, "log-bytes", "log kept for nodes that were away, in bytes or as 256MiB (default 256MiB)")
 	f.DurationVar(&c.ScrubEvery, "scrub-every", node.DefaultScrubEvery, "how often erased data is made to leave the files")
+	f.DurationVar(&c.ShutdownDelay, "shutdown-delay", 0, "how long to serve on at a stop while /readyz fails, for load balancers")
 	f.DurationVar(&c.ShutdownGrace, "shutdown-grace", node.DefaultShutdownGrace, "how long requests may take to end at a stop")
 	f.Var(process.Size[int64]{Bytes: &c.CacheBytes}, "cache-bytes", "memory for blocks of the state on disk (default 128MiB)")
 	f.IntVar(&c.RequestsPerSecond, "requests-per-second", 0, "limit of one address (0 or not set: 1000, negative: none)")
@@ -205,7 +206,7 @@ func run(ctx context.Context, a *cli.Session, config node.Config, readyFile stri
 
 	manager.Send("STATUS=waiting until the registry can be read and written")
 	go func() {
-		if hangs(closed, n.Broken(), ctx.Done(), config.ShutdownGrace) { // all that it has acknowledged is on disk
+		if hangs(closed, n.Broken(), ctx.Done(), config) { // all that it has acknowledged is on disk
 			log.Error("the node cannot shut down because its disk hangs: the process is ended")
 			a.AtEnd()
 			os.Exit(cli.ExitUnavailable)
@@ -256,12 +257,13 @@ const (
 )
 
 // hangs waits until a node is closed. It returns true if that takes too long after the node broke or was stopped.
-func hangs(closed, broken, stopped <-chan struct{}, grace time.Duration) bool {
+func hangs(closed, broken, stopped <-chan struct{}, config node.Config) bool {
+	grace := config.ShutdownGrace
 	select {
 	case <-broken:
 		grace += brokenGrace
 	case <-stopped:
-		grace += stopGrace
+		grace += config.ShutdownDelay + stopGrace
 	}
 	select {
 	case <-time.After(grace):

@@ -22,7 +22,8 @@ func NewUnitCommand(a *cli.Session) *cobra.Command {
 		})
 		c := s.config
 		return process.Unit{Description: "DCANN registry, node " + c.Name, Waits: true, Founds: true, Watchdog: 30 * time.Second,
-			Grace: c.ShutdownGrace, Needs: process.Needs{Data: c.Data, Writes: s.writes(), Reads: process.Reads(settings),
+			Grace: c.ShutdownDelay + c.ShutdownGrace,
+			Needs: process.Needs{Data: c.Data, Writes: s.writes(), Reads: process.Reads(settings),
 				Addresses: []string{c.HTTP, c.NodeListen}}}, err
 	})
 }

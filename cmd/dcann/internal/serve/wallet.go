@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/apps/webwallet"
+	"github.com/dcann/dcann/internal/plumbing/caching"
 	"github.com/dcann/dcann/internal/protocols/offers"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/resolving"
@@ -98,6 +99,8 @@ func (r *walletRole) Open(_ context.Context, env *server.Env) (*server.Parts, er
 	if err != nil {
 		return nil, err
 	}
+
+	r.config.HTTP.Stopping = env.Drain.Begun
 	resolver, err := resolving.Open(r.config, env.Log)
 	if err != nil {
 		return nil, err
@@ -110,7 +113,7 @@ func (r *walletRole) Open(_ context.Context, env *server.Env) (*server.Parts, er
 
 	parts := partsOf(resolver)
 	address := r.url(env.Listener.URL())
-	parts.Public = host
+	parts.Public = caching.OffByDefault(host)
 	parts.Describe = func(ready *server.Readiness) { ready.Wallet = address }
 	parts.Run = server.Runs(func(ctx context.Context) {
 		var work sync.WaitGroup

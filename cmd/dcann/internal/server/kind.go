@@ -76,6 +76,7 @@ type Env struct {
 	Log      *slog.Logger
 	Metrics  prometheus.Registerer
 	Listener *service.Service
+	Drain    service.Drain                              // begins at the signal to stop; the role's contexts end after it
 	Health   func() (warnings []string, notReady error) // what /readyz says; valid once Open has returned
 
 	// Only the server of an organisation has these. The signer has a key id if the setting names one, or under Proved.
@@ -109,6 +110,7 @@ type Parts struct {
 	// ProbesAt returns the path, with a closing slash, below which the public address has livez and readyz. Default: /.
 	ProbesAt func() string
 	// OwnProbes is set if Public answers /livez, /readyz and /metrics itself. The common metrics are added to it.
+	// Public must then also fail /readyz during Env.Drain, and set Cache-Control on all its answers.
 	OwnProbes prometheus.Registerer
 }
 
@@ -166,7 +168,7 @@ func (k Kind) unit(a *cli.Session, file string) (process.Unit, error) {
 		return process.Unit{}, err
 	}
 
-	u := process.Unit{Description: cmp.Or(k.Title, "DCANN, "+k.Name), Watchdog: k.Watchdog, Grace: s.Service.Grace,
+	u := process.Unit{Description: cmp.Or(k.Title, "DCANN, "+k.Name), Watchdog: k.Watchdog, Grace: s.delay + s.Service.Grace,
 		Needs: process.Needs{Data: s.Service.Data, Reads: process.Reads(s.Flags), Addresses: []string{s.Service.HTTP, s.org.monitor}}}
 	if k.Secrets {
 		u.Secrets = strings.TrimSuffix(file, filepath.Ext(file)) + ".env"

@@ -17,6 +17,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	"github.com/dcann/dcann/internal/plumbing/caching"
 	"github.com/dcann/dcann/internal/plumbing/service"
 )
 
@@ -70,9 +71,11 @@ func (s *Settings) run(parent context.Context, log *slog.Logger) (err error) {
 		}
 	}()
 
-	ctx, stop := context.WithCancel(parent)
+	ctx, stop := context.WithCancel(context.WithoutCancel(parent))
 	defer stop()
+	detach := context.AfterFunc(parent, stop) // a server that is still opening stops without a delay
 	f.parts, err = s.Role.Open(ctx, f.Env)
+	detach()
 	switch {
 	case err != nil && parent.Err() != nil:
 		return nil // stopped before it was open
@@ -85,17 +88,31 @@ func (s *Settings) run(parent context.Context, log *slog.Logger) (err error) {
 	if err := f.start(ctx, work); err != nil {
 		work.run(func() error { return err })
 	}
-	<-ctx.Done()
+	f.awaitStop(ctx, parent)
+	stop()
 
-	if parent.Err() != nil {
-		log.Info("stopping")
-	}
-	f.manager.Send("STOPPING=1")
 	err = work.Wait()
 	if f.parts.Close != nil {
 		err = errors.Join(err, f.parts.Close())
 	}
 	return err
+}
+
+// awaitStop returns when a part has ended ctx, or when parent is done and the server has drained.
+func (f *frame) awaitStop(ctx, parent context.Context) {
+	select {
+	case <-parent.Done():
+	case <-ctx.Done():
+	}
+	f.manager.Send("STOPPING=1")
+	if parent.Err() == nil {
+		return
+	}
+
+	if f.Service.HTTP != "" {
+		f.Drain.Run(ctx, f.delay, f.Log)
+	}
+	f.Log.Info("stopping")
 }
 
 // load does what can fail before anything is written.
@@ -148,6 +165,10 @@ func (f *frame) start(ctx context.Context, work *group) error {
 }
 
 func (f *frame) health() (warnings []string, notReady error) {
+	if f.Drain.Begun() {
+		return nil, service.ErrStopping
+	}
+
 	if f.parts.Ready != nil {
 		warnings, notReady = f.parts.Ready()
 	}
@@ -180,7 +201,10 @@ func (f *frame) public() http.Handler {
 	if f.parts.Front != nil {
 		h = f.parts.Front(h)
 	}
-	return h
+	if f.parts.OwnProbes == nil {
+		h = caching.OffByDefault(h)
+	}
+	return f.Drain.Handler(h)
 }
 
 // listenPrivately serves the operator's socket and the address of --monitor.
@@ -218,7 +242,7 @@ func (f *frame) listenPrivately(ctx context.Context, work *group) error {
 func servePrivate(ctx context.Context, l net.Listener, handler http.Handler, log *slog.Logger) error {
 	var running service.Handlers
 	defer running.End()
-	s := service.HTTPServer(running.Guard(handler), log)
+	s := service.HTTPServer(running.Guard(caching.OffByDefault(handler)), log)
 	if l.Addr().Network() == "unix" { // the other one is for monitors
 		service.LogCalls(s, log)
 	}
@@ -234,6 +258,7 @@ func (f *frame) watch(ctx context.Context) error {
 	for pause := 10 * time.Millisecond; sleep(ctx, pause); pause = min(pause*5/4, time.Second) {
 		f.Registries.checkCache()
 		switch _, err := f.health(); {
+		case errors.Is(err, service.ErrStopping): // planned, so no warning
 		case err == nil && !ready:
 			said = ""
 			ready = true

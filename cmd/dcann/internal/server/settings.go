@@ -27,6 +27,7 @@ type Settings struct {
 	common    process.Flags
 	org       organisation // zero without Kind.Organisation
 	readyFile string
+	delay     time.Duration // of --shutdown-delay
 }
 
 func (k Kind) newSettings(a *cli.Session) *Settings {
@@ -40,6 +41,7 @@ func (k Kind) newSettings(a *cli.Session) *Settings {
 	f.StringVar(&c.HTTP, address, k.HTTP, "address to answer at, host:port; port 0 picks a free one")
 	f.StringVar(&c.TLSCert, "tls-cert", "", "PEM certificate: serve HTTPS; reloaded when it changes")
 	f.StringVar(&c.TLSKey, "tls-key", "", "PEM key of --tls-cert")
+	f.DurationVar(&s.delay, "shutdown-delay", 0, "how long to serve on at a stop while /readyz fails, for load balancers")
 	f.DurationVar(&c.Grace, "shutdown-grace", k.Grace, "how long requests may take to end at a stop")
 	f.StringVar(&s.readyFile, "ready-file", "", "file that has the server's addresses as JSON, once it has started")
 	process.Mark(f, process.IsPath, "data", "tls-cert", "tls-key", "ready-file")
@@ -133,7 +135,7 @@ func (s *Settings) read() (err error) {
 		return err
 	}
 	err = cmp.Or(s.Require(required...), cli.ConfigError(s.Service.Validate()),
-		Between("shutdown-grace", s.Service.Grace, 0, time.Hour))
+		Between("shutdown-delay", s.delay, 0, time.Hour), Between("shutdown-grace", s.Service.Grace, 0, time.Hour))
 	if err != nil {
 		return err
 	}

@@ -79,7 +79,8 @@ older backup, it signs nothing, and says so. With --http it serves the zone at /
 // printUnit prints a unit that has the keeper's flags on its command line.
 func printUnit(s *cli.Session, c *cobra.Command) (err error) {
 	value := func(name string) string { return c.Flag(name).Value.String() }
-	for name := range strings.FieldsSeq("config tls-cert tls-key ready-file log-format log-level shutdown-grace trusted-proxies") {
+	const needFile = "config tls-cert tls-key ready-file log-format log-level shutdown-delay shutdown-grace trusted-proxies"
+	for name := range strings.FieldsSeq(needFile) {
 		if c.Flag(name).Changed {
 			return cli.Usagef("--systemd-unit cannot be used with --%s: put the settings in a file, "+
 				"and use dcann zone keep systemd-unit --config FILE", name)
@@ -224,7 +225,6 @@ func (k *keeper) handler() http.Handler {
 		default:
 			defer f.Close()
 			w.Header().Set("Content-Type", wire.TypeJSON)
-			w.Header().Set("Cache-Control", "no-store")
 			_, _ = io.Copy(w, f) // a follower notices a file that is cut short
 		}
 	})

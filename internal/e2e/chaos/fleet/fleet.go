@@ -65,7 +65,7 @@ func New(ctx context.Context, c Config) (f *Fleet, err error) {
 		return f, err
 	}
 
-	args := []string{"cluster", "init", "--dir", f.path("d"), "--country", string(Country)}
+	args := []string{"cluster", "init", "--dir", f.path("d"), "--country", string(Country), "--set", "shutdown-delay=0s"}
 	for i := range Voters + 1 {
 		n := &Node{fleet: f, number: i, Name: fmt.Sprintf("n%d", i+1), Replica: i == Voters}
 		if n.Address, n.HTTP, err = f.wires.Addresses(i); err != nil {

@@ -1,0 +1,39 @@
+package node
+
+import (
+	"maps"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/state"
+)
+
+func TestCountMetrics(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		samples := func(counts state.Counts) map[string]float64 {
+			got := map[string]float64{}
+			for _, m := range countMetrics {
+				m.of(scrape{counts: counts}, func(value float64, labels ...string) {
+					got[strings.Join(append([]string{m.name}, labels...), " ")] = value
+				})
+			}
+			return got
+		}
+		if got := samples(state.Counts{}); len(got) > 0 {
+			t.Errorf("before anything is counted, there are samples: %v", got)
+		}
+
+		got := samples(state.Counts{
+			Passports: map[registry.Status]int64{registry.Active: 7}, Organisations: map[string]int64{"pending": 2},
+			Applications: 3, OldestApplication: registry.Millis(time.Now().Add(-time.Hour).UnixMilli()),
+		})
+		want := map[string]float64{"dcann_passports active": 7, "dcann_organisations pending": 2,
+			"dcann_applications_waiting": 3, "dcann_application_oldest_age_seconds": 3600}
+		if !maps.Equal(got, want) {
+			t.Errorf("got %v: expected %v", got, want)
+		}
+	})
+}

@@ -1,0 +1,52 @@
+package node
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+// handOverEvery is how often a draining node checks that it does not lead.
+const handOverEvery = time.Second
+
+// runDrain fails /readyz, and returns after Config.ShutdownDelay or when ctx is done. A node that was never ready has no
+// delay, because no load balancer sends it requests.
+func (n *Node) runDrain(ctx context.Context) {
+	var delay time.Duration
+	select {
+	case <-n.ready:
+		delay = n.config.ShutdownDelay
+	default:
+	}
+
+	var work sync.WaitGroup
+	defer work.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	if delay > 0 {
+		work.Go(func() { n.avoidLeading(ctx) })
+	}
+	n.drain.Run(ctx, delay, n.log)
+}
+
+// avoidLeading hands leadership over whenever this node has it, until ctx is done. Closing the cluster does so too, but it
+// refuses the writes that other nodes forward meanwhile, and no load balancer can steer those away.
+func (n *Node) avoidLeading(ctx context.Context) {
+	for {
+		n.withSession(func(s *session) {
+			if s.cluster.Status().Role != "leader" {
+				return
+			}
+			if err := s.cluster.TransferLeadership(ctx, ""); err != nil { // usual for the only voter
+				n.log.Debug("this node leads on while it drains", "reason", err)
+			}
+		})
+
+		select {
+		case <-time.After(handOverEvery):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
