@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { shapes } from '../../../../registry/client/js/shapes.js';
 import { check, dcann, phone, register, test, world } from '../lib/index.mjs';
 import { addFolder, filesUnder, requestLink, saved, says, sentBack, upload } from './steps-grants.mjs';
-import { grantOne } from './steps-move.mjs';
-import { begin, comeBack, complains, follow, otherWays, press, shows, visit } from './steps-passport.mjs';
+import { asOtherDevice, grantOne } from './steps-move.mjs';
+import { answer, begin, comeBack, complains, follow, otherWays, press, shows, visit } from './steps-passport.mjs';
 
 const question = 'Corner Shop asks for your data';
 const viewport = { width: 390, height: 844 };
@@ -116,7 +116,7 @@ test('a grant that the wallet cannot read is shown, and ends with the others or 
   await begin(p);
   await addFolder(p, 'Purchases');
   const plain = await grantOne(p);
-  const newer = await grantOne(p);
+  let newer = await grantOne(p);
   const opaque = await grantOne(p);
   const revoked = (name) => assert.rejects(filesUnder(name), { reason: 'revoked' });
 
@@ -124,7 +124,7 @@ test('a grant that the wallet cannot read is shown, and ends with the others or 
   await p.page.route(`${world.vault.url}/dcann/holder?*`, async (route) => {
     const response = await route.fetch();
     const json = await response.json();
-    for (const held of json.grants) {
+    for (const held of json.grants ?? []) {
       const parts = held.grant.split('.');
       const content = { ...JSON.parse(Buffer.from(parts[1], 'base64url')), later: true };
       if (held.name === newer) held.grant = parts.with(1, Buffer.from(JSON.stringify(content)).toString('base64url')).join('.');
@@ -142,6 +142,11 @@ test('a grant that the wallet cannot read is shown, and ends with the others or 
   await press(p, 'Continue');
   await says(p, '2 permissions that this wallet cannot read do not move');
   await check(p.page, 'unreadable-move');
+
+  // This browser has kept the grants as it signed them. Another one cannot put them into her copy.
+  await asOtherDevice(p);
+  await saved(p, 'Download everything');
+  await complains(p, '2 permissions that this wallet cannot read are not in the copy');
 
   // The end of one is lost, and is repeated when she next opens the wallet.
   await visit(p, `#/company/${world.shop.id}`, 'Corner Shop');
@@ -171,6 +176,15 @@ test('a grant that the wallet cannot read is shown, and ends with the others or 
   await press(p, /^Take back: Unknown company/);
   await says(p, /^Private$/);
   await revoked(opaque);
+
+  // If one outlived its folder, it would come back with it.
+  newer = await grantOne(p);
+  await visit(p, '#/data/purchases', 'Purchases');
+  await says(p, 'Cannot be read (1)');
+  await press(p, 'Delete folder');
+  await answer(p, 'Delete folder');
+  await says(p, 'Nothing here yet');
+  await revoked(newer);
   await p.page.unrouteAll({ behavior: 'wait' });
 });
 

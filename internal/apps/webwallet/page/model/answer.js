@@ -1,5 +1,5 @@
 // Her answer to a company's request, and a folder that she opens to everyone.
-import { covers, isOpen } from '../../../../../registry/client/js/index.js'
+import { covers } from '../../../../../registry/client/js/index.js'
 import { Offer, offerIdOf } from '../../../../../registry/client/js/offer.js'
 import { supersede } from './companies.js'
 import { checkLink, inLinkWords, linkStrand } from './links.js'
@@ -127,7 +127,7 @@ export const askedSince = (session, { name, content, replaced }) =>
 export const publish = (session, strand, { signer, licence, days }) =>
   session.exclusive('grant', async () => {
     const { gate } = await activeGateOf(session, strand.provider)
-    await revokeGrantsOf(session, strand, isOpen)
+    await revokeGrantsOf(session, strand, { onlyOpen: true })
     await editStrand(session, strand, { visibility: 'public' })
     const iat = Math.floor(gate.now())
     await give(session, signer, {

@@ -5,6 +5,7 @@ import { nameOf } from './parties.js'
 import { allGrants, belongsTo, describe } from './permissions.js'
 import { digestOf, fingerprint, Place } from './place.js'
 import { Ledger } from './receipts.js'
+import { mayCover } from './unreadable.js'
 import { ZipWriter } from './zip-writer.js'
 
 /** @import { Item } from '../../../../../registry/client/js/files.js' */
@@ -20,7 +21,7 @@ import { ZipWriter } from './zip-writer.js'
 
 /**
  * The copy of some strands. A file that cannot be read stops none of the others: missing names these. omitted counts what
- * vaults cannot pass on, and silent names the vaults that did not send all.
+ * vaults cannot pass on, unreadable the grants that are left out, and silent names the vaults that did not send all.
  * @param {Session} session
  * @param {Strand[]} strands
  * @param {(at: number, of: number) => void} progress
@@ -62,7 +63,7 @@ export async function makeCopy(session, strands, progress) {
     copied.push({ ...strand, files: done, missing: missing.length > 0 ? missing : undefined, incomplete })
   }
   const all = strands.length === session.strands.length
-  const { files, unreached } = await grantFiles(session, all ? undefined : strands)
+  const { files, unreadable, unreached } = await grantFiles(session, all ? undefined : strands)
   const json = (/** @type {unknown} */ value) => new Blob([JSON.stringify(value)])
   for (const [name, file] of files) await zip.add(`dcann.copy/grants/${name}.json`, json(file), made)
   const index =
@@ -75,6 +76,7 @@ export async function makeCopy(session, strands, progress) {
     content: zip.finish(),
     missing: copied.flatMap(({ id, missing = [] }) => missing.map((name) => `${id}/${name}`)),
     omitted: lists.reduce((sum, list) => sum + list.omitted, 0),
+    unreadable,
     silent: await Promise.all([...silent].map((provider) => nameOf(session, provider))),
   }
 }
@@ -93,14 +95,16 @@ async function listed(session, strand) {
 /** Her grants with their receipts, by name. This browser's own stand in for those of a silent vault.
  * @param {Session} session @param {Strand[]} [only] */
 async function grantFiles(session, only) {
-  const [{ grants }, kept] = await Promise.all([allGrants(session), keptGrants(session)])
+  const [{ grants, unreadable }, kept] = await Promise.all([allGrants(session), keptGrants(session)])
   const wanted = [...kept, ...grants].filter(({ content }) => only?.some((strand) => belongsTo(content, strand)) ?? true)
   const files = new Map((await describe(session, wanted)).map(({ name, text, company }) =>
     [name, { v: 1, grant: text, company, receipts: /** @type {string[]} */ ([]) }]))
   const ledger = await Ledger.open(session, ({ text, content }) => files.get(content.grant)?.receipts.push(text))
   while (files.size > 0 && !ledger.done) await ledger.more()
   for (const { receipts } of files.values()) receipts.reverse()
-  return { files, unreached: ledger.unreached }
+
+  const leftOut = unreadable.filter((grant) => !files.has(grant.name) && (!only || mayCover(grant, only)))
+  return { files, unreadable: leftOut.length, unreached: ledger.unreached }
 }
 
 /** Gives files entries that are safe to unzip on any system, and that differ there. */

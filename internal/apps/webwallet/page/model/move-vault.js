@@ -7,7 +7,7 @@ import { activeGateOf, gateOf } from './parties.js'
 import { belongsTo, endLeft, grantsAt, listedAt } from './permissions.js'
 import { Place, roomFor } from './place.js'
 import { Problem } from './problem.js'
-import { mayCover } from './unreadable.js'
+import { mayCover, revokeNaming } from './unreadable.js'
 import { keepsNoDeleted, lastSigned, same, samePlace, setStrands, strandOf } from './vaults.js'
 
 /** @import { Item } from '../../../../../registry/client/js/files.js' */
@@ -141,9 +141,11 @@ async function begin(session, plan, old, { legs, ...report }) {
  * @param {() => Promise<Permit[]>} [present] lists the strand's present vault, which may have their successors
  */
 export async function clearGrants(session, strand, guard, present) {
-  const left = (await grantsAt(session, strand.provider)).filter((grant) => belongsTo(grant.content, strand))
+  const { grants, unreadable } = await listedAt(session, strand.provider)
+  const left = grants.filter((grant) => belongsTo(grant.content, strand))
   await guard() // otherwise they are another device's successors
   if (left.length > 0) await endLeft(session, left, (await present?.()) ?? [])
+  await revokeNaming(session, unreadable, strand)
 }
 
 /** Whether nothing but this move has written to the new place.

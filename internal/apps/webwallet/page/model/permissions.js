@@ -160,8 +160,9 @@ function assess(session, grant, parties) {
 /** The grants at all her vaults, newest first, without the names of companies. Silent vaults are as in atEachVault.
  * @param {Session} session */
 export async function allGrants(session) {
-  const { results, unreached, former } = await atEachVault(session, (provider) => grantsAt(session, provider))
-  return { grants: link(results.flat()), unreached, former }
+  const { results, unreached, former } = await atEachVault(session, (provider) => listedAt(session, provider))
+  const grants = link(results.flatMap((listed) => listed.grants))
+  return { grants, unreadable: results.flatMap((listed) => listed.unreadable), unreached, former }
 }
 
 /**

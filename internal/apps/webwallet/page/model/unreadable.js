@@ -58,3 +58,10 @@ export async function revokeByName(session, { provider, name }) {
     name = receipt.content.successor
   }
 }
+
+/** Ends those of a vault's unreadable grants that name a strand there.
+ * @param {Session} session @param {Unreadable[]} grants @param {Strand} strand */
+export async function revokeNaming(session, grants, strand) {
+  const naming = grants.filter(({ paths }) => paths?.includes(strand.path))
+  for (const grant of naming) await revokeByName(session, grant)
+}

@@ -1,11 +1,11 @@
 // Her strands and their places at vaults. The screens call a strand a folder.
 import { disclose, Files, Gate, isOpen, readDisclosure } from '../../../../../registry/client/js/index.js'
 import { activeGateOf, gateOf, nameOf } from './parties.js'
-import { belongsTo, grantsAt, revokeAll } from './permissions.js'
+import { belongsTo, listedAt, revokeAll } from './permissions.js'
 import { Problem } from './problem.js'
+import { revokeNaming } from './unreadable.js'
 
 /** @import { Disclosure, Strand } from '../../../../../registry/client/js/index.js' */
-/** @import { Grant } from '../../../../../registry/client/js/grants.js' */
 /** @import { GateSession } from '../../../../../registry/client/js/session.js' */
 /** @import { Session } from './session.js' */
 
@@ -103,7 +103,7 @@ export async function editStrand(session, seen, changes) {
   }
   await session.refresh()
   check(strandOf(session, strand.id))
-  if (strandOf(session, strand.id)?.visibility !== strand.visibility) await revokeGrantsOf(session, strand, isOpen)
+  if (strandOf(session, strand.id)?.visibility !== strand.visibility) await revokeGrantsOf(session, strand, { onlyOpen: true })
   await setStrands(session, [strand], check)
   return strand
 }
@@ -140,10 +140,11 @@ export async function setStrands(session, strands, check) {
 const showToGate = async (session, { strand, text }) =>
   (await gateOf(session, strand.provider)).place(strand.id, { disclosure: text })
 
-/** @param {Session} session @param {Strand} strand @param {(content: Grant['content']) => boolean} [only] */
-export async function revokeGrantsOf(session, strand, only = () => true) {
-  const grants = await grantsAt(session, strand.provider)
-  await revokeAll(session, grants.filter(({ content }) => belongsTo(content, strand) && only(content)))
+/** @param {Session} session @param {Strand} strand @param {{ onlyOpen?: boolean }} [options] */
+export async function revokeGrantsOf(session, strand, { onlyOpen } = {}) {
+  const { grants, unreadable } = await listedAt(session, strand.provider)
+  await revokeAll(session, grants.filter(({ content }) => belongsTo(content, strand) && (!onlyOpen || isOpen(content))))
+  await revokeNaming(session, unreadable.filter(({ company }) => !onlyOpen || company === 'anyone'), strand)
 }
 
 /**

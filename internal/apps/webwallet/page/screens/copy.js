@@ -18,11 +18,13 @@ import { namesOf, someOf } from './move-parts.js'
  * @param {import('../ui/actions.js').Say} say
  */
 export async function saveCopy(session, strands, name, say) {
-  const { content, missing, omitted, silent } = await makeCopy(session, strands, (at, of) => say(t('file.progress', { at, of })))
+  const { content, missing, omitted, unreadable, silent } =
+    await makeCopy(session, strands, (at, of) => say(t('file.progress', { at, of })))
   const gaps = [
     missing.length > 0 && t('copy.missing', { names: someOf(missing) }),
     silent.length > 0 && t('copy.silent', { vaults: listOf(silent) }),
     omitted > 0 && t('folder.omitted', { count: omitted }),
+    unreadable > 0 && t('unreadable.copy', { count: unreadable }),
   ].filter(Boolean)
   // Some browsers save over a file of the same name. Her older copy may have what this one lacks.
   const made = new Date(session.now() * 1000).toISOString().slice(0, 19).replaceAll(':', '')

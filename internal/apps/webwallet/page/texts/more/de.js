@@ -373,6 +373,10 @@ export default {
     one: '1 Freigabe, die diese Wallet nicht lesen kann, zieht nicht mit um.',
     other: '{count} Freigaben, die diese Wallet nicht lesen kann, ziehen nicht mit um.',
   },
+  'unreadable.copy': {
+    one: '1 Freigabe, die diese Wallet nicht lesen kann, fehlt in der Kopie.',
+    other: '{count} Freigaben, die diese Wallet nicht lesen kann, fehlen in der Kopie.',
+  },
   'error.company.unreadable':
     'Die Freigaben, die {company} nennen, sind widerrufen. Auch eine unter „Nicht lesbar“ kann diesem Unternehmen gehören. ' +
     'Widerrufen Sie zur Sicherheit, was dort steht.',

@@ -343,6 +343,10 @@ export default {
     one: '1 permission that this wallet cannot read does not move with you.',
     other: '{count} permissions that this wallet cannot read do not move with you.',
   },
+  'unreadable.copy': {
+    one: '1 permission that this wallet cannot read is not in the copy.',
+    other: '{count} permissions that this wallet cannot read are not in the copy.',
+  },
   'error.company.unreadable':
     'The permissions that name {company} are taken back. One under “Cannot be read” may be theirs too. To be sure, take ' +
     'back what is listed there.',
