@@ -1,6 +1,6 @@
 // Reads single rows of a bank's CSV.
 import { readCurrency, readDirection, splitAmount } from './amounts.js'
-import { columnNames, directionOf, namesBalance, pending, readStatus } from './bank-words.js'
+import { columnNames, directionOf, isUnbooked, namesBalance, pending, readStatus } from './bank-words.js'
 import { overflows, plainName } from './csv.js'
 import { isDate } from './dates.js'
 
@@ -60,6 +60,7 @@ export function shiftedTest(header, columns) {
   const { amount = -1, debit = -1, credit = -1, fee = -1, currency = -1, direction = -1, status = -1 } = columns
   const balance = header.findLastIndex((name) => columnNames.balance.test(plainName(name)))
   const lastNumber = Math.max(amount, debit, credit, fee, balance)
+  const firstAmount = Math.min(...[amount, debit, credit].filter((column) => column >= 0))
   const lastValue = Math.max(lastNumber, currency, direction, status)
   const marksCanFollow = lastValue > lastNumber || lastValue === header.length - 1
   const isMark = (/** @type {string} */ cell) => readCurrency(cell) ?? readDirection(cell) ?? readStatus(cell)
@@ -71,11 +72,17 @@ export function shiftedTest(header, columns) {
     const surplus = row.cells.length - header.length
     const after = (/** @type {number} */ column) => row.cells.slice(column + 1, column + 1 + surplus).filter(Boolean)
     if (marksCanFollow && after(lastValue).some(isMark)) return true
+    if (after(header.length - 1).some(isUnbooked)) return true
 
     // An amount with its decimals, right after a date or a currency, is no piece of a text.
-    const before = cellOf(row, amount - 1)
-    const inPlace = fee < 0 && /[.,]\d\d$/.test(cellOf(row, amount)) && (isDate(before) || readCurrency(before))
-    return !inPlace && after(lastNumber).some(splitAmount)
+    const before = cellOf(row, firstAmount - 1)
+    const followsValue = isDate(before) || readCurrency(before)
+    if (followsValue && fee < 0 && /[.,]\d\d$/.test(cellOf(row, amount))) return false
+    if (after(lastNumber).some(splitAmount)) return true
+
+    // An empty cell can be pushed out too, as when a debit moves into the column of the credits.
+    const hasGap = cellOf(row, lastNumber + 1) === ''
+    return hasGap && row.cells.slice(firstAmount + 1, lastNumber + 1).some(splitAmount)
   }
 }
 

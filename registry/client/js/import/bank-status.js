@@ -2,8 +2,9 @@
 import { readCurrency } from './amounts.js'
 import { isUnwanted, namesWords } from './bank-columns.js'
 import { cellOf, wordId } from './bank-rows.js'
-import { columnNames, directionOf, paymentType, readStatus } from './bank-words.js'
+import { columnNames, directionOf, isUnbooked, paymentType, readStatus } from './bank-words.js'
 import { plainName } from './csv.js'
+import { isDate } from './dates.js'
 
 /** @import { Table } from './bank-rows.js' */
 /** @import { Row } from './csv.js' */
@@ -33,9 +34,6 @@ function groupsOf(rows, column) {
 
 /** @param {string} word */
 const isFilled = (word) => !/^[-–—]*$/.test(word)
-
-/** @param {string} word */
-const isUnbooked = (word) => readStatus(word) === 'pending' || readStatus(word) === 'cancelled'
 
 /** @param {string} word */
 const canBeStatus = (word) =>
@@ -84,9 +82,11 @@ export function suspectedStatuses({ header, bank, words }, rows, columns) {
     if (used.includes(column)) return []
 
     const name = plainName(title)
-    const isOther = !columnNames.statusPart.test(name) && (isUnwanted(name) || namesWords(name) || columnNames.category.test(name))
+    const isNamed = columnNames.statusPart.test(name)
+    const isOther = !isNamed && (isUnwanted(name) || namesWords(name) || columnNames.category.test(name))
     const groups = [...groupsOf(rows, column)].filter(([word]) => isFilled(word))
-    if (isOther || hasStatus || !looksLikeStatus(rows, column))
+    const fits = looksLikeStatus(rows, column) || (isNamed && !groups.some(([word]) => isDate(word)))
+    if (isOther || hasStatus || !fits)
       return groups.filter(([word]) => isUnbooked(word)).map(([word, own]) => question(word, own))
 
     // One known word among unknown ones may be a category, such as "Reservations".

@@ -31,6 +31,9 @@ export function readStatus(text) {
   return statuses.find(([, words]) => words.test(word))?.[0]
 }
 
+/** @param {string} word */
+export const isUnbooked = (word) => readStatus(word) === 'pending' || readStatus(word) === 'cancelled'
+
 const debit = oneOf('belastung|ausgang|ausgabe|lastschrift|addebito|uscita|debito|cargo|obciazenie|outflow|expense|outgoing')
 const credit = oneOf('k|gutschrift|eingang|einnahme|accredito|entrata|credito|abono|uznanie|inflow|income|incoming')
 

@@ -101,8 +101,9 @@ export async function addTransactions(entries, tally, known) {
     const signed = out && value !== '0' ? `-${value}` : value
     const name = withoutNumbers(out ? entry.payee : entry.payer), text = withoutNumbers(entry.text)
     const betterName = out ? words?.payee : words?.payer
+    const idCode = entry.currency === 'RUR' ? 'RUR' : code // stored ids have that code, where the platform knows it
     tally.add({
-      id: tally.id([source, bookingDate, signed, code, identity(entry, name + text)].join('|')),
+      id: tally.id([source, bookingDate, signed, idCode, identity(entry, name + text)].join('|')),
       bookingDate,
       valueDate: readDate(entry.valueDate ?? '', dateOrder),
       transactionAmount: { amount: moneyText(signed, code), currency: code },

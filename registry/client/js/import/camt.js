@@ -91,12 +91,12 @@ function entryOf(values, row) {
   // Banks differ in that, so the name of the account's owner decides.
   const owner = plainName(one(values.owner))
   const others = [payee, payer].filter((name) => plainName(name) !== owner)
-  const other = owner && others.length === 1 && others[0]
+  const namesOther = owner && others.length === 1 && (others[0] || isReversal)
 
   return {
     row, date: one(values.date).slice(0, 10), valueDate: one(values.valueDate).slice(0, 10), written: one(values.amount),
     amount: amount && { ...amount, direction: readDirection(one(values.direction)) }, currency: one(values.currency),
-    payee, payer, words: other ? { payee: other, payer: other } : undefined,
+    payee, payer, words: namesOther ? { payee: others[0], payer: others[0] } : undefined,
     text: values.text?.join(' ') ?? one(values.note), account: one(values.account), reference: one(values.reference),
   }
 }

@@ -112,14 +112,22 @@ async function sheetInputs(file, entries, ignored, run) {
   const sheets = await readWorkbook(entries, run)
   if (sheets.length === 0) throw refusal('empty')
 
-  const inputs = []
+  const found = []
   for (const { name: title, csv } of sheets) {
     await run.rest()
     const name = sheets.length > 1 ? `${file} [${oneLine(title, 40)}]` : file
     const isPending = sheets.length > 1 && pendingTitle.test(plainName(title))
 
-    const reader = csv && !isPending && recognise((await headOf(csv.stream())).text, true)
-    if (reader) inputs.push({ name, size: csv.size, stream: () => csv.stream(), ...reader })
+    const head = csv && !isPending ? (await headOf(csv.stream())).text : ''
+    const named = recognise(head, false)
+    found.push({ name, csv, named, reader: named ?? recognise(head, true) })
+  }
+
+  // Sheets of totals and balances have dates and amounts too, so a header that names its columns wins.
+  const anyNamed = found.some(({ named }) => named)
+  const inputs = []
+  for (const { name, csv, named, reader } of found) {
+    if (csv && reader && (named || !anyNamed)) inputs.push({ name, size: csv.size, stream: () => csv.stream(), ...reader })
     else ignored.push(name)
   }
 

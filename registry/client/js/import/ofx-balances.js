@@ -27,12 +27,14 @@ export function balanceLines(statement, tally) {
     const unnamed = candidates.find((line) => !named.has(line))
     if (!unnamed) continue
 
-    const { agree, differing } = reconcile(statement, new Set(candidates))
+    const balances = new Set(candidates)
+    const { agree, differing } = reconcile(statement, balances)
     if (agree === 0 || differing.length > 0) continue
 
-    // Chance can explain one step.
-    const assumed = agree > 1 ? 'balance' : 'payment'
-    if (ask(unnamed, assumed, tally) === 'balance') return new Set(candidates)
+    // Chance can explain one step, and two equal amounts in a row prove nothing.
+    const repeats = statement.lines.filter((line, at, lines) => balances.has(line) && balances.has(lines[at - 1]))
+    const assumed = agree - repeats.length > 1 ? 'balance' : 'payment'
+    if (ask(unnamed, assumed, tally) === 'balance') return balances
   }
 
   return withoutPayments(named, statement, tally)

@@ -4,7 +4,7 @@ import { refusal } from './refusals.js'
 
 /**
  * @typedef {{value: string, hasFormula?: boolean}} Cell
- * @typedef {{hasDate?: boolean, hasTime?: boolean, hasDecimals?: boolean, currency?: string}} NumberFormat
+ * @typedef {{hasDate?: boolean, hasTime?: boolean, hasDecimals?: boolean, currency?: string, sign?: string}} NumberFormat
  * @typedef {object} Lookups What the cells of a workbook refer to.
  * @property {string[]} strings
  * @property {NumberFormat[]} formats by the number of the style
@@ -29,7 +29,15 @@ export function numberFormat(id, ownCode) {
 
   // "_€" only leaves a gap as wide as that sign.
   const words = code.replace(/_.|\\|\[\$/g, '').match(/[\p{L}\p{Sc}]+/gu) ?? []
-  return { hasDecimals: bare.includes('.0'), currency: words.map(readCurrency).find(Boolean) }
+  return { hasDecimals: bare.includes('.0'), currency: words.map(readCurrency).find(Boolean), sign: fixedSign(code) }
+}
+
+/** The minus, Dr or Cr that a format writes beside every number. @param {string} code */
+function fixedSign(code) {
+  if (code.includes(';')) return undefined
+
+  const shown = code.replace(/\[[^\]]*\]|[_*].|["\\]/g, '').trim()
+  return /^-|(?<![a-z])[DC]r\b/i.exec(shown)?.[0]
 }
 
 /** The cell as one line. @param {Cell} cell @param {Record<string, string>} attributes @param {Lookups} lookups */
@@ -61,7 +69,7 @@ function momentText(days, { hasDate, hasTime }, date1904) {
 }
 
 /** @param {number} number @param {NumberFormat} format */
-function numberText(number, { hasDecimals, currency }) {
+function numberText(number, { hasDecimals, currency, sign }) {
   // A cell holds a binary fraction, so 4.20 may be stored as 4.1999999999999993.
   const rounded = Number(Number(number.toPrecision(15)).toFixed(7))
   let text = String(rounded)
@@ -69,6 +77,8 @@ function numberText(number, { hasDecimals, currency }) {
   const decimals = text.split('.')[1]?.length ?? 0
   if (decimals === 1 || (decimals === 0 && hasDecimals)) text = rounded.toFixed(2)
   if (decimals === 3) text += '0' // 1.234 could be read as 1234
+
+  if (sign && rounded > 0) text = sign === '-' ? `-${text}` : `${text} ${sign}`
 
   return currency ? `${text} ${currency}` : text
 }

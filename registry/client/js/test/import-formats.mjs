@@ -51,6 +51,9 @@ test('OFX payments that equal the balance stay', async () => {
 
   const toppedUp = [1, 2, 3, 4, 5, 6, 7].map((day) => (day % 3 === 2 ? ['POS', day, -50, 'Fuel'] : ['CREDIT', day, 50, 'Top-up']))
   assert.equal((await read(ofxFile(toppedUp, { ledger: 150 }))).count, 7)
+
+  const byChance = [-10, -10, -5, -15].map((amount, i) => ['POS', i + 1, amount, 'Shop'])
+  assert.equal((await read(ofxFile(byChance))).count, 4)
 })
 
 test('OFX without signs goes by its types, and asks about a transfer', async () => {
@@ -84,6 +87,8 @@ test('a status is found by its values', async () => {
   assert.deepEqual((await read(unknown)).doubts.map(({ text }) => text), ['Kirjattu', 'Odottaa'])
   assert.equal((await read(unknown, { settled: { 'status:odottaa': 'unbooked' } })).amounts, '-1.00 -2.00')
 
+  assert.deepEqual((await read(table('Buchungsstatus', 'Verbucht', 'Disponiert'))).findings, ['status', 'status'])
+
   const sparse = await read(table('Xyz', '', '', 'Pending'))
   assert.deepEqual([sparse.amounts, sparse.findings], ['-1.00 -2.00', ['status']])
 
@@ -100,12 +105,16 @@ test('text beyond the header is kept, and a shifted value is not misread', async
     ['Date,Text,Amount EUR,Note', '2026-03-01,Gate,12,-4.20,Tea'],
     ['Date,Amount EUR,Text,Status', '2026-03-01,-4.20,Shop,Inc,Pending'],
     ['Date,Text,Amount EUR', '2026-03-01,Tea,4.20,CR'],
+    ['Date,Text,Ref,Debit EUR,Credit EUR,Note', '2026-03-01,Shop,Inc,,4.20,,Card'],
+    ['Date,Text,Amount EUR,Balance,Note', '2026-03-01,Gate,12,-4.20,,Card'],
+    ['Date,Amount EUR,Text,Ref,Xyz', '2026-03-01,-4.20,Shop,Inc,,Pending'],
   ]) assert.deepEqual((await read(table)).failed, ['2 columns'], table[1])
 })
 
 test('an old currency code loses no row', async () => {
-  const { sums } = await read(['Date,Amount,Currency', '2026-03-01,-1,RUR', '2001-03-01,-2,DEM'])
+  const { sums, records } = await read(['Date,Amount,Currency', '2026-03-01,-1,RUR', '2001-03-01,-2,DEM'])
   assert.deepEqual(sums.map(({ currency }) => currency), ['DEM', 'RUB'])
+  assert.equal(records.find(({ bookingDate }) => bookingDate === march(1)).id, 'D1ESP8ChmASu') // as stored with RUR
 })
 
 test('the holder is not her own payer', async () => {
@@ -125,6 +134,7 @@ test('the holder is not her own payer', async () => {
 
   const entries = [{ day: 2, amount: 4, isReversal: true, debtor: 'Inn', creditor: 'Ana' }]
   assert.deepEqual((await read(camtFile([{ entries }]))).words, ['Inn/'])
+  assert.deepEqual((await read(camtFile([{ entries: [{ ...entries[0], debtor: '' }] }]))).words, ['/'])
 })
 
 test('a filled column beats a constant or empty one, changes no id, and yields to her choice', async () => {
@@ -184,6 +194,24 @@ test('XLSX: each sheet is read or named', async () => {
 
   const { amounts, ignored } = await read(zip(parts))
   assert.deepEqual([amounts, ignored], ['-1.00 -2.00', ['file [Cover]', 'file [Old]', 'file [Pending]']])
+})
+
+test('XLSX: sheets of totals and balances neither add records nor hold up the import', async () => {
+  const { amounts, ignored } = await read(xlsxFile({
+    Cover: [['Start', day, 100], ['End', day, 99]], Rows: [header, [day, 'Tea', -1]], Days: [['Date', 'Balance'], [day, 99]],
+  }))
+  assert.deepEqual([amounts, ignored], ['-1.00', ['file [Cover]', 'file [Days]']])
+  assert.equal((await read(xlsxFile({ Rows: [[day, 'Tea', -1]] }), { currency: 'EUR' })).amounts, '-1.00')
+})
+
+test('XLSX: a direction that only the format shows counts', async () => {
+  for (const [numberFormat, sign, expected] of [
+    ['""0.00" Dr"', 'received', '-5.00'], ['0.00\\ \\C\\r', 'spent', '5.00'], ['[Red]\\-0.00', 'received', '-5.00'],
+    ['_-* 0.00_-', 'received', '5.00'], ['0.00;-0.00" Dr"', 'received', '5.00'], ['[$-407]0.00', 'received', '5.00'],
+  ]) {
+    const file = xlsxFile({ rows: [header, [day, 'Tea', 5]] }, { numberFormat })
+    assert.equal((await read(file, { sign })).amounts, expected, numberFormat)
+  }
 })
 
 test('XLSX keeps to the limits', async (t) => {
