@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/dcann/dcann/internal/plumbing/caching"
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry"
@@ -47,6 +48,7 @@ import (
 //	                        outside server that cosigns this log) has objected to it
 //	GET  /backup            the state as an archive (node/archive), which ends in its checksum; with
 //	                        stale=true even if the node cannot confirm that it has all acknowledged writes
+//	POST /backup/done       reports that a backup is verified and stored, for the metric of the last good one
 //	GET  /metrics           the same as on the public listener
 //	GET  /debug/pprof/      profiles (net/http/pprof)
 func (n *Node) adminServer() *http.Server {
@@ -54,6 +56,9 @@ func (n *Node) adminServer() *http.Server {
 	n.adminWrites(mux)
 	n.adminCluster(mux)
 	mux.Handle("GET "+wire.PathBackup, n.adminHandler(n.backup))
+	mux.HandleFunc("POST "+wire.PathBackup+lastbackup.ReportPath, func(w http.ResponseWriter, r *http.Request) {
+		n.respond(w, r, nil, n.lastBackup.Set(time.Now()))
+	})
 	mux.Handle("GET /metrics", n.adminHandler(func(s *session, w http.ResponseWriter, r *http.Request) {
 		promhttp.HandlerFor(s.metrics, promhttp.HandlerOpts{}).ServeHTTP(w, r)
 	}))

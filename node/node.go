@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/calls"
@@ -50,6 +51,8 @@ type Node struct {
 
 	sessionEnded atomic.Pointer[time.Time] // when the last session ended; nil if none has
 	installed    atomic.Uint64             // snapshots installed; each one started a new session
+
+	lastBackup *lastbackup.Record
 
 	descriptors   descriptors          // the process's limit of open files
 	connections   *service.Connections // the TCP listener under public
@@ -89,6 +92,7 @@ func Open(ctx context.Context, config Config, version string, log *slog.Logger) 
 		return nil, err
 	}
 
+	n.lastBackup = lastbackup.Open(config.Data)
 	if err := n.open(ctx); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/registry"
@@ -149,7 +150,7 @@ func TestBackupClears(t *testing.T) {
 			t.Cleanup(func() { _ = f.Close() })
 			return f
 		}
-		killed, written := file("a"+cli.PartialBackup+"1"), file("b"+cli.PartialBackup+"2")
+		killed, written := file("a"+backups.Partial+"1"), file("b"+backups.Partial+"2")
 		if err := syscall.Flock(int(written.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 			t.Fatal(err)
 		}

@@ -86,6 +86,10 @@ func TestGateBackupAndRestore(t *testing.T) {
 		s.says(cli.ExitOK, "with the content of files", "backup", "--to", backup)
 		s.says(cli.ExitUsage, "exists", "backup", "--to", backup)
 		s.says(cli.ExitOK, "without the content of files", "backup", "--without-files", "--to", s.file("rows"))
+		dir := t.TempDir()
+		nightly := []string{"backup", "--dir", dir, "--keep", "1", "--min-free", "0"}
+		s.says(cli.ExitOK, "Z.backup", nightly...)
+		s.says(cli.ExitOK, "-without-files-", append(nightly, "--without-files")...)
 		_, err := c.Revoke(t.Context(), revoked)
 		s.check(err)
 		s.says(cli.ExitUnavailable, "is in use by process", "restore", backup)
@@ -102,6 +106,10 @@ func TestGateBackupAndRestore(t *testing.T) {
 		said := s.says(cli.ExitRefused, "no good copy of 1 of the files", "backup", "--to", s.file("partial"))
 		if said += s.must("backup", "show", s.file("partial")); strings.Contains(said, "verified") {
 			t.Errorf("a backup that lacks a file: %s", said)
+		}
+		s.says(cli.ExitRefused, "Z.damaged.backup", nightly...)
+		if files, _ := os.ReadDir(dir); len(files) != 3 {
+			t.Errorf("%v are left: expected that no backup which lacks files displaces the good one", files)
 		}
 		s.says(cli.ExitOK, s.path+"/a.txt (a deleted version)", "file", "damaged", "--scrub")
 		s.stop(syscall.SIGKILL)

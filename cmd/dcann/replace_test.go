@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/testkit/faultproxy"
 )
@@ -183,7 +184,7 @@ func (tr *writerTrial) judge(path string, old, now tree, succeeded bool) string 
 	case !exists, existed && content == was && !succeeded:
 	case existed && content != was && !tr.row.replaces:
 		return "is written over"
-	case strings.Contains(path, ".new") || strings.Contains(path, cli.PartialBackup):
+	case strings.Contains(path, ".new") || strings.Contains(path, backups.Partial):
 		return "is left behind"
 	case existed && tr.row.keeps != nil && !tr.row.keeps(tr.fileWorld, was, content):
 		return "has lost what it had"

@@ -31,7 +31,7 @@ func serverCommands(s *cli.Session) []*cobra.Command {
 		serve.NewCommand(s),
 		operator.NewCountryCommand(s, serve.Node()),
 		operator.NewClusterCommand(s),
-		operator.NewBackupCommand(s, gatecmd.ShowBackup),
+		operator.NewBackupCommand(s, gatecmd.ShowBackup, connectorcmd.ShowBackup),
 		operator.NewRestoreCommand(s),
 		serve.NewResolverCommand(s),
 		gatecmd.NewCommand(s),

@@ -25,6 +25,7 @@ const (
 	keyFormat    = "connector" // package customers opens only an empty store, or one with this row
 	keyRestoring = "restoring" // stands in its place while a restore is unfinished
 	leases       = "lease/"    // of running connectors, so they are not copied
+	customerRows = "customer/" // one for each customer of each application
 
 	batch = 5000 // rows in one transaction of a restore
 )
@@ -34,6 +35,9 @@ type Backup struct {
 	Company registry.ID `json:"company"`
 	Time    time.Time   `json:"time"`
 	Rows    int         `json:"rows,omitzero"` // known once it was read
+
+	// Customers is known once the backup was read. A customer counts once for each application.
+	Customers int `json:"-"`
 }
 
 // WriteBackup writes the rows as of one moment. Connectors may use them meanwhile.
@@ -86,6 +90,10 @@ func readBackup(backup io.Reader, row func(key string, value []byte) error) (b B
 			return b, nil
 		case in.Kind != frameRow || (in.Key == keyFormat) != (b.Rows == 0):
 			return b, frames.ErrDamaged
+		}
+
+		if strings.HasPrefix(in.Key, customerRows) {
+			b.Customers++
 		}
 		if err := row(in.Key, in.Value); err != nil {
 			return b, err

@@ -57,8 +57,8 @@ func backupOf(t *testing.T, customers int) ([]byte, map[string]string) {
 
 func TestEachDamageOfABackupIsFound(t *testing.T) {
 	backup, content := backupOf(t, 2)
-	if got, err := VerifyBackup(bytes.NewReader(backup)); err != nil || got.Rows != len(content) {
-		t.Fatalf("%+v, %v: expected %d rows", got, err, len(content))
+	if got, err := VerifyBackup(bytes.NewReader(backup)); err != nil || got.Rows != len(content) || got.Customers != 2 {
+		t.Fatalf("%+v, %v: expected %d rows and 2 customers", got, err, len(content))
 	}
 	for i := range backup {
 		flipped := bytes.Clone(backup)

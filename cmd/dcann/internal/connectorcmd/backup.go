@@ -7,18 +7,22 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
-	"os"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/apps/connector"
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/internal/plumbing/service"
 )
 
-const pathBackup = "/v1/backup"
+const (
+	pathBackup     = "/v1/backup"
+	pathBackupDone = pathBackup + lastbackup.ReportPath
+)
 
 // serveBackup answers at the operator's socket.
 func serveBackup(c connector.Config) http.HandlerFunc {
@@ -30,50 +34,68 @@ func serveBackup(c connector.Config) http.HandlerFunc {
 	}
 }
 
+// serveBackupDone takes the report that a backup is verified and stored.
+func serveBackupDone(last *lastbackup.Record) http.HandlerFunc {
+	return server.Answer(func(*http.Request) (struct{}, error) { return struct{}{}, last.Set(time.Now()) })
+}
+
 func newBackupCommand(a *cli.Session) *cobra.Command {
-	var to string
+	var output backups.Output
 	c := Kind.Operating(a, &cobra.Command{
-		Use:   "backup --to FILE",
+		Use:   "backup (--to FILE | --dir DIR)",
 		Short: "copy the store of a running connector into one file",
-		Long: `Copies customers, permissions and events as of one moment, while the connector goes on. What comes
-is verified while it is written, and the file gets its name only when it is whole and on disk. With
---to -, the exit code says whether it is whole.
+		Long: `Copies customers, permissions and events as of one moment, while the connector goes on.
 
 Keep it secret: it names your customers' passports, and has the keys of ID tokens. It has none of
 their data, and neither your sign key nor your settings.`,
-		Example: "  dcann connector backup --config connector.yaml --to connector-2026-07-01.backup",
-		Args:    cli.Exactly(),
+		Example: `  dcann connector backup --config connector.yaml --to connector-2026-07-01.backup
+  dcann connector backup --config connector.yaml --dir /var/backups/dcann-connector --keep 7 --recipient age1…`,
+		Args: cli.Exactly(),
 	}, func(ctx context.Context, o *server.Operator, _ []string) error {
-		var got connector.Backup
-		err := a.WriteBackup(to, func(w io.Writer) error {
-			body, err := o.Stream(ctx, pathBackup)
-			if err != nil {
-				return err
-			}
-			defer body.Close()
-			pipe, into := io.Pipe()
-			verified := make(chan error, 1)
-			go func() {
-				var err error
-				got, err = connector.VerifyBackup(pipe)
-				_, _ = io.Copy(io.Discard, pipe)
-				verified <- err
-			}()
-			_, err = io.Copy(io.MultiWriter(w, into), body)
-			_ = into.Close()
-			if wrong := <-verified; err == nil && wrong != nil {
-				return errors.New("the connector sent an incomplete backup: see its log")
-			}
-			return err
+		return output.Save(a, backups.Source{
+			Copy:   func(w io.Writer) (backups.Result, error) { return copyBackup(ctx, o, w) },
+			Report: func() error { return o.Call(ctx, pathBackupDone, new(struct{})) },
 		})
-		if err == nil {
-			a.Say("%s, verified", describeBackup(got))
-		}
-		return err
 	})
-	c.Flags().StringVar(&to, "to", "", "new file to write, or - for standard output")
-	cli.Required(c, "to")
+
+	output.AddTo(c)
 	return c
+}
+
+// copyBackup writes the connector's backup to w. It returns no error only if the backup is whole.
+func copyBackup(ctx context.Context, o *server.Operator, w io.Writer) (backups.Result, error) {
+	body, err := o.Stream(ctx, pathBackup)
+	if err != nil {
+		return backups.Result{}, err
+	}
+	defer body.Close()
+
+	copied := io.TeeReader(body, w)
+	got, invalid := connector.VerifyBackup(copied)
+	if _, err := io.Copy(io.Discard, copied); err != nil { // a broken connection repeats its error
+		return backups.Result{}, err
+	}
+	if invalid != nil {
+		return backups.Result{}, errors.New("the connector sent an incomplete backup: see its log")
+	}
+
+	result := backups.Result{Summary: describeBackup(got) + ", verified", Series: backups.SeriesOf("connector", got.Company)}
+	if got.Customers == 0 {
+		result.Condition = backups.Empty
+	}
+	return result, nil
+}
+
+// ShowBackup verifies a connector's backup, and says what it holds.
+func ShowBackup(_ context.Context, a *cli.Session, backup io.Reader) error {
+	got, err := connector.VerifyBackup(backup)
+	if err != nil {
+		return err
+	}
+
+	shown := map[string]any{"kind": "connector", "company": got.Company, "created": got.Time, "rows": got.Rows,
+		"customers": got.Customers}
+	return a.Show(shown, func(w io.Writer) { _ = cli.PrintLine(w, "%s, verified", describeBackup(got)) })
 }
 
 func describeBackup(b connector.Backup) string {
@@ -86,7 +108,7 @@ func newRestoreCommand(a *cli.Session) *cobra.Command {
 		Short: "fill the empty store of a connector from a backup",
 		Long: `Puts what dcann connector backup wrote into a new directory, or into an empty database. BACKUP is a
 file, or - for standard input. No connector may run there meanwhile. After a failure, run the
-command again.
+command again. An encrypted backup needs --identity.
 
 The connector then reads the vaults' news since the backup, so it misses no revocation, and sends
 those events again under new ids. A customer who came later is back with her next login. A customer
@@ -95,6 +117,10 @@ whom you have forgotten since is back too: forget her again.`,
 		Args:    cli.Exactly("BACKUP"),
 	}
 	s := Kind.Share(a, c, "config", "data", "store")
+
+	var input backups.Input
+	input.AddTo(c)
+
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if err := s.Configure(); err != nil {
 			return err
@@ -102,27 +128,25 @@ whom you have forgotten since is back too: forget her again.`,
 		if s.Service.Data == "" {
 			return cli.Usagef("--config or --data is required to locate the connector's data")
 		}
-		done, err := restore(c.Context(), s, args[0])
+
+		backup, err := input.Open(c.Context(), a, args[0])
 		if err != nil {
-			return cli.ConfigError(err)
+			return err
 		}
+		defer backup.Close()
+
+		done, err := restore(c.Context(), s, backup)
+		if err != nil {
+			return cli.ConfigError(backup.Cause(err))
+		}
+
 		a.Say("the restore brought back any customers that you removed after the backup was made: remove them again")
 		return a.Did(done, "restored the %s", describeBackup(done))
 	}
 	return c
 }
 
-func restore(ctx context.Context, s *server.Settings, path string) (none connector.Backup, err error) {
-	backup := s.Session.Stdin
-	if path != "-" {
-		f, err := os.Open(path)
-		if err != nil {
-			return none, cli.Usage(err)
-		}
-		defer f.Close()
-		backup = f
-	}
-
+func restore(ctx context.Context, s *server.Settings, backup io.Reader) (none connector.Backup, err error) {
 	lock, err := service.LockDir(s.Service.Data, slog.New(slog.NewTextHandler(s.Session.Stderr, nil)))
 	if err != nil {
 		return none, err

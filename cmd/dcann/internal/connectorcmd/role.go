@@ -65,6 +65,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err 
 	env.Metrics.MustRegister(metrics(c))
 	admin := http.NewServeMux()
 	admin.Handle("POST "+pathBackup, serveBackup(config))
+	admin.Handle("POST "+pathBackupDone, serveBackupDone(env.OpenLastBackup()))
 	return &server.Parts{Public: c.Public, Admin: admin, Ready: c.Ready,
 		Describe: func(ready *server.Readiness) {
 			ready.Issuer = config.URL

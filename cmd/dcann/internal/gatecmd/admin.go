@@ -13,6 +13,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -39,6 +40,7 @@ const (
 	pathOrphans     = "/v1/files/orphans"
 	pathUpgrade     = "/v1/upgrade"
 	pathBackup      = "/v1/backup"
+	pathBackupDone  = pathBackup + lastbackup.ReportPath
 )
 
 // trailerError has the text of a failure that came after the first byte of an answer.
@@ -78,7 +80,7 @@ type addedPlace struct {
 }
 
 // adminHandler answers the provider's calls. Whoever can open the socket may make all of them.
-func adminHandler(g *gate.Gate) http.Handler {
+func adminHandler(g *gate.Gate, lastBackup *lastbackup.Record) http.Handler {
 	mux := http.NewServeMux()
 	route := func(path string, do func(context.Context, call, io.Writer) error) {
 		mux.HandleFunc("POST "+path, func(w http.ResponseWriter, r *http.Request) { answer(w, r, do) })
@@ -122,6 +124,7 @@ func adminHandler(g *gate.Gate) http.Handler {
 	})
 	route(pathDamaged, func(ctx context.Context, c call, w io.Writer) error { return listDamaged(ctx, g, c.Scrub, w) })
 	route(pathBackup, func(ctx context.Context, c call, w io.Writer) error { return g.Backup(ctx, w, !c.WithoutFiles) })
+	change(pathBackupDone, func(context.Context, call) error { return lastBackup.Set(time.Now()) })
 	return mux
 }
 

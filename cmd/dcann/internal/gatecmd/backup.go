@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/plumbing/service"
@@ -23,49 +24,82 @@ import (
 
 func newBackupCommand(a *cli.Session) *cobra.Command {
 	c := &cobra.Command{
-		Use:   "backup --to FILE",
+		Use:   "backup (--to FILE | --dir DIR)",
 		Short: "copy a running gate into one file",
-		Long: `Copies the places, files, grants and receipts as of one moment, while the gate goes on. What comes
-is verified while it is written, and the file gets its name only when it is whole and on disk. With
---to -, the exit code says whether it is whole. The files in the vault of --upstream are not in it.
+		Long: `Copies the places, files, grants and receipts as of one moment, while the gate goes on. The files in
+the vault of --upstream are not in it.
+
 A damaged file stops no backup of the others: the backup is written, and the exit code is 1.
 
 A backup has all your customers' data, and none of the gate's keys. It lacks later revocations,
 deletions and blocks: a restore takes them from the gate's journal, the file of --revocations.`,
 		Example: `  dcann gate backup --config gate.yaml --to vault-2026-07-01.backup
-  dcann gate backup --config gate.yaml --to - | age -r age1… > vault.backup.age`,
+  dcann gate backup --config gate.yaml --dir /var/backups/dcann-gate --keep 7 --recipient age1…`,
 		Args: cli.Exactly(),
 	}
-	to := c.Flags().String("to", "", "new file to write, or - for standard output")
+
+	var output backups.Output
 	withoutFiles := c.Flags().Bool("without-files", false,
 		"leave out the content of files, for a bucket that has backups of its own")
 	atGate(a, c, func(ctx context.Context, o *operator, _ []string) error {
-		var got gate.Restored
-		var size int64
-		err := a.WriteBackup(*to, func(w io.Writer) error {
-			body, err := o.send(ctx, pathBackup, call{WithoutFiles: *withoutFiles})
-			if err != nil {
-				return err
-			}
-			defer body.Close()
-			out := &countingWriter{w: w, progress: a.Progress("backup")}
-			defer out.progress.End()
-			got, err = verify(ctx, io.TeeReader(body, out))
-			size = out.done
-			return cmp.Or(out.err, body.failure, err)
-		})
-		if err != nil {
-			return err
-		}
-		a.Say("%s, %s, %s", describe(got), cli.ByteCount(size), verdict(got))
-		if got.Damaged > 0 { // a timer that saw success would rotate the good backups away
-			return grant.Errorf(vault.Damaged, "the backup was written, but some files are damaged: keep this backup, "+
-				"and keep your earlier backups too, since they may have intact copies")
-		}
-		return nil
+		return runBackup(ctx, o, &output, *withoutFiles)
 	})
-	cli.Required(c, "to")
+
+	output.AddTo(c)
 	return c
+}
+
+func runBackup(ctx context.Context, o *operator, output *backups.Output, withoutFiles bool) error {
+	var result backups.Result
+	err := output.Save(o.Session, backups.Source{
+		Copy: func(w io.Writer) (_ backups.Result, err error) {
+			result, err = o.backup(ctx, w, withoutFiles)
+			return result, err
+		},
+		Report: func() error { return o.call(ctx, pathBackupDone, call{}, new(call)) },
+	})
+	if err != nil {
+		return err
+	}
+
+	if result.Condition == backups.Damaged { // a script that saw success would rotate the good backups away
+		return grant.Errorf(vault.Damaged, "the backup was written, but some files are damaged: keep this backup, "+
+			"and keep your earlier backups too, since they may have intact copies")
+	}
+	return nil
+}
+
+// backup writes the gate's backup to w. It returns no error only if the backup is whole.
+func (o *operator) backup(ctx context.Context, w io.Writer, withoutFiles bool) (backups.Result, error) {
+	body, err := o.send(ctx, pathBackup, call{WithoutFiles: withoutFiles})
+	if err != nil {
+		return backups.Result{}, err
+	}
+	defer body.Close()
+
+	out := &countingWriter{w: w, progress: o.Progress("backup")}
+	defer out.progress.End()
+
+	got, err := verify(ctx, io.TeeReader(body, out))
+	return backupResult(got, out.done), cmp.Or(body.failure, err)
+}
+
+func backupResult(got gate.Restored, size int64) backups.Result {
+	result := backups.Result{
+		Summary: fmt.Sprintf("%s, %s, %s", describe(got), cli.ByteCount(size), verdict(got)),
+		Series:  backups.SeriesOf("gate", got.Provider),
+	}
+	if !got.Files { // it must not displace a backup that has them
+		result.Series += "-without-files"
+	}
+
+	switch {
+	case got.Damaged > 0:
+		result.Condition = backups.Damaged
+	case got.Customers == 0:
+		result.Condition = backups.Empty
+	}
+	return result
 }
 
 func describe(r gate.Restored) string {
@@ -76,20 +110,16 @@ func describe(r gate.Restored) string {
 	return fmt.Sprintf("backup of %s as of %s, %s the content of files", r.Provider, r.Time.Format(time.RFC3339), files)
 }
 
-// countingWriter shows how much it has written, and keeps its error.
+// countingWriter shows how much it has written.
 type countingWriter struct {
 	w        io.Writer
 	progress *cli.Progress
 	done     int64
-	err      error
 }
 
 func (c *countingWriter) Write(p []byte) (int, error) {
 	n, err := c.w.Write(p)
 	c.done += int64(n)
-	if err != nil {
-		c.err = fmt.Errorf("cannot write the backup: %w", err)
-	}
 	c.progress.At(c.done, 0)
 	return n, err
 }
@@ -100,6 +130,7 @@ func newRestoreCommand(a *cli.Session) *cobra.Command {
 		Short: "fill the empty store of a gate from a backup",
 		Long: `Puts what dcann gate backup wrote into a new directory, or into an empty database. BACKUP is a file,
 or - for standard input. No gate may run there meanwhile. After a failure, run the command again.
+An encrypted backup needs --identity.
 
 A backup lacks later revocations, deletions and blocks. So the restore replays the gate's journal
 (--revocations), if that exists, and the journals of --replay. Give it those of all gates that have
@@ -117,6 +148,9 @@ The command refuses a backup that is older than the gate's last write.`,
 	s := Kind.Share(a, c, "config", "data", "revocations", "store", "bucket", "bucket-endpoint", "bucket-region",
 		"bucket-instance-role")
 	r := s.Role.(*role)
+
+	var input backups.Input
+	input.AddTo(c)
 	replay := c.Flags().StringArray("replay", nil, "another gate's journal; can be repeated")
 	migrate := c.Flags().Bool("migrate", false,
 		"move to other stores without loss: the gate must have been read-only since before the backup")
@@ -127,10 +161,18 @@ The command refuses a backup that is older than the gate's last write.`,
 		if s.Service.Data == "" {
 			return cli.Usagef("the restore needs the gate's data directory: give --config or --data")
 		}
-		done, err := r.restore(c.Context(), s, args[0], *replay, *migrate)
+
+		backup, err := input.Open(c.Context(), a, args[0])
 		if err != nil {
-			return cli.ConfigError(err)
+			return err
 		}
+		defer backup.Close()
+
+		done, err := r.restore(c.Context(), s, backup, *replay, *migrate)
+		if err != nil {
+			return cli.ConfigError(backup.Cause(err))
+		}
+
 		if done.Paused > 0 {
 			a.Say("WARNING: a revocation journal is missing, so %d grants are paused until their holders confirm them. "+
 				"Any deletions, removals and blocks that only the missing journal recorded are undone", done.Paused)
@@ -151,8 +193,8 @@ The command refuses a backup that is older than the gate's last write.`,
 	return c
 }
 
-// restore opens all that a restore reads, and only then the stores.
-func (r *role) restore(ctx context.Context, s *server.Settings, path string, replay []string,
+// restore opens the journals, and only then the stores.
+func (r *role) restore(ctx context.Context, s *server.Settings, backup io.Reader, replay []string,
 	migrate bool) (_ gate.Restored, err error) {
 	if err := r.stores.loadUpstream(s.Service.Data); err != nil {
 		return gate.Restored{}, err
@@ -164,18 +206,14 @@ func (r *role) restore(ctx context.Context, s *server.Settings, path string, rep
 		replay = append(replay, r.revocationsPath(s))
 	}
 
-	var inputs []io.Reader // the backup, and then the journals
-	for i, name := range append([]string{path}, replay...) {
-		if i == 0 && name == "-" {
-			inputs = append(inputs, s.Session.Stdin)
-			continue
-		}
+	var journals []io.Reader
+	for _, name := range replay {
 		f, err := os.Open(name)
 		if err != nil {
 			return gate.Restored{}, cli.Usage(err)
 		}
 		defer f.Close()
-		inputs = append(inputs, f)
+		journals = append(journals, f)
 	}
 
 	lock, err := service.LockDir(s.Service.Data, slog.New(slog.NewTextHandler(s.Session.Stderr, nil)))
@@ -190,7 +228,7 @@ func (r *role) restore(ctx context.Context, s *server.Settings, path string, rep
 	defer func() { err = errors.Join(err, to.close()) }()
 
 	if migrate {
-		return gate.MigrateJournal(ctx, inputs[0], to.rows, to.blobs, r.revocationsPath(s))
+		return gate.MigrateJournal(ctx, backup, to.rows, to.blobs, r.revocationsPath(s))
 	}
-	return gate.Restore(ctx, inputs[0], to.rows, to.blobs, inputs[1:]...)
+	return gate.Restore(ctx, backup, to.rows, to.blobs, journals...)
 }

@@ -6,13 +6,14 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/registry"
@@ -21,19 +22,16 @@ import (
 )
 
 // NewBackupCommand returns dcann backup.
-func NewBackupCommand(a *cli.Session, ofGate ShowBackup) *cobra.Command {
+func NewBackupCommand(a *cli.Session, ofGate, ofConnector ShowBackup) *cobra.Command {
 	var from nodeFlags
-	var to string
+	var output backups.Output
 	var stale bool
 	c := &cobra.Command{
-		Use:   "backup --config FILE --to FILE",
+		Use:   "backup --config FILE (--to FILE | --dir DIR)",
 		Short: "copy a running registry into one file",
 		Long: `Copies all that a running node has, as of one moment, into one file with checksums, while the
 node goes on. Any node can be asked; a read replica spares the others the reading. The node
 first reads all of its state, minutes for a large one, so that no damage gets into the backup.
-What comes is verified while it is written, and the file gets its name only when it is whole and
-on disk. Until then it is FILE.dcann-partial-N; the next backup into that directory removes what
-one that was killed has left. --to - writes to standard output instead; then the exit code says whether it is whole.
 
 A node refuses if it cannot confirm that it has every acknowledged write: the cluster has no
 leader, or the node is cut off or no longer a member. Ask another node. If there is none, --stale
@@ -42,13 +40,12 @@ takes what the node has, and says as of when that is.
 The file holds everything, also what people share with a few only: keep it as safe as a node.
 The accreditation key is not in it, nor are the certificates of the nodes.`,
 		Example: `  dcann backup --config D/r1/node.yaml --to xa-2026-07-01.backup
-  dcann backup --admin unix:/var/lib/dcann/admin.sock --to - | age -r age1… > xa.backup.age
+  dcann backup --config /etc/dcann/node.yaml --dir /var/backups/dcann --keep 7 --recipient age1…
   dcann restore --config E/n1/node.yaml xa-2026-07-01.backup`,
 		Args: cli.Exactly(),
 	}
 
 	from.add(c)
-	c.Flags().StringVar(&to, "to", "", "new file to write, or - for standard output")
 	c.Flags().BoolVar(&stale, "stale", false, "also from a node that cannot confirm that it has all that was acknowledged")
 
 	c.RunE = func(c *cobra.Command, _ []string) error {
@@ -57,24 +54,37 @@ The accreditation key is not in it, nor are the certificates of the nodes.`,
 			return err
 		}
 
-		op := dial(a, address, long(a, c))
-		var h archive.Header
-		err = a.WriteBackup(to, func(w io.Writer) (err error) {
-			h, err = op.backup(c.Context(), w, stale)
-			return err
-		})
-		if err != nil {
-			return err
-		}
-
-		a.Say("%s, verified", describeArchive(h))
-		warnOfStale(a, h)
-		return nil
+		return runBackup(c.Context(), dial(a, address, long(a, c)), &output, stale)
 	}
 
-	cli.Required(c, "to")
-	c.AddCommand(newBackupShowCommand(a, ofGate))
+	output.AddTo(c)
+	c.AddCommand(newBackupShowCommand(a, ofGate, ofConnector))
 	return c
+}
+
+func runBackup(ctx context.Context, op *admin, output *backups.Output, stale bool) error {
+	var h archive.Header
+	err := output.Save(op.app, backups.Source{
+		Copy: func(w io.Writer) (_ backups.Result, err error) {
+			h, err = op.backup(ctx, w, stale)
+			return backupResult(h), err
+		},
+		Report: func() error { return op.post(ctx, wire.PathBackup+lastbackup.ReportPath, nil) },
+	})
+	if err != nil {
+		return err
+	}
+
+	warnOfStale(op.app, h)
+	return nil
+}
+
+func backupResult(h archive.Header) backups.Result {
+	result := backups.Result{Summary: describeArchive(h) + ", verified", Series: "registry-" + h.Country + "-" + h.Node}
+	if h.AsOf != nil {
+		result.Condition = backups.Stale
+	}
+	return result
 }
 
 func sizeOf(h archive.Header) (size int64) {
@@ -120,12 +130,10 @@ func (o *admin) backup(ctx context.Context, w io.Writer, stale bool) (archive.He
 
 	p := o.app.Progress("backup")
 	defer p.End()
-	out := &counted{w: w, each: func(done int64) { p.At(done, res.ContentLength) }}
-	h, err := archive.Verify(io.TeeReader(res.Body, out))
+
+	h, err := archive.Verify(io.TeeReader(p.Reader(res.Body, res.ContentLength), w))
 	var damaged *archive.DamagedError
 	switch {
-	case out.err != nil:
-		return h, fmt.Errorf("cannot write the backup: %w", out.err)
 	case errors.As(err, &damaged):
 		return h, fmt.Errorf("the backup of the node at %s failed: %w", o.address.where, err)
 	case err != nil:
@@ -134,32 +142,16 @@ func (o *admin) backup(ctx context.Context, w io.Writer, stale bool) (archive.He
 	return h, nil
 }
 
-// counted is a writer that reports how many bytes it has written, and keeps the last error.
-type counted struct {
-	w    io.Writer
-	each func(done int64)
-	done int64
-	err  error
-}
-
-func (c *counted) Write(p []byte) (int, error) {
-	n, err := c.w.Write(p)
-	c.done += int64(n)
-	c.each(c.done)
-	if err != nil {
-		c.err = err
-	}
-	return n, err
-}
-
+// NewRestoreCommand returns dcann restore.
 func NewRestoreCommand(a *cli.Session) *cobra.Command {
 	var file string
+	var input backups.Input
 	c := &cobra.Command{
 		Use:   "restore --config FILE ARCHIVE",
 		Short: "begin a node or a cluster from a backup",
 		Long: `Puts what dcann backup wrote into the empty data directory of a node that does not run. The
 archive is verified as it is read; one that is cut off or altered is refused whole, and leaves
-nothing behind. ARCHIVE - reads standard input.
+nothing behind. ARCHIVE - reads standard input. An encrypted backup needs --identity.
 
 For a new cluster, after the old one was lost: dcann cluster init --policy, with the policy of
 the old one (or the old cluster's own node.yaml files, and new data directories), then restore
@@ -174,6 +166,7 @@ joined.`,
 		Args: cli.Exactly("ARCHIVE"),
 	}
 
+	input.AddTo(c)
 	c.Flags().StringVar(&file, "config", "", "file that the node will be started with (dcann serve --config)")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		config, err := serve.ConfigOf(a, file)
@@ -181,17 +174,11 @@ joined.`,
 			return err
 		}
 
-		var in io.Reader
-		if args[0] == "-" {
-			in = interruptible(c.Context(), a.Stdin)
-		} else {
-			f, err := os.Open(args[0])
-			if err != nil {
-				return cli.Usage(err)
-			}
-			defer f.Close()
-			in = f
+		in, err := input.Open(c.Context(), a, args[0])
+		if err != nil {
+			return err
 		}
+		defer in.Close()
 
 		p := a.Progress("restore")
 		h, err := node.Restore(c.Context(), config, in, p.At)
@@ -200,7 +187,7 @@ joined.`,
 		case errors.Is(err, context.Canceled):
 			return registry.Errorf(registry.Unavailable, "interrupted: nothing was restored, and %s is still empty", config.Data)
 		case err != nil:
-			return cli.ConfigError(err)
+			return cli.ConfigError(in.Cause(err))
 		}
 
 		a.Say("%s, was restored into %s", describeArchive(h), config.Data)
@@ -218,16 +205,4 @@ joined.`,
 
 	cli.Required(c, "config")
 	return c
-}
-
-// interruptible returns a reader of r that ends when ctx is done, even while a read of r blocks. The
-// goroutine that reads r then remains until that read returns.
-func interruptible(ctx context.Context, r io.Reader) io.Reader {
-	out, in := io.Pipe()
-	context.AfterFunc(ctx, func() { in.CloseWithError(ctx.Err()) })
-	go func() {
-		_, err := io.Copy(in, r)
-		in.CloseWithError(err)
-	}()
-	return out
 }

@@ -5,60 +5,56 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// ShowBackup verifies the backup of a gate, and prints what it holds.
+// ShowBackup verifies the backup of a gate or a connector, and prints what it holds.
 type ShowBackup func(context.Context, *cli.Session, io.Reader) error
 
-func newBackupShowCommand(a *cli.Session, ofGate ShowBackup) *cobra.Command {
-	return &cobra.Command{
+func newBackupShowCommand(a *cli.Session, ofGate, ofConnector ShowBackup) *cobra.Command {
+	var input backups.Input
+	c := &cobra.Command{
 		Use:   "show FILE",
-		Short: "verify a backup of a registry or a gate, and say what it holds",
+		Short: "verify a backup of a registry, a gate or a connector, and say what it holds",
 		Long: `Reads the whole file, checks its checksums, and says whose backup it is and of when. It needs no
 node and writes nothing. The exit code is 1 if the backup is cut off or altered. FILE - reads
 standard input.`,
 		Example: `  dcann backup show xa-2026-07-01.backup
-  age -d -i key.txt xa.backup.age | dcann backup show -`,
+  dcann backup show --identity backup-key.txt xa.backup.age`,
 		Args: cli.Exactly("FILE"),
 		RunE: func(c *cobra.Command, args []string) error {
-			in := a.Stdin
-			size := int64(0)
-			if args[0] != "-" {
-				f, err := os.Open(args[0])
-				if err != nil {
-					return cli.Usage(err)
-				}
-				defer f.Close()
-				if info, err := f.Stat(); err == nil {
-					size = info.Size()
-				}
-				in = f
+			in, err := input.Open(c.Context(), a, args[0])
+			if err != nil {
+				return err
 			}
+			defer in.Close()
 
-			if err := showBackup(c.Context(), a, bufio.NewReader(interruptible(c.Context(), in)), size, ofGate); err != nil {
-				return fmt.Errorf("%s: %w", args[0], err)
+			if err := showBackup(c.Context(), a, bufio.NewReader(in), in.Size, ofGate, ofConnector); err != nil {
+				return fmt.Errorf("%s: %w", args[0], in.Cause(err))
 			}
 			return nil
 		},
 	}
+
+	input.AddTo(c)
+	return c
 }
 
-func showBackup(ctx context.Context, a *cli.Session, in *bufio.Reader, size int64, ofGate ShowBackup) error {
+func showBackup(ctx context.Context, a *cli.Session, in *bufio.Reader, size int64, ofGate, ofConnector ShowBackup) error {
 	start, _ := in.Peek(32) // the next read returns the error
 	switch {
 	case strings.HasPrefix(string(start), "dcann-gate-backup"):
 		return ofGate(ctx, a, in)
-	case strings.HasPrefix(string(start), "age-encryption.org/"), strings.HasPrefix(string(start), "-----BEGIN AGE"):
-		return cli.Usagef("the backup is encrypted: run age -d … FILE | dcann backup show -")
+	case strings.HasPrefix(string(start), "dcann-connector-backup"):
+		return ofConnector(ctx, a, in)
 	}
 
 	p := a.Progress("verify")

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"filippo.io/age"
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
@@ -24,6 +25,7 @@ import (
 const (
 	proposalFile = "proposal.json"
 	providerKey  = "provider-key.pem"
+	backupKey    = "backup-key.txt"
 )
 
 // NewCountryCommand returns dcann country. nodeKind checks the node's settings.
@@ -53,6 +55,7 @@ func newCountryInitCommand(s *cli.Session) *cobra.Command {
   DIR/NAME/etc/          the other settings and keys of that node's server, with Caddy's and Prometheus's
   DIR/proposal.json      founds the root zone with this country; the board signs it
   DIR/provider-key.pem   for dcann org create: it owns the record of the vault's provider
+  DIR/backup-key.txt     the age key that opens the servers' backups; they get only its public key
 
 Give --node three times, and the registry survives the loss of any one server. Each server runs
 a node, an auditor and a resolver, and the zone leads clients to https://NAME.DOMAIN. The first
@@ -128,6 +131,10 @@ func (i *countryInit) run(s *cli.Session) error {
 	if err != nil {
 		return err
 	}
+	if err := i.addBackupKey(&d); err != nil {
+		return err
+	}
+
 	p, err := i.propose(s, entry, keys)
 	if err != nil {
 		return cli.Usage(err)
@@ -180,6 +187,22 @@ func (i *countryInit) addServers(d *clusterDir) (map[string]jws.PrivateKey, erro
 		}
 	}
 	return keys, nil
+}
+
+// addBackupKey adds an age identity to d, and has each server encrypt its backups to it.
+func (i *countryInit) addBackupKey(d *clusterDir) error {
+	identity, err := age.GenerateX25519Identity()
+	if err != nil {
+		return err
+	}
+	d.more[backupKey] = fmt.Appendf(nil, "# public key: %s\n%s\n", identity.Recipient(), identity)
+
+	const settings = "# Flags for the timers that make backups: dcann backup --help. Only %s opens them.\n" +
+		"OPTIONS=\"--keep 7 --recipient %s\"\n"
+	for _, server := range i.servers {
+		d.more[server.path(backupSettings)] = fmt.Appendf(nil, settings, backupKey, identity.Recipient())
+	}
+	return nil
 }
 
 // propose returns the first proposal of a zone with this country, its witness and its auditors.

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -26,7 +27,7 @@ func newCountryPackCommand(s *cli.Session, nodeKind process.Kind) *cobra.Command
 		Long: `Publishes DIR/proposal.json to DIR/zone, as dcann zone publish does, and writes DIR/NAME.tar for
 each --node of dcann country init, or DIR/server.tar if there was none. An archive has the settings
 and keys of one server; the first server's also has the zone. No key of the board, of accreditation,
-of the nodes' authority or of the provider's record is in any. It needs no network.
+of the nodes' authority, of the provider's record or of backups is in any. It needs no network.
 
 Unpack each once, as root, in / of a new server that has the package: each key then belongs to
 the user of its unit. It replaces the settings of Caddy and Prometheus.`,
@@ -134,6 +135,13 @@ func packServer(s *cli.Session, dir string, server countryServer) ([]byte, error
 	}
 	for _, name := range []string{nodeFile, nodeCertFile, nodeCAFile, nodePolicyFile, extraFiles["zone-root"]} {
 		add(filepath.Join(server.Name, name), settingsDir+name, "root", 0o644)
+	}
+
+	// A directory of an earlier release has no settings for backups.
+	if _, err := os.Stat(filepath.Join(dir, server.path(backupSettings))); errors.Is(err, fs.ErrNotExist) {
+		s.Say("%s has no %s, so the backups of that server will not be encrypted", dir, server.path(backupSettings))
+	} else {
+		add(server.path(backupSettings), backupSettings, "root", 0o644)
 	}
 
 	published, err := os.ReadDir(filepath.Join(dir, publishedDir))

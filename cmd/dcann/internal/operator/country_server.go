@@ -20,7 +20,10 @@ import (
 //go:embed country.tmpl
 var serverSettings string
 
-const settingsDir = "etc/dcann/"
+const (
+	settingsDir    = "etc/dcann/"
+	backupSettings = settingsDir + "backup.env"
+)
 
 // countryServer is one machine of a country. Each runs a node, an auditor and a resolver: clients demand an auditor's
 // cosignature, so a single auditor would take all new proofs down with its machine.

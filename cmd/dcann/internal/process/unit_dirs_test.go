@@ -23,7 +23,7 @@ func TestAUnitGivesAwayNoDirectoryOfOthers(t *testing.T) {
 		"settings in /tmp":    {Needs{Data: "/d", Reads: []string{"/tmp/r.yaml"}}, "^PrivateTmp=no$", "ReadWritePaths=.*tmp"},
 		"a key on a disk":     {Needs{Data: "/d", Reads: []string{"/keys/k.pem"}}, `^RequiresMountsFor="/keys/k.pem" `, "ReadWritePaths=.*keys"},
 		"the node's key":      {Needs{Data: "/var/lib/dcann-wallet"}, "^Inacc.*=-/etc/dcann/checkpoint-key.pem$", "^Inacc.*wallet"},
-		"the node's socket":   {Needs{Data: "/var/lib/dcann-gate"}, "^InaccessiblePaths=-/var/lib/dcann$", "^Inacc.*gate"},
+		"the node's socket":   {Needs{Data: "/var/lib/dcann-gate"}, "^InaccessiblePaths=-/var/lib/dcann$", "^Inacc.*lib/dcann-gate"},
 		"data in the node's":  {Needs{Data: "/var/lib/dcann/gate"}, "^Inacc.*=-/var/lib/dcann-gate$", "^Inacc.*/var/lib/dcann$"},
 		"a key of that name":  {Needs{Data: "/d", Reads: []string{"/etc/dcann/key.pem"}}, "^Inacc.*checkpoint", "^Inacc.*/key.pem"},
 		"a name of two lines": {Needs{Data: "/d\nUser=root"}, "systemctl enable systemd-time-wait-sync", "^User=root"},

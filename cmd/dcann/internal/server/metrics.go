@@ -4,6 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/node/files"
 )
 
@@ -39,6 +40,14 @@ func (f *frame) monitor(metrics prometheus.Registerer) {
 
 var closedMetric = prometheus.NewDesc("dcann_http_connections_closed_total",
 	"Connections to the public address that were closed because there were too many.", []string{"which"}, nil)
+
+// OpenLastBackup reads the time of the server's last good backup, and registers its metric. A role that has backups calls it once.
+func (e *Env) OpenLastBackup() *lastbackup.Record {
+	record := lastbackup.Open(e.Service.Data)
+	options := prometheus.GaugeOpts{Name: lastbackup.Metric, Help: lastbackup.Help}
+	e.Metrics.MustRegister(prometheus.NewGaugeFunc(options, record.Seconds))
+	return record
+}
 
 // OneIf returns the value of a gauge that is true or false.
 func OneIf(b bool) float64 {

@@ -1,0 +1,223 @@
+package backups
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"filippo.io/age"
+	"filippo.io/age/armor"
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+)
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// save runs a backup command on the fifth day of 2026.
+func save(stdout io.Writer, from Source, flags ...string) error {
+	now := func() time.Time { return time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC) }
+	s := &cli.Session{Stdout: stdout, Stderr: io.Discard, Now: now}
+
+	var output Output
+	c := &cobra.Command{RunE: func(*cobra.Command, []string) error { return output.Save(s, from) }}
+	output.AddTo(c)
+	if err := c.ParseFlags(flags); err != nil {
+		return err
+	}
+	return c.RunE(c, nil)
+}
+
+// sourceOf returns a server that sends content, after which the check ends with failure.
+func sourceOf(content []byte, condition Condition, failure error) Source {
+	return Source{
+		Copy: func(w io.Writer) (Result, error) {
+			_, err := w.Write(content)
+			return Result{Series: "a", Condition: condition}, errors.Join(err, failure)
+		},
+		Report: func() error { return errors.New("an older server has no such route") },
+	}
+}
+
+func newIdentity(t *testing.T) *age.X25519Identity {
+	identity, err := age.GenerateX25519Identity()
+	check(t, err)
+	return identity
+}
+
+func fileWith(t *testing.T, content string) string {
+	path := filepath.Join(t.TempDir(), "file")
+	check(t, os.WriteFile(path, []byte(content), 0o600))
+	return path
+}
+
+func readBack(t *testing.T, backup []byte, identityFile string) ([]byte, error) {
+	in := Input{identityFiles: []string{identityFile}}
+	r, err := in.Open(t.Context(), &cli.Session{Stdin: bytes.NewReader(backup)}, "-")
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	return io.ReadAll(r)
+}
+
+func TestRetention(t *testing.T) {
+	// pathsOf turns days with their conditions into paths, and adds files that are not of the series.
+	pathsOf := func(dir, days string) (paths []string) {
+		names := []string{"a-20250101T000000Z.backup.saved", "a-b-20250101T000000Z.backup", "b-a-20250101T000000Z.backup", "a.backup"}
+		for day := range strings.FieldsSeq(days) {
+			names = append(names, "a-2026010"+day[:1]+"T000000Z"+day[1:]+".backup")
+		}
+		for _, name := range slices.Sorted(slices.Values(names)) {
+			paths = append(paths, filepath.Join(dir, name))
+		}
+		return paths
+	}
+
+	for name, test := range map[string]struct {
+		keep, before, after string
+		condition           Condition
+		failure             error
+		reported            bool
+	}{
+		"good":               {"2", "1 2 3", "3 5", Good, nil, true},
+		"keep all":           {"0", "1 2", "1 2 5", Good, nil, true},
+		"only good count":    {"2", "1.damaged 2 3.empty 4.damaged", "2 3.empty 4.damaged 5", Good, nil, true},
+		"a clock went back":  {"2", "1 2 8 9", "2 5 8 9", Good, nil, true},
+		"empty":              {"1", "1 2.damaged 3.empty", "1 2.damaged 5.empty", Empty, nil, true},
+		"damaged":            {"1", "1 2.damaged", "1 2.damaged 5.damaged", Damaged, nil, false},
+		"stale":              {"1", "1 2", "1 2 5.stale", Stale, nil, false},
+		"it fails its check": {"1", "1 2", "1 2", Good, io.ErrUnexpectedEOF, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			for _, path := range pathsOf(dir, test.before) {
+				check(t, os.WriteFile(path, nil, 0o600))
+			}
+
+			reported := false
+			from := sourceOf([]byte("rows"), test.condition, test.failure)
+			from.Report = func() error {
+				reported = true
+				return nil
+			}
+			err := save(io.Discard, from, "--dir", dir, "--keep", test.keep, "--min-free", "0")
+			if !errors.Is(err, test.failure) || reported != test.reported {
+				t.Errorf("error %v, reported %t: expected %v, %t", err, reported, test.failure, test.reported)
+			}
+
+			if left, _ := filepath.Glob(dir + "/*"); !slices.Equal(left, pathsOf(dir, test.after)) {
+				t.Errorf("it leaves %q: expected the days %s, and all other files", left, test.after)
+			}
+		})
+	}
+}
+
+func TestWrongFlagsAskNoServer(t *testing.T) {
+	secret := newIdentity(t).String()
+	for text, flags := range map[string][]string{
+		"needs --to or --dir":     {},
+		"give one of them":        {"--to", "-", "--dir", t.TempDir()},
+		"only with --dir":         {"--to", "-", "--keep", "3"},
+		"--keep is -1":            {"--dir", t.TempDir(), "--keep", "-1"},
+		"a directory that exists": {"--dir", filepath.Join(t.TempDir(), "unmounted")},
+		"--recipient: no recipi":  {"--to", "-", "--recipient", ""},
+		"file: no recipients":     {"--to", "-", "--recipients-file", fileWith(t, "# none yet\n")},
+		"begins with age1":        {"--to", "-", "--recipient", "ssh-ed25519 AAAA"},
+		"this is a secret key":    {"--to", "-", "--recipients-file", fileWith(t, secret)},
+	} {
+		err := save(io.Discard, Source{}, flags...)
+		if cli.ExitCode(err) != cli.ExitUsage || !strings.Contains(err.Error(), text) || strings.Contains(err.Error(), secret) {
+			t.Errorf("%q: %v: expected a usage error with %q", flags, err, text)
+		}
+	}
+}
+
+func TestEachRecipientOpensTheBackup(t *testing.T) {
+	first := newIdentity(t)
+	second := newIdentity(t)
+	savedOnWindows := func(key string) string { return fileWith(t, "\ufeff# a comment\r\n  "+key+" \r\n") }
+
+	var binary, armored bytes.Buffer
+	text := armor.NewWriter(&armored)
+	check(t, save(io.MultiWriter(&binary, text), sourceOf([]byte("rows"), Good, nil), "--to", "-",
+		"--recipient", first.Recipient().String(), "--recipients-file", savedOnWindows(second.Recipient().String())))
+	check(t, text.Close())
+
+	for identity, backup := range map[string][]byte{first.String(): binary.Bytes(), second.String(): armored.Bytes()} {
+		if plain, err := readBack(t, backup, savedOnWindows(identity)); err != nil || string(plain) != "rows" {
+			t.Errorf("%.22q gives %q, %v: expected rows", backup, plain, err)
+		}
+	}
+}
+
+func TestUnfinishedBackupDoesNotDecrypt(t *testing.T) {
+	identity := newIdentity(t)
+	identityFile := fileWith(t, identity.String())
+
+	var piped bytes.Buffer
+	from := sourceOf(make([]byte, 200_000), Good, io.ErrUnexpectedEOF)
+	if err := save(&piped, from, "--to", "-", "--recipient", identity.Recipient().String()); err == nil {
+		t.Fatal("a backup that fails its check succeeds")
+	}
+
+	for _, length := range []int{50, 170, 1000, piped.Len()} { // in the header, the nonce and a chunk, and after a chunk
+		_, err := readBack(t, piped.Bytes()[:length], identityFile)
+		if err == nil || !strings.Contains(err.Error(), "damaged or cut off") {
+			t.Errorf("the first %d bytes: %v: expected that they are cut off", length, err)
+		}
+	}
+}
+
+func liveHeap() int64 {
+	runtime.GC()
+	var stats runtime.MemStats
+	runtime.ReadMemStats(&stats)
+	return int64(stats.HeapAlloc)
+}
+
+func TestEncryptionTakesConstantMemory(t *testing.T) {
+	const size = 32 << 20
+	identity := newIdentity(t)
+	path := filepath.Join(t.TempDir(), "backup")
+	block := make([]byte, 1<<16)
+
+	before := liveHeap()
+	expectNoGrowth := func(step string) {
+		if grown := liveHeap() - before; grown > 1<<20 {
+			t.Errorf("%s %d bytes holds %d bytes of memory", step, size, grown)
+		}
+	}
+
+	from := sourceOf(nil, Good, nil)
+	from.Copy = func(w io.Writer) (Result, error) {
+		for range size / len(block) {
+			_, err := w.Write(block)
+			check(t, err)
+		}
+		expectNoGrowth("encrypting")
+		return Result{}, nil
+	}
+	check(t, save(io.Discard, from, "--to", path, "--recipient", identity.Recipient().String()))
+
+	in := Input{identityFiles: []string{fileWith(t, identity.String())}}
+	r, err := in.Open(t.Context(), new(cli.Session), path)
+	check(t, err)
+	defer r.Close()
+
+	_, err = io.CopyN(io.Discard, r, size)
+	check(t, err)
+	expectNoGrowth("decrypting")
+}
