@@ -115,7 +115,7 @@ tools_of() {
     manual)
       need_node
       need_python
-      [ "$form" = short ] || need rclone=rclone
+      [ "$form" = short ] || need rclone=rclone age=age rsync=rsync
       ;;
     recipes)
       need_modules internal/e2e/recipes
@@ -185,7 +185,7 @@ tools_of() {
       need_node
       scripts/release/machine.sh make "$cache/debian-first-day" caddy,prometheus,openssh-server,iproute2
       [ "$form" = whole ] || return 0
-      need skopeo=skopeo umoci=umoci man=man-db groff=groff-base lintian=lintian systemd-analyze=systemd
+      need age=age skopeo=skopeo umoci=umoci man=man-db groff=groff-base lintian=lintian systemd-analyze=systemd
       scripts/release/machine.sh make "$cache/debian"
       ;;
   esac

@@ -80,6 +80,26 @@ groups:
           summary: "{{ $labels.instance }} starts over and over."
           runbook: runbook.md#a-server-is-down-or-not-ready
 
+  # Nodes, gates and connectors. The servers of one job have the same data, so a backup of any one is enough.
+  - name: dcann-backups
+    rules:
+      - alert: DcannBackupOld
+        expr: time() - max by (job) (dcann_backup_last_success_timestamp_seconds > 0) > 30 * 3600
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The last good backup of {{ $labels.job }} is {{ $value | humanizeDuration }} old."
+          runbook: runbook.md#backups-have-stopped
+      - alert: DcannNoBackup
+        # The offset gives a new server its first night.
+        expr: >-
+          max by (job) (max_over_time(dcann_backup_last_success_timestamp_seconds[30h])) == 0
+          and max by (job) (dcann_backup_last_success_timestamp_seconds offset 30h)
+        labels: {severity: ticket}
+        annotations:
+          summary: "No server of {{ $labels.job }} has had a good backup."
+          runbook: runbook.md#backups-have-stopped
+
   # Nodes: the cluster. Only the leader has the metrics of members.
   - name: dcann-cluster
     rules:

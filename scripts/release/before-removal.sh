@@ -1,7 +1,7 @@
 #!/bin/sh
 # dpkg says "remove" and rpm says "0" if this is no upgrade.
 set -e
-units='@UNITS@'
+units='@BACKUP_UNITS@ @UNITS@'
 case $1 in remove | 0) ;; *) exit 0 ;; esac
 command -v systemctl >/dev/null || exit 0
 for unit in $units; do

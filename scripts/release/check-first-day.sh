@@ -13,6 +13,8 @@ trap '{ echo "failed in line $LINENO: $BASH_COMMAND"; tail -n 30 /run/printed
 page=/root/docs/first-day.md typed=/root/typed-first-day
 # shellcheck source=scripts/release/blocks.sh
 . /root/blocks.sh
+# shellcheck source=scripts/release/check-backups.sh
+. /root/check-backups.sh
 export DEBIAN_FRONTEND=noninteractive
 
 # prepare gives the machines what the page asks for. Their addresses count as public, and exist only between them.
@@ -100,10 +102,19 @@ END
   dcann config check /etc/dcann/*.yaml >/run/printed 2>&1
 }
 
+# check_backup SERVER UNIT lets a timer fire, and opens its backup on the laptop, which alone has the key.
+check_backup() {
+  on "$1" ./check-first-day.sh fire_timer "$2"
+  on "$1" "! grep -rq AGE-SECRET-KEY /etc/dcann && cat \$(./check-first-day.sh newest_backup $2)" >/root/backup.age
+  dcann backup show --identity D/backup-key.txt /root/backup.age >/run/printed 2>&1
+  grep -q verified /run/printed
+}
+
 # check_prometheus SERVICES
 check_prometheus() {
   eventually is 'count(up{job=~"dcann.*"} == 1)' "$1"
   eventually is 'count(dcann_ready == 1 or dcann_node_ready == 1)' "$1"
+  eventually is 'max(time() - dcann_backup_last_success_timestamp_seconds) < bool 3600' 1
   diff <(grep -c -- '- alert:' /usr/share/dcann/rules.yaml) \
     <(curl -sSf http://127.0.0.1:9090/api/v1/rules | grep -o '"type":"alerting"' | wc -l)
   # Each rule must have seen the servers as they are now, in four rounds.
@@ -186,6 +197,9 @@ first_day() {
 
   echo '-- a holder'
   check_holder
+  echo '-- backups'
+  for server in n1 n2 n3; do check_backup $server dcann; done
+  check_backup n1 dcann-gate
   echo '-- keys and alerts'
   on n1 ./check-first-day.sh check_keys .
   on n1 ./check-first-day.sh check_prometheus 7

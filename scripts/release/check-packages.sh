@@ -12,6 +12,8 @@ trap '{ echo "failed in line $LINENO (${FUNCNAME[*]:-} from ${BASH_LINENO[*]}): 
 format=$2 page=/root/docs/installing.md typed=/root/typed
 # shellcheck source=scripts/release/blocks.sh
 . /root/blocks.sh
+# shellcheck source=scripts/release/check-backups.sh
+. /root/check-backups.sh
 export DEBIAN_FRONTEND=noninteractive
 running=(dcann dcann-gate dcann-wallet dcann-witness dcann-resolver)
 
@@ -112,16 +114,104 @@ check_files() {
   local unit name example
   for unit in /usr/lib/systemd/system/dcann*.service; do
     name=$(basename "$unit" .service)
+    if [[ $name = *-backup ]]; then
+      expect "$(stat -c '%U %a' "/var/backups/${name%-backup}")" "${name%-backup} 700"
+      continue
+    fi
     grep -qF "| \`$name\`" "$page"
     expect "$(grep ^User= "$unit") $(stat -c '%U %G %a' "/var/lib/$name")" "User=$name $name $name 700"
     example=$(sed -n 's,^EnvironmentFile=/etc/dcann/,/usr/share/dcann/examples/,p' "$unit")
     bash -c ". ${example:-/dev/null} && $(sed -n 's/^ExecStart=//p' "$unit") --help" >/dev/null # all its flags exist
   done
   expect "$(stat -c '%U %a' /var/lib/dcann-zone-public)" 'dcann-zone 755'
-  expect "$(systemd-analyze verify /usr/lib/systemd/system/dcann*.service 2>&1 || echo failed)" ''
+  expect "$(systemd-analyze verify /usr/lib/systemd/system/dcann*.{service,timer} 2>&1 || echo failed)" ''
   diff -r -x examples /root/docs/deploy /usr/share/dcann
   check_manual /usr
   [ "$format" = deb ] || rpm --verify dcann
+}
+
+# timers_are ENABLED ACTIVE
+timers_are() {
+  local timer
+  for timer in dcann{,-gate,-connector}-backup.timer; do
+    expect "$(systemctl show --value -p UnitFileState "$timer") $(systemctl show --value -p ActiveState "$timer")" "$1 $2"
+  done
+}
+
+start_connector() {
+  dcann connector init --dir C --trust /etc/dcann/trust.txt --name Shop --url http://localhost:7480 \
+    --redirect-uri http://localhost:7480/back
+  sed -i 's,^data: .*,data: /var/lib/dcann-connector,' C/connector.yaml
+  install -o dcann-connector -m 0600 C/{connector.yaml,sign.pem,app.*} /etc/dcann/
+  systemctl start dcann-connector
+} >/run/printed 2>&1
+
+# lose_data SERVER
+lose_data() {
+  systemctl stop "$1"
+  find "/var/lib/$1" -mindepth 1 -delete
+}
+
+check_backups() {
+  local server recipient
+  start_connector
+  eventually curl -sSf -o /root/connector-keys http://localhost:7480/keys
+  dcann gate place add --config /etc/dcann/gate.yaml "$(cat alice)" notes accounts/1 >/run/printed 2>&1
+  age-keygen -o backup-key.txt 2>/run/printed
+  # shellcheck disable=SC2034 # the page reads it
+  recipient=$(age-keygen -y backup-key.txt)
+
+  timers_are disabled inactive
+  block Backups
+  for server in dcann{,-gate,-connector}; do
+    fire_timer "$server"
+    systemctl stop "$server-backup.timer" # the check may run at four in the morning
+    check_retention "$server"
+    check_full_disk "$server"
+  done
+
+  check_restores
+  systemctl start dcann{,-gate,-connector}-backup.timer
+}
+
+# check_restores starts each kind of server from its encrypted backup.
+check_restores() {
+  echo '-- restores'
+  install -d -o dcann /srv/restored
+  printf '%s\n' 'country: xz' 'data: /srv/restored' 'http: 127.0.0.1:7408' >/srv/restored.yaml
+  check_restore dcann dcann restore --config /srv/restored.yaml
+  dcann serve --config /srv/restored.yaml 2>/run/restored.log &
+  eventually curl -sSf "http://127.0.0.1:7408/1.0/identifiers/$(cat alice)"
+  kill $!
+  wait $!
+
+  cp -p /var/lib/dcann-gate/revocations /srv/journal
+  lose_data dcann-gate
+  check_restore dcann-gate dcann gate restore --config /etc/dcann/gate.yaml --replay /srv/journal
+  systemctl start dcann-gate
+  eventually dcann gate place list --config /etc/dcann/gate.yaml
+  grep -q accounts/1 /run/printed
+
+  lose_data dcann-connector
+  check_restore dcann-connector dcann connector restore --config /etc/dcann/connector.yaml
+  systemctl start dcann-connector
+  eventually curl -sSf http://localhost:7480/keys
+  cmp /run/printed /root/connector-keys
+  all_work
+}
+
+# check_shared_backups GATE-USER makes backups without any settings. No server with the shared user can read them.
+check_shared_backups() {
+  local file
+  timers_are disabled inactive
+  back_up dcann
+  back_up dcann-gate
+  expect "$(stat -c %U /var/backups/dcann/* | sort -u) $(stat -c %U /var/backups/dcann-gate/* | sort -u)" "dcann $1"
+
+  for file in /var/backups/dcann{,-gate}/*; do
+    dcann backup show "$file" >/run/printed 2>&1
+    expect "$(within dcann-wallet head -c 1 "$file" || echo hidden)" hidden
+  done
 }
 
 check_removal() {
@@ -129,7 +219,7 @@ check_removal() {
   expect "$(systemctl list-units --no-legend --state active 'dcann*')" ''
   rm /etc/systemd/system/dcann-resolver.service
   expect "$(find /usr/bin /usr/share/doc /usr/lib/systemd /etc/systemd /run/systemd/generator -name 'dcann*')" ''
-  ls /etc/dcann/checkpoint-key.pem /var/lib/dcann/* /var/lib/dcann-gate/* >/dev/null
+  ls /etc/dcann/checkpoint-key.pem /var/lib/dcann/* /var/lib/dcann-gate/* /var/backups/dcann/* >/dev/null
 }
 
 new() {
@@ -144,8 +234,10 @@ new() {
   start_servers dcann-gate
   all_work
   check_isolated
+  check_backups
   if [ "$format" = deb ]; then cd later && block Upgrade; else install_from later && systemctl restart dcann; fi
   is_version v1.999.0
+  timers_are enabled active
   expect "$(readlink "/proc/$(pid dcann)/exe")" /usr/bin/dcann # not the deleted one
   expect "$(systemctl is-enabled "${running[@]}" | sort -u)" enabled
   check_kill
@@ -174,6 +266,7 @@ upgraded() {
   for unit in "${running[@]}"; do runs_as "$unit" dcann; done
   check_isolated
   expect "$(dcann gate systemd-unit --config /etc/dcann/gate.yaml | grep ^User=)" User=dcann
+  check_shared_backups dcann
 }
 
 # The machine of upgraded has booted again.
@@ -188,6 +281,7 @@ rebooted() {
   runs_as dcann-wallet dcann
   check_isolated
   expect "$(dcann gate systemd-unit --config /etc/dcann/gate.yaml | grep ^User=)" User=dcann-gate
+  check_shared_backups dcann-gate
   check_removal
 }
 

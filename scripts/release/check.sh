@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Makes the release of this commit for linux/amd64, makes it again elsewhere and compares, then installs it in each way.
-# It needs root, lintian, skopeo, umoci, man, systemd-nspawn, and two systems that machine.sh has made. The second has
+# It needs root, age, lintian, skopeo, umoci, man, systemd-nspawn, and two systems that machine.sh has made. The second has
 # caddy, prometheus, openssh-server and iproute2 too.
 #
 #   check.sh SYSTEM FIRST-DAY-SYSTEM
@@ -25,7 +25,7 @@ overlay() {
 check_first_day() {
   echo '-- the first day'
   overlay "$first_day" "$work/prepared"
-  cp -r "$work/other clone/docs" scripts/release/{blocks,check-first-day}.sh "$work/prepared/root/"
+  cp -r "$work/other clone/docs" scripts/release/{blocks,check-backups,check-first-day}.sh "$work/prepared/root/"
   scripts/release/machine.sh run "$work/prepared" ./check-first-day.sh prepare
   umount "$work/prepared"
   for host in country{,-n1,-n2,-n3}; do overlay "$work/prepared.changes:$first_day" "$work/$host"; done
@@ -66,7 +66,8 @@ unshare --mount --net --pid --fork --kill-child --mount-proc \
 on_new_machine() {
   local step machine=$work/machine
   overlay "$system" "$machine"
-  cp -r "$work"/{earlier,first,later} "$work/other clone/docs" scripts/release/{blocks,check-packages}.sh "$machine/root/"
+  cp -r "$work"/{earlier,first,later} "$work/other clone/docs" scripts/release/{blocks,check-backups,check-packages}.sh "$machine/root/"
+  cp "$(command -v age)" "$(command -v age-keygen)" "$machine/usr/bin/"
   for step in "${@:2}"; do scripts/release/machine.sh run "$machine" ./check-packages.sh "$step" "$1"; done
   cat "$machine/root/typed" >>"$work/typed"
   umount "$machine"

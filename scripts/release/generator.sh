@@ -64,16 +64,27 @@ units=$(find /usr/lib/systemd/system /etc/systemd/system -maxdepth 1 -name 'dcan
   sed 's/\.service$//' | sort -u)
 used=$(for unit in $units; do used_by "$unit" | sed "/./!d; s|^|$unit |"; done)
 private=$(private_paths | grep -xE '/[A-Za-z0-9._/@+~-]+' | sort -u)
-grep -oE '^dcann[a-z-]*' $list | while read -r unit; do
+
+# keep_user UNIT GROUP writes the drop-in of a unit.
+keep_user() {
+  unit=$1
   settings=$(own_files "$unit" | xargs -r -d '\n' grep -hE '^(User|Group)=' || true)
   user=$(echo "$settings" | sed -n 's/^User=//p' | tail -n 1)
   [ -n "$user" ] || [ -e "/etc/systemd/system/$unit.service" ] || user=dcann
-  [ "$user" = dcann ] || continue # the operator has chosen another
+  [ "$user" = dcann ] || return 0 # the operator has chosen another
   mkdir -p "$output/$unit.service.d"
   {
-    printf '%s\n' "# $list names this unit: see /usr/share/doc/dcann/docs/installing.md" '[Service]' User=dcann
+    printf '%s\n' "# $list names $2: see /usr/share/doc/dcann/docs/installing.md" '[Service]' User=dcann
     # A process with the same user and group could open the hidden files through /proc/PID/root of another server.
-    case $settings in *Group=*) ;; *) printf '%s\n' "Group=$unit" SupplementaryGroups=dcann ;; esac
+    case $settings in *Group=*) ;; *) printf '%s\n' "Group=$2" SupplementaryGroups=dcann ;; esac
     echo "$private" | without "$(printf '%s\n' "$used" | sed -n "s/^$unit //p")" | sed 's/^/InaccessiblePaths=-/'
   } >"$output/$unit.service.d/00-shared-user.conf"
+}
+
+grep -oE '^dcann[a-z-]*' $list | while read -r server; do
+  keep_user "$server" "$server"
+  # The package's backup needs the user of its server. An operator's own unit of that name stays as it is.
+  if [ -e "/usr/lib/systemd/system/$server-backup.service" ] && [ ! -e "/etc/systemd/system/$server-backup.service" ]; then
+    keep_user "$server-backup" "$server"
+  fi
 done

@@ -29,13 +29,17 @@ var (
 const about = summary + `
 A data passport is an identifier that a person owns. It says in which vaults
 her data lives, and which keys sign her permissions. This package has the
-program dcann, and a systemd unit for each of its servers. It starts none.`
+program dcann, a systemd unit for each of its servers, and timers for their
+backups. It starts none.`
 
 // writePackages writes the deb and the rpm.
 func (r *release) writePackages(t target, all []file) error {
 	all = append(slices.Clip(all), file{path: "lib/systemd/system-generators/dcann-shared-user", content: generator, mode: 0o755})
 	for _, u := range r.units {
 		all = append(all, text("lib/systemd/system/"+u.name+".service", []byte(u.content)))
+		if backup, ok := backupOf(u); ok {
+			all = append(all, backup.files()...)
+		}
 	}
 
 	for format, packager := range map[string]nfpm.Packager{"deb": deb.Default, "rpm": rpm.DefaultRPM} {
@@ -116,7 +120,7 @@ func (r *release) stage(info *nfpm.Info, format string, all []file) error {
 
 // scriptValues fills the units, their users and their directories into the package's scripts.
 func (r *release) scriptValues() *strings.Replacer {
-	var users, dirs []string
+	var users, dirs, backupUnits []string
 	for _, u := range r.units {
 		users = append(users, u.name)
 		for i, dir := range u.dirs {
@@ -126,10 +130,15 @@ func (r *release) scriptValues() *strings.Replacer {
 			}
 			dirs = append(dirs, u.name+":"+mode+":"+dir)
 		}
+
+		if backup, ok := backupOf(u); ok {
+			dirs = append(dirs, u.name+":0700:"+backup.dir())
+			backupUnits = append(backupUnits, backup.name()+".timer", backup.name()+".service")
+		}
 	}
 
 	slices.Sort(users)
 	slices.Reverse(users) // after-install.sh makes dcann last
 	return strings.NewReplacer("@UNITS@", strings.Join(users, ".service ")+".service", "@USERS@", strings.Join(users, " "),
-		"@DIRECTORIES@", strings.Join(dirs, " "))
+		"@DIRECTORIES@", strings.Join(dirs, " "), "@BACKUP_UNITS@", strings.Join(backupUnits, " "))
 }
