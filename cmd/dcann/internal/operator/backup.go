@@ -69,7 +69,7 @@ func runBackup(ctx context.Context, op *admin, output *backups.Output, stale boo
 			h, err = op.backup(ctx, w, stale)
 			return backupResult(h), err
 		},
-		Report: func() error { return op.post(ctx, wire.PathBackup+lastbackup.ReportPath, nil) },
+		Report: func() error { return op.reportBackup(ctx) },
 	})
 	if err != nil {
 		return err
@@ -140,6 +140,15 @@ func (o *admin) backup(ctx context.Context, w io.Writer, stale bool) (archive.He
 		return h, registry.Errorf(registry.Unavailable, "the backup of the node at %s failed: %v", o.address.where, err)
 	}
 	return h, nil
+}
+
+// reportBackup tells the node that its backup is verified and stored.
+func (o *admin) reportBackup(ctx context.Context) error {
+	err := o.post(ctx, wire.PathBackup+lastbackup.ReportPath, nil)
+	if errors.Is(err, registry.Unverifiable) { // the plain 404 of an older release, which would be blamed on a proxy
+		return errors.New("the node does not know this call")
+	}
+	return err
 }
 
 // NewRestoreCommand returns dcann restore.
