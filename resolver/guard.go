@@ -22,7 +22,11 @@ const (
 	breakAfter  = 3      // fetches in a row that reach no node
 	maxFailures = 10_000 // records of one country whose failures are remembered
 
-	shortestPause, longestPause = time.Second, 5 * time.Minute // bounds of the backoff
+	// The bounds of the backoff. A fault that has passed is still reported for up to longestPause.
+	shortestPause = time.Second
+	longestPause  = 20 * time.Second
+
+	outageGap = 5 * time.Minute // a failure that comes this long after the last pause begins a new outage
 )
 
 func timeoutError(country registry.Country) *Error {
@@ -79,7 +83,7 @@ type outage struct {
 // prolonged returns the outage after another failure. The new pause is a quarter of the outage's duration, within the bounds.
 func (o outage) prolonged(failure Error, now time.Time) outage {
 	// If the last pause ended long ago, nothing shows that the outage has lasted in between. Count this as a new one.
-	if now.Sub(o.pause.until) > longestPause {
+	if now.Sub(o.pause.until) > outageGap {
 		o.since = now
 	}
 	backoff := min(max(now.Sub(o.since)/4, shortestPause), longestPause)

@@ -117,8 +117,8 @@ func TestADayWithoutACountry(t *testing.T) {
 			}
 			w.fails(nobody("xz", i), Unreachable, "")
 		}
-		if n := asked.Load(); n > 330 || n < 200 {
-			w.Errorf("%d requests: expected about one in five minutes", n)
+		if n := asked.Load(); n > 1450 || n < 1400 {
+			w.Errorf("%d requests: expected about one for the two lookups of each minute", n)
 		}
 		if _, err := w.resolver.Find(w.Context(), string(w.Alice),
 			Query{Miss: func(registry.Country) error { return io.EOF }}); err != nil {
@@ -131,6 +131,25 @@ func TestADayWithoutACountry(t *testing.T) {
 		if w.resolves(w.Alice).Proof.Stale {
 			w.Error("the country is back, and the answer is stale")
 		}
+	})
+}
+
+func TestALongOutageEndsWithinHalfAMinute(t *testing.T) {
+	serving(t, func(w *world, node *http.Handler, asked *atomic.Int64) {
+		*node = nil
+		for i := range 600 {
+			time.Sleep(time.Second)
+			if e := w.fails(nobody("xz", i), Unreachable, ""); e.RetryAfter > 30*time.Second {
+				w.Fatalf("second %d: the failure is kept for %s", i, e.RetryAfter)
+			}
+		}
+		if n := asked.Load(); n > 60 {
+			w.Errorf("%d requests in ten minutes: expected a backoff", n)
+		}
+
+		*node = w.Seal()
+		time.Sleep(30 * time.Second)
+		w.leadsTo(endpoint)
 	})
 }
 

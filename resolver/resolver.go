@@ -33,7 +33,7 @@ type Options struct {
 	MaxStale time.Duration
 
 	// Backoff enables a circuit breaker, for servers. A failure is then returned again without a request, for 1 s at first
-	// and up to 5 minutes as it lasts. After three unreachable records in a row, that applies to the whole country.
+	// and up to 20 s as it lasts. After three unreachable records in a row, that applies to the whole country.
 	Backoff bool
 
 	// OnFetch is called each time that a country was asked. failure is nil for a proved answer. It may be

@@ -35,8 +35,16 @@ func (c *Company) relocated(ctx context.Context, provider registry.ID, url strin
 	ctx, cancel := context.WithTimeout(ctx, recheckTimeout)
 	defer cancel()
 
+	// Between rechecks only the cache counts, or a silent registry would delay the answer for every missing file.
 	query := resolver.Query{RecordOnly: true, Fresh: c.takeRecheck(provider)}
+	if !query.Fresh {
+		query.Miss = func(registry.Country) error { return resolver.Unreachable }
+	}
+
 	p := resolver.Party(c.resolver.Find(ctx, string(provider), query))
+	if query.Fresh {
+		c.rechecked.Store(provider, time.Now()) // the pause begins when the lookup has ended
+	}
 	return p.ActiveProvider() && p.Record.Endpoints[0].URL != url
 }
 

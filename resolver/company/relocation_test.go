@@ -3,6 +3,7 @@ package company_test
 import (
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -33,7 +34,7 @@ func TestAProviderChangesItsURL(t *testing.T) {
 		for _, atOldURL := range []string{"nobody", "the gate"} {
 			t.Run(name+"/"+atOldURL, func(t *testing.T) {
 				gatetest.Bubble(t, func(t *testing.T) {
-					s := cachingScene(t)
+					s := cachingScene(t, memnet.Transport())
 					a := s.access()
 					s.vault.Endpoints[0].URL += "new/"
 					s.vault.Update()
@@ -54,7 +55,7 @@ func TestAProviderChangesItsURL(t *testing.T) {
 
 func TestAVaultsOutageDoesNotLoadTheRegistry(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
-		s := cachingScene(t)
+		s := cachingScene(t, memnet.Transport())
 		a := s.access()
 		s.vault.Serve(http.NotFoundHandler())
 
@@ -68,11 +69,43 @@ func TestAVaultsOutageDoesNotLoadTheRegistry(t *testing.T) {
 	})
 }
 
+func TestASilentRegistryDoesNotDelayEveryMissingFile(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		toRegistry := &silenceable{next: memnet.Transport()}
+		s := cachingScene(t, toRegistry)
+		a := s.access()
+		time.Sleep(90 * time.Second) // the cached record has expired, and the token has not
+		toRegistry.silent.Store(true)
+
+		began := time.Now()
+		for range 10 {
+			s.is(vault.NotFound, read(a, a.Locations()[0]+"missing/"))
+		}
+		if waited := time.Since(began); waited > 6*time.Second {
+			t.Errorf("the reads took %s of virtual time: expected one wait for the registry", waited)
+		}
+	})
+}
+
+// silenceable is a transport that can stop answering.
+type silenceable struct {
+	next   http.RoundTripper
+	silent atomic.Bool
+}
+
+func (s *silenceable) RoundTrip(r *http.Request) (*http.Response, error) {
+	if !s.silent.Load() {
+		return s.next.RoundTrip(r)
+	}
+	<-r.Context().Done()
+	return nil, r.Context().Err()
+}
+
 // cachingScene is a scene in a bubble whose company caches records, as a server does.
-func cachingScene(t *testing.T) *scene {
+func cachingScene(t *testing.T, toRegistry http.RoundTripper) *scene {
 	s := sceneIn(gatetest.Public(t))
 	s.T = t
-	r := resolver.New(s.Trust, resolver.Options{Now: s.Now, Transport: memnet.Transport()})
+	r := resolver.New(s.Trust, resolver.Options{Now: s.Now, Transport: toRegistry})
 	t.Cleanup(r.Close)
 
 	s.company = company.New(s.shop.Signer, r, company.Options{Transport: s.Transport})

@@ -24,6 +24,7 @@ var known = []struct{ text, shown string }{
 	{text: "not a directory"},
 	{text: "is a directory"},
 	{text: "file does not exist"},
+	{text: "the file is empty"},
 
 	{text: "certificate has expired or is not yet valid", shown: "its certificate has expired, or this machine's clock is wrong"},
 	{text: "certificate signed by unknown authority", shown: "this machine does not trust the authority of its certificate"},

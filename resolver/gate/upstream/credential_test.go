@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -30,5 +31,12 @@ func TestTheCredentialsFileIsReloaded(t *testing.T) {
 		storagetest.Must(t, os.WriteFile(file, []byte("Bearer new\r\n"), 0o600))
 		time.Sleep(time.Second)
 		storagetest.Must(t, v.Ping(t.Context()))
+
+		storagetest.Must(t, os.Truncate(file, 0))
+		time.Sleep(time.Second)
+		storagetest.Must(t, v.Ping(t.Context()))
+		if warnings := v.Warnings(); len(warnings) != 1 || !strings.HasSuffix(warnings[0], "the file is empty") {
+			t.Errorf("for an emptied file, the warnings are %q", warnings)
+		}
 	})
 }

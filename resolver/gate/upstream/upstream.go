@@ -86,7 +86,7 @@ func New(base string, o Options) (*Vault, error) {
 	u.Path = "/" + strings.TrimPrefix(u.Path, "/")
 	u.RawPath = u.EscapedPath()
 
-	credential, err := pemfile.Watch(o.AuthorizationFile, o.readCredential)
+	credential, err := o.watchCredential()
 	if err != nil {
 		return nil, err
 	}
@@ -103,6 +103,23 @@ func New(base string, o Options) (*Vault, error) {
 		o.Transport = outbound.Failover(t)
 	}
 	return &Vault{base: *u, options: o, credential: credential, writes: &writeState{locks: map[string]chan struct{}{}}}, nil
+}
+
+// watchCredential accepts a file that is empty from the start. One that becomes empty is probably being rewritten.
+func (o Options) watchCredential() (*pemfile.Watched[string], error) {
+	hadCredential := false
+	return pemfile.Watch(o.AuthorizationFile, func() (string, error) {
+		credential, err := o.readCredential()
+		if err != nil {
+			return "", err
+		}
+		if credential == "" && hadCredential {
+			return "", errors.New("upstream-auth-file: the file is empty")
+		}
+
+		hadCredential = credential != ""
+		return credential, nil
+	})
 }
 
 func (o Options) readCredential() (string, error) {
