@@ -15,6 +15,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// minResume is how long a broken download tries to continue, unless Device.Retry is longer.
+const minResume = 15 * time.Second
+
 // gates keeps her sessions at the gates of providers.
 type gates struct {
 	device   *Device
@@ -53,8 +56,10 @@ func (gs *gates) session(ctx context.Context, provider registry.ID) (*vault.Sess
 	}
 
 	gs.remember(provider)
-	gs.sessions[provider] = gate.As(by, vault.ScopeHolder)
-	return gs.sessions[provider], nil
+	s := gate.As(by, vault.ScopeHolder)
+	s.ResumeFor = max(minResume, gs.device.Retry)
+	gs.sessions[provider] = s
+	return s, nil
 }
 
 // gatesFile is the content of gates.json.

@@ -83,8 +83,14 @@ func (r rescue) store(ctx context.Context, from *copyfile.Reader, f copyfile.Fil
 			return err
 		}
 		defer content.Close()
-		return r.target.Put(ctx, r.target.path, as, vault.Upload{Body: content, Size: f.Size, Type: f.Type, SHA256: f.SHA256,
+
+		body := &failedReader{Reader: content}
+		err = r.target.Put(ctx, r.target.path, as, vault.Upload{Body: body, Size: f.Size, Type: f.Type, SHA256: f.SHA256,
 			Modified: f.Modified, New: r.have[as] == nil, Exact: true})
+		if unread := body.failure(); unread != nil {
+			return fmt.Errorf("the exported copy has changed on this machine, or cannot be read: %w", unread)
+		}
+		return err
 	})
 	if errors.Is(err, vault.Precondition) {
 		return r.errNotKept()

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"net/http/httptrace"
+	"sync/atomic"
 	"time"
 
 	"github.com/dcann/dcann/registry/grant"
@@ -54,9 +56,25 @@ type retrying struct {
 	device *Device
 }
 
+// send repeats a GET once if the connection breaks within the response's header. With many small files, most breaks fall there.
+// net/http repeats only a request that got no byte, and a download resumes only within its body.
+func (t retrying) send(r *http.Request) (*http.Response, error) {
+	if r.Method != http.MethodGet {
+		return t.next.RoundTrip(r)
+	}
+
+	var begun atomic.Bool
+	trace := &httptrace.ClientTrace{GotFirstResponseByte: func() { begun.Store(true) }}
+	answer, err := t.next.RoundTrip(r.WithContext(httptrace.WithClientTrace(r.Context(), trace)))
+	if err != nil && begun.Load() {
+		return t.next.RoundTrip(r)
+	}
+	return answer, err
+}
+
 func (t retrying) RoundTrip(r *http.Request) (*http.Response, error) {
 	for began := time.Now(); ; {
-		answer, err := t.next.RoundTrip(r)
+		answer, err := t.send(r)
 		if err != nil || r.Body != nil && r.GetBody == nil {
 			return answer, err
 		}

@@ -84,11 +84,7 @@ func (s *Session) Get(ctx context.Context, path, name string) (*http.Response, e
 	if err != nil {
 		return nil, err
 	}
-	answer, err := s.send(ctx, http.MethodGet, to, nil, nil)
-	if err == nil {
-		CheckBody(answer, name)
-	}
-	return answer, err
+	return s.download(ctx, to, name)
 }
 
 func (s *Session) upload(ctx context.Context, method, route string, u Upload) (*http.Response, error) {

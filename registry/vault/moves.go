@@ -22,9 +22,5 @@ func (s *Session) Places(ctx context.Context) ([]Place, error) {
 // GetDeleted opens the deleted file with this id, also if its place is deleted. It needs FeatureMoves. The caller
 // closes the body of the answer, which is checked as by Get.
 func (s *Session) GetDeleted(ctx context.Context, id string) (*http.Response, error) {
-	answer, err := s.send(ctx, http.MethodGet, PathDeleted+"/"+url.PathEscape(id), nil, nil)
-	if err == nil {
-		CheckBody(answer, "version "+id)
-	}
-	return answer, err
+	return s.download(ctx, PathDeleted+"/"+url.PathEscape(id), "version "+id)
 }

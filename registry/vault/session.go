@@ -23,6 +23,10 @@ import (
 type Session struct {
 	Gate *Gate
 
+	// ResumeFor is how long a download tries to continue after each break of its connection. If the file has changed by
+	// then, the read fails with Unavailable. With 0, the first break ends the download. Set it before the first call.
+	ResumeFor time.Duration
+
 	by    grant.Signer
 	scope Scope
 

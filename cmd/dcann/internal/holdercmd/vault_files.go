@@ -177,7 +177,11 @@ func digestOf(path string) (string, error) {
 		return "", err
 	}
 	defer f.Close()
+	return digestOfContent(f)
+}
+
+func digestOfContent(content io.Reader) (string, error) {
 	hash := sha256.New()
-	_, err = io.Copy(hash, f)
+	_, err := io.Copy(hash, content)
 	return hex.EncodeToString(hash.Sum(nil)), err
 }

@@ -40,9 +40,11 @@ company may have written the file. With --out, the file there is whole, or stays
 For a strand, or a folder of it that ends in a slash, --out is the directory that gets its
 files. Those that are there with the same content are skipped, others with their names are
 replaced, and none is deleted. No link is followed out of that directory. A file that cannot be
-fetched is named, the others are fetched, and the exit code is 1. A transfer that stands still
-ends after a minute, or --timeout.
-A vault that limits requests is waited for just as long, or for --retry.`,
+fetched is named, the others are fetched, and the exit code is 1.
+
+If the connection breaks, or stands still for a minute or --timeout, the download continues where
+it stopped. It tries that for 15 seconds, or a longer --retry. If the file has changed meanwhile,
+the exit code is 3. A vault that limits requests is waited for a minute, --timeout or --retry.`,
 		Example: `  dcann vault get purchases/2026.json
   dcann vault get purchases/scans/march.pdf --out march.pdf
   dcann vault get purchases/scans/ --out Scans`,

@@ -38,8 +38,10 @@ back for four days.
 
 Files that you name are always stored. In a folder, those that the vault has with the same
 content are skipped, so after an interruption the same command goes on. A file that cannot be
-stored is named, the others are stored, and the exit code is 1, or 2 if you have named a file
-that cannot be read. A transfer that stands still ends after a minute, or --timeout.
+stored, or changes during its upload, is named, and the others are stored. The exit code is then 1,
+or 2 if you have named a file that cannot be read.
+
+A transfer that stands still ends after a minute, or --timeout.
 A vault that limits requests is waited for just as long, or for --retry.`,
 		Example: `  dcann vault put purchases 2026.json
   dcann vault put purchases/scans/ *.pdf
@@ -209,9 +211,19 @@ func (u *uploads) list(ctx context.Context) error {
 }
 
 func (u *uploads) put(ctx context.Context, t *transfer) (err error) {
-	up := vault.Upload{Body: u.session.Stdin, Size: -1, Type: mime.TypeByExtension(path.Ext(t.Name))}
-	if t.size >= 0 && u.vault.Gate.Has(vault.FeatureDigests) {
-		if up.SHA256, err = digestOf(t.File); err != nil {
+	from := &source{reader: u.session.Stdin}
+	if t.File != "-" {
+		file, err := os.Open(t.File)
+		if err != nil {
+			return fileError{cli.Usage(err)}
+		}
+		defer file.Close()
+		from = sourceOf(file)
+	}
+
+	up := vault.Upload{Body: io.TeeReader(from, &u.batch), Size: from.size(), Type: mime.TypeByExtension(path.Ext(t.Name))}
+	if up.Size >= 0 && u.vault.Gate.Has(vault.FeatureDigests) {
+		if up.SHA256, err = from.digest(); err != nil {
 			return fileError{cli.Usage(err)}
 		}
 		t.Skipped = up.SHA256 == t.there.SHA256 && !t.there.Damaged
@@ -220,22 +232,11 @@ func (u *uploads) put(ctx context.Context, t *transfer) (err error) {
 		}
 	}
 
-	if t.File != "-" {
-		file, err := os.Open(t.File)
-		if err != nil {
-			return fileError{cli.Usage(err)}
-		}
-		defer file.Close()
-		if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
-			up.Size = info.Size()
-		}
-		up.Body = file
+	if err := u.vault.Put(ctx, u.place, t.Name, up); err != nil {
+		return from.explain(err, up.SHA256)
 	}
-
-	up.Body = io.TeeReader(up.Body, &u.batch)
-	err = u.vault.Put(ctx, u.place, t.Name, up)
-	if err == nil && t.named {
+	if t.named {
 		u.say("stored %s/%s", t.Strand, t.Name)
 	}
-	return err
+	return nil
 }

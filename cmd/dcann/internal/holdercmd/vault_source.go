@@ -1,0 +1,93 @@
+package holdercmd
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"math"
+	"os"
+	"sync/atomic"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// source is the local end of an upload. It keeps its own failure, which a transport would report as the vault's. If the file
+// changes, source withholds the last bytes, so that no vault stores a mixture of two versions.
+type source struct {
+	reader io.Reader
+	file   *os.File    // nil unless reader is a regular file
+	before fs.FileInfo // of file, before its first byte was read
+	offset int64
+	err    atomic.Pointer[fileError] // a transport reads in its own goroutine
+}
+
+// sourceOf returns the source of a file that was just opened.
+func sourceOf(file *os.File) *source {
+	info, err := file.Stat()
+	if err != nil || !info.Mode().IsRegular() {
+		return &source{reader: file}
+	}
+	return &source{reader: file, file: file, before: info}
+}
+
+// size returns the length of the upload, or -1 for a stream.
+func (s *source) size() int64 {
+	if s.file == nil {
+		return -1
+	}
+	return s.before.Size()
+}
+
+func (s *source) Read(p []byte) (int, error) {
+	if s.offset > 0 && s.offset == s.size() { // the vault has it all, so a later change does not matter
+		return 0, io.EOF
+	}
+
+	n, err := s.reader.Read(p)
+	s.offset += int64(n)
+	if err != nil && err != io.EOF {
+		return 0, s.fail(fileError{cli.Usagef("the file cannot be read on this machine: %w", err)})
+	}
+
+	atEnd := err == io.EOF || s.offset >= s.size()
+	if atEnd && s.file != nil && s.modified() {
+		return 0, s.fail(errChanged(s.file.Name()))
+	}
+	return n, err
+}
+
+func (s *source) modified() bool {
+	now, err := s.file.Stat()
+	return err != nil || now.Size() != s.before.Size() || !now.ModTime().Equal(s.before.ModTime())
+}
+
+func (s *source) fail(err fileError) error {
+	s.err.Store(&err)
+	return err
+}
+
+// digest returns the SHA-256 of a regular file. It does not move the position of Read.
+func (s *source) digest() (string, error) {
+	return digestOfContent(io.NewSectionReader(s.file, 0, math.MaxInt64))
+}
+
+// explain returns the cause of a failed upload if that is on this machine, and otherwise err. announced is the digest that
+// the vault was told, or empty.
+func (s *source) explain(err error, announced string) error {
+	if local := s.err.Load(); local != nil {
+		return *local
+	}
+
+	if announced != "" && errors.Is(err, vault.Damaged) { // a write may leave the size and the time as they were
+		if sum, _ := s.digest(); sum != announced {
+			return errChanged(s.file.Name())
+		}
+	}
+	return err
+}
+
+func errChanged(path string) fileError {
+	return fileError{fmt.Errorf("%s changed on this machine during the upload: store it again when no program writes to it", path)}
+}

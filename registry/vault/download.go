@@ -1,0 +1,218 @@
+package vault
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// download opens the file at a route. Its body resumes as ResumeFor says, and is checked against the file's digest.
+// name is for messages.
+func (s *Session) download(ctx context.Context, route, name string) (*http.Response, error) {
+	answer, err := s.send(ctx, http.MethodGet, route, nil, nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if s.ResumeFor > 0 && resumable(answer) {
+		ctx, cancel := context.WithCancel(ctx)
+		answer.Body = &resumingBody{
+			get:     func(h http.Header) (*http.Response, error) { return s.send(ctx, http.MethodGet, route, h, nil) },
+			done:    ctx.Done(),
+			cancel:  cancel,
+			timeout: s.ResumeFor,
+			name:    name,
+			first:   answer.Header.Clone(),
+			size:    answer.ContentLength,
+			part:    answer.Body,
+		}
+	}
+	CheckBody(answer, name)
+	return answer, nil
+}
+
+// resumable reports whether a later response can be told to have the same content as this one.
+func resumable(answer *http.Response) bool {
+	h := answer.Header
+	if answer.StatusCode != http.StatusOK || h.Get("Content-Encoding") != "" {
+		return false
+	}
+	if digest, _ := ParseDigest(h); digest != nil {
+		return true
+	}
+
+	// A file at an upstream has no digest. Servers such as nginx derive the ETag from the size and the time in seconds, so
+	// it identifies the content only after that second has passed (RFC 9110, section 8.8.2.2).
+	modified, err := http.ParseTime(h.Get("Last-Modified"))
+	if err != nil {
+		return hasStrongETag(h)
+	}
+	date, err := http.ParseTime(h.Get("Date"))
+	return err == nil && hasStrongETag(h) && date.Sub(modified) > time.Second
+}
+
+func hasStrongETag(h http.Header) bool { return strings.HasPrefix(h.Get("Etag"), `"`) }
+
+// sameVersion compares the header of a resumable response with that of a later one.
+func sameVersion(first, later http.Header) bool {
+	if digest, _ := ParseDigest(first); digest != nil {
+		other, _ := ParseDigest(later)
+		return string(digest) == string(other)
+	}
+	modified := later.Get("Last-Modified") // a 206 may omit it
+	return first.Get("Etag") == later.Get("Etag") && (modified == "" || modified == first.Get("Last-Modified"))
+}
+
+// resumingBody reads one version of a file, and requests the rest of it whenever the connection breaks.
+type resumingBody struct {
+	get     func(http.Header) (*http.Response, error)
+	done    <-chan struct{} // closed when the caller has given up
+	cancel  context.CancelFunc
+	timeout time.Duration // Session.ResumeFor
+	name    string
+	first   http.Header // of the first response
+
+	size    int64     // of the file; negative while unknown
+	offset  int64     // how many bytes Read has returned
+	broken  error     // why part has ended early
+	brokeAt time.Time // the first failure since the last byte arrived
+	final   error     // what every further Read returns
+
+	mu   sync.Mutex    // during a move, a transport reads while another goroutine may call Close
+	part io.ReadCloser // the body of the latest response; only Read replaces it
+}
+
+func (b *resumingBody) Read(p []byte) (int, error) {
+	for b.final == nil {
+		if b.broken != nil {
+			b.final = b.resume()
+			continue
+		}
+
+		n, err := b.part.Read(p)
+		b.offset += int64(n)
+		switch {
+		case err == nil:
+		case b.offset == b.size, err == io.EOF && b.offset > b.size:
+			b.final = io.EOF
+		case err == io.EOF:
+			b.broken = grant.Errorf(Unreachable, "the download of %q was cut off", b.name)
+		default:
+			b.broken = err
+		}
+
+		if n > 0 {
+			b.brokeAt = time.Time{}
+		}
+		if n > 0 || err == nil {
+			return n, b.final
+		}
+	}
+	return 0, b.final
+}
+
+// resume replaces the broken response. An error ends the download.
+func (b *resumingBody) resume() error {
+	b.part.Close()
+	for b.backOff() {
+		changed, err := b.requestRest()
+		if changed {
+			return grant.Errorf(Unavailable, "the file %q was changed or deleted at the vault during the download", b.name)
+		}
+
+		b.broken = err
+		if !Temporary(err) {
+			break
+		}
+	}
+	return b.broken
+}
+
+// backOff waits before the next attempt, and reports whether to make it. The first one after any progress comes at once.
+func (b *resumingBody) backOff() bool {
+	if b.brokeAt.IsZero() {
+		b.brokeAt = time.Now()
+		return true
+	}
+
+	waited := time.Since(b.brokeAt)
+	pause := min(max(waited, 100*time.Millisecond), 2*time.Second)
+	if waited+pause > b.timeout {
+		return false
+	}
+
+	select {
+	case <-time.After(pause):
+		return true
+	case <-b.done:
+		return false
+	}
+}
+
+// requestRest sets part to a body that begins at offset, unless the vault no longer has this version.
+func (b *resumingBody) requestRest() (changed bool, _ error) {
+	from := b.offset
+	if b.size < 0 { // all bytes may have arrived, and a range must not be empty
+		from = max(from-1, 0)
+	}
+	header := http.Header{"Range": {fmt.Sprintf("bytes=%d-", from)}}
+	if hasStrongETag(b.first) {
+		header.Set("If-Range", b.first.Get("Etag"))
+	}
+
+	answer, err := b.get(header)
+	if err != nil {
+		return errors.Is(err, NotFound) || errors.Is(err, BadRange), err
+	}
+
+	changed, err = b.seek(answer)
+	if changed || err != nil {
+		answer.Body.Close()
+		return changed, err
+	}
+
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.part = answer.Body
+	return false, nil
+}
+
+// seek checks the version of a later response, and skips its body up to offset. A proxy may have ignored the range.
+func (b *resumingBody) seek(answer *http.Response) (changed bool, _ error) {
+	var start, end int64
+	size := answer.ContentLength
+	if answer.StatusCode != http.StatusOK {
+		_, err := fmt.Sscanf(answer.Header.Get("Content-Range"), "bytes %d-%d/%d", &start, &end, &size)
+		if err != nil || start < 0 || start > b.offset {
+			return false, grant.Errorf(Unreachable, "the download of %q was cut off, and the vault did not send the rest", b.name)
+		}
+	}
+
+	resized := size >= 0 && b.size >= 0 && size != b.size
+	if resized || !sameVersion(b.first, answer.Header) {
+		return true, nil
+	}
+	b.size = max(b.size, size)
+
+	if _, err := io.CopyN(io.Discard, answer.Body, b.offset-start); err != nil {
+		return false, grant.Errorf(Unreachable, "the download of %q was cut off, and the vault or its proxy cannot resume it: %v",
+			b.name, err)
+	}
+	return false, nil
+}
+
+func (b *resumingBody) Close() error {
+	b.cancel()
+
+	b.mu.Lock()
+	part := b.part
+	b.mu.Unlock()
+	return part.Close()
+}
