@@ -42,8 +42,13 @@ type market struct {
 }
 
 func newMarket(t *testing.T) *market {
-	m := &market{t: t, vaults: map[registry.ID]*testVault{}}
-	m.address, m.accreditation = devNode(t, func(c *node.Config) { c.CreationsPerHour = -1 })
+	address, accreditation := devNode(t, func(c *node.Config) { c.CreationsPerHour = -1 })
+	return marketAt(t, address, accreditation)
+}
+
+// marketAt is newMarket for a registry that runs already. accreditation is the file of its key.
+func marketAt(t *testing.T, address, accreditation string) *market {
+	m := &market{t: t, address: address, accreditation: accreditation, vaults: map[registry.ID]*testVault{}}
 	m.office = newPerson(t, m.address)
 	m.shop = m.organisation("Corner Shop", "--role", "recipient", "--domain", "shop.example", "--use", "Marketing:"+purchases)
 	return m

@@ -63,7 +63,8 @@ type person struct {
 	line *httptest.Server
 	post atomic.Pointer[func(w http.ResponseWriter, r *http.Request, pass http.Handler)] // nil: writes pass
 
-	watcher io.Writer // also gets standard output, while a command runs; may be nil
+	watcher     io.Writer     // also gets standard output, while a command runs; may be nil
+	clockOffset time.Duration // how fast the clock of her machine is
 }
 
 func newPerson(t *testing.T, registryURL string, keys ...string) *person {
@@ -101,7 +102,8 @@ func (p *person) types(ctx context.Context, args ...string) (code int, stdout, s
 	if p.watcher != nil {
 		to = io.MultiWriter(to, p.watcher)
 	}
-	code = run(ctx, args, strings.NewReader(""), to, &log, append(env, p.env...))
+	now := func() time.Time { return time.Now().Add(p.clockOffset) }
+	code = runWithClock(ctx, now, args, strings.NewReader(""), to, &log, append(env, p.env...))
 	return code, strings.TrimSpace(out.String()), strings.TrimSpace(log.String())
 }
 

@@ -16,7 +16,13 @@ import (
 // run executes one command line and returns its exit code. env has the form of os.Environ. Tests call run in
 // place of main.
 func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer, env []string) int {
-	s := &cli.Session{Args: args, Stdin: stdin, Stdout: stdout, Stderr: stderr, Env: map[string]string{}, Now: time.Now,
+	return runWithClock(ctx, time.Now, args, stdin, stdout, stderr, env)
+}
+
+// runWithClock is run on a machine whose clock is now.
+func runWithClock(ctx context.Context, now func() time.Time, args []string, stdin io.Reader, stdout, stderr io.Writer,
+	env []string) int {
+	s := &cli.Session{Args: args, Stdin: stdin, Stdout: stdout, Stderr: stderr, Env: map[string]string{}, Now: now,
 		Version: buildVersion()}
 	for _, entry := range env {
 		if name, value, ok := strings.Cut(entry, "="); ok {

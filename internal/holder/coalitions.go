@@ -35,7 +35,7 @@ func (co *Coalitions) Fetch(ctx context.Context, id registry.ID) (*compare.Coali
 	if err != nil {
 		return nil, err
 	}
-	return compare.Fetch(ctx, transport, id, company)
+	return compare.Fetch(ctx, transport, id, company, co.device.now())
 }
 
 // Answer writes her answer to its strand, and grants that to the coalition if she agrees. If she has granted it
@@ -93,7 +93,7 @@ func (co *Coalitions) accepting(ctx context.Context, c *compare.Coalition, stran
 		switch {
 		case err != nil:
 		case g.Grantee != c.ID || !g.names(strand) || !co.grants.store.toRevoke(g):
-		case found == nil && g.Status == vault.Live && c.Counts(g.grant, co.device.Wallet.Now()):
+		case found == nil && g.Status == vault.Live && c.Counts(g.grant, co.device.now()):
 			found = g
 		default:
 			err = co.revocations.revokeOne(ctx, g)
@@ -130,7 +130,7 @@ func (co *Coalitions) Answered(ctx context.Context, c *compare.Coalition) (_ com
 	grants, err := co.grants.at(ctx, d.Strand.Provider)
 	grants = slices.DeleteFunc(grants, func(g *Grant) bool { return g.Grantee != c.ID || !g.names(d.Strand) || g.Ended() })
 	counts = slices.ContainsFunc(grants,
-		func(g *Grant) bool { return g.Status == vault.Live && c.Counts(g.grant, co.device.Wallet.Now()) })
+		func(g *Grant) bool { return g.Status == vault.Live && c.Counts(g.grant, co.device.now()) })
 	answer, _ := c.Questions.ParseAnswer(text) // nil if it is to other questions
 	return answer, counts, err
 }

@@ -48,7 +48,7 @@ func (cs *Consent) check(ctx context.Context, r *grant.Request) (grant.Party, er
 	if err != nil {
 		return company, err
 	}
-	err = r.Check(company, cs.device.Wallet.Now())
+	err = r.Check(company, cs.device.now())
 	if errors.Is(err, registry.Invalid) { // the request is too old, which is not her mistake
 		err = grant.Errorf(grant.Expired, "%v", err)
 	}
@@ -358,7 +358,7 @@ func (cs *Consent) deposit(ctx context.Context, c grant.Content) (*Grant, error)
 // Resume confirms a grant that a restored vault has paused or lost, if she agrees. If another device has replaced a lost
 // grant, its successor holds, and the wallet drops it.
 func (cs *Consent) Resume(ctx context.Context, g *Grant) error {
-	if err := g.checkNotRevoking(); err != nil {
+	if err := g.checkReissuable(); err != nil {
 		return err
 	}
 	if g.Status == lifecycle.Unknown {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/plumbing/skew"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/grant"
@@ -53,6 +54,10 @@ type Device struct {
 	// Retry is how long a request waits for a gate that is unavailable and says when to ask again. For a gate that
 	// limits her requests, it waits at least StallLimit.
 	Retry time.Duration
+
+	// Revoking says that the command takes permissions back. That is always safe, so a proof that fails only on its age is
+	// enough to find a vault. Such a proof is not saved, and nothing can be granted with it.
+	Revoking bool
 }
 
 // ErrDeclined says that the person has answered no.
@@ -95,7 +100,8 @@ func (dev *Device) Open(ctx context.Context) (*Passport, error) {
 
 func newPassport(rec *record) *Passport {
 	dev := rec.device
-	orgs := &parties{device: dev, proved: map[registry.ID]grant.Party{}, companies: map[registry.ID]string{}}
+	orgs := &parties{device: dev, proved: map[registry.ID]grant.Party{}, companies: map[registry.ID]string{},
+		untimely: map[registry.ID]error{}}
 	gs := &gates{device: dev, record: rec, parties: orgs, sessions: map[registry.ID]*vault.Session{}}
 	store := &grantStore{device: dev, record: rec, parties: orgs}
 
@@ -180,6 +186,19 @@ func (dev *Device) keptOperations(id registry.ID, cause error) (all []registry.A
 		dev.say("WARNING: using the cached proof of %s: %v", id, cause)
 	}
 	return all
+}
+
+// clocks compares this machine's clock with the registry's.
+func (dev *Device) clocks() skew.Reading { return skew.Read(dev.Wallet.Now(), dev.Client) }
+
+// now is the corrected time, for what others have dated or will check: requests, sign-ins, links and grants. Wallet.Now, this
+// machine's own clock, decides the age of proofs, and dates operations and the wallet's notes.
+func (dev *Device) now() time.Time {
+	clocks := dev.clocks()
+	if dev.Revoking && clocks.Server.Before(clocks.Local) { // however fast the clock is, no live grant may seem expired
+		return clocks.Server
+	}
+	return clocks.Correct()
 }
 
 func (dev *Device) say(format string, args ...any) { dev.Wallet.Say(format, args...) }

@@ -19,7 +19,7 @@
 // Beside what wallet.Dir describes, the wallet directory has these files. Each has a version (package walletfile).
 //
 //	owner.json         the passport, its registry, and the names of this device's keys
-//	grants/NAME.json   a grant with its receipts and its company's name
+//	grants/NAME.json   a grant with its receipts and its company's name; NAME.unreadable if a newer release has signed it
 //	unanswered/        a file for each grant that was sent, until she has been told the result
 //	gates.json         the providers whose gates have answered
 //	moves/ID.json      the two places of a moving strand, and what was copied; an earlier gate notes neither

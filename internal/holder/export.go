@@ -271,6 +271,7 @@ func (ex *Exports) addGrants(ctx context.Context, e *export) error {
 	}
 
 	grants, unreached := ex.grants.History(ctx)
+	grants = slices.DeleteFunc(grants, (*Grant).opaque)
 	var providers []registry.ID
 	for _, g := range grants {
 		if g.held != lifecycle.Unknown {

@@ -3,6 +3,7 @@ package holder
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -82,6 +83,7 @@ func (gr *Grants) mergeFormer(ctx context.Context, asked []registry.ID) {
 }
 
 func find(all []*Grant, unreached error, words []string, counts func(*Grant) bool) (found []*Grant, incomplete error) {
+	byCompany := false
 	for _, word := range words {
 		switch ids := companiesNamed(all, word); {
 		case len(ids) > 1:
@@ -99,17 +101,21 @@ func find(all []*Grant, unreached error, words []string, counts func(*Grant) boo
 		})
 		switch {
 		case len(named) == 0:
-			return nil, cmp.Or(unreached,
+			return nil, cmp.Or(unreached, checkGranteesKnown(all, nil),
 				fact.NoGrant.Of(registry.Errorf(registry.NotFound, "you have no grant %.80q", word)))
-		case len(named) > 1 && !company:
+		case !company && slices.ContainsFunc(named, func(g *Grant) bool { return g.Name != named[0].Name }):
 			return nil, invalid("the names of %d grants begin with %s: type more of the name", len(named), word)
 		case company:
-			incomplete = unreached
+			byCompany = true
 		}
 
 		found = append(found, slices.DeleteFunc(named, func(g *Grant) bool { return slices.Contains(found, g) })...)
 	}
-	return found, incomplete
+
+	if byCompany {
+		return found, errors.Join(unreached, checkGranteesKnown(all, found))
+	}
+	return found, nil
 }
 
 // companiesNamed returns the grantees with this name. No company can take over a word that means something else.
@@ -118,7 +124,7 @@ func companiesNamed(all []*Grant, word string) (ids []registry.ID) {
 		if word == string(g.Grantee) || len(word) >= minName && strings.HasPrefix(string(g.Name), word) {
 			return nil
 		}
-		if strings.EqualFold(g.Company, strings.TrimSpace(word)) {
+		if !g.opaque() && strings.EqualFold(g.Company, strings.TrimSpace(word)) {
 			ids = append(ids, g.Grantee)
 		}
 	}

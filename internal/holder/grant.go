@@ -23,8 +23,8 @@ type Grant struct {
 	Provider registry.ID `json:"provider"`
 	Vault    string      `json:"vault"`   // the provider's name in the registry
 	Strands  []string    `json:"strands"` // their names; the path of one that the wallet does not know
-	Issued   time.Time   `json:"issued"`
-	Expires  time.Time   `json:"expires"`
+	Issued   time.Time   `json:"issued,omitzero"`
+	Expires  time.Time   `json:"expires,omitzero"` // zero, like Issued, for an opaque grant
 	Replaces grant.Name  `json:"replaces,omitzero"`
 	Shapes   []string    `json:"shapes,omitempty"`
 	Since    string      `json:"since,omitzero"`
@@ -45,7 +45,13 @@ type Grant struct {
 	receipts []*grant.Receipt // verified, in the order of seq; unless loaded, only the endings and the new ones
 	loaded   bool
 	void     []grant.Name // of receipts that its vault has sent, and whose signatures do not count
+
+	unreadable bool   // grant has at most an outline: see grant_unreadable.go
+	suffix     string // of its file; empty means ".json"
 }
+
+// expired reports whether the grant's life is known to be over.
+func (g *Grant) expired(now time.Time) bool { return !g.opaque() && !now.Before(g.Expires) }
 
 // Ended reports whether the grant has ended for good.
 func (g *Grant) Ended() bool {
@@ -60,13 +66,13 @@ func (g *Grant) revoked() bool {
 // unsettled reports whether a revocation of the grant still waits for its receipt.
 func (g *Grant) unsettled() bool { return g.revoking && g.end() == nil && !g.dropped }
 
-// checkNotRevoking refuses to give new life to a grant that she has tried to revoke.
-func (g *Grant) checkNotRevoking() error {
+// checkReissuable refuses to give new life to a grant that she has tried to revoke, or that is unreadable.
+func (g *Grant) checkReissuable() error {
 	if g.unsettled() {
 		return registry.Errorf(registry.Conflict, "grant %s cannot be reissued, because you started to revoke it: "+
 			"repeat the revocation to finish it", g.Name)
 	}
-	return nil
+	return g.checkReadable()
 }
 
 // atGate reports whether the vault may still allow something under the grant, now or later.
@@ -119,6 +125,11 @@ func (g *Grant) successorsIn(list []*Grant) (byName map[grant.Name]*Grant, succe
 
 // Lines returns the grant in words.
 func (g *Grant) Lines() []string {
+	if g.unreadable {
+		return []string{fmt.Sprintf("Grant %s to %s, at %s", g.Name, g.Company, g.Vault),
+			"This wallet cannot read what it allows. A newer release may have signed it."}
+	}
+
 	head := fmt.Sprintf("Grant %s of %s, to %s", g.Name, g.Issued.Format("2 January 2006, 15:04 MST"), g.Company)
 	return append(inWords(head, g.Strands, g.Vault, g.Words, g.grant.LinksAlone()), g.Shows...)
 }

@@ -1,9 +1,11 @@
 package holder
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -72,12 +74,16 @@ func (e *endings) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 }
 
 // parse verifies that a key of her passport has signed a grant. Otherwise a vault could make one up, and have
-// her sign its successor.
+// her sign its successor. The result may be unreadable.
 func (st *grantStore) parse(text string) (*Grant, error) {
 	g, err := grant.Parse(text)
 	if err != nil {
+		if outlined, ok := st.parseOutline(text); ok {
+			return outlined, nil
+		}
 		return nil, err
 	}
+
 	for _, record := range slices.Backward(st.record.records) {
 		if key, err := g.Verify(record); err == nil && g.Iss == st.device.Owner.Passport {
 			return &Grant{Name: g.Name, Grantee: g.Grantee.ID, Provider: g.Aud, Issued: time.Unix(g.Iat, 0).UTC(),
@@ -99,7 +105,7 @@ func (st *grantStore) open() error {
 		return err
 	}
 	for _, entry := range entries {
-		if !strings.HasSuffix(entry.Name(), ".json") {
+		if !strings.HasSuffix(entry.Name(), ".json") && !strings.HasSuffix(entry.Name(), unreadableSuffix) {
 			continue
 		}
 
@@ -116,6 +122,7 @@ func (st *grantStore) open() error {
 		if file.Company != "" {
 			st.parties.noteCompany(g.Grantee, file.Company)
 		}
+		g.suffix = filepath.Ext(entry.Name())
 		g.Company = file.Company
 		g.dropped = file.Dropped
 		g.asked = file.Asked
@@ -127,6 +134,16 @@ func (st *grantStore) open() error {
 
 	st.opened = true
 	return nil
+}
+
+// add takes a grant that is new in a vault's list. An opaque one stays out of byName, where its unverified name could hide a
+// grant at another vault.
+func (st *grantStore) add(g *Grant) {
+	if g.opaque() {
+		st.list = append(st.list, g)
+		return
+	}
+	st.keep(g)
 }
 
 func (st *grantStore) index(g *Grant) {
@@ -142,12 +159,12 @@ func (st *grantStore) index(g *Grant) {
 }
 
 func (st *grantStore) path(g *Grant) string {
-	return walletfile.Path(st.device.Wallet.Dir, "grants", string(g.Name)+".json")
+	return walletfile.Path(st.device.Wallet.Dir, "grants", string(g.Name)+cmp.Or(g.suffix, ".json"))
 }
 
 // loadReceipts gives a grant all its kept receipts.
 func (st *grantStore) loadReceipts(g *Grant) error {
-	if g.loaded {
+	if g.loaded || g.opaque() {
 		return nil
 	}
 
@@ -177,6 +194,9 @@ func (st *grantStore) keep(g *Grant) {
 }
 
 func (st *grantStore) write(g *Grant) error {
+	if g.opaque() {
+		return nil
+	}
 	st.index(g)
 
 	whole := *g // so that the receipts of many grants are not in memory at once

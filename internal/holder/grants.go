@@ -65,7 +65,7 @@ func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked 
 	var others, left []registry.ID
 	for _, g := range gr.store.list {
 		switch {
-		case g.end() != nil || !gr.device.Wallet.Now().Before(g.Expires):
+		case g.end() != nil || g.expired(gr.device.now()):
 		case gr.former.behind(g):
 			left = append(left, g.Provider)
 		case !g.dropped:
@@ -77,14 +77,14 @@ func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked 
 	left = slices.DeleteFunc(unique(left), func(id registry.ID) bool { return slices.Contains(asked, id) })
 	gr.mergeLeft(ctx, left)
 	gr.endLeft(ctx)
-	return append(asked, left...), errors.Join(unreached, gr.record.unsure)
+	return append(asked, left...), errors.Join(unreached, cmp.Or(gr.record.unsure, gr.parties.unsure))
 }
 
 // runsNoGate reports whether err is that of a provider who only has strands that were added by hand. If anything shows that
 // she has used a gate there, that gate is unreachable instead.
 func (gr *Grants) runsNoGate(provider registry.ID, err error) bool {
 	return (errors.Is(err, vault.ErrNoGate) || errors.Is(err, vault.WrongGate)) && !gr.gates.met(provider) &&
-		len(onlyAt(provider, gr.store.list)) == 0
+		len(onlyAt(provider, gr.store.list)) == 0 && gr.parties.untimely[provider] == nil
 }
 
 // all returns the grants in the store, described and oldest first.
@@ -127,6 +127,7 @@ func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 		return err
 	}
 
+	first := !gr.listed[provider]
 	gr.listed[provider] = true
 	for _, place := range listed.Places {
 		if _, err := registry.ParseID(string(place.From.Provider)); err == nil {
@@ -137,28 +138,23 @@ func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 		}
 	}
 
-	byText := map[string]*Grant{}
+	known := map[grant.Name]*Grant{}
 	for _, g := range onlyAt(provider, gr.store.list) {
 		g.held = lifecycle.Missing
-		byText[g.Text] = g
+		known[g.Name] = g
 	}
 	var unproved []*Grant // that have ended, by the vault's word alone
 	for _, held := range listed.Grants {
-		g, known := byText[held.Grant]
-		if !known {
-			g, err = gr.store.parse(held.Grant)
-			if err != nil || g.Provider != provider {
-				gr.device.say("WARNING: %s lists a grant that you have not given there: it is ignored", provider)
-				continue
-			}
-			byText[g.Text] = g
+		g, ok := gr.takeListed(provider, held, known)
+		if !ok {
+			gr.device.say("WARNING: %s lists a grant that you have not given there: it is ignored", provider)
+			continue
+		}
+		if first && g.unreadable && held.Status == vault.Live && !gr.device.Revoking {
+			gr.device.say("WARNING: %v", g.checkReadable())
 		}
 
-		if ended := gr.takeEnding(g, held.Receipt); ended || !known {
-			gr.store.keep(g)
-		}
-
-		unexpired := gr.device.Wallet.Now().Before(g.Expires)
+		unexpired := !g.expired(gr.device.now())
 		g.held = held.Status
 		switch {
 		case g.held != vault.Live && g.held != string(grant.Paused):
@@ -175,6 +171,30 @@ func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 	return gr.settle(ctx, provider)
 }
 
+// takeListed returns the grant of an entry in a vault's list, and keeps what is new in the entry. known has the store's grants
+// at that vault. ok is as for parseListed.
+func (gr *Grants) takeListed(provider registry.ID, held vault.Held, known map[grant.Name]*Grant) (g *Grant, ok bool) {
+	g = known[held.Name]
+	if g == nil || g.Text != held.Grant {
+		g, ok = gr.store.parseListed(provider, held)
+		if !ok {
+			return nil, false
+		}
+	}
+
+	if kept := known[g.Name]; kept != nil {
+		if gr.takeEnding(kept, held.Receipt) {
+			gr.store.keep(kept)
+		}
+		return kept, true
+	}
+
+	gr.takeEnding(g, held.Receipt)
+	gr.store.add(g)
+	known[g.Name] = g
+	return g, true
+}
+
 // heldEnded stands for every status that a vault states beside live and paused.
 const heldEnded = "ended"
 
@@ -182,7 +202,7 @@ const heldEnded = "ended"
 // suspended or sold. The registry sees which companies are looked up.
 func (gr *Grants) CheckCompanies(ctx context.Context, grants []*Grant) (failed error) {
 	for _, g := range grants {
-		if !g.Ended() && !g.grant.Open() {
+		if !g.Ended() && !g.grant.Open() && !g.unreadable {
 			_, err := gr.parties.party(ctx, g.Grantee)
 			failed = errors.Join(failed, err)
 			gr.assess(g)
@@ -219,7 +239,12 @@ func (gr *Grants) describe(ctx context.Context, list []*Grant) []*Grant {
 
 // assess sets the status of a grant. It judges the company only if that has been proved.
 func (gr *Grants) assess(g *Grant) {
-	f := lifecycle.Facts{Now: gr.device.Wallet.Now(), Held: g.held, Dropped: g.dropped, Key: g.key, Passport: gr.record.current,
+	if g.unreadable {
+		g.Status = g.unreadableStatus(gr.device.now())
+		return
+	}
+
+	f := lifecycle.Facts{Now: gr.device.now(), Held: g.held, Dropped: g.dropped, Key: g.key, Passport: gr.record.current,
 		Strands: gr.record.strands(), Offline: gr.parties.proved[g.Provider].Unproved != nil,
 		Provider: gr.parties.judged(g.Provider), Company: gr.parties.judged(g.Grantee)}
 	if end := g.end(); end != nil {
@@ -235,6 +260,10 @@ func (gr *Grants) assess(g *Grant) {
 
 // send deposits a grant, and keeps it with its receipt.
 func (gr *Grants) send(ctx context.Context, g *Grant) error {
+	if err := g.checkReadable(); err != nil {
+		return err
+	}
+
 	s, err := gr.gates.session(ctx, g.Provider)
 	if err != nil {
 		return err

@@ -34,7 +34,7 @@ func (gr *Grants) confirmEnds(ctx context.Context, provider registry.ID, grants 
 		gr.device.say("WARNING: %v", err)
 	}
 	for _, g := range grants {
-		if g.end() == nil && gr.device.Wallet.Now().Before(g.Expires) {
+		if g.end() == nil && !g.expired(gr.device.now()) {
 			g.held = lifecycle.Unconfirmed
 		}
 	}
@@ -64,6 +64,10 @@ func (gr *Grants) drop(ctx context.Context, g *Grant, refusal error) error {
 	gr.device.say("%s says that it has lost grant %s, and refuses to store it again, "+
 		"so there is no receipt for its revocation: %v",
 		g.Vault, g.Name, refusal)
+	return gr.markDropped(g)
+}
+
+func (gr *Grants) markDropped(g *Grant) error {
 	g.dropped = true
 	g.held = lifecycle.Missing
 	g.Status = lifecycle.Dropped

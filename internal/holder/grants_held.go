@@ -13,7 +13,7 @@ import (
 // HeldBy returns a company's grants that may still allow something, oldest first. It asks no vault: it has what the wallet
 // keeps, and what vaults have listed during this command.
 func (gr *Grants) HeldBy(ctx context.Context, company registry.ID) []*Grant {
-	own := slices.DeleteFunc(slices.Clone(gr.store.list), func(g *Grant) bool { return g.Grantee != company })
+	own := slices.DeleteFunc(slices.Clone(gr.store.list), func(g *Grant) bool { return g.Grantee != company || g.opaque() })
 	return slices.DeleteFunc(gr.describe(ctx, own), func(g *Grant) bool { return !g.toRevoke() })
 }
 

@@ -58,7 +58,7 @@ func (ls *Links) judge(ctx context.Context, a *grant.Attestation) *Link {
 
 	l.refusal = err
 	if err == nil {
-		l.refusal = a.Verify(attestor, ls.device.Owner.Passport, ls.device.Wallet.Now())
+		l.refusal = a.Verify(attestor, ls.device.Owner.Passport, ls.device.now())
 	}
 	if l.refusal != nil {
 		l.Status = cmp.Or(string(grant.ReasonOf(l.refusal)), lifecycle.Unknown)
@@ -113,7 +113,7 @@ func (ls *Links) List(ctx context.Context) (list []*Link, err error) {
 
 // WarnOfEnd tells her if a link has ended, or will soon.
 func (ls *Links) WarnOfEnd(l *Link) {
-	left := l.Expires.Sub(ls.device.Wallet.Now())
+	left := l.Expires.Sub(ls.device.now())
 	verb := "ends"
 	if left <= 0 {
 		verb = "has ended"

@@ -30,6 +30,9 @@ func (ms *Moves) grantsToMove(ctx context.Context, moves []*move) (keep []*Grant
 			if g.Ended() || !slices.ContainsFunc(moves, func(m *move) bool { return g.names(m.from) }) {
 				continue
 			}
+			if err := g.checkReadable(); err != nil {
+				return nil, fmt.Errorf("a grant cannot be transferred to the new vault: %w", err)
+			}
 
 			for _, d := range ms.record.strands() {
 				if g.names(d.Strand) && !slices.ContainsFunc(moves, func(m *move) bool { return m.from.ID == d.Strand.ID }) {

@@ -8,8 +8,10 @@ import (
 	"slices"
 
 	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/plumbing/skew"
 	"github.com/dcann/dcann/internal/protocols/attest"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wallet"
@@ -20,6 +22,10 @@ type parties struct {
 	device    *Device
 	proved    map[registry.ID]grant.Party
 	companies map[registry.ID]string // the names that are kept with her grants
+
+	// Only with Device.Revoking:
+	untimely map[registry.ID]error // why a proof was refused for all but revoking
+	unsure   error                 // set if a proof is old by its registry's own clock too; its kind is Unavailable
 }
 
 // party returns what is proved of an organisation. If its registry cannot be reached, the result has the record of
@@ -50,9 +56,7 @@ func (ps *parties) prove(ctx context.Context, id registry.ID) (p grant.Party, er
 		return p, err
 	}
 
-	// This wallet has no Say: the operations of an organisation are no news to her.
-	w := wallet.Wallet{Dir: ps.device.Wallet.Dir, Trust: ps.trust, Now: ps.device.Wallet.Now}
-	t, err := w.Prove(ctx, home, id)
+	t, err := ps.fetchProof(ctx, home, id)
 	if err != nil {
 		return p, err
 	}
@@ -74,16 +78,66 @@ func (ps *parties) prove(ctx context.Context, id registry.ID) (p grant.Party, er
 	}
 	p.Keyring = s.History().Keyring()
 
-	_ = w.Accept(t) // a full disk must not keep her from revoking
+	if t.Untimely != nil {
+		return grant.Party{Record: p.Record, LastEndpoints: p.LastEndpoints, Keyring: p.Keyring,
+			Unproved: grant.Errorf(grant.Unverifiable, "%v", t.Untimely)}, nil
+	}
+	_ = ps.wallet().Accept(t) // a full disk must not keep her from revoking
 	return p, nil
 }
+
+// wallet returns a wallet without Say: the operations of an organisation are no news to the holder.
+func (ps *parties) wallet() *wallet.Wallet {
+	return &wallet.Wallet{Dir: ps.device.Wallet.Dir, Trust: ps.trust, Now: ps.device.Wallet.Now}
+}
+
+// fetchProof returns a fresh proof. For a revocation, the proof may be of any age. If the time still prevents one, the error's
+// kind is Unavailable, so that the kept proof stands in.
+func (ps *parties) fetchProof(ctx context.Context, home *client.Client, id registry.ID) (wallet.Proved, error) {
+	if !ps.device.Revoking {
+		return ps.wallet().Prove(ctx, home, id)
+	}
+
+	t, err := ps.wallet().ProveAnyAge(ctx, home, id)
+	clocks := skew.Read(ps.device.Wallet.Now(), home)
+	if _, noSigners := errors.AsType[signersError](err); noSigners && clocks.Differs() {
+		ps.untimely[id] = err
+		return t, registry.Errorf(registry.Unavailable, "%v", err)
+	}
+	if t.Untimely == nil {
+		return t, err
+	}
+
+	if len(ps.untimely) == 0 {
+		ps.device.say("WARNING: the registry's proof is used only for revoking: %v", t.Untimely)
+	}
+	ps.untimely[id] = t.Untimely
+
+	outdated := err != nil || t.Answer.Record(id).History() == nil
+	if outdated || clocks.Server.Sub(t.Answer.Time) > proof.MaxAge {
+		ps.unsure = mayLack(t.Untimely)
+	}
+	if outdated {
+		return t, registry.Errorf(registry.Unavailable, "%v", t.Untimely)
+	}
+	return t, nil
+}
+
+// signersError is a failure to find out whose signatures a proof needs, as when a root zone is not valid by this clock.
+type signersError struct{ error }
+
+func (e signersError) Unwrap() error { return e.error }
 
 // trust adds one rule to the wallet's: an organisation of her own country is proved by the log that proves her passport.
 func (ps *parties) trust(ctx context.Context, b *proof.Bundle) (wallet.Trusted, error) {
 	t, err := ps.device.Wallet.Trust(ctx, b)
-	if !errors.Is(err, wallet.ErrNoTrust) {
-		return t, err
+	if err == nil {
+		return t, nil
 	}
+	if !errors.Is(err, wallet.ErrNoTrust) {
+		return t, signersError{err}
+	}
+
 	_, file := ps.device.Wallet.Dir.ProofFiles(ps.device.Owner.Passport)
 	t, err = wallet.ReadTrust(file)
 	if err == nil && slices.ContainsFunc(t.Logs(),

@@ -75,7 +75,7 @@ func (rc *Receipts) Check(ctx context.Context, grants []*Grant) (out Checked, fa
 
 		if c := g.grant.Consideration; c != nil && c.Kind == "money" {
 			out.Owed = append(out.Owed, Owed{g.Name, g.Company,
-				debts.Owed(&g.grant.Content, g.receipts, rc.device.Wallet.Now()), c.Currency})
+				debts.Owed(&g.grant.Content, g.receipts, rc.device.now()), c.Currency})
 		}
 	}
 
@@ -176,7 +176,7 @@ func (rc *Receipts) Debts(ctx context.Context, grants []*Grant) (_ debts.Stateme
 		_, err := rc.Check(ctx, grants)
 		faults = errors.Join(faults, err)
 		for _, g := range grants {
-			line := debts.LineOf(g.Name, &g.grant.Content, g.receipts, rc.device.Wallet.Now())
+			line := debts.LineOf(g.Name, &g.grant.Content, g.receipts, rc.device.now())
 			begun := len(g.receipts) > 0 && g.receipts[0].Seq == 0
 			line.Company = g.Company
 			line.Complete = err == nil && g.held != lifecycle.Unknown && begun

@@ -128,7 +128,7 @@ func (re *Recovery) claim(ctx context.Context, r Claim) (done Recovered, err err
 // draft returns the operation that lists the wallet's new keys.
 func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws.PrivateKey,
 	r Claim) (*wallet.Draft, error) {
-	able, err := wallet.Undoable(history, key, re.device.Wallet.Now())
+	able, err := wallet.Undoable(history, key, re.device.clocks().Server)
 	if err != nil {
 		return nil, err
 	}

@@ -104,7 +104,7 @@ func (rs *Rescues) successorAt(ctx context.Context, g *Grant, provider registry.
 // obstacle says why a grant can have no successor, or returns "".
 func (rs *Rescues) obstacle(g *Grant, moves []*move) string {
 	switch before := rs.store.byName[g.Replaces]; {
-	case g.Ended():
+	case g.Ended(), g.unreadable:
 		return "it is " + g.Status
 	case len(rs.store.successors[g.Name]) > 0:
 		return "it has had a successor already"

@@ -81,6 +81,7 @@ func (rv *Revocations) successors(ctx context.Context, g *Grant) ([]*Grant, erro
 	replaced := end != nil && end.Event == grant.EventReplaced
 	if err == nil && replaced && !found() {
 		err = rv.grants.merge(ctx, end.Provider)
+		rv.store.linkOpaque(g)
 		if !found() {
 			err = fmt.Errorf("grant %s has a successor, %s at %s, which is NOT revoked: %w", g.Name, end.Successor, end.Provider,
 				cmp.Or(err, fact.NoGrant.Of(registry.Errorf(registry.NotFound, "that vault does not list the grant"))))
@@ -122,7 +123,11 @@ func (rv *Revocations) end(ctx context.Context, g *Grant) error {
 		return rv.store.write(g)
 	}
 	if vault.Temporary(err) {
-		return fact.NotRevoked.Of(fmt.Errorf("%w. Grant %s is NOT revoked until its vault confirms that", err, g.Name), g.Strands[0])
+		err = fmt.Errorf("%w. Grant %s is NOT revoked until its vault confirms that", err, g.Name)
+		if len(g.Strands) == 0 { // it is unreadable
+			return err
+		}
+		return fact.NotRevoked.Of(err, g.Strands[0])
 	}
 	if err == nil {
 		rv.device.say("%s: grant %s to %s", g.Status, g.Name, g.Company)
@@ -143,6 +148,11 @@ func (rv *Revocations) endAtGate(ctx context.Context, g *Grant, end func(*vault.
 		if g.Ended() {
 			return nil
 		}
+		if g.unreadable {
+			rv.device.say("%s says that it does not have grant %s, so there is no receipt for its revocation", g.Vault, g.Name)
+			return rv.grants.markDropped(g)
+		}
+
 		err = rv.grants.send(ctx, g)
 		switch {
 		case err == nil:

@@ -52,12 +52,12 @@ func (cs *Consent) covering(ctx context.Context, r *grant.Request, company grant
 
 // covers applies a wallet's rules of FORMAT.md, "Sign-in", apart from the grantee and the status.
 func (cs *Consent) covers(ctx context.Context, g *Grant, ask grant.Ask) bool {
-	now := cs.device.Wallet.Now()
+	now := cs.device.now()
 	asked := func(class string) bool { return slices.Contains(ask.Class, class) }
 	gives := func(d registry.Disclosure) bool {
 		return g.names(d.Strand) && slices.ContainsFunc(d.Strand.Class, asked)
 	}
-	if ask.CoveredBy(&g.grant.Content) != nil || g.grant.NearItsEnd(now) {
+	if g.unreadable || ask.CoveredBy(&g.grant.Content) != nil || g.grant.NearItsEnd(now) {
 		return false
 	}
 	if !ask.LinksAlone() && !slices.ContainsFunc(cs.record.strands(), gives) {
@@ -108,7 +108,7 @@ func (cs *Consent) signIn(r *grant.Request, g *Grant) (Answer, error) {
 	if g != nil {
 		named = g.grant
 	}
-	link, err := r.SignedIn(by, named, cs.device.Wallet.Now())
+	link, err := r.SignedIn(by, named, cs.device.now())
 	return Answer{Link: link, Grant: g, SignedIn: true}, err
 }
 

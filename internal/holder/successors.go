@@ -31,7 +31,7 @@ func (su *Successors) Renew(ctx context.Context, old *Grant, life registry.Days)
 		return nil, fact.NoGrant.Of(registry.Errorf(registry.Conflict, "grant %s is %s, which is final, so it cannot be renewed",
 			old.Name, old.Status))
 	}
-	if err := old.checkNotRevoking(); err != nil {
+	if err := old.checkReissuable(); err != nil {
 		return nil, err
 	}
 

@@ -325,6 +325,9 @@ func (vs *Vaults) removePlace(ctx context.Context, d registry.Disclosure) error 
 	if err := vs.revocations.OfStrand(ctx, func(o registry.Disclosure) bool { return o.Digest == d.Digest }); err != nil {
 		return err
 	}
+	if err := vs.parties.untimely[d.Strand.Provider]; err != nil {
+		return fmt.Errorf("the grants of %s are revoked, but its files are not deleted: %w", d.Strand.ID, err)
+	}
 
 	grants, err := vs.grants.at(ctx, d.Strand.Provider)
 	if err == nil { // the wallet may never ask this vault again

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/plumbing/skew"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -60,6 +61,7 @@ type Client struct {
 	bases   bases
 	http    *http.Client
 	options Options
+	clock   skew.Clock
 	hops    int // how many registries have referred to the next one
 	// index is the highest Dcann-Index of this client's own writes. Its reads wait for it. nil: no writes.
 	index atomic.Pointer[wire.Cursor]
@@ -117,6 +119,10 @@ func NewTransport() *http.Transport {
 // Base is the URL to which paths are appended. With several nodes, it is the URL of the node that the next
 // call asks first.
 func (c *Client) Base() string { return c.bases.current() }
+
+// Now returns the registry's time, as the header Date of its latest response has stated it. known is false before the first
+// response. Date is not signed, so never judge the age of a proof by this time.
+func (c *Client) Now() (now time.Time, known bool) { return c.clock.Now() }
 
 // Close closes the idle connections.
 func (c *Client) Close() {

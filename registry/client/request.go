@@ -123,10 +123,12 @@ func (c *Client) send(ctx context.Context, r call) (*http.Response, error) {
 	req.Header.Set("Accept", r.accept)
 	req.Header.Set("User-Agent", c.options.UserAgent)
 
+	sent := now()
 	res, err := c.http.Do(req)
 	if err != nil {
 		return nil, unreachable(r.base, err)
 	}
+	c.clock.Observe(sent, res.Header)
 	return res, nil
 }
 

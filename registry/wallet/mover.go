@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/internal/plumbing/skew"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -89,7 +90,7 @@ func (m *mover) leave(ctx context.Context) error {
 
 		l := history.Lineage()
 		final := l.Updated.Add(history.Window())
-		left := final.Time().Sub(m.now())
+		left := final.Time().Sub(skew.Read(m.now(), m.Donor).Server)
 		switch {
 		case !l.Leaving() && (signed || waiting):
 			return fact.TransferUndone.Of(registry.Errorf(registry.Conflict,
@@ -139,7 +140,7 @@ func (m *mover) arrive(ctx context.Context, from registry.Country) (string, erro
 		}
 	}
 	if err != nil {
-		return arrival, err
+		return arrival, m.explainRefusal(m.Recipient, err)
 	}
 
 	m.checkStrands(ctx, closing)

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/internal/plumbing/skew"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"
@@ -20,6 +21,9 @@ type Proved struct {
 	Answer *proof.Answer
 	Kept   Kept // what the wallet knew before
 	News   News
+
+	// Untimely says why the proof is too old or too new by this machine's clock. Accept and KeepKnown refuse such a proof.
+	Untimely error
 
 	pages []byte
 	trust Trusted
@@ -45,6 +49,9 @@ func (w *Wallet) KeepKnown(t Proved) error {
 }
 
 func (w *Wallet) keep(t Proved) error {
+	if t.Untimely != nil {
+		return t.Untimely
+	}
 	if w.Dir == "" {
 		return nil
 	}
@@ -71,8 +78,31 @@ func (w *Wallet) Prove(ctx context.Context, c *client.Client, id registry.ID) (P
 	return w.prove(ctx, c, id)
 }
 
+// ProveAnyAge is Prove for revoking a grant, which is safe on old facts. It also returns a proof that fails only on its age,
+// with Untimely set. Nothing of such a proof is kept. Untimely can also be set beside the error of a later check.
+func (w *Wallet) ProveAnyAge(ctx context.Context, c *client.Client, id registry.ID) (Proved, error) {
+	t, err := w.fetchProof(ctx, c, id, nil)
+	if err != nil {
+		return t, err
+	}
+	return w.review(ctx, c, id, t)
+}
+
 // prove is Prove. For believed, see trustFor.
-func (w *Wallet) prove(ctx context.Context, c *client.Client, id registry.ID, believed ...*client.Client) (t Proved, err error) {
+func (w *Wallet) prove(ctx context.Context, c *client.Client, id registry.ID, believed ...*client.Client) (Proved, error) {
+	t, err := w.fetchProof(ctx, c, id, believed)
+	if err != nil {
+		return t, err
+	}
+	if t.Untimely != nil {
+		t.Answer = nil
+		return t, t.Untimely
+	}
+	return w.review(ctx, c, id, t)
+}
+
+// fetchProof fetches and verifies a proof. If only its age is wrong, that is no error, and Untimely is set.
+func (w *Wallet) fetchProof(ctx context.Context, c *client.Client, id registry.ID, believed []*client.Client) (t Proved, err error) {
 	if w.Dir != "" {
 		if t.Kept, err = w.Dir.Kept(id); err != nil {
 			return t, err
@@ -82,12 +112,28 @@ func (w *Wallet) prove(ctx context.Context, c *client.Client, id registry.ID, be
 	if t.Bundle, t.pages, err = c.Bundle(ctx, id, proof.Query{}, true); err != nil {
 		return t, err
 	}
-	if t.trust, err = w.trustFor(ctx, c, t.Bundle, believed); err != nil {
-		return t, err
+	t.trust, err = w.trustFor(ctx, c, t.Bundle, believed)
+	clocks := skew.Read(w.now(), c)
+	if err != nil {
+		return t, clocks.Explain(err, "registry") // a root zone has dates too
 	}
-	if t.Answer, err = proof.VerifyAt(t.Kept.Home, t.Bundle, t.trust.Trust, nil, w.now()); err != nil {
+
+	t.Answer, err = proof.VerifyAt(t.Kept.Home, t.Bundle, t.trust.Trust, nil, clocks.Local)
+	if err == nil {
+		return t, nil
+	}
+
+	refusal := err
+	t.Answer, err = proof.VerifyAt(t.Kept.Home, t.Bundle, t.trust.Trust, nil, t.Bundle.Seal.Time.Time())
+	if err != nil {
 		return t, fact.ProofUntrusted.Of(fmt.Errorf("%w (checked against %s)", err, t.trust.From))
 	}
+	t.Untimely = clocks.Explain(refusal, "registry")
+	return t, nil
+}
+
+// review compares a verified proof with the kept one, and sets its News.
+func (w *Wallet) review(ctx context.Context, c *client.Client, id registry.ID, t Proved) (_ Proved, err error) {
 	if to := t.Bundle.Record.To; to != "" {
 		return t, fact.Emigrated.Of(registry.Errorf(registry.Misdirected, "%s has moved to country %s: ask its registry", id, to))
 	}
@@ -96,6 +142,10 @@ func (w *Wallet) prove(ctx context.Context, c *client.Client, id registry.ID, be
 	if err == nil && t.Kept.Proof != nil {
 		err = t.checkGrowth(ctx, c)
 	}
+	if t.Untimely != nil { // an old proof that lacks later changes is no evidence against the registry
+		return t, err
+	}
+
 	for _, o := range t.News.Operations {
 		_ = w.Dir.NoteSeen(o.Operation) // a full disk must not keep the news from the user
 	}

@@ -83,7 +83,7 @@ func (w *Wallet) Send(ctx context.Context, c *client.Client, s Submission) (Lett
 					"run the command again to build on its latest version)",
 					err)
 			}
-			return l, result, err
+			return l, result, w.explainRefusal(c, err)
 		default:
 			w.say("%s: the registry has not accepted the earlier attempt %s, and now rejects it (%v): signing the change again",
 				l.ID, l.Op, err)

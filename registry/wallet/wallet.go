@@ -4,7 +4,9 @@ import (
 	"context"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/skew"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"
 )
 
@@ -29,7 +31,7 @@ type Wallet struct {
 	// Say tells a person of progress and warnings. It may be nil.
 	Say func(format string, args ...any)
 
-	// Now is the clock. Default: time.Now.
+	// Now is the clock that dates operations and decides whether a proof is fresh. Default: time.Now.
 	Now func() time.Time
 }
 
@@ -44,6 +46,18 @@ func (w *Wallet) now() time.Time {
 		return time.Now()
 	}
 	return w.Now()
+}
+
+// explainRefusal names this machine's clock in the refusal of an object that it has dated, if c's registry has another time.
+func (w *Wallet) explainRefusal(c *client.Client, err error) error {
+	refusal, ok := err.(*registry.Error)
+	if !ok || refusal.Kind != registry.Invalid {
+		return err
+	}
+
+	explained := *refusal // programs may assert the type
+	explained.Detail = skew.Read(w.now(), c).Explain(err, "registry").Error()
+	return &explained
 }
 
 // pause returns after d, or when ctx is done.

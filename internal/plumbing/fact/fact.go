@@ -66,6 +66,7 @@ const (
 	NoGrant              Fact = "no-grant"
 	NotRevoked           Fact = "not-revoked"           // strand
 	GrantDisputed        Fact = "grant-disputed"        // grant
+	GrantUnreadable      Fact = "grant-unreadable"      // grant
 	BothLive             Fact = "both-live"             // grant
 	SuccessorUnconfirmed Fact = "successor-unconfirmed" // grant
 	LinkLapsed           Fact = "link-lapsed"           // grant

@@ -24,7 +24,7 @@ type Coalition struct {
 // Fetch gets a coalition's offer from its accredited domain, and the questions whose digest the offer has. company is
 // its proved record. The company has chosen the address, so transport must be guarded. The error's kind is NotFound if
 // the company is no coalition.
-func Fetch(ctx context.Context, transport http.RoundTripper, id registry.ID, company grant.Party) (*Coalition, error) {
+func Fetch(ctx context.Context, transport http.RoundTripper, id registry.ID, company grant.Party, now time.Time) (*Coalition, error) {
 	if company.Record == nil || company.Record.Domain == "" {
 		return nil, registry.Errorf(registry.NotFound, "%s is not an active company with a domain", id)
 	}
@@ -38,7 +38,7 @@ func Fetch(ctx context.Context, transport http.RoundTripper, id registry.ID, com
 
 	var refusal error = registry.Errorf(registry.NotFound, "%s is not a coalition that offers comparisons among its members",
 		company.Record.Name)
-	for _, line := range grant.CheckOffers(file, id, company, time.Now()) {
+	for _, line := range grant.CheckOffers(file, id, company, now) {
 		if o := line.Offer; o == nil || o.Terms == nil || o.Terms.URI != URL(domain, PathQuestions) {
 			continue
 		}

@@ -103,7 +103,7 @@ func newMembers(ctx context.Context, a *cli.Session, coalition string, providers
 		}
 
 		if i == 0 {
-			m.Coalition, err = compare.Fetch(ctx, transport, id, party)
+			m.Coalition, err = compare.Fetch(ctx, transport, id, party, time.Now())
 		} else {
 			var gate *vault.Gate
 			gate, err = vault.Discover(ctx, id, party.Record, transport)

@@ -65,6 +65,7 @@ var hints = map[fact.Fact]string{
 	fact.NotRevoked: ". If the vault stays silent, take the strand out of your passport, which an honest vault obeys: " +
 		"dcann strand remove --id %s",
 	fact.GrantDisputed:        ": type dcann grant revoke %s",
+	fact.GrantUnreadable:      ". Upgrade dcann, or end the grant: dcann grant revoke %s",
 	fact.BothLive:             ". To end both: dcann grant revoke %s",
 	fact.SuccessorUnconfirmed: ". To move without it: dcann grant revoke %s",
 	fact.LinkLapsed: ". Get that link again (dcann link --help), or end the grant and let the company ask anew: " +

@@ -216,7 +216,7 @@ func newCompareWithdrawCommand(s *cli.Session) *cobra.Command {
 		Args:    cli.Exactly("DID"),
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.coalition = args[0]
-			return withPassport(c.Context(), opts, runCompareWithdraw)
+			return withPassportToRevoke(c.Context(), opts, runCompareWithdraw)
 		},
 	}
 	opts.AddFlags(s, c, true)

@@ -163,7 +163,7 @@ request, that grant is revoked.`,
 		Args:    cli.AtLeast("LINK"),
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.link = args
-			return withPassport(c.Context(), opts, runGrantDeny)
+			return withPassportToRevoke(c.Context(), opts, runGrantDeny)
 		},
 	}
 	opts.AddFlags(s, c, false)

@@ -51,6 +51,7 @@ func newGrantRevokeCommand(s *cli.Session) *cobra.Command {
 		Long: `Ends grants. Once your vault has answered, it lets no read through, and your wallet keeps its
 signed receipt of that. What the company has read before, it keeps as long as it has promised.
 If no answer comes, the exit code is 3, and the next command that lists your grants finishes it.
+It also works if this machine's clock is wrong, and for a grant that this wallet cannot read.
 
 The successors that a renewal or a move has given a grant end with it. A grant that a restored
 vault has lost, and does not take again, is dropped without a receipt.
@@ -62,7 +63,7 @@ ends all of them.`,
 		Args: cli.AtLeast("GRANT"),
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grants = args
-			return withPassport(c.Context(), opts, runGrantRevoke)
+			return withPassportToRevoke(c.Context(), opts, runGrantRevoke)
 		},
 	}
 	opts.AddFlags(s, c, false)

@@ -36,6 +36,7 @@ grant allows nothing now:
   key-gone          the key that signed it was removed: dcann grant renew, or revoke
   unconfirmed       the vault says that it has ended, but shows no receipt: dcann grant revoke
   unknown           the vault does not answer; the exit code is 3
+  unreadable        a newer release may have signed it, and it may be in force: upgrade, or revoke
 
 Any other is the reason that the vault gives the company. Those that lie with the company, such
 as epoch-changed after a sale, show with --check.`,
@@ -81,7 +82,11 @@ func showGrants(s *cli.Session, list []*holder.Grant) error {
 		if len(g.Shapes) > 0 {
 			strands += " (only " + strings.Join(g.Shapes, ",") + render.After(" since ", g.Since) + ")"
 		}
-		return []string{short(g), g.Status, g.Expires.Format(time.DateOnly), g.Company, strands, g.Vault}
+		until := "?"
+		if !g.Expires.IsZero() {
+			until = g.Expires.Format(time.DateOnly)
+		}
+		return []string{short(g), g.Status, until, g.Company, cmp.Or(strands, "?"), g.Vault}
 	})
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/plumbing/skew"
 	"github.com/dcann/dcann/internal/protocols/offers"
 	"github.com/dcann/dcann/registry"
 )
@@ -24,7 +25,8 @@ func namedOffer(ctx context.Context, s *cli.Session, typed string) (offers.Liste
 		return offers.Listed{}, cli.Usagef("%.80q: expected ID@DOMAIN, as dcann offer find lists it", typed)
 	}
 
-	listed, err := listedOffers(ctx, s)
+	host := new(skew.Clock)
+	listed, err := listedOffers(ctx, s, host)
 	if err != nil {
 		return offers.Listed{}, err
 	}
@@ -38,7 +40,7 @@ func namedOffer(ctx context.Context, s *cli.Session, typed string) (offers.Liste
 		return offers.Listed{}, registry.Errorf(registry.NotFound, "the wallet host lists no offer %.120q%s", name,
 			cmp.Or(input.Suggest(nearOffers(name, all)), ": it may have ended"))
 	case 1:
-		return listed[0], listed[0].Check(s.Now())
+		return listed[0], checkOffer(s, listed[0], host)
 	}
 	return offers.Listed{}, cli.Usagef(
 		"%d companies have the offer %s: choose one by typing ID@DID, "+

@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/holder/wishes"
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/plumbing/skew"
 	"github.com/dcann/dcann/internal/protocols/offers"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -26,8 +27,8 @@ func walletHostFlag(c *cobra.Command) {
 		"`URL` of the wallet whose host collects offers (DCANN_WALLET_URL)")
 }
 
-// listedOffers fetches the whole list of the host that walletHostFlag names.
-func listedOffers(ctx context.Context, s *cli.Session) ([]offers.Listed, error) {
+// listedOffers fetches the whole list of the host that walletHostFlag names. It sets host to that host's time.
+func listedOffers(ctx context.Context, s *cli.Session, host *skew.Clock) ([]offers.Listed, error) {
 	flag := s.Command.Flags().Lookup("wallet-url")
 	if err := s.FromEnv(flag); err != nil {
 		return nil, err
@@ -44,11 +45,32 @@ func listedOffers(ctx context.Context, s *cli.Session) ([]offers.Listed, error) 
 	}
 	ctx, cancel := context.WithTimeout(ctx, max(s.Timeout, 5*time.Minute)) // the list may be long
 	defer cancel()
-	body, err := offers.Get(ctx, belowLocalhost{transport}, u.Scheme+"://"+u.Host+offers.Path, offers.MaxListBytes)
+	body, err := offers.Get(ctx, clockReader{belowLocalhost{transport}, host}, u.Scheme+"://"+u.Host+offers.Path, offers.MaxListBytes)
 	if err != nil {
 		return nil, err
 	}
-	return offers.ParseList(body, s.Now())
+	return offers.ParseList(body, skew.Read(s.Now(), host).Server)
+}
+
+// checkOffer checks a listed offer at the corrected time.
+func checkOffer(s *cli.Session, o offers.Listed, host *skew.Clock) error {
+	clocks := skew.Read(s.Now(), host)
+	return clocks.Explain(o.Check(clocks.Correct()), "wallet host")
+}
+
+// clockReader sets a clock from each response.
+type clockReader struct {
+	next  http.RoundTripper
+	clock *skew.Clock
+}
+
+func (t clockReader) RoundTrip(r *http.Request) (*http.Response, error) {
+	sent := time.Now()
+	answer, err := t.next.RoundTrip(r)
+	if err == nil {
+		t.clock.Observe(sent, answer.Header)
+	}
+	return answer, err
 }
 
 // belowLocalhost reaches the names below localhost on this machine, as browsers do. Not every name server knows them.
@@ -117,7 +139,8 @@ func runOfferFind(ctx context.Context, opts *offerFindOptions, p *holder.Passpor
 	if err != nil {
 		return err
 	}
-	listed, err := listedOffers(ctx, opts.session)
+	host := new(skew.Clock)
+	listed, err := listedOffers(ctx, opts.session, host)
 	if err != nil {
 		return err
 	}
@@ -131,7 +154,7 @@ func runOfferFind(ctx context.Context, opts *offerFindOptions, p *holder.Passpor
 			opts.session.Say("there are more than %d offers: --limit 0 lists them all", opts.limit)
 			break
 		}
-		if err := r.Check(opts.session.Now()); err != nil {
+		if err := checkOffer(opts.session, r.Listed, host); err != nil {
 			opts.session.Say("WARNING: an offer of %s was skipped: %v", r.Company, err)
 			continue
 		}

@@ -27,6 +27,7 @@ type Access struct {
 	session      *cli.Session
 	prompt       signing.Prompt
 	allowPrivate bool
+	revoking     bool // see holder.Device.Revoking
 }
 
 // AddFlags ties a to a session, and adds the flags of commands that reach her vaults. With asks, the command may ask a question.
@@ -53,6 +54,13 @@ func withPassport[O interface{ access() *Access }](ctx context.Context, opts O,
 		}
 		return run(ctx, opts, p)
 	})
+}
+
+// withPassportToRevoke is withPassport for a command that takes permissions back, which a wrong clock must not prevent.
+func withPassportToRevoke[O interface{ access() *Access }](ctx context.Context, opts O,
+	run func(context.Context, O, *holder.Passport) error) error {
+	opts.access().revoking = true
+	return withPassport(ctx, opts, run)
 }
 
 // withDevice calls run with the wallet directory, and gives its error an exit code and advice.
@@ -112,7 +120,7 @@ func (a *Access) device(ctx context.Context) (*holder.Device, error) {
 	owner.Registry = s.Registry
 
 	dev := &holder.Device{Owner: owner, Wallet: signing.Wallet(s), ReadKey: s.Keyring().ReadKey, Attended: a.prompt.Attended(),
-		Patience: s.Timeout, StallLimit: s.Timeout, StallSetting: "--timeout", Retry: s.Retry}
+		Patience: s.Timeout, StallLimit: s.Timeout, StallSetting: "--timeout", Retry: s.Retry, Revoking: a.revoking}
 	if s.Timeout == cli.DefaultTimeout { // a gate may need longer to store a large file
 		dev.StallLimit = time.Minute
 	}

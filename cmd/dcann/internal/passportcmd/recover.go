@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/recordcmd"
 	"github.com/dcann/dcann/cmd/dcann/internal/signing"
 	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/plumbing/skew"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
 )
@@ -98,7 +99,7 @@ func runRecover(ctx context.Context, opts *recoverOptions) error {
 // undoable returns the operations that the signer can undo now. With --unsigned, the signer may be any key.
 func undoable(change *signing.Change, at signing.Context) ([]registry.Standing, error) {
 	history := at.Inventory.History
-	now := change.Session.Now()
+	now := skew.Read(change.Session.Now(), at.Client).Server // the registry's clock ends the recovery window
 	if change.Unsigned != "" {
 		return history.Lineage().Undoable(registry.MillisOf(now), history.Window()), nil
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/holder/inventory"
 	"github.com/dcann/dcann/internal/holder/passports"
+	"github.com/dcann/dcann/internal/plumbing/skew"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wallet"
@@ -106,7 +107,7 @@ func runSubmit(ctx context.Context, s *cli.Session, file string) error {
 	}
 	if err != nil {
 		if about, unknown := c.Registry(ctx); unknown == nil {
-			return explainTime(s, op.Iat, about.Policy, err)
+			return explainTime(s, c, op.Iat, about.Policy, err)
 		}
 		return err
 	}
@@ -135,14 +136,15 @@ func explainSubmission(ctx context.Context, s *cli.Session, c *client.Client, op
 }
 
 // explainTime adds advice to the refusal of an object with the time iat that is sent too early or too late.
-func explainTime(s *cli.Session, iat int64, policy registry.Policy, refusal error) error {
+func explainTime(s *cli.Session, c *client.Client, iat int64, policy registry.Policy, refusal error) error {
+	now := skew.Read(s.Now(), c).Server
 	switch from, until := sendingTime(iat, policy); {
 	case !errors.Is(refusal, registry.Invalid):
-	case s.Now().Before(from):
+	case now.Before(from):
 		return registry.Errorf(registry.Invalid, "it is too early: send the signed change between %s and %s. "+
 			"If you did not ask for a delay with --send-in, check the signing machine's clock",
 			from.Format(time.RFC3339), until.Format(time.RFC3339))
-	case s.Now().After(until):
+	case now.After(until):
 		return registry.Errorf(registry.Invalid, "it is too late: the operation had to be sent by %s. "+
 			"Check the signing machine's clock, then sign the same file again, with --send-in set to the delay that you need",
 			until.Format(time.RFC3339))

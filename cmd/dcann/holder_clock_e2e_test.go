@@ -1,0 +1,82 @@
+//go:build e2e
+
+package main
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/testkit/faultproxy"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// revokingCommands may go to a gate with a proof of any age.
+var revokingCommands = []string{"grant revoke", "grant deny", "strand remove", "compare withdraw"}
+
+func TestEveryHolderCommandWithAWrongClock(t *testing.T) {
+	for _, command := range holderCommands() {
+		t.Run(command, func(t *testing.T) {
+			t.Parallel()
+			if prepare := federatedActs[command]; prepare != nil {
+				countries := newTwoCountries(t)
+				w := &proxied{market: countries.market}
+				for _, clock := range wrongClocks {
+					w.tryWithClock(command, prepare(countries), clock.offset, clock.words)
+				}
+			}
+
+			inBubble(t, func(t *testing.T) {
+				w := newProxied(t, "", nil)
+				variants := actsOf(command)
+				for _, name := range slices.Sorted(maps.Keys(variants)) {
+					for _, clock := range wrongClocks {
+						w.tryWithClock(command, variants[name](w), clock.offset, clock.words)
+					}
+				}
+			})
+		})
+	}
+}
+
+func (w *proxied) tryWithClock(command string, a act, offset time.Duration, words string) {
+	trial := actTrial{act: a}
+	if a.holds == nil {
+		trial.clean.stdout = a.by.must(a.args...)
+	}
+
+	a.by.clockOffset = offset
+	got := w.try(a, faultproxy.Rule{})
+	a.by.clockOffset = 0
+
+	if command == "sign" { // it has no other clock to compare with
+		words = "this machine's clock says"
+	}
+	worked := got.code == cli.ExitOK && trial.done(got)
+	stale := offset.Abs() > proof.MaxAge
+	revoking := slices.Contains(revokingCommands, command)
+	isRevocation := func(request string) bool { return strings.HasPrefix(request, "DELETE /"+vault.PathGrants) }
+	isOtherWrite := func(request string) bool { return isWrite(request) && !isRevocation(request) }
+
+	var wrong string
+	switch {
+	case !worked && (!stale || command == "grant revoke"):
+		wrong = "does not work"
+	case !worked && !strings.Contains(got.stderr, words):
+		wrong = "does not name her clock"
+	case strings.Contains(got.stderr, "new trust file"):
+		wrong = "advises another trust file"
+	case !worked && revoking && !slices.ContainsFunc(got.requests, isRevocation):
+		wrong = "revokes nothing"
+	case stale && (!revoking && len(got.requests) > 0 || slices.ContainsFunc(got.requests, isOtherWrite)):
+		wrong = "uses a stale proof"
+	default:
+		return
+	}
+	w.t.Errorf("with a clock that is %v off, dcann %.60s %s: exit code %d\n%q\n%s\n%s", offset, a.args, wrong, got.code,
+		got.requests, got.stdout, got.stderr)
+}

@@ -1,0 +1,153 @@
+package main
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// wrongClocks has the offsets of a holder's clock, with the words that name each.
+var wrongClocks = []struct {
+	offset time.Duration
+	words  string
+}{
+	{90 * time.Second, "clock is 90 seconds ahead"},
+	{-90 * time.Second, "clock is 90 seconds behind"},
+	{7 * time.Minute, "clock is 7 minutes ahead"},
+	{-7 * time.Minute, "clock is 7 minutes behind"},
+	{2 * time.Hour, "clock is 2 hours ahead"},
+	{-2 * time.Hour, "clock is 2 hours behind"},
+}
+
+// signsIn is an act whose answer the shop must accept by its own clock.
+func (m *market) signsIn(p *person) act {
+	link := m.request(func(a *grant.Ask, _ *grant.Signer) { a.SignIn = true })
+	return p.act("grant", "approve", "--yes", link).saying(func(stdout, _ string) bool {
+		request, err := grant.ParseLink(link)
+		m.check(err)
+		back, err := url.Parse(stdout)
+		m.check(err)
+		signIn, err := grant.ParseSignIn(back.Query().Get("signin"))
+		return err == nil && signIn.Answers(request, time.Now()) == nil
+	})
+}
+
+func (p *person) keptProof(id string) (path string) {
+	path, _ = wallet.Dir(p.file("wallet")).ProofFiles(registry.ID(id))
+	return path
+}
+
+// The second tier runs every command with each clock.
+func TestWrongClockSignInAndRevocation(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		v := m.vault("Vault")
+		p, _ := m.alice(v)
+		for _, clock := range wrongClocks {
+			p.clockOffset = 0
+			g := m.approve(p)
+			m.check(os.Remove(p.keptProof(v.id)))
+
+			p.clockOffset = clock.offset
+			correctable := clock.offset.Abs() < 5*time.Minute
+			signIn := m.signsIn(p)
+			if !correctable {
+				p.fails(cli.ExitRefused, clock.words, signIn.args...)
+			} else if !signIn.holds(p.must(signIn.args...), "") {
+				t.Errorf("the shop refuses the sign-in when her %s", clock.words)
+			}
+
+			p.must("grant", "revoke", "Corner Shop")
+			m.reads(g, "revoked")
+			if saved := textOf(p.keptProof(v.id)) != ""; saved != correctable {
+				t.Errorf("her %s: the vault's proof is saved: %v", clock.words, saved)
+			}
+		}
+	})
+}
+
+func TestWrongClockRevocationNeedsTheGatesWord(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		v := m.vault("Vault")
+		p, _ := m.alice(v)
+		g := m.approve(p)
+		p.clockOffset = 400 * 24 * time.Hour // the grant seems to have expired
+
+		v.disturb(silent)
+		p.fails(cli.ExitUnavailable, "NOT revoked", "grant", "revoke", "Corner Shop")
+		v.disturb(nil)
+
+		other, _ := devNode(t)
+		foreign := p.saves("foreign.txt", newPerson(t, other).must("trust")+"\n")
+		p.fails(cli.ExitRefused, "trust file", "grant", "revoke", "--trust", foreign, "Corner Shop")
+		m.reads(g, "shoes")
+
+		p.must("grant", "revoke", "Corner Shop")
+		m.reads(g, "revoked")
+	})
+}
+
+// replayingRegistry repeats the first proof of each record for ever. It dates all its responses back by behind.
+func (m *market) replayingRegistry(behind time.Duration) (address string) {
+	to, err := url.Parse(m.address)
+	m.check(err)
+	pass := httputil.NewSingleHostReverseProxy(to)
+
+	var proofs sync.Map
+	server := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		answer := httptest.NewRecorder()
+		pass.ServeHTTP(answer, r)
+		if strings.HasSuffix(r.URL.Path, "/bundle") {
+			first, _ := proofs.LoadOrStore(r.URL.Path, answer)
+			answer = first.(*httptest.ResponseRecorder)
+		}
+		answer.Header().Set("Date", time.Now().Add(-behind).UTC().Format(http.TimeFormat))
+		passEdited(w, answer, answer.Body.Bytes())
+	}))
+	m.t.Cleanup(server.Close)
+	return server.URL
+}
+
+func TestRegistrysClockMakesNoOldProofFresh(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		const age = 6 * time.Minute
+		m := newMarket(t)
+		p, _ := m.alice(m.vault("Vault"))
+		g := m.approve(p)
+
+		signIn := m.signsIn(p)
+		if !signIn.holds(p.must(append(signIn.args, "--registry", m.replayingRegistry(2*time.Hour))...), "") {
+			t.Error("a proxy's wrong Date has spoilt the sign-in")
+		}
+
+		lagging := m.replayingRegistry(0)
+		backdating := m.replayingRegistry(age)
+		for _, address := range []string{lagging, backdating} {
+			p.prints("shoes", "vault", "get", "purchases/2026.json", "--registry", address)
+		}
+		time.Sleep(age)
+
+		for _, address := range []string{lagging, backdating} {
+			code, _, stderr := p.types(t.Context(), "vault", "get", "purchases/2026.json", "--registry", address)
+			refused := code == cli.ExitRefused && strings.Contains(stderr, " old: ")
+			if !refused || strings.Contains(stderr, "clock") != (address == backdating) {
+				t.Errorf("exit code %d: %s", code, stderr)
+			}
+		}
+
+		p.fails(cli.ExitUnavailable, "may be missing", "grant", "revoke", "Corner Shop", "--registry", lagging)
+		m.reads(g, "revoked")
+	})
+}

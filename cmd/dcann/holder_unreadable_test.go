@@ -1,0 +1,122 @@
+package main
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// forgets removes a grant from her wallet, as if another device had signed it, and returns its text.
+func (m *market) forgets(p *person, name grant.Name) string {
+	path := p.file("wallet/grants/" + string(name) + ".json")
+	var file struct {
+		Grant string `json:"grant"`
+	}
+	m.check(readJSON(path, &file))
+	m.check(os.Remove(path))
+	return file.Grant
+}
+
+// withNewMember signs a grant again with a member that no release knows. Today's gate would refuse that, so its line
+// translates between the two grants, and signs the receipts anew.
+func (m *market) withNewMember(p *person, g given) (name string) {
+	old, err := jws.Parse([]byte(m.forgets(p, g.name)), grant.MaxText)
+	m.check(err)
+	key, err := wallet.Dir(p.file("wallet")).Key("grant")
+	m.check(err)
+	newer, err := jws.Sign(key, old.Header().Kid, grant.TypGrant, append([]byte(`{"weekdays":true,`), old.Payload()[1:]...))
+	m.check(err)
+	name = string(newer.Name())
+
+	v := m.vaults[g.provider]
+	translate := func(text string) string {
+		if text == old.Compact() {
+			return newer.Compact()
+		}
+		r, err := grant.ParseReceipt(text)
+		if err != nil || r.Grant != g.name {
+			return text
+		}
+		r.Grant = grant.Name(name)
+		r, err = r.Sign(grant.Signer{ID: g.provider, KeyID: r.KeyID, Key: v.config.Key})
+		m.check(err)
+		return r.Text()
+	}
+
+	signed := regexp.MustCompile(`ey[\w-]+\.[\w-]+\.[\w-]+`)
+	v.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+		r.URL.Path = strings.Replace(r.URL.Path, name, string(g.name), 1)
+		answer := httptest.NewRecorder()
+		pass.ServeHTTP(answer, r)
+		body := signed.ReplaceAllStringFunc(answer.Body.String(), translate)
+		passEdited(w, answer, []byte(strings.ReplaceAll(body, string(g.name), name)))
+	})
+	return name
+}
+
+func TestUnreadableGrantWithANewMember(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		next := m.vault("Next Vault")
+		p, _ := m.alice(m.vault("Vault"))
+		g := m.approve(p)
+		name := m.withNewMember(p, g)
+
+		p.says(name[:12]+` +unreadable .* Corner Shop +purchases`, "grant", "list")
+		p.shows("cannot read what it allows", "grant", "show", name)
+		p.fails(cli.ExitOK, "cannot read grant", "owed")
+		p.must("vault", "export", p.file("copy.zip"))
+		p.fails(cli.ExitRefused, "conflict: this wallet cannot read", "grant", "renew", "--yes", name)
+		p.fails(cli.ExitRefused, "cannot be transferred", "strand", "move", "purchases", "--to", next.id, "--yes")
+		p.fails(cli.ExitRefused, "it is unreadable", "strand", "move", "purchases", "--to", next.id, "--yes",
+			"--from-copy", p.file("copy.zip"), "--grant", name)
+		m.reads(g, "shoes")
+
+		file := p.file("wallet/grants/" + name)
+		m.check(os.Rename(file+".unreadable", file+".json")) // as the newer release would have saved it
+		p.must("grant", "revoke", "Corner Shop")
+		m.reads(g, "revoked")
+		p.hasGrants("revoked")
+	})
+}
+
+func TestUnreadableGrantOfAnUnknownFormat(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		v := m.vault("Vault")
+		p, _ := m.alice(v)
+		obscure := func(name grant.Name) {
+			text := m.forgets(p, name)
+			v.disturb(rewriting(vault.PathHolder, func(list string) string { return strings.Replace(list, text, "v2:0RhUgx", 1) }))
+		}
+
+		g := m.approve(p)
+		other := m.approve(p)
+		obscure(g.name)
+		p.hasGrants("live", "unreadable")
+		p.must("vault", "export", p.file("copy.zip"))
+		p.must("receipts")
+		p.fails(cli.ExitRefused, "may also have grant "+string(g.name), "grant", "revoke", "Corner Shop")
+		m.reads(other, "revoked")
+		m.reads(g, "shoes")
+
+		p.must("grant", "revoke", string(g.name[:12]))
+		m.reads(g, "revoked")
+		p.hasGrants("revoked", "revoked")
+
+		renewed := m.approve(p)
+		said := p.must("grant", "renew", "--yes", "-o", "json", string(renewed.name))
+		obscure(grant.Name(regexp.MustCompile(`"name": "(\w+)"`).FindStringSubmatch(said)[1]))
+		p.must("grant", "revoke", string(renewed.name))
+		m.reads(renewed, "revoked")
+	})
+}
