@@ -93,7 +93,7 @@ func TestUnreadableGrantOfAnUnknownFormat(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		v := m.vault("Vault")
-		p, _ := m.alice(v)
+		p, id := m.alice(v)
 		obscure := func(name grant.Name) {
 			text := m.forgets(p, name)
 			v.disturb(rewriting(vault.PathHolder, func(list string) string { return strings.Replace(list, text, "v2:0RhUgx", 1) }))
@@ -118,5 +118,9 @@ func TestUnreadableGrantOfAnUnknownFormat(t *testing.T) {
 		obscure(grant.Name(regexp.MustCompile(`"name": "(\w+)"`).FindStringSubmatch(said)[1]))
 		p.must("grant", "revoke", string(renewed.name))
 		m.reads(renewed, "revoked")
+
+		left := m.approve(p)
+		obscure(left.name)
+		p.fails(cli.ExitOK, "dcann grant revoke "+string(left.name), "strand", "remove", "--id", "purchases", id)
 	})
 }

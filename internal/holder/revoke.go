@@ -180,7 +180,11 @@ func (rv *Revocations) OfStrand(ctx context.Context, pick func(registry.Disclosu
 	if err != nil {
 		return err
 	}
+
 	for _, g := range grants {
+		if g.opaque() && g.toRevoke() {
+			rv.device.say("WARNING: another grant may give access to %s: %v", strands[at].Strand.ID, g.checkReadable())
+		}
 		if g.names(strands[at].Strand) && rv.store.toRevoke(g) {
 			if err := rv.revokeOne(ctx, g); err != nil {
 				return err
