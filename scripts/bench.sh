@@ -1,23 +1,24 @@
 #!/usr/bin/env bash
 # Measures a registry, and prints a table that compares each figure with its target (DESIGN 15).
 #
-#   scripts/bench.sh [MODE] [-n PASSPORTS] [-s PASSPORTS] [-d SECONDS] [-r ROUNDS] [-l KILLS] [-b BINARY] [-k DIR | -u DIR] [ROW…]
+#   scripts/bench.sh [MODE] [-n PASSPORTS] [-s PASSPORTS] [-d SECONDS] [-r ROUNDS] [-l KILLS] [-m MIB] [-b BINARY] [-k DIR | -u DIR] [ROW…]
 #
 #   no mode    measure one node
 #   --cluster  measure three nodes on this machine
 #   --log      measure what log and map add to writes on one node and on three, and how fast proofs are served
 #   --table    measure the first table of docs/performance.md, each row against a peer or a limit. ROW is
 #              resolves, creates, gate, batch or restart; the default is all of them
-#   --size     measure costs at each power of ten from -s to -n passports, and draw DIR/size.svg
+#   --size     measure the costs of sustained load at each power of ten from -s to -n passports, and draw DIR/size.svg
 #   --profile  write profiles of a leader and a follower to DIR/*.pprof; give -k DIR
 #   -n  passports in the large registry (default 1000000; with --size 10000000). With
 #       --cluster, a single node is filled with them, and two others then join it; 0 leaves this part out
 #   -s  passports in the small registry (default 100000). With --cluster, it is the registry of the three nodes
 #       (default 20000; 0 leaves this part out), as with --profile (default 100000); with --table, the one that is
-#       read (default 100000); with --size, the smallest (default 10000)
-#   -d  seconds that each measurement takes (default 10; with --table and --size 3)
-#   -r  rounds (default 5; with --size 3); each figure is the median of them
+#       read (default 100000); with --size, the smallest (default 100000)
+#   -d  seconds that each measurement takes (default 10; with --table 3)
+#   -r  rounds (default 5; with --size 3); each figure is the median of them, but with --size the mean for writes
 #   -l  with --cluster: how often the leader is killed (default 5)
+#   -m  with --size: the node's memory limit in MiB, which needs root (default: a fifth of its state, at least 512; 0: none)
 #   -b  measure this dcann, instead of building one
 #   -k  keep everything in DIR, to be used again
 #   -u  use DIR, which an earlier run kept: its registries are not filled again
@@ -33,21 +34,22 @@ set -euo pipefail
 
 usage() { sed -n '2,/^set/{/^set/d;s/^# \{0,1\}//;p}' "$0"; exit 2; }
 
-kind=one n=1000000 small='' duration=10 rounds=5 kills=5 keep='' reuse='' given=''
+kind=one n=1000000 small='' duration=10 rounds=5 kills=5 keep='' reuse='' given='' memory_limit=''
 case ${1:-} in
   --cluster) kind=three; shift ;;
   --log) kind=log; shift ;;
   --table) kind=table duration=3; shift ;;
-  --size) kind=size n=10000000 duration=3 rounds=3; shift ;;
+  --size) kind=size n=10000000 rounds=3; shift ;;
   --profile) kind=profile; shift ;;
 esac
-while getopts 'n:s:d:r:l:b:k:u:h' option; do
+while getopts 'n:s:d:r:l:m:b:k:u:h' option; do
   case $option in
     n) n=$OPTARG ;;
     s) small=$OPTARG ;;
     d) duration=${OPTARG%s} ;;
     r) rounds=$OPTARG ;;
     l) kills=$OPTARG ;;
+    m) memory_limit=$OPTARG ;;
     b) given=$(realpath -e "$OPTARG") ;;
     k) keep=$OPTARG ;;
     u) reuse=$OPTARG ;;
@@ -161,15 +163,6 @@ wrk_report() {
 }
 
 wrk_result() { wrk -t1 -c"$4" -d"$5s" -s "$repository/scripts/bench/resolve.lua" "http://$1" -- "$2" "$3" ${6:+"$6"} | grep ^RESULT; }
-
-# resolve_cost ADDRESS IDS PID: prints the processor time that this process uses for a random resolve, in µs
-resolve_cost() {
-  local before answered bad
-  before=$(ticks "$3")
-  read -r _ answered _ bad _ < <(wrk_result "$1" "$2" uniform 32 "$duration")
-  [ "$bad" = 0 ] || die "$bad requests to $1 were not answered with a success"
-  micros $(($(ticks "$3") - before)) "$answered"
-}
 
 # write_cost ADDRESS COUNT PID …: sends up to COUNT creates over 256 connections. Prints the processor time that these
 # processes use for one, in µs, with the flushes and compactions that follow, and creates a second.

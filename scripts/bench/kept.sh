@@ -32,10 +32,10 @@ filled() {
   finish_kept "$1"
 }
 
-by_http=$((small < 10000 ? small : 10000))
+by_http=$((small < 100000 ? (small + 9) / 10 : 10000))
 
 # grown COUNT: sets kept to a registry of COUNT passports. Up to by_http are made over HTTP. A larger registry is a
-# copy of the one with a tenth of its passports, to which scripts/bench/grow adds the others.
+# copy of the one with a tenth of its passports, to which scripts/bench/grow adds the others. The file population describes these.
 grown() {
   if [ "$1" -le "$by_http" ]; then
     filled grown "$1"
@@ -47,7 +47,8 @@ grown() {
     build ./scripts/bench/grow
     clone "$kept" "$base/grown-$1.partial"
     kept=$base/grown-$1
-    "$bin/grow" -data "$kept.partial/data" -provider "$(field provider <"$kept.partial/filled")" -n $(($1 - $1 / 10)) >>"$kept.partial/ids"
+    "$bin/grow" -data "$kept.partial/data" -provider "$(field provider <"$kept.partial/filled")" -n $(($1 - $1 / 10)) \
+      -population "$kept.partial/population" >>"$kept.partial/ids"
     start_node "$kept.partial/data"
     await_node
     finish_kept "$1"

@@ -1,16 +1,19 @@
 // Grow adds passports to the state of a stopped single node, many times faster than a node accepts them over
 // HTTP. scripts/bench.sh --size makes its large registries with it. It prints a sample of the identifiers.
 //
-//	grow -data DIR -provider DID -n COUNT [-sample COUNT]
+//	grow -data DIR -provider DID -n COUNT [-sample COUNT] [-population FILE]
 //
 // The creates pass through the state's own Apply and a seal, so rows, log and map are those of a real registry.
 // Two things differ. The signatures are random bytes, which a node never looks at again but a verifying client
-// refuses. And the creates are applied in the order of their identifiers, which saves Pebble most of its
-// compactions and leaves the files as they are after one.
+// refuses. And most creates are applied in the order of their identifiers, which saves Pebble most of its
+// compactions. The last eighth comes in random order, and fills Pebble's upper levels as a registry's traffic does.
 package main
 
 import (
 	"bufio"
+	"cmp"
+	"crypto/rand"
+	"encoding/binary"
 	"errors"
 	"flag"
 	"fmt"
@@ -19,12 +22,12 @@ import (
 	"path/filepath"
 	"runtime/debug"
 	"slices"
-	"time"
 
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/scripts/bench/internal/population"
 )
 
 func main() {
@@ -32,18 +35,19 @@ func main() {
 	provider := flag.String("provider", "", "DID of the provider that holds the strands")
 	n := flag.Int("n", 0, "how many passports to add")
 	sample := flag.Int("sample", 1_000_000, "how many of their identifiers to print, at most")
+	save := flag.String("population", "", "file to write their keys' seed to, for scripts/bench/steady")
 	flag.Parse()
 	if *data == "" || *provider == "" || *n < 1 {
 		flag.Usage()
 		os.Exit(2)
 	}
 	debug.SetGCPercent(400)
-	if err := run(*data, registry.ID(*provider), *n, *sample); err != nil {
+	if err := run(*data, registry.ID(*provider), *n, *sample, *save); err != nil {
 		log.Fatal(err)
 	}
 }
 
-func run(data string, provider registry.ID, n, sample int) (err error) {
+func run(data string, provider registry.ID, n, sample int, save string) (err error) {
 	dir := filepath.Join(data, "state")
 	if _, err := os.Stat(dir); err != nil {
 		return err
@@ -57,44 +61,65 @@ func run(data string, provider registry.ID, n, sample int) (err error) {
 		return fmt.Errorf("%s has no policy yet: run the node on it once", data)
 	}
 
-	now := time.Now()
-	people, err := newPopulation(s.Policy().Country, provider, now.Unix())
+	people, err := population.New(s.Policy().Country, provider, n)
 	if err != nil {
 		return err
 	}
-	w := &writer{state: s, time: registry.Millis(now.UnixMilli())}
-	if err := w.create(people, n, sample); err != nil {
+	if save != "" {
+		if err := people.Save(save); err != nil {
+			return err
+		}
+	}
+
+	w := &writer{state: s, time: registry.Millis(people.Created * 1000), people: people, sample: sample}
+	numbers := make([]int, n)
+	for i := range numbers {
+		numbers[i] = i
+	}
+	sorted := numbers[:n-n/8]
+	sortByRow(people, sorted)
+	if err := w.create(sorted); err != nil {
+		return err
+	}
+	if err := w.create(numbers[len(sorted):]); err != nil {
 		return err
 	}
 
-	log.Print("sealing")
-	if _, err := w.apply(state.SealProposal().Command()); err != nil {
-		return err
-	}
 	if err := s.Flush(); err != nil {
 		return err
 	}
 	return fitLog(data, s)
 }
 
+// sortByRow sorts the numbers 0 to len(numbers)-1 into the order of their passports' rows in the state.
+func sortByRow(people *population.Population, numbers []int) {
+	hashes := make([]uint64, len(numbers))
+	for number := range hashes {
+		hash := people.Passport(number).Hash()
+		hashes[number] = binary.BigEndian.Uint64(hash[:])
+	}
+	slices.SortFunc(numbers, func(a, b int) int { return cmp.Compare(hashes[a], hashes[b]) })
+}
+
 // writer applies entries as if Raft had committed them.
 type writer struct {
-	state *state.Store
-	time  registry.Millis
+	state  *state.Store
+	time   registry.Millis
+	people *population.Population
+	sample int // how many identifiers to print, at most
 }
 
 // perEntry creates of about 1.6 KB stay within state.MaxBatchBytes.
 const perEntry = 256
 
-// create applies n creates, and prints the identifiers of the first sample of them. These are spread evenly over
-// the state, since an identifier is a hash.
-func (w *writer) create(people *population, n, sample int) error {
+// create applies the creates of these passports and a seal, and prints their share of the sample.
+func (w *writer) create(numbers []int) error {
 	out := bufio.NewWriter(os.Stdout)
 	done := 0
 	commands := make([]state.Command, perEntry)
-	for chunk := range slices.Chunk(people.inOrder(n), perEntry) {
-		for i, p := range chunk {
-			commands[i] = state.Command{Type: state.OperationCommand, Bytes: people.appendCreate(commands[i].Bytes[:0], p.number)}
+	for chunk := range slices.Chunk(numbers, perEntry) {
+		for i, number := range chunk {
+			commands[i] = state.Command{Type: state.OperationCommand, Bytes: w.people.Passport(number).UnsignedCreate()}
 		}
 		results, err := w.apply(commands[:len(chunk)]...)
 		if err != nil {
@@ -102,21 +127,31 @@ func (w *writer) create(people *population, n, sample int) error {
 		}
 
 		for i, r := range results {
-			if chunk[i].number < uint64(sample) {
+			if w.inSample(chunk[i]) {
 				fmt.Fprintln(out, r.ID)
 			}
 		}
 		done += len(chunk)
 		if done%(2048*perEntry) == 0 {
-			log.Printf("%d of %d passports", done, n)
+			log.Printf("%d of %d passports", done, len(numbers))
 		}
+	}
+
+	log.Print("sealing")
+	if _, err := w.apply(state.SealProposal().Command()); err != nil {
+		return err
 	}
 	return out.Flush()
 }
 
+// inSample picks w.sample of the numbers, at even distances.
+func (w *writer) inSample(number int) bool { return number*w.sample%w.people.Size < w.sample }
+
 // apply applies one entry. A refused command is an error.
 func (w *writer) apply(commands ...state.Command) ([]state.Result, error) {
-	data, err := (&state.Batch{Time: w.time, Seed: randomSeed(), Commands: commands}).Encode()
+	batch := state.Batch{Time: w.time, Commands: commands}
+	_, _ = rand.Read(batch.Seed[:]) // never fails
+	data, err := batch.Encode()
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,117 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/scripts/bench/internal/population"
+)
+
+// Bulk writes have the shape that dcann bench fill gives them.
+const (
+	batchSize        = 500
+	batchConnections = 4
+)
+
+// maxConnections limits the single writes that are in flight.
+const maxConnections = 64
+
+// client submits operations to a node.
+type client struct {
+	url      string
+	http     *http.Client
+	received atomic.Int64 // bytes of the answers' bodies
+}
+
+func newClient(url string) *client {
+	transport := &http.Transport{DisableCompression: true, MaxIdleConnsPerHost: maxConnections}
+	return &client{url: url, http: &http.Client{Transport: transport, Timeout: 5 * time.Minute}}
+}
+
+// submitAll sends the operations 0 to count-1 in batches, as fast as the node takes them.
+func (c *client) submitAll(count int, operation func(i int) []byte) error {
+	senders, ctx := errgroup.WithContext(context.Background())
+	senders.SetLimit(batchConnections)
+
+	for from := 0; from < count && ctx.Err() == nil; from += batchSize {
+		var body []byte
+		for i := from; i < min(from+batchSize, count); i++ {
+			body = fmt.Appendf(body, "\"%s\"\n", operation(i))
+		}
+		senders.Go(func() error { return c.submitBatch(body) })
+	}
+	return senders.Wait()
+}
+
+// submitBatch sends a batch until the node has taken all its lines. It gives a busy node a minute.
+func (c *client) submitBatch(body []byte) error {
+	deadline := time.Now().Add(time.Minute)
+	for {
+		answer, err := c.post(wire.PathBatch, wire.TypeNDJSON, body)
+		if err != nil {
+			return err
+		}
+
+		refusal := firstRefusal(answer)
+		if refusal == nil {
+			return nil
+		}
+		if time.Now().After(deadline) {
+			return fmt.Errorf("an operation was refused: %s", refusal)
+		}
+		time.Sleep(250 * time.Millisecond)
+	}
+}
+
+func firstRefusal(answer []byte) []byte {
+	for line := range bytes.Lines(answer) {
+		if !bytes.HasPrefix(line, []byte(`{"status":20`)) {
+			return line
+		}
+	}
+	return nil
+}
+
+// createAtRate creates each passport with a request of its own.
+func (c *client) createAtRate(people *population.Population, perSecond int) error {
+	senders, ctx := errgroup.WithContext(context.Background())
+	senders.SetLimit(maxConnections)
+
+	began := time.Now()
+	interval := time.Second / time.Duration(perSecond)
+	for i := 0; i < people.Size && ctx.Err() == nil; i++ {
+		due := began.Add(time.Duration(i) * interval)
+		time.Sleep(time.Until(due))
+		senders.Go(func() error {
+			_, err := c.post(wire.PathOperations, wire.TypeOperation, people.Passport(i).Create())
+			return err
+		})
+	}
+	return senders.Wait()
+}
+
+func (c *client) post(path, contentType string, body []byte) ([]byte, error) {
+	response, err := c.http.Post(c.url+path, contentType, bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+
+	answer, err := io.ReadAll(response.Body)
+	if err != nil {
+		return nil, err
+	}
+	if response.StatusCode/100 != 2 {
+		return nil, fmt.Errorf("POST %s: %s: %s", path, response.Status, answer)
+	}
+	c.received.Add(int64(len(answer)))
+	return answer, nil
+}
