@@ -75,7 +75,7 @@ type Config struct {
 	// Pipeline is how many batches may be in flight at once, under a heavy load. One more is being filled meanwhile.
 	Pipeline int
 
-	// BatchCommands and BatchBytes bound one batch, and so one Raft entry. They are at most state.MaxCommands
+	// BatchCommands and BatchBytes bound one batch, and so each Raft entry. They are at most state.MaxCommands
 	// and state.MaxBatchBytes.
 	BatchCommands, BatchBytes int
 

@@ -456,6 +456,7 @@ func (c *Cluster) newRoutine() *maintenance.Routine {
 		Clock:          c.clocks.Watch,
 		Compactor:      c.compactor,
 		Quarantine:     c.quarantine,
+		DurableIndex:   c.data.State.DurableIndex,
 		ProposeDueTick: c.writes.proposeDueTick,
 	}
 }

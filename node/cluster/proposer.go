@@ -2,13 +2,9 @@ package cluster
 
 import (
 	"context"
-	"crypto/rand"
-	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/health"
@@ -29,8 +25,8 @@ const (
 	largeBatch = 256
 )
 
-// proposer packs the commands of many submitters into batches, and proposes each batch as one Raft entry. That matters because
-// an entry costs every node two fsyncs and a message, which take as much processor time as applying several commands.
+// proposer packs the commands of many submitters into batches, and has Raft append each batch at once. That matters because
+// an append costs every node two fsyncs and a message, which take as much processor time as applying several commands.
 //
 // A batch is sent at once if no other is in flight, and otherwise fills for a moment. So batches are small under a light load
 // and large under a heavy one. At most Config.Pipeline batches are in flight.
@@ -72,6 +68,7 @@ func (p *proposer) run() {
 	defer close(p.stopped)
 
 	var batch []proposal // the start of the next batch
+	entries := 0         // in the last batch
 	for {
 		// A command that did not fit into the last batch has waited enough. Otherwise wait for commands.
 		if len(batch) == 0 {
@@ -91,9 +88,9 @@ func (p *proposer) run() {
 			return
 		}
 
-		p.keepPaceWithClock()
+		p.keepPaceWithClock(entries)
 		full, overflow := p.fill(batch)
-		p.send(full)
+		entries = p.send(full)
 		batch = overflow
 	}
 }
@@ -120,10 +117,12 @@ func (p *proposer) awaitCommands() {
 
 // keepPaceWithClock pauses if registry time, which is the time of the last applied entry, is ahead of the clock. Each entry's
 // time is at least a millisecond after that of the entry before. So more than a thousand entries a second would push registry
-// time ever further ahead.
-func (p *proposer) keepPaceWithClock() {
-	if p.state.LastTime() > p.clocks.Now() {
-		time.Sleep(time.Millisecond)
+// time ever further ahead. The pause is at most a millisecond for each of the entries that were just sent.
+func (p *proposer) keepPaceWithClock(entries int) {
+	ahead := p.state.LastTime() - p.clocks.Now()
+	if ahead > 0 {
+		pause := min(int64(ahead), int64(entries))
+		time.Sleep(time.Duration(pause) * time.Millisecond)
 	}
 }
 
@@ -150,63 +149,67 @@ func (p *proposer) fill(batch []proposal) (full, overflow []proposal) {
 	return batch, nil
 }
 
-// send proposes a batch as one Raft entry. The caller has taken a slot, which is released when the batch has its outcome.
-func (p *proposer) send(proposals []proposal) {
+// send proposes a batch, and returns the number of its Raft entries. The caller has taken a slot, which is released when the
+// batch has its outcome.
+func (p *proposer) send(proposals []proposal) int {
 	term := p.leadership.Leading()
 	now, err := p.leadership.checkedTime()
 	if err != nil {
 		<-p.slots
 		failAll(proposals, err)
-		return
+		return 0
 	}
 
 	// Leave out the commands that were validated in an earlier period of leadership. Another leader may have changed the state
 	// since. Their submitters get ErrNoLeader, and so validate them again.
 	included := make([]proposal, 0, len(proposals))
-	batch := state.Batch{Time: now, Commands: make([]state.Command, 0, len(proposals))}
 	for _, pr := range proposals {
 		if term == nil || pr.term != term {
 			pr.outcome <- outcome{err: calls.ErrNoLeader}
 			continue
 		}
 		included = append(included, pr)
-		batch.Commands = append(batch.Commands, pr.command)
 	}
 	if len(included) == 0 {
 		<-p.slots
-		return
+		return 0
 	}
 
-	_, _ = rand.Read(batch.Seed[:]) // never fails
-	entry, err := p.state.Encode(&batch)
+	entries, err := encodeEntries(p.state, now, included)
 	if err != nil {
 		<-p.slots
-		failAll(included, fmt.Errorf("cannot encode a batch of %d commands: %w", len(included), err))
-		return
+		failAll(included, err)
+		return 0
 	}
 
 	p.batches.Add(1)
 	p.commands.Add(uint64(len(included)))
-	future := p.raft.Apply(entry, p.cfg.ProposeTimeout)
-	p.inFlight.Go(func() { p.finish(included, future) })
+
+	// Do no work between the entries, so that Raft finds them all queued and appends them together.
+	deadline := time.Now().Add(p.cfg.ProposeTimeout)
+	for _, e := range entries {
+		timeout := max(time.Until(deadline), time.Nanosecond) // 0 would mean no timeout
+		e.future = p.raft.Apply(e.data, timeout)
+	}
+	p.inFlight.Go(func() { p.finish(entries) })
+	return len(entries)
 }
 
-// finish waits until a batch is applied, and sends each submitter its outcome.
-func (p *proposer) finish(proposals []proposal, future raft.ApplyFuture) {
-	err := p.life.Await(context.Background(), future)
+// finish waits until a batch is applied, and sends each submitter its outcome. If leadership is lost, the first entries may
+// succeed and the others fail.
+func (p *proposer) finish(entries []*proposedEntry) {
+	errs := make([]error, len(entries))
+	for i, e := range entries {
+		errs[i] = p.life.Await(context.Background(), e.future)
+	}
 	p.freeSlot()
-	if err != nil {
-		failAll(proposals, p.leadership.applyFailed(err))
-		return
-	}
 
-	results, ok := future.Response().([]state.Result)
-	if !ok || len(results) != len(proposals) {
-		failAll(proposals, lifecycle.ErrStopped)
-		return
-	}
-	for i, pr := range proposals {
-		pr.outcome <- outcome{result: results[i], err: results[i].Err}
+	for i, e := range entries {
+		if errs[i] != nil {
+			failAll(e.proposals, p.leadership.applyFailed(errs[i]))
+			continue
+		}
+		e.deliverResults()
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -171,6 +172,57 @@ func TestTheLogIsTrimmedByBytes(t *testing.T) {
 			t.Errorf("the log is %d..%d: expected it cut to three quarters", s.LogFirst, s.LogLast)
 		}
 		n.mustKeepTheRule(t)
+	})
+}
+
+func TestTrimmingFlushedEntriesCostsNoFlush(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		const limit = 1 << 20
+		n := start(t, t.TempDir(), func(c *Config) {
+			c.TrailingBytes = limit
+			c.FlushInterval = time.Hour
+		})
+		fillTo := func(bytes int64) {
+			for n.data.Log.Bytes() <= bytes {
+				_, op := create()
+				n.mustSubmit(t, op)
+			}
+		}
+
+		fillTo(limit - 16<<10)
+		if err := n.st.Flush(); err != nil {
+			t.Fatal(err)
+		}
+		flushes := n.st.Metrics().Flushes
+
+		fillTo(limit)
+		testkit.Eventually(t, "the log is short again", func() bool { return n.data.Log.Bytes() < limit })
+		if more := n.st.Metrics().Flushes - flushes; more != 0 {
+			t.Errorf("the state was flushed %d more times: expected 0", more)
+		}
+		n.mustKeepTheRule(t)
+	})
+}
+
+func TestTheStatesOwnFlushPostponesThePeriodicOne(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		time.Sleep(DefaultFlushInterval / 2) // virtual time
+		if err := n.st.Flush(); err != nil { // as Pebble does when a memtable is full
+			t.Fatal(err)
+		}
+		flushedAt := time.Now()
+
+		_, op := create()
+		n.mustSubmit(t, op)
+		applied, _ := n.st.Applied()
+		testkit.Eventually(t, "the write is flushed", func() bool {
+			durable, err := n.st.DurableIndex()
+			return err == nil && durable >= applied
+		})
+		if after := time.Since(flushedAt); after < DefaultFlushInterval || after > DefaultFlushInterval+3*time.Second {
+			t.Errorf("the next flush came after %v: expected %v", after, DefaultFlushInterval)
+		}
 	})
 }
 

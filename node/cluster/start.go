@@ -27,7 +27,7 @@ import (
 const MaxRPCsInFlight = 1
 
 const (
-	// maxAppendEntries is how many entries Raft writes, sends or applies at once. Each entry is a large batch already.
+	// maxAppendEntries is how many entries Raft writes, sends or applies at once. An entry can hold many commands.
 	maxAppendEntries = 64
 
 	// logCacheEntries is how many of the latest entries stay in memory for followers: at most 32 MiB.

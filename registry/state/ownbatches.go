@@ -4,7 +4,7 @@ import "sync"
 
 // maxOwnBatches is the capacity of ownBatches. By default, a leader has fewer batches in flight. A batch that was
 // evicted is decoded again.
-const maxOwnBatches = 16
+const maxOwnBatches = 32
 
 // ownBatches caches the batches that this node has proposed and not yet applied. Their commands are parsed already,
 // so the leader can apply its own Raft entries without decoding them. Followers always decode.

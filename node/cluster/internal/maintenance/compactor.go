@@ -18,7 +18,7 @@ const SnapshotLogFactor = 8
 // The Raft log is stored in a Bolt file. Truncating the log frees pages in that file, and Bolt rewrites its list of free pages
 // with every append, 2 KiB for each free MiB. These limits keep that list short.
 const (
-	maxTrimBytes = 16 << 20  // a log over its size limit is truncated to at most this much below the limit
+	maxTrimBytes = 1 << 20   // a log over its size limit is truncated to at most this much below the limit
 	maxFreeBytes = 128 << 20 // a file with more free bytes is rewritten
 )
 
@@ -65,7 +65,28 @@ func (c *Compactor) trimIfDue() {
 
 	target := c.MaxLogBytes - min(c.MaxLogBytes/4, maxTrimBytes)
 	keep := c.Log.Trailing(target) // how many of the last entries fit into target bytes
-	_ = c.Truncate(keep)           // after an error, the next call tries again
+	_ = c.trim(keep)               // after an error, the next call tries again
+}
+
+// trim deletes all but the last keep entries of the log. Usually the state has flushed the others long ago, and trim deletes
+// them without a snapshot. A snapshot would flush a memtable that is not full, and small flushes cause more compactions.
+//
+// Raft needs no notice of the deletion: it sends the state to a follower whose next entry is gone.
+func (c *Compactor) trim(keep uint64) error {
+	first, last, err := c.Log.Bounds()
+	if err != nil {
+		return err
+	}
+	durable, err := c.State.DurableIndex()
+	if err != nil {
+		return err
+	}
+
+	through := last - min(keep, last)
+	if through >= durable {
+		return c.Truncate(keep)
+	}
+	return c.Log.DeleteRange(first, through)
 }
 
 // Truncate deletes all but the last keep entries of the log; at least one stays. It has Raft take a snapshot, which flushes

@@ -26,7 +26,8 @@ type Routine struct {
 	Clock          *clock.Watch
 	Compactor      *Compactor
 	Quarantine     *Quarantine
-	ProposeDueTick func() // on the leader, appends an entry that only advances time, if the state has timed work that is due
+	DurableIndex   func() (uint64, error) // of the state
+	ProposeDueTick func()                 // on the leader, appends an entry that only advances time, if the state has timed work that is due
 }
 
 // Run does the tasks until the node closes or fails. A task that fails is tried again in the next round.
@@ -34,7 +35,7 @@ func (r *Routine) Run() {
 	ticker := time.NewTicker(time.Second)
 	defer ticker.Stop()
 
-	lastFlush := time.Now()
+	last := r.markFlush()
 	for {
 		select {
 		case <-ticker.C:
@@ -49,25 +50,48 @@ func (r *Routine) Run() {
 			r.Life.Fail(err)
 		}
 
-		// A failed flush loses nothing. After a crash, Raft only has more entries to replay.
-		if r.flushDue(lastFlush) {
-			if err := r.Machine.Flush(); err == nil {
-				lastFlush = time.Now()
-			}
-		}
-
+		last = r.flushIfDue(last)
 		r.Compactor.trimIfDue()
 		_ = r.Clock.Save() // stores what is known about this machine's clock, for the next start
 		r.ProposeDueTick()
 	}
 }
 
-func (r *Routine) flushDue(lastFlush time.Time) bool {
+// flushMark describes the last flush of the state that the routine has seen.
+type flushMark struct {
+	at        time.Time
+	durable   uint64 // the state's durable index after it
+	unflushed int64  // Machine.Unflushed at that time; only the routine's own flushes reset that count
+}
+
+// flushIfDue flushes the state if too much time has passed, or too much was applied, since the last flush.
+//
+// Under load, Pebble flushes by itself whenever a memtable is full, and that counts too. Another flush in between would write
+// a small table, which causes as much compaction as a full one.
+//
+// A failed flush loses nothing. After a crash, Raft only has more entries to replay.
+func (r *Routine) flushIfDue(last flushMark) flushMark {
 	unflushed := r.Machine.Unflushed()
-	if unflushed >= r.FlushBytes {
-		return true
+	if unflushed == 0 {
+		return last
 	}
-	return unflushed > 0 && time.Since(lastFlush) >= r.FlushInterval
+	if now := r.markFlush(); now.durable > last.durable {
+		return now
+	}
+
+	due := unflushed-last.unflushed >= r.FlushBytes || time.Since(last.at) >= r.FlushInterval
+	if !due {
+		return last
+	}
+	if err := r.Machine.Flush(); err != nil {
+		return last
+	}
+	return r.markFlush()
+}
+
+func (r *Routine) markFlush() flushMark {
+	durable, _ := r.DurableIndex() // 0 after an error, which delays no flush
+	return flushMark{at: time.Now(), durable: durable, unflushed: r.Machine.Unflushed()}
 }
 
 // checkFilesExist returns an error if the log file or the state directory is gone, for example because a disk was unmounted.
