@@ -94,6 +94,10 @@ const (
 	lastLevelFiles = int64(32 << 20) // kept small, so that scrubbing an erased row rewrites little
 )
 
+// flushesPerCompaction is how many flushed memtables are merged into the next level together. Keys are random, so each such
+// compaction rewrites that whole level. More flushes at a time write less, but a lookup checks a Bloom filter for each.
+const flushesPerCompaction = 4
+
 // pebble returns the options for Pebble, with disk errors reported to d. The caller must Unref the cache.
 func (o Options) pebble(d *diskHealth) *pebble.Options {
 	p := &pebble.Options{
@@ -105,7 +109,7 @@ func (o Options) pebble(d *diskHealth) *pebble.Options {
 		ReadOnly:                    o.ReadOnly,
 		ErrorIfNotExists:            o.ReadOnly,
 		FormatMajorVersion:          pebble.FormatTableFormatV6,
-		L0CompactionThreshold:       4, // with 2, every flush would rewrite the level below
+		L0CompactionThreshold:       2 * flushesPerCompaction, // Pebble compacts at half this many sublevels
 		L0StopWritesThreshold:       64,
 		LBaseMaxBytes:               64 << 20,
 		MaxOpenFiles:                o.OpenFiles,

@@ -148,30 +148,35 @@ func (t Trees) add(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, size 
 // result is sorted by subject.
 func (t Trees) changes(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, size int64) ([]merkle.Change, error) {
 	bySubject := sortedBySubject(leaves)
-	it, err := r.NewIter(&pebble.IterOptions{UseL6Filters: true}) // most subjects are new, and have no row
+	subjects := make([]merkle.Key, len(bySubject))
+	for i, leaf := range bySubject {
+		subjects[i] = leaf.Subject()
+	}
+	subjects = slices.Compact(subjects)
+
+	stored, err := readRows(r, subjects)
 	if err != nil {
 		return nil, err
 	}
 
-	var changes []merkle.Change
-	for len(bySubject) > 0 && err == nil {
-		subject := bySubject[0].Subject()
-		key := append([]byte{local, spaceRow}, subject[:]...)
-		var row merkle.Row
-		if it.SeekPrefixGE(key) {
-			row = slices.Clone(it.Value())
-		}
-
+	changes := make([]merkle.Change, 0, len(subjects))
+	for i, subject := range subjects {
+		row := stored[i]
 		opening := row.At(t.Log.Size())
 		for ; len(bySubject) > 0 && bySubject[0].Subject() == subject; bySubject = bySubject[1:] {
-			err = errors.Join(err, saveLink(b, opening, bySubject[0]))
+			if err := saveLink(b, opening, bySubject[0]); err != nil {
+				return nil, err
+			}
 			opening = opening.Next(bySubject[0])
 		}
+
 		changes = append(changes, merkle.Change{Key: subject, Opening: opening})
-		err = errors.Join(err, it.Error())
-		err = errors.Join(err, b.Set(key, row.With(size, opening, t.Kept), nil))
+		key := append([]byte{local, spaceRow}, subject[:]...)
+		if err := b.Set(key, row.With(size, opening, t.Kept), nil); err != nil {
+			return nil, err
+		}
 	}
-	return changes, errors.Join(err, it.Close())
+	return changes, nil
 }
 
 // sortedBySubject returns the leaves other than seals, sorted by subject. Leaves of one subject keep their order.
