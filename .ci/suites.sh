@@ -116,6 +116,8 @@ whole_deploy() { suite deploy; }
 
 whole_dependencies() { suite dependencies; }
 
+whole_memory() { suite memory; }
+
 short_logins() { scenes logins TestOtherPeoplesLibrariesSignIn/express-openid-connect; }
 whole_logins() { suite logins; }
 

@@ -148,7 +148,8 @@ type Config struct {
 	// ShutdownGrace is how long running requests may take to end when the node stops. Default 10 s.
 	ShutdownGrace time.Duration
 
-	// CacheBytes is the size of the memory cache for the state on disk. Default 128 MiB, at least 1 MiB.
+	// CacheBytes is the size of the memory cache for the state on disk, at least 1 MiB. Default 128 MiB, or less if the
+	// node's memory is limited to less than 608 MiB.
 	CacheBytes int64
 
 	// RequestsPerSecond and CreationsPerHour limit the requests and the new records of one network address.
@@ -179,6 +180,10 @@ type Parts struct {
 	// MarkDir is a directory outside Config.Data. The node writes its founding marker there if the directory of its key
 	// is read-only. It may be empty. dcann serve uses systemd's STATE_DIRECTORY.
 	MarkDir string
+
+	// MemoryLimit is the Go runtime's memory limit in bytes, or 0 if there is none. The node shrinks its caches and budgets to
+	// fit. It does not set the limit: dcann serve takes it from GOMEMLIMIT, or derives it from the limit of its cgroup.
+	MemoryLimit int64
 
 	// Wire may modify the cluster configuration before the node uses it. It may be nil.
 	Wire func(*cluster.Config)

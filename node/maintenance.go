@@ -38,6 +38,7 @@ func (n *Node) maintain(ctx context.Context) {
 			n.followCertificates(&publicCertLog, &nodeCertLog)
 		case <-scrubs.C:
 			n.withSession(func(s *session) { n.scrub(ctx, s) })
+			n.withSession(n.checkMemory) // the state may have outgrown the limit
 		}
 	}
 }

@@ -168,7 +168,8 @@ func (n *Node) listen() (err error) {
 		}
 	}
 
-	n.connections, err = service.ListenHTTP(n.config.listener(), n.descriptors.public())
+	maxConnections := min(n.descriptors.public(), int(n.config.memoryBudgets().connections))
+	n.connections, err = service.ListenHTTP(n.config.listener(), maxConnections)
 	if err != nil {
 		return err
 	}

@@ -71,11 +71,13 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 		}
 	}
 
+	budgets := n.config.memoryBudgets()
 	s.store, err = stateDir.Open(state.Options{
-		CacheBytes: n.config.CacheBytes,
-		OpenFiles:  n.descriptors.state(),
-		OnFatal:    n.onStateBroken,
-		Zone:       n.zone.signers(),
+		CacheBytes:    budgets.blockCache,
+		MemTableBytes: uint64(budgets.memTable),
+		OpenFiles:     n.descriptors.state(),
+		OnFatal:       n.onStateBroken,
+		Zone:          n.zone.signers(),
 		OnBackgroundError: func(err error) {
 			n.log.Error("files of the state cannot be read or written, trying again", "error", err)
 		},
@@ -89,6 +91,7 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	n.checkMemory(s)
 
 	s.cluster, err = cluster.Open(ctx, n.clusterConfig(), s.store, stateDir, n.log)
 	if err != nil {
@@ -154,7 +157,9 @@ func (n *Node) clusterConfig() cluster.Config {
 }
 
 func (n *Node) apiConfig(s *session) api.Config {
+	budgets := n.config.memoryBudgets()
 	return api.Config{
+		CacheBytes: budgets.answerCache, MemoryBytes: budgets.requests,
 		Version: n.version, TrustedProxies: n.config.TrustedProxies, LimitLoopback: n.config.LimitLoopback,
 		RequestsPerSecond: n.config.RequestsPerSecond, CreationsPerHour: n.config.CreationsPerHour,
 		Metrics: s.metrics, Clock: n.config.Clock, ZoneFile: n.zone.file, Endpoints: n.zone.endpoints, Stopping: n.drain.Begun,

@@ -27,7 +27,8 @@ type writeHandlers struct {
 }
 
 func newWriteHandlers(local *localState) *writeHandlers {
-	return &writeHandlers{localState: local, lineTokens: make(chan struct{}, maxLinesInFlight), bundleTokens: longWorkTokens()}
+	lines := linesInFlight(local.config.MemoryBytes)
+	return &writeHandlers{localState: local, lineTokens: make(chan struct{}, lines), bundleTokens: longWorkTokens()}
 }
 
 // submission returns the handler for one type of signed object. If the query has sealed=true, the handler responds only when a

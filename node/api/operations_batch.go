@@ -29,6 +29,12 @@ const (
 	maxLinesPerBatch = 256  // for one batch
 )
 
+// linesInFlight returns the limit for all batches on a node whose requests may hold memoryBytes. It shrinks with that budget.
+func linesInFlight(memoryBytes int64) int64 {
+	lines := maxLinesInFlight * min(memoryBytes, DefaultMemoryBytes) / DefaultMemoryBytes
+	return max(lines, maxLinesPerBatch)
+}
+
 // The results of a batch stay in memory until the response is written. Each counts as resultBytes in the memory budget,
 // which is reserved for resultStep results at a time.
 const (

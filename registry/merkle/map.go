@@ -51,6 +51,17 @@ func (m Map) Size() int64 { return m.size }
 // Root returns the root of the map. It depends only on the openings in it.
 func (m Map) Root() Hash { return m.top.hash }
 
+// MemoryBytes returns about how much memory the map takes. It visits the whole top of the tree.
+func (m Map) MemoryBytes() int64 { return m.top.memoryBytes() }
+
+func (t tree) memoryBytes() int64 {
+	if t.below == nil {
+		return 0
+	}
+	const pairBytes = 2 * (sha256.Size + 8) // two trees, each a hash and a pointer
+	return pairBytes + t.below[0].memoryBytes() + t.below[1].memoryBytes()
+}
+
 // Update returns the map at another size of the log. changes has all subjects whose openings differ there,
 // once each, in ascending order of keys. rows must still show m, and may show the changes already. save is
 // called for each bucket that changed; it can be nil.

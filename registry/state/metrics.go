@@ -36,4 +36,8 @@ func (s *Store) Metrics() Metrics {
 	return out
 }
 
+// MapBytes returns about how much memory the Merkle map takes. No other use of memory grows with the state. The time of
+// the call grows with it too.
+func (s *Store) MapBytes() int64 { return s.visible.Load().trees.Map.MemoryBytes() }
+
 func (s *Store) usage() (vfs.DiskUsage, error) { return s.disk.fs.GetDiskUsage(s.disk.dir) }

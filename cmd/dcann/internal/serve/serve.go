@@ -69,7 +69,7 @@ func (s *serveFlags) add(f *pflag.FlagSet) {
 	f.DurationVar(&c.ScrubEvery, "scrub-every", node.DefaultScrubEvery, "how often erased data is made to leave the files")
 	f.DurationVar(&c.ShutdownDelay, "shutdown-delay", 0, "how long to serve on at a stop while /readyz fails, for load balancers")
 	f.DurationVar(&c.ShutdownGrace, "shutdown-grace", node.DefaultShutdownGrace, "how long requests may take to end at a stop")
-	f.Var(process.Size[int64]{Bytes: &c.CacheBytes}, "cache-bytes", "memory for blocks of the state on disk (default 128MiB)")
+	f.Var(process.Size[int64]{Bytes: &c.CacheBytes}, "cache-bytes", "memory for blocks of the state on disk (default 128MiB, or less under a memory limit)")
 	f.IntVar(&c.RequestsPerSecond, "requests-per-second", 0, "limit of one address (0 or not set: 1000, negative: none)")
 	f.IntVar(&c.CreationsPerHour, "creations-per-hour", 0, "limit of one address (0 or not set: 100, negative: none)")
 	f.BoolVar(&c.LimitLoopback, "limit-loopback", false, "apply these limits to this machine too")
@@ -129,7 +129,9 @@ Several nodes are one registry: dcann cluster init writes what each needs into a
 			return err
 		}
 		process.SetDefaultLog(log) // some libraries use it, and would block on stderr
-		defer runtime.KeepAlive(process.Ballast(a, 64<<20))
+
+		config.MemoryLimit = process.LimitMemory(a, log)
+		defer runtime.KeepAlive(process.Ballast(a, 64<<20, config.MemoryLimit))
 		return run(c.Context(), a, config, s.readyFile, log)
 	}
 	return c

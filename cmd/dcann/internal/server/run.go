@@ -49,7 +49,9 @@ type frame struct {
 // run opens the server, and serves until parent is done or a part ends. It closes the parts in the opposite order, so
 // the directory is unlocked last.
 func (s *Settings) run(parent context.Context, log *slog.Logger) (err error) {
-	defer runtime.KeepAlive(process.Ballast(s.Session, s.kind.Ballast))
+	memoryLimit := process.LimitMemory(s.Session, log)
+	defer runtime.KeepAlive(process.Ballast(s.Session, s.kind.Ballast, memoryLimit))
+
 	f := &frame{metrics: prometheus.NewRegistry()}
 	f.Env = &Env{Settings: s, Log: log, Metrics: f.metrics, Health: f.health}
 	if err := f.load(); err != nil {

@@ -1,0 +1,51 @@
+package process
+
+import (
+	"log/slog"
+	"math"
+	"runtime/debug"
+
+	"github.com/docker/go-units"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/memory"
+)
+
+// LimitMemory makes the Go runtime stay within the memory limit of the process's cgroup, unless GOMEMLIMIT is set. It returns
+// the runtime's limit in bytes, or 0 if there is none.
+func LimitMemory(a *cli.Session, log *slog.Logger) int64 {
+	if a.Env["GOMEMLIMIT"] != "" {
+		limit := debug.SetMemoryLimit(-1) // a negative value only reads the limit
+		if limit == math.MaxInt64 {       // GOMEMLIMIT=off
+			return 0
+		}
+		return limit
+	}
+
+	cgroupLimit, err := memory.CgroupLimit()
+	if err != nil {
+		log.Info("cannot read the cgroup's memory limit: if there is one, set GOMEMLIMIT to three quarters of it", "error", err)
+	}
+	if cgroupLimit == 0 {
+		return 0
+	}
+
+	limit := memory.RuntimeLimit(cgroupLimit)
+	debug.SetMemoryLimit(limit)
+	log.Info("memory is limited", "cgroup", units.BytesSize(float64(cgroupLimit)), "gomemlimit", units.BytesSize(float64(limit)))
+	return limit
+}
+
+// Ballast returns memory that the caller keeps and never touches, so the system does not provide it. Go's
+// collector runs whenever the heap has doubled. The live heap of a server can be a few megabytes, and the collector
+// would then scan the stacks of all connections dozens of times a second. An operator who tunes it gets no ballast.
+//
+// limit is the result of LimitMemory. Ballast counts against it, so a server with little memory gets none either.
+func Ballast(a *cli.Session, bytes int, limit int64) []byte {
+	tuned := a.Env["GOGC"] != "" || a.Env["GOMEMLIMIT"] != ""
+	tight := limit > 0 && limit < 16*int64(bytes)
+	if tuned || tight {
+		return nil
+	}
+	return make([]byte, bytes)
+}

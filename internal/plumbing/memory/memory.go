@@ -1,0 +1,42 @@
+// Package memory derives the Go runtime's memory limit from the limit of the process's cgroup, which a container runtime or
+// systemd's MemoryMax sets. The runtime does not read that limit. It lets the heap grow to twice its live size, and the kernel
+// then kills a process whose live data would have fitted.
+package memory
+
+import (
+	"errors"
+	"sort"
+
+	"github.com/KimMachineGun/automemlimit/memlimit"
+)
+
+// CgroupLimit returns the memory limit of this process's cgroup in bytes, or 0 if it has none.
+func CgroupLimit() (int64, error) {
+	limit, err := memlimit.FromCgroup()
+	switch {
+	case errors.Is(err, memlimit.ErrNoLimit), errors.Is(err, memlimit.ErrNoCgroup), errors.Is(err, memlimit.ErrCgroupsNotSupported):
+		return 0, nil
+	case err != nil:
+		return 0, err
+	}
+	return int64(limit), nil
+}
+
+// reserve is the part of a cgroup's limit that the runtime does not get. The kernel also charges the cgroup for the program's
+// code, socket buffers, and file pages that are being read or written.
+const reserve = 96 << 20
+
+// RuntimeLimit returns the runtime's share of a cgroup's limit: between three quarters and nine tenths.
+func RuntimeLimit(cgroupLimit int64) int64 {
+	reserved := min(reserve, cgroupLimit/4)
+	reserved = max(reserved, cgroupLimit/10)
+	return cgroupLimit - reserved
+}
+
+// CgroupLimitFor returns the smallest cgroup limit, in steps of 64 MiB, that leaves the runtime this many bytes.
+func CgroupLimitFor(runtimeLimit int64) int64 {
+	const step = 64 << 20
+	enough := int(2*runtimeLimit/step) + 1
+	steps := sort.Search(enough, func(n int) bool { return RuntimeLimit(int64(n)*step) >= runtimeLimit })
+	return int64(steps) * step
+}

@@ -1,0 +1,95 @@
+package node
+
+import (
+	"cmp"
+
+	"github.com/docker/go-units"
+
+	"github.com/dcann/dcann/internal/plumbing/memory"
+	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/node/api"
+	"github.com/dcann/dcann/registry/state"
+)
+
+// This file fits a node into its memory limit. The caches and the requests in flight each get a fraction of it. The rest is
+// for Raft, connections, the Merkle map, and garbage that is not collected yet.
+
+// memoryBudgets are the sizes of everything that a node can make smaller. All but connections are in bytes.
+type memoryBudgets struct {
+	blockCache  int64 // Pebble counts its memtables against this
+	memTable    int64
+	answerCache int64
+	requests    int64
+	connections int64
+}
+
+const (
+	// minMemoryLimit is the limit below which the budgets stop shrinking.
+	minMemoryLimit = 192 << 20
+
+	// minRequestBytes is the smallest budget for requests in which the largest request fits into the share of one address.
+	// That is the arrival of a passport from another country, which holds twice wire.MaxAttached.
+	minRequestBytes = 112 << 20
+
+	// baseMemory is what a busy node needs besides its budgets and the Merkle map.
+	baseMemory = 88 << 20
+
+	// mapCopies is how often the top of the Merkle map can be in memory. A backup or a full check opens a snapshot of the state,
+	// loads the stored map to compare it, and rebuilds it from the rows.
+	mapCopies = 4
+)
+
+// memoryBudgets returns the defaults, or less where MemoryLimit requires it. CacheBytes wins over both.
+func (c Config) memoryBudgets() memoryBudgets {
+	fit := func(byDefault, divisor int64) int64 {
+		if c.MemoryLimit == 0 {
+			return byDefault
+		}
+		return min(byDefault, max(c.MemoryLimit, minMemoryLimit)/divisor)
+	}
+
+	return memoryBudgets{
+		blockCache:  cmp.Or(c.CacheBytes, fit(state.DefaultCacheBytes, 4)),
+		memTable:    fit(state.DefaultMemTableBytes, 24),
+		answerCache: fit(api.DefaultCacheBytes, 12),
+		requests:    max(minRequestBytes, fit(api.DefaultMemoryBytes, 6)),
+		connections: fit(service.MaxConnections, 256<<10),
+	}
+}
+
+// hasEnoughMemory reports whether MemoryLimit suffices for a state whose Merkle map takes mapBytes of memory.
+func (c Config) hasEnoughMemory(mapBytes int64) bool {
+	b := c.memoryBudgets()
+	requests := b.requests * 3 / 4 // the last quarter is only for short requests, which use little of what they reserve
+	return b.blockCache+b.answerCache+requests+baseMemory+mapCopies*mapBytes <= c.MemoryLimit
+}
+
+// neededMemory returns the smallest MemoryLimit that suffices. It searches, because the budgets grow with the limit.
+func (c Config) neededMemory(mapBytes int64) int64 {
+	const step = 16 << 20
+
+	c.MemoryLimit = minMemoryLimit
+	for !c.hasEnoughMemory(mapBytes) {
+		c.MemoryLimit += step
+	}
+	return c.MemoryLimit
+}
+
+// checkMemory logs a warning if the node has too little memory for its state.
+func (n *Node) checkMemory(s *session) {
+	if n.config.MemoryLimit == 0 {
+		return
+	}
+	mapBytes := s.store.MapBytes()
+	if n.config.hasEnoughMemory(mapBytes) {
+		return
+	}
+
+	needed := n.config.neededMemory(mapBytes)
+	n.log.Warn("too little memory: under load or during a backup, this node may be slow or be killed; "+
+		"raise the memory limit of its container or service, and GOMEMLIMIT if you have set it",
+		"needs_memory", units.BytesSize(float64(memory.CgroupLimitFor(needed))),
+		"needs_gomemlimit", units.BytesSize(float64(needed)),
+		"gomemlimit", units.BytesSize(float64(n.config.MemoryLimit)),
+		"cache_bytes", units.BytesSize(float64(n.config.memoryBudgets().blockCache)))
+}

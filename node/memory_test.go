@@ -1,0 +1,62 @@
+package node
+
+import (
+	"testing"
+
+	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/internal/plumbing/memory"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func limitedTo(cgroupMiB int64) Config {
+	return Config{Parts: Parts{MemoryLimit: memory.RuntimeLimit(cgroupMiB << 20)}}
+}
+
+func TestMemoryBudgets(t *testing.T) {
+	defaults := memoryBudgets{128 << 20, 16 << 20, 128 << 20, 192 << 20, 4096}
+	ownCache := limitedTo(384)
+	ownCache.CacheBytes = 1 << 30
+
+	for name, c := range map[string]struct {
+		config Config
+		want   memoryBudgets
+	}{
+		"no limit":       {Config{}, defaults},
+		"2 GiB":          {limitedTo(2048), defaults},
+		"384 MiB":        {limitedTo(384), memoryBudgets{72 << 20, 12 << 20, 24 << 20, 112 << 20, 1152}},
+		"far too little": {limitedTo(16), memoryBudgets{48 << 20, 8 << 20, 16 << 20, 112 << 20, 768}},
+		"a setting wins": {ownCache, memoryBudgets{1 << 30, 12 << 20, 24 << 20, 112 << 20, 1152}},
+	} {
+		if got := c.config.memoryBudgets(); got != c.want {
+			t.Errorf("%s: %+v: expected %+v", name, got, c.want)
+		}
+	}
+}
+
+// The minima are those of the table in docs/sizing.md.
+func TestNeededMemoryEndsTheWarning(t *testing.T) {
+	for passports, wantMiB := range map[int64]int64{100_000: 384, 1_000_000: 448, 10_000_000: 768, 100_000_000: 3520} {
+		mapBytes := 7 * passports
+		gotMiB := memory.CgroupLimitFor(limitedTo(64).neededMemory(mapBytes)) >> 20
+		if gotMiB != wantMiB {
+			t.Errorf("%d passports need %d MiB: expected %d", passports, gotMiB, wantMiB)
+		}
+		if !limitedTo(gotMiB).hasEnoughMemory(mapBytes) || limitedTo(gotMiB-128).hasEnoughMemory(mapBytes) {
+			t.Errorf("%d passports: %d MiB is not the limit at which the warning ends", passports, gotMiB)
+		}
+	}
+}
+
+func TestLargestRequestFitsTheSmallestBudget(t *testing.T) {
+	const step = 64 << 10
+	total := limitedTo(16).memoryBudgets().requests
+	budget := &limit.Budget{Total: total, Share: total, Short: step, Refuse: func(kind registry.Kind) error { return kind }}
+
+	body := limit.Hold{Of: budget}
+	for size := step; size <= 2*wire.MaxAttached+step; size += step {
+		if err := body.Resize(size); err != nil {
+			t.Fatalf("a client cannot hold %d bytes of %d: %v", size, total, err)
+		}
+	}
+}
