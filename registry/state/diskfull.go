@@ -32,12 +32,17 @@ type diskHealth struct {
 	report func(error) // called when the disk begins to fail; never nil
 	retry  time.Duration
 
+	readOnly bool // nothing may be written to dir, not even a probe
+
 	mu      sync.Mutex
 	err     error         // the latest write error; nil while the disk works
 	damage  error         // the first damaged file that a read found; never cleared
 	failing chan struct{} // closed when err is set, replaced when err is cleared
 	closed  chan struct{} // closed when the store closes; aborts all retries
 	waiting int           // number of operations that wait for space
+
+	failures uint64         // number of errors so far
+	probes   sync.WaitGroup // the goroutines of awaitRecovery
 }
 
 // owns reports whether a file or directory belongs to the store.
@@ -65,8 +70,10 @@ func (d *diskHealth) fail(err error) {
 	d.mu.Lock()
 	first := d.err == nil
 	d.err = err
+	d.failures++
 	if first {
 		close(d.failing)
+		d.startProbing()
 	}
 	d.mu.Unlock()
 
@@ -89,19 +96,34 @@ func (d *diskHealth) recordDamage(err error) {
 func (d *diskHealth) succeeded() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	d.clearError()
+}
+
+// clearError does the work of succeeded. The caller holds d.mu.
+func (d *diskHealth) clearError() {
 	if d.err != nil && d.waiting == 0 {
 		d.err = nil
 		d.failing = make(chan struct{})
 	}
 }
 
+// close aborts all retries, and waits for the probes.
 func (d *diskHealth) close() {
 	d.mu.Lock()
-	defer d.mu.Unlock()
+	if !d.isClosed() {
+		close(d.closed)
+	}
+	d.mu.Unlock()
+
+	d.probes.Wait()
+}
+
+func (d *diskHealth) isClosed() bool {
 	select {
 	case <-d.closed:
+		return true
 	default:
-		close(d.closed)
+		return false
 	}
 }
 

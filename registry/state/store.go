@@ -78,6 +78,7 @@ type visibleState struct {
 func Open(dir string, o Options) (*Store, error) {
 	o = o.withDefaults()
 	d := newDiskHealth(o.FS, dir, o.OnBackgroundError)
+	d.readOnly = o.ReadOnly
 	popts := o.pebble(d)
 	defer popts.Cache.Unref()
 	db, err := pebble.Open(dir, popts)

@@ -1,0 +1,73 @@
+package state
+
+// This file finds the end of a disk error that no flush clears. Pebble also reports errors from compactions and from reading
+// table statistics, and repeats that work by itself. A node refuses writes during an error, so no flush may ever follow.
+
+import (
+	"errors"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+)
+
+const (
+	// diskQuiet is how long no operation may fail before the disk is probed. It spans many of Pebble's retries, so a fault that
+	// spares the probe's small file still keeps its error.
+	diskQuiet = 2 * time.Second
+
+	diskProbeFile = "probe" // in the store's directory; Pebble ignores it
+)
+
+// startProbing starts awaitRecovery for an error that has just begun. The caller holds d.mu.
+func (d *diskHealth) startProbing() {
+	if d.readOnly || d.isClosed() {
+		return
+	}
+
+	outage := d.failing
+	d.probes.Go(func() { d.awaitRecovery(outage) })
+}
+
+// awaitRecovery clears the error once nothing has failed for diskQuiet and a probe succeeds. It returns when the store closes,
+// or when the error is cleared, which replaces the channel outage.
+func (d *diskHealth) awaitRecovery(outage chan struct{}) {
+	for {
+		d.mu.Lock()
+		recovered := d.failing != outage
+		failuresBefore := d.failures
+		d.mu.Unlock()
+		if recovered {
+			return
+		}
+
+		select {
+		case <-time.After(diskQuiet):
+		case <-d.closed:
+			return
+		}
+		err := d.probe()
+
+		d.mu.Lock()
+		if err == nil && d.failures == failuresBefore {
+			d.clearError()
+		}
+		d.mu.Unlock()
+	}
+}
+
+// probe creates, syncs and removes a file. The file is new each time, because a sync that has failed must never be repeated.
+func (d *diskHealth) probe() error {
+	path := d.fs.PathJoin(d.dir, diskProbeFile)
+	file, err := d.fs.Create(path, vfs.WriteCategoryUnspecified)
+	if err != nil {
+		return err
+	}
+
+	_, err = file.Write([]byte{0})
+	if err == nil {
+		err = file.Sync()
+	}
+	closeErr := file.Close()
+	removeErr := d.fs.Remove(path)
+	return errors.Join(err, closeErr, removeErr)
+}

@@ -1,0 +1,67 @@
+package state
+
+import (
+	"errors"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+
+	"github.com/dcann/dcann/internal/testkit"
+)
+
+// Former bug: only a flush cleared a disk error, and a node that refuses writes has nothing to flush.
+func TestDiskErrorOfACompactionEndsWithItsFault(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		var creatable atomic.Int64 // how many more files can be created
+		creatable.Store(1000)
+		s := openMem(t, errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
+			if op.Kind != errorfs.OpCreate {
+				return nil
+			}
+			if left := creatable.Add(-1); left < 0 {
+				return syscall.EIO
+			}
+			return nil
+		})))
+		defer s.Close()
+
+		w := bareWorld(t, s)
+		for flushes := 0; flushes < 50 && s.DiskError() == nil; flushes++ {
+			creatable.Store(1) // for the flush, and not for a compaction that it starts
+			w.create()
+			_ = s.Flush() // the compaction's error may come first
+			time.Sleep(time.Second)
+		}
+
+		time.Sleep(5 * diskQuiet)
+		if err := s.DiskError(); !errors.Is(err, syscall.EIO) {
+			t.Errorf("while the disk fails: %v", err)
+		}
+
+		creatable.Store(1000)
+		testkit.Eventually(t, "the end of the disk error", func() bool { return s.DiskError() == nil })
+		w.verify()
+	})
+}
+
+func TestDiskErrorStaysWhileOnlyTheProbeSucceeds(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		outages := 0
+		d := newDiskHealth(vfs.NewMem(), "", func(error) { outages++ })
+		defer d.close()
+		must(t, d.probe())
+
+		for range 3 * diskQuiet / diskRetry {
+			_ = d.do(func() error { return syscall.EFBIG })
+		}
+		if outages != 1 {
+			t.Errorf("the error began %d times", outages)
+		}
+	})
+}
