@@ -3,7 +3,10 @@ package zone
 import (
 	"fmt"
 	"io"
+	"io/fs"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -15,8 +18,8 @@ import (
 )
 
 // showProposal prints what p changes in the zone base, and who must still sign. base is nil for the first proposal.
-// The text is a diff of settings; the JSON has the sentences of Proposal.Changes.
-func showProposal(s *cli.Session, p *board.Proposal, base *federation.Zone) error {
+// The text is a diff of settings; the JSON has the sentences of Proposal.Changes. path is the proposal's file.
+func showProposal(s *cli.Session, p *board.Proposal, base *federation.Zone, path string) error {
 	changes := p.Changes(base)
 	missing := p.Missing(base)
 
@@ -28,7 +31,7 @@ func showProposal(s *cli.Session, p *board.Proposal, base *federation.Zone) erro
 	}
 	lines = append(lines, missing...)
 	if missing == nil {
-		lines = append(lines, "enough members have signed; next: dcann zone publish")
+		lines = append(lines, "enough members have signed; next: "+publishCommand(base, path))
 	}
 
 	return s.Show(map[string][]string{"changes": changes, "missing": missing}, func(w io.Writer) {
@@ -138,4 +141,17 @@ func (s *settings) addCountry(c federation.Country) {
 	if len(c.WitnessedBy) > 0 {
 		s.add("%s witnessed only by: %s", c.Code, c.WitnessedBy)
 	}
+}
+
+// publishCommand returns the command that publishes the proposal at path. The first proposal in a directory of dcann country
+// init is published by dcann country pack. Such a directory has the settings of the zone's keeper.
+func publishCommand(base *federation.Zone, path string) string {
+	dir := filepath.Dir(path)
+	for _, pattern := range []string{"etc/dcann/zone.env", "*/etc/dcann/zone.env"} {
+		found, _ := fs.Glob(os.DirFS(dir), pattern) // the patterns are valid
+		if base == nil && len(found) > 0 {
+			return "dcann country pack --dir " + dir
+		}
+	}
+	return "dcann zone publish"
 }

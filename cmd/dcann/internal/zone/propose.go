@@ -143,7 +143,7 @@ func (c *changes) propose(base *federation.Zone) error {
 	if err != nil {
 		return cli.Usagef("--out: %w", err)
 	}
-	return showProposal(c.Session, p, base)
+	return showProposal(c.Session, p, base, c.out)
 }
 
 func (c *changes) changeBoard(p *board.Proposal, base *federation.Zone) (err error) {

@@ -111,7 +111,7 @@ so KEY.signed notes the version that you signed last.`,
 				return err
 			}
 		}
-		return showProposal(s, p, base)
+		return showProposal(s, p, base, args[0])
 	}
 	return c
 }
