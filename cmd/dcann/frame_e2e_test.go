@@ -16,6 +16,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
@@ -144,6 +145,13 @@ func (s framed) checkProcess(t *testing.T) {
 		t.Errorf("the server has made %q: expected the flag's ready file and the variable's directory", made)
 	}
 	await(func() error { return s.probe(ready, 1) })
+
+	pemtest.WriteCertificateUntil(t, s.file("cert.pem"), s.file("key.pem"), 3, time.Now().Add(-time.Minute))
+	const expired = "this server's HTTPS certificate expired on "
+	await(func() error {
+		return expectAnswer(cmp.Or(ready.Monitor, ready.HTTP)+"/readyz", `(?s)^200 ok.*`+expired, 3)
+	})
+	await(testkit.Condition("the log has the expiry", func() bool { return strings.Contains(p.Log(), expired) }))
 
 	pemtest.WriteCertificate(t, s.file("cert.pem"), s.file("key.pem"), 2)
 	p.Signal(syscall.SIGHUP) // await notices if it has ended

@@ -20,6 +20,7 @@ type Certificate struct {
 	certFile, keyFile string
 	current           atomic.Pointer[tls.Certificate]
 	seen              pemfile.Stamps // files of the last attempt, successful or not
+	refused           atomic.Bool    // the last attempt has failed
 }
 
 // OpenCertificate loads the key pair for the first time. The error's kind is Invalid, or Unavailable if
@@ -32,16 +33,19 @@ func OpenCertificate(certFile, keyFile string) (*Certificate, error) {
 	return c, nil
 }
 
-// Reload loads the key pair if a file has changed since the last attempt. After an error the present pair
+// Reload loads the key pair if a file has changed, or if the last attempt has failed. After an error the present pair
 // stays in use.
 func (c *Certificate) Reload() (changed bool, err error) {
+	defer func() { c.refused.Store(err != nil) }()
+
 	changed, err = c.seen.Changed(c.certFile, c.keyFile)
 	if err != nil {
 		return false, fmt.Errorf("tls-cert or tls-key: %w", err)
 	}
-	if !changed {
+	if !changed && !c.refused.Load() {
 		return false, nil
 	}
+
 	pair, err := pemfile.LoadPair(c.certFile, c.keyFile)
 	if err != nil {
 		return false, fmt.Errorf("tls-%w", err)
@@ -50,9 +54,34 @@ func (c *Certificate) Reload() (changed bool, err error) {
 	return true, nil
 }
 
+// Warnings returns what /readyz says about the certificate. It names no file. c may be nil.
+//
+// Even an expired certificate is only a warning: a proxy in front may accept it, and all servers behind that may share it.
+func (c *Certificate) Warnings() (all []string) {
+	if c == nil {
+		return nil
+	}
+
+	if warning := c.validityWarning(); warning != "" {
+		all = append(all, warning)
+	}
+	if c.refused.Load() {
+		all = append(all, "the files of tls-cert and tls-key cannot be loaded, so the old certificate stays: the log says why")
+	}
+	return all
+}
+
+func (c *Certificate) validityWarning() string {
+	warning, _ := pemfile.Validity(c.Leaf(), time.Now())
+	if warning == "" {
+		return ""
+	}
+	return "this server's HTTPS certificate " + warning + ": replace the files of tls-cert and tls-key"
+}
+
 // ReloadLog logs the results of looking at the files of one certificate. While a file cannot be read, every look
 // ends in the same error, which is logged once.
-type ReloadLog struct{ last string }
+type ReloadLog struct{ last, lastWarning string }
 
 // Add logs a result. about describes what was loaded.
 func (l *ReloadLog) Add(log *slog.Logger, what string, changed bool, err error, about ...any) {
@@ -73,6 +102,12 @@ func (l *ReloadLog) Add(log *slog.Logger, what string, changed bool, err error, 
 func (c *Certificate) Follow(log *slog.Logger, results *ReloadLog) {
 	changed, err := c.Reload()
 	results.Add(log, "certificate", changed, err, "file", c.certFile, "expires", c.Leaf().NotAfter)
+
+	warning := c.validityWarning()
+	if warning != "" && warning != results.lastWarning {
+		log.Warn("certificate needs renewal", "why", warning, "file", c.certFile)
+	}
+	results.lastWarning = warning
 }
 
 // Leaf returns the certificate in use.

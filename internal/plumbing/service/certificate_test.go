@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/dcann/dcann/internal/testkit/pemtest"
 	"github.com/dcann/dcann/registry"
@@ -96,5 +97,30 @@ func TestAFileThatCannotBeReadIsLoggedOnce(t *testing.T) {
 	l.Add(log, "certificate", true, nil, "file", "c.pem")
 	if got := strings.Count(text.String(), "not reloaded"); got != 3 || strings.Count(text.String(), "file=c.pem") != 1 {
 		t.Errorf("%d errors are logged: expected 3\n%s", got, &text)
+	}
+}
+
+func TestCertificateWarnings(t *testing.T) {
+	t.Parallel()
+	c, certFile, keyFile := selfSigned(t)
+	for _, step := range []struct {
+		left          time.Duration
+		keyFile, want string
+	}{
+		{25 * time.Minute, keyFile, "certificate expires on"},
+		{-time.Minute, keyFile, "certificate expired on"},
+		{3 * time.Hour, keyFile, "certificate is valid only from"},
+		{time.Hour, keyFile + ".elsewhere", "cannot be loaded"},
+		{time.Hour, keyFile, ""},
+	} {
+		pemtest.WriteCertificateUntil(t, certFile, step.keyFile, 2, time.Now().Add(step.left))
+		for range 2 { // a warning outlasts the look that has found it
+			_, _ = c.Reload()
+		}
+
+		got := strings.Join(c.Warnings(), "; ")
+		if (got == "") != (step.want == "") || !strings.Contains(got, step.want) || strings.Contains(got, certFile) {
+			t.Errorf("with %s left: %q: expected %q, and no path", step.left, got, step.want)
+		}
 	}
 }

@@ -19,6 +19,12 @@ import (
 // same moment.
 func WriteCertificate(t *testing.T, certFile, keyFile string, serial int64) {
 	t.Helper()
+	WriteCertificateUntil(t, certFile, keyFile, serial, time.Now().Add(time.Hour))
+}
+
+// WriteCertificateUntil is WriteCertificate for a certificate that is valid for the two hours before end.
+func WriteCertificateUntil(t *testing.T, certFile, keyFile string, serial int64, end time.Time) {
+	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
@@ -26,7 +32,7 @@ func WriteCertificate(t *testing.T, certFile, keyFile string, serial int64) {
 
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(serial), Subject: pkix.Name{CommonName: "localhost"}, DNSNames: []string{"localhost"},
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour), IsCA: true, BasicConstraintsValid: true,
+		NotBefore: end.Add(-2 * time.Hour), NotAfter: end, IsCA: true, BasicConstraintsValid: true,
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {

@@ -107,12 +107,19 @@ func (r *resolverRole) Load(s *server.Settings) (err error) {
 }
 
 func (r *resolverRole) Open(_ context.Context, env *server.Env) (*server.Parts, error) {
-	r.config.HTTP.Stopping = env.Drain.Begun
-	s, err := resolving.Open(r.config, env.Log)
+	s, err := r.openResolver(env)
 	if err != nil {
 		return nil, err
 	}
 	return partsOf(s), nil
+}
+
+// openResolver opens the resolver. It answers /readyz itself, so it must know of a stop, and of the listener's certificate.
+func (r *resolverRole) openResolver(env *server.Env) (*resolving.Server, error) {
+	c := r.config
+	c.HTTP.Stopping = env.Drain.Begun
+	c.Warnings = func() []string { return append(r.config.Warnings(), env.Listener.Certificate().Warnings()...) }
+	return resolving.Open(c, env.Log)
 }
 
 // partsOf returns the parts of an open resolver. Its probes are those of a node's HTTP interface.

@@ -20,7 +20,6 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/caching"
 	"github.com/dcann/dcann/internal/protocols/offers"
 	"github.com/dcann/dcann/node/api"
-	"github.com/dcann/dcann/node/resolving"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -100,8 +99,7 @@ func (r *walletRole) Open(_ context.Context, env *server.Env) (*server.Parts, er
 		return nil, err
 	}
 
-	r.config.HTTP.Stopping = env.Drain.Begun
-	resolver, err := resolving.Open(r.config, env.Log)
+	resolver, err := r.openResolver(env)
 	if err != nil {
 		return nil, err
 	}

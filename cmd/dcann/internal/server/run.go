@@ -175,6 +175,7 @@ func (f *frame) health() (warnings []string, notReady error) {
 		warnings, notReady = f.parts.Ready()
 	}
 	warnings = slices.Concat(warnings, f.networkWarnings()) // a copy, since the role may share its slice
+	warnings = append(warnings, f.Listener.Certificate().Warnings()...)
 	if f.Registries == nil {
 		return warnings, notReady
 	}
