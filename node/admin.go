@@ -133,7 +133,8 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 		o.Warnings = n.warnings(s)
 		o.SilentWitnesses = silentWitnesses(n.cosigners(s.store.Log()))
 		o.Survival = n.faultTolerance(r.Context(), s, o)
-		o.Warnings = append(o.Warnings, n.config.singleFounderWarnings(o)...)
+		o.Country = string(n.Country())
+		addProfiles(&o, s.cluster.Profiles(r.Context(), o))
 		n.respond(w, r, o, err)
 	}))
 

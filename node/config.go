@@ -46,7 +46,8 @@ type Config struct {
 	Country registry.Country
 
 	// NodeListen is the address, host:port, where this node listens for the registry's other nodes. They use
-	// mutual TLS. Leave it empty for a registry of one node.
+	// mutual TLS. Leave it empty for a registry of one node. Prefer :port to the machine's own name, which
+	// /etc/hosts often maps to a loopback address.
 	NodeListen string
 
 	// NodeAddress is the address, host:port, where the other nodes reach this one. Default: the address of
@@ -57,8 +58,8 @@ type Config struct {
 	// To found a registry, give every founding node the same complete list, and start them in any order.
 	// A node that is not in the list waits until you add it with dcann cluster join.
 	//
-	// Update the list whenever the voters change. Its addresses override the addresses that the cluster has
-	// stored, and a registry that is restored from a backup starts with the listed nodes as its voters.
+	// Run dcann cluster update-config whenever the voters change. The list's addresses override those that the cluster
+	// has stored, and a registry that is restored from a backup starts with the listed nodes as its voters.
 	Nodes []calls.Peer
 
 	// NodeCert, NodeKey and NodeCA are PEM files: the certificate of this node with Name as its DNS name, its
@@ -184,6 +185,10 @@ type Parts struct {
 	// MemoryLimit is the Go runtime's memory limit in bytes, or 0 if there is none. The node shrinks its caches and budgets to
 	// fit. It does not set the limit: dcann serve takes it from GOMEMLIMIT, or derives it from the limit of its cgroup.
 	MemoryLimit int64
+
+	// ListedNodes returns Config.Nodes as the next start would read it, so that dcann cluster status judges the settings file
+	// and not the running process. nil means that the list does not change.
+	ListedNodes func() ([]calls.Peer, error)
 
 	// Wire may modify the cluster configuration before the node uses it. It may be nil.
 	Wire func(*cluster.Config)

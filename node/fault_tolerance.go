@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -39,7 +40,7 @@ func (n *Node) faultTolerance(ctx context.Context, s *session, o wire.Overview) 
 			needed:  "quorum of witnesses and auditors",
 			failing: "not cosigning",
 			hosts:   map[string]string{},
-			works:   func(_ context.Context, name string) bool { return cosigned[name] },
+			works:   func(_ context.Context, name string) (bool, error) { return cosigned[name], nil },
 			enough:  trust.IsQuorum,
 		}
 		for _, w := range trust.Witnesses(n.config.logHost()) {
@@ -66,11 +67,11 @@ func (n *Node) faultTolerance(ctx context.Context, s *session, o wire.Overview) 
 
 // serverGroup is a set of redundant servers, such as the voters. Clients need enough of them to work.
 type serverGroup struct {
-	needed  string            // for messages: what clients need of the group
-	failing string            // for messages: describes a server that does not work
-	hosts   map[string]string // server name -> host
-	works   func(ctx context.Context, name string) bool
-	enough  func(working map[string]bool) bool // whether these servers suffice
+	needed  string                                               // for messages: what clients need of the group
+	failing string                                               // for messages: describes a server that does not work
+	hosts   map[string]string                                    // server name -> host
+	works   func(ctx context.Context, name string) (bool, error) // the error says why not, unless the status says that elsewhere
+	enough  func(working map[string]bool) bool                   // whether these servers suffice
 }
 
 // voterGroup returns the Raft voters. Clients need a healthy majority of them.
@@ -88,7 +89,7 @@ func voterGroup(o wire.Overview) serverGroup {
 		needed:  "healthy majority of the voters",
 		failing: "not healthy",
 		hosts:   hosts,
-		works:   func(_ context.Context, name string) bool { return healthy[name] },
+		works:   func(_ context.Context, name string) (bool, error) { return healthy[name], nil },
 		enough:  func(working map[string]bool) bool { return len(working) > len(hosts)/2 },
 	}
 }
@@ -105,28 +106,33 @@ func endpointGroup(urls []string, transport http.RoundTripper) serverGroup {
 		g.hosts[u] = hostOf(u)
 	}
 
-	g.works = func(ctx context.Context, base string) bool {
+	g.works = func(ctx context.Context, base string) (bool, error) {
 		r, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(base, "/")+wire.PathReady, nil)
 		if err != nil {
-			return false
+			return false, err
 		}
 		answer, err := transport.RoundTrip(r)
 		if err != nil {
-			return false
+			return false, err
 		}
 		defer answer.Body.Close()
-		return answer.StatusCode == http.StatusOK
+
+		if answer.StatusCode != http.StatusOK {
+			return false, fmt.Errorf("status %d", answer.StatusCode)
+		}
+		return true, nil
 	}
 	return g
 }
 
 // singlePointOfFailure describes a machine whose loss would leave too few working servers. It returns "" if there is none.
 func (g serverGroup) singlePointOfFailure(ctx context.Context) string {
-	machines, failing := g.inspect(ctx)
+	machines, failing, reasons := g.inspect(ctx)
 	note := ""
 	if len(failing) > 0 {
 		note = fmt.Sprintf(" (%s: %s)", g.failing, strings.Join(failing, ", "))
 	}
+	note = cause.WithDetails(note, reasons...)
 
 	workingWithout := func(lost []string) map[string]bool {
 		working := map[string]bool{}
@@ -149,9 +155,9 @@ func (g serverGroup) singlePointOfFailure(ctx context.Context) string {
 	return ""
 }
 
-// inspect probes all servers in parallel. It returns the working servers, grouped by machine, and the failing servers.
-// All lists are sorted.
-func (g serverGroup) inspect(ctx context.Context) (machines [][]string, failing []string) {
+// inspect probes all servers in parallel. It returns the working servers, grouped by machine, the failing servers,
+// and their errors. All lists are sorted.
+func (g serverGroup) inspect(ctx context.Context) (machines [][]string, failing, reasons []string) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 
@@ -160,7 +166,7 @@ func (g serverGroup) inspect(ctx context.Context) (machines [][]string, failing 
 	serversByMachine := map[string][]string{}
 	for name, host := range g.hosts {
 		asking.Go(func() {
-			works := g.works(ctx, name)
+			works, err := g.works(ctx, name)
 			if works && len(g.hosts) > 1 { // a single server shares no machine, so skip the DNS lookup
 				host = machineOf(ctx, host)
 			}
@@ -170,6 +176,9 @@ func (g serverGroup) inspect(ctx context.Context) (machines [][]string, failing 
 				serversByMachine[host] = append(serversByMachine[host], name)
 			} else {
 				failing = append(failing, name)
+			}
+			if err != nil {
+				reasons = append(reasons, name+": "+err.Error())
 			}
 		})
 	}
@@ -181,7 +190,8 @@ func (g serverGroup) inspect(ctx context.Context) (machines [][]string, failing 
 	}
 	slices.SortFunc(machines, slices.Compare)
 	slices.Sort(failing)
-	return machines, failing
+	slices.Sort(reasons)
+	return machines, failing, reasons
 }
 
 // machineOf returns an identifier of the machine behind host: its lowest IP address. Two names of one machine thus

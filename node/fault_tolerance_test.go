@@ -52,7 +52,7 @@ func TestWhichEndpointClientsCannotLose(t *testing.T) {
 		"https://10.0.0.1 https://10.0.0.2/ https://10.0.0.3": "",
 		"https://10.0.0.1":                       "without the machine of https://10.0.0.1, no endpoint in the root zone is left",
 		"https://10.0.0.1 https://10.0.0.1:8443": "no endpoint",
-		"https://10.0.0.1 https://10.0.0.3":      "(not ready: https://10.0.0.3)",
+		"https://10.0.0.1 https://10.0.0.3":      "(not ready: https://10.0.0.3); details: https://10.0.0.3: status 502",
 	} {
 		g := endpointGroup(strings.Fields(urls), readyHosts{"10.0.0.1": true, "10.0.0.2": true})
 		if got := g.singlePointOfFailure(t.Context()); (got == "") != (want == "") || !strings.Contains(got, want) {

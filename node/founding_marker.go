@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/node/files"
-	"github.com/dcann/dcann/registry/wire"
 )
 
 // foundingMarkers are the paths of marker files, which record that this node's registry has been founded (bootstrapped).
@@ -76,19 +75,4 @@ func (m foundingMarkers) advice() string {
 	return "check the setting data, and that its disk is mounted. If all copies of the data are lost, run dcann restore on an empty " +
 		"directory. To found a new registry, whose log clients will report as a fork, delete " +
 		strings.Join(m, " and ") + " and start again"
-}
-
-// singleFounderWarnings warns if the settings list only one node although the cluster has other voters. A machine
-// that is rebuilt from these settings has no marker and no peer to ask, so it would found a second registry.
-func (c Config) singleFounderWarnings(o wire.Overview) []string {
-	if len(c.Nodes) != 1 {
-		return nil
-	}
-	otherVoter := func(n wire.NodeStatus) bool { return n.Voter && n.Name != c.Nodes[0].Name }
-	if !slices.ContainsFunc(o.Nodes, otherVoter) {
-		return nil
-	}
-
-	return []string{fmt.Sprintf("the setting node lists only %s, which could found a second registry on a new machine: "+
-		"list all voters there, in every copy of the settings", c.Nodes[0].Name)}
 }

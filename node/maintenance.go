@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/service"
@@ -22,6 +23,7 @@ func (n *Node) maintain(ctx context.Context) {
 
 	watch := diskLog{min: n.config.MinFree}
 	var publicCertLog, nodeCertLog service.ReloadLog // each remembers what it has logged
+	var peerWarnings []string
 	for {
 		select {
 		case <-ctx.Done():
@@ -30,6 +32,7 @@ func (n *Node) maintain(ctx context.Context) {
 			n.withSession(func(s *session) { watch.check(s.cluster.Status().Free, n.log) })
 		case <-certificates.C:
 			n.followCertificates(&publicCertLog, &nodeCertLog)
+			peerWarnings = n.logPeerWarnings(peerWarnings)
 		case <-n.reload:
 			n.log.Info("reload requested: checking for new certificates")
 			// Forget what was logged, so that the operator sees a lasting error again.
@@ -81,4 +84,25 @@ func (n *Node) followCertificates(publicCertLog, nodeCertLog *service.ReloadLog)
 		changed, err := n.mesh.Reload()
 		nodeCertLog.Add(n.log, "node certificate", changed, err, "file", n.config.NodeCert)
 	}
+}
+
+// logPeerWarnings logs the warnings about the links to the other nodes, except those that are in logged. It returns all of them.
+func (n *Node) logPeerWarnings(logged []string) []string {
+	if n.mesh == nil {
+		return nil
+	}
+
+	current := n.mesh.Warnings()
+	n.withSession(func(s *session) {
+		if warning := s.cluster.PeerWarning(); warning != "" {
+			current = append(current, warning)
+		}
+	})
+
+	for _, warning := range current {
+		if !slices.Contains(logged, warning) {
+			n.log.Warn("cluster", "what", warning, "listening_at", n.mesh.Addr())
+		}
+	}
+	return current
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/plumbing/pemfile"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/calls"
@@ -48,6 +49,8 @@ type Node struct {
 	self      selfCheck               // whether clients would accept this registry's proofs
 	current   atomic.Pointer[session] // nil between sessions
 	waiting   atomic.Pointer[string]  // what the startup is waiting for, while there is no session
+
+	ca *pemfile.Watched[*tls.Config] // for outgoing connections; follows the file of Config.CA
 
 	sessionEnded atomic.Pointer[time.Time] // when the last session ended; nil if none has
 	installed    atomic.Uint64             // snapshots installed; each one started a new session

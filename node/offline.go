@@ -40,7 +40,8 @@ func Restore(ctx context.Context, config Config, r io.Reader, progress func(done
 		if !slices.ContainsFunc(members, func(p calls.Peer) bool { return p.Name == config.Name }) {
 			return archive.Header{}, errors.Join(release(), invalid("node %s is not among the founding members %v. "+
 				"If the registry still runs, start this node empty and join it (dcann cluster join --config FILE). "+
-				"To restore the whole registry, first list its present voters in the setting 'node' on every voter",
+				"To restore the whole registry, first list its present voters in the setting 'node' on every voter "+
+				"(dcann cluster update-config --node)",
 				config.Name, members))
 		}
 	}

@@ -5,14 +5,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
 )
 
@@ -113,7 +117,8 @@ func verifyOwn(s *session, trust *proof.Trust) error {
 // probeFromOutside resolves this registry through the addresses in the root zone, once per refresh interval of the
 // zone, until ctx is done. The probe detects a wrong address or certificate, and witnesses that have seen another log.
 func (n *Node) probeFromOutside(ctx context.Context) {
-	every := time.NewTicker(cmp.Or(n.config.ZoneRefresh, federation.DefaultRefresh))
+	interval := cmp.Or(n.config.ZoneRefresh, federation.DefaultRefresh)
+	every := time.NewTicker(interval)
 	defer every.Stop()
 	for {
 		select {
@@ -133,8 +138,17 @@ func (n *Node) probeFromOutside(ctx context.Context) {
 			r.Close()
 		}
 		n.self.outside.Store(&err)
+
+		if err != nil {
+			every.Reset(min(interval, outsideRetry))
+		} else {
+			every.Reset(interval)
+		}
 	}
 }
+
+// outsideRetry is how soon probeFromOutside repeats a failed probe, so that its warning ends with the fault.
+const outsideRetry = 10 * time.Second
 
 // warnings returns the warnings of /readyz and dcann cluster status about this node's health, the log, the witnesses
 // and the root zone.
@@ -155,10 +169,50 @@ func (n *Node) warnings(s *session) (all []string) {
 	cosigners := n.cosigners(s.store.Log())
 	switch trust, _ := n.witnessesOf(n.Country()); {
 	case n.notary != nil && trust == nil && zoneWarning == "": // a zone that could not be fetched may list witnesses
-		all = append(all, "no witness is configured")
+		all = append(all, wire.WarningNoWitness)
 	case trust != nil && !trust.IsQuorum(cosigners):
-		missing := strings.Join(silentWitnesses(cosigners), ", ")
-		all = append(all, "no quorum of witnesses has cosigned the published log: it lacks "+missing)
+		var missing cause.List
+		for _, name := range silentWitnesses(cosigners) {
+			missing.Add(name, s.cluster.WitnessFailure(name))
+		}
+		all = append(all, "no quorum of witnesses has cosigned the published log: it lacks "+cause.Public(missing.String()))
 	}
 	return all
+}
+
+// listenerWarnings returns the warnings about this node's certificates and listeners. They have no path and no host.
+func (n *Node) listenerWarnings() []string {
+	all := append(n.cert.Warnings(), n.ca.Warnings("ca")...)
+	if n.mesh != nil {
+		all = append(all, n.mesh.Warnings()...)
+	}
+	return all
+}
+
+// publicWarnings returns all warnings of /readyz, without the details for the operator.
+func (n *Node) publicWarnings(s *session) []string {
+	all := n.listenerWarnings()
+	for _, warning := range n.warnings(s) {
+		all = append(all, cause.Public(warning))
+	}
+	if warning := s.cluster.PeerWarning(); warning != "" {
+		all = append(all, warning)
+	}
+	return all
+}
+
+// publicCluster is the cluster as the public API sees it.
+type publicCluster struct {
+	*cluster.Cluster
+	data string // Config.Data
+}
+
+// Ready leaves the data directory out of an error that names a damaged or missing file.
+func (c publicCluster) Ready() error {
+	err := c.Cluster.Ready()
+	prefix := c.data + string(filepath.Separator)
+	if err == nil || !strings.Contains(err.Error(), prefix) {
+		return err
+	}
+	return errors.New(strings.ReplaceAll(err.Error(), prefix, ""))
 }

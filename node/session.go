@@ -13,6 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/node/calls"
@@ -99,7 +100,7 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 	}
 
 	n.registerMetrics(s)
-	s.api, err = api.New(n.apiConfig(s), s.cluster, s.store, n.log)
+	s.api, err = api.New(n.apiConfig(s), publicCluster{s.cluster, data}, s.store, n.log)
 	if err != nil {
 		return err
 	}
@@ -130,6 +131,10 @@ func (n *Node) clusterConfig() cluster.Config {
 	c.Version = n.version
 	c.Notary = n.notary
 	c.Witnesses = n.witnessesOf
+	c.Profile = n.profile
+	if n.mesh != nil {
+		c.NetFault = n.mesh.Fault
+	}
 	if n.zone != nil {
 		c.Zone = n.zone.followed
 	}
@@ -163,7 +168,7 @@ func (n *Node) apiConfig(s *session) api.Config {
 		Version: n.version, TrustedProxies: n.config.TrustedProxies, LimitLoopback: n.config.LimitLoopback,
 		RequestsPerSecond: n.config.RequestsPerSecond, CreationsPerHour: n.config.CreationsPerHour,
 		Metrics: s.metrics, Clock: n.config.Clock, ZoneFile: n.zone.file, Endpoints: n.zone.endpoints, Stopping: n.drain.Begun,
-		LogWarning: func(state.Log) string { return strings.Join(n.warnings(s), "; and ") },
+		LogWarning: func(state.Log) string { return strings.Join(n.publicWarnings(s), "; and ") },
 	}
 }
 
@@ -269,6 +274,7 @@ func (n *Node) publicHandler() http.Handler {
 		}
 
 		why := n.whyNoSession()
+		why.Detail = cause.Public(why.Detail)
 		// All public answers have this header. Without it, a browser would hide the reason.
 		w.Header().Set("Access-Control-Allow-Origin", "*")
 
@@ -321,10 +327,15 @@ func (n *Node) inSession(handlerFor func(*session) http.Handler, noSession http.
 }
 
 // whyNoSession returns an error that says why there is no session. Its kind is Unavailable.
-func (n *Node) whyNoSession() error {
+func (n *Node) whyNoSession() *registry.Error {
 	why := "this node is opening its data"
 	if waiting := n.waiting.Load(); waiting != nil {
 		why = "this node waits for " + *waiting
+	}
+	if n.mesh != nil {
+		if fault := n.mesh.Fault(); fault != nil {
+			why = cause.WithDetails(fault.Error(), why)
+		}
 	}
 	return &registry.Error{Kind: registry.Unavailable, Detail: why, RetryAfter: retryOpening}
 }

@@ -55,12 +55,15 @@ func TestANodeThatWaitsAnswersAtEveryStart(t *testing.T) {
 		if status, _ := get(wire.PathLive); status != http.StatusOK {
 			t.Errorf("%s: %d", wire.PathLive, status)
 		}
-		for said := ""; !strings.Contains(said, "n1 at "+c.Nodes[0].Address); {
+		for said := ""; !strings.Contains(said, "n1 (connection refused)"); {
 			status, body := get(wire.PathReady)
 			said = body
-			if status != http.StatusServiceUnavailable || ctx.Err() != nil {
+			if status != http.StatusServiceUnavailable || strings.Contains(body, c.Nodes[0].Address) || ctx.Err() != nil {
 				t.Fatalf("%s: %d %s", wire.PathReady, status, body)
 			}
+		}
+		if told := n.whyNoSession().Error(); !strings.Contains(told, c.Nodes[0].Address) {
+			t.Errorf("the operator does not learn the address: %s", told)
 		}
 		if err := n.Alive(ctx); err != nil { // a restart would not bring the other nodes back
 			t.Errorf("it waits, and is not alive: %v", err)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/plumbing/pemfile"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
@@ -25,11 +26,12 @@ import (
 // openSigners loads what the node needs to sign its log and get it cosigned: the checkpoint key, the list of
 // witnesses and the root zone. Each of them is optional.
 func (n *Node) openSigners(ctx context.Context) error {
-	authorities, err := n.config.clientTLS()
+	authorities, err := pemfile.Watch(n.config.CA, n.config.clientTLS)
 	if err != nil {
 		return err
 	}
-	n.transport = outbound.NewFailover(authorities)
+	n.ca = authorities
+	n.transport = outbound.Reloading(authorities.Value, outbound.NewFailover)
 
 	if n.config.signs() {
 		n.notary, err = openNotary(n.config)
@@ -44,7 +46,7 @@ func (n *Node) openSigners(ctx context.Context) error {
 		}
 	}
 	if n.config.ZoneRoot != "" {
-		n.zone, err = openZone(ctx, n.config, authorities, n.log)
+		n.zone, err = openZone(ctx, n.config, authorities.Value, n.log)
 	}
 	return err
 }

@@ -52,7 +52,7 @@ func (c Config) validateZone() error {
 
 // openZone loads the node's stored copy of the zone. If there is none, it tries to fetch the zone, so that the node
 // knows its witnesses before it signs. The error's kind is Invalid.
-func openZone(ctx context.Context, c Config, authorities *tls.Config, log *slog.Logger) (*rootZone, error) {
+func openZone(ctx context.Context, c Config, authorities func() *tls.Config, log *slog.Logger) (*rootZone, error) {
 	follower, err := newFollower(c, authorities)
 	if err != nil {
 		return nil, err
@@ -68,11 +68,11 @@ func openZone(ctx context.Context, c Config, authorities *tls.Config, log *slog.
 }
 
 // newFollower reads the trusted root file and returns a follower of that zone. The error's kind is Invalid.
-func newFollower(c Config, authorities *tls.Config) (f *federation.Follower, _ error) {
+func newFollower(c Config, authorities func() *tls.Config) (f *federation.Follower, _ error) {
 	root, err := input.JSONFile(c.ZoneRoot, federation.MaxRole)
 	if err == nil {
 		f, err = federation.NewFollower(federation.Config{Root: root, Dir: federation.Dir(filepath.Join(c.Data, zoneDir)),
-			Sources: c.Zone, TLS: authorities, ProxyAll: c.ProxyAll, ProxyByName: c.ProxyByName})
+			Sources: c.Zone, CurrentTLS: authorities, ProxyAll: c.ProxyAll, ProxyByName: c.ProxyByName})
 	}
 	if err != nil {
 		return nil, invalid("zone-root: %v", err)

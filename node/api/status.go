@@ -84,13 +84,12 @@ func (s statusHandlers) ready(c echo.Context) error {
 	}
 
 	// Registry time is the leader's time as recorded in the entries. It never goes back, so it stays ahead after a clock error.
-	if ahead := s.cluster.TimeAhead(); ahead > 0 {
-		return writeText(c, fmt.Sprintf("ok, but registry time is %s ahead of this node's clock\n", ahead.Round(time.Second)))
-	}
-
 	var warnings []string
-	if p := s.state.Log().Published(); p != nil && s.state.LastTime().Time().Sub(p.Time) > maxPublishLag {
-		warnings = append(warnings, "no checkpoint of the log was published since "+p.Time.UTC().Format(time.RFC3339))
+	published := s.state.Log().Published()
+	if ahead := s.cluster.TimeAhead(); ahead > 0 {
+		warnings = append(warnings, fmt.Sprintf("registry time is %s ahead of this node's clock", ahead.Round(time.Second)))
+	} else if published != nil && s.state.LastTime().Time().Sub(published.Time) > maxPublishLag {
+		warnings = append(warnings, "no checkpoint of the log was published since "+published.Time.UTC().Format(time.RFC3339))
 	}
 	if s.config.LogWarning != nil {
 		if warning := s.config.LogWarning(s.state.Log()); warning != "" {
@@ -98,7 +97,7 @@ func (s statusHandlers) ready(c echo.Context) error {
 		}
 	}
 
-	if warnings != nil {
+	if len(warnings) > 0 {
 		return writeText(c, "ok, but "+strings.Join(warnings, "; and ")+"\n")
 	}
 	return writeText(c, "ok\n")

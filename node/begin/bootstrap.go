@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/registry"
@@ -169,18 +170,21 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor string, canBootst
 		return "", false, b.storeAdmission(replies[i].admission)
 	}
 
-	var missing []string
-	runningPeer := "" // a node whose cluster has run
-	forbidden := ""   // why that cluster refuses to admit this node
-	mismatch := ""    // describes a node that has another list of founding members
+	var missing cause.List
+	var refusals []string // of the nodes that did not admit this one
+	runningPeer := ""     // a node whose cluster has run
+	forbidden := ""       // why that cluster refuses to admit this node
+	mismatch := ""        // describes a node that has another list of founding members
 	for _, reply := range replies {
 		switch {
 		// ErrTwin: another process runs under this node's name. If this node's data are rolled back (Forgot), they are a
 		// copy of that process's data, which is fatal. An empty node keeps waiting: it may be that process's replacement.
 		case errors.Is(reply.Err, calls.ErrTwin) && b.data.own.Forgot:
 			return "", false, b.data.CopyError()
+		case errors.Is(reply.Err, calls.ErrTwin):
+			missing.Add(fmt.Sprintf("%s (%v)", reply.Peer.Name, reply.Err), nil)
 		case reply.Err != nil:
-			missing = append(missing, fmt.Sprintf("%s at %s (%v)", reply.Peer.Name, reply.Peer.Address, reply.Err))
+			missing.Add(reply.Peer.Name, reply.Err)
 		case reply.Hello.Begun && reply.Hello.Level > state.MaxLevel:
 			return "", false, registry.Errorf(registry.Invalid,
 				"node %s, which runs version %s, is at feature level %d, but this node's version %s supports levels up to %d: "+
@@ -188,6 +192,7 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor string, canBootst
 				reply.Peer.Name, reply.Hello.Version, reply.Hello.Level, b.cfg.Version, state.MaxLevel)
 		case reply.Hello.Begun:
 			runningPeer = reply.Peer.Name
+			refusals = append(refusals, fmt.Sprintf("%s: %v", reply.Peer.Name, reply.refused))
 			if errors.Is(reply.refused, registry.Forbidden) {
 				forbidden = reply.refused.Error()
 			}
@@ -201,15 +206,19 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor string, canBootst
 	case forbidden != "":
 		return "an operator: " + forbidden, false, nil
 	case runningPeer != "":
-		return fmt.Sprintf("a leader of the cluster that %s belongs to", runningPeer), false, nil
+		waitingFor = fmt.Sprintf("a leader of the cluster that %s belongs to", runningPeer)
+		if missing.Len() > 0 {
+			return waitingFor + ": there is no answer from " + missing.String(), false, nil
+		}
+		return cause.WithDetails(waitingFor, refusals...), false, nil
 	case mismatch != "":
-		return mismatch, false, nil
-	case len(missing) > 0 && !b.isFounder():
-		return "dcann cluster join on a member, or the other nodes: " + strings.Join(missing, ", "), false, nil
-	case len(missing) > 0:
-		return "the other nodes: " + strings.Join(missing, ", "), false, nil
+		return cause.WithDetails("the same setting 'node' on all founding members", mismatch), false, nil
+	case missing.Len() > 0 && !b.isFounder():
+		return "dcann cluster join on a member, or the other nodes: " + missing.String(), false, nil
+	case missing.Len() > 0:
+		return "the other nodes: " + missing.String(), false, nil
 	case !b.isFounder():
-		return fmt.Sprintf("a cluster to be begun by %v", b.cfg.Nodes), false, nil
+		return cause.WithDetails("a cluster to be begun by its founding members", fmt.Sprint(b.cfg.Nodes)), false, nil
 	}
 	return "", true, nil
 }

@@ -2,9 +2,11 @@ package begin
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -22,6 +24,7 @@ type Others struct {
 	ctx     context.Context // ends when this node closes
 	learned learnedPeers    // peers that this node has heard of from other nodes
 	phase   atomic.Pointer[phase]
+	outages outages
 }
 
 // phase holds what differs before and after Raft starts: the handler of incoming calls, and the source of the
@@ -75,8 +78,16 @@ func (o *Others) Call(ctx context.Context, name, method string, request, reply a
 	stop := context.AfterFunc(o.ctx, cancel)
 	defer stop()
 
-	return calls.Ask(ctx, o.Links, name, method, request, reply)
+	err := calls.Ask(ctx, o.Links, name, method, request, reply)
+	if !errors.Is(ctx.Err(), context.Canceled) { // a cancelled call says nothing about the peer
+		o.outages.record(name, err)
+	}
+	return err
 }
+
+// Outage returns for how long all calls to the named node have gone unanswered, and the last error. The error is nil if the last
+// call was answered, or was long ago. So a caller of Call may drop its error, and the cause still reaches the operator.
+func (o *Others) Outage(name string) (time.Duration, error) { return o.outages.of(name) }
 
 // AddressOf returns the address of the named node. It looks in the settings first, then in the Raft configuration, then
 // among the learned peers. Because the settings take precedence, an operator can move all nodes to new addresses at once.

@@ -3,10 +3,9 @@ package begin
 import (
 	"bytes"
 	"context"
-	"fmt"
-	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -67,15 +66,15 @@ func (b *startup) checkPeersRestored(ctx context.Context,
 	}
 
 	// Otherwise every member must have been restored from the same backup, and must not have started yet.
-	var missing []string
+	var missing cause.List
 	for _, reply := range replies {
 		name := reply.Peer.Name
 		other := reply.Hello
 		switch remote := other.Restored; {
 		case reply.Err != nil:
-			missing = append(missing, fmt.Sprintf("%s (%v)", name, reply.Err))
+			missing.Add(name, reply.Err)
 		case !other.Begun: // an empty node
-			missing = append(missing, name+" (it has no data: restore the same backup there)")
+			missing.Add(name+" (it has no data: restore the same backup there)", nil)
 		case remote != nil && remote.With == nil && !fromSameBackup(remote): // waiting too, but with another backup
 			return nil, "", registry.Errorf(registry.Invalid,
 				"nodes %s and %s were restored from different backups, which end at entries %d and %d: "+
@@ -88,8 +87,8 @@ func (b *startup) checkPeersRestored(ctx context.Context,
 		}
 	}
 
-	if len(missing) > 0 {
-		return nil, "the other nodes that are restored: " + strings.Join(missing, ", "), nil
+	if missing.Len() > 0 {
+		return nil, "the other nodes that are restored: " + missing.String(), nil
 	}
 	return with, "", nil
 }

@@ -99,7 +99,8 @@ func (c *Cluster) AppliedIndex() uint64 { return c.machine.Applied() }
 // The error has a registry kind. Unavailable means that the write is not confirmed: its outcome may be unknown. It is safe to
 // try again, here or at another node; Error.RetryAfter says when.
 func (c *Cluster) Submit(ctx context.Context, o registry.Signed) (state.Result, error) {
-	return c.writes.submit(ctx, c.writes.signedSubmission(o))
+	result, err := c.writes.submit(ctx, c.writes.signedSubmission(o))
+	return result, c.withNetworkCause(err)
 }
 
 // SubmitLevel raises the level (the cluster version), so that newer commands may be proposed (DESIGN 8). It works like Submit.
@@ -110,18 +111,20 @@ func (c *Cluster) SubmitLevel(ctx context.Context, level uint32) (state.Result, 
 
 // ReadIndex is the barrier for a linearizable read. It returns nil when the state shows everything that any node acknowledged
 // before the call. It works on every node: a follower asks the leader. The error's kind is Unavailable.
-func (c *Cluster) ReadIndex(ctx context.Context) error { return c.reads.ReadIndex(ctx) }
+func (c *Cluster) ReadIndex(ctx context.Context) error {
+	return c.withNetworkCause(c.reads.ReadIndex(ctx))
+}
 
 // WaitIndex returns nil when the state shows the entry at index. With it, a client can read on any node what it wrote on
 // another. The error's kind is Unavailable.
 func (c *Cluster) WaitIndex(ctx context.Context, index uint64) error {
-	return c.reads.WaitIndex(ctx, index)
+	return c.withNetworkCause(c.reads.WaitIndex(ctx, index))
 }
 
 // Bounded is the check for a read with bounded staleness. It returns nil if the state shows everything that was acknowledged
 // at least MaxContactAge ago, and otherwise an error of kind Unavailable. Once the only voter has led, it answers bounded reads
 // even when it cannot write, so a full disk stops no reads.
-func (c *Cluster) Bounded() error { return c.freshness.checkBounded() }
+func (c *Cluster) Bounded() error { return c.withNetworkCause(c.freshness.checkBounded()) }
 
 // Staleness is the age of this node's state: everything that was acknowledged longer ago is certain to be in it. known is
 // false until the node has led or has heard from a leader. The call takes about a hundred nanoseconds.
@@ -224,6 +227,9 @@ func (c *Cluster) Objections() []notary.Objection {
 	defer release()
 	return c.objections.Standing()
 }
+
+// WitnessFailure returns why the named witness has failed the last request to cosign, or nil. Only the leader knows that.
+func (c *Cluster) WitnessFailure(name string) error { return c.publisher.Cosigner.Failure(name) }
 
 // Overrule sets aside a witness's objection. The other voters learn of that before the transparency log is signed again.
 // The errors are those of notary.Objections.Overrule.

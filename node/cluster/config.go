@@ -135,6 +135,13 @@ type Config struct {
 	// nil.
 	Net calls.Network
 
+	// NetFault returns a cause on this machine that cuts it off from the others, such as an expired certificate. Clients see the
+	// error. It must not block. Default: there is none.
+	NetFault func() error
+
+	// Profile describes this node for Cluster.Profiles. It may be nil.
+	Profile func() calls.Profile
+
 	// Address is where the other nodes reach this node, host:port. It is needed with Net.
 	Address string
 
@@ -226,6 +233,9 @@ func (c Config) withDefaults() Config {
 	}
 	if c.OnChange == nil {
 		c.OnChange = func(string) {}
+	}
+	if c.NetFault == nil {
+		c.NetFault = func() error { return nil }
 	}
 	if c.ClockRight == nil {
 		c.ClockRight = func(string) bool { return false }

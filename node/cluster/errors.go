@@ -2,8 +2,10 @@ package cluster
 
 import (
 	"errors"
+	"fmt"
 	"syscall"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/membership"
@@ -39,5 +41,5 @@ func stateWriteError(reason error) error {
 	if errors.Is(reason, syscall.EMFILE) || errors.Is(reason, syscall.ENFILE) {
 		return errTooManyFiles
 	}
-	return errDiskFailing
+	return fmt.Errorf("%w (%s)", errDiskFailing, cause.OrLog(reason))
 }

@@ -200,8 +200,11 @@ func (l *leadership) RetryUntilLeader(ctx context.Context, try func() error) err
 	}
 }
 
-// explainNoLeader replaces err, which says that this node does not lead, if the cluster has no known leader at all.
+// explainNoLeader replaces err, which says that this node does not lead, if this node is cut off or knows no leader.
 func (l *leadership) explainNoLeader(err error) error {
+	if fault := l.cfg.NetFault(); fault != nil {
+		return calls.Unavailable("nothing was written, ask another node: %v", fault)
+	}
 	if l.raft.LeaderName() != "" {
 		return err
 	}

@@ -49,6 +49,7 @@ func (c *Cluster) leaderOverview(ctx context.Context) wire.Overview {
 	if err := c.others.Call(ctx, leader, calls.MethodOverview, calls.None{}, &overview); err != nil {
 		return c.localOverview()
 	}
+	c.addOutages(&overview)
 	return overview
 }
 
@@ -91,6 +92,7 @@ func (c *Cluster) localOverview() wire.Overview {
 	}
 
 	slices.SortFunc(overview.Nodes, func(a, b wire.NodeStatus) int { return strings.Compare(a.Name, b.Name) })
+	c.addOutages(&overview)
 	return overview
 }
 

@@ -79,12 +79,13 @@ func (c *Cluster) buildClocks(watch *clock.Watch) {
 // buildHealth builds all health checks, and the monitor that combines them.
 func (c *Cluster) buildHealth() {
 	contacts := &health.Contacts{
-		Name:    c.cfg.Name,
-		Address: c.cfg.Address,
-		Timeout: c.cfg.ReportWait,
-		Life:    c.life,
-		Raft:    c.raft,
-		Others:  c.others,
+		Name:       c.cfg.Name,
+		Address:    c.cfg.Address,
+		Timeout:    c.cfg.ReportWait,
+		Life:       c.life,
+		Raft:       c.raft,
+		Others:     c.others,
+		LocalFault: c.cfg.NetFault,
 	}
 	storage := &health.Storage{
 		StallTimeout: c.cfg.LogStall,

@@ -3,12 +3,14 @@ package cluster
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/registry"
 )
 
 // reads implements linearizable reads with Raft's read index. The leader takes its commit index, and then has a majority confirm
@@ -131,10 +133,18 @@ func (r *reads) askLeader(ctx context.Context) (uint64, error) {
 	}
 
 	var reply readIndexReply
-	if err := r.others.Call(ctx, leader, calls.MethodReadIndex, calls.None{}, &reply); err != nil {
-		return 0, r.leadership.Explain(calls.ErrNoLeader) // whatever the cause, a retry may find another leader
+	err := r.others.Call(ctx, leader, calls.MethodReadIndex, calls.None{}, &reply)
+	if err == nil {
+		return reply.Index, nil
 	}
-	return reply.Index, nil
+
+	// Whatever the cause, a retry may find another leader. If the leader has given a reason, the client gets it too.
+	var retry error = calls.ErrNoLeader
+	answered := !errors.As(err, new(*calls.Unreached))
+	if answered && errors.Is(err, registry.Unavailable) && !errors.Is(err, calls.ErrNoLeader) {
+		retry = fmt.Errorf("%w; the leader, node %s, has answered: %v", retry, leader, err)
+	}
+	return 0, r.leadership.Explain(retry)
 }
 
 // handleReadIndex answers a follower's askLeader. The request shares a round with the leader's own readers.

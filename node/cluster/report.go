@@ -160,6 +160,9 @@ func (f *follower) handlePing(from string, request health.PingRequest) health.Pi
 	if request.WantReport {
 		reply.Report = new(f.ownReport())
 	}
+	if request.WantProfile && f.cfg.Profile != nil {
+		reply.Profile = new(f.cfg.Profile())
+	}
 	return reply
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/health"
@@ -145,7 +146,7 @@ func roleName(s raft.RaftState) string {
 	return "follower"
 }
 
-// Warnings returns one sentence for each fault of this node. It never waits.
+// Warnings returns one sentence for each fault of this node. A sentence may end in details for the operator. It never waits.
 func (c *Cluster) Warnings() (all []string) {
 	for _, fault := range c.health.Assess().All() {
 		all = append(all, "this node is "+health.Describe(fault))
@@ -165,12 +166,17 @@ func (c *Cluster) Ready() error {
 		return err
 	}
 
-	for _, fault := range c.health.Assess().Active {
+	faults := c.health.Assess().Active
+	for _, fault := range faults {
 		if fault.Reason != err.Error() {
-			err = fmt.Errorf("%w; and this node is %s", err, health.Describe(fault))
+			err = fmt.Errorf("%w; and this node is %s", err, cause.Public(health.Describe(fault)))
 		}
 	}
-	return err
+
+	if faults.Has(wire.AbilityNetwork) { // that fault has named the cause
+		return err
+	}
+	return c.withNetworkCause(err)
 }
 
 func (c *Cluster) checkServesReads() error {
@@ -190,7 +196,7 @@ func (c *Cluster) checkServesReads() error {
 	if !c.participation.HasStarted() {
 		return c.startupCheckPendingError()
 	}
-	if err := c.Bounded(); err != nil {
+	if err := c.freshness.checkBounded(); err != nil {
 		return err
 	}
 	return c.health.Storage.CheckHang()

@@ -50,6 +50,7 @@ type Witnesses struct {
 
 	mu         sync.Mutex
 	objections []Objection
+	failures   map[string]error  // witness name -> the result of the last request
 	cosigned   map[string]string // witness key -> the origin that it has cosigned since its last objection
 }
 
@@ -104,7 +105,7 @@ func NewWitnesses(trust *proof.Trust, transport http.RoundTripper, notify func(s
 
 	ws := &Witnesses{
 		trust: trust, transport: transport, notify: notify, endRound: func() {},
-		states: map[string]*witnessState{}, cosigned: map[string]string{},
+		states: map[string]*witnessState{}, cosigned: map[string]string{}, failures: map[string]error{},
 	}
 	for _, w := range trust.Witnesses("") { // all witnesses, for any log
 		ws.states[w.Name] = &witnessState{lock: make(chan struct{}, 1)}
@@ -308,6 +309,19 @@ func (ws *Witnesses) report(ctx context.Context, w proof.Witness, err error) {
 		ws.notify(fmt.Sprintf("witness %s cosigns again", w.Name))
 	}
 	a.failed = err != nil
+
+	if ctx.Err() == nil {
+		ws.mu.Lock()
+		defer ws.mu.Unlock()
+		ws.failures[w.Name] = err
+	}
+}
+
+// Failure returns why the last request to the named witness has failed, or nil. Any goroutine may call it.
+func (ws *Witnesses) Failure(name string) error {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	return ws.failures[name]
 }
 
 // Wait returns the checkpoint with its cosignatures once they form a quorum, or when ctx is done. A cosignature whose time is

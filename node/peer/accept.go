@@ -106,6 +106,9 @@ func (m *Mesh) handshake(l *link, conn *tls.Conn) (name string, target *layer, e
 		return name, nil, fmt.Errorf("the certificate's first DNS name is not a valid node name: %w", err)
 	}
 	m.rememberPeerCert(l, conn, x509.ExtKeyUsageClientAuth)
+	if name != m.config.Name { // the only voter connects to itself
+		m.reached.Store(true)
+	}
 
 	var first [1]byte
 	if _, err := io.ReadFull(conn, first[:]); err != nil {

@@ -36,6 +36,7 @@ func (m *Mesh) dial(ctx context.Context, name, hostport string, k kind, owner *l
 func (m *Mesh) connect(ctx context.Context, name, hostport string, k kind, owner *layer) (*tls.Conn, error) {
 	raw, err := m.network.dial(ctx, "tcp", hostport)
 	if err != nil {
+		m.noteFailedDial(err)
 		return nil, err
 	}
 	l, _, err := m.add(raw, kindOut, owner)

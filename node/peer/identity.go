@@ -15,6 +15,8 @@ import (
 type identity struct {
 	pair tls.Certificate
 	ca   *x509.CertPool
+
+	firstToExpire *x509.Certificate // in the chain from pair to ca
 }
 
 // CheckFiles returns the error that Open would give for Cert, Key and CA. It needs only these and Name.
@@ -40,29 +42,31 @@ func (c *Config) load(now time.Time) (*identity, error) {
 		return nil, fmt.Errorf("node-ca %s: expected at least one certificate in PEM", c.CA)
 	}
 
-	if err := c.checkCertificate(&pair, pool, now); err != nil {
+	chains, err := c.checkCertificate(&pair, pool, now)
+	if err != nil {
 		return nil, err
 	}
-	return &identity{pair: pair, ca: pool}, nil
+	return &identity{pair: pair, ca: pool, firstToExpire: firstToExpire(chains)}, nil
 }
 
 // checkCertificate checks this node's own certificate: its name, its validity period, and its chain to an authority in pool.
-func (c *Config) checkCertificate(pair *tls.Certificate, pool *x509.CertPool, now time.Time) error {
+// It returns the verified chains.
+func (c *Config) checkCertificate(pair *tls.Certificate, pool *x509.CertPool, now time.Time) (chains [][]*x509.Certificate, err error) {
 	leaf := pair.Leaf
 	if !slices.Contains(leaf.DNSNames, c.Name) {
-		return fmt.Errorf("node-cert %s is for %s, expected %q, the name of this node", c.Cert, quoted(leaf.DNSNames), c.Name)
+		return nil, fmt.Errorf("node-cert %s is for %s, expected %q, the name of this node", c.Cert, quoted(leaf.DNSNames), c.Name)
 	}
 	if leaf.DNSNames[0] != c.Name {
-		return fmt.Errorf("node-cert %s is for %s, but other nodes use only the first name, %q: expected %q as the first name, "+
+		return nil, fmt.Errorf("node-cert %s is for %s, but other nodes use only the first name, %q: expected %q as the first name, "+
 			"since that is this node's name",
 			c.Cert, quoted(leaf.DNSNames), leaf.DNSNames[0], c.Name)
 	}
 
 	if now.After(leaf.NotAfter) {
-		return fmt.Errorf("node-cert %s expired on %s", c.Cert, leaf.NotAfter.UTC().Format(time.RFC3339))
+		return nil, fmt.Errorf("node-cert %s expired on %s", c.Cert, leaf.NotAfter.UTC().Format(time.RFC3339))
 	}
 	if now.Before(leaf.NotBefore) {
-		return fmt.Errorf("node-cert %s is valid only from %s", c.Cert, leaf.NotBefore.UTC().Format(time.RFC3339))
+		return nil, fmt.Errorf("node-cert %s is valid only from %s", c.Cert, leaf.NotBefore.UTC().Format(time.RFC3339))
 	}
 
 	chain := []*x509.Certificate{leaf}
@@ -72,24 +76,24 @@ func (c *Config) checkCertificate(pair *tls.Certificate, pool *x509.CertPool, no
 		}
 	}
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
-		if err := verify(chain, pool, usage, now); err != nil {
-			return fmt.Errorf("node-cert %s is not valid: expected a certificate that is signed by the CA in %s, "+
+		chains, err = verify(chain, pool, usage, now)
+		if err != nil {
+			return nil, fmt.Errorf("node-cert %s is not valid: expected a certificate that is signed by the CA in %s, "+
 				"and allows both server and client authentication: %w",
 				c.Cert, c.CA, err)
 		}
 	}
-	return nil
+	return chains, nil
 }
 
 // verify checks the first certificate of chain. The others link it to an authority in pool.
-func verify(chain []*x509.Certificate, pool *x509.CertPool, usage x509.ExtKeyUsage, now time.Time) error {
+func verify(chain []*x509.Certificate, pool *x509.CertPool, usage x509.ExtKeyUsage, now time.Time) ([][]*x509.Certificate, error) {
 	intermediates := x509.NewCertPool()
 	for _, cert := range chain[1:] {
 		intermediates.AddCert(cert)
 	}
 	usages := []x509.ExtKeyUsage{usage}
-	_, err := chain[0].Verify(x509.VerifyOptions{Roots: pool, Intermediates: intermediates, CurrentTime: now, KeyUsages: usages})
-	return err
+	return chain[0].Verify(x509.VerifyOptions{Roots: pool, Intermediates: intermediates, CurrentTime: now, KeyUsages: usages})
 }
 
 func quoted(names []string) string {
@@ -124,6 +128,7 @@ func (m *Mesh) Reload() (changed bool, err error) {
 	m.reloading.Lock()
 	defer m.reloading.Unlock()
 	changed, err = m.reload()
+	m.reloadFails.Store(err != nil || m.refused)
 	m.closeUnverified(time.Now())
 	return changed, err
 }

@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -25,6 +26,11 @@ type Mesh struct {
 	refusals refusals      // rate-limits the log lines about refused connections
 	done     chan struct{} // closed by Close
 	running  sync.WaitGroup
+
+	// For health.go.
+	reloadFails      atomic.Bool               // the certificate files cannot be read, or were refused
+	reached          atomic.Bool               // another node has connected
+	remoteDialFailed atomic.Pointer[time.Time] // when a dial to another machine last failed
 
 	reloading sync.Mutex // guards the fields up to the next empty line
 	seen      Stamps     // the certificate files as last read, whether accepted or not

@@ -41,7 +41,7 @@ func (m *Mesh) closeUnverified(now time.Time) {
 		k := key{string(cert.chain[0].Raw), cert.usage}
 		err, cached := verified[k]
 		if !cached {
-			err = verify(cert.chain, id.ca, cert.usage, now)
+			_, err = verify(cert.chain, id.ca, cert.usage, now)
 			verified[k] = err
 		}
 		if err == nil {

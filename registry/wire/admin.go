@@ -61,14 +61,24 @@ type Overview struct {
 	// Sicknesses says why members are not fit, by their names.
 	Sicknesses map[string][]Sickness `json:"sicknesses,omitempty"`
 
-	// Warnings says what the asked node finds wrong with the log, the witnesses and the root zone.
+	// Warnings says what the asked node finds wrong with the log, the witnesses, the root zone, and the members'
+	// certificates and settings.
 	// SilentWitnesses names those whose cosignature its published checkpoint lacks.
 	Warnings        []string `json:"warnings,omitempty"`
 	SilentWitnesses []string `json:"silentWitnesses,omitempty"`
 
+	// Notes are findings that may be intended, or that do no harm by themselves.
+	Notes []string `json:"notes,omitempty"`
+
+	// Country is that of the registry. It is absent from the answer of an earlier release.
+	Country string `json:"country,omitempty"`
+
 	// Survival is absent from the answer of an earlier release.
 	Survival *Survival `json:"survival,omitempty"`
 }
+
+// WarningNoWitness is among the Overview.Warnings of a registry that runs without witnesses. That is a choice, and no fault.
+const WarningNoWitness = "no witness is configured"
 
 // Survival says whether clients could still write and get proofs after the loss of any one machine.
 type Survival struct {
@@ -100,6 +110,9 @@ type NodeStatus struct {
 	// ClockDoubt says why its clock may be wrong. The node then writes nothing. If it leads, it hands
 	// leadership over, unless no other voter can take it. ClockDoubt is empty if there is no doubt.
 	ClockDoubt string `json:"clockDoubt,omitempty"`
+
+	// Unreachable says why calls to it fail: the leader's, or else those of the asked node.
+	Unreachable string `json:"unreachable,omitempty"`
 
 	// Lacks is why a joining member gets no vote although it has caught up.
 	Lacks Sickness `json:"lacks,omitzero"`

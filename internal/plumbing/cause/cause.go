@@ -30,6 +30,10 @@ var known = []struct{ text, shown string }{
 	{text: "certificate signed by unknown authority", shown: "this machine does not trust the authority of its certificate"},
 	{text: "certificate is valid for", shown: "its certificate is for another name"},
 	{text: "failed to verify certificate"},
+	{text: "remote error: tls: expired certificate", shown: "by its clock, this machine's certificate is not valid"},
+	{text: "remote error: tls: unknown certificate authority", shown: "it does not trust the authority of this machine's certificate"},
+	{text: "remote error: tls: certificate required", shown: "it does not accept this machine's certificate"},
+	{text: "remote error: tls: bad certificate", shown: "it does not accept this machine's certificate"},
 	{text: "does not look like a TLS handshake", shown: "it does not speak https"},
 	{text: "speaks http, not https", shown: "it does not speak https"},
 	{text: "speaks https, not http", shown: "it speaks only https"},
@@ -45,6 +49,11 @@ var known = []struct{ text, shown string }{
 	{text: "timeout", shown: "no answer in time"},
 	{text: "deadline exceeded", shown: "no answer in time"},
 	{text: " in time", shown: "no answer in time"},
+
+	{text: "knows no member named", shown: "it does not know this node as a member"},
+	{text: "is not accepting connections", shown: "it is starting or stopping"},
+	{text: "too many connections"},
+	{text: "its address is not known"},
 
 	{text: "a redirect", shown: "it answers with a redirect"},
 	{text: "a page of its own", shown: "it answers with a web page"},

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
@@ -17,13 +18,15 @@ import (
 
 // PingRequest is the request of calls.MethodPing.
 type PingRequest struct {
-	WantReport bool `cbor:"1,keyasint,omitempty"` // the caller is a leader that polls for a successor
+	WantReport  bool `cbor:"1,keyasint,omitempty"` // the caller is a leader that polls for a successor
+	WantProfile bool `cbor:"2,keyasint,omitempty"` // the caller answers dcann cluster status
 }
 
 // PingReply is the reply of calls.MethodPing.
 type PingReply struct {
 	Report           *report.Report `cbor:"1,keyasint,omitempty"`
 	ReachesWitnesses bool           `cbor:"2,keyasint,omitempty"` // the node reaches the external servers that cosign the log
+	Profile          *calls.Profile `cbor:"3,keyasint,omitempty"` // nil from an older release
 
 	olderRelease bool // not sent: the node answered, but its release has no ping
 }
@@ -43,6 +46,8 @@ type Contacts struct {
 	Raft    Raft
 	Others  Caller
 
+	LocalFault func() error // returns a cause on this machine that cuts it off, or nil
+
 	fault lifecycle.LastError
 
 	mu       sync.Mutex
@@ -52,10 +57,11 @@ type Contacts struct {
 
 // contact is the state of the link to one voter.
 type contact struct {
-	roundsSinceCall  int  // since the voter last called this node
-	roundsSinceReply int  // since the voter last answered a ping
-	pinging          bool // a ping is in flight
-	reachesWitnesses bool // from its last PingReply
+	roundsSinceCall  int   // since the voter last called this node
+	roundsSinceReply int   // since the voter last answered a ping
+	pinging          bool  // a ping is in flight
+	reachesWitnesses bool  // from its last PingReply
+	err              error // of the last ping
 }
 
 // Fault returns an error if the last round found this node out of contact with a majority.
@@ -88,7 +94,7 @@ func (c *Contacts) round(maxRounds int) error {
 		return nil
 	}
 
-	var problems []string
+	var problems cause.List
 	for _, name := range voters {
 		if name == c.Name {
 			continue
@@ -102,9 +108,10 @@ func (c *Contacts) round(maxRounds int) error {
 		link.roundsSinceCall++
 		link.roundsSinceReply++
 		if link.roundsSinceReply > maxRounds {
-			problems = append(problems, name+" does not answer")
+			problems.Add(name+" does not answer", link.err)
 		} else if link.roundsSinceCall > maxRounds {
-			problems = append(problems, fmt.Sprintf("%s does not reach it at %s", name, c.Address))
+			problems.Add(name+" does not reach it", nil)
+			problems.AddDetail(name + " must reach it at " + c.Address)
 		}
 
 		if !link.pinging {
@@ -113,10 +120,13 @@ func (c *Contacts) round(maxRounds int) error {
 		}
 	}
 
-	if inContact := len(voters) - len(problems); inContact > len(voters)/2 {
+	if inContact := len(voters) - problems.Len(); inContact > len(voters)/2 {
 		return nil
 	}
-	return fmt.Errorf("node %s is not in touch with a majority of the voters: %s", c.Name, strings.Join(problems, ", "))
+	if err := c.LocalFault(); err != nil {
+		return err
+	}
+	return fmt.Errorf("node %s is not in touch with a majority of the voters: %s", c.Name, problems.String())
 }
 
 // refresh pings one voter and records the result in link.
@@ -129,6 +139,7 @@ func (c *Contacts) refresh(name string, link *contact) {
 	defer c.mu.Unlock()
 
 	link.pinging = false
+	link.err = err
 	link.reachesWitnesses = reply.ReachesWitnesses
 	if err == nil {
 		link.roundsSinceReply = 0

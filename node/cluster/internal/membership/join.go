@@ -68,7 +68,8 @@ func (c *Changer) checkMovable(ctx context.Context, peer calls.Peer) error {
 	if alive <= voters/2 {
 		return registry.Errorf(registry.Conflict, "only %d of %d voters answer at their known addresses, "+
 			"so no leader can change the address of node %s. On each voter, "+
-			"list all voters with their new addresses in the setting 'node', then restart it", alive, voters, peer.Name)
+			"list all voters with their new addresses in the setting 'node' (dcann cluster update-config --node), then restart it",
+			alive, voters, peer.Name)
 	}
 	return nil
 }

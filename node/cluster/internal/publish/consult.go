@@ -109,6 +109,7 @@ func (c *Cosigner) updateClient(term *lifecycle.LeaderTerm) {
 		c.client = notary.NewWitnesses(trust, transport, c.OnChange)
 		c.client.Remember(previous)
 	}
+	c.lastClient.Store(c.client)
 }
 
 func sameTrust(a, b *proof.Trust) bool {

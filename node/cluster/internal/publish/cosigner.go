@@ -37,7 +37,7 @@ type WitnessFunc func(registry.Country) (*proof.Trust, http.RoundTripper)
 // Cosigner gets checkpoints cosigned by the external witnesses. Package notary speaks the witness protocol; Cosigner decides
 // when to ask, and how long to wait.
 //
-// Only the Sealer's goroutine uses a Cosigner. The exception is Unwitnessed, which any goroutine may call.
+// Only the Sealer's goroutine uses a Cosigner. The exceptions are Unwitnessed and Failure, which any goroutine may call.
 type Cosigner struct {
 	Name          string // of this node
 	Notary        *notary.Notary
@@ -66,6 +66,16 @@ type Cosigner struct {
 
 	waitingSince time.Time // when the wait for a quorum of cosignatures began; zero if there is no wait
 	unwitnessed  atomic.Uint64
+	lastClient   atomic.Pointer[notary.Witnesses] // client, for other goroutines
+}
+
+// Failure returns why the named witness has failed this leader's last request. It is nil on a node that does not lead.
+func (c *Cosigner) Failure(witness string) error {
+	client := c.lastClient.Load()
+	if client == nil || c.Leader.Leading() == nil {
+		return nil
+	}
+	return client.Failure(witness)
 }
 
 // Unwitnessed returns how many checkpoints were published without a quorum of cosignatures.

@@ -5,11 +5,14 @@ package publish
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
+	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry/client"
@@ -82,19 +85,20 @@ func (w *WitnessProbe) probe() bool {
 	}
 
 	ctx := w.Life.Context()
-	if reachesQuorum(ctx, trust, w.Notary.Host, transport) {
+	err := checkQuorum(ctx, trust, w.Notary.Host, transport)
+	if err == nil {
 		w.fault.Set(nil)
 		return true
 	}
 	if other != "" && ctx.Err() == nil {
 		w.fault.Set(fmt.Errorf("this node cannot reach a quorum of the witnesses, but node %s can: "+
-			"check its DNS, firewall and proxy", other))
+			"check its DNS, firewall and proxy: %w", other, err))
 	}
 	return false
 }
 
-// reachesQuorum sends a request to all witnesses of the log's host in parallel, and reports whether a quorum answers.
-func reachesQuorum(ctx context.Context, trust *proof.Trust, host string, transport http.RoundTripper) bool {
+// checkQuorum sends a request to all witnesses of the log's host in parallel, and returns an error unless a quorum answers.
+func checkQuorum(ctx context.Context, trust *proof.Trust, host string, transport http.RoundTripper) error {
 	ctx, cancel := context.WithTimeout(ctx, witnessProbeInterval)
 	defer cancel()
 
@@ -105,37 +109,44 @@ func reachesQuorum(ctx context.Context, trust *proof.Trust, host string, transpo
 	}
 
 	witnesses := trust.Witnesses(host)
-	answered := make(chan string, len(witnesses)) // the name of a witness, or "" if it did not answer
-	for _, witness := range witnesses {
-		go func() {
-			if answersHTTP(ctx, transport, witness.URL) {
-				answered <- witness.Name
-			} else {
-				answered <- ""
-			}
-		}()
+	errs := make([]error, len(witnesses))
+	var probes sync.WaitGroup
+	for i, witness := range witnesses {
+		probes.Go(func() { errs[i] = probeHTTP(ctx, transport, witness.URL) })
 	}
+	probes.Wait()
 
 	reached := make(map[string]bool)
-	for range witnesses {
-		name := <-answered
-		reached[name] = true
+	var failed cause.List
+	for i, witness := range witnesses {
+		if errs[i] == nil {
+			reached[witness.Name] = true
+		} else {
+			failed.Add(witness.Name, errs[i])
+		}
 	}
-	return trust.IsQuorum(reached)
+
+	if trust.IsQuorum(reached) {
+		return nil
+	}
+	return errors.New(failed.String())
 }
 
-// answersHTTP reports whether a server answers a GET of url. 404 and 405 count, because a witness need not serve a page there.
-func answersHTTP(ctx context.Context, transport http.RoundTripper, url string) bool {
+// probeHTTP returns nil if a server answers a GET of url. 404 and 405 count, because a witness need not serve a page there.
+func probeHTTP(ctx context.Context, transport http.RoundTripper, url string) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {
-		return false
+		return errors.New("its URL is not valid") // err quotes the URL, which may have a password
 	}
 	response, err := transport.RoundTrip(request)
 	if err != nil {
-		return false
+		return err
 	}
 	_ = response.Body.Close()
 
 	status := response.StatusCode
-	return status < http.StatusBadRequest || status == http.StatusNotFound || status == http.StatusMethodNotAllowed
+	if status < http.StatusBadRequest || status == http.StatusNotFound || status == http.StatusMethodNotAllowed {
+		return nil
+	}
+	return fmt.Errorf("status %d", status)
 }

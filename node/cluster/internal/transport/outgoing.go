@@ -36,6 +36,7 @@ func (f *Filter) AppendEntries(
 
 	stream.inFlightSince.Store(new(time.Now()))
 	err := f.Transport.AppendEntries(id, target, request, response)
+	stream.lastErr.Set(err)
 	stream.backingOff.Store(err != nil || !response.Success)
 	sentAt := stream.inFlightSince.Swap(nil)
 	if err == nil {

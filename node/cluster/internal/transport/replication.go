@@ -2,13 +2,13 @@ package transport
 
 import (
 	"fmt"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/plumbing/cause"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 )
@@ -35,6 +35,7 @@ type stream struct {
 	backingOff      atomic.Bool               // the last append was lost or rejected, so Raft delays the next
 	inFlightSince   atomic.Pointer[time.Time] // nil if no append is in flight
 	unansweredSince atomic.Pointer[time.Time] // nil if the last append was answered
+	lastErr         lifecycle.LastError       // of the last append
 }
 
 // stream returns the stream to a follower in a term. For an outdated term it returns a throwaway value.
@@ -88,18 +89,18 @@ func (r *Replication) check() error {
 
 	voters := begin.VotersAmong(r.Raft.Members())
 	term := r.Raft.CurrentTerm()
-	var stalled []string
+	var stalled cause.List
 	for _, name := range voters {
-		since := r.stream(raft.ServerID(name), term).unansweredSince.Load()
+		s := r.stream(raft.ServerID(name), term)
+		since := s.unansweredSince.Load()
 		if since != nil && time.Since(*since) > r.StallTimeout {
-			stalled = append(stalled, name)
+			stalled.Add(name, s.lastErr.Get())
 		}
 	}
 
-	if tolerated := (len(voters) - 1) / 2; len(stalled) <= tolerated {
+	if tolerated := (len(voters) - 1) / 2; stalled.Len() <= tolerated {
 		return nil
 	}
-	return fmt.Errorf("node %s gets no response to its Raft entries from the voters %s: check the disks of those voters, "+
-		"and the MTU of the network between the nodes",
-		r.Name, strings.Join(stalled, ", "))
+	return fmt.Errorf("node %s gets no response to its Raft entries: check the MTU of the network between the nodes, "+
+		"and the disks of the voters %s", r.Name, stalled.String())
 }

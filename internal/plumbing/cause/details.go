@@ -1,0 +1,43 @@
+package cause
+
+import "strings"
+
+// detailsMark begins the operator's part of a message. It is in the text because messages travel between nodes as strings.
+const detailsMark = "; details: "
+
+// WithDetails returns a message with details that only the operator may see. They reach to the end of the text.
+func WithDetails(message string, details ...string) string {
+	if len(details) == 0 {
+		return message
+	}
+	return message + detailsMark + strings.ReplaceAll(strings.Join(details, "; "), detailsMark, "; ")
+}
+
+// Public returns a message without the details that WithDetails has added.
+func Public(message string) string {
+	public, _, _ := strings.Cut(message, detailsMark)
+	return public
+}
+
+// List collects the errors of several servers for one message. The zero value is empty.
+type List struct{ items, details []string }
+
+// Add adds an item, such as a node's name, with the cause of err. err may be nil.
+func (l *List) Add(item string, err error) {
+	if why := Of(err); why != "" {
+		item += " (" + why + ")"
+	}
+	if err != nil {
+		l.AddDetail(ForOperator(err))
+	}
+	l.items = append(l.items, item)
+}
+
+// AddDetail adds a text that only the operator may see.
+func (l *List) AddDetail(text string) { l.details = append(l.details, text) }
+
+// Len returns the number of items.
+func (l *List) Len() int { return len(l.items) }
+
+// String returns the items with their causes, and the whole errors as details.
+func (l *List) String() string { return WithDetails(strings.Join(l.items, ", "), l.details...) }

@@ -1,0 +1,63 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/registry"
+)
+
+func TestCutOffNodeNamesTheCause(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		const host = "private.example"
+		var cutOff atomic.Bool
+		var local lifecycle.LastError
+		call := func(ctx context.Context, links calls.Links, _ calls.Answer, name, method string, request []byte) ([]byte, error) {
+			if cutOff.Load() {
+				return nil, fmt.Errorf("%w: %w", calls.ErrNotSent, &net.DNSError{Name: host, Err: "no such host"})
+			}
+			return links.Call(ctx, name, method, request)
+		}
+		f := startCluster(t, 3, func(name string, c *Config) {
+			if name == "n3" {
+				c.Net = faultyNet{Network: c.Net, call: call}
+				c.NetFault = local.Get
+			}
+		})
+		f.makeLeader("n1")
+		n3 := f.server("n3").node()
+
+		expectClientsToRead := func(want, unwanted string) {
+			t.Helper()
+			time.Sleep(n3.cfg.ReportWait + MaxContactAge)
+			for _, err := range []error{n3.Ready(), n3.Bounded(), n3.ReadIndex(inTime(t))} {
+				text := fmt.Sprint(err)
+				if !errors.Is(err, registry.Unavailable) || !strings.Contains(text, want) || strings.Contains(text, unwanted) {
+					t.Errorf("%q: expected %q without %q", text, want, unwanted)
+				}
+			}
+		}
+
+		cutOff.Store(true)
+		expectClientsToRead("(DNS has no address for its name)", host)
+		if o, err := n3.Overview(inTime(t)); err != nil || !strings.Contains(o.Nodes[0].Unreachable, host) {
+			t.Errorf("the operator does not learn the host: %+v, %v", o, err)
+		}
+
+		local.Set(errors.New("a cause on this machine"))
+		expectClientsToRead("a cause on this machine", "n1")
+
+		local.Set(nil)
+		cutOff.Store(false)
+		testkit.Eventually(t, "nothing is left", func() bool { return n3.Ready() == nil && n3.PeerWarning() == "" && n3.Warnings() == nil })
+	})
+}

@@ -1,0 +1,74 @@
+package peer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/testkit"
+)
+
+func TestExpiryIsNamedOnBothSides(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		h := newTestAuthority(t)
+		n1 := open(t, h.issueAt(t, "n1", h.authority, time.Now().Add(-23*time.Hour), "n1"))
+		n2 := open(t, h.issue(t, "n2"))
+		expect := func(got any, want string) {
+			t.Helper()
+			if text := fmt.Sprint(got); !strings.Contains(text, want) || strings.Contains(text, h.dir) {
+				t.Errorf("%q: expected %q, and no path", text, want)
+			}
+		}
+		expect(n1.Warnings(), "(node-cert) expires on")
+		expect(n1.Fault(), "<nil>")
+
+		time.Sleep(2 * time.Hour)
+		expect(n1.Fault(), "(node-cert) expired on")
+		_, err := n2.Raft().Dial(raftTarget(n1), 0)
+		expect(cause.Of(err), "its certificate has expired")
+
+		h.issue(t, "n1")
+		if _, err := n1.Reload(); err != nil || n1.Warnings() != nil {
+			t.Errorf("after the renewal: %v, %q", err, n1.Warnings())
+		}
+
+		time.Sleep(time.Until(h.authority.Expires()) - time.Hour)
+		h.issue(t, "n1")
+		_, _ = n1.Reload()
+		expect(n1.Warnings(), "authority (node-ca) expires on")
+	})
+}
+
+func TestLoopbackListenerIsAFaultOnlyIfItHidesTheNode(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		h := newTestAuthority(t)
+		n1 := open(t, h.issue(t, "n1"))
+		n1.network.dial = func(_ context.Context, _, address string) (net.Conn, error) {
+			return nil, &net.OpError{Op: "dial", Addr: net.TCPAddrFromAddrPort(netip.MustParseAddrPort(address)), Err: syscall.ECONNREFUSED}
+		}
+		layer := n1.Raft()
+
+		_, _ = layer.Dial("n2=127.0.0.2:7500", 0)
+		if err := n1.Fault(); err != nil {
+			t.Errorf("with a peer on this machine: %v", err)
+		}
+		_, _ = layer.Dial("n2=192.0.2.2:7500", 0)
+		if err := n1.Fault(); !errors.Is(err, errLoopback) {
+			t.Errorf("with a peer on another machine: %v", err)
+		}
+
+		_, err := open(t, h.issue(t, "n2")).Raft().Dial(raftTarget(n1), 0)
+		if err != nil || n1.Fault() != nil {
+			t.Errorf("after a peer has come through a tunnel: %v, %v", err, n1.Fault())
+		}
+	})
+}

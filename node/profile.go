@@ -1,0 +1,194 @@
+package node
+
+// This file compares the members' settings for dcann cluster status. Each member describes itself in a calls.Profile.
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/internal/plumbing/cause"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/node/api"
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// essentialSettings decide whether clients accept a leader's proofs, so a difference between voters is a warning. A difference
+// in any other setting may be intended, and is a note.
+var essentialSettings = []string{"checkpoint-key", "log-host", "witnesses", "zone-root"}
+
+// profile implements cluster.Config.Profile.
+func (n *Node) profile() calls.Profile {
+	p := calls.Profile{Listed: n.config.Nodes, Settings: n.sharedSettings(), Warnings: n.listenerWarnings()}
+	printable := func(err error) string { return strings.ToValidUTF8(cause.ForOperator(err), "?") }
+
+	if n.config.ListedNodes != nil {
+		var err error
+		p.Listed, err = n.config.ListedNodes()
+		if err != nil {
+			p.Warnings = append(p.Warnings, "its settings file would fail at the next start: "+printable(err))
+		}
+	}
+
+	n.withSession(func(s *session) {
+		for _, name := range slices.Sorted(maps.Keys(n.cosigners(s.store.Log()))) {
+			if err := s.cluster.WitnessFailure(name); err != nil {
+				p.Notes = append(p.Notes, "witness "+name+" does not cosign: "+printable(err))
+			}
+		}
+	})
+	return p
+}
+
+// sharedSettings returns the values in use of the settings that voters usually share. A file counts by its content, since its
+// path may differ. No value is secret.
+func (n *Node) sharedSettings() map[string]string {
+	c := n.config
+	settings := map[string]string{
+		"checkpoint-key":      "",
+		"log-host":            c.logHost(),
+		"witnesses":           "",
+		"zone-root":           "",
+		"zone":                outbound.Redact(strings.Join(c.Zone, " ")),
+		"election-timeout":    c.ElectionTimeout.String(),
+		"remove-dead-after":   c.RemoveDeadAfter.String(),
+		"scrub-every":         c.ScrubEvery.String(),
+		"min-free":            fmt.Sprint(c.MinFree),
+		"log-bytes":           fmt.Sprint(cmp.Or(c.LogBytes, cluster.DefaultTrailingBytes)),
+		"requests-per-second": fmt.Sprint(cmp.Or(c.RequestsPerSecond, api.DefaultRequestsPerSecond)),
+		"creations-per-hour":  fmt.Sprint(cmp.Or(c.CreationsPerHour, api.DefaultCreationsPerHour)),
+		"limit-loopback":      fmt.Sprint(c.LimitLoopback),
+		"trusted-proxies":     strings.Trim(fmt.Sprint(c.TrustedProxies), "[]"),
+	}
+
+	if n.notary != nil {
+		settings["checkpoint-key"] = string(n.notary.Key.Public().Multikey())
+	}
+	if n.zone != nil {
+		settings["zone-root"] = "set" // different roots of one zone are equally good
+	}
+	if n.witnesses != nil {
+		var keys []string
+		for _, witness := range n.witnesses.Witnesses("") {
+			keys = append(keys, witness.Key)
+		}
+		slices.Sort(keys)
+		settings["witnesses"] = strings.Join(keys, " ")
+	}
+	return settings
+}
+
+// addProfiles adds what the members' profiles show to an overview.
+func addProfiles(o *wire.Overview, profiles map[string]calls.Profile) {
+	for _, member := range o.Nodes {
+		p, known := profiles[member.Name]
+		if !known && member.Healthy {
+			o.Notes = append(o.Notes, member.Name+": its settings are not checked: it runs an older release, or did not answer")
+		}
+
+		for _, warning := range p.Warnings {
+			o.Warnings = append(o.Warnings, member.Name+": "+warning)
+		}
+		for _, note := range p.Notes {
+			o.Notes = append(o.Notes, member.Name+": "+note)
+		}
+	}
+
+	addStaleLists(o, profiles)
+	addDifferences(o, profiles)
+}
+
+// addStaleLists warns of each member whose setting node does not list the voters. Members with the same mistakes share a warning.
+func addStaleLists(o *wire.Overview, profiles map[string]calls.Profile) {
+	if o.Node != o.Leader {
+		return // only the leader is sure to know the voters
+	}
+
+	byMistakes := map[string][]string{}
+	for _, member := range o.Nodes {
+		if mistakes := listMistakes(profiles[member.Name].Listed, o.Nodes); mistakes != "" {
+			byMistakes[mistakes] = append(byMistakes[mistakes], member.Name)
+		}
+	}
+
+	for _, mistakes := range slices.Sorted(maps.Keys(byMistakes)) {
+		o.Warnings = append(o.Warnings, fmt.Sprintf("the setting node is stale on %s: %s. "+
+			"Run dcann cluster update-config --config FILE there", strings.Join(byMistakes[mistakes], ", "), mistakes))
+	}
+}
+
+// listMistakes says how a list differs from the voters among members, or returns "". The list may have a member that is
+// joining, as after the loss of its disk.
+func listMistakes(listed []calls.Peer, members []wire.NodeStatus) string {
+	if len(listed) == 0 {
+		return "" // the node runs alone, or its list is not known
+	}
+
+	unmatched := map[string]string{}
+	for _, p := range listed {
+		unmatched[p.Name] = p.Address
+	}
+
+	var mistakes []string
+	for _, member := range members {
+		if member.Replica {
+			continue
+		}
+		address, isListed := unmatched[member.Name]
+		delete(unmatched, member.Name)
+
+		switch {
+		case !isListed && member.Voter:
+			mistakes = append(mistakes, "it lacks "+member.Name)
+		case isListed && address != member.Address:
+			mistakes = append(mistakes, fmt.Sprintf("it has %s at %s, and the leader at %s", member.Name, address, member.Address))
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(unmatched)) {
+		mistakes = append(mistakes, name+" is no voter")
+	}
+
+	// A machine that is rebuilt from such settings has no founding marker, and no peer to ask.
+	if len(listed) == 1 && len(members) > 1 && len(mistakes) > 0 {
+		mistakes = append(mistakes, "it lists only "+listed[0].Name+", which could found a second registry on a new machine")
+	}
+	return strings.Join(mistakes, "; ")
+}
+
+// addDifferences names each setting in which the voters differ, with their values.
+func addDifferences(o *wire.Overview, profiles map[string]calls.Profile) {
+	voters := map[string]map[string][]string{} // by setting and value
+	for _, member := range o.Nodes {
+		if !member.Voter {
+			continue
+		}
+		for setting, value := range profiles[member.Name].Settings {
+			if voters[setting] == nil {
+				voters[setting] = map[string][]string{}
+			}
+			voters[setting][value] = append(voters[setting][value], member.Name)
+		}
+	}
+
+	for _, setting := range slices.Sorted(maps.Keys(voters)) {
+		var values []string
+		for value, names := range voters[setting] {
+			values = append(values, cmp.Or(value, "not set")+" on "+strings.Join(names, ", "))
+		}
+		if len(values) == 1 {
+			continue
+		}
+
+		slices.Sort(values)
+		finding := "the setting " + setting + " differs between voters: " + strings.Join(values, "; ")
+		if slices.Contains(essentialSettings, setting) {
+			o.Warnings = append(o.Warnings, finding)
+		} else {
+			o.Notes = append(o.Notes, finding)
+		}
+	}
+}

@@ -1,0 +1,61 @@
+package node
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func TestProfileListMistakes(t *testing.T) {
+	t.Parallel()
+	members := []wire.NodeStatus{
+		{Name: "n1", Address: "a:1", Voter: true},
+		{Name: "n2", Address: "b:1", Voter: true},
+		{Name: "joining", Address: "c:1"},
+		{Name: "r1", Address: "d:1", Replica: true},
+	}
+	for list, want := range map[string]string{
+		"n2=b:1 n1=a:1":             "",
+		"n1=a:1 n2=b:1 joining=c:1": "",
+		"n1=a:1 n2=b:1 r1=d:1":      "r1 is no voter",
+		"n1=a:1 n0=b:1":             "it lacks n2; n0 is no voter",
+		"n1=a:1 n2=b:2":             "it has n2 at b:2, and the leader at b:1",
+		"n1=a:1":                    "it lacks n2; it lists only n1, which could found a second registry on a new machine",
+	} {
+		var listed []calls.Peer
+		for word := range strings.FieldsSeq(list) {
+			name, address, _ := strings.Cut(word, "=")
+			listed = append(listed, calls.Peer{Name: name, Address: address})
+		}
+
+		if got := listMistakes(listed, members); got != want {
+			t.Errorf("%s: %q: expected %q", list, got, want)
+		}
+	}
+}
+
+func TestProfileDifferences(t *testing.T) {
+	t.Parallel()
+	o := wire.Overview{Nodes: []wire.NodeStatus{
+		{Name: "n1", Voter: true}, {Name: "n2", Voter: true}, {Name: "old", Voter: true, Healthy: true}, {Name: "r1", Replica: true},
+	}}
+	profileOf := func(c Config) calls.Profile { return (&Node{config: c.withDefaults()}).profile() }
+	addProfiles(&o, map[string]calls.Profile{
+		"n1": profileOf(Config{LogHost: "a.example", RequestsPerSecond: 1000}), // the default, spelled out
+		"n2": profileOf(Config{ElectionTimeout: time.Second}),
+		"r1": profileOf(Config{RequestsPerSecond: -1}),
+	})
+
+	warnings := []string{"the setting log-host differs between voters: a.example on n1; not set on n2"}
+	notes := []string{
+		"old: its settings are not checked: it runs an older release, or did not answer",
+		"the setting election-timeout differs between voters: 1s on n2; 500ms on n1",
+	}
+	if !slices.Equal(o.Warnings, warnings) || !slices.Equal(o.Notes, notes) {
+		t.Errorf("warnings %q, notes %q", o.Warnings, o.Notes)
+	}
+}
