@@ -116,6 +116,7 @@ var writers = []writer{
 	{line: "zone keep --once --dir $dir/zone --data $fresh --key $otherKey", before: aSignedZone + ";" + zonePublish, replaces: true},
 	{line: "bench write --presign 1 --provider $vault --sample $out", asks: "registry", replaces: true},
 	{line: aCluster},
+	{line: "cluster update-config --node n1=127.0.0.1:7501,n2=127.0.0.1:7502 $dir/D/n1/node.yaml", before: aCluster, replaces: true},
 	{line: "cluster renew --dir $dir/D", before: aCluster, replaces: true},
 	{line: aCountry},
 	{line: "country pack --dir $dir/D", replaces: true, before: aCountry + "; zone sign --instead --key $key $dir/D/proposal.json" +

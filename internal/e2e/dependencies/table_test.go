@@ -26,6 +26,9 @@ var table = []struct {
 	name  string
 	start func(*testing.T) fault
 }{
+	{"disk operation", readOnlyState},
+	{"peer", stoppedPeer},
+	{"certificate", expiredCertificate},
 	{"database", readOnlyDatabase},
 	{"password file", changedPassword},
 	{"bucket", wrongBucketKey},

@@ -58,7 +58,7 @@ func procedureClock(t *testing.T) {
 		d.stop("D/" + name + "/node.yaml")
 	}
 	d.refused("dcann restore --config D/n1/node.yaml xa.backup", "list its present voters in the setting 'node'")
-	d.open("Listing the voters").all()
+	d.listVotersOffline()
 	d.open("Restoring a registry").onEach("systemctl start", "n1", "n2", "n3")
 	d.awaitHealthy("D/n1", 3)
 	if out := d.typed("dcann cluster check --config D/n1/node.yaml"); !strings.Contains(out, "equal: ") || strings.Contains(out, "ahead") {

@@ -226,7 +226,7 @@ func procedureMoving(t *testing.T) {
 func procedureListing(t *testing.T) {
 	d := grown(t)
 	ids := d.write("7401", "7402", "7403").end()
-	d.awaitStatus("n1", "the setting node lists only n0")
+	d.awaitStatus("n1", "it lists only n0")
 	restartAll := func() {
 		for _, step := range []func(string){d.stop, d.start} {
 			for _, name := range []string{"n1", "n2", "n3"} {
@@ -239,7 +239,15 @@ func procedureListing(t *testing.T) {
 	}
 	restartAll()
 	d.refused("dcann cluster join --config D/n1/node.yaml n2=127.0.0.1:7522", "list all voters with their new addresses in the setting 'node'")
-	d.open("Listing the voters").with(":750", ":752").all()
+	d.listVotersOffline(":750", ":752")
 	restartAll()
 	d.holds(ids, "7401", "7402", "7403")
+}
+
+// listVotersOffline lists the voters without a running cluster. pairs replace texts in the command.
+func (d *desk) listVotersOffline(pairs ...string) {
+	d.t.Helper()
+	g := d.open("Listing the voters").with(pairs...)
+	g.next("dcann cluster update-config --config")
+	g.all()
 }

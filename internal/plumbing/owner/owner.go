@@ -43,6 +43,21 @@ func Give(path string) {
 	}
 }
 
+// Copy gives the file at path the owner and the group of the file that it will replace.
+func Copy(path string, from fs.FileInfo) error {
+	info, err := os.Lstat(path)
+	if err != nil {
+		return err
+	}
+
+	has := idsOf(info)
+	want := idsOf(from)
+	if has.uid == want.uid && has.gid == want.gid {
+		return nil
+	}
+	return os.Lchown(path, want.uid, want.gid)
+}
+
 // Borrow begins root's work in the directory of a lock file that it holds, and whose time is that of the locking. The
 // lock is root's until giveBack has given all new files to the directory's owner. So after a crash, the service stops at
 // the lock, and not at some other file later. Borrow does nothing unless this process is root.

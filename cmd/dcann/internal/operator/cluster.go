@@ -16,5 +16,6 @@ started with (--config D/n1/node.yaml) or its operator's address (--admin unix:P
 node hands them on to the one that leads. Only confirm-clock is about the node itself.`,
 		newClusterInitCommand(a), newClusterStatusCommand(a), newClusterJoinCommand(a), newClusterRemoveCommand(a),
 		newClusterTransferCommand(a), newClusterCheckCommand(a), newClusterConfirmClockCommand(a), newClusterPolicyCommand(a),
-		newClusterUpgradeCommand(a), newClusterRenewCommand(a), newClusterRecoverCommand(a), newClusterOverruleCommand(a))
+		newClusterUpgradeCommand(a), newClusterRenewCommand(a), newClusterRecoverCommand(a), newClusterOverruleCommand(a),
+		newClusterUpdateConfigCommand(a))
 }

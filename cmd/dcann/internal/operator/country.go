@@ -112,6 +112,7 @@ func (i *countryInit) run(s *cli.Session) error {
 	}
 
 	plan := nodesOf(i.servers)
+	warnOfLoopback(s, plan)
 	d := newClusterDir(layout{Dir: dir, Founders: founders(plan), LogHost: "registry." + i.domain})
 	entry := federation.Country{Code: code, Operator: i.operator, Contact: i.contact}
 	err = d.found(s, string(code), "", func(p *registry.Policy) error {

@@ -3,7 +3,6 @@ package operator
 import (
 	"bytes"
 	_ "embed"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -63,10 +62,6 @@ func parseServers(nodes []string, domain string) (servers []countryServer, _ err
 			return nil, cli.Usagef("--node %s: that name is reserved: choose another, such as n%d", n.Name, i+1)
 		}
 
-		// On the server itself, its name may lead to loopback or to a router's address.
-		if host, port, _ := net.SplitHostPort(n.Address); net.ParseIP(host) == nil && host != "localhost" {
-			n.Listen = ":" + port
-		}
 		servers = append(servers, countryServer{plannedNode: n, Domain: domain, First: i == 0})
 	}
 	return servers, checkPlan(nodesOf(servers))

@@ -264,13 +264,16 @@ func (d *clusterDir) takeCheckpointKey(members []member) (err error) {
 	return nil
 }
 
-func peerList(nodes []calls.Peer) string {
-	var list []string
+// peerTexts returns each node as NAME=HOST:PORT, sorted.
+func peerTexts(nodes []calls.Peer) (texts []string) {
 	for _, p := range nodes {
-		list = append(list, p.Name+"="+p.Address)
+		texts = append(texts, p.Name+"="+p.Address)
 	}
-	return strings.Join(list, ",")
+	slices.Sort(texts)
+	return texts
 }
+
+func peerList(nodes []calls.Peer) string { return strings.Join(peerTexts(nodes), ",") }
 
 // addNodes adds directories for more nodes.
 func addNodes(a *cli.Session, dir string, more []plannedNode, flags extraFlags) error {
@@ -293,9 +296,11 @@ func addNodes(a *cli.Session, dir string, more []plannedNode, flags extraFlags) 
 	for _, m := range members {
 		plan = append(plan, m.plannedNode)
 	}
-	if err := checkPlan(append(plan, more...)); err != nil {
+	plan = append(plan, more...)
+	if err := checkPlan(plan); err != nil {
 		return err
 	}
+	warnOfLoopback(a, plan)
 
 	all := map[string]map[string][]byte{}
 	for _, n := range more {

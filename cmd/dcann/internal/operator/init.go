@@ -30,7 +30,8 @@ The last two are for no node: keep them where only the operator is.
 A node is NAME=ADDRESS,HTTP: its name for ever, the HOST:PORT where the other nodes reach
 it, and the HOST:PORT of its public address. Three nodes go on when one fails, five when two
 do. A replica has everything and answers reads, and never votes; it is joined once the
-others run. Nodes on different hosts can all have 0.0.0.0:443 for HTTP.
+others run. Nodes on different hosts can all have 0.0.0.0:443 for HTTP. If ADDRESS has a
+DNS name, the node listens for the others on all interfaces, at that port.
 
 The files of --tls-cert, --tls-key, --zone-root and --witnesses are copied into each node's
 directory. --set writes any other setting. So for a certificate that is renewed on each
@@ -137,6 +138,7 @@ func (i *clusterInit) foundDir(a *cli.Session, f *pflag.FlagSet, plan []plannedN
 	if err := notary.CheckHost(d.LogHost); err != nil {
 		return cli.Usage(err)
 	}
+	warnOfLoopback(a, plan)
 	if n := len(d.Founders); n%2 == 0 {
 		a.Say("a cluster of %d voters survives the loss of %d, and so does a cluster of only %d: an odd number of voters is better",
 			n, n/2-1, n-1)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
@@ -58,7 +59,31 @@ func parsePlannedNode(text string, replica bool) (plannedNode, error) {
 	if _, err := net.LookupPort("tcp", port); err != nil {
 		return plannedNode{}, cli.Usagef("node %s: HTTP address %q: expected a port of 0 to 65535", name, http)
 	}
-	return plannedNode{Name: name, Address: address, HTTP: http, Replica: replica}, nil
+
+	n := plannedNode{Name: name, Address: address, HTTP: http, Replica: replica}
+
+	// On the machine itself, its name may lead to loopback or to a router's address.
+	host, peerPort, _ := net.SplitHostPort(address)
+	if net.ParseIP(host) == nil && !isLoopback(address) {
+		n.Listen = ":" + peerPort
+	}
+	return n, nil
+}
+
+// isLoopback reports whether a HOST:PORT means the machine itself, on every machine.
+func isLoopback(address string) bool {
+	host, _, _ := net.SplitHostPort(address)
+	return host == "localhost" || strings.HasSuffix(host, ".localhost") || net.ParseIP(host).IsLoopback()
+}
+
+// warnOfLoopback warns of a plan in which only some nodes have a loopback address. That works only on one machine.
+func warnOfLoopback(a *cli.Session, plan []plannedNode) {
+	local := slices.IndexFunc(plan, func(n plannedNode) bool { return isLoopback(n.Address) })
+	remote := slices.IndexFunc(plan, func(n plannedNode) bool { return !isLoopback(n.Address) })
+	if local >= 0 && remote >= 0 {
+		a.Say("WARNING: node %s is at the loopback address %s, which node %s cannot reach from another machine",
+			plan[local].Name, plan[local].Address, plan[remote].Name)
+	}
 }
 
 // checkPlan refuses a plan in which a name or an address occurs twice. The check of one node's configuration
@@ -92,9 +117,7 @@ func checkPlan(nodes []plannedNode) error {
 func (n plannedNode) place(address string) string {
 	local := func(address string) bool {
 		host, _, _ := net.SplitHostPort(address)
-		ip := net.ParseIP(host)
-		loopback := host == "localhost" || ip.IsLoopback()
-		return loopback || host == "" || ip.IsUnspecified()
+		return isLoopback(address) || host == "" || net.ParseIP(host).IsUnspecified()
 	}
 	if machine, _, _ := net.SplitHostPort(n.Address); local(address) && !local(n.Address) {
 		return machine + " " + address

@@ -66,11 +66,10 @@ all nodes say; another is refused, since these win.`,
 			return err
 		}
 
-		as := "a member that votes"
 		if replica {
-			as = "a read replica"
+			return a.Did(question, "%s is a read replica", p.Name)
 		}
-		return a.Did(question, "%s is %s", p.Name, as)
+		return a.Did(question, "%s is a member that votes. If it is new, %s", p.Name, updateConfigHint)
 	}
 	return c
 }
@@ -125,7 +124,8 @@ by itself after --remove-dead-after (dcann serve) if three that vote stay.`,
 			if err != nil && !removedByEarlierTry {
 				return err
 			}
-			return a.Did(map[string]string{"removed": args[0]}, "%s is not a member any more", args[0])
+			return a.Did(map[string]string{"removed": args[0]},
+				"%s is not a member any more. If it was a voter, %s", args[0], updateConfigHint)
 		},
 	}
 	node.add(c)

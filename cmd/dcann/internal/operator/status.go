@@ -14,11 +14,13 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/node/cluster"
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
 
 func newClusterStatusCommand(a *cli.Session) *cobra.Command {
 	var node nodeFlags
+	var check bool
 	c := &cobra.Command{
 		Use:   "status --config FILE",
 		Short: "show the members of a cluster, with their role, lag and health",
@@ -41,9 +43,19 @@ The line below the table says whether clients could still write and get proofs a
 of any one machine. It counts healthy voters, the root zone's endpoints that answer, and the
 witnesses and auditors that cosign. Servers with the same IP address count as one machine.
 
-Further lines say why a node is unhealthy or gets no vote, which witnesses have not cosigned the
-published checkpoint, and what else the queried node warns of.`,
+Further lines say why a node is unhealthy, unreachable or gets no vote, and which witnesses have
+not cosigned the published checkpoint. They also name certificates that expire, a setting node
+that does not list the voters, and settings that differ between voters.
+
+With --check, the exit code is for a monitor:
+
+  0   all members are healthy, and nothing needs attention
+  1   a member is unhealthy or unreachable, or there is a warning
+  3   there is no leader, or the queried node does not answer or is no member
+
+Notes, the line about the loss of a machine, and "no witness is configured" do not count.`,
 		Example: `  dcann cluster status --config D/n1/node.yaml
+  dcann cluster status --config D/n1/node.yaml --check --retry 0s
   dcann cluster status --admin unix:/var/lib/dcann/admin.sock -o json`,
 		Args: cli.Exactly(),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -55,11 +67,57 @@ published checkpoint, and what else the queried node warns of.`,
 			if err := dial(a, address, a.Timeout).json(c.Context(), http.MethodGet, wire.PathCluster, nil, &o); err != nil {
 				return err
 			}
-			return a.Show(o, func(w io.Writer) { writeOverview(w, o) })
+
+			err = a.Show(o, func(w io.Writer) { writeOverview(w, o) })
+			if err != nil || !check {
+				return err
+			}
+			return checkOverview(o)
 		},
 	}
 	node.add(c)
+	c.Flags().BoolVar(&check, "check", false, "exit with 1 if the cluster needs attention, and with 3 if it has no leader")
 	return c
+}
+
+// checkLeaderAnswered returns an error of kind Unavailable unless o is the leader's view.
+func checkLeaderAnswered(o wire.Overview) error {
+	switch {
+	case o.Removed:
+		return registry.Errorf(registry.Unavailable, "node %s is not a member any more", o.Node)
+	case o.Node != o.Leader:
+		return registry.Errorf(registry.Unavailable, "node %s reaches no leader", o.Node)
+	}
+	return nil
+}
+
+// checkOverview returns the error of --check: all that needs an operator's attention.
+func checkOverview(o wire.Overview) error {
+	if err := checkLeaderAnswered(o); err != nil {
+		return err
+	}
+
+	var findings []string
+	for _, n := range o.Nodes {
+		switch {
+		case n.Unreachable != "":
+			findings = append(findings, n.Name+" is unreachable")
+		case !n.Healthy || n.Differs:
+			findings = append(findings, n.Name+" is not healthy")
+		case n.Lacks.Reason != "":
+			findings = append(findings, n.Name+" gets no vote")
+		}
+	}
+	for _, warning := range o.Warnings {
+		if warning != wire.WarningNoWitness {
+			findings = append(findings, warning)
+		}
+	}
+
+	if len(findings) == 0 {
+		return nil
+	}
+	return fmt.Errorf("the cluster needs attention: %s", strings.Join(findings, "; and "))
 }
 
 func writeOverview(w io.Writer, o wire.Overview) {
@@ -129,6 +187,9 @@ func writeFindings(w io.Writer, o wire.Overview) {
 
 	warnings := slices.Clone(o.Warnings) // the asked node also warns of its own sicknesses
 	for _, n := range o.Nodes {
+		if n.Unreachable != "" {
+			_ = cli.PrintLine(w, "%s", cli.Visible(n.Unreachable))
+		}
 		if n.Lacks.Reason != "" {
 			_ = cli.PrintLine(w, "%s", cli.Visible(n.Name+" gets no vote: "+n.Lacks.Reason))
 		}
@@ -156,6 +217,9 @@ func writeFindings(w io.Writer, o wire.Overview) {
 	}
 	for _, warning := range warnings {
 		_ = cli.PrintLine(w, "WARNING: %s", cli.Visible(warning))
+	}
+	for _, note := range o.Notes {
+		_ = cli.PrintLine(w, "note: %s", cli.Visible(note))
 	}
 }
 

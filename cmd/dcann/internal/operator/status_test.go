@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -55,6 +56,39 @@ func TestStatusSaysThatProofsHaveStopped(t *testing.T) {
 		writeOverview(&out, wire.Overview{Leader: leader, Sicknesses: sick})
 		if strings.Contains(out.String(), "proofs of new writes have stopped") != stopped {
 			t.Errorf("status is\n%s\nexpected that proofs have stopped: %v", &out, stopped)
+		}
+	}
+}
+
+func TestStatusCheckAndVoters(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		change       func(*wire.Overview)
+		code, voters int
+	}{
+		"healthy":       {func(*wire.Overview) {}, cli.ExitOK, 2},
+		"warning":       {func(o *wire.Overview) { o.Warnings[0] = "stale" }, cli.ExitRefused, 2},
+		"unhealthy":     {func(o *wire.Overview) { o.Nodes[1].Healthy = false }, cli.ExitRefused, 2},
+		"differs":       {func(o *wire.Overview) { o.Nodes[1].Differs = true }, cli.ExitRefused, 2},
+		"unreachable":   {func(o *wire.Overview) { o.Nodes[2].Unreachable = "refused" }, cli.ExitRefused, 2},
+		"joining":       {func(o *wire.Overview) { o.Nodes[2].Replica = false }, cli.ExitOK, 0},
+		"no leader":     {func(o *wire.Overview) { o.Leader = "" }, cli.ExitUnavailable, 0},
+		"silent leader": {func(o *wire.Overview) { o.Node = "n2" }, cli.ExitUnavailable, 0},
+		"removed":       {func(o *wire.Overview) { o.Removed = true }, cli.ExitUnavailable, 0},
+	} {
+		o := wire.Overview{Node: "n1", Leader: "n1", Warnings: []string{wire.WarningNoWitness}, Notes: []string{"a note"}}
+		o.Nodes = []wire.NodeStatus{
+			{Name: "n1", Voter: true, Healthy: true},
+			{Name: "n2", Voter: true, Healthy: true},
+			{Name: "r1", Replica: true, Healthy: true, Heard: new(int64)},
+		}
+		tt.change(&o)
+
+		if err := checkOverview(o); cli.ExitCode(err) != tt.code {
+			t.Errorf("%s: %v: expected exit code %d", name, err, tt.code)
+		}
+		if voters, err := votersOf(o); len(voters) != tt.voters || (err != nil) != (tt.voters == 0) {
+			t.Errorf("%s: the voters are %v, %v: expected %d", name, voters, err, tt.voters)
 		}
 	}
 }

@@ -75,15 +75,18 @@ log-host: {{printf "%q" .LogHost}}
 # Where this node listens for the other nodes, with mutual TLS. If they reach it by another address than it
 # listens on, such as behind 0.0.0.0, say that in node-address: HOST:PORT.
 node-listen: {{printf "%q" (or .Node.Listen .Node.Address)}}
+{{- if and .Node.Listen (not .Founder)}}
+node-address: {{printf "%q" .Node.Address}}
+{{- end}}
 
 # The nodes that found the registry: the same list on each of them. Later, dcann cluster join and dcann cluster
-# remove change the members. Then list the present voters here.
+# remove change the members. Then dcann cluster update-config lists the present voters here.
 node:
 {{- range .Founders}}
   - {{printf "%q" (printf "%s=%s" .Name .Address)}}
 {{- end}}
 {{- if not .Founder}}
-# This node is none of them: it waits until dcann cluster join makes it a member.
+# A node that is not listed waits until dcann cluster join makes it a member.
 {{- end}}
 
 # Who this node is to the others: a certificate whose DNS name (subjectAltName) is the node's name, its key

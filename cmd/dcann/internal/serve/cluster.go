@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/node/calls"
 )
@@ -35,6 +36,18 @@ func ParsePeer(text string) (calls.Peer, error) {
 		return calls.Peer{}, fmt.Errorf("%q: %w", text, err)
 	}
 	return calls.Peer{Name: name, Address: address}, nil
+}
+
+// ParsePeers reads the values of --node. Its errors are usage errors.
+func ParsePeers(texts []string) (peers []calls.Peer, _ error) {
+	for _, text := range texts {
+		p, err := ParsePeer(text)
+		if err != nil {
+			return nil, cli.Usagef("--node %w", err)
+		}
+		peers = append(peers, p)
+	}
+	return peers, nil
 }
 
 // CheckAddress refuses addresses to which other nodes could not connect.

@@ -2,12 +2,14 @@ package serve
 
 import (
 	"io"
+	"os"
 
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/node/calls"
 )
 
 // ConfigOf returns the configuration that dcann serve --config would use with this file and environment.
@@ -41,4 +43,31 @@ func flagsFrom(set func(*pflag.FlagSet) error) (serveFlags, error) {
 	config, err := s.nodeConfig()
 	s.config = config
 	return s, err
+}
+
+// isGiven reports whether the command line or the environment sets a flag. Call it before process.Configure.
+func isGiven(a *cli.Session, f *pflag.Flag) bool {
+	for _, variable := range cli.VariablesOf(f) {
+		if _, set := a.Env[variable]; set {
+			return true
+		}
+	}
+	return f.Changed
+}
+
+// nodesReader returns node.Parts.ListedNodes for a settings file, or nil for a pipe, which can be read only once.
+func nodesReader(path string) func() ([]calls.Peer, error) {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return nil
+	}
+
+	return func() ([]calls.Peer, error) {
+		var s serveFlags
+		flags := pflag.NewFlagSet("serve", pflag.ContinueOnError)
+		s.add(flags)
+		if err := process.SetFromFile(flags, path); err != nil {
+			return nil, err
+		}
+		return ParsePeers(s.nodes)
+	}
 }

@@ -113,6 +113,7 @@ Several nodes are one registry: dcann cluster init writes what each needs into a
 	s.add(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		lines := process.QueueLog(a)
+		nodesInFile := !isGiven(a, c.Flags().Lookup("node"))
 		if err := process.Configure(a, c.LocalNonPersistentFlags()); err != nil {
 			return err
 		}
@@ -122,6 +123,9 @@ Several nodes are one registry: dcann cluster init writes what each needs into a
 		}
 		if err := readCheckpointKey(a, &config); err != nil {
 			return err
+		}
+		if nodesInFile && len(config.Nodes) > 0 {
+			config.ListedNodes = nodesReader(c.Flags().Lookup("config").Value.String())
 		}
 		config.MarkDir, _, _ = strings.Cut(a.Env["STATE_DIRECTORY"], ":")
 		log, err := s.Logger(lines)
@@ -158,12 +162,8 @@ func (s *serveFlags) nodeConfig() (node.Config, error) {
 	if s.config.TrustedProxies, err = s.TrustedProxies(); err != nil {
 		return node.Config{}, err
 	}
-	for _, text := range s.nodes {
-		peer, err := ParsePeer(text)
-		if err != nil {
-			return node.Config{}, cli.Usage(fmt.Errorf("--node %w", err))
-		}
-		s.config.Nodes = append(s.config.Nodes, peer)
+	if s.config.Nodes, err = ParsePeers(s.nodes); err != nil {
+		return node.Config{}, err
 	}
 
 	if err := s.config.Validate(); err != nil {
