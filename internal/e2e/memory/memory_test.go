@@ -47,7 +47,9 @@ func TestNodeFitsItsLimit(t *testing.T) {
 	for _, load := range [][]string{{"resolve", "--conns", "32"}, {"batch", "--conns", "4", "--size", "200"}} {
 		readers.Go(func() { node.readUntil(t, &done, load) })
 	}
-	jobs.Go(func() { node.dcann(t, "bench", "fill", "-n", strconv.Itoa(creates), "--seed", "load", "--ids", "created", "--conns", "8") })
+	jobs.Go(func() {
+		node.dcann(t, "bench", "fill", "-n", strconv.Itoa(creates), "--seed", "load", "--ids", "created", "--conns", "8")
+	})
 	jobs.Go(func() { node.dcann(t, "backup", "--admin", "unix:data/admin.sock", "--to", "backup") })
 	jobs.Wait()
 	done.Store(true)
