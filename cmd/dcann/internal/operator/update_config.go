@@ -60,7 +60,7 @@ not be valid, no file changes.`,
 }
 
 func (u *updateConfig) run(a *cli.Session, c *cobra.Command, paths []string) error {
-	voters, country, err := u.findVoters(a, c)
+	voters, cluster, err := u.findVoters(a, c)
 	if err != nil {
 		return err
 	}
@@ -74,7 +74,7 @@ func (u *updateConfig) run(a *cli.Session, c *cobra.Command, paths []string) err
 
 	texts := map[string][]byte{}
 	for _, path := range paths {
-		text, changed, err := withVoters(path, voters, country)
+		text, changed, err := withVoters(path, voters, cluster)
 		if err != nil {
 			return fmt.Errorf("%w; no file was changed", err)
 		}
@@ -102,19 +102,19 @@ func (u *updateConfig) run(a *cli.Session, c *cobra.Command, paths []string) err
 	})
 }
 
-// findVoters returns the voters of --node, or else those that the leader knows. country is "" if it is not known.
-func (u *updateConfig) findVoters(a *cli.Session, c *cobra.Command) (voters []calls.Peer, country string, err error) {
+// findVoters returns the voters of --node, or else those that the leader knows. With --node, cluster is empty.
+func (u *updateConfig) findVoters(a *cli.Session, c *cobra.Command) (voters []calls.Peer, cluster wire.Overview, err error) {
 	if c.Flags().Changed("node") {
 		if len(u.voters) == 0 {
-			return nil, "", cli.Usagef("--node is empty: list all voters, or omit it to ask the cluster")
+			return nil, cluster, cli.Usagef("--node is empty: list all voters, or omit it to ask the cluster")
 		}
 		voters, err = serve.ParsePeers(u.voters)
-		return voters, "", err
+		return voters, cluster, err
 	}
 
 	address, err := u.node.address(a, c)
 	if err != nil {
-		return nil, "", err
+		return nil, cluster, err
 	}
 	op := dial(a, address, a.Timeout)
 
@@ -123,15 +123,15 @@ func (u *updateConfig) findVoters(a *cli.Session, c *cobra.Command) (voters []ca
 	for {
 		var o wire.Overview
 		if err := op.json(c.Context(), http.MethodGet, wire.PathCluster, nil, &o); err != nil {
-			return nil, "", err
+			return nil, cluster, err
 		}
 
 		voters, err = votersOf(o)
 		if err == nil {
-			return voters, o.Country, nil
+			return voters, o, nil
 		}
 		if o.Removed || !a.Now().Before(deadline) {
-			return nil, "", fmt.Errorf("%w, so the voters are not certain: see dcann cluster status, or give them with --node", err)
+			return nil, cluster, fmt.Errorf("%w, so the voters are not certain: see dcann cluster status, or give them with --node", err)
 		}
 		time.Sleep(operatorPause)
 	}
@@ -153,15 +153,40 @@ func votersOf(o wire.Overview) (voters []calls.Peer, _ error) {
 	return voters, nil
 }
 
+// checkListed refuses to overwrite a list that may be more current than the leader's view of the members. The leader keeps a
+// moved voter's old address until it restarts. And a voter that comes back with an empty disk has no vote at first.
+func checkListed(listed []calls.Peer, members []wire.NodeStatus) error {
+	for _, member := range members {
+		i := slices.IndexFunc(listed, func(p calls.Peer) bool { return p.Name == member.Name })
+		if i < 0 {
+			continue
+		}
+
+		if member.Voter && listed[i].Address != member.Address {
+			return cli.Usagef("it lists node %s at %s, but the leader uses %s: if the file is right, restart the leader with "+
+				"that address; otherwise give the voters with --node", member.Name, listed[i].Address, member.Address)
+		}
+		if !member.Voter && !member.Replica {
+			return registry.Errorf(registry.Unavailable, "it lists node %s, which is a member without a vote: wait until it "+
+				"has joined, or remove it from the cluster", member.Name)
+		}
+	}
+	return nil
+}
+
 // withVoters returns the text of a node's settings file with these voters, checked as dcann serve would. It writes nothing.
-func withVoters(path string, voters []calls.Peer, country string) (text []byte, changed bool, err error) {
+func withVoters(path string, voters []calls.Peer, cluster wire.Overview) (text []byte, changed bool, err error) {
 	before, err := serve.ReadConfig(path)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, false, fmt.Errorf("%s: %w", path, err)
-	case country != "" && before.Country != "" && string(before.Country) != country:
-		return nil, false, cli.Usagef("%s is for country %s, but the cluster is the registry of %s", path, before.Country, country)
-	case peerList(before.Nodes) == peerList(voters):
+	}
+	if cluster.Country != "" && before.Country != "" && string(before.Country) != cluster.Country {
+		return nil, false, cli.Usagef("%s is for country %s, but the cluster is the registry of %s", path, before.Country, cluster.Country)
+	}
+	if err := checkListed(before.Nodes, cluster.Nodes); err != nil {
+		return nil, false, fmt.Errorf("%s: %w", path, err)
+	}
+	if peerList(before.Nodes) == peerList(voters) {
 		return nil, false, nil
 	}
 

@@ -1,0 +1,26 @@
+package operator
+
+import (
+	"testing"
+
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func TestUpdateConfigKeepsAListThatMayBeMoreCurrent(t *testing.T) {
+	listed := []calls.Peer{{Name: "n1", Address: "new:7500"}}
+	for name, tt := range map[string]struct {
+		member  wire.NodeStatus
+		refused bool
+	}{
+		"the same":      {wire.NodeStatus{Name: "n1", Address: "new:7500", Voter: true}, false},
+		"replaced":      {wire.NodeStatus{Name: "n4", Address: "other:7500", Voter: true}, false},
+		"now a replica": {wire.NodeStatus{Name: "n1", Address: "new:7500", Replica: true}, false},
+		"moved":         {wire.NodeStatus{Name: "n1", Address: "old:7500", Voter: true}, true},
+		"rejoining":     {wire.NodeStatus{Name: "n1", Address: "new:7500"}, true},
+	} {
+		if err := checkListed(listed, []wire.NodeStatus{tt.member}); (err != nil) != tt.refused {
+			t.Errorf("%s: %v: expected a refusal: %v", name, err, tt.refused)
+		}
+	}
+}
