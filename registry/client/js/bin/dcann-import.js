@@ -72,6 +72,9 @@ const noteWords = {
     'If all of them are money that you received, add --sign received',
   encoding: (_, { file, text }) => `WARNING: ${file}: its encoding is unknown or damaged, so letters may be wrong, as in "${text}". ` +
     'Download or save it as UTF-8',
+  sheets: (where) => `WARNING: ${where}: an earlier sheet has an equal payment, and both count. ` +
+    'If a sheet only repeats others, import the workbook without it',
+  name: (where, { text }) => `${where}: every row names "${text}". That is taken for the other party, but may be your own name`,
   gap: (where) => `WARNING: ${where}: the balance differs here, and agrees elsewhere. Rows may be missing`,
 }
 

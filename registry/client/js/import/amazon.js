@@ -1,5 +1,5 @@
 // Amazon's order history, which has a row for each item: Retail.OrderHistory.N.csv, and the newer Order History.csv.
-import { markOf, moneyText, readCurrency, splitAmount, valueOf } from './amounts.js'
+import { moneyText, readCurrency, splitAmount, valueOf } from './amounts.js'
 import { findHeader, overflows, readTable } from './csv.js'
 import { inUTC, orderOf, readDate } from './dates.js'
 import { oneLine } from './words.js'
@@ -22,7 +22,7 @@ export function amazon(head, delimiter) {
       const rows = (await readTable(texts, delimiter)).filter(({ line }) => line > header.line)
       // Amazon's own forms need no question, but a spreadsheet may have changed them.
       const order = tally.askOrder(orderOf(rows.map((row) => cell(row, 'order date'))))
-      const mark = tally.askMark(markOf(rows.map((row) => splitAmount(cell(row, totalColumn)))))
+      const mark = tally.askMark(rows.map((row) => splitAmount(cell(row, totalColumn))))
       if (tally.waiting) return
       await tally.run.each(rows, (row) => {
         if (overflows(row, header.width)) return tally.fail(row.line, 'columns')

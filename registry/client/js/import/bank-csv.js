@@ -48,7 +48,7 @@ function reader(delimiter, header, firstLine) {
       const [first, ...later] = await tablesOf({ header, titles, rows }, tally), { bank } = first, { questions, given } = tally
       const guess = guessColumns(first), columns = tally.answered.columns ?? recalled(given.columns, guess.columns, first)
       // She may have chosen other columns to keep some words out.
-      if (wordRoles.every((role) => columns[role] === guess.columns[role])) first.words = wordColumns(first, guess.columns)
+      if (wordRoles.every((role) => columns[role] === guess.columns[role])) first.words = wordColumns(first, guess.columns, tally)
       questions.words ??= first.words
       const usable = complete(columns) && Object.values(columns).every((i) => i === undefined || i in header)
       tally.ask('columns', usable ? columns : undefined, null)
@@ -114,7 +114,7 @@ async function laterEntries(table, first, columns, currency, tally) {
   const { currency: code = columns.currency, direction = columns.direction, status = columns.status } = own
   const kept = fits ? { ...columns, currency: code, direction, status } : columns
   const chosen = fits || !complete(own) ? kept : own
-  if (first.words) table.words = same ? first.words : wordColumns(table, chosen)
+  if (first.words) table.words = same ? first.words : wordColumns(table, chosen, tally)
 
   const read = await entriesOf(table, chosen, 'guessed', tally), { entries } = read
   const named = headerCurrency(table.header, read.columns)

@@ -7,11 +7,13 @@ import { looksLikeStatus } from './bank-status.js'
 import { columnNames, directionOf } from './bank-words.js'
 import { overflows, plainName } from './csv.js'
 import { isDate } from './dates.js'
+import { withoutNumbers } from './words.js'
 
 /** @import { Entry } from './bank.js' */
 /** @import { Table } from './bank-rows.js' */
 /** @import { Row } from './csv.js' */
 /** @import { Columns, WordColumns } from './index.js' */
+/** @import { Tally } from './tally.js' */
 
 /** @param {string} cell */
 const hasWords = (cell) => /\p{L}{2}/u.test(cell) && !isDate(cell) && !readCurrency(cell) && !directionOf(cell) &&
@@ -20,8 +22,11 @@ const hasWords = (cell) => /\p{L}{2}/u.test(cell) && !isDate(cell) && !readCurre
 /** @param {string} name plain */
 const namesText = (name = '') => !isUnwanted(name) && (namesRole('text', name) || columnNames.text.test(name))
 
-/** The columns that are better than the guessed ones. @param {Table} table @param {Columns} columns @returns {WordColumns} */
-export function wordColumns(table, columns) {
+/**
+ * The columns that are better than the guessed ones.
+ * @param {Table} table @param {Columns} columns @param {Tally} tally @returns {WordColumns}
+ */
+export function wordColumns(table, columns, tally) {
   const names = table.header.map(plainName)
   if (table.bank) {
     const { name, payer = name, text } = table.bank.words ?? {}
@@ -36,7 +41,7 @@ export function wordColumns(table, columns) {
     !columnNames.holder.test(names[i]) && !columnNames.contact.test(names[i]) &&
     samples[i].filter(hasWords).length * 2 >= samples[i].length)
 
-  const parties = partyColumns({ names, rows, variety, free }, columns)
+  const parties = partyColumns({ names, rows, variety, free }, columns, table, tally)
   const taken = Object.values(parties).flat()
   const hasParty = (parties.name ?? [columns.name ?? columns.payer ?? -1]).some((i) => variety[i] > 0)
   const rest = free.filter((i) => variety[i] > 0 && !taken.includes(i))
@@ -51,8 +56,8 @@ export function wordColumns(table, columns) {
  * @property {number[]} free the unused columns that may be copied
  */
 
-/** @param {Survey} survey @param {Columns} columns @returns {WordColumns} */
-function partyColumns({ names, rows, variety, free }, columns) {
+/** @param {Survey} survey @param {Columns} columns @param {Table} table @param {Tally} tally @returns {WordColumns} */
+function partyColumns({ names, rows, variety, free }, columns, table, tally) {
   const parties = free.filter((i) => !namesText(names[i]) && !columnNames.partyDetail.test(names[i]))
   const isPayer = (/** @type {number} */ i) => columnNames.payer.test(names[i]) && !columnNames.payee.test(names[i])
   const isPayee = (/** @type {number} */ i) => columnNames.payee.test(names[i]) && !columnNames.payer.test(names[i])
@@ -70,14 +75,31 @@ function partyColumns({ names, rows, variety, free }, columns) {
   }
 
   if (guessed === undefined || variety[guessed] > 1) return {}
+  if (variety[guessed] === 1 && (names[guessed].includes('merchant') || columnNames.party.test(names[guessed]))) return {}
 
   const better = parties.find((i) => variety[i] > variety[guessed] && (namesRole('name', names[i]) || columnNames.party.test(names[i])))
   if (better !== undefined) return { name: [better], payer: [better] }
 
-  // One name on all rows, whatever their text and direction, is the holder's.
-  const isHolder = rows.every((row) => cellOf(row, guessed)) && namesByDirection(rows, columns, guessed).length > 1 &&
+  // One name on all rows, whatever their text and direction, is the holder's, or that of a merchant who gave a refund.
+  const mayBeHolder = rows.every((row) => cellOf(row, guessed)) && namesByDirection(rows, columns, guessed).length > 1 &&
     variety[columns.text ?? -1] > 2
-  return isHolder ? { name: [], payer: [] } : {}
+  if (!mayBeHolder) return {}
+
+  const name = cellOf(rows[0], guessed)
+  const holder = holderReader(table)(rows[0])
+  const isHolder = holder ? plainName(holder) === plainName(name) : isPayer(guessed)
+  if (isHolder) return { name: [], payer: [] }
+
+  if (!holder && !columnNames.payee.test(names[guessed])) tally.note('name', rows[0].line, withoutNumbers(name))
+  return {}
+}
+
+/** Returns a function that gives the holder's name, if a title or a column states it. @param {Table} table */
+function holderReader({ header, titles }) {
+  const column = header.findIndex((name) => columnNames.holder.test(plainName(name)))
+  const title = titles.find(({ cells }) => columnNames.holder.test(plainName(cells[0])))?.cells[1]
+
+  return (/** @type {Row} */ row) => title || cellOf(row, column)
 }
 
 /** The different names in a column, for each direction that occurs. @param {Row[]} rows @param {Columns} columns
@@ -118,10 +140,10 @@ function textColumns({ names, rows, variety, free }, { text }, hasParty) {
  * @param {Table} table @param {Columns} columns
  * @returns {(row: Row) => Entry['words']}
  */
-export function wordReader({ header, titles, words }, columns) {
+export function wordReader(table, columns) {
+  const { header, words } = table
   const names = header.map(plainName)
-  const holderColumn = names.findIndex((name) => columnNames.holder.test(name))
-  const holderTitle = titles.find(({ cells }) => columnNames.holder.test(plainName(cells[0])))?.cells[1]
+  const holderOf = holderReader(table)
 
   // Cells beyond the header continue its last column.
   const last = header.findLastIndex(Boolean)
@@ -132,7 +154,7 @@ export function wordReader({ header, titles, words }, columns) {
 
   return (row) => {
     let payer = firstFilled(row, words?.payer)
-    const holder = holderTitle || cellOf(row, holderColumn)
+    const holder = holderOf(row)
     if (words && holder && plainName(payer ?? cellOf(row, columns.payer ?? columns.name)) === plainName(holder)) payer = ''
 
     let text = firstFilled(row, words?.text)

@@ -1,5 +1,5 @@
 // Makes transactions of the entries of a bank's file, whatever its format.
-import { markOf, moneyText, readCurrency, valueOf } from './amounts.js'
+import { moneyText, readCurrency, valueOf } from './amounts.js'
 import { isDate, orderOf, readDate } from './dates.js'
 import { digest } from './tally.js'
 import { withoutNumbers } from './words.js'
@@ -65,7 +65,7 @@ export async function addTransactions(entries, tally, known) {
   const { bank } = known, found = orderOf(entries.flatMap(({ date, valueDate = '' }) => [date, valueDate]))
   if (found && entries.every(({ date }) => !isDate(date) || readDate(date, bank?.dateOrder))) found.order ??= bank?.dateOrder
   const dateOrder = tally.askOrder(found)
-  const decimal = known.decimal ?? tally.askMark(markOf(entries.map(({ amount }) => amount)))
+  const decimal = known.decimal ?? tally.askMark(entries.map(({ amount }) => amount))
   const currency = entries.some((entry) => entry.amount && !entry.amount.currency && !entry.currency)
     ? tally.ask('currency', known.currency) : undefined
 
@@ -103,7 +103,7 @@ export async function addTransactions(entries, tally, known) {
     const betterName = out ? words?.payee : words?.payer
     const idCode = entry.currency === 'RUR' ? 'RUR' : code // stored ids have that code, where the platform knows it
     tally.add({
-      id: tally.id([source, bookingDate, signed, idCode, identity(entry, name + text)].join('|')),
+      id: tally.id([source, bookingDate, signed, idCode, identity(entry, name + text)].join('|'), row),
       bookingDate,
       valueDate: readDate(entry.valueDate ?? '', dateOrder),
       transactionAmount: { amount: moneyText(signed, code), currency: code },

@@ -55,12 +55,14 @@ export { limits }
  * @property {string} [answer] hers
  *
  * @typedef {object} Note A guess or a finding that she must be shown.
- * @property {'sign' | 'card' | 'minus' | 'types' | 'gap' | 'encoding'} kind sign is guessed from most rows; card is the same in
+ * @property {'sign' | 'card' | 'minus' | 'types' | 'gap' | 'encoding' | 'sheets' | 'name'} kind
+ *   sign is guessed from most rows; card is the same in
  *   what looks like a card's statement; minus takes credits with a minus for money that arrives; types takes the directions of an
- *   OFX file from its types; gap is a balance that differs, among others that agree; encoding says that letters may be wrong
+ *   OFX file from its types; gap is a balance that differs, among others that agree; encoding says that letters may be wrong;
+ *   sheets is a payment that an earlier sheet has too, and both count; name is one name on all rows, which may be her own
  * @property {string} file
  * @property {number} row 1 if it concerns the whole file
- * @property {string} [text] for encoding, a word that looks wrong
+ * @property {string} [text] for encoding, a word that looks wrong; for name, the name
  *
  * @typedef {object} Sums The transactions of one currency.
  * @property {string} currency
@@ -117,7 +119,13 @@ export { limits }
  * @property {(done: number, total: number) => void} [onProgress] in unpacked bytes
  *
  * @typedef {{kind: Kind, key: string, read: (texts: AsyncIterable<string>, tally: Tally) => Promise<void>}} Reader of one file
- * @typedef {{name: string, size: number, stream: () => ReadableStream<Uint8Array>}} Input
+ *
+ * @typedef {object} Input A file, or a sheet of a workbook.
+ * @property {string} name
+ * @property {number} size
+ * @property {() => ReadableStream<Uint8Array>} stream
+ * @property {Set<string>} [numerals] the digits of a sheet's numeric cells, whose decimal point is not the file's
+ * @property {Map<string, number>} [counts] how often each id has occurred in all sheets of the workbook
  */
 
 /**
@@ -171,7 +179,7 @@ export async function readExport(files, { answers = {}, remembered = {}, signal,
     const { kind, key } = input, given = valid({ ...remembered[key], ...answers[key] })
     const group = groups.get(key) ?? { kind, tally: new Tally(run, key, given, valid(answers[key])) }
     groups.set(key, group)
-    group.tally.begin(input.name)
+    group.tally.begin(input)
     await naming(input.name, () => input.read(textsOf(input, group.tally), group.tally))
   }
   const parts = []

@@ -107,28 +107,35 @@ async function zipInputs(entries, ignored, run) {
   throw format ? formatRefusal(format) : refusal('unknown_kind')
 }
 
-/** Each sheet counts as a file. @param {string} file @param {Entry[]} entries @param {string[]} ignored @param {Run} run */
+/** One input for each sheet. @param {string} file @param {Entry[]} entries @param {string[]} ignored @param {Run} run */
 async function sheetInputs(file, entries, ignored, run) {
   const sheets = await readWorkbook(entries, run)
   if (sheets.length === 0) throw refusal('empty')
 
   const found = []
-  for (const { name: title, csv } of sheets) {
+  for (const { name: title, csv, numerals } of sheets) {
     await run.rest()
     const name = sheets.length > 1 ? `${file} [${oneLine(title, 40)}]` : file
     const isPending = sheets.length > 1 && pendingTitle.test(plainName(title))
 
     const head = csv && !isPending ? (await headOf(csv.stream())).text : ''
     const named = recognise(head, false)
-    found.push({ name, csv, named, reader: named ?? recognise(head, true) })
+    found.push({ name, csv, numerals, named, reader: named ?? recognise(head, true) })
   }
 
   // Sheets of totals and balances have dates and amounts too, so a header that names its columns wins.
   const anyNamed = found.some(({ named }) => named)
   const inputs = []
-  for (const { name, csv, named, reader } of found) {
-    if (csv && reader && (named || !anyNamed)) inputs.push({ name, size: csv.size, stream: () => csv.stream(), ...reader })
-    else ignored.push(name)
+  const payments = new Map()
+  for (const { name, csv, numerals, named, reader } of found) {
+    if (!csv || !reader || (anyNamed && !named)) {
+      ignored.push(name)
+      continue
+    }
+
+    // An order or a viewing on two sheets is the same one.
+    const counts = services[reader.kind] ? undefined : payments
+    inputs.push({ name, size: csv.size, stream: () => csv.stream(), numerals, counts, ...reader })
   }
 
   if (inputs.length === 0) throw refusal('no_transactions')

@@ -1,8 +1,9 @@
 // Collects what becomes of each row, and gives records their ids.
+import { markOf } from './amounts.js'
 import { limits, refusal } from './refusals.js'
 import { oneLine, withoutNumbers } from './words.js'
 
-/** @import { Answers, DataRecord, Doubt, LeftOutReason, Note, Questions, Unread, UnreadReason } from './index.js' */
+/** @import { Answers, DataRecord, Doubt, Input, LeftOutReason, Note, Questions, Unread, UnreadReason } from './index.js' */
 
 /** @param {number} bits @param {number} shift */
 const letter = (bits, shift) =>
@@ -102,8 +103,10 @@ export class Tally {
   unconfirmed = new Set()
   /** @type {Questions} */
   questions
-  /** @type {Map<string, number>} how often each key has occurred in this file */
+  /** @type {Map<string, number>} how often each key has occurred in this file or sheet */
   #seen = new Map()
+  /** @type {Input | undefined} */
+  #input
   /** @type {Set<string>} */
   #doubtIds = new Set()
 
@@ -116,20 +119,28 @@ export class Tally {
     this.questions = { key, open: [], answers: given.account ? { account: given.account } : {} }
   }
 
-  /** @param {string} file */
-  begin(file) {
-    this.files.push(file)
+  /** @param {Input} input */
+  begin(input) {
+    this.#input = input
+    this.files.push(input.name)
     this.#seen.clear()
   }
 
   /**
    * Rows of one file that have the same key are numbered, so two equal payments stay two, in every export.
-   * @param {string} key
+   * The numbers run on through the sheets of a workbook. One sheet may only repeat another, so that gets a note.
+   * @param {string} key @param {number} [row]
    */
-  id(key) {
+  id(key, row = 1) {
     const id = digest(key), n = (this.#seen.get(id) ?? 0) + 1
     this.#seen.set(id, n)
-    return n === 1 ? id : `${id}-${n}`
+
+    const counts = this.#input?.counts
+    const number = counts ? (counts.get(id) ?? 0) + 1 : n
+    counts?.set(id, number)
+    if (number > n) this.note('sheets', row)
+
+    return number === 1 ? id : `${id}-${number}`
   }
 
   /** Of two records with one id, the one with more members stays. @param {DataRecord} record Empty members are dropped. */
@@ -208,8 +219,9 @@ export class Tally {
     return this.ask('dateOrder', found.order)
   }
 
-  /** @param {ReturnType<typeof import('./amounts.js').markOf>} found */
-  askMark(found) {
+  /** @param {(import('./amounts.js').Amount | undefined)[]} amounts all of this file */
+  askMark(amounts) {
+    const found = markOf(amounts.filter((amount) => amount && !this.#input?.numerals?.has(amount.digits)))
     if (!found) return
     if (!this.questions.open.includes('decimal')) this.questions.amount = found.example
     return this.ask('decimal', found.mark)

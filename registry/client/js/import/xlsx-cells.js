@@ -40,8 +40,12 @@ function fixedSign(code) {
   return /^-|(?<![a-z])[DC]r\b/i.exec(shown)?.[0]
 }
 
-/** The cell as one line. @param {Cell} cell @param {Record<string, string>} attributes @param {Lookups} lookups */
-export function cellText({ value, hasFormula }, { t: type = 'n', s: style = '0' }, { strings, formats, date1904 }) {
+/**
+ * The cell as one line.
+ * @param {Cell} cell @param {Record<string, string>} attributes @param {Lookups} lookups
+ * @param {Set<string>} numerals gets the digits of a number that is written with a decimal point
+ */
+export function cellText({ value, hasFormula }, { t: type = 'n', s: style = '0' }, { strings, formats, date1904 }, numerals) {
   // A formula whose result was not saved must not pass for an empty cell.
   if (value.trim() === '') return hasFormula && type === 'n' ? '#FORMULA' : ''
   if (type === 'b') return value === '1' ? 'TRUE' : 'FALSE'
@@ -50,7 +54,7 @@ export function cellText({ value, hasFormula }, { t: type = 'n', s: style = '0' 
   if (type === 'n' && Number.isFinite(number)) {
     const format = formats[Number(style)] ?? {}
     const isMoment = (format.hasDate || format.hasTime) && number >= 0 && number <= lastDay
-    return isMoment ? momentText(number, format, date1904) : numberText(number, format)
+    return isMoment ? momentText(number, format, date1904) : numberText(number, format, numerals)
   }
 
   const text = type === 's' ? strings[number] : value
@@ -68,8 +72,8 @@ function momentText(days, { hasDate, hasTime }, date1904) {
   return hasTime ? `${date} ${time}` : date
 }
 
-/** @param {number} number @param {NumberFormat} format */
-function numberText(number, { hasDecimals, currency, sign }) {
+/** @param {number} number @param {NumberFormat} format @param {Set<string>} numerals */
+function numberText(number, { hasDecimals, currency, sign }, numerals) {
   // A cell holds a binary fraction, so 4.20 may be stored as 4.1999999999999993.
   const rounded = Number(Number(number.toPrecision(15)).toFixed(7))
   let text = String(rounded)
@@ -77,6 +81,7 @@ function numberText(number, { hasDecimals, currency, sign }) {
   const decimals = text.split('.')[1]?.length ?? 0
   if (decimals === 1 || (decimals === 0 && hasDecimals)) text = rounded.toFixed(2)
   if (decimals === 3) text += '0' // 1.234 could be read as 1234
+  if (text.includes('.')) numerals.add(text.replace('-', ''))
 
   if (sign && rounded > 0) text = sign === '-' ? `-${text}` : `${text} ${sign}`
 

@@ -24,7 +24,7 @@ export const isWorkbook = (entries) => entries.some(({ name }) => canonical(name
  * Returns the sheets that are not empty. A line of csv has the number of its row. A hidden sheet has no csv.
  * @param {Entry[]} entries
  * @param {Run} run
- * @returns {Promise<{name: string, csv?: Blob}[]>}
+ * @returns {Promise<{name: string, csv?: Blob, numerals?: Set<string>}[]>} numerals as in Input
  */
 export async function readWorkbook(entries, run) {
   const size = entries.reduce((sum, entry) => sum + entry.size, 0)
@@ -69,8 +69,9 @@ class Workbook {
       }
 
       const id = Object.keys(attributes).find((key) => key.endsWith(':id')) ?? ''
-      const rows = await this.#readRows(byId.get(attributes[id]))
-      if (rows.length > 0) sheets.push({ name, csv: await this.#toCSV(rows) })
+      const numerals = new Set()
+      const rows = await this.#readRows(byId.get(attributes[id]), numerals)
+      if (rows.length > 0) sheets.push({ name, csv: await this.#toCSV(rows), numerals })
     }
     return sheets
   }
@@ -116,8 +117,8 @@ class Workbook {
     })
   }
 
-  /** @param {string} path */
-  async #readRows(path) {
+  /** @param {string} path @param {Set<string>} numerals */
+  async #readRows(path, numerals) {
     /** @type {Row[]} */
     const rows = []
     /** @type {string[]} */
@@ -134,7 +135,7 @@ class Workbook {
 
       if (name === 'c') {
         column = columnOf(attributes.r) ?? column + 1
-        this.#put(cells, column, cellText(cell, attributes, this.#lookups))
+        this.#put(cells, column, cellText(cell, attributes, this.#lookups, numerals))
         cell = { value: '' }
       }
 

@@ -137,6 +137,24 @@ test('the holder is not her own payer', async () => {
   assert.deepEqual((await read(camtFile([{ entries: [{ ...entries[0], debtor: '' }] }]))).words, ['/'])
 })
 
+test('one name on all rows stays, unless the file shows that it is the holder', async () => {
+  const rows = ['2026-03-01,-4,Kim,Tea', '2026-03-02,-5,Kim,Cake', '2026-03-03,4,Kim,Refund']
+  const ids = new Set()
+  for (const [title, column, name, findings] of [
+    ['', 'Merchant', 'Kim', []], ['', 'Payee', 'Kim', []], ['', 'Counterparty', 'Kim', []], ['', 'Name', 'Kim', ['name']],
+    ['', 'Auftraggeber/Empfänger', 'Kim', []], ['', 'Payer', '', []],
+    ['Account holder,Ana', 'Name', 'Kim', []], ['Account holder,KIM', 'Name', '', []],
+  ]) {
+    const part = await read([title, `Date,Amount EUR,${column},Text`, ...rows])
+    assert.deepEqual([part.words, part.findings], [[`${name}/Tea`, `${name}/Cake`, `${name}/Refund`], findings], title + column)
+    for (const { id } of part.records) ids.add(id)
+  }
+  assert.equal(ids.size, 3)
+
+  const shared = await read(['Date,Amount EUR,Merchant,Name', '2026-03-01,-4,Inn,Ana', '2026-03-02,-5,Inn,Ben'])
+  assert.deepEqual(shared.words, ['Inn/', 'Inn/'])
+})
+
 test('a filled column beats a constant or empty one, changes no id, and yields to her choice', async () => {
   for (const poor of ['', 'Payment']) {
     const table = ['Date,Amount EUR,Description,Memo', `2026-03-01,-4,${poor},Tea`, `2026-03-02,-5,${poor},Rent`]
@@ -194,6 +212,33 @@ test('XLSX: each sheet is read or named', async () => {
 
   const { amounts, ignored } = await read(zip(parts))
   assert.deepEqual([amounts, ignored], ['-1.00 -2.00', ['file [Cover]', 'file [Old]', 'file [Pending]']])
+})
+
+test('XLSX: only text cells show the decimal mark of a text cell', async () => {
+  const file = (...amounts) => xlsxFile({ rows: [header, ...amounts.map((amount) => [day, 'Tea', amount])] })
+  for (const text of ['-1.250', '-1,250']) assert.deepEqual((await read(file(-4.2, text))).questions.open, ['decimal'])
+
+  assert.equal((await read(file(-4.2, -1.234, '-1.250'), { decimal: ',' })).amounts, '-4.20 -1.234 -1250.00')
+  assert.equal((await read(file(-4.2, '-3,50', '-1.250'))).amounts, '-4.20 -3.50 -1250.00')
+  assert.equal((await read(file(-4.2, '-3.50', '-1.250'))).amounts, '-4.20 -3.50 -1.25')
+
+  const orders = [['Order ID', 'Order Date', 'ASIN', 'Product Name', 'Currency', 'Quantity', 'Total Owed'],
+    ...[4.2, '1.250'].map((total) => ['A1', day, 'B1', 'Tea', 'EUR', 1, total])]
+  assert.deepEqual((await read(xlsxFile({ orders }))).questions.open, ['decimal'])
+})
+
+test('XLSX: equal payments on two sheets stay two, with a warning, and a second copy of the file adds none', async () => {
+  const row = [day, 'Tea', -1]
+  const oneSheet = await read(xlsxFile({ A: [header, row, row] }))
+  assert.deepEqual([oneSheet.count, oneSheet.findings], [2, []])
+
+  for (const second of [header, header.with(1, 'Description')]) {
+    const file = new File([await xlsxFile({ A: [header, row], B: [second, row] })], 'file')
+    const { parts } = await readExport([file, file])
+
+    assert.deepEqual(parts.flatMap(({ months }) => [...months.values()].flat()), oneSheet.records)
+    assert.deepEqual(parts.at(-1).notes.at(-1), { kind: 'sheets', file: 'file [B]', row: 2 })
+  }
 })
 
 test('XLSX: sheets of totals and balances neither add records nor hold up the import', async () => {

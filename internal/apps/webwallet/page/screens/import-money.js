@@ -26,7 +26,7 @@ export const sums = (part) => [
   ]))),
   part.notes.map(({ kind, file, row, text = '' }) => {
     const words = t(`import.note.${kind}`, { at: row, file, text })
-    return kind === 'gap' || kind === 'encoding' ? notice('warning', words) : note(words)
+    return ['gap', 'encoding', 'sheets'].includes(kind) ? notice('warning', words) : note(words)
   }),
 ]
 

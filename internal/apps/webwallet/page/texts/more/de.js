@@ -193,6 +193,9 @@ export default {
   'import.note.types': 'Eine Vermutung: Kein Betrag hat ein Minus, daher entscheidet die Art des Umsatzes über Ausgabe oder Einnahme.',
   'import.note.encoding':
     'Manche Buchstaben in {file} sind vielleicht falsch, etwa in „{text}“. Exportieren oder speichern Sie die Datei dann als UTF-8.',
+  'import.note.sheets': 'Zeile {at} in {file} gleicht einer Zahlung auf einem früheren Blatt, und beide zählen. ' +
+    'Ein Blatt, das andere nur wiederholt, bitte vor dem Import entfernen.',
+  'import.note.name': 'Jede Zeile in {file} nennt „{text}“. Das gilt als Gegenseite, kann aber der eigene Name sein.',
   'import.note.gap': 'Der Saldo weicht in Zeile {at} in {file} ab und stimmt sonst. Vielleicht fehlen Zeilen.',
   'import.doubt.status': 'Was bedeutet der Status „{text}“?',
   'import.doubt.direction': 'Wofür steht „{text}“?',

@@ -181,6 +181,9 @@ export default {
   'import.note.minus': 'A guess: a credit with a minus is money that you received.',
   'import.note.types': 'A guess: no amount has a minus, so the type of each transaction says whether you spent or received it.',
   'import.note.encoding': 'Some letters in {file} may be wrong, as in “{text}”. If so, download or save the file as UTF-8.',
+  'import.note.sheets': 'Row {at} of {file} equals a payment on an earlier sheet, and both count. ' +
+    'If a sheet only repeats others, import the file without it.',
+  'import.note.name': 'Every row of {file} names “{text}”. That is taken for the other party, but may be your own name.',
   'import.note.gap': 'The balance differs in row {at} of {file}, and agrees elsewhere. Rows may be missing.',
   'import.doubt.status': 'What does the status “{text}” mean?',
   'import.doubt.direction': 'What does “{text}” mark?',
