@@ -30,23 +30,31 @@ func (n *Node) runDrain(ctx context.Context) {
 	n.drain.Run(ctx, delay, n.log)
 }
 
-// avoidLeading hands leadership over whenever this node has it, until ctx is done. Closing the cluster does so too, but it
+// avoidLeading hands leadership over if this node has or gets it before ctx is done. Closing the cluster does so too, but it
 // refuses the writes that other nodes forward meanwhile, and no load balancer can steer those away.
+//
+// It hands over only once. Two nodes that drain at the same time would otherwise pass leadership back and forth.
 func (n *Node) avoidLeading(ctx context.Context) {
-	for {
-		n.withSession(func(s *session) {
-			if s.cluster.Status().Role != "leader" {
-				return
-			}
-			if err := s.cluster.TransferLeadership(ctx, ""); err != nil { // usual for the only voter
-				n.log.Debug("this node leads on while it drains", "reason", err)
-			}
-		})
-
+	for !n.handOver(ctx) {
 		select {
 		case <-time.After(handOverEvery):
 		case <-ctx.Done():
 			return
 		}
 	}
+}
+
+// handOver reports whether this node was the leader and has transferred its leadership.
+func (n *Node) handOver(ctx context.Context) (done bool) {
+	n.withSession(func(s *session) {
+		if s.cluster.Status().Role != "leader" {
+			return
+		}
+		if err := s.cluster.TransferLeadership(ctx, ""); err != nil { // usual for the only voter
+			n.log.Debug("this node leads on while it drains", "reason", err)
+			return
+		}
+		done = true
+	})
+	return done
 }
