@@ -43,6 +43,7 @@ func (s *Store) UpdateCounts() (more bool, err error) {
 
 	moreOrganisations, err := s.orgCounts.update(s.db)
 	if err != nil {
+		s.orgCounts.published.Store(nil) // no count is better than an outdated one
 		return false, fmt.Errorf("cannot count the organisations: %w", err)
 	}
 	if s.visible.Load().passports.complete {
