@@ -61,6 +61,11 @@ func TestEncryptedBackupsOfEachServer(t *testing.T) {
 			w.restoresEncrypted(server.restore, newest)
 		}
 
+		w.vars["plain"] = w.alice.saves("plain", "not encrypted")
+		if _, said := w.try("backup show --identity $identity $plain"); !strings.Contains(said, "--identity was not tried") {
+			t.Errorf("an identity for a file that is not encrypted: %s: expected a warning", said)
+		}
+
 		if files, _ := filepath.Glob(w.vars["dir"] + "/*"); !slices.Equal(files, kept) {
 			t.Errorf("the directory has %q: expected %q", files, kept)
 		}

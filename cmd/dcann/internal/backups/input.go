@@ -67,6 +67,10 @@ func (in *Input) Open(ctx context.Context, s *cli.Session, path string) (*Reader
 		r.Close()
 		return nil, err
 	}
+
+	if len(identities) > 0 && !r.encrypted {
+		s.Say("WARNING: this file is not encrypted, so the key of --identity was not tried")
+	}
 	return r, nil
 }
 
