@@ -39,7 +39,7 @@ back for four days.
 Files that you name are always stored. In a folder, those that the vault has with the same
 content are skipped, so after an interruption the same command goes on. A file that cannot be
 stored, or changes during its upload, is named, and the others are stored. The exit code is then 1,
-or 2 if you have named a file that cannot be read.
+or 2 if you have named a file that cannot be read. If you name one that does not exist, nothing is stored.
 
 A transfer that stands still ends after a minute, or --timeout.
 A vault that limits requests is waited for just as long, or for --retry.`,
