@@ -54,7 +54,7 @@
 //	bearer.go                           the token format
 //	receipts.go                         receiptLog: signs and lists receipts
 //	provider.go                         provider: the provider's record and key
-//	parties.go                          partyResolver: proved records of holders and grantees
+//	parties.go parties_failures.go      partyResolver: proved records of holders and grantees
 //	guard.go rollback.go clean_stop.go    rollbackGuard: writes the journal, and detects and repairs a rollback
 //	grant_ending.go                     applies a revocation or replacement to the rows
 //	subscriptions.go                    marks a file change for the grants that cover the file
