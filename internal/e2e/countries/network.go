@@ -48,7 +48,6 @@ type country struct {
 	nodes  []*process
 	client *client.Client
 	vault  vault
-	epoch  uint64 // of its log, after a restore
 }
 
 type process struct {

@@ -123,6 +123,7 @@ func (a *attack) restore(c *country) {
 	a.operate(loser, registry.Update, "")
 	lost := loser.signed[len(loser.signed)-1]
 	a.shows(loser.id, string(lost.Name))
+	oldEpoch := a.epochAfter(c, 0) // a restored node still shows it until it has applied the leader's first entries
 
 	defer a.excuses.begin(excuse{cause: lostChange, passport: loser.id})()
 	for _, p := range c.nodes {
@@ -134,7 +135,7 @@ func (a *attack) restore(c *country) {
 		a.start(c.nodes[i])
 	})
 	a.answers(c.nodes[0].url() + "/readyz")
-	epoch := a.newEpoch(c)
+	epoch := a.epochAfter(c, oldEpoch)
 	a.addLog(c, fmt.Sprintf("%s/n0/%s", c.code, node.CheckpointKeyFile), epoch)
 	a.shows(unchanged.id, fmt.Sprintf(`/%s/%d"`, c.code, epoch))
 	a.shows(loser.id, wire.ProblemBase+string(registry.Unverifiable))
@@ -143,20 +144,20 @@ func (a *attack) restore(c *country) {
 	a.shows(loser.id, string(lost.Name))
 }
 
-// newEpoch waits until a restored country has begun another incarnation, and returns its number.
-func (a *attack) newEpoch(c *country) uint64 {
+// epochAfter waits until a country shows an incarnation whose number is above earlier, and returns that number.
+func (a *attack) epochAfter(c *country, earlier uint64) (epoch uint64) {
 	a.until("the next incarnation of "+string(c.code), func() error {
 		who, err := c.client.Registry(a.ctx)
 		if err != nil {
 			return err
 		}
-		if who.Incarnation == nil || who.Incarnation.Number <= c.epoch {
+		if who.Incarnation == nil || who.Incarnation.Number <= earlier {
 			return fmt.Errorf("it has %v", who.Incarnation)
 		}
-		c.epoch = who.Incarnation.Number
+		epoch = who.Incarnation.Number
 		return nil
 	})
-	return c.epoch
+	return epoch
 }
 
 // settleLeavers gives the fourth country three passports: one that will stay, another native, and one from abroad.
