@@ -222,13 +222,24 @@ check_removal() {
   ls /etc/dcann/checkpoint-key.pem /var/lib/dcann/* /var/lib/dcann-gate/* /var/backups/dcann/* >/dev/null
 }
 
+# check_unit compares the node's packaged unit with a generated one. The packaged one allows for the shutdown delay of
+# production settings, which the page's trial on loopback does not have.
+check_unit() {
+  local ignored='^#|Description|RequiresMounts|Capabilit|InaccessiblePaths'
+  cp /etc/dcann/node.yaml /run/node.yaml
+  grep '^shutdown-delay:' /usr/share/dcann/examples/node.yaml >>/etc/dcann/node.yaml
+
+  diff <(dcann systemd-unit --config /etc/dcann/node.yaml | grep -vE "$ignored") \
+    <(grep -vE "$ignored" /usr/lib/systemd/system/dcann.service)
+  cat /run/node.yaml >/etc/dcann/node.yaml
+}
+
 new() {
-  local unit ignored='^#|Description|RequiresMounts|Capabilit|InaccessiblePaths'
+  local unit
   install_from first
   check_files
   block 'Run a server'
-  diff <(dcann systemd-unit --config /etc/dcann/node.yaml | grep -vE "$ignored") \
-    <(grep -vE "$ignored" /usr/lib/systemd/system/dcann.service)
+  check_unit
   systemctl reload dcann
   block Users
   start_servers dcann-gate
