@@ -16,9 +16,10 @@
 #       (default 20000; 0 leaves this part out), as with --profile (default 100000); with --table, the one that is
 #       read (default 100000); with --size, the smallest (default 100000)
 #   -d  seconds that each measurement takes (default 10; with --table 3)
-#   -r  rounds (default 5; with --size 3); each figure is the median of them, but with --size the mean for writes
+#   -r  rounds (default 5; with --size 3); each figure is the median of them, but with --size the mean for creates
 #   -l  with --cluster: how often the leader is killed (default 5)
-#   -m  with --size: the node's memory limit in MiB, which needs root (default: a fifth of its state, at least 512; 0: none)
+#   -m  with --size: the node's memory limit in MiB, which needs root; 0: none. The default is a fifth of its state, but
+#       at least 512; below a million passports it is 2048
 #   -b  measure this dcann, instead of building one
 #   -k  keep everything in DIR, to be used again
 #   -u  use DIR, which an earlier run kept: its registries are not filled again
@@ -96,8 +97,8 @@ trap 'exit 130' INT TERM
 
 # --- small things ---
 
-# build PACKAGE …: puts these programs of the repository into bin
-build() { (cd "$repository" && go build -o "$bin" "$@"); }
+# build PACKAGE …: puts these programs of the repository into bin, without cgo as in a release
+build() { (cd "$repository" && CGO_ENABLED=0 go build -o "$bin" "$@"); }
 
 median() { sort -g | awk '{v[NR]=$1} END {print NR%2 ? v[(NR+1)/2] : (v[NR/2]+v[NR/2+1])/2}'; }
 most() { sort -g | tail -n 1; }

@@ -1,8 +1,13 @@
-# Draws a table of tab-separated figures as SVG: one panel for each column, against the powers of ten in the first.
+# Draws a table of tab-separated figures as SVG: one panel for each chosen column, against the powers of ten in the first.
+# The variable panels lists the titles of these columns, separated by semicolons.
 # Every vertical axis begins at zero, so a flat line means a cost that does not grow.
 
 BEGIN { FS = "\t"; width = 300; height = 200; across = 3 }
-NR == 1 { columns = split($0, title); next }
+NR == 1 {
+  columns = split($0, title)
+  for (c = 1; c <= columns; c++) column[title[c]] = c
+  next
+}
 {
   rows++
   for (c = 1; c <= columns; c++) {
@@ -11,8 +16,8 @@ NR == 1 { columns = split($0, title); next }
   }
 }
 
-function panel(c,   r, x, y, points) {
-  printf "<g transform=\"translate(%d %d)\">\n", (c - 2) % across * width, int((c - 2) / across) * height
+function panel(place, c,   r, x, y, points) {
+  printf "<g transform=\"translate(%d %d)\">\n", place % across * width, int(place / across) * height
   printf "<text x=\"20\" y=\"26\" font-weight=\"bold\">%s</text>\n", title[c]
   print "<path d=\"M20 40V160H280\" fill=\"none\" stroke=\"#888\"/>"
   for (r = 1; r <= rows; r++) {
@@ -27,10 +32,11 @@ function panel(c,   r, x, y, points) {
 }
 
 END {
+  count = split(panels, chosen, ";")
   printf "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 %d %d\" font-family=\"sans-serif\" font-size=\"13\" fill=\"#222\">\n",
-    across * width, int((columns + 1) / across) * height
+    across * width, int((count + across - 1) / across) * height
   print "<title>Costs of one node against the number of " title[1] "</title>"
   print "<rect width=\"100%\" height=\"100%\" fill=\"#fff\"/>"
-  for (c = 2; c <= columns; c++) panel(c)
+  for (i = 1; i <= count; i++) panel(i - 1, column[chosen[i]])
   print "</svg>"
 }

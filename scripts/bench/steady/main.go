@@ -6,7 +6,8 @@
 // line of figures, separated by tabs. It observes the node only from outside, so it can measure any release.
 //
 // A round of writes ends when the node has finished the compactions that they caused. So no round leaves work to the next, and
-// a rate is one that the compactions keep pace with. Rounds count only once their cost has stopped rising.
+// a rate is one that the compactions keep pace with. Series of rounds are repeated until one costs at most a tenth more processor
+// time than the one before, and only that last series counts.
 package main
 
 import (
@@ -27,8 +28,8 @@ import (
 )
 
 const (
-	maxRound      = 100_000 // writes
-	maxWarmRounds = 10
+	maxRound  = 100_000 // writes
+	maxSeries = 5       // of rounds of creates
 
 	// The rates, per second, at which the latency of lookups is measured.
 	lookupRate = 2000
@@ -41,8 +42,9 @@ type run struct {
 	rounds   int
 	duration time.Duration
 
-	node  *node
-	grown *population.Population
+	node    *node
+	grown   *population.Population
+	created int // passports that createSeries has added
 
 	titles  []string
 	figures []string
@@ -107,49 +109,61 @@ func (r *run) reportWrites(kind string, c cost) {
 // roundSize returns the number of writes in a round: few enough that a small registry stays small.
 func (r *run) roundSize() int { return min(maxRound, r.size/5+1) }
 
-// creates reports the mean of the rounds. A median would hide the large compactions, which only some rounds have.
+// creates reports the cost of a create once it has stopped rising.
 func (r *run) creates() error {
-	passports := r.size
-	round := func() (cost, error) {
-		people, err := population.New(r.grown.Country, r.grown.Provider, r.roundSize())
-		if err != nil {
-			return cost{}, err
-		}
-		passports += people.Size
-		return r.node.write(people.Size, func(i int) []byte { return people.Passport(i).Create() })
+	steady, err := untilSteady(r.createSeries)
+	if err != nil {
+		return err
 	}
-
-	var previous cost
-	for range maxWarmRounds {
-		c, err := round()
-		if err != nil {
-			return err
-		}
-		if c.tableBytes <= previous.tableBytes*11/10 {
-			break
-		}
-		previous = c
-	}
-
-	var total cost
-	for range r.rounds {
-		c, err := round()
-		if err != nil {
-			return err
-		}
-		total.add(c)
-	}
-	r.reportWrites("create", total)
-
 	tables, err := r.node.tableSizes()
 	if err != nil {
 		return err
 	}
-	r.report("disk, bytes a passport", float64(sum(tables))/float64(passports))
+
+	passports := float64(r.size + r.created)
+	r.report("passports after the creates", passports)
+	r.reportWrites("create", steady)
+	r.report("disk, bytes a passport", float64(sum(tables))/passports)
 	return nil
 }
 
-// changes replaces a key of passports that are spread over the whole state.
+// untilSteady repeats series until its cost stops rising, and returns the last cost.
+func untilSteady(series func() (cost, error)) (cost, error) {
+	var previous cost
+	for range maxSeries {
+		c, err := series()
+		if err != nil {
+			return cost{}, err
+		}
+		if c.processor <= previous.processor*11/10 {
+			return c, nil
+		}
+		previous = c
+	}
+
+	log.Printf("NO STEADY STATE: the cost still rises after %d series; use an idle machine, or more rounds", maxSeries)
+	return previous, nil
+}
+
+// createSeries returns the sum of several rounds. A median would hide the large compactions, which only some rounds have.
+func (r *run) createSeries() (total cost, err error) {
+	for range r.rounds {
+		people, err := population.New(r.grown.Country, r.grown.Provider, r.roundSize())
+		if err != nil {
+			return cost{}, err
+		}
+		c, err := r.node.write(people.Size, func(i int) []byte { return people.Passport(i).Create() })
+		if err != nil {
+			return cost{}, err
+		}
+
+		r.created += people.Size
+		total.add(c)
+	}
+	return total, nil
+}
+
+// changes replaces a key of passports that are spread over the whole state. It takes one round, after the creates.
 func (r *run) changes() error {
 	count := min(r.roundSize(), r.grown.Size)
 	distance := r.grown.Size / count
@@ -188,22 +202,31 @@ func (r *run) lookups() error {
 	return nil
 }
 
-// lookupsBesideWrites measures latency in one long round, so that flushes and compactions fall into it.
+// lookupsBesideWrites measures latency in one long round. At this rate of writes, a node compacts about every 40 s, so the
+// default of 90 s sees that twice.
 func (r *run) lookupsBesideWrites() error {
-	duration := time.Duration(r.rounds) * r.duration
+	duration := 3 * time.Duration(r.rounds) * r.duration
 	people, err := population.New(r.grown.Country, r.grown.Provider, int(writeRate*duration.Seconds()))
 	if err != nil {
 		return err
 	}
 
 	var writer errgroup.Group
-	writer.Go(func() error { return r.node.createAtRate(people, writeRate) })
+	var writing time.Duration
+	writer.Go(func() error {
+		began := time.Now()
+		err := r.node.createAtRate(people, writeRate)
+		writing = time.Since(began)
+		return err
+	})
+
 	result, err := r.node.bench("resolve", "--ids", r.node.path("ids"), "--rate", lookupRate, "--duration", duration)
 	writeErr := writer.Wait()
 	if err := errors.Join(err, writeErr); err != nil {
 		return err
 	}
 
+	r.report("writes beside lookups, a second", float64(people.Size)/writing.Seconds())
 	r.report("lookup beside writes, median µs", result.P50Micros)
 	r.report("lookup beside writes, p99 µs", result.P99Micros)
 	return nil
