@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/node/boltlog"
@@ -56,8 +58,33 @@ func child(dir string) error {
 	for range 8 {
 		go func() { errs <- n.writeForEver() }()
 	}
+	go func() { errs <- n.writeBurstsForEver() }()
 	go func() { errs <- n.eraseForEver() }()
 	return <-errs
+}
+
+// writeBurstsForEver submits so many creates at once that their batch is split into several Raft entries.
+func (n *node) writeBurstsForEver() error {
+	for {
+		ops := make([]*registry.Operation, 3*minSplitBatch)
+		for i := range ops {
+			_, ops[i] = create()
+		}
+
+		var burst errgroup.Group
+		for _, op := range ops {
+			burst.Go(func() error {
+				if _, err := n.Submit(context.Background(), op); err != nil {
+					return err
+				}
+				fmt.Println("have", op.ID, op.Name, n.AppliedIndex())
+				return nil
+			})
+		}
+		if err := burst.Wait(); err != nil {
+			return err
+		}
+	}
 }
 
 func (n *node) writeForEver() error {

@@ -185,7 +185,7 @@ func (p *proposer) send(proposals []proposal) int {
 	p.batches.Add(1)
 	p.commands.Add(uint64(len(included)))
 
-	// Do no work between the entries, so that Raft finds them all queued and appends them together.
+	// Do no work between the entries, so that Raft usually finds them all queued and appends them together.
 	deadline := time.Now().Add(p.cfg.ProposeTimeout)
 	for _, e := range entries {
 		timeout := max(time.Until(deadline), time.Nanosecond) // 0 would mean no timeout

@@ -1,11 +1,15 @@
 package cluster
 
 import (
+	"errors"
 	"path/filepath"
 	"testing"
 
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/registry/state"
 )
 
 func TestSplitBatchIsWrittenAboutOnce(t *testing.T) {
@@ -37,4 +41,46 @@ func TestSplitBatchIsWrittenAboutOnce(t *testing.T) {
 	if times < 1 || times > 1.25 {
 		t.Errorf("Bolt wrote %.2f times the commands' bytes: expected 1 to 1.25", times)
 	}
+}
+
+// endedApply is the future of an entry whose outcome is known.
+type endedApply struct {
+	raft.ApplyFuture
+	results []state.Result
+	err     error
+}
+
+func (f endedApply) Error() error  { return f.err }
+func (f endedApply) Response() any { return f.results }
+
+func TestLeadershipLostWithinASplitBatch(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		cases := []struct{ fromRaft, want error }{
+			{nil, nil},
+			{raft.ErrLeadershipLost, errOutcomeUnknown},
+			{raft.ErrNotLeader, calls.ErrNoLeader},
+		}
+		outcomes := make([]chan outcome, len(cases))
+		entries := make([]*proposedEntry, len(cases))
+		for i, c := range cases {
+			outcomes[i] = make(chan outcome, 1)
+			entries[i] = &proposedEntry{
+				proposals: []proposal{{outcome: outcomes[i]}},
+				future:    endedApply{results: make([]state.Result, 1), err: c.fromRaft},
+			}
+		}
+
+		p := start(t, t.TempDir(), nil).newProposer() // it does not run
+		p.slots <- struct{}{}
+		p.finish(entries)
+
+		for i, c := range cases {
+			if got := <-outcomes[i]; !errors.Is(got.err, c.want) {
+				t.Errorf("entry %d ended with %v: expected %v", i, got.err, c.want)
+			}
+		}
+		if len(p.slots) != 0 {
+			t.Error("the batch still holds its slot")
+		}
+	})
 }

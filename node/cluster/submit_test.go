@@ -115,8 +115,9 @@ func TestUnderLoadManyCommandsShareAnEntry(t *testing.T) {
 		for i := range ops {
 			wg.Go(func() {
 				for _, op := range ops[i] {
-					if _, err := n.Submit(t.Context(), op); err != nil {
-						t.Error(err)
+					result, err := n.Submit(t.Context(), op)
+					if err != nil || result.ID != op.ID {
+						t.Errorf("the create of %s got the result of %s, %v", op.ID, result.ID, err)
 					}
 				}
 			})

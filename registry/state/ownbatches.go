@@ -2,7 +2,7 @@ package state
 
 import "sync"
 
-// maxOwnBatches is the capacity of ownBatches. By default, a leader has fewer batches in flight. A batch that was
+// maxOwnBatches is the capacity of ownBatches. By default, a leader has at most 20 Raft entries in flight. A batch that was
 // evicted is decoded again.
 const maxOwnBatches = 32
 

@@ -16,8 +16,8 @@ import (
 // Routine runs the maintenance tasks that are due once a second.
 type Routine struct {
 	Name          string        // of this node
-	FlushInterval time.Duration // the longest time that applied entries stay unflushed
-	FlushBytes    int64         // the most bytes of applied entries that stay unflushed
+	FlushInterval time.Duration // a flush is due this long after the last one
+	FlushBytes    int64         // or once this many bytes of entries were applied since
 
 	Life           *lifecycle.Lifetime
 	Log            *raftlog.Log
@@ -61,7 +61,7 @@ func (r *Routine) Run() {
 type flushMark struct {
 	at        time.Time
 	durable   uint64 // the state's durable index after it
-	unflushed int64  // Machine.Unflushed at that time; only the routine's own flushes reset that count
+	unflushed int64  // Machine.Unflushed at that time; Pebble's own flushes do not reset that count
 }
 
 // flushIfDue flushes the state if too much time has passed, or too much was applied, since the last flush.

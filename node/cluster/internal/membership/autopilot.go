@@ -19,8 +19,8 @@ const (
 	// AutopilotInterval is how often the autopilot checks the members.
 	AutopilotInterval = 250 * time.Millisecond
 
-	// MaxLag is how many entries a healthy member may be behind the leader.
-	MaxLag = 256
+	// MaxLag is how many entries a healthy member may be behind the leader: 256 batches of up to five entries each.
+	MaxLag = 5 * 256
 
 	// MaxSilence is how old the latest report of a healthy member may be.
 	MaxSilence = 2 * time.Second
