@@ -95,6 +95,13 @@ func TestGOMEMLIMITWins(t *testing.T) {
 	e2e.AwaitLog(t, node.Process, tooLittle+`.*\Wgomemlimit\W+100MiB`)
 }
 
+func TestGOMEMLIMITAboveTheCgroupsLimitWarns(t *testing.T) {
+	for _, limit := range []string{"2GiB", "off"} {
+		node := serve(t, t.TempDir(), 512<<20, []string{"GOMEMLIMIT=" + limit})
+		e2e.AwaitLog(t, node.Process, `GOMEMLIMIT allows more memory than the cgroup.*512MiB`)
+	}
+}
+
 func TestOtherServersReadTheirLimit(t *testing.T) {
 	dir := t.TempDir()
 	node := serve(t, dir, 1<<30, nil)

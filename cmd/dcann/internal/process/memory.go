@@ -14,15 +14,11 @@ import (
 // LimitMemory makes the Go runtime stay within the memory limit of the process's cgroup, unless GOMEMLIMIT is set. It returns
 // the runtime's limit in bytes, or 0 if there is none.
 func LimitMemory(a *cli.Session, log *slog.Logger) int64 {
+	cgroupLimit, err := memory.CgroupLimit()
 	if a.Env["GOMEMLIMIT"] != "" {
-		limit := debug.SetMemoryLimit(-1) // a negative value only reads the limit
-		if limit == math.MaxInt64 {       // GOMEMLIMIT=off
-			return 0
-		}
-		return limit
+		return operatorsLimit(cgroupLimit, log)
 	}
 
-	cgroupLimit, err := memory.CgroupLimit()
 	if err != nil {
 		log.Info("cannot read the cgroup's memory limit: if there is one, set GOMEMLIMIT to three quarters of it", "error", err)
 	}
@@ -33,6 +29,21 @@ func LimitMemory(a *cli.Session, log *slog.Logger) int64 {
 	limit := memory.RuntimeLimit(cgroupLimit)
 	debug.SetMemoryLimit(limit)
 	log.Info("memory is limited", "cgroup", units.BytesSize(float64(cgroupLimit)), "gomemlimit", units.BytesSize(float64(limit)))
+	return limit
+}
+
+// operatorsLimit returns the limit that GOMEMLIMIT has set, or 0 if it is "off". cgroupLimit is 0 if there is none.
+func operatorsLimit(cgroupLimit int64, log *slog.Logger) int64 {
+	limit := debug.SetMemoryLimit(-1) // a negative value only reads the limit
+	if cgroupLimit > 0 && limit > cgroupLimit {
+		log.Warn("GOMEMLIMIT allows more memory than the cgroup, so this server may be killed under load: lower it, or unset it",
+			"cgroup", units.BytesSize(float64(cgroupLimit)))
+	}
+	if limit == math.MaxInt64 {
+		return 0
+	}
+
+	log.Info("memory is limited", "gomemlimit", units.BytesSize(float64(limit)))
 	return limit
 }
 
