@@ -62,6 +62,18 @@ func (t tree) memoryBytes() int64 {
 	return pairBytes + t.below[0].memoryBytes() + t.below[1].memoryBytes()
 }
 
+// BucketRange returns the least and the greatest key that belong to the same bucket as k. To change k, Update needs only the rows
+// in this range. So a caller can fetch them beforehand.
+func (m Map) BucketRange(k Key) (first, last Key) {
+	var p prefix
+	for t := m.top; t.below != nil; {
+		bit := k.bit(p.bits)
+		t = t.below[bit]
+		p = p.next(bit)
+	}
+	return p.key, p.lastKey()
+}
+
 // Update returns the map at another size of the log. changes has all subjects whose openings differ there,
 // once each, in ascending order of keys. rows must still show m, and may show the changes already. save is
 // called for each bucket that changed; it can be nil.

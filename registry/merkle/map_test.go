@@ -36,6 +36,7 @@ func TestMapModel(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			checkBucketRanges(t, m, next, changes, store)
 			m = next
 			store.write(size, changes, published.Size())
 			maps.Copy(now, batch)
@@ -47,6 +48,29 @@ func TestMapModel(t *testing.T) {
 		}
 		checkStored(t, m, published, store)
 	})
+}
+
+// checkBucketRanges checks that the rows within BucketRange suffice to get from m to next, and that no range is more than a bucket.
+func checkBucketRanges(t rapid.TB, m, next Map, changes []Change, store *memory) {
+	t.Helper()
+	fetched := newMemory(3)
+	for _, c := range changes {
+		first, last := m.BucketRange(c.Key)
+		rows := store.cursor()
+		count := 0
+		for k, row, _ := rows.Seek(first); row != nil && compare(&k, &last) <= 0; k, row, _ = rows.Next() {
+			fetched.set(k, row)
+			count++
+		}
+		if count > bucketSize {
+			t.Fatalf("the range of %x has %d rows", c.Key, count)
+		}
+	}
+
+	got, err := m.Update(next.Size(), changes, fetched.cursor(), nil)
+	if err != nil || got.Root() != next.Root() {
+		t.Fatalf("the fetched rows give the root %x, %v; expected %x", got.Root(), err, next.Root())
+	}
 }
 
 func changesOf(contents map[Key]Opening) []Change {

@@ -17,6 +17,17 @@ func (p prefix) next(bit int) prefix {
 
 func (p *prefix) covers(k *Key) bool { return differ(&p.key, k) >= p.bits }
 
+// lastKey returns the greatest key that begins with the prefix.
+func (p *prefix) lastKey() Key {
+	last := p.key
+	ones := byte(0xff) >> (p.bits % 8)
+	for i := p.bits / 8; i < len(last); i++ {
+		last[i] |= ones
+		ones = 0xff
+	}
+	return last
+}
+
 // name returns the prefix as the name of a bucket: its bits, a 1, and zeros up to a whole byte. The names of
 // the buckets of one map are in the order of their keys.
 func (p *prefix) name() []byte {

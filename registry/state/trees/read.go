@@ -4,10 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/registry/merkle"
 )
@@ -73,46 +71,4 @@ func (r rows) row(ok bool) (k merkle.Key, row merkle.Row, err error) {
 	}
 	copy(k[:], key[2:])
 	return k, r.it.Value(), nil
-}
-
-// readRows divides its subjects among up to maxReaders goroutines, and gives each at least minRowsPerReader.
-const (
-	maxReaders       = 32
-	minRowsPerReader = 32
-)
-
-// readRows returns the row of each subject, or nil for one that has none.
-//
-// It also seeks to the new subjects, which a Bloom filter could skip. That loads the blocks of their buckets, which the update
-// of the map then reads one after another. In a state larger than memory, each is a wait for the disk. Here the waits overlap.
-func readRows(r pebble.Reader, subjects []merkle.Key) ([]merkle.Row, error) {
-	found := make([]merkle.Row, len(subjects))
-	perReader := max(minRowsPerReader, len(subjects)/maxReaders+1)
-
-	var readers errgroup.Group
-	for from := 0; from < len(subjects); from += perReader {
-		to := min(from+perReader, len(subjects))
-		readers.Go(func() error { return seekRows(r, subjects[from:to], found[from:to]) })
-	}
-	return found, readers.Wait()
-}
-
-// seekRows stores the row of subjects[i] in found[i], if there is one.
-func seekRows(r pebble.Reader, subjects []merkle.Key, found []merkle.Row) error {
-	rows, err := openRows(r)
-	if err != nil {
-		return err
-	}
-
-	for i, subject := range subjects {
-		key, row, err := rows.Seek(subject)
-		if err != nil {
-			_ = rows.close() // it would repeat the error
-			return err
-		}
-		if key == subject {
-			found[i] = slices.Clone(row)
-		}
-	}
-	return rows.close()
 }

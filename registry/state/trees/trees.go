@@ -121,12 +121,13 @@ func (t Trees) Seal(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, epoc
 
 // add updates the map for leaves, and appends them to the log. size is the log size that the new map belongs to.
 func (t Trees) add(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, size int64) (Trees, error) {
-	changes, err := t.changes(r, b, leaves, size)
+	bySubject := sortedBySubject(leaves)
+	rows, err := prefetch(r, t.Map, bySubject)
 	if err != nil {
 		return Trees{}, fmt.Errorf("cannot update the Merkle map: %w", err)
 	}
 
-	rows, err := openRows(r)
+	changes, err := t.changes(rows, b, bySubject, size)
 	if err != nil {
 		return Trees{}, fmt.Errorf("cannot update the Merkle map: %w", err)
 	}
@@ -137,31 +138,20 @@ func (t Trees) add(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, size 
 		}
 		return b.Set(key, h[:], nil)
 	})
-	if err := errors.Join(err, rows.close()); err != nil {
+	if err != nil {
 		return Trees{}, fmt.Errorf("cannot update the Merkle map: %w", err)
 	}
 	err = t.extend(b, leaves...)
 	return t, err
 }
 
-// changes computes the new opening of each subject that has a leaf in leaves, and adds the subject's row to b. The
-// result is sorted by subject.
-func (t Trees) changes(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, size int64) ([]merkle.Change, error) {
-	bySubject := sortedBySubject(leaves)
-	subjects := make([]merkle.Key, len(bySubject))
-	for i, leaf := range bySubject {
-		subjects[i] = leaf.Subject()
-	}
-	subjects = slices.Compact(subjects)
-
-	stored, err := readRows(r, subjects)
-	if err != nil {
-		return nil, err
-	}
-
-	changes := make([]merkle.Change, 0, len(subjects))
-	for i, subject := range subjects {
-		row := stored[i]
+// changes computes the new opening of each subject that has one of these leaves, and adds the subject's row to b. The leaves and
+// the result are sorted by subject.
+func (t Trees) changes(rows *prefetched, b *pebble.Batch, bySubject []merkle.Leaf, size int64) ([]merkle.Change, error) {
+	changes := make([]merkle.Change, 0, len(bySubject))
+	for len(bySubject) > 0 {
+		subject := bySubject[0].Subject()
+		row := rows.row(subject)
 		opening := row.At(t.Log.Size())
 		for ; len(bySubject) > 0 && bySubject[0].Subject() == subject; bySubject = bySubject[1:] {
 			if err := saveLink(b, opening, bySubject[0]); err != nil {

@@ -1,0 +1,112 @@
+package trees
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dcann/dcann/registry/merkle"
+)
+
+// This file reads the rows that an update of the map needs: those of each bucket with a changed subject. A seek to a bucket loads
+// a block from every level of the database. In a state larger than memory, that is a wait for the disk. So each bucket is read only
+// once, and the waits overlap.
+
+// prefetch divides the buckets among up to maxReaders goroutines, and gives each at least minBucketsPerReader.
+const (
+	maxReaders          = 32
+	minBucketsPerReader = 32
+)
+
+// keyRange includes both its ends.
+type keyRange struct{ first, last merkle.Key }
+
+type keyedRow struct {
+	key merkle.Key
+	row merkle.Row
+}
+
+// prefetched holds the rows of some buckets in key order. For these buckets, it implements merkle.Rows.
+type prefetched struct {
+	rows []keyedRow
+	next int
+}
+
+// prefetch reads the buckets of m that these leaves change. The leaves are sorted by subject.
+func prefetch(r pebble.Reader, m merkle.Map, bySubject []merkle.Leaf) (*prefetched, error) {
+	buckets := make([]keyRange, len(bySubject))
+	for i, leaf := range bySubject {
+		buckets[i].first, buckets[i].last = m.BucketRange(leaf.Subject())
+	}
+	buckets = slices.Compact(buckets)
+
+	perReader := max(minBucketsPerReader, len(buckets)/maxReaders+1)
+	shares := slices.Collect(slices.Chunk(buckets, perReader))
+	found := make([][]keyedRow, len(shares))
+
+	var readers errgroup.Group
+	for i, share := range shares {
+		readers.Go(func() (err error) {
+			found[i], err = readRanges(r, share)
+			return err
+		})
+	}
+	if err := readers.Wait(); err != nil {
+		return nil, err
+	}
+	return &prefetched{rows: slices.Concat(found...)}, nil
+}
+
+// readRanges returns copies of all rows in the ranges.
+func readRanges(r pebble.Reader, ranges []keyRange) ([]keyedRow, error) {
+	rows, err := openRows(r)
+	if err != nil {
+		return nil, err
+	}
+
+	const usualBucket = 12 // rows
+	found := make([]keyedRow, 0, usualBucket*len(ranges))
+	for _, keys := range ranges {
+		key, row, err := rows.Seek(keys.first)
+		for err == nil && row != nil && bytes.Compare(key[:], keys.last[:]) <= 0 {
+			found = append(found, keyedRow{key, slices.Clone(row)})
+			key, row, err = rows.Next()
+		}
+		if err != nil {
+			_ = rows.close() // it would repeat the error
+			return nil, err
+		}
+	}
+	return found, rows.close()
+}
+
+// row returns the row of a subject, or nil if it has none.
+func (p *prefetched) row(subject merkle.Key) merkle.Row {
+	i, found := p.search(subject)
+	if !found {
+		return nil
+	}
+	return p.rows[i].row
+}
+
+// Seek implements merkle.Rows.
+func (p *prefetched) Seek(k merkle.Key) (merkle.Key, merkle.Row, error) {
+	p.next, _ = p.search(k)
+	return p.Next()
+}
+
+// Next implements merkle.Rows.
+func (p *prefetched) Next() (merkle.Key, merkle.Row, error) {
+	if p.next == len(p.rows) {
+		return merkle.Key{}, nil, nil
+	}
+	current := p.rows[p.next]
+	p.next++
+	return current.key, current.row, nil
+}
+
+func (p *prefetched) search(k merkle.Key) (index int, found bool) {
+	return slices.BinarySearchFunc(p.rows, k, func(r keyedRow, k merkle.Key) int { return bytes.Compare(r.key[:], k[:]) })
+}

@@ -1,0 +1,52 @@
+package trees
+
+import (
+	"errors"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/dcann/dcann/registry/merkle"
+)
+
+func TestManyReadersGiveTheMapOfAFullScan(t *testing.T) {
+	db := filled(t, 5000)
+	before, err := Load(db)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	// Change stored subjects, which come from the seed that filled uses, and add as many new ones.
+	var leaves []merkle.Leaf
+	for _, seed := range [][32]byte{{}, {1}} {
+		random := rand.NewChaCha8(seed)
+		for range 4 * minBucketsPerReader {
+			var subject merkle.Key
+			_, _ = random.Read(subject[:])
+			leaf, _ := merkle.NewLeaf(merkle.TypeCreate, subject, 0, 2, subject)
+			leaves = append(leaves, leaf)
+		}
+	}
+	batch := db.NewBatch()
+	after, err := before.Append(db, batch, leaves)
+	if err := errors.Join(err, batch.Commit(pebble.NoSync), batch.Close()); err != nil {
+		t.Fatal(err)
+	}
+
+	rows, err := openRows(db)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = rows.close() }()
+
+	size := after.Map.Size()
+	scanned, err := merkle.BuildMap(size, rows, nil)
+	if err != nil || scanned.Root() != after.Map.Root() {
+		t.Errorf("the rows give the root %s, %v: expected %s", scanned.Root(), err, after.Map.Root())
+	}
+	_, row, err := rows.Seek(leaves[0].Subject())
+	if count := row.At(size).Count; err != nil || count != 2 {
+		t.Errorf("a changed subject has %d leaves, %v: expected 2", count, err)
+	}
+}
