@@ -101,7 +101,7 @@ const flushesPerCompaction = 4
 // pebble returns the options for Pebble, with disk errors reported to d. The caller must Unref the cache.
 func (o Options) pebble(d *diskHealth) *pebble.Options {
 	p := &pebble.Options{
-		FS:                          &retryFS{FS: o.FS, disk: d},
+		FS:                          tableBufferFS{&retryFS{FS: o.FS, disk: d}},
 		Cache:                       pebble.NewCache(o.CacheBytes),
 		MemTableSize:                o.MemTableBytes,
 		MemTableStopWritesThreshold: memTables,

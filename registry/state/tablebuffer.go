@@ -1,0 +1,69 @@
+package state
+
+import (
+	"bufio"
+	"errors"
+	"strings"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+)
+
+// tableBufferBytes is how much of a table is passed to the kernel at once. By itself, Pebble makes a system call or two for
+// each block. That takes about three times the processor time.
+const tableBufferBytes = 256 << 10
+
+// tableBufferFS buffers the writes to new SSTables. Pebble writes a table from start to end, and syncs it before it reads it or
+// lists it in the manifest. So a write that fails late fails the sync, and with it the flush or compaction.
+type tableBufferFS struct{ vfs.FS }
+
+// Unwrap implements vfs.FS.
+func (fs tableBufferFS) Unwrap() vfs.FS { return fs.FS }
+
+// Create implements vfs.FS.
+func (fs tableBufferFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
+	file, err := fs.FS.Create(name, category)
+	if err != nil || !strings.HasSuffix(name, ".sst") {
+		return file, err
+	}
+	return &bufferedTable{File: file, buffer: bufio.NewWriterSize(file, tableBufferBytes)}, nil
+}
+
+// bufferedTable is a table that is being written. After one failed write, all further writes and syncs fail.
+type bufferedTable struct {
+	vfs.File
+	buffer *bufio.Writer
+}
+
+// Write implements io.Writer.
+func (t *bufferedTable) Write(b []byte) (int, error) { return t.buffer.Write(b) }
+
+// Sync implements vfs.File.
+func (t *bufferedTable) Sync() error {
+	if err := t.buffer.Flush(); err != nil {
+		return err
+	}
+	return t.File.Sync()
+}
+
+// SyncData implements vfs.File.
+func (t *bufferedTable) SyncData() error {
+	if err := t.buffer.Flush(); err != nil {
+		return err
+	}
+	return t.File.SyncData()
+}
+
+// SyncTo implements vfs.File.
+func (t *bufferedTable) SyncTo(length int64) (fullSync bool, err error) {
+	if err := t.buffer.Flush(); err != nil {
+		return false, err
+	}
+	return t.File.SyncTo(length)
+}
+
+// Close implements io.Closer.
+func (t *bufferedTable) Close() error {
+	flushErr := t.buffer.Flush()
+	closeErr := t.File.Close()
+	return errors.Join(flushErr, closeErr)
+}
