@@ -15,6 +15,7 @@ type cost struct {
 	processor  time.Duration
 	logBytes   int64
 	tableBytes int64
+	reference  reference
 }
 
 func (c *cost) add(other cost) {
@@ -23,6 +24,7 @@ func (c *cost) add(other cost) {
 	c.processor += other.processor
 	c.logBytes += other.logBytes
 	c.tableBytes += other.tableBytes
+	c.reference.add(other.reference)
 }
 
 // each returns the share of one write in a total.
@@ -40,7 +42,9 @@ func (n *node) write(count int, operation func(i int) []byte) (cost, error) {
 
 	began := time.Now()
 	n.received.Store(0)
-	tableBytes, ended, err := n.watchTables(func() error { return n.submitAll(count, operation) })
+	var machine reference
+	load := func() error { return n.submitAll(count, operation) }
+	tableBytes, ended, err := n.watchTables(load, machine.sample)
 	if err != nil {
 		return cost{}, err
 	}
@@ -55,6 +59,7 @@ func (n *node) write(count int, operation func(i int) []byte) (cost, error) {
 		processor:  after.processor - before.processor,
 		logBytes:   after.written - before.written - tableBytes - n.received.Load(),
 		tableBytes: tableBytes,
+		reference:  machine,
 	}
 	log.Printf("    %d writes in %.1f s; each %.0f µs, %.0f bytes to the Raft log and %.0f to tables", count, c.elapsed.Seconds(),
 		c.each(c.processor.Microseconds()), c.each(c.logBytes), c.each(c.tableBytes))
@@ -68,7 +73,8 @@ const (
 
 // watchTables runs load, and then waits until the state's files stop growing. It returns how much they have grown, counting
 // also those that were deleted meanwhile, and when the work ended. Pebble only appends to its files.
-func (n *node) watchTables(load func() error) (written int64, ended time.Time, err error) {
+// It calls meanwhile regularly, as long as load runs.
+func (n *node) watchTables(load func() error, meanwhile func()) (written int64, ended time.Time, err error) {
 	previous, err := n.tableSizes()
 	if err != nil {
 		return 0, ended, err
@@ -78,6 +84,10 @@ func (n *node) watchTables(load func() error) (written int64, ended time.Time, e
 	go func(result chan<- error) { result <- load() }(loading)
 
 	for loading != nil || time.Since(ended) < quietTime {
+		if loading != nil {
+			meanwhile()
+		}
+
 		select {
 		case err := <-loading:
 			if err != nil {

@@ -102,6 +102,7 @@ func (r *run) report(title string, figure float64) {
 func (r *run) reportWrites(kind string, c cost) {
 	r.report(kind+"s a second", float64(c.writes)/c.elapsed.Seconds())
 	r.report(kind+", µs", c.each(c.processor.Microseconds()))
+	r.report("Ed25519 verification beside the "+kind+"s, µs", c.reference.micros())
 	r.report(kind+", bytes to the Raft log", c.each(c.logBytes))
 	r.report(kind+", bytes to tables", c.each(c.tableBytes))
 }

@@ -1,0 +1,52 @@
+package main
+
+import (
+	"crypto/ed25519"
+	"runtime"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// reference measures the speed of the machine beside a load, by the processor time of an Ed25519 verification. The sizes are measured
+// many minutes apart, and a virtual machine's speed changes meanwhile.
+type reference struct {
+	verifications int
+	processor     time.Duration
+}
+
+var (
+	referenceKey       = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	referenceMessage   = make([]byte, 1200) // about the size of a create
+	referenceSignature = ed25519.Sign(referenceKey, referenceMessage)
+)
+
+// sample takes less than a millisecond.
+func (r *reference) sample() {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+
+	const count = 8
+	public := referenceKey.Public().(ed25519.PublicKey)
+	began := threadTime()
+	for range count {
+		ed25519.Verify(public, referenceMessage, referenceSignature)
+	}
+	r.add(reference{verifications: count, processor: threadTime() - began})
+}
+
+func (r *reference) add(other reference) {
+	r.verifications += other.verifications
+	r.processor += other.processor
+}
+
+// micros returns the mean time of one verification.
+func (r *reference) micros() float64 {
+	return float64(r.processor.Microseconds()) / float64(r.verifications)
+}
+
+func threadTime() time.Duration {
+	var t unix.Timespec
+	_ = unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &t) // it fails only for an unknown clock
+	return time.Duration(t.Nano())
+}
