@@ -7,7 +7,6 @@ import (
 	"net/netip"
 	"os"
 	"regexp"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -181,7 +180,7 @@ func TestBudgetsTable(t *testing.T) {
 			}
 		}
 		f := newServer(t, setting{})
-		processors := runtime.GOMAXPROCS(0)
+		processors := usableProcessors()
 		for turns, most := range map[chan struct{}]int{f.pageTokens: processors / 2, f.Server.events.renderTokens: processors / 2, f.compressTokens: processors / 2, f.parseTokens: processors} {
 			if cap(turns) != max(1, most) {
 				t.Errorf("%d turns on %d processors: expected %d", cap(turns), processors, most)

@@ -32,8 +32,8 @@ func newSharedState(config Config, log *slog.Logger) *sharedState {
 		log:            log,
 		metrics:        newMetrics(config.Metrics),
 		closed:         make(chan struct{}),
-		workerTokens:   make(chan struct{}, 8*runtime.GOMAXPROCS(0)),
-		parseTokens:    make(chan struct{}, runtime.GOMAXPROCS(0)),
+		workerTokens:   make(chan struct{}, 8*usableProcessors()),
+		parseTokens:    make(chan struct{}, usableProcessors()),
 		pageTokens:     longWorkTokens(),
 		compressTokens: longWorkTokens(),
 	}
@@ -46,4 +46,7 @@ func newSharedState(config Config, log *slog.Logger) *sharedState {
 }
 
 // longWorkTokens returns a semaphore for half of the processors, which leaves the others to short requests.
-func longWorkTokens() chan struct{} { return make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)) }
+func longWorkTokens() chan struct{} { return make(chan struct{}, max(1, usableProcessors()/2)) }
+
+// usableProcessors returns how many goroutines can compute at once. GOMAXPROCS may be higher, so that waits for the disk overlap.
+func usableProcessors() int { return min(runtime.GOMAXPROCS(0), runtime.NumCPU()) }

@@ -221,6 +221,7 @@ func run(ctx context.Context, a *cli.Session, config node.Config, readyFile stri
 	work.Go(func() {
 		select {
 		case <-n.Ready():
+			process.OverlapDiskWaits(a) // not earlier: more threads slow down the loading of the state
 			if err := process.Announce(cli.Readiness{HTTP: n.URL(), Admin: n.Admin(), Country: n.Country()}, readyFile); err != nil {
 				announced = fmt.Errorf("--ready-file: %w", err)
 				stop() // nobody would learn that the node is ready
