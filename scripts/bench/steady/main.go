@@ -6,8 +6,8 @@
 // line of figures, separated by tabs. It observes the node only from outside, so it can measure any release.
 //
 // A round of writes ends when the node has finished the compactions that they caused. So no round leaves work to the next, and
-// a rate is one that the compactions keep pace with. Series of rounds are repeated until one costs at most a tenth more processor
-// time than the one before, and only that last series counts.
+// a rate is one that the compactions keep pace with. Series of rounds are repeated until their cost stops rising,
+// and only that last series counts.
 package main
 
 import (
@@ -128,7 +128,8 @@ func (r *run) creates() error {
 	return nil
 }
 
-// untilSteady repeats series until its cost stops rising, and returns the last cost.
+// untilSteady repeats series until its cost stops rising, and returns the last cost. Processor time alone could hide a rise while
+// the machine gets faster. The bytes get more tolerance, because compactions are few and large.
 func untilSteady(series func() (cost, error)) (cost, error) {
 	var previous cost
 	for range maxSeries {
@@ -136,7 +137,7 @@ func untilSteady(series func() (cost, error)) (cost, error) {
 		if err != nil {
 			return cost{}, err
 		}
-		if c.processor <= previous.processor*11/10 {
+		if c.processor <= previous.processor*11/10 && c.tableBytes <= previous.tableBytes*5/4 {
 			return c, nil
 		}
 		previous = c

@@ -22,3 +22,15 @@ func TestOnlyTheSeriesAfterTheRiseCounts(t *testing.T) {
 		}
 	}
 }
+
+func TestRisingBytesAreNoSteadyState(t *testing.T) {
+	written := []int64{100, 200, 210}
+	ran := 0
+	got, err := untilSteady(func() (cost, error) {
+		ran++
+		return cost{processor: time.Second, tableBytes: written[ran-1]}, nil
+	})
+	if err != nil || got.tableBytes != 210 {
+		t.Errorf("the series with %d bytes counts, %v: expected 210", got.tableBytes, err)
+	}
+}
