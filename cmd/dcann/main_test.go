@@ -147,6 +147,7 @@ func startCommand(t testing.TB, env []string, args ...string) background {
 		return proc.Start(t, cmd)
 	}
 	env = append(slices.Clip(env), "GOGC=400") // so that a server gets no ballast, which this process would have to clear
+	env = append(env, "GOMAXPROCS=2")          // any value keeps a node from changing that of this process
 	ctx, interrupt := context.WithCancel(context.Background())
 	g := &goroutine{interrupt: interrupt, done: make(chan struct{})}
 	go func() {
