@@ -38,6 +38,6 @@
 //   - publish.go stores the signed checkpoint, and bundle.go builds proofs against it;
 //   - retention.go decides how long disclosures are kept;
 //   - sweep.go deletes expired and erased rows, and scrub.go removes their bytes from the files;
-//   - diskfull.go handles a full disk.
+//   - diskfull.go handles a full disk;
 //   - tablebuffer.go buffers the writes of flushes and compactions.
 package state
