@@ -140,6 +140,9 @@ whole_chaos() {
     -sick low-disk/leader,wrong-key/leader,frozen/leader
 }
 
+short_life() { suite life -short; }
+whole_life() { suite life; }
+
 whole_countries() {
   suite countries
   isolated go run ./scripts/countries -d 2m -seed "$seed"

@@ -16,7 +16,7 @@ import (
 // ask makes one call to the operator's address of a node. question is the body, and the reply goes into
 // answer. Either may be nil.
 func (n *Node) ask(ctx context.Context, method, path string, question, answer any) error {
-	if err := ask(ctx, filepath.Join(n.data(), adminSocket), method, path, question, answer); err != nil {
+	if err := ask(ctx, filepath.Join(n.DataDir(), adminSocket), method, path, question, answer); err != nil {
 		return fmt.Errorf("%s: %w", n.Name, err)
 	}
 	return nil
@@ -66,7 +66,7 @@ func ask(ctx context.Context, socket, method, path string, question, answer any)
 
 // Overview returns what the node, or the leader that it asks, knows of the cluster.
 func (n *Node) Overview(ctx context.Context) (wire.Overview, error) {
-	return Overview(ctx, n.data())
+	return Overview(ctx, n.DataDir())
 }
 
 // Overview returns what a node on this machine, or the leader that it asks, knows of the cluster. data is the

@@ -42,6 +42,6 @@ func builtForChaos(binary string) (bool, error) {
 
 // RemembersClock reports whether the node's data say when its clock was last right.
 func (n *Node) RemembersClock() bool {
-	_, err := os.Stat(filepath.Join(n.data(), "raft", "clock.json"))
+	_, err := os.Stat(filepath.Join(n.DataDir(), "raft", "clock.json"))
 	return err == nil
 }

@@ -20,13 +20,13 @@ func (n *Node) kept() string { return filepath.Join(n.dir, "kept") }
 
 // CopyData kills the node and copies its data into a new directory. The caller has to start the node again.
 func (n *Node) CopyData(to string) error {
-	return n.atRest(func() error { return copyData(n.data(), to) })
+	return n.atRest(func() error { return copyData(n.DataDir(), to) })
 }
 
 // KeepData kills the node and keeps a copy of its data for RollBack. The caller has to start the node again.
 func (n *Node) KeepData() error {
 	return n.atRest(func() error {
-		err := copyData(n.data(), n.kept())
+		err := copyData(n.DataDir(), n.kept())
 		if err == nil {
 			err = syncDisk(n.dir) // a power cut must not damage the copy
 		}
@@ -44,7 +44,7 @@ func (n *Node) RollBack() error {
 		if _, err := os.Stat(n.kept()); err != nil {
 			return err
 		}
-		return errors.Join(os.RemoveAll(n.data()), os.Rename(n.kept(), n.data()), syncDisk(n.dir))
+		return errors.Join(os.RemoveAll(n.DataDir()), os.Rename(n.kept(), n.DataDir()), syncDisk(n.dir))
 	})
 }
 
@@ -117,11 +117,11 @@ func (f *Fleet) Swap(ctx context.Context, a, b *Node) (ofA, ofB End, err error) 
 			other := make(chan error, 1)
 			go func() {
 				var err error
-				ofB, err = b.runUnready(ctx, a.data())
+				ofB, err = b.runUnready(ctx, a.DataDir())
 				other <- err
 			}()
 			var err error
-			ofA, err = a.runUnready(ctx, b.data())
+			ofA, err = a.runUnready(ctx, b.DataDir())
 			return errors.Join(err, <-other)
 		})
 	})

@@ -26,7 +26,7 @@ func TestRollBack(t *testing.T) {
 	n := &Node{fleet: &Fleet{}, Name: "n1", dir: dir}
 	write := func(name, text string) {
 		t.Helper()
-		path := filepath.Join(n.data(), name)
+		path := filepath.Join(n.DataDir(), name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			t.Fatal(err)
 		}
@@ -35,7 +35,7 @@ func TestRollBack(t *testing.T) {
 		}
 	}
 	write("raft/log", "old")
-	socket, err := net.ListenUnix("unix", &net.UnixAddr{Name: filepath.Join(n.data(), adminSocket), Net: "unix"})
+	socket, err := net.ListenUnix("unix", &net.UnixAddr{Name: filepath.Join(n.DataDir(), adminSocket), Net: "unix"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,11 +52,11 @@ func TestRollBack(t *testing.T) {
 	if err := n.RollBack(); err != nil {
 		t.Fatal(err)
 	}
-	if text, err := os.ReadFile(filepath.Join(n.data(), "raft/log")); err != nil || string(text) != "old" {
+	if text, err := os.ReadFile(filepath.Join(n.DataDir(), "raft/log")); err != nil || string(text) != "old" {
 		t.Errorf("the data hold %q, %v: expected what was kept", text, err)
 	}
 	files, err := filepath.Glob(filepath.Join(dir, "*", "*", "*"))
-	if want := []string{filepath.Join(n.data(), "raft/log")}; err != nil || !slices.Equal(files, want) {
+	if want := []string{filepath.Join(n.DataDir(), "raft/log")}; err != nil || !slices.Equal(files, want) {
 		t.Errorf("got %v, %v: expected %v alone", files, err, want)
 	}
 	if err := n.RollBack(); err == nil {

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/cgroup"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/registry"
 )
@@ -33,6 +34,9 @@ type Config struct {
 	Disks  bool   // a file system for each node: needs root
 	Env    []string
 	Log    *slog.Logger
+
+	Init        []string // further arguments of dcann cluster init
+	MemoryBytes int64    // the limit of each node, or 0 for none: needs root
 }
 
 // Fleet is the nodes and the network between them. Its methods are safe for concurrent use.
@@ -65,7 +69,8 @@ func New(ctx context.Context, c Config) (f *Fleet, err error) {
 		return f, err
 	}
 
-	args := []string{"cluster", "init", "--dir", f.path("d"), "--country", string(Country), "--set", "shutdown-delay=0s"}
+	args := []string{"cluster", "init", "--dir", f.InitDir(), "--country", string(Country), "--set", "shutdown-delay=0s"}
+	args = append(args, c.Init...)
 	for i := range Voters + 1 {
 		n := &Node{fleet: f, number: i, Name: fmt.Sprintf("n%d", i+1), Replica: i == Voters}
 		if n.Address, n.HTTP, err = f.wires.Addresses(i); err != nil {
@@ -84,17 +89,31 @@ func New(ctx context.Context, c Config) (f *Fleet, err error) {
 	}
 
 	for _, n := range f.nodes {
-		if err := os.MkdirAll(n.dir, 0o700); err != nil {
+		if err := f.provision(n); err != nil {
 			return f, err
-		}
-		if c.Disks {
-			if n.disk, err = newDisk(n.dir, f.path(n.Name+".img"), diskSize); err != nil {
-				return f, err
-			}
 		}
 	}
 	return f, nil
 }
+
+// provision gives a node its disk and its memory.
+func (f *Fleet) provision(n *Node) (err error) {
+	if err := os.MkdirAll(n.dir, 0o700); err != nil {
+		return err
+	}
+	if f.config.Disks {
+		if n.disk, err = newDisk(n.dir, f.path(n.Name+".img"), diskSize); err != nil {
+			return err
+		}
+	}
+	if f.config.MemoryBytes > 0 {
+		n.memory, err = cgroup.New(f.config.MemoryBytes)
+	}
+	return err
+}
+
+// InitDir returns the directory that dcann cluster init has written.
+func (f *Fleet) InitDir() string { return f.path("d") }
 
 func (f *Fleet) path(name string) string { return filepath.Join(f.config.Dir, name) }
 
@@ -173,6 +192,9 @@ func (f *Fleet) Close() (err error) {
 		for _, n := range f.nodes {
 			if n.disk != nil {
 				errs = append(errs, n.disk.close())
+			}
+			if n.memory != nil {
+				errs = append(errs, n.memory.Close())
 			}
 		}
 		if f.wires != nil {

@@ -7,12 +7,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"syscall"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/cgroup"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
@@ -20,12 +22,14 @@ import (
 type Node struct {
 	fleet   *Fleet
 	number  int
-	dir     string // where its disk is mounted; without a disk, a directory
-	disk    *disk  // nil without Config.Disks
+	dir     string        // where its disk is mounted; without a disk, a directory
+	disk    *disk         // nil without Config.Disks
+	memory  *cgroup.Group // nil without Config.MemoryBytes
 	Name    string
 	Address string // where other nodes reach it
 	HTTP    string // where clients reach it
 	Replica bool
+	Env     []string // settings of this node alone; set them before Start
 
 	disks   sync.Mutex // held while atRest works on the data
 	reading sync.Mutex // held while the log is read, and by StallLog; taken before mu
@@ -36,7 +40,7 @@ type Node struct {
 	process *proc.Process // nil while none runs
 	log     *os.File      // the pipe that the process writes its log to
 	gone    chan struct{} // closed when the process has ended, and is forgotten here
-	killed  *proc.Process // the last one that Kill has ended, or is ending
+	killed  *proc.Process // the last one that Kill or Stop has ended, or is ending
 	exits   map[string]int
 }
 
@@ -51,8 +55,13 @@ const LogBytes = 1 << 20
 // URL returns the address for clients.
 func (n *Node) URL() string { return "http://" + n.HTTP }
 
-func (n *Node) data() string  { return filepath.Join(n.dir, "data") }
-func (n *Node) admin() string { return "unix:" + filepath.Join(n.data(), adminSocket) }
+// ConfigFile returns the node's settings, as dcann cluster init has written them.
+func (n *Node) ConfigFile() string { return filepath.Join(n.fleet.InitDir(), n.Name, "node.yaml") }
+
+// DataDir returns the node's data directory.
+func (n *Node) DataDir() string { return filepath.Join(n.dir, "data") }
+
+func (n *Node) admin() string { return "unix:" + filepath.Join(n.DataDir(), adminSocket) }
 
 // adminSocket is the operator's socket in a node's data directory.
 const adminSocket = "admin.sock"
@@ -94,16 +103,19 @@ func (n *Node) spawn() error {
 // command returns a command that runs the node's program. place is the number of the node in whose network it
 // runs, usually this node's own. env overrides the settings that every process of the node gets.
 func (n *Node) command(place int, env ...string) *exec.Cmd {
-	argv := n.fleet.wires.Command(place,
-		[]string{n.fleet.config.Binary, "serve", "--config", n.fleet.path("d/" + n.Name + "/node.yaml")})
+	argv := n.fleet.wires.Command(place, []string{n.fleet.config.Binary, "serve", "--config", n.ConfigFile()})
 	cmd := exec.Command(argv[0], argv[1:]...)
+	if n.memory != nil {
+		cmd = n.memory.Command(argv[0], argv[1:]...)
+	}
+
 	// All clients have the same address, so the limits for one address are off.
-	cmd.Env = append(os.Environ(), "DCANN_DATA="+n.data(), fmt.Sprintf("DCANN_MIN_FREE=%d", MinFree), fmt.Sprintf("DCANN_LOG_BYTES=%d", LogBytes),
+	cmd.Env = append(os.Environ(), "DCANN_DATA="+n.DataDir(), fmt.Sprintf("DCANN_MIN_FREE=%d", MinFree), fmt.Sprintf("DCANN_LOG_BYTES=%d", LogBytes),
 		"DCANN_REQUESTS_PER_SECOND=-1", "DCANN_CREATIONS_PER_HOUR=-1")
 	if n.fleet.clocks {
 		cmd.Env = append(cmd.Env, "DCANN_CHAOS_CLOCK="+n.clockFile())
 	}
-	cmd.Env = append(append(cmd.Env, n.fleet.config.Env...), env...)
+	cmd.Env = slices.Concat(cmd.Env, n.fleet.config.Env, n.Env, env)
 	return cmd
 }
 
@@ -146,18 +158,37 @@ func (n *Node) supervise(p *proc.Process, cmd *exec.Cmd, gone chan struct{}) {
 // Kill ends the process with SIGKILL, and waits until it is gone. The node stays down until Start. Kill
 // reports whether a process ran.
 func (n *Node) Kill() bool {
-	n.mu.Lock()
-	n.wanted = false
-	p := n.process
-	gone := n.gone
-	n.killed = p
-	n.mu.Unlock()
+	p, gone := n.expectExit()
 	if p == nil {
 		return false
 	}
 	p.Close()
 	<-gone
 	return true
+}
+
+// Stop is like Kill with SIGTERM. It is an error if the process hangs, or exits with an error.
+func (n *Node) Stop() error {
+	p, gone := n.expectExit()
+	if p == nil {
+		return nil
+	}
+
+	code := p.Stop(syscall.SIGTERM)
+	<-gone
+	if code != 0 {
+		return fmt.Errorf("%s: exit code %d after SIGTERM: expected 0", n.Name, code)
+	}
+	return nil
+}
+
+// expectExit tells the supervisor that the caller ends the process, which is nil if none runs.
+func (n *Node) expectExit() (p *proc.Process, gone <-chan struct{}) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.wanted = false
+	n.killed = n.process
+	return n.process, n.gone
 }
 
 // Freeze stops the process with SIGSTOP, until Continue. It reports whether there is a process and it has
@@ -229,7 +260,7 @@ func (n *Node) Exits() map[string]int {
 // Wipe kills the node and removes its data. If another fault starts the node meanwhile, it starts when the
 // data are gone.
 func (n *Node) Wipe() error {
-	return n.atRest(func() error { return os.RemoveAll(n.data()) })
+	return n.atRest(func() error { return os.RemoveAll(n.DataDir()) })
 }
 
 // atRest kills the node and calls do, while the node cannot be started. Only one do runs at a time. If Start

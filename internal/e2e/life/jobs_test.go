@@ -1,0 +1,187 @@
+//go:build e2e && linux
+
+package life
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/internal/e2e/chaos/fleet"
+	"github.com/dcann/dcann/internal/testkit/proc"
+)
+
+func (o *operator) restartFollower(random *rand.Rand) error {
+	follower, err := o.pickFollower(random)
+	if err != nil {
+		return err
+	}
+	return o.restart(random, follower)
+}
+
+func (o *operator) restartReplica(random *rand.Rand) error { return o.restart(random, o.Replica()) }
+
+func (o *operator) restartLeader(random *rand.Rand) error {
+	leader, _, err := o.awaitLeader()
+	if err != nil {
+		return err
+	}
+	return o.restart(random, leader)
+}
+
+func (o *operator) pickFollower(random *rand.Rand) (*fleet.Node, error) {
+	leader, _, err := o.awaitLeader()
+	followers := slices.DeleteFunc(slices.Clone(o.VoterNodes()), func(n *fleet.Node) bool { return n == leader })
+	return pick(random, followers), err
+}
+
+// restart stops or kills a node, and keeps it away for a fifth of scrub-every, as a reboot does.
+func (o *operator) restart(random *rand.Rand, n *fleet.Node) error {
+	return o.outage(func() error {
+		began := time.Now()
+		copies := copiesOf(n)
+		if random.IntN(2) == 0 {
+			o.logf("%s is killed", n.Name)
+			n.Kill()
+		} else {
+			o.logf("%s is stopped", n.Name)
+			if err := n.Stop(); err != nil {
+				return err
+			}
+		}
+
+		pause(o.ctx, o.scrubEvery/5)
+		if err := n.Start(); err != nil {
+			return err
+		}
+		err := o.await(func() error {
+			_, err := o.metric(n, "dcann_raft_applied_index")
+			return err
+		})
+		if err != nil {
+			return err
+		}
+
+		// The last third is for the leader to find the node again.
+		if away := time.Since(began); away > o.scrubEvery*2/3 {
+			o.logf("this machine is so busy that %s was away for %.1f s: it may take a copy", n.Name, away.Seconds())
+			o.allowCopies(n, copies+1)
+			defer func() { o.allowCopies(n, min(copiesOf(n), copies+1)) }()
+		}
+		return o.awaitMembers()
+	})
+}
+
+// awaitMembers waits until all members are ready, and the leader knows that.
+func (o *operator) awaitMembers() error {
+	if o.joined.Load() {
+		ctx, cancel := context.WithTimeout(o.ctx, 2*time.Minute)
+		defer cancel()
+		return o.Well(ctx)
+	}
+
+	for _, n := range o.VoterNodes() {
+		if err := o.awaitReady(n); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (o *operator) transferLeadership(random *rand.Rand) error {
+	next, err := o.pickFollower(random)
+	if err != nil {
+		return err
+	}
+
+	return o.outage(func() error {
+		if _, err := o.NodeCommand(o.ctx, next, "transfer", "--to", next.Name, "--retry", "1m"); err != nil {
+			return err
+		}
+		return o.awaitMembers()
+	})
+}
+
+// renewCertificates gives all nodes new certificates, and waits until they use them.
+func (o *operator) renewCertificates(random *rand.Rand) error {
+	days := 100 + random.IntN(1000)
+	want := time.Now().Add(time.Duration(days) * 24 * time.Hour)
+	if _, err := o.Command(o.ctx, "cluster", "renew", "--dir", o.InitDir(), "--days", fmt.Sprint(days)); err != nil {
+		return err
+	}
+
+	for _, n := range o.members() {
+		err := o.await(func() error {
+			seconds, err := o.metric(n, "dcann_certificate_expiry_timestamp_seconds")
+			if err != nil {
+				return err
+			}
+			if got := time.Unix(int64(seconds), 0); got.Sub(want).Abs() > 12*time.Hour {
+				return fmt.Errorf("the certificate of %s expires at %v: expected %v", n.Name, got, want)
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// compareNodes has every node read all its rows.
+func (o *operator) compareNodes() error {
+	return o.unlessDisturbed(func() error {
+		out, err := o.NodeCommand(o.ctx, o.Nodes()[0], "check", "--full")
+		if err == nil && !strings.Contains(out, fmt.Sprintf("of %d nodes", len(o.Nodes()))) {
+			return fmt.Errorf("not all nodes were compared: %s", out)
+		}
+		return err
+	})
+}
+
+func (o *operator) backUp(random *rand.Rand) error {
+	n := pick(random, o.members())
+	return o.unlessDisturbed(func() error {
+		_, err := o.Command(o.ctx, "backup", "--config", n.ConfigFile(), "--dir", o.path("backups"), "--keep", "2")
+		return err
+	})
+}
+
+// backUpSlowly makes a node keep a snapshot across a scrub.
+func (o *operator) backUpSlowly(random *rand.Rand) error {
+	receiver := &lateWriter{delay: o.scrubEvery}
+	cmd := o.command("backup", "--config", pick(random, o.members()).ConfigFile(), "--to", "-")
+	cmd.Stdout = receiver
+	err := o.unlessDisturbed(func() error {
+		_, err := proc.Check(o.ctx, cmd)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+
+	file := o.path("slow.backup")
+	if err := os.WriteFile(file, receiver.received.Bytes(), 0o600); err != nil {
+		return err
+	}
+	_, err = o.Command(o.ctx, "backup", "show", file)
+	return err
+}
+
+// lateWriter delays its first write.
+type lateWriter struct {
+	delay    time.Duration
+	received bytes.Buffer
+}
+
+func (w *lateWriter) Write(p []byte) (int, error) {
+	if w.received.Len() == 0 {
+		time.Sleep(w.delay)
+	}
+	return w.received.Write(p)
+}

@@ -1,0 +1,118 @@
+//go:build e2e && linux
+
+package life
+
+import (
+	"context"
+	"net"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+// line is a TCP proxy that stands for a long cable. It runs in this process, because not every kernel has netem.
+type line struct {
+	delay time.Duration // in each direction
+
+	rate    atomic.Int64 // bytes a second, for each connection; 0: no limit
+	carried atomic.Int64 // bytes so far
+	stalled sync.RWMutex // held while the line stands still
+}
+
+// newLine carries the connections that arrive at near to far, until the test ends.
+func newLine(t *testing.T, near, far string, delay time.Duration) *line {
+	listener, err := net.Listen("tcp", near)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	l := &line{delay: delay}
+	var running sync.WaitGroup
+	running.Go(func() {
+		for {
+			conn, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			running.Go(func() { l.connect(t.Context(), conn, far) })
+		}
+	})
+
+	t.Cleanup(func() {
+		listener.Close()
+		running.Wait()
+	})
+	return l
+}
+
+// stall delivers nothing for d, and loses nothing.
+func (l *line) stall(ctx context.Context, d time.Duration) {
+	l.stalled.Lock()
+	defer l.stalled.Unlock()
+	pause(ctx, d)
+}
+
+// connect serves one connection, until either side closes it.
+func (l *line) connect(ctx context.Context, near net.Conn, address string) {
+	far, err := net.Dial("tcp", address)
+	if err != nil {
+		near.Close()
+		return
+	}
+
+	ctx, hangUp := context.WithCancel(ctx)
+	defer hangUp()
+	var running sync.WaitGroup
+	for from, to := range map[net.Conn]net.Conn{near: far, far: near} {
+		inFlight := make(chan packet, 64)
+		running.Go(func() { l.send(ctx, from, inFlight) })
+		running.Go(func() {
+			l.deliver(ctx, inFlight, to)
+			hangUp()
+		})
+	}
+
+	<-ctx.Done()
+	near.Close()
+	far.Close()
+	running.Wait()
+}
+
+type packet struct {
+	data    string
+	arrival time.Time
+}
+
+func (l *line) send(ctx context.Context, from net.Conn, inFlight chan<- packet) {
+	defer close(inFlight)
+	buffer := make([]byte, 16<<10)
+	for {
+		n, err := from.Read(buffer)
+		if err != nil {
+			return
+		}
+		if rate := l.rate.Load(); rate > 0 {
+			pause(ctx, time.Duration(n)*time.Second/time.Duration(rate))
+		}
+
+		select {
+		case inFlight <- packet{string(buffer[:n]), time.Now().Add(l.delay)}:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (l *line) deliver(ctx context.Context, inFlight <-chan packet, to net.Conn) {
+	for p := range inFlight {
+		pause(ctx, time.Until(p.arrival))
+		l.stalled.RLock()
+		l.carried.Add(int64(len(p.data)))
+		l.stalled.RUnlock()
+
+		if _, err := to.Write([]byte(p.data)); err != nil {
+			return
+		}
+	}
+}

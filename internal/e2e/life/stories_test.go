@@ -1,0 +1,205 @@
+//go:build e2e && linux
+
+package life
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/internal/e2e/chaos/fleet"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// stories are what a person may do after she has signed up.
+var stories = map[string]func(*person) error{
+	"change":  (*person).addKey,
+	"remove":  (*person).removeStrand,
+	"recover": (*person).recoverFromTheft,
+	"erase":   (*person).erase,
+}
+
+// person is one holder with her wallet.
+type person struct {
+	people *people
+	client *client.Client
+	safe   jws.PrivateKey // her stronger rotation key
+	phone  jws.PrivateKey
+	strand registry.Disclosure
+
+	// What the registry has acknowledged.
+	id               registry.ID
+	head             registry.OpID
+	status           registry.Status
+	hasStrand        bool
+	recoveredTooLate bool
+}
+
+func newPerson(all *people, nodes []*fleet.Node) (*person, error) {
+	c, err := all.country.client(nodes...)
+	if err != nil {
+		return nil, err
+	}
+
+	strand, err := registry.NewDisclosure(registry.Strand{
+		ID:         "purchases",
+		Provider:   all.provider,
+		Path:       strings.ToLower(rand.Text()),
+		Visibility: registry.Public,
+		Class:      []string{"https://w3id.org/dpv/pd#PurchasesAndSpendingHabit"},
+	})
+	return &person{people: all, client: c, safe: testkit.Key(), phone: testkit.Key(), strand: strand}, err
+}
+
+// signUp creates her passport with one strand, which the provider accepts.
+func (p *person) signUp() error {
+	rotation := []jws.Multikey{p.safe.Public().Multikey(), p.phone.Public().Multikey()}
+	draft := wallet.Create(fleet.Country, &registry.Record{Kind: registry.Passport, Rotation: rotation})
+	if err := draft.Pad(p.phone, p.strand); err != nil {
+		return err
+	}
+	if err := p.send(draft, p.phone); err != nil {
+		return err
+	}
+	p.status = registry.Active
+	p.hasStrand = true
+
+	accepted := true
+	content := registry.AcceptanceContent{Iss: p.people.provider, Sub: p.id, Strand: p.strand.Digest, Accepted: &accepted, Iat: time.Now().Unix()}
+	statement, err := content.Sign(p.people.providerKey, "sign-1")
+	if err != nil {
+		return err
+	}
+	return p.submit([]byte(statement.Compact()))
+}
+
+func (p *person) addKey() error {
+	key := testkit.Key().Public()
+	err := p.update(func(d *wallet.Draft) error { return wallet.AddKey(d.Record, registry.UseGrant, "", key.Multikey()) })
+	if err != nil {
+		return err
+	}
+
+	p.people.secrets.addKey(p.id, key, time.Time{})
+	p.people.secrets.addStrand(p.id, p.strand, time.Time{})
+	return nil
+}
+
+func (p *person) removeStrand() error {
+	if err := p.update(func(d *wallet.Draft) error { return d.RemoveStrand(p.phone, p.strand.Digest) }); err != nil {
+		return err
+	}
+	p.hasStrand = false
+
+	pause(p.people.country.ctx, recoveryWindow)
+	p.people.secrets.addStrand(p.id, p.strand, time.Now())
+	return nil
+}
+
+// recoverFromTheft lets a thief with her phone take the passport over. The key in her safe undoes that.
+func (p *person) recoverFromTheft() error {
+	stolen := time.Now()
+	err := p.update(func(d *wallet.Draft) error {
+		d.Record.Rotation = []jws.Multikey{testkit.Key().Public().Multikey()}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	history, err := p.history()
+	if err != nil {
+		return err
+	}
+	draft, err := wallet.Recover(history, p.head)
+	if err != nil {
+		return err
+	}
+	draft.Record.Rotation = []jws.Multikey{p.safe.Public().Multikey()}
+
+	err = p.send(draft, p.safe)
+	if errors.Is(err, registry.Forbidden) && time.Since(stolen) > recoveryWindow { // an election can outlast the shortened window
+		p.recoveredTooLate = true
+		return nil
+	}
+	return err
+}
+
+func (p *person) erase() error {
+	if err := p.sendNext(wallet.Deactivate); err != nil {
+		return err
+	}
+	pause(p.people.country.ctx, recoveryWindow+time.Second)
+	if err := p.sendNext(wallet.Erase); err != nil {
+		return err
+	}
+	p.status = registry.Erased
+	p.hasStrand = false
+
+	now := time.Now()
+	p.people.secrets.addKey(p.id, p.safe.Public(), now)
+	p.people.secrets.addKey(p.id, p.phone.Public(), now)
+	p.people.secrets.addStrand(p.id, p.strand, now)
+	return nil
+}
+
+func (p *person) update(edit func(*wallet.Draft) error) error {
+	history, err := p.history()
+	if err != nil {
+		return err
+	}
+	draft := wallet.Update(history)
+	if err := edit(draft); err != nil {
+		return err
+	}
+	return p.send(draft, p.phone)
+}
+
+func (p *person) sendNext(draft func(*registry.Replay) *wallet.Draft) error {
+	history, err := p.history()
+	if err != nil {
+		return err
+	}
+	return p.send(draft(history), p.phone)
+}
+
+// history fetches her operations, which must end with the last one that was acknowledged.
+func (p *person) history() (*registry.Replay, error) {
+	history, entries, err := p.client.Replay(p.people.country.ctx, p.id)
+	if err != nil {
+		return nil, err
+	}
+	if last := entries[len(entries)-1].Op; last != p.head {
+		return nil, fmt.Errorf("a write is lost: the history at %s ends with %s: expected %s", p.client.Base(), last, p.head)
+	}
+	return history, nil
+}
+
+func (p *person) send(draft *wallet.Draft, key jws.Signer) error {
+	op, err := draft.Sign(key, time.Now())
+	if err != nil {
+		return err
+	}
+	if err := p.submit(op.Bytes()); err != nil {
+		return fmt.Errorf("%s: %w", op.Act, err)
+	}
+
+	p.id = op.ID
+	p.head = op.Name
+	return nil
+}
+
+func (p *person) submit(object []byte) error {
+	began := time.Now()
+	if _, err := p.client.Submit(p.people.country.ctx, object); err != nil {
+		return err
+	}
+	p.people.countWrite(time.Since(began))
+	return nil
+}
