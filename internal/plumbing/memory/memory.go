@@ -1,17 +1,33 @@
 // Package memory derives the Go runtime's memory limit from the limit of the process's cgroup, which a container runtime or
-// systemd's MemoryMax sets. The runtime does not read that limit. It lets the heap grow to twice its live size, and the kernel
-// then kills a process whose live data would have fitted.
+// systemd's MemoryMax or MemoryHigh sets. The runtime does not read that limit. It lets the heap grow to twice its live size, and
+// the kernel then kills or throttles a process whose live data would have fitted.
 package memory
 
 import (
 	"errors"
+	"os"
 	"sort"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 )
 
-// CgroupLimit returns the memory limit of this process's cgroup in bytes, or 0 if it has none.
+// CgroupLimit returns the memory limit of this process's cgroup in bytes, or 0 if it has none. That is the lower of the limits at
+// which the kernel kills and throttles. If only one of them can be read, it is returned beside the error.
 func CgroupLimit() (int64, error) {
+	kills, killErr := killLimit()
+	throttles, throttleErr := throttleLimit(os.DirFS("/"))
+	return lower(kills, throttles), errors.Join(killErr, throttleErr)
+}
+
+// lower returns the lower of two limits, where 0 means none.
+func lower(a, b int64) int64 {
+	if a == 0 || b == 0 {
+		return max(a, b)
+	}
+	return min(a, b)
+}
+
+func killLimit() (int64, error) {
 	limit, err := memlimit.FromCgroup()
 	switch {
 	case errors.Is(err, memlimit.ErrNoLimit), errors.Is(err, memlimit.ErrNoCgroup), errors.Is(err, memlimit.ErrCgroupsNotSupported):
