@@ -172,11 +172,11 @@ func TestLoadKeepsItsSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := loadRun{rate: 1000}
 		start := time.Now().Add(-time.Second)
-		if got := l.waitTurn(time.Now(), start, 10); !got.Equal(start.Add(10 * time.Millisecond)) {
+		if got := l.waitTurn(t.Context(), time.Now(), start, 10); !got.Equal(start.Add(10 * time.Millisecond)) {
 			t.Errorf("a late request counts from %v after the start: expected from when it was due", got.Sub(start))
 		}
 		future := time.Now()
-		if got := l.waitTurn(future, future, 20); got.Sub(future) != 20*time.Millisecond {
+		if got := l.waitTurn(t.Context(), future, future, 20); got.Sub(future) != 20*time.Millisecond {
 			t.Errorf("the request went out %v after the start: expected 20ms", got.Sub(future))
 		}
 	})

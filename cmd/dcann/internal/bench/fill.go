@@ -203,6 +203,9 @@ func (f *fill) drive(ctx context.Context, taken *int64) error {
 			return nil
 		}
 		*taken = from
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
 		to := min(from+int64(f.batch), int64(f.n))
 
 		body = body[:0]

@@ -117,11 +117,8 @@ time without an acknowledged write was. An interrupt ends it early, with its rep
 }
 
 // run measures until the duration is over or ctx is done, and returns its report.
-func (g *gap) run(whole context.Context) *gapReport {
+func (g *gap) run(ctx context.Context) *gapReport {
 	start := time.Now()
-	ctx, cancel := context.WithDeadline(whole, start.Add(g.duration))
-	defer cancel()
-
 	tries := make([]map[string]int, g.writers)
 	reads := make([]*result, len(g.readFrom))
 	var unfinished atomic.Int64
@@ -138,16 +135,19 @@ func (g *gap) run(whole context.Context) *gapReport {
 	for i, target := range g.readFrom {
 		load := loadRun{target: target, conns: 4, rate: g.readRate, duration: g.duration,
 			worker: func(n int) sender { return newGapReader(target, g.ids, n) }}
-		all.Go(func() { reads[i] = load.run(whole) })
+		all.Go(func() { reads[i] = load.run(ctx) })
 	}
 
 	all.Wait()
 	return g.report(time.Since(start), tries, int(unfinished.Load()), reads)
 }
 
-// write creates one passport after another until ctx is done. It reports whether its last operation was
-// acknowledged.
-func (g *gap) write(ctx context.Context, writer int, start time.Time, tries map[string]int) bool {
+// write creates one passport after another until the duration is over or whole is done. It reports whether its last
+// operation was acknowledged.
+func (g *gap) write(whole context.Context, writer int, start time.Time, tries map[string]int) bool {
+	ctx, cancel := context.WithDeadline(whole, start.Add(g.duration))
+	defer cancel()
+
 	conns := make([]*connection, len(g.writeTo))
 	for i, target := range g.writeTo {
 		conns[i] = newConnection(target)
@@ -159,7 +159,7 @@ func (g *gap) write(ctx context.Context, writer int, start time.Time, tries map[
 	var op, request []byte
 	for k := 0; ; k++ {
 		if g.writeRate > 0 {
-			schedule.waitTurn(time.Now(), start, writer+k*g.writers)
+			schedule.waitTurn(ctx, time.Now(), start, writer+k*g.writers)
 		}
 		if ctx.Err() != nil {
 			return true
@@ -168,7 +168,7 @@ func (g *gap) write(ctx context.Context, writer int, start time.Time, tries map[
 		op, _ = g.people.appendCreate(op[:0], g.passports.Add(1)-1, g.iat)
 		for {
 			request = g.writeTo[at].appendPost(request[:0], wire.PathOperations, wire.TypeOperation, op)
-			status, err := conns[at].do(ctx, request)
+			status, err := conns[at].do(whole, request)
 			if err == nil && status/100 == 2 {
 				break
 			}

@@ -54,10 +54,15 @@ type connection struct {
 	r      *bufio.Reader
 	head   []byte // status line and headers of the last answer
 	body   []byte // of the last answer
+
+	unwatch func() bool // stops watching the context with which conn was dialled
 }
 
 // requestTimeout limits one request, so that a node that hangs does not block a run for ever.
 const requestTimeout = 60 * time.Second
+
+// stopGrace is how long a request in flight may still take when its run is interrupted.
+const stopGrace = 2 * time.Second
 
 func newConnection(t host) *connection {
 	return &connection{target: t, r: bufio.NewReaderSize(nil, 64<<10)}
@@ -76,18 +81,24 @@ func (c *connection) dial(ctx context.Context) error {
 		return err
 	}
 	c.r.Reset(c.conn)
+
+	conn := c.conn
+	c.unwatch = context.AfterFunc(ctx, func() {
+		time.AfterFunc(stopGrace, func() { conn.Close() })
+	})
 	return nil
 }
 
 func (c *connection) close() {
 	if c.conn != nil {
+		c.unwatch()
 		c.conn.Close()
 		c.conn = nil
 	}
 }
 
 // do sends a whole request and returns the status of the answer. head and body hold the answer until the next
-// call. After an error the connection is closed, and the next call dials again.
+// call. After an error the connection is closed, and the next call dials again. All calls must pass the same ctx.
 func (c *connection) do(ctx context.Context, request []byte) (status int, err error) {
 	if c.conn == nil {
 		if err := c.dial(ctx); err != nil {

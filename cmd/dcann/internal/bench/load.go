@@ -117,9 +117,10 @@ func (l loadRun) drive(ctx context.Context, worker sender, i int, start, deadlin
 
 		begin := time.Now()
 		if l.rate > 0 {
-			begin = l.waitTurn(begin, start, i+k*l.conns)
+			begin = l.waitTurn(ctx, begin, start, i+k*l.conns)
 		}
-		if !deadline.IsZero() && begin.After(deadline) {
+		over := !deadline.IsZero() && begin.After(deadline)
+		if over || ctx.Err() != nil {
 			break
 		}
 
@@ -144,17 +145,21 @@ func (l loadRun) drive(ctx context.Context, worker sender, i int, start, deadlin
 	return report
 }
 
-// waitTurn sleeps until the n-th request of the schedule is due. It returns the time from which the latency
+// waitTurn sleeps until the n-th request of the schedule is due, or ctx ends. It returns the time from which the latency
 // of that request counts.
 //
 // If the request is already due, this is the due time. So a slow answer also counts for the requests queued
 // behind it. Otherwise it is the time when the sleep ended, because a late timer is not the node's fault.
-func (l loadRun) waitTurn(now, start time.Time, n int) time.Time {
+func (l loadRun) waitTurn(ctx context.Context, now, start time.Time, n int) time.Time {
 	due := start.Add(time.Duration(float64(n) / l.rate * float64(time.Second)))
 	if !now.Before(due) {
 		return due
 	}
-	time.Sleep(due.Sub(now))
+
+	select {
+	case <-ctx.Done():
+	case <-time.After(due.Sub(now)):
+	}
 	return time.Now()
 }
 

@@ -44,7 +44,11 @@ and the operations in one queue for all. The figures are of all nodes together.`
 
 			// All requests carry the first node's name in the Host header. A node only looks whether it is a
 			// loopback name, to decide whether limits apply.
-			queue := &writeQueue{requests: signRequests(people, targets[0], presign, a.Now().Unix())}
+			requests, err := signRequests(c.Context(), people, targets[0], presign, a.Now().Unix())
+			if err != nil {
+				return err
+			}
+			queue := &writeQueue{requests: requests}
 			a.Say("signed %d operations", presign)
 			return show(a, f.spread(c.Context(), targets, queue))
 		},

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"context"
 	"crypto/rand"
 	"fmt"
 	"os"
@@ -44,7 +45,11 @@ the time that it took.`,
 				return err
 			}
 
-			queue := &writeQueue{again: again, requests: signRequests(people, target, presign, a.Now().Unix())}
+			requests, err := signRequests(c.Context(), people, target, presign, a.Now().Unix())
+			if err != nil {
+				return err
+			}
+			queue := &writeQueue{again: again, requests: requests}
 			a.Say("signed %d operations", presign)
 			if sample != "" {
 				return queue.keepSample(c, target, sample)
@@ -64,22 +69,22 @@ the time that it took.`,
 	return c
 }
 
-// signRequests makes n whole requests, using all processors.
-func signRequests(p *population, t host, n int, iat int64) [][]byte {
+// signRequests makes n whole requests, using all processors. It fails only if ctx ends.
+func signRequests(ctx context.Context, p *population, t host, n int, iat int64) ([][]byte, error) {
 	requests := make([][]byte, n)
 	var done sync.WaitGroup
 	workers := runtime.GOMAXPROCS(0)
 	for w := range workers {
 		done.Go(func() {
 			var op []byte
-			for i := w; i < n; i += workers {
+			for i := w; i < n && ctx.Err() == nil; i += workers {
 				op, _ = p.appendCreate(op[:0], uint64(i), iat)
 				requests[i] = t.appendPost(make([]byte, 0, len(op)+160), wire.PathOperations, wire.TypeOperation, op)
 			}
 		})
 	}
 	done.Wait()
-	return requests
+	return requests, context.Cause(ctx)
 }
 
 // writeQueue hands out each request once or, if again is set, all of them over and over. It is safe for
