@@ -106,7 +106,7 @@ func TestAnInterruptedInitLosesNoPassport(t *testing.T) {
 		if _, err := sheet.Key([]jws.Multikey{jws.Multikey(strongest)}); err != nil {
 			t.Errorf("the sheet does not have the strongest key: %v", err)
 		}
-		if keys := p.must("key", "list"); strings.Contains(keys, strongest) || strings.Count(keys, " z6Mk") != 3 {
+		if keys := p.must("key", "list"); strings.Contains(keys, strongest) || strings.Count(keys, " z6Mk") != 2 || strings.Count(keys, " zDn") != 1 {
 			t.Errorf("the wallet keeps\n%s\nexpected three keys, and not %s", keys, strongest)
 		}
 		p.fails(cli.ExitUsage, "has a passport already", "wallet", "init")

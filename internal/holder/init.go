@@ -76,7 +76,7 @@ func (dev *Device) mayInit(o Owner) error {
 
 func (dev *Device) create(ctx context.Context, country registry.Country, strongest jws.Multikey, own keys) error {
 	first := &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{strongest}}
-	if err := own.list(first); err != nil {
+	if err := own.list(first, nil); err != nil {
 		return err
 	}
 

@@ -94,21 +94,29 @@ func (dev *Device) readKeys(n KeyNames) (k keys, err error) {
 	return k, nil
 }
 
-// list adds the keys to a record, unless it has them. The rotation key becomes its weakest.
-func (k keys) list(r *registry.Record) error {
+// list adds the keys to the record that follows the operations past, unless it has them. The rotation key becomes its weakest.
+func (k keys) list(r *registry.Record, past []registry.Accepted) error {
 	if rotation := k.rotation.Public().Multikey(); !r.Entitled(rotation) {
 		r.Rotation = append(r.Rotation, rotation)
 	}
-	if err := wallet.AddKey(r, registry.UseGrant, "", k.grant.Public().Multikey()); err != nil {
+
+	add := func(use registry.Use, key jws.Multikey) error {
+		return wallet.AddKey(r, use, wallet.KeyID(past, r, use, key), key)
+	}
+	if err := add(registry.UseGrant, k.grant.Public().Multikey()); err != nil {
 		return err
 	}
-	return wallet.AddKey(r, registry.UseAuth, "", k.auth.Public().Multikey())
+	return add(registry.UseAuth, k.auth.Public().Multikey())
 }
 
 // newKeys makes a device's keys. If a name is taken, the key gets the next free one: grant, grant-2 and so on.
 func newKeys(dir wallet.Dir) (n KeyNames, err error) {
 	for name, use := range map[*string]string{&n.Rotation: "rotation", &n.Grant: "grant", &n.Auth: "auth"} {
-		key, err := jws.GenerateKey(jws.Ed25519)
+		algorithm := jws.Ed25519
+		if use == "grant" {
+			algorithm = jws.ES256 // companies verify grants, and most JWT libraries refuse the alg Ed25519
+		}
+		key, err := jws.GenerateKey(algorithm)
 		if err != nil {
 			return n, err
 		}

@@ -11,12 +11,14 @@ import (
 
 // AddKey lists a key in r for a use. Without an id, the key gets the next free <use>-<n>. If r lists the key
 // already, it gains the use. The error's kind is Invalid if it is listed under another id.
+//
+// AddKey sees only r, so a free id may be that of a removed key. For a record with a history, pass the id from [KeyID].
 func AddKey(r *registry.Record, use registry.Use, id string, key jws.Multikey) error {
 	at := slices.IndexFunc(r.Keys, func(k registry.Key) bool { return k.Key == key })
 	switch {
 	case at < 0:
 		if id == "" {
-			id = freeID(r, use)
+			id = KeyID(nil, r, use, key)
 		}
 		r.Keys = append(r.Keys, registry.Key{ID: id, Key: key, Use: []registry.Use{use}})
 	case id != "" && r.Keys[at].ID != id:
@@ -27,13 +29,41 @@ func AddKey(r *registry.Record, use registry.Use, id string, key jws.Multikey) e
 	return nil
 }
 
-func freeID(r *registry.Record, use registry.Use) string {
+// KeyID returns the id under which to list key in r, the record that follows these operations. That is the id that key has
+// in r, or else the first free <use>-<n> that has never named another key. JWT libraries cache keys by id: under a reused
+// id, they would refuse the new key and accept the old one.
+func KeyID(past []registry.Accepted, r *registry.Record, use registry.Use, key jws.Multikey) string {
+	taken := TakenKeyIDs(past, key)
+	for _, listed := range r.Keys {
+		if listed.Key == key {
+			return listed.ID
+		}
+		taken[listed.ID] = true
+	}
+
 	for n := 1; ; n++ {
 		id := fmt.Sprintf("%s-%d", use, n)
-		if _, taken := r.Key(id); !taken {
+		if !taken[id] {
 			return id
 		}
 	}
+}
+
+// TakenKeyIDs returns the set of ids under which these operations, undone ones included, have listed a key other than except.
+func TakenKeyIDs(past []registry.Accepted, except jws.Multikey) map[string]bool {
+	taken := map[string]bool{}
+	for _, accepted := range past {
+		record := accepted.Operation.Record
+		if record == nil {
+			continue
+		}
+		for _, listed := range record.Keys {
+			if listed.Key != except {
+				taken[listed.ID] = true
+			}
+		}
+	}
+	return taken
 }
 
 // RemoveKey takes the key with this id out of r. Grants that it signed are no longer valid (DESIGN 7). The

@@ -85,7 +85,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 			id = history.Lineage().ID
 			domain = r.Domain
 		}
-		notes, err := keyChange.Apply(r, history.Keyring(), at.IssuedAt)
+		notes, err := keyChange.Apply(r, history.Operations(), at.IssuedAt)
 		for _, note := range notes {
 			s.Say("%s", note)
 		}

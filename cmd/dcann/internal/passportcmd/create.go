@@ -50,7 +50,7 @@ dcann strand add).`,
 func runCreate(ctx context.Context, opts *createOptions) error {
 	s := opts.session
 	record := &registry.Record{Kind: registry.Passport}
-	if err := signing.EditKeys(s, record, opts.keys.edit()); err != nil {
+	if err := signing.EditKeys(s, record, nil, opts.keys.edit()); err != nil {
 		return err
 	}
 	var disclosures []registry.Disclosure

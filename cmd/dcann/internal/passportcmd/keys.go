@@ -68,10 +68,10 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 	}
 	s := opts.change.Session
 	edit := opts.keys.edit()
-	return opts.change.Update(ctx, registry.Passport, func(_ signing.Context, _ *registry.Replay, r *registry.Record) error {
+	return opts.change.Update(ctx, registry.Passport, func(_ signing.Context, history *registry.Replay, r *registry.Record) error {
 		edit.Retire = opts.retire
 		edit.At = s.Clock()
-		return signing.EditKeys(s, r, edit)
+		return signing.EditKeys(s, r, history.Operations(), edit)
 	})
 }
 
@@ -114,7 +114,7 @@ func runRotate(ctx context.Context, opts *rotateOptions) error {
 
 	return opts.change.Update(ctx, registry.Passport, func(at signing.Context, history *registry.Replay, r *registry.Record) error {
 		r.Rotation = rotation
-		if err := signing.EditKeys(s, r, opts.keys.edit()); err != nil {
+		if err := signing.EditKeys(s, r, history.Operations(), opts.keys.edit()); err != nil {
 			return err
 		}
 

@@ -86,7 +86,7 @@ func runRecover(ctx context.Context, opts *recoverOptions) error {
 			d.Record.Rotation = rotation
 		}
 		before := slices.Clone(d.Record.Keys)
-		if err := signing.EditKeys(s, d.Record, opts.keys.edit()); err != nil {
+		if err := signing.EditKeys(s, d.Record, history.Operations(), opts.keys.edit()); err != nil {
 			return nil, cli.ConfigError(err)
 		}
 

@@ -5,14 +5,19 @@ import (
 	"strings"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/signkeys"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// AddKeys adds the keys of --grant-key, --auth-key or --sign-key to r. Each argument is [ID=]FILE or
+// AddKeys adds the keys of --grant-key, --auth-key or --sign-key to a new record. Each argument is [ID=]FILE or
 // [ID=]MULTIKEY.
 func AddKeys(s *cli.Session, r *registry.Record, use registry.Use, args []string) error {
-	for _, arg := range args {
+	return addKeys(s, r, nil, Addition{Use: use, Args: args})
+}
+
+func addKeys(s *cli.Session, r *registry.Record, past []registry.Accepted, add Addition) error {
+	for _, arg := range add.Args {
 		id, key, named := strings.Cut(arg, "=")
 		if !named {
 			id = ""
@@ -22,7 +27,13 @@ func AddKeys(s *cli.Session, r *registry.Record, use registry.Use, args []string
 		if err != nil {
 			return err
 		}
-		if err := wallet.AddKey(r, use, id, public); err != nil {
+
+		if id == "" {
+			id = wallet.KeyID(past, r, add.Use, public)
+		} else if wallet.TakenKeyIDs(past, public)[id] {
+			s.Say(signkeys.ReusedID, id)
+		}
+		if err := wallet.AddKey(r, add.Use, id, public); err != nil {
 			return cli.Usage(err)
 		}
 	}
@@ -48,8 +59,8 @@ type Addition struct {
 	Args []string
 }
 
-// EditKeys applies e to the listed keys of r.
-func EditKeys(s *cli.Session, r *registry.Record, e KeyEdit) error {
+// EditKeys applies e to the listed keys of r, the record that follows the operations past.
+func EditKeys(s *cli.Session, r *registry.Record, past []registry.Accepted, e KeyEdit) error {
 	for _, id := range e.Remove {
 		if slices.Contains(e.Retire, id) {
 			return cli.Usagef("--retire and --remove both name %q: choose one; a retired key stays listed in the record, "+
@@ -65,7 +76,7 @@ func EditKeys(s *cli.Session, r *registry.Record, e KeyEdit) error {
 		}
 	}
 	for _, add := range e.Add {
-		if err := AddKeys(s, r, add.Use, add.Args); err != nil {
+		if err := addKeys(s, r, past, add); err != nil {
 			return err
 		}
 	}

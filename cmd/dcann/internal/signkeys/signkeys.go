@@ -12,6 +12,10 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
+// ReusedID is the format of the warning for a key's id that the user has chosen. Its argument is that id.
+const ReusedID = "WARNING: the id %s has named another key before. A program that has cached that key refuses the new one, " +
+	"and accepts the old one. Leave the id out to get an unused one"
+
 // Change is a change of the sign keys. Apply takes the fields in this order.
 type Change struct {
 	Remove  []string // ids. A key that is not retired counts as stolen afterwards.
@@ -33,17 +37,18 @@ type Theft struct {
 	Since int64 // Unix seconds; 0 for all signatures
 }
 
-// Apply changes r, the record of an operation that is issued at iat. ring has the organisation's keys before that
-// operation. The notes tell the user what the change means. The error's kind is Invalid if the change does not fit
+// Apply changes r, the record of an operation that is issued at iat. past has the organisation's earlier
+// operations. The notes tell the user what the change means. The error's kind is Invalid if the change does not fit
 // the record. Notes and errors name the flags of dcann org update.
-func (c Change) Apply(r *registry.Record, ring registry.Keyring, iat int64) (notes []string, err error) {
-	e := &editor{Record: r, ring: ring, iat: iat}
+func (c Change) Apply(r *registry.Record, past []registry.Accepted, iat int64) (notes []string, err error) {
+	e := &editor{Record: r, past: past, ring: registry.KeyringOf(past), iat: iat}
 	err = e.apply(c)
 	return e.notes, err
 }
 
 type editor struct {
 	*registry.Record
+	past  []registry.Accepted
 	ring  registry.Keyring
 	iat   int64 // a key that is retired at an earlier time counts as stolen
 	notes []string
@@ -129,21 +134,15 @@ func (e *editor) remedy() string {
 
 func (e *editor) add(k Key) error {
 	if k.ID == "" && e.index(k.Key) < 0 {
-		k.ID = e.newID()
+		// Not even the key's own earlier id: under that, the signatures that its removal has voided would count again.
+		k.ID = wallet.KeyID(e.past, e.Record, registry.UseSign, "")
+	} else if wallet.TakenKeyIDs(e.past, k.Key)[k.ID] {
+		e.note(ReusedID, k.ID)
 	}
 	if err := wallet.AddKey(e.Record, registry.UseSign, k.ID, k.Key); err != nil {
 		return invalid("%v", err)
 	}
 	return nil
-}
-
-func (e *editor) newID() string {
-	for n := 1; ; n++ {
-		id := fmt.Sprintf("%s-%d", registry.UseSign, n)
-		if _, taken := e.Key(id); !taken && !slices.ContainsFunc(e.ring, func(k registry.KeySpan) bool { return k.ID == id }) {
-			return id
-		}
-	}
 }
 
 // replace retires a key and lists its successor, which may be listed already.

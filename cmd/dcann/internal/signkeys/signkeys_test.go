@@ -24,7 +24,7 @@ func (h *keyHistory) update(c Change) error {
 	if n := len(h.operations); n > 0 {
 		r = h.operations[n-1].Operation.Record.Clone()
 	}
-	_, err := c.Apply(r, registry.KeyringOf(h.operations), now.Unix())
+	_, err := c.Apply(r, h.operations, now.Unix())
 	if len(r.Keys) > registry.MaxKeys {
 		h.t.Fatalf("%d keys are listed", len(r.Keys))
 	}
