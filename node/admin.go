@@ -223,9 +223,15 @@ func (n *Node) backup(s *session, w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
+	history, err := s.cluster.BackupHistory()
+	if err != nil {
+		n.log.Warn("the backup will displace no older one", "error", err)
+	}
+	n.lastBackup.Announce(w.Header(), history)
+
 	w.Header().Set("Content-Type", "application/octet-stream")
 	w.Header().Set("Content-Length", strconv.FormatInt(snapshot.Size(), 10))
-	sent, err := snapshot.WriteTo(contextWriter{r.Context(), w})
+	sent, err := snapshot.WriteTo(backupWriter(w, r))
 	err = errors.Join(err, snapshot.Close())
 	if err != nil {
 		n.log.Error("backup failed", "sent_bytes", sent, "error", err)
@@ -254,6 +260,14 @@ func staleParam(r *http.Request) (bool, error) {
 		return false, invalid("the parameter 'stale' is %.20q: expected true or false", given)
 	}
 	return stale, nil
+}
+
+// backupStallLimit is how long the reader of a backup may take nothing. The backup's snapshot keeps erased data and disk space.
+const backupStallLimit = 10 * time.Minute
+
+// backupWriter returns a writer of the response that fails once the request has ended, or its client has stalled.
+func backupWriter(w http.ResponseWriter, r *http.Request) io.Writer {
+	return contextWriter{r.Context(), service.LimitStall(w, backupStallLimit)}
 }
 
 // contextWriter is a writer that fails once its context is done.

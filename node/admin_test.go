@@ -130,6 +130,7 @@ func TestAdminCallsAreLogged(t *testing.T) {
 	var lines strings.Builder
 	running := runNode(t, nil)
 	n := &Node{log: slog.New(slog.NewTextHandler(&lines, nil)), adminToken: "the-secret"} // a log without other writers
+	n.lastBackup = running.lastBackup
 	n.current.Store(running.current.Load())
 	admin := n.adminServer().Handler
 	for _, tt := range []struct{ method, path, body, token, want string }{
@@ -162,7 +163,7 @@ func TestASessionEndsBesideWhoStandsStill(t *testing.T) {
 		for name, handle := range map[string]func(w http.ResponseWriter, r *http.Request) error{
 			"not read": func(w http.ResponseWriter, r *http.Request) error {
 				begun <- struct{}{}
-				_, err := io.Copy(contextWriter{r.Context(), w}, endless{})
+				_, err := io.Copy(backupWriter(w, r), endless{})
 				return err
 			},
 			"not sent": func(_ http.ResponseWriter, r *http.Request) error {
@@ -197,6 +198,39 @@ func TestASessionEndsBesideWhoStandsStill(t *testing.T) {
 			}
 		}
 		s.handlers.End()
+	})
+}
+
+func TestBackupEndsWhenItsReaderStalls(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		ended := make(chan error, 1)
+		server := memnet.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			_, err := io.Copy(backupWriter(w, r), endless{})
+			ended <- err
+		}))
+		conn, err := memnet.Dial(t.Context(), "tcp", server.Listener.Addr().String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		fmt.Fprint(conn, "GET / HTTP/1.1\r\nHost: x\r\n\r\n")
+
+		for range 3 {
+			time.Sleep(backupStallLimit - time.Second)
+			if _, err := io.CopyN(io.Discard, conn, 8<<20); err != nil {
+				t.Fatalf("a slow reader gets %v: expected more of the backup", err)
+			}
+		}
+
+		select {
+		case err := <-ended:
+			if !strings.Contains(err.Error(), "has read nothing") {
+				t.Errorf("the backup ends with %v: expected that its client has read nothing", err)
+			}
+		case <-time.After(backupStallLimit + time.Second):
+			t.Error("the backup still waits for its reader")
+		}
 	})
 }
 

@@ -36,9 +36,9 @@ func TestEncryptedBackupsOfEachServer(t *testing.T) {
 		// All three share the directory, so each must leave the others' files alone.
 		var kept []string
 		for _, server := range []struct{ name, backup, restore, file string }{
-			{"connector", "connector backup", "connector restore --data $home/restored-connector", `connector-\w{8}-\w+Z\.empty`},
-			{"gate", "gate backup", "gate restore --data $home/restored-gate", `gate-\w{8}-\w+Z\.empty`},
-			{"node", "backup", "restore --config $settings", `registry-x\w-.+-\w+Z`},
+			{"connector", "connector backup", "connector restore --data $home/restored-connector", `connector-\w{8}-\w+Z-\w{12}\.empty`},
+			{"gate", "gate backup", "gate restore --data $home/restored-gate", `gate-\w{8}-\w+Z-\w{12}\.empty`},
+			{"node", "backup", "restore --config $settings", `registry-x\w-.+-\w+Z-\w{12}[\w-]*`},
 		} {
 			backup := server.backup + " --admin $" + server.name + "Admin --dir $dir --keep 2 --recipient $recipient --min-free "
 			w.refuses(cli.ExitRefused, "is too full", backup+"1000TiB")

@@ -151,6 +151,11 @@ func TestBackupClears(t *testing.T) {
 			return f
 		}
 		killed, written := file("a"+backups.Partial+"1"), file("b"+backups.Partial+"2")
+		for _, f := range []*os.File{killed, written} {
+			if err := os.Chtimes(f.Name(), time.Time{}, time.Unix(1, 0)); err != nil {
+				t.Fatal(err)
+			}
+		}
 		if err := syscall.Flock(int(written.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 			t.Fatal(err)
 		}

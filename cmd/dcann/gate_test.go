@@ -88,7 +88,7 @@ func TestGateBackupAndRestore(t *testing.T) {
 		s.says(cli.ExitOK, "without the content of files", "backup", "--without-files", "--to", s.file("rows"))
 		dir := t.TempDir()
 		nightly := []string{"backup", "--dir", dir, "--keep", "1", "--min-free", "0"}
-		s.says(cli.ExitOK, "Z.backup", nightly...)
+		s.says(cli.ExitOK, ".backup", nightly...)
 		s.says(cli.ExitOK, "-without-files-", append(nightly, "--without-files")...)
 		_, err := c.Revoke(t.Context(), revoked)
 		s.check(err)
@@ -107,7 +107,7 @@ func TestGateBackupAndRestore(t *testing.T) {
 		if said += s.must("backup", "show", s.file("partial")); strings.Contains(said, "verified") {
 			t.Errorf("a backup that lacks a file: %s", said)
 		}
-		s.says(cli.ExitRefused, "Z.damaged.backup", nightly...)
+		s.says(cli.ExitRefused, ".damaged.backup", nightly...)
 		if files, _ := os.ReadDir(dir); len(files) != 3 {
 			t.Errorf("%v are left: expected that no backup which lacks files displaces the good one", files)
 		}

@@ -84,7 +84,8 @@ groups:
   - name: dcann-backups
     rules:
       - alert: DcannBackupOld
-        expr: time() - max by (job) (dcann_backup_last_success_timestamp_seconds > 0) > 30 * 3600
+        # A time in the future comes from a wrong clock. Neither alert counts it as a backup.
+        expr: time() - max by (job) (dcann_backup_last_success_timestamp_seconds > 0 <= time() + 300) > 30 * 3600
         for: 10m
         labels: {severity: ticket}
         annotations:
@@ -93,8 +94,10 @@ groups:
       - alert: DcannNoBackup
         # The offset gives a new server its first night.
         expr: >-
-          max by (job) (max_over_time(dcann_backup_last_success_timestamp_seconds[30h])) == 0
-          and max by (job) (dcann_backup_last_success_timestamp_seconds offset 30h)
+          max by (job) (dcann_backup_last_success_timestamp_seconds offset 30h)
+          unless max by (job) (max_over_time(dcann_backup_last_success_timestamp_seconds[30h]) > 0 <= time() + 300)
+          unless max by (job) (dcann_backup_last_success_timestamp_seconds > 0 <= time() + 300)
+        for: 10m
         labels: {severity: ticket}
         annotations:
           summary: "No server of {{ $labels.job }} has had a good backup."

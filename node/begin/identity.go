@@ -38,6 +38,9 @@ func (d *Data) setIdentity(since uint64) error {
 	return d.writeIdentity(d.own)
 }
 
+// Generation returns the number of the data's generation: see identity.Since.
+func (d *Data) Generation() uint64 { return d.own.Since }
+
 // MarkForgot records that the data were rolled back, and so lack entries that the node acknowledged.
 func (d *Data) MarkForgot() error {
 	marked := d.own // a copy: d.own must not change while Raft runs

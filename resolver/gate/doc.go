@@ -25,6 +25,7 @@
 //	data.go transfer.go                 dataHandlers: the same, for files and folders
 //	call.go                             call: one request and its response
 //	backup.go restore.go                the backup format
+//	backup_history.go                   which store a backup is of
 //	sweep.go                            maintenance: runs scheduled jobs
 //	scrub.go                            scrub: checks all files
 //	places.go places_admin.go           placeSet: places and their disclosures

@@ -56,7 +56,7 @@ func WriteBackup(ctx context.Context, w io.Writer, rows storage.Rows, company re
 		}
 		out.Frame(frameRow, keyFormat, format)
 		return r.Scan("", "", func(key string, value []byte) bool {
-			if key != keyFormat && !strings.HasPrefix(key, leases) {
+			if key != keyFormat && key != keyHistory && !strings.HasPrefix(key, leases) {
 				out.Frame(frameRow, key, value)
 			}
 			return out.Err == nil
@@ -133,8 +133,9 @@ func Restore(ctx context.Context, backup io.Reader, to storage.Rows) (Backup, er
 	return b, to.Update(ctx, func(t storage.Tx) error {
 		writeErr := write(t)
 		formatErr := t.Put(keyFormat, format)
+		historyErr := new(historyRow).begin(t, time.Now())
 		markErr := t.Delete(keyRestoring)
-		return errors.Join(writeErr, formatErr, markErr)
+		return errors.Join(writeErr, formatErr, historyErr, markErr)
 	})
 }
 
@@ -177,16 +178,20 @@ func empty(ctx context.Context, rows storage.Rows) error {
 	return nil
 }
 
-// checkRestored refuses the store of a restore that has not ended.
-func checkRestored(ctx context.Context, rows storage.Rows) error {
-	return rows.View(ctx, func(r storage.Reader) error {
+// inspectStore reports whether no connector has used a store. It refuses the store of a restore that has not ended.
+func inspectStore(ctx context.Context, rows storage.Rows) (unused bool, _ error) {
+	err := rows.View(ctx, func(r storage.Reader) error {
 		_, err := r.Get(keyRestoring)
-		switch {
-		case err == nil:
+		if err == nil {
 			return errors.New("a restore into this store did not finish: run dcann connector restore again")
-		case errors.Is(err, storage.ErrNotFound):
-			return nil
+		}
+		if errors.Is(err, storage.ErrNotFound) {
+			_, err = r.Get(keyFormat)
 		}
 		return err
 	})
+	if errors.Is(err, storage.ErrNotFound) {
+		return true, nil
+	}
+	return false, err
 }

@@ -37,6 +37,7 @@ func contentOf(t *testing.T, rows storage.Rows) map[string]string {
 	}); err != nil {
 		t.Fatal(err)
 	}
+	delete(all, keyHistory) // each store has its own
 	return all
 }
 

@@ -71,14 +71,24 @@ type Connector struct {
 
 // Open checks the settings and the rows. It asks no registry and no vault. Call Close at the end.
 func Open(ctx context.Context, config Config) (*Connector, error) {
-	if err := checkRestored(ctx, config.Rows); err != nil {
+	unused, err := inspectStore(ctx, config.Rows)
+	if err != nil {
 		return nil, err
 	}
 	c, err := assemble(ctx, config)
-	if err == nil {
-		c.Login.Mount(c.Public) // not in Check, since its library logs each route
+	if err != nil {
+		return nil, err
 	}
-	return c, err
+
+	if unused {
+		if _, err := ensureHistory(ctx, config.Rows, time.Now()); err != nil {
+			c.Close()
+			return nil, err
+		}
+	}
+
+	c.Login.Mount(c.Public) // not in Check, since its library logs each route
+	return c, nil
 }
 
 func assemble(ctx context.Context, config Config) (*Connector, error) {
@@ -96,7 +106,8 @@ func assemble(ctx context.Context, config Config) (*Connector, error) {
 
 func (c *Connector) join(ctx context.Context, config Config) (err error) {
 	id := config.Signer.ID
-	c.Store, err = customers.Open(ctx, config.Rows, c.company, customers.Options{Company: id, Applications: config.Applications})
+	c.Store, err = customers.Open(ctx, config.Rows, c.company,
+		customers.Options{Company: id, Applications: config.Applications, Log: config.Log})
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,5 @@
-// Package lastbackup keeps the time of a server's last good backup, for its metrics.
+// Package lastbackup keeps the time of a server's last good backup, for its metrics. It also tells the backup command
+// which store a backup is of (history.go).
 //
 // A server cannot tell whether the bytes that it sent have reached a disk. So the backup command reports back once it has
 // verified and stored them, and only that report counts.
@@ -28,7 +29,11 @@ const ReportPath = "/done"
 type Record struct {
 	path    string
 	seconds atomic.Int64
+	first   atomic.Pointer[History] // see Announce
 }
+
+// firstSuffix follows the record's path in the name of the file that has Record.first.
+const firstSuffix = ".history"
 
 // Open reads the record in a data directory. A missing or damaged file counts as no backup, which raises an alert.
 func Open(data string) *Record {
@@ -38,11 +43,21 @@ func Open(data string) *Record {
 	if last, err := time.Parse(time.RFC3339, strings.TrimSpace(string(text))); err == nil {
 		r.seconds.Store(last.Unix())
 	}
+
+	if text, err := os.ReadFile(r.path + firstSuffix); err == nil {
+		r.first.Store(new(parseHistory(string(text))))
+	}
 	return r
 }
 
 // Set records that a good backup was finished at t. The record survives a restart.
 func (r *Record) Set(t time.Time) error {
+	if first := r.first.Load(); first != nil { // it has the time that is about to be overwritten
+		if err := durable.Replace(r.path+firstSuffix, []byte(first.encode()+"\n"), 0o600); err != nil {
+			return fmt.Errorf("cannot record the history of the backup: %w", err)
+		}
+	}
+
 	line := t.UTC().Format(time.RFC3339) + "\n"
 	if err := durable.Replace(r.path, []byte(line), 0o600); err != nil {
 		return fmt.Errorf("cannot record the time of the backup: %w", err)
@@ -52,5 +67,15 @@ func (r *Record) Set(t time.Time) error {
 	return nil
 }
 
-// Seconds returns the Unix time of the last good backup, or 0. It does no I/O.
-func (r *Record) Seconds() float64 { return float64(r.seconds.Load()) }
+// Seconds returns the Unix time of the last good backup, or 0. It does no I/O. A time in the future was recorded with a wrong
+// clock. It counts as no backup, because it would silence the alert.
+func (r *Record) Seconds() float64 {
+	seconds := r.seconds.Load()
+	if InFuture(time.Unix(seconds, 0), time.Now()) {
+		return 0
+	}
+	return float64(seconds)
+}
+
+// InFuture reports whether t is further ahead of now than good clocks differ.
+func InFuture(t, now time.Time) bool { return t.Sub(now) > 5*time.Minute }

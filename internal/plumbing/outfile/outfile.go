@@ -88,7 +88,7 @@ func (d *Draft) Commit(check Check) (dated string, _ error) {
 
 	switch verdict.Existing {
 	case Refuse:
-		return "", renameToNew(d.file.Name(), d.target)
+		return "", RenameToNew(d.file.Name(), d.target)
 	case Keep:
 		return renameToDated(d.file.Name(), d.target, verdict.Time)
 	case SetAside:
@@ -151,8 +151,8 @@ func SaveIn(root *os.Root, name string, content io.Reader) error {
 	return nil
 }
 
-// renameToNew fails with fs.ErrExist if the name is taken. A hard link makes that atomic, where the file system has them.
-func renameToNew(from, to string) error {
+// RenameToNew fails with fs.ErrExist if the name is taken. A hard link makes that atomic, where the file system has them.
+func RenameToNew(from, to string) error {
 	if os.Link(from, to) == nil {
 		if err := durable.SyncDir(filepath.Dir(to)); err != nil {
 			return err
@@ -171,7 +171,7 @@ func renameToDated(from, target string, t time.Time) (string, error) {
 	stem := strings.TrimSuffix(target, extension) + t.UTC().Format(".20060102T150405Z")
 	name := stem + extension
 	for n := 2; ; n++ {
-		if err := renameToNew(from, name); !errors.Is(err, fs.ErrExist) {
+		if err := RenameToNew(from, name); !errors.Is(err, fs.ErrExist) {
 			return name, err
 		}
 		name = fmt.Sprintf("%s-%d%s", stem, n, extension)

@@ -2,6 +2,7 @@ package backups
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io"
 	"os"
@@ -17,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 )
 
 func check(t *testing.T, err error) {
@@ -29,10 +31,12 @@ func check(t *testing.T, err error) {
 // save runs a backup command on the fifth day of 2026.
 func save(stdout io.Writer, from Source, flags ...string) error {
 	now := func() time.Time { return time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC) }
-	s := &cli.Session{Stdout: stdout, Stderr: io.Discard, Now: now}
+	return saveWith(context.Background(), &cli.Session{Stdout: stdout, Stderr: io.Discard, Now: now}, from, flags...)
+}
 
+func saveWith(ctx context.Context, s *cli.Session, from Source, flags ...string) error {
 	var output Output
-	c := &cobra.Command{RunE: func(*cobra.Command, []string) error { return output.Save(s, from) }}
+	c := &cobra.Command{RunE: func(*cobra.Command, []string) error { return output.Save(ctx, s, from) }}
 	output.AddTo(c)
 	if err := c.ParseFlags(flags); err != nil {
 		return err
@@ -40,12 +44,14 @@ func save(stdout io.Writer, from Source, flags ...string) error {
 	return c.RunE(c, nil)
 }
 
+var ownHistory = lastbackup.NewHistory("own", time.Time{})
+
 // sourceOf returns a server that sends content, after which the check ends with failure.
 func sourceOf(content []byte, condition Condition, failure error) Source {
 	return Source{
 		Copy: func(w io.Writer) (Result, error) {
 			_, err := w.Write(content)
-			return Result{Series: "a", Condition: condition}, errors.Join(err, failure)
+			return Result{Series: "a", History: ownHistory, Condition: condition}, errors.Join(err, failure)
 		},
 		Report: func() error { return errors.New("an older server has no such route") },
 	}
@@ -78,7 +84,7 @@ func TestRetention(t *testing.T) {
 	pathsOf := func(dir, days string) (paths []string) {
 		names := []string{"a-20250101T000000Z.backup.saved", "a-b-20250101T000000Z.backup", "b-a-20250101T000000Z.backup", "a.backup"}
 		for day := range strings.FieldsSeq(days) {
-			names = append(names, "a-2026010"+day[:1]+"T000000Z"+day[1:]+".backup")
+			names = append(names, "a-2026010"+day[:1]+"T000000Z-"+ownHistory.ID+day[1:]+".backup")
 		}
 		for _, name := range slices.Sorted(slices.Values(names)) {
 			paths = append(paths, filepath.Join(dir, name))

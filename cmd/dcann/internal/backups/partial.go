@@ -1,75 +1,152 @@
 package backups
 
 import (
+	"crypto/sha256"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
-
-	"github.com/gofrs/flock"
+	"syscall"
+	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/outfile"
 	"github.com/dcann/dcann/node/files"
 )
 
-// Partial is part of the name of an unfinished backup.
+// Partial is part of the name of an unfinished backup. The scope of its lock and the id of its process follow.
 const Partial = ".dcann-partial-"
 
-// partialFile is an unfinished backup. Its lock tells it from the remains of a killed one.
+// abandonedAfter is how long an unfinished backup of another machine must have had no write before it is removed. It is far
+// longer than a node checks its state, and shorter than the time between two nightly backups.
+const abandonedAfter = 12 * time.Hour
+
+// partialFile is an unfinished backup.
 type partialFile struct {
-	*os.File
-	lock *flock.Flock
+	file  *os.File
+	scope string
+	size  int64
 }
 
-// createPartial creates a file with mode 0600, and clears dir of killed backups. The caller calls discard.
-func createPartial(s *cli.Session, dir, prefix string) (*partialFile, error) {
-	file, err := os.CreateTemp(dir, prefix+Partial+"*")
+// createPartial creates and locks a file with mode 0600. The caller calls discard.
+func createPartial(dir, prefix string) (*partialFile, error) {
+	scope, err := lockScope(dir)
+	if err != nil {
+		return nil, err
+	}
+	file, err := os.CreateTemp(dir, fmt.Sprintf("%s%s%s-%d-*", prefix, Partial, scope, os.Getpid()))
 	if err != nil {
 		return nil, err
 	}
 
-	lock := partialLock(file.Name())
-	_, _ = lock.TryLock() // may fail on a file system without locks: clearPartial then removes nothing
-
-	clearPartial(s, dir)
-	return &partialFile{File: file, lock: lock}, nil
+	// An SMB share refuses writes through any descriptor but the one that has the lock.
+	_ = tryLock(file) // some file systems have no locks
+	return &partialFile{file: file, scope: scope}, nil
 }
 
-// commit syncs a verified backup, and gives it a name that must be free.
-func (f *partialFile) commit(path string) error {
-	_, err := outfile.Adopt(f.File, path).Commit(outfile.Streamed(nil, outfile.Refuse))
+func tryLock(file *os.File) error {
+	return syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
+}
+
+// lockScope names the processes that surely see each other's locks in dir: those of one running kernel, on one mount. On sshfs,
+// s3fs and NFS with nolock, no others do.
+func lockScope(dir string) (string, error) {
+	info, err := os.Stat(dir)
+	if err != nil {
+		return "", err
+	}
+
+	host, _ := os.Hostname()
+	boot, _ := os.ReadFile("/proc/sys/kernel/random/boot_id") // on Linux, it tells clones of a machine apart
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s %s %d", host, boot, info.Sys().(*syscall.Stat_t).Dev))
+	return fmt.Sprintf("%x", sum[:6]), nil
+}
+
+func (f *partialFile) Write(p []byte) (int, error) {
+	n, err := f.file.Write(p)
+	f.size += int64(n)
+	return n, err
+}
+
+// commit syncs a verified backup, and gives it the path that name returns. If that is taken meanwhile, it asks for another.
+func (f *partialFile) commit(name func() (string, error)) error {
+	path, err := name()
+	if err != nil {
+		return err
+	}
+
+	_, err = outfile.Adopt(f.file, path).Commit(outfile.Streamed(nil, outfile.Refuse))
+	for errors.Is(err, fs.ErrExist) {
+		next, nameErr := name()
+		if nameErr != nil || next == path {
+			return errors.Join(err, nameErr)
+		}
+		path = next
+		err = outfile.RenameToNew(f.file.Name(), path)
+	}
 	return err
 }
 
-// discard removes the file unless it was committed, and releases the lock.
-func (f *partialFile) discard() {
-	_ = f.Close()
-	_ = os.Remove(f.Name())
-	_ = f.lock.Close()
+// discard removes the file unless it was committed.
+func (f *partialFile) discard() error {
+	_ = f.file.Close()
+	return os.Remove(f.file.Name())
 }
 
-// clearPartial removes the unfinished files of killed backups from dir.
-func clearPartial(s *cli.Session, dir string) {
+// removeAbandoned removes the unfinished files of killed backups beside a new file, and returns their paths.
+func (f *partialFile) removeAbandoned() (removed []string) {
+	own, err := f.file.Stat()
+	if err != nil {
+		return nil
+	}
+	now := own.ModTime() // by the file server's clock, on which all machines agree
+
+	dir := filepath.Dir(f.file.Name())
 	entries, _ := os.ReadDir(dir) // a drop box can be written but not read
 	for _, entry := range entries {
-		if !strings.Contains(entry.Name(), Partial) {
+		_, writer, isPartial := strings.Cut(entry.Name(), Partial)
+		if !isPartial || !entry.Type().IsRegular() {
+			continue
+		}
+
+		info, err := entry.Info()
+		old := err == nil && now.Sub(info.ModTime()) > abandonedAfter
+		if !old && !f.hasExited(writer) {
 			continue
 		}
 
 		path := filepath.Join(dir, entry.Name())
-		lock := partialLock(path)
-		// After an error it is probably another user's file.
-		if locked, _ := lock.TryLock(); locked && os.Remove(path) == nil {
-			s.Say("removed %s: it was left over from a killed backup", path)
+		if !isLocked(path) && os.Remove(path) == nil {
+			removed = append(removed, path)
 		}
-		_ = lock.Close()
 	}
+	return removed
 }
 
-// partialLock returns the lock of an unfinished backup. It does not create the file.
-func partialLock(path string) *flock.Flock { return flock.New(path, flock.SetFlag(os.O_RDWR)) }
+// hasExited reports whether the end of a partial file's name stands for a process of this machine that is gone. The lock alone
+// does not tell: a file has none just after it is created, and just before it is renamed.
+func (f *partialFile) hasExited(writer string) bool {
+	var pid int
+	if _, err := fmt.Sscanf(writer, f.scope+"-%d-", &pid); err != nil || pid <= 0 {
+		return false
+	}
+	return errors.Is(syscall.Kill(pid, 0), syscall.ESRCH)
+}
+
+// isLocked reports whether a file is locked, or is another user's.
+func isLocked(path string) bool {
+	file, err := os.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
+		return true
+	}
+	defer file.Close()
+
+	err = tryLock(file)
+	return errors.Is(err, syscall.EWOULDBLOCK) || errors.Is(err, syscall.EACCES)
+}
 
 // spaceCheckBytes is how much a spaceGuard writes between two looks at the disk.
 const spaceCheckBytes = 4 << 20

@@ -5,9 +5,9 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -21,6 +21,7 @@ const (
 	Empty   Condition = ".empty"   // no customers: the server is new, or has lost its disk
 	Stale   Condition = ".stale"   // it may lack acknowledged writes
 	Damaged Condition = ".damaged" // it lacks the content of some files
+	Extra   Condition = ".extra"   // it was made out of turn, to fill a gap between files of changes
 )
 
 // complete reports whether a backup has all that its server should have given.
@@ -35,7 +36,10 @@ func SeriesOf(kind string, organisation registry.ID) string {
 const timeLayout = "20060102T150405Z"
 
 var (
-	datedName    = regexp.MustCompile(`^(.+)-(\d{8}T\d{6}Z)(|\.empty|\.stale|\.damaged)\.backup(?:\.age)?$`)
+	// datedName matches the series, the time, the history, the point and the condition. Earlier releases do not match a name
+	// with a history, so they never remove such a file.
+	datedName = regexp.MustCompile(`^(.+)-(\d{8}T\d{6}Z)(?:-(` + lastbackup.IDPattern + `))?(?:-((?:[0-9a-f]{8}-)?\d+))?` +
+		`(|\.empty|\.stale|\.damaged|\.extra)\.backup(?:\.age)?$`)
 	unsafeInName = regexp.MustCompile(`[^\w.-]`)
 )
 
@@ -47,7 +51,10 @@ type series struct {
 
 type datedFile struct {
 	path      string
-	time      time.Time
+	time      time.Time // when the backup began
+	modified  time.Time // read only if history is empty
+	history   string    // empty if an earlier release has made the backup
+	point     string
 	condition Condition
 }
 
@@ -70,13 +77,21 @@ func readSeries(dir, name string) (series, error) {
 		if err != nil {
 			continue
 		}
-		s.files = append(s.files, datedFile{filepath.Join(dir, entry.Name()), made, Condition(parts[3])})
+
+		f := datedFile{path: filepath.Join(dir, entry.Name()), time: made, history: parts[3], point: parts[4],
+			condition: Condition(parts[5])}
+		if f.history == "" {
+			if info, err := entry.Info(); err == nil {
+				f.modified = info.ModTime()
+			}
+		}
+		s.files = append(s.files, f)
 	}
 	return s, nil
 }
 
 // next names a new backup. If another has the same second, it takes the next free one.
-func (s series) next(now time.Time, condition Condition, encrypted bool) datedFile {
+func (s series) next(now time.Time, result Result, encrypted bool) datedFile {
 	made := now.UTC().Truncate(time.Second)
 	for _, f := range s.files {
 		if f.time.Equal(made) {
@@ -84,34 +99,16 @@ func (s series) next(now time.Time, condition Condition, encrypted bool) datedFi
 		}
 	}
 
-	name := s.name + "-" + made.Format(timeLayout) + string(condition) + ".backup"
+	name := s.name + "-" + made.Format(timeLayout)
+	for _, part := range []string{result.History.ID, result.Point} {
+		if part != "" {
+			name += "-" + part
+		}
+	}
+	name += string(result.Condition) + ".backup"
 	if encrypted {
 		name += ".age"
 	}
-	return datedFile{filepath.Join(s.dir, name), made, condition}
-}
-
-// expired returns the paths that can go once newest is stored: all that are older than the last keep good backups. An empty
-// backup displaces only empty ones, and a stale or damaged one displaces nothing.
-//
-// Files that are dated after newest stay, and do not count. So a clock that was wrong never costs the latest backup.
-func (s series) expired(newest datedFile, keep int) (paths []string) {
-	if keep == 0 || !newest.condition.complete() {
-		return nil
-	}
-
-	kept := 1
-	for _, f := range slices.Backward(s.files) {
-		protected := newest.condition == Empty && f.condition != Empty
-		if protected || f.time.After(newest.time) {
-			continue
-		}
-
-		if kept == keep {
-			paths = append(paths, f.path)
-		} else if f.condition == newest.condition {
-			kept++
-		}
-	}
-	return paths
+	return datedFile{path: filepath.Join(s.dir, name), time: made, history: result.History.ID, point: result.Point,
+		condition: result.Condition}
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"net/http"
 	"time"
 
@@ -24,13 +23,23 @@ const (
 	pathBackupDone = pathBackup + lastbackup.ReportPath
 )
 
+// backupStallLimit is how long the reader of a backup may take nothing. The backup holds a snapshot of the store meanwhile.
+const backupStallLimit = 2 * time.Minute
+
 // serveBackup answers at the operator's socket.
-func serveBackup(c connector.Config) http.HandlerFunc {
+func serveBackup(c connector.Config, last *lastbackup.Record) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		deadlines := http.NewResponseController(w)
 		_ = errors.Join(deadlines.SetReadDeadline(time.Time{}), deadlines.SetWriteDeadline(time.Time{})) // it may take long
+
+		history, err := connector.History(r.Context(), c.Rows)
+		if err != nil {
+			c.Log.Warn("the backup will displace no older one", "error", err)
+		}
+		last.Announce(w.Header(), history)
+
 		// A failure leaves the last frame out, which the command notices.
-		service.NoteFailure(r, connector.WriteBackup(r.Context(), w, c.Rows, c.Signer.ID))
+		service.NoteFailure(r, connector.WriteBackup(r.Context(), service.LimitStall(w, backupStallLimit), c.Rows, c.Signer.ID))
 	}
 }
 
@@ -52,7 +61,7 @@ their data, and neither your sign key nor your settings.`,
   dcann connector backup --config connector.yaml --dir /var/backups/dcann-connector --keep 7 --recipient age1…`,
 		Args: cli.Exactly(),
 	}, func(ctx context.Context, o *server.Operator, _ []string) error {
-		return output.Save(a, backups.Source{
+		return output.Save(ctx, a, backups.Source{
 			Copy:   func(w io.Writer) (backups.Result, error) { return copyBackup(ctx, o, w) },
 			Report: func() error { return o.Call(ctx, pathBackupDone, new(struct{})) },
 		})
@@ -64,13 +73,13 @@ their data, and neither your sign key nor your settings.`,
 
 // copyBackup writes the connector's backup to w. It returns no error only if the backup is whole.
 func copyBackup(ctx context.Context, o *server.Operator, w io.Writer) (backups.Result, error) {
-	body, err := o.Stream(ctx, pathBackup)
+	answer, err := o.Stream(ctx, pathBackup)
 	if err != nil {
 		return backups.Result{}, err
 	}
-	defer body.Close()
+	defer answer.Body.Close()
 
-	copied := io.TeeReader(body, w)
+	copied := io.TeeReader(answer.Body, w)
 	got, invalid := connector.VerifyBackup(copied)
 	if _, err := io.Copy(io.Discard, copied); err != nil { // a broken connection repeats its error
 		return backups.Result{}, err
@@ -79,7 +88,8 @@ func copyBackup(ctx context.Context, o *server.Operator, w io.Writer) (backups.R
 		return backups.Result{}, errors.New("the connector sent an incomplete backup: see its log")
 	}
 
-	result := backups.Result{Summary: describeBackup(got) + ", verified", Series: backups.SeriesOf("connector", got.Company)}
+	result := backups.Result{Summary: describeBackup(got) + ", verified", Series: backups.SeriesOf("connector", got.Company),
+		History: lastbackup.HistoryOf(answer.Header)}
 	if got.Customers == 0 {
 		result.Condition = backups.Empty
 	}
@@ -100,63 +110,4 @@ func ShowBackup(_ context.Context, a *cli.Session, backup io.Reader) error {
 
 func describeBackup(b connector.Backup) string {
 	return fmt.Sprintf("backup of the connector of %s as of %s, %d rows", b.Company, b.Time.Format(time.RFC3339), b.Rows)
-}
-
-func newRestoreCommand(a *cli.Session) *cobra.Command {
-	c := &cobra.Command{
-		Use:   "restore BACKUP",
-		Short: "fill the empty store of a connector from a backup",
-		Long: `Puts what dcann connector backup wrote into a new directory, or into an empty database. BACKUP is a
-file, or - for standard input. No connector may run there meanwhile. After a failure, run the
-command again. An encrypted backup needs --identity.
-
-The connector then reads the vaults' news since the backup, so it misses no revocation, and sends
-those events again under new ids. A customer who came later is back with her next login. A customer
-whom you have forgotten since is back too: forget her again.`,
-		Example: "  dcann connector restore --config connector.yaml connector-2026-07-01.backup",
-		Args:    cli.Exactly("BACKUP"),
-	}
-	s := Kind.Share(a, c, "config", "data", "store")
-
-	var input backups.Input
-	input.AddTo(c)
-
-	c.RunE = func(c *cobra.Command, args []string) error {
-		if err := s.Configure(); err != nil {
-			return err
-		}
-		if s.Service.Data == "" {
-			return cli.Usagef("--config or --data is required to locate the connector's data")
-		}
-
-		backup, err := input.Open(c.Context(), a, args[0])
-		if err != nil {
-			return err
-		}
-		defer backup.Close()
-
-		done, err := restore(c.Context(), s, backup)
-		if err != nil {
-			return cli.ConfigError(backup.Cause(err))
-		}
-
-		a.Say("the restore brought back any customers that you removed after the backup was made: remove them again")
-		return a.Did(done, "restored the %s", describeBackup(done))
-	}
-	return c
-}
-
-func restore(ctx context.Context, s *server.Settings, backup io.Reader) (none connector.Backup, err error) {
-	lock, err := service.LockDir(s.Service.Data, slog.New(slog.NewTextHandler(s.Session.Stderr, nil)))
-	if err != nil {
-		return none, err
-	}
-	defer lock.Release()
-	rows, err := openRows(ctx, roleOf(s).store, s.Service.Data)
-	if err != nil {
-		return none, err
-	}
-	defer func() { err = errors.Join(err, rows.Close()) }()
-
-	return connector.Restore(ctx, backup, rows)
 }

@@ -63,9 +63,10 @@ func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err 
 	}
 
 	env.Metrics.MustRegister(metrics(c))
+	lastBackup := env.OpenLastBackup()
 	admin := http.NewServeMux()
-	admin.Handle("POST "+pathBackup, serveBackup(config))
-	admin.Handle("POST "+pathBackupDone, serveBackupDone(env.OpenLastBackup()))
+	admin.Handle("POST "+pathBackup, serveBackup(config, lastBackup))
+	admin.Handle("POST "+pathBackupDone, serveBackupDone(lastBackup))
 	return &server.Parts{Public: c.Public, Admin: admin, Ready: c.Ready,
 		Describe: func(ready *server.Readiness) {
 			ready.Issuer = config.URL

@@ -147,16 +147,24 @@ func (r *role) addScope(e process.Entry) error {
 	return nil
 }
 
-func (r *role) addApplication(e process.Entry) error {
-	a := customers.Application{ID: e.Name}
+// parseApplication reads the settings of an application. Only the returned functions open the files of its secrets.
+func parseApplication(e process.Entry) (a customers.Application, secret, webhookSecret func() ([]string, error), err error) {
+	a.ID = e.Name
 	f := pflag.NewFlagSet("", pflag.ContinueOnError)
 	f.StringArrayVar(&a.RedirectURIs, "redirect-uris", nil, "")
 	f.StringSliceVar(&a.Scopes, "scopes", nil, "")
 	f.StringVar((*string)(&a.Require), "require", string(customers.BindPKCE), "")
 	f.StringVar(&a.WebhookURL, "webhook", "", "")
-	secret := addSecret(f, "secret")
-	webhookSecret := addSecret(f, "webhook-secret")
-	if err := e.Apply(f); err != nil {
+	secret = addSecret(f, "secret")
+	webhookSecret = addSecret(f, "webhook-secret")
+
+	err = e.Apply(f)
+	return a, secret, webhookSecret, err
+}
+
+func (r *role) addApplication(e process.Entry) error {
+	a, secret, webhookSecret, err := parseApplication(e)
+	if err != nil {
 		return err
 	}
 

@@ -123,9 +123,24 @@ func adminHandler(g *gate.Gate, lastBackup *lastbackup.Record) http.Handler {
 		})
 	})
 	route(pathDamaged, func(ctx context.Context, c call, w io.Writer) error { return listDamaged(ctx, g, c.Scrub, w) })
-	route(pathBackup, func(ctx context.Context, c call, w io.Writer) error { return g.Backup(ctx, w, !c.WithoutFiles) })
+	mux.Handle("POST "+pathBackup, serveBackup(g, lastBackup))
 	change(pathBackupDone, func(context.Context, call) error { return lastBackup.Set(time.Now()) })
 	return mux
+}
+
+// serveBackup sends a backup, and says which store it is of.
+func serveBackup(g *gate.Gate, last *lastbackup.Record) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		answer(w, r, func(ctx context.Context, c call, out io.Writer) error {
+			id, since, err := g.History(ctx)
+			if err != nil {
+				return err
+			}
+
+			last.Announce(w.Header(), lastbackup.NewHistory(id, since))
+			return g.Backup(ctx, out, !c.WithoutFiles)
+		})
+	}
 }
 
 // customerRoutes adds the calls about customers and invitations.

@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -51,7 +52,7 @@ deletions and blocks: a restore takes them from the gate's journal, the file of 
 
 func runBackup(ctx context.Context, o *operator, output *backups.Output, withoutFiles bool) error {
 	var result backups.Result
-	err := output.Save(o.Session, backups.Source{
+	err := output.Save(ctx, o.Session, backups.Source{
 		Copy: func(w io.Writer) (_ backups.Result, err error) {
 			result, err = o.backup(ctx, w, withoutFiles)
 			return result, err
@@ -81,7 +82,9 @@ func (o *operator) backup(ctx context.Context, w io.Writer, withoutFiles bool) (
 	defer out.progress.End()
 
 	got, err := verify(ctx, io.TeeReader(body, out))
-	return backupResult(got, out.done), cmp.Or(body.failure, err)
+	result := backupResult(got, out.done)
+	result.History = lastbackup.HistoryOf(body.answer.Header)
+	return result, cmp.Or(body.failure, err)
 }
 
 func backupResult(got gate.Restored, size int64) backups.Result {

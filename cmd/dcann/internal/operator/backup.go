@@ -64,10 +64,11 @@ The accreditation key is not in it, nor are the certificates of the nodes.`,
 
 func runBackup(ctx context.Context, op *admin, output *backups.Output, stale bool) error {
 	var h archive.Header
-	err := output.Save(op.app, backups.Source{
+	err := output.Save(ctx, op.app, backups.Source{
 		Copy: func(w io.Writer) (_ backups.Result, err error) {
-			h, err = op.backup(ctx, w, stale)
-			return backupResult(h), err
+			var history lastbackup.History
+			h, history, err = op.backup(ctx, w, stale)
+			return backupResult(h, history), err
 		},
 		Report: func() error { return op.reportBackup(ctx) },
 	})
@@ -79,8 +80,9 @@ func runBackup(ctx context.Context, op *admin, output *backups.Output, stale boo
 	return nil
 }
 
-func backupResult(h archive.Header) backups.Result {
-	result := backups.Result{Summary: describeArchive(h) + ", verified", Series: "registry-" + h.Country + "-" + h.Node}
+func backupResult(h archive.Header, history lastbackup.History) backups.Result {
+	result := backups.Result{Summary: describeArchive(h) + ", verified", Series: "registry-" + h.Country + "-" + h.Node,
+		History: history}
 	if h.AsOf != nil {
 		result.Condition = backups.Stale
 	}
@@ -116,7 +118,7 @@ func warnOfStale(a *cli.Session, h archive.Header) {
 
 // backup writes the node's archive to w. It returns no error only if the archive is whole. The kind of the
 // error is Unavailable if the connection broke off.
-func (o *admin) backup(ctx context.Context, w io.Writer, stale bool) (archive.Header, error) {
+func (o *admin) backup(ctx context.Context, w io.Writer, stale bool) (h archive.Header, history lastbackup.History, _ error) {
 	path := wire.PathBackup
 	if stale {
 		path += "?stale=true"
@@ -124,22 +126,22 @@ func (o *admin) backup(ctx context.Context, w io.Writer, stale bool) (archive.He
 
 	res, err := o.ask(ctx, http.MethodGet, path, nil)
 	if err != nil {
-		return archive.Header{}, err
+		return h, history, err
 	}
 	defer res.Body.Close()
 
 	p := o.app.Progress("backup")
 	defer p.End()
 
-	h, err := archive.Verify(io.TeeReader(p.Reader(res.Body, res.ContentLength), w))
+	h, err = archive.Verify(io.TeeReader(p.Reader(res.Body, res.ContentLength), w))
 	var damaged *archive.DamagedError
 	switch {
 	case errors.As(err, &damaged):
-		return h, fmt.Errorf("the backup of the node at %s failed: %w", o.address.where, err)
+		return h, history, fmt.Errorf("the backup of the node at %s failed: %w", o.address.where, err)
 	case err != nil:
-		return h, registry.Errorf(registry.Unavailable, "the backup of the node at %s failed: %v", o.address.where, err)
+		return h, history, registry.Errorf(registry.Unavailable, "the backup of the node at %s failed: %v", o.address.where, err)
 	}
-	return h, nil
+	return h, lastbackup.HistoryOf(res.Header), nil
 }
 
 // reportBackup tells the node that its backup is verified and stored.
@@ -155,6 +157,7 @@ func (o *admin) reportBackup(ctx context.Context) error {
 func NewRestoreCommand(a *cli.Session) *cobra.Command {
 	var file string
 	var input backups.Input
+	var rehearsal backups.Rehearsal
 	c := &cobra.Command{
 		Use:   "restore --config FILE ARCHIVE",
 		Short: "begin a node or a cluster from a backup",
@@ -171,32 +174,33 @@ A node that is to be added to a running cluster needs no backup: it gets everyth
 joined.`,
 		Example: `  dcann restore --config D/n1/node.yaml xa-2026-07-01.backup
   dcann restore --config D/n2/node.yaml xa-2026-07-01.backup
-  dcann restore --config D/n3/node.yaml xa-2026-07-01.backup`,
+  dcann restore --config D/n3/node.yaml xa-2026-07-01.backup
+  dcann restore --rehearse scratch xa-2026-07-01.backup`,
 		Args: cli.Exactly("ARCHIVE"),
 	}
 
 	input.AddTo(c)
+	rehearsal.AddTo(c)
 	c.Flags().StringVar(&file, "config", "", "file that the node will be started with (dcann serve --config)")
 	c.RunE = func(c *cobra.Command, args []string) error {
+		restore := func(config node.Config) (archive.Header, error) {
+			return restoreNode(c.Context(), a, config, &input, args[0])
+		}
+		if rehearsal.Wanted() {
+			return rehearse(c.Context(), a, &rehearsal, file, restore)
+		}
+		if file == "" {
+			return cli.Usagef("%s needs --config: see %[1]s --help", c.CommandPath())
+		}
+
 		config, err := serve.ConfigOf(a, file)
 		if err != nil {
 			return err
 		}
 
-		in, err := input.Open(c.Context(), a, args[0])
+		h, err := restore(config)
 		if err != nil {
 			return err
-		}
-		defer in.Close()
-
-		p := a.Progress("restore")
-		h, err := node.Restore(c.Context(), config, in, p.At)
-		p.End()
-		switch {
-		case errors.Is(err, context.Canceled):
-			return registry.Errorf(registry.Unavailable, "interrupted: nothing was restored, and %s is still empty", config.Data)
-		case err != nil:
-			return cli.ConfigError(in.Cause(err))
 		}
 
 		a.Say("%s, was restored into %s", describeArchive(h), config.Data)
@@ -212,6 +216,25 @@ joined.`,
 		return nil
 	}
 
-	cli.Required(c, "config")
 	return c
+}
+
+// restoreNode fills the data directory of config from the backup at path.
+func restoreNode(ctx context.Context, a *cli.Session, config node.Config, input *backups.Input, path string) (h archive.Header, _ error) {
+	in, err := input.Open(ctx, a, path)
+	if err != nil {
+		return h, err
+	}
+	defer in.Close()
+
+	p := a.Progress("restore")
+	h, err = node.Restore(ctx, config, in, p.At)
+	p.End()
+	switch {
+	case errors.Is(err, context.Canceled):
+		return h, registry.Errorf(registry.Unavailable, "interrupted: nothing was restored, and %s is still empty", config.Data)
+	case err != nil:
+		return h, cli.ConfigError(in.Cause(err))
+	}
+	return h, nil
 }

@@ -59,20 +59,20 @@ func (s *Settings) Socket() (string, error) {
 // Call posts to a path, which may have a query, and decodes the answer into out. It repeats a call that ends as
 // Unavailable for as long as --retry says. The server answers with Answer.
 func (o *Operator) Call(ctx context.Context, path string, out any) error {
-	body, err := o.Stream(ctx, path)
+	answer, err := o.Stream(ctx, path)
 	if err != nil {
 		return err
 	}
-	defer body.Close()
-	return json.UnmarshalRead(body, out)
+	defer answer.Body.Close()
+	return json.UnmarshalRead(answer.Body, out)
 }
 
-// Stream is Call for an answer that is no JSON. The caller closes it.
-func (o *Operator) Stream(ctx context.Context, path string) (io.ReadCloser, error) {
+// Stream is Call for an answer that is no JSON. The caller closes its body.
+func (o *Operator) Stream(ctx context.Context, path string) (*http.Response, error) {
 	for end := time.Now().Add(o.retry); ; {
-		body, err := o.call(ctx, path)
+		answer, err := o.call(ctx, path)
 		if !errors.Is(err, registry.Unavailable) || time.Now().After(end) {
-			return body, err
+			return answer, err
 		}
 		select {
 		case <-time.After(500 * time.Millisecond):
@@ -82,7 +82,7 @@ func (o *Operator) Stream(ctx context.Context, path string) (io.ReadCloser, erro
 	}
 }
 
-func (o *Operator) call(ctx context.Context, path string) (io.ReadCloser, error) {
+func (o *Operator) call(ctx context.Context, path string) (*http.Response, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+o.name+path, nil)
 	if err != nil {
 		return nil, err
@@ -97,7 +97,7 @@ func (o *Operator) call(ctx context.Context, path string) (io.ReadCloser, error)
 			"no %s answers at its operator's socket: %v: check that it is running as this user and with this --data", o.name, err)
 	}
 	if answer.StatusCode == http.StatusOK {
-		return answer.Body, nil
+		return answer, nil
 	}
 
 	defer answer.Body.Close()

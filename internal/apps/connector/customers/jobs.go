@@ -36,6 +36,7 @@ type Job struct {
 	Subject  string      `json:"subject,omitzero"`  // a grant's name, a passport's subject, or where a scan goes on
 	Provider registry.ID `json:"provider,omitzero"` // of the grant
 	Tries    int         `json:"tries,omitzero"`    // that have failed
+	Scanned  int         `json:"scanned,omitzero"`  // rows that a scan has passed
 	Size     uint64      `json:"size,omitzero"`     // that the log in the lane's country has with the event that led to the job
 
 	// Version tells a job from an equal one that was scheduled while it ran, and that must run too.
@@ -147,7 +148,7 @@ func (q Jobs) Do(ctx context.Context, j Job) error {
 	case GiveUpGrant:
 		return q.giveUp(ctx, j.Ref())
 	case CheckVault, ResetVault, CheckCountry:
-		return q.store.db.update(ctx, func(t *tx) { t.fanOut(j) })
+		return q.scanPage(ctx, j)
 	case Timer:
 		return q.editSubject(ctx, j, (*account).age)
 	}
@@ -240,9 +241,24 @@ func (q Jobs) Holds(ctx context.Context, ref Ref) (held bool, _ error) {
 
 const fanOutPage = 100
 
+// scanPage does one step of a check of all customers or grants. It logs the first step, the last, and one in a hundred.
+func (q Jobs) scanPage(ctx context.Context, j Job) error {
+	var n int
+	if err := q.store.db.update(ctx, func(t *tx) { n = t.fanOut(j) }); err != nil {
+		return err
+	}
+
+	finished := n < fanOutPage
+	if finished || j.Scanned%(100*fanOutPage) == 0 {
+		q.store.db.options.Log.Info("checking customers again",
+			"kind", j.Kind, "lane", j.Lane, "scheduled", j.Scanned+n, "finished", finished)
+	}
+	return nil
+}
+
 // fanOut schedules one page of checks, and then itself for the next page. The pages are a few seconds apart, so that
-// newer jobs of the lane do not wait for all of them.
-func (t *tx) fanOut(j Job) {
+// newer jobs of the lane do not wait for all of them. It returns the number of checks.
+func (t *tx) fanOut(j Job) int {
 	prefix := subjects
 	if j.Kind != CheckCountry {
 		prefix = Ref{Provider: j.Provider}.key()
@@ -265,8 +281,10 @@ func (t *tx) fanOut(j Job) {
 		j.Subject = some[len(some)-1].key
 		j.Due = t.now.Add(2 * time.Second)
 		j.Tries = 0
+		j.Scanned += len(some)
 		t.schedule(j)
 	}
+	return len(some)
 }
 
 // Passport returns the passport of a CheckPassport job, or ErrNotFound if she is no customer any more.

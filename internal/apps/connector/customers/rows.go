@@ -30,6 +30,7 @@ const (
 	eventsAbout = "about/"     // application/passport/id: true
 	outbox      = "outbox/"    // application/id: the passport, until the application has taken the webhook
 	pruned      = "pruned/"    // application: the id of its newest event that was removed for its age
+	pruning     = "pruning/"   // application: the id of the event after which an unfinished Prune goes on
 	vaults      = "vault/"     // provider: Vault
 	feeds       = "feed/"      // country: the cursor in its registry's events
 	jobs        = "job/"       // lane/time/kind/subject: Job
@@ -43,6 +44,10 @@ type formatRow struct {
 	// Webhooks has every application that a connector was ever started with, and says whether it has a webhook. So a
 	// connector with other settings, as during a rolling restart, keeps the customers of all of them up to date.
 	Webhooks map[string]bool `json:"webhooks"`
+}
+
+func errNewerFormat(found int) error {
+	return fmt.Errorf("the store has format %d, from a newer release, and this release reads format %d: upgrade dcann", found, format)
 }
 
 // webhooks returns formatRow.Webhooks.

@@ -179,10 +179,11 @@ func (s Sources) AddFeed(ctx context.Context, country registry.Country, after wi
 }
 
 // DropFeed forgets a cursor that a restored registry refuses. It checks all customers, which adds the feed again.
+// That scan waits in the country's own lane, so it schedules checks no faster than the registry answers them.
 func (s Sources) DropFeed(ctx context.Context, country registry.Country) error {
 	return s.db.update(ctx, func(t *tx) {
 		t.delete(feeds + string(country))
-		t.schedule(Job{Kind: CheckCountry, Lane: localLane, Due: t.now})
+		t.schedule(Job{Kind: CheckCountry, Lane: string(country), Due: t.now})
 	})
 }
 

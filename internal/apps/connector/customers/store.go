@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"slices"
 	"time"
@@ -32,6 +33,7 @@ type Options struct {
 	Keep time.Duration
 
 	Now func() time.Time // default: time.Now
+	Log *slog.Logger     // gets the progress of long jobs; default: none
 }
 
 // Store keeps the customers of all applications. It is safe for concurrent use.
@@ -50,6 +52,7 @@ func Open(ctx context.Context, rows storage.Rows, c *company.Company, o Options)
 	}
 
 	o.Keep = cmp.Or(o.Keep, DefaultKeep)
+	o.Log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	if o.Now == nil {
 		o.Now = time.Now
 	}
@@ -64,8 +67,7 @@ func Open(ctx context.Context, rows storage.Rows, c *company.Company, o Options)
 		case !found:
 			own = formatRow{Format: format, Company: o.Company}
 		case own.Format > format:
-			t.fail(fmt.Errorf("the store has format %d, from a newer release, and this release reads format %d: upgrade dcann",
-				own.Format, format))
+			t.fail(errNewerFormat(own.Format))
 		case own.Company != o.Company:
 			t.fail(fmt.Errorf("the store belongs to the company %s, not to %s: use another directory or database",
 				own.Company, o.Company))

@@ -94,18 +94,35 @@ func (k *keyring) current(ctx context.Context) (*keySet, error) {
 	return s.(*keySet), nil
 }
 
-func (k *keyring) read(ctx context.Context, period int64) (key, error) {
-	var stored storedKey
-	damaged := fmt.Errorf("the row %s is damaged: restore the connector's store from a backup", rowKeys+periodKey(period))
+func (k *keyring) read(ctx context.Context, period int64) (found key, _ error) {
+	row := rowKeys + periodKey(period)
 	err := k.rows.View(ctx, func(r storage.Reader) error {
-		value, err := r.Get(rowKeys + periodKey(period))
-		if err == nil && json.Unmarshal(value, &stored) != nil {
-			return damaged
+		value, err := r.Get(row)
+		if err == nil {
+			found, err = parseKey(row, value)
 		}
 		return err
 	})
-	if err != nil {
-		return key{}, err
+	return found, err
+}
+
+// VerifyKeys checks that all stored keys of ID tokens can be used.
+func VerifyKeys(ctx context.Context, rows storage.Rows) error {
+	return rows.View(ctx, func(r storage.Reader) error {
+		var invalid error
+		err := r.Scan(rowKeys, "", func(row string, value []byte) bool {
+			_, invalid = parseKey(row, value)
+			return invalid == nil
+		})
+		return errors.Join(err, invalid)
+	})
+}
+
+func parseKey(row string, value []byte) (key, error) {
+	var stored storedKey
+	damaged := fmt.Errorf("the row %s is damaged: restore the connector's store from a backup", row)
+	if json.Unmarshal(value, &stored) != nil {
+		return key{}, damaged
 	}
 
 	private, err := x509.ParsePKCS1PrivateKey(stored.RSA)

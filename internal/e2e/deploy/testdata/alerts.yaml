@@ -12,14 +12,17 @@ DcannCertificateExpires:
   quiet: [dcann_certificate_expiry_timestamp_seconds 1300000x1]
 DcannBackupOld:
   at: 1815
-  fires: [dcann_backup_last_success_timestamp_seconds 60x1815]
+  fires:
+    - dcann_backup_last_success_timestamp_seconds 60x1815
+    - dcann_backup_last_success_timestamp_seconds 60x1815 & dcann_backup_last_success_timestamp_seconds{job="dcann",instance="b"} 9000000x1815
   quiet:
     - dcann_backup_last_success_timestamp_seconds 0x1815
     - dcann_backup_last_success_timestamp_seconds 60x1815 & dcann_backup_last_success_timestamp_seconds{job="dcann",instance="b"} 86400x1815
 DcannNoBackup:
   at: 1815
-  fires: [dcann_backup_last_success_timestamp_seconds 0x1815]
+  fires: [dcann_backup_last_success_timestamp_seconds 0x1815, dcann_backup_last_success_timestamp_seconds 9000000x1815]
   quiet:
+    - dcann_backup_last_success_timestamp_seconds 9000000x1000 60000x815
     - dcann_backup_last_success_timestamp_seconds _x60 0x1755
     - dcann_backup_last_success_timestamp_seconds 0x1815 & dcann_backup_last_success_timestamp_seconds{job="dcann",instance="b"} 0x60 3600x60
 DcannZoneExpires: {at: 10, fires: [dcann_zone_validity_left 0.49x10], quiet: [dcann_zone_validity_left 0 0.51x9]}

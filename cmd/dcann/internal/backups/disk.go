@@ -1,0 +1,84 @@
+package backups
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+)
+
+const (
+	// stallLimit is how long one call may wait for the place that a backup goes to.
+	stallLimit = 10 * time.Minute
+
+	// cancelGrace is how long it may wait after an interrupt. A healthy disk has time to remove the unfinished file.
+	cancelGrace = 10 * time.Second
+)
+
+// disk runs the I/O of a backup with a time limit. A call on a dead share or a full pipe cannot be cancelled, so each runs in a
+// goroutine of its own, which is abandoned if it hangs. All later calls then fail. A disk is not safe for concurrent use.
+type disk struct {
+	name string // for messages
+	hung error
+}
+
+// do runs call. After an error, the caller must not touch what call may still write.
+func (d *disk) do(ctx context.Context, call func() error) error {
+	return d.doWithin(ctx, stallLimit, call)
+}
+
+func (d *disk) doWithin(ctx context.Context, limit time.Duration, call func() error) error {
+	if d.hung != nil {
+		return d.hung
+	}
+
+	done := make(chan error, 1)
+	go func() { done <- call() }()
+
+	timer := time.NewTimer(limit)
+	defer timer.Stop()
+	cancelled := ctx.Done()
+	for {
+		select {
+		case err := <-done:
+			return err
+		case <-cancelled:
+			cancelled = nil
+			limit = cancelGrace
+			timer.Reset(limit)
+		case <-timer.C:
+			d.hung = fmt.Errorf("%s has not responded for %s: check the disk, share or program behind it", d.name, limit)
+			return d.hung
+		}
+	}
+}
+
+// syncLimit is how long the sync of a file may take. Gigabytes of it can still be in memory, and the share can be slow.
+func syncLimit(size int64) time.Duration {
+	const slowRate = 1 << 20 // bytes a second
+	return min(stallLimit+time.Duration(size/slowRate)*time.Second, time.Hour)
+}
+
+// writer returns w with the time limit.
+func (d *disk) writer(ctx context.Context, w io.Writer) io.Writer {
+	var buffer []byte // an abandoned write must not keep the caller's bytes
+	return writerFunc(func(p []byte) (int, error) {
+		if d.hung != nil {
+			return 0, d.hung
+		}
+
+		buffer = append(buffer[:0], p...)
+		err := d.do(ctx, func() error {
+			_, err := w.Write(buffer)
+			return err
+		})
+		if err != nil {
+			return 0, err
+		}
+		return len(p), nil
+	})
+}
+
+type writerFunc func([]byte) (int, error)
+
+func (f writerFunc) Write(p []byte) (int, error) { return f(p) }

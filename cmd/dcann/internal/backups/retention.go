@@ -1,0 +1,133 @@
+package backups
+
+import (
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+)
+
+// This file decides which backups a new one displaces. It does no I/O. A legacy file is one whose name has no history.
+
+// split separates the backups of one history from all others. Both lists have the oldest first.
+func (s series) split(h lastbackup.History) (own, others []datedFile) {
+	if h.ID == "" {
+		return nil, s.files
+	}
+
+	inherited := s.inherited(h)
+	for _, f := range s.files {
+		if f.history == h.ID || inherited[f.path] {
+			own = append(own, f)
+		} else {
+			others = append(others, f)
+		}
+	}
+	return own, others
+}
+
+// inherited returns the paths of the legacy files that a history can show to be its own: the one that its server has recorded,
+// and those before it, back to the store's beginning or to a sign of a lost disk.
+func (s series) inherited(h lastbackup.History) map[string]bool {
+	if h.Legacy.IsZero() {
+		return nil
+	}
+
+	const bumped = 5 * time.Second // series.next can date a file after its report
+	var legacy []datedFile
+	for _, f := range s.files {
+		if f.history == "" && !f.time.Before(h.Began) && !f.time.After(h.Legacy.Add(bumped)) {
+			legacy = append(legacy, f)
+		}
+	}
+	if len(legacy) == 0 || !legacy[len(legacy)-1].finishedAt(h.Legacy) {
+		return nil
+	}
+
+	paths := map[string]bool{}
+	for i, f := range slices.Backward(legacy) {
+		// The first empty backup after a loss stays too. Without it, the next run would not see the loss.
+		if f.condition == Empty && i > 0 && legacy[i-1].condition != Empty {
+			break
+		}
+		paths[f.path] = true
+	}
+	return paths
+}
+
+// finishedAt reports whether f can be the backup that was reported at t.
+func (f datedFile) finishedAt(t time.Time) bool {
+	const tolerance = 10 * time.Minute // for the sync after the last write, and for a file server's clock
+	return t.Sub(f.time).Abs() <= tolerance || t.Sub(f.modified).Abs() <= tolerance
+}
+
+// expired returns the backups of a history that can go once newest is stored: all that are older than the last keep good ones.
+// An empty backup displaces only empty ones, and one with another mark displaces nothing.
+//
+// Files that are dated after newest stay, and do not count. So a clock that was wrong never costs the latest backup.
+func expired(own []datedFile, newest datedFile, keep int) (paths []string) {
+	if keep == 0 || !newest.condition.complete() {
+		return nil
+	}
+
+	kept := 1
+	for _, f := range slices.Backward(own) {
+		protected := newest.condition == Empty && f.condition != Empty
+		if protected || f.time.After(newest.time) {
+			continue
+		}
+
+		if kept == keep {
+			paths = append(paths, f.path)
+		} else if f.condition == newest.condition {
+			kept++
+		}
+	}
+
+	slices.Reverse(paths) // the recorded legacy file goes last, because it vouches for the others
+	return paths
+}
+
+// historyWarnings names the backups that --keep leaves alone, and the commands that remove them.
+func (s series) historyWarnings(h lastbackup.History, others []datedFile) (warnings []string) {
+	if h.ID == "" {
+		return []string{"--keep has removed nothing, because the server did not say which store this backup is of. " +
+			"If it still runs an earlier release, restart it. Otherwise see its log"}
+	}
+
+	paths := map[string][]string{}
+	for _, f := range others {
+		paths[f.history] = append(paths[f.history], shellQuote(f.path))
+	}
+
+	for _, id := range slices.Sorted(maps.Keys(paths)) {
+		whose := "of another store (history " + id + ")"
+		files := shellQuote(filepath.Clean(s.dir)) + "/*" + s.name + "-*Z-" + id + "*"
+		if id == "" {
+			whose = "of an earlier release that may be another store's"
+			files = strings.Join(paths[id], " ")
+		}
+
+		warnings = append(warnings, fmt.Sprintf("--keep does not remove backups %s, and has found %d. "+
+			"If this server has lost its data, restore from them. Once you no longer need them: rm -- %s",
+			whose, len(paths[id]), files))
+	}
+	return warnings
+}
+
+// clockWarnings names the backups that are dated in the future.
+func (s series) clockWarnings(now time.Time) (warnings []string) {
+	for _, f := range s.files {
+		if lastbackup.InFuture(f.time, now) {
+			warnings = append(warnings, fmt.Sprintf("%s is dated in the future, so it does not expire, and is not the newest backup. "+
+				"Check the clock, which says %s. If that is right, remove the file", f.path, now.UTC().Format(time.RFC3339)))
+		}
+	}
+	return warnings
+}
+
+func shellQuote(word string) string { return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'" }

@@ -1,0 +1,176 @@
+package connectorcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net/url"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/backups"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/internal/apps/connector"
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/apps/connector/login"
+	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+func newRestoreCommand(a *cli.Session) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "restore BACKUP",
+		Short: "fill the empty store of a connector from a backup",
+		Long: `Puts what dcann connector backup wrote into a new directory, or into an empty database. BACKUP is a
+file, or - for standard input. No connector may run there meanwhile. After a failure, run the
+command again. An encrypted backup needs --identity.
+
+The connector then reads the vaults' news since the backup, so it misses no revocation, and sends
+those events again under new ids. A customer who came later is back with her next login. A customer
+whom you have forgotten since is back too: forget her again.`,
+		Example: `  dcann connector restore --config connector.yaml connector-2026-07-01.backup
+  dcann connector restore --rehearse scratch connector-2026-07-01.backup`,
+		Args: cli.Exactly("BACKUP"),
+	}
+	s := Kind.Share(a, c, "config", "data", "store")
+
+	var input backups.Input
+	input.AddTo(c)
+	var rehearsal backups.Rehearsal
+	rehearsal.AddTo(c)
+
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if err := s.Configure(); err != nil {
+			return err
+		}
+		if s.Service.Data == "" && !rehearsal.Wanted() {
+			return cli.Usagef("--config or --data is required to locate the connector's data")
+		}
+
+		backup, err := input.Open(c.Context(), a, args[0])
+		if err != nil {
+			return err
+		}
+		defer backup.Close()
+
+		if rehearsal.Wanted() {
+			return rehearsal.Run(a, s.Service.Data, func(dir string) (backups.Findings, error) {
+				return rehearse(c.Context(), dir, backup)
+			})
+		}
+
+		done, err := restore(c.Context(), s, backup)
+		if err != nil {
+			return cli.ConfigError(backup.Cause(err))
+		}
+
+		a.Say("the restore brought back any customers that you removed after the backup was made: remove them again")
+		return a.Did(done, "restored the %s", describeBackup(done))
+	}
+	return c
+}
+
+func restore(ctx context.Context, s *server.Settings, backup *backups.Reader) (none connector.Backup, err error) {
+	lock, err := service.LockDir(s.Service.Data, slog.New(slog.NewTextHandler(s.Session.Stderr, nil)))
+	if err != nil {
+		return none, err
+	}
+	defer lock.Release()
+	rows, err := openRows(ctx, roleOf(s).store, s.Service.Data)
+	if err != nil {
+		return none, err
+	}
+	defer func() { err = errors.Join(err, rows.Close()) }()
+
+	restored, err := connector.Restore(ctx, backup, rows)
+	if err != nil {
+		return none, err
+	}
+
+	announceContacts(ctx, s, rows)
+	return restored, nil
+}
+
+// announceContacts says whom the restored connector will call. It cannot find out whether the original still runs.
+func announceContacts(ctx context.Context, s *server.Settings, rows storage.Rows) {
+	a := s.Session
+	a.Say("WARNING: once started, this connector acts as the original, so stop that first. To only test a backup, use --rehearse")
+
+	contacts, err := customers.ReadContacts(ctx, rows)
+	if err != nil {
+		a.Say("WARNING: cannot read whom it will call: %v", err)
+		return
+	}
+
+	webhooks, known := roleOf(s).webhookOrigins()
+	if !known {
+		webhooks = map[string]string{}
+		for application := range contacts.Webhooks {
+			webhooks[application] = "the address in its settings"
+		}
+	}
+	for _, application := range slices.Sorted(maps.Keys(webhooks)) {
+		a.Say("it will call the webhook of the application %s at %s; events that wait: %d",
+			application, webhooks[application], contacts.Webhooks[application])
+	}
+
+	for _, provider := range contacts.Vaults {
+		a.Say("it will call the vault %s in the company's name", provider)
+	}
+	if contacts.GiveUps > 0 {
+		a.Say("at these vaults it will end the grants that your applications have given up: %d", contacts.GiveUps)
+	}
+}
+
+// webhookOrigins returns the scheme and host of each application's webhook. The rest of a URL may be secret. known is false if
+// the settings of applications are missing or invalid, which stops no restore.
+func (r *role) webhookOrigins() (origins map[string]string, known bool) {
+	entries, err := r.applications.Entries()
+	if err != nil || len(entries) == 0 {
+		return nil, false
+	}
+
+	origins = map[string]string{}
+	for _, e := range entries {
+		a, _, _, err := parseApplication(e)
+		if err != nil {
+			return nil, false
+		}
+		if u, err := url.Parse(a.WebhookURL); err == nil && u.Host != "" {
+			origins[a.ID] = u.Scheme + "://" + u.Host
+		}
+	}
+	return origins, true
+}
+
+// rehearse restores into a database file in dir, whatever store the settings name, and checks the rows.
+func rehearse(ctx context.Context, dir string, backup *backups.Reader) (none backups.Findings, err error) {
+	rows, err := openRows(ctx, "", dir)
+	if err != nil {
+		return none, err
+	}
+	defer func() { err = errors.Join(err, rows.Close()) }()
+
+	restored, err := connector.Restore(ctx, backup, rows)
+	if err != nil {
+		return none, cli.ConfigError(backup.Cause(err))
+	}
+	counts, err := customers.Verify(ctx, rows)
+	if err == nil {
+		err = login.VerifyKeys(ctx, rows)
+	}
+	if err != nil {
+		return none, fmt.Errorf("the backup is whole, but the check of its content failed: %w", err)
+	}
+
+	return backups.Findings{
+		Summary: fmt.Sprintf("%s; customers: %d; permissions: %d; events: %d",
+			describeBackup(restored), counts.Customers, counts.Permissions, counts.Events),
+		Details: map[string]any{"company": restored.Company, "created": restored.Time, "rows": restored.Rows,
+			"customers": counts.Customers, "permissions": counts.Permissions, "events": counts.Events},
+	}, nil
+}
