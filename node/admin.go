@@ -30,7 +30,7 @@ import (
 // adminServer returns the HTTP server of the admin API. adminAccess guards it. Any node can serve a call that
 // concerns the whole registry. Bodies are JSON unless noted.
 //
-//	POST /scrub             removes erased data from the files at once, without waiting for Config.ScrubEvery
+//	POST /scrub             removes erased data from the files at once, or names the snapshots that still hold it
 //	POST /policy            applies the next policy, the registry's signed settings and keys (compact JWS); an
 //	                        accreditation key of the current policy must have signed it, and the root zone
 //	                        (the signed list of all registries) must list the new policy's keys

@@ -130,16 +130,23 @@ type Config struct {
 	// from 1 s to 30 days. Only with Dev: in other registries the signed policy sets it. Default 72 h.
 	RecoveryWindow time.Duration
 
-	// MinFree is the free space under Data, in bytes, below which the node refuses writes. The value must cover
-	// one second of writes, plus a flush of the node's memory to disk. Default 256 MiB.
+	// MinFree is the free space under Data, in bytes, below which the node refuses writes. Recoveries and statuses
+	// of organisations go on down to half of it, and proofs to about a quarter. The value must cover one second of writes, plus
+	// a flush of the node's memory to disk. Default 256 MiB.
 	MinFree uint64
 
 	// LogBytes is how many bytes of the Raft log are kept, so that a node can catch up after an outage. A node that
-	// is further behind receives the whole state instead. During that transfer and for 30 s after, up to eight
+	// is further behind receives the whole state instead. Until that node has caught up, up to eight
 	// times as much of the log is kept. Default 256 MiB, at least 256 KiB.
 	LogBytes int64
 
-	// ScrubEvery is how often the node rewrites the files that still hold erased data. Default 1 h.
+	// EraseWithin is the time within which erased data leaves a running node's directory. A large registry spreads the work
+	// over it, so a shorter time writes more. At least three times ScrubEvery. Default 7 days, or that if it is more.
+	EraseWithin time.Duration
+
+	// ScrubEvery is the shortest time between two rewrites of the tables that still hold erased data. If you set only this, the
+	// node rewrites them that often, however large they are. A node that was away for less catches up from the Raft log, within
+	// LogBytes. Default 1 h, or a third of EraseWithin if that is less.
 	ScrubEvery time.Duration
 
 	// ShutdownDelay is how long the node serves on after it is asked to stop, while /readyz fails. Make it longer than
@@ -220,6 +227,7 @@ const (
 	DefaultHTTP          = "127.0.0.1:7400"
 	DefaultMinFree       = 256 << 20
 	DefaultScrubEvery    = time.Hour
+	DefaultEraseWithin   = 7 * 24 * time.Hour
 	DefaultShutdownGrace = 10 * time.Second
 	DefaultDevCountry    = registry.Country("xz")
 )
@@ -255,9 +263,6 @@ func (c Config) withDefaults() Config {
 	if c.MinFree == 0 {
 		c.MinFree = DefaultMinFree
 	}
-	if c.ScrubEvery == 0 {
-		c.ScrubEvery = DefaultScrubEvery
-	}
 	if c.ShutdownGrace == 0 {
 		c.ShutdownGrace = DefaultShutdownGrace
 	}
@@ -288,9 +293,11 @@ func (c Config) Validate() error {
 		}
 	}
 
+	if err := c.validateScrub(); err != nil {
+		return err
+	}
+
 	switch {
-	case c.ScrubEvery < 0:
-		return invalid("the setting 'scrub-every' is %v: it must not be negative", c.ScrubEvery)
 	case c.LogBytes != 0 && c.LogBytes < minLogBytes:
 		return invalid("the setting 'log-bytes' is %d: expected at least %d", c.LogBytes, minLogBytes)
 	case c.ShutdownDelay < 0 || c.ShutdownDelay > time.Hour:

@@ -11,15 +11,17 @@ import (
 // diskEvery is how often the node checks the free disk space in order to log a shortage.
 const diskEvery = 2 * time.Second
 
-// maintain runs the node's periodic tasks until ctx is done: it watches the free disk space, reloads certificates, and
-// scrubs, that is, rewrites the database files that still hold erased data.
+// memoryEvery is how often the node checks whether its state has outgrown the memory limit.
+const memoryEvery = time.Hour
+
+// maintain runs the node's periodic tasks until ctx is done: it watches the free disk space and the memory, and reloads certificates.
 func (n *Node) maintain(ctx context.Context) {
 	disk := time.NewTicker(diskEvery)
 	defer disk.Stop()
 	certificates := time.NewTicker(service.CertificateEvery)
 	defer certificates.Stop()
-	scrubs := time.NewTicker(n.config.ScrubEvery)
-	defer scrubs.Stop()
+	memory := time.NewTicker(memoryEvery)
+	defer memory.Stop()
 
 	watch := diskLog{min: n.config.MinFree}
 	var publicCertLog, nodeCertLog service.ReloadLog // each remembers what it has logged
@@ -39,9 +41,8 @@ func (n *Node) maintain(ctx context.Context) {
 			publicCertLog = service.ReloadLog{}
 			nodeCertLog = service.ReloadLog{}
 			n.followCertificates(&publicCertLog, &nodeCertLog)
-		case <-scrubs.C:
-			n.withSession(func(s *session) { n.scrub(ctx, s) })
-			n.withSession(n.checkMemory) // the state may have outgrown the limit
+		case <-memory.C:
+			n.withSession(n.checkMemory)
 		}
 	}
 }
@@ -60,18 +61,6 @@ func (n *Node) Reload() {
 func (n *Node) withSession(do func(*session)) {
 	if s := n.current.Load(); s != nil {
 		s.handlers.Run(func() { do(s) })
-	}
-}
-
-// scrub removes erased data from the files, if there is any. After a failure the next call tries again.
-func (n *Node) scrub(ctx context.Context, s *session) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	stop := context.AfterFunc(s.ended, cancel)
-	defer stop()
-
-	if err := s.cluster.Scrub(ctx); err != nil && ctx.Err() == nil {
-		n.log.Error("scrub failed, erased data is still in the files", "error", err)
 	}
 }
 

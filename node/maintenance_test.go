@@ -22,7 +22,7 @@ func TestReloadLooksAtOnce(t *testing.T) {
 	}
 	pemtest.WriteCertificate(t, certFile, keyFile, 2)
 	synctest.Test(t, func(t *testing.T) { // in which no time passes by itself
-		n := &Node{config: Config{ScrubEvery: time.Hour}, log: slog.New(slog.DiscardHandler), cert: c, reload: make(chan struct{}, 1)}
+		n := &Node{log: slog.New(slog.DiscardHandler), cert: c, reload: make(chan struct{}, 1)}
 		go n.maintain(t.Context())
 		n.Reload()
 		synctest.Wait()

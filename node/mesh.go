@@ -27,14 +27,19 @@ import (
 // This file connects package cluster to the other nodes. The mesh is the node's peer port and its mutual-TLS connections
 // (package peer). It carries Raft's messages, and the calls (RPCs) between nodes, such as a forwarded write.
 
+// flushInterval is the longest time between two flushes of the state. However small a flush is, every fourth has a whole level of
+// tables rewritten. The size of a memtable bounds what a start after a crash must replay.
+const flushInterval = 2 * time.Minute
+
 // cluster returns the configuration for package cluster. links is nil if the node calls no other node: it runs
 // alone, or the configuration is only validated, or it is used for Restore or a forced Recover.
 func (c Config) cluster(links calls.Network) cluster.Config {
 	k := cluster.Config{
 		Dir: filepath.Join(c.Data, raftDir), Name: c.Name, MinFree: c.MinFree,
 		HeartbeatTimeout: c.ElectionTimeout, LeaseTimeout: c.leaseTimeout(),
-		RemoveDeadAfter: c.RemoveDeadAfter, TrailingBytes: c.LogBytes, Clock: c.Clock,
+		RemoveDeadAfter: c.RemoveDeadAfter, TrailingBytes: c.LogBytes, Clock: c.Clock, FlushInterval: flushInterval,
 	}
+	k.ScrubEvery, k.RewriteEvery, k.EraseWithin = c.scrubTimes()
 
 	if c.clustered() {
 		k.Address = c.NodeAddress
@@ -266,6 +271,9 @@ func (l *raftLayer) Accept() (net.Conn, error) {
 		return nil, err
 	}
 	c := &acceptedConn{conn, l}
+
+	// Any of these connections may bring a snapshot. After an error, such a transfer only survives a shorter outage.
+	_ = peer.SetUserTimeout(conn, calls.MaxSnapshotPause)
 
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -6,13 +6,16 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/peer"
 )
 
 const (
 	chunkBytes = 32 << 10 // each chunk of this size renews the write deadline
 
-	maxWriteTimeout = time.Minute     // for one chunk
-	maxReplyTimeout = 5 * time.Minute // long, because the receiver of a snapshot syncs it before it replies
+	maxWriteTimeout = calls.MaxSnapshotPause // for one chunk
+	maxReplyTimeout = 5 * time.Minute        // long, because the receiver of a snapshot syncs it before it replies
 )
 
 // progressConn is an outgoing Raft connection whose deadline is renewed as long as a write makes progress.
@@ -30,6 +33,14 @@ type progressConn struct {
 // SetDeadline sets the deadline, and remembers the time until then as the timeout of each chunk.
 func (c *progressConn) SetDeadline(t time.Time) error {
 	c.timeout = max(time.Until(t), 0)
+
+	// Only a snapshot gets more than raftTimeout. Raft closes its connection afterwards.
+	if c.timeout > raftTimeout {
+		c.timeout = max(c.timeout, calls.MaxSnapshotPause)
+		if err := peer.SetUserTimeout(c.Conn, calls.MaxSnapshotPause); err != nil {
+			return err
+		}
+	}
 	return c.Conn.SetDeadline(t)
 }
 

@@ -86,7 +86,7 @@ func boolValue(b bool) float64 {
 }
 
 // nodeMetrics lists all metrics of this package.
-var nodeMetrics = slices.Concat(healthMetrics, connectionMetrics, raftMetrics, diskMetrics, countMetrics, witnessMetrics, zoneMetrics)
+var nodeMetrics = slices.Concat(healthMetrics, connectionMetrics, raftMetrics, diskMetrics, scrubMetrics, countMetrics, witnessMetrics, zoneMetrics)
 
 var healthMetrics = []metric{
 	gauge("dcann_node_ready", "1 if /readyz says that this node may be sent requests.", func(v scrape) float64 { return boolValue(v.ready) }),
@@ -219,6 +219,17 @@ func countMembers(v scrape, voters bool) float64 {
 // behind returns how many entries index lags behind target. The two are not read atomically, so index may be the higher
 // one. The result is then 0.
 func behind(index, target uint64) float64 { return float64(target - min(index, target)) }
+
+var scrubMetrics = []metric{
+	gauge("dcann_erasure_oldest_pending_seconds", "Age of the oldest erasure whose data is still in a file; 0 if there is none.", func(v scrape) float64 { return v.ErasurePending.Seconds() }),
+	gauge("dcann_erasure_deadline_seconds", "The setting erase-within.", func(v scrape) float64 {
+		_, _, deadline := v.node.config.scrubTimes()
+		return deadline.Seconds()
+	}),
+	gauge("dcann_scrub_progress_ratio", "Share of the tables that the running scrub has passed; 1 if none runs.", func(v scrape) float64 { return v.session.store.ScrubStatus().Progress }),
+	counter("dcann_scrub_compacted_bytes_total", "Bytes that compactions wrote during the steps of scrubs.", func(v scrape) float64 { return float64(v.session.store.ScrubStatus().CompactedBytes) }),
+	gauge("dcann_scrub_largest_compaction_bytes", "Bytes that the largest of these compactions read.", func(v scrape) float64 { return float64(v.session.store.ScrubStatus().LargestCompaction) }),
+}
 
 // In diskMetrics, the level is the feature level of the stored format, and the journal is the list of all changes. The log
 // is the transparency log over that journal, not the Raft log. A seal is the journal entry up to which it is signed.

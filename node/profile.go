@@ -48,6 +48,7 @@ func (n *Node) profile() calls.Profile {
 // path may differ. No value is secret.
 func (n *Node) sharedSettings() map[string]string {
 	c := n.config
+	scrubEvery, _, eraseWithin := c.scrubTimes()
 	settings := map[string]string{
 		"checkpoint-key":      "",
 		"log-host":            c.logHost(),
@@ -56,7 +57,8 @@ func (n *Node) sharedSettings() map[string]string {
 		"zone":                outbound.Redact(strings.Join(c.Zone, " ")),
 		"election-timeout":    c.ElectionTimeout.String(),
 		"remove-dead-after":   c.RemoveDeadAfter.String(),
-		"scrub-every":         c.ScrubEvery.String(),
+		"scrub-every":         scrubEvery.String(),
+		"erase-within":        eraseWithin.String(),
 		"min-free":            fmt.Sprint(c.MinFree),
 		"log-bytes":           fmt.Sprint(cmp.Or(c.LogBytes, cluster.DefaultTrailingBytes)),
 		"requests-per-second": fmt.Sprint(cmp.Or(c.RequestsPerSecond, api.DefaultRequestsPerSecond)),

@@ -182,6 +182,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses writes, because its disk is full."
           runbook: runbook.md#a-full-disk
+      - alert: DcannErasureLate
+        expr: dcann_erasure_oldest_pending_seconds > 0.9 * dcann_erasure_deadline_seconds
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} still has data in its files that was erased {{ $value | humanizeDuration }} ago."
+          runbook: runbook.md#erasure-is-late
       - alert: DcannDiskHangs
         expr: dcann_raft_log_stalled_seconds > 3
         labels: {severity: page}

@@ -30,12 +30,13 @@ const (
 	MethodDiffers    = "differs"    // from the leader: reports that the node's state differs from the majority's
 	MethodRoot       = "root"       // from the leader: returns size and root of the transparency log, once an index is applied
 	MethodPing       = "ping"       // between voters: tests the connection, and returns the node's health
+	MethodOffer      = "offer"      // from the leader: asks whether the node has room for a snapshot
 )
 
 // methods are all methods that this release knows.
 var methods = []string{
 	MethodHello, MethodAdmit, MethodFollow, MethodConfirm, MethodReadIndex, MethodSubmit, MethodMembership, MethodOverview,
-	MethodCheck, MethodHash, MethodDiffers, MethodRoot, MethodPing,
+	MethodCheck, MethodHash, MethodDiffers, MethodRoot, MethodPing, MethodOffer,
 }
 
 // CheckMethod returns an error if this release does not know the method.

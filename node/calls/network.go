@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"regexp"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -49,6 +50,10 @@ type Links interface {
 	// Close closes all connections, and waits for the running handlers to return.
 	Close() error
 }
+
+// MaxSnapshotPause is how long the transfer of a snapshot may stand still. TCP doubles its pause before each retransmission, so
+// after an outage of half a minute the next bytes can take a whole one.
+const MaxSnapshotPause = 90 * time.Second
 
 // Interrupter is implemented by Links that can abort the Raft messages that are being received. The senders then retry.
 type Interrupter interface{ Interrupt() }

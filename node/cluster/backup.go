@@ -38,8 +38,7 @@ func (c *Cluster) Backup(ctx context.Context, stale bool) (*fsm.Checkpoint, erro
 		header.AsOf = new(c.stateAsOf(time.Now()))
 	}
 
-	verify := func(snapshot *state.Store) error { return c.verifyBackup(ctx, snapshot) }
-	return fsm.OpenCheckpoint(c.data.State, c.data.StateDir, header, verify)
+	return fsm.OpenCheckpointContext(ctx, c.data.State, c.data.StateDir, header, c.verifyBackup)
 }
 
 // confirmUpToDate returns nil once the state holds everything that was acknowledged before the call.

@@ -58,6 +58,8 @@ type Cluster struct {
 	changer       *membership.Changer
 	quarantine    *maintenance.Quarantine
 	compactor     *maintenance.Compactor
+	retention     *maintenance.Retention
+	scrubber      *maintenance.Scrubber
 	watchdog      *maintenance.Watchdog
 	hasher        *maintenance.Hasher
 	comparer      *maintenance.Comparer
@@ -168,18 +170,17 @@ func (c *Cluster) Check(ctx context.Context, full bool) (wire.CheckReport, error
 	return c.comparer.Check(ctx, full)
 }
 
-// Scrub removes erased data from this node's files. An erasure deletes a person's record from the state, but its bytes remain
-// on disk. So Scrub truncates the Raft log through the last erasure, rewrites the log's file, since Bolt keeps old bytes in free
-// pages, and compacts the state. If nothing was erased since the last Scrub, it does nothing.
+// Scrub removes erased data from this node's files now, without waiting for Config.ScrubEvery. An erasure deletes a person's
+// record from the state, but its bytes remain on disk. So Scrub truncates the Raft log through the last erasure, rewrites the log's
+// file, and compacts the state. A follower that lacks these entries then needs a snapshot. Writes and reads go on.
 //
-// Writes go on while the new file is written, except for its last part. A crash does no harm, but some files may still hold
-// erased data. The next Scrub then repeats all steps.
+// It returns nil only if no file has the bytes. If an open snapshot still has them, the error names it, and is of kind Unavailable.
 //
 // When the erasure is the last entry of the log, only a leader can remove it. On another node Scrub then returns an error; the
 // next Scrub succeeds once another entry follows.
-func (c *Cluster) Scrub(ctx context.Context) error { return c.compactor.Scrub(ctx) }
+func (c *Cluster) Scrub(ctx context.Context) error { return c.scrubber.ScrubNow(ctx) }
 
-// Space returns an error of kind Unavailable while less than Config.MinFree is free on the disk. Writes are refused then.
+// Space returns an error of kind Unavailable while less than Config.MinFree is free on the disk. Most writes are refused then.
 func (c *Cluster) Space() error { return c.writes.CheckSpace() }
 
 // Alive is the liveness check. It returns nil when Raft's main loop, the loop that applies entries, and the disk of the Raft

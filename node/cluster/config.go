@@ -96,13 +96,24 @@ type Config struct {
 	FlushInterval time.Duration
 	FlushBytes    int64
 
-	// TrailingBytes bounds the size of the log. Old entries are kept for followers that fall behind. While
-	// a snapshot is being sent to a follower, and shortly after, the bound is eight times as high.
+	// TrailingBytes bounds the size of the log. Old entries are kept for followers that fall behind. From
+	// when a snapshot is sent to a follower until that has caught up, the bound is eight times as high.
 	TrailingBytes int64
 
 	// MinFree is how many bytes must be free on Dir's file system before a client's write is proposed. This
-	// leaves room to flush what was accepted.
+	// leaves room to flush what was accepted. Recoveries and statuses need half as much, and seals about a quarter.
 	MinFree uint64
+
+	// ScrubEvery turns on the periodic removal of erased data from the files. It is the shortest time between two passes over
+	// the state's tables. Younger Raft entries stay in the log, within TrailingBytes. 0: only Cluster.Scrub removes such data.
+	ScrubEvery time.Duration
+
+	// EraseWithin is the time by which that removal is complete. It is at least three times ScrubEvery, which is its default.
+	EraseWithin time.Duration
+
+	// RewriteEvery is the longest time between two passes, however large the state. It is from ScrubEvery to a third of
+	// EraseWithin, which is its default.
+	RewriteEvery time.Duration
 
 	// LogStall is how long one write to the log may take. A leader whose disk hangs still sends heartbeats,
 	// so no other node would stand for election. If there are other voters, the node therefore stops (see
@@ -222,6 +233,8 @@ func (c Config) withDefaults() Config {
 	setDefault(&c.TrailingBytes, DefaultTrailingBytes)
 	setDefault(&c.MinFree, DefaultMinFree)
 	setDefault(&c.LogStall, DefaultLogStall)
+	setDefault(&c.EraseWithin, 3*c.ScrubEvery)
+	setDefault(&c.RewriteEvery, c.EraseWithin/3)
 
 	setDefault(&c.RemoveDeadAfter, DefaultRemoveDeadAfter)
 	setDefault(&c.CompareEvery, DefaultCompareEvery)
@@ -285,8 +298,8 @@ func (c Config) Validate() error {
 		return fmt.Errorf("cluster: Dir is empty: expected the directory of the Raft log")
 	case !calls.IsName(c.Name):
 		return fmt.Errorf("cluster: Name %q: expected 1 to 63 of a-z, 0-9, . and -", c.Name)
-	case c.Pipeline < 1 || c.Pipeline > maxAppendEntries:
-		return fmt.Errorf("cluster: Pipeline is %d: expected 1 to %d", c.Pipeline, maxAppendEntries)
+	case c.Pipeline < 1 || c.Pipeline > maxAppendBatches:
+		return fmt.Errorf("cluster: Pipeline is %d: expected 1 to %d", c.Pipeline, maxAppendBatches)
 	case c.BatchCommands < 1 || c.BatchCommands > state.MaxCommands:
 		return fmt.Errorf("cluster: BatchCommands is %d: expected 1 to %d", c.BatchCommands, state.MaxCommands)
 	case c.BatchBytes < minBatchBytes || c.BatchBytes > state.MaxBatchBytes:
@@ -301,6 +314,9 @@ func (c Config) Validate() error {
 		return fmt.Errorf("cluster: Config.Net is not set, but a replica needs it to reach the voters")
 	case min(c.FlushBytes, c.TrailingBytes) < 0, min(c.FlushInterval, c.ProposeTimeout, c.LogStall, c.CompareEvery) < 0:
 		return fmt.Errorf("cluster: durations and sizes must not be negative")
+	case c.ScrubEvery < 0 || c.RewriteEvery < c.ScrubEvery || c.RewriteEvery > c.EraseWithin/3:
+		return fmt.Errorf("cluster: expected 0 <= ScrubEvery (%s) <= RewriteEvery (%s) <= a third of EraseWithin (%s)",
+			c.ScrubEvery, c.RewriteEvery, c.EraseWithin)
 	}
 	return c.validateNodes()
 }

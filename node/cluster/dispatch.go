@@ -60,6 +60,10 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 			return calls.None{}, c.changer.Handle(ctx, r)
 		})
 
+	// Snapshots.
+	case calls.MethodOffer:
+		return calls.Respond(ctx, request, c.handleOffer)
+
 	// Comparing states and logs.
 	case calls.MethodCheck:
 		return calls.Respond(ctx, request, c.comparer.HandleCheck)
@@ -78,6 +82,11 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 
 // openToNonMembers reports whether a node that is not in this node's configuration may call the method. These are the calls
 // with which a node finds the cluster (hello), asks to take part without data (admit), and asks for this node's term (confirm).
+// A node that is offered a snapshot may have no configuration yet.
 func openToNonMembers(method string) bool {
-	return method == calls.MethodHello || method == calls.MethodAdmit || method == calls.MethodConfirm
+	switch method {
+	case calls.MethodHello, calls.MethodAdmit, calls.MethodConfirm, calls.MethodOffer:
+		return true
+	}
+	return false
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/handover"
 	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/cluster/internal/maintenance"
 	"github.com/dcann/dcann/node/cluster/internal/membership"
 	"github.com/dcann/dcann/node/cluster/internal/publish"
 	"github.com/dcann/dcann/node/cluster/internal/report"
@@ -41,6 +42,7 @@ type follower struct {
 	candidacy    *handover.Candidacy
 	self         *membership.Self
 	duplicates   *membership.Duplicates
+	retention    *maintenance.Retention
 
 	pauses        atomic.Uint64 // Status.Pauses
 	leaderChanges atomic.Uint64 // Status.LeaderChanges

@@ -133,7 +133,7 @@ func (w *writes) handleSubmit(ctx context.Context, request submitRequest) (submi
 		return submitReply{}, w.leadership.Explain(calls.ErrNoLeader)
 	}
 
-	result, err := w.submitAsLeader(ctx, s.validate)
+	result, err := w.submitAsLeader(ctx, s.priority, s.validate)
 	return newSubmitReply(result), err
 }
 

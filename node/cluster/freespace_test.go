@@ -2,10 +2,15 @@ package cluster
 
 import (
 	"errors"
+	"fmt"
 	"math"
+	"sync/atomic"
 	"testing"
+	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
 )
 
 // Below its reserve a node refuses writes, and answers reads.
@@ -22,4 +27,82 @@ func TestNoWriteIsAcceptedBelowTheReserve(t *testing.T) {
 			t.Errorf("ready: %v", err)
 		}
 	})
+}
+
+// sizedDisk is a disk whose free space a test sets.
+type sizedDisk struct{ free atomic.Uint64 }
+
+func newSizedDisk(free uint64) *sizedDisk {
+	d := new(sizedDisk)
+	d.free.Store(free)
+	return d
+}
+
+func (d *sizedDisk) Free(string) (uint64, error) { return d.free.Load(), nil }
+func (d *sizedDisk) Probe(string) error          { return nil }
+
+// stolenPassport creates a passport, lets its weaker key change it, and returns the recovery that undoes the change.
+func (f *fleet) stolenPassport() (*passport, *registry.Operation) {
+	owner := &passport{key: testkit.Key()}
+	thief := &passport{key: testkit.Key()}
+	record := owner.record("first")
+	record.Rotation = []jws.Multikey{owner.key.Public().Multikey(), thief.key.Public().Multikey()}
+	created := owner.sign(registry.Content{Act: registry.Create, Country: "zz", Record: record})
+	f.write("n1", created)
+
+	owner.id = created.ID
+	thief.id = created.ID
+	thief.moved(created)
+	theft := thief.next(registry.Update)
+	f.write("n1", theft)
+
+	return owner, owner.sign(registry.Content{
+		Act: registry.Recover, ID: owner.id, Prev: theft.Name, Seq: theft.Seq + 1, Undo: theft.Name, Record: owner.record("first"),
+	})
+}
+
+func TestLowDiskStopsGrowthButNotProofs(t *testing.T) {
+	t.Parallel()
+	for _, voters := range []int{1, 3} {
+		runInBubble(t, fmt.Sprint(voters, " voters"), func(t *testing.T) {
+			disk := newSizedDisk(2 * DefaultMinFree)
+			f := startSickFleet(t, voters, 1, false, func(_ string, c *Config) { c.Disk = disk })
+			setFree := func(percent uint64) {
+				free := DefaultMinFree * percent / 100
+				disk.free.Store(free)
+				testkit.Eventually(t, "the leader measures the disk", func() bool { return f.leader().Status().Free == free })
+			}
+			expect := func(what string, object registry.Signed, want error) {
+				t.Helper()
+				if _, err := f.server("n1").node().Submit(inTime(t), object); !errors.Is(err, want) {
+					t.Errorf("%s with %d MiB free: got %v, want %v", what, disk.free.Load()>>20, err, want)
+				}
+			}
+			company, founding := organisation(t, testkit.Key())
+			f.write("n1", founding)
+			_, newcomer := create()
+
+			setFree(199)                // the next measurement is a second away
+			time.Sleep(time.Second / 2) // virtual time: the recovery window is a second too
+			holder, recovery := f.stolenPassport()
+			setFree(60)
+			expect("a recovery", recovery, nil)
+			expect("a create", newcomer, registry.Unavailable)
+			expect("a status", activeNow(t, company), nil)
+
+			setFree(30)
+			expect("a status", activeNow(t, company), registry.Unavailable)
+			f.mustSeal()
+			position := f.leader().st.NextPosition()
+			testkit.Eventually(t, "a proof with the next minute's seal", func() bool { return f.proves("n1", holder, position) })
+
+			setFree(20)
+			leader := f.leader()
+			if err := leader.writes.CheckWritable(leader.leadership.Leading()); err == nil {
+				t.Error("seals go on below a quarter of the reserve")
+			}
+			setFree(200)
+			f.write("n1", newcomer)
+		})
+	}
 }

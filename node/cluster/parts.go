@@ -48,6 +48,11 @@ func newCluster(cfg *Config, life *lifecycle.Lifetime, ready begin.Ready, watch 
 		State:     c.data.State,
 		MarkUnfit: c.data.MarkUnfit,
 	}
+	c.retention = &maintenance.Retention{
+		Absence: cfg.ScrubEvery,
+		Applied: c.machine.Applied,
+		Reached: func(name string) uint64 { return c.data.Reaches.Known(name).Index },
+	}
 
 	// Each step uses only parts from the steps before it.
 	c.buildClocks(watch)
@@ -222,6 +227,7 @@ func (c *Cluster) buildRequestPaths() {
 		candidacy:    c.candidacy,
 		self:         c.self,
 		duplicates:   c.duplicates,
+		retention:    c.retention,
 	}
 }
 
@@ -303,8 +309,21 @@ func (c *Cluster) buildMaintenance() {
 		Raft:        c.raft,
 		Log:         c.data.Log,
 		State:       c.data.State,
-		Scrubs:      c.data,
 		Machine:     c.machine,
+		Retention:   c.retention,
+	}
+	c.scrubber = &maintenance.Scrubber{
+		Schedule:    maintenance.Schedule{Period: c.cfg.ScrubEvery, Deadline: c.cfg.EraseWithin, MaxPassPeriod: c.cfg.RewriteEvery},
+		MinFree:     c.cfg.MinFree,
+		MeasureFree: c.health.Storage.Space.Measure,
+		Now:         c.cfg.Clock.Now,
+		OnChange:    c.cfg.OnChange,
+		Life:        c.life,
+		State:       c.data.State,
+		StateDir:    c.data.StateDir,
+		Compactor:   c.compactor,
+		Retention:   c.retention,
+		Scrubs:      c.data,
 		Leader:      c.leadership,
 	}
 	c.watchdog = &maintenance.Watchdog{
@@ -431,6 +450,8 @@ func (c *Cluster) newFilter() (*transport.Filter, error) {
 		Candidacy:       c.candidacy,
 		Replication:     c.replication,
 		FormerMembers:   formerMembers,
+		OfferSnapshot:   c.offerSnapshot,
+		BeginTransfer:   c.retention.BeginTransfer,
 	}), nil
 }
 

@@ -85,7 +85,7 @@ func (l *stallLinks) Transport() (raft.Transport, error) {
 }
 
 // Interrupt implements Interrupter.
-func (l *stallLinks) Interrupt() {
+func (l *memLinks) Interrupt() {
 	l.net.mu.Lock()
 	defer l.net.mu.Unlock()
 	for p := range l.net.pipes {
@@ -220,6 +220,14 @@ func TestALeaderThatStandsStillWhileItSendsItsStateIsReplaced(t *testing.T) {
 			receiver := f.behind(f.allUp(), int(tt.after)+1)
 			f.wait(still, receiver.name)
 			f.net.isolate(still.sender)
+			isolated := time.Now()
+			testkit.Eventually(t, "the receiver stops waiting", func() bool {
+				n := receiver.node()
+				return n == nil || !n.machine.AwaitsSender()
+			})
+			if took, limit := time.Since(isolated), 8*DefaultHeartbeatTimeout; took > limit {
+				t.Errorf("the receiver could not vote for %v, want at most %v", took, limit)
+			}
 			other := f.leader(still.sender).cfg.Name
 			_, op := create()
 			f.write(other, op)

@@ -31,6 +31,8 @@ type reportReply struct {
 	Reached map[string]begin.Reach `cbor:"3,keyasint,omitempty"`
 
 	Clock registry.Millis `cbor:"4,keyasint"` // the leader's wall clock; 0 from an older release
+
+	KeepFrom uint64 `cbor:"5,keyasint,omitempty"` // the first Raft entry that the receiver of any snapshot needs
 }
 
 // maxLeaderStaleness limits how long a deposed leader can go on answering reports. A leader answers only if a majority has
@@ -57,6 +59,7 @@ func (f *follower) reportToLeader(ctx context.Context, leader string) {
 	}
 
 	f.data.Reaches.Note(reply.Reached)
+	f.retention.Hear(leader, reply.KeepFrom)
 	if reply.Term < f.raft.CurrentTerm() {
 		return
 	}
@@ -97,6 +100,9 @@ func (f *follower) ownReport() report.Report {
 		Suspected:    f.health.Suspected(),
 		Unlogged:     f.data.State.Unlogged(),
 		Settings:     f.leaderSettings(),
+		KeepFrom:     f.retention.Own(),
+
+		RefusesSnapshot: f.health.Storage.SnapshotRefusal() != nil,
 	}
 }
 
@@ -131,6 +137,7 @@ func (f *follower) handleReport(from string, r report.Report) (reportReply, erro
 	// Store the report even if this leader may not propose yet. It may propose only after it has compared its clock with a
 	// majority's, and the reports are where it gets their clocks.
 	f.health.Contacts.RecordCall(from)
+	f.retention.Hear(from, r.KeepFrom)
 	now := f.clocks.Instant()
 	clockAhead := time.Duration(r.Clock-registry.MillisOf(now.Wall)) * time.Millisecond
 	f.reports.Put(from, report.Received{Report: r, At: time.Now(), ClockAhead: clockAhead, Skew: now.Skew()})
@@ -143,7 +150,9 @@ func (f *follower) handleReport(from string, r report.Report) (reportReply, erro
 	if err != nil {
 		return reportReply{}, err
 	}
-	reply := reportReply{Term: term.Term, Commit: f.raft.CommitIndex(), Reached: f.updateReaches(), Clock: leaderClock}
+	reply := reportReply{
+		Term: term.Term, Commit: f.raft.CommitIndex(), Reached: f.updateReaches(), Clock: leaderClock, KeepFrom: f.retention.Needed(),
+	}
 
 	// Without a recent confirmation, another leader may have committed more than this reply says.
 	if age, known := f.freshness.staleness(); !known || age > f.maxLeaderStaleness() {

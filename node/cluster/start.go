@@ -27,8 +27,10 @@ import (
 const MaxRPCsInFlight = 1
 
 const (
-	// maxAppendEntries is how many entries Raft writes, sends or applies at once. An entry can hold many commands.
-	maxAppendEntries = 64
+	// maxAppendBatches is how many batches of commands Raft writes, sends or applies at once. Only one message to a follower is in
+	// flight, so this limits the writes that a distant one gets in a round trip.
+	maxAppendBatches = 64
+	maxAppendEntries = maxAppendBatches * (1 + tailEntries)
 
 	// logCacheEntries is how many of the latest entries stay in memory for followers: at most 32 MiB.
 	logCacheEntries = 64
@@ -182,6 +184,11 @@ func (c *Cluster) startLocalLoops(filter *transport.Filter) {
 	c.life.Go(func() { c.health.Storage.Run(c.others.Alone()) })
 	c.life.Go(func() { c.reads.serveRounds(c.reads.leaderRounds, c.reads.confirmedCommitIndex) })
 	c.life.Go(func() { c.reads.serveRounds(c.reads.followerRounds, c.reads.askLeader) })
+
+	if c.cfg.ScrubEvery > 0 {
+		c.life.Go(c.scrubber.RunTables)
+		c.life.Go(c.scrubber.RunLog)
+	}
 }
 
 // startPeerLoops starts the goroutines that only a node with a network runs.

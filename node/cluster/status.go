@@ -40,7 +40,8 @@ type Status struct {
 	LogBytes          int64         // of the entries; estimated for entries from before the start
 	LogStalled        time.Duration // how long the current write to the log has taken so far
 	LogFull           bool          // the last write found the disk full
-	Scrubbed          uint64        // index of the last erasure of personal data whose bytes Scrub has removed from the files
+	Scrubbed          uint64        // index up to which erased data has left all files
+	ErasurePending    time.Duration // age of the oldest erasure that is still in a file; 0 if there is none
 	Free              uint64        // free bytes of the file system, at most a second old
 
 	Batches, Commands uint64 // proposed since the start
@@ -110,6 +111,8 @@ func (c *Cluster) Status() Status {
 		Scrubbed:   c.data.Scrubbed(),
 		Free:       c.writes.space.Free(),
 
+		ErasurePending: c.scrubber.Pending(),
+
 		Batches:  proposer.batches.Load(),
 		Commands: proposer.commands.Load(),
 		UnderWay: len(proposer.slots),
@@ -150,6 +153,9 @@ func roleName(s raft.RaftState) string {
 func (c *Cluster) Warnings() (all []string) {
 	for _, fault := range c.health.Assess().All() {
 		all = append(all, "this node is "+health.Describe(fault))
+	}
+	if err := c.scrubber.Fault(); err != nil {
+		all = append(all, fmt.Sprintf("erased data stays in this node's files: %v", health.WithoutPath(err)))
 	}
 	return all
 }

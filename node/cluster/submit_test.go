@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 )
@@ -205,7 +206,7 @@ func TestARefusalIsConfirmedFirst(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		stale := errors.New("refused by a state of the past")
 		calls := 0
-		_, err := n.writes.submitAsLeader(t.Context(), func(registry.Millis) (state.Proposal, *state.Result, error) {
+		_, err := n.writes.submitAsLeader(t.Context(), health.Ordinary, func(registry.Millis) (state.Proposal, *state.Result, error) {
 			calls++
 			if calls == 1 {
 				return state.Proposal{}, nil, stale
@@ -216,7 +217,7 @@ func TestARefusalIsConfirmedFirst(t *testing.T) {
 			t.Errorf("%v after %d checks: expected the second, confirmed check to count", err, calls)
 		}
 		n.leadership.current.Store(nil) // as if leadership were lost in between
-		if _, err := n.writes.submitAsLeader(t.Context(), func(registry.Millis) (state.Proposal, *state.Result, error) {
+		if _, err := n.writes.submitAsLeader(t.Context(), health.Ordinary, func(registry.Millis) (state.Proposal, *state.Result, error) {
 			return state.Proposal{}, nil, stale
 		}); registry.KindOf(err) != registry.Unavailable {
 			t.Errorf("refused with %v by a node that does not lead", err)
@@ -278,7 +279,7 @@ func TestWhatMovedIsCheckedAgain(t *testing.T) {
 			pr.outcome <- outcome{result: state.Result{Moved: true, Err: moved}, err: moved}
 		}()
 		calls := 0
-		_, err := w.submitAsLeader(t.Context(), func(registry.Millis) (state.Proposal, *state.Result, error) {
+		_, err := w.submitAsLeader(t.Context(), health.Ordinary, func(registry.Millis) (state.Proposal, *state.Result, error) {
 			calls++
 			if calls == 1 {
 				return state.TickProposal(), nil, nil

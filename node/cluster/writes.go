@@ -46,6 +46,7 @@ type submission struct {
 	kind     state.CommandType
 	bytes    func() []byte // as the client sent them, for forwarding
 	validate validateFunc
+	priority health.Priority // on a low disk
 
 	alwaysInvalid bool // no state could accept it, so a follower may refuse it without asking the leader
 }
@@ -60,11 +61,25 @@ func (w *writes) signedSubmission(object registry.Signed) submission {
 	return submission{
 		kind:          state.CommandFor(object),
 		bytes:         object.Bytes,
+		priority:      priorityOf(object),
 		alwaysInvalid: isOperation && op.Hopeless() != nil, // it creates a record, and its signature does not match its own keys
 		validate: func(now registry.Millis) (state.Proposal, *state.Result, error) {
 			return w.state.Check(object, now)
 		},
 	}
+}
+
+// priorityOf says whether a client's write goes on when the disk is low.
+func priorityOf(object registry.Signed) health.Priority {
+	switch object := object.(type) {
+	case *registry.StatusStatement:
+		return health.Urgent
+	case *registry.Operation:
+		if object.Act == registry.Recover {
+			return health.Urgent
+		}
+	}
+	return health.Ordinary
 }
 
 // levelSubmission returns the submission that raises the level, which is the cluster version.
@@ -121,7 +136,7 @@ func (w *writes) submit(ctx context.Context, s submission) (state.Result, error)
 
 func (w *writes) submitOnce(ctx context.Context, s submission) (state.Result, error) {
 	if w.raft.IsLeader() {
-		return w.submitAsLeader(ctx, s.validate)
+		return w.submitAsLeader(ctx, s.priority, s.validate)
 	}
 
 	leader := w.raft.LeaderName()
@@ -132,10 +147,10 @@ func (w *writes) submitOnce(ctx context.Context, s submission) (state.Result, er
 }
 
 // submitAsLeader validates a write, proposes it, and waits for its result.
-func (w *writes) submitAsLeader(ctx context.Context, validate validateFunc) (state.Result, error) {
+func (w *writes) submitAsLeader(ctx context.Context, priority health.Priority, validate validateFunc) (state.Result, error) {
 	for attempts := 0; attempts < maxAttempts; {
 		term := w.leadership.Leading()
-		if err := w.CheckWritable(term); err != nil {
+		if err := w.checkWritable(term, priority); err != nil {
 			return state.Result{}, err
 		}
 
@@ -180,8 +195,12 @@ func (w *writes) revalidate(ctx context.Context, validate validateFunc) (state.P
 	return validate(now)
 }
 
-// CheckWritable returns an error if nothing can be proposed now. term is the result of leadership.Leading.
+// CheckWritable returns an error if this node cannot propose a command of its own now. term is the result of leadership.Leading.
 func (w *writes) CheckWritable(term *lifecycle.LeaderTerm) error {
+	return w.checkWritable(term, health.Essential)
+}
+
+func (w *writes) checkWritable(term *lifecycle.LeaderTerm, priority health.Priority) error {
 	select {
 	case <-w.proposer.closing:
 		return lifecycle.ErrClosing
@@ -190,7 +209,7 @@ func (w *writes) CheckWritable(term *lifecycle.LeaderTerm) error {
 	default:
 	}
 
-	if err := w.CheckSpace(); err != nil {
+	if err := w.space.Check(priority); err != nil {
 		return err
 	}
 	if err := w.state.DiskError(); err != nil {
@@ -203,7 +222,7 @@ func (w *writes) CheckWritable(term *lifecycle.LeaderTerm) error {
 }
 
 // CheckSpace returns an error while less than Config.MinFree is free on the disk.
-func (w *writes) CheckSpace() error { return w.space.Check() }
+func (w *writes) CheckSpace() error { return w.space.Check(health.Ordinary) }
 
 // enqueueAndWait hands a command to the proposer and waits for its outcome. If the wait ends after the command was queued, the
 // outcome is unknown: the command may still be applied at any later time.

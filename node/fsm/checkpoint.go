@@ -15,13 +15,20 @@ import (
 // This file makes snapshots of the state, the registry's Pebble database: to send to another node, to back up, or to verify.
 
 // sentSnapshot is a snapshot that is being streamed to another node. The receiver will need the Raft entries that follow
-// it, so the Raft log is not truncated while it is open, nor for keepLogAfterSend afterwards. Raft closes it exactly once.
+// it, so the Raft log is not truncated while it is open, nor for keepLogAfterSend afterwards.
 type sentSnapshot struct {
 	*Checkpoint
-	snaps *Snapshots
+	snaps  *Snapshots
+	closed bool
 }
 
+// Close implements io.Closer. Only the first call has an effect.
 func (s *sentSnapshot) Close() error {
+	if s.closed {
+		return nil
+	}
+	s.closed = true
+
 	s.snaps.KeepLogFor(keepLogAfterSend)
 	s.snaps.sending.Add(-1)
 	return s.Checkpoint.Close()
@@ -42,32 +49,50 @@ func (c *Checkpoint) Close() error { return c.cleanup() }
 // costs only a flush. If check is not nil, it is called with the snapshot. If it returns an error, OpenCheckpoint removes
 // the snapshot and returns that error.
 func OpenCheckpoint(st *state.Store, d *Dir, h archive.Header, check func(*state.Store) error) (*Checkpoint, error) {
-	dir := d.snapshotPath()
-	if err := st.Checkpoint(dir); err != nil {
-		return nil, errors.Join(err, d.fs.RemoveAll(dir))
+	return OpenCheckpointContext(context.Background(), st, d, h, func(_ context.Context, snapshot *state.Store) error {
+		if check == nil {
+			return nil
+		}
+		return check(snapshot)
+	})
+}
+
+// OpenCheckpointContext is like OpenCheckpoint. check must not be nil. Its context ends with ctx, or when the snapshot expires
+// (Dir.ExpireSnapshots).
+func OpenCheckpointContext(
+	ctx context.Context, st *state.Store, d *Dir, h archive.Header, check func(context.Context, *state.Store) error,
+) (*Checkpoint, error) {
+	purpose := "another node"
+	if h.Kind == "backup" {
+		purpose = "a backup"
 	}
-	remove := func() error { return d.fs.RemoveAll(dir) }
+	snapshot, expiry, err := d.takeSnapshot(st, purpose)
+	if err != nil {
+		return nil, err
+	}
 
 	// Read the header's values from the snapshot and not from st, which keeps applying entries in the meantime.
-	snapshot, err := state.Open(dir, state.Options{FS: d.fs, ReadOnly: true, CacheBytes: 1 << 20})
+	err = d.inspect(ctx, expiry, snapshot, func(ctx context.Context, copied *state.Store) error {
+		describe(&h, copied)
+		return check(ctx, copied)
+	})
 	if err != nil {
-		return nil, errors.Join(err, remove())
-	}
-	describe(&h, snapshot)
-	if check != nil {
-		err = check(snapshot)
-	}
-	err = errors.Join(err, snapshot.Close())
-	if err != nil {
-		return nil, errors.Join(err, remove())
+		return nil, errors.Join(err, d.removeSnapshot(snapshot))
 	}
 
-	source, err := archive.New(d.fs, dir, h)
+	source, err := archive.New(d.fs, snapshot.path, h)
 	if err != nil {
-		return nil, errors.Join(err, remove())
+		return nil, errors.Join(err, d.removeSnapshot(snapshot))
 	}
-	r := source.Reader()
-	return &Checkpoint{Source: source, Reader: r, cleanup: func() error { return errors.Join(r.Close(), remove()) }}, nil
+
+	// The reader may hang, so the files go without it. It then fails to open the next one.
+	stop := context.AfterFunc(expiry, func() { _ = d.removeSnapshot(snapshot) })
+	reader := source.Reader()
+	cleanup := func() error {
+		stop()
+		return errors.Join(context.Cause(expiry), reader.Close(), d.removeSnapshot(snapshot))
+	}
+	return &Checkpoint{Source: source, Reader: reader, cleanup: cleanup}, nil
 }
 
 // describe fills in the fields of h that describe the state st.
@@ -97,23 +122,17 @@ func (d *Dir) VerifyCopy(ctx context.Context, st *state.Store) error {
 		return st.VerifyContent(ctx)
 	}
 
-	dir := d.snapshotPath()
-	defer func() { _ = d.fs.RemoveAll(dir) }()
-	if err := st.Checkpoint(dir); err != nil {
-		return err
-	}
-
-	snapshot, err := state.Open(dir, state.Options{FS: d.fs, ReadOnly: true, CacheBytes: 1 << 20})
+	snapshot, expiry, err := d.takeSnapshot(st, "a full check")
 	if err != nil {
 		return err
 	}
-	err = snapshot.VerifyContent(ctx)
-	closeErr := snapshot.Close()
-	switch {
-	case err == nil:
-		return closeErr
-	case ctx.Err() != nil:
-		return err
-	}
-	return fmt.Errorf("%w: %s", err, IfDamaged)
+	defer func() { _ = d.removeSnapshot(snapshot) }() // ExpireSnapshots reports a failure
+
+	return d.inspect(ctx, expiry, snapshot, func(ctx context.Context, copied *state.Store) error {
+		err := copied.VerifyContent(ctx)
+		if err == nil || ctx.Err() != nil {
+			return err
+		}
+		return fmt.Errorf("%w: %s", err, IfDamaged)
+	})
 }

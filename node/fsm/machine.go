@@ -71,6 +71,9 @@ type Progress struct {
 // Progress returns the current Progress. Two equal results mean that the node has made no progress in between.
 func (m *Machine) Progress() Progress { return Progress{m.applied.load(), m.snaps.waitingSince.Load()} }
 
+// AwaitsSender reports whether this node is waiting for the next bytes of a snapshot.
+func (m *Machine) AwaitsSender() bool { return m.snaps.waitingSince.Load() != 0 }
+
 // Unflushed returns approximately how many bytes of entries were applied since the last Flush.
 func (m *Machine) Unflushed() int64 { return m.unflushed.Load() }
 

@@ -68,12 +68,12 @@ func (s *sink) startReceiving() error {
 	}
 
 	s.name = d.newName(s.index, s.term)
-	s.receiver = archive.NewReceiver(d.fs, d.fs.PathJoin(d.dir, s.name), archive.Limits{Reserve: receiveReserve}, nil)
+	s.receiver = archive.NewReceiver(d.fs, d.fs.PathJoin(d.dir, s.name), archive.Limits{Reserve: ReceiveReserve}, nil)
 	return nil
 }
 
-// receiveReserve is how many bytes of the disk must stay free when a snapshot is received.
-const receiveReserve = 64 << 20
+// ReceiveReserve is how many bytes of the disk must stay free when a snapshot is received.
+const ReceiveReserve = 64 << 20
 
 // Cancel implements raft.SnapshotSink.
 func (s *sink) Cancel() error {

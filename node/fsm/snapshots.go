@@ -132,11 +132,7 @@ func (s *Snapshots) Create(_ raft.SnapshotVersion, index, term uint64, c raft.Co
 	}, nil
 }
 
-// stallAfter is how long this node waits for the next bytes of a snapshot before it gives up. Raft's main loop receives
-// the snapshot, so this node cannot vote in the meantime. If the sending leader hangs, the other nodes may need this
-// node's vote to elect a new one.
-//
-// Only time spent waiting for the sender counts. If the local disk is slow, restarting the transfer does not help.
+// stallAfter is the silence after which SenderSilent reports a stall. Only time spent waiting for the sender counts.
 const stallAfter = 5 * time.Second
 
 // SenderSilent reports whether a snapshot is being received and no bytes have arrived for longer than stallAfter. It

@@ -173,10 +173,21 @@ func encodeRefusal(reason error) []byte {
 
 // prepare sets the deadline for the handshake and the first bytes. It also sets UserTimeout on the socket.
 func prepare(l *link, deadline time.Time) error {
-	if tcp, ok := l.Conn.(*net.TCPConn); ok {
-		if err := setUserTimeout(tcp, UserTimeout); err != nil {
-			return err
-		}
+	if err := SetUserTimeout(l, UserTimeout); err != nil {
+		return err
 	}
 	return l.SetDeadline(deadline)
+}
+
+// SetUserTimeout replaces UserTimeout for one connection of a Mesh. It does nothing to any other connection.
+func SetUserTimeout(conn net.Conn, timeout time.Duration) error {
+	switch conn := conn.(type) {
+	case *tls.Conn:
+		return SetUserTimeout(conn.NetConn(), timeout)
+	case *link:
+		if tcp, ok := conn.Conn.(*net.TCPConn); ok {
+			return setUserTimeout(tcp, timeout)
+		}
+	}
+	return nil
 }

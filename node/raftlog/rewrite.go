@@ -1,6 +1,7 @@
 package raftlog
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math"
@@ -20,14 +21,17 @@ import (
 //
 // After an error the log uses either the old file or the new one. If it is unknown which of the two a crash would leave,
 // the log refuses further writes and stops the node.
-func (l *Log) Rewrite() error {
+func (l *Log) Rewrite() error { return l.RewriteContext(context.Background()) }
+
+// RewriteContext is like Rewrite, but gives up when ctx ends.
+func (l *Log) RewriteContext(ctx context.Context) error {
 	path := l.path + files.TemporarySuffix
 	file, err := l.open(path)
 	if err != nil {
 		return err
 	}
 
-	err = l.copyAhead(file)
+	err = l.copyAhead(ctx, file)
 	if err == nil {
 		err = l.Exclusively(func() error { return l.replace(file, path) })
 	}
@@ -86,7 +90,7 @@ func (l *Log) noteOverwrite(index uint64) {
 
 // copyAhead copies entries without blocking appends, until few are left. It may copy entries that a new leader
 // overwrites in the meantime; copyRest removes them.
-func (l *Log) copyAhead(dst File) error {
+func (l *Log) copyAhead(ctx context.Context, dst File) error {
 	// Reset lowestOverwritten under the lock. Every earlier deletion of a suffix is then complete, and every later one
 	// lowers the value again.
 	_ = l.Exclusively(func() error {
@@ -95,6 +99,9 @@ func (l *Log) copyAhead(dst File) error {
 	})
 
 	for copiedBytes := 0; copiedBytes < maxCopyAheadBytes; {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
 		n, left, err := l.copySome(dst)
 		if err != nil {
 			return err

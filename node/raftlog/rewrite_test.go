@@ -91,7 +91,7 @@ func TestRewriteFollowsWhatIsWrittenMeanwhile(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := s.copyAhead(db); err != nil {
+			if err := s.copyAhead(t.Context(), db); err != nil {
 				t.Fatal(err)
 			}
 			if got, _ := db.LastIndex(); got != 300 {

@@ -196,7 +196,7 @@ func BenchmarkDisk(b *testing.B) {
 		w.seal()
 		must(b, s.Flush())
 		must(b, s.db.Compact(b.Context(), []byte{0}, []byte{0xff}, true))
-		must(b, s.waitDeleted(b.Context()))
+		must(b, s.awaitDeletions(b.Context()))
 		b.ReportMetric(float64(s.Metrics().DiskBytes)/float64(n), "B/passport")
 		must(b, s.Close())
 	}

@@ -84,7 +84,7 @@ func TestCrashWhileErasing(t *testing.T) {
 	w.do(p, w.op(p, registry.Erase, 0, "", nil))
 	must(t, s.Flush())
 	want := dump(t, s)
-	before, err := s.scrubQueue()
+	before, err := allQueuedKeys(s)
 	must(t, err)
 	crashed := make(chan *vfs.MemFS, 1)
 	go func() {
@@ -95,7 +95,7 @@ func TestCrashWhileErasing(t *testing.T) {
 	defer again.Close()
 	must(t, s.Close())
 	sameDump(t, "after the crash", dump(t, again), want)
-	rows, err := again.scrubQueue()
+	rows, err := allQueuedKeys(again)
 	must(t, err)
 	if len(rows) != 0 && len(rows) != len(before) {
 		t.Errorf("%d of %d rows to scrub", len(rows), len(before))

@@ -222,7 +222,7 @@ func (a *applier) tombstoneMoved(rec *record) error {
 		}
 	}
 
-	a.w.scrub(rec.ref.key())
+	a.queueScrub(rec.ref.key())
 	if err := a.removeSalt(rec.Op.Position); err != nil {
 		return err
 	}

@@ -195,7 +195,7 @@ func TestErasedBytesLeaveTheFiles(t *testing.T) {
 	if !strings.Contains(all, stay.Text) {
 		t.Error("what was not erased is gone")
 	}
-	if rows, err := s.scrubQueue(); err != nil || len(rows) != 0 {
+	if rows, err := allQueuedKeys(s); err != nil || len(rows) != 0 {
 		t.Errorf("%d rows still to be scrubbed, %v", len(rows), err)
 	}
 	w.verify()
@@ -223,11 +223,11 @@ func TestDroppedBytesLeaveTheFiles(t *testing.T) {
 	}
 	w.now += window + 10
 	w.propose(TickProposal().Command())
-	rows, err := s.scrubQueue()
+	rows, err := allQueuedKeys(s)
 	must(t, err)
 	ref, _ := refOf(p.id)
 	for _, key := range [][]byte{ref.key(), ref.disclosure(d.Digest.Bytes())} {
-		if !slices.ContainsFunc(rows, func(row []byte) bool { return bytes.Equal(row[scrubPrefix:], key) }) {
+		if !slices.ContainsFunc(rows, func(row []byte) bool { return bytes.Equal(row, key) }) {
 			t.Errorf("key %q is not to be scrubbed", key)
 		}
 	}

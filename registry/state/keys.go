@@ -29,7 +29,7 @@ const (
 	spaceVersion    = 'v' // ref ‖ hash 32: seq of the operation in 'o' that has this hash
 	spaceAway       = 'w' // ref: when the rows of a passport that lives elsewhere are purged
 	spaceIndex      = 'x' // indexes of organisations: see organisation_index.go
-	spaceScrub      = 'y' // index 8 ‖ key: old versions of key must be wiped from the files; local
+	spaceScrub      = 'y' // index 8 ‖ key: since when old versions of key wait to be wiped from the files; local
 )
 
 // replicated reports whether the rows of a space are replicated state. The other spaces are local to the
@@ -142,6 +142,9 @@ func scrubKey(index uint64, k []byte) []byte {
 	return append(binary.BigEndian.AppendUint64([]byte{spaceScrub}, index), k...)
 }
 
+// scrubIndex returns the Raft index in a key of spaceScrub.
+func scrubIndex(key []byte) uint64 { return binary.BigEndian.Uint64(key[1:]) }
+
 // scrubPrefix is the number of bytes that scrubKey puts before k.
 const scrubPrefix = 1 + 8
 
@@ -150,6 +153,7 @@ var (
 	keyApplied       = []byte("lapplied")
 	keyConfiguration = []byte("lconfiguration")
 	keyPassports     = []byte("lpassports")
+	keyScrub         = []byte("lscrub")
 	keyCounters      = []byte("mcounters")
 	keyIncarnation   = []byte("mincarnation")
 	keyFirstPolicy   = []byte("mfirstpolicy")

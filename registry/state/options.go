@@ -1,6 +1,7 @@
 package state
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -101,7 +102,7 @@ const flushesPerCompaction = 4
 // pebble returns the options for Pebble, with disk errors reported to d. The caller must Unref the cache.
 func (o Options) pebble(d *diskHealth) *pebble.Options {
 	p := &pebble.Options{
-		FS:                          tableBufferFS{&retryFS{FS: o.FS, disk: d}},
+		FS:                          tableBufferFS{FS: &retryFS{FS: o.FS, disk: d}, closing: d.closed},
 		Cache:                       pebble.NewCache(o.CacheBytes),
 		MemTableSize:                o.MemTableBytes,
 		MemTableStopWritesThreshold: memTables,
@@ -115,7 +116,11 @@ func (o Options) pebble(d *diskHealth) *pebble.Options {
 		MaxOpenFiles:                o.OpenFiles,
 		Logger:                      pebbleLogger{o.OnFatal},
 		EventListener: &pebble.EventListener{
-			BackgroundError: func(err error) { d.fail(plainError(err)) },
+			BackgroundError: func(err error) {
+				if !errors.Is(err, errClosing) {
+					d.fail(plainError(err))
+				}
+			},
 			DataCorruption: func(i pebble.DataCorruptionInfo) {
 				d.recordDamage(fmt.Errorf("the state's file %s is damaged: %v", i.Path, plainError(i.Details)))
 			},
@@ -126,6 +131,12 @@ func (o Options) pebble(d *diskHealth) *pebble.Options {
 			},
 		},
 	}
+
+	// With a single slot, one slow compaction lets the flushes pile up until Pebble stops all writes. The second is used for a scrub,
+	// and when work has piled up.
+	p.CompactionConcurrencyRange = func() (lower, upper int) { return 1, 2 }
+	// A compaction over three levels can be ten times as large as one over two.
+	p.Experimental.MultiLevelCompactionHeuristic = pebble.NoMultiLevel{}
 
 	for i := range p.Levels {
 		l := &p.Levels[i]

@@ -174,8 +174,8 @@ func (a *applier) keep(r ref, digest registry.Digest, row *keptRow) error {
 // public log, and the numbers must continue if the disclosure is sent again.
 func (a *applier) drop(r ref, digest registry.Digest, s *strandRow) error {
 	d := digest.Bytes()
-	a.w.scrub(r.disclosure(d))
-	a.w.scrub(r.key())
+	a.queueScrub(r.disclosure(d))
+	a.queueScrub(r.key())
 	if s.Accepted == nil {
 		return nil
 	}

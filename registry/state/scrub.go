@@ -1,178 +1,221 @@
 package state
 
 import (
-	"bytes"
 	"context"
 	"fmt"
-	"slices"
-	"time"
+	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2"
+	"golang.org/x/sync/semaphore"
+
+	"github.com/dcann/dcann/registry"
 )
 
-// This file wipes erased data from the disk, which is called scrubbing. Deleting a key in Pebble only adds a
-// tombstone, and the old value stays in the files until a compaction. So ApplyBatch queues each such key as a row in
-// the key space spaceScrub, and CompactErased forces the compactions.
+// This file wipes erased data from the tables, which is called scrubbing. Deleting a key in Pebble only adds a tombstone, and the
+// old value stays in the files until a compaction. So ApplyBatch queues each such key (scrub_queue.go), and a pass forces the
+// compactions. A pass has three phases, each in bounded steps:
+//
+//  1. It writes each queued key again.
+//  2. It pushes the tables with these writes down to the last level. On the way they meet all old values (scrub_tables.go).
+//  3. It waits until the replaced tables are deleted.
 
-// maxSingleKeys is the largest number of keys that CompactErased compacts one by one. With more keys it compacts
-// whole key spaces.
-const maxSingleKeys = 256
+// scrubRow is the progress of the latest pass. It is a row of the state, so it matches the tables after a crash, and in a copy.
+type scrubRow struct {
+	_         struct{}        `cbor:",toarray"`
+	Clean     uint64          // no table holds what the Raft entries up to this index have erased
+	Through   uint64          // what Clean will be after the pass
+	Began     registry.Millis // by the caller's clock
+	Rewritten uint64          // the keys that were queued up to this index are written again
+	Fence     uint64          // Pebble's sequence number after the last of these writes; 0 during the first phase
+}
+
+// scrubPass is a scrubRow with what is only kept in memory.
+type scrubPass struct {
+	scrubRow
+
+	// The keys before position are done. After a restart, the next step finds it again from the tables.
+	position []byte
+	progress float64
+}
+
+// tableScrub is the part of a Store that scrubs.
+type tableScrub struct {
+	stepping *semaphore.Weighted // held during each step; guards changes of pass
+	pass     atomic.Pointer[scrubPass]
+	events   tableEvents
+}
+
+// ScrubStatus says how far erased data has left the tables.
+type ScrubStatus struct {
+	Clean    uint64          // no table holds what the Raft entries up to this index have erased
+	Running  bool            // a pass has begun, and needs more calls of ScrubStep
+	Began    registry.Millis // when the latest pass began; 0 if there was none, or CompactErased made it
+	Progress float64         // the share of the tables' bytes that lies behind the running pass; 1 if none runs
+
+	// These count the compactions that ended during a step, since the store was opened.
+	CompactedBytes    uint64 // written by all of them
+	LargestCompaction uint64 // bytes read by the largest
+}
+
+// ScrubStatus returns the current status. It does not wait for a step.
+func (s *Store) ScrubStatus() ScrubStatus {
+	pass := s.scrub.pass.Load()
+	status := ScrubStatus{Clean: pass.Clean, Running: pass.Clean < pass.Through, Began: pass.Began, Progress: 1}
+	if status.Running {
+		status.Progress = pass.progress
+	}
+	status.CompactedBytes, status.LargestCompaction = s.scrub.events.totals()
+	return status
+}
 
 // CompactErased removes the bytes of erased and dropped data from the files of the store. It returns once the files
 // that held them are deleted. It rewrites the SSTables that contain such data, in the worst case all of them. Reads and
 // ApplyBatch continue meanwhile. The caller must also truncate the Raft log up to ErasureIndex, and delete older
 // snapshots of the state.
+//
+// To pace that work, use BeginScrub, ScrubStep and DequeueErasures instead.
 func (s *Store) CompactErased(ctx context.Context) error {
-	s.scrubbing.Lock()
-	defer s.scrubbing.Unlock()
-
-	rows, err := s.scrubQueue()
-	if err != nil || len(rows) == 0 {
+	if err := s.BeginScrub(ctx, 0); err != nil {
 		return err
 	}
+	for s.ScrubStatus().Running {
+		if err := s.ScrubStep(ctx); err != nil {
+			return err
+		}
+	}
+	return s.DequeueErasures(ctx, s.ScrubStatus().Clean)
+}
 
-	// Flushes and compactions keep everything that an open snapshot can read. So first wait until the
-	// snapshots that can read the erased data are closed.
-	if err := waitGroup(ctx, s.snaps.endGeneration()); err != nil {
+// BeginScrub begins a pass for everything that is erased so far, in place of a running one. It does nothing if the latest pass
+// covers all of that.
+func (s *Store) BeginScrub(ctx context.Context, now registry.Millis) error {
+	if err := s.scrub.stepping.Acquire(ctx, 1); err != nil {
+		return err
+	}
+	defer s.scrub.stepping.Release(1)
+
+	row := s.scrub.pass.Load().scrubRow
+	through := s.ErasureIndex()
+	if through <= row.Through {
+		return nil
+	}
+
+	// Flushes and compactions keep everything that an open snapshot can read.
+	if err := s.snaps.awaitOpen(ctx); err != nil {
 		return fmt.Errorf("cannot compact erased data while waiting for readers to finish: %w", err)
 	}
 
-	keys := make([][]byte, len(rows))
-	for i, row := range rows {
-		keys[i] = row[scrubPrefix:]
-	}
-	slices.SortFunc(keys, bytes.Compare)
-	keys = slices.CompactFunc(keys, bytes.Equal)
-
-	if err := s.rewrite(ctx, keys); err != nil {
-		return err
-	}
-	if err := s.Flush(); err != nil {
-		return err
-	}
-	for _, span := range spansOf(keys) {
-		if err := s.db.Compact(ctx, span[0], span[1], false); err != nil {
-			return fmt.Errorf("cannot compact erased data: %w", plainError(err))
-		}
-	}
-
-	if err := s.waitDeleted(ctx); err != nil {
-		return fmt.Errorf("cannot compact erased data while waiting for old files to be deleted: %w", err)
-	}
-	return s.dequeueScrubs(rows)
+	row.Through = through
+	row.Began = now
+	row.Fence = 0
+	return s.savePass(scrubPass{scrubRow: row})
 }
 
-// scrubQueue returns the keys of all rows in spaceScrub.
-func (s *Store) scrubQueue() ([][]byte, error) {
-	prefix := []byte{spaceScrub}
-	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: prefixEnd(prefix)})
+// ScrubStep does the next step of the running pass, if there is one. The work of a step does not grow with the state. Reads and
+// ApplyBatch continue meanwhile. After an error, the next call repeats the step.
+func (s *Store) ScrubStep(ctx context.Context) error {
+	if err := s.scrub.stepping.Acquire(ctx, 1); err != nil {
+		return err
+	}
+	defer s.scrub.stepping.Release(1)
+
+	var err error
+	switch pass := *s.scrub.pass.Load(); {
+	case pass.Clean == pass.Through:
+	case pass.Rewritten < pass.Through:
+		err = s.rewriteStep(ctx, pass)
+	case pass.Fence == 0:
+		err = s.fenceStep(pass)
+	default:
+		err = s.compactStep(ctx, pass)
+	}
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the queue of erased data to wipe: %w", err)
-	}
-	defer it.Close()
-
-	var rows [][]byte
-	for it.First(); it.Valid(); it.Next() {
-		if len(it.Key()) > scrubPrefix {
-			rows = append(rows, bytes.Clone(it.Key()))
-		}
-	}
-	return rows, plainError(it.Error())
-}
-
-// rewrite writes each key again with its current value, so that the next compaction removes the key's old versions.
-// An old version can remain in an SSTable because a snapshot was open when the table was written. A compaction skips
-// that table unless there is a newer write to merge into it.
-func (s *Store) rewrite(ctx context.Context, keys [][]byte) error {
-	for chunk := range slices.Chunk(keys, 64) {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		if err := s.rewriteChunk(chunk); err != nil {
-			return fmt.Errorf("cannot remove erased data from the database files: %w", err)
-		}
+		return fmt.Errorf("cannot remove erased data from the database files: %w", plainError(err))
 	}
 	return nil
 }
 
-// rewriteChunk rewrites a few keys in one batch. It blocks ApplyBatch meanwhile.
-func (s *Store) rewriteChunk(keys [][]byte) error {
-	s.applying.Lock() // otherwise this could overwrite a newer value of ApplyBatch
-	defer s.applying.Unlock()
-	batch := s.db.NewBatch()
-	defer batch.Close()
+// rewritePage is about how many queued keys one step writes again.
+const rewritePage = 1024
 
-	for _, k := range keys {
-		found, err := committed{s.db}.view(k, func(v []byte) error { return batch.Set(k, v, nil) })
-		if err == nil && !found {
-			err = batch.Delete(k, nil)
+func (s *Store) rewriteStep(ctx context.Context, pass scrubPass) error {
+	keys, reached, err := s.queuedKeys(pass.Rewritten, pass.Through, rewritePage)
+	if err != nil {
+		return err
+	}
+	if err := s.rewrite(ctx, keys); err != nil {
+		return err
+	}
+
+	pass.Rewritten = reached
+	return s.savePass(pass)
+}
+
+// fenceStep ends the first phase. Tables that have only later writes are of no concern to this pass.
+func (s *Store) fenceStep(pass scrubPass) error {
+	if err := s.Flush(); err != nil {
+		return err
+	}
+	levels, err := s.db.SSTables()
+	if err != nil {
+		return err
+	}
+
+	pass.Fence = max(newestWrite(levels), 1)
+	if err := s.savePass(pass); err != nil {
+		return err
+	}
+	return s.Flush() // or a crash would make the pass start over, with a later fence
+}
+
+// compactStep pushes the next table down. If none is left, it ends the pass.
+func (s *Store) compactStep(ctx context.Context, pass scrubPass) error {
+	more, err := s.seekTable(&pass)
+	if err != nil {
+		return err
+	}
+
+	if more {
+		if err := s.compactRange(ctx, pass.position, keyAfter(pass.position)); err != nil {
+			return err
 		}
+		// Seek at once, before new writes sink to this position.
+		more, err = s.seekTable(&pass)
 		if err != nil {
 			return err
 		}
 	}
-	return batch.Commit(pebble.NoSync)
-}
-
-// dequeueScrubs deletes these rows of spaceScrub. Their keys contain a Raft index, so a key that a later entry has
-// queued again stays in the queue.
-func (s *Store) dequeueScrubs(rows [][]byte) error {
-	batch := s.db.NewBatch()
-	defer batch.Close()
-	for _, k := range rows {
-		if err := batch.Delete(k, nil); err != nil {
-			return err
-		}
-	}
-	if err := batch.Commit(pebble.NoSync); err != nil {
-		return fmt.Errorf("cannot update the list of erased data that is waiting to be wiped from disk: %w", err)
-	}
-	return nil
-}
-
-// spansOf returns the key ranges to compact for keys, which must be sorted.
-func spansOf(keys [][]byte) (spans [][2][]byte) {
-	if len(keys) <= maxSingleKeys {
-		for _, k := range keys {
-			spans = append(spans, [2][]byte{k, append(bytes.Clone(k), 0)})
-		}
-		return spans
-	}
-	// One range for each key space, which is the first byte of a key.
-	for i, k := range keys {
-		if i == 0 || k[0] != keys[i-1][0] {
-			spans = append(spans, [2][]byte{{k[0]}, prefixEnd(k[:1])})
-		}
-	}
-	return spans
-}
-
-// waitDeleted waits until all obsolete files are deleted.
-func (s *Store) waitDeleted(ctx context.Context) error {
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for s.Metrics().ObsoleteFiles > 0 {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-tick.C:
-		}
-	}
-	return nil
-}
-
-// waitGroup is like wg.Wait, but returns early when ctx ends. Its goroutine then keeps running until wg is done.
-func waitGroup(ctx context.Context, wg interface{ Wait() }) error {
-	done := make(chan struct{})
-	go func() {
-		wg.Wait()
-		close(done)
-	}()
-
-	select {
-	case <-done:
+	if more {
+		s.scrub.pass.Store(&pass)
 		return nil
-	case <-ctx.Done():
-		return ctx.Err()
 	}
+
+	if err := s.awaitDeletions(ctx); err != nil {
+		return err
+	}
+	pass.Clean = pass.Through
+	return s.savePass(pass)
+}
+
+// savePass stores the pass. It becomes durable with the next flush, and never before the writes that precede it.
+func (s *Store) savePass(pass scrubPass) error {
+	value, err := encodeRow(&pass.scrubRow)
+	if err != nil {
+		return err
+	}
+	if err := s.db.Set(keyScrub, value, pebble.NoSync); err != nil {
+		return fmt.Errorf("cannot save the progress of the scrub: %w", err)
+	}
+	s.scrub.pass.Store(&pass)
+	return nil
+}
+
+func (s *Store) loadPass() error {
+	var pass scrubPass
+	_, err := committed{s.db}.view(keyScrub, func(v []byte) error { return decodeRow(v, &pass.scrubRow) })
+	if err != nil {
+		return fmt.Errorf("row %s: %w", keyScrub, err)
+	}
+	s.scrub.pass.Store(&pass)
+	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
@@ -21,7 +22,7 @@ import (
 //   - Registry time is the leader's clock, as recorded in each Raft entry.
 
 // Store is the state of one node. Only one goroutine at a time may call ApplyBatch. All other methods except
-// Close are safe for concurrent use. Of these, only CompactErased, SetConfiguration, FollowLog, TrySeal and
+// Close are safe for concurrent use. Of these, only CompactErased, ScrubStep, SetConfiguration, FollowLog, TrySeal and
 // UpdateCounts wait for ApplyBatch.
 type Store struct {
 	// From Options.
@@ -50,9 +51,9 @@ type Store struct {
 	orgCounts    organisationCounter
 	passportScan *passportScan // nil unless UpdateCounts is scanning; guarded by applying
 
-	notifier  notifier
-	scrubbing sync.Mutex // allows one CompactErased at a time
-	applying  sync.Mutex // held by ApplyBatch, and briefly by CompactErased, SetConfiguration, FollowLog and UpdateCounts
+	notifier notifier
+	scrub    *tableScrub
+	applying sync.Mutex // held by ApplyBatch, and briefly by ScrubStep, SetConfiguration, FollowLog and UpdateCounts
 }
 
 // visibleState is the part of the state that is kept in memory, as of one commit. It is immutable once it is stored in
@@ -79,8 +80,11 @@ func Open(dir string, o Options) (*Store, error) {
 	o = o.withDefaults()
 	d := newDiskHealth(o.FS, dir, o.OnBackgroundError)
 	d.readOnly = o.ReadOnly
+	scrub := &tableScrub{stepping: semaphore.NewWeighted(1)}
+
 	popts := o.pebble(d)
 	defer popts.Cache.Unref()
+	scrub.events.listen(popts.EventListener)
 	db, err := pebble.Open(dir, popts)
 	if err != nil {
 		d.close()
@@ -97,10 +101,15 @@ func Open(dir string, o Options) (*Store, error) {
 		versions: newVersionTable(),
 		orgs:     newOrganisationCache(),
 		chunk:    logChunk,
+		scrub:    scrub,
 	}
 	s.notifier.notify(true, true, true) // creates the channels
 
-	if err := s.load(); err != nil {
+	err = s.load()
+	if err == nil {
+		err = s.loadPass()
+	}
+	if err != nil {
 		d.close()
 		return nil, errors.Join(fmt.Errorf("cannot open the state in %s: %w", dir, err), db.Close())
 	}

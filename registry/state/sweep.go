@@ -33,7 +33,7 @@ func (a *applier) erase(before, tombstone *record) error {
 	if err := a.removeSalt(before.Op.Position); err != nil {
 		return err
 	}
-	a.w.scrub(before.ref.key())
+	a.queueScrub(before.ref.key())
 	if err := a.schedule(0, purgeErased, before.ref); err != nil { // time 0 is always due
 		return err
 	}
@@ -60,7 +60,7 @@ func (a *applier) removeSalt(position uint64) error {
 	}
 
 	row.entry.Salt = nil
-	a.w.scrub(key)
+	a.queueScrub(key)
 	return a.w.set(key, row.encode())
 }
 
@@ -169,7 +169,7 @@ func (a *applier) purgeRow(r ref, key []byte) error {
 	if err := a.purgeDependents(r, key); err != nil {
 		return err
 	}
-	a.w.scrub(key)
+	a.queueScrub(key)
 	return a.w.del(key)
 }
 
@@ -202,7 +202,7 @@ func (a *applier) purgeDependents(r ref, key []byte) error {
 			return err
 		}
 		known := statementKey(registry.OpID(row.Message.message().Name()))
-		a.w.scrub(known)
+		a.queueScrub(known)
 		return a.w.del(known)
 	}
 }

@@ -14,7 +14,13 @@ const tableBufferBytes = 256 << 10
 
 // tableBufferFS buffers the writes to new SSTables. Pebble writes a table from start to end, and syncs it before it reads it or
 // lists it in the manifest. So a write that fails late fails the sync, and with it the flush or compaction.
-type tableBufferFS struct{ vfs.FS }
+type tableBufferFS struct {
+	vfs.FS
+	closing <-chan struct{} // closed after the store's last flush
+}
+
+// errClosing aborts a running compaction, for which Pebble's Close would otherwise wait.
+var errClosing = errors.New("the state is being closed")
 
 // Unwrap implements vfs.FS.
 func (fs tableBufferFS) Unwrap() vfs.FS { return fs.FS }
@@ -25,17 +31,25 @@ func (fs tableBufferFS) Create(name string, category vfs.DiskWriteCategory) (vfs
 	if err != nil || !strings.HasSuffix(name, ".sst") {
 		return file, err
 	}
-	return &bufferedTable{File: file, buffer: bufio.NewWriterSize(file, tableBufferBytes)}, nil
+	return &bufferedTable{File: file, buffer: bufio.NewWriterSize(file, tableBufferBytes), closing: fs.closing}, nil
 }
 
 // bufferedTable is a table that is being written. After one failed write, all further writes and syncs fail.
 type bufferedTable struct {
 	vfs.File
-	buffer *bufio.Writer
+	buffer  *bufio.Writer
+	closing <-chan struct{}
 }
 
 // Write implements io.Writer.
-func (t *bufferedTable) Write(b []byte) (int, error) { return t.buffer.Write(b) }
+func (t *bufferedTable) Write(b []byte) (int, error) {
+	select {
+	case <-t.closing:
+		return 0, errClosing
+	default:
+		return t.buffer.Write(b)
+	}
+}
 
 // Sync implements vfs.File.
 func (t *bufferedTable) Sync() error {

@@ -28,7 +28,7 @@ func TestBufferedTableIsWrittenOrFailsAtEachSync(t *testing.T) {
 				}
 				return nil
 			}))
-			table, err := tableBufferFS{disk}.Create(name, vfs.WriteCategoryUnspecified)
+			table, err := tableBufferFS{FS: disk}.Create(name, vfs.WriteCategoryUnspecified)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -47,5 +47,18 @@ func TestBufferedTableIsWrittenOrFailsAtEachSync(t *testing.T) {
 				t.Errorf("after %s, the file has %d of %d bytes", ending, info.Size(), len(content))
 			}
 		}
+	}
+}
+
+func TestClosingAbortsTableWrites(t *testing.T) {
+	t.Parallel()
+	closing := make(chan struct{})
+	table, err := tableBufferFS{FS: vfs.NewMem(), closing: closing}.Create("1.sst", vfs.WriteCategoryUnspecified)
+	must(t, err)
+	defer table.Close()
+
+	close(closing)
+	if _, err := table.Write([]byte("block")); err != errClosing {
+		t.Errorf("got %v, want %v", err, errClosing)
 	}
 }

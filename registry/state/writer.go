@@ -179,12 +179,6 @@ func (w *writer) addRow(key []byte, row any) error {
 	return nil
 }
 
-// scrub queues a key for CompactErased, which wipes its old versions from this node's files.
-func (w *writer) scrub(key []byte) {
-	w.add(scrubKey(w.applied.Index, key), []byte{})
-	w.applied.Erasure = w.applied.Index
-}
-
 // keysWithPrefix returns up to limit keys with this prefix, in order. It sees the buffered writes.
 func (w *writer) keysWithPrefix(prefix []byte, limit int) ([][]byte, error) {
 	return w.keysFrom(prefix, prefix, limit)

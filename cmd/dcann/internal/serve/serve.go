@@ -66,7 +66,8 @@ func (s *serveFlags) add(f *pflag.FlagSet) {
 	c.MinFree = node.DefaultMinFree
 	f.Var(process.Size[uint64]{Bytes: &c.MinFree}, "min-free", "free disk below which writes are refused, in bytes or as 512MiB")
 	f.Var(process.Size[int64]{Bytes: &c.LogBytes}, "log-bytes", "log kept for nodes that were away, in bytes or as 256MiB (default 256MiB)")
-	f.DurationVar(&c.ScrubEvery, "scrub-every", node.DefaultScrubEvery, "how often erased data is made to leave the files")
+	f.DurationVar(&c.EraseWithin, "erase-within", 0, "deadline for erased data to leave the files (default 7d, or 3 times --scrub-every if more)")
+	f.DurationVar(&c.ScrubEvery, "scrub-every", 0, "shortest time between rewrites of tables with erased data; if set alone, also the longest (default 1h)")
 	f.DurationVar(&c.ShutdownDelay, "shutdown-delay", 0, "how long to serve on at a stop while /readyz fails, for load balancers")
 	f.DurationVar(&c.ShutdownGrace, "shutdown-grace", node.DefaultShutdownGrace, "how long requests may take to end at a stop")
 	f.Var(process.Size[int64]{Bytes: &c.CacheBytes}, "cache-bytes", "memory for blocks of the state on disk (default 128MiB, or less under a memory limit)")

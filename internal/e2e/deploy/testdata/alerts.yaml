@@ -72,6 +72,10 @@ DcannNodePortCrowded: {at: 12, fires: [dcann_node_strangers_closed_total 0+5x12]
 DcannLogLinesDropped: {at: 1, fires: [dcann_log_lines_dropped_total 0 1], quiet: [dcann_log_lines_dropped_total 7 7]}
 
 DcannDiskFull: {at: 1, fires: [dcann_disk_low 0 1], quiet: [dcann_disk_low 1 0]}
+DcannErasureLate:
+  at: 1
+  fires: [dcann_erasure_oldest_pending_seconds 550000x1 & dcann_erasure_deadline_seconds 604800x1]
+  quiet: [dcann_erasure_oldest_pending_seconds 510000x1 & dcann_erasure_deadline_seconds 604800x1]
 DcannDiskHangs: {at: 1, fires: [dcann_raft_log_stalled_seconds 0 4], quiet: [dcann_raft_log_stalled_seconds 0 2]}
 DcannDiskSlow:
   at: 12

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/state"
 )
 
 // DiskFullRetryAfter is the Retry-After for a client whose write is refused for lack of space. It is long, because an
@@ -32,9 +33,31 @@ func NewFreeSpace(disk Disk, dir string, reserve uint64) *FreeSpace {
 	return f
 }
 
-// Check returns an error of kind Unavailable if less than the reserve is free. It measures at most once a second. While one
-// call measures, concurrent calls use the previous measurement.
-func (f *FreeSpace) Check() error {
+// Priority says how much of the reserve a write may use.
+type Priority int
+
+// The priorities of writes.
+const (
+	Ordinary  Priority = iota // uses none of the reserve
+	Urgent                    // a recovery, whose window does not wait for a disk, or a status such as a suspension
+	Essential                 // a seal or another entry of the node's own; without seals, all proofs expire
+)
+
+// floor returns how many bytes must be free for a write.
+func (f *FreeSpace) floor(priority Priority) uint64 {
+	switch priority {
+	case Urgent:
+		return f.reserve / 2
+	case Essential:
+		oneFlush := min(state.DefaultMemTableBytes, f.reserve/2)
+		return max(f.reserve/4, oneFlush)
+	}
+	return f.reserve
+}
+
+// Check returns an error of kind Unavailable if too little is free for a write of this priority. It measures at most once a second.
+// While one call measures, concurrent calls use the previous measurement.
+func (f *FreeSpace) Check(priority Priority) error {
 	now := int64(clock.Steady())
 	measuredAt := f.measuredAt.Load()
 	outdated := measuredAt == 0 || now-measuredAt > int64(time.Second)
@@ -43,13 +66,13 @@ func (f *FreeSpace) Check() error {
 	}
 
 	free := f.Free()
-	if free >= f.reserve {
+	if free >= f.floor(priority) {
 		return nil
 	}
 	return &registry.Error{
 		Kind: registry.Unavailable,
 		Detail: fmt.Sprintf("the registry's disk is nearly full, %d MiB free: expected at least %d MiB; nothing was written",
-			free>>20, f.reserve>>20),
+			free>>20, f.floor(priority)>>20),
 		RetryAfter: DiskFullRetryAfter,
 	}
 }

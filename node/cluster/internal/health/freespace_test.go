@@ -11,7 +11,7 @@ func TestFreeSpaceIsKnownFromTheBeginning(t *testing.T) {
 	t.Parallel()
 	f := NewFreeSpace(LocalDisk{}, t.TempDir(), 1)
 	f.measuredAt.Store(int64(clock.Steady())) // as if another caller were measuring
-	if err := f.Check(); err != nil {
+	if err := f.Check(Ordinary); err != nil {
 		t.Error(err)
 	}
 }

@@ -28,8 +28,9 @@ type Storage struct {
 	probeErr      lifecycle.LastError
 	probeLatency  Latency
 	appendLatency Latency
-	stuckSamples  atomic.Int64 // consecutive samples in which an entry was waiting and nothing was applied
-	wasExhausted  atomic.Bool  // the last result of Exhausted
+	stuckSamples  atomic.Int64                    // consecutive samples in which an entry was waiting and nothing was applied
+	wasExhausted  atomic.Bool                     // the last result of Exhausted
+	refusal       atomic.Pointer[snapshotRefusal] // nil unless the last snapshot that was offered did not fit
 
 	// The previous sample. Only the Monitor's goroutine uses these fields.
 	lastWrites   raftlog.Histogram
@@ -91,6 +92,9 @@ func (s *Storage) hasUnappliedCommand() bool {
 
 // checkWritable returns why nothing can be stored, or nil.
 func (s *Storage) checkWritable() error {
+	if err := s.SnapshotRefusal(); err != nil {
+		return err
+	}
 	if free := s.Space.Free(); free < s.Space.reserve {
 		return fmt.Errorf("this node's disk is nearly full, %d MiB free: expected at least %d MiB", free>>20, s.Space.reserve>>20)
 	}
@@ -146,4 +150,37 @@ func (s *Storage) Exhausted() bool {
 	exhausted := s.Space.Free() < minRoom && (s.wasExhausted.Load() || s.Log.Full())
 	s.wasExhausted.Store(exhausted)
 	return exhausted
+}
+
+// snapshotRefusal says why and when this node has refused a snapshot.
+type snapshotRefusal struct {
+	err error
+	at  time.Time
+}
+
+// refusalLasts is how long a refusal counts as a fault. A leader repeats its offer sooner.
+const refusalLasts = 15 * time.Second
+
+// CheckRoomForSnapshot returns an error if a snapshot of this size does not fit beside the state in dir. The node cannot catch up
+// then, so the error also becomes its fault.
+func (s *Storage) CheckRoomForSnapshot(dir string, size uint64) error {
+	needed := size + fsm.ReceiveReserve
+	free, err := s.Space.disk.Free(dir)
+	if err != nil || free >= needed {
+		s.refusal.Store(nil)
+		return nil
+	}
+
+	err = fmt.Errorf("this node's disk has no room for a copy of the state, %d MiB free: expected at least %d MiB", free>>20, needed>>20+1)
+	s.refusal.Store(&snapshotRefusal{err, time.Now()})
+	return err
+}
+
+// SnapshotRefusal returns the error of CheckRoomForSnapshot, if that was called lately.
+func (s *Storage) SnapshotRefusal() error {
+	refusal := s.refusal.Load()
+	if refusal == nil || time.Since(refusal.at) >= refusalLasts {
+		return nil
+	}
+	return refusal.err
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/node/raftlog"
@@ -27,20 +28,19 @@ const (
 	shrinkRetryDelay    = 10 * time.Minute // after a failed rewrite
 )
 
-// Compactor truncates the Raft log and shrinks its file. It also removes erased data (scrub.go). It is safe for concurrent use.
+// Compactor truncates the Raft log and shrinks its file. It is safe for concurrent use.
 type Compactor struct {
 	MaxLogBytes int64                // the limit of the log
 	MinFree     uint64               // the bytes that must stay free on the disk
 	MeasureFree func() uint64        // returns the free bytes on the disk
 	OnChange    func(message string) // logs an event for the operator
 
-	Life    *lifecycle.Lifetime
-	Raft    SnapshotRaft
-	Log     *raftlog.Log
-	State   *state.Store
-	Scrubs  ScrubRecord
-	Machine *fsm.Machine
-	Leader  Leader
+	Life      *lifecycle.Lifetime
+	Raft      SnapshotRaft
+	Log       *raftlog.Log
+	State     *state.Store
+	Machine   *fsm.Machine
+	Retention *Retention
 
 	// Compacting is held while the log is truncated or its file is rewritten.
 	Compacting lifecycle.Mutex
@@ -52,7 +52,7 @@ func (c *Compactor) trimIfDue() {
 	if size <= c.MaxLogBytes {
 		return
 	}
-	sendingSnapshot := c.Machine.Snapshots().KeepLog()
+	sendingSnapshot := c.Machine.Snapshots().KeepLog() || c.Retention.Own() != 0
 	if sendingSnapshot && size <= SnapshotLogFactor*c.MaxLogBytes {
 		return
 	}
@@ -102,23 +102,48 @@ func (c *Compactor) Truncate(keep uint64) error {
 	return c.Life.Await(context.Background(), future)
 }
 
-// truncateThrough deletes all entries up to and including index. If it returns nil, the state holds them durably. The caller
-// holds Compacting.
+// truncateThrough deletes all entries up to and including index, and no others. It flushes the state first, unless that holds them
+// durably. The caller holds Compacting.
 func (c *Compactor) truncateThrough(index uint64) error {
-	keep := max(c.Raft.LastIndex(), index+1) - index // the entries after index, and at least one
-	if err := c.Truncate(keep); err != nil {
-		return fmt.Errorf("cannot truncate the Raft log after entry %d: %w", index, err)
+	first, last, err := c.Log.Bounds()
+	if err != nil || last == 0 || first > index {
+		return err
+	}
+	if applied, _ := c.State.Applied(); index > applied || index >= last {
+		return fmt.Errorf("the Raft log still needs entry %d: it ends at %d, and is applied up to %d", index, last, applied)
 	}
 
-	first, err := c.Log.FirstIndex()
+	durable, err := c.State.DurableIndex()
 	if err != nil {
 		return err
 	}
-	if first <= index {
-		return fmt.Errorf("old entries were not removed: the Raft log still begins at entry %d, but should begin after entry %d",
-			first, index)
+	if durable <= index {
+		if err := c.Machine.Flush(); err != nil {
+			return err
+		}
 	}
-	return nil
+	return c.Log.DeleteRange(first, index)
+}
+
+// verifyLog reads the whole Raft log. If an entry is damaged, it truncates the log through that entry, because this node could
+// not send it to a follower. It returns an error even if that repair works, so that the operator checks the disk.
+func (c *Compactor) verifyLog(ctx context.Context) error {
+	damaged, err := c.Log.Scan(ctx)
+	if err != nil || damaged == 0 {
+		return err
+	}
+
+	c.Compacting.Lock()
+	defer c.Compacting.Unlock()
+
+	if err := c.truncateThrough(damaged); err != nil {
+		return fmt.Errorf("entry %d of the Raft log is damaged and cannot be cut off (by truncating the log): %w: "+
+			"check again in a minute; if that does not help, %s",
+			damaged, err, boltlog.Wipe)
+	}
+	return fmt.Errorf("entry %d of the Raft log was damaged: the node has cut it off the log with all earlier entries, "+
+		"since its state already includes the entry. Nothing is lost, and later checks will not report this damage. "+
+		"Check the disk, which may be failing", damaged)
 }
 
 // Run calls Shrink periodically, until the node closes.
@@ -147,5 +172,5 @@ func (c *Compactor) Shrink() error {
 
 	c.Compacting.Lock()
 	defer c.Compacting.Unlock()
-	return c.Log.Rewrite()
+	return c.Log.RewriteContext(c.Life.Context())
 }

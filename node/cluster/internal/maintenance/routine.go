@@ -51,6 +51,7 @@ func (r *Routine) Run() {
 		}
 
 		last = r.flushIfDue(last)
+		r.Compactor.Retention.update()
 		r.Compactor.trimIfDue()
 		_ = r.Clock.Save() // stores what is known about this machine's clock, for the next start
 		r.ProposeDueTick()

@@ -1,86 +1,242 @@
 package maintenance
 
-// This file removes two kinds of unwanted entries from the Raft log: erased personal data, and damaged entries.
+// This file removes erased data from a node's directory. An erasure deletes a record from the state, but its bytes remain in three
+// places: the state's older tables (scrub_tables.go), the Raft log (scrub_log.go), and snapshots. The node is clean up to the lowest
+// index of the three.
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"math"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
 
-	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/registry/state"
 )
 
-// Scrub removes erased data from this node's files. An erasure deletes a record from the state, but its bytes remain in old
-// log entries, in the free pages of the log's file, and in the state's older tables.
-func (c *Compactor) Scrub(ctx context.Context) error {
-	release, err := c.Life.AcquireState()
+// Scrubber removes erased data from the files by a deadline, in bounded steps. It is safe for concurrent use.
+type Scrubber struct {
+	Schedule
+	MinFree     uint64               // the bytes that must stay free on the disk
+	MeasureFree func() uint64        // returns the free bytes on the disk
+	Now         func() time.Time     // the wall clock
+	OnChange    func(message string) // logs an event for the operator
+
+	Life      *lifecycle.Lifetime
+	State     *state.Store
+	StateDir  *fsm.Dir // nil if this node makes no snapshots
+	Compactor *Compactor
+	Retention *Retention
+	Scrubs    ScrubRecord
+	Leader    Leader
+
+	logClean  atomic.Uint64   // since this start, the log's file was rewritten without the entries up to this index
+	recording lifecycle.Mutex // held while the progress is recorded
+
+	tablesFault, logFault lifecycle.LastError
+
+	mu         sync.Mutex
+	oldest     uint64    // the Raft index that Pending last found at the head of the queue
+	oldestSeen time.Time // when it first found it there; zero while nothing waits
+}
+
+// RunTables scrubs the tables until the node closes.
+func (s *Scrubber) RunTables() {
+	s.repeat(&s.tablesFault, func(ctx context.Context) error {
+		if err := s.scrubDueTables(ctx); err != nil {
+			return err
+		}
+		return s.recordProgress(ctx)
+	})
+}
+
+// RunLog scrubs the Raft log and ends overdue snapshots, until the node closes. It does not wait for a slow compaction.
+func (s *Scrubber) RunLog() {
+	var lastRewrite time.Time
+	s.repeat(&s.logFault, func(ctx context.Context) error {
+		s.Pending() // notes when an erasure without a usable time began to wait
+		snapshotErr := s.expireSnapshots()
+		if time.Since(lastRewrite) < s.logRewriteInterval() {
+			return snapshotErr
+		}
+
+		rewritten, err := s.scrubOldEntries(ctx)
+		if rewritten {
+			lastRewrite = time.Now()
+		}
+		return errors.Join(snapshotErr, err)
+	})
+}
+
+// repeat runs a job at each tick, and keeps its error in fault. It logs when the job begins to fail, and when it works again.
+func (s *Scrubber) repeat(fault *lifecycle.LastError, job func(context.Context) error) {
+	ctx := s.Life.Context()
+	s.Life.Repeat(s.tick(), func() {
+		if s.Life.Err() != nil {
+			return
+		}
+		err := job(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+
+		wasFailing := fault.Get() != nil
+		fault.Set(err)
+		switch {
+		case err != nil && !wasFailing:
+			s.OnChange(fmt.Sprintf("scrub failed, erased data is still in the files: %v", err))
+		case err == nil && wasFailing:
+			s.OnChange("the scrub works again")
+		}
+	})
+}
+
+// ScrubNow removes everything that is erased so far, at full speed. It keeps no Raft entries for followers. It ends no snapshot: if
+// one still holds erased data, the error names it.
+func (s *Scrubber) ScrubNow(ctx context.Context) error {
+	release, err := s.Life.AcquireState()
 	if err != nil {
 		return err
 	}
 	defer release()
-	ctx, cancel := c.Life.Bind(ctx)
+	ctx, cancel := s.Life.Bind(ctx)
 	defer cancel()
 
-	c.Compacting.Lock()
-	defer c.Compacting.Unlock()
-	if c.State.ErasureIndex() == c.Scrubs.Scrubbed() {
-		return nil // nothing was erased since the last scrub
+	if s.isClean() {
+		return nil
 	}
-
-	erasure, err := c.ensureEntryAfterErasure(ctx)
+	erasure, err := s.ensureEntryAfterErasure(ctx)
 	if err != nil {
 		return err
 	}
-	if err := c.truncateThrough(erasure); err != nil {
-		return fmt.Errorf("cannot remove erased data from the Raft log up to entry %d: %w", erasure, err)
-	}
-	if err := c.Log.Rewrite(); err != nil {
-		return fmt.Errorf("cannot rewrite the Raft log: %w", err)
-	}
-	if err := c.State.CompactErased(ctx); err != nil {
+
+	if err := s.scrubLogThrough(ctx, erasure); err != nil {
 		return err
 	}
-
-	// Record the success last, so that an interrupted scrub is repeated.
-	return c.Scrubs.NoteScrubbed(erasure)
-}
-
-// ensureEntryAfterErasure returns the Raft index of the latest erasure, once the log has an entry after it. Raft never deletes its
-// last entry. So if the erasure is the last one, a leader appends a tick, an entry without a client's command. Applying the tick
-// can carry out another erasure whose time has come, hence the loop.
-func (c *Compactor) ensureEntryAfterErasure(ctx context.Context) (uint64, error) {
-	for {
-		erasure := c.State.ErasureIndex()
-		if c.Raft.LastIndex() > erasure {
-			return erasure, nil
-		}
-
-		if c.Leader.Leading() == nil {
-			return 0, calls.ErrNoLeader
-		}
-		if _, err := c.Leader.AppendTick(ctx); err != nil {
-			return 0, err
-		}
-	}
-}
-
-// verifyLog reads the whole Raft log. If an entry is damaged, it truncates the log through that entry, because this node could
-// not send it to a follower. It returns an error even if that repair works, so that the operator checks the disk.
-func (c *Compactor) verifyLog(ctx context.Context) error {
-	damaged, err := c.Log.Scan(ctx)
-	if err != nil || damaged == 0 {
+	if err := s.scrubTablesThrough(ctx, erasure); err != nil {
 		return err
 	}
-
-	c.Compacting.Lock()
-	defer c.Compacting.Unlock()
-
-	if err := c.truncateThrough(damaged); err != nil {
-		return fmt.Errorf("entry %d of the Raft log is damaged and cannot be cut off (by truncating the log): %w: "+
-			"check again in a minute; if that does not help, %s",
-			damaged, err, boltlog.Wipe)
+	if err := s.recordProgress(ctx); err != nil {
+		return err
 	}
-	return fmt.Errorf("entry %d of the Raft log was damaged: the node has cut it off the log with all earlier entries, "+
-		"since its state already includes the entry. Nothing is lost, and later checks will not report this damage. "+
-		"Check the disk, which may be failing", damaged)
+	return s.checkSnapshots(erasure)
+}
+
+// checkSnapshots returns an error that names the snapshots with data that the entries up to index have erased.
+func (s *Scrubber) checkSnapshots(index uint64) error {
+	var names []string
+	for _, snapshot := range s.StateDir.Snapshots() {
+		if snapshot.Clean < index {
+			names = append(names, snapshot.String())
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return calls.Unavailable("erased data has left the Raft log and the tables, but is still in these snapshots: %s: "+
+		"wait for their end, or stop what reads them", strings.Join(names, ", "))
+}
+
+func (s *Scrubber) expireSnapshots() error {
+	expired, err := s.StateDir.ExpireSnapshots(s.State.ErasureIndex(), s.snapshotLifetime())
+	for _, snapshot := range expired {
+		s.OnChange(fmt.Sprintf("removing the snapshot %s, which keeps erased data and is older than a third of erase-within: "+
+			"its reader fails; make that faster, or raise erase-within", snapshot))
+	}
+	if err != nil {
+		return fmt.Errorf("a snapshot cannot be removed: %w", err)
+	}
+	return nil
+}
+
+// recordProgress forgets the erasures that have left all files.
+func (s *Scrubber) recordProgress(ctx context.Context) error {
+	if !s.recording.LockContext(ctx) {
+		return ctx.Err()
+	}
+	defer s.recording.Unlock()
+
+	clean := min(s.State.ScrubStatus().Clean, s.logCleanIndex())
+	for _, snapshot := range s.StateDir.Snapshots() {
+		clean = min(clean, snapshot.Clean)
+	}
+	if clean <= s.recorded() && !s.isQueued(clean) {
+		return nil
+	}
+
+	if err := s.State.DequeueErasures(ctx, clean); err != nil {
+		return err
+	}
+	return s.Scrubs.NoteScrubbed(clean) // last, so that an interrupted step is repeated
+}
+
+// recorded returns the index up to which the record says that all files are clean. A record beyond the last erasure is damaged.
+func (s *Scrubber) recorded() uint64 {
+	index := s.Scrubs.Scrubbed()
+	if index > s.State.ErasureIndex() {
+		return 0
+	}
+	return index
+}
+
+// isClean reports whether no erasure waits. The record alone does not tell: an installed snapshot brings another node's tables.
+func (s *Scrubber) isClean() bool {
+	return s.recorded() == s.State.ErasureIndex() && !s.isQueued(math.MaxUint64)
+}
+
+// isQueued reports whether an erasure up to index is still in the state's queue, or that is unknown.
+func (s *Scrubber) isQueued(index uint64) bool {
+	oldest, _, err := s.State.OldestErasure()
+	if err != nil {
+		return true
+	}
+	return oldest != 0 && oldest <= index
+}
+
+// Pending returns the age of the oldest erasure that is still in a file, or 0 if there is none. An erasure whose time is unknown or
+// in the future counts from when this process found it.
+func (s *Scrubber) Pending() time.Duration {
+	clean := s.isClean()
+	index, at, _ := s.State.OldestErasure() // after an error, the time is unknown
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if clean {
+		s.oldestSeen = time.Time{}
+		return 0
+	}
+	if s.oldestSeen.IsZero() || index != s.oldest {
+		s.oldest = index
+		s.oldestSeen = time.Now()
+	}
+
+	age := max(time.Since(s.oldestSeen), time.Millisecond)
+	if at != 0 {
+		age = max(age, s.Now().Sub(at.Time()))
+	}
+	return age
+}
+
+// Fault returns why the periodic scrub makes no progress, or nil. It never waits.
+func (s *Scrubber) Fault() error {
+	if err := s.tablesFault.Get(); err != nil {
+		return err
+	}
+	return s.logFault.Get()
+}
+
+// checkRoom returns an error unless so many bytes can be written without going below MinFree, which would stop clients' writes.
+func (s *Scrubber) checkRoom(bytes uint64) error {
+	free := s.MeasureFree()
+	if free >= s.MinFree && free-s.MinFree >= bytes {
+		return nil
+	}
+	return fmt.Errorf("the disk has %d MiB free, and rewriting the files needs %d MiB more than min-free: make space",
+		free>>20, bytes>>20+1)
 }

@@ -66,8 +66,8 @@ func (d *stallDetector) hangs(now time.Time, stalled time.Duration) bool {
 }
 
 // Alive is the liveness check. It returns nil once Raft's main loop and the disk have responded, and the state machine is idle.
-// It also returns nil if the state machine makes progress or waits for disk space, since a restart would not help then. If ctx
-// ends first, it returns the error of ctx.
+// It also returns nil if the state machine makes progress, or waits for disk space or for the sender of a snapshot, since a
+// restart would not help then. If ctx ends first, it returns the error of ctx.
 func (w *Watchdog) Alive(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -89,7 +89,7 @@ func (w *Watchdog) Alive(ctx context.Context) error {
 		case <-pending:
 			pending = nil
 		case <-ticker.C:
-			if w.Machine.Progress() != initial || w.State.DiskError() != nil {
+			if w.Machine.Progress() != initial || w.Machine.AwaitsSender() || w.State.DiskError() != nil {
 				return nil
 			}
 		case <-ctx.Done():

@@ -25,6 +25,12 @@ type Eligibility struct {
 // MayVote reports whether the member that sent this status report may be promoted. If not, blocker says what it lacks. blocker
 // is zero for a replica (a node that never votes), and for a member whose report is too old to decide.
 func (e *Eligibility) MayVote(member report.Received) (ok bool, blocker wire.Sickness) {
+	for _, fault := range member.Faults {
+		if member.RefusesSnapshot && fault.Ability == wire.AbilityStore { // it will not catch up by itself
+			return false, fault
+		}
+	}
+
 	_, configIndex := e.CommittedMembers()
 	if !isPromotable(member, configIndex, time.Now()) {
 		return false, wire.Sickness{}

@@ -45,6 +45,12 @@ type Report struct {
 
 	// Settings names the optional settings that the node has and that a leader uses. It is nil from an older release.
 	Settings []string `cbor:"20,keyasint"`
+
+	// KeepFrom is the first Raft entry that a receiver of this node's snapshots needs, or 0.
+	KeepFrom uint64 `cbor:"21,keyasint,omitempty"`
+
+	// RefusesSnapshot says that the node cannot catch up, for lack of disk space. Faults has the details.
+	RefusesSnapshot bool `cbor:"22,keyasint,omitempty"`
 }
 
 // Received is a Report as the leader received it.

@@ -3,6 +3,8 @@ package transport
 // This file declares what the package needs from the rest of the node.
 
 import (
+	"time"
+
 	"github.com/hashicorp/raft"
 )
 
@@ -12,8 +14,10 @@ type Raft interface {
 	Started() <-chan struct{}
 	State() raft.RaftState
 	IsLeader() bool
+	LeaderName() string
 	CurrentTerm() uint64
 	LastIndex() uint64
+	LastContact() time.Time
 	Members() raft.Configuration
 }
 

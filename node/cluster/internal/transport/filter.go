@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -24,6 +25,9 @@ type FilterConfig struct {
 	Candidacy     Candidacy
 	Replication   *Replication
 	FormerMembers *FormerMembers // nil if no recovery left a member behind
+
+	OfferSnapshot func(name string, size int64) error          // returns an error if the member has no room for a snapshot
+	BeginTransfer func(name string, index uint64) (end func()) // keeps the entries that follow a snapshot for its receiver
 }
 
 // Filter is the raft.Transport that Raft uses. It holds back or corrects the messages that would trigger known defects of
@@ -33,7 +37,8 @@ type Filter struct {
 	raft.Transport // the unfiltered transport
 	FilterConfig
 
-	accepted chan raft.RPC // read by Raft's main loop
+	accepted  chan raft.RPC // read by Raft's main loop
+	receiving atomic.Bool   // that loop is reading a snapshot
 }
 
 // NewFilter wraps a transport. No message reaches Raft until Run is called.
@@ -57,17 +62,25 @@ func (f *Filter) Run() {
 	for {
 		select {
 		case rpc := <-f.Transport.Consumer():
-			if rpc.Reader != nil {
-				rpc.Reader = snapshotReader{source: rpc.Reader, onTimeout: f.interruptSnapshot}
-			}
-			if f.Accept(rpc) {
-				f.deliver(rpc)
-				f.followSnapshotSender(rpc)
+			for next := &rpc; next != nil; {
+				next = f.pass(*next)
 			}
 		case <-f.Life.Closing():
 			return
 		}
 	}
+}
+
+// pass hands one message to Raft, if Raft may have it. next is a message that arrived during a snapshot, and is yet to be passed.
+func (f *Filter) pass(rpc raft.RPC) (next *raft.RPC) {
+	if !f.Accept(rpc) {
+		return nil
+	}
+	if request, ok := rpc.Command.(*raft.InstallSnapshotRequest); ok {
+		return f.receiveSnapshot(rpc, request)
+	}
+	f.deliver(rpc)
+	return nil
 }
 
 // waitForParticipation waits until this node takes part in Raft. It returns false if the node closes first.
@@ -128,19 +141,6 @@ func (f *Filter) correctAppend(request *raft.AppendEntriesRequest) {
 	}
 }
 
-// followSnapshotSender delivers a synthetic heartbeat after an InstallSnapshot request, to make this node a follower.
-//
-// In Raft v1.7.3, a candidate that receives a snapshot records the sender as its leader, but stays a candidate. Only a
-// follower ever forgets its leader. If the sender failed before its next message, this node would refuse all votes forever.
-func (f *Filter) followSnapshotSender(rpc raft.RPC) {
-	request, ok := rpc.Command.(*raft.InstallSnapshotRequest)
-	if !ok {
-		return
-	}
-	heartbeat := &raft.AppendEntriesRequest{RPCHeader: request.RPCHeader, Term: request.Term}
-	f.deliver(raft.RPC{Command: heartbeat, RespChan: make(chan raft.RPCResponse, 1)})
-}
-
 // SetHeartbeatHandler implements raft.Transport.
 //
 // Raft v1.7.3 handles heartbeats in fastPath, outside its main loop, so that a follower that is writing to disk still sees
@@ -157,9 +157,12 @@ func (f *Filter) SetHeartbeatHandler(fastPath func(raft.RPC)) {
 			return
 		}
 
-		if f.isFromCurrentLeader(rpc) {
+		switch {
+		case f.isFromCurrentLeader(rpc):
 			fastPath(rpc)
-		} else {
+		case f.receiving.Load():
+			rpc.Respond(nil, errReceiving)
+		default:
 			f.deliver(rpc)
 		}
 	})

@@ -56,16 +56,17 @@ func (f *Filter) AppendEntries(
 func (f *Filter) waitUntilReachable(id raft.ServerID, stream *stream) {
 	before := stream.heartbeats.Load()
 	for stream.heartbeats.Load() == before {
-		if !f.Life.Sleep(f.ElectionTimeout / 5) {
-			return
-		}
-
-		<-f.Raft.Started()
-		stillLeader := f.Raft.IsLeader() && f.Raft.CurrentTerm() == stream.term
-		if !stillLeader || !begin.IsMember(f.Raft.Members(), string(id)) {
+		if !f.Life.Sleep(f.ElectionTimeout/5) || !f.replicatesTo(id, stream.term) {
 			return
 		}
 	}
+}
+
+// replicatesTo reports whether this node still leads in the term, and the follower is still a member.
+func (f *Filter) replicatesTo(id raft.ServerID, term uint64) bool {
+	<-f.Raft.Started()
+	stillLeader := f.Raft.IsLeader() && f.Raft.CurrentTerm() == term
+	return stillLeader && begin.IsMember(f.Raft.Members(), string(id))
 }
 
 // TimeoutNow implements raft.Transport. It gives up after one election timeout, because Raft refuses writes while it waits.

@@ -1,31 +1,132 @@
 package transport
 
+// This file has the methods of Filter that send and receive snapshots.
+//
+// Raft reads a snapshot to its end in its main loop, even one that it refuses or cannot store. Meanwhile the node can neither vote
+// nor lead. A transfer can take hours and does not resume, so a pause alone does not end it. It ends if the node is needed.
+
 import (
+	"errors"
+	"fmt"
 	"io"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 )
 
-// snapshotReadTimeout is how long this node waits for the next bytes of an incoming snapshot.
-//
-// Raft reads a snapshot to its end in its main loop, even one that it refuses or cannot store. Meanwhile the node can neither
-// vote nor lead, so a stalled sender must not block it for long.
-const snapshotReadTimeout = 5 * time.Second
+// offerInterval is how often a leader repeats the offer of a snapshot that was refused.
+const offerInterval = 2 * time.Second
 
-// snapshotReader is the stream of an incoming snapshot. It calls onTimeout when one Read takes snapshotReadTimeout. The time
-// between reads does not count: if this node's own disk is slow, a new transfer would not help.
-type snapshotReader struct {
-	source    io.Reader
-	onTimeout func()
+var errReceiving = errors.New("this node is receiving a snapshot")
+
+// InstallSnapshot implements raft.Transport. It sends nothing to a follower that has no room for the snapshot.
+func (f *Filter) InstallSnapshot(
+	id raft.ServerID, target raft.ServerAddress, request *raft.InstallSnapshotRequest, response *raft.InstallSnapshotResponse,
+	data io.Reader,
+) error {
+	if err := f.OfferSnapshot(string(id), request.Size); err != nil {
+		f.OnChange(fmt.Sprintf("node %s needs a copy of the state, and refuses it: %v", id, err))
+		if snapshot, ok := data.(io.Closer); ok {
+			_ = snapshot.Close() // its hard links would keep old tables on the disk
+		}
+		f.waitForRoom(id, request)
+		return err
+	}
+
+	end := f.BeginTransfer(string(id), request.LastLogIndex)
+	defer end()
+	return f.Transport.InstallSnapshot(id, target, request, response, data)
 }
 
-func (s snapshotReader) Read(p []byte) (int, error) {
-	timer := time.AfterFunc(snapshotReadTimeout, s.onTimeout)
-	defer timer.Stop()
+// waitForRoom waits until a follower would take the snapshot, or until this node no longer replicates to it. Raft would make a
+// new snapshot for each retry.
+func (f *Filter) waitForRoom(id raft.ServerID, request *raft.InstallSnapshotRequest) {
+	for f.Life.Sleep(offerInterval) && f.replicatesTo(id, request.Term) {
+		if f.OfferSnapshot(string(id), request.Size) == nil {
+			return
+		}
+	}
+}
+
+// snapshotReader is the stream of an incoming snapshot. It measures how long a Read waits. The time between reads does not count:
+// if this node's own disk is slow, a new transfer would not help.
+type snapshotReader struct {
+	source       io.Reader
+	readingSince atomic.Pointer[time.Time] // nil between reads
+}
+
+func (s *snapshotReader) Read(p []byte) (int, error) {
+	s.readingSince.Store(new(time.Now()))
+	defer s.readingSince.Store(nil)
 	return s.source.Read(p)
+}
+
+func (s *snapshotReader) silence() time.Duration {
+	since := s.readingSince.Load()
+	if since == nil {
+		return 0
+	}
+	return time.Since(*since)
+}
+
+// receiveSnapshot hands a snapshot to Raft, and answers other messages until Raft is done with it. If one of them is a reason to
+// end a stalled transfer, receiveSnapshot does that, and returns the message unanswered.
+func (f *Filter) receiveSnapshot(rpc raft.RPC, request *raft.InstallSnapshotRequest) (next *raft.RPC) {
+	stream := &snapshotReader{source: rpc.Reader}
+	done := make(chan raft.RPCResponse, 1)
+	f.deliver(raft.RPC{Command: request, Reader: stream, RespChan: done})
+
+	f.receiving.Store(true)
+	defer f.receiving.Store(false)
+	ticker := time.NewTicker(f.ElectionTimeout / 2)
+	defer ticker.Stop()
+
+	incoming := f.Transport.Consumer()
+	maxSilence := calls.MaxSnapshotPause
+	for {
+		select {
+		case response := <-done:
+			rpc.Respond(response.Response, response.Error)
+			f.followSnapshotSender(request)
+			return next
+		case other := <-incoming:
+			if f.endsTransfer(other, request, stream) {
+				next = &other
+				incoming = nil
+				maxSilence = f.ElectionTimeout / 2
+			} else {
+				other.Respond(nil, errReceiving)
+			}
+		case <-ticker.C:
+		case <-f.Life.Closing():
+			rpc.Respond(nil, lifecycle.ErrClosing)
+			return next
+		}
+
+		if stream.silence() >= maxSilence {
+			f.interruptSnapshot()
+		}
+	}
+}
+
+// endsTransfer reports whether a message shows that waiting for the rest of a snapshot is useless, or delays an election.
+func (f *Filter) endsTransfer(rpc raft.RPC, transfer *raft.InstallSnapshotRequest, stream *snapshotReader) bool {
+	stalled := stream.silence() >= f.ElectionTimeout/2
+
+	switch request := rpc.Command.(type) {
+	case *raft.InstallSnapshotRequest:
+		return true // a leader has begun anew
+	case *raft.AppendEntriesRequest:
+		return stalled && request.Term == transfer.Term // the sender has given up
+	case *raft.RequestPreVoteRequest, *raft.RequestVoteRequest:
+		// Only voters are asked. One that still hears its leader would refuse its vote anyway.
+		return stalled && time.Since(f.Raft.LastContact()) >= f.ElectionTimeout/2
+	}
+	return false
 }
 
 // interruptSnapshot breaks the connection of a stalled snapshot, which makes the blocked Read fail.
@@ -34,6 +135,18 @@ func (f *Filter) interruptSnapshot() {
 		f.OnChange("nothing comes any more of the state that is being received: it will be sent anew")
 		links.Interrupt()
 	}
+}
+
+// followSnapshotSender delivers a synthetic heartbeat to a candidate that has received a snapshot, to make it a follower.
+//
+// In Raft v1.7.3, such a candidate records the sender as its leader, but stays a candidate. Only a follower ever forgets its
+// leader. If the sender failed before its next message, this node would refuse all votes forever.
+func (f *Filter) followSnapshotSender(request *raft.InstallSnapshotRequest) {
+	if f.Raft.State() != raft.Candidate || f.Raft.LeaderName() == "" {
+		return
+	}
+	heartbeat := &raft.AppendEntriesRequest{RPCHeader: request.RPCHeader, Term: request.Term}
+	f.deliver(raft.RPC{Command: heartbeat, RespChan: make(chan raft.RPCResponse, 1)})
 }
 
 // refuseSnapshot answers an InstallSnapshot request in the background. It drains the stream first, or the transport would

@@ -1,0 +1,112 @@
+package maintenance
+
+// This file removes erased data from the Raft log: from its old entries, and from the free pages of its file.
+
+import (
+	"context"
+	"fmt"
+	"sort"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/calls"
+)
+
+// logCleanIndex returns the index up to which no entry is left in the log's file.
+func (s *Scrubber) logCleanIndex() uint64 { return max(s.logClean.Load(), s.recorded()) }
+
+// scrubOldEntries removes the entries that replication no longer needs, if the log's file holds erased data. Every node keeps the
+// others, since any voter may lead next.
+func (s *Scrubber) scrubOldEntries(ctx context.Context) (rewritten bool, err error) {
+	if s.State.ErasureIndex() <= s.logCleanIndex() {
+		return false, nil
+	}
+	_, _ = s.ensureEntryAfterErasure(ctx) // fails on a follower, whose leader does it
+
+	through, err := s.lastRemovable()
+	if err != nil || through <= s.logCleanIndex() {
+		return false, err
+	}
+	if err := s.checkRoom(uint64(s.Compactor.Log.Bytes())); err != nil {
+		return false, err
+	}
+
+	err = s.scrubLogThrough(ctx, through)
+	return err == nil, err
+}
+
+// lastRemovable returns the index up to which the periodic scrub may remove entries.
+func (s *Scrubber) lastRemovable() (uint64, error) {
+	first, last, err := s.Compactor.Log.Bounds()
+	if err != nil {
+		return 0, err
+	}
+	applied, _ := s.State.Applied()
+	if last == 0 { // a snapshot was installed, and no entry has followed
+		return applied, nil
+	}
+	last = min(last, applied)
+
+	// A follower's last entry must stay too: Raft reads its term before it sends the next one.
+	keepFrom := s.lastOlderThan(s.logRetention(), first, last)
+	if needed := s.Retention.Needed(); needed != 0 && needed < keepFrom {
+		keepFrom = max(needed, s.lastOlderThan(s.maxLogRetention(), first, last))
+	}
+	return keepFrom - 1, nil
+}
+
+// lastOlderThan returns the last of the entries first..last that has at least this age, or first if none has.
+func (s *Scrubber) lastOlderThan(age time.Duration, first, last uint64) uint64 {
+	if last <= first {
+		return first
+	}
+
+	now := s.Now()
+	old := sort.Search(int(last-first), func(i int) bool {
+		var entry raft.Log
+		if err := s.Compactor.Log.GetLog(first+1+uint64(i), &entry); err != nil {
+			return false // it is gone or damaged, and so of no use to a follower
+		}
+		return ageAt(now, entry.AppendedAt) < age
+	})
+	return first + uint64(old)
+}
+
+// scrubLogThrough removes the entries up to index from the log's file.
+func (s *Scrubber) scrubLogThrough(ctx context.Context, index uint64) error {
+	compactor := s.Compactor
+	if !compactor.Compacting.LockContext(ctx) {
+		return ctx.Err()
+	}
+	defer compactor.Compacting.Unlock()
+
+	if err := compactor.truncateThrough(index); err != nil {
+		return fmt.Errorf("cannot remove erased data from the Raft log up to entry %d: %w", index, err)
+	}
+	if err := compactor.Log.RewriteContext(ctx); err != nil {
+		return fmt.Errorf("cannot rewrite the Raft log: %w", err)
+	}
+
+	s.logClean.Store(max(index, s.logClean.Load()))
+	return nil
+}
+
+// ensureEntryAfterErasure returns the Raft index of the latest erasure, once the log has an entry after it. Raft never deletes its
+// last entry. So if the erasure is the last one, a leader appends a tick, an entry without a client's command. Applying the tick
+// can carry out another erasure whose time has come, hence the loop.
+func (s *Scrubber) ensureEntryAfterErasure(ctx context.Context) (uint64, error) {
+	for {
+		erasure := s.State.ErasureIndex()
+		if s.Compactor.Raft.LastIndex() > erasure {
+			return erasure, nil
+		}
+
+		if s.Leader.Leading() == nil {
+			return 0, calls.ErrNoLeader
+		}
+		if _, err := s.Leader.AppendTick(ctx); err != nil {
+			return 0, err
+		}
+	}
+}

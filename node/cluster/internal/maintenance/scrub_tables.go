@@ -1,0 +1,63 @@
+package maintenance
+
+// This file paces the passes over the state's tables. Package state does their steps, and stores their progress.
+
+import (
+	"context"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// maxStepBytes is the disk space that one step of a pass may need before it frees any.
+const maxStepBytes = 512 << 20
+
+// scrubDueTables begins a pass if one is due, and does its steps until it is ahead of its schedule.
+func (s *Scrubber) scrubDueTables(ctx context.Context) error {
+	if s.isClean() {
+		return nil
+	}
+	stateBytes := s.State.Metrics().DiskBytes
+
+	pass := s.State.ScrubStatus()
+	if !pass.Running && ageAt(s.Now(), pass.Began.Time()) >= s.passPeriod(stateBytes) {
+		if err := s.State.BeginScrub(ctx, registry.MillisOf(s.Now())); err != nil {
+			return err
+		}
+	}
+
+	for s.isStepDue(stateBytes) {
+		if err := s.checkRoom(min(stateBytes, maxStepBytes)); err != nil {
+			return err
+		}
+
+		began := time.Now()
+		if err := s.State.ScrubStep(ctx); err != nil {
+			return err
+		}
+
+		// Even a pass that is late, as after a jump of the clock, leaves the disk to others for a while.
+		if !s.Life.Sleep(min(time.Since(began), s.tick())) {
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
+func (s *Scrubber) isStepDue(stateBytes uint64) bool {
+	pass := s.State.ScrubStatus()
+	return pass.Running && ageAt(s.Now(), pass.Began.Time()) >= s.stepDelay(stateBytes, pass.Progress)
+}
+
+// scrubTablesThrough does all steps that remove what the entries up to index have erased, without a pause.
+func (s *Scrubber) scrubTablesThrough(ctx context.Context, index uint64) error {
+	if err := s.State.BeginScrub(ctx, registry.MillisOf(s.Now())); err != nil {
+		return err
+	}
+	for s.State.ScrubStatus().Clean < index {
+		if err := s.State.ScrubStep(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}

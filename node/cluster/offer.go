@@ -1,0 +1,42 @@
+package cluster
+
+// This file has both sides of calls.MethodOffer. Raft reads a snapshot to its end even if it cannot store it, so the leader asks first.
+
+import (
+	"context"
+	"errors"
+
+	"github.com/dcann/dcann/node/calls"
+)
+
+type offerRequest struct {
+	Bytes uint64 `cbor:"1,keyasint"`
+}
+
+type offerReply struct {
+	Refusal string `cbor:"1,keyasint,omitempty"` // why the node cannot take the snapshot
+}
+
+// offerSnapshot returns an error if the named member refuses a snapshot of this size. A member that does not answer, or whose release
+// does not know the call, refuses nothing.
+func (c *Cluster) offerSnapshot(name string, size int64) error {
+	ctx, cancel := context.WithTimeout(c.life.Context(), c.cfg.LeaderWait)
+	defer cancel()
+
+	var reply offerReply
+	err := c.others.Call(ctx, name, calls.MethodOffer, offerRequest{Bytes: uint64(size)}, &reply)
+	if err != nil || reply.Refusal == "" {
+		return nil
+	}
+	return errors.New(reply.Refusal)
+}
+
+func (c *Cluster) handleOffer(_ context.Context, request offerRequest) (offerReply, error) {
+	if c.data.StateDir == nil {
+		return offerReply{}, nil
+	}
+	if err := c.health.Storage.CheckRoomForSnapshot(c.data.StateDir.Path(), request.Bytes); err != nil {
+		return offerReply{Refusal: err.Error()}, nil
+	}
+	return offerReply{}, nil
+}

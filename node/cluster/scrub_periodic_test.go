@@ -1,0 +1,163 @@
+package cluster
+
+import (
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry"
+)
+
+// The sleeps in this file pass virtual time.
+
+const (
+	scrubPeriod   = 4 * time.Second
+	eraseDeadline = 30 * scrubPeriod
+)
+
+func scrubbing(_ string, c *Config) {
+	c.ScrubEvery = scrubPeriod
+	c.EraseWithin = eraseDeadline
+}
+
+// closedPassport creates and deactivates a passport.
+func (f *fleet) closedPassport() *passport {
+	p, op := create()
+	f.write(f.leader().cfg.Name, op)
+	deactivate := p.next(registry.Deactivate)
+	f.write(f.leader().cfg.Name, deactivate)
+	p.moved(deactivate)
+	return p
+}
+
+// erase erases a closed passport, which takes a second.
+func (f *fleet) erase(p *passport) {
+	f.t.Helper()
+	if err := f.leader().eraseWhenFinal(p); err != nil {
+		f.t.Fatal(err)
+	}
+}
+
+// keepErasing erases one passport after another for about so long.
+func (f *fleet) keepErasing(d time.Duration) {
+	for began := time.Now(); time.Since(began) < d-time.Second; {
+		f.erase(f.closedPassport())
+	}
+}
+
+// filesWithKey returns the files of a node that have a passport's key: as the state stores it, or in the header of an operation.
+func (s *server) filesWithKey(t *testing.T, p *passport) []string {
+	header, _, _ := strings.Cut(p.next(registry.Erase).Message().Compact(), ".")
+	return append(filesWith(t, s.dir, []byte(header)), filesWith(t, s.dir, []byte(p.key.Public().Multikey())[8:])...)
+}
+
+func (s *server) mustBeClean(t *testing.T, p *passport) {
+	t.Helper()
+	if found := s.filesWithKey(t, p); len(found) > 0 {
+		t.Errorf("the erased key is still in %v", found)
+	}
+	if pending := s.node().Status().ErasurePending; pending != 0 {
+		t.Errorf("%s says that an erasure has waited for %v, want none", s.name, pending)
+	}
+}
+
+func TestSmallRegistryIsCleanWithinTwoPeriods(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := startClusterOn(t, 3, newNet(), nil, scrubbing)
+		p := f.closedPassport()
+		f.keepErasing(scrubPeriod) // a pass has just run
+		f.erase(p)
+		deadline := time.After(2 * scrubPeriod)
+
+		// A restart puts nothing off, and forgets no time.
+		time.Sleep(scrubPeriod / 2)
+		restarted := f.server(f.followers(f.leader())[0])
+		restarted.halt()
+		restarted.start()
+		f.settled()
+		if pending := restarted.node().Status().ErasurePending; pending < scrubPeriod/2 || len(restarted.filesWithKey(t, p)) == 0 {
+			t.Errorf("after half a period the erasure has waited for %v, and the key is in %v", pending, restarted.filesWithKey(t, p))
+		}
+
+		<-deadline
+		for _, s := range f.servers {
+			s.mustBeClean(t, p)
+		}
+	})
+}
+
+func TestShortAbsenceNeedsNoSnapshotWhoeverLeads(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, scrubbing)
+		f.makeLeader("n1")
+		f.keepErasing(scrubPeriod)
+
+		for _, next := range []string{"n2", "n1", "n2"} {
+			f.server("n3").halt()
+			f.keepErasing(scrubPeriod - time.Second)
+			f.makeLeader(next)
+			f.server("n3").start()
+			f.settled()
+		}
+
+		if first := f.leader().Status().LogFirst; first <= 1 {
+			t.Errorf("the log begins at %d: no scrub has run", first)
+		}
+		if _, _, installed := f.server("n3").node().data.StateDir.Received(); installed {
+			t.Error("n3 needed a snapshot")
+		}
+	})
+}
+
+func TestSnapshotWithErasedDataIsNamedAndExpires(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := startClusterOn(t, 1, newNet(), nil, scrubbing)
+		p := f.closedPassport()
+		n := f.leader()
+		backup, err := n.Backup(t.Context(), false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		f.erase(p)
+
+		if err := n.Scrub(t.Context()); err == nil || !strings.Contains(err.Error(), "for a backup") {
+			t.Errorf("a scrub beside a backup: got %v, want an error that names the snapshot", err)
+		}
+		time.Sleep(3 * scrubPeriod)
+		if pending := n.Status().ErasurePending; pending < 3*scrubPeriod || len(f.server("n1").filesWithKey(t, p)) == 0 {
+			t.Errorf("beside a backup the erasure has waited for %v, want %v and a file with the key", pending, 3*scrubPeriod)
+		}
+
+		time.Sleep(eraseDeadline / 3)
+		f.server("n1").mustBeClean(t, p)
+		if _, err := backup.WriteTo(io.Discard); err == nil {
+			t.Error("the expired backup can be read")
+		}
+		if err := backup.Close(); err == nil || !strings.Contains(err.Error(), "erase-within") {
+			t.Errorf("closing the expired backup: got %v, want the cause", err)
+		}
+	})
+}
+
+func TestScrubWaitsForDiskSpaceAndWarns(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		disk := newSizedDisk(100)
+		f := startClusterOn(t, 1, newNet(), nil, func(name string, c *Config) {
+			scrubbing(name, c)
+			c.Disk = disk
+		})
+		warnings := func() string { return strings.Join(f.leader().Warnings(), "; ") }
+		p := f.closedPassport()
+		f.erase(p)
+		testkit.Eventually(t, "a warning", func() bool { return strings.Contains(warnings(), "erased data stays") })
+
+		disk.free.Store(1 << 30)
+		time.Sleep(2 * scrubPeriod)
+		f.server("n1").mustBeClean(t, p)
+		if got := warnings(); got != "" {
+			t.Errorf("with space again, the node warns: %s", got)
+		}
+	})
+}

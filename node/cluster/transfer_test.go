@@ -1,0 +1,140 @@
+package cluster
+
+import (
+	"context"
+	"io"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/calls"
+)
+
+// pausedTransfer is a cluster whose leader n1 has sent a part of a snapshot to the replica r1.
+type pausedTransfer struct {
+	*fleet
+	copies atomic.Int32
+	resume func()
+}
+
+func startPausedTransfer(t *testing.T, change func(string, *Config)) *pausedTransfer {
+	p := new(pausedTransfer)
+	var line gate
+
+	network := newNet()
+	network.timeout = calls.MaxSnapshotPause
+	network.onInstall = func(_, _ string, data io.Reader) io.Reader {
+		p.copies.Add(1)
+		return &trip{Reader: data, at: inPart, do: func() error {
+			line.pass()
+			return nil
+		}}
+	}
+	p.fleet = startClusterOn(t, 3, network, inMemory, change)
+	p.resume = line.shut(t)
+
+	leader := p.makeLeader("n1")
+	ops := largeCreates()
+	inParallel(8, len(ops), func(i int) { p.write("n1", ops[i]) })
+	p.settled()
+	p.cutLogs()
+
+	replica := p.add("r1", true)
+	replica.start()
+	leader.mustJoin(t, calls.Peer{Name: "r1", Address: addressOf("r1")}, true)
+	testkit.Eventually(t, "r1 waits for the rest of a snapshot", func() bool {
+		return replica.node() != nil && replica.node().machine.AwaitsSender()
+	})
+	return p
+}
+
+func TestJoinTakesOneCopyDespitePauseScrubsAndNewLeader(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := startPausedTransfer(t, scrubbing)
+		f.keepErasing(3 * scrubPeriod)
+		if err := f.leader().TransferLeadership(inTime(t), "n2"); err != nil {
+			t.Fatal(err)
+		}
+		f.keepErasing(5 * scrubPeriod)
+
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if err := f.server("r1").node().watchdog.Alive(ctx); err != nil {
+			t.Errorf("the waiting receiver fails its liveness check: %v", err)
+		}
+
+		f.resume()
+		f.settled()
+		if copies := f.copies.Load(); copies != 1 {
+			t.Errorf("the join took %d copies, want 1", copies)
+		}
+
+		time.Sleep(2 * scrubPeriod) // virtual time
+		for _, s := range f.servers {
+			if pending := s.node().Status().ErasurePending; pending != 0 {
+				t.Errorf("two periods after the join, an erasure on %s has waited for %v", s.name, pending)
+			}
+		}
+	})
+}
+
+func TestEndlessTransferDoesNotHoldErasurePastDeadline(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		const deadline = 3 * scrubPeriod
+		f := startPausedTransfer(t, func(_ string, c *Config) {
+			c.ScrubEvery = scrubPeriod
+			c.EraseWithin = deadline
+		})
+		f.erase(f.closedPassport())
+
+		time.Sleep(deadline) // virtual time
+		for _, voter := range f.founders {
+			if pending := f.server(voter.Name).node().Status().ErasurePending; pending != 0 {
+				t.Errorf("at the deadline, the erasure on %s has waited for %v", voter.Name, pending)
+			}
+		}
+	})
+}
+
+func TestReceiverWithoutSpaceRefusesBeforeTheCopy(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		var copies atomic.Int32
+		network := newNet()
+		network.onInstall = func(_, _ string, data io.Reader) io.Reader {
+			copies.Add(1)
+			return data
+		}
+		disk := newSizedDisk(10 << 20)
+		f := startClusterOn(t, 1, network, inMemory, func(name string, c *Config) {
+			if name == "n2" {
+				c.Disk = disk
+			}
+		})
+		written := f.fill("n1", 3)
+		f.cutLogs()
+
+		f.add("n2", false).start()
+		leader := f.leader()
+		testkit.Eventually(t, "the join names the lack of space", func() bool {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			err := leader.Join(ctx, calls.Peer{Name: "n2", Address: addressOf("n2")}, false)
+			return err != nil && strings.Contains(err.Error(), "no room for a copy")
+		})
+		if open := leader.data.StateDir.Snapshots(); copies.Load() != 0 || len(open) != 0 {
+			t.Errorf("%d copies were begun, and the leader keeps %v: want neither", copies.Load(), open)
+		}
+
+		disk.free.Store(1 << 30)
+		f.mustHold("n2", written...)
+	})
+}
+
+func TestOneMessageCarries64SplitBatches(t *testing.T) {
+	entriesPerBatch := len(splitBatch(make([]proposal, largeBatch)))
+	if got := raftConfig(Config{}, nil).MaxAppendEntries / entriesPerBatch; got < 64 {
+		t.Errorf("a follower gets %d batches in a round trip, want 64", got)
+	}
+}

@@ -1,0 +1,132 @@
+package fsm
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/registry/state"
+)
+
+// This file tracks the snapshots in a Dir. A snapshot has hard links to the state's tables, so it keeps erased data on the disk
+// after the state has deleted these tables.
+
+// errExpired ends the reader of a snapshot that ExpireSnapshots has removed.
+var errExpired = errors.New("the snapshot of the state kept erased data for too long, and was removed: " +
+	"read it faster, or raise the node's setting erase-within")
+
+// SnapshotInfo describes a snapshot that is on the disk for another node, a backup or a check.
+type SnapshotInfo struct {
+	Name    string // of its directory
+	Purpose string // "a backup", for example
+	Created time.Time
+	Clean   uint64 // it holds nothing of what the Raft entries up to this index have erased
+}
+
+// String names the snapshot for an operator.
+func (s SnapshotInfo) String() string {
+	return fmt.Sprintf("%s (for %s, since %s)", s.Name, s.Purpose, s.Created.UTC().Format(time.RFC3339))
+}
+
+// outgoing is a snapshot in a Dir.
+type outgoing struct {
+	SnapshotInfo
+	path   string
+	expire context.CancelCauseFunc
+	unused bool // its reader is done, and it is still here because its removal has failed; guarded by Dir.mu
+}
+
+// takeSnapshot links the files of st into a new directory. The returned context ends when the snapshot expires. The caller must
+// then call removeSnapshot soon, and in any case at last.
+func (d *Dir) takeSnapshot(st *state.Store, purpose string) (*outgoing, context.Context, error) {
+	path := d.snapshotPath()
+	expiry, expire := context.WithCancelCause(context.Background())
+	snapshot := &outgoing{path: path, expire: expire}
+
+	// List it before it exists, so that a scrub cannot miss it.
+	d.mu.Lock()
+	snapshot.SnapshotInfo = SnapshotInfo{Name: d.fs.PathBase(path), Purpose: purpose, Created: time.Now(), Clean: st.ScrubStatus().Clean}
+	d.outgoing[snapshot] = true
+	d.mu.Unlock()
+
+	if err := st.Checkpoint(path); err != nil {
+		return nil, nil, errors.Join(err, d.removeSnapshot(snapshot))
+	}
+	return snapshot, expiry, nil
+}
+
+// removeSnapshot removes a snapshot from the disk. It may be called more than once. After an error, the snapshot stays listed.
+func (d *Dir) removeSnapshot(snapshot *outgoing) error {
+	err := d.fs.RemoveAll(snapshot.path)
+
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	snapshot.unused = true
+	if err == nil {
+		delete(d.outgoing, snapshot)
+	}
+	return err
+}
+
+// Snapshots lists the snapshots that are on the disk, oldest first. d may be nil.
+func (d *Dir) Snapshots() (all []SnapshotInfo) {
+	for _, snapshot := range d.selectSnapshots(func(*outgoing) bool { return true }) {
+		all = append(all, snapshot.SnapshotInfo)
+	}
+	slices.SortFunc(all, func(a, b SnapshotInfo) int { return strings.Compare(a.Name, b.Name) })
+	return all
+}
+
+// ExpireSnapshots ends each snapshot that is older than maxAge, and holds data that the entries up to the index erasure have
+// erased. Its reader gets an error, and it leaves the disk soon after. ExpireSnapshots returns these snapshots.
+//
+// It also repeats each removal that has failed, and returns these errors. d may be nil.
+func (d *Dir) ExpireSnapshots(erasure uint64, maxAge time.Duration) (expired []SnapshotInfo, err error) {
+	isOverdue := func(s *outgoing) bool { return !s.unused && s.Clean < erasure && time.Since(s.Created) > maxAge }
+	for _, snapshot := range d.selectSnapshots(isOverdue) {
+		snapshot.expire(errExpired)
+		expired = append(expired, snapshot.SnapshotInfo)
+	}
+
+	for _, snapshot := range d.selectSnapshots(func(s *outgoing) bool { return s.unused }) {
+		err = errors.Join(err, d.removeSnapshot(snapshot))
+	}
+	return expired, err
+}
+
+func (d *Dir) selectSnapshots(matches func(*outgoing) bool) (selected []*outgoing) {
+	if d == nil {
+		return nil
+	}
+
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for snapshot := range d.outgoing {
+		if matches(snapshot) {
+			selected = append(selected, snapshot)
+		}
+	}
+	return selected
+}
+
+// inspect opens a snapshot as a database, and calls read with it. The context of read also ends with expiry.
+func (d *Dir) inspect(ctx, expiry context.Context, snapshot *outgoing, read func(context.Context, *state.Store) error) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	stop := context.AfterFunc(expiry, cancel)
+	defer stop()
+
+	st, err := state.Open(snapshot.path, state.Options{FS: d.fs, ReadOnly: true, CacheBytes: 1 << 20})
+	if err != nil {
+		return err
+	}
+
+	err = read(ctx, st)
+	if expiry.Err() != nil {
+		err = context.Cause(expiry)
+	}
+	return errors.Join(err, st.Close())
+}
