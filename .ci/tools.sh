@@ -106,7 +106,10 @@ tools_of() {
     compat) need_node ;;
     released)
       need_node
-      [ "$form" = short ] || need_nginx
+      [ "$form" = whole ] || return 0
+      need_nginx
+      need pg_createcluster=postgresql strace=strace
+      need_conda minio "minio-server=$minio_version"
       ;;
     javascript)
       need_node

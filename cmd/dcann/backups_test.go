@@ -81,7 +81,7 @@ func (w *fileWorld) restoresEncrypted(restore, path string) {
 	w.vars["backup"] = path
 	w.vars["cut"] = w.alice.saves("cut", string(whole[:len(whole)-1]))
 
-	for _, command := range []string{"backup show", restore} {
+	for _, command := range []string{"backup show", restore + " --rehearse $fresh", restore} {
 		w.refuses(cli.ExitUsage, "is encrypted", command+" $backup")
 		w.refuses(cli.ExitRefused, "does not open this backup", command+" --identity $wrongIdentity $backup")
 		w.refuses(cli.ExitRefused, "damaged or cut off", command+" --identity $identity $cut")

@@ -92,3 +92,31 @@ func TestAFailedRestoreIsRepeated(t *testing.T) {
 		}
 	}
 }
+
+func TestEachStoreHasItsOwnHistory(t *testing.T) {
+	historyOf := func(rows storage.Rows) string {
+		history, err := History(t.Context(), rows)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return history.ID
+	}
+
+	original := newRows(t, map[string]string{keyFormat: "{}"})
+	first := historyOf(original)
+	var backup bytes.Buffer
+	if err := WriteBackup(t.Context(), &backup, original, "did:dcann:xz:company"); err != nil {
+		t.Fatal(err)
+	}
+
+	restored := newRows(t, nil)
+	if _, err := History(t.Context(), restored); err == nil {
+		t.Error("a store that has lost its rows gets a history: expected that it stays empty")
+	}
+	if _, err := Restore(t.Context(), &backup, restored); err != nil {
+		t.Fatal(err)
+	}
+	if historyOf(original) != first || historyOf(restored) == first {
+		t.Errorf("the original has %s, and its copy %s: expected %s for the original alone", historyOf(original), historyOf(restored), first)
+	}
+}

@@ -21,7 +21,7 @@ type grants struct {
 // localhost returns an address of 127.0.0.1 as the record of a test country may have it.
 func localhost(address string) string { return strings.Replace(address, "127.0.0.1", "localhost", 1) }
 
-func (s *site) startGate() (g grants) {
+func (s *site) startGate(flags ...string) (g grants) {
 	s.t.Helper()
 	s.oneNode()
 	s.save("trust.txt", s.run("trust"))
@@ -36,6 +36,9 @@ func (s *site) startGate() (g grants) {
 	s.run("wallet init --sheet sheet.txt") // it waits for its proof, so the accreditations are proved too
 	g.gate = fmt.Sprintf("gate --provider %s --sign-key vault-sign.pem --data gate --revocations revocations --http %s --min-free 1MiB",
 		g.vault, address)
+	for _, flag := range flags {
+		g.gate += " " + flag
+	}
 	g.readyz = "http://" + address + "/dcann/readyz"
 	s.start("gate", "%s", g.gate)
 	s.awaitText(g.readyz, "")

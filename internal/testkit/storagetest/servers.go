@@ -50,7 +50,23 @@ func S3(t testing.TB) (endpoint string) {
 		t.Cleanup(func() { _ = os.Remove("/tmp/seaweedfs-" + part + "-grpc-" + ports[2*i+1] + ".sock") })
 	}
 
-	host := "127.0.0.1:" + ports[0]
+	return startS3(t, cmd, "127.0.0.1:"+ports[0])
+}
+
+// MinIO is like S3, with a MinIO server.
+func MinIO(t testing.TB) (endpoint string) {
+	t.Helper()
+	host := "127.0.0.1:" + testkit.Port(t)
+	cmd := exec.Command(testkit.Tool(t, "minio"), "server", "--quiet", "--certs-dir", "certs", "--address", host, "objects")
+	cmd.Dir = t.TempDir()
+	cmd.Env = []string{"HOME=" + cmd.Dir, "MINIO_ROOT_USER=gate", "MINIO_ROOT_PASSWORD=" + Password,
+		"MINIO_BROWSER=off", "MINIO_UPDATE=off"}
+	return startS3(t, cmd, host)
+}
+
+// startS3 starts a server, creates its bucket, and sets the credentials.
+func startS3(t testing.TB, cmd *exec.Cmd, host string) (endpoint string) {
+	t.Helper()
 	client, err := minio.New(host, &minio.Options{Creds: credentials.NewStaticV4("gate", Password, ""), MaxRetries: 1})
 	Must(t, err)
 	start(t, cmd, os.Kill, func(ctx context.Context) error {
@@ -64,8 +80,8 @@ func S3(t testing.TB) (endpoint string) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "gate")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", Password)
 	t.Setenv("AWS_SESSION_TOKEN", "")
-	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", filepath.Join(dir, "none"))
-	t.Setenv("AWS_CONFIG_FILE", filepath.Join(dir, "none"))
+	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", filepath.Join(cmd.Dir, "none"))
+	t.Setenv("AWS_CONFIG_FILE", filepath.Join(cmd.Dir, "none"))
 	return "http://" + host
 }
 

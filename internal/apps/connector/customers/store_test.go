@@ -114,3 +114,17 @@ func TestAConnectorThatLacksAnApplicationLosesNoneOfItsEvents(t *testing.T) {
 		t.Errorf("%d webhooks wait: expected granted and revoked", len(got))
 	}
 }
+
+func TestVerifyFindsUnreadableRows(t *testing.T) {
+	for _, test := range []struct{ key, value, says string }{
+		{"connector", `{"format":2}`, "upgrade dcann"},
+		{"customer/shop/a", `{"permissions":7}`, `"customer" is damaged`},
+		{"job/local/a", `{"kind`, `"job" is damaged`},
+	} {
+		rows := newRows(t)
+		rogue.Must(0, rows.Update(t.Context(), func(tx storage.Tx) error { return tx.Put(test.key, []byte(test.value)) }))
+		if _, err := customers.Verify(t.Context(), rows); !strings.Contains(fmt.Sprint(err), test.says) {
+			t.Errorf("%s: got %v: expected %q", test.key, err, test.says)
+		}
+	}
+}

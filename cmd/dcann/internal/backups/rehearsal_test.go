@@ -1,0 +1,57 @@
+package backups
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+)
+
+// rehearse runs a rehearsal that writes the file "copy".
+func rehearse(t *testing.T, dir, data string, problem, failure error) error {
+	var r Rehearsal
+	c := new(cobra.Command)
+	r.AddTo(c)
+	check(t, c.ParseFlags([]string{"--rehearse", dir}))
+	if !r.Wanted() {
+		t.Fatalf("--rehearse %q would start a real restore", dir)
+	}
+
+	return r.Run(&cli.Session{Stdout: io.Discard, Stderr: io.Discard}, data, func(dir string) (Findings, error) {
+		check(t, os.WriteFile(filepath.Join(dir, "copy"), nil, 0o600))
+		return Findings{Problem: problem}, failure
+	})
+}
+
+func TestRehearsalRefusesUsedDirectories(t *testing.T) {
+	data := t.TempDir()
+	link := filepath.Join(t.TempDir(), "link")
+	check(t, os.Symlink(data, link))
+	file := fileWith(t, "precious")
+
+	for dir, want := range map[string]string{"": "is empty", data: "overlaps", link + "/scratch": "overlaps",
+		filepath.Dir(file): "is not empty", file: "not a directory"} {
+		err := rehearse(t, dir, data, nil, io.ErrUnexpectedEOF)
+		if cli.ExitCode(err) != cli.ExitUsage || !strings.Contains(fmt.Sprint(err), want) || !exists(file) {
+			t.Errorf("--rehearse %q: %v: expected a usage error with %q, and no change", dir, err, want)
+		}
+	}
+}
+
+func TestRehearsalKeepsOnlyFinishedCopy(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "scratch")
+	damage := errors.New("damaged")
+	if err := rehearse(t, dir, "", nil, damage); err != damage || exists(dir+"/copy") {
+		t.Errorf("a failed restore gives %v: expected its error, and no copy", err)
+	}
+	if err := rehearse(t, dir, "", damage, nil); err != damage || !exists(dir+"/copy") {
+		t.Errorf("a copy with a problem gives %v: expected that problem, and the copy", err)
+	}
+}

@@ -1,0 +1,240 @@
+package backups
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"math/rand/v2"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/testkit"
+)
+
+const day = 24 * time.Hour
+
+// machine is a server with its data directory, and the timer that backs it up.
+type machine struct {
+	t         *testing.T
+	data, dir string
+	history   lastbackup.History
+	offset    time.Duration // of its clock
+}
+
+func (m *machine) now() time.Time { return time.Now().Add(m.offset) }
+
+// backUp returns the new file and the command's messages. meanwhile runs in the midst of the copy, and may make it fail.
+func (m *machine) backUp(keep int, condition Condition, meanwhile func() error) (path, said string, _ error) {
+	record := lastbackup.Open(m.data)
+	from := Source{
+		Copy: func(w io.Writer) (Result, error) {
+			header := http.Header{}
+			record.Announce(header, m.history)
+			fmt.Fprint(w, "rows")
+			return Result{Series: "a", History: lastbackup.HistoryOf(header), Condition: condition}, meanwhile()
+		},
+		Report: func() error { return record.Set(m.now()) },
+	}
+
+	var stdout, stderr strings.Builder
+	s := &cli.Session{Stdout: &stdout, Stderr: &stderr, Now: m.now}
+	err := saveWith(m.t.Context(), s, from, "--dir", m.dir, "--keep", fmt.Sprint(keep), "--min-free", "0")
+	return strings.TrimSpace(stdout.String()), stderr.String(), err
+}
+
+func (m *machine) mustBackUp(keep int) (said string) {
+	m.t.Helper()
+	_, said, err := m.backUp(keep, Good, func() error { return nil })
+	check(m.t, err)
+	return said
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}
+
+// nights is two machines with one name and one directory, and what their backups must leave there.
+type nights struct {
+	t        *testing.T
+	random   *rand.Rand
+	keep     int
+	machines [2]*machine
+	owners   map[string]string // the history of each file that should exist
+	lastGood map[string]string // by history
+}
+
+func (n *nights) newHistory(m *machine) {
+	m.history = lastbackup.NewHistory(fmt.Sprint(n.random.Uint64()), m.now())
+}
+
+func (n *nights) mishap(m, other *machine) {
+	switch n.random.IntN(16) {
+	case 0: // its disk is lost
+		m.data = n.t.TempDir()
+		n.newHistory(m)
+	case 1: // its database is restored
+		n.newHistory(m)
+	case 2: // it moves to the other's database
+		m.history = other.history
+	case 3:
+		m.offset = time.Duration(n.random.IntN(11)-5) * day
+	case 4:
+		m.offset = time.Duration(n.random.IntN(8000)-4000) * day
+	case 5, 6, 7:
+		m.offset = 0
+	}
+}
+
+func (n *nights) backUp(m *machine, meanwhile func()) {
+	condition := []Condition{Good, Good, Good, Good, Good, Empty, Stale, Damaged}[n.random.IntN(8)]
+	var failure error
+	if n.random.IntN(10) == 0 {
+		failure = io.ErrUnexpectedEOF
+	}
+
+	path, _, err := m.backUp(n.keep, condition, func() error {
+		meanwhile()
+		return failure
+	})
+	if err != failure {
+		n.t.Fatalf("%s: the backup ends with %v: expected %v", time.Now(), err, failure)
+	}
+	if err == nil {
+		n.owners[path] = m.history.ID
+		if condition == Good {
+			n.lastGood[m.history.ID] = path
+		}
+	}
+
+	for file, history := range n.owners {
+		if exists(file) {
+			continue
+		}
+		if err != nil || history != m.history.ID || n.lastGood[history] == file {
+			n.t.Fatalf("%s: the backup %q has removed %s: expected it to stay", time.Now(), path, file)
+		}
+		delete(n.owners, file)
+	}
+}
+
+func TestNightsKeepLastGoodBackupOfEachHistory(t *testing.T) {
+	for seed := range 6 {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			testkit.Virtual(t, func(t *testing.T) { playNights(t, seed) })
+		})
+	}
+}
+
+func playNights(t *testing.T, seed int) {
+	dir := t.TempDir()
+	n := &nights{t: t, random: rand.New(rand.NewPCG(uint64(seed), 0)), keep: 1 + seed%3,
+		owners: map[string]string{}, lastGood: map[string]string{}}
+	for i := range n.machines {
+		n.machines[i] = &machine{t: t, data: t.TempDir(), dir: dir}
+		n.newHistory(n.machines[i])
+	}
+
+	for range 50 {
+		time.Sleep(day)
+		i := n.random.IntN(2)
+		first := n.machines[i]
+		second := n.machines[1-i]
+		n.mishap(first, second)
+		n.backUp(first, func() { n.backUp(second, func() {}) })
+	}
+	if files, _ := filepath.Glob(dir + "/*"); !slices.Equal(files, slices.Sorted(maps.Keys(n.owners))) {
+		t.Errorf("the directory has %q: expected only finished backups", files)
+	}
+
+	// Once all dates have passed, a living history is down to its number of backups.
+	m := n.machines[0]
+	m.offset = 5000 * day
+	for range n.keep {
+		m.mustBackUp(n.keep)
+	}
+	if files, _ := filepath.Glob(dir + "/*" + m.history.ID + "*"); len(files) != n.keep {
+		t.Errorf("the living history has %q: expected %d backups", files, n.keep)
+	}
+}
+
+func TestLegacyBackupsExpireOnlyIfOwn(t *testing.T) {
+	// All numbers are days of January 1999. Each backup took an hour.
+	date := func(n int) time.Time { return time.Date(1999, 1, n, 0, 0, 0, 0, time.UTC) }
+	for name, test := range map[string]struct {
+		before, after   string
+		began, recorded int
+		restored        bool // after its first backup with a history
+	}{
+		"own":                       {before: "1.empty 2 3.damaged 4", recorded: 4},
+		"nothing recorded":          {before: "1 2", after: "1 2"},
+		"recorded elsewhere":        {before: "1 2", recorded: 3, after: "1 2"},
+		"a copy of an older disk":   {before: "1 2 3 4", recorded: 2, after: "3 4"},
+		"founded again":             {before: "1 2 3 4", began: 3, recorded: 4, after: "1 2"},
+		"emptied":                   {before: "1 2.empty 3.empty 4", recorded: 4, after: "1 2.empty"},
+		"restored with the upgrade": {before: "1 2", began: 3, recorded: 2, after: "1 2"},
+		"restored later":            {before: "1 2", recorded: 2, restored: true, after: "1 2"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), history: lastbackup.NewHistory("first", date(test.began))}
+			pathOf := func(file string) string {
+				return filepath.Join(m.dir, "a-1999010"+file[:1]+"T000000Z"+file[1:]+".backup")
+			}
+			for file := range strings.FieldsSeq(test.before) {
+				check(t, os.WriteFile(pathOf(file), nil, 0o600))
+				check(t, os.Chtimes(pathOf(file), time.Time{}, date(int(file[0]-'0')).Add(time.Hour)))
+			}
+			if test.recorded != 0 {
+				check(t, lastbackup.Open(m.data).Set(date(test.recorded).Add(time.Hour)))
+			}
+
+			m.mustBackUp(3)
+			if test.restored {
+				m.history = lastbackup.NewHistory("second", time.Time{})
+			}
+			var said string
+			for range 4 {
+				said = m.mustBackUp(3)
+			}
+
+			for file := range strings.FieldsSeq(test.before) {
+				stays := slices.Contains(strings.Fields(test.after), file)
+				if named := strings.Contains(said, pathOf(file)); exists(pathOf(file)) != stays || named != stays {
+					t.Errorf("day %s exists: %t, has a warning: %t: expected %t", file, exists(pathOf(file)), named, stays)
+				}
+			}
+		})
+	}
+}
+
+func TestUnknownHistoryDisplacesNothing(t *testing.T) {
+	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir()}
+	m.mustBackUp(1)
+	said := m.mustBackUp(1)
+	if files, _ := os.ReadDir(m.dir); len(files) != 2 || !strings.Contains(said, "restart it") {
+		t.Errorf("it leaves %v, and says %q: expected both backups and a warning", files, said)
+	}
+}
+
+func TestBackupFromFutureSilencesNothing(t *testing.T) {
+	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), history: ownHistory, offset: 400 * day}
+	m.mustBackUp(1)
+	if metric := lastbackup.Open(m.data).Seconds(); metric != 0 {
+		t.Errorf("the metric is %.0f: expected 0", metric)
+	}
+
+	m.offset = 0
+	if said := m.mustBackUp(1); !strings.Contains(said, "is dated in the future") {
+		t.Errorf("the next backup says %q: expected a warning", said)
+	}
+	if lastbackup.Open(m.data).Seconds() == 0 {
+		t.Error("the metric is 0: expected the time of the next backup")
+	}
+}

@@ -1,0 +1,117 @@
+package backups
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/testkit"
+)
+
+// An SMB share refuses writes through a descriptor that lacks the file's lock.
+func TestWritingDescriptorHasTheLock(t *testing.T) {
+	f, err := createPartial(t.TempDir(), "backup")
+	check(t, err)
+	defer f.discard()
+
+	if !isLocked(f.file.Name()) {
+		t.Error("another descriptor gets the lock: expected a refusal")
+	}
+	if err := tryLock(f.file); err != nil {
+		t.Errorf("the writing descriptor does not have the lock: %v", err)
+	}
+}
+
+func TestOnlyAbandonedFilesAreRemoved(t *testing.T) {
+	dir := t.TempDir()
+	scope, err := lockScope(dir)
+	check(t, err)
+	const noProcess = "-999999999-1"
+
+	for name, test := range map[string]struct {
+		writer        string
+		idle          time.Duration
+		locked, stays bool
+	}{
+		"killed here":                   {writer: scope + noProcess},
+		"about to be renamed":           {writer: fmt.Sprint(scope, "-", os.Getpid(), "-1"), stays: true},
+		"in another container":          {writer: scope + noProcess, locked: true, stays: true},
+		"running elsewhere":             {writer: "0123456789ab" + noProcess, idle: time.Hour, stays: true},
+		"killed elsewhere":              {writer: "0123456789ab" + noProcess, idle: day},
+		"paused elsewhere":              {writer: "0123456789ab" + noProcess, idle: day, locked: true, stays: true},
+		"running in an earlier release": {writer: "1", stays: true},
+	} {
+		file, err := os.Create(filepath.Join(dir, name+Partial+test.writer))
+		check(t, err)
+		check(t, os.Chtimes(file.Name(), time.Time{}, time.Now().Add(-test.idle)))
+		if test.locked {
+			check(t, tryLock(file))
+		}
+
+		clockAhead := &machine{t: t, data: t.TempDir(), dir: dir, history: ownHistory, offset: 400 * day}
+		clockAhead.mustBackUp(1)
+		if exists(file.Name()) != test.stays {
+			t.Errorf("%s: the file exists: %t: expected %t", name, !test.stays, test.stays)
+		}
+		check(t, file.Close())
+	}
+}
+
+func TestCommitTakesAnotherNameAfterCollision(t *testing.T) {
+	taken := fileWith(t, "theirs")
+	f, err := createPartial(filepath.Dir(taken), "backup")
+	check(t, err)
+	defer f.discard()
+	fmt.Fprint(f, "ours")
+
+	next := taken
+	check(t, f.commit(func() (string, error) {
+		path := next
+		next += "2"
+		return path, nil
+	}))
+	for path, want := range map[string]string{taken: "theirs", taken + "2": "ours"} {
+		if got, err := os.ReadFile(path); string(got) != want {
+			t.Errorf("%s has %q, %v: expected %q", path, got, err, want)
+		}
+	}
+}
+
+func TestHungReaderEndsBackup(t *testing.T) {
+	for interruptAfter, want := range map[time.Duration]time.Duration{day: stallLimit, time.Minute: time.Minute + cancelGrace} {
+		testkit.Virtual(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), interruptAfter)
+			defer cancel()
+			unread, stdout := io.Pipe()
+			defer unread.Close()
+
+			began := time.Now()
+			err := saveWith(ctx, &cli.Session{Stdout: stdout}, sourceOf([]byte("rows"), Good, nil), "--to", "-")
+			if !strings.Contains(fmt.Sprint(err), "standard output has not responded") || time.Since(began) != want {
+				t.Errorf("after %s: %v: expected an error after %s", time.Since(began), err, want)
+			}
+		})
+	}
+}
+
+func TestHungDirectoryEndsBackup(t *testing.T) {
+	testkit.Virtual(t, func(t *testing.T) {
+		output := Output{dir: t.TempDir()}
+		j, err := output.newJob(new(cli.Session), sourceOf([]byte("rows"), Good, nil))
+		check(t, err)
+
+		list := func(Result) (string, error) {
+			<-t.Context().Done()
+			return "", os.ErrDeadlineExceeded
+		}
+		if _, err := j.store(t.Context(), j.dir, "backup", list); !strings.Contains(fmt.Sprint(err), j.dir+" has not responded") {
+			t.Errorf("got %v: expected that the directory has not responded", err)
+		}
+	})
+}
