@@ -335,6 +335,7 @@ var providerActs = acts{
 	"gate place list":      operatorReads("place", "list"),
 	"gate file damaged":    operatorReads("file", "damaged", "-o", "json"),
 	"gate file orphans":    operatorReads("file", "orphans", "-o", "json"),
+	"gate promote":         operatorReads("promote", "--yes"),
 	"gate upgrade":         operatorReads("upgrade"),
 	"gate customer show":   func(w *proxied) act { return w.operator("customer", "show", w.anyCustomer().id) },
 	"gate customer set": func(w *proxied) act {

@@ -84,11 +84,15 @@ func (g *Gate) RemoveFile(ctx context.Context, route string) error { return g.fi
 // cannot be undone. A gate with a storage.Exclusive store needs no call.
 func (g *Gate) Upgrade(ctx context.Context) error { return g.format.raise(ctx) }
 
+// Promote says that this gate's store, which Restore has filled, replaces the original for good. Until then, the gate's jobs
+// delete nothing at an upstream or in a storage.Marker, such as a bucket, and Ready warns. One call serves all gates on the
+// store. It is idempotent, and can take half a minute. The error is ErrBucketInUse if the original still runs.
+func (g *Gate) Promote(ctx context.Context) error { return g.ownership.promote(ctx) }
+
 // Scrub reads all files now, at full speed, and updates the list of damaged files. It also adds the digests and checksums
-// that files and grants of earlier releases lack. A gate does the same slowly, once a week.
+// that files and grants of earlier releases lack. A gate does the same slowly: see Config.ScrubEvery.
 func (g *Gate) Scrub(ctx context.Context) error {
-	const slow = false
-	return newScrub(g.damages, slow).all(ctx)
+	return newScrub(g.damages).all(ctx)
 }
 
 // DamagedFiles calls fn for each file that a read, a backup or the scrub has found damaged, and stops at the first error.
@@ -112,9 +116,12 @@ func HasPlaces(ctx context.Context, r storage.Rows) (found bool, _ error) {
 	return found, err
 }
 
-// Sweep runs the scheduled jobs that are due, such as purging expired files from the trash. A gate calls it every minute. A
-// job that fails is retried ten minutes later.
+// Sweep does the maintenance that is due, such as purging expired files from the trash, now and at full speed. A gate does
+// the same in the background. A job that fails is retried ten minutes later.
 func (g *Gate) Sweep(ctx context.Context) error { return g.maintenance.sweep(ctx) }
+
+// Backlog returns how far the background work of all gates on the store is.
+func (g *Gate) Backlog(ctx context.Context) (Backlog, error) { return readBacklog(ctx, g.store) }
 
 // Backup writes a consistent snapshot of all places, grants and receipts, while the gate serves. If withFiles is set and the
 // gate has no upstream, it includes the content of all files. A backup contains personal data, but no secret of the gate. A

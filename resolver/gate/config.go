@@ -57,6 +57,9 @@ type Config struct {
 	// Without a journal, the gate cannot detect that its store has lost commits, and Restore pauses all grants.
 	Revocations string
 
+	// TempDir is where the replay of a long journal keeps a temporary file, of about the journal's size. Default: os.TempDir.
+	TempDir string
+
 	// AcceptLoss lets the gate serve although its stores lack data from before this time: see ErrWrongStore. It deletes
 	// nothing, and a later loss is still detected. The store remembers it. It must not be in the future.
 	AcceptLoss time.Time
@@ -70,6 +73,10 @@ type Config struct {
 
 	// KeepGrants is how long after its expiry a grant is kept, with its receipts. At least a day. Default: forever.
 	KeepGrants time.Duration
+
+	// ScrubEvery is how often the gate reads and checks all files. It sets its pace by their number and size. Default 7 days;
+	// at least a day.
+	ScrubEvery time.Duration
 
 	// ReadOnly is for the time in which the provider copies the store with Migrate. The gate then accepts only the writes
 	// that also go to the journal, from which the copy gets them. Holders can read and revoke. A company's read is rejected
@@ -128,10 +135,11 @@ func DefaultLimits() Limits {
 
 // Lifetimes and maximum ages.
 const (
-	DefaultOutage = time.Hour
-	TokenLife     = 5 * time.Minute
-	KeepDeleted   = 4 * day // time in the trash; outlasts the three days that a holder has to recover a stolen passport
-	KeepKeys      = day     // while a registry is unreachable, how long its last proof lets a client revoke and list
+	DefaultOutage     = time.Hour
+	DefaultScrubEvery = 7 * day
+	TokenLife         = 5 * time.Minute
+	KeepDeleted       = 4 * day // time in the trash; outlasts the three days that a holder has to recover a stolen passport
+	KeepKeys          = day     // while a registry is unreachable, how long its last proof lets a client revoke and list
 
 	// maxProofAge is the maximum age of a proof for creating anything, and for a holder's access to their own data.
 	maxProofAge = proof.MaxAge
@@ -159,6 +167,7 @@ func (c *Config) complete() error {
 	}
 
 	c.Outage = cmp.Or(c.Outage, DefaultOutage)
+	c.ScrubEvery = cmp.Or(c.ScrubEvery, DefaultScrubEvery)
 	switch {
 	case c.Key == nil || c.Trust == nil || c.Rows == nil:
 		return errors.New("gate.Config needs the fields Key, Trust and Rows")
@@ -166,6 +175,8 @@ func (c *Config) complete() error {
 		return errors.New("gate.Config needs either the field Blobs or Upstream")
 	case c.KeepGrants != 0 && c.KeepGrants < day:
 		return fmt.Errorf("gate.Config.KeepGrants is %s: expected at least %s, or 0 to keep grants forever", c.KeepGrants, day)
+	case c.ScrubEvery < day:
+		return fmt.Errorf("gate.Config.ScrubEvery is %s: expected at least %s", c.ScrubEvery, day)
 	case c.Outage < maxProofAge || c.Outage > maxOutage:
 		return fmt.Errorf("the setting 'outage' is %s: expected %s to %s", c.Outage, maxProofAge, maxOutage)
 	}

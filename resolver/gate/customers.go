@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file has the provider's operations on customers: invite, list, change, block, purge and erase.
+// This file has the provider's operations on customers: invite, list, change, block and purge.
 //
 // A customer's account is the row with their usage and status. The trash keeps deleted files for some days. An upstream is
 // an existing storage server behind the gate. Blocks, purges and erases are also written to the journal, a file outside the
@@ -69,9 +69,10 @@ type Customers struct {
 	trash       *trash
 	backend     fileBackend
 	orphans     *orphanSet
+	cleanup     *eraseCleanup
 	now         func() time.Time
 	readOnly    readOnly
-	sweep       func(context.Context) error
+	runJobs     func(context.Context) error
 }
 
 // Invite returns a code with which one passport becomes a customer with this profile. The code expires after valid.
@@ -231,84 +232,4 @@ func (cs *Customers) Purge(ctx context.Context, passport registry.ID) error {
 			"Replay the missing journal or wait four days; to make room now, raise the quota")
 	}
 	return err
-}
-
-// Erase ends a customer's grants, and permanently removes their places, files, trash, grants, receipts, profile and usage.
-// It also deletes their orphans (stored contents that no row refers to), and their folders at an upstream. A restore with
-// the journal erases the customer again. After a failure the customer stays blocked, and Sweep finishes the erase.
-//
-// Each gate has its own cache of records, so call Erase at every gate. known is false if the stores had no data of the
-// customer.
-func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known bool, _ error) {
-	err := cs.update(ctx, passport, func(t *txn, a account) error {
-		if a.Erasing {
-			return nil
-		}
-
-		now := cs.now()
-
-		// The journal may have a block of this passport. Cancel it, or a replay would block the customer after they join
-		// again.
-		if a.BlockAct != 0 {
-			t.recordEntry(passport, now, journalEntry{kind: entryUnblock, subject: alias(string(passport))})
-		}
-		counter := t.recordEntry(passport, now, journalEntry{kind: entryErase, subject: t.customer(passport).alias(passport)})
-
-		a.Blocked = true
-		a.Erasing = true
-		a.Counter = counter
-		a.BlockAct = counter
-		t.putAccount(passport, a)
-		t.schedule(now.Add(10*time.Minute), jobErase, string(passport)) // resumes the erase after a failure
-		return nil
-	})
-
-	switch {
-	case err == nil:
-		known = true
-		err = cs.finishErase(ctx, passport)
-	case errors.Is(err, vault.NotFound): // the customer's rows may have been lost in a rollback, leaving orphans
-		known, err = cs.orphans.erase(ctx, Alias(passport))
-	}
-	if err != nil {
-		return known, err
-	}
-
-	forgetErr := cs.parties.forget(passport)
-	sweepErr := cs.sweep(ctx)
-	return known, errors.Join(forgetErr, sweepErr)
-}
-
-// finishErase removes the data of a customer whom Erase has marked as erasing. For any other passport it does nothing.
-func (cs *Customers) finishErase(ctx context.Context, passport registry.ID) error {
-	var a account
-	var ownPlaces []place
-	err := cs.store.view(ctx, func(t *txn) error {
-		a = t.account(passport)
-		ownPlaces = t.placesOf(passport)
-		return nil
-	})
-	if err != nil || !a.Erasing {
-		return err
-	}
-
-	if err := cs.provider.requireIdentity(ctx); err != nil { // receipts need the id of the gate's key
-		return err
-	}
-	const anyPlace = ""
-	if err := cs.grants.revokeAll(ctx, passport, anyPlace); err != nil {
-		return err
-	}
-
-	for _, p := range ownPlaces {
-		if err := cs.backend.clearPlace(ctx, p.Path); err != nil {
-			return err
-		}
-	}
-
-	e := erasure{store: cs.store, trash: cs.trash, now: cs.now, holder: passport}
-	if err := e.run(ctx); err != nil {
-		return err
-	}
-	return cs.parties.forget(passport)
 }

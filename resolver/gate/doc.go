@@ -17,29 +17,30 @@
 // gate.go assembles a Gate from its components. Each line below is one layer. A file uses only what is declared on
 // its own line and on later lines. TestCallsGoDownwards checks the code against this list.
 //
-//	gate.go admin.go                    Gate: the exported methods
+//	gate.go admin.go background.go backup_history.go    Gate: the exported methods
 //	startup_check.go                    checks that the stores are the gate's own
-//	health.go                           storeHealth: warnings about database, bucket and upstream
+//	health.go backlog.go                warnings about the stores, and the progress of background work
 //	router.go                           router: routes, rate limit and error responses
 //	handlers.go token.go                handlers: parse and reply, for the routes below dcann/
 //	data.go transfer.go                 dataHandlers: the same, for files and folders
 //	call.go                             call: one request and its response
-//	backup.go restore.go                the backup format
-//	backup_history.go                   which store a backup is of
+//	backup.go restore.go restore_blobs.go restore_journals.go    the backup format
 //	sweep.go                            maintenance: runs scheduled jobs
-//	scrub.go                            scrub: checks all files
+//	scrub.go scrub_schedule.go          scrub: checks all files
 //	places.go places_admin.go           placeSet: places and their disclosures
 //	moves.go                            moveSet: the state of moves between vaults
-//	customers.go                        Customers: lists, blocks and erases customers
-//	accept.go                           acceptor: acceptances of public strands
+//	customers.go customers_erase.go     Customers: lists, blocks and erases customers
+//	erase_cleanup.go erase_orphans.go   eraseCleanup: searches for the remains of erased customers
+//	accept.go reaccept.go               acceptor: acceptances of public strands
 //	files.go                            fileSet: finds files, and appends under a grant
 //	backend.go backend_blob.go backend_upstream.go unicode_names.go shapes.go    fileBackend: where the files are
 //	revisions.go                        numbers the versions that the gate writes to an upstream
 //	orphans.go                          orphanSet: blobs and folders that no row refers to
+//	ownership.go                        ownership: keeps a restored copy from deleting the original's files
 //	upstream_check.go origin.go         upstreamFolders: detects a wrong upstream; nameOrigin: traces a blob to its customer
 //	damage.go                           damageTracker: checks of blobs, and the list of damaged files
 //	upload.go monitor.go                uploads: limits and checks during a transfer
-//	replay.go replay_history.go         replay: applies a journal to a store
+//	replay.go replay_history.go replay_match.go spool.go    replay: applies a journal to a store
 //	erase.go retention.go               erasure: removes a customer's rows; retention: removes old grants
 //	trash.go                            trash: deleted files and places that can be undeleted
 //	departures.go                       tracks when customers have left
@@ -56,10 +57,11 @@
 //	receipts.go                         receiptLog: signs and lists receipts
 //	provider.go                         provider: the provider's record and key
 //	parties.go parties_failures.go      partyResolver: proved records of holders and grantees
-//	guard.go rollback.go clean_stop.go    rollbackGuard: writes the journal, and detects and repairs a rollback
+//	guard.go rollback.go catch_up.go clean_stop.go    rollbackGuard: writes the journal, and detects and repairs a rollback
 //	grant_ending.go                     applies a revocation or replacement to the rows
 //	subscriptions.go                    marks a file change for the grants that cover the file
-//	journal.go journal_entry.go stamps.go marker.go    the journal; stamps: what the gate has seen committed
+//	journal.go journal_entry.go journal_position.go stamps.go marker.go    the journal; stamps: what the gate has seen committed
+//	pass.go                             pass: paced work that walks a whole store
 //	rows.go target.go jobs.go           row keys, row types and their queries
 //	store.go row_cache.go checksum.go   store: typed views and updates
 //	tasks.go                            taskQueue: coalesced background tasks

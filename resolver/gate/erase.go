@@ -2,7 +2,6 @@ package gate
 
 import (
 	"context"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -27,7 +26,7 @@ func (c customerRow) alias(passport registry.ID) string {
 	return alias(string(passport), "since", strconv.FormatInt(c.Since, 10))
 }
 
-// erasure removes all rows of one customer. It uses only the store, and can be repeated after a failure.
+// erasure removes the rows that are filed under one customer. It uses only the store, and can be repeated after a failure.
 type erasure struct {
 	store  store
 	trash  *trash
@@ -39,61 +38,37 @@ type erasure struct {
 	replayed bool
 }
 
-func (e erasure) run(ctx context.Context) error {
-	if err := e.dropInvitations(ctx); err != nil {
-		return err
-	}
+// waitingErasure is an erased customer whose remains eraseCleanup must still search for.
+type waitingErasure struct {
+	Customer, Period string // as in nameOrigin; Period is empty if the store did not know her
+	Replayed         bool
+	Time             int64
+	Restored         int64  // gateRow.Restored at that time
+	Run              string // the goal of the run that serves it
+}
 
-	var paths []string
+// failClosed leaves an erasure that matches nobody.
+func (w *waitingErasure) failClosed() { *w = waitingErasure{} }
+
+// queueErasure adds an erasure to the queue with this prefix.
+func (t *txn) queueErasure(queue string, w waitingErasure, now time.Time) {
+	var storeRow gateRow
+	t.get(keyGate, &storeRow)
+	w.Time = now.Unix()
+	w.Restored = storeRow.Restored
+	t.put(queue+timeKey(now)+randomName()[:8], w)
+}
+
+func (e erasure) run(ctx context.Context) error {
 	for {
 		var found bool
-		if err := e.update(ctx, func(t *txn) { found = e.dropBatch(t, &paths) }); err != nil {
+		if err := e.update(ctx, func(t *txn) { found = e.dropBatch(t) }); err != nil {
 			return err
 		}
 		if !found {
-			break
+			return e.update(ctx, e.dropAccount)
 		}
 	}
-
-	// The jobs include the one that resumes this erase after a failure, so they are deleted last, with the account.
-	jobs, err := e.findJobs(ctx, paths)
-	if err != nil {
-		return err
-	}
-	return e.update(ctx, func(t *txn) { e.dropAccount(t, jobs) })
-}
-
-// dropInvitations removes the invitations that the customer has redeemed.
-func (e erasure) dropInvitations(ctx context.Context) error {
-	all, err := allInvitations(ctx, e.store)
-	if err != nil {
-		return err
-	}
-
-	for hash, row := range all {
-		if row.By != e.holder {
-			continue
-		}
-		if err := e.update(ctx, func(t *txn) { t.dropInvitation(hash, e.now()) }); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// findJobs returns the keys of the scheduled jobs whose subject is the customer, or one of paths.
-func (e erasure) findJobs(ctx context.Context, paths []string) (keys []string, _ error) {
-	err := each(ctx, e.store, prefixJob, func(key string, _ rawValue) error {
-		parts := strings.SplitN(key, "/", 3) // time, kind, subject
-		if len(parts) != 3 {
-			return nil
-		}
-		if subject := parts[2]; strings.HasPrefix(subject, string(e.holder)) || slices.Contains(paths, subject) {
-			keys = append(keys, prefixJob+key)
-		}
-		return nil
-	})
-	return keys, err
 }
 
 func (e erasure) update(ctx context.Context, fn func(*txn)) error {
@@ -101,8 +76,8 @@ func (e erasure) update(ctx context.Context, fn func(*txn)) error {
 }
 
 // dropBatch removes one batch of the customer's rows: first grants, then places (the customer's folders), then the trash and
-// the lists. It reports whether it found any. It appends the paths of the places to paths.
-func (e erasure) dropBatch(t *txn, paths *[]string) bool {
+// the lists. It reports whether it found any.
+func (e erasure) dropBatch(t *txn) bool {
 	holderKey := string(e.holder) + "/"
 	if batch := scan[rawValue](t, prefixHolderGrant+holderKey, "", pageSize); len(batch) > 0 {
 		for _, g := range batch {
@@ -113,9 +88,6 @@ func (e erasure) dropBatch(t *txn, paths *[]string) bool {
 
 	if ownPlaces := t.placesOf(e.holder); len(ownPlaces) > 0 {
 		p := ownPlaces[0]
-		if !slices.Contains(*paths, p.Path) {
-			*paths = append(*paths, p.Path)
-		}
 
 		// First delete the marks on the place's damaged files, and the place itself once none is left.
 		if !t.deleteBatch(prefixDamage + prefixFile + p.Path + "/") {
@@ -179,30 +151,24 @@ func (e erasure) stripGrant(t *txn, name grant.Name) {
 	t.delete(prefixHolderGrant + string(e.holder) + "/" + key)
 }
 
-// dropAccount deletes the account, its usage and the jobs with these keys. It schedules the wiping of the store's free pages,
-// and the removal of the customer's orphans: stored contents and folders that no row refers to any more.
-func (e erasure) dropAccount(t *txn, jobKeys []string) {
+// dropAccount deletes the account and its usage, and queues the searches for the customer's remains.
+func (e erasure) dropAccount(t *txn) {
 	holderKey := string(e.holder)
 
-	// The job's subject is the hash of the passport. After a replay, a second hash limits it to the erased period.
-	orphansOf := Alias(e.holder)
-	if e.replayed {
-		orphansOf += " " + t.customer(e.holder).alias(e.holder)
-	}
-	t.schedule(e.now(), jobOrphans, orphansOf)
+	waiting := waitingErasure{Customer: Alias(e.holder), Period: t.customer(e.holder).alias(e.holder), Replayed: e.replayed}
+	t.queueErasure(prefixErasedRows, waiting, e.now())
+	t.queueErasure(prefixErasedFiles, waiting, e.now())
 
 	t.lock(prefixUsage)
 	t.deleteBatch(prefixUsage + holderKey + "/")
 	if !t.isGrantee(e.holder) {
 		t.delete(prefixReceipt + holderKey + "~") // the time of the last receipt
 	}
-	for _, key := range append(jobKeys, prefixAccount+holderKey, prefixCustomer+holderKey) {
-		t.delete(key)
-	}
+	t.delete(prefixAccount + holderKey)
+	t.delete(prefixCustomer + holderKey)
 
 	t.rewindScrub(prefixAccount + holderKey)
 	t.rewindScrub(prefixTrash + holderKey)
-	t.schedule(e.now(), jobWipe, "")
 }
 
 // rewindScrub resets the saved position of the scrub, the background check of all files, if the position has this prefix.

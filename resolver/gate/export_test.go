@@ -3,11 +3,13 @@ package gate
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
 	"time"
 
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/vault"
@@ -19,7 +21,9 @@ func (g *Gate) bearer(c *call) (bearer, error) {
 }
 
 // ResumeScrub does what the scrub in the background does each minute.
-func (g *Gate) ResumeScrub(ctx context.Context) error { return newScrub(g.damages, true).resume(ctx) }
+func (g *Gate) ResumeScrub(ctx context.Context) error {
+	return newBackgroundScrub(g.damages, g.config.ScrubEvery, g.guard.journal.id).resume(ctx)
+}
 
 // StopBackground ends the gate's background work, and forgets how far its scrub has come. The gate goes on serving.
 func (g *Gate) StopBackground(ctx context.Context) error {
@@ -93,3 +97,89 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 
 // CountChanges returns when the marked changes are counted, as far as their checks can be decided.
 func (g *Gate) CountChanges(ctx context.Context) error { return g.news.countAll(ctx) }
+
+// CustomerID returns the passport of the customer number i of AddCustomers.
+func CustomerID(i int) registry.ID {
+	return registry.ID("did:dcann:xz:" + jws.FormatName(sha256.Sum256(fmt.Append(nil, i))))
+}
+
+func placeOfCustomer(i int) place {
+	return place{Holder: CustomerID(i), ID: "p", Path: fmt.Sprintf("accounts/%07d", i), Created: 1, Used: true}
+}
+
+// AddCustomers fills the store with n customers. Each has a place with so many empty files, named "0", "1" and so on. The
+// caller gets the name of each blob, and stores it if it needs to.
+func (g *Gate) AddCustomers(ctx context.Context, n, files int, blob func(name string)) error {
+	add := func(t *txn, p place) {
+		p.Usage = usage{Places: 1, Files: int64(files)}
+		t.putAccount(p.Holder, account{Customer: true, Live: p.Usage, Held: p.Usage})
+		t.put(prefixCustomer+string(p.Holder), customerRow{Since: 1})
+		t.put(prefixPlace+p.Path, p)
+		t.put(prefixHolderPlace+string(p.Holder)+"/"+p.Path, p.ID)
+
+		origin := t.origin(g.config.Provider, p.Holder)
+		for i := range files {
+			f := file{Blob: origin.newName(), Modified: 1, SHA256: sha256.New().Sum(nil)}
+			t.put(fmt.Sprint(prefixFile, p.Path, "/", i), f)
+			blob(f.Blob)
+		}
+	}
+
+	batch := 10_000 / (files + 4)
+	for first := 0; first < n; first += batch {
+		err := g.store.update(ctx, "", func(t *txn) error {
+			for i := first; i < min(first+batch, n); i++ {
+				add(t, placeOfCustomer(i))
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// DeletionLine returns the journal's line for the deletion of a file by a customer of AddCustomers.
+func DeletionLine(customer int, name string) string {
+	e := placeOfCustomer(customer).newEntry(entryDelete, name)
+	e.version = randomName()
+	return lineOf(e)
+}
+
+// EraseLine returns the journal's line for the erase of a customer of AddCustomers.
+func EraseLine(customer int) string {
+	return lineOf(journalEntry{kind: entryErase, subject: customerRow{Since: 1}.alias(CustomerID(customer))})
+}
+
+func lineOf(e journalEntry) string {
+	e.counter = time.Now().UnixMicro()
+	return fmt.Sprintf("\n%s %s ;\n", e, checksum(e.String()))
+}
+
+// OrphanName returns a new name for a blob of a passport.
+func (g *Gate) OrphanName(passport registry.ID) string {
+	return nameOrigin{g.config.Provider, Alias(passport), "an earlier period"}.newName()
+}
+
+// Crash ends the gate without a last heartbeat.
+func (g *Gate) Crash() error {
+	g.stop()
+	g.stopped.Wait()
+	return errors.Join(g.guard.stamps.close(), g.guard.journal.close())
+}
+
+// MarkErasing begins an erase, and leaves it unfinished.
+func (g *Gate) MarkErasing(ctx context.Context, passport registry.ID) error {
+	return g.customers.markErasing(ctx, passport)
+}
+
+// SetHeldFiles makes an account claim a number of files.
+func (g *Gate) SetHeldFiles(ctx context.Context, passport registry.ID, files int64) error {
+	return g.store.update(ctx, passport, func(t *txn) error {
+		a := t.account(passport)
+		a.Held.Files = files
+		t.putAccount(passport, a)
+		return nil
+	})
+}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
@@ -29,6 +28,7 @@ type Gate struct {
 	secret []byte // the HMAC key of tokens; the same at all gates of the provider
 
 	guard       *rollbackGuard
+	ownership   *ownership
 	format      *storeFormat
 	parties     *partyResolver
 	provider    *provider
@@ -41,6 +41,7 @@ type Gate struct {
 	places      *placeSet
 	news        *newsFeed
 	maintenance *maintenance
+	reacceptor  *reacceptor
 	router      *router
 	health      storeHealth
 
@@ -79,59 +80,6 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 	return g, nil
 }
 
-// startBackground starts the goroutines that run until ctx is cancelled. Close waits for them.
-func (g *Gate) startBackground(ctx context.Context) {
-	g.stopped.Go(func() { g.every(ctx, time.Minute, g.Sweep) })
-	g.startNews(ctx)
-	if g.config.Upstream != nil {
-		// Learn some folders of the storage server behind the gate, so that a loss of its disk is noticed.
-		g.stopped.Go(func() { g.upstream.recordFirstFolders(ctx) })
-	}
-
-	// Detect a store that has lost commits: save what this gate has committed, and compare the store with that.
-	g.stopped.Go(func() { g.guard.stamps.saveLoop(ctx) })
-	g.stopped.Go(func() {
-		g.every(ctx, time.Second, func(ctx context.Context) error {
-			_, _ = g.guard.check(ctx) // Ready reports a failure
-			return nil
-		})
-	})
-	g.stopped.Go(func() {
-		g.every(ctx, 5*time.Second, func(ctx context.Context) error {
-			g.provider.watch(ctx)
-			return nil
-		})
-	})
-
-	// Count the damaged files, and look for more: the scrub slowly reads and checks all files.
-	g.stopped.Go(func() { g.every(ctx, time.Minute, g.damages.recount) })
-	g.stopped.Go(func() {
-		const slow = true
-		s := newScrub(g.damages, slow)
-		if err := s.pause(ctx, scrubDelay); err != nil {
-			return
-		}
-		g.every(ctx, time.Minute, s.resume)
-	})
-}
-
-// startNews starts the goroutines that count file changes for subscribers, and send notices to companies.
-func (g *Gate) startNews(ctx context.Context) {
-	g.stopped.Go(func() { g.store.countQueue.serve(ctx, g.news.countMarked) })
-	g.stopped.Go(func() { g.every(ctx, time.Minute, g.news.countAll) })
-
-	if g.config.NoNotices {
-		return
-	}
-	n := newNotifier(g.config, func(ctx context.Context, company registry.ID) grant.Party {
-		return g.parties.get(ctx, company).withMaxAge(g.config.Outage, g.now())
-	})
-	g.stopped.Go(func() {
-		defer n.close()
-		g.store.noticeQueue.serve(ctx, n.deliver)
-	})
-}
-
 // openStore opens the journal, runs the startup checks of the stores, and replays the entries that the store lacks. It
 // returns the gate's last stored identity.
 func (g *Gate) openStore(ctx context.Context) (identity, error) {
@@ -148,7 +96,7 @@ func (g *Gate) openStore(ctx context.Context) (identity, error) {
 			"the gate may not notice a wrong or older store", "error", err)
 	}
 
-	storeRow, last, err := claimStore(ctx, g.store, c, marker)
+	storeRow, last, err := claimStore(ctx, g.store, c, j.id, marker)
 	if err == nil {
 		g.guard, err = newGuard(ctx, g.store, c, j, storeRow, marker)
 	}
@@ -159,8 +107,9 @@ func (g *Gate) openStore(ctx context.Context) (identity, error) {
 	// From here on, all use of the store goes through the guard, which writes the journal and detects lost commits.
 	g.secret = storeRow.Secret
 	g.store.Rows = g.guard
-	g.guard.replay = func(ctx context.Context, s store, lines io.Reader) (int, error) {
-		r := newReplay(s, g.now)
+	g.guard.replay = func(ctx context.Context, s store, lines io.Reader, stored map[string]bool) (int, error) {
+		r := newReplay(s, g.now, c.TempDir)
+		r.stored = stored
 		err := r.run(ctx, lines)
 		return r.endings + r.others, err // the number of changes
 	}
@@ -194,6 +143,7 @@ func (g *Gate) assemble() {
 	grants := &grantSet{format: g.format, store: s, guard: g.guard, parties: g.parties, provider: g.provider, receipts: receipts,
 		now: now, log: c.Log, limits: c.Limits}
 
+	g.ownership = &ownership{store: s, storeID: g.guard.stamps.storeID, blobs: c.Blobs, provider: c.Provider, readOnly: c.ReadOnly}
 	trash := &trash{store: s, now: now, byInvitation: c.Invitations}
 	uploads := &uploads{limits: c.Limits, hasRoom: c.HasRoom}
 	g.damages = &damageTracker{store: s, blobs: c.Blobs, now: now, log: c.Log}
@@ -209,18 +159,21 @@ func (g *Gate) assemble() {
 
 	invitations := &invitationSet{store: s, now: now, required: c.Invitations}
 	g.meter = &meter{store: s, now: now, unsaved: map[registry.ID]traffic{}}
+	cleanup := &eraseCleanup{store: s, orphans: g.orphans, ownership: g.ownership, now: now, log: c.Log}
+	cleanup.wiper, _ = c.Rows.(storage.Wiper)
 	g.customers = &Customers{store: s, invitations: invitations, meter: g.meter, parties: g.parties, provider: g.provider,
 		grants: grants, trash: trash, backend: backend, orphans: g.orphans, now: now, readOnly: readOnly(c.ReadOnly),
-		sweep: g.Sweep}
+		cleanup: cleanup}
 	acceptor := &acceptor{provider: g.provider, trust: c.Trust, transport: c.Resolver.Transport, now: now, log: c.Log}
 	moves := &moveSet{store: s, limits: c.Limits, now: now, upstream: c.Upstream != nil}
 	g.places = &placeSet{store: s, parties: g.parties, provider: g.provider, grants: grants, trash: trash, backend: backend,
 		acceptor: acceptor, invitations: invitations, moves: moves, now: now, limits: c.Limits}
 	g.maintenance = &maintenance{store: s, blobs: c.Blobs, journal: g.guard.journal, provider: g.provider,
-		grants: grants, trash: trash,
-		places: g.places, customers: g.customers, meter: g.meter, orphans: g.orphans,
+		grants: grants, trash: trash, ownership: g.ownership,
+		places: g.places, customers: g.customers, meter: g.meter, cleanup: cleanup,
 		retention: &retention{store: s, now: now, keep: c.KeepGrants}, now: now}
-	g.maintenance.wiper, _ = c.Rows.(storage.Wiper)
+	g.customers.runJobs = g.maintenance.runJobs
+	g.reacceptor = &reacceptor{store: s, parties: g.parties, provider: g.provider, acceptor: acceptor, ownership: g.ownership}
 
 	g.router = &router{
 		provider: g.provider,
@@ -250,18 +203,6 @@ func (g *Gate) features() (all []vault.Feature) {
 		all = append(all, vault.FeatureDigests, vault.FeatureTimes, vault.FeatureDeleted)
 	}
 	return all
-}
-
-// every runs work now, and again after each pause, until ctx is cancelled. It logs failures.
-func (g *Gate) every(ctx context.Context, pause time.Duration, work func(context.Context) error) {
-	for {
-		if err := work(ctx); err != nil && ctx.Err() == nil {
-			g.config.Log.Error("background work of the gate failed", "error", err)
-		}
-		if !sleep(ctx, pause) {
-			return
-		}
-	}
 }
 
 // Close ends the background work. Call it after the last request has ended.
@@ -313,6 +254,9 @@ func (g *Gate) Ready(ctx context.Context) (warnings []string, _ error) {
 
 	warnings = append(warnings, g.damages.warnings()...)
 	warnings = append(warnings, g.health.check(ctx, g.config, g.now())...)
+	warnings = append(warnings, g.ownership.warnings(ctx)...)
+	warnings = append(warnings, g.reacceptor.warnings(ctx, p)...)
+	warnings = append(warnings, backlogWarnings(ctx, g.store, g.config.ScrubEvery, g.now())...)
 	if g.config.Upstream != nil {
 		warnings = append(warnings, g.config.Upstream.Warnings()...)
 	}

@@ -30,7 +30,7 @@ type rollbackGuard struct {
 	journal   *journal
 	stamps    *stamps
 	reconnect storage.Reconnector // nil for a store in a file
-	replay    func(context.Context, store, io.Reader) (changed int, _ error)
+	replay    func(ctx context.Context, s store, lines io.Reader, stored map[string]bool) (changed int, _ error)
 	now       func() time.Time
 	log       *slog.Logger
 	readOnly  bool

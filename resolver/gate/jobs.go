@@ -26,9 +26,9 @@ const (
 	jobJournal    jobKind = "journal" // append an entry to the journal: its text
 	jobReceipt    jobKind = "receipt" // sign the last receipt of a grant that a replay has ended: its name
 
-	// Erasure.
+	// Erasure. Only earlier releases schedule the last two.
 	jobErase   jobKind = "erase"   // finish the erase of a customer: the passport
-	jobOrphans jobKind = "orphans" // delete an erased customer's leftover blobs or folders: see orphanSet.erase
+	jobOrphans jobKind = "orphans" // delete an erased customer's leftover blobs or folders: her alias [+ " " + period]
 	jobWipe    jobKind = "wipe"    // overwrite the remains of deleted rows in the store's file: none
 )
 
@@ -51,4 +51,16 @@ func (t *txn) schedule(at time.Time, kind jobKind, subject string) string {
 	key := prefixJob + timeKey(at) + "/" + string(kind) + "/" + subject
 	t.put(key, true)
 	return key
+}
+
+const leaseLife = 10 * time.Minute
+
+// lease says which gate does a piece of work. It only prevents duplicate work, so a wrong clock does no harm.
+type lease struct {
+	Journal string // the id of that gate's journal
+	Renewed int64
+}
+
+func (l lease) excludes(journal string, now time.Time) bool {
+	return l.Journal != journal && now.Sub(time.Unix(l.Renewed, 0)).Abs() < leaseLife
 }

@@ -102,25 +102,44 @@ func (t *txn) addUsage(holder registry.ID, month string, more traffic) {
 	t.put(key, Usage{Peak: max(u.Peak, a.Held.Bytes), Sent: u.Sent + more.sent, Received: u.Received + more.received})
 }
 
-// beginMonth records each customer's stored bytes, once per month. Without it, a customer with no traffic would have no row
-// for the month.
-func (m *meter) beginMonth(ctx context.Context) error {
+// pass records each customer's stored bytes, once per month. Without it, a customer with no traffic would have no row for
+// the month.
+func (m *meter) pass() pass {
+	due := func(ctx context.Context, _ passRow) (string, error) { return m.newMonth(ctx) }
+	return pass{name: "month", poll: time.Minute, due: due, stages: m.stages}
+}
+
+// newMonth returns the current month, or "" if its pass has finished.
+func (m *meter) newMonth(ctx context.Context) (string, error) {
 	var begun string
 	month := m.now().UTC().Format(monthLayout)
 	if _, err := m.store.read(ctx, keyMonth, &begun); err != nil || begun >= month {
-		return err
+		return "", err
 	}
+	return month, nil
+}
 
-	err := each(ctx, m.store, prefixAccount, func(id string, a account) error {
-		if a.Held.Bytes > 0 { // live files and the trash
-			m.add(registry.ID(id), 0, 0) // no traffic, but save then writes the month's row with its peak
+func (m *meter) stages(month string) []stage {
+	record := walk(m.store, prefixAccount, func(ctx context.Context, page []keyValue[rawValue]) error {
+		for _, e := range page {
+			var a account
+			if decodeRow(prefixAccount+e.key, e.value, &a) != nil || a.Held.Bytes > 0 { // live files and the trash
+				m.add(registry.ID(e.key), 0, 0) // no traffic, but save then writes the month's row with its peak
+			}
 		}
-		return nil
+		return m.save(ctx)
 	})
+	finish := func(ctx context.Context, _ string, _ stepFunc) error {
+		return m.store.update(ctx, prefixUsage, func(t *txn) error { t.put(keyMonth, month); return nil })
+	}
+	return []stage{record, finish}
+}
 
-	saveErr := m.save(ctx)
-	if err := errors.Join(err, saveErr); err != nil {
+// recordPeak records a customer's stored bytes before a purge lowers them, if the month's pass may not have reached her yet.
+func (m *meter) recordPeak(ctx context.Context, holder registry.ID) error {
+	if month, err := m.newMonth(ctx); month == "" {
 		return err
 	}
-	return m.store.update(ctx, prefixUsage, func(t *txn) error { t.put(keyMonth, month); return nil })
+	m.add(holder, 0, 0)
+	return m.save(ctx)
 }

@@ -23,7 +23,16 @@ type nameOrigin struct {
 	period   string // a hash of the passport and the time of joining; empty matches any
 }
 
-const randomChars = 12
+const (
+	randomChars   = 12
+	providerChars = 4
+	customerChars = 7
+	periodChars   = 3
+
+	originDomain = "dcann-origin\x00"
+)
+
+var nameEncoding = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567")
 
 // origin returns the origin for a holder's new blobs and folders.
 func (t *txn) origin(provider, holder registry.ID) nameOrigin {
@@ -43,14 +52,52 @@ func (o nameOrigin) extend(name string) string {
 	parts := []struct {
 		text  string
 		chars int
-	}{{string(o.provider), 4}, {o.customer, 7}, {o.period, 3}}
+	}{{string(o.provider), providerChars}, {o.customer, customerChars}, {o.period, periodChars}}
 
 	for _, part := range parts {
 		if part.text == "" {
 			break
 		}
-		sum := sha256.Sum256([]byte("dcann-origin\x00" + name + string(o.provider) + part.text))
-		name += strings.ToLower(base32.StdEncoding.EncodeToString(sum[:5])[:part.chars])
+		sum := sha256.Sum256([]byte(originDomain + name + string(o.provider) + part.text))
+		name += nameEncoding.EncodeToString(sum[:5])[:part.chars]
 	}
 	return name
+}
+
+// originSet has many origins of one provider.
+type originSet struct {
+	provider registry.ID
+	periods  map[string][]string // by customer
+}
+
+func (s originSet) add(customer, period string) {
+	s.periods[customer] = append(s.periods[customer], period)
+}
+
+// matches reports whether a name has one of the origins. Because of the salt it takes a hash for each customer, so that
+// loop allocates nothing.
+func (s originSet) matches(name string) bool {
+	if !(nameOrigin{provider: s.provider}).matches(name) {
+		return false
+	}
+
+	const start = randomChars + providerChars
+	input := []byte(originDomain + name[:start] + string(s.provider))
+	shared := len(input)
+	var encoded [8]byte
+	for customer, periods := range s.periods {
+		input = append(input[:shared], customer...)
+		sum := sha256.Sum256(input)
+		nameEncoding.Encode(encoded[:], sum[:5])
+		if string(encoded[:customerChars]) != name[start:start+customerChars] {
+			continue
+		}
+
+		for _, period := range periods {
+			if (nameOrigin{s.provider, customer, period}).matches(name) {
+				return true
+			}
+		}
+	}
+	return false
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/maphash"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -27,7 +28,7 @@ type Orphan struct {
 	Traceable bool `json:"traceable"`
 }
 
-// orphanSet finds orphans, and deletes those of an erased customer.
+// orphanSet finds and deletes orphans.
 type orphanSet struct {
 	store    store
 	blobs    storage.Blobs // nil with an upstream
@@ -36,10 +37,13 @@ type orphanSet struct {
 }
 
 // list calls fn for every blob, or every place's folder at the upstream. The error is errors.ErrUnsupported if the store
-// cannot list them.
-func (o *orphanSet) list(ctx context.Context, fn func(name string)) error {
+// cannot list them. Positions are as in storage.ResumableLister.
+func (o *orphanSet) list(ctx context.Context, position string, fn func(name, position string) error) error {
+	if lister, ok := o.blobs.(storage.ResumableLister); ok {
+		return lister.ListFrom(ctx, position, fn)
+	}
 	if lister, ok := o.blobs.(storage.Lister); ok {
-		return lister.List(ctx, func(name string) error { fn(name); return nil })
+		return lister.List(ctx, func(name string) error { return fn(name, "") })
 	} else if o.blobs != nil {
 		return fmt.Errorf("%w: the file store does not support listing", errors.ErrUnsupported)
 	}
@@ -57,17 +61,16 @@ func (o *orphanSet) list(ctx context.Context, fn func(name string)) error {
 
 	for _, item := range items {
 		if name, folder := strings.CutSuffix(item.Name, "/"); folder && storage.CheckName(name) == nil {
-			fn(placePrefix + "/" + name)
+			if err := fn(placePrefix+"/"+name, ""); err != nil {
+				return err
+			}
 		}
 	}
 	return wrapUpstreamError(err)
 }
 
-// referenced returns a function that reports whether any row refers to a blob or folder. To save memory it keeps only
-// a 64-bit hash per row. A collision merely hides an orphan.
-func (o *orphanSet) referenced(ctx context.Context) (func(name string) bool, error) {
-	var hashes []uint64
-	seed := maphash.MakeSeed()
+// eachReference calls fn with the name of every blob or folder that a row refers to.
+func (o *orphanSet) eachReference(ctx context.Context, fn func(name string)) error {
 	add := func(key string, value []byte) bool {
 		name := path.Base(key) // a job's subject, such as the blob of a running upload
 		if v, ok := decodeVersion(key, value); ok {
@@ -75,18 +78,26 @@ func (o *orphanSet) referenced(ctx context.Context) (func(name string) bool, err
 		} else if rest, ok := strings.CutPrefix(key, prefixPlace+placePrefix+"/"); ok {
 			name, _, _ = strings.Cut(rest, "/")
 		}
-		hashes = append(hashes, maphash.String(seed, name))
+		fn(name)
 		return true
 	}
 
 	// Use one snapshot. A blob's name moves from a job's row to a file's row to the trash, so separate scans could miss it.
-	err := o.store.Snapshot(ctx, func(r storage.Reader) error {
+	return o.store.Snapshot(ctx, func(r storage.Reader) error {
 		var errs []error
 		for _, prefix := range []string{prefixJob, prefixFile, prefixPlace, prefixTrash} {
 			errs = append(errs, r.Scan(prefix, "", add))
 		}
 		return errors.Join(errs...)
 	})
+}
+
+// referenced returns a function that reports whether any row refers to a blob or folder. To save memory it keeps only
+// a 64-bit hash per row. A collision merely hides an orphan.
+func (o *orphanSet) referenced(ctx context.Context) (func(name string) bool, error) {
+	var hashes []uint64
+	seed := maphash.MakeSeed()
+	err := o.eachReference(ctx, func(name string) { hashes = append(hashes, maphash.String(seed, name)) })
 
 	slices.Sort(hashes)
 	return func(name string) bool {
@@ -95,26 +106,37 @@ func (o *orphanSet) referenced(ctx context.Context) (func(name string) bool, err
 	}, err
 }
 
-// find returns the orphans among the names for which include returns true, sorted. It reads the rows after the listing: a
-// row is written before its blob or folder, so a new upload is never mistaken for an orphan.
-func (o *orphanSet) find(ctx context.Context, include func(name string) bool) (found []Orphan, _ error) {
+// find returns the orphans among the names for which include returns true.
+func (o *orphanSet) find(ctx context.Context, include func(name string) bool) ([]Orphan, error) {
 	var names []string
-	err := o.list(ctx, func(name string) {
+	err := o.list(ctx, "", func(name, _ string) error {
 		if include(path.Base(name)) {
 			names = append(names, name)
 		}
+		return nil
 	})
-	if err != nil || len(names) == 0 {
-		return nil, err
-	}
-
-	referenced, err := o.referenced(ctx)
 	if err != nil {
 		return nil, err
 	}
+	return o.among(ctx, names)
+}
 
-	slices.Sort(names)
-	for _, name := range slices.DeleteFunc(names, referenced) {
+// among returns the orphans among listed names, sorted. It reads the rows after the listing: a row is written before its
+// blob or folder, so a new upload is never mistaken for an orphan.
+func (o *orphanSet) among(ctx context.Context, names []string) (found []Orphan, _ error) {
+	if len(names) == 0 {
+		return nil, nil
+	}
+
+	unreferenced := map[string]string{}
+	for _, name := range names {
+		unreferenced[path.Base(name)] = name
+	}
+	if err := o.eachReference(ctx, func(name string) { delete(unreferenced, name) }); err != nil {
+		return nil, err
+	}
+
+	for _, name := range slices.Sorted(maps.Values(unreferenced)) {
 		found = append(found, Orphan{name, nameOrigin{provider: o.provider}.matches(path.Base(name))})
 	}
 	return found, nil
@@ -134,27 +156,31 @@ func (o *orphanSet) of(ctx context.Context, passport registry.ID) ([]Orphan, err
 	return o.find(ctx, func(name string) bool { return !referenced(name) })
 }
 
-// erase deletes the orphans of a customer, and reports whether there were any. subject is the hash of the passport.
-//
-// If the erase is being repeated from the gate's journal (a replay), the customer may have joined again since. subject then
-// continues with a space and the hash of the erased period, so that newer orphans stay.
-func (o *orphanSet) erase(ctx context.Context, subject string) (had bool, _ error) {
-	customer, period, replayed := strings.Cut(subject, " ")
-	if customer == "" || replayed && o.blobs == nil { // a replay never contacts an upstream
-		return false, nil
+func (o *orphanSet) delete(ctx context.Context, name string) error {
+	if o.blobs != nil {
+		return o.blobs.Delete(ctx, name)
 	}
+	return wrapUpstreamError(o.upstream.vault.RemoveAll(ctx, name))
+}
 
-	orphans, err := o.find(ctx, nameOrigin{o.provider, customer, period}.matches)
-	if errors.Is(err, errors.ErrUnsupported) {
-		return false, nil
-	}
+// smallStore is the number of rows, and of blobs, below which a search of all of them takes no noticeable time.
+const smallStore = 2 * pageSize
 
-	for i := 0; i < len(orphans) && err == nil; i++ {
-		if o.blobs != nil {
-			err = o.blobs.Delete(ctx, orphans[i].Name)
-		} else {
-			err = wrapUpstreamError(o.upstream.vault.RemoveAll(ctx, orphans[i].Name))
+// isSmall reports whether the store and the file storage are both below smallStore.
+func (o *orphanSet) isSmall(ctx context.Context) (bool, error) {
+	count := 0
+	next := func() error {
+		count++
+		if count == smallStore {
+			return errStopIteration
 		}
+		return nil
 	}
-	return len(orphans) > 0, err
+
+	err := each(ctx, o.store, "", func(string, rawValue) error { return next() })
+	if lister, ok := o.blobs.(storage.Lister); ok && err == nil {
+		count = 0
+		err = lister.List(ctx, func(string) error { return next() })
+	}
+	return err == nil, ignoreStop(err)
 }

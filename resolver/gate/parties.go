@@ -39,6 +39,7 @@ type party struct {
 	updated time.Time        // the time of the newest change
 	closed  bool             // deactivated or erased
 	strands []wire.Strand    // the parts of a person's data that her record lists publicly
+	keyring registry.Keyring // of an organisation
 	stamp   resolver.Stamp   // lets the resolver tell whether this result is still current
 
 	unknownLog bool // the gate's trust file lacks the current log of the record's registry
@@ -233,6 +234,7 @@ func (ps *partyResolver) find(ctx context.Context, id registry.ID, fresh bool) *
 		p.seq = r.Seq
 		p.asOf = r.Proof.AsOf.Millis().Time()
 		p.strands = r.Strands
+		p.keyring = r.Keyring
 		p.home, _ = proof.SplitOrigin(r.Proof.Origin)
 		if failure := ps.lastFailure(p.home); failure != nil {
 			p.unknownLog = failure.UnknownLog

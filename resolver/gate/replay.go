@@ -26,91 +26,80 @@ import (
 // upstream storage server.
 //
 // An ending, which revokes or replaces a grant, names its grant and is applied at once. Other entries name their subject (a
-// place, a customer or an invitation) only by a hash, its alias, which cannot be looked up. They are collected in a batch,
-// and flush then scans the store for the subjects with these aliases.
+// place, a customer or an invitation) only by a hash, its alias. A matcher finds their rows.
 type replay struct {
-	store store
-	trash *trash
+	store   store
+	trash   *trash
+	tempDir string
+	stored  map[string]bool // texts of entries that the store is known to have
 
-	batch           map[string][]journalEntry // by the subject's alias
-	size            int                       // the number of entries in batch
-	erases          bool                      // some entry read so far erases a customer
-	endings, others int                       // how many endings, and how many other entries, have changed something
+	endings, others int // how many endings, and how many other entries, have changed something
 }
 
-// replayBatch limits the memory of a replay. Each batch scans all places once, to match their aliases.
-const replayBatch = 100_000
-
-func newReplay(s store, now func() time.Time) *replay {
-	return &replay{store: s, trash: &trash{store: s, now: now}, batch: map[string][]journalEntry{}}
+func newReplay(s store, now func() time.Time, tempDir string) *replay {
+	return &replay{store: s, trash: &trash{store: s, now: now}, tempDir: tempDir}
 }
 
-// run replays the lines of a journal. If it returns a *lineError, a line was unreadable, and all other lines were replayed.
-func (r *replay) run(ctx context.Context, lines io.Reader) error {
-	err := readEntries(lines, func(a journalEntry) error {
-		if a.kind == entryEndGrant {
-			changed, err := replayEnding(ctx, r.store, a.ending)
-			if changed {
-				r.endings++
-			}
+// run replays the lines of journals. If it returns a *lineError, a line was unreadable, and all other lines were replayed.
+func (r *replay) run(ctx context.Context, journals ...io.Reader) error {
+	m := newMatcher(r.tempDir)
+	defer m.close()
+
+	var badLine error
+	for _, lines := range journals {
+		err := readEntries(lines, func(e journalEntry) error { return r.read(ctx, m, e) })
+		if _, ok := errors.AsType[*lineError](err); err != nil && !ok {
 			return err
 		}
-
-		r.erases = r.erases || a.kind == entryErase
-		r.batch[a.subject] = append(r.batch[a.subject], a)
-		r.size++
-		if r.size < replayBatch {
-			return nil
-		}
-		return r.flush(ctx)
-	})
-
-	if _, badLine := errors.AsType[*lineError](err); err != nil && !badLine {
-		return err
+		badLine = cmp.Or(badLine, err)
 	}
-	flushErr := r.flush(ctx)
-	return cmp.Or(flushErr, err)
+
+	err := m.match(ctx, r.store, func(key string, entries []journalEntry) error { return r.apply(ctx, key, entries) })
+	return cmp.Or(err, badLine)
 }
 
-// flush applies the batch to accounts, invitations and places, and empties it.
-func (r *replay) flush(ctx context.Context) error {
-	if r.size == 0 {
+// read applies an ending, and passes any other entry to m.
+func (r *replay) read(ctx context.Context, m *matcher, e journalEntry) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if len(r.stored) > 0 && r.stored[e.String()] {
 		return nil
 	}
-	defer func() {
-		clear(r.batch)
-		r.size = 0
-	}()
-
-	for _, entries := range r.batch {
-		slices.SortFunc(entries, func(a, b journalEntry) int { return cmp.Compare(b.counter, a.counter) }) // newest first
+	if e.kind != entryEndGrant {
+		return m.addEntry(e)
 	}
 
-	err := each(ctx, r.store, prefixAccount, func(id string, _ rawValue) error {
-		if entries := r.batch[alias(id)]; entries != nil {
-			if err := r.block(ctx, registry.ID(id), entries[0]); err != nil {
-				return err
-			}
-		}
-		return r.erase(ctx, registry.ID(id))
-	})
-	if err != nil {
-		return err
+	changed, err := replayEnding(ctx, r.store, e.ending)
+	if changed {
+		r.endings++
 	}
-
-	if err := r.cancel(ctx); err != nil {
-		return err
-	}
-
-	return eachReadable(ctx, r.store, prefixPlace, func(_ string, p place) error {
-		return r.placeAndFiles(ctx, p)
-	})
+	return err
 }
 
-// placeAndFiles applies the batch's entries for a place, and then those for its files.
-func (r *replay) placeAndFiles(ctx context.Context, p place) error {
+// apply applies entries, which are sorted newest first, to their subject in the row with this key.
+func (r *replay) apply(ctx context.Context, key string, entries []journalEntry) error {
+	kind, name, _ := strings.Cut(key, "/")
+	switch kind + "/" {
+	case prefixAccount:
+		return r.block(ctx, registry.ID(name), entries[0])
+	case prefixCustomer:
+		return r.erase(ctx, registry.ID(name), entries[0])
+	case prefixInvitation, prefixInvitationInfo:
+		return r.cancel(ctx, key, name)
+	}
+
+	var p place
+	if found, err := r.store.read(ctx, key, &p); !found || p.alias() != entries[0].subject {
+		return err
+	}
+	return r.placeAndFiles(ctx, p, entries)
+}
+
+// placeAndFiles applies the entries for a place, and then those for its files.
+func (r *replay) placeAndFiles(ctx context.Context, p place, all []journalEntry) error {
 	byName := map[string][]journalEntry{}
-	for _, a := range r.batch[p.alias()] {
+	for _, a := range all {
 		byName[a.name] = append(byName[a.name], a)
 	}
 
@@ -135,7 +124,8 @@ func (r *replay) placeAndFiles(ctx context.Context, p place) error {
 // block applies a customer's newest block or unblock, unless the account has a newer one.
 func (r *replay) block(ctx context.Context, passport registry.ID, last journalEntry) error {
 	return r.store.update(ctx, passport, func(t *txn) error {
-		if a := t.account(passport); a.BlockAct < last.counter {
+		var a account
+		if t.get(prefixAccount+string(passport), &a) && a.BlockAct < last.counter {
 			a.Blocked = last.kind == entryBlock
 			a.BlockAct = last.counter
 			a.Counter = max(a.Counter, last.counter)
@@ -146,22 +136,23 @@ func (r *replay) block(ctx context.Context, passport registry.ID, last journalEn
 	})
 }
 
-// erase repeats the erase of a customer, if the batch has one. It skips a customer whose erase is already in progress: the
-// periodic maintenance (Sweep) finishes that erase, and also deletes the files at an upstream.
-func (r *replay) erase(ctx context.Context, passport registry.ID) error {
-	if !r.erases {
-		return nil
-	}
+// erase repeats the erase of a customer. It skips a customer whose erase is already in progress: the periodic maintenance
+// (Sweep) finishes that erase, and also deletes the files at an upstream.
+func (r *replay) erase(ctx context.Context, passport registry.ID, entry journalEntry) error {
 	var mustErase bool
 	err := r.store.view(ctx, func(t *txn) error {
-		if entries := r.batch[t.customer(passport).alias(passport)]; entries != nil {
-			// A customer who has joined again after the erase must stay. Usually the entry does not match then, because the
-			// customer's alias includes Since, the time of joining. But an earlier release leaves Since at 0. In that case,
-			// a place that is newer than the erase shows that the customer has returned.
-			erasedAt := entries[0].counter / 1e6 // in seconds, like Created
-			hasNewerPlace := slices.ContainsFunc(t.placesOf(passport), func(p place) bool { return p.Created > erasedAt })
-			mustErase = !t.account(passport).Erasing && (t.customer(passport).Since != 0 || !hasNewerPlace)
+		var a account
+		c := t.customer(passport)
+		if !t.get(prefixAccount+string(passport), &a) || a.Erasing || c.alias(passport) != entry.subject {
+			return nil
 		}
+
+		// A customer who has joined again after the erase must stay. Usually the entry does not match then, because the
+		// customer's alias includes Since, the time of joining. But an earlier release leaves Since at 0. In that case,
+		// a place that is newer than the erase shows that the customer has returned.
+		erasedAt := entry.counter / 1e6 // in seconds, like Created
+		hasNewerPlace := slices.ContainsFunc(t.placesOf(passport), func(p place) bool { return p.Created > erasedAt })
+		mustErase = c.Since != 0 || !hasNewerPlace
 		return nil
 	})
 	if err != nil || !mustErase {
@@ -173,27 +164,15 @@ func (r *replay) erase(ctx context.Context, passport registry.ID) error {
 	return e.run(ctx)
 }
 
-// cancel removes the invitations that were cancelled, or whose customer was erased.
-func (r *replay) cancel(ctx context.Context) error {
-	all, err := allInvitations(ctx, r.store)
-	if err != nil {
-		return err
-	}
-
-	for hash := range all {
-		if r.batch[invitationAlias(hash)] == nil {
-			continue
-		}
-		r.others++
-		err := r.store.update(ctx, prefixInvitation, func(t *txn) error {
+// cancel removes an invitation that was cancelled, or whose customer was erased. key is that of one of its rows.
+func (r *replay) cancel(ctx context.Context, key, hash string) error {
+	return r.store.update(ctx, prefixInvitation, func(t *txn) error {
+		if t.get(key, new(rawValue)) {
 			t.dropInvitation(hash, r.trash.now())
-			return nil
-		})
-		if err != nil {
-			return err
+			r.others++
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 // place applies a place's newest delete or undelete, unless the place has a newer one.

@@ -5,9 +5,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
@@ -15,7 +15,6 @@ import (
 
 	"github.com/dcann/dcann/internal/plumbing/frames"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -41,6 +40,9 @@ type Restored struct {
 	// Damaged is the number of files that were damaged or missing when the backup was made.
 	Damaged int `json:"damaged,omitzero"`
 
+	// DamagedRows is the number of damaged accounts and grants. Only a rehearsal counts them.
+	DamagedRows int `json:"damagedRows,omitzero"`
+
 	// Customers is the number of customers in the backup.
 	Customers int `json:"customers"`
 }
@@ -50,11 +52,28 @@ type Restored struct {
 // among them, all grants are paused until their holders confirm them. Accesses since the backup are forgotten, so they no
 // longer count against a grant's frequency.
 //
+// If a gate has used the bucket, Restore first watches it for half a minute, and returns ErrBucketInUse if that gate still
+// runs. Call Gate.Promote once the restored gate replaces the original.
+//
 // After a failure no gate starts on the store, and Restore can be repeated.
 func Restore(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs,
 	revocations ...io.Reader) (Restored, error) {
-	r := &restore{store: newStore(to), blobs: blobs, backup: frames.NewReader(backup)}
-	return r.run(ctx, revocations)
+	return RestoreWith(ctx, backup, to, blobs, RestoreOptions{Journals: revocations})
+}
+
+// RestoreOptions are the options of RestoreWith.
+type RestoreOptions struct {
+	Journals []io.Reader // as revocations in Restore
+	TempDir  string      // as in Config
+
+	// Rehearsal is for scratch stores, on which no gate will start. The restore then reads each file back, and checks it.
+	Rehearsal bool
+}
+
+// RestoreWith is Restore with options.
+func RestoreWith(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, o RestoreOptions) (Restored, error) {
+	r := &restore{store: newStore(to), blobs: blobs, backup: frames.NewReader(backup), tempDir: o.TempDir, rehearsal: o.Rehearsal}
+	return r.run(ctx, o.Journals)
 }
 
 // Migrate is like Restore, for a single gate that moves to other stores. The gate must have been read-only since before the
@@ -93,36 +112,37 @@ func MigrateJournal(ctx context.Context, backup io.Reader, to storage.Rows, blob
 }
 
 func (r *restore) run(ctx context.Context, revocations []io.Reader) (Restored, error) {
-	var ids []string
-	var lines []io.Reader
-	for _, f := range revocations {
-		rest := bufio.NewReader(f)
-		id, err := readJournalHeader(rest)
-		if err != nil {
-			return Restored{}, err
-		}
-		ids = append(ids, id)
-		lines = append(lines, rest)
+	journals, err := readHeaders(revocations)
+	if err != nil {
+		return Restored{}, err
 	}
 
 	if err := r.begin(ctx); err != nil {
 		return Restored{}, err
 	}
-	if err := r.copy(ctx); err != nil {
-		return Restored{}, err
-	}
-	if err := r.replay(ctx, ids, lines); err != nil {
-		return Restored{}, err
-	}
-	if err := r.pauseIfJournalMissing(ctx, ids); err != nil {
+	if err := r.copyRows(ctx); err != nil {
 		return Restored{}, err
 	}
 
-	const stillRestoring = false
+	// The replay comes before the blobs, so that the content of an erased file is never written.
+	if err := r.replay(ctx, journals); err != nil {
+		return Restored{}, err
+	}
+	if err := r.copyBlobs(ctx); err != nil {
+		return Restored{}, err
+	}
+	if err := r.pauseIfJournalMissing(ctx, journals); err != nil {
+		return Restored{}, err
+	}
+
+	stillRestoring := r.rehearsal
 	if err := r.writeGateRow(ctx, stillRestoring); err != nil {
 		return Restored{}, err
 	}
-	return r.result, nil
+	if r.rehearsal && r.result.Files {
+		err = r.checkBlobs(ctx)
+	}
+	return r.result, err
 }
 
 // restore is the state of one running restore or migration.
@@ -132,14 +152,17 @@ type restore struct {
 	result Restored
 	format int // of the backup
 
+	tempDir   string
+	rehearsal bool
 	migrating bool
 	lastWrite int64 // when the old gate last wrote customer data, in microseconds; 0 if unknown
 	migrated  int64 // the time of the last such write that the backup contains
 
 	backup *frames.Reader
 
-	damaged string       // the blob in the last damage mark that was read
-	changes []func(*txn) // the batch that is not yet written
+	erasing []registry.ID // the customers whose erase was under way during the backup
+	damaged string        // the blob in the last damage mark that was read
+	changes []func(*txn)  // the batch that is not yet written
 }
 
 // change adds a change to the batch, and writes the batch if it is full.
@@ -198,6 +221,14 @@ func (r *restore) begin(ctx context.Context) error {
 			"restore into a new directory or an empty database")
 	}
 
+	// The read-only gate of a migration may still run.
+	err := watchMark(ctx, r.blobs, h.Provider, func(m mark) bool { return r.migrating && m.readOnly })
+	if errors.Is(err, ErrBucketInUse) {
+		return fmt.Errorf("%w: to test a backup, restore it with --rehearse; to replace that gate, stop it first", err)
+	} else if err != nil {
+		return err
+	}
+
 	const stillRestoring = true
 	if err := r.writeGateRow(ctx, stillRestoring); err != nil {
 		return err
@@ -214,188 +245,77 @@ func (r *restore) begin(ctx context.Context) error {
 // writeGateRow writes the gate's row, and flushes the batch. No gate starts on the store while that row says restoring.
 func (r *restore) writeGateRow(ctx context.Context, restoring bool) error {
 	storeRow := gateRow{Format: r.format, Provider: r.result.Provider, Restored: time.Now().Unix(), Restoring: restoring,
-		Migrated: r.migrated}
+		Rehearsal: r.rehearsal, Migrated: r.migrated}
 	r.changes = append(r.changes, func(t *txn) { t.put(keyGate, storeRow) })
 	return r.flush(ctx)
 }
 
-// copy writes the backup's rows and blobs to the stores.
-func (r *restore) copy(ctx context.Context) error {
+// copyRows restores the rows. It stops at the first other frame, which begins a blob or ends the backup.
+func (r *restore) copyRows(ctx context.Context) error {
 	for {
 		if err := r.backup.Next(); err != nil {
 			return err
 		}
-		if r.backup.Kind == frames.End {
+		if r.backup.Kind != frameRow {
 			return r.flush(ctx)
 		}
-		if err := r.copyFrame(ctx); err != nil {
+		if err := r.copyRow(ctx, r.backup.Key, r.backup.Value); err != nil {
 			return err
 		}
 	}
 }
 
-// copyFrame restores the row in the current frame, or the blob that begins with it.
-func (r *restore) copyFrame(ctx context.Context) error {
-	key := r.backup.Key
-	value := r.backup.Value
-
-	switch {
-	case r.backup.Kind == frameRow && strings.HasPrefix(key, prefixJournalOffset):
-		return nil // drop the records of how far each journal was applied, so that each gate replays all of its own
-	case r.backup.Kind == frameRow && key != keyGate && cbor.Wellformed(value) == nil:
-		return r.copyRow(ctx, key, value)
-	case r.backup.Kind == frameBlob && r.blobs != nil:
-		parts := &blobFrames{restore: r, name: key, ended: len(value) == 0}
-		err := r.blobs.Put(ctx, key, parts.reader(ctx))
-		if parts.keptExisting {
-			return nil
-		}
-		return err
-	}
-	return frames.ErrDamaged
-}
-
-// copyRow restores one row. It counts customers and damage marks.
+// copyRow restores one row.
 func (r *restore) copyRow(ctx context.Context, key string, value []byte) error {
-	if a := (account{}); strings.HasPrefix(key, prefixAccount) && (decodeRow(key, value, &a) != nil || a.Customer) {
-		r.result.Customers++
+	switch {
+	case strings.HasPrefix(key, prefixJournalOffset), strings.HasPrefix(key, prefixReplayed):
+		return nil // only this restore's replay says how far each journal is applied
+	case key == keyGate || cbor.Wellformed(value) != nil:
+		return frames.ErrDamaged
+	case r.isUploadJob(key):
+		return nil
 	}
-	if m := (damageMark{}); strings.HasPrefix(key, prefixDamage) && cbor.Unmarshal(value, &m) == nil {
-		r.result.Damaged++
-		r.damaged = m.Blob
-	}
+
+	r.noteRow(key, value)
 	return r.change(ctx, func(t *txn) { t.put(key, rawValue(value)) })
 }
 
-// blobFrames reads the content of one blob from the backup, beginning with the current frame.
-type blobFrames struct {
-	*restore
-	name         string
-	ended        bool // the empty frame that ends the blob has been read
-	keptExisting bool // the backup's copy is damaged, so the copy that the blob store already has was left in place
+// isUploadJob reports whether a row is the job that cleans up after an upload which was under way during the backup. That
+// upload has probably succeeded, and its blob may be the customer's only copy. Other deletions are due much sooner.
+func (r *restore) isUploadJob(key string) bool {
+	rest, isJob := strings.CutPrefix(key, prefixJob)
+	if !isJob || r.migrating {
+		return false
+	}
+	j := parseJob(rest)
+	return j.kind == jobDeleteBlob && j.due > timeKey(r.result.Time.Add(time.Hour))
 }
 
-type readerFunc func([]byte) (int, error)
-
-func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
-
-// reader returns the blob's content. If the store's own copy is to be kept, the reader fails at its end, which makes the
-// store discard the upload.
-func (b *blobFrames) reader(ctx context.Context) io.Reader {
-	return readerFunc(func(p []byte) (int, error) {
-		if len(b.backup.Value) == 0 && !b.ended {
-			if err := b.nextPart(ctx); err != nil {
-				return 0, err
-			}
+// noteRow counts customers and damage, and notes unfinished erases.
+func (r *restore) noteRow(key string, value []byte) {
+	kind, name, _ := strings.Cut(key, "/")
+	switch kind + "/" {
+	case prefixAccount:
+		var a account
+		damaged := decodeRow(key, value, &a) != nil
+		if damaged || a.Customer {
+			r.result.Customers++
 		}
-
-		if !b.ended {
-			n := copy(p, b.backup.Value)
-			b.backup.Value = b.backup.Value[n:]
-			return n, nil
+		if damaged && r.rehearsal {
+			r.result.DamagedRows++
 		}
-
-		// The blob is complete. Let the store commit it, unless it is marked as damaged and would overwrite an existing
-		// copy.
-		if b.damaged != b.name {
-			return 0, io.EOF
+		if !damaged && a.Erasing {
+			r.erasing = append(r.erasing, registry.ID(name))
 		}
-		existing, err := b.blobs.Open(ctx, b.name)
-		if errors.Is(err, storage.ErrNotFound) {
-			return 0, io.EOF
-		} else if err != nil {
-			return 0, err
+	case prefixGrant:
+		if r.rehearsal && !strings.Contains(name, "/") && decodeRow(key, value, new(grantRow)) != nil {
+			r.result.DamagedRows++
 		}
-
-		b.keptExisting = true
-		return 0, errors.Join(errors.New("the backup's copy of this file is damaged, and the store already has a copy, "+
-			"so the restore does not overwrite it"), existing.Close())
-	})
-}
-
-// nextPart reads the blob's next frame, and the damage mark that may precede it.
-func (b *blobFrames) nextPart(ctx context.Context) error {
-	err := b.backup.Next()
-	if err == nil && b.backup.Kind == frameRow && strings.HasPrefix(b.backup.Key, prefixDamage) {
-		if err := b.copyRow(ctx, b.backup.Key, b.backup.Value); err != nil {
-			return err
-		}
-		err = b.backup.Next()
-	}
-
-	if err != nil || b.backup.Kind != frameBlob || b.backup.Key != b.name {
-		return frames.ErrDamaged
-	}
-	b.ended = len(b.backup.Value) == 0
-	return nil
-}
-
-// replay applies the journals, and records that all other writes since the backup are lost. ids are the journals' ids.
-func (r *restore) replay(ctx context.Context, ids []string, inputs []io.Reader) error {
-	all := newReplay(r.store, time.Now)
-	for _, lines := range inputs {
-		if err := all.run(ctx, lines); err != nil {
-			return err
+	case prefixDamage:
+		var m damageMark
+		if cbor.Unmarshal(value, &m) == nil {
+			r.result.Damaged++
+			r.damaged = m.Blob
 		}
 	}
-	r.result.Revoked = all.endings
-	r.result.Replayed = all.others
-
-	return r.store.update(ctx, keyGate, func(t *txn) error {
-		var past rollbacks
-		t.get(keyRollbacks, &past)
-		if !r.migrating {
-			past.addLostSpan(r.result.Time.Unix(), r.now()+1)
-		}
-		for _, id := range ids {
-			delete(past.Waiting, id) // nobody needs to wait for this journal's replay any more
-		}
-		t.put(keyRollbacks, past)
-		return nil
-	})
-}
-
-// now returns the time of the restore, which is never before the backup.
-func (r *restore) now() int64 { return max(time.Now().Unix(), r.result.Time.Unix()) }
-
-// pauseIfJournalMissing checks that ids has every journal that was in use at the time of the backup, as the gates' heartbeat
-// rows show. A missing journal may have revocations and undeletes. So in that case all live grants are paused until their
-// holders confirm them, and purges of the trash are put off.
-func (r *restore) pauseIfJournalMissing(ctx context.Context, ids []string) error {
-	complete := len(ids) > 0
-	err := each(ctx, r.store, prefixHeartbeat, func(id string, heartbeat int64) error {
-		inUse := r.result.Time.Sub(time.Unix(heartbeat, 0)) <= journalInUse
-		if inUse && !slices.Contains(ids, id) {
-			complete = false
-		}
-		return nil
-	})
-	if err != nil || complete {
-		return err
-	}
-
-	if r.migrating {
-		return errors.New("the gate used another revocation journal in the hour before the backup: " +
-			"point the setting 'revocations' to the journal of the old, read-only gate")
-	}
-
-	r.changes = append(r.changes, func(t *txn) {
-		past := t.rollbacks()
-		past.Incomplete = r.now()
-		t.put(keyRollbacks, past)
-	})
-
-	return each(ctx, r.store, prefixGrant, func(key string, value rawValue) error {
-		var row grantRow
-		if strings.Contains(key, "/") { // a row of a grant's accesses
-			return nil
-		}
-		if decodeRow(prefixGrant+key, value, &row) != nil || !row.isLive() { // a damaged row counts as revoked
-			return nil
-		}
-
-		row.Deposit.Stopped = grant.Paused
-		r.result.Paused++
-		return r.change(ctx, func(t *txn) { t.put(prefixGrant+key, row) })
-	})
 }

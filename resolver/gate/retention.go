@@ -2,10 +2,8 @@ package gate
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/dcann/dcann/registry"
@@ -24,38 +22,11 @@ type retention struct {
 	store store
 	now   func() time.Time
 	keep  time.Duration // Config.KeepGrants
-	next  atomic.Int64  // the Unix time of the next daily pass
 }
 
 // retentionBatch limits the number of grants that are removed together. Each batch scans the receipt lists of all its
 // holders and grantees once.
 const retentionBatch = 20_000
-
-var errBatchFull = errors.New("the clean-up of old grants has reached its batch limit")
-
-// daily removes all old grants, if the last pass was at least a day ago.
-func (rt *retention) daily(ctx context.Context) error {
-	now := rt.now()
-	if now.Unix() < rt.next.Load() {
-		return nil
-	}
-
-	for {
-		old, findErr := rt.findOld(ctx, now)
-		if findErr != nil && findErr != errBatchFull {
-			return findErr
-		}
-		if err := rt.drop(ctx, old, now); err != nil {
-			return err
-		}
-		if findErr != errBatchFull {
-			break
-		}
-	}
-
-	rt.next.Store(now.Add(day).Unix())
-	return nil
-}
 
 // oldGrant is what drop needs to know of a grant.
 type oldGrant struct {
@@ -63,52 +34,75 @@ type oldGrant struct {
 	expires         int64
 }
 
-// findOld returns the grants to remove. If there may be more, it returns a full batch and errBatchFull.
-func (rt *retention) findOld(ctx context.Context, now time.Time) (map[grant.Name]oldGrant, error) {
-	old := map[grant.Name]oldGrant{}
-	add := func(name string, c *grant.Content) error {
-		old[grant.Name(name)] = oldGrant{c.Iss, c.Grantee.ID, c.Exp}
-		if len(old) >= retentionBatch {
-			return errBatchFull
-		}
-		return nil
+func (rt *retention) stages() []stage {
+	stages := []stage{rt.dropOld(prefixStripped, rt.oldStripped)}
+	if rt.keep != 0 {
+		stages = append(stages, rt.dropOld(prefixGrant, rt.longExpired))
 	}
+	return stages
+}
 
-	// Grants of erased customers.
-	err := eachReadable(ctx, rt.store, prefixStripped, func(name string, until int64) error {
-		var row grantRow
-		if until >= now.Unix() {
+// oldStripped returns the grant of an erased customer, and whether it is due.
+func (rt *retention) oldStripped(ctx context.Context, e keyValue[rawValue]) (row grantRow, old bool, _ error) {
+	var until int64
+	if decodeRow("", e.value, &until) != nil || until >= rt.now().Unix() {
+		return row, false, nil
+	}
+	_, err := rt.store.read(ctx, prefixGrant+e.key, &row)
+	return row, true, err
+}
+
+// longExpired returns the grant in a row, and whether it expired long ago.
+func (rt *retention) longExpired(_ context.Context, e keyValue[rawValue]) (row grantRow, old bool, _ error) {
+	if strings.Contains(e.key, "/") || decodeRow(prefixGrant+e.key, e.value, &row) != nil { // a row of accesses, or a damaged one
+		return row, false, nil
+	}
+	expiredFor := rt.now().Sub(time.Unix(row.Content.Exp, 0))
+	return row, row.Content.Iss != "" && !row.isLive() && expiredFor >= rt.keep, nil
+}
+
+// dropOld returns a stage that walks the rows with a prefix, and removes in batches the grants that examine finds old.
+func (rt *retention) dropOld(prefix string, examine func(context.Context, keyValue[rawValue]) (grantRow, bool, error)) stage {
+	return func(ctx context.Context, done string, step stepFunc) error {
+		batch := map[grant.Name]oldGrant{}
+		collect := walk(rt.store, prefix, func(ctx context.Context, page []keyValue[rawValue]) error {
+			for _, e := range page {
+				row, old, err := examine(ctx, e)
+				if err != nil {
+					return err
+				}
+				if old {
+					batch[grant.Name(e.key)] = oldGrant{row.Content.Iss, row.Content.Grantee.ID, row.Content.Exp}
+				}
+			}
 			return nil
-		}
-		if _, err := rt.store.read(ctx, prefixGrant+name, &row); err != nil {
+		})
+
+		// The position stays before the first grant of the batch, until the batch is removed.
+		pace := func() error { return step(done, 1) }
+		err := collect(ctx, done, func(after string, items int) error {
+			if len(batch) >= retentionBatch {
+				if err := rt.drop(ctx, batch, pace); err != nil {
+					return err
+				}
+				clear(batch)
+			}
+			if len(batch) == 0 {
+				done = after
+			}
+			return step(done, items)
+		})
+		if err != nil {
 			return err
 		}
-		return add(name, &row.Content)
-	})
-	if err != nil || rt.keep == 0 {
-		return old, err
+		return rt.drop(ctx, batch, pace)
 	}
-
-	// Grants that expired long ago.
-	err = each(ctx, rt.store, prefixGrant, func(key string, value rawValue) error {
-		var row grantRow
-		if strings.Contains(key, "/") || decodeRow(prefixGrant+key, value, &row) != nil { // a row of accesses, or a damaged one
-			return nil
-		}
-
-		expiredFor := now.Sub(time.Unix(row.Content.Exp, 0))
-		if row.Content.Iss == "" || row.isLive() || expiredFor < rt.keep {
-			return nil
-		}
-		return add(key, &row.Content)
-	})
-	return old, err
 }
 
 // drop removes grants in three steps. It first takes them off their holders' lists, because a wallet expects all receipts of
 // a listed grant. Then it deletes the receipts. It deletes the grants' rows last, so that the next pass can finish an
-// interrupted one.
-func (rt *retention) drop(ctx context.Context, old map[grant.Name]oldGrant, now time.Time) error {
+// interrupted one. It calls pace for each receipt that it reads.
+func (rt *retention) drop(ctx context.Context, old map[grant.Name]oldGrant, pace func() error) error {
 	var unlisted []string
 	parties := map[registry.ID]bool{}
 	for name, g := range old {
@@ -122,14 +116,14 @@ func (rt *retention) drop(ctx context.Context, old map[grant.Name]oldGrant, now 
 
 	delete(parties, "")
 	for id := range parties {
-		if err := rt.dropReceipts(ctx, id, old); err != nil {
+		if err := rt.dropReceipts(ctx, id, old, pace); err != nil {
 			return err
 		}
 	}
 
 	for name, g := range old {
 		err := rt.store.update(ctx, g.holder, func(t *txn) error {
-			g.drop(t, string(name), now)
+			g.drop(t, string(name), rt.now())
 			return nil
 		})
 		if err != nil {
@@ -140,7 +134,7 @@ func (rt *retention) drop(ctx context.Context, old map[grant.Name]oldGrant, now 
 }
 
 // dropReceipts deletes the receipts of the old grants from one party's list, newest first.
-func (rt *retention) dropReceipts(ctx context.Context, id registry.ID, old map[grant.Name]oldGrant) error {
+func (rt *retention) dropReceipts(ctx context.Context, id registry.ID, old map[grant.Name]oldGrant, pace func() error) error {
 	var keys []string
 	list := prefixReceipt + string(id) + "/"
 	err := eachReadable(ctx, rt.store, list, func(cursor, text string) error {
@@ -149,7 +143,7 @@ func (rt *retention) dropReceipts(ctx context.Context, id registry.ID, old map[g
 				keys = append(keys, list+cursor)
 			}
 		}
-		return nil
+		return pace()
 	})
 	if err != nil {
 		return err

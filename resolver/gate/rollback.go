@@ -252,62 +252,6 @@ func (gd *rollbackGuard) awaitJournals(t *txn, past *rollbacks, restored int64) 
 	return lostSince
 }
 
-// catchUp replays the journal from a byte offset. awaited says that rollbacks.Waiting lists this journal, and catchUp then
-// removes it from there.
-func (gd *rollbackGuard) catchUp(ctx context.Context, offset int64, awaited bool) error {
-	size, err := gd.journal.size()
-	if err != nil {
-		return err
-	}
-
-	truncated := size < offset // the store has seen more of this journal than the file has now
-	hadOffset := offset > 0
-	if truncated {
-		offset = 0
-		gd.journalWarning = "the journal is older than the store: make a backup now, because restoring an earlier one could undo revocations"
-	}
-
-	changed, err := gd.replay(ctx, gd.internalStore(), gd.journal.after(offset))
-	gd.state.Store(new(*gd.state.Load())) // same value, new pointer: readVerified then repeats concurrent reads
-	lineErr, damaged := errors.AsType[*lineError](err)
-	if damaged {
-		gd.journalWarning = "the journal has a line that cannot be read: make a backup now, and then start with a new journal"
-		gd.log.Error("the replay has skipped an unreadable line of the revocation journal", "after_byte", offset, "error", lineErr)
-	} else if err != nil {
-		return err
-	}
-	if changed > 0 {
-		gd.log.Warn("the gate has replayed journal entries that the store lacked", "acts", changed)
-	}
-
-	// The replay has found entries that the store lacked. Is that a rollback? If the gate has the stamps of its last run,
-	// they have answered that already, and the entries are just revocations that the store failed to save. Without stamps
-	// the gate cannot tell, and assumes a rollback. The exception is a store without an offset: it is from an earlier
-	// release, which left unsaved revocations behind in normal operation.
-	lostEntries := hadOffset && changed > 0
-	if gd.stampsMissing && lostEntries && !awaited {
-		seen, knownRestore := gd.stamps.snapshot()
-		return gd.recordRollback(ctx, seen, knownRestore)
-	}
-
-	if awaited {
-		err := gd.heartbeat(ctx, func(past *rollbacks) {
-			// Entries may be missing, so grants must stay paused. No gate has the id unreadable, so none removes it.
-			if damaged || truncated {
-				past.Waiting[unreadable] = past.Waiting[gd.journal.id]
-			}
-			delete(past.Waiting, gd.journal.id)
-		})
-		if err != nil {
-			return err
-		}
-	}
-
-	gd.needsReplay = false
-	gd.stampsMissing = false
-	return nil
-}
-
 // flushPending writes the pending endings: revocations and replacements that are in the journal, but that the store failed
 // to save.
 func (gd *rollbackGuard) flushPending(ctx context.Context) error {
@@ -333,6 +277,10 @@ func (gd *rollbackGuard) hasPending() bool {
 func (gd *rollbackGuard) heartbeat(ctx context.Context, afterReplay func(*rollbacks)) error {
 	gd.dirty.Store(false)
 
+	gd.mu.Lock()
+	journaledKeys := gd.journaledKeys // before the size, so that each entry after the stored offset keeps its job
+	gd.mu.Unlock()
+
 	// Read the journal's size first, and the stamps afterwards. An entry is appended only once it is committed or pending.
 	// So if nothing is pending and the store has these stamps, it also has every entry up to that size.
 	now := gd.now()
@@ -343,10 +291,6 @@ func (gd *rollbackGuard) heartbeat(ctx context.Context, afterReplay func(*rollba
 	}
 	hasPending := gd.hasPending()
 	seen, _ := gd.stamps.snapshot()
-
-	gd.mu.Lock()
-	journaledKeys := gd.journaledKeys
-	gd.mu.Unlock()
 
 	err = gd.internalStore().update(ctx, keyGate, func(t *txn) error {
 		past := rollbacks{Waiting: map[string]int64{}}

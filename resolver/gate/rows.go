@@ -39,9 +39,10 @@ const (
 // grant's name, and "path" a place's path.
 const (
 	keyGate      = "!gate"      // gateRow; sorts first
+	keyCopy      = "!is-copy"   // copyRow
 	keyIdentity  = "!identity"  // identity
 	keyLoss      = "!loss"      // the latest Config.AcceptLoss
-	keyMonth     = "!month"     // the last month for which meter.beginMonth ran
+	keyMonth     = "!month"     // the last month for which the meter's pass ran
 	keyScrub     = "!scrub"     // scrubRow
 	keyRollbacks = "!rollbacks" // rollbacks
 	keyStopped   = "!stopped"   // map[id of a journal]cleanStop
@@ -72,15 +73,28 @@ const (
 	prefixDamage         = "x/"  // + the key of a live or deleted file: damageMark
 	prefixStripped       = "y/"  // + name of an erased customer's grant: when retention next checks it
 	prefixFolder         = "z/"  // + path: the place's folder at the upstream, if that is not a valid path
+	prefixUnaccepted     = "za/" // + passport + "/" + path: the place's strand must still be accepted again
 	prefixFolderPath     = "zf/" // + such a folder: the path
+	prefixReplayed       = "zj/" // + id of a journal: journalPosition
+	prefixSuspect        = "zo/" // + a blob or folder whose name matches an erased customer
+	prefixPass           = "zp/" // + name of a pass: passRow
 	prefixRevision       = "zr/" // + path + " " + hash of the file name: revisionRow
 	prefixFolderSeen     = "zs/" // + path: when the gate saw that the upstream has the place's folder
+
+	prefixErasedRows  = "ze/rows/"  // + time + random: a waitingErasure, for the search of the store
+	prefixErasedFiles = "ze/files/" // the same, for the search of the file storage
 )
 
 // scrubRow is the position of the background scrub. All gates of the provider share it.
 type scrubRow struct {
 	After    string `cbor:",omitempty"` // the key of the last row that this pass has checked
 	Finished int64  // the end of the last pass
+
+	// Of the current or last pass. Earlier releases store none of these.
+	Began   int64
+	Size    usage // of the vault when it began
+	Checked int64 // files
+	Lease   lease
 }
 
 // gateRow describes the store as a whole.
@@ -90,6 +104,7 @@ type gateRow struct {
 	Secret    []byte // the HMAC key of tokens
 	Restored  int64  // the time of the last restore or rollback
 	Restoring bool   // a restore has begun and not finished
+	Rehearsal bool   `cbor:",omitempty"` // that restore is a rehearsal, which never finishes
 	Migrated  int64  `cbor:",omitempty"` // if Migrate filled the store: the last write that it has, as in markerFile.lastWrite
 }
 

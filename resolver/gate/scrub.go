@@ -6,35 +6,31 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/registry"
 )
 
-// The pace of the background scrub.
-const (
-	scrubDelay   = 10 * time.Second      // after the gate's start
-	scrubRest    = 7 * day               // between two passes
-	scrubRecheck = time.Hour             // between two checks of a damaged file, which the provider may have repaired
-	scrubPause   = 10 * time.Millisecond // for each file, and for each row that gets its checksum
-	scrubRate    = 16 << 20              // bytes per second
-	scrubPage    = 100                   // rows between two saves of the position
-)
+// scrubPage is the number of rows in a page, for each worker.
+const scrubPage = 100
 
 // scrub reads the content of all stored files, to find those that are corrupt or missing. It records each such file in a
 // row, its damage mark. It also adds what earlier releases did not store: the SHA-256 of a file, and the checksum of a row.
 //
-// A pass goes through the rows in the order of their keys, one page at a time. The background pass saves its position after
-// each page, so that it survives a restart. A scrub is not safe for concurrent use.
+// A pass goes through the rows in the order of their keys, one page at a time. A scrub is not safe for concurrent use.
 type scrub struct {
 	*damageTracker
-	slow      bool // throttle, as in the background
-	buffer    []byte
-	rechecked time.Time // when the damaged files were last checked
+	pace    scrubPace
+	buffers chan []byte  // one for each idle worker
+	checked atomic.Int64 // files
 }
 
-func newScrub(d *damageTracker, slow bool) *scrub {
-	return &scrub{damageTracker: d, slow: slow, buffer: make([]byte, chunkBytes), rechecked: d.now()}
+// newScrub returns a scrub that runs at full speed.
+func newScrub(d *damageTracker) *scrub {
+	return &scrub{damageTracker: d, pace: scrubPace{workers: 1}}
 }
 
 // all makes a complete pass. It continues after a failure, and returns the first one.
@@ -47,47 +43,6 @@ func (s *scrub) all(ctx context.Context) (failure error) {
 			return errors.Join(failure, recountErr)
 		}
 		after = next
-	}
-}
-
-// resume continues the background pass from its saved position, or begins one if that is due. It returns when the pass ends
-// or a check fails.
-func (s *scrub) resume(ctx context.Context) error {
-	for {
-		// Check the files with a damage mark again.
-		if s.now().Sub(s.rechecked) > scrubRecheck {
-			s.rechecked = s.now()
-			if err := s.each(ctx, func(v fileVersion, _ DamagedFile) error { return s.checkFile(ctx, v) }); err != nil {
-				return err
-			}
-		}
-
-		var position scrubRow
-		_, err := s.store.read(ctx, keyScrub, &position)
-		resting := position.After == "" && s.now().Sub(time.Unix(position.Finished, 0)) < scrubRest
-		if err != nil || resting {
-			return err
-		}
-
-		next, failure := s.page(ctx, position.After)
-		if failure != nil && next == position.After {
-			return failure
-		}
-
-		position.After = next
-		if next == "" {
-			position.Finished = s.now().Unix()
-		}
-		err = s.store.update(ctx, keyScrub, func(t *txn) error {
-			// Never save the key of a row that was deleted meanwhile: it may identify an erased customer.
-			if next == "" || t.get(next, new(rawValue)) {
-				t.put(keyScrub, position)
-			}
-			return nil
-		})
-		if err = errors.Join(failure, err); err != nil {
-			return err
-		}
 	}
 }
 
@@ -106,33 +61,64 @@ func (s *scrub) page(ctx context.Context, after string) (string, error) {
 
 		var batch []keyValue[rawValue]
 		err := s.store.view(ctx, func(t *txn) error {
-			batch = scan[rawValue](t, prefix, from, scrubPage)
+			batch = scan[rawValue](t, prefix, from, scrubPage*s.pace.workers)
 			return nil
 		})
 		if err != nil {
 			return after, err
 		}
 
-		for _, e := range batch {
-			err := s.checkRow(ctx, prefix+e.key, e.value)
-			if ctx.Err() != nil {
-				return after, ctx.Err()
-			}
-			after = prefix + e.key
-			if err != nil {
-				return after, fmt.Errorf("scrub: %w", err)
-			}
+		if len(batch) == 0 {
+			continue
 		}
-		if len(batch) > 0 {
-			return after, s.pause(ctx, scrubPause)
+
+		last, err := s.checkRows(ctx, prefix, batch)
+		if ctx.Err() != nil {
+			return after, ctx.Err()
 		}
+		if err != nil {
+			return last, fmt.Errorf("scrub: %w", err)
+		}
+		return last, s.pause(ctx, scrubPause)
 	}
 	return "", nil
 }
 
-func (s *scrub) checkRow(ctx context.Context, key string, value []byte) error {
+// checkRows lets the workers check rows until one check fails. It returns the key of the last row whose check has begun.
+func (s *scrub) checkRows(ctx context.Context, prefix string, rows []keyValue[rawValue]) (last string, _ error) {
+	if cap(s.buffers) != s.pace.workers {
+		s.buffers = make(chan []byte, s.pace.workers)
+		for range s.pace.workers {
+			s.buffers <- make([]byte, chunkBytes)
+		}
+	}
+
+	var workers errgroup.Group
+	var failed atomic.Bool
+	for _, e := range rows {
+		buffer := <-s.buffers
+		if failed.Load() {
+			s.buffers <- buffer
+			break
+		}
+
+		last = prefix + e.key
+		workers.Go(func() error {
+			err := s.checkRow(ctx, prefix+e.key, e.value, buffer)
+			if err != nil {
+				failed.Store(true)
+			}
+			s.buffers <- buffer
+			return err
+		})
+	}
+	return last, workers.Wait()
+}
+
+func (s *scrub) checkRow(ctx context.Context, key string, value, buffer []byte) error {
 	if v, ok := decodeVersion(key, value); ok {
-		return s.checkFile(ctx, v)
+		s.checked.Add(1)
+		return s.checkFile(ctx, v, buffer)
 	}
 	if id, ok := strings.CutPrefix(key, prefixAccount); ok {
 		return addChecksum(ctx, s, key, value, func(*account) registry.ID { return registry.ID(id) })
@@ -167,7 +153,7 @@ func addChecksum[V any](ctx context.Context, s *scrub, key string, value []byte,
 }
 
 // checkFile reads a file, and updates its damage mark and its digest.
-func (s *scrub) checkFile(ctx context.Context, v fileVersion) error {
+func (s *scrub) checkFile(ctx context.Context, v fileVersion, buffer []byte) error {
 	if s.blobs == nil { // the gate has switched to an upstream
 		return nil
 	}
@@ -178,7 +164,7 @@ func (s *scrub) checkFile(ctx context.Context, v fileVersion) error {
 	paced := writerFunc(func(b []byte) (int, error) {
 		return len(b), s.pause(ctx, time.Duration(len(b))*time.Second/scrubRate)
 	})
-	sum, err := s.copy(ctx, paced, v.File, s.buffer)
+	sum, err := s.copy(ctx, paced, v.File, buffer)
 	if why, ok := errors.AsType[damageKind](err); ok {
 		s.markDamaged(ctx, v.key, v.File.Blob, why)
 		return nil
@@ -226,13 +212,10 @@ func (s *scrub) addDigest(ctx context.Context, v fileVersion, sum []byte) error 
 	})
 }
 
-// pause waits for d if the scrub is throttled. It returns ctx's error.
+// pause waits for as long as the pace makes of d, a pause at the slowest pace. It returns ctx's error.
 func (s *scrub) pause(ctx context.Context, d time.Duration) error {
-	if s.slow {
-		select {
-		case <-time.After(d):
-		case <-ctx.Done():
-		}
+	if s.pace.pauses > 0 {
+		sleep(ctx, time.Duration(float64(d)*s.pace.pauses))
 	}
 	return ctx.Err()
 }

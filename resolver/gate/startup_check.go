@@ -21,7 +21,7 @@ import (
 // claimStore checks that the store belongs to this gate, and initialises it if it is empty. It returns the row that
 // describes the store, and the gate's URL and key as last stored, which may be zero. It writes nothing to a store that it
 // rejects, so that a restore can still fill that store.
-func claimStore(ctx context.Context, s store, c Config, marker markerFile) (storeRow gateRow, last identity, _ error) {
+func claimStore(ctx context.Context, s store, c Config, journal string, marker markerFile) (storeRow gateRow, last identity, _ error) {
 	if err := checkNewStore(ctx, s, c); err != nil {
 		return storeRow, last, err
 	}
@@ -41,6 +41,7 @@ func claimStore(ctx context.Context, s store, c Config, marker markerFile) (stor
 			t.put(keyLoss, c.AcceptLoss.Unix())
 		}
 
+		t.inherit(journal)
 		t.get(keyIdentity, &last)
 		return nil
 	})
@@ -61,6 +62,8 @@ func checkStoreRow(storeRow gateRow, c Config, marker markerFile) error {
 	case storeRow.Provider != c.Provider:
 		return fmt.Errorf("the gate's store belongs to the provider %s, not to %s: check the settings 'provider', 'data' and 'store'",
 			storeRow.Provider, c.Provider)
+	case storeRow.Rehearsal:
+		return errors.New("the gate's store is from a rehearsal, and no gate starts on it: restore without --rehearse")
 	case storeRow.Restoring:
 		return errors.New("the restore into the gate's store did not finish: restore again")
 	case !marker.missingFrom(storeRow) || lossAccepted: // the store has the gate's last write, or need not have it
@@ -156,6 +159,9 @@ func sampleFiles(ctx context.Context, s store, fn func(file) error) error {
 	probes := 0
 	return ignoreStop(eachReadable(ctx, s, prefixFile, func(route string, f file) error {
 		scanned++
+		if scanned > maxProbes*pageSize { // after an accepted loss, all rows may be skipped
+			return errStopIteration
+		}
 		inSample := probes < maxProbes/2 || scanned%pageSize == 0
 		if !inSample || f.Modified <= lossAcceptedUntil || storage.CheckName(f.Blob) != nil {
 			return nil

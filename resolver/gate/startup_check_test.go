@@ -97,12 +97,13 @@ func (s hosted) backup(withFiles bool) []byte {
 	return b.Bytes()
 }
 
-// restore fills the stores of c, and starts the gate on them.
+// restore fills the stores of c, starts the gate on them, and promotes it.
 func (s hosted) restore(backup []byte, c gate.Config) {
 	s.Helper()
 	s.stop()
 	must(gate.Restore(s.Context(), bytes.NewReader(backup), c.Rows, c.Blobs, bytes.NewReader(must(os.ReadFile(c.Revocations)))))
 	s.start(c)
+	s.is("", s.vault.Gate.Promote(s.Context()))
 	s.is("", s.vault.Gate.Sweep(s.Context()))
 }
 

@@ -237,3 +237,12 @@ func eachReadable[V any](ctx context.Context, s store, prefix string, fn func(ke
 		return fn(key, v)
 	})
 }
+
+// hasRows reports whether any row has the prefix.
+func (s store) hasRows(ctx context.Context, prefix string) (found bool, _ error) {
+	err := s.view(ctx, func(t *txn) error {
+		found = len(scan[rawValue](t, prefix, "", 1)) > 0
+		return nil
+	})
+	return found, err
+}

@@ -5,6 +5,7 @@ package gate_test
 import (
 	"bytes"
 	"errors"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -49,8 +50,14 @@ func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
 			test(s, gates)
 		})
 	}
-	for name, rule := range storeRules {
-		t.Run(name, func(t *testing.T) {
+
+	// A restore watches the bucket for half a minute, so the rules run at once.
+	var running sync.WaitGroup
+	defer running.Wait()
+	rules := maps.Clone(storeRules)
+	rules["restored copy"] = copyLosesNoFile
+	for name, rule := range rules {
+		test := func(t *testing.T) {
 			rule(hostedIn(gatetest.New(t), func(c *gate.Config) {
 				if c.Rows == nil {
 					rows := must(postgres.Open(t.Context(), database(t)))
@@ -63,7 +70,8 @@ func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
 					c.Blobs = blobs
 				}
 			}))
-		})
+		}
+		running.Go(func() { t.Run(name, test) })
 	}
 	t.Run("move", func(t *testing.T) {
 		rows := must(postgres.Open(t.Context(), database(t)))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/dcann/dcann/registry"
@@ -11,14 +12,15 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// maintenance does the gate's periodic clean-up. One run of it is a sweep.
+// maintenance does the gate's periodic clean-up.
 //
 // Most of the work is in jobs (jobs.go): rows that a transaction leaves behind for later work, such as deleting a blob or
-// purging a deleted file from the trash. A job has a due time, a kind, and a subject that names what to work on. A sweep
-// runs the jobs that are due, and then deletes expired rows.
+// purging a deleted file from the trash. A job has a due time, a kind, and a subject that names what to work on. Work
+// that must walk a whole store is a pass (pass.go), and runs apart from the jobs.
 type maintenance struct {
 	store     store
 	blobs     storage.Blobs // nil if another storage server has the files
+	ownership *ownership
 	journal   *journal
 	provider  *provider
 	grants    *grantSet
@@ -26,21 +28,57 @@ type maintenance struct {
 	places    *placeSet
 	customers *Customers
 	meter     *meter
-	orphans   *orphanSet
+	cleanup   *eraseCleanup
 	retention *retention
-	wiper     storage.Wiper // may be nil
 	now       func() time.Time
 }
 
 // retryJobAfter is the pause before a failed job runs again.
 const retryJobAfter = 10 * time.Minute
 
-// sweep runs all maintenance that is due. It continues after a failed job, and includes the last failure in its error.
+// sweep runs all maintenance that is due, at full speed. It continues after a failure.
 func (m *maintenance) sweep(ctx context.Context) error {
+	month, err := m.meter.newMonth(ctx)
+	if month != "" {
+		err = runStages(ctx, m.meter.stages(month))
+	}
+
+	failures := []error{err}
+	failures = append(failures, m.runJobs(ctx))
+	if m.ownership.hold(ctx) == nil {
+		failures = append(failures, m.cleanup.finish(ctx, prefixErasedFiles))
+	}
+	failures = append(failures, m.cleanup.finish(ctx, prefixErasedRows))
+	failures = append(failures, m.dropAssertions(ctx))
+	failures = append(failures, runStages(ctx, m.expiryStages()))
+	return errors.Join(failures...)
+}
+
+// passes returns the maintenance that walks a whole store.
+func (m *maintenance) passes() []pass {
+	expiry := pass{name: "expiry", poll: time.Minute, stages: func(string) []stage { return m.expiryStages() }}
+	expiry.due = func(_ context.Context, last passRow) (string, error) {
+		if today := m.now().UTC().Format(time.DateOnly) + " " + m.retention.keep.String(); today != last.Goal {
+			return today, nil
+		}
+		return "", nil
+	}
+	return append(m.cleanup.passes(), m.meter.pass(), expiry)
+}
+
+func (m *maintenance) expiryStages() []stage {
+	return append([]stage{m.dropExpired(prefixInvitation)}, m.retention.stages()...)
+}
+
+// dropAssertions forgets the sign-ins that have expired. The store has only those of the last minutes.
+func (m *maintenance) dropAssertions(ctx context.Context) error {
+	return runStages(ctx, []stage{m.dropExpired(prefixAssertion)})
+}
+
+// runJobs runs the jobs that are due. It continues after a failed job, and returns the last failure.
+func (m *maintenance) runJobs(ctx context.Context) error {
 	// The meter records each customer's traffic and stored bytes. Save it first, because purges lower the stored bytes.
-	saveErr := m.meter.save(ctx)
-	monthErr := m.meter.beginMonth(ctx)
-	run := &sweepRun{failure: errors.Join(saveErr, monthErr)}
+	run := &sweepRun{failure: m.meter.save(ctx)}
 
 	// A job can schedule further jobs, so repeat until none is due.
 	for {
@@ -49,14 +87,9 @@ func (m *maintenance) sweep(ctx context.Context) error {
 			return err
 		}
 		if ran == 0 {
-			break
+			return run.failure
 		}
 	}
-
-	assertionsErr := m.dropExpired(ctx, prefixAssertion)
-	invitationsErr := m.dropExpired(ctx, prefixInvitation)
-	retentionErr := m.retention.daily(ctx)
-	return errors.Join(run.failure, assertionsErr, invitationsErr, retentionErr)
 }
 
 // sweepRun is what one sweep remembers between its passes over the jobs.
@@ -69,12 +102,16 @@ type sweepRun struct {
 // store. A job's own failure goes to run.failure.
 func (m *maintenance) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _ error) {
 	notYetDue := timeKey(m.now().Add(time.Microsecond))
+	filesOnHold := m.ownership.hold(ctx) != nil // Ready says why
 	err := each(ctx, m.store, prefixJob, func(key string, _ rawValue) error {
 		j := parseJob(key)
 		if j.due >= notYetDue {
 			return errStopIteration // keys sort by time
 		}
 		if j.kind == jobPurge && run.purgesOnHold {
+			return nil
+		}
+		if filesOnHold && m.deletesFiles(j.kind) {
 			return nil
 		}
 
@@ -91,6 +128,14 @@ func (m *maintenance) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _
 		return m.finishJob(ctx, j, jobErr)
 	})
 	return ran, ignoreStop(err)
+}
+
+// deletesFiles reports whether a job can delete something in the bucket or at the upstream.
+func (m *maintenance) deletesFiles(kind jobKind) bool {
+	if m.blobs != nil {
+		return kind == jobDeleteBlob
+	}
+	return kind == jobErase || kind == jobDropUnused // which lists a folder, and so removes old scratch files
 }
 
 // finishJob deletes a job that has run, and schedules it again if it failed with jobErr.
@@ -114,6 +159,10 @@ func (m *maintenance) runJob(ctx context.Context, kind jobKind, subject string) 
 	case jobJournal: // the subject is an entry that may be missing from the journal of revocations and deletions
 		return m.journal.append(subject)
 	case jobPurge:
+		passport, _, _ := strings.Cut(subject, "/")
+		if err := m.meter.recordPeak(ctx, registry.ID(passport)); err != nil {
+			return err
+		}
 		const requested = false // the item has expired; nobody asked for the purge
 		return m.trash.purge(ctx, subject, requested)
 	case jobDropUnused: // remove a strand's folder that was created but never used
@@ -122,14 +171,12 @@ func (m *maintenance) runJob(ctx context.Context, kind jobKind, subject string) 
 		return m.places.acceptAt(ctx, subject)
 	case jobErase:
 		return m.customers.finishErase(ctx, registry.ID(subject))
-	case jobOrphans: // remove an erased customer's blobs and folders that no row refers to
-		_, err := m.orphans.erase(ctx, subject)
-		return err
-	case jobWipe: // overwrite deleted values in the database file
-		if m.wiper == nil {
-			return nil
-		}
-		return m.wiper.Wipe(ctx)
+	case jobOrphans:
+		var w waitingErasure
+		w.Customer, w.Period, w.Replayed = strings.Cut(subject, " ")
+		return m.queueErasure(ctx, prefixErasedFiles, w)
+	case jobWipe:
+		return m.queueErasure(ctx, prefixErasedRows, waitingErasure{})
 	}
 
 	return m.runGrantJob(ctx, kind, subject)
@@ -158,34 +205,25 @@ func (m *maintenance) runGrantJob(ctx context.Context, kind jobKind, subject str
 	return errors.New("this gate cannot run a background task that a newer release has scheduled: upgrade this gate")
 }
 
-// dropExpired deletes the rows with a prefix whose value is a time that has passed on every gate's clock.
-func (m *maintenance) dropExpired(ctx context.Context, prefix string) error {
-	var keys []string
-	drop := func() error {
-		if len(keys) == 0 {
-			return nil
-		}
-		return m.store.update(ctx, registry.ID(prefix), func(t *txn) error {
-			for _, key := range keys {
-				t.delete(prefix + key)
-			}
-			keys = keys[:0]
-			return nil
-		})
-	}
-
-	cutoff := m.now().Add(-grant.ClockSkew).Unix()
-	err := each(ctx, m.store, prefix, func(key string, until int64) error {
-		if until < cutoff {
-			keys = append(keys, key)
-		}
-		if len(keys) < pageSize {
-			return nil
-		}
-		return drop()
+// queueErasure hands the job of an earlier release over to eraseCleanup.
+func (m *maintenance) queueErasure(ctx context.Context, queue string, w waitingErasure) error {
+	return m.store.update(ctx, registry.ID(queue), func(t *txn) error {
+		t.queueErasure(queue, w, m.now())
+		return nil
 	})
-	if err != nil {
-		return err
-	}
-	return drop()
+}
+
+// dropExpired returns a stage that deletes the rows with a prefix whose value is a time that has passed on every gate's clock.
+func (m *maintenance) dropExpired(prefix string) stage {
+	return walk(m.store, prefix, func(ctx context.Context, page []keyValue[rawValue]) error {
+		var keys []string
+		cutoff := m.now().Add(-grant.ClockSkew).Unix()
+		for _, e := range page {
+			var until int64
+			if decodeRow("", e.value, &until) == nil && until < cutoff {
+				keys = append(keys, prefix+e.key)
+			}
+		}
+		return m.store.deleteAll(ctx, keys)
+	})
 }

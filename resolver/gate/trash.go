@@ -276,6 +276,7 @@ func (tr *trash) dropPlace(t *txn, p place) (done bool) {
 		t.delete(prefixFolderPath + folder)
 	}
 	t.delete(prefixHolderPlace + string(p.Holder) + "/" + p.Path)
+	t.delete(prefixUnaccepted + string(p.Holder) + "/" + p.Path)
 	t.delete(prefixFolderSeen + p.Path)
 	t.delete(prefixPlace + p.Path)
 	return true

@@ -28,15 +28,20 @@ type upstreamFolders struct {
 // maxFolders limits the folders that one check requests. The check usually ends at the first, which exists.
 const maxFolders = 16
 
+// maxFolderRows limits the rows that one check reads. After an accepted loss, none of them may count.
+const maxFolderRows = 10 * pageSize
+
 // knownFolders returns up to maxFolders folders that the upstream should have.
 func (s store) knownFolders(ctx context.Context) (known []string, _ error) {
 	err := s.view(ctx, func(t *txn) error {
 		lossAcceptedUntil := t.acceptedLoss()
-		for after := ""; len(known) < maxFolders; {
+		scanned := 0
+		for after := ""; len(known) < maxFolders && scanned < maxFolderRows; {
 			next := scan[int64](t, prefixFolderSeen, after, maxFolders-len(known))
 			if len(next) == 0 {
 				break
 			}
+			scanned += len(next)
 			for _, e := range next {
 				// The row e says when the folder at the path e.key was seen. The folder is expected only if its place, the
 				// gate's row for a customer's folder, still exists. That must be checked, because an earlier release deletes

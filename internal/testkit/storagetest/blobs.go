@@ -51,6 +51,10 @@ func Blobs(t *testing.T, blobs storage.Blobs, part int) {
 		absent(t, blobs, name)
 	})
 
+	if lister, ok := blobs.(storage.ResumableLister); ok {
+		t.Run("a listing resumes", func(t *testing.T) { resumesListing(t, blobs, lister) })
+	}
+
 	t.Run("bad names", func(t *testing.T) {
 		for _, name := range []string{"", "format", "../" + Name()[3:], strings.ToUpper(Name()), Name() + "a"} {
 			_, err := blobs.Open(t.Context(), name)
@@ -59,6 +63,31 @@ func Blobs(t *testing.T, blobs storage.Blobs, part int) {
 			}
 		}
 	})
+}
+
+func resumesListing(t *testing.T, blobs storage.Blobs, lister storage.ResumableLister) {
+	for _, first := range "27amz" {
+		name := string(first) + Name()[1:]
+		Must(t, blobs.Put(t.Context(), name, strings.NewReader("x")))
+		defer func() { Must(t, blobs.Delete(t.Context(), name)) }()
+	}
+	list := func(from string) (names, positions []string) {
+		Must(t, lister.ListFrom(t.Context(), from, func(name, position string) error {
+			names = append(names, name)
+			positions = append(positions, position)
+			return nil
+		}))
+		return names, positions
+	}
+
+	all, positions := list("")
+	middle := len(all) / 2
+	for _, from := range []string{positions[middle], positions[middle][:1]} {
+		rest, _ := list(from)
+		if len(rest) == len(all) || !strings.HasSuffix(strings.Join(rest, " "), strings.Join(all[middle+1:], " ")) {
+			t.Errorf("from %q: %v, want the second half of %v", from, rest, all)
+		}
+	}
 }
 
 func roundTrip(t *testing.T, blobs storage.Blobs, content []byte) {

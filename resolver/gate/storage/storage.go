@@ -108,6 +108,21 @@ type Lister interface {
 	List(ctx context.Context, fn func(name string) error) error
 }
 
+// ResumableLister is a Lister whose listing can continue where an earlier one has stopped.
+type ResumableLister interface {
+	// ListFrom is like List, and gives fn a position with each name. A listing from that position, or from a prefix of it,
+	// has at least all names that would have followed. The empty position is the beginning.
+	ListFrom(ctx context.Context, position string, fn func(name, position string) error) error
+}
+
+// Marker is a Blobs on a server, which a restored copy of a gate can reach too. Running gates keep renewing a mark there: a
+// short text that is not a blob. owner has only letters and digits.
+type Marker interface {
+	// ReadMark returns the text last written, or ErrNotFound.
+	ReadMark(ctx context.Context, owner string) (string, error)
+	WriteMark(ctx context.Context, owner, text string) error
+}
+
 // CheckKey accepts any 1 to MaxKey bytes.
 func CheckKey(key string) error {
 	if len(key) == 0 || len(key) > MaxKey {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
@@ -38,6 +39,7 @@ const (
 	pathRemoveFile  = "/v1/files/remove"
 	pathDamaged     = "/v1/files/damaged" // answers with an array of gate.DamagedFile
 	pathOrphans     = "/v1/files/orphans"
+	pathPromote     = "/v1/promote"
 	pathUpgrade     = "/v1/upgrade"
 	pathBackup      = "/v1/backup"
 	pathBackupDone  = pathBackup + lastbackup.ReportPath
@@ -59,6 +61,7 @@ type call struct {
 	Blocked      bool           `json:"blocked,omitzero"`
 	WithoutFiles bool           `json:"withoutFiles,omitzero"`
 	Scrub        bool           `json:"scrub,omitzero"`
+	Quick        bool           `json:"quick,omitzero"` // do not wait for the search of a large vault
 	Month        string         `json:"month,omitzero"`
 	Profile      profileChanges `json:"profile,omitzero"`
 }
@@ -107,12 +110,14 @@ func adminHandler(g *gate.Gate, lastBackup *lastbackup.Record) http.Handler {
 		}
 		return addedPlace{c.Passport, c.ID, p.Path, p.Folder, p.Warning}, err
 	})
-	reply(pathOrphans, func(ctx context.Context, c call) (any, error) { return g.Orphans(ctx, c.Passport) })
+	reply(pathOrphans, func(ctx context.Context, c call) (any, error) { return findOrphans(ctx, g, c) })
 	change(pathRemovePlace, func(ctx context.Context, c call) error { return g.RemovePlace(ctx, c.Path) })
 	change(pathBlock, func(ctx context.Context, c call) error { return g.Block(ctx, c.Passport, c.Blocked) })
 	change(pathRemoveFile, func(ctx context.Context, c call) error { return g.RemoveFile(ctx, c.Path) })
+	change(pathPromote, func(ctx context.Context, _ call) error { return g.Promote(ctx) })
 	change(pathUpgrade, func(ctx context.Context, _ call) error { return g.Upgrade(ctx) })
 
+	route(pathCustomers, func(ctx context.Context, c call, w io.Writer) error { return listCustomers(ctx, g.Customers(), c, w) })
 	route(pathPlaces, func(ctx context.Context, c call, w io.Writer) error {
 		return g.Places(ctx, gate.PlaceFilter{Passport: c.Passport, Gone: c.Gone}, func(p gate.PlaceInfo) error {
 			line, err := json.Marshal(p)
@@ -154,7 +159,6 @@ func customerRoutes(cs *gate.Customers, reply func(string, func(context.Context,
 	reply(pathInvitations, func(ctx context.Context, _ call) (any, error) { return cs.Invitations(ctx) })
 	reply(pathCancel, func(ctx context.Context, c call) (any, error) { return c, cs.Cancel(ctx, c.ID) })
 
-	reply(pathCustomers, func(ctx context.Context, c call) (any, error) { return findCustomers(ctx, cs, c) })
 	reply(pathCustomer, func(ctx context.Context, c call) (any, error) { return cs.Get(ctx, c.Passport) })
 	reply(pathSetCustomer, func(ctx context.Context, c call) (any, error) {
 		if err := cs.Change(ctx, c.Passport, c.Profile.apply); err != nil {
@@ -168,32 +172,38 @@ func customerRoutes(cs *gate.Customers, reply func(string, func(context.Context,
 		}
 		return cs.Get(ctx, c.Passport)
 	})
-	reply(pathErase, func(ctx context.Context, c call) (any, error) {
-		known, err := cs.Erase(ctx, c.Passport)
-		return erased{c.Passport, known}, err
-	})
+	reply(pathErase, func(ctx context.Context, c call) (any, error) { return erase(ctx, cs, c) })
 }
 
-// findCustomers returns the customer with the call's passport if there is one, or else those of the call's month.
-func findCustomers(ctx context.Context, cs *gate.Customers, c call) (all []gate.Customer, _ error) {
+// listCustomers writes the customer with the call's passport if there is one, or else those of the call's month. It keeps no
+// list in memory.
+func listCustomers(ctx context.Context, cs *gate.Customers, c call, w io.Writer) error {
 	if c.Passport != "" {
 		one, err := cs.Get(ctx, c.Passport)
 		if errors.Is(err, vault.NotFound) {
-			return nil, nil
+			return json.MarshalWrite(w, []gate.Customer{})
+		} else if err != nil {
+			return err
 		}
-		return []gate.Customer{one}, err
+		return json.MarshalWrite(w, []gate.Customer{one})
 	}
 
+	out := jsontext.NewEncoder(w)
+	if err := out.WriteToken(jsontext.BeginArray); err != nil {
+		return err
+	}
 	err := cs.Each(ctx, func(one gate.Customer) error {
 		if one.Since.Format("2006-01") > c.Month { // a bill by plan must not have her yet
 			return nil
 		}
 		one.Months = []gate.Usage{usageIn(one, c.Month)}
 		one.Status = one.StatusIn(c.Month)
-		all = append(all, one)
-		return nil
+		return json.MarshalEncode(out, one)
 	})
-	return all, err
+	if err != nil {
+		return err
+	}
+	return out.WriteToken(jsontext.EndArray)
 }
 
 // logged returns a call without what names a customer or a file, since the log outlives an erase.

@@ -3,21 +3,15 @@ package gatecmd
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"log/slog"
-	"os"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/backups"
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/plumbing/lastbackup"
-	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate"
@@ -125,113 +119,4 @@ func (c *countingWriter) Write(p []byte) (int, error) {
 	c.done += int64(n)
 	c.progress.At(c.done, 0)
 	return n, err
-}
-
-func newRestoreCommand(a *cli.Session) *cobra.Command {
-	c := &cobra.Command{
-		Use:   "restore BACKUP",
-		Short: "fill the empty store of a gate from a backup",
-		Long: `Puts what dcann gate backup wrote into a new directory, or into an empty database. BACKUP is a file,
-or - for standard input. No gate may run there meanwhile. After a failure, run the command again.
-An encrypted backup needs --identity.
-
-A backup lacks later revocations, deletions and blocks. So the restore replays the gate's journal
-(--revocations), if that exists, and the journals of --replay. Give it those of all gates that have
-run since the backup, as they were last written: an older copy lets revoked grants live again. If
-the backup knows of a journal that is missing, all grants are paused until their holders confirm
-them. Accesses since the backup are forgotten, so the frequencies of grants count anew.
-
---migrate moves a single gate to other stores. Make the backup while the gate runs with --read-only,
-and leave it so until it starts on the new stores, with the same journal. No write is lost then.
-The command refuses a backup that is older than the gate's last write.`,
-		Example: `  dcann gate restore --config gate.yaml vault-2026-07-01.backup
-  dcann gate restore --data ./new --replay ./old/revocations vault-2026-07-01.backup`,
-		Args: cli.Exactly("BACKUP"),
-	}
-	s := Kind.Share(a, c, "config", "data", "revocations", "store", "bucket", "bucket-endpoint", "bucket-region",
-		"bucket-instance-role")
-	r := s.Role.(*role)
-
-	var input backups.Input
-	input.AddTo(c)
-	replay := c.Flags().StringArray("replay", nil, "another gate's journal; can be repeated")
-	migrate := c.Flags().Bool("migrate", false,
-		"move to other stores without loss: the gate must have been read-only since before the backup")
-	c.RunE = func(c *cobra.Command, args []string) error {
-		if err := cmp.Or(s.Configure(), r.stores.check()); err != nil {
-			return err
-		}
-		if s.Service.Data == "" {
-			return cli.Usagef("the restore needs the gate's data directory: give --config or --data")
-		}
-
-		backup, err := input.Open(c.Context(), a, args[0])
-		if err != nil {
-			return err
-		}
-		defer backup.Close()
-
-		done, err := r.restore(c.Context(), s, backup, *replay, *migrate)
-		if err != nil {
-			return cli.ConfigError(backup.Cause(err))
-		}
-
-		if done.Paused > 0 {
-			a.Say("WARNING: a revocation journal is missing, so %d grants are paused until their holders confirm them. "+
-				"Any deletions, removals and blocks that only the missing journal recorded are undone", done.Paused)
-		}
-		if done.Damaged > 0 || done.Customers == 0 {
-			a.Say("%s", verdict(done))
-		}
-		if !done.Files && r.stores.upstream == "" {
-			a.Say("WARNING: this backup does not include the customers' files: " +
-				"the gate can serve files only if its bucket or its directory of files still has them")
-		}
-		if !*migrate {
-			a.Say("the access counts of grants are reset: a company may repeat the accesses that it has made since the backup")
-		}
-		return a.Did(done, "restored the %s; later revocations replayed: %d; other acts: %d", describe(done), done.Revoked,
-			done.Replayed)
-	}
-	return c
-}
-
-// restore opens the journals, and only then the stores.
-func (r *role) restore(ctx context.Context, s *server.Settings, backup io.Reader, replay []string,
-	migrate bool) (_ gate.Restored, err error) {
-	if err := r.stores.loadUpstream(s.Service.Data); err != nil {
-		return gate.Restored{}, err
-	}
-	if _, err := os.Stat(r.revocationsPath(s)); migrate && (err != nil || len(replay) > 0) {
-		return gate.Restored{}, cli.Usagef("--migrate cannot be used with --replay, and needs the gate's journal at %s: "+
-			"set --revocations to the journal file of the old, read-only gate", r.revocationsPath(s))
-	} else if !errors.Is(err, fs.ErrNotExist) {
-		replay = append(replay, r.revocationsPath(s))
-	}
-
-	var journals []io.Reader
-	for _, name := range replay {
-		f, err := os.Open(name)
-		if err != nil {
-			return gate.Restored{}, cli.Usage(err)
-		}
-		defer f.Close()
-		journals = append(journals, f)
-	}
-
-	lock, err := service.LockDir(s.Service.Data, slog.New(slog.NewTextHandler(s.Session.Stderr, nil)))
-	if err != nil {
-		return gate.Restored{}, err
-	}
-	defer lock.Release()
-	to, err := r.stores.open(ctx, s.Service.Data)
-	if err != nil {
-		return gate.Restored{}, err
-	}
-	defer func() { err = errors.Join(err, to.close()) }()
-
-	if migrate {
-		return gate.MigrateJournal(ctx, backup, to.rows, to.blobs, r.revocationsPath(s))
-	}
-	return gate.Restore(ctx, backup, to.rows, to.blobs, journals...)
 }

@@ -226,7 +226,7 @@ func confirmFlag(a *cli.Session, c *cobra.Command) func(ctx context.Context, of 
 	return func(ctx context.Context, of gate.Customer, question string) error {
 		lines := []string{fmt.Sprintf("%s %q has %s", of.Passport, of.Label, describeData(of))}
 		if of.Status == "" {
-			lines = []string{fmt.Sprintf("the store has no customer %s, but her orphaned files may remain (%d found)", of.Passport, of.Files)}
+			lines = []string{fmt.Sprintf("the store has no customer %s, but her orphaned files may remain (%d found so far)", of.Passport, of.Files)}
 		}
 		if of.Places > 0 && of.Files == 0 {
 			lines = append(lines, "files at an upstream are not counted")
@@ -264,55 +264,5 @@ it could then destroy her data for good.`,
 			return err
 		}
 		return a.Did(after, "purged; %s now has %s", id, describeData(after))
-	})
-}
-
-// erased is the answer to pathErase.
-type erased struct {
-	Passport registry.ID `json:"passport"`
-	Known    bool        `json:"known"` // the store had this customer
-}
-
-func newEraseCommand(a *cli.Session) *cobra.Command {
-	c := &cobra.Command{
-		Use:   "erase PASSPORT",
-		Short: "remove all that the gate has of a customer, for good",
-		Long: `Revokes the customer's grants, and removes her places, files, deleted versions, grants, receipts, label
-and usage. With --upstream, it deletes her folders there. Nothing can be brought back, so save her
-usage for your last bill first. A restore that has the gate's journal erases her again.
-The command also deletes her orphaned files: see dcann gate file orphans.
-
-With several gates, run it at each: every gate has its own cache of passports. It can be repeated.`,
-	}
-	confirm := confirmFlag(a, c)
-	return ofCustomer(a, c, func(ctx context.Context, o *operator, id registry.ID) error {
-		var found []gate.Customer
-		if err := o.call(ctx, pathCustomers, call{Passport: id}, &found); err != nil {
-			return err
-		}
-		if len(found) == 0 {
-			var hers []gate.Orphan
-			// If this listing fails, that of the erase may still find files and delete them.
-			if err := o.longCall(ctx, pathOrphans, call{Passport: id}, &hers); err != nil || len(hers) > 0 {
-				found = []gate.Customer{{Passport: id, Files: int64(len(hers))}}
-			}
-		}
-		if len(found) > 0 {
-			if err := confirm(ctx, found[0], "Erase this customer for good?"); err != nil {
-				return err
-			}
-		}
-		var done erased
-		if err := o.longCall(ctx, pathErase, call{Passport: id}, &done); err != nil {
-			return fmt.Errorf("the erase has not finished, so run it again: %w", err)
-		}
-		o.warnOfOrphans(ctx)
-		if !done.Known {
-			a.Say("WARNING: this gate does not know the passport. Unless you have erased this customer before, " +
-				"here or at another gate, this is the wrong passport: " +
-				`find hers with "dcann gate customer list"`)
-			return a.Did(done, "nothing was erased: the store has no customer %s. The gate has dropped any cached copy of that passport", id)
-		}
-		return a.Did(done, "erased %s; earlier backups still have her data, so keep the journal while you keep them", id)
 	})
 }

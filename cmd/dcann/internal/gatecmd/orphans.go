@@ -7,6 +7,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate"
 )
 
@@ -43,6 +45,20 @@ release or by another program: look at its content, and return or delete it your
 			}
 		})
 	})
+}
+
+// findOrphans answers pathOrphans.
+func findOrphans(ctx context.Context, g *gate.Gate, c call) ([]gate.Orphan, error) {
+	if c.Quick {
+		small, err := g.Customers().SearchesAtOnce(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if !small {
+			return nil, grant.Errorf(vault.Conflict, "the vault is too large for a quick search")
+		}
+	}
+	return g.Orphans(ctx, c.Passport)
 }
 
 // warnOfOrphans says how many orphans the gate keeps, if it has any.

@@ -38,7 +38,7 @@ Its unit reads secrets such as PGPASSWORD from a file beside the configuration, 
 	})
 	c.AddCommand(newInviteCommand(a), newInvitationCommand(a), newCustomerCommand(a), newPlaceCommand(a),
 		newBlockCommand(a, true), newBlockCommand(a, false),
-		newFileCommand(a), newCheckCommand(a), newBackupCommand(a), newRestoreCommand(a), newUpgradeCommand(a))
+		newFileCommand(a), newCheckCommand(a), newBackupCommand(a), newRestoreCommand(a), newPromoteCommand(a), newUpgradeCommand(a))
 	return c
 }
 
@@ -76,7 +76,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 		Trust: env.Registries.Trust, Resolver: env.Registries.Options, Outage: r.outage,
 		Invitations: r.invitations, Price: r.price, Terms: r.terms,
 		Limits: r.limits, NoNotices: r.noNotices, NoticeTransport: guarded,
-		KeepGrants: r.keepGrants, ReadOnly: r.readOnly, AcceptLoss: r.acceptLoss.at,
+		KeepGrants: r.keepGrants, ReadOnly: r.readOnly, AcceptLoss: r.acceptLoss.at, ScrubEvery: r.scrubEvery, TempDir: data,
 		TrustedProxies: env.Service.TrustedProxies, LimitLoopback: env.Service.LimitLoopback,
 		Log: env.Log, OnAnswer: m.count,
 		HasRoom: func() bool {
@@ -88,7 +88,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 		return nil, errors.Join(err, stores.close())
 	}
 
-	env.Metrics.MustRegister(damagedGauge(g))
+	env.Metrics.MustRegister(damagedGauge(g), &backlogCollector{gate: g})
 	return &server.Parts{
 		Public: m.withOpenAPI(g), Admin: adminHandler(g, env.OpenLastBackup()), ProbesAt: m.reserved, Ready: m.ready, Alive: m.stuck,
 		OutlivesCache: true, // holders can still revoke

@@ -29,6 +29,7 @@ type role struct {
 	noNotices   bool
 	readOnly    bool
 	keepGrants  time.Duration
+	scrubEvery  time.Duration
 	minFree     uint64
 	acceptLoss  timeFlag
 	outage      time.Duration
@@ -49,6 +50,7 @@ func (r *role) Add(s *server.Settings) {
 	f.BoolVar(&r.readOnly, "read-only", false, "take no writes, while you move to another store: holders can still read and revoke")
 	f.DurationVar(&r.keepGrants, "keep-grants", 0,
 		"remove a grant and its receipts this long after its expiry, such as 8760h for a year (default: keep them for good)")
+	f.DurationVar(&r.scrubEvery, "scrub-files-every", gate.DefaultScrubEvery, "how often the gate reads and checks all files: at least 24h")
 	f.Var(&r.acceptLoss, "accept-loss",
 		"serve although the stores lack data from before this time, such as 2026-07-01T12:00:00Z; the gate's error gives the value")
 	process.Mark(f, process.IsPath, "revocations")
@@ -98,6 +100,9 @@ func (r *role) Check(s *server.Settings) error {
 	}
 	if r.keepGrants != 0 && r.keepGrants < 24*time.Hour {
 		return cli.Usagef("--keep-grants is %s: expected at least 24h, or 0 to keep grants forever", r.keepGrants)
+	}
+	if r.scrubEvery < 24*time.Hour {
+		return cli.Usagef("--scrub-files-every is %s: expected at least 24h", r.scrubEvery)
 	}
 	return cmp.Or(checkLimits(s.Flags), r.stores.check(), server.Between("outage", r.outage, proof.MaxAge, 12*time.Hour))
 }

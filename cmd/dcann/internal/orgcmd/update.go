@@ -36,7 +36,8 @@ use waits for accreditation, and those that stay as they are remain accredited.
 --replace changes a sign key and loses nothing: the old key is retired, and what it has
 signed stays valid. When the list is full, the oldest retired key leaves it, with the same
 effect. For a gate, first list the new key with --sign-key and restart the gate with it.
-After --stolen, or --remove of a key that is not retired, accept that key's strands again.`,
+After --stolen, or --remove of a key that is not retired, accept that key's strands again. A gate
+does that by itself.`,
 		Example: `  dcann org update --key vault.pem --endpoint https://new.vault.example/ did:dcann:xz:b…
   dcann org update --key vault.pem --replace next.pem did:dcann:xz:b…
   dcann org update --key vault.pem --stolen sign-1=2030-01-31T12:00:00Z --sign-key next.pem did:dcann:xz:b…`,

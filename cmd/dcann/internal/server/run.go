@@ -76,7 +76,7 @@ func (s *Settings) run(parent context.Context, log *slog.Logger) (err error) {
 	ctx, stop := context.WithCancel(context.WithoutCancel(parent))
 	defer stop()
 	detach := context.AfterFunc(parent, stop) // a server that is still opening stops without a delay
-	f.parts, err = s.Role.Open(ctx, f.Env)
+	f.parts, err = f.open(ctx)
 	detach()
 	switch {
 	case err != nil && parent.Err() != nil:

@@ -196,13 +196,23 @@ func (s *Store) Delete(ctx context.Context, name string) error {
 
 // List implements storage.Lister. It skips objects in subfolders of the prefix.
 func (s *Store) List(ctx context.Context, fn func(name string) error) error {
+	return s.ListFrom(ctx, "", func(name, _ string) error { return fn(name) })
+}
+
+// ListFrom implements storage.ResumableLister. A position is a name.
+func (s *Store) ListFrom(ctx context.Context, position string, fn func(name, position string) error) error {
 	prefix := strings.TrimPrefix(s.prefix+"/", "/")
-	for object := range s.client.ListObjectsIter(ctx, s.bucket, minio.ListObjectsOptions{Prefix: prefix}) {
+	options := minio.ListObjectsOptions{Prefix: prefix}
+	if position != "" {
+		options.StartAfter = prefix + position
+	}
+
+	for object := range s.client.ListObjectsIter(ctx, s.bucket, options) {
 		if object.Err != nil {
 			return wrapError("list", "names", object.Err)
 		}
 		if name := strings.TrimPrefix(object.Key, prefix); storage.CheckName(name) == nil {
-			if err := fn(name); err != nil {
+			if err := fn(name, name); err != nil {
 				return err
 			}
 		}

@@ -31,11 +31,14 @@ const (
 
 // Put uploads the blob with checksums, as a multipart upload if it is large. It splits the parts itself, because the S3
 // client allocates a large buffer for each upload, and rejects an unknown size at Google Cloud Storage.
-func (s *Store) Put(ctx context.Context, name string, r io.Reader) (err error) {
+func (s *Store) Put(ctx context.Context, name string, r io.Reader) error {
 	if err := storage.CheckName(name); err != nil {
 		return err
 	}
+	return s.put(ctx, name, r)
+}
 
+func (s *Store) put(ctx context.Context, name string, r io.Reader) (err error) {
 	// The size is unknown, so read the beginning to see whether the blob is small.
 	head, err := io.ReadAll(io.LimitReader(r, smallBlob))
 	if err != nil {

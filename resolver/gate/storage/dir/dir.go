@@ -269,8 +269,14 @@ func (s *Store) Delete(_ context.Context, name string) error {
 
 // List implements storage.Lister.
 func (s *Store) List(ctx context.Context, fn func(name string) error) error {
-	for first := range strings.SplitSeq(alphabet, "") {
-		if err := s.listFolder(ctx, first, fn); err != nil {
+	return s.ListFrom(ctx, "", func(name, _ string) error { return fn(name) })
+}
+
+// ListFrom implements storage.ResumableLister. A position is a subdirectory, within which names have no order.
+func (s *Store) ListFrom(ctx context.Context, position string, fn func(name, position string) error) error {
+	start := max(0, strings.Index(alphabet, position))
+	for first := range strings.SplitSeq(alphabet[start:], "") {
+		if err := s.listFolder(ctx, first, func(name string) error { return fn(name, first) }); err != nil {
 			return err
 		}
 	}

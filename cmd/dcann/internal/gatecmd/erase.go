@@ -1,0 +1,98 @@
+package gatecmd
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate"
+)
+
+// erased is the answer to pathErase.
+type erased struct {
+	Passport registry.ID `json:"passport"`
+	Known    bool        `json:"known"` // the store had this customer
+
+	// As in gate.Erased.
+	Searching bool   `json:"searching,omitzero"`
+	Held      string `json:"held,omitzero"`
+}
+
+func newEraseCommand(a *cli.Session) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "erase PASSPORT",
+		Short: "remove all that the gate has of a customer, for good",
+		Long: `Revokes the customer's grants, and removes her places, files, deleted versions, grants, receipts, label
+and usage. With --upstream, it deletes her folders there. Nothing can be brought back, so save her
+usage for your last bill first. A restore that has the gate's journal erases her again.
+
+Her orphaned files (see dcann gate file orphans) and a few other remains take a search of the whole
+vault. Unless the vault is tiny, the gate does that in the background, and the command says so.
+
+With several gates, run it at each: every gate has its own cache of passports. It can be repeated.`,
+	}
+	wait := c.Flags().Bool("wait", false, "search the whole vault for her remains now, at full speed")
+	confirm := confirmFlag(a, c)
+	return ofCustomer(a, c, func(ctx context.Context, o *operator, id registry.ID) error {
+		var found []gate.Customer
+		if err := o.call(ctx, pathCustomers, call{Passport: id}, &found); err != nil {
+			return err
+		}
+		if len(found) == 0 {
+			var hers []gate.Orphan
+			// If this listing fails, that of the erase may still find files and delete them.
+			if err := o.longCall(ctx, pathOrphans, call{Passport: id, Quick: true}, &hers); err != nil || len(hers) > 0 {
+				found = []gate.Customer{{Passport: id, Files: int64(len(hers))}}
+			}
+		}
+		if len(found) > 0 {
+			if err := confirm(ctx, found[0], "Erase this customer for good?"); err != nil {
+				return err
+			}
+		}
+		return runErase(ctx, o, call{Passport: id, Quick: !*wait})
+	})
+}
+
+func runErase(ctx context.Context, o *operator, in call) error {
+	var done erased
+	if err := o.longCall(ctx, pathErase, in, &done); err != nil {
+		return fmt.Errorf("the erase has not finished, so run it again: %w", err)
+	}
+
+	if done.Held != "" {
+		o.Say("WARNING: her files stay in the bucket for now: %s", done.Held)
+	}
+	if done.Searching {
+		o.Say("still waiting: the search of the whole vault for her orphaned files, her invitation and other remains. "+
+			"The gate does it in the background, and logs its end for the customer %s. To search now, use --wait", gate.Alias(in.Passport))
+	} else if in.Quick {
+		o.warnOfOrphans(ctx)
+	}
+
+	if !done.Known {
+		o.Say("WARNING: this gate does not know the passport. Unless you have erased this customer before, " +
+			"here or at another gate, this is the wrong passport: " +
+			`find hers with "dcann gate customer list"`)
+		return o.Did(done, "nothing was erased: the store has no customer %s. The gate has dropped any cached copy of that passport", in.Passport)
+	}
+	return o.Did(done, "erased %s; earlier backups still have her data, so keep the journal while you keep them", in.Passport)
+}
+
+// erase answers pathErase.
+func erase(ctx context.Context, cs *gate.Customers, c call) (erased, error) {
+	if !c.Quick {
+		known, err := cs.Erase(ctx, c.Passport)
+		return erased{Passport: c.Passport, Known: known}, err
+	}
+
+	done, err := cs.BeginErase(ctx, c.Passport)
+	result := erased{Passport: c.Passport, Known: done.Known, Searching: done.Searching}
+	if done.Held != nil {
+		result.Held = done.Held.Error()
+	}
+	return result, err
+}

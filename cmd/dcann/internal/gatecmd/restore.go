@@ -1,0 +1,211 @@
+package gatecmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"log/slog"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/backups"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate"
+)
+
+// restoreOptions are the flags of dcann gate restore.
+type restoreOptions struct {
+	settings  *server.Settings
+	role      *role
+	input     backups.Input
+	rehearsal backups.Rehearsal
+	replay    []string
+	migrate   bool
+}
+
+func newRestoreCommand(a *cli.Session) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "restore BACKUP",
+		Short: "fill the empty store of a gate from a backup",
+		Long: `Puts what dcann gate backup wrote into a new directory, or into an empty database. BACKUP is a file,
+or - for standard input. No gate may run there meanwhile. After a failure, run the command again.
+An encrypted backup needs --identity.
+
+A backup lacks later revocations, deletions and blocks. So the restore replays the gate's journal
+(--revocations), if that exists, and the journals of --replay. Give it those of all gates that have
+run since the backup, as they were last written: an older copy lets revoked grants live again. If
+the backup knows of a journal that is missing, all grants are paused until their holders confirm
+them. Accesses since the backup are forgotten, so the frequencies of grants count anew.
+
+The restore refuses a bucket that a running gate uses. With a bucket or an upstream, start the
+restored gate, and then run dcann gate promote.
+
+--migrate moves a single gate to other stores. Make the backup while the gate runs with --read-only,
+and leave it so until it starts on the new stores, with the same journal. No write is lost then.
+The command refuses a backup that is older than the gate's last write.`,
+		Example: `  dcann gate restore --config gate.yaml vault-2026-07-01.backup
+  dcann gate restore --config gate.yaml --rehearse ./scratch vault-2026-07-01.backup
+  dcann gate restore --data ./new --replay ./old/revocations vault-2026-07-01.backup`,
+		Args: cli.Exactly("BACKUP"),
+	}
+	s := Kind.Share(a, c, "config", "data", "revocations", "store", "bucket", "bucket-endpoint", "bucket-region",
+		"bucket-instance-role")
+	o := &restoreOptions{settings: s, role: s.Role.(*role)}
+
+	o.input.AddTo(c)
+	o.rehearsal.AddTo(c)
+	c.Flags().StringArrayVar(&o.replay, "replay", nil, "another gate's journal; can be repeated")
+	c.Flags().BoolVar(&o.migrate, "migrate", false,
+		"move to other stores without loss: the gate must have been read-only since before the backup")
+	c.RunE = func(c *cobra.Command, args []string) error { return runRestore(c.Context(), a, o, args[0]) }
+	return c
+}
+
+func runRestore(ctx context.Context, a *cli.Session, o *restoreOptions, path string) error {
+	if err := o.complete(); err != nil {
+		return err
+	}
+	backup, err := o.input.Open(ctx, a, path)
+	if err != nil {
+		return err
+	}
+	defer backup.Close()
+
+	data := o.settings.Service.Data
+	if o.rehearsal.Wanted() {
+		return o.rehearsal.Run(a, data, func(dir string) (backups.Findings, error) {
+			// The default stores are all below dir, whatever the gate's settings name.
+			done, err := o.restore(ctx, backup, new(storeSettings), dir)
+			if err != nil {
+				return backups.Findings{}, cli.ConfigError(backup.Cause(err))
+			}
+			return o.findings(a, done), nil
+		})
+	}
+
+	stores := &o.role.stores
+	if stores.bucket != "" && !o.migrate {
+		a.Say("checking that no running gate uses the bucket, which can take half a minute")
+	}
+	done, err := o.restore(ctx, backup, stores, data)
+	if err != nil {
+		return cli.ConfigError(backup.Cause(err))
+	}
+
+	o.warn(a, done)
+	return a.Did(done, "restored the %s; later revocations replayed: %d; other acts: %d", describe(done), done.Revoked, done.Replayed)
+}
+
+// complete reads and checks the settings, and adds the gate's own journal to those of --replay.
+func (o *restoreOptions) complete() error {
+	s := o.settings
+	if err := cmp.Or(s.Configure(), o.role.stores.check()); err != nil {
+		return err
+	}
+	switch {
+	case o.rehearsal.Wanted() && o.migrate:
+		return cli.Usagef("--rehearse cannot be used with --migrate: leave out --migrate to test the backup")
+	case !o.rehearsal.Wanted() && s.Service.Data == "":
+		return cli.Usagef("the restore needs the gate's data directory: give --config or --data")
+	case s.Service.Data == "" && o.role.revocations == "":
+		return nil // a rehearsal without settings
+	}
+
+	journal := o.role.revocationsPath(s)
+	_, err := os.Stat(journal)
+	if o.migrate && (err != nil || len(o.replay) > 0) {
+		return cli.Usagef("--migrate cannot be used with --replay, and needs the gate's journal at %s: "+
+			"set --revocations to the journal file of the old, read-only gate", journal)
+	}
+	if !errors.Is(err, fs.ErrNotExist) {
+		o.replay = append(o.replay, journal)
+	}
+	return nil
+}
+
+// restore opens the journals, and only then the stores.
+func (o *restoreOptions) restore(ctx context.Context, backup io.Reader, stores *storeSettings, data string) (_ gate.Restored, err error) {
+	if err := stores.loadUpstream(data); err != nil {
+		return gate.Restored{}, err
+	}
+
+	options := gate.RestoreOptions{TempDir: data, Rehearsal: o.rehearsal.Wanted()}
+	for _, name := range o.replay {
+		f, err := os.Open(name)
+		if err != nil {
+			return gate.Restored{}, cli.Usage(err)
+		}
+		defer f.Close()
+		options.Journals = append(options.Journals, f)
+	}
+
+	lock, err := service.LockDir(data, slog.New(slog.NewTextHandler(o.settings.Session.Stderr, nil)))
+	if err != nil {
+		return gate.Restored{}, err
+	}
+	defer lock.Release()
+	to, err := stores.open(ctx, data)
+	if err != nil {
+		return gate.Restored{}, err
+	}
+	defer func() { err = errors.Join(err, to.close()) }()
+
+	if o.migrate {
+		return gate.MigrateJournal(ctx, backup, to.rows, to.blobs, o.role.revocationsPath(o.settings))
+	}
+	return gate.RestoreWith(ctx, backup, to.rows, to.blobs, options)
+}
+
+// warn says what a restored gate lacks, and what its operator must still do.
+func (o *restoreOptions) warn(a *cli.Session, done gate.Restored) {
+	if done.Paused > 0 {
+		a.Say("WARNING: a revocation journal is missing, so %d grants are paused until their holders confirm them. "+
+			"Any deletions, removals and blocks that only the missing journal recorded are undone", done.Paused)
+	}
+	if done.Damaged > 0 || done.Customers == 0 {
+		a.Say("%s", verdict(done))
+	}
+	if !done.Files && o.role.stores.upstream == "" {
+		a.Say("WARNING: this backup does not include the customers' files: " +
+			"the gate can serve files only if its bucket or its directory of files still has them")
+	}
+	if o.migrate {
+		return
+	}
+
+	a.Say("the access counts of grants are reset: a company may repeat the accesses that it has made since the backup")
+	if o.role.stores.bucket != "" || o.role.stores.upstream != "" {
+		a.Say(`the restored gate serves, but its jobs delete nothing in the bucket or the upstream until you run "dcann gate promote"`)
+	}
+}
+
+// findings describes the result of a rehearsal, and warns of what it could not check.
+func (o *restoreOptions) findings(a *cli.Session, done gate.Restored) backups.Findings {
+	if done.Paused > 0 || len(o.replay) == 0 {
+		a.Say("WARNING: a revocation journal is missing, so a restore would pause %d grants, and undo later deletions: "+
+			"name each gate's journal, or a copy of it, with --replay", done.Paused)
+	}
+	if !done.Files {
+		a.Say("WARNING: this backup does not include the customers' files, so they were not checked: test their own backups too")
+	}
+	if done.Customers == 0 {
+		a.Say("%s", verdict(done))
+	}
+
+	found := backups.Findings{Details: done}
+	found.Summary = fmt.Sprintf("%s; customers: %d; damaged files: %d; damaged rows: %d; later revocations replayed: %d; other acts: %d",
+		describe(done), done.Customers, done.Damaged, done.DamagedRows, done.Revoked, done.Replayed)
+	if done.Damaged > 0 || done.DamagedRows > 0 {
+		found.Problem = grant.Errorf(vault.Damaged, "some files or rows in this backup are damaged: keep your earlier backups, "+
+			"since they may have intact copies")
+	}
+	return found
+}

@@ -1,0 +1,164 @@
+//go:build unix
+
+package gate_test
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/resolver/gate"
+	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
+	"github.com/dcann/dcann/resolver/gate/storage/dir"
+)
+
+// These benchmarks compare two cases by turns: run them with -benchtime 1x. docs/performance.md has their results.
+
+// costs has the measurements of one case, by unit.
+type costs map[string][]float64
+
+// exactProcessorTime is processorTime in microseconds, and not in ticks.
+func exactProcessorTime() time.Duration {
+	var u syscall.Rusage
+	must(0, syscall.Getrusage(syscall.RUSAGE_SELF, &u))
+	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
+}
+
+func (c costs) measure(work func()) {
+	var before, after runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&before)
+	began := time.Now()
+	used := exactProcessorTime()
+
+	work()
+
+	c["cpu-ms"] = append(c["cpu-ms"], (exactProcessorTime()-used).Seconds()*1000)
+	c["wall-ms"] = append(c["wall-ms"], time.Since(began).Seconds()*1000)
+	runtime.ReadMemStats(&after)
+	c["allocated-KiB"] = append(c["allocated-KiB"], float64(after.TotalAlloc-before.TotalAlloc)/1024)
+}
+
+// reportRatios reports the medians of the first case, and those of the second as multiples of them.
+func reportRatios(b *testing.B, cases [2]costs) {
+	middle := func(all []float64) float64 { return slices.Sorted(slices.Values(all))[len(all)/2] }
+	for unit, base := range cases[0] {
+		b.ReportMetric(middle(base), unit)
+		b.ReportMetric(middle(cases[1][unit])/middle(base), "x-"+unit)
+	}
+}
+
+// oldVault is a stopped gate with a backup. Its journal has ten deletions for each customer, and erases one in a thousand.
+type oldVault struct {
+	*scene
+	backup []byte
+}
+
+func newOldVault(b *testing.B, customers int) oldVault {
+	s := sceneIn(gatetest.New(b), func(c *gate.Config) { c.Revocations = filepath.Join(b.TempDir(), "journal") })
+	g := s.vault.Gate
+	var backup bytes.Buffer
+	s.is("", g.StopBackground(b.Context()))
+	s.is("", g.AddCustomers(b.Context(), customers, 0, nil))
+	s.is("", g.Backup(b.Context(), &backup, false))
+	s.is("", g.Close())
+
+	journal := must(os.OpenFile(s.vault.Config.Revocations, os.O_WRONLY|os.O_APPEND, 0))
+	out := bufio.NewWriter(journal)
+	for i := range 10 * customers {
+		must(out.WriteString(gate.DeletionLine(i%customers, fmt.Sprint("old-", i))))
+		if i%10_000 == 0 {
+			must(out.WriteString(gate.EraseLine(i / 10)))
+		}
+	}
+	s.is("", errors.Join(out.Flush(), journal.Close()))
+	return oldVault{s, backup.Bytes()}
+}
+
+// restore returns a new store with the backup and the journal.
+func (v oldVault) restore() *boltdb.Store {
+	rows := must(boltdb.Open(filepath.Join(v.TempDir(), "rows")))
+	journal := must(os.Open(v.vault.Config.Revocations))
+	defer journal.Close()
+
+	done := must(gate.Restore(v.Context(), bytes.NewReader(v.backup), rows, nil, journal))
+	v.equal(done.Replayed, done.Customers/1000)
+	return rows
+}
+
+func BenchmarkOldGateRestore(b *testing.B) {
+	vaults := [2]oldVault{newOldVault(b, 10_000), newOldVault(b, 100_000)}
+	cases := [2]costs{{}, {}}
+	for range 3 {
+		for i, v := range vaults {
+			cases[i].measure(func() { v.is("", v.restore().Close()) })
+		}
+	}
+	reportRatios(b, cases)
+}
+
+func BenchmarkOldGateFirstStart(b *testing.B) {
+	v := newOldVault(b, 100_000)
+	ordinary := costs{}
+	first := costs{}
+	for range 3 {
+		c := v.vault.Config
+		c.Rows = v.restore()
+		for _, start := range []costs{first, ordinary} {
+			var g *gate.Gate
+			start.measure(func() {
+				g = must(gate.New(b.Context(), c))
+				must(g.Ready(b.Context()))
+			})
+			v.is("", g.Close())
+		}
+		v.is("", c.Rows.Close())
+	}
+	reportRatios(b, [2]costs{ordinary, first})
+}
+
+// vaultWithFiles returns a gate whose customers have 100 files each.
+func vaultWithFiles(b *testing.B, files int) *gate.Gate {
+	root := b.TempDir()
+	blobs := must(dir.Open(root))
+	b.Cleanup(func() { blobs.Close() })
+	s := sceneIn(gatetest.New(b), func(c *gate.Config) {
+		c.Blobs = blobs
+		c.Revocations = filepath.Join(b.TempDir(), "journal")
+	})
+	s.is("", s.vault.Gate.StopBackground(b.Context()))
+
+	original := ""
+	s.is("", s.vault.Gate.AddCustomers(b.Context(), files/100, 100, func(name string) {
+		path := filepath.Join(root, name[:1], name)
+		if os.Link(original, path) != nil { // the first file, or one with too many links
+			original = path
+			s.is("", os.WriteFile(path, nil, 0o600))
+		}
+	}))
+	return s.vault.Gate
+}
+
+// BenchmarkOldGateErase makes the calls of dcann gate customer erase.
+func BenchmarkOldGateErase(b *testing.B) {
+	gates := [2]*gate.Gate{vaultWithFiles(b, 5000), vaultWithFiles(b, 500_000)}
+	cases := [2]costs{{}, {}}
+	for customer := range rounds {
+		for i, g := range gates {
+			cases[i].measure(func() {
+				must(g.Customers().Get(b.Context(), gate.CustomerID(customer)))
+				must(g.Customers().BeginErase(b.Context(), gate.CustomerID(customer)))
+			})
+		}
+	}
+	reportRatios(b, cases)
+}

@@ -1,0 +1,213 @@
+package gate_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate"
+	"github.com/dcann/dcann/resolver/gate/storage"
+	"github.com/dcann/dcann/resolver/gate/storage/dir"
+)
+
+// scanCounter counts how often a walk through all accounts begins.
+type scanCounter struct {
+	storage.Rows
+	scans atomic.Int64
+}
+
+func (c *scanCounter) View(ctx context.Context, fn func(storage.Reader) error) error {
+	return c.Rows.View(ctx, func(r storage.Reader) error { return fn(countedReader{r, &c.scans}) })
+}
+
+type countedReader struct {
+	storage.Reader
+	scans *atomic.Int64
+}
+
+func (r countedReader) Scan(prefix, after string, fn func(string, []byte) bool) error {
+	if prefix == "a/" && after == "" {
+		r.scans.Add(1)
+	}
+	return r.Reader.Scan(prefix, after, fn)
+}
+
+func onDirectory(t *testing.T) hosted {
+	w := gatetest.InBubble(t)
+	return hostedIn(w, w.Stores)
+}
+
+// scansAtStart starts the gate, and returns how often it has walked through the accounts.
+func (s hosted) scansAtStart(c gate.Config) int64 {
+	counter := &scanCounter{Rows: c.Rows}
+	c.Rows = counter
+	s.start(c)
+	return counter.scans.Load()
+}
+
+func TestFirstStartReplaysOnlyWhatRestoreHasNot(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		copyOf func(journal string) string // what the restore gets
+		scans  int64
+	}{
+		"the same journal": {strings.Clone, 0},
+		"a torn copy":      {func(j string) string { return j[:len(j)-20] }, 1},
+		"another history": {func(j string) string {
+			header, rest, _ := strings.Cut(j, "\n")
+			return header + strings.Repeat("\n", len(rest)+1)
+		}, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			gatetest.Bubble(t, func(t *testing.T) {
+				s := onDirectory(t)
+				backup := s.backup(true)
+				s.is("", s.holder().Delete(t.Context(), s.path, "a.txt"))
+				s.stop()
+
+				to := s.with(noStores)
+				journal := c.copyOf(string(must(os.ReadFile(to.Revocations))))
+				must(gate.Restore(t.Context(), bytes.NewReader(backup), to.Rows, to.Blobs, strings.NewReader(journal)))
+				s.equal(s.scansAtStart(to), c.scans)
+				s.is(vault.NotFound, s.read(s.holder()))
+			})
+		})
+	}
+}
+
+func TestStartAfterCrashScansNoAccounts(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := onDirectory(t)
+		s.is("", s.holder().Delete(t.Context(), s.path, "a.txt"))
+		s.is("", s.vault.Gate.Crash())
+		s.equal(s.scansAtStart(s.vault.Config), int64(0))
+	})
+}
+
+// The journal exceeds both the replay's memory and its batch.
+func TestLongJournalScansAccountsOnce(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := onDirectory(t)
+		s.is("", s.vault.Gate.AddCustomers(t.Context(), 3, 2, func(string) {}))
+		backup := s.backup(false)
+		to := s.with(noRows)
+		journal := string(must(os.ReadFile(to.Revocations))) + gate.EraseLine(1) + gate.DeletionLine(0, "0") +
+			strings.Repeat(gate.DeletionLine(0, "gone"), 100_000) + gate.DeletionLine(0, "1") + gate.DeletionLine(2, "0")
+
+		counter := &scanCounter{Rows: to.Rows}
+		options := gate.RestoreOptions{Journals: []io.Reader{strings.NewReader(journal)}, TempDir: t.TempDir()}
+		must(gate.RestoreWith(t.Context(), bytes.NewReader(backup), counter, nil, options))
+		s.equal(counter.scans.Load(), int64(1))
+		s.equal(rowsWith(to.Rows, "f/accounts/"), "f/accounts/0000002/1\n")
+		s.equal(len(must(os.ReadDir(options.TempDir))), 0)
+	})
+}
+
+// listCounter counts the listings of all blobs.
+type listCounter struct {
+	*dir.Store
+	listings atomic.Int64
+}
+
+func (c *listCounter) ListFrom(ctx context.Context, position string, fn func(name, position string) error) error {
+	c.listings.Add(1)
+	return c.Store.ListFrom(ctx, position, fn)
+}
+
+func TestOnePassServesAllErasures(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := onDirectory(t)
+		ctx := t.Context()
+		blobs := &listCounter{Store: s.vault.Config.Blobs.(*dir.Store)}
+		cs := s.restart(func(c *gate.Config) { c.Blobs = blobs })
+		g := s.vault.Gate
+		s.is("", g.AddCustomers(ctx, 500, 0, nil))
+		sibling := s.vault.Config
+		sibling.Revocations += "-sibling"
+		s.beside(sibling)
+
+		bob := s.Passport()
+		code, _ := s.invite(gate.Profile{Label: "Bob Berg"})
+		must(bob.At(s.vault).Place(ctx, "bob", code))
+		s.is("", bob.At(s.vault).Delete(ctx, s.store(bob, "bob"), "bob"))
+		s.is("", blobs.Put(ctx, g.OrphanName(gate.CustomerID(0)), strings.NewReader("another's")))
+		unknown := gate.CustomerID(-1)
+		for _, id := range []registry.ID{s.alice.ID, bob.ID, unknown} {
+			s.is("", blobs.Put(ctx, g.OrphanName(id), strings.NewReader("orphan")))
+			s.equal(must(cs.BeginErase(ctx, id)), gate.Erased{Known: id != unknown, Searching: true})
+		}
+		s.equal(blobs.listings.Load(), int64(0))
+		s.equal(s.kept(), "another's orphan orphan orphan")
+		s.equal(must(g.Backlog(ctx)).Erasures, 3)
+
+		// Alice joins again before the pass.
+		s.is("", s.holder().Delete(ctx, s.store(s.alice, "again"), "again"))
+		time.Sleep(2 * time.Minute)
+		s.equal(blobs.listings.Load(), int64(1))
+		s.equal(s.kept(), "again another's")
+		s.equal(must(g.Backlog(ctx)).Erasures, 0)
+		s.equal(rowsWith(sibling.Rows, string(bob.ID))+rowsWith(sibling.Rows, "Bob Berg"), "")
+		s.equal(strings.Count(rowsWith(sibling.Rows, "/purge/"+string(s.alice.ID)), "\n"), 1)
+	})
+}
+
+func TestEraseJobsOfEarlierReleaseAreFinished(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := onDirectory(t)
+		c := s.vault.Config
+		erased := gate.CustomerID(0)
+		s.is("", c.Blobs.Put(t.Context(), s.vault.Gate.OrphanName(erased), strings.NewReader("orphan")))
+		s.is("", c.Rows.Update(t.Context(), func(tx storage.Tx) error {
+			const due = "d/00000000000001/"
+			value := must(cbor.Marshal(true))
+			return errors.Join(tx.Put(due+"orphans/"+gate.Alias(erased), value), tx.Put(due+"wipe/", value))
+		}))
+
+		s.is("", s.vault.Gate.Sweep(t.Context()))
+		s.equal(s.kept(), "")
+		s.equal(must(s.vault.Gate.Backlog(t.Context())).Erasures, 0)
+	})
+}
+
+// slowBlobs takes a second to open a blob.
+type slowBlobs struct{ storage.Blobs }
+
+func (b slowBlobs) Open(ctx context.Context, name string) (io.ReadSeekCloser, error) {
+	time.Sleep(time.Second)
+	return b.Blobs.Open(ctx, name)
+}
+
+func TestScrubOfLargeVaultReadsInParallel(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := onDirectory(t)
+		ctx := t.Context()
+		s.is("", s.put("cut", "12"))
+		s.setBlob(s.blobOf("cut"), "1")
+		s.restart(func(c *gate.Config) { c.Blobs = slowBlobs{c.Blobs} })
+		g := s.vault.Gate
+		s.is("", g.StopBackground(ctx))
+		s.is("", g.AddFiles(ctx, s.path, 120, func(i int) string { return fmt.Sprint(i) }))
+		s.is("", g.SetHeldFiles(ctx, s.alice.ID, 1e9))
+
+		began := time.Now()
+		s.is("", g.ResumeScrub(ctx))
+		if took := time.Since(began); took > 3*time.Second {
+			t.Errorf("122 files took %s on the virtual clock: expected two rounds of 64", took)
+		}
+		s.equal(s.damaged(), "cut:size")
+		passes := must(g.Backlog(ctx)).Passes
+		s.equal(passes[len(passes)-1].Items, int64(122))
+	})
+}

@@ -1,0 +1,84 @@
+package gate
+
+import (
+	"context"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// startBackground starts the goroutines that run until ctx is cancelled. Close waits for them.
+func (g *Gate) startBackground(ctx context.Context) {
+	g.startMaintenance(ctx)
+	g.stopped.Go(func() { g.ownership.keepMarking(ctx) })
+	g.startNews(ctx)
+	if g.config.Upstream != nil {
+		// Learn some folders of the storage server behind the gate, so that a loss of its disk is noticed.
+		g.stopped.Go(func() { g.upstream.recordFirstFolders(ctx) })
+	}
+
+	// Detect a store that has lost commits: save what this gate has committed, and compare the store with that.
+	g.stopped.Go(func() { g.guard.stamps.saveLoop(ctx) })
+	g.stopped.Go(func() {
+		g.every(ctx, time.Second, func(ctx context.Context) error {
+			_, _ = g.guard.check(ctx) // Ready reports a failure
+			return nil
+		})
+	})
+	g.stopped.Go(func() {
+		g.every(ctx, 5*time.Second, func(ctx context.Context) error {
+			g.provider.watch(ctx)
+			return nil
+		})
+	})
+
+	// Count the damaged files, and look for more: the scrub slowly reads and checks all files.
+	g.stopped.Go(func() { g.every(ctx, time.Minute, g.damages.recount) })
+	g.stopped.Go(func() {
+		if sleep(ctx, scrubDelay) {
+			g.every(ctx, time.Minute, newBackgroundScrub(g.damages, g.config.ScrubEvery, g.guard.journal.id).resume)
+		}
+	})
+}
+
+// startMaintenance gives each kind of maintenance its own goroutine, so that none waits for another.
+func (g *Gate) startMaintenance(ctx context.Context) {
+	g.stopped.Go(func() { g.every(ctx, time.Minute, g.maintenance.runJobs) })
+	g.stopped.Go(func() { g.every(ctx, time.Minute, g.maintenance.dropAssertions) })
+	g.stopped.Go(func() { g.every(ctx, time.Minute, g.meter.save) })
+
+	for _, p := range append(g.maintenance.passes(), g.reacceptor.passes()...) {
+		runner := &passRunner{pass: p, store: g.store, journal: g.guard.journal.id, now: g.now}
+		g.stopped.Go(func() { g.every(ctx, p.poll, runner.resume) })
+	}
+}
+
+// startNews starts the goroutines that count file changes for subscribers, and send notices to companies.
+func (g *Gate) startNews(ctx context.Context) {
+	g.stopped.Go(func() { g.store.countQueue.serve(ctx, g.news.countMarked) })
+	g.stopped.Go(func() { g.every(ctx, time.Minute, g.news.countAll) })
+
+	if g.config.NoNotices {
+		return
+	}
+	n := newNotifier(g.config, func(ctx context.Context, company registry.ID) grant.Party {
+		return g.parties.get(ctx, company).withMaxAge(g.config.Outage, g.now())
+	})
+	g.stopped.Go(func() {
+		defer n.close()
+		g.store.noticeQueue.serve(ctx, n.deliver)
+	})
+}
+
+// every runs work now, and again after each pause, until ctx is cancelled. It logs failures.
+func (g *Gate) every(ctx context.Context, pause time.Duration, work func(context.Context) error) {
+	for {
+		if err := work(ctx); err != nil && ctx.Err() == nil {
+			g.config.Log.Error("background work of the gate failed", "error", err)
+		}
+		if !sleep(ctx, pause) {
+			return
+		}
+	}
+}

@@ -1,0 +1,96 @@
+package gate
+
+import (
+	"context"
+	"errors"
+	"time"
+)
+
+// This file decides which part of its journal a gate replays, at its start and after a rollback.
+
+// catchUp replays the journal from a byte offset. awaited says that rollbacks.Waiting lists this journal, and catchUp then
+// removes it from there.
+func (gd *rollbackGuard) catchUp(ctx context.Context, offset int64, awaited bool) error {
+	size, err := gd.journal.size()
+	if err != nil {
+		return err
+	}
+
+	truncated := size < offset // the store has seen more of this journal than the file has now
+	hadOffset := offset > 0
+	if truncated {
+		offset = 0
+		gd.journalWarning = "the journal is older than the store: make a backup now, because restoring an earlier one could undo revocations"
+	}
+
+	changed, err := gd.replayFrom(ctx, offset, awaited)
+	gd.state.Store(new(*gd.state.Load())) // same value, new pointer: readVerified then repeats concurrent reads
+	lineErr, damaged := errors.AsType[*lineError](err)
+	if damaged {
+		gd.journalWarning = "the journal has a line that cannot be read: make a backup now, and then start with a new journal"
+		gd.log.Error("the replay has skipped an unreadable line of the revocation journal", "after_byte", offset, "error", lineErr)
+	} else if err != nil {
+		return err
+	}
+	if changed > 0 {
+		gd.log.Warn("the gate has replayed journal entries that the store lacked", "acts", changed)
+	}
+
+	// The replay has found entries that the store lacked. Is that a rollback? If the gate has the stamps of its last run,
+	// they have answered that already, and the entries are just revocations that the store failed to save. Without stamps
+	// the gate cannot tell, and assumes a rollback. The exception is a store without an offset: it is from an earlier
+	// release, which left unsaved revocations behind in normal operation.
+	lostEntries := hadOffset && changed > 0
+	if gd.stampsMissing && lostEntries && !awaited {
+		seen, knownRestore := gd.stamps.snapshot()
+		return gd.recordRollback(ctx, seen, knownRestore)
+	}
+
+	if awaited {
+		err := gd.heartbeat(ctx, func(past *rollbacks) {
+			// Entries may be missing, so grants must stay paused. No gate has the id unreadable, so none removes it.
+			if damaged || truncated {
+				past.Waiting[unreadable] = past.Waiting[gd.journal.id]
+			}
+			delete(past.Waiting, gd.journal.id)
+		})
+		if err != nil {
+			return err
+		}
+	}
+
+	gd.needsReplay = false
+	gd.stampsMissing = false
+	return nil
+}
+
+// replayFrom replays the journal after offset, without the entries that the store is known to have. Any other entry costs a
+// scan of all customers.
+func (gd *rollbackGuard) replayFrom(ctx context.Context, offset int64, rolledBack bool) (changed int, _ error) {
+	s := gd.internalStore()
+	stored := map[string]bool{}
+	err := s.view(ctx, func(t *txn) error {
+		var restored journalPosition
+		if offset == 0 && t.get(prefixReplayed+gd.journal.id, &restored) {
+			offset = gd.journal.resumeAt(restored)
+		}
+		if rolledBack {
+			return nil
+		}
+
+		// After a crash, the entries since the last heartbeat still have the jobs that were committed with their changes.
+		var heartbeat int64
+		t.get(prefixHeartbeat+gd.journal.id, &heartbeat)
+		last := time.Unix(heartbeat, 0)
+		for _, e := range scanBelow[rawValue](t, prefixJob, timeKey(last.Add(-time.Minute)), timeKey(last.Add(time.Minute)), 100*pageSize) {
+			if j := parseJob(e.key); j.kind == jobJournal {
+				stored[j.subject] = true
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return 0, err
+	}
+	return gd.replay(ctx, s, gd.journal.after(offset), stored)
+}

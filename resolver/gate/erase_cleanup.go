@@ -1,0 +1,207 @@
+package gate
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// eraseCleanup removes what only a search can find of erased customers. Each of its two passes serves all erasures that
+// were waiting when it began:
+//
+//   - in the store: invitations, leftover jobs, and the free pages of the store's file;
+//   - in the file storage: orphans.
+type eraseCleanup struct {
+	store     store
+	orphans   *orphanSet
+	ownership *ownership
+	wiper     storage.Wiper // may be nil
+	now       func() time.Time
+	log       *slog.Logger
+}
+
+// cleanupRest is the pause after a pass through a large store, in which further erasures gather.
+const cleanupRest = time.Hour
+
+// erasureBatch has the waiting erasures that one run serves, by the keys of their rows.
+type erasureBatch map[string]waitingErasure
+
+// cleanupStage is a stage that works for a batch.
+type cleanupStage func(ctx context.Context, batch erasureBatch, after string, step stepFunc) error
+
+func (c *eraseCleanup) stagesOf(queue string) []cleanupStage {
+	if queue == prefixErasedRows {
+		return []cleanupStage{c.dropInvitations, c.dropJobs, c.wipe}
+	}
+	return []cleanupStage{c.findOrphans, c.deleteOrphans}
+}
+
+func (c *eraseCleanup) passes() []pass {
+	files := c.pass("erased-files", prefixErasedFiles)
+	files.hold = c.ownership.hold
+	return []pass{c.pass("erased-rows", prefixErasedRows), files}
+}
+
+// pass returns the pass for the queue with this prefix. Its goal is a random name, with which it first tags its erasures.
+func (c *eraseCleanup) pass(name, queue string) pass {
+	p := pass{name: name, poll: time.Minute}
+	p.due = func(ctx context.Context, last passRow) (string, error) {
+		if last.Items >= smallStore && c.now().Sub(time.Unix(last.Finished, 0)).Abs() < cleanupRest {
+			return "", nil
+		}
+		if waiting, err := c.store.hasRows(ctx, queue); !waiting {
+			return "", err
+		}
+		return randomName(), nil
+	}
+
+	p.stages = func(goal string) []stage {
+		load := func(ctx context.Context) (erasureBatch, error) { return c.load(ctx, queue, goal) }
+		return append([]stage{c.tag(queue, goal)}, c.bind(queue, load)...)
+	}
+	return p
+}
+
+// finish serves all erasures in a queue now, at full speed.
+func (c *eraseCleanup) finish(ctx context.Context, queue string) error {
+	batch, err := c.load(ctx, queue, "")
+	if err != nil {
+		return err
+	}
+	return runStages(ctx, c.bind(queue, func(context.Context) (erasureBatch, error) { return batch, nil }))
+}
+
+// bind returns the stages of a queue for the batch that load returns.
+func (c *eraseCleanup) bind(queue string, load func(context.Context) (erasureBatch, error)) (stages []stage) {
+	for _, run := range append(c.stagesOf(queue), c.dequeue) {
+		stages = append(stages, func(ctx context.Context, after string, step stepFunc) error {
+			batch, err := load(ctx)
+			if err != nil || len(batch) == 0 {
+				return err
+			}
+			return run(ctx, batch, after, step)
+		})
+	}
+	return stages
+}
+
+func (c *eraseCleanup) tag(queue, goal string) stage {
+	return walk(c.store, queue, func(ctx context.Context, page []keyValue[rawValue]) error {
+		return c.store.update(ctx, registry.ID(queue), func(t *txn) error {
+			for _, e := range page {
+				var w waitingErasure
+				if t.get(queue+e.key, &w) {
+					w.Run = goal
+					t.put(queue+e.key, w)
+				}
+			}
+			return nil
+		})
+	})
+}
+
+// load returns the erasures in a queue that are tagged with goal, or all if goal is empty.
+func (c *eraseCleanup) load(ctx context.Context, queue, goal string) (erasureBatch, error) {
+	batch := erasureBatch{}
+	err := each(ctx, c.store, queue, func(key string, w waitingErasure) error {
+		if goal == "" || w.Run == goal {
+			batch[queue+key] = w
+		}
+		return nil
+	})
+	return batch, err
+}
+
+func (c *eraseCleanup) dequeue(ctx context.Context, batch erasureBatch, _ string, _ stepFunc) error {
+	if err := c.store.deleteAll(ctx, slices.Collect(maps.Keys(batch))); err != nil {
+		return err
+	}
+	for key, w := range batch {
+		c.log.Info("a search for the remains of an erased customer has finished", "customer", w.Customer, "in", path.Base(path.Dir(key)))
+	}
+	return nil
+}
+
+// times returns when each customer was last erased, by alias.
+func (b erasureBatch) times() map[string]int64 {
+	times := map[string]int64{}
+	for _, w := range b {
+		times[w.Customer] = max(times[w.Customer], w.Time)
+	}
+	return times
+}
+
+// dropInvitations removes the invitations that the customers had redeemed.
+func (c *eraseCleanup) dropInvitations(ctx context.Context, batch erasureBatch, after string, step stepFunc) error {
+	erased := batch.times()
+	visit := func(ctx context.Context, page []keyValue[rawValue]) error {
+		for _, e := range page {
+			var row invitationRow
+			if decodeRow("", e.value, &row) != nil || erased[Alias(row.By)] == 0 {
+				continue
+			}
+
+			err := c.store.update(ctx, row.By, func(t *txn) error {
+				rejoined := t.account(row.By).Customer && row.Redeemed > erased[Alias(row.By)]
+				if !rejoined {
+					t.dropInvitation(e.key, c.now())
+				}
+				return nil
+			})
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	return walk(c.store, prefixInvitationInfo, visit)(ctx, after, step)
+}
+
+// dropJobs removes the jobs that name an erased customer or her places. It keeps those of a customer who has joined again.
+func (c *eraseCleanup) dropJobs(ctx context.Context, batch erasureBatch, after string, step stepFunc) error {
+	erased := batch.times()
+	visit := func(ctx context.Context, page []keyValue[rawValue]) error {
+		var keys []string
+		err := c.store.view(ctx, func(t *txn) error {
+			for _, e := range page {
+				if t.isLeftOver(parseJob(e.key), erased) {
+					keys = append(keys, prefixJob+e.key)
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		return c.store.deleteAll(ctx, keys)
+	}
+	return walk(c.store, prefixJob, visit)(ctx, after, step)
+}
+
+// isLeftOver reports whether a job may name an erased customer, and has nothing left to do.
+func (t *txn) isLeftOver(j job, erased map[string]int64) bool {
+	switch j.kind {
+	case jobPurge:
+		passport, _, _ := strings.Cut(j.subject, "/")
+		return erased[alias(passport)] != 0 && !t.get(prefixTrash+j.subject, new(rawValue))
+	case jobErase:
+		return !t.account(registry.ID(j.subject)).Erasing
+	case jobDropUnused, jobAccept:
+		return !t.get(prefixPlace+j.subject, new(rawValue))
+	}
+	return false
+}
+
+func (c *eraseCleanup) wipe(ctx context.Context, _ erasureBatch, _ string, _ stepFunc) error {
+	if c.wiper == nil {
+		return nil
+	}
+	return c.wiper.Wipe(ctx)
+}

@@ -1,0 +1,80 @@
+package gate
+
+import (
+	"context"
+	"errors"
+	"path"
+)
+
+// This file has the stages of eraseCleanup that search the file storage.
+
+// origins returns the origins of the names that a batch erases.
+func (c *eraseCleanup) origins(ctx context.Context, batch erasureBatch) (originSet, error) {
+	var storeRow gateRow
+	_, err := c.store.read(ctx, keyGate, &storeRow)
+
+	set := originSet{provider: c.orphans.provider, periods: map[string][]string{}}
+	for _, w := range batch {
+		// The store may have lost that the customer has joined again. Her newer files are then orphans, and must stay.
+		lostWrites := w.Replayed || storeRow.Restored != w.Restored
+		switch {
+		case w.Customer == "", w.Replayed && c.orphans.blobs == nil: // a replay never contacts an upstream
+		case lostWrites && w.Period == "":
+			c.log.Warn("the store was restored during the search for a customer's orphans, so they stay: erase her again", "customer", w.Customer)
+		case lostWrites:
+			set.add(w.Customer, w.Period)
+		default:
+			set.add(w.Customer, "")
+		}
+	}
+	return set, err
+}
+
+// findOrphans lists the file storage, and notes the names that may be an erased customer's.
+func (c *eraseCleanup) findOrphans(ctx context.Context, batch erasureBatch, after string, step stepFunc) error {
+	erased, err := c.origins(ctx, batch)
+	if err != nil || len(erased.periods) == 0 {
+		return err
+	}
+
+	err = c.orphans.list(ctx, after, func(name, position string) error {
+		if erased.matches(path.Base(name)) {
+			err := c.store.update(ctx, prefixSuspect, func(t *txn) error { t.put(prefixSuspect+name, true); return nil })
+			if err != nil {
+				return err
+			}
+		}
+		return step(position, 1)
+	})
+	if errors.Is(err, errors.ErrUnsupported) {
+		return nil
+	}
+	return err
+}
+
+// deleteOrphans deletes the noted names that no row refers to. Another customer's name can match by chance.
+func (c *eraseCleanup) deleteOrphans(ctx context.Context, _ erasureBatch, _ string, step stepFunc) error {
+	var names, keys []string
+	err := each(ctx, c.store, prefixSuspect, func(name string, _ rawValue) error {
+		names = append(names, name)
+		keys = append(keys, prefixSuspect+name)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	orphans, err := c.orphans.among(ctx, names)
+	if err != nil {
+		return err
+	}
+	for _, orphan := range orphans {
+		if err := step("", 1); err != nil {
+			return err
+		}
+		if err := c.orphans.delete(ctx, orphan.Name); err != nil {
+			return err
+		}
+	}
+	return c.store.deleteAll(ctx, keys)
+}

@@ -1,0 +1,57 @@
+package gate
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"io"
+)
+
+// journalPosition says how far a restore has replayed a journal, so that the gate's first start need not replay it again.
+//
+// The restore may have read a copy that differs from the gate's file. So the position has a digest of the bytes before it.
+// They contain random names and times in microseconds, which no other history of the journal has at the same offset.
+type journalPosition struct {
+	Offset int64
+	Tail   [sha256.Size]byte // the digest of up to tailBytes before Offset
+}
+
+const tailBytes = 4 << 10
+
+// positionReader reads a journal from its first byte, and tracks the position.
+type positionReader struct {
+	journal io.Reader
+	offset  int64
+	tail    []byte
+}
+
+func (r *positionReader) Read(p []byte) (int, error) {
+	n, err := r.journal.Read(p)
+	r.offset += int64(n)
+	r.tail = append(r.tail, p[:n]...)
+	r.tail = r.tail[max(0, len(r.tail)-tailBytes):]
+	return n, err
+}
+
+func (r *positionReader) position() journalPosition {
+	return journalPosition{r.offset, sha256.Sum256(r.tail)}
+}
+
+// resumeAt returns the offset for journal.after at which a replay continues from p. It is 0 if p does not fit this file.
+func (j *journal) resumeAt(p journalPosition) int64 {
+	if p.Offset <= 0 {
+		return 0
+	}
+
+	start := max(0, p.Offset-tailBytes)
+	tail := make([]byte, p.Offset-start)
+	if _, err := j.file.ReadAt(tail, start); err != nil || sha256.Sum256(tail) != p.Tail {
+		return 0
+	}
+
+	// The restore may have seen only the beginning of the last line.
+	end := bytes.LastIndexByte(tail, '\n')
+	if end < 0 {
+		return 0
+	}
+	return start + int64(end)
+}

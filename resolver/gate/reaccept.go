@@ -1,0 +1,150 @@
+package gate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver"
+)
+
+// reacceptor accepts the vault's public strands again after the provider has reported a sign key as stolen. That report
+// voids the key's acceptances, and lookups then show no endpoint for those strands.
+//
+// One pass visits all places. A place that fails, as when its holder's country is unreachable, gets a row under
+// prefixUnaccepted, and a second pass retries these.
+type reacceptor struct {
+	store     store
+	parties   *partyResolver
+	provider  *provider
+	acceptor  *acceptor
+	ownership *ownership
+}
+
+const (
+	reacceptPass    = "acceptances"
+	reacceptWorkers = 8
+)
+
+// theftsOf returns a text that changes with each report of a stolen key, or "" if there was none.
+func theftsOf(ring registry.Keyring) string {
+	var thefts []string
+	for _, key := range ring {
+		if key.Stolen {
+			thefts = append(thefts, fmt.Sprintf("%s %s %d", key.ID, key.Key, key.Until))
+		}
+	}
+	if thefts == nil {
+		return ""
+	}
+	return alias(thefts...)
+}
+
+func (r *reacceptor) passes() []pass {
+	all := pass{name: reacceptPass, poll: 5 * time.Second, hold: r.hold}
+	all.stages = func(string) []stage { return []stage{walk(r.store, prefixHolderPlace, r.visit)} }
+	all.due = func(ctx context.Context, last passRow) (string, error) {
+		if thefts := theftsOf(r.parties.get(ctx, r.provider.id).keyring); thefts != last.Goal {
+			return thefts, nil
+		}
+		return "", nil
+	}
+
+	failed := pass{name: "failed-acceptances", poll: time.Minute, hold: r.hold}
+	failed.stages = func(string) []stage { return []stage{walk(r.store, prefixUnaccepted, r.visit)} }
+	failed.due = func(ctx context.Context, _ passRow) (string, error) {
+		if found, err := r.store.hasRows(ctx, prefixUnaccepted); !found {
+			return "", err
+		}
+		return randomName(), nil
+	}
+	return []pass{all, failed}
+}
+
+// hold returns why the gate may not sign acceptances, as while it still has the stolen key.
+func (r *reacceptor) hold(ctx context.Context) error {
+	if err := r.ownership.hold(ctx); err != nil {
+		return err
+	}
+	return r.provider.requireActive(ctx)
+}
+
+// visit handles a page of rows whose keys are passport + "/" + path.
+func (r *reacceptor) visit(ctx context.Context, page []keyValue[rawValue]) error {
+	var workers errgroup.Group
+	workers.SetLimit(reacceptWorkers)
+	for _, e := range page {
+		workers.Go(func() error { return r.visitPlace(ctx, e.key) })
+	}
+	return workers.Wait()
+}
+
+func (r *reacceptor) visitPlace(ctx context.Context, key string) error {
+	passport, path, _ := strings.Cut(key, "/")
+	failure := r.accept(ctx, path)
+	failedBefore, err := r.store.read(ctx, prefixUnaccepted+key, new(rawValue))
+	if err != nil || failedBefore == (failure != nil) {
+		return err
+	}
+
+	return r.store.update(ctx, registry.ID(passport), func(t *txn) error {
+		if failure == nil {
+			t.delete(prefixUnaccepted + key)
+		} else if t.get(prefixHolderPlace+key, new(rawValue)) { // otherwise it was erased meanwhile
+			t.put(prefixUnaccepted+key, true)
+		}
+		return nil
+	})
+}
+
+// accept submits an acceptance for the place at a path, if it has a public strand without a valid one.
+func (r *reacceptor) accept(ctx context.Context, path string) error {
+	var p place
+	if found, err := r.store.read(ctx, prefixPlace+path, &p); !found || p.Deleted != "" {
+		return err
+	}
+	if !slices.ContainsFunc(p.Strands, func(s disclosedStrand) bool { return s.Public }) {
+		return nil
+	}
+
+	holder := *r.parties.find(ctx, p.Holder, bypassCache)
+	if err := requireProved(holder.Party); err != nil || holder.gone() {
+		return err
+	}
+
+	// A registry in another country does not know the provider's keys. Only a lookup in both countries shows what is void.
+	if holder.home != r.provider.id.Country() {
+		both, err := r.parties.resolver.Find(ctx, string(p.Holder), resolver.Query{})
+		if err != nil {
+			return err
+		}
+		holder.strands = both.Strands
+	}
+	return r.acceptor.accept(ctx, &holder, &p)
+}
+
+// warnings returns the lines for Gate.Ready. own is the provider's record.
+func (r *reacceptor) warnings(ctx context.Context, own *party) []string {
+	thefts := theftsOf(own.keyring)
+	if thefts == "" {
+		return nil
+	}
+
+	var row passRow
+	_, readErr := r.store.read(ctx, prefixPass+reacceptPass, &row)
+	failed, scanErr := r.store.hasRows(ctx, prefixUnaccepted)
+	const prefix = "a sign key was reported as stolen, and "
+	switch {
+	case errors.Join(readErr, scanErr) != nil || row.Goal != thefts || row.running():
+		return []string{prefix + "the gate has not yet accepted all public strands again: lookups may show no endpoint for them"}
+	case failed:
+		return []string{prefix + "some public strands could not be accepted again: the gate retries every minute, and its log has the causes"}
+	}
+	return nil
+}

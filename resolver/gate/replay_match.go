@@ -1,0 +1,146 @@
+package gate
+
+import (
+	"cmp"
+	"context"
+	"hash/crc32"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// matcher finds the rows that journal entries are about. An entry names its subject only by a hash, its alias, so the store
+// must be scanned for it.
+//
+// Neither an old journal nor a large store fits into memory. So this is a partitioned hash join: entries and rows are
+// divided by alias, and matched part by part. The journal and the store are each read once.
+type matcher struct {
+	entries spool  // their texts
+	rows    spool  // alias + " " + key
+	named   []bool // by the hash of an alias: false if no entry has it; nil while there are no entries
+	erases  bool   // some entry erases a customer
+}
+
+const (
+	namedSlots  = 1 << 20
+	replayBatch = 100_000 // limits the entries in memory
+)
+
+func newMatcher(tempDir string) *matcher {
+	return &matcher{entries: spool{dir: tempDir}, rows: spool{dir: tempDir}}
+}
+
+func (m *matcher) close() {
+	m.entries.close()
+	m.rows.close()
+}
+
+func (m *matcher) addEntry(e journalEntry) error {
+	if m.named == nil {
+		m.named = make([]bool, namedSlots)
+	}
+	if e.kind == entryErase {
+		m.erases = true
+	}
+
+	hash := crc32.ChecksumIEEE([]byte(e.subject))
+	m.named[hash%namedSlots] = true
+	return m.entries.add(hash%spoolParts, e.String())
+}
+
+func (m *matcher) addRow(subject, key string) error {
+	hash := crc32.ChecksumIEEE([]byte(subject))
+	if !m.named[hash%namedSlots] {
+		return nil
+	}
+	return m.rows.add(hash%spoolParts, subject+" "+key)
+}
+
+// addRows adds every account, customer, invitation and place of the store.
+func (m *matcher) addRows(ctx context.Context, s store) error {
+	err := each(ctx, s, prefixAccount, func(id string, _ rawValue) error {
+		if err := m.addRow(alias(id), prefixAccount+id); err != nil || !m.erases {
+			return err
+		}
+		// A customer who joined under an earlier release may have no row with the time of joining.
+		return m.addRow(customerRow{}.alias(registry.ID(id)), prefixCustomer+id)
+	})
+	if err != nil {
+		return err
+	}
+
+	if m.erases {
+		err := eachReadable(ctx, s, prefixCustomer, func(id string, c customerRow) error {
+			return m.addRow(c.alias(registry.ID(id)), prefixCustomer+id)
+		})
+		if err != nil {
+			return err
+		}
+	}
+
+	for _, prefix := range []string{prefixInvitation, prefixInvitationInfo} {
+		err := each(ctx, s, prefix, func(hash string, _ rawValue) error { return m.addRow(invitationAlias(hash), prefix+hash) })
+		if err != nil {
+			return err
+		}
+	}
+
+	return eachReadable(ctx, s, prefixPlace, func(path string, p place) error { return m.addRow(p.alias(), prefixPlace+path) })
+}
+
+// match calls apply with the key of each row that has entries, and with those entries, newest first. A row's entries may
+// come in several calls, and the row may have changed since the scan.
+func (m *matcher) match(ctx context.Context, s store, apply func(key string, entries []journalEntry) error) error {
+	if m.named == nil {
+		return nil
+	}
+	if err := m.addRows(ctx, s); err != nil {
+		return err
+	}
+
+	for part := range spoolParts {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if err := m.matchPart(part, apply); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (m *matcher) matchPart(part int, apply func(key string, entries []journalEntry) error) error {
+	batch := map[string][]journalEntry{} // by the subject's alias
+	flush := func() error {
+		defer clear(batch)
+		return m.rows.each(part, func(line string) error {
+			subject, key, _ := strings.Cut(line, " ")
+			entries := batch[subject]
+			if entries == nil {
+				return nil
+			}
+			slices.SortFunc(entries, func(a, b journalEntry) int { return cmp.Compare(b.counter, a.counter) })
+			return apply(key, entries)
+		})
+	}
+
+	count := 0
+	err := m.entries.each(part, func(line string) error {
+		e, err := parseEntry(strings.Fields(line))
+		if err != nil {
+			return err
+		}
+
+		batch[e.subject] = append(batch[e.subject], e)
+		count++
+		if count%replayBatch != 0 {
+			return nil
+		}
+		return flush()
+	})
+	if err != nil {
+		return err
+	}
+	return flush()
+}

@@ -1,0 +1,135 @@
+package gate
+
+import (
+	"context"
+	"errors"
+	"io"
+	"log/slog"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/frames"
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// copyBlobs restores the contents of files, from the current frame to the end of the backup. It leaves out the blobs that
+// the replay has scheduled for deletion.
+func (r *restore) copyBlobs(ctx context.Context) error {
+	erased := map[string]bool{}
+	err := each(ctx, r.store, prefixJob, func(key string, _ rawValue) error {
+		if j := parseJob(key); j.kind == jobDeleteBlob {
+			erased[j.subject] = true
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	for r.backup.Kind != frames.End {
+		if err := r.copyBlob(ctx, erased); err != nil {
+			return err
+		}
+		if err := r.backup.Next(); err != nil {
+			return err
+		}
+	}
+	return r.flush(ctx)
+}
+
+// copyBlob restores the blob that begins with the current frame, or the damage mark in that frame.
+func (r *restore) copyBlob(ctx context.Context, erased map[string]bool) error {
+	key := r.backup.Key
+	value := r.backup.Value
+
+	switch {
+	case r.backup.Kind == frameRow && strings.HasPrefix(key, prefixDamage):
+		var m damageMark
+		if decodeRow(key, value, &m) == nil && erased[m.Blob] {
+			return nil
+		}
+		return r.copyRow(ctx, key, value)
+	case r.backup.Kind != frameBlob || r.blobs == nil:
+		return frames.ErrDamaged
+	case erased[key]:
+		return ctx.Err()
+	}
+
+	parts := &blobFrames{restore: r, name: key, ended: len(value) == 0}
+	err := r.blobs.Put(ctx, key, parts.reader(ctx))
+	if parts.keptExisting {
+		return nil
+	}
+	return err
+}
+
+// checkBlobs compares each restored file with the size and digest in its row, and counts those that differ.
+func (r *restore) checkBlobs(ctx context.Context) error {
+	damages := &damageTracker{store: r.store, blobs: r.blobs, now: time.Now, log: slog.New(slog.DiscardHandler)}
+	err := newScrub(damages).all(ctx)
+	r.result.Damaged = int(damages.count.Load())
+	return err
+}
+
+// blobFrames reads the content of one blob from the backup, beginning with the current frame.
+type blobFrames struct {
+	*restore
+	name         string
+	ended        bool // the empty frame that ends the blob has been read
+	keptExisting bool // the backup's copy is damaged, so the copy that the blob store already has was left in place
+}
+
+type readerFunc func([]byte) (int, error)
+
+func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
+
+// reader returns the blob's content. If the store's own copy is to be kept, the reader fails at its end, which makes the
+// store discard the upload.
+func (b *blobFrames) reader(ctx context.Context) io.Reader {
+	return readerFunc(func(p []byte) (int, error) {
+		if len(b.backup.Value) == 0 && !b.ended {
+			if err := b.nextPart(ctx); err != nil {
+				return 0, err
+			}
+		}
+
+		if !b.ended {
+			n := copy(p, b.backup.Value)
+			b.backup.Value = b.backup.Value[n:]
+			return n, nil
+		}
+
+		// The blob is complete. Let the store commit it, unless it is marked as damaged and would overwrite an existing
+		// copy.
+		if b.damaged != b.name {
+			return 0, io.EOF
+		}
+		existing, err := b.blobs.Open(ctx, b.name)
+		if errors.Is(err, storage.ErrNotFound) {
+			return 0, io.EOF
+		} else if err != nil {
+			return 0, err
+		}
+
+		b.keptExisting = true
+		return 0, errors.Join(errors.New("the backup's copy of this file is damaged, and the store already has a copy, "+
+			"so the restore does not overwrite it"), existing.Close())
+	})
+}
+
+// nextPart reads the blob's next frame, and the damage mark that may precede it.
+func (b *blobFrames) nextPart(ctx context.Context) error {
+	err := b.backup.Next()
+	if err == nil && b.backup.Kind == frameRow && strings.HasPrefix(b.backup.Key, prefixDamage) {
+		if err := b.copyRow(ctx, b.backup.Key, b.backup.Value); err != nil {
+			return err
+		}
+		err = b.backup.Next()
+	}
+
+	if err != nil || b.backup.Kind != frameBlob || b.backup.Key != b.name {
+		return frames.ErrDamaged
+	}
+	b.ended = len(b.backup.Value) == 0
+	return nil
+}

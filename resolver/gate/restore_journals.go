@@ -1,0 +1,129 @@
+package gate
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// journalInput is a journal that a restore replays.
+type journalInput struct {
+	id    string
+	lines io.Reader // after the header
+	read  *positionReader
+}
+
+func readHeaders(files []io.Reader) (journals []journalInput, _ error) {
+	for _, f := range files {
+		read := &positionReader{journal: f}
+		lines := bufio.NewReader(read)
+		id, err := readJournalHeader(lines)
+		if err != nil {
+			return nil, err
+		}
+		journals = append(journals, journalInput{id, lines, read})
+	}
+	return journals, nil
+}
+
+// replay applies the journals to the restored rows.
+func (r *restore) replay(ctx context.Context, journals []journalInput) error {
+	var inputs []io.Reader
+	for _, j := range journals {
+		inputs = append(inputs, j.lines)
+	}
+
+	all := newReplay(r.store, time.Now, r.tempDir)
+	if err := all.run(ctx, inputs...); err != nil {
+		return err
+	}
+	r.result.Revoked = all.endings
+	r.result.Replayed = all.others
+
+	// A replay leaves an unfinished erase to the gate. That would be too late for the files in this backup.
+	if r.result.Files {
+		for _, passport := range r.erasing {
+			e := erasure{store: r.store, trash: all.trash, now: time.Now, holder: passport, replayed: true}
+			if err := e.run(ctx); err != nil {
+				return err
+			}
+		}
+	}
+
+	return r.store.update(ctx, keyGate, func(t *txn) error {
+		r.recordReplay(t, journals)
+		return nil
+	})
+}
+
+// recordReplay records how far the journals are applied, that all other writes since the backup are lost, and that the store
+// is a copy.
+func (r *restore) recordReplay(t *txn, journals []journalInput) {
+	past := t.rollbacks()
+	if !r.migrating {
+		past.addLostSpan(r.result.Time.Unix(), r.now()+1)
+	}
+	for _, j := range journals {
+		delete(past.Waiting, j.id) // nobody needs to wait for this journal's replay any more
+		t.put(prefixReplayed+j.id, j.read.position())
+	}
+	t.put(keyRollbacks, past)
+
+	var row copyRow
+	wasCopy := t.get(keyCopy, new(rawValue))
+	if r.migrating && !wasCopy && len(journals) == 1 {
+		row.Heir = journals[0].id
+	}
+	t.put(keyCopy, row)
+}
+
+// now returns the time of the restore, which is never before the backup.
+func (r *restore) now() int64 { return max(time.Now().Unix(), r.result.Time.Unix()) }
+
+// pauseIfJournalMissing checks that journals has every one that was in use at the time of the backup, as the gates' heartbeat
+// rows show. A missing journal may have revocations and undeletes. So in that case all live grants are paused until their
+// holders confirm them, and purges of the trash are put off.
+func (r *restore) pauseIfJournalMissing(ctx context.Context, journals []journalInput) error {
+	complete := len(journals) > 0
+	err := each(ctx, r.store, prefixHeartbeat, func(id string, heartbeat int64) error {
+		inUse := r.result.Time.Sub(time.Unix(heartbeat, 0)) <= journalInUse
+		if inUse && !slices.ContainsFunc(journals, func(j journalInput) bool { return j.id == id }) {
+			complete = false
+		}
+		return nil
+	})
+	if err != nil || complete {
+		return err
+	}
+
+	if r.migrating {
+		return errors.New("the gate used another revocation journal in the hour before the backup: " +
+			"point the setting 'revocations' to the journal of the old, read-only gate")
+	}
+
+	r.changes = append(r.changes, func(t *txn) {
+		past := t.rollbacks()
+		past.Incomplete = r.now()
+		t.put(keyRollbacks, past)
+	})
+
+	return each(ctx, r.store, prefixGrant, func(key string, value rawValue) error {
+		var row grantRow
+		if strings.Contains(key, "/") { // a row of a grant's accesses
+			return nil
+		}
+		if decodeRow(prefixGrant+key, value, &row) != nil || !row.isLive() { // a damaged row counts as revoked
+			return nil
+		}
+
+		row.Deposit.Stopped = grant.Paused
+		r.result.Paused++
+		return r.change(ctx, func(t *txn) { t.put(prefixGrant+key, row) })
+	})
+}

@@ -1,0 +1,140 @@
+package gate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math"
+	"time"
+)
+
+// This file decides when the background scrub runs, and how fast.
+
+const (
+	scrubDelay   = 10 * time.Second // after the gate's start
+	scrubRecheck = time.Hour        // between two checks of a damaged file, which the provider may have repaired
+
+	// The slowest pace. A vault that would take over a quarter of Config.ScrubEvery at this pace is read faster.
+	scrubPause = 10 * time.Millisecond // for each file, and for each row that gets its checksum
+	scrubRate  = 16 << 20              // bytes per second
+
+	maxScrubWorkers = 64
+)
+
+// scrubPace says how fast a scrub reads.
+type scrubPace struct {
+	workers int     // files that are read at once
+	pauses  float64 // the factor for each worker's pauses; 0 for full speed
+}
+
+// paceFor returns the pace for a vault of this size. The pauses take up to a quarter of the period, and leave the rest for
+// the reading itself.
+func paceFor(size usage, period time.Duration) scrubPace {
+	slowest := float64(size.Files)*scrubPause.Seconds() + float64(size.Bytes)/scrubRate
+	speedup := max(1, slowest/(period.Seconds()/4))
+	workers := min(math.Ceil(speedup), maxScrubWorkers)
+	return scrubPace{workers: int(workers), pauses: workers / speedup}
+}
+
+// backgroundScrub is the paced scrub. It saves its position after each page, so that it survives a restart.
+type backgroundScrub struct {
+	*scrub
+	period    time.Duration // Config.ScrubEvery
+	journal   string        // the id of this gate's journal
+	rechecked time.Time     // when the damaged files were last checked
+}
+
+func newBackgroundScrub(d *damageTracker, period time.Duration, journal string) *backgroundScrub {
+	s := &backgroundScrub{scrub: newScrub(d), period: period, journal: journal, rechecked: d.now()}
+	s.pace = paceFor(usage{}, period)
+	return s
+}
+
+// resume continues the pass from its saved position, or begins one if that is due. It returns when the pass ends or a check
+// fails.
+func (s *backgroundScrub) resume(ctx context.Context) error {
+	for {
+		if err := s.recheckDamaged(ctx); err != nil {
+			return err
+		}
+
+		var row scrubRow
+		if _, err := s.store.read(ctx, keyScrub, &row); err != nil || !s.mayRun(row) {
+			return err
+		}
+		if row.After == "" || row.Began == 0 { // a new pass, or one that an earlier release has begun
+			size, err := s.measure(ctx)
+			if err != nil {
+				return err
+			}
+			row = scrubRow{After: row.After, Finished: row.Finished, Began: s.now().Unix(), Size: size}
+		}
+
+		if err := s.advance(ctx, row); err != nil {
+			return err
+		}
+	}
+}
+
+func (s *backgroundScrub) recheckDamaged(ctx context.Context) error {
+	if s.now().Sub(s.rechecked) <= scrubRecheck {
+		return nil
+	}
+
+	s.rechecked = s.now()
+	buffer := make([]byte, chunkBytes)
+	return s.each(ctx, func(v fileVersion, _ DamagedFile) error { return s.checkFile(ctx, v, buffer) })
+}
+
+// mayRun reports whether a pass is due, or is under way and not at another gate. A pass that began in the future counts as old.
+func (s *backgroundScrub) mayRun(row scrubRow) bool {
+	if row.After != "" {
+		return !row.Lease.excludes(s.journal, s.now())
+	}
+	age := s.now().Sub(time.Unix(cmp.Or(row.Began, row.Finished), 0))
+	return age >= s.period || age < -leaseLife
+}
+
+// measure adds up the files of all customers.
+func (s *backgroundScrub) measure(ctx context.Context) (size usage, _ error) {
+	err := runStages(ctx, []stage{walk(s.store, prefixAccount, func(ctx context.Context, page []keyValue[rawValue]) error {
+		for _, e := range page {
+			var a account
+			if decodeRow(prefixAccount+e.key, e.value, &a) == nil {
+				size.add(1, a.Held)
+			}
+		}
+		sleep(ctx, scrubPause)
+		return nil
+	})})
+	return size, err
+}
+
+// advance checks one page, and saves the position.
+func (s *backgroundScrub) advance(ctx context.Context, row scrubRow) error {
+	s.pace = paceFor(row.Size, s.period)
+	next, failure := s.page(ctx, row.After)
+	if failure != nil && next == row.After {
+		return failure
+	}
+
+	row.After = next
+	row.Checked += s.checked.Swap(0)
+	row.Lease = lease{s.journal, s.now().Unix()}
+	if next == "" {
+		row.Finished = s.now().Unix()
+	}
+	err := s.store.update(ctx, keyScrub, func(t *txn) error {
+		var current scrubRow
+		if t.get(keyScrub, &current) && !s.mayRun(current) { // another gate was faster
+			return nil
+		}
+
+		// Never save the key of a row that was deleted meanwhile: it may identify an erased customer.
+		if next == "" || t.get(next, new(rawValue)) {
+			t.put(keyScrub, row)
+		}
+		return nil
+	})
+	return errors.Join(failure, err)
+}

@@ -1,0 +1,97 @@
+package gate
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+)
+
+const (
+	spoolParts  = 256
+	spoolMemory = 8 << 20 // bytes
+)
+
+// spool collects lines of text in numbered parts, to be read back one part at a time. What exceeds spoolMemory goes to a
+// temporary file.
+type spool struct {
+	dir string // for the file; empty for the system's default
+
+	buffers  [spoolParts][]byte
+	buffered int
+
+	file    *os.File
+	extents [spoolParts][]extent
+	written int64
+}
+
+// extent is a range of bytes in a spool's file.
+type extent struct {
+	offset int64
+	size   int
+}
+
+// add appends a line, which must not contain a newline, to a part.
+func (s *spool) add(part uint32, line string) error {
+	s.buffers[part] = append(s.buffers[part], line...)
+	s.buffers[part] = append(s.buffers[part], '\n')
+	s.buffered += len(line) + 1
+	if s.buffered < spoolMemory {
+		return nil
+	}
+
+	if err := s.spill(); err != nil {
+		return fmt.Errorf("cannot write a temporary file for the replay: %w", err)
+	}
+	return nil
+}
+
+// spill moves all buffers to the file.
+func (s *spool) spill() (err error) {
+	if s.file == nil {
+		if s.file, err = os.CreateTemp(s.dir, "dcann-gate-replay-"); err != nil {
+			return err
+		}
+		_ = os.Remove(s.file.Name()) // so that a crash leaves nothing; on Windows, close removes it
+	}
+
+	for part, buffer := range s.buffers {
+		if _, err := s.file.Write(buffer); err != nil {
+			return err
+		}
+		s.extents[part] = append(s.extents[part], extent{s.written, len(buffer)})
+		s.written += int64(len(buffer))
+		s.buffers[part] = nil
+	}
+	s.buffered = 0
+	return nil
+}
+
+// each calls fn for the lines of a part, in the order in which they were added.
+func (s *spool) each(part int, fn func(line string) error) error {
+	for _, e := range s.extents[part] {
+		text := make([]byte, e.size)
+		if _, err := s.file.ReadAt(text, e.offset); err != nil {
+			return fmt.Errorf("cannot read the replay's temporary file: %w", err)
+		}
+		if err := eachLine(text, fn); err != nil {
+			return err
+		}
+	}
+	return eachLine(s.buffers[part], fn)
+}
+
+func eachLine(text []byte, fn func(line string) error) error {
+	for line := range bytes.Lines(text) {
+		if err := fn(string(line[:len(line)-1])); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *spool) close() {
+	if s.file != nil {
+		_ = s.file.Close() // its content is no longer needed
+		_ = os.Remove(s.file.Name())
+	}
+}
