@@ -51,6 +51,7 @@ func prepareTests() {
 	_ = flag.Set("test.parallel", strconv.Itoa(3*runtime.GOMAXPROCS(0)))
 
 	outbound.Dial, service.Listen = inMemory.dial, inMemory.listen
+	skipDNSInVirtualTime()
 	serverprocess.SetDefaultLog = func(*slog.Logger) {}
 	serve.Clock = steadyClocks{}
 	http.DefaultTransport = unpooled{}

@@ -13,6 +13,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 )
 
 // memory is the network of the tests in virtual time. They share it, each with ports of its own.
@@ -85,6 +87,17 @@ func (m *memory) listen(c *net.ListenConfig, ctx context.Context, network, addre
 	})
 	m.listeners[key] = l
 	return l, nil
+}
+
+// skipDNSInVirtualTime leaves host names to memory.dial.
+func skipDNSInVirtualTime() {
+	lookup := outbound.Lookup
+	outbound.Lookup = func(ctx context.Context, r *net.Resolver, host, port string) ([]string, error) {
+		if isVirtual() {
+			return []string{net.JoinHostPort(host, port)}, nil
+		}
+		return lookup(ctx, r, host, port)
+	}
 }
 
 // dial is outbound.Dial. Outside virtual time it opens a real connection.

@@ -70,28 +70,36 @@ func (r route) dialThrough(ctx context.Context, proxy *url.URL, address string) 
 		return conn, nil
 	}
 
-	all, err := r.direct.Resolver.LookupNetIP(ctx, "ip", host)
+	all, err := outbound.Lookup(ctx, r.direct.Resolver, host, port)
 	if err != nil {
 		return nil, fmt.Errorf("%w (with --proxy-all, this machine resolves the host name to check its address; "+
 			"use --proxy-by-name to let the proxy resolve it)", err)
 	}
 
-	// Try each address in turn, and report the first error if all fail.
-	var first error
-	for _, ip := range all {
-		target := net.JoinHostPort(ip.Unmap().String(), port)
-		if err := r.direct.Control(networkOf(ip), target, nil); err != nil { // the same check as for a direct connection
-			first = cmp.Or(first, err)
-			continue
+	return outbound.DialAny(ctx, all, func(ctx context.Context, target string) (net.Conn, error) {
+		remote, err := netip.ParseAddrPort(target)
+		if err != nil {
+			return nil, err
 		}
+		if err := r.direct.Control(networkOf(remote.Addr()), target, nil); err != nil { // as for a direct connection
+			return nil, err
+		}
+
 		conn, err := r.tunnel(ctx, proxy, target)
-		if err == nil {
-			return conn, nil
+		if err != nil {
+			return nil, fmt.Errorf("the proxy %s: %w", proxy.Host, err)
 		}
-		first = cmp.Or(first, fmt.Errorf("the proxy %s: %w", proxy.Host, err))
-	}
-	return nil, cmp.Or(first, fmt.Errorf("the host name %s has no address in DNS", host))
+		return tunnelConn{conn, net.TCPAddrFromAddrPort(remote)}, nil
+	})
 }
+
+// tunnelConn names the far end of a tunnel as its peer, so that outbound.Failover blames that address and not the proxy's.
+type tunnelConn struct {
+	net.Conn
+	remote net.Addr
+}
+
+func (c tunnelConn) RemoteAddr() net.Addr { return c.remote }
 
 // networkOf returns the name of the network that a dialer would use for ip.
 func networkOf(ip netip.Addr) string {
@@ -103,20 +111,24 @@ func networkOf(ip netip.Addr) string {
 
 // tunnel returns a connection to target through the proxy. The proxy itself may have a private address.
 func (r route) tunnel(ctx context.Context, proxy *url.URL, target string) (net.Conn, error) {
-	dial := outbound.NewDialer().DialContext
 	port := "80"
 	switch proxy.Scheme {
 	case "http":
 	case "https":
-		dial = (&tls.Dialer{NetDialer: outbound.NewDialer(), Config: r.config}).DialContext
 		port = "443"
 	default:
 		return nil, fmt.Errorf("the proxy's scheme is %s: expected http or https", proxy.Scheme)
 	}
 
+	dial := outbound.Using(outbound.NewDialer())
 	conn, err := dial(ctx, "tcp", net.JoinHostPort(proxy.Hostname(), cmp.Or(proxy.Port(), port)))
 	if err != nil {
 		return nil, err
+	}
+	if proxy.Scheme == "https" {
+		config := cmp.Or(r.config, new(tls.Config)).Clone()
+		config.ServerName = cmp.Or(config.ServerName, proxy.Hostname())
+		conn = tls.Client(conn, config)
 	}
 
 	// Closing the connection interrupts the CONNECT request when ctx ends.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -30,11 +29,7 @@ func newProxy(t *testing.T, server *httptest.Server, asked chan<- string) *url.U
 			t.Error(err)
 			return
 		}
-		front, _, _ := http.NewResponseController(w).Hijack()
-		_, _ = io.WriteString(front, "HTTP/1.1 200 OK\r\n\r\n")
-		go func() { _, _ = io.Copy(back, front); back.Close() }()
-		_, _ = io.Copy(front, back)
-		front.Close()
+		splice(w, back)
 	}))
 	t.Cleanup(proxy.Close)
 	return &url.URL{Scheme: "http", Host: proxy.Listener.Addr().String()}

@@ -5,19 +5,16 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"net"
 	"net/http"
 	"net/http/httptrace"
 	"slices"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 )
 
 const (
-	avoidFor     = time.Minute     // how long after a failure new connections prefer the host's other addresses
-	avoidTimeout = 3 * time.Second // for connecting to those, before any address will do
+	avoidFor = time.Minute // how long after a failure new connections prefer the host's other addresses
 
 	// An overloaded server must not get new TLS handshakes for each 503. So an address that fails again causes a new pool only
 	// after this time.
@@ -32,7 +29,7 @@ const (
 // it would never try a name's other addresses, or see a new DNS answer.
 //
 // After status 502, 503 or 504, or a connection that gave no answer, later requests to that host use a new pool of connections.
-// Requests under way are not disturbed, and none is repeated. t must dial with Using.
+// Requests under way are not disturbed, and none is repeated. t must dial with Using or DialAny.
 func Failover(t *http.Transport) http.RoundTripper {
 	return &failover{shared: &pool{transport: t}, pools: map[string]*pool{}}
 }
@@ -59,11 +56,16 @@ func (p *pool) avoided() []string {
 	return p.failed
 }
 
-// avoidedKey is the context key under which the dialer finds pool.avoided.
-type avoidedKey struct{}
+// dialState is what a request shares with DialAny, through its context.
+type dialState struct {
+	avoided []string               // see pool.avoided
+	dialled atomic.Pointer[string] // the address of a new connection, also if its TLS handshake fails
+}
+
+type dialStateKey struct{}
 
 func (f *failover) RoundTrip(r *http.Request) (*http.Response, error) {
-	if name := r.URL.Hostname(); name == "localhost" || net.ParseIP(name) != nil {
+	if isOneMachine(r.URL.Hostname()) {
 		return f.shared.transport.RoundTrip(r)
 	}
 
@@ -71,19 +73,15 @@ func (f *failover) RoundTrip(r *http.Request) (*http.Response, error) {
 	used := f.poolOf(r.URL.Host)
 	f.mu.Unlock()
 
-	var connected, dialled atomic.Pointer[string]
-	ctx := context.WithValue(r.Context(), avoidedKey{}, used.avoided())
+	var connected atomic.Pointer[string]
+	state := &dialState{avoided: used.avoided()}
+	ctx := context.WithValue(r.Context(), dialStateKey{}, state)
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		GotConn: func(c httptrace.GotConnInfo) { connected.Store(new(c.Conn.RemoteAddr().String())) },
-		ConnectDone: func(_, address string, err error) { // there is no GotConn if the TLS handshake fails
-			if err == nil {
-				dialled.Store(&address)
-			}
-		},
 	})
 
 	answer, err := used.transport.RoundTrip(r.WithContext(ctx))
-	address := cmp.Or(connected.Load(), dialled.Load())
+	address := cmp.Or(connected.Load(), state.dialled.Load())
 	if address != nil && isServerFailure(answer, err) {
 		f.replace(r.URL.Host, used, *address)
 	}
@@ -147,31 +145,4 @@ func (f *failover) CloseIdleConnections() {
 	for _, p := range append(pools, f.shared) {
 		p.transport.CloseIdleConnections()
 	}
-}
-
-var errAvoided = errors.New("this address has failed recently")
-
-// dialAvoiding prefers an address that has not failed, and then the one whose failure is oldest.
-func dialAvoiding(ctx context.Context, d *net.Dialer, network, address string) (net.Conn, error) {
-	avoided, _ := ctx.Value(avoidedKey{}).([]string)
-	deadline := time.Now().Add(avoidTimeout)
-
-	for i := range avoided {
-		selective := *d
-		selective.Deadline = deadline
-		selective.Control = func(network, resolved string, c syscall.RawConn) error {
-			if slices.Contains(avoided[i:], resolved) {
-				return errAvoided
-			}
-			if d.Control != nil { // the guard against private addresses
-				return d.Control(network, resolved, c)
-			}
-			return nil
-		}
-
-		if conn, err := Dial(&selective, ctx, network, address); err == nil {
-			return conn, nil
-		}
-	}
-	return Dial(d, ctx, network, address)
 }

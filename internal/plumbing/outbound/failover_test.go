@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -23,30 +24,40 @@ import (
 type replica struct {
 	*httptest.Server
 	unready     atomic.Bool
+	off         atomic.Bool // its machine does not answer
 	connections atomic.Int64
 }
 
-// startReplicas starts three servers in memory. Dial tries them in their order, as a net.Dialer does with a DNS answer.
+// startReplicas starts three servers in memory. Lookup returns their addresses in order.
 func startReplicas(t *testing.T, http2 bool) (all []*replica, config *tls.Config) {
+	var addresses []string
 	for range 3 {
 		r := new(replica)
 		r.Server = &httptest.Server{Listener: memnet.Listen(), EnableHTTP2: http2, Config: &http.Server{Handler: r}}
 		r.StartTLS()
 		t.Cleanup(r.Close)
 		all = append(all, r)
+		addresses = append(addresses, r.Listener.Addr().String())
 	}
 
-	original := Dial
-	t.Cleanup(func() { Dial = original })
-	Dial = func(d *net.Dialer, ctx context.Context, network, _ string) (net.Conn, error) {
-		for _, r := range all {
-			address := r.Listener.Addr().String()
-			if d.Control == nil || d.Control(network, address, nil) == nil {
-				r.connections.Add(1)
-				return memnet.Dial(ctx, network, address)
-			}
+	originalDial := Dial
+	originalLookup := Lookup
+	t.Cleanup(func() {
+		Dial = originalDial
+		Lookup = originalLookup
+	})
+	Lookup = func(context.Context, *net.Resolver, string, string) ([]string, error) { return addresses, nil }
+	Dial = func(d *net.Dialer, ctx context.Context, network, address string) (net.Conn, error) {
+		if d.Control != nil && d.Control(network, address, nil) != nil {
+			return nil, errors.New("the address is not allowed")
 		}
-		return nil, errors.New("no address is allowed")
+		r := all[slices.Index(addresses, address)]
+		if r.off.Load() {
+			<-ctx.Done()
+			return nil, ctx.Err()
+		}
+		r.connections.Add(1)
+		return memnet.Dial(ctx, network, address)
 	}
 
 	config = &tls.Config{RootCAs: x509.NewCertPool()}
@@ -119,6 +130,50 @@ func TestFailoverFindsTheReadyAddress(t *testing.T) {
 			expectStatuses(t, c, 503, 200)
 		})
 	}
+}
+
+func TestFailoverPassesSwitchedOffAddresses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all, config := startReplicas(t, false)
+		transport := withoutProxy(config)
+		transport.DisableKeepAlives = true
+		c := &http.Client{Transport: Failover(transport), Timeout: 2 * time.Second}
+
+		all[0].off.Store(true)
+		all[1].off.Store(true)
+		expectStatuses(t, c, 200, 200)
+
+		// The only living address stays in use after it has failed once.
+		all[2].unready.Store(true)
+		expectStatuses(t, c, 503)
+		all[2].unready.Store(false)
+		expectStatuses(t, c, 200)
+
+		all[2].off.Store(true)
+		all[0].off.Store(false)
+		expectStatuses(t, c, 200)
+	})
+}
+
+func TestDialAnyKeepsASlowAddressAndAlternatesFamilies(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var tried []string
+		addresses := []string{"[::1]:1", "[::1]:2", "[::1]:3", "127.0.0.1:4"}
+		_, err := DialAny(t.Context(), addresses, func(ctx context.Context, address string) (net.Conn, error) {
+			if address != addresses[0] {
+				tried = append(tried, address)
+				return nil, syscall.ECONNREFUSED
+			}
+			time.Sleep(5 * time.Second)
+			conn, _ := net.Pipe()
+			return conn, ctx.Err()
+		})
+
+		want := []string{"127.0.0.1:4", "[::1]:2", "[::1]:3"}
+		if err != nil || !slices.Equal(tried, want) {
+			t.Errorf("got %v after trying %v: expected the slow connection, after %v", err, tried, want)
+		}
+	})
 }
 
 func TestFailoverKeepsTheDialersGuard(t *testing.T) {

@@ -6,7 +6,6 @@
 package outbound
 
 import (
-	"context"
 	"crypto/tls"
 	"net"
 	"net/http"
@@ -44,14 +43,4 @@ func NewFailover(config *tls.Config) http.RoundTripper { return Failover(New(con
 func NewDialer() *net.Dialer {
 	return &net.Dialer{Timeout: connectTimeout,
 		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 10 * time.Second, Interval: 5 * time.Second, Count: 4}}
-}
-
-// Dial opens a connection. Only a TestMain replaces it, with a network in memory: real sockets stop virtual time.
-var Dial = (*net.Dialer).DialContext
-
-// Using returns the DialContext of a transport that connects with d.
-func Using(d *net.Dialer) func(ctx context.Context, network, address string) (net.Conn, error) {
-	return func(ctx context.Context, network, address string) (net.Conn, error) {
-		return dialAvoiding(ctx, d, network, address)
-	}
 }
