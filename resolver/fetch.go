@@ -56,6 +56,10 @@ func (f *fetcher) fetch(ctx context.Context, country registry.Country, id regist
 		}
 
 		a, err := l.resolve(ctx, id, q)
+		if err == nil && a.Status == "" && q.confirmsAbsence() && !l.caughtUp {
+			return errBehind // askNode asks again
+		}
+
 		l.found.answer = a
 		if a != nil && (err == nil || classify(err).Kind.outage()) {
 			const asked = true // the requested record, not one that was proved on the side
@@ -239,6 +243,7 @@ func (l *lookup) askNode(ctx context.Context, q nodeRequest) (err error) {
 		if err != nil {
 			return errorf(Invalid, "%v", err)
 		}
+		l.caughtUp = how == wire.Linearizable
 		l.histories = map[merkle.Key]*proof.Subject{}
 		l.lost = map[merkle.Key]uint64{}
 

@@ -27,6 +27,7 @@ type Query struct {
 	Time    registry.Millis
 
 	// Fresh forbids answers from the cache. During an outage the call fails, and the cached answer stays.
+	// Outside a Batch, a node must also catch up with its cluster before its proof of an absence counts.
 	Fresh bool
 
 	// RecordOnly leaves out the providers of other countries, so that the result does not depend on them. The
@@ -52,6 +53,10 @@ type Query struct {
 }
 
 func (q Query) past() bool { return q.Version != "" || q.Time != 0 }
+
+// confirmsAbsence reports whether an absence is worth a second request. A lagging node proves the absence of a new record, and
+// the caller may take that for its end. Lists and searches expect many absences.
+func (q Query) confirmsAbsence() bool { return q.Fresh && q.Batch == nil && !q.byHash }
 
 // Find is Resolve with a Query. For a version that the record never had, the error's kind is Absent.
 func (r *Resolver) Find(ctx context.Context, did string, q Query) (*Result, error) {

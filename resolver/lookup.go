@@ -35,6 +35,7 @@ type lookup struct {
 	url       string // of the node
 	node      *client.Client
 	restarted string // name of the log that a restore has replaced, if any
+	caughtUp  bool   // the node is read with linearizable consistency
 	found     nodeResult
 
 	histories map[merkle.Key]*proof.Subject // the complete histories that this lookup uses, all from one log

@@ -43,6 +43,7 @@ type party struct {
 	stamp   resolver.Stamp   // lets the resolver tell whether this result is still current
 
 	unknownLog bool // the gate's trust file lacks the current log of the record's registry
+	missing    bool // unproved: the registry lacks a record that a gate of this provider has proved before
 }
 
 // withMaxAge returns the record if its proof is at most maxAge old. Otherwise it returns an unproved party.
@@ -60,8 +61,9 @@ func (p *party) withMaxAge(maxAge time.Duration, now time.Time) grant.Party {
 // remains if the record is not active, not unproved and not moving.
 func (p *party) gone() bool { return p.Record == nil && p.Unproved == nil && !p.Moving }
 
+// unreachable reports whether the record's registry gives no answer.
 func (p *party) unreachable() bool {
-	return p.Unproved != nil && p.Unproved.Reason == grant.CountryUnreachable
+	return p.Unproved != nil && p.Unproved.Reason == grant.CountryUnreachable && !p.missing
 }
 
 // isFinal reports whether the record's newest change is permanent. For some days after a change the owner can undo it, in case
@@ -106,6 +108,9 @@ type partyResolver struct {
 	warned    *otter.Cache[registry.Country, bool] // countries for which a warning was logged in the last minute
 	failures  sync.Map                             // country -> *resolver.Error, if its last fetch has failed
 }
+
+// erasedSeq stands for the version of an erased record, which has none and must count as newer than any other.
+const erasedSeq = 1 << 62
 
 // parsedParties is the capacity of the cache of parsed records.
 const parsedParties = 20_000
@@ -171,7 +176,16 @@ func (ps *partyResolver) get(ctx context.Context, id registry.ID) *party {
 	if p, ok := ps.parsed.GetIfPresent(id); ok && ps.resolver.Current(&p.stamp) {
 		return p
 	}
-	return ps.find(ctx, id, useCache)
+	p := ps.find(ctx, id, useCache)
+	if !p.missing {
+		return p
+	}
+
+	// A fresh query makes a lagging node catch up. Concurrent requests share it.
+	result, _, _ := ps.refreshes.Do("missing "+string(id), func() (any, error) {
+		return ps.find(context.WithoutCancel(ctx), id, bypassCache), nil
+	})
+	return result.(*party)
 }
 
 // getFresh asks the registry. If the registry is unreachable, it falls back to the last proof.
@@ -183,7 +197,7 @@ func (ps *partyResolver) getFresh(ctx context.Context, id registry.ID) *party {
 	return ps.get(ctx, id)
 }
 
-// getAtLeast is like get, but never returns an active record that is older than version seq. The caller passes the newest
+// getAtLeast is like get, but never returns a record that is older than version seq. The caller passes the newest
 // version that any gate of the provider has seen. An older one could still list a key that the owner has since removed.
 func (ps *partyResolver) getAtLeast(ctx context.Context, id registry.ID, seq uint64) *party {
 	p := ps.get(ctx, id)
@@ -198,9 +212,9 @@ func (ps *partyResolver) getAtLeast(ctx context.Context, id registry.ID, seq uin
 	})
 	p = result.(*party)
 
-	// If even this answer is too old, the registry's node lags behind, and an active record counts as unproved. A gone record
-	// is returned as it is. It has no keys and so grants nothing, and an absent record has no version to compare.
-	if behind() && p.Record != nil {
+	// If even this answer is too old, the registry's node lags behind, and the record counts as unproved. So does
+	// a deactivated one: a recovery has undone that. An erased record stays gone.
+	if behind() && (p.Record != nil || seq != erasedSeq) {
 		return &party{id: id, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, id, 0)}}
 	}
 	return p
@@ -213,6 +227,10 @@ func (ps *partyResolver) find(ctx context.Context, id registry.ID, fresh bool) *
 
 	p := &party{id: id}
 	r, err := ps.resolver.Find(lookupCtx, string(id), resolver.Query{Fresh: fresh, RecordOnly: true, Stamp: &p.stamp})
+	if errors.Is(err, resolver.Absent) {
+		return ps.absent(ctx, id)
+	}
+
 	p.Party = resolver.Party(r, err)
 	if p.Unproved != nil {
 		if _, first := ps.warned.SetIfAbsent(id.Country(), true); first && ctx.Err() == nil {
@@ -242,8 +260,8 @@ func (ps *partyResolver) find(ctx context.Context, id registry.ID, fresh bool) *
 		p.finalAt = r.FinalAt.Millis().Time()
 		p.updated = r.Updated.Millis().Time()
 		p.closed = r.Status == registry.Deactivated || r.Status == registry.Erased
-		if r.Status == registry.Erased { // an erased record has no version, and must count as newer than any other
-			p.seq = 1 << 62
+		if r.Status == registry.Erased {
+			p.seq = erasedSeq
 		}
 		if err := ps.storeKeys(ctx, p); err != nil && ctx.Err() == nil {
 			ps.log.Error("the public keys of a passport or company could not be stored", "error", err)
@@ -254,6 +272,21 @@ func (ps *partyResolver) find(ctx context.Context, id registry.ID, fresh bool) *
 		ps.parsed.Set(id, p)
 	}
 	return p
+}
+
+// absent returns the party for a proved absence. A record that has ended leaves a trace in its registry. So if a gate has proved
+// the record before, its absence means that the node lags or that the registry was restored, and not that it is gone.
+func (ps *partyResolver) absent(ctx context.Context, id registry.ID) *party {
+	var a account
+	_, err := ps.store.read(ctx, prefixAccount+string(id), &a)
+	if err == nil && (a.Proved == 0 || a.Seq == erasedSeq) {
+		return &party{id: id}
+	}
+
+	refusal := grant.Errorf(grant.CountryUnreachable,
+		"the registry does not show %s now: its node lags, or it was restored from a backup; try again later", id)
+	refusal.RetryAfter = 2 * time.Second
+	return &party{id: id, missing: true, Party: grant.Party{Unproved: refusal}}
 }
 
 // storeKeys copies a record's keys into the party's account, if it has one. The account is the party's row in the store that

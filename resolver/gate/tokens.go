@@ -138,14 +138,14 @@ func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.
 
 	// verify checks the assertion against the newest known keys: those in the registry record p, or those that the client's
 	// account has saved. If the check fails and p could not be proved recently, it returns that error, so that the answer is
-	// the same with and without an account.
+	// the same with and without an account. Only a record with an account can be missing, so that error is left out.
 	verify := func(p *party) (jws.Multikey, error) {
 		keys, err := lastKeys(p, known, tk.now())
 		if err != nil {
 			return "", err
 		}
 		key, err := a.Verify(keys.Record, use)
-		if unproved := requireProved(p.withMaxAge(KeepKeys, tk.now())); err != nil && unproved != nil {
+		if unproved := requireProved(p.withMaxAge(KeepKeys, tk.now())); err != nil && unproved != nil && !p.missing {
 			return "", unproved
 		}
 		return key, err

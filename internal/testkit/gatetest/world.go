@@ -189,6 +189,25 @@ func (w *World) Fail(id registry.ID, fault http.HandlerFunc) {
 	w.faults[id] = fault
 }
 
+// Lagging returns the fault of a node that stays at the registry's present state. With catchesUp, it answers a linearizable
+// read from the newest state.
+func (w *World) Lagging(catchesUp bool) http.HandlerFunc {
+	newest := func() http.Handler {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		return w.view
+	}
+
+	old := newest()
+	return func(to http.ResponseWriter, r *http.Request) {
+		if catchesUp && r.FormValue(wire.ParamConsistency) == string(wire.Linearizable) {
+			newest().ServeHTTP(to, r)
+			return
+		}
+		old.ServeHTTP(to, r)
+	}
+}
+
 // Down is the fault of a registry that cannot be reached.
 func Down(w http.ResponseWriter, _ *http.Request) { rogue.Refuse(w, registry.Unavailable) }
 

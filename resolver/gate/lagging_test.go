@@ -1,0 +1,48 @@
+package gate_test
+
+import (
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/resolver"
+	"github.com/dcann/dcann/resolver/gate"
+)
+
+// A second gate knows the parties only from the shared store, and asks a node that has not seen them yet.
+func TestLaggingNodeDoesNotEndAKnownRecord(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		catchesUp bool
+		want      grant.Reason
+	}{
+		"the node catches up":   {true, ""},
+		"the node stays behind": {false, grant.CountryUnreachable},
+	} {
+		t.Run(name, func(t *testing.T) {
+			gatetest.Bubble(t, func(t *testing.T) {
+				w := gatetest.InBubble(t)
+				lagging := w.Lagging(c.catchesUp)
+				s := sceneIn(w, nil)
+				g := s.give(nil)
+
+				for _, id := range []registry.ID{s.alice.ID, s.shop.ID} {
+					w.Fail(id, lagging)
+					s.vault.Config.Resolver.Cache = resolver.NewMemory(10)
+					sibling := s.vault.Sibling()
+					s.vault.Serve(sibling)
+					s.is(c.want, s.read(s.under(g)))
+
+					_ = sibling.Places(t.Context(), gate.PlaceFilter{Gone: true}, func(p gate.PlaceInfo) error {
+						t.Errorf("the living passport %s is listed as gone", p.Passport)
+						return nil
+					})
+
+					w.Fail(id, nil)
+					s.is("", s.read(s.under(g)))
+				}
+			})
+		})
+	}
+}
