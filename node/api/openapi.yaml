@@ -95,7 +95,8 @@ paths:
         The DID stands in the path raw or percent-encoded; a whole DID URL stands there percent-encoded, or
         its parameters in the query. `Accept` chooses the media type. Without it, and with `*/*`, the document
         comes as `application/did-resolution`, and a part of it as `application/did-url-dereferencing`. A part never
-        comes as `application/did-resolution`.
+        comes as `application/did-resolution`. A client that accepts only `application/json` gets the same body as
+        with `*/*`, under that type.
 
         `?service=<id>&relativeRef=<path>` answers 303 to the service's endpoint with the reference resolved by
         RFC 3986. A result outside the endpoint's path, also after decoding it again and again, is INVALID_DID_URL. With
@@ -1465,6 +1466,8 @@ components:
         application/did+json: {schema: {$ref: "#/components/schemas/DocumentOrPart"}}
         application/did+ld+json: {schema: {$ref: "#/components/schemas/DocumentOrPart"}}
         application/did-url-dereferencing: {schema: {$ref: "#/components/schemas/Dereferencing"}}
+        application/json:
+          schema: {oneOf: [{$ref: "#/components/schemas/Resolution"}, {$ref: "#/components/schemas/Dereferencing"}]}
     Located:
       description: The place in the vault that the DID URL names; no body
       headers:

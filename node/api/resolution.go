@@ -86,6 +86,10 @@ func (s *resolveHandlers) resolve(c echo.Context, target string, body []byte) er
 		return s.records.asOf().markNotFound(c, rerr)
 	}
 
+	if req.plainJSON {
+		labelAsJSON(c.Response())
+	}
+
 	err := s.answer(c, req)
 	if err == nil {
 		return nil
@@ -103,6 +107,15 @@ func (s *resolveHandlers) resolve(c echo.Context, target string, body []byte) er
 		return req.refusal(&resolutionError{code: wire.InternalError, cause: err})
 	}
 	return err
+}
+
+// labelAsJSON makes application/json the media type of a successful response.
+func labelAsJSON(w *echo.Response) {
+	w.Before(func() {
+		if w.Status == http.StatusOK {
+			w.Header()["Content-Type"] = valueJSON
+		}
+	})
 }
 
 // answer sends the response to a valid request, from the cache if possible.

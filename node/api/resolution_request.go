@@ -19,6 +19,7 @@ import (
 type resolution struct {
 	id          registry.ID
 	as          representation // the media type of the response
+	plainJSON   bool           // the response is labelled application/json instead
 	versionID   registry.OpID
 	versionTime registry.Millis // the last millisecond of the requested second
 	noCache     bool
@@ -323,10 +324,18 @@ func (r *resolution) parseAccept(accept []string) *resolutionError {
 		return nil
 	}
 
+	// Many HTTP clients ask for application/json by default. They get what a client without a preference gets. This comes last,
+	// so that a type of the specification wins wherever it stands in the header.
+	if _, ok := preferred(accept, wire.TypeJSON); ok {
+		r.as = offers[0]
+		r.plainJSON = true
+		return nil
+	}
+
 	types := make([]string, len(offers))
 	for i, as := range offers {
 		types[i] = representations[as].contentType[0]
 	}
 	return refused(wire.RepresentationNotSupported,
-		"the option 'accept' names no supported media type: expected one of "+strings.Join(types, ", "))
+		"the option 'accept' names no supported media type: expected one of "+strings.Join(append(types, wire.TypeJSON), ", "))
 }

@@ -93,6 +93,10 @@ func TestRepresentations(t *testing.T) {
 			wire.TypeDIDJSON:      {wire.TypeDIDJSON, ""},
 			wire.TypeDIDLD:        {wire.TypeDIDLD, "multikey/v1"},
 			wire.TypeDereferenced: {wire.TypeDereferenced, "did/v1.1"},
+			wire.TypeJSON:         {wire.TypeJSON, "didDocumentMetadata"},
+			"application/json; charset=utf-8, text/plain":     {wire.TypeJSON, "didDocumentMetadata"},
+			"application/json, text/plain, */*":               {wire.TypeResolution, "did/v1.1"},
+			"application/json, " + wire.TypeDID:               {wire.TypeDID, "did/v1.1"},
 			"text/html;q=0.9, " + wire.TypeDIDJSON + ";q=0.2": {wire.TypeDIDJSON, ""},
 		} {
 			for range 2 { // the first answer is rendered, the next may come from the cache
@@ -109,6 +113,9 @@ func TestRepresentations(t *testing.T) {
 					t.Errorf("accept=%s: content-type %s", accept, a.Header.Get("Content-Type"))
 				}
 			}
+		}
+		if a := f.get(path+"%23grant-1", "Accept", wire.TypeJSON).want(t, 200); a.Header.Get("Content-Type") != wire.TypeJSON {
+			t.Errorf("a key as plain JSON has the headers %v", a.Header)
 		}
 		failed(t, f.get(path, "Accept", "text/html"), wire.RepresentationNotSupported)
 		failed(t, f.get(encoded+"?accept=text%2Fhtml"), wire.RepresentationNotSupported)
