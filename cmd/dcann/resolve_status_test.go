@@ -1,9 +1,17 @@
 package main
 
 import (
+	"bytes"
+	"io"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
 // TestOnlyAnAccreditedOrganisationIsActive checks the text of every command that looks an organisation up.
@@ -43,6 +51,38 @@ func TestOnlyAnAccreditedOrganisationIsActive(t *testing.T) {
 		}
 		if listed := p.must("org", "list"); active.MatchString(listed) {
 			t.Errorf("org list: expected none to be active in\n%s", listed)
+		}
+	})
+}
+
+func TestUnverifiedAnswersShowTheResolversCaveats(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		address, _ := devNode(t)
+		p := newPerson(t, address, "key.pem")
+		id := p.must("passport", "create", "--rotation", p.file("key.pem"))
+
+		// The proxy adds what a resolver adds during an outage.
+		const proof = `"proof":{"origin":"example/xz/2","size":1,"asOf":"2000-01-01T00:00:00.000Z","quorum":"none",` +
+			`"stale":true,"zoneStale":true,"restarted":"example/xz"},`
+		resolver := newServer(&httputil.ReverseProxy{
+			Rewrite: func(r *httputil.ProxyRequest) {
+				r.SetURL(rogue.Must(url.Parse(address)))
+				r.Out.Header.Set("Accept-Encoding", "identity")
+			},
+			ModifyResponse: func(r *http.Response) error {
+				body, err := io.ReadAll(r.Body)
+				r.Body.Close()
+				body = bytes.ReplaceAll(body, []byte(`"head":`), []byte(proof+`"head":`))
+				r.Body = io.NopCloser(bytes.NewReader(body))
+				r.Header.Del("Content-Length")
+				return err
+			},
+		})
+		defer resolver.Close()
+
+		for args, stale := range map[string]string{id: "STALE", id + " " + id: "STALE", id + " -o csv": "stale,"} {
+			runAt(t, resolver.URL, strings.Fields("resolve --unverified "+args)...).
+				is(cli.ExitOK, stale+" as of 2000-01-01", "zoneStale", "restarted after")
 		}
 	})
 }

@@ -94,7 +94,7 @@ func TestAChangeThatWasNotToldIsNotLost(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer s.Close()
-		err = s.Update([]Seen{{"id", Facts{"status": status}}}, func(_ int, first bool, changes []Change) error {
+		err = s.Update([]Seen{{ID: "id", Facts: Facts{"status": status}}}, func(_ int, first bool, changes []Change) error {
 			told = fmt.Sprint(first, changes)
 			return failure
 		})

@@ -29,11 +29,14 @@ var (
 const version = 1
 
 // Open opens the file at path, or makes it.
-func Open(path string) (*Store, error) {
+func Open(path string) (*Store, error) { return open(path, time.Millisecond) }
+
+// open waits for so long if another process has the file.
+func open(path string, wait time.Duration) (*Store, error) {
 	if err := durable.MakeDir(filepath.Dir(path), 0o700); err != nil {
 		return nil, err
 	}
-	db, err := bolt.Open(path, 0o600, &bolt.Options{Timeout: time.Millisecond})
+	db, err := bolt.Open(path, 0o600, &bolt.Options{Timeout: wait})
 	if errors.Is(err, bolterrors.ErrTimeout) {
 		return nil, fmt.Errorf("another dcann is using %s", path)
 	}
@@ -41,24 +44,46 @@ func Open(path string) (*Store, error) {
 		return nil, fmt.Errorf("%s cannot be opened as the state of dcann watch: %w", path, err)
 	}
 
-	err = db.Update(func(tx *bolt.Tx) error {
-		if b := tx.Bucket(bucket); b != nil {
-			stored, _ := strconv.Atoi(string(b.Get(versionKey)))
-			return newer.Check(path, stored, version)
-		}
-		if other, _ := tx.Cursor().First(); other != nil {
-			return fmt.Errorf("%s is not a state file of dcann watch", path)
-		}
-		b, err := tx.CreateBucket(bucket)
-		if err != nil {
-			return err
-		}
-		return b.Put(versionKey, []byte(strconv.Itoa(version)))
-	})
-	if err != nil {
+	if err := checkFormat(db); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
 	return &Store{db}, nil
+}
+
+// checkFormat refuses a foreign or newer file. It writes only to an empty one.
+func checkFormat(db *bolt.DB) error {
+	tx, err := db.Begin(true)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = tx.Rollback() }() // it fails only after Commit
+
+	if b := tx.Bucket(bucket); b != nil {
+		stored, _ := strconv.Atoi(string(b.Get(versionKey)))
+		return newer.Check(db.Path(), stored, version)
+	}
+	if other, _ := tx.Cursor().First(); other != nil {
+		return fmt.Errorf("%s is not a state file of dcann watch", db.Path())
+	}
+
+	b, err := tx.CreateBucket(bucket)
+	if err != nil {
+		return err
+	}
+	if err := b.Put(versionKey, []byte(strconv.Itoa(version))); err != nil {
+		return err
+	}
+	return tx.Commit()
+}
+
+// read returns the stored facts of an identifier, or nil.
+func read(tx *bolt.Tx, id registry.ID) (facts Facts, _ error) {
+	text := tx.Bucket(bucket).Get([]byte(id))
+	if text != nil && json.Unmarshal(text, &facts) != nil {
+		return nil, fmt.Errorf("the state file %s is damaged: delete it to start again; "+
+			"changes made before the next lookup will not be reported", tx.DB().Path())
+	}
+	return facts, nil
 }
 
 // Close closes the file.
@@ -68,6 +93,9 @@ func (s *Store) Close() error { return s.db.Close() }
 type Seen struct {
 	ID    registry.ID
 	Facts Facts
+
+	// Shared is the last answer that any version of the list has got, or nil: see the type Shared.
+	Shared Facts
 }
 
 // Update compares answers with the last ones. It calls tell with the index of each that is the first for its
@@ -83,16 +111,15 @@ func (s *Store) Update(answers []Seen, tell func(i int, first bool, changes []Ch
 	b := tx.Bucket(bucket)
 	written := false
 	for i, seen := range answers {
-		var was Facts
-		if text := b.Get([]byte(seen.ID)); text != nil && json.Unmarshal(text, &was) != nil {
-			return fmt.Errorf("the state file %s is damaged: delete it to start again; "+
-				"changes made before the next lookup will not be reported",
-				s.db.Path())
+		was, err := read(tx, seen.ID)
+		if err != nil {
+			return err
 		}
 
-		changes, keep := Compare(was, seen.Facts)
-		if was == nil || changes != nil {
-			if err := tell(i, was == nil, changes); err != nil {
+		changes, keep := seen.since(was)
+		first := was == nil && seen.Shared == nil
+		if first || changes != nil {
+			if err := tell(i, first, changes); err != nil {
 				return err
 			}
 		}

@@ -189,7 +189,9 @@ func (p *Prover) Show(ctx context.Context, arg string, document bool) error {
 		return cli.WriteJSON(p.session.Stdout, jsontext.Value(api.Resolution(r)))
 	}
 	return p.session.Show(r, func(w io.Writer) {
-		render.WriteRecord(w, recordOf(r))
+		record := recordOf(r)
+		record.Proof = nil // proofLines says more
+		render.WriteRecord(w, record)
 		for i, text := range proofLines(r) {
 			_ = cli.PrintLine(w, "  %-10s %s", cli.First(i, "proved"), text)
 		}

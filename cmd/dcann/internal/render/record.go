@@ -77,6 +77,23 @@ func ShowRecord(ctx context.Context, s *cli.Session, arg string) error {
 	return s.Show(r, func(w io.Writer) { WriteRecord(w, r) })
 }
 
+// Caveats returns the reasons why a resolver's answer may be out of date. p is nil in a node's answer.
+func Caveats(p *wire.Proof) (all []string) {
+	if p == nil {
+		return nil
+	}
+	if p.Stale {
+		all = append(all, fmt.Sprintf("STALE as of %s: the resolver cannot reach its country", p.AsOf))
+	}
+	if p.Restarted != "" {
+		all = append(all, "the registry has restarted after its log "+p.Restarted+", and may have lost changes")
+	}
+	if p.ZoneStale {
+		all = append(all, "the root zone was not confirmed for over a day (zoneStale)")
+	}
+	return all
+}
+
 // WriteRecord writes a record as text.
 func WriteRecord(w io.Writer, r wire.Record) {
 	_ = cli.PrintLine(w, "%s", r.ID)
@@ -88,8 +105,8 @@ func WriteRecord(w io.Writer, r wire.Record) {
 	if r.To != "" {
 		line("moving", "to country %s", r.To)
 	}
-	if r.Proof != nil && r.Proof.Stale {
-		line("STALE", "as of %s: the resolver cannot reach its country", r.Proof.AsOf)
+	for _, caveat := range Caveats(r.Proof) {
+		line("WARNING", "%s", caveat)
 	}
 	if r.Head == "" { // a proof of erasure says no more
 		return

@@ -32,14 +32,18 @@ func resolveMany(ctx context.Context, s *cli.Session, args []string, flags lists
 // believing returns a lists.Resolver that asks a node in batches, and verifies nothing.
 func believing(c *client.Client) lists.Resolver {
 	return func(ctx context.Context, items []lists.Item, report func(lists.Answer) error) error {
-		ids := make([]registry.ID, len(items))
-		for i, it := range items {
-			ids[i] = it.ID
-		}
-		return c.Resolve(ctx, ids, func(l wire.ResolveLine) error {
+		return c.Resolve(ctx, idsOf(items), func(l wire.ResolveLine) error {
 			return report(lists.Answer{ID: l.ID, Status: l.Status, Record: l.Record, Problem: l.Problem, Shown: l.Record})
 		})
 	}
+}
+
+func idsOf(items []lists.Item) []registry.ID {
+	ids := make([]registry.ID, len(items))
+	for i, it := range items {
+		ids[i] = it.ID
+	}
+	return ids
 }
 
 // recordLines returns the text for a record in a list. It mentions proofs only if this command has verified them.
@@ -56,6 +60,8 @@ func recordLines(found lists.Answer) []string {
 		if p.ZoneStale {
 			first += ", zoneStale"
 		}
+	} else {
+		first += render.After(", ", strings.Join(render.Caveats(r.Proof), "; "))
 	}
 
 	lines := []string{first}
@@ -102,6 +108,12 @@ func recordCells(r *wire.Record, verified bool) []string {
 	}
 	if p := r.Proof; p != nil && p.Stale {
 		details = append(details, "stale, as of "+p.AsOf.String())
+	}
+	if p := r.Proof; p != nil && p.Restarted != "" {
+		details = append(details, "restarted after "+p.Restarted)
+	}
+	if p := r.Proof; p != nil && p.ZoneStale {
+		details = append(details, "zoneStale")
 	}
 	if verified {
 		asOf = r.Proof.AsOf.String()

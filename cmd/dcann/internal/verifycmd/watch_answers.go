@@ -2,12 +2,9 @@ package verifycmd
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"time"
@@ -16,7 +13,6 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/proving"
-	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/registry"
 )
@@ -31,7 +27,10 @@ As in dcann resolve, the time of --retry starts anew for each batch or verified 
 
 The last answers are kept in --state, so a later run reports what has changed meanwhile. The
 first answer for an identifier is not reported. An outage is reported only on standard error.
-With --until-now, the exit code is then 3, or 1 if an answer failed its verification.`
+With --until-now, the exit code is then 3, or 1 if an answer failed its verification.
+
+Without --state, a list is known by the name of its file. A piped list that has changed goes on
+from the last answers of any piped list: if several jobs pipe lists, give each its own --state.`
 
 // shortestRest is the least pause between two rounds without --every.
 const shortestRest = 5 * time.Second
@@ -42,6 +41,7 @@ type watching struct {
 	items   []lists.Item // each identifier once
 	resolve lists.Resolver
 	store   *changes.Store
+	shared  changes.Shared // only for a list without a name
 	missing map[string]int // how many had no answer in the last round, by kind
 }
 
@@ -158,44 +158,4 @@ func watched(s *cli.Session, args []string, flags lists.Flags) (items []lists.It
 			items = append(items, it)
 		}
 	}
-}
-
-// openStore opens --state. The default is named after the files of the list, so that it stays the same as the list
-// grows. For a list without a lasting name, it is named after the identifiers.
-func (w *watching) openStore(opts *watchOptions) (err error) {
-	path := opts.state
-	if path == "" && w.session.Wallet == "" {
-		return errors.New("there is no wallet directory in which to save the last lookup results")
-	}
-
-	if path == "" {
-		name := sha256.New()
-		fmt.Fprintln(name, opts.unverified)
-		if files := lastingFiles(opts.args); files != nil {
-			fmt.Fprintf(name, "%q", files)
-		} else {
-			for _, it := range w.items {
-				fmt.Fprintln(name, it.ID)
-			}
-		}
-		path = filepath.Join(string(w.session.Wallet), "watch", fmt.Sprintf("%.8x.db", name.Sum(nil)))
-	}
-
-	if w.store, err = changes.Open(path); err == nil {
-		w.session.Say("watching %s; the last answers are in %s", render.Counted(len(w.items), "identifier", "identifiers"), path)
-	}
-	return err
-}
-
-// lastingFiles returns the absolute paths of args, if all are plain files.
-func lastingFiles(args []string) (paths []string) {
-	for _, arg := range args {
-		info, unknown := os.Stat(arg)
-		path, err := filepath.Abs(arg)
-		if unknown != nil || err != nil || !info.Mode().IsRegular() {
-			return nil
-		}
-		paths = append(paths, path)
-	}
-	return paths
 }

@@ -21,6 +21,11 @@ func (w *watching) round(ctx context.Context) error {
 	example := map[string]string{}
 
 	for some := range slices.Chunk(w.items, lists.BatchItems) {
+		shared, err := w.shared.Last(idsOf(some))
+		if err != nil {
+			return cli.ConfigError(err)
+		}
+
 		var answers []lists.Answer
 		var seen []changes.Seen
 		asked := 0
@@ -32,11 +37,11 @@ func (w *watching) round(ctx context.Context) error {
 				example[string(refusal.Kind)] = it.Text + ": " + refusal.Detail
 			} else {
 				answers = append(answers, found)
-				seen = append(seen, changes.Seen{ID: it.ID, Facts: facts})
+				seen = append(seen, changes.Seen{ID: it.ID, Facts: facts, Shared: shared[it.ID]})
 			}
 			return nil
 		}
-		err := w.resolve.All(ctx, some, note)
+		err = w.resolve.All(ctx, some, note)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -57,6 +62,9 @@ func (w *watching) round(ctx context.Context) error {
 			}
 			return w.print(answers[i], changed)
 		})
+		if err == nil {
+			err = w.shared.Keep(seen)
+		}
 		if err != nil {
 			return cli.ConfigError(err)
 		}

@@ -1,0 +1,59 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+)
+
+func TestWatchKeepsChangesWhenAPipedListChanges(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		address, _ := devNode(t)
+		p := newPerson(t, address, "a.pem", "b.pem", "c.pem", "grant.pem")
+		alice := p.must("passport", "create", "--rotation", p.file("a.pem"), "--grant-key", "one="+p.file("grant.pem"))
+		bob := p.must("passport", "create", "--rotation", p.file("b.pem"))
+		carol := p.must("passport", "create", "--rotation", p.file("c.pem"))
+		update := func(flag, value string) { p.must("passport", "update", "--key", p.file("a.pem"), flag, value, alice) }
+		watch := func(typed string, piped ...string) commandResult {
+			var stdout, stderr strings.Builder
+			args := []string{"watch", "--unverified", "--until-now", "--registry", address, "--wallet", p.file("company")}
+			args = append(args, strings.Fields(typed)...)
+			code := run(t.Context(), args, strings.NewReader(strings.Join(piped, "\n")), &stdout, &stderr, nil)
+			return commandResult{t, code, stdout.String(), stderr.String()}
+		}
+
+		watch("-", alice).is(cli.ExitOK, "first answers: 1 active", "!--state")
+		update("--remove", "one")
+		watch(alice+" "+carol).is(cli.ExitOK, "first answers: 2 active") // somebody looks at her meanwhile
+		watch("-", alice, bob).is(cli.ExitOK, "key one is gone", "first answers: 1 active", "--state")
+		watch("-", alice, bob).is(cli.ExitOK, "!"+alice)
+
+		// The first list may be another job's, which has not heard of the change.
+		watch("-", alice).is(cli.ExitOK, "key one is gone")
+
+		// A list returns to an earlier version, which has never seen the second key.
+		update("--grant-key", "two="+p.file("grant.pem"))
+		watch("-", bob, alice).is(cli.ExitOK, "key two is new", "!key one")
+		update("--remove", "two")
+		watch("-", alice).is(cli.ExitOK, "key two is gone")
+
+		// The files of old versions are deleted, and no change is lost with them.
+		pattern := p.file("company/watch/unnamed/*")
+		files, _ := filepath.Glob(pattern)
+		for _, file := range files {
+			if err := os.Chtimes(file, time.Time{}, time.Now().AddDate(0, -2, 0)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		update("--grant-key", "three="+p.file("grant.pem"))
+		watch("-", bob).is(cli.ExitOK, "!first answers")
+		if left, _ := filepath.Glob(pattern); len(left) != 1 {
+			t.Errorf("%d of %d files are left: expected only that of the last list", len(left), len(files)+1)
+		}
+		watch("-", alice).is(cli.ExitOK, "key three is new")
+	})
+}
