@@ -1,12 +1,9 @@
 package inventory
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
@@ -60,7 +57,19 @@ func (inv *Inventory) Did(seq uint64) Effects {
 	return inv.effects(before, all[seq].Operation.Content, false)
 }
 
-// Would returns what the next operation would change. strands are those that it discloses.
+// Public returns what an operation has changed, in words for somebody who does not own the record. It names no strand.
+func Public(history *registry.Replay, seq uint64) []string {
+	e := (&Inventory{History: history}).Did(seq)
+	for i := range e {
+		if e[i].Text == unnamedChange {
+			e[i].Text = "strands changed"
+		}
+	}
+	return e.Texts()
+}
+
+// Would returns what the next operation would change. strands are those that it discloses. For an organisation,
+// next.Iat must be set: it tells a theft from a retirement.
 func (inv *Inventory) Would(next registry.Content, strands ...registry.Disclosure) Effects {
 	inv.add(strands)
 	return inv.effects(inv.History.InForce(), next, inv.Complete())
@@ -91,7 +100,7 @@ func (inv *Inventory) effects(before *registry.Record, op registry.Content, comp
 		return e
 	}
 	e.rotation(before.Rotation, op.Record.Rotation)
-	e.listed(before.Keys, op.Record.Keys)
+	e.listed(before, op.Record, inv.thefts(op))
 	if l.Kind == registry.Organisation {
 		e.organisation(before, op.Record)
 		return e
@@ -120,7 +129,10 @@ func (e *Effects) rotation(before, after []jws.Multikey) {
 	}
 }
 
-func (e *Effects) listed(before, after []registry.Key) {
+// listed compares the listed keys of two records. stolen has the keys of next whose retirement declares a theft.
+func (e *Effects) listed(previous, next *registry.Record, stolen []jws.Multikey) {
+	before := previous.Keys
+	after := next.Keys
 	find := func(list []registry.Key, k registry.Key) int {
 		return slices.IndexFunc(list, func(o registry.Key) bool { return o.Key == k.Key && o.ID == k.ID })
 	}
@@ -133,12 +145,17 @@ func (e *Effects) listed(before, after []registry.Key) {
 		if k.Has(registry.UseGrant) {
 			loss = ": the grants that it has signed stop"
 		}
+		if previous.Kind == registry.Organisation && k.Retired == nil {
+			loss = " while in use, so it counts as stolen: " + voided(previous, 0)
+		}
 		e.add(k.Retired == nil || loss != "", "key %s (%s) removed%s", k.ID, k.Key, loss)
 	}
 
 	for _, k := range after {
 		at := find(before, k)
+		isStolen := slices.Contains(stolen, k.Key)
 		switch {
+		case at < 0 && isStolen: // listed again only to declare the theft
 		case at < 0:
 			e.add(false, "key %s (%s) added, for %s", k.ID, k.Key, joined(k.Use))
 		case !slices.Equal(k.Use, before[at].Use):
@@ -146,6 +163,8 @@ func (e *Effects) listed(before, after []registry.Key) {
 		}
 
 		switch wasRetired := at >= 0 && before[at].Retired != nil; {
+		case isStolen && (!wasRetired || *before[at].Retired != *k.Retired):
+			e.add(true, "key %s declared stolen: %s", k.ID, voided(next, *k.Retired))
 		case k.Retired != nil && !wasRetired:
 			e.add(false, "key %s retired: it signs nothing new", k.ID)
 		case k.Retired == nil && wasRetired:
@@ -202,50 +221,6 @@ func describe(s registry.Strand) string {
 		parts = append(parts, "tags "+joined(s.Tags))
 	}
 	return strings.Join(parts, "; ")
-}
-
-func (e *Effects) organisation(before, after *registry.Record) {
-	member := func(name string, of func(*registry.Record) string) {
-		switch was, is := of(before), of(after); {
-		case was == is:
-		case was == "":
-			e.add(false, "%s set to %s", name, is)
-		default:
-			e.add(false, "%s changed from %s to %s", name, was, cmp.Or(is, "none"))
-		}
-	}
-
-	member("name", func(r *registry.Record) string { return r.Name })
-	member("jurisdiction", func(r *registry.Record) string { return string(r.Jurisdiction) })
-	member("roles", func(r *registry.Record) string { return joined(unique(r.Roles)) })
-	member("domain", func(r *registry.Record) string { return r.Domain })
-	member("LEI", func(r *registry.Record) string { return r.LEI })
-	member("endpoints", func(r *registry.Record) string {
-		var urls []string
-		for _, at := range r.Endpoints {
-			urls = append(urls, strings.TrimSuffix(at.URL+" ("+at.Protocol+")", " ("+registry.ProtocolHTTP+")"))
-		}
-		return joined(urls)
-	})
-
-	for _, u := range before.Uses {
-		if !slices.ContainsFunc(after.Uses, u.Equal) {
-			e.add(true, "use of %s for %s removed", terms(u.Class), terms(u.Purpose))
-		}
-	}
-	for _, u := range after.Uses {
-		if !slices.ContainsFunc(before.Uses, u.Equal) {
-			e.add(false, "use of %s for %s added%s", terms(u.Class), terms(u.Purpose), boundsOf(u))
-		}
-	}
-}
-
-func boundsOf(u registry.Purpose) string {
-	if u.Max == nil {
-		return ""
-	}
-	text, _ := json.Marshal(u.Max) // it was parsed
-	return ", with the bounds " + string(text)
 }
 
 // terms lists terms of the vocabulary by their short names.

@@ -3,6 +3,7 @@ package inventory
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -117,11 +118,38 @@ func (u Unsigned) Sign(key jws.Signer, at time.Time) (*registry.Operation, error
 			"this machine's clock says %s, which is before the record's last change at %s: set the clock to the correct time",
 			stamp(at), stamp(last))
 	}
-	op, err := u.Draft.Sign(key, at)
+	op, err := u.draftAt(at).Sign(key, at)
 	if err != nil {
 		return nil, err
 	}
 	return op, history.Check(op, max(registry.MillisOf(at), history.Lineage().Updated))
 }
+
+// draftAt returns the draft with its retirements moved to the time of the signature. With the earlier time at which the change
+// was prepared, they would declare the keys stolen.
+func (u Unsigned) draftAt(at time.Time) *wallet.Draft {
+	if !Retires(u.Draft.Content) {
+		return u.Draft
+	}
+
+	d := *u.Draft
+	d.Record = d.Record.Clone()
+	for i, k := range d.Record.Keys {
+		if retiredAt(k, d.Iat) && !hasRetirement(u.Inventory.History.InForce(), k) {
+			d.Record.Keys[i].Retired = new(at.Unix())
+		}
+	}
+	return &d
+}
+
+// Retires reports whether an organisation's operation retires a key at its own time. A registry refuses it before that time.
+func Retires(op registry.Content) bool {
+	if op.Record == nil || op.Record.Kind != registry.Organisation {
+		return false
+	}
+	return slices.ContainsFunc(op.Record.Keys, func(k registry.Key) bool { return retiredAt(k, op.Iat) })
+}
+
+func retiredAt(k registry.Key, t int64) bool { return k.Retired != nil && *k.Retired == t }
 
 func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }

@@ -28,8 +28,12 @@ func newUpdateCommand(s *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "update --key FILE … DID",
 		Short: "change an organisation's record",
-		Long: `Changes the details that the flags name, and keeps the rest. A new endpoint applies at once to all
-strands of the provider. A change of name, LEI, jurisdiction, roles or domain makes the
+		Long: `Changes the details that the flags name, and keeps the rest.
+
+--endpoint replaces all endpoints, at once for all strands of the provider. To add one, also
+name those that stay. The command warns of each endpoint that goes.
+
+--role replaces all roles. A change of name, LEI, jurisdiction, roles or domain makes the
 organisation pending until it is accredited again. --use replaces all uses. A new or changed
 use waits for accreditation, and those that stay as they are remain accredited.
 
@@ -51,6 +55,7 @@ does that by itself.`,
 		"ID[=TIME]: nothing counts that this key has signed since TIME, such as 2030-01-31T12:00:00Z (default: ever)")
 	f.StringSliceVar(&opts.remove, "remove", nil, "ids of listed keys to take off; one that is not retired counts as stolen")
 	opts.add(f)
+	f.Lookup("endpoint").Usage += "; replaces all endpoints"
 	return recordcmd.BindChange(c, &opts.Change, recordcmd.Form{Unsigned: true}, func(ctx context.Context) error {
 		return runUpdate(ctx, opts)
 	})
@@ -74,8 +79,9 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 	}
 
 	var id registry.ID
-	var domain string // if it changes
-	edit := func(at signing.Context, history *registry.Replay, r *registry.Record) error {
+	var domain string  // if it changes
+	var notes []string // true only once the registry has taken the change
+	edit := func(at signing.Context, history *registry.Replay, r *registry.Record) (err error) {
 		if keys != nil {
 			r.Rotation = keys
 		}
@@ -86,18 +92,18 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 			id = history.Lineage().ID
 			domain = r.Domain
 		}
-		notes, err := keyChange.Apply(r, history.Operations(), at.IssuedAt)
-		for _, note := range notes {
-			s.Say("%s", note)
-		}
+		notes, err = keyChange.Apply(r, history.Operations(), at.IssuedAt)
 		return err
 	}
 
-	err = opts.Update(ctx, registry.Organisation, edit)
-	if err == nil && opts.Unsigned == "" {
-		sayHowToConfirm(s, id, domain)
+	if err := opts.Update(ctx, registry.Organisation, edit); err != nil || opts.Unsigned != "" {
+		return err
 	}
-	return err
+	for _, note := range notes {
+		s.Say("%s", note)
+	}
+	sayHowToConfirm(s, id, domain)
+	return nil
 }
 
 // keyChange reads the flags for sign keys, and the key files that they name.

@@ -64,7 +64,10 @@ func submitDecisions(ctx context.Context, s *cli.Session, file string, text []by
 	}
 	defer c.Close()
 
-	outcomes, err := f.Send(ctx, c, func(iat int64, refusal error) error { return explainTime(s, c, iat, f.Policy, refusal) })
+	outcomes, err := f.Send(ctx, c, func(iat int64, refusal error) error {
+		from, until := sendingTime(iat, f.Policy)
+		return explainTime(s, c, from, until, refusal)
+	})
 	if err != nil {
 		return err
 	}

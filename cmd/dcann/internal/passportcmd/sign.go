@@ -81,12 +81,18 @@ func runSign(ctx context.Context, opts *signOptions) error {
 	if err != nil {
 		return err
 	}
-	if _, err := u.Sign(key.PrivateKey, s.Now().Add(opts.sendIn)); err != nil { // a wrong key fails without a prompt
+
+	delay := opts.sendIn
+	if inventory.Retires(u.Draft.Content) { // it cannot be sent before its time, so leave room for an early arrival
+		delay = max(0, delay-time.Duration(u.Policy.MaxClockSkew)*time.Second/2)
+	}
+	op, err := u.Sign(key.PrivateKey, s.Now().Add(delay)) // a wrong key fails without a prompt
+	if err != nil {
 		return err
 	}
 
 	s.Say("%s, operation %d (%s)", u.Draft.ID, u.Draft.Seq, u.Draft.Act)
-	effects := u.Inventory.Would(u.Draft.Content)
+	effects := u.Inventory.Would(op.Content)
 	if err := opts.prompt.Approve(ctx, effects); err != nil {
 		return err
 	}
@@ -96,7 +102,7 @@ func runSign(ctx context.Context, opts *signOptions) error {
 		}
 	}
 
-	op, err := u.Sign(key.PrivateKey, s.Now().Add(opts.sendIn)) // again, with the time after the prompt
+	op, err = u.Sign(key.PrivateKey, s.Now().Add(delay)) // again, with the time after the prompt
 	if err != nil {
 		return err
 	}
@@ -105,7 +111,7 @@ func runSign(ctx context.Context, opts *signOptions) error {
 
 // writeSigned writes an operation to the file out, or to standard output, and says when to send it.
 func writeSigned(s *cli.Session, op *registry.Operation, policy registry.Policy, out string) error {
-	from, until := sendingTime(op.Iat, policy)
+	from, until := operationSendingTime(op, policy)
 	v := struct {
 		ID        registry.ID   `json:"id"`
 		Op        registry.OpID `json:"op"`
@@ -136,4 +142,13 @@ func saySigned(s *cli.Session, from, until time.Time, out string) {
 // sendingTime returns when a registry with this policy takes an object that carries the time iat.
 func sendingTime(iat int64, p registry.Policy) (from, until time.Time) {
 	return time.Unix(iat-p.MaxClockSkew, 0).UTC(), time.Unix(iat+p.MaxClockSkew, 0).UTC()
+}
+
+// operationSendingTime is sendingTime for an operation.
+func operationSendingTime(op *registry.Operation, p registry.Policy) (from, until time.Time) {
+	from, until = sendingTime(op.Iat, p)
+	if inventory.Retires(op.Content) {
+		from = time.Unix(op.Iat, 0).UTC()
+	}
+	return from, until
 }

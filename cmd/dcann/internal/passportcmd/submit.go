@@ -107,7 +107,8 @@ func runSubmit(ctx context.Context, s *cli.Session, file string) error {
 	}
 	if err != nil {
 		if about, unknown := c.Registry(ctx); unknown == nil {
-			return explainTime(s, c, op.Iat, about.Policy, err)
+			from, until := operationSendingTime(op, about.Policy)
+			return explainTime(s, c, from, until, err)
 		}
 		return err
 	}
@@ -135,10 +136,10 @@ func explainSubmission(ctx context.Context, s *cli.Session, c *client.Client, op
 	return nil
 }
 
-// explainTime adds advice to the refusal of an object with the time iat that is sent too early or too late.
-func explainTime(s *cli.Session, c *client.Client, iat int64, policy registry.Policy, refusal error) error {
+// explainTime adds advice to the refusal of an object that is sent too early or too late.
+func explainTime(s *cli.Session, c *client.Client, from, until time.Time, refusal error) error {
 	now := skew.Read(s.Now(), c).Server
-	switch from, until := sendingTime(iat, policy); {
+	switch {
 	case !errors.Is(refusal, registry.Invalid):
 	case now.Before(from):
 		return registry.Errorf(registry.Invalid, "it is too early: send the signed change between %s and %s. "+

@@ -104,6 +104,7 @@ func (c *Change) Preview(ctx context.Context, at Context, d *wallet.Draft) error
 		return nil
 	}
 
+	d.Iat = at.IssuedAt
 	e := at.Inventory.Would(d.Content, d.Disclosures...)
 	needsGranted := record.Kind == registry.Passport && (e.Unnamed() || d.Record == nil)
 	if needsGranted && at.Inventory.Fetch(ctx, at.Client, at.Key) == nil {
@@ -146,9 +147,9 @@ func (c *Change) writeUnsigned(ctx context.Context, next Next) error {
 		return err
 	}
 
-	for _, text := range at.Inventory.Would(d.Content).Texts() {
-		s.Say("to be signed: %s", text)
-	}
+	d.Iat = at.IssuedAt
+	const warn = true // no prompt follows
+	sayEffects(s, at.Inventory.Would(d.Content), warn)
 	if err := inventory.WriteUnsigned(ctx, c.Unsigned, node, at.Inventory, draft); err != nil {
 		return err
 	}

@@ -27,14 +27,7 @@ func (p *Prompt) Approve(ctx context.Context, e inventory.Effects) error {
 		return nil
 	}
 
-	for _, effect := range e {
-		if effect.Loss && !p.Attended() {
-			p.Session.Say("WARNING: to be signed: %s", effect.Text)
-		} else {
-			p.Session.Say("to be signed: %s", effect.Text)
-		}
-	}
-
+	sayEffects(p.Session, e, !p.Attended())
 	if e.Loses() {
 		if err := p.Agree(ctx); err != nil {
 			return err
@@ -42,6 +35,17 @@ func (p *Prompt) Approve(ctx context.Context, e inventory.Effects) error {
 	}
 	p.approved = e
 	return nil
+}
+
+// sayEffects prints what is about to be signed. With warn, each loss is a warning.
+func sayEffects(s *cli.Session, e inventory.Effects, warn bool) {
+	for _, effect := range e {
+		if effect.Loss && warn {
+			s.Say("WARNING: to be signed: %s", effect.Text)
+		} else {
+			s.Say("to be signed: %s", effect.Text)
+		}
+	}
 }
 
 // Agree asks whether to go on, if Asks is true. After a no, the error is holder.ErrDeclined.

@@ -171,7 +171,7 @@ func (e *editor) replace(next Key) error {
 	if err := wallet.RetireKey(e.Record, old, e.iat); err != nil {
 		return err
 	}
-	e.note("%s will be retired: its existing signatures stay valid, but it cannot sign anything new", old)
+	e.note("%s is retired: its existing signatures stay valid, but it cannot sign anything new", old)
 	return e.add(Key{Key: next.Key})
 }
 

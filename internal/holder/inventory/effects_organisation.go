@@ -1,0 +1,112 @@
+package inventory
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// thefts returns the keys that op lists as stolen. An organisation declares a theft by retiring a key at a time before the
+// operation's own (DESIGN 6). Later operations only repeat that time, so the first one that has it decides.
+func (inv *Inventory) thefts(op registry.Content) (stolen []jws.Multikey) {
+	if op.Record.Kind != registry.Organisation {
+		return nil
+	}
+
+	for _, k := range op.Record.Keys {
+		if k.Retired == nil {
+			continue
+		}
+		declared := op.Iat
+		for _, o := range inv.History.Operations() {
+			if !o.Undone && hasRetirement(o.Operation.Record, k) {
+				declared = o.Operation.Iat
+				break
+			}
+		}
+		if *k.Retired < declared {
+			stolen = append(stolen, k.Key)
+		}
+	}
+	return stolen
+}
+
+// hasRetirement reports whether r lists the retired key k with the same time. r may be nil.
+func hasRetirement(r *registry.Record, k registry.Key) bool {
+	return r != nil && slices.ContainsFunc(r.Keys, func(listed registry.Key) bool {
+		return listed.Key == k.Key && listed.Retired != nil && *listed.Retired == *k.Retired
+	})
+}
+
+// voided says what an organisation loses with a key that was stolen at a Unix time, or at an unknown time (0).
+func voided(r *registry.Record, since int64) string {
+	text := "this voids all that it has ever signed"
+	if since > 0 {
+		text = "this voids all that it has signed since " + stamp(time.Unix(since, 0))
+	}
+	if r.HasRole(registry.RoleProvider) {
+		text += ", acceptances too, whose strands lead nowhere until another key accepts them"
+	}
+	return text
+}
+
+func endpointText(at registry.Endpoint) string {
+	return strings.TrimSuffix(at.URL+" ("+at.Protocol+")", " ("+registry.ProtocolHTTP+")")
+}
+
+func (e *Effects) organisation(before, after *registry.Record) {
+	member := func(name string, of func(*registry.Record) string) {
+		switch was, is := of(before), of(after); {
+		case was == is:
+		case was == "":
+			e.add(false, "%s set to %s", name, is)
+		default:
+			e.add(false, "%s changed from %s to %s", name, was, cmp.Or(is, "none"))
+		}
+	}
+
+	member("name", func(r *registry.Record) string { return r.Name })
+	member("jurisdiction", func(r *registry.Record) string { return string(r.Jurisdiction) })
+	member("roles", func(r *registry.Record) string { return joined(unique(r.Roles)) })
+	member("domain", func(r *registry.Record) string { return r.Domain })
+	member("LEI", func(r *registry.Record) string { return r.LEI })
+	if before.Kind != "" && !before.SameIdentity(after) {
+		e.add(true, "identity changed: the organisation is not active unless this identity is accredited")
+	}
+
+	member("endpoints", func(r *registry.Record) string {
+		var urls []string
+		for _, at := range r.Endpoints {
+			urls = append(urls, endpointText(at))
+		}
+		return joined(urls)
+	})
+	for _, at := range without(before.Endpoints, after.Endpoints) {
+		e.add(true, "endpoint %s removed: no strand leads there any more", endpointText(at))
+	}
+
+	for _, u := range before.Uses {
+		if !slices.ContainsFunc(after.Uses, u.Equal) {
+			e.add(true, "use of %s for %s removed", terms(u.Class), terms(u.Purpose))
+		}
+	}
+	for _, u := range after.Uses {
+		if !slices.ContainsFunc(before.Uses, u.Equal) {
+			e.add(false, "use of %s for %s added%s", terms(u.Class), terms(u.Purpose), boundsOf(u))
+		}
+	}
+}
+
+func boundsOf(u registry.Purpose) string {
+	if u.Max == nil {
+		return ""
+	}
+	text, _ := json.Marshal(u.Max) // it was parsed
+	return ", with the bounds " + string(text)
+}
