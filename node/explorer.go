@@ -25,11 +25,12 @@ const explorerAnswers = 1000
 // countries. Without a root zone, it resolves only this registry's records.
 func (n *Node) serveExplorer(s *session) {
 	c := explorer.Config{
-		Trust:     ownLog{n, s},
-		Zone:      func() *federation.Zone { return nil },
-		Countries: func() []registry.Country { return []registry.Country{n.Country()} },
-		Clients:   &limit.Clients{Proxies: n.config.TrustedProxies, LoopbackToo: n.config.LimitLoopback},
-		Basis:     "this node itself, which is no protection against its operator",
+		Trust:       ownLog{n, s},
+		Zone:        func() *federation.Zone { return nil },
+		Countries:   func() []registry.Country { return []registry.Country{n.Country()} },
+		OnlyCountry: n.Country,
+		Clients:     &limit.Clients{Proxies: n.config.TrustedProxies, LoopbackToo: n.config.LimitLoopback},
+		Basis:       "this node itself, which is no protection against its operator",
 	}
 	if n.zone != nil {
 		c.Trust = n.zone.Follower

@@ -1,5 +1,5 @@
 // Package explorer serves the pages in which people look at the network: its countries, their logs and accredited
-// organisations, and the proof of one record. Nodes and resolvers serve it under Path. It holds no key, and its
+// organisations, and one record with its proof. Nodes and resolvers serve it under Path. It holds no key, and its
 // pages have no script. Whatever it says of a record is proved by a resolver.
 package explorer
 
@@ -40,6 +40,9 @@ type Config struct {
 
 	// Countries returns the countries that Trust has without a root zone.
 	Countries func() []registry.Country
+
+	// OnlyCountry returns the one country whose DID documents this server has. It is nil at a resolver, which has all.
+	OnlyCountry func() registry.Country
 
 	// Basis names where Trust has its keys from without a root zone, as in "this resolver's trust file".
 	Basis string
@@ -158,7 +161,7 @@ func (e visit) page(ctx context.Context, route string, r *http.Request) page {
 	case route == "":
 		return e.overview(ctx)
 	case route == "record":
-		p := e.lookUp(ctx, q.Get("id"))
+		p := e.find(ctx, q.Get("id"), q.Get("before"))
 		p.Typed = q.Get("id")
 		return p
 	case route != "log" && route != "organisations":

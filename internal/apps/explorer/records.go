@@ -4,85 +4,31 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
 )
 
-const (
-	perPage      = 20
-	proofsAtOnce = 4
-)
+// recordPage is the content of a record's page.
+type recordPage struct {
+	*resolver.Result
+	Asked     registry.ID
+	Home      registry.Country
+	Basis     string
+	Providers map[registry.ID]string // names
+	History   *history               // nil if it cannot be proved now
 
-// organisations shows a page of the accredited organisations. The list is a node's word, and each row is proved.
-// So a node can leave an organisation out, but cannot add or alter one.
-func (e visit) organisations(ctx context.Context, c country, name, after string) page {
-	if e.ask(c.Code) != nil {
-		return busy
-	}
-
-	var listed wire.OrganisationPage
-	name = input.Trim(name)
-	err := e.atANode(ctx, c, func(node *client.Client, _ resolver.Registry) (err error) {
-		listed, err = node.Organisations(ctx, wire.OrganisationQuery{Status: registry.OrgActive, Name: name, After: after, Limit: perPage})
-		return err
-	})
-	switch {
-	case errors.Is(err, registry.Invalid):
-		return message(http.StatusBadRequest, "Not a name", "No organisation can have this name. Type how its name begins.")
-	case err != nil:
-		return message(http.StatusServiceUnavailable, "No list now", e.unproved(ctx, c))
-	}
-
-	content := struct {
-		country
-		Name, Next string
-		Proved     []*resolver.Result
-		Unproved   int
-	}{country: c, Name: name, Next: listed.Next}
-
-	found := make([]*resolver.Result, min(len(listed.Organisations), perPage))
-	var work errgroup.Group
-	work.SetLimit(proofsAtOnce)
-	for i := range found {
-		work.Go(func() (err error) {
-			found[i], err = e.prove(ctx, listed.Organisations[i])
-			return err
-		})
-	}
-	if errors.Is(work.Wait(), errBusy) {
-		return busy
-	}
-
-	for _, r := range found {
-		if accredited(r) && r.ID.Country() == c.Code {
-			content.Proved = append(content.Proved, r)
-		} else {
-			content.Unproved++
-		}
-	}
-	return page{template: "organisations", Title: "Accredited in " + countryName(c.Code), Content: content}
-}
-
-// prove asks the registry again if the resolver's cache differs from what a node has said.
-func (e visit) prove(ctx context.Context, said wire.Record) (*resolver.Result, error) {
-	q := resolver.Query{RecordOnly: true, Miss: e.ask}
-	r, err := e.config.Resolver.Find(ctx, string(said.ID), q)
-	if err == nil && (r.Head != said.Head || !accredited(r)) {
-		q.Fresh = true
-		return e.config.Resolver.Find(ctx, string(said.ID), q)
-	}
-	return r, err
-}
-
-func accredited(r *resolver.Result) bool {
-	return r != nil && r.Record != nil && r.Organisation != nil && r.Organisation.Status == registry.OrgActive
+	DocumentURL, JWKSetURL string
 }
 
 // unproved says why a country gives no answer.
@@ -93,14 +39,26 @@ func (e *Explorer) unproved(ctx context.Context, c country) string {
 	return "The registry of " + countryName(c.Code) + " does not answer. Try again later."
 }
 
-// lookUp shows one record, or its absence, with what the proof says.
-func (e visit) lookUp(ctx context.Context, typed string) page {
+// find answers the search field, which takes an identifier or the name of an organisation.
+func (e visit) find(ctx context.Context, typed, before string) page {
 	id, err := input.ID(typed)
-	if err != nil {
-		return message(http.StatusBadRequest, "Not an identifier",
-			"An identifier begins with did:dcann: and has 69 characters. Nobody can be found by name. ("+err.Error()+")")
+	if err == nil {
+		return e.lookUp(ctx, id, before)
 	}
 
+	// A mistyped identifier is not sent to all countries as a name.
+	name := input.Trim(typed)
+	if name == "" || partOfID.MatchString(name) {
+		return message(http.StatusBadRequest, "Not an identifier",
+			"An identifier begins with did:dcann: and has 69 characters. ("+err.Error()+")")
+	}
+	return e.search(ctx, name)
+}
+
+var partOfID = regexp.MustCompile(`(?i)\b(did:|dcann:|bciq[a-z2-7]{4})`)
+
+// lookUp shows one record, or its absence, with what the proof says. before selects a page of its history.
+func (e visit) lookUp(ctx context.Context, id registry.ID, before string) page {
 	r, err := e.config.Resolver.Find(ctx, string(id), resolver.Query{Miss: e.ask})
 	status := http.StatusOK
 	if refusal, ok := errors.AsType[*resolver.Error](err); ok && refusal.Result != nil {
@@ -128,12 +86,61 @@ func (e visit) lookUp(ctx context.Context, typed string) page {
 	}
 
 	home, _ := proof.SplitOrigin(r.Proof.Origin)
-	return page{template: "record", status: status, Title: titleOf(r), Content: struct {
-		*resolver.Result
-		Asked registry.ID
-		Home  registry.Country
-		Basis string
-	}{r, id, home, e.basis()}}
+	content := recordPage{Result: r, Asked: id, Home: home, Basis: e.basis()}
+	if r.Record != nil {
+		base := e.baseURL(ctx, home)
+		// A browser would download the default media type, instead of showing it.
+		content.DocumentURL = base + wire.PathIdentifiers + string(id) + "?accept=" + url.QueryEscape(wire.TypeDIDJSON)
+		content.JWKSetURL = base + wire.PathRecords + string(id) + wire.SuffixJWKS
+	}
+	if r.Head != "" && !r.Proof.Stale {
+		content.History, _ = e.historyOf(ctx, r, home, before) // the page says that it is missing
+	}
+	content.Providers = e.providerNames(ctx, r.Strands)
+	return page{template: "record", status: status, Title: titleOf(r), Content: content}
+}
+
+// baseURL returns the server that answers programs about the records of a country: this one, or else a node of that country.
+func (e *Explorer) baseURL(ctx context.Context, home registry.Country) string {
+	if e.config.OnlyCountry != nil && e.config.OnlyCountry() != home {
+		if r, err := e.config.Trust.Registry(ctx, home); err == nil && len(r.Nodes) > 0 {
+			return strings.TrimSuffix(string(outbound.Strip([]byte(r.Nodes[0]))), "/")
+		}
+	}
+	return ".."
+}
+
+// providerNames returns the names of the strands' providers. Anybody can register any name, so a provider that is not proved to
+// be accredited has none.
+func (e visit) providerNames(ctx context.Context, strands []wire.Strand) map[registry.ID]string {
+	found := make([]*resolver.Result, len(strands))
+	asked := map[registry.ID]bool{}
+	var work errgroup.Group
+	work.SetLimit(proofsAtOnce)
+	for i, s := range strands {
+		if asked[s.Provider] || s.Withheld == registry.CountryUnreachable {
+			continue
+		}
+		asked[s.Provider] = true
+		work.Go(func() (err error) {
+			found[i], err = e.config.Resolver.Find(ctx, string(s.Provider), resolver.Query{RecordOnly: true, Miss: e.ask})
+			return err
+		})
+	}
+	_ = work.Wait() // the page shows the identifier instead
+
+	names := map[registry.ID]string{}
+	for _, r := range found {
+		if accredited(r) {
+			names[r.ID] = r.Content().Name
+		}
+	}
+	return names
+}
+
+// Stolen reports whether the organisation has declared a listed key stolen.
+func (p recordPage) Stolen(k registry.Key) bool {
+	return slices.ContainsFunc(p.Keyring, func(s registry.KeySpan) bool { return s.Stolen && s.ID == k.ID && s.Key == k.Key })
 }
 
 func titleOf(r *resolver.Result) string {

@@ -23,9 +23,17 @@ var Words = template.FuncMap{
 	"role": func(r registry.Role) string {
 		return cmp.Or(map[registry.Role]string{registry.RoleProvider: "vault", registry.RoleRecipient: "asks for data"}[r], string(r))
 	},
+	"use":  func(u registry.Use) string { return cmp.Or(keyUses[u], string(u)) },
+	"unix": func(seconds int64) time.Time { return time.Unix(seconds, 0) },
 	"when": when,
 	"at":   func(t wire.Time) string { return when(t.Millis().Time()) },
 	"next": func(n uint64) int64 { return int64(n) + 1 },
+}
+
+var keyUses = map[registry.Use]string{
+	registry.UseGrant: "signs grants",
+	registry.UseAuth:  "signs in",
+	registry.UseSign:  "signs for the organisation",
 }
 
 func countryName(c registry.Country) string { return strings.ToUpper(string(c)) }

@@ -23,8 +23,13 @@ test('the explorer shows countries, organisations, a proof and the log', async (
   assert.equal(await page.getByRole('link', { name: hostile }).count(), 1);
   assert.equal(await page.locator('img, script').count() + await page.getByText('Not accredited').count(), 0);
   await check(page, 'explorer-organisations');
+
+  await page.getByLabel('Identifier').fill('vault o');
+  await page.keyboard.press('Enter');
+  await page.getByText('People cannot be found by name.').waitFor();
+  await check(page, 'explorer-search');
   await page.getByRole('link', { name: 'Vault One' }).click();
-  await page.getByText(world.vault.url).waitFor();
+  await page.getByRole('definition').getByText(world.vault.url).waitFor();
   await check(page, 'explorer-organisation');
 
   await page.getByLabel('Identifier').fill(passport);
@@ -33,6 +38,17 @@ test('the explorer shows countries, organisations, a proof and the log', async (
   await page.getByText('The seal is in the public log.').waitFor();
   await shows(`${world.vault.url}/s/`);
   await check(page, 'explorer-passport');
+  await page.getByRole('link', { name: 'Vault One' }).waitFor();
+  await page.getByText('Operation 0: create').waitFor();
+
+  // The passport lives in another country than the node that shows it.
+  for (const name of ['DID document', 'JWK Set']) {
+    const url = await page.getByRole('link', { name }).evaluate((link) => link.href);
+    const tab = await page.context().newPage();
+    await tab.goto(url);
+    await tab.getByText('grant-1').waitFor();
+    await tab.close();
+  }
 
   await page.getByRole('link', { name: 'XY', exact: true }).click();
   await page.getByRole('img', { name: /the log grew to \d+ entries/ }).waitFor();
@@ -41,4 +57,6 @@ test('the explorer shows countries, organisations, a proof and the log', async (
   await world.xy.stop();
   await page.goto(`${world.xz.url}/explorer/`);
   await shows('No recent proof');
+  await page.goto(`${world.xz.url}/explorer/record?id=vault`);
+  await page.getByText('These countries could not be searched now: XY').waitFor();
 });

@@ -1,0 +1,140 @@
+package explorer
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/plumbing/input"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
+)
+
+const (
+	perPage      = 20
+	perCountry   = 6 // in a search of all countries
+	proofsAtOnce = 4
+)
+
+var notAName = message(http.StatusBadRequest, "Not a name", "No organisation can have this name. Type how its name begins.")
+
+// listing is a page of one country's accredited organisations. The list is a node's word, and each row is proved.
+// So a node can leave an organisation out, but cannot add or alter one.
+type listing struct {
+	country
+	Name, Next string
+	Proved     []*resolver.Result
+	Unproved   int
+}
+
+// organisations shows the accredited organisations of one country.
+func (e visit) organisations(ctx context.Context, c country, name, after string) page {
+	found, err := e.list(ctx, c, wire.OrganisationQuery{Name: input.Trim(name), After: after, Limit: perPage})
+	switch {
+	case errors.Is(err, errBusy):
+		return busy
+	case errors.Is(err, registry.Invalid):
+		return notAName
+	case err != nil:
+		return message(http.StatusServiceUnavailable, "No list now", e.unproved(ctx, c))
+	}
+	return page{template: "organisations", Title: "Accredited in " + countryName(c.Code), Content: found}
+}
+
+// search shows the accredited organisations of all countries whose names begin with name. It names the countries that it could
+// not search.
+func (e visit) search(ctx context.Context, name string) page {
+	countries := e.countries()
+	listings := make([]listing, len(countries))
+	errs := make([]error, len(countries))
+	var work sync.WaitGroup
+	for i, c := range countries {
+		if c.Period.Status != federation.Left {
+			work.Go(func() { listings[i], errs[i] = e.list(ctx, c, wire.OrganisationQuery{Name: name, Limit: perCountry}) })
+		}
+	}
+	work.Wait()
+
+	var content struct{ Found, Failed []listing }
+	for i, l := range listings {
+		if errs[i] != nil {
+			content.Failed = append(content.Failed, l)
+		} else if len(l.Proved) > 0 || l.Unproved > 0 || l.Next != "" {
+			content.Found = append(content.Found, l)
+		}
+	}
+
+	p := page{template: "search", Title: "Organisations", Content: content}
+	switch err := errors.Join(errs...); {
+	case content.Found != nil:
+	case errors.Is(err, errBusy):
+		return busy
+	case errors.Is(err, registry.Invalid):
+		return notAName
+	case err != nil:
+		p.status = http.StatusServiceUnavailable
+	}
+	return p
+}
+
+// list asks a node for accredited organisations, and proves each. After an error, the listing has only its country and name.
+func (e visit) list(ctx context.Context, c country, q wire.OrganisationQuery) (listing, error) {
+	l := listing{country: c, Name: q.Name}
+	if err := e.ask(c.Code); err != nil {
+		return l, err
+	}
+
+	q.Status = registry.OrgActive
+	var listed wire.OrganisationPage
+	err := e.atANode(ctx, c, func(node *client.Client, _ resolver.Registry) (err error) {
+		listed, err = node.Organisations(ctx, q)
+		return err
+	})
+	if err != nil {
+		return l, err
+	}
+
+	found := make([]*resolver.Result, min(len(listed.Organisations), q.Limit))
+	var work errgroup.Group
+	work.SetLimit(proofsAtOnce)
+	for i := range found {
+		work.Go(func() (err error) {
+			found[i], err = e.prove(ctx, listed.Organisations[i])
+			return err
+		})
+	}
+	if errors.Is(work.Wait(), errBusy) {
+		return l, errBusy
+	}
+
+	for _, r := range found {
+		if accredited(r) && r.ID.Country() == c.Code {
+			l.Proved = append(l.Proved, r)
+		} else {
+			l.Unproved++
+		}
+	}
+	l.Next = listed.Next
+	return l, nil
+}
+
+// prove asks the registry again if the resolver's cache differs from what a node has said.
+func (e visit) prove(ctx context.Context, said wire.Record) (*resolver.Result, error) {
+	q := resolver.Query{RecordOnly: true, Miss: e.ask}
+	r, err := e.config.Resolver.Find(ctx, string(said.ID), q)
+	if err == nil && (r.Head != said.Head || !accredited(r)) {
+		q.Fresh = true
+		return e.config.Resolver.Find(ctx, string(said.ID), q)
+	}
+	return r, err
+}
+
+func accredited(r *resolver.Result) bool {
+	return r != nil && r.Record != nil && r.Organisation != nil && r.Organisation.Status == registry.OrgActive
+}
