@@ -35,6 +35,10 @@ type listing struct {
 
 // organisations shows the accredited organisations of one country.
 func (e visit) organisations(ctx context.Context, c country, name, after string) page {
+	if e.ask(c.Code) != nil {
+		return busy
+	}
+
 	found, err := e.list(ctx, c, wire.OrganisationQuery{Name: input.Trim(name), After: after, Limit: perPage})
 	switch {
 	case errors.Is(err, errBusy):
@@ -50,6 +54,11 @@ func (e visit) organisations(ctx context.Context, c country, name, after string)
 // search shows the accredited organisations of all countries whose names begin with name. It names the countries that it could
 // not search.
 func (e visit) search(ctx context.Context, name string) page {
+	// Each registry gets one question, so that counts once. Otherwise a large federation would use up a budget in one search.
+	if e.ask("") != nil {
+		return busy
+	}
+
 	countries := e.countries()
 	listings := make([]listing, len(countries))
 	errs := make([]error, len(countries))
@@ -86,10 +95,6 @@ func (e visit) search(ctx context.Context, name string) page {
 // list asks a node for accredited organisations, and proves each. After an error, the listing has only its country and name.
 func (e visit) list(ctx context.Context, c country, q wire.OrganisationQuery) (listing, error) {
 	l := listing{country: c, Name: q.Name}
-	if err := e.ask(c.Code); err != nil {
-		return l, err
-	}
-
 	q.Status = registry.OrgActive
 	var listed wire.OrganisationPage
 	err := e.atANode(ctx, c, func(node *client.Client, _ resolver.Registry) (err error) {

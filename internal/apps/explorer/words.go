@@ -31,8 +31,8 @@ var Words = template.FuncMap{
 }
 
 var keyUses = map[registry.Use]string{
-	registry.UseGrant: "signs grants",
-	registry.UseAuth:  "signs in",
+	registry.UseGrant: "signs grants and sign-ins",
+	registry.UseAuth:  "opens the holder's vaults",
 	registry.UseSign:  "signs for the organisation",
 }
 
