@@ -21,43 +21,62 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
-func TestExportSaysWhomItLacksAndGoesOn(t *testing.T) {
-	t.Parallel()
-	const secret = "the-secret-of-the-shop-application"
+const exportSecret = "the-secret-of-the-shop-application"
+
+// exportScene is a connector with one customer, who has one purchase.
+type exportScene struct {
+	t          *testing.T
+	world      *gatetest.World
+	vault      *gatetest.Vault
+	alice      registry.ID
+	api        *httptest.Server
+	secretFile string
+}
+
+func newExportScene(t *testing.T, record string) *exportScene {
 	w, dir, ctx := gatetest.New(t), t.TempDir(), t.Context()
 	v, shop, alice := w.Vault(nil), w.Company(nil), w.Passport()
 	path := alice.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
 	purchase, _ := shape.Find("purchase")
-	record := strings.Join(strings.Fields(string(purchase.Example())), " ")
 	name := "purchase/" + rogue.Must(purchase.Month([]byte(record))) + ".own.ndjson"
 	rogue.Must(0, alice.At(v).Put(ctx, path, name, vault.Upload{Body: strings.NewReader(record), Size: int64(len(record))}))
 	rows := rogue.Must(boltdb.Open(filepath.Join(dir, "rows")))
-	defer rows.Close()
+	t.Cleanup(func() { rows.Close() })
 	scope := login.Scope{Life: 90, Permission: grant.Permission{Shapes: []string{"purchase"}, Purpose: gatetest.Purpose}}
 	c := rogue.Must(connector.Open(ctx, connector.Config{Signer: shop.Signer, Rows: rows, Resolver: w.Resolver(), Trust: w.Trust,
 		Settings: connector.Settings{URL: "https://shop.example", Scopes: login.Scopes{"purchases": scope},
-			Applications: []customers.Application{{ID: "shop", Secret: secret, Scopes: []string{"purchases"},
+			Applications: []customers.Application{{ID: "shop", Secret: exportSecret, Scopes: []string{"purchases"},
 				RedirectURIs: []string{"https://shop.example/back"}}}}}))
-	defer c.Close()
+	t.Cleanup(func() { c.Close() })
 	rogue.Must(c.Store.Admit(ctx, customers.Admission{Application: "shop", Passport: alice.ID, Scopes: []string{"purchases"},
 		Grant: alice.Give(v, w.Draft(v, shop, path))}))
 	api := httptest.NewServer(c.API)
-	defer api.Close()
+	t.Cleanup(api.Close)
 
-	secretFile, out := filepath.Join(dir, "secret"), filepath.Join(dir, "all.CSV")
-	rogue.Must(0, os.WriteFile(secretFile, []byte("\ufeff"+secret+"\r\n"), 0o600))
-	export := func(code int, part string) {
-		t.Helper()
-		runAt(t, w.Node, "connector", "export", "--api", api.Listener.Addr().String(), "--secret-file", secretFile, "purchase", out).
-			is(code, part)
-	}
-	v.Serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
-	export(cli.ExitUnavailable, string(alice.ID)+"  unreachable")
-	v.Serve(v.Gate)
-	export(cli.ExitOK, "not read: 0; records added: 1")
-	export(cli.ExitUsage, "exists")
+	secretFile := filepath.Join(dir, "secret")
+	rogue.Must(0, os.WriteFile(secretFile, []byte("\ufeff"+exportSecret+"\r\n"), 0o600))
+	return &exportScene{t: t, world: w, vault: v, alice: alice.ID, api: api, secretFile: secretFile}
+}
+
+func (s *exportScene) export(out string, code int, part string) {
+	s.t.Helper()
+	runAt(s.t, s.world.Node, "connector", "export", "--api", s.api.Listener.Addr().String(), "--secret-file", s.secretFile,
+		"purchase", out).is(code, part)
+}
+
+func TestExportSaysWhomItLacksAndGoesOn(t *testing.T) {
+	t.Parallel()
+	purchase, _ := shape.Find("purchase")
+	s := newExportScene(t, strings.Join(strings.Fields(string(purchase.Example())), " "))
+	out := filepath.Join(t.TempDir(), "all.CSV")
+
+	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
+	s.export(out, cli.ExitUnavailable, string(s.alice)+"  unreachable")
+	s.vault.Serve(s.vault.Gate)
+	s.export(out, cli.ExitOK, "not read: 0; records added: 1")
+	s.export(out, cli.ExitUsage, "exists")
 	text := string(rogue.Must(os.ReadFile(out)))
-	if strings.Count(text, "\n") != 2 || !strings.Contains(text, "\n"+string(alice.ID)+",") {
+	if strings.Count(text, "\n") != 2 || !strings.Contains(text, "\n"+string(s.alice)+",") {
 		t.Errorf("got %q", text)
 	}
 }

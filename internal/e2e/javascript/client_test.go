@@ -32,6 +32,7 @@ func TestJavaScript(t *testing.T) {
 		client + "signed-records.mjs":        nil,
 		client + "signin.mjs":                {"../../../grant/testdata/signin.json"},
 		client + "time.mjs":                  nil,
+		wallet + "csv.mjs":                   nil,
 		wallet + "decision.mjs":              nil,
 		wallet + "handover.mjs":              nil,
 		wallet + "lifecycle.mjs":             {"../../../holder/lifecycle/testdata/vectors.json"},

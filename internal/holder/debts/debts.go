@@ -5,11 +5,11 @@ import (
 	"cmp"
 	"fmt"
 	"math/big"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/table"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -107,8 +107,8 @@ func AddUp(lines []Line) Statement {
 
 // CSV returns the lines as a table (RFC 4180), with the mark by which spreadsheets know UTF-8.
 func (d Statement) CSV() string {
-	var table strings.Builder
-	table.WriteString("\ufeff" + csvLine("company", "company_id", "grant", "offer", "from", "until", "days", "accesses", "amount",
+	var text strings.Builder
+	text.WriteString(table.Mark + csvLine("company", "company_id", "grant", "offer", "from", "until", "days", "accesses", "amount",
 		"currency", "per", "discount_percent", "owed", "receipts"))
 
 	for _, l := range d.Lines {
@@ -120,18 +120,15 @@ func (d Statement) CSV() string {
 		if l.Complete {
 			receipts = "complete"
 		}
-		table.WriteString(csvLine(l.Company, string(l.CompanyID), string(l.Grant), l.Offer, l.From, l.Until, fmt.Sprint(l.Days),
+		text.WriteString(csvLine(l.Company, string(l.CompanyID), string(l.Grant), l.Offer, l.From, l.Until, fmt.Sprint(l.Days),
 			fmt.Sprint(l.Accesses), l.Promise.Amount, l.Promise.Currency, l.Promise.Per, percent, l.Owed, receipts))
 	}
-	return table.String()
+	return text.String()
 }
-
-// formula matches what a spreadsheet would compute. Some split a line at semicolons, also in quotes.
-var formula = regexp.MustCompile(`(^|[;\t\r\n])([\s\p{Z}"]*[=+@-])`)
 
 func csvLine(cells ...string) string {
 	for i, cell := range cells {
-		cells[i] = `"` + strings.ReplaceAll(formula.ReplaceAllString(cell, "$1'$2"), `"`, `""`) + `"`
+		cells[i] = `"` + strings.ReplaceAll(table.AsText(cell, ','), `"`, `""`) + `"`
 	}
 	return strings.Join(cells, ",") + "\r\n"
 }

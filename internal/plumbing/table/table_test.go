@@ -132,7 +132,7 @@ func TestWriter(t *testing.T) {
 	for _, cells := range [][]string{{"=1+1", "old", " @x"}, {"-1,5"}, {"+49 30", "", "-2+3", "a;b"}, {"\t=x", "", "＝1"}} {
 		_ = w.Write(cells, []string{"-new"})
 	}
-	const want = "'=a;b;status\n'=1+1;' @x;'-new\n-1,5;;'-new\n'+49 30;'-2+3;'-new;\"a;b\"\n'\t=x;'＝1;'-new\n"
+	const want = "'=a;b;status\n'=1+1;' @x;'-new\n-1,5;;'-new\n'+49 30;'-2+3;'-new;\"a;b\"\n'\t'=x;'＝1;'-new\n"
 	if err := w.Flush(); out.String() != want || err != nil {
 		t.Errorf("wrote %q, %v: expected %q", &out, err, want)
 	}

@@ -4,8 +4,6 @@ import (
 	"encoding/csv"
 	"io"
 	"slices"
-	"strings"
-	"unicode"
 	"unicode/utf8"
 )
 
@@ -54,7 +52,7 @@ func (w *Writer) Write(cells, added []string) error {
 		if w.Escape != nil {
 			cell = w.Escape(cell)
 		}
-		row[i] = asText(cell)
+		row[i] = AsText(cell, w.csv.Comma)
 	}
 	return w.csv.Write(row)
 }
@@ -63,13 +61,4 @@ func (w *Writer) Write(cells, added []string) error {
 func (w *Writer) Flush() error {
 	w.csv.Flush()
 	return w.csv.Error()
-}
-
-// asText puts an apostrophe before a cell that a spreadsheet would take for a formula. A negative number stays.
-func asText(cell string) string {
-	start := strings.TrimLeftFunc(cell, func(r rune) bool { return unicode.IsSpace(r) || !unicode.IsGraphic(r) })
-	if first, _ := utf8.DecodeRuneInString(start); strings.ContainsRune("=+-@＝＋－＠", first) && !number.MatchString(start) {
-		return "'" + cell
-	}
-	return cell
 }

@@ -6,7 +6,6 @@ import (
 	"bufio"
 	"fmt"
 	"io"
-	"regexp"
 	"strings"
 	"unicode"
 
@@ -50,7 +49,7 @@ func NDJSON(w io.Writer) func(*company.RecordFile) error {
 func CSV(w io.Writer, sh shape.Shape, mark bool) func(*company.RecordFile) error {
 	columns := columnsOf(sh)
 	out := table.NewWriter(w, ",", columns, []string{"dcann_source", "dcann_signature", "dcann_signer", "dcann_reason"})
-	out.Escape = func(cell string) string { return afterSemicolon.ReplaceAllString(escapeControls(cell), ";'$1") }
+	out.Escape = escapeControls
 
 	begun := false
 	return func(f *company.RecordFile) error {
@@ -73,9 +72,6 @@ func CSV(w io.Writer, sh shape.Shape, mark bool) func(*company.RecordFile) error
 		return out.Flush()
 	}
 }
-
-// afterSemicolon matches a formula for a spreadsheet that splits lines at semicolons, as in many languages.
-var afterSemicolon = regexp.MustCompile(`;([\s\p{Z}\p{C}"]*[=+@＝＋－＠-])`)
 
 // columnsOf returns the members of a shape that are no objects. Those of an inner object are "a.b".
 func columnsOf(sh shape.Shape) (columns []string) {

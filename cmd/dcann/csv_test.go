@@ -1,0 +1,167 @@
+package main
+
+import (
+	"io/fs"
+	"net/http"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// Texts that hide formulas. The registry allows no tab or line break in a name.
+const (
+	formulaName     = "=2+2;=2+2; @2+2;"
+	formulaText     = formulaName + "\t+2+2\n-2+2"
+	formulaPurchase = `{"id":"1","orderDate":"2026-03-14","seller":"Shop","name":"` + formulaName + `\t+2+2\n-2+2",` +
+		`"orderQuantity":1,"price":"4.50","priceCurrency":"EUR"}`
+)
+
+// TestCSVStaysText finds the commands and pages that write CSV, and splits what each writes as spreadsheets do.
+func TestCSVStaysText(t *testing.T) {
+	t.Parallel()
+	written := make(chan csvOutputs, 3)
+	t.Run("write", func(t *testing.T) {
+		t.Run("market", func(t *testing.T) { virtually(t, func(t *testing.T) { written <- marketCSV(t) }) })
+		t.Run("gate", func(t *testing.T) { virtually(t, func(t *testing.T) { written <- gateCSV(t) }) })
+		t.Run("connector", func(t *testing.T) { written <- connectorCSV(t) })
+	})
+	close(written)
+
+	var tried []string
+	for outputs := range written {
+		for writer, text := range outputs {
+			requireNoFormula(t, writer, text)
+			tried = append(tried, writer)
+		}
+	}
+	for _, writer := range slices.Concat(csvCommands(), csvPages(t)) {
+		if !slices.Contains(tried, writer) {
+			t.Errorf("%s writes CSV: add its output to this test", writer)
+		}
+	}
+}
+
+// csvOutputs has a CSV text for each command, and for each source file that serves one.
+type csvOutputs map[string]string
+
+func requireNoFormula(t *testing.T, writer, text string) {
+	t.Helper()
+	if !strings.Contains(text, "2+2") {
+		t.Errorf("%s: got %q, want the text with formulas in it", writer, text)
+	}
+	for _, cell := range strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(",;\t\r\n", r) }) {
+		if strings.IndexAny(strings.TrimLeft(cell, `" `), "=+-@") == 0 {
+			t.Errorf("%s: %q is a formula in %q", writer, cell, text)
+		}
+	}
+}
+
+func csvCommands() (names []string) {
+	for _, c := range documented() {
+		if c.Annotations[cli.PrintsCSV] != "" || strings.Contains(c.Long, " is CSV") {
+			names = append(names, c.CommandPath())
+		}
+	}
+	return names
+}
+
+// csvPages returns the source files that serve CSV. It leaves out those of the browser wallet that write with csvLine, whose
+// output internal/apps/webwallet/test/csv.mjs splits.
+func csvPages(t *testing.T) (names []string) {
+	writes := map[string]*regexp.Regexp{
+		".go": regexp.MustCompile(`"text/csv;|Content-Type", "text/csv`),
+		".js": regexp.MustCompile(`\.csv\b|['/]csv'`),
+	}
+	escapes := regexp.MustCompile(`\bcsv(Line|Of)\(`)
+
+	source := os.DirFS("../..")
+	visit := func(name string, _ fs.DirEntry, err error) error {
+		pattern := writes[path.Ext(name)]
+		if err != nil || pattern == nil || strings.HasSuffix(name, "_test.go") || strings.Contains(name, "/texts/") {
+			return err
+		}
+		text, err := fs.ReadFile(source, name)
+		if strings.Contains(string(text), "csv") && pattern.Match(text) && !escapes.Match(text) {
+			names = append(names, name)
+		}
+		return err
+	}
+	for _, dir := range []string{"cmd", "federation", "internal/apps", "node", "resolver"} {
+		if err := fs.WalkDir(source, dir, visit); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return names
+}
+
+func marketCSV(t *testing.T) csvOutputs {
+	m := newMarket(t)
+	v := m.vault("Vault")
+	alice, id := m.alice(v)
+	alice.put("purchases/purchase/2026-03.own.ndjson", formulaPurchase)
+
+	outputs := csvOutputs{}
+	write := func(p *person, command string, args ...string) {
+		_, stdout, stderr := p.types(t.Context(), slices.Concat(strings.Fields(command), args, []string{"-o", "csv"})...)
+		t.Logf("dcann %s: %s", command, stderr)
+		outputs["dcann "+command] = stdout
+	}
+
+	link := m.office.must(m.asks("--shape", "purchase")...)
+	given := m.office.must(m.fetch("grant", link, alice.must("grant", "approve", "--yes", link))...)
+	write(m.office, "fetch records", m.as(m.office.saves("alice.grant", given), "purchase")...)
+
+	list := m.office.saves("list.csv", "passport;name\n"+id+`;"`+formulaText+",=2+2\"\n")
+	write(m.office, "resolve", list)
+	for _, command := range []string{"strand accept", "strand withdraw"} {
+		write(m.office, command, "--key", m.office.file("Vault sign"), "--provider", v.id, "--id", "other", list)
+	}
+
+	// Of the active organisations, only this one has a domain for "org recheck" to ask.
+	domain := localDomain(t, http.NotFound)
+	company := []string{"--role", "recipient", "--domain", domain, "--use", "Marketing:" + purchases}
+	m.office.must("org", "status", "--accreditation-key", m.accreditation, "--status", "suspended", string(m.shop.ID))
+	m.shop = m.organisation("Shop;@2+2;", company...)
+	alice.must("grant", "approve", "--yes", m.request(func(a *grant.Ask, _ *grant.Signer) { a.RedirectURI = "http://" + domain + "/" }))
+	write(alice, "owed")
+	write(m.office, "org recheck")
+
+	m.office.must(append([]string{"org", "create", "--rotation", m.office.file("Vault"), "--name", "Firm;=2+2;"}, company...)...)
+	write(m.office, "org queue")
+	desk, _ := startDesk(t, m.address, m.office.file("desk"), freeAddress(t))
+	outputs["cmd/dcann/internal/desk/list.go"] = browse(t, desk+"queue.csv", nil, http.StatusOK, "")
+	return outputs
+}
+
+func gateCSV(t *testing.T) csvOutputs {
+	s := newGateScene(t, "")
+	s.start("--invitations")
+	code, _, _ := strings.Cut(s.says(cli.ExitOK, "", "invite", "--label", formulaName), "\n")
+	s.settle(code)
+
+	return csvOutputs{
+		"dcann gate invitation list": s.says(cli.ExitOK, "", "invitation", "list", "-o", "csv"),
+		"dcann gate customer list":   s.says(cli.ExitOK, "", "customer", "list", "-o", "csv"),
+		"dcann gate customer show":   s.says(cli.ExitOK, "", "customer", "show", "-o", "csv", string(s.alice)),
+	}
+}
+
+func connectorCSV(t *testing.T) csvOutputs {
+	s := newExportScene(t, formulaPurchase)
+	out := filepath.Join(t.TempDir(), "all.csv")
+	s.export(out, cli.ExitOK, "records added: 1")
+	records := s.api.URL + "/v1/customers/" + string(s.alice) + "/records/purchase?format=csv"
+
+	return csvOutputs{
+		"dcann connector export":                 string(rogue.Must(os.ReadFile(out))),
+		"internal/apps/connector/api/records.go": browse(t, records, nil, http.StatusOK, "", "Authorization", "Bearer "+exportSecret),
+	}
+}

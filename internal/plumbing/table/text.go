@@ -1,0 +1,43 @@
+package table
+
+import (
+	"regexp"
+	"strings"
+)
+
+// formulaSigns are the characters with which a formula begins.
+const formulaSigns = "=+@＝＋－＠-"
+
+// formula matches the start of a formula, with the quotes and invisible characters that a spreadsheet may skip before it.
+const formula = `((?:["\p{Z}]|[^\P{C}\t\r\n])*[` + formulaSigns + `])`
+
+var (
+	formulaAtStart           = regexp.MustCompile(`^["\p{Z}\p{C}]*[` + formulaSigns + `]`)
+	formulaAfterBreak        = regexp.MustCompile(`([;\t\r\n])` + formula)
+	formulaAfterBreakOrComma = regexp.MustCompile(`([,;\t\r\n])` + formula)
+	roundPrice               = regexp.MustCompile(`^[\d.]+,--? ?(€|EUR)?$`)
+)
+
+// AsText puts an apostrophe wherever a spreadsheet would find a formula in a cell. A negative number stays as it is.
+//
+// A spreadsheet that expects another separator than the file's does not see the cell's quotes. For it, a new cell begins after
+// each of its own separators and each line break. The browser wallet has the same rule, and both run testdata/text.json.
+func AsText(cell string, separator rune) string {
+	if !strings.ContainsAny(cell, formulaSigns) || number.MatchString(cell) {
+		return cell
+	}
+	if separator == ';' && roundPrice.MatchString(cell) {
+		return cell
+	}
+
+	if formulaAtStart.MatchString(cell) {
+		cell = "'" + cell
+	}
+	if !strings.ContainsAny(cell, ",;\t\r\n") {
+		return cell
+	}
+	if separator == ',' {
+		return formulaAfterBreak.ReplaceAllString(cell, "$1'$2")
+	}
+	return formulaAfterBreakOrComma.ReplaceAllString(cell, "$1'$2")
+}

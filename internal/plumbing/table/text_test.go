@@ -1,0 +1,32 @@
+package table
+
+import (
+	"encoding/json"
+	"os"
+	"testing"
+)
+
+func TestAsTextVectors(t *testing.T) {
+	text, err := os.ReadFile("testdata/text.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var vectors [][2]string
+	if err := json.Unmarshal(text, &vectors); err != nil {
+		t.Fatal(err)
+	}
+
+	for _, vector := range vectors {
+		if got := AsText(vector[0], ','); got != vector[1] {
+			t.Errorf("%q: got %q, want %q", vector[0], got, vector[1])
+		}
+	}
+}
+
+func TestAsTextBetweenSemicolons(t *testing.T) {
+	for cell, want := range map[string]string{"a,=1": "a,'=1", "a,-b": "a,'-b", "-1,5": "-1,5", "10,- €": "10,- €"} {
+		if got := AsText(cell, ';'); got != want {
+			t.Errorf("%q: got %q, want %q", cell, got, want)
+		}
+	}
+}
