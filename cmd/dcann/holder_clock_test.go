@@ -8,6 +8,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -96,6 +97,39 @@ func TestWrongClockRevocationNeedsTheGatesWord(t *testing.T) {
 
 		p.must("grant", "revoke", "Corner Shop")
 		m.reads(g, "revoked")
+	})
+}
+
+func TestOfflineRevocationWithFastClockQueuesAllGrants(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		v := m.vault("Vault")
+		p, _ := m.alice(v)
+		var offline atomic.Bool
+		line := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if offline.Load() {
+				panic(http.ErrAbortHandler)
+			}
+			p.line.Config.Handler.ServeHTTP(w, r)
+		}))
+		defer line.Close()
+		p.env = []string{"DCANN_REGISTRY=" + line.URL, "DCANN_TRUST=" + p.saves("trust.txt", p.must("trust")+"\n")}
+		short := m.approve(p, "--days", "1")
+		long := m.approve(p)
+		time.Sleep(time.Minute)
+		p.must("passport", "check") // keeps the proof that stands in for the registry
+
+		p.clockOffset = 3 * 24 * time.Hour
+		offline.Store(true)
+		v.disturb(silent)
+		p.fails(cli.ExitUnavailable, string(short.name)+" is NOT revoked", "grant", "revoke", "Corner Shop")
+
+		p.clockOffset = 0
+		offline.Store(false)
+		v.disturb(nil)
+		p.must("grant", "list")
+		m.reads(short, "revoked")
+		m.reads(long, "revoked")
 	})
 }
 

@@ -26,7 +26,14 @@ func (gr *Grants) Find(ctx context.Context, words ...string) ([]*Grant, error) {
 // FindToRevoke is Find with the grants whose revocation got no answer, so that the same words mean the same grants again.
 func (gr *Grants) FindToRevoke(ctx context.Context, words ...string) ([]*Grant, error) {
 	all, unreached := gr.List(ctx)
-	return find(all, unreached, words, func(g *Grant) bool { return g.toRevoke() || g.revoking })
+	return find(all, unreached, words, func(g *Grant) bool { return g.toRevoke() || g.revoking || gr.expiryUnconfirmed(g) })
+}
+
+// expiryUnconfirmed reports whether only this machine's clock says that a grant has ended: its vault has not listed it, and no
+// registry has stated the time. That clock may be fast, so a revocation must include the grant.
+func (gr *Grants) expiryUnconfirmed(g *Grant) bool {
+	_, timeKnown := gr.device.Client.Now()
+	return g.Status == string(grant.Expired) && g.held == lifecycle.Unknown && !timeKnown
 }
 
 // History is Find with a company's ended grants. Without words, it returns all. It also asks the vaults that she has left,

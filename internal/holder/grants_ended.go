@@ -43,6 +43,10 @@ func (gr *Grants) confirmEnds(ctx context.Context, provider registry.ID, grants 
 // settle finishes the revocations that a vault has not answered. The vault has just listed its grants.
 func (gr *Grants) settle(ctx context.Context, provider registry.ID) error {
 	for _, g := range onlyAt(provider, gr.store.list) {
+		if g.unsettled() && g.held == heldEnded && g.expired(gr.device.now()) { // no receipt will come
+			g.revoking = false
+			gr.store.keep(g)
+		}
 		if !g.unsettled() || g.held != vault.Live && g.held != string(grant.Paused) {
 			continue
 		}

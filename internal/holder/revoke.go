@@ -204,7 +204,7 @@ func (rv *Revocations) Postpone(ctx context.Context, pick func(registry.Disclosu
 	}
 
 	for _, g := range rv.grants.all(ctx) {
-		if g.names(strands[at].Strand) && rv.store.toRevoke(g) {
+		if g.names(strands[at].Strand) && (rv.store.toRevoke(g) || rv.grants.expiryUnconfirmed(g)) {
 			g.revoking = true
 			rv.store.keep(g)
 			left = append(left, g)
