@@ -3,6 +3,7 @@
 package javascript
 
 import (
+	"path/filepath"
 	"testing"
 
 	"github.com/dcann/dcann/internal/e2e"
@@ -14,8 +15,20 @@ func TestJavaScriptClientImports(t *testing.T) {
 	t.Parallel()
 	testkit.Tool(t, "node")
 	for _, name := range []string{
-		"import.mjs", "import-formats.mjs", "import-fuzz.mjs", "import-command.mjs", "import-banks.mjs", "import-law.mjs",
+		"import.mjs", "import-formats.mjs", "import-fuzz.mjs", "import-command.mjs", "import-banks.mjs", "import-accounting.mjs",
 	} {
 		e2e.Run(t, "registry/client/js/test", nil, "node", name)
 	}
+}
+
+// TestImportsOfRandomLayouts requires that no import is wrong in silence, and that a release's right results keep their ids.
+func TestImportsOfRandomLayouts(t *testing.T) {
+	t.Parallel()
+	testkit.Tool(t, "node")
+	earlier := t.TempDir()
+	archive := filepath.Join(earlier, "client.tar")
+	e2e.Run(t, ".", nil, "git", "archive", "--output", archive, "a74ec590:registry/client/js")
+	e2e.Run(t, ".", nil, "tar", "-xf", archive, "-C", earlier)
+
+	e2e.Run(t, "registry/client/js/test", []string{"EARLIER_CLIENT=" + earlier}, "node", "import-law.mjs")
 }

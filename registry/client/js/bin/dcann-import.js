@@ -52,12 +52,14 @@ const unreadWords = {
   duration: 'cannot read the duration', columns: 'it has more columns than the header', syntax: 'it is no JSON object',
 }
 
-/** @type {Record<Doubt['kind'], (text: string) => string>} */
+/** @type {Record<Doubt['kind'], (text: string, doubt: Doubt) => string>} */
 const doubtWords = {
   status: (text) => `Does the status "${text}" mean that a payment is booked?`,
   direction: (text) => `Does "${text}" mark money that you spent or received?`,
   column: (text) => `The column "${text}" also holds money. Is it a fee on top of the amount, or the amount in your account?`,
   row: (text) => `Is the row "${text}" a payment, or a balance?`,
+  currency: (text, { currency }) => `Is ${currency} the currency of the amount in the row "${text}"? It may be only the shop's.`,
+  undated: (text) => `The row "${text}" has no booking date. Is it booked?`,
   table: () => 'Another table begins. Is an amount without a minus sign there money that you received or spent?',
   balance: () => 'The balance differs from the amounts, however they are read. Rows may be missing, or read wrongly. ' +
     'To ignore the difference keeps every row.',
@@ -75,6 +77,8 @@ const noteWords = {
   sheets: (where) => `WARNING: ${where}: an earlier sheet has an equal payment, and both count. ` +
     'If a sheet only repeats others, import the workbook without it',
   name: (where, { text }) => `${where}: every row names "${text}". That is taken for the other party, but may be your own name`,
+  currency: (where, { text }) => `WARNING: ${where}: the file names the currency ${text}, which is kept. ` +
+    '--currency is only for rows that name none. If a column has the currency of the shop, give --columns without it',
   gap: (where) => `WARNING: ${where}: the balance differs here, and agrees elsewhere. Rows may be missing`,
 }
 
@@ -139,10 +143,12 @@ function reportMoney({ shape, sums, notes, unread, questions }) {
     for (const record of largest) say(inWords(record), '    among the largest payments: ')
   }
   for (const note of notes) say(noteWords[note.kind](`${note.file}:${note.row}`, note))
-  for (const { id, kind, file, row, text, choices, firm, assumed, answer } of questions?.doubts ?? []) {
+  for (const doubt of questions?.doubts ?? []) {
+    const { id, kind, file, row, text, choices, firm, assumed, answer, count = 1 } = doubt
+    const others = count > 1 ? `The answer holds for ${count} such rows. ` : ''
     if (answer) say(`answer: ${id}=${answer}`)
     else {
-      say(`${firm ? 'QUESTION' : 'WARNING'}: ${file}:${row}: ${doubtWords[kind](text)} ` +
+      say(`${firm ? 'QUESTION' : 'WARNING'}: ${file}:${row}: ${doubtWords[kind](text, doubt)} ${others}` +
         `${assumed ? `Assumed: ${assumed}. ` : ''}Add --answer ${id}=${choices.join(' or ')}`)
     }
   }
@@ -161,7 +167,8 @@ function reportOverlap(part, { alike, near, lacking = [] } = {}) {
   if (near) say(`WARNING: ${near} of the new transactions may count twice: others have their amount on a day nearby`)
   if (lacking.length === 0) return
   say(`WARNING: this export covers the days of ${lacking.length} earlier transactions, and lacks them. If they were pending or ` +
-    'read wrongly, take them back. Keep them if the export is filtered, or of another account, which --account names')
+    'read wrongly, as in a wrong currency, take them back. ' +
+    'Keep them if the export is filtered, or of another account, which --account names')
   for (const record of lacking) say(`${fileOf(part, record)}: ${inWords(record)}`, '    ')
 }
 

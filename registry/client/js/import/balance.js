@@ -7,6 +7,7 @@
  * @property {number} balance the running one, or NaN
  * @property {string} day
  * @property {string} currency
+ * @property {string} shopCurrency what may be the currency of the shop
  * @property {string} account
  */
 
@@ -30,7 +31,7 @@ export function followBalance(payments) {
  * @param {Payment[]} payments the oldest first @param {number} sign
  */
 function follow(payments, sign) {
-  const result = { agree: 0, differ: 0, turned: 0, first: Infinity, between: 0, currencies: new Set() }
+  const result = { agree: 0, differ: 0, turned: 0, first: Infinity, between: 0, currencies: new Set(), shopCurrencies: new Set() }
   /** @type {Map<string, {balance: number, sum: number, since: Payment[]}>} */
   const accounts = new Map()
   payments.forEach((payment, i) => {
@@ -44,6 +45,7 @@ function follow(payments, sign) {
     if (step === account.sum) {
       result.agree += Number(step !== 0)
       result.currencies.add(currency)
+      for (const explained of [...account.since, payment]) result.shopCurrencies.add(explained.shopCurrency)
     } else if (!Number.isNaN(step)) {
       result.differ++
       result.turned += Number(step === -account.sum)

@@ -1,4 +1,4 @@
-// Guesses the header and the columns of a bank's CSV, from names in a dozen languages or else from the values.
+// Guesses the columns of a bank's CSV, from names in a dozen languages or else from the values.
 import { readDirection, splitAmount } from './amounts.js'
 import { columnNames, directionOf, readStatus } from './bank-words.js'
 import { bankOf } from './banks.js'
@@ -44,12 +44,15 @@ export const isUnwanted = (name) => unwanted.test(name)
 /** @param {keyof typeof names} role @param {string} name plain */
 export const namesRole = (role, name) => names[role].some((pattern) => pattern.test(name))
 
+/** Whether a column has rates of exchange, which are no money. @param {string} name plain */
+export const namesRate = (name) => columnNames.rate.test(name) && !namesRole('amount', name)
+
 /** Whether a column is named as a party or a text. @param {string} name plain */
 export const namesWords = (name) => namesRole('name', name) || namesRole('text', name) ||
   [columnNames.payer, columnNames.payee, columnNames.party, columnNames.holder, columnNames.text].some((words) => words.test(name))
 
 /** @param {string[]} header @param {(role: string, column: number) => boolean} [fits] @returns {Columns} */
-function byName(header, fits = () => true) {
+export function byName(header, fits = () => true) {
   /** @type {Record<string, number>} */
   const columns = {}
   const plain = header.map(plainName).map((name) => (unwanted.test(name) && !/^amount|^details/.test(name) ? '' : name))
@@ -72,24 +75,31 @@ export const complete = (c) => c.date !== undefined && (c.amount ?? c.debit ?? c
 export const isAmount = (cell) => !isDate(cell) && splitAmount(cell) !== undefined
 
 /** @param {Row} row */
-const hasValues = ({ cells }) => cells.some(isDate) && cells.some(isAmount)
+export const hasValues = ({ cells }) => cells.some(isDate) && cells.some(isAmount)
 
-/** Whether a row names a date and an amount, or is the header of a known bank. @param {Row} row */
+/** Whether a row names a date and an amount, or is the header of a known bank. @param {Pick<Row, 'cells'>} row */
 export function isHeader({ cells }) {
   const columns = byName(cells)
   return (complete({ date: columns.valueDate, ...columns }) || bankOf(cells) !== undefined) && !cells.some(isDate)
 }
 
-/** @param {Row[]} rows the first of the file */
-export const namedHeader = (rows) => rows.slice(0, 50).find(isHeader)
+/**
+ * The money of a table whose headings do not name it: one column, or two of which each row fills one.
+ * @param {Row[]} rows @param {number[]} numbers the columns that may have it @returns {Columns}
+ */
+function moneyByValues(rows, numbers) {
+  const count = (/** @type {number} */ i, /** @type {RegExp} */ form) => rows.filter(({ cells }) => form.test(cells[i] ?? '')).length
+  const amount = numbers.find((i) => count(i, /^-|[.,]\d\d?(\D|$)/) > 0) ?? numbers[0]
+  const isFull = count(amount, /[1-9]/) === rows.length
 
-/** The first row with a date and an amount, and the header above it if there is one. @param {Row[]} rows */
-export function firstValues(rows) {
-  const at = rows.slice(0, 50).findIndex(hasValues)
-  if (at < 0 || rows.slice(at).filter(hasValues).length * 2 < rows.length - at) return
-  const first = rows[at], above = rows[at - 1]?.cells.filter(Boolean) ?? []
-  const named = above.length >= first.cells.filter(Boolean).length && !above.some((cell) => isDate(cell) || isAmount(cell))
-  return { first, header: named ? rows[at - 1] : undefined }
+  const partial = numbers.filter((i) => count(i, /[1-9]/) > 0 && count(i, /[1-9]/) < rows.length)
+  const left = partial.find((i, at) => at + 1 < partial.length &&
+    rows.every(({ cells }) => /[1-9]/.test(cells[i] ?? '') !== /[1-9]/.test(cells[partial[at + 1]] ?? '')))
+  if (left === undefined || (isFull && count(amount, /^-/) > 0)) return { amount }
+
+  const pair = [left, partial[partial.indexOf(left) + 1]]
+  const [debit, credit] = pair.sort((a, b) => count(b, /^-/) - count(a, /^-/) || count(b, /[1-9]/) - count(a, /[1-9]/))
+  return { debit, credit }
 }
 
 /**
@@ -113,10 +123,15 @@ export function guessColumns({ header, rows, bank }) {
   const sure = complete(columns) && (columns.debit === undefined) === (columns.credit === undefined)
 
   const free = () => [...header.keys()].filter((i) => !Object.values(columns).includes(i) && !unwanted.test(plainName(header[i])))
-  columns.date ??= free().find((i) => mostly(i, isDate))
+
+  // A footer may have more rows than the table.
+  const body = rows.slice(0, 200).filter(hasValues)
+  const holds = (/** @type {number} */ i, /** @type {(cell: string) => boolean} */ test) =>
+    filledCells(body, i).filter(test).length * 2 > filledCells(body, i).length
+  columns.date ??= free().find((i) => holds(i, isDate))
   if (!complete(columns)) {
-    const amounts = free().filter((i) => mostly(i, isAmount))
-    columns.amount = amounts.find((i) => sample[i].some((cell) => /^-|[.,]\d\d?(\D|$)/.test(cell))) ?? amounts[0]
+    const payments = body.filter(({ cells }) => isDate(cells[columns.date ?? -1] ?? ''))
+    Object.assign(columns, moneyByValues(payments, free().filter((i) => holds(i, isAmount) && !namesRate(plainName(header[i])))))
   }
   const { amount = -1 } = columns
   if (amount >= 0) {
@@ -141,6 +156,9 @@ export function guessColumns({ header, rows, bank }) {
   const statusOf = (/** @type {string} */ cell) => /\p{L}/u.test(cell) && readStatus(cell)
   columns.status ??= candidates.find((i) => columnNames.status.test(plainName(header[i]))) ??
     candidates.find((i) => mostly(i, statusOf) && sample[i].some((cell) => statusOf(cell) === 'booked'))
+
+  // A column that is called "Currency" may have the shop's amount.
+  if (columns.currency !== undefined && mostly(columns.currency, isAmount)) delete columns.currency
 
   return { columns: Object.fromEntries(Object.entries(columns).filter(([, i]) => i !== undefined)), sure }
 }

@@ -1,9 +1,11 @@
 // A bank's CSV, for which there is no standard.
-import { splitAmount } from './amounts.js'
-import { complete, firstValues, guessColumns, isHeader, namedHeader } from './bank-columns.js'
+import { readCurrency, splitAmount } from './amounts.js'
+import { complete, guessColumns, isHeader } from './bank-columns.js'
+import { namedStart, unnamedStart } from './bank-header.js'
 import { chooseReading } from './bank-reading.js'
-import { accountColumn, amountOf, cellOf, headerCurrency, herSides, leftOutTest, shiftedTest, wordId } from './bank-rows.js'
+import { accountColumn, amountOf, cellOf, headerCurrency, herSides, isBlank, leftOutTest, shiftedTest, wordId } from './bank-rows.js'
 import { wordColumns, wordReader } from './bank-texts.js'
+import { borrowedDates } from './bank-undated.js'
 import { card, pendingTitle } from './bank-words.js'
 import { addTransactions } from './bank.js'
 import { bankOf } from './banks.js'
@@ -13,7 +15,8 @@ import { digest } from './tally.js'
 import { oneLine } from './words.js'
 
 /** @import { Entry } from './bank.js' */
-/** @import { Origin } from './bank-reading.js' */
+/** @import { Start } from './bank-header.js' */
+/** @import { Origin } from './bank-sheet.js' */
 /** @import { Table } from './bank-rows.js' */
 /** @import { Row } from './csv.js' */
 /** @import { Columns, Reader } from './index.js' */
@@ -21,31 +24,36 @@ import { oneLine } from './words.js'
 
 const wordRoles = /** @type {const} */ (['name', 'payer', 'text'])
 
-/** Amazon's other tables, such as Digital Items.csv, also have a date and an amount. @param {Row} [header] */
-const isAmazons = (header) => header?.cells.includes('ASIN')
+/** Amazon's other tables, such as Digital Items.csv, also have a date and an amount. @param {string[]} header */
+const isAmazons = (header) => header.includes('ASIN')
 
 /** A file whose header names a date and an amount. @param {Row[]} rows @param {string} delimiter */
 export function bankCSV(rows, delimiter) {
-  const header = namedHeader(rows)
-  return header && !isAmazons(header) ? reader(delimiter, header.cells, header.line + 1) : undefined
+  const start = namedStart(rows)
+  return start && !isAmazons(start.header) ? reader(delimiter, start) : undefined
 }
 
-/** A file that only has the values of one. @param {Row[]} rows @param {string} delimiter */
-export function unnamedBankCSV(rows, delimiter) {
-  const { first, header } = firstValues(rows) ?? {}
-  return first && !isAmazons(rows[0]) ? reader(delimiter, header?.cells ?? first.cells.map(() => ''), first.line) : undefined
+/** A file most of whose rows have a date and an amount. @param {Row[]} rows @param {string} delimiter */
+export const unnamedBankCSV = (rows, delimiter) => (unnamedStart(rows)?.isDense ? sparseBankCSV(rows, delimiter) : undefined)
+
+/** A file with any row that has a date and an amount. @param {Row[]} rows @param {string} delimiter */
+export function sparseBankCSV(rows, delimiter) {
+  const start = unnamedStart(rows)
+  return start && !isAmazons(rows[0].cells) ? reader(delimiter, start) : undefined
 }
 
-/** @param {string} delimiter @param {string[]} header @param {number} firstLine @returns {Reader} */
-function reader(delimiter, header, firstLine) {
+/** @param {string} delimiter @param {Start} start @returns {Reader} */
+function reader(delimiter, { header, key, top, firstLine }) {
   return {
     kind: 'bank-csv',
-    key: `csv-${digest(header.map(plainName).join('|'))}`,
+    key: `csv-${digest(key.map(plainName).join('|'))}`,
     async read(texts, tally) {
       const all = await readTable(texts, delimiter), rows = all.filter(({ line }) => line >= firstLine)
-      const titles = all.slice(0, all.length - rows.length - Number(header.some(Boolean)))
+      const titles = all.filter(({ line }) => line < top)
       titles.forEach(() => tally.leave('no_transaction'))
-      const [first, ...later] = await tablesOf({ header, titles, rows }, tally), { bank } = first, { questions, given } = tally
+      const [first, ...later] = await tablesOf({ header, key, titles, rows }, tally)
+      const { bank } = first
+      const { questions, given } = tally
       const guess = guessColumns(first), columns = tally.answered.columns ?? recalled(given.columns, guess.columns, first)
       // She may have chosen other columns to keep some words out.
       if (wordRoles.every((role) => columns[role] === guess.columns[role])) first.words = wordColumns(first, guess.columns, tally)
@@ -63,7 +71,10 @@ function reader(delimiter, header, firstLine) {
       const origin = columns.amount === guess.columns.amount ? 'guessed' : tally.answered.columns ? 'chosen' : 'remembered'
       const read = await entriesOf(first, columns, origin, tally)
       questions.answers.columns = JSON.parse(JSON.stringify(read.columns))
-      const currency = headerCurrency(header, read.columns) ?? bank?.currency
+      // The wallet takes these columns for her answer, so they must not settle an open question.
+      if (tally.waiting && questions.doubts?.some(({ kind, answer }) => kind === 'currency' && !answer)) questions.answers.columns = columns
+
+      const currency = headerCurrency(header, read.columns) ?? bank?.currency ?? read.home
       let { entries } = read
       for (const table of later) entries = entries.concat(await laterEntries(table, first, columns, currency, tally))
       const isCard = card.header.test(plainName([...header, ...titles.flatMap(({ cells }) => cells)].join(' '))) ||
@@ -82,15 +93,16 @@ function recalled(earlier, guess, { bank }) {
 
 /** Cuts the rows at each further header. One that only repeats itself on a new page cuts nothing.
  * @param {Table} whole @param {Tally} tally */
-async function tablesOf({ header, titles, rows }, tally) {
+async function tablesOf({ header, key, titles, rows }, tally) {
   /** @type {Table[]} */
-  const tables = [{ header, titles, rows: [], bank: bankOf(header) }]
+  const tables = [{ header, key, titles, rows: [], bank: bankOf(header) }]
   await tally.run.each(rows, (row) => {
     const table = tables[tables.length - 1]
     if (!row.cells.some((cell) => /^\W*\d/.test(cell)) && isHeader(row)) {
       const above = table.rows.slice(-20), titles = above.slice(above.findLastIndex(({ cells }) => cells.some(isDate)) + 1)
-      if (titles.length > 0 || String(row.cells) !== String(table.header)) {
-        tables.push({ header: row.cells, titles, rows: [], bank: bankOf(row.cells) })
+      const own = String(row.cells) === String(key) ? header : row.cells
+      if (titles.length > 0 || String(own) !== String(table.header)) {
+        tables.push({ header: own, key: row.cells, titles, rows: [], bank: bankOf(row.cells) })
         return tally.leave('no_transaction')
       }
     }
@@ -117,7 +129,7 @@ async function laterEntries(table, first, columns, currency, tally) {
   if (first.words) table.words = same ? first.words : wordColumns(table, chosen, tally)
 
   const read = await entriesOf(table, chosen, 'guessed', tally), { entries } = read
-  const named = headerCurrency(table.header, read.columns)
+  const named = headerCurrency(table.header, read.columns) ?? read.home
   if (named !== currency) for (const entry of entries) entry.currency ||= entry.amount?.currency ?? named
   // It may be a card's, whose payments have no minus.
   const signed = entries.filter(({ amount, out }) => amount && !amount.direction && out === undefined)
@@ -133,14 +145,16 @@ async function laterEntries(table, first, columns, currency, tally) {
 
 /** @param {Table} table @param {Columns} guess @param {Origin} origin @param {Tally} tally */
 async function entriesOf(table, guess, origin, tally) {
-  const { header, rows } = table, { columns, left, confirms, unused } = await chooseReading(table, guess, origin, tally)
+  const { header, key = header, rows } = table
+  const { columns, left, kept, confirms, unused, abroad } = await chooseReading(table, guess, origin, tally)
+  const borrowed = borrowedDates(rows, columns)
   /** @type {Entry[]} */
   const entries = []
   /** @type {Entry[]} */
   const fees = []
   /** @type {Entry[]} */
   const omitted = []
-  const account = accountColumn(header), settled = tally.given.settled ?? {}
+  const account = accountColumn(key), settled = tally.given.settled ?? {}
   const wordsOf = wordReader(table, columns)
   const isShifted = shiftedTest(header, columns)
   /** The first row of each word for a direction that she must explain, or has explained. @type {Map<string, Row>} */
@@ -160,22 +174,34 @@ async function entriesOf(table, guess, origin, tally) {
     if (mark && !marks.has(mark) && (unclear === mark || (tally.given.settled && settled[wordId('direction', mark)])))
       marks.set(mark, row)
     if (unclear) return tally.fail(row.line, 'direction', unclear, written)
+
+    const date = isBlank(cell('date')) || kept.has(row) ? borrowed.get(row) ?? cell('date') : cell('date')
+    const shopCurrency = readCurrency(cellOf(row, abroad?.shop))
     const entry = {
-      row: row.line, date: cell('date'), valueDate: cell('valueDate'), written, amount, currency: cell('currency'),
+      row: row.line, date, valueDate: cell('valueDate'), written, amount, currency: cell('currency'), shopCurrency,
       payee: cell(columns.name === undefined ? 'payer' : 'name'), payer: cell(columns.payer === undefined ? 'name' : 'payer'),
       text: cell('text'), account: cellOf(row, account), confirmed: confirms(row), words: wordsOf(row),
     }
+    // Stored ids have the currency as the guessed column writes it.
+    if (shopCurrency && shopCurrency === abroad?.home) entry.currency ||= cellOf(row, guess.currency)
     entries.push(entry)
-    // A fee is a record of its own, so its payment has the same id with and without it.
-    if (/[1-9]/.test(cell('fee'))) {
-      fees.push({ ...entry, written: cell('fee'), amount: splitAmount(cell('fee')), payee: '', payer: '', words: undefined,
-        currency: entry.currency || amount?.currency, text: `${header[columns.fee ?? 0]}: ${entry.text || entry.payee}` })
-    }
+
+    if (/[1-9]/.test(cell('fee'))) fees.push(feeOf(entry, cell('fee'), table, columns))
   })
   for (const [text, { line }] of marks.size > 12 ? [] : marks)
     tally.doubt({ id: wordId('direction', text), kind: 'direction', row: line, text, choices: ['spent', 'received'], firm: true })
   // A fee whose sign differs from most others is refunded.
   const minus = fees.filter(({ amount }) => amount?.sign === '-').length * 2 > fees.length
   for (const fee of fees) fee.out = (fee.amount?.sign === '-') === minus
-  return { entries: entries.concat(fees), columns, omitted }
+  return { entries: entries.concat(fees), columns, omitted, home: abroad?.home }
+}
+
+/** A fee is a record of its own, so its payment has the same id with and without it.
+ * @param {Entry} payment @param {string} written @param {Table} table @param {Columns} columns @returns {Entry} */
+function feeOf(payment, written, { header, key = header }, { fee = 0 }) {
+  const about = payment.text || payment.payee
+  return {
+    ...payment, written, amount: splitAmount(written), currency: payment.currency || payment.amount?.currency, payee: '', payer: '',
+    text: `${key[fee] ?? ''}: ${about}`, words: { text: `${header[fee]}: ${about}` },
+  }
 }

@@ -1,7 +1,7 @@
 // Lists what the header and the words of a bank's table leave open.
 import { readCurrency } from './amounts.js'
-import { filledCells, isAmount } from './bank-columns.js'
-import { cellOf, headerCurrency } from './bank-rows.js'
+import { filledCells, isAmount, namesRate } from './bank-columns.js'
+import { amountOf, cellOf, hasWords, headerCurrency } from './bank-rows.js'
 import { columnNames } from './bank-words.js'
 import { plainName } from './csv.js'
 import { digest } from './tally.js'
@@ -10,10 +10,13 @@ import { digest } from './tally.js'
 /** @import { Row } from './csv.js' */
 /** @import { Columns, Doubt } from './index.js' */
 
+/** The text is not among them: a long footer can make a column of money the one with the most letters. @param {Columns} columns */
+export const takenColumns = (columns) => Object.values({ ...columns, text: undefined })
+
 /** The columns with money that have no role yet. @param {string[]} header @param {Row[]} rows @param {Columns} columns */
 export function moneyColumns(header, rows, columns) {
   return [...header.keys()].filter((i) => {
-    if (Object.values(columns).includes(i)) return false
+    if (takenColumns(columns).includes(i) || namesRate(plainName(header[i]))) return false
     const cells = filledCells(rows, i), name = plainName(header[i])
     const named = columnNames.balance.test(name) || columnNames.fee.test(name)
     return cells.filter(isAmount).length * 2 > cells.length && (named || cells.some((cell) => /\d[.,]\d\d?(\D*)$/.test(cell))) &&
@@ -30,10 +33,15 @@ export function withAmount({ header }, rows, columns, amount) {
   return { ...columns, amount, currency, debit: undefined, credit: undefined }
 }
 
-/** An answer about a row holds for that row alone, so its id has the row's digest.
- * @param {'row' | 'balance'} kind @param {Row} row @param {Columns} columns @param {string[]} choices @returns {Doubt} */
-export function rowDoubt(kind, row, { date, name, text, amount, debit, credit }, choices) {
-  const first = (/** @type {(number | undefined)[]} */ ...some) => some.map((i) => cellOf(row, i)).find(Boolean)?.slice(0, 22)
-  return { id: `${kind}:${row.line}-${digest(row.cells.join('|')).slice(-3)}`, kind, row: row.line, choices,
-    text: [first(date), first(name, text), first(amount, debit, credit)].filter(Boolean).join(' · ') }
+/** The date, the words and the amount of a row. @param {Row} row @param {Columns} columns */
+export function rowText(row, columns) {
+  const date = cellOf(row, columns.date)
+  const words = cellOf(row, columns.name) || cellOf(row, columns.text) || row.cells.find((cell) => cell !== date && hasWords(cell))
+
+  return [date, words, amountOf(row, columns, {}).written].filter(Boolean).map((cell) => cell?.slice(0, 22)).join(' · ')
 }
+
+/** An answer about a row holds for that row alone, so its id has the row's digest.
+ * @param {Doubt['kind']} kind @param {Row} row @param {Columns} columns @param {string[]} choices @returns {Doubt} */
+export const rowDoubt = (kind, row, columns, choices) =>
+  ({ id: `${kind}:${row.line}-${digest(row.cells.join('|')).slice(-3)}`, kind, row: row.line, choices, text: rowText(row, columns) })

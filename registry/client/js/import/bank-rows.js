@@ -11,6 +11,7 @@ import { isDate } from './dates.js'
 /**
  * @typedef {object} Table
  * @property {string[]} header
+ * @property {string[]} [key] the one row of the header on which stored ids depend
  * @property {Row[]} titles the rows between the header and the last transaction above it
  * @property {Row[]} rows
  * @property {Bank} [bank]
@@ -26,6 +27,16 @@ const accountName = /^(iban )?(auftrags)?konto(nummer)?$|^(account|card)( number
 
 /** @param {Row} row @param {number} [column] */
 export const cellOf = ({ cells }, column = -1) => (column < 0 ? '' : cells[column] ?? '')
+
+/** @param {Row} row */
+export const namesTotal = ({ cells }) => cells.some((cell) => /^((grand |sub)?total[est]?|summ[ae]|gesamt\w*|turnover)\W*$/i.test(cell))
+
+/** @param {string} cell */
+export const isBlank = (cell) => /^[-–—]*$/.test(cell)
+
+/** @param {string} cell */
+export const hasWords = (cell) => /\p{L}{2}/u.test(cell) && !isDate(cell) && !readCurrency(cell) && !directionOf(cell) &&
+  !/^\S*\d{4}\S*$/.test(cell.slice(0, 60)) && !splitAmount(cell)
 
 /** The column with her account's number, or -1. @param {string[]} header */
 export const accountColumn = (header) => header.findIndex((name) => accountName.test(plainName(name)))
@@ -108,20 +119,28 @@ export function amountOf(row, columns, settled) {
   return { written, amount }
 }
 
+/** Returns a test for rows that a known bank marks as not counting. @param {Table} table */
+export function markedTest({ header, bank }) {
+  const [name = '|', values, reason] = bank?.leave ?? []
+  const column = header.map(plainName).indexOf(name)
+
+  return (/** @type {Row} */ row) => (column >= 0 && values?.test(cellOf(row, column)) ? reason : undefined)
+}
+
 /**
  * Returns a test for rows that their words leave out. A row is 'named' if it has a date and an amount, and calls itself a balance.
  * @param {Table} table @param {Columns} columns
  * @returns {(row: Row) => LeftOutReason | 'named' | undefined}
  */
-export function leftOutTest({ header, bank, isPending }, columns) {
-  const [name = '|', values, reason] = bank?.leave ?? [], column = header.map(plainName).indexOf(name)
+export function leftOutTest(table, columns) {
+  const whyMarked = markedTest(table)
   return (row) => {
     const { cells } = row, date = cellOf(row, columns.date), status = readStatus(cellOf(row, columns.status))
     if (status === 'pending' || pending.test(date)) return 'pending'
     if (status === 'cancelled') return 'cancelled'
-    if (column >= 0 && values?.test(cellOf(row, column))) return reason
+    if (whyMarked(row)) return whyMarked(row)
     const dated = isDate(date), named = cells.some(namesBalance)
-    if (dated && isPending) return 'pending'
+    if (dated && table.isPending) return 'pending'
     if (dated && !named) return
     const hasAmount = amountOf(row, columns, {}).amount !== undefined
     if (named) return dated && hasAmount ? 'named' : 'no_transaction'

@@ -1,7 +1,7 @@
 // Finds the columns of a bank's table that may say whether a row is booked, and lists the words to ask about.
 import { readCurrency } from './amounts.js'
 import { isUnwanted, namesWords } from './bank-columns.js'
-import { cellOf, wordId } from './bank-rows.js'
+import { cellOf, isBlank, wordId } from './bank-rows.js'
 import { columnNames, directionOf, isUnbooked, paymentType, readStatus } from './bank-words.js'
 import { plainName } from './csv.js'
 import { isDate } from './dates.js'
@@ -33,7 +33,7 @@ function groupsOf(rows, column) {
 }
 
 /** @param {string} word */
-const isFilled = (word) => !/^[-–—]*$/.test(word)
+const isFilled = (word) => !isBlank(word)
 
 /** @param {string} word */
 const canBeStatus = (word) =>

@@ -1,12 +1,10 @@
 // Chooses the columns for the names and the text of a record. Stored ids depend on the columns of guessColumns, so those
 // stay as they are, and the choice here changes only a record's words.
-import { readCurrency } from './amounts.js'
 import { filledCells, isUnwanted, namesRole } from './bank-columns.js'
-import { amountOf, cellOf } from './bank-rows.js'
+import { amountOf, cellOf, hasWords } from './bank-rows.js'
 import { looksLikeStatus } from './bank-status.js'
-import { columnNames, directionOf } from './bank-words.js'
+import { columnNames, kindWord } from './bank-words.js'
 import { overflows, plainName } from './csv.js'
-import { isDate } from './dates.js'
 import { withoutNumbers } from './words.js'
 
 /** @import { Entry } from './bank.js' */
@@ -14,10 +12,6 @@ import { withoutNumbers } from './words.js'
 /** @import { Row } from './csv.js' */
 /** @import { Columns, WordColumns } from './index.js' */
 /** @import { Tally } from './tally.js' */
-
-/** @param {string} cell */
-const hasWords = (cell) => /\p{L}{2}/u.test(cell) && !isDate(cell) && !readCurrency(cell) && !directionOf(cell) &&
-  !/^\S*\d{4}\S*$/.test(cell.slice(0, 60))
 
 /** @param {string} name plain */
 const namesText = (name = '') => !isUnwanted(name) && (namesRole('text', name) || columnNames.text.test(name))
@@ -132,7 +126,29 @@ function textColumns({ names, rows, variety, free }, { text }, hasParty) {
   const better = isConstant || filled === 0 ? candidates.find((i) => variety[i] > variety[text]) : undefined
   if (better !== undefined) return [better, text]
 
+  // Where rows run on beyond the header, wordReader joins the columns.
+  const mayBeKind = filled * 2 > Math.min(rows.length, 200) && !rows.some((row) => overflows(row, names.length))
+  const telling = mayBeKind ? candidates.find((i) => tellsMore({ names, rows, variety, free }, i, text)) : undefined
+  if (telling !== undefined) return [telling, text]
+
   return rows.every((row) => cellOf(row, text)) ? undefined : [text, ...named]
+}
+
+/** Whether a column tells payments apart, where the guessed text has only their kind.
+ * @param {Survey} survey @param {number} column @param {number} text */
+function tellsMore({ names, rows, variety }, column, text) {
+  const wordsIn = (/** @type {number} */ i) => filledCells(rows, i).flatMap((cell) => plainName(cell).match(/\p{L}{2,}/gu) ?? [])
+  const areKinds = (/** @type {string[]} */ words) => words.filter((word) => kindWord.test(word)).length * 3 >= words.length * 2
+  const guessed = wordsIn(text)
+  const own = wordsIn(column)
+  if (guessed.length === 0 && !namesText(names[text])) return true
+  if (variety[column] < variety[text] || areKinds(own)) return false
+  if (areKinds(guessed) || columnNames.category.test(names[text])) return true
+
+  // A few shops repeat too, so the other column must say more. Numbers, as in a reference, say nothing.
+  const extendsName = names[text] !== '' && names[column].includes(names[text])
+  const repeats = variety[column] >= (extendsName ? variety[text] + 1 : variety[text] * 2)
+  return repeats && own.length >= guessed.length && new Set(own).size > new Set(guessed).size
 }
 
 /**

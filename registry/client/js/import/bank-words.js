@@ -60,13 +60,26 @@ export const columnNames = {
     '(deb[ie]to? ?[ck]redito?|[ck]redito? ?deb[ie]to?)( indicator)?'),
   balance: /balance|\bbal$|saldo|solde|kontostand|guthaben|zustatek|egyenleg|остаток/,
   fee: oneOf('fees?|charges?|commission[ei]?|gebuhr(en)?|frais|comision|kosten|prowizja|opłata'),
+  rate: /\brate\b|(exchange|fx|currency)rate|kurs(i|si)?\b|\bkurz\b|koers\b|\bcours\b|\btaux\b|cambio|arfolyam|курс/,
+  /** The shop's amount or currency. "Local" can mean either side. */
+  foreign: /origin|\borig\b|urspr|oorspr|foreign|fremd|vreemd|puvodni|etranger|extranjer|estera|^currency ?amount|valutabel|utl\w* belopp/,
+  /** The account's amount or currency. */
+  billed: /billed|billing|settle|(account|card|home) (currency|amount)|abrechnung|kontowahrung|rachunku|счета/,
+  /** A part of the amount, in the same currency. */
+  part: /\b(tax|vat|mwst|tip|net|netto|gross|brutto|fees?|cashback)\b/,
+  booking: /book(ing|ed)? ?date|post(ing|ed)? ?date|date posted|^buchung|boekdatum|bo[kg]f.r|comptab|contab|ksiegowania|zauct|обработки/,
   /** Numbers that are not meant to change the account. */
-  aside: /original|ursprung|oorspr|foreign|fremd|local|puvodni|\brate\b|kurs|koers|cours|\btax|\bvat\b|limit|time|zeit/,
+  aside: /original|ursprung|oorspr|foreign|fremd|local|puvodni|\btax|\bvat\b|limit|time|zeit/,
 }
 
 /** Words for a kind of payment. A column that has one is no status. */
 export const paymentType = new RegExp('^(card|pos|atm|visa|transfer|purchase|sale|fee|direct debit|standing order|karte|' +
   'kartenzahlung|uberweisung|lastschrift|dauerauftrag|virement|prelevement|compra|transferencia|bonifico|przelew)( payment)?$')
+
+/** A word that says how a payment was made, and nothing about its party or purpose. */
+export const kindWord = oneOf('card|debit|credit|pos|atm|visa|mastercard|maestro|sepa|transfer|purchase|payment|direct|standing|order',
+  'withdrawal|deposit|online|karte(nzahlung)?|uberweisung|\\w*lastschrift|gutschrift|dauerauftrag|carte|paiement|virement|prelevement',
+  'compra|tarjeta|pago|recibo|transferencia|carta|pagamento|bonifico|addebito|betaling|overboeking|incasso|przelew|kortkop|varekjøp')
 
 export const opening = new RegExp('(opening|beginning|starting|previous) balance|balance brought forward|(anfangs|begin)saldo|' +
   'alter kontostand|saldo (anterior|inicial|iniziale|poczatkowe)|solde (initial|precedent)|ancien solde')
@@ -82,6 +95,19 @@ export const isBalanceLabel = (text) => namesBalance(text) && whole.test(plainNa
 /** Whether a cell calls its row a balance or a turnover. @param {string} text as written */
 export const namesBalance = (text) =>
   english.test(text) || (/s ?[ao] ?l ?d|balance|turnover/i.test(text) && whole.test(plainName(text)))
+
+const carried = {
+  sum: /balance|saldo|solde|kontostand|skyldig|skuld|owed|outstanding|zustatek|остаток/,
+  earlier: new RegExp('previous|prior|\\blast\\b|forward|carried|\\bb f\\b|vortrag|ubertrag|vormonat|vorig|vorherig|letzte|forrige|' +
+    'foregaende|in[dn]?gaende|preced|anterior|report|riport|poprzedni|pocatecni|входящий'),
+  payment: /pay|paid|interest|fee|zahlung|ausgleich|zins|betal|rente|ranta|paiement|reglement|pag[oa]|interes|juros/,
+}
+
+/** Whether a text speaks of what an earlier statement has left. @param {string} text as written */
+export function namesCarried(text) {
+  const words = plainName(text)
+  return carried.sum.test(words) && carried.earlier.test(words) && !carried.payment.test(words)
+}
 
 /** What only a card's statement has, in its titles and header, or in a payment's text. */
 export const card = {

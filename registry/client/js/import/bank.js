@@ -17,6 +17,7 @@ import { withoutNumbers } from './words.js'
  * @property {string} written the amount
  * @property {Amount} [amount] if it can be read
  * @property {string} [currency]
+ * @property {string} [shopCurrency] of a purchase whose amount is in the account's
  * @property {string} [payee] the other party, if money leaves
  * @property {string} [payer] the other party, if money arrives
  * @property {string} [text]
@@ -96,6 +97,8 @@ export async function addTransactions(entries, tally, known) {
     if (out === undefined) return tally.fail(row, 'direction', written, written)
     if (!code) return tally.fail(row, 'currency', entry.currency, written)
     if (amount.direction === 'credit' && amount.sign === '-' && !entry.confirmed) tally.note('minus', row)
+    if (code !== (tally.answered.currency ?? code)) tally.note('currency', row, code)
+    if (code !== (entry.shopCurrency ?? code)) tally.omitted.add(`${bookingDate} ${Number(value)} ${entry.shopCurrency}`)
     if (!entry.confirmed) tally.unconfirmed.add(code)
     tally.cover(bookingDate)
     const signed = out && value !== '0' ? `-${value}` : value

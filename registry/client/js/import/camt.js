@@ -94,7 +94,8 @@ function entryOf(values, row) {
   const namesOther = owner && others.length === 1 && (others[0] || isReversal)
 
   return {
-    row, date: one(values.date).slice(0, 10), valueDate: one(values.valueDate).slice(0, 10), written: one(values.amount),
+    row, date: one(values.date ?? values.valueDate).slice(0, 10), valueDate: one(values.valueDate).slice(0, 10),
+    written: one(values.amount),
     amount: amount && { ...amount, direction: readDirection(one(values.direction)) }, currency: one(values.currency),
     payee, payer, words: namesOther ? { payee: others[0], payer: others[0] } : undefined,
     text: values.text?.join(' ') ?? one(values.note), account: one(values.account), reference: one(values.reference),

@@ -100,7 +100,7 @@ export async function readTable(texts, delimiter) {
 
 /** The first rows of a file as each delimiter splits them, the likeliest first. @param {string} head */
 export function previews(head) {
-  const lines = `${head}\n`.split(/(?<=[\r\n])/, 400)
+  const lines = `${head}\n`.split(/(?<=[\r\n])/, 1000)
   return ['\t', ';', '|', ','].filter((delimiter) => head.includes(delimiter)).map((delimiter) => {
     /** @type {Row[]} */
     const rows = []

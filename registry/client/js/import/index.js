@@ -44,25 +44,31 @@ export { limits }
  *
  * @typedef {object} Doubt What a bank's file leaves open, and no balance decides. Ask her, or at least show it.
  * @property {string} id
- * @property {'status' | 'direction' | 'column' | 'row' | 'table' | 'balance'} kind an unknown word for a status or a direction;
- *   an unused column with money; a row that may be a balance; the sign in a further table; balances that no reading agrees with
+ * @property {'status' | 'direction' | 'column' | 'row' | 'table' | 'balance' | 'currency' | 'undated'} kind
+ *   an unknown word for a status or a direction;
+ *   an unused column with money; a row that may be a balance; the sign in a further table; balances that no reading agrees with;
+ *   whether a column of currencies is that of the amount; rows without a booking date
  * @property {string} [file]
  * @property {number} row the first that it concerns
  * @property {string} text the word, the column's name, an amount, or what the row says
  * @property {string[]} choices
  * @property {boolean} [firm] nothing can be assumed, so settled is open until she answers
+ * @property {boolean} [optional] show it, but she need not answer
+ * @property {number} [count] of the rows that it concerns, for row and undated
+ * @property {string} [currency] the one that the row's amount may be in
  * @property {string} [assumed] the choice that the records go by
  * @property {string} [answer] hers
  *
  * @typedef {object} Note A guess or a finding that she must be shown.
- * @property {'sign' | 'card' | 'minus' | 'types' | 'gap' | 'encoding' | 'sheets' | 'name'} kind
+ * @property {'sign' | 'card' | 'minus' | 'types' | 'gap' | 'encoding' | 'sheets' | 'name' | 'currency'} kind
  *   sign is guessed from most rows; card is the same in
  *   what looks like a card's statement; minus takes credits with a minus for money that arrives; types takes the directions of an
  *   OFX file from its types; gap is a balance that differs, among others that agree; encoding says that letters may be wrong;
- *   sheets is a payment that an earlier sheet has too, and both count; name is one name on all rows, which may be her own
+ *   sheets is a payment that an earlier sheet has too, and both count; name is one name on all rows, which may be her own;
+ *   currency is a row that names another currency than her answer
  * @property {string} file
  * @property {number} row 1 if it concerns the whole file
- * @property {string} [text] for encoding, a word that looks wrong; for name, the name
+ * @property {string} [text] for encoding, a word that looks wrong; for name, the name; for currency, the row's
  *
  * @typedef {object} Sums The transactions of one currency.
  * @property {string} currency
@@ -108,7 +114,8 @@ export { limits }
  * @property {Unread[]} unread
  * @property {Sums[]} sums of transactions
  * @property {[string, string][]} spans the first and the last day of each file with transactions
- * @property {Set<string>} omitted the day and the size of each amount that is left out, such as "2026-03-31 1649.25"
+ * @property {Set<string>} omitted the day and the size of each amount that is left out, such as "2026-03-31 1649.25".
+ *   With a currency behind it, the amount counts, but not in that currency
  * @property {Note[]} notes
  * @property {Questions} [questions] for bank files and Netflix, and for Amazon if a spreadsheet has left a form ambiguous
  *
@@ -133,7 +140,7 @@ export { limits }
  * sheets of workbooks.
  *
  * It throws a Refusal with the name of the file in its member file. The reason is one of unknown_kind, empty, spreadsheet,
- * no_transactions, damaged, too_large, too_many_rows, too_long, too_deep, doctype, zip_nested, or of those of readZip.
+ * no_transactions, no_table, damaged, too_large, too_many_rows, too_long, too_deep, doctype, zip_nested, or of those of readZip.
  * Its member format names a bank's format that has no reader: XLS, MT940, QIF, PDF or CAMT.054.
  * @param {Iterable<Blob & {name?: string}>} files
  * @param {Options} [options]

@@ -1,7 +1,7 @@
 // Finds the exports in a file, a ZIP or a workbook, and the reader for each.
 import { isZip, readZip } from '../zip.js'
 import { amazon } from './amazon.js'
-import { bankCSV, unnamedBankCSV } from './bank-csv.js'
+import { bankCSV, sparseBankCSV, unnamedBankCSV } from './bank-csv.js'
 import { pendingTitle } from './bank-words.js'
 import { camt } from './camt.js'
 import { plainName, previews } from './csv.js'
@@ -19,6 +19,10 @@ import { isWorkbook, readWorkbook } from './xlsx.js'
 
 /** The shapes of the services. All other kinds are a bank's. @type {Partial<Record<Kind, string>>} */
 export const services = { amazon: 'purchase', spotify: 'listening', netflix: 'viewing' }
+
+/** The layouts of tables, by how surely a file is one. Only a file that she has chosen herself may lack a known header. */
+const named = [amazon, netflix, bankCSV]
+const layoutsByRank = [named, [unnamedBankCSV], [sparseBankCSV]]
 
 /**
  * The file itself, or the exports in it.
@@ -40,7 +44,7 @@ export async function inputsOf(file, ignored, run) {
   const format = unsupportedFormat(head)
   if (format) throw formatRefusal(format, isCompoundFile(head.bytes) ? 'spreadsheet' : 'unknown_kind')
 
-  const reader = recognise(head.text, true)
+  const reader = recognise(head.text, layoutsByRank.flat())
   if (reader) return [{ name, size: file.size, stream: () => file.stream(), ...reader }]
 
   // Many banks give a web page the name of an Excel file.
@@ -64,13 +68,13 @@ function unsupportedFormat({ bytes, text }) {
   if (/[<:]BkToCstmrDbtCdtNtfctn/.test(start)) return 'CAMT.054'
 }
 
-/** @param {string} head @param {boolean} loose whether she has chosen this very file @returns {Reader | undefined} */
-function recognise(head, loose) {
+/** @param {string} head @param {typeof named} layouts @returns {Reader | undefined} */
+function recognise(head, layouts) {
   if (head.slice(0, 1024).split('\0').length > 2 || head.startsWith('%PDF')) return
   const reader = ofx(head) ?? camt(head) ?? spotify(head)
   if (reader || /^\s*[<{]|^\s*\[\s*[[{]/.test(head)) return reader
   const tables = previews(head)
-  for (const layout of loose ? [amazon, netflix, bankCSV, unnamedBankCSV] : [amazon, netflix, bankCSV]) {
+  for (const layout of layouts) {
     for (const { rows, delimiter } of tables) {
       const found = layout(rows, delimiter)
       if (found) return found
@@ -91,7 +95,7 @@ async function zipInputs(entries, ignored, run) {
     nested ||= isZip(head.bytes)
     format ??= unsupportedFormat(head)
 
-    const reader = recognise(head.text, false)
+    const reader = recognise(head.text, named)
     if (reader) inputs.push({ ...entry, ...reader })
     else ignored.push(entry.name)
   }
@@ -107,28 +111,32 @@ async function zipInputs(entries, ignored, run) {
   throw format ? formatRefusal(format) : refusal('unknown_kind')
 }
 
+const twoNumbersInARow = /^[^\d\n]*\d[^\t\n]*\t[^\d\n]*\d/m
+
 /** One input for each sheet. @param {string} file @param {Entry[]} entries @param {string[]} ignored @param {Run} run */
 async function sheetInputs(file, entries, ignored, run) {
   const sheets = await readWorkbook(entries, run)
   if (sheets.length === 0) throw refusal('empty')
 
   const found = []
+  let mayHaveRows = false
   for (const { name: title, csv, numerals } of sheets) {
     await run.rest()
     const name = sheets.length > 1 ? `${file} [${oneLine(title, 40)}]` : file
     const isPending = sheets.length > 1 && pendingTitle.test(plainName(title))
 
     const head = csv && !isPending ? (await headOf(csv.stream())).text : ''
-    const named = recognise(head, false)
-    found.push({ name, csv, numerals, named, reader: named ?? recognise(head, true) })
+    const rank = layoutsByRank.findIndex((layouts) => recognise(head, layouts))
+    found.push({ name, csv, numerals, rank, reader: recognise(head, layoutsByRank[rank] ?? []) })
+    if (rank < 0) mayHaveRows ||= !csv || twoNumbersInARow.test(await csv.text())
   }
 
   // Sheets of totals and balances have dates and amounts too, so a header that names its columns wins.
-  const anyNamed = found.some(({ named }) => named)
+  const bestRank = Math.min(...found.filter(({ reader }) => reader).map(({ rank }) => rank))
   const inputs = []
   const payments = new Map()
-  for (const { name, csv, numerals, named, reader } of found) {
-    if (!csv || !reader || (anyNamed && !named)) {
+  for (const { name, csv, numerals, rank, reader } of found) {
+    if (!csv || !reader || rank > bestRank) {
       ignored.push(name)
       continue
     }
@@ -138,6 +146,6 @@ async function sheetInputs(file, entries, ignored, run) {
     inputs.push({ name, size: csv.size, stream: () => csv.stream(), numerals, counts, ...reader })
   }
 
-  if (inputs.length === 0) throw refusal('no_transactions')
+  if (inputs.length === 0) throw refusal(mayHaveRows ? 'no_table' : 'no_transactions')
   return inputs
 }

@@ -23,6 +23,13 @@ const shifted = (date, days) => new Date(Date.parse(date) + days * 86_400_000).t
 /** Whether the export leaves this amount out, with its row or its column. @param {Part} part @param {Record<string, any>} record */
 const omits = ({ omitted }, { bookingDate, transactionAmount: { amount } }) => omitted?.has(`${bookingDate} ${Math.abs(amount)}`)
 
+/** @param {Record<string, any>} record */
+const dayAndSize = ({ bookingDate, transactionAmount }) => `${bookingDate} ${Math.abs(transactionAmount.amount)}`
+
+/** Whether a record has the account's amount of one of the export's rows, with the shop's currency.
+ * @param {Part} part @param {Record<string, any>} record */
+const hasShopCurrency = ({ omitted }, record) => omitted?.has(`${dayAndSize(record)} ${record.transactionAmount.currency}`)
+
 /** Whether the export would have this record. A row that it leaves out may lie beyond its transactions.
  * @param {Part} part @param {Record<string, any>} record */
 const covers = (part, record) =>
@@ -138,6 +145,8 @@ export class Known {
       return before - fresh.length
     }
     let alike = match(others, (record) => likenesses(record)[0]) + match(others, (record) => likenesses(record)[1])
+    const mispaired = own.filter((record) => hasShopCurrency(part, record))
+    alike += match(mispaired, dayAndSize)
     // With its day and words but another amount, it was pending, or read from another column. Two accounts may share such a pair.
     alike += match(shared.size > 0 ? own : own.filter((record) => omits(part, record)), dayAndWords)
     const worded = new Set(fresh.filter(hasWords).map(dayAndWords))
@@ -151,8 +160,9 @@ export class Known {
     const matched = new Set(own.filter((record) => !others.has(record) || reread.has(record)))
     const sameAccount = shared.size > 0 || part.source !== 'bank' ||
       ((alike > 0 || reread.size > 1) && matched.size * 2 >= own.length)
-    if (!sameAccount || own.length === 0) return { alike, near, lacking: [] }
+    if (!sameAccount || own.length === 0) return { alike, near, lacking: mispaired }
     const unseen = unseenTest(part, all)
-    return { alike, near, lacking: own.filter((record) => matched.has(record) || omits(part, record) || !unseen(record)) }
+    const lacking = own.filter((record) => matched.has(record) || omits(part, record) || hasShopCurrency(part, record) || !unseen(record))
+    return { alike, near, lacking }
   }
 }

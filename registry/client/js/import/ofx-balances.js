@@ -1,13 +1,10 @@
 // Finds the balances that some banks list among the transactions of an OFX statement.
 import { isBalanceLabel, namesBalance } from './bank-words.js'
-import { entryDoubt, reconcile } from './statement.js'
+import { entryDoubt, maxSuspects, reconcile, warnOfBalances } from './statement.js'
 
 /** @import { Entry } from './bank.js' */
 /** @import { Line, Statement } from './statement.js' */
 /** @import { Tally } from './tally.js' */
-
-/** More lines than this that call themselves a balance are the balances of days. */
-const maxSuspects = 6
 
 /** @param {Entry} entry */
 const wordsOf = ({ payee = '', text = '' }) => [payee.trim(), text.trim()].filter(Boolean)
@@ -85,14 +82,17 @@ function withoutPayments(named, statement, tally) {
   }
 
   const suspects = unexplained()
-  for (const line of suspects) {
-    const labelled = isLabelled(line.entry)
-    if (labelled && (!line.entry.reference || suspects.length > maxSuspects)) continue
+  const isLikely = (/** @type {Line} */ { entry }) => isLabelled(entry) && (!entry.reference || suspects.length > maxSuspects)
+  for (const line of suspects.filter((line) => !isLikely(line)))
+    if (ask(line, isLabelled(line.entry) ? 'balance' : 'payment', tally) === 'payment') balances.delete(line)
 
-    if (ask(line, labelled ? 'balance' : 'payment', tally) === 'payment') balances.delete(line)
-  }
+  const likely = suspects.filter((line) => isLikely(line) && line.value !== 0)
+  for (const line of warnOfBalances(likely, ({ entry }) => wordsOf(entry).join(), doubtOf, tally)) balances.delete(line)
   return balances
 }
 
+/** @param {Line} line */
+const doubtOf = ({ entry }) => entryDoubt('row', entry, ['balance', 'payment'])
+
 /** @param {Line} line @param {string} assumed @param {Tally} tally */
-const ask = ({ entry }, assumed, tally) => tally.doubt(entryDoubt('row', entry, ['balance', 'payment']), assumed) ?? assumed
+const ask = (line, assumed, tally) => tally.doubt(doubtOf(line), assumed) ?? assumed

@@ -25,6 +25,8 @@ const messages = {
   empty: 'the file is empty: download it again',
   spreadsheet: 'this is an office document other than XLSX: save it as XLSX or CSV',
   no_transactions: 'the file has no transactions: download it again, or for another period',
+  no_table: 'no visible sheet of booked payments has a date and an amount in its first rows: ' +
+    'unhide the sheet, delete the rows above the table, or format the dates as dates',
   damaged: 'the file is incomplete or damaged: download it again',
   too_large: `an import takes ${limits.size / MiB} MiB, ${limits.workbook / MiB} MiB in an unpacked XLSX file, ` +
     `and ${limits.table / MiB} MiB in a table: import less at a time`,

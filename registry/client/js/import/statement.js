@@ -83,3 +83,31 @@ export function entryDoubt(kind, { row, date, payee, text, written }, choices) {
   const summary = [readDate(date), (payee?.trim() || text?.trim())?.slice(0, 22), written].filter(Boolean).join(' · ')
   return { id: `${kind}:${row}-${digest(summary).slice(-3)}`, kind, row, text: summary, choices }
 }
+
+/** More rows than this that call themselves a balance are the balances of days or pages. */
+export const maxSuspects = 6
+
+/**
+ * Warns of rows that are left out as balances without proof, and returns those that she keeps. Many rows with the same words
+ * share one doubt.
+ * @template T
+ * @param {T[]} rows @param {(row: T) => string} wordsOf @param {(row: T) => Doubt} doubtOf @param {Tally} tally
+ */
+export function warnOfBalances(rows, wordsOf, doubtOf, tally) {
+  /** @type {Map<string, T[]>} */
+  const byWords = new Map()
+  for (const row of rows) {
+    const words = wordsOf(row).replace(/\d/g, '')
+    if (!byWords.has(words)) byWords.set(words, [])
+    byWords.get(words)?.push(row)
+  }
+
+  const kept = []
+  for (const alike of byWords.values()) {
+    for (const group of alike.length > maxSuspects ? [alike] : alike.map((row) => [row])) {
+      const answer = tally.doubt({ ...doubtOf(group[0]), count: group.length, optional: true }, 'balance')
+      if (answer === 'payment') kept.push(group)
+    }
+  }
+  return kept.flat()
+}

@@ -110,3 +110,14 @@ test('a file that was read from the wrong column is not added twice, and the off
   assert.match(`${done.stdout}${done.stderr}exit ${done.status}`, /added 1 [^]*Took back 1 .*\nexit 0$/)
   assert.deepEqual(readFileSync(march, 'utf8').match(/-\d+\.00|her own note/g), ['-700.00', 'her own note', '-81.00'])
 })
+
+test('a currency is asked for, and a record with the wrong one can be taken back', () => {
+  write('inn', 'Date,Text,Amount,Currency,Rate\n2026-03-02,Inn,-18.00,USD,0.90\n')
+  const line = 'inn --out trip --currency EUR'
+  run(line, 2, /QUESTION: .*Is USD the currency of the amount in the row "2026-03-02 · Inn · -18.00".* currency:4-3=yes or no/)
+  run(`${line} --answer currency:4-3=yes`, 0, /WARNING: inn:2: the file names the currency USD/)
+
+  const said = run(`${line} --answer currency:4-3=no`, 2, /wrong currency.*\n.*-18.00 USD Inn/)
+  run(`${line} --answer currency:4-3=no ${/--take-back \w+/.exec(said)[0]}`, 0, /Took back 1 /)
+  assert.deepEqual(readFileSync(join(dir, 'trip/transaction/2026-03.bank.ndjson'), 'utf8').match(/EUR|USD/g), ['EUR'])
+})

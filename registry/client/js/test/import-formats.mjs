@@ -28,10 +28,10 @@ test('OFX balances are no transactions, and check the sums', async () => {
   assert.deepEqual([right.amounts, right.confirmed, right.findings], ['-30.00 -5.00', true, []])
 
   const short = [rows[0], rows[2]]
-  assert.deepEqual((await read(ofxFile(short, { ledger: 65 }))).findings, ['balance'])
+  assert.deepEqual((await read(ofxFile(short, { ledger: 65 }))).findings, ['row', 'balance'])
 
   const later = await read(ofxFile(short, { ledger: 65, asOf: '20260420' }))
-  assert.deepEqual([later.confirmed, later.findings], [false, []])
+  assert.deepEqual([later.confirmed, later.findings], [false, ['row']])
 })
 
 test('OFX of one day may begin with its closing balance', async () => {

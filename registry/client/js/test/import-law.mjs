@@ -1,47 +1,80 @@
 // An import is right, or says that it is not sure. Run: node import-law.mjs [LAYOUTS [SEED]].
+// EARLIER_CLIENT may name the client's folder of an earlier release. What that imports rightly must keep its ids, and get no new question.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { pathToFileURL } from 'node:url'
 import { readExport } from '../import/index.js'
 import { seeded } from './exports.js'
 import { drawLayout } from './layouts.js'
 import { drawCAMT, drawOFX } from './statements.js'
 
 const count = Number(process.argv[2] ?? 2000), below = seeded(Number(process.argv[3] ?? 1))
+const maxCompared = 500
+const earlier = process.env.EARLIER_CLIENT && await import(pathToFileURL(`${process.env.EARLIER_CLIENT}/import/index.js`))
 
 /** Imports a layout, and answers truly what is asked. She turns the sign round only if the summary names it as a guess. */
-async function play({ text, file = text, truth, settle }) {
+async function play({ text, file = text, truth, settle }, read = readExport) {
   const answers = { settled: {} }, asked = new Set()
   for (let round = 0; round < 8; round++) {
-    const { parts: [part] } = await readExport([new Blob([file])], { answers: new Proxy({}, { get: () => answers }) })
+    const { parts: [part] } = await read([new Blob([file])], { answers: new Proxy({}, { get: () => answers }) })
     const { open, unsure, doubts = [] } = part.questions, unanswered = doubts.filter(({ answer }) => !answer)
     const guessed = part.notes.some(({ kind }) => kind === 'sign' || kind === 'card')
     const questions = [...open.filter((name) => name !== 'settled'), ...unsure ? ['columns'] : [], ...guessed ? ['sign'] : []]
     if (questions.length + unanswered.length === 0) return { part, asked }
     for (const name of questions) answers[name] = truth[name]
     for (const doubt of unanswered) answers.settled[doubt.id] = settle(doubt)
-    for (const name of [...questions, ...unanswered.map(({ kind }) => kind)]) asked.add(name)
+    for (const name of [...questions, ...unanswered.filter(({ optional }) => !optional).map(({ kind }) => `doubt ${kind}`)]) asked.add(name)
   }
   assert.fail(`the questions do not end:\n${text}`)
 }
 
 const withoutZeros = (days) => Object.entries(days).filter(([, sum]) => sum !== 0).map(([day, sum]) => `${day} ${sum}`).sort()
 
+const recordsOf = (part) => [...part.months.values()].flat()
+
+function daysOf(part) {
+  const days = {}
+  for (const { bookingDate, transactionAmount: { amount, currency } } of recordsOf(part)) {
+    const day = currency === 'EUR' && bookingDate.startsWith('2026-03') ? Number(bookingDate.slice(8)) : bookingDate + currency
+    days[day] = (days[day] ?? 0) + Math.round(amount * 100)
+  }
+  return days
+}
+
+const isRight = (part, layout) => String(withoutZeros(daysOf(part))) === String(withoutZeros(layout.days))
+
+/** Says what has changed for a layout that the earlier release has imported rightly, with no question about columns or rows. */
+async function changeSinceEarlier(layout, part, asked) {
+  const before = await play(layout, earlier.readExport).catch(() => undefined)
+  const isPlain = before && ![...before.asked].some((name) => /^(columns|doubt)/.test(name))
+  if (!isPlain || before.part.unread.length > 0 || !isRight(before.part, layout)) return undefined
+
+  const ids = new Set(recordsOf(part).map(({ id }) => id))
+  if (recordsOf(before.part).some(({ id }) => !ids.has(id))) return 'its ids have changed'
+
+  const added = [...asked].filter((name) => !before.asked.has(name) && name !== 'doubt currency')
+  return added.length > 0 ? `it has new questions: ${added}` : undefined
+}
+
 async function playAll(draw, count) {
   let refused = 0, askedForColumns = 0, confirmed = 0
   const wrong = []
   for (let i = 0; i < count; i++) {
-    const layout = await draw(below), { part, asked } = await play(layout), days = {}
-    for (const { bookingDate, transactionAmount: { amount, currency } } of [...part.months.values()].flat()) {
-      const day = currency === 'EUR' && bookingDate.startsWith('2026-03') ? Number(bookingDate.slice(8)) : bookingDate + currency
-      days[day] = (days[day] ?? 0) + Math.round(amount * 100)
-    }
-    const isExact = String(withoutZeros(days)) === String(withoutZeros(layout.days)), isConfirmed = part.sums[0]?.confirmed
+    const layout = await draw(below)
+    const { part, asked } = await play(layout)
+    const days = daysOf(part)
+    const isExact = isRight(part, layout)
+    const isConfirmed = part.sums[0]?.confirmed
+
+    const change = earlier && i < maxCompared && await changeSinceEarlier(layout, part, asked)
+    if (change) wrong.push(`layout ${i}\n${layout.text}${change}`)
+
     // An unread row, and a balance that differs, are named with their row. She need not go on after them.
-    if (part.unread.length > 0 || (!isExact && asked.has('balance'))) refused++
+    if (part.unread.length > 0 || (!isExact && asked.has('doubt balance'))) refused++
     else if (!isExact) {
       wrong.push(`layout ${i}\n${layout.text}got  ${withoutZeros(days)}\nwant ${withoutZeros(layout.days)}\nasked ${[...asked]}`)
     }
-    askedForColumns += Number(asked.has('columns') || asked.has('column'))
+    askedForColumns += Number(asked.has('columns') || asked.has('doubt column'))
     confirmed += Number(Boolean(isConfirmed))
   }
   return { count, refused, askedForColumns, confirmed, wrong }

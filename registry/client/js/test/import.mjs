@@ -284,7 +284,7 @@ test('a row that cannot be read is named, and stops nothing', async () => {
       '2026-03-01,\x1b[2Jk\u202e,1,,EUR',
     'soon,l,1,,EUR'].join('\n'))
   assert.deepEqual(bank.failed,
-    ['2 date', '3 amount', '5 direction', '6 currency', '7 columns', '8 date', '9 direction', '10 amount', '12 date'])
+    ['2 date', '3 amount', '5 direction', '6 currency', '7 columns', '9 direction', '10 amount', '12 date'])
   assert.deepEqual(bank.lines, ['2026-03-01|-1.00|EUR|[2Jk'])
   const flagged = await read('Date,Amount EUR,\n2026-03-01,1,D\n2026-03-01,2,D\n2026-03-01,-3,D\n2026-03-01,4,C\n2026-03-01,-5,C')
   assert.deepEqual([flagged.failed, flagged.count], [['4 direction', '6 direction'], 3])

@@ -21,6 +21,18 @@ const languages = [
   return { names: Object.fromEntries(roles.map((role, i) => [role, names[i]])), marks, states, labels }
 })
 
+/** The headings of the shop's amount and of the account's. @param {Record<string, string>} names */
+const foreignHeadings = ({ amount, billed }, unknown) =>
+  [[amount, billed], ['Original amount', amount], ['Currency Amount', amount], ['Local amount', amount], [unknown, amount]]
+
+/** Splits a header into two rows, as a bank does that merges cells. */
+function doubleHeader(roles, names, isTopHeavy) {
+  const isLower = (role) => role === 'debit' || role === 'credit' || (!isTopHeavy && (role === 'date' || role === 'text'))
+  const upper = roles.map((role) => (role === 'debit' ? names.amount : isLower(role) ? '' : names[role]))
+  const lower = roles.map((role) => (isLower(role) ? names[role] : ''))
+  return lower.some(Boolean) ? [upper, lower] : [upper]
+}
+
 /**
  * Returns the file, the true sum of each day, and her true answers.
  * @param {(n: number) => number} below
@@ -34,8 +46,14 @@ export async function drawLayout(below, asWorkbook = false) {
   const states = pick(language.states, language.states, [invented(), invented(), invented()], language.states.with(0, ''))
   const decimal = pick('.', ','), dateOrder = pick('dmy', 'mdy', 'ymd')
   const signs = pick('signed', 'signed', 'card', 'flag', ...names.debit ? ['split', 'split minus', 'credit minus'] : [])
-  const [hasFee, hasStatus, running] = [oneIn(4), oneIn(3), oneIn(2)], hasForeign = !signs.includes(' ') && signs !== 'split' && oneIn(5)
-  const ends = pick('', '', 'titles', 'rows', 'rows and turnovers'), isFiltered = running && !ends && oneIn(5)
+  const [hasFee, hasStatus, running] = [oneIn(4), oneIn(3), oneIn(2)]
+  const isSplit = /split|credit/.test(signs)
+  const hasForeign = oneIn(4)
+  const onlyAbroad = oneIn(3) // other rows have neither the shop's amount nor its currency
+  if (hasForeign) [names.shop, names.amount] = pick(...foreignHeadings(names, invented()).slice(Number(onlyAbroad || isSplit)))
+  names.rate = pick('Exchange rate', 'Kurs')
+
+  const ends = pick('', '', 'titles', 'rows', 'rows and turnovers', 'carried'), isFiltered = running && !ends && oneIn(5)
   const debt = signs === 'card' ? -1 : 1, opening = below(300_000) - 50_000
 
   let balance = opening, day = 1
@@ -46,6 +64,7 @@ export async function drawLayout(below, asWorkbook = false) {
     return { day: day += below(3), text: i === 2 && oneIn(8) ? 'Closing balance of loan' : `Shop ${'ABCDEFGHIJKLMNOP'[i]}`, value, fee,
       state, balance: state === 0 ? balance : undefined, foreign: hasForeign && oneIn(3) ? Math.round(value * 1.17) : undefined }
   })
+  if (oneIn(8)) pick(rows[0], rows.at(-1)).text = labels[1]
   if (isFiltered) rows.splice(1 + below(rows.length - 2), 1)
   const booked = rows.filter(({ state }) => state === 0), days = {}
   for (const row of booked) days[row.day] = (days[row.day] ?? 0) + row.value - row.fee
@@ -56,6 +75,10 @@ export async function drawLayout(below, asWorkbook = false) {
     rows.unshift({ day: 1, text: labels[0], value: opening, balance: opening, sums: true })
     for (const value of ends === 'rows' ? [] : [sumOf((v) => v < 0), sumOf((v) => v > 0)]) rows.push({ day, text: labels[2], value, sums: true })
     rows.push({ day, text: labels[1], value: balance, balance, sums: true })
+  }
+  if (ends === 'carried') {
+    const text = pick('Balance from last statement', 'Saldo fra forrige faktura', ...running ? [invented()] : [])
+    rows.unshift({ day: 1, text, value: opening, balance: opening, sums: true })
   }
   if (oneIn(2)) rows.reverse()
 
@@ -68,35 +91,39 @@ export async function drawLayout(below, asWorkbook = false) {
   const cells = {
     date: ({ day }) => ({ dmy: '_.03.2026', mdy: '03/_/2026', ymd: '2026-03-_' })[dateOrder].replace('_', String(day).padStart(2, '0')),
     text: ({ text }) => text,
-    amount: ({ value, foreign }) => signed(foreign ?? value),
+    amount: ({ value }) => signed(value),
     debit: ({ value }) => (value < 0 ? number(signs === 'split minus' ? value : -value) : ''),
     credit: ({ value }) => (value >= 0 ? number(signs === 'credit minus' ? -value : value) : ''),
     direction: ({ value }) => marks[Number(value >= 0)],
     fee: ({ fee = 0 }) => number(fee),
     balance: (row) => number(row.balance === undefined ? undefined : debt * row.balance),
-    currency: ({ foreign }) => (foreign ? 'USD' : 'EUR'),
-    billed: ({ value }) => signed(value),
+    currency: ({ foreign }) => (foreign ? 'USD' : hasForeign && onlyAbroad ? '' : 'EUR'),
+    shop: ({ value, foreign }) => (onlyAbroad && !foreign ? '' : signed(foreign ?? value)),
+    rate: ({ foreign }) => (foreign ? number(117) : ''),
     status: ({ state }) => states[state] ?? '',
   }
   if (typed) cells.date = ({ day }) => new Date(march(day))
-  const groups = [['date'], ['text'], /split|credit/.test(signs) ? ['debit', 'credit'] : hasForeign ? ['currency', 'amount', 'billed'] : ['amount'],
-    signs === 'flag' && ['direction'], hasFee && ['fee'], running && ['balance'], hasStatus && ['status'], !hasForeign && oneIn(2) && ['currency']]
+  const groups = [['date'], ['text'], isSplit ? ['debit', 'credit'] : ['amount'], hasForeign && ['shop'], hasForeign && oneIn(2) && ['rate'],
+    signs === 'flag' && ['direction'], hasFee && ['fee'], running && ['balance'], hasStatus && ['status'], (hasForeign || oneIn(2)) && ['currency']]
   const roles = groups.filter(Boolean).map((group) => [below(100), group]).sort(([a], [b]) => a - b).flatMap(([, group]) => group)
   const titles = ends === 'titles' ? [[labels[0], number(debt * opening)], [labels[1], number(debt * balance)]] : []
-  const header = roles.map((role) => names[role])
-  const lines = [...titles, header, ...rows.map((row) => roles.map((role) => cells[role](row))), ...oneIn(4) ? [['End of statement']] : []]
+  const prose = () => Array.from({ length: oneIn(8) ? 30 + below(50) : 0 }, () => [invented()])
+  const header = oneIn(5) ? doubleHeader(roles, names, oneIn(2)) : [roles.map((role) => names[role])]
+  const above = [...prose(), ...titles, ...header]
+  const lines = [...above, ...rows.map((row) => roles.map((role) => cells[role](row))), ...oneIn(4) ? [['End of statement']] : [], ...prose()]
   const sign = signs === 'card' || (signs === 'flag' && rows.every(({ value }) => value < 0)) ? 'spent' : 'received'
 
   /** Her true answer to a doubt. */
-  const settle = ({ kind, row, text }) => ({
+  const settle = ({ id, kind, row, text }) => ({
     status: text === states[0] ? 'booked' : 'unbooked',
     direction: text === marks[0] ? 'spent' : 'received',
-    column: { [names.fee]: 'fee', [names.billed]: 'amount' }[text] ?? 'ignore',
-    row: rows[row - titles.length - 2]?.sums ? 'balance' : 'payment',
+    column: { [names.fee]: 'fee', [names.amount]: 'amount' }[text] ?? 'ignore',
+    currency: id.endsWith(`-${roles.indexOf('shop') + 1}`) ? 'yes' : 'no',
+    row: rows[row - above.length - 1]?.sums ? 'balance' : 'payment',
     balance: 'ignore',
   })[kind]
-  const columns = Object.fromEntries(roles.map((role, i) => [role, i]).filter(([role]) => role !== 'balance' && role !== 'billed'))
-  if (hasForeign) Object.assign(columns, { amount: roles.indexOf('billed'), currency: undefined })
+  const columns = Object.fromEntries(roles.map((role, i) => [role, i]).filter(([role]) => !['balance', 'shop', 'rate'].includes(role)))
+  if (hasForeign) delete columns.currency
   const file = asWorkbook ? await xlsxFile({ lines }, { inline: oneIn(2), date1904: oneIn(4),
     dateFormat: pick(undefined, 'dd/mm/yyyy', 'm/d/yy h:mm'), numberFormat: pick('General', '#,##0.00;[Red]\\-#,##0.00') }) : undefined
   return { file, text: csv(lines, pick(',', ';', '\t', '|')), days, settle,

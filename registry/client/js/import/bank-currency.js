@@ -1,0 +1,237 @@
+// Pairs a table's amount with its currency. A purchase abroad has two amounts, the shop's and the account's, and a column of
+// currencies belongs to only one of them.
+import { readCurrency, splitAmount, valueOf } from './amounts.js'
+import { filledCells, isAmount, namesRate, namesRole } from './bank-columns.js'
+import { rowText, takenColumns } from './bank-doubts.js'
+import { amountOf, cellOf, headerCurrency } from './bank-rows.js'
+import { columnNames } from './bank-words.js'
+import { plainName } from './csv.js'
+
+/** @import { Amount } from './amounts.js' */
+/** @import { Row } from './csv.js' */
+/** @import { Answers, Columns, Doubt } from './index.js' */
+
+/**
+ * @typedef {object} Pairing A column of currencies that may be the shop's, and whether the amount is in them.
+ * @property {number} shop
+ * @property {number} [other] the column of the amount's currency if it is not
+ * @property {Row} example a row in which that matters
+ * @property {number} [rival] the column with the example's second amount, or with its rate
+ * @property {string} [home] the currency of the rows that were not converted
+ * @property {boolean} [hasPlainRows] some rows were not converted. Otherwise the rival may be a balance
+ * @property {boolean} varies the column has several currencies
+ * @property {boolean} [applies] undefined if neither she nor the headings say
+ * @property {Doubt} doubt
+ */
+
+const samplesOfEach = 50
+const maxCodeColumns = 6
+
+/** @param {Amount} [amount] */
+const sizeOf = (amount) => Number(amount && valueOf(amount, '.')) || 0
+
+/** What a heading says beside "amount" or "currency". @param {string} [name] plain */
+const qualifier = (name = '') =>
+  name.split(' ').filter((word) => word.length > 2 && !namesRole('amount', word) && !namesRole('currency', word)).join(' ')
+
+/** The columns of a table that have currencies, and those that have numbers. */
+export class Currencies {
+  #header
+  #names
+  #given
+  /** The first rows of each currency, for each column of them. @type {Map<number, Map<string, Row[]>>} */
+  #groups = new Map()
+
+  /** @param {string[]} header @param {Row[]} rows @param {Answers} given */
+  constructor(header, rows, given) {
+    this.#header = header
+    this.#names = header.map(plainName)
+    this.#given = given
+
+    for (const column of header.keys()) {
+      const cells = filledCells(rows, column).filter((cell) => cell !== '-')
+      const hasCodes = cells.filter(readCurrency).length > cells.length * 0.9
+      if (hasCodes && this.#groups.size < maxCodeColumns) this.#groups.set(column, groupsOf(rows, column))
+    }
+  }
+
+  /**
+   * Returns nothing if the table leaves no room for another currency than that of columns.
+   * @param {Columns} columns
+   * @param {{balance?: number, isAccount: boolean, isChosen: boolean}} known the column of the running balance, whether the amount
+   *   is known to be the account's, and whether the holder has chosen it against the guess
+   * @returns {Pairing | undefined}
+   */
+  pair(columns, { balance, isAccount, isChosen }) {
+    const [shop, ...rest] = this.#codeColumns(columns)
+    if (shop === undefined) return undefined
+
+    const isAssigned = shop === columns.currency
+    const other = rest.find((i) => i === columns.currency) ?? rest.find((i) => !this.#groups.get(i)?.has(''))
+    const found = this.#conversion(shop, other, columns, balance) ?? this.#oddRow(shop, columns)
+    if (!found) return undefined
+
+    const { example } = found
+    /** @type {Doubt} */
+    const doubt = {
+      id: `currency:${shop + 1}-${(columns.amount ?? columns.debit ?? columns.credit ?? 0) + 1}`, kind: 'currency', row: example.line,
+      text: rowText(example, columns), currency: readCurrency(cellOf(example, shop)), choices: ['yes', 'no'],
+      firm: isAssigned || !this.#given.columns,
+    }
+    const pairing = { ...found, shop, other, doubt, varies: this.#variety(shop) > 1 }
+
+    const answer = this.#given.settled?.[doubt.id] ?? ''
+    if (doubt.choices.includes(answer)) return { ...pairing, applies: answer === 'yes' }
+
+    const isRemoved = columns.currency === undefined && namesRole('currency', this.#names[shop])
+    const isDeclined = this.#given.columns && !isAssigned && (isChosen || isRemoved)
+    return { ...pairing, applies: isDeclined ? false : this.#byHeadings(pairing, columns, isAccount) }
+  }
+
+  /** @param {number} column */
+  #variety(column) {
+    return this.#groups.get(column)?.size ?? 0
+  }
+
+  /** The columns of currencies, the likeliest for the shop's first. @param {Columns} columns */
+  #codeColumns({ currency }) {
+    const isForeign = (/** @type {number} */ i) => Number(columnNames.foreign.test(this.#names[i]))
+
+    return [...this.#groups.keys()]
+      .filter((i) => i === currency || !columnNames.fee.test(qualifier(this.#names[i])))
+      .sort((a, b) => isForeign(b) - isForeign(a) || this.#variety(b) - this.#variety(a) || Number(a === currency) - Number(b === currency))
+  }
+
+  /** Finds a currency whose rows have a second, different amount, or a rate.
+   * @param {number} shop @param {number | undefined} other @param {Columns} columns @param {number} [balance]
+   * @returns {Pick<Pairing, 'example' | 'rival' | 'home' | 'hasPlainRows'> | undefined} */
+  #conversion(shop, other, columns, balance) {
+    const groups = [...this.#groups.get(shop) ?? []]
+    const isUnusual = (/** @type {Row} */ row) => readCurrency(cellOf(row, shop)) !== readCurrency(cellOf(row, other))
+
+    for (const rival of this.#rivals(groups.flatMap(([, rows]) => rows), columns, balance)) {
+      const name = this.#names[rival]
+      const isRate = namesRate(name)
+      const rateOf = (/** @type {Row} */ row) => (isRate ? parseFloat(cellOf(row, rival).replace(',', '.')) || 0
+        : sizeOf(splitAmount(cellOf(row, rival))) / sizeOf(amountOf(row, columns, {}).amount))
+      const isNamed = isRate || columnNames.foreign.test(name) || columnNames.billed.test(name)
+
+      const converted = groups.filter(([code, rows]) => code && isConverted(rows.map(rateOf), groups.length > 1, isNamed))
+      const plain = groups.filter((group) => !converted.includes(group))
+      const rows = converted.flatMap(([, own]) => own)
+      const example = rows.find((row) => isUnusual(row) && rateOf(row) > 0 && rateOf(row) !== 1)
+
+      // Whole numbers in every row may be references.
+      const isMoney = isNamed || namesRole('amount', name) || plain.length > 0 || rows.some((row) => /[.,]/.test(cellOf(row, rival)))
+      const home = plain.length === 1 ? readCurrency(plain[0][0]) : undefined
+      if (example && isMoney) return { example, rival, home, hasPlainRows: plain.length > 0 }
+    }
+  }
+
+  /** The columns that may have a second amount or a rate, the likeliest first.
+   * @param {Row[]} rows @param {Columns} columns @param {number} [balance] */
+  #rivals(rows, columns, balance) {
+    const taken = [...takenColumns(columns), balance]
+    const ranks = this.#names.map((name) => {
+      if (namesRate(name)) return 2
+      return namesRole('amount', name) || columnNames.foreign.test(name) || columnNames.billed.test(name) ? 0 : 1
+    })
+
+    return [...this.#names.keys()].filter((i) => {
+      const name = this.#names[i]
+      if (taken.includes(i) || columnNames.balance.test(name) || columnNames.fee.test(name) || columnNames.part.test(name)) return false
+
+      const cells = filledCells(rows, i).filter((cell) => cell !== '-')
+      return namesRate(name) || cells.filter(isAmount).length * 2 > cells.length
+    }).sort((a, b) => ranks[a] - ranks[b])
+  }
+
+  /** Without a conversion, a row whose currency is not the expected one. @param {number} shop @param {Columns} columns
+   * @returns {Pick<Pairing, 'example'> | undefined} */
+  #oddRow(shop, columns) {
+    if ((columns.currency ?? shop) !== shop) return undefined
+
+    const groups = [...this.#groups.get(shop) ?? []].sort(([, a], [, b]) => b.length - a.length)
+    const hers = columns.currency === undefined ? this.#given.currency : undefined
+    const expected = headerCurrency(this.#header, columns) ?? hers ?? groups[0][0]
+    const example = groups.find(([code]) => code && code !== expected)?.[1][0]
+    return example && { example }
+  }
+
+  /** Whether the amount is in the shop's currency, if the headings say so.
+   * @param {Pairing} pairing @param {Columns} columns @param {boolean} isAccount */
+  #byHeadings({ shop, other, example, rival, varies, hasPlainRows, doubt }, columns, isAccount) {
+    const { amount = -1 } = columns
+    const name = (/** @type {number} */ i = -1) => this.#names[i] ?? ''
+    const isForeign = (/** @type {number | undefined} */ i) => columnNames.foreign.test(name(i)) && !namesRate(name(i))
+    const isBilled = (/** @type {number | undefined} */ i) => columnNames.billed.test(name(i))
+
+    const stated = headerCurrency(this.#header, columns)
+    if (stated) return stated === doubt.currency && !varies
+    if (isForeign(shop)) return isForeign(amount)
+    if (rival === undefined) return undefined
+
+    const written = amountOf(example, columns, {}).amount?.currency
+    const rivals = headerCurrency(this.#header, { amount: rival }) ?? splitAmount(cellOf(example, rival))?.currency
+    if (written && written !== rivals) return written === doubt.currency
+    if (rivals && !written && !namesRate(name(rival))) return rivals !== doubt.currency
+
+    // One currency in all rows may be the account's. So may several, if the second column has several too.
+    const hers = this.#given.currency
+    if (!varies && other === undefined && hers === doubt.currency) return true
+    const isShops = !isBilled(shop) && (other === undefined ? varies || hers !== undefined : varies && this.#variety(other) === 1)
+    if (isShops && (isForeign(amount) || isBilled(rival))) return true
+    if (isShops && ((isAccount && hasPlainRows) || isBilled(amount) || isForeign(rival))) return false
+
+    // Two columns of one name each stand on the same side of their amount.
+    if (other !== undefined && name(shop) === name(other)) {
+      if (shop - amount === other - rival) return true
+      return other - amount === shop - rival ? false : undefined
+    }
+
+    // "Billing currency" goes with "Billing amount". A bare "Currency" goes with "Amount" only if there is a second one.
+    const matches = (/** @type {number | undefined} */ code, /** @type {number} */ money) => code !== undefined &&
+      qualifier(name(code)) === qualifier(name(money)) && (other !== undefined || qualifier(name(code)) !== '')
+    const speaksFor = matches(shop, amount) || matches(other, rival)
+    const speaksAgainst = matches(shop, rival) || matches(other, amount)
+    return speaksFor === speaksAgainst ? undefined : speaksFor
+  }
+}
+
+/** @param {Row[]} rows @param {number} column */
+function groupsOf(rows, column) {
+  /** @type {Map<string, Row[]>} */
+  const groups = new Map()
+  for (const row of rows) {
+    const code = readCurrency(cellOf(row, column)) ?? ''
+    const group = groups.get(code) ?? []
+    if (group.length < samplesOfEach) group.push(row)
+    groups.set(code, group)
+  }
+  return groups
+}
+
+/**
+ * Whether the rows of one currency were converted.
+ * @param {number[]} rates between the two amounts of each row, or 0 if it has only one
+ * @param {boolean} amongOthers the table has other currencies too
+ * @param {boolean} isNamed the heading speaks of a conversion
+ */
+function isConverted(rates, amongOthers, isNamed) {
+  const real = rates.filter((rate) => rate > 0 && rate !== 1 && Number.isFinite(rate))
+  if (amongOthers) return real.length * 2 >= rates.length
+
+  const isSteady = real.length > 1 && Math.max(...real) < Math.min(...real) * 1.1
+  return real.length === rates.length && (isNamed || isSteady)
+}
+
+/** The columns with each currency that the pairing allows, the guessed one first.
+ * @param {Columns} columns @param {Pairing} [pairing] @returns {Columns[]} */
+export function pairedColumns(columns, pairing) {
+  if (!pairing) return [columns]
+
+  const inShops = { ...columns, currency: pairing.shop }
+  const inAccounts = { ...columns, currency: pairing.other }
+  if (pairing.applies !== undefined) return [pairing.applies ? inShops : inAccounts]
+  return columns.currency === pairing.shop ? [inShops, inAccounts] : [inAccounts, inShops]
+}

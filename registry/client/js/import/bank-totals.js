@@ -1,0 +1,185 @@
+// Accounts for the rows of a table that may be balances or totals. Either the file's arithmetic proves what such a row is,
+// or the holder is shown it. Amounts are whole numbers here, in ten-thousandths.
+import { readCurrency, splitAmount } from './amounts.js'
+import { bridges } from './balance.js'
+import { hasValues } from './bank-columns.js'
+import { rowDoubt } from './bank-doubts.js'
+import { amountOf, cellOf, hasWords, isBlank, markedTest, namesTotal } from './bank-rows.js'
+import { columnNames, namesCarried } from './bank-words.js'
+import { plainName } from './csv.js'
+import { isDate, orderOf, readDate } from './dates.js'
+import { signedValue, warnOfBalances } from './statement.js'
+
+/** @import { Amount } from './amounts.js' */
+/** @import { Table } from './bank-rows.js' */
+/** @import { Row } from './csv.js' */
+/** @import { Columns, LeftOutReason } from './index.js' */
+/** @import { Tally } from './tally.js' */
+
+/**
+ * @typedef {Map<Row, LeftOutReason | 'named'>} Left the rows that do not count
+ *
+ * @typedef {object} Ledger A table as it was read.
+ * @property {Table} table
+ * @property {Columns} columns
+ * @property {'.' | ','} mark
+ * @property {{row: Row, value: number, balance: number}[]} payments
+ * @property {{row: Row, value: number}[]} stated the amounts in titles and footers
+ * @property {boolean} confirmed the balances agree with the payments
+ * @property {boolean} bridged the payments lead from an opening to a closing balance
+ *
+ * @typedef {{count: number, received: number, spent: number}} Turnover of the payments above a row
+ */
+
+/** @param {Amount | undefined} amount @param {'.' | ','} mark */
+export const writtenValue = (amount, mark) => signedValue(amount, amount?.sign === '-' || amount?.direction === 'debit', mark)
+
+/** @param {Row} row @param {Columns} columns @param {'.' | ','} mark */
+const valueIn = (row, columns, mark) => writtenValue(amountOf(row, columns, {}).amount, mark)
+
+/** @param {number} a @param {number} b */
+const sameSize = (a, b) => Math.abs(a) === Math.abs(b)
+
+/** @param {string} [reason] */
+const isSum = (reason) => reason === 'named' || reason === 'no_transaction'
+
+/** @param {Row} row */
+const wordsOf = ({ cells }) => plainName(cells.filter(hasWords).join(' '))
+
+/** @type {Turnover} */
+const none = { count: 0, received: 0, spent: 0 }
+
+/** @param {Turnover} turnover @param {number} value @returns {Turnover} */
+const plus = ({ count, received, spent }, value) =>
+  ({ count: count + 1, received: received + Math.max(value, 0), spent: spent + Math.min(value, 0) })
+
+/** The sum of the payments between two places, and its two parts. @param {Turnover} a @param {Turnover} b */
+const sumsBetween = (a, b) => [a.received + a.spent - b.received - b.spent, a.received - b.received, a.spent - b.spent]
+
+/** Corrects what the words of single rows have left out, by their place and their balance.
+ * @param {Table} table @param {Columns} columns @param {'.' | ','} mark @param {Left} left */
+export function placeTotals(table, columns, mark, left) {
+  const rows = table.rows.filter((row) => !left.has(row))
+  const isPayment = (/** @type {Row} */ row) => isDate(cellOf(row, columns.date)) && !Number.isNaN(valueIn(row, columns, mark))
+  const last = rows.findLastIndex(isPayment)
+  if (last < 0) return
+
+  for (const row of [rows.find(isPayment), rows[last]])
+    if (row?.cells.some(namesCarried)) left.set(row, 'named')
+  for (const row of footerRows(rows, last, columns, mark)) left.set(row, 'no_transaction')
+  for (const row of movingRows(table, columns, mark, left)) left.delete(row)
+}
+
+/** Whether a row below the last payment is neither a damaged nor an undated one.
+ * @param {Row} row @param {Columns} columns @param {boolean} isTotal its amount is a sum of the rows above */
+function isFooterLine(row, columns, isTotal) {
+  const date = cellOf(row, columns.date)
+  if (/^\d/.test(date)) return row.cells.filter(Boolean).length === 1
+  if (!amountOf(row, columns, {}).amount) return !hasValues(row)
+
+  const labels = row.cells.filter((cell) => /^\p{L}/u.test(cell) && !readCurrency(cell))
+  return isTotal || (hasWords(date) && labels.length === 1)
+}
+
+/** The rows of the footer. last is the place of the last row with a date and an amount.
+ * @param {Row[]} rows @param {number} last @param {Columns} columns @param {'.' | ','} mark */
+function footerRows(rows, last, columns, mark) {
+  if (last === rows.length - 1 && !namesTotal(rows[last])) return []
+
+  const footer = []
+  const sizes = new Set()
+  let above = none
+  for (const [at, row] of rows.entries()) {
+    const value = valueIn(row, columns, mark)
+    const isTotal = !sizes.has(Math.abs(value)) && sumsBetween(above, none).some((sum) => sameSize(sum, value))
+    const isFooter = at > last ? isFooterLine(row, columns, isTotal) : at === last && isTotal && namesTotal(row)
+    if (isFooter) {
+      footer.push(row)
+    } else if (value) {
+      above = plus(above, value)
+      sizes.add(Math.abs(value))
+    }
+  }
+  return footer
+}
+
+/** The rows that are called a balance, and yet change the running balance by their amount.
+ * @param {Table} table @param {Columns} columns @param {'.' | ','} mark @param {Left} left */
+function movingRows(table, columns, mark, left) {
+  const column = table.header.findIndex((name) => columnNames.balance.test(plainName(name)))
+  const rows = left.size > 0 ? table.rows.filter((row) => cellOf(row, column)) : []
+  const balanceOf = (/** @type {Row | undefined} */ row) => writtenValue(row && splitAmount(cellOf(row, column)), mark)
+  const isMarked = markedTest(table)
+
+  return rows.filter((row, at) => {
+    const date = cellOf(row, columns.date)
+    if (!isSum(left.get(row)) || isMarked(row) || !(isBlank(date) || isDate(date))) return false
+
+    const value = valueIn(row, columns, mark)
+    const balance = balanceOf(row)
+    return value !== 0 && !sameSize(value, balance) && [rows[at - 1], rows[at + 1]].some((other) => sameSize(balance - balanceOf(other), value))
+  })
+}
+
+/** The rows that no arithmetic shows to be balances or totals. @param {Row[]} rows in order @param {Ledger} ledger */
+function unproved(rows, { columns, mark, payments, stated, confirmed }) {
+  const all = payments.reduce((sum, { value }) => plus(sum, value), none)
+  let passed = none
+  const sums = rows.map((row) => {
+    while (payments[passed.count]?.row.line < row.line) passed = plus(passed, payments[passed.count].value)
+    return { row, value: valueIn(row, columns, mark), above: passed }
+  })
+
+  return sums.filter(({ row, value, above }, at) => {
+    const others = stated.filter((other) => other.row !== row).map((other) => other.value)
+    const isInside = above.count > 0 && above.count < all.count
+    if (value === 0 || (confirmed && (isInside || bridges(others, all.received + all.spent)))) return false
+
+    const neighbours = payments.slice(Math.max(above.count - 1, 0), above.count + 1)
+    const isRunning = neighbours.some((payment) => [-1, 0, 1].some((n) => sameSize(payment.balance + n * payment.value, value)))
+
+    const near = sums.slice(Math.max(at - 3, 0), at + 4)
+    const ends = others.flatMap((other) => [{ value: other, above: none }, { value: other, above: all }])
+    const isBalance = [...near, ...ends].some((other) => other.value !== value && sameSize(other.value - value, sumsBetween(above, other.above)[0]))
+
+    // A payment that empties an account is the sum of the others too.
+    const mayBeTotal = !isDate(cellOf(row, columns.date)) || namesTotal(row)
+    const totals = [none, all, ...near.map((other) => other.above)].flatMap((other) => sumsBetween(above, other))
+    return !isRunning && !isBalance && !(mayBeTotal && totals.some((total) => sameSize(total, value)))
+  }).map(({ row }) => row)
+}
+
+/** Shows the rows that only their words have left out, and returns those that she keeps.
+ * @param {Left} left @param {Ledger} ledger @param {Tally} tally */
+export function keptTotals(left, ledger, tally) {
+  const { table, columns } = ledger
+  const isMarked = markedTest(table)
+  const rows = table.rows.filter((row) => isSum(left.get(row)) && !isMarked(row) && amountOf(row, columns, {}).amount)
+  if (rows.length === 0) return []
+
+  return warnOfBalances(unproved(rows, ledger), wordsOf, (row) => rowDoubt('row', row, columns, ['balance', 'payment']), tally)
+}
+
+/** The payments at the two ends that look like a balance carried forward, whatever their language. @param {Ledger} ledger */
+export function balanceSuspects({ table, columns, payments, stated, bridged }) {
+  if (table.bank || bridged || payments.length < 2) return []
+
+  const ends = [payments[0], payments[payments.length - 1]]
+  const dates = ends.map(({ row }) => cellOf(row, columns.date))
+  const [top = '', bottom = ''] = dates.map((date) => readDate(date, orderOf(dates)?.order ?? 'dmy'))
+  const oldest = top === bottom ? ends : [ends[Number(top > bottom)]]
+
+  return ends.filter((end) => {
+    const { row, value, balance } = end
+    if (value === 0) return false
+    if (!Number.isNaN(balance)) return sameSize(value, balance)
+    if (!oldest.includes(end)) return false
+
+    if (columnNames.balance.test(wordsOf(row)) || stated.some((other) => sameSize(other.value, value))) return true
+
+    // A card's debt is paid off by one credit. A refund would name the same shop.
+    const shop = cellOf(row, columns.name ?? columns.payer) || cellOf(row, columns.text)
+    const credits = payments.filter((other) => other.value === -value && value < 0)
+    return credits.length === 1 && !wordsOf(credits[0].row).includes(plainName(shop))
+  }).map(({ row }) => row)
+}

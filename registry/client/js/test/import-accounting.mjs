@@ -1,0 +1,148 @@
+// Each amount gets its own currency, each row is accounted for, and the table is found.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { readExport } from '../import/index.js'
+import { camtFile, xlsxFile } from './formats.js'
+
+async function read(content, given = {}) {
+  const answers = { sign: 'received', currency: 'EUR', ...given }
+  const file = new Blob([Array.isArray(content) ? content.join('\n') : await content])
+  const { parts: [part] } = await readExport([file], { answers: new Proxy({}, { get: () => answers }) })
+  const records = [...part.months.values()].flat()
+  const doubts = part.questions.doubts ?? []
+
+  assert.deepEqual(part.unread, [])
+  return {
+    ...part, records, doubts,
+    money: records.map(({ transactionAmount: { amount, currency } }) => Number(amount) + currency.replace('EUR', '')).join(' '),
+    kinds: doubts.map(({ kind }) => kind).join(' '),
+  }
+}
+
+/** Reads a file with one choice for its last doubt. */
+async function answered(content, choice) {
+  const { id } = (await read(content)).doubts.at(-1)
+  return read(content, { settled: { [id]: choice } })
+}
+
+/** A table whose rows get a date and a text. */
+const table = (header, ...rows) => [`Date,Text,${header}`, ...rows.map((row, i) => `2026-03-0${i + 1},Shop ${'ABCD'[i]},${row}`)]
+
+test('headings or balances pair an amount with its currency', async () => {
+  for (const [want, ...lines] of [
+    ['-5 -18', 'Currency amount,Rate,Currency,Amount', '-5,1,EUR,-5', '-20,0.90,USD,-18'],
+    ['-5 -18', 'Amount,Currency,Foreign amount', '-5,,', '-18,USD,-20.00'],
+    ['-18', 'Amount,Currency,Foreign amount', '-18,USD,-20.00'],
+    ['-5 -18', 'Amount (EUR),Currency', '-5,EUR', '-18,USD'],
+    ['-5 -18', 'Amount,Currency', '-5,', '-18,20.00 USD'],
+    ['5 -18', 'Sum,Currency,Debit,Credit', '5,EUR,,5', '20,USD,18,'],
+    ['-5 -18 -1', 'Amount,Currency,Balance', '-5,EUR,95', '-18,USD,77', '-1,EUR,76'],
+    ['-5 -18 -1', 'Amount,Currency,Other,Balance', '-5,EUR,-5.00,95', '-20,USD,-18.00,77', '-1,EUR,-1.00,76'],
+    ['-5 -18', 'Transaction amount,Transaction currency,Billing amount EUR,Balance', '-5,EUR,-5.00,95', '-20,USD,-18.00,77'],
+    ['-5 -20USD', 'Amount,Currency,Billed', '-5,EUR,-5', '-20,USD,-18'],
+    ['-5 -18CHF', 'Amount,Currency,Local amount,Local currency', '-5,EUR,-5,EUR', '-18,CHF,-20,USD'],
+    ['-5 -20USD', 'Amount,Currency,Receipt', '-5,EUR,4711', '-20,USD,4712'],
+    ['-5 -20USD -1 -2USD', 'Amount,Currency,Balance', '-5,EUR,95', '-20,USD,30', '-1,EUR,94', '-2,USD,28'],
+  ]) {
+    const { money, kinds } = await read(table(...lines))
+    assert.deepEqual([money, kinds], [want, ''], lines[0])
+  }
+})
+
+test('a currency that nothing decides is asked with an example, and nothing is stored before', async () => {
+  for (const file of [table('Amount,Currency,Other', '-5,EUR,-5', '-18,USD,-20'), table('Amount,Currency,Rate', '-5,EUR,', '-18,USD,0.90'),
+    table('Amount,Pénznem', '-5,EUR', '-18,USD')]) {
+    const { count, doubts } = await read(file)
+    assert.deepEqual([count, ...doubts.map(({ currency, text }) => `${currency} ${text}`)], [0, 'USD 2026-03-02 · Shop B · -18'], file[0])
+    assert.deepEqual([(await answered(file, 'no')).money, (await answered(file, 'yes')).money], ['-5 -18', '-5 -18USD'], file[0])
+  }
+})
+
+test('a file that overrules her currency says so', async () => {
+  for (const file of [table('Amount,Currency', '-5,EUR'), table('Amount', '-5 €'), camtFile([{ entries: [{ day: 1, amount: -5 }] }])]) {
+    const { notes } = await read(file, { currency: 'SEK' })
+    assert.deepEqual(notes.map(({ kind, text }) => `${kind} ${text}`), ['currency EUR'])
+  }
+})
+
+const payments = ['2026-03-02,Tea,-5', '2026-03-02,Rent,-70', '2026-03-04,Wages,200']
+const around = (above, below) => ['Date,Text,Amount', ...above, ...payments, ...below]
+
+test('a balance or a total that the arithmetic proves needs no warning', async () => {
+  for (const file of [around(['2026-03-01,Opening balance,100'], ['2026-03-31,Closing balance,225']), around([], ['Total,,125']),
+    around([], ['2026-03-31,Total,125']), around([], [',Yhteensä,-75']), around([], ['Printed on,2026-04-01', '0800 123 456'])]) {
+    const { money, kinds } = await read(file)
+    assert.deepEqual([money, kinds], ['-5 -70 200', ''], file.at(-1))
+  }
+})
+
+test('a row that only its words leave out is shown, and can be kept', async () => {
+  for (const [above, below, want] of [
+    [[], ['2026-03-31,Closing balance,-125'], '-5 -70 200 -125'],
+    [['2026-03-01,Amount owed from last statement,-200'], [], '-200 -5 -70 200'],
+    [[], [',Total,-40'], '-5 -70 200 -40'],
+    [[], ['Limit,,900'], '-5 -70 200 900'],
+    [[], Array(7).fill('2026-03-31,Closing balance,-1'), `-5 -70 200${' -1'.repeat(7)}`],
+  ]) {
+    const { money, kinds } = await read(around(above, below))
+    assert.deepEqual([money, kinds, (await answered(around(above, below), 'payment')).money], ['-5 -70 200', 'row', want])
+  }
+})
+
+test('a payment that is called a balance counts if it moves the running balance', async () => {
+  const { money, kinds } = await read([...table('Amount,Balance', '-5,95', '-15,80'), '2026-03-09,Closing balance,-80,0'])
+  assert.deepEqual([money, kinds], ['-5 -15 -80', ''])
+})
+
+test('a debt that is carried forward under unknown words is shown', async () => {
+  assert.equal((await answered(around(['2026-03-01,Edellinen lasku,-200'], []), 'balance')).money, '-5 -70 200')
+})
+
+test('a row without a booking date is pending, unless balances include it or dates are printed once a day', async () => {
+  for (const [file, days, doubts] of [
+    [around([',Kiosk,-4'], []), '2 2 4', ''],
+    [table('Amount,BookDate', '-5,2026-03-02', '-4,'), '1', ''],
+    [[...table('Amount,Balance', '-5,95', '-15,80'), ',Kiosk,-4,76'], '1 2 2', ''],
+    [[...table('Amount,Balance', '-5,95', '-15,80'), ',Kiosk,-4,11'], '1 2', ''],
+    [['Opening balance,100.00', 'Closing balance,221.00', ...around([], [',Kiosk,-4'])], '2 2 4 4', ''],
+    [['Date,Text,Amount', '2026-03-02,Tea,-5', ',Rent,-70', '2026-03-04,Wages,200', ',Kiosk,-4'], '2 2 4 4', 'undated undated'],
+    [[...table('Amount', '-5', '-15'), ',Kiosk,-4'], '1 2', 'undated'],
+  ]) {
+    const { records, kinds } = await read(file)
+    assert.deepEqual([records.map(({ bookingDate }) => bookingDate.at(-1)).join(' '), kinds], [days, doubts], file.join('\n'))
+  }
+})
+
+test('the table is found below a title, under two rows of headings, and above a footer', async () => {
+  const prose = Array(80).fill('Small print')
+  const split = ['2026-03-02,Tea,5,', '2026-03-02,Rent,70,', '2026-03-04,Wages,,200']
+  for (const file of [
+    [...prose, ...around([], prose)],
+    ['Due date,Amount due', '2026-04-15,33.00', ...around([], [])],
+    ['Date,Text,Amount,', ',,Debit,Credit', ...split],
+    ['Booking,Payment,Money,Money', 'date,details,out,in', ...split],
+    ['Date,Text,,', ',,Debit,Credit', ...split],
+    [...prose, 'Jääk,2026-03-01,33.00', 'Päev,Selgitus,Välja,Sisse', ...split, ...prose],
+    ['Date,Text,Amount,', ',,Debit,Credit', split[0], 'Date,Text,Amount,', ',,Debit,Credit', ...split.slice(1)],
+  ]) {
+    for (const content of [file, xlsxFile({ sheet: file.map((line) => line.split(',')) })])
+      assert.equal((await read(content)).money, '-5 -70 200', [...new Set(file)].join('\n'))
+  }
+})
+
+test('a workbook whose table is not found is not said to have no transactions', async () => {
+  await assert.rejects(read(xlsxFile({ sheet: [[46_083, 'Tea', -5]] })), { reason: 'no_table' })
+})
+
+test('the text tells payments apart, and shops that repeat stay', async () => {
+  const texts = async (header, ...rows) => (await read([`Date,Amount,${header}`, ...rows.map((row) => `2026-03-02,-5,${row}`)]))
+    .records.map((record) => record.remittanceInformationUnstructured).join()
+  assert.equal(await texts('Description,Details', 'Card payment,Bakery', 'Direct debit,Gym'), 'Bakery,Gym')
+  assert.equal(await texts('Description,Full description', 'Osto,Bakery', 'Osto,Inn', 'Siirto,Gym'), 'Bakery,Inn,Gym')
+  assert.equal(await texts('Description,Reference', 'Inn,Bill 1', 'Inn,Bill 2', 'Gym,Bill 3', 'Gym,Bill 4'), 'Inn,Inn,Gym,Gym')
+})
+
+test('a booked CAMT entry may have only a value date', async () => {
+  const { records } = await read(camtFile([{ entries: [{ day: 2, amount: -5 }] }]).replaceAll('BookgDt', 'ValDt'))
+  assert.deepEqual(records.map(({ bookingDate }) => bookingDate), ['2026-03-02'])
+})
