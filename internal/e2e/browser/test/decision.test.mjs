@@ -4,8 +4,8 @@ import { readGrant } from '../../../../registry/client/js/index.js';
 import { shapes } from '../../../../registry/client/js/shapes.js';
 import { check, month, monthName, phone, register, test, until } from '../lib/index.mjs';
 import { freePorts } from '../lib/world.mjs';
-import { addFolder, attestation, requestLink, says } from './steps-grants.mjs';
-import { comeBack, follow, press, readSheet, shows, typeWordsBack, visit } from './steps-passport.mjs';
+import { addFolder, attestation, openLink, requestLink, says } from './steps-grants.mjs';
+import { begin, comeBack, follow, press, readSheet, shows, typeWordsBack, visit } from './steps-passport.mjs';
 
 const question = 'Wine Shop asks for your data';
 
@@ -234,4 +234,18 @@ test('a sign-in does not pass off the grant of a failed try as her new choice', 
   await press(p, 'Yes, allow');
   await shows(p, 'You have said yes already');
   assert.equal(await yes(/Wine Shop/), undefined);
+});
+
+test('the main terms say that later data goes out too, and mark what a company does not say', async () => {
+  const p = await phone();
+  await begin(p);
+  const term = (name) => p.page.locator('.main-terms .facts > div', { hasText: name });
+
+  for (const [onward, words, marks] of [['none', 'To nobody', 0], [undefined, 'They do not say', 1]]) {
+    await openLink(p, await requestLink({ detail: { shapes: ['purchase'], onward } }), 'Corner Shop asks for your data');
+    await term('They pass it on').getByText(words).waitFor();
+    assert.equal(await term('They pass it on').locator('.warning svg').count(), marks, words);
+    assert.match(await term('They may read').innerText(), /what you add later/);
+  }
+  await check(p.page, 'request-unsaid');
 });

@@ -262,6 +262,36 @@ test('she imports a workbook with an unknown status and damaged letters', async 
   await store(p, 2);
 });
 
+test('she corrects a currency, and keeps a payment that is called a balance', async () => {
+  const p = await phone();
+  await begin(p);
+  await follow(p, /Import an export/);
+
+  const file = ['Date,Text,Amount,Currency,Rate', '2026-03-02,Tea,-5.00,EUR,', '2026-03-03,Inn,-18.00,USD,0.90',
+    '2026-03-09,Closing balance,-40.00,EUR,'].join('\n');
+  const currency = p.page.getByLabel('Is the amount in this row in USD?');
+  await read(p, file);
+  await says(p, '2026-03-03 · Inn · -18.00');
+  await check(p.page, 'import-currency');
+  await currency.selectOption('yes');
+  await press(p, 'Continue');
+  await says(p, 'This row is left out as a balance or a total');
+  await check(p.page, 'import-assumed');
+  await store(p, 2);
+
+  await press(p, 'Other imports');
+  await read(p, file);
+  await press(p, 'Choose which rows count');
+  await currency.selectOption('no');
+  await p.page.getByLabel('Is this row a payment or a balance?').selectOption('payment');
+  await press(p, 'Continue');
+  await says(p, 'as in a wrong currency');
+  assert.equal(await fact(p, 'Money out'), '€63.00');
+  await press(p, /^Take back the import of/);
+  await answer(p, 'Take back');
+  await store(p, 3);
+});
+
 test('she imports from a request and comes back; a stop and a full vault lose nothing', async (t) => {
   const p = await phone();
   await begin(p, { vault: 'Vault Two' });

@@ -1,7 +1,7 @@
 // The parts of a first yes that she may leave as they are: her country and vault, and an export.
 import { Problem } from '../model/problem.js'
 import { offerOf } from '../model/vaults.js'
-import { run } from '../ui/actions.js'
+import { actions, button, run } from '../ui/actions.js'
 import { h, replace } from '../ui/dom.js'
 import { field, note, notice, select } from '../ui/parts.js'
 import { main, show } from '../ui/router.js'
@@ -97,8 +97,9 @@ export function exportChoice({ host, signal }, decision, wanted, lost) {
     flow.preview = async (all) => {
       parts = all.parts.filter(({ shape }) => wanted.includes(shape))
       remembered = flow.answers
+      const ask = () => flow.ask(all)
       replace(found,
-        parts.length > 0 ? await summary(parts, decision, host.now()) : notice('warning', t('first.export.none', { what })))
+        parts.length > 0 ? await summary(parts, decision, host.now(), ask) : notice('warning', t('first.export.none', { what })))
       if (!screen.isConnected) show(screen)
     }
     await readFirst(flow, signal, say)
@@ -126,9 +127,9 @@ export function exportChoice({ host, signal }, decision, wanted, lost) {
   }
 }
 
-/** @param {Part[]} parts @param {Decision} decision @param {number} now */
-async function summary(parts, decision, now) {
-  const [{ sample }, { sums }] = await Promise.all([import('./import-preview.js'), import('./import-money.js')])
+/** @param {Part[]} parts @param {Decision} decision @param {number} now @param {() => void} ask shows the questions */
+async function summary(parts, decision, now, ask) {
+  const [{ sample }, { assumptions, sums }] = await Promise.all([import('./import-preview.js'), import('./import-money.js')])
   const counts = h('div')
   const count = (/** @type {string} */ since) => replace(counts, parts.map(({ shape, months }) => {
     const shared = [...months].reduce((n, [month, all]) => n + (month >= since ? all.length : 0), 0)
@@ -139,9 +140,11 @@ async function summary(parts, decision, now) {
   decision.follow(() => count(decision.chosen.since))
   const unread = parts.reduce((n, part) => n + part.unread.length, 0)
   const months = decision.permission.shapes && monthChoice(decision, parts.flatMap((part) => [...part.months.keys()]), now)
+  const assumed = parts.flatMap(assumptions)
   return [
     h('div', null, note(t('request.goes')), counts),
     parts.map(sums),
+    assumed.length > 0 && [assumed, actions(button(t('import.assumed.change'), ask))],
     unread > 0 && notice('warning', t('import.unread', { count: unread })),
     h('details', null, h('summary', null, t('request.look')),
       h('div', { class: 'stack' }, months, note(t('first.export.kept')), note(t('import.sample')), parts.map(sample))),

@@ -94,11 +94,10 @@ export async function firstYes(context, request, company, { open, ways }) {
   const given = (names.length > 0 || picked.element) && card(
     names.map((name) => detailField(name, saved[name])), picked.element,
     !permission.shapes && note(t('first.whole')))
-  const later = permission.actions.includes('read') && (permission.shapes || !given) && note(t('request.goes.note'))
   const more = [note(t('first.note')), note(t('login.same')), !host.testOnly && localWarning(host)]
   return consentPage(host, request, company, decision, (further) => {
     // What her yes makes comes first, so that it is in view with Yes.
-    form.prepend(h('div', { class: 'stack' }, home.element, given, later, further, more))
+    form.prepend(h('div', { class: 'stack' }, home.element, given, further, more))
     return [top, form]
   })
 }

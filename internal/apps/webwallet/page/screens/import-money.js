@@ -6,8 +6,9 @@ import { paged } from '../ui/lists.js'
 import { card, facts, list, note, notice } from '../ui/parts.js'
 import { money, recordRow } from '../ui/records.js'
 import { date, t } from '../ui/text.js'
+import { dotted } from '../ui/words.js'
 
-/** @import { Part } from '../../../../../registry/client/js/import/index.js' */
+/** @import { Doubt, Part } from '../../../../../registry/client/js/import/index.js' */
 /** @import { Note } from '../model/import.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { Say } from '../ui/actions.js' */
@@ -26,9 +27,21 @@ export const sums = (part) => [
   ]))),
   part.notes.map(({ kind, file, row, text = '' }) => {
     const words = t(`import.note.${kind}`, { at: row, file, text })
-    return ['gap', 'encoding', 'sheets'].includes(kind) ? notice('warning', words) : note(words)
+    return ['gap', 'encoding', 'sheets', 'currency'].includes(kind) ? notice('warning', words) : note(words)
   }),
 ]
+
+/** Where a doubt arises, and what the row says. @param {Doubt} doubt */
+export const doubtedRow = ({ kind, file, row, text, count = 1 }) => dotted(
+  t('import.row', { at: row, file }),
+  ['row', 'balance', 'currency', 'undated'].includes(kind) && text,
+  count > 1 && t('import.row.alike', { count: count - 1 }))
+
+/** A warning for each row that counts or is left out on an assumption. @param {Part} part */
+export function assumptions({ questions }) {
+  const unanswered = (questions?.doubts ?? []).filter(({ optional, answer }) => optional && !answer)
+  return unanswered.map((doubt) => notice('warning', t(`import.assumed.${doubt.assumed}`), h('div', null, doubtedRow(doubt))))
+}
 
 /** @param {Part} part */
 export function largest(part) {

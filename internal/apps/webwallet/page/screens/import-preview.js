@@ -9,7 +9,7 @@ import { monthName, recordRow, sourceName } from '../ui/records.js'
 import { redraw, show } from '../ui/router.js'
 import { dateTime, hasText, t } from '../ui/text.js'
 import { dotted, listOf } from '../ui/words.js'
-import { largest, overlap, sums, undo } from './import-money.js'
+import { assumptions, largest, overlap, sums, undo } from './import-money.js'
 import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 
 /** @import { Answers, Part } from '../../../../../registry/client/js/import/index.js' */
@@ -30,7 +30,7 @@ export async function previewScreen(flow, found, plan) {
   const { session, next } = flow
   const { parts, ignored } = found
   const change = parts.some((part) => part.questions) && actions(button(t('import.change'), () => flow.ask(found)))
-  const mends = await Promise.all(parts.map((part) => mending(flow, part, plan)))
+  const mends = await Promise.all(parts.map((part) => mending(flow, found, part, plan)))
   const summary = await Promise.all(parts.map((part, i) => partSummary(part, mends[i], plan.counts.get(part))))
   const others = ignored.length > 0 && folded(t('import.ignored', { count: ignored.length }),
     await paged(ignored, (names) => names.map((title) => row({ title }))))
@@ -46,9 +46,9 @@ export async function previewScreen(flow, found, plan) {
     storeForm(flow, parts, plan, vault, change, mends.flatMap(Object.values)))
 }
 
-/** The buttons that turn the sign round, and that take back earlier imports which differ from this one.
- * @param {Flow} flow @param {Part} part @param {Import} plan */
-async function mending(flow, part, plan) {
+/** The buttons that turn the sign round, lead to assumed rows, and take back earlier imports which differ from this one.
+ * @param {Flow} flow @param {Found} found @param {Part} part @param {Import} plan */
+async function mending(flow, found, part, plan) {
   const again = async (/** @type {Say} */ say) => flow.preview(await flow.read(flow.signal, say), flow.signal, say)
   const { key = '', answers: { sign } = {} } = part.questions ?? {}, earlier = await plan.earlier(part)
   const turn = (/** @type {Say} */ say) => {
@@ -57,6 +57,7 @@ async function mending(flow, part, plan) {
   }
   return {
     turn: sign !== undefined && actions(button(t('import.turn'), turn)),
+    decide: assumptions(part).length > 0 && actions(button(t('import.assumed.change'), () => flow.ask(found))),
     back: earlier.length > 0 && actions(earlier.map((one) => button(t('import.undo.dated', { time: dateTime(one.time) }),
       async (say) => (await undo(flow.session, one, say)) && again(say)))),
   }
@@ -72,7 +73,7 @@ const readAs = ({ profile, dateOrder, decimal, sign, currency }) => dotted(
 
 /** @param {Part} part @param {Awaited<ReturnType<typeof mending>>} buttons
  * @param {{ fresh?: number } & Parameters<typeof overlap>[0]} [counts] */
-async function partSummary(part, { turn, back }, { fresh = 0, ...counts } = {}) {
+async function partSummary(part, { turn, decide, back }, { fresh = 0, ...counts } = {}) {
   const { shape, source, count, months, leftOut, unread } = part
   const [first, last] = [[...months.keys()][0], [...months.keys()].at(-1)]
   const counted = (/** @type {number} */ n) => t(`count.${shape}`, { count: n })
@@ -94,6 +95,7 @@ async function partSummary(part, { turn, back }, { fresh = 0, ...counts } = {}) 
         await paged([...months], (some) => some.map(([month, { length }]) =>
           row({ title: monthName(month), detail: counted(length) }))))),
     sums(part), turn,
+    assumptions(part), decide,
     largest(part) || (count > 0 && [note(t('import.sample')), sample(part)]),
     await overlap(counts), back,
     unread.length > 0 && [

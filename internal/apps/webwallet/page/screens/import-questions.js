@@ -6,10 +6,10 @@ import { explain } from '../ui/errors.js'
 import { field, note, notice, page, section, select } from '../ui/parts.js'
 import { locale, t } from '../ui/text.js'
 import { dotted, labelOf, listOf } from '../ui/words.js'
-import { sums } from './import-money.js'
+import { doubtedRow, sums } from './import-money.js'
 import { sample, startOver } from './import-preview.js'
 
-/** @import { Answers, Columns, Part, Questions } from '../../../../../registry/client/js/import/index.js' */
+/** @import { Answers, Columns, Doubt, Part, Questions } from '../../../../../registry/client/js/import/index.js' */
 /** @import { Flow, Found } from './import.js' */
 
 /** @typedef {(changes: Answers) => void} Change */
@@ -21,7 +21,7 @@ const roles = ['date', 'amount', 'debit', 'credit', 'direction', 'name', 'payer'
 const openOf = ({ questions, notes }) => [...questions?.open ?? [], ...notes.some(({ kind }) => kind === 'card') ? ['sign'] : []]
 
 /** Whether she must answer something before the part is stored. @param {Part} part */
-export const isOpen = (part) => openOf(part).length > 0 || Boolean(part.questions?.doubts?.some(({ answer }) => !answer))
+export const isOpen = (part) => openOf(part).length > 0 || Boolean(part.questions?.doubts?.some(({ answer, optional }) => !answer && !optional))
 
 /** @param {Flow} flow @param {Found} found */
 export function questionScreen(flow, found) {
@@ -89,18 +89,23 @@ function controls(part, questions, prefix, change) {
     question('decimal', () => [{ value: '.', label: '1,234.56' }, { value: ',', label: '1.234,56' }], amount),
     question('sign', worded('sign', ['received', 'spent']), amount && /[-−–(]/.test(amount) ? undefined : amount),
     question('currency', () => currencies(answers.currency)),
-    doubts.map(({ id, kind, file, row, text, choices, answer = '' }, i) =>
-      field({ label: t(`import.doubt.${kind}`, { text }),
-        hint: dotted(t('import.row', { at: row, file }), ['row', 'balance'].includes(kind) && text) },
-        select([{ value: '', label: t('form.choose') },
-          ...choices.map((value) => ({ value, label: t(`import.choice.${value}`) }))], {
-          id: `${prefix}-doubt-${i}`, value: answer, onchange: ({ target }) => change({ settled: { [id]: target.value } }),
-        }))),
+    doubts.map((doubt, i) => doubtField(doubt, `${prefix}-doubt-${i}`, change)),
     shape === 'transaction' && field({ label: t('import.q.account'), hint: t('import.q.account.hint') }, h('input', {
       id: `${prefix}-account`, value: answers.account, maxlength: 24, autocomplete: 'off',
       onchange: ({ target }) => change({ account: labelOf(target.value) || undefined }),
     })),
   ]
+}
+
+/** @param {Doubt} doubt @param {string} id of the control @param {Change} change */
+function doubtField(doubt, id, change) {
+  const { kind, text, currency, choices, optional, assumed, answer } = doubt
+  const options = choices.map((value) => ({ value, label: t(`import.choice.${value}`, { currency }) }))
+  if (!optional) options.unshift({ value: '', label: t('form.choose') })
+
+  const value = answer ?? (optional ? assumed : '')
+  return field({ label: t(`import.doubt.${kind}`, { text, currency }), hint: doubtedRow(doubt) },
+    select(options, { id, value, onchange: ({ target }) => change({ settled: { [doubt.id]: target.value } }) }))
 }
 
 /** @param {string} [chosen] */

@@ -54,8 +54,7 @@ export function shapeChoices(session, decision, files, signal) {
       asked.some((shape) => shapes[shape]?.dated !== false) &&
         monthChoice(decision, files.map((file) => file.month ?? ''), session.now()),
       section(t('request.goes'),
-        asked.map((shape, i) => card(h('h3', null, shapeName(shape)), h('div', { 'aria-live': 'polite' }, parts[i].element))),
-        note(t('request.goes.note'))),
+        asked.map((shape, i) => card(h('h3', null, shapeName(shape)), h('div', { 'aria-live': 'polite' }, parts[i].element)))),
     ],
     update(strands, since) {
       asked.forEach((shape, i) => parts[i].load(async (running) => {

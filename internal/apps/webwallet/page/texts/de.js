@@ -567,6 +567,7 @@ export default {
   // Records in a request and in a permission
   'terms.shapes.since': '{records} seit {month}',
   'terms.shapes.all': '{records} aus allen Jahren',
+  'terms.later': 'Auch was Sie später hinzufügen.',
   'terms.shapes.only': 'Keine Ihrer anderen Dateien.',
   'terms.shapes.in': 'Sie dürfen in Ordnern dieser Arten liegen:',
   'terms.shape.unknown': 'Einträge namens „{shape}“',
@@ -574,7 +575,6 @@ export default {
   'request.since.hint': 'Sie können einen späteren Monat wählen als verlangt.',
   'request.since.all': 'Alle Jahre',
   'request.goes': 'Was das Unternehmen bekäme',
-  'request.goes.note': 'Es bekommt auch, was Sie später hinzufügen.',
   'request.goes.since': '{counted} seit {month}',
   'request.goes.all': '{counted}, aus allen Jahren',
   'request.goes.none': 'Sie haben dazu noch nichts.',
@@ -590,7 +590,7 @@ export default {
   },
   'request.look': 'Ansehen',
   'request.fillIn': 'Ausfüllen',
-  'request.whole': 'Das Unternehmen kann alles in einem freigegebenen Ordner lesen, auch was Sie später hinzufügen.',
+  'request.whole': 'Das Unternehmen kann alles in einem freigegebenen Ordner lesen.',
   'request.allYears':
     'Ein Ja gibt Ihre Einträge aus allen Jahren frei, zurück bis {month}. Bei dieser Anfrage können Sie keinen ersten Monat ' +
     'wählen.',

@@ -527,6 +527,7 @@ export default {
   // Records in a request and in a permission
   'terms.shapes.since': '{records} since {month}',
   'terms.shapes.all': '{records} of all years',
+  'terms.later': 'They also get what you add later.',
   'terms.shapes.only': 'None of your other files.',
   'terms.shapes.in': 'They may lie in folders of these kinds:',
   'terms.shape.unknown': 'Records called “{shape}”',
@@ -534,7 +535,6 @@ export default {
   'request.since.hint': 'You can choose a later month than they ask for.',
   'request.since.all': 'All years',
   'request.goes': 'What they would get',
-  'request.goes.note': 'They also get what you add later.',
   'request.goes.since': '{counted} since {month}',
   'request.goes.all': '{counted}, from all years',
   'request.goes.none': 'You have nothing to give yet.',
@@ -550,7 +550,7 @@ export default {
   },
   'request.look': 'Look at them',
   'request.fillIn': 'Fill it in',
-  'request.whole': 'They can read everything in a folder that you share, also what you add later.',
+  'request.whole': 'They can read everything in a folder that you share.',
   'request.allYears':
     'A yes gives your records of all years, back to {month}. This request does not let you choose a first month.',
   'grant.part': 'Which part',

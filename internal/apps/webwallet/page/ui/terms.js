@@ -2,6 +2,7 @@
 import { daysOf, frequencyOf } from '../../../../../registry/client/js/index.js'
 import { shapes } from '../../../../../registry/client/js/shapes.js'
 import { h } from './dom.js'
+import { icon } from './icons.js'
 import { badge, card, facts, note, points, section } from './parts.js'
 import { t } from './text.js'
 import { days, kindName, purposeName, recordsIn, reward } from './words.js'
@@ -23,14 +24,15 @@ const outside = (key, href) =>
 function dataOf(p, classes) {
   const kinds = (/** @type {string[]} */ iris) => iris.map((iri, i) =>
     [i > 0 && ', ', kindName(iri), classes[iri]?.special && [' ', badge(t('kind.special'), 'warning')]])
-  if (!p.shapes) return kinds(p.class)
+  const later = p.actions.includes('read') && t('terms.later')
+  if (!p.shapes) return [kinds(p.class), later && note(later)]
 
   // With shapes, the classes say in which folders the records may lie. Those of the shapes themselves tell her nothing new.
   const implied = p.shapes.map((name) => shapes[name]?.class).filter((iri) => !classes[iri]?.special)
   const beyond = p.class.filter((iri) => !implied.includes(iri))
   return [
     h('div', null, recordsIn(p)),
-    note(t('terms.shapes.only')),
+    note(later && [later, ' '], t('terms.shapes.only')),
     beyond.length > 0 && [note(t('terms.shapes.in')), kinds(beyond)],
   ]
 }
@@ -54,20 +56,23 @@ function enforced(p, { howLong, classes }) {
   ]
 }
 
+/** Stands where a company promises nothing, and must not pass for a promise. */
+const unsaid = () => h('span', { class: 'unsaid warning' }, icon('warning'), t('terms.unsaid'))
+
 /** @param {Permission} p @returns {Term[]} */
 function promised(p) {
-  const keep = p.retention ? t('terms.keep.days', { days: days(daysOf(p.retention)) }) : t('terms.unsaid')
+  const keep = p.retention ? t('terms.keep.days', { days: days(daysOf(p.retention)) }) : unsaid()
   return [
     { icon: 'info', label: t('terms.purpose'), value: purposeName(p.purpose), main: true },
     { icon: 'good', label: t('terms.reward'), value: reward(p) },
     { icon: 'trash', label: t('terms.keep'), value: keep },
-    { icon: 'leave', label: t('terms.onward'), value: t(p.onward ? `terms.onward.${p.onward}` : 'terms.unsaid'), main: true },
+    { icon: 'leave', label: t('terms.onward'), value: p.onward ? t(`terms.onward.${p.onward}`) : unsaid(), main: true },
   ]
 }
 
 /** @param {Term[]} some */
-const withIcons = (some) => points(some.map(({ icon, label, value }) =>
-  [icon, [h('div', { class: 'note' }, label), h('div', { class: 'value' }, value)]]))
+const withIcons = (some) => points(some.map(({ icon: name, label, value }) =>
+  [name, [h('div', { class: 'note' }, label), h('div', { class: 'value' }, value)]]))
 
 /** @param {Permission} p @param {Term[]} some */
 const promisesCard = (p, some) =>

@@ -15,7 +15,7 @@ export default {
   'first.change': 'Ändern',
   'first.sheet': 'Pass mit Notfallblatt anlegen',
   'first.links': 'Dafür brauchen Sie einen Pass und dann eine Bestätigung Ihrer Identität. Danach geht es hier weiter.',
-  'first.whole': 'Das Unternehmen kann alle Jahre lesen, und was Sie später hinzufügen.',
+  'first.whole': 'Das Unternehmen kann alle Jahre lesen.',
   'first.export': '{what}: ein Export (freiwillig)',
   'first.export.hint': 'Die Datei selbst bleibt auf diesem Gerät.',
   'first.export.again': 'Wählen Sie Ihren Export erneut. Diese Seite hat die Datei nicht mehr.',
@@ -176,7 +176,8 @@ export default {
     other: 'Dieser Export umfasst die Tage von {count} Umsätzen, die Sie schon haben, enthält sie aber nicht.',
   },
   'import.lacking.note':
-    'Eine Zahlung war vielleicht vorgemerkt oder wurde falsch gelesen. Nehmen Sie dann den früheren Import zurück, ' +
+    'Eine Zahlung war vielleicht vorgemerkt oder wurde falsch gelesen, etwa in falscher Währung. ' +
+    'Nehmen Sie dann den früheren Import zurück, ' +
     'damit nichts doppelt zählt. Das löscht alles, was er hinzugefügt hat, auch an anderen Tagen: Importieren Sie danach ' +
     'einen Export, der diese enthält.',
   'import.undo.dated': 'Import vom {time} zurücknehmen',
@@ -197,6 +198,15 @@ export default {
     'Ein Blatt, das andere nur wiederholt, bitte vor dem Import entfernen.',
   'import.note.name': 'Jede Zeile in {file} nennt „{text}“. Das gilt als Gegenseite, kann aber der eigene Name sein.',
   'import.note.gap': 'Der Saldo weicht in Zeile {at} in {file} ab und stimmt sonst. Vielleicht fehlen Zeilen.',
+  'import.note.currency': 'Zeile {at} in {file} nennt die Währung {text} und behält sie. Ihre Wahl gilt nur für Zeilen ohne Währung.',
+  'import.row.alike': { one: 'und 1 weitere solche Zeile', other: 'und {count} weitere solche Zeilen' },
+  'import.assumed.balance': 'Diese Zeile wird als Saldo oder Summe ausgelassen, aber die Beträge belegen das nicht.',
+  'import.assumed.payment': 'Diese Zeile zählt als Zahlung, kann aber ein Saldovortrag sein.',
+  'import.assumed.unbooked': 'Diese Zeile hat keinen Buchungstag und wird als vorgemerkt ausgelassen.',
+  'import.assumed.booked': 'Diese Zeile hat keinen Buchungstag. Sie zählt, weil die Datei jeden Tag wohl nur einmal nennt.',
+  'import.assumed.change': 'Wählen, welche Zeilen zählen',
+  'import.doubt.currency': 'Ist der Betrag dieser Zeile in {currency}?',
+  'import.doubt.undated': 'Diese Zeile hat keinen Buchungstag. Wurde die Zahlung ausgeführt?',
   'import.doubt.status': 'Was bedeutet der Status „{text}“?',
   'import.doubt.direction': 'Wofür steht „{text}“?',
   'import.doubt.column': 'Auch die Spalte „{text}“ enthält Geld. Was ist es?',
@@ -204,6 +214,8 @@ export default {
   'import.doubt.table': 'Eine weitere Tabelle beginnt. Was ist dort ein Betrag ohne Minuszeichen?',
   'import.doubt.balance':
     'Der Saldo weicht von den Beträgen ab. Vielleicht fehlen Zeilen, oder sie werden falsch gelesen.',
+  'import.choice.yes': 'Ja, in {currency}',
+  'import.choice.no': 'Nein, in meiner Kontowährung',
   'import.choice.booked': 'Die Zahlung wurde ausgeführt',
   'import.choice.unbooked': 'Sie ist vorgemerkt oder wurde nicht ausgeführt',
   'import.choice.spent': 'Geld, das ich ausgegeben habe',
@@ -262,6 +274,9 @@ export default {
     '„{file}“ hat das alte Excel-Format XLS oder ein Passwort. Speichern Sie die Datei ohne Passwort als XLSX oder laden Sie ' +
     'Ihre Umsätze bei Ihrer Bank als CSV herunter.',
   'error.import.no_transactions': '„{file}“ enthält keine Umsätze. Exportieren Sie einen Zeitraum mit Umsätzen.',
+  'error.import.no_table':
+    'Die Wallet findet in „{file}“ keine Tabelle gebuchter Umsätze. Blenden Sie ihr Blatt ein, löschen Sie die Zeilen über der ' +
+    'Tabelle oder formatieren Sie die Tage als Datum.',
   'error.import.damaged': '„{file}“ ist unvollständig oder beschädigt. Laden Sie die Datei erneut herunter.',
   'error.import.too_large': '„{file}“ ist zu groß. Exportieren Sie einen kürzeren Zeitraum.',
   'error.import.too_many_rows':

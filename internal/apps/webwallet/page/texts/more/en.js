@@ -15,7 +15,7 @@ export default {
   'first.change': 'Change',
   'first.sheet': 'Get a passport with its recovery sheet',
   'first.links': 'For this you need a passport, and then a confirmation of who you are. You come back here afterwards.',
-  'first.whole': 'They can read all years, and what you add later.',
+  'first.whole': 'They can read all years.',
   'first.export': '{what}: an export (optional)',
   'first.export.hint': 'The file itself stays on this device.',
   'first.export.again': 'Pick your export again. This page no longer has the file.',
@@ -166,7 +166,8 @@ export default {
     other: 'This export covers the days of {count} transactions that you have, and lacks them.',
   },
   'import.lacking.note':
-    'A payment may have been pending, or read wrongly. Then take the earlier import back, so that nothing counts twice. ' +
+    'A payment may have been pending, or read wrongly, as in a wrong currency. ' +
+    'Then take the earlier import back, so that nothing counts twice. ' +
     'That deletes all that it added, also on other days: afterwards import an export that has those.',
   'import.undo.dated': 'Take back the import of {time}',
   'import.fact.in': 'Money in',
@@ -185,12 +186,23 @@ export default {
     'If a sheet only repeats others, import the file without it.',
   'import.note.name': 'Every row of {file} names “{text}”. That is taken for the other party, but may be your own name.',
   'import.note.gap': 'The balance differs in row {at} of {file}, and agrees elsewhere. Rows may be missing.',
+  'import.note.currency': 'Row {at} of {file} names the currency {text}, and keeps it. Your choice is only for rows that name none.',
+  'import.row.alike': { one: 'and 1 more such row', other: 'and {count} more such rows' },
+  'import.assumed.balance': 'This row is left out as a balance or a total, but the sums do not prove that.',
+  'import.assumed.payment': 'This row counts as a payment, but may be a balance carried forward.',
+  'import.assumed.unbooked': 'This row has no booking date, so it is left out as pending.',
+  'import.assumed.booked': 'This row has no booking date. It counts, since the file seems to print each date only once.',
+  'import.assumed.change': 'Choose which rows count',
+  'import.doubt.currency': 'Is the amount in this row in {currency}?',
+  'import.doubt.undated': 'This row has no booking date. Was the payment made?',
   'import.doubt.status': 'What does the status “{text}” mean?',
   'import.doubt.direction': 'What does “{text}” mark?',
   'import.doubt.column': 'The column “{text}” also holds money. What is it?',
   'import.doubt.row': 'Is this row a payment or a balance?',
   'import.doubt.table': 'Another table begins. What is an amount without a minus sign there?',
   'import.doubt.balance': 'The balance differs from the amounts. Rows may be missing, or read wrongly.',
+  'import.choice.yes': 'Yes, in {currency}',
+  'import.choice.no': 'No, in my account’s currency',
   'import.choice.booked': 'The payment was made',
   'import.choice.unbooked': 'It is pending, or was not made',
   'import.choice.spent': 'Money that I spent',
@@ -243,6 +255,9 @@ export default {
     '“{file}” has Excel’s old format XLS, or a password. Save it as XLSX without a password, or download your transactions ' +
     'from your bank as CSV.',
   'error.import.no_transactions': '“{file}” has no transactions. Export a period that has some.',
+  'error.import.no_table':
+    'The wallet finds no table of booked payments in “{file}”. Unhide its sheet, delete the rows above the table, or format ' +
+    'the dates as dates.',
   'error.import.damaged': '“{file}” is incomplete or damaged. Download it again.',
   'error.import.too_large': '“{file}” is too large. Export a shorter period.',
   'error.import.too_many_rows': 'With “{file}” there are too many rows for one import. Choose fewer files, or a shorter period.',
