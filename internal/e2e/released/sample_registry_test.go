@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"syscall"
 	"testing"
+
+	"filippo.io/age"
 )
 
 func TestStoredRegistryOpens(t *testing.T) {
@@ -56,6 +58,13 @@ func storeRegistry(s *site) {
 	s.notes.Shown["answers"] = s.answers(url, r)
 	s.note("watch --until-now")
 	s.run("backup --admin unix:xa/n1/data/admin.sock --to xa.backup")
+
+	if s.since("a74ec59") {
+		identity, err := age.GenerateX25519Identity()
+		s.must(err)
+		s.save("backup-key.txt", identity.String())
+		s.run("backup --admin unix:xa/n1/data/admin.sock --recipient %s --to xa.backup.age", identity.Recipient())
+	}
 }
 
 func openRegistry(s *site) {
@@ -76,7 +85,11 @@ func openRegistry(s *site) {
 
 	s.end("xa/n1", syscall.SIGKILL)
 	s.must(os.RemoveAll(s.path("xa/n1/data")))
-	s.run("restore --config xa/n1/node.yaml xa.backup")
+	backup := "xa.backup"
+	if s.since("a74ec59") {
+		backup = "--identity backup-key.txt xa.backup.age"
+	}
+	s.run("restore --config xa/n1/node.yaml %s", backup)
 	s.resumeNode("xa")
 	s.keeps("after the restore:", answers, s.answers(url, r))
 	s.env = append(s.env, "DCANN_WALLET=after-restore", "DCANN_PROOF_WAIT=0") // the first wallet has seen what the backup lacks
