@@ -38,6 +38,7 @@ type replica struct {
 }
 
 const (
+	leavesFile    = "leaves"
 	auditedFile   = "audited"
 	auditedFormat = "size %d root %s\n" // the file's first line; the signed target checkpoint follows
 )
@@ -57,7 +58,7 @@ func (l *replica) open(ctx context.Context, trust *proof.Trust) (err error) {
 	}
 
 	l.upper = map[merkle.Tile][]byte{}
-	l.file, err = os.OpenFile(l.dir.File("leaves"), os.O_RDWR|os.O_CREATE, 0o600)
+	l.file, err = os.OpenFile(l.dir.File(leavesFile), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil || neverAudited {
 		return err
 	}

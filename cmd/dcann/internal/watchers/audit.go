@@ -44,7 +44,8 @@ disk for each leaf, and 140 bytes of memory for each record and strand.
 
 If the registry breaks a rule, the auditor keeps a file for dcann evidence, and ends with
 exit code 1, now and at every later start. A registry that is down, or whose clock is wrong,
-gets no cosignature, and is retried.
+gets no cosignature, and is retried. After a restore, the auditor says how many entries of each
+type the new log lacks, and cosigns it all the same.
 
 With --zone and --zone-root instead of URL, it is an auditor that the root zone recognises. It
 then needs a key, audits every country, and goes on with the others when one has lied.`,
@@ -137,6 +138,10 @@ type auditing struct {
 	once    bool
 	auditor *auditor.Auditor
 	trouble atomic.Pointer[string] // of the last try; nil if it went well
+
+	// Only follow uses these.
+	compared string       // origin of the last log that was compared with the one before it
+	loss     auditor.Loss // what that log lacks
 }
 
 const (
@@ -186,6 +191,10 @@ func (a *auditing) run(ctx context.Context) error {
 func (a *auditing) follow(ctx context.Context) error {
 	for first := true; ; first = false {
 		err := a.auditor.AuditPublished(ctx)
+		if err == nil {
+			a.reportLoss(ctx)
+		}
+
 		finding, found := errors.AsType[*auditor.Finding](err)
 		if found && finding.Evidence != "" {
 			err = fmt.Errorf("%w. Anybody with the trust file can verify this finding by running: dcann evidence %s",
@@ -198,7 +207,7 @@ func (a *auditing) follow(ctx context.Context) error {
 			return cli.ConfigError(err)
 		}
 
-		a.readiness.setAudit(a.country, lastAudit{a.auditor.Progress().Audited, causeOf(err), err})
+		a.readiness.setAudit(a.country, lastAudit{a.auditor.Progress().Audited, causeOf(err), err, a.loss.Entries})
 		var trouble *string
 		if err != nil {
 			trouble = new(err.Error())

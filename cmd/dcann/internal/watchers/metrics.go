@@ -16,6 +16,8 @@ var (
 	failingMetric = prometheus.NewDesc("dcann_audit_failing",
 		"1 if the last audit of a log has failed for this cause: unreachable, rules, release or files.",
 		[]string{"country", "cause"}, nil)
+	lostMetric = prometheus.NewDesc("dcann_audit_lost_entries",
+		"Audited entries that the registry has lost by its last restore, by type.", []string{"country", "type"}, nil)
 )
 
 // Why an audit can fail.
@@ -47,6 +49,9 @@ func (r *readiness) collect(ch chan<- prometheus.Metric) {
 		for _, cause := range []string{unreachable, brokenRules, laterRelease, ownFiles} {
 			ch <- prometheus.MustNewConstMetric(failingMetric, prometheus.GaugeValue, server.OneIf(a.cause == cause),
 				string(country), cause)
+		}
+		for t, count := range a.lost {
+			ch <- prometheus.MustNewConstMetric(lostMetric, prometheus.GaugeValue, float64(count), string(country), t.String())
 		}
 	}
 }

@@ -44,6 +44,7 @@ type lastAudit struct {
 	leaves int64
 	cause  string // of its failure, or ""
 	err    error
+	lost   map[registry.EntryType]int64 // by the last restore
 }
 
 func (r *readiness) setAudit(country registry.Country, a lastAudit) {

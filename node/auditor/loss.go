@@ -1,0 +1,139 @@
+package auditor
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/dcann/dcann/node/witness"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/audit"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Loss says what a restored registry's log lacks of the log before it. A loss is no evidence of a lie. The registry may also
+// have lost later entries, which the auditor never saw.
+type Loss struct {
+	Former string    // origin of the earlier log; empty if the auditor has none, and the loss is unknown
+	Until  wire.Time // of the last audited leaf of that log
+
+	// Entries counts the lost leaves. It leaves out seals and versions of the root zone, which nobody has to sign again.
+	Entries map[registry.EntryType]int64
+}
+
+// Loss compares the audited log origin with the latest earlier log of its country that the auditor has. It reads both from the
+// disk, and holds up no audit.
+func (a *Auditor) Loss(ctx context.Context, origin string) (Loss, error) {
+	former, err := formerLog(a.config.Data, origin)
+	if err != nil || former.origin == "" {
+		return Loss{}, err
+	}
+
+	later, err := readStoredLog(witness.Dir(filepath.Join(a.config.Data, wire.OriginHash(origin))))
+	if err != nil {
+		return Loss{}, err
+	}
+	return compareLogs(ctx, former, later)
+}
+
+// storedLog is what the auditedFile of a directory says.
+type storedLog struct {
+	dir    witness.Dir
+	origin string
+	size   int64 // number of audited leaves
+}
+
+func readStoredLog(dir witness.Dir) (storedLog, error) {
+	l := storedLog{dir: dir}
+	text, err := os.ReadFile(dir.File(auditedFile))
+	if err != nil {
+		return l, err
+	}
+
+	var root string
+	if _, err := fmt.Sscanf(string(text), auditedFormat, &l.size, &root); err != nil {
+		return l, fmt.Errorf("%s is damaged: %w", dir.File(auditedFile), err)
+	}
+	_, signed, _ := strings.Cut(string(text), "\n")
+	l.origin, _, _ = strings.Cut(signed, "\n")
+	return l, nil
+}
+
+// formerLog returns the country's log with the highest epoch below that of origin, or the zero value. Its host may differ,
+// because another operator may have taken the country over.
+func formerLog(data, origin string) (former storedLog, _ error) {
+	entries, err := os.ReadDir(data)
+	if err != nil {
+		return former, err
+	}
+
+	country, epoch := proof.SplitOrigin(origin)
+	var highest uint64
+	for _, entry := range entries {
+		if !entry.IsDir() || len(entry.Name()) != len(wire.OriginHash(origin)) {
+			continue
+		}
+		l, err := readStoredLog(witness.Dir(filepath.Join(data, entry.Name())))
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err != nil {
+			return former, err
+		}
+
+		itsCountry, itsEpoch := proof.SplitOrigin(l.origin)
+		if itsCountry == country && highest <= itsEpoch && itsEpoch < epoch {
+			former = l
+			highest = itsEpoch
+		}
+	}
+	return former, nil
+}
+
+// compareLogs counts the leaves of former that later does not have at the same position.
+func compareLogs(ctx context.Context, former, later storedLog) (Loss, error) {
+	formerFile, err := os.Open(former.dir.File(leavesFile))
+	if err != nil {
+		return Loss{}, err
+	}
+	defer formerFile.Close()
+
+	laterFile, err := os.Open(later.dir.File(leavesFile))
+	if err != nil {
+		return Loss{}, err
+	}
+	defer laterFile.Close()
+
+	loss := Loss{Former: former.origin, Entries: map[registry.EntryType]int64{}}
+	laterLeaves := bufio.NewReaderSize(io.LimitReader(laterFile, later.size*merkle.LeafSize), 256<<10)
+	other := make([]byte, merkle.LeafSize)
+
+	err = audit.ReadLeaves(formerFile, former.size, func(leaves []merkle.Leaf) error {
+		for _, leaf := range leaves {
+			n, err := io.ReadFull(laterLeaves, other)
+			if err != nil && !errors.Is(err, io.EOF) {
+				return err
+			}
+
+			routine := leaf.Type() == merkle.TypeSeal || leaf.Type() == merkle.TypeZone
+			if !routine && !bytes.Equal(leaf.Bytes(), other[:n]) {
+				loss.Entries[registry.EntryType(leaf.Type())]++
+			}
+			loss.Until = wire.Time(leaf.Time())
+		}
+		return ctx.Err()
+	})
+	if err != nil {
+		return Loss{}, fmt.Errorf("cannot compare %s with %s: %w", formerFile.Name(), laterFile.Name(), err)
+	}
+	return loss, nil
+}
