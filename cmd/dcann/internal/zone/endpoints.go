@@ -19,8 +19,10 @@ import (
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/fetch"
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -60,58 +62,112 @@ func readCertificate(path string) *x509.Certificate {
 // tryWait is how long an endpoint may take to answer.
 const tryWait = 3 * time.Second
 
-// tryEndpoints asks each endpoint whose it is, and says what is wrong. It refuses nothing: the nodes may start later.
-func tryEndpoints(ctx context.Context, s *cli.Session, entry federation.Country) error {
+// endpointAnswer is what an endpoint says of its registry.
+type endpointAnswer struct {
+	url string
+	who wire.Registry
+	err error
+}
+
+// askEndpoints asks each endpoint whose it is.
+func askEndpoints(ctx context.Context, s *cli.Session, urls []string) ([]endpointAnswer, error) {
 	if _, err := s.Network().TLS(); err != nil {
-		return err
+		return nil, err
 	}
 
-	errs := make([]error, len(entry.Endpoints))
+	answers := make([]endpointAnswer, len(urls))
 	var work sync.WaitGroup
-	for i, url := range entry.Endpoints {
-		work.Go(func() { errs[i] = tryEndpoint(ctx, s, entry, url) })
+	for i, url := range urls {
+		work.Go(func() {
+			who, err := describe(ctx, s, url)
+			answers[i] = endpointAnswer{url, who, err}
+		})
+	}
+	work.Wait()
+	return answers, nil
+}
+
+// epochOf returns the number in the name of the log that a registry signs, also before it has published a checkpoint.
+func epochOf(who wire.Registry) uint64 {
+	if who.LogOrigin != "" {
+		_, epoch := proof.SplitOrigin(who.LogOrigin)
+		return epoch
+	}
+	if who.Incarnation != nil && who.Incarnation.Position > 0 {
+		return who.Incarnation.Number
+	}
+	return 0
+}
+
+// latestEpoch returns the highest epoch among a country's endpoints. A node from before a restore may still run.
+func latestEpoch(s *cli.Session, country registry.Country, answers []endpointAnswer) uint64 {
+	var epochs []uint64
+	for _, a := range answers {
+		if a.err == nil && a.who.Country == country {
+			epochs = append(epochs, epochOf(a.who))
+		}
+	}
+
+	if len(epochs) > 0 {
+		return slices.Max(epochs)
+	}
+	if len(answers) > 0 {
+		s.Say("no endpoint has named its log, so the entry has the registry's first log: after a restore, that is the wrong one")
+	}
+	return 0
+}
+
+// reportEndpoints says what is wrong with each endpoint. It refuses nothing: the nodes may start later.
+func reportEndpoints(ctx context.Context, s *cli.Session, entry federation.Country, answers []endpointAnswer) {
+	errs := make([]error, len(answers))
+	var work sync.WaitGroup
+	for i, a := range answers {
+		work.Go(func() { errs[i] = checkEndpoint(ctx, s, entry, a) })
 	}
 	work.Wait()
 
-	for i, url := range entry.Endpoints {
+	for i, a := range answers {
 		if errs[i] != nil {
-			s.Say("WARNING: %s: %v", url, errs[i])
+			s.Say("WARNING: %s: %v", a.url, errs[i])
 		} else {
-			s.Say("%s answers for country %s, with the expected log", url, entry.Code)
+			s.Say("%s answers for country %s, with the expected log", a.url, entry.Code)
 		}
 	}
 	if slices.ContainsFunc(errs, func(err error) bool { return err != nil }) {
 		s.Say("fix the endpoint problems above, or name other addresses with --endpoint, " +
 			"before you send the country's entry to the board: changing it later needs another board decision")
 	}
-	return nil
 }
 
-func tryEndpoint(ctx context.Context, s *cli.Session, entry federation.Country, url string) error {
-	who, err := describe(ctx, s, url)
-	if rest, plain := strings.CutPrefix(url, "http://"); err != nil && plain {
+func checkEndpoint(ctx context.Context, s *cli.Session, entry federation.Country, a endpointAnswer) error {
+	if rest, plain := strings.CutPrefix(a.url, "http://"); a.err != nil && plain {
 		if _, err := describe(ctx, s, "https://"+rest); err == nil {
 			return fmt.Errorf("the endpoint uses HTTPS: expected https://%s", rest)
 		}
 	}
 
+	who := a.who
+	origin, _, _ := strings.Cut(entry.Logs[0].Key, "+")
+	_, epoch := proof.SplitOrigin(origin)
 	unlisted := func(k jws.Multikey) bool { return !slices.Contains(who.AccreditationKeys, string(k)) }
 	switch {
-	case err != nil:
-		return fmt.Errorf("no registry answers at this endpoint: %w", err)
+	case a.err != nil:
+		return fmt.Errorf("no registry answers at this endpoint: %w", a.err)
 	case who.Country != entry.Code:
 		return fmt.Errorf("the endpoint answers for country %.8q: expected %s", who.Country, entry.Code)
 	case who.CheckpointKey != "" && who.CheckpointKey != entry.Logs[0].Key:
 		return fmt.Errorf("the endpoint differs from the country's entry: its log has the key %.200q, and the entry has %q",
 			who.CheckpointKey, entry.Logs[0].Key)
+	case epochOf(who) != epoch:
+		return fmt.Errorf("the endpoint does not serve the log %s: its node was not restored with the others", origin)
 	case slices.ContainsFunc(entry.Accreditation, unlisted) && entry.Logs[0].Successor == "":
 		return fmt.Errorf("the endpoint differs from the country's entry: "+
 			"the endpoint's policy has the accreditation keys %.400q, but the entry has %s",
 			who.AccreditationKeys, entry.Accreditation)
-	case !entry.Code.UserAssigned() && !strings.HasPrefix(url, "https://"):
+	case !entry.Code.UserAssigned() && !strings.HasPrefix(a.url, "https://"):
 		return fmt.Errorf("the endpoint's URL must begin with https://: the root zone allows only https for country %s, "+
 			"which is not a test country", entry.Code)
-	case !entry.Code.UserAssigned() && isGuarded(ctx, url):
+	case !entry.Code.UserAssigned() && isGuarded(ctx, a.url):
 		return errors.New("the endpoint has a private address, to which other countries and resolvers do not connect")
 	}
 	return nil

@@ -4,7 +4,28 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
+
+	"github.com/dcann/dcann/registry/wire"
 )
+
+func TestEpochOfARegistry(t *testing.T) {
+	founded := &wire.Incarnation{Number: 5}
+	restored := &wire.Incarnation{Number: 7, Position: 3}
+	for name, c := range map[string]struct {
+		who  wire.Registry
+		want uint64
+	}{
+		"cluster version 1":           {wire.Registry{}, 0},
+		"founded, nothing published":  {wire.Registry{Incarnation: founded}, 0},
+		"founded":                     {wire.Registry{Incarnation: founded, LogOrigin: "h/xa"}, 0},
+		"restored, nothing published": {wire.Registry{Incarnation: restored}, 7},
+		"restored":                    {wire.Registry{Incarnation: restored, LogOrigin: "h/xa/7"}, 7},
+	} {
+		if got := epochOf(c.who); got != c.want {
+			t.Errorf("%s: got %d: expected %d", name, got, c.want)
+		}
+	}
+}
 
 func TestAnEndpointAtAPrivateAddressIsNoticed(t *testing.T) {
 	server := httptest.NewTLSServer(http.NotFoundHandler())

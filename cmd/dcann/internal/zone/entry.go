@@ -31,9 +31,10 @@ has only public keys. The board gives it to dcann zone init or propose, with --c
 It asks each endpoint whose it is, and warns if this registry does not answer there. So start
 the nodes first: a wrong endpoint in the zone takes another decision of the board.
 
-An operator who takes over a country restores its backup, starts the nodes, and adds --successor
-and --registry. After any other restore or change of keys, edit the file: dcann trust prints the
-key of the new log.`,
+After a restore or recovery, the entry names the new log, whose number the endpoints give. With
+--offline, it names the registry's first log. After a change of the accreditation keys, edit the
+file. An operator who takes over a country restores its backup, starts the nodes, and adds
+--successor and --registry.`,
 		Example: `  dcann zone entry --cluster D --operator "Registry of France" --contact ops@registry.example \
       --endpoint https://registry.example > fr.json`,
 		Args: cli.Exactly(),
@@ -59,15 +60,19 @@ key of the new log.`,
 		if err != nil {
 			return cli.Usagef("--cluster %s: %w", *dir, err)
 		}
-		if err := addKeys(c.Context(), s, &entry, voter, *successor); err != nil {
-			return cli.ConfigError(err)
-		}
 
+		var answers []endpointAnswer
 		if !*offline {
-			if err := tryEndpoints(c.Context(), s, entry); err != nil {
+			answers, err = askEndpoints(c.Context(), s, entry.Endpoints)
+			if err != nil {
 				return err
 			}
 		}
+		if err := addKeys(c.Context(), s, &entry, voter, *successor, answers); err != nil {
+			return cli.ConfigError(err)
+		}
+
+		reportEndpoints(c.Context(), s, entry, answers)
 		return cli.WriteJSON(s.Stdout, entry)
 	}
 	cli.Required(c, "cluster", "operator", "contact")
@@ -103,9 +108,10 @@ func readCluster(entry *federation.Country, dir string, read ReadNode) (voter No
 	return voter, nil
 }
 
-// addKeys adds the keys of a new registry, or those of a successor. The restored registry knows the epoch of
-// its log.
-func addKeys(ctx context.Context, s *cli.Session, entry *federation.Country, voter Node, successor string) error {
+// addKeys adds the keys of a registry, or those of a successor. The running registry gives only the epoch of its log: all
+// keys come from the operator's own files.
+func addKeys(ctx context.Context, s *cli.Session, entry *federation.Country, voter Node, successor string,
+	answers []endpointAnswer) error {
 	var log federation.Log
 	var epoch uint64
 	switch {
@@ -125,6 +131,7 @@ func addKeys(ctx context.Context, s *cli.Session, entry *federation.Country, vot
 		}
 		entry.Code = policy.Country
 		entry.Accreditation = policy.Accreditation
+		epoch = latestEpoch(s, entry.Code, answers)
 
 	default:
 		key, _, err := s.Keyring().PublicKey(successor)
