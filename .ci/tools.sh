@@ -177,7 +177,7 @@ tools_of() {
       ;;
     programs)
       [ "$form" = whole ] || return 0
-      need wrk=wrk etcd=etcd-server
+      need wrk=wrk etcd=etcd-server age=age /usr/bin/time=time
       need_node
       need_nginx
       need_conda minio "minio-server=$minio_version"

@@ -49,12 +49,15 @@ import (
 //	GET  /backup            the state as an archive (node/archive), which ends in its checksum; with
 //	                        stale=true even if the node cannot confirm that it has all acknowledged writes
 //	POST /backup/done       reports that a backup is verified and stored, for the metric of the last good one
+//	GET  /changes           a file of changes (node/archive): see Cluster.WriteChanges for after=INDEX and term=TERM
+//	POST /changes/done      like /backup/done, for the changes
 //	GET  /metrics           the same as on the public listener
 //	GET  /debug/pprof/      profiles (net/http/pprof)
 func (n *Node) adminServer() *http.Server {
 	mux := http.NewServeMux()
 	n.adminWrites(mux)
 	n.adminCluster(mux)
+	n.adminChanges(mux)
 	mux.Handle("GET "+wire.PathBackup, n.adminHandler(n.backup))
 	mux.HandleFunc("POST "+wire.PathBackup+lastbackup.ReportPath, func(w http.ResponseWriter, r *http.Request) {
 		n.respond(w, r, nil, n.lastBackup.Set(time.Now()))

@@ -237,6 +237,7 @@ var diskMetrics = []metric{
 	gauge("dcann_disk_free_bytes", "Bytes that may still be written where the data is.", func(v scrape) float64 { return float64(v.Free) }),
 	gauge("dcann_disk_low", "1 if writes are refused because the disk is too full.", func(v scrape) float64 { return boolValue(v.Free < v.node.config.MinFree) }),
 	gauge(lastbackup.Metric, lastbackup.Help, func(v scrape) float64 { return v.node.lastBackup.Seconds() }),
+	gauge(lastbackup.ChangesMetric, lastbackup.ChangesHelp, func(v scrape) float64 { return v.node.lastChanges.Seconds() }),
 	gauge("dcann_state_disk_bytes", "Bytes of the state on disk.", func(v scrape) float64 { return float64(v.session.store.Metrics().DiskBytes) }),
 	gauge("dcann_state_level", "Level of the state (dcann cluster upgrade).", func(v scrape) float64 { return float64(v.session.store.Level()) }),
 	gauge("dcann_journal_entries", "Entries of the journal.", func(v scrape) float64 { return float64(v.session.store.NextPosition()) }),

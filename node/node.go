@@ -55,7 +55,8 @@ type Node struct {
 	sessionEnded atomic.Pointer[time.Time] // when the last session ended; nil if none has
 	installed    atomic.Uint64             // snapshots installed; each one started a new session
 
-	lastBackup *lastbackup.Record
+	lastBackup  *lastbackup.Record
+	lastChanges *lastbackup.Record
 
 	descriptors   descriptors          // the process's limit of open files
 	connections   *service.Connections // the TCP listener under public
@@ -96,6 +97,7 @@ func Open(ctx context.Context, config Config, version string, log *slog.Logger) 
 	}
 
 	n.lastBackup = lastbackup.Open(config.Data)
+	n.lastChanges = lastbackup.OpenChanges(config.Data)
 	if err := n.open(ctx); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}

@@ -28,6 +28,14 @@ import (
 //
 // If progress is not nil, it is called with the number of bytes done and their total.
 func Restore(ctx context.Context, config Config, r io.Reader, progress func(done, total int64)) (archive.Header, error) {
+	return RestoreWith(ctx, config, r, RestoreOptions{Progress: progress})
+}
+
+// RestoreOptions are the optional parts of a restore.
+type RestoreOptions = fsm.RestoreOptions
+
+// RestoreWith is Restore with more options, such as replaying the changes since the backup.
+func RestoreWith(ctx context.Context, config Config, r io.Reader, o RestoreOptions) (archive.Header, error) {
 	config, release, err := lockOffline(config)
 	if err != nil {
 		return archive.Header{}, err
@@ -46,15 +54,19 @@ func Restore(ctx context.Context, config Config, r io.Reader, progress func(done
 		}
 	}
 
-	checkArchiveCountry := func(h archive.Header) error {
+	checkHeader := o.CheckHeader
+	o.CheckHeader = func(h archive.Header) error {
 		if config.Country != "" && h.Country != "" && string(config.Country) != h.Country {
 			return invalid("the archive is from the registry of country %s, but the settings say %s", h.Country, config.Country)
+		}
+		if checkHeader != nil {
+			return checkHeader(h)
 		}
 		return nil
 	}
 
 	var noNetwork calls.Network // a restore calls no other node
-	h, err := cluster.Restore(ctx, config.cluster(noNetwork), config.Data, r, members, checkArchiveCountry, progress)
+	h, err := cluster.RestoreWith(ctx, config.cluster(noNetwork), config.Data, r, members, o)
 	return h, errors.Join(err, release())
 }
 

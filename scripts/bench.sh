@@ -7,7 +7,8 @@
 #   --cluster  measure three nodes on this machine
 #   --log      measure what log and map add to writes on one node and on three, and how fast proofs are served
 #   --table    measure the first table of docs/performance.md, each row against a peer or a limit. ROW is
-#              resolves, creates, gate, batch or restart; the default is all of them
+#              resolves, creates, gate, batch or restart; the default is all of them. The rows changes and replay,
+#              about files of changes, run only when named
 #   --size     measure the costs of sustained load at each power of ten from -s to -n passports, and draw DIR/size.svg
 #   --profile  write profiles of a leader and a follower to DIR/*.pprof; give -k DIR
 #   -n  passports in the large registry (default 1000000; with --size 10000000). With

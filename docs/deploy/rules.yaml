@@ -102,6 +102,16 @@ groups:
         annotations:
           summary: "No server of {{ $labels.job }} has had a good backup."
           runbook: runbook.md#backups-have-stopped
+      - alert: DcannChangesNotBackedUp
+        # The offset gives a new registry an hour. With abs, a time in the future silences nothing.
+        expr: >-
+          min by (job) (abs(time() - dcann_backup_changes_last_success_timestamp_seconds)) > 300
+          and max by (job) (dcann_backup_changes_last_success_timestamp_seconds offset 1h)
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "No node of {{ $labels.job }} has backed up its changes for ten minutes. A restore would lose them."
+          runbook: runbook.md#backups-have-stopped
 
   # Nodes: the cluster. Only the leader has the metrics of members.
   - name: dcann-cluster

@@ -16,6 +16,8 @@ const (
 	Installing = "docs/installing.md"
 	// Runbook has the operator's procedures. Its commands name machines and need systemd, so the suite runbook types them.
 	Runbook = "docs/runbook.md"
+	// Disaster has further procedures, in the same form.
+	Disaster = "docs/disaster.md"
 )
 
 // ShellBlock finds commands and, if a text block follows, the sample of their output.
@@ -44,11 +46,11 @@ var (
 	Systemctl = regexp.MustCompile(`^systemctl (start --no-block|stop|restart) dcann$`)
 )
 
-// Procedures returns the commands of each section of the runbook in their order, by the section's title.
+// Procedures returns the commands of each section of Runbook and Disaster in their order, by the section's title.
 func Procedures(t *testing.T) map[string][]string {
 	t.Helper()
 	found := map[string][]string{}
-	for _, section := range strings.Split(ReadFile(t, Runbook), "\n## ")[1:] {
+	for _, section := range strings.Split(ReadFile(t, Runbook)+ReadFile(t, Disaster), "\n## ")[1:] {
 		title, body, _ := strings.Cut(section, "\n")
 		for _, block := range ShellBlock.FindAllStringSubmatch(body, -1) {
 			found[title] = append(found[title], strings.Split(strings.TrimSpace(block[1]), "\n")...)

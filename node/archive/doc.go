@@ -39,5 +39,16 @@
 //	0x0141  c9 3b 60 ac 9c 24 2a 0c b7 75 6e a5 34 2e f6 fa  SHA-256 of all above
 //	0x0151  14 c6 09 13 74 65 19 e1 d7 77 a0 fb de 9a f1 91
 //
+// # Files of changes
+//
+// A file of changes has the Raft entries that a node has applied in a range of indexes. A backup and the files that follow
+// it give the registry's later state. A block is a length of 4 bytes, and as many bytes.
+//
+//   - 16 bytes: "dcann changes 1" and a line feed.
+//   - A block: a ChangesHeader as JSON.
+//   - For each entry, up to the header's index: its index and its term, 8 bytes each; 1 byte, which is 1 for a Raft
+//     configuration and 0 for a batch of commands; and a block with its data. Raft's own entries are left out.
+//   - 32 bytes: SHA-256 of all bytes before.
+//
 // Start reading at Header (header.go); source.go writes, receiver.go reads.
 package archive

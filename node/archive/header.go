@@ -168,11 +168,14 @@ func (h *Header) json() ([]byte, error) {
 
 // decodePrefix reads magic, version and the length of the header.
 func decodePrefix(b []byte) (headerLen int, err error) {
+	if bytes.HasPrefix(b, []byte(ChangesPrefix)) {
+		return 0, intactError{&DamagedError{Detail: "this is a file of changes: expected the full backup that it follows"}}
+	}
 	if string(b[:len(magic)]) != magic {
 		var version int
 		_, _ = fmt.Sscanf(string(b[:len(magic)]), "dcann archive %d", &version) // 0 for any other text
 		if err := newer.Check("the archive", version, 1); err != nil {
-			return 0, newerError{&DamagedError{Detail: err.Error()}}
+			return 0, intactError{&DamagedError{Detail: err.Error()}}
 		}
 		return 0, &DamagedError{Detail: fmt.Sprintf("it begins with %q: expected %q", b[:len(magic)], magic)}
 	}
@@ -196,7 +199,7 @@ func decodeHeader(text, sum []byte) (Header, error) {
 	err := json.Unmarshal(text, &h, json.RejectUnknownMembers(true))
 	if errors.Is(err, json.ErrUnknownName) { // the checksum is right, so the member was written on purpose
 		detail := fmt.Sprintf("the archive is from a newer release, so upgrade dcann: its header: %v", err)
-		return Header{}, newerError{&DamagedError{Offset: int64(prefixLen), Detail: detail}}
+		return Header{}, intactError{&DamagedError{Offset: int64(prefixLen), Detail: detail}}
 	}
 
 	if err == nil {
@@ -239,12 +242,12 @@ func (e *DamagedError) Error() string {
 	return fmt.Sprintf("damaged archive: at byte %d: %s", e.Offset, e.Detail)
 }
 
-// newerError is the error for an archive from a newer release. It unwraps to a *DamagedError, like the error for any other
+// intactError is the error for a file of a newer release or another kind. It unwraps to a *DamagedError, like that for any other
 // unreadable stream, but its message does not say "damaged".
-type newerError struct{ cause *DamagedError }
+type intactError struct{ cause *DamagedError }
 
-func (e newerError) Error() string { return e.cause.Detail }
-func (e newerError) Unwrap() error { return e.cause }
+func (e intactError) Error() string { return e.cause.Detail }
+func (e intactError) Unwrap() error { return e.cause }
 
 func truncated(offset int64, file string, got, want int64) error {
 	return &DamagedError{Offset: offset, File: file,

@@ -24,6 +24,12 @@ import (
 // Raft log. checkHeader may reject the archive. Restore implements cluster.Restore, which validates cfg.
 func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members []calls.Peer,
 	checkHeader func(archive.Header) error, progress func(done, total int64)) (archive.Header, error) {
+	return RestoreWith(ctx, cfg, dir, r, members, fsm.RestoreOptions{CheckHeader: checkHeader, Progress: progress})
+}
+
+// RestoreWith is Restore with more options.
+func RestoreWith(ctx context.Context, cfg Config, dir string, r io.Reader, members []calls.Peer,
+	o fsm.RestoreOptions) (archive.Header, error) {
 	if err := clearInterrupted(cfg, dir); err != nil {
 		return archive.Header{}, err
 	}
@@ -47,7 +53,7 @@ func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members [
 		return archive.Header{}, err
 	}
 	configuration := raft.EncodeConfiguration(configurationOf(members))
-	h, installed, err := stateDir.Restore(ctx, r, configuration, checkHeader, progress)
+	h, installed, err := stateDir.RestoreWith(ctx, r, configuration, o)
 	if err == nil {
 		err = createRestoredLog(cfg, h)
 	}

@@ -46,10 +46,17 @@ func Restore(
 	ctx context.Context, cfg Config, dir string, r io.Reader, members []calls.Peer,
 	checkHeader func(archive.Header) error, progress func(done, total int64),
 ) (archive.Header, error) {
+	return RestoreWith(ctx, cfg, dir, r, members, fsm.RestoreOptions{CheckHeader: checkHeader, Progress: progress})
+}
+
+// RestoreWith is Restore with more options. All members must reach the same state, or they do not start together.
+func RestoreWith(
+	ctx context.Context, cfg Config, dir string, r io.Reader, members []calls.Peer, o fsm.RestoreOptions,
+) (archive.Header, error) {
 	if err := cfg.Validate(); err != nil {
 		return archive.Header{}, err
 	}
-	return begin.Restore(ctx, cfg.withDefaults().beginConfig(), dir, r, members, checkHeader, progress)
+	return begin.RestoreWith(ctx, cfg.withDefaults().beginConfig(), dir, r, members, o)
 }
 
 // RestoreInterrupted reports whether a restore into dir was begun and did not complete.

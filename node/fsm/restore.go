@@ -14,6 +14,19 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
+// RestoreOptions are the optional parts of a restore.
+type RestoreOptions struct {
+	// CheckHeader may reject the archive.
+	CheckHeader func(archive.Header) error
+
+	// Progress is called with the number of the archive's bytes that are done, and their total.
+	Progress func(done, total int64)
+
+	// Prepare is called with the unpacked state, and may apply later entries to it. The header that the restore returns then
+	// describes the resulting state, but keeps the archive's time and files. After an error, nothing is restored.
+	Prepare func(*state.Store, archive.Header) error
+}
+
 // Restore unpacks a backup archive as the state database of a new node, and stores configuration in it as the Raft
 // membership. It then activates the state: it writes the pointer file, which names the state that the node opens.
 //
@@ -22,18 +35,24 @@ import (
 // activated can be true together with an error.
 func (d *Dir) Restore(ctx context.Context, r io.Reader, configuration []byte, checkHeader func(archive.Header) error,
 	progress func(done, total int64)) (h archive.Header, activated bool, err error) {
+	return d.RestoreWith(ctx, r, configuration, RestoreOptions{CheckHeader: checkHeader, Progress: progress})
+}
+
+// RestoreWith is Restore with more options.
+func (d *Dir) RestoreWith(ctx context.Context, r io.Reader, configuration []byte,
+	o RestoreOptions) (h archive.Header, activated bool, err error) {
 	name := d.newName(0, 0) // the archive's Raft index and term are not known yet
 	path := d.fs.PathJoin(d.dir, name)
-	h, err = archive.Receive(d.fs, contextReader{ctx, r}, path, archive.Limits{Reserve: ReceiveReserve}, progress)
+	h, err = archive.Receive(d.fs, contextReader{ctx, r}, path, archive.Limits{Reserve: ReceiveReserve}, o.Progress)
 	if err != nil {
 		return h, false, err
 	}
 
-	if checkHeader != nil {
-		err = checkHeader(h)
+	if o.CheckHeader != nil {
+		err = o.CheckHeader(h)
 	}
 	if err == nil {
-		err = d.prepareRestored(path, h, configuration)
+		err = d.prepareRestored(path, &h, configuration, o.Prepare)
 	}
 	if err != nil {
 		return h, false, errors.Join(err, d.fs.RemoveAll(path))
@@ -46,8 +65,10 @@ func (d *Dir) Restore(ctx context.Context, r io.Reader, configuration []byte, ch
 	return h, true, nil
 }
 
-// prepareRestored checks that the state at path matches the archive's header, and stores configuration as its membership.
-func (d *Dir) prepareRestored(path string, h archive.Header, configuration []byte) error {
+// prepareRestored checks that the state at path matches the archive's header, calls prepare, and stores configuration as its
+// membership. The membership comes last, because the entries that prepare applies may change it.
+func (d *Dir) prepareRestored(path string, h *archive.Header, configuration []byte,
+	prepare func(*state.Store, archive.Header) error) error {
 	st, err := state.Open(path, state.Options{FS: d.fs})
 	if err != nil {
 		return err
@@ -57,6 +78,15 @@ func (d *Dir) prepareRestored(path string, h archive.Header, configuration []byt
 	if hex.EncodeToString(hash[:]) != h.StateHash || index != h.Index {
 		return errors.Join(st.Close(), fmt.Errorf("the archive is inconsistent: its state is as of index %d with hash %x, "+
 			"but its header declares index %d with hash %s", index, hash, h.Index, h.StateHash))
+	}
+
+	if prepare != nil {
+		if err := prepare(st, *h); err != nil {
+			return errors.Join(err, st.Close())
+		}
+		created := h.Created
+		describe(h, st)
+		h.Created = created
 	}
 
 	if old, _ := st.Configuration(); !bytes.Equal(old, configuration) {

@@ -8,6 +8,7 @@ const (
 	PathLevel    = "/level"
 	PathScrub    = "/scrub"
 	PathBackup   = "/backup"
+	PathChanges  = "/changes" // GET: the applied Raft entries after an index
 	PathCluster  = "/cluster" // GET: all members, as the leader knows them
 	PathJoin     = "/cluster/join"
 	PathRemove   = "/cluster/remove"

@@ -7,6 +7,7 @@ small=${small:-100000}
 . "$repository/scripts/bench/members.sh"
 . "$repository/scripts/bench/kept.sh"
 . "$repository/scripts/bench/gate.sh"
+. "$repository/scripts/bench/changes.sh"
 
 middle() { whole "$(printf '%s\n' "$@" | median)"; }
 

@@ -33,16 +33,38 @@ var (
 	capability   = regexp.MustCompile(`CAP_\w+`)
 )
 
-// files returns the two units. The service has the sandbox of its server, without capabilities.
+// changesUnit is the name of the timer and the service that back up a registry's changes.
+const changesUnit = "dcann-changes"
+
+func (j backupJob) hasChanges() bool { return j.what == "registry" }
+
+// unitNames returns the names of the job's units, each timer before its service.
+func (j backupJob) unitNames() []string {
+	names := []string{j.name() + ".timer", j.name() + ".service"}
+	if j.hasChanges() {
+		names = append(names, changesUnit+".timer", changesUnit+".service")
+	}
+	return names
+}
+
+// files returns the units. A service has the sandbox of its server, without capabilities.
 func (j backupJob) files() []file {
 	sandbox := capability.ReplaceAllString(sandboxLines.FindString(j.server.content), "")
 	fill := strings.NewReplacer("@SERVER@", j.server.name, "@WHAT@", j.what, "@COMMAND@", j.command, "@DIR@", j.dir(),
 		"@OWN_OPTIONS@", strings.ToUpper(j.what)+"_OPTIONS")
 
-	return []file{
+	units := []file{
 		text("lib/systemd/system/"+j.name()+".service", []byte(fill.Replace(backupService)+sandbox)),
 		text("lib/systemd/system/"+j.name()+".timer", []byte(fill.Replace(backupTimer))),
 	}
+	if j.hasChanges() {
+		ofChanges := strings.NewReplacer("Makes one backup", "Backs up the changes since its last run",
+			"backup of the @WHAT@", "backup of the @WHAT@'s changes", "--keep 7 --retry 5m", "--changes --retry 30s")
+		units = append(units,
+			text("lib/systemd/system/"+changesUnit+".service", []byte(fill.Replace(ofChanges.Replace(backupService))+sandbox)),
+			text("lib/systemd/system/"+changesUnit+".timer", []byte(changesTimer)))
+	}
+	return units
 }
 
 const backupService = `# Makes one backup. Its timer starts it: see /usr/share/doc/dcann/docs/installing.md. An upgrade replaces this file.
@@ -65,6 +87,21 @@ UMask=0077
 
 ProtectSystem=strict
 ReadWritePaths=@DIR@
+`
+
+const changesTimer = `# To switch it on: systemctl enable --now dcann-changes.timer. An upgrade replaces this file.
+# Also switch on dcann-backup.timer: the files of changes expire only with the backups.
+[Unit]
+Description=DCANN, backup of the registry's changes each minute
+
+[Timer]
+# Not by the calendar, so that a clock that is set back stops nothing.
+OnActiveSec=1min
+OnUnitActiveSec=1min
+AccuracySec=1s
+
+[Install]
+WantedBy=timers.target
 `
 
 const backupTimer = `# To switch it on: systemctl enable --now @SERVER@-backup.timer. An upgrade replaces this file.

@@ -40,6 +40,28 @@ last_good_backup() {
   curl -sSf --unix-socket "/var/lib/$1/admin.sock" http://localhost/metrics | sed -n 's/^dcann_backup_last_success_timestamp_seconds //p'
 }
 
+changes_ended() { systemctl show --value -p ExecMainExitTimestampMonotonic dcann-changes.service; }
+changes_ran_after() { [ "$(changes_ended)" -gt "$1" ]; }
+
+# check_changes_timer lets the timer of the changes fire twice, with a shorter period, and leaves it stopped.
+check_changes_timer() {
+  local dropin=/run/systemd/system/dcann-changes.timer.d
+  mkdir -p $dropin
+  sed -n '/^\[Timer]/p; s/=1min$/=3s/p' /usr/lib/systemd/system/dcann-changes.timer >$dropin/test.conf
+  systemctl daemon-reload
+  systemctl restart dcann-changes.timer
+
+  for _ in 1 2; do
+    eventually changes_ran_after "$(changes_ended)"
+  done
+  systemctl stop dcann-changes.timer
+  rm -r $dropin
+  systemctl daemon-reload
+
+  systemctl start dcann-changes.service
+  [ "$(stat -c '%U %a' /var/backups/dcann/changes-*.changes.age | sort -u)" = 'dcann 600' ]
+}
+
 # fails_with TEXT COMMAND...
 fails_with() {
   if "${@:2}" >/run/printed 2>&1; then return 1; fi

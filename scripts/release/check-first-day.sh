@@ -199,6 +199,10 @@ first_day() {
   check_holder
   echo '-- backups'
   for server in n1 n2 n3; do check_backup $server dcann; done
+  for server in n1 n2 n3; do
+    on $server 'systemctl is-active --quiet dcann-changes.timer && systemctl start dcann-changes.service'
+    on $server 'ls /var/backups/dcann/changes-*.changes.age >/dev/null'
+  done
   check_backup n1 dcann-gate
   echo '-- keys and alerts'
   on n1 ./check-first-day.sh check_keys .

@@ -114,8 +114,8 @@ check_files() {
   local unit name example
   for unit in /usr/lib/systemd/system/dcann*.service; do
     name=$(basename "$unit" .service)
-    if [[ $name = *-backup ]]; then
-      expect "$(stat -c '%U %a' "/var/backups/${name%-backup}")" "${name%-backup} 700"
+    if [[ $name = *-backup || $name = *-changes ]]; then
+      expect "$(stat -c '%U %a' "/var/backups/${name%-*}")" "${name%-*} 700"
       continue
     fi
     grep -qF "| \`$name\`" "$page"
@@ -133,7 +133,7 @@ check_files() {
 # timers_are ENABLED ACTIVE
 timers_are() {
   local timer
-  for timer in dcann{,-gate,-connector}-backup.timer; do
+  for timer in dcann{,-gate,-connector}-backup.timer dcann-changes.timer; do
     expect "$(systemctl show --value -p UnitFileState "$timer") $(systemctl show --value -p ActiveState "$timer")" "$1 $2"
   done
 }
@@ -163,6 +163,7 @@ check_backups() {
 
   timers_are disabled inactive
   block Backups
+  systemctl stop dcann-changes.timer # the next checks count files
   for server in dcann{,-gate,-connector}; do
     fire_timer "$server"
     systemctl stop "$server-backup.timer" # the check may run at four in the morning
@@ -171,7 +172,7 @@ check_backups() {
   done
 
   check_restores
-  systemctl start dcann{,-gate,-connector}-backup.timer
+  systemctl start dcann{,-gate,-connector}-backup.timer dcann-changes.timer
 }
 
 # check_restores starts each kind of server from its encrypted backup.
@@ -179,7 +180,9 @@ check_restores() {
   echo '-- restores'
   install -d -o dcann /srv/restored
   printf '%s\n' 'country: xz' 'data: /srv/restored' 'http: 127.0.0.1:7408' >/srv/restored.yaml
-  check_restore dcann dcann restore --config /srv/restored.yaml
+  check_changes_timer
+  check_restore dcann dcann restore --config /srv/restored.yaml --changes /var/backups/dcann
+  grep -q 'replayed' /run/printed
   dcann serve --config /srv/restored.yaml 2>/run/restored.log &
   eventually curl -sSf "http://127.0.0.1:7408/1.0/identifiers/$(cat alice)"
   kill $!
@@ -205,6 +208,7 @@ check_shared_backups() {
   local file
   timers_are disabled inactive
   back_up dcann
+  systemctl start dcann-changes.service
   back_up dcann-gate
   expect "$(stat -c %U /var/backups/dcann/* | sort -u) $(stat -c %U /var/backups/dcann-gate/* | sort -u)" "dcann $1"
 

@@ -133,7 +133,7 @@ func (r *release) scriptValues() *strings.Replacer {
 
 		if backup, ok := backupOf(u); ok {
 			dirs = append(dirs, u.name+":0700:"+backup.dir())
-			backupUnits = append(backupUnits, backup.name()+".timer", backup.name()+".service")
+			backupUnits = append(backupUnits, backup.unitNames()...)
 		}
 	}
 

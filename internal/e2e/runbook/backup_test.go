@@ -5,8 +5,11 @@ package runbook
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
+
+	"filippo.io/age"
 )
 
 func procedureBackup(t *testing.T) {
@@ -20,8 +23,10 @@ func procedureBackup(t *testing.T) {
 		t.Errorf("backup says\n%s", out)
 	}
 	g.all()
+	newest := d.backUpEncrypted("n2")
 	w.more(5)
-	w.end()
+	all := w.end()
+	d.backUpChanges("n2")
 	for _, name := range []string{"n1", "n2", "n3"} {
 		d.stop("D/" + name + "/node.yaml")
 	}
@@ -33,7 +38,7 @@ func procedureBackup(t *testing.T) {
 	g.end()
 	d.holds(before, "7408")
 
-	g = d.open("Restoring a registry")
+	g = d.open("Restoring a registry").with(newestBackup, newest)
 	g.left = g.left[1:] // new machines have no old data; procedureClock restores in place
 	restore := g.next("dcann restore")
 	g.next("systemctl start")
@@ -49,7 +54,7 @@ func procedureBackup(t *testing.T) {
 		t.Errorf("the nodes are not equal:\n%s", out)
 	}
 	g.end()
-	d.holds(before, "7411", "7412", "7413")
+	d.holds(all, "7411", "7412", "7413")
 
 	// The log of a restored registry does not reach back to its beginning. So a wiped node is sent the whole
 	// state.
@@ -57,12 +62,63 @@ func procedureBackup(t *testing.T) {
 	d.typed("rm -rf E/n3/data")
 	d.start("E/n3/node.yaml")
 	d.awaitHealthy("E/n1", 3)
-	d.holds(before, "7413")
+	d.holds(all, "7413")
 	if d.counted("dcann_raft_states_sent_total", "7411", "7412") == 0 {
 		t.Error("no node counted the state that it sent")
 	}
 	if d.counted("dcann_raft_states_installed_total", "7413") == 0 {
 		t.Error("n3 did not count the state that it took")
+	}
+}
+
+// newestBackup stands for a backup's path in the guide.
+const newestBackup = "copies/NEWEST.backup.age"
+
+const toCopies = " --dir copies --min-free 0 --recipients-file recipient.txt"
+
+// backUpEncrypted makes the key, the directory and the backup that a restore needs. It returns the backup's path.
+func (d *desk) backUpEncrypted(node string) string {
+	d.t.Helper()
+	identity, err := age.GenerateX25519Identity()
+	if err != nil {
+		d.t.Fatal(err)
+	}
+	d.typed("mkdir copies; echo " + identity.String() + " >backup-key.txt; echo " + identity.Recipient().String() + " >recipient.txt")
+
+	d.typed("dcann backup --config D/" + node + "/node.yaml" + toCopies)
+	return strings.TrimSpace(d.typed("ls copies/*"))
+}
+
+func (d *desk) backUpChanges(node string) {
+	d.t.Helper()
+	d.typed("dcann backup --changes --config D/" + node + "/node.yaml" + toCopies)
+}
+
+// procedureSurvivor loses all voters. A replica has writes that no file has.
+func procedureSurvivor(t *testing.T) {
+	d := grown(t)
+	d.open("Adding a read replica").all()
+	d.backUpEncrypted("n1")
+	d.backUpChanges("n1")
+	ids := d.write("7401").end()
+	d.holds(ids, "7404")
+	for _, name := range []string{"n1", "n2", "n3"} {
+		d.kill(name)
+	}
+
+	d.open("Saving a survivor's data").all()
+	d.stop("D/r1/node.yaml")
+	d.typed("rm -r D/r1")
+	d.listVotersOffline()
+	d.open("Restoring a registry").with(newestBackup, "survivor.backup").onEach("systemctl start", "n1", "n2", "n3")
+	d.awaitHealthy("D/n1", 3)
+	d.holds(ids, "7401", "7402", "7403")
+
+	d.open("The board's decision").all()
+	trust := d.typed("dcann trust --registry http://127.0.0.1:7401")
+	key := regexp.MustCompile(`registry\.example/xa/\d+\+\S+`).FindString(trust)
+	if entry := d.typed("cat xa.json"); key == "" || !strings.Contains(entry, key) {
+		t.Errorf("the entry is\n%s\nexpected the new log of\n%s", entry, trust)
 	}
 }
 

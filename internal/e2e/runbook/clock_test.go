@@ -9,11 +9,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 )
 
 // procedureClock tries what the runbook says about wrong clocks. All nodes' clocks are set 9 minutes
 // ahead, as by a bad time server. The operator confirms one of them by mistake (dcann cluster confirm-clock),
-// and later restores a backup. A wallet's clock may differ from the registry's by 10 minutes, so the wallet's
+// and later restores the time before. A wallet's clock may differ from the registry's by 10 minutes, so the wallet's
 // operations are accepted all the time.
 func procedureClock(t *testing.T) {
 	d := newDesk(t, "chaos")
@@ -26,10 +27,11 @@ func procedureClock(t *testing.T) {
 		}
 	}
 	d.grow()
+	newest := d.backUpEncrypted("n2")
 	w := d.write("7401", "7402", "7403")
 	before := w.end()
 	d.holds(before, "7402")
-	d.open("Backup").run("dcann backup")
+	until := time.Now().Add(time.Second).Format(time.RFC3339)
 
 	set("540")
 	d.awaitUnready("it was set forward, by 9m0s", "7401", "7402", "7403")
@@ -45,6 +47,7 @@ func procedureClock(t *testing.T) {
 	g.end()
 	wrong := d.write("7401").end()
 	d.awaitHealthy("D/n1", 3) // the others' clocks agree with the leader's, so they are trusted again
+	d.backUpChanges("n2")
 
 	set("0")
 	d.awaitUnready("it was set back, by 9m0s", "7401", "7402", "7403")
@@ -57,9 +60,9 @@ func procedureClock(t *testing.T) {
 	for _, name := range []string{"n1", "n2", "n3"} {
 		d.stop("D/" + name + "/node.yaml")
 	}
-	d.refused("dcann restore --config D/n1/node.yaml xa.backup", "list its present voters in the setting 'node'")
+	d.refused("dcann restore --config D/n1/node.yaml --identity backup-key.txt "+newest, "list its present voters in the setting 'node'")
 	d.listVotersOffline()
-	d.open("Restoring a registry").onEach("systemctl start", "n1", "n2", "n3")
+	d.open("Restoring a registry").with(newestBackup, "--until "+until+" "+newest).onEach("systemctl start", "n1", "n2", "n3")
 	d.awaitHealthy("D/n1", 3)
 	if out := d.typed("dcann cluster check --config D/n1/node.yaml"); !strings.Contains(out, "equal: ") || strings.Contains(out, "ahead") {
 		t.Errorf("registry time is still ahead, or the nodes differ:\n%s", out)

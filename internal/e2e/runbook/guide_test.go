@@ -130,6 +130,8 @@ var procedures = map[string]func(*testing.T){
 	"Backup":                                     procedureBackup,
 	"Restoring to a single node":                 nil, // with the backup
 	"Restoring a registry":                       nil, // with the backup
+	"Saving a survivor's data":                   procedureSurvivor,
+	"The board's decision":                       nil, // with the survivor
 	"A wrong clock":                              procedureClock,
 	"Registry time that is ahead":                nil, // with the wrong clock
 	"Changing the policy":                        procedurePolicy,

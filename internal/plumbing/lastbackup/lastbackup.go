@@ -22,6 +22,12 @@ const (
 	Help   = "When the last good backup of this server was finished; 0 if there was none."
 )
 
+// The same for the record of OpenChanges.
+const (
+	ChangesMetric = "dcann_backup_changes_last_success_timestamp_seconds"
+	ChangesHelp   = "When this node's changes were last backed up; 0 if they never were."
+)
+
 // ReportPath follows the path of a server's backup route. The backup command posts its report there.
 const ReportPath = "/done"
 
@@ -36,8 +42,13 @@ type Record struct {
 const firstSuffix = ".history"
 
 // Open reads the record in a data directory. A missing or damaged file counts as no backup, which raises an alert.
-func Open(data string) *Record {
-	r := &Record{path: filepath.Join(data, "last-backup")}
+func Open(data string) *Record { return open(filepath.Join(data, "last-backup")) }
+
+// OpenChanges is Open for the last backup of a registry's changes.
+func OpenChanges(data string) *Record { return open(filepath.Join(data, "last-changes")) }
+
+func open(path string) *Record {
+	r := &Record{path: path}
 
 	text, _ := os.ReadFile(r.path)
 	if last, err := time.Parse(time.RFC3339, strings.TrimSpace(string(text))); err == nil {

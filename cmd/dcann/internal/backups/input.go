@@ -18,7 +18,10 @@ import (
 )
 
 // Input has the flags of a command that reads a backup.
-type Input struct{ identityFiles []string }
+type Input struct {
+	identityFiles []string
+	keys          []age.Identity // as Open has read them
+}
 
 // AddTo gives a command the flags.
 func (in *Input) AddTo(c *cobra.Command) {
@@ -48,6 +51,7 @@ func (in *Input) Open(ctx context.Context, s *cli.Session, path string) (*Reader
 	if err != nil {
 		return nil, err
 	}
+	in.keys = identities
 
 	r := new(Reader)
 	saved := s.Stdin
@@ -72,6 +76,21 @@ func (in *Input) Open(ctx context.Context, s *cli.Session, path string) (*Reader
 		s.Say("WARNING: this file is not encrypted, so the key of --identity was not tried")
 	}
 	return r, nil
+}
+
+// ReadMore calls use with the content of a further file, after Open. It does not ask for a key or a passphrase again.
+func (in *Input) ReadMore(ctx context.Context, path string, use func(io.Reader) error) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+
+	r := &Reader{file: file, pipe: interruptible(ctx, file)}
+	defer r.Close()
+	if err := r.begin(in.keys); err != nil {
+		return err
+	}
+	return r.Cause(use(r))
 }
 
 func (in *Input) identities(s *cli.Session) (all []age.Identity, _ error) {

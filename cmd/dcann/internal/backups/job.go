@@ -109,6 +109,10 @@ func (j job) saveInDir(ctx context.Context) error {
 		removed = append(removed, path)
 	}
 
+	if err := j.expireChanges(ctx, result); err != nil {
+		return fmt.Errorf("the backup %s is good, but older files of changes cannot be removed: %w", newest.path, err)
+	}
+
 	return j.session.Show(map[string]any{"file": newest.path, "removed": removed}, func(w io.Writer) {
 		fmt.Fprintln(w, newest.path)
 	})

@@ -38,7 +38,7 @@ const timeLayout = "20060102T150405Z"
 var (
 	// datedName matches the series, the time, the history, the point and the condition. Earlier releases do not match a name
 	// with a history, so they never remove such a file.
-	datedName = regexp.MustCompile(`^(.+)-(\d{8}T\d{6}Z)(?:-(` + lastbackup.IDPattern + `))?(?:-((?:[0-9a-f]{8}-)?\d+))?` +
+	datedName = regexp.MustCompile(`^(.+)-(\d{8}T\d{6}Z)(?:-(` + lastbackup.IDPattern + `))?(?:-(\d+))?` +
 		`(|\.empty|\.stale|\.damaged|\.extra)\.backup(?:\.age)?$`)
 	unsafeInName = regexp.MustCompile(`[^\w.-]`)
 )

@@ -51,6 +51,8 @@ standard input.`,
 func showBackup(ctx context.Context, a *cli.Session, in *bufio.Reader, size int64, ofGate, ofConnector ShowBackup) error {
 	start, _ := in.Peek(32) // the next read returns the error
 	switch {
+	case strings.HasPrefix(string(start), archive.ChangesPrefix):
+		return showChanges(a, in)
 	case strings.HasPrefix(string(start), "dcann-gate-backup"):
 		return ofGate(ctx, a, in)
 	case strings.HasPrefix(string(start), "dcann-connector-backup"):

@@ -14,36 +14,35 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/node"
-	"github.com/dcann/dcann/node/archive"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/registry/state"
 )
 
-// rehearse runs restore for a node in a scratch directory, and checks its state. file has the real node's settings, or is empty.
-// Of those, the copy gets only the country.
-func rehearse(ctx context.Context, a *cli.Session, rehearsal *backups.Rehearsal, file string,
-	restore func(node.Config) (archive.Header, error)) error {
+// rehearse restores the backup at path into a scratch directory, and checks its state. Of the real node's settings, if any,
+// the copy gets only the country.
+func rehearse(ctx context.Context, a *cli.Session, o *restoreOptions, path string) error {
 	var original node.Config
-	if file != "" {
+	if o.config != "" {
 		var err error
-		if original, err = serve.ConfigOf(a, file); err != nil {
+		if original, err = serve.ConfigOf(a, o.config); err != nil {
 			return err
 		}
 	}
 
-	return rehearsal.Run(a, original.Data, func(dir string) (none backups.Findings, _ error) {
+	return o.rehearsal.Run(a, original.Data, func(dir string) (none backups.Findings, _ error) {
 		scratch, err := serve.ParseConfig(strings.NewReader("data: .\nadmin: off\n"), filepath.Join(dir, "node.yaml"))
 		if err != nil {
 			return none, err
 		}
 		scratch.Country = original.Country
 
-		h, err := restore(scratch)
+		done, err := o.restore(ctx, a, scratch, path)
 		if err != nil {
 			return none, err
 		}
-		warnOfStale(a, h)
+		o.sayReach(a, done)
 
+		h := done.backup
 		found := restoredState{Country: h.Country, Created: h.Created}
 		if err := found.inspect(ctx, dir); err != nil {
 			return none, fmt.Errorf("the check of the restored state failed: %w", err)
@@ -51,6 +50,9 @@ func rehearse(ctx context.Context, a *cli.Session, rehearsal *backups.Rehearsal,
 
 		summary := fmt.Sprintf("backup of country %s as of %s, journal up to %d; passports: %d; organisations: %d",
 			h.Country, h.Created.Format(time.RFC3339), found.Position, found.Passports, found.Organisations)
+		if done.Files > 0 {
+			summary += "; with its changes up to " + done.Reached.String()
+		}
 		return backups.Findings{Summary: summary, Details: found}, nil
 	})
 }

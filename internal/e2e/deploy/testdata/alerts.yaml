@@ -25,6 +25,16 @@ DcannNoBackup:
     - dcann_backup_last_success_timestamp_seconds 9000000x1000 60000x815
     - dcann_backup_last_success_timestamp_seconds _x60 0x1755
     - dcann_backup_last_success_timestamp_seconds 0x1815 & dcann_backup_last_success_timestamp_seconds{job="dcann",instance="b"} 0x60 3600x60
+DcannChangesNotBackedUp:
+  at: 70
+  fires:
+    - dcann_backup_changes_last_success_timestamp_seconds 0+60x58 3480x12
+    - dcann_backup_changes_last_success_timestamp_seconds 0x70
+    - dcann_backup_changes_last_success_timestamp_seconds 999999x70
+  quiet:
+    - dcann_backup_changes_last_success_timestamp_seconds 0+60x64 3840x6
+    - dcann_backup_changes_last_success_timestamp_seconds _x30 0x40
+    - dcann_backup_changes_last_success_timestamp_seconds 0x70 & dcann_backup_changes_last_success_timestamp_seconds{job="dcann",instance="b"} 0+60x70
 DcannZoneExpires: {at: 10, fires: [dcann_zone_validity_left 0.49x10], quiet: [dcann_zone_validity_left 0 0.51x9]}
 DcannRequestsFail:
   at: 12

@@ -1,0 +1,262 @@
+package main
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"filippo.io/age"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/backups"
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/node"
+)
+
+// backedUpNode is a registry of one node, its operator, and a directory for its backups.
+type backedUpNode struct {
+	*person
+	data, backups string
+	flags         []string // of each backup
+}
+
+func newBackedUpNode(t *testing.T) *backedUpNode {
+	sockets, err := os.MkdirTemp("", "dcann-") // the path of a socket must be short
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(sockets) })
+
+	admin := "unix:" + sockets + "/node"
+	address, accreditation := devNode(t, func(c *node.Config) { c.Admin = admin })
+	return &backedUpNode{
+		person: newPerson(t, address, "key"), data: filepath.Dir(accreditation), backups: t.TempDir(),
+		flags: []string{"--admin", admin, "--min-free", "0"},
+	}
+}
+
+func (n *backedUpNode) check(err error) {
+	n.t.Helper()
+	if err != nil {
+		n.t.Fatal(err)
+	}
+}
+
+func (n *backedUpNode) backupArgs(flags ...string) []string {
+	return slices.Concat([]string{"backup", "--dir", n.backups}, n.flags, flags)
+}
+
+func (n *backedUpNode) backup(flags ...string) string {
+	n.t.Helper()
+	return n.must(n.backupArgs(flags...)...)
+}
+
+// change creates a passport, and backs up the changes.
+func (n *backedUpNode) change() (saved backups.SavedChanges) {
+	n.t.Helper()
+	time.Sleep(time.Second)
+	n.must("passport", "create", "--rotation", n.file("key"))
+	n.check(json.Unmarshal([]byte(n.backup("--changes", "--keep", "1", "-o", "json")), &saved))
+	return saved
+}
+
+// stateHash returns that member of a command's output.
+func (n *backedUpNode) stateHash(args ...string) string {
+	n.t.Helper()
+	var shown struct{ StateHash string }
+	n.check(json.Unmarshal([]byte(n.must(append(args, "-o", "json")...)), &shown))
+	if shown.StateHash == "" {
+		n.t.Fatalf("dcann %s gives no state hash", args)
+	}
+	return shown.StateHash
+}
+
+// restoreArgs returns a command that restores into a new directory.
+func (n *backedUpNode) restoreArgs(args ...string) []string {
+	config := filepath.Join(n.t.TempDir(), "node.yaml")
+	writeText(n.t, config, "data: data\nadmin: off\n")
+	return append([]string{"restore", "--config", config}, args...)
+}
+
+func (n *backedUpNode) read(path string) []byte {
+	content, err := os.ReadFile(path)
+	n.check(err)
+	return content
+}
+
+// dirWith returns a new directory with copies of some files.
+func (n *backedUpNode) dirWith(paths ...string) string {
+	dir := n.t.TempDir()
+	for _, path := range paths {
+		n.check(os.WriteFile(filepath.Join(dir, filepath.Base(path)), n.read(path), 0o600))
+	}
+	return dir
+}
+
+// forged returns a file with the name of path, and another content.
+func (n *backedUpNode) forged(path string, content []byte) string {
+	forged := filepath.Join(n.t.TempDir(), filepath.Base(path))
+	n.check(os.WriteFile(forged, content, 0o600))
+	return forged
+}
+
+func TestEncryptedChangesReplayFromEachKeptBackup(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		n := newBackedUpNode(t)
+		identity, err := age.GenerateX25519Identity()
+		n.check(err)
+		n.flags = append(n.flags, "--recipient", identity.Recipient().String())
+
+		var nights, days []string
+		for range 3 {
+			n.must("passport", "create", "--rotation", n.file("key"))
+			nights = append(nights, n.backup("--keep", "2"))
+			days = append(days, n.change().File)
+		}
+
+		want := slices.Concat(days[1:], nights[1:])
+		if got, _ := filepath.Glob(n.backups + "/*"); !slices.Equal(got, want) {
+			t.Errorf("the directory has %q: expected %q", got, want)
+		}
+		if !bytes.HasPrefix(n.read(days[2]), []byte("age-encryption")) {
+			t.Errorf("%s is not encrypted", days[2])
+		}
+		if last := lastbackup.OpenChanges(n.data).Seconds(); int64(last) != time.Now().Unix() {
+			t.Errorf("the node has recorded the time %.0f: expected %d", last, time.Now().Unix())
+		}
+
+		hash := n.stateHash("backup", "show", "--identity", n.saves("identity", identity.String()), days[2])
+		for _, night := range nights[1:] {
+			var said strings.Builder
+			args := n.restoreArgs("--identity", "-", "--changes", n.backups, night)
+			code := run(t.Context(), args, strings.NewReader(identity.String()), &said, &said, nil)
+			if code != cli.ExitOK || !strings.Contains(said.String(), hash) {
+				t.Errorf("from %s: exit code %d, %s: expected the hash %s", night, code, &said, hash)
+			}
+		}
+	})
+}
+
+func TestBrokenChangesNameTheTimeThatCanBeReached(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		n := newBackedUpNode(t)
+		night := n.backup()
+		first := n.change().File
+		second := n.change().File
+		third := n.change().File
+		foreign := newBackedUpNode(t).change().File
+
+		whole := n.read(second)
+		cut := n.forged(second, whole[:len(whole)-1])
+		body := bytes.Replace(whole[:len(whole)-sha256.Size], []byte(n.stateHash("backup", "show", second)), bytes.Repeat([]byte("0"), 64), 1)
+		sum := sha256.Sum256(body)
+
+		want := n.stateHash("backup", "show", first)
+		for cause, files := range map[string][]string{
+			"have a gap":               {first, third},
+			"damaged":                  {first, cut},
+			"after a later restore":    {first, foreign},
+			"it is of another":         {first, n.forged(second, n.read(foreign)), third},
+			"it was renamed":           {first, n.forged(second, n.read(third))},
+			"not continue this backup": {first, n.forged(second, append(body, sum[:]...)), third},
+		} {
+			args := n.restoreArgs("--changes", n.dirWith(files...), night)
+			code, _, said := n.types(t.Context(), args...)
+			advice := regexp.MustCompile(`add --until (\S+)`).FindStringSubmatch(said)
+			if code != cli.ExitRefused || !strings.Contains(said, cause) || advice == nil {
+				t.Errorf("exit code %d, %s: expected a refusal with %q and a time", code, said, cause)
+				continue
+			}
+			if got := n.stateHash(append(args, "--until", advice[1])...); got != want {
+				t.Errorf("%s: the advised time gives the hash %s: expected %s, of the last good file", cause, got, want)
+			}
+		}
+
+		// One file of another directory overlaps all three, and makes up for the cut one.
+		n.backups = n.dirWith(night)
+		want = n.stateHash("backup", "show", n.change().File)
+		if got := n.stateHash(n.restoreArgs("--changes", n.dirWith(first, cut), "--changes", n.backups, night)...); got != want {
+			t.Errorf("overlapping files give the hash %s: expected %s", got, want)
+		}
+	})
+}
+
+func TestRestoreUntilStopsWithinAFile(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		n := newBackedUpNode(t)
+		night := n.backup()
+		n.must("passport", "create", "--rotation", n.file("key"))
+		time.Sleep(5 * time.Second)
+		n.must("backup", n.flags[0], n.flags[1], "--to", n.file("then"))
+		then := time.Now().In(time.FixedZone("", 2*60*60))
+		file := n.change().File
+
+		want := n.stateHash(n.restoreArgs(n.file("then"))...)
+		got := n.stateHash(n.restoreArgs("--changes", n.backups, "--until", then.Format("2006-01-02 15:04:05.000 -0700"), night)...)
+		if got != want {
+			t.Errorf("got the hash %s: expected %s, of a backup at that time", got, want)
+		}
+
+		for want, args := range map[string][]string{
+			"take an earlier backup":      {"--changes", n.backups, "--until", "1999-01-01 12:00 UTC", night},
+			"a time and its zone":         {"--changes", n.backups, "--until", "2026-07-01 14:30", night},
+			"only with --changes":         {"--until", "2026-07-01T14:30:00Z", night},
+			"there is no file of changes": {"--changes", t.TempDir(), night},
+			"this is a file of changes":   {file},
+		} {
+			if code, _, said := n.types(t.Context(), n.restoreArgs(args...)...); code == cli.ExitOK || !strings.Contains(said, want) {
+				t.Errorf("restore %s: exit code %d, %s: expected a failure with %q", args, code, said, want)
+			}
+		}
+	})
+}
+
+func TestGapInChangesMakesFewExtraBackupsAndPrunesNothing(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		n := newBackedUpNode(t)
+		night := n.backup()
+		last := n.change()
+
+		// The node cannot continue a file that ends in another term.
+		breakChain := func() {
+			n.check(os.Rename(last.File, strings.TrimSuffix(last.File, ".changes")+"9.changes"))
+		}
+		for range 3 {
+			breakChain()
+			last = n.change()
+			if !strings.HasSuffix(last.Backup, ".extra.backup") || last.File == "" {
+				t.Fatalf("after a gap, the command wrote %+v: expected an extra backup, and a file that follows it", last)
+			}
+			last = n.change()
+			if last.Backup != "" {
+				t.Fatalf("one gap has led to a second backup, %s", last.Backup)
+			}
+		}
+
+		breakChain()
+		if code, _, said := n.types(t.Context(), n.backupArgs("--changes")...); code == cli.ExitOK || !strings.Contains(said, "no further one") {
+			t.Errorf("the fourth gap: exit code %d, %s: expected a refusal", code, said)
+		}
+		if _, _, said := n.types(t.Context(), n.restoreArgs("--changes", n.backups, night)...); !strings.Contains(said, "take a later backup") {
+			t.Errorf("the restore of the first backup says %s: expected that it finds the gap", said)
+		}
+
+		n.must("passport", "create", "--rotation", n.file("key"))
+		time.Sleep(5 * time.Second)
+		night = n.backup("--keep", "1")
+		want := []string{n.backup("--changes"), night}
+		if again := n.backup("--changes"); again != "" {
+			t.Errorf("without a change, the command wrote %s", again)
+		}
+		if got, _ := filepath.Glob(n.backups + "/*"); !slices.Equal(got, want) {
+			t.Errorf("after the next regular backup, the directory has %q: expected %q", got, want)
+		}
+	})
+}

@@ -1,0 +1,66 @@
+package node
+
+import (
+	"cmp"
+	"io"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// adminChanges mounts the routes of dcann backup --changes.
+func (n *Node) adminChanges(mux *http.ServeMux) {
+	mux.Handle("GET "+wire.PathChanges, n.adminHandler(n.changes))
+	mux.HandleFunc("POST "+wire.PathChanges+lastbackup.ReportPath, func(w http.ResponseWriter, r *http.Request) {
+		n.respond(w, r, nil, n.lastChanges.Set(time.Now()))
+	})
+}
+
+// changes streams a file of changes. If that fails halfway, it aborts the connection.
+func (n *Node) changes(s *session, w http.ResponseWriter, r *http.Request) {
+	after, afterErr := numberParam(r, "after")
+	term, termErr := numberParam(r, "term")
+	if err := cmp.Or(afterErr, termErr); err != nil {
+		n.respond(w, r, nil, err)
+		return
+	}
+	service.NoteCall(r, "after", after)
+
+	w.Header().Set("Content-Type", "application/octet-stream")
+	body := &startedWriter{next: backupWriter(w, r)}
+	err := s.cluster.WriteChanges(r.Context(), body, after, term)
+	if err == nil {
+		return
+	}
+
+	if body.started {
+		service.NoteFailure(r, err)
+		panic(http.ErrAbortHandler)
+	}
+	n.respond(w, r, nil, err)
+}
+
+// numberParam parses a query parameter whose default is 0.
+func numberParam(r *http.Request, name string) (uint64, error) {
+	given := cmp.Or(r.URL.Query().Get(name), "0")
+	number, err := strconv.ParseUint(given, 10, 64)
+	if err != nil {
+		return 0, invalid("the parameter '%s' is %.30q: expected a number", name, given)
+	}
+	return number, nil
+}
+
+// startedWriter notes whether anything was written.
+type startedWriter struct {
+	next    io.Writer
+	started bool
+}
+
+func (w *startedWriter) Write(p []byte) (int, error) {
+	w.started = true
+	return w.next.Write(p)
+}

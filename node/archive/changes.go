@@ -1,0 +1,230 @@
+package archive
+
+import (
+	"bufio"
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash"
+	"io"
+	"iter"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/internal/plumbing/newer"
+	"github.com/dcann/dcann/registry/state"
+)
+
+// This file writes and reads a file of changes: a range of applied Raft entries. The package comment has the format.
+
+// ChangesPrefix begins a file of changes of any version.
+const ChangesPrefix = "dcann changes "
+
+const (
+	changesMagic = ChangesPrefix + "1\n"
+
+	// maxBlock bounds the header and each entry's data, in bytes, so that a damaged length takes little memory.
+	maxBlock = 4 * state.MaxBatchBytes
+)
+
+// ChangesHeader describes a file of changes.
+type ChangesHeader struct {
+	Country string `json:"country"`
+	Node    string `json:"node"`    // name of the node that made it
+	Version string `json:"version"` // version of the release that made it
+
+	// Incarnation is the random name of the journal's incarnation, in hexadecimal. It says which history the indexes belong
+	// to: they repeat in other registries, and after a restore.
+	Incarnation string `json:"incarnation"`
+
+	After     uint64    `json:"after"`     // the file continues a state that has applied this Raft index
+	Index     uint64    `json:"index"`     // of the last entry; equal to After if there is none
+	Term      uint64    `json:"term"`      // at Index
+	StateHash string    `json:"stateHash"` // hexadecimal, at Index
+	Created   time.Time `json:"created"`
+
+	// Stale is set unless the node has confirmed that it had applied every acknowledged write.
+	Stale bool `json:"stale,omitzero"`
+}
+
+// entryPrefix precedes the data of an entry.
+type entryPrefix struct {
+	Index, Term   uint64
+	Configuration bool
+}
+
+// WriteChanges writes a file of changes. The entries must ascend, and end at h.Index. After an error, the output lacks its
+// checksum, so no reader accepts it.
+func WriteChanges(w io.Writer, h ChangesHeader, entries iter.Seq2[state.Entry, error]) error {
+	text, err := json.Marshal(h)
+	if err != nil {
+		return err
+	}
+
+	sum := sha256.New()
+	out := bufio.NewWriterSize(io.MultiWriter(w, sum), chunk) // each write repeats the error of an earlier one
+	_, _ = out.WriteString(changesMagic)
+	if err := writeBlock(out, text); err != nil {
+		return err
+	}
+
+	for e, err := range entries {
+		if err != nil {
+			return err
+		}
+		_ = binary.Write(out, binary.BigEndian, entryPrefix{e.Index, e.Term, e.Configuration})
+		if err := writeBlock(out, e.Data); err != nil {
+			return err
+		}
+	}
+
+	if err := out.Flush(); err != nil {
+		return err
+	}
+	_, err = w.Write(sum.Sum(nil))
+	return err
+}
+
+func writeBlock(w io.Writer, data []byte) error {
+	if err := binary.Write(w, binary.BigEndian, uint32(len(data))); err != nil {
+		return err
+	}
+	_, err := w.Write(data)
+	return err
+}
+
+// ReadChanges reads a file of changes to its end, and verifies it. It calls visit, unless nil, with each entry, which visit
+// may keep. The checksum comes last, so a caller that cannot undo its work reads the file twice.
+//
+// The error is a *DamagedError if the stream is not a whole file of changes. Otherwise it is that of r or of visit.
+func ReadChanges(r io.Reader, visit func(state.Entry) error) (ChangesHeader, error) {
+	in := &changesReader{r: bufio.NewReader(r), sum: sha256.New()}
+	h, err := in.header()
+	if err != nil {
+		return h, err
+	}
+
+	for last := h.After; last < h.Index; {
+		e, err := in.entry()
+		if err != nil {
+			return h, err
+		}
+		if e.Index <= last || e.Index > h.Index {
+			return h, in.damaged("an entry has the index %d: expected %d to %d", e.Index, last+1, h.Index)
+		}
+		last = e.Index
+
+		if visit == nil {
+			continue
+		}
+		if err := visit(e); err != nil {
+			return h, err
+		}
+	}
+	return h, in.end()
+}
+
+type changesReader struct {
+	r      *bufio.Reader
+	sum    hash.Hash // of all bytes so far
+	offset int64
+}
+
+func (in *changesReader) header() (h ChangesHeader, _ error) {
+	start, err := in.read(len(changesMagic))
+	if err != nil {
+		return h, err
+	}
+	if string(start) != changesMagic {
+		var version int
+		_, _ = fmt.Sscanf(string(start), ChangesPrefix+"%d", &version) // 0 for any other text
+		if err := newer.Check("the file of changes", version, 1); err != nil {
+			return h, intactError{&DamagedError{Detail: err.Error()}}
+		}
+		return h, &DamagedError{Detail: fmt.Sprintf("it begins with %q: expected %q", start, changesMagic)}
+	}
+
+	text, err := in.block()
+	if err != nil {
+		return h, err
+	}
+	if err := json.Unmarshal(text, &h); err != nil {
+		return h, in.damaged("the header: %v", err)
+	}
+	if h.Index < h.After {
+		return h, in.damaged("the header's range ends at %d, before its start %d", h.Index, h.After)
+	}
+	return h, nil
+}
+
+func (in *changesReader) entry() (state.Entry, error) {
+	var prefix entryPrefix
+	raw, err := in.read(binary.Size(prefix))
+	if err != nil {
+		return state.Entry{}, err
+	}
+	if _, err := binary.Decode(raw, binary.BigEndian, &prefix); err != nil {
+		return state.Entry{}, err
+	}
+
+	data, err := in.block()
+	return state.Entry{Index: prefix.Index, Term: prefix.Term, Configuration: prefix.Configuration, Data: data}, err
+}
+
+// end verifies the checksum, and that nothing follows it.
+func (in *changesReader) end() error {
+	offset := in.offset
+	got := in.sum.Sum(nil)
+	want, err := in.read(sumLen)
+	if err != nil {
+		return err
+	}
+	if !bytes.Equal(got, want) {
+		return mismatch(offset, "", got, want)
+	}
+
+	_, err = in.r.ReadByte()
+	if err == nil {
+		return in.damaged("bytes follow the end")
+	}
+	if errors.Is(err, io.EOF) {
+		return nil
+	}
+	return err
+}
+
+// block reads a length, and as many bytes.
+func (in *changesReader) block() ([]byte, error) {
+	raw, err := in.read(4)
+	if err != nil {
+		return nil, err
+	}
+
+	length := binary.BigEndian.Uint32(raw)
+	if length > maxBlock {
+		return nil, in.damaged("a part has %d bytes: expected at most %d", length, maxBlock)
+	}
+	return in.read(int(length))
+}
+
+func (in *changesReader) read(length int) ([]byte, error) {
+	data := make([]byte, length)
+	n, err := io.ReadFull(in.r, data)
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		return nil, truncated(in.offset, "", int64(n), int64(length))
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	in.sum.Write(data)
+	in.offset += int64(length)
+	return data, nil
+}
+
+func (in *changesReader) damaged(format string, args ...any) error {
+	return &DamagedError{Offset: in.offset, Detail: fmt.Sprintf(format, args...)}
+}

@@ -1,0 +1,87 @@
+package archive
+
+import (
+	"bytes"
+	"errors"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/registry/state"
+)
+
+var (
+	sampleHeader  = ChangesHeader{Country: "xa", Node: "n1", Incarnation: "0a", After: 4, Index: 7, Term: 3, StateHash: "ff"}
+	sampleEntries = []state.Entry{{Index: 5, Term: 2, Data: []byte("batch")}, {Index: 7, Term: 3, Configuration: true, Data: []byte("c")}}
+)
+
+func encodeChanges(t testing.TB, entries ...state.Entry) []byte {
+	var file bytes.Buffer
+	err := WriteChanges(&file, sampleHeader, func(yield func(state.Entry, error) bool) {
+		for _, e := range entries {
+			yield(e, nil)
+		}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return file.Bytes()
+}
+
+func TestChangesRoundTrip(t *testing.T) {
+	file := encodeChanges(t, sampleEntries...)
+	const stored = "dcann changes 1\n\x00\x00\x00\x8b" + `{"country":"xa","node":"n1","version":"","incarnation":"0a",` +
+		`"after":4,"index":7,"term":3,"stateHash":"ff","created":"0001-01-01T00:00:00Z"}` +
+		"\x00\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x05batch"
+	if !bytes.HasPrefix(file, []byte(stored)) {
+		t.Errorf("the file is %q: expected that it begins with %q", file, stored)
+	}
+
+	var got []state.Entry
+	h, err := ReadChanges(bytes.NewReader(file), func(e state.Entry) error {
+		got = append(got, e)
+		return nil
+	})
+	if err != nil || h != sampleHeader || !reflect.DeepEqual(got, sampleEntries) {
+		t.Errorf("got %+v, %+v, %v: expected %+v, %+v", h, got, err, sampleHeader, sampleEntries)
+	}
+}
+
+func TestDamagedChangesAreRefused(t *testing.T) {
+	whole := encodeChanges(t, sampleEntries...)
+	bad := [][]byte{
+		append(slices.Clone(whole), 0),
+		encodeChanges(t, sampleEntries[0]),
+		encodeChanges(t, sampleEntries[0], sampleEntries[0], sampleEntries[1]),
+	}
+	for i := range whole {
+		altered := slices.Clone(whole)
+		altered[i] ^= 1
+		bad = append(bad, whole[:i], altered)
+	}
+
+	for _, file := range bad {
+		_, err := ReadChanges(bytes.NewReader(file), nil)
+		if _, damaged := errors.AsType[*DamagedError](err); !damaged {
+			t.Errorf("%q: got %v: expected a DamagedError", file, err)
+		}
+	}
+}
+
+func TestChangesOfANewerReleaseAreNotCalledDamaged(t *testing.T) {
+	_, err := ReadChanges(strings.NewReader("dcann changes 2\n"), nil)
+	if err == nil || !strings.Contains(err.Error(), "upgrade") || strings.HasPrefix(err.Error(), "damaged") {
+		t.Errorf("got %v: expected the advice to upgrade", err)
+	}
+}
+
+func FuzzReadChanges(f *testing.F) {
+	f.Add(encodeChanges(f, sampleEntries...))
+	f.Fuzz(func(t *testing.T, file []byte) {
+		_, err := ReadChanges(bytes.NewReader(file), nil)
+		if _, damaged := errors.AsType[*DamagedError](err); err != nil && !damaged {
+			t.Errorf("got %v: expected a DamagedError", err)
+		}
+	})
+}

@@ -1,0 +1,144 @@
+package cluster
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"io"
+	"iter"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/archive"
+	"github.com/dcann/dcann/node/boltlog"
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/state"
+)
+
+// WriteChanges writes the applied Raft entries after the index after to w, as a file of changes (node/archive). term is
+// the term at that index, or 0 if the caller does not know it. If after is 0, the file has no entries, and only says how far
+// this node is.
+//
+// It neither reads nor flushes the state's rows, and does not keep the Raft log from being cut. A node that cannot confirm
+// that it is up to date writes what it has, and marks the file as stale.
+//
+// A refusal comes before the first byte. Its kind is NotFound if the log does not continue from that entry, so that only a
+// full backup helps.
+func (c *Cluster) WriteChanges(ctx context.Context, w io.Writer, after, term uint64) error {
+	release, err := c.life.AcquireState()
+	if err != nil {
+		return err
+	}
+	defer release()
+
+	upToDate := after > 0 && c.confirmUpToDate(ctx, true) == nil
+	h, err := c.changesHeader()
+	if err != nil {
+		return err
+	}
+	h.Stale = !upToDate
+
+	if after > 0 {
+		h.After = after
+		if err := c.checkLogContinues(ctx, h, term); err != nil {
+			return err
+		}
+	}
+	return archive.WriteChanges(w, h, c.appliedEntries(ctx, h.After, h.Index))
+}
+
+// changesHeader returns the header of a file without entries, at the applied index.
+func (c *Cluster) changesHeader() (h archive.ChangesHeader, _ error) {
+	st := c.data.State
+	if st.Policy() == nil {
+		return h, calls.Unavailable("this node has no data yet: wait until it is ready")
+	}
+	if len(st.Incarnations()) == 0 {
+		return h, registry.Errorf(registry.Conflict, "the changes of a registry at cluster version 1 cannot be backed up: "+
+			"run dcann cluster upgrade")
+	}
+
+	// Until the new incarnation has begun, new entries would pass for those that the old one had at these indexes.
+	_, _, diverged, err := c.data.Divergence()
+	if err != nil {
+		return h, err
+	}
+	if diverged {
+		return h, calls.Unavailable("the registry has had no leader since its restore or recovery: wait until it is ready")
+	}
+
+	for {
+		index, term := st.Applied()
+		incarnation := st.Incarnations().Present()
+		hashed, hash := st.StateHash()
+		if hashed != index { // an entry was applied between the calls
+			continue
+		}
+
+		return archive.ChangesHeader{
+			Country: string(st.Policy().Country), Node: c.cfg.Name, Version: c.cfg.Version,
+			Incarnation: hex.EncodeToString(incarnation.Name[:]),
+			After:       index, Index: index, Term: term, StateHash: hex.EncodeToString(hash[:]),
+			Created: time.Now().UTC(),
+		}, nil
+	}
+}
+
+// checkLogContinues returns nil if the log has all entries that h declares, and they follow an entry of this term.
+func (c *Cluster) checkLogContinues(ctx context.Context, h archive.ChangesHeader, term uint64) error {
+	if h.After > h.Index && h.Stale {
+		return calls.Unavailable("this node has applied the entries up to %d, and the backups reach %d: wait until it has caught up",
+			h.Index, h.After)
+	}
+	if h.After > h.Index {
+		return registry.Errorf(registry.Conflict, "the backups reach Raft entry %d, but the registry ends at %d: "+
+			"it was put back to older files, and has lost writes. Restore it with dcann restore --changes", h.After, h.Index)
+	}
+
+	var previous raft.Log
+	if err := c.data.Log.GetLog(h.After, &previous); err == nil && term != 0 && previous.Term != term {
+		return registry.Errorf(registry.NotFound, "entry %d of the Raft log differs from the one that was backed up: "+
+			"the registry was put back to older files", h.After)
+	}
+
+	for _, err := range c.appliedEntries(ctx, h.After, h.Index) {
+		if errors.Is(err, raft.ErrLogNotFound) {
+			return registry.Errorf(registry.NotFound, "the Raft log of node %s no longer has the entries after %d", h.Node, h.After)
+		}
+		if boltlog.IsDamage(err) {
+			return registry.Errorf(registry.NotFound, "%v", err)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// appliedEntries yields the entries that Raft has passed to the state, after the index after and up to last. It reads each
+// one in a transaction of its own, so a slow consumer holds up no write.
+func (c *Cluster) appliedEntries(ctx context.Context, after, last uint64) iter.Seq2[state.Entry, error] {
+	return func(yield func(state.Entry, error) bool) {
+		for index := after + 1; index <= last; index++ {
+			var l raft.Log
+			err := c.data.Log.GetLog(index, &l)
+			if err == nil {
+				err = ctx.Err()
+			}
+			if err != nil {
+				yield(state.Entry{}, err)
+				return
+			}
+
+			if l.Type != raft.LogCommand && l.Type != raft.LogConfiguration {
+				continue
+			}
+			entry := state.Entry{Index: l.Index, Term: l.Term, Data: l.Data, Configuration: l.Type == raft.LogConfiguration}
+			if !yield(entry, nil) {
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,139 @@
+package cluster
+
+import (
+	"bytes"
+	"encoding/hex"
+	"errors"
+	"io"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/dcann/dcann/node/archive"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/state"
+)
+
+// restoredState returns the state in a backup of n.
+func restoredState(t *testing.T, n *node) *state.Store {
+	t.Helper()
+	backup, err := n.Backup(inTime(t), false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer backup.Close()
+
+	fs := vfs.NewMem()
+	if _, err := archive.Receive(fs, backup.Reader, "copy", archive.Limits{}, nil); err != nil {
+		t.Fatal(err)
+	}
+	st, err := state.Open("copy", state.Options{FS: fs})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = st.Close() })
+	return st
+}
+
+// replayFrom applies the changes of n to st, and expects the hash that they declare.
+func replayFrom(t *testing.T, n *node, st *state.Store) archive.ChangesHeader {
+	t.Helper()
+	var file bytes.Buffer
+	after, term := st.Applied()
+	if err := n.WriteChanges(inTime(t), &file, after, term); err != nil {
+		t.Fatal(err)
+	}
+
+	h, err := archive.ReadChanges(&file, func(e state.Entry) error {
+		_, err := st.ApplyBatch([]state.Entry{e})
+		return err
+	})
+	index, hash := st.StateHash()
+	if err != nil || index != h.Index || hex.EncodeToString(hash[:]) != h.StateHash {
+		t.Fatalf("the replay ends at %d with the hash %x, %v: expected %+v", index, hash, err, h)
+	}
+	return h
+}
+
+func TestChangesReplayAcrossLeadersAndMembers(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		f.settled()
+		n1 := f.makeLeader("n1")
+		st := restoredState(t, n1)
+
+		f.fill("n1", 3)
+		if h := replayFrom(t, n1, st); h.Stale {
+			t.Error("the leader's changes are marked as stale")
+		}
+
+		// n1 appends an entry that is never committed. If its file had that entry, the next file would not fit.
+		f.net.isolate("n1")
+		_, overruled := create()
+		if err := f.tryWrite("n1", overruled, time.Second); err == nil {
+			t.Fatal("a leader that is cut off has acknowledged a write")
+		}
+		if h := replayFrom(t, n1, st); !h.Stale {
+			t.Error("the changes of a node that is cut off are not marked as stale")
+		}
+
+		leader := f.leader("n1")
+		leader.mustRemove(t, "n1")
+		f.fill("n2", 3)
+		acknowledged := leader.AppliedIndex()
+		if h := replayFrom(t, f.server("n3").node(), st); h.Index < acknowledged {
+			t.Errorf("the changes end at %d: expected all acknowledged ones, up to %d", h.Index, acknowledged)
+		}
+	})
+}
+
+func TestChangesThatDoNotContinueAreRefused(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 1, nil)
+		n := f.leader()
+		early := n.AppliedIndex()
+		f.fill("n1", 3)
+		f.cutLogs()
+		index, term := n.data.State.Applied()
+
+		for _, c := range []struct {
+			name        string
+			after, term uint64
+			want        registry.Kind
+		}{
+			{"the log is cut", early, 0, registry.NotFound},
+			{"another term", index, term + 1, registry.NotFound},
+			{"beyond the end", index + 1000, term, registry.Conflict},
+		} {
+			var file bytes.Buffer
+			err := n.WriteChanges(inTime(t), &file, c.after, c.term)
+			if !errors.Is(err, c.want) || file.Len() > 0 {
+				t.Errorf("%s: got %v after %d bytes: expected %v before the first", c.name, err, file.Len(), c.want)
+			}
+		}
+	})
+}
+
+func TestStalledReaderOfChangesHoldsUpNoWrite(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 1, nil)
+		n := f.leader()
+		after := n.AppliedIndex()
+		f.fill("n1", 1)
+
+		r, w := io.Pipe()
+		ended := make(chan error, 1)
+		go func() { ended <- n.WriteChanges(t.Context(), w, after, 0) }()
+		if _, err := r.Read(make([]byte, 1)); err != nil {
+			t.Fatal(err)
+		}
+
+		f.fill("n1", 3)
+		f.cutLogs()
+		r.Close()
+		if err := <-ended; !errors.Is(err, io.ErrClosedPipe) {
+			t.Errorf("got %v: expected the reader's error", err)
+		}
+	})
+}
