@@ -17,6 +17,7 @@ whole_lint() {
   git cat-file -e "$before_linters" || fail 'the history is missing: run git fetch --unshallow'
   new_files '*.sh' | xargs shellcheck --external-sources .ci/run
   lint_javascript
+  scripts/noble/bundle.sh | cmp - internal/apps/webwallet/page/lib/noble-curves.min.js || fail 'bundle it anew: see scripts/noble/bundle.sh'
   lint_go
   files '*.go' | xargs go run ./internal/repocheck/hiddenstmt
   go -C scripts/release build -o "$work/typecheck" ./typecheck
@@ -24,10 +25,11 @@ whole_lint() {
 }
 
 # eslint sees every new file. tsc sees those that are no tests; what is in scripts/interop and internal/e2e is tests.
+# Nor does it see the recipes, whose libraries the reader installs.
 lint_javascript() {
   local all source found
-  mapfile -t all < <(new_files '*.js' '*.mjs')
-  mapfile -t source < <(new_files '*.js' '*.mjs' | grep -vP '(^|/)test(data)?/|\.test\.m?js$|^(scripts/interop|internal/e2e)/')
+  mapfile -t all < <(new_files '*.js' '*.mjs' ':!*.min.js')
+  mapfile -t source < <(new_files '*.js' '*.mjs' | grep -vP '(^|/)test(data)?/|\.test\.m?js$|^(scripts/interop|internal/e2e|docs/recipes)/')
   .ci/lint/node_modules/.bin/eslint --config .ci/lint/eslint.config.js --max-warnings 0 "${all[@]}"
   found=$(.ci/lint/node_modules/.bin/tsc --allowJs --checkJs --noEmit --strict --skipLibCheck --pretty false --module nodenext \
     --target es2024 --lib es2024,dom,dom.iterable,dom.asynciterable --typeRoots .ci/lint/node_modules/@types --types node "${source[@]}") && return

@@ -101,6 +101,7 @@ tools_of() {
       need shellcheck=shellcheck
       need_go "honnef.co/go/tools/cmd/staticcheck@$staticcheck_version"
       need_modules .ci/lint
+      need_modules scripts/noble
       ;;
     race) need gcc=gcc,libc6-dev ;;
     compat) need_node ;;
@@ -116,13 +117,17 @@ tools_of() {
       [ "$form" = short ] || need chromium=chromium
       ;;
     manual)
-      need_node
+      need_modules internal/e2e/recipes
       need_python
       [ "$form" = short ] || need rclone=rclone age=age rsync=rsync
       ;;
     recipes)
       need_modules internal/e2e/recipes
       need_python
+      [ "$form" = whole ] || return 0
+      need /usr/lib/python3/dist-packages/jwcrypto=python3-jwcrypto ruby=ruby /usr/share/doc/ruby-jwt=ruby-jwt \
+        /usr/share/perl5/Crypt/JWT.pm=libcrypt-jwt-perl chromium-headless-shell=chromium-headless-shell
+      need_modules internal/e2e/browser
       ;;
     interop)
       need_node

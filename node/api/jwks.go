@@ -56,7 +56,7 @@ func renderJWKSet(v *state.View, now registry.Millis) (*rendered, error) {
 
 // appendJWK writes one key. Its kid is the key's DID URL, as in the header of a JWS that the key has signed.
 //
-// The JWK has no alg, since crv fixes the algorithm, and no value suits all libraries. Our JWS headers have the alg Ed25519
+// Some libraries use only a key that has alg. An Ed25519 key has none, since no value suits all. Our JWS headers have the alg Ed25519
 // (RFC 9864). The library jose then skips a key whose alg is EdDSA, while PyJWT skips a key whose alg is Ed25519.
 func appendJWK(dst []byte, owner registry.ID, key *registry.Key) ([]byte, error) {
 	x, y, err := coordinates(key.Key)
@@ -69,7 +69,7 @@ func appendJWK(dst []byte, owner registry.ID, key *registry.Key) ([]byte, error)
 		dst = append(dst, `,"use":"sig","kty":"OKP","crv":"Ed25519"`...) // RFC 8037
 		dst = appendBase64(dst, "x", x)
 	} else {
-		dst = append(dst, `,"use":"sig","kty":"EC","crv":"P-256"`...) // RFC 7518, section 6.2
+		dst = append(dst, `,"use":"sig","alg":"ES256","kty":"EC","crv":"P-256"`...) // RFC 7518, section 6.2
 		dst = appendBase64(dst, "x", x)
 		dst = appendBase64(dst, "y", y)
 	}

@@ -31,6 +31,9 @@ func wantKeys(t *testing.T, a answer, owner registry.ID, keys ...registry.Key) {
 	var got, want []string
 	for _, k := range set.Keys {
 		got = append(got, k.KeyID+" "+rogue.Must(jws.NewPublicKey(k.Key)).String())
+		if _, p256 := k.Key.(*ecdsa.PublicKey); p256 != (k.Algorithm == "ES256") {
+			t.Errorf("the %T %s has the alg %q, expected ES256 for P-256 alone", k.Key, k.KeyID, k.Algorithm)
+		}
 	}
 	for _, k := range keys {
 		want = append(want, string(owner)+"#"+k.ID+" "+string(k.Key))

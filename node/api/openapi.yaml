@@ -2554,12 +2554,13 @@ components:
         keys: {type: array, items: {$ref: "#/components/schemas/JWK"}}
     JWK:
       type: object
-      description: A public key. It has no `alg`, because libraries disagree on the name for Ed25519, and `crv` fixes the algorithm
+      description: A public key
       additionalProperties: false
       required: [kid, use, kty, crv, x]
       properties:
         kid: {$ref: "#/components/schemas/Fragment", description: As in the header of what the key signs}
         use: {type: string, const: sig}
+        alg: {type: string, const: ES256, description: Only for P-256. Libraries disagree on the name for Ed25519}
         kty: {type: string, enum: [OKP, EC]}
         crv: {type: string, enum: [Ed25519, P-256]}
         x: {type: string, pattern: "^[A-Za-z0-9_-]{43}$"}

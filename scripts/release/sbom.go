@@ -15,12 +15,13 @@ import (
 	"github.com/google/licensecheck"
 )
 
-// component is a module that is compiled into the program, or Go's standard library.
+// component is a module that is compiled into the program, Go's standard library, or an npm package in a page.
 type component struct {
 	path, version string
 	sum           string   // as in go.sum
 	notices       []byte   // the texts of its licences and notices
 	licences      []string // their SPDX identifiers
+	npm           bool
 }
 
 var noticeName = regexp.MustCompile(`(?i)^(licen[sc]e|copying|notice|patents)([-._](apache|mit|bsd|md|txt|rst|libyaml|golang)[-.\w]*)?$`)
@@ -63,7 +64,12 @@ func (r *release) components(t target) ([]component, error) {
 		}
 		all = append(all, c)
 	}
-	return all, nil
+
+	embedded, err := r.pageComponents()
+	if err != nil {
+		return nil, err
+	}
+	return append(all, embedded...), nil
 }
 
 func (c *component) readNotices(dirs []string) error {
@@ -106,7 +112,7 @@ var noticeRule = strings.Repeat("=", 79)
 
 // notices returns the licences of all components as one text.
 func notices(all []component) []byte {
-	b := []byte("dcann is made of the following. The source of each is the Go module of that name and version.\n")
+	b := []byte("dcann is made of the following. The source of each is the Go module or npm package of that name and version.\n")
 	for _, c := range all {
 		b = fmt.Appendf(b, "\n%s\n%s %s (%s)\n\n%s", noticeRule, c.path, c.version, strings.Join(c.licences, ", "), c.notices)
 	}
@@ -115,6 +121,10 @@ func notices(all []component) []byte {
 
 func (c component) entry() cdx.Component {
 	url := "pkg:golang/" + c.path + "@" + strings.ReplaceAll(strings.TrimPrefix(c.version, "go"), "+", "%2B")
+	if c.npm {
+		url = "pkg:npm/" + strings.Replace(c.path, "@", "%40", 1) + "@" + c.version
+	}
+
 	var licences cdx.Licenses
 	for _, id := range c.licences {
 		licences = append(licences, cdx.LicenseChoice{License: &cdx.License{ID: id}})

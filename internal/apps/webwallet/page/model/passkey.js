@@ -3,6 +3,7 @@ import { toBase64 } from '../../../../../registry/client/js/bytes.js'
 import {
   deriveDeviceKeys, fromCryptoKeys, passportOfHandle, prfInput, userHandle,
 } from '../../../../../registry/client/js/index.js'
+import { deriveGrantKey } from './grant-key.js'
 import { Problem } from './problem.js'
 
 /** @import { DeviceKeys, Key } from '../../../../../registry/client/js/index.js' */
@@ -14,10 +15,13 @@ import { Problem } from './problem.js'
  * @property {boolean} inBrowser the passkey has no PRF, so the keys are in IndexedDB
  * @property {boolean} backedUp the keys outlast this device: the passkey has a PRF, and says that it is backed up
  * @property {Key} rotation
- * @property {Key} grant
+ * @property {Key} grant the one to list: P-256, unless the stored keys have none. grantKeyOf gives the one that signs
+ * @property {Key} grantEd25519 the one that earlier releases have listed
  * @property {Key} auth
  * @property {CryptoKey} decoys
  */
+
+/** @typedef {DeviceKeys & { grantP256?: CryptoKeyPair }} Keys those that an earlier release has stored lack grantP256 */
 
 /**
  * @typedef {object} Unproved a passkey that was made, and not used yet
@@ -119,12 +123,12 @@ export async function provePasskey({ id, credential, expected }) {
   const stored = await storedKeys(credential)
   if (stored) return device(id, answer.credential, stored, true)
   if (!isUsable(answer.secret)) {
-    const keys = await deriveDeviceKeys(random())
+    const keys = await deriveKeys(random())
     await inDatabase('readwrite', (store) => store.put(keys, nameOf(credential)))
     navigator.storage?.persist?.().catch(() => {})
     return device(id, answer.credential, keys, true)
   }
-  const proved = await device(id, answer.credential, await deriveDeviceKeys(answer.secret), false)
+  const proved = await device(id, answer.credential, await deriveKeys(answer.secret), false)
   if (expected && proved.rotation.multikey !== expected) throw new Problem('error.passkey.unsteady')
   return proved
 }
@@ -156,7 +160,7 @@ export async function usePasskey(only) {
   const stored = await storedKeys(credential.rawId)
   if (stored) return device(id, credential, stored, true)
   if (secret.length === 0) throw new Problem('error.passkey.noKeys')
-  return device(id, credential, await deriveDeviceKeys(secret), false)
+  return device(id, credential, await deriveKeys(secret), false)
 }
 
 /**
@@ -171,23 +175,30 @@ export async function forgetPasskey({ credential }) {
   ])
 }
 
+/** @param {BufferSource} secret @returns {Promise<Keys>} */
+async function deriveKeys(secret) {
+  const [keys, grantP256] = await Promise.all([deriveDeviceKeys(secret), deriveGrantKey(secret)])
+  return { ...keys, grantP256 }
+}
+
 /** @param {ArrayBuffer} credential */
 const nameOf = (credential) => toBase64(new Uint8Array(credential))
 
-/** @param {ArrayBuffer} credential @returns {Promise<DeviceKeys | undefined>} */
+/** @param {ArrayBuffer} credential @returns {Promise<Keys | undefined>} */
 const storedKeys = (credential) => inDatabase('readonly', (store) => store.get(nameOf(credential))).catch(() => undefined)
 
 /**
  * @param {string} id
  * @param {PublicKeyCredential} credential the answer of a get
- * @param {DeviceKeys} keys
+ * @param {Keys} keys
  * @param {boolean} inBrowser
  */
 async function device(id, credential, keys, inBrowser) {
-  const [rotation, grant, auth] = await Promise.all([keys.rotation, keys.grant, keys.auth].map(fromCryptoKeys))
+  const [rotation, grantEd25519, auth] = await Promise.all([keys.rotation, keys.grant, keys.auth].map(fromCryptoKeys))
+  const grant = keys.grantP256 ? await fromCryptoKeys(keys.grantP256) : grantEd25519
   const { authenticatorData } = /** @type {AuthenticatorAssertionResponse} */ (credential.response)
   const backedUp = !inBrowser && (new Uint8Array(authenticatorData)[32] & 0x10) !== 0 // the flag BS of WebAuthn, section 6.1
-  return { id, credential: credential.rawId, inBrowser, backedUp, rotation, grant, auth, decoys: keys.decoys }
+  return { id, credential: credential.rawId, inBrowser, backedUp, rotation, grant, grantEd25519, auth, decoys: keys.decoys }
 }
 
 /**

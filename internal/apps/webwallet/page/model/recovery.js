@@ -2,6 +2,7 @@
 import {
   Draft, create, finishMove, newRecoveryKey, recover, undoable, update,
 } from '../../../../../registry/client/js/index.js'
+import { grantKeyOf } from './grant-key.js'
 import { commit, readPassport, send } from './passport.js'
 import { Problem, isOutage } from './problem.js'
 import { passportOf, readSheet } from './sheet-input.js'
@@ -80,7 +81,7 @@ export function baseFor(passport, key, undo) {
  *   first change that was not hers; with alone, all other devices are taken out
  */
 export async function listDevice(host, key, device, { seen, undo, alone }) {
-  const own = { rotation: device.rotation.multikey, grant: device.grant.multikey, auth: device.auth.multikey }
+  const own = { rotation: device.rotation.multikey, auth: device.auth.multikey }
   const after = await commit(host, device.id, async (passport, when) => {
     const undone = !undo || passport.changes[undo.seq].undone
     if (undone && passport.record.rotation.includes(own.rotation) && passport.status === 'active' && !passport.to) return
@@ -89,7 +90,8 @@ export async function listDevice(host, key, device, { seen, undo, alone }) {
       throw new Problem('error.sheet.changed')
     const draft = new Draft(baseFor(passport, key, undo), device.decoys)
     const taken = passport.changes.flatMap((change) => change.record.keys.map((k) => k.id))
-    draft.addDevice(own, { after: alone ? key.multikey : undefined, taken })
+    const grant = grantKeyOf(device, draft.record).multikey
+    draft.addDevice({ ...own, grant }, { after: alone ? key.multikey : undefined, taken })
     if (draft.record.strands.length === 0) await draft.pad()
     return undo ? recover(key, passport, undo.name, draft.record, [], when) : update(key, passport, draft.record, [], when)
   })

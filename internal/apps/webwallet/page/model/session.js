@@ -1,5 +1,6 @@
 // A passport that she has opened on this device.
 import { Draft, likelyDecoy, readDisclosure, update } from '../../../../../registry/client/js/index.js'
+import { grantKeyOf } from './grant-key.js'
 import { usePasskey } from './passkey.js'
 import { commit, displacesSheet, finalAt, provedRecord, readPassport, refused, resend, sheetOf } from './passport.js'
 import { Problem, isOutage } from './problem.js'
@@ -67,11 +68,11 @@ export class Session {
    * @param {Device} device
    * @param {AskComplete} askComplete
    */
-  constructor(host, { grant, ...device }, askComplete) {
+  constructor(host, { grant, grantEd25519, ...device }, askComplete) {
     this.host = host
     this.id = device.id
-    /** The key for grants is not kept: the passkey gives it for each grant. */
-    this.device = { ...device, grant: grant.multikey }
+    /** The keys for grants are not kept: the passkey gives them for each grant. */
+    this.device = { ...device, grant: grant.multikey, grantEd25519: grantEd25519.multikey }
     this.store = new Store(device.id)
     this.steps = new Steps(this.store)
     this.#askComplete = askComplete
@@ -251,7 +252,8 @@ export class Session {
   /** Asks the passkey, and signs grants and sign-ins. Do not keep it.
    * @param {Device} [asked] what the passkey has given for this same action, so that it is not asked again */
   async grantSigner(asked) {
-    return this.#signer((asked ?? (await this.askPasskey())).grant, 'grant')
+    const device = asked ?? (await this.askPasskey())
+    return this.#signer(grantKeyOf(device, this.record), 'grant')
   }
 
   /** Has her confirm with the passkey that opened this session. */

@@ -128,7 +128,7 @@ async function remove(session, device, say) {
   if (!(await confirm(question))) return
   await session.askPasskey()
   say(t('safety.removing'))
-  const own = [session.device.grant, session.device.auth.multikey]
+  const own = [session.device.grant, session.device.grantEd25519, session.device.auth.multikey]
   session.steps.begin('review')
   await session.change(({ record }) => {
     record.rotation = record.rotation.filter((key) => key !== device.rotation)
