@@ -293,6 +293,13 @@ var coalitionActs = acts{
 		a.patient = true
 		return a
 	},
+	"bench customers": func(w *proxied) act {
+		before := w.members()
+		a := w.office.act("bench", "customers", w.request(), "--provider", w.second.id, "-n", "1").
+			so(func() bool { return w.members() > before })
+		a.patient = true
+		return a
+	},
 	"offer accept": func(w *proxied) act { return w.newCustomer().gives(w.coalition().accept()...) },
 	"offer take": func(w *proxied) act {
 		answer := w.newCustomer().must(w.coalition().accept()...)

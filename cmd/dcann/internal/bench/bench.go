@@ -20,7 +20,7 @@ passport is made by its own signed operation. Only answers with a status of 2xx 
 counted. Point it at a registry that you run to try things on; it writes to it.`,
 		newFillCommand(a), newWriteCommand(a), newResolveCommand(a), newBatchCommand(a),
 		newFirstCommand(a), newStoreCommand(a),
-		newSpreadCommand(a), newGapCommand(a), newVisibleCommand(a), newMembersCommand(a))
+		newSpreadCommand(a), newGapCommand(a), newVisibleCommand(a), newMembersCommand(a), newCustomersCommand(a))
 }
 
 // show prints a report. It returns an error if no request succeeded, so that scripts stop.

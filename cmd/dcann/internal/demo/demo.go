@@ -47,8 +47,9 @@ and sees who read what. Every step verifies what it says.
 Then all keeps running until you interrupt it, and you can be a holder yourself. It prints links
 to the shop, the wallet and the explorer for your browser. It also prints the issuer, the client and
 the secret of a connector, for your own web application at --app. The file env in its directory
-has the settings for your shell. --no-story gets there in a few seconds: it skips Alice's story,
-and starts one node for each country and no attestor.
+has the settings for your shell, and a customer's grant to the shop for your own tests.
+--no-story gets there in a few seconds: it skips Alice's story, and starts one node for each
+country and no attestor.
 
 --full tells the story of the registry instead, on three nodes, with the curl command for each
 step: a vault provider is accredited, a person makes a passport, the leader is killed,

@@ -85,7 +85,7 @@ func (o *orders) importExport(ctx context.Context) error {
 	o.sh.vars["records"] = o.sh.path("records")
 	if exec.CommandContext(ctx, "node", "-e", `process.exit(+(parseInt(process.versions.node) < 22))`).Run() != nil {
 		o.sh.print("No Node.js 22 here to run the importer: the demo writes the same purchases itself.")
-		return o.writeRecords()
+		return o.writeRecords("records")
 	}
 
 	if err := os.CopyFS(o.sh.path("js"), js.Modules); err != nil {
@@ -106,8 +106,8 @@ func (o *orders) importExport(ctx context.Context) error {
 	return nil
 }
 
-// writeRecords writes the made-up purchases to $records, in the files that the importer would make.
-func (o *orders) writeRecords() error {
+// writeRecords writes the made-up purchases to a directory of the story, in the files that the importer would make.
+func (o *orders) writeRecords(dir string) error {
 	files := map[string][]byte{}
 	for _, p := range o.purchases {
 		line, err := json.Marshal(p)
@@ -118,9 +118,9 @@ func (o *orders) writeRecords() error {
 		files[name] = append(append(files[name], line...), '\n')
 	}
 
-	err := os.MkdirAll(o.sh.path("records", shop.Shape), 0o700)
+	err := os.MkdirAll(o.sh.path(dir, shop.Shape), 0o700)
 	for name, content := range files {
-		err = errors.Join(err, os.WriteFile(o.sh.path("records", name), content, 0o600))
+		err = errors.Join(err, os.WriteFile(o.sh.path(dir, name), content, 0o600))
 	}
 	return err
 }

@@ -3,32 +3,24 @@ package demo
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
 	"os"
-	"strings"
 
-	"github.com/dcann/dcann/registry/durable"
-)
-
-// envFile lies in the directory of --data while a new holder can use the demonstration. It begins with envHead.
-const (
-	envFile = "env"
-	envHead = "# Settings for a shell beside dcann demo.\n"
+	"golang.org/x/sync/errgroup"
 )
 
 // handover prepares the running demo for its reader.
 type handover struct {
 	sh      *shell
 	servers *servers
+	orders  *orders
 }
 
 // run starts the servers that the reader needs, writes the file env, and keeps everything running until ctx ends.
 func (h *handover) run(ctx context.Context, env string) error {
-	if err := h.servers.startSites(ctx, "wallet", "explorer"); err != nil {
-		return err
-	}
-	if err := h.servers.startConnector(ctx); err != nil {
+	if err := h.prepare(ctx); err != nil {
 		return err
 	}
 	stop, err := h.startWebsite()
@@ -42,6 +34,30 @@ func (h *handover) run(ctx context.Context, env string) error {
 	}
 	defer os.Remove(env)
 	return h.servers.fleet.watch(ctx)
+}
+
+// prepare starts the last servers, and makes the shop's customer meanwhile: both mostly wait for the registry's seals.
+func (h *handover) prepare(ctx context.Context) error {
+	customer := newCustomer(h.sh, h.orders)
+	var made map[string]string
+
+	work, ctx := errgroup.WithContext(ctx)
+	work.Go(func() (err error) {
+		made, err = customer.create(ctx)
+		return err
+	})
+	work.Go(func() error {
+		if err := h.servers.startSites(ctx, "wallet", "explorer"); err != nil {
+			return err
+		}
+		return h.servers.startConnector(ctx)
+	})
+	if err := work.Wait(); err != nil {
+		return err
+	}
+
+	maps.Copy(h.sh.vars, made)
+	return nil
 }
 
 // startWebsite serves the directory $www at $domain. An organisation that the reader registers proves its domain there.
@@ -62,21 +78,7 @@ func (h *handover) startWebsite() (stop func(), _ error) {
 // demonstration, so that a real one stays as it is.
 func (h *handover) invite(file string) error {
 	h.sh.vars["resolver"] = urlOf(h.sh.vars["explorer"])
-
-	var text strings.Builder
-	text.WriteString(envHead)
-	for _, v := range [][2]string{
-		{"export DCANN_REGISTRY", "$registry"}, {"export DCANN_WALLET", "$dir/you"}, {"export DCANN_ZONE", "$zone"},
-		{"export DCANN_ZONE_ROOT", "$root"}, {"vault", "$vault"}, {"vault2", "$vault2"}, {"shop", "$shop"}, {"site", "$site"},
-		{"jar", "$dir/cookies"}, {"telecom", "$telecom"}, {"operator", "$operator"}, {"vault_key", "$dir/vault-sign.pem"},
-		{"resolver", "$resolver"}, {"alice", "$alice"}, {"www", "$www"}, {"domain", "$domain"}, {"orders", "$orders"},
-		{"export APP_URL", "$app"}, {"export CONNECTOR_ISSUER", "$issuer"}, {"export CONNECTOR_API", "$api"},
-		{"export CONNECTOR_SECRET", "$secret"}, {"export CONNECTOR_WEBHOOK_SECRET", "$webhook_secret"},
-	} {
-		fmt.Fprintf(&text, "%s=%s\n", v[0], quoted(h.sh.expand(v[1])))
-	}
-	text.WriteString("unset DCANN_TRUST\n") // it would take the place of the zone
-	if err := durable.Create(file, []byte(text.String()), 0o600); err != nil {
+	if err := writeEnv(h.sh, file); err != nil {
 		return err
 	}
 
@@ -101,6 +103,3 @@ const lookupHint = `
 Look up Alice's passport, in another terminal:
    curl -s $resolver/v1/records/$alice
 `
-
-// quoted returns text as one word for a shell.
-func quoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }

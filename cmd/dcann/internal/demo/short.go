@@ -2,13 +2,10 @@ package demo
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"net"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/node"
@@ -75,18 +72,8 @@ func (d *demo) newGrantStory() (*grantStory, error) {
 		return nil, cli.Usagef("--data: %w", err)
 	}
 
-	env := filepath.Join(d.data, envFile)
-	old, err := cli.ReadAtMost(env, maxAnswer)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-	case err != nil || !strings.HasPrefix(string(old), envHead):
-		return nil, cli.Usagef("--data: the file %s was not written by dcann demo: expected a new directory, "+
-			"or one from an earlier dcann demo",
-			env)
-	default: // a demonstration that was killed has left it
-		if err := os.Remove(env); err != nil {
-			return nil, err
-		}
+	if err := removeOldEnv(filepath.Join(d.data, envFile)); err != nil {
+		return nil, err
 	}
 
 	dir, err := newDir(d.data, "grants")
@@ -124,7 +111,7 @@ func (s *grantStory) open(ctx context.Context, listen string, nodes int) (stop f
 
 // handOver leaves the running servers to the reader until ctx ends. env is the file for the reader's settings.
 func (s *grantStory) handOver(ctx context.Context, env string) error {
-	h := handover{sh: s.sh, servers: s.servers}
+	h := handover{sh: s.sh, servers: s.servers, orders: s.orders}
 	return h.run(ctx, env)
 }
 

@@ -11,7 +11,7 @@ import (
 
 func TestAMemberWaitsWhileOthersGetOn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var m members
+		var m holders
 		began := time.Now()
 		go func() {
 			for range 6 {

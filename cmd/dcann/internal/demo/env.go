@@ -1,0 +1,92 @@
+package demo
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"regexp"
+	"strings"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry/durable"
+)
+
+// envFile lies in the directory of --data while a new holder can use the demonstration. It begins with envHead.
+const (
+	envFile = "env"
+	envHead = "# Settings for a shell beside dcann demo.\n"
+)
+
+// envGuard makes a shell refuse the settings when the process of the demo is gone.
+const envGuard = `if ! kill -0 %d 2>/dev/null; then
+  echo "the dcann demo that wrote these settings has ended: start it again" >&2
+  return 1
+fi
+`
+
+var envVariables = [][2]string{
+	{"export DCANN_REGISTRY", "$registry"}, {"export DCANN_WALLET", "$dir/you"}, {"export DCANN_ZONE", "$zone"},
+	{"export DCANN_ZONE_ROOT", "$root"}, {"vault", "$vault"}, {"vault2", "$vault2"}, {"shop", "$shop"}, {"site", "$site"},
+	{"jar", "$dir/cookies"}, {"telecom", "$telecom"}, {"operator", "$operator"}, {"vault_key", "$dir/vault-sign.pem"},
+	{"resolver", "$resolver"}, {"alice", "$alice"}, {"www", "$www"}, {"domain", "$domain"}, {"orders", "$orders"},
+	{"export APP_URL", "$app"}, {"export CONNECTOR_ISSUER", "$issuer"}, {"export CONNECTOR_API", "$api"},
+	{"export CONNECTOR_SECRET", "$secret"}, {"export CONNECTOR_WEBHOOK_SECRET", "$webhook_secret"},
+	{"export RESOLVER", "$resolver"}, {"shop_key", "$dir/shop-sign.pem"}, {"grant", "$grant"}, {"expired_grant", "$expired_grant"},
+	{"customer", "$customer"}, {"customer_wallet", "$dir/customer"}, {"customer_sheet", "$dir/customer-sheet.txt"},
+}
+
+// writeEnv writes the reader's settings.
+//
+// Scripts wait until the file exists, and a killed demo cannot remove it. So on Linux it is a link through this process's
+// directory in /proc, which goes with the process. Elsewhere only envGuard protects the reader.
+func writeEnv(sh *shell, file string) error {
+	var text strings.Builder
+	text.WriteString(envHead)
+	fmt.Fprintf(&text, envGuard, os.Getpid())
+	for _, v := range envVariables {
+		fmt.Fprintf(&text, "%s=%s\n", v[0], quoted(sh.expand(v[1])))
+	}
+	text.WriteString("unset DCANN_TRUST\n") // it would take the place of the zone
+
+	stored := sh.path(envFile)
+	if err := durable.Create(stored, []byte(text.String()), 0o600); err != nil {
+		return err
+	}
+	if err := linkWhileRunning(stored, file); err != nil {
+		return durable.Create(file, []byte(text.String()), 0o600)
+	}
+	return nil
+}
+
+// linkWhileRunning makes a link to an absolute path, which dangles once this process has ended.
+func linkWhileRunning(path, link string) error {
+	target := fmt.Sprintf("/proc/%d/root%s", os.Getpid(), path)
+	if _, err := os.Stat(target); err != nil {
+		return err
+	}
+	return os.Symlink(target, link)
+}
+
+// envTarget matches where the link of writeEnv leads.
+var envTarget = regexp.MustCompile(`^/proc/\d+/root/.*/env$`)
+
+// removeOldEnv removes the settings that a killed demo has left. It refuses any other file of that name.
+func removeOldEnv(file string) error {
+	if target, err := os.Readlink(file); err == nil && envTarget.MatchString(target) {
+		return os.Remove(file)
+	}
+
+	old, err := cli.ReadAtMost(file, maxAnswer)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil || !strings.HasPrefix(string(old), envHead) {
+		return cli.Usagef("--data: the file %s was not written by dcann demo: expected a new directory, "+
+			"or one from an earlier dcann demo", file)
+	}
+	return os.Remove(file)
+}
+
+// quoted returns text as one word for a shell.
+func quoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
