@@ -90,6 +90,9 @@ func typePage(t *testing.T, text string) {
 	blocks := e2e.ShellBlock.FindAllStringSubmatch(text, -1)
 	var commands strings.Builder
 	commands.WriteString("exec 2>&1\nset -euo pipefail\ntrap 'kill $(jobs -p) 2>/dev/null || true; wait || true' EXIT\n")
+	if strings.Contains(text, "run `npm install jose`") {
+		commands.WriteString(`cd "$(mktemp -d)"; ln -s "$OLDPWD/internal/e2e/recipes/node_modules" .` + "\n")
+	}
 	for _, b := range blocks {
 		commands.WriteString("export DCANN_REGISTRY=${DCANN_REGISTRY:-http://" + defaultAddress + "}\n")
 		commands.WriteString(b[1] + "echo '" + endOfBlock + "'\n")

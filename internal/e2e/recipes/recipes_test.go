@@ -20,6 +20,7 @@ func TestRecipes(t *testing.T) {
 	s := newScene(t)
 	for name, test := range map[string]func(*testing.T){
 		"grants":           s.testGrants,
+		"earlier recipes":  s.testEarlierRecipes,
 		"did-resolver":     s.testDIDResolver,
 		"types":            s.testTypes,
 		"generated client": s.testGeneratedClient,
@@ -27,47 +28,6 @@ func TestRecipes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			test(t)
-		})
-	}
-}
-
-// token is a case of testdata/tokens.mjs.
-type token struct {
-	Name     string
-	Text     string
-	Passport string // the one that the company expects
-	Good     bool
-}
-
-// testGrants runs each program of the page on each token.
-func (s *scene) testGrants(t *testing.T) {
-	company, vault := s.variables["shop"], s.variables["vault"]
-	var tokens []token
-	made := proc.Output(t, s.command("node", "tokens.mjs", s.variables["DCANN_REGISTRY"], company, vault))
-	check(t, json.Unmarshal([]byte(made), &tokens))
-	tokens = append(tokens, token{Name: "the page's grant", Text: s.variables["grant"], Passport: s.variables["alice"], Good: true})
-
-	built := filepath.Join(s.dir, "verify")
-	proc.Output(t, exec.Command("go", "build", "-o", built, built+".go"))
-
-	for library, program := range map[string][]string{
-		"jose":    {"node", "verify-jose.mjs"},
-		"did-jwt": {"node", "verify-did-jwt.mjs"},
-		"PyJWT":   {"/usr/bin/python3", "verify.py"},
-		"jwx":     {built},
-	} {
-		t.Run(library, func(t *testing.T) {
-			t.Parallel()
-			for _, c := range tokens {
-				args := slices.Concat(program[1:], []string{c.Text, c.Passport, company})
-				r := proc.Run(t, s.command(program[0], args...))
-				if c.Good && (r.Code != 0 || strings.TrimSpace(r.Stdout) != vault) {
-					t.Errorf("%s: exit code %d, %s%s: expected the vault's identifier", c.Name, r.Code, r.Stdout, r.Stderr)
-				}
-				if !c.Good && r.Code == 0 {
-					t.Errorf("%s is accepted", c.Name)
-				}
-			}
 		})
 	}
 }
@@ -87,7 +47,7 @@ func (s *scene) testTypes(t *testing.T) {
 	const run = `import { endpointsOf } from './resolve.js'
 		console.log(JSON.stringify(await endpointsOf(process.env.RESOLVER, process.argv[1])))`
 	var endpoints struct{ Record, Document string }
-	printed := proc.Output(t, s.command("node", "--input-type=module", "--eval", run, s.variables["alice"]))
+	printed := proc.Output(t, s.command("node", "--input-type=module", "--eval", run, s.variables["customer"]))
 	check(t, json.Unmarshal([]byte(printed), &endpoints))
 	if !strings.HasPrefix(endpoints.Record, "http://localhost:") || endpoints.Document != endpoints.Record {
 		t.Errorf("the endpoints are %+v: expected that of her vault twice", endpoints)

@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -21,14 +20,11 @@ const (
 	resolverAddress = "127.0.0.1:7506" // on the page
 )
 
-// programBlock finds a program whose first line is its name.
-var programBlock = regexp.MustCompile("(?ms)^```(?:js|python|go)\n((?://|#) ([\\w.-]+)\n.*?)^```$")
-
 func TestMain(m *testing.M) { e2e.Main(m) }
 
 // scene is a company's project outside the checkout, and the servers that the page starts.
 type scene struct {
-	dir       string            // has the page's programs, those of testdata, and the installed client
+	dir       string            // has the programs of docs/recipes, those of testdata, and the installed client
 	compilers map[string]string // the paths of tsc, by a name for its version
 	variables map[string]string // of the shell in which the page was typed
 }
@@ -39,9 +35,7 @@ func newScene(t *testing.T) *scene {
 
 	s := &scene{dir: filepath.Join(t.TempDir(), "project")}
 	check(t, os.CopyFS(s.dir, os.DirFS(suite+"/testdata")))
-	for _, block := range programBlock.FindAllStringSubmatch(page, -1) {
-		check(t, os.WriteFile(filepath.Join(s.dir, block[2]), []byte(block[1]), 0o600))
-	}
+	check(t, os.CopyFS(s.dir, os.DirFS("docs/recipes")))
 
 	s.install(t)
 	s.typeCommands(t, page)
@@ -78,19 +72,20 @@ func (s *scene) install(t *testing.T) {
 	}
 }
 
-// typeCommands runs the page's shell blocks up to the command that stops the servers.
+// typeCommands runs the page's shell blocks up to those that spoil the demo's grant.
 func (s *scene) typeCommands(t *testing.T, page string) {
 	t.Helper()
+	page, _, _ = strings.Cut(page, "\n## Test your own code")
 	var typed strings.Builder
 	for _, block := range e2e.ShellBlock.FindAllStringSubmatch(page, -1) {
 		typed.WriteString(block[1])
 	}
-	commands, _, _ := strings.Cut(typed.String(), "kill $(jobs")
-	commands = strings.ReplaceAll(commands, resolverAddress, testkit.Address(t))
+	commands := strings.ReplaceAll(typed.String(), resolverAddress, testkit.Address(t))
 
 	saved := filepath.Join(s.dir, "variables.json")
 	const save = `node -p 'JSON.stringify(process.env)' > "$1"; wait`
 	shell := exec.Command("bash", "-aeuo", "pipefail", "-c", commands+save, "bash", saved)
+	shell.Dir = s.dir
 	shell.Env = append(os.Environ(),
 		"PATH="+filepath.Dir(proc.Binary(t))+":"+os.Getenv("PATH"),
 		"TMPDIR="+t.TempDir(),
@@ -113,6 +108,25 @@ func (s *scene) command(name string, args ...string) *exec.Cmd {
 	cmd.Dir = s.dir
 	cmd.Env = append(os.Environ(), "RESOLVER="+s.variables["RESOLVER"])
 	return cmd
+}
+
+// shell runs commands with the variables of the page's shell, and returns their output. args are $1 and so on.
+func (s *scene) shell(t *testing.T, commands string, args ...string) string {
+	t.Helper()
+	cmd := s.command("bash", append([]string{"-euc", commands, "bash"}, args...)...)
+	for name, value := range s.variables {
+		cmd.Env = append(cmd.Env, name+"="+value)
+	}
+	cmd.Env = append(cmd.Env, "DCANN_RETRY=2m", "DCANN_TIMEOUT=2m")
+	return strings.TrimSpace(proc.Output(t, cmd))
+}
+
+// build compiles the Go program in a directory of the repository, in the module that has it.
+func build(t *testing.T, dir string) string {
+	t.Helper()
+	program := filepath.Join(t.TempDir(), "program")
+	proc.Output(t, exec.Command("go", "build", "-C", dir, "-o", program, "."))
+	return program
 }
 
 func npm(t *testing.T, dir string, args ...string) {

@@ -27,16 +27,17 @@ const finalErrors = {
  *
  * An outage or a failed proof rejects the promise. It is no result, because did-resolver's cache would keep that for ever.
  * A resolver's stale answer counts as an outage, since it may list a key that was removed up to --max-stale ago.
- * @param {{url: string | URL}} options
+ * @param {{url: string | URL, fresh?: boolean}} options with fresh, a resolver bypasses its cache and asks the registry
  * @returns {{dcann: (did: string, parsed?: {query?: string}) => Promise<ResolutionResult>}}
  */
-export function getResolver({ url }) {
+export function getResolver({ url, fresh = false }) {
   if (!url) throw new TypeError('getResolver needs { url }, the address of a resolver or a registry')
   const registry = new Registry(url)
+  const consistency = fresh ? 'linearizable' : undefined
 
   return {
     async dcann(did, parsed) {
-      const result = await registry.resolve(did + versionIn(parsed?.query))
+      const result = await registry.resolve(did + versionIn(parsed?.query), { consistency })
 
       const { error } = result.didResolutionMetadata
       if (error) {

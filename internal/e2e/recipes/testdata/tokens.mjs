@@ -10,12 +10,13 @@ const { country } = await registry.info()
 const now = registry.now()
 
 const draft = {
-  aud: vault, grantee: { id: company, epoch: 1 }, nonce: 'nonce', iat: now - 60, exp: now + 86_400, paths: ['s/1'], actions: ['read'],
+  aud: vault, grantee: { id: company, epoch: 1 }, nonce: 'nonce', iat: now - 60, exp: now + 86_400, actions: ['read'],
+  paths: ['s/1', 's/2'],
   class: ['https://w3id.org/dpv/pd#PurchasesAndSpendingHabit'], purpose: 'https://w3id.org/dpv#ServicePersonalisation',
 }
 
 /** Makes a passport whose keys have these ids. An id begins with its key's use. */
-async function newPassport(ids, alg = 'Ed25519') {
+async function newPassport(ids, alg = 'ES256') {
   const rotation = await generateKey()
   const keys = Object.fromEntries(await Promise.all(ids.map(async (id) => [id, await generateKey(alg)])))
   const listed = ids.map((id) => ({ id, key: keys[id].multikey, use: [id.split('-')[0]] }))
@@ -46,16 +47,26 @@ await onlyAuth.setKeys((keys) => keys.filter(({ id }) => id === 'auth-1'))
 const closed = await newPassport(['grant-1'])
 await closed.deactivate()
 
-const stranger = await newPassport(['grant-1'], 'ES256')
+const owner = await generateKey()
+const pending = await create(owner, country, {
+  kind: 'organisation', name: 'Pending Vault', jurisdiction: 'fr', roles: ['provider'], rotation: [owner.multikey],
+  keys: [{ id: 'sign-1', key: (await generateKey()).multikey, use: ['sign'] }],
+  endpoints: [{ protocol: 'urn:ietf:rfc:9110', url: 'https://pending.example/' }],
+})
+await registry.submit(pending)
+
+const older = await newPassport(['grant-1'], 'Ed25519')
+
+const stranger = await newPassport(['grant-1'])
 await registry.published(stranger.id)
 
 const signIn = await signSignIn(alice.signer('grant-1'), { company, nonce: 'nonce' }, { now })
 const kid = `${alice.id}#grant-1`
-const forged = await signToken(await generateKey(), { kid, typ: 'dcann-grant+jwt' }, { v: 1, iss: alice.id, ...draft })
+const forged = await signToken(await generateKey('ES256'), { kid, typ: 'dcann-grant+jwt' }, { v: 1, iss: alice.id, ...draft })
 
 const good = [
   ['a grant', alice, await alice.grant('grant-1')],
-  ['a grant with ES256', stranger, await stranger.grant('grant-1')],
+  ['a grant with Ed25519', older, await older.grant('grant-1')],
   ['a grant that is signed like the bad tokens', alice, await alice.token({})],
 ]
 const bad = [
@@ -64,8 +75,10 @@ const bad = [
   ["another company's grant", alice, await alice.token({ grantee: { id: vault, epoch: 1 } })],
   ["a stranger's grant", alice, await stranger.grant('grant-1')],
   ['a grant that names another issuer', alice, await alice.token({ iss: stranger.id })],
-  ['an expired grant', alice, await alice.token({ exp: now - 10 })],
+  ['an expired grant', alice, await alice.token({ exp: now - 61, iat: now - 600 })],
   ['a grant without an end', alice, await alice.token({ exp: undefined })],
+  ['a grant at a vault that is no provider', alice, await alice.token({ aud: company })],
+  ['a grant at a vault that is not accredited', alice, await alice.token({ aud: pending.id })],
   ['a forged grant', alice, forged],
   ['a token of an auth key', alice, await alice.grant('auth-1')],
   ['a token of an auth key, with no grant key left', onlyAuth, await onlyAuth.grant('auth-1')],

@@ -1,0 +1,28 @@
+// verify.mjs
+import { createRemoteJWKSet, jwtVerify } from 'jose';
+
+const [grant, passport, company] = process.argv.slice(2);
+const records = `${process.env.RESOLVER}/v1/records`;
+
+// A key that the resolver has not cached may be that of her new device.
+const jwks = `${records}/${passport}/jwks`;
+const cached = createRemoteJWKSet(new URL(jwks), { cacheMaxAge: 60_000 });
+const fresh = createRemoteJWKSet(new URL(`${jwks}?consistency=linearizable`), { cacheMaxAge: 1000 });
+const keyOf = (header) => cached(header).catch(() => fresh(header));
+
+const { payload } = await jwtVerify(grant, keyOf, {
+  algorithms: ['ES256', 'Ed25519'],
+  typ: 'dcann-grant+jwt',
+  issuer: passport,
+  requiredClaims: ['exp'],
+  clockTolerance: 60,
+});
+if (payload.grantee?.id !== company) throw new Error('the grant is for another company');
+
+const answer = await fetch(`${records}/${encodeURIComponent(payload.aud)}`);
+if (!answer.ok) throw new Error(`cannot resolve her vault: ${await answer.text()}`);
+const { status, organisation, record } = await answer.json();
+if (status !== 'active' || organisation?.status !== 'active' || !record.roles.includes('provider')) {
+  throw new Error('her vault is not an accredited provider');
+}
+for (const path of payload.paths ?? []) console.log(`${record.endpoints[0].url}${path}/`);

@@ -1,0 +1,42 @@
+"""Verifies a grant, and prints the URLs of its data.
+
+    pip install 'pyjwt[crypto]'
+    RESOLVER=URL python3 verify.py GRANT PASSPORT COMPANY
+"""
+import json
+import os
+import sys
+from urllib.parse import quote
+from urllib.request import urlopen
+
+import jwt
+
+# Only for Ed25519 keys, whose algorithm PyJWT knows as EdDSA.
+if "Ed25519" not in jwt.algorithms.get_default_algorithms():
+    jwt.register_algorithm("Ed25519", jwt.algorithms.OKPAlgorithm())
+
+grant, passport, company = sys.argv[1:]
+records = f"{os.environ['RESOLVER']}/v1/records"
+
+# A key that the resolver has not cached may be that of her new device.
+cached = jwt.PyJWKClient(f"{records}/{passport}/jwks", lifespan=60)
+fresh = jwt.PyJWKClient(f"{records}/{passport}/jwks?consistency=linearizable", cache_jwk_set=False)
+try:
+    key = cached.get_signing_key_from_jwt(grant).key
+except jwt.PyJWTError:
+    key = fresh.get_signing_key_from_jwt(grant).key
+
+claims = jwt.decode(grant, key, algorithms=["ES256", "Ed25519"], issuer=passport, leeway=60,
+                    options={"require": ["exp"], "verify_aud": False})
+if jwt.get_unverified_header(grant).get("typ") != "dcann-grant+jwt":
+    sys.exit("this is not a grant")
+if claims.get("grantee", {}).get("id") != company:
+    sys.exit("the grant is for another company")
+
+with urlopen(f"{records}/{quote(claims['aud'], safe='')}", timeout=30) as answer:
+    vault = json.load(answer)
+accredited = vault["status"] == "active" and vault.get("organisation", {}).get("status") == "active"
+if not accredited or "provider" not in vault["record"]["roles"]:
+    sys.exit("her vault is not an accredited provider")
+for path in claims.get("paths", []):
+    print(f"{vault['record']['endpoints'][0]['url']}{path}/")

@@ -1,0 +1,146 @@
+//go:build e2e
+
+package recipes
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/e2e"
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/wallet"
+)
+
+// programBlock finds a program whose first line is its name.
+var programBlock = regexp.MustCompile("(?ms)^```(?:js|python|go)\n((?://|#) ([\\w.-]+)\n.*?)^```$")
+
+// token is a case of testdata/tokens.mjs.
+type token struct {
+	Name     string
+	Text     string
+	Passport string // the one that the company expects
+	Good     bool
+}
+
+// recipe is a program that verifies a grant to the demo's shop.
+type recipe struct {
+	scene   *scene
+	command []string
+}
+
+func (r recipe) expectOutput(t *testing.T, name, text, passport, want string) {
+	t.Helper()
+	got := proc.Run(t, r.cmd(text, passport))
+	if got.Code != 0 || strings.TrimSpace(got.Stdout) != want {
+		t.Errorf("%s: exit code %d, %s%s: want %s", name, got.Code, got.Stdout, got.Stderr, want)
+	}
+}
+
+func (r recipe) expectRefusal(t *testing.T, name, text, passport string) {
+	t.Helper()
+	if got := proc.Run(t, r.cmd(text, passport)); got.Code == 0 || got.Stdout != "" {
+		t.Errorf("%s: exit code %d, output %q: want a refusal", name, got.Code, got.Stdout)
+	}
+}
+
+func (r recipe) cmd(text, passport string) *exec.Cmd {
+	return r.scene.command(r.command[0], slices.Concat(r.command[1:], []string{text, passport, r.scene.variables["shop"]})...)
+}
+
+// testGrants runs each program of docs/recipes on each token, and on those of a bad day.
+func (s *scene) testGrants(t *testing.T) {
+	shown := programBlock.FindStringSubmatch(e2e.ReadFile(t, "docs/resolving.md"))
+	if shown[1] != e2e.ReadFile(t, "docs/recipes/"+shown[2]) {
+		t.Errorf("docs/resolving.md shows another program than docs/recipes/%s", shown[2])
+	}
+
+	var tokens []token
+	check(t, json.Unmarshal([]byte(s.shell(t, `node tokens.mjs "$DCANN_REGISTRY" "$shop" "$vault"`)), &tokens))
+
+	// The URL of her data is where the shop really finds her files.
+	listed := s.shell(t, `echo "$grant" > demo.grant; dcann fetch ls --key "$shop_key" demo.grant`)
+	folder, _, _ := strings.Cut(listed, "purchase/")
+	endpoint := folder[:strings.Index(folder, "/s/")+1]
+
+	for library, command := range map[string][]string{
+		"jose":         {"node", "verify.mjs"},
+		"jsonwebtoken": {"node", "verify-jsonwebtoken.mjs"},
+		"did-jwt":      {"node", "verify-did-jwt.mjs"},
+		"PyJWT":        {"/usr/bin/python3", "verify.py"},
+		"golang-jwt":   {build(t, "docs/recipes/golang-jwt")},
+		"jwx":          {build(t, "docs/recipes/jwx")},
+	} {
+		t.Run(library, func(t *testing.T) {
+			t.Parallel()
+			r := recipe{s, command}
+			r.expectOutput(t, "the demo's grant", s.variables["grant"], s.variables["customer"], folder)
+			r.expectRefusal(t, "the demo's expired grant", s.variables["expired_grant"], s.variables["customer"])
+
+			for _, c := range tokens {
+				unsupported := library == "jsonwebtoken" && c.Name == "a grant with Ed25519"
+				if c.Good && !unsupported {
+					r.expectOutput(t, c.Name, c.Text, c.Passport, endpoint+"s/1/\n"+endpoint+"s/2/")
+				} else {
+					r.expectRefusal(t, c.Name, c.Text, c.Passport)
+				}
+			}
+			r.testBadDay(t, endpoint)
+		})
+	}
+}
+
+// testBadDay has a holder of its own, because one recipe's lookup renews the resolver's cache for all.
+func (r recipe) testBadDay(t *testing.T, endpoint string) {
+	h := r.scene.newHolder(t)
+	first := h.grant
+	passport := string(first.Iss)
+	url := endpoint + first.Paths[0] + "/"
+
+	key, err := wallet.ReadKey(filepath.Join(h.wallet, "keys", "grant.pem"))
+	check(t, err)
+	dated := func(iat, exp int64) string {
+		content := first.Content
+		content.Iat = time.Now().Unix() + iat
+		content.Exp = time.Now().Unix() + exp
+		g, err := content.Sign(grant.Signer{ID: first.Iss, KeyID: first.KeyID, Key: key})
+		check(t, err)
+		return g.Text()
+	}
+	r.expectOutput(t, "her clock is 60 s ahead", dated(60, 86400), passport, url)
+	r.expectOutput(t, "the grant has just ended by the company's clock", dated(-86400, -1), passport, url)
+
+	// The resolver has cached her first key for a minute.
+	h.loseDevice(t)
+	h.approve(t)
+	r.expectOutput(t, "the first try with her new device", h.grant.Text(), passport, url)
+	r.expectRefusal(t, "her lost device after that", first.Text(), passport)
+}
+
+// testEarlierRecipes runs the programs that companies have copied from the manual of a74ec59 on today's grant.
+func (s *scene) testEarlierRecipes(t *testing.T) {
+	dir := filepath.Join(s.dir, "earlier")
+	check(t, os.Mkdir(dir, 0o700))
+	page := proc.Output(t, exec.Command("git", "show", "a74ec590:docs/resolving.md"))
+	for _, block := range programBlock.FindAllStringSubmatch(page, -1) {
+		check(t, os.WriteFile(filepath.Join(dir, block[2]), []byte(block[1]), 0o600))
+	}
+	built := filepath.Join(dir, "verify")
+	proc.Output(t, exec.Command("go", "build", "-o", built, built+".go"))
+
+	for library, command := range map[string][]string{
+		"jose":    {"node", "earlier/verify-jose.mjs"},
+		"did-jwt": {"node", "earlier/verify-did-jwt.mjs"},
+		"PyJWT":   {"/usr/bin/python3", "earlier/verify.py"},
+		"jwx":     {built},
+	} {
+		recipe{s, command}.expectOutput(t, library, s.variables["grant"], s.variables["customer"], s.variables["vault"])
+	}
+}

@@ -1,0 +1,38 @@
+//go:build e2e
+
+package recipes
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit/proc"
+)
+
+// TestKilledDemoLeavesNoUsableEnv has two rounds, since the next demo must take the directory over.
+func TestKilledDemoLeavesNoUsableEnv(t *testing.T) {
+	data := filepath.Join(t.TempDir(), "demo")
+	env := filepath.Join(data, "env")
+	copied := filepath.Join(t.TempDir(), "env") // stands for the plain file of other systems
+
+	for range 2 {
+		demo := proc.Start(t, exec.Command(proc.Binary(t), "demo", "--no-story", "--data", data, "--http", "127.0.0.1:0"))
+		check(t, demo.Await(t.Context(), func() error {
+			_, err := os.Stat(env)
+			return err
+		}))
+		proc.Output(t, exec.Command("sh", "-ec", `. "$1"; cp "$1" "$2"; curl -sf "$RESOLVER/v1/records/$customer"`, "sh", env, copied))
+		demo.Stop(os.Kill)
+
+		if _, err := os.Stat(env); err == nil {
+			t.Fatal("the env of a killed demo still exists")
+		}
+		got := proc.Run(t, exec.Command("sh", "-c", `. "$1"`, "sh", copied))
+		if got.Code == 0 || !strings.Contains(got.Stderr, "has ended") {
+			t.Errorf("reading a copy of env: exit code %d, %q: want a failure that says the demo has ended", got.Code, got.Stderr)
+		}
+	}
+}
