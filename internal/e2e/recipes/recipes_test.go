@@ -17,6 +17,7 @@ import (
 )
 
 func TestRecipes(t *testing.T) {
+	t.Parallel()
 	s := newScene(t)
 	for name, test := range map[string]func(*testing.T){
 		"grants":           s.testGrants,

@@ -14,6 +14,7 @@ import (
 
 // TestKilledDemoLeavesNoUsableEnv has two rounds, since the next demo must take the directory over.
 func TestKilledDemoLeavesNoUsableEnv(t *testing.T) {
+	t.Parallel()
 	data := filepath.Join(t.TempDir(), "demo")
 	env := filepath.Join(data, "env")
 	copied := filepath.Join(t.TempDir(), "env") // stands for the plain file of other systems

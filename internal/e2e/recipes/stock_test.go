@@ -50,6 +50,7 @@ func stockLibraries(t *testing.T) []library {
 
 // TestStockLibraries checks all that the page's table says.
 func TestStockLibraries(t *testing.T) {
+	t.Parallel()
 	libraries := stockLibraries(t)
 	s := newScene(t)
 
