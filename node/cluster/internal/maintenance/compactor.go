@@ -16,12 +16,8 @@ import (
 // needs the entries after the snapshot. If they were truncated meanwhile, it would need another snapshot.
 const SnapshotLogFactor = 8
 
-// The Raft log is stored in a Bolt file. Truncating the log frees pages in that file, and Bolt rewrites its list of free pages
-// with every append, 2 KiB for each free MiB. These limits keep that list short.
-const (
-	maxTrimBytes = 1 << 20   // a log over its size limit is truncated to at most this much below the limit
-	maxFreeBytes = 128 << 20 // a file with more free bytes is rewritten
-)
+// maxTrimBytes is how far below its limit a log is truncated at most. More would lengthen the freelist (freelist.go).
+const maxTrimBytes = 1 << 20
 
 const (
 	shrinkCheckInterval = 5 * time.Second
@@ -44,6 +40,8 @@ type Compactor struct {
 
 	// Compacting is held while the log is truncated or its file is rewritten.
 	Compacting lifecycle.Mutex
+
+	freelist freelistCost
 }
 
 // trimIfDue truncates a log that is over its limit. It truncates to below the limit, so that the next trim is not due at once.
@@ -160,10 +158,10 @@ func (c *Compactor) Run() {
 	})
 }
 
-// Shrink rewrites the log's file if it is mostly free pages, as it is after the log was far over its limit. It does nothing if
+// Shrink rewrites the log's file if its free pages make appends dear, as after the log was far over its limit. It does nothing if
 // the copy would leave less than MinFree on the disk.
 func (c *Compactor) Shrink() error {
-	if c.Log.FreeBytes() <= maxFreeBytes {
+	if !c.freelist.isRewriteDue(c.Log.Writes().Count, c.Log.FreeBytes(), c.Log.Bytes()) {
 		return nil
 	}
 	if c.MeasureFree() <= c.MinFree+uint64(c.Log.Bytes()) {
