@@ -226,7 +226,7 @@ var scrubMetrics = []metric{
 		_, _, deadline := v.node.config.scrubTimes()
 		return deadline.Seconds()
 	}),
-	gauge("dcann_scrub_progress_ratio", "Share of the tables that the running scrub has passed; 1 if none runs.", func(v scrape) float64 { return v.session.store.ScrubStatus().Progress }),
+	gauge("dcann_scrub_progress_ratio", "How far the running scrub of the tables is; 1 if none runs.", func(v scrape) float64 { return v.session.store.ScrubStatus().Progress }),
 	counter("dcann_scrub_compacted_bytes_total", "Bytes that compactions wrote during the steps of scrubs.", func(v scrape) float64 { return float64(v.session.store.ScrubStatus().CompactedBytes) }),
 	gauge("dcann_scrub_largest_compaction_bytes", "Bytes that the largest of these compactions read.", func(v scrape) float64 { return float64(v.session.store.ScrubStatus().LargestCompaction) }),
 }

@@ -67,6 +67,9 @@ func (n *Node) sharedSettings() map[string]string {
 		"trusted-proxies":     strings.Trim(fmt.Sprint(c.TrustedProxies), "[]"),
 	}
 
+	if c.EraseWithin == 0 && c.ScrubEvery != 0 {
+		settings["erase-within"] += " (with scrub-every alone)" // which has the tables rewritten more often
+	}
 	if n.notary != nil {
 		settings["checkpoint-key"] = string(n.notary.Key.Public().Multikey())
 	}

@@ -17,18 +17,21 @@ type offerReply struct {
 	Refusal string `cbor:"1,keyasint,omitempty"` // why the node cannot take the snapshot
 }
 
-// offerSnapshot returns an error if the named member refuses a snapshot of this size. A member that does not answer, or whose release
-// does not know the call, refuses nothing.
+// offerSnapshot returns an error if the named member refuses a snapshot of this size, or does not answer. A member whose release does
+// not know the call refuses nothing.
 func (c *Cluster) offerSnapshot(name string, size int64) error {
-	ctx, cancel := context.WithTimeout(c.life.Context(), c.cfg.LeaderWait)
+	ctx, cancel := context.WithTimeout(c.life.Context(), c.cfg.ProposeTimeout)
 	defer cancel()
 
 	var reply offerReply
 	err := c.others.Call(ctx, name, calls.MethodOffer, offerRequest{Bytes: uint64(size)}, &reply)
-	if err != nil || reply.Refusal == "" {
-		return nil
+	if ctx.Err() != nil || errors.Is(err, calls.ErrNotSent) {
+		return err
 	}
-	return errors.New(reply.Refusal)
+	if reply.Refusal != "" {
+		return errors.New(reply.Refusal)
+	}
+	return nil
 }
 
 func (c *Cluster) handleOffer(_ context.Context, request offerRequest) (offerReply, error) {

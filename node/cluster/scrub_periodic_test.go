@@ -14,7 +14,7 @@ import (
 
 const (
 	scrubPeriod   = 4 * time.Second
-	eraseDeadline = 30 * scrubPeriod
+	eraseDeadline = 15 * scrubPeriod
 )
 
 func scrubbing(_ string, c *Config) {
@@ -130,7 +130,7 @@ func TestSnapshotWithErasedDataIsNamedAndExpires(t *testing.T) {
 			t.Errorf("beside a backup the erasure has waited for %v, want %v and a file with the key", pending, 3*scrubPeriod)
 		}
 
-		time.Sleep(eraseDeadline / 3)
+		time.Sleep(eraseDeadline * 2 / 3)
 		f.server("n1").mustBeClean(t, p)
 		if _, err := backup.WriteTo(io.Discard); err == nil {
 			t.Error("the expired backup can be read")

@@ -30,8 +30,8 @@ type Dir struct {
 	term    uint64        // Raft term at that index
 	count   atomic.Uint64 // makes directory names unique
 
-	mu       sync.Mutex
-	outgoing map[*outgoing]bool // the snapshots that this node has made
+	mu      sync.Mutex
+	tracked map[*trackedSnapshot]bool
 }
 
 // IfDamaged is the advice for an error that may be caused by a corrupt or missing file.
@@ -54,7 +54,7 @@ var ownName = regexp.MustCompile(`^(state|state\.current(\.tmp)?|state(-[0-9]+){
 // OpenDir finds the active state in dir, and removes the leftovers of all other states. Only one process at a time may
 // use dir.
 func OpenDir(fs vfs.FS, dir string) (*Dir, error) {
-	d := &Dir{fs: fs, dir: dir, current: firstState, outgoing: map[*outgoing]bool{}}
+	d := &Dir{fs: fs, dir: dir, current: firstState, tracked: map[*trackedSnapshot]bool{}}
 	if err := files.MakeDir(fs, dir); err != nil {
 		return nil, err
 	}

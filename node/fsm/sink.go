@@ -22,6 +22,7 @@ type sink struct {
 
 	receiver *archive.Receiver // nil until something is written
 	name     string            // the directory that receiver unpacks to
+	partial  *trackedSnapshot  // the directory that it uses until the end
 	size     int64             // bytes received
 	closed   bool
 }
@@ -68,6 +69,7 @@ func (s *sink) startReceiving() error {
 	}
 
 	s.name = d.newName(s.index, s.term)
+	s.partial = d.trackIncoming(s.name + partial)
 	s.receiver = archive.NewReceiver(d.fs, d.fs.PathJoin(d.dir, s.name), archive.Limits{Reserve: ReceiveReserve}, nil)
 	return nil
 }
@@ -80,6 +82,7 @@ func (s *sink) Cancel() error {
 	s.snaps.waitingSince.Store(0)
 	if s.receiver != nil {
 		s.receiver.Abort()
+		return s.snaps.dir.removeSnapshot(s.partial)
 	}
 	return nil
 }
@@ -110,17 +113,18 @@ func (s *sink) Close() error {
 // finishReceiving verifies and syncs a received snapshot, and registers it. Raft activates it later, through
 // Machine.Restore.
 func (s *sink) finishReceiving() error {
+	d := s.snaps.dir
 	h, err := s.receiver.Finish()
+	_ = d.removeSnapshot(s.partial) // it is gone, unless that has failed; ExpireSnapshots then reports it
 	if err != nil {
 		return err
 	}
 
-	d := s.snaps.dir
 	if h.Index != s.index || h.Term != s.term {
 		return errors.Join(fmt.Errorf("the received snapshot is at index %d of term %d, "+
 			"but the sender announced index %d of term %d, so it was discarded",
 			h.Index, h.Term, s.index, s.term),
-			d.fs.RemoveAll(d.fs.PathJoin(d.dir, s.name)))
+			d.removeSnapshot(d.trackIncoming(s.name)))
 	}
 
 	s.snaps.mu.Lock()

@@ -280,6 +280,9 @@ func (l *Log) Full() bool { return l.full.Load() }
 // Bytes returns the approximate size of the entries.
 func (l *Log) Bytes() int64 { return l.size.retained() }
 
+// BytesAfter returns the approximate size of the entries after index.
+func (l *Log) BytesAfter(index uint64) int64 { return l.size.after(index) }
+
 // FreeBytes returns the unused space inside the file, or 0 if the file does not report it. Only Rewrite reclaims it.
 func (l *Log) FreeBytes() int64 {
 	l.mu.RLock()

@@ -92,6 +92,20 @@ func (s *sizeEstimate) retained() int64 {
 	return s.total - s.marks[0].bytes
 }
 
+// after returns how many bytes the log would hold without the entries up to index.
+func (s *sizeEstimate) after(index uint64) int64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	before := s.marks[0].bytes
+	for _, m := range s.marks {
+		if m.index <= index {
+			before = m.bytes
+		}
+	}
+	return s.total - before
+}
+
 // trailing returns how many of the last entries fit into limit bytes. The result is at least 1.
 func (s *sizeEstimate) trailing(limit int64) uint64 {
 	s.mu.Lock()

@@ -34,8 +34,8 @@ type scrubPass struct {
 	scrubRow
 
 	// The keys before position are done. After a restart, the next step finds it again from the tables.
-	position []byte
-	progress float64
+	position  []byte
+	compacted float64 // their share of the tables' bytes
 }
 
 // tableScrub is the part of a Store that scrubs.
@@ -50,19 +50,23 @@ type ScrubStatus struct {
 	Clean    uint64          // no table holds what the Raft entries up to this index have erased
 	Running  bool            // a pass has begun, and needs more calls of ScrubStep
 	Began    registry.Millis // when the latest pass began; 0 if there was none, or CompactErased made it
-	Progress float64         // the share of the tables' bytes that lies behind the running pass; 1 if none runs
+	Progress float64         // about which share of the running pass is done; 1 if none runs
 
 	// These count the compactions that ended during a step, since the store was opened.
 	CompactedBytes    uint64 // written by all of them
 	LargestCompaction uint64 // bytes read by the largest
 }
 
+// rewriteShare is the part of ScrubStatus.Progress that the first phase accounts for.
+const rewriteShare = 0.1
+
 // ScrubStatus returns the current status. It does not wait for a step.
 func (s *Store) ScrubStatus() ScrubStatus {
 	pass := s.scrub.pass.Load()
 	status := ScrubStatus{Clean: pass.Clean, Running: pass.Clean < pass.Through, Began: pass.Began, Progress: 1}
 	if status.Running {
-		status.Progress = pass.progress
+		rewritten := float64(pass.Rewritten-pass.Clean) / float64(pass.Through-pass.Clean)
+		status.Progress = rewriteShare*rewritten + (1-rewriteShare)*pass.compacted
 	}
 	status.CompactedBytes, status.LargestCompaction = s.scrub.events.totals()
 	return status
@@ -215,6 +219,12 @@ func (s *Store) loadPass() error {
 	_, err := committed{s.db}.view(keyScrub, func(v []byte) error { return decodeRow(v, &pass.scrubRow) })
 	if err != nil {
 		return fmt.Errorf("row %s: %w", keyScrub, err)
+	}
+
+	// An earlier release records no pass. It dequeues what it has wiped.
+	if oldest, _, err := s.OldestErasure(); err == nil && oldest == 0 {
+		erasure := s.ErasureIndex()
+		pass.scrubRow = scrubRow{Clean: erasure, Through: erasure, Rewritten: erasure, Began: pass.Began}
 	}
 	s.scrub.pass.Store(&pass)
 	return nil

@@ -61,7 +61,7 @@ func (s *Store) seekTable(pass *scrubPass) (found bool, err error) {
 	}
 
 	pass.position = slices.MinFunc(candidates, bytes.Compare)
-	pass.progress = shareBefore(levels, pass.position)
+	pass.compacted = shareBefore(levels, pass.position)
 	return true, nil
 }
 

@@ -50,7 +50,7 @@ func (c *Compactor) trimIfDue() {
 	if size <= c.MaxLogBytes {
 		return
 	}
-	sendingSnapshot := c.Machine.Snapshots().KeepLog() || c.Retention.Own() != 0
+	sendingSnapshot := c.Machine.Snapshots().KeepLog() || c.Retention.Needed() != 0
 	if sendingSnapshot && size <= SnapshotLogFactor*c.MaxLogBytes {
 		return
 	}

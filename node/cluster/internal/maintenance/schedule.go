@@ -44,12 +44,13 @@ func (s Schedule) stepDelay(stateBytes uint64, progress float64) time.Duration {
 // logRetention is the age from which a scrub removes a Raft entry. The margin lets a node start that was away for nearly a period.
 func (s Schedule) logRetention() time.Duration { return s.Period + s.Period/10 }
 
-// maxLogRetention is the age from which it also removes an entry that the receiver of a snapshot needs.
-func (s Schedule) maxLogRetention() time.Duration { return s.Deadline / 3 * 2 }
+// maxHold is how long an erasure waits for the reader of a snapshot, and for a receiver that needs the entries after it.
+func (s Schedule) maxHold() time.Duration { return s.Deadline / 3 * 2 }
 
 func (s Schedule) logRewriteInterval() time.Duration { return s.Period / 2 }
 
-func (s Schedule) snapshotLifetime() time.Duration { return s.Deadline / 3 }
+// minSnapshotLifetime is the time that a snapshot gets even beyond maxHold, or a node that is late could make none.
+func (s Schedule) minSnapshotLifetime() time.Duration { return s.Deadline / 3 }
 
 // maxClockDifference is how far a stored time may be in the future, because it is from another node's clock.
 const maxClockDifference = time.Minute

@@ -58,19 +58,11 @@ func (s *Scrubber) RunTables() {
 
 // RunLog scrubs the Raft log and ends overdue snapshots, until the node closes. It does not wait for a slow compaction.
 func (s *Scrubber) RunLog() {
-	var lastRewrite time.Time
+	var last logRewrite
 	s.repeat(&s.logFault, func(ctx context.Context) error {
-		s.Pending() // notes when an erasure without a usable time began to wait
 		snapshotErr := s.expireSnapshots()
-		if time.Since(lastRewrite) < s.logRewriteInterval() {
-			return snapshotErr
-		}
-
-		rewritten, err := s.scrubOldEntries(ctx)
-		if rewritten {
-			lastRewrite = time.Now()
-		}
-		return errors.Join(snapshotErr, err)
+		logErr := s.scrubOldEntries(ctx, &last)
+		return errors.Join(snapshotErr, logErr)
 	})
 }
 
@@ -109,7 +101,7 @@ func (s *Scrubber) ScrubNow(ctx context.Context) error {
 	defer cancel()
 
 	if s.isClean() {
-		return nil
+		return s.checkSnapshots(s.recorded()) // a snapshot that is being received has another node's tables
 	}
 	erasure, err := s.ensureEntryAfterErasure(ctx)
 	if err != nil {
@@ -143,10 +135,16 @@ func (s *Scrubber) checkSnapshots(index uint64) error {
 		"wait for their end, or stop what reads them", strings.Join(names, ", "))
 }
 
+// expireSnapshots ends the snapshots that would keep the oldest erasure past its deadline.
 func (s *Scrubber) expireSnapshots() error {
-	expired, err := s.StateDir.ExpireSnapshots(s.State.ErasureIndex(), s.snapshotLifetime())
+	var overdue uint64
+	if s.Pending() >= s.maxHold() {
+		overdue, _, _ = s.State.OldestErasure() // after an error, the next tick tries again
+	}
+
+	expired, err := s.StateDir.ExpireSnapshots(overdue, s.minSnapshotLifetime())
 	for _, snapshot := range expired {
-		s.OnChange(fmt.Sprintf("removing the snapshot %s, which keeps erased data and is older than a third of erase-within: "+
+		s.OnChange(fmt.Sprintf("removing the snapshot %s, which would keep erased data past its deadline: "+
 			"its reader fails; make that faster, or raise erase-within", snapshot))
 	}
 	if err != nil {

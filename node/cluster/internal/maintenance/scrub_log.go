@@ -16,24 +16,34 @@ import (
 // logCleanIndex returns the index up to which no entry is left in the log's file.
 func (s *Scrubber) logCleanIndex() uint64 { return max(s.logClean.Load(), s.recorded()) }
 
+// logRewrite is the outcome of a periodic rewrite of the log.
+type logRewrite struct {
+	at  time.Time
+	err error
+}
+
 // scrubOldEntries removes the entries that replication no longer needs, if the log's file holds erased data. Every node keeps the
 // others, since any voter may lead next.
-func (s *Scrubber) scrubOldEntries(ctx context.Context) (rewritten bool, err error) {
+func (s *Scrubber) scrubOldEntries(ctx context.Context, last *logRewrite) error {
 	if s.State.ErasureIndex() <= s.logCleanIndex() {
-		return false, nil
+		return nil
 	}
 	_, _ = s.ensureEntryAfterErasure(ctx) // fails on a follower, whose leader does it
 
+	if time.Since(last.at) < s.logRewriteInterval() { // a rewrite that fails costs as much as one that works
+		return last.err
+	}
 	through, err := s.lastRemovable()
 	if err != nil || through <= s.logCleanIndex() {
-		return false, err
+		return err
 	}
-	if err := s.checkRoom(uint64(s.Compactor.Log.Bytes())); err != nil {
-		return false, err
+	if err := s.checkRoom(uint64(s.Compactor.Log.BytesAfter(through))); err != nil {
+		return err
 	}
 
-	err = s.scrubLogThrough(ctx, through)
-	return err == nil, err
+	last.at = time.Now()
+	last.err = s.scrubLogThrough(ctx, through)
+	return last.err
 }
 
 // lastRemovable returns the index up to which the periodic scrub may remove entries.
@@ -51,7 +61,7 @@ func (s *Scrubber) lastRemovable() (uint64, error) {
 	// A follower's last entry must stay too: Raft reads its term before it sends the next one.
 	keepFrom := s.lastOlderThan(s.logRetention(), first, last)
 	if needed := s.Retention.Needed(); needed != 0 && needed < keepFrom {
-		keepFrom = max(needed, s.lastOlderThan(s.maxLogRetention(), first, last))
+		keepFrom = max(needed, s.lastOlderThan(s.maxHold(), first, last))
 	}
 	return keepFrom - 1, nil
 }

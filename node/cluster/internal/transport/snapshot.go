@@ -19,17 +19,17 @@ import (
 )
 
 // offerInterval is how often a leader repeats the offer of a snapshot that was refused.
-const offerInterval = 2 * time.Second
+const offerInterval = time.Second
 
 var errReceiving = errors.New("this node is receiving a snapshot")
 
-// InstallSnapshot implements raft.Transport. It sends nothing to a follower that has no room for the snapshot.
+// InstallSnapshot implements raft.Transport. It sends nothing to a follower that is down, or has no room for the snapshot.
 func (f *Filter) InstallSnapshot(
 	id raft.ServerID, target raft.ServerAddress, request *raft.InstallSnapshotRequest, response *raft.InstallSnapshotResponse,
 	data io.Reader,
 ) error {
 	if err := f.OfferSnapshot(string(id), request.Size); err != nil {
-		f.OnChange(fmt.Sprintf("node %s needs a copy of the state, and refuses it: %v", id, err))
+		f.OnChange(fmt.Sprintf("node %s needs a copy of the state, and cannot take it: %v", id, err))
 		if snapshot, ok := data.(io.Closer); ok {
 			_ = snapshot.Close() // its hard links would keep old tables on the disk
 		}

@@ -18,7 +18,7 @@ import (
 var errExpired = errors.New("the snapshot of the state kept erased data for too long, and was removed: " +
 	"read it faster, or raise the node's setting erase-within")
 
-// SnapshotInfo describes a snapshot that is on the disk for another node, a backup or a check.
+// SnapshotInfo describes a snapshot that is on the disk for another node, a backup or a check, or is being received.
 type SnapshotInfo struct {
 	Name    string // of its directory
 	Purpose string // "a backup", for example
@@ -31,25 +31,25 @@ func (s SnapshotInfo) String() string {
 	return fmt.Sprintf("%s (for %s, since %s)", s.Name, s.Purpose, s.Created.UTC().Format(time.RFC3339))
 }
 
-// outgoing is a snapshot in a Dir.
-type outgoing struct {
+// trackedSnapshot is a snapshot in a Dir.
+type trackedSnapshot struct {
 	SnapshotInfo
 	path   string
-	expire context.CancelCauseFunc
-	unused bool // its reader is done, and it is still here because its removal has failed; guarded by Dir.mu
+	expire context.CancelCauseFunc // nil for a snapshot that is received; its sender ends it
+	unused bool                    // its reader is done, and it is still here because its removal has failed; guarded by Dir.mu
 }
 
 // takeSnapshot links the files of st into a new directory. The returned context ends when the snapshot expires. The caller must
 // then call removeSnapshot soon, and in any case at last.
-func (d *Dir) takeSnapshot(st *state.Store, purpose string) (*outgoing, context.Context, error) {
+func (d *Dir) takeSnapshot(st *state.Store, purpose string) (*trackedSnapshot, context.Context, error) {
 	path := d.snapshotPath()
 	expiry, expire := context.WithCancelCause(context.Background())
-	snapshot := &outgoing{path: path, expire: expire}
+	snapshot := &trackedSnapshot{path: path, expire: expire}
 
 	// List it before it exists, so that a scrub cannot miss it.
 	d.mu.Lock()
 	snapshot.SnapshotInfo = SnapshotInfo{Name: d.fs.PathBase(path), Purpose: purpose, Created: time.Now(), Clean: st.ScrubStatus().Clean}
-	d.outgoing[snapshot] = true
+	d.tracked[snapshot] = true
 	d.mu.Unlock()
 
 	if err := st.Checkpoint(path); err != nil {
@@ -58,22 +58,35 @@ func (d *Dir) takeSnapshot(st *state.Store, purpose string) (*outgoing, context.
 	return snapshot, expiry, nil
 }
 
+// trackIncoming lists the directory of a snapshot from another node, which may hold any erased data.
+func (d *Dir) trackIncoming(name string) *trackedSnapshot {
+	snapshot := &trackedSnapshot{
+		SnapshotInfo: SnapshotInfo{Name: name, Purpose: "this node to catch up", Created: time.Now()},
+		path:         d.fs.PathJoin(d.dir, name),
+	}
+
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.tracked[snapshot] = true
+	return snapshot
+}
+
 // removeSnapshot removes a snapshot from the disk. It may be called more than once. After an error, the snapshot stays listed.
-func (d *Dir) removeSnapshot(snapshot *outgoing) error {
+func (d *Dir) removeSnapshot(snapshot *trackedSnapshot) error {
 	err := d.fs.RemoveAll(snapshot.path)
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	snapshot.unused = true
 	if err == nil {
-		delete(d.outgoing, snapshot)
+		delete(d.tracked, snapshot)
 	}
 	return err
 }
 
 // Snapshots lists the snapshots that are on the disk, oldest first. d may be nil.
 func (d *Dir) Snapshots() (all []SnapshotInfo) {
-	for _, snapshot := range d.selectSnapshots(func(*outgoing) bool { return true }) {
+	for _, snapshot := range d.selectSnapshots(func(*trackedSnapshot) bool { return true }) {
 		all = append(all, snapshot.SnapshotInfo)
 	}
 	slices.SortFunc(all, func(a, b SnapshotInfo) int { return strings.Compare(a.Name, b.Name) })
@@ -85,26 +98,29 @@ func (d *Dir) Snapshots() (all []SnapshotInfo) {
 //
 // It also repeats each removal that has failed, and returns these errors. d may be nil.
 func (d *Dir) ExpireSnapshots(erasure uint64, maxAge time.Duration) (expired []SnapshotInfo, err error) {
-	isOverdue := func(s *outgoing) bool { return !s.unused && s.Clean < erasure && time.Since(s.Created) > maxAge }
+	isOverdue := func(s *trackedSnapshot) bool {
+		beingRead := s.expire != nil && !s.unused
+		return beingRead && s.Clean < erasure && time.Since(s.Created) > maxAge
+	}
 	for _, snapshot := range d.selectSnapshots(isOverdue) {
 		snapshot.expire(errExpired)
 		expired = append(expired, snapshot.SnapshotInfo)
 	}
 
-	for _, snapshot := range d.selectSnapshots(func(s *outgoing) bool { return s.unused }) {
+	for _, snapshot := range d.selectSnapshots(func(s *trackedSnapshot) bool { return s.unused }) {
 		err = errors.Join(err, d.removeSnapshot(snapshot))
 	}
 	return expired, err
 }
 
-func (d *Dir) selectSnapshots(matches func(*outgoing) bool) (selected []*outgoing) {
+func (d *Dir) selectSnapshots(matches func(*trackedSnapshot) bool) (selected []*trackedSnapshot) {
 	if d == nil {
 		return nil
 	}
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for snapshot := range d.outgoing {
+	for snapshot := range d.tracked {
 		if matches(snapshot) {
 			selected = append(selected, snapshot)
 		}
@@ -113,7 +129,7 @@ func (d *Dir) selectSnapshots(matches func(*outgoing) bool) (selected []*outgoin
 }
 
 // inspect opens a snapshot as a database, and calls read with it. The context of read also ends with expiry.
-func (d *Dir) inspect(ctx, expiry context.Context, snapshot *outgoing, read func(context.Context, *state.Store) error) error {
+func (d *Dir) inspect(ctx, expiry context.Context, snapshot *trackedSnapshot, read func(context.Context, *state.Store) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stop := context.AfterFunc(expiry, cancel)
