@@ -95,7 +95,7 @@ whole_compat() { suite compat; }
 short_released() { scenes released TestStored{Registry,Vault,Zone}Opens; }
 whole_released() { suite released; }
 
-short_javascript() { scenes javascript TestJavaScript TestJavaScriptClient TestJavaScriptClientImports TestWalletCustody; }
+short_javascript() { scenes javascript TestJavaScript TestJavaScriptClient TestJavaScriptClientImports TestImportsOfRandomLayouts TestWalletCustody; }
 whole_javascript() { suite javascript; }
 
 short_manual() { scenes manual TestReadmeLookup TestPages/{README,tutorial,running,endpoints,providers,resolving,companies,holders}; }
