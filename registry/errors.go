@@ -47,6 +47,9 @@ type Error struct {
 	After    string // for events: forget all events after this one, and go on after it
 	MinIndex string // for min_index: writes after this index are lost
 
+	// Lost is set for Unverifiable if a resolver has a good proof from a restored registry, which lacks a change that was proved before.
+	Lost bool
+
 	// Cause may tell a program more than Kind does. It is never sent.
 	Cause error
 }

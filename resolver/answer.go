@@ -94,7 +94,7 @@ func (a *answer) sumCounts(countOf func(merkle.Key) (uint64, error)) (own, all u
 // sameOwn reports whether the stored answer a and the new answer next agree on the record and its strands.
 func (a *answer) sameOwn(next *answer) bool {
 	// A stored answer without strands omits Own, which then equals counts.
-	return a.Seq == next.Seq && cmp.Or(a.Own, a.counts) == next.Own
+	return a.Head == next.Head && cmp.Or(a.Own, a.counts) == next.Own
 }
 
 // fingerprintOf identifies the record of a stored answer, and the trust file that it was verified with.

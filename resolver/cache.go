@@ -44,7 +44,7 @@ type Shelf string
 // The shelves.
 const (
 	Answers  Shelf = "answers"  // results, of about 700 bytes each; useless after LongestStale
-	Counts   Shelf = "counts"   // 45 bytes for each record and strand that was ever proved to exist
+	Counts   Shelf = "counts"   // 45 bytes for each record and strand that was ever proved to exist; 111 more for a changed record
 	Homes    Shelf = "homes"    // the country of each passport that was proved to have moved
 	Logs     Shelf = "logs"     // the largest checkpoint of each log; of each country, the present log and removed keys
 	Evidence Shelf = "evidence" // proofs of a log's misbehaviour, for audit.Check: see EvidenceKey

@@ -40,7 +40,7 @@ func (s countryStore) lock(id registry.ID) *sync.Mutex {
 func (l *lookup) count(k merkle.Key) (count, error) {
 	c, err := l.storedCount(k)
 	if due, ok := l.due[k]; ok && err == nil {
-		c, _ = l.cache.merge(k, c, due)
+		c, _ = c.merge(due)
 	}
 	return c, err
 }

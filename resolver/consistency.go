@@ -192,9 +192,6 @@ func (l *lookup) diagnose(ctx context.Context, s proof.Sealed, refusal error) er
 		return err
 	}
 
-	if _, epoch := proof.SplitOrigin(c.Origin); epoch != 0 && errors.Is(refusal, proof.ErrFewer) {
-		return fmt.Errorf("%w, or has lost it in a restore; the change's author must sign it again", refusal)
-	}
 	return cmp.Or(audit.CompareClocks(l.signers, s), refusal)
 }
 

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"maps"
 
+	"github.com/dcann/dcann/internal/protocols/repair"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
 	"github.com/dcann/dcann/registry/proof"
@@ -16,7 +17,7 @@ import (
 // number of log entries that was proved for each subject, and refuses a proof of fewer.
 //
 // A registry that is restored from a backup starts a new log with a higher epoch, and may have lost its latest changes. Counts
-// carry over to the new log, so such a loss is detected too.
+// carry over to the new log, so such a loss is detected too. For a record, marks.go then decides when it is repaired.
 
 // count is the high-water mark for one subject. Its stored form is:
 //
@@ -69,16 +70,12 @@ func (s countryStore) countrywide(k merkle.Key) bool {
 	return k == merkle.ZoneKey() || k == merkle.PolicyKey(string(s.country))
 }
 
-// subject tells proof.Verify what was proved earlier about subject k, so that Verify can refuse a proof of less. asked is the
-// subject that the request was for, and checkpoint is that of the proof.
-//
-// A count from before a restore is enforced here only for the requested subject. If the restore has lost a change to another
-// subject, such as one strand, the whole proof need not fail: collectCounts deals with that.
-func (l *lookup) subject(k, asked merkle.Key, checkpoint proof.Checkpoint) (*proof.Subject, error) {
+// subject tells proof.Verify what was proved earlier about subject k, so that Verify can refuse a proof of less. checkpoint is
+// that of the proof. A count from before a restore is left to collectCounts.
+func (l *lookup) subject(k merkle.Key, checkpoint proof.Checkpoint) (*proof.Subject, error) {
 	held := l.history(k)
 	c, err := l.count(k)
-	notEnforced := c.epoch < checkpoint.Epoch && (k != asked || l.cache.countrywide(k))
-	if err != nil || c.Count == 0 || notEnforced {
+	if err != nil || c.Count == 0 || c.epoch < checkpoint.Epoch {
 		return held, err
 	}
 
@@ -88,45 +85,59 @@ func (l *lookup) subject(k, asked merkle.Key, checkpoint proof.Checkpoint) (*pro
 	return proof.Remembered(k, c.Opening, checkpoint.Origin, held), nil
 }
 
-// collectCounts buffers in l.due the counts that an answer raises.
-// If a restore has lost a change to a strand or provider, that
-// subject keeps its old count and is added to l.lost. The error is errBehind if a concurrent call has proved a higher count.
+// collectCounts buffers in l.due the counts that an answer raises, and stores the marks of its records. If a restore has lost a
+// change of a subject, that subject keeps its old count and is added to l.lost. The error is errBehind if a concurrent call
+// has proved a higher count.
 func (l *lookup) collectCounts(id registry.ID, a *proof.Answer) error {
-	// Find out which subjects are strands, and which are providers. A strand gets the issue time of its provider's last
+	// Find out which subjects are strands, and which are records. A strand gets the issue time of its provider's last
 	// statement, if that statement is verified, or is from a provider abroad and so cannot be verified here.
+	asked := merkle.RecordKey(string(id))
 	iats := map[merkle.Key]uint64{}
-	providers := map[merkle.Key]bool{}
+	records := map[merkle.Key]bool{asked: true}
 	for _, strand := range strandsOf(a) {
 		key := merkle.StrandKey(string(id), strand.Text)
 		iats[key] = 0
 		if strand.Accepted != nil || strand.Last != nil && strand.Strand.Provider.Country() != l.country {
 			iats[key] = uint64(strand.Last.Iat)
 		}
-		if strand.Strand.Provider != id {
-			providers[merkle.RecordKey(string(strand.Strand.Provider))] = true
-		}
+		records[merkle.RecordKey(string(strand.Strand.Provider))] = true
 	}
 
 	raised := map[merkle.Key]count{}
 	for subject := range a.Subjects() {
-		iat, isStrand := iats[subject.Key]
+		k := subject.Key
+		iat, isStrand := iats[k]
 		proved := count{subject.Opening, a.Epoch, iat}
-		known, err := l.count(subject.Key)
+		known, err := l.count(k)
 		if err != nil {
 			return err
 		}
 
-		if isProvider := providers[subject.Key]; (isStrand || isProvider) && known.lostIn(proved, isProvider) {
-			l.lost[subject.Key] = known.Count
+		take := true
+		switch restored := known.Count > 0 && known.epoch < a.Epoch; {
+		case !restored || l.cache.countrywide(k):
+		case isStrand:
+			take = l.carryStrand(k, known, proved)
+		case records[k]:
+			if take, err = l.carryRecord(subject, known); err != nil {
+				return err
+			}
+		default: // a proof by hash, which has no history to compare
+			take = false
+		}
+		if !take {
 			continue
 		}
 
-		next, err := l.cache.merge(subject.Key, known, proved)
+		next, err := known.merge(proved)
+		if err == nil && (k == asked || records[k] && next != known) {
+			err = l.cache.saveMark(subject, a.Checkpoint, next != known)
+		}
 		if err != nil {
 			return err
 		}
 		if next != known && next.Count+known.Count > 0 { // nothing is stored for an absent subject
-			raised[subject.Key] = next
+			raised[k] = next
 		}
 	}
 
@@ -134,20 +145,35 @@ func (l *lookup) collectCounts(id registry.ID, a *proof.Answer) error {
 	return nil
 }
 
-// lostIn reports whether proved, from a log after a restore, lacks a change that c includes. For a record, erasure and
-// revocation are final: a log that undoes either has lost a change, even if its count is higher.
-func (c count) lostIn(proved count, isRecord bool) bool {
-	if c.epoch >= proved.epoch {
+// loss is what a lookup knows of a subject that a restore has rolled back.
+type loss struct {
+	count uint64       // from before the restore
+	needs repair.Needs // of a record
+
+	undecided bool // only the record's history can tell whether anything is lost
+}
+
+// carryStrand reports whether the count of a strand passes into a later log. Otherwise it notes the loss.
+func (l *lookup) carryStrand(k merkle.Key, known, proved count) bool {
+	if _, replayed := known.merge(proved); replayed != nil || proved.Count < known.Count {
+		l.lost[k] = loss{count: known.Count}
 		return false
 	}
-	if _, refusal := c.merge(proved); refusal != nil {
-		return true
+	return true
+}
+
+// carryRecord is carryStrand for a record, which may have fewer entries once it is repaired.
+func (l *lookup) carryRecord(record *proof.Subject, known count) (bool, error) {
+	if repair.LacksHistory(record) && !record.Extends(known.Opening) {
+		l.lost[record.Key] = loss{count: known.Count, undecided: true}
+		return false, nil
 	}
 
-	was, is := c.Standing, proved.Standing
-	erasureLost := was.Record() == merkle.Erased && is.Record() != merkle.Erased
-	revocationLost := was.Organisation() == merkle.OrgRevoked && is.Organisation() != merkle.OrgRevoked
-	return isRecord && (erasureLost || revocationLost)
+	needs, err := l.cache.needs(record, known)
+	if !needs.None() {
+		l.lost[record.Key] = loss{count: known.Count, needs: needs}
+	}
+	return needs.None(), err
 }
 
 // raise stores a count. If the stored count is ahead of it, raise keeps that and returns the error of count.merge.
@@ -159,24 +185,17 @@ func (s countryStore) raise(k merkle.Key, proved count) (refusal error) {
 			refusal = cacheError(Counts, key, errDamaged)
 			return old
 		}
-		known, refusal = s.merge(k, known, proved)
+		known, refusal = known.merge(proved)
 		return known.bytes()
 	})
 	return cmp.Or(cacheError(Counts, key, err), refusal)
 }
 
-// merge is count.merge, except that the count of a countrywide subject restarts with each new log.
-func (s countryStore) merge(k merkle.Key, known, proved count) (count, error) {
-	if known.epoch < proved.epoch && s.countrywide(k) {
-		return proved, nil
-	}
-	return known.merge(proved)
-}
-
-// merge returns the high-water mark after a new proof. If the proof is a rollback, it returns c and an error.
+// merge returns the high-water mark after a new proof. If the proof is a rollback, it returns c and an error. The count
+// of a later log may be lower: collectCounts has decided that it passes.
 func (c count) merge(proved count) (count, error) {
 	switch {
-	case proved.Count < c.Count:
+	case proved.Count < c.Count && proved.epoch <= c.epoch:
 		return c, errBehind
 	case proved.iat != 0 && proved.iat < c.iat: // a replay (DESIGN 6); auditors cannot detect it from the log's leaves
 		return c, errorf(Unverifiable, "the registry has logged an outdated statement again: "+

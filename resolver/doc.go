@@ -17,9 +17,10 @@
 //   - The first checkpoint of a log is compared with those of the witnesses that have a URL in the trust file. This detects
 //     a fork that is shown only to new clients. At least one witness must return a checkpoint or answer that it has none.
 //     Under "quorum none", one must return a checkpoint or all must answer that they have none.
-//   - No subject (a record, a strand, the policy) may have fewer log entries than were proved before, even after a restore.
-//     So a proved withdrawal cannot be rolled back. If a restore has lost a change to a strand or its provider, only that
-//     strand is withheld.
+//   - No subject (a record, a strand, the policy) may have fewer log entries than were proved before.
+//     So a proved withdrawal cannot be rolled back.
+//   - If a restore has lost a proved change, the record is refused (Error.Lost) until its owner has signed it again, or for a
+//     status the registry's operator. If the loss is in a strand or its provider, only that strand is withheld.
 //   - After a restore, the registry has a log with a new origin, which the trust file must name. Once that log
 //     was seen, the old one is refused, and results say Restarted.
 //

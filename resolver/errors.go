@@ -46,6 +46,10 @@ type Error struct {
 	// UnknownLog is set for Unreachable if the registry seems to have been restored, and the trust file lacks its new log.
 	// Waiting does not help then.
 	UnknownLog bool
+
+	// Lost is set for Unverifiable if the proof is good, but a restore of the registry has lost a change that was proved before.
+	// The record is refused until its owner, or for a status the registry's operator, has signed that change again.
+	Lost bool
 }
 
 func (e *Error) Error() string { return e.Detail }
@@ -62,7 +66,7 @@ var refusals = map[Kind]registry.Kind{
 
 // Refusal converts the error to the form that a server sends to clients (DESIGN 10). Distinct kinds stay distinct.
 func (e *Error) Refusal() *registry.Error {
-	return &registry.Error{Kind: refusals[e.Kind], Detail: e.Detail, RetryAfter: e.RetryAfter,
+	return &registry.Error{Kind: refusals[e.Kind], Detail: e.Detail, RetryAfter: e.RetryAfter, Lost: e.Lost,
 		Country: cmp.Or(e.Result, new(Result)).To}
 }
 

@@ -245,7 +245,7 @@ func (l *lookup) askNode(ctx context.Context, q nodeRequest) (err error) {
 		}
 		l.caughtUp = how == wire.Linearizable
 		l.histories = map[merkle.Key]*proof.Subject{}
-		l.lost = map[merkle.Key]uint64{}
+		l.lost = map[merkle.Key]loss{}
 
 		for {
 			err = q(ctx, l)

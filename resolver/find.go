@@ -49,6 +49,10 @@ type Query struct {
 	// Batch is the list that the identifier is in: see Resolver.NewBatch. It may be nil.
 	Batch *Batch
 
+	// Since is what Resolver.Mark has returned for the record, perhaps in another resolver. If a restore has lost a change that
+	// it includes, the record is refused as if this resolver had proved that change. Since implies Fresh. It may be nil.
+	Since []byte
+
 	byHash bool // for privacy: reveal the identifier only to a country that proves that it has the identifier's hash
 }
 
@@ -65,6 +69,7 @@ func (r *Resolver) Find(ctx context.Context, did string, q Query) (*Result, erro
 		return nil, errorf(Invalid, "%v", err)
 	}
 
+	q.Fresh = q.Fresh || q.Since != nil
 	a, err := r.follow(ctx, id, q, r.options.Refresh)
 	if _, unsure := errors.AsType[mismatch](err); unsure {
 		// A cached answer or a prefetched bundle may be out of date, so retry with fresher data.

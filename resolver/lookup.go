@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/dcann/dcann/internal/protocols/repair"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/merkle"
@@ -41,7 +42,7 @@ type lookup struct {
 	histories map[merkle.Key]*proof.Subject // the complete histories that this lookup uses, all from one log
 	epoch     uint64                        // restore epoch of that log
 
-	lost map[merkle.Key]uint64 // strands and providers that a restore has rolled back, with their counts from before it
+	lost map[merkle.Key]loss // strands and records that a restore has rolled back
 
 	due    map[merkle.Key]count     // counts that are proved but not yet written: see commit.go
 	keep   answerSaver              // caches an answer
@@ -86,6 +87,9 @@ func (l *lookup) resolve(ctx context.Context, id registry.ID, q Query) (*answer,
 	if errors.Is(err, registry.Misdirected) && id.Country() != l.country { // the node denies that it moved here: demand proof
 		return l.proveAbsent(ctx, id)
 	}
+	if err == nil {
+		err = l.checkSince(id, a, q.Since)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -112,13 +116,14 @@ func (l *lookup) withProviders(ctx context.Context, b *proof.Bundle, a *proof.An
 	}
 
 	for _, provider := range providers {
+		delete(l.lost, a.Record(provider).Key) // its history decides
 		providerBundle, proved, err := l.prove(ctx, provider, "")
 		if err == nil {
 			err = l.commit(l.answerOf(provider, providerBundle, proved, ""), notAsked)
 		}
 		if errors.Is(err, errRemovedKey) { // accredited with a removed key: only this provider's strands are withheld
-			l.lost[a.Record(provider).Key] = a.Record(provider).Opening.Count
-		} else if err != nil {
+			l.lost[a.Record(provider).Key] = loss{count: a.Record(provider).Opening.Count}
+		} else if err != nil && !isLost(err) {
 			return a, fmt.Errorf("cannot verify the record of the passport's vault provider %s: %w", provider, err)
 		}
 	}
@@ -141,6 +146,14 @@ func (l *lookup) proveAbsent(ctx context.Context, id registry.ID) (*answer, erro
 	}
 	if a.Record(id).Opening.Count > 0 {
 		return nil, errArrived
+	}
+
+	known, err := l.count(a.Record(id).Key)
+	if err != nil {
+		return nil, err
+	}
+	if known.Count > 0 { // within one log, verify has refused that
+		return nil, lostError(id, repair.Mark{Opening: known.Opening}.Check(a.Record(id)))
 	}
 	return l.answerOf(id, nil, a, ""), nil
 }
@@ -166,7 +179,7 @@ func (l *lookup) answerOf(id registry.ID, b *proof.Bundle, a *proof.Answer, vers
 		key := merkle.StrandKey(string(id), s.Text)
 		found.strands = append(found.strands, key)
 		switch {
-		case l.lost[key] > 0 || l.lostProvider(s):
+		case l.lost[key].count > 0 || l.lostProvider(s):
 			withhold(&found.Strands[i], registry.CountryUnverifiable)
 		case s.Withheld == registry.ProviderForeign:
 			found.Foreign = append(found.Foreign, foreign{i, string(s.Last.Bytes()), s.Logged, s.How.Carried})
@@ -175,7 +188,7 @@ func (l *lookup) answerOf(id registry.ID, b *proof.Bundle, a *proof.Answer, vers
 
 	// These sums must match the stored counts for the cached answer to be valid. A lost subject keeps its old stored count.
 	found.Own, found.counts, _ = found.sumCounts(func(k merkle.Key) (uint64, error) {
-		if count := l.lost[k]; count > 0 {
+		if count := l.lost[k].count; count > 0 {
 			return count, nil
 		}
 		if s := a.Subject(k); s != nil {
@@ -187,13 +200,16 @@ func (l *lookup) answerOf(id registry.ID, b *proof.Bundle, a *proof.Answer, vers
 }
 
 func (l *lookup) lostProvider(s proof.Strand) bool {
-	return l.lost[merkle.RecordKey(string(s.Strand.Provider))] > 0
+	return l.lost[merkle.RecordKey(string(s.Strand.Provider))].count > 0
 }
 
-// unproved returns the providers whose histories must still be fetched to get the strands' endpoints.
+// unproved returns the providers whose histories must still be fetched to get the strands' endpoints, or to tell what
+// a restore has lost.
 func (l *lookup) unproved(a *proof.Answer) (providers []registry.ID) {
 	for _, s := range strandsOf(a) {
-		if s.Withheld == proof.ProviderUnproved && !l.lostProvider(s) && !slices.Contains(providers, s.Strand.Provider) {
+		lost := l.lost[merkle.RecordKey(string(s.Strand.Provider))]
+		needed := lost.undecided || s.Withheld == proof.ProviderUnproved && lost.count == 0
+		if needed && !slices.Contains(providers, s.Strand.Provider) {
 			providers = append(providers, s.Strand.Provider)
 		}
 	}
@@ -233,7 +249,7 @@ func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpI
 // verifyAndCache verifies the bundle of a record, and adds the policy and any organisation to the historyCache.
 func (l *lookup) verifyAndCache(ctx context.Context, b *proof.Bundle) (*proof.Answer, error) {
 	a, err := l.verify(ctx, b)
-	if err != nil {
+	if err != nil && !isLost(err) { // a lost provider is cached too, or each of its customers' lookups would fetch it
 		return nil, err
 	}
 	for _, s := range []*proof.Subject{a.Subject(merkle.PolicyKey(string(l.country))), a.Record(b.Record.ID)} {
@@ -241,7 +257,7 @@ func (l *lookup) verifyAndCache(ctx context.Context, b *proof.Bundle) (*proof.An
 			l.historyCache.put(cachedHistory{s, l.epoch, l.signers})
 		}
 	}
-	return a, nil
+	return a, err
 }
 
 // wholeBundle fetches and verifies a self-contained bundle, and returns its pages.
@@ -255,6 +271,9 @@ func (l *lookup) wholeBundle(ctx context.Context, id registry.ID, version regist
 	}
 
 	a, err := l.verify(ctx, b)
+	if err == nil && len(l.lost) > 0 { // a provider may be repaired
+		a, err = l.withProviders(ctx, b, a)
+	}
 	if err == nil {
 		err = l.commit(l.answerOf(id, b, a, version), notAsked)
 	}
@@ -281,7 +300,7 @@ func (l *lookup) history(k merkle.Key) *proof.Subject {
 }
 
 // verify checks a bundle's proofs, its consistency with earlier checkpoints and counts, and its age. It collects the new
-// counts in l.due.
+// counts in l.due. If a restore has lost a change of the record, it returns the answer together with the error.
 func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, error) {
 	claimed, err := b.Checkpoint()
 	if err != nil {
@@ -312,15 +331,11 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 	clear(l.counts) // another process may have written them
 	var cacheErr error
 	id := cmp.Or(b.Record, new(proof.History)).ID
-	asked := merkle.RecordKey(string(id))
-	if b.Record == nil && b.Subject != nil {
-		asked = merkle.Key(b.Subject.Key)
-	}
 
 	now := l.options.Now()
 	here := func(registry.ID) registry.Country { return l.country } // Resolver.follow checks that this is the right country
 	a, err := shared.VerifyAt(here, b, func(k merkle.Key) *proof.Subject {
-		s, err := l.subject(k, asked, claimed)
+		s, err := l.subject(k, claimed)
 		cacheErr = cmp.Or(cacheErr, err)
 		return s
 	}, now)
@@ -349,8 +364,13 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 		return nil, errorf(Stale, "the answer is %s old: expected a seal (the registry's signed timestamp) from the last %s",
 			age.Round(time.Second), l.options.MaxAge)
 	}
-	if s := a.Record(id); s != nil && isOrganisation(s) {
+
+	s := a.Record(id)
+	if s == nil {
+		return a, nil
+	}
+	if isOrganisation(s) {
 		l.histories[s.Key] = s
 	}
-	return a, nil
+	return a, lostError(id, l.lost[s.Key].needs)
 }

@@ -35,6 +35,7 @@ func (r *Resolver) resolveForeignProviders(ctx context.Context, a *answer, q Que
 	q.Version = ""
 	q.Time = 0
 	q.Batch = nil
+	q.Since = nil
 
 	byCountry := map[registry.Country][]foreign{}
 	for _, acceptance := range a.Foreign {

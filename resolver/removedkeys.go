@@ -64,7 +64,7 @@ func (l *lookup) checkStatuses(ctx context.Context, b *proof.Bundle, a *proof.An
 
 	for _, provider := range b.Providers {
 		if s := a.Record(provider.ID); removed.signedLastStatus(provider.Entries) {
-			l.lost[s.Key] = s.Opening.Count
+			l.lost[s.Key] = loss{count: s.Opening.Count}
 		}
 	}
 	if b.Record != nil && removed.signedLastStatus(b.Record.Entries) {

@@ -17,8 +17,8 @@ import (
 
 // restore goes on from a backup under a new log, which the trust file names.
 func (w *world) restore(backup *rogue.Registry) {
-	backup.Origin, backup.Epoch, backup.Skew = w.Origin+"/2", 2, w.Skew
-	w.Registry, w.trustFile = backup, w.trustFile+"log "+backup.Key()+"\n"
+	w.Registry = w.Restore(backup)
+	w.trustFile += "log " + w.Key() + "\n"
 	w.publish()
 	w.restart()
 }

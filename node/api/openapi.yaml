@@ -1734,7 +1734,7 @@ components:
                   type: {const: "https://dcann.org/problems/suspended"}
                   status: {const: 403}
     Unverifiable:
-      description: The country has answered, and its proof is wrong
+      description: The country has answered, and its proof is wrong, or lacks a change that a restore has `lost`
       x-dcann-resolver: only
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
@@ -1964,6 +1964,7 @@ components:
         retryAfter: {type: integer, format: int64, minimum: 1, description: Seconds}
         after: {$ref: "#/components/schemas/Cursor"}
         minIndex: {$ref: "#/components/schemas/Index"}
+        lost: {type: boolean, description: "With 502 from a resolver: the proof is good, but a restore has lost a change that was proved before"}
     Record:
       type: object
       additionalProperties: false

@@ -172,6 +172,7 @@ func (v *verifier) applyStatus(s *Subject, id registry.ID, e *Entry) error {
 	}
 
 	s.standing = st.Status
+	s.statusAt = s.Opening.Count + 1
 	s.standings++
 	return s.add(standingTypes[st.Status], s.standings-1, e, e.Salt)
 }

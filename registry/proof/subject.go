@@ -2,6 +2,7 @@ package proof
 
 import (
 	"crypto/sha256"
+	"slices"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/merkle"
@@ -17,7 +18,9 @@ type Subject struct {
 	history   *registry.Replay   // of a record
 	standing  registry.OrgStatus // of an organisation, by its last leaf of that kind
 	standings uint64             // how many such leaves it has
+	statusAt  uint64             // see LastStatusAt
 	policies  policies           // of the policy
+	chains    []merkle.Hash      // after each replayed leaf but the last
 
 	country  registry.Country                    // whose log Opening is of; empty if the Subject was only remembered
 	left     map[registry.Country]merkle.Opening // see Left
@@ -92,6 +95,15 @@ func (s *Subject) Standing() registry.OrgStatus {
 // absent record, and for one of which only the opening was proved.
 func (s *Subject) History() *registry.Replay { return s.history }
 
+// Extends reports whether the subject's entries are proved to begin with those of o. Without a history, that is so only for
+// the same entries, or none.
+func (s *Subject) Extends(o merkle.Opening) bool {
+	return o.Count == 0 || o == s.Opening || slices.Contains(s.chains, o.Chain)
+}
+
+// LastStatusAt returns how many entries an organisation had after its last status. It is 0 without a status or a history.
+func (s *Subject) LastStatusAt() uint64 { return s.statusAt }
+
 // Policy returns the policy in force, or nil if the subject is no policy.
 func (s *Subject) Policy() *registry.Policy {
 	if len(s.policies) == 0 {
@@ -103,10 +115,15 @@ func (s *Subject) Policy() *registry.Policy {
 // add appends the leaf of an entry.
 func (s *Subject) add(t merkle.Type, seq uint64, e *Entry, salt Bytes32) error {
 	leaf, err := leafOf(t, s.Key, seq, e, salt)
-	if err == nil {
-		s.Opening = s.Opening.Next(leaf)
+	if err != nil {
+		return err
 	}
-	return err
+
+	if s.Opening.Count > 0 {
+		s.chains = append(s.chains, s.Opening.Chain)
+	}
+	s.Opening = s.Opening.Next(leaf)
+	return nil
 }
 
 // endsIn reports whether e is the last entry of the subject. chain is that of the entries before.

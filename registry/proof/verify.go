@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -287,6 +288,7 @@ func compare(h *History, got, want merkle.Opening) error {
 
 func (s *Subject) clone() *Subject {
 	c := *s
+	c.chains = slices.Clip(s.chains)
 	if c.history != nil {
 		c.history = c.history.Clone()
 	}

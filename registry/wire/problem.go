@@ -90,7 +90,7 @@ func kindOfRefusal(status int) registry.Kind {
 // RetryAfter to quota and unavailable. RetryAfter is in whole seconds, rounded up, and is also sent as the
 // header Retry-After. After and MinIndex belong to conflict. One of them is set if the registry's history
 // lacks the cursor in the request, as after a restore. It is the value to send instead, as ParamAfter or
-// ParamMinIndex.
+// ParamMinIndex. Lost belongs to unverifiable: see registry.Error.
 type Problem struct {
 	Type       string           `json:"type"`
 	Title      string           `json:"title"`
@@ -103,6 +103,7 @@ type Problem struct {
 	RetryAfter int64            `json:"retryAfter,omitzero"`
 	After      string           `json:"after,omitzero"`
 	MinIndex   string           `json:"minIndex,omitzero"`
+	Lost       bool             `json:"lost,omitzero"`
 }
 
 // ProblemOf returns the problem document for err. An error that is neither a registry.Error nor a jws.Error
@@ -118,6 +119,7 @@ func ProblemOf(err error) Problem {
 		p.Country = own.Country
 		p.After = own.After
 		p.MinIndex = own.MinIndex
+		p.Lost = own.Lost
 		p.Endpoints = own.Endpoints
 		if own.RetryAfter > 0 {
 			p.RetryAfter = int64((own.RetryAfter + time.Second - 1) / time.Second)
@@ -166,7 +168,7 @@ func (p Problem) Err() *registry.Error {
 
 	return &registry.Error{
 		Kind: kind, Detail: detail, Head: p.Head, Country: p.Country, Endpoints: p.Endpoints, After: p.After,
-		MinIndex:   p.MinIndex,
+		MinIndex: p.MinIndex, Lost: p.Lost,
 		RetryAfter: time.Duration(min(max(p.RetryAfter, 0), maxRetry)) * time.Second,
 	}
 }

@@ -84,7 +84,7 @@ func (ac *accessChecker) authorize(ctx context.Context, name grant.Name, key jws
 
 	provider, _ := ac.provider.record(ctx) // grant.Check reports an inactive or unproved provider
 	f.Provider = provider.withMaxAge(maxAge, f.Now)
-	f.Holder = ac.parties.getAtLeast(ctx, content.Iss, holder.Seq).withMaxAge(maxAge, f.Now)
+	f.Holder = ac.parties.getAtLeast(ctx, content.Iss, holder).withMaxAge(maxAge, f.Now)
 	if !content.Open() {
 		f.Grantee = ac.parties.get(ctx, content.Grantee.ID).withMaxAge(maxAge, f.Now)
 	}

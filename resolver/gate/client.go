@@ -89,8 +89,8 @@ func (tk *tokens) verify(ctx context.Context, from limit.Source, need freshness,
 	if need == newProof && tk.parties.mayLookUp(from) {
 		who.party = tk.parties.getFresh(ctx, b.client)
 	}
-	if who.party == nil || who.seq < who.account.Seq {
-		who.party = tk.parties.getAtLeast(ctx, b.client, who.account.Seq)
+	if who.party == nil || who.olderThan(who.account) {
+		who.party = tk.parties.getAtLeast(ctx, b.client, who.account)
 	}
 
 	keys := who.withMaxAge(maxProofAge, tk.now())
@@ -124,7 +124,7 @@ func lastKeys(p *party, a account, now time.Time) (grant.Party, error) {
 	err := requireProved(keys)
 
 	storedIsRecent := now.Sub(time.Unix(a.Proved, 0)) <= KeepKeys
-	if storedIsRecent && (err != nil || p.seq < a.Seq) {
+	if storedIsRecent && (err != nil || p.olderThan(a)) {
 		if a.Keys == nil { // the record was deactivated or erased
 			return grant.Party{}, nil
 		}

@@ -137,7 +137,7 @@ func updateAbsence(ctx context.Context, s store, holder *party, now time.Time) e
 		a := t.account(holder.id)
 
 		// Ignore a record that is older than the version (Seq) that a gate has already seen.
-		changed = a.Live.Places > 0 && holder.seq >= a.Seq && away != t.customer(holder.id).away()
+		changed = a.Live.Places > 0 && !holder.olderThan(a) && away != t.customer(holder.id).away()
 		return away, changed
 	}
 

@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"log/slog"
@@ -41,6 +42,10 @@ type party struct {
 	strands []wire.Strand    // the parts of a person's data that her record lists publicly
 	keyring registry.Keyring // of an organisation
 	stamp   resolver.Stamp   // lets the resolver tell whether this result is still current
+
+	log   string // the origin of the log that proved it
+	mark  []byte // the resolver's summary of the record
+	since []byte // the mark from an earlier log that the record was checked against
 
 	unknownLog bool // the gate's trust file lacks the current log of the record's registry
 	missing    bool // unproved: the registry lacks a record that a gate of this provider has proved before
@@ -197,11 +202,11 @@ func (ps *partyResolver) getFresh(ctx context.Context, id registry.ID) *party {
 	return ps.get(ctx, id)
 }
 
-// getAtLeast is like get, but never returns a record that is older than version seq. The caller passes the newest
+// getAtLeast is like get, but never returns a record that is older than its account, which has the newest
 // version that any gate of the provider has seen. An older one could still list a key that the owner has since removed.
-func (ps *partyResolver) getAtLeast(ctx context.Context, id registry.ID, seq uint64) *party {
+func (ps *partyResolver) getAtLeast(ctx context.Context, id registry.ID, a account) *party {
 	p := ps.get(ctx, id)
-	behind := func() bool { return p.Unproved == nil && !p.Moving && p.seq < seq }
+	behind := func() bool { return p.Unproved == nil && !p.Moving && p.olderThan(a) }
 	if !behind() {
 		return p
 	}
@@ -214,7 +219,7 @@ func (ps *partyResolver) getAtLeast(ctx context.Context, id registry.ID, seq uin
 
 	// If even this answer is too old, the registry's node lags behind, and the record counts as unproved. So does
 	// a deactivated one: a recovery has undone that. An erased record stays gone.
-	if behind() && (p.Record != nil || seq != erasedSeq) {
+	if behind() && (p.Record != nil || a.Seq != erasedSeq) {
 		return &party{id: id, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, id, 0)}}
 	}
 	return p
@@ -226,7 +231,7 @@ func (ps *partyResolver) find(ctx context.Context, id registry.ID, fresh bool) *
 	defer cancel()
 
 	p := &party{id: id}
-	r, err := ps.resolver.Find(lookupCtx, string(id), resolver.Query{Fresh: fresh, RecordOnly: true, Stamp: &p.stamp})
+	r, err := ps.resolve(lookupCtx, p, fresh)
 	if errors.Is(err, resolver.Absent) {
 		return ps.absent(ctx, id)
 	}
@@ -240,6 +245,8 @@ func (ps *partyResolver) find(ctx context.Context, id registry.ID, fresh bool) *
 		p.Unproved = unproved(p.Unproved.Reason, id, p.Unproved.RetryAfter)
 		if e, ok := errors.AsType[*resolver.Error](err); ok && e.UnknownLog {
 			p.Unproved = errUnknownLog
+		} else if ok && e.Lost {
+			p.Unproved = lostChange(id)
 		}
 		return p
 	}
@@ -296,8 +303,8 @@ func (ps *partyResolver) storeKeys(ctx context.Context, p *party) error {
 	var a account
 	found, err := ps.store.read(ctx, prefixAccount+string(p.id), &a)
 	// While the version stays the same, only the time of the proof changes. That is not worth a write for every lookup.
-	storedRecently := p.seq == a.Seq && p.asOf.Sub(time.Unix(a.Proved, 0)) < 10*time.Minute
-	if !found || p.seq < a.Seq || storedRecently {
+	storedRecently := p.seq == a.Seq && bytes.Equal(p.mark, a.Mark) && p.asOf.Sub(time.Unix(a.Proved, 0)) < 10*time.Minute
+	if !found || p.olderThan(a) || storedRecently {
 		return err
 	}
 
@@ -318,12 +325,14 @@ func (ps *partyResolver) forget(id registry.ID) error {
 
 // setProvedKeys copies the proved keys into the account, unless the account has a newer proof.
 func (a *account) setProvedKeys(p *party) {
-	accountIsNewer := p.seq < a.Seq || p.seq == a.Seq && p.asOf.Unix() < a.Proved
+	accountIsNewer := p.olderThan(*a) || p.seq == a.Seq && p.asOf.Unix() < a.Proved
 	if p.asOf.IsZero() || accountIsNewer {
 		return
 	}
 
 	a.Seq = p.seq
+	a.Log = p.log
+	a.Mark = p.mark
 	a.Proved = p.asOf.Unix()
 	a.Keys = nil
 	if p.Record != nil {

@@ -128,6 +128,8 @@ type account struct {
 	Keys   []registry.Key `cbor:",omitempty"`
 	Seq    uint64
 	Proved int64
+	Log    string `cbor:",omitempty"` // the origin of the log that proved it; earlier releases store neither this nor Mark
+	Mark   []byte `cbor:",omitempty"` // see parties_restore.go
 
 	Customer, Blocked bool  `cbor:",omitempty"`
 	Removed           bool  `cbor:",omitempty"` // the provider has removed the customer's last place
@@ -149,6 +151,8 @@ func (a *account) failClosed() {
 	a.Keys = nil
 	a.Seq = 0
 	a.Proved = 0
+	a.Log = ""
+	a.Mark = nil
 }
 
 var errBlocked = grant.Errorf(vault.Blocked,

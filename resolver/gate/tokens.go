@@ -155,7 +155,7 @@ func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.
 	// a key theft, the holder replaces the key and signs in; the gate then learns of the new record, and rejects the thief
 	// at once.
 	if found && scope != vault.ScopeHolder {
-		if key, err := verify(tk.parties.getAtLeast(ctx, a.Client, known.Seq)); err == nil {
+		if key, err := verify(tk.parties.getAtLeast(ctx, a.Client, known)); err == nil {
 			return key, tk.spend(ctx, a)
 		}
 	}
@@ -173,7 +173,7 @@ func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.
 	// The address has used up its lookups, so only the cached record of a client with an account can help.
 	failure := error(grant.KeyGone)
 	if found {
-		key, err := verify(tk.parties.getAtLeast(ctx, a.Client, known.Seq))
+		key, err := verify(tk.parties.getAtLeast(ctx, a.Client, known))
 		if err == nil {
 			return key, tk.spend(ctx, a)
 		}

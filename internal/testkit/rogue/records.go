@@ -27,6 +27,18 @@ func (r *Registry) Change(id registry.ID, record *registry.Record) {
 	r.operate(merkle.TypeUpdate, registry.Content{Act: registry.Update, ID: id, Record: record})
 }
 
+// Submit logs an update, a recover or a deactivation that key signs. It sets Prev and Seq, and Iat if that is 0.
+func (r *Registry) Submit(key jws.PrivateKey, c registry.Content) {
+	types := map[registry.Act]merkle.Type{registry.Update: merkle.TypeUpdate, registry.Recover: merkle.TypeRecover,
+		registry.Deactivate: merkle.TypeDeactivate}
+	r.operateBy(key, types[c.Act], c)
+}
+
+// Head returns the last operation of a record.
+func (r *Registry) Head(id registry.ID) *registry.Operation {
+	return r.subjects[merkle.RecordKey(string(id))].head
+}
+
 // Accredit gives an organisation a status that names its newest operation.
 func (r *Registry) Accredit(id registry.ID, status registry.OrgStatus, epoch uint64) {
 	t := map[registry.OrgStatus]merkle.Type{registry.OrgActive: merkle.TypeActive, registry.OrgSuspended: merkle.TypeSuspended,

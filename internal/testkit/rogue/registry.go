@@ -4,6 +4,7 @@
 package rogue
 
 import (
+	"cmp"
 	"crypto/rand"
 	"crypto/sha256"
 	"maps"
@@ -84,6 +85,15 @@ func (r *Registry) Fork() *Registry {
 	return &f
 }
 
+// Restore returns the branch that goes on from a backup of r, under the next log.
+func (r *Registry) Restore(backup *Registry) *Registry {
+	f := backup.Fork()
+	f.Epoch = r.Epoch + 1
+	f.Origin = proof.Origin("rogue.example", Country, f.Epoch)
+	f.Skew = r.Skew
+	return f
+}
+
 // Key returns the key of the log, as a trust file has it.
 func (r *Registry) Key() string {
 	return Must(note.NewEd25519VerifierKey(r.Origin, r.LogKey.Public().Ed25519()))
@@ -131,12 +141,17 @@ func (r *Registry) enter(t merkle.Type, k merkle.Key, seq uint64, signed string)
 }
 
 func (r *Registry) operate(t merkle.Type, c registry.Content) registry.ID {
+	return r.operateBy(r.key, t, c)
+}
+
+func (r *Registry) operateBy(key jws.PrivateKey, t merkle.Type, c registry.Content) registry.ID {
 	if head := r.subjects[merkle.RecordKey(string(c.ID))].head; head != nil {
 		c.Prev = head.Name
 		c.Seq = head.Seq + 1
 	}
-	c.Iat = r.tick().Unix()
-	op := Must(c.Sign(r.key))
+	now := r.tick()
+	c.Iat = cmp.Or(c.Iat, now.Unix())
+	op := Must(c.Sign(key))
 	k := merkle.RecordKey(string(op.ID))
 	r.enter(t, k, op.Seq, op.Message().Compact())
 	s := r.subjects[k]

@@ -1,0 +1,166 @@
+package repair
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// Needs says in words what is lost, and must still be signed. It is zero if the record is as good as it was.
+type Needs struct {
+	Owner    string
+	Operator string // of the registry
+}
+
+// None reports whether nothing is needed.
+func (n Needs) None() bool { return n == Needs{} }
+
+func (n Needs) String() string { return strings.Trim(n.Owner+"; "+n.Operator, "; ") }
+
+// LacksHistory reports whether a record has a history that its proof leaves out, so that Check cannot tell who has signed.
+func LacksHistory(record *proof.Subject) bool {
+	return record.History() == nil && (record.Status() == registry.Active || record.Status() == registry.Deactivated)
+}
+
+// Check compares m with the same record in a later log of the same country. LacksHistory must be false for the record.
+func (m Mark) Check(record *proof.Subject) Needs {
+	was := m.Standing.Record()
+	switch {
+	case record.Extends(m.Opening):
+		return Needs{}
+	case record.Opening.Count == 0:
+		return Needs{Owner: "the whole record is lost: its owner must make a new one, or move it to this country again"}
+	case record.Status() == registry.Erased:
+		return m.checkErased(record)
+	case was == merkle.Erased:
+		return Needs{Owner: "it was erased, which is final: its owner must erase it again"}
+	}
+
+	var n Needs
+	if m.operation == (operationMark{}) || record.History() == nil {
+		n = m.checkCount(record)
+	} else {
+		n = Needs{Owner: m.checkOperations(record), Operator: m.checkStatus(record.History())}
+	}
+	if m.Standing.Organisation() == merkle.OrgRevoked && record.Standing() != registry.OrgRevoked {
+		n.Operator = "it was revoked, which is final: the registry's operator must revoke it again"
+	}
+	return n
+}
+
+// checkErased accepts an erasure that can have followed the marked entries. Who has signed it is erased too.
+func (m Mark) checkErased(record *proof.Subject) Needs {
+	const deactivateAndErase = 2
+	ended := m.Standing.Record() == merkle.Erased || m.Standing.Record() == merkle.Deactivated
+	if ended || record.Opening.Count >= m.Count+deactivateAndErase {
+		return Needs{}
+	}
+	return Needs{Owner: "it was erased without that change, perhaps by a key that its owner had removed"}
+}
+
+// checkCount is the rule for a reader who knows only the number of entries and the standing.
+func (m Mark) checkCount(record *proof.Subject) (n Needs) {
+	switch {
+	case m.Standing.Record() == merkle.Deactivated && record.Status() == registry.Active:
+		n.Owner = "its owner must deactivate it again"
+	case record.Opening.Count < m.Count:
+		n.Owner = m.fewer(record)
+	}
+
+	// The backup had fewer than m.Count entries, so a status at or after that place is new.
+	was := m.Standing.Organisation()
+	suspensionEnded := was == merkle.OrgSuspended && record.Standing() != registry.OrgSuspended
+	accredited := was == merkle.OrgPending && record.Standing() == registry.OrgActive
+	if (suspensionEnded || accredited) && record.LastStatusAt() < m.Count {
+		n.Operator = "the registry's operator must sign its status again"
+	}
+	return n
+}
+
+func (m Mark) fewer(record *proof.Subject) string {
+	return fmt.Sprintf("it has %d entries, and %d were proved before: the author of each lost change must sign it again",
+		record.Opening.Count, m.Count)
+}
+
+// checkOperations returns what the owner must do, or "".
+func (m Mark) checkOperations(record *proof.Subject) string {
+	var base *registry.Record // of the last operation that stands; that is the base of a recover too
+	confirm := false
+	for _, o := range record.History().Operations() {
+		op := o.Operation
+		if digestOf(op.Name) == m.operation.Name {
+			if lostMove := record.Standing() == "" && record.Opening.Count < m.Count; lostMove {
+				return m.fewer(record)
+			}
+			return ""
+		}
+		if o.Undone {
+			continue
+		}
+
+		// The time is the signed one, because an operator could log an earlier one of the lost operations again.
+		isNew := op.Iat > m.operation.Iat
+		if isNew && m.byOwner(op, base) {
+			return ""
+		}
+		if op.Record != nil {
+			base = op.Record
+			confirm = isNew && keysOf(base) == m.operation.Keys
+		}
+	}
+
+	after := stamp(m.operation.Iat)
+	switch act := m.lostEnd(); {
+	case act != "":
+		return fmt.Sprintf("its owner must sign the %s operation again, later than %s", act, after)
+	case confirm:
+		return "a key that was removed has signed the change again: its owner must sign once more, with a key that it has now"
+	}
+	return fmt.Sprintf("its owner must sign the change again, later than %s. "+
+		"If only a key that it removed can do that, the owner then signs once more, with the new key", after)
+}
+
+// byOwner reports whether the strongest key has signed op, or another key of the marked record with all keys as they were.
+func (m Mark) byOwner(op *registry.Operation, base *registry.Record) bool {
+	if digestOf(op.Signer) == m.operation.Strongest {
+		return true
+	}
+	if act := m.lostEnd(); act != "" && op.Act != act {
+		return false
+	}
+
+	for _, r := range []*registry.Record{base, op.Record} {
+		if r != nil && r.Entitled(op.Signer) && keysOf(r) == m.operation.Keys {
+			return true
+		}
+	}
+	return false
+}
+
+// lostEnd returns the marked act if it ended the record in this country, and otherwise "".
+func (m Mark) lostEnd() registry.Act {
+	switch {
+	case m.Standing.Record() == merkle.Deactivated:
+		return registry.Deactivate
+	case m.operation.Leaving:
+		return registry.Transfer
+	}
+	return ""
+}
+
+// checkStatus returns what the registry's operator must do, or "". A lower epoch would give the buyer of an organisation the
+// grants that its sale has ended.
+func (m Mark) checkStatus(history *registry.Replay) string {
+	now := statusOf(history)
+	if now == m.status || now.Iat > m.status.Iat && now.Epoch >= m.status.Epoch {
+		return ""
+	}
+	return fmt.Sprintf("the registry's operator must sign its status again, later than %s and with epoch %d or higher",
+		stamp(m.status.Iat), m.status.Epoch)
+}
+
+func stamp(iat int64) string { return time.Unix(iat, 0).UTC().Format(time.RFC3339) }

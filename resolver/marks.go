@@ -1,0 +1,144 @@
+package resolver
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"errors"
+
+	"github.com/dcann/dcann/internal/protocols/repair"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// This file refuses a record whose proved change a restore has lost, until the right party has signed it again. Package repair
+// has the rule. It needs a summary of the record, its mark, which is stored in Counts beside the record's count. The mark has
+// a value of its own, because earlier releases refuse a longer count.
+//
+// A mark is written before its count, so a crash leaves no count without one. A count can still be ahead of its mark: an
+// earlier release has written it, or a provider was proved without its history.
+
+// Mark returns a summary of what this resolver has proved of the record of a result, for Query.Since. It has at most 200 bytes,
+// and may be stored. The error is an *Error of kind CacheFailed.
+func (r *Resolver) Mark(of *Result) ([]byte, error) {
+	country, _ := proof.SplitOrigin(of.Proof.Origin)
+	s := r.store.forCountry(country, nil)
+	k := merkle.RecordKey(string(of.ID))
+	known, err := s.count(k)
+	if err != nil {
+		return nil, err
+	}
+
+	marks, err := s.marks(k, known)
+	if err != nil {
+		return nil, err
+	}
+	return append([]byte(country+" "), marks[len(marks)-1].Bytes()...), nil
+}
+
+// checkSince compares a proved record with Query.Since.
+func (l *lookup) checkSince(id registry.ID, a *proof.Answer, since []byte) error {
+	raw, here := bytes.CutPrefix(since, []byte(l.country+" "))
+	if !here {
+		return nil
+	}
+	mark, err := repair.Parse(raw)
+	if err != nil {
+		return errorf(CacheFailed, "Query.Since: %v", err)
+	}
+
+	if mark.Epoch >= a.Epoch {
+		return nil
+	}
+	return lostError(id, mark.Check(a.Record(id)))
+}
+
+// lostError returns nil if nothing is needed.
+func lostError(id registry.ID, needs repair.Needs) error {
+	if needs.None() {
+		return nil
+	}
+	e := errorf(Unverifiable, "a change of %s was proved, and the registry has lost it in a restore: %s", id, needs)
+	e.Lost = true
+	return e
+}
+
+func isLost(err error) bool { return err != nil && classify(err).Lost }
+
+// needs returns what a record of a later log than that of its count lacks.
+func (s countryStore) needs(record *proof.Subject, known count) (all repair.Needs, _ error) {
+	if record.Extends(known.Opening) {
+		return all, nil
+	}
+
+	marks, err := s.marks(record.Key, known)
+	for _, mark := range marks {
+		all = cmp.Or(all, mark.Check(record))
+	}
+	return all, err
+}
+
+// marks returns the stored mark of a record, if it has one, and then the mark of its count, if that is newer.
+func (s countryStore) marks(k merkle.Key, known count) ([]repair.Mark, error) {
+	counted := repair.Mark{Opening: known.Opening, Epoch: known.epoch}
+	key := s.markKey(k)
+	raw, err := s.Get(Counts, key)
+	if err != nil || raw == nil {
+		return []repair.Mark{counted}, cacheError(Counts, key, err)
+	}
+
+	stored, err := parseMark(raw)
+	if stored.Before(counted) && stored.Opening != counted.Opening {
+		return []repair.Mark{stored, counted}, cacheError(Counts, key, err)
+	}
+	return []repair.Mark{stored}, cacheError(Counts, key, err)
+}
+
+// saveMark stores the mark of a proved record. changed says that its count is about to change too.
+func (s countryStore) saveMark(record *proof.Subject, c proof.Checkpoint, changed bool) error {
+	// With only a create, nothing can be lost but the whole record, which its count shows.
+	if record.Opening.Count < 2 || repair.LacksHistory(record) {
+		return nil
+	}
+	key := s.markKey(record.Key)
+	mark := repair.MarkOf(record, c)
+	if changed {
+		return s.raiseMark(key, mark)
+	}
+
+	// An unchanged record needs a write if an earlier release has proved it, or if a recovery window has ended. It resolves
+	// even if that write fails, as on a full disk.
+	if old, _ := s.Get(Counts, key); !bytes.Equal(old, mark.Bytes()) {
+		_ = s.raiseMark(key, mark)
+	}
+	return nil
+}
+
+// raiseMark stores a mark, unless a concurrent call has stored a later one.
+func (s countryStore) raiseMark(key Key, mark repair.Mark) error {
+	var unreadable error
+	err := s.Update(Counts, key, func(old []byte) []byte {
+		var stored repair.Mark
+		if old != nil {
+			stored, unreadable = parseMark(old)
+		}
+		if unreadable != nil || mark.Before(stored) {
+			return old
+		}
+		return mark.Bytes()
+	})
+	return cacheError(Counts, key, cmp.Or(err, unreadable))
+}
+
+func parseMark(raw []byte) (repair.Mark, error) {
+	mark, err := repair.Parse(raw)
+	if errors.Is(err, repair.ErrDamaged) {
+		err = errDamaged
+	}
+	return mark, err
+}
+
+func (s countryStore) markKey(record merkle.Key) Key {
+	return sha256.Sum256(append(record[:], s.country+"\nmark"...))
+}

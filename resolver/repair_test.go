@@ -1,0 +1,333 @@
+package resolver
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/merkle"
+)
+
+// disaster is a record with three rotation keys, in a registry that will lose changes.
+type disaster struct {
+	*world
+	id                   registry.ID
+	sheet, laptop, phone jws.PrivateKey
+	record               *registry.Record // as its owner wants it
+	theft                registry.OpID
+	epoch                uint64 // of the organisation
+}
+
+func newDisaster(w *world, id registry.ID) *disaster {
+	d := &disaster{world: w, id: id, sheet: testkit.Key(), laptop: testkit.Key(), phone: testkit.Key(), epoch: 1}
+	d.record = w.Head(id).Record.Clone()
+	d.record.Rotation = rotationOf(d.sheet, d.laptop, d.phone)
+	w.Change(id, d.record)
+	return d
+}
+
+func rotationOf(keys ...jws.PrivateKey) (rotation []jws.Multikey) {
+	for _, key := range keys {
+		rotation = append(rotation, key.Public().Multikey())
+	}
+	return rotation
+}
+
+func (d *disaster) sign(key jws.PrivateKey, c registry.Content) {
+	d.pass(2 * time.Second)
+	c.ID = d.id
+	d.Submit(key, c)
+}
+
+func (d *disaster) update(key jws.PrivateKey) {
+	d.sign(key, registry.Content{Act: registry.Update, Record: d.record})
+}
+
+// touch signs the registry's record as it is.
+func (d *disaster) touch(key jws.PrivateKey) {
+	d.sign(key, registry.Content{Act: registry.Update, Record: d.Head(d.id).Record})
+}
+
+func (d *disaster) status(s registry.OrgStatus) {
+	d.pass(2 * time.Second)
+	d.Accredit(d.id, s, d.epoch)
+}
+
+func (d *disaster) steal() {
+	stolen := d.record.Clone()
+	stolen.Rotation = rotationOf(d.phone)
+	d.sign(d.phone, registry.Content{Act: registry.Update, Record: stolen})
+	d.theft = d.Head(d.id).Name
+}
+
+func (d *disaster) removePhone(key jws.PrivateKey) {
+	d.record.Rotation = rotationOf(d.sheet, d.laptop)
+	d.update(key)
+}
+
+// expect publishes, and checks whether the record is refused. For the provider, its customer's strand must agree.
+func (d *disaster) expect(refused bool) {
+	d.Helper()
+	d.pass(DefaultRefresh)
+	d.publish()
+	if d.id == d.Vault {
+		if got := d.resolves(d.Alice).Strands[0].Withheld; (got == registry.CountryUnverifiable) != refused {
+			d.Errorf("the customer's strand is withheld as %q: want refused = %v", got, refused)
+		}
+	}
+
+	_, err := d.resolver.Resolve(d.Context(), string(d.id))
+	if errors.Is(err, Gone) {
+		err = nil
+	}
+	if (err != nil) != refused || refused && !classify(err).Refusal().Lost {
+		d.Fatalf("got %v: want refused for a lost change = %v", err, refused)
+	}
+}
+
+// lostChanges has what a restore loses. Each change is n entries, which the key signs unless they are the operator's.
+var lostChanges = []struct {
+	name       string
+	ofProvider bool
+	before     func(*disaster) // is in the backup
+	change     func(d *disaster, key jws.PrivateKey, n int)
+	byOperator bool
+}{
+	{name: "key", change: func(d *disaster, key jws.PrivateKey, n int) { times(n, func() { d.removePhone(key) }) }},
+	{name: "strand", change: func(d *disaster, key jws.PrivateKey, n int) {
+		d.record.Strands = registry.PadStrands([]registry.Digest{d.Strand.Digest, registry.DigestOf([32]byte{1})})
+		times(n, func() { d.removePhone(key) })
+	}},
+	{name: "recovery", before: (*disaster).steal, change: func(d *disaster, key jws.PrivateKey, n int) {
+		d.record.Rotation = rotationOf(d.sheet, d.laptop)
+		d.sign(key, registry.Content{Act: registry.Recover, Undo: d.theft, Record: d.record})
+		times(n-1, func() { d.update(key) })
+	}},
+	{name: "deactivation", change: func(d *disaster, key jws.PrivateKey, n int) {
+		times(n-1, func() { d.removePhone(key) })
+		d.sign(key, registry.Content{Act: registry.Deactivate})
+	}},
+	{name: "endpoint", ofProvider: true, change: func(d *disaster, key jws.PrivateKey, n int) {
+		d.record.Endpoints[0].URL = "https://new.example/"
+		times(n, func() { d.removePhone(key) })
+	}},
+	{name: "suspension", ofProvider: true, byOperator: true, change: func(d *disaster, _ jws.PrivateKey, n int) {
+		times(n, func() { d.status(registry.OrgSuspended) })
+	}},
+	{name: "sale", ofProvider: true, byOperator: true, change: func(d *disaster, _ jws.PrivateKey, n int) {
+		d.epoch = 2
+		times(n, func() { d.status(registry.OrgActive) })
+	}},
+}
+
+func times(n int, do func()) {
+	for range n {
+		do()
+	}
+}
+
+// TestOnlyTheAuthorRepairsALostChange crosses what was lost with who signs next, and with how many entries. The owner of a
+// provider's record is the company. An operator can sign nothing in a passport.
+func TestOnlyTheAuthorRepairsALostChange(t *testing.T) {
+	t.Parallel()
+	const lostEntries = 3
+	for _, lost := range lostChanges {
+		signers := []string{"owner's first key", "owner's other key", "removed key"}
+		if lost.ofProvider {
+			signers = []string{"company's first key", "company's other key", "removed key", "operator"}
+		}
+
+		for who, signer := range signers {
+			for n, amount := range map[int]string{lostEntries - 1: "fewer", lostEntries: "as many", lostEntries + 1: "more"} {
+				t.Run(fmt.Sprintf("%s/%s/%s", lost.name, signer, amount), func(t *testing.T) {
+					w := newWorld(t, NewMemory(100))
+					id := w.Alice
+					if lost.ofProvider {
+						id = w.Vault
+					}
+					d := newDisaster(w, id)
+					if lost.before != nil {
+						lost.before(d)
+					}
+
+					backup := d.Fork()
+					lost.change(d, d.laptop, lostEntries)
+					d.expect(false)
+					d.restore(backup)
+
+					key := []jws.PrivateKey{d.sheet, d.laptop, d.phone, {}}[who]
+					isAuthor := signer != "removed key" && (signer == "operator") == lost.byOperator
+					switch {
+					case isAuthor:
+						lost.change(d, key, n)
+					case signer == "operator":
+						times(n, func() { d.status(registry.OrgActive) })
+					default:
+						times(n, func() { d.touch(key) })
+					}
+					d.expect(!isAuthor)
+
+					if !isAuthor {
+						lost.change(d, d.laptop, 2)
+					}
+					d.restart()
+					d.expect(false)
+				})
+			}
+		}
+	}
+}
+
+func TestRepairSpecialCases(t *testing.T) {
+	t.Parallel()
+	for name, story := range map[string]func(d *disaster, lose func()){
+		"a replaced first key needs the new one's signature": func(d *disaster, lose func()) {
+			next := testkit.Key()
+			d.record.Rotation = rotationOf(next)
+			d.update(d.sheet)
+			lose()
+			d.update(d.sheet)
+			d.expect(true)
+			d.fails(d.id, Unverifiable, "must sign once more, with a key that it has now")
+			d.update(next)
+		},
+		"the resolver last saw the thief's record": func(d *disaster, lose func()) {
+			d.steal()
+			lose()
+			d.touch(d.phone)
+			d.expect(true)
+			d.removePhone(d.sheet)
+		},
+		"a remaining key leaves the stolen one in": func(d *disaster, lose func()) {
+			d.removePhone(d.sheet)
+			lose()
+			d.touch(d.laptop)
+			d.expect(true)
+			d.removePhone(d.laptop)
+		},
+		"a weak key does not end a lost deactivation": func(d *disaster, lose func()) {
+			d.sign(d.sheet, registry.Content{Act: registry.Deactivate})
+			lose()
+			d.touch(d.phone)
+			d.expect(true)
+			d.touch(d.sheet)
+		},
+		"an earlier lost operation is logged again": func(d *disaster, lose func()) {
+			d.touch(d.sheet)
+			earlier := d.Head(d.id)
+			d.removePhone(d.sheet)
+			lose()
+			d.Submit(d.sheet, earlier.Content)
+			d.expect(true)
+			d.removePhone(d.laptop)
+		},
+		"a second restore loses the repair": func(d *disaster, lose func()) {
+			for range 2 {
+				d.removePhone(d.laptop)
+				lose()
+			}
+			d.touch(d.phone)
+			d.expect(true)
+			d.removePhone(d.laptop)
+		},
+		"an erasure is final": func(d *disaster, lose func()) {
+			d.sign(d.sheet, registry.Content{Act: registry.Deactivate})
+			d.Erase()
+			lose()
+			times(3, func() { d.touch(d.sheet) })
+			d.expect(true)
+			d.Erase()
+		},
+		"a lookup gives an earlier release's count its mark": func(d *disaster, lose func()) {
+			d.removePhone(d.sheet)
+			d.expect(false)
+			d.dropMark()
+			lose()
+			d.touch(d.phone)
+			d.expect(true)
+			d.removePhone(d.laptop)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withEachCache(t, func(w *world) {
+				d := newDisaster(w, w.Alice)
+				backup := d.Fork()
+				story(d, func() {
+					d.expect(false)
+					d.restore(backup)
+					d.expect(true)
+				})
+				d.expect(false)
+			})
+		})
+	}
+}
+
+// dropMark leaves the cache as an earlier release writes it.
+func (d *disaster) dropMark() {
+	s := d.resolver.store.forCountry(rogue.Country, nil)
+	rogue.Must(0, s.Update(Counts, s.markKey(merkle.RecordKey(string(d.id))), func([]byte) []byte { return nil }))
+}
+
+func TestSuspensionInAnEarlierCacheOutlastsARestore(t *testing.T) {
+	withEachCache(t, func(w *world) {
+		d := newDisaster(w, w.Vault)
+		backup := d.Fork()
+		d.status(registry.OrgSuspended)
+		d.expect(false)
+		d.dropMark()
+		d.restore(backup)
+
+		times(2, func() { d.touch(d.sheet) })
+		d.expect(true)
+		d.status(registry.OrgActive)
+		d.touch(d.sheet)
+		d.expect(false)
+	})
+}
+
+func TestLostSaleNeedsItsEpochAfterARestore(t *testing.T) {
+	withEachCache(t, func(w *world) {
+		d := newDisaster(w, w.Vault)
+		backup := d.Fork()
+		d.Accredit(d.id, registry.OrgActive, 2)
+		d.expect(false)
+		d.restore(backup)
+
+		d.status(registry.OrgActive)
+		d.expect(true)
+		d.fails(d.id, Unverifiable, "with epoch 2 or higher")
+	})
+}
+
+func TestRestoreWithoutLossAcceptsAnyKey(t *testing.T) {
+	withEachCache(t, func(w *world) {
+		d := newDisaster(w, w.Vault)
+		d.expect(false)
+		d.restore(d.Fork())
+		d.steal()
+		d.expect(false)
+	})
+}
+
+func TestDamagedMarkIsReportedAfterARestore(t *testing.T) {
+	withEachCache(t, func(w *world) {
+		backup := w.Fork()
+		newDisaster(w, w.Alice).expect(false)
+		w.restore(backup)
+
+		s := w.resolver.store.forCountry(rogue.Country, nil)
+		rogue.Must(0, s.Update(Counts, s.markKey(merkle.RecordKey(string(w.Alice))), func(old []byte) []byte {
+			damaged := slices.Clone(old)
+			damaged[60] ^= 1
+			return damaged
+		}))
+		w.fails(w.Alice, CacheFailed, "damaged")
+	})
+}
