@@ -125,6 +125,11 @@ var clockActs = acts{
 		p, id := withKeyFiles(w.t, w.address)
 		return p.act("passport", "check", id).so(func() bool { return textOf(p.keptProof(id)) != "" })
 	},
+	"passport repair": func(w *proxied) act {
+		p, id := withKeyFiles(w.t, w.address)
+		p.must("passport", "check", id)
+		return p.act("passport", "repair", "--key", p.file("safe"), id)
+	},
 	"passport create": func(w *proxied) act {
 		p := newPerson(w.t, w.address, "safe")
 		return p.act("passport", "create", "--rotation", p.file("safe")).thenPrints("did:dcann:", "passport", "list")

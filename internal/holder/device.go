@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/holder/inventory"
+	"github.com/dcann/dcann/internal/plumbing/fact"
 	"github.com/dcann/dcann/internal/plumbing/skew"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -58,6 +59,8 @@ type Device struct {
 	// Revoking says that the command takes permissions back. That is always safe, so a proof that fails only on its age is
 	// enough to find a vault. Such a proof is not saved, and nothing can be granted with it.
 	Revoking bool
+
+	replacesKeys bool // a recovery removes all other devices, so it may build on a history that a restore has cut
 }
 
 // ErrDeclined says that the person has answered no.
@@ -142,6 +145,9 @@ func (dev *Device) history(ctx context.Context) (*registry.Replay, error) {
 		home = next
 		history, err = dev.Wallet.History(ctx, home, dev.Owner.Passport)
 	}
+	if dev.replacesKeys && isLoss(err) {
+		err = nil
+	}
 	if err != nil || home == dev.Client {
 		return history, err
 	}
@@ -156,10 +162,16 @@ func (dev *Device) history(ctx context.Context) (*registry.Replay, error) {
 	return history, nil
 }
 
-// keptOperations returns the operations in the kept proof of id, if cause is that its registry is out of reach.
+// isLoss reports whether err says that a restore has lost changes of a record.
+func isLoss(err error) bool {
+	return errors.Is(err, fact.ChangesLost) || errors.Is(err, fact.LostForGood)
+}
+
+// keptOperations returns the operations in the kept proof of id, if cause is that its registry is out of reach, or has
+// lost them.
 func (dev *Device) keptOperations(id registry.ID, cause error) (all []registry.Accepted) {
 	if !errors.Is(cause, registry.Unavailable) && !errors.Is(cause, registry.Suspended) &&
-		!errors.Is(cause, registry.Misdirected) {
+		!errors.Is(cause, registry.Misdirected) && !isLoss(cause) {
 		return nil
 	}
 

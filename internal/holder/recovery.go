@@ -71,6 +71,7 @@ func (dev *Device) Recover(ctx context.Context, r Claim) (*Passport, Recovered, 
 			dev.Wallet.Dir, dev.Owner.Passport))
 	}
 	dev.Owner.Passport = r.Passport
+	dev.replacesKeys = !r.KeepKeys
 	p := newPassport(&record{device: dev})
 	done, err := p.Recovery.claim(ctx, r)
 	if err != nil {
@@ -112,7 +113,9 @@ func (re *Recovery) claim(ctx context.Context, r Claim) (done Recovered, err err
 		return done, err
 	}
 
-	if t, err := re.device.Wallet.Prove(ctx, re.device.Client, r.Passport); err == nil {
+	// If a restore has lost strands, the old proof must stay for their repair.
+	t, err := re.device.Wallet.Prove(ctx, re.device.Client, r.Passport)
+	if err == nil && (t.Loss == nil || !t.Loss.Repairable()) {
 		_ = (&wallet.Wallet{Dir: re.device.Wallet.Dir}).Accept(t) // she has just reviewed the history
 	}
 	if err := re.record.findStrands(ctx); err != nil {

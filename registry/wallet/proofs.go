@@ -170,16 +170,10 @@ func (k Kept) Review(today *proof.Bundle, record *proof.Subject) (news News, err
 		return news, nil
 	}
 
-	known := make(map[string]bool)
+	news.Operations = k.unknownIn(record.History())
 	missing := maps.Clone(k.Since)
-	for _, e := range k.Proof.Record.Entries {
-		known[e.JWS] = true
-	}
 	for _, o := range record.History().Operations() {
 		delete(missing, o.Operation.Name)
-		if !o.Undone && k.Since[o.Operation.Name] == "" && !known[o.Operation.Message().Compact()] {
-			news.Operations = append(news.Operations, o)
-		}
 	}
 
 	if len(missing) > 0 {
@@ -187,6 +181,20 @@ func (k Kept) Review(today *proof.Bundle, record *proof.Subject) (news News, err
 			"which the registry has acknowledged or proved before", slices.Sorted(maps.Keys(missing)))
 	}
 	return news, nil
+}
+
+// unknownIn returns the operations that stand in a history, and that the wallet has neither made nor kept. history may be nil.
+func (k Kept) unknownIn(history *registry.Replay) (unknown []registry.Accepted) {
+	known := make(map[string]bool)
+	for _, e := range k.Proof.Record.Entries {
+		known[e.JWS] = true
+	}
+	for _, o := range operationsOf(history) {
+		if !o.Undone && k.Since[o.Operation.Name] == "" && !known[o.Operation.Message().Compact()] {
+			unknown = append(unknown, o)
+		}
+	}
+	return unknown
 }
 
 // Compare compares a verified proof of a record with a later one. Both have the whole history. The

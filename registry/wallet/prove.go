@@ -22,6 +22,9 @@ type Proved struct {
 	Kept   Kept // what the wallet knew before
 	News   News
 
+	// Loss is set if a restore of the registry has lost a part of Kept. Until that is signed again, Prove also returns an error.
+	Loss *Loss
+
 	// Untimely says why the proof is too old or too new by this machine's clock. Accept and KeepKnown refuse such a proof.
 	Untimely error
 
@@ -29,15 +32,21 @@ type Proved struct {
 	trust Trusted
 }
 
-// Accept keeps a proof in the place of the earlier one. Its news count as known from then on.
+// Accept keeps a proof in the place of the earlier one. Its news count as known from then on. After a Loss, the
+// earlier proof stays in the directory proofs/lost.
 func (w *Wallet) Accept(t Proved) error {
 	w.sayNews(t)
 	return w.keep(t)
 }
 
 // KeepKnown keeps a proof unless it has news. Then the old proof stays, so that each check tells of them again,
-// and the error's kind is Conflict, or Gone for an erasure.
+// and the error's kind is Conflict, or Gone for an erasure. It is Unverifiable while a Loss is not repaired.
 func (w *Wallet) KeepKnown(t Proved) error {
+	if err := t.Loss.unfinished(); err != nil {
+		w.sayNews(t)
+		return err
+	}
+
 	switch w.sayNews(t); {
 	case t.News.Erasure:
 		return fact.ErasedElsewhere.Of(registry.Errorf(registry.Gone, "the record was erased, but not by this wallet"))
@@ -54,6 +63,12 @@ func (w *Wallet) keep(t Proved) error {
 	}
 	if w.Dir == "" {
 		return nil
+	}
+
+	if t.Loss != nil {
+		if err := w.Dir.setAside(t.Bundle.Record.ID, t.Kept.Proof.Seal.Epoch); err != nil {
+			return err
+		}
 	}
 	return w.Dir.KeepProof(t.Bundle.Record.ID, t.Kept, t.pages, t.trust.Text)
 }
@@ -146,6 +161,14 @@ func (w *Wallet) review(ctx context.Context, c *client.Client, id registry.ID, t
 		return t, err
 	}
 
+	if err != nil {
+		t.Loss = w.lossIn(id, t)
+	}
+	if t.Loss != nil {
+		t.News = News{Operations: t.Kept.unknownIn(t.Loss.Now)}
+		return t, t.Loss.refusal()
+	}
+
 	for _, o := range t.News.Operations {
 		_ = w.Dir.NoteSeen(o.Operation) // a full disk must not keep the news from the user
 	}
@@ -163,7 +186,8 @@ func (w *Wallet) withEvidence(id registry.ID, err error) error {
 }
 
 // History fetches and verifies the history of a record, on which an operation is to be signed. The history
-// must have what the wallet has seen proved: the error's kind is Unverifiable if it does not.
+// must have what the wallet has seen proved: the error's kind is Unverifiable if it does not, unless a restore has lost
+// that, and the owner has signed since.
 func (w *Wallet) History(ctx context.Context, c *client.Client, id registry.ID) (*registry.Replay, error) {
 	var kept Kept
 	if w.Dir != "" {
@@ -173,7 +197,21 @@ func (w *Wallet) History(ctx context.Context, c *client.Client, id registry.ID) 
 	if err != nil {
 		return nil, err
 	}
-	return history, w.withEvidence(id, kept.CheckHistory(history))
+	lacking := kept.CheckHistory(history)
+	if lacking == nil {
+		return history, nil
+	}
+
+	t, err := w.Prove(ctx, c, id)
+	switch {
+	case errors.Is(err, fact.ProofUntrusted): // as after a restore, with the old trust file
+		return history, fmt.Errorf("%w, and %w", lacking, err)
+	case t.Loss == nil:
+		return history, w.withEvidence(id, lacking)
+	case t.Loss.needs.Owner != "":
+		return history, err
+	}
+	return history, Kept{Proof: t.Bundle}.CheckHistory(history)
 }
 
 // checkGrowth checks that the log has only grown since the kept proof. After a restore there is another log,

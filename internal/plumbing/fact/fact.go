@@ -30,6 +30,9 @@ const (
 	ProofUntrusted   Fact = "proof-untrusted"
 	ProofLate        Fact = "proof-late"        // record
 	HistoryRewritten Fact = "history-rewritten" // record
+	ChangesLost      Fact = "changes-lost"      // "passport" or "org", record
+	LostForGood      Fact = "lost-for-good"     // the same; the wallet cannot sign the loss again
+	RepairKey        Fact = "repair-key"
 	Emigrated        Fact = "emigrated"
 	TransferUndone   Fact = "transfer-undone"  // passport
 	TransferPending  Fact = "transfer-pending" // country

@@ -25,7 +25,8 @@ func NewOrgCommand(s *cli.Session) *cobra.Command {
 operator has checked its identity, with dcann org accredit or on the page of dcann org desk.`,
 		newShowCommand(s), newListCommand(s), recordcmd.NewHistoryCommand(s, "org"), recordcmd.NewCheckCommand(s, "org"),
 		newQueueCommand(s), newDeskCommand(s), newRecheckCommand(s))
-	group.AddCommand(cli.Writing(newCreateCommand(s), newUpdateCommand(s), newAccreditCommand(s), newStatusCommand(s), deactivate)...)
+	group.AddCommand(cli.Writing(newCreateCommand(s), newUpdateCommand(s), newAccreditCommand(s), newStatusCommand(s), deactivate,
+		recordcmd.NewRepairCommand(s, "org"))...)
 	return group
 }
 

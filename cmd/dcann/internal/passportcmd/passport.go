@@ -20,7 +20,7 @@ at a terminal. Without a terminal, or with both --key and the identifier, it onl
 		recordcmd.OptionalDID(recordcmd.NewHistoryCommand(s, "passport")),
 		recordcmd.OptionalDID(recordcmd.NewCheckCommand(s, "passport")))
 	c.AddCommand(cli.Writing(newCreateCommand(s), newUpdateCommand(s), newRotateCommand(s), newRecoverCommand(s),
-		newDeactivateCommand(s), newEraseCommand(s))...)
+		newDeactivateCommand(s), newEraseCommand(s), recordcmd.NewRepairCommand(s, "passport"))...)
 	return c
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wallet"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -69,7 +70,7 @@ The exit code is 0 if all is as the wallet knows it, and 1 if not.`,
 	}
 
 	f := c.Flags()
-	f.BoolVar(&opts.accept, "accept", false, "confirm that you made all changes that the wallet does not know")
+	f.BoolVar(&opts.accept, "accept", false, "confirm that you made all changes that the wallet does not know, and give up those that a restore has lost")
 	f.StringSliceVar(&opts.mine, "mine", nil, "confirm that you made these `operations`; others are still reported")
 	f.StringVar(&opts.hook, "hook", "", "`program` that tells you of a change, or of checks that fail")
 	f.BoolVar(&opts.tryHook, "try-hook", false, "also run the hook with a message for a test")
@@ -112,10 +113,12 @@ func (k *checker) check(ctx context.Context) error {
 
 	w := signing.Wallet(k.session)
 	t, err := w.Prove(ctx, c, k.id)
-	if err != nil {
+	if t.Loss != nil { // KeepKnown repeats the error, after the news
+		sayLoss(ctx, k.session, c, t)
+	} else if err != nil {
 		return err
 	}
-	if t.Answer.Record(k.id).Status() == "" {
+	if t.Answer.Record(k.id).Status() == "" && t.Loss == nil {
 		return registry.Errorf(registry.NotFound, "the log %s proves that %s does not exist", t.Answer.Origin, k.id)
 	}
 	if err := k.claim(&t); err != nil {
@@ -173,7 +176,7 @@ func (k *checker) sayNews(ctx context.Context, c *client.Client, t wallet.Proved
 	if t.News.Erasure {
 		k.session.Say("%s has a change that is new to this wallet: the record was erased, which cannot be undone", k.id)
 	} else {
-		inv = signing.Inventory(ctx, k.session, c, t.Answer.Record(k.id).History(), publicStrands(t)...)
+		inv = signing.Inventory(ctx, k.session, c, t.Answer.Record(k.id).History(), publicStrands(t.Bundle)...)
 		_ = signing.FetchGranted(ctx, k.session, c, inv, "") // fails only for --key
 	}
 
@@ -192,8 +195,8 @@ func (k *checker) sayNews(ctx context.Context, c *client.Client, t wallet.Proved
 	k.news = &news
 }
 
-func publicStrands(t wallet.Proved) (list []registry.Disclosure) {
-	for _, s := range t.Bundle.Strands {
+func publicStrands(b *proof.Bundle) (list []registry.Disclosure) {
+	for _, s := range b.Strands {
 		if d, err := registry.ParseDisclosure(s.Disclosure); err == nil {
 			list = append(list, d)
 		}

@@ -1,0 +1,127 @@
+package wallet
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/internal/protocols/repair"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// Loss is what a restore of a registry has taken from a record that the wallet keeps a proof of.
+type Loss struct {
+	// Before is the history in the kept proof, and Now that in today's. Either is nil for an erased or absent record.
+	Before, Now *registry.Replay
+
+	Operations []registry.Accepted // of Before, which Now lacks
+	Unsaved    []registry.OpID     // later operations that Now lacks, of which the wallet has only the names
+
+	id      registry.ID
+	kept    Kept
+	strands []registry.Disclosure // that the wallet knows, past ones too
+	needs   repair.Needs
+}
+
+// lossIn compares a proof with the kept one. It returns nil unless a restore lies between the two. It also does so if the kept
+// proof does not verify, which then cannot be signed again.
+func (w *Wallet) lossIn(id registry.ID, t Proved) *Loss {
+	kept := t.Kept.Proof
+	if kept == nil || kept.Country() != t.Bundle.Country() || kept.Seal.Epoch >= t.Answer.Epoch {
+		return nil
+	}
+	trust, err := w.Dir.pinned(id)
+	if err != nil {
+		return nil
+	}
+	before, err := proof.VerifyAt(t.Kept.Home, kept, trust.Trust, nil, kept.Seal.Time.Time())
+	if err != nil {
+		return nil
+	}
+
+	l := &Loss{Before: before.Record(id).History(), Now: t.Answer.Record(id).History(), id: id, kept: t.Kept}
+	l.needs = repair.MarkOf(before.Record(id), before.Checkpoint).Check(t.Answer.Record(id))
+	l.strands, _ = w.Dir.Strands(id) // a damaged file must not keep a stolen key in the record
+	for _, s := range before.Strands {
+		l.strands = append(l.strands, s.Disclosure)
+	}
+
+	present := map[registry.OpID]bool{}
+	for _, o := range operationsOf(l.Now) {
+		present[o.Operation.Name] = true
+	}
+	unsaved := maps.Clone(t.Kept.Since)
+	for _, o := range operationsOf(l.Before) {
+		delete(unsaved, o.Operation.Name)
+		if !present[o.Operation.Name] {
+			l.Operations = append(l.Operations, o)
+		}
+	}
+	l.Unsaved = slices.DeleteFunc(slices.Sorted(maps.Keys(unsaved)), func(op registry.OpID) bool { return present[op] })
+	return l
+}
+
+func operationsOf(history *registry.Replay) []registry.Accepted {
+	if history == nil {
+		return nil
+	}
+	return history.Operations()
+}
+
+// refusal returns why a reader who has seen the lost changes refuses the record, or nil.
+func (l *Loss) refusal() error {
+	switch {
+	case len(l.Unsaved) > 0:
+		return l.errorf(fact.LostForGood, "this wallet has no copy of the operations %v, which must be made again", l.Unsaved)
+	case l.needs.None():
+		return nil
+	case l.needs.Owner == "" || l.Before == nil || l.Now == nil:
+		return l.errorf(fact.LostForGood, "%s", l.needs)
+	}
+	return l.errorf(fact.ChangesLost, "%s", l.needs)
+}
+
+// unfinished is refusal, and also fails if the owner has signed since without repeating all that was lost. l may be nil.
+func (l *Loss) unfinished() error {
+	if l == nil {
+		return nil
+	}
+	if err := l.refusal(); err != nil || !l.Repairable() {
+		return err
+	}
+	return l.errorf(fact.ChangesLost, "some of them are not signed again yet")
+}
+
+func (l *Loss) errorf(f fact.Fact, format string, args ...any) error {
+	noun := "passport"
+	if l.Before != nil && l.Before.Lineage().Kind == registry.Organisation {
+		noun = "org"
+	}
+	return f.Of(registry.Errorf(registry.Unverifiable, "the registry was restored from a backup, and has lost changes of %s: %s",
+		l.id, fmt.Sprintf(format, args...)), noun, l.id)
+}
+
+// setAside copies the kept proof of a record and its trust file to proofs/lost, as evidence of what the log of this epoch had.
+func (d Dir) setAside(id registry.ID, epoch uint64) error {
+	bundle, trust := d.ProofFiles(id)
+	dir := filepath.Join(filepath.Dir(bundle), "lost")
+	if err := durable.MakeDir(dir, 0o700); err != nil {
+		return err
+	}
+
+	for _, file := range []string{trust, bundle} {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			return err
+		}
+		if err := durable.Replace(filepath.Join(dir, fmt.Sprintf("%d-%s", epoch, filepath.Base(file))), text, 0o600); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,155 @@
+package wallet
+
+import (
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// Repairable reports whether Repair has something to sign. It has not if the wallet lacks a lost operation: signing the others
+// could make readers accept a key which that one has removed.
+func (l *Loss) Repairable() bool {
+	if len(l.Operations) == 0 || len(l.Unsaved) > 0 || l.Now == nil {
+		return false
+	}
+	return l.needs.Owner != "" || !sameRecord(l.wanted(), l.Now.InForce()) || l.end() != nil
+}
+
+// Repair returns the next operation that brings the lost changes back, and the time to sign it with. Send it, prove the record
+// again, and repeat that while the new Loss is Repairable: a lost deactivation or move may take two operations.
+//
+// If it can, the operation undoes what others have signed since the restore. The error's kind is Forbidden if another key
+// must sign.
+func (l *Loss) Repair(key jws.Signer, now time.Time) (d *Draft, iat time.Time, err error) {
+	if !l.Repairable() {
+		return nil, now, registry.Errorf(registry.Conflict, "this wallet has nothing to sign again in %s", l.id)
+	}
+	undo, err := l.firstUnwanted(key, now)
+	if err != nil {
+		return nil, now, err
+	}
+
+	wanted := l.wanted()
+	switch {
+	case undo != "":
+		if d, err = Recover(l.Now, undo); err != nil {
+			return nil, now, err
+		}
+	case !l.Now.InForce().Entitled(key.Public().Multikey()):
+		return nil, now, l.wrongKey(wanted)
+	case sameRecord(wanted, l.Now.InForce()) && l.end() != nil:
+		d = l.end()
+	default:
+		d = Update(l.Now)
+	}
+
+	if d.Record != nil {
+		d.Disclosures = l.disclosures(without(wanted.Strands, l.Now.InForce().Strands))
+		d.Record = wanted
+	}
+
+	// Readers take only an operation that is dated after the lost ones, whose signer's clock may have been ahead.
+	latest := now.Unix()
+	for _, o := range l.Before.Operations() {
+		latest = max(latest, o.Operation.Iat+1)
+	}
+	return d, time.Unix(latest, 0), nil
+}
+
+func (l *Loss) wrongKey(wanted *registry.Record) error {
+	if sameRecord(wanted, l.Now.InForce()) {
+		return fact.RepairKey.Of(registry.Errorf(registry.Forbidden, "the lost changes are back, and have removed this key. "+
+			"Resolvers accept them once one of the keys %v has signed too", wanted.Rotation))
+	}
+	return fact.RepairKey.Of(registry.Errorf(registry.Forbidden, "this key cannot change the restored record: expected one of %v, "+
+		"or a key that can undo its last changes", l.Now.InForce().Rotation))
+}
+
+// firstUnwanted returns the first operation that key can undo and that the owner had undone, or has not seen. It may be "".
+func (l *Loss) firstUnwanted(key jws.Signer, now time.Time) (registry.OpID, error) {
+	if l.needs.Owner == "" { // the owner has signed since, and has decided about them
+		return "", nil
+	}
+
+	able, err := Undoable(l.Now, key, now)
+	before := l.Before.Operations()
+	for _, s := range able {
+		stood := s.Seq < uint64(len(before)) && before[s.Seq].Operation.Name == s.Op && !before[s.Seq].Undone
+		if !stood && l.kept.Since[s.Op] == "" {
+			return s.Op, nil
+		}
+	}
+	return "", err
+}
+
+// wanted returns the record that the repair ends with. That is the kept one, unless the owner has signed since, as in a recovery
+// with new keys. Today's record then only loses the keys that the lost operations removed, and gets their changes of strands.
+func (l *Loss) wanted() *registry.Record {
+	kept := l.Before.InForce()
+	if l.needs.Owner != "" {
+		return kept.Clone()
+	}
+
+	var backup *registry.Record
+	for _, o := range l.Before.Operations()[:l.Operations[0].Operation.Seq] {
+		if o.Operation.Record != nil {
+			backup = o.Operation.Record
+		}
+	}
+
+	r := l.Now.InForce().Clone()
+	if rotation := without(r.Rotation, without(backup.Rotation, kept.Rotation)); len(rotation) > 0 {
+		r.Rotation = rotation
+	}
+	r.Keys = slices.DeleteFunc(r.Keys, func(k registry.Key) bool { return listsKey(backup, k.Key) && !listsKey(kept, k.Key) })
+
+	repeated := func(o registry.Accepted) bool {
+		return o.Operation.Record != nil && slices.Equal(o.Operation.Record.Strands, kept.Strands)
+	}
+	if !slices.ContainsFunc(l.Now.Operations()[l.Operations[0].Operation.Seq:], repeated) {
+		r.Strands = without(r.Strands, without(backup.Strands, kept.Strands))
+		r.Strands = append(r.Strands, without(kept.Strands, backup.Strands)...)
+		slices.Sort(r.Strands)
+		r.Strands = slices.Compact(r.Strands)
+	}
+	return r
+}
+
+// end returns the draft that repeats a lost deactivation or move, or nil.
+func (l *Loss) end() *Draft {
+	before := l.Before.Lineage()
+	switch now := l.Now.Lineage(); {
+	case now.Status != registry.Active || now.Leaving():
+		return nil
+	case before.Status == registry.Deactivated:
+		return Deactivate(l.Now)
+	case before.Leaving():
+		return Transfer(l.Now, before.LastMove().To)
+	}
+	return nil
+}
+
+// disclosures returns the known strands among some digests. The others are decoys.
+func (l *Loss) disclosures(digests []registry.Digest) (found []registry.Disclosure) {
+	for _, digest := range digests {
+		if i := slices.IndexFunc(l.strands, func(d registry.Disclosure) bool { return d.Digest == digest }); i >= 0 {
+			found = append(found, l.strands[i])
+		}
+	}
+	return found
+}
+
+func sameRecord(a, b *registry.Record) bool { return reflect.DeepEqual(a.Clone(), b.Clone()) }
+
+func listsKey(r *registry.Record, key jws.Multikey) bool {
+	return slices.ContainsFunc(r.Keys, func(k registry.Key) bool { return k.Key == key })
+}
+
+// without returns the elements of a that b lacks.
+func without[T comparable](a, b []T) []T {
+	return slices.DeleteFunc(slices.Clone(a), func(v T) bool { return slices.Contains(b, v) })
+}
