@@ -247,6 +247,8 @@ export interface Problem {
   head?: string
   country?: string
   retryAfter?: number
+  /** From a resolver: a restore has lost a change that it had proved. */
+  lost?: boolean
 }
 export interface RequestOptions {
   signal?: AbortSignal
@@ -310,4 +312,5 @@ export class RegistryError extends Error implements Problem {
   head?: string
   country?: string
   retryAfter?: number
+  lost?: boolean
 }

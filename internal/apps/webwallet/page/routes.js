@@ -71,6 +71,7 @@ export const routes = [
   { hash: /^#\/first-vault$/, load: () => import('./screens/first-vault.js') },
   { hash: /^#\/(recover|add-device)$/, access: 'public', load: () => import('./screens/recover.js') },
   { hash: /^#\/safety$/, tab: 'safety', access: 'any-state', load: () => import('./screens/safety.js') },
+  { hash: /^#\/repair$/, tab: 'safety', access: 'any-state', load: () => import('./screens/repair.js') },
   { hash: /^#\/history$/, tab: 'safety', access: 'any-state', load: () => import('./screens/history.js') },
   { hash: /^#\/move-country$/, tab: 'safety', access: 'any-state', load: () => import('./screens/move-country.js') },
   { hash: /^#\/leave$/, tab: 'safety', access: 'any-state', load: () => import('./screens/leave.js') },

@@ -6,7 +6,10 @@ import { Store } from './store.js'
 /** @import { Change, Operation, Passport as PassportRecord, Proved } from '../../../../../registry/client/js/index.js' */
 /** @import { Host } from './host.js' */
 
-/** @typedef {Proved & { record: PassportRecord, closed: boolean, recoveryWindowSeconds: number }} Passport */
+/**
+ * refused: the host's resolver has seen a change that a restore has lost, and waits until she has signed it again.
+ * @typedef {Proved & { record: PassportRecord, closed: boolean, recoveryWindowSeconds: number, refused?: boolean }} Passport
+ */
 
 const patience = 12_000 // for one node, in ms
 const proofPatience = 60_000
@@ -15,17 +18,19 @@ const proofPatience = 60_000
 export const refused = (error, ...kinds) => error instanceof RegistryError && kinds.includes(error.kind ?? '')
 
 /**
- * What the host's resolver has proved of a passport, or undefined if it cannot tell now.
+ * What the host's resolver has proved of a passport. proved is absent if it cannot tell now, or if a restore has lost a change.
  * @param {Host} host
  * @param {string} id
  * @param {boolean} [fresh] passes its cache
  */
-export async function provedRecord(host, id, fresh) {
+export async function askHost(host, id, fresh) {
   try {
-    return await host.resolver.record(id, { consistency: fresh ? 'linearizable' : undefined, signal: AbortSignal.timeout(5000) })
+    const consistency = fresh ? 'linearizable' : undefined
+    return { proved: await host.resolver.record(id, { consistency, signal: AbortSignal.timeout(5000) }), lost: false }
   } catch (error) {
-    if (refused(error, 'unverifiable')) throw new Problem('error.unverifiable', {}, { cause: error })
-    return undefined
+    const lost = error instanceof RegistryError && error.lost === true
+    if (refused(error, 'unverifiable') && !lost) throw new Problem('error.unverifiable', {}, { cause: error })
+    return { lost }
   }
 }
 
@@ -36,8 +41,8 @@ export async function provedRecord(host, id, fresh) {
  * @returns {Promise<Passport>}
  */
 export async function readPassport(host, id) {
-  const proved = await provedRecord(host, id)
-  const seen = [proved?.proof?.origin.slice(-2), new Store(id).get('passport')?.country]
+  let answer = await askHost(host, id)
+  const seen = [answer.proved?.proof?.origin.slice(-2), new Store(id).get('passport')?.country]
   const country = seen.find((code) => host.countries.some((c) => c.code === code))
   let passport
   try {
@@ -50,10 +55,11 @@ export async function readPassport(host, id) {
     if (cause instanceof Problem || cause instanceof RegistryError || isOutage(cause)) throw cause
     throw new Problem('error.unverifiable', {}, { cause })
   }
-  const has = (/** @type {typeof proved} */ p) => !p?.head || passport.changes[p.seq]?.name === p.head
-  if (!has(proved) && !has(await provedRecord(host, id, true))) throw new Problem('error.unverifiable')
+  const has = (/** @type {typeof answer.proved} */ p) => !p?.head || passport.changes[p.seq]?.name === p.head
+  if (!has(answer.proved)) answer = await askHost(host, id, true)
+  if (!has(answer.proved)) throw new Problem('error.unverifiable')
   if (passport.kind !== 'passport') throw new Problem('error.sheet.identifier')
-  return /** @type {Passport} */ (passport)
+  return /** @type {Passport} */ ({ ...passport, refused: answer.lost })
 }
 
 /**
@@ -151,10 +157,13 @@ export const commit = (host, id, sign) =>
  */
 async function untilProved(host, country, { id, seq }) {
   const signal = AbortSignal.timeout(proofPatience)
+  let lost = false
   for (let pause = 100; !signal.aborted; pause = Math.min(2 * pause, 3000)) {
     await host.registry(country).published(id, { consistency: 'linearizable', signal }).catch(() => {})
-    if (((await provedRecord(host, id, true))?.seq ?? -1) >= seq) return
+    const answer = await askHost(host, id, true)
+    if ((answer.proved?.seq ?? -1) >= seq) return
+    lost = answer.lost
     await new Promise((resolve) => setTimeout(resolve, pause))
   }
-  throw new Problem('error.unproved')
+  throw new Problem(lost ? 'error.repair.refused' : 'error.unproved')
 }

@@ -83,6 +83,8 @@ export function baseFor(passport, key, undo) {
 export async function listDevice(host, key, device, { seen, undo, alone }) {
   const own = { rotation: device.rotation.multikey, auth: device.auth.multikey }
   const after = await commit(host, device.id, async (passport, when) => {
+    // The sheet's signature would make readers accept the keys that the lost change has removed.
+    if (passport.refused && !alone) throw new Problem('error.repair.first')
     const undone = !undo || passport.changes[undo.seq].undone
     if (undone && passport.record.rotation.includes(own.rotation) && passport.status === 'active' && !passport.to) return
     const open = undoableNow(host, passport, key)

@@ -1,8 +1,9 @@
 // A passport that she has opened on this device.
 import { Draft, likelyDecoy, readDisclosure, update } from '../../../../../registry/client/js/index.js'
 import { grantKeyOf } from './grant-key.js'
+import { firstUnseen, lacks, lossOf } from './loss.js'
 import { usePasskey } from './passkey.js'
-import { commit, displacesSheet, finalAt, provedRecord, readPassport, refused, resend, sheetOf } from './passport.js'
+import { askHost, commit, displacesSheet, finalAt, readPassport, refused, resend, sheetOf } from './passport.js'
 import { Problem, isOutage } from './problem.js'
 import { Steps, Store } from './store.js'
 
@@ -25,6 +26,9 @@ export class Session {
   grantKeys = []
   /** The registry cannot be reached, and the last passport that was seen stands in, so that she can still revoke. */
   offline = false
+
+  /** @type {import('./loss.js').Loss | undefined} what a restore of the registry has lost, until she has repaired it */
+  loss
 
   /** The registry has shown her strands for the present head, so those of her other devices are known. */
   strandsListed = false
@@ -51,11 +55,12 @@ export class Session {
     await resend(host, device.id).catch(() => {})
     await session.refresh().catch((error) => {
       if (error.key === 'error.erased') session.store.clear()
-      throw refused(error, 'not-found') ? new Problem('error.passkey.unfinished', {}, { cause: error }) : error
+      if (!refused(error, 'not-found')) throw error
+      throw new Problem(session.store.get('passport') ? 'error.lost.whole' : 'error.passkey.unfinished', {}, { cause: error })
     })
     const { changes, record, seq } = session.passport
-    const records = [record, ...changes.map((change) => change.record)]
-    if (!records.some(({ rotation }) => rotation.includes(device.rotation.multikey)))
+    const records = [session.record, ...changes.map((change) => change.record)]
+    if (!session.loss && !records.some(({ rotation }) => rotation.includes(device.rotation.multikey)))
       throw new Problem(seq === 0 && record.keys.length === 0 ? 'error.passkey.unfinished' : 'error.passkey.unlisted')
     const settings = new Store('settings')
     settings.set('passport', device.id)
@@ -78,9 +83,9 @@ export class Session {
     this.#askComplete = askComplete
   }
 
-  /** The record in force. */
+  /** The record in force. During a loss it is the one that she had, by which her vaults still let her revoke. */
   get record() {
-    return this.passport.record
+    return this.loss?.wanted ?? this.passport.record
   }
 
   /** Whether a key is stronger than this passkey. */
@@ -103,6 +108,7 @@ export class Session {
 
   /** removed: the passport no longer lists this device. leaving, between: before and after its country closes it. */
   get state() {
+    if (this.loss) return 'lost'
     const { record, status, closed, to } = this.passport
     if (!record.rotation.includes(this.device.rotation.multikey)) return 'removed'
     return status !== 'active' ? 'deactivated' : closed ? 'between' : to ? 'leaving' : 'active'
@@ -115,7 +121,8 @@ export class Session {
 
   /** The changes that were not made in this browser, and that she has not called hers. */
   get news() {
-    const [seen, made] = [this.store.get('seen') ?? Infinity, this.store.get('made') ?? []]
+    const seen = this.store.get('seen') ?? Infinity
+    const made = [...(this.store.get('made') ?? []), ...(this.store.get('hers') ?? [])]
     return this.passport.changes.filter((c) => c.seq > seen && !c.undone && !made.includes(c.name))
   }
 
@@ -150,8 +157,52 @@ export class Session {
 
   /** @param {Passport} passport */
   async #take(passport) {
-    if (!this.offline && passport.seq < this.passport?.seq) return // a slow read that a change has overtaken
-    const wasListed = this.strandsListed
+    // A change may have overtaken a slow read. Only a read that begins after it can show that it is lost.
+    const kept = this.store.get('passport') ?? this.passport
+    if (lacks(passport, kept)) passport = await readPassport(this.host, this.id)
+    const loss = lossOf(passport, kept, this.device.rotation.multikey)
+    if (lacks(passport, kept)) this.#rewindNews(passport, kept)
+    if (loss) await this.#takeLoss(passport, loss)
+    else await this.#takeWhole(passport)
+  }
+
+  /**
+   * Makes news of the changes that have taken the numbers of lost ones.
+   * @param {Passport} passport
+   * @param {Passport} kept
+   */
+  #rewindNews(passport, kept) {
+    const common = firstUnseen(passport, kept, this.device.rotation.multikey) - 1
+    this.store.set('seen', Math.min(this.store.get('seen') ?? common, common))
+  }
+
+  /**
+   * Leaves the stored passport as it is, which may be the only copy of the lost changes.
+   * @param {Passport} passport
+   * @param {import('./loss.js').Loss} loss
+   */
+  async #takeLoss(passport, loss) {
+    await this.#learn(passport)
+    const changed = !this.loss || this.offline || passport.head !== this.passport.head ||
+      passport.refused !== this.passport.refused
+    this.passport = passport
+    this.loss = loss
+    this.offline = false
+    this.strandsListed = false
+    if (this.store.get('seen') === undefined) this.#beginNews()
+    if (changed) this.#events.dispatchEvent(new Event('change'))
+  }
+
+  /** Goes on with the passport as the registry has it. */
+  giveUpLoss() {
+    return this.#takeWhole(this.passport)
+  }
+
+  /**
+   * Notes the strands and the keys for grants that a history has.
+   * @param {Passport} passport
+   */
+  async #learn(passport) {
     let shown
     if (!this.strandsListed || passport.head !== this.passport?.head) {
       const registry = this.host.registry(passport.country)
@@ -165,13 +216,22 @@ export class Session {
     const signed = new Set(records.flatMap((record) => record.strands.map((s) => s['...'])))
     await this.#keep([...passport.disclosures, ...(shown ?? [])].filter((d) => signed.has(d.digest)))
     const keys = records.flatMap((record) => record.keys).filter((k) => k.use.includes('grant'))
+    keys.push(...(this.store.get('passport')?.grantKeys ?? [])) // a restore may have lost some
     this.grantKeys = [...new Map(keys.map((k) => [k.id + k.key, k])).values()]
+  }
+
+  /** @param {Passport} passport */
+  async #takeWhole(passport) {
+    const wasListed = this.strandsListed
+    await this.#learn(passport)
     const changed = this.offline || passport.head !== this.passport?.head || passport.closed !== this.passport.closed ||
-      wasListed !== this.strandsListed
+      wasListed !== this.strandsListed || this.loss !== undefined
     this.passport = passport
+    this.loss = undefined
     this.offline = false
     if (this.store.get('seen') === undefined) this.#beginNews()
-    this.store.set('passport', { ...passport, changes: [], disclosures: [], grantKeys: this.grantKeys })
+    this.store.set('passport', { ...passport, changes: [], disclosures: [], grantKeys: this.grantKeys,
+      names: passport.changes.slice(-100).map((change) => change.name), hadNews: this.news.length > 0 })
     if (changed) this.#events.dispatchEvent(new Event('change'))
   }
 
@@ -188,7 +248,7 @@ export class Session {
   /** @param {unknown} cause */
   async #standIn(cause) {
     const kept = /** @type {any} */ (this.passport ?? this.store.get('passport'))
-    const proved = await provedRecord(this.host, this.id)
+    const { proved } = await askHost(this.host, this.id)
     if (proved?.record && proved.seq > (kept?.seq ?? -1)) {
       const country = proved.proof?.origin.slice(-2)
       this.passport = { undone: [], disclosures: [], recoveryWindowSeconds: 0, ...kept, ...proved, country, changes: [] }
@@ -252,6 +312,7 @@ export class Session {
   /** Asks the passkey, and signs grants and sign-ins. Do not keep it.
    * @param {Device} [asked] what the passkey has given for this same action, so that it is not asked again */
   async grantSigner(asked) {
+    if (this.loss) throw new Problem('error.lost')
     const device = asked ?? (await this.askPasskey())
     return this.#signer(grantKeyOf(device, this.record), 'grant')
   }
@@ -282,12 +343,14 @@ export class Session {
   /**
    * As change, for the other acts. When sign runs, the session has the newest passport.
    * @param {Parameters<typeof commit>[2]} sign
+   * @param {{ repairs?: boolean }} [options] during a loss, nothing else is signed
    */
-  async operate(sign) {
+  async operate(sign, { repairs = false } = {}) {
     const after = await commit(this.host, this.id, async (passport, when) => {
       await this.#take(passport)
       if (this.state === 'removed') throw new Problem('error.removed')
-      return sign(passport, when)
+      if (this.loss && !repairs) throw new Problem('error.lost')
+      return sign(this.passport, when)
     })
     await this.#take(after)
   }

@@ -18,11 +18,13 @@ function parameters({ count, names = [], vault, from }, { vaults }) {
   return { count, names: listOf(names.map((name) => folderName(name))), vault: nameOf(vault), from: nameOf(from) }
 }
 
-/** @type {(change: Change, evidence: Evidence) => string} */
-export const whatChanged = (change, evidence) =>
+/** @type {(change: Change, evidence: Evidence) => string[]} */
+export const effectsInWords = (change, evidence) =>
   effects(change, evidence.known)
     .map((e) => t(`change.${e.kind}`, { ...parameters(e, evidence), country: change.to && countryName(change.to) }))
-    .join(' · ')
+
+/** @type {(change: Change, evidence: Evidence) => string} */
+export const whatChanged = (change, evidence) => effectsInWords(change, evidence).join(' · ')
 
 /**
  * When it was made, and with which key. A passkey may be on several devices, so its key does not tell the device.

@@ -2,6 +2,7 @@
 import { readDisclosure } from '../../../../../registry/client/js/index.js'
 import { effects } from '../model/history.js'
 import { finalAt } from '../model/passport.js'
+import { Problem } from '../model/problem.js'
 import { firstSuspect, gatherEvidence, isFamiliar } from '../model/recent.js'
 import { baseFor, listDevice, openSheet } from '../model/recovery.js'
 import { savedSheet, typedSheet } from '../model/sheet-input.js'
@@ -39,6 +40,7 @@ export default function recover(context) {
       say(t('recover.checking'))
       const saved = file.files?.[0]
       const found = await openSheet(host, saved ? await savedSheet(saved) : typedSheet(String(data.get('id')), words.value))
+      if (found.passport.refused && mode !== 'recover') throw new Problem('error.repair.first') // before a passkey is made
       const kept = await Promise.all((new Store(found.passport.id).get('strands') ?? []).map(readDisclosure))
       const opened = { ...found, evidence: await gatherEvidence(host, found.passport, found.key, kept) }
       const asks = opened.open.some((change) => mode === 'recover' || !isFamiliar(change, opened.evidence)) || blocker(opened)

@@ -31,7 +31,7 @@ export default async function safety({ session, host, signal }) {
 
   return page({ title: t('tab.safety') },
     state === 'removed' || news.length > 0 ? await alarm(session, alarming)
-      : noSheetNotice(session) || (!session.offline && notice('good', t('safety.fine'))),
+      : noSheetNotice(session) || (!session.offline && !session.loss && notice('good', t('safety.fine'))),
     state !== 'removed' && deviceList(session),
     state !== 'removed' && session.strands.length > 0 && lastCopy(session),
     section(t('safety.wrong'),

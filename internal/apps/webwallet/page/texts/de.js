@@ -25,6 +25,8 @@ export default {
   'banner.news.link': 'Jetzt prüfen',
   'banner.unlisted':
     'Das Register Ihres Landes hat Ihre Ordner nicht aufgelistet. Ordner von Ihren anderen Geräten können hier fehlen.',
+  'banner.lost': 'Das Register Ihres Landes hat Änderungen an Ihrem Pass verloren.',
+  'banner.lost.link': 'Jetzt reparieren',
   'banner.offline':
     'Das Register Ihres Landes antwortet nicht. Freigaben können Sie weiter widerrufen; andere Änderungen müssen warten.',
   'banner.leaving': 'Ihr Pass zieht in ein anderes Land um.',
@@ -309,6 +311,11 @@ export default {
   'error.unanswered':
     'Das Register Ihres Landes hat nicht geantwortet; ob es geklappt hat, ist offen. Versuchen Sie es noch einmal: Nichts ' +
     'geschieht doppelt.',
+  'error.lost': 'Reparieren Sie zuerst Ihren Pass: Das Register hat Änderungen daran verloren.',
+  'error.lost.whole':
+    'Das Register hat diesen Pass nicht mehr, vermutlich weil es aus einer älteren Sicherung wiederhergestellt wurde. ' +
+    'Fragen Sie seinen Betreiber. Bleibt der Pass verloren, legen Sie einen neuen an, und bitten Sie Ihren Tresor um Ihre ' +
+    'Dateien.',
   'error.unproved':
     'Das Register hat Ihre Änderung angenommen, aber noch nicht veröffentlicht. Versuchen Sie es in einer Minute noch einmal: ' +
     'Nichts geschieht doppelt.',

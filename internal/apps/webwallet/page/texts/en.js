@@ -24,6 +24,8 @@ export default {
   'banner.news': 'Your passport was changed, and not from this browser.',
   'banner.news.link': 'Check it now',
   'banner.unlisted': 'Your country’s registry has not listed your folders. Those from your other devices may be missing here.',
+  'banner.lost': 'Your country’s registry has lost changes to your passport.',
+  'banner.lost.link': 'Repair it',
   'banner.offline': 'Your country’s registry does not answer. You can still take back permissions; other changes have to wait.',
   'banner.leaving': 'Your passport is moving to another country.',
   'unfinished.import': 'Your import is not finished.',
@@ -285,6 +287,10 @@ export default {
   'error.otherTab': 'Another tab or window is doing this right now. Wait for it, or close it and try again.',
   'error.unanswered':
     'Your country’s registry did not answer, so this may or may not have gone through. Try again: nothing is done twice.',
+  'error.lost': 'Repair your passport first: the registry has lost changes to it.',
+  'error.lost.whole':
+    'The registry no longer has this passport, probably because it was restored from an older backup. Ask its operator. If ' +
+    'the passport stays lost, get a new one, and ask your vault for your files.',
   'error.unproved':
     'The registry has taken your change, but has not published it yet. Try again in a minute: nothing is done twice.',
   'error.unverifiable':

@@ -90,7 +90,9 @@ function warnings(session) {
   const banner = (tone, text, href, label) =>
     !location.hash.startsWith(href) && notice(tone, text, ' ', h('a', { href }, label))
   return [
-    session.news.length > 0 && banner('danger', t('banner.news'), '#/safety', t('banner.news.link')),
+    session.loss && banner('warning', t('banner.lost'), '#/repair', t('banner.lost.link')),
+    session.news.length > 0 && !(session.loss && location.hash === '#/repair') &&
+      banner('danger', t('banner.news'), '#/safety', t('banner.news.link')),
     session.offline && notice('warning', t('banner.offline')),
     !session.offline && !session.strandsListed && session.state === 'active' && notice('warning', t('banner.unlisted')),
     session.state === 'leaving' && banner('info', t('banner.leaving'), '#/move-country', t('banner.details')),

@@ -137,13 +137,14 @@ export function exit(screen) {
 const routeOf = (hash) => app.routes.find((route) => route.hash.test(hash))
 
 /** The only screens that help in some states of a passport. @type {Record<string, string | undefined>} */
-const screenOfState = { removed: '#/safety', deactivated: '#/leave', between: '#/move-country' }
+const screenOfState = { removed: '#/safety', deactivated: '#/leave', between: '#/move-country', lost: '#/repair' }
 
 /** @param {Route | undefined} route */
 function detour(route) {
   if (!route) return session ? app.home() : '#/welcome'
   if (!session && location.hash === '#/welcome') return waitingRequest()
   if (route.access === 'public') return undefined
+  if (session?.loss && route.tab === 'permissions') return undefined // she can still revoke
 
   const other = session ? route.access !== 'any-state' && screenOfState[session.state] : '#/welcome'
   if (other && (!requestWaits() || location.hash.startsWith('#request='))) destination.set(location.hash)

@@ -679,6 +679,44 @@ export default {
   'error.sheet.changed':
     'Was sich rückgängig machen lässt, hat sich inzwischen geändert; es ist nichts geschehen. Laden Sie die Seite neu und ' +
     'sehen Sie die Änderungen noch einmal durch.',
+
+  'repair.title': 'Reparieren Sie Ihren Pass',
+  'repair.lead':
+    'Das Register Ihres Landes hat die letzten Änderungen an Ihrem Pass verloren. Das kann geschehen, wenn es aus einer ' +
+    'Sicherung wiederhergestellt wird. Ihre Dateien sind nicht betroffen.',
+  'repair.lost': 'Diese Änderungen fehlen',
+  'repair.theft':
+    'Falls nicht, nutzt vielleicht ein Dieb ein Gerät, das Sie entfernt hatten. Handeln Sie jetzt: Reparieren Sie Ihren ' +
+    'Pass, oder sperren Sie mit dem Notfallblatt alle anderen Geräte aus.',
+  'repair.unconfirmed': 'Nicht alle wurden in diesem Browser gemacht. Unterschreiben Sie nur, wenn sie von Ihnen stammen.',
+  'repair.elsewhere':
+    'Dieser Browser kennt die verlorenen Änderungen nicht. Öffnen Sie die Wallet auf dem Gerät, auf dem Sie sie gemacht ' +
+    'haben. Geht das nicht, fahren Sie hier fort, und wiederholen Sie sie danach.',
+  'repair.needsSheet':
+    'Dieses Gerät kann den Pass, den das Register jetzt hat, nicht ändern. Beginnen Sie mit Ihrem Notfallblatt.',
+  'repair.meanwhile': 'Bis zur Reparatur können Sie Freigaben widerrufen, aber keine erteilen und Ihre Ordner nicht öffnen.',
+  'repair.sign': 'Erneut unterschreiben',
+  'repair.confirm': 'Pass unverändert unterschreiben',
+  'repair.sheet': 'Notfallblatt verwenden',
+  'repair.signing': 'Ihr Pass wird repariert …',
+  'repair.giveUp': 'Ohne sie fortfahren',
+  'repair.giveUp.body':
+    'Dieser Browser vergisst die verlorenen Änderungen dann. Ein Gerät, das Sie entfernt hatten, bleibt in Ihrem Pass, und ' +
+    'ein Tresor, der sie kannte, weist Sie vielleicht ab, bis Sie Ihr Notfallblatt verwenden.',
+  'repair.done': 'Ihr Pass ist vollständig',
+  'repair.done.lead': 'Nach einer Reparatur kann es eine Minute dauern, bis Ihre Tresore und Unternehmen das bemerken.',
+  'error.repair.changed':
+    'Ihr Pass wurde gerade geändert. Laden Sie diese Seite neu, und prüfen Sie sie, bevor Sie unterschreiben.',
+  'error.repair.first':
+    'Das Register hat Änderungen an diesem Pass verloren. Reparieren Sie ihn auf einem Gerät, das Sie schon nutzen, oder ' +
+    'gehen Sie zurück, und melden Sie Ihr Gerät als verloren.',
+  'error.repair.refused':
+    'Das hat nicht gereicht, um Ihren Pass zu reparieren. Öffnen Sie die Wallet auf dem Gerät, von dem die letzte Änderung ' +
+    'stammt, oder verwenden Sie Ihr neuestes Notfallblatt.',
+  'error.repair.unaccepted':
+    'Ihr Pass ist repariert, aber ein Tresor hat Ihre öffentlichen Ordner nicht bestätigt. Speichern Sie deren ' +
+    'Einstellungen später erneut.',
+
   'change.create': 'Pass angelegt',
   'change.recover': 'Frühere Änderungen rückgängig gemacht',
   'change.transfer': 'Umzug nach {country} begonnen',

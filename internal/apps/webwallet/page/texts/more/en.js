@@ -633,6 +633,41 @@ export default {
   'error.sheet.changed':
     'What can be undone has changed in the meantime, so nothing was done. Load the page again, and look at the changes once ' +
     'more.',
+
+  'repair.title': 'Repair your passport',
+  'repair.lead':
+    'Your country’s registry has lost the last changes to your passport. That can happen when it is restored from a backup. ' +
+    'Your files are not affected.',
+  'repair.lost': 'These changes are lost',
+  'repair.theft':
+    'If not, a thief may be using a device that you had removed. Act now: repair your passport, or lock all other devices ' +
+    'out with your recovery sheet.',
+  'repair.unconfirmed': 'Not all of them were made in this browser. Sign them only if they are yours.',
+  'repair.elsewhere':
+    'This browser has not seen the lost changes. Open the wallet on the device where you made them. If you cannot, go on ' +
+    'here, and then make them again.',
+  'repair.needsSheet': 'This device cannot change the passport that the registry has now. Begin with your recovery sheet.',
+  'repair.meanwhile': 'Until the repair, you can take permissions back, but not give any or open your folders.',
+  'repair.sign': 'Sign them again',
+  'repair.confirm': 'Sign my passport as it is',
+  'repair.sheet': 'Use my recovery sheet',
+  'repair.signing': 'Repairing your passport…',
+  'repair.giveUp': 'Go on without them',
+  'repair.giveUp.body':
+    'This browser then forgets the lost changes. A device that you had removed stays in your passport, and a vault that saw ' +
+    'them may refuse you until you use your recovery sheet.',
+  'repair.done': 'Your passport is complete',
+  'repair.done.lead': 'After a repair, your vaults and companies may need a minute to notice.',
+  'error.repair.changed': 'Your passport has just changed. Load this page again, and check it before you sign.',
+  'error.repair.first':
+    'The registry has lost changes to this passport. Repair it on a device that you already use, or go back and say that ' +
+    'you have lost your device.',
+  'error.repair.refused':
+    'That was not enough to repair your passport. Open the wallet on the device that made the last change, or use your ' +
+    'newest recovery sheet.',
+  'error.repair.unaccepted':
+    'Your passport is repaired, but a vault has not confirmed your public folders. Save their settings again later.',
+
   'change.create': 'Passport created',
   'change.recover': 'Earlier changes undone',
   'change.transfer': 'Move to {country} begun',

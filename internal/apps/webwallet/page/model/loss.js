@@ -1,0 +1,96 @@
+// Compares the registry's history with the passport that this browser has stored. A restore can lose the last changes.
+
+/** @import { Passport } from './passport.js' */
+
+/** @typedef {Passport['record']} PassportRecord */
+
+/**
+ * @typedef {object} Remembered what is stored beside a passport, except by earlier releases
+ * @property {string[]} [names] of its last changes
+ * @property {boolean} [hadNews] she had not confirmed all of them
+ */
+
+/**
+ * @typedef {object} Loss
+ * @property {Passport & Remembered} [kept] absent if only the host's resolver has seen the lost changes
+ * @property {number} from the first seq at which the registry may have another change than this browser has seen
+ * @property {PassportRecord} backup the record that the restore brought back
+ * @property {PassportRecord} wanted the record that a repair signs
+ * @property {'deactivate' | 'transfer'} [end] the lost act that follows it
+ * @property {boolean} resumed she has signed since the restore, on some device, so nothing of that is to be undone
+ */
+
+/** @type {(a: unknown, b: unknown) => boolean} */
+const same = (a, b) => JSON.stringify(a) === JSON.stringify(b)
+
+/** @type {<T>(list: T[], others: T[]) => T[]} */
+const without = (list, others) => list.filter((item) => !others.some((other) => same(item, other)))
+
+/** @type {(a: PassportRecord, b: PassportRecord) => boolean} */
+const sameKeys = (a, b) => same(a.rotation, b.rotation) && same(a.keys, b.keys)
+
+/** @type {(a: PassportRecord, b: PassportRecord) => boolean} */
+export const sameRecord = (a, b) => sameKeys(a, b) && same(a.strands, b.strands)
+
+/** Whether a history lacks the last change of a stored passport. @type {(passport: Passport, kept?: Passport) => boolean} */
+export const lacks = (passport, kept) => kept?.head !== undefined && passport.changes[kept.seq]?.name !== kept.head
+
+/**
+ * What waits for her repair, or undefined.
+ * @param {Passport} passport as the registry has it now
+ * @param {Loss['kept']} kept
+ * @param {string} own the rotation key of this device
+ * @returns {Loss | undefined}
+ */
+export function lossOf(passport, kept, own) {
+  const { changes, record, refused } = passport
+  if (!kept || !lacks(passport, kept))
+    return refused ? { from: changes.length, backup: record, wanted: record, resumed: false } : undefined
+
+  const from = firstUnseen(passport, kept, own)
+  const backup = /** @type {PassportRecord} */ (changes[from - 1].record)
+  const since = changes.slice(from).filter((change) => !change.undone)
+  const resumed = !refused && [own, ...kept.record.rotation].includes(since.at(-1)?.signer ?? '')
+  const end = lostEnd(passport, kept)
+  if (!resumed) return { kept, from, backup, wanted: kept.record, end, resumed }
+
+  const wanted = merged(backup, kept.record, record)
+  const repeated = since.some((change) => sameRecord(/** @type {PassportRecord} */ (change.record), kept.record))
+  if (!end && (repeated || sameRecord(wanted, record))) return undefined
+  return { kept, from, backup, wanted, end, resumed }
+}
+
+/**
+ * The seq after the last change that both histories have. Without stored names, that is taken to be this device's last one.
+ * @type {(passport: Passport, kept: Passport & Remembered, own: string) => number}
+ */
+export function firstUnseen({ changes }, { names = [], seq }, own) {
+  const earlier = changes.slice(0, seq)
+  const listsOwn = earlier.find((change) => change.record.rotation.includes(own))
+  const seen = earlier.findLast((change) => names.includes(change.name)) ??
+    earlier.findLast((change) => change.signer === own || change === listsOwn)
+  return (seen?.seq ?? 0) + 1
+}
+
+/** @type {(passport: Passport, kept: Passport) => Loss['end']} */
+function lostEnd(passport, kept) {
+  if (kept.status === 'deactivated' && passport.status === 'active') return 'deactivate'
+  if (kept.to && !passport.to && kept.to !== passport.country) return 'transfer'
+  return undefined
+}
+
+/**
+ * Applies the lost changes to a record that she has changed since. If she has changed its keys, none is added: a recovery has
+ * locked her other devices out on purpose.
+ * @type {(backup: PassportRecord, kept: PassportRecord, now: PassportRecord) => PassportRecord}
+ */
+function merged(backup, kept, now) {
+  const staying = without(now.strands, without(backup.strands, kept.strands))
+  const added = without(kept.strands, [...backup.strands, ...staying])
+  const strands = [...staying, ...added].sort((a, b) => (a['...'] < b['...'] ? -1 : 1))
+  if (sameKeys(now, backup)) return { ...kept, strands }
+
+  const rotation = without(now.rotation, without(backup.rotation, kept.rotation))
+  const keys = without(now.keys, without(backup.keys, kept.keys))
+  return { ...now, rotation, keys, strands }
+}
