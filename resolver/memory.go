@@ -9,7 +9,8 @@ import (
 )
 
 // Memory is a Cache in memory. A passport with one strand takes about 950 bytes, of which 150 remain after its answer is
-// evicted. The garbage collector's headroom can double that, unless GOMEMLIMIT prevents it.
+// evicted. One that was ever changed takes 135 more, which remain too.
+// The garbage collector's headroom can double that, unless GOMEMLIMIT prevents it.
 type Memory struct {
 	seed maphash.Seed
 

@@ -1,6 +1,6 @@
 // The registry is restored from a backup, and loses changes of a passport.
 import assert from 'node:assert/strict';
-import { rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { check, dcann, phone, test, until, world } from '../lib/index.mjs';
 import { addFolder, filesUnder, says, upload } from './steps-grants.mjs';
@@ -26,10 +26,13 @@ async function restore() {
   await dcann(`restore ${config} xz.backup`);
   await world.xz.start();
 
-  const entry = `zone entry --cluster xz --operator Registry-xz --contact ops@example.org --endpoint ${world.xz.url}`;
-  writeFileSync(join(world.dir, 'xz.json'), await until('the entry', () => dcann(entry)));
+  const file = join(world.dir, 'xz.json');
+  const [, key] = await until('the new log', async () => /^log (\S+)/m.exec(await dcann('trust')));
+  writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), logs: [{ key }] }));
   await dcann('zone propose --dir zone --country xz.json --decision 2 --reason restore --out second.json');
-  for (const member of ['a', 'b']) await dcann(`zone sign --dir zone --key ${member}.pem second.json`);
+  for (const member of ['a', 'b']) {
+    await dcann(`zone sign --dir zone --zone-root zone/1.root.json --key ${member}.pem second.json`);
+  }
   await dcann('zone publish --dir zone --key online.pem second.json');
   await world.xz.stop(); // it reads the zone at its start
   await world.xz.start();
@@ -37,7 +40,7 @@ async function restore() {
 
 /** @param {string} id */
 async function atHost(id) {
-  const host = world.wallet.url.replace('dcann-wallet.localhost', '127.0.0.1');
+  const host = world.wallet.url.replace('dcann-wallet.', '');
   return (await fetch(`${host}/v1/records/${id}?consistency=linearizable`)).json();
 }
 
@@ -81,7 +84,7 @@ test('she repairs her passport after a restore, and the stolen key stays out', a
   await upload(p, ['letter.txt', 'Dear Alice']);
   const before = await atHost(sheet.id);
   await addDevice(stranded, secondSheet);
-  await addFolder(stranded, 'Notes', { vault: 'Vault One' });
+  await Promise.all([addFolder(stranded, 'Notes', { vault: 'Vault One' }), answer(stranded, 'Yes, that is all')]);
   await restore();
 
   await until('the host to miss the changes', async () => (await atHost(sheet.id)).lost);
