@@ -24,7 +24,7 @@ type record struct {
 	current    *registry.Record // in force
 	status     registry.Status
 	ended      bool                  // it is deactivated
-	records    []*registry.Record    // of all operations, undone ones too
+	records    []*registry.Record    // of all operations, undone and lost ones too
 	operations []registry.Accepted   // empty if the kept proof stands in
 	known      []registry.Disclosure // of her strands, past ones too
 	unsure     error                 // why strands of her other devices may be missing in known; its kind is Unavailable
@@ -39,10 +39,10 @@ func (rec *record) open(ctx context.Context) (err error) {
 	}
 
 	kept := rec.device.keptOperations(rec.device.Owner.Passport, err)
-	rec.records = inventory.Records(kept)
-	if rec.records == nil {
+	if kept == nil {
 		return err
 	}
+	rec.records = inventory.Records(rec.withLost(kept))
 	rec.current = rec.records[len(rec.records)-1]
 	rec.unsure = mayLack(err)
 	rec.known, err = rec.device.Wallet.Dir.Strands(rec.device.Owner.Passport)
@@ -64,7 +64,7 @@ func (rec *record) history(ctx context.Context) (*registry.Replay, error) {
 
 	before := rec.current
 	rec.current = history.InForce()
-	rec.records = inventory.Records(history.Operations())
+	rec.records = inventory.Records(rec.withLost(history.Operations()))
 	rec.country = inventory.Country(history)
 	rec.status = history.Lineage().Status
 	rec.operations = history.Operations()
@@ -88,6 +88,11 @@ func (rec *record) history(ctx context.Context) (*registry.Replay, error) {
 		rec.seekStrands(ctx)
 	}
 	return history, rec.unsure
+}
+
+// withLost puts the operations that a restore of the registry has lost before those of a history.
+func (rec *record) withLost(operations []registry.Accepted) []registry.Accepted {
+	return append(rec.device.Wallet.Dir.LostOperations(rec.device.Owner.Passport, operations), operations...)
 }
 
 // seekStrands is findStrands for a command that can go on without it. It sets unsure. A refusal does not count: either the

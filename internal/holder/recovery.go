@@ -159,7 +159,7 @@ func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws
 	if !r.KeepKeys {
 		d.Record.Rotation = d.Record.Rotation[:rank+1]
 	}
-	if err := re.record.keys.list(d.Record, history.Operations()); err != nil {
+	if err := re.record.keys.list(d.Record, re.record.withLost(history.Operations())); err != nil {
 		return nil, err
 	}
 	d.Record.Keys = slices.DeleteFunc(d.Record.Keys, func(k registry.Key) bool {

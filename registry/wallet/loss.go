@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/dcann/dcann/internal/plumbing/fact"
 	"github.com/dcann/dcann/internal/protocols/repair"
@@ -109,7 +110,7 @@ func (l *Loss) errorf(f fact.Fact, format string, args ...any) error {
 // setAside copies the kept proof of a record and its trust file to proofs/lost, as evidence of what the log of this epoch had.
 func (d Dir) setAside(id registry.ID, epoch uint64) error {
 	bundle, trust := d.ProofFiles(id)
-	dir := filepath.Join(filepath.Dir(bundle), "lost")
+	dir := d.lostProofs()
 	if err := durable.MakeDir(dir, 0o700); err != nil {
 		return err
 	}
@@ -124,4 +125,42 @@ func (d Dir) setAside(id registry.ID, epoch uint64) error {
 		}
 	}
 	return nil
+}
+
+func (d Dir) lostProofs() string { return filepath.Join(string(d), "proofs", "lost") }
+
+// LostOperations returns the operations of a record that the wallet has proofs of, and that present lacks. Their keys may have
+// signed grants. It skips proofs that it cannot read, and does not set Undone. d must not be empty.
+func (d Dir) LostOperations(id registry.ID, present []registry.Accepted) (lost []registry.Accepted) {
+	current, _ := d.ProofFiles(id)
+	files := []string{current}
+	aside, _ := os.ReadDir(d.lostProofs()) // mostly there is no such directory
+	for _, f := range aside {
+		if strings.HasSuffix(f.Name(), filepath.Base(current)) {
+			files = append(files, filepath.Join(d.lostProofs(), f.Name()))
+		}
+	}
+
+	seen := map[string]bool{}
+	for _, o := range present {
+		seen[o.Operation.Message().Compact()] = true
+	}
+	for _, file := range files {
+		pages, _ := os.ReadFile(file)
+		b, err := proof.ParsePages(pages)
+		if err != nil || b.Record == nil {
+			continue
+		}
+
+		for _, e := range b.Record.Entries {
+			if seen[e.JWS] {
+				continue
+			}
+			seen[e.JWS] = true
+			if op, err := registry.ReplayOperation([]byte(e.JWS + "~")); err == nil {
+				lost = append(lost, registry.Accepted{Operation: op, Time: e.Time})
+			}
+		}
+	}
+	return lost
 }
