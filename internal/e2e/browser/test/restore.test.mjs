@@ -106,6 +106,7 @@ test('she repairs her passport after a restore, and the stolen key stays out', a
   await check(p.page, 'repair-revoke');
   await press(p, 'Take this permission back');
   await says(p, 'has ended for good');
+  await p.page.getByRole('dialog').press('Escape'); // the shop keeps its other permission
 
   // The thief takes the number of a lost change, and throws her devices out.
   await dcann('key new --out thief.pem');

@@ -38,13 +38,14 @@ export default async function repairScreen({ session, host, signal }) {
 }
 
 /** @type {(session: Session, evidence: Evidence) => HTMLElement | false} */
-function theftAlarm({ news, device }, evidence) {
+function theftAlarm({ news, device, loss }, evidence) {
   return news.length > 0 && notice('danger',
     h('h2', null, t('safety.news')),
     h('ul', null, news.map((change) =>
       h('li', null, h('strong', null, whatChanged(change, evidence)), h('br'),
         whenAndBy(change, evidence, device.rotation.multikey)))),
-    h('p', null, t('repair.theft')))
+    h('p', null, t('repair.theft')),
+    loss?.kept && !loss.resumed && h('p', null, t('repair.replaces')))
 }
 
 /** @type {(session: Session, kept: NonNullable<Loss['kept']>, lines: string[]) => HTMLElement} */
@@ -75,10 +76,14 @@ function waysOn(session, loss) {
     await proceed()
   }
 
+  // Signing the passport as it is would confirm a thief's changes, so she first says whether they are hers.
+  const mustCheck = !loss.kept && session.news.length > 0
+  const signButton = loss.kept ? button(t('repair.sign'), sign, { kind: 'primary' }) : button(t('repair.confirm'), sign)
+
   return [
     !able && notice('warning', t('repair.needsSheet')),
     actions(
-      able && button(t(loss.kept ? 'repair.sign' : 'repair.confirm'), sign, { kind: loss.kept ? 'primary' : 'secondary' }),
+      able && (mustCheck ? link(t('banner.news.link'), '#/safety') : signButton),
       (session.hasSheet || !able) && link(t('repair.sheet'), '#/recover', { kind: able ? 'secondary' : 'primary' }),
       !refused && button(t('repair.giveUp'), giveUp, { kind: 'quiet' })),
   ]

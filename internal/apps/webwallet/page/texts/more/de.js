@@ -688,6 +688,7 @@ export default {
   'repair.theft':
     'Falls nicht, nutzt vielleicht ein Dieb ein Gerät, das Sie entfernt hatten. Handeln Sie jetzt: Reparieren Sie Ihren ' +
     'Pass, oder sperren Sie mit dem Notfallblatt alle anderen Geräte aus.',
+  'repair.replaces': 'Die Reparatur nimmt zurück, was seit dem Verlust geändert wurde.',
   'repair.unconfirmed': 'Nicht alle wurden in diesem Browser gemacht. Unterschreiben Sie nur, wenn sie von Ihnen stammen.',
   'repair.elsewhere':
     'Dieser Browser kennt die verlorenen Änderungen nicht. Öffnen Sie die Wallet auf dem Gerät, auf dem Sie sie gemacht ' +

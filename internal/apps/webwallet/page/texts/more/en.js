@@ -642,6 +642,7 @@ export default {
   'repair.theft':
     'If not, a thief may be using a device that you had removed. Act now: repair your passport, or lock all other devices ' +
     'out with your recovery sheet.',
+  'repair.replaces': 'The repair takes back what was changed since the loss.',
   'repair.unconfirmed': 'Not all of them were made in this browser. Sign them only if they are yours.',
   'repair.elsewhere':
     'This browser has not seen the lost changes. Open the wallet on the device where you made them. If you cannot, go on ' +
