@@ -23,7 +23,7 @@ var (
 // A spreadsheet that expects another separator than the file's does not see the cell's quotes. For it, a new cell begins after
 // each of its own separators and each line break. The browser wallet has the same rule, and both run testdata/text.json.
 func AsText(cell string, separator rune) string {
-	if !strings.ContainsAny(cell, formulaSigns) || number.MatchString(cell) {
+	if !strings.ContainsAny(cell, formulaSigns) || number.MatchString(strings.TrimLeft(cell, " ")) {
 		return cell
 	}
 	if separator == ';' && roundPrice.MatchString(cell) {

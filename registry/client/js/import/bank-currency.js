@@ -19,6 +19,7 @@ import { plainName } from './csv.js'
  * @property {number} [rival] the column with the example's second amount, or with its rate
  * @property {string} [home] the currency of the rows that were not converted
  * @property {boolean} [hasPlainRows] some rows were not converted. Otherwise the rival may be a balance
+ * @property {boolean} [isSteady] each currency has one rate. Otherwise the account itself may have several currencies
  * @property {boolean} varies the column has several currencies
  * @property {boolean} [applies] undefined if neither she nor the headings say
  * @property {Doubt} doubt
@@ -29,6 +30,15 @@ const maxCodeColumns = 6
 
 /** @param {Amount} [amount] */
 const sizeOf = (amount) => Number(amount && valueOf(amount, '.')) || 0
+
+/** The rate in a cell such as "1 USD = 390 HUF", or 0. @param {string} cell */
+function readRate(cell) {
+  const numbers = (cell.match(/\d+([.,]\d+)?/g) ?? []).map((digits) => Number(digits.replace(',', '.')))
+  return numbers.find((number) => number !== 1) ?? numbers[0] ?? 0
+}
+
+/** Whether all rows have about the same rate. @param {number[]} rates */
+const areSteady = (rates) => Math.max(...rates) < Math.min(...rates) * 1.25
 
 /** What a heading says beside "amount" or "currency". @param {string} [name] plain */
 const qualifier = (name = '') =>
@@ -104,7 +114,7 @@ export class Currencies {
 
   /** Finds a currency whose rows have a second, different amount, or a rate.
    * @param {number} shop @param {number | undefined} other @param {Columns} columns @param {number} [balance]
-   * @returns {Pick<Pairing, 'example' | 'rival' | 'home' | 'hasPlainRows'> | undefined} */
+   * @returns {Pick<Pairing, 'example' | 'rival' | 'home' | 'isSteady' | 'hasPlainRows'> | undefined} */
   #conversion(shop, other, columns, balance) {
     const groups = [...this.#groups.get(shop) ?? []]
     const isUnusual = (/** @type {Row} */ row) => readCurrency(cellOf(row, shop)) !== readCurrency(cellOf(row, other))
@@ -112,7 +122,7 @@ export class Currencies {
     for (const rival of this.#rivals(groups.flatMap(([, rows]) => rows), columns, balance)) {
       const name = this.#names[rival]
       const isRate = namesRate(name)
-      const rateOf = (/** @type {Row} */ row) => (isRate ? parseFloat(cellOf(row, rival).replace(',', '.')) || 0
+      const rateOf = (/** @type {Row} */ row) => (isRate ? readRate(cellOf(row, rival))
         : sizeOf(splitAmount(cellOf(row, rival))) / sizeOf(amountOf(row, columns, {}).amount))
       const isNamed = isRate || columnNames.foreign.test(name) || columnNames.billed.test(name)
 
@@ -124,7 +134,8 @@ export class Currencies {
       // Whole numbers in every row may be references.
       const isMoney = isNamed || namesRole('amount', name) || plain.length > 0 || rows.some((row) => /[.,]/.test(cellOf(row, rival)))
       const home = plain.length === 1 ? readCurrency(plain[0][0]) : undefined
-      if (example && isMoney) return { example, rival, home, hasPlainRows: plain.length > 0 }
+      const isSteady = converted.every(([, own]) => areSteady(own.map(rateOf)))
+      if (example && isMoney) return { example, rival, home, isSteady, hasPlainRows: plain.length > 0 }
     }
   }
 
@@ -160,7 +171,7 @@ export class Currencies {
 
   /** Whether the amount is in the shop's currency, if the headings say so.
    * @param {Pairing} pairing @param {Columns} columns @param {boolean} isAccount */
-  #byHeadings({ shop, other, example, rival, varies, hasPlainRows, doubt }, columns, isAccount) {
+  #byHeadings({ shop, other, example, rival, varies, isSteady, hasPlainRows, doubt }, columns, isAccount) {
     const { amount = -1 } = columns
     const name = (/** @type {number} */ i = -1) => this.#names[i] ?? ''
     const isForeign = (/** @type {number | undefined} */ i) => columnNames.foreign.test(name(i)) && !namesRate(name(i))
@@ -181,7 +192,7 @@ export class Currencies {
     if (!varies && other === undefined && hers === doubt.currency) return true
     const isShops = !isBilled(shop) && (other === undefined ? varies || hers !== undefined : varies && this.#variety(other) === 1)
     if (isShops && (isForeign(amount) || isBilled(rival))) return true
-    if (isShops && ((isAccount && hasPlainRows) || isBilled(amount) || isForeign(rival))) return false
+    if (isShops && isSteady && ((isAccount && hasPlainRows) || isBilled(amount) || isForeign(rival))) return false
 
     // Two columns of one name each stand on the same side of their amount.
     if (other !== undefined && name(shop) === name(other)) {

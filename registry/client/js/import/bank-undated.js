@@ -60,7 +60,7 @@ export function undatedDoubts({ header }, rows, columns, moving) {
     { all: undated.filter((row) => moving.has(row)), isBooked: true, isPlain: true },
     { all: bare.filter(isAbove), isBooked: false, isPlain: true },
     { all: between.filter((row) => !moving.has(row)), isBooked: onceADay, isPlain: false },
-    { all: bare.filter(isBelow), isBooked: onceADay, isPlain: !noDateRepeats },
+    { all: bare.filter(isBelow), isBooked: onceADay, isPlain: !noDateRepeats && between.length === 0 },
   ]
   return groups.flatMap(({ all, isBooked, isPlain }) => {
     const own = all.filter((row) => !saysBooked(row))

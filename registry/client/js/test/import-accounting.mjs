@@ -51,11 +51,15 @@ test('headings or balances pair an amount with its currency', async () => {
 
 test('a currency that nothing decides is asked with an example, and nothing is stored before', async () => {
   for (const file of [table('Amount,Currency,Other', '-5,EUR,-5', '-18,USD,-20'), table('Amount,Currency,Rate', '-5,EUR,', '-18,USD,0.90'),
-    table('Amount,Pénznem', '-5,EUR', '-18,USD')]) {
+    table('Amount,Currency,Rate', '-5,EUR,', '-18,USD,1 USD = 0.90 EUR'), table('Amount,Pénznem', '-5,EUR', '-18,USD')]) {
     const { count, doubts } = await read(file)
     assert.deepEqual([count, ...doubts.map(({ currency, text }) => `${currency} ${text}`)], [0, 'USD 2026-03-02 · Shop B · -18'], file[0])
     assert.deepEqual([(await answered(file, 'no')).money, (await answered(file, 'yes')).money], ['-5 -18', '-5 -18USD'], file[0])
   }
+})
+
+test('a currency whose rows are converted only in part may be that of the account', async () => {
+  assert.equal((await read(table('Amount,Currency,Original amount', '-5,EUR,', '-18,USD,-310', '-7,USD,'))).kinds, 'currency')
 })
 
 test('a file that overrules her currency says so', async () => {
@@ -106,6 +110,7 @@ test('a row without a booking date is pending, unless balances include it or dat
     [[...table('Amount,Balance', '-5,95', '-15,80'), ',Kiosk,-4,11'], '1 2', ''],
     [['Opening balance,100.00', 'Closing balance,221.00', ...around([], [',Kiosk,-4'])], '2 2 4 4', ''],
     [['Date,Text,Amount', '2026-03-02,Tea,-5', ',Rent,-70', '2026-03-04,Wages,200', ',Kiosk,-4'], '2 2 4 4', 'undated undated'],
+    [around(['2026-03-01,Gym,-9', ',Bus,-2'], [',Kiosk,-4']), '1 2 2 4', 'undated undated'],
     [[...table('Amount', '-5', '-15'), ',Kiosk,-4'], '1 2', 'undated'],
   ]) {
     const { records, kinds } = await read(file)

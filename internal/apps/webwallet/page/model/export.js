@@ -1,6 +1,6 @@
 // Tables that she takes out of the wallet, for a spreadsheet.
 
-const number = /^-[.,]*\d[\d.,]*$/
+const number = /^ *-[.,]*\d[\d.,]*$/
 const formulaAtStart = /^["\p{Z}\p{C}]*[=+@＝＋－＠-]/u
 const breakBeforeFormula = /[;\t\r\n](?=(?:["\p{Z}]|[^\P{C}\t\r\n])*[=+@＝＋－＠-])/gu
 
