@@ -47,9 +47,14 @@ func (g *Gate) startMaintenance(ctx context.Context) {
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.maintenance.runJobs) })
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.maintenance.dropAssertions) })
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.meter.save) })
+	g.startPasses(ctx, g.maintenance.passes())
+	g.startPasses(ctx, g.reacceptor.passes())
+}
 
-	for _, p := range append(g.maintenance.passes(), g.reacceptor.passes()...) {
-		runner := &passRunner{pass: p, store: g.store, journal: g.guard.journal.id, now: g.now}
+func (g *Gate) startPasses(ctx context.Context, passes []pass) {
+	polling := make(chan struct{}, 1)
+	for _, p := range passes {
+		runner := &passRunner{pass: p, store: g.store, journal: g.guard.journal.id, now: g.now, polling: polling}
 		g.stopped.Go(func() { g.every(ctx, p.poll, runner.resume) })
 	}
 }

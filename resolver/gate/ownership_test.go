@@ -237,3 +237,22 @@ func TestRestoreWritesNoErasedFile(t *testing.T) {
 		s.equal(s.kept(), "kept")
 	})
 }
+
+func TestRestoreOverwritesOnlyWithCheckedContent(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := onMarkedDir(t)
+		s.is("", s.put("b", "precious"))
+		blob := s.blobOf("b")
+		backup := s.backup(true)
+		s.stop()
+
+		if s.fillFrom(bytes.Replace(backup, []byte("precious"), []byte("previous"), 1), s.elsewhere()) == nil {
+			t.Fatal("a damaged backup was restored")
+		}
+		s.equal(s.kept(), "precious")
+
+		s.setBlob(blob, "rotten")
+		s.is("", s.fillFrom(backup, s.elsewhere()))
+		s.equal(s.kept(), "precious")
+	})
+}

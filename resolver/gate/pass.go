@@ -91,6 +91,9 @@ type passRunner struct {
 	journal string // the id of this gate's journal
 	now     func() time.Time
 
+	// polling is a mutex that runners share during claim. Otherwise each idle pass would keep a database connection open.
+	polling chan struct{}
+
 	row, stored passRow // as it is, and as this gate last saw it in the store
 }
 
@@ -98,7 +101,10 @@ var errPassYields = errors.New("the pass is on hold, or another gate has taken i
 
 // resume continues the pass, or begins it if it is due. It returns when the pass has ended or failed.
 func (r *passRunner) resume(ctx context.Context) error {
+	r.polling <- struct{}{}
 	claimed, err := r.claim(ctx)
+	<-r.polling
+
 	if claimed {
 		err = r.run(ctx)
 	}

@@ -54,7 +54,8 @@ func TestPassIsPacedAndResumes(t *testing.T) {
 		} {
 			time.Sleep(c.pause)
 			visits := 0
-			runner := &passRunner{pass: countingPass(&visits), store: newStore(rows), journal: c.journal, now: time.Now}
+			runner := &passRunner{pass: countingPass(&visits), store: newStore(rows), journal: c.journal, now: time.Now,
+				polling: make(chan struct{}, 1)}
 			ctx, cancel := context.WithTimeout(t.Context(), c.life)
 			err := runner.resume(ctx)
 			cancel()

@@ -28,8 +28,11 @@ type reacceptor struct {
 }
 
 const (
-	reacceptPass    = "acceptances"
+	reacceptPass = "acceptances"
+
+	// At most 200 strands a second. That leaves most of a registry's rate limit for the lookups that requests need.
 	reacceptWorkers = 8
+	reacceptPause   = 40 * time.Millisecond
 )
 
 // theftsOf returns a text that changes with each report of a stolen key, or "" if there was none.
@@ -113,6 +116,7 @@ func (r *reacceptor) accept(ctx context.Context, path string) error {
 		return nil
 	}
 
+	sleep(ctx, reacceptPause)
 	holder := *r.parties.find(ctx, p.Holder, bypassCache)
 	if err := requireProved(holder.Party); err != nil || holder.gone() {
 		return err

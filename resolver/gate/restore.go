@@ -120,6 +120,10 @@ func (r *restore) run(ctx context.Context, revocations []io.Reader) (Restored, e
 	if err := r.begin(ctx); err != nil {
 		return Restored{}, err
 	}
+	if _, shared := r.blobs.(storage.Marker); shared && r.result.Files {
+		r.digests = &digestList{lines: spool{dir: r.tempDir}}
+		defer r.digests.close()
+	}
 	if err := r.copyRows(ctx); err != nil {
 		return Restored{}, err
 	}
@@ -160,6 +164,7 @@ type restore struct {
 
 	backup *frames.Reader
 
+	digests *digestList   // nil unless the blobs go to a bucket
 	erasing []registry.ID // the customers whose erase was under way during the backup
 	damaged string        // the blob in the last damage mark that was read
 	changes []func(*txn)  // the batch that is not yet written
@@ -277,6 +282,11 @@ func (r *restore) copyRow(ctx context.Context, key string, value []byte) error {
 	}
 
 	r.noteRow(key, value)
+	if r.digests != nil {
+		if err := r.digests.add(key, value); err != nil {
+			return err
+		}
+	}
 	return r.change(ctx, func(t *txn) { t.put(key, rawValue(value)) })
 }
 

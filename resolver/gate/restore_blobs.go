@@ -2,8 +2,12 @@ package gate
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
+	"hash"
 	"io"
+	"iter"
 	"log/slog"
 	"strings"
 	"time"
@@ -56,6 +60,10 @@ func (r *restore) copyBlob(ctx context.Context, erased map[string]bool) error {
 	}
 
 	parts := &blobFrames{restore: r, name: key, ended: len(value) == 0}
+	if r.digests != nil {
+		parts.want = r.digests.next(key)
+		parts.hash = sha256.New()
+	}
 	err := r.blobs.Put(ctx, key, parts.reader(ctx))
 	if parts.keptExisting {
 		return nil
@@ -77,6 +85,9 @@ type blobFrames struct {
 	name         string
 	ended        bool // the empty frame that ends the blob has been read
 	keptExisting bool // the backup's copy is damaged, so the copy that the blob store already has was left in place
+
+	hash hash.Hash // nil if the content is not checked
+	want string    // the digest in the file's row
 }
 
 type readerFunc func([]byte) (int, error)
@@ -96,12 +107,16 @@ func (b *blobFrames) reader(ctx context.Context) io.Reader {
 		if !b.ended {
 			n := copy(p, b.backup.Value)
 			b.backup.Value = b.backup.Value[n:]
+			if b.hash != nil {
+				b.hash.Write(p[:n])
+			}
 			return n, nil
 		}
 
-		// The blob is complete. Let the store commit it, unless it is marked as damaged and would overwrite an existing
+		// The blob is complete. Let the store commit it, unless it may be damaged and would overwrite an existing
 		// copy.
-		if b.damaged != b.name {
+		matchesRow := b.hash == nil || hex.EncodeToString(b.hash.Sum(nil)) == b.want
+		if b.damaged != b.name && matchesRow {
 			return 0, io.EOF
 		}
 		existing, err := b.blobs.Open(ctx, b.name)
@@ -132,4 +147,50 @@ func (b *blobFrames) nextPart(ctx context.Context) error {
 	}
 	b.ended = len(b.backup.Value) == 0
 	return nil
+}
+
+// digestList has the digests of a backup's files, in the order of their rows. The backup has the blobs in the same order.
+type digestList struct {
+	lines spool // blob + " " + digest, all in the first part
+
+	pull func() (string, bool) // set by the first call of next
+	stop func()
+}
+
+// add adds the digest in a row, if that is the row of a file.
+func (l *digestList) add(key string, value []byte) error {
+	v, ok := decodeVersion(key, value)
+	if !ok {
+		return nil
+	}
+	return l.lines.add(0, v.File.Blob+" "+hex.EncodeToString(v.File.SHA256))
+}
+
+// next skips to a blob, and returns its digest in hexadecimal, or "" if that is unknown.
+func (l *digestList) next(blob string) string {
+	if l.pull == nil {
+		l.pull, l.stop = iter.Pull(l.all)
+	}
+	for {
+		line, ok := l.pull()
+		if digest, found := strings.CutPrefix(line, blob+" "); found || !ok {
+			return digest
+		}
+	}
+}
+
+func (l *digestList) all(yield func(string) bool) {
+	_ = l.lines.each(0, func(line string) error { // after a failure, no blob is overwritten
+		if !yield(line) {
+			return errStopIteration
+		}
+		return nil
+	})
+}
+
+func (l *digestList) close() {
+	if l.stop != nil {
+		l.stop()
+	}
+	l.lines.close()
 }

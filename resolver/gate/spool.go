@@ -40,7 +40,7 @@ func (s *spool) add(part uint32, line string) error {
 	}
 
 	if err := s.spill(); err != nil {
-		return fmt.Errorf("cannot write a temporary file for the replay: %w", err)
+		return fmt.Errorf("cannot write a temporary file: %w", err)
 	}
 	return nil
 }
@@ -48,7 +48,7 @@ func (s *spool) add(part uint32, line string) error {
 // spill moves all buffers to the file.
 func (s *spool) spill() (err error) {
 	if s.file == nil {
-		if s.file, err = os.CreateTemp(s.dir, "dcann-gate-replay-"); err != nil {
+		if s.file, err = os.CreateTemp(s.dir, "dcann-gate-spool-"); err != nil {
 			return err
 		}
 		_ = os.Remove(s.file.Name()) // so that a crash leaves nothing; on Windows, close removes it
@@ -71,7 +71,7 @@ func (s *spool) each(part int, fn func(line string) error) error {
 	for _, e := range s.extents[part] {
 		text := make([]byte, e.size)
 		if _, err := s.file.ReadAt(text, e.offset); err != nil {
-			return fmt.Errorf("cannot read the replay's temporary file: %w", err)
+			return fmt.Errorf("cannot read a temporary file: %w", err)
 		}
 		if err := eachLine(text, fn); err != nil {
 			return err

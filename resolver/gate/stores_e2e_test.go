@@ -51,7 +51,7 @@ func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
 		})
 	}
 
-	// A restore watches the bucket for half a minute, so the rules run at once.
+	// A restore watches the bucket for half a minute, so the rules run at once, with few connections each.
 	var running sync.WaitGroup
 	defer running.Wait()
 	rules := maps.Clone(storeRules)
@@ -60,7 +60,7 @@ func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
 		test := func(t *testing.T) {
 			rule(hostedIn(gatetest.New(t), func(c *gate.Config) {
 				if c.Rows == nil {
-					rows := must(postgres.Open(t.Context(), database(t)))
+					rows := must(postgres.Open(t.Context(), database(t)+"&pool_max_conns=3"))
 					t.Cleanup(func() { rows.Close() })
 					c.Rows = rows
 				}
