@@ -1,0 +1,124 @@
+//go:build e2e
+
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/resolver"
+)
+
+// cutOffZone is a root zone in which the country xb can be made unreachable.
+type cutOffZone struct {
+	*federation.Follower
+	down atomic.Bool
+}
+
+func (z *cutOffZone) Registry(ctx context.Context, country registry.Country) (resolver.Registry, error) {
+	r, err := z.Follower.Registry(ctx, country)
+	if country == "xb" {
+		r.Transport = z
+	}
+	return r, err
+}
+
+func (z *cutOffZone) RoundTrip(r *http.Request) (*http.Response, error) {
+	if z.down.Load() {
+		return nil, errors.New("the country is cut off")
+	}
+	return z.Transport().RoundTrip(r)
+}
+
+func (w *twoCountries) follower() *federation.Follower {
+	root, err := os.ReadFile(w.zone + "/1.root.json")
+	w.check(err)
+	f, err := federation.NewFollower(federation.Config{Root: root, Dir: federation.Dir(w.t.TempDir()), Sources: []string{w.zone}})
+	w.check(err)
+	w.t.Cleanup(f.Close)
+	w.check(f.Refresh(w.t.Context()))
+	return f
+}
+
+// withPublicStrand returns a new passport at a registry, with a public strand at the provider.
+func (w *twoCountries) withPublicStrand(registryURL string) string {
+	p := newPerson(w.t, registryURL)
+	p.env = []string{"DCANN_ZONE=" + w.zone, "DCANN_ZONE_ROOT=" + w.zone + "/1.root.json"}
+	id := p.must("wallet", "init", "--sheet", p.file("sheet"))
+	p.must("vault", "add", "purchases", "--class", purchases, "--provider", w.provider.id)
+	p.must("strand", "edit", "purchases", "--visibility", "public")
+	return id
+}
+
+func TestGateAcceptsAgainAfterStolenKey(t *testing.T) {
+	t.Parallel()
+	w := newTwoCountries(t)
+	v := w.provider
+	zone := &cutOffZone{Follower: w.follower()}
+	w.check(v.gate.Load().Close())
+	v.config.Trust = zone
+	w.start(v)
+
+	lookups := resolver.New(w.follower(), resolver.Options{Refresh: -1})
+	defer lookups.Close()
+	awaitEndpoints := func(id string, want int) {
+		t.Helper()
+		testkit.Until(t, func() error {
+			found, err := lookups.Resolve(t.Context(), id)
+			if err == nil && (len(found.Strands) != 1 || len(found.Strands[0].Endpoint) != want) {
+				return fmt.Errorf("%s has the strands %+v: want %d endpoints", id, found.Strands, want)
+			}
+			return err
+		})
+	}
+	warnings := func() string {
+		all, err := v.gate.Load().Ready(t.Context())
+		w.check(err)
+		return strings.Join(all, "\n")
+	}
+
+	atHome := w.withPublicStrand(w.address)
+	abroad := w.withPublicStrand(w.xb)
+	awaitEndpoints(atHome, 1)
+	awaitEndpoints(abroad, 1)
+	w.check(v.gate.Load().Close())
+
+	// A minute after a disclosure, a job accepts the strand if necessary. Run those jobs now, so that they cannot help later.
+	v.config.Resolver.Now = func() time.Time { return time.Now().Add(time.Minute) }
+	w.start(v)
+	w.check(v.gate.Load().Sweep(t.Context()))
+	w.check(v.gate.Load().Close())
+	v.config.Resolver.Now = nil
+
+	next := w.office.file("next")
+	w.office.must("key", "new", "--out", next)
+	w.office.must("org", "update", "--key", w.office.file("Vault"), "--stolen", "sign-1", "--sign-key", next, v.id)
+	awaitEndpoints(atHome, 0)
+	awaitEndpoints(abroad, 0)
+
+	key, err := wallet.ReadKey(next)
+	w.check(err)
+	v.config.Key = key
+	zone.down.Store(true)
+	w.start(v)
+	if got := warnings(); !strings.Contains(got, "reported as stolen") {
+		t.Errorf("the warnings at the start are %q: want one about the stolen key", got)
+	}
+	awaitEndpoints(atHome, 1)
+	testkit.Eventually(t, "the gate warns of the strand abroad", func() bool { return strings.Contains(warnings(), "could not be accepted") })
+
+	zone.down.Store(false)
+	testkit.Within(t, time.Minute+testkit.Patience, testkit.Condition("the gate stops warning", func() bool { return warnings() == "" }))
+	awaitEndpoints(abroad, 1)
+}
