@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage/dir"
 )
 
-// These benchmarks compare two cases by turns: run them with -benchtime 1x. docs/performance.md has their results.
+// These benchmarks compare two cases by turns: run them with -benchtime 1x. scripts/bench/README.md has their results.
 
 // costs has the measurements of one case, by unit.
 type costs map[string][]float64
@@ -57,13 +57,13 @@ func reportRatios(b *testing.B, cases [2]costs) {
 	}
 }
 
-// oldVault is a stopped gate with a backup. Its journal has ten deletions for each customer, and erases one in a thousand.
+// oldVault is a stopped gate with a backup. Its journal has deletions by all customers, and erases one in a thousand.
 type oldVault struct {
 	*scene
 	backup []byte
 }
 
-func newOldVault(b *testing.B, customers int) oldVault {
+func newOldVault(b *testing.B, customers, deletions int) oldVault {
 	s := sceneIn(gatetest.New(b), func(c *gate.Config) { c.Revocations = filepath.Join(b.TempDir(), "journal") })
 	g := s.vault.Gate
 	var backup bytes.Buffer
@@ -74,45 +74,50 @@ func newOldVault(b *testing.B, customers int) oldVault {
 
 	journal := must(os.OpenFile(s.vault.Config.Revocations, os.O_WRONLY|os.O_APPEND, 0))
 	out := bufio.NewWriter(journal)
-	for i := range 10 * customers {
+	for i := range deletions {
 		must(out.WriteString(gate.DeletionLine(i%customers, fmt.Sprint("old-", i))))
-		if i%10_000 == 0 {
-			must(out.WriteString(gate.EraseLine(i / 10)))
-		}
+	}
+	for i := 0; i < customers; i += 1000 {
+		must(out.WriteString(gate.EraseLine(i)))
 	}
 	s.is("", errors.Join(out.Flush(), journal.Close()))
 	return oldVault{s, backup.Bytes()}
 }
 
-// restore returns a new store with the backup and the journal.
-func (v oldVault) restore() *boltdb.Store {
-	rows := must(boltdb.Open(filepath.Join(v.TempDir(), "rows")))
+// restore returns the path of a new store with the backup and the journal.
+func (v oldVault) restore() string {
+	path := filepath.Join(v.TempDir(), "rows")
+	rows := must(boltdb.Open(path))
+	defer rows.Close()
 	journal := must(os.Open(v.vault.Config.Revocations))
 	defer journal.Close()
 
 	done := must(gate.Restore(v.Context(), bytes.NewReader(v.backup), rows, nil, journal))
 	v.equal(done.Replayed, done.Customers/1000)
-	return rows
+	return path
 }
 
 func BenchmarkOldGateRestore(b *testing.B) {
-	vaults := [2]oldVault{newOldVault(b, 10_000), newOldVault(b, 100_000)}
+	vaults := [2]oldVault{newOldVault(b, 10_000, 100_000), newOldVault(b, 100_000, 1_000_000)}
 	cases := [2]costs{{}, {}}
 	for range 3 {
 		for i, v := range vaults {
-			cases[i].measure(func() { v.is("", v.restore().Close()) })
+			cases[i].measure(func() { v.restore() })
 		}
 	}
 	reportRatios(b, cases)
 }
 
 func BenchmarkOldGateFirstStart(b *testing.B) {
-	v := newOldVault(b, 100_000)
+	v := newOldVault(b, 1000, 1_000_000)
+	restored := must(os.ReadFile(v.restore()))
 	ordinary := costs{}
 	first := costs{}
-	for range 3 {
+	for range rounds {
+		path := filepath.Join(b.TempDir(), "rows")
+		v.is("", os.WriteFile(path, restored, 0o600))
 		c := v.vault.Config
-		c.Rows = v.restore()
+		c.Rows = must(boltdb.Open(path))
 		for _, start := range []costs{first, ordinary} {
 			var g *gate.Gate
 			start.measure(func() {
