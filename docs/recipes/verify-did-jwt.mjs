@@ -32,4 +32,9 @@ const { status, organisation, record } = await answer.json();
 if (status !== 'active' || organisation?.status !== 'active' || !record.roles.includes('provider')) {
   throw new Error('her vault is not an accredited provider');
 }
-for (const path of payload.paths ?? []) console.log(`${record.endpoints[0].url}${path}/`);
+
+// She writes the paths herself, and none may lead out of the endpoint.
+const paths = payload.paths ?? [];
+const isSegment = (text) => /^[\w.~-]+$/.test(text) && text !== '.' && text !== '..';
+if (!paths.every((path) => path.split('/').every(isSegment))) throw new Error('the grant has an invalid path');
+for (const path of paths) console.log(`${record.endpoints[0].url}${path}/`);

@@ -5,6 +5,7 @@
 """
 import json
 import os
+import re
 import sys
 from urllib.parse import quote
 from urllib.request import urlopen
@@ -38,5 +39,12 @@ with urlopen(f"{records}/{quote(claims['aud'], safe='')}", timeout=30) as answer
 accredited = vault["status"] == "active" and vault.get("organisation", {}).get("status") == "active"
 if not accredited or "provider" not in vault["record"]["roles"]:
     sys.exit("her vault is not an accredited provider")
-for path in claims.get("paths", []):
+
+# She writes the paths herself, and none may lead out of the endpoint.
+paths = claims.get("paths", [])
+for path in paths:
+    for segment in path.split("/"):
+        if not re.fullmatch(r"[A-Za-z0-9_.~-]+", segment) or segment in (".", ".."):
+            sys.exit("the grant has an invalid path")
+for path in paths:
     print(f"{vault['record']['endpoints'][0]['url']}{path}/")

@@ -7,10 +7,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log"
 	"net/http"
 	"net/url"
 	"os"
+	"regexp"
 	"slices"
 	"time"
 
@@ -70,6 +72,9 @@ func verify(text, passport, company string) (*claims, error) {
 	if grant.Grantee.ID != company {
 		return nil, errors.New("the grant is for another company")
 	}
+	if slices.ContainsFunc(grant.Paths, invalidPath) {
+		return nil, errors.New("the grant has an invalid path")
+	}
 	return grant, nil
 }
 
@@ -83,6 +88,13 @@ func findKey(token *jwt.Token, passport, route string) (any, error) {
 		return nil, err
 	}
 	return keys.Keyfunc(token)
+}
+
+var pathCharacters = regexp.MustCompile(`^[\w.~/-]+$`)
+
+// invalidPath reports whether a path could lead out of the endpoint. The holder writes the paths herself.
+func invalidPath(path string) bool {
+	return !pathCharacters.MatchString(path) || !fs.ValidPath(path) || path == "."
 }
 
 func endpointOf(vault string) (string, error) {

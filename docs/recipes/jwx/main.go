@@ -7,10 +7,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log"
 	"net/http"
 	"net/url"
 	"os"
+	"regexp"
 	"slices"
 	"time"
 
@@ -73,6 +75,9 @@ func verify(text, passport, company string) (*claims, error) {
 	if grant.Grantee.ID != company {
 		return nil, errors.New("the grant is for another company")
 	}
+	if slices.ContainsFunc(grant.Paths, invalidPath) {
+		return nil, errors.New("the grant has an invalid path")
+	}
 	return grant, nil
 }
 
@@ -86,6 +91,13 @@ func keysOf(passport, kid string) (jwk.Set, error) {
 	// A key that the resolver has not cached may be that of her new device.
 	fresh := jwk.NewSet()
 	return fresh, resolve(passport, "/jwks?consistency=linearizable", fresh)
+}
+
+var pathCharacters = regexp.MustCompile(`^[\w.~/-]+$`)
+
+// invalidPath reports whether a path could lead out of the endpoint. The holder writes the paths herself.
+func invalidPath(path string) bool {
+	return !pathCharacters.MatchString(path) || !fs.ValidPath(path) || path == "."
 }
 
 func endpointOf(vault string) (string, error) {

@@ -79,6 +79,8 @@ const bad = [
   ['a grant without an end', alice, await alice.token({ exp: undefined })],
   ['a grant at a vault that is no provider', alice, await alice.token({ aud: company })],
   ['a grant at a vault that is not accredited', alice, await alice.token({ aud: pending.id })],
+  ['a path with a line break', alice, await alice.token({ paths: ['s/1', 's/2\nhttps://other.example'] })],
+  ['a path that leaves the endpoint', alice, await alice.token({ paths: ['s/1', 's/../../2'] })],
   ['a forged grant', alice, forged],
   ['a token of an auth key', alice, await alice.grant('auth-1')],
   ['a token of an auth key, with no grant key left', onlyAuth, await onlyAuth.grant('auth-1')],
