@@ -16,6 +16,9 @@ const (
 
 	maxWriteTimeout = calls.MaxSnapshotPause // for one chunk
 	maxReplyTimeout = 5 * time.Minute        // long, because the receiver of a snapshot syncs it before it replies
+
+	// Written bytes may still be in the buffers of a thin line. So each chunk adds this much to the wait for the reply.
+	chunkTransit = 2 * time.Second
 )
 
 // progressConn is an outgoing Raft connection whose deadline is renewed as long as a write makes progress.
@@ -28,11 +31,13 @@ const (
 type progressConn struct {
 	net.Conn
 	timeout time.Duration // the timeout that the last SetDeadline implied; 0: Write renews no deadline
+	written int64         // bytes since then
 }
 
 // SetDeadline sets the deadline, and remembers the time until then as the timeout of each chunk.
 func (c *progressConn) SetDeadline(t time.Time) error {
 	c.timeout = max(time.Until(t), 0)
+	c.written = 0
 
 	// Only a snapshot gets more than raftTimeout. Raft closes its connection afterwards.
 	if c.timeout > raftTimeout {
@@ -67,7 +72,9 @@ func (c *progressConn) Write(p []byte) (written int, err error) {
 		}
 	}
 
-	return written, c.Conn.SetReadDeadline(time.Now().Add(min(c.timeout, maxReplyTimeout)))
+	c.written += int64(written)
+	transit := min(time.Duration(c.written/chunkBytes)*chunkTransit, maxWriteTimeout)
+	return written, c.Conn.SetReadDeadline(time.Now().Add(min(c.timeout+transit, maxReplyTimeout)))
 }
 
 // Dial implements raft.StreamLayer.

@@ -28,6 +28,7 @@ func TestARaftMessageIsLimitedByItsProgress(t *testing.T) {
 	}{
 		"a slow link":                  {raftTimeout, parts, true, parts * time.Second},
 		"a receiver that stands still": {24 * time.Hour, 2, false, 2*time.Second + maxWriteTimeout},
+		"entries in a line's buffers":  {raftTimeout, parts, false, parts*(time.Second+chunkTransit) + raftTimeout},
 		"no answer":                    {24 * time.Hour, parts, false, parts*time.Second + maxReplyTimeout},
 	} {
 		synctest.Test(t, func(t *testing.T) {

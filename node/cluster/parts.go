@@ -446,6 +446,7 @@ func (c *Cluster) newFilter() (*transport.Filter, error) {
 		Raft:            c.raft,
 		Participation:   c.participation,
 		State:           c.data.State,
+		Log:             c.data.Log,
 		Links:           c.others.Links,
 		Candidacy:       c.candidacy,
 		Replication:     c.replication,

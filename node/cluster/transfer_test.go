@@ -8,8 +8,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/transport"
 )
 
 // pausedTransfer is a cluster whose leader n1 has sent a part of a snapshot to the replica r1.
@@ -54,10 +57,15 @@ func TestJoinTakesOneCopyDespitePauseScrubsAndNewLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startPausedTransfer(t, scrubbing)
 		f.keepErasing(3 * scrubPeriod)
-		if err := f.leader().TransferLeadership(inTime(t), "n2"); err != nil {
-			t.Fatal(err)
-		}
-		f.keepErasing(5 * scrubPeriod)
+
+		// The next leader starts, and scrubs before it hears of the transfer.
+		f.server("n2").halt()
+		f.net.refuse("n2")
+		f.server("n2").start()
+		time.Sleep(scrubPeriod / 4) // virtual time
+		f.net.setAdmits(nil)
+		testkit.Eventually(t, "n2 leads", func() bool { return f.leader().TransferLeadership(inTime(t), "n2") == nil })
+		f.keepErasing(4 * scrubPeriod)
 
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
@@ -137,4 +145,23 @@ func TestOneMessageCarries64SplitBatches(t *testing.T) {
 	if got := raftConfig(Config{}, nil).MaxAppendEntries / entriesPerBatch; got < 64 {
 		t.Errorf("a follower gets %d batches in a round trip, want 64", got)
 	}
+}
+
+// A leader repeats the first entries after a snapshot if it has missed the reply. Their predecessor is in no log.
+func TestRepeatedAppendIsComparedByItsFirstEntry(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		var filter *transport.Filter
+		n := start(t, t.TempDir(), func(c *Config) { rewire(c, func(w *wiring) { filter = w.trans.(*transport.Filter) }) })
+		index, term := n.st.Applied()
+
+		for sentTerm, wantPrevious := range map[uint64]uint64{term: 0, term + 1: index - 1} {
+			request := &raft.AppendEntriesRequest{
+				PrevLogEntry: index - 1, PrevLogTerm: term, Entries: []*raft.Log{{Index: index, Term: sentTerm}},
+			}
+			filter.Accept(raft.RPC{Command: request})
+			if request.PrevLogEntry != wantPrevious {
+				t.Errorf("an entry of term %d, stored with %d: Raft compares entry %d, want %d", sentTerm, term, request.PrevLogEntry, wantPrevious)
+			}
+		}
+	})
 }

@@ -23,8 +23,9 @@ type Retention struct {
 
 // receiver is a member that is being sent a snapshot, or is catching up after one.
 type receiver struct {
-	index      uint64    // of the snapshot, and later of the last entry that it has applied
-	progressAt time.Time // when index last rose, or the transfer ended; zero during the transfer
+	index      uint64    // of the snapshot; a leader that has missed a reply sends the entries from there again
+	reached    uint64    // the last entry that it has applied
+	progressAt time.Time // when reached last rose, or the transfer ended; zero during the transfer
 }
 
 // hearsay is the index that another node has last named.
@@ -68,8 +69,8 @@ func (r *Retention) update() {
 		}
 
 		reached := r.Reached(name)
-		if reached > receiver.index {
-			receiver.index = reached
+		if reached > receiver.reached {
+			receiver.reached = reached
 			receiver.progressAt = time.Now()
 		}
 
@@ -115,6 +116,19 @@ func (r *Retention) Needed() uint64 {
 		}
 	}
 	return index
+}
+
+// heardLately reports whether Needed includes the word of any other node.
+func (r *Retention) heardLately() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	for _, heard := range r.heard {
+		if time.Since(heard.at) <= maxHearsay {
+			return true
+		}
+	}
+	return false
 }
 
 // lowerNeed returns the lower of two indexes, of which 0 stands for none.

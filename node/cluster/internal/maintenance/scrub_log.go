@@ -58,9 +58,14 @@ func (s *Scrubber) lastRemovable() (uint64, error) {
 	}
 	last = min(last, applied)
 
+	needed := s.Retention.Needed()
+	if s.Leader.Leading() == nil && !s.Retention.heardLately() {
+		needed = first // after a start or without a leader, a transfer may run that this node does not know of
+	}
+
 	// A follower's last entry must stay too: Raft reads its term before it sends the next one.
 	keepFrom := s.lastOlderThan(s.logRetention(), first, last)
-	if needed := s.Retention.Needed(); needed != 0 && needed < keepFrom {
+	if needed != 0 && needed < keepFrom {
 		keepFrom = max(needed, s.lastOlderThan(s.maxHold(), first, last))
 	}
 	return keepFrom - 1, nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/registry/state"
 )
 
@@ -21,6 +22,7 @@ type FilterConfig struct {
 	Raft          Raft
 	Participation *lifecycle.Participation
 	State         *state.Store
+	Log           *raftlog.Log
 	Links         calls.Links // nil on a standalone node
 	Candidacy     Candidacy
 	Replication   *Replication
@@ -132,13 +134,28 @@ func (f *Filter) correctAppend(request *raft.AppendEntriesRequest) {
 	request.LeaderCommitIndex = min(request.LeaderCommitIndex, lastMatching)
 
 	// Raft v1.7.3 looks for the previous entry only in its log (hashicorp/raft#205). If that entry is the last one in the
-	// snapshot, Raft rejects the request, and the leader sends its snapshot again and again. So compare with the state here,
-	// and on a match turn Raft's own comparison off.
-	index, term := f.State.Applied()
-	if request.PrevLogEntry == index && request.PrevLogTerm == term {
+	// snapshot, Raft rejects the request, and the leader sends its snapshot again and again. So compare here, and on a match
+	// turn Raft's own comparison off.
+	if f.holdsPreviousEntry(request) {
 		request.PrevLogEntry = 0 // Raft checks the previous entry only if its index is positive
 		request.PrevLogTerm = 0
 	}
+}
+
+// holdsPreviousEntry reports whether the state is known to include the entry that precedes those of a request.
+func (f *Filter) holdsPreviousEntry(request *raft.AppendEntriesRequest) bool {
+	index, term := f.State.Applied()
+	if request.PrevLogEntry == index {
+		return request.PrevLogTerm == term
+	}
+	if request.PrevLogEntry > index || len(request.Entries) == 0 {
+		return false
+	}
+
+	// The leader repeats a request whose reply it has missed. Two logs that agree on an entry agree on all earlier ones.
+	var stored raft.Log
+	err := f.Log.GetLog(request.Entries[0].Index, &stored)
+	return err == nil && stored.Term == request.Entries[0].Term
 }
 
 // SetHeartbeatHandler implements raft.Transport.
