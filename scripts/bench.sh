@@ -1,27 +1,31 @@
 #!/usr/bin/env bash
 # Measures a registry, and prints a table that compares each figure with its target (DESIGN 15).
 #
-#   scripts/bench.sh [MODE] [-n PASSPORTS] [-s PASSPORTS] [-d SECONDS] [-r ROUNDS] [-l KILLS] [-m MIB] [-b BINARY] [-k DIR | -u DIR] [ROW…]
+#   scripts/bench.sh [MODE] [-n PASSPORTS] [-s PASSPORTS] [-d SECONDS] [-r ROUNDS] [-l KILLS] [-m MIB] [-b BINARY] [-c BINARY] [-k DIR | -u DIR] [ROW…]
 #
 #   no mode    measure one node
 #   --cluster  measure three nodes on this machine
 #   --log      measure what log and map add to writes on one node and on three, and how fast proofs are served
 #   --table    measure the first table of docs/performance.md, each row against a peer or a limit. ROW is
-#              resolves, creates, gate, batch or restart; the default is all of them. The rows changes and replay,
+#              resolves, creates, gate, batch, restart or failover; the default is all of them. The rows changes and replay,
 #              about files of changes, run only when named
 #   --size     measure the costs of sustained load at each power of ten from -s to -n passports, and draw DIR/size.svg
+#   --traffic  measure single writes and erasure. ROW is writes, growth, erasure, latency or compare; the default is
+#              all of them, but compare only with -c
 #   --profile  write profiles of a leader and a follower to DIR/*.pprof; give -k DIR
 #   -n  passports in the large registry (default 1000000; with --size 10000000). With
 #       --cluster, a single node is filled with them, and two others then join it; 0 leaves this part out
 #   -s  passports in the small registry (default 100000). With --cluster, it is the registry of the three nodes
 #       (default 20000; 0 leaves this part out), as with --profile (default 100000); with --table, the one that is
-#       read (default 100000); with --size, the smallest (default 100000)
-#   -d  seconds that each measurement takes (default 10; with --table 3)
+#       read (default 100000); with --size, the smallest, and with --traffic that of the row growth (default 100000)
+#   -d  seconds that each measurement takes (default 10; with --table 3; with --traffic 960, of which compare
+#       takes a hundredth for each round)
 #   -r  rounds (default 5; with --size 3); each figure is the median of them, but with --size the mean for creates
-#   -l  with --cluster: how often the leader is killed (default 5)
+#   -l  with --cluster and --table: how often the leader is killed (default 5)
 #   -m  with --size: the node's memory limit in MiB, which needs root; 0: none. The default is a fifth of its state, but
 #       at least 512; below a million passports it is 2048
 #   -b  measure this dcann, instead of building one
+#   -c  with --traffic: the other dcann of the row compare
 #   -k  keep everything in DIR, to be used again
 #   -u  use DIR, which an earlier run kept: its registries are not filled again
 #
@@ -29,22 +33,23 @@
 # then shows the median of the rounds' ratios, and beside it the medians of both. Only answers with a 2xx
 # status count. With one node, a single error fails the run. With three, the table shows the refused requests
 # beside the figure. The nodes run as shipped, on loopback, and share the machine with the programs that make
-# the load. Passports are made over HTTP, by their own signed operations; only with --size and in the row
+# the load. Passports are made over HTTP, by their own signed operations; only with --size and --traffic, and in the row
 # restart, scripts/bench/grow makes most of them. The script ends every process that it starts. It removes all files
 # that it wrote, except with -k and -u.
 set -euo pipefail
 
 usage() { sed -n '2,/^set/{/^set/d;s/^# \{0,1\}//;p}' "$0"; exit 2; }
 
-kind=one n=1000000 small='' duration=10 rounds=5 kills=5 keep='' reuse='' given='' memory_limit=''
+kind=one n=1000000 small='' duration=10 rounds=5 kills=5 keep='' reuse='' given='' other='' memory_limit=''
 case ${1:-} in
   --cluster) kind=three; shift ;;
   --log) kind=log; shift ;;
   --table) kind=table duration=3; shift ;;
   --size) kind=size n=10000000 rounds=3; shift ;;
+  --traffic) kind=traffic duration=960; shift ;;
   --profile) kind=profile; shift ;;
 esac
-while getopts 'n:s:d:r:l:m:b:k:u:h' option; do
+while getopts 'n:s:d:r:l:m:b:c:k:u:h' option; do
   case $option in
     n) n=$OPTARG ;;
     s) small=$OPTARG ;;
@@ -53,13 +58,14 @@ while getopts 'n:s:d:r:l:m:b:k:u:h' option; do
     l) kills=$OPTARG ;;
     m) memory_limit=$OPTARG ;;
     b) given=$(realpath -e "$OPTARG") ;;
+    c) other=$(realpath -e "$OPTARG") ;;
     k) keep=$OPTARG ;;
     u) reuse=$OPTARG ;;
     *) usage ;;
   esac
 done
 shift $((OPTIND - 1))
-[ $# = 0 ] || [ $kind = table ] || usage
+[ $# = 0 ] || [ $kind = table ] || [ $kind = traffic ] || usage
 if [ $kind != three ] && [ $kind != log ] && { [ "$n" = 0 ] || [ "$small" = 0 ]; }; then
   echo "bench.sh: -n and -s can be 0 only with --cluster" >&2
   exit 2
@@ -280,7 +286,7 @@ resident() { awk '/^VmHWM/ {print int($2 / 1024)}' "/proc/$node_pid/status"; }
 
 # --- the run ---
 
-command -v wrk >/dev/null || { apt-get update -qq && apt-get install -qq -y --no-install-recommends wrk >/dev/null; }
+[ $kind = traffic ] || command -v wrk >/dev/null || { apt-get update -qq && apt-get install -qq -y --no-install-recommends wrk >/dev/null; }
 mkdir -p "$bin"
 say "building"
 rm -f "$bin/dcann"

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154,SC2034 # it shares its variables with bench.sh
-# Registries that are made once and then only copied. Read by table.sh and size.sh. Each is a directory
+# Registries that are made once and then only copied. Read by table.sh, size.sh and traffic.sh. Each is a directory
 # with data (of a stopped node), ids (identifiers of its passports) and filled (the report of dcann bench fill).
 
 # clone FROM TO: copies such a registry. Pebble never changes a table file, so these are only linked.

@@ -80,7 +80,49 @@ measure_restart() {
   rm -rf "$base/copy"
 }
 
-[ $# -gt 0 ] || set -- resolves creates gate batch restart
+# kill_under_load NAME COMMAND …: kills that member while the command writes, and sets gap to its longest pause in ms
+kill_under_load() {
+  "${@:2}" >"$base/report" &
+  pids[load]=$!
+  sleep 3
+  end "$1" KILL
+  wait "${pids[load]}" || die 'the load failed'
+  pids[load]=''
+  gap=$(field gapMillis <"$base/report")
+}
+
+measure_failover() {
+  local ours=() etcds=() failed=0 gap leader name i
+  command -v etcd >/dev/null || die 'the row failover needs etcd: apt install etcd-server'
+  build ./scripts/bench/etcd
+  found "$base/cluster" 100 n1 n2 n3
+  for i in $(seq "$kills"); do
+    whole_cluster n1 n2 n3
+    kill_under_load "$lead" "$bin/dcann" -o json bench gap --node "$(urls n1 n2 n3)" --read "$(urls "${followers[@]}")" \
+      --ids "$ids" --provider "$provider" --country xz --rate 100 --duration 9s
+    ours+=("$gap")
+    failed=$((failed + $(field readFailed <"$base/report")))
+    start_member "$base/cluster" "$lead"
+    await_member "$lead"
+
+    start_etcd
+    leader=$("$bin/etcd" -node "$etcd_urls" -leader)
+    for name in e1 e2 e3; do
+      [ "${web[$name]}" != "$leader" ] || kill_under_load "$name" "$bin/etcd" -node "$etcd_urls" -gap -duration 9s
+    done
+    etcds+=("$gap")
+    for name in e1 e2 e3; do end "$name" KILL; done
+    say "  kill $i: ${ours[-1]} ms, etcd ${etcds[-1]} ms"
+  done
+
+  row "the longest pause of writes when the leader is killed, $kills times" '≤ 2000 ms' \
+    "$(middle "${ours[@]}") ms, at most $(whole "$(printf '%s\n' "${ours[@]}" | most)") ms" \
+    "etcd $(middle "${etcds[@]}") ms, at most $(whole "$(printf '%s\n' "${etcds[@]}" | most)") ms; $failed bounded reads failed"
+  for name in n1 n2 n3; do end "$name" KILL; done
+  rm -rf "$base/cluster" "$base/etcd"
+}
+
+[ $# -gt 0 ] || set -- resolves creates gate batch restart failover
 for wanted; do declare -F "measure_$wanted" >/dev/null || usage; done
 for wanted; do
   say "$wanted"

@@ -1,6 +1,6 @@
 // Command etcd puts keys into an etcd cluster, and prints how many puts a second were acknowledged. The
 // benchmark compares the registry's writes with them. All connections go to the leader, and each has one put
-// under way.
+// under way. With -gap it measures a failover instead.
 //
 // The program speaks gRPC itself (HTTP/2 with frames of 5 bytes and a message). So the repository needs no
 // client of etcd, which brings many modules.
@@ -17,6 +17,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -34,13 +35,27 @@ func main() {
 	conns := flag.Int("conns", 256, "connections")
 	duration := flag.Duration("duration", 10*time.Second, "how long")
 	size := flag.Int("bytes", 600, "size of a value")
+	onlyLeader := flag.Bool("leader", false, "only print the URL of the leader")
+	gap := flag.Bool("gap", false, "print the longest time without an acknowledged put, while the caller kills the leader")
 	flag.Parse()
+
 	leader, err := findLeader(strings.Split(*nodes, ","))
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "etcd:", err)
 		os.Exit(1)
 	}
-	r := load(leader, *conns, *size, *duration)
+	if *onlyLeader {
+		fmt.Println(leader)
+		return
+	}
+
+	var r any
+	if *gap {
+		followers := slices.DeleteFunc(strings.Split(*nodes, ","), func(node string) bool { return node == leader })
+		r = map[string]int64{"gapMillis": longestGap(followers, *size, *duration).Milliseconds()}
+	} else {
+		r = load(leader, *conns, *size, *duration)
+	}
 	out, _ := json.MarshalIndent(r, "", "  ") // numbers and strings only: it cannot fail
 	fmt.Println(string(out))
 }

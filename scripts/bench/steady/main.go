@@ -17,13 +17,13 @@ import (
 	"log"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dcann/dcann/scripts/bench/internal/measure"
 	"github.com/dcann/dcann/scripts/bench/internal/population"
 )
 
@@ -42,7 +42,7 @@ type run struct {
 	rounds   int
 	duration time.Duration
 
-	node    *node
+	node    *measure.Node
 	grown   *population.Population
 	created int // passports that createSeries has added
 
@@ -77,17 +77,17 @@ func (r *run) measure(program, dir string, memoryMiB int64) (err error) {
 	if err != nil {
 		return fmt.Errorf("%w: grow the registry anew, in an empty directory", err)
 	}
-	r.node, err = startNode(program, dir, memoryMiB)
+	r.node, err = measure.StartNode(program, dir, memoryMiB)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, r.node.close()) }()
+	defer func() { err = errors.Join(err, r.node.Close()) }()
 
 	r.report("passports", float64(r.size))
-	r.report("memory limit, MiB", float64(r.node.memoryMiB))
+	r.report("memory limit, MiB", float64(r.node.MemoryMiB))
 	for _, step := range []func() error{r.creates, r.changes, r.lookups, r.lookupsBesideWrites, r.restarts} {
 		if err := step(); err != nil {
-			return fmt.Errorf("%w\n%s", err, r.node.process.Report())
+			return fmt.Errorf("%w\n%s", err, r.node.Process.Report())
 		}
 	}
 	return nil
@@ -99,12 +99,12 @@ func (r *run) report(title string, figure float64) {
 	r.figures = append(r.figures, strconv.FormatFloat(figure, 'f', 0, 64))
 }
 
-func (r *run) reportWrites(kind string, c cost) {
-	r.report(kind+"s a second", float64(c.writes)/c.elapsed.Seconds())
-	r.report(kind+", µs", c.each(c.processor.Microseconds()))
-	r.report("Ed25519 verification beside the "+kind+"s, µs", c.reference.micros())
-	r.report(kind+", bytes to the Raft log", c.each(c.logBytes))
-	r.report(kind+", bytes to tables", c.each(c.tableBytes))
+func (r *run) reportWrites(kind string, c measure.Cost) {
+	r.report(kind+"s a second", float64(c.Writes)/c.Elapsed.Seconds())
+	r.report(kind+", µs", c.Each(c.Processor.Microseconds()))
+	r.report("Ed25519 verification beside the "+kind+"s, µs", c.Reference.Micros())
+	r.report(kind+", bytes to the Raft log", c.Each(c.LogBytes))
+	r.report(kind+", bytes to tables", c.Each(c.TableBytes))
 }
 
 // roundSize returns the number of writes in a round: few enough that a small registry stays small.
@@ -116,7 +116,7 @@ func (r *run) creates() error {
 	if err != nil {
 		return err
 	}
-	tables, err := r.node.tableSizes()
+	stateBytes, err := r.node.StateBytes()
 	if err != nil {
 		return err
 	}
@@ -124,20 +124,20 @@ func (r *run) creates() error {
 	passports := float64(r.size + r.created)
 	r.report("passports after the creates", passports)
 	r.reportWrites("create", steady)
-	r.report("disk, bytes a passport", float64(sum(tables))/passports)
+	r.report("disk, bytes a passport", float64(stateBytes)/passports)
 	return nil
 }
 
 // untilSteady repeats series until its cost stops rising, and returns the last cost. Processor time alone could hide a rise while
 // the machine gets faster. The bytes get more tolerance, because compactions are few and large.
-func untilSteady(series func() (cost, error)) (cost, error) {
-	var previous cost
+func untilSteady(series func() (measure.Cost, error)) (measure.Cost, error) {
+	var previous measure.Cost
 	for range maxSeries {
 		c, err := series()
 		if err != nil {
-			return cost{}, err
+			return measure.Cost{}, err
 		}
-		if c.processor <= previous.processor*11/10 && c.tableBytes <= previous.tableBytes*5/4 {
+		if c.Processor <= previous.Processor*11/10 && c.TableBytes <= previous.TableBytes*5/4 {
 			return c, nil
 		}
 		previous = c
@@ -148,19 +148,19 @@ func untilSteady(series func() (cost, error)) (cost, error) {
 }
 
 // createSeries returns the sum of several rounds. A median would hide the large compactions, which only some rounds have.
-func (r *run) createSeries() (total cost, err error) {
+func (r *run) createSeries() (total measure.Cost, err error) {
 	for range r.rounds {
 		people, err := population.New(r.grown.Country, r.grown.Provider, r.roundSize())
 		if err != nil {
-			return cost{}, err
+			return measure.Cost{}, err
 		}
-		c, err := r.node.write(people.Size, func(i int) []byte { return people.Passport(i).Create() })
+		c, err := r.node.Write(people.Size, func(i int) []byte { return people.Passport(i).Create() })
 		if err != nil {
-			return cost{}, err
+			return measure.Cost{}, err
 		}
 
 		r.created += people.Size
-		total.add(c)
+		total.Add(c)
 	}
 	return total, nil
 }
@@ -169,7 +169,7 @@ func (r *run) createSeries() (total cost, err error) {
 func (r *run) changes() error {
 	count := min(r.roundSize(), r.grown.Size)
 	distance := r.grown.Size / count
-	c, err := r.node.write(count, func(i int) []byte { return r.grown.Passport(i * distance).Change() })
+	c, err := r.node.Write(count, func(i int) []byte { return r.grown.Passport(i * distance).Change() })
 	if err != nil {
 		return err
 	}
@@ -181,26 +181,16 @@ func (r *run) changes() error {
 func (r *run) lookups() error {
 	var rates, micros []float64
 	for range r.rounds {
-		before, err := r.node.usage()
+		rate, cost, err := r.node.Lookups(r.duration)
 		if err != nil {
 			return err
 		}
-		result, err := r.node.bench("resolve", "--ids", r.node.path("ids"), "--conns", 32, "--duration", r.duration)
-		if err != nil {
-			return err
-		}
-		after, err := r.node.usage()
-		if err != nil {
-			return err
-		}
-
-		used := after.processor - before.processor
-		rates = append(rates, result.PerSecond)
-		micros = append(micros, float64(used.Microseconds())/max(result.Requests, 1))
+		rates = append(rates, rate)
+		micros = append(micros, cost)
 	}
 
-	r.report("lookups a second", median(rates))
-	r.report("lookup, µs", median(micros))
+	r.report("lookups a second", measure.Median(rates))
+	r.report("lookup, µs", measure.Median(micros))
 	return nil
 }
 
@@ -217,12 +207,12 @@ func (r *run) lookupsBesideWrites() error {
 	var writing time.Duration
 	writer.Go(func() error {
 		began := time.Now()
-		err := r.node.createAtRate(people, writeRate)
+		_, err := r.node.SubmitAtRate(people.Size, writeRate, func(i int) []byte { return people.Passport(i).Create() })
 		writing = time.Since(began)
 		return err
 	})
 
-	result, err := r.node.bench("resolve", "--ids", r.node.path("ids"), "--rate", lookupRate, "--duration", duration)
+	result, err := r.node.Bench("resolve", "--ids", r.node.Path("ids"), "--rate", lookupRate, "--duration", duration)
 	writeErr := writer.Wait()
 	if err := errors.Join(err, writeErr); err != nil {
 		return err
@@ -242,23 +232,13 @@ func (r *run) restarts() error {
 		if err != nil {
 			return err
 		}
-		if err := r.node.submitAll(people.Size, func(i int) []byte { return people.Passport(i).Create() }); err != nil {
+		took, err := r.node.Restart(people)
+		if err != nil {
 			return err
 		}
-
-		r.node.process.Close()
-		began := time.Now()
-		if err := r.node.start(); err != nil {
-			return err
-		}
-		millis = append(millis, float64(time.Since(began).Milliseconds()))
+		millis = append(millis, float64(took.Milliseconds()))
 	}
 
-	r.report("restart, ms", median(millis))
+	r.report("restart, ms", measure.Median(millis))
 	return nil
-}
-
-func median(values []float64) float64 {
-	slices.Sort(values)
-	return (values[(len(values)-1)/2] + values[len(values)/2]) / 2
 }

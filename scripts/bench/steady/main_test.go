@@ -3,6 +3,8 @@ package main
 import (
 	"testing"
 	"time"
+
+	"github.com/dcann/dcann/scripts/bench/internal/measure"
 )
 
 func TestOnlyTheSeriesAfterTheRiseCounts(t *testing.T) {
@@ -13,12 +15,12 @@ func TestOnlyTheSeriesAfterTheRiseCounts(t *testing.T) {
 		{100, 200, 300, 400, 500}, // never steady
 	} {
 		ran := 0
-		got, err := untilSteady(func() (cost, error) {
+		got, err := untilSteady(func() (measure.Cost, error) {
 			ran++
-			return cost{processor: costs[ran-1]}, nil
+			return measure.Cost{Processor: costs[ran-1]}, nil
 		})
-		if err != nil || got.processor != costs[len(costs)-1] {
-			t.Errorf("of the costs %d, %d counts, %v: expected the last", costs, got.processor, err)
+		if err != nil || got.Processor != costs[len(costs)-1] {
+			t.Errorf("of the costs %d, %d counts, %v: expected the last", costs, got.Processor, err)
 		}
 	}
 }
@@ -26,11 +28,11 @@ func TestOnlyTheSeriesAfterTheRiseCounts(t *testing.T) {
 func TestRisingBytesAreNoSteadyState(t *testing.T) {
 	written := []int64{100, 200, 210}
 	ran := 0
-	got, err := untilSteady(func() (cost, error) {
+	got, err := untilSteady(func() (measure.Cost, error) {
 		ran++
-		return cost{processor: time.Second, tableBytes: written[ran-1]}, nil
+		return measure.Cost{Processor: time.Second, TableBytes: written[ran-1]}, nil
 	})
-	if err != nil || got.tableBytes != 210 {
-		t.Errorf("the series with %d bytes counts, %v: expected 210", got.tableBytes, err)
+	if err != nil || got.TableBytes != 210 {
+		t.Errorf("the series with %d bytes counts, %v: expected 210", got.TableBytes, err)
 	}
 }

@@ -127,8 +127,12 @@ func (p *Population) Passport(number int) *Passport {
 		base64URL.Encode(passport.digests[i][:], digest[:])
 		_, _ = random.Read(digest[:])
 	}
-	slices.SortFunc(passport.digests[:], func(a, b [43]byte) int { return bytes.Compare(a[:], b[:]) })
+	passport.sortDigests()
 	return passport
+}
+
+func (p *Passport) sortDigests() {
+	slices.SortFunc(p.digests[:], func(a, b [43]byte) int { return bytes.Compare(a[:], b[:]) })
 }
 
 // Hash returns the hash in the passport's identifier. The state's rows are in the order of these hashes.
@@ -142,10 +146,28 @@ func (p *Passport) UnsignedCreate() []byte { return p.operation(p.createInput(),
 
 // Change returns the passport's second operation, which replaces its grant key.
 func (p *Passport) Change() []byte {
+	return p.sign(p.signingInput(p.updateMembers(), "grant-2", p.keys[nextGrantKey]))
+}
+
+// Removal returns another second operation, which puts a decoy in the place of the strand. The strongest key signs it, so the
+// registry erases the strand at once.
+func (p *Passport) Removal() []byte {
+	without := *p
+	for i := range without.digests {
+		decoy := sha256.Sum256(p.digests[i][:])
+		base64URL.Encode(without.digests[i][:], decoy[:])
+	}
+	without.sortDigests()
+
+	input := without.signingInput(p.updateMembers(), "grant-1", p.keys[grantKey])
+	signature := ed25519.Sign(p.keys[signingKey].private, input)
+	return fmt.Appendf(input, ".%s~", base64URL.EncodeToString(signature))
+}
+
+func (p *Passport) updateMembers() string {
 	create := registry.OpIDOf(p.Hash())
 	id := registry.NewID(p.of.Country, create)
-	members := fmt.Sprintf(`"act":"update","id":"%s","prev":"%s","seq":1,"iat":%d`, id, create, time.Now().Unix())
-	return p.sign(p.signingInput(members, "grant-2", p.keys[nextGrantKey]))
+	return fmt.Sprintf(`"act":"update","id":"%s","prev":"%s","seq":1,"iat":%d`, id, create, time.Now().Unix())
 }
 
 func (p *Passport) createInput() []byte {

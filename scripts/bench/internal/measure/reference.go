@@ -1,4 +1,4 @@
-package main
+package measure
 
 import (
 	"crypto/ed25519"
@@ -32,16 +32,16 @@ func (r *reference) sample() {
 	for range count {
 		ed25519.Verify(public, referenceMessage, referenceSignature)
 	}
-	r.add(reference{verifications: count, processor: threadTime() - began})
+	r.Add(reference{verifications: count, processor: threadTime() - began})
 }
 
-func (r *reference) add(other reference) {
+func (r *reference) Add(other reference) {
 	r.verifications += other.verifications
 	r.processor += other.processor
 }
 
-// micros returns the mean time of one verification.
-func (r *reference) micros() float64 {
+// Micros returns the mean time of one verification.
+func (r *reference) Micros() float64 {
 	return float64(r.processor.Microseconds()) / float64(r.verifications)
 }
 

@@ -1,4 +1,4 @@
-package main
+package measure
 
 import (
 	"bytes"
@@ -6,13 +6,14 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/registry/wire"
-	"github.com/dcann/dcann/scripts/bench/internal/population"
 )
 
 // Bulk writes have the shape that dcann bench fill gives them.
@@ -36,8 +37,8 @@ func newClient(url string) *client {
 	return &client{url: url, http: &http.Client{Transport: transport, Timeout: 5 * time.Minute}}
 }
 
-// submitAll sends the operations 0 to count-1 in batches, as fast as the node takes them.
-func (c *client) submitAll(count int, operation func(i int) []byte) error {
+// SubmitAll sends the operations 0 to count-1 in batches, as fast as the node takes them.
+func (c *client) SubmitAll(count int, operation func(i int) []byte) error {
 	senders, ctx := errgroup.WithContext(context.Background())
 	senders.SetLimit(batchConnections)
 
@@ -80,22 +81,44 @@ func firstRefusal(answer []byte) []byte {
 	return nil
 }
 
-// createAtRate creates each passport with a request of its own.
-func (c *client) createAtRate(people *population.Population, perSecond int) error {
+// SubmitAtRate sends each operation in a request of its own. It returns their latencies, from the time when each was due.
+func (c *client) SubmitAtRate(count, perSecond int, operation func(i int) []byte) ([]time.Duration, error) {
+	latencies := make([]time.Duration, count)
 	senders, ctx := errgroup.WithContext(context.Background())
 	senders.SetLimit(maxConnections)
 
 	began := time.Now()
 	interval := time.Second / time.Duration(perSecond)
-	for i := 0; i < people.Size && ctx.Err() == nil; i++ {
+	for i := 0; i < count && ctx.Err() == nil; i++ {
 		due := began.Add(time.Duration(i) * interval)
 		time.Sleep(time.Until(due))
 		senders.Go(func() error {
-			_, err := c.post(wire.PathOperations, wire.TypeOperation, people.Passport(i).Create())
+			_, err := c.post(wire.PathOperations, wire.TypeOperation, operation(i))
+			latencies[i] = time.Since(due)
 			return err
 		})
 	}
-	return senders.Wait()
+	return latencies, senders.Wait()
+}
+
+// Metric returns the value of a metric without labels.
+func (c *client) Metric(name string) (float64, error) {
+	response, err := c.http.Get(c.url + "/metrics")
+	if err != nil {
+		return 0, err
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	if err != nil {
+		return 0, err
+	}
+
+	for line := range strings.Lines(string(text)) {
+		if value, ok := strings.CutPrefix(line, name+" "); ok {
+			return strconv.ParseFloat(strings.TrimSpace(value), 64)
+		}
+	}
+	return 0, fmt.Errorf("this release has no metric %s", name)
 }
 
 func (c *client) post(path, contentType string, body []byte) ([]byte, error) {

@@ -1,0 +1,175 @@
+package measure
+
+import (
+	"fmt"
+	"log"
+	"os"
+	"strings"
+	"time"
+)
+
+// Cost is what a node has spent on some writes.
+type Cost struct {
+	Writes     int
+	Elapsed    time.Duration
+	Processor  time.Duration
+	LogBytes   int64
+	TableBytes int64
+	Reference  reference
+}
+
+// Add adds the cost of further writes.
+func (c *Cost) Add(other Cost) {
+	c.Writes += other.Writes
+	c.Elapsed += other.Elapsed
+	c.Processor += other.Processor
+	c.LogBytes += other.LogBytes
+	c.TableBytes += other.TableBytes
+	c.Reference.Add(other.Reference)
+}
+
+// Each returns the share of one write in a total.
+func (c Cost) Each(total int64) float64 { return float64(total) / float64(c.Writes) }
+
+// Write returns the cost of operations that come in batches.
+func (n *Node) Write(count int, operation func(i int) []byte) (Cost, error) {
+	return n.CostOf(count, func() error { return n.SubmitAll(count, operation) })
+}
+
+// CostOf runs a load of count writes, waits for the compactions that follow, and returns the cost of it all.
+//
+// The bytes are those of write calls, because the kernel's count of written pages overstates Bolt's small rewrites. Whatever
+// went neither to the state's files nor to this client counts for the Raft log.
+func (n *Node) CostOf(count int, load func() error) (Cost, error) {
+	before, err := n.Usage()
+	if err != nil {
+		return Cost{}, err
+	}
+
+	began := time.Now()
+	n.received.Store(0)
+	var machine reference
+	tableBytes, ended, err := n.watchTables(load, machine.sample)
+	if err != nil {
+		return Cost{}, err
+	}
+
+	after, err := n.Usage()
+	if err != nil {
+		return Cost{}, err
+	}
+	c := Cost{
+		Writes:     count,
+		Elapsed:    ended.Sub(began),
+		Processor:  after.Processor - before.Processor,
+		LogBytes:   after.Written - before.Written - tableBytes - n.received.Load(),
+		TableBytes: tableBytes,
+		Reference:  machine,
+	}
+	log.Printf("    %d writes in %.1f s; each %.0f µs, %.0f bytes to the Raft log and %.0f to tables", count, c.Elapsed.Seconds(),
+		c.Each(c.Processor.Microseconds()), c.Each(c.LogBytes), c.Each(c.TableBytes))
+	return c, nil
+}
+
+const (
+	pollInterval = 100 * time.Millisecond // a table lives much longer
+	quietTime    = 2 * time.Second        // without a write to a table, after which the compactions count as done
+)
+
+// watchTables runs load, and then waits until the state's files stop growing. It returns how much they have grown, counting
+// also those that were deleted meanwhile, and when the work ended. Pebble only appends to its files.
+// It calls meanwhile regularly, as long as load runs.
+func (n *Node) watchTables(load func() error, meanwhile func()) (written int64, ended time.Time, err error) {
+	previous, err := n.tableSizes()
+	if err != nil {
+		return 0, ended, err
+	}
+
+	loading := make(chan error, 1)
+	go func(result chan<- error) { result <- load() }(loading)
+
+	for loading != nil || time.Since(ended) < quietTime {
+		if loading != nil {
+			meanwhile()
+		}
+
+		select {
+		case err := <-loading:
+			if err != nil {
+				return 0, ended, err
+			}
+			loading = nil
+			ended = time.Now()
+		case <-time.After(pollInterval):
+		}
+
+		sizes, err := n.tableSizes()
+		if err != nil {
+			return 0, ended, err
+		}
+		for name, size := range sizes {
+			if size > previous[name] {
+				written += size - previous[name]
+				ended = time.Now()
+			}
+		}
+		previous = sizes
+	}
+	return written, ended, nil
+}
+
+// tableSizes returns the sizes of the state's files, by name.
+func (n *Node) tableSizes() (map[string]int64, error) {
+	files, err := os.ReadDir(n.Path("data/state"))
+	if err != nil {
+		return nil, err
+	}
+
+	sizes := make(map[string]int64, len(files))
+	for _, f := range files {
+		if info, err := f.Info(); err == nil { // otherwise a compaction has just deleted it
+			sizes[f.Name()] = info.Size()
+		}
+	}
+	return sizes, nil
+}
+
+// StateBytes returns the size of the state's files.
+func (n *Node) StateBytes() (total int64, err error) {
+	sizes, err := n.tableSizes()
+	for _, size := range sizes {
+		total += size
+	}
+	return total, err
+}
+
+// Usage is what the kernel has counted for a process since its start.
+type Usage struct {
+	Processor time.Duration
+	Written   int64 // bytes of all write calls
+}
+
+// Usage reads the files stat and io that proc(5) describes.
+func (n *Node) Usage() (u Usage, err error) {
+	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", n.Process.Pid()))
+	if err != nil {
+		return u, err
+	}
+	_, afterName, _ := strings.Cut(string(stat), ") ")
+	fields := strings.Fields(afterName)
+
+	const tick = 10 * time.Millisecond
+	var user, system int64
+	if _, err := fmt.Sscan(fields[11]+" "+fields[12], &user, &system); err != nil {
+		return u, err
+	}
+	u.Processor = time.Duration(user+system) * tick
+
+	counts, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", n.Process.Pid()))
+	if err != nil {
+		return u, err
+	}
+	var read int64
+	_, err = fmt.Sscanf(string(counts), "rchar: %d\nwchar: %d", &read, &u.Written)
+	return u, err
+}

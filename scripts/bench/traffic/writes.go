@@ -1,0 +1,74 @@
+package main
+
+import (
+	"fmt"
+	"syscall"
+	"time"
+)
+
+func writesIn(duration time.Duration) int { return max(1, int(writeRate*duration.Seconds())) }
+
+// changeOneByOne replaces a key of count passports, at writeRate. It returns the latencies.
+func (r *run) changeOneByOne(count int) ([]time.Duration, error) {
+	first, err := r.reserve(count)
+	if err != nil {
+		return nil, err
+	}
+	return r.node.SubmitAtRate(count, writeRate, func(i int) []byte { return r.grown.Passport(first + i).Change() })
+}
+
+// singleWrites reports the bytes that a node writes for one change. A node flushes every two minutes, and compacts after four
+// flushes. So the duration should be a multiple of eight minutes.
+func (r *run) singleWrites() error {
+	count := writesIn(r.duration)
+	c, err := r.node.CostOf(count, func() error {
+		_, err := r.changeOneByOne(count)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+
+	toLog := c.Each(c.LogBytes) / kilobyte
+	toTables := c.Each(c.TableBytes) / kilobyte
+	report(fmt.Sprintf("written for a single change, at %d a second", writeRate), "≤ 60 KB",
+		fmt.Sprintf("%.0f KB", toLog+toTables),
+		fmt.Sprintf("%.0f KB to the Raft log and %.0f to tables; %d changes", toLog, toTables, count))
+	return nil
+}
+
+// growth reports what a change adds to the state for good.
+func (r *run) growth() error {
+	before, err := r.compactedBytes()
+	if err != nil {
+		return err
+	}
+	if err := r.node.Start(); err != nil {
+		return err
+	}
+
+	count := r.grown.Size/9 + 1
+	if _, err := r.node.Write(count, func(i int) []byte { return r.grown.Passport(i).Change() }); err != nil {
+		return err
+	}
+	after, err := r.compactedBytes()
+	if err != nil {
+		return err
+	}
+
+	report("what a change adds to the state", "",
+		fmt.Sprintf("%.2f KB", (after-before)/float64(count)/kilobyte),
+		fmt.Sprintf("%d changes; from %.1f to %.1f MB, both fully compacted", count, before/megabyte, after/megabyte))
+	return nil
+}
+
+// compactedBytes stops the node, and returns the size of its state without old versions of rows.
+func (r *run) compactedBytes() (float64, error) {
+	if code := r.node.Process.Stop(syscall.SIGTERM); code != 0 {
+		return 0, fmt.Errorf("the node has stopped with the exit code %d", code)
+	}
+	r.node.Process.Close()
+
+	result, err := r.node.Bench("store", "--data", r.node.Path("data"), "--compact")
+	return result.Bytes, err
+}
