@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -43,7 +44,8 @@ type country struct {
 
 	binary    string
 	dir       string
-	line      *line // from the voters to the replica
+	line      *line       // from the voters to the replica
+	joined    atomic.Bool // whether the replica has caught up
 	cosigners []*cosigner
 	transport *http.Transport
 }

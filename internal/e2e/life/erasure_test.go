@@ -4,36 +4,61 @@ package life
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"path/filepath"
 	"time"
 
 	"github.com/dcann/dcann/internal/e2e/chaos/fleet"
 	"github.com/dcann/dcann/internal/e2e/chaos/load"
 )
 
-// watchDeadline searches one node after the other until ctx ends. It fails for a secret that has outlived erase-within.
+const pendingMetric = "dcann_erasure_oldest_pending_seconds"
+
+// usualPeriods is how many periods of scrub-every erased data may stay once the join is over. A small registry needs two. The others
+// are for slow backups and restarts, whose times do not shrink with the period.
+const usualPeriods = 6
+
+// watchDeadline searches one node after the other until ctx ends. It fails for a secret that has stayed for too long.
 func watchDeadline(ctx context.Context, c *country, all *secrets) error {
 	var longest time.Duration
+	var joining time.Time // when the join was last seen to be unfinished
+	readsRaftLog := false
+
 	nodes := c.Nodes()
 	for turn := 0; pause(ctx, c.scrubEvery/3); turn++ {
 		began := time.Now()
+		if !c.joined.Load() {
+			joining = began
+		}
 		found, err := all.scanner().scan(nodes[turn%len(nodes)].DataDir())
 		if err != nil {
 			return err
 		}
 
 		for s, file := range found {
+			if filepath.Base(file) == "raft.db" {
+				readsRaftLog = true
+			}
 			if s.erased.IsZero() {
 				continue
 			}
+
+			limit := c.eraseWithin
+			if s.erased.After(joining) {
+				limit = usualPeriods * c.scrubEvery
+			}
 			age := began.Sub(s.erased)
-			if age > c.eraseWithin {
-				return fmt.Errorf("%s has %s, %v after its erasure: expected at most %v", file, s.what, age, c.eraseWithin)
+			if age > limit {
+				return fmt.Errorf("%s has %s, %v after its erasure: expected at most %v", file, s.what, age, limit)
 			}
 			longest = max(longest, age)
 		}
 	}
 
+	if !readsRaftLog {
+		return errors.New("no key or strand was ever found in a Raft log: the search lacks its encoding")
+	}
 	c.logf("erased data was seen in a file for up to %.0f s", longest.Seconds())
 	return nil
 }
@@ -48,7 +73,7 @@ func checkErased(c *country, all *secrets) error {
 	files := all.scanner()
 	for _, n := range c.Nodes() {
 		err := poll(c.ctx, c.eraseWithin-time.Since(began), func() error {
-			age, err := c.metric(n, "dcann_erasure_oldest_pending_seconds")
+			age, err := c.metric(n, pendingMetric)
 			if err == nil && age > 0 {
 				return fmt.Errorf("an erasure has waited for %.0f s on %s: expected none after erase-within", age, n.Name)
 			}

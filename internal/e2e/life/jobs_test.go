@@ -17,64 +17,66 @@ import (
 )
 
 func (o *operator) restartFollower(random *rand.Rand) error {
-	follower, err := o.pickFollower(random)
-	if err != nil {
-		return err
-	}
-	return o.restart(random, follower)
+	return o.outage(func() error {
+		follower, err := o.pickFollower(random)
+		if err != nil {
+			return err
+		}
+		return o.restart(random, follower)
+	})
 }
 
-func (o *operator) restartReplica(random *rand.Rand) error { return o.restart(random, o.Replica()) }
+func (o *operator) restartReplica(random *rand.Rand) error {
+	return o.outage(func() error { return o.restart(random, o.Replica()) })
+}
 
 func (o *operator) restartLeader(random *rand.Rand) error {
 	leader, _, err := o.awaitLeader()
 	if err != nil {
 		return err
 	}
-	return o.restart(random, leader)
+	return o.outage(func() error { return o.restart(random, leader) })
 }
 
 func (o *operator) pickFollower(random *rand.Rand) (*fleet.Node, error) {
 	leader, _, err := o.awaitLeader()
-	followers := slices.DeleteFunc(slices.Clone(o.VoterNodes()), func(n *fleet.Node) bool { return n == leader })
+	followers := slices.DeleteFunc(slices.Clone(o.VoterNodes()), func(n *fleet.Node) bool { return n == leader || n == o.sender.Load() })
 	return pick(random, followers), err
 }
 
 // restart stops or kills a node, and keeps it away for a fifth of scrub-every, as a reboot does.
 func (o *operator) restart(random *rand.Rand, n *fleet.Node) error {
-	return o.outage(func() error {
-		began := time.Now()
-		copies := copiesOf(n)
-		if random.IntN(2) == 0 {
-			o.logf("%s is killed", n.Name)
-			n.Kill()
-		} else {
-			o.logf("%s is stopped", n.Name)
-			if err := n.Stop(); err != nil {
-				return err
-			}
+	began := time.Now()
+	copies := copiesOf(n)
+	if random.IntN(2) == 0 {
+		o.logf("%s is killed", n.Name)
+		n.Kill()
+	} else {
+		o.logf("%s is stopped", n.Name)
+		if err := n.Stop(); err != nil {
+			return err
 		}
+	}
 
-		pause(o.ctx, o.scrubEvery/5)
-		if err := n.Start(); err != nil {
-			return err
-		}
-		err := o.await(func() error {
-			_, err := o.metric(n, "dcann_raft_applied_index")
-			return err
-		})
-		if err != nil {
-			return err
-		}
-
-		// The last third is for the leader to find the node again.
-		if away := time.Since(began); away > o.scrubEvery*2/3 {
-			o.logf("this machine is so busy that %s was away for %.1f s: it may take a copy", n.Name, away.Seconds())
-			o.allowCopies(n, copies+1)
-			defer func() { o.allowCopies(n, min(copiesOf(n), copies+1)) }()
-		}
-		return o.awaitMembers()
+	pause(o.ctx, o.scrubEvery/5)
+	if err := n.Start(); err != nil {
+		return err
+	}
+	err := o.await(func() error {
+		_, err := o.metric(n, "dcann_raft_applied_index")
+		return err
 	})
+	if err != nil {
+		return err
+	}
+
+	// The last third is for the leader to find the node again.
+	if away := time.Since(began); away > o.scrubEvery*2/3 {
+		o.logf("this machine is so busy that %s was away for %.1f s: it may take a copy", n.Name, away.Seconds())
+		o.allowCopies(n, copies+1)
+		defer func() { o.allowCopies(n, min(copiesOf(n), copies+1)) }()
+	}
+	return o.awaitMembers()
 }
 
 // awaitMembers waits until all members are ready, and the leader knows that.
@@ -93,6 +95,44 @@ func (o *operator) awaitMembers() error {
 	return nil
 }
 
+// replaceDisk empties a node and joins it again, for which it takes one copy.
+func (o *operator) replaceDisk(n *fleet.Node) error {
+	want := copiesOf(n) + 1
+	o.allowCopies(n, want)
+	if err := n.Wipe(); err != nil {
+		return err
+	}
+	if err := o.join(n); err != nil {
+		return err
+	}
+	if err := o.awaitMembers(); err != nil {
+		return err
+	}
+
+	if got := copiesOf(n); got != want {
+		return fmt.Errorf("%s has taken %d copies, with that for its new disk: expected %d", n.Name, got, want)
+	}
+	return nil
+}
+
+// awaitScrubs waits until each node has removed all that is erased by now.
+func (o *operator) awaitScrubs() error {
+	began := time.Now()
+	for _, n := range o.Nodes() {
+		err := poll(o.ctx, o.eraseWithin, func() error {
+			age, err := o.metric(n, pendingMetric)
+			if err == nil && age > time.Since(began).Seconds() {
+				return fmt.Errorf("an erasure has waited for %.0f s on %s: expected at most erase-within", age, n.Name)
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func (o *operator) transferLeadership(random *rand.Rand) error {
 	next, err := o.pickFollower(random)
 	if err != nil {
@@ -100,7 +140,11 @@ func (o *operator) transferLeadership(random *rand.Rand) error {
 	}
 
 	return o.outage(func() error {
-		if _, err := o.NodeCommand(o.ctx, next, "transfer", "--to", next.Name, "--retry", "1m"); err != nil {
+		err := o.await(func() error { // the leader refuses a voter that has only just restarted
+			_, err := o.NodeCommand(o.ctx, next, "transfer", "--to", next.Name)
+			return err
+		})
+		if err != nil {
 			return err
 		}
 		return o.awaitMembers()

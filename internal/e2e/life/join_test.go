@@ -10,36 +10,33 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// passportBytes is less than a passport takes, both in the state and in the Raft log.
-const passportBytes = 1000
+// oldBytes is less than the old passports take, both in the state and in the Raft log.
+const oldBytes = oldPassports * 1000
 
-// joinSlowly joins the replica over a line so thin that the leader scrubs during the copy.
+// joinSlowly joins the replica over a line so thin that the voters scrub during the copy.
 func (o *operator) joinSlowly() error {
 	if err := o.awaitTruncatedLogs(); err != nil {
 		return err
 	}
-	leader, termBefore, err := o.awaitLeader()
-	if err != nil {
-		return err
-	}
+	o.line.rate.Store(int64(oldBytes / o.copyTime.Seconds()))
+	defer o.line.rate.Store(0)
 
 	began := time.Now()
-	if err := o.copyState(leader); err != nil {
-		return fmt.Errorf("join: %w", err)
-	}
-
-	_, term, err := o.awaitLeader()
-	if err != nil {
+	replica := o.Replica()
+	if err := o.join(replica); err != nil {
 		return err
 	}
-	if term == termBefore {
-		sent, err := o.metric(leader, "dcann_raft_states_sent_total")
-		if err != nil {
-			return err
-		}
-		if sent != 1 {
-			return fmt.Errorf("%s has begun %.0f copies of its state for the join: expected 1", leader.Name, sent)
-		}
+	defer o.sender.Store(nil)
+	if err := o.disturbCopy(); err != nil {
+		return err
+	}
+
+	installed := func() bool { return copiesOf(replica) > 0 }
+	if err := o.await(testkit.Condition("the replica logs that it has installed a copy", installed)); err != nil {
+		return err
+	}
+	if err := o.awaitReady(replica); err != nil {
+		return err
 	}
 
 	o.logf("the replica has joined in %.0f s", time.Since(began).Seconds())
@@ -47,12 +44,49 @@ func (o *operator) joinSlowly() error {
 	return nil
 }
 
+// disturbCopy stalls the line after a quarter of the copy, and changes the leader after a half.
+func (o *operator) disturbCopy() error {
+	sender, _, err := o.awaitLeader()
+	if err != nil {
+		return err
+	}
+	o.sender.Store(sender)
+
+	if err := o.awaitCarried(oldBytes / 4); err != nil {
+		return err
+	}
+	o.logf("the copy is under way; the line stands still for %v", o.stall)
+	resume := o.line.stall()
+	pause(o.ctx, o.stall)
+	resume()
+
+	if err := o.awaitCarried(oldBytes / 2); err != nil {
+		return err
+	}
+	resume = o.line.stall() // so that the copy cannot end first
+	defer resume()
+
+	sent, err := o.metric(sender, "dcann_raft_states_sent_total")
+	if err != nil {
+		return err
+	}
+	if sent > 1 {
+		return fmt.Errorf("%s has begun %.0f copies of its state for the join: expected 1", sender.Name, sent)
+	}
+	o.logf("%s hands the leadership over, in the middle of its copy", sender.Name)
+	return o.transferLeadership(newRandom("join"))
+}
+
+func (o *operator) awaitCarried(bytes int64) error {
+	return o.await(testkit.Condition("the copy goes on", func() bool { return o.line.carried.Load() > bytes }))
+}
+
 // awaitTruncatedLogs waits until scrubs have cut the old passports from each voter's Raft log, so that a join needs a copy.
 func (o *operator) awaitTruncatedLogs() error {
 	for _, n := range o.VoterNodes() {
 		err := poll(o.ctx, o.eraseWithin, func() error {
 			size, err := o.metric(n, "dcann_raft_log_bytes")
-			if err == nil && size > oldPassports*passportBytes {
+			if err == nil && size > oldBytes {
 				return fmt.Errorf("no scrub has cut the Raft log of %s, which has %.0f bytes", n.Name, size)
 			}
 			return err
@@ -64,34 +98,21 @@ func (o *operator) awaitTruncatedLogs() error {
 	return nil
 }
 
-// copyState returns when the replica has installed a copy and is ready.
-func (o *operator) copyState(leader *fleet.Node) error {
-	const stateBytes = oldPassports * passportBytes
-	o.line.rate.Store(int64(stateBytes / o.copyTime.Seconds()))
-	defer o.line.rate.Store(0)
-
-	replica := o.Replica()
-	if err := replica.Start(); err != nil {
+// join starts a node, and makes it a member.
+func (o *operator) join(n *fleet.Node) error {
+	if err := n.Start(); err != nil {
 		return err
 	}
-	err := o.await(func() error {
-		_, err := o.NodeCommand(o.ctx, leader, "join", "--replica", replica.Name+"="+replica.Address)
+
+	args := []string{n.Name + "=" + n.Address}
+	if n.Replica {
+		args = append(args, "--replica")
+	}
+	return o.await(func() error {
+		leader, _, err := o.awaitLeader()
+		if err == nil {
+			_, err = o.NodeCommand(o.ctx, leader, "join", args...)
+		}
 		return err
 	})
-	if err != nil {
-		return err
-	}
-
-	underWay := func() bool { return o.line.carried.Load() > stateBytes/4 }
-	if err := o.await(testkit.Condition("the copy is under way", underWay)); err != nil {
-		return err
-	}
-	o.logf("the copy is under way; the line stands still for %v", o.stall)
-	o.line.stall(o.ctx, o.stall)
-
-	installed := func() bool { return copiesOf(replica) > 0 }
-	if err := o.await(testkit.Condition("the replica logs that it has installed a copy", installed)); err != nil {
-		return err
-	}
-	return o.awaitReady(replica)
 }

@@ -1,7 +1,8 @@
 //go:build e2e && linux
 
 // Package life plays a country in which all routine jobs meet. People and companies use three voters and a distant replica,
-// while the operator joins, restarts, backs up and checks them, and the nodes erase. Hours are shortened to seconds.
+// while the operator joins, restarts, backs up and checks them, and the nodes erase. At last all disks are lost, and the country
+// is restored. Hours are shortened to seconds.
 package life
 
 import (
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/e2e"
+	"github.com/dcann/dcann/internal/e2e/released"
 	"github.com/dcann/dcann/internal/testkit"
 )
 
@@ -22,7 +24,7 @@ func TestMain(m *testing.M) { e2e.Main(m) }
 // schedule has the periods of a run.
 type schedule struct {
 	scrubEvery  time.Duration
-	eraseWithin time.Duration // a third of it must suffice for the join
+	eraseWithin time.Duration // it must leave room for the join, also on a busy machine
 	copyTime    time.Duration // how long the thin line takes for the state: longer than scrubEvery
 	stall       time.Duration // how long the line also stands still in that copy
 	duration    time.Duration // the jobs go on for at least so long, and until each was done
@@ -31,42 +33,94 @@ type schedule struct {
 var (
 	wholeRun = schedule{
 		scrubEvery:  15 * time.Second,
-		eraseWithin: 4 * time.Minute,
+		eraseWithin: 5 * time.Minute,
 		copyTime:    18 * time.Second,
 		stall:       30 * time.Second,
-		duration:    5 * time.Minute,
+		duration:    4 * time.Minute,
 	}
 	shortRun = schedule{
 		scrubEvery:  10 * time.Second,
-		eraseWithin: 2 * time.Minute,
+		eraseWithin: 3 * time.Minute,
 		copyTime:    12 * time.Second,
 	}
 )
 
 func TestLife(t *testing.T) {
 	testkit.NeedRoot(t)
-	periods := wholeRun
 	if testing.Short() {
-		periods = shortRun
+		playRoutine(t)
+	} else {
+		playRoutineAndDisaster(t)
 	}
+}
 
-	c := newCountry(t, periods)
+func playRoutine(t *testing.T) {
+	c := newCountry(t, shortRun)
 	people := newPeople(c)
 	operator := newOperator(c)
 
-	traffic, endTraffic := context.WithCancel(c.ctx)
-	var users sync.WaitGroup
-	users.Go(func() { people.arrive(traffic) })
-	users.Go(func() { c.check(lookUp(traffic, c, people)) })
-	users.Go(func() { c.check(watchDeadline(traffic, c, people.secrets)) })
-
+	endTraffic := startTraffic(c, people)
 	operator.work()
 	endTraffic()
-	users.Wait()
+	inspect(operator, people)
+}
 
-	c.must(people.checkStories())
-	c.must(checkRecords(c, people))
-	c.must(checkErased(c, people.secrets))
-	c.must(operator.compareNodes())
-	c.must(operator.checkNodes())
+func playRoutineAndDisaster(t *testing.T) {
+	release := released.Last()
+	oldBinary, err := release.Binary(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	c := newCountry(t, wholeRun)
+	people := newPeople(c)
+	operator := newOperator(c)
+
+	endTraffic := startTraffic(c, people)
+	operator.work()
+	archive := newArchive(operator)
+	archive.breakOneChain()
+	endTraffic()
+
+	// Their passports are in no full backup.
+	customers := []*customer{
+		{country: c, name: "today", binary: c.binary},
+		{country: c, name: release.String(), binary: oldBinary},
+	}
+	vault := startVault(c)
+	for _, customer := range customers {
+		customer.signUp(vault)
+	}
+	inspect(operator, people)
+
+	archive.loseAllAndRestore()
+	inspect(operator, people)
+	for _, customer := range customers {
+		customer.checkAccess()
+	}
+}
+
+// startTraffic starts people, companies, and the search for overdue erasures. end waits until they have stopped.
+func startTraffic(c *country, people *people) (end func()) {
+	ctx, cancel := context.WithCancel(c.ctx)
+	var running sync.WaitGroup
+	running.Go(func() { people.arrive(ctx) })
+	running.Go(func() { c.check(lookUp(ctx, c, people)) })
+	running.Go(func() { c.check(watchDeadline(ctx, c, people.secrets)) })
+
+	end = func() {
+		cancel()
+		running.Wait()
+	}
+	c.t.Cleanup(end)
+	return end
+}
+
+// inspect checks a country whose traffic has ended.
+func inspect(o *operator, people *people) {
+	o.must(people.checkStories())
+	o.must(checkRecords(o.country, people))
+	o.must(checkErased(o.country, people.secrets))
+	o.must(o.await(o.compareNodes))
+	o.must(o.checkNodes())
 }

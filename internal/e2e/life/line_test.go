@@ -46,11 +46,10 @@ func newLine(t *testing.T, near, far string, delay time.Duration) *line {
 	return l
 }
 
-// stall delivers nothing for d, and loses nothing.
-func (l *line) stall(ctx context.Context, d time.Duration) {
+// stall delivers nothing until resume is called, and loses nothing.
+func (l *line) stall() (resume func()) {
 	l.stalled.Lock()
-	defer l.stalled.Unlock()
-	pause(ctx, d)
+	return l.stalled.Unlock
 }
 
 // connect serves one connection, until either side closes it.

@@ -19,8 +19,10 @@ import (
 type operator struct {
 	*country
 
-	joined  atomic.Bool  // whether the replica has caught up
-	outages atomic.Int64 // raised at the start and at the end of each outage, so it is odd during one
+	sender atomic.Pointer[fleet.Node] // of the replica's first copy, while that runs; it is not restarted
+
+	inOutage sync.Mutex
+	outages  atomic.Int64 // raised at the start and at the end of each outage, so it is odd during one
 
 	mu            sync.Mutex
 	allowedCopies map[*fleet.Node]int
@@ -45,7 +47,7 @@ func (o *operator) work() {
 	backups := []job{{"back up", o.backUp}, {"back up over a slow line", o.backUpSlowly}}
 	renew := job{"renew the certificates", o.renewCertificates}
 
-	// A new leader would begin the replica's copy anew, and a check needs all members. So these jobs wait for the join.
+	// A check needs all members, and a restart of either side would end the copy. So those jobs wait for the join.
 	var lanes sync.WaitGroup
 	lanes.Go(func() { o.check(o.joinSlowly()) })
 	lanes.Go(func() { o.lane(o.joined.Load, restartFollower) })
@@ -96,8 +98,10 @@ func (o *operator) lane(over func() bool, jobs ...job) {
 	}
 }
 
-// outage runs a job that may make others fail. Only one lane has such jobs.
+// outage runs a job that may make others fail. Only one runs at a time.
 func (o *operator) outage(do func() error) error {
+	o.inOutage.Lock()
+	defer o.inOutage.Unlock()
 	o.outages.Add(1)
 	defer o.outages.Add(1)
 	return do()

@@ -33,15 +33,21 @@ type people struct {
 	slowest  time.Duration // of a write, with its retries
 }
 
-// newPeople accredits the provider.
-func newPeople(c *country) *people {
+// accreditProvider registers a provider, whose sign key is the file NAME-sign.pem. It returns the identifier.
+func (c *country) accreditProvider(name, endpoint string) string {
 	nodes := registryFlag(c.VoterNodes())
-	c.dcann("key", "new", "--out", "provider.pem")
-	c.dcann("key", "new", "--out", "provider-sign.pem")
-	id := c.dcann("org", "create", "--registry", nodes, "--rotation", "provider.pem", "--sign-key", "provider-sign.pem",
-		"--name", "Life Vault", "--role", "provider", "--endpoint", "https://vault.example/")
-	c.dcann("org", "status", "--registry", nodes, "--accreditation-key", filepath.Join(c.InitDir(), "accreditation.pem"), "--status", "active", id)
+	c.dcann("key", "new", "--out", name+".pem")
+	c.dcann("key", "new", "--out", name+"-sign.pem")
 
+	id := c.dcann("org", "create", "--registry", nodes, "--retry", "1m", "--rotation", name+".pem", "--sign-key", name+"-sign.pem",
+		"--name", "Life "+name, "--role", "provider", "--endpoint", endpoint)
+	c.dcann("org", "status", "--registry", nodes, "--retry", "1m",
+		"--accreditation-key", filepath.Join(c.InitDir(), "accreditation.pem"), "--status", "active", id)
+	return id
+}
+
+func newPeople(c *country) *people {
+	id := c.accreditProvider("provider", "https://vault.example/")
 	key, err := wallet.ReadKey(c.path("provider-sign.pem"))
 	c.must(err)
 	return &people{country: c, provider: registry.ID(id), providerKey: key, secrets: newSecrets(), played: map[string]int{}}

@@ -91,7 +91,7 @@ func (s *secrets) scanner() *scanner {
 	return result
 }
 
-// scan returns the secrets that are below dir, each with one of its files. A node may be working there.
+// scan returns the secrets that are below dir, each with the first of its files. A node may be working there.
 func (s *scanner) scan(dir string) (map[secret]string, error) {
 	found := map[secret]string{}
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
@@ -117,7 +117,7 @@ func (s *scanner) scanFile(path string, found map[secret]string) error {
 			if !s.filter[filterIndex(text)] {
 				continue
 			}
-			if match, ok := s.patterns[pattern(text)]; ok {
+			if match, ok := s.patterns[pattern(text)]; ok && found[match] == "" {
 				found[match] = path
 			}
 		}
