@@ -171,10 +171,18 @@ func (c *country) awaitReady(n *fleet.Node) error {
 	return c.await(testkit.Condition(n.Name+" is ready", func() bool { return n.Ready(c.ctx) }))
 }
 
+// awaitLeader asks the voters in turn. Fleet.Leader expects frozen nodes, so it gives up too soon for a busy machine.
 func (c *country) awaitLeader() (leader *fleet.Node, term uint64, err error) {
 	err = c.await(testkit.Condition("a leader", func() bool {
-		leader, term = c.Leader(c.ctx)
-		return leader != nil
+		for _, n := range c.VoterNodes() {
+			overview, err := n.Overview(c.ctx)
+			if err == nil && overview.Leader == n.Name {
+				leader = n
+				term = overview.Term
+				return true
+			}
+		}
+		return false
 	}))
 	return leader, term, err
 }

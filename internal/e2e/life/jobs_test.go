@@ -4,7 +4,6 @@ package life
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -79,15 +78,8 @@ func (o *operator) restart(random *rand.Rand, n *fleet.Node) error {
 	return o.awaitMembers()
 }
 
-// awaitMembers waits until all members are ready, and the leader knows that.
 func (o *operator) awaitMembers() error {
-	if o.joined.Load() {
-		ctx, cancel := context.WithTimeout(o.ctx, 2*time.Minute)
-		defer cancel()
-		return o.Well(ctx)
-	}
-
-	for _, n := range o.VoterNodes() {
+	for _, n := range o.members() {
 		if err := o.awaitReady(n); err != nil {
 			return err
 		}
