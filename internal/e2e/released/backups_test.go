@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -66,11 +67,16 @@ func (s *site) upgradeExpiresBackups(b backedUp) []string {
 	s.must(os.Link(previous, s.path("old.backup")))
 
 	s.dcann = s.today
+	lost := regexp.MustCompile(`-\d{8}T`).ReplaceAllString(previous, "-20200101T") // of an earlier disk
+	s.must(os.WriteFile(lost, nil, 0o600))
+
 	var left []string
-	for range 3 {
+	for night := range 3 {
 		s.start(b.name, "%s", s.end(b.name, syscall.SIGTERM))
 		file, said := s.nightly(b)
-		if strings.Contains(said, "WARNING") {
+		if night == 0 {
+			s.must(os.Remove(lost)) // it must still exist
+		} else if strings.Contains(said, "WARNING") {
 			s.t.Errorf("after the upgrade, the backup of %s says %q: expected no warning", b.name, said)
 		}
 

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"net/http"
+	"path/filepath"
 	"regexp"
 	"time"
 )
@@ -56,6 +57,11 @@ func parseHistory(text string) History {
 func (r *Record) Announce(header http.Header, h History) {
 	if h.ID == "" {
 		return
+	}
+
+	// A store of an earlier release may not know its age. The lock file shows since when its server has had this disk.
+	if h.Began.IsZero() {
+		h.Began = birthTime(filepath.Join(filepath.Dir(r.path), "LOCK"))
 	}
 
 	heir := h

@@ -1,23 +1,27 @@
 package backups
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/node/files"
 )
 
 // Rehearsal has the flag --rehearse of a restore command.
 type Rehearsal struct {
 	command *cobra.Command
 	dir     string
+	free    func(dir string) (bytes uint64, _ error)
 }
 
 // Findings describe a copy that a rehearsal has restored and checked.
@@ -36,6 +40,7 @@ to nothing that the settings name. The copy is not encrypted: remove it afterwar
 // AddTo gives a command the flag and its help.
 func (r *Rehearsal) AddTo(c *cobra.Command) {
 	r.command = c
+	r.free = files.Free
 	c.Long += rehearsalHelp
 	c.Flags().StringVar(&r.dir, "rehearse", "", "only test the backup, in this scratch `directory`, which must be empty if it exists")
 }
@@ -45,14 +50,23 @@ func (r *Rehearsal) Wanted() bool { return r.command.Flags().Changed("rehearse")
 
 // Run prepares the scratch directory, calls restore with its path, and prints the findings. If restore fails, Run empties the
 // directory. data is the data directory of the real server, or empty.
-func (r *Rehearsal) Run(s *cli.Session, data string, restore func(dir string) (Findings, error)) error {
+func (r *Rehearsal) Run(ctx context.Context, s *cli.Session, data string,
+	restore func(ctx context.Context, dir string) (Findings, error)) error {
 	dir, err := r.prepare(data)
 	if err != nil {
 		return cli.Usagef("--rehearse: %w", err)
 	}
 
+	if err := r.checkSpace(dir); err != nil {
+		return err
+	}
+
 	began := time.Now()
-	found, err := restore(dir)
+	ctx, stop := r.watchSpace(ctx, dir)
+	found, err := restore(ctx, dir)
+	if full := stop(); full != nil {
+		err = full
+	}
 	if err != nil {
 		if cleanErr := emptyDir(dir); cleanErr != nil {
 			s.Say("WARNING: remove the unfinished copy in %s yourself: %v", dir, cleanErr)
@@ -76,6 +90,39 @@ func (r *Rehearsal) Run(s *cli.Session, data string, restore func(dir string) (F
 
 	s.Say("the copy in %s is not encrypted: start no server on it, and remove it when you are done", dir)
 	return found.Problem
+}
+
+// checkSpace fails if the disk is nearly full. The real server may share it, and would stop taking writes.
+func (r *Rehearsal) checkSpace(dir string) error {
+	if free, err := r.free(dir); err == nil && free < defaultMinFree {
+		return fmt.Errorf("the disk of %s is too full for the rehearsal, which leaves %s free for running servers: use another disk",
+			dir, cli.ByteCount(defaultMinFree))
+	}
+	return nil
+}
+
+// watchSpace returns a context that ends once checkSpace fails. stop returns that error.
+func (r *Rehearsal) watchSpace(parent context.Context, dir string) (_ context.Context, stop func() error) {
+	ctx, cancel := context.WithCancel(parent)
+	var full error
+	var watcher sync.WaitGroup
+	watcher.Go(func() {
+		defer cancel()
+		for full == nil {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(50 * time.Millisecond):
+				full = r.checkSpace(dir)
+			}
+		}
+	})
+
+	return ctx, func() error {
+		cancel()
+		watcher.Wait()
+		return full
+	}
 }
 
 // prepare returns the absolute path of an empty directory outside data.

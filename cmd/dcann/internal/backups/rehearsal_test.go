@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -19,15 +20,17 @@ func rehearse(t *testing.T, dir, data string, problem, failure error) error {
 	var r Rehearsal
 	c := new(cobra.Command)
 	r.AddTo(c)
+	r.free = func(string) (uint64, error) { return defaultMinFree, nil }
 	check(t, c.ParseFlags([]string{"--rehearse", dir}))
 	if !r.Wanted() {
 		t.Fatalf("--rehearse %q would start a real restore", dir)
 	}
 
-	return r.Run(&cli.Session{Stdout: io.Discard, Stderr: io.Discard}, data, func(dir string) (Findings, error) {
-		check(t, os.WriteFile(filepath.Join(dir, "copy"), nil, 0o600))
-		return Findings{Problem: problem}, failure
-	})
+	return r.Run(t.Context(), &cli.Session{Stdout: io.Discard, Stderr: io.Discard}, data,
+		func(_ context.Context, dir string) (Findings, error) {
+			check(t, os.WriteFile(filepath.Join(dir, "copy"), nil, 0o600))
+			return Findings{Problem: problem}, failure
+		})
 }
 
 func TestRehearsalRefusesUsedDirectories(t *testing.T) {
@@ -42,6 +45,26 @@ func TestRehearsalRefusesUsedDirectories(t *testing.T) {
 		if cli.ExitCode(err) != cli.ExitUsage || !strings.Contains(fmt.Sprint(err), want) || !exists(file) {
 			t.Errorf("--rehearse %q: %v: expected a usage error with %q, and no change", dir, err, want)
 		}
+	}
+}
+
+func TestRehearsalStopsBeforeDiskIsFull(t *testing.T) {
+	r := Rehearsal{dir: t.TempDir()}
+	copied := filepath.Join(r.dir, "copy")
+	r.free = func(string) (uint64, error) {
+		if exists(copied) {
+			return defaultMinFree - 1, nil
+		}
+		return defaultMinFree, nil
+	}
+
+	err := r.Run(t.Context(), new(cli.Session), "", func(ctx context.Context, _ string) (Findings, error) {
+		check(t, os.WriteFile(copied, nil, 0o600))
+		<-ctx.Done()
+		return Findings{}, ctx.Err()
+	})
+	if !strings.Contains(fmt.Sprint(err), "too full") || exists(copied) {
+		t.Errorf("got %v: expected that the disk is too full, and no copy", err)
 	}
 }
 

@@ -58,8 +58,8 @@ whom you have forgotten since is back too: forget her again.`,
 		defer backup.Close()
 
 		if rehearsal.Wanted() {
-			return rehearsal.Run(a, s.Service.Data, func(dir string) (backups.Findings, error) {
-				return rehearse(c.Context(), dir, backup)
+			return rehearsal.Run(c.Context(), a, s.Service.Data, func(ctx context.Context, dir string) (backups.Findings, error) {
+				return rehearse(ctx, dir, backup)
 			})
 		}
 

@@ -81,7 +81,7 @@ func runRestore(ctx context.Context, a *cli.Session, o *restoreOptions, path str
 
 	data := o.settings.Service.Data
 	if o.rehearsal.Wanted() {
-		return o.rehearsal.Run(a, data, func(dir string) (backups.Findings, error) {
+		return o.rehearsal.Run(ctx, a, data, func(ctx context.Context, dir string) (backups.Findings, error) {
 			// The default stores are all below dir, whatever the gate's settings name.
 			done, err := o.restore(ctx, backup, new(storeSettings), dir)
 			if err != nil {

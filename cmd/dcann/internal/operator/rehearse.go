@@ -29,7 +29,7 @@ func rehearse(ctx context.Context, a *cli.Session, o *restoreOptions, path strin
 		}
 	}
 
-	return o.rehearsal.Run(a, original.Data, func(dir string) (none backups.Findings, _ error) {
+	return o.rehearsal.Run(ctx, a, original.Data, func(ctx context.Context, dir string) (none backups.Findings, _ error) {
 		scratch, err := serve.ParseConfig(strings.NewReader("data: .\nadmin: off\n"), filepath.Join(dir, "node.yaml"))
 		if err != nil {
 			return none, err
