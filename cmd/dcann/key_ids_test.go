@@ -66,7 +66,7 @@ func TestKeyIDIsNotReusedByOrganisation(t *testing.T) {
 		p.must("org", "update", "--key", safe, "--replace", p.file("3"), id)
 		expectKey(p, "the undoing of a theft", id, "sign-3")
 
-		code, _, said := p.types(t.Context(), "org", "update", "--key", safe, "--sign-key", "sign-2="+p.file("4"), id)
+		code, _, said := p.types(t.Context(), "org", "update", "--unsigned", p.file("change"), "--sign-key", "sign-2="+p.file("4"), id)
 		if code != 0 || !strings.Contains(said, "sign-2 has named another key") {
 			t.Errorf("a typed id of an undone key: want success with a warning, got exit code %d: %s", code, said)
 		}

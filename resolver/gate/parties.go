@@ -107,6 +107,7 @@ type partyResolver struct {
 	refreshes singleflight.Group
 	store     store
 	lookups   *limit.Rates  // per client address
+	rechecks  *limit.Rates  // of missing records, for all clients together
 	timeout   time.Duration // of the resolver
 	now       func() time.Time
 	log       *slog.Logger
@@ -135,8 +136,9 @@ const (
 
 func newParties(s store, c Config) *partyResolver {
 	ps := &partyResolver{store: s,
-		lookups: rates(c.Limits.LookupsPerSecond, lookupBurstSeconds),
-		timeout: c.Resolver.Timeout, now: c.Resolver.Now, log: c.Log,
+		lookups:  rates(c.Limits.LookupsPerSecond, lookupBurstSeconds),
+		rechecks: rates(c.Limits.LookupsPerSecond, lookupBurstSeconds),
+		timeout:  c.Resolver.Timeout, now: c.Resolver.Now, log: c.Log,
 		parsed: otter.Must(&otter.Options[registry.ID, *party]{MaximumSize: parsedParties}),
 		warned: otter.Must(&otter.Options[registry.Country, bool]{MaximumSize: 1000,
 			ExpiryCalculator: otter.ExpiryCreating[registry.Country, bool](time.Minute)})}
@@ -183,6 +185,12 @@ func (ps *partyResolver) get(ctx context.Context, id registry.ID) *party {
 	}
 	p := ps.find(ctx, id, useCache)
 	if !p.missing {
+		return p
+	}
+
+	// Strangers can cause this query. Without it, the resolver's cached absence still expires within seconds.
+	var everybody limit.Source
+	if ps.rechecks.Take(everybody, 1, ps.now()) > 0 {
 		return p
 	}
 
@@ -291,7 +299,8 @@ func (ps *partyResolver) absent(ctx context.Context, id registry.ID) *party {
 	}
 
 	refusal := grant.Errorf(grant.CountryUnreachable,
-		"the registry does not show %s now: its node lags, or it was restored from a backup; try again later", id)
+		"the registry does not show %s now: its node lags, or it was restored from a backup. "+
+			"If this lasts for more than some minutes, the record is lost until its owner sends it to the registry again", id)
 	refusal.RetryAfter = 2 * time.Second
 	return &party{id: id, missing: true, Party: grant.Party{Unproved: refusal}}
 }

@@ -92,6 +92,9 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 			id = history.Lineage().ID
 			domain = r.Domain
 		}
+		for _, keyID := range keyChange.ReusedIDs(history.Operations()) {
+			s.Say(signkeys.ReusedID, keyID)
+		}
 		notes, err = keyChange.Apply(r, history.Operations(), at.IssuedAt)
 		return err
 	}

@@ -46,6 +46,16 @@ func (c Change) Apply(r *registry.Record, past []registry.Accepted, iat int64) (
 	return e.notes, err
 }
 
+// ReusedIDs returns the ids in c.Add that have named another key in the operations past.
+func (c Change) ReusedIDs(past []registry.Accepted) (ids []string) {
+	for _, k := range c.Add {
+		if wallet.TakenKeyIDs(past, k.Key)[k.ID] {
+			ids = append(ids, k.ID)
+		}
+	}
+	return ids
+}
+
 type editor struct {
 	*registry.Record
 	past  []registry.Accepted
@@ -136,8 +146,6 @@ func (e *editor) add(k Key) error {
 	if k.ID == "" && e.index(k.Key) < 0 {
 		// Not even the key's own earlier id: under that, the signatures that its removal has voided would count again.
 		k.ID = wallet.KeyID(e.past, e.Record, registry.UseSign, "")
-	} else if wallet.TakenKeyIDs(e.past, k.Key)[k.ID] {
-		e.note(ReusedID, k.ID)
 	}
 	if err := wallet.AddKey(e.Record, registry.UseSign, k.ID, k.Key); err != nil {
 		return invalid("%v", err)

@@ -35,6 +35,8 @@ func (w *watching) openStore(opts *watchOptions) (err error) {
 	if !exists(path) && exists(string(w.shared)) {
 		w.session.Say("this list has changed or is new, so it goes on from the last answers of earlier lists. " +
 			"If several jobs watch lists without a file name, give each its own --state")
+	} else if !exists(path) && w.shared != "" {
+		w.session.Say("no earlier answers of this list were found, so this run starts afresh")
 	}
 	if w.store, err = changes.Open(path); err != nil {
 		return err
