@@ -53,7 +53,7 @@ func (c *eraseCleanup) findOrphans(ctx context.Context, batch erasureBatch, afte
 }
 
 // deleteOrphans deletes the noted names that no row refers to. Another customer's name can match by chance.
-func (c *eraseCleanup) deleteOrphans(ctx context.Context, _ erasureBatch, _ string, step stepFunc) error {
+func (c *eraseCleanup) deleteOrphans(ctx context.Context, _ erasureBatch, _ string, _ stepFunc) error {
 	var names, keys []string
 	err := each(ctx, c.store, prefixSuspect, func(name string, _ rawValue) error {
 		names = append(names, name)
@@ -68,10 +68,14 @@ func (c *eraseCleanup) deleteOrphans(ctx context.Context, _ erasureBatch, _ stri
 	if err != nil {
 		return err
 	}
-	for _, orphan := range orphans {
-		if err := step("", 1); err != nil {
+
+	// The scan may have outlasted the lease. Finish anyway, or two gates could take turns at it for ever.
+	if c.orphans.blobs != nil && len(orphans) > 0 {
+		if err := c.ownership.hold(ctx); err != nil {
 			return err
 		}
+	}
+	for _, orphan := range orphans {
 		if err := c.orphans.delete(ctx, orphan.Name); err != nil {
 			return err
 		}

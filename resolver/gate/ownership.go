@@ -29,8 +29,8 @@ var errUnpromoted = errors.New("this gate was restored from a backup, and its jo
 
 // copyRow says that a store was filled from a backup, and is not yet promoted.
 type copyRow struct {
-	// Heir is the id of the journal with which the store was migrated. Only one gate can have that journal open, so its
-	// start promotes the store.
+	// Heir is the id of the journal with which the store was migrated. The start of a gate with that journal
+	// promotes the store.
 	Heir string `cbor:",omitempty"`
 }
 
@@ -84,11 +84,12 @@ func watchMark(ctx context.Context, blobs storage.Blobs, provider registry.ID, h
 
 // ownership decides whether the gate's jobs may delete files, and renews the gate's mark.
 type ownership struct {
-	store    store
-	storeID  string
-	blobs    storage.Blobs // nil with an upstream
-	provider registry.ID
-	readOnly bool
+	store     store
+	storeID   string
+	blobs     storage.Blobs // nil with an upstream
+	provider  registry.ID
+	readOnly  bool
+	takesOver bool // the provider has accepted the loss of the store whose mark the bucket may have
 
 	mu         sync.Mutex
 	marked     bool      // this gate has written the mark
@@ -98,6 +99,23 @@ type ownership struct {
 
 // hold returns why the gate's jobs must not delete files now, or nil. A directory of files is always the gate's own.
 func (o *ownership) hold(ctx context.Context) error {
+	if err := o.knownHold(ctx); err != nil {
+		return err
+	}
+
+	o.mu.Lock()
+	marked := o.marked
+	o.mu.Unlock()
+	if bucket, ok := o.blobs.(storage.Marker); ok && !marked { // it may have been replaced while it was stopped
+		if err := o.lookForRival(ctx, bucket); err != nil {
+			return err
+		}
+	}
+	return o.knownHold(ctx)
+}
+
+// knownHold is like hold, but does not ask the bucket.
+func (o *ownership) knownHold(ctx context.Context) error {
 	if _, inBucket := o.blobs.(storage.Marker); !inBucket && o.blobs != nil {
 		return nil
 	}
@@ -129,6 +147,12 @@ func (o *ownership) promote(ctx context.Context) error {
 		return fmt.Errorf("%w: stop that gate for good before you promote this one", err)
 	} else if err != nil {
 		return err
+	}
+
+	if bucket, ok := o.blobs.(storage.Marker); ok {
+		if err := o.writeMark(ctx, bucket); err != nil {
+			return err
+		}
 	}
 	return o.store.update(ctx, keyGate, func(t *txn) error { t.delete(keyCopy); return nil })
 }
@@ -167,25 +191,44 @@ func (o *ownership) keepMarking(ctx context.Context) {
 func (o *ownership) renew(ctx context.Context, bucket storage.Marker) {
 	ctx, cancel := context.WithTimeout(ctx, markInterval)
 	defer cancel()
-	found, err := readMark(ctx, bucket, o.provider)
+	err := o.lookForRival(ctx, bucket)
 	if err == nil {
-		err = bucket.WriteMark(ctx, Alias(o.provider), fmt.Sprintln(o.storeID, randomName(), o.readOnly))
+		err = o.writeMark(ctx, bucket)
 	}
 
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.marked && found.store != "" && found.store != o.storeID {
-		o.rivalUntil = time.Now().Add(rivalMemory)
-	}
 	if err == nil {
 		o.marked = true
 	}
 	o.failure = err
 }
 
+func (o *ownership) writeMark(ctx context.Context, bucket storage.Marker) error {
+	return bucket.WriteMark(ctx, Alias(o.provider), fmt.Sprintln(o.storeID, randomName(), o.readOnly))
+}
+
+// lookForRival notes if the mark is that of another store.
+func (o *ownership) lookForRival(ctx context.Context, bucket storage.Marker) error {
+	o.mu.Lock()
+	marked := o.marked
+	o.mu.Unlock()
+
+	found, err := readMark(ctx, bucket, o.provider)
+	predecessor := !marked && (found.readOnly || o.takesOver) // after a migration, or an accepted loss
+	if found.store == "" || found.store == o.storeID || predecessor {
+		return err
+	}
+
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.rivalUntil = time.Now().Add(rivalMemory)
+	return nil
+}
+
 // warnings returns the lines for Gate.Ready.
 func (o *ownership) warnings(ctx context.Context) (all []string) {
-	if err := o.hold(ctx); err != nil {
+	if err := o.knownHold(ctx); err != nil {
 		all = append(all, err.Error())
 	}
 

@@ -187,11 +187,15 @@ func TestReturnedOriginalIsNoticed(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := onMarkedDir(t)
 		original := s.vault.Config
+		s.is("", s.holder().Delete(t.Context(), s.path, "a.txt"))
 		s.restore(s.backup(false), s.elsewhere())
+		s.is("", s.holder().Undelete(t.Context(), must(s.holder().Deleted(t.Context()))[0].ID))
+		s.Pass(5 * day)
 		time.Sleep(13 * time.Second)
 
 		returned := s.beside(original)
 		time.Sleep(30 * time.Second)
+		s.is("", s.read(s.holder()))
 		s.warns(returned, "stop one of the two", true)
 		s.warns(s.vault.Gate, "stop one of the two", true)
 

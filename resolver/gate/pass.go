@@ -94,13 +94,18 @@ type passRunner struct {
 	// polling is a mutex that runners share during claim. Otherwise each idle pass would keep a database connection open.
 	polling chan struct{}
 
-	row, stored passRow // as it is, and as this gate last saw it in the store
+	row, stored passRow   // as it is, and as this gate last saw it in the store
+	retryAt     time.Time // after a failed run
 }
 
 var errPassYields = errors.New("the pass is on hold, or another gate has taken it over")
 
 // resume continues the pass, or begins it if it is due. It returns when the pass has ended or failed.
 func (r *passRunner) resume(ctx context.Context) error {
+	if time.Now().Before(r.retryAt) {
+		return nil
+	}
+
 	r.polling <- struct{}{}
 	claimed, err := r.claim(ctx)
 	<-r.polling
@@ -110,6 +115,12 @@ func (r *passRunner) resume(ctx context.Context) error {
 	}
 	if err == nil || errors.Is(err, errPassYields) {
 		return nil
+	}
+
+	if claimed { // let a gate that does not have this fault take over
+		r.row.Lease = lease{}
+		_ = r.write(ctx) // otherwise the lease expires
+		r.retryAt = time.Now().Add(2 * r.poll)
 	}
 	return fmt.Errorf("the pass %s: %w", r.name, err)
 }
@@ -175,8 +186,12 @@ func (r *passRunner) step(ctx context.Context, after string, items int) error {
 
 // save stores the row and renews the lease, unless another gate or a rollback has changed the row.
 func (r *passRunner) save(ctx context.Context) error {
-	key := prefixPass + r.name
 	r.row.Lease = lease{r.journal, r.now().Unix()}
+	return r.write(ctx)
+}
+
+func (r *passRunner) write(ctx context.Context) error {
+	key := prefixPass + r.name
 	err := r.store.update(ctx, registry.ID(key), func(t *txn) error {
 		var current passRow
 		t.get(key, &current)

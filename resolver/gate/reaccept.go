@@ -96,6 +96,9 @@ func (r *reacceptor) visitPlace(ctx context.Context, key string) error {
 		return err
 	}
 
+	if failure != nil {
+		r.acceptor.log.Warn("a public strand could not be accepted again: the gate will retry", "error", failure)
+	}
 	return r.store.update(ctx, registry.ID(passport), func(t *txn) error {
 		if failure == nil {
 			t.delete(prefixUnaccepted + key)

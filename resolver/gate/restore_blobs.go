@@ -74,8 +74,19 @@ func (r *restore) copyBlob(ctx context.Context, erased map[string]bool) error {
 // checkBlobs compares each restored file with the size and digest in its row, and counts those that differ.
 func (r *restore) checkBlobs(ctx context.Context) error {
 	damages := &damageTracker{store: r.store, blobs: r.blobs, now: time.Now, log: slog.New(slog.DiscardHandler)}
-	err := newScrub(damages).all(ctx)
-	r.result.Damaged = int(damages.count.Load())
+	if err := newScrub(damages).all(ctx); err != nil {
+		return err
+	}
+
+	// The backup has marked each file that was really missing. Others were purged while it was made.
+	changed := 0
+	err := damages.each(ctx, func(_ fileVersion, f DamagedFile) error {
+		if f.Why != string(damageMissing) {
+			changed++
+		}
+		return nil
+	})
+	r.result.Damaged = max(r.result.Damaged, changed)
 	return err
 }
 

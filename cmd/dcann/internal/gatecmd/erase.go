@@ -77,6 +77,9 @@ func runErase(ctx context.Context, o *operator, in call) error {
 		o.Say("WARNING: this gate does not know the passport. Unless you have erased this customer before, " +
 			"here or at another gate, this is the wrong passport: " +
 			`find hers with "dcann gate customer list"`)
+		if done.Searching {
+			return o.Did(done, "the store has no customer %s. The gate will delete any orphaned files of that passport", in.Passport)
+		}
 		return o.Did(done, "nothing was erased: the store has no customer %s. The gate has dropped any cached copy of that passport", in.Passport)
 	}
 	return o.Did(done, "erased %s; earlier backups still have her data, so keep the journal while you keep them", in.Passport)
