@@ -204,6 +204,10 @@ func TestRestoreUntilStopsWithinAFile(t *testing.T) {
 			t.Errorf("got the hash %s: expected %s, of a backup at that time", got, want)
 		}
 
+		if _, _, said := n.types(t.Context(), n.restoreArgs(night)...); !strings.Contains(said, "again with --changes") {
+			t.Errorf("a restore without --changes says %s: expected a warning of the later changes", said)
+		}
+
 		for want, args := range map[string][]string{
 			"take an earlier backup":      {"--changes", n.backups, "--until", "1999-01-01 12:00 UTC", night},
 			"a time and its zone":         {"--changes", n.backups, "--until", "2026-07-01 14:30", night},
@@ -214,6 +218,21 @@ func TestRestoreUntilStopsWithinAFile(t *testing.T) {
 			if code, _, said := n.types(t.Context(), n.restoreArgs(args...)...); code == cli.ExitOK || !strings.Contains(said, want) {
 				t.Errorf("restore %s: exit code %d, %s: expected a failure with %q", args, code, said, want)
 			}
+		}
+	})
+}
+
+func TestDeletedFileOfChangesIsMadeUpFor(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		n := newBackedUpNode(t)
+		night := n.backup()
+		deleted := n.change().File
+		n.change()
+		n.check(os.Remove(deleted))
+
+		want := n.stateHash("backup", "show", n.backup("--changes"))
+		if got := n.stateHash(n.restoreArgs("--changes", n.backups, night)...); got != want {
+			t.Errorf("got the hash %s: expected %s", got, want)
 		}
 	})
 }

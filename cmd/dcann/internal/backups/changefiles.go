@@ -135,14 +135,18 @@ func (c chain) starts() (starts []Range) {
 		return nil
 	}
 
-	end := c.end()
-	if end.Last > 0 {
+	// Files beyond a gap do not count: no restore gets to them.
+	reach := Range{Last: c.bases[len(c.bases)-1].index}
+	for _, f := range c.changes {
+		if f.After <= reach.Last && reach.Last <= f.Last {
+			reach = f.Range
+		}
+	}
+
+	if end := c.end(); 0 < end.Last && end.Last < reach.Last {
 		starts = append(starts, end)
 	}
-	if newest := c.bases[len(c.bases)-1]; newest.index > end.Last {
-		starts = append(starts, Range{Last: newest.index})
-	}
-	return starts
+	return append(starts, reach)
 }
 
 // extras counts the extra backups since the last regular one.

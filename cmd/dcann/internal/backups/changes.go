@@ -16,7 +16,8 @@ import (
 type ChangeSource struct {
 	Series  string // as in its backups' Result
 	History string // the ID of its present history
-	Full    Source
+	Head    Range  // how far it is now
+	Full    Source // runs beside Copy
 
 	// Copy writes the changes that follow a range to w, and verifies them on the way. The error's kind is NotFound if the node
 	// no longer has them.
@@ -28,10 +29,6 @@ type SavedChanges struct {
 	File   string `json:"file,omitzero"`   // empty if nothing has changed
 	Backup string `json:"backup,omitzero"` // the extra backup, if one was needed
 }
-
-// maxExtras limits the extra backups between two regular ones. They prune nothing, so a node whose log is always too short
-// would fill the disk with them.
-const maxExtras = 3
 
 // InDir reports whether the backup goes to --dir.
 func (o *Output) InDir() bool { return o.dir != "" }
@@ -53,12 +50,11 @@ func (o *Output) SaveChanges(ctx context.Context, s *cli.Session, from ChangeSou
 		return saved, err
 	}
 
-	if c.extras() >= maxExtras {
-		return saved, fmt.Errorf("%v, and %d extra backups were made since the last regular one, so no further one is made: "+
-			"make a backup without --changes, and raise the node's log-bytes or scrub-every", err, maxExtras)
+	if refusal := j.disk.do(ctx, func() error { return j.checkExtra(c) }); refusal != nil {
+		return saved, fmt.Errorf("%v, and %w", err, refusal)
 	}
 	s.Say("%v: making a full backup", err)
-	saved.Backup, err = j.saveExtra(ctx)
+	saved.Backup, err = j.restartChain(ctx, c, from)
 	if err != nil {
 		return saved, err
 	}
@@ -90,66 +86,48 @@ func (j job) readChain(ctx context.Context, series, history string) (chain, erro
 }
 
 // extend adds a file to a chain, and returns its path. The error's kind is NotFound if the node cannot continue the chain.
-func (j job) extend(ctx context.Context, c chain, from ChangeSource) (path string, err error) {
+func (j job) extend(ctx context.Context, c chain, from ChangeSource) (_ string, err error) {
+	var stored ChangeFile
 	err = registry.Errorf(registry.NotFound, "%s has no backup of this node that changes can follow", j.dir)
 	for _, previous := range c.starts() {
-		path, err = j.storeChanges(ctx, c, from, previous)
+		stored, err = j.storeChanges(ctx, c, from, previous)
 		if !errors.Is(err, registry.NotFound) {
 			break
 		}
 	}
-	return path, err
+	return stored.Path, err
 }
 
 var errNothingNew = errors.New("these changes are stored already")
 
 // storeChanges writes no file if nothing has changed since the last one. But it does write an empty file after a backup, so that
 // the restore of an older backup sees the gap.
-func (j job) storeChanges(ctx context.Context, c chain, from ChangeSource, previous Range) (string, error) {
+func (j job) storeChanges(ctx context.Context, c chain, from ChangeSource, previous Range) (ChangeFile, error) {
 	began := j.session.Now()
 
-	var path string
+	var f ChangeFile
 	j.source.Copy = func(w io.Writer) (Result, error) {
 		r, err := from.Copy(w, previous)
-		if err == nil && r.Last == c.end().Last {
+		if err == nil && r.After == r.Last && r.Last == c.end().Last {
 			err = errNothingNew
 		}
-		path = c.series.changesPath(began, from.History, r, j.encrypted())
+		f = ChangeFile{Range: r, Path: c.series.changesPath(began, from.History, r, j.encrypted())}
 		return Result{}, err
 	}
 
 	_, err := j.store(ctx, j.dir, "changes", func(Result) (string, error) {
-		if _, err := os.Lstat(path); err == nil { // another run was faster
+		if _, err := os.Lstat(f.Path); err == nil { // another run was faster
 			return "", errNothingNew
 		}
-		return path, nil
+		return f.Path, nil
 	})
 	if errors.Is(err, errNothingNew) {
-		return "", nil
+		return ChangeFile{}, nil
 	}
 	if err != nil {
-		return "", err
+		return ChangeFile{}, err
 	}
-	return path, nil
-}
-
-// saveExtra makes a full backup that displaces no other, and returns its path.
-func (j job) saveExtra(ctx context.Context) (string, error) {
-	began := j.session.Now()
-
-	var path string
-	result, err := j.store(ctx, j.dir, "backup", func(result Result) (string, error) {
-		earlier, err := readSeries(j.dir, result.Series)
-		result.Condition = Extra
-		path = earlier.next(began, result, j.encrypted()).path
-		return path, err
-	})
-	if err != nil {
-		return "", err
-	}
-
-	j.session.Say("%s", result.Summary)
-	return path, nil
+	return f, nil
 }
 
 // expireChanges removes the files of changes whose backups have expired. They hold data that people have since erased.

@@ -27,12 +27,14 @@ func runBackupChanges(ctx context.Context, op *admin, output *backups.Output, st
 		return err
 	}
 
+	second := dial(op.app, op.address, op.http.Timeout) // a client is not safe for concurrent use
 	var h archive.ChangesHeader
 	saved, err := output.SaveChanges(ctx, op.app, backups.ChangeSource{
 		Series:  seriesOf(head.Country, head.Node),
 		History: replay.HistoryOf(head.Incarnation),
+		Head:    backups.Range{Last: head.Index, Term: head.Term},
 		Full: backups.Source{Copy: func(w io.Writer) (backups.Result, error) {
-			full, history, err := op.backup(ctx, w, false)
+			full, history, err := second.backup(ctx, w, false)
 			return backupResult(full, history), err
 		}},
 		Copy: func(w io.Writer, previous backups.Range) (_ backups.Range, err error) {

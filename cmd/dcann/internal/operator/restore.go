@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -155,6 +157,9 @@ func (o *restoreOptions) restore(ctx context.Context, a *cli.Session, config nod
 
 	prepare := func(st *state.Store, h archive.Header) (err error) {
 		done.backup = h
+		if len(files) == 0 && path != "-" {
+			warnOfLaterChanges(a, st, filepath.Dir(path))
+		}
 		done.Result, err = o.replay(ctx, a, st, h, files)
 		return err
 	}
@@ -178,6 +183,18 @@ func (o *restoreOptions) replay(ctx context.Context, a *cli.Session, st *state.S
 	defer p.End()
 	read := func(path string, use func(io.Reader) error) error { return o.input.ReadMore(ctx, path, use) }
 	return replay.Run(ctx, st, h, replay.Plan{Files: files, Until: o.until, Read: read, Progress: p.Count})
+}
+
+// warnOfLaterChanges warns if a restore without --changes passes over files of changes beside its backup.
+func warnOfLaterChanges(a *cli.Session, st *state.Store, dir string) {
+	files, _ := backups.ListChanges(dir) // the restore needs no right to list the directory
+	history := replay.HistoryOf(fmt.Sprintf("%x", st.Incarnations().Present().Name))
+	index, _ := st.Applied()
+
+	if slices.ContainsFunc(files, func(f backups.ChangeFile) bool { return f.History == history && f.Last > index }) {
+		a.Say("WARNING: %s has changes from after this backup, which this restore leaves out. "+
+			"To keep them, do not start the node, and restore again with --changes", dir)
+	}
 }
 
 // sayReach says up to when the restored state has the registry's writes.

@@ -1,0 +1,85 @@
+package backups
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/node/files"
+)
+
+// This file makes the full backup with which the files of changes begin anew after a gap.
+
+// maxExtras limits the extra backups between two regular ones. They prune nothing, so a node whose log is always too short
+// would fill the disk with them.
+const maxExtras = 3
+
+// checkExtra refuses an extra backup that would be one too many, or take the room of the next regular one. Only that one prunes.
+func (j job) checkExtra(c chain) error {
+	if c.extras() >= maxExtras {
+		return fmt.Errorf("%d extra backups were made since the last regular one, so no further one is made: "+
+			"make a backup without --changes, and raise the node's log-bytes or scrub-every", maxExtras)
+	}
+
+	var largest int64
+	for _, f := range c.series.files {
+		if info, err := os.Stat(f.path); err == nil {
+			largest = max(largest, info.Size())
+		}
+	}
+	free, err := files.Free(j.dir)
+	if err == nil && free < j.minFree+2*uint64(largest) { // some network file systems do not know their space
+		return fmt.Errorf("the disk of %s lacks the room for an extra backup and the next regular one, %s each above --min-free: "+
+			"free some space, or make a backup without --changes", j.dir, cli.ByteCount(largest))
+	}
+	return nil
+}
+
+// restartChain makes an extra backup, and returns its path. It stores the changes each minute meanwhile, because a large backup
+// can take longer than the node keeps them.
+func (j job) restartChain(ctx context.Context, c chain, from ChangeSource) (path string, err error) {
+	full := j
+	full.disk = &disk{name: j.disk.name}
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		path, err = full.saveExtra(ctx)
+	}()
+
+	ticker := time.NewTicker(time.Minute)
+	defer ticker.Stop()
+	previous := from.Head
+	for {
+		select {
+		case <-done:
+			return path, err
+		case <-ticker.C:
+		}
+
+		// The next try makes up for a failure, and the caller's try after the backup reports it.
+		if stored, err := j.storeChanges(ctx, c, from, previous); err == nil && stored.Path != "" {
+			previous = stored.Range
+		}
+	}
+}
+
+// saveExtra makes a full backup that displaces no other, and returns its path.
+func (j job) saveExtra(ctx context.Context) (string, error) {
+	began := j.session.Now()
+
+	var path string
+	result, err := j.store(ctx, j.dir, "backup", func(result Result) (string, error) {
+		earlier, err := readSeries(j.dir, result.Series)
+		result.Condition = Extra
+		path = earlier.next(began, result, j.encrypted()).path
+		return path, err
+	})
+	if err != nil {
+		return "", err
+	}
+
+	j.session.Say("%s", result.Summary)
+	return path, nil
+}

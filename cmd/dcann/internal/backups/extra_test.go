@@ -1,0 +1,51 @@
+package backups
+
+import (
+	"io"
+	"math"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/lastbackup"
+	"github.com/dcann/dcann/registry"
+)
+
+// The node applies an entry each second and keeps a hundred. Its backup takes five and a half minutes.
+func TestExtraBackupMayOutlastTheRaftLog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		history := lastbackup.NewHistory("store", began)
+		from := ChangeSource{Series: "registry", History: history.ID, Head: Range{Last: 1}}
+		from.Full.Copy = func(w io.Writer) (Result, error) {
+			time.Sleep(330 * time.Second)
+			_, err := io.WriteString(w, "backup")
+			return Result{Series: from.Series, History: history, Point: "1"}, err
+		}
+		from.Copy = func(w io.Writer, previous Range) (Range, error) {
+			last := 1 + uint64(time.Since(began)/time.Second)
+			if last > previous.Last+100 {
+				return Range{}, registry.NotFound
+			}
+			_, err := io.WriteString(w, "changes")
+			return Range{After: previous.Last, Last: last}, err
+		}
+
+		session := new(cli.Session)
+		session.Stderr = io.Discard
+		session.Now = time.Now
+		output := Output{dir: t.TempDir(), minFree: math.MaxInt64}
+		_, err := output.SaveChanges(t.Context(), session, from)
+		if err == nil || !strings.Contains(err.Error(), "lacks the room") {
+			t.Fatalf("on a full disk: got %v: expected a refusal before the backup", err)
+		}
+
+		output.minFree = 0
+		saved, err := output.SaveChanges(t.Context(), session, from)
+		if err != nil || saved.Backup == "" || !strings.HasSuffix(saved.File, "-301-331-0.changes") {
+			t.Errorf("got %+v, %v: expected a backup, and the changes up to its end", saved, err)
+		}
+	})
+}
