@@ -115,7 +115,7 @@ func (re *Recovery) claim(ctx context.Context, r Claim) (done Recovered, err err
 
 	// If a restore has lost strands, the old proof must stay for their repair.
 	t, err := re.device.Wallet.Prove(ctx, re.device.Client, r.Passport)
-	if err == nil && (t.Loss == nil || !t.Loss.Repairable()) {
+	if t.Loss == nil && err == nil || t.Loss != nil && !t.Loss.Repairable() {
 		_ = (&wallet.Wallet{Dir: re.device.Wallet.Dir}).Accept(t) // she has just reviewed the history
 	}
 	if err := re.record.findStrands(ctx); err != nil {

@@ -148,6 +148,15 @@ func (k Kept) CheckHistory(history *registry.Replay) error {
 	return nil
 }
 
+// missesNoted reports whether a history lacks an operation of Since.
+func (k Kept) missesNoted(history *registry.Replay) bool {
+	missing := maps.Clone(k.Since)
+	for _, o := range history.Operations() {
+		delete(missing, o.Operation.Name)
+	}
+	return k.Proof != nil && len(missing) > 0
+}
+
 // News are the changes of a record that a wallet has neither made nor seen.
 type News struct {
 	Operations []registry.Accepted // that still stand

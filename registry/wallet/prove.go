@@ -198,17 +198,17 @@ func (w *Wallet) History(ctx context.Context, c *client.Client, id registry.ID) 
 		return nil, err
 	}
 	lacking := kept.CheckHistory(history)
-	if lacking == nil {
+	if lacking == nil && !kept.missesNoted(history) {
 		return history, nil
 	}
 
 	t, err := w.Prove(ctx, c, id)
 	switch {
 	case errors.Is(err, fact.ProofUntrusted): // as after a restore, with the old trust file
-		return history, fmt.Errorf("%w, and %w", lacking, err)
+		return history, errors.Join(lacking, err)
 	case t.Loss == nil:
 		return history, w.withEvidence(id, lacking)
-	case t.Loss.needs.Owner != "":
+	case t.Loss.needs.Owner != "" || len(t.Loss.Unsaved) > 0:
 		return history, err
 	}
 	return history, Kept{Proof: t.Bundle}.CheckHistory(history)

@@ -35,6 +35,21 @@ export async function askHost(host, id, fresh) {
 }
 
 /**
+ * Whether the host's resolver waits for a repair. Neither a cached answer nor a silence counts as no.
+ * @param {Host} host
+ * @param {string} id
+ */
+export async function awaitsRepair(host, id) {
+  const signal = AbortSignal.timeout(proofPatience)
+  while (!signal.aborted) {
+    const { proved, lost } = await askHost(host, id, true)
+    if (proved || lost) return lost
+    await new Promise((resolve) => setTimeout(resolve, 1000))
+  }
+  throw new Problem('error.registry.unavailable')
+}
+
+/**
  * The passport, computed here from its signed history. That history must have what the public log proves.
  * @param {Host} host
  * @param {string} id
@@ -42,7 +57,7 @@ export async function askHost(host, id, fresh) {
  */
 export async function readPassport(host, id) {
   let answer = await askHost(host, id)
-  const seen = [answer.proved?.proof?.origin.slice(-2), new Store(id).get('passport')?.country]
+  const seen = [answer.proved?.proof?.origin.split('/')[1], new Store(id).get('passport')?.country]
   const country = seen.find((code) => host.countries.some((c) => c.code === code))
   let passport
   try {

@@ -3,7 +3,7 @@ import {
   Draft, create, finishMove, newRecoveryKey, recover, undoable, update,
 } from '../../../../../registry/client/js/index.js'
 import { grantKeyOf } from './grant-key.js'
-import { commit, readPassport, send } from './passport.js'
+import { awaitsRepair, commit, readPassport, send } from './passport.js'
 import { Problem, isOutage } from './problem.js'
 import { passportOf, readSheet } from './sheet-input.js'
 import { Store } from './store.js'
@@ -84,7 +84,7 @@ export async function listDevice(host, key, device, { seen, undo, alone }) {
   const own = { rotation: device.rotation.multikey, auth: device.auth.multikey }
   const after = await commit(host, device.id, async (passport, when) => {
     // The sheet's signature would make readers accept the keys that the lost change has removed.
-    if (passport.refused && !alone) throw new Problem('error.repair.first')
+    if (!alone && passport.seq > 0 && (await awaitsRepair(host, device.id))) throw new Problem('error.repair.first')
     const undone = !undo || passport.changes[undo.seq].undone
     if (undone && passport.record.rotation.includes(own.rotation) && passport.status === 'active' && !passport.to) return
     const open = undoableNow(host, passport, key)

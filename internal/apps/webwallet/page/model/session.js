@@ -250,7 +250,7 @@ export class Session {
     const kept = /** @type {any} */ (this.passport ?? this.store.get('passport'))
     const { proved } = await askHost(this.host, this.id)
     if (proved?.record && proved.seq > (kept?.seq ?? -1)) {
-      const country = proved.proof?.origin.slice(-2)
+      const country = proved.proof?.origin.split('/')[1]
       this.passport = { undone: [], disclosures: [], recoveryWindowSeconds: 0, ...kept, ...proved, country, changes: [] }
     } else if (kept) this.passport = kept
     else throw cause
