@@ -70,8 +70,8 @@ func (o *operator) disturbCopy() error {
 	if err != nil {
 		return err
 	}
-	if sent > 1 {
-		return fmt.Errorf("%s has begun %.0f copies of its state for the join: expected 1", sender.Name, sent)
+	if int(sent) > o.allowedInAll() { // the metric also counts copies for voters that were away for too long
+		return fmt.Errorf("%s has begun %.0f copies of its state: expected 1 for the join", sender.Name, sent)
 	}
 	o.logf("%s hands the leadership over, in the middle of its copy", sender.Name)
 	return o.transferLeadership(newRandom("join"))

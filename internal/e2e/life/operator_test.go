@@ -144,6 +144,15 @@ func (o *operator) allowCopies(n *fleet.Node, copies int) {
 	o.allowedCopies[n] = copies
 }
 
+func (o *operator) allowedInAll() (copies int) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, allowed := range o.allowedCopies {
+		copies += allowed
+	}
+	return copies
+}
+
 // checkNodes fails if a node has ended by itself, as for its memory, or has needed a copy of the state without cause.
 func (o *operator) checkNodes() error {
 	o.mu.Lock()
