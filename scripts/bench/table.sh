@@ -84,6 +84,8 @@ measure_restart() {
 kill_under_load() {
   "${@:2}" >"$base/report" &
   pids[load]=$!
+  # A pause before the first write does not count, so wait until the command has connected.
+  while kill -0 "${pids[load]}" && [ -z "$(find "/proc/${pids[load]}/fd" -lname 'socket:*' 2>/dev/null)" ]; do sleep 0.1; done
   sleep 3
   end "$1" KILL
   wait "${pids[load]}" || die 'the load failed'
