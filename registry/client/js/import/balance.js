@@ -28,12 +28,15 @@ export function followBalance(payments) {
 /**
  * first is the topmost row that differs. turned counts the steps that only the other sign explains.
  * after has the payments that are newer than the last balance, and between counts the other rows without one.
+ * before has those that are older than the first balance, and unchecked all that have no balance and stand between no two.
  * @param {Payment[]} payments the oldest first @param {number} sign
  */
 function follow(payments, sign) {
   const result = { agree: 0, differ: 0, turned: 0, first: Infinity, between: 0, currencies: new Set(), shopCurrencies: new Set() }
   /** @type {Map<string, {balance: number, sum: number, since: Payment[]}>} */
   const accounts = new Map()
+  /** @type {Payment[]} */
+  const before = []
   payments.forEach((payment, i) => {
     const { at, value, balance, day, currency } = payment, key = currency + payment.account, next = payments[i + 1]
     let account = accounts.get(key)
@@ -50,12 +53,17 @@ function follow(payments, sign) {
       result.differ++
       result.turned += Number(step === -account.sum)
       result.first = Math.min(result.first, at)
+    } else {
+      for (const older of account.since) before.push(older)
     }
     result.between += account.since.length
     account.balance = balance
     account.sum = account.since.length = 0
   })
-  return { ...result, after: [...accounts.values()].flatMap(({ balance, since }) => (Number.isNaN(balance) ? [] : since)) }
+
+  const after = [...accounts.values()].flatMap(({ balance, since }) => (Number.isNaN(balance) ? [] : since))
+  const unchecked = before.concat([...accounts.values()].flatMap(({ since }) => since))
+  return { ...result, before, after, unchecked }
 }
 
 /** @param {Payment[]} payments */
@@ -65,6 +73,15 @@ export const sumOf = (payments) => payments.reduce((sum, { value }) => sum + val
  * @param {number[]} stated @param {number} sum */
 export const bridges = (stated, sum) => stated.some((a, i) => stated.slice(i + 1).some((b) =>
   [Math.abs(a - b), Math.abs(a + b)].includes(Math.abs(sum))))
+
+/** Whether the stated amounts have the sum of the debits and that of the credits. @param {number[]} stated @param {Payment[]} payments */
+export function matchesTurnovers(stated, payments) {
+  if (stated.length < 2) return false
+
+  const leaving = sumOf(payments.filter(({ value }) => value < 0))
+  const sizes = stated.map(Math.abs)
+  return sizes.includes(-leaving) && sizes.includes(sumOf(payments) - leaving)
+}
 
 /** Whether a row has a running balance that is not its amount. @param {Payment} payment */
 const moves = ({ balance, value }) => Math.abs(Math.abs(balance) - Math.abs(value)) > 0

@@ -55,7 +55,7 @@ export const namesWords = (name) => namesRole('name', name) || namesRole('text',
 export function byName(header, fits = () => true) {
   /** @type {Record<string, number>} */
   const columns = {}
-  const plain = header.map(plainName).map((name) => (unwanted.test(name) && !/^amount|^details/.test(name) ? '' : name))
+  const plain = header.map(plainName).map((name) => (unwanted.test(name) && !/^amount|^account amount$|^details/.test(name) ? '' : name))
   for (const [role, patterns] of Object.entries(names)) {
     for (const pattern of patterns) {
       const column = plain.findIndex((name, i) => pattern.test(name) && fits(role, i))

@@ -98,6 +98,25 @@ export class Currencies {
     return { ...pairing, applies: isDeclined ? false : this.#byHeadings(pairing, columns, isAccount) }
   }
 
+  /** The column with the account's amount, if the paired amount is plainly the shop's. @param {Pairing} [pairing] */
+  accountAmount(pairing) {
+    if (!pairing?.applies || pairing.rival === undefined || !pairing.isSteady) return undefined
+
+    const { rival, other, varies } = pairing
+    const name = this.#names[rival]
+    const isAside = [columnNames.aside, columnNames.foreign].some((words) => words.test(name))
+    if (isAside || namesRate(name) || !this.#isFilled(rival, pairing.shop)) return undefined
+    if (columnNames.billed.test(name)) return rival
+
+    const hasOneCurrency = other === undefined ? headerCurrency(this.#header, { amount: rival }) : this.#variety(other) === 1
+    return varies && hasOneCurrency && namesRole('amount', name) && this.#names.some(namesRate) ? rival : undefined
+  }
+
+  /** Whether a column has amounts in the rows of each currency. @param {number} column @param {number} shop */
+  #isFilled(column, shop) {
+    return [...this.#groups.get(shop)?.values() ?? []].every((rows) => rows.some((row) => /[1-9]/.test(cellOf(row, column))))
+  }
+
   /** @param {number} column */
   #variety(column) {
     return this.#groups.get(column)?.size ?? 0

@@ -5,6 +5,7 @@ import { amountOf, cellOf, hasWords, headerCurrency } from './bank-rows.js'
 import { columnNames } from './bank-words.js'
 import { plainName } from './csv.js'
 import { digest } from './tally.js'
+import { shortened } from './words.js'
 
 /** @import { Table } from './bank-rows.js' */
 /** @import { Row } from './csv.js' */
@@ -33,12 +34,19 @@ export function withAmount({ header }, rows, columns, amount) {
   return { ...columns, amount, currency, debit: undefined, credit: undefined }
 }
 
+/** A column's heading, with its number if that alone does not name it. @param {string[]} header @param {number} column */
+export function columnText(header, column) {
+  const name = header[column]
+  if (!name) return String(column + 1)
+  return header.indexOf(name) === header.lastIndexOf(name) ? name : `${name} (${column + 1})`
+}
+
 /** The date, the words and the amount of a row. @param {Row} row @param {Columns} columns */
 export function rowText(row, columns) {
   const date = cellOf(row, columns.date)
   const words = cellOf(row, columns.name) || cellOf(row, columns.text) || row.cells.find((cell) => cell !== date && hasWords(cell))
 
-  return [date, words, amountOf(row, columns, {}).written].filter(Boolean).map((cell) => cell?.slice(0, 22)).join(' · ')
+  return [date, words, amountOf(row, columns, {}).written].filter(Boolean).map((cell = '') => shortened(cell, 22)).join(' · ')
 }
 
 /** An answer about a row holds for that row alone, so its id has the row's digest.

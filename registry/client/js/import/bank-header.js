@@ -1,7 +1,7 @@
 // Finds where a bank's table begins: below its title, and below one or two rows of headings.
 import { byName, hasValues, isAmount, isHeader, isUnwanted, namesRole, namesWords } from './bank-columns.js'
-import { hasWords } from './bank-rows.js'
-import { columnNames } from './bank-words.js'
+import { amountOf, cellOf, hasWords } from './bank-rows.js'
+import { columnNames, pendingTitle } from './bank-words.js'
 import { bankOf } from './banks.js'
 import { plainName } from './csv.js'
 import { isDate } from './dates.js'
@@ -15,6 +15,8 @@ import { isDate } from './dates.js'
  * @property {number} top the first line that is no title
  * @property {number} firstLine of the rows
  */
+
+const maxSentences = 10
 
 /** @param {Row} row */
 const filled = ({ cells }) => cells.filter(Boolean).length
@@ -87,8 +89,49 @@ function isSummary({ header, firstLine }, rows) {
   return rows.filter((row) => hasValues(row) && row.cells.some(hasWords)).length > 1
 }
 
-/** The first table whose headings name a date and an amount. @param {Row[]} rows the first of the file */
-export function namedStart(rows) {
+/** Whether a row that names a date and an amount is a sentence of the title, cut at its commas. @param {Row[]} rows @param {number} at */
+function isSentence(rows, at) {
+  const { cells } = rows[at]
+  const isPhrase = (/** @type {string} */ cell) => cell.split(' ').length > 2
+  if (!cells.some(isPhrase) || bankOf(cells)) return false
+
+  const below = rows.slice(at + 1)
+  const values = below.filter(hasValues)
+  if (values.length === 0) return false
+
+  // A real header has rows with numbers in these columns, even if they cannot be read.
+  const columns = byName(cells)
+  const date = columns.date ?? columns.valueDate
+  const isOwn = (/** @type {Row} */ row) => /\d/.test(cellOf(row, date)) && /\d/.test(amountOf(row, columns, {}).written)
+  const fits = (/** @type {Row} */ row) => isDate(cellOf(row, date)) && amountOf(row, columns, {}).amount
+  const between = below.slice(0, below.findIndex((row) => isOwn(row) || hasValues(row)))
+  if (between.some((row) => pendingTitle.test(plainName(row.cells.join(' '))))) return false
+
+  const width = cells.findLastIndex(Boolean) + 1
+  const isWider = (/** @type {Row} */ row) => row.cells.slice(width).some(Boolean)
+  const headings = between.filter(hasHeadings)
+  if (values.some(fits)) return headings.some((row) => isWider(row) && filled(row) > width) || (headings.length > 1 && headings.some(isWider))
+
+  return headings.some((row) => filled(row) >= width) || values.filter(isWider).length * 2 > values.length
+}
+
+/** The rows with each sentence of the title in one cell. @param {Row[]} rows */
+function joinSentences(rows) {
+  const joined = [...rows]
+  let sentences = 0
+  for (const [at, row] of rows.entries()) {
+    if (filled(row) < 2 || !isHeader(row)) continue
+    if (sentences === maxSentences || !isSentence(rows, at)) break
+
+    joined[at] = { ...row, cells: [row.cells.join(', ')] }
+    sentences++
+  }
+  return joined
+}
+
+/** The first table whose headings name a date and an amount. @param {Row[]} head the first rows of the file */
+export function namedStart(head) {
+  const rows = joinSentences(head)
   let valuesAbove = 0
   for (const [at, row] of rows.entries()) {
     const start = row.cells.some(isDate) ? undefined : startAt(rows, at)
@@ -117,8 +160,9 @@ function firstRow(rows) {
 }
 
 /** The table of a file that only has the values of one. isDense says that most rows from there on have a date and an amount.
- * @param {Row[]} rows the first of the file @returns {(Start & {isDense: boolean}) | undefined} */
-export function unnamedStart(rows) {
+ * @param {Row[]} head the first rows of the file @returns {(Start & {isDense: boolean}) | undefined} */
+export function unnamedStart(head) {
+  const rows = joinSentences(head)
   const at = firstRow(rows)
   if (at < 0) return undefined
 

@@ -5,6 +5,7 @@ import { rowDoubt } from './bank-doubts.js'
 import { cellOf, leftOutTest } from './bank-rows.js'
 import { Sheet } from './bank-sheet.js'
 import { balanceSuspects, keptTotals, placeTotals } from './bank-totals.js'
+import { maxSuspects } from './statement.js'
 
 /** @import { Table } from './bank-rows.js' */
 /** @import { Choices, Origin } from './bank-sheet.js' */
@@ -45,6 +46,7 @@ export async function chooseReading(table, columns, origin, tally) {
   const best = await bestReading(sheet, tally)
   askCurrency(best, tally)
   const kept = await leaveOut(left, table, sheet, best, tally)
+  showOutside(left, sheet, best, tally)
 
   const differing = sheet.rows[best.first] ?? sheet.closing
   // Amounts that lack their direction are wrong under each answer about the sign, so nothing can be assumed.
@@ -52,8 +54,9 @@ export async function chooseReading(table, columns, origin, tally) {
     tally.doubt({ ...rowDoubt('balance', differing, best.columns, ['ignore']), firm: best.unsigned })
   else if (best.differ > 0) tally.note('gap', differing.line)
 
-  const confirms = (/** @type {Row} */ row) =>
-    isConfirmed(best) && !kept.has(row) && (best.bridged || best.currencies.has(cellOf(row, best.columns.currency)))
+  const unchecked = new Set(best.unchecked.filter(({ value }) => value !== 0).map(({ at }) => sheet.rows[at]))
+  const isFollowed = (/** @type {Row} */ row) => !unchecked.has(row) && best.currencies.has(cellOf(row, best.columns.currency))
+  const confirms = (/** @type {Row} */ row) => isConfirmed(best) && !kept.has(row) && (best.bridged || isFollowed(row))
   const unused = [columns.amount ?? -1, ...sheet.others].filter((i) => i >= 0 && i !== best.columns.amount)
   const abroad = best.pairing?.shop === best.columns.currency ? undefined : best.pairing
   return { columns: best.columns, left, kept, unused, confirms, abroad }
@@ -123,7 +126,27 @@ function askCurrency(best, tally) {
   if (isOpen || tally.given.settled?.[doubt.id]) tally.doubt(doubt, doubt.firm ? undefined : assumed)
 }
 
-/** Makes left final, and returns the rows that she keeps although the reading has left them out.
+/** Shows the dated rows that count although the running balance does not reach them. Those that she rejects are added to left.
+ * @param {Left} left @param {Sheet} sheet @param {Reading} best @param {Tally} tally */
+function showOutside(left, sheet, { bridged, before, after, between, balance, columns }, tally) {
+  if (bridged || before.length + after.length === 0) return
+
+  // A bank that prints one balance a day has included the other rows of the first day.
+  const daily = between > before.length ? sheet.rows.filter((row) => cellOf(row, balance)) : []
+  const days = new Set(daily.map((row) => cellOf(row, columns.date)))
+
+  for (const end of [before.filter(({ day }) => !days.has(day)), after]) {
+    const rows = end.filter(({ value, day }) => value !== 0 && day).map(({ at }) => sheet.rows[at]).filter((row) => !left.has(row))
+    for (const group of rows.length > maxSuspects ? [rows] : rows.map((row) => [row])) {
+      const doubt = { ...rowDoubt('row', group[0], columns, ['payment', 'balance']), count: group.length, optional: true }
+      if (tally.doubt(doubt, 'payment') !== 'balance') continue
+
+      for (const row of group) left.set(row, 'no_transaction')
+    }
+  }
+}
+
+/** Applies the reading to left, and returns the rows that she keeps although the reading has left them out.
  * @param {Left} left @param {Table} table @param {Sheet} sheet @param {Reading} best @param {Tally} tally */
 async function leaveOut(left, table, sheet, best, tally) {
   for (const [row, id] of sheet.named) if (best.way[id] === 'payment') left.delete(row)

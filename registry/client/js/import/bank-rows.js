@@ -1,6 +1,6 @@
 // Reads single rows of a bank's CSV.
 import { readCurrency, readDirection, splitAmount } from './amounts.js'
-import { columnNames, directionOf, isUnbooked, namesBalance, pending, readStatus } from './bank-words.js'
+import { columnNames, directionOf, isUnbooked, namesBalance, namesTurnover, pending, readStatus } from './bank-words.js'
 import { overflows, plainName } from './csv.js'
 import { isDate } from './dates.js'
 
@@ -29,7 +29,8 @@ const accountName = /^(iban )?(auftrags)?konto(nummer)?$|^(account|card)( number
 export const cellOf = ({ cells }, column = -1) => (column < 0 ? '' : cells[column] ?? '')
 
 /** @param {Row} row */
-export const namesTotal = ({ cells }) => cells.some((cell) => /^((grand |sub)?total[est]?|summ[ae]|gesamt\w*|turnover)\W*$/i.test(cell))
+export const namesTotal = ({ cells }) =>
+  cells.some((cell) => namesTurnover(cell) || /^((grand |sub)?total[est]?|summ[ae]|gesamt\w*|turnover)\W*$/i.test(cell))
 
 /** @param {string} cell */
 export const isBlank = (cell) => /^[-–—]*$/.test(cell)
@@ -139,6 +140,7 @@ export function leftOutTest(table, columns) {
     if (status === 'pending' || pending.test(date)) return 'pending'
     if (status === 'cancelled') return 'cancelled'
     if (whyMarked(row)) return whyMarked(row)
+    if (cells.some(namesTurnover)) return 'no_transaction'
     const dated = isDate(date), named = cells.some(namesBalance)
     if (dated && table.isPending) return 'pending'
     if (dated && !named) return

@@ -1,14 +1,14 @@
 // The rows of a bank's table as numbers: the doubts about them, and how well each way to read them agrees with the balances.
 import { readCurrency, splitAmount } from './amounts.js'
-import { bridges, followBalance, summingRows, sumOf } from './balance.js'
+import { bridges, followBalance, matchesTurnovers, summingRows, sumOf } from './balance.js'
 import { filledCells, namesRole } from './bank-columns.js'
 import { Currencies, pairedColumns } from './bank-currency.js'
-import { moneyColumns, rowDoubt, withAmount } from './bank-doubts.js'
+import { columnText, moneyColumns, rowDoubt, withAmount } from './bank-doubts.js'
 import { accountColumn, amountOf, cellOf } from './bank-rows.js'
 import { suspectedStatuses, unknownStatuses } from './bank-status.js'
 import { writtenValue } from './bank-totals.js'
 import { undatedDoubts } from './bank-undated.js'
-import { closing, columnNames, opening } from './bank-words.js'
+import { closing, columnNames, namesTurnover, opening } from './bank-words.js'
 import { leavingTest } from './bank.js'
 import { plainName } from './csv.js'
 import { isDate } from './dates.js'
@@ -44,6 +44,10 @@ export class Sheet {
   #tally
   #origin
   #currencies
+  /** The column with the account's amount, if the guess has taken the shop's. @type {number | undefined} */
+  #billed
+  /** The dated rows that call themselves the sum of the debits or of the credits. */
+  #turnovers
   /** @type {Map<string, Pairing | undefined>} */
   #pairings = new Map()
 
@@ -65,6 +69,11 @@ export class Sheet {
     const money = moneyColumns(header, this.rows, columns)
     const named = money.filter((i) => columnNames.balance.test(plainName(header[i])))
     this.others = money.filter((i) => !named.includes(i)).slice(0, 8)
+
+    const isGuess = origin === 'guessed' && !tally.answered.columns && columns.amount !== undefined
+    this.#billed = isGuess ? this.#currencies.accountAmount(this.#pairing(columns)) : undefined
+    if (this.#billed !== undefined && !this.others.includes(this.#billed)) this.others.push(this.#billed)
+
     // A column with one value in all rows has the balance of the day of the export.
     this.balances = named.filter((i) => new Set(filledCells(this.rows, i)).size > 1).slice(0, 2)
     const stated = [...titles, ...[...left].filter(([, why]) => why === 'named' || why === 'no_transaction').map(([row]) => row)]
@@ -76,6 +85,7 @@ export class Sheet {
         return /[.,]\d\d?\D*$/.test(cell) && !isDate(cell) && !Number.isNaN(value) ? [{ row, label, value }] : []
       }).slice(0, 4)
     })
+    this.#turnovers = [...left.keys()].filter((row) => row.cells.some(namesTurnover) && isDate(cellOf(row, columns.date)))
     const opens = this.stated.some(({ label }) => opening.test(label))
     /** The row with the closing balance, if there is an opening one too. */
     this.closing = /** @type {Row} */ (opens ? this.stated.find(({ label }) => closing.test(label))?.row : undefined)
@@ -124,11 +134,14 @@ export class Sheet {
     /** @type {Doubt[]} */
     const doubts = this.others.map((i) => {
       const id = `column:${i + 1}`, row = rows.find((row) => /[1-9]/.test(cellOf(row, i)))?.line ?? 0
-      if ((bank && origin === 'guessed') || chosen || this.#isAside(i)) this.quiet.add(id)
+      if ((bank && origin === 'guessed') || chosen || i === this.#billed || this.#isAside(i)) this.quiet.add(id)
+      const text = columnText(header, i)
+      if (i === this.#billed) return { id, kind: 'column', row, text, choices: ['amount', 'ignore', 'fee'] }
+
       const isFee = bank?.columns?.fee === plainName(header[i])
       const choices = [...isFee ? ['fee', 'ignore'] : ['ignore', ...this.#columns.fee === undefined ? ['fee'] : []],
         ...chosen ? [] : ['amount']]
-      return { id, kind: 'column', row, text: header[i] || String(i + 1), choices }
+      return { id, kind: 'column', row, text, choices }
     })
     const named = rows.filter((row) => this.#left.has(row))
     const [first, last] = [rows.findIndex((row) => !this.#left.has(row)), rows.findLastIndex((row) => !this.#left.has(row))]
@@ -249,9 +262,10 @@ export class Sheet {
     const readings = []
     for (const layout of layouts) {
       const payments = await this.payments(counted, layout)
+      const turnovers = this.#turnovers.map((row) => this.#value(amountOf(row, layout.columns, {}).amount))
       const balanced = payments.filter(({ balance }) => !Number.isNaN(balance))
       for (const some of balanced.length > 1 && balanced.length < payments.length ? [payments, balanced] : [payments]) {
-        const result = this.#judge(some, stated)
+        const result = this.#judge(some, stated, turnovers)
         // Chance can explain one step in a column that is not called a balance.
         if (layout.balance !== undefined && this.balances.length === 0 && !(result.fits && result.agree > 1)) continue
 
@@ -275,8 +289,8 @@ export class Sheet {
   }
 
   /** How well the payments agree with the balances; a higher rank is better.
-   * @param {Payment[]} payments @param {number[]} stated */
-  #judge(payments, stated) {
+   * @param {Payment[]} payments @param {number[]} stated @param {number[]} turnovers */
+  #judge(payments, stated, turnovers) {
     const oneCurrency = payments.every(({ currency }) => currency === payments[0].currency)
     const { sums, ends } = oneCurrency && !bridges(stated, sumOf(payments)) ? this.#summing(payments) : { sums: [] }
     let kept = payments.filter((payment) => !sums.includes(payment))
@@ -287,7 +301,7 @@ export class Sheet {
     kept = kept.filter((payment) => !pending.has(payment))
     const sum = sumOf(kept)
     const bridged = kept.length > 0 && oneCurrency &&
-      (sums.length > 0 || (bridges(stated, sum) && (sum !== 0 || !!this.closing)))
+      (sums.length > 0 || matchesTurnovers(turnovers, kept) || (bridges(stated, sum) && (sum !== 0 || !!this.closing)))
     const differ = running.differ + Number(!bridged && oneCurrency && this.closing !== undefined), fits = bridged || mostAgree
     return { ...running, differ, fits, bridged, ends, outcome: `${sum} ${kept.filter(({ value }) => value).length} ${oneCurrency}`,
       unsigned: differ > 0 && running.turned === differ && new Set(kept.map(({ value }) => value < 0)).size === 1,

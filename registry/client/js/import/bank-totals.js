@@ -5,7 +5,7 @@ import { bridges } from './balance.js'
 import { hasValues } from './bank-columns.js'
 import { rowDoubt } from './bank-doubts.js'
 import { amountOf, cellOf, hasWords, isBlank, markedTest, namesTotal } from './bank-rows.js'
-import { columnNames, namesCarried } from './bank-words.js'
+import { columnNames, namesCarried, namesTurnover } from './bank-words.js'
 import { plainName } from './csv.js'
 import { isDate, orderOf, readDate } from './dates.js'
 import { signedValue, warnOfBalances } from './statement.js'
@@ -64,7 +64,9 @@ export function placeTotals(table, columns, mark, left) {
   const last = rows.findLastIndex(isPayment)
   if (last < 0) return
 
-  for (const row of [rows.find(isPayment), rows[last]])
+  // A balance may stand in another column of money than the guessed one.
+  const valued = [rows.find(hasValues), rows.findLast(hasValues)].filter((row) => row && isDate(cellOf(row, columns.date)))
+  for (const row of [rows.find(isPayment), rows[last], ...valued])
     if (row?.cells.some(namesCarried)) left.set(row, 'named')
   for (const row of footerRows(rows, last, columns, mark)) left.set(row, 'no_transaction')
   for (const row of movingRows(table, columns, mark, left)) left.delete(row)
@@ -140,7 +142,8 @@ function unproved(rows, { columns, mark, payments, stated, confirmed }) {
 
     const near = sums.slice(Math.max(at - 3, 0), at + 4)
     const ends = others.flatMap((other) => [{ value: other, above: none }, { value: other, above: all }])
-    const isBalance = [...near, ...ends].some((other) => other.value !== value && sameSize(other.value - value, sumsBetween(above, other.above)[0]))
+    const balances = near.filter((other) => !other.row.cells.some(namesTurnover))
+    const isBalance = [...balances, ...ends].some((other) => other.value !== value && sameSize(other.value - value, sumsBetween(above, other.above)[0]))
 
     // A payment that empties an account is the sum of the others too.
     const mayBeTotal = !isDate(cellOf(row, columns.date)) || namesTotal(row)

@@ -96,6 +96,13 @@ export const isBalanceLabel = (text) => namesBalance(text) && whole.test(plainNa
 export const namesBalance = (text) =>
   english.test(text) || (/s ?[ao] ?l ?d|balance|turnover/i.test(text) && whole.test(plainName(text)))
 
+const turnover = oneOf('totals? (of )?(debits?|credits?|withdrawals|deposits|(money |paid )?(in|out))', '(debits?|credits?) total',
+  'summe (der )?(soll|haben|belastungen|gutschriften|ausgange|eingange)', 'total (des? )?(debito?s|credito?s|cargos|abonos)',
+  'totaal (af|bij|debet|credit)', 'totale (addebiti|accrediti|uscite|entrate)')
+
+/** Whether a text is the name of the sum of all debits, or of all credits. @param {string} text as written */
+export const namesTurnover = (text) => /tota|summe/i.test(text) && turnover.test(plainName(text))
+
 const carried = {
   sum: /balance|saldo|solde|kontostand|skyldig|skuld|owed|outstanding|zustatek|остаток/,
   earlier: new RegExp('previous|prior|\\blast\\b|forward|carried|\\bb f\\b|vortrag|ubertrag|vormonat|vorig|vorherig|letzte|forrige|' +

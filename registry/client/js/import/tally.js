@@ -1,7 +1,7 @@
 // Collects what becomes of each row, and gives records their ids.
 import { markOf } from './amounts.js'
 import { limits, refusal } from './refusals.js'
-import { oneLine, withoutNumbers } from './words.js'
+import { oneLine, shortened, withoutNumbers } from './words.js'
 
 /** @import { Answers, DataRecord, Doubt, Input, LeftOutReason, Note, Questions, Unread, UnreadReason } from './index.js' */
 
@@ -190,7 +190,7 @@ export class Tally {
     const { id, choices, firm, text } = doubt, { questions } = this, doubts = (questions.doubts ??= [])
     const answer = choices.find((choice) => choice === this.given.settled?.[id])
     if (!this.#doubtIds.has(id))
-      doubts.push({ ...doubt, text: withoutNumbers(text).slice(0, 72), file: this.files[this.files.length - 1], assumed, answer })
+      doubts.push({ ...doubt, text: shortened(withoutNumbers(text), 72), file: this.files[this.files.length - 1], assumed, answer })
     this.#doubtIds.add(id)
     if (firm && !answer && !questions.open.includes('settled')) questions.open.push('settled')
     return answer

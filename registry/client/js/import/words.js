@@ -11,6 +11,9 @@ export function oneLine(text, length = maxLength) {
   return text.slice(0, 8 * length).replace(untidy, ' ').normalize().trim().slice(0, length).replace(/[ \ud800-\udbff]+$/, '')
 }
 
+/** Marks the place where a text is cut. @param {string} text @param {number} length */
+export const shortened = (text, length) => (text.length > length ? `${oneLine(text, length - 1)}…` : text)
+
 const iban = /[A-Z]{2}\d\d(?:[A-Z\d]{10,29}\d|[ -][A-Z\d]{4}(?:[ -](?=[A-Z]{0,3}\d)[A-Z\d]{1,4}){2,7})/gi
 const starred = /(?:\d[\d -]{0,8})?(?:[*•#X][ -]?){2,16}\d{2,}/gi
 const named =

@@ -39,7 +39,7 @@ test('headings or balances pair an amount with its currency', async () => {
     ['-5 -18 -1', 'Amount,Currency,Balance', '-5,EUR,95', '-18,USD,77', '-1,EUR,76'],
     ['-5 -18 -1', 'Amount,Currency,Other,Balance', '-5,EUR,-5.00,95', '-20,USD,-18.00,77', '-1,EUR,-1.00,76'],
     ['-5 -18', 'Transaction amount,Transaction currency,Billing amount EUR,Balance', '-5,EUR,-5.00,95', '-20,USD,-18.00,77'],
-    ['-5 -20USD', 'Amount,Currency,Billed', '-5,EUR,-5', '-20,USD,-18'],
+    ['-5 -18', 'Amount,Currency,Billed', '-5,EUR,-5', '-20,USD,-18'],
     ['-5 -18CHF', 'Amount,Currency,Local amount,Local currency', '-5,EUR,-5,EUR', '-18,CHF,-20,USD'],
     ['-5 -20USD', 'Amount,Currency,Receipt', '-5,EUR,4711', '-20,USD,4712'],
     ['-5 -20USD -1 -2USD', 'Amount,Currency,Balance', '-5,EUR,95', '-20,USD,30', '-1,EUR,94', '-2,USD,28'],
@@ -150,4 +150,72 @@ test('the text tells payments apart, and shops that repeat stay', async () => {
 test('a booked CAMT entry may have only a value date', async () => {
   const { records } = await read(camtFile([{ entries: [{ day: 2, amount: -5 }] }]).replaceAll('BookgDt', 'ValDt'))
   assert.deepEqual(records.map(({ bookingDate }) => bookingDate), ['2026-03-02'])
+})
+
+const newestFirst = (above, below) => ['Date,Text,Debit,Credit,Balance', ...above,
+  '2026-03-18,Cafe,6.00,,1874.00', '2026-03-17,Grocer,20.00,,1880.00', '2026-03-15,Wages,,900.00,1900.00', ...below]
+
+test('totals of debits and credits are proved, with or without a date or a pending row', async () => {
+  for (const date of ['2026-03-31', '']) {
+    for (const above of [[], ['2026-03-19,Taxi,9.00,,']]) {
+      const file = newestFirst(above, [`${date},Total debits,26.00,,`, `${date},Total credits,,900.00,`])
+      const { count, kinds, sums, leftOut } = await read(file)
+      const totals = leftOut.find(({ reason }) => reason === 'no_transaction')?.count
+      assert.deepEqual([count, kinds, sums[0].confirmed, totals], [3, '', true, 2], file.join('\n'))
+    }
+  }
+
+  assert.equal((await answered(newestFirst([], ['2026-03-31,Total debits,27.00,,']), 'payment')).count, 4)
+})
+
+test('a row outside the balances is shown, and is not confirmed', async () => {
+  const file = newestFirst([], ['2026-03-14,Total Wine,31.00,,'])
+  const { count, doubts, sums } = await read(file)
+  assert.deepEqual([count, doubts.map(({ row, optional }) => [row, optional]), sums[0].confirmed], [4, [[5, true]], false])
+
+  const without = await answered(file, 'balance')
+  assert.deepEqual([without.count, without.sums[0].confirmed], [3, true])
+})
+
+test('the balances of one account do not confirm another', async () => {
+  const { sums } = await read(table('Amount,Balance,Account', '-5,95,1', '-15,80,1', '-7,,2'))
+  assert.equal(sums[0].confirmed, false)
+})
+
+test('a title that speaks of dates and amounts is no header', async () => {
+  const rows = ['2026-03-02,2026-03-03,Tea,5.00,', '2026-03-04,2026-03-05,Wages,,200.00']
+  const headers = [['Transaction,Value,Transaction,Money,Money', 'Date,Date,Details,Out,In'], ['Päev,Väärtus,Selgitus,Välja,Sisse'], []]
+  for (const header of headers) {
+    for (const gap of [['Small print'], []]) {
+      const file = ['Statement of all transactions, by date, amount and description', ...gap, ...header, ...rows]
+      for (const columns of [undefined, { date: 0, text: 2, debit: 3, credit: 4 }])
+        assert.equal((await read(file, { columns })).money, '-5 200', file.join('\n'))
+    }
+  }
+})
+
+test('of two amounts, that of the account is taken, unless she chooses the other', async () => {
+  const rows = ['-5.00,EUR,1,-5.00,EUR', '-20.00,USD,0.90,-18.00,EUR']
+  const twins = table('Amount,Currency,Rate,Amount,Currency', ...rows)
+  for (const file of [table('Amount,Currency,Rate,Billing Amount,Billing Currency', ...rows), twins, [',,Foreign,,,Account,', ...twins],
+    table('Amount,Currency,Rate,Amount in EUR', ...rows.map((row) => row.slice(0, -4)))]) {
+    const { money, kinds, records, questions } = await read(file, { currency: undefined })
+    assert.deepEqual([money, kinds], ['-5 -18', ''], file[0])
+    assert.deepEqual((await read(file, questions.answers)).records, records, file[0])
+
+    const shops = await read(file, { columns: { date: 0, text: 1, amount: 2, currency: 3 } })
+    assert.deepEqual([shops.money, shops.records[0].id], ['-5 -20USD', records[0].id], file[0])
+  }
+})
+
+test('a carried balance is proved, although it lacks the amount of a shop', async () => {
+  const { money, kinds, sums } = await read(['Date,Text,Currency,Amount,Amount in EUR', '2026-03-01,Saldovortrag,,,-300.00',
+    '2026-03-02,Inn,USD,-20.00,-18.00', '2026-03-03,Ausgleich,EUR,300.00,300.00', ',Neuer Saldo,,,-18.00'])
+  assert.deepEqual([money, kinds, sums[0].confirmed], ['-18 300', '', true])
+})
+
+test('a doubt marks what it cuts, and tells columns of one name apart', async () => {
+  const cut = await read(around(['2026-03-01,Balance from previous statement,500'], []))
+  assert.equal(cut.doubts[0].text, '2026-03-01 · Balance from previous… · 500')
+  assert.equal((await read(table('Amount,Amount', '-5.00,-1.00'))).doubts[0].text, 'Amount (4)')
 })

@@ -49,6 +49,10 @@ async function changeSinceEarlier(layout, part, asked) {
   const isPlain = before && ![...before.asked].some((name) => /^(columns|doubt)/.test(name))
   if (!isPlain || before.part.unread.length > 0 || !isRight(before.part, layout)) return undefined
 
+  // With the amount and the fee swapped, the sums are right and the records are not.
+  const fee = before.part.questions.answers.columns?.fee
+  if (fee !== undefined && fee === layout.truth.columns.amount) return undefined
+
   const ids = new Set(recordsOf(part).map(({ id }) => id))
   if (recordsOf(before.part).some(({ id }) => !ids.has(id))) return 'its ids have changed'
 

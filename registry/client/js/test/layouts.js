@@ -81,6 +81,11 @@ export async function drawLayout(below, asWorkbook = false) {
     rows.unshift({ day: 1, text, value: opening, balance: opening, sums: true })
   }
   if (oneIn(2)) rows.reverse()
+  if (!ends && !isFiltered && oneIn(3)) {
+    const [spent, received] = pick(['Total debits', 'Total credits'], ['Summe Soll', 'Summe Haben'], ...running ? [[invented(), invented()]] : [])
+    rows.push({ day: 31, text: spent, value: sumOf((v) => v < 0), sums: true })
+    rows.push({ day: 31, text: received, value: sumOf((v) => v > 0), sums: true })
+  }
 
   const grouped = oneIn(2)
   const typed = asWorkbook && !oneIn(4) // some banks write every cell as text
@@ -109,9 +114,12 @@ export async function drawLayout(below, asWorkbook = false) {
   const titles = ends === 'titles' ? [[labels[0], number(debt * opening)], [labels[1], number(debt * balance)]] : []
   const prose = () => Array.from({ length: oneIn(8) ? 30 + below(50) : 0 }, () => [invented()])
   const header = oneIn(5) ? doubleHeader(roles, names, oneIn(2)) : [roles.map((role) => names[role])]
-  const above = [...prose(), ...titles, ...header]
+  const sentence = oneIn(8) ? [pick(['Statement of all transactions', 'by date', 'amount and description'], ['Sorted by date', 'then by amount'])] : []
+  const above = [...sentence, ...prose(), ...titles, ...header]
   const lines = [...above, ...rows.map((row) => roles.map((role) => cells[role](row))), ...oneIn(4) ? [['End of statement']] : [], ...prose()]
   const sign = signs === 'card' || (signs === 'flag' && rows.every(({ value }) => value < 0)) ? 'spent' : 'received'
+
+  const isNoPayment = (row) => row?.sums || row?.state > 0
 
   /** Her true answer to a doubt. */
   const settle = ({ id, kind, row, text }) => ({
@@ -119,7 +127,7 @@ export async function drawLayout(below, asWorkbook = false) {
     direction: text === marks[0] ? 'spent' : 'received',
     column: { [names.fee]: 'fee', [names.amount]: 'amount' }[text] ?? 'ignore',
     currency: id.endsWith(`-${roles.indexOf('shop') + 1}`) ? 'yes' : 'no',
-    row: rows[row - above.length - 1]?.sums ? 'balance' : 'payment',
+    row: isNoPayment(rows[row - above.length - 1]) ? 'balance' : 'payment',
     balance: 'ignore',
   })[kind]
   const columns = Object.fromEntries(roles.map((role, i) => [role, i]).filter(([role]) => !['balance', 'shop', 'rate'].includes(role)))

@@ -201,7 +201,7 @@ export default {
   'import.note.currency': 'Zeile {at} in {file} nennt die Währung {text} und behält sie. Ihre Wahl gilt nur für Zeilen ohne Währung.',
   'import.row.alike': { one: 'und 1 weitere solche Zeile', other: 'und {count} weitere solche Zeilen' },
   'import.assumed.balance': 'Diese Zeile wird als Saldo oder Summe ausgelassen, aber die Beträge belegen das nicht.',
-  'import.assumed.payment': 'Diese Zeile zählt als Zahlung, kann aber ein Saldovortrag sein.',
+  'import.assumed.payment': 'Diese Zeile zählt als Zahlung, kann aber ein Saldovortrag, eine Summe oder vorgemerkt sein.',
   'import.assumed.unbooked': 'Diese Zeile hat keinen Buchungstag und wird als vorgemerkt ausgelassen.',
   'import.assumed.booked': 'Diese Zeile hat keinen Buchungstag. Sie zählt, weil die Datei jeden Tag wohl nur einmal nennt.',
   'import.assumed.change': 'Wählen, welche Zeilen zählen',

@@ -189,7 +189,7 @@ export default {
   'import.note.currency': 'Row {at} of {file} names the currency {text}, and keeps it. Your choice is only for rows that name none.',
   'import.row.alike': { one: 'and 1 more such row', other: 'and {count} more such rows' },
   'import.assumed.balance': 'This row is left out as a balance or a total, but the sums do not prove that.',
-  'import.assumed.payment': 'This row counts as a payment, but may be a balance carried forward.',
+  'import.assumed.payment': 'This row counts as a payment, but may be a balance carried forward, a total, or pending.',
   'import.assumed.unbooked': 'This row has no booking date, so it is left out as pending.',
   'import.assumed.booked': 'This row has no booking date. It counts, since the file seems to print each date only once.',
   'import.assumed.change': 'Choose which rows count',
