@@ -63,6 +63,11 @@ func (w *Wallet) lossIn(id registry.ID, t Proved) *Loss {
 			l.Operations = append(l.Operations, o)
 		}
 	}
+
+	// An erased record shows no operations, not even the erasure.
+	if t.Answer.Record(id).Status() == registry.Erased && t.Kept.madeErasure() {
+		return l
+	}
 	l.Unsaved = slices.DeleteFunc(slices.Sorted(maps.Keys(unsaved)), func(op registry.OpID) bool { return present[op] })
 	return l
 }

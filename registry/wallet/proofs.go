@@ -157,6 +157,11 @@ func (k Kept) missesNoted(history *registry.Replay) bool {
 	return k.Proof != nil && len(missing) > 0
 }
 
+// madeErasure reports whether this wallet has erased the record since the kept proof.
+func (k Kept) madeErasure() bool {
+	return slices.Contains(slices.Collect(maps.Values(k.Since)), registry.Erase)
+}
+
 // News are the changes of a record that a wallet has neither made nor seen.
 type News struct {
 	Operations []registry.Accepted // that still stand
@@ -175,7 +180,7 @@ func (k Kept) Review(today *proof.Bundle, record *proof.Subject) (news News, err
 	}
 
 	if record.History() == nil {
-		news.Erasure = len(k.Proof.Record.Entries) > 0 && !slices.Contains(slices.Collect(maps.Values(k.Since)), registry.Erase)
+		news.Erasure = len(k.Proof.Record.Entries) > 0 && !k.madeErasure()
 		return news, nil
 	}
 

@@ -30,7 +30,7 @@ var hints = map[fact.Fact]string{
 	fact.ProofUntrusted:   ". If the operator has announced a restore or a new key, name the new trust file with --trust",
 	fact.ProofLate:        ": dcann passport check %s fetches it later",
 	fact.HistoryRewritten: ". Keep the output of dcann prove %s as evidence too",
-	fact.ChangesLost:      ". If it is yours, see and sign them with: dcann %s repair %s",
+	fact.ChangesLost:      ". If it is yours, see and sign them with: dcann %s repair %s (with key files, add --key FILE)",
 	fact.LostForGood:      ". To go on with what the registry has now: dcann %s check --accept %s",
 	fact.RepairKey:        ": type the command again with that --key. With a recovery sheet, type dcann wallet recover first",
 	fact.Emigrated:        ", or go on with dcann passport move",

@@ -119,7 +119,7 @@ func runRestore(ctx context.Context, a *cli.Session, o *restoreOptions, path str
 	a.Say("%s, was restored into %s", describeArchive(done.backup), config.Data)
 	o.sayReach(a, done)
 	if last, err := proof.ParseCheckpoint(done.state.Published); err == nil {
-		a.Say("the backup has %d published entries of the log %s. "+
+		a.Say("the restored data has %d published entries of the log %s. "+
 			"The restore ends that log and starts one under a new origin (log name). Run dcann trust, "+
 			"and send the line that begins with 'log' to the registry's witnesses, its users and the board of its root zone",
 			last.Size, last.Origin)

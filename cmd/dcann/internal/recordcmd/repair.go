@@ -121,6 +121,9 @@ func signAgain(ctx context.Context, change *signing.Change, id registry.ID, t wa
 
 // sayLoss lists the lost operations in words, and warns of those that keys have signed since which the owner did not list.
 func sayLoss(ctx context.Context, s *cli.Session, c *client.Client, t wallet.Proved) {
+	if t.Loss.Before == nil && t.Loss.Now != nil && len(t.Loss.Unsaved) == 0 {
+		sayLostErasure(s, t.Loss.Now)
+	}
 	if len(t.Loss.Operations) == 0 {
 		return
 	}
@@ -136,4 +139,14 @@ func sayLoss(ctx context.Context, s *cli.Session, c *client.Client, t wallet.Pro
 				op.Seq, op.Signer)
 		}
 	}
+}
+
+// sayLostErasure names the commands that erase a passport again. A repair does not run them, because nothing undoes an erasure.
+func sayLostErasure(s *cli.Session, restored *registry.Replay) {
+	passport := restored.Lineage()
+	if passport.Status == registry.Active {
+		s.Say("lost in a restore of the registry: the deactivation. Repeat it, and wait until it can no longer be undone: "+
+			"dcann passport deactivate %s", passport.ID)
+	}
+	s.Say("lost in a restore of the registry: the erasure. Repeat it: dcann passport erase %s (with key files, add --key FILE)", passport.ID)
 }
