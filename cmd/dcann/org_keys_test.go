@@ -30,6 +30,18 @@ func TestAReplacedKeyKeepsItsStrandsUntilItIsStolen(t *testing.T) {
 	})
 }
 
+func TestUnsignedTheftNamesItsRemedy(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		p := registerProvider(t)
+		code, _, said := p.types(t.Context(), "org", "update", "--stolen", "sign-1", "--unsigned", p.file("unsigned.json"), p.id)
+		for _, want := range []string{"once this change is signed and submitted", "accept these strands again"} {
+			if code != cli.ExitOK || !strings.Contains(said, want) {
+				t.Errorf("exit code %d, %s: expected success with %q", code, said, want)
+			}
+		}
+	})
+}
+
 func TestARecoverDropsListedKeys(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		address, _ := devNode(t)

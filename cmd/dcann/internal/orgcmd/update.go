@@ -79,6 +79,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 	}
 
 	var id registry.ID
+	var remedies []string
 	var domain string  // if it changes
 	var notes []string // true only once the registry has taken the change
 	edit := func(at signing.Context, history *registry.Replay, r *registry.Record) (err error) {
@@ -95,13 +96,21 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 		for _, keyID := range keyChange.ReusedIDs(history.Operations()) {
 			s.Say(signkeys.ReusedID, keyID)
 		}
+		remedies = keyChange.Remedies(r)
 		notes, err = keyChange.Apply(r, history.Operations(), at.IssuedAt)
 		return err
 	}
 
-	if err := opts.Update(ctx, registry.Organisation, edit); err != nil || opts.Unsigned != "" {
+	if err := opts.Update(ctx, registry.Organisation, edit); err != nil {
 		return err
 	}
+	if opts.Unsigned != "" {
+		for _, remedy := range remedies {
+			s.Say("once this change is signed and submitted, %s", remedy)
+		}
+		return nil
+	}
+
 	for _, note := range notes {
 		s.Say("%s", note)
 	}

@@ -56,6 +56,24 @@ func (c Change) ReusedIDs(past []registry.Accepted) (ids []string) {
 	return ids
 }
 
+// Remedies says what to do about each key whose signatures c voids. r is the record before Apply.
+func (c Change) Remedies(r *registry.Record) (remedies []string) {
+	var voided []string
+	for _, id := range c.Remove {
+		if k, ok := r.Key(id); ok && k.Retired == nil {
+			voided = append(voided, id)
+		}
+	}
+	for _, theft := range c.Stolen {
+		voided = append(voided, theft.ID)
+	}
+
+	for _, id := range voided {
+		remedies = append(remedies, fmt.Sprintf("check what key %s has signed: %s", id, remedy(r)))
+	}
+	return remedies
+}
+
 type editor struct {
 	*registry.Record
 	past  []registry.Accepted
@@ -126,7 +144,7 @@ func (e *editor) index(key jws.Multikey) int {
 
 func (e *editor) remove(id string) error {
 	if k, ok := e.Key(id); ok && k.Retired == nil {
-		e.note("key %s is removed without having been retired, so all its signatures are now invalid: %s", id, e.remedy())
+		e.note("key %s is removed without having been retired, so all its signatures are now invalid: %s", id, remedy(e.Record))
 	} else if ok {
 		e.note("the removed key %s was retired earlier, so signatures that it made before its retirement stay valid. "+
 			"If it was stolen, run a second command with --stolen %[1]s", id)
@@ -135,8 +153,8 @@ func (e *editor) remove(id string) error {
 }
 
 // remedy says what to do about signatures that count no more.
-func (e *editor) remedy() string {
-	if e.HasRole(registry.RoleProvider) {
+func remedy(r *registry.Record) string {
+	if r.HasRole(registry.RoleProvider) {
 		return "if it has accepted strands, accept these strands again with another key"
 	}
 	return "sign it again with another key"
@@ -209,6 +227,6 @@ func (e *editor) declareStolen(t Theft) error {
 	if err := wallet.RetireKey(e.Record, t.ID, t.Since); err != nil {
 		return err
 	}
-	e.note("signatures that %s made after its theft are no longer valid: %s", t.ID, e.remedy())
+	e.note("signatures that %s made after its theft are no longer valid: %s", t.ID, remedy(e.Record))
 	return nil
 }
