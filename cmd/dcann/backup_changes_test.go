@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"os"
@@ -9,6 +10,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -222,6 +224,48 @@ func TestRestoreUntilStopsWithinAFile(t *testing.T) {
 	})
 }
 
+func TestInterruptedReplayLeavesNothingAndCanBeRepeated(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		n := newBackedUpNode(t)
+		night := n.backup()
+		copies := n.dirWith(n.change().File)
+		second := n.change().File
+
+		// The second file is a named pipe, so the interrupt comes when the first one has been applied.
+		pipe := filepath.Join(copies, filepath.Base(second))
+		n.check(syscall.Mkfifo(pipe, 0o600))
+		ctx, interrupt := context.WithCancel(t.Context())
+		defer interrupt()
+		go func() {
+			if writer, err := os.OpenFile(pipe, os.O_WRONLY, 0); err == nil {
+				interrupt()
+				writer.Close()
+			}
+		}()
+
+		// n.types would sleep, and virtual time stands still while the pipe waits for its reader.
+		var said strings.Builder
+		args := n.restoreArgs("--changes", copies, night)
+		code := run(ctx, args, strings.NewReader(""), &said, &said, nil)
+		if code == cli.ExitOK || !strings.Contains(said.String(), "interrupted: nothing was restored") {
+			t.Fatalf("exit code %d, %s: expected an interrupted restore", code, &said)
+		}
+		config := args[2]
+		n.check(filepath.Walk(filepath.Join(filepath.Dir(config), "data"), func(path string, info os.FileInfo, err error) error {
+			if err == nil && !info.IsDir() && info.Name() != "LOCK" && info.Size() > 0 {
+				t.Errorf("%s has %d bytes: expected no data after the interrupt", path, info.Size())
+			}
+			return err
+		}))
+
+		want := n.stateHash("backup", "show", second)
+		n.check(os.Rename(second, pipe))
+		if got := n.stateHash(args...); got != want {
+			t.Errorf("the repeated restore gives the hash %s: expected %s", got, want)
+		}
+	})
+}
+
 func TestDeletedFileOfChangesIsMadeUpFor(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
@@ -260,8 +304,11 @@ func TestGapInChangesMakesFewExtraBackupsAndPrunesNothing(t *testing.T) {
 		}
 
 		breakChain()
-		if code, _, said := n.types(t.Context(), n.backupArgs("--changes")...); code == cli.ExitOK || !strings.Contains(said, "no further one") {
-			t.Errorf("the fourth gap: exit code %d, %s: expected a refusal", code, said)
+		code, _, said := n.types(t.Context(), n.backupArgs("--changes")...)
+		for _, want := range []string{"no further one", "POST /scrub", "erase-within"} {
+			if code == cli.ExitOK || !strings.Contains(said, want) {
+				t.Errorf("the fourth gap: exit code %d, %s: expected a refusal with %q", code, said, want)
+			}
 		}
 		if _, _, said := n.types(t.Context(), n.restoreArgs("--changes", n.backups, night)...); !strings.Contains(said, "take a later backup") {
 			t.Errorf("the restore of the first backup says %s: expected that it finds the gap", said)

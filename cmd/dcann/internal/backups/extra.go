@@ -20,7 +20,9 @@ const maxExtras = 3
 func (j job) checkExtra(c chain) error {
 	if c.extras() >= maxExtras {
 		return fmt.Errorf("%d extra backups were made since the last regular one, so no further one is made: "+
-			"make a backup without --changes, and raise the node's log-bytes or scrub-every", maxExtras)
+			"no changes are backed up until you make a backup without --changes. A node drops its entries at POST /scrub, "+
+			"so back up the changes just before that. It also drops them after scrub-every, which is at most a third of erase-within, "+
+			"and above log-bytes: raise these settings, or back up the changes more often", maxExtras)
 	}
 
 	var largest int64

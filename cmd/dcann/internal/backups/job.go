@@ -93,7 +93,7 @@ func (j job) saveInDir(ctx context.Context) error {
 	own, others := earlier.split(result.History)
 	warnings := earlier.clockWarnings(j.session.Now())
 	if j.keep > 0 {
-		warnings = append(warnings, earlier.historyWarnings(result.History, others)...)
+		warnings = append(warnings, earlier.historyWarnings(result, others)...)
 	}
 	for _, warning := range warnings {
 		j.session.Say("WARNING: %s", warning)

@@ -92,9 +92,10 @@ func expired(own []datedFile, newest datedFile, keep int) (paths []string) {
 	return paths
 }
 
-// historyWarnings names the backups that --keep leaves alone, and the commands that remove them.
-func (s series) historyWarnings(h lastbackup.History, others []datedFile) (warnings []string) {
-	if h.ID == "" {
+// historyWarnings names the backups that --keep leaves alone, and the commands that remove them. After an empty backup it
+// names no command, because the others may be the only ones with data.
+func (s series) historyWarnings(newest Result, others []datedFile) (warnings []string) {
+	if newest.History.ID == "" {
 		return []string{"--keep has removed nothing, because the server did not say which store this backup is of. " +
 			"If it still runs an earlier release, restart it. Otherwise see its log"}
 	}
@@ -112,9 +113,11 @@ func (s series) historyWarnings(h lastbackup.History, others []datedFile) (warni
 			files = strings.Join(paths[id], " ")
 		}
 
-		warnings = append(warnings, fmt.Sprintf("--keep does not remove backups %s, and has found %d. "+
-			"If this server has lost its data, restore from them. Once you no longer need them: rm -- %s",
-			whose, len(paths[id]), files))
+		advice := "If this server has lost its data, restore from them. Once you no longer need them: rm -- " + files
+		if newest.Condition == Empty {
+			advice = "Keep them, because this backup is empty. If this server had customers, restore the newest good one of " + files
+		}
+		warnings = append(warnings, fmt.Sprintf("--keep does not remove backups %s, and has found %d. %s", whose, len(paths[id]), advice))
 	}
 	return warnings
 }

@@ -214,6 +214,22 @@ func TestLegacyBackupsExpireOnlyIfOwn(t *testing.T) {
 	}
 }
 
+func TestEmptyBackupAdvisesRestoreInsteadOfRemoval(t *testing.T) {
+	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), history: ownHistory}
+	m.mustBackUp(1)
+
+	m.history = lastbackup.NewHistory("emptied", time.Time{})
+	_, said, err := m.backUp(1, Empty, func() error { return nil })
+	check(t, err)
+	if strings.Contains(said, "rm --") || !strings.Contains(said, "restore the newest good one") {
+		t.Errorf("an empty backup says %q: expected the advice to restore, and no rm command", said)
+	}
+
+	if said := m.mustBackUp(1); !strings.Contains(said, "rm --") {
+		t.Errorf("a good backup says %q: expected an rm command", said)
+	}
+}
+
 func TestUnknownHistoryDisplacesNothing(t *testing.T) {
 	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir()}
 	m.mustBackUp(1)
