@@ -161,3 +161,29 @@ func TestScrubWaitsForDiskSpaceAndWarns(t *testing.T) {
 		}
 	})
 }
+
+func TestEntriesAfterSlowBackupStayForItsFirstFileOfChanges(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 1, scrubbing)
+		n := f.leader()
+		backup, err := n.Backup(t.Context(), false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		next := backup.Header().Index + 1
+
+		f.keepErasing(3 * scrubPeriod)
+		if err := backup.Close(); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(scrubPeriod * 3 / 4)
+		if first := n.Status().LogFirst; first > next {
+			t.Errorf("soon after the backup, the log begins at %d, want at most %d", first, next)
+		}
+
+		time.Sleep(scrubPeriod)
+		if pending := n.Status().ErasurePending; pending != 0 {
+			t.Errorf("two periods after the backup, an erasure has waited for %v", pending)
+		}
+	})
+}

@@ -64,7 +64,7 @@ func OpenCheckpointContext(
 ) (*Checkpoint, error) {
 	purpose := "another node"
 	if h.Kind == "backup" {
-		purpose = "a backup"
+		purpose = purposeBackup
 	}
 	snapshot, expiry, err := d.takeSnapshot(st, purpose)
 	if err != nil {

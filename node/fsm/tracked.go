@@ -26,6 +26,11 @@ type SnapshotInfo struct {
 	Clean   uint64 // it holds nothing of what the Raft entries up to this index have erased
 }
 
+const purposeBackup = "a backup"
+
+// IsBackup reports whether the snapshot is for a backup.
+func (s SnapshotInfo) IsBackup() bool { return s.Purpose == purposeBackup }
+
 // String names the snapshot for an operator.
 func (s SnapshotInfo) String() string {
 	return fmt.Sprintf("%s (for %s, since %s)", s.Name, s.Purpose, s.Created.UTC().Format(time.RFC3339))

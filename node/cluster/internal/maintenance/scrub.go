@@ -58,7 +58,7 @@ func (s *Scrubber) RunTables() {
 
 // RunLog scrubs the Raft log and ends overdue snapshots, until the node closes. It does not wait for a slow compaction.
 func (s *Scrubber) RunLog() {
-	var last logRewrite
+	last := logScrub{backups: map[fsm.SnapshotInfo]time.Time{}}
 	s.repeat(&s.logFault, func(ctx context.Context) error {
 		snapshotErr := s.expireSnapshots()
 		logErr := s.scrubOldEntries(ctx, &last)

@@ -11,29 +11,53 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/fsm"
 )
 
 // logCleanIndex returns the index up to which no entry is left in the log's file.
 func (s *Scrubber) logCleanIndex() uint64 { return max(s.logClean.Load(), s.recorded()) }
 
-// logRewrite is the outcome of a periodic rewrite of the log.
-type logRewrite struct {
-	at  time.Time
-	err error
+// logScrub is what the periodic scrub of the log remembers between two ticks.
+type logScrub struct {
+	rewriteAt  time.Time
+	rewriteErr error
+
+	backups map[fsm.SnapshotInfo]time.Time // when the snapshot of each recent backup was last seen
+}
+
+// minAge returns the age from which entries may go. The first file of changes after a backup begins at its snapshot, and is made
+// when the backup is complete. So the duration of a recent backup does not count.
+func (s *Scrubber) minAge(last *logScrub) time.Duration {
+	for _, snapshot := range s.StateDir.Snapshots() {
+		if snapshot.IsBackup() {
+			last.backups[snapshot] = time.Now()
+		}
+	}
+
+	var longest time.Duration
+	for snapshot, seen := range last.backups {
+		if time.Since(seen) > s.logRetention() {
+			delete(last.backups, snapshot)
+			continue
+		}
+		longest = max(longest, seen.Sub(snapshot.Created))
+	}
+	return min(s.logRetention()+longest, s.maxHold())
 }
 
 // scrubOldEntries removes the entries that replication no longer needs, if the log's file holds erased data. Every node keeps the
 // others, since any voter may lead next.
-func (s *Scrubber) scrubOldEntries(ctx context.Context, last *logRewrite) error {
+func (s *Scrubber) scrubOldEntries(ctx context.Context, last *logScrub) error {
+	minAge := s.minAge(last)
 	if s.State.ErasureIndex() <= s.logCleanIndex() {
 		return nil
 	}
 	_, _ = s.ensureEntryAfterErasure(ctx) // fails on a follower, whose leader does it
 
-	if time.Since(last.at) < s.logRewriteInterval() { // a rewrite that fails costs as much as one that works
-		return last.err
+	if time.Since(last.rewriteAt) < s.logRewriteInterval() { // a rewrite that fails costs as much as one that works
+		return last.rewriteErr
 	}
-	through, err := s.lastRemovable()
+	through, err := s.lastRemovable(minAge)
 	if err != nil || through <= s.logCleanIndex() {
 		return err
 	}
@@ -41,13 +65,13 @@ func (s *Scrubber) scrubOldEntries(ctx context.Context, last *logRewrite) error 
 		return err
 	}
 
-	last.at = time.Now()
-	last.err = s.scrubLogThrough(ctx, through)
-	return last.err
+	last.rewriteAt = time.Now()
+	last.rewriteErr = s.scrubLogThrough(ctx, through)
+	return last.rewriteErr
 }
 
 // lastRemovable returns the index up to which the periodic scrub may remove entries.
-func (s *Scrubber) lastRemovable() (uint64, error) {
+func (s *Scrubber) lastRemovable(minAge time.Duration) (uint64, error) {
 	first, last, err := s.Compactor.Log.Bounds()
 	if err != nil {
 		return 0, err
@@ -64,7 +88,7 @@ func (s *Scrubber) lastRemovable() (uint64, error) {
 	}
 
 	// A follower's last entry must stay too: Raft reads its term before it sends the next one.
-	keepFrom := s.lastOlderThan(s.logRetention(), first, last)
+	keepFrom := s.lastOlderThan(minAge, first, last)
 	if needed != 0 && needed < keepFrom {
 		keepFrom = max(needed, s.lastOlderThan(s.maxHold(), first, last))
 	}
