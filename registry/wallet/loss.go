@@ -83,13 +83,14 @@ func operationsOf(history *registry.Replay) []registry.Accepted {
 func (l *Loss) refusal() error {
 	switch {
 	case len(l.Unsaved) > 0:
-		return l.errorf(fact.LostForGood, "this wallet has no copy of the operations %v, which must be made again", l.Unsaved)
+		err := l.errorf("this wallet has no copy of the operations %v, which must be made again", l.Unsaved)
+		return fact.LostForGood.Of(err, l.noun(), l.id)
 	case l.needs.None():
 		return nil
 	case l.needs.Owner == "" || l.Before == nil || l.Now == nil:
-		return l.errorf(fact.LostForGood, "%s", l.needs)
+		return fact.LostForGood.Of(l.errorf("%s", l.needs), l.noun(), l.id)
 	}
-	return l.errorf(fact.ChangesLost, "%s", l.needs)
+	return fact.ChangesLost.Of(l.errorf("%s", l.needs), l.noun(), l.id)
 }
 
 // unfinished is refusal, and also fails if the owner has signed since without repeating all that was lost. l may be nil.
@@ -100,16 +101,20 @@ func (l *Loss) unfinished() error {
 	if err := l.refusal(); err != nil || !l.Repairable() {
 		return err
 	}
-	return l.errorf(fact.ChangesLost, "some of them are not signed again yet")
+	return fact.ChangesLost.Of(l.errorf("some of them are not signed again yet"), l.noun(), l.id)
 }
 
-func (l *Loss) errorf(f fact.Fact, format string, args ...any) error {
-	noun := "passport"
+func (l *Loss) errorf(format string, args ...any) error {
+	return registry.Errorf(registry.Unverifiable, "the registry was restored from a backup, and has lost changes of %s: %s",
+		l.id, fmt.Sprintf(format, args...))
+}
+
+// noun names the record's kind in a hint.
+func (l *Loss) noun() string {
 	if l.Before != nil && l.Before.Lineage().Kind == registry.Organisation {
-		noun = "org"
+		return "org"
 	}
-	return f.Of(registry.Errorf(registry.Unverifiable, "the registry was restored from a backup, and has lost changes of %s: %s",
-		l.id, fmt.Sprintf(format, args...)), noun, l.id)
+	return "passport"
 }
 
 // setAside copies the kept proof of a record and its trust file to proofs/lost, as evidence of what the log of this epoch had.
