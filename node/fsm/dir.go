@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -29,9 +28,7 @@ type Dir struct {
 	index   uint64        // Raft index of the snapshot or backup that the active state began as; 0 if it began empty
 	term    uint64        // Raft term at that index
 	count   atomic.Uint64 // makes directory names unique
-
-	mu      sync.Mutex
-	tracked map[*trackedSnapshot]bool
+	tracked *snapshotSet
 }
 
 // IfDamaged is the advice for an error that may be caused by a corrupt or missing file.
@@ -54,7 +51,7 @@ var ownName = regexp.MustCompile(`^(state|state\.current(\.tmp)?|state(-[0-9]+){
 // OpenDir finds the active state in dir, and removes the leftovers of all other states. Only one process at a time may
 // use dir.
 func OpenDir(fs vfs.FS, dir string) (*Dir, error) {
-	d := &Dir{fs: fs, dir: dir, current: firstState, tracked: map[*trackedSnapshot]bool{}}
+	d := &Dir{fs: fs, dir: dir, current: firstState, tracked: &snapshotSet{all: map[*trackedSnapshot]bool{}}}
 	if err := files.MakeDir(fs, dir); err != nil {
 		return nil, err
 	}

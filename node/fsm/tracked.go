@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/dcann/dcann/registry/state"
@@ -36,12 +37,18 @@ func (s SnapshotInfo) String() string {
 	return fmt.Sprintf("%s (for %s, since %s)", s.Name, s.Purpose, s.Created.UTC().Format(time.RFC3339))
 }
 
+// snapshotSet has the snapshots of a Dir.
+type snapshotSet struct {
+	mu  sync.Mutex
+	all map[*trackedSnapshot]bool
+}
+
 // trackedSnapshot is a snapshot in a Dir.
 type trackedSnapshot struct {
 	SnapshotInfo
 	path   string
 	expire context.CancelCauseFunc // nil for a snapshot that is received; its sender ends it
-	unused bool                    // its reader is done, and it is still here because its removal has failed; guarded by Dir.mu
+	unused bool                    // its reader is done, and it is still here because its removal has failed; guarded by snapshotSet.mu
 }
 
 // takeSnapshot links the files of st into a new directory. The returned context ends when the snapshot expires. The caller must
@@ -52,10 +59,10 @@ func (d *Dir) takeSnapshot(st *state.Store, purpose string) (*trackedSnapshot, c
 	snapshot := &trackedSnapshot{path: path, expire: expire}
 
 	// List it before it exists, so that a scrub cannot miss it.
-	d.mu.Lock()
+	d.tracked.mu.Lock()
 	snapshot.SnapshotInfo = SnapshotInfo{Name: d.fs.PathBase(path), Purpose: purpose, Created: time.Now(), Clean: st.ScrubStatus().Clean}
-	d.tracked[snapshot] = true
-	d.mu.Unlock()
+	d.tracked.all[snapshot] = true
+	d.tracked.mu.Unlock()
 
 	if err := st.Checkpoint(path); err != nil {
 		return nil, nil, errors.Join(err, d.removeSnapshot(snapshot))
@@ -70,9 +77,9 @@ func (d *Dir) trackIncoming(name string) *trackedSnapshot {
 		path:         d.fs.PathJoin(d.dir, name),
 	}
 
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.tracked[snapshot] = true
+	d.tracked.mu.Lock()
+	defer d.tracked.mu.Unlock()
+	d.tracked.all[snapshot] = true
 	return snapshot
 }
 
@@ -80,11 +87,11 @@ func (d *Dir) trackIncoming(name string) *trackedSnapshot {
 func (d *Dir) removeSnapshot(snapshot *trackedSnapshot) error {
 	err := d.fs.RemoveAll(snapshot.path)
 
-	d.mu.Lock()
-	defer d.mu.Unlock()
+	d.tracked.mu.Lock()
+	defer d.tracked.mu.Unlock()
 	snapshot.unused = true
 	if err == nil {
-		delete(d.tracked, snapshot)
+		delete(d.tracked.all, snapshot)
 	}
 	return err
 }
@@ -123,9 +130,9 @@ func (d *Dir) selectSnapshots(matches func(*trackedSnapshot) bool) (selected []*
 		return nil
 	}
 
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	for snapshot := range d.tracked {
+	d.tracked.mu.Lock()
+	defer d.tracked.mu.Unlock()
+	for snapshot := range d.tracked.all {
 		if matches(snapshot) {
 			selected = append(selected, snapshot)
 		}
