@@ -33,7 +33,7 @@ type mutant struct {
 
 var mutants = []mutant{
 	{"without the replay", "resolver/gate/replay.go",
-		"func (r *replay) run(ctx context.Context, lines io.Reader) error {", "goes back", readAfterLoss},
+		"func (r *replay) run(ctx context.Context, journals ...io.Reader) error {", "goes back", readAfterLoss},
 	{"without the comparison", "internal/holder/move_files.go",
 		"func (c *copier) untilEqual(ctx context.Context) error {", "write during a move", lostInMove},
 }
