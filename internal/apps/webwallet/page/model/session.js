@@ -73,7 +73,7 @@ export class Session {
    * @param {Device} device
    * @param {AskComplete} askComplete
    */
-  constructor(host, { grant, grantEd25519, ...device }, askComplete) {
+  constructor(host, { grant, grantEd25519 = grant, ...device }, askComplete) {
     this.host = host
     this.id = device.id
     /** The keys for grants are not kept: the passkey gives them for each grant. */
