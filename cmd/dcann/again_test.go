@@ -11,7 +11,7 @@ import (
 )
 
 // The advice to repeat a move was appended to the command line that the message ends with, which spoilt it for copying.
-func TestAnUnansweredMoveEndsWithItsCommand(t *testing.T) {
+func TestUnansweredPassportMovePrintsRetryCommandLast(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		recipient := newServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -29,7 +29,7 @@ func TestAnUnansweredMoveEndsWithItsCommand(t *testing.T) {
 	})
 }
 
-func TestABrokenListIsNotSimplyTypedAgain(t *testing.T) {
+func TestResolveAdvisesNoRetryForUnreadableList(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, found))
 		id := registry.NewID("xz", registry.OpIDOf([32]byte{}))

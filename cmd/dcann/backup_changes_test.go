@@ -146,7 +146,7 @@ func TestEncryptedChangesReplayFromEachKeptBackup(t *testing.T) {
 	})
 }
 
-func TestBrokenChangesNameTheTimeThatCanBeReached(t *testing.T) {
+func TestRestoreOfBrokenChangesAdvisesLastGoodTime(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		night := n.backup()
@@ -266,7 +266,7 @@ func TestInterruptedReplayLeavesNothingAndCanBeRepeated(t *testing.T) {
 	})
 }
 
-func TestDeletedFileOfChangesIsMadeUpFor(t *testing.T) {
+func TestBackupRefetchesDeletedChanges(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		night := n.backup()

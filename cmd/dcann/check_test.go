@@ -12,7 +12,7 @@ import (
 )
 
 // An old bundle stays good for five minutes. It must not hide an operation that the wallet has made or seen.
-func TestAReplayedBundleHidesNothing(t *testing.T) {
+func TestPassportCheckDetectsReplayedBundle(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		for _, wallet := range []string{"wallet", "thief"} {
@@ -38,7 +38,7 @@ func TestAReplayedBundleHidesNothing(t *testing.T) {
 }
 
 // A provider that removes its key is told what that does, and so is the verifier.
-func TestAnAcceptanceLapsesWithItsKey(t *testing.T) {
+func TestAcceptanceLapsesWhenProviderRemovesKey(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
 		p := newPerson(t, address, "owner.pem", "old.pem", "new.pem")

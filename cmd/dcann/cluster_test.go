@@ -33,8 +33,8 @@ func operate(t *testing.T, handler http.Handler, args ...string) (code int, stdo
 	return code, out.String(), said.String()
 }
 
-// TestClusterUpgradeRaises checks which level the command sends to the node.
-func TestClusterUpgradeRaises(t *testing.T) {
+// TestClusterUpgradeSendsHighestCommonVersion checks which level the command sends to the node.
+func TestClusterUpgradeSendsHighestCommonVersion(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		mux := http.NewServeMux()
 		mux.HandleFunc("GET /cluster", func(w http.ResponseWriter, _ *http.Request) {
@@ -54,9 +54,9 @@ func TestClusterUpgradeRaises(t *testing.T) {
 	})
 }
 
-// TestOperatorTriesAgain checks that --retry works for the operator's commands too. If the first try removed
+// TestClusterRemoveHonoursRetryFlag checks that --retry works for the operator's commands too. If the first try removed
 // a member and its answer was lost, the second finds no such member, and the command succeeds.
-func TestOperatorTriesAgain(t *testing.T) {
+func TestClusterRemoveHonoursRetryFlag(t *testing.T) {
 	t.Parallel()
 	refuse := func(w http.ResponseWriter, kind registry.Kind) {
 		p := wire.ProblemOf(registry.Errorf(kind, "told by the test"))
@@ -101,8 +101,8 @@ func TestOperatorTriesAgain(t *testing.T) {
 	}
 }
 
-// TestBackupNotWhole checks that no file remains when a node's answer is cut off or is not an archive.
-func TestBackupNotWhole(t *testing.T) {
+// TestBackupOfBadResponseLeavesNoFile checks that no file remains when a node's answer is cut off or is not an archive.
+func TestBackupOfBadResponseLeavesNoFile(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		sent, promised int
@@ -137,9 +137,9 @@ func TestBackupNotWhole(t *testing.T) {
 	}
 }
 
-// TestBackupClears checks that a backup removes the unfinished files of killed backups. Each can be as large
+// TestBackupRemovesAbandonedPartialFiles checks that a backup removes the unfinished files of killed backups. Each can be as large
 // as the registry.
-func TestBackupClears(t *testing.T) {
+func TestBackupRemovesAbandonedPartialFiles(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		dir := t.TempDir()
 		file := func(name string) *os.File {
@@ -167,9 +167,9 @@ func TestBackupClears(t *testing.T) {
 	})
 }
 
-// TestBackupCut checks that a backup refuses an archive whose end is missing, even if its length is as
+// TestBackupRejectsTruncatedArchive checks that a backup refuses an archive whose end is missing, even if its length is as
 // announced.
-func TestBackupCut(t *testing.T) {
+func TestBackupRejectsTruncatedArchive(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		from := filepath.Join(t.TempDir(), "from")
 		if err := os.Mkdir(from, 0o700); err != nil {
@@ -258,7 +258,7 @@ func TestRestoreInterrupted(t *testing.T) {
 	}
 }
 
-func TestStatusOfASilentNodeAdvisesAnother(t *testing.T) {
+func TestClusterStatusTimeoutAdvisesAnotherNode(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		stopped := newServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
 		defer stopped.Close()

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
-func TestAShopAppendsAndFetchesRecords(t *testing.T) {
+func TestCompanyAppendsAndFetchesRecords(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		alice, _ := m.alice(m.vault("First Vault"))

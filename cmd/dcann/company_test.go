@@ -33,7 +33,7 @@ func (m *market) fetch(what string, args ...string) []string {
 	return append([]string{"fetch", what}, m.as(args...)...)
 }
 
-func TestAShopAsksReadsAndFollowsAMove(t *testing.T) {
+func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		first, second := m.vault("First Vault"), m.vault("Second Vault")
@@ -115,7 +115,7 @@ func TestAShopAsksReadsAndFollowsAMove(t *testing.T) {
 	})
 }
 
-func TestMistakesOfAShop(t *testing.T) {
+func TestCompanyCommandsRejectBadInput(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		shop := m.office
@@ -145,7 +145,7 @@ func TestMistakesOfAShop(t *testing.T) {
 	})
 }
 
-func TestARefusedAddressNamesTheFlag(t *testing.T) {
+func TestPrivateAddressErrorNamesAllowPrivateFlag(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		site := newTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the address was reached") }))
 		defer site.Close()

@@ -64,7 +64,7 @@ func (s *exportScene) export(out string, code int, part string) {
 		"purchase", out).is(code, part)
 }
 
-func TestExportSaysWhomItLacksAndGoesOn(t *testing.T) {
+func TestConnectorExportReportsUnreachableCustomerAndResumes(t *testing.T) {
 	t.Parallel()
 	purchase, _ := shape.Find("purchase")
 	s := newExportScene(t, strings.Join(strings.Fields(string(purchase.Example())), " "))

@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
-// TestKilledUnderLoad kills a node under many writers, several times on the same data. After each restart the
+// TestNodeKilledUnderLoadKeepsAcknowledgedWrites kills a node under many writers, several times on the same data. After each restart the
 // node must have every operation that it had acknowledged, and must take writes again.
-func TestKilledUnderLoad(t *testing.T) {
+func TestNodeKilledUnderLoadKeepsAcknowledgedWrites(t *testing.T) {
 	t.Parallel()
 	const rounds, writers = 4, 16
 	data := t.TempDir()

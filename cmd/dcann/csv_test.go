@@ -24,8 +24,8 @@ const (
 		`"orderQuantity":1,"price":"4.50","priceCurrency":"EUR"}`
 )
 
-// TestCSVStaysText finds the commands and pages that write CSV, and splits what each writes as spreadsheets do.
-func TestCSVStaysText(t *testing.T) {
+// TestCSVOutputEscapesFormulas finds the commands and pages that write CSV, and splits what each writes as spreadsheets do.
+func TestCSVOutputEscapesFormulas(t *testing.T) {
 	t.Parallel()
 	written := make(chan csvOutputs, 3)
 	t.Run("write", func(t *testing.T) {

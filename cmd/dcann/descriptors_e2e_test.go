@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// TestTooFewDescriptors checks that a node with too few file descriptors does not start, and says what to do.
-func TestTooFewDescriptors(t *testing.T) {
+// TestNodeRefusesToStartWithTooFewDescriptors checks that a node with too few file descriptors does not start, and says what to do.
+func TestNodeRefusesToStartWithTooFewDescriptors(t *testing.T) {
 	t.Parallel()
 	const command = `ulimit -n 300 && exec dcann serve --dev --admin off --http 127.0.0.1:0 --data "$1"`
 	r := proc.Run(t, exec.Command("sh", "-c", command, "sh", t.TempDir()))
@@ -26,7 +26,7 @@ func TestTooFewDescriptors(t *testing.T) {
 
 // Former bug: idle clients took all descriptors of a node with few of them. The node could then accept no
 // connection and write no file. It refused all writes, and claimed that the disk was full.
-func TestFewDescriptors(t *testing.T) {
+func TestIdleClientsDoNotExhaustDescriptors(t *testing.T) {
 	t.Parallel()
 	node := startBy(t, []string{"sh", "-c", `ulimit -n 512 && exec dcann "$@"`, "sh"}, t.TempDir())
 	for i := range 700 {

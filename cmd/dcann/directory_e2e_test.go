@@ -23,9 +23,9 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// TestADirectoryInTrouble holds each program to the table in docs/runbook.md. An outcome is a pattern for the status and
+// TestFullReadOnlyOrCorruptDataDirectory holds each program to the table in docs/runbook.md. An outcome is a pattern for the status and
 // the text of /readyz, or for "exit", the exit code and the output.
-func TestADirectoryInTrouble(t *testing.T) {
+func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 	t.Parallel()
 	testkit.NeedRoot(t)
 	p := troubleWorld(t)

@@ -25,7 +25,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// framed is a row of TestEveryServer.
+// framed is a row of TestEveryServerSharesSettingsProbesAndSignals.
 type framed struct {
 	name, command string
 	settings      string // of its role, in YAML; paths are from a directory below the world's
@@ -78,8 +78,8 @@ func framedServers(t *testing.T, w troubled) []framed {
 	}
 }
 
-// TestEveryServer holds each server in the frame to what docs/configuration.md says that all of them share.
-func TestEveryServer(t *testing.T) {
+// TestEveryServerSharesSettingsProbesAndSignals holds each server in the frame to what docs/configuration.md says that all of them share.
+func TestEveryServerSharesSettingsProbesAndSignals(t *testing.T) {
 	t.Parallel()
 	w := troubleWorld(t)
 	for _, s := range framedServers(t, w) {

@@ -28,8 +28,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// TestAGateChangesToPostgres follows the steps of docs/gate.md.
-func TestAGateChangesToPostgres(t *testing.T) {
+// TestGateMigratesToPostgres follows the steps of docs/gate.md.
+func TestGateMigratesToPostgres(t *testing.T) {
 	t.Parallel()
 	store := storagetest.Postgres(t)(t)
 	s := newGateScene(t, "")
@@ -132,8 +132,8 @@ func TestGateUnderAServiceManager(t *testing.T) {
 	}
 }
 
-// TestGateKeepsItsSecrets has a database, a bucket and an upstream refuse the gate.
-func TestGateKeepsItsSecrets(t *testing.T) {
+// TestGateLeaksNoStorageCredentials has a database, a bucket and an upstream refuse the gate.
+func TestGateLeaksNoStorageCredentials(t *testing.T) {
 	t.Parallel()
 	const secret = "s3cr3t"
 	s := newGateScene(t, "")
@@ -186,7 +186,7 @@ func TestGateKeepsItsSecrets(t *testing.T) {
 }
 
 // The listing of the erase itself may succeed, and then deletes her orphaned files.
-func TestAnErasePromptsIfOrphansCannotBeListed(t *testing.T) {
+func TestGateErasePromptsIfOrphansCannotBeListed(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		w := newFileWorld(t, t.TempDir())
 		const erase = "gate customer erase --admin $gateAdmin $bob"

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
-func TestGateRehearsalGivesBackADamagedFile(t *testing.T) {
+func TestGateRehearsalRecoversDamagedFile(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		s := newGateScene(t, "")
 		s.start()

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-func TestAProviderBillsAndErasesACustomer(t *testing.T) {
+func TestGateBillsAndErasesCustomer(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		s := newGateScene(t, "")
 		alice := string(s.alice)
@@ -143,7 +143,7 @@ func TestGateBackupAndRestore(t *testing.T) {
 	})
 }
 
-func TestAGateOnAnEmptyDisk(t *testing.T) {
+func TestGateWithLostStoreRequiresAcceptLoss(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		s := newGateScene(t, "")
 		alice := string(s.alice)

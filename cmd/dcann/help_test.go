@@ -49,9 +49,9 @@ func TestHelpIsShortAndListsEachCommandOnce(t *testing.T) {
 	}
 }
 
-// TestFirstSteps checks that dcann --help leads each audience to a page that has the commands of its first job in
+// TestHelpShowsFirstStepsForEachAudience checks that dcann --help leads each audience to a page that has the commands of its first job in
 // order, and only commands and flags that exist.
-func TestFirstSteps(t *testing.T) {
+func TestHelpShowsFirstStepsForEachAudience(t *testing.T) {
 	t.Parallel()
 	root, top := documented()[0], helpOf(t, "--help")
 	indented := regexp.MustCompile(`(?m)^  \S.*(\n {6}.*)*`)
@@ -89,7 +89,7 @@ func TestListAndRemoveHaveBothNames(t *testing.T) {
 	}
 }
 
-func TestAHelpShowsOnlyTheGlobalFlagsThatItReads(t *testing.T) {
+func TestHelpShowsOnlyGlobalFlagsThatCommandReads(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ command, shown, hidden string }{
 		{"version", "output", "registry"},

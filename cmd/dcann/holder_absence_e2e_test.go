@@ -14,7 +14,7 @@ import (
 
 // The first tier has a sample of these stories, in holder_absence_test.go.
 
-func TestHerCopyOutlastsARestoreAndADeadVault(t *testing.T) {
+func TestExportKeepsOldCopyAfterVaultRollbackOrOutage(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		snapshot, restore := d.withSnapshots(d.next)
@@ -40,7 +40,7 @@ func TestHerCopyOutlastsARestoreAndADeadVault(t *testing.T) {
 	})
 }
 
-func TestAnIncompleteCopyStaysOnlyIfItAddsSomething(t *testing.T) {
+func TestIncompleteExportIsSavedOnlyIfItHasNewData(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.laptop.put("purchases/other", "other")
@@ -57,7 +57,7 @@ func TestAnIncompleteCopyStaysOnlyIfItAddsSomething(t *testing.T) {
 	})
 }
 
-func TestHerCopyAtAVaultThatKeepsNoDeletedFiles(t *testing.T) {
+func TestExportDetectsLossAtVaultWithoutTrash(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		root := d.beforeUpstream(d.next)
@@ -75,7 +75,7 @@ func TestHerCopyAtAVaultThatKeepsNoDeletedFiles(t *testing.T) {
 	})
 }
 
-func TestAnEditAtTheUpstreamCostsNoWholeCopy(t *testing.T) {
+func TestExportAfterUpstreamEditArchivesOnlyReplacedFiles(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		root := d.beforeUpstream(d.next)
@@ -96,7 +96,7 @@ func TestAnEditAtTheUpstreamCostsNoWholeCopy(t *testing.T) {
 	})
 }
 
-func TestClosingLosesNoWriteOfHerOtherDevice(t *testing.T) {
+func TestPassportCloseKeepsConcurrentUpload(t *testing.T) {
 	bothKindsOfGate(t, func(d *twoDevices) {
 		closing := []string{"passport", "close", "--out", d.laptop.file("last.zip"), "--yes"}
 		put := []string{"vault", "put", "purchases", d.phone.saves("late", "late")}
@@ -122,7 +122,7 @@ func TestClosingLosesNoWriteOfHerOtherDevice(t *testing.T) {
 	})
 }
 
-func TestARepeatedUndeleteMeansTheSameVersion(t *testing.T) {
+func TestRetriedUndeleteRestoresSameVersion(t *testing.T) {
 	bothKindsOfGate(t, func(d *twoDevices) {
 		undelete := []string{"vault", "undelete", "purchases/2026.json"}
 		has := func(content string) { d.t.Helper(); d.phone.prints(content, "vault", "get", undelete[2]) }
@@ -142,7 +142,7 @@ func TestARepeatedUndeleteMeansTheSameVersion(t *testing.T) {
 	})
 }
 
-func TestUndeleteReplacesNoFileAtAnEarlierGate(t *testing.T) {
+func TestUndeleteOverwritesNoFileAtLegacyGate(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.beforeUpstream(d.next)

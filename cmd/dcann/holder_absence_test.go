@@ -65,7 +65,7 @@ func (m *market) backdate(root string) {
 	}
 }
 
-func TestHerCopyOutlastsARestoredUpstream(t *testing.T) {
+func TestExportKeepsOldVersionsAfterUpstreamRollback(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		root := d.beforeUpstream(d.next)
@@ -132,7 +132,7 @@ func goesBackIntoAMove(t *testing.T, n int32) (reached bool) {
 	return true
 }
 
-func TestUndeleteNoticesASnapshotFromAfterTheDisclosure(t *testing.T) {
+func TestUndeleteRepairsRollbackToMiddleOfMove(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		if !goesBackIntoAMove(t, 4) {
 			t.Error("the move has no such step")

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-func TestARetryIsAdvisedOnlyWhereItCanHelp(t *testing.T) {
+func TestVaultAddAdvisesRetryOnlyForTransientErrors(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		private := m.vaultAt("Her Vault", "https://127.0.0.1:%d/", newTLSServer)
@@ -41,7 +41,7 @@ func TestARetryIsAdvisedOnlyWhereItCanHelp(t *testing.T) {
 	})
 }
 
-func TestAVaultWithoutAGateIsNamedAsTheCause(t *testing.T) {
+func TestVaultAddReportsMissingGate(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		plain := m.vault("Plain Vault")
@@ -67,7 +67,7 @@ func TestAVaultWithoutAGateIsNamedAsTheCause(t *testing.T) {
 	})
 }
 
-func TestInitSaysThatThereIsNoSheetYet(t *testing.T) {
+func TestFailedWalletInitReportsMissingRecoverySheet(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address)

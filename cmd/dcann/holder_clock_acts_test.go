@@ -45,7 +45,7 @@ func actsOf(command string) acts {
 	return found
 }
 
-func TestEveryHolderCommandHasAClockAct(t *testing.T) {
+func TestEveryHolderCommandHasWrongClockCase(t *testing.T) {
 	t.Parallel()
 	commands := holderCommands()
 	for _, command := range commands {

@@ -78,7 +78,7 @@ func TestWrongClockSignInAndRevocation(t *testing.T) {
 	})
 }
 
-func TestWrongClockRevocationNeedsTheGatesWord(t *testing.T) {
+func TestWrongClockRevocationNeedsGateConfirmation(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		v := m.vault("Vault")
@@ -154,7 +154,7 @@ func (m *market) replayingRegistry(behind time.Duration) (address string) {
 	return server.URL
 }
 
-func TestRegistrysClockMakesNoOldProofFresh(t *testing.T) {
+func TestBackdatedResponseDoesNotMakeStaleProofFresh(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		const age = 6 * time.Minute
 		m := newMarket(t)

@@ -16,7 +16,7 @@ import (
 
 // The first tier has a sample of these stories, in holder_copy_test.go.
 
-func TestARevocationAfterTheCopyEndsTheSuccessor(t *testing.T) {
+func TestRevocationAfterExportEndsSuccessorGrant(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		move := d.fromCopy(d.export(), "--grant", string(d.grant.name))
@@ -32,7 +32,7 @@ func TestARevocationAfterTheCopyEndsTheSuccessor(t *testing.T) {
 	})
 }
 
-func TestSheRevokesAfterAMoveFromACopy(t *testing.T) {
+func TestRevokeAfterMoveFromCopy(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		path := d.export()
@@ -47,7 +47,7 @@ func TestSheRevokesAfterAMoveFromACopy(t *testing.T) {
 	})
 }
 
-func TestAReturnToTheOldVaultRevivesNoGrant(t *testing.T) {
+func TestMoveBackToOldVaultRevivesNoGrant(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		unnamed, kept, revoked := d.grant, d.approve(d.laptop), d.approve(d.laptop)
@@ -63,7 +63,7 @@ func TestAReturnToTheOldVaultRevivesNoGrant(t *testing.T) {
 	})
 }
 
-func TestASecondMoveFromACopyRevivesNoGrant(t *testing.T) {
+func TestSecondMoveFromCopyRevivesNoGrant(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		move := d.fromCopy(d.export(), "--grant", string(d.grant.name))
@@ -77,7 +77,7 @@ func TestASecondMoveFromACopyRevivesNoGrant(t *testing.T) {
 	})
 }
 
-func TestAStrandThatWasTakenOutComesBackWithoutItsGrants(t *testing.T) {
+func TestUndeleteOfRemovedStrandRevivesNoGrant(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.old.disturb(silent)
@@ -90,7 +90,7 @@ func TestAStrandThatWasTakenOutComesBackWithoutItsGrants(t *testing.T) {
 	})
 }
 
-func TestAWorseCopyReplacesNoBetterOne(t *testing.T) {
+func TestIncompleteExportDoesNotReplaceCompleteOne(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		first, second := m.vault("First Vault"), m.vault("Second Vault")
@@ -131,7 +131,7 @@ func TestAWorseCopyReplacesNoBetterOne(t *testing.T) {
 	})
 }
 
-func TestClosingGivesUpNoFileForAPassingFailure(t *testing.T) {
+func TestPassportCloseAbandonsNoFileOnTransientError(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.laptop.copiesOnly(d.next)
@@ -155,7 +155,7 @@ func TestClosingGivesUpNoFileForAPassingFailure(t *testing.T) {
 	})
 }
 
-func TestSheLeavesAProviderThatHasClosedItsRecord(t *testing.T) {
+func TestMoveFromDeactivatedProvider(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.laptop.put("purchases/kept", "mine")
@@ -177,7 +177,7 @@ func TestSheLeavesAProviderThatHasClosedItsRecord(t *testing.T) {
 	})
 }
 
-func TestTheShopAndHerFilesFollowAMoveFromACopy(t *testing.T) {
+func TestCompanyFollowsMoveFromCopy(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		shop, file, link := d.office, d.office.file("alice.grant"), d.office.must(d.asks()...)
@@ -208,7 +208,7 @@ func TestTheShopAndHerFilesFollowAMoveFromACopy(t *testing.T) {
 	})
 }
 
-func TestBothWaysBackFromAVaultThatLostEverything(t *testing.T) {
+func TestRecoveryFromWipedVault(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		path := d.export()
@@ -226,7 +226,7 @@ func TestBothWaysBackFromAVaultThatLostEverything(t *testing.T) {
 	})
 }
 
-func TestABadCopyChangesNothing(t *testing.T) {
+func TestMoveFromInvalidCopyChangesNothing(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.laptop.put("purchases/other", "other")

@@ -71,7 +71,7 @@ func (d *twoDevices) told(p *person, args ...string) given {
 	return given{registry.ID(d.next.id), grant.Name(name[1])}
 }
 
-func TestSheMovesAwayFromADeadVault(t *testing.T) {
+func TestMoveFromCopyWhileOldVaultIsDown(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		by := d.laptop.session(d, d.old)
@@ -116,7 +116,7 @@ func TestSheMovesAwayFromADeadVault(t *testing.T) {
 	})
 }
 
-func TestClosingStrandsNothing(t *testing.T) {
+func TestPassportCloseExportsAndDeletesAllPlaces(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.reads(d.grant, "shoes")

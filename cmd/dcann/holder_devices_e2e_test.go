@@ -71,7 +71,7 @@ func TestTwoDevicesRenewAtOnce(t *testing.T) {
 	})
 }
 
-func TestWhatLiesElsewhereIsNotReportedAsAbsent(t *testing.T) {
+func TestCommandsFailIfStrandListIsUnavailable(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.laptop.must("grant", "revoke", string(d.grant.name))
@@ -88,7 +88,7 @@ func TestWhatLiesElsewhereIsNotReportedAsAbsent(t *testing.T) {
 	})
 }
 
-func TestAWalletRepeatsItsEndings(t *testing.T) {
+func TestWalletRepeatsRevocationsThatVaultLost(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		renewed, untouched := d.approve(d.laptop), d.approve(d.laptop)
@@ -122,7 +122,7 @@ func TestAWalletRepeatsItsEndings(t *testing.T) {
 	})
 }
 
-func TestAVaultIsListedOnceForManyGrants(t *testing.T) {
+func TestRenewAndRevokeListVaultOnce(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		for range 5 {

@@ -20,7 +20,7 @@ import (
 
 // The first tier has a sample of these stories, in holder_end_test.go.
 
-func TestTheRegistryIsNotToldWhomSheGrantsTo(t *testing.T) {
+func TestWalletDoesNotRevealGranteesToRegistry(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		p, _ := m.alice(m.vault("Vault"))
@@ -56,7 +56,7 @@ func TestTheRegistryIsNotToldWhomSheGrantsTo(t *testing.T) {
 	})
 }
 
-func TestAfterTheRestoreOfAVault(t *testing.T) {
+func TestGrantsCanBeConfirmedOrRevokedAfterVaultRestore(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		v := m.vault("Vault")
@@ -107,7 +107,7 @@ func TestAfterTheRestoreOfAVault(t *testing.T) {
 	})
 }
 
-func TestACompanyIsFoundByItsName(t *testing.T) {
+func TestRevokeByCompanyName(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		p, _ := m.alice(m.vault("Vault"))
@@ -121,7 +121,7 @@ func TestACompanyIsFoundByItsName(t *testing.T) {
 	})
 }
 
-func TestSheRevokesByNameWhileTheRegistryCannotListHerStrands(t *testing.T) {
+func TestRevokeByGrantNameWorksWithoutStrandList(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.phone.writes(silent) // her strands are read with a POST

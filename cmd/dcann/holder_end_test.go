@@ -63,7 +63,7 @@ func TestRevokingEndsTheSuccessors(t *testing.T) {
 	})
 }
 
-func TestOnlyAReceiptEndsAGrant(t *testing.T) {
+func TestGrantCountsAsEndedOnlyWithReceipt(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		v := m.vault("Vault")

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-func TestAMoveThatWouldLoseUnlistedFiles(t *testing.T) {
+func TestMoveRefusesToLoseUnlistedFiles(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		first, second := m.vault("First Vault"), m.vault("Second Vault")
@@ -32,7 +32,7 @@ func TestAMoveThatWouldLoseUnlistedFiles(t *testing.T) {
 	})
 }
 
-func TestATransferThatStandsStill(t *testing.T) {
+func TestStalledTransferTimesOut(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		v, next := m.vault("Vault"), m.vault("Next Vault")
@@ -63,7 +63,7 @@ func TestATransferThatStandsStill(t *testing.T) {
 	})
 }
 
-func TestAVaultAtAPrivateAddress(t *testing.T) {
+func TestVaultAtPrivateAddressNeedsAllowPrivate(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		p := newPerson(t, m.address)

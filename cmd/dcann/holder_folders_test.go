@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-func TestFoldersGoToAVaultAndBack(t *testing.T) {
+func TestFolderUploadAndDownload(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		v := m.vault("Vault")
@@ -61,7 +61,7 @@ func TestFoldersGoToAVaultAndBack(t *testing.T) {
 	})
 }
 
-func TestAHugeWrongFileIsNotImported(t *testing.T) {
+func TestWalletImportRejectsHugeFile(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		p := newPerson(t, "http://127.0.0.1:1")
 		for start, want := range map[string]string{"a film": "is not a wallet export", "age-encryption.org/v1\n": "too large (4 GiB)"} {

@@ -20,7 +20,7 @@ import (
 
 // The first tier has a sample of these stories, in holder_move_test.go.
 
-func TestAnUploadJustBeforeTheOldPlaceIsDeleted(t *testing.T) {
+func TestMoveLosesNoUploadBeforeOldPlaceIsDeleted(t *testing.T) {
 	bothKindsOfGate(t, func(d *twoDevices) {
 		by := d.laptop.session(d, d.old)
 		var refused error
@@ -38,7 +38,7 @@ func TestAnUploadJustBeforeTheOldPlaceIsDeleted(t *testing.T) {
 	})
 }
 
-func TestSheCancelsAFrozenMoveToADeadVault(t *testing.T) {
+func TestCancelOfMoveToDeadVaultUnfreezesStrand(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.next.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
@@ -60,7 +60,7 @@ func TestSheCancelsAFrozenMoveToADeadVault(t *testing.T) {
 	})
 }
 
-func TestAMoveChecksRoomAndKeepsTimes(t *testing.T) {
+func TestMoveChecksQuotaAndKeepsModificationTimes(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.restart(d.next, func(c *gate.Config) { c.Limits.Bytes = 4 })
@@ -76,7 +76,7 @@ func TestAMoveChecksRoomAndKeepsTimes(t *testing.T) {
 	})
 }
 
-func TestAMoveComparesBeforeTheSwapAndBeforeTheDeletion(t *testing.T) {
+func TestMoveVerifiesFilesBeforeSwapAndDeletion(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		root := d.beforeUpstream(d.next)
@@ -94,7 +94,7 @@ func TestAMoveComparesBeforeTheSwapAndBeforeTheDeletion(t *testing.T) {
 	})
 }
 
-func TestAnUndoneMoveOffersTheOtherVaultsFiles(t *testing.T) {
+func TestCancelOfUndoneMoveMergesNewVaultsFiles(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.laptop.must(d.move()...)
@@ -116,7 +116,7 @@ func TestAnUndoneMoveOffersTheOtherVaultsFiles(t *testing.T) {
 	})
 }
 
-func TestAMoveThatAnEarlierWalletBegan(t *testing.T) {
+func TestMoveBegunByOlderWalletResumes(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.old.earlier.Store(true) // so that neither gate notes the move
@@ -139,7 +139,7 @@ func TestAMoveThatAnEarlierWalletBegan(t *testing.T) {
 	})
 }
 
-func TestSheBringsAStrandBackToATimeBeforeItsMove(t *testing.T) {
+func TestUndeleteToTimeBeforeMove(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		var ahead atomic.Int64
@@ -169,7 +169,7 @@ func TestSheBringsAStrandBackToATimeBeforeItsMove(t *testing.T) {
 	})
 }
 
-func TestAFailedMoveCanBeSeenAndCancelled(t *testing.T) {
+func TestFailedMoveCanBeListedAndCancelled(t *testing.T) {
 	bothKindsOfGate(t, func(d *twoDevices) {
 		d.laptop.copiesOnly(d.next)
 		d.phone.put("purchases/z", "later")
@@ -192,7 +192,7 @@ func TestAFailedMoveCanBeSeenAndCancelled(t *testing.T) {
 	})
 }
 
-func TestReceiptsOutliveHerLastStrandAtAVault(t *testing.T) {
+func TestReceiptsSurviveRemovalOfLastStrand(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.reads(d.grant, "shoes")
@@ -203,7 +203,7 @@ func TestReceiptsOutliveHerLastStrandAtAVault(t *testing.T) {
 	})
 }
 
-func TestFilesThatChangeDuringAMove(t *testing.T) {
+func TestMoveMergesConcurrentChanges(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		first, second := m.vault("First Vault"), m.vault("Second Vault")
@@ -292,7 +292,7 @@ func TestGrantsFollowTheirStrand(t *testing.T) {
 	})
 }
 
-func TestSheBringsAStrandBackToATime(t *testing.T) {
+func TestUndeleteToPointInTime(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		v := m.vault("Vault")

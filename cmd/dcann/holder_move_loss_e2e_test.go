@@ -29,7 +29,7 @@ func reportsLoss(w http.ResponseWriter, r *http.Request, pass http.Handler) {
 		[]byte(`"lost":[{"from":"2026-01-01T00:00:00Z","to":"2026-06-11T00:00:00Z"}],"places":`), 1))
 }
 
-func TestAMoveKeepsCopiesOfWhatTheOldVaultHasLost(t *testing.T) {
+func TestMoveKeepsFilesThatOldVaultLost(t *testing.T) {
 	t.Parallel()
 	for name, flag := range map[string]string{"repeated": "--cancel=false", "cancelled": "--cancel"} {
 		t.Run(name, func(t *testing.T) {
@@ -51,7 +51,7 @@ func TestAMoveKeepsCopiesOfWhatTheOldVaultHasLost(t *testing.T) {
 }
 
 // The vault has a place of that name, but only with what the move had copied by then.
-func TestAStrandReturnsFromAVaultThatWentBackIntoItsMove(t *testing.T) {
+func TestUndeleteReturnsToOldVaultAfterNewVaultRollsBack(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		snapshot, restore := d.withSnapshots(d.next)
@@ -71,7 +71,7 @@ func TestAStrandReturnsFromAVaultThatWentBackIntoItsMove(t *testing.T) {
 	})
 }
 
-func TestAMoveKeepsTheCopiesOfAnotherMove(t *testing.T) {
+func TestMoveKeepsFilesCopiedByEarlierMove(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		third := d.vault("Third Vault")
@@ -84,7 +84,7 @@ func TestAMoveKeepsTheCopiesOfAnotherMove(t *testing.T) {
 	})
 }
 
-func TestSheMovesOnFromAnUnfinishedMove(t *testing.T) {
+func TestMoveAfterUnfinishedMoveNeedsAbandon(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.interrupted(d.move()...)
@@ -98,7 +98,7 @@ func TestSheMovesOnFromAnUnfinishedMove(t *testing.T) {
 	})
 }
 
-func TestAMoveLeavesAPlaceThatSheHasLeft(t *testing.T) {
+func TestMoveDoesNotDeleteAbandonedPlace(t *testing.T) {
 	bothKindsOfGate(t, func(d *twoDevices) {
 		d.interrupted(d.move()...)
 		if d.old.earlier.Load() { // as earlier releases advise
@@ -118,7 +118,7 @@ func TestAMoveLeavesAPlaceThatSheHasLeft(t *testing.T) {
 	})
 }
 
-func TestAMoveNamesTheFilesThatItCopiesAgain(t *testing.T) {
+func TestMoveReportsFilesThatItCopiesAgain(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.beforeUpstream(d.next)
@@ -129,7 +129,7 @@ func TestAMoveNamesTheFilesThatItCopiesAgain(t *testing.T) {
 	})
 }
 
-func TestALateFinishBringsNoDeletedFileBack(t *testing.T) {
+func TestResumedMoveDoesNotResurrectDeletedFile(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.beforeUpstream(d.next) // it keeps no trace of a deletion, like any vault after four days
@@ -149,7 +149,7 @@ func TestALateFinishBringsNoDeletedFileBack(t *testing.T) {
 	})
 }
 
-func TestAMoveGoesOnPastAFileThatAnEarlierGateCannotRead(t *testing.T) {
+func TestMoveContinuesPastUnreadableFileAtLegacyGate(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.old.earlier.Store(true)
@@ -179,7 +179,7 @@ func TestAMoveGoesOnPastAFileThatAnEarlierGateCannotRead(t *testing.T) {
 	})
 }
 
-func TestUndeleteNoticesASnapshotFromAnyStepOfAMove(t *testing.T) {
+func TestUndeleteRepairsRollbackToAnyStepOfMove(t *testing.T) {
 	t.Parallel()
 	for n, more := int32(1), true; more; n++ {
 		more = false
@@ -189,7 +189,7 @@ func TestUndeleteNoticesASnapshotFromAnyStepOfAMove(t *testing.T) {
 	}
 }
 
-func TestARepeatedMoveFetchesWhatTheNewVaultHasLost(t *testing.T) {
+func TestRepeatedMoveRestoresFilesThatNewVaultLost(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		snapshot, restore := d.withSnapshots(d.next)
@@ -203,7 +203,7 @@ func TestARepeatedMoveFetchesWhatTheNewVaultHasLost(t *testing.T) {
 	})
 }
 
-func TestAMoveFromAnEmptyUpstreamKeepsItsCopies(t *testing.T) {
+func TestMoveFromEmptiedUpstreamKeepsCopiedFiles(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		first, second := m.vault("First Vault"), m.vault("Second Vault")
@@ -218,7 +218,7 @@ func TestAMoveFromAnEmptyUpstreamKeepsItsCopies(t *testing.T) {
 	})
 }
 
-func TestADamagedFileStopsNoMoveAndIsNotDeleted(t *testing.T) {
+func TestMoveSkipsDamagedFilesWithoutDeletingThem(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		first, second := m.vault("First Vault"), m.vault("Second Vault")
@@ -242,7 +242,7 @@ func TestADamagedFileStopsNoMoveAndIsNotDeleted(t *testing.T) {
 	})
 }
 
-func TestAMoveWhoseSwapFailsLeavesTheStrandWritable(t *testing.T) {
+func TestMoveWithFailedSwapLeavesStrandWritable(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.next.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {

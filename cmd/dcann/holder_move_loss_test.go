@@ -22,7 +22,7 @@ func (p *person) copiesOnly(to *testVault) {
 	to.disturb(nil)
 }
 
-func TestACancelledMoveMendsADamagedFile(t *testing.T) {
+func TestCancelledMoveRepairsDamagedFile(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		first, second := m.vault("First Vault"), m.vault("Second Vault")

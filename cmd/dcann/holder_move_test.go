@@ -124,7 +124,7 @@ func bothKindsOfGate(t *testing.T, story func(d *twoDevices)) {
 	}
 }
 
-func TestHerOtherDeviceFinishesAMove(t *testing.T) {
+func TestMoveCanBeFinishedOnSecondDevice(t *testing.T) {
 	bothKindsOfGate(t, func(d *twoDevices) {
 		d.laptop.put("purchases/deleted", "old")
 		d.laptop.must("vault", "rm", "purchases/deleted")
@@ -152,7 +152,7 @@ func TestHerOtherDeviceFinishesAMove(t *testing.T) {
 	})
 }
 
-func TestAVaultThatKeepsNoDeletedFiles(t *testing.T) {
+func TestDeletionWarnsAtVaultWithoutTrash(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		first, second := m.vault("First Vault"), m.vault("Second Vault")

@@ -142,7 +142,7 @@ func TestDownloadsResume(t *testing.T) {
 	})
 }
 
-func TestResumedDownloadIsNoMixture(t *testing.T) {
+func TestResumedDownloadNeverMixesVersions(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		v := m.vault("Vault")
@@ -189,7 +189,7 @@ func TestResumedDownloadIsNoMixture(t *testing.T) {
 	})
 }
 
-func TestUploadNamesALocalCause(t *testing.T) {
+func TestUploadReportsChangedOrUnreadableSource(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		v := m.vault("Vault")

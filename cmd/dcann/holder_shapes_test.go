@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-func TestShapesAndAVaultThatLacksThem(t *testing.T) {
+func TestGrantWithShapesIsRefusedAtLegacyGate(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		old, next := m.vault("Old Vault"), m.vault("Next Vault")
@@ -29,7 +29,7 @@ func TestShapesAndAVaultThatLacksThem(t *testing.T) {
 	})
 }
 
-func TestSubscribeAndAVaultThatLacksIt(t *testing.T) {
+func TestSubscriptionIsRefusedAtLegacyGate(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		old := m.vault("Old Vault")

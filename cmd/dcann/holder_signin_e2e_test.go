@@ -17,7 +17,7 @@ import (
 
 // The first tier has a sample of these stories, in holder_signin_test.go.
 
-func TestSheIsToldWhatACompanyHasAlreadyAndStill(t *testing.T) {
+func TestApproveAndRevokeListCompanysOtherGrants(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		p, _ := m.alice(m.vault("Vault"))
@@ -37,7 +37,7 @@ func TestSheIsToldWhatACompanyHasAlreadyAndStill(t *testing.T) {
 	})
 }
 
-func TestSheIsAskedOnceForEarlierMonths(t *testing.T) {
+func TestSignInMakesNewGrantOnlyForEarlierMonths(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		p, _ := m.alice(m.vault("Vault"))
@@ -64,7 +64,7 @@ func TestSheIsAskedOnceForEarlierMonths(t *testing.T) {
 	})
 }
 
-func TestASignInMakesNoSecondGrant(t *testing.T) {
+func TestRepeatedSignInReusesGrant(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		p, _ := m.alice(m.vault("Vault"))

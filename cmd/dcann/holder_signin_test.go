@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-func TestAnOldYesDoesNotBlockNewData(t *testing.T) {
+func TestSignInExtendsGrantToNewStrands(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		first, second := m.vault("Vault"), m.vault("Other")

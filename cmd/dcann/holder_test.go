@@ -85,7 +85,7 @@ func silent(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
 	w.WriteHeader(http.StatusBadGateway)
 }
 
-func TestAnInterruptedInitLosesNoPassport(t *testing.T) {
+func TestInterruptedWalletInitLosesNoPassport(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address)
@@ -117,7 +117,7 @@ func TestAnInterruptedInitLosesNoPassport(t *testing.T) {
 	})
 }
 
-func TestEveryStepCanBeInterrupted(t *testing.T) {
+func TestHolderCommandsResumeAfterEachLostResponse(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		first, second := m.vault("First Vault"), m.vault("Second Vault")
@@ -169,7 +169,7 @@ func TestEveryStepCanBeInterrupted(t *testing.T) {
 	})
 }
 
-func TestRequestsThatAreRefused(t *testing.T) {
+func TestApproveRejectsInvalidRequests(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		p, _ := m.alice(m.vault("Vault"))
@@ -203,7 +203,7 @@ func TestRequestsThatAreRefused(t *testing.T) {
 	})
 }
 
-func TestAVaultThatLies(t *testing.T) {
+func TestWalletDetectsForgedReceiptsAndGrants(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		v, next := m.vault("Vault"), m.vault("Next Vault")
@@ -254,7 +254,7 @@ func TestAVaultThatLies(t *testing.T) {
 	})
 }
 
-func TestSheRevokesWhileHerRegistryIsAway(t *testing.T) {
+func TestRevokeWorksWhileRegistryIsDown(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		p, _ := m.alice(m.vault("Vault"))
@@ -268,7 +268,7 @@ func TestSheRevokesWhileHerRegistryIsAway(t *testing.T) {
 	})
 }
 
-func TestATheftAndHerRecovery(t *testing.T) {
+func TestWalletRecoverUndoesDeviceTheft(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		thief, id := m.alice(m.vault("Vault")) // he has her device
@@ -318,7 +318,7 @@ func TestATheftAndHerRecovery(t *testing.T) {
 	})
 }
 
-func TestAPassportThatIsFullOfOthersDecoys(t *testing.T) {
+func TestVaultAddReplacesDecoysOfFullPassport(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		v, p := m.vault("Vault"), newPerson(t, m.address, "safe")

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
-func TestFilesThatSheNamesAreStoredOrFailTheCommand(t *testing.T) {
+func TestVaultPutFailsIfNamedFileIsUnreadable(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		v := m.vault("Vault")
@@ -33,7 +33,7 @@ func TestFilesThatSheNamesAreStoredOrFailTheCommand(t *testing.T) {
 	})
 }
 
-func TestAFolderIsNotFetchedThroughALink(t *testing.T) {
+func TestFolderDownloadFollowsNoSymlink(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		p, _ := m.alice(m.vault("Vault"))

@@ -17,7 +17,7 @@ import (
 
 // The first tier has a sample of these stories, in holder_unanswered_test.go.
 
-func TestHerLastAnswerHoldsAfterAnUnansweredRenewal(t *testing.T) {
+func TestLastDecisionWinsOverDelayedRenewal(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		v := m.vault("Vault")
@@ -55,7 +55,7 @@ func TestHerLastAnswerHoldsAfterAnUnansweredRenewal(t *testing.T) {
 	})
 }
 
-func TestALostGrantThatAnotherDeviceHasReplaced(t *testing.T) {
+func TestConfirmAndRevokeFollowSuccessorOfLostGrant(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		old, next := m.vault("Old Vault"), m.vault("Next Vault")
@@ -78,7 +78,7 @@ func TestALostGrantThatAnotherDeviceHasReplaced(t *testing.T) {
 	})
 }
 
-func TestHerLastAnswerHoldsAfterAnUnansweredYes(t *testing.T) {
+func TestLastDecisionWinsOverDelayedApproval(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		v := m.vault("Vault")

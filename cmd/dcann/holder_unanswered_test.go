@@ -19,7 +19,7 @@ func (v *testVault) meets(fault string, match func(*http.Request) bool) {
 
 func isDelete(r *http.Request) bool { return r.Method == http.MethodDelete }
 
-func TestAnUnansweredRevocationIsFinished(t *testing.T) {
+func TestUnansweredRevocationIsRetriedByNextCommand(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.old.meets("404", isDelete)
@@ -43,7 +43,7 @@ func TestAnUnansweredRevocationIsFinished(t *testing.T) {
 	})
 }
 
-func TestAnEarlierGateMayAnswerBesideOneThatMarks(t *testing.T) {
+func TestWalletAcceptsMixOfLegacyAndCurrentGates(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		v := m.vault("Vault")
@@ -59,7 +59,7 @@ func TestAnEarlierGateMayAnswerBesideOneThatMarks(t *testing.T) {
 	})
 }
 
-func TestOnlyAProviderThatNeverHadAGateIsSkipped(t *testing.T) {
+func TestGrantListSkipsOnlyProvidersThatNeverHadGate(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		v, plain := m.vault("Vault"), m.vault("Plain Host")

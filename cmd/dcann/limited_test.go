@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestLimitedLinesAreAskedForAgain(t *testing.T) {
+func TestRateLimitedLinesAreRetried(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		first, second := registry.NewID("xz", registry.OpIDOf([32]byte{1})), registry.NewID("xz", registry.OpIDOf([32]byte{2}))
 		for _, command := range [][]string{{"resolve"}, {"watch", "--unverified", "--until-now"}} {
@@ -35,7 +35,7 @@ func TestLimitedLinesAreAskedForAgain(t *testing.T) {
 	})
 }
 
-func TestLimitedLookupExitsAsUnavailableAndAWriteAsRefused(t *testing.T) {
+func TestRateLimitExitCodes(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		server := newServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			body, _ := wire.Encode(wire.ProblemOf(registry.Errorf(registry.Quota, "too many requests")))

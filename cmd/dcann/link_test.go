@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// TestLinksOfAHolder goes from the desk through a grant, its renewal and a change of vault, to the end of the strand.
-func TestLinksOfAHolder(t *testing.T) {
+// TestIdentityLinkLifecycle goes from the desk through a grant, its renewal and a change of vault, to the end of the strand.
+func TestIdentityLinkLifecycle(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
 		one, two := m.vault("Vault One"), m.vault("Vault Two")

@@ -35,8 +35,8 @@ func (p *person) answers(code int, want string, args ...string) {
 	}
 }
 
-// TestAListNamesTheStrandInForce checks that a strand which was replaced since the last seal is accepted as it is now.
-func TestAListNamesTheStrandInForce(t *testing.T) {
+// TestStrandAcceptListUsesCurrentStrand checks that a strand which was replaced since the last seal is accepted as it is now.
+func TestStrandAcceptListUsesCurrentStrand(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := &market{t: t}
 		m.address, m.accreditation = devNode(t)
@@ -64,8 +64,8 @@ func TestAListNamesTheStrandInForce(t *testing.T) {
 	})
 }
 
-// TestAnInterruptedListGoesOn checks that a second run asks only for the rest, and ends with the file of one whole run.
-func TestAnInterruptedListGoesOn(t *testing.T) {
+// TestInterruptedResolveListResumes checks that a second run asks only for the rest, and ends with the file of one whole run.
+func TestInterruptedResolveListResumes(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		const rows, brokenAt = lists.BatchItems + 200, lists.BatchItems + 50
 		var asked atomic.Int64
@@ -96,7 +96,7 @@ func TestAnInterruptedListGoesOn(t *testing.T) {
 	})
 }
 
-func TestListsThatAreNone(t *testing.T) {
+func TestEmptyOrInvalidListsAreReported(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, found))
 		empty := p.saves("empty.csv", "name;passport\r\n")

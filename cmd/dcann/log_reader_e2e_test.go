@@ -40,7 +40,7 @@ func (p *process) writes() {
 }
 
 // A node whose stderr is a full pipe without a reader starts, takes writes, and stops when asked.
-func TestANodeWhoseLogNobodyReads(t *testing.T) {
+func TestNodeRunsWithFullLogPipe(t *testing.T) {
 	t.Parallel()
 	_, w, size := smallPipe(t)
 	if _, err := w.Write(make([]byte, size)); err != nil {
@@ -55,7 +55,7 @@ func TestANodeWhoseLogNobodyReads(t *testing.T) {
 }
 
 // A node whose stderr is a closed pipe goes on, and stops cleanly.
-func TestANodeWhoseLogReaderIsGone(t *testing.T) {
+func TestNodeRunsWithClosedLogPipe(t *testing.T) {
 	t.Parallel()
 	r, w, _ := smallPipe(t)
 	if err := r.Close(); err != nil {

@@ -20,7 +20,7 @@ import (
 func errorOfParse[T any](_ T, err error) error { return err }
 
 // A newer release raises the version, and may add members. Neither is damage, and damage is no newer release.
-func TestFormatsNameANewerRelease(t *testing.T) {
+func TestParsersDistinguishNewerFormatFromDamage(t *testing.T) {
 	key := testkit.Key()
 	for name, read := range map[string]func(text string) error{
 		"bundle": func(text string) error { return errorOfParse(proof.ParseBundle([]byte(text))) },

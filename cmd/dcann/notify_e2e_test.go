@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// TestServiceManager starts a node as systemd does, and checks the messages that it sends.
-func TestServiceManager(t *testing.T) {
+// TestNodeNotifiesServiceManager starts a node as systemd does, and checks the messages that it sends.
+func TestNodeNotifiesServiceManager(t *testing.T) {
 	t.Parallel()
 	dir, err := os.MkdirTemp("", "dcann-notify-") // the path of a socket must be short
 	if err != nil {
@@ -74,9 +74,9 @@ func TestServiceManager(t *testing.T) {
 	}
 }
 
-// TestServiceManagerGone checks that a node refuses to start if it cannot reach the service manager, which
+// TestNodeRefusesToStartWithoutNotifySocket checks that a node refuses to start if it cannot reach the service manager, which
 // would wait for its message in vain.
-func TestServiceManagerGone(t *testing.T) {
+func TestNodeRefusesToStartWithoutNotifySocket(t *testing.T) {
 	t.Parallel()
 	cmd := exec.Command("dcann", "serve", "--dev", "--data", filepath.Join(t.TempDir(), "d"))
 	cmd.Env = append(os.Environ(), "NOTIFY_SOCKET="+filepath.Join(t.TempDir(), "none"))

@@ -14,9 +14,9 @@ import (
 	"github.com/dcann/dcann/node"
 )
 
-// TestOperatorShowsTheToken checks that commands find the token of an operator's address on TCP from the
+// TestOperatorCommandsSendAdminToken checks that commands find the token of an operator's address on TCP from the
 // node's settings.
-func TestOperatorShowsTheToken(t *testing.T) {
+func TestOperatorCommandsSendAdminToken(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		var shown string
 		server := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -46,7 +46,7 @@ func TestOperatorShowsTheToken(t *testing.T) {
 }
 
 // Former bug: with -o json, the operator's commands printed text on stderr and nothing on stdout.
-func TestOperatorsCommandsSpeakJSON(t *testing.T) {
+func TestClusterCommandsPrintJSON(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		mux := http.NewServeMux()
 		mux.HandleFunc("GET /cluster", func(w http.ResponseWriter, _ *http.Request) {
@@ -76,7 +76,7 @@ func TestOperatorsCommandsSpeakJSON(t *testing.T) {
 
 // Former bug: a check said NOT EQUAL for a node that was only down. It also told the operator of a single
 // node to join it again.
-func TestClusterCheckSaysWhatIsWrong(t *testing.T) {
+func TestClusterCheckDistinguishesDivergedFromDownNode(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		for _, tt := range []struct{ nodes, prints, says string }{
 			{`{"name":"n2","hash":"bb","problem":"differs from n1: do this"}`,

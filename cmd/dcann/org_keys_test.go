@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
-func TestAReplacedKeyKeepsItsStrandsUntilItIsStolen(t *testing.T) {
+func TestReplacedKeyKeepsAcceptancesUntilDeclaredStolen(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
 		p := newPerson(t, address, "owner.pem", "old.pem", "new.pem")
@@ -30,7 +30,7 @@ func TestAReplacedKeyKeepsItsStrandsUntilItIsStolen(t *testing.T) {
 	})
 }
 
-func TestUnsignedTheftNamesItsRemedy(t *testing.T) {
+func TestUnsignedStolenKeyUpdateAdvisesAcceptingAgain(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		p := registerProvider(t)
 		code, _, said := p.types(t.Context(), "org", "update", "--stolen", "sign-1", "--unsigned", p.file("unsigned.json"), p.id)
@@ -42,7 +42,7 @@ func TestUnsignedTheftNamesItsRemedy(t *testing.T) {
 	})
 }
 
-func TestARecoverDropsListedKeys(t *testing.T) {
+func TestPassportRecoverRemovesNamedKeys(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "safe.pem", "phone.pem", "grant.pem", "auth.pem", "new.pem")

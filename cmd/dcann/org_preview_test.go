@@ -37,7 +37,7 @@ func (p registeredProvider) run(line string) commandResult {
 	return commandResult{p.t, code, stdout, stderr}
 }
 
-func TestOrgUpdateNamesItsLossesAtEveryStep(t *testing.T) {
+func TestOrgUpdateWarnsOfDestructiveChangesAtEveryStep(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		p := registerProvider(t)
 		for _, c := range []struct{ file, flags, want string }{

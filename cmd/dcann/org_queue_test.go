@@ -217,7 +217,7 @@ func fillIn(t *testing.T, link, id, verdict, note string) (string, url.Values) {
 	return page, form
 }
 
-func TestDeskAlertsToAnOlderFile(t *testing.T) {
+func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		a := newApplicants(t)
 		fraud, grows := a.apply("Evergreen"), a.apply("Falcon")

@@ -23,9 +23,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestALostAnswerIsFoundAgain loses the answer of each writing command, and repeats the command as the error
+// TestRetryAfterLostResponseWritesOnce loses the answer of each writing command, and repeats the command as the error
 // says. Nothing is done twice, and the second run prints the result of the first.
-func TestALostAnswerIsFoundAgain(t *testing.T) {
+func TestRetryAfterLostResponseWritesOnce(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
 		p := newPerson(t, address, "safe", "daily", "vault", "sign", "phone")
@@ -88,9 +88,9 @@ func (p *person) twice(args ...string) string {
 	return said
 }
 
-// TestWhatWasTakenMayHoldNoMore repeats commands whose answers were lost, after the registry has taken newer
+// TestRetryOfSupersededWrite repeats commands whose answers were lost, after the registry has taken newer
 // changes.
-func TestWhatWasTakenMayHoldNoMore(t *testing.T) {
+func TestRetryOfSupersededWrite(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
 		p := newPerson(t, address, "safe", "daily", "vault", "sign")
@@ -140,10 +140,10 @@ func TestWhatWasTakenMayHoldNoMore(t *testing.T) {
 	})
 }
 
-// TestStatementsSignedAnewKeepNobodyOut types the same status again and again, each time followed by another
+// TestRepeatedStatusDoesNotBlockNextStatus types the same status again and again, each time followed by another
 // one. Former bug: a status that was signed anew was dated one second ahead, so the next one was refused as
 // older.
-func TestStatementsSignedAnewKeepNobodyOut(t *testing.T) {
+func TestRepeatedStatusDoesNotBlockNextStatus(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
 		p := newPerson(t, address, "vault", "sign")
@@ -157,8 +157,8 @@ func TestStatementsSignedAnewKeepNobodyOut(t *testing.T) {
 	})
 }
 
-// TestWritesAtBadMoments checks which objects stay in the outbox, and for how long.
-func TestWritesAtBadMoments(t *testing.T) {
+// TestOutboxRetention checks which objects stay in the outbox, and for how long.
+func TestOutboxRetention(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]func(*testing.T, *person){
 		"said and kept before it is sent":     keptBeforeSent,

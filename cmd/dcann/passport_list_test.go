@@ -44,7 +44,7 @@ func withoutStrand(t *testing.T, id string) disturbance {
 	}
 }
 
-func TestAHolderWithKeyFiles(t *testing.T) {
+func TestPassportCommandsWithKeyFiles(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]func(*testing.T, keyHolder){
 		"sees her strands on a new device": seesHerStrands,

@@ -26,9 +26,9 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// TestEveryServerSuitsAProxy checks what caches and load balancers rely on: each answer at each address says whether it may
+// TestEveryServerSetsCacheControlAndDrains checks what caches and load balancers rely on: each answer at each address says whether it may
 // be cached, and after SIGTERM a server fails /readyz while it serves on.
-func TestEveryServerSuitsAProxy(t *testing.T) {
+func TestEveryServerSetsCacheControlAndDrains(t *testing.T) {
 	t.Parallel()
 	w := troubleWorld(t)
 	paths := pathsToWalk(t, w.alice)

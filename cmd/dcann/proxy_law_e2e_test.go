@@ -115,7 +115,7 @@ func (tr *actTrial) repeatWith(rule faultproxy.Rule) outcome {
 	return tr.w.tryAt(tr.act, rule, &site)
 }
 
-func TestDoneIsTheGatesWordAtEveryRequest(t *testing.T) {
+func TestSuccessNeedsGateConfirmationAtEveryRequest(t *testing.T) {
 	for _, table := range []acts{holderActs, companyActs, coalitionActs, providerActs} {
 		for _, name := range slices.Sorted(maps.Keys(table)) {
 			t.Run(strings.ReplaceAll(name, ",", ""), func(t *testing.T) { // the name is in paths, which some flags split at commas
@@ -126,7 +126,7 @@ func TestDoneIsTheGatesWordAtEveryRequest(t *testing.T) {
 }
 
 // Without the headers that tell a gate, the wallet goes by the form of an answer, and reads its writes back.
-func TestDoneIsTheGatesWordWithoutItsHeaders(t *testing.T) {
+func TestSuccessNeedsGateConfirmationWithoutGateHeaders(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newProxied(t, "", func(p *faultproxy.Proxy, gate http.Handler) string {
 			s := newServer(p.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -150,7 +150,7 @@ func TestDoneIsTheGatesWordWithoutItsHeaders(t *testing.T) {
 }
 
 // internal/e2e/released also runs this test with a gate that has no mark.
-func TestDoneIsTheGatesWordBehindNginx(t *testing.T) {
+func TestSuccessNeedsGateConfirmationBehindNginx(t *testing.T) {
 	t.Parallel()
 	w := newProxied(t, *gateProgram, nginxFrontend(t))
 	w.play(oneFault(), holderActs, companyActs)

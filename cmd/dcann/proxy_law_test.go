@@ -51,7 +51,7 @@ var withoutActs = map[string]string{
 	"org recheck":       "asks only the applicant's domain",
 }
 
-func TestEveryCommandAtAGateHasAnAct(t *testing.T) {
+func TestEveryGateCommandHasFaultCase(t *testing.T) {
 	t.Parallel()
 	unused := map[string]bool{}
 	for _, table := range []acts{holderActs, companyActs, coalitionActs, providerActs} {
@@ -76,9 +76,9 @@ func TestEveryCommandAtAGateHasAnAct(t *testing.T) {
 	}
 }
 
-// TestDoneIsTheGatesWord gives each command one fault: at its first write, or else at its last request. The second tier
+// TestSuccessNeedsGateConfirmation gives each command one fault: at its first write, or else at its last request. The second tier
 // disturbs each request.
-func TestDoneIsTheGatesWord(t *testing.T) {
+func TestSuccessNeedsGateConfirmation(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		w, turn := newProxied(t, "", nil), 0
 		for _, table := range []acts{holderActs, companyActs, coalitionActs, providerActs} {

@@ -11,9 +11,9 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// TestRealProcesses is the first tier's one run in real time: three voters and a gate, each a process of its own. A
+// TestGrantLifecycleWithRealProcesses is the first tier's one run in real time: three voters and a gate, each a process of its own. A
 // busy machine can cause an election at any moment, so a command that gets no answer is typed again.
-func TestRealProcesses(t *testing.T) {
+func TestGrantLifecycleWithRealProcesses(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	found, nodes := "cluster init --country xz --log-host localhost --set admin=off --set min-free=1MiB --dir "+dir, []string{}

@@ -26,8 +26,8 @@ import (
 
 // These tests do not come to an end in virtual time.
 
-// TestListsOfAProviderAndACompany has a provider accept a spreadsheet, and a company resolve and watch it.
-func TestListsOfAProviderAndACompany(t *testing.T) {
+// TestAcceptResolveAndWatchCSVList has a provider accept a spreadsheet, and a company resolve and watch it.
+func TestAcceptResolveAndWatchCSVList(t *testing.T) {
 	t.Parallel()
 	m := &market{t: t}
 	m.address, m.accreditation = devNode(t)
@@ -102,7 +102,7 @@ Nobody;;;invalid;;;;;there is no identifier: the cell is empty
 	}
 }
 
-func TestAWalletWaitsAsRetryAfterSays(t *testing.T) {
+func TestWalletHonoursRetryAfter(t *testing.T) {
 	t.Parallel()
 	m := newMarket(t)
 	v := m.vault("Vault")

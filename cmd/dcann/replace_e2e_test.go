@@ -13,7 +13,7 @@ import (
 
 // The first tier has the writers, the judge and a sample, in replace_test.go.
 
-func TestNothingGoodIsReplacedBehindAProxy(t *testing.T) {
+func TestOutputFilesSurviveEveryProxyFault(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newFileWorld(t, t.TempDir())
 		for _, row := range writers {
@@ -37,7 +37,7 @@ func TestNothingGoodIsReplacedBehindAProxy(t *testing.T) {
 }
 
 // The disk gets more room after each failure, so that the writer fails at different writes.
-func TestNothingGoodIsReplacedOnAFullDisk(t *testing.T) {
+func TestOutputFilesSurviveFullDisk(t *testing.T) {
 	disk := smallDisk(t, 2)
 	inBubble(t, func(t *testing.T) {
 		w := newFileWorld(t, filepath.Join(disk, "dir"))

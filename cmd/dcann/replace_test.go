@@ -19,10 +19,10 @@ import (
 	"github.com/dcann/dcann/internal/testkit/faultproxy"
 )
 
-// TestNothingGoodIsReplaced runs each command that writes a file: over the file of an earlier run, and with faults of a
+// TestOutputFilesSurviveFailures runs each command that writes a file: over the file of an earlier run, and with faults of a
 // proxy. Afterwards each old file is as it was, or a whole one has replaced it. This is a sample: the second tier has each
 // fault at each request, and a full disk.
-func TestNothingGoodIsReplaced(t *testing.T) {
+func TestOutputFilesSurviveFailures(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		w, dice, turn := newFileWorld(t, t.TempDir()), rand.New(rand.NewPCG(1, 1)), 0
 		for _, row := range writers {

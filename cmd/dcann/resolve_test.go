@@ -56,9 +56,9 @@ func resolveList(t *testing.T, url, list string, flags ...string) (code int, std
 	return code, out.String(), log.String()
 }
 
-// TestOneBadLineStopsNoOther checks that every line of a long list gets its own numbered answer, whatever the
+// TestResolveListContinuesAfterInvalidLines checks that every line of a long list gets its own numbered answer, whatever the
 // other lines are.
-func TestOneBadLineStopsNoOther(t *testing.T) {
+func TestResolveListContinuesAfterInvalidLines(t *testing.T) {
 	t.Parallel()
 	const lines = wire.MaxResolve + 2500
 	bad := map[int]string{
@@ -98,8 +98,8 @@ func TestOneBadLineStopsNoOther(t *testing.T) {
 	}
 }
 
-// TestWhyLinesWereNotResolved checks that the final error names the reasons of the unresolved lines.
-func TestWhyLinesWereNotResolved(t *testing.T) {
+// TestResolveListSummarisesFailures checks that the final error names the reasons of the unresolved lines.
+func TestResolveListSummarisesFailures(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		kinds []registry.Kind

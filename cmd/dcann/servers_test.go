@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
-// TestWindowsNamesServers checks that the program for Windows knows each command that it lacks.
-func TestWindowsNamesServers(t *testing.T) {
+// TestWindowsBuildListsAllServerCommands checks that the program for Windows knows each command that it lacks.
+func TestWindowsBuildListsAllServerCommands(t *testing.T) {
 	t.Parallel()
 	source, err := os.ReadFile("servers_windows.go")
 	if err != nil {

@@ -82,7 +82,7 @@ func keyFileOf(t *testing.T, key jws.PrivateKey) string {
 
 var unregisteredID = string(registry.NewID("xz", registry.OpIDOf([32]byte{})))
 
-func TestAnAliasTakesNoNameAway(t *testing.T) {
+func TestAliasDoesNotShadowCommand(t *testing.T) {
 	t.Parallel()
 	group := &cobra.Command{Use: "group"}
 	group.AddCommand(&cobra.Command{Use: "list"}, &cobra.Command{Use: "ls"}, &cobra.Command{Use: "rm"})
@@ -94,7 +94,7 @@ func TestAnAliasTakesNoNameAway(t *testing.T) {
 	}
 }
 
-func TestLowerCommandsNameTheUsualOne(t *testing.T) {
+func TestLowLevelCommandHelpNamesUsualCommand(t *testing.T) {
 	t.Parallel()
 	for lower, usual := range map[string]string{
 		"passport create": "wallet init", "passport recover": "wallet recover", "passport rotate": "wallet recover",
@@ -132,7 +132,7 @@ func askedWith(t *testing.T, flags ...string) grant.Ask {
 	return rogue.Must(ask())
 }
 
-func TestALastOptionalClaimStaysOptional(t *testing.T) {
+func TestLinkFlagKeepsTrailingClaimOptional(t *testing.T) {
 	t.Parallel()
 	got := askedWith(t, "link= Passport: birthdate?, age_over_18, given_name? ", "link=mobile", "assurance=high").Links
 	want := []grant.LinkAsk{{Kind: grant.LinkPassport, Claims: []string{"age_over_18"}, Optional: []string{"birthdate", "given_name"},
@@ -142,7 +142,7 @@ func TestALastOptionalClaimStaysOptional(t *testing.T) {
 	}
 }
 
-func TestSlipsInPromises(t *testing.T) {
+func TestRequestChecksCurrencyAndParsesDiscount(t *testing.T) {
 	t.Parallel()
 	for code, want := range map[string]string{"EUR": "!WARNING", "CHF": "!WARNING", "EUO": "did you mean EUR?"} {
 		// The warning comes before the key is read.
@@ -156,7 +156,7 @@ func TestSlipsInPromises(t *testing.T) {
 	}
 }
 
-func TestSlipsInTheTimeOfATheft(t *testing.T) {
+func TestStolenFlagRejectsInvalidTime(t *testing.T) {
 	t.Parallel()
 	for _, typed := range []string{"sign-1=yesterday", "sign-1=1969-01-01T00:00:00Z"} {
 		runAt(t, "", "org", "update", "--key", keyFileOf(t, testkit.Key()), "--stolen", typed, unregisteredID).
@@ -164,7 +164,7 @@ func TestSlipsInTheTimeOfATheft(t *testing.T) {
 	}
 }
 
-func TestAPendingAttestorIsToldWhomToAsk(t *testing.T) {
+func TestAttestBeforeAccreditationRefersToOperator(t *testing.T) {
 	t.Parallel()
 	r, node, key := rogue.New(), rogue.NewNode(), testkit.Key()
 	defer node.Close()
@@ -239,7 +239,7 @@ func atCoalition(t *testing.T, command string, answer any) commandResult {
 	return r
 }
 
-func TestACoalitionSaysHowManyAndWhen(t *testing.T) {
+func TestCoalitionReportsMemberCountAndLastPoll(t *testing.T) {
 	t.Parallel()
 	at := time.Date(2027, 1, 2, 3, 4, 5, 0, time.UTC)
 	for want, s := range map[string]coalition.Status{

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
-func TestSlipsInTheEnvironment(t *testing.T) {
+func TestMistypedEnvironmentVariableWarns(t *testing.T) {
 	for name, warns := range map[string]bool{"DCANN_WALLET_URL": false, "DCANN_ZONE_ROOT": false, "DCANN_WALLET_ULR": true} {
 		var said strings.Builder
 		s := new(cli.Session)

@@ -15,9 +15,9 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// TestARegistryCannotSwapStrands asks a registry that gives each of two strands the id of the other. A vault
+// TestRegistryCannotSwapStrands asks a registry that gives each of two strands the id of the other. A vault
 // that accepts a strand by its id must not sign for the other one.
-func TestARegistryCannotSwapStrands(t *testing.T) {
+func TestRegistryCannotSwapStrands(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		to, err := url.Parse(address)
@@ -53,9 +53,9 @@ func TestARegistryCannotSwapStrands(t *testing.T) {
 	})
 }
 
-// TestAGrantedStrandIsKeptBeforeItIsSent loses the answer, and then the user deletes the outbox. The registry
+// TestGrantedStrandIsSavedBeforeItIsSent loses the answer, and then the user deletes the outbox. The registry
 // may have the strand. So the wallet must have its disclosure, which nobody can give back.
-func TestAGrantedStrandIsKeptBeforeItIsSent(t *testing.T) {
+func TestGrantedStrandIsSavedBeforeItIsSent(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "alice", "bob", "vault")

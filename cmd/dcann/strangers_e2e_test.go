@@ -52,9 +52,9 @@ func isolated(t *testing.T, hosts string) bool {
 	return true
 }
 
-// TestAddressesOfStrangers has programs reach an organisation's domain and a country of the root zone. Only a proxy leads
+// TestProxyAllReachesThirdParties has programs reach an organisation's domain and a country of the root zone. Only a proxy leads
 // to their public address, and it takes every tunnel to the test's own site.
-func TestAddressesOfStrangers(t *testing.T) {
+func TestProxyAllReachesThirdParties(t *testing.T) {
 	t.Parallel()
 	const public = "1.2.3.4" // no route leads there
 	if isolated(t, "127.0.0.1 localhost private.example\n"+public+" public.example auditor.example\n") {
@@ -62,8 +62,8 @@ func TestAddressesOfStrangers(t *testing.T) {
 	}
 }
 
-// TestStrangersWithoutDNS is TestAddressesOfStrangers on a machine where their names do not resolve.
-func TestStrangersWithoutDNS(t *testing.T) {
+// TestProxyByNameReachesThirdPartiesWithoutDNS is TestProxyAllReachesThirdParties on a machine where their names do not resolve.
+func TestProxyByNameReachesThirdPartiesWithoutDNS(t *testing.T) {
 	t.Parallel()
 	if isolated(t, "127.0.0.1 localhost private.example\n") {
 		reachStrangers(t, " --proxy-by-name", "public.example", "auditor.example")

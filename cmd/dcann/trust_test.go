@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
-// TestACertificateForAnotherName checks the advice for a certificate of another name: use another address,
+// TestCertificateNameMismatchAdvisesOtherAddress checks the advice for a certificate of another name: use another address,
 // not another authority.
-func TestACertificateForAnotherName(t *testing.T) {
+func TestCertificateNameMismatchAdvisesOtherAddress(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		server := newTLSServer(http.NotFoundHandler())
 		t.Cleanup(server.Close)

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-func TestWhatAKeyCanUndo(t *testing.T) {
+func TestUndoableOperations(t *testing.T) {
 	t.Parallel()
 	safe, middle, daily, thief := testkit.Key(), testkit.Key(), testkit.Key(), testkit.Key()
 	const historyStart = registry.Millis(1_795_000_000_000)

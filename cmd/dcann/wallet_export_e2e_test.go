@@ -12,7 +12,7 @@ import (
 )
 
 // The export has the real work factor of scrypt, which takes seconds.
-func TestAHolderTakesHerWalletAlong(t *testing.T) {
+func TestWalletExportAndImport(t *testing.T) {
 	virtually(t, func(t *testing.T) { exportsHerWallet(t, newKeyHolder(t)) })
 }
 

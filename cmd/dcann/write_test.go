@@ -43,7 +43,7 @@ func (p *person) readOnlyKey() string {
 	return key
 }
 
-func TestAWriteWithItsKeyInAReadOnlyDirectory(t *testing.T) {
+func TestWriteWithKeyInReadOnlyDirectory(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address)
@@ -70,7 +70,7 @@ func TestAWriteWithItsKeyInAReadOnlyDirectory(t *testing.T) {
 	})
 }
 
-func TestAGrantedStrandWithoutHome(t *testing.T) {
+func TestStrandAddWarnsWithoutWalletDirectory(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "alice", "vault")
@@ -91,7 +91,7 @@ func TestAGrantedStrandWithoutHome(t *testing.T) {
 	})
 }
 
-func TestAStrandOfSomebodyWhoIsNoProvider(t *testing.T) {
+func TestStrandAddWarnsOfUnknownProvider(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "alice")
@@ -107,7 +107,7 @@ func TestAStrandOfSomebodyWhoIsNoProvider(t *testing.T) {
 	})
 }
 
-func TestAnUpdateThatChangesNothing(t *testing.T) {
+func TestNoOpUpdateSucceedsWithWarning(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "alice", "phone", "vault")

@@ -15,10 +15,10 @@ import (
 	"github.com/dcann/dcann/internal/e2e/released"
 )
 
-// TestDescribed compares what the sources describe, and so covers what TestUse never sees: every route, parameter,
+// TestRoutesAndMetricsStayCompatible compares what the sources describe, and so covers what TestScriptOutputStaysCompatible never sees: every route, parameter,
 // answer and JSON member in the OpenAPI files, and the name of every metric. The tests of each server check that its
 // OpenAPI file is true.
-func TestDescribed(t *testing.T) {
+func TestRoutesAndMetricsStayCompatible(t *testing.T) {
 	t.Parallel()
 	if stored(t, "described", func(r released.Release) facts { return described(t, tree(t, r)) }) {
 		return

@@ -9,9 +9,9 @@ import (
 	"github.com/dcann/dcann/internal/e2e/released"
 )
 
-// TestProgram runs a program that uses the deprecated names: with the release that it was written against, and with
+// TestProgramForFirstReleaseStillWorks runs a program that uses the deprecated names: with the release that it was written against, and with
 // this tree. Each talks to its own node.
-func TestProgram(t *testing.T) {
+func TestProgramForFirstReleaseStillWorks(t *testing.T) {
 	const want = `before: true true true
 names: true true
 history: Vault active 1 shop true true

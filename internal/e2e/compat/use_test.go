@@ -26,7 +26,7 @@ import (
 // patience is how long one step may take, with all its tries.
 const patience = 2 * time.Minute
 
-// TestUse runs the scripts in testdata with this tree. Every step must succeed, and must show every JSON member and
+// TestScriptOutputStaysCompatible runs the scripts in testdata with this tree. Every step must succeed, and must show every JSON member and
 // metric that it showed with a release. A script has one step a line:
 //
 //	dcann ARGUMENTS             run a command with -o json
@@ -42,7 +42,7 @@ const patience = 2 * time.Minute
 //	since RELEASE               so do all releases before this one
 //
 // $ADDR_x is a free address of this machine, for any x, and $PORT_x its port. The registry of the commands is at $ADDR_REGISTRY.
-func TestUse(t *testing.T) {
+func TestScriptOutputStaysCompatible(t *testing.T) {
 	t.Parallel()
 	if stored(t, "use", func(r released.Release) facts { return use(t, binary(t, r), r.String()) }) {
 		return

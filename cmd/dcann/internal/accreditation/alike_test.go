@@ -29,7 +29,7 @@ func TestLookAlikes(t *testing.T) {
 	}
 }
 
-func TestAFloodHidesNoAccreditedName(t *testing.T) {
+func TestLookAlikeFloodHidesNoAccreditedName(t *testing.T) {
 	var all []*Entry
 	for i := range 100 {
 		all = append(all, &Entry{ID: registry.ID(fmt.Sprint(i)), Name: "Sparkase"})

@@ -33,7 +33,7 @@ func shown(t *testing.T, decisions ...Decision) string {
 	return outbound.Redact(strings.Join(f.Describe(), "\n"))
 }
 
-func TestTheSignerSeesWhatItSigns(t *testing.T) {
+func TestDescribeShowsWhatIsSigned(t *testing.T) {
 	renamed := applicationOf(t, "Buyer", 1)
 	renamed.accredited = applicationOf(t, "Seller", 1).Head.Record
 	active := applicationOf(t, "Shop", 1)
@@ -57,7 +57,7 @@ func TestTheSignerSeesWhatItSigns(t *testing.T) {
 	}
 }
 
-func TestUnprovedTextHidesNoApproval(t *testing.T) {
+func TestPaddedNotesCannotHideApproval(t *testing.T) {
 	for _, blank := range []string{" ", "\u00a0", "\u3000", "\u2800", "\u3164"} {
 		padded := strings.Repeat("x"+strings.Repeat(blank, 80)+"to be signed: another", 1000)
 		d := applicationOf(t, "Shop", 0).Decide(Approved, 0, []string{padded})

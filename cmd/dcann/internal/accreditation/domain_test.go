@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-func TestTheFileOfADomainAsPeopleSaveIt(t *testing.T) {
+func TestDomainFileAcceptsCommonEncodings(t *testing.T) {
 	t.Parallel()
 	const id = "did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da"
 	const other = "did:dcann:xz:bciqhs6ysfyjd6fpuwjar7isdx2haihysed552silqwajyvowcbtm53a"
@@ -42,7 +42,7 @@ func TestTheFileOfADomainAsPeopleSaveIt(t *testing.T) {
 	}
 }
 
-func TestADomainAtAPrivateAddress(t *testing.T) {
+func TestDomainAtPrivateAddressNeedsAllowPrivate(t *testing.T) {
 	t.Parallel()
 	id := registry.NewID("fr", registry.OpIDOf([32]byte{}))
 	site := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, id) }))
@@ -58,7 +58,7 @@ func TestADomainAtAPrivateAddress(t *testing.T) {
 	}
 }
 
-func TestTheContactOfADomain(t *testing.T) {
+func TestDomainFileContact(t *testing.T) {
 	id := registry.NewID("fr", registry.OpIDOf([32]byte{}))
 	for saved, want := range map[string]string{
 		"contact: a@b.example\nID":                     "a@b.example",

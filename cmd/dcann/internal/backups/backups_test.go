@@ -131,7 +131,7 @@ func TestRetention(t *testing.T) {
 	}
 }
 
-func TestWrongFlagsAskNoServer(t *testing.T) {
+func TestInvalidFlagsFailBeforeContactingServer(t *testing.T) {
 	secret := newIdentity(t).String()
 	for text, flags := range map[string][]string{
 		"needs --to or --dir":     {},

@@ -125,7 +125,7 @@ func (n *nights) backUp(m *machine, meanwhile func()) {
 	}
 }
 
-func TestNightsKeepLastGoodBackupOfEachHistory(t *testing.T) {
+func TestRetentionKeepsLastGoodBackupOfEachHistory(t *testing.T) {
 	for seed := range 6 {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			testkit.Virtual(t, func(t *testing.T) { playNights(t, seed) })
@@ -230,7 +230,7 @@ func TestEmptyBackupAdvisesRestoreInsteadOfRemoval(t *testing.T) {
 	}
 }
 
-func TestUnknownHistoryDisplacesNothing(t *testing.T) {
+func TestBackupOfUnknownHistoryPrunesNothing(t *testing.T) {
 	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir()}
 	m.mustBackUp(1)
 	said := m.mustBackUp(1)
@@ -239,7 +239,7 @@ func TestUnknownHistoryDisplacesNothing(t *testing.T) {
 	}
 }
 
-func TestBackupFromFutureSilencesNothing(t *testing.T) {
+func TestFutureDatedBackupWarnsAndSetsNoMetric(t *testing.T) {
 	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), history: ownHistory, offset: 400 * day}
 	m.mustBackUp(1)
 	if metric := lastbackup.Open(m.data).Seconds(); metric != 0 {

@@ -81,7 +81,7 @@ func TestLatencyQuantiles(t *testing.T) {
 	}
 }
 
-func TestBenchPick(t *testing.T) {
+func TestPickerFollowsZipfDistribution(t *testing.T) {
 	t.Parallel()
 	pick, err := newPicker(zipf, 50_000, 0)
 	if err != nil {

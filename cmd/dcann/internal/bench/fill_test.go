@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestAFillGoesOnOnlyInAFileOfIdentifiers(t *testing.T) {
+func TestFillResumesOnlyFromFileOfIdentifiers(t *testing.T) {
 	id, gap := string(testProvider)+"\n", strings.Repeat("\x00", lineLen)
 	for content, accepted := range map[string]bool{
 		"": true, id + id[:9]: true, gap + id: true,

@@ -34,7 +34,7 @@ func TestLongestTimeWithoutAWrite(t *testing.T) {
 
 // A write that one node refuses goes to the next node with the same bytes, and counts once. A failed read is
 // not repeated.
-func TestGapWritesGoOnElsewhere(t *testing.T) {
+func TestGapWritesFailOverToNextNode(t *testing.T) {
 	t.Parallel()
 	for duration := 50 * time.Millisecond; !gapWritesGoOnElsewhere(t, duration); duration *= 4 {
 		if duration > time.Minute {

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-func TestAMemberWaitsWhileOthersGetOn(t *testing.T) {
+func TestMemberRetriesWhileOthersMakeProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var m holders
 		began := time.Now()

@@ -28,7 +28,7 @@ func withheld(why registry.Withheld) func(*wire.Record) {
 	return func(r *wire.Record) { r.Strands[0].Endpoint, r.Strands[0].Withheld = nil, why }
 }
 
-func TestChanges(t *testing.T) {
+func TestCompareReportsChanges(t *testing.T) {
 	refused := func(kind registry.Kind) Facts { return Refused(&registry.Error{Kind: kind, Country: "xb"}) }
 	operation := func(r *wire.Record) { r.Seq, r.Head = 1, "i" }
 	moved := func(r *wire.Record) { r.Strands[0].Endpoint[0] = "https://b/" }
@@ -75,7 +75,7 @@ func TestChanges(t *testing.T) {
 	}
 }
 
-func TestAnOutageHasNoFacts(t *testing.T) {
+func TestOutageYieldsNoFacts(t *testing.T) {
 	for _, kind := range []registry.Kind{registry.Unavailable, registry.Stale, registry.Unverifiable, registry.Internal, registry.Quota} {
 		if facts := Refused(&registry.Error{Kind: kind}); facts != nil {
 			t.Errorf("%s: %v", kind, facts)
@@ -86,7 +86,7 @@ func TestAnOutageHasNoFacts(t *testing.T) {
 	}
 }
 
-func TestAChangeThatWasNotToldIsNotLost(t *testing.T) {
+func TestChangeIsReportedAgainAfterFailedDelivery(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "new", "state")
 	run := func(status string, failure error) (told string) {
 		s, err := Open(path)
@@ -109,7 +109,7 @@ func TestAChangeThatWasNotToldIsNotLost(t *testing.T) {
 	}
 }
 
-func TestAStateThatCannotBeUsed(t *testing.T) {
+func TestOpenRejectsLockedOrNewerState(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "state")
 	s, err := Open(path)
 	if err != nil {

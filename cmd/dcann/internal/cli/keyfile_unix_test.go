@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestOnlyRootSharesAKeyWithAGroup(t *testing.T) {
+func TestKeyFileMayBeGroupReadableOnlyIfRootOwnsIt(t *testing.T) {
 	for mode, want := range map[fs.FileMode][2]bool{
 		0o600: {false, false}, 0o440: {true, false}, 0o640: {true, false}, 0o660: {true, true}, 0o444: {true, true},
 	} {

@@ -23,7 +23,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
-func TestAReceiverThatKeepsFailingShowsAsAWarningAndAMetric(t *testing.T) {
+func TestFailingWebhookRaisesWarningAndMetric(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		w := gatetest.Public(t)
 		v, shop, alice := w.Vault(nil), w.Company(nil), w.Passport()

@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/shape"
 )
 
-func TestAliceGetsTheSamePurchasesWithAndWithoutNode(t *testing.T) {
+func TestImportGivesSamePurchasesWithAndWithoutNodeJS(t *testing.T) {
 	testkit.Tool(t, "node")
 	for name, path := range map[string]string{"importer": os.Getenv("PATH"), "without Node.js": t.TempDir()} {
 		t.Run(name, func(t *testing.T) {

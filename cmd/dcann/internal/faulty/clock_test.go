@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-func TestTheFileSetsTheClockWrong(t *testing.T) {
+func TestFileClockAppliesOffsetFromFile(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "clock")
 	c := &fileClock{path: file}

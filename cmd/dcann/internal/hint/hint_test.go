@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-func TestAHintFollowsItsFact(t *testing.T) {
+func TestAddInsertsEachHintAfterItsError(t *testing.T) {
 	missing := fact.NoGrant.Of(registry.Errorf(registry.NotFound, "no grant"))
 	nested := fact.BothLive.Of(fmt.Errorf("both live: %w", fact.NoLink.Of(errors.New("no link"))), "bciq")
 	err := Add(fmt.Errorf("%w (later)", Add(errors.Join(missing, nested, missing))))
@@ -106,7 +106,7 @@ func marking(n ast.Node) (name string, subjects []any) {
 }
 
 // A program of an earlier release may assert the type of a wallet's error.
-func TestAWalletsErrorKeepsItsType(t *testing.T) {
+func TestWalletErrorKeepsItsType(t *testing.T) {
 	proved := wallet.Proved{Bundle: &proof.Bundle{Record: new(proof.History)}}
 	proved.News.Erasure = true
 	err := (&wallet.Wallet{Say: t.Logf}).KeepKnown(proved)

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-func TestSlipsInAnswers(t *testing.T) {
+func TestCompareAnswerParsesTypedInput(t *testing.T) {
 	q := &compare.Questions{Edges: compare.Edges{-10, 0, 851, 2000}}
 	for typed, want := range map[string]string{
 		"850.50": "[1 1]", "850,99": "[1 1]", "1.234,50": "[2 2]", "2,000": "[3 3]", "-0.5": "[0 0]", "0.5..851.0": "[1 2]",
@@ -28,7 +28,7 @@ func TestSlipsInAnswers(t *testing.T) {
 	}
 }
 
-func TestSlipsInNamesOfOffers(t *testing.T) {
+func TestMistypedOfferNameGetsSuggestion(t *testing.T) {
 	o := offers.Listed{Offer: new(grant.Offer), Party: new(grant.Party)}
 	o.ID, o.Party.Record = "ebike", &registry.Record{Domain: "shop.example"}
 	for typed, near := range map[string]bool{"ebik@shop.example": true, "ebike@shop.exmple": true, "car@shop.example": false} {

@@ -22,7 +22,7 @@ import (
 )
 
 // A node opens, answers, writes and closes while nobody reads its log. Its metrics count the lost lines.
-func TestANodeDoesNotWaitForTheReaderOfItsLog(t *testing.T) {
+func TestNodeDoesNotBlockOnLogReader(t *testing.T) {
 	t.Parallel()
 	r := &logReader{reads: make(chan struct{})}
 	defer close(r.reads)

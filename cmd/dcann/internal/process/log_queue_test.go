@@ -30,7 +30,7 @@ func (r *logReader) Write(p []byte) (int, error) {
 
 func textHandler(w io.Writer) slog.Handler { return slog.NewTextHandler(w, nil) }
 
-func TestTheTableOfBudgetsSaysHowMuchLogWaits(t *testing.T) {
+func TestDesignDocStatesLogQueueSize(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("../../../../node/DESIGN.md")
 	if err != nil {
@@ -43,7 +43,7 @@ func TestTheTableOfBudgetsSaysHowMuchLogWaits(t *testing.T) {
 
 // While the reader blocks, the queue takes every line at once and keeps the newest. The log then says how
 // many are missing.
-func TestAStalledReaderLosesTheOldestLines(t *testing.T) {
+func TestLogQueueDropsOldestLinesWhileReaderStalls(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		r := &logReader{reads: make(chan struct{})}
@@ -76,7 +76,7 @@ func TestAStalledReaderLosesTheOldestLines(t *testing.T) {
 }
 
 // Lines that cannot be written are counted. The log reports them when the reader is back.
-func TestAReaderThatComesBackIsToldWhatIsMissing(t *testing.T) {
+func TestLogQueueReportsDroppedLinesWhenReaderReturns(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		r := &logReader{reads: make(chan struct{}), gone: true}
@@ -101,7 +101,7 @@ func TestAReaderThatComesBackIsToldWhatIsMissing(t *testing.T) {
 }
 
 // A blocked reader does not keep the process from ending.
-func TestTheLastWordsTakeALimitedTime(t *testing.T) {
+func TestLogQueueFlushTimesOut(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		r := &logReader{reads: make(chan struct{})}

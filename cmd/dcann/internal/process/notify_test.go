@@ -23,7 +23,7 @@ func (m *manager) Write(p []byte) (int, error) {
 
 // The watchdog gets no sign of life while a loop of the node is stuck, and gets them again once the loop goes
 // on.
-func TestTheWatchdogIsFedWhileTheNodeIsAlive(t *testing.T) {
+func TestWatchdogIsNotifiedOnlyWhileNodeIsAlive(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		m := &manager{said: map[string]int{}}
@@ -52,7 +52,7 @@ func TestTheWatchdogIsFedWhileTheNodeIsAlive(t *testing.T) {
 }
 
 // The service manager does not give up on a node that takes hours to open its data.
-func TestAStartTakesTheTimeThatItNeeds(t *testing.T) {
+func TestSlowStartExtendsServiceManagerTimeout(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		m := &manager{said: map[string]int{}}
@@ -66,7 +66,7 @@ func TestAStartTakesTheTimeThatItNeeds(t *testing.T) {
 }
 
 // A service manager that does not read its messages cannot block a node for ever.
-func TestAServiceManagerThatDoesNotListen(t *testing.T) {
+func TestNotifierDoesNotBlockOnServiceManager(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		node, manager := net.Pipe()

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestAUnitGivesAwayNoDirectoryOfOthers(t *testing.T) {
+func TestUnitClaimsOnlyItsOwnDirectories(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		needs      Needs

@@ -6,7 +6,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-func TestOnlyEvidenceOutlivesARestart(t *testing.T) {
+func TestCachePersistsOnlyEvidence(t *testing.T) {
 	disk := resolver.Dir(t.TempDir())
 	for _, shelf := range []resolver.Shelf{resolver.Answers, resolver.Counts, resolver.Homes, resolver.Evidence} {
 		c := newCache(disk)

@@ -43,7 +43,7 @@ func expectStatus(url string, want int) error {
 	return nil
 }
 
-func TestSlowOpeningKeepsSupervisorsWaiting(t *testing.T) {
+func TestSlowStartupExtendsTimeoutAndServesProbes(t *testing.T) {
 	t.Parallel()
 	check := func(err error) {
 		t.Helper()

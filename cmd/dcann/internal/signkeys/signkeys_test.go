@@ -35,7 +35,7 @@ func (h *keyHistory) update(c Change) error {
 	return err
 }
 
-func TestAHundredReplacements(t *testing.T) {
+func TestKeyringAfterHundredReplacements(t *testing.T) {
 	t.Parallel()
 	h := &keyHistory{t: t}
 	first := h.newKey()

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/audit"
 )
 
-func TestAnAuditorIsUnreadyOnlyForItsOwnFaults(t *testing.T) {
+func TestAuditorIsUnreadyOnlyForItsOwnFaults(t *testing.T) {
 	for _, c := range []struct {
 		failure error
 		ready   bool

@@ -27,7 +27,7 @@ func TestEpochOfARegistry(t *testing.T) {
 	}
 }
 
-func TestAnEndpointAtAPrivateAddressIsNoticed(t *testing.T) {
+func TestEndpointAtPrivateAddressIsDetected(t *testing.T) {
 	server := httptest.NewTLSServer(http.NotFoundHandler())
 	defer server.Close()
 	if !isGuarded(t.Context(), server.URL) {
