@@ -57,14 +57,14 @@ func (n *backedUpNode) backupArgs(flags ...string) []string {
 
 func (n *backedUpNode) backup(flags ...string) string {
 	n.t.Helper()
-	return n.must(n.backupArgs(flags...)...)
+	return n.mustRun(n.backupArgs(flags...)...)
 }
 
-// change creates a passport, and backs up the changes.
-func (n *backedUpNode) change() (saved backups.SavedChanges) {
+// writeAndBackUpChanges creates a passport, and backs up the changes.
+func (n *backedUpNode) writeAndBackUpChanges() (saved backups.SavedChanges) {
 	n.t.Helper()
 	time.Sleep(time.Second)
-	n.must("passport", "create", "--rotation", n.file("key"))
+	n.mustRun("passport", "create", "--rotation", n.file("key"))
 	n.check(json.Unmarshal([]byte(n.backup("--changes", "--keep", "1", "-o", "json")), &saved))
 	return saved
 }
@@ -73,7 +73,7 @@ func (n *backedUpNode) change() (saved backups.SavedChanges) {
 func (n *backedUpNode) stateHash(args ...string) string {
 	n.t.Helper()
 	var shown struct{ StateHash string }
-	n.check(json.Unmarshal([]byte(n.must(append(args, "-o", "json")...)), &shown))
+	n.check(json.Unmarshal([]byte(n.mustRun(append(args, "-o", "json")...)), &shown))
 	if shown.StateHash == "" {
 		n.t.Fatalf("dcann %s gives no state hash", args)
 	}
@@ -110,20 +110,20 @@ func (n *backedUpNode) forged(path string, content []byte) string {
 }
 
 func TestEncryptedChangesReplayFromEachKeptBackup(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		identity, err := age.GenerateX25519Identity()
 		n.check(err)
 		n.flags = append(n.flags, "--recipient", identity.Recipient().String())
 
-		var nights, days []string
+		var fullBackups, days []string
 		for range 3 {
-			n.must("passport", "create", "--rotation", n.file("key"))
-			nights = append(nights, n.backup("--keep", "2"))
-			days = append(days, n.change().File)
+			n.mustRun("passport", "create", "--rotation", n.file("key"))
+			fullBackups = append(fullBackups, n.backup("--keep", "2"))
+			days = append(days, n.writeAndBackUpChanges().File)
 		}
 
-		want := slices.Concat(days[1:], nights[1:])
+		want := slices.Concat(days[1:], fullBackups[1:])
 		if got, _ := filepath.Glob(n.backups + "/*"); !slices.Equal(got, want) {
 			t.Errorf("the directory has %q: expected %q", got, want)
 		}
@@ -134,26 +134,26 @@ func TestEncryptedChangesReplayFromEachKeptBackup(t *testing.T) {
 			t.Errorf("the node has recorded the time %.0f: expected %d", last, time.Now().Unix())
 		}
 
-		hash := n.stateHash("backup", "show", "--identity", n.saves("identity", identity.String()), days[2])
-		for _, night := range nights[1:] {
-			var said strings.Builder
-			args := n.restoreArgs("--identity", "-", "--changes", n.backups, night)
-			code := run(t.Context(), args, strings.NewReader(identity.String()), &said, &said, nil)
-			if code != cli.ExitOK || !strings.Contains(said.String(), hash) {
-				t.Errorf("from %s: exit code %d, %s: expected the hash %s", night, code, &said, hash)
+		hash := n.stateHash("backup", "show", "--identity", n.writeFile("identity", identity.String()), days[2])
+		for _, fullBackup := range fullBackups[1:] {
+			var output strings.Builder
+			args := n.restoreArgs("--identity", "-", "--changes", n.backups, fullBackup)
+			code := run(t.Context(), args, strings.NewReader(identity.String()), &output, &output, nil)
+			if code != cli.ExitOK || !strings.Contains(output.String(), hash) {
+				t.Errorf("from %s: exit code %d, %s: expected the hash %s", fullBackup, code, &output, hash)
 			}
 		}
 	})
 }
 
 func TestRestoreOfBrokenChangesAdvisesLastGoodTime(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
-		night := n.backup()
-		first := n.change().File
-		second := n.change().File
-		third := n.change().File
-		foreign := newBackedUpNode(t).change().File
+		fullBackup := n.backup()
+		first := n.writeAndBackUpChanges().File
+		second := n.writeAndBackUpChanges().File
+		third := n.writeAndBackUpChanges().File
+		foreign := newBackedUpNode(t).writeAndBackUpChanges().File
 
 		whole := n.read(second)
 		cut := n.forged(second, whole[:len(whole)-1])
@@ -169,11 +169,11 @@ func TestRestoreOfBrokenChangesAdvisesLastGoodTime(t *testing.T) {
 			"it was renamed":           {first, n.forged(second, n.read(third))},
 			"not continue this backup": {first, n.forged(second, append(body, sum[:]...)), third},
 		} {
-			args := n.restoreArgs("--changes", n.dirWith(files...), night)
-			code, _, said := n.types(t.Context(), args...)
-			advice := regexp.MustCompile(`add --until (\S+)`).FindStringSubmatch(said)
-			if code != cli.ExitRefused || !strings.Contains(said, cause) || advice == nil {
-				t.Errorf("exit code %d, %s: expected a refusal with %q and a time", code, said, cause)
+			args := n.restoreArgs("--changes", n.dirWith(files...), fullBackup)
+			code, _, output := n.run(t.Context(), args...)
+			advice := regexp.MustCompile(`add --until (\S+)`).FindStringSubmatch(output)
+			if code != cli.ExitRefused || !strings.Contains(output, cause) || advice == nil {
+				t.Errorf("exit code %d, %s: expected a refusal with %q and a time", code, output, cause)
 				continue
 			}
 			if got := n.stateHash(append(args, "--until", advice[1])...); got != want {
@@ -182,54 +182,54 @@ func TestRestoreOfBrokenChangesAdvisesLastGoodTime(t *testing.T) {
 		}
 
 		// One file of another directory overlaps all three, and makes up for the cut one.
-		n.backups = n.dirWith(night)
-		want = n.stateHash("backup", "show", n.change().File)
-		if got := n.stateHash(n.restoreArgs("--changes", n.dirWith(first, cut), "--changes", n.backups, night)...); got != want {
+		n.backups = n.dirWith(fullBackup)
+		want = n.stateHash("backup", "show", n.writeAndBackUpChanges().File)
+		if got := n.stateHash(n.restoreArgs("--changes", n.dirWith(first, cut), "--changes", n.backups, fullBackup)...); got != want {
 			t.Errorf("overlapping files give the hash %s: expected %s", got, want)
 		}
 	})
 }
 
 func TestRestoreUntilStopsWithinAFile(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
-		night := n.backup()
-		n.must("passport", "create", "--rotation", n.file("key"))
+		fullBackup := n.backup()
+		n.mustRun("passport", "create", "--rotation", n.file("key"))
 		time.Sleep(5 * time.Second)
-		n.must("backup", n.flags[0], n.flags[1], "--to", n.file("then"))
+		n.mustRun("backup", n.flags[0], n.flags[1], "--to", n.file("then"))
 		then := time.Now().In(time.FixedZone("", 2*60*60))
-		file := n.change().File
+		file := n.writeAndBackUpChanges().File
 
 		want := n.stateHash(n.restoreArgs(n.file("then"))...)
-		got := n.stateHash(n.restoreArgs("--changes", n.backups, "--until", then.Format("2006-01-02 15:04:05.000 -0700"), night)...)
+		got := n.stateHash(n.restoreArgs("--changes", n.backups, "--until", then.Format("2006-01-02 15:04:05.000 -0700"), fullBackup)...)
 		if got != want {
 			t.Errorf("got the hash %s: expected %s, of a backup at that time", got, want)
 		}
 
-		if _, _, said := n.types(t.Context(), n.restoreArgs(night)...); !strings.Contains(said, "again with --changes") {
-			t.Errorf("a restore without --changes says %s: expected a warning of the later changes", said)
+		if _, _, output := n.run(t.Context(), n.restoreArgs(fullBackup)...); !strings.Contains(output, "again with --changes") {
+			t.Errorf("a restore without --changes says %s: expected a warning of the later changes", output)
 		}
 
 		for want, args := range map[string][]string{
-			"take an earlier backup":      {"--changes", n.backups, "--until", "1999-01-01 12:00 UTC", night},
-			"a time and its zone":         {"--changes", n.backups, "--until", "2026-07-01 14:30", night},
-			"only with --changes":         {"--until", "2026-07-01T14:30:00Z", night},
-			"there is no file of changes": {"--changes", t.TempDir(), night},
+			"take an earlier backup":      {"--changes", n.backups, "--until", "1999-01-01 12:00 UTC", fullBackup},
+			"a time and its zone":         {"--changes", n.backups, "--until", "2026-07-01 14:30", fullBackup},
+			"only with --changes":         {"--until", "2026-07-01T14:30:00Z", fullBackup},
+			"there is no file of changes": {"--changes", t.TempDir(), fullBackup},
 			"this is a file of changes":   {file},
 		} {
-			if code, _, said := n.types(t.Context(), n.restoreArgs(args...)...); code == cli.ExitOK || !strings.Contains(said, want) {
-				t.Errorf("restore %s: exit code %d, %s: expected a failure with %q", args, code, said, want)
+			if code, _, output := n.run(t.Context(), n.restoreArgs(args...)...); code == cli.ExitOK || !strings.Contains(output, want) {
+				t.Errorf("restore %s: exit code %d, %s: expected a failure with %q", args, code, output, want)
 			}
 		}
 	})
 }
 
 func TestInterruptedReplayLeavesNothingAndCanBeRepeated(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
-		night := n.backup()
-		copies := n.dirWith(n.change().File)
-		second := n.change().File
+		fullBackup := n.backup()
+		copies := n.dirWith(n.writeAndBackUpChanges().File)
+		second := n.writeAndBackUpChanges().File
 
 		// The second file is a named pipe, so the interrupt comes when the first one has been applied.
 		pipe := filepath.Join(copies, filepath.Base(second))
@@ -244,11 +244,11 @@ func TestInterruptedReplayLeavesNothingAndCanBeRepeated(t *testing.T) {
 		}()
 
 		// n.types would sleep, and virtual time stands still while the pipe waits for its reader.
-		var said strings.Builder
-		args := n.restoreArgs("--changes", copies, night)
-		code := run(ctx, args, strings.NewReader(""), &said, &said, nil)
-		if code == cli.ExitOK || !strings.Contains(said.String(), "interrupted: nothing was restored") {
-			t.Fatalf("exit code %d, %s: expected an interrupted restore", code, &said)
+		var output strings.Builder
+		args := n.restoreArgs("--changes", copies, fullBackup)
+		code := run(ctx, args, strings.NewReader(""), &output, &output, nil)
+		if code == cli.ExitOK || !strings.Contains(output.String(), "interrupted: nothing was restored") {
+			t.Fatalf("exit code %d, %s: expected an interrupted restore", code, &output)
 		}
 		config := args[2]
 		n.check(filepath.Walk(filepath.Join(filepath.Dir(config), "data"), func(path string, info os.FileInfo, err error) error {
@@ -267,25 +267,25 @@ func TestInterruptedReplayLeavesNothingAndCanBeRepeated(t *testing.T) {
 }
 
 func TestBackupRefetchesDeletedChanges(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
-		night := n.backup()
-		deleted := n.change().File
-		n.change()
+		fullBackup := n.backup()
+		deleted := n.writeAndBackUpChanges().File
+		n.writeAndBackUpChanges()
 		n.check(os.Remove(deleted))
 
 		want := n.stateHash("backup", "show", n.backup("--changes"))
-		if got := n.stateHash(n.restoreArgs("--changes", n.backups, night)...); got != want {
+		if got := n.stateHash(n.restoreArgs("--changes", n.backups, fullBackup)...); got != want {
 			t.Errorf("got the hash %s: expected %s", got, want)
 		}
 	})
 }
 
 func TestGapInChangesMakesFewExtraBackupsAndPrunesNothing(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
-		night := n.backup()
-		last := n.change()
+		fullBackup := n.backup()
+		last := n.writeAndBackUpChanges()
 
 		// The node cannot continue a file that ends in another term.
 		breakChain := func() {
@@ -293,31 +293,31 @@ func TestGapInChangesMakesFewExtraBackupsAndPrunesNothing(t *testing.T) {
 		}
 		for range 3 {
 			breakChain()
-			last = n.change()
+			last = n.writeAndBackUpChanges()
 			if !strings.HasSuffix(last.Backup, ".extra.backup") || last.File == "" {
 				t.Fatalf("after a gap, the command wrote %+v: expected an extra backup, and a file that follows it", last)
 			}
-			last = n.change()
+			last = n.writeAndBackUpChanges()
 			if last.Backup != "" {
 				t.Fatalf("one gap has led to a second backup, %s", last.Backup)
 			}
 		}
 
 		breakChain()
-		code, _, said := n.types(t.Context(), n.backupArgs("--changes")...)
+		code, _, output := n.run(t.Context(), n.backupArgs("--changes")...)
 		for _, want := range []string{"no further one", "POST /scrub", "erase-within"} {
-			if code == cli.ExitOK || !strings.Contains(said, want) {
-				t.Errorf("the fourth gap: exit code %d, %s: expected a refusal with %q", code, said, want)
+			if code == cli.ExitOK || !strings.Contains(output, want) {
+				t.Errorf("the fourth gap: exit code %d, %s: expected a refusal with %q", code, output, want)
 			}
 		}
-		if _, _, said := n.types(t.Context(), n.restoreArgs("--changes", n.backups, night)...); !strings.Contains(said, "take a later backup") {
-			t.Errorf("the restore of the first backup says %s: expected that it finds the gap", said)
+		if _, _, output := n.run(t.Context(), n.restoreArgs("--changes", n.backups, fullBackup)...); !strings.Contains(output, "take a later backup") {
+			t.Errorf("the restore of the first backup says %s: expected that it finds the gap", output)
 		}
 
-		n.must("passport", "create", "--rotation", n.file("key"))
+		n.mustRun("passport", "create", "--rotation", n.file("key"))
 		time.Sleep(5 * time.Second)
-		night = n.backup("--keep", "1")
-		want := []string{n.backup("--changes"), night}
+		fullBackup = n.backup("--keep", "1")
+		want := []string{n.backup("--changes"), fullBackup}
 		if again := n.backup("--changes"); again != "" {
 			t.Errorf("without a change, the command wrote %s", again)
 		}

@@ -23,15 +23,15 @@ import (
 
 // TestEncryptedBackupsOfEachServer runs what a timer runs for three nights, and restores the last backup.
 func TestEncryptedBackupsOfEachServer(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		w := newFileWorld(t, t.TempDir())
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWriterFixture(t, t.TempDir())
 		for _, name := range []string{"wrongIdentity", "identity"} {
 			identity, err := age.GenerateX25519Identity()
 			w.check(err)
-			w.vars[name] = w.alice.saves(name, identity.String())
+			w.vars[name] = w.alice.writeFile(name, identity.String())
 			w.vars["recipient"] = identity.Recipient().String()
 		}
-		w.vars["settings"] = w.alice.saves("node.yaml", "data: restored-node\nadmin: off\n")
+		w.vars["settings"] = w.alice.writeFile("node.yaml", "data: restored-node\nadmin: off\n")
 
 		// All three share the directory, so each must leave the others' files alone.
 		var kept []string
@@ -41,15 +41,15 @@ func TestEncryptedBackupsOfEachServer(t *testing.T) {
 			{"node", "backup", "restore --config $settings", `registry-x\w-.+-\w+Z-\w{12}[\w-]*`},
 		} {
 			backup := server.backup + " --admin $" + server.name + "Admin --dir $dir --keep 2 --recipient $recipient --min-free "
-			w.refuses(cli.ExitRefused, "is too full", backup+"1000TiB")
+			w.expectExit(cli.ExitRefused, "is too full", backup+"1000TiB")
 			if last := w.lastBackup(server.name); last != 0 {
 				t.Errorf("the %s counts a failed backup, at %d", server.name, last)
 			}
 
-			w.must(backup + "0")
+			w.mustRun(backup + "0")
 			began := time.Now().Unix()
-			second := w.must(backup + "0")
-			newest := w.must(backup + "0")
+			second := w.mustRun(backup + "0")
+			newest := w.mustRun(backup + "0")
 			kept = append(kept, second, newest)
 
 			if !regexp.MustCompile(`/` + server.file + `\.backup\.age$`).MatchString(newest) {
@@ -58,12 +58,12 @@ func TestEncryptedBackupsOfEachServer(t *testing.T) {
 			if last := w.lastBackup(server.name); last < began {
 				t.Errorf("the last backup of the %s is of %d: expected %d or later", server.name, last, began)
 			}
-			w.restoresEncrypted(server.restore, newest)
+			w.checkEncryptedRestore(server.restore, newest)
 		}
 
-		w.vars["plain"] = w.alice.saves("plain", "not encrypted")
-		if _, said := w.try("backup show --identity $identity $plain"); !strings.Contains(said, "--identity was not tried") {
-			t.Errorf("an identity for a file that is not encrypted: %s: expected a warning", said)
+		w.vars["plain"] = w.alice.writeFile("plain", "not encrypted")
+		if _, output := w.try("backup show --identity $identity $plain"); !strings.Contains(output, "--identity was not tried") {
+			t.Errorf("an identity for a file that is not encrypted: %s: expected a warning", output)
 		}
 
 		if files, _ := filepath.Glob(w.vars["dir"] + "/*"); !slices.Equal(files, kept) {
@@ -75,29 +75,29 @@ func TestEncryptedBackupsOfEachServer(t *testing.T) {
 	})
 }
 
-func (w *fileWorld) restoresEncrypted(restore, path string) {
+func (w *writerFixture) checkEncryptedRestore(restore, path string) {
 	whole, err := os.ReadFile(path)
 	w.check(err)
 	w.vars["backup"] = path
-	w.vars["cut"] = w.alice.saves("cut", string(whole[:len(whole)-1]))
+	w.vars["cut"] = w.alice.writeFile("cut", string(whole[:len(whole)-1]))
 
 	for _, command := range []string{"backup show", restore + " --rehearse $fresh", restore} {
-		w.refuses(cli.ExitUsage, "is encrypted", command+" $backup")
-		w.refuses(cli.ExitRefused, "does not open this backup", command+" --identity $wrongIdentity $backup")
-		w.refuses(cli.ExitRefused, "damaged or cut off", command+" --identity $identity $cut")
-		w.must(command + " --identity $wrongIdentity --identity $identity $backup")
+		w.expectExit(cli.ExitUsage, "is encrypted", command+" $backup")
+		w.expectExit(cli.ExitRefused, "does not open this backup", command+" --identity $wrongIdentity $backup")
+		w.expectExit(cli.ExitRefused, "damaged or cut off", command+" --identity $identity $cut")
+		w.mustRun(command + " --identity $wrongIdentity --identity $identity $backup")
 	}
 }
 
-func (w *fileWorld) refuses(code int, text, line string) {
+func (w *writerFixture) expectExit(code int, text, line string) {
 	w.t.Helper()
-	if got, said := w.try(line); got != code || !strings.Contains(said, text) {
-		w.t.Errorf("dcann %s: exit code %d, %s: expected %d and %q", line, got, said, code, text)
+	if got, output := w.try(line); got != code || !strings.Contains(output, text) {
+		w.t.Errorf("dcann %s: exit code %d, %s: expected %d and %q", line, got, output, code, text)
 	}
 }
 
 // lastBackup returns the metric of a server.
-func (w *fileWorld) lastBackup(server string) int64 {
+func (w *writerFixture) lastBackup(server string) int64 {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return outbound.Dial(new(net.Dialer), ctx, "unix", filepath.Join(w.vars["sockets"], server))
 	}

@@ -13,25 +13,25 @@ import (
 
 // An old bundle stays good for five minutes. It must not hide an operation that the wallet has made or seen.
 func TestPassportCheckDetectsReplayedBundle(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		for _, wallet := range []string{"wallet", "thief"} {
 			p := newPerson(t, address, "a.pem", "b.pem")
-			id := p.must("passport", "create", "--rotation", p.file("a.pem"))
-			p.must("--retry", "2m", "passport", "check", id)
-			old := p.must("--retry", "2m", "prove", id)
+			id := p.mustRun("passport", "create", "--rotation", p.file("a.pem"))
+			p.mustRun("--retry", "2m", "passport", "check", id)
+			old := p.mustRun("--retry", "2m", "prove", id)
 			replaying := newServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 				w.Header().Set("Content-Type", wire.TypeJSON)
 				_, _ = w.Write([]byte(old))
 			}))
 			defer replaying.Close()
-			op := p.must("--wallet", p.file(wallet), "passport", "rotate", "--key", p.file("a.pem"), "--rotation", p.file("b.pem"), id)
+			op := p.mustRun("--wallet", p.file(wallet), "passport", "rotate", "--key", p.file("a.pem"), "--rotation", p.file("b.pem"), id)
 			if wallet == "thief" {
-				p.types(t.Context(), "--retry", "2m", "passport", "check", id)
+				p.run(t.Context(), "--retry", "2m", "passport", "check", id)
 			}
-			code, _, said := p.types(t.Context(), "--registry", replaying.URL, "passport", "check", id)
-			if code != cli.ExitRefused || !strings.Contains(said, op+"], which the registry has acknowledged or proved before") {
-				t.Errorf("%s: exit code %d: %s", wallet, code, said)
+			code, _, output := p.run(t.Context(), "--registry", replaying.URL, "passport", "check", id)
+			if code != cli.ExitRefused || !strings.Contains(output, op+"], which the registry has acknowledged or proved before") {
+				t.Errorf("%s: exit code %d: %s", wallet, code, output)
 			}
 		}
 	})
@@ -39,24 +39,24 @@ func TestPassportCheckDetectsReplayedBundle(t *testing.T) {
 
 // A provider that removes its key is told what that does, and so is the verifier.
 func TestAcceptanceLapsesWhenProviderRemovesKey(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
 		p := newPerson(t, address, "owner.pem", "old.pem", "new.pem")
-		vault := p.must("org", "create", "--rotation", p.file("owner.pem"), "--sign-key", p.file("old.pem"),
+		vault := p.mustRun("org", "create", "--rotation", p.file("owner.pem"), "--sign-key", p.file("old.pem"),
 			"--name", "Vault", "--role", "provider", "--endpoint", "https://vault.example/")
-		p.must("org", "status", "--accreditation-key", accreditation, "--status", "active", vault)
-		id := p.must("passport", "create", "--rotation", p.file("owner.pem"),
+		p.mustRun("org", "status", "--accreditation-key", accreditation, "--status", "active", vault)
+		id := p.mustRun("passport", "create", "--rotation", p.file("owner.pem"),
 			"--id", "p", "--provider", vault, "--path", "p", "--visibility", "public", "--class", "PurchasesAndSpendingHabit")
-		p.must("strand", "accept", "--key", p.file("old.pem"), "--id", "p", id)
-		_, _, said := p.types(t.Context(), "org", "update", "--key", p.file("owner.pem"), "--sign-key", "next="+p.file("new.pem"), "--remove", "sign-1", vault)
+		p.mustRun("strand", "accept", "--key", p.file("old.pem"), "--id", "p", id)
+		_, _, output := p.run(t.Context(), "org", "update", "--key", p.file("owner.pem"), "--sign-key", "next="+p.file("new.pem"), "--remove", "sign-1", vault)
 		verify := []string{"verify"}
 		for _, record := range []registry.ID{registry.ID(vault), registry.ID(id)} {
-			p.must("--retry", "2m", "passport", "check", string(record))
+			p.mustRun("--retry", "2m", "passport", "check", string(record))
 			file, _ := wallet.Dir(p.file("wallet")).ProofFiles(record)
 			verify = append(verify, file)
 		}
-		if out := p.must(verify...); !strings.Contains(said, "accept these strands again") || !strings.Contains(out, "given up the key") {
-			t.Errorf("%s\n%s", said, out)
+		if out := p.mustRun(verify...); !strings.Contains(output, "accept these strands again") || !strings.Contains(out, "given up the key") {
+			t.Errorf("%s\n%s", output, out)
 		}
 	})
 }

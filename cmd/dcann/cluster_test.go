@@ -22,20 +22,20 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// operate runs one command against a handler that stands in for the operator's address of a node.
-func operate(t *testing.T, handler http.Handler, args ...string) (code int, stdout, stderr string) {
+// runAgainstAdmin runs one command against a handler that stands in for the operator's address of a node.
+func runAgainstAdmin(t *testing.T, handler http.Handler, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	server := newServer(handler)
 	t.Cleanup(server.Close)
-	var out, said bytes.Buffer
+	var out, output bytes.Buffer
 	args = append(args, "--admin", strings.TrimPrefix(server.URL, "http://"))
-	code = run(t.Context(), args, strings.NewReader(""), &out, &said, nil)
-	return code, out.String(), said.String()
+	code = run(t.Context(), args, strings.NewReader(""), &out, &output, nil)
+	return code, out.String(), output.String()
 }
 
 // TestClusterUpgradeSendsHighestCommonVersion checks which level the command sends to the node.
 func TestClusterUpgradeSendsHighestCommonVersion(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		mux := http.NewServeMux()
 		mux.HandleFunc("GET /cluster", func(w http.ResponseWriter, _ *http.Request) {
 			_, _ = w.Write([]byte(`{"node":"n1","leader":"n1","level":1,"nodes":[{"name":"n1","leader":true,"maxLevel":2},{"name":"n2","maxLevel":2,"heardMillis":5}]}`))
@@ -47,7 +47,7 @@ func TestClusterUpgradeSendsHighestCommonVersion(t *testing.T) {
 			sent = body.String()
 			w.WriteHeader(http.StatusNoContent)
 		})
-		code, _, stderr := operate(t, mux, "cluster", "upgrade")
+		code, _, stderr := runAgainstAdmin(t, mux, "cluster", "upgrade")
 		if code != cli.ExitOK || sent != "2" || !strings.Contains(stderr, "the state has level 2, it was 1") {
 			t.Fatalf("exit code %d, sent level %q: %s", code, sent, stderr)
 		}
@@ -81,9 +81,9 @@ func TestClusterRemoveHonoursRetryFlag(t *testing.T) {
 		{"not asked to", []string{"cluster", "remove", "n3"}, "", cli.ExitUnavailable, 1},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			virtually(t, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
 				calls := 0
-				code, _, stderr := operate(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+				code, _, stderr := runAgainstAdmin(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 					switch calls++; {
 					case calls == 1:
 						refuse(w, registry.Unavailable)
@@ -113,7 +113,7 @@ func TestBackupOfBadResponseLeavesNoFile(t *testing.T) {
 		"nothing":               {0, 0, cli.ExitRefused},
 	} {
 		t.Run(name, func(t *testing.T) {
-			virtually(t, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
 				dir := t.TempDir()
 				handler := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 					w.Header().Set("Content-Length", strconv.Itoa(test.promised))
@@ -124,7 +124,7 @@ func TestBackupOfBadResponseLeavesNoFile(t *testing.T) {
 						panic(http.ErrAbortHandler)
 					}
 				})
-				code, stdout, stderr := operate(t, handler, "backup", "--to", filepath.Join(dir, "b"))
+				code, stdout, stderr := runAgainstAdmin(t, handler, "backup", "--to", filepath.Join(dir, "b"))
 				if code != test.code || stdout != "" {
 					t.Errorf("exit code %d: expected %d: %s%s", code, test.code, stdout, stderr)
 				}
@@ -140,7 +140,7 @@ func TestBackupOfBadResponseLeavesNoFile(t *testing.T) {
 // TestBackupRemovesAbandonedPartialFiles checks that a backup removes the unfinished files of killed backups. Each can be as large
 // as the registry.
 func TestBackupRemovesAbandonedPartialFiles(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		dir := t.TempDir()
 		file := func(name string) *os.File {
 			f, err := os.Create(filepath.Join(dir, name))
@@ -159,7 +159,7 @@ func TestBackupRemovesAbandonedPartialFiles(t *testing.T) {
 		if err := syscall.Flock(int(written.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 			t.Fatal(err)
 		}
-		code, _, stderr := operate(t, http.NotFoundHandler(), "backup", "--to", filepath.Join(dir, "c"))
+		code, _, stderr := runAgainstAdmin(t, http.NotFoundHandler(), "backup", "--to", filepath.Join(dir, "c"))
 		left, err := os.ReadDir(dir)
 		if err != nil || len(left) != 1 || left[0].Name() != filepath.Base(written.Name()) || !strings.Contains(stderr, "removed "+killed.Name()) {
 			t.Errorf("exit code %d, it leaves %v, %v: expected only what is still written: %s", code, left, err, stderr)
@@ -170,7 +170,7 @@ func TestBackupRemovesAbandonedPartialFiles(t *testing.T) {
 // TestBackupRejectsTruncatedArchive checks that a backup refuses an archive whose end is missing, even if its length is as
 // announced.
 func TestBackupRejectsTruncatedArchive(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		from := filepath.Join(t.TempDir(), "from")
 		if err := os.Mkdir(from, 0o700); err != nil {
 			t.Fatal(err)
@@ -190,7 +190,7 @@ func TestBackupRejectsTruncatedArchive(t *testing.T) {
 			dir := t.TempDir()
 			text := whole.Bytes()[:whole.Len()-cut]
 			handler := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(text) })
-			code, _, stderr := operate(t, handler, "backup", "--to", filepath.Join(dir, "b"))
+			code, _, stderr := runAgainstAdmin(t, handler, "backup", "--to", filepath.Join(dir, "b"))
 			left, err := os.ReadDir(dir)
 			if err != nil || code != want || (len(left) == 1) != (want == cli.ExitOK) {
 				t.Errorf("without %d bytes: exit code %d, %v, %v: expected exit code %d: %s", cut, code, left, err, want, stderr)
@@ -201,7 +201,7 @@ func TestBackupRejectsTruncatedArchive(t *testing.T) {
 
 // TestBackupInterrupted checks that an interrupted backup leaves no file.
 func TestBackupInterrupted(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		ctx, interrupt := context.WithCancel(t.Context())
 		handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Content-Length", "1000000")
@@ -259,7 +259,7 @@ func TestRestoreInterrupted(t *testing.T) {
 }
 
 func TestClusterStatusTimeoutAdvisesAnotherNode(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		stopped := newServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
 		defer stopped.Close()
 		expectOutput(t, nil, "cluster status --admin "+stopped.Listener.Addr().String(), cli.ExitUnavailable, "ask another node")

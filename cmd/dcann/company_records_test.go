@@ -9,39 +9,39 @@ import (
 )
 
 func TestCompanyAppendsAndFetchesRecords(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		alice, _ := m.alice(m.vault("First Vault"))
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		alice, _ := m.addHolder(m.addVault("First Vault"))
 		const tea = `{"id":"1","orderDate":"2026-03-14","seller":"Shop","name":"Tea","orderQuantity":1,"price":"4.50",` +
 			`"priceCurrency":"EUR"}`
-		alice.put("purchases/purchase/2026-02.amazon.ndjson", strings.Replace(tea, "-03-", "-02-", 1)+"\nno record\n")
-		shop, file, orders := m.office, m.office.file("alice.grant"), m.office.file("orders.ndjson")
-		link := shop.must(m.asks("--action", "read,append", "--shape", "purchase")...)
-		m.check(os.WriteFile(file, []byte(shop.must(m.fetch("grant", link, alice.must("grant", "approve", "--yes", link))...)), 0o600))
+		alice.upload("purchases/purchase/2026-02.amazon.ndjson", strings.Replace(tea, "-03-", "-02-", 1)+"\nno record\n")
+		shop, file, orders := m.orgAdmin, m.orgAdmin.file("alice.grant"), m.orgAdmin.file("orders.ndjson")
+		link := shop.mustRun(m.requestArgs("--action", "read,append", "--shape", "purchase")...)
+		m.check(os.WriteFile(file, []byte(shop.mustRun(m.fetchArgs("grant", link, alice.mustRun("grant", "approve", "--yes", link))...)), 0o600))
 
 		m.check(os.WriteFile(orders, []byte(tea+"\n\n{}\n"), 0o600))
-		shop.fails(cli.ExitUsage, "line 3", m.fetch("append", "--shape", "purchase", file, orders)...)
+		shop.expectExit(cli.ExitUsage, "line 3", m.fetchArgs("append", "--shape", "purchase", file, orders)...)
 		m.check(os.WriteFile(orders, []byte("\ufeff"+tea+"\r\n"), 0o600))
 		for range 2 {
-			shop.says(`^purchase/2026-03\.added-`, m.fetch("append", "--shape", "purchase", file, orders)...)
+			shop.expectStdoutMatches(`^purchase/2026-03\.added-`, m.fetchArgs("append", "--shape", "purchase", file, orders)...)
 		}
-		shop.fails(cli.ExitOK, "records: 2; bad lines skipped: 1; repeated lines skipped: 1", m.fetch("records", file, "purchase")...)
-		shop.says(`^\{"record":.*"signature":"valid","signer":"`+string(m.shop.ID)+`"\}$`,
-			m.fetch("records", "--from", "2026-03", file, "purchase")...)
-		shop.says("^\ufeffid,.*\n1,2026-02-14,.*,amazon,none,,$",
-			m.fetch("records", "--to", "2026-02", "-o", "csv", file, "purchase")...)
-		shop.says("^\ufeffid,.*dcann_reason$", m.fetch("records", "--to", "2020-01", "-o", "csv", file, "purchase")...)
-		shop.fails(cli.ExitUsage, "purchase", m.fetch("records", file, "purchases")...)
-		shop.fails(cli.ExitUsage, "such as 2026-03", m.fetch("records", "--from", "March", file, "purchase")...)
-		shop.fails(cli.ExitRefused, "outside-grant", m.fetch("records", file, "viewing")...)
+		shop.expectExit(cli.ExitOK, "records: 2; bad lines skipped: 1; repeated lines skipped: 1", m.fetchArgs("records", file, "purchase")...)
+		shop.expectStdoutMatches(`^\{"record":.*"signature":"valid","signer":"`+string(m.shop.ID)+`"\}$`,
+			m.fetchArgs("records", "--from", "2026-03", file, "purchase")...)
+		shop.expectStdoutMatches("^\ufeffid,.*\n1,2026-02-14,.*,amazon,none,,$",
+			m.fetchArgs("records", "--to", "2026-02", "-o", "csv", file, "purchase")...)
+		shop.expectStdoutMatches("^\ufeffid,.*dcann_reason$", m.fetchArgs("records", "--to", "2020-01", "-o", "csv", file, "purchase")...)
+		shop.expectExit(cli.ExitUsage, "purchase", m.fetchArgs("records", file, "purchases")...)
+		shop.expectExit(cli.ExitUsage, "such as 2026-03", m.fetchArgs("records", "--from", "March", file, "purchase")...)
+		shop.expectExit(cli.ExitRefused, "outside-grant", m.fetchArgs("records", file, "viewing")...)
 
-		link = shop.must(m.asks("--shape", "purchase", "--since", "2026-01")...)
-		alice.fails(cli.ExitOK, "  1 purchase since March 2026", "grant", "approve", "--yes", "--since", "2026-03", link)
-		link = shop.must(m.asks("--shape", "purchase", "--since", "2026-01")...)
-		take := m.fetch("grant", link, alice.must("grant", "approve", "--yes", "--since", "2026-03", link))
-		shop.fails(cli.ExitOK, "a later start month than you asked for: the grant covers records from 2026-03", take...)
-		m.check(os.WriteFile(file, []byte(shop.must(take...)), 0o600))
-		shop.fails(cli.ExitRefused, "outside-grant", m.fetch("records", "--from", "2026-02", "--to", "2026-02", file, "purchase")...)
-		shop.fails(cli.ExitOK, "earlier months are left out", m.fetch("records", "--from", "2026-02", file, "purchase")...)
+		link = shop.mustRun(m.requestArgs("--shape", "purchase", "--since", "2026-01")...)
+		alice.expectExit(cli.ExitOK, "  1 purchase since March 2026", "grant", "approve", "--yes", "--since", "2026-03", link)
+		link = shop.mustRun(m.requestArgs("--shape", "purchase", "--since", "2026-01")...)
+		take := m.fetchArgs("grant", link, alice.mustRun("grant", "approve", "--yes", "--since", "2026-03", link))
+		shop.expectExit(cli.ExitOK, "a later start month than you asked for: the grant covers records from 2026-03", take...)
+		m.check(os.WriteFile(file, []byte(shop.mustRun(take...)), 0o600))
+		shop.expectExit(cli.ExitRefused, "outside-grant", m.fetchArgs("records", "--from", "2026-02", "--to", "2026-02", file, "purchase")...)
+		shop.expectExit(cli.ExitOK, "earlier months are left out", m.fetchArgs("records", "--from", "2026-02", file, "purchase")...)
 	})
 }

@@ -15,62 +15,62 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// as returns a command line of the shop, with its key and its trust file.
-func (m *market) as(args ...string) []string {
-	trust := m.office.file("shop-trust.txt")
+// shopArgs returns a command line of the shop, with its key and its trust file.
+func (m *deployment) shopArgs(args ...string) []string {
+	trust := m.orgAdmin.file("shop-trust.txt")
 	if _, err := os.Stat(trust); err != nil {
-		m.check(os.WriteFile(trust, []byte(m.office.must("trust")+"\n"), 0o600))
+		m.check(os.WriteFile(trust, []byte(m.orgAdmin.mustRun("trust")+"\n"), 0o600))
 	}
-	return slices.Concat([]string{"--trust", trust, "--key", m.office.file("Corner Shop sign")}, args)
+	return slices.Concat([]string{"--trust", trust, "--key", m.orgAdmin.file("Corner Shop sign")}, args)
 }
 
-func (m *market) asks(flags ...string) []string {
-	return append([]string{"request"}, m.as(append([]string{"--purpose", "Marketing", "--class", purchases, "--life", "P90D",
+func (m *deployment) requestArgs(flags ...string) []string {
+	return append([]string{"request"}, m.shopArgs(append([]string{"--purpose", "Marketing", "--class", purchases, "--life", "P90D",
 		"--redirect-uri", "https://shop.example/back", string(m.shop.ID)}, flags...)...)...)
 }
 
-func (m *market) fetch(what string, args ...string) []string {
-	return append([]string{"fetch", what}, m.as(args...)...)
+func (m *deployment) fetchArgs(what string, args ...string) []string {
+	return append([]string{"fetch", what}, m.shopArgs(args...)...)
 }
 
 func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		first, second := m.vault("First Vault"), m.vault("Second Vault")
-		alice, _ := m.alice(first)
-		alice.put("purchases/a b#c?.txt", "socks")
-		shop, file, order := m.office, m.office.file("alice.grant"), m.office.file("order.json")
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		first, second := m.addVault("First Vault"), m.addVault("Second Vault")
+		alice, _ := m.addHolder(first)
+		alice.upload("purchases/a b#c?.txt", "socks")
+		shop, file, order := m.orgAdmin, m.orgAdmin.file("alice.grant"), m.orgAdmin.file("order.json")
 		m.check(os.WriteFile(order, []byte("hat"), 0o600))
 
-		link := shop.must(m.asks("--action", "read,append", "--pay", "2.50/EUR/P30D", "--retention", "P30D", "--frequency", "9/P1D",
+		link := shop.mustRun(m.requestArgs("--action", "read,append", "--pay", "2.50/EUR/P30D", "--retention", "P30D", "--frequency", "9/P1D",
 			"--terms", "https://shop.example/terms", "--terms-file", order, "--wallet-url", "https://wallet.example/")...)
-		shop.fails(cli.ExitRefused, "access-denied", m.fetch("grant", link, alice.must("grant", "deny", link))...)
-		answer := alice.must("grant", "approve", "--yes", link)
-		shop.fails(cli.ExitRefused, "wrong-answer", m.fetch("grant", shop.must(m.asks()...), answer)...)
-		text := shop.must(m.fetch("grant", link, answer)...)
+		shop.expectExit(cli.ExitRefused, "access-denied", m.fetchArgs("grant", link, alice.mustRun("grant", "deny", link))...)
+		answer := alice.mustRun("grant", "approve", "--yes", link)
+		shop.expectExit(cli.ExitRefused, "wrong-answer", m.fetchArgs("grant", shop.mustRun(m.requestArgs()...), answer)...)
+		text := shop.mustRun(m.fetchArgs("grant", link, answer)...)
 		if g, err := grant.Parse(text); err != nil || g.Consideration.Amount != "2.50" || g.Retention != 30 ||
 			g.Frequency.N != 9 || g.Terms == nil {
 			t.Fatalf("%+v, %v", g, err)
 		}
-		m.check(os.WriteFile(file, []byte(shop.must(m.fetch("grant", "-o", "json", link, answer)...)), 0o600))
-		shop.prints("shoes", m.fetch("get", file, "2026.json")...)
+		m.check(os.WriteFile(file, []byte(shop.mustRun(m.fetchArgs("grant", "-o", "json", link, answer)...)), 0o600))
+		shop.expectStdout("shoes", m.fetchArgs("get", file, "2026.json")...)
 		utf16 := "\xff\xfe" + strings.Join(strings.Split(text+"\r\n", ""), "\x00") + "\x00" // as PowerShell saves it
 		m.check(os.WriteFile(file, []byte(utf16), 0o600))
 
-		urls := strings.Fields(shop.must(m.fetch("ls", file)...))
+		urls := strings.Fields(shop.mustRun(m.fetchArgs("ls", file)...))
 		if len(urls) != 2 {
 			t.Fatalf("the files are %q", urls)
 		}
-		shop.prints("shoes", m.fetch("get", file, "2026.json")...)
-		shop.prints("socks", m.fetch("get", file, "a b#c?.txt")...)
-		shop.prints("socks", m.fetch("get", file, urls[1])...)
-		shop.fails(cli.ExitRefused, "not-found", m.fetch("get", file, "none.json")...)
-		shop.fails(cli.ExitRefused, "outside-grant", m.fetch("get", file, second.url+"s/x/2026.json")...)
-		alice.prints("hat", "vault", "get", "purchases/"+shop.must(m.fetch("append", file, order)...))
+		shop.expectStdout("shoes", m.fetchArgs("get", file, "2026.json")...)
+		shop.expectStdout("socks", m.fetchArgs("get", file, "a b#c?.txt")...)
+		shop.expectStdout("socks", m.fetchArgs("get", file, urls[1])...)
+		shop.expectExit(cli.ExitRefused, "not-found", m.fetchArgs("get", file, "none.json")...)
+		shop.expectExit(cli.ExitRefused, "outside-grant", m.fetchArgs("get", file, second.url+"s/x/2026.json")...)
+		alice.expectStdout("hat", "vault", "get", "purchases/"+shop.mustRun(m.fetchArgs("append", file, order)...))
 
 		r, err := http.NewRequest(http.MethodGet, urls[0], nil)
 		m.check(err)
-		r.Header.Set("Authorization", "Bearer "+shop.must(append([]string{"token"}, m.as(file)...)...))
+		r.Header.Set("Authorization", "Bearer "+shop.mustRun(append([]string{"token"}, m.shopArgs(file)...)...))
 		read, err := http.DefaultClient.Do(r)
 		m.check(err)
 		defer read.Body.Close()
@@ -78,18 +78,18 @@ func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 			t.Errorf("with the token: %s, %s", read.Status, content)
 		}
 
-		alice.must("strand", "move", "purchases", "--to", second.id, "--yes")
-		shop.prints("shoes", m.fetch("get", file, "2026.json")...)
-		first.disturb(silent) // the file has the successor now
-		shop.prints("shoes", m.fetch("get", file, "2026.json")...)
+		alice.mustRun("strand", "move", "purchases", "--to", second.id, "--yes")
+		shop.expectStdout("shoes", m.fetchArgs("get", file, "2026.json")...)
+		first.intercept(badGateway) // the file has the successor now
+		shop.expectStdout("shoes", m.fetchArgs("get", file, "2026.json")...)
 		if kept, _ := os.ReadFile(file); !bytes.HasPrefix(kept, []byte(text+"\n")) {
 			t.Errorf("the first grant is lost: %s", kept)
 		}
-		second.disturb(silent)
-		shop.fails(cli.ExitUnavailable, "unreachable", m.fetch("get", file, "2026.json")...)
-		second.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+		second.intercept(badGateway)
+		shop.expectExit(cli.ExitUnavailable, "unreachable", m.fetchArgs("get", file, "2026.json")...)
+		second.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			if !strings.HasSuffix(r.URL.Path, "2026.json") {
-				pass.ServeHTTP(w, r)
+				backend.ServeHTTP(w, r)
 				return
 			}
 			w.Header().Set(vault.HeaderGate, "1")
@@ -98,13 +98,13 @@ func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 			<-r.Context().Done()
 		})
 		// On a busy machine an earlier step may run out of time, with the same exit code.
-		shop.fails(cli.ExitUnavailable, "", m.fetch("get", "--timeout", "1s", file, "2026.json")...)
-		second.disturb(nil)
+		shop.expectExit(cli.ExitUnavailable, "", m.fetchArgs("get", "--timeout", "1s", file, "2026.json")...)
+		second.intercept(nil)
 
-		shop.must(m.fetch("give-up", file)...)
-		shop.fails(cli.ExitRefused, "revoked", m.fetch("get", file, "2026.json")...)
+		shop.mustRun(m.fetchArgs("give-up", file)...)
+		shop.expectExit(cli.ExitRefused, "revoked", m.fetchArgs("get", file, "2026.json")...)
 		var events []string
-		for line := range strings.Lines(shop.must(m.fetch("receipts", "-o", "json", file)...)) {
+		for line := range strings.Lines(shop.mustRun(m.fetchArgs("receipts", "-o", "json", file)...)) {
 			var r struct{ Event string }
 			m.check(json.Unmarshal([]byte(line), &r))
 			events = append(events, r.Event)
@@ -116,9 +116,9 @@ func TestCompanyRequestsReadsAndFollowsMove(t *testing.T) {
 }
 
 func TestCompanyCommandsRejectBadInput(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		shop := m.office
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		shop := m.orgAdmin
 		for text, flags := range map[string][]string{
 			`--life "3M": expected`:              {"--life", "3M"},
 			"expected P1D to P397D":              {"--life", "P398D"},
@@ -130,23 +130,23 @@ func TestCompanyCommandsRejectBadInput(t *testing.T) {
 			"expected 1s to 720h":                {"--valid", "721h"},
 			`--wallet-url "wallet.test"`:         {"--wallet-url", "wallet.test"},
 		} {
-			shop.fails(cli.ExitUsage, text, m.asks(flags...)...)
+			shop.expectExit(cli.ExitUsage, text, m.requestArgs(flags...)...)
 		}
-		shop.fails(cli.ExitRefused, "use-not-accredited", m.asks("--class", "Health")...)
-		shop.fails(cli.ExitRefused, "accredited domain", m.asks("--redirect-uri", "https://other.example/")...)
-		shop.fails(cli.ExitRefused, "is not a current sign key", m.asks("--key", shop.file("Corner Shop"))...)
+		shop.expectExit(cli.ExitRefused, "use-not-accredited", m.requestArgs("--class", "Health")...)
+		shop.expectExit(cli.ExitRefused, "accredited domain", m.requestArgs("--redirect-uri", "https://other.example/")...)
+		shop.expectExit(cli.ExitRefused, "is not a current sign key", m.requestArgs("--key", shop.file("Corner Shop"))...)
 
-		link := shop.must(m.asks()...)
-		shop.fails(cli.ExitUsage, "expected the whole URL", m.fetch("grant", link, "https://shop.example/back")...)
+		link := shop.mustRun(m.requestArgs()...)
+		shop.expectExit(cli.ExitUsage, "expected the whole URL", m.fetchArgs("grant", link, "https://shop.example/back")...)
 		for text, content := range map[string]string{"has no grant": "\n", "header.typ": link} {
 			m.check(os.WriteFile(shop.file("grant"), []byte(content), 0o600))
-			shop.fails(cli.ExitUsage, text, m.fetch("ls", shop.file("grant"))...)
+			shop.expectExit(cli.ExitUsage, text, m.fetchArgs("ls", shop.file("grant"))...)
 		}
 	})
 }
 
 func TestPrivateAddressErrorNamesAllowPrivateFlag(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		site := newTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the address was reached") }))
 		defer site.Close()
 		for command, hint := range map[string]bool{"fetch get": true, "token": true, "offer check": true, "bench members": false} {

@@ -18,8 +18,8 @@ import (
 func TestConnectorMovesToPostgres(t *testing.T) {
 	t.Parallel()
 	database := storagetest.Postgres(t)(t)
-	w := troubleWorld(t)
-	w.must("connector", "init", "--dir", w.file("c"), "--trust", w.file("trust.txt"), "--name", "Shop",
+	w := newServerFixture(t)
+	w.mustRun("connector", "init", "--dir", w.file("c"), "--trust", w.file("trust.txt"), "--name", "Shop",
 		"--url", "https://shop.example", "--redirect-uri", "https://shop.example/back")
 	config := " --config " + w.file("c/connector.yaml") + " "
 	// start returns the keys of ID tokens that a new connector publishes.
@@ -28,7 +28,7 @@ func TestConnectorMovesToPostgres(t *testing.T) {
 		connector := startCommand(t, nil, strings.Fields("connector"+config+"--api 127.0.0.1:0 --http "+address+" "+flags+
 			" --data "+w.file(name))...)
 		stop = func() { connector.Stop(os.Kill) }
-		testkit.Until(t, func() error { return expectAnswer("http://"+address+"/keys", `^200 .*"kid"`, 0) })
+		testkit.Until(t, func() error { return checkResponse("http://"+address+"/keys", `^200 .*"kid"`, 0) })
 		answer, err := http.Get("http://" + address + "/keys")
 		if err != nil {
 			t.Fatal(err)

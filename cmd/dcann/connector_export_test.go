@@ -23,8 +23,8 @@ import (
 
 const exportSecret = "the-secret-of-the-shop-application"
 
-// exportScene is a connector with one customer, who has one purchase.
-type exportScene struct {
+// exportFixture is a connector with one customer, who has one purchase.
+type exportFixture struct {
 	t          *testing.T
 	world      *gatetest.World
 	vault      *gatetest.Vault
@@ -33,7 +33,7 @@ type exportScene struct {
 	secretFile string
 }
 
-func newExportScene(t *testing.T, record string) *exportScene {
+func newExportFixture(t *testing.T, record string) *exportFixture {
 	w, dir, ctx := gatetest.New(t), t.TempDir(), t.Context()
 	v, shop, alice := w.Vault(nil), w.Company(nil), w.Passport()
 	path := alice.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
@@ -55,26 +55,26 @@ func newExportScene(t *testing.T, record string) *exportScene {
 
 	secretFile := filepath.Join(dir, "secret")
 	rogue.Must(0, os.WriteFile(secretFile, []byte("\ufeff"+exportSecret+"\r\n"), 0o600))
-	return &exportScene{t: t, world: w, vault: v, alice: alice.ID, api: api, secretFile: secretFile}
+	return &exportFixture{t: t, world: w, vault: v, alice: alice.ID, api: api, secretFile: secretFile}
 }
 
-func (s *exportScene) export(out string, code int, part string) {
+func (s *exportFixture) expectExport(out string, code int, part string) {
 	s.t.Helper()
 	runAt(s.t, s.world.Node, "connector", "export", "--api", s.api.Listener.Addr().String(), "--secret-file", s.secretFile,
-		"purchase", out).is(code, part)
+		"purchase", out).expect(code, part)
 }
 
 func TestConnectorExportReportsUnreachableCustomerAndResumes(t *testing.T) {
 	t.Parallel()
 	purchase, _ := shape.Find("purchase")
-	s := newExportScene(t, strings.Join(strings.Fields(string(purchase.Example())), " "))
+	s := newExportFixture(t, strings.Join(strings.Fields(string(purchase.Example())), " "))
 	out := filepath.Join(t.TempDir(), "all.CSV")
 
 	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
-	s.export(out, cli.ExitUnavailable, string(s.alice)+"  unreachable")
+	s.expectExport(out, cli.ExitUnavailable, string(s.alice)+"  unreachable")
 	s.vault.Serve(s.vault.Gate)
-	s.export(out, cli.ExitOK, "not read: 0; records added: 1")
-	s.export(out, cli.ExitUsage, "exists")
+	s.expectExport(out, cli.ExitOK, "not read: 0; records added: 1")
+	s.expectExport(out, cli.ExitUsage, "exists")
 	text := string(rogue.Must(os.ReadFile(out)))
 	if strings.Count(text, "\n") != 2 || !strings.Contains(text, "\n"+string(s.alice)+",") {
 		t.Errorf("got %q", text)

@@ -11,8 +11,8 @@ import (
 )
 
 func TestConnectorInit(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		w := troubleWorld(t)
+	inVirtualTime(t, func(t *testing.T) {
+		w := newServerFixture(t)
 		env := []string{"DCANN_REGISTRY=" + w.registry, "DCANN_TRUST=" + w.file("trust.txt"), "DCANN_WALLET=" + w.file("wallet"),
 			"DCANN_PROOF_WAIT=0", "DCANN_RETRY=1m"}
 		again, file := "connector init --dir "+w.file("c"), w.file("c/connector.yaml")
@@ -29,7 +29,7 @@ func TestConnectorInit(t *testing.T) {
 			expectOutput(t, env, first+" "+flags, cli.ExitUsage, complaint)
 		}
 		expectOutput(t, env, again, cli.ExitUsage, "does not exist yet")
-		if listed := w.must("org", "list", "--role", "recipient"); strings.Contains(listed, "Shop") {
+		if listed := w.mustRun("org", "list", "--role", "recipient"); strings.Contains(listed, "Shop") {
 			t.Fatalf("wrong settings have registered a company: %s", listed)
 		}
 
@@ -42,7 +42,7 @@ func TestConnectorInit(t *testing.T) {
 		}
 		good := string(saved)
 		id := regexp.MustCompile(`did:\S+`).FindString(good)
-		w.must("org", "status", "--accreditation-key", w.accreditation, "--status", "active", id)
+		w.mustRun("org", "status", "--accreditation-key", w.accreditation, "--status", "active", id)
 		expectOutput(t, env, first, cli.ExitOK, "was not changed", id+" is active$", "has accredited")
 		expectOutput(t, nil, "config check "+file, cli.ExitOK, "good for a connector$")
 

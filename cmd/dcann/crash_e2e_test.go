@@ -21,15 +21,15 @@ func TestNodeKilledUnderLoadKeepsAcknowledgedWrites(t *testing.T) {
 	var mu sync.Mutex
 	var acks []acknowledged
 	for round := range rounds {
-		node := start(t, data)
-		node.verify(acks)
+		node := startNode(t, data)
+		node.expectOperations(acks)
 		// The node is killed at a random acknowledgement, while other writes are on their way.
 		before, limit := len(acks), 40+rand.IntN(200)
 		var work sync.WaitGroup
 		for range writers {
 			work.Go(func() {
 				for {
-					err := write(t.Context(), node.client, 3, func(a acknowledged) {
+					err := writePassport(t.Context(), node.client, 3, func(a acknowledged) {
 						mu.Lock()
 						defer mu.Unlock()
 						if acks = append(acks, a); len(acks) == before+limit {
@@ -48,12 +48,12 @@ func TestNodeKilledUnderLoadKeepsAcknowledgedWrites(t *testing.T) {
 			t.Fatalf("round %d: %d operations acknowledged before the writers gave up: expected %d", round, n, limit)
 		}
 	}
-	last := start(t, data)
-	last.verify(acks)
+	last := startNode(t, data)
+	last.expectOperations(acks)
 	t.Logf("%d operations acknowledged in %d lives", len(acks), rounds)
 	// A requested stop is clean, and loses nothing either.
 	if code := last.stop(syscall.SIGTERM); code != cli.ExitOK {
 		t.Fatalf("exit code %d after SIGTERM", code)
 	}
-	start(t, data).verify(acks)
+	startNode(t, data).expectOperations(acks)
 }

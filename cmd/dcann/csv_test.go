@@ -29,8 +29,8 @@ func TestCSVOutputEscapesFormulas(t *testing.T) {
 	t.Parallel()
 	written := make(chan csvOutputs, 3)
 	t.Run("write", func(t *testing.T) {
-		t.Run("market", func(t *testing.T) { virtually(t, func(t *testing.T) { written <- marketCSV(t) }) })
-		t.Run("gate", func(t *testing.T) { virtually(t, func(t *testing.T) { written <- gateCSV(t) }) })
+		t.Run("market", func(t *testing.T) { inVirtualTime(t, func(t *testing.T) { written <- deploymentCSV(t) }) })
+		t.Run("gate", func(t *testing.T) { inVirtualTime(t, func(t *testing.T) { written <- gateCSV(t) }) })
 		t.Run("connector", func(t *testing.T) { written <- connectorCSV(t) })
 	})
 	close(written)
@@ -65,7 +65,7 @@ func requireNoFormula(t *testing.T, writer, text string) {
 }
 
 func csvCommands() (names []string) {
-	for _, c := range documented() {
+	for _, c := range documentedCommands() {
 		if c.Annotations[cli.PrintsCSV] != "" || strings.Contains(c.Long, " is CSV") {
 			names = append(names, c.CommandPath())
 		}
@@ -102,62 +102,62 @@ func csvPages(t *testing.T) (names []string) {
 	return names
 }
 
-func marketCSV(t *testing.T) csvOutputs {
-	m := newMarket(t)
-	v := m.vault("Vault")
-	alice, id := m.alice(v)
-	alice.put("purchases/purchase/2026-03.own.ndjson", formulaPurchase)
+func deploymentCSV(t *testing.T) csvOutputs {
+	m := newDeployment(t)
+	v := m.addVault("Vault")
+	alice, id := m.addHolder(v)
+	alice.upload("purchases/purchase/2026-03.own.ndjson", formulaPurchase)
 
 	outputs := csvOutputs{}
 	write := func(p *person, command string, args ...string) {
-		_, stdout, stderr := p.types(t.Context(), slices.Concat(strings.Fields(command), args, []string{"-o", "csv"})...)
+		_, stdout, stderr := p.run(t.Context(), slices.Concat(strings.Fields(command), args, []string{"-o", "csv"})...)
 		t.Logf("dcann %s: %s", command, stderr)
 		outputs["dcann "+command] = stdout
 	}
 
-	link := m.office.must(m.asks("--shape", "purchase")...)
-	given := m.office.must(m.fetch("grant", link, alice.must("grant", "approve", "--yes", link))...)
-	write(m.office, "fetch records", m.as(m.office.saves("alice.grant", given), "purchase")...)
+	link := m.orgAdmin.mustRun(m.requestArgs("--shape", "purchase")...)
+	given := m.orgAdmin.mustRun(m.fetchArgs("grant", link, alice.mustRun("grant", "approve", "--yes", link))...)
+	write(m.orgAdmin, "fetch records", m.shopArgs(m.orgAdmin.writeFile("alice.grant", given), "purchase")...)
 
-	list := m.office.saves("list.csv", "passport;name\n"+id+`;"`+formulaText+",=2+2\"\n")
-	write(m.office, "resolve", list)
+	list := m.orgAdmin.writeFile("list.csv", "passport;name\n"+id+`;"`+formulaText+",=2+2\"\n")
+	write(m.orgAdmin, "resolve", list)
 	for _, command := range []string{"strand accept", "strand withdraw"} {
-		write(m.office, command, "--key", m.office.file("Vault sign"), "--provider", v.id, "--id", "other", list)
+		write(m.orgAdmin, command, "--key", m.orgAdmin.file("Vault sign"), "--provider", v.id, "--id", "other", list)
 	}
 
 	// Of the active organisations, only this one has a domain for "org recheck" to ask.
 	domain := localDomain(t, http.NotFound)
 	company := []string{"--role", "recipient", "--domain", domain, "--use", "Marketing:" + purchases}
-	m.office.must("org", "status", "--accreditation-key", m.accreditation, "--status", "suspended", string(m.shop.ID))
-	m.shop = m.organisation("Shop;@2+2;", company...)
-	alice.must("grant", "approve", "--yes", m.request(func(a *grant.Ask, _ *grant.Signer) { a.RedirectURI = "http://" + domain + "/" }))
+	m.orgAdmin.mustRun("org", "status", "--accreditation-key", m.accreditation, "--status", "suspended", string(m.shop.ID))
+	m.shop = m.addOrganisation("Shop;@2+2;", company...)
+	alice.mustRun("grant", "approve", "--yes", m.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.RedirectURI = "http://" + domain + "/" }))
 	write(alice, "owed")
-	write(m.office, "org recheck")
+	write(m.orgAdmin, "org recheck")
 
-	m.office.must(append([]string{"org", "create", "--rotation", m.office.file("Vault"), "--name", "Firm;=2+2;"}, company...)...)
-	write(m.office, "org queue")
-	desk, _ := startDesk(t, m.address, m.office.file("desk"), freeAddress(t))
+	m.orgAdmin.mustRun(append([]string{"org", "create", "--rotation", m.orgAdmin.file("Vault"), "--name", "Firm;=2+2;"}, company...)...)
+	write(m.orgAdmin, "org queue")
+	desk, _ := startDesk(t, m.address, m.orgAdmin.file("desk"), freeAddress(t))
 	outputs["cmd/dcann/internal/desk/list.go"] = browse(t, desk+"queue.csv", nil, http.StatusOK, "")
 	return outputs
 }
 
 func gateCSV(t *testing.T) csvOutputs {
-	s := newGateScene(t, "")
+	s := newGateFixture(t, "")
 	s.start("--invitations")
-	code, _, _ := strings.Cut(s.says(cli.ExitOK, "", "invite", "--label", formulaName), "\n")
-	s.settle(code)
+	code, _, _ := strings.Cut(s.expectGate(cli.ExitOK, "", "invite", "--label", formulaName), "\n")
+	s.onboardAlice(code)
 
 	return csvOutputs{
-		"dcann gate invitation list": s.says(cli.ExitOK, "", "invitation", "list", "-o", "csv"),
-		"dcann gate customer list":   s.says(cli.ExitOK, "", "customer", "list", "-o", "csv"),
-		"dcann gate customer show":   s.says(cli.ExitOK, "", "customer", "show", "-o", "csv", string(s.alice)),
+		"dcann gate invitation list": s.expectGate(cli.ExitOK, "", "invitation", "list", "-o", "csv"),
+		"dcann gate customer list":   s.expectGate(cli.ExitOK, "", "customer", "list", "-o", "csv"),
+		"dcann gate customer show":   s.expectGate(cli.ExitOK, "", "customer", "show", "-o", "csv", string(s.alice)),
 	}
 }
 
 func connectorCSV(t *testing.T) csvOutputs {
-	s := newExportScene(t, formulaPurchase)
+	s := newExportFixture(t, formulaPurchase)
 	out := filepath.Join(t.TempDir(), "all.csv")
-	s.export(out, cli.ExitOK, "records added: 1")
+	s.expectExport(out, cli.ExitOK, "records added: 1")
 	records := s.api.URL + "/v1/customers/" + string(s.alice) + "/records/purchase?format=csv"
 
 	return csvOutputs{

@@ -28,9 +28,9 @@ func TestNodeRefusesToStartWithTooFewDescriptors(t *testing.T) {
 // connection and write no file. It refused all writes, and claimed that the disk was full.
 func TestIdleClientsDoNotExhaustDescriptors(t *testing.T) {
 	t.Parallel()
-	node := startBy(t, []string{"sh", "-c", `ulimit -n 512 && exec dcann "$@"`, "sh"}, t.TempDir())
+	node := startNodeWith(t, []string{"sh", "-c", `ulimit -n 512 && exec dcann "$@"`, "sh"}, t.TempDir())
 	for i := range 700 {
-		client := http.Client{Transport: &http.Transport{}, Timeout: patience} // each keeps its connection
+		client := http.Client{Transport: &http.Transport{}, Timeout: waitTimeout} // each keeps its connection
 		defer client.CloseIdleConnections()
 		res, err := client.Get(node.client.Base() + "/livez")
 		if err != nil {
@@ -41,11 +41,11 @@ func TestIdleClientsDoNotExhaustDescriptors(t *testing.T) {
 	}
 	var acks []acknowledged
 	for range 20 {
-		if err := write(t.Context(), node.client, 3, func(a acknowledged) { acks = append(acks, a) }); err != nil {
+		if err := writePassport(t.Context(), node.client, 3, func(a acknowledged) { acks = append(acks, a) }); err != nil {
 			t.Fatal(err)
 		}
 	}
-	node.verify(acks)
+	node.expectOperations(acks)
 	if code := node.stop(syscall.SIGTERM); code != 0 || strings.Contains(node.Log(), "too many open files") {
 		t.Errorf("exit code %d\n%s", code, node.Log())
 	}

@@ -28,7 +28,7 @@ import (
 func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 	t.Parallel()
 	testkit.NeedRoot(t)
-	p := troubleWorld(t)
+	p := newServerFixture(t)
 	const (
 		noSpace        = `exit 3: .*(disk.* full|make space)`
 		readOnly       = `exit 1: .*read-only file system`
@@ -63,23 +63,23 @@ func TestFullReadOnlyOrCorruptDataDirectory(t *testing.T) {
 			case "witness", "auditor":
 				program.cosign()
 			case "resolve": // so that it has something new to keep
-				p.must("passport", "rotate", "--key", p.file("vault.pem"), "--rotation", p.file("sign.pem"), p.alice)
+				p.mustRun("passport", "rotate", "--key", p.file("vault.pem"), "--rotation", p.file("sign.pem"), p.alice)
 			}
 			filler := fillDisk(t, disk, 0)
 			if c.fills != "" {
 				program.expect(c.fills)
-				program.must(os.Remove(filler))
+				program.check(os.Remove(filler))
 				program.expect(`200 ok(, but no witness.*)?$`)
 			}
 			program.stop()
 			fillDisk(t, disk, 0)
 			program.start().expect(c.startsFull).stop()
-			program.must(os.Remove(filler))
-			program.must(unix.Mount("", disk, "", unix.MS_REMOUNT|unix.MS_RDONLY, ""))
+			program.check(os.Remove(filler))
+			program.check(unix.Mount("", disk, "", unix.MS_REMOUNT|unix.MS_RDONLY, ""))
 			program.start().expect(c.readOnly).stop()
-			program.must(unix.Mount("", disk, "", unix.MS_REMOUNT, ""))
+			program.check(unix.Mount("", disk, "", unix.MS_REMOUNT, ""))
 			program.start().expect(`200 ok|exit 0`).stop() // nothing of that has done harm
-			program.must(overwriteAll(program.data))
+			program.check(overwriteAll(program.data))
 			program.start().expect(c.isDamaged).stop()
 		})
 	}
@@ -98,21 +98,21 @@ func overwriteAll(dir string) error {
 // program is a command of the real binary that can be started again.
 type program struct {
 	*testing.T
-	world         troubled
+	fixture       serverFixture
 	args          []string
 	data, address string
 
-	last *proc.Process
+	process *proc.Process
 }
 
-func (w troubled) program(t *testing.T, command, data string) *program {
-	p := &program{T: t, world: w, data: data, address: testkit.Address(t)}
+func (w serverFixture) program(t *testing.T, command, data string) *program {
+	p := &program{T: t, fixture: w, data: data, address: testkit.Address(t)}
 	values := strings.NewReplacer("DATA", data, "ADDRESS", p.address, "VAULT", w.vault, "ALICE", w.alice, "REGISTRY", w.registry)
 	p.args = strings.Fields(values.Replace(command))
 	return p
 }
 
-func (p *program) must(err error) {
+func (p *program) check(err error) {
 	p.Helper()
 	if err != nil {
 		p.Fatal(err)
@@ -122,18 +122,18 @@ func (p *program) must(err error) {
 func (p *program) start() *program {
 	p.Helper()
 	cmd := exec.Command("dcann", p.args...)
-	cmd.Dir, cmd.Env = p.world.dir, []string{"DCANN_REGISTRY=" + p.world.registry}
-	p.last = proc.Start(p.T, cmd)
+	cmd.Dir, cmd.Env = p.fixture.dir, []string{"DCANN_REGISTRY=" + p.fixture.registry}
+	p.process = proc.Start(p.T, cmd)
 	return p
 }
 
 // stop expects that SIGTERM ends the program, whatever its disk is like.
 func (p *program) stop() {
 	p.Helper()
-	p.last.Signal(syscall.SIGTERM)
+	p.process.Signal(syscall.SIGTERM)
 	select {
-	case <-p.last.Done():
-	case <-time.After(patience):
+	case <-p.process.Done():
+	case <-time.After(waitTimeout):
 		p.Fatal("SIGTERM does not end it")
 	}
 }
@@ -142,14 +142,14 @@ func (p *program) stop() {
 func (p *program) expect(outcome string) *program {
 	p.Helper()
 	want, got := regexp.MustCompile(`(?s)^(`+strings.ReplaceAll(outcome, "DATA", regexp.QuoteMeta(p.data))+")"), ""
-	err := testkit.Poll(p.Context(), patience, func() error {
+	err := testkit.Poll(p.Context(), waitTimeout, func() error {
 		select {
-		case <-p.last.Done():
-			if got = fmt.Sprintf("exit %d: %s", p.last.Wait(), p.last.Log()); !want.MatchString(got) {
+		case <-p.process.Done():
+			if got = fmt.Sprintf("exit %d: %s", p.process.Wait(), p.process.Log()); !want.MatchString(got) {
 				p.Errorf("%s: expected %s", got, outcome)
 			}
 		default:
-			if got = ask(http.MethodGet, "http://"+p.address+"/readyz", ""); !want.MatchString(got) {
+			if got = fetchStatusAndBody(http.MethodGet, "http://"+p.address+"/readyz", ""); !want.MatchString(got) {
 				return fmt.Errorf("/readyz says %s: expected %s", got, outcome)
 			}
 		}
@@ -164,16 +164,16 @@ func (p *program) expect(outcome string) *program {
 // cosign has a witness store the registry's checkpoint.
 func (p *program) cosign() {
 	p.Helper()
-	checkpoint := strings.TrimPrefix(ask(http.MethodGet, p.world.registry+"/checkpoint", ""), "200 ")
-	if got := ask(http.MethodPost, "http://"+p.address+"/add-checkpoint", "old 0\n\n"+checkpoint+"\n"); !strings.HasPrefix(got, "200 ") {
+	checkpoint := strings.TrimPrefix(fetchStatusAndBody(http.MethodGet, p.fixture.registry+"/checkpoint", ""), "200 ")
+	if got := fetchStatusAndBody(http.MethodPost, "http://"+p.address+"/add-checkpoint", "old 0\n\n"+checkpoint+"\n"); !strings.HasPrefix(got, "200 ") {
 		p.Fatal(got)
 	}
 }
 
-// ask returns the status and the text of an answer, or an error's text.
-func ask(method, url, body string) string {
+// fetchStatusAndBody returns the status and the text of an answer, or an error's text.
+func fetchStatusAndBody(method, url, body string) string {
 	req, _ := http.NewRequest(method, url, strings.NewReader(body))
-	res, err := (&http.Client{Timeout: patience}).Do(req)
+	res, err := (&http.Client{Timeout: waitTimeout}).Do(req)
 	if err != nil {
 		return err.Error()
 	}

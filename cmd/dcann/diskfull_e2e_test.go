@@ -71,12 +71,12 @@ func TestFullDisk(t *testing.T) {
 	const minFree = 16 << 20
 	dir := smallDisk(t, 96)
 	data := filepath.Join(dir, "d")
-	node := start(t, data, "--min-free", fmt.Sprint(minFree))
+	node := startNode(t, data, "--min-free", fmt.Sprint(minFree))
 	var acks []acknowledged
 	ack := func(a acknowledged) { acks = append(acks, a) }
-	writes := func(node *process, n int) error {
+	writes := func(node *nodeProcess, n int) error {
 		for range n {
-			if err := write(t.Context(), node.client, 3, ack); err != nil {
+			if err := writePassport(t.Context(), node.client, 3, ack); err != nil {
 				return err
 			}
 		}
@@ -87,17 +87,17 @@ func TestFullDisk(t *testing.T) {
 	}
 
 	filler := fillDisk(t, dir, minFree/2)
-	refusal := refused(t, func() error { return writes(node, 1) })
+	refusal := awaitRefusal(t, func() error { return writes(node, 1) })
 	if !errors.Is(refusal, registry.Unavailable) || !strings.Contains(refusal.Error(), "nearly full") {
 		t.Fatalf("got %v: expected unavailable, and why", refusal)
 	}
 	expectUnavailable(t, node)
-	node.verify(acks)
+	node.expectOperations(acks)
 
 	// Other programs take the last byte, and the node is killed. It cannot start then, and says why. With a
 	// little space it answers again, but still refuses writes.
 	fillDisk(t, dir, 0)
-	node.verify(acks)
+	node.expectOperations(acks)
 	node.stop(syscall.SIGKILL)
 	var stderr strings.Builder
 	args := []string{"serve", "--dev", "--data", data, "--http", "127.0.0.1:0", "--min-free", fmt.Sprint(minFree)}
@@ -108,8 +108,8 @@ func TestFullDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	fillDisk(t, dir, minFree*3/4)
-	node = start(t, data, "--min-free", fmt.Sprint(minFree))
-	node.verify(acks)
+	node = startNode(t, data, "--min-free", fmt.Sprint(minFree))
+	node.expectOperations(acks)
 	if err := writes(node, 1); !errors.Is(err, registry.Unavailable) {
 		t.Fatalf("got %v: expected unavailable", err)
 	}
@@ -121,13 +121,13 @@ func TestFullDisk(t *testing.T) {
 	if err := writes(node, 20); err != nil {
 		t.Fatalf("after the disk had space again: %v", err)
 	}
-	node.verify(acks)
+	node.expectOperations(acks)
 	node.stop(syscall.SIGKILL)
-	start(t, data).verify(acks)
+	startNode(t, data).expectOperations(acks)
 }
 
-// refused repeats try until it fails, because a node checks its disk only from time to time.
-func refused(t *testing.T, try func() error) (err error) {
+// awaitRefusal repeats try until it fails, because a node checks its disk only from time to time.
+func awaitRefusal(t *testing.T, try func() error) (err error) {
 	t.Helper()
 	testkit.Eventually(t, "the node notices its full disk", func() bool { err = try(); return err != nil })
 	return err
@@ -135,7 +135,7 @@ func refused(t *testing.T, try func() error) (err error) {
 
 // expectUnavailable expects 503 with Retry-After for a write. /readyz must still answer 200, because reads
 // work.
-func expectUnavailable(t *testing.T, node *process) {
+func expectUnavailable(t *testing.T, node *nodeProcess) {
 	t.Helper()
 	key := testkit.Key()
 	op, err := registry.Content{Act: registry.Create, Country: "xz", Iat: time.Now().Unix(), Record: passportOf(key)}.Sign(key)
@@ -158,7 +158,7 @@ func expectUnavailable(t *testing.T, node *process) {
 	if ready.StatusCode != http.StatusOK {
 		t.Errorf("/readyz is answered %s: expected 200, since reads are answered", ready.Status)
 	}
-	if said, _ := io.ReadAll(ready.Body); !strings.Contains(string(said), "disk is nearly full") {
-		t.Errorf("/readyz says %q: expected a warning of the disk", said)
+	if output, _ := io.ReadAll(ready.Body); !strings.Contains(string(output), "disk is nearly full") {
+		t.Errorf("/readyz says %q: expected a warning of the disk", output)
 	}
 }

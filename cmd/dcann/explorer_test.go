@@ -10,20 +10,20 @@ import (
 )
 
 func TestExplorerShowsKeysProvidersAndHistory(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		p := registerProvider(t)
-		p.must("org", "status", "--accreditation-key", p.accreditation, "--status", "active", p.id)
-		p.run("org update DID --key ./owner.pem --replace ./new.pem").is(cli.ExitOK)
-		p.run("org update DID --key ./owner.pem --stolen sign-2").is(cli.ExitOK)
-		impostor := p.must("org", "create", "--rotation", p.file("new.pem"), "--name", "Vault Impostor",
+		p.mustRun("org", "status", "--accreditation-key", p.accreditation, "--status", "active", p.id)
+		p.runLine("org update DID --key ./owner.pem --replace ./new.pem").expect(cli.ExitOK)
+		p.runLine("org update DID --key ./owner.pem --stolen sign-2").expect(cli.ExitOK)
+		impostor := p.mustRun("org", "create", "--rotation", p.file("new.pem"), "--name", "Vault Impostor",
 			"--role", "provider", "--endpoint", "https://impostor.example/")
 
-		passport := p.must("passport", "create", "--rotation", p.file("owner.pem"), "--grant-key", p.file("old.pem"))
+		passport := p.mustRun("passport", "create", "--rotation", p.file("owner.pem"), "--grant-key", p.file("old.pem"))
 		add := "strand add --key ./owner.pem --class Interest " + passport
-		p.run(add + " --id recipes --path r --visibility public --provider DID").is(cli.ExitOK)
-		p.run(add + " --id films --path f --visibility public --provider " + impostor).is(cli.ExitOK)
-		p.run(add + " --id diary --path d --visibility granted --provider DID").is(cli.ExitOK)
-		p.must("prove", passport) // waits until the log has all of that
+		p.runLine(add + " --id recipes --path r --visibility public --provider DID").expect(cli.ExitOK)
+		p.runLine(add + " --id films --path f --visibility public --provider " + impostor).expect(cli.ExitOK)
+		p.runLine(add + " --id diary --path d --visibility granted --provider DID").expect(cli.ExitOK)
+		p.mustRun("prove", passport) // waits until the log has all of that
 
 		for query, want := range map[string][]string{
 			passport: {"<b>grant-1</b>", "signs grants", "<bdi>Vault</bdi>", "<code>" + impostor, "!Impostor",
@@ -32,10 +32,10 @@ func TestExplorerShowsKeysProvidersAndHistory(t *testing.T) {
 			p.id + "&before=2": {"key sign-1 retired", "!Operation 2", "Newest operations"},
 			"+vau":             {"<bdi>Vault</bdi>", "!Impostor"},
 		} {
-			answer := rogue.Must(http.Get(p.line.URL + "/explorer/record?id=" + query))
+			answer := rogue.Must(http.Get(p.registryProxy.URL + "/explorer/record?id=" + query))
 			page := string(rogue.Must(io.ReadAll(answer.Body)))
 			answer.Body.Close()
-			commandResult{t, answer.StatusCode, page, ""}.is(http.StatusOK, want...)
+			commandResult{t, answer.StatusCode, page, ""}.expect(http.StatusOK, want...)
 		}
 	})
 }

@@ -38,7 +38,7 @@ func TestGlobalFlags(t *testing.T) {
 	if len(flagOfField) != len(cli.SharedFlags()) {
 		t.Fatalf("flagOfField lacks one of %q", cli.SharedFlags())
 	}
-	commands, g := documented(), loadCallGraph(t)
+	commands, g := documentedCommands(), loadCallGraph(t)
 	for _, c := range commands {
 		for _, d := range g.describing(c) {
 			d.builds = d.returnsCommand

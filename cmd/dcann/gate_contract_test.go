@@ -43,10 +43,10 @@ func gateTemplate(path string) string {
 // TestGateContract gets every successful answer that the OpenAPI file has from a real gate. The scene compares
 // the answers of all tests with the file.
 func TestGateContract(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		s := newGateScene(t, "")
+	inVirtualTime(t, func(t *testing.T) {
+		s := newGateFixture(t, "")
 		s.start()
-		ctx, c := t.Context(), s.settle("")
+		ctx, c := t.Context(), s.onboardAlice("")
 		text, err := os.ReadFile(gateOpenAPI)
 		if _, served := s.get(s, gateIssuer+"dcann/openapi.yaml"); err != nil || served != string(text) {
 			t.Errorf("the gate serves another file: %v", err)
@@ -56,8 +56,8 @@ func TestGateContract(t *testing.T) {
 		if status, _ := s.get(s, gateIssuer+s.path+"/a.txt"); status != http.StatusUnauthorized {
 			t.Errorf("status %d without a token", status)
 		}
-		name := c.mustGive()
-		c.shopGets(name, "")
+		name := c.mustDepositGrant()
+		c.expectShopRead(name, "")
 		token, err := c.Token(ctx)
 		s.check(err)
 		for header, value := range map[string]string{"Range": "bytes=1-2", "If-None-Match": "*"} {
@@ -67,7 +67,7 @@ func TestGateContract(t *testing.T) {
 			s.check(err)
 			answer.Body.Close()
 		}
-		_, err = c.under(name).Append(ctx, s.path, vault.Upload{Body: strings.NewReader("x"), Size: 1})
+		_, err = c.shopSession(name).Append(ctx, s.path, vault.Upload{Body: strings.NewReader("x"), Size: 1})
 		s.check(errors.Join(err, c.put("a.txt", "again"), c.put("b/c.txt", "c"), c.Delete(ctx, s.path, "a.txt")))
 		deleted, err := c.Deleted(ctx)
 		s.check(err)
@@ -82,7 +82,7 @@ func TestGateContract(t *testing.T) {
 		s.check(c.confirm(name))
 		_, err = c.Revoke(ctx, name)
 		s.check(err)
-		c.shopGets(name, grant.Revoked)
+		c.expectShopRead(name, grant.Revoked)
 		for _, err := range c.Receipts(ctx, "") {
 			s.check(err)
 		}
@@ -96,13 +96,13 @@ func TestGateContract(t *testing.T) {
 
 // confirm deposits a grant again.
 func (c *gateClient) confirm(name grant.Name) error {
-	all, err := c.Holder(c.scene.t.Context())
+	all, err := c.Holder(c.fixture.t.Context())
 	if err != nil {
 		return err
 	}
 	g, err := grant.Parse(all.Grants[slices.IndexFunc(all.Grants, func(h vault.Held) bool { return h.Name == name })].Grant)
 	if err == nil {
-		_, err = c.Deposit(c.scene.t.Context(), g)
+		_, err = c.Deposit(c.fixture.t.Context(), g)
 	}
 	return err
 }

@@ -24,8 +24,8 @@ import (
 type gateRound struct {
 	file, content         string
 	grant                 grant.Name
-	stored, given, read   bool
-	revoking, revokedDone bool
+	stored, granted, read bool
+	revoking, revoked     bool
 }
 
 // round makes the steps of one round, up to the first that fails.
@@ -35,35 +35,35 @@ func (c *gateClient) round(file string, size int) (r gateRound, err error) {
 		return r, err
 	}
 	r.stored = true
-	if r.grant, err = c.give(); err != nil {
+	if r.grant, err = c.depositGrant(); err != nil {
 		return r, err
 	}
-	r.given = true
-	text, err := c.content(c.under(r.grant), file)
+	r.granted = true
+	text, err := c.readFile(c.shopSession(r.grant), file)
 	r.read = text != ""
 	if err != nil || size%2 == 0 {
 		return r, err
 	}
 	r.revoking = true
-	_, err = c.Revoke(c.scene.t.Context(), r.grant)
-	r.revokedDone = err == nil
+	_, err = c.Revoke(c.fixture.t.Context(), r.grant)
+	r.revoked = err == nil
 	return r, err
 }
 
 // verify expects all that was acknowledged, a receipt for each byte that has left, and no part of a file.
 func (c *gateClient) verify(rounds []gateRound) {
-	t := c.scene.t
+	t := c.fixture.t
 	t.Helper()
 	status, events, seq := map[grant.Name]string{}, map[string]bool{}, map[grant.Name]uint64{}
 	held, err := c.Holder(t.Context())
-	c.scene.check(err)
+	c.fixture.check(err)
 	for _, g := range held.Grants {
 		status[g.Name] = g.Status
 	}
 	for line, err := range c.Receipts(t.Context(), "") {
-		c.scene.check(err)
+		c.fixture.check(err)
 		receipt, err := grant.ParseReceipt(line.Receipt)
-		c.scene.check(err)
+		c.fixture.check(err)
 		if receipt.Seq != seq[receipt.Grant] {
 			t.Errorf("receipt %d of %s: expected %d", receipt.Seq, receipt.Grant, seq[receipt.Grant])
 		}
@@ -72,16 +72,16 @@ func (c *gateClient) verify(rounds []gateRound) {
 	}
 	for _, r := range rounds {
 		has := func(e grant.Event) bool { return events[string(r.grant)+string(e)] }
-		if text, err := c.content(c.Session, r.file); text != r.content && (r.stored || !errors.Is(err, vault.NotFound)) {
+		if text, err := c.readFile(c.Session, r.file); text != r.content && (r.stored || !errors.Is(err, vault.NotFound)) {
 			t.Errorf("file %s, acknowledged: %v, has %d of %d bytes: %v", r.file, r.stored, len(text), len(r.content), err)
 		}
-		if r.given && (!has(grant.EventGranted) || !r.revoking && status[r.grant] != vault.Live) {
+		if r.granted && (!has(grant.EventGranted) || !r.revoking && status[r.grant] != vault.Live) {
 			t.Errorf("the grant for %s was acknowledged, and is %q, or has no receipt", r.file, status[r.grant])
 		}
 		if r.read && !has(grant.EventRead) {
 			t.Errorf("bytes of %s have left without a receipt", r.file)
 		}
-		if r.revokedDone && (status[r.grant] != string(grant.Revoked) || !has(grant.EventRevoked)) {
+		if r.revoked && (status[r.grant] != string(grant.Revoked) || !has(grant.EventRevoked)) {
 			t.Errorf("the revocation for %s was acknowledged, and the grant is %q, or has no receipt", r.file, status[r.grant])
 		}
 	}
@@ -91,10 +91,10 @@ func (c *gateClient) verify(rounds []gateRound) {
 // a backup from before all that: the file of revocations must have every revocation, too.
 func TestGateSurvivesKills(t *testing.T) {
 	t.Parallel()
-	s := newGateScene(t, "")
+	s := newGateFixture(t, "")
 	s.start()
-	c, random := s.settle(""), rand.New(rand.NewPCG(1, 2))
-	s.says(0, "verified", "backup", "--to", s.file("backup"))
+	c, random := s.onboardAlice(""), rand.New(rand.NewPCG(1, 2))
+	s.expectGate(0, "verified", "backup", "--to", s.file("backup"))
 	var mu sync.Mutex
 	var rounds []gateRound
 	for kill := range 8 {
@@ -134,11 +134,11 @@ func TestGateSurvivesKills(t *testing.T) {
 
 	s.stop(syscall.SIGKILL)
 	s.check(os.RemoveAll(s.file("data")))
-	s.says(0, "restored", "restore", s.file("backup"))
+	s.expectGate(0, "restored", "restore", s.file("backup"))
 	revocations, err := os.ReadFile(s.file("revocations"))
 	s.check(err)
 	for _, r := range rounds {
-		if r.revokedDone && !strings.Contains(string(revocations), string(r.grant)) {
+		if r.revoked && !strings.Contains(string(revocations), string(r.grant)) {
 			t.Errorf("the file of revocations lacks the one for %s", r.file)
 		}
 	}
@@ -148,10 +148,10 @@ func TestGateSurvivesKills(t *testing.T) {
 func TestGateOnAFullDisk(t *testing.T) {
 	t.Parallel()
 	disk := smallDisk(t, 64)
-	s := newGateScene(t, filepath.Join(disk, "d"))
+	s := newGateFixture(t, filepath.Join(disk, "d"))
 	flags := []string{"--min-free", "16MiB", "--revocations", filepath.Join(disk, "revocations"), "--refresh", "5m"}
 	s.start(flags...)
-	c := s.settle("")
+	c := s.onboardAlice("")
 	var rounds []gateRound
 	round := func(size int) error {
 		r, err := c.round(fmt.Sprint("file-", len(rounds)), size)
@@ -162,7 +162,7 @@ func TestGateOnAFullDisk(t *testing.T) {
 		s.check(round(1000)) // these grants stay live
 	}
 	unread := func() (r gateRound) {
-		return gateRound{file: "a.txt", content: "hello", stored: true, grant: c.mustGive(), given: true}
+		return gateRound{file: "a.txt", content: "hello", stored: true, grant: c.mustDepositGrant(), granted: true}
 	}
 	var fresh []gateRound
 	for range 40 {
@@ -181,8 +181,8 @@ func TestGateOnAFullDisk(t *testing.T) {
 		}
 		return nil
 	})
-	name := c.mustGive()
-	c.shopGets(name, "")
+	name := c.mustDepositGrant()
+	c.expectShopRead(name, "")
 	_, err := c.Revoke(t.Context(), name)
 	s.check(err)
 
@@ -190,9 +190,9 @@ func TestGateOnAFullDisk(t *testing.T) {
 	filler, refused := fillDisk(t, disk, 0), 0
 	for i := range fresh {
 		r := &fresh[i]
-		text, unreadable := c.content(c.under(r.grant), r.file)
+		text, unreadable := c.readFile(c.shopSession(r.grant), r.file)
 		_, err := c.Revoke(t.Context(), r.grant)
-		r.read, r.revoking, r.revokedDone = text != "", true, err == nil
+		r.read, r.revoking, r.revoked = text != "", true, err == nil
 		if unreadable != nil || err != nil {
 			refused++
 		}

@@ -32,53 +32,53 @@ import (
 func TestGateMigratesToPostgres(t *testing.T) {
 	t.Parallel()
 	store := storagetest.Postgres(t)(t)
-	s := newGateScene(t, "")
+	s := newGateFixture(t, "")
 	s.start()
-	c, backup := s.settle(""), s.file("backup")
-	kept, revoked := c.mustGive(), c.mustGive()
+	c, backup := s.onboardAlice(""), s.file("backup")
+	kept, revoked := c.mustDepositGrant(), c.mustDepositGrant()
 	s.stop(syscall.SIGTERM)
 	s.start("--read-only")
-	s.says(cli.ExitOK, "verified", "backup", "--without-files", "--to", backup)
+	s.expectGate(cli.ExitOK, "verified", "backup", "--without-files", "--to", backup)
 	if err := c.put("b.txt", "lost"); !errors.Is(err, vault.Unavailable) {
 		t.Errorf("a write to a read-only gate: %v", err)
 	}
 	_, err := c.Revoke(t.Context(), revoked)
 	s.check(err)
 	s.stop(syscall.SIGTERM)
-	s.says(cli.ExitUsage, "needs the gate's journal", "restore", "--migrate", "--store", store, "--revocations", s.file("new"), backup)
-	s.says(cli.ExitOK, "later revocations replayed: 1", "restore", "--migrate", "--store", store, backup)
+	s.expectGate(cli.ExitUsage, "needs the gate's journal", "restore", "--migrate", "--store", store, "--revocations", s.file("new"), backup)
+	s.expectGate(cli.ExitOK, "later revocations replayed: 1", "restore", "--migrate", "--store", store, backup)
 	s.start("--store", store)
-	s.says(cli.ExitOK, "newest format", "upgrade")
+	s.expectGate(cli.ExitOK, "newest format", "upgrade")
 	s.check(os.Remove(s.dataFile("gate.db")))
-	c.shopGets(kept, "")
-	c.shopGets(revoked, grant.Revoked)
+	c.expectShopRead(kept, "")
+	c.expectShopRead(revoked, grant.Revoked)
 }
 
 // TestGateUnderAServiceManager runs a gate with the environment that its unit gives it.
 func TestGateUnderAServiceManager(t *testing.T) {
 	t.Parallel()
-	s := newGateScene(t, "")
+	s := newGateFixture(t, "")
 	dir, err := os.MkdirTemp("", "dcann-notify-") // the path of a socket must be short
 	s.check(err)
 	defer os.RemoveAll(dir)
 	manager, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: filepath.Join(dir, "s")})
 	s.check(err)
 	defer manager.Close()
-	s.check(manager.SetReadDeadline(time.Now().Add(patience)))
-	hear := func(want string) {
-		for said, buf := "", make([]byte, 4096); !strings.Contains(said, want); {
+	s.check(manager.SetReadDeadline(time.Now().Add(waitTimeout)))
+	awaitMessage := func(want string) {
+		for output, buf := "", make([]byte, 4096); !strings.Contains(output, want); {
 			n, err := manager.Read(buf)
 			s.check(err)
-			said = string(buf[:n])
+			output = string(buf[:n])
 		}
 	}
 	s.env = []string{"NOTIFY_SOCKET=" + manager.LocalAddr().String(), "WATCHDOG_USEC=3000000"}
 	s.start()
-	hear("READY=1")
-	hear("WATCHDOG=1")
-	gate := s.lives[0].(*proc.Process)
+	awaitMessage("READY=1")
+	awaitMessage("WATCHDOG=1")
+	gate := s.processes[0].(*proc.Process)
 	gate.Signal(syscall.SIGHUP)
-	c := s.settle("")
+	c := s.onboardAlice("")
 
 	monitor := s.ready.Load().Monitor
 	if status, text := s.get(&s.transport, monitor+"/readyz"); status != http.StatusOK || text != "ok\n" {
@@ -112,7 +112,7 @@ func TestGateUnderAServiceManager(t *testing.T) {
 	_, err = sender.Write(make([]byte, 1<<20))
 	s.check(err)
 	gate.Signal(syscall.SIGTERM)
-	hear("STOPPING=1")
+	awaitMessage("STOPPING=1")
 	_, err = sender.Write(make([]byte, 1<<20))
 	s.check(errors.Join(err, sender.Close(), <-stored))
 	if code := gate.Wait(); code != cli.ExitOK {
@@ -123,7 +123,7 @@ func TestGateUnderAServiceManager(t *testing.T) {
 	}
 
 	// The watchdog sends SIGABRT. The unit forbids a restart after status 2, with which Go would end.
-	unit := s.says(cli.ExitOK, "RestartPreventExitStatus=2\n", "systemd-unit")
+	unit := s.expectGate(cli.ExitOK, "RestartPreventExitStatus=2\n", "systemd-unit")
 	s.env = []string{regexp.MustCompile(`(?m)^Environment=(GO.*)$`).FindStringSubmatch(unit)[1]}
 	s.check(syscall.Setrlimit(syscall.RLIMIT_CORE, new(syscall.Rlimit))) // as LimitCORE=0 does
 	s.start()
@@ -136,7 +136,7 @@ func TestGateUnderAServiceManager(t *testing.T) {
 func TestGateLeaksNoStorageCredentials(t *testing.T) {
 	t.Parallel()
 	const secret = "s3cr3t"
-	s := newGateScene(t, "")
+	s := newGateFixture(t, "")
 	files := &webdav.Handler{FileSystem: webdav.NewMemFS(), LockSystem: webdav.NewMemLS()}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "Bearer "+secret || strings.HasSuffix(r.URL.Path, "refused") {
@@ -154,8 +154,8 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 			conn.Close()
 		}
 	}()
-	s.says(cli.ExitUsage, "--store: ", "--store", "postgres://gate@"+database.Addr().String()+"/gate?sslmode=%zz")
-	s.says(cli.ExitUsage, "--bucket: ", "--bucket", "files", "--bucket-endpoint", server.URL)
+	s.expectGate(cli.ExitUsage, "--store: ", "--store", "postgres://gate@"+database.Addr().String()+"/gate?sslmode=%zz")
+	s.expectGate(cli.ExitUsage, "--bucket: ", "--bucket", "files", "--bucket-endpoint", server.URL)
 	user := "gate:" + secret + "@" + database.Addr().String()
 	for _, args := range [][]string{
 		{"--store", "postgres://" + user + "/gate"},
@@ -167,17 +167,17 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 		cmd := exec.Command("dcann", append([]string{"gate", "--config", s.config}, args...)...)
 		cmd.Env = []string{"AWS_ACCESS_KEY_ID=key", "AWS_SECRET_ACCESS_KEY=" + secret}
 		r := proc.Run(t, cmd)
-		if said := r.Stdout + r.Stderr; r.Code == 0 || !strings.Contains(said, args[0]) || strings.Contains(said, secret) {
-			t.Errorf("%q: exit code %d: %s", args, r.Code, said)
+		if output := r.Stdout + r.Stderr; r.Code == 0 || !strings.Contains(output, args[0]) || strings.Contains(output, secret) {
+			t.Errorf("%q: exit code %d: %s", args, r.Code, output)
 		}
 	}
 	s.check(os.WriteFile(s.file("credential"), []byte("\ufeffBearer "+secret+"\r\n"), 0o600))
-	s.says(cli.ExitUsage, "no server to check", "check")
-	s.says(cli.ExitRefused, "credential", "check", "--upstream", server.URL)
-	s.says(cli.ExitOK, "note: it ignores If-None-Match", "check", "--upstream", server.URL, "--upstream-auth-file", s.file("credential"))
+	s.expectGate(cli.ExitUsage, "no server to check", "check")
+	s.expectGate(cli.ExitRefused, "credential", "check", "--upstream", server.URL)
+	s.expectGate(cli.ExitOK, "note: it ignores If-None-Match", "check", "--upstream", server.URL, "--upstream-auth-file", s.file("credential"))
 	s.start("--upstream", server.URL, "--upstream-auth-file", s.file("credential"), "--log-level", "debug")
-	c := s.settle("")
-	c.shopGets(c.mustGive(), "")
+	c := s.onboardAlice("")
+	c.expectShopRead(c.mustDepositGrant(), "")
 	err = c.put("refused", "x")
 	s.stop(syscall.SIGTERM)
 	if !errors.Is(err, vault.UpstreamFailed) || strings.Contains(err.Error()+s.log(), secret) {
@@ -187,18 +187,18 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 
 // The listing of the erase itself may succeed, and then deletes her orphaned files.
 func TestGateErasePromptsIfOrphansCannotBeListed(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		w := newFileWorld(t, t.TempDir())
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWriterFixture(t, t.TempDir())
 		const erase = "gate customer erase --admin $gateAdmin $bob"
 		proxy := w.proxies["operator"]
 		proxy.Clear()
-		w.must(erase) // with nothing to delete, it does not prompt
+		w.mustRun(erase) // with nothing to delete, it does not prompt
 		requests, _ := proxy.Clear()
 		listing := slices.IndexFunc(requests, func(r string) bool { return strings.HasSuffix(r, "/orphans") })
 		proxy.Set(faultproxy.Rule{Fault: shortened, Skip: listing})
-		code, said := w.try(erase)
-		if sent, _ := proxy.Clear(); code != cli.ExitUsage || !strings.Contains(said, "--yes") || len(sent) != listing+1 {
-			t.Errorf("exit code %d after %v, %s: expected a prompt before the erase", code, sent, said)
+		code, output := w.try(erase)
+		if sent, _ := proxy.Clear(); code != cli.ExitUsage || !strings.Contains(output, "--yes") || len(sent) != listing+1 {
+			t.Errorf("exit code %d after %v, %s: expected a prompt before the erase", code, sent, output)
 		}
 	})
 }

@@ -20,35 +20,35 @@ func TestGateMovesToSharedStores(t *testing.T) {
 	t.Setenv("PGPASSWORD", storagetest.Password)
 	shared := []string{"--store", strings.Replace(database, ":"+storagetest.Password, "", 1), "--bucket", "s3://vault/files",
 		"--bucket-endpoint", endpoint}
-	s := newGateScene(t, "")
+	s := newGateFixture(t, "")
 	for _, server := range []string{"store", "bucket"} { // the restore below needs an empty database, so this leaves no row
-		s.says(cli.ExitOK, `"server": "`+server+`"`, append([]string{"check", "-o", "json"}, shared...)...)
+		s.expectGate(cli.ExitOK, `"server": "`+server+`"`, append([]string{"check", "-o", "json"}, shared...)...)
 	}
 	s.start()
-	c := s.settle("")
-	name := c.mustGive()
-	s.says(cli.ExitOK, "verified", "backup", "--to", s.file("backup"))
+	c := s.onboardAlice("")
+	name := c.mustDepositGrant()
+	s.expectGate(cli.ExitOK, "verified", "backup", "--to", s.file("backup"))
 	s.stop(syscall.SIGTERM)
-	s.says(cli.ExitUsage, "gate.db has some", shared...)
+	s.expectGate(cli.ExitUsage, "gate.db has some", shared...)
 	s.check(os.RemoveAll(s.file("data")))
-	s.says(cli.ExitOK, "restored", append([]string{"restore", s.file("backup")}, shared...)...)
+	s.expectGate(cli.ExitOK, "restored", append([]string{"restore", s.file("backup")}, shared...)...)
 
 	s.start(append(shared, "--data", s.file("sibling"), "--revocations", s.file("sibling.revocations"), "--admin", "off")...)
 	sibling := s.ready.Load()
-	c.shopGets(name, "")
-	shop := c.under(name)
-	_, err := c.content(shop, "a.txt") // so the shop has a token from the sibling
+	c.expectShopRead(name, "")
+	shop := c.shopSession(name)
+	_, err := c.readFile(shop, "a.txt") // so the shop has a token from the sibling
 	s.check(err)
 
 	s.start(shared...)
-	s.says(cli.ExitOK, "with the content of files", "backup", "--to", s.file("second"))
+	s.expectGate(cli.ExitOK, "with the content of files", "backup", "--to", s.file("second"))
 	_, err = c.Revoke(t.Context(), name)
 	s.check(err)
 	s.ready.Store(sibling)
-	if _, err := c.content(shop, "a.txt"); grant.ReasonOf(err) != grant.Revoked {
+	if _, err := c.readFile(shop, "a.txt"); grant.ReasonOf(err) != grant.Revoked {
 		t.Errorf("at the other gate, after the revocation: %v", err)
 	}
-	s.says(cli.ExitOK, `"paused": 1`, "restore", "--data", s.file("third"), "--revocations", s.file("sibling.revocations"),
+	s.expectGate(cli.ExitOK, `"paused": 1`, "restore", "--data", s.file("third"), "--revocations", s.file("sibling.revocations"),
 		"-o", "json", s.file("second"))
 	if strings.Contains(s.log(), storagetest.Password) {
 		t.Error("the log has a secret")

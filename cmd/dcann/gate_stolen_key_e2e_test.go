@@ -55,9 +55,9 @@ func (w *twoCountries) follower() *federation.Follower {
 func (w *twoCountries) withPublicStrand(registryURL string) string {
 	p := newPerson(w.t, registryURL)
 	p.env = []string{"DCANN_ZONE=" + w.zone, "DCANN_ZONE_ROOT=" + w.zone + "/1.root.json"}
-	id := p.must("wallet", "init", "--sheet", p.file("sheet"))
-	p.must("vault", "add", "purchases", "--class", purchases, "--provider", w.provider.id)
-	p.must("strand", "edit", "purchases", "--visibility", "public")
+	id := p.mustRun("wallet", "init", "--sheet", p.file("sheet"))
+	p.mustRun("vault", "add", "purchases", "--class", purchases, "--provider", w.provider.id)
+	p.mustRun("strand", "edit", "purchases", "--visibility", "public")
 	return id
 }
 
@@ -101,9 +101,9 @@ func TestGateAcceptsAgainAfterStolenKey(t *testing.T) {
 	w.check(v.gate.Load().Close())
 	v.config.Resolver.Now = nil
 
-	next := w.office.file("next")
-	w.office.must("key", "new", "--out", next)
-	w.office.must("org", "update", "--key", w.office.file("Vault"), "--stolen", "sign-1", "--sign-key", next, v.id)
+	next := w.orgAdmin.file("next")
+	w.orgAdmin.mustRun("key", "new", "--out", next)
+	w.orgAdmin.mustRun("org", "update", "--key", w.orgAdmin.file("Vault"), "--stolen", "sign-1", "--sign-key", next, v.id)
 	awaitEndpoints(atHome, 0)
 	awaitEndpoints(abroad, 0)
 

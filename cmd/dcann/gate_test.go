@@ -17,20 +17,20 @@ import (
 )
 
 func TestGateBillsAndErasesCustomer(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		s := newGateScene(t, "")
+	inVirtualTime(t, func(t *testing.T) {
+		s := newGateFixture(t, "")
 		alice := string(s.alice)
-		s.says(cli.ExitUsage, "expected at least 24h", "--keep-grants", "1h")
+		s.expectGate(cli.ExitUsage, "expected at least 24h", "--keep-grants", "1h")
 		s.start("--invitations")
-		id := regexp.MustCompile(`its id is (\w+)`).FindStringSubmatch(s.says(cli.ExitOK, "", "invite"))[1]
-		s.says(cli.ExitOK, "cancelled", "invitation", "cancel", id)
-		s.says(cli.ExitRefused, "no invitation has this id", "invitation", "cancel", id)
-		code, _, _ := strings.Cut(s.says(cli.ExitOK, "", "invite", "--label", "=Anna Berg", "--plan", "@plus", "--quota", "5"), "\n")
-		c := s.settle(code)
-		s.says(cli.ExitOK, "by "+alice, "invitation", "list")
-		s.says(cli.ExitOK, ",'=Anna Berg,'@plus,5,,redeemed,", "invitation", "list", "-o", "csv")
-		name := c.mustGive()
-		c.shopGets(name, "")
+		id := regexp.MustCompile(`its id is (\w+)`).FindStringSubmatch(s.expectGate(cli.ExitOK, "", "invite"))[1]
+		s.expectGate(cli.ExitOK, "cancelled", "invitation", "cancel", id)
+		s.expectGate(cli.ExitRefused, "no invitation has this id", "invitation", "cancel", id)
+		code, _, _ := strings.Cut(s.expectGate(cli.ExitOK, "", "invite", "--label", "=Anna Berg", "--plan", "@plus", "--quota", "5"), "\n")
+		c := s.onboardAlice(code)
+		s.expectGate(cli.ExitOK, "by "+alice, "invitation", "list")
+		s.expectGate(cli.ExitOK, ",'=Anna Berg,'@plus,5,,redeemed,", "invitation", "list", "-o", "csv")
+		name := c.mustDepositGrant()
+		c.expectShopRead(name, "")
 
 		s.check(c.put("a.txt", "again"))
 		if err := c.put("a.txt", "third"); !errors.Is(err, vault.Quota) || !strings.Contains(err.Error(), "room again from") {
@@ -38,29 +38,29 @@ func TestGateBillsAndErasesCustomer(t *testing.T) {
 		}
 		s.until(func() error { // a read is counted after its answer
 			row := regexp.MustCompile(alice + `,'=Anna Berg,'@plus,active,[-\d]+,5,,1,1,1,5,5,[-\d]+,10,5,10\n`)
-			if _, bill := s.gate("customer", "list", "-o", "csv"); !row.MatchString(bill) {
+			if _, bill := s.runGate("customer", "list", "-o", "csv"); !row.MatchString(bill) {
 				return errors.New("the bill is\n" + bill)
 			}
 			return nil
 		})
-		s.says(cli.ExitOK, ",2099-01,0,0,0\n", "customer", "list", "--month", "2099-01", "-o", "csv")
-		if bill := s.says(cli.ExitOK, "", "customer", "list", "--month", "2020-01", "-o", "csv"); strings.Contains(bill, alice) {
+		s.expectGate(cli.ExitOK, ",2099-01,0,0,0\n", "customer", "list", "--month", "2099-01", "-o", "csv")
+		if bill := s.expectGate(cli.ExitOK, "", "customer", "list", "--month", "2020-01", "-o", "csv"); strings.Contains(bill, alice) {
 			t.Errorf("the bill of a month before she joined is\n%s", bill)
 		}
-		s.says(cli.ExitUsage, "--yes", "customer", "purge", alice)
-		s.says(cli.ExitOK, "deleted versions: 0 bytes", "customer", "purge", "--yes", alice)
+		s.expectGate(cli.ExitUsage, "--yes", "customer", "purge", alice)
+		s.expectGate(cli.ExitOK, "deleted versions: 0 bytes", "customer", "purge", "--yes", alice)
 		s.check(c.put("a.txt", "third"))
-		s.says(cli.ExitUsage, "give --label", "customer", "set", alice)
-		s.says(cli.ExitOK, "=Anna Berg", "customer", "set", "--quota", "0", alice)
+		s.expectGate(cli.ExitUsage, "give --label", "customer", "set", alice)
+		s.expectGate(cli.ExitOK, "=Anna Berg", "customer", "set", "--quota", "0", alice)
 		s.check(c.put("a.txt", "beyond her earlier quota"))
-		s.says(cli.ExitOK, "leads to the folder anna@example.org", "place", "add", alice, "mail", "anna@example.org")
+		s.expectGate(cli.ExitOK, "leads to the folder anna@example.org", "place", "add", alice, "mail", "anna@example.org")
 
-		s.says(cli.ExitUsage, "--yes", "customer", "erase", alice)
-		s.says(cli.ExitOK, "erased "+alice, "customer", "erase", "--yes", alice)
-		s.says(cli.ExitOK, "nothing was erased", "customer", "erase", alice)
-		s.says(cli.ExitRefused, "was erased", "customer", "show", alice)
-		c.shopGets(name, grant.Revoked)
-		s.says(cli.ExitOK, "has no customers", "backup", "--to", s.file("backup"))
+		s.expectGate(cli.ExitUsage, "--yes", "customer", "erase", alice)
+		s.expectGate(cli.ExitOK, "erased "+alice, "customer", "erase", "--yes", alice)
+		s.expectGate(cli.ExitOK, "nothing was erased", "customer", "erase", alice)
+		s.expectGate(cli.ExitRefused, "was erased", "customer", "show", alice)
+		c.expectShopRead(name, grant.Revoked)
+		s.expectGate(cli.ExitOK, "has no customers", "backup", "--to", s.file("backup"))
 		s.stop(syscall.SIGTERM)
 		writeText(t, s.file("log"), s.log())
 		for _, root := range []string{"data", "revocations", "log", "backup"} {
@@ -78,21 +78,21 @@ func TestGateBillsAndErasesCustomer(t *testing.T) {
 }
 
 func TestGateBackupAndRestore(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		s := newGateScene(t, "")
+	inVirtualTime(t, func(t *testing.T) {
+		s := newGateFixture(t, "")
 		s.start()
-		c, backup := s.settle(""), s.file("backup")
-		kept, revoked := c.mustGive(), c.mustGive()
-		s.says(cli.ExitOK, "with the content of files", "backup", "--to", backup)
-		s.says(cli.ExitUsage, "exists", "backup", "--to", backup)
-		s.says(cli.ExitOK, "without the content of files", "backup", "--without-files", "--to", s.file("rows"))
+		c, backup := s.onboardAlice(""), s.file("backup")
+		kept, revoked := c.mustDepositGrant(), c.mustDepositGrant()
+		s.expectGate(cli.ExitOK, "with the content of files", "backup", "--to", backup)
+		s.expectGate(cli.ExitUsage, "exists", "backup", "--to", backup)
+		s.expectGate(cli.ExitOK, "without the content of files", "backup", "--without-files", "--to", s.file("rows"))
 		dir := t.TempDir()
 		nightly := []string{"backup", "--dir", dir, "--keep", "1", "--min-free", "0"}
-		s.says(cli.ExitOK, ".backup", nightly...)
-		s.says(cli.ExitOK, "-without-files-", append(nightly, "--without-files")...)
+		s.expectGate(cli.ExitOK, ".backup", nightly...)
+		s.expectGate(cli.ExitOK, "-without-files-", append(nightly, "--without-files")...)
 		_, err := c.Revoke(t.Context(), revoked)
 		s.check(err)
-		s.says(cli.ExitUnavailable, "is in use by process", "restore", backup)
+		s.expectGate(cli.ExitUnavailable, "is in use by process", "restore", backup)
 
 		// A file that the disk has lost stops no backup, and is named.
 		s.check(c.put("long", strings.Repeat("x", 3<<20)))
@@ -103,71 +103,71 @@ func TestGateBackupAndRestore(t *testing.T) {
 				s.check(c.put("a.txt", "again"))
 			}
 		}
-		said := s.says(cli.ExitRefused, "no good copy of 1 of the files", "backup", "--to", s.file("partial"))
-		if said += s.must("backup", "show", s.file("partial")); strings.Contains(said, "verified") {
-			t.Errorf("a backup that lacks a file: %s", said)
+		output := s.expectGate(cli.ExitRefused, "no good copy of 1 of the files", "backup", "--to", s.file("partial"))
+		if output += s.mustRun("backup", "show", s.file("partial")); strings.Contains(output, "verified") {
+			t.Errorf("a backup that lacks a file: %s", output)
 		}
-		s.says(cli.ExitRefused, ".damaged.backup", nightly...)
+		s.expectGate(cli.ExitRefused, ".damaged.backup", nightly...)
 		if files, _ := os.ReadDir(dir); len(files) != 3 {
 			t.Errorf("%v are left: expected that no backup which lacks files displaces the good one", files)
 		}
-		s.says(cli.ExitOK, s.path+"/a.txt (a deleted version)", "file", "damaged", "--scrub")
+		s.expectGate(cli.ExitOK, s.path+"/a.txt (a deleted version)", "file", "damaged", "--scrub")
 		s.stop(syscall.SIGKILL)
-		s.says(cli.ExitRefused, "a gate has used this store", "restore", backup)
+		s.expectGate(cli.ExitRefused, "a gate has used this store", "restore", backup)
 
 		s.check(os.RemoveAll(s.file("data")))
 		whole, err := os.ReadFile(backup)
 		s.check(errors.Join(err, os.WriteFile(s.file("cut"), whole[:len(whole)-1], 0o600)))
-		s.says(cli.ExitRefused, "not the backup of a gate", "restore", s.config)
-		s.says(cli.ExitRefused, "damaged or cut off", "restore", s.file("cut"))
-		s.says(cli.ExitRefused, "did not finish")
-		s.says(cli.ExitOK, "access counts of grants are reset", "restore", "--data", s.file("trial"), backup)
-		s.says(cli.ExitOK, "later revocations replayed: 1", "restore", backup)
+		s.expectGate(cli.ExitRefused, "not the backup of a gate", "restore", s.config)
+		s.expectGate(cli.ExitRefused, "damaged or cut off", "restore", s.file("cut"))
+		s.expectGate(cli.ExitRefused, "did not finish")
+		s.expectGate(cli.ExitOK, "access counts of grants are reset", "restore", "--data", s.file("trial"), backup)
+		s.expectGate(cli.ExitOK, "later revocations replayed: 1", "restore", backup)
 		s.start()
 		testkit.Eventually(t, "the gate warns that its journal is on the disk of its store", func() bool { // its log has a queue
 			return strings.Contains(s.log(), "the journal and the store share a disk")
 		})
-		c.shopGets(kept, "")
-		c.shopGets(revoked, grant.Revoked)
+		c.expectShopRead(kept, "")
+		c.expectShopRead(revoked, grant.Revoked)
 
 		s.stop(syscall.SIGKILL)
 		s.check(errors.Join(os.RemoveAll(s.file("data")), os.Rename(s.file("revocations"), s.file("elsewhere"))))
-		s.says(cli.ExitUsage, "no such file", "restore", "--replay", s.file("mistyped"), backup)
-		s.says(cli.ExitOK, `"paused": 0`, "restore", "--data", s.file("other"), "--replay", s.file("elsewhere"), "-o", "json", backup)
-		s.says(cli.ExitOK, "2 grants are paused", "restore", backup)
+		s.expectGate(cli.ExitUsage, "no such file", "restore", "--replay", s.file("mistyped"), backup)
+		s.expectGate(cli.ExitOK, `"paused": 0`, "restore", "--data", s.file("other"), "--replay", s.file("elsewhere"), "-o", "json", backup)
+		s.expectGate(cli.ExitOK, "2 grants are paused", "restore", backup)
 		s.start()
-		c.shopGets(revoked, grant.Paused)
-		c.shopGets(kept, grant.Paused)
+		c.expectShopRead(revoked, grant.Paused)
+		c.expectShopRead(kept, grant.Paused)
 		s.check(c.confirm(kept))
-		c.shopGets(kept, "")
+		c.expectShopRead(kept, "")
 	})
 }
 
 func TestGateWithLostStoreRequiresAcceptLoss(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		s := newGateScene(t, "")
+	inVirtualTime(t, func(t *testing.T) {
+		s := newGateFixture(t, "")
 		alice := string(s.alice)
 		s.start()
-		c := s.settle("")
+		c := s.onboardAlice("")
 		s.check(c.DeletePlace(t.Context(), "purchases", s.path))
-		s.says(cli.ExitOK, "active until ", "customer", "list")
-		s.says(cli.ExitOK, ",left,", "customer", "list", "--month", "2099-01", "-o", "csv")
+		s.expectGate(cli.ExitOK, "active until ", "customer", "list")
+		s.expectGate(cli.ExitOK, ",left,", "customer", "list", "--month", "2099-01", "-o", "csv")
 		s.stop(syscall.SIGTERM)
 
 		s.check(os.Remove(s.dataFile("gate.db")))
-		hint := regexp.MustCompile(`--accept-loss (\S+)`).FindStringSubmatch(s.says(cli.ExitRefused, "the store is empty"))
-		s.says(cli.ExitUsage, "a time in the past", "--accept-loss", "2999-01-01T00:00:00Z")
+		hint := regexp.MustCompile(`--accept-loss (\S+)`).FindStringSubmatch(s.expectGate(cli.ExitRefused, "the store is empty"))
+		s.expectGate(cli.ExitUsage, "a time in the past", "--accept-loss", "2999-01-01T00:00:00Z")
 		s.start("--accept-loss", hint[1])
-		said := s.says(cli.ExitOK, "has no customers", "backup", "--to", s.file("backup")) + s.must("backup", "show", s.file("backup"))
-		if strings.Contains(said, "verified") {
-			t.Errorf("the backup of an empty store: %s", said)
+		output := s.expectGate(cli.ExitOK, "has no customers", "backup", "--to", s.file("backup")) + s.mustRun("backup", "show", s.file("backup"))
+		if strings.Contains(output, "verified") {
+			t.Errorf("the backup of an empty store: %s", output)
 		}
 
 		unknown := strings.Repeat("a", 26)
 		writeText(t, s.dataFile("files/a/"+unknown), "of an earlier release")
-		s.says(cli.ExitOK, " traceable", "file", "orphans", "--passport", alice)
-		s.says(cli.ExitUsage, "--yes", "customer", "erase", alice)
-		s.says(cli.ExitOK, "orphaned files: 1, of which 1 cannot be traced", "customer", "erase", "--yes", alice)
-		s.says(cli.ExitOK, unknown+"  untraceable", "file", "orphans")
+		s.expectGate(cli.ExitOK, " traceable", "file", "orphans", "--passport", alice)
+		s.expectGate(cli.ExitUsage, "--yes", "customer", "erase", alice)
+		s.expectGate(cli.ExitOK, "orphaned files: 1, of which 1 cannot be traced", "customer", "erase", "--yes", alice)
+		s.expectGate(cli.ExitOK, unknown+"  untraceable", "file", "orphans")
 	})
 }

@@ -11,7 +11,7 @@ import (
 )
 
 func TestHealth(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		var asked atomic.Int32
 		server := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			switch path := r.URL.Path; {

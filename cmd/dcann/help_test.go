@@ -21,7 +21,7 @@ func helpOf(t *testing.T, args ...string) string {
 
 func TestEveryCommandHasAnAudience(t *testing.T) {
 	t.Parallel()
-	groups := help.Groups(documented()[0])
+	groups := help.Groups(documentedCommands()[0])
 	for _, c := range groups[len(groups)-1].Commands {
 		if !slices.Contains([]string{"completion", "demo", "help", "version"}, c.Name()) {
 			t.Errorf("%s is in no group: add it to internal/help/audiences.go", c.CommandPath())
@@ -41,7 +41,7 @@ func TestHelpIsShortAndListsEachCommandOnce(t *testing.T) {
 
 	_, groups, _ := strings.Cut(text, "\nCommands for ")
 	groups, _, _ = strings.Cut(groups, "\nFlags:")
-	for _, c := range documented()[0].Commands() {
+	for _, c := range documentedCommands()[0].Commands() {
 		listed := regexp.MustCompile(`(?m)^  ` + c.Name() + ` |^  (also: )?([a-z-]+, )*` + c.Name() + `(,|$)`)
 		if n := len(listed.FindAllString(groups, -1)); n != 1 && c.IsAvailableCommand() {
 			t.Errorf("dcann --help lists %s %d times", c.Name(), n)
@@ -53,7 +53,7 @@ func TestHelpIsShortAndListsEachCommandOnce(t *testing.T) {
 // order, and only commands and flags that exist.
 func TestHelpShowsFirstStepsForEachAudience(t *testing.T) {
 	t.Parallel()
-	root, top := documented()[0], helpOf(t, "--help")
+	root, top := documentedCommands()[0], helpOf(t, "--help")
 	indented := regexp.MustCompile(`(?m)^  \S.*(\n {6}.*)*`)
 	for audience, job := range map[string]string{
 		"holders":      "wallet init.*vault add.*vault put.*grant approve.*grant revoke.*wallet recover",
@@ -75,7 +75,7 @@ func TestHelpShowsFirstStepsForEachAudience(t *testing.T) {
 
 func TestListAndRemoveHaveBothNames(t *testing.T) {
 	t.Parallel()
-	for _, c := range documented() {
+	for _, c := range documentedCommands() {
 		for _, names := range [][]string{{"list", "ls"}, {"remove", "rm"}} {
 			if !slices.Contains(names, c.Name()) {
 				continue

@@ -11,15 +11,15 @@ import (
 )
 
 func TestVaultAddAdvisesRetryOnlyForTransientErrors(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		private := m.vaultAt("Her Vault", "https://127.0.0.1:%d/", newTLSServer)
-		noTLS := m.vaultAt("Plain Vault", "https://127.0.0.1:%d/", newServer)
-		away, other := m.vault("Silent Vault"), m.vault("Other Vault")
-		away.disturb(silent)
-		other.disturb(rewriting(vault.WellKnown[1:], func(text string) string { return strings.ReplaceAll(text, other.id, away.id) }))
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		private := m.addVaultAt("Her Vault", "https://127.0.0.1:%d/", newTLSServer)
+		noTLS := m.addVaultAt("Plain Vault", "https://127.0.0.1:%d/", newServer)
+		away, other := m.addVault("Silent Vault"), m.addVault("Other Vault")
+		away.intercept(badGateway)
+		other.intercept(rewriteResponses(vault.WellKnown[1:], func(text string) string { return strings.ReplaceAll(text, other.id, away.id) }))
 		p := newPerson(t, m.address)
-		p.must("wallet", "init")
+		p.mustRun("wallet", "init")
 		for _, c := range []struct {
 			flags []string
 			says  string
@@ -31,7 +31,7 @@ func TestVaultAddAdvisesRetryOnlyForTransientErrors(t *testing.T) {
 			{[]string{noTLS.id, "--allow-private"}, "does not look like a TLS handshake", false},
 			{[]string{other.id}, "wrong-gate", false},
 		} {
-			code, _, stderr := p.types(t.Context(),
+			code, _, stderr := p.run(t.Context(),
 				append([]string{"vault", "add", "s", "--class", purchases, "--provider"}, c.flags...)...)
 			if code != cli.ExitUnavailable || !strings.Contains(stderr, c.says) ||
 				strings.Contains(stderr, "safe to type") != c.retry {
@@ -42,11 +42,11 @@ func TestVaultAddAdvisesRetryOnlyForTransientErrors(t *testing.T) {
 }
 
 func TestVaultAddReportsMissingGate(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		plain := m.vault("Plain Vault")
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		plain := m.addVault("Plain Vault")
 		p := newPerson(t, m.address)
-		p.must("wallet", "init")
+		p.mustRun("wallet", "init")
 
 		for status, mayHaveNoGate := range map[int]bool{
 			http.StatusNotFound:     true,
@@ -55,11 +55,11 @@ func TestVaultAddReportsMissingGate(t *testing.T) {
 			http.StatusOK:           true,
 			http.StatusBadGateway:   false,
 		} {
-			plain.disturb(func(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
+			plain.intercept(func(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
 				w.Header().Set("Content-Type", "text/html")
 				w.WriteHeader(status)
 			})
-			code, _, stderr := p.types(t.Context(), "vault", "add", "s", "--class", purchases, "--provider", plain.id)
+			code, _, stderr := p.run(t.Context(), "vault", "add", "s", "--class", purchases, "--provider", plain.id)
 			if code != cli.ExitUnavailable || strings.Contains(stderr, "may run no gate") != mayHaveNoGate {
 				t.Errorf("status %d: exit code %d, %s: expected a word of the missing gate: %v", status, code, stderr, mayHaveNoGate)
 			}
@@ -68,7 +68,7 @@ func TestVaultAddReportsMissingGate(t *testing.T) {
 }
 
 func TestFailedWalletInitReportsMissingRecoverySheet(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address)
 		noProofs := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -76,14 +76,14 @@ func TestFailedWalletInitReportsMissingRecoverySheet(t *testing.T) {
 				w.WriteHeader(http.StatusServiceUnavailable)
 				return
 			}
-			p.line.Config.Handler.ServeHTTP(w, r)
+			p.registryProxy.Config.Handler.ServeHTTP(w, r)
 		}))
 		defer noProofs.Close()
 		for range 2 {
-			p.fails(cli.ExitUnavailable, "no recovery sheet yet. Repeating the command writes it: dcann wallet init",
+			p.expectExit(cli.ExitUnavailable, "no recovery sheet yet. Repeating the command writes it: dcann wallet init",
 				"wallet", "init", "--sheet", p.file("sheet"), "--registry", noProofs.URL)
 		}
-		p.must("wallet", "init", "--sheet", p.file("sheet"))
+		p.mustRun("wallet", "init", "--sheet", p.file("sheet"))
 		if _, err := os.Stat(p.file("sheet")); err != nil {
 			t.Error(err)
 		}

@@ -22,17 +22,17 @@ func TestEveryHolderCommandWithAWrongClock(t *testing.T) {
 	for _, command := range holderCommands() {
 		t.Run(command, func(t *testing.T) {
 			t.Parallel()
-			if prepare := federatedActs[command]; prepare != nil {
+			if prepare := federatedActions[command]; prepare != nil {
 				countries := newTwoCountries(t)
-				w := &proxied{market: countries.market}
+				w := &proxyFixture{deployment: countries.deployment}
 				for _, clock := range wrongClocks {
 					w.tryWithClock(command, prepare(countries), clock.offset, clock.words)
 				}
 			}
 
 			inBubble(t, func(t *testing.T) {
-				w := newProxied(t, "", nil)
-				variants := actsOf(command)
+				w := newProxyFixture(t, "", nil)
+				variants := actionsOf(command)
 				for _, name := range slices.Sorted(maps.Keys(variants)) {
 					for _, clock := range wrongClocks {
 						w.tryWithClock(command, variants[name](w), clock.offset, clock.words)
@@ -43,15 +43,15 @@ func TestEveryHolderCommandWithAWrongClock(t *testing.T) {
 	}
 }
 
-func (w *proxied) tryWithClock(command string, a act, offset time.Duration, words string) {
-	trial := actTrial{act: a}
-	if a.holds == nil {
-		trial.clean.stdout = a.by.must(a.args...)
+func (w *proxyFixture) tryWithClock(command string, a action, offset time.Duration, words string) {
+	trial := actionTrial{action: a}
+	if a.tookEffect == nil {
+		trial.baseline.stdout = a.user.mustRun(a.args...)
 	}
 
-	a.by.clockOffset = offset
+	a.user.clockOffset = offset
 	got := w.try(a, faultproxy.Rule{})
-	a.by.clockOffset = 0
+	a.user.clockOffset = 0
 
 	if command == "sign" { // it has no other clock to compare with
 		words = "this machine's clock says"

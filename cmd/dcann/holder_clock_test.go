@@ -31,10 +31,10 @@ var wrongClocks = []struct {
 	{-2 * time.Hour, "clock is 2 hours behind"},
 }
 
-// signsIn is an act whose answer the shop must accept by its own clock.
-func (m *market) signsIn(p *person) act {
-	link := m.request(func(a *grant.Ask, _ *grant.Signer) { a.SignIn = true })
-	return p.act("grant", "approve", "--yes", link).saying(func(stdout, _ string) bool {
+// signInAction is an act whose answer the shop must accept by its own clock.
+func (m *deployment) signInAction(p *person) action {
+	link := m.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.SignIn = true })
+	return p.action("grant", "approve", "--yes", link).verifiedByOutput(func(stdout, _ string) bool {
 		request, err := grant.ParseLink(link)
 		m.check(err)
 		back, err := url.Parse(stdout)
@@ -44,34 +44,34 @@ func (m *market) signsIn(p *person) act {
 	})
 }
 
-func (p *person) keptProof(id string) (path string) {
+func (p *person) proofPath(id string) (path string) {
 	path, _ = wallet.Dir(p.file("wallet")).ProofFiles(registry.ID(id))
 	return path
 }
 
 // The second tier runs every command with each clock.
 func TestWrongClockSignInAndRevocation(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		v := m.vault("Vault")
-		p, _ := m.alice(v)
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		v := m.addVault("Vault")
+		p, _ := m.addHolder(v)
 		for _, clock := range wrongClocks {
 			p.clockOffset = 0
 			g := m.approve(p)
-			m.check(os.Remove(p.keptProof(v.id)))
+			m.check(os.Remove(p.proofPath(v.id)))
 
 			p.clockOffset = clock.offset
 			correctable := clock.offset.Abs() < 5*time.Minute
-			signIn := m.signsIn(p)
+			signIn := m.signInAction(p)
 			if !correctable {
-				p.fails(cli.ExitRefused, clock.words, signIn.args...)
-			} else if !signIn.holds(p.must(signIn.args...), "") {
+				p.expectExit(cli.ExitRefused, clock.words, signIn.args...)
+			} else if !signIn.tookEffect(p.mustRun(signIn.args...), "") {
 				t.Errorf("the shop refuses the sign-in when her %s", clock.words)
 			}
 
-			p.must("grant", "revoke", "Corner Shop")
-			m.reads(g, "revoked")
-			if saved := textOf(p.keptProof(v.id)) != ""; saved != correctable {
+			p.mustRun("grant", "revoke", "Corner Shop")
+			m.expectShopReads(g, "revoked")
+			if saved := textOf(p.proofPath(v.id)) != ""; saved != correctable {
 				t.Errorf("her %s: the vault's proof is saved: %v", clock.words, saved)
 			}
 		}
@@ -79,109 +79,109 @@ func TestWrongClockSignInAndRevocation(t *testing.T) {
 }
 
 func TestWrongClockRevocationNeedsGateConfirmation(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		v := m.vault("Vault")
-		p, _ := m.alice(v)
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		v := m.addVault("Vault")
+		p, _ := m.addHolder(v)
 		g := m.approve(p)
 		p.clockOffset = 400 * 24 * time.Hour // the grant seems to have expired
 
-		v.disturb(silent)
-		p.fails(cli.ExitUnavailable, "NOT revoked", "grant", "revoke", "Corner Shop")
-		v.disturb(nil)
+		v.intercept(badGateway)
+		p.expectExit(cli.ExitUnavailable, "NOT revoked", "grant", "revoke", "Corner Shop")
+		v.intercept(nil)
 
 		other, _ := devNode(t)
-		foreign := p.saves("foreign.txt", newPerson(t, other).must("trust")+"\n")
-		p.fails(cli.ExitRefused, "trust file", "grant", "revoke", "--trust", foreign, "Corner Shop")
-		m.reads(g, "shoes")
+		foreign := p.writeFile("foreign.txt", newPerson(t, other).mustRun("trust")+"\n")
+		p.expectExit(cli.ExitRefused, "trust file", "grant", "revoke", "--trust", foreign, "Corner Shop")
+		m.expectShopReads(g, "shoes")
 
-		p.must("grant", "revoke", "Corner Shop")
-		m.reads(g, "revoked")
+		p.mustRun("grant", "revoke", "Corner Shop")
+		m.expectShopReads(g, "revoked")
 	})
 }
 
 func TestOfflineRevocationWithFastClockQueuesAllGrants(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		v := m.vault("Vault")
-		p, _ := m.alice(v)
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		v := m.addVault("Vault")
+		p, _ := m.addHolder(v)
 		var offline atomic.Bool
 		line := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if offline.Load() {
 				panic(http.ErrAbortHandler)
 			}
-			p.line.Config.Handler.ServeHTTP(w, r)
+			p.registryProxy.Config.Handler.ServeHTTP(w, r)
 		}))
 		defer line.Close()
-		p.env = []string{"DCANN_REGISTRY=" + line.URL, "DCANN_TRUST=" + p.saves("trust.txt", p.must("trust")+"\n")}
+		p.env = []string{"DCANN_REGISTRY=" + line.URL, "DCANN_TRUST=" + p.writeFile("trust.txt", p.mustRun("trust")+"\n")}
 		short := m.approve(p, "--days", "1")
 		long := m.approve(p)
 		time.Sleep(time.Minute)
-		p.must("passport", "check") // keeps the proof that stands in for the registry
+		p.mustRun("passport", "check") // keeps the proof that stands in for the registry
 
 		p.clockOffset = 3 * 24 * time.Hour
 		offline.Store(true)
-		v.disturb(silent)
-		p.fails(cli.ExitUnavailable, string(short.name)+" is NOT revoked", "grant", "revoke", "Corner Shop")
+		v.intercept(badGateway)
+		p.expectExit(cli.ExitUnavailable, string(short.name)+" is NOT revoked", "grant", "revoke", "Corner Shop")
 
 		p.clockOffset = 0
 		offline.Store(false)
-		v.disturb(nil)
-		p.must("grant", "list")
-		m.reads(short, "revoked")
-		m.reads(long, "revoked")
+		v.intercept(nil)
+		p.mustRun("grant", "list")
+		m.expectShopReads(short, "revoked")
+		m.expectShopReads(long, "revoked")
 	})
 }
 
 // replayingRegistry repeats the first proof of each record for ever. It dates all its responses back by behind.
-func (m *market) replayingRegistry(behind time.Duration) (address string) {
+func (m *deployment) replayingRegistry(behind time.Duration) (address string) {
 	to, err := url.Parse(m.address)
 	m.check(err)
-	pass := httputil.NewSingleHostReverseProxy(to)
+	backend := httputil.NewSingleHostReverseProxy(to)
 
 	var proofs sync.Map
 	server := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		answer := httptest.NewRecorder()
-		pass.ServeHTTP(answer, r)
+		backend.ServeHTTP(answer, r)
 		if strings.HasSuffix(r.URL.Path, "/bundle") {
 			first, _ := proofs.LoadOrStore(r.URL.Path, answer)
 			answer = first.(*httptest.ResponseRecorder)
 		}
 		answer.Header().Set("Date", time.Now().Add(-behind).UTC().Format(http.TimeFormat))
-		passEdited(w, answer, answer.Body.Bytes())
+		sendWithBody(w, answer, answer.Body.Bytes())
 	}))
 	m.t.Cleanup(server.Close)
 	return server.URL
 }
 
 func TestBackdatedResponseDoesNotMakeStaleProofFresh(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		const age = 6 * time.Minute
-		m := newMarket(t)
-		p, _ := m.alice(m.vault("Vault"))
+		m := newDeployment(t)
+		p, _ := m.addHolder(m.addVault("Vault"))
 		g := m.approve(p)
 
-		signIn := m.signsIn(p)
-		if !signIn.holds(p.must(append(signIn.args, "--registry", m.replayingRegistry(2*time.Hour))...), "") {
+		signIn := m.signInAction(p)
+		if !signIn.tookEffect(p.mustRun(append(signIn.args, "--registry", m.replayingRegistry(2*time.Hour))...), "") {
 			t.Error("a proxy's wrong Date has spoilt the sign-in")
 		}
 
 		lagging := m.replayingRegistry(0)
 		backdating := m.replayingRegistry(age)
 		for _, address := range []string{lagging, backdating} {
-			p.prints("shoes", "vault", "get", "purchases/2026.json", "--registry", address)
+			p.expectStdout("shoes", "vault", "get", "purchases/2026.json", "--registry", address)
 		}
 		time.Sleep(age)
 
 		for _, address := range []string{lagging, backdating} {
-			code, _, stderr := p.types(t.Context(), "vault", "get", "purchases/2026.json", "--registry", address)
+			code, _, stderr := p.run(t.Context(), "vault", "get", "purchases/2026.json", "--registry", address)
 			refused := code == cli.ExitRefused && strings.Contains(stderr, " old: ")
 			if !refused || strings.Contains(stderr, "clock") != (address == backdating) {
 				t.Errorf("exit code %d: %s", code, stderr)
 			}
 		}
 
-		p.fails(cli.ExitUnavailable, "may be missing", "grant", "revoke", "Corner Shop", "--registry", lagging)
-		m.reads(g, "revoked")
+		p.expectExit(cli.ExitUnavailable, "may be missing", "grant", "revoke", "Corner Shop", "--registry", lagging)
+		m.expectShopReads(g, "revoked")
 	})
 }

@@ -17,101 +17,101 @@ import (
 // The first tier has a sample of these stories, in holder_copy_test.go.
 
 func TestRevocationAfterExportEndsSuccessorGrant(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		move := d.fromCopy(d.export(), "--grant", string(d.grant.name))
-		d.phone.must("grant", "revoke", string(d.grant.name))
-		d.old.disturb(silent)
-		d.phone.fails(cli.ExitRefused, "cannot be transferred: it is revoked", move...)
-		d.laptop.must("strand", "remove", "--id", "purchases") // as advised for a silent vault
-		successor := d.told(d.laptop, move...)
-		d.reads(successor, "shoes")
-		d.old.disturb(nil)
-		d.laptop.fails(cli.ExitOK, "so the grant that replaced it ends too", "grant", "list")
-		d.reads(successor, "revoked")
+		move := d.moveFromCopyArgs(d.export(), "--grant", string(d.grant.name))
+		d.phone.mustRun("grant", "revoke", string(d.grant.name))
+		d.oldVault.intercept(badGateway)
+		d.phone.expectExit(cli.ExitRefused, "cannot be transferred: it is revoked", move...)
+		d.laptop.mustRun("strand", "remove", "--id", "purchases") // as advised for a silent vault
+		successor := d.moveAndGetSuccessor(d.laptop, move...)
+		d.expectShopReads(successor, "shoes")
+		d.oldVault.intercept(nil)
+		d.laptop.expectExit(cli.ExitOK, "so the grant that replaced it ends too", "grant", "list")
+		d.expectShopReads(successor, "revoked")
 	})
 }
 
 func TestRevokeAfterMoveFromCopy(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		path := d.export()
-		d.old.disturb(silent)
-		d.laptop.fails(cli.ExitOK, "0 grants went along", d.fromCopy(path)...)
-		successor := d.told(d.laptop, d.fromCopy(path, "--grant", "Corner Shop")...)
-		d.laptop.fails(cli.ExitOK, "keeps trying", "grant", "revoke", "Corner Shop")
-		d.reads(successor, "revoked")
-		d.laptop.fails(cli.ExitRefused, "cannot be transferred", d.fromCopy(path, "--grant", string(d.grant.name))...)
-		d.old.disturb(nil)
-		d.laptop.hasGrants("revoked", "revoked")
+		d.oldVault.intercept(badGateway)
+		d.laptop.expectExit(cli.ExitOK, "0 grants went along", d.moveFromCopyArgs(path)...)
+		successor := d.moveAndGetSuccessor(d.laptop, d.moveFromCopyArgs(path, "--grant", "Corner Shop")...)
+		d.laptop.expectExit(cli.ExitOK, "keeps trying", "grant", "revoke", "Corner Shop")
+		d.expectShopReads(successor, "revoked")
+		d.laptop.expectExit(cli.ExitRefused, "cannot be transferred", d.moveFromCopyArgs(path, "--grant", string(d.grant.name))...)
+		d.oldVault.intercept(nil)
+		d.laptop.expectGrants("revoked", "revoked")
 	})
 }
 
 func TestMoveBackToOldVaultRevivesNoGrant(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		unnamed, kept, revoked := d.grant, d.approve(d.laptop), d.approve(d.laptop)
 		path := d.export()
-		d.laptop.must("grant", "revoke", string(revoked.name))
-		d.old.disturb(silent)
-		d.phone.must(d.fromCopy(path, "--grant", string(kept.name), "--grant", string(revoked.name))...)
-		d.old.disturb(nil)
-		d.laptop.must("strand", "move", "purchases", "--to", d.old.id, "--yes") // it knows nothing of the move from the copy
-		d.reads(unnamed, "revoked")
-		d.reads(kept, "shoes")
-		d.laptop.hasGrants("live", "replaced", "replaced", "revoked", "revoked", "revoked")
+		d.laptop.mustRun("grant", "revoke", string(revoked.name))
+		d.oldVault.intercept(badGateway)
+		d.phone.mustRun(d.moveFromCopyArgs(path, "--grant", string(kept.name), "--grant", string(revoked.name))...)
+		d.oldVault.intercept(nil)
+		d.laptop.mustRun("strand", "move", "purchases", "--to", d.oldVault.id, "--yes") // it knows nothing of the move from the copy
+		d.expectShopReads(unnamed, "revoked")
+		d.expectShopReads(kept, "shoes")
+		d.laptop.expectGrants("live", "replaced", "replaced", "revoked", "revoked", "revoked")
 	})
 }
 
 func TestSecondMoveFromCopyRevivesNoGrant(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		move := d.fromCopy(d.export(), "--grant", string(d.grant.name))
-		d.phone.must("grant", "revoke", string(d.grant.name))
-		d.old.disturb(silent)
-		successor := d.told(d.laptop, move...)
-		d.next.disturb(silent)
-		d.old.disturb(nil)
-		d.laptop.fails(cli.ExitRefused, "had ended at your earlier vault", "strand", "move", "purchases", "--to", d.old.id, "--yes",
+		move := d.moveFromCopyArgs(d.export(), "--grant", string(d.grant.name))
+		d.phone.mustRun("grant", "revoke", string(d.grant.name))
+		d.oldVault.intercept(badGateway)
+		successor := d.moveAndGetSuccessor(d.laptop, move...)
+		d.newVault.intercept(badGateway)
+		d.oldVault.intercept(nil)
+		d.laptop.expectExit(cli.ExitRefused, "had ended at your earlier vault", "strand", "move", "purchases", "--to", d.oldVault.id, "--yes",
 			"--from-copy", d.laptop.file("copy.zip"), "--grant", string(successor.name))
 	})
 }
 
 func TestUndeleteOfRemovedStrandRevivesNoGrant(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		d.old.disturb(silent)
-		d.laptop.fails(cli.ExitUnavailable, "strand remove", "grant", "revoke", string(d.grant.name))
-		d.laptop.must("strand", "remove", "--id", "purchases")
-		d.old.disturb(nil)
-		d.phone.must("vault", "undelete", "purchases")
-		d.phone.prints("shoes", "vault", "get", "purchases/2026.json")
-		d.reads(d.grant, "revoked")
+		d.oldVault.intercept(badGateway)
+		d.laptop.expectExit(cli.ExitUnavailable, "strand remove", "grant", "revoke", string(d.grant.name))
+		d.laptop.mustRun("strand", "remove", "--id", "purchases")
+		d.oldVault.intercept(nil)
+		d.phone.mustRun("vault", "undelete", "purchases")
+		d.phone.expectStdout("shoes", "vault", "get", "purchases/2026.json")
+		d.expectShopReads(d.grant, "revoked")
 	})
 }
 
 func TestIncompleteExportDoesNotReplaceCompleteOne(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		first, second := m.vault("First Vault"), m.vault("Second Vault")
-		root := m.withBlobsInFolder(first)
-		p, _ := m.alice(first)
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		first, second := m.addVault("First Vault"), m.addVault("Second Vault")
+		root := m.useBlobDirectory(first)
+		p, _ := m.addHolder(first)
 		large := strings.Repeat("large", 1<<19)
-		p.put("purchases/1-large", large)
-		p.put("purchases/deleted", "deleted")
-		p.must("vault", "add", "health", "--class", "Health", "--provider", second.id)
-		p.put("health/pulse", "60")
+		p.upload("purchases/1-large", large)
+		p.upload("purchases/deleted", "deleted")
+		p.mustRun("vault", "add", "health", "--class", "Health", "--provider", second.id)
+		p.upload("health/pulse", "60")
 		folder := t.TempDir()
 		path := filepath.Join(folder, "copy.zip")
-		p.must("vault", "export", path)
-		p.must("vault", "rm", "purchases/deleted")
-		p.must("vault", "export", path)
+		p.mustRun("vault", "export", path)
+		p.mustRun("vault", "rm", "purchases/deleted")
+		p.mustRun("vault", "export", path)
 
-		p.put("purchases/2026.json", "boots") // so the worse copies are worth keeping
-		m.change(root, large, "L"+large[1:])
-		second.disturb(silent)
+		p.upload("purchases/2026.json", "boots") // so the worse copies are worth keeping
+		m.tamperWithFiles(root, large, "L"+large[1:])
+		second.intercept(badGateway)
 		for _, named := range []string{"purchases/1-large is left out", "files of health are left out"} {
-			p.fails(cli.ExitUnavailable, named, "vault", "export", path)
+			p.expectExit(cli.ExitUnavailable, named, "vault", "export", path)
 		}
 		worse, _ := filepath.Glob(filepath.Join(folder, "copy.2*"))
 		if all, _ := os.ReadDir(folder); len(worse) != 2 || len(all) != 3 {
@@ -120,11 +120,11 @@ func TestIncompleteExportDoesNotReplaceCompleteOne(t *testing.T) {
 		if entries := m.unzip(worse[0]); entries["purchases/2026.json"] != "boots" || len(entries) != 2 {
 			t.Errorf("the worse copy has %d entries, and %q", len(entries), entries["purchases/2026.json"])
 		}
-		p.fails(cli.ExitRefused, "copy may lack files of health", "strand", "move", "health", "--to", first.id, "--from-copy",
+		p.expectExit(cli.ExitRefused, "copy may lack files of health", "strand", "move", "health", "--to", first.id, "--from-copy",
 			worse[0])
-		p.must("vault", "rm", "purchases/1-large")
-		p.must("strand", "remove", "--id", "health")
-		p.fails(cli.ExitRefused, "since it has strand health", "vault", "export", path)
+		p.mustRun("vault", "rm", "purchases/1-large")
+		p.mustRun("strand", "remove", "--id", "health")
+		p.expectExit(cli.ExitRefused, "since it has strand health", "vault", "export", path)
 		if entries := m.unzip(path); entries["purchases/1-large"] != large || entries["health/pulse"] != "60" || len(entries) != 4 {
 			t.Errorf("the good copy has changed: it has %d entries", len(entries))
 		}
@@ -132,23 +132,23 @@ func TestIncompleteExportDoesNotReplaceCompleteOne(t *testing.T) {
 }
 
 func TestPassportCloseAbandonsNoFileOnTransientError(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		d.laptop.copiesOnly(d.next)
-		d.next.disturb(silent) // so she needs --abandon
+		d.laptop.interruptMoveWhileCopying(d.newVault)
+		d.newVault.intercept(badGateway) // so she needs --abandon
 		closing := []string{"passport", "close", "--out", d.phone.file("last.zip"), "--yes", "--abandon"}
 		for _, ending := range []string{"/", "/2026.json"} { // the listing, and the file
-			d.old.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+			d.oldVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 				if r.Method == http.MethodGet && strings.HasPrefix(r.URL.Path, "/s/") && strings.HasSuffix(r.URL.Path, ending) {
 					w.WriteHeader(http.StatusBadGateway)
 					return
 				}
-				pass.ServeHTTP(w, r)
+				backend.ServeHTTP(w, r)
 			})
-			d.phone.fails(cli.ExitUnavailable, "nothing is deleted", closing...)
+			d.phone.expectExit(cli.ExitUnavailable, "nothing is deleted", closing...)
 		}
-		d.old.disturb(nil)
-		d.phone.must(closing...)
+		d.oldVault.intercept(nil)
+		d.phone.mustRun(closing...)
 		if saved := d.unzip(d.phone.file("last.zip")); saved["purchases/2026.json"] != "shoes" {
 			t.Errorf("her copy has %.40q", saved)
 		}
@@ -156,107 +156,107 @@ func TestPassportCloseAbandonsNoFileOnTransientError(t *testing.T) {
 }
 
 func TestMoveFromDeactivatedProvider(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		d.laptop.put("purchases/kept", "mine")
-		d.laptop.put("purchases/unwanted", "old")
+		d.laptop.upload("purchases/kept", "mine")
+		d.laptop.upload("purchases/unwanted", "old")
 		second := d.approve(d.laptop)
-		d.office.must("org", "deactivate", "--key", d.office.file("Old Vault"), d.old.id)
-		d.office.must("prove", d.old.id)
+		d.orgAdmin.mustRun("org", "deactivate", "--key", d.orgAdmin.file("Old Vault"), d.oldVault.id)
+		d.orgAdmin.mustRun("prove", d.oldVault.id)
 
-		d.phone.prints("mine", "vault", "get", "purchases/kept")
-		d.phone.fails(cli.ExitRefused, "has closed its record", "vault", "put", "purchases", d.phone.saves("new", "secret"))
-		d.phone.must("vault", "rm", "purchases/unwanted")
-		d.phone.must("grant", "revoke", string(second.name))
-		d.phone.must(d.move()...)
-		d.laptop.prints("mine", "vault", "get", "purchases/kept")
-		d.laptop.hasGrants("live", "replaced", "revoked")
-		if n := d.places(d.old); n != 0 {
+		d.phone.expectStdout("mine", "vault", "get", "purchases/kept")
+		d.phone.expectExit(cli.ExitRefused, "has closed its record", "vault", "put", "purchases", d.phone.writeFile("new", "secret"))
+		d.phone.mustRun("vault", "rm", "purchases/unwanted")
+		d.phone.mustRun("grant", "revoke", string(second.name))
+		d.phone.mustRun(d.moveArgs()...)
+		d.laptop.expectStdout("mine", "vault", "get", "purchases/kept")
+		d.laptop.expectGrants("live", "replaced", "revoked")
+		if n := d.countPlaces(d.oldVault); n != 0 {
 			t.Errorf("the closed vault still has %d places", n)
 		}
 	})
 }
 
 func TestCompanyFollowsMoveFromCopy(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		shop, file, link := d.office, d.office.file("alice.grant"), d.office.must(d.asks()...)
-		text := shop.must(d.fetch("grant", link, d.laptop.must("grant", "approve", "--yes", link))...)
+		shop, file, link := d.orgAdmin, d.orgAdmin.file("alice.grant"), d.orgAdmin.mustRun(d.requestArgs()...)
+		text := shop.mustRun(d.fetchArgs("grant", link, d.laptop.mustRun("grant", "approve", "--yes", link))...)
 		d.check(os.WriteFile(file, []byte(text), 0o600))
 		stored, err := grant.Parse(text)
 		d.check(err)
-		d.laptop.put("purchases/other", "other")
+		d.laptop.upload("purchases/other", "other")
 		good := d.export()
-		d.old.disturb(silent)
-		d.laptop.fails(cli.ExitUnavailable, "add --from-copy FILE", d.move()...)
+		d.oldVault.intercept(badGateway)
+		d.laptop.expectExit(cli.ExitUnavailable, "add --from-copy FILE", d.moveArgs()...)
 
 		damaged := d.rezip(good, func(entries map[string]string) { entries["purchases/other"] = "0ther" })
-		successor := d.told(d.laptop, d.fromCopy(damaged, "--abandon", "--grant", string(stored.Name))...)
+		successor := d.moveAndGetSuccessor(d.laptop, d.moveFromCopyArgs(damaged, "--abandon", "--grant", string(stored.Name))...)
 		for _, says := range []string{"purchases lacks these files of the exported copy: other. ", "dcann vault put purchases/NAME",
-			"dcann fetch successor --key FILE GRANT " + string(successor.name) + " " + d.next.id} {
-			d.laptop.fails(cli.ExitOK, says, d.fromCopy(good)...)
+			"dcann fetch successor --key FILE GRANT " + string(successor.name) + " " + d.newVault.id} {
+			d.laptop.expectExit(cli.ExitOK, says, d.moveFromCopyArgs(good)...)
 		}
 
 		unrelated := d.approve(d.laptop)
-		shop.fails(cli.ExitUsage, "NAME", d.fetch("successor", file, "none", d.next.id)...)
-		shop.fails(cli.ExitRefused, "false-successor", d.fetch("successor", file, string(unrelated.name), d.next.id)...)
-		shop.fails(cli.ExitUnavailable, "unreachable", d.fetch("get", file, "2026.json")...)
+		shop.expectExit(cli.ExitUsage, "NAME", d.fetchArgs("successor", file, "none", d.newVault.id)...)
+		shop.expectExit(cli.ExitRefused, "false-successor", d.fetchArgs("successor", file, string(unrelated.name), d.newVault.id)...)
+		shop.expectExit(cli.ExitUnavailable, "unreachable", d.fetchArgs("get", file, "2026.json")...)
 		for range 2 {
-			shop.must(d.fetch("successor", file, string(successor.name), d.next.id)...)
+			shop.mustRun(d.fetchArgs("successor", file, string(successor.name), d.newVault.id)...)
 		}
-		shop.prints("shoes", d.fetch("get", file, "2026.json")...)
+		shop.expectStdout("shoes", d.fetchArgs("get", file, "2026.json")...)
 	})
 }
 
 func TestRecoveryFromWipedVault(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		path := d.export()
 		loses := func(v *testVault) {
 			d.newStores(v)
 			d.start(v)
-			d.laptop.fails(cli.ExitRefused, "may have lost your files", "vault", "put", "purchases", path)
+			d.laptop.expectExit(cli.ExitRefused, "may have lost your files", "vault", "put", "purchases", path)
 		}
-		loses(d.old)
-		d.laptop.must(d.fromCopy(path)...)
-		d.laptop.prints("shoes", "vault", "get", "purchases/2026.json")
-		loses(d.next)
-		d.laptop.must("vault", "add", "purchases", "--class", purchases)
-		d.laptop.put("purchases/2026.json", "shoes")
+		loses(d.oldVault)
+		d.laptop.mustRun(d.moveFromCopyArgs(path)...)
+		d.laptop.expectStdout("shoes", "vault", "get", "purchases/2026.json")
+		loses(d.newVault)
+		d.laptop.mustRun("vault", "add", "purchases", "--class", purchases)
+		d.laptop.upload("purchases/2026.json", "shoes")
 	})
 }
 
 func TestMoveFromInvalidCopyChangesNothing(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		d.laptop.put("purchases/other", "other")
+		d.laptop.upload("purchases/other", "other")
 		path := d.export()
-		d.old.disturb(silent)
+		d.oldVault.intercept(badGateway)
 		stranger := newPerson(t, d.address)
-		stranger.must("wallet", "init")
-		stranger.fails(cli.ExitUsage, "a copy of another passport", d.fromCopy(path)...)
-		stranger.fails(cli.ExitUsage, "not written over", "vault", "export", path)
-		d.laptop.fails(cli.ExitUsage, "not a ZIP file", d.fromCopy(d.laptop.file("sheet"))...)
-		d.laptop.fails(cli.ExitRefused, "you have no grant", d.fromCopy(path, "--grant", "Other Shop")...)
-		d.laptop.fails(cli.ExitRefused, "of the copy is damaged", d.fromCopy(d.rezip(path, func(entries map[string]string) {
+		stranger.mustRun("wallet", "init")
+		stranger.expectExit(cli.ExitUsage, "a copy of another passport", d.moveFromCopyArgs(path)...)
+		stranger.expectExit(cli.ExitUsage, "not written over", "vault", "export", path)
+		d.laptop.expectExit(cli.ExitUsage, "not a ZIP file", d.moveFromCopyArgs(d.laptop.file("sheet"))...)
+		d.laptop.expectExit(cli.ExitRefused, "you have no grant", d.moveFromCopyArgs(path, "--grant", "Other Shop")...)
+		d.laptop.expectExit(cli.ExitRefused, "of the copy is damaged", d.moveFromCopyArgs(d.rezip(path, func(entries map[string]string) {
 			name := "dcann.copy/grants/" + string(d.grant.name) + ".json"
 			signature := regexp.MustCompile(`\.[\w-]{86}"`).FindAllString(entries[name], 2)
 			entries[name] = strings.Replace(entries[name], signature[0], signature[1], 1)
 		}))...)
 		damaged := d.rezip(path, func(entries map[string]string) { entries["purchases/other"] = "0ther" })
-		d.laptop.fails(cli.ExitRefused, "damaged or absent in the copy: other. Nothing has changed", d.fromCopy(damaged)...)
-		if d.places(d.next) != 0 {
+		d.laptop.expectExit(cli.ExitRefused, "damaged or absent in the copy: other. Nothing has changed", d.moveFromCopyArgs(damaged)...)
+		if d.countPlaces(d.newVault) != 0 {
 			t.Error("the new vault has a place")
 		}
 
-		root := d.beforeUpstream(d.next)
-		d.next.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-			d.change(root, "shoes", "sh0es")
-			pass.ServeHTTP(w, r)
+		root := d.useWebDAVUpstream(d.newVault)
+		d.newVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
+			d.tamperWithFiles(root, "shoes", "sh0es")
+			backend.ServeHTTP(w, r)
 		})
-		d.laptop.fails(cli.ExitRefused, "does not keep this file", d.fromCopy(damaged, "--abandon")...)
-		d.laptop.shows("Old Vault", "vault", "ls")
-		d.next.disturb(nil)
-		d.laptop.fails(cli.ExitOK, "the file from the copy is saved as 2026.json.conflict-", d.fromCopy(damaged, "--abandon")...)
+		d.laptop.expectExit(cli.ExitRefused, "does not keep this file", d.moveFromCopyArgs(damaged, "--abandon")...)
+		d.laptop.expectStdoutContains("Old Vault", "vault", "ls")
+		d.newVault.intercept(nil)
+		d.laptop.expectExit(cli.ExitOK, "the file from the copy is saved as 2026.json.conflict-", d.moveFromCopyArgs(damaged, "--abandon")...)
 	})
 }

@@ -23,120 +23,120 @@ func TestNoSuccessorOutlivesARevocation(t *testing.T) {
 	t.Parallel()
 	for name, story := range map[string]func(*twoDevices){
 		"her phone revokes during a move": func(d *twoDevices) {
-			d.beforeDeposit(d.next, "grant", "revoke", string(d.grant.name))
-			d.laptop.fails(cli.ExitOK, "0 grants went along", d.move()...)
+			d.beforeDeposit(d.newVault, "grant", "revoke", string(d.grant.name))
+			d.laptop.expectExit(cli.ExitOK, "0 grants went along", d.moveArgs()...)
 		},
 		"her phone revokes during a renewal": func(d *twoDevices) {
-			d.beforeDeposit(d.old, "grant", "revoke", string(d.grant.name))
-			d.laptop.fails(cli.ExitRefused, "was not reissued", "grant", "renew", "--yes", "--days", "30", string(d.grant.name))
+			d.beforeDeposit(d.oldVault, "grant", "revoke", string(d.grant.name))
+			d.laptop.expectExit(cli.ExitRefused, "was not reissued", "grant", "renew", "--yes", "--days", "30", string(d.grant.name))
 		},
 		"her phone revokes while a move is interrupted": func(d *twoDevices) {
-			d.interrupted(d.move()...)
-			d.next.disturb(silent)
-			d.phone.must("grant", "revoke", string(d.grant.name))
-			d.next.disturb(nil)
-			d.laptop.must(d.move()...)
+			d.interruptAfterDeposit(d.moveArgs()...)
+			d.newVault.intercept(badGateway)
+			d.phone.mustRun("grant", "revoke", string(d.grant.name))
+			d.newVault.intercept(nil)
+			d.laptop.mustRun(d.moveArgs()...)
 		},
 		"she revokes the successor while a move is interrupted": func(d *twoDevices) {
-			d.interrupted(d.move()...)
+			d.interruptAfterDeposit(d.moveArgs()...)
 			successor := d.successor()
-			d.old.disturb(silent)
-			d.phone.must("grant", "revoke", successor)
-			d.old.disturb(nil)
-			d.laptop.fails(cli.ExitOK, "0 grants went along", d.move()...)
+			d.oldVault.intercept(badGateway)
+			d.phone.mustRun("grant", "revoke", successor)
+			d.oldVault.intercept(nil)
+			d.laptop.expectExit(cli.ExitOK, "0 grants went along", d.moveArgs()...)
 		},
 		"she revokes the successor of an interrupted renewal": func(d *twoDevices) {
-			d.interrupted("grant", "renew", "--yes", "--days", "30", string(d.grant.name))
-			d.phone.must("grant", "revoke", d.successor())
+			d.interruptAfterDeposit("grant", "renew", "--yes", "--days", "30", string(d.grant.name))
+			d.phone.mustRun("grant", "revoke", d.successor())
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			virtually(t, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
 				d := newTwoDevices(t)
 				story(d)
-				d.laptop.hasGrants("revoked", "revoked")
-				d.reads(d.grant, "revoked")
+				d.laptop.expectGrants("revoked", "revoked")
+				d.expectShopReads(d.grant, "revoked")
 			})
 		})
 	}
 }
 
 func TestTwoDevicesRenewAtOnce(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		d.beforeDeposit(d.old, "grant", "renew", "--yes", "--days", "7", string(d.grant.name))
-		d.laptop.fails(cli.ExitRefused, "was not reissued", "grant", "renew", "--yes", "--days", "30", string(d.grant.name))
-		d.laptop.hasGrants("live", "replaced", "revoked")
-		d.reads(d.grant, "shoes")
+		d.beforeDeposit(d.oldVault, "grant", "renew", "--yes", "--days", "7", string(d.grant.name))
+		d.laptop.expectExit(cli.ExitRefused, "was not reissued", "grant", "renew", "--yes", "--days", "30", string(d.grant.name))
+		d.laptop.expectGrants("live", "replaced", "revoked")
+		d.expectShopReads(d.grant, "shoes")
 	})
 }
 
 func TestCommandsFailIfStrandListIsUnavailable(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		d.laptop.must("grant", "revoke", string(d.grant.name))
+		d.laptop.mustRun("grant", "revoke", string(d.grant.name))
 		d.approve(d.laptop)
-		d.laptop.must(d.move()...)
-		d.phone.writes(silent) // her strands are read with a POST
+		d.laptop.mustRun(d.moveArgs()...)
+		d.phone.interceptPosts(badGateway) // her strands are read with a POST
 		for _, args := range [][]string{{"vault", "ls"}, {"vault", "ls", "purchases"}, {"grant", "list"},
 			{"grant", "revoke", "Corner Shop"}, {"vault", "rm", "purchases", "--yes"}} {
-			d.phone.fails(cli.ExitUnavailable, "from your other devices may be missing", args...)
+			d.phone.expectExit(cli.ExitUnavailable, "from your other devices may be missing", args...)
 		}
-		d.phone.writes(nil)
-		d.phone.hasGrants("live", "replaced", "revoked")
-		d.laptop.secondDevice(d.market).hasGrants("live", "replaced", "revoked") // it never knew the old vault
+		d.phone.interceptPosts(nil)
+		d.phone.expectGrants("live", "replaced", "revoked")
+		d.laptop.secondDevice(d.deployment).expectGrants("live", "replaced", "revoked") // it never knew the old vault
 	})
 }
 
 func TestWalletRepeatsRevocationsThatVaultLost(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		renewed, untouched := d.approve(d.laptop), d.approve(d.laptop)
-		d.laptop.must("grant", "revoke", string(d.grant.name))
-		d.laptop.must("grant", "renew", "--yes", string(renewed.name))
-		d.phone.hasGrants("live", "live", "replaced", "revoked") // so the phone knows the endings too
+		d.laptop.mustRun("grant", "revoke", string(d.grant.name))
+		d.laptop.mustRun("grant", "renew", "--yes", string(renewed.name))
+		d.phone.expectGrants("live", "live", "replaced", "revoked") // so the phone knows the endings too
 
 		var mu sync.Mutex
 		var ended []string
-		alive := rewriting(vault.PathHolder, func(list string) string {
+		alive := rewriteResponses(vault.PathHolder, func(list string) string {
 			list = regexp.MustCompile(`"status":"(revoked|replaced)"`).ReplaceAllString(list, `"status":"live"`)
 			return strings.Replace(list, "{", `{"lost":[{"from":"2026-03-01T10:00:00Z","to":"2026-03-01T11:00:00Z"}],`, 1)
 		})
-		d.old.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+		d.oldVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			if r.Method == http.MethodDelete {
 				mu.Lock()
 				defer mu.Unlock()
 				ended = append(ended, fmt.Sprint(path.Base(r.URL.Path), r.URL.Query().Has("successor")))
 			}
-			alive(w, r, pass)
+			alive(w, r, backend)
 		})
-		d.phone.fails(cli.ExitOK, "This wallet has ended the grant again", "grant", "list")
+		d.phone.expectExit(cli.ExitOK, "This wallet has ended the grant again", "grant", "list")
 		want := []string{string(d.grant.name) + "false", string(renewed.name) + "true"}
 		slices.Sort(ended)
 		if !slices.Equal(ended, slices.Sorted(slices.Values(want))) {
 			t.Errorf("the vault was asked to end %v: expected %v", ended, want)
 		}
-		d.phone.fails(cli.ExitOK, "between 2026-03-01T10:00:00Z and 2026-03-01T11:00:00Z may be lost", "grant", "list")
-		d.reads(renewed, "shoes")
-		d.reads(untouched, "shoes")
+		d.phone.expectExit(cli.ExitOK, "between 2026-03-01T10:00:00Z and 2026-03-01T11:00:00Z may be lost", "grant", "list")
+		d.expectShopReads(renewed, "shoes")
+		d.expectShopReads(untouched, "shoes")
 	})
 }
 
 func TestRenewAndRevokeListVaultOnce(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		for range 5 {
 			d.approve(d.laptop)
 		}
 		var lists atomic.Int32
-		d.old.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+		d.oldVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			if r.URL.Path == "/"+vault.PathHolder {
 				lists.Add(1)
 			}
-			pass.ServeHTTP(w, r)
+			backend.ServeHTTP(w, r)
 		})
-		d.laptop.must("grant", "renew", "--yes", "Corner Shop")
-		d.laptop.must("grant", "revoke", "Corner Shop")
+		d.laptop.mustRun("grant", "renew", "--yes", "Corner Shop")
+		d.laptop.mustRun("grant", "revoke", "Corner Shop")
 		if n := lists.Load(); n != 2 {
 			t.Errorf("two commands have listed the vault %d times", n)
 		}
@@ -146,20 +146,20 @@ func TestRenewAndRevokeListVaultOnce(t *testing.T) {
 // beforeDeposit has the phone type a command just before the laptop's first deposit reaches a vault.
 func (d *twoDevices) beforeDeposit(v *testVault, args ...string) {
 	var once sync.Once
-	v.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+	v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		if r.Method == http.MethodPost && r.URL.Path == "/"+vault.PathGrants {
 			once.Do(func() {
-				v.disturb(nil)
-				d.phone.fails(cli.ExitOK, "", args...)
+				v.intercept(nil)
+				d.phone.expectExit(cli.ExitOK, "", args...)
 			})
 		}
-		pass.ServeHTTP(w, r)
+		backend.ServeHTTP(w, r)
 	})
 }
 
 // successor returns the short name of the one grant that the laptop lists beside the first.
 func (d *twoDevices) successor() string {
-	for _, line := range strings.Split(d.laptop.must("grant", "list"), "\n")[1:] {
+	for _, line := range strings.Split(d.laptop.mustRun("grant", "list"), "\n")[1:] {
 		if name := strings.Fields(line)[0]; !strings.HasPrefix(string(d.grant.name), name) {
 			return name
 		}

@@ -11,64 +11,64 @@ import (
 
 // twoDevices is a holder with a laptop and a phone, two vaults, and one grant at the first.
 type twoDevices struct {
-	*market
-	laptop, phone *person
-	old, next     *testVault
-	grant         given
+	*deployment
+	laptop, phone      *person
+	oldVault, newVault *testVault
+	grant              grantRef
 }
 
 func newTwoDevices(t *testing.T) *twoDevices {
-	d := &twoDevices{market: newMarket(t)}
-	d.old, d.next = d.vault("Old Vault"), d.vault("Next Vault")
-	d.laptop, _ = d.alice(d.old)
+	d := &twoDevices{deployment: newDeployment(t)}
+	d.oldVault, d.newVault = d.addVault("Old Vault"), d.addVault("Next Vault")
+	d.laptop, _ = d.addHolder(d.oldVault)
 	d.phone = newPerson(t, d.address)
-	d.phone.must("wallet", "recover", "--keep-keys", "--undo", "none", d.laptop.file("sheet"))
+	d.phone.mustRun("wallet", "recover", "--keep-keys", "--undo", "none", d.laptop.file("sheet"))
 	d.grant = d.approve(d.laptop)
-	d.phone.hasGrants("live")
+	d.phone.expectGrants("live")
 	return d
 }
 
-func (d *twoDevices) move() []string {
-	return []string{"strand", "move", "purchases", "--to", d.next.id, "--yes"}
+func (d *twoDevices) moveArgs() []string {
+	return []string{"strand", "move", "purchases", "--to", d.newVault.id, "--yes"}
 }
 
-// interrupted runs a command up to the deposit of the successor: the old vault gets no request to end a grant.
-func (d *twoDevices) interrupted(args ...string) {
-	d.old.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+// interruptAfterDeposit runs a command up to the deposit of the successor: the old vault gets no request to end a grant.
+func (d *twoDevices) interruptAfterDeposit(args ...string) {
+	d.oldVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		if r.Method == http.MethodDelete {
-			pass = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { silent(w, r, nil) })
+			backend = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { badGateway(w, r, nil) })
 		}
-		pass.ServeHTTP(w, r)
+		backend.ServeHTTP(w, r)
 	})
-	d.laptop.fails(cli.ExitUnavailable, "To end both: dcann grant revoke "+string(d.grant.name), args...)
-	d.old.disturb(nil)
+	d.laptop.expectExit(cli.ExitUnavailable, "To end both: dcann grant revoke "+string(d.grant.name), args...)
+	d.oldVault.intercept(nil)
 }
 
 // afterStrandsAreRead has the phone type a command once the laptop has read her strands, and before it signs.
 func (d *twoDevices) afterStrandsAreRead(args ...string) {
-	d.laptop.writes(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+	d.laptop.interceptPosts(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		answer := httptest.NewRecorder()
-		pass.ServeHTTP(answer, r)
-		d.laptop.writes(nil)
-		d.phone.fails(cli.ExitOK, "", args...)
+		backend.ServeHTTP(answer, r)
+		d.laptop.interceptPosts(nil)
+		d.phone.expectExit(cli.ExitOK, "", args...)
 		maps.Copy(w.Header(), answer.Header())
 		_, _ = answer.Body.WriteTo(w)
 	})
 }
 
 func TestTwoDevicesChangeAStrandAtOnce(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.afterStrandsAreRead("strand", "edit", "purchases", "--tag", "shoes")
-		d.laptop.must("strand", "edit", "purchases", "--visibility", "public")
-		d.phone.says(`(?s)"public".*"shoes"`, "vault", "ls", "-o", "json")
+		d.laptop.mustRun("strand", "edit", "purchases", "--visibility", "public")
+		d.phone.expectStdoutMatches(`(?s)"public".*"shoes"`, "vault", "ls", "-o", "json")
 
 		d.afterStrandsAreRead("vault", "add", "notes", "--class", "Health")
-		d.laptop.fails(cli.ExitRefused, "another device has changed strand notes", "vault", "add", "notes", "--class", "Interest")
-		d.laptop.says(`\ASTRAND.*\nnotes .*Health\npurchases .*\z`, "vault", "ls")
+		d.laptop.expectExit(cli.ExitRefused, "another device has changed strand notes", "vault", "add", "notes", "--class", "Interest")
+		d.laptop.expectStdoutMatches(`\ASTRAND.*\nnotes .*Health\npurchases .*\z`, "vault", "ls")
 
-		d.afterStrandsAreRead("strand", "move", "notes", "--to", d.next.id, "--yes")
-		d.laptop.fails(cli.ExitRefused, "", "vault", "rm", "notes", "--yes")
-		d.laptop.says(`notes +Next Vault`, "vault", "ls")
+		d.afterStrandsAreRead("strand", "move", "notes", "--to", d.newVault.id, "--yes")
+		d.laptop.expectExit(cli.ExitRefused, "", "vault", "rm", "notes", "--yes")
+		d.laptop.expectStdoutMatches(`notes +Next Vault`, "vault", "ls")
 	})
 }

@@ -14,32 +14,32 @@ import (
 )
 
 func TestMoveRefusesToLoseUnlistedFiles(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		first, second := m.vault("First Vault"), m.vault("Second Vault")
-		p, _ := m.alice(first)
-		first.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		first, second := m.addVault("First Vault"), m.addVault("Second Vault")
+		p, _ := m.addHolder(first)
+		first.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			if !strings.HasSuffix(r.URL.Path, "/") {
-				pass.ServeHTTP(w, r)
+				backend.ServeHTTP(w, r)
 				return
 			}
-			rewriting(r.URL.Path[1:], func(list string) string { return strings.Replace(list, "{", `{"omitted":2,`, 1) })(w, r, pass)
+			rewriteResponses(r.URL.Path[1:], func(list string) string { return strings.Replace(list, "{", `{"omitted":2,`, 1) })(w, r, backend)
 		})
-		second.disturb(silentAt(http.MethodPut, vault.PathPlaces)) // the refusal comes before the new place
-		p.fails(cli.ExitRefused, "cannot list 2 of the files", "strand", "move", "purchases", "--to", second.id, "--yes")
-		p.shows("First Vault", "vault", "ls")
-		p.prints("shoes", "vault", "get", "purchases/2026.json")
+		second.intercept(badGatewayAt(http.MethodPut, vault.PathPlaces)) // the refusal comes before the new place
+		p.expectExit(cli.ExitRefused, "cannot list 2 of the files", "strand", "move", "purchases", "--to", second.id, "--yes")
+		p.expectStdoutContains("First Vault", "vault", "ls")
+		p.expectStdout("shoes", "vault", "get", "purchases/2026.json")
 	})
 }
 
 func TestStalledTransferTimesOut(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		v, next := m.vault("Vault"), m.vault("Next Vault")
-		p, _ := m.alice(v)
-		v.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		v, next := m.addVault("Vault"), m.addVault("Next Vault")
+		p, _ := m.addHolder(v)
+		v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			if !strings.HasSuffix(r.URL.Path, "/2026.json") {
-				pass.ServeHTTP(w, r)
+				backend.ServeHTTP(w, r)
 				return
 			}
 			_, _ = io.Copy(io.Discard, r.Body)
@@ -55,7 +55,7 @@ func TestStalledTransferTimesOut(t *testing.T) {
 			{"vault", "put", "purchases/2026.json", p.file("upload")},
 			{"strand", "move", "purchases", "--to", next.id, "--yes"},
 		} {
-			p.fails(cli.ExitUnavailable, "no data was transferred for 3s", append(args, "--timeout", "3s", "--retry", "1m")...)
+			p.expectExit(cli.ExitUnavailable, "no data was transferred for 3s", append(args, "--timeout", "3s", "--retry", "1m")...)
 		}
 		if _, err := os.Stat(p.file("out")); err == nil {
 			t.Error("a part of the file was written")
@@ -64,21 +64,21 @@ func TestStalledTransferTimesOut(t *testing.T) {
 }
 
 func TestVaultAtPrivateAddressNeedsAllowPrivate(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
 		p := newPerson(t, m.address)
-		v := m.vaultAt("Her Vault", "https://127.0.0.1:%d/", func(h http.Handler) *httptest.Server {
+		v := m.addVaultAt("Her Vault", "https://127.0.0.1:%d/", func(h http.Handler) *httptest.Server {
 			s := newTLSServer(h)
 			m.check(os.WriteFile(p.file("ca"), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw}), 0o600))
 			return s
 		})
-		p.must("wallet", "init")
+		p.mustRun("wallet", "init")
 		add := []string{"vault", "add", "purchases", "--class", purchases, "--provider", v.id, "--ca", p.file("ca")}
-		v.disturb(func(http.ResponseWriter, *http.Request, http.Handler) {
+		v.intercept(func(http.ResponseWriter, *http.Request, http.Handler) {
 			t.Error("the vault was reached without the flag")
 		})
-		p.fails(cli.ExitUnavailable, "127.0.0.1", add...)
-		v.disturb(nil)
-		p.must(append(add, "--allow-private")...)
+		p.expectExit(cli.ExitUnavailable, "127.0.0.1", add...)
+		v.intercept(nil)
+		p.mustRun(append(add, "--allow-private")...)
 	})
 }

@@ -13,48 +13,48 @@ import (
 )
 
 func TestFolderUploadAndDownload(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		v := m.vault("Vault")
-		p, _ := m.alice(v)
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		v := m.addVault("Vault")
+		p, _ := m.addHolder(v)
 		m.check(os.MkdirAll(p.file("in/deep/er"), 0o700))
 		files := map[string]string{"a.txt": "a", "empty": "", "deep/er/cafe\u0301 %20.txt": "coffee", "deep/b.txt": "b"}
 		for name, content := range files {
-			p.saves("in/"+name, content)
+			p.writeFile("in/"+name, content)
 		}
-		p.fails(cli.ExitOK, "stored 4 files; 0 unchanged", "vault", "put", "purchases", p.file("in"))
-		p.saves("in/a.txt", "A")
-		p.fails(cli.ExitOK, "stored 1 file; 3 unchanged", "vault", "put", "purchases/in/", p.file("in")+"/.")
+		p.expectExit(cli.ExitOK, "stored 4 files; 0 unchanged", "vault", "put", "purchases", p.file("in"))
+		p.writeFile("in/a.txt", "A")
+		p.expectExit(cli.ExitOK, "stored 1 file; 3 unchanged", "vault", "put", "purchases/in/", p.file("in")+"/.")
 
 		get := []string{"vault", "get", "purchases/in/", "--out", p.file("out")}
-		p.fails(cli.ExitOK, "wrote 4 files; 0 unchanged", get...)
-		p.saves("out/deep/b.txt", "x")
-		p.fails(cli.ExitOK, "wrote 1 file; 3 unchanged", get...)
+		p.expectExit(cli.ExitOK, "wrote 4 files; 0 unchanged", get...)
+		p.writeFile("out/deep/b.txt", "x")
+		p.expectExit(cli.ExitOK, "wrote 1 file; 3 unchanged", get...)
 		files["a.txt"] = "A"
 		for name, want := range files {
 			if got, err := os.ReadFile(p.file("out/" + name)); err != nil || string(got) != want {
 				t.Errorf("%s has %q, %v: expected %q", name, got, err, want)
 			}
 		}
-		p.fails(cli.ExitRefused, "is a folder", "vault", "get", "purchases/in")
-		p.fails(cli.ExitRefused, "has no folder", "vault", "get", "purchases/i/", "--out", p.file("none"))
+		p.expectExit(cli.ExitRefused, "is a folder", "vault", "get", "purchases/in")
+		p.expectExit(cli.ExitRefused, "has no folder", "vault", "get", "purchases/i/", "--out", p.file("none"))
 
 		// One bad file is named, and keeps no other from its place.
-		p.saves("in/Icon\r", "")
-		p.saves("in/new", "new")
+		p.writeFile("in/Icon\r", "")
+		p.writeFile("in/new", "new")
 		m.check(os.Symlink(p.file("in"), p.file("in/circle")))
-		p.fails(cli.ExitRefused, "2 files are left out", "vault", "put", "purchases", p.file("in"))
-		p.prints("new", "vault", "get", "purchases/in/new")
-		v.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+		p.expectExit(cli.ExitRefused, "2 files are left out", "vault", "put", "purchases", p.file("in"))
+		p.expectStdout("new", "vault", "get", "purchases/in/new")
+		v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			if !strings.HasSuffix(r.URL.Path, "/a.txt") {
-				pass.ServeHTTP(w, r)
+				backend.ServeHTTP(w, r)
 				return
 			}
 			w.Header().Set(vault.HeaderGate, "1")
 			w.Header().Set(vault.HeaderDigest, vault.FormatDigest(make([]byte, 32)))
 			_, _ = io.WriteString(w, "A")
 		})
-		p.fails(cli.ExitRefused, "purchases/in/a.txt is left out", "vault", "get", "purchases", "--out", p.file("all"))
+		p.expectExit(cli.ExitRefused, "purchases/in/a.txt is left out", "vault", "get", "purchases", "--out", p.file("all"))
 		if got, _ := filepath.Glob(p.file("all/in/*")); len(got) != 3 {
 			t.Errorf("%v: expected deep, empty and new", got)
 		}
@@ -62,13 +62,13 @@ func TestFolderUploadAndDownload(t *testing.T) {
 }
 
 func TestWalletImportRejectsHugeFile(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, "http://127.0.0.1:1")
 		for start, want := range map[string]string{"a film": "is not a wallet export", "age-encryption.org/v1\n": "too large (4 GiB)"} {
-			if err := os.Truncate(p.saves("huge", start), 4<<30); err != nil {
+			if err := os.Truncate(p.writeFile("huge", start), 4<<30); err != nil {
 				t.Fatal(err)
 			}
-			p.fails(cli.ExitUsage, want, "wallet", "import", p.file("huge"))
+			p.expectExit(cli.ExitUsage, want, "wallet", "import", p.file("huge"))
 		}
 	})
 }

@@ -25,10 +25,10 @@ import (
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
-var laterMembers = regexp.MustCompile(`,"(dcann_features":\[[^]]*]|(sha256|stored)":"[^"]*"|used":true)`)
+var newerJSONMembers = regexp.MustCompile(`,"(dcann_features":\[[^]]*]|(sha256|stored)":"[^"]*"|used":true)`)
 
-// asEarlierGate hides what the gates of earlier releases lack.
-func asEarlierGate(pass http.Handler) http.Handler {
+// asLegacyGate hides what the gates of earlier releases lack.
+func asLegacyGate(backend http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		r.Body = io.NopCloser(bytes.NewReader(body))
@@ -40,55 +40,55 @@ func asEarlierGate(pass http.Handler) http.Handler {
 		r.Header.Del(vault.HeaderDigest)
 		r.Header.Del(vault.HeaderModified)
 		answer := httptest.NewRecorder()
-		pass.ServeHTTP(answer, r)
+		backend.ServeHTTP(answer, r)
 		for _, name := range []string{vault.HeaderGate, vault.HeaderDigest, vault.HeaderModified} {
 			answer.Header().Del(name)
 		}
-		passEdited(w, answer, laterMembers.ReplaceAll(answer.Body.Bytes(), nil))
+		sendWithBody(w, answer, newerJSONMembers.ReplaceAll(answer.Body.Bytes(), nil))
 	})
 }
 
-// restart starts the gate anew, with other settings.
-func (m *market) restart(v *testVault, configure func(*gate.Config)) {
+// restartEmpty starts the gate anew, with other settings.
+func (m *deployment) restartEmpty(v *testVault, configure func(*gate.Config)) {
 	m.newStores(v)
 	configure(&v.config)
 	m.start(v)
 }
 
-// withBlobsInFolder gives the gate a directory for its files, which a test can damage, and returns it.
-func (m *market) withBlobsInFolder(v *testVault) string {
+// useBlobDirectory gives the gate a directory for its files, which a test can damage, and returns it.
+func (m *deployment) useBlobDirectory(v *testVault) string {
 	root := m.t.TempDir()
 	blobs, err := dir.Open(root)
 	m.check(err)
 	m.t.Cleanup(func() { blobs.Close() })
-	m.restart(v, func(c *gate.Config) { c.Blobs = blobs })
+	m.restartEmpty(v, func(c *gate.Config) { c.Blobs = blobs })
 	return root
 }
 
-// beforeUpstream puts the gate before a WebDAV server, and returns that server's directory.
-func (m *market) beforeUpstream(v *testVault) string {
+// useWebDAVUpstream puts the gate before a WebDAV server, and returns that server's directory.
+func (m *deployment) useWebDAVUpstream(v *testVault) string {
 	root := m.t.TempDir()
 	server := newServer(&webdav.Handler{FileSystem: webdav.Dir(root), LockSystem: webdav.NewMemLS()})
 	m.t.Cleanup(server.Close)
 	behind, err := upstream.New(server.URL, upstream.Options{})
 	m.check(err)
-	m.restart(v, func(c *gate.Config) { c.Upstream, c.Blobs = behind, nil })
+	m.restartEmpty(v, func(c *gate.Config) { c.Upstream, c.Blobs = behind, nil })
 	return root
 }
 
-// before runs a function once, before the first request with a method whose path has these whole segments.
-func (v *testVault) before(method, segments string, do func()) {
+// beforeRequest runs a function once, before the first request with a method whose path has these whole segments.
+func (v *testVault) beforeRequest(method, segments string, do func()) {
 	var once sync.Once
-	v.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+	v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		if r.Method == method && strings.Contains(r.URL.Path+"/", "/"+strings.Trim(segments, "/")+"/") {
-			once.Do(func() { v.disturb(nil); do() })
+			once.Do(func() { v.intercept(nil); do() })
 		}
-		pass.ServeHTTP(w, r)
+		backend.ServeHTTP(w, r)
 	})
 }
 
-// change rewrites each file below a directory that has this content. It removes the file if with is empty.
-func (m *market) change(root, content, with string) {
+// tamperWithFiles rewrites each file below a directory that has this content. It removes the file if with is empty.
+func (m *deployment) tamperWithFiles(root, content, with string) {
 	m.check(filepath.WalkDir(root, func(path string, _ os.DirEntry, err error) error {
 		if text, _ := os.ReadFile(path); string(text) != content {
 			return err
@@ -99,7 +99,7 @@ func (m *market) change(root, content, with string) {
 	}))
 }
 
-func (d *twoDevices) places(v *testVault) (n int) {
+func (d *twoDevices) countPlaces(v *testVault) (n int) {
 	d.check(v.gate.Load().Places(d.t.Context(), gate.PlaceFilter{}, func(p gate.PlaceInfo) error {
 		if !p.Deleted {
 			n++
@@ -109,15 +109,15 @@ func (d *twoDevices) places(v *testVault) (n int) {
 	return n
 }
 
-// bothKindsOfGate tells a story with today's gates, and with those of earlier releases.
-func bothKindsOfGate(t *testing.T, story func(d *twoDevices)) {
+// withCurrentAndLegacyGates tells a story with today's gates, and with those of earlier releases.
+func withCurrentAndLegacyGates(t *testing.T, story func(d *twoDevices)) {
 	t.Parallel()
 	for name, earlier := range map[string]bool{"today": false, "earlier": true} {
 		t.Run(name, func(t *testing.T) {
-			virtually(t, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
 				d := newTwoDevices(t)
-				d.old.earlier.Store(earlier)
-				d.next.earlier.Store(earlier)
+				d.oldVault.legacy.Store(earlier)
+				d.newVault.legacy.Store(earlier)
 				story(d)
 			})
 		})
@@ -125,53 +125,53 @@ func bothKindsOfGate(t *testing.T, story func(d *twoDevices)) {
 }
 
 func TestMoveCanBeFinishedOnSecondDevice(t *testing.T) {
-	bothKindsOfGate(t, func(d *twoDevices) {
-		d.laptop.put("purchases/deleted", "old")
-		d.laptop.must("vault", "rm", "purchases/deleted")
-		d.next.before(http.MethodPut, "/2026.json", func() { d.phone.put("purchases/during", "phone") })
-		d.interrupted(d.move()...)
-		d.phone.shows("leaving", "strand", "move", "--list")
-		d.phone.fails(cli.ExitRefused, "cannot be cancelled", "strand", "move", "purchases", "--cancel")
-		finish := d.move()
-		if d.old.earlier.Load() { // only the laptop knows
+	withCurrentAndLegacyGates(t, func(d *twoDevices) {
+		d.laptop.upload("purchases/deleted", "old")
+		d.laptop.mustRun("vault", "rm", "purchases/deleted")
+		d.newVault.beforeRequest(http.MethodPut, "/2026.json", func() { d.phone.upload("purchases/during", "phone") })
+		d.interruptAfterDeposit(d.moveArgs()...)
+		d.phone.expectStdoutContains("leaving", "strand", "move", "--list")
+		d.phone.expectExit(cli.ExitRefused, "cannot be cancelled", "strand", "move", "purchases", "--cancel")
+		finish := d.moveArgs()
+		if d.oldVault.legacy.Load() { // only the laptop knows
 			finish = append(finish, "--finish")
 		} else {
-			d.phone.fails(cli.ExitRefused, "is not finished", "strand", "move", "purchases", "--to", d.old.id)
+			d.phone.expectExit(cli.ExitRefused, "is not finished", "strand", "move", "purchases", "--to", d.oldVault.id)
 		}
-		d.phone.fails(cli.ExitOK, "1 grant went along", finish...)
-		d.reads(d.grant, "shoes")
-		d.phone.prints("phone", "vault", "get", "purchases/during")
-		d.laptop.prints("", "strand", "move", "--list")
+		d.phone.expectExit(cli.ExitOK, "1 grant went along", finish...)
+		d.expectShopReads(d.grant, "shoes")
+		d.phone.expectStdout("phone", "vault", "get", "purchases/during")
+		d.laptop.expectStdout("", "strand", "move", "--list")
 
-		d.phone.shows("purchases/deleted", "vault", "ls", "--deleted", "purchases")
-		d.phone.must("vault", "undelete", "purchases")
-		d.laptop.prints("old", "vault", "get", "purchases/deleted")
-		if d.places(d.old) != 0 {
+		d.phone.expectStdoutContains("purchases/deleted", "vault", "ls", "--deleted", "purchases")
+		d.phone.mustRun("vault", "undelete", "purchases")
+		d.laptop.expectStdout("old", "vault", "get", "purchases/deleted")
+		if d.countPlaces(d.oldVault) != 0 {
 			d.t.Error("the old place is still there")
 		}
 	})
 }
 
 func TestDeletionWarnsAtVaultWithoutTrash(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		first, second := m.vault("First Vault"), m.vault("Second Vault")
-		root := m.beforeUpstream(first)
-		p, _ := m.alice(first)
-		p.put("purchases/a", "a")
-		p.fails(cli.ExitOK, "keeps no deleted files", "vault", "rm", "purchases/a")
-		p.fails(cli.ExitRefused, "keeps no deleted files", "vault", "undelete", "purchases")
-		p.fails(cli.ExitUsage, "keeps no deleted files", "vault", "rm", "purchases")
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		first, second := m.addVault("First Vault"), m.addVault("Second Vault")
+		root := m.useWebDAVUpstream(first)
+		p, _ := m.addHolder(first)
+		p.upload("purchases/a", "a")
+		p.expectExit(cli.ExitOK, "keeps no deleted files", "vault", "rm", "purchases/a")
+		p.expectExit(cli.ExitRefused, "keeps no deleted files", "vault", "undelete", "purchases")
+		p.expectExit(cli.ExitUsage, "keeps no deleted files", "vault", "rm", "purchases")
 		for _, step := range []struct {
 			says, yes string
 			left      int
 		}{{"To delete it: dcann strand move --yes", "--yes=false", 1}, {"cannot be brought back", "--yes", 0}} {
-			p.fails(cli.ExitOK, step.says, "strand", "move", "purchases", "--to", second.id, step.yes)
+			p.expectExit(cli.ExitOK, step.says, "strand", "move", "purchases", "--to", second.id, step.yes)
 			if left, _ := filepath.Glob(root + "/s/*/2026.json"); len(left) != step.left {
 				t.Errorf("after %s, the upstream has %v", step.yes, left)
 			}
 		}
-		p.prints("shoes", "vault", "get", "purchases/2026.json")
+		p.expectStdout("shoes", "vault", "get", "purchases/2026.json")
 	})
 }
 

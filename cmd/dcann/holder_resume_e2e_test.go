@@ -22,12 +22,12 @@ func peakMemory(pid int64) (kB int64) {
 
 func TestLargeDownloadsResumeInConstantMemory(t *testing.T) {
 	t.Parallel()
-	m := newMarket(t)
-	v := m.vault("Vault")
-	next := m.vault("Next Vault")
-	p, _ := m.alice(v)
+	m := newDeployment(t)
+	v := m.addVault("Vault")
+	next := m.addVault("Next Vault")
+	p, _ := m.addHolder(v)
 	scan := randomText(1, 100_000_000)
-	p.put("purchases/scan", scan)
+	p.upload("purchases/scan", scan)
 
 	for _, args := range [][]string{
 		{"vault", "get", "purchases/scan", "--out", p.file("got")},
@@ -35,11 +35,11 @@ func TestLargeDownloadsResumeInConstantMemory(t *testing.T) {
 		{"strand", "move", "purchases", "--to", next.id, "--yes"},
 	} {
 		var pid, first, last atomic.Int64
-		line := &badLine{every: 4_000_000, onResume: func(*http.Request) {
+		line := &flakyDownload{cutAfter: 4_000_000, onResume: func(*http.Request) {
 			last.Store(peakMemory(pid.Load()))
 			first.CompareAndSwap(0, last.Load())
 		}}
-		v.disturb(line.serve)
+		v.intercept(line.serve)
 
 		command := proc.Start(t, exec.Command("dcann", append(args, "--wallet", p.file("wallet"))...))
 		pid.Store(int64(command.Pid()))
@@ -54,7 +54,7 @@ func TestLargeDownloadsResumeInConstantMemory(t *testing.T) {
 		}
 	}
 
-	p.must("vault", "get", "purchases/scan", "--out", p.file("moved"))
+	p.mustRun("vault", "get", "purchases/scan", "--out", p.file("moved"))
 	if textOf(p.file("got")) != scan || textOf(p.file("moved")) != scan || !zipHas(p.file("copy.zip"), scan) {
 		t.Error("the file has not arrived whole")
 	}

@@ -41,17 +41,17 @@ func (w *cutWriter) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// badLine breaks each download of the file "scan" after so many bytes.
-type badLine struct {
-	every    int
+// flakyDownload breaks each download of the file "scan" after so many bytes.
+type flakyDownload struct {
+	cutAfter int
 	edit     func(http.Header)   // of each response; may be nil
 	onResume func(*http.Request) // may be nil
 	requests atomic.Int32
 }
 
-func (l *badLine) serve(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+func (l *flakyDownload) serve(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 	if r.Method != http.MethodGet || !strings.HasSuffix(r.URL.Path, "/scan") {
-		pass.ServeHTTP(w, r)
+		backend.ServeHTTP(w, r)
 		return
 	}
 
@@ -59,8 +59,8 @@ func (l *badLine) serve(w http.ResponseWriter, r *http.Request, pass http.Handle
 	if l.onResume != nil && r.Header.Get("Range") != "" {
 		l.onResume(r)
 	}
-	cut := &cutWriter{w, l.every, l.edit}
-	pass.ServeHTTP(cut, r)
+	cut := &cutWriter{w, l.cutAfter, l.edit}
+	backend.ServeHTTP(cut, r)
 	if cut.left < 0 {
 		panic(http.ErrAbortHandler)
 	}
@@ -80,76 +80,76 @@ func withWeakETag(h http.Header) {
 }
 
 func TestDownloadsResume(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		v := m.vault("Vault")
-		next := m.vault("Next Vault")
-		p, _ := m.alice(v)
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		v := m.addVault("Vault")
+		next := m.addVault("Next Vault")
+		p, _ := m.addHolder(v)
 		scan := randomText(1, 100_000)
-		p.put("purchases/scan", scan)
+		p.upload("purchases/scan", scan)
 		get := []string{"vault", "get", "purchases/scan", "--out", p.file("out")}
-		gets := func(line disturbance) {
+		gets := func(line interceptor) {
 			t.Helper()
-			v.disturb(line)
-			p.saves("out", "old")
-			p.must(get...)
+			v.intercept(line)
+			p.writeFile("out", "old")
+			p.mustRun(get...)
 			if textOf(p.file("out")) != scan {
 				t.Error("the file has not arrived whole")
 			}
 		}
 
-		upstream := &badLine{every: 30_000, edit: withoutDigest}
-		v.disturb(upstream.serve)
-		p.fails(cli.ExitUnavailable, "cut off", get...) // its ETag may miss a second write in the same second
+		upstream := &flakyDownload{cutAfter: 30_000, edit: withoutDigest}
+		v.intercept(upstream.serve)
+		p.expectExit(cli.ExitUnavailable, "cut off", get...) // its ETag may miss a second write in the same second
 		time.Sleep(2 * time.Second)
 		gets(upstream.serve)
-		gets((&badLine{every: 30_000, edit: withWeakETag}).serve)
+		gets((&flakyDownload{cutAfter: 30_000, edit: withWeakETag}).serve)
 
-		line := &badLine{every: 30_000}
+		line := &flakyDownload{cutAfter: 30_000}
 		gets(line.serve)
 		if n := line.requests.Load(); n != 4 {
 			t.Errorf("the download took %d requests: expected 4", n)
 		}
 
 		back := time.Now().Add(10 * time.Second)
-		gets((&badLine{every: 30_000, onResume: func(*http.Request) {
+		gets((&flakyDownload{cutAfter: 30_000, onResume: func(*http.Request) {
 			if time.Now().Before(back) {
 				panic(http.ErrAbortHandler)
 			}
 		}}).serve)
 
 		var headerCut atomic.Bool
-		gets(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+		gets(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			if strings.HasSuffix(r.URL.Path, "/scan") && !headerCut.Swap(true) {
 				conn, _, _ := http.NewResponseController(w).Hijack()
 				_, _ = conn.Write([]byte("HTTP/1.1 200 OK\r\nContent-Le"))
 				conn.Close()
 				return
 			}
-			pass.ServeHTTP(w, r)
+			backend.ServeHTTP(w, r)
 		})
 
-		v.disturb((&badLine{every: 30_000, onResume: func(r *http.Request) { r.Header.Del("Range") }}).serve)
-		p.fails(cli.ExitUnavailable, "cut off", get...)
+		v.intercept((&flakyDownload{cutAfter: 30_000, onResume: func(r *http.Request) { r.Header.Del("Range") }}).serve)
+		p.expectExit(cli.ExitUnavailable, "cut off", get...)
 
-		v.disturb(line.serve)
-		p.must("vault", "export", p.file("copy.zip"))
+		v.intercept(line.serve)
+		p.mustRun("vault", "export", p.file("copy.zip"))
 		if !zipHas(p.file("copy.zip"), scan) {
 			t.Error("the copy lacks the file")
 		}
-		p.must("strand", "move", "purchases", "--to", next.id, "--yes")
-		gets(silent)
+		p.mustRun("strand", "move", "purchases", "--to", next.id, "--yes")
+		gets(badGateway)
 	})
 }
 
 func TestResumedDownloadNeverMixesVersions(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		v := m.vault("Vault")
-		p, _ := m.alice(v)
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		v := m.addVault("Vault")
+		p, _ := m.addHolder(v)
 		laptop := p.secondDevice(m)
 		first := randomText(1, 50_000)
-		replace := []string{"vault", "put", "purchases/scan", p.saves("second", randomText(2, len(first)))}
+		replace := []string{"vault", "put", "purchases/scan", p.writeFile("second", randomText(2, len(first)))}
 		firstDigest := ""
 		hidesChange := func(h http.Header) {
 			if firstDigest == "" {
@@ -171,17 +171,17 @@ func TestResumedDownloadNeverMixesVersions(t *testing.T) {
 			{[]string{"vault", "rm", "purchases/scan"}, nil, false, cli.ExitUnavailable, "during the download"},
 			{replace, hidesChange, true, cli.ExitRefused, "does not match the digest"},
 		} {
-			p.put("purchases/scan", first)
+			p.upload("purchases/scan", first)
 			time.Sleep(2 * time.Second)
-			v.disturb((&badLine{every: 30_000, edit: tt.edit, onResume: func(r *http.Request) {
-				laptop.fails(cli.ExitOK, "", tt.change...)
+			v.intercept((&flakyDownload{cutAfter: 30_000, edit: tt.edit, onResume: func(r *http.Request) {
+				laptop.expectExit(cli.ExitOK, "", tt.change...)
 				if tt.ignoresIfRange {
 					r.Header.Del("If-Range")
 				}
 			}}).serve)
 
-			out := p.saves("out", "old")
-			p.fails(tt.code, tt.message, "vault", "get", "purchases/scan", "--out", out)
+			out := p.writeFile("out", "old")
+			p.expectExit(tt.code, tt.message, "vault", "get", "purchases/scan", "--out", out)
 			if textOf(out) != "old" {
 				t.Error("her file was replaced")
 			}
@@ -190,12 +190,12 @@ func TestResumedDownloadNeverMixesVersions(t *testing.T) {
 }
 
 func TestUploadReportsChangedOrUnreadableSource(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		v := m.vault("Vault")
-		p, _ := m.alice(v)
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		v := m.addVault("Vault")
+		p, _ := m.addHolder(v)
 		m.check(os.Mkdir(p.file("docs"), 0o700))
-		p.put("purchases/docs/scan", "earlier")
+		p.upload("purchases/docs/scan", "earlier")
 
 		const size = 1<<20 + 1 // so that the client waits for 100 Continue
 		written := time.Unix(1e9, 0)
@@ -208,31 +208,31 @@ func TestUploadReportsChangedOrUnreadableSource(t *testing.T) {
 			"is rewritten":     {size, written.Add(time.Hour)},
 			"keeps its stamps": {size, written},
 		} {
-			p.saves("docs/other", name)
-			path := p.saves("docs/scan", strings.Repeat("a", size))
+			p.writeFile("docs/other", name)
+			path := p.writeFile("docs/scan", strings.Repeat("a", size))
 			m.check(os.Chtimes(path, written, written))
 			var once sync.Once
-			v.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+			v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 				if r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "/scan") {
 					once.Do(func() {
-						p.saves("docs/scan", strings.Repeat("b", change.size))
+						p.writeFile("docs/scan", strings.Repeat("b", change.size))
 						m.check(os.Chtimes(path, change.modified, change.modified))
 					})
 				}
-				pass.ServeHTTP(w, r)
+				backend.ServeHTTP(w, r)
 			})
 
-			p.fails(cli.ExitRefused, path+" changed on this machine", "vault", "put", "purchases", p.file("docs"))
-			p.prints(name, "vault", "get", "purchases/docs/other")
-			p.prints("earlier", "vault", "get", "purchases/docs/scan")
+			p.expectExit(cli.ExitRefused, path+" changed on this machine", "vault", "put", "purchases", p.file("docs"))
+			p.expectStdout(name, "vault", "get", "purchases/docs/other")
+			p.expectStdout("earlier", "vault", "get", "purchases/docs/scan")
 		}
 
-		var said strings.Builder
+		var output strings.Builder
 		args := []string{"vault", "put", "purchases/docs/scan", "-", "--wallet", p.file("wallet")}
-		code := run(t.Context(), args, iotest.TimeoutReader(strings.NewReader("half")), &said, &said, nil)
-		if code != cli.ExitUsage || !strings.Contains(said.String(), "cannot be read on this machine") {
-			t.Errorf("exit code %d: %s", code, &said)
+		code := run(t.Context(), args, iotest.TimeoutReader(strings.NewReader("half")), &output, &output, nil)
+		if code != cli.ExitUsage || !strings.Contains(output.String(), "cannot be read on this machine") {
+			t.Errorf("exit code %d: %s", code, &output)
 		}
-		p.prints("earlier", "vault", "get", "purchases/docs/scan")
+		p.expectStdout("earlier", "vault", "get", "purchases/docs/scan")
 	})
 }

@@ -18,36 +18,36 @@ import (
 // The first tier has a sample of these stories, in holder_signin_test.go.
 
 func TestApproveAndRevokeListCompanysOtherGrants(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		p, _ := m.alice(m.vault("Vault"))
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		p, _ := m.addHolder(m.addVault("Vault"))
 		first, second := m.approve(p), m.approve(p)
 		brief := "  " + string(second.name[:holder.ShortName]) + ": purchases at Vault, until "
-		p.fails(cli.ExitOK, brief, "grant", "approve", "--yes", m.request())
-		p.fails(cli.ExitOK, "Corner Shop still has 2 grants:", "grant", "revoke", string(first.name))
+		p.expectExit(cli.ExitOK, brief, "grant", "approve", "--yes", m.requestLink())
+		p.expectExit(cli.ExitOK, "Corner Shop still has 2 grants:", "grant", "revoke", string(first.name))
 
 		var ended []struct{ Remaining []grant.Name }
-		m.check(json.Unmarshal([]byte(p.must("grant", "revoke", "-o", "json", string(first.name))), &ended))
+		m.check(json.Unmarshal([]byte(p.mustRun("grant", "revoke", "-o", "json", string(first.name))), &ended))
 		if len(ended) != 1 || len(ended[0].Remaining) != 2 || !slices.Contains(ended[0].Remaining, second.name) {
 			t.Errorf("got %v, expected two remaining grants with %s", ended, second.name)
 		}
-		if out := p.must("grant", "revoke", "-o", "json", "Corner Shop"); strings.Contains(out, "remaining") {
+		if out := p.mustRun("grant", "revoke", "-o", "json", "Corner Shop"); strings.Contains(out, "remaining") {
 			t.Errorf("all are revoked, and yet: %s", out)
 		}
 	})
 }
 
 func TestSignInMakesNewGrantOnlyForEarlierMonths(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		p, _ := m.alice(m.vault("Vault"))
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		p, _ := m.addHolder(m.addVault("Vault"))
 		var last grant.Name
 		signIn := func(asked, want string, anew bool, flags ...string) {
 			t.Helper()
 			time.Sleep(2 * time.Second) // a grant's time is in seconds
-			link := m.request(func(a *grant.Ask, _ *grant.Signer) { a.SignIn, a.Shapes, a.Since = true, []string{"purchase"}, asked })
+			link := m.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.SignIn, a.Shapes, a.Since = true, []string{"purchase"}, asked })
 			var g holder.Grant
-			m.check(json.Unmarshal([]byte(p.must(append([]string{"grant", "approve", "--yes", "-o", "json", link}, flags...)...)), &g))
+			m.check(json.Unmarshal([]byte(p.mustRun(append([]string{"grant", "approve", "--yes", "-o", "json", link}, flags...)...)), &g))
 			if g.Since != want || (g.Name != last) != anew {
 				t.Fatalf("asked since %q, she gives since %q with %s after %s: expected %q, anew: %t", asked, g.Since, g.Name, last, want, anew)
 			}
@@ -65,33 +65,33 @@ func TestSignInMakesNewGrantOnlyForEarlierMonths(t *testing.T) {
 }
 
 func TestRepeatedSignInReusesGrant(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		p, _ := m.alice(m.vault("Vault"))
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		p, _ := m.addHolder(m.addVault("Vault"))
 		since := func(month string) string {
-			return m.request(func(a *grant.Ask, _ *grant.Signer) { a.SignIn, a.Shapes, a.Since = true, []string{"purchase"}, month })
+			return m.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.SignIn, a.Shapes, a.Since = true, []string{"purchase"}, month })
 		}
 		signIn := func(link string, flags ...string) grant.Name {
 			t.Helper()
-			back, err := url.Parse(p.must(append([]string{"grant", "approve", "--yes", link}, flags...)...))
+			back, err := url.Parse(p.mustRun(append([]string{"grant", "approve", "--yes", link}, flags...)...))
 			m.check(err)
 			text, err := grant.ParseSignIn(back.Query().Get("signin"))
 			m.check(err)
 			return text.Grant
 		}
-		alone := m.request(func(a *grant.Ask, _ *grant.Signer) { a.SignIn, a.Permission, a.Life = true, grant.Permission{}, 0 })
-		p.fails(cli.ExitOK, "All companies see the same", "grant", "approve", "--yes", alone)
-		p.fails(cli.ExitUsage, "only for a sign-in", "grant", "approve", "--yes", "--strand", "purchases", alone)
-		p.hasGrants()
+		alone := m.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.SignIn, a.Permission, a.Life = true, grant.Permission{}, 0 })
+		p.expectExit(cli.ExitOK, "All companies see the same", "grant", "approve", "--yes", alone)
+		p.expectExit(cli.ExitUsage, "only for a sign-in", "grant", "approve", "--yes", "--strand", "purchases", alone)
+		p.expectGrants()
 
 		first := signIn(since("2026-01"), "--since", "2026-06")
 		if again := signIn(since("2026-02")); first == "" || again != first {
 			t.Errorf("the sign-ins name %q and %q", first, again)
 		}
-		p.fails(cli.ExitRefused, "revoke grant "+string(first), "grant", "approve", "--yes", "--since", "2026-07", since("2026-02"))
-		p.hasGrants("live")
-		p.must("grant", "revoke", string(first))
+		p.expectExit(cli.ExitRefused, "revoke grant "+string(first), "grant", "approve", "--yes", "--since", "2026-07", since("2026-02"))
+		p.expectGrants("live")
+		p.mustRun("grant", "revoke", string(first))
 		signIn(since("2026-02"))
-		p.hasGrants("live", "revoked")
+		p.expectGrants("live", "revoked")
 	})
 }

@@ -13,35 +13,35 @@ import (
 )
 
 func TestSignInExtendsGrantToNewStrands(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		first, second := m.vault("Vault"), m.vault("Other")
-		p, _ := m.alice(first)
-		by := m.organisation("Tea Shop", "--role", "recipient", "--domain", "shop.example",
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		first, second := m.addVault("Vault"), m.addVault("Other")
+		p, _ := m.addHolder(first)
+		by := m.addOrganisation("Tea Shop", "--role", "recipient", "--domain", "shop.example",
 			"--use", "Marketing:Name+EmailAddress+PhysicalAddress+TelephoneNumber")
 		const pd = dpv.PersonalDataPrefix
 		classes := []string{pd + "Name", pd + "EmailAddress", pd + "PhysicalAddress"}
 		signIn := func(want string, flags ...string) grant.Name {
 			t.Helper()
 			time.Sleep(2 * time.Second) // a grant's time is in seconds
-			link := m.request(func(a *grant.Ask, signer *grant.Signer) {
+			link := m.requestLink(func(a *grant.Ask, signer *grant.Signer) {
 				*signer, a.SignIn, a.Class = by, true, classes
 			})
 			var g holder.Grant
-			m.check(json.Unmarshal([]byte(p.must(append([]string{"grant", "approve", "--yes", "-o", "json", link}, flags...)...)), &g))
+			m.check(json.Unmarshal([]byte(p.mustRun(append([]string{"grant", "approve", "--yes", "-o", "json", link}, flags...)...)), &g))
 			if got := strings.Join(slices.Sorted(slices.Values(g.Strands)), " "); got != want {
 				t.Fatalf("the sign-in gives %q: expected %q", got, want)
 			}
 			return g.Name
 		}
 		add := func(strand, class string, v *testVault) {
-			p.must("vault", "add", strand, "--class", class, "--provider", v.id)
+			p.mustRun("vault", "add", strand, "--class", class, "--provider", v.id)
 		}
-		p.must("grant", "revoke", string(signIn("name"))) // she had none of the data
+		p.mustRun("grant", "revoke", string(signIn("name"))) // she had none of the data
 
 		add("home", "PhysicalAddress", first)
 		add("work", "PhysicalAddress", second)
-		p.must("grant", "revoke", string(signIn("home name")))
+		p.mustRun("grant", "revoke", string(signIn("home name")))
 
 		old := signIn("name", "--strand", "name")
 		if signIn("name") != old {

@@ -26,29 +26,29 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-type disturbance = func(w http.ResponseWriter, r *http.Request, pass http.Handler)
+type interceptor = func(w http.ResponseWriter, r *http.Request, backend http.Handler)
 
-// eachAnswerLostOnce lets every request that changes something take effect, and loses its first answer.
-func eachAnswerLostOnce() disturbance {
+// dropEachResponseOnce lets every request that changes something take effect, and loses its first answer.
+func dropEachResponseOnce() interceptor {
 	var seen sync.Map
-	return func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+	return func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		reads := r.Method == http.MethodGet || strings.HasSuffix(r.URL.Path, vault.PathToken) ||
 			strings.HasSuffix(r.URL.Path, wire.SuffixPrivate)
 		step := r.Method + r.URL.Path + map[bool]string{true: " with a disclosure"}[r.ContentLength > 100]
 		if _, again := seen.LoadOrStore(step, true); again || reads {
-			pass.ServeHTTP(w, r)
+			backend.ServeHTTP(w, r)
 			return
 		}
-		pass.ServeHTTP(httptest.NewRecorder(), r)
+		backend.ServeHTTP(httptest.NewRecorder(), r)
 		w.WriteHeader(http.StatusBadGateway)
 	}
 }
 
-// insists types a command until it succeeds, and returns its output. It must have been interrupted so many times.
-func (p *person) insists(atLeast int, args ...string) string {
+// retryUntilSuccess types a command until it succeeds, and returns its output. It must have been interrupted so many times.
+func (p *person) retryUntilSuccess(atLeast int, args ...string) string {
 	p.t.Helper()
 	for interrupted := range 20 {
-		code, stdout, stderr := p.types(p.t.Context(), args...)
+		code, stdout, stderr := p.run(p.t.Context(), args...)
 		if code == cli.ExitOK && interrupted >= atLeast {
 			return stdout
 		}
@@ -60,183 +60,183 @@ func (p *person) insists(atLeast int, args ...string) string {
 	return ""
 }
 
-// rewriting changes the answers of a gate for one route.
-func rewriting(route string, change func(string) string) disturbance {
-	return func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+// rewriteResponses changes the answers of a gate for one route.
+func rewriteResponses(route string, change func(string) string) interceptor {
+	return func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		if r.URL.Path != "/"+route {
-			pass.ServeHTTP(w, r)
+			backend.ServeHTTP(w, r)
 			return
 		}
 		answer := httptest.NewRecorder()
-		pass.ServeHTTP(answer, r)
-		passEdited(w, answer, []byte(change(answer.Body.String())))
+		backend.ServeHTTP(answer, r)
+		sendWithBody(w, answer, []byte(change(answer.Body.String())))
 	}
 }
 
-// passEdited sends a recorded answer with another body.
-func passEdited(w http.ResponseWriter, answer *httptest.ResponseRecorder, body []byte) {
+// sendWithBody sends a recorded answer with another body.
+func sendWithBody(w http.ResponseWriter, answer *httptest.ResponseRecorder, body []byte) {
 	maps.Copy(w.Header(), answer.Header())
 	w.Header().Del("Content-Length")
 	w.WriteHeader(answer.Code)
 	_, _ = w.Write(body)
 }
 
-func silent(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
+func badGateway(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
 	w.WriteHeader(http.StatusBadGateway)
 }
 
 func TestInterruptedWalletInitLosesNoPassport(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address)
-		p.writes(answerLost)
-		p.fails(cli.ExitUnavailable, "type it again", "wallet", "init")
-		p.writes(nil)
-		p.fails(cli.ExitUsage, "wallet init is not finished", "vault", "ls")
+		p.interceptPosts(dropResponse)
+		p.expectExit(cli.ExitUnavailable, "type it again", "wallet", "init")
+		p.interceptPosts(nil)
+		p.expectExit(cli.ExitUsage, "wallet init is not finished", "vault", "ls")
 		var stderr bytes.Buffer // the sheet cannot be printed
-		if run(t.Context(), []string{"wallet", "init", "--wallet", p.file("wallet"), "--registry", address}, nil, full{}, &stderr,
+		if run(t.Context(), []string{"wallet", "init", "--wallet", p.file("wallet"), "--registry", address}, nil, fullDiskWriter{}, &stderr,
 			nil) == 0 {
 			t.Fatal("the sheet was lost, and the exit code is 0")
 		}
-		sheet, err := sheet.Parse([]byte(p.must("wallet", "init")))
+		sheet, err := sheet.Parse([]byte(p.mustRun("wallet", "init")))
 		if err != nil || !strings.Contains(stderr.String(), string(sheet.Passport)) {
 			t.Fatalf("%v: the sheet is that of %s, and the first commands made: %s", err, sheet.Passport, &stderr)
 		}
-		strongest := regexp.MustCompile(`rotation +1 (\w+)`).FindStringSubmatch(p.must("passport", "show"))[1]
+		strongest := regexp.MustCompile(`rotation +1 (\w+)`).FindStringSubmatch(p.mustRun("passport", "show"))[1]
 		if _, err := sheet.Key([]jws.Multikey{jws.Multikey(strongest)}); err != nil {
 			t.Errorf("the sheet does not have the strongest key: %v", err)
 		}
-		if keys := p.must("key", "list"); strings.Contains(keys, strongest) || strings.Count(keys, " z6Mk") != 2 || strings.Count(keys, " zDn") != 1 {
+		if keys := p.mustRun("key", "list"); strings.Contains(keys, strongest) || strings.Count(keys, " z6Mk") != 2 || strings.Count(keys, " zDn") != 1 {
 			t.Errorf("the wallet keeps\n%s\nexpected three keys, and not %s", keys, strongest)
 		}
-		p.fails(cli.ExitUsage, "has a passport already", "wallet", "init")
+		p.expectExit(cli.ExitUsage, "has a passport already", "wallet", "init")
 		if err := os.WriteFile(p.file("wallet/owner.json"), []byte(`{"v":2,"keys":[]}`), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		p.fails(cli.ExitRefused, "owner.json has format version 2", "wallet", "init")
+		p.expectExit(cli.ExitRefused, "owner.json has format version 2", "wallet", "init")
 	})
 }
 
 func TestHolderCommandsResumeAfterEachLostResponse(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		first, second := m.vault("First Vault"), m.vault("Second Vault")
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		first, second := m.addVault("First Vault"), m.addVault("Second Vault")
 		p := newPerson(t, m.address)
-		p.must("wallet", "init")
+		p.mustRun("wallet", "init")
 		disturbAll := func() {
-			p.writes(eachAnswerLostOnce())
-			first.disturb(eachAnswerLostOnce())
-			second.disturb(eachAnswerLostOnce())
+			p.interceptPosts(dropEachResponseOnce())
+			first.intercept(dropEachResponseOnce())
+			second.intercept(dropEachResponseOnce())
 		}
 		disturbAll()
-		p.insists(3, "vault", "add", "purchases", "--class", purchases, "--provider", first.id)
-		p.insists(1, "grant", "approve", "--yes", m.request())
-		p.hasGrants("live")
-		first.disturb(nil)
-		p.put("purchases/2026.json", "shoes")
-		p.put("purchases/old/2025.json", "socks")
+		p.retryUntilSuccess(3, "vault", "add", "purchases", "--class", purchases, "--provider", first.id)
+		p.retryUntilSuccess(1, "grant", "approve", "--yes", m.requestLink())
+		p.expectGrants("live")
+		first.intercept(nil)
+		p.upload("purchases/2026.json", "shoes")
+		p.upload("purchases/old/2025.json", "socks")
 		g := m.approve(p, "--days", "7")
 		until := regexp.MustCompile(`That holds until .*`)
-		before := until.FindString(p.must("grant", "show", string(g.name)))
+		before := until.FindString(p.mustRun("grant", "show", string(g.name)))
 
 		disturbAll()
-		p.insists(8, "strand", "move", "purchases", "--to", second.id, "--yes")
-		m.reads(g, "shoes")
-		p.prints("socks", "vault", "get", "purchases/old/2025.json")
-		p.hasGrants("live", "live", "replaced", "replaced")
-		if after := until.FindAllString(p.must("grant", "show", string(m.shop.ID)), -1); !slices.Contains(after, before) {
+		p.retryUntilSuccess(8, "strand", "move", "purchases", "--to", second.id, "--yes")
+		m.expectShopReads(g, "shoes")
+		p.expectStdout("socks", "vault", "get", "purchases/old/2025.json")
+		p.expectGrants("live", "live", "replaced", "replaced")
+		if after := until.FindAllString(p.mustRun("grant", "show", string(m.shop.ID)), -1); !slices.Contains(after, before) {
 			t.Errorf("the successors say %q: expected one that says %q", after, before)
 		}
-		if deleted := p.must("vault", "ls", "--deleted", "purchases"); deleted != "" {
+		if deleted := p.mustRun("vault", "ls", "--deleted", "purchases"); deleted != "" {
 			t.Errorf("files were copied twice:\n%s", deleted)
 		}
-		first.disturb(silent) // the wallet has all that it needs from there
-		if receipts := p.must("receipts"); strings.Count(receipts, "replaced") != 2 || !strings.Contains(receipts, "0.25 EUR") {
+		first.intercept(badGateway) // the wallet has all that it needs from there
+		if receipts := p.mustRun("receipts"); strings.Count(receipts, "replaced") != 2 || !strings.Contains(receipts, "0.25 EUR") {
 			t.Errorf("the receipts are\n%s", receipts)
 		}
 
 		disturbAll()
-		p.insists(4, "vault", "rm", "purchases", "--yes")
-		m.reads(g, "revoked")
-		p.prints("", "vault", "ls")
+		p.retryUntilSuccess(4, "vault", "rm", "purchases", "--yes")
+		m.expectShopReads(g, "revoked")
+		p.expectStdout("", "vault", "ls")
 		disturbAll()
-		p.insists(3, "vault", "undelete", "purchases")
-		if strands := p.must("vault", "ls"); !strings.Contains(strands, "Second Vault") {
+		p.retryUntilSuccess(3, "vault", "undelete", "purchases")
+		if strands := p.mustRun("vault", "ls"); !strings.Contains(strands, "Second Vault") {
 			t.Errorf("her strands are\n%s", strands)
 		}
-		p.prints("shoes", "vault", "get", "purchases/2026.json")
-		m.reads(g, "revoked")
+		p.expectStdout("shoes", "vault", "get", "purchases/2026.json")
+		m.expectShopReads(g, "revoked")
 	})
 }
 
 func TestApproveRejectsInvalidRequests(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		p, _ := m.alice(m.vault("Vault"))
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		p, _ := m.addHolder(m.addVault("Vault"))
 		stranger := testkit.Key()
 		for reason, change := range map[string]func(*grant.Ask, *grant.Signer){
 			"bad-signature":      func(_ *grant.Ask, by *grant.Signer) { by.Key = stranger },
 			"use-not-accredited": func(a *grant.Ask, _ *grant.Signer) { a.Class = append(a.Class, dpv.PersonalDataPrefix+"Health") },
 			"accredited domain":  func(a *grant.Ask, _ *grant.Signer) { a.RedirectURI = "https://shop.example.evil.example/" },
 		} {
-			p.fails(cli.ExitRefused, reason, "grant", "approve", "--yes", m.request(change))
-			p.fails(cli.ExitRefused, reason, "grant", "deny", m.request(change))
+			p.expectExit(cli.ExitRefused, reason, "grant", "approve", "--yes", m.requestLink(change))
+			p.expectExit(cli.ExitRefused, reason, "grant", "deny", m.requestLink(change))
 		}
-		p.fails(cli.ExitUsage, "copy the whole link", "grant", "approve", "https://wallet.example/")
-		p.fails(cli.ExitUsage, "Corner Shop (shop.example", "grant", "approve", m.request())
-		p.fails(cli.ExitUsage, "you can give fewer", "grant", "approve", "--yes", "--days", "91", m.request())
-		p.must("vault", "add", "health", "--class", "Health")
-		p.fails(cli.ExitUsage, "strand health has no class, or a data class", "grant", "approve", "--yes", "--strand", "health",
-			m.request())
-		p.prints("https://shop.example/back?state=s&error=access_denied", "grant", "deny", m.request())
-		wrapped := m.request()
-		p.must("grant", "deny", wrapped[:80], wrapped[80:160], wrapped[160:])
-		p.fails(cli.ExitOK, "no grant in force: --all", "grant", "list")
-		p.hasGrants()
+		p.expectExit(cli.ExitUsage, "copy the whole link", "grant", "approve", "https://wallet.example/")
+		p.expectExit(cli.ExitUsage, "Corner Shop (shop.example", "grant", "approve", m.requestLink())
+		p.expectExit(cli.ExitUsage, "you can give fewer", "grant", "approve", "--yes", "--days", "91", m.requestLink())
+		p.mustRun("vault", "add", "health", "--class", "Health")
+		p.expectExit(cli.ExitUsage, "strand health has no class, or a data class", "grant", "approve", "--yes", "--strand", "health",
+			m.requestLink())
+		p.expectStdout("https://shop.example/back?state=s&error=access_denied", "grant", "deny", m.requestLink())
+		wrapped := m.requestLink()
+		p.mustRun("grant", "deny", wrapped[:80], wrapped[80:160], wrapped[160:])
+		p.expectExit(cli.ExitOK, "no grant in force: --all", "grant", "list")
+		p.expectGrants()
 		m.approve(p)
 		m.setStatus(m.shop.ID, "suspended")
-		p.fails(cli.ExitRefused, "grantee-inactive", "grant", "approve", "--yes", m.request())
-		p.hasGrants("live")
-		if list := p.must("grant", "list", "--check"); !strings.Contains(list, "grantee-inactive") {
+		p.expectExit(cli.ExitRefused, "grantee-inactive", "grant", "approve", "--yes", m.requestLink())
+		p.expectGrants("live")
+		if list := p.mustRun("grant", "list", "--check"); !strings.Contains(list, "grantee-inactive") {
 			t.Errorf("her grants are\n%s", list)
 		}
 	})
 }
 
 func TestWalletDetectsForgedReceiptsAndGrants(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		v, next := m.vault("Vault"), m.vault("Next Vault")
-		p, _ := m.alice(v)
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		v, next := m.addVault("Vault"), m.addVault("Next Vault")
+		p, _ := m.addHolder(v)
 		g := m.approve(p)
-		m.reads(g, "shoes")
-		p.must("grant", "revoke", string(m.shop.ID))
+		m.expectShopReads(g, "shoes")
+		p.mustRun("grant", "revoke", string(m.shop.ID))
 
-		v.disturb(rewriting(vault.PathReceipts, func(list string) string {
+		v.intercept(rewriteResponses(vault.PathReceipts, func(list string) string {
 			return regexp.MustCompile(`(?m)\A(.*\n).*\n`).ReplaceAllString(list, "$1") // without the read
 		}))
-		p.fails(cli.ExitRefused, "the receipts between 0 and 2 are missing", "receipts")
-		v.disturb(rewriting(vault.PathReceipts, func(list string) string {
+		p.expectExit(cli.ExitRefused, "the receipts between 0 and 2 are missing", "receipts")
+		v.intercept(rewriteResponses(vault.PathReceipts, func(list string) string {
 			signatures := regexp.MustCompile(`\.[\w-]{86}"`).FindAllString(list, -1)
 			if len(signatures) < 2 {
 				return list
 			}
 			return strings.Replace(list, signatures[1], signatures[0], 1)
 		}))
-		p.fails(cli.ExitRefused, "receipt 1 of grant "+string(g.name)+" is not signed by", "receipts")
-		v.disturb(rewriting(vault.PathReceipts, func(list string) string {
+		p.expectExit(cli.ExitRefused, "receipt 1 of grant "+string(g.name)+" is not signed by", "receipts")
+		v.intercept(rewriteResponses(vault.PathReceipts, func(list string) string {
 			return strings.Replace(list, `"receipt":"`, `"receipt":"!`, 1)
 		}))
-		if _, out, _ := p.types(t.Context(), "receipts"); !strings.Contains(out, " read ") {
+		if _, out, _ := p.run(t.Context(), "receipts"); !strings.Contains(out, " read ") {
 			t.Errorf("a line that is no receipt has ended the list:\n%s", out)
 		}
-		v.disturb(nil)
-		p.fails(cli.ExitOK, "verified 3 receipts", "receipts")
-		v.disturb(rewriting(vault.PathReceipts, func(string) string { return "" }))
-		p.fails(cli.ExitOK, "no longer shows receipt 0", "receipts")
+		v.intercept(nil)
+		p.expectExit(cli.ExitOK, "verified 3 receipts", "receipts")
+		v.intercept(rewriteResponses(vault.PathReceipts, func(string) string { return "" }))
+		p.expectExit(cli.ExitOK, "no longer shows receipt 0", "receipts")
 
 		// It lists the revoked grant as live, and another one that it has signed itself.
-		v.disturb(rewriting(vault.PathHolder, func(list string) string {
+		v.intercept(rewriteResponses(vault.PathHolder, func(list string) string {
 			var held vault.Holder
 			m.check(wire.Decode([]byte(list), &held))
 			hers, err := grant.Parse(held.Grants[0].Grant)
@@ -249,48 +249,48 @@ func TestWalletDetectsForgedReceiptsAndGrants(t *testing.T) {
 			m.check(err)
 			return string(text)
 		}))
-		p.fails(cli.ExitOK, "0 grants went along", "strand", "move", "purchases", "--to", next.id, "--yes")
-		p.hasGrants("revoked")
+		p.expectExit(cli.ExitOK, "0 grants went along", "strand", "move", "purchases", "--to", next.id, "--yes")
+		p.expectGrants("revoked")
 	})
 }
 
 func TestRevokeWorksWhileRegistryIsDown(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		p, _ := m.alice(m.vault("Vault"))
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		p, _ := m.addHolder(m.addVault("Vault"))
 		g := m.approve(p)
-		p.must("passport", "check")
-		p.line.Close()
-		p.prints("shoes", "vault", "get", "purchases/2026.json")
-		p.fails(cli.ExitUnavailable, "country-unreachable", "grant", "approve", "--yes", m.request())
-		p.must("grant", "revoke", string(g.name))
-		m.reads(g, "revoked")
+		p.mustRun("passport", "check")
+		p.registryProxy.Close()
+		p.expectStdout("shoes", "vault", "get", "purchases/2026.json")
+		p.expectExit(cli.ExitUnavailable, "country-unreachable", "grant", "approve", "--yes", m.requestLink())
+		p.mustRun("grant", "revoke", string(g.name))
+		m.expectShopReads(g, "revoked")
 	})
 }
 
 func TestWalletRecoverUndoesDeviceTheft(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		thief, id := m.alice(m.vault("Vault")) // he has her device
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		thief, id := m.addHolder(m.addVault("Vault")) // he has her device
 		g := m.approve(thief)
 		his := m.approve(thief)
-		thief.put("purchases/2026.json", "junk")
-		thief.must("vault", "rm", "purchases/2026.json")
-		thief.must("key", "new", "--name", "his")
-		thief.must("key", "new", "--name", "his-auth")
-		thief.must("passport", "update", "--remove", "auth-1", "--auth-key", "his-auth")
-		thief.must("passport", "rotate", "--rotation", "his")
-		thief.fails(cli.ExitRefused, "dcann wallet recover at once", "vault", "ls", "purchases")
-		thief.must("passport", "deactivate", "--key", "his", id)
+		thief.upload("purchases/2026.json", "junk")
+		thief.mustRun("vault", "rm", "purchases/2026.json")
+		thief.mustRun("key", "new", "--name", "his")
+		thief.mustRun("key", "new", "--name", "his-auth")
+		thief.mustRun("passport", "update", "--remove", "auth-1", "--auth-key", "his-auth")
+		thief.mustRun("passport", "rotate", "--rotation", "his")
+		thief.expectExit(cli.ExitRefused, "dcann wallet recover at once", "vault", "ls", "purchases")
+		thief.mustRun("passport", "deactivate", "--key", "his", id)
 
 		p := newPerson(t, m.address)
-		p.fails(cli.ExitUsage, "changed the keys that own the passport", "wallet", "recover", thief.file("sheet"))
-		p.writes(eachAnswerLostOnce())
-		p.fails(cli.ExitUnavailable, "type it again", "wallet", "recover", "--yes", "--keep-keys", thief.file("sheet"))
-		if got := p.must("wallet", "recover", "--yes", thief.file("sheet")); got != id {
+		p.expectExit(cli.ExitUsage, "changed the keys that own the passport", "wallet", "recover", thief.file("sheet"))
+		p.interceptPosts(dropEachResponseOnce())
+		p.expectExit(cli.ExitUnavailable, "type it again", "wallet", "recover", "--yes", "--keep-keys", thief.file("sheet"))
+		if got := p.mustRun("wallet", "recover", "--yes", thief.file("sheet")); got != id {
 			t.Errorf("she has recovered %s: expected %s", got, id)
 		}
-		record := p.must("passport", "show")
+		record := p.mustRun("passport", "show")
 		for _, name := range []string{"rotation", "grant", "auth", "his", "his-auth"} {
 			key, err := wallet.Dir(thief.file("wallet")).Key(name)
 			m.check(err)
@@ -298,30 +298,30 @@ func TestWalletRecoverUndoesDeviceTheft(t *testing.T) {
 				t.Errorf("the thief's key %s is still in\n%s", name, record)
 			}
 		}
-		p.hasGrants("key-gone", "key-gone")
-		m.reads(g, "key-gone")
-		versions := strings.Split(p.must("vault", "ls", "--deleted"), "\n")
+		p.expectGrants("key-gone", "key-gone")
+		m.expectShopReads(g, "key-gone")
+		versions := strings.Split(p.mustRun("vault", "ls", "--deleted"), "\n")
 		oldest := strings.Fields(versions[1])
-		p.must("vault", "undelete", "purchases")
-		p.prints("junk", "vault", "get", "purchases/2026.json")
-		p.must("vault", "undelete", "purchases/2026.json", "--version", oldest[len(oldest)-2])
-		p.must("grant", "renew", "--yes", string(g.name))
-		m.reads(g, "shoes")
-		m.reads(his, "key-gone")
+		p.mustRun("vault", "undelete", "purchases")
+		p.expectStdout("junk", "vault", "get", "purchases/2026.json")
+		p.mustRun("vault", "undelete", "purchases/2026.json", "--version", oldest[len(oldest)-2])
+		p.mustRun("grant", "renew", "--yes", string(g.name))
+		m.expectShopReads(g, "shoes")
+		m.expectShopReads(his, "key-gone")
 
 		laptop := newPerson(t, m.address)
-		laptop.must("wallet", "recover", "--keep-keys", thief.file("sheet"))
-		laptop.must("vault", "add", "health", "--class", "Health")
-		p.put("health/pulse", "62")
-		p.says(`has 8 digests.*\n +granted +2 strands`, "passport", "show")
-		m.reads(g, "shoes")
+		laptop.mustRun("wallet", "recover", "--keep-keys", thief.file("sheet"))
+		laptop.mustRun("vault", "add", "health", "--class", "Health")
+		p.upload("health/pulse", "62")
+		p.expectStdoutMatches(`has 8 digests.*\n +granted +2 strands`, "passport", "show")
+		m.expectShopReads(g, "shoes")
 	})
 }
 
 func TestVaultAddReplacesDecoysOfFullPassport(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		v, p := m.vault("Vault"), newPerson(t, m.address, "safe")
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		v, p := m.addVault("Vault"), newPerson(t, m.address, "safe")
 		key, err := wallet.ReadKey(p.file("safe"))
 		m.check(err)
 		old, err := registry.NewDisclosure(registry.Strand{ID: "old", Provider: registry.ID(v.id), Path: "s/1",
@@ -340,10 +340,10 @@ func TestVaultAddReplacesDecoysOfFullPassport(t *testing.T) {
 		_, err = c.Submit(t.Context(), op.Bytes())
 		m.check(err)
 
-		p.must("wallet", "recover", "--keep-keys", "--key", p.file("safe"), string(op.ID))
-		p.fails(cli.ExitOK, "only these strands: old at Vault", "vault", "add", "health", "--class", "Health")
-		p.must("vault", "add", "purchases", "--class", purchases)
-		if strands := p.must("vault", "ls"); !regexp.MustCompile(`\nhealth .*\nold .*\npurchases `).MatchString(strands) {
+		p.mustRun("wallet", "recover", "--keep-keys", "--key", p.file("safe"), string(op.ID))
+		p.expectExit(cli.ExitOK, "only these strands: old at Vault", "vault", "add", "health", "--class", "Health")
+		p.mustRun("vault", "add", "purchases", "--class", purchases)
+		if strands := p.mustRun("vault", "ls"); !regexp.MustCompile(`\nhealth .*\nold .*\npurchases `).MatchString(strands) {
 			t.Errorf("her strands are\n%s", strands)
 		}
 	})

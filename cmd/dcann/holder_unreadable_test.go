@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// forgets removes a grant from her wallet, as if another device had signed it, and returns its text.
-func (m *market) forgets(p *person, name grant.Name) string {
+// removeGrantFile removes a grant from her wallet, as if another device had signed it, and returns its text.
+func (m *deployment) removeGrantFile(p *person, name grant.Name) string {
 	path := p.file("wallet/grants/" + string(name) + ".json")
 	var file struct {
 		Grant string `json:"grant"`
@@ -28,8 +28,8 @@ func (m *market) forgets(p *person, name grant.Name) string {
 
 // withNewMember signs a grant again with a member that no release knows. Today's gate would refuse that, so its line
 // translates between the two grants, and signs the receipts anew.
-func (m *market) withNewMember(p *person, g given) (name string) {
-	old, err := jws.Parse([]byte(m.forgets(p, g.name)), grant.MaxText)
+func (m *deployment) withNewMember(p *person, g grantRef) (name string) {
+	old, err := jws.Parse([]byte(m.removeGrantFile(p, g.name)), grant.MaxText)
 	m.check(err)
 	key, err := wallet.Dir(p.file("wallet")).Key("grant")
 	m.check(err)
@@ -53,74 +53,74 @@ func (m *market) withNewMember(p *person, g given) (name string) {
 	}
 
 	signed := regexp.MustCompile(`ey[\w-]+\.[\w-]+\.[\w-]+`)
-	v.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+	v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		r.URL.Path = strings.Replace(r.URL.Path, name, string(g.name), 1)
 		answer := httptest.NewRecorder()
-		pass.ServeHTTP(answer, r)
+		backend.ServeHTTP(answer, r)
 		body := signed.ReplaceAllStringFunc(answer.Body.String(), translate)
-		passEdited(w, answer, []byte(strings.ReplaceAll(body, string(g.name), name)))
+		sendWithBody(w, answer, []byte(strings.ReplaceAll(body, string(g.name), name)))
 	})
 	return name
 }
 
 func TestUnreadableGrantWithANewMember(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		next := m.vault("Next Vault")
-		p, _ := m.alice(m.vault("Vault"))
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		next := m.addVault("Next Vault")
+		p, _ := m.addHolder(m.addVault("Vault"))
 		g := m.approve(p)
 		name := m.withNewMember(p, g)
 
-		p.says(name[:12]+` +unreadable .* Corner Shop +purchases`, "grant", "list")
-		p.shows("cannot read what it allows", "grant", "show", name)
-		p.fails(cli.ExitOK, "cannot read grant", "owed")
-		p.must("vault", "export", p.file("copy.zip"))
-		p.fails(cli.ExitRefused, "conflict: this wallet cannot read", "grant", "renew", "--yes", name)
-		p.fails(cli.ExitRefused, "cannot be transferred", "strand", "move", "purchases", "--to", next.id, "--yes")
-		p.fails(cli.ExitRefused, "it is unreadable", "strand", "move", "purchases", "--to", next.id, "--yes",
+		p.expectStdoutMatches(name[:12]+` +unreadable .* Corner Shop +purchases`, "grant", "list")
+		p.expectStdoutContains("cannot read what it allows", "grant", "show", name)
+		p.expectExit(cli.ExitOK, "cannot read grant", "owed")
+		p.mustRun("vault", "export", p.file("copy.zip"))
+		p.expectExit(cli.ExitRefused, "conflict: this wallet cannot read", "grant", "renew", "--yes", name)
+		p.expectExit(cli.ExitRefused, "cannot be transferred", "strand", "move", "purchases", "--to", next.id, "--yes")
+		p.expectExit(cli.ExitRefused, "it is unreadable", "strand", "move", "purchases", "--to", next.id, "--yes",
 			"--from-copy", p.file("copy.zip"), "--grant", name)
-		m.reads(g, "shoes")
+		m.expectShopReads(g, "shoes")
 
 		file := p.file("wallet/grants/" + name)
 		m.check(os.Rename(file+".unreadable", file+".json")) // as the newer release would have saved it
-		p.must("grant", "revoke", "Corner Shop")
-		m.reads(g, "revoked")
-		p.hasGrants("revoked")
+		p.mustRun("grant", "revoke", "Corner Shop")
+		m.expectShopReads(g, "revoked")
+		p.expectGrants("revoked")
 	})
 }
 
 func TestUnreadableGrantOfAnUnknownFormat(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		v := m.vault("Vault")
-		p, id := m.alice(v)
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		v := m.addVault("Vault")
+		p, id := m.addHolder(v)
 		obscure := func(name grant.Name) {
-			text := m.forgets(p, name)
-			v.disturb(rewriting(vault.PathHolder, func(list string) string { return strings.Replace(list, text, "v2:0RhUgx", 1) }))
+			text := m.removeGrantFile(p, name)
+			v.intercept(rewriteResponses(vault.PathHolder, func(list string) string { return strings.Replace(list, text, "v2:0RhUgx", 1) }))
 		}
 
 		g := m.approve(p)
 		other := m.approve(p)
 		obscure(g.name)
-		p.hasGrants("live", "unreadable")
-		p.must("vault", "export", p.file("copy.zip"))
-		p.must("receipts")
-		p.fails(cli.ExitRefused, "may also have grant "+string(g.name), "grant", "revoke", "Corner Shop")
-		m.reads(other, "revoked")
-		m.reads(g, "shoes")
+		p.expectGrants("live", "unreadable")
+		p.mustRun("vault", "export", p.file("copy.zip"))
+		p.mustRun("receipts")
+		p.expectExit(cli.ExitRefused, "may also have grant "+string(g.name), "grant", "revoke", "Corner Shop")
+		m.expectShopReads(other, "revoked")
+		m.expectShopReads(g, "shoes")
 
-		p.must("grant", "revoke", string(g.name[:12]))
-		m.reads(g, "revoked")
-		p.hasGrants("revoked", "revoked")
+		p.mustRun("grant", "revoke", string(g.name[:12]))
+		m.expectShopReads(g, "revoked")
+		p.expectGrants("revoked", "revoked")
 
 		renewed := m.approve(p)
-		said := p.must("grant", "renew", "--yes", "-o", "json", string(renewed.name))
-		obscure(grant.Name(regexp.MustCompile(`"name": "(\w+)"`).FindStringSubmatch(said)[1]))
-		p.must("grant", "revoke", string(renewed.name))
-		m.reads(renewed, "revoked")
+		output := p.mustRun("grant", "renew", "--yes", "-o", "json", string(renewed.name))
+		obscure(grant.Name(regexp.MustCompile(`"name": "(\w+)"`).FindStringSubmatch(output)[1]))
+		p.mustRun("grant", "revoke", string(renewed.name))
+		m.expectShopReads(renewed, "revoked")
 
 		left := m.approve(p)
 		obscure(left.name)
-		p.fails(cli.ExitOK, "dcann grant revoke "+string(left.name), "strand", "remove", "--id", "purchases", id)
+		p.expectExit(cli.ExitOK, "dcann grant revoke "+string(left.name), "strand", "remove", "--id", "purchases", id)
 	})
 }

@@ -11,7 +11,7 @@ import (
 
 // TestIndexPageOfANode follows each link of GET / at a whole node, since package api alone has no explorer.
 func TestIndexPageOfANode(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		get := func(path string) string {
 			t.Helper()

@@ -15,25 +15,25 @@ import (
 
 // TestIdentityLinkLifecycle goes from the desk through a grant, its renewal and a change of vault, to the end of the strand.
 func TestIdentityLinkLifecycle(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		one, two := m.vault("Vault One"), m.vault("Vault Two")
-		state := m.organisation("State", "--role", "attestor")
-		bar := m.organisation("Bar", "--role", "recipient", "--domain", "shop.example", "--use", "Marketing:AgeRange+Name")
-		alice, id := m.alice(one)
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		one, two := m.addVault("Vault One"), m.addVault("Vault Two")
+		state := m.addOrganisation("State", "--role", "attestor")
+		bar := m.addOrganisation("Bar", "--role", "recipient", "--domain", "shop.example", "--use", "Marketing:AgeRange+Name")
+		alice, id := m.addHolder(one)
 		bob := newPerson(t, m.address)
-		bobs := bob.must("wallet", "init", "--sheet", bob.file("sheet"))
-		m.check(os.WriteFile(m.office.file("trust.txt"), []byte(m.office.must("trust")+"\n"), 0o600))
+		bobs := bob.mustRun("wallet", "init", "--sheet", bob.file("sheet"))
+		m.check(os.WriteFile(m.orgAdmin.file("trust.txt"), []byte(m.orgAdmin.mustRun("trust")+"\n"), 0o600))
 		desk := func(passport string, more ...string) []string {
-			return append([]string{"attest", "--trust", m.office.file("trust.txt"), "--attestor", string(state.ID), "--kind", "passport",
-				"--sign-key", m.office.file("State sign"), "--claim", "given_name=Alice", passport}, more...)
+			return append([]string{"attest", "--trust", m.orgAdmin.file("trust.txt"), "--attestor", string(state.ID), "--kind", "passport",
+				"--sign-key", m.orgAdmin.file("State sign"), "--claim", "given_name=Alice", passport}, more...)
 		}
 		saved := func(text string) string {
 			m.check(os.WriteFile(alice.file("link"), []byte(text), 0o600))
 			return alice.file("link")
 		}
 		request := func() string {
-			return m.request(func(a *grant.Ask, by *grant.Signer) {
+			return m.requestLink(func(a *grant.Ask, by *grant.Signer) {
 				a.Permission, *by = grant.Permission{Purpose: a.Purpose}, bar
 				a.Links = []grant.LinkAsk{{Kind: grant.LinkPassport, Claims: []string{"age_over_18"}, Optional: []string{"given_name"}}}
 			})
@@ -41,7 +41,7 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 		shows := func(want string, args ...string) *grant.Attestation { // the link in the grant that a command makes
 			t.Helper()
 			var made []holder.Grant
-			out := alice.must(append(args, "--yes", "-o", "json")...)
+			out := alice.mustRun(append(args, "--yes", "-o", "json")...)
 			m.check(json.Unmarshal([]byte("["+strings.Trim(out, "[]")+"]"), &made))
 			g, err := grant.Parse(made[0].Text)
 			m.check(err)
@@ -51,44 +51,44 @@ func TestIdentityLinkLifecycle(t *testing.T) {
 			return g.Shown()[0]
 		}
 
-		m.office.fails(cli.ExitUsage, "1990-12-31", desk(id, "--claim", "birthdate=31.12.1990")...)
-		m.office.fails(cli.ExitUsage, "has no claim", desk(id, "--claim", "iban=x")...)
-		m.office.fails(cli.ExitUsage, "once for each", desk(id, "--claim", "given_name=Eve")...)
-		m.office.fails(1, "identifier of a company", desk(string(bar.ID))...)
-		alice.fails(1, "and not about "+id, "link", "add", saved(m.office.must(desk(bobs)...)))
-		alice.fails(1, "none that matches", "grant", "approve", "--yes", request())
-		first := m.office.must(desk(id, "--claim", "birthdate=1990-12-31", "--days", "5")...)
-		alice.fails(cli.ExitUsage, "does not end in ~", "link", "add", saved(first[:len(first)-9]))
-		alice.must("link", "add", saved("\ufeff\""+first[:70]+"\r\n  "+first[70:]+"\"\r\n"))
-		alice.put("identity-links/broken.sd-jwt", "no link")
-		alice.fails(cli.ExitOK, "WARNING: your passport link from the attestor State ends on", "link", "list")
+		m.orgAdmin.expectExit(cli.ExitUsage, "1990-12-31", desk(id, "--claim", "birthdate=31.12.1990")...)
+		m.orgAdmin.expectExit(cli.ExitUsage, "has no claim", desk(id, "--claim", "iban=x")...)
+		m.orgAdmin.expectExit(cli.ExitUsage, "once for each", desk(id, "--claim", "given_name=Eve")...)
+		m.orgAdmin.expectExit(1, "identifier of a company", desk(string(bar.ID))...)
+		alice.expectExit(1, "and not about "+id, "link", "add", saved(m.orgAdmin.mustRun(desk(bobs)...)))
+		alice.expectExit(1, "none that matches", "grant", "approve", "--yes", request())
+		first := m.orgAdmin.mustRun(desk(id, "--claim", "birthdate=1990-12-31", "--days", "5")...)
+		alice.expectExit(cli.ExitUsage, "does not end in ~", "link", "add", saved(first[:len(first)-9]))
+		alice.mustRun("link", "add", saved("\ufeff\""+first[:70]+"\r\n  "+first[70:]+"\"\r\n"))
+		alice.upload("identity-links/broken.sd-jwt", "no link")
+		alice.expectExit(cli.ExitOK, "WARNING: your passport link from the attestor State ends on", "link", "list")
 
-		alice.fails(cli.ExitUsage, "does not ask for the claim", "grant", "approve", "--yes", "--show", "birthdate", request())
+		alice.expectExit(cli.ExitUsage, "does not ask for the claim", "grant", "approve", "--yes", "--show", "birthdate", request())
 		shows("given_name=Alice; age_over_18=yes", "grant", "approve", "--show", "given_name", request())
-		alice.must("grant", "revoke", "Bar")
+		alice.mustRun("grant", "revoke", "Bar")
 		old := shows("age_over_18=yes", "grant", "approve", request())
-		alice.must("link", "add", saved(m.office.must(desk(id, "--claim", "birthdate=1990-12-31")...)))
+		alice.mustRun("link", "add", saved(m.orgAdmin.mustRun(desk(id, "--claim", "birthdate=1990-12-31")...)))
 		if renewed := shows("age_over_18=yes", "grant", "renew", "Bar"); renewed.Exp <= old.Exp {
 			t.Error("the successor has the old link")
 		}
 		noSuccessor := func(why string) {
 			t.Helper()
-			alice.fails(1, why, "grant", "renew", "--yes", "Bar")
-			alice.fails(1, why, "strand", "move", "--yes", "--to", two.id, holder.LinksStrand)
+			alice.expectExit(1, why, "grant", "renew", "--yes", "Bar")
+			alice.expectExit(1, why, "strand", "move", "--yes", "--to", two.id, holder.LinksStrand)
 		}
-		alice.must("link", "add", saved(m.office.must(desk(id, "--claim", "birthdate="+time.Now().AddDate(-9, 0, 0).Format(time.DateOnly))...)))
+		alice.mustRun("link", "add", saved(m.orgAdmin.mustRun(desk(id, "--claim", "birthdate="+time.Now().AddDate(-9, 0, 0).Format(time.DateOnly))...)))
 		noSuccessor("says something else now")
-		alice.must("link", "remove", "passport")
+		alice.mustRun("link", "remove", "passport")
 		noSuccessor("is removed")
-		alice.must("link", "add", saved(m.office.must(desk(id, "--claim", "birthdate=1990-12-31")...)))
-		alice.must("strand", "move", "--yes", "--to", two.id, holder.LinksStrand)
-		alice.hasGrants("live", "replaced", "replaced", "revoked")
+		alice.mustRun("link", "add", saved(m.orgAdmin.mustRun(desk(id, "--claim", "birthdate=1990-12-31")...)))
+		alice.mustRun("strand", "move", "--yes", "--to", two.id, holder.LinksStrand)
+		alice.expectGrants("live", "replaced", "replaced", "revoked")
 
 		m.setStatus(state.ID, "suspended")
-		alice.fails(1, "not an active, accredited attestor", "grant", "approve", "--yes", request())
-		alice.fails(1, "does not count now", "grant", "renew", "--yes", "Bar")
-		alice.must("vault", "rm", "--yes", holder.LinksStrand)
-		if left := alice.must("grant", "list"); left != "" {
+		alice.expectExit(1, "not an active, accredited attestor", "grant", "approve", "--yes", request())
+		alice.expectExit(1, "does not count now", "grant", "renew", "--yes", "Bar")
+		alice.mustRun("vault", "rm", "--yes", holder.LinksStrand)
+		if left := alice.mustRun("grant", "list"); left != "" {
 			t.Errorf("a grant for links outlives their strand: %s", left)
 		}
 	})

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func (p *person) saves(name, content string) (path string) {
+func (p *person) writeFile(name, content string) (path string) {
 	p.t.Helper()
 	if err := os.WriteFile(p.file(name), []byte(content), 0o600); err != nil {
 		p.t.Fatal(err)
@@ -26,10 +26,10 @@ func (p *person) saves(name, content string) (path string) {
 
 var timeText = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+Z`)
 
-// answers runs a command, and expects its exit code and its output, with TIME for each time.
-func (p *person) answers(code int, want string, args ...string) {
+// expectResult runs a command, and expects its exit code and its output, with TIME for each time.
+func (p *person) expectResult(code int, want string, args ...string) {
 	p.t.Helper()
-	got, stdout, stderr := p.types(p.t.Context(), args...)
+	got, stdout, stderr := p.run(p.t.Context(), args...)
 	if stdout = timeText.ReplaceAllString(stdout, "TIME"); got != code || stdout != want {
 		p.t.Errorf("dcann %s: exit code %d, %s\n%s\nexpected %d, and\n%s", args, got, stderr, stdout, code, want)
 	}
@@ -37,36 +37,36 @@ func (p *person) answers(code int, want string, args ...string) {
 
 // TestStrandAcceptListUsesCurrentStrand checks that a strand which was replaced since the last seal is accepted as it is now.
 func TestStrandAcceptListUsesCurrentStrand(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := &market{t: t}
+	inVirtualTime(t, func(t *testing.T) {
+		m := &deployment{t: t}
 		m.address, m.accreditation = devNode(t)
 		p := newPerson(t, m.address, "owner")
-		m.office = p
-		vault := string(m.organisation("Vault", "--role", "provider", "--endpoint", "https://a.example/").ID)
-		ann := p.must("passport", "create", "--rotation", p.file("owner"))
+		m.orgAdmin = p
+		vault := string(m.addOrganisation("Vault", "--role", "provider", "--endpoint", "https://a.example/").ID)
+		ann := p.mustRun("passport", "create", "--rotation", p.file("owner"))
 		add := []string{"strand", "add", "--key", p.file("owner"), "--id", "shop", "--provider", vault, "--visibility", "public",
 			"--class", purchases, ann, "--path"}
-		p.must(append(add, "old")...)
-		old := p.must("prove", ann)
-		p.must("strand", "remove", "--key", p.file("owner"), "--id", "shop", ann)
-		digest := p.must(append(add, "new")...)
+		p.mustRun(append(add, "old")...)
+		old := p.mustRun("prove", ann)
+		p.mustRun("strand", "remove", "--key", p.file("owner"), "--id", "shop", ann)
+		digest := p.mustRun(append(add, "new")...)
 		behind := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if !strings.HasSuffix(r.URL.Path, wire.SuffixBundle) {
-				p.line.Config.Handler.ServeHTTP(w, r)
+				p.registryProxy.Config.Handler.ServeHTTP(w, r)
 				return
 			}
 			w.Header().Set("Content-Type", wire.TypeJSON)
 			_, _ = io.WriteString(w, old)
 		}))
 		defer behind.Close()
-		p.answers(cli.ExitOK, ann+"  accepted "+digest,
-			"strand", "accept", "--registry", behind.URL, "--key", p.file("Vault sign"), "--id", "shop", p.saves("list.txt", ann))
+		p.expectResult(cli.ExitOK, ann+"  accepted "+digest,
+			"strand", "accept", "--registry", behind.URL, "--key", p.file("Vault sign"), "--id", "shop", p.writeFile("list.txt", ann))
 	})
 }
 
 // TestInterruptedResolveListResumes checks that a second run asks only for the rest, and ends with the file of one whole run.
 func TestInterruptedResolveListResumes(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		const rows, brokenAt = lists.BatchItems + 200, lists.BatchItems + 50
 		var asked atomic.Int64
 		p := newPerson(t, listServer(t, func(n int, id string) wire.ResolveLine {
@@ -74,22 +74,22 @@ func TestInterruptedResolveListResumes(t *testing.T) {
 			if n == brokenAt {
 				panic(http.ErrAbortHandler)
 			}
-			return found(n, id)
+			return foundLine(n, id)
 		}))
 		list := "n,passport\n0,wrong\n"
 		for n := 1; n < rows; n++ {
 			list += fmt.Sprintf("%d,%s\n", n, registry.NewID("xz", registry.OpIDOf([32]byte{byte(n), byte(n >> 8)})))
 		}
-		args := []string{"resolve", p.saves("list.csv", list), "-o", "csv", "--out", p.file("out.csv")}
-		p.fails(cli.ExitUnavailable, "type the same command again", args...)
+		args := []string{"resolve", p.writeFile("list.csv", list), "-o", "csv", "--out", p.file("out.csv")}
+		p.expectExit(cli.ExitUnavailable, "type the same command again", args...)
 		if _, err := os.Stat(p.file("out.csv")); err == nil {
 			t.Error("the file is there before it is whole")
 		}
-		p.fails(cli.ExitRefused, fmt.Sprintf("1 of %d identifiers were not resolved", rows), args...)
+		p.expectExit(cli.ExitRefused, fmt.Sprintf("1 of %d identifiers were not resolved", rows), args...)
 		if again := asked.Load() - brokenAt; again > rows-lists.BatchItems {
 			t.Errorf("the second run has asked for %d", again)
 		}
-		_, whole, _ := p.types(t.Context(), args[:4]...)
+		_, whole, _ := p.run(t.Context(), args[:4]...)
 		if text, err := os.ReadFile(p.file("out.csv")); string(text) != whole+"\n" || strings.Count(whole, ",active,") != rows-1 {
 			t.Errorf("the file has %d bytes, %v: expected the %d of one run", len(text), err, len(whole)+1)
 		}
@@ -97,16 +97,16 @@ func TestInterruptedResolveListResumes(t *testing.T) {
 }
 
 func TestEmptyOrInvalidListsAreReported(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		p := newPerson(t, listServer(t, found))
-		empty := p.saves("empty.csv", "name;passport\r\n")
-		p.fails(cli.ExitOK, "standard input is empty", "resolve", "-")
-		p.fails(cli.ExitOK, "empty.csv is empty", "resolve", empty)
-		p.fails(cli.ExitUsage, "empty.csv is empty", "watch", empty)
-		p.fails(cli.ExitUsage, "book.xlsx: it is a workbook", "resolve", p.saves("book.xlsx", "PK\x03\x04\x14\x00"))
-		p.fails(cli.ExitUsage, "lost.csv: no such file", "resolve", p.file("lost.csv"))
-		p.fails(cli.ExitUsage, "is the list itself", "resolve", empty, "--out", empty)
-		p.fails(cli.ExitUsage, "works on a single list", "resolve", empty, empty, "-o", "csv")
-		p.fails(cli.ExitUsage, "expected text or json", "version", "-o", "csv")
+	inVirtualTime(t, func(t *testing.T) {
+		p := newPerson(t, listServer(t, foundLine))
+		empty := p.writeFile("empty.csv", "name;passport\r\n")
+		p.expectExit(cli.ExitOK, "standard input is empty", "resolve", "-")
+		p.expectExit(cli.ExitOK, "empty.csv is empty", "resolve", empty)
+		p.expectExit(cli.ExitUsage, "empty.csv is empty", "watch", empty)
+		p.expectExit(cli.ExitUsage, "book.xlsx: it is a workbook", "resolve", p.writeFile("book.xlsx", "PK\x03\x04\x14\x00"))
+		p.expectExit(cli.ExitUsage, "lost.csv: no such file", "resolve", p.file("lost.csv"))
+		p.expectExit(cli.ExitUsage, "is the list itself", "resolve", empty, "--out", empty)
+		p.expectExit(cli.ExitUsage, "works on a single list", "resolve", empty, empty, "-o", "csv")
+		p.expectExit(cli.ExitUsage, "expected text or json", "version", "-o", "csv")
 	})
 }

@@ -26,17 +26,17 @@ func smallPipe(t *testing.T) (r, w *os.File, size int) {
 	return r, w, size
 }
 
-// writes makes the node acknowledge some operations. It also sends SIGHUP, which the node logs.
-func (p *process) writes() {
+// expectWritesSucceed makes the node acknowledge some operations. It also sends SIGHUP, which the node logs.
+func (p *nodeProcess) expectWritesSucceed() {
 	p.t.Helper()
 	var acks []acknowledged
 	for range 3 {
 		p.Signal(syscall.SIGHUP)
-		if err := write(p.t.Context(), p.client, 3, func(a acknowledged) { acks = append(acks, a) }); err != nil {
+		if err := writePassport(p.t.Context(), p.client, 3, func(a acknowledged) { acks = append(acks, a) }); err != nil {
 			p.t.Fatal(err)
 		}
 	}
-	p.verify(acks)
+	p.expectOperations(acks)
 }
 
 // A node whose stderr is a full pipe without a reader starts, takes writes, and stops when asked.
@@ -46,9 +46,9 @@ func TestNodeRunsWithFullLogPipe(t *testing.T) {
 	if _, err := w.Write(make([]byte, size)); err != nil {
 		t.Fatal(err)
 	}
-	p := &process{t: t}
+	p := &nodeProcess{t: t}
 	p.start([]string{"dcann"}, w, filepath.Join(t.TempDir(), "d"), "--log-level", "debug")
-	p.writes()
+	p.expectWritesSucceed()
 	if code := p.stop(syscall.SIGTERM); code != cli.ExitOK {
 		t.Errorf("exit code %d: expected %d", code, cli.ExitOK)
 	}
@@ -61,9 +61,9 @@ func TestNodeRunsWithClosedLogPipe(t *testing.T) {
 	if err := r.Close(); err != nil {
 		t.Fatal(err)
 	}
-	p := &process{t: t}
+	p := &nodeProcess{t: t}
 	p.start([]string{"dcann"}, w, filepath.Join(t.TempDir(), "d"), "--log-level", "debug")
-	p.writes()
+	p.expectWritesSucceed()
 	if code := p.stop(syscall.SIGTERM); code != cli.ExitOK {
 		t.Errorf("exit code %d: expected %d", code, cli.ExitOK)
 	}

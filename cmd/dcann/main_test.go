@@ -33,8 +33,8 @@ import (
 	"github.com/dcann/dcann/node/clock"
 )
 
-// patience is how long a test waits for a condition before it fails.
-const patience = testkit.Patience
+// waitTimeout is how long a test waits for a condition before it fails.
+const waitTimeout = testkit.Patience
 
 // TestMain makes the test binary act as dcann when a test or script starts it under that name.
 func TestMain(m *testing.M) {
@@ -54,7 +54,7 @@ func prepareTests() {
 	skipDNSInVirtualTime()
 	serverprocess.SetDefaultLog = func(*slog.Logger) {}
 	serve.Clock = steadyClocks{}
-	http.DefaultTransport = unpooled{}
+	http.DefaultTransport = unpooledTransport{}
 	// The first call makes the runtime's channels for signals, which must belong to no bubble.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGWINCH)
 }
@@ -64,10 +64,10 @@ type steadyClocks struct{ clock.Machine }
 
 func (steadyClocks) SinceBoot() time.Duration { return time.Duration(time.Now().UnixNano()) }
 
-// unpooled is a transport that shares nothing between requests, and so nothing between bubbles.
-type unpooled struct{}
+// unpooledTransport is a transport that shares nothing between requests, and so nothing between bubbles.
+type unpooledTransport struct{}
 
-func (unpooled) RoundTrip(r *http.Request) (*http.Response, error) {
+func (unpooledTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	t := outbound.New(nil)
 	t.DisableKeepAlives = true
 	return t.RoundTrip(r)
@@ -76,8 +76,8 @@ func (unpooled) RoundTrip(r *http.Request) (*http.Response, error) {
 // virtualStart is far from the end of a day and of a month. It lies in the past, so that no real file seems old.
 var virtualStart = time.Date(2026, 6, 10, 12, 0, 0, 0, time.UTC)
 
-// virtually runs a test beside the others, in virtual time and on the network in memory.
-func virtually(t *testing.T, test func(*testing.T)) {
+// inVirtualTime runs a test beside the others, in virtual time and on the network in memory.
+func inVirtualTime(t *testing.T, test func(*testing.T)) {
 	t.Parallel()
 	inBubble(t, test)
 }
@@ -124,14 +124,14 @@ func unstartedServer(h http.Handler) *httptest.Server {
 	return &httptest.Server{Listener: l, Config: &http.Server{Handler: h}}
 }
 
-// A background is a command that runs beside its test: a *proc.Process, or a goroutine in virtual time.
-type background interface {
+// backgroundCommand is a command that runs beside its test: a *proc.Process, or a goroutine in virtual time.
+type backgroundCommand interface {
 	Stop(os.Signal) (code int)
 	Log() string
 }
 
-// goroutine is a command in this process. Every signal stops it in good order.
-type goroutine struct {
+// inProcessCommand is a command in this process. Every signal stops it in good order.
+type inProcessCommand struct {
 	interrupt func()
 	done      chan struct{}
 	code      int
@@ -141,7 +141,7 @@ type goroutine struct {
 }
 
 // startCommand runs dcann until the test ends. env is added to the environment of a process.
-func startCommand(t testing.TB, env []string, args ...string) background {
+func startCommand(t testing.TB, env []string, args ...string) backgroundCommand {
 	if !isVirtual() {
 		cmd := exec.Command("dcann", args...)
 		cmd.Env = append(os.Environ(), env...)
@@ -150,7 +150,7 @@ func startCommand(t testing.TB, env []string, args ...string) background {
 	env = append(slices.Clip(env), "GOGC=400") // so that a server gets no ballast, which this process would have to clear
 	env = append(env, "GOMAXPROCS=2")          // any value keeps a node from changing that of this process
 	ctx, interrupt := context.WithCancel(context.Background())
-	g := &goroutine{interrupt: interrupt, done: make(chan struct{})}
+	g := &inProcessCommand{interrupt: interrupt, done: make(chan struct{})}
 	go func() {
 		defer close(g.done)
 		g.code = run(ctx, args, strings.NewReader(""), g, g, env)
@@ -164,19 +164,19 @@ func startCommand(t testing.TB, env []string, args ...string) background {
 	return g
 }
 
-func (g *goroutine) Write(p []byte) (int, error) {
+func (g *inProcessCommand) Write(p []byte) (int, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.log.Write(p)
 }
 
-func (g *goroutine) Log() string {
+func (g *inProcessCommand) Log() string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.log.String()
 }
 
-func (g *goroutine) Stop(os.Signal) int {
+func (g *inProcessCommand) Stop(os.Signal) int {
 	g.interrupt()
 	<-g.done
 	return g.code

@@ -17,17 +17,17 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 )
 
-// memory is the network of the tests in virtual time. They share it, each with ports of its own.
-type memory struct {
+// memoryNetwork is the network of the tests in virtual time. They share it, each with ports of its own.
+type memoryNetwork struct {
 	mu        sync.Mutex
 	listeners map[string]*memoryListener // by port, or by the path of a unix socket
 	ports     int                        // how many it has given out
 }
 
-var inMemory = memory{listeners: map[string]*memoryListener{}}
+var inMemory = memoryNetwork{listeners: map[string]*memoryListener{}}
 
 // port returns a port that no test uses.
-func (m *memory) port() int {
+func (m *memoryNetwork) port() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.ports++
@@ -35,7 +35,7 @@ func (m *memory) port() int {
 }
 
 // locate returns an address and its key in listeners. localhost is the only name that it knows.
-func (m *memory) locate(network, address string) (at net.Addr, key string, err error) {
+func (m *memoryNetwork) locate(network, address string) (at net.Addr, key string, err error) {
 	if network == "unix" {
 		key, err = filepath.Abs(address)
 		return &net.UnixAddr{Net: network, Name: address}, key, err
@@ -59,7 +59,7 @@ func (m *memory) locate(network, address string) (at net.Addr, key string, err e
 }
 
 // listen is service.Listen. Outside virtual time it opens a real listener.
-func (m *memory) listen(c *net.ListenConfig, ctx context.Context, network, address string) (net.Listener, error) {
+func (m *memoryNetwork) listen(c *net.ListenConfig, ctx context.Context, network, address string) (net.Listener, error) {
 	if !isVirtual() {
 		return c.Listen(ctx, network, address)
 	}
@@ -101,7 +101,7 @@ func skipDNSInVirtualTime() {
 }
 
 // dial is outbound.Dial. Outside virtual time it opens a real connection.
-func (m *memory) dial(d *net.Dialer, ctx context.Context, network, address string) (net.Conn, error) {
+func (m *memoryNetwork) dial(d *net.Dialer, ctx context.Context, network, address string) (net.Conn, error) {
 	if !isVirtual() {
 		return d.DialContext(ctx, network, address)
 	}

@@ -30,7 +30,7 @@ func TestNodeNotifiesServiceManager(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { manager.Close() })
-	if err := manager.SetReadDeadline(time.Now().Add(patience)); err != nil {
+	if err := manager.SetReadDeadline(time.Now().Add(waitTimeout)); err != nil {
 		t.Fatal(err)
 	}
 	ready := filepath.Join(dir, "ready")
@@ -38,16 +38,16 @@ func TestNodeNotifiesServiceManager(t *testing.T) {
 	cmd.Env = append(os.Environ(), "NOTIFY_SOCKET="+address.Name, "WATCHDOG_USEC=90000")
 	node := proc.Start(t, cmd)
 
-	var said []string
-	hear := func(want string) {
+	var output []string
+	awaitMessage := func(want string) {
 		t.Helper()
 		buf := make([]byte, 4096)
 		for {
 			n, err := manager.Read(buf)
 			if err != nil {
-				t.Fatalf("no %s: %v; the node said %q", want, err, said)
+				t.Fatalf("no %s: %v; the node said %q", want, err, output)
 			}
-			said = append(said, string(buf[:n]))
+			output = append(output, string(buf[:n]))
 			for line := range strings.Lines(string(buf[:n])) {
 				if strings.TrimSpace(line) == want {
 					return
@@ -55,28 +55,28 @@ func TestNodeNotifiesServiceManager(t *testing.T) {
 			}
 		}
 	}
-	hear("READY=1")
+	awaitMessage("READY=1")
 	if _, err := os.Stat(ready); err != nil {
 		t.Errorf("it was said to be ready before it was: %v", err)
 	}
 	for range 3 {
-		hear("WATCHDOG=1")
+		awaitMessage("WATCHDOG=1")
 	}
 	node.Signal(syscall.SIGTERM)
-	hear("STOPPING=1")
+	awaitMessage("STOPPING=1")
 	if code := node.Wait(); code != cli.ExitOK {
 		t.Fatalf("exit code %d", code)
 	}
-	for _, text := range said {
-		if strings.Contains(text, "STOPPING=1") && text != said[len(said)-1] {
-			t.Errorf("it was said to stop before it was asked to: %q", said)
+	for _, text := range output {
+		if strings.Contains(text, "STOPPING=1") && text != output[len(output)-1] {
+			t.Errorf("it was said to stop before it was asked to: %q", output)
 		}
 	}
 }
 
-// TestNodeRefusesToStartWithoutNotifySocket checks that a node refuses to start if it cannot reach the service manager, which
+// TestNotifySocketMustExist checks that a node refuses to start if it cannot reach the service manager, which
 // would wait for its message in vain.
-func TestNodeRefusesToStartWithoutNotifySocket(t *testing.T) {
+func TestNotifySocketMustExist(t *testing.T) {
 	t.Parallel()
 	cmd := exec.Command("dcann", "serve", "--dev", "--data", filepath.Join(t.TempDir(), "d"))
 	cmd.Env = append(os.Environ(), "NOTIFY_SOCKET="+filepath.Join(t.TempDir(), "none"))

@@ -10,9 +10,9 @@ import (
 )
 
 // withoutPrivateRoute answers a holder's own read as a node of release 2f6334b does, which has no such route.
-func withoutPrivateRoute(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+func withoutPrivateRoute(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 	if !strings.HasSuffix(r.URL.Path, wire.SuffixPrivate) {
-		pass.ServeHTTP(w, r)
+		backend.ServeHTTP(w, r)
 		return
 	}
 	w.Header().Set("Content-Type", wire.TypeProblem)
@@ -20,18 +20,18 @@ func withoutPrivateRoute(w http.ResponseWriter, r *http.Request, pass http.Handl
 	_, _ = w.Write([]byte(`{"type":"about:blank","title":"Not Found","status":404,"detail":"no such path: /openapi.yaml lists them"}`))
 }
 
-func readsFromAnOlderNode(t *testing.T, h keyHolder) {
-	h.writes(withoutPrivateRoute)
+func testReadFromOlderNode(t *testing.T, h keyHolder) {
+	h.interceptPosts(withoutPrivateRoute)
 	for _, command := range []string{"passport show", "strand list", "passport history"} {
-		code, out, said := h.types(t.Context(), append(strings.Fields(command), "--key", h.file("phone"), h.id)...)
-		if code != cli.ExitOK || !strings.Contains(out, "purchases") || !strings.Contains(said, "runs an older release") ||
-			strings.Contains(said+out, "unverifiable") || strings.Contains(said+out, "key with --key") {
-			t.Errorf("%s: exit code %d: %s\n%s", command, code, said, out)
+		code, out, output := h.run(t.Context(), append(strings.Fields(command), "--key", h.file("phone"), h.id)...)
+		if code != cli.ExitOK || !strings.Contains(out, "purchases") || !strings.Contains(output, "runs an older release") ||
+			strings.Contains(output+out, "unverifiable") || strings.Contains(output+out, "key with --key") {
+			t.Errorf("%s: exit code %d: %s\n%s", command, code, output, out)
 		}
 	}
-	h.fails(cli.ExitRefused, "runs an older release", "strand", "remove", "--key", h.file("phone"), "--id", "other", h.id)
+	h.expectExit(cli.ExitRefused, "runs an older release", "strand", "remove", "--key", h.file("phone"), "--id", "other", h.id)
 
 	// The 404 of a proxy says nothing about the node's release.
-	h.writes(func(w http.ResponseWriter, r *http.Request, _ http.Handler) { http.NotFound(w, r) })
-	h.fails(cli.ExitRefused, "a proxy or another web server", "strand", "list", "--key", h.file("phone"), h.id)
+	h.interceptPosts(func(w http.ResponseWriter, r *http.Request, _ http.Handler) { http.NotFound(w, r) })
+	h.expectExit(cli.ExitRefused, "a proxy or another web server", "strand", "list", "--key", h.file("phone"), h.id)
 }

@@ -17,7 +17,7 @@ import (
 // TestOperatorCommandsSendAdminToken checks that commands find the token of an operator's address on TCP from the
 // node's settings.
 func TestOperatorCommandsSendAdminToken(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		var shown string
 		server := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			shown = r.Host + " " + r.Header.Get("Authorization")
@@ -47,7 +47,7 @@ func TestOperatorCommandsSendAdminToken(t *testing.T) {
 
 // Former bug: with -o json, the operator's commands printed text on stderr and nothing on stdout.
 func TestClusterCommandsPrintJSON(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		mux := http.NewServeMux()
 		mux.HandleFunc("GET /cluster", func(w http.ResponseWriter, _ *http.Request) {
 			_, _ = w.Write([]byte(`{"node":"n1","leader":"n1","level":1,"nodes":[{"name":"n1","leader":true,"maxLevel":2}]}`))
@@ -60,16 +60,16 @@ func TestClusterCommandsPrintJSON(t *testing.T) {
 			`{"removed":"n3"}`: {"remove", "n3"},
 			`{"address":"127.0.0.1:7","name":"n4","replica":false}`: {"join", "n4=127.0.0.1:7"},
 		} {
-			code, stdout, stderr := operate(t, mux, append([]string{"-o", "json", "cluster"}, args...)...)
+			code, stdout, stderr := runAgainstAdmin(t, mux, append([]string{"-o", "json", "cluster"}, args...)...)
 			var got bytes.Buffer
 			if err := json.Compact(&got, []byte(stdout)); err != nil || code != cli.ExitOK || got.String() != want || stderr != "" {
 				t.Errorf("%q: exit code %d, %v: %s%s: expected %s", args, code, err, stdout, stderr, want)
 			}
 		}
-		var said bytes.Buffer
-		(&cli.Session{Stderr: &said, Output: "json"}).Say("a %s", "note")
-		if !json.Valid(said.Bytes()) || !strings.Contains(said.String(), `"message": "a note"`) {
-			t.Errorf("with -o json it says %s", &said)
+		var output bytes.Buffer
+		(&cli.Session{Stderr: &output, Output: "json"}).Say("a %s", "note")
+		if !json.Valid(output.Bytes()) || !strings.Contains(output.String(), `"message": "a note"`) {
+			t.Errorf("with -o json it says %s", &output)
 		}
 	})
 }
@@ -77,7 +77,7 @@ func TestClusterCommandsPrintJSON(t *testing.T) {
 // Former bug: a check said NOT EQUAL for a node that was only down. It also told the operator of a single
 // node to join it again.
 func TestClusterCheckDistinguishesDivergedFromDownNode(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		for _, tt := range []struct{ nodes, prints, says string }{
 			{`{"name":"n2","hash":"bb","problem":"differs from n1: do this"}`,
 				"n2           bb  differs from n1: do this\nNOT IN ORDER at index 7: n2\n", "found a problem on n2"},
@@ -87,7 +87,7 @@ func TestClusterCheckDistinguishesDivergedFromDownNode(t *testing.T) {
 			handler := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 				_, _ = fmt.Fprintf(w, `{"index":7,"equal":false,"full":false,"nodes":[{"name":"n1","hash":"aa"},%s]}`, tt.nodes)
 			})
-			code, stdout, stderr := operate(t, handler, "cluster", "check")
+			code, stdout, stderr := runAgainstAdmin(t, handler, "cluster", "check")
 			if code != cli.ExitRefused || !strings.HasSuffix(stdout, tt.prints) || !strings.Contains(stderr, tt.says) || strings.Contains(stderr, "joined") {
 				t.Errorf("exit code %d:\n%s%s\nexpected\n%s%s", code, stdout, stderr, tt.prints, tt.says)
 			}

@@ -11,7 +11,7 @@ import (
 )
 
 func TestAccredit(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		address, key := devNode(t)
 		p := newPerson(t, address, "shop.pem")
 		var answer atomic.Pointer[http.HandlerFunc]
@@ -23,28 +23,28 @@ func TestAccredit(t *testing.T) {
 		}))
 		defer site.Close()
 		domain := strings.Replace(site.URL, "http://127.0.0.1", "localhost", 1)
-		_, id, hint := p.types(t.Context(), "org", "create", "--rotation", p.file("shop.pem"), "--name", "Shop", "--role", "recipient",
+		_, id, hint := p.run(t.Context(), "org", "create", "--rotation", p.file("shop.pem"), "--name", "Shop", "--role", "recipient",
 			"--domain", domain, "--use", "Marketing:Age")
 		if !strings.Contains(hint, "http://"+domain+"/.well-known/dcann-organisation") || !strings.Contains(hint, id) {
 			t.Errorf("org create says %q: expected where to put the identifier", hint)
 		}
 		update := func(flags ...string) {
-			p.must(append([]string{"org", "update", "--key", p.file("shop.pem"), id}, flags...)...)
+			p.mustRun(append([]string{"org", "update", "--key", p.file("shop.pem"), id}, flags...)...)
 		}
 		serves := func(text string) http.HandlerFunc {
 			return func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(text)) }
 		}
-		accredit := func(h http.HandlerFunc, flags string, code int, status string, said ...string) {
+		accredit := func(h http.HandlerFunc, flags string, code int, status string, output ...string) {
 			t.Helper()
 			answer.Store(&h)
-			got, _, stderr := p.types(t.Context(), append([]string{"org", "accredit", "--accreditation-key", key, id},
+			got, _, stderr := p.run(t.Context(), append([]string{"org", "accredit", "--accreditation-key", key, id},
 				strings.Fields(flags)...)...)
-			for _, text := range said {
+			for _, text := range output {
 				if got != code || !strings.Contains(stderr, text) {
 					t.Errorf("exit code %d: expected %d, and %q in\n%s", got, code, text, stderr)
 				}
 			}
-			if shown := p.must("org", "show", id); !strings.Contains(shown, status) {
+			if shown := p.mustRun("org", "show", id); !strings.Contains(shown, status) {
 				t.Errorf("expected %q in\n%s", status, shown)
 			}
 		}

@@ -8,22 +8,22 @@ import (
 )
 
 func TestReplacedKeyKeepsAcceptancesUntilDeclaredStolen(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
 		p := newPerson(t, address, "owner.pem", "old.pem", "new.pem")
-		vault := p.must("org", "create", "--rotation", p.file("owner.pem"), "--sign-key", p.file("old.pem"),
+		vault := p.mustRun("org", "create", "--rotation", p.file("owner.pem"), "--sign-key", p.file("old.pem"),
 			"--name", "Vault", "--role", "provider", "--endpoint", "https://vault.example/")
-		p.must("org", "status", "--accreditation-key", accreditation, "--status", "active", vault)
-		id := p.must("passport", "create", "--rotation", p.file("owner.pem"),
+		p.mustRun("org", "status", "--accreditation-key", accreditation, "--status", "active", vault)
+		id := p.mustRun("passport", "create", "--rotation", p.file("owner.pem"),
 			"--id", "p", "--provider", vault, "--path", "p", "--visibility", "public", "--class", "PurchasesAndSpendingHabit")
-		p.must("strand", "accept", "--key", p.file("old.pem"), "--id", "p", id)
+		p.mustRun("strand", "accept", "--key", p.file("old.pem"), "--id", "p", id)
 		for _, step := range [][3]string{
 			{"--replace", p.file("new.pem"), "https://vault.example/p/"},
 			{"--remove", "sign-1", "https://vault.example/p/"},
 			{"--stolen", "sign-1", "not-accepted"},
 		} {
-			p.must("org", "update", "--key", p.file("owner.pem"), step[0], step[1], vault)
-			if out := p.must("resolve", id); !strings.Contains(out, step[2]) {
+			p.mustRun("org", "update", "--key", p.file("owner.pem"), step[0], step[1], vault)
+			if out := p.mustRun("resolve", id); !strings.Contains(out, step[2]) {
 				t.Errorf("after %s: expected %s in %s", step[0], step[2], out)
 			}
 		}
@@ -31,32 +31,32 @@ func TestReplacedKeyKeepsAcceptancesUntilDeclaredStolen(t *testing.T) {
 }
 
 func TestUnsignedStolenKeyUpdateAdvisesAcceptingAgain(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		p := registerProvider(t)
-		code, _, said := p.types(t.Context(), "org", "update", "--stolen", "sign-1", "--unsigned", p.file("unsigned.json"), p.id)
+		code, _, output := p.run(t.Context(), "org", "update", "--stolen", "sign-1", "--unsigned", p.file("unsigned.json"), p.id)
 		for _, want := range []string{"once this change is signed and submitted", "accept these strands again"} {
-			if code != cli.ExitOK || !strings.Contains(said, want) {
-				t.Errorf("exit code %d, %s: expected success with %q", code, said, want)
+			if code != cli.ExitOK || !strings.Contains(output, want) {
+				t.Errorf("exit code %d, %s: expected success with %q", code, output, want)
 			}
 		}
 	})
 }
 
 func TestPassportRecoverRemovesNamedKeys(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "safe.pem", "phone.pem", "grant.pem", "auth.pem", "new.pem")
-		id := p.must("passport", "create", "--rotation", p.file("safe.pem")+","+p.file("phone.pem"),
+		id := p.mustRun("passport", "create", "--rotation", p.file("safe.pem")+","+p.file("phone.pem"),
 			"--grant-key", p.file("grant.pem"), "--auth-key", p.file("auth.pem"))
-		p.must("passport", "rotate", "--key", p.file("phone.pem"), "--rotation", p.file("phone.pem"), id)
+		p.mustRun("passport", "rotate", "--key", p.file("phone.pem"), "--rotation", p.file("phone.pem"), id)
 		recovery := []string{"passport", "recover", "--key", p.file("safe.pem"), "--rotation", p.file("safe.pem"), id}
-		if code, _, said := p.types(t.Context(), append(recovery, "--remove", "grant-7")...); code != cli.ExitUsage {
-			t.Errorf("exit code %d: %s", code, said)
+		if code, _, output := p.run(t.Context(), append(recovery, "--remove", "grant-7")...); code != cli.ExitUsage {
+			t.Errorf("exit code %d: %s", code, output)
 		}
-		code, _, said := p.types(t.Context(), append(recovery, "--remove", "grant-1", "--grant-key", "next="+p.file("new.pem"))...)
-		if out := p.must("resolve", id); code != 0 || !strings.Contains(said, "stay listed: auth-1 (auth).") ||
+		code, _, output := p.run(t.Context(), append(recovery, "--remove", "grant-1", "--grant-key", "next="+p.file("new.pem"))...)
+		if out := p.mustRun("resolve", id); code != 0 || !strings.Contains(output, "stay listed: auth-1 (auth).") ||
 			strings.Contains(out, "grant-1") || !strings.Contains(out, "next") {
-			t.Errorf("exit code %d: %s\n%s", code, said, out)
+			t.Errorf("exit code %d: %s\n%s", code, output, out)
 		}
 	})
 }

@@ -20,25 +20,25 @@ type registeredProvider struct {
 func registerProvider(t *testing.T) registeredProvider {
 	address, accreditation := devNode(t)
 	p := newPerson(t, address, "owner.pem", "old.pem", "new.pem")
-	id := p.must("org", "create", "--rotation", p.file("owner.pem"), "--sign-key", p.file("old.pem"),
+	id := p.mustRun("org", "create", "--rotation", p.file("owner.pem"), "--sign-key", p.file("old.pem"),
 		"--name", "Vault", "--role", "provider", "--endpoint", "https://a.example/,https://b.example/")
 	return registeredProvider{p, id, accreditation}
 }
 
-// run runs a command line, in which DID is the provider and ./NAME is one of its files.
-func (p registeredProvider) run(line string) commandResult {
+// runLine runs a command line, in which DID is the provider and ./NAME is one of its files.
+func (p registeredProvider) runLine(line string) commandResult {
 	args := strings.Fields(strings.ReplaceAll(line, " DID", " "+p.id))
 	for i, arg := range args {
 		if strings.HasPrefix(arg, "./") {
 			args[i] = p.file(arg)
 		}
 	}
-	code, stdout, stderr := p.types(p.t.Context(), args...)
+	code, stdout, stderr := p.run(p.t.Context(), args...)
 	return commandResult{p.t, code, stdout, stderr}
 }
 
 func TestOrgUpdateWarnsOfDestructiveChangesAtEveryStep(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		p := registerProvider(t)
 		for _, c := range []struct{ file, flags, want string }{
 			{"./a", "--stolen sign-1=1999-01-01T00:00:00Z --sign-key ./new.pem",
@@ -49,36 +49,36 @@ func TestOrgUpdateWarnsOfDestructiveChangesAtEveryStep(t *testing.T) {
 			{"./e", "--name Other", "not active unless this identity is accredited"},
 		} {
 			preview := []string{c.want, "WARNING: to be signed", "!retired", "!no longer valid", "!b.example/ removed"}
-			p.writes(func(w http.ResponseWriter, _ *http.Request, _ http.Handler) { rogue.Refuse(w, registry.Invalid) })
-			p.run("org update DID --key ./owner.pem "+c.flags).is(cli.ExitRefused, preview...)
-			p.post.Store(nil)
+			p.interceptPosts(func(w http.ResponseWriter, _ *http.Request, _ http.Handler) { rogue.Refuse(w, registry.Invalid) })
+			p.runLine("org update DID --key ./owner.pem "+c.flags).expect(cli.ExitRefused, preview...)
+			p.postInterceptor.Store(nil)
 
-			p.run("org update DID --unsigned "+c.file+" "+c.flags).is(cli.ExitOK, preview...)
-			p.run("sign --key ./owner.pem --out "+c.file+".signed "+c.file).is(cli.ExitOK, preview...)
-			p.run("submit "+c.file+".signed").is(cli.ExitOK, c.want)
-			p.run("org history DID").is(cli.ExitOK, c.want, "!retired")
+			p.runLine("org update DID --unsigned "+c.file+" "+c.flags).expect(cli.ExitOK, preview...)
+			p.runLine("sign --key ./owner.pem --out "+c.file+".signed "+c.file).expect(cli.ExitOK, preview...)
+			p.runLine("submit "+c.file+".signed").expect(cli.ExitOK, c.want)
+			p.runLine("org history DID").expect(cli.ExitOK, c.want, "!retired")
 		}
 	})
 }
 
 func TestKeyReplacedOfflineKeepsItsAcceptances(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		p := registerProvider(t)
-		p.must("org", "status", "--accreditation-key", p.accreditation, "--status", "active", p.id)
-		p.run("org update DID --unsigned ./change --replace ./new.pem").is(cli.ExitOK, "key sign-1 retired", "!stolen")
+		p.mustRun("org", "status", "--accreditation-key", p.accreditation, "--status", "active", p.id)
+		p.runLine("org update DID --unsigned ./change --replace ./new.pem").expect(cli.ExitOK, "key sign-1 retired", "!stolen")
 
 		// The gate goes on accepting while the file is on its way to the safe.
 		time.Sleep(2 * time.Second)
-		customer := p.must("passport", "create", "--rotation", p.file("owner.pem"),
+		customer := p.mustRun("passport", "create", "--rotation", p.file("owner.pem"),
 			"--id", "p", "--provider", p.id, "--path", "p", "--visibility", "public", "--class", "Interest")
-		p.run("strand accept --key ./old.pem --id p " + customer).is(cli.ExitOK)
+		p.runLine("strand accept --key ./old.pem --id p " + customer).expect(cli.ExitOK)
 
-		p.run("sign --key ./owner.pem --send-in 9m --out ./later ./change").is(cli.ExitOK)
-		p.run("submit ./later").is(cli.ExitRefused, "too early")
+		p.runLine("sign --key ./owner.pem --send-in 9m --out ./later ./change").expect(cli.ExitOK)
+		p.runLine("submit ./later").expect(cli.ExitRefused, "too early")
 
-		p.run("sign --key ./owner.pem --send-in 5m --out ./signed ./change").is(cli.ExitOK, "key sign-1 retired", "!stolen")
-		p.run("submit ./signed").is(cli.ExitOK)
-		p.run("resolve "+customer).is(cli.ExitOK, "https://a.example/p/")
-		p.run("org history DID").is(cli.ExitOK, "key sign-1 retired", "!stolen")
+		p.runLine("sign --key ./owner.pem --send-in 5m --out ./signed ./change").expect(cli.ExitOK, "key sign-1 retired", "!stolen")
+		p.runLine("submit ./signed").expect(cli.ExitOK)
+		p.runLine("resolve "+customer).expect(cli.ExitOK, "https://a.example/p/")
+		p.runLine("org history DID").expect(cli.ExitOK, "key sign-1 retired", "!stolen")
 	})
 }

@@ -23,18 +23,18 @@ import (
 // applicants is a registry, and a domain whose file lists all that apply.
 type applicants struct {
 	*person
-	key, domain string
-	listed      atomic.Pointer[string]
-	asked       atomic.Int32
+	key, domain    string
+	domainFile     atomic.Pointer[string]
+	domainRequests atomic.Int32
 }
 
 func newApplicants(t *testing.T) *applicants {
 	address, key := devNode(t)
 	a := &applicants{person: newPerson(t, address, "org.pem"), key: key}
-	a.listed.Store(new("contact: anna@firm.example"))
+	a.domainFile.Store(new("contact: anna@firm.example"))
 	a.domain = localDomain(t, func(w http.ResponseWriter, _ *http.Request) {
-		a.asked.Add(1)
-		fmt.Fprint(w, *a.listed.Load())
+		a.domainRequests.Add(1)
+		fmt.Fprint(w, *a.domainFile.Load())
 	})
 	return a
 }
@@ -48,18 +48,18 @@ func localDomain(t testing.TB, h http.HandlerFunc) string {
 func neverAnswers(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 
 func (a *applicants) apply(name string, flags ...string) string {
-	id := a.must(append([]string{"org", "create", "--rotation", a.file("org.pem"), "--name", name, "--role", "recipient",
+	id := a.mustRun(append([]string{"org", "create", "--rotation", a.file("org.pem"), "--name", name, "--role", "recipient",
 		"--domain", a.domain, "--use", "Marketing:Age"}, flags...)...)
-	a.listed.Store(new(*a.listed.Load() + "\n" + id))
+	a.domainFile.Store(new(*a.domainFile.Load() + "\n" + id))
 	return id
 }
 
 func (a *applicants) update(id string, flags ...string) {
-	a.must(append([]string{"org", "update", "--key", a.file("org.pem"), id}, flags...)...)
+	a.mustRun(append([]string{"org", "update", "--key", a.file("org.pem"), id}, flags...)...)
 }
 
-func (a *applicants) status(id, status string) {
-	a.must("org", "status", "--accreditation-key", a.key, "--status", status, id)
+func (a *applicants) setStatus(id, status string) {
+	a.mustRun("org", "status", "--accreditation-key", a.key, "--status", status, id)
 }
 
 func (a *applicants) save(name, text string) string {
@@ -72,17 +72,17 @@ func (a *applicants) save(name, text string) string {
 // expect runs a command, whose output must match the pattern.
 func (a *applicants) expect(code int, pattern string, args ...string) {
 	a.t.Helper()
-	got, stdout, stderr := a.types(a.t.Context(), args...)
+	got, stdout, stderr := a.run(a.t.Context(), args...)
 	if got != code || !regexp.MustCompile(pattern).MatchString(stderr+"\n"+stdout) {
 		a.t.Errorf("dcann %s: exit code %d: expected %d, and %s in\n%s\n%s", args, got, code, pattern, stderr, stdout)
 	}
 }
 
 func TestQueue(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
 		used, renamed, settled := a.apply("Firm 1"), a.apply("Old"), a.apply("Settled")
-		a.must("org", "accredit", "--accreditation-key", a.key, "--yes", used, renamed, settled)
+		a.mustRun("org", "accredit", "--accreditation-key", a.key, "--yes", used, renamed, settled)
 		a.expect(cli.ExitOK, "nothing waits", "org", "queue")
 		a.expect(cli.ExitOK, "3 confirmed", "org", "recheck")
 		twin := a.apply("Firm l")
@@ -90,9 +90,9 @@ func TestQueue(t *testing.T) {
 		a.update(used, "--use", "Marketing:Age", "--use", "Marketing:Health")
 		a.expect(cli.ExitOK, "Firm 1 .*a use waits", "org", "list")
 
-		a.asked.Store(0)
+		a.domainRequests.Store(0)
 		var queue []accreditation.Entry
-		if err := json.Unmarshal([]byte(a.must("org", "queue", "--wait", "1m", "-o", "json")), &queue); err != nil {
+		if err := json.Unmarshal([]byte(a.mustRun("org", "queue", "--wait", "1m", "-o", "json")), &queue); err != nil {
 			t.Fatal(err)
 		}
 		var got []string
@@ -102,22 +102,22 @@ func TestQueue(t *testing.T) {
 		const want = "new Firm l confirmed anna@firm.example 1 [] [Marketing:Age]\n" +
 			"changed =SUM(A1) confirmed anna@firm.example 0 [] [Marketing:Age]\n" +
 			"uses Firm 1 confirmed anna@firm.example 1 [Health] [Marketing:Health]\n"
-		if strings.Join(got, "") != want || a.asked.Load() != 1 {
-			t.Errorf("after %d requests to the domain, the queue is\n%s", a.asked.Load(), got)
+		if strings.Join(got, "") != want || a.domainRequests.Load() != 1 {
+			t.Errorf("after %d requests to the domain, the queue is\n%s", a.domainRequests.Load(), got)
 		}
 		a.expect(cli.ExitUsage, `WARNING: its name looks like that of "Firm 1" \(active`,
 			"org", "accredit", "--accreditation-key", a.key, twin)
 
-		csv := a.must("org", "queue", "--wait", "1m", "-o", "csv")
+		csv := a.mustRun("org", "queue", "--wait", "1m", "-o", "csv")
 		if !strings.Contains(csv, ",'=SUM(A1),") {
 			t.Errorf("a name is a formula in\n%s", csv)
 		}
 		a.update(twin, "--use", "Marketing:Health")
-		a.status(renamed, "suspended")
+		a.setStatus(renamed, "suspended")
 		a.expect(cli.ExitRefused, `refused +Firm l .*changed since.*\nrefused .*suspended.*\naccredited +Firm 1`,
 			"org", "accredit", "--accreditation-key", a.key, "--yes", a.save("queue.csv", csv))
 
-		a.listed.Store(&used)
+		a.domainFile.Store(&used)
 		a.expect(cli.ExitRefused, `(?s)1 confirmed, 1 not confirmed.*not-confirmed +Settled`, "org", "recheck")
 		a.expect(cli.ExitRefused, `refused +Firm l .*does not list`, "org", "accredit", "--accreditation-key", a.key, "--yes", twin, used)
 		a.update(twin, "--domain", localDomain(t, neverAnswers))
@@ -126,30 +126,30 @@ func TestQueue(t *testing.T) {
 }
 
 func TestDecisionsAreSignedOffline(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
 		ids := []string{a.apply("Stays"), a.apply("Renames"), a.apply("Adds a use"), a.apply("Suspended")}
 		unsigned, signed := a.file("decisions.json"), a.file("signed.json")
-		a.must(append([]string{"org", "accredit", "--unsigned", unsigned}, ids...)...)
+		a.mustRun(append([]string{"org", "accredit", "--unsigned", unsigned}, ids...)...)
 		a.update(ids[1], "--name", "Bank")
 		a.update(ids[2], "--use", "Marketing:Age", "--use", "Marketing:Health")
-		a.status(ids[3], "suspended")
+		a.setStatus(ids[3], "suspended")
 
 		a.expect(cli.ExitUsage, "is not signed", "submit", unsigned)
 		a.expect(cli.ExitUsage, "not an accreditation key", "sign", "--key", a.file("org.pem"), unsigned)
 		text, _ := os.ReadFile(unsigned)
 		a.expect(cli.ExitUsage, "not a complete file", "sign", "--key", a.key, a.save("cut.json", string(text[:len(text)/2])))
-		early := a.must("sign", "--key", a.key, "--send-in", "2h",
+		early := a.mustRun("sign", "--key", a.key, "--send-in", "2h",
 			a.save("mailed.json", "\ufeff"+strings.ReplaceAll(string(text), "\n", "\r\n")))
 		a.expect(cli.ExitRefused, "refused +Stays .*too early", "submit", a.save("early.json", early))
 		a.expect(cli.ExitOK, `(?s)"Renames".*4 approvals to sign`, "sign", "--key", a.key, "--out", signed, unsigned)
 
-		a.writes(answerLost)
+		a.interceptPosts(dropResponse)
 		a.expect(cli.ExitUnavailable, "unanswered +Stays", "submit", "--retry", "0", signed)
-		a.writes(nil)
+		a.interceptPosts(nil)
 		a.expect(cli.ExitRefused, `already-accredited +Stays.*\nrefused +Renames .*has changed.*\nrefused +Adds a use .*has changed.*\n`+
 			`refused +Suspended .*it is suspended now`, "submit", signed)
-		if active := a.must("org", "list", "--status", "active"); strings.Contains(active, "\n") || !strings.Contains(active, ids[0]) {
+		if active := a.mustRun("org", "list", "--status", "active"); strings.Contains(active, "\n") || !strings.Contains(active, ids[0]) {
 			t.Errorf("active are\n%s", active)
 		}
 	})
@@ -160,14 +160,14 @@ func startDesk(t testing.TB, registry, dir, address string) (link string, stop f
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan string)
 	go func() {
-		var said strings.Builder
-		run(ctx, []string{"org", "desk", "--registry", registry, "--data", dir, "--http", address}, nil, &said, &said, nil)
-		ended <- said.String()
+		var output strings.Builder
+		run(ctx, []string{"org", "desk", "--registry", registry, "--data", dir, "--http", address}, nil, &output, &output, nil)
+		ended <- output.String()
 	}()
 	stop = sync.OnceFunc(func() {
 		cancel()
-		if said := <-ended; said != "open the link in "+dir+"/link.txt\n" {
-			t.Errorf("the desk has said %q", said)
+		if output := <-ended; output != "open the link in "+dir+"/link.txt\n" {
+			t.Errorf("the desk has said %q", output)
 		}
 	})
 	t.Cleanup(stop)
@@ -218,12 +218,12 @@ func fillIn(t *testing.T, link, id, verdict, note string) (string, url.Values) {
 }
 
 func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
 		fraud, grows := a.apply("Evergreen"), a.apply("Falcon")
-		a.status(grows, "active")
+		a.setStatus(grows, "active")
 		a.update(grows, "--use", "Marketing:Age", "--use", "Marketing:Location")
-		link, _ := startDesk(t, a.line.URL, a.file("desk"), freeAddress(t))
+		link, _ := startDesk(t, a.registryProxy.URL, a.file("desk"), freeAddress(t))
 		decide := func(id, verdict string, inFile bool) {
 			t.Helper()
 			page, form := fillIn(t, link, id, verdict, "fraud")
@@ -251,7 +251,7 @@ func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
 
 		a.expect(cli.ExitOK, `(?s)becomes active.*stays active.*are not signed:\n +change +NEW use Marketing:Location\n`,
 			"sign", "--key", a.key, "--out", a.file("signed.json"), older)
-		a.must("submit", a.file("signed.json"))
+		a.mustRun("submit", a.file("signed.json"))
 		alerts(fraud, grows)
 		browse(t, link, nil, 200, "Declined (1)")
 		browse(t, link+"queue.csv", nil, 200, ",declined,fraud,accredited without your approval")
@@ -261,21 +261,21 @@ func TestDeskAlertsWhenOutdatedDecisionsAreSubmitted(t *testing.T) {
 		decide(fraud, "declined", false)
 		decide(grows, "approved", false)
 		alerts(fraud)
-		a.status(fraud, "suspended")
+		a.setStatus(fraud, "suspended")
 		alerts()
 	})
 }
 
 func TestDesk(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
 		sold := a.apply("Seller")
-		a.status(sold, "active")
+		a.setStatus(sold, "active")
 		a.update(sold, "--name", "Buyer")
 		firm, dir, address := a.apply("Firm 1"), a.file("desk"), freeAddress(t)
 		a.apply("Silent", "--domain", localDomain(t, neverAnswers))
 		a.expect(cli.ExitUsage, "expected a loopback address", "org", "desk", "--data", dir, "--http", ":0")
-		link, stop := startDesk(t, a.line.URL, dir, address)
+		link, stop := startDesk(t, a.registryProxy.URL, dir, address)
 		browse(t, link, nil, 200, "Domain not checked yet")
 		open := func(id, verdict, note string) (string, url.Values) { return fillIn(t, link, id, verdict, note) }
 
@@ -300,8 +300,8 @@ func TestDesk(t *testing.T) {
 		browse(t, page, form, 200, "Approved (1)")
 
 		stop()
-		a.listed.Store(&firm)
-		if again, _ := startDesk(t, a.line.URL, dir, address); again != link {
+		a.domainFile.Store(&firm)
+		if again, _ := startDesk(t, a.registryProxy.URL, dir, address); again != link {
 			t.Errorf("the link has changed to %s", again)
 		}
 		browse(t, link+"?q=firm+%3Cb", nil, 200, "=1&#43;1 &lt;b&gt;")
@@ -314,7 +314,7 @@ func TestDesk(t *testing.T) {
 			`since the decision: .*does not list.*epoch rises to 2`,
 			"sign", "--key", a.key, "--out", a.file("signed.json"),
 			a.save("decisions.json", browse(t, link+"decisions.json", nil, 200, "")))
-		a.must("submit", a.file("signed.json"))
+		a.mustRun("submit", a.file("signed.json"))
 		a.expect(cli.ExitOK, "active, epoch 2", "org", "show", sold)
 		a.update(firm, "--name", "Firm 2")
 		browse(t, link, nil, 200, "Changed since your decision")

@@ -26,10 +26,10 @@ import (
 // TestRetryAfterLostResponseWritesOnce loses the answer of each writing command, and repeats the command as the error
 // says. Nothing is done twice, and the second run prints the result of the first.
 func TestRetryAfterLostResponseWritesOnce(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
 		p := newPerson(t, address, "safe", "daily", "vault", "sign", "phone")
-		twice := p.twice
+		twice := p.loseResponseAndRetry
 		vault := twice("org", "create", "--rotation", p.file("vault"), "--sign-key", p.file("sign"), "--name", "Vault One's",
 			"--role", "provider", "--endpoint", "https://vault.example/")
 		twice("org", "status", "--accreditation-key", accreditation, "--outbox", p.dir, "--status", "active", vault)
@@ -50,25 +50,25 @@ func TestRetryAfterLostResponseWritesOnce(t *testing.T) {
 		const window = time.Second
 		address, _ = devNode(t, func(c *node.Config) { c.RecoveryWindow = window })
 		p = newPerson(t, address, "safe")
-		bob := p.must("passport", "create", "--rotation", p.file("safe"))
-		p.must("passport", "deactivate", "--key", p.file("safe"), bob)
+		bob := p.mustRun("passport", "create", "--rotation", p.file("safe"))
+		p.mustRun("passport", "deactivate", "--key", p.file("safe"), bob)
 		var shown wire.Record
-		if err := json.Unmarshal([]byte(p.must("-o", "json", "passport", "show", bob)), &shown); err != nil {
+		if err := json.Unmarshal([]byte(p.mustRun("-o", "json", "passport", "show", bob)), &shown); err != nil {
 			t.Fatal(err)
 		}
 		erasable := registry.Millis(shown.Updated).Add(window).Time()
 		for !time.Now().After(erasable.Add(time.Millisecond)) {
 			time.Sleep(time.Until(erasable) + 2*time.Millisecond)
 		}
-		p.twice("passport", "erase", "--key", p.file("safe"), bob)
+		p.loseResponseAndRetry("passport", "erase", "--key", p.file("safe"), bob)
 	})
 }
 
-// twice loses the answer of a command, repeats the command, and returns what the second run prints.
-func (p *person) twice(args ...string) string {
+// loseResponseAndRetry loses the answer of a command, repeats the command, and returns what the second run prints.
+func (p *person) loseResponseAndRetry(args ...string) string {
 	p.t.Helper()
-	p.writes(answerLost)
-	code, _, stderr := p.types(p.t.Context(), args...)
+	p.interceptPosts(dropResponse)
+	code, _, stderr := p.run(p.t.Context(), args...)
 	if code != cli.ExitUnavailable || lastLine(stderr) != cli.CommandLine(args) {
 		p.t.Fatalf("dcann %v: exit code %d, %s: expected 3, and at the end what to type", args, code, stderr)
 	}
@@ -79,62 +79,62 @@ func (p *person) twice(args ...string) string {
 	if info, err := os.Stat(kept[0]); err != nil || info.Mode().Perm() != 0o600 {
 		p.t.Errorf("%s has mode %v, %v: expected 0600", kept[0], info.Mode(), err)
 	}
-	p.writes(nil)
-	before := p.must("watch", "--until-now")
-	said := p.must(append([]string{"--timeout", "1m"}, args...)...)
-	if after := p.must("watch", "--until-now"); after != before || len(p.outboxes()) > 0 {
+	p.interceptPosts(nil)
+	before := p.mustRun("watch", "--until-now")
+	output := p.mustRun(append([]string{"--timeout", "1m"}, args...)...)
+	if after := p.mustRun("watch", "--until-now"); after != before || len(p.outboxes()) > 0 {
 		p.t.Errorf("dcann %v did more the second time, or keeps a file still:\n%s\n%s\n%v", args, before, after, p.outboxes())
 	}
-	return said
+	return output
 }
 
 // TestRetryOfSupersededWrite repeats commands whose answers were lost, after the registry has taken newer
 // changes.
 func TestRetryOfSupersededWrite(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
 		p := newPerson(t, address, "safe", "daily", "vault", "sign")
 		elsewhere := t.TempDir()
 		lost := func(args ...string) []string {
 			t.Helper()
-			p.writes(answerLost)
-			if code, _, stderr := p.types(t.Context(), args...); code != cli.ExitUnavailable {
+			p.interceptPosts(dropResponse)
+			if code, _, stderr := p.run(t.Context(), args...); code != cli.ExitUnavailable {
 				t.Fatalf("dcann %v: exit code %d, %s", args, code, stderr)
 			}
-			p.writes(nil)
+			p.interceptPosts(nil)
 			return args
 		}
-		vault := p.must("org", "create", "--rotation", p.file("vault"), "--sign-key", p.file("sign"), "--name", "Vault",
+		vault := p.mustRun("org", "create", "--rotation", p.file("vault"), "--sign-key", p.file("sign"), "--name", "Vault",
 			"--role", "provider", "--endpoint", "https://vault.example/")
 		status := []string{"org", "status", "--accreditation-key", accreditation, vault, "--outbox"}
-		p.must(append(status, elsewhere, "--status", "active")...)
+		p.mustRun(append(status, elsewhere, "--status", "active")...)
 		suspend := lost(append(status, p.dir, "--status", "suspended")...)
-		p.must(append(status, elsewhere, "--status", "active")...)
-		p.must(suspend...)
-		if shown := p.must("org", "show", vault); !strings.Contains(shown, "suspended") {
+		p.mustRun(append(status, elsewhere, "--status", "active")...)
+		p.mustRun(suspend...)
+		if shown := p.mustRun("org", "show", vault); !strings.Contains(shown, "suspended") {
 			t.Errorf("after dcann %v:\n%s", suspend, shown)
 		}
-		p.must(append(status, elsewhere, "--status", "active")...)
+		p.mustRun(append(status, elsewhere, "--status", "active")...)
 
-		alice := p.must("passport", "create", "--rotation", p.file("safe")+","+p.file("daily"))
-		digest := p.must("strand", "add", "--key", p.file("daily"), "--id", "health", "--provider", vault, "--path", "s/1", alice)
+		alice := p.mustRun("passport", "create", "--rotation", p.file("safe")+","+p.file("daily"))
+		digest := p.mustRun("strand", "add", "--key", p.file("daily"), "--id", "health", "--provider", vault, "--path", "s/1", alice)
 		of := []string{"--key", p.file("sign"), "--provider", vault, "--strand=" + digest, alice}
 		withdraw := lost(append([]string{"strand", "withdraw"}, of...)...)
-		p.must(append([]string{"strand", "accept", "--outbox", elsewhere}, of...)...)
-		p.must(withdraw...)
-		if last := lastLine(p.must("watch", "--until-now")); !strings.Contains(last, "withdrawn") {
+		p.mustRun(append([]string{"strand", "accept", "--outbox", elsewhere}, of...)...)
+		p.mustRun(withdraw...)
+		if last := lastLine(p.mustRun("watch", "--until-now")); !strings.Contains(last, "withdrawn") {
 			t.Errorf("after dcann %v: %s", withdraw, last)
 		}
 
 		end := lost("passport", "deactivate", "--key", p.file("daily"), alice)
-		undone, _ := p.kept()
-		p.must("passport", "recover", "--key", p.file("safe"), alice, "--undo", string(undone.Op))
-		code, _, stderr := p.types(t.Context(), end...)
+		undone, _ := p.readOutbox()
+		p.mustRun("passport", "recover", "--key", p.file("safe"), alice, "--undo", string(undone.Op))
+		code, _, stderr := p.run(t.Context(), end...)
 		if code != cli.ExitRefused || !strings.Contains(stderr, "undone since") || len(p.outboxes()) > 0 {
 			t.Errorf("exit code %d, %s, %v: expected to be told that it was undone", code, stderr, p.outboxes())
 		}
-		p.must(end...)
-		if shown := p.must("passport", "show", alice); !strings.Contains(shown, "deactivated") {
+		p.mustRun(end...)
+		if shown := p.mustRun("passport", "show", alice); !strings.Contains(shown, "deactivated") {
 			t.Errorf("after dcann %v, typed once more:\n%s", end, shown)
 		}
 	})
@@ -144,15 +144,15 @@ func TestRetryOfSupersededWrite(t *testing.T) {
 // one. Former bug: a status that was signed anew was dated one second ahead, so the next one was refused as
 // older.
 func TestRepeatedStatusDoesNotBlockNextStatus(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
 		p := newPerson(t, address, "vault", "sign")
-		vault := p.must("org", "create", "--rotation", p.file("vault"), "--sign-key", p.file("sign"), "--name", "Vault",
+		vault := p.mustRun("org", "create", "--rotation", p.file("vault"), "--sign-key", p.file("sign"), "--name", "Vault",
 			"--role", "provider", "--endpoint", "https://vault.example/")
 		status := []string{"org", "status", "--accreditation-key", accreditation, vault, "--status"}
 		for _, reason := range []string{"one", "two", "three"} {
-			p.must(append(status, "active")...)
-			p.must(append(status, "suspended", "--reason", reason)...)
+			p.mustRun(append(status, "active")...)
+			p.mustRun(append(status, "suspended", "--reason", reason)...)
 		}
 	})
 }
@@ -161,20 +161,20 @@ func TestRepeatedStatusDoesNotBlockNextStatus(t *testing.T) {
 func TestOutboxRetention(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]func(*testing.T, *person){
-		"said and kept before it is sent":     keptBeforeSent,
-		"interrupted":                         interrupted,
-		"too old to be taken":                 tooOld,
-		"the same at once":                    sameAtOnce,
-		"another command first":               anotherFirst,
-		"another key under the old name":      anotherKey,
-		"nobody could read the result":        resultLost,
-		"a key file with a name in Latin-1":   latin1Name,
-		"refused":                             refusedForGood,
-		"over a quota":                        overQuota,
-		"the address is that of a web server": wrongServer,
+		"said and kept before it is sent":     testSavedBeforeSending,
+		"interrupted":                         testInterruptedWrite,
+		"too old to be taken":                 testExpiredEntry,
+		"the same at once":                    testConcurrentCommands,
+		"another command first":               testPendingEntryBlocksOthers,
+		"another key under the old name":      testReplacedKeyFile,
+		"nobody could read the result":        testUnwritableStdout,
+		"a key file with a name in Latin-1":   testLatin1KeyName,
+		"refused":                             testPermanentRefusal,
+		"over a quota":                        testQuotaRefusal,
+		"the address is that of a web server": testNonRegistryResponse,
 	} {
 		t.Run(name, func(t *testing.T) {
-			virtually(t, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
 				address, _ := devNode(t)
 				test(t, newPerson(t, address, "a", "b", "c"))
 			})
@@ -182,64 +182,64 @@ func TestOutboxRetention(t *testing.T) {
 	}
 }
 
-func keptBeforeSent(t *testing.T, p *person) {
+func testSavedBeforeSending(t *testing.T, p *person) {
 	var sent atomic.Int32
-	p.writes(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+	p.interceptPosts(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		body, err := io.ReadAll(r.Body)
 		if err != nil {
 			t.Error(err)
 		}
-		if l, _ := p.kept(); l.Object != string(body) {
+		if l, _ := p.readOutbox(); l.Object != string(body) {
 			t.Errorf("kept is %s: expected what is sent, %s", l.Object, body)
 		}
 		sent.Add(1)
-		requestLost(w, r, pass)
+		dropRequest(w, r, backend)
 	})
-	code, stdout, stderr := p.types(t.Context(), "passport", "create", "-o", "json", "--rotation", p.file("a"))
+	code, stdout, stderr := p.run(t.Context(), "passport", "create", "-o", "json", "--rotation", p.file("a"))
 	if code != cli.ExitUnavailable || stdout != "" || sent.Load() != 1 {
 		t.Errorf("exit code %d, %q", code, stdout)
 	}
 	notes := json.NewDecoder(strings.NewReader(stderr))
-	var said struct{ Message string }
+	var output struct{ Message string }
 	var last struct {
 		Error struct{ Kind, ID, Again, Outbox string }
 	}
-	if err := errors.Join(notes.Decode(&said), notes.Decode(&last)); err != nil {
+	if err := errors.Join(notes.Decode(&output), notes.Decode(&last)); err != nil {
 		t.Fatalf("%v: %s", err, stderr)
 	}
 	e, create := last.Error, strings.HasPrefix(last.Error.Again, "dcann passport create")
-	if e.Kind != "unavailable" || !strings.HasPrefix(said.Message, e.ID+": sending") || e.Outbox != p.outboxes()[0] || !create {
-		t.Errorf("said %+v, and then %+v", said, e)
+	if e.Kind != "unavailable" || !strings.HasPrefix(output.Message, e.ID+": sending") || e.Outbox != p.outboxes()[0] || !create {
+		t.Errorf("said %+v, and then %+v", output, e)
 	}
 }
 
-func interrupted(t *testing.T, p *person) {
+func testInterruptedWrite(t *testing.T, p *person) {
 	ctx, interrupt := context.WithCancel(t.Context())
-	p.writes(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-		pass.ServeHTTP(httptest.NewRecorder(), r)
+	p.interceptPosts(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
+		backend.ServeHTTP(httptest.NewRecorder(), r)
 		interrupt()
 		<-r.Context().Done()
 	})
 	create := []string{"passport", "create", "--rotation", p.file("a")}
-	if code, _, stderr := p.types(ctx, create...); code != cli.ExitUnavailable || lastLine(stderr) != cli.CommandLine(create) {
+	if code, _, stderr := p.run(ctx, create...); code != cli.ExitUnavailable || lastLine(stderr) != cli.CommandLine(create) {
 		t.Errorf("exit code %d: %s", code, stderr)
 	}
-	l, _ := p.kept()
-	p.writes(nil)
-	if id := p.must(create...); id != string(l.ID) {
+	l, _ := p.readOutbox()
+	p.interceptPosts(nil)
+	if id := p.mustRun(create...); id != string(l.ID) {
 		t.Errorf("the second command made %s, the first %s", id, l.ID)
 	}
-	if id := p.must(create...); id == string(l.ID) {
+	if id := p.mustRun(create...); id == string(l.ID) {
 		t.Error("a third command, after the second was answered, makes no other passport")
 	}
 }
 
-func tooOld(t *testing.T, p *person) {
+func testExpiredEntry(t *testing.T, p *person) {
 	create := []string{"passport", "create", "--rotation", p.file("a")}
-	p.writes(requestLost)
-	p.types(t.Context(), create...)
-	p.writes(nil)
-	l, path := p.kept()
+	p.interceptPosts(dropRequest)
+	p.run(t.Context(), create...)
+	p.interceptPosts(nil)
+	l, path := p.readOutbox()
 	key, err := wallet.ReadKey(p.file("a"))
 	if err != nil {
 		t.Fatal(err)
@@ -256,18 +256,18 @@ func tooOld(t *testing.T, p *person) {
 	if err := os.WriteFile(path, text, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	code, id, stderr := p.types(t.Context(), create...)
+	code, id, stderr := p.run(t.Context(), create...)
 	if code != cli.ExitOK || id == string(old.ID) || !strings.Contains(stderr, string(old.ID)) || len(p.outboxes()) > 0 {
 		t.Errorf("exit code %d, %s, %s: expected a passport that is signed anew", code, id, stderr)
 	}
-	p.must("passport", "show", id)
+	p.mustRun("passport", "show", id)
 }
 
-func sameAtOnce(t *testing.T, p *person) {
+func testConcurrentCommands(t *testing.T, p *person) {
 	var made sync.Map
 	var all sync.WaitGroup
 	for range 4 {
-		all.Go(func() { made.Store(p.must("passport", "create", "--rotation", p.file("a")), true) })
+		all.Go(func() { made.Store(p.mustRun("passport", "create", "--rotation", p.file("a")), true) })
 	}
 	all.Wait()
 	count := 0
@@ -277,83 +277,83 @@ func sameAtOnce(t *testing.T, p *person) {
 	}
 }
 
-func anotherFirst(t *testing.T, p *person) {
-	id := p.must("passport", "create", "--rotation", p.file("a")+","+p.file("b"))
-	p.writes(answerLost)
+func testPendingEntryBlocksOthers(t *testing.T, p *person) {
+	id := p.mustRun("passport", "create", "--rotation", p.file("a")+","+p.file("b"))
+	p.interceptPosts(dropResponse)
 	first := []string{"passport", "update", "--key", p.file("a"), "--grant-key", p.file("c"), id}
-	p.types(t.Context(), first...)
-	p.writes(nil)
-	code, _, stderr := p.types(t.Context(), "passport", "deactivate", "--key", p.file("a"), id)
+	p.run(t.Context(), first...)
+	p.interceptPosts(nil)
+	code, _, stderr := p.run(t.Context(), "passport", "deactivate", "--key", p.file("a"), id)
 	if code != cli.ExitUsage || lastLine(stderr) != cli.CommandLine(first) {
 		t.Errorf("exit code %d, %s: expected to be told of the command before", code, stderr)
 	}
-	p.must("passport", "update", "--key", p.file("b"), "--auth-key", p.file("c"), id) // has its own outbox
-	p.must(first...)
-	p.must("passport", "deactivate", "--key", p.file("a"), id)
+	p.mustRun("passport", "update", "--key", p.file("b"), "--auth-key", p.file("c"), id) // has its own outbox
+	p.mustRun(first...)
+	p.mustRun("passport", "deactivate", "--key", p.file("a"), id)
 }
 
-func anotherKey(t *testing.T, p *person) {
+func testReplacedKeyFile(t *testing.T, p *person) {
 	create := []string{"passport", "create", "--key", p.file("a"), "--rotation", p.file("a") + "," + p.file("b")}
-	p.writes(requestLost)
-	p.types(t.Context(), create...)
-	p.writes(nil)
+	p.interceptPosts(dropRequest)
+	p.run(t.Context(), create...)
+	p.interceptPosts(nil)
 	if err := os.Remove(p.file("b")); err != nil {
 		t.Fatal(err)
 	}
-	key := p.must("key", "new", "--out", p.file("b"))
-	if shown := p.must("passport", "show", p.must(create...)); !strings.Contains(shown, key) {
+	key := p.mustRun("key", "new", "--out", p.file("b"))
+	if shown := p.mustRun("passport", "show", p.mustRun(create...)); !strings.Contains(shown, key) {
 		t.Errorf("the passport belongs to a key that is gone: %s", shown)
 	}
 }
 
-// full is a writer without space left.
-type full struct{}
+// fullDiskWriter is a writer without space left.
+type fullDiskWriter struct{}
 
-func (full) Write([]byte) (int, error) { return 0, errors.New("no space left on device") }
+func (fullDiskWriter) Write([]byte) (int, error) { return 0, errors.New("no space left on device") }
 
-func resultLost(t *testing.T, p *person) {
+func testUnwritableStdout(t *testing.T, p *person) {
 	create := []string{"passport", "create", "--rotation", p.file("a")}
 	var stderr bytes.Buffer
-	code := run(t.Context(), create, strings.NewReader(""), full{}, &stderr, []string{"DCANN_REGISTRY=" + p.line.URL})
+	code := run(t.Context(), create, strings.NewReader(""), fullDiskWriter{}, &stderr, []string{"DCANN_REGISTRY=" + p.registryProxy.URL})
 	if code != cli.ExitRefused || !strings.Contains(stderr.String(), "no space left") {
 		t.Errorf("exit code %d: %s", code, &stderr)
 	}
-	if id := p.must(create...); !strings.Contains(stderr.String(), id) {
+	if id := p.mustRun(create...); !strings.Contains(stderr.String(), id) {
 		t.Errorf("the second command made %s, and the first another: %s", id, &stderr)
 	}
 }
 
-func latin1Name(t *testing.T, p *person) {
+func testLatin1KeyName(t *testing.T, p *person) {
 	key := p.file("caf\xe9")
 	if err := os.Rename(p.file("a"), key); err != nil {
 		t.Logf("this file system takes no such name, so no user has one: %v", err)
 		return
 	}
-	p.writes(answerLost)
+	p.interceptPosts(dropResponse)
 	create := []string{"passport", "create", "-o", "json", "--rotation", key}
-	code, _, stderr := p.types(t.Context(), create...)
+	code, _, stderr := p.run(t.Context(), create...)
 	if code != cli.ExitUnavailable || !strings.Contains(stderr, `"message"`) || !strings.Contains(stderr, `"error"`) {
 		t.Errorf("exit code %d, %s: expected a message and an error", code, stderr)
 	}
-	l, _ := p.kept()
-	p.writes(nil)
-	if made := p.must(create...); !strings.Contains(made, string(l.ID)) {
+	l, _ := p.readOutbox()
+	p.interceptPosts(nil)
+	if made := p.mustRun(create...); !strings.Contains(made, string(l.ID)) {
 		t.Errorf("the second command made %s, the first %s", made, l.ID)
 	}
 }
 
-func refusedForGood(t *testing.T, p *person) {
-	id := p.must("passport", "create", "--rotation", p.file("a"))
-	code, _, stderr := p.types(t.Context(), "passport", "update", "--key", p.file("b"), "--grant-key", p.file("c"), id)
+func testPermanentRefusal(t *testing.T, p *person) {
+	id := p.mustRun("passport", "create", "--rotation", p.file("a"))
+	code, _, stderr := p.run(t.Context(), "passport", "update", "--key", p.file("b"), "--grant-key", p.file("c"), id)
 	if code != cli.ExitRefused || !strings.Contains(stderr, "forbidden") || len(p.outboxes()) > 0 {
 		t.Errorf("exit code %d, %s, %v", code, stderr, p.outboxes())
 	}
 }
 
-// overQuota checks that an object refused by a quota at its only try leaves the outbox. If an earlier answer
+// testQuotaRefusal checks that an object refused by a quota at its only try leaves the outbox. If an earlier answer
 // was lost, the object stays, because the registry may have taken it.
-func overQuota(t *testing.T, p *person) {
-	id := p.must("passport", "create", "--rotation", p.file("a"))
+func testQuotaRefusal(t *testing.T, p *person) {
+	id := p.mustRun("passport", "create", "--rotation", p.file("a"))
 	update := []string{"passport", "update", "--key", p.file("a"), "--grant-key", p.file("c"), id}
 	quota := func(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
 		w.Header().Set("Content-Type", wire.TypeProblem)
@@ -361,40 +361,40 @@ func overQuota(t *testing.T, p *person) {
 		w.WriteHeader(http.StatusTooManyRequests)
 		fmt.Fprint(w, `{"type":"about:blank","status":429,"detail":"3 an hour"}`)
 	}
-	p.writes(quota)
-	if code, _, stderr := p.types(t.Context(), update...); code != cli.ExitRefused || len(p.outboxes()) > 0 {
+	p.interceptPosts(quota)
+	if code, _, stderr := p.run(t.Context(), update...); code != cli.ExitRefused || len(p.outboxes()) > 0 {
 		t.Errorf("exit code %d, %s: expected to keep nothing", code, stderr)
 	}
-	p.writes(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-		p.writes(quota)
-		answerLost(w, r, pass)
+	p.interceptPosts(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
+		p.interceptPosts(quota)
+		dropResponse(w, r, backend)
 	})
-	code, _, stderr := p.types(t.Context(), append(update, "--retry", "1m")...)
-	if l, _ := p.kept(); code != cli.ExitRefused || l.ID != registry.ID(id) {
+	code, _, stderr := p.run(t.Context(), append(update, "--retry", "1m")...)
+	if l, _ := p.readOutbox(); code != cli.ExitRefused || l.ID != registry.ID(id) {
 		t.Errorf("exit code %d, %s: expected to keep what may have been taken", code, stderr)
 	}
 }
 
-// wrongServer checks that an answer from another web server does not make the command sign a second object.
-func wrongServer(t *testing.T, p *person) {
+// testNonRegistryResponse checks that an answer from another web server does not make the command sign a second object.
+func testNonRegistryResponse(t *testing.T, p *person) {
 	create := []string{"passport", "create", "--rotation", p.file("a")}
-	p.writes(answerLost)
-	p.types(t.Context(), create...)
-	l, _ := p.kept()
+	p.interceptPosts(dropResponse)
+	p.run(t.Context(), create...)
+	l, _ := p.readOutbox()
 	for _, status := range []int{http.StatusOK, http.StatusNotFound, http.StatusForbidden, http.StatusBadGateway} {
-		p.writes(func(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
+		p.interceptPosts(func(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
 			w.Header().Set("Content-Type", "text/html")
 			w.WriteHeader(status)
 			fmt.Fprint(w, "<h1>Hello</h1>")
 		})
-		if code, _, stderr := p.types(t.Context(), create...); code == cli.ExitOK || !strings.Contains(stderr, "not a registry") {
+		if code, _, stderr := p.run(t.Context(), create...); code == cli.ExitOK || !strings.Contains(stderr, "not a registry") {
 			t.Errorf("status %d: exit code %d, %s", status, code, stderr)
 		} else if !strings.Contains(stderr, p.outboxes()[0]+": delete that file to give it up") {
 			t.Errorf("status %d: %s: expected to be told how to give it up", status, stderr)
 		}
 	}
-	p.writes(nil)
-	if id := p.must(create...); id != string(l.ID) {
+	p.interceptPosts(nil)
+	if id := p.mustRun(create...); id != string(l.ID) {
 		t.Errorf("the last command made %s, the first %s", id, l.ID)
 	}
 }

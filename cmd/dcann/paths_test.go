@@ -37,10 +37,10 @@ func TestNoServerTakesAnUnexpandedPath(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		var said strings.Builder
-		code := run(t.Context(), args, strings.NewReader(""), io.Discard, &said, env)
-		if code != cli.ExitUsage || !strings.Contains(said.String(), "is not expanded") {
-			t.Errorf("%v with %s %s: exit code %d, %s", words, f.Name, value, code, &said)
+		var output strings.Builder
+		code := run(t.Context(), args, strings.NewReader(""), io.Discard, &output, env)
+		if code != cli.ExitUsage || !strings.Contains(output.String(), "is not expanded") {
+			t.Errorf("%v with %s %s: exit code %d, %s", words, f.Name, value, code, &output)
 		}
 	}
 	var visit func(c *cobra.Command)

@@ -49,7 +49,7 @@ func devNode(t testing.TB, change ...func(*node.Config)) (address, accreditation
 	})
 	select {
 	case <-n.Ready():
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		t.Fatal("the node does not get ready")
 	}
 	return n.URL(), filepath.Join(data, node.AccreditationFile)
@@ -57,13 +57,13 @@ func devNode(t testing.TB, change ...func(*node.Config)) (address, accreditation
 
 // person is a user at a terminal, with a directory of keys and an unreliable connection to the registry.
 type person struct {
-	t    *testing.T
-	dir  string
-	env  []string // more for each command
-	line *httptest.Server
-	post atomic.Pointer[func(w http.ResponseWriter, r *http.Request, pass http.Handler)] // nil: writes pass
+	t               *testing.T
+	dir             string
+	env             []string // more for each command
+	registryProxy   *httptest.Server
+	postInterceptor atomic.Pointer[func(w http.ResponseWriter, r *http.Request, backend http.Handler)] // nil: writes pass
 
-	watcher     io.Writer     // also gets standard output, while a command runs; may be nil
+	stdoutCopy  io.Writer     // also gets standard output, while a command runs; may be nil
 	clockOffset time.Duration // how fast the clock of her machine is
 }
 
@@ -74,68 +74,68 @@ func newPerson(t *testing.T, registryURL string, keys ...string) *person {
 		t.Fatal(err)
 	}
 	p := &person{t: t, dir: t.TempDir()}
-	pass := httputil.NewSingleHostReverseProxy(to)
-	p.line = newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if does := p.post.Load(); does != nil && r.Method == http.MethodPost {
-			(*does)(w, r, pass)
+	backend := httputil.NewSingleHostReverseProxy(to)
+	p.registryProxy = newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if handle := p.postInterceptor.Load(); handle != nil && r.Method == http.MethodPost {
+			(*handle)(w, r, backend)
 			return
 		}
-		pass.ServeHTTP(w, r)
+		backend.ServeHTTP(w, r)
 	}))
-	t.Cleanup(p.line.Close)
+	t.Cleanup(p.registryProxy.Close)
 	for _, key := range keys {
-		p.must("key", "new", "--out", p.file(key))
+		p.mustRun("key", "new", "--out", p.file(key))
 	}
 	return p
 }
 
 func (p *person) file(name string) string { return filepath.Join(p.dir, name) }
 
-// types runs a command and returns its exit code and its output.
-func (p *person) types(ctx context.Context, args ...string) (code int, stdout, stderr string) {
+// run runs a command and returns its exit code and its output.
+func (p *person) run(ctx context.Context, args ...string) (code int, stdout, stderr string) {
 	if isVirtual() {
 		time.Sleep(10 * time.Millisecond) // a command takes some time
 	}
 	var out, log bytes.Buffer
-	env := []string{"DCANN_REGISTRY=" + p.line.URL, "DCANN_WALLET=" + p.file("wallet"), "DCANN_PROOF_WAIT=0"}
+	env := []string{"DCANN_REGISTRY=" + p.registryProxy.URL, "DCANN_WALLET=" + p.file("wallet"), "DCANN_PROOF_WAIT=0"}
 	var to io.Writer = &out
-	if p.watcher != nil {
-		to = io.MultiWriter(to, p.watcher)
+	if p.stdoutCopy != nil {
+		to = io.MultiWriter(to, p.stdoutCopy)
 	}
 	now := func() time.Time { return time.Now().Add(p.clockOffset) }
 	code = runWithClock(ctx, now, args, strings.NewReader(""), to, &log, append(env, p.env...))
 	return code, strings.TrimSpace(out.String()), strings.TrimSpace(log.String())
 }
 
-func (p *person) must(args ...string) string {
+func (p *person) mustRun(args ...string) string {
 	p.t.Helper()
-	code, stdout, stderr := p.types(p.t.Context(), args...)
+	code, stdout, stderr := p.run(p.t.Context(), args...)
 	if code != cli.ExitOK {
 		p.t.Fatalf("dcann %s: exit code %d: %s", strings.Join(args, " "), code, stderr)
 	}
 	return stdout
 }
 
-func (p *person) writes(does func(w http.ResponseWriter, r *http.Request, pass http.Handler)) {
-	if does == nil {
-		p.post.Store(nil)
+func (p *person) interceptPosts(handle func(w http.ResponseWriter, r *http.Request, backend http.Handler)) {
+	if handle == nil {
+		p.postInterceptor.Store(nil)
 		return
 	}
-	p.post.Store(&does)
+	p.postInterceptor.Store(&handle)
 }
 
-// answerLost lets a write reach the registry, but loses the answer.
-func answerLost(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+// dropResponse lets a write reach the registry, but loses the answer.
+func dropResponse(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 	if strings.HasSuffix(r.URL.Path, wire.SuffixPrivate) { // a read
-		pass.ServeHTTP(w, r)
+		backend.ServeHTTP(w, r)
 		return
 	}
-	pass.ServeHTTP(httptest.NewRecorder(), r)
+	backend.ServeHTTP(httptest.NewRecorder(), r)
 	panic(http.ErrAbortHandler)
 }
 
-// requestLost loses a write before it reaches the registry.
-func requestLost(http.ResponseWriter, *http.Request, http.Handler) { panic(http.ErrAbortHandler) }
+// dropRequest loses a write before it reaches the registry.
+func dropRequest(http.ResponseWriter, *http.Request, http.Handler) { panic(http.ErrAbortHandler) }
 
 // outboxes returns the paths of all outbox files.
 func (p *person) outboxes() []string {
@@ -147,8 +147,8 @@ func (p *person) outboxes() []string {
 	return files
 }
 
-// kept returns the content and the path of the only outbox file.
-func (p *person) kept() (l wallet.Letter, path string) {
+// readOutbox returns the content and the path of the only outbox file.
+func (p *person) readOutbox() (l wallet.Letter, path string) {
 	p.t.Helper()
 	files := p.outboxes()
 	if len(files) != 1 {
@@ -165,29 +165,29 @@ func lastLine(text string) string {
 	return strings.TrimSpace(text[strings.LastIndexByte(text, '\n')+1:])
 }
 
-// troubled is a registry with a provider and a passport, and a directory with keys, a trust file and a root zone.
-type troubled struct {
+// serverFixture is a registry with a provider and a passport, and a directory with keys, a trust file and a root zone.
+type serverFixture struct {
 	*person
 	registry, vault, alice string
 	accreditation          string // the key's file
 }
 
-func troubleWorld(t *testing.T) troubled {
+func newServerFixture(t *testing.T) serverFixture {
 	address, accreditation := devNode(t)
 	p := newPerson(t, address, "vault.pem", "sign.pem", "online.pem")
-	vault := p.must("org", "create", "--rotation", p.file("vault.pem"), "--sign-key", p.file("sign.pem"), "--name", "Vault",
+	vault := p.mustRun("org", "create", "--rotation", p.file("vault.pem"), "--sign-key", p.file("sign.pem"), "--name", "Vault",
 		"--role", "provider", "--endpoint", "https://vault.example/")
-	p.must("org", "status", "--accreditation-key", accreditation, "--status", "active", vault)
-	alice := p.must("passport", "create", "--rotation", p.file("vault.pem"))
-	p.must("prove", alice)
-	if err := os.WriteFile(p.file("trust.txt"), []byte(p.must("trust")+"\n"), 0o600); err != nil {
+	p.mustRun("org", "status", "--accreditation-key", accreditation, "--status", "active", vault)
+	alice := p.mustRun("passport", "create", "--rotation", p.file("vault.pem"))
+	p.mustRun("prove", alice)
+	if err := os.WriteFile(p.file("trust.txt"), []byte(p.mustRun("trust")+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	p.must("zone", "init", "--test", "--member", "m="+p.file("vault.pem"), "--threshold", "1", "--online-key", p.file("online.pem"),
+	p.mustRun("zone", "init", "--test", "--member", "m="+p.file("vault.pem"), "--threshold", "1", "--online-key", p.file("online.pem"),
 		"--out", p.file("p.json"))
-	p.must("zone", "sign", "--key", p.file("vault.pem"), p.file("p.json"))
-	p.must("zone", "publish", "--dir", p.file("zone"), "--key", p.file("online.pem"), p.file("p.json"))
-	return troubled{p, address, vault, alice, accreditation}
+	p.mustRun("zone", "sign", "--key", p.file("vault.pem"), p.file("p.json"))
+	p.mustRun("zone", "publish", "--dir", p.file("zone"), "--key", p.file("online.pem"), p.file("p.json"))
+	return serverFixture{p, address, vault, alice, accreditation}
 }
 
 func writeText(t *testing.T, path, text string) {
@@ -203,8 +203,8 @@ func expectOutput(t *testing.T, env []string, line string, code int, patterns ..
 	var stdout, stderr strings.Builder
 	got := run(t.Context(), strings.Fields(line), nil, &stdout, &stderr, env)
 	for _, pattern := range patterns {
-		if said := stdout.String() + stderr.String(); got != code || !regexp.MustCompile("(?m)"+pattern).MatchString(said) {
-			t.Errorf("dcann %s: exit code %d, %s: expected %d and %s", line, got, said, code, pattern)
+		if output := stdout.String() + stderr.String(); got != code || !regexp.MustCompile("(?m)"+pattern).MatchString(output) {
+			t.Errorf("dcann %s: exit code %d, %s: expected %d and %s", line, got, output, code, pattern)
 		}
 	}
 }

@@ -20,29 +20,29 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// process is dcann serve in a process of its own. Its data directory remains after it ends.
-type process struct {
+// nodeProcess is dcann serve in a process of its own. Its data directory remains after it ends.
+type nodeProcess struct {
 	*proc.Process
 	t      *testing.T
 	client *client.Client
 }
 
-// start runs a node on data and waits until it answers.
-func start(t *testing.T, data string, flags ...string) *process {
+// startNode runs a node on data and waits until it answers.
+func startNode(t *testing.T, data string, flags ...string) *nodeProcess {
 	t.Helper()
-	return startBy(t, []string{"dcann"}, data, flags...)
+	return startNodeWith(t, []string{"dcann"}, data, flags...)
 }
 
-// startBy runs a node with another program, which must run dcann with the arguments that are appended.
-func startBy(t *testing.T, program []string, data string, flags ...string) *process {
+// startNodeWith runs a node with another program, which must run dcann with the arguments that are appended.
+func startNodeWith(t *testing.T, program []string, data string, flags ...string) *nodeProcess {
 	t.Helper()
-	p := &process{t: t}
+	p := &nodeProcess{t: t}
 	p.start(program, nil, data, flags...)
 	return p
 }
 
 // start runs a node that logs to stderr if that is not nil, and waits until it answers.
-func (p *process) start(program []string, stderr io.Writer, data string, flags ...string) {
+func (p *nodeProcess) start(program []string, stderr io.Writer, data string, flags ...string) {
 	t := p.t
 	t.Helper()
 	ready := filepath.Join(t.TempDir(), "ready")
@@ -62,7 +62,7 @@ func (p *process) start(program []string, stderr io.Writer, data string, flags .
 
 // stop sends a signal and waits until the process ends. It returns the exit code, or -1 if the process was
 // killed.
-func (p *process) stop(signal os.Signal) int {
+func (p *nodeProcess) stop(signal os.Signal) int {
 	defer p.client.Close()
 	return p.Stop(signal)
 }
@@ -74,9 +74,9 @@ type acknowledged struct {
 	seq uint64
 }
 
-// write creates a passport and changes it some times. It calls each for every acknowledged operation, and
+// writePassport creates a passport and changes it some times. It calls each for every acknowledged operation, and
 // stops at the first error.
-func write(ctx context.Context, c *client.Client, changes int, each func(acknowledged)) error {
+func writePassport(ctx context.Context, c *client.Client, changes int, each func(acknowledged)) error {
 	key := testkit.Key()
 	content := registry.Content{Act: registry.Create, Country: "xz"}
 	for range 1 + changes {
@@ -96,8 +96,8 @@ func write(ctx context.Context, c *client.Client, changes int, each func(acknowl
 	return nil
 }
 
-// verify expects every acknowledged operation in the node's history of its record.
-func (p *process) verify(acks []acknowledged) {
+// expectOperations expects every acknowledged operation in the node's history of its record.
+func (p *nodeProcess) expectOperations(acks []acknowledged) {
 	p.t.Helper()
 	seen := map[registry.ID]map[registry.OpID]uint64{}
 	for _, a := range acks {

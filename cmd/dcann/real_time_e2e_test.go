@@ -29,46 +29,46 @@ import (
 // TestAcceptResolveAndWatchCSVList has a provider accept a spreadsheet, and a company resolve and watch it.
 func TestAcceptResolveAndWatchCSVList(t *testing.T) {
 	t.Parallel()
-	m := &market{t: t}
+	m := &deployment{t: t}
 	m.address, m.accreditation = devNode(t)
 	p := newPerson(t, m.address, "owner", "grant")
-	m.office = p
-	vault := string(m.organisation("Vault", "--role", "provider", "--endpoint", "https://a.example/").ID)
-	ann := p.must("passport", "create", "--rotation", p.file("owner"), "--grant-key", p.file("grant"))
-	bob := p.must("passport", "create", "--rotation", p.file("grant"))
+	m.orgAdmin = p
+	vault := string(m.addOrganisation("Vault", "--role", "provider", "--endpoint", "https://a.example/").ID)
+	ann := p.mustRun("passport", "create", "--rotation", p.file("owner"), "--grant-key", p.file("grant"))
+	bob := p.mustRun("passport", "create", "--rotation", p.file("grant"))
 	add := func(key, id string) string {
-		return p.must("strand", "add", "--key", p.file(key), "--id", "shop", "--provider", vault, "--path", key,
+		return p.mustRun("strand", "add", "--key", p.file(key), "--id", "shop", "--provider", vault, "--path", key,
 			"--visibility", "public", "--class", purchases, id)
 	}
 	anns, bobs := add("owner", ann), add("grant", bob)
 	key, err := (&cli.Session{}).Keyring().Key(p.file("grant"))
 	m.check(err)
-	list := p.saves("customers.csv",
+	list := p.writeFile("customers.csv",
 		fmt.Sprintf("Customers;;\r\nname;passport;strand\r\n=Zo\xeb;%s;%s\r\nNobody;;\r\n\"B;b\";%s ;shop\r\n",
 			ann, anns, strings.ToUpper(bob)))
 
 	accept := []string{"strand", "accept", "--key", p.file("Vault sign")}
-	p.fails(cli.ExitUsage, "add --provider", append(accept, list)...)
-	p.fails(cli.ExitUsage, "does not list the key", "strand", "accept", "--key", p.file("owner"), "--provider", vault, list)
+	p.expectExit(cli.ExitUsage, "add --provider", append(accept, list)...)
+	p.expectExit(cli.ExitUsage, "does not list the key", "strand", "accept", "--key", p.file("owner"), "--provider", vault, list)
 	var limited atomic.Bool
-	p.writes(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+	p.interceptPosts(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		if limited.Swap(true) {
-			pass.ServeHTTP(w, r)
+			backend.ServeHTTP(w, r)
 			return
 		}
 		w.Header().Set("Content-Type", wire.TypeProblem)
 		w.WriteHeader(http.StatusTooManyRequests)
 		_ = json.NewEncoder(w).Encode(wire.ProblemOf(registry.Errorf(registry.Quota, "too many requests")))
 	})
-	p.answers(cli.ExitRefused,
+	p.expectResult(cli.ExitRefused,
 		fmt.Sprintf("%s  accepted %s\n  invalid: there is no identifier: the cell is empty (line 4)\n%s  accepted %s",
 			ann, anns, bob, bobs), append(accept, "--provider", vault, list)...)
 
-	p.saves("wallet/trust.txt", p.must("trust")+"\n")
+	p.writeFile("wallet/trust.txt", p.mustRun("trust")+"\n")
 	if anns[0] == '-' {
 		anns = "'" + anns
 	}
-	p.answers(cli.ExitRefused, fmt.Sprintf("\ufeffname;passport;strand;"+
+	p.expectResult(cli.ExitRefused, fmt.Sprintf("\ufeffname;passport;strand;"+
 		`dcann_status;dcann_endpoints;dcann_withheld;dcann_grant_keys;dcann_proved_as_of;dcann_detail
 '=Zoë;%s;%s;active;shop=https://a.example/owner/;;grant-1=%s;TIME;
 Nobody;;;invalid;;;;;there is no identifier: the cell is empty
@@ -76,11 +76,11 @@ Nobody;;;invalid;;;;;there is no identifier: the cell is empty
 		"resolve", list, "-o", "csv")
 
 	watch := []string{"watch", "--until-now", list}
-	p.answers(cli.ExitOK, "", watch...)
-	p.must("org", "update", "--key", p.file("Vault"), "--endpoint", "https://b.example/", vault)
-	p.must("strand", "withdraw", "--key", p.file("Vault sign"), "--id", "shop", p.saves("closed.txt", bob))
-	p.answers(cli.ExitUnavailable, "", append(watch, "--registry", "http://127.0.0.1:1")...)
-	p.answers(cli.ExitOK, fmt.Sprintf("TIME  %s  strand shop: https://a.example/owner/ -> https://b.example/owner/\n"+
+	p.expectResult(cli.ExitOK, "", watch...)
+	p.mustRun("org", "update", "--key", p.file("Vault"), "--endpoint", "https://b.example/", vault)
+	p.mustRun("strand", "withdraw", "--key", p.file("Vault sign"), "--id", "shop", p.writeFile("closed.txt", bob))
+	p.expectResult(cli.ExitUnavailable, "", append(watch, "--registry", "http://127.0.0.1:1")...)
+	p.expectResult(cli.ExitOK, fmt.Sprintf("TIME  %s  strand shop: https://a.example/owner/ -> https://b.example/owner/\n"+
 		"TIME  %s  strand shop: https://a.example/grant/ -> withheld (withdrawn)", ann, bob), watch...)
 
 	// A watch that runs hears of a suspension.
@@ -104,12 +104,12 @@ Nobody;;;invalid;;;;;there is no identifier: the cell is empty
 
 func TestWalletHonoursRetryAfter(t *testing.T) {
 	t.Parallel()
-	m := newMarket(t)
-	v := m.vault("Vault")
-	p, _ := m.alice(v)
+	m := newDeployment(t)
+	v := m.addVault("Vault")
+	p, _ := m.addHolder(v)
 	var refused sync.Map
-	limit := func(seconds int) disturbance { // as a proxy does it, without the gate's JSON
-		return func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+	limit := func(seconds int) interceptor { // as a proxy does it, without the gate's JSON
+		return func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 			limited := strings.HasSuffix(r.URL.Path, ".txt") || strings.HasSuffix(r.URL.Path, vault.PathToken)
 			if at, again := refused.LoadOrStore(r.Method+r.URL.Path, time.Now()); limited && !again {
 				w.Header().Set("Retry-After", fmt.Sprint(seconds))
@@ -118,67 +118,67 @@ func TestWalletHonoursRetryAfter(t *testing.T) {
 			} else if limited && time.Since(at.(time.Time)) < time.Duration(seconds)*time.Second {
 				t.Errorf("%s %s came again too early", r.Method, r.URL.Path)
 			}
-			pass.ServeHTTP(w, r)
+			backend.ServeHTTP(w, r)
 		}
 	}
-	v.disturb(limit(2))
-	p.must("vault", "put", "purchases", p.saves("a.txt", "a"), p.saves("b.txt", "b"))
-	p.prints("b", "vault", "get", "purchases/b.txt")
+	v.intercept(limit(2))
+	p.mustRun("vault", "put", "purchases", p.writeFile("a.txt", "a"), p.writeFile("b.txt", "b"))
+	p.expectStdout("b", "vault", "get", "purchases/b.txt")
 	refused.Clear()
-	v.disturb(limit(86400))
-	p.fails(cli.ExitUnavailable, "rate", "vault", "ls", "purchases")
+	v.intercept(limit(86400))
+	p.expectExit(cli.ExitUnavailable, "rate", "vault", "ls", "purchases")
 }
 
 func TestGateProviderCommands(t *testing.T) {
 	t.Parallel()
-	s := newGateScene(t, "")
+	s := newGateFixture(t, "")
 	ctx, alice := t.Context(), string(s.alice)
-	s.says(cli.ExitUnavailable, "no gate answers", "invite")
+	s.expectGate(cli.ExitUnavailable, "no gate answers", "invite")
 	s.start("--invitations", "--max-file-bytes", "1KiB")
-	s.says(cli.ExitUnavailable, "is in use by process")
+	s.expectGate(cli.ExitUnavailable, "is in use by process")
 	s.until(func() error {
 		if _, err := s.client().Place(ctx, "purchases", ""); !errors.Is(err, vault.InvitationNeeded) {
 			return errors.Join(errors.New("expected that an invitation is needed"), err)
 		}
 		return nil
 	})
-	s.says(cli.ExitUsage, "a positive duration", "invite", "--valid", "0s")
-	code, _, _ := strings.Cut(s.says(cli.ExitOK, "valid for one passport", "invite"), "\n")
-	c := s.settle(code)
+	s.expectGate(cli.ExitUsage, "a positive duration", "invite", "--valid", "0s")
+	code, _, _ := strings.Cut(s.expectGate(cli.ExitOK, "valid for one passport", "invite"), "\n")
+	c := s.onboardAlice(code)
 	if err := c.put("large", strings.Repeat("x", 1025)); !errors.Is(err, vault.TooLarge) {
 		t.Errorf("a file above --max-file-bytes: %v", err)
 	}
-	name := c.mustGive()
-	list := s.says(cli.ExitOK, "", "place", "list")
+	name := c.mustDepositGrant()
+	list := s.expectGate(cli.ExitOK, "", "place", "list")
 	if !regexp.MustCompile(alice + ` +purchases +` + s.path + ` +1 +5 bytes`).MatchString(list) {
 		t.Errorf("the list is\n%s", list)
 	}
 
-	s.says(cli.ExitOK, "blocked", "block", alice)
-	s.says(cli.ExitOK, `"blocked": true`, "place", "list", "-o", "json")
-	c.shopGets(name, grant.StrandGone)
-	s.says(cli.ExitOK, "unblocked", "unblock", alice)
-	c.shopGets(name, "")
-	s.says(cli.ExitRefused, "never had a folder", "block", string(s.shop))
+	s.expectGate(cli.ExitOK, "blocked", "block", alice)
+	s.expectGate(cli.ExitOK, `"blocked": true`, "place", "list", "-o", "json")
+	c.expectShopRead(name, grant.StrandGone)
+	s.expectGate(cli.ExitOK, "unblocked", "unblock", alice)
+	c.expectShopRead(name, "")
+	s.expectGate(cli.ExitRefused, "never had a folder", "block", string(s.shop))
 
-	s.says(cli.ExitOK, "removed", "file", "remove", s.path+"/a.txt")
-	c.shopGets(name, vault.NotFound)
-	s.says(cli.ExitRefused, "no such file", "file", "remove", s.path+"/a.txt")
-	s.says(cli.ExitOK, "removed", "place", "remove", s.path)
-	c.shopGets(name, grant.Revoked)
+	s.expectGate(cli.ExitOK, "removed", "file", "remove", s.path+"/a.txt")
+	c.expectShopRead(name, vault.NotFound)
+	s.expectGate(cli.ExitRefused, "no such file", "file", "remove", s.path+"/a.txt")
+	s.expectGate(cli.ExitOK, "removed", "place", "remove", s.path)
+	c.expectShopRead(name, grant.Revoked)
 
 	// An account may have the name of a route for monitoring.
-	s.says(cli.ExitRefused, "reserves", "place", "add", alice, "old", "dcann/readyz")
-	s.says(cli.ExitOK, "has the place", "place", "add", alice, "old", "metrics")
+	s.expectGate(cli.ExitRefused, "reserves", "place", "add", alice, "old", "dcann/readyz")
+	s.expectGate(cli.ExitOK, "has the place", "place", "add", alice, "old", "metrics")
 	s.path = "metrics"
 	s.check(c.put("readyz", "mine"))
-	if text, err := c.content(c.Session, "readyz"); text != "mine" {
+	if text, err := c.readFile(c.Session, "readyz"); text != "mine" {
 		t.Errorf("%q, %v", text, err)
 	}
-	s.says(cli.ExitOK, "[]", "place", "list", "--gone", "-o", "json")
-	s.must("passport", "deactivate", "--key", s.file("alice.pem"), alice)
+	s.expectGate(cli.ExitOK, "[]", "place", "list", "--gone", "-o", "json")
+	s.mustRun("passport", "deactivate", "--key", s.file("alice.pem"), alice)
 	s.until(func() error {
-		if _, list := s.gate("place", "list", "--gone"); !strings.Contains(list, "metrics") {
+		if _, list := s.runGate("place", "list", "--gone"); !strings.Contains(list, "metrics") {
 			return errors.New("the place of a deactivated passport is not listed: " + list)
 		}
 		return nil

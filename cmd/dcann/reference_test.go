@@ -37,8 +37,8 @@ every command accepts them, and its section names those that it reads. ~-o json~
 | 3 | a registry or another server cannot answer now; trying again is safe |
 `
 
-// documented returns the commands that have help of their own, each before those below it.
-func documented() (list []*cobra.Command) {
+// documentedCommands returns the commands that have help of their own, each before those below it.
+func documentedCommands() (list []*cobra.Command) {
 	var add func(c *cobra.Command)
 	add = func(c *cobra.Command) {
 		list = append(list, c)
@@ -55,7 +55,7 @@ func documented() (list []*cobra.Command) {
 func commandReference() string {
 	var page strings.Builder
 	page.WriteString(strings.ReplaceAll(referenceIntro, "~", "`"))
-	commands := documented()
+	commands := documentedCommands()
 	for _, g := range help.Groups(commands[0]) {
 		heading, steps, _ := strings.Cut(strings.TrimSuffix(g.Heading, ")"), " (first steps: ")
 		fmt.Fprintf(&page, "\n## %s\n\n", strings.Replace(heading, " Commands", " commands", 1))
@@ -130,7 +130,7 @@ var exampleCall = regexp.MustCompile(`(?m)(?:^|[ (])dcann ((?:[^ \n|&;)>]| [^ \n
 // commands and flags that exist.
 func TestExamples(t *testing.T) {
 	t.Parallel()
-	commands := documented()
+	commands := documentedCommands()
 	for _, c := range commands {
 		if c.Example == "" && !c.HasSubCommands() {
 			t.Errorf("%s has no example", c.CommandPath())

@@ -16,7 +16,7 @@ import (
 
 // TestOnlyAnAccreditedOrganisationIsActive checks the text of every command that looks an organisation up.
 func TestOnlyAnAccreditedOrganisationIsActive(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
 		p := newPerson(t, address, "org.pem")
 		active := regexp.MustCompile(`\bactive\b`)
@@ -26,40 +26,40 @@ func TestOnlyAnAccreditedOrganisationIsActive(t *testing.T) {
 			if role == "provider" {
 				create = append(create, "--endpoint", "https://vault.example/")
 			}
-			id := p.must(create...)
+			id := p.mustRun(create...)
 			sign := []string{"org", "status", "--accreditation-key", accreditation, id, "--status"}
 			switch want {
 			case "deactivated":
-				p.must(append(sign, "active")...)
-				p.must("org", "deactivate", "--yes", "--key", p.file("org.pem"), id)
+				p.mustRun(append(sign, "active")...)
+				p.mustRun("org", "deactivate", "--yes", "--key", p.file("org.pem"), id)
 			case "suspended", "revoked":
-				p.must(append(sign, want)...)
+				p.mustRun(append(sign, want)...)
 			}
-			p.must("prove", id) // waits until the log has the status
-			trust := p.saves("trust.txt", p.must("trust")+"\n")
-			list := p.saves(want+".txt", id+"\n")
+			p.mustRun("prove", id) // waits until the log has the status
+			trust := p.writeFile("trust.txt", p.mustRun("trust")+"\n")
+			list := p.writeFile(want+".txt", id+"\n")
 			for _, args := range [][]string{
 				{"resolve", id}, {"resolve", list}, {"resolve", list, "-o", "csv"}, {"org", "show", id},
 				{"resolve", id, "--trust", trust}, {"resolve", list, "--trust", trust},
 				{"watch", list, "--until-now", "--trust", trust},
 			} {
-				_, stdout, stderr := p.types(t.Context(), args...)
-				if said := strings.ReplaceAll(stdout+stderr, "Org "+want, ""); active.MatchString(said) || !strings.Contains(said, want) {
-					t.Errorf("%q: expected %s, and not active, in\n%s", args, want, said)
+				_, stdout, stderr := p.run(t.Context(), args...)
+				if output := strings.ReplaceAll(stdout+stderr, "Org "+want, ""); active.MatchString(output) || !strings.Contains(output, want) {
+					t.Errorf("%q: expected %s, and not active, in\n%s", args, want, output)
 				}
 			}
 		}
-		if listed := p.must("org", "list"); active.MatchString(listed) {
+		if listed := p.mustRun("org", "list"); active.MatchString(listed) {
 			t.Errorf("org list: expected none to be active in\n%s", listed)
 		}
 	})
 }
 
 func TestUnverifiedAnswersShowTheResolversCaveats(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "key.pem")
-		id := p.must("passport", "create", "--rotation", p.file("key.pem"))
+		id := p.mustRun("passport", "create", "--rotation", p.file("key.pem"))
 
 		// The proxy adds what a resolver adds during an outage.
 		const proof = `"proof":{"origin":"example/xz/2","size":1,"asOf":"2000-01-01T00:00:00.000Z","quorum":"none",` +
@@ -82,7 +82,7 @@ func TestUnverifiedAnswersShowTheResolversCaveats(t *testing.T) {
 
 		for args, stale := range map[string]string{id: "STALE", id + " " + id: "STALE", id + " -o csv": "stale,"} {
 			runAt(t, resolver.URL, strings.Fields("resolve --unverified "+args)...).
-				is(cli.ExitOK, stale+" as of 2000-01-01", "zoneStale", "restarted after")
+				expect(cli.ExitOK, stale+" as of 2000-01-01", "zoneStale", "restarted after")
 		}
 	})
 }

@@ -39,12 +39,12 @@ func listServer(t *testing.T, answer func(n int, id string) wire.ResolveLine) st
 	return server.URL
 }
 
-func found(_ int, id string) wire.ResolveLine {
+func foundLine(_ int, id string) wire.ResolveLine {
 	record := &wire.Record{ID: registry.ID(id), Kind: registry.Passport, Status: registry.Active}
 	return wire.ResolveLine{ID: id, Status: http.StatusOK, Record: record}
 }
 
-func refusal(kind registry.Kind, id string) wire.ResolveLine {
+func refusedLine(kind registry.Kind, id string) wire.ResolveLine {
 	p := wire.ProblemOf(registry.Errorf(kind, "no"))
 	return wire.ResolveLine{ID: id, Status: p.Status, Problem: &p}
 }
@@ -73,7 +73,7 @@ func TestResolveListContinuesAfterInvalidLines(t *testing.T) {
 		}
 		fmt.Fprintf(&list, "%s\r\n", text)
 	}
-	code, stdout, stderr := resolveList(t, listServer(t, found), list.String(), "-o", "json")
+	code, stdout, stderr := resolveList(t, listServer(t, foundLine), list.String(), "-o", "json")
 	want := fmt.Sprintf("%d of %d identifiers were not resolved: %d invalid", len(bad), lines, len(bad))
 	if code != cli.ExitRefused || !strings.Contains(stderr, want) {
 		t.Errorf("exit code %d, %s: expected 1, with %q", code, stderr, want)
@@ -92,7 +92,7 @@ func TestResolveListContinuesAfterInvalidLines(t *testing.T) {
 			t.Fatalf("answer %d is of line %d with status %d: expected status %d", n, got.Line, got.Status, want)
 		}
 	}
-	code, stdout, _ = resolveList(t, listServer(t, found), "\nx\x1b\n\n")
+	code, stdout, _ = resolveList(t, listServer(t, foundLine), "\nx\x1b\n\n")
 	if code != cli.ExitRefused || !strings.HasPrefix(stdout, `x\x1b  invalid: `) || !strings.HasSuffix(stdout, "(line 2)\n") {
 		t.Errorf("exit code %d, %q", code, stdout)
 	}
@@ -113,7 +113,7 @@ func TestResolveListSummarisesFailures(t *testing.T) {
 		"one is rate-limited": {[]registry.Kind{registry.Quota, registry.NotFound}, cli.ExitUnavailable,
 			"quota: %s: 2 not-found, 1 quota"},
 	} {
-		url := listServer(t, func(n int, id string) wire.ResolveLine { return refusal(tt.kinds[n%len(tt.kinds)], id) })
+		url := listServer(t, func(n int, id string) wire.ResolveLine { return refusedLine(tt.kinds[n%len(tt.kinds)], id) })
 		want := fmt.Sprintf(tt.want, "3 of 3 identifiers were not resolved")
 		code, _, stderr := resolveList(t, url, strings.Repeat(string(registry.NewID("xz", registry.OpIDOf([32]byte{})))+"\n", 3))
 		if code != tt.code || !strings.Contains(stderr, want) {

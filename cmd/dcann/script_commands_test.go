@@ -78,22 +78,22 @@ func scriptParams(file string, execute executor) testscript.Params {
 	}
 }
 
-func arguments(ts *testscript.TestScript, neg bool, ok bool, usage string) {
+func requireUsage(ts *testscript.TestScript, neg bool, ok bool, usage string) {
 	if neg || !ok {
 		ts.Fatalf("usage: %s", usage)
 	}
 }
 
 func scriptReady(ts *testscript.TestScript, neg bool, args []string) {
-	arguments(ts, neg, len(args) == 1, "ready FILE")
+	requireUsage(ts, neg, len(args) == 1, "ready FILE")
 	var r cli.Readiness
-	ts.Check(testkit.Poll(context.Background(), patience, func() error { return readJSON(ts.MkAbs(args[0]), &r) }))
+	ts.Check(testkit.Poll(context.Background(), waitTimeout, func() error { return readJSON(ts.MkAbs(args[0]), &r) }))
 	ts.Check(os.Rename(ts.MkAbs(args[0]), ts.MkAbs(args[0])+".seen"))
 	ts.Setenv("DCANN_REGISTRY", r.HTTP)
 }
 
 func scriptCapture(ts *testscript.TestScript, neg bool, args []string) {
-	arguments(ts, neg, len(args) == 1, "capture VAR")
+	requireUsage(ts, neg, len(args) == 1, "capture VAR")
 	text := strings.TrimSuffix(ts.ReadFile("stdout"), "\n")
 	if text == "" || strings.Contains(text, "\n") {
 		ts.Fatalf("expected one line of output, got %q", text)
@@ -102,7 +102,7 @@ func scriptCapture(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 func scriptField(ts *testscript.TestScript, neg bool, args []string) {
-	arguments(ts, neg, len(args) == 2, "field VAR NAME")
+	requireUsage(ts, neg, len(args) == 2, "field VAR NAME")
 	var object map[string]any
 	ts.Check(json.Unmarshal([]byte(ts.ReadFile("stdout")), &object))
 	text, ok := object[args[1]].(string)
@@ -113,7 +113,7 @@ func scriptField(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 func (execute executor) run(ts *testscript.TestScript, neg bool, args []string) {
-	arguments(ts, false, len(args) >= 1, "[!] run PROGRAM …")
+	requireUsage(ts, false, len(args) >= 1, "[!] run PROGRAM …")
 	code, show := execute(ts, args)
 	show()
 	if neg == (code == 0) {
@@ -122,7 +122,7 @@ func (execute executor) run(ts *testscript.TestScript, neg bool, args []string) 
 }
 
 func (execute executor) exit(ts *testscript.TestScript, neg bool, args []string) {
-	arguments(ts, neg, len(args) >= 2, "exit CODE PROGRAM …")
+	requireUsage(ts, neg, len(args) >= 2, "exit CODE PROGRAM …")
 	code, show := execute(ts, args[1:])
 	show()
 	if strconv.Itoa(code) != args[0] {
@@ -131,10 +131,10 @@ func (execute executor) exit(ts *testscript.TestScript, neg bool, args []string)
 }
 
 func (execute executor) eventually(ts *testscript.TestScript, neg bool, args []string) {
-	arguments(ts, neg, len(args) >= 1, "eventually PROGRAM …")
+	requireUsage(ts, neg, len(args) >= 1, "eventually PROGRAM …")
 	var code int
 	var show func()
-	err := testkit.Poll(context.Background(), patience, testkit.Condition("exit code 0", func() bool {
+	err := testkit.Poll(context.Background(), waitTimeout, testkit.Condition("exit code 0", func() bool {
 		if code, show = execute(ts, args); code != 0 {
 			time.Sleep(200 * time.Millisecond) // a command costs more than the usual poll
 		}
@@ -145,7 +145,7 @@ func (execute executor) eventually(ts *testscript.TestScript, neg bool, args []s
 }
 
 func scriptGet(ts *testscript.TestScript, neg bool, args []string) {
-	arguments(ts, neg, len(args) == 2 || len(args) == 3, "get STATUS PATH [TYPE]")
+	requireUsage(ts, neg, len(args) == 2 || len(args) == 3, "get STATUS PATH [TYPE]")
 	req, err := http.NewRequest(http.MethodGet, ts.Getenv("DCANN_REGISTRY")+args[1], nil)
 	ts.Check(err)
 	if len(args) == 3 {
@@ -155,8 +155,8 @@ func scriptGet(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 func scriptShows(ts *testscript.TestScript, neg bool, args []string) {
-	arguments(ts, neg, len(args) == 2, "shows PATH TEXT")
-	ts.Check(testkit.Poll(context.Background(), patience, func() error {
+	requireUsage(ts, neg, len(args) == 2, "shows PATH TEXT")
+	ts.Check(testkit.Poll(context.Background(), waitTimeout, func() error {
 		res, err := http.Get(ts.Getenv("DCANN_REGISTRY") + args[0])
 		ts.Check(err)
 		body, err := io.ReadAll(res.Body)
@@ -170,7 +170,7 @@ func scriptShows(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 func scriptAdmin(ts *testscript.TestScript, neg bool, args []string) {
-	arguments(ts, neg, len(args) == 4, "admin STATUS METHOD SOCKET PATH")
+	requireUsage(ts, neg, len(args) == 4, "admin STATUS METHOD SOCKET PATH")
 	req, err := http.NewRequest(args[1], "http://admin"+args[3], nil)
 	ts.Check(err)
 	scriptAsk(ts, adminClient(ts.MkAbs(args[2])), req, args[0])
@@ -190,7 +190,7 @@ func scriptAsk(ts *testscript.TestScript, c *http.Client, req *http.Request, wan
 }
 
 func scriptAbsent(ts *testscript.TestScript, neg bool, args []string) {
-	arguments(ts, false, len(args) == 2, "[!] absent DIR TEXT")
+	requireUsage(ts, false, len(args) == 2, "[!] absent DIR TEXT")
 	var found []string
 	err := filepath.WalkDir(ts.MkAbs(args[0]), func(path string, d os.DirEntry, err error) error {
 		var content []byte
@@ -213,7 +213,7 @@ func scriptAbsent(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 func scriptCertificate(ts *testscript.TestScript, neg bool, args []string) {
-	arguments(ts, neg, len(args) == 1, "certificate DIR")
+	requireUsage(ts, neg, len(args) == 1, "certificate DIR")
 	authority, err := peer.NewAuthority("authority of a test", time.Now())
 	ts.Check(err)
 	ca, _, err := authority.PEM()
@@ -228,14 +228,14 @@ func scriptCertificate(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 func scriptAddresses(ts *testscript.TestScript, neg bool, args []string) {
-	arguments(ts, neg, len(args) > 0, "addresses VAR …")
+	requireUsage(ts, neg, len(args) > 0, "addresses VAR …")
 	for _, name := range args {
 		ts.Setenv(name, scriptAddress(ts, testkit.Loopback()))
 	}
 }
 
 func scriptPorts(ts *testscript.TestScript, neg bool, args []string) {
-	arguments(ts, neg, len(args) > 0, "ports VAR …")
+	requireUsage(ts, neg, len(args) > 0, "ports VAR …")
 	for _, name := range args {
 		ts.Setenv(name, strings.TrimPrefix(scriptAddress(ts, "127.0.0.1"), "127.0.0.1:"))
 	}
@@ -260,8 +260,8 @@ func scriptAddress(ts *testscript.TestScript, host string) string {
 	return address
 }
 
-// matching replaces each pattern that files match with their paths.
-func matching(ts *testscript.TestScript, args []string) (all []string) {
+// expandGlobs replaces each pattern that files match with their paths.
+func expandGlobs(ts *testscript.TestScript, args []string) (all []string) {
 	for _, arg := range args {
 		files := []string{arg}
 		if strings.Contains(arg, "*") {
@@ -275,7 +275,7 @@ func matching(ts *testscript.TestScript, args []string) (all []string) {
 }
 
 func scriptMode(ts *testscript.TestScript, neg bool, args []string) {
-	arguments(ts, neg, len(args) >= 2, "mode OCTAL FILE …")
+	requireUsage(ts, neg, len(args) >= 2, "mode OCTAL FILE …")
 	for _, file := range args[1:] {
 		info, err := os.Stat(ts.MkAbs(file))
 		ts.Check(err)
@@ -286,7 +286,7 @@ func scriptMode(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 func scriptCount(ts *testscript.TestScript, neg bool, args []string) {
-	arguments(ts, neg, len(args) == 2, "count N PATTERN")
+	requireUsage(ts, neg, len(args) == 2, "count N PATTERN")
 	files, err := filepath.Glob(ts.MkAbs(args[1]))
 	ts.Check(err)
 	if strconv.Itoa(len(files)) != args[0] {
@@ -295,29 +295,29 @@ func scriptCount(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 func scriptExpand(ts *testscript.TestScript, neg bool, args []string) {
-	arguments(ts, neg, len(args) >= 1, "expand FILE …")
+	requireUsage(ts, neg, len(args) >= 1, "expand FILE …")
 	for _, file := range args {
 		ts.Check(os.WriteFile(ts.MkAbs(file), []byte(os.Expand(ts.ReadFile(file), ts.Getenv)), 0o600))
 	}
 }
 
 func scriptReplace(ts *testscript.TestScript, neg bool, args []string) {
-	arguments(ts, neg, len(args) >= 3, "replace REGEXP TEXT FILE …")
-	for _, file := range matching(ts, args[2:]) {
+	requireUsage(ts, neg, len(args) >= 3, "replace REGEXP TEXT FILE …")
+	for _, file := range expandGlobs(ts, args[2:]) {
 		ts.Check(os.WriteFile(ts.MkAbs(file), []byte(regexp.MustCompile("(?m)"+args[0]).ReplaceAllString(ts.ReadFile(file), args[1])), 0o600))
 	}
 }
 
 func scriptJoin(ts *testscript.TestScript, neg bool, args []string) {
-	arguments(ts, neg, len(args) >= 2, "join FILE FROM …")
+	requireUsage(ts, neg, len(args) >= 2, "join FILE FROM …")
 	text := ""
-	for _, file := range matching(ts, args[1:]) {
+	for _, file := range expandGlobs(ts, args[1:]) {
 		text += ts.ReadFile(file)
 	}
 	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(text), 0o600))
 }
 
 func scriptCopy(ts *testscript.TestScript, neg bool, args []string) {
-	arguments(ts, neg, len(args) == 2, "copy DIR NEW")
+	requireUsage(ts, neg, len(args) == 2, "copy DIR NEW")
 	ts.Check(os.CopyFS(ts.MkAbs(args[1]), os.DirFS(ts.MkAbs(args[0]))))
 }

@@ -21,7 +21,7 @@ func TestScriptsWithProcesses(t *testing.T) {
 	t.Parallel()
 	if file := os.Getenv(mark); file != "" {
 		params := scriptParams(file, executeProcess)
-		params.Deadline = time.Now().Add(15 * patience) // a command that hangs fails, and shows where
+		params.Deadline = time.Now().Add(15 * waitTimeout) // a command that hangs fails, and shows where
 		testscript.Run(t, params)
 		return
 	}

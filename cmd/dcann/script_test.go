@@ -31,7 +31,7 @@ func TestScripts(t *testing.T) {
 	for name, file := range scriptsIn(t, "testdata/script") {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T) {
-				s := &virtualScript{T: t, servers: map[string]background{}}
+				s := &virtualScript{T: t, servers: map[string]backgroundCommand{}}
 				params := scriptParams(file, s.execute)
 				setup := params.Setup
 				params.Setup = func(env *testscript.Env) error {
@@ -65,7 +65,7 @@ func scriptsIn(t *testing.T, dir string) map[string]string {
 type virtualScript struct {
 	*testing.T
 	variables []string // that the script names
-	servers   map[string]background
+	servers   map[string]backgroundCommand
 }
 
 func (s *virtualScript) Parallel()                          {}
@@ -82,21 +82,21 @@ func (s *virtualScript) env(ts *testscript.TestScript) (env []string) {
 }
 
 func (s *virtualScript) execute(ts *testscript.TestScript, args []string) (code int, show func()) {
-	arguments(ts, false, args[0] == "dcann", "a script in virtual time runs only dcann")
+	requireUsage(ts, false, args[0] == "dcann", "a script in virtual time runs only dcann")
 	var stdin, stdout, stderr bytes.Buffer
 	if i := slices.Index(args, "<"); i > 0 {
 		stdin.WriteString(ts.ReadFile(args[i+1]))
 		args = args[:i]
 	}
 	time.Sleep(10 * time.Millisecond) // a command takes some time
-	ctx, cancel := context.WithTimeout(s.Context(), 2*patience)
+	ctx, cancel := context.WithTimeout(s.Context(), 2*waitTimeout)
 	defer cancel()
-	code = run(ctx, matching(ts, args)[1:], &stdin, &stdout, &stderr, s.env(ts))
+	code = run(ctx, expandGlobs(ts, args)[1:], &stdin, &stdout, &stderr, s.env(ts))
 	return code, func() { _, _ = stdout.WriteTo(ts.Stdout()); _, _ = stderr.WriteTo(ts.Stderr()) }
 }
 
 func (s *virtualScript) start(ts *testscript.TestScript, neg bool, args []string) {
-	arguments(ts, neg, len(args) > 2 && args[1] == "dcann", "start NAME dcann …")
+	requireUsage(ts, neg, len(args) > 2 && args[1] == "dcann", "start NAME dcann …")
 	server := startCommand(s.T, s.env(ts), args[2:]...)
 	s.servers[args[0]] = server
 	ts.Defer(func() { server.Stop(os.Interrupt) }) // before its directory is removed
@@ -104,7 +104,7 @@ func (s *virtualScript) start(ts *testscript.TestScript, neg bool, args []string
 }
 
 func (s *virtualScript) halt(ts *testscript.TestScript, neg bool, args []string) {
-	arguments(ts, neg, len(args) == 1 && s.servers[args[0]] != nil, "halt NAME")
+	requireUsage(ts, neg, len(args) == 1 && s.servers[args[0]] != nil, "halt NAME")
 	code := s.servers[args[0]].Stop(os.Interrupt)
 	fmt.Fprint(ts.Stderr(), s.servers[args[0]].Log())
 	if code != cli.ExitOK {

@@ -56,8 +56,8 @@ func runAt(t *testing.T, address string, args ...string) commandResult {
 	return commandResult{t, code, stdout.String(), stderr.String()}
 }
 
-// is expects an exit code, and these parts in the output. A part after "!" must be absent.
-func (r commandResult) is(code int, parts ...string) commandResult {
+// expect expects an exit code, and these parts in the output. A part after "!" must be absent.
+func (r commandResult) expect(code int, parts ...string) commandResult {
 	r.t.Helper()
 	ok := r.code == code
 	for _, part := range parts {
@@ -100,7 +100,7 @@ func TestLowLevelCommandHelpNamesUsualCommand(t *testing.T) {
 		"passport create": "wallet init", "passport recover": "wallet recover", "passport rotate": "wallet recover",
 		"strand add": "vault add", "strand remove": "vault rm", "strand list": "vault ls",
 	} {
-		runAt(t, "", strings.Fields(lower+" --help")...).is(cli.ExitOK, "The usual command is dcann "+usual)
+		runAt(t, "", strings.Fields(lower+" --help")...).expect(cli.ExitOK, "The usual command is dcann "+usual)
 	}
 }
 
@@ -115,11 +115,11 @@ func TestEventsCannotControlTheTerminal(t *testing.T) {
 			_, _ = w.Write(append(rogue.Must(wire.Encode(evil)), '\n'))
 		}
 	})
-	runAt(t, node.URL, "watch", "--until-now").is(cli.ExitOK, "forged: line", "!\x1b", "!\nforged")
+	runAt(t, node.URL, "watch", "--until-now").expect(cli.ExitOK, "forged: line", "!\x1b", "!\nforged")
 }
 
-// askedWith returns what a company asks for with these flags.
-func askedWith(t *testing.T, flags ...string) grant.Ask {
+// parseAskFlags returns what a company asks for with these flags.
+func parseAskFlags(t *testing.T, flags ...string) grant.Ask {
 	f := pflag.NewFlagSet("", pflag.ContinueOnError)
 	ask := companycmd.AddAsk(f)
 	for _, flag := range flags {
@@ -134,7 +134,7 @@ func askedWith(t *testing.T, flags ...string) grant.Ask {
 
 func TestLinkFlagKeepsTrailingClaimOptional(t *testing.T) {
 	t.Parallel()
-	got := askedWith(t, "link= Passport: birthdate?, age_over_18, given_name? ", "link=mobile", "assurance=high").Links
+	got := parseAskFlags(t, "link= Passport: birthdate?, age_over_18, given_name? ", "link=mobile", "assurance=high").Links
 	want := []grant.LinkAsk{{Kind: grant.LinkPassport, Claims: []string{"age_over_18"}, Optional: []string{"birthdate", "given_name"},
 		Assurance: grant.AssuranceHigh}, {Kind: grant.LinkMobile, Assurance: grant.AssuranceHigh}}
 	if !reflect.DeepEqual(got, want) {
@@ -147,10 +147,10 @@ func TestRequestChecksCurrencyAndParsesDiscount(t *testing.T) {
 	for code, want := range map[string]string{"EUR": "!WARNING", "CHF": "!WARNING", "EUO": "did you mean EUR?"} {
 		// The warning comes before the key is read.
 		runAt(t, "", "request", "--key", privateFile(t, ""), "--redirect-uri", "https://shop.example/", "--link", "mobile",
-			"--purpose", "Marketing", "--life", "P1D", "--pay", "5/"+code+"/once", unregisteredID).is(cli.ExitUsage, "empty", want)
+			"--purpose", "Marketing", "--life", "P1D", "--pay", "5/"+code+"/once", unregisteredID).expect(cli.ExitUsage, "empty", want)
 	}
 	for _, typed := range []string{"15", "15%", "15 %"} {
-		if got := askedWith(t, "link=mobile", "discount="+typed).Consideration.Percent; got != 15 {
+		if got := parseAskFlags(t, "link=mobile", "discount="+typed).Consideration.Percent; got != 15 {
 			t.Errorf("%s: got %d", typed, got)
 		}
 	}
@@ -160,7 +160,7 @@ func TestStolenFlagRejectsInvalidTime(t *testing.T) {
 	t.Parallel()
 	for _, typed := range []string{"sign-1=yesterday", "sign-1=1969-01-01T00:00:00Z"} {
 		runAt(t, "", "org", "update", "--key", keyFileOf(t, testkit.Key()), "--stolen", typed, unregisteredID).
-			is(cli.ExitUsage, "expected ID=TIME")
+			expect(cli.ExitUsage, "expected ID=TIME")
 	}
 }
 
@@ -176,9 +176,9 @@ func TestAttestBeforeAccreditationRefersToOperator(t *testing.T) {
 		return runAt(t, node.URL, "attest", "--trust", privateFile(t, "log "+r.Key()+"\nquorum none\n"), "--attestor", string(id),
 			"--sign-key", keyFileOf(t, key), "--kind", "mobile", "--claim", "phone_number=+33612345678", string(r.Alice))
 	}
-	attest().is(cli.ExitRefused, "ask the operator")
+	attest().expect(cli.ExitRefused, "ask the operator")
 	r.Accredit(id, registry.OrgActive, 1)
-	attest().is(cli.ExitOK)
+	attest().expect(cli.ExitOK)
 }
 
 // checkSettings checks the file of an organisation's server, which has all that it needs but its role's own settings.
@@ -214,19 +214,19 @@ func TestClientKeysOfAnAttestor(t *testing.T) {
 			code = cli.ExitUsage
 		}
 		checkSettings(t, "attestor", "kind: mobile\noidc-issuer: https://login.example\noidc-client-id: dcann\noidc-client-key: "+file).
-			is(code, c.refusal)
+			expect(code, c.refusal)
 	}
 }
 
 func TestMistypedQuestions(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{`{"v":1,"edge":[0]}`: "did you mean edges?", `{"v":2,"edge":[0]}`: "newer release"} {
-		checkSettings(t, "coalition", "class: Income\nquestions: "+privateFile(t, text)).is(cli.ExitUsage, want)
+		checkSettings(t, "coalition", "class: Income\nquestions: "+privateFile(t, text)).expect(cli.ExitUsage, want)
 	}
 }
 
-// atCoalition runs a command at an operator's socket that gives this answer.
-func atCoalition(t *testing.T, command string, answer any) commandResult {
+// runAgainstCoalition runs a command at an operator's socket that gives this answer.
+func runAgainstCoalition(t *testing.T, command string, answer any) commandResult {
 	dir := rogue.Must(os.MkdirTemp("", "dcann-")) // the path of a socket must be short
 	defer os.RemoveAll(dir)
 	admin := "unix:" + filepath.Join(dir, "s")
@@ -248,9 +248,9 @@ func TestCoalitionReportsMemberCountAndLastPoll(t *testing.T) {
 		"members 5 in all members 2 at " + unregisteredID + ": ok": {Polled: at, Gates: map[registry.ID]coalition.Gate{
 			registry.ID(unregisteredID): {Members: 2}, registry.NewID("xz", registry.OpIDOf([32]byte{1})): {Members: 3}}},
 	} {
-		atCoalition(t, "status", s).is(cli.ExitOK, want)
+		runAgainstCoalition(t, "status", s).expect(cli.ExitOK, want)
 	}
 	for members, want := range map[int]string{199: "WARNING", 200: "!WARNING"} {
-		atCoalition(t, "publish", coalition.Count{Outcomes: map[coalition.Outcome]int{coalition.Counted: members}}).is(cli.ExitOK, want)
+		runAgainstCoalition(t, "publish", coalition.Count{Outcomes: map[coalition.Outcome]int{coalition.Counted: members}}).expect(cli.ExitOK, want)
 	}
 }

@@ -18,7 +18,7 @@ import (
 // TestRegistryCannotSwapStrands asks a registry that gives each of two strands the id of the other. A vault
 // that accepts a strand by its id must not sign for the other one.
 func TestRegistryCannotSwapStrands(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		to, err := url.Parse(address)
 		if err != nil {
@@ -38,15 +38,15 @@ func TestRegistryCannotSwapStrands(t *testing.T) {
 		})
 		t.Cleanup(liar.Close)
 		p := newPerson(t, liar.URL, "alice", "vault", "sign")
-		vault := p.must("org", "create", "--rotation", p.file("vault"), "--sign-key", p.file("sign"), "--name", "Vault",
+		vault := p.mustRun("org", "create", "--rotation", p.file("vault"), "--sign-key", p.file("sign"), "--name", "Vault",
 			"--role", "provider", "--endpoint", "https://vault.example/")
-		alice := p.must("passport", "create", "--rotation", p.file("alice"))
+		alice := p.mustRun("passport", "create", "--rotation", p.file("alice"))
 		digests := map[string]string{}
 		for _, id := range []string{"one", "two"} {
-			digests[id] = p.must("strand", "add", "--key", p.file("alice"), "--id", id, "--provider", vault, "--path", id,
+			digests[id] = p.mustRun("strand", "add", "--key", p.file("alice"), "--id", id, "--provider", vault, "--path", id,
 				"--visibility", "public", "--class", "Interest", alice)
 		}
-		_, _, stderr := p.types(t.Context(), "strand", "accept", "--key", p.file("sign"), "--id", "one", alice)
+		_, _, stderr := p.run(t.Context(), "strand", "accept", "--key", p.file("sign"), "--id", "one", alice)
 		if !strings.Contains(stderr, "has accepted strand "+digests["one"]) {
 			t.Errorf("%s: expected to accept %s", stderr, digests["one"])
 		}
@@ -56,12 +56,12 @@ func TestRegistryCannotSwapStrands(t *testing.T) {
 // TestGrantedStrandIsSavedBeforeItIsSent loses the answer, and then the user deletes the outbox. The registry
 // may have the strand. So the wallet must have its disclosure, which nobody can give back.
 func TestGrantedStrandIsSavedBeforeItIsSent(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "alice", "bob", "vault")
-		vault := p.must("org", "create", "--rotation", p.file("vault"), "--name", "Vault", "--role", "provider",
+		vault := p.mustRun("org", "create", "--rotation", p.file("vault"), "--name", "Vault", "--role", "provider",
 			"--endpoint", "https://vault.example/")
-		alice := p.must("passport", "create", "--rotation", p.file("alice"))
+		alice := p.mustRun("passport", "create", "--rotation", p.file("alice"))
 		strand := []string{"--id", "health", "--provider", vault, "--path", "s/1"}
 		for name, command := range map[string][]string{
 			"strand add":      append([]string{"strand", "add", "--key", p.file("alice"), alice}, strand...),
@@ -70,26 +70,26 @@ func TestGrantedStrandIsSavedBeforeItIsSent(t *testing.T) {
 			t.Log(name)
 			refuses := func() {
 				t.Helper()
-				p.writes(func(http.ResponseWriter, *http.Request, http.Handler) { t.Error("the strand was sent") })
+				p.interceptPosts(func(http.ResponseWriter, *http.Request, http.Handler) { t.Error("the strand was sent") })
 				// The wallet directory is a file, so the wallet can keep nothing.
-				code, _, stderr := p.types(t.Context(), append(command, "--wallet", p.file("vault"))...)
+				code, _, stderr := p.run(t.Context(), append(command, "--wallet", p.file("vault"))...)
 				if code != cli.ExitUsage || !strings.Contains(stderr, "nothing is sent") {
 					t.Errorf("exit code %d, %s: expected to be told that nothing is sent", code, stderr)
 				}
 			}
 			refuses()
-			p.writes(answerLost)
-			_, _, stderr := p.types(t.Context(), command...)
+			p.interceptPosts(dropResponse)
+			_, _, stderr := p.run(t.Context(), command...)
 			refuses()
-			p.writes(nil)
-			l, outbox := p.kept()
+			p.interceptPosts(nil)
+			l, outbox := p.readOutbox()
 			if err := os.Remove(outbox); err != nil {
 				t.Fatal(err)
 			}
 			if look := "dcann passport history " + string(l.ID) + " shows " + string(l.Op); !strings.Contains(stderr, look) {
 				t.Errorf("%s: expected %q", stderr, look)
 			}
-			if history := p.must("passport", "history", string(l.ID)); !strings.Contains(history, string(l.Op)) {
+			if history := p.mustRun("passport", "history", string(l.ID)); !strings.Contains(history, string(l.Op)) {
 				t.Errorf("the registry has not taken %s: %s", l.Op, history)
 			}
 			op, err := registry.ParseOperation([]byte(l.Object))

@@ -12,7 +12,7 @@ import (
 // TestRegistryCannotControlTheTerminal puts control characters wherever a registry's answers can hold text.
 // None may reach the terminal.
 func TestRegistryCannotControlTheTerminal(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		const evil = "x\x1b]0;evil\x07\u009b2J\u202e\r\nforged: line"
 		const id = "did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da"
 		answer := func(w http.ResponseWriter, status int, mediaType string, v any) {

@@ -15,7 +15,7 @@ import (
 // TestCertificateNameMismatchAdvisesOtherAddress checks the advice for a certificate of another name: use another address,
 // not another authority.
 func TestCertificateNameMismatchAdvisesOtherAddress(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		server := newTLSServer(http.NotFoundHandler())
 		t.Cleanup(server.Close)
 		ca := filepath.Join(t.TempDir(), "ca.pem")

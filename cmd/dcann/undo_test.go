@@ -78,20 +78,20 @@ func TestUndoableOperations(t *testing.T) {
 }
 
 func TestRecoverChoosesOnlyIfThereIsOneOperation(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		safe, daily, thief := keyFileOf(t, testkit.Key()), keyFileOf(t, testkit.Key()), keyFileOf(t, testkit.Key())
 		do := func(args ...string) string {
 			t.Helper()
-			return strings.TrimSpace(runAt(t, address, args...).is(cli.ExitOK).stdout)
+			return strings.TrimSpace(runAt(t, address, args...).expect(cli.ExitOK).stdout)
 		}
 		id := do("passport", "create", "--rotation", safe+","+daily)
 		undo := func() commandResult { return runAt(t, address, "passport", "recover", "--key", safe, id) }
-		undo().is(cli.ExitRefused, "there is nothing in the last")
+		undo().expect(cli.ExitRefused, "there is nothing in the last")
 		do("passport", "rotate", "--key", daily, "--rotation", thief, id)
-		undo().is(cli.ExitOK)
+		undo().expect(cli.ExitOK)
 		first := do("passport", "rotate", "--key", daily, "--rotation", safe+","+thief, id)
 		second := do("passport", "rotate", "--key", thief, "--rotation", safe+","+daily, id)
-		undo().is(cli.ExitUsage, "several operations can be undone", first, second)
+		undo().expect(cli.ExitUsage, "several operations can be undone", first, second)
 	})
 }

@@ -13,10 +13,10 @@ import (
 
 // The export has the real work factor of scrypt, which takes seconds.
 func TestWalletExportAndImport(t *testing.T) {
-	virtually(t, func(t *testing.T) { exportsHerWallet(t, newKeyHolder(t)) })
+	inVirtualTime(t, func(t *testing.T) { testWalletRoundTrip(t, newKeyHolder(t)) })
 }
 
-func exportsHerWallet(t *testing.T, h keyHolder) {
+func testWalletRoundTrip(t *testing.T, h keyHolder) {
 	large := make([]byte, 1<<20) // more than a key file may have
 	rand.Read(large)
 	for name, content := range map[string][]byte{"passphrase": []byte("correct horse\n"), "wallet/large": large} {
@@ -25,14 +25,14 @@ func exportsHerWallet(t *testing.T, h keyHolder) {
 		}
 	}
 	export, sealing, there := h.file("export"), "--passphrase-file="+h.file("passphrase"), "--wallet="+h.file("there")
-	h.fails(cli.ExitUsage, "no terminal to ask for the passphrase", "wallet", "export", export)
-	h.must("wallet", "export", sealing, export)
-	h.fails(cli.ExitUsage, "never written over", "wallet", "export", sealing, export)
-	h.fails(cli.ExitUsage, "is not empty", "wallet", "import", sealing, export)
-	h.fails(cli.ExitUsage, "no terminal to ask for the passphrase", "wallet", "import", there, export)
-	h.fails(cli.ExitUsage, "not a wallet export", "wallet", "import", there, h.file("safe"))
-	h.must("wallet", "import", there, sealing, export)
-	h.says(h.id+` +active .* purchases`, "passport", "list", there)
+	h.expectExit(cli.ExitUsage, "no terminal to ask for the passphrase", "wallet", "export", export)
+	h.mustRun("wallet", "export", sealing, export)
+	h.expectExit(cli.ExitUsage, "never written over", "wallet", "export", sealing, export)
+	h.expectExit(cli.ExitUsage, "is not empty", "wallet", "import", sealing, export)
+	h.expectExit(cli.ExitUsage, "no terminal to ask for the passphrase", "wallet", "import", there, export)
+	h.expectExit(cli.ExitUsage, "not a wallet export", "wallet", "import", there, h.file("safe"))
+	h.mustRun("wallet", "import", there, sealing, export)
+	h.expectStdoutMatches(h.id+` +active .* purchases`, "passport", "list", there)
 	if copied, err := os.ReadFile(h.file("there/large")); err != nil || !bytes.Equal(copied, large) {
 		t.Errorf("a file has changed on the way: %v", err)
 	}

@@ -11,13 +11,15 @@ import (
 )
 
 func TestWatchKeepsChangesWhenAPipedListChanges(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "a.pem", "b.pem", "c.pem", "grant.pem")
-		alice := p.must("passport", "create", "--rotation", p.file("a.pem"), "--grant-key", "one="+p.file("grant.pem"))
-		bob := p.must("passport", "create", "--rotation", p.file("b.pem"))
-		carol := p.must("passport", "create", "--rotation", p.file("c.pem"))
-		update := func(flag, value string) { p.must("passport", "update", "--key", p.file("a.pem"), flag, value, alice) }
+		alice := p.mustRun("passport", "create", "--rotation", p.file("a.pem"), "--grant-key", "one="+p.file("grant.pem"))
+		bob := p.mustRun("passport", "create", "--rotation", p.file("b.pem"))
+		carol := p.mustRun("passport", "create", "--rotation", p.file("c.pem"))
+		update := func(flag, value string) {
+			p.mustRun("passport", "update", "--key", p.file("a.pem"), flag, value, alice)
+		}
 		watch := func(typed string, piped ...string) commandResult {
 			var stdout, stderr strings.Builder
 			args := []string{"watch", "--unverified", "--until-now", "--registry", address, "--wallet", p.file("company")}
@@ -26,20 +28,20 @@ func TestWatchKeepsChangesWhenAPipedListChanges(t *testing.T) {
 			return commandResult{t, code, stdout.String(), stderr.String()}
 		}
 
-		watch("-", alice).is(cli.ExitOK, "first answers: 1 active", "!--state")
+		watch("-", alice).expect(cli.ExitOK, "first answers: 1 active", "!--state")
 		update("--remove", "one")
-		watch(alice+" "+carol).is(cli.ExitOK, "first answers: 2 active") // somebody looks at her meanwhile
-		watch("-", alice, bob).is(cli.ExitOK, "key one is gone", "first answers: 1 active", "--state")
-		watch("-", alice, bob).is(cli.ExitOK, "!"+alice)
+		watch(alice+" "+carol).expect(cli.ExitOK, "first answers: 2 active") // somebody looks at her meanwhile
+		watch("-", alice, bob).expect(cli.ExitOK, "key one is gone", "first answers: 1 active", "--state")
+		watch("-", alice, bob).expect(cli.ExitOK, "!"+alice)
 
 		// The first list may be another job's, which has not heard of the change.
-		watch("-", alice).is(cli.ExitOK, "key one is gone")
+		watch("-", alice).expect(cli.ExitOK, "key one is gone")
 
 		// A list returns to an earlier version, which has never seen the second key.
 		update("--grant-key", "two="+p.file("grant.pem"))
-		watch("-", bob, alice).is(cli.ExitOK, "key two is new", "!key one")
+		watch("-", bob, alice).expect(cli.ExitOK, "key two is new", "!key one")
 		update("--remove", "two")
-		watch("-", alice).is(cli.ExitOK, "key two is gone")
+		watch("-", alice).expect(cli.ExitOK, "key two is gone")
 
 		// The files of old versions are deleted, and no change is lost with them.
 		pattern := p.file("company/watch/unnamed/*")
@@ -50,10 +52,10 @@ func TestWatchKeepsChangesWhenAPipedListChanges(t *testing.T) {
 			}
 		}
 		update("--grant-key", "three="+p.file("grant.pem"))
-		watch("-", bob).is(cli.ExitOK, "!first answers")
+		watch("-", bob).expect(cli.ExitOK, "!first answers")
 		if left, _ := filepath.Glob(pattern); len(left) != 1 {
 			t.Errorf("%d of %d files are left: expected only that of the last list", len(left), len(files)+1)
 		}
-		watch("-", alice).is(cli.ExitOK, "key three is new")
+		watch("-", alice).expect(cli.ExitOK, "key three is new")
 	})
 }

@@ -12,11 +12,11 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// homeless runs a command without a wallet directory, and expects it to succeed.
-func (p *person) homeless(args ...string) (stdout, stderr string) {
+// runWithoutWallet runs a command without a wallet directory, and expects it to succeed.
+func (p *person) runWithoutWallet(args ...string) (stdout, stderr string) {
 	p.t.Helper()
 	var out, log bytes.Buffer
-	if code := run(p.t.Context(), args, strings.NewReader(""), &out, &log, []string{"DCANN_REGISTRY=" + p.line.URL}); code != 0 {
+	if code := run(p.t.Context(), args, strings.NewReader(""), &out, &log, []string{"DCANN_REGISTRY=" + p.registryProxy.URL}); code != 0 {
 		p.t.Fatalf("dcann %v: exit code %d: %s", args, code, &log)
 	}
 	return strings.TrimSpace(out.String()), log.String()
@@ -27,7 +27,7 @@ func (p *person) readOnlyKey() string {
 	p.t.Helper()
 	dir := p.t.TempDir()
 	key := filepath.Join(dir, "key.pem")
-	p.must("key", "new", "--out", key)
+	p.mustRun("key", "new", "--out", key)
 	if os.Geteuid() == 0 { // no mode keeps root from writing, but /dev/fd takes no files
 		f, err := os.Open(key)
 		if err != nil {
@@ -44,61 +44,61 @@ func (p *person) readOnlyKey() string {
 }
 
 func TestWriteWithKeyInReadOnlyDirectory(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address)
 		create := []string{"passport", "create", "--rotation", p.readOnlyKey()}
 
-		p.writes(answerLost)
-		code, _, stderr := p.types(t.Context(), create...)
+		p.interceptPosts(dropResponse)
+		code, _, stderr := p.run(t.Context(), create...)
 		if code != cli.ExitUnavailable || !strings.Contains(stderr, p.file("wallet/outbox")) {
 			t.Fatalf("exit code %d, %s: expected the object to be kept in the wallet directory", code, stderr)
 		}
-		p.writes(nil)
-		if id := p.must(create...); !strings.Contains(stderr, id) {
+		p.interceptPosts(nil)
+		if id := p.mustRun(create...); !strings.Contains(stderr, id) {
 			t.Errorf("the second command made %s, and the first another: %s", id, stderr)
 		}
 
-		id, stderr := p.homeless(create...)
+		id, stderr := p.runWithoutWallet(create...)
 		if !strings.Contains(stderr, "WARNING: the signed change cannot be saved") {
 			t.Errorf("without a wallet directory: %s: expected a warning", stderr)
 		}
-		p.must("passport", "show", id)
-		if code, _, stderr := p.types(t.Context(), append(create, "--outbox", p.file("missing"))...); code != cli.ExitUsage {
+		p.mustRun("passport", "show", id)
+		if code, _, stderr := p.run(t.Context(), append(create, "--outbox", p.file("missing"))...); code != cli.ExitUsage {
 			t.Errorf("exit code %d, %s: expected an outbox that was asked for to be needed", code, stderr)
 		}
 	})
 }
 
 func TestStrandAddWarnsWithoutWalletDirectory(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "alice", "vault")
-		vault := p.must("org", "create", "--rotation", p.file("vault"), "--name", "Vault", "--role", "provider",
+		vault := p.mustRun("org", "create", "--rotation", p.file("vault"), "--name", "Vault", "--role", "provider",
 			"--endpoint", "https://vault.example/")
-		alice := p.must("passport", "create", "--rotation", p.file("alice"))
+		alice := p.mustRun("passport", "create", "--rotation", p.file("alice"))
 		add := []string{"strand", "add", "--key", p.file("alice"), "--id", "health", "--provider", vault, "--path", "s/1", alice}
 
-		code, _, stderr := p.types(t.Context(), append(add, "--wallet", p.file("alice"))...)
+		code, _, stderr := p.run(t.Context(), append(add, "--wallet", p.file("alice"))...)
 		if code != cli.ExitUsage || !strings.Contains(stderr, "nothing is sent") {
 			t.Errorf("exit code %d, %s: expected a wallet directory that was asked for to be needed", code, stderr)
 		}
-		digest, stderr := p.homeless(add...)
+		digest, stderr := p.runWithoutWallet(add...)
 		if !strings.Contains(stderr, "WARNING: strand health was not saved") || !strings.Contains(stderr, "Note its digest, "+digest) {
 			t.Errorf("%s: expected a warning with the digest", stderr)
 		}
-		p.homeless("strand", "remove", "--key", p.file("alice"), "--strand="+digest, alice)
+		p.runWithoutWallet("strand", "remove", "--key", p.file("alice"), "--strand="+digest, alice)
 	})
 }
 
 func TestStrandAddWarnsOfUnknownProvider(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "alice")
-		alice := p.must("passport", "create", "--rotation", p.file("alice"))
+		alice := p.mustRun("passport", "create", "--rotation", p.file("alice"))
 		unknown := string(registry.NewID("xz", registry.OpIDOf([32]byte{1})))
 		for id, provider := range map[string]string{"unknown": unknown, "person": alice} {
-			code, _, stderr := p.types(t.Context(), "strand", "add", "--key", p.file("alice"), "--id", id, "--provider", provider,
+			code, _, stderr := p.run(t.Context(), "strand", "add", "--key", p.file("alice"), "--id", id, "--provider", provider,
 				"--path", id, alice)
 			if code != cli.ExitOK || !strings.Contains(stderr, "WARNING: --provider "+provider) {
 				t.Errorf("%s: exit code %d, %s: expected a success with a warning", id, code, stderr)
@@ -108,22 +108,22 @@ func TestStrandAddWarnsOfUnknownProvider(t *testing.T) {
 }
 
 func TestNoOpUpdateSucceedsWithWarning(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "alice", "phone", "vault")
-		vault := p.must("org", "create", "--rotation", p.file("vault"), "--name", "Vault", "--role", "provider",
+		vault := p.mustRun("org", "create", "--rotation", p.file("vault"), "--name", "Vault", "--role", "provider",
 			"--endpoint", "https://vault.example/")
-		alice := p.must("passport", "create", "--rotation", p.file("alice"), "--grant-key", p.file("phone"))
+		alice := p.mustRun("passport", "create", "--rotation", p.file("alice"), "--grant-key", p.file("phone"))
 		for _, args := range [][]string{
 			{"passport", "update", "--key", p.file("alice"), "--grant-key", p.file("phone"), alice},
 			{"passport", "rotate", "--key", p.file("alice"), "--rotation", p.file("alice"), alice},
 			{"org", "update", "--key", p.file("vault"), "--domain", "", "--lei", "", "--role", "provider", vault},
 		} {
-			code, op, stderr := p.types(t.Context(), args...)
+			code, op, stderr := p.run(t.Context(), args...)
 			if code != cli.ExitOK || !strings.Contains(stderr, "WARNING: this update changes nothing") {
 				t.Fatalf("dcann %v: exit code %d, %s: expected a success with a warning", args, code, stderr)
 			}
-			p.says(`  `+op+` .*\n +nothing changed$`, "passport", "history", args[len(args)-1])
+			p.expectStdoutMatches(`  `+op+` .*\n +nothing changed$`, "passport", "history", args[len(args)-1])
 		}
 	})
 }

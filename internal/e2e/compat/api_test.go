@@ -27,42 +27,42 @@ var valueMethod = regexp.MustCompile(`^([\w/]+)\.(\w+)\.(\w+: func)`)
 // list can say, also compares this tree with the last release.
 func TestGoAPI(t *testing.T) {
 	t.Parallel()
-	if stored(t, "go", func(r released.Release) facts { return exported(importable(t, tree(t, r))) }) {
+	if updateGoldenIfAsked(t, "go", func(r released.Release) facts { return exportedAPI(publicPackages(t, releaseTree(t, r))) }) {
 		return
 	}
-	packages := importable(t, root)
-	moved := movedTypes(packages)
-	now := moved.resolveAll(exported(packages))
-	for fact := range maps.Clone(now) { // a pointer has the methods of its value
-		now[valueMethod.ReplaceAllString(fact, "$1.(*$2).$3")] = true
+	packages := publicPackages(t, repoRoot)
+	moved := findAliases(packages)
+	current := moved.resolveAll(exportedAPI(packages))
+	for fact := range maps.Clone(current) { // a pointer has the methods of its value
+		current[valueMethod.ReplaceAllString(fact, "$1.(*$2).$3")] = true
 	}
 	for _, release := range released.All() {
-		judge(t, release, "go", moved.resolveAll(brought(t, release, "go")).lostIn(now))
+		reportUnlessExcepted(t, release, "go", moved.resolveAll(addedIn(t, release, "go")).missingFrom(current))
 	}
 	var broken []string
-	for name, before := range importable(t, tree(t, released.Last())) {
+	for name, before := range publicPackages(t, releaseTree(t, released.Last())) {
 		if packages[name] == nil {
 			continue // the lists have reported that
 		}
 		for _, change := range apidiff.Changes(before, packages[name]).Changes {
-			if message := short(change.Message); !change.Compatible && !moved.explains(name, message) {
+			if message := trimModule(change.Message); !change.Compatible && !moved.explains(name, message) {
 				broken = append(broken, name+"."+message)
 			}
 		}
 	}
-	judge(t, released.Last(), "go", broken)
+	reportUnlessExcepted(t, released.Last(), "go", broken)
 }
 
-// short removes the module's path from the names in text.
-func short(text string) string { return strings.ReplaceAll(text, module+"/", "") }
+// trimModule removes the module's path from the names in text.
+func trimModule(text string) string { return strings.ReplaceAll(text, module+"/", "") }
 
-// importable returns the packages of the tree at dir that third parties can import, by their path below its root.
-func importable(t *testing.T, dir string) map[string]*types.Package {
+// publicPackages returns the packages of the tree at dir that third parties can import, by their path below its root.
+func publicPackages(t *testing.T, dir string) map[string]*types.Package {
 	t.Helper()
 	var paths []string
 	const libraries = `{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{end}}`
 	for path := range strings.FieldsSeq(goCommand(t, dir, "list", "-f", libraries, "./...")) {
-		parts := strings.Split(short(path), "/")
+		parts := strings.Split(trimModule(path), "/")
 		if parts[0] != "scripts" && !slices.Contains(parts, "internal") {
 			paths = append(paths, path)
 		}
@@ -85,7 +85,7 @@ func importable(t *testing.T, dir string) map[string]*types.Package {
 		if err != nil {
 			t.Fatalf("load %s of %s: %v", path, dir, err)
 		}
-		packages[short(path)] = loaded
+		packages[trimModule(path)] = loaded
 	}
 	return packages
 }

@@ -26,22 +26,22 @@ var (
 // or flag that is deprecated may leave the help, as long as the program still takes it.
 func TestCommands(t *testing.T) {
 	t.Parallel()
-	if stored(t, "commands", func(r released.Release) facts {
+	if updateGoldenIfAsked(t, "commands", func(r released.Release) facts {
 		f := facts{}
-		f.addCommands(t, binary(t, r), "dcann")
+		f.addCommands(t, releaseBinary(t, r), "dcann")
 		return f
 	}) {
 		return
 	}
 	promised, now := facts{}, facts{}
 	for _, release := range released.All() {
-		maps.Copy(promised, brought(t, release, "commands"))
+		maps.Copy(promised, addedIn(t, release, "commands"))
 	}
-	program := current(t)
-	root, _ := help(t, program, "dcann")
+	program := currentBinary(t)
+	root, _ := helpOf(t, program, "dcann")
 	for fact := range promised {
 		if command, ok := strings.CutSuffix(fact, ": command"); ok {
-			if text, ok := help(t, program, command); ok {
+			if text, ok := helpOf(t, program, command); ok {
 				now.addHelp(command, text+unshownGlobalFlags(t, program, root, command, text))
 			}
 		}
@@ -51,15 +51,15 @@ func TestCommands(t *testing.T) {
 		if m == nil || !now[m[1]+": command"] || now[m[1]+" "+m[2]+": flag"] || now[m[1]+" "+m[2]+": flag with a value"] {
 			continue
 		}
-		out, _ := help(t, program, m[1], m[2])
+		out, _ := helpOf(t, program, m[1], m[2])
 		now[fact] = !strings.Contains(out, "unknown") || strings.Contains(out, "Usage:")
 	}
-	hold(t, "commands", now)
+	requireNoneRemoved(t, "commands", now)
 }
 
-// help returns the help of a command such as "dcann key new". ok is false if program does not know the command, or
+// helpOf returns the help of a command such as "dcann key new". ok is false if program does not know the command, or
 // one of the flags.
-func help(t *testing.T, program, command string, flags ...string) (text string, ok bool) {
+func helpOf(t *testing.T, program, command string, flags ...string) (text string, ok bool) {
 	args := slices.Concat(strings.Fields(command)[1:], []string{"--help"}, flags)
 	r := proc.Run(t, exec.Command(program, args...))
 	text = r.Stdout + r.Stderr
@@ -72,7 +72,7 @@ func (f facts) addCommands(t *testing.T, program, command string) {
 	if f[command+": command"] {
 		return // the root lists it for several audiences
 	}
-	text, ok := help(t, program, command)
+	text, ok := helpOf(t, program, command)
 	if !ok {
 		t.Fatalf("%s --help of %s:\n%s", command, program, text)
 	}
@@ -125,7 +125,7 @@ func unshownGlobalFlags(t *testing.T, program, root, command, text string) (line
 			}
 		}
 	}
-	if _, ok := help(t, program, command, flags...); !ok {
+	if _, ok := helpOf(t, program, command, flags...); !ok {
 		return ""
 	}
 	return lines

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-func binary(t *testing.T, release released.Release) string {
+func releaseBinary(t *testing.T, release released.Release) string {
 	t.Helper()
 	program, err := release.Binary(t.Context())
 	if err != nil {
@@ -24,8 +24,8 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// current returns the path of this tree's dcann.
-func current(t *testing.T) string { return proc.Binary(t) }
+// currentBinary returns the path of this tree's dcann.
+func currentBinary(t *testing.T) string { return proc.Binary(t) }
 
 // goCommand runs the go command in dir and returns its output.
 func goCommand(t *testing.T, dir string, args ...string) string {

@@ -20,16 +20,16 @@ import (
 // OpenAPI file is true.
 func TestRoutesAndMetricsStayCompatible(t *testing.T) {
 	t.Parallel()
-	if stored(t, "described", func(r released.Release) facts { return described(t, tree(t, r)) }) {
+	if updateGoldenIfAsked(t, "described", func(r released.Release) facts { return declaredAPI(t, releaseTree(t, r)) }) {
 		return
 	}
-	now := described(t, root)
-	hold(t, "described", now)
+	current := declaredAPI(t, repoRoot)
+	requireNoneRemoved(t, "described", current)
 }
 
 var metricName = regexp.MustCompile(`"(dcann_[a-z0-9_]+)"`)
 
-func described(t *testing.T, dir string) facts {
+func declaredAPI(t *testing.T, dir string) facts {
 	t.Helper()
 	found, files := facts{}, os.DirFS(dir)
 	err := fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
@@ -47,7 +47,7 @@ func described(t *testing.T, dir string) facts {
 			return err
 		}
 		if !isSource {
-			return found.addOpenAPI(servers[name], text)
+			return found.addOpenAPI(routePrefixes[name], text)
 		}
 		for _, m := range metricName.FindAllSubmatch(text, -1) {
 			found.add(string(m[1]), "metric")
@@ -68,8 +68,8 @@ type object = map[string]any
 // openAPI is a whole OpenAPI file.
 type openAPI object
 
-// servers keeps the facts of a file apart from those of the node, which has a route /v1/events too.
-var servers = map[string]string{"internal/apps/connector/api/openapi.yaml": "connector "}
+// routePrefixes keeps the facts of a file apart from those of the node, which has a route /v1/events too.
+var routePrefixes = map[string]string{"internal/apps/connector/api/openapi.yaml": "connector "}
 
 func (f facts) addOpenAPI(server string, text []byte) error {
 	var top object
@@ -81,7 +81,7 @@ func (f facts) addOpenAPI(server string, text []byte) error {
 		for _, method := range []string{"get", "head", "put", "post", "patch", "delete"} {
 			if operation := doc.get(doc.get(item)[method]); operation != nil {
 				name := server + strings.ToUpper(method) + " " + route
-				for _, p := range slices.Concat(list(doc.get(item)["parameters"]), list(operation["parameters"])) {
+				for _, p := range slices.Concat(asList(doc.get(item)["parameters"]), asList(operation["parameters"])) {
 					f.add(fmt.Sprint(name, " ", doc.get(p)["name"]), "parameter")
 				}
 				f.addBody(doc, name+" request", operation["requestBody"])
@@ -117,7 +117,7 @@ func (f facts) addSchema(doc openAPI, name string, value any, within []string) {
 	if ref, ok := schema["$ref"].(string); ok && !slices.Contains(within, ref) {
 		f.addSchema(doc, name, doc.at(ref), append(within, ref))
 	}
-	for _, part := range slices.Concat(list(schema["allOf"]), list(schema["oneOf"]), list(schema["anyOf"])) {
+	for _, part := range slices.Concat(asList(schema["allOf"]), asList(schema["oneOf"]), asList(schema["anyOf"])) {
 		f.addSchema(doc, name, part, within)
 	}
 	f.addSchema(doc, name+"[]", schema["items"], within)
@@ -146,7 +146,7 @@ func (doc openAPI) at(ref string) any {
 	return value
 }
 
-func list(value any) []any {
+func asList(value any) []any {
 	l, _ := value.([]any)
 	return l
 }

@@ -39,9 +39,9 @@ func readExceptions(t *testing.T) (list []exception) {
 	return list
 }
 
-// judge fails on each finding without an exception, and on each exception of this release and guard without a
+// reportUnlessExcepted fails on each finding without an exception, and on each exception of this release and guard without a
 // finding. A finding has the form "SUBJECT: what changed".
-func judge(t *testing.T, release released.Release, guard string, findings []string) {
+func reportUnlessExcepted(t *testing.T, release released.Release, guard string, findings []string) {
 	t.Helper()
 	slices.Sort(findings)
 	for _, e := range readExceptions(t) {
@@ -76,7 +76,7 @@ func (e exception) covers(finding string) bool {
 // TestExceptions checks that only the allowed reasons are given, and that users can read of each exception.
 func TestExceptions(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile(root + "/docs/upgrading.md")
+	page, err := os.ReadFile(repoRoot + "/docs/upgrading.md")
 	if err != nil {
 		t.Fatal(err)
 	}

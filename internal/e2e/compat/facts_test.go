@@ -7,18 +7,18 @@ type facts map[string]bool
 
 func (f facts) add(subject, what string) { f[subject+": "+what] = true }
 
-// lostIn returns a finding for each fact that now lacks.
-func (f facts) lostIn(now facts) (broken []string) {
+// missingFrom returns a finding for each fact that now lacks.
+func (f facts) missingFrom(current facts) (broken []string) {
 	for fact := range f {
-		if !now[fact] {
-			broken = append(broken, now.loss(fact))
+		if !current[fact] {
+			broken = append(broken, current.describeMissing(fact))
 		}
 	}
 	return broken
 }
 
-// loss describes a fact that f lacks. For a constant it gives both values.
-func (f facts) loss(fact string) string {
+// describeMissing describes a fact that f lacks. For a constant it gives both values.
+func (f facts) describeMissing(fact string) string {
 	if name, was, ok := strings.Cut(fact, ": value "); ok {
 		for other := range f {
 			if is, ok := strings.CutPrefix(other, name+": value "); ok {

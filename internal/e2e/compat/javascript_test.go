@@ -28,13 +28,13 @@ for (const [name, value] of Object.entries(await import(process.argv[1]))) {
 // TestJavaScriptAPI fails on each export of a released client that this tree lacks at the same place.
 func TestJavaScriptAPI(t *testing.T) {
 	t.Parallel()
-	if !stored(t, "javascript", func(r released.Release) facts { return exports(t, tree(t, r)) }) {
-		hold(t, "javascript", exports(t, root))
+	if !updateGoldenIfAsked(t, "javascript", func(r released.Release) facts { return javaScriptExports(t, releaseTree(t, r)) }) {
+		requireNoneRemoved(t, "javascript", javaScriptExports(t, repoRoot))
 	}
 }
 
-// exports returns the exports of the modules that programs may import from the tree at dir.
-func exports(t *testing.T, dir string) facts {
+// javaScriptExports returns the exports of the modules that programs may import from the tree at dir.
+func javaScriptExports(t *testing.T, dir string) facts {
 	t.Helper()
 	f := facts{}
 	for _, module := range []string{

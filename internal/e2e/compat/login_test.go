@@ -16,7 +16,7 @@ import (
 
 // withLogin runs a command with -o json, and logs in to an account of dcann demo login at the address that the command
 // gives as a message on its standard error. It returns the command's output.
-func (u *user) withLogin(ctx context.Context, account string, args []string) (string, error) {
+func (u *scriptRunner) withLogin(ctx context.Context, account string, args []string) (string, error) {
 	var stdout strings.Builder
 	cmd := u.command(u.program, append(args, "-o", "json")...)
 	cmd.Stdout = &stdout
@@ -45,7 +45,7 @@ var loginNote = regexp.MustCompile(`"message": ?"(http://[^"]+)"`)
 // logIn does what a person does in her browser.
 func logIn(address, account string) error {
 	jar, _ := cookiejar.New(nil)
-	browser := &http.Client{Jar: jar, Timeout: patience}
+	browser := &http.Client{Jar: jar, Timeout: stepTimeout}
 	form, err := browser.Get(address)
 	if err != nil {
 		return err

@@ -12,18 +12,18 @@ import (
 	"strings"
 )
 
-// moves maps each exported alias of this tree to the type that it stands for, both as "package.Name".
+// typeAliases maps each exported alias of this tree to the type that it stands for, both as "package.Name".
 //
 // A type may move to another package if an alias stays behind. That changes the text of everything that mentions it.
-type moves map[string]string
+type typeAliases map[string]string
 
-func movedTypes(packages map[string]*types.Package) moves {
-	m := moves{}
+func findAliases(packages map[string]*types.Package) typeAliases {
+	m := typeAliases{}
 	for path, p := range packages {
 		for _, name := range p.Scope().Names() {
 			alias, ok := p.Scope().Lookup(name).(*types.TypeName)
 			if ok && alias.Exported() && alias.IsAlias() {
-				m[path+"."+name] = short(types.Unalias(alias.Type()).String())
+				m[path+"."+name] = trimModule(types.Unalias(alias.Type()).String())
 			}
 		}
 	}
@@ -37,8 +37,8 @@ var (
 )
 
 // resolve returns the text of a type, as package path writes it, with qualified names and without aliases.
-func (m moves) resolve(path, text string) string {
-	text = unexported.ReplaceAllString(short(text), "$1") // no program can name these, or their package
+func (m typeAliases) resolve(path, text string) string {
+	text = unexported.ReplaceAllString(trimModule(text), "$1") // no program can name these, or their package
 	return typeName.ReplaceAllStringFunc(text, func(name string) string {
 		if path != "" && !strings.Contains(name, ".") {
 			name = path + "." + name
@@ -48,13 +48,13 @@ func (m moves) resolve(path, text string) string {
 }
 
 // explains reports whether a message of apidiff about package path is only due to moves.
-func (m moves) explains(path, message string) bool {
+func (m typeAliases) explains(path, message string) bool {
 	change := typeChange.FindStringSubmatch(message)
 	return change != nil && m.resolve(path, change[1]) == m.resolve(path, change[2])
 }
 
 // resolveAll returns the facts with resolved types.
-func (m moves) resolveAll(f facts) facts {
+func (m typeAliases) resolveAll(f facts) facts {
 	resolved := facts{}
 	for fact := range f {
 		subject, what, _ := strings.Cut(fact, ": ")
@@ -66,8 +66,8 @@ func (m moves) resolveAll(f facts) facts {
 	return resolved
 }
 
-// exported returns the exported names of packages, with their types, members and values.
-func exported(packages map[string]*types.Package) facts {
+// exportedAPI returns the exported names of packages, with their types, members and values.
+func exportedAPI(packages map[string]*types.Package) facts {
 	f := facts{}
 	for path, p := range packages {
 		for _, name := range p.Scope().Names() {
@@ -77,12 +77,12 @@ func exported(packages map[string]*types.Package) facts {
 			subject := path + "." + name
 			switch o := p.Scope().Lookup(name).(type) {
 			case *types.Const:
-				f.add(subject, "const "+unnamed(o.Type()))
+				f.add(subject, "const "+typeString(o.Type()))
 				f.add(subject, "value "+o.Val().ExactString())
 			case *types.Var:
-				f.add(subject, "var "+unnamed(o.Type()))
+				f.add(subject, "var "+typeString(o.Type()))
 			case *types.Func:
-				f.add(subject, unnamed(o.Type()))
+				f.add(subject, typeString(o.Type()))
 			case *types.TypeName:
 				f.addType(path, name, o.Type())
 			}
@@ -103,17 +103,17 @@ func (f facts) addType(path, name string, t types.Type) {
 	case *types.Interface: // one more method breaks its implementations
 		f.add(subject, fmt.Sprintf("interface of %d", u.NumMethods()))
 	default:
-		f.add(subject, "type "+unnamed(u))
+		f.add(subject, "type "+typeString(u))
 	}
 	ofValue := types.NewMethodSet(t)
 	for method := range ofValue.Methods() {
 		if m := method.Obj(); m.Exported() {
-			f.add(subject+"."+m.Name(), unnamed(method.Type()))
+			f.add(subject+"."+m.Name(), typeString(method.Type()))
 		}
 	}
 	for method := range types.NewMethodSet(types.NewPointer(t)).Methods() {
 		if m := method.Obj(); m.Exported() && ofValue.Lookup(nil, m.Name()) == nil {
-			f.add(path+".(*"+name+")."+m.Name(), unnamed(method.Type()))
+			f.add(path+".(*"+name+")."+m.Name(), typeString(method.Type()))
 		}
 	}
 }
@@ -128,7 +128,7 @@ func (f facts) addFields(subject string, s *types.Struct) {
 			}
 			continue
 		}
-		f.add(subject+"."+field.Name(), "field "+unnamed(field.Type()))
+		f.add(subject+"."+field.Name(), "field "+typeString(field.Type()))
 		for _, encoding := range []string{"json", "yaml"} {
 			if name, _, _ := strings.Cut(reflect.StructTag(s.Tag(i)).Get(encoding), ","); name != "" && name != "-" {
 				f.add(subject+"."+field.Name(), encoding+" "+name)
@@ -137,16 +137,16 @@ func (f facts) addFields(subject string, s *types.Struct) {
 	}
 }
 
-// unnamed returns the text of t. A function's text lacks the names of its parameters, which are free to change.
-func unnamed(t types.Type) string {
+// typeString returns the text of t. A function's text lacks the names of its parameters, which are free to change.
+func typeString(t types.Type) string {
 	f, ok := t.(*types.Signature)
 	if !ok {
-		return short(t.String())
+		return trimModule(t.String())
 	}
 	list := func(tuple *types.Tuple) string {
 		var texts []string
 		for v := range tuple.Variables() {
-			texts = append(texts, unnamed(v.Type()))
+			texts = append(texts, typeString(v.Type()))
 		}
 		return strings.Join(texts, ", ")
 	}

@@ -26,12 +26,12 @@ journal: [created accredited created accepted] xz 82
 		t.Fatal(err)
 	}
 	for _, with := range []struct{ name, tree, dcann string }{
-		{first.String(), tree(t, first), binary(t, first)},
-		{"now", root, current(t)},
+		{first.String(), releaseTree(t, first), releaseBinary(t, first)},
+		{"now", repoRoot, currentBinary(t)},
 	} {
 		t.Run(with.name, func(t *testing.T) {
-			u := newUser(t, with.dcann, facts{})
-			u.follow("start serve --dev --country xz --data d --http $ADDR_REGISTRY\neventually GET http://$ADDR_REGISTRY/readyz", "")
+			u := newScriptRunner(t, with.dcann, facts{})
+			u.run("start serve --dev --country xz --data d --http $ADDR_REGISTRY\neventually GET http://$ADDR_REGISTRY/readyz", "")
 			got := goCommand(t, with.tree, "run", source, "http://"+u.variable("ADDR_REGISTRY"),
 				filepath.Join(u.dir, "d", "accreditation.pem"), filepath.Join(u.dir, "state"))
 			if got != want {

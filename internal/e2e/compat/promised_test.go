@@ -12,18 +12,18 @@ import (
 	"github.com/dcann/dcann/internal/e2e/released"
 )
 
-const root = "../../.."
+const repoRoot = "../../.."
 
-var toStore = flag.String("store", "", "write the lists of this `release` to testdata/promised, and do not check them")
+var releaseToStore = flag.String("store", "", "write the lists of this `release` to testdata/promised, and do not check them")
 
-func listPath(release released.Release, guard string) string {
+func goldenPath(release released.Release, guard string) string {
 	return filepath.Join("testdata", "promised", release.String(), guard+".txt")
 }
 
-// brought returns the facts of a guard that a release was the first to have.
-func brought(t *testing.T, release released.Release, guard string) facts {
+// addedIn returns the facts of a guard that a release was the first to have.
+func addedIn(t *testing.T, release released.Release, guard string) facts {
 	t.Helper()
-	text, err := os.ReadFile(listPath(release, guard))
+	text, err := os.ReadFile(goldenPath(release, guard))
 	if err != nil {
 		t.Fatalf(`%v: see "Releases" in docs/contributing.md`, err)
 	}
@@ -34,32 +34,32 @@ func brought(t *testing.T, release released.Release, guard string) facts {
 	return f
 }
 
-// hold fails on each fact in a guard's lists that is missing from those of this tree.
-func hold(t *testing.T, guard string, now facts) {
+// requireNoneRemoved fails on each fact in a guard's lists that is missing from those of this tree.
+func requireNoneRemoved(t *testing.T, guard string, current facts) {
 	t.Helper()
 	for _, release := range released.All() {
-		judge(t, release, guard, brought(t, release, guard).lostIn(now))
+		reportUnlessExcepted(t, release, guard, addedIn(t, release, guard).missingFrom(current))
 	}
 }
 
-// stored reports whether -store names a release. If so, it writes the guard's list for that release, with the facts that
+// updateGoldenIfAsked reports whether -store names a release. If so, it writes the guard's list for that release, with the facts that
 // no earlier list has. A fact under an exception for an earlier release is listed again, since nothing else guards it.
-func stored(t *testing.T, guard string, find func(released.Release) facts) bool {
+func updateGoldenIfAsked(t *testing.T, guard string, find func(released.Release) facts) bool {
 	t.Helper()
-	if *toStore == "" {
+	if *releaseToStore == "" {
 		return false
 	}
 	all := released.All()
-	i := slices.IndexFunc(all, func(r released.Release) bool { return r.String() == *toStore })
+	i := slices.IndexFunc(all, func(r released.Release) bool { return r.String() == *releaseToStore })
 	if i < 0 {
-		t.Fatalf("-store %s: expected one of %s", *toStore, all)
+		t.Fatalf("-store %s: expected one of %s", *releaseToStore, all)
 	}
 	found, exceptions := find(all[i]), readExceptions(t)
 	if t.Failed() {
 		t.FailNow()
 	}
 	for _, earlier := range all[:i] {
-		for fact := range brought(t, earlier, guard) {
+		for fact := range addedIn(t, earlier, guard) {
 			excepts := func(e exception) bool { return e.release == earlier.String() && e.guard == guard && e.covers(fact) }
 			if !slices.ContainsFunc(exceptions, excepts) {
 				delete(found, fact)
@@ -70,7 +70,7 @@ func stored(t *testing.T, guard string, find func(released.Release) facts) bool 
 	for _, fact := range slices.Sorted(maps.Keys(found)) {
 		text = append(text, fact+"\n"...)
 	}
-	path := listPath(all[i], guard)
+	path := goldenPath(all[i], guard)
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +80,7 @@ func stored(t *testing.T, guard string, find func(released.Release) facts) bool 
 	return true
 }
 
-func tree(t *testing.T, release released.Release) string {
+func releaseTree(t *testing.T, release released.Release) string {
 	t.Helper()
 	dir, err := release.Tree(t.Context())
 	if err != nil {

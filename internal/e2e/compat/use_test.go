@@ -23,8 +23,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// patience is how long one step may take, with all its tries.
-const patience = 2 * time.Minute
+// stepTimeout is how long one step may take, with all its tries.
+const stepTimeout = 2 * time.Minute
 
 // TestScriptOutputStaysCompatible runs the scripts in testdata with this tree. Every step must succeed, and must show every JSON member and
 // metric that it showed with a release. A script has one step a line:
@@ -44,16 +44,16 @@ const patience = 2 * time.Minute
 // $ADDR_x is a free address of this machine, for any x, and $PORT_x its port. The registry of the commands is at $ADDR_REGISTRY.
 func TestScriptOutputStaysCompatible(t *testing.T) {
 	t.Parallel()
-	if stored(t, "use", func(r released.Release) facts { return use(t, binary(t, r), r.String()) }) {
+	if updateGoldenIfAsked(t, "use", func(r released.Release) facts { return runScripts(t, releaseBinary(t, r), r.String()) }) {
 		return
 	}
-	if now := use(t, current(t), "now"); !t.Failed() { // a script that ended early has not seen everything
-		hold(t, "use", now)
+	if now := runScripts(t, currentBinary(t), "now"); !t.Failed() { // a script that ended early has not seen everything
+		requireNoneRemoved(t, "use", now)
 	}
 }
 
-// use follows all scripts with the program of a release, and returns what they showed.
-func use(t *testing.T, program, release string) facts {
+// runScripts follows all scripts with the program of a release, and returns what they showed.
+func runScripts(t *testing.T, program, release string) facts {
 	scripts, _ := filepath.Glob("testdata/*.txt")
 	seen := make([]facts, len(scripts))
 	var running sync.WaitGroup // the scripts mostly wait for proofs
@@ -64,7 +64,7 @@ func use(t *testing.T, program, release string) facts {
 		}
 		seen[i] = facts{}
 		running.Go(func() {
-			t.Run(filepath.Base(script), func(t *testing.T) { newUser(t, program, seen[i]).follow(string(text), release) })
+			t.Run(filepath.Base(script), func(t *testing.T) { newScriptRunner(t, program, seen[i]).run(string(text), release) })
 		})
 	}
 	running.Wait()
@@ -75,27 +75,27 @@ func use(t *testing.T, program, release string) facts {
 	return all
 }
 
-// user follows one script with one program.
-type user struct {
+// scriptRunner follows one script with one program.
+type scriptRunner struct {
 	t            *testing.T
 	program, dir string
 	variables    map[string]string
 	seen         facts
 }
 
-func newUser(t *testing.T, program string, seen facts) *user {
+func newScriptRunner(t *testing.T, program string, seen facts) *scriptRunner {
 	dir, err := os.MkdirTemp("", "compat") // the paths of t.TempDir are too long for a socket
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
-	return &user{t: t, program: program, dir: dir, variables: map[string]string{}, seen: seen}
+	return &scriptRunner{t: t, program: program, dir: dir, variables: map[string]string{}, seen: seen}
 }
 
 var stepLine = regexp.MustCompile(`^(?:([A-Z]+)=(\w+) )?(eventually )?(\S+) (.*)$`)
 
-// older reports whether release came before the release first. A name that is no release means this tree.
-func (u *user) older(release, first string) bool {
+// isOlder reports whether release came before the release first. A name that is no release means this tree.
+func (u *scriptRunner) isOlder(release, first string) bool {
 	seen := false
 	for _, r := range released.All() {
 		if r.String() == first {
@@ -107,12 +107,12 @@ func (u *user) older(release, first string) bool {
 	return false
 }
 
-// follow does the steps of a script that are for this release.
-func (u *user) follow(script, release string) {
+// run does the steps of a script that are for this release.
+func (u *scriptRunner) run(script, release string) {
 	skip := false
 	for i, line := range strings.Split(script, "\n") {
 		first, since := strings.CutPrefix(line, "since ")
-		skip = line != "" && (skip || line == "without "+release || since && u.older(release, first))
+		skip = line != "" && (skip || line == "without "+release || since && u.isOlder(release, first))
 		if skip || since || line == "" || line[0] == '#' || strings.HasPrefix(line, "without ") {
 			continue
 		}
@@ -120,10 +120,10 @@ func (u *user) follow(script, release string) {
 		if m == nil {
 			u.t.Fatalf("line %d is no step", i+1)
 		}
-		ctx, cancel := context.WithTimeout(u.t.Context(), patience)
+		ctx, cancel := context.WithTimeout(u.t.Context(), stepTimeout)
 		shown, err := u.step(ctx, m[4], m[5])
 		if err != nil && m[3] != "" {
-			err = testkit.Poll(ctx, patience/2, func() (err error) {
+			err = testkit.Poll(ctx, stepTimeout/2, func() (err error) {
 				shown, err = u.step(ctx, m[4], m[5])
 				return err
 			})
@@ -147,7 +147,7 @@ var (
 )
 
 // step does one step, and returns the first JSON value of its output.
-func (u *user) step(ctx context.Context, verb, rest string) (any, error) {
+func (u *scriptRunner) step(ctx context.Context, verb, rest string) (any, error) {
 	args := strings.Fields(os.Expand(rest, u.variable))
 	switch verb {
 	case "dcann":
@@ -186,7 +186,7 @@ func (u *user) step(ctx context.Context, verb, rest string) (any, error) {
 }
 
 // variable returns the value of $name. The first use of an address picks it.
-func (u *user) variable(name string) string {
+func (u *scriptRunner) variable(name string) string {
 	if of, ok := strings.CutPrefix(name, "PORT_"); ok {
 		return strings.TrimPrefix(u.variable("ADDR_"+of), "127.0.0.1:")
 	}
@@ -200,7 +200,7 @@ func (u *user) variable(name string) string {
 }
 
 // command returns a command that sees nothing of the caller's wallet and settings.
-func (u *user) command(name string, args ...string) *exec.Cmd {
+func (u *scriptRunner) command(name string, args ...string) *exec.Cmd {
 	cmd := exec.Command(name, args...)
 	cmd.Dir = u.dir
 	cmd.Env = []string{

@@ -25,25 +25,25 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// framed is a row of TestEveryServerSharesSettingsProbesAndSignals.
-type framed struct {
+// serverCase is a row of TestEveryServerSharesSettingsProbesAndSignals.
+type serverCase struct {
 	name, command string
 	settings      string // of its role, in YAML; paths are from a directory below the world's
 	alias         string // the other name of its address
-	ignored       string // short variables that it must not read
-	probes        string // the path above livez and readyz
+	ignoredEnv    string // short variables that it must not read
+	probePrefix   string // the path above livez and readyz
 	organisation  string
-	takenFor      string // by dcann config check, if the file is as good for another server
+	detectedAs    string // by dcann config check, if the file is as good for another server
 
 	dir string
 }
 
-// framedServers returns a row for each server in the frame, and makes what their settings name.
-func framedServers(t *testing.T, w troubled) []framed {
+// serverCases returns a row for each server in the frame, and makes what their settings name.
+func serverCases(t *testing.T, w serverFixture) []serverCase {
 	organisation := func(name string, flags ...string) string {
-		id := w.must(append([]string{"org", "create", "--rotation", w.file("vault.pem"), "--sign-key", w.file("sign.pem"),
+		id := w.mustRun(append([]string{"org", "create", "--rotation", w.file("vault.pem"), "--sign-key", w.file("sign.pem"),
 			"--name", name, "--domain", name + ".example", "--role"}, flags...)...)
-		w.must("org", "status", "--accreditation-key", w.accreditation, "--status", "active", id)
+		w.mustRun("org", "status", "--accreditation-key", w.accreditation, "--status", "active", id)
 		return id
 	}
 	attestor := organisation("attestor", "attestor")
@@ -58,31 +58,31 @@ func framedServers(t *testing.T, w troubled) []framed {
 	resolves := "trust: ../trust.txt\nregistry: " + w.registry + "\n"
 	signs := resolves + "sign-key: ../sign.pem\nadmin: off\nmonitor: 127.0.0.1:0\ncontact: a@b.example\n"
 	cosigns := "trust: ../trust.txt\nkey: ../sign.pem\nname: cosigner.example\n"
-	return []framed{
-		{name: "gate", command: "gate", alias: "listen", ignored: "LISTEN", probes: "/dcann", organisation: w.vault,
+	return []serverCase{
+		{name: "gate", command: "gate", alias: "listen", ignoredEnv: "LISTEN", probePrefix: "/dcann", organisation: w.vault,
 			settings: signs + "min-free: 1MiB\nprovider: " + w.vault},
-		{name: "attestor", command: "attestor", alias: "listen", ignored: "LISTEN", organisation: attestor,
+		{name: "attestor", command: "attestor", alias: "listen", ignoredEnv: "LISTEN", organisation: attestor,
 			settings: signs + "kind: mobile\noidc-client-id: a\noidc-issuer: " + oidc.URL + "\nattestor: " + attestor},
-		{name: "coalition", command: "coalition", alias: "listen", ignored: "LISTEN", organisation: club,
+		{name: "coalition", command: "coalition", alias: "listen", ignoredEnv: "LISTEN", organisation: club,
 			settings: signs + "questions: ../questions.json\nclass: AgeRange\ncoalition: " + club},
-		{name: "connector", command: "connector", alias: "listen", ignored: "LISTEN", organisation: club,
+		{name: "connector", command: "connector", alias: "listen", ignoredEnv: "LISTEN", organisation: club,
 			settings: signs + "url: https://club.example\napi: 127.0.0.1:0\ncompany: " + club +
 				"\napplications:\n  web:\n    secret: " + strings.Repeat("s", 32)},
-		{name: "resolver", command: "resolver", alias: "http", ignored: "HTTP READY_FILE SHUTDOWN_GRACE", takenFor: "wallet",
+		{name: "resolver", command: "resolver", alias: "http", ignoredEnv: "HTTP READY_FILE SHUTDOWN_GRACE", detectedAs: "wallet",
 			settings: resolves + "min-free: 1MiB"},
-		{name: "wallet", command: "wallet serve", alias: "http", ignored: "HTTP SHUTDOWN_GRACE",
+		{name: "wallet", command: "wallet serve", alias: "http", ignoredEnv: "HTTP SHUTDOWN_GRACE",
 			settings: resolves + "min-free: 1MiB\noffers-refresh: 0s"},
-		{name: "witness", command: "witness", alias: "listen", ignored: allShort, settings: cosigns},
-		{name: "auditor", command: "audit", alias: "listen", ignored: allShort, settings: cosigns + "url: " + w.registry},
-		{name: "keeper", command: "zone keep", alias: "listen", ignored: allShort, settings: "dir: ../zone\nkey: ../online.pem"},
+		{name: "witness", command: "witness", alias: "listen", ignoredEnv: allShort, settings: cosigns},
+		{name: "auditor", command: "audit", alias: "listen", ignoredEnv: allShort, settings: cosigns + "url: " + w.registry},
+		{name: "keeper", command: "zone keep", alias: "listen", ignoredEnv: allShort, settings: "dir: ../zone\nkey: ../online.pem"},
 	}
 }
 
 // TestEveryServerSharesSettingsProbesAndSignals holds each server in the frame to what docs/configuration.md says that all of them share.
 func TestEveryServerSharesSettingsProbesAndSignals(t *testing.T) {
 	t.Parallel()
-	w := troubleWorld(t)
-	for _, s := range framedServers(t, w) {
+	w := newServerFixture(t)
+	for _, s := range serverCases(t, w) {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
 			s.dir = w.file(s.name + "-server")
@@ -99,11 +99,11 @@ func TestEveryServerSharesSettingsProbesAndSignals(t *testing.T) {
 	}
 }
 
-func (s framed) file(name string) string { return filepath.Join(s.dir, name) }
+func (s serverCase) file(name string) string { return filepath.Join(s.dir, name) }
 
-func (s framed) checkSettings(t *testing.T) {
+func (s serverCase) checkSettings(t *testing.T) {
 	line := s.command + " --config " + s.file("server.yaml")
-	expectOutput(t, nil, "config check "+s.file("server.yaml"), cli.ExitOK, "good for an? "+cmp.Or(s.takenFor, s.name)+"$")
+	expectOutput(t, nil, "config check "+s.file("server.yaml"), cli.ExitOK, "good for an? "+cmp.Or(s.detectedAs, s.name)+"$")
 	expectOutput(t, nil, "config check --server "+s.name+" "+s.file("server.yaml"), cli.ExitOK, "good for an? "+s.name+"$")
 	for _, name := range []string{"http", "listen"} {
 		expectOutput(t, nil, line+" --"+name+" nowhere", cli.ExitUsage, `"nowhere": expected host:port`)
@@ -113,7 +113,7 @@ func (s framed) checkSettings(t *testing.T) {
 	expectOutput(t, nil, s.command+" --config "+s.file("both.yaml"), cli.ExitUsage, "is an alias of")
 }
 
-func (s framed) checkUnit(t *testing.T) {
+func (s serverCase) checkUnit(t *testing.T) {
 	words := `"?` + strings.ReplaceAll(s.command, " ", `"? "?`) + `"?`
 	expectOutput(t, []string{cli.Variable(s.name+"-data") + "=/of-variable"},
 		s.command+" systemd-unit --user anna --config "+s.file("server.yaml"), cli.ExitOK,
@@ -122,13 +122,13 @@ func (s framed) checkUnit(t *testing.T) {
 }
 
 // checkProcess takes a server through its life. Each source of settings wins over the one below it.
-func (s framed) checkProcess(t *testing.T) {
+func (s serverCase) checkProcess(t *testing.T) {
 	cmd := exec.Command("dcann", append(strings.Fields(s.command), "--ready-file", "of-flag.json")...)
 	own := func(setting string) string { return cli.Variable(s.name+"-"+setting) + "=" }
 	cmd.Dir = s.dir
 	cmd.Env = []string{own("config") + "server.yaml", own("data") + "of-variable", own("ready-file") + "of-variable.json",
 		"DCANN_DATA=of-short-variable"}
-	for name := range strings.FieldsSeq(s.ignored) {
+	for name := range strings.FieldsSeq(s.ignoredEnv) {
 		cmd.Env = append(cmd.Env, "DCANN_"+name+"=/wrong")
 	}
 	p := proc.Start(t, cmd)
@@ -149,7 +149,7 @@ func (s framed) checkProcess(t *testing.T) {
 	pemtest.WriteCertificateUntil(t, s.file("cert.pem"), s.file("key.pem"), 3, time.Now().Add(-time.Minute))
 	const expired = "this server's HTTPS certificate expired on "
 	await(func() error {
-		return expectAnswer(cmp.Or(ready.Monitor, ready.HTTP)+"/readyz", `(?s)^200 ok.*`+expired, 3)
+		return checkResponse(cmp.Or(ready.Monitor, ready.HTTP)+"/readyz", `(?s)^200 ok.*`+expired, 3)
 	})
 	await(testkit.Condition("the log has the expiry", func() bool { return strings.Contains(p.Log(), expired) }))
 
@@ -168,8 +168,8 @@ func (s framed) checkProcess(t *testing.T) {
 		if s.name == "gate" { // holders can still revoke
 			private, public = `^200 ok\nwarning: .*`, `^200 ok\n$`
 		}
-		await(func() error { return expectAnswer(ready.Monitor+"/readyz", private+filepath.Base(damaged), 0) })
-		await(func() error { return expectAnswer(ready.HTTP+s.probes+"/readyz", public, 2) })
+		await(func() error { return checkResponse(ready.Monitor+"/readyz", private+filepath.Base(damaged), 0) })
+		await(func() error { return checkResponse(ready.HTTP+s.probePrefix+"/readyz", public, 2) })
 	}
 
 	code := p.Stop(syscall.SIGTERM)
@@ -179,8 +179,8 @@ func (s framed) checkProcess(t *testing.T) {
 }
 
 // probe asks all that monitors ask, and expects the certificate with this serial number.
-func (s framed) probe(ready server.Readiness, serial int64) error {
-	patterns := map[string]string{ready.HTTP + s.probes + "/livez": `^200 ok\n$`, ready.HTTP + s.probes + "/readyz": `^200 ok\n$`,
+func (s serverCase) probe(ready server.Readiness, serial int64) error {
+	patterns := map[string]string{ready.HTTP + s.probePrefix + "/livez": `^200 ok\n$`, ready.HTTP + s.probePrefix + "/readyz": `^200 ok\n$`,
 		ready.HTTP + "/metrics": `(?s)^200 .*\ndcann_certificate_expiry_timestamp_seconds.*\ndcann_ready 1\n`}
 	if s.organisation != "" {
 		patterns[ready.Monitor+"/metrics"], patterns[ready.HTTP+"/metrics"] = patterns[ready.HTTP+"/metrics"], `^4`
@@ -188,7 +188,7 @@ func (s framed) probe(ready server.Readiness, serial int64) error {
 		patterns[ready.HTTP+"/.well-known/dcann-organisation"] = `^200 ` + s.organisation + `\ncontact: a@b.example\n$`
 	}
 	for url, pattern := range patterns {
-		if err := expectAnswer(url, pattern, serial); err != nil {
+		if err := checkResponse(url, pattern, serial); err != nil {
 			return err
 		}
 	}
@@ -198,8 +198,8 @@ func (s framed) probe(ready server.Readiness, serial int64) error {
 	return nil
 }
 
-// expectAnswer matches the status and the body of an answer. Over HTTPS, it also compares the certificate's serial number.
-func expectAnswer(url, pattern string, serial int64) error {
+// checkResponse matches the status and the body of an answer. Over HTTPS, it also compares the certificate's serial number.
+func checkResponse(url, pattern string, serial int64) error {
 	client := &http.Client{Timeout: testkit.Patience, Transport: &http.Transport{DisableKeepAlives: true,
 		TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
 	answer, err := client.Get(url)
@@ -208,8 +208,8 @@ func expectAnswer(url, pattern string, serial int64) error {
 	}
 	defer answer.Body.Close()
 	body, err := io.ReadAll(answer.Body)
-	if said := fmt.Sprintf("%d %s", answer.StatusCode, body); err != nil || !regexp.MustCompile(pattern).MatchString(said) {
-		return fmt.Errorf("%s answers %.300q, %v: expected %s", url, said, err, pattern)
+	if output := fmt.Sprintf("%d %s", answer.StatusCode, body); err != nil || !regexp.MustCompile(pattern).MatchString(output) {
+		return fmt.Errorf("%s answers %.300q, %v: expected %s", url, output, err, pattern)
 	}
 	if answer.TLS != nil && answer.TLS.PeerCertificates[0].SerialNumber.Int64() != serial {
 		return fmt.Errorf("%s does not show certificate %d", url, serial)

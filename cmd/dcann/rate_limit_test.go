@@ -11,19 +11,19 @@ import (
 )
 
 func TestRateLimitedLinesAreRetried(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		first, second := registry.NewID("xz", registry.OpIDOf([32]byte{1})), registry.NewID("xz", registry.OpIDOf([32]byte{2}))
 		for _, command := range [][]string{{"resolve"}, {"watch", "--unverified", "--until-now"}} {
 			for retry, want := range map[string]int{"0s": cli.ExitUnavailable, "1m": cli.ExitOK} {
 				p := newPerson(t, listServer(t, func(n int, id string) wire.ResolveLine {
 					if n == 1 {
-						return refusal(registry.Quota, id)
+						return refusedLine(registry.Quota, id)
 					}
-					return found(n, id)
+					return foundLine(n, id)
 				}))
-				list := p.saves("list.txt", string(first+"\n"+second+"\n"))
+				list := p.writeFile("list.txt", string(first+"\n"+second+"\n"))
 
-				code, stdout, stderr := p.types(t.Context(), append(command, list, "--retry", retry)...)
+				code, stdout, stderr := p.run(t.Context(), append(command, list, "--retry", retry)...)
 				if code != want {
 					t.Errorf("%s with --retry %s: exit code %d, expected %d: %s", command[0], retry, code, want, stderr)
 				}
@@ -36,7 +36,7 @@ func TestRateLimitedLinesAreRetried(t *testing.T) {
 }
 
 func TestRateLimitExitCodes(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		server := newServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			body, _ := wire.Encode(wire.ProblemOf(registry.Errorf(registry.Quota, "too many requests")))
 			w.Header().Set("Content-Type", wire.TypeProblem)
@@ -51,8 +51,8 @@ func TestRateLimitExitCodes(t *testing.T) {
 			{"resolve", id}, {"resolve", "--document", id}, {"resolve", id, id}, {"prove", id}, {"watch", "--until-now"},
 			{"org", "show", id}, {"org", "history", id}, {"org", "list"}, {"passport", "show", id}, {"trust"},
 		} {
-			p.fails(cli.ExitUnavailable, "too many requests", args...)
+			p.expectExit(cli.ExitUnavailable, "too many requests", args...)
 		}
-		p.fails(cli.ExitRefused, "too many requests", "passport", "create", "--rotation", p.file("owner"))
+		p.expectExit(cli.ExitRefused, "too many requests", "passport", "create", "--rotation", p.file("owner"))
 	})
 }

@@ -30,36 +30,36 @@ import (
 // gateIssuer has a path, so that the tests notice a route that is not relative to it.
 const gateIssuer = "https://vault.example/v/"
 
-// gateScene is a real node, a provider with its gate, a shop, and Alice.
-type gateScene struct {
+// gateFixture is a real node, a provider with its gate, a shop, and Alice.
+type gateFixture struct {
 	*person
 	registry              string
 	provider, shop, alice registry.ID
 	config                string // the gate's file of settings
 	path                  string // of Alice's place, once she has one
 
-	lives     []background // of the gate; the last is the present one
-	env       []string     // more for the gate
+	processes []backgroundCommand // of the gate; the last is the present one
+	env       []string            // more for the gate
 	ready     atomic.Pointer[server.Readiness]
 	transport http.Transport
 	contract  *contract.File
 }
 
-// newGateScene registers all parties, and writes the gate's settings. Its data directory is data, or else a new one.
-func newGateScene(t *testing.T, data string) *gateScene {
+// newGateFixture registers all parties, and writes the gate's settings. Its data directory is data, or else a new one.
+func newGateFixture(t *testing.T, data string) *gateFixture {
 	address, accreditation := devNode(t)
-	s := &gateScene{registry: address, contract: readGateContract(t),
-		transport: http.Transport{ExpectContinueTimeout: patience, DialContext: outbound.Using(new(net.Dialer))},
+	s := &gateFixture{registry: address, contract: readGateContract(t),
+		transport: http.Transport{ExpectContinueTimeout: waitTimeout, DialContext: outbound.Using(new(net.Dialer))},
 		person:    newPerson(t, address, "vault.pem", "sign.pem", "shop.pem", "shop-sign.pem", "alice.pem", "grant.pem", "auth.pem")}
-	s.provider = registry.ID(s.must("org", "create", "--rotation", s.file("vault.pem"), "--sign-key", s.file("sign.pem"),
+	s.provider = registry.ID(s.mustRun("org", "create", "--rotation", s.file("vault.pem"), "--sign-key", s.file("sign.pem"),
 		"--name", "Vault", "--role", "provider", "--jurisdiction", "fr", "--domain", "vault.example", "--endpoint", gateIssuer))
-	s.shop = registry.ID(s.must("org", "create", "--rotation", s.file("shop.pem"), "--sign-key", s.file("shop-sign.pem"),
+	s.shop = registry.ID(s.mustRun("org", "create", "--rotation", s.file("shop.pem"), "--sign-key", s.file("shop-sign.pem"),
 		"--name", "Shop", "--role", "recipient", "--jurisdiction", "fr", "--domain", "shop.example",
 		"--use", "ServicePersonalisation:PurchasesAndSpendingHabit"))
 	for _, id := range []registry.ID{s.provider, s.shop} {
-		s.must("org", "status", "--accreditation-key", accreditation, "--status", "active", string(id))
+		s.mustRun("org", "status", "--accreditation-key", accreditation, "--status", "active", string(id))
 	}
-	s.alice = registry.ID(s.must("--proof-wait", patience.String(), "passport", "create", "--rotation", s.file("alice.pem"),
+	s.alice = registry.ID(s.mustRun("--proof-wait", waitTimeout.String(), "passport", "create", "--rotation", s.file("alice.pem"),
 		"--grant-key", s.file("grant.pem"), "--auth-key", s.file("auth.pem")))
 	short, err := os.MkdirTemp("", "dcann-") // the path of a socket must be short
 	s.check(err)
@@ -68,7 +68,7 @@ func newGateScene(t *testing.T, data string) *gateScene {
 		data = s.file("data")
 	}
 	s.config = s.file("gate.yaml")
-	s.check(os.WriteFile(s.file("trust.txt"), []byte(s.must("trust")+"\n"), 0o600))
+	s.check(os.WriteFile(s.file("trust.txt"), []byte(s.mustRun("trust")+"\n"), 0o600))
 	s.check(os.WriteFile(s.config, fmt.Appendf(nil, `{provider: %q, sign-key: sign-1=sign.pem, trust: trust.txt, registry: %q,
 data: %q, http: "127.0.0.1:0", monitor: "127.0.0.1:0", admin: "unix:%s/s", revocations: revocations, ready-file: ready,
 min-free: 1MiB, refresh: 1s, requests-per-second: -1, lookups-per-second: -1, max-grants: 100000, max-deposits: 100000}`,
@@ -76,7 +76,7 @@ min-free: 1MiB, refresh: 1s, requests-per-second: -1, lookups-per-second: -1, ma
 	return s
 }
 
-func (s *gateScene) check(err error) {
+func (s *gateFixture) check(err error) {
 	s.t.Helper()
 	if err != nil {
 		s.t.Fatal(err)
@@ -84,53 +84,53 @@ func (s *gateScene) check(err error) {
 }
 
 // until repeats a step until it succeeds.
-func (s *gateScene) until(step func() error) {
+func (s *gateFixture) until(step func() error) {
 	s.t.Helper()
 	testkit.Until(s.t, step)
 }
 
 // start runs the gate, and waits until it is ready.
-func (s *gateScene) start(flags ...string) {
+func (s *gateFixture) start(flags ...string) {
 	s.t.Helper()
 	_ = os.Remove(s.file("ready")) // a gate that was killed has left it
-	s.lives = append(s.lives, startCommand(s.t, s.env, append([]string{"gate", "--config", s.config}, flags...)...))
+	s.processes = append(s.processes, startCommand(s.t, s.env, append([]string{"gate", "--config", s.config}, flags...)...))
 	var r server.Readiness
 	s.until(func() error { return readJSON(s.file("ready"), &r) })
 	s.ready.Store(&r)
 }
 
 // stop sends a signal, and returns the exit code; -1 if a signal has ended the process.
-func (s *gateScene) stop(signal os.Signal) int {
+func (s *gateFixture) stop(signal os.Signal) int {
 	defer s.transport.CloseIdleConnections()
-	return s.lives[len(s.lives)-1].Stop(signal)
+	return s.processes[len(s.processes)-1].Stop(signal)
 }
 
-func (s *gateScene) log() (all string) {
-	for _, life := range s.lives {
+func (s *gateFixture) log() (all string) {
+	for _, life := range s.processes {
 		all += life.Log()
 	}
 	return all
 }
 
-// gate types a provider's command, and returns its exit code and all that it printed.
-func (s *gateScene) gate(args ...string) (int, string) {
+// runGate types a provider's command, and returns its exit code and all that it printed.
+func (s *gateFixture) runGate(args ...string) (int, string) {
 	var stdout, stderr strings.Builder
 	code := run(s.t.Context(), append(append([]string{"gate"}, args...), "--config", s.config), nil, &stdout, &stderr, nil)
 	return code, stdout.String() + stderr.String()
 }
 
-// says types a provider's command, and expects an exit code and a text.
-func (s *gateScene) says(code int, text string, args ...string) string {
+// expectGate types a provider's command, and expects an exit code and a text.
+func (s *gateFixture) expectGate(code int, text string, args ...string) string {
 	s.t.Helper()
-	got, said := s.gate(args...)
-	if got != code || !strings.Contains(said, text) {
-		s.t.Fatalf("dcann gate %q: exit code %d, %s: expected %d and %q", args, got, said, code, text)
+	got, output := s.runGate(args...)
+	if got != code || !strings.Contains(output, text) {
+		s.t.Fatalf("dcann gate %q: exit code %d, %s: expected %d and %q", args, got, output, code, text)
 	}
-	return said
+	return output
 }
 
 // RoundTrip sends a request for the issuer to the gate's present address. It compares each answer with the OpenAPI file.
-func (s *gateScene) RoundTrip(r *http.Request) (*http.Response, error) {
+func (s *gateFixture) RoundTrip(r *http.Request) (*http.Response, error) {
 	to, err := url.Parse(s.ready.Load().HTTP)
 	if err != nil {
 		return nil, err
@@ -145,7 +145,7 @@ func (s *gateScene) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // get returns the status and the body of an answer to a request without a token.
-func (s *gateScene) get(through http.RoundTripper, address string) (int, string) {
+func (s *gateFixture) get(through http.RoundTripper, address string) (int, string) {
 	s.t.Helper()
 	answer, err := (&http.Client{Transport: through}).Get(address)
 	s.check(err)
@@ -155,7 +155,7 @@ func (s *gateScene) get(through http.RoundTripper, address string) (int, string)
 	return answer.StatusCode, string(body)
 }
 
-func (s *gateScene) key(name string) jws.Signer {
+func (s *gateFixture) key(name string) jws.Signer {
 	key, err := wallet.ReadKey(s.file(name))
 	s.check(err)
 	return key
@@ -164,28 +164,28 @@ func (s *gateScene) key(name string) jws.Signer {
 // gateClient is Alice and the shop at the gate. It is safe for concurrent use.
 type gateClient struct {
 	*vault.Session // Alice's
-	scene          *gateScene
+	fixture        *gateFixture
 	grantKey, shop grant.Signer
 }
 
-func (s *gateScene) client() *gateClient {
+func (s *gateFixture) client() *gateClient {
 	s.t.Helper()
 	g, err := vault.Discover(s.t.Context(), s.provider, &registry.Record{Endpoints: []registry.Endpoint{{URL: gateIssuer}}}, s)
 	s.check(err)
-	return &gateClient{scene: s,
+	return &gateClient{fixture: s,
 		Session:  g.As(grant.Signer{ID: s.alice, KeyID: "auth-1", Key: s.key("auth.pem")}, vault.ScopeHolder),
 		grantKey: grant.Signer{ID: s.alice, KeyID: "grant-1", Key: s.key("grant.pem")},
 		shop:     grant.Signer{ID: s.shop, KeyID: "sign-1", Key: s.key("shop-sign.pem")}}
 }
 
-// settle gives Alice a ready place, with the file a.txt.
-func (s *gateScene) settle(invitation string) *gateClient {
+// onboardAlice gives Alice a ready place, with the file a.txt.
+func (s *gateFixture) onboardAlice(invitation string) *gateClient {
 	s.t.Helper()
 	ctx, c := s.t.Context(), s.client()
 	var place vault.Place
 	s.until(func() (err error) { place, err = c.Place(ctx, "purchases", invitation); return err }) // until her keys are sealed
 	s.path = place.Path
-	s.must("strand", "add", "--key", s.file("alice.pem"), "--id", "purchases", "--provider", string(s.provider), "--path", s.path,
+	s.mustRun("strand", "add", "--key", s.file("alice.pem"), "--id", "purchases", "--provider", string(s.provider), "--path", s.path,
 		"--class", "PurchasesAndSpendingHabit", string(s.alice))
 	node, err := client.New(s.registry, client.Options{})
 	s.check(err)
@@ -203,12 +203,12 @@ func (s *gateScene) settle(invitation string) *gateClient {
 }
 
 func (c *gateClient) put(name, content string) error {
-	return c.Put(c.scene.t.Context(), c.scene.path, name, vault.Upload{Body: strings.NewReader(content), Size: int64(len(content))})
+	return c.Put(c.fixture.t.Context(), c.fixture.path, name, vault.Upload{Body: strings.NewReader(content), Size: int64(len(content))})
 }
 
-// content reads a file. It also returns the part of a file whose transfer broke off.
-func (c *gateClient) content(as *vault.Session, name string) (string, error) {
-	answer, err := as.Get(c.scene.t.Context(), c.scene.path, name)
+// readFile reads a file. It also returns the part of a file whose transfer broke off.
+func (c *gateClient) readFile(as *vault.Session, name string) (string, error) {
+	answer, err := as.Get(c.fixture.t.Context(), c.fixture.path, name)
 	if err != nil {
 		return "", err
 	}
@@ -217,40 +217,40 @@ func (c *gateClient) content(as *vault.Session, name string) (string, error) {
 	return string(text), err
 }
 
-// give deposits a new grant for the shop.
-func (c *gateClient) give() (grant.Name, error) {
+// depositGrant deposits a new grant for the shop.
+func (c *gateClient) depositGrant() (grant.Name, error) {
 	now := time.Now().Unix()
-	g, err := grant.Content{Aud: c.scene.provider, Grantee: grant.Grantee{ID: c.shop.ID, Epoch: 1}, Nonce: "n", Iat: now, Exp: now + 86400,
-		Paths: []string{c.scene.path}, Permission: grant.Permission{Actions: []grant.Action{grant.Read, grant.Append},
+	g, err := grant.Content{Aud: c.fixture.provider, Grantee: grant.Grantee{ID: c.shop.ID, Epoch: 1}, Nonce: "n", Iat: now, Exp: now + 86400,
+		Paths: []string{c.fixture.path}, Permission: grant.Permission{Actions: []grant.Action{grant.Read, grant.Append},
 			Class:   []string{dpv.PersonalDataPrefix + "PurchasesAndSpendingHabit"},
 			Purpose: dpv.PurposePrefix + "ServicePersonalisation"},
 	}.Sign(c.grantKey)
 	if err != nil {
 		return "", err
 	}
-	_, err = c.Deposit(c.scene.t.Context(), g)
+	_, err = c.Deposit(c.fixture.t.Context(), g)
 	return g.Name, err
 }
 
-func (c *gateClient) mustGive() grant.Name {
-	c.scene.t.Helper()
-	name, err := c.give()
-	c.scene.check(err)
+func (c *gateClient) mustDepositGrant() grant.Name {
+	c.fixture.t.Helper()
+	name, err := c.depositGrant()
+	c.fixture.check(err)
 	return name
 }
 
-// under returns the shop's session under a grant.
-func (c *gateClient) under(name grant.Name) *vault.Session {
+// shopSession returns the shop's session under a grant.
+func (c *gateClient) shopSession(name grant.Name) *vault.Session {
 	return c.Gate.As(c.shop, vault.ScopeOf(name))
 }
 
-// shopGets expects that the shop reads a.txt under a grant, or is refused for a reason.
-func (c *gateClient) shopGets(name grant.Name, refusal grant.Reason) {
-	c.scene.t.Helper()
-	if text, err := c.content(c.under(name), "a.txt"); grant.ReasonOf(err) != refusal || (text == "hello") != (refusal == "") {
-		c.scene.t.Fatalf("the shop reads %q, %s: %v: expected the refusal %q", text, string(grant.ReasonOf(err)), err, string(refusal))
+// expectShopRead expects that the shop reads a.txt under a grant, or is refused for a reason.
+func (c *gateClient) expectShopRead(name grant.Name, refusal grant.Reason) {
+	c.fixture.t.Helper()
+	if text, err := c.readFile(c.shopSession(name), "a.txt"); grant.ReasonOf(err) != refusal || (text == "hello") != (refusal == "") {
+		c.fixture.t.Fatalf("the shop reads %q, %s: %v: expected the refusal %q", text, string(grant.ReasonOf(err)), err, string(refusal))
 	}
 }
 
 // dataFile returns the path of a file in the gate's default data directory.
-func (s *gateScene) dataFile(name string) string { return filepath.Join(s.file("data"), name) }
+func (s *gateFixture) dataFile(name string) string { return filepath.Join(s.file("data"), name) }

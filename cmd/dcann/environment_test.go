@@ -10,14 +10,14 @@ import (
 
 func TestMistypedEnvironmentVariableWarns(t *testing.T) {
 	for name, warns := range map[string]bool{"DCANN_WALLET_URL": false, "DCANN_ZONE_ROOT": false, "DCANN_WALLET_ULR": true} {
-		var said strings.Builder
+		var output strings.Builder
 		s := new(cli.Session)
-		s.Stdout, s.Stderr, s.Env = &said, &said, map[string]string{name: "x"}
+		s.Stdout, s.Stderr, s.Env = &output, &output, map[string]string{name: "x"}
 		root := newRootCommand(s)
 		root.SetArgs([]string{"coalition", "status"})
 		err := root.ExecuteContext(t.Context())
-		if !strings.Contains(fmt.Sprint(err), "give the --config") || strings.Contains(said.String(), "matches no setting") != warns {
-			t.Errorf("%s: got %q, and %v", name, &said, err)
+		if !strings.Contains(fmt.Sprint(err), "give the --config") || strings.Contains(output.String(), "matches no setting") != warns {
+			t.Errorf("%s: got %q, and %v", name, &output, err)
 		}
 	}
 }

@@ -23,20 +23,20 @@ import (
 // proxy. Afterwards each old file is as it was, or a whole one has replaced it. This is a sample: the second tier has each
 // fault at each request, and a full disk.
 func TestOutputFilesSurviveFailures(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		w, dice, turn := newFileWorld(t, t.TempDir()), rand.New(rand.NewPCG(1, 1)), 0
+	inVirtualTime(t, func(t *testing.T) {
+		w, random, turn := newWriterFixture(t, t.TempDir()), rand.New(rand.NewPCG(1, 1)), 0
 		for _, row := range writers {
 			if row.slow {
 				continue
 			}
-			tr := w.rehearse(row)
+			tr := w.newTrial(row)
 			for i, request := range tr.requests {
 				if download.MatchString(request) {
 					tr.withFault(shortened, i)
 				}
 			}
 			if tr.requests != nil {
-				tr.withFault(fileFaults[turn%len(fileFaults)], dice.IntN(len(tr.requests)))
+				tr.withFault(fileFaults[turn%len(fileFaults)], random.IntN(len(tr.requests)))
 				turn++
 			}
 		}
@@ -52,7 +52,7 @@ var (
 // tree has the content of each file below $dir, by its path.
 type tree map[string]string
 
-func (w *fileWorld) readTree() tree {
+func (w *writerFixture) readTree() tree {
 	files := tree{}
 	w.check(filepath.WalkDir(w.vars["dir"], func(path string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() {
@@ -65,7 +65,7 @@ func (w *fileWorld) readTree() tree {
 	return files
 }
 
-func (w *fileWorld) writeTree(files tree) {
+func (w *writerFixture) writeTree(files tree) {
 	w.check(os.RemoveAll(w.vars["dir"]))
 	w.check(os.Mkdir(w.vars["dir"], 0o700))
 	for path, content := range files {
@@ -76,32 +76,32 @@ func (w *fileWorld) writeTree(files tree) {
 
 // writerTrial is a writer with what it does when nothing fails.
 type writerTrial struct {
-	*fileWorld
+	*writerFixture
 	row         writer
 	start, good tree // before and after
 	requests    []string
 }
 
-// rehearse runs a writer without a fault. If it never replaces a file, it then runs over its own result.
-func (w *fileWorld) rehearse(row writer) *writerTrial {
-	tr := &writerTrial{fileWorld: w, row: row}
+// newTrial runs a writer without a fault. If it never replaces a file, it then runs over its own result.
+func (w *writerFixture) newTrial(row writer) *writerTrial {
+	tr := &writerTrial{writerFixture: w, row: row}
 	tr.prepare()
 	time.Sleep(time.Second) // so that a file with a time in it changes
-	w.proxies[row.asks].Clear()
+	w.proxies[row.server].Clear()
 	shared := filepath.Join(w.vars["dir"], ".new") // durable.WriteFile takes this name, which is safe only under a lock
 	w.check(os.WriteFile(shared, nil, 0o600))
-	code, said := w.try(row.line)
+	code, output := w.try(row.line)
 	if os.Remove(shared) != nil {
 		w.t.Errorf("dcann %s shares a temporary file with other commands in its directory", row.line)
 	}
-	tr.requests, _ = w.proxies[row.asks].Clear()
-	if tr.good = w.readTree(); code != cli.ExitOK || maps.Equal(tr.start, tr.good) || row.asks != "" && tr.requests == nil {
-		w.t.Errorf("dcann %s: exit code %d, %s: expected that it writes a file, and asks %q", row.line, code, said, row.asks)
+	tr.requests, _ = w.proxies[row.server].Clear()
+	if tr.good = w.readTree(); code != cli.ExitOK || maps.Equal(tr.start, tr.good) || row.server != "" && tr.requests == nil {
+		w.t.Errorf("dcann %s: exit code %d, %s: expected that it writes a file, and asks %q", row.line, code, output, row.server)
 		tr.requests = nil
 	}
 	tr.replaceLeaver()
 	switch {
-	case row.keeps != nil:
+	case row.preserves != nil:
 		other := tree{w.vars["out"]: "her notes\n"}
 		w.writeTree(other)
 		if code, _ := w.try(row.line); code == cli.ExitOK || !maps.Equal(w.readTree(), other) {
@@ -109,7 +109,7 @@ func (w *fileWorld) rehearse(row writer) *writerTrial {
 		}
 	case !row.replaces:
 		tr.run("a file in the way", tr.good, func() func() { return func() {} })
-	case row.before+row.has == "": // each fault meets the result of an earlier run
+	case row.setup+row.initialContent == "": // each fault meets the result of an earlier run
 		for path, content := range tr.good {
 			tr.start[path] = content
 			if row.exact {
@@ -122,10 +122,10 @@ func (w *fileWorld) rehearse(row writer) *writerTrial {
 
 func (tr *writerTrial) prepare() {
 	tr.writeTree(nil)
-	if tr.row.has != "" {
-		tr.writeTree(tree{tr.vars["out"]: tr.vars[tr.row.has]})
+	if tr.row.initialContent != "" {
+		tr.writeTree(tree{tr.vars["out"]: tr.vars[tr.row.initialContent]})
 	}
-	tr.must(tr.row.before)
+	tr.mustRun(tr.row.setup)
 	tr.start = tr.readTree()
 }
 
@@ -138,13 +138,13 @@ func (tr *writerTrial) replaceLeaver() {
 		tr.vars["leaver"] = ""
 		tr.prepare()
 	} else {
-		tr.must("strand move --wallet $leaver --cancel purchases") // so that the next run makes the same requests
+		tr.mustRun("strand move --wallet $leaver --cancel purchases") // so that the next run makes the same requests
 	}
 }
 
 // withFault runs the writer while the request with an index meets a fault. It reports whether the writer got that far.
 func (tr *writerTrial) withFault(fault faultproxy.Fault, index int) (hit bool) {
-	proxy := tr.proxies[tr.row.asks]
+	proxy := tr.proxies[tr.row.server]
 	tr.run(fmt.Sprintf("%q at request %d, %s", fault.Name, index, tr.requests[index]), tr.start, func() func() {
 		proxy.Set(faultproxy.Rule{Fault: fault, Skip: index})
 		return func() { _, hit = proxy.Clear() }
@@ -156,23 +156,23 @@ func (tr *writerTrial) withFault(fault faultproxy.Fault, index int) (hit bool) {
 func (tr *writerTrial) run(fault string, old tree, begin func() (end func())) (code int) {
 	tr.writeTree(old)
 	end := begin()
-	code, said := tr.try(tr.row.line)
+	code, output := tr.try(tr.row.line)
 	end()
 	now, all := tr.readTree(), maps.Clone(old)
 	maps.Copy(all, now)
 	maps.Copy(all, tr.good)
-	warned := tr.row.optional && strings.Contains(said, "WARNING")
+	warned := tr.row.optional && strings.Contains(output, "WARNING")
 	for path := range all {
-		if wrong := tr.judge(path, old, now, code == cli.ExitOK && !warned); wrong != "" {
-			tr.t.Errorf("dcann %s, with %s: %s %s. Exit code %d: %s", tr.row.line, fault, filepath.Base(path), wrong, code, said)
+		if wrong := tr.problemWith(path, old, now, code == cli.ExitOK && !warned); wrong != "" {
+			tr.t.Errorf("dcann %s, with %s: %s %s. Exit code %d: %s", tr.row.line, fault, filepath.Base(path), wrong, code, output)
 		}
 	}
 	tr.replaceLeaver()
 	return code
 }
 
-// judge says what is wrong with a file, or returns "".
-func (tr *writerTrial) judge(path string, old, now tree, succeeded bool) string {
+// problemWith says what is wrong with a file, or returns "".
+func (tr *writerTrial) problemWith(path string, old, now tree, succeeded bool) string {
 	was, existed := old[path]
 	content, exists := now[path]
 	_, expected := tr.good[path]
@@ -186,17 +186,17 @@ func (tr *writerTrial) judge(path string, old, now tree, succeeded bool) string 
 		return "is written over"
 	case strings.Contains(path, ".new") || strings.Contains(path, backups.Partial):
 		return "is left behind"
-	case existed && tr.row.keeps != nil && !tr.row.keeps(tr.fileWorld, was, content):
+	case existed && tr.row.preserves != nil && !tr.row.preserves(tr.writerFixture, was, content):
 		return "has lost what it had"
-	case !expected, tr.row.keeps != nil && !succeeded, unfinished && !existed && !succeeded:
-	case !tr.whole(path, content):
+	case !expected, tr.row.preserves != nil && !succeeded, unfinished && !existed && !succeeded:
+	case !tr.isComplete(path, content):
 		return fmt.Sprintf("is not whole: %.80q", content)
 	}
 	return ""
 }
 
-// whole compares a file with the one that the writer makes when nothing fails. Keys, signatures and times may differ.
-func (tr *writerTrial) whole(path, content string) bool {
+// isComplete compares a file with the one that the writer makes when nothing fails. Keys, signatures and times may differ.
+func (tr *writerTrial) isComplete(path, content string) bool {
 	good := tr.good[path]
 	switch {
 	case tr.row.exact:

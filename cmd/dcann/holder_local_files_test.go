@@ -10,13 +10,13 @@ import (
 )
 
 func TestVaultPutFailsIfNamedFileIsUnreadable(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		v := m.vault("Vault")
-		p, _ := m.alice(v)
-		put := []string{"vault", "put", "purchases", p.saves("a", "a"), p.saves("b", "b"), "-o", "json"}
-		p.must(put...)
-		p.fails(cli.ExitOK, "stored purchases/a", put...)
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		v := m.addVault("Vault")
+		p, _ := m.addHolder(v)
+		put := []string{"vault", "put", "purchases", p.writeFile("a", "a"), p.writeFile("b", "b"), "-o", "json"}
+		p.mustRun(put...)
+		p.expectExit(cli.ExitOK, "stored purchases/a", put...)
 
 		dir, err := os.MkdirTemp("", "") // the path of a socket must be short
 		m.check(err)
@@ -25,26 +25,26 @@ func TestVaultPutFailsIfNamedFileIsUnreadable(t *testing.T) {
 		socket, err := net.Listen("unix", put[4]) // not even root can open it as a file
 		m.check(err)
 		defer socket.Close()
-		p.saves("a", "A")
-		if code, stdout, stderr := p.types(t.Context(), put...); code != cli.ExitUsage || stdout != "" {
+		p.writeFile("a", "A")
+		if code, stdout, stderr := p.run(t.Context(), put...); code != cli.ExitUsage || stdout != "" {
 			t.Errorf("exit code %d, %q, %s: expected %d and no output", code, stdout, stderr, cli.ExitUsage)
 		}
-		p.prints("A", "vault", "get", "purchases/a")
+		p.expectStdout("A", "vault", "get", "purchases/a")
 	})
 }
 
 func TestFolderDownloadFollowsNoSymlink(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		p, _ := m.alice(m.vault("Vault"))
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		p, _ := m.addHolder(m.addVault("Vault"))
 		m.check(os.Mkdir(p.file("out"), 0o700))
 		m.check(os.Mkdir(p.file("elsewhere"), 0o700))
 		m.check(os.Symlink(p.file("elsewhere"), p.file("out/link")))
-		m.check(os.Symlink(p.saves("elsewhere/notes", "hers"), p.file("out/notes")))
+		m.check(os.Symlink(p.writeFile("elsewhere/notes", "hers"), p.file("out/notes")))
 		for _, name := range []string{"link/notes", "link/new/file", "notes"} {
-			p.put("purchases/"+name, "theirs")
+			p.upload("purchases/"+name, "theirs")
 		}
-		p.fails(cli.ExitRefused, "3 files are left out", "vault", "get", "purchases", "--out", p.file("out"))
+		p.expectExit(cli.ExitRefused, "3 files are left out", "vault", "get", "purchases", "--out", p.file("out"))
 		for name, want := range map[string]string{"elsewhere/notes": "hers", "elsewhere/new/file": "", "out/2026.json": "shoes"} {
 			if got, _ := os.ReadFile(p.file(name)); string(got) != want {
 				t.Errorf("%s has %q: expected %q", name, got, want)

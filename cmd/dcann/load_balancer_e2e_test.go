@@ -30,9 +30,9 @@ import (
 // be cached, and after SIGTERM a server fails /readyz while it serves on.
 func TestEveryServerSetsCacheControlAndDrains(t *testing.T) {
 	t.Parallel()
-	w := troubleWorld(t)
+	w := newServerFixture(t)
 	paths := pathsToWalk(t, w.alice)
-	servers := append(framedServers(t, w), framed{name: "node", command: "serve", settings: "dev: true\nmin-free: 1MiB"})
+	servers := append(serverCases(t, w), serverCase{name: "node", command: "serve", settings: "dev: true\nmin-free: 1MiB"})
 	expectRowForEachServer(t, rootFor(&cli.Session{}), servers)
 
 	walkPaths(t, w.registry, paths) // this node has the passport
@@ -53,19 +53,19 @@ func TestEveryServerSetsCacheControlAndDrains(t *testing.T) {
 	}
 }
 
-func expectRowForEachServer(t *testing.T, c *cobra.Command, servers []framed) {
+func expectRowForEachServer(t *testing.T, c *cobra.Command, servers []serverCase) {
 	for _, below := range c.Commands() {
 		expectRowForEachServer(t, below, servers)
 	}
 
-	listed := slices.ContainsFunc(servers, func(s framed) bool { return "dcann "+s.command == c.CommandPath() })
+	listed := slices.ContainsFunc(servers, func(s serverCase) bool { return "dcann "+s.command == c.CommandPath() })
 	if c.Flags().Lookup("shutdown-grace") != nil && !listed {
-		t.Errorf("%s runs a server: give it a row in framedServers", c.CommandPath())
+		t.Errorf("%s runs a server: give it a row in serverCases", c.CommandPath())
 	}
 }
 
 // startWithLongDelay starts a server that drains until the test ends, and waits until it is ready.
-func (s framed) startWithLongDelay(t *testing.T) (p *proc.Process, ready server.Readiness) {
+func (s serverCase) startWithLongDelay(t *testing.T) (p *proc.Process, ready server.Readiness) {
 	if err := os.Mkdir(s.dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -87,7 +87,7 @@ func (s framed) startWithLongDelay(t *testing.T) (p *proc.Process, ready server.
 		if err := readJSON(s.file("ready.json"), &ready); err != nil {
 			return err
 		}
-		return expectAnswer(ready.HTTP+s.probes+"/readyz", `^200 `, 0)
+		return checkResponse(ready.HTTP+s.probePrefix+"/readyz", `^200 `, 0)
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -95,9 +95,9 @@ func (s framed) startWithLongDelay(t *testing.T) (p *proc.Process, ready server.
 	return p, ready
 }
 
-func (s framed) expectDraining(t *testing.T, p *proc.Process, ready server.Readiness) {
-	public := ready.HTTP + s.probes
-	if err := p.Await(t.Context(), func() error { return expectAnswer(public+"/readyz", `^503 `, 0) }); err != nil {
+func (s serverCase) expectDraining(t *testing.T, p *proc.Process, ready server.Readiness) {
+	public := ready.HTTP + s.probePrefix
+	if err := p.Await(t.Context(), func() error { return checkResponse(public+"/readyz", `^503 `, 0) }); err != nil {
 		t.Fatal(err)
 	}
 
@@ -110,16 +110,16 @@ func (s framed) expectDraining(t *testing.T, p *proc.Process, ready server.Readi
 		monitor + "/readyz":  `^503 .*the server is shutting down`,
 		monitor + "/metrics": `\ndcann_(node_)?ready 0\n`,
 	} {
-		if err := expectAnswer(url, pattern, 0); err != nil {
+		if err := checkResponse(url, pattern, 0); err != nil {
 			t.Error(err)
 		}
 	}
 
-	if res := askOnce(t, transportTo(t, ready.HTTP), http.MethodOptions, s.probes+"/readyz", nil); res.StatusCode != 503 {
+	if res := sendRequest(t, transportTo(t, ready.HTTP), http.MethodOptions, s.probePrefix+"/readyz", nil); res.StatusCode != 503 {
 		t.Errorf("OPTIONS /readyz, HAProxy's default probe, is %d: expected 503", res.StatusCode)
 	}
 	for _, address := range []string{ready.HTTP, ready.API} {
-		if address != "" && !askOnce(t, transportTo(t, address), http.MethodGet, "/no/such/path", nil).Close {
+		if address != "" && !sendRequest(t, transportTo(t, address), http.MethodGet, "/no/such/path", nil).Close {
 			t.Errorf("%s keeps a connection open while it drains", address)
 		}
 	}
@@ -171,7 +171,7 @@ func walkPaths(t *testing.T, address string, paths []string) {
 	var wrong []string
 	for _, path := range paths {
 		for _, r := range requests {
-			res := askOnce(t, transport, r.method, path, r.header)
+			res := sendRequest(t, transport, r.method, path, r.header)
 			statuses[res.StatusCode]++
 
 			control := res.Header.Get("Cache-Control")
@@ -204,8 +204,8 @@ func transportTo(t *testing.T, address string) *http.Transport {
 	return transport
 }
 
-// askOnce returns an answer without its body. It follows no redirect.
-func askOnce(t *testing.T, transport *http.Transport, method, path string, header http.Header) *http.Response {
+// sendRequest returns an answer without its body. It follows no redirect.
+func sendRequest(t *testing.T, transport *http.Transport, method, path string, header http.Header) *http.Response {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), method, "http://localhost"+path, nil)
 	if err != nil {

@@ -22,7 +22,7 @@ func TestGrantLifecycleWithRealProcesses(t *testing.T) {
 		found, nodes = found+fmt.Sprintf(" --node n%d=%s,%s", i, testkit.Address(t), address), append(nodes, "http://"+address)
 	}
 	expectOutput(t, nil, found, cli.ExitOK, "dcann serve")
-	var servers []background
+	var servers []backgroundCommand
 	for i := range nodes {
 		servers = append(servers, startCommand(t, nil, "serve", "--config", fmt.Sprintf("%s/n%d/node.yaml", dir, i)))
 	}
@@ -32,50 +32,50 @@ func TestGrantLifecycleWithRealProcesses(t *testing.T) {
 		p.env = []string{"DCANN_REGISTRY=" + registries, "DCANN_TRUST=" + dir + "/trust.txt", "DCANN_RETRY=1m", "DCANN_PROOF_WAIT=1m"}
 		return p
 	}
-	office, alice := party(), party()
+	orgAdmin, alice := party(), party()
 	types := func(p *person, args ...string) (stdout string) {
 		t.Helper()
 		testkit.Until(t, func() error {
-			code, out, said := p.types(t.Context(), args...)
+			code, out, output := p.run(t.Context(), args...)
 			stdout = out
 			if code != cli.ExitOK {
-				return fmt.Errorf("dcann %.80s: exit code %d: %s", args, code, said)
+				return fmt.Errorf("dcann %.80s: exit code %d: %s", args, code, output)
 			}
 			return nil
 		})
 		return stdout
 	}
 	organisation := func(name string, flags ...string) string {
-		office.must("key", "new", "--name", name)
-		office.must("key", "new", "--name", name+"-sign")
-		id := types(office, append([]string{"org", "create", "--proof-wait=0", "--rotation", name, "--sign-key", name + "-sign",
+		orgAdmin.mustRun("key", "new", "--name", name)
+		orgAdmin.mustRun("key", "new", "--name", name+"-sign")
+		id := types(orgAdmin, append([]string{"org", "create", "--proof-wait=0", "--rotation", name, "--sign-key", name + "-sign",
 			"--name", name}, flags...)...)
-		types(office, "org", "status", "--accreditation-key", dir+"/accreditation.pem", "--status", "active", id)
+		types(orgAdmin, "org", "status", "--accreditation-key", dir+"/accreditation.pem", "--status", "active", id)
 		return id
 	}
 	port := testkit.Port(t)
 	provider := organisation("vault", "--role", "provider", "--endpoint", "http://localhost:"+port+"/")
 	shop := organisation("shop", "--role", "recipient", "--domain", "shop.example", "--use", "Marketing:"+purchases)
-	servers = append(servers, startCommand(t, nil, "gate", "--provider", provider, "--sign-key", office.file("wallet/keys/vault-sign.pem"),
-		"--data", office.file("gate"), "--http", "127.0.0.1:"+port, "--admin", "off", "--min-free", "1MiB",
+	servers = append(servers, startCommand(t, nil, "gate", "--provider", provider, "--sign-key", orgAdmin.file("wallet/keys/vault-sign.pem"),
+		"--data", orgAdmin.file("gate"), "--http", "127.0.0.1:"+port, "--admin", "off", "--min-free", "1MiB",
 		"--trust", dir+"/trust.txt", "--registry", registries))
 
 	types(alice, "wallet", "init")
 	types(alice, "vault", "add", "purchases", "--class", purchases, "--provider", provider)
-	types(alice, "vault", "put", "purchases", alice.saves("2026.json", "shoes"))
-	link := types(office, "request", shop, "--key", "shop-sign", "--class", purchases, "--purpose", "Marketing", "--life", "P90D",
+	types(alice, "vault", "put", "purchases", alice.writeFile("2026.json", "shoes"))
+	link := types(orgAdmin, "request", shop, "--key", "shop-sign", "--class", purchases, "--purpose", "Marketing", "--life", "P90D",
 		"--redirect-uri", "https://shop.example/back")
 	back := types(alice, "grant", "approve", "--yes", link)
-	read := []string{"fetch", "get", "--key", "shop-sign", office.saves("grant", types(office, "fetch", "grant", "--key", "shop-sign", link, back)),
+	read := []string{"fetch", "get", "--key", "shop-sign", orgAdmin.writeFile("grant", types(orgAdmin, "fetch", "grant", "--key", "shop-sign", link, back)),
 		"2026.json"}
-	if got := types(office, read...); got != "shoes" {
+	if got := types(orgAdmin, read...); got != "shoes" {
 		t.Errorf("the shop reads %q", got)
 	}
 	types(alice, "grant", "revoke", shop)
 	testkit.Eventually(t, "the shop gets an answer", func() bool {
-		code, out, said := office.types(t.Context(), read...)
-		if code != cli.ExitUnavailable && (code != cli.ExitRefused || !strings.Contains(said, "revoked")) {
-			t.Errorf("after the revocation: exit code %d, %s%s", code, out, said)
+		code, out, output := orgAdmin.run(t.Context(), read...)
+		if code != cli.ExitUnavailable && (code != cli.ExitRefused || !strings.Contains(output, "revoked")) {
+			t.Errorf("after the revocation: exit code %d, %s%s", code, out, output)
 		}
 		return code != cli.ExitUnavailable
 	})

@@ -23,9 +23,9 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// fileWorld has what the writers need: a registry, gates and a connector, each behind a proxy.
-type fileWorld struct {
-	*market
+// writerFixture has what the writers need: a registry, gates and a connector, each behind a proxy.
+type writerFixture struct {
+	*deployment
 	alice   *person
 	gate    *testVault
 	vars    map[string]string
@@ -38,28 +38,28 @@ var (
 	shortened = faultproxy.Fault{Name: "shortened"} // with a Content-Length that fits
 )
 
-// newFileWorld starts the servers. The writers write in dir.
-func newFileWorld(t *testing.T, dir string) *fileWorld {
-	w := &fileWorld{market: newMarket(t), proxies: map[string]*faultproxy.Proxy{"gate": {}, "registry": {}, "operator": {}, "": {}}}
-	w.gate = w.vault("Vault")
-	w.gate.disturb(func(to http.ResponseWriter, r *http.Request, pass http.Handler) {
-		w.faulty("gate", pass).ServeHTTP(to, r)
+// newWriterFixture starts the servers. The writers write in dir.
+func newWriterFixture(t *testing.T, dir string) *writerFixture {
+	w := &writerFixture{deployment: newDeployment(t), proxies: map[string]*faultproxy.Proxy{"gate": {}, "registry": {}, "operator": {}, "": {}}}
+	w.gate = w.addVault("Vault")
+	w.gate.intercept(func(to http.ResponseWriter, r *http.Request, backend http.Handler) {
+		w.withFaults("gate", backend).ServeHTTP(to, r)
 	})
-	alice, id := w.market.alice(w.gate)
-	alice.put("purchases/large", strings.Repeat("a line of a large file\n", 1000))
+	alice, id := w.deployment.addHolder(w.gate)
+	alice.upload("purchases/large", strings.Repeat("a line of a large file\n", 1000))
 	w.approve(alice)
 	w.alice, w.vars = alice, map[string]string{"dir": dir, "out": filepath.Join(dir, "out"), "alice": id, "shop": string(w.shop.ID),
-		"vault": w.gate.id, "shopKey": w.office.file("Corner Shop sign"), "vaultKey": w.office.file("Vault sign"),
+		"vault": w.gate.id, "shopKey": w.orgAdmin.file("Corner Shop sign"), "vaultKey": w.orgAdmin.file("Vault sign"),
 		"key": alice.file("key"), "otherKey": alice.file("other"), "accreditation": w.accreditation, "home": alice.dir,
-		"trust": alice.saves("trust", w.office.must("trust")+"\n"), "passphrase": alice.saves("passphrase", "a long passphrase")}
+		"trust": alice.writeFile("trust", w.orgAdmin.mustRun("trust")+"\n"), "passphrase": alice.writeFile("passphrase", "a long passphrase")}
 	alice.env = []string{"DCANN_REGISTRY=http://" + w.proxy("registry", "tcp", strings.TrimPrefix(w.address, "http://"))}
-	w.must("key new --out $key; key new --out $otherKey")
-	w.vars["applicant"] = w.must("org create --rotation $key --sign-key $otherKey --name Applicant --role provider " +
+	w.mustRun("key new --out $key; key new --out $otherKey")
+	w.vars["applicant"] = w.mustRun("org create --rotation $key --sign-key $otherKey --name Applicant --role provider " +
 		"--endpoint https://applicant.example/")
-	w.vars["bob"] = w.must("passport create --rotation $key")
-	w.vars["gone"] = w.must("passport create --rotation $key,$otherKey")
-	w.must("strand add --key $key --id open --provider $vault --path s/1 --class Interest --visibility public $bob")
-	history := w.must("passport deactivate --yes --key $otherKey $gone; passport history $gone")
+	w.vars["bob"] = w.mustRun("passport create --rotation $key")
+	w.vars["gone"] = w.mustRun("passport create --rotation $key,$otherKey")
+	w.mustRun("strand add --key $key --id open --provider $vault --path s/1 --class Interest --visibility public $bob")
+	history := w.mustRun("passport deactivate --yes --key $otherKey $gone; passport history $gone")
 	operations := regexp.MustCompile(`\sbciq\w+`).FindAllString(history, -1)
 	w.vars["ending"] = strings.TrimSpace(operations[len(operations)-1])
 	w.vars["replacedGrant"] = w.replacedGrant()
@@ -68,26 +68,26 @@ func newFileWorld(t *testing.T, dir string) *fileWorld {
 }
 
 // replacedGrant returns the shop's file of a grant that another holder has renewed since.
-func (w *fileWorld) replacedGrant() string {
-	holder, _ := w.market.alice(w.gate)
-	link := w.request(func(a *grant.Ask, _ *grant.Signer) { a.Actions = []grant.Action{grant.Read, grant.Append} })
-	answer := holder.must("grant", "approve", "--yes", link)
-	text := w.alice.must(append(w.expand("fetch grant --trust $trust --key $shopKey"), link, answer)...)
-	holder.must("grant", "renew", "--yes", "Corner Shop")
-	w.alice.saves("grant", text)
-	_, said := w.try("fetch ls --trust $trust --key $shopKey $home/grant")
-	w.vars["successor"] = regexp.MustCompile(`bciq\w+`).FindString(said)
+func (w *writerFixture) replacedGrant() string {
+	holder, _ := w.deployment.addHolder(w.gate)
+	link := w.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.Actions = []grant.Action{grant.Read, grant.Append} })
+	answer := holder.mustRun("grant", "approve", "--yes", link)
+	text := w.alice.mustRun(append(w.expand("fetch grant --trust $trust --key $shopKey"), link, answer)...)
+	holder.mustRun("grant", "renew", "--yes", "Corner Shop")
+	w.alice.writeFile("grant", text)
+	_, output := w.try("fetch ls --trust $trust --key $shopKey $home/grant")
+	w.vars["successor"] = regexp.MustCompile(`bciq\w+`).FindString(output)
 	return text + "\n"
 }
 
 // startServers starts a node, a gate and a connector with sockets for their operators.
-func (w *fileWorld) startServers() {
+func (w *writerFixture) startServers() {
 	sockets, err := os.MkdirTemp("", "dcann-") // the path of a socket must be short
 	w.check(err)
 	w.t.Cleanup(func() { os.RemoveAll(sockets) })
 	w.vars["sockets"], w.vars["secret"], w.vars["api"] = sockets, w.alice.file("c/app.secret"), freeAddress(w.t)
 	devNode(w.t, func(c *node.Config) { c.Admin = "unix:" + sockets + "/node" })
-	w.must(aConnector + "$home/c")
+	w.mustRun(connectorInit + "$home/c")
 	for name, line := range map[string]string{
 		"gate":      "gate --provider $vault --sign-key $vaultKey --trust $trust --data $home/g --min-free 1MiB",
 		"connector": "connector --config $home/c/connector.yaml --api $api",
@@ -104,7 +104,7 @@ func (w *fileWorld) startServers() {
 }
 
 // proxy starts a proxy before a server, and returns its address.
-func (w *fileWorld) proxy(name, network, address string) string {
+func (w *writerFixture) proxy(name, network, address string) string {
 	own := address + "-proxy"
 	if network == "tcp" {
 		own = freeAddress(w.t)
@@ -114,7 +114,7 @@ func (w *fileWorld) proxy(name, network, address string) string {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return outbound.Dial(new(net.Dialer), ctx, network, address)
 	}
-	server := &httptest.Server{Listener: l, Config: &http.Server{Handler: w.faulty(name, &httputil.ReverseProxy{
+	server := &httptest.Server{Listener: l, Config: &http.Server{Handler: w.withFaults(name, &httputil.ReverseProxy{
 		Rewrite:   func(r *httputil.ProxyRequest) { r.Out.URL.Scheme, r.Out.URL.Host = "http", r.In.Host },
 		Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}})}}
 	server.Start()
@@ -122,7 +122,7 @@ func (w *fileWorld) proxy(name, network, address string) string {
 	return own
 }
 
-func (w *fileWorld) faulty(name string, server http.Handler) http.Handler {
+func (w *writerFixture) withFaults(name string, server http.Handler) http.Handler {
 	return http.HandlerFunc(func(to http.ResponseWriter, r *http.Request) {
 		switch fault, met := w.proxies[name].Take(r); {
 		case !met:
@@ -151,10 +151,10 @@ func (w *fileWorld) faulty(name string, server http.Handler) http.Handler {
 
 // expand returns the arguments of a command line. $fresh is a new path each time. $leaver is the wallet of a holder who
 // may close her passport.
-func (w *fileWorld) expand(line string) (args []string) {
+func (w *writerFixture) expand(line string) (args []string) {
 	w.vars["fresh"] = w.alice.file(rand.Text())
 	if strings.Contains(line, "$leaver") && w.vars["leaver"] == "" {
-		leaver, _ := w.market.alice(w.gate)
+		leaver, _ := w.deployment.addHolder(w.gate)
 		w.vars["leaver"] = leaver.file("wallet")
 	}
 	for word := range strings.FieldsSeq(line) {
@@ -163,18 +163,18 @@ func (w *fileWorld) expand(line string) (args []string) {
 	return args
 }
 
-// must runs command lines with semicolons between them, and returns the output of the last.
-func (w *fileWorld) must(lines string) (stdout string) {
+// mustRun runs command lines with semicolons between them, and returns the output of the last.
+func (w *writerFixture) mustRun(lines string) (stdout string) {
 	w.t.Helper()
 	for line := range strings.SplitSeq(lines, ";") {
 		if line != "" {
-			stdout = w.alice.must(w.expand(line)...)
+			stdout = w.alice.mustRun(w.expand(line)...)
 		}
 	}
 	return stdout
 }
 
-func (w *fileWorld) try(line string) (code int, said string) {
-	code, _, said = w.alice.types(w.t.Context(), w.expand(line)...)
-	return code, said
+func (w *writerFixture) try(line string) (code int, output string) {
+	code, _, output = w.alice.run(w.t.Context(), w.expand(line)...)
+	return code, output
 }

@@ -12,7 +12,7 @@ import (
 
 // The advice to repeat a move was appended to the command line that the message ends with, which spoilt it for copying.
 func TestUnansweredPassportMovePrintsRetryCommandLast(t *testing.T) {
-	virtually(t, func(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		recipient := newServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", wire.TypeJSON)
@@ -20,22 +20,22 @@ func TestUnansweredPassportMovePrintsRetryCommandLast(t *testing.T) {
 		}))
 		defer recipient.Close()
 		p := newPerson(t, address, "a.pem")
-		id := p.must("passport", "create", "--rotation", p.file("a.pem"))
-		p.writes(requestLost)
+		id := p.mustRun("passport", "create", "--rotation", p.file("a.pem"))
+		p.interceptPosts(dropRequest)
 		args := []string{"passport", "move", "--key", p.file("a.pem"), "--to", "xb", "--to-registry", recipient.URL, id}
-		if code, _, said := p.types(t.Context(), args...); code != cli.ExitUnavailable || lastLine(said) != cli.CommandLine(args) {
-			t.Errorf("exit code %d: %s", code, said)
+		if code, _, output := p.run(t.Context(), args...); code != cli.ExitUnavailable || lastLine(output) != cli.CommandLine(args) {
+			t.Errorf("exit code %d: %s", code, output)
 		}
 	})
 }
 
 func TestResolveAdvisesNoRetryForUnreadableList(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		p := newPerson(t, listServer(t, found))
+	inVirtualTime(t, func(t *testing.T) {
+		p := newPerson(t, listServer(t, foundLine))
 		id := registry.NewID("xz", registry.OpIDOf([32]byte{}))
-		code, _, said := p.types(t.Context(), "resolve", string(id), p.saves("book.xlsx", "PK\x03\x04\x14\x00"), "--out", p.file("out"))
-		if code != cli.ExitRefused || !strings.Contains(said, "out.partial") || strings.Contains(said, "type the same command again") {
-			t.Errorf("exit code %d: %s", code, said)
+		code, _, output := p.run(t.Context(), "resolve", string(id), p.writeFile("book.xlsx", "PK\x03\x04\x14\x00"), "--out", p.file("out"))
+		if code != cli.ExitRefused || !strings.Contains(output, "out.partial") || strings.Contains(output, "type the same command again") {
+			t.Errorf("exit code %d: %s", code, output)
 		}
 	})
 }

@@ -27,9 +27,9 @@ import (
 	"github.com/dcann/dcann/node/peer"
 )
 
-// isolated runs the test again in a process whose only network is a loopback device, and whose /etc/hosts has these
+// runInNetworkNamespace runs the test again in a process whose only network is a loopback device, and whose /etc/hosts has these
 // lines. It returns true in that process. That needs root, as smallDisk does.
-func isolated(t *testing.T, hosts string) bool {
+func runInNetworkNamespace(t *testing.T, hosts string) bool {
 	t.Helper()
 	const mark = "ISOLATED_TEST"
 	if os.Getenv(mark) != t.Name() {
@@ -57,29 +57,29 @@ func isolated(t *testing.T, hosts string) bool {
 func TestProxyAllReachesThirdParties(t *testing.T) {
 	t.Parallel()
 	const public = "1.2.3.4" // no route leads there
-	if isolated(t, "127.0.0.1 localhost private.example\n"+public+" public.example auditor.example\n") {
-		reachStrangers(t, " --proxy-all", public)
+	if runInNetworkNamespace(t, "127.0.0.1 localhost private.example\n"+public+" public.example auditor.example\n") {
+		checkOutboundProxy(t, " --proxy-all", public)
 	}
 }
 
 // TestProxyByNameReachesThirdPartiesWithoutDNS is TestProxyAllReachesThirdParties on a machine where their names do not resolve.
 func TestProxyByNameReachesThirdPartiesWithoutDNS(t *testing.T) {
 	t.Parallel()
-	if isolated(t, "127.0.0.1 localhost private.example\n") {
-		reachStrangers(t, " --proxy-by-name", "public.example", "auditor.example")
+	if runInNetworkNamespace(t, "127.0.0.1 localhost private.example\n") {
+		checkOutboundProxy(t, " --proxy-by-name", "public.example", "auditor.example")
 	}
 }
 
-// reachStrangers runs the programs with a flag. The proxy must be asked for these hosts only.
-func reachStrangers(t *testing.T, flag string, hosts ...string) {
+// checkOutboundProxy runs the programs with a flag. The proxy must be asked for these hosts only.
+func checkOutboundProxy(t *testing.T, flag string, hosts ...string) {
 	address, accreditation := devNode(t)
 	p := newPerson(t, address, "org.pem", "online.pem", "auditor.pem")
 	organisation := func(domain string) string {
-		return p.must("org", "create", "--rotation", p.file("org.pem"), "--name", "Shop", "--role", "recipient", "--domain", domain)
+		return p.mustRun("org", "create", "--rotation", p.file("org.pem"), "--name", "Shop", "--role", "recipient", "--domain", domain)
 	}
 	outside, inside := organisation("public.example"), organisation("private.example")
 	asked := make(chan string, 1000)
-	site := strangersSite(t, p.file("ca.pem"), func(w http.ResponseWriter, r *http.Request) {
+	site := startThirdPartySite(t, p.file("ca.pem"), func(w http.ResponseWriter, r *http.Request) {
 		asked <- r.Host + r.URL.Path
 		if r.URL.Path != "/.well-known/dcann-organisation" {
 			w.WriteHeader(http.StatusServiceUnavailable)
@@ -97,7 +97,7 @@ func reachStrangers(t *testing.T, flag string, hosts ...string) {
 		tunnel(w, site)
 	}))
 	defer proxy.Close()
-	foundPublicZone(p)
+	createPublicZone(p)
 	dcann := func(command string) *exec.Cmd {
 		cmd := exec.Command("dcann", strings.Fields(command)...)
 		cmd.Dir, cmd.Env = p.dir, []string{"HTTPS_PROXY=" + strings.Replace(proxy.URL, "//", "//anna:s3cr3t@", 1), "DCANN_CA=ca.pem",
@@ -134,7 +134,7 @@ func reachStrangers(t *testing.T, flag string, hosts ...string) {
 		program := proc.Start(t, dcann(command+flag))
 		err := program.Await(t.Context(), testkit.Condition("a request", func() bool {
 			if len(asked) == 0 && strings.Contains(command, listen) {
-				ask(http.MethodGet, "http://"+listen+"/v1/records/"+french, "")
+				fetchStatusAndBody(http.MethodGet, "http://"+listen+"/v1/records/"+french, "")
 			}
 			return len(asked) > 0
 		}))
@@ -145,8 +145,8 @@ func reachStrangers(t *testing.T, flag string, hosts ...string) {
 	}
 }
 
-// strangersSite serves all domains at 127.0.0.1:443, and writes the certificate of its authority to a file.
-func strangersSite(t *testing.T, caFile string, h http.HandlerFunc) (address string) {
+// startThirdPartySite serves all domains at 127.0.0.1:443, and writes the certificate of its authority to a file.
+func startThirdPartySite(t *testing.T, caFile string, h http.HandlerFunc) (address string) {
 	authority, err := peer.NewAuthority("authority of a test", time.Now())
 	if err != nil {
 		t.Fatal(err)
@@ -185,10 +185,10 @@ func tunnel(w http.ResponseWriter, address string) {
 	work.Wait()
 }
 
-// foundPublicZone publishes a zone that is no test network, with the country fr at public.example.
-func foundPublicZone(p *person) {
+// createPublicZone publishes a zone that is no test network, with the country fr at public.example.
+func createPublicZone(p *person) {
 	in := func(command string) string {
-		return p.must(strings.Fields(strings.ReplaceAll(command, "./", p.dir+"/"))...)
+		return p.mustRun(strings.Fields(strings.ReplaceAll(command, "./", p.dir+"/"))...)
 	}
 	in("cluster init --dir ./fr --country fr --log-host public.example --node n1=public.example:7500,0.0.0.0:443 " +
 		"--set tls-cert=./later --set tls-key=./later --set admin=off")

@@ -31,16 +31,16 @@ import (
 	"github.com/dcann/dcann/resolver/gate"
 )
 
-// proxied is a market whose two gates, and their operator's sockets, lie behind one faulty proxy.
-type proxied struct {
-	*market
+// proxyFixture is a market whose two gates, and their operator's sockets, lie behind one faulty proxy.
+type proxyFixture struct {
+	*deployment
 	proxy          faultproxy.Proxy
 	first, second  *proxiedGate
 	trust, sockets string // a file and a directory
 	attestor       registry.ID
 	club           *club
 	telecomID      string
-	regular        *customer
+	sharedCustomer *customer
 	names, uses    int
 }
 
@@ -52,15 +52,15 @@ type proxiedGate struct {
 // A frontend serves a gate behind the proxy, and returns its address.
 type frontend func(p *faultproxy.Proxy, gate http.Handler) (address string)
 
-// newProxied runs the gates with another program than this one, and behind another frontend, if those are given.
-func newProxied(t *testing.T, program string, front frontend) *proxied {
+// newProxyFixture runs the gates with another program than this one, and behind another frontend, if those are given.
+func newProxyFixture(t *testing.T, program string, front frontend) *proxyFixture {
 	sockets, err := os.MkdirTemp("", "dcann-") // the path of a socket must be short
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(sockets) })
-	w := &proxied{market: newMarket(t), sockets: sockets}
-	w.trust, w.attestor = w.saved(w.office.must("trust")+"\n"), w.organisation("State", "--role", "attestor").ID
+	w := &proxyFixture{deployment: newDeployment(t), sockets: sockets}
+	w.trust, w.attestor = w.tempFile(w.orgAdmin.mustRun("trust")+"\n"), w.addOrganisation("State", "--role", "attestor").ID
 	if front == nil {
 		front = func(p *faultproxy.Proxy, gate http.Handler) string {
 			s := newServer(p.Handler(gate))
@@ -74,12 +74,12 @@ func newProxied(t *testing.T, program string, front frontend) *proxied {
 
 func onLocalhost(address string) string { return strings.Replace(address, "127.0.0.1", "localhost", 1) }
 
-func (w *proxied) startGate(name, program string, front frontend) *proxiedGate {
+func (w *proxyFixture) startGate(name, program string, front frontend) *proxiedGate {
 	address, socket := freeAddress(w.t), filepath.Join(w.sockets, name)
 	g := &proxiedGate{admin: "unix:" + socket + "-proxy"}
 	g.url = "http://" + onLocalhost(front(&w.proxy, forwardTo("tcp", address))) + "/"
-	g.id = string(w.organisation(name, "--role", "provider", "--endpoint", g.url).ID)
-	w.serve(program, "gate", "--provider", g.id, "--sign-key", w.office.file(name+" sign"), "--http", address, "--min-free", "1MiB",
+	g.id = string(w.addOrganisation(name, "--role", "provider", "--endpoint", g.url).ID)
+	w.serve(program, "gate", "--provider", g.id, "--sign-key", w.orgAdmin.file(name+" sign"), "--http", address, "--min-free", "1MiB",
 		"--admin", "unix:"+socket, "--no-notices", "--requests-per-second", "-1", "--lookups-per-second", "-1")
 	l, err := service.Listen(new(net.ListenConfig), w.t.Context(), "unix", socket+"-proxy")
 	w.check(err)
@@ -92,20 +92,20 @@ func (w *proxied) startGate(name, program string, front frontend) *proxiedGate {
 }
 
 func forwardTo(network, address string) http.Handler {
-	pass := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: "localhost"})
-	pass.Transport = &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+	backend := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: "localhost"})
+	backend.Transport = &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return outbound.Dial(new(net.Dialer), ctx, network, address)
 	}}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body) // the server may close the body while the transport still reads it
 		r.Body = io.NopCloser(strings.NewReader(string(body)))
-		pass.ServeHTTP(w, r)
+		backend.ServeHTTP(w, r)
 	})
 }
 
 // serve starts a server, and waits until it is ready.
-func (w *proxied) serve(program string, args ...string) {
-	data := w.office.file(w.name())
+func (w *proxyFixture) serve(program string, args ...string) {
+	data := w.orgAdmin.file(w.uniqueName())
 	args = append(args, "--registry", w.address, "--trust", w.trust, "--data", data, "--ready-file", data+".ready")
 	if program == "" {
 		startCommand(w.t, nil, args...)
@@ -115,45 +115,45 @@ func (w *proxied) serve(program string, args ...string) {
 	testkit.Until(w.t, func() error { return readJSON(data+".ready", new(server.Readiness)) })
 }
 
-// name returns a word that no other call returns.
-func (w *proxied) name() string {
+// uniqueName returns a word that no other call returns.
+func (w *proxyFixture) uniqueName() string {
 	w.names++
 	return fmt.Sprintf("n%05d", w.names)
 }
 
-// saved returns the path of a new file with this text.
-func (w *proxied) saved(text string) string {
-	path := w.office.file(w.name())
+// tempFile returns the path of a new file with this text.
+func (w *proxyFixture) tempFile(text string) string {
+	path := w.orgAdmin.file(w.uniqueName())
 	writeText(w.t, path, text)
 	return path
 }
 
-// operates returns a provider's command line.
-func (g *proxiedGate) operates(args ...string) []string {
+// adminArgs returns a provider's command line.
+func (g *proxiedGate) adminArgs(args ...string) []string {
 	return slices.Concat([]string{"gate"}, args, []string{"--admin", g.admin})
 }
 
 // club is a coalition with a table, and a wallet's host that lists its offer.
 type club struct{ id, offer, offers, host string }
 
-func (w *proxied) coalition() *club {
+func (w *proxyFixture) coalition() *club {
 	if w.club != nil {
 		return w.club
 	}
 	address, host, admin := freeAddress(w.t), freeAddress(w.t), "unix:"+filepath.Join(w.sockets, "club")
-	id := w.organisation("Club", "--role", "recipient", "--domain", onLocalhost(address), "--use", "NonCommercialResearch:"+purchases).ID
-	questions := w.saved(`{"v":1,"id":"spent","every":"quarter","by":{"age":[18,40]},"edges":[0,100,1000],"texts":{
+	id := w.addOrganisation("Club", "--role", "recipient", "--domain", onLocalhost(address), "--use", "NonCommercialResearch:"+purchases).ID
+	questions := w.tempFile(`{"v":1,"id":"spent","every":"quarter","by":{"age":[18,40]},"edges":[0,100,1000],"texts":{
 "en":{"title":"Spending","age":"Age","value":"Euros"},"de":{"title":"Ausgaben","age":"Alter","value":"Euro"}}}`)
-	w.serve("", "coalition", "--coalition", string(id), "--sign-key", w.office.file("Club sign"), "--http", address, "--admin", admin,
+	w.serve("", "coalition", "--coalition", string(id), "--sign-key", w.orgAdmin.file("Club sign"), "--http", address, "--admin", admin,
 		"--questions", questions, "--class", purchases, "--poll", "24h")
-	w.office.must("coalition", "publish", "--admin", admin, "--retry", "1m")
+	w.orgAdmin.mustRun("coalition", "publish", "--admin", admin, "--retry", "1m")
 	w.serve("", "wallet", "serve", "--http", host)
 	offers := w.download(grant.OffersURL(onLocalhost(address)), "")
 	offer, err := grant.ParseOffer(strings.TrimSpace(offers))
 	w.check(err)
-	w.club = &club{string(id), offer.ID + "@" + string(id), w.saved(offers), "http://dcann-wallet." + onLocalhost(host)}
+	w.club = &club{string(id), offer.ID + "@" + string(id), w.tempFile(offers), "http://dcann-wallet." + onLocalhost(host)}
 	testkit.Until(w.t, func() error {
-		if code, _, stderr := w.office.types(w.t.Context(), "offer", "show", w.club.offer, "--wallet-url", w.club.host); code != 0 {
+		if code, _, stderr := w.orgAdmin.run(w.t.Context(), "offer", "show", w.club.offer, "--wallet-url", w.club.host); code != 0 {
 			return errors.New(stderr)
 		}
 		return nil
@@ -161,10 +161,10 @@ func (w *proxied) coalition() *club {
 	return w.club
 }
 
-// members counts the customers of the second gate who have a file and a grant.
-func (w *proxied) members() (n int) {
+// countMembers counts the customers of the second gate who have a file and a grant.
+func (w *proxyFixture) countMembers() (n int) {
 	var customers []gate.Customer
-	w.check(json.Unmarshal([]byte(w.office.must(w.second.operates("customer", "list", "-o", "json")...)), &customers))
+	w.check(json.Unmarshal([]byte(w.orgAdmin.mustRun(w.second.adminArgs("customer", "list", "-o", "json")...)), &customers))
 	for _, c := range customers {
 		if c.Files == 1 && c.Grants == 1 {
 			n++
@@ -174,7 +174,7 @@ func (w *proxied) members() (n int) {
 }
 
 // telecom returns an attestor that runs before the demo's login.
-func (w *proxied) telecom() string {
+func (w *proxyFixture) telecom() string {
 	if w.telecomID != "" {
 		return w.telecomID
 	}
@@ -182,7 +182,7 @@ func (w *proxied) telecom() string {
 	if !isVirtual() { // only 127.0.0.1 has a domain name
 		address, login = "127.0.0.1:"+testkit.Port(w.t), "127.0.0.1:"+testkit.Port(w.t)
 	}
-	w.telecomID = string(w.organisation("Telecom", "--role", "attestor", "--domain", onLocalhost(address)).ID)
+	w.telecomID = string(w.addOrganisation("Telecom", "--role", "attestor", "--domain", onLocalhost(address)).ID)
 	startCommand(w.t, nil, "demo", "login", "--http", login)
 	testkit.Until(w.t, func() error {
 		answer, err := http.Get("http://" + login)
@@ -191,7 +191,7 @@ func (w *proxied) telecom() string {
 		}
 		return err
 	})
-	w.serve("", "attestor", "--attestor", w.telecomID, "--sign-key", w.office.file("Telecom sign"), "--kind", "mobile",
+	w.serve("", "attestor", "--attestor", w.telecomID, "--sign-key", w.orgAdmin.file("Telecom sign"), "--kind", "mobile",
 		"--http", address, "--oidc-issuer", "http://"+login, "--oidc-client-id", "dcann")
 	return w.telecomID
 }
@@ -220,7 +220,7 @@ func (b loginBrowser) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-func (w *proxied) download(address, token string) string {
+func (w *proxyFixture) download(address, token string) string {
 	r, err := http.NewRequest(http.MethodGet, address, nil)
 	w.check(err)
 	r.Header.Set("Authorization", "Bearer "+token)
@@ -236,50 +236,50 @@ func (w *proxied) download(address, token string) string {
 // what a command has left.
 type customer struct {
 	*person
-	w        *proxied
+	fixture  *proxyFixture
 	id       string
 	sessions map[*proxiedGate]*vault.Session
 }
 
-func (w *proxied) newCustomer() *customer {
-	p, id := w.alice(&w.first.testVault)
+func (w *proxyFixture) newCustomer() *customer {
+	p, id := w.addHolder(&w.first.testVault)
 	return &customer{p, w, id, map[*proxiedGate]*vault.Session{}}
 }
 
 // anyCustomer is for an act that leaves her passport and 2026.json as they are. A new one comes before her lists grow long.
-func (w *proxied) anyCustomer() *customer {
+func (w *proxyFixture) anyCustomer() *customer {
 	if w.uses%12 == 0 {
-		w.regular = w.newCustomer()
+		w.sharedCustomer = w.newCustomer()
 	}
 	w.uses++
-	return w.regular
+	return w.sharedCustomer
 }
 
 func (c *customer) signer(use string) grant.Signer {
 	key, err := wallet.Dir(c.file("wallet")).Key(use)
-	c.w.check(err)
+	c.fixture.check(err)
 	return grant.Signer{ID: registry.ID(c.id), KeyID: use + "-1", Key: key}
 }
 
-func (c *customer) at(g *proxiedGate) *vault.Session {
+func (c *customer) sessionAt(g *proxiedGate) *vault.Session {
 	if c.sessions[g] == nil {
 		record := &registry.Record{Endpoints: []registry.Endpoint{{URL: g.url}}}
 		found, err := vault.Discover(c.t.Context(), registry.ID(g.id), record, http.DefaultTransport)
-		c.w.check(err)
+		c.fixture.check(err)
 		c.sessions[g] = found.As(c.signer("auth"), vault.ScopeHolder)
 	}
 	return c.sessions[g]
 }
 
-func (c *customer) held(g *proxiedGate) vault.Holder {
-	held, err := c.at(g).Holder(c.t.Context())
-	c.w.check(err)
+func (c *customer) holdings(g *proxiedGate) vault.Holder {
+	held, err := c.sessionAt(g).Holder(c.t.Context())
+	c.fixture.check(err)
 	return held
 }
 
 // place returns the zero Place if she has none for the strand.
 func (c *customer) place(g *proxiedGate, strand string) vault.Place {
-	for _, p := range c.held(g).Places {
+	for _, p := range c.holdings(g).Places {
 		if p.ID == strand {
 			return p
 		}
@@ -293,21 +293,21 @@ func (c *customer) files(g *proxiedGate, strand string) map[string]string {
 	if path == "" {
 		return contents
 	}
-	files, err := c.at(g).Files(c.t.Context(), path)
-	c.w.check(err)
-	token, err := c.at(g).Token(c.t.Context())
-	c.w.check(err)
+	files, err := c.sessionAt(g).Files(c.t.Context(), path)
+	c.fixture.check(err)
+	token, err := c.sessionAt(g).Token(c.t.Context())
+	c.fixture.check(err)
 	for _, f := range files {
-		contents[f.Name] = c.w.download(g.url+path+"/"+f.Name, token.AccessToken)
+		contents[f.Name] = c.fixture.download(g.url+path+"/"+f.Name, token.AccessToken)
 	}
 	return contents
 }
 
-func (c *customer) content(name string) string { return c.files(c.w.first, "purchases")[name] }
+func (c *customer) content(name string) string { return c.files(c.fixture.first, "purchases")[name] }
 
-// live returns the names of her live grants.
-func (c *customer) live(g *proxiedGate) (names []string) {
-	for _, held := range c.held(g).Grants {
+// liveGrants returns the names of her live grants.
+func (c *customer) liveGrants(g *proxiedGate) (names []string) {
+	for _, held := range c.holdings(g).Grants {
 		if held.Status == vault.Live {
 			names = append(names, string(held.Name))
 		}
@@ -317,21 +317,21 @@ func (c *customer) live(g *proxiedGate) (names []string) {
 
 // account returns what the first gate tells its operator of her.
 func (c *customer) account() (a gate.Customer) {
-	c.w.check(json.Unmarshal([]byte(c.w.office.must(c.w.first.operates("customer", "show", c.id, "-o", "json")...)), &a))
+	c.fixture.check(json.Unmarshal([]byte(c.fixture.orgAdmin.mustRun(c.fixture.first.adminArgs("customer", "show", c.id, "-o", "json")...)), &a))
 	return a
 }
 
-// grants lets the shop read and append. It returns the grant's name, and the shop's file of it.
-func (c *customer) grants(shapes ...string) (name, file string) {
-	link := c.w.request(func(a *grant.Ask, _ *grant.Signer) { a.Actions, a.Shapes = append(a.Actions, grant.Append), shapes })
+// grantToShop lets the shop read and append. It returns the grant's name, and the shop's file of it.
+func (c *customer) grantToShop(shapes ...string) (name, file string) {
+	link := c.fixture.requestLink(func(a *grant.Ask, _ *grant.Signer) { a.Actions, a.Shapes = append(a.Actions, grant.Append), shapes })
 	var made struct{ Name, Grant string }
-	c.w.check(json.Unmarshal([]byte(c.must("grant", "approve", "--yes", "-o", "json", link)), &made))
-	return made.Name, c.w.saved(made.Grant)
+	c.fixture.check(json.Unmarshal([]byte(c.mustRun("grant", "approve", "--yes", "-o", "json", link)), &made))
+	return made.Name, c.fixture.tempFile(made.Grant)
 }
 
-// attested returns a file with a link of hers.
-func (c *customer) attested() string {
-	w := c.w
-	return w.saved(w.office.must("attest", "--trust", w.trust, "--attestor", string(w.attestor), "--kind", "passport",
-		"--sign-key", w.office.file("State sign"), "--claim", "given_name=Alice", c.id))
+// attestationFile returns a file with a link of hers.
+func (c *customer) attestationFile() string {
+	w := c.fixture
+	return w.tempFile(w.orgAdmin.mustRun("attest", "--trust", w.trust, "--attestor", string(w.attestor), "--kind", "passport",
+		"--sign-key", w.orgAdmin.file("State sign"), "--claim", "given_name=Alice", c.id))
 }

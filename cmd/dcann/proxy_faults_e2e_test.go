@@ -30,11 +30,11 @@ type schedule func(requests []string) []faultproxy.Rule
 
 // oneFault takes the faults in turn, each for one of a command's writes, or else for its last request.
 func oneFault() schedule {
-	dice, turn := rand.New(rand.NewPCG(1, 2)), 0
+	random, turn := rand.New(rand.NewPCG(1, 2)), 0
 	return func(requests []string) []faultproxy.Rule {
 		turn++
 		rule := faultproxy.Rule{Fault: faultproxy.Faults[turn%len(faultproxy.Faults)], Skip: len(requests) - 1, Lasting: turn%2 == 0}
-		for _, i := range dice.Perm(len(requests)) {
+		for _, i := range random.Perm(len(requests)) {
 			if isWrite(requests[i]) {
 				rule.Skip = i
 			}
@@ -61,86 +61,86 @@ func everyRequest(requests []string) []faultproxy.Rule {
 	})
 }
 
-func (w *proxied) play(choose schedule, tables ...acts) {
+func (w *proxyFixture) runActions(choose schedule, tables ...actionTable) {
 	for _, table := range tables {
 		for _, name := range slices.Sorted(maps.Keys(table)) {
-			w.playAct(name, table[name], choose)
+			w.runAction(name, table[name], choose)
 		}
 	}
 }
 
-// playAct plays the rules of a schedule. Preparing an act costs more than a try, so the repeat of a failed try meets the
+// runAction plays the rules of a schedule. Preparing an act costs more than a try, so the repeat of a failed try meets the
 // next rule. The act is prepared anew when it is done, when a write has lost its answer, or when a repeat skips the request.
-func (w *proxied) playAct(name string, prepare func(*proxied) act, choose schedule) {
-	tr := actTrial{w: w, name: name, act: prepare(w)}
-	tr.clean = w.try(tr.act, faultproxy.Rule{})
-	tr.judge(tr.clean)
-	if len(tr.clean.requests) == 0 {
+func (w *proxyFixture) runAction(name string, prepare func(*proxyFixture) action, choose schedule) {
+	tr := actionTrial{fixture: w, name: name, action: prepare(w)}
+	tr.baseline = w.try(tr.action, faultproxy.Rule{})
+	tr.validate(tr.baseline)
+	if len(tr.baseline.requests) == 0 {
 		w.t.Errorf("%s asks no gate", name)
 		return
 	}
-	rules, scenes := choose(tr.clean.requests), 0
+	rules, scenes := choose(tr.baseline.requests), 0
 	for _, rule := range rules {
 		var got outcome
 		if tr.failed != nil {
 			got = tr.repeatWith(rule)
-			tr.judge(got)
+			tr.validate(got)
 		}
 		if !got.hit {
 			scenes++
 			tr.reset(prepare)
-			got = w.try(tr.act, rule)
-			tr.judge(got)
+			got = w.try(tr.action, rule)
+			tr.validate(got)
 		}
 		if !got.hit && isVirtual() { // in real time, the first run may have had to repeat a request
-			w.t.Errorf("%s has not made request %d of %q, only %q", name, rule.Skip, tr.clean.requests, got.requests)
+			w.t.Errorf("%s has not made request %d of %q, only %q", name, rule.Skip, tr.baseline.requests, got.requests)
 		}
-		if rule.Fault.Lost && isWrite(tr.clean.requests[rule.Skip]) {
+		if rule.Fault.Lost && isWrite(tr.baseline.requests[rule.Skip]) {
 			tr.finish()
 		}
 	}
 	tr.finish()
-	w.t.Logf("%s: %d requests, %d faults, %d scenes", name, len(tr.clean.requests), len(rules), scenes)
+	w.t.Logf("%s: %d requests, %d faults, %d scenes", name, len(tr.baseline.requests), len(rules), scenes)
 }
 
 // repeatWith applies a rule, whose Skip counts the requests of the clean try, to the same request of a repeat.
-func (tr *actTrial) repeatWith(rule faultproxy.Rule) outcome {
-	site, earlier := tr.clean.sites[rule.Skip], tr.clean.sites[:rule.Skip]
+func (tr *actionTrial) repeatWith(rule faultproxy.Rule) outcome {
+	site, earlier := tr.baseline.sites[rule.Skip], tr.baseline.sites[:rule.Skip]
 	rule.Skip = 0
 	for _, other := range earlier {
 		if other == site {
 			rule.Skip++
 		}
 	}
-	return tr.w.tryAt(tr.act, rule, &site)
+	return tr.fixture.tryAt(tr.action, rule, &site)
 }
 
-func TestSuccessNeedsGateConfirmationAtEveryRequest(t *testing.T) {
-	for _, table := range []acts{holderActs, companyActs, coalitionActs, providerActs} {
+func TestNoFalseSuccessAtAnyRequest(t *testing.T) {
+	for _, table := range []actionTable{holderActions, companyActions, coalitionActions, providerActions} {
 		for _, name := range slices.Sorted(maps.Keys(table)) {
 			t.Run(strings.ReplaceAll(name, ",", ""), func(t *testing.T) { // the name is in paths, which some flags split at commas
-				inBubble(t, func(t *testing.T) { newProxied(t, "", nil).playAct(name, table[name], everyRequest) })
+				inBubble(t, func(t *testing.T) { newProxyFixture(t, "", nil).runAction(name, table[name], everyRequest) })
 			})
 		}
 	}
 }
 
 // Without the headers that tell a gate, the wallet goes by the form of an answer, and reads its writes back.
-func TestSuccessNeedsGateConfirmationWithoutGateHeaders(t *testing.T) {
+func TestNoFalseSuccessWithoutGateHeaders(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		w := newProxied(t, "", func(p *faultproxy.Proxy, gate http.Handler) string {
+		w := newProxyFixture(t, "", func(p *faultproxy.Proxy, gate http.Handler) string {
 			s := newServer(p.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				answer := httptest.NewRecorder()
 				gate.ServeHTTP(answer, r)
 				answer.Header().Del(vault.HeaderGate)
 				answer.Header().Del("Content-Security-Policy")
-				passEdited(w, answer, answer.Body.Bytes())
+				sendWithBody(w, answer, answer.Body.Bytes())
 			})))
 			t.Cleanup(s.Close)
 			return s.Listener.Addr().String()
 		})
 		for _, name := range []string{"vault put", "vault get", "vault ls", "vault rm", "vault rm, a strand", "vault undelete", "owed"} {
-			w.playAct(name, holderActs[name], func(requests []string) []faultproxy.Rule {
+			w.runAction(name, holderActions[name], func(requests []string) []faultproxy.Rule {
 				return slices.DeleteFunc(everyFault(requests), func(r faultproxy.Rule) bool {
 					return r.Fault.Status/100 != 2 || r.Skip < len(requests)-3
 				})
@@ -150,12 +150,12 @@ func TestSuccessNeedsGateConfirmationWithoutGateHeaders(t *testing.T) {
 }
 
 // internal/e2e/released also runs this test with a gate that has no mark.
-func TestSuccessNeedsGateConfirmationBehindNginx(t *testing.T) {
+func TestNoFalseSuccessBehindNginx(t *testing.T) {
 	t.Parallel()
-	w := newProxied(t, *gateProgram, nginxFrontend(t))
-	w.play(oneFault(), holderActs, companyActs)
+	w := newProxyFixture(t, *gateProgram, nginxFrontend(t))
+	w.runActions(oneFault(), holderActions, companyActions)
 	for _, name := range []string{"grant revoke", "vault put", "vault get", "vault rm"} {
-		w.playAct(name, holderActs[name], everyFault)
+		w.runAction(name, holderActions[name], everyFault)
 	}
 }
 
@@ -177,17 +177,17 @@ func nginxFrontend(t *testing.T) frontend {
 		address, pages := "127.0.0.1:"+testkit.Port(t), t.TempDir()
 		var locations strings.Builder
 		for _, fault := range faultproxy.Faults {
-			does := fmt.Sprint("return ", fault.Status)
+			handle := fmt.Sprint("return ", fault.Status)
 			switch fault.Status {
 			case 0:
-				does = "return 444" // nginx hangs up
+				handle = "return 444" // nginx hangs up
 			case http.StatusFound:
-				does += " /maintenance"
+				handle += " /maintenance"
 			case http.StatusOK: // a static file has an ETag, like a gate's
 				writeText(t, filepath.Join(pages, fault.Name), fault.Body)
-				does = fmt.Sprintf("default_type %q; alias %q", fault.Type, filepath.Join(pages, fault.Name))
+				handle = fmt.Sprintf("default_type %q; alias %q", fault.Type, filepath.Join(pages, fault.Name))
 			}
-			fmt.Fprintf(&locations, "location = /fault/%s { internal; %s; }\n", fault.Name, does)
+			fmt.Fprintf(&locations, "location = /fault/%s { internal; %s; }\n", fault.Name, handle)
 		}
 		storagetest.NginxProxy(t, address,
 			fmt.Sprintf("server { listen %s; %s location / { proxy_pass %s; } }", address, &locations, between.URL))

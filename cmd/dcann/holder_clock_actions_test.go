@@ -1,0 +1,174 @@
+package main
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/help"
+)
+
+// nonHolderCommands has the commands in the holder's groups that others type.
+var nonHolderCommands = []string{
+	"offer add", "offer check", "offer list", "offer renew", "offer take", "offer withdraw", // companies
+	"strand accept", "strand withdraw", // providers
+	"wallet serve systemd-unit",
+}
+
+// holderCommands returns the commands that the help lists for holders, and those of dcann strand.
+func holderCommands() (names []string) {
+	all := documentedCommands()
+	groups := help.Groups(all[0])
+	hers := groups[slices.IndexFunc(groups, func(g help.Group) bool { return strings.Contains(g.Heading, "holders") })]
+
+	for _, c := range all {
+		name := strings.TrimPrefix(c.CommandPath(), "dcann ")
+		top, _, _ := strings.Cut(name, " ")
+		listed := top == "strand" || slices.ContainsFunc(hers.Commands, func(c *cobra.Command) bool { return c.Name() == top })
+		if listed && !c.HasSubCommands() && !slices.Contains(nonHolderCommands, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// actionsOf returns a command's acts, with their variants.
+func actionsOf(command string) actionTable {
+	found := actionTable{}
+	for _, table := range []actionTable{holderActions, coalitionActions, clockActions} {
+		maps.Copy(found, table)
+	}
+	maps.DeleteFunc(found, func(name string, _ func(*proxyFixture) action) bool { return !strings.HasPrefix(name+",", command+",") })
+	return found
+}
+
+func TestEveryHolderCommandHasWrongClockCase(t *testing.T) {
+	t.Parallel()
+	commands := holderCommands()
+	for _, command := range commands {
+		if len(actionsOf(command)) == 0 && federatedActions[command] == nil {
+			t.Errorf("no test runs dcann %s with a wrong clock: give it an act in holder_clock_actions_test.go", command)
+		}
+	}
+	for name := range clockActions {
+		if command, _, _ := strings.Cut(name, ","); !slices.Contains(commands, command) {
+			t.Errorf("dcann %s is not found as a holder's command", command)
+		}
+	}
+}
+
+// readOnlyAction prepares a command that changes nothing.
+func readOnlyAction(args ...string) func(*proxyFixture) action {
+	return func(w *proxyFixture) action { return w.anyCustomer().action(args...) }
+}
+
+// thenPrints makes an act hold if another command prints a text afterwards.
+func (a action) thenPrints(text string, args ...string) action {
+	return a.verifiedBy(func() bool { return strings.Contains(a.user.mustRun(args...), text) })
+}
+
+// withKeyFiles returns a person whose passport belongs to her keys "safe" and "daily".
+func withKeyFiles(t *testing.T, registryURL string) (p *person, id string) {
+	p = newPerson(t, registryURL, "safe", "daily", "next")
+	return p, p.mustRun("passport", "create", "--rotation", p.file("safe")+","+p.file("daily"))
+}
+
+// prepareChange returns the command line that signs a prepared change of her passport into the file "signed".
+func (p *person) prepareChange(id string) []string {
+	p.mustRun("passport", "update", "--unsigned", p.file("change"), "--grant-key", p.file("next"), id)
+	return []string{"sign", "--yes", "--key", p.file("safe"), "--out", p.file("signed"), p.file("change")}
+}
+
+// clockActions has the holder's acts that proxy_actions_test.go lacks. Most need no gate.
+var clockActions = actionTable{
+	"passport history": readOnlyAction("passport", "history"),
+	"passport list":    readOnlyAction("passport", "list"),
+	"passport show":    readOnlyAction("passport", "show"),
+	"strand list":      readOnlyAction("strand", "list"),
+	"wallet files":     readOnlyAction("wallet", "files"),
+	"wallet show":      readOnlyAction("wallet", "show"),
+	"wish list":        readOnlyAction("wish", "list"),
+
+	"grant approve, a sign-in": func(w *proxyFixture) action { return w.signInAction(w.anyCustomer().person) },
+	"compare questions":        func(w *proxyFixture) action { return w.anyCustomer().action("compare", "questions", w.coalition().id) },
+	"offer find": func(w *proxyFixture) action {
+		return w.anyCustomer().action("offer", "find", "--all", "--wallet-url", w.coalition().host)
+	},
+	"offer show": func(w *proxyFixture) action {
+		return w.anyCustomer().action("offer", "show", w.coalition().offer, "--wallet-url", w.coalition().host)
+	},
+	"wish add": func(w *proxyFixture) action {
+		wish := w.uniqueName()
+		return w.anyCustomer().action("wish", "add", wish).thenPrints(wish, "wish", "list")
+	},
+	"wish rm": func(w *proxyFixture) action {
+		c := w.anyCustomer()
+		c.mustRun("wish", "add", "bicycle")
+		return c.action("wish", "rm", "bicycle").verifiedBy(func() bool { return !strings.Contains(c.mustRun("wish", "list"), "bicycle") })
+	},
+	"wallet init": func(w *proxyFixture) action {
+		return newPerson(w.t, w.address).action("wallet", "init").thenPrints("grant-1", "passport", "show")
+	},
+	"wallet export": func(w *proxyFixture) action {
+		out := w.orgAdmin.file(w.uniqueName())
+		return w.anyCustomer().action("wallet", "export", "--no-passphrase", out).verifiedBy(func() bool { return textOf(out) != "" })
+	},
+	"wallet import": func(w *proxyFixture) action {
+		out := w.orgAdmin.file(w.uniqueName())
+		w.anyCustomer().mustRun("wallet", "export", "--no-passphrase", out)
+		return newPerson(w.t, w.address).action("wallet", "import", out).thenPrints("purchases", "vault", "ls")
+	},
+	"passport check": func(w *proxyFixture) action {
+		p, id := withKeyFiles(w.t, w.address)
+		return p.action("passport", "check", id).verifiedBy(func() bool { return textOf(p.proofPath(id)) != "" })
+	},
+	"passport repair": func(w *proxyFixture) action {
+		p, id := withKeyFiles(w.t, w.address)
+		p.mustRun("passport", "check", id)
+		return p.action("passport", "repair", "--key", p.file("safe"), id)
+	},
+	"passport create": func(w *proxyFixture) action {
+		p := newPerson(w.t, w.address, "safe")
+		return p.action("passport", "create", "--rotation", p.file("safe")).thenPrints("did:dcann:", "passport", "list")
+	},
+	"passport update": func(w *proxyFixture) action {
+		p, id := withKeyFiles(w.t, w.address)
+		return p.action("passport", "update", "--key", p.file("daily"), "--grant-key", p.file("next"), id).
+			thenPrints("grant-1", "passport", "show", id)
+	},
+	"passport rotate": func(w *proxyFixture) action {
+		p, id := withKeyFiles(w.t, w.address)
+		key := p.mustRun("key", "new", "--out", p.file("new"))
+		return p.action("passport", "rotate", "--key", p.file("safe"), "--rotation", p.file("new"), id).
+			thenPrints(key, "passport", "show", id)
+	},
+	"passport deactivate": func(w *proxyFixture) action {
+		p, id := withKeyFiles(w.t, w.address)
+		return p.action("passport", "deactivate", "--key", p.file("daily"), id).thenPrints("deactivate", "passport", "history", id)
+	},
+	"passport recover": func(w *proxyFixture) action {
+		p, id := withKeyFiles(w.t, w.address)
+		p.mustRun("passport", "deactivate", "--key", p.file("daily"), id)
+		return p.action("passport", "recover", "--key", p.file("safe"), id).thenPrints("undone", "passport", "history", id)
+	},
+	"strand add": func(w *proxyFixture) action {
+		p, id := withKeyFiles(w.t, w.address)
+		return p.action("strand", "add", "--key", p.file("daily"), "--id", "notes", "--provider", w.first.id, "--path", "s/1", id).
+			thenPrints("notes", "strand", "list", id)
+	},
+	"sign": func(w *proxyFixture) action {
+		p, id := withKeyFiles(w.t, w.address)
+		return p.action(p.prepareChange(id)...).verifiedBy(func() bool { // offline, so a fast clock shows only when it is sent
+			code, _, stderr := p.run(w.t.Context(), "submit", p.file("signed"))
+			return code == 0 || strings.Contains(stderr, "the signing machine's clock")
+		})
+	},
+	"submit": func(w *proxyFixture) action {
+		p, id := withKeyFiles(w.t, w.address)
+		p.mustRun(p.prepareChange(id)...)
+		return p.action("submit", p.file("signed")).thenPrints("grant-1", "passport", "show", id)
+	},
+}

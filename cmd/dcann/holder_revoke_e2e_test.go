@@ -1,0 +1,131 @@
+//go:build e2e
+
+package main
+
+import (
+	"bytes"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate"
+)
+
+// The first tier has a sample of these stories, in holder_revoke_test.go.
+
+func TestWalletDoesNotRevealGranteesToRegistry(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		p, _ := m.addHolder(m.addVault("Vault"))
+		g := m.approve(p)
+		phone := p.secondDevice(m)
+		phone.mustRun("grant", "list")
+
+		to, err := url.Parse(m.address)
+		m.check(err)
+		var lookups atomic.Int32
+		watched := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if strings.Contains(r.URL.String(), string(m.shop.ID[len(m.shop.ID)-20:])) {
+				lookups.Add(1)
+			}
+			httputil.NewSingleHostReverseProxy(to).ServeHTTP(w, r)
+		}))
+		defer watched.Close()
+		p.registryProxy, phone.registryProxy = watched, watched
+		for _, device := range []*person{p, phone} {
+			device.expectStdoutContains("Corner Shop", "grant", "list")
+			device.expectStdoutContains("Corner Shop", "receipts")
+		}
+		p.expectStdoutContains("Corner Shop", "grant", "renew", "--yes", string(g.name))
+		phone.expectStdoutContains("Corner Shop", "grant", "list")
+		p.expectExit(cli.ExitOK, "does not cover the strand", "strand", "edit", "purchases", "--class", "Health")
+		if n := lookups.Load(); n != 0 {
+			t.Errorf("the shop was looked up %d times", n)
+		}
+		p.mustRun("grant", "list", "--check")
+		if lookups.Load() == 0 {
+			t.Error("--check has not looked the shop up")
+		}
+	})
+}
+
+func TestGrantsCanBeConfirmedOrRevokedAfterVaultRestore(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		v := m.addVault("Vault")
+		p, _ := m.addHolder(v)
+		kept, revoked := m.approve(p), m.approve(p)
+		var backup bytes.Buffer
+		m.check(v.gate.Load().Backup(t.Context(), &backup, true))
+		p.mustRun("vault", "add", "returns", "--class", purchases)
+		later, unwanted := m.approve(p, "--strand", "purchases"), m.approve(p, "--strand", "purchases")
+		placeless := m.approve(p, "--strand", "returns")
+		m.expectShopReads(kept, "shoes")
+		m.expectShopReads(later, "shoes")
+		p.mustRun("receipts")
+		m.expectShopReads(revoked, "shoes") // she never sees this receipt
+		p.mustRun("grant", "revoke", string(revoked.name))
+		nextSecond := time.After(time.Until(time.Now().Truncate(time.Second).Add(time.Second)))
+		m.newStores(v)
+		_, err := gate.Restore(t.Context(), &backup, v.config.Rows, v.config.Blobs)
+		m.check(err)
+		m.start(v)
+		<-nextSecond // a second deposit then has another receipt
+
+		p.expectGrants("missing", "missing", "missing", "paused", "revoked")
+		p.expectExit(cli.ExitOK, "between numbers 0 and 2 are missing", "receipts")
+		m.expectShopReads(kept, "paused")
+		p.expectExit(cli.ExitRefused, "is revoked", "grant", "confirm", "--yes", string(revoked.name))
+		p.mustRun("grant", "confirm", "--yes", string(kept.name), string(later.name))
+		m.expectShopReads(kept, "shoes")
+		m.expectShopReads(later, "shoes")
+		m.expectShopReads(revoked, "revoked") // the wallet has found it paused, and has repeated its ending
+
+		v.intercept(badGatewayAt(http.MethodPost, vault.PathGrants))
+		p.expectExit(cli.ExitUnavailable, "NOT revoked", "grant", "revoke", string(unwanted.name))
+		v.intercept(nil)
+		p.mustRun("grant", "revoke", string(unwanted.name), string(placeless.name), string(revoked.name))
+		m.expectShopReads(unwanted, "revoked")
+		m.expectShopReads(revoked, "revoked")
+		p.expectGrants("dropped", "live", "live", "revoked", "revoked")
+		p.expectExit(cli.ExitRefused, "is dropped", "grant", "renew", "--yes", string(placeless.name))
+
+		p.expectStdoutContains("restored from a backup", "receipts")
+		p.expectStdoutContains("promised you 0.50 EUR", "receipts", string(kept.name))
+		_, text, _ := strings.Cut(p.mustRun("grant", "show", "-o", "json", string(kept.name)), `"grant":`)
+		m.check(os.WriteFile(p.file("kept.grant"), []byte(strings.Split(text, `"`)[1]), 0o600))
+		m.check(os.WriteFile(p.file("trust"), []byte(m.orgAdmin.mustRun("trust")+"\n"), 0o600))
+		m.orgAdmin.expectStdoutContains("restored from a backup", "fetch", "receipts", "--trust", p.file("trust"),
+			"--key", m.orgAdmin.file("Corner Shop sign"), p.file("kept.grant"))
+	})
+}
+
+func TestRevokeByCompanyName(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		p, _ := m.addHolder(m.addVault("Vault"))
+		g := m.approve(p)
+		p.mustRun("grant", "revoke", "corner shop")
+		m.expectShopReads(g, "revoked")
+		m.orgAdmin = newPerson(t, m.address)
+		m.shop = m.addOrganisation("Corner Shop", "--role", "recipient", "--domain", "shop.example", "--use", "Marketing:"+purchases)
+		m.approve(p)
+		p.expectExit(cli.ExitUsage, "2 companies are called", "grant", "revoke", "Corner Shop")
+	})
+}
+
+func TestRevokeByGrantNameWorksWithoutStrandList(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		d.phone.interceptPosts(badGateway) // her strands are read with a POST
+		d.phone.mustRun("grant", "revoke", string(d.grant.name))
+		d.expectShopReads(d.grant, "revoked")
+	})
+}

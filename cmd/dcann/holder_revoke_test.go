@@ -1,0 +1,82 @@
+package main
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// badGatewayAt loses the requests with a method whose path begins with a route.
+func badGatewayAt(method, route string) interceptor {
+	return func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
+		if r.Method == method && strings.HasPrefix(r.URL.Path, "/"+route) {
+			badGateway(w, r, backend)
+			return
+		}
+		backend.ServeHTTP(w, r)
+	}
+}
+
+func (p *person) secondDevice(m *deployment) *person {
+	other := newPerson(p.t, m.address)
+	other.mustRun("wallet", "recover", "--keep-keys", "--undo", "none", p.file("sheet"))
+	return other
+}
+
+func (p *person) expectStdoutContains(text string, args ...string) {
+	p.t.Helper()
+	if got := p.mustRun(args...); !strings.Contains(got, text) {
+		p.t.Errorf("dcann %.80s printed\n%s\nexpected %q", args, got, text)
+	}
+}
+
+func TestRevokingEndsTheSuccessors(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		first, second := m.addVault("First Vault"), m.addVault("Second Vault")
+		p, _ := m.addHolder(first)
+		phone := p.secondDevice(m)
+		renewed := m.approve(p)
+		p.mustRun("grant", "renew", "--yes", string(renewed.name))
+		p.mustRun("grant", "revoke", string(renewed.name))
+		m.expectShopReads(renewed, "revoked")
+
+		halfMoved := m.approve(p)
+		first.intercept(badGatewayAt(http.MethodDelete, vault.PathGrants))
+		p.expectExit(cli.ExitUnavailable, "but the old grant may not have ended yet", "strand", "move", "purchases", "--to", second.id, "--yes")
+		first.intercept(nil)
+		p.mustRun("grant", "revoke", string(halfMoved.name))
+		p.expectGrants("replaced", "revoked", "revoked", "revoked")
+		p.mustRun("strand", "move", "purchases", "--to", second.id, "--yes")
+
+		moved := m.approve(p)
+		phone.mustRun("grant", "list") // it never sees the successor
+		p.mustRun("strand", "move", "purchases", "--to", first.id, "--yes")
+		first.intercept(badGateway)
+		phone.expectExit(cli.ExitUnavailable, "NOT revoked", "grant", "revoke", string(moved.name))
+		first.intercept(nil)
+		phone.mustRun("grant", "revoke", string(moved.name))
+		m.expectShopReads(moved, "revoked")
+	})
+}
+
+func TestGrantCountsAsEndedOnlyWithReceipt(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		m := newDeployment(t)
+		v := m.addVault("Vault")
+		p, _ := m.addHolder(v)
+		g := m.approve(p)
+		for _, lie := range []string{"revoked", "replaced", "expired", "gone"} {
+			v.intercept(rewriteResponses(vault.PathHolder, func(list string) string { return strings.ReplaceAll(list, `"live"`, `"`+lie+`"`) }))
+			p.expectStdoutContains("unconfirmed", "grant", "list")
+		}
+		p.mustRun("grant", "revoke", string(m.shop.ID))
+		m.expectShopReads(g, "revoked")
+		g = m.approve(p)
+		p.mustRun("strand", "remove", "--id", "purchases")
+		m.expectShopReads(g, "revoked")
+	})
+}
