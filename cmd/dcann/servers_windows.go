@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
-// The names of the commands in servers_unix.go. TestWindowsNamesServers keeps them the same.
+// The names of the commands in servers_unix.go. TestWindowsBuildListsAllServerCommands keeps them the same.
 const (
 	serverNames     = "attestor audit backup bench cluster coalition config connector country demo evidence gate policy resolver restore serve systemd-unit witness zone"
 	walletHostNames = "files serve"

@@ -18,7 +18,7 @@ func TestAnUnmarkedGateBehindNginx(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const test = "TestDoneIsTheGatesWordBehindNginx"
+	const test = "TestNoFalseSuccessBehindNginx"
 	out, err := proc.Check(t.Context(), exec.Command("go", "test", "-tags", "e2e", "../../../cmd/dcann", "-v", "-timeout", "50m",
 		"-run", "^"+test+"$", "-gate-program", program))
 	if err != nil || !strings.Contains(out, "--- PASS: "+test) {
