@@ -44,7 +44,7 @@ func TestCosignersWithMLDSAKeys(t *testing.T) {
 	w.refuses(p.Check(nil, w.now), registry.Invalid, "expected NAME+HASH+KEY")
 }
 
-func TestATrustFileThatNobodyCouldReadIsRefused(t *testing.T) {
+func TestOversizedTrustFileIsRefused(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	var codes []registry.Country

@@ -31,7 +31,7 @@ func public(w *world, codes ...registry.Country) *board.Proposal {
 	return p
 }
 
-func TestRulesForAZone(t *testing.T) {
+func TestProposalCheckRefusesInvalidZones(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	type P = *board.Proposal
@@ -94,7 +94,7 @@ func TestOnlyOtherServingCountriesAreWitnesses(t *testing.T) {
 }
 
 // Whatever is changed in the file of a proposal, a member sees it, and earlier signatures no longer count.
-func TestNothingIsSignedUnseen(t *testing.T) {
+func TestEditedProposalShowsChangeAndLosesSignatures(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	p := public(w, "fr", "de")

@@ -25,7 +25,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-func TestABadZoneIsRefusedAndTheGoodOneStays(t *testing.T) {
+func TestFollowerRefusesBadZoneAndKeepsLastGoodOne(t *testing.T) {
 	t.Parallel()
 	targets := func(version int64, signers ...string) func(*world) {
 		return func(w *world) {
@@ -96,7 +96,7 @@ func TestABadZoneIsRefusedAndTheGoodOneStays(t *testing.T) {
 	}
 }
 
-func TestLostKeysAreReplaced(t *testing.T) {
+func TestBoardRotatesLostMemberAndOnlineKeys(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.forgeTimestamp(func(t *metadata.TimestampType) { t.Version += 3000 })
@@ -131,7 +131,7 @@ func TestLostKeysAreReplaced(t *testing.T) {
 	}
 }
 
-func TestBothExpiriesWithAndWithoutTheKeeper(t *testing.T) {
+func TestZoneExpiresUnlessKeeperRenewsIt(t *testing.T) {
 	t.Parallel()
 	for _, kept := range []bool{true, false} {
 		w := newWorld(t)
@@ -152,7 +152,7 @@ func TestBothExpiriesWithAndWithoutTheKeeper(t *testing.T) {
 	}
 }
 
-func TestTheBoardRenewsAZoneThatHasExpired(t *testing.T) {
+func TestBoardRenewsExpiredZone(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.now = w.now.AddDate(1, 1, 0)
@@ -163,7 +163,7 @@ func TestTheBoardRenewsAZoneThatHasExpired(t *testing.T) {
 	w.must(cmp.Or(w.publish(p, "ben", "cleo"), w.keep(), w.refresh()))
 }
 
-func TestTheKeeperAfterARollback(t *testing.T) {
+func TestKeeperSurvivesRollbackUnlessDecisionIsLost(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	restore := w.backup()
@@ -180,7 +180,7 @@ func TestTheKeeperAfterARollback(t *testing.T) {
 	w.refuses(w.keep(), registry.Unverifiable, "rolled back")
 }
 
-func TestTheKeeperAfterAWrongClock(t *testing.T) {
+func TestKeeperRecoversFromWrongClock(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	for _, days := range []int{30, -30} {
@@ -190,7 +190,7 @@ func TestTheKeeperAfterAWrongClock(t *testing.T) {
 	w.must(w.refresh())
 }
 
-func TestAPublishThatIsCutOff(t *testing.T) {
+func TestInterruptedPublishCanBeRepeated(t *testing.T) {
 	t.Parallel()
 	for _, unwritten := range [][]string{{}, {"2.root.json"}, {"2.root.json", "2.targets.json"}} {
 		w := newWorld(t)
@@ -215,7 +215,7 @@ func TestAPublishThatIsCutOff(t *testing.T) {
 	}
 }
 
-func TestRegistriesStandInForTheRootHost(t *testing.T) {
+func TestFollowerFallsBackToRegistryMirror(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.setStatus(federation.Leaving)

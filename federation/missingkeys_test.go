@@ -38,7 +38,7 @@ func (w *world) isStale(want bool, r *resolver.Result, err error) {
 	}
 }
 
-func TestACheckpointKeyOfALaterZoneIsNoLie(t *testing.T) {
+func TestUnknownCheckpointKeyTriggersZoneRefresh(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	resolve := w.resolving(w.follower)
@@ -61,7 +61,7 @@ func TestACheckpointKeyOfALaterZoneIsNoLie(t *testing.T) {
 	}
 }
 
-func TestAnAlteredCheckpointIsFalseWhateverTheZoneSays(t *testing.T) {
+func TestAlteredCheckpointIsUnverifiableWhileZoneHostIsDown(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.must(os.RemoveAll(string(w.dir)))
@@ -74,7 +74,7 @@ func TestAnAlteredCheckpointIsFalseWhateverTheZoneSays(t *testing.T) {
 }
 
 // The registry has logged its policy before the version of the zone that admits it.
-func TestAPolicyThatIsLoggedBeforeItsZoneIsNoLie(t *testing.T) {
+func TestUnknownAccreditationKeyTriggersZoneRefresh(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	admit := func(keys []jws.Multikey) { w.decide(func(c *federation.Country) { c.Accreditation = keys }) }
@@ -84,7 +84,7 @@ func TestAPolicyThatIsLoggedBeforeItsZoneIsNoLie(t *testing.T) {
 	w.must(failure(w.resolving(w.follower)(0)))
 }
 
-func TestTheNodeHasTheZoneThatItsHostStillLacks(t *testing.T) {
+func TestResolverFetchesZoneFromNodeWhenHostLags(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	restore, later := w.backup(), t.TempDir()

@@ -30,7 +30,7 @@ func (w *world) resolving(trust resolver.Trust) func(time.Duration) (*resolver.R
 
 func failure(_ *resolver.Result, err error) error { return err }
 
-func TestResolvingUnderAZone(t *testing.T) {
+func TestResolverObeysZoneStatusAndExpiry(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	resolve := w.resolving(w.follower)
@@ -57,7 +57,7 @@ func TestResolvingUnderAZone(t *testing.T) {
 	w.refuses(failure(resolve(6*24*time.Hour)), resolver.Stale, "snapshot expired")
 }
 
-func TestAZoneThatIsSplitBetweenCountries(t *testing.T) {
+func TestResolverDetectsSplitZone(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	restore := w.backup()
@@ -78,7 +78,7 @@ func TestAZoneThatIsSplitBetweenCountries(t *testing.T) {
 	}
 }
 
-func TestKeysThatTheZoneLacks(t *testing.T) {
+func TestResolverRefusesKeysMissingFromZone(t *testing.T) {
 	t.Parallel()
 	for want, change := range map[string]func(c, other *federation.Country){
 		"accredits with the key":       func(c, other *federation.Country) { c.Accreditation = other.Accreditation },
@@ -97,7 +97,7 @@ func TestKeysThatTheZoneLacks(t *testing.T) {
 }
 
 // A country uses a key as soon as the board has admitted it. A resolver may learn of that a minute later.
-func TestAKeyOfALaterZoneIsNoLie(t *testing.T) {
+func TestKeyFromNewerZoneIsStaleUntilRefresh(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	admit := func(keys []jws.Multikey) {
@@ -129,7 +129,7 @@ func TestAKeyOfALaterZoneIsNoLie(t *testing.T) {
 	w.must(failure(resolve(0)))
 }
 
-func TestAKeyThatIsAdmittedDuringALookUp(t *testing.T) {
+func TestResolverAcceptsKeyAdmittedDuringLookup(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	list := func(logs []federation.Log) {
@@ -155,7 +155,7 @@ func TestAKeyThatIsAdmittedDuringALookUp(t *testing.T) {
 	w.must(failure(r.Resolve(t.Context(), string(w.registry.Alice))))
 }
 
-func TestACompanyDemandsMoreThanTheZone(t *testing.T) {
+func TestOwnTrustFileAddsToZoneRequirements(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	under := func(log string) error {
@@ -167,7 +167,7 @@ func TestACompanyDemandsMoreThanTheZone(t *testing.T) {
 	w.must(under(country("xa").Logs[0].Key))
 }
 
-func TestARestoreFromBeforeTheLastDecisions(t *testing.T) {
+func TestRestoredRegistryResolvesOnceZoneListsItsLog(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	resolve := w.resolving(w.follower)
@@ -197,7 +197,7 @@ func (w *world) change(edit func(*federation.Country)) {
 	w.must(w.follower.Refresh(w.Context()))
 }
 
-func TestTheLastAnswerOutlastsADecisionThatRemovesNoKey(t *testing.T) {
+func TestCachedAnswerSurvivesZoneChangeUnlessKeyIsRemoved(t *testing.T) {
 	t.Parallel()
 	other := country("xb").Accreditation
 	for name, c := range map[string]struct {

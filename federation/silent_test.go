@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-func TestACommandLeavesASilentSourceAndAServerWaits(t *testing.T) {
+func TestRefreshTimeoutsWithUnresponsiveSource(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	synctest.Test(t, func(t *testing.T) {

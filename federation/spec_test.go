@@ -77,7 +77,7 @@ func TestOnlyVersion1OfTUFIsRead(t *testing.T) {
 	}
 }
 
-func TestARootOfALaterTUFIsNotPinned(t *testing.T) {
+func TestRootOfNewerTUFVersionCannotBePinned(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	withSpecVersion["root"](w, "2.0.0")
@@ -88,7 +88,7 @@ func TestARootOfALaterTUFIsNotPinned(t *testing.T) {
 }
 
 // An operator who is told that the copy is damaged moves it away, and loses the protection against a rollback.
-func TestACopyOfALaterTUFIsNotCalledDamaged(t *testing.T) {
+func TestCopyOfNewerTUFVersionIsNotReportedAsDamaged(t *testing.T) {
 	t.Parallel()
 	for role, sign := range withSpecVersion {
 		w, copied := newWorld(t), filepath.Join(t.TempDir(), "copy")

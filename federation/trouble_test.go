@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-func TestHostsOfStaticFiles(t *testing.T) {
+func TestRefreshFromStaticFileHosts(t *testing.T) {
 	t.Parallel()
 	page := func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "\n<!doctype html>") }
 	forbidden := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }
@@ -79,7 +79,7 @@ func (s watched) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 	return s.Source.Open(ctx, name)
 }
 
-func TestASlowSourceHoldsUpNobodyAndUndoesNothing(t *testing.T) {
+func TestSlowRefreshNeitherBlocksNorRollsBackAnother(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	old := federation.Dir(t.TempDir())
@@ -105,7 +105,7 @@ func TestASlowSourceHoldsUpNobodyAndUndoesNothing(t *testing.T) {
 	}
 }
 
-func TestACopyThatCannotBeWritten(t *testing.T) {
+func TestRefreshContinuesInMemoryWhenCopyIsUnwritable(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{".lock", ".new"} { // as on a read-only disk, and on a full one
 		w := newWorld(t)
@@ -127,7 +127,7 @@ func TestACopyThatCannotBeWritten(t *testing.T) {
 }
 
 // TUF 5.1
-func TestARefreshUsesTheTimeOfItsStart(t *testing.T) {
+func TestRefreshChecksExpiryAtItsStartTime(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.setStatus(federation.Leaving)
@@ -147,7 +147,7 @@ func TestNothingIsFetchedUnderAnExpiredRoot(t *testing.T) {
 }
 
 // TUF 5.3.11
-func TestAnyRotationOfTheOnlineKeyEndsHighVersions(t *testing.T) {
+func TestOnlineKeyRotationRecoversFromFastForwardAttack(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	restore, first := w.backup(), w.keys["online"]
@@ -177,7 +177,7 @@ func TestAnotherTimestampOfTheSameVersionIsDiscarded(t *testing.T) {
 }
 
 // TUF 5.7
-func TestATargetIsReadUpToItsSignedLength(t *testing.T) {
+func TestTargetLongerThanSignedLengthIsRefused(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	name := filepath.Base(rogue.Must(filepath.Glob(filepath.Join(string(w.dir), "*."+federation.Target)))[0])
@@ -186,7 +186,7 @@ func TestATargetIsReadUpToItsSignedLength(t *testing.T) {
 }
 
 // TUF 5.3.3: the limit ends the walk, and is no failure.
-func TestTheLimitOfRootsLeavesTheRestForTheNextRefresh(t *testing.T) {
+func TestRootChainResumesAfterLimit(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	for version := int64(2); version <= 4; version++ {

@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-func TestAskIsGoodForAMinuteEitherWay(t *testing.T) {
+func TestAskAllowsOneMinuteOfClockSkew(t *testing.T) {
 	t.Parallel()
 	now := start.Unix()
 	for iat, good := range map[int64]bool{now - 61: false, now - 60: true, now + 60: true, now + 61: false,

@@ -7,7 +7,7 @@ import (
 )
 
 // A registry reads exactly what a wallet has signed, for every act and every member.
-func TestSignedContentComesBack(t *testing.T) {
+func TestSignedContentRoundTrips(t *testing.T) {
 	t.Parallel()
 	x := disclosure(t, strand("x", Public))
 	id, op := provider(), provider().Create()
@@ -51,7 +51,7 @@ func TestSignedContentComesBack(t *testing.T) {
 }
 
 // Sign refuses everything that a registry would refuse for its form.
-func TestSignRefuses(t *testing.T) {
+func TestSignRefusesMalformedContent(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]Content{
 		"no act":             {Iat: 1},

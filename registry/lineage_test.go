@@ -7,7 +7,7 @@ import (
 
 // Former bug: a thief with a weak key retired the holder's keys. The recover that undid this could not list
 // the keys as they had been, because it was compared with the thief's record.
-func TestRecoverTakesRetirementBack(t *testing.T) {
+func TestRecoverUndoesKeyRetirement(t *testing.T) {
 	t.Parallel()
 	c := newScene(t)
 	mine := passport(t, "a b")
@@ -31,7 +31,7 @@ func TestRecoverTakesRetirementBack(t *testing.T) {
 
 // An operation by a weak key is final as soon as the strongest key has signed after it, because nobody can
 // undo that. Former bug: FinalAt still said that it could be undone for 72 hours.
-func TestFinalAtEndsUnderTheStrongestKey(t *testing.T) {
+func TestStrongestKeyMakesEarlierOperationsFinal(t *testing.T) {
 	t.Parallel()
 	c := newScene(t)
 	final := func(want Millis) {

@@ -57,7 +57,7 @@ func TestPolicySuccession(t *testing.T) {
 	}
 }
 
-func TestPolicyForm(t *testing.T) {
+func TestMalformedPolicyIsRefused(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]func(*Policy){
 		"v":                        func(p *Policy) { p.V = 2 },
@@ -106,7 +106,7 @@ func TestPolicyForm(t *testing.T) {
 // The recovery window must not become shorter. Otherwise, a recovery that was valid when it was made would
 // look invalid in a replay of the history. Holders would also have less time to recover than they were
 // promised.
-func TestPolicyKeepsTheRecoveryWindow(t *testing.T) {
+func TestPolicyCannotShortenRecoveryWindow(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		before, after int64 // days

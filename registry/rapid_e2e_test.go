@@ -9,7 +9,7 @@ import (
 )
 
 // The first tier plays only the first few of these histories.
-func TestModelAtLength(t *testing.T) {
+func TestRulesMatchModelLargeSample(t *testing.T) {
 	testkit.LargeSample(t, 200)
-	t.Run("Model", TestModel)
+	t.Run("RulesMatchModel", TestRulesMatchModel)
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// TestModel submits random operations, many of them attacks, to the real rules and to the model. It compares
+// TestRulesMatchModel submits random operations, many of them attacks, to the real rules and to the model. It compares
 // each answer, and everything that can be seen of the records.
-func TestModel(tt *testing.T) {
+func TestRulesMatchModel(tt *testing.T) {
 	tt.Parallel()
 	rapid.Check(tt, func(t *rapid.T) {
 		p := newPlay(tt)

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestReplayOfNothing(t *testing.T) {
+func TestEmptyReplayHasNoState(t *testing.T) {
 	t.Parallel()
 	h := newBook(policy(t, "fr"))
 	id := NewID("fr", provider().Create())
@@ -19,7 +19,7 @@ func TestReplayOfNothing(t *testing.T) {
 }
 
 // A new policy applies to all operations that come after it.
-func TestReplayUnderAnotherPolicy(t *testing.T) {
+func TestReplayAppliesNewPolicyToLaterOperations(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	s.do("a", s.draft(Create, passport(t, "a b")))
@@ -71,7 +71,7 @@ func TestReplayParse(t *testing.T) {
 }
 
 // What was accepted under other limits is not judged again by those of a policy that came later.
-func TestReplayPastUnderAnotherPolicy(t *testing.T) {
+func TestReplayPastIgnoresLimitsOfLaterPolicy(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	h := ReplayPast("fr", *policy(t, "fr"))

@@ -47,7 +47,7 @@ func sameAsDecoded[T any](t *testing.T, text []byte, read func([]byte) (T, bool)
 	return ok
 }
 
-func TestTheUsualFormIsWhatDecodeJSONReads(t *testing.T) {
+func TestFastPathDecodersMatchDecodeJSON(t *testing.T) {
 	puts := []string{"", "0", "9", "-", ".5", "a", `"`, `\`, `\n`, "\n", " ", "\xff", "é", ",", "]", "}", "null", `"x",`, `,"tags":[]`}
 	for _, text := range usualTexts(t) {
 		if !readsAsUsual(t, text) {

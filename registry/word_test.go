@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestAWordMatchesWhatItsPatternDoes(t *testing.T) {
+func TestWordMatcherAgreesWithRegexp(t *testing.T) {
 	texts := []string{"é", "aé"}
 	for n := range 70 {
 		texts = append(texts, strings.Repeat("a", n))

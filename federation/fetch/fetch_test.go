@@ -28,7 +28,7 @@ func answerWith(c net.Conn, a netip.Addr) {
 	_, _ = c.Write(append([]byte{0, byte(len(m))}, m...))
 }
 
-func TestANameThatChangesToAPrivateAddress(t *testing.T) {
+func TestDialerRefusesDNSRebindingToPrivateAddress(t *testing.T) {
 	t.Parallel()
 	d, allowed := newDialer(), errors.New("allowed; the test sends nothing")
 	guard := d.Control

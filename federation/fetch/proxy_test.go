@@ -35,7 +35,7 @@ func newProxy(t *testing.T, server *httptest.Server, asked chan<- string) *url.U
 	return &url.URL{Scheme: "http", Host: proxy.Listener.Addr().String()}
 }
 
-func TestAProxyIsAChoiceAndGetsOnlyCheckedAddresses(t *testing.T) {
+func TestProxyIsOptInAndGetsOnlyCheckedAddresses(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewTLSServer(http.NotFoundHandler())
 	t.Cleanup(server.Close)
@@ -90,7 +90,7 @@ func TestAProxyIsAChoiceAndGetsOnlyCheckedAddresses(t *testing.T) {
 	}
 }
 
-func TestAProxyGetsNamesOnAMachineWithoutDNS(t *testing.T) {
+func TestProxyByNameWorksWithoutDNS(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewTLSServer(http.NotFoundHandler())
 	t.Cleanup(server.Close)

@@ -37,7 +37,7 @@ func expect(t *testing.T, r *rogue.Registry, file []byte, want string) {
 	}
 }
 
-func TestEachRule(t *testing.T) {
+func TestCheckProvesEachRuleViolation(t *testing.T) {
 	t.Parallel()
 	type R = *rogue.Registry
 	of := func(id registry.ID) merkle.Key { return merkle.RecordKey(string(id)) }
@@ -131,7 +131,7 @@ func FuzzAnHonestLogCannotBeFramed(f *testing.F) {
 	})
 }
 
-func TestOnlyALoggedPolicyCounts(t *testing.T) {
+func TestCheckIgnoresPolicyThatIsNotInLog(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	r.Deactivate()
@@ -141,7 +141,7 @@ func TestOnlyALoggedPolicyCounts(t *testing.T) {
 }
 
 // A fork is proved at all sizes, from tiles and from the proof that a witness is sent.
-func TestForksOfAllSizes(t *testing.T) {
+func TestCompareProvesForksAtAllLogSizes(t *testing.T) {
 	t.Parallel()
 	r, other := rogue.New(), rogue.New()
 	r.Grow(12)

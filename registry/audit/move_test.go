@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-func TestWhatLeavesShowOfAMove(t *testing.T) {
+func TestReplayChecksLeafOrderOfMoves(t *testing.T) {
 	t.Parallel()
 	types := map[byte]merkle.Type{'c': merkle.TypeCreate, 'u': merkle.TypeUpdate, 'r': merkle.TypeRecover,
 		'd': merkle.TypeDeactivate,

@@ -74,9 +74,9 @@ func called(all []*node) (n []int32) {
 	return n
 }
 
-// TestNextNode: if a node cannot answer now, the client asks the next one at once, even without
+// TestFailoverToNextNode: if a node cannot answer now, the client asks the next one at once, even without
 // Options.Retry. Later calls begin with the node that answered.
-func TestNextNode(t *testing.T) {
+func TestFailoverToNextNode(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name  string
@@ -121,9 +121,9 @@ func TestNextNode(t *testing.T) {
 	}
 }
 
-// TestNoNode: if no node can answer, each is asked once. With Options.Retry they are all asked again, until
+// TestFailoverWhenAllNodesAreUnavailable: if no node can answer, each is asked once. With Options.Retry they are all asked again, until
 // one answers.
-func TestNoNode(t *testing.T) {
+func TestFailoverWhenAllNodesAreUnavailable(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		all, c := nodes(t, 3, Options{})
@@ -162,8 +162,8 @@ type transport func(*http.Request) (*http.Response, error)
 
 func (f transport) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
 
-// TestGivenUpMeansNoOtherNode: when the caller's context is done, no other node is asked.
-func TestGivenUpMeansNoOtherNode(t *testing.T) {
+// TestFailoverStopsWhenContextIsDone: when the caller's context is done, no other node is asked.
+func TestFailoverStopsWhenContextIsDone(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		ctx, stop := context.WithTimeout(t.Context(), 10*time.Millisecond)
@@ -183,9 +183,9 @@ func TestGivenUpMeansNoOtherNode(t *testing.T) {
 	})
 }
 
-// TestManyLeaveANodeTogether: many calls fail at one node at the same time. They all go on to the next node,
+// TestConcurrentFailoversSkipNoNode: many calls fail at one node at the same time. They all go on to the next node,
 // and do not skip it.
-func TestManyLeaveANodeTogether(t *testing.T) {
+func TestConcurrentFailoversSkipNoNode(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		const many = 16
@@ -212,9 +212,9 @@ func TestManyLeaveANodeTogether(t *testing.T) {
 	})
 }
 
-// TestBatchGoesOnElsewhere: if a node answers only the beginning of a batch, only the rest is sent to the
+// TestBatchResumesOnNextNode: if a node answers only the beginning of a batch, only the rest is sent to the
 // next node.
-func TestBatchGoesOnElsewhere(t *testing.T) {
+func TestBatchResumesOnNextNode(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		all, c := nodes(t, 2, Options{})
@@ -261,9 +261,9 @@ func TestBatchGoesOnElsewhere(t *testing.T) {
 	})
 }
 
-// TestEventsGoOnElsewhere: a live stream that breaks is resumed at another node. It also begins there if the
+// TestEventsResumeOnNextNode: a live stream that breaks is resumed at another node. It also begins there if the
 // first node cannot answer.
-func TestEventsGoOnElsewhere(t *testing.T) {
+func TestEventsResumeOnNextNode(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		all, c := nodes(t, 3, Options{})
@@ -356,7 +356,7 @@ func TestFreshness(t *testing.T) {
 	}
 }
 
-func TestResultTellsIndex(t *testing.T) {
+func TestSubmitReturnsIndex(t *testing.T) {
 	t.Parallel()
 	c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set(wire.HeaderIndex, "42")

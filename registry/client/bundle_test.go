@@ -71,7 +71,7 @@ func TestCheckGrowth(t *testing.T) {
 	}
 }
 
-func TestPagesThatAreRefused(t *testing.T) {
+func TestBundleRefusesBadPages(t *testing.T) {
 	t.Parallel()
 	id, other := registry.NewID("xa", registry.OpIDOf([32]byte{1})), registry.NewID("xa", registry.OpIDOf([32]byte{2}))
 	for _, tc := range []struct {

@@ -41,7 +41,7 @@ func problem(w http.ResponseWriter, err error) {
 	w.Write(body)
 }
 
-func TestProblemsComeBackTyped(t *testing.T) {
+func TestProblemDocumentBecomesTypedError(t *testing.T) {
 	t.Parallel()
 	head := registry.OpIDOf([32]byte{1})
 	c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
@@ -95,7 +95,7 @@ func TestLinesAreCapped(t *testing.T) {
 	}
 }
 
-func TestRecordOfAnotherIsRefused(t *testing.T) {
+func TestRecordWithWrongIDIsRefused(t *testing.T) {
 	t.Parallel()
 	c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		io.WriteString(w, `{"id":"did:dcann:xz:other"}`)
@@ -149,7 +149,7 @@ func TestRetry(t *testing.T) {
 	}
 }
 
-func TestNobodyAnswers(t *testing.T) {
+func TestRefusedConnectionIsUnavailable(t *testing.T) {
 	t.Parallel()
 	base := "http://" + testkit.Address(t) // reserved, so that no other server answers there
 	c, err := New(base, Options{})
@@ -213,9 +213,9 @@ func TestReadsWaitForOwnWrites(t *testing.T) {
 	}
 }
 
-// TestBatchGoesOnWhereItBroke: if a connection breaks in the middle of a batch, no operation is lost, and
+// TestBatchResumesAfterBrokenConnection: if a connection breaks in the middle of a batch, no operation is lost, and
 // none is answered twice.
-func TestBatchGoesOnWhereItBroke(t *testing.T) {
+func TestBatchResumesAfterBrokenConnection(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		var calls atomic.Int32
@@ -293,7 +293,7 @@ func TestBatchIsSentInParts(t *testing.T) {
 	}
 }
 
-func TestBatchThatIsCutShort(t *testing.T) {
+func TestTruncatedBatchResponseIsUnavailable(t *testing.T) {
 	t.Parallel()
 	c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		io.WriteString(w, `{"status":201,"op":"a"}`+"\n")
@@ -304,7 +304,7 @@ func TestBatchThatIsCutShort(t *testing.T) {
 	}
 }
 
-func TestResolveOutOfOrder(t *testing.T) {
+func TestResolveRefusesLineWithWrongID(t *testing.T) {
 	t.Parallel()
 	c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		io.WriteString(w, `{"id":"did:dcann:xz:other","status":404}`+"\n")
@@ -314,9 +314,9 @@ func TestResolveOutOfOrder(t *testing.T) {
 	}
 }
 
-// TestErrorOfTheCallerEnds: an error of the caller's function is returned as it is, even if it looks like one
+// TestCallbackErrorIsNotRetried: an error of the caller's function is returned as it is, even if it looks like one
 // that could be retried.
-func TestErrorOfTheCallerEnds(t *testing.T) {
+func TestCallbackErrorIsNotRetried(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		var calls atomic.Int32
@@ -372,9 +372,9 @@ func TestEventsResume(t *testing.T) {
 	})
 }
 
-// TestEventsWaitForTheirBeginning: with Options.Retry, a node that cannot answer yet is asked again. This is
+// TestEventsRetryWhileNodeIsUnavailable: with Options.Retry, a node that cannot answer yet is asked again. This is
 // so before the first event, and also in the middle of a journal that is read to its end.
-func TestEventsWaitForTheirBeginning(t *testing.T) {
+func TestEventsRetryWhileNodeIsUnavailable(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		for _, live := range []bool{false, true} {
@@ -407,8 +407,8 @@ func TestEventsWaitForTheirBeginning(t *testing.T) {
 	})
 }
 
-// TestSealsAreAskedFor checks that Follow.Seals asks for the seals, also when a broken stream is resumed.
-func TestSealsAreAskedFor(t *testing.T) {
+// TestEventsRequestSealsAfterReconnect checks that Follow.Seals asks for the seals, also when a broken stream is resumed.
+func TestEventsRequestSealsAfterReconnect(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		for _, seals := range []bool{false, true} {
@@ -438,8 +438,8 @@ func TestSealsAreAskedFor(t *testing.T) {
 	})
 }
 
-// TestEventsGoOnWithoutAny: a live stream has begun even if it breaks before its first event.
-func TestEventsGoOnWithoutAny(t *testing.T) {
+// TestEventsReconnectBeforeFirstEvent: a live stream has begun even if it breaks before its first event.
+func TestEventsReconnectBeforeFirstEvent(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		var calls atomic.Int32
@@ -457,7 +457,7 @@ func TestEventsGoOnWithoutAny(t *testing.T) {
 	})
 }
 
-func TestEventsThatGoBack(t *testing.T) {
+func TestEventsRefuseRepeatedPosition(t *testing.T) {
 	t.Parallel()
 	c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		for range 2 {
@@ -469,7 +469,7 @@ func TestEventsThatGoBack(t *testing.T) {
 	}
 }
 
-func TestSilentStreamIsGivenUp(t *testing.T) {
+func TestIdleStreamTimesOut(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		c := fake(t, Options{Timeout: 50 * time.Millisecond}, func(w http.ResponseWriter, r *http.Request) {
@@ -482,9 +482,9 @@ func TestSilentStreamIsGivenUp(t *testing.T) {
 	})
 }
 
-// TestASlowReaderIsNoSilence: the time that a caller takes for a line does not count as silence of the
+// TestSlowCallbackDoesNotTimeOutStream: the time that a caller takes for a line does not count as silence of the
 // registry. The time between two heartbeats does not count either, however short Options.Timeout is.
-func TestASlowReaderIsNoSilence(t *testing.T) {
+func TestSlowCallbackDoesNotTimeOutStream(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		const timeout = 500 * time.Millisecond
@@ -526,7 +526,7 @@ func TestResolutionErrors(t *testing.T) {
 	}
 }
 
-func TestNewRefuses(t *testing.T) {
+func TestNewRefusesInvalidURLs(t *testing.T) {
 	t.Parallel()
 	for _, base := range []string{"", "registry.example", "ftp://registry.example", "http://", "http://r.example/?q", "http://r.example/#f", "http://r.example,", "http://r.example,r.example:80"} {
 		if _, err := New(base, Options{}); !errors.Is(err, registry.Invalid) {

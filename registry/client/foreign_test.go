@@ -77,9 +77,9 @@ func page(status int, typ, body string) http.HandlerFunc {
 	}
 }
 
-// TestAnotherServerIsNoRegistry: the answer of a proxy or a web server is not taken for the registry's. It
+// TestNonRegistryResponseIsErrNoRegistry: the answer of a proxy or a web server is not taken for the registry's. It
 // counts neither as a refusal, nor as a success, nor as a reason to try again.
-func TestAnotherServerIsNoRegistry(t *testing.T) {
+func TestNonRegistryResponseIsErrNoRegistry(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		for i, tt := range []struct {
@@ -138,9 +138,9 @@ func TestWrongScheme(t *testing.T) {
 	}
 }
 
-// TestWhatANodeSaysIsNotHidden: the last of several nodes may be down. The error then begins with what
+// TestFailoverErrorKeepsAnswerOfEarlierNode: the last of several nodes may be down. The error then begins with what
 // another node answered.
-func TestWhatANodeSaysIsNotHidden(t *testing.T) {
+func TestFailoverErrorKeepsAnswerOfEarlierNode(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		all, c := nodes(t, 3, Options{})

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestAHostsOwnAnswerToAnArrivalIsNamed(t *testing.T) {
+func TestSubmitWithReportsNonRegistryResponse(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		status    int

@@ -80,7 +80,7 @@ func (h *history) fetch() (*registry.Replay, error) {
 	return replayed, err
 }
 
-func TestWalletBelievesAnHonestHistory(t *testing.T) {
+func TestReplayAcceptsValidHistory(t *testing.T) {
 	t.Parallel()
 	safe, daily, thief := testkit.Key(), testkit.Key(), testkit.Key()
 	h := &history{t: t}
@@ -96,9 +96,9 @@ func TestWalletBelievesAnHonestHistory(t *testing.T) {
 	}
 }
 
-// TestWalletBelievesNoLie checks that a wallet refuses false histories. A wallet signs the whole record with
+// TestReplayRefusesForgedHistory checks that a wallet refuses false histories. A wallet signs the whole record with
 // each change, so it would otherwise sign whatever a registry adds.
-func TestWalletBelievesNoLie(t *testing.T) {
+func TestReplayRefusesForgedHistory(t *testing.T) {
 	t.Parallel()
 	safe, registrys := testkit.Key(), testkit.Key()
 	for _, tt := range []struct {
@@ -146,7 +146,7 @@ func TestWalletBelievesNoLie(t *testing.T) {
 	}
 }
 
-func TestWalletOfAnErasedRecord(t *testing.T) {
+func TestReplayOfErasedRecordIsGone(t *testing.T) {
 	t.Parallel()
 	key := testkit.Key()
 	h := &history{t: t}

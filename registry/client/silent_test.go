@@ -25,7 +25,7 @@ func delayed(d time.Duration, then http.HandlerFunc) http.HandlerFunc {
 	}
 }
 
-func TestASilentNodeIsLeftAndASlowOneIsNot(t *testing.T) {
+func TestFailoverLeavesHungNodeButWaitsForSlowOne(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
 	word, down := refuses(registry.Forbidden), refuses(registry.Unavailable) // each call takes a refusal as its answer
@@ -65,7 +65,7 @@ func TestASilentNodeIsLeftAndASlowOneIsNot(t *testing.T) {
 	}
 }
 
-func TestANodeThatShowsLifeKeepsItsRequest(t *testing.T) {
+func TestNoFailoverWhileNodeMakesProgress(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		all, c := nodes(t, 2, Options{})
@@ -103,7 +103,7 @@ func TestANodeThatShowsLifeKeepsItsRequest(t *testing.T) {
 	})
 }
 
-func TestAStreamOutlastsTheChoiceOfItsNode(t *testing.T) {
+func TestStreamStaysOpenAfterFailover(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		all, c := nodes(t, 2, Options{})

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/client"
 )
 
-func TestAMissingMonitoringPageIsNoFailure(t *testing.T) {
+func TestWitnessLatestToleratesMissingEndpoint(t *testing.T) {
 	t.Parallel()
 	for status, want := range map[int]error{
 		200: nil, 302: nil, 400: nil, 403: nil, 404: nil, 405: nil, 501: nil,

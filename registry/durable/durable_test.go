@@ -22,7 +22,7 @@ func wantOnly(t *testing.T, path, content string) {
 	}
 }
 
-func TestAFailedWriteLeavesTheOldFile(t *testing.T) {
+func TestFailedWriteKeepsOldFile(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "f")
 	if err := Create(path, []byte("old"), 0o600); err != nil {
@@ -38,7 +38,7 @@ func TestAFailedWriteLeavesTheOldFile(t *testing.T) {
 	wantOnly(t, path, "old")
 }
 
-func TestWhatACrashLeftIsNotInherited(t *testing.T) {
+func TestWriteFileIgnoresLeftoverTempFile(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "a", "b")
 	path := filepath.Join(dir, "f")
@@ -52,7 +52,7 @@ func TestWhatACrashLeftIsNotInherited(t *testing.T) {
 	}
 }
 
-func TestReplaceNeedsNoLock(t *testing.T) {
+func TestReplaceIsSafeForConcurrentWriters(t *testing.T) {
 	t.Parallel()
 	path, content := filepath.Join(t.TempDir(), "f"), strings.Repeat("x", 1<<16)
 	var writers sync.WaitGroup
@@ -68,7 +68,7 @@ func TestReplaceNeedsNoLock(t *testing.T) {
 }
 
 // Former bug: every error from the sync of a directory was ignored.
-func TestADirectoryThatCannotBeSyncedIsAnError(t *testing.T) {
+func TestSyncDirReportsErrors(t *testing.T) {
 	t.Parallel()
 	syncs := runtime.GOOS != "windows" // Windows does not sync directories
 	if err := SyncDir(filepath.Join(t.TempDir(), "gone")); syncs && !errors.Is(err, fs.ErrNotExist) {

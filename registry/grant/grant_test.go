@@ -27,9 +27,9 @@ func facts() *grant.Facts {
 		Provider: grant.Party{Record: &registry.Record{Roles: []registry.Role{registry.RoleProvider}}, Standing: registry.OrgActive}}
 }
 
-// TestTheOrderOfReasons adds one fault after the other, from the last reason to the first. Each must win over
+// TestCheckReportsReasonsInPriorityOrder adds one fault after the other, from the last reason to the first. Each must win over
 // all that are there already.
-func TestTheOrderOfReasons(t *testing.T) {
+func TestCheckReportsReasonsInPriorityOrder(t *testing.T) {
 	g, f := given(), facts()
 	unproved := func(r grant.Reason) *grant.Error { return grant.Errorf(r, "no proof") }
 	for _, step := range []struct {
@@ -63,8 +63,8 @@ func TestTheOrderOfReasons(t *testing.T) {
 	}
 }
 
-// TestFrequencyAgainstAllTimes holds the few times that Accesses keeps against a list of all.
-func TestFrequencyAgainstAllTimes(t *testing.T) {
+// TestFrequencyLimitMatchesFullAccessLog holds the few times that Accesses keeps against a list of all.
+func TestFrequencyLimitMatchesFullAccessLog(t *testing.T) {
 	base := given().Content
 	rapid.Check(t, func(t *rapid.T) {
 		g, f := base, facts()
@@ -95,7 +95,7 @@ func TestFrequencyAgainstAllTimes(t *testing.T) {
 	})
 }
 
-func TestWhatAWalletChecksOfARequest(t *testing.T) {
+func TestRequestCheckValidatesCompanyAndTerms(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		edit func(*grant.Ask, *grant.Party, *time.Time)
@@ -120,7 +120,7 @@ func TestWhatAWalletChecksOfARequest(t *testing.T) {
 	}
 }
 
-func TestARedirectStaysOnTheDomain(t *testing.T) {
+func TestRedirectMustStayOnCompanyDomain(t *testing.T) {
 	for domain, cases := range map[string]map[string]bool{
 		"shop.example": {"https://shop.example/": true, "https://eu.Shop.example:8443/a?b=c": true, "https://myshop.example/": false,
 			"https://shop.example.evil.example/": false, "https://shop.example@evil.example/": false, "http://shop.example/": false,
@@ -142,7 +142,7 @@ func TestARedirectStaysOnTheDomain(t *testing.T) {
 	}
 }
 
-func TestTheFormOfARequest(t *testing.T) {
+func TestParseRequestValidatesHeaderAndPayload(t *testing.T) {
 	payload := string(must(jws.DecodeBase64(strings.Split(request().Text(), ".")[1])))
 	for _, c := range []struct{ header, old, new, says string }{
 		{`"alg":"EdDSA","kid":"sign-1"`, `"state"`, `"scope":"openid","nbf":1.5,"state"`, ""},
@@ -170,7 +170,7 @@ func TestTheFormOfARequest(t *testing.T) {
 	}
 }
 
-func TestLinksAsPeopleCopyThem(t *testing.T) {
+func TestParseLinkToleratesCopyAndPaste(t *testing.T) {
 	r := request()
 	link := r.Link("https://wallet.example/")
 	for _, text := range []string{link, r.Text(), " <" + link + ">.\r\n", "\ufeff“" + link + "”", link[:70] + "\r\n  " + link[70:], link + "&utm=1"} {
@@ -188,7 +188,7 @@ func TestLinksAsPeopleCopyThem(t *testing.T) {
 	}
 }
 
-func TestTheAnswerKeepsStateAsText(t *testing.T) {
+func TestDeniedRedirectEscapesState(t *testing.T) {
 	a := ask()
 	a.RedirectURI, a.State = "https://shop.example/back?from=mail", "a&grant=x #y"
 	q := must(url.Parse(must(a.Sign(shop, now, time.Minute)).Denied())).Query()
@@ -197,7 +197,7 @@ func TestTheAnswerKeepsStateAsText(t *testing.T) {
 	}
 }
 
-func TestWhatACompanyCompares(t *testing.T) {
+func TestAnsweredByComparesGrantWithRequest(t *testing.T) {
 	for says, edit := range map[string]func(*grant.Content){
 		"":       func(c *grant.Content) { c.Exp -= 86400 },
 		"nonce":  func(c *grant.Content) { c.Nonce = "other" },
@@ -213,7 +213,7 @@ func TestWhatACompanyCompares(t *testing.T) {
 	}
 }
 
-func TestChains(t *testing.T) {
+func TestReceiptChainsDetectGapsAndForks(t *testing.T) {
 	good := chain(grant.EventGranted, grant.EventRead, grant.EventRead, grant.EventRevoked, grant.EventRead)
 	other := chain(grant.EventGranted, grant.EventRevoked)
 	for says, receipts := range map[string][]*grant.Receipt{
@@ -235,7 +235,7 @@ func TestChains(t *testing.T) {
 	}
 }
 
-func TestAReceiptNeedsAKeyOfItsTime(t *testing.T) {
+func TestReceiptNeedsKeyValidAtSigningTime(t *testing.T) {
 	receipts, record := chain(grant.EventGranted, grant.EventRead), recordOf(vault, registry.UseSign)
 	record.Keys[0].Retired = new(now.Unix())
 	if before, after := receipts[0].Verify(record), receipts[1].Verify(record); before != nil || !errors.Is(after, grant.KeyGone) {

@@ -27,7 +27,7 @@ func attestor() grant.Party {
 		Keyring: registry.Keyring{{ID: "sign-1", Key: bank.Key.Public().Multikey()}}}
 }
 
-func TestAttestationsOfTheWrongForm(t *testing.T) {
+func TestParseAttestationRefusesMalformedText(t *testing.T) {
 	a, other := must(attested().Sign(bank)), must(attested().Sign(bank))
 	if again := must(grant.ParseAttestation(a.Text())); !reflect.DeepEqual(again.Attested, attested()) {
 		t.Fatalf("read again: %+v", again.Attested)
@@ -64,7 +64,7 @@ func TestAttestationsOfTheWrongForm(t *testing.T) {
 	}
 }
 
-func TestTheValuesOfClaims(t *testing.T) {
+func TestAttestationValidatesClaimValues(t *testing.T) {
 	for _, c := range []struct {
 		kind  grant.LinkKind
 		claim string
@@ -90,7 +90,7 @@ func TestTheValuesOfClaims(t *testing.T) {
 	}
 }
 
-func TestWhenAnAttestationCounts(t *testing.T) {
+func TestAttestationVerifyChecksTimeAttestorAndKey(t *testing.T) {
 	a, hour := must(attested().Sign(bank)), registry.MillisOf(now.Add(time.Hour))
 	for name, c := range map[string]struct {
 		edit  func(*grant.Party)
@@ -128,7 +128,7 @@ func askAlone() grant.Ask {
 	return a
 }
 
-func TestAskingForLinks(t *testing.T) {
+func TestRequestForIdentityLinksIsValidated(t *testing.T) {
 	r, accredited := must(askAlone().Sign(shop, now, time.Minute)), company()
 	if !reflect.DeepEqual(r.Ask, askAlone()) || !strings.Contains(r.Words().Enforced[0], "only: IBAN; if you agree, also: name") {
 		t.Errorf("%+v: %q", r.Ask, r.Words())
@@ -157,7 +157,7 @@ func TestAskingForLinks(t *testing.T) {
 	}
 }
 
-func TestAGrantShowsWhatWasAskedFor(t *testing.T) {
+func TestGrantMustShowExactlyTheRequestedLinks(t *testing.T) {
 	signed := func(edit func(*grant.Attested)) string { a := attested(); edit(&a); return must(a.Sign(bank)).Text() }
 	a, r := must(attested().Sign(bank)), must(askAlone().Sign(shop, now, time.Minute))
 	mobile := signed(func(a *grant.Attested) {

@@ -39,7 +39,7 @@ func TestOfferVector(t *testing.T) {
 	}
 }
 
-func TestAnOfferIsNoOtherText(t *testing.T) {
+func TestOfferCannotBeConfusedWithOtherTokens(t *testing.T) {
 	const issuer = "https://vault.example/"
 	assertion := must(grant.Assert(shop, issuer, now))
 	for _, text := range []string{request().Text(), assertion} {
@@ -57,7 +57,7 @@ func TestAnOfferIsNoOtherText(t *testing.T) {
 	}
 }
 
-func TestBadOffersAreLeftOut(t *testing.T) {
+func TestCheckOffersReportsBadOffers(t *testing.T) {
 	with := func(old, new string) string { return offerWith(shop, grant.TypOffer, old, new) }
 	forger := grant.Signer{ID: shop.ID, KeyID: shop.KeyID, Key: vault.Key}
 	for name, c := range map[string]struct {
@@ -102,7 +102,7 @@ func TestBadOffersAreLeftOut(t *testing.T) {
 	}
 }
 
-func TestAGrantNamesItsOffer(t *testing.T) {
+func TestOfferIsAcceptedOnlyByMatchingGrant(t *testing.T) {
 	o := offer()
 	r := o.Request()
 	g := must(r.Approve(vault.ID, []string{"s/1"}, 4, 0, now).Sign(alice))

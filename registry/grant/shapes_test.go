@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-func TestFormOfShapesAndSince(t *testing.T) {
+func TestParseValidatesShapesAndSince(t *testing.T) {
 	var vectors struct {
 		Permissions []struct {
 			Members map[string]any
@@ -34,7 +34,7 @@ func TestFormOfShapesAndSince(t *testing.T) {
 	}
 }
 
-func TestAGrantMayHaveALaterMonth(t *testing.T) {
+func TestGrantMayNarrowSinceButNotChangeShapes(t *testing.T) {
 	ask := request().Ask
 	ask.Shapes = []string{"purchase", "name"}
 	for _, c := range []struct {
@@ -54,7 +54,7 @@ func TestAGrantMayHaveALaterMonth(t *testing.T) {
 	}
 }
 
-func TestShapesInWords(t *testing.T) {
+func TestWordsDescribeShapes(t *testing.T) {
 	const want = "That covers only your purchase, name and email records, none from before January 2026, and none of your other files."
 	g := given().Content
 	g.Shapes, g.Since = []string{"purchase", "name", "email"}, "2026-01"

@@ -55,7 +55,7 @@ func signedBy(by grant.Signer, typ string, payload []byte) string {
 	return must(jws.Sign(by.Key, string(by.ID)+"#"+by.KeyID, typ, payload)).Compact()
 }
 
-func TestARequestForASignIn(t *testing.T) {
+func TestParseRequestRecognisesSignIn(t *testing.T) {
 	var claims members
 	if err := json.Unmarshal(must(jws.Parse([]byte(request().Text()), grant.MaxText)).Payload(), &claims); err != nil {
 		t.Fatal(err)
@@ -82,7 +82,7 @@ func TestARequestForASignIn(t *testing.T) {
 	}
 }
 
-func TestFormOfASignIn(t *testing.T) {
+func TestParseSignInVectors(t *testing.T) {
 	vectors := signInVectors()
 	vectors.Text["iss"] = alice.ID
 	for _, v := range vectors.Texts {
@@ -92,7 +92,7 @@ func TestFormOfASignIn(t *testing.T) {
 	}
 }
 
-func TestWhichGrantCoversARequest(t *testing.T) {
+func TestCoveredByAndNearItsEndVectors(t *testing.T) {
 	vectors := signInVectors()
 	permission := func(changes members) (p grant.Permission) {
 		if err := json.Unmarshal(merged(vectors.Permission, changes), &p); err != nil {

@@ -236,7 +236,7 @@ func TestClosingQuote(t *testing.T) {
 	}
 }
 
-func TestAUsualHeaderIsWhatDecodeJSONReads(t *testing.T) {
+func TestFastPathHeaderMatchesDecodeJSON(t *testing.T) {
 	const usual = `{"alg":"Ed25519","kid":"k","typ":"t"}`
 	if _, ok := usualHeader([]byte(usual)); !ok {
 		t.Error("the usual form is not recognised")

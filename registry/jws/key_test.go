@@ -89,7 +89,7 @@ func TestKnownMultikeys(t *testing.T) {
 	}
 }
 
-func TestMultikeyForm(t *testing.T) {
+func TestParseMultikeyRefusesMalformedKeys(t *testing.T) {
 	t.Parallel()
 	key, err := GenerateKey(Ed25519)
 	if err != nil {

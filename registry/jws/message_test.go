@@ -63,7 +63,7 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-func TestParseForm(t *testing.T) {
+func TestParseRefusesMalformedMessages(t *testing.T) {
 	t.Parallel()
 	_, m := message(t, Ed25519)
 	good := m.Compact()
@@ -129,7 +129,7 @@ func TestParseForm(t *testing.T) {
 	})
 }
 
-func TestHeader(t *testing.T) {
+func TestParseValidatesHeader(t *testing.T) {
 	t.Parallel()
 	sig := make([]byte, 64)
 	for name, c := range map[string]struct{ header, message string }{
@@ -239,7 +239,7 @@ func TestEveryCharacterIsSigned(t *testing.T) {
 	}
 }
 
-func TestFromPartsOfNoMessage(t *testing.T) {
+func TestFromPartsWithInvalidHeaderFailsVerify(t *testing.T) {
 	t.Parallel()
 	key, m := message(t, Ed25519)
 	_, payload, sig := m.Parts()

@@ -44,7 +44,7 @@ func TestName(t *testing.T) {
 	}
 }
 
-func TestNameForm(t *testing.T) {
+func TestParseNameRefusesMalformedNames(t *testing.T) {
 	t.Parallel()
 	good := NameOf([]byte("abc"))
 	// The last character of 34 bytes has three unused bits. They are zero in a, i, q and y.
@@ -93,7 +93,7 @@ func TestNameForm(t *testing.T) {
 
 // Of all values of the two bytes before the digest, only 0x12 0x20 makes a name. Others are multihashes too, of
 // another function or with a longer code.
-func TestOnlyOnePrefixMakesAName(t *testing.T) {
+func TestParseNameAcceptsOnlySHA256Prefix(t *testing.T) {
 	t.Parallel()
 	for prefix := range 1 << 16 {
 		hash := append([]byte{byte(prefix >> 8), byte(prefix), 31}, make([]byte, 31)...)

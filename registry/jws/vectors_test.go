@@ -94,9 +94,9 @@ func jwxKey(k PublicKey) any {
 	return k.ed
 }
 
-// TestSecondImplementation checks that jwx, another implementation, verifies what this package signs, and the
+// TestInteroperatesWithJWX checks that jwx, another implementation, verifies what this package signs, and the
 // reverse.
-func TestSecondImplementation(t *testing.T) {
+func TestInteroperatesWithJWX(t *testing.T) {
 	t.Parallel()
 	for _, alg := range []Algorithm{Ed25519, ES256} {
 		t.Run(string(alg), func(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"filippo.io/edwards25519"
 )
 
-func TestVerifyOtherAlgorithm(t *testing.T) {
+func TestVerifyRefusesWrongAlgorithmOrKey(t *testing.T) {
 	t.Parallel()
 	ed, m := message(t, Ed25519)
 	es, n := message(t, ES256)

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestLeafRefuses(t *testing.T) {
+func TestMalformedLeafIsRefused(t *testing.T) {
 	t.Parallel()
 	leaves := exampleLeaves(t)
 	for _, bad := range badLeaves(leaves[0], leaves[3]) {
@@ -25,8 +25,8 @@ func TestLeafRefuses(t *testing.T) {
 	wantKind(t, err, Invalid)
 }
 
-// TestStandings follows organisations and passports through what can happen to them.
-func TestStandings(t *testing.T) {
+// TestOpeningTracksStanding follows organisations and passports through what can happen to them.
+func TestOpeningTracksStanding(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		types []Type
@@ -63,8 +63,8 @@ func TestStandings(t *testing.T) {
 	}
 }
 
-// TestRowKeeps checks that a row has exactly the versions that older maps need.
-func TestRowKeeps(t *testing.T) {
+// TestRowKeepsOnlyNeededVersions checks that a row has exactly the versions that older maps need.
+func TestRowKeepsOnlyNeededVersions(t *testing.T) {
 	t.Parallel()
 	opening := func(n uint64) Opening { return Opening{Count: n, Standing: Active} }
 	row := Row(nil).With(10, opening(1)).With(20, opening(2), 15, 19).With(30, opening(3), 15, 25)

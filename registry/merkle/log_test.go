@@ -44,9 +44,9 @@ func numbered(n int) []Leaf {
 	return leaves
 }
 
-// TestLogAgainstOthers appends in batches of any size. It compares the roots and tiles with those of
+// TestLogMatchesReferenceImplementations appends in batches of any size. It compares the roots and tiles with those of
 // golang.org/x/mod, and has transparency-dev/merkle check the proofs.
-func TestLogAgainstOthers(t *testing.T) {
+func TestLogMatchesReferenceImplementations(t *testing.T) {
 	t.Parallel()
 	leaves := numbered(70_000)
 	var all []Hash
@@ -138,8 +138,8 @@ func bytesOf(proof []Hash) [][]byte {
 	return all
 }
 
-// TestLogRefuses checks questions without an answer, altered tiles and altered proofs.
-func TestLogRefuses(t *testing.T) {
+// TestLogRefusesBadIndexesProofsAndTiles checks questions without an answer, altered tiles and altered proofs.
+func TestLogRefusesBadIndexesProofsAndTiles(t *testing.T) {
 	t.Parallel()
 	tiles, leaves := tileStore{}, numbered(1000)
 	log, pieces := Log{}.Append(leaves...)

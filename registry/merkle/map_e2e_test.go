@@ -9,8 +9,8 @@ import (
 )
 
 // The first tier plays only the first few of these histories.
-func TestTreesAtLength(t *testing.T) {
+func TestTreesLargeSample(t *testing.T) {
 	testkit.LargeSample(t, 100)
 	t.Run("MapModel", TestMapModel)
-	t.Run("LogAgainstOthers", TestLogAgainstOthers)
+	t.Run("LogMatchesReferenceImplementations", TestLogMatchesReferenceImplementations)
 }

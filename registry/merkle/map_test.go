@@ -134,9 +134,9 @@ func after(store *memory, k Key) (Key, Row, error) {
 	return c.Next()
 }
 
-// TestMapForgetsItsHistory puts the same subjects into maps in different orders and batches. Roots and
+// TestMapIsIndependentOfInsertionOrder puts the same subjects into maps in different orders and batches. Roots and
 // buckets must be equal.
-func TestMapForgetsItsHistory(t *testing.T) {
+func TestMapIsIndependentOfInsertionOrder(t *testing.T) {
 	t.Parallel()
 	r := rand.New(rand.NewPCG(1, 2))
 	contents := map[Key]Opening{}

@@ -66,9 +66,9 @@ func wantRefused(t *testing.T, proof []byte, root Hash, k Key) {
 	}
 }
 
-// TestOneProofOfAbsence makes a proof of absence from each subject of a map. Exactly one of these proofs may
+// TestAbsenceProofIsUnique makes a proof of absence from each subject of a map. Exactly one of these proofs may
 // be valid for a key that is not in the map: the one with the subject at which the path of this key ends.
-func TestOneProofOfAbsence(t *testing.T) {
+func TestAbsenceProofIsUnique(t *testing.T) {
 	t.Parallel()
 	m, contents, store := small(t, 100)
 	r := rand.New(rand.NewPCG(3, 4))

@@ -7,9 +7,9 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// TestRegistryAgrees checks what package registry also defines, because neither package imports the other:
+// TestTypesAndKeysMatchPackageRegistry checks what package registry also defines, because neither package imports the other:
 // the numbers of types, and the keys of subjects.
-func TestRegistryAgrees(t *testing.T) {
+func TestTypesAndKeysMatchPackageRegistry(t *testing.T) {
 	t.Parallel()
 	for ours, theirs := range map[merkle.Type]registry.EntryType{
 		merkle.TypeCreate: registry.EntryCreate, merkle.TypeUpdate: registry.EntryUpdate, merkle.TypeRecover: registry.EntryRecover,

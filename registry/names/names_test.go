@@ -25,7 +25,7 @@ func TestRealNamesPass(t *testing.T) {
 	}
 }
 
-func TestNamesThatDeceiveAreRefused(t *testing.T) {
+func TestDeceptiveNamesAreRefused(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ what, name, says string }{
 		{"a zero-width space", "Pay\u200bPal", "character 4, U+200B, is a character that cannot be seen here: leave it out"},
@@ -88,7 +88,7 @@ func TestNamesThatDeceiveAreRefused(t *testing.T) {
 	}
 }
 
-func TestTexts(t *testing.T) {
+func TestCheckTextRefusesInvisibleCharacters(t *testing.T) {
 	t.Parallel()
 	for text, good := range map[string]bool{
 		"": true, "complaint 17 ✔ of «Pаypal»®": true, "بیمه\u200cهای": true,

@@ -10,7 +10,7 @@ import (
 )
 
 // Every byte of a bundle counts: whatever bit is flipped, the bundle is refused. This tries every 16th byte.
-func TestFlippedBits(t *testing.T) {
+func TestVerifyRefusesFlippedBits(t *testing.T) {
 	t.Parallel()
 	flipBits(t, 1)
 }

@@ -271,7 +271,7 @@ var lies = map[string]struct {
 	"a strand twice":            {func(q *question) { q.b.Strands = append(q.b.Strands, q.b.Strands[0]) }, "strand purchases is in the bundle twice"},
 }
 
-func TestLies(t *testing.T) {
+func TestVerifyRefusesForgedBundles(t *testing.T) {
 	t.Parallel()
 	for name, c := range lies {
 		t.Run(name, func(t *testing.T) {

@@ -9,12 +9,12 @@ import (
 )
 
 // The first tier plays only the first few of these histories.
-func TestHistoriesAtLength(t *testing.T) {
+func TestVerifyMatchesRegistryLargeSample(t *testing.T) {
 	testkit.LargeSample(t, 60)
-	t.Run("WhatARegistryAccepts", TestWhatARegistryAccepts)
+	t.Run("VerifyMatchesRegistryOnRandomHistories", TestVerifyMatchesRegistryOnRandomHistories)
 }
 
-func TestAFlippedBitInEveryByte(t *testing.T) {
+func TestVerifyRefusesFlippedBitInEveryByte(t *testing.T) {
 	t.Parallel()
 	flipBits(t, 16)
 }

@@ -15,7 +15,7 @@ import (
 
 // What a registry accepts, Verify accepts, and it comes to the same state: from the beginning, and from
 // whatever the asker knew before (DESIGN 13).
-func TestWhatARegistryAccepts(tt *testing.T) {
+func TestVerifyMatchesRegistryOnRandomHistories(tt *testing.T) {
 	tt.Parallel()
 	rapid.Check(tt, func(t *rapid.T) {
 		p := &play{scene: newScene(tt), seen: map[merkle.Key]*Subject{}}

@@ -11,7 +11,7 @@ import (
 var update = flag.Bool("update", false, "write testdata anew")
 
 // The files of testdata are an example for other implementations. Example verifies them.
-func TestTestdata(t *testing.T) {
+func TestExampleFilesAreUpToDate(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	alice := s.bundle(s.alice, 0, s.strand)

@@ -40,7 +40,7 @@ func TestVerify(t *testing.T) {
 }
 
 // A bundle can have the histories of providers too. Then it needs nothing that the asker remembers.
-func TestVerifyWithoutMemory(t *testing.T) {
+func TestVerifySelfContainedBundle(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	b := s.bundle(s.alice, 0, s.strand)
@@ -103,7 +103,7 @@ func TestVerifySubject(t *testing.T) {
 }
 
 // An acceptance stands while its key is listed in the provider's record (DESIGN 6).
-func TestKeyOfAcceptance(t *testing.T) {
+func TestAcceptanceDependsOnProviderKey(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		change func(*scene, *registry.Key)
@@ -131,7 +131,7 @@ func TestKeyOfAcceptance(t *testing.T) {
 }
 
 // A long history comes in pages. Each can have another seal.
-func TestPagesOfProofs(t *testing.T) {
+func TestJoinCombinesPages(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	first := s.bundle(s.vault, 0)
@@ -163,7 +163,7 @@ func TestPagesOfProofs(t *testing.T) {
 
 // An opening alone shows that a provider has changed. The asker can still go on from the history that it
 // knows, and no longer accepts an older answer.
-func TestVerifyAfterAnOpening(t *testing.T) {
+func TestVerifyResumesHistoryAfterOpeningOnlyProof(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	old := s.bundle(s.vault, 0)

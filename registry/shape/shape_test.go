@@ -78,7 +78,7 @@ func TestShapeVectors(t *testing.T) {
 	}
 }
 
-func TestEachShapeIsWholeAndInTheManual(t *testing.T) {
+func TestEachShapeIsValidAndDocumented(t *testing.T) {
 	manual, err := os.ReadFile("../../docs/records.md")
 	if err != nil {
 		t.Fatal(err)

@@ -40,7 +40,7 @@ func TestFormatHasTheSignedExample(t *testing.T) {
 }
 
 // The JavaScript client runs the same cases.
-func TestWhichSignaturesCount(t *testing.T) {
+func TestSignatureVectors(t *testing.T) {
 	var cases []struct {
 		Name, Want              string
 		Replace                 []string

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-func TestBeforeThePolicy(t *testing.T) {
+func TestWritesAreUnavailableBeforeFirstPolicy(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
 	defer s.Close()
@@ -247,7 +247,7 @@ func TestJournal(t *testing.T) {
 
 // However many commands come at once, registry time stays with the leader's clock. If it ran ahead, it would
 // shift every recovery window.
-func TestTimeKeepsPaceUnderLoad(t *testing.T) {
+func TestRegistryTimeDoesNotRunAheadUnderLoad(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	g := &synthetic{rng: rand.NewChaCha8([32]byte{9}), iat: w.now.Unix(), providers: []registry.ID{w.provider("Vault").id}}
@@ -355,7 +355,7 @@ func TestHistoryAndVersions(t *testing.T) {
 	w.verify()
 }
 
-func TestRefusals(t *testing.T) {
+func TestInvalidOperationsAreRefusedByKind(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	p := w.create()
@@ -397,7 +397,7 @@ func TestRefusals(t *testing.T) {
 
 // Apply judges everything again, by its own state. So a proposer whose state is behind cannot get a wrong
 // operation accepted.
-func TestApplyJudgesAgain(t *testing.T) {
+func TestApplyRevalidatesCommands(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	p := w.create()
@@ -419,7 +419,7 @@ func TestApplyJudgesAgain(t *testing.T) {
 	w.verify()
 }
 
-func TestPinMoved(t *testing.T) {
+func TestApplyRefusesCommandAfterPinnedRecordChanges(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o := w.provider("Vault")
@@ -442,7 +442,7 @@ func TestPinMoved(t *testing.T) {
 	}
 }
 
-func TestEntriesThatStopANode(t *testing.T) {
+func TestUnknownOrDamagedEntryFailsWholeBatch(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	good, err := (&Batch{Time: w.now, Commands: []Command{{Type: TickCommand}}}).Encode()
@@ -467,7 +467,7 @@ func TestEntriesThatStopANode(t *testing.T) {
 	w.propose(Command{Type: TickCommand}) // good entries can still be applied
 }
 
-func TestSkippedEntries(t *testing.T) {
+func TestAlreadyAppliedEntriesAreSkipped(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.create()

@@ -11,7 +11,7 @@ import (
 )
 
 // Former bug: pages were staged, the identifier was then created here, and their purge destroyed its record.
-func TestNothingComesBackThatNeverLeft(t *testing.T) {
+func TestArrivalIsRefusedIfPassportNeverLeft(t *testing.T) {
 	n := newNetwork(t)
 	honest := n.fork(n.xa)
 	alice := n.xa.create()
@@ -21,7 +21,7 @@ func TestNothingComesBackThatNeverLeft(t *testing.T) {
 	n.refuses(registry.Conflict, "never left")(honest.once(ArrivalCommand, n.xb.arrivalOf(alice, alice.id)))
 }
 
-func TestAWithdrawalThatIsLeftBehindCannotBeUndone(t *testing.T) {
+func TestAcceptanceFromBeforeMoveCannotBeReplayed(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xb.provider("Tresor")
 	d := n.xa.strand("purchases", vault.id)
@@ -38,7 +38,7 @@ func TestAWithdrawalThatIsLeftBehindCannotBeUndone(t *testing.T) {
 	n.xb.ok(n.xb.acceptance(vault, alice.id, d.Digest, true))
 }
 
-func TestNoTransferWhoseClosingWouldBeTooLong(t *testing.T) {
+func TestTransferIsRefusedIfClosingProofIsTooLarge(t *testing.T) {
 	n := newNetwork(t)
 	for range 220 {
 		p := *n.xa.s.Policy()
@@ -48,7 +48,7 @@ func TestNoTransferWhoseClosingWouldBeTooLong(t *testing.T) {
 	n.refuses(registry.Forbidden, "all versions of this registry's policy")(n.xa.operation(n.xa.transferOf(n.xa.create(), "xb")))
 }
 
-func TestAStrandOutlivesItsStatementOfAnEarlierStay(t *testing.T) {
+func TestStrandResolvesAfterMoveBackWithoutOldAcceptance(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xa.provider("Coffre")
 	d := n.xa.strand("purchases", vault.id)
@@ -66,7 +66,7 @@ func TestAStrandOutlivesItsStatementOfAnEarlierStay(t *testing.T) {
 	}
 }
 
-func TestADonorCannotSilenceAProviderWithADateAhead(t *testing.T) {
+func TestFutureDatedAcceptanceDoesNotBlockWithdrawalAfterMove(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xc.provider("Dritter")
 	d := n.xa.strand("purchases", vault.id)

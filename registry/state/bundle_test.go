@@ -139,7 +139,7 @@ func audited(s *Store) error {
 }
 
 // Nothing that happens after a checkpoint changes its bundles: not later seals, and not a restart.
-func TestBundlesAreOfThePublishedSeal(t *testing.T) {
+func TestBundlesStayAtPublishedSeal(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	w := bareWorld(t, openMem(t, fs))
@@ -199,7 +199,7 @@ func (w *world) flip(prefix string, at int) {
 }
 
 // A node finds these by itself. No other node is needed, so this holds for the only voter, too.
-func TestAFlippedHashIsFoundBeforeSigning(t *testing.T) {
+func TestCorruptHashIsDetectedBeforeSigning(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.create()
@@ -221,7 +221,7 @@ func TestAFlippedHashIsFoundBeforeSigning(t *testing.T) {
 	}
 }
 
-func TestCheckpointsThatAreNotApplied(t *testing.T) {
+func TestStaleOrForgedCheckpointIsNotPublished(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.seal()
@@ -245,7 +245,7 @@ func TestCheckpointsThatAreNotApplied(t *testing.T) {
 	}
 }
 
-func TestAnIncarnationEndsTheLog(t *testing.T) {
+func TestNewIncarnationStartsNewLog(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.publish()
@@ -268,7 +268,7 @@ func TestAnIncarnationEndsTheLog(t *testing.T) {
 }
 
 // A checkpoint that is never replaced keeps nothing of an erased record in the files.
-func TestAnOldCheckpointHoldsUpNoErasure(t *testing.T) {
+func TestOldCheckpointDoesNotDelayErasure(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	alice := w.create(w.strand("purchases", w.provider("Vault").id))

@@ -21,7 +21,7 @@ import (
 
 // A node that crashes at any point comes back with a prefix of the entries that it applied, and never with a
 // part of one. With the rest of the log it becomes equal, byte for byte, to a node that never crashed.
-func TestCrash(t *testing.T) {
+func TestCrashRecoveryReachesSameState(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		a := newActor(rt, vfs.NewMem())
@@ -130,7 +130,7 @@ func (noRoomForCopies) String() string { return "no room for copies" }
 
 // Former bug: a checkpoint without room waited for some, like the store's own files. It kept the node from
 // ending.
-func TestACheckpointWithoutRoomFails(t *testing.T) {
+func TestCheckpointFailsOnFullDisk(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, errorfs.Wrap(vfs.NewMem(), noRoomForCopies{}))
 	defer s.Close()
@@ -254,7 +254,7 @@ func TestDiskBroken(t *testing.T) {
 }
 
 // Readers run beside Apply. No reader sees a part of a record, and a read after a write shows the write.
-func TestReadersBesideApply(t *testing.T) {
+func TestReadsAreConsistentDuringApply(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o := w.provider("Vault")

@@ -14,7 +14,7 @@ import (
 )
 
 // Former bug: only a flush cleared a disk error, and a node that refuses writes has nothing to flush.
-func TestDiskErrorOfACompactionEndsWithItsFault(t *testing.T) {
+func TestCompactionDiskErrorClearsWhenDiskRecovers(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		var creatable atomic.Int64 // how many more files can be created

@@ -14,7 +14,7 @@ import (
 
 // Former bug: after a file was damaged, a node's log was full of stack traces, and had a line that Pebble
 // adds for programs.
-func TestADamagedFileIsToldInPlainWords(t *testing.T) {
+func TestCorruptionErrorHasNoStackTrace(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	w := bareWorld(t, openMem(t, fs))

@@ -147,7 +147,7 @@ func (n *network) refuses(kind registry.Kind, text string) func(Result, error) {
 	}
 }
 
-func TestAStrandAcrossTheBorder(t *testing.T) {
+func TestForeignProviderAcceptsAndWithdrawsStrand(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xb.provider("Tresor")
 	d := n.xa.strand("purchases", vault.id)
@@ -171,7 +171,7 @@ func TestAStrandAcrossTheBorder(t *testing.T) {
 	n.fork(n.xa)
 }
 
-func TestWhatAForeignAcceptanceMustProve(t *testing.T) {
+func TestForeignAcceptanceNeedsValidProof(t *testing.T) {
 	n := newNetwork(t)
 	vault, other, third := n.xb.provider("Tresor"), n.xb.provider("Anderer"), n.xc.provider("Dritter")
 	d := n.xa.strand("purchases", vault.id)
@@ -198,7 +198,7 @@ func TestWhatAForeignAcceptanceMustProve(t *testing.T) {
 	n.refuses(registry.Forbidden, "not an active record")(send(vault, pagesOf(n.xb, vault.id)))
 }
 
-func TestTheBoardGivesARegistryToAnotherOperator(t *testing.T) {
+func TestSuccessorKeyFromZoneReplacesPolicyOnce(t *testing.T) {
 	n := newNetwork(t)
 	w, heir := n.xa, testkit.Key()
 	alice, epoch := w.create(), w.s.Incarnations().Present().Number

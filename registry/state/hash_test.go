@@ -68,7 +68,7 @@ func TestHashAt(t *testing.T) {
 
 // HashAt forgets the oldest entries. It never returns the hash of a newer entry that has taken the place of
 // an old one.
-func TestHashAtForgets(t *testing.T) {
+func TestHashAtEvictsOldestEntries(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	first := w.index
@@ -105,7 +105,7 @@ func TestHashAtAfterFailure(t *testing.T) {
 }
 
 // A reader that sees an index as applied can get its hash at once, even while ApplyBatch runs.
-func TestHashAtBesideApply(t *testing.T) {
+func TestHashAtDuringApply(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	stop := make(chan struct{})

@@ -245,7 +245,7 @@ func playHistory(t *testing.T, h history, level uint32) string {
 }
 
 // A release that knows only level 6 cannot read these records, and would stop if one were committed.
-func TestBoundsAndLocalhostWaitForTheirLevel(t *testing.T) {
+func TestBoundsAndLocalhostAreRefusedBelowLevel7(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"valid_bounds.json", "valid_localhost.json"} {
 		h := readHistory(t, filepath.Join("..", "testdata", "histories", name))

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-func TestTheFirstIncarnationBeginsWithLevel2(t *testing.T) {
+func TestFirstIncarnationBeginsAtLevel2(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	w := foundedAtLevel1(t, openMem(t, fs), testkit.Key())
@@ -65,7 +65,7 @@ func TestTheFirstIncarnationBeginsWithLevel2(t *testing.T) {
 	sameDump(t, "another node", dump(t, other), want)
 }
 
-func TestAnIncarnationIsRefused(t *testing.T) {
+func TestIncarnationAtFuturePositionIsRefused(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	next := w.s.NextPosition()
@@ -84,7 +84,7 @@ func TestAnIncarnationIsRefused(t *testing.T) {
 }
 
 // A node at level 1 does not know the command, like a node of a release without it.
-func TestAnIncarnationNeedsLevel2(t *testing.T) {
+func TestIncarnationNeedsLevel2(t *testing.T) {
 	t.Parallel()
 	w := foundedAtLevel1(t, openMem(t, vfs.NewMem()), testkit.Key())
 	defer w.s.Close()

@@ -59,7 +59,7 @@ func (n *network) accepts(want bool, w *world, p *person, home *world, o *org) {
 }
 
 // The verdict on an acceptance is the same at the node, in proofs and at a resolver, at home and abroad, and after each move.
-func TestWhatBecomesOfAnAcceptance(t *testing.T) {
+func TestAcceptanceValidityAfterProviderKeyChanges(t *testing.T) {
 	t.Parallel()
 	const long = 2 * time.Hour
 	for name, c := range map[string]struct {
@@ -123,7 +123,7 @@ func TestWhatBecomesOfAnAcceptance(t *testing.T) {
 	}
 }
 
-func TestAHundredRotationsLoseNothing(t *testing.T) {
+func TestAcceptancesSurviveHundredKeyRotations(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xa.provider("Vault")
 	var customers []*person
@@ -144,7 +144,7 @@ func TestAHundredRotationsLoseNothing(t *testing.T) {
 }
 
 // Another country takes a statement with a proof that is some minutes old. After an ordinary retirement it counts.
-func TestAnAcceptanceWhileTheRetirementIsOnItsWay(t *testing.T) {
+func TestForeignAcceptanceRacesWithKeyRetirement(t *testing.T) {
 	for ago, want := range map[time.Duration]bool{0: true, time.Second: false} {
 		t.Run(fmt.Sprint(ago), func(t *testing.T) {
 			n := newNetwork(t)
@@ -164,7 +164,7 @@ func TestAnAcceptanceWhileTheRetirementIsOnItsWay(t *testing.T) {
 }
 
 // What a thief of a rotation key has accepted with a sign key of his own falls with his operation.
-func TestARecoverTakesTheThiefsAcceptancesBack(t *testing.T) {
+func TestRecoverInvalidatesAcceptancesByThief(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xa.provider("Vault")
 	d := n.xa.strand("purchases", vault.id)

@@ -19,7 +19,7 @@ import (
 
 // A committed command was readable on the node that proposed it, so other nodes have applied it. A node that
 // refused it would silently go on with another state.
-func TestACommandThatCannotBeReadStopsTheNode(t *testing.T) {
+func TestUnreadableCommandStopsNode(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	person := w.create()
@@ -74,7 +74,7 @@ func (w *world) anyAcceptance() string {
 	return w.acceptanceOf(o, w.create(d).id, d.Digest, true).Message().Compact()
 }
 
-func TestWhatBelongsToAHigherLevelIsNotProposed(t *testing.T) {
+func TestFeatureOfHigherLevelIsNotProposed(t *testing.T) {
 	t.Parallel()
 	motto := []addition{{3, "record.motto", func(object any) bool {
 		op, ok := object.(*registry.Operation)
@@ -180,10 +180,10 @@ func readAsProposer(typ CommandType, msg jws.Message, disclosures string) []byte
 	return nil
 }
 
-// TestRulesUseNoTablesOfGo: releases that are built with different versions of Go have different Unicode
+// TestRulesDoNotUseGoUnicodeTables: releases that are built with different versions of Go have different Unicode
 // tables. But they must accept and write the same. So the rules have tables of their own, which belong to a
 // level.
-func TestRulesUseNoTablesOfGo(t *testing.T) {
+func TestRulesDoNotUseGoUnicodeTables(t *testing.T) {
 	t.Parallel()
 	// Functions of the packages strings and bytes.
 	tables := []string{"ToLower", "ToUpper", "ToTitle", "Title", "EqualFold", "TrimSpace", "Fields"}

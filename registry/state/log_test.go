@@ -207,7 +207,7 @@ func TestSealCommand(t *testing.T) {
 	}
 }
 
-func TestASealWakesOnlyWhoAsksForSeals(t *testing.T) {
+func TestSealWakesOnlySealWatchers(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	told := func(what string, grown <-chan struct{}, want bool) {
@@ -234,7 +234,7 @@ func TestASealWakesOnlyWhoAsksForSeals(t *testing.T) {
 }
 
 // Something makes entries of each type that has a name, except the types that are only planned.
-func TestTypesOfEntries(t *testing.T) {
+func TestEveryEntryTypeHasProducer(t *testing.T) {
 	t.Parallel()
 	made := []registry.EntryType{registry.EntryPolicy, registry.EntrySeal, registry.EntryZone, registry.EntryMoved,
 		registry.EntryArrived}
@@ -316,7 +316,7 @@ func TestVerifyContentFindsDamageOfTheLog(t *testing.T) {
 }
 
 // However many seals come before and after an erasure, the files keep nothing of what was erased.
-func TestSealsDoNotHoldUpAnErasure(t *testing.T) {
+func TestSealsDoNotDelayErasure(t *testing.T) {
 	t.Parallel()
 	s, dir := openOnDisk(t)
 	defer s.Close()
@@ -360,7 +360,7 @@ func TestSealsDoNotHoldUpAnErasure(t *testing.T) {
 }
 
 // Verifying a large map takes minutes, and ends when the caller gives up.
-func TestCheckOfTheMapEndsWithItsContext(t *testing.T) {
+func TestMapCheckStopsOnCancel(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.create()
@@ -413,7 +413,7 @@ func TestPoliciesInTheJournal(t *testing.T) {
 }
 
 // A seal that overtakes FollowLog changes the rows under it. That is no damage.
-func TestASealOvertakesFollowLog(t *testing.T) {
+func TestFollowLogToleratesConcurrentSeal(t *testing.T) {
 	t.Parallel()
 	w := foundedAtLevel1(t, openMem(t, vfs.NewMem()), testkit.Key())
 	defer w.s.Close()

@@ -9,10 +9,10 @@ import (
 )
 
 // The first tier plays only the first few of these histories.
-func TestHistoriesAtLength(t *testing.T) {
+func TestModelAndCrashLargeSample(t *testing.T) {
 	testkit.LargeSample(t, 60)
-	t.Run("RandomHistories", TestRandomHistories)
-	t.Run("Crash", TestCrash)
+	t.Run("StateMatchesModelOnRandomHistories", TestStateMatchesModelOnRandomHistories)
+	t.Run("CrashRecoveryReachesSameState", TestCrashRecoveryReachesSameState)
 }
 
 func TestEveryHistoryAtEveryLevel(t *testing.T) {
@@ -20,7 +20,7 @@ func TestEveryHistoryAtEveryLevel(t *testing.T) {
 	playHistories(t, 1)
 }
 
-func TestAllWaysOfFourMoves(t *testing.T) {
+func TestFourMovesOnAllRoutes(t *testing.T) {
 	t.Parallel()
 	moveFourTimes(t, 1)
 }

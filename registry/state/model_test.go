@@ -687,7 +687,7 @@ func (a *actor) random() {
 
 // The state after a random history agrees with the model, and the content hash agrees with a scan. The same
 // entries give the same bytes when they are cut into other batches and commits.
-func TestRandomHistories(t *testing.T) {
+func TestStateMatchesModelOnRandomHistories(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		a := newActor(rt, vfs.NewMem())

@@ -102,7 +102,7 @@ func (w *world) traces(p *person) (n int) {
 	return n
 }
 
-func TestAMoveWithACrashAtEachStep(t *testing.T) {
+func TestMoveSurvivesCrashAtEachStep(t *testing.T) {
 	n := newNetwork(t)
 	from, to := n.xa, n.xb
 	near, far := from.provider("Coffre"), to.provider("Tresor")
@@ -171,7 +171,7 @@ func TestAMoveWithACrashAtEachStep(t *testing.T) {
 	}
 }
 
-func TestWhatATransferMayNotDo(t *testing.T) {
+func TestMoveRefusesInvalidTransfers(t *testing.T) {
 	n := newNetwork(t)
 	w := n.xa
 	alice, vault := w.create(), w.provider("Coffre")
@@ -200,7 +200,7 @@ func TestWhatATransferMayNotDo(t *testing.T) {
 	n.refuses(registry.Invalid, "level 6")(old.operation(old.transferOf(old.create(), "xb")))
 }
 
-func TestWhatAnArrivalMustProve(t *testing.T) {
+func TestMoveRefusesInvalidArrivals(t *testing.T) {
 	n := newNetwork(t)
 	from, to := n.xa, n.xb
 	alice, bob := from.create(), from.create()
@@ -236,7 +236,7 @@ func TestWhatAnArrivalMustProve(t *testing.T) {
 	n.refuses(registry.Gone, "")(n.xc.with(ArrivalCommand, to.arrivalOf(alice, alice.id)))
 }
 
-func TestALongHistoryArrivesInPages(t *testing.T) {
+func TestMoveOfLongHistoryArrivesInPages(t *testing.T) {
 	n := newNetwork(t)
 	from, to := n.xa, n.xb
 	alice, decoys := from.create(), make([]registry.Digest, registry.MaxStrands)
@@ -284,7 +284,7 @@ func TestALongHistoryArrivesInPages(t *testing.T) {
 
 // A passport goes several ways through three countries, also back to where its old rows are, or were. A provider
 // changes its mind on the way, and strands are left behind and disclosed again.
-func TestSomeWaysOfFourMoves(t *testing.T) {
+func TestFourMovesOnSampledRoutes(t *testing.T) {
 	t.Parallel()
 	moveFourTimes(t, 5)
 }
@@ -343,7 +343,7 @@ func moveFourTimes(t *testing.T, oneIn int) {
 	}
 }
 
-func TestLiesAboutAMove(t *testing.T) {
+func TestVerifyRefusesForgedMove(t *testing.T) {
 	n := newNetwork(t)
 	alice, bob := n.xa.create(), n.xa.create()
 	for _, p := range []*person{alice, bob} {

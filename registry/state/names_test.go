@@ -35,7 +35,7 @@ func (w *world) named(name string) []string {
 	return w.found(OrganisationQuery{Name: name})
 }
 
-func TestNamesThatDeceiveAreRefusedFromLevel3On(t *testing.T) {
+func TestDeceptiveNamesAreRefusedFromLevel3(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
 	t.Cleanup(func() { _ = s.Close() })
@@ -78,7 +78,7 @@ func TestNamesThatDeceiveAreRefusedFromLevel3On(t *testing.T) {
 	w.verify()
 }
 
-func TestReasonsCannotHideText(t *testing.T) {
+func TestStatusReasonWithInvisibleCharacterIsRefused(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o := w.provider("Vault")
@@ -92,7 +92,7 @@ func TestReasonsCannotHideText(t *testing.T) {
 
 // Raising the level brings the index of names into its new form, however few rows an entry sweeps. No row of
 // the old form remains.
-func TestOldNamesAreFoundByTheirNewForm(t *testing.T) {
+func TestUpgradeMigratesNameIndex(t *testing.T) {
 	t.Parallel()
 	for _, sweeps := range []int{1, 2, maxSweep} {
 		s := openMem(t, vfs.NewMem())

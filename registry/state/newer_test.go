@@ -9,7 +9,7 @@ import (
 )
 
 // The node tells its operator to replace a damaged state. It must not say that of one that a newer release wrote.
-func TestAStateOfANewerReleaseIsNotDamaged(t *testing.T) {
+func TestOpenReportsNewerStateAsUnknownVersion(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	s, err := Open("state", Options{FS: fs})

@@ -28,7 +28,7 @@ func (w *world) found(q OrganisationQuery) (names []string) {
 	}
 }
 
-func TestOrganisations(t *testing.T) {
+func TestOrganisationSearch(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	orgs := map[string]*org{}
@@ -85,7 +85,7 @@ func TestOrganisations(t *testing.T) {
 }
 
 // If a filter matches nothing, a query looks at a bounded number of organisations and says where to go on.
-func TestScansAreBounded(t *testing.T) {
+func TestOrganisationSearchIsBounded(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	for range LookedAt + 1 {
@@ -104,7 +104,7 @@ func TestScansAreBounded(t *testing.T) {
 }
 
 // A new policy makes every view out of date: it may change for how long operations can be undone.
-func TestPolicyMakesViewsOld(t *testing.T) {
+func TestNewPolicyInvalidatesViews(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	p := w.create()

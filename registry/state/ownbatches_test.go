@@ -9,9 +9,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// TestOwnBatch checks that a node recognises a batch of its own once, and takes neither a copy nor another
+// TestOwnBatchIsRecognisedOnce checks that a node recognises a batch of its own once, and takes neither a copy nor another
 // batch for it.
-func TestOwnBatch(t *testing.T) {
+func TestOwnBatchIsRecognisedOnce(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())
 	encode := func(time registry.Millis) (*Batch, []byte) {
@@ -39,8 +39,8 @@ func TestOwnBatch(t *testing.T) {
 	}
 }
 
-// TestProberAgreesWithGet reads rows that exist and rows that do not, in memory and in the files.
-func TestProberAgreesWithGet(t *testing.T) {
+// TestBloomReaderAgreesWithGet reads rows that exist and rows that do not, in memory and in the files.
+func TestBloomReaderAgreesWithGet(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	var ids []registry.ID

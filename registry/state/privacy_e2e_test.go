@@ -39,7 +39,7 @@ func sameTime(t *testing.T, what string, prepare func() [2]func()) {
 }
 
 // A refusal takes as long for a granted strand as for a decoy of the same passport.
-func TestTheTimeOfARefusalTellsNoGrantedStrand(t *testing.T) {
+func TestRefusalTimingDoesNotLeakGrantedStrand(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o, stranger := w.provider("Vault"), w.provider("Stranger")

@@ -26,7 +26,7 @@ func (w *world) placed(o *org, visibility registry.Visibility) (*person, registr
 // What happens to a granted strand, or to its provider, must not show in the record that everybody sees. A
 // new position would reveal the strand. So would an answer that has to be made anew, since it is slower than
 // one from the cache (DESIGN 7).
-func TestAGrantedStrandChangesNoAnswer(t *testing.T) {
+func TestPublicViewDoesNotLeakGrantedStrand(t *testing.T) {
 	t.Parallel()
 	for _, visibility := range []registry.Visibility{registry.Granted, registry.Public} {
 		w := newWorld(t)
@@ -72,7 +72,7 @@ func TestAGrantedStrandChangesNoAnswer(t *testing.T) {
 // not do so for a granted one: it would take longer than for a passport without such a strand (DESIGN 7). It
 // is enough to count the look-ups, because a read takes one row besides them, whatever the strands are
 // (Store.Record). Each look-up of a provider that has moved leaves a new entry in the cache.
-func TestTheFirstReadAfterAMoveTellsNoGrantedStrand(t *testing.T) {
+func TestProviderLookupDoesNotLeakGrantedStrand(t *testing.T) {
 	t.Parallel()
 	for _, visibility := range []registry.Visibility{registry.Granted, registry.Public} {
 		w := newWorld(t)
@@ -110,7 +110,7 @@ func forged(t failer, a *registry.Acceptance) *registry.Acceptance {
 
 // Digests are public, so anybody can guess what a provider has signed about one. The registry must not
 // confirm a right guess.
-func TestAGuessedAcceptanceIsNotConfirmed(t *testing.T) {
+func TestGuessedAcceptanceIsNotConfirmed(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o := w.provider("Vault")
@@ -142,7 +142,7 @@ func (r *countingReader) NewIter(o *pebble.IterOptions) (*pebble.Iterator, error
 
 // A disclosure that was removed from a record is held as long as it can come back. A history must take as
 // many reads after a granted strand was removed as after a decoy was.
-func TestAHistoryTellsNoGrantedStrandByItsReads(t *testing.T) {
+func TestHistoryReadCountDoesNotLeakGrantedStrand(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	with, granted := w.placed(w.provider("Vault"), registry.Granted)
@@ -171,7 +171,7 @@ func TestAHistoryTellsNoGrantedStrandByItsReads(t *testing.T) {
 
 // Anybody can copy a public disclosure into a record of their own. This must not write into the log of the
 // original strand.
-func TestACopiedDisclosureIsAnotherStrand(t *testing.T) {
+func TestCopiedDisclosureHasOwnLogSubject(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o := w.provider("Vault")

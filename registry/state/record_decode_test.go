@@ -59,7 +59,7 @@ func readsAsTheLibrary(t *testing.T, value []byte) bool {
 	return took
 }
 
-func TestARecordRowIsReadAsTheLibraryDoes(t *testing.T) {
+func TestRecordRowDecoderMatchesCBORLibrary(t *testing.T) {
 	t.Parallel()
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 200 {

@@ -115,7 +115,7 @@ func (n *network) resolves(r *resolver.Resolver, p *person, want resolver.Kind) 
 	return found, e
 }
 
-func TestAResolverProvesProvidersAbroad(t *testing.T) {
+func TestResolverProvesForeignProviders(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xb.provider("Tresor")
 	d := n.xa.strand("purchases", vault.id)
@@ -157,7 +157,7 @@ func TestAResolverProvesProvidersAbroad(t *testing.T) {
 	n.resolves(old, &vault.person, resolver.Unreachable) // a suspended one is never stale
 }
 
-func TestAResolverFollowsAPassport(t *testing.T) {
+func TestResolverFollowsMoves(t *testing.T) {
 	n := newNetwork(t)
 	alice, old, from := n.xa.create(), n.resolver(), n.xa
 	for _, to := range []*world{n.xb, n.xa, n.xc, n.xb} {
@@ -196,7 +196,7 @@ func TestAResolverFollowsAPassport(t *testing.T) {
 	n.resolves(n.resolver(), alice, resolver.Gone)
 }
 
-func TestADonorThatShowsMovedToOneAndActiveToAnother(t *testing.T) {
+func TestResolverDetectsForkAboutMove(t *testing.T) {
 	n := newNetwork(t)
 	alice, r := n.xa.create(), n.resolver()
 	branch, double := n.fork(n.xa), *alice
@@ -221,7 +221,7 @@ func TestADonorThatShowsMovedToOneAndActiveToAnother(t *testing.T) {
 	}
 }
 
-func TestANodeThatPointsTheWrongWay(t *testing.T) {
+func TestResolverRefusesFalseMoveDestination(t *testing.T) {
 	n := newNetwork(t)
 	alice, r := n.xa.create(), n.resolver()
 	n.move(alice, n.xa, n.xb)
@@ -233,7 +233,7 @@ func TestANodeThatPointsTheWrongWay(t *testing.T) {
 	n.resolves(r, alice, "")
 }
 
-func TestAResolverDoesNotFollowAnEarlierMoveAgain(t *testing.T) {
+func TestResolverDoesNotFollowEarlierMoveAgain(t *testing.T) {
 	for name, later := range map[string]time.Duration{"kept": time.Second, "purged": 2 * keptAfterArrival} {
 		t.Run(name, func(t *testing.T) {
 			n := newNetwork(t)
@@ -257,7 +257,7 @@ func TestAResolverDoesNotFollowAnEarlierMoveAgain(t *testing.T) {
 	}
 }
 
-func TestAPassportOutlivesItsOldCountry(t *testing.T) {
+func TestMovedPassportResolvesAfterOldCountryLeaves(t *testing.T) {
 	n := newNetwork(t)
 	movedOut, stayed, moving, far := n.xa.create(), n.xa.create(), n.xa.create(), n.xa.create()
 	n.move(movedOut, n.xa, n.xc)
@@ -299,7 +299,7 @@ func TestAPassportOutlivesItsOldCountry(t *testing.T) {
 	n.resolves(n.resolver(), movedOut, resolver.Suspended)
 }
 
-func TestAPassportThatMovedBackFromACountryThatHasLeft(t *testing.T) {
+func TestMovedBackPassportResolvesAfterOtherCountryLeaves(t *testing.T) {
 	n := newNetwork(t)
 	back, stayed, r := n.xa.create(), n.xa.create(), n.resolver()
 	for _, p := range []*person{back, stayed} {

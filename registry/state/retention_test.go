@@ -37,7 +37,7 @@ func (w *world) shows(p *person, want ...registry.Disclosure) {
 
 // If a weaker key removes a disclosure, it is kept as long as a stronger key can bring it back. It need not
 // be sent again within this time. After it, the disclosure is gone.
-func TestDisclosureIsHeldWhileItCanComeBack(t *testing.T) {
+func TestRemovedDisclosureIsRetainedForRecoveryWindow(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name string
@@ -69,7 +69,7 @@ func TestDisclosureIsHeldWhileItCanComeBack(t *testing.T) {
 }
 
 // Nobody can bring back what the strongest key has removed. So it is dropped at once.
-func TestStrongUpdateDropsAtOnce(t *testing.T) {
+func TestStrongestKeyDropsDisclosureAtOnce(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	d := w.strand("purchases", w.provider("Vault").id)
@@ -86,7 +86,7 @@ func TestStrongUpdateDropsAtOnce(t *testing.T) {
 
 // A weak operation that can still be undone has the disclosure in its base. A strong operation on top of it
 // must not drop the disclosure.
-func TestStrongUpdateKeepsWhatAWeakerOneCouldLose(t *testing.T) {
+func TestDisclosureIsRetainedWhileEarlierUpdateIsUndoable(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	d := w.strand("purchases", w.provider("Vault").id)
@@ -112,7 +112,7 @@ func TestStrongUpdateKeepsWhatAWeakerOneCouldLose(t *testing.T) {
 
 // A recovery drops at once what only the undone operations referred to. It keeps the disclosures in the base
 // of the first undone operation, for a recovery window of its own.
-func TestRecoveryReconsidersWhatIsKept(t *testing.T) {
+func TestRecoverRecomputesRetainedDisclosures(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o := w.provider("Vault")
@@ -143,7 +143,7 @@ func TestRecoveryReconsidersWhatIsKept(t *testing.T) {
 }
 
 // If a dropped disclosure is sent again, its strand continues where it was, and so does the strand's log.
-func TestDroppedStrandGoesOn(t *testing.T) {
+func TestResentDisclosureContinuesStrandLog(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o := w.provider("Vault")
@@ -173,7 +173,7 @@ func TestDroppedStrandGoesOn(t *testing.T) {
 }
 
 // If a disclosure leaves the record and comes back, so does its acceptance.
-func TestKeptStrandComesBackAccepted(t *testing.T) {
+func TestRestoredStrandKeepsAcceptance(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o := w.provider("Vault")
@@ -214,7 +214,7 @@ func TestReplayedOperationStoresNothing(t *testing.T) {
 }
 
 // A strand whose disclosure is held, and not sent again, must not have the same id as a new one.
-func TestHeldStrandIDs(t *testing.T) {
+func TestNewStrandCannotReuseHeldID(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o := w.provider("Vault")
@@ -266,7 +266,7 @@ func TestSweepIsBounded(t *testing.T) {
 
 // Once the first key has signed on top of a weaker key's operation, nobody can undo that operation any more.
 // What was kept only for an undo is dropped.
-func TestFirstKeyEndsWhatIsKept(t *testing.T) {
+func TestUpdateByStrongestKeyEndsRetention(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	d := w.strand("purchases", w.provider("Vault").id)
@@ -298,7 +298,7 @@ func (w *world) replays() {
 }
 
 // If two disclosures are removed one after the other, the first is also dropped first.
-func TestSweepEndsAtTheEdge(t *testing.T) {
+func TestSweepDropsOnlyDueDisclosures(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	o := w.provider("Vault")

@@ -56,7 +56,7 @@ func fill(t *testing.T, v reflect.Value, n *int) {
 
 // The rows must hold everything that package registry remembers. If it gains a field that the rows lack, that
 // field is forgotten between two operations.
-func TestRowsHoldEverything(t *testing.T) {
+func TestRowsStoreEveryField(t *testing.T) {
 	t.Parallel()
 	n := 0
 	var l registry.Lineage

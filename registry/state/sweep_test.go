@@ -134,7 +134,7 @@ func TestStrandSentAgainBeforeTheSweep(t *testing.T) {
 // A registry at level 1 may have nodes of the first release, and logs of that release are replayed. So what
 // level 1 writes must never change, mistakes included. The hash is the one that the first release computes
 // for these entries.
-func TestLevel1StaysAsItWas(t *testing.T) {
+func TestLevel1StateHashIsUnchanged(t *testing.T) {
 	t.Parallel()
 	b := newBacklog(t, 1)
 	b.sendAgain()
@@ -173,7 +173,7 @@ func TestCountLostAtLevel1IsFoundAgain(t *testing.T) {
 }
 
 // What a provider has said about an erased passport is gone at once, although its rows are purged in steps.
-func TestStatementsOfTheErasedAreGone(t *testing.T) {
+func TestAcceptanceOfErasedPassportIsGoneBeforePurge(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.s.writer.sweeps = 1
@@ -194,7 +194,7 @@ func TestStatementsOfTheErasedAreGone(t *testing.T) {
 
 // With a longer recovery window, a holder can undo an operation after the disclosures that it removed were
 // due. They are gone all the same, whether the sweep has reached them or not.
-func TestLongerWindowBringsNothingBack(t *testing.T) {
+func TestLongerWindowDoesNotRestoreExpiredDisclosures(t *testing.T) {
 	t.Parallel()
 	for _, sweeps := range []int{1, maxSweep} {
 		t.Run(fmt.Sprintf("%d rows an entry", sweeps), func(t *testing.T) {

@@ -51,7 +51,7 @@ func TestOnlyHigherZonesAreLoggedAndTheLastIsProved(t *testing.T) {
 	w.verify()
 }
 
-func TestHomeAndForeignProvidersComeFromOutside(t *testing.T) {
+func TestHomeAndForeignOptionsAreUsed(t *testing.T) {
 	t.Parallel()
 	var abroad registry.ID
 	known := registry.ProviderView{Reachable: true, Known: true, Status: registry.Active, Standing: registry.OrgSuspended}

@@ -18,7 +18,7 @@ import (
 )
 
 // The client meets honest gates in the tests of resolver/gate. Here it meets dishonest ones.
-func TestAGateThatMisbehaves(t *testing.T) {
+func TestClientRefusesMaliciousGateResponses(t *testing.T) {
 	provider := registry.NewID("xz", registry.OpID(jws.NameOf(nil)))
 	key := testkit.Key()
 	token := func(s *vault.Session) error { _, err := s.Token(t.Context()); return err }

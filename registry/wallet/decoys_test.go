@@ -20,7 +20,7 @@ func newDecoys(t *testing.T, alg jws.Algorithm) decoys {
 	return d
 }
 
-func TestDecoysAreKnownToTheirKeyAlone(t *testing.T) {
+func TestOnlyOwnKeyRecognisesDecoys(t *testing.T) {
 	t.Parallel()
 	mine, other := newDecoys(t, jws.Ed25519), newDecoys(t, jws.ES256)
 	for range 100 {
@@ -37,7 +37,7 @@ func TestDecoysAreKnownToTheirKeyAlone(t *testing.T) {
 	}
 }
 
-func TestPlaceTakesADecoyAndNothingElse(t *testing.T) {
+func TestPlaceReplacesOnlyOwnDecoys(t *testing.T) {
 	t.Parallel()
 	mine, other := newDecoys(t, jws.Ed25519), newDecoys(t, jws.Ed25519)
 	list := mine.pad(nil)
@@ -75,7 +75,7 @@ func TestPlaceTakesADecoyAndNothingElse(t *testing.T) {
 	}
 }
 
-func TestPlaceInAFullList(t *testing.T) {
+func TestPlaceFailsInFullList(t *testing.T) {
 	t.Parallel()
 	mine, other := newDecoys(t, jws.Ed25519), newDecoys(t, jws.Ed25519)
 	full := make([]registry.Digest, registry.MaxStrands)
@@ -87,7 +87,7 @@ func TestPlaceInAFullList(t *testing.T) {
 	}
 }
 
-func TestRemovePutsADecoy(t *testing.T) {
+func TestRemoveReplacesStrandWithDecoy(t *testing.T) {
 	t.Parallel()
 	mine := newDecoys(t, jws.Ed25519)
 	strand := registry.NewDecoy()
@@ -104,9 +104,9 @@ func TestRemovePutsADecoy(t *testing.T) {
 	}
 }
 
-// TestDecoysAreRecognisedForever checks that a decoy that an earlier release made is still known to its key.
+// TestDecoyOfEarlierReleaseIsRecognised checks that a decoy that an earlier release made is still known to its key.
 // An unknown decoy could never be replaced.
-func TestDecoysAreRecognisedForever(t *testing.T) {
+func TestDecoyOfEarlierReleaseIsRecognised(t *testing.T) {
 	t.Parallel()
 	key, err := jws.ParsePrivateKey([]byte(`-----BEGIN PRIVATE KEY-----
 MC4CAQAwBQYDK2VwBCIEIP5JD5G3sB7BNJ3QWE4iJtRbDfFPWx9h6EtjK+UMjtwH

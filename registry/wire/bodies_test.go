@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestShapes compares the bodies with the text of DESIGN 12, and checks that they decode to the same values.
-func TestShapes(t *testing.T) {
+// TestBodiesRoundTripAsJSON compares the bodies with the text of DESIGN 12, and checks that they decode to the same values.
+func TestBodiesRoundTripAsJSON(t *testing.T) {
 	t.Parallel()
 	at := wire.Time(registry.MillisOf(time.Date(2026, 11, 21, 12, 0, 0, 7e6, time.UTC)))
 	seq, position, index := uint64(0), uint64(17), uint64(42)
@@ -59,7 +59,7 @@ func TestShapes(t *testing.T) {
 	}
 }
 
-func TestResolutionHasNullWhereThereIsNothing(t *testing.T) {
+func TestFailedResolutionHasNullDocument(t *testing.T) {
 	t.Parallel()
 	text, err := wire.Encode(wire.Resolution{Metadata: wire.ResolutionMetadata{Error: wire.DIDNotFound.Error("no")}})
 	want := `{"didDocument":null,"didResolutionMetadata":{"error":{"type":"https://www.w3.org/ns/did#NOT_FOUND","title":"Not found","detail":"no"}},"didDocumentMetadata":{}}`

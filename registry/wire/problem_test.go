@@ -71,7 +71,7 @@ func TestProblemOfOtherErrors(t *testing.T) {
 	}
 }
 
-func TestReadProblemOfAnybody(t *testing.T) {
+func TestReadProblemClassifiesAnyResponse(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		status int

@@ -8,7 +8,7 @@ import (
 )
 
 // The map is so large that the reader cannot send all of it before the hasher has taken some.
-func TestALargeMapLoadsOrSaysWhatIsDamaged(t *testing.T) {
+func TestLoadOfLargeMapReportsDamagedBuckets(t *testing.T) {
 	db := filled(t, 150*bucketBatchSize)
 	if _, err := Load(db); err != nil {
 		t.Fatal(err)

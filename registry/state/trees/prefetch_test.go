@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-func TestManyReadersGiveTheMapOfAFullScan(t *testing.T) {
+func TestParallelPrefetchMatchesFullScan(t *testing.T) {
 	db := filled(t, 5000)
 	before, err := Load(db)
 	if err != nil {
