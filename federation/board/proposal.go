@@ -6,6 +6,9 @@
 // board's keys, and the targets, which hold the hash of the list of countries. A proposal contains neither file, only the
 // facts from which each signer rebuilds them. So a member signs nothing that [Proposal.Changes] does not show. Start
 // reading at Proposal; publish.go writes the files.
+//
+// This package is an implementation detail of dcann, and is not meant for import. See "Packages to import" in
+// ARCHITECTURE.md.
 package board
 
 import (

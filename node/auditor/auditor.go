@@ -17,6 +17,9 @@
 //
 // At startup the auditor replays the stored leaves to rebuild its in-memory state, and fetches only the new ones. Start
 // reading at Auditor.Audit; replica.go handles the files.
+//
+// This package is an implementation detail of dcann, and is not meant for import. See "Packages to import" in
+// ARCHITECTURE.md.
 package auditor
 
 import (

@@ -11,4 +11,7 @@
 //	recover*.go                            how one node continues after the majority is lost
 //
 // Start reading at Prepare. node/cluster/DESIGN.md has the rules, and what goes wrong without them.
+//
+// This package is an implementation detail of dcann, and is not meant for import. See "Packages to import" in
+// ARCHITECTURE.md.
 package begin

@@ -21,4 +21,7 @@
 //
 // DESIGN.md beside this file has a map of these packages, the rules that keep a crash from losing anything, and the known
 // hazards of the Raft library with their guards. Start reading at Cluster.
+//
+// This package is an implementation detail of dcann, and is not meant for import. See "Packages to import" in
+// ARCHITECTURE.md.
 package cluster

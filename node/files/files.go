@@ -2,6 +2,9 @@
 //
 // Package durable does the writing on the real file system. The functions that take a vfs.FS do the same on Pebble's
 // file systems, including the in-memory ones with which tests simulate the loss of unsynced data.
+//
+// This package is an implementation detail of dcann, and is not meant for import. See "Packages to import" in
+// ARCHITECTURE.md.
 package files
 
 import (

@@ -8,4 +8,7 @@
 //
 // DESIGN.md beside this file explains why a Raft snapshot copies nothing, and how a snapshot is installed. Start reading
 // at Machine.
+//
+// This package is an implementation detail of dcann, and is not meant for import. See "Packages to import" in
+// ARCHITECTURE.md.
 package fsm

@@ -8,6 +8,9 @@
 // If a node's whole disk is rolled back, the guard file is rolled back with it. So a new leader first asks independent
 // servers, the [Witnesses], what they have seen, and then has them cosign each checkpoint. Their reports of a conflicting
 // log are stored in [Objections].
+//
+// This package is an implementation detail of dcann, and is not meant for import. See "Packages to import" in
+// ARCHITECTURE.md.
 package notary
 
 import (

@@ -11,6 +11,9 @@
 //	records/   cached answers, and how many log entries were seen of each record; fewer entries later reveal a rollback
 //	logs/      the largest checkpoint (signed tree head) seen of each transparency log
 //	evidence/  a file for each "lie": a proof that a transparency log has misbehaved
+//
+// This package is an implementation detail of dcann, and is not meant for import. See "Packages to import" in
+// ARCHITECTURE.md.
 package resolving
 
 import (

@@ -11,6 +11,9 @@
 //
 // A witness that loses these files cosigns any history that it is shown next. So never restore an older copy: start
 // again with a new key. Start reading at Witness.Add; http.go has the HTTP API.
+//
+// This package is an implementation detail of dcann, and is not meant for import. See "Packages to import" in
+// ARCHITECTURE.md.
 package witness
 
 import (

@@ -5,6 +5,9 @@
 // directory, readers may see the change, but a power failure may undo it.
 //
 // The umask does not apply to a mode, except in Create.
+//
+// This package is an implementation detail of dcann, and is not meant for import. See "Packages to import" in
+// ARCHITECTURE.md.
 package durable
 
 import (

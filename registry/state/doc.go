@@ -40,4 +40,7 @@
 //   - sweep.go deletes expired and erased rows, and scrub.go removes their bytes from the files;
 //   - diskfull.go handles a full disk;
 //   - tablebuffer.go buffers the writes of flushes and compactions.
+//
+// This package is an implementation detail of dcann, and is not meant for import. See "Packages to import" in
+// ARCHITECTURE.md.
 package state

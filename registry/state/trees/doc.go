@@ -18,4 +18,7 @@
 //
 // The trees are updated once per seal ([Trees.Seal]), not once per journal entry. While the state's level is too low
 // for seals, a background task updates them with [Trees.Append].
+//
+// This package is an implementation detail of dcann, and is not meant for import. See "Packages to import" in
+// ARCHITECTURE.md.
 package trees
