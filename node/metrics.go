@@ -91,7 +91,7 @@ var nodeMetrics = slices.Concat(healthMetrics, connectionMetrics, raftMetrics, d
 var healthMetrics = []metric{
 	gauge("dcann_node_ready", "1 if /readyz says that this node may be sent requests.", func(v scrape) float64 { return boolValue(v.ready) }),
 	metricOf("dcann_node_sick", "For each ability that a leader needs: 0 if this node has it, 1 if it is impaired, 2 if it is unable.", prometheus.GaugeValue, emitFaults, "ability"),
-	counter("dcann_fitness_handovers_total", "Terms in which this node gave up leading, or tried to, because it was sick.", func(v scrape) float64 { return float64(v.FitnessHandovers) }),
+	counter("dcann_fitness_handovers_total", "Terms in which this node gave up leading, or tried to, because it was unhealthy.", func(v scrape) float64 { return float64(v.FitnessHandovers) }),
 	metricOf("dcann_build_info", "1, with the release that runs.", prometheus.GaugeValue,
 		func(v scrape, emit func(float64, ...string)) { emit(1, v.node.version) }, "version"),
 	gauge("dcann_staleness_seconds", "What this node shows may be so old; +Inf before it has caught up.", func(v scrape) float64 {
@@ -239,7 +239,7 @@ var diskMetrics = []metric{
 	gauge(lastbackup.Metric, lastbackup.Help, func(v scrape) float64 { return v.node.lastBackup.Seconds() }),
 	gauge(lastbackup.ChangesMetric, lastbackup.ChangesHelp, func(v scrape) float64 { return v.node.lastChanges.Seconds() }),
 	gauge("dcann_state_disk_bytes", "Bytes of the state on disk.", func(v scrape) float64 { return float64(v.session.store.Metrics().DiskBytes) }),
-	gauge("dcann_state_level", "Level of the state (dcann cluster upgrade).", func(v scrape) float64 { return float64(v.session.store.Level()) }),
+	gauge("dcann_state_level", "Cluster version (dcann cluster upgrade).", func(v scrape) float64 { return float64(v.session.store.Level()) }),
 	gauge("dcann_journal_entries", "Entries of the journal.", func(v scrape) float64 { return float64(v.session.store.NextPosition()) }),
 	gauge("dcann_log_entries", "Entries of the journal that are in the log.", func(v scrape) float64 { return float64(v.session.store.LogSize()) }),
 	gauge("dcann_log_published_age_seconds", "Age of the published seal; +Inf if there is none.", func(v scrape) float64 {

@@ -155,7 +155,7 @@ func (a *answer) supersedes(other *answer) bool {
 // that it has the passport's hash. Otherwise the country may be unrelated to the passport, and the kind is Unreachable.
 func (s *search) failureOf(country registry.Country, e *Error) error {
 	failure := errorf(Unreachable, "country %s has left the network, and %s may have moved to country %s, "+
-		"but the look-up there failed: %v",
+		"but the lookup there failed: %v",
 		s.exMember, s.id, country, e)
 	failure.RetryAfter = e.RetryAfter
 	if e.Kind == Unverifiable {

@@ -48,7 +48,7 @@ func TestClusterUpgradeSendsHighestCommonVersion(t *testing.T) {
 			w.WriteHeader(http.StatusNoContent)
 		})
 		code, _, stderr := runAgainstAdmin(t, mux, "cluster", "upgrade")
-		if code != cli.ExitOK || sent != "2" || !strings.Contains(stderr, "the state has level 2, it was 1") {
+		if code != cli.ExitOK || sent != "2" || !strings.Contains(stderr, "the cluster version is 2, it was 1") {
 			t.Fatalf("exit code %d, sent level %q: %s", code, sent, stderr)
 		}
 	})

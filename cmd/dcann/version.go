@@ -11,6 +11,9 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
+// release is the number of the newest entry in CHANGELOG.md. A build between two releases has the number of the next.
+const release = "0.14.0"
+
 // version is set when a release is packaged: go build -ldflags "-X main.version=v1.2.3".
 var version string
 
@@ -47,7 +50,12 @@ func buildVersion() string {
 func newVersionCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
-		Short: "say which version this is",
+		Short: "print the version",
+		Long: `Prints the build's version, the release number and the version of Go. The build's version is
+a tag, or else ends with the time and the hash of the commit.
+
+CHANGELOG.md lists each release with its number, date and commit. A build between two releases
+prints the number of the next one.`,
 		Example: `  dcann version
   dcann version -o json`,
 		Args: cli.Exactly(),
@@ -57,7 +65,7 @@ func newVersionCommand(s *cli.Session) *cobra.Command {
 
 // addVersionFlag makes dcann --version the same as dcann version. Cobra's own flag would ignore -o json.
 func addVersionFlag(root *cobra.Command, s *cli.Session) {
-	asked := root.Flags().Bool("version", false, "say which version this is")
+	asked := root.Flags().Bool("version", false, "print the version")
 	run := root.RunE
 	root.RunE = func(c *cobra.Command, args []string) error {
 		if *asked {
@@ -70,7 +78,8 @@ func addVersionFlag(root *cobra.Command, s *cli.Session) {
 func showVersion(s *cli.Session) error {
 	v := struct {
 		Version string `json:"version"`
+		Release string `json:"release"`
 		Go      string `json:"go"`
-	}{buildVersion(), runtime.Version()}
-	return s.Show(v, func(w io.Writer) { fmt.Fprintf(w, "dcann %s (%s)\n", v.Version, v.Go) })
+	}{buildVersion(), release, runtime.Version()}
+	return s.Show(v, func(w io.Writer) { fmt.Fprintf(w, "dcann %s (release %s, %s)\n", v.Version, v.Release, v.Go) })
 }

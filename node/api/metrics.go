@@ -28,7 +28,7 @@ func newMetrics(reg *prometheus.Registry) *metrics {
 			Name: "dcann_http_request_seconds", Help: "Time from a request's headers to its answer.",
 			Buckets: []float64{50e-6, 200e-6, 1e-3, 5e-3, 25e-3, 100e-3, 500e-3, 2.5, 10}}, []string{"route"}),
 		cached: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "dcann_http_rendered_total", Help: "Look-ups of rendered answers, by result."}, []string{"result"}),
+			Name: "dcann_http_rendered_total", Help: "Lookups of rendered answers, by result."}, []string{"result"}),
 		limited: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "dcann_http_limited_total", Help: "Requests refused, by the rate or budget that they were beyond."}, []string{"limit"}),
 		ids: prometheus.NewCounter(prometheus.CounterOpts{

@@ -1237,13 +1237,13 @@ paths:
       summary: Whether this node may be sent requests
       description: |
         It may when it answers bounded reads, so once it has caught up, and has a policy in force. Otherwise the
-        problem's detail says what it lacks. A node whose clock may be wrong is not ready. A sick node whose reads are good stays
+        problem's detail says what it lacks. A node whose clock may be wrong is not ready. An unhealthy node whose reads are good stays
         ready, such as one with a nearly full disk.
 
         A server that was asked to stop is not ready, although it serves on for its `shutdown-delay`.
       responses:
         "200":
-          description: It may. The text names each sickness, and warns if registry time is ahead, or if the log is not published or not witnessed
+          description: It may. The text names each fault, and warns if registry time is ahead, or if the log is not published or not witnessed
           headers:
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
           content:
@@ -2787,7 +2787,7 @@ components:
           type: object
           description: |
             The present incarnation of the journal: a restore, and a recovery that may have lost entries, begin another.
-            Absent while the registry is at level 1
+            Absent while the cluster version is 1
           additionalProperties: false
           required: [number, name, position]
           properties:

@@ -100,7 +100,7 @@ func (b *resolveBatch) ask(ctx context.Context, nodes *turns) error {
 			return err
 		}
 		if len(indexes) == 0 || !answers(line, string(b.ids[indexes[0]])) {
-			return registry.Errorf(registry.Unverifiable, "the registry's answer to a batch look-up is invalid: "+
+			return registry.Errorf(registry.Unverifiable, "the registry's answer to a batch lookup is invalid: "+
 				"the identifier %.80q is out of order or was not asked for", line.ID)
 		}
 
@@ -165,7 +165,7 @@ func (b *resolveBatch) quotaError() error {
 		}
 	}
 	return &registry.Error{Kind: registry.Quota, RetryAfter: wait,
-		Detail: "batch: the server limits the rate of look-ups from this address, and has not answered all identifiers"}
+		Detail: "batch: the server limits the rate of lookups from this address, and has not answered all identifiers"}
 }
 
 // answers reports whether a line is about id. If id is not a valid identifier, the registry repeats only the

@@ -93,7 +93,7 @@ func message(status int, title, text string) page {
 
 var errBusy = errors.New("the explorer is busy")
 
-var busy = message(http.StatusTooManyRequests, "Too many look-ups", "The explorer is busy. Try again in a minute.")
+var busy = message(http.StatusTooManyRequests, "Too many lookups", "The explorer is busy. Try again in a minute.")
 
 // visit is the explorer as one client uses it.
 type visit struct {

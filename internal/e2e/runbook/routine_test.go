@@ -181,11 +181,11 @@ func procedureRollingUpgrade(t *testing.T) {
 		}
 	}
 	// Both releases know the same level. So there is nothing to raise, which is no error.
-	if out := g.run("dcann cluster upgrade"); !strings.Contains(out, "the state has level") || !strings.Contains(out, "all members know no higher one") {
+	if out := g.run("dcann cluster upgrade"); !strings.Contains(out, "the cluster version is") || !strings.Contains(out, "all members know no higher one") {
 		t.Errorf("upgrade says\n%s", out)
 	}
 	if o, _ := d.overview("D/n2"); o.Level != state.MaxLevel {
-		t.Errorf("the state has level %d: expected %d", o.Level, state.MaxLevel)
+		t.Errorf("the cluster version is %d: expected %d", o.Level, state.MaxLevel)
 	}
 	g.end()
 	d.holds(w.end(), "7401", "7402", "7403")

@@ -41,7 +41,7 @@ const (
 func NewCommand(a *cli.Session) *cobra.Command {
 	c := Kind.Command(a, &cobra.Command{
 		Use:   "attestor --attestor DID --sign-key FILE --data DIR --kind KIND --oidc-issuer URL --oidc-client-id ID …",
-		Short: "confirm that passports belong to your customers, by their login",
+		Short: "run a server that attests identities by OpenID Connect login",
 		Long: `Runs an attestor until it is interrupted. A wallet sends a person here, she logs in at your OpenID
 Connect provider, and her passport gets an attestation of the claims that the provider gives.
 
@@ -60,7 +60,7 @@ passport at a time. For checks in person, see dcann attest.`,
 func newReleaseCommand(a *cli.Session) *cobra.Command {
 	return Kind.Operating(a, &cobra.Command{
 		Use:   "release ACCOUNT|PASSPORT",
-		Short: "let a customer who has lost her passport link a new one",
+		Short: "unlink a customer's lost passport, so that a new one can be linked",
 		Long: `Frees an account, which is named by its sub at your provider, or all accounts of a passport.
 Make sure first that it is your customer who asks. What the old passport has got counts until it
 expires, so until then the customer has two.`,

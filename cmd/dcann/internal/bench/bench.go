@@ -14,7 +14,7 @@ import (
 
 // NewCommand returns dcann bench with its commands.
 func NewCommand(a *cli.Session) *cobra.Command {
-	return cli.Group("bench", "put load on a registry and measure what it does",
+	return cli.Group("bench", "benchmark a registry",
 		`Makes passports by the million and asks for them, over HTTP, as anybody would: every
 passport is made by its own signed operation. Only answers with a status of 2xx are
 counted. Point it at a registry that you run to try things on; it writes to it.`,

@@ -24,7 +24,7 @@ func newCustomersCommand(s *cli.Session) *cobra.Command {
 	opts := &customersOptions{session: s}
 	c := &cobra.Command{
 		Use:   "customers LINK --provider DID",
-		Short: "make up people who grant a company's request",
+		Short: "generate test holders who approve a company's request",
 		Long: `Makes passports that belong to nobody, for a company's own tests. Each gets a private strand with
 the file customer.json, and grants the request LINK of dcann request, as a wallet would. Their
 keys are thrown away. At the end, it prints a line for each: the grant, and the passport.

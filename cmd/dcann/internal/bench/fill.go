@@ -54,7 +54,7 @@ func newFillCommand(a *cli.Session) *cobra.Command {
 	var ids string
 	c := &cobra.Command{
 		Use:   "fill -n N --ids FILE",
-		Short: "create passports, many a request",
+		Short: "create test passports in batches",
 		Long: `Creates passports, each by its own signed operation, and writes their identifiers to
 a file, one a line, in their order. Started again with the same seed and file it goes
 on after the last identifier in it.

@@ -18,7 +18,7 @@ func newFirstCommand(a *cli.Session) *cobra.Command {
 	var patience time.Duration
 	c := &cobra.Command{
 		Use:   "first",
-		Short: "ask until a node answers; print how long it took",
+		Short: "measure the time until a node first answers",
 		Long: `Asks for one passport, or without --id whether the node is ready, over and over until
 it answers with 200, and prints the milliseconds since the start, or since --since: how
 long a node takes to come back.`,

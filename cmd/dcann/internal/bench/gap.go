@@ -67,7 +67,7 @@ func newGapCommand(a *cli.Session) *cobra.Command {
 	var ids string
 	c := &cobra.Command{
 		Use:   "gap --node URL,URL,… --read URL,… --ids FILE",
-		Short: "measure for how long a cluster acknowledges no write, and which reads fail",
+		Short: "measure write downtime and failed reads, as during a failover",
 		Long: `Writes to the nodes of --node: a writer that gets no answer, or a refusal, sends the
 same operation to the next node, as a client would. Reads without a retry, bounded,
 from the nodes of --read. What happens to the cluster meanwhile is somebody else's to do:

@@ -16,7 +16,7 @@ import (
 func newMembersCommand(a *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "members DID --provider DID",
-		Short: "make up people who answer a coalition's questions",
+		Short: "generate test holders who answer a coalition's questions",
 		Long: `Makes passports that belong to nobody. Each gets a place at a vault, stores a random answer, and
 grants it to the coalition DID, as a wallet would. Their keys are thrown away.
 

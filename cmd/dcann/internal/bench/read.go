@@ -28,7 +28,7 @@ func newResolveCommand(a *cli.Session) *cobra.Command {
 	var f readFlags
 	c := &cobra.Command{
 		Use:     "resolve --ids FILE",
-		Short:   "resolve passports, one a request",
+		Short:   "benchmark single lookups",
 		Example: `  dcann bench resolve --ids ids.txt --dist zipf --duration 10s --conns 64`,
 		Args:    cli.Exactly(),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -48,7 +48,7 @@ func newBatchCommand(a *cli.Session) *cobra.Command {
 	var size int
 	c := &cobra.Command{
 		Use:     "batch --ids FILE",
-		Short:   "resolve passports, many a request",
+		Short:   "benchmark batch lookups",
 		Example: `  dcann bench batch --ids ids.txt --size 1000 --conns 8`,
 		Args:    cli.Exactly(),
 		RunE: func(c *cobra.Command, _ []string) error {

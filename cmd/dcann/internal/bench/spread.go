@@ -16,7 +16,7 @@ func newSpreadCommand(a *cli.Session) *cobra.Command {
 	var nodes []string
 	c := &cobra.Command{
 		Use:   "spread --node URL,URL,…",
-		Short: "create passports at several nodes at once, one a request",
+		Short: "benchmark single writes across several nodes",
 		Long: `As dcann bench write, with the connections shared out among the nodes of a cluster
 and the operations in one queue for all. The figures are of all nodes together.`,
 		Example: `  dcann bench spread --node http://127.0.0.1:7401,http://127.0.0.1:7402,http://127.0.0.1:7403`,

@@ -37,7 +37,7 @@ func newStoreCommand(a *cli.Session) *cobra.Command {
 	var compact bool
 	c := &cobra.Command{
 		Use:   "store --data DIR",
-		Short: "measure what a stopped node has on disk",
+		Short: "measure the disk usage of a stopped node",
 		Long: `Opens the state of a node that is not running and tells how large it is and how long a
 snapshot takes. With --compact it then rewrites all of it, as a node does in time, and says
 how long that takes.`,

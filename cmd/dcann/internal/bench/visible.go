@@ -89,7 +89,7 @@ func newVisibleCommand(a *cli.Session) *cobra.Command {
 	var count int
 	c := &cobra.Command{
 		Use:   "visible --node URL,URL,… --ids FILE --accreditation-key KEY",
-		Short: "measure how long a revocation takes to be seen on every node",
+		Short: "measure how long a revocation takes to reach every node",
 		Long: `Suspends the provider that dcann bench fill made, and lets it go on, in turn. After each
 statement every node is asked over and over, bounded, for a passport whose strand the
 provider accepted, until it shows the endpoint no more, or again.`,

@@ -26,7 +26,7 @@ func newWriteCommand(a *cli.Session) *cobra.Command {
 	var sample string
 	c := &cobra.Command{
 		Use:   "write",
-		Short: "create passports, one a request",
+		Short: "benchmark single writes",
 		Long: `Signs operations before the clock starts, then sends each in a request of its own.
 When they run out before --duration is over, the run ends early: its figures are of
 the time that it took.`,

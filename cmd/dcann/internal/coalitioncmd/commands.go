@@ -30,7 +30,7 @@ const (
 func NewCommand(a *cli.Session) *cobra.Command {
 	c := Kind.Command(a, &cobra.Command{
 		Use:   "coalition --coalition DID --sign-key FILE --questions FILE --class CLASS --data DIR",
-		Short: "let people compare themselves with their peers",
+		Short: "run a server that publishes statistics for peer comparison",
 		Long: `Runs a coalition until it is interrupted. On its accredited domain it serves an offer and its
 questions. People who accept keep their answers in their own vaults. After each period the
 coalition reads them, and publishes a table of counts with noise. It stores no answer.

@@ -19,7 +19,7 @@ import (
 
 // NewFetchCommand returns dcann fetch.
 func NewFetchCommand(s *cli.Session) *cobra.Command {
-	return cli.Group("fetch", "use what a person has granted, as a company",
+	return cli.Group("fetch", "access a holder's data under a grant",
 		`These commands find the person's vault by proved records, so they need a trust file or a root zone.
 
 GRANT is a file with what dcann fetch grant has printed. If the person renews the grant or changes
@@ -37,7 +37,7 @@ func newFetchGrantCommand(s *cli.Session) *cobra.Command {
 	opts := &fetchGrantOptions{companyOptions: companyOptions{session: s}}
 	return opts.addVaultFlags(&cobra.Command{
 		Use:   "grant --key FILE LINK ANSWER",
-		Short: "take a person's answer to a request; prints the verified grant",
+		Short: "verify a holder's answer to a request; prints the grant",
 		Long: `LINK is what dcann request has printed for this person. ANSWER is the URL at which she came
 back. The grant is fetched from her vault. It is printed if a proved key of her passport has
 signed it, and it says what was asked. If she said no, the exit code is 1.

@@ -170,7 +170,7 @@ func newFetchAppendCommand(s *cli.Session) *cobra.Command {
 	opts := &fetchAppendOptions{grantOptions: newGrantOptions(s)}
 	c := opts.addVaultFlags(&cobra.Command{
 		Use:   "append --key FILE GRANT FILE",
-		Short: "add a file or records to a person's strand; prints the name that her vault gave it",
+		Short: "append a file or records to a holder's strand; prints the new file's name",
 		Long: `Adds a file under a grant with the action append; - is standard input. The vault's receipt is
 verified, with the SHA-256 of the content. Each call adds a file. If no answer comes, a note stays
 beside GRANT, and the same command again adds the file only if the vault has no receipt of it.

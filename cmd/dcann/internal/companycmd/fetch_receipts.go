@@ -31,7 +31,7 @@ func newFetchReceiptsCommand(s *cli.Session) *cobra.Command {
 	opts := &fetchReceiptsOptions{grantOptions: newGrantOptions(s)}
 	c := opts.addVaultFlags(&cobra.Command{
 		Use:   "receipts --key FILE GRANT",
-		Short: "list the receipts of all your grants at the vault of one of them",
+		Short: "list the receipts of all your grants at one vault",
 		Long: `Lists what the vault has signed about your grants, oldest first: given, read, added to,
 revoked, replaced, or restored from a backup. Each signature and each chain is checked. If a receipt
 is missing, out of order, or void because its key was stolen, the list goes on, and the exit
@@ -91,7 +91,7 @@ func newFetchGiveUpCommand(s *cli.Session) *cobra.Command {
 	opts := newGrantOptions(s)
 	return opts.addVaultFlags(&cobra.Command{
 		Use:     "give-up --key FILE GRANT",
-		Short:   "end a grant that you no longer need",
+		Short:   "give up a grant that you no longer need",
 		Long:    `Ends the grant, or its successor, for good. The person sees that in her receipts.`,
 		Example: `  dcann fetch give-up --key sign.pem alice.grant`,
 		Args:    cli.Exactly("GRANT"),

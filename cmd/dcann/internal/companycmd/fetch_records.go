@@ -25,7 +25,7 @@ func newFetchRecordsCommand(s *cli.Session) *cobra.Command {
 	opts := &fetchRecordsOptions{grantOptions: newGrantOptions(s)}
 	c := opts.addVaultFlags(&cobra.Command{
 		Use:   "records --key FILE GRANT SHAPE",
-		Short: "read the records of a shape, as NDJSON or CSV, with who has signed them",
+		Short: "read the records of a shape and their signers, as NDJSON or CSV",
 		Long: `Prints the valid records of a shape, oldest month first. Each is a line of JSON with the members
 record, source, file and signature: valid, none, void or unchecked. A valid signature has
 a signer, and a void or unchecked one has a reason. -o csv prints the shape's members as columns.

@@ -20,7 +20,7 @@ func newFetchSuccessorCommand(s *cli.Session) *cobra.Command {
 	opts := &fetchSuccessorOptions{grantOptions: newGrantOptions(s)}
 	return opts.addVaultFlags(&cobra.Command{
 		Use:   "successor --key FILE GRANT NAME PROVIDER",
-		Short: "take the successor of a grant whose vault is dead",
+		Short: "fetch the grant that replaces one whose vault is gone",
 		Long: `A dead vault cannot say where a grant went, so the person tells you the NAME of the new grant
 and its PROVIDER. The new grant is fetched from there. It is printed, and added to the file GRANT,
 if she has signed it as the successor of that grant, with the same terms.`,

@@ -77,7 +77,7 @@ func newOfferWithdrawCommand(s *cli.Session) *cobra.Command {
 	opts := &offerWithdrawOptions{session: s}
 	c := &cobra.Command{
 		Use:   "withdraw ID…",
-		Short: "take offers out of your file",
+		Short: "remove offers from your file",
 		Long: `Takes offers out of the file. The hosts of wallets drop them when they next ask, usually within
 ten minutes. Grants that were given go on, and so does what you have promised in them.`,
 		Example: "  dcann offer withdraw city-bike",

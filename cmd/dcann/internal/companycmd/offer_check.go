@@ -22,7 +22,7 @@ func newOfferCheckCommand(s *cli.Session) *cobra.Command {
 	opts := &offerCheckOptions{session: s}
 	c := &cobra.Command{
 		Use:   "check DID",
-		Short: "check the offers that a company's domain really serves",
+		Short: "verify the offers published on a company's domain",
 		Long: `Fetches the offers from the accredited domain of the company DID, as the host of a wallet does,
 and judges each line. If a wallet would leave one out, it says why, and the exit code is 1.
 With --file, it judges that file instead.`,

@@ -26,7 +26,7 @@ func newOfferRenewCommand(s *cli.Session) *cobra.Command {
 	opts := &offerRenewOptions{companyOptions: companyOptions{session: s}}
 	c := &cobra.Command{
 		Use:   "renew --key FILE [ID…]",
-		Short: "sign the offers in your file anew",
+		Short: "renew the offers in your file",
 		Long: `Signs offers anew, so that they are valid from now. Without IDs, it renews all offers that have
 not expired. Run it each week from a timer, and after a change of your key. An offer that a
 wallet would refuse stays as it is, and the exit code is 1.`,

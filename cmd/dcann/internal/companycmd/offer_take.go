@@ -20,7 +20,7 @@ func newOfferTakeCommand(s *cli.Session) *cobra.Command {
 	opts := &offerTakeOptions{companyOptions: companyOptions{session: s}}
 	c := &cobra.Command{
 		Use:   "take --key FILE ANSWER",
-		Short: "fetch the grant by which a person has accepted an offer; prints it",
+		Short: "fetch and print the grant of a holder who has accepted an offer",
 		Long: `Takes the link by which a browser has come to the redirect URI of an offer. It fetches the
 grant from her vault, verifies it, and compares it with the offer in the file. Keep what it
 prints, for dcann fetch.

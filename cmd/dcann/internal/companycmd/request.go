@@ -26,7 +26,7 @@ func NewRequestCommand(s *cli.Session) *cobra.Command {
 	opts := &requestOptions{companyOptions: companyOptions{session: s}}
 	c := &cobra.Command{
 		Use:   "request --key FILE --purpose PURPOSE --class CLASS --life DAYS --redirect-uri URL … DID",
-		Short: "ask a person for permission, as a company; prints the link for her",
+		Short: "create a permission request; prints the link for the holder",
 		Long: `Signs a request of the company DID, and prints it for the person's wallet. It is first checked
 as her wallet will check it: purpose, classes and bounds must lie within one accredited use,
 and the answer must go to the accredited domain.

@@ -30,7 +30,7 @@ type vocabularyOptions struct {
 func NewVocabularyCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "vocabulary [WORD…]",
-		Short: "search the classes of data and the purposes",
+		Short: "search the vocabulary of data classes and purposes",
 		Long: `Lists the terms that --class, --purpose and --use take: those of the W3C Data Privacy
 Vocabulary. With words, it lists the terms that have all of them, and the terms directly below.
 "special" marks a special category of data in the sense of Article 9 of the GDPR.

@@ -52,7 +52,7 @@ func newBackupCommand(a *cli.Session) *cobra.Command {
 	var output backups.Output
 	c := Kind.Operating(a, &cobra.Command{
 		Use:   "backup (--to FILE | --dir DIR)",
-		Short: "copy the store of a running connector into one file",
+		Short: "back up a running connector to a file",
 		Long: `Copies customers, permissions and events as of one moment, while the connector goes on.
 
 Keep it secret: it names your customers' passports, and has the keys of ID tokens. It has none of

@@ -27,7 +27,7 @@ func newExportCommand(s *cli.Session) *cobra.Command {
 	opts := &exportOptions{session: s}
 	c := &cobra.Command{
 		Use:   "export --secret-file FILE SHAPE OUT",
-		Short: "write the records of one shape, of all customers, to one file",
+		Short: "export all customers' records of one shape to a file",
 		Long: `Reads a shape for each customer of an application, through a running connector. OUT is CSV if its
 name ends in .csv, and NDJSON otherwise. Each record has its customer. A dead or slow vault delays
 no other.

@@ -53,7 +53,7 @@ type initOptions struct {
 func newInitCommand(a *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "init --dir DIR --name NAME --url URL --redirect-uri URL",
-		Short: "write a connector's settings and keys, and register your company",
+		Short: "generate a connector's configuration and keys, and register your company",
 		Long: `Writes ` + settingsFile + `, keys and secrets into a directory, and registers the company with the uses
 that its scopes need. It then says what the registry's operator must accredit, and which paths of
 your domain must reach the connector. The connector believes the root zone or the trust file that

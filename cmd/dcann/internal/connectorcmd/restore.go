@@ -24,7 +24,7 @@ import (
 func newRestoreCommand(a *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "restore BACKUP",
-		Short: "fill the empty store of a connector from a backup",
+		Short: "restore a connector from a backup",
 		Long: `Puts what dcann connector backup wrote into a new directory, or into an empty database. BACKUP is a
 file, or - for standard input. No connector may run there meanwhile. After a failure, run the
 command again. An encrypted backup needs --identity.

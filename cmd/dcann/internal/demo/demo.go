@@ -36,7 +36,7 @@ func NewCommand(s *cli.Session, dcann Dcann) *cobra.Command {
 	var data, http, app string
 	c := &cobra.Command{
 		Use:   "demo",
-		Short: "run registries, vaults and a shop on this machine, and show a passport and a permission",
+		Short: "run a local demo with registries, vaults and a shop",
 		Long: `Starts the registries of two countries, one on three nodes, two vaults and a shop on this
 machine. A provider registers its endpoint. A company resolves Alice's passport, and sees her
 vault and her keys. The Raft leader is killed, and her next change is still made and proved.

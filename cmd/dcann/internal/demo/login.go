@@ -25,7 +25,7 @@ import (
 func newLoginCommand(s *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "login",
-		Short: "run a made-up OpenID Connect login, to try dcann attestor",
+		Short: "run a mock OpenID Connect provider, to try dcann attestor",
 		Long: `Serves a login at which anybody is whoever she types, and prints its issuer. It takes any client id
 and secret, and checks nothing. So it answers only on this machine.`,
 		Example: "  dcann demo login --http localhost:7461",

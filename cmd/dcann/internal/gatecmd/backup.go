@@ -20,7 +20,7 @@ import (
 func newBackupCommand(a *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "backup (--to FILE | --dir DIR)",
-		Short: "copy a running gate into one file",
+		Short: "back up a running gate to a file",
 		Long: `Copies the places, files, grants and receipts as of one moment, while the gate goes on. The files in
 the vault of --upstream are not in it.
 

@@ -20,7 +20,7 @@ import (
 func newCheckCommand(a *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "check",
-		Short: "try the database, the bucket and the upstream of a gate",
+		Short: "test a gate's access to its database, bucket and upstream",
 		Long: `Writes to each server that the settings name, reads back, and deletes what it wrote. At an upstream
 it makes a scratch folder below the root, and finds out the server's habits there. It touches no
 customer's data, and the gate may run meanwhile.

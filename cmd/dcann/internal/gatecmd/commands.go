@@ -41,7 +41,7 @@ func (o *operator) change(ctx context.Context, path string, in call, format stri
 func newPlaceCommand(a *cli.Session) *cobra.Command {
 	add := atGate(a, &cobra.Command{
 		Use:   "add PASSPORT ID PATH",
-		Short: "give a passport an account that you already have",
+		Short: "assign an existing storage account to a passport",
 		Long: `Gives the passport a place for its strand ID at PATH, such as a customer's folder in the vault of
 --upstream. Its holder can then read and write all below PATH, so make sure first that the passport
 is your customer's. No place may contain another. The command can be repeated.
@@ -81,7 +81,7 @@ the place back.`,
 	}, func(ctx context.Context, o *operator, args []string) error {
 		return o.change(ctx, pathRemovePlace, call{Path: args[0]}, "removed the place at %s", args[0])
 	})
-	c := cli.Group("place", "list, add and remove the places of customers",
+	c := cli.Group("place", "manage customers' storage locations (places)",
 		"A place is where a gate keeps one strand of a passport.", newPlaceListCommand(a), add, remove)
 	c.Example = "  dcann gate place list --config gate.yaml"
 	return c
@@ -146,7 +146,7 @@ func printPlaces(w io.Writer, places []gate.PlaceInfo) {
 }
 
 func newBlockCommand(a *cli.Session, blocked bool) *cobra.Command {
-	c := &cobra.Command{Use: "unblock PASSPORT", Short: "end the block of a customer", Args: cli.Exactly("PASSPORT")}
+	c := &cobra.Command{Use: "unblock PASSPORT", Short: "unblock a customer", Args: cli.Exactly("PASSPORT")}
 	if blocked {
 		c.Use = "block PASSPORT"
 		c.Short = "block a customer"
@@ -167,7 +167,7 @@ can still read and delete the data, and revoke. Nothing is deleted, and dcann ga
 func newFileCommand(a *cli.Session) *cobra.Command {
 	remove := atGate(a, &cobra.Command{
 		Use:   "remove PATH",
-		Short: "remove a file for good",
+		Short: "remove a file permanently",
 		Long: `Removes a file and its earlier versions, so that its holder cannot bring it back. PATH is the path
 of the place, a slash, and the name of the file. Backups that have the file keep it.`,
 		Example: "  dcann gate file remove --config gate.yaml s/k3v…/2026.json",
@@ -186,7 +186,7 @@ of the place, a slash, and the name of the file. Backups that have the file keep
 func newUpgradeCommand(a *cli.Session) *cobra.Command {
 	return atGate(a, &cobra.Command{
 		Use:   "upgrade",
-		Short: "raise the format of a shared store, which turns on grants with shapes or subscribe",
+		Short: "upgrade a shared store's format, to enable grants with shapes or subscribe",
 		Long: `Run this at one gate, after you have upgraded all gates that share --store. They then take grants
 that are limited to shapes and months, or have the action subscribe. A gate of an earlier release
 no longer starts on the store, and that cannot be undone. The command can be repeated.

@@ -92,7 +92,7 @@ func usageIn(c gate.Customer, month string) gate.Usage {
 func newCustomerListCommand(a *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "list",
-		Short: "list customers, with what they have used in a month",
+		Short: "list customers and their usage in a month",
 		Long: `Lists each customer with what the gate keeps for her now, and with her usage in one month (UTC): the
 most that the gate has kept, with deleted versions, and the bytes that it has sent and received.
 The traffic of other gates on the same store is up to a minute old. With --upstream, the gate knows
@@ -154,7 +154,7 @@ func byteCounts(sizes ...int64) (cells []string) {
 func newCustomerShowCommand(a *cli.Session) *cobra.Command {
 	return ofCustomer(a, &cobra.Command{
 		Use:         "show PASSPORT",
-		Short:       "show a customer, and her usage in each month",
+		Short:       "show a customer's details and monthly usage",
 		Long:        "Shows a customer's label, plan and quota, her data, and her usage. -o csv gives a row for each month.",
 		Annotations: map[string]string{cli.PrintsCSV: "yes"},
 	}, func(ctx context.Context, o *operator, id registry.ID) error {
@@ -243,7 +243,7 @@ func confirmFlag(a *cli.Session, c *cobra.Command) func(ctx context.Context, of 
 func newPurgeCommand(a *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "purge PASSPORT",
-		Short: "remove a customer's deleted and overwritten versions now, at her request",
+		Short: "purge a customer's deleted and overwritten file versions now",
 		Long: `A gate keeps what a customer deletes or overwrites for four days, and that can fill her quota. This
 removes it at once, so that she can no longer bring it back. Her current files stay. A restore with
 the journal purges the same versions again.

@@ -24,7 +24,7 @@ type erased struct {
 func newEraseCommand(a *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "erase PASSPORT",
-		Short: "remove all that the gate has of a customer, for good",
+		Short: "erase all data of a customer permanently",
 		Long: `Revokes the customer's grants, and removes her places, files, deleted versions, grants, receipts, label
 and usage. With --upstream, it deletes her folders there. Nothing can be brought back, so save her
 usage for your last bill first. A restore that has the gate's journal erases her again.

@@ -72,7 +72,7 @@ func describeQuota(t gate.Profile) string {
 func newInviteCommand(a *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "invite",
-		Short: "print a code with which one new customer gets a place",
+		Short: "create an invitation code for one new customer",
 		Long: `Prints a code for one passport. A gate that runs with --invitations gives a passport its first
 place only with such a code. The gate keeps only its hash. The customer who redeems the code gets
 its label, plan and quota.`,
@@ -106,7 +106,7 @@ func newInvitationCommand(a *cli.Session) *cobra.Command {
 
 	cancel := atGate(a, &cobra.Command{
 		Use:     "cancel ID",
-		Short:   "cancel an invitation that nobody has redeemed",
+		Short:   "cancel an unused invitation",
 		Long:    "Makes the code invalid, and removes the invitation with its label. ID is as in dcann gate invitation list.",
 		Example: "  dcann gate invitation cancel --config gate.yaml 3f9c0a17be42",
 		Args:    cli.Exactly("ID"),

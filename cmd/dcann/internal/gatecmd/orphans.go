@@ -15,7 +15,7 @@ import (
 func newOrphansCommand(a *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "orphans",
-		Short: "list the stored files that the gate's store does not know",
+		Short: "list the stored files that are missing from the gate's index",
 		Long: `After a restore or a failover, the bucket or DATA/files can have files that the store has forgotten.
 With --upstream, they are folders. Such an orphan may be a customer's only copy, so the gate keeps it.
 

@@ -34,7 +34,7 @@ type restoreOptions struct {
 func newRestoreCommand(a *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "restore BACKUP",
-		Short: "fill the empty store of a gate from a backup",
+		Short: "restore a gate from a backup",
 		Long: `Puts what dcann gate backup wrote into a new directory, or into an empty database. BACKUP is a file,
 or - for standard input. No gate may run there meanwhile. After a failure, run the command again.
 An encrypted backup needs --identity.

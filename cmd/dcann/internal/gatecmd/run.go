@@ -23,7 +23,7 @@ var Kind = server.Kind{Name: "gate", Title: "DCANN gate", Organisation: "provide
 func NewCommand(a *cli.Session) *cobra.Command {
 	c := Kind.Command(a, &cobra.Command{
 		Use:   "gate --provider DID --sign-key FILE --data DIR (--trust FILE | --zone URL --zone-root FILE)",
-		Short: "run a vault that lets through exactly what its customers have granted",
+		Short: "run a vault server that enforces its customers' grants",
 		Long: `Runs a provider's gate until it is interrupted. Holders keep their files and grants there, and
 companies read what a grant allows. The gate answers below the first endpoint in the provider's
 record. It proves every passport and company itself.

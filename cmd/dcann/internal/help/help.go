@@ -46,7 +46,7 @@ func addAliases(group *cobra.Command) {
 // newHelpCommand replaces cobra's help command, which reports no error for an unknown command.
 func newHelpCommand(root *cobra.Command) *cobra.Command {
 	return &cobra.Command{
-		Use: "help [command | audience]", Short: "explain a command, or show the first steps of an audience",
+		Use: "help [command | audience]", Short: "show help for a command, or the first steps for an audience",
 		Args: cobra.ArbitraryArgs,
 		RunE: func(_ *cobra.Command, args []string) error {
 			c, rest, err := root.Find(args)

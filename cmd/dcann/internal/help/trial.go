@@ -4,7 +4,7 @@ import "github.com/spf13/cobra"
 
 // trialPage returns the help topic in which one person plays all parties. TestTrialPage types its indented lines.
 func trialPage() *cobra.Command {
-	return &cobra.Command{Use: "trial", Short: "play all parties on this machine", Long: trialSteps}
+	return &cobra.Command{Use: "trial", Short: "try every role on this machine", Long: trialSteps}
 }
 
 const trialSteps = `Play operator, provider, company and holder on this machine. Type these lines in an empty directory.

@@ -20,7 +20,7 @@ import (
 
 // NewCompareCommand returns dcann compare.
 func NewCompareCommand(s *cli.Session) *cobra.Command {
-	return cli.Group("compare", "see where you stand among people like you",
+	return cli.Group("compare", "compare your answers with those of your peers",
 		`A coalition asks a few questions with fixed ranges. Your answer stays in your vault, and the
 coalition may read it until you withdraw it. After each period it publishes counts with noise.
 DID is the coalition's identifier.`,
@@ -54,7 +54,7 @@ func newCompareQuestionsCommand(s *cli.Session) *cobra.Command {
 	opts := new(compareQuestionsOptions)
 	c := &cobra.Command{
 		Use:     "questions DID",
-		Short:   "show what a coalition asks",
+		Short:   "show a coalition's questions",
 		Long:    "Shows the name of each question, its words, and the numbers at which its ranges begin.",
 		Example: "  dcann compare questions did:dcann:xz:b…",
 		Args:    cli.Exactly("DID"),

@@ -34,7 +34,7 @@ func newCompareShowCommand(s *cli.Session) *cobra.Command {
 	opts := new(compareShowOptions)
 	c := &cobra.Command{
 		Use:   "show DID [NAME=FROM..TO…]",
-		Short: "show how a group has answered, and your place in it",
+		Short: "show a group's results, and your rank",
 		Long: `Fetches the whole table and verifies it. Your group is added up here, so nobody learns which you
 chose. It has all members, unless you narrow it: NAME=FROM..TO takes the ranges that have these
 numbers and those between, and NAME=NUMBER takes one range.

@@ -17,7 +17,7 @@ import (
 
 // NewGrantCommand returns dcann grant.
 func NewGrantCommand(s *cli.Session) *cobra.Command {
-	return cli.Group("grant", "give, see and revoke permissions",
+	return cli.Group("grant", "approve, list and revoke permissions",
 		`A grant lets one company read, or add to, some of your strands, for a purpose and a time.
 Your vault keeps it and enforces it. No registry sees it.
 
@@ -77,7 +77,7 @@ func newGrantApproveCommand(s *cli.Session) *cobra.Command {
 	opts := new(grantApproveOptions)
 	c := &cobra.Command{
 		Use:   "approve LINK",
-		Short: "answer a company's request; prints the link that takes the answer back",
+		Short: "approve a company's request; prints the response link",
 		Long: `Checks that the request in a link is signed by an accredited company, asks for no more than
 it is accredited for, and sends the answer to its own domain. It then shows the request in
 words, with the name that the registry has, and asks you. If you say yes, it signs the grant
@@ -155,7 +155,7 @@ func newGrantDenyCommand(s *cli.Session) *cobra.Command {
 	opts := new(grantDenyOptions)
 	c := &cobra.Command{
 		Use:   "deny LINK",
-		Short: "say no to a company's request; prints the link that takes the answer back",
+		Short: "deny a company's request; prints the response link",
 		Long: `Prints the link that tells the company that your answer is no. It says nothing about you.
 You need not answer a request at all. If your vault has not answered an earlier yes to this
 request, that grant is revoked.`,

@@ -47,7 +47,7 @@ func newGrantRevokeCommand(s *cli.Session) *cobra.Command {
 	opts := new(grantRevokeOptions)
 	c := &cobra.Command{
 		Use:   "revoke GRANT…",
-		Short: "take grants back, at once and for good",
+		Short: "revoke grants immediately and permanently",
 		Long: `Ends grants. Once your vault has answered, it lets no read through, and your wallet keeps its
 signed receipt of that. What the company has read before, it keeps as long as it has promised.
 If no answer comes, the exit code is 3, and the next command that lists your grants finishes it.
@@ -108,7 +108,7 @@ func newGrantRenewCommand(s *cli.Session) *cobra.Command {
 	opts := new(grantRenewOptions)
 	c := &cobra.Command{
 		Use:   "renew GRANT…",
-		Short: "give grants successors, whose life begins now",
+		Short: "renew grants, starting now",
 		Long: `Signs the same grant anew with this device's key, and ends the old one. Your vault sends the
 company on to the successor, so it need not ask you again.`,
 		Example: `  dcann grant renew bciqk3v5xa2m --days 30`,
@@ -146,7 +146,7 @@ func newGrantConfirmCommand(s *cli.Session) *cobra.Command {
 	opts := new(grantConfirmOptions)
 	c := &cobra.Command{
 		Use:   "confirm GRANT…",
-		Short: "let grants go on that a restored vault has paused or lost",
+		Short: "reactivate grants that a restored vault has paused or lost",
 		Long: `A vault that was restored from a backup may not know what you have revoked since, so it
 pauses your grants. Confirm those that still hold, and revoke the others. A lost grant that
 another device has replaced is dropped, and its successor holds.`,

@@ -99,7 +99,7 @@ func newGrantShowCommand(s *cli.Session) *cobra.Command {
 	opts := new(grantShowOptions)
 	c := &cobra.Command{
 		Use:     "show GRANT",
-		Short:   "show a grant in words",
+		Short:   "describe a grant in plain language",
 		Example: `  dcann grant show bciqk3v5xa2m`,
 		Args:    cli.Exactly("GRANT"),
 		RunE: func(c *cobra.Command, args []string) error {

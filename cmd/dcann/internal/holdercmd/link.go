@@ -17,7 +17,7 @@ import (
 
 // NewLinkCommand returns dcann link.
 func NewLinkCommand(s *cli.Session) *cobra.Command {
-	return cli.Group("link", "tie your passport to identities that you have already",
+	return cli.Group("link", "link your passport to your existing identities",
 		`An attestor, such as your bank or your telephone company, confirms that your passport is its
 customer's. That link counts for at most 90 days. It lies in your vault, in the strand
 identity-links. A company sees only the claims that it asks for and that you agree to, when you
@@ -46,7 +46,7 @@ func newLinkGetCommand(s *cli.Session) *cobra.Command {
 	opts := new(linkGetOptions)
 	c := &cobra.Command{
 		Use:   "get ATTESTOR",
-		Short: "get or renew a link, by logging in at an attestor",
+		Short: "get or renew an identity link by logging in at an attestor",
 		Long: `Prints an address, and waits. Open it in a browser on this machine, and log in as you always do at
 that attestor. The link is verified, and kept in your vault. The attestor learns your passport.`,
 		Example: `  dcann link get --kind mobile did:dcann:xz:b…`,
@@ -98,7 +98,7 @@ func newLinkAddCommand(s *cli.Session) *cobra.Command {
 	opts := new(linkAddOptions)
 	c := &cobra.Command{
 		Use:   "add FILE",
-		Short: "keep a link that an attestor has given you as a file",
+		Short: "import an identity link from an attestor's file",
 		Long: "Verifies what dcann attest has printed for your passport, and keeps it in your vault. " +
 			"FILE may be - for standard input.",
 		Example: `  dcann link add passport.sd-jwt`,
@@ -142,7 +142,7 @@ func newLinkListCommand(s *cli.Session) *cobra.Command {
 	opts := new(linkListOptions)
 	c := &cobra.Command{
 		Use:   "list",
-		Short: "list your links, and warn of those that end within 14 days",
+		Short: "list your identity links, and warn of those that expire within 14 days",
 		Long: `Lists your links. The status is live, or says why a company would refuse the link now, such as
 link-expired or attestor-inactive.`,
 		Example: `  dcann link list`,
@@ -183,7 +183,7 @@ func newLinkRemoveCommand(s *cli.Session) *cobra.Command {
 	opts := new(linkRemoveOptions)
 	c := &cobra.Command{
 		Use:   "remove LINK",
-		Short: "delete a link from your vault",
+		Short: "delete an identity link from your vault",
 		Long: `LINK is a name from dcann link list, or a kind of which you have one link. Grants that show the
 link go on: end them with dcann grant revoke.`,
 		Example: `  dcann link remove mobile`,

@@ -81,7 +81,7 @@ func NewOfferShowCommand(s *cli.Session) *cobra.Command {
 	opts := &offerShowOptions{session: s}
 	c := &cobra.Command{
 		Use:     "show OFFER",
-		Short:   "show an offer in words",
+		Short:   "describe an offer in plain language",
 		Long:    "Shows what an offer asks and promises. It fetches the whole list, so nobody learns which offer you look at.",
 		Example: "  dcann offer show city-bike@shop.example",
 		Args:    cli.Exactly("OFFER"),
@@ -127,7 +127,7 @@ func NewOfferAcceptCommand(s *cli.Session) *cobra.Command {
 	opts := new(offerAcceptOptions)
 	c := &cobra.Command{
 		Use:   "accept OFFER",
-		Short: "accept an offer; prints the link that tells the company",
+		Short: "accept an offer; prints the link that notifies the company",
 		Long: `Proves the company at its registry, checks the offer, shows it in words, and asks you. If you say
 yes, it signs the grant and hands it to your vault. Open the link that it prints: until then,
 the company knows nothing. If you have accepted the offer already, it prints that link again.

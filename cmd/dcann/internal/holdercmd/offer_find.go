@@ -116,7 +116,7 @@ func NewOfferFindCommand(s *cli.Session) *cobra.Command {
 	opts := new(offerFindOptions)
 	c := &cobra.Command{
 		Use:   "find",
-		Short: "list the offers that fit your wishes and tags, the best first",
+		Short: "list the offers that match your wishes and tags, best first",
 		Long: `Fetches all offers that the host of a wallet has collected, and matches them on this machine
 with your wishes (dcann wish) and the tags of your strands. Neither is sent anywhere.
 

@@ -21,7 +21,7 @@ func NewPassportCloseCommand(s *cli.Session) *cobra.Command {
 	opts := new(passportCloseOptions)
 	c := &cobra.Command{
 		Use:   "close --out FILE",
-		Short: "save your data, delete it at all vaults, and deactivate your passport",
+		Short: "export your data, delete it at all vaults, and deactivate your passport",
 		Long: `Ends the passport of your wallet, and begins at its vaults. It stops all writes, revokes all grants,
 saves your files, grants and receipts as dcann vault export does, deletes your places, and
 deactivates the passport. That includes places at vaults that you have left.

@@ -26,7 +26,7 @@ func NewReceiptsCommand(s *cli.Session) *cobra.Command {
 	opts := new(receiptsOptions)
 	c := &cobra.Command{
 		Use:   "receipts [GRANT…]",
-		Short: "see who read what, and what you are owed",
+		Short: "list who has read your data, and what you are owed",
 		Long: `Lists what your vaults have signed: each grant, each access, each revocation. One access is
 up to an hour of reads of one strand. It also adds up the money that companies have promised.
 

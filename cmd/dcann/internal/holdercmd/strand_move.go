@@ -26,7 +26,7 @@ func NewStrandMoveCommand(s *cli.Session) *cobra.Command {
 	opts := new(strandMoveOptions)
 	c := &cobra.Command{
 		Use:   "move STRAND… --to DID",
-		Short: "take strands to another provider, with their files and grants",
+		Short: "move strands to another provider, with their files and grants",
 		Long: `Copies the files to the new provider, compares them, changes your passport, gives each grant that
 you confirm a successor there, compares again, and deletes the old place. The old vault sends
 companies on to the new one, so they need not ask you again. Strands that share a grant move together.

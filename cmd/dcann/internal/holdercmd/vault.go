@@ -20,7 +20,7 @@ import (
 
 // NewVaultCommand returns dcann vault.
 func NewVaultCommand(s *cli.Session) *cobra.Command {
-	return cli.Group("vault", "keep your data with a provider",
+	return cli.Group("vault", "store and manage your files at a provider",
 		`A vault keeps each of your strands as a folder of files. A file is named STRAND/NAME, such as
 purchases/2026/march.json. The provider can read what it keeps. Begin with dcann wallet init.`,
 		newVaultAddCommand(s), newVaultPutCommand(s), newVaultGetCommand(s), newVaultLsCommand(s), newVaultRmCommand(s),
@@ -40,7 +40,7 @@ func newVaultAddCommand(s *cli.Session) *cobra.Command {
 	opts := new(vaultAddOptions)
 	c := &cobra.Command{
 		Use:   "add STRAND --class CLASS [--provider DID]",
-		Short: "get a place at a provider, and add its strand to your passport",
+		Short: "set up storage at a provider, and add its strand to your passport",
 		Long: `Gets an empty place from a provider's gate, and adds a strand for it to your passport. Its
 classes say what kind of data it holds: a company gets a strand only if it asks for all of them.
 If it is interrupted, type it again.`,
@@ -205,7 +205,7 @@ func newVaultUndeleteCommand(s *cli.Session) *cobra.Command {
 	opts := new(vaultUndeleteOptions)
 	c := &cobra.Command{
 		Use:   "undelete STRAND[/NAME]",
-		Short: "bring back what was deleted or overwritten in the last four days",
+		Short: "restore files deleted or overwritten in the last four days",
 		Long: `Brings back the last version of a file; what has its name now is deleted in turn. With only a
 strand, it brings back the strand if that is gone, and each file that is missing in it.
 With --at, it gives each file the version that it had at that time, and names the files that

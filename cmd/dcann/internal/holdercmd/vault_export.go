@@ -23,7 +23,7 @@ func newVaultExportCommand(s *cli.Session) *cobra.Command {
 	opts := new(vaultExportOptions)
 	c := &cobra.Command{
 		Use:   "export FILE",
-		Short: "save all your files, grants and receipts in one ZIP file",
+		Short: "export all your files, grants and receipts to a ZIP file",
 		Long: `Writes your copy: the files of all strands with their times and digests, your grants, and their
 receipts. It has no keys, and is not encrypted. With it, dcann strand move --from-copy takes you
 away from a vault that is dead.

@@ -33,7 +33,7 @@ func newVaultGetCommand(s *cli.Session) *cobra.Command {
 	opts := new(vaultGetOptions)
 	c := &cobra.Command{
 		Use:   "get STRAND[/NAME] [--out FILE]",
-		Short: "fetch a file or a folder from a strand",
+		Short: "download a file or a folder from a strand",
 		Long: `Prints a file as it is, also with -o json. A terminal gets only what it can show, since a
 company may have written the file. With --out, the file there is whole, or stays as it was.
 

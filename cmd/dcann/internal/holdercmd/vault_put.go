@@ -30,7 +30,7 @@ func newVaultPutCommand(s *cli.Session) *cobra.Command {
 	opts := new(vaultPutOptions)
 	c := &cobra.Command{
 		Use:   "put STRAND[/NAME] FILE…",
-		Short: "store files and folders in a strand",
+		Short: "upload files and folders to a strand",
 		Long: `Stores files and folders in a strand, or in a folder of it that ends in a slash. They keep their
 names; FOLDER/. is only what is in the folder. With STRAND/NAME, one file or folder gets that
 name; - is standard input. A file that has the name already is replaced, and can be brought

@@ -17,7 +17,7 @@ import (
 
 // NewWalletCommand returns dcann wallet.
 func NewWalletCommand(s *cli.Session) *cobra.Command {
-	return cli.Group("wallet", "get a passport with its keys and recovery sheet, or get it back",
+	return cli.Group("wallet", "create, recover, export or serve a wallet",
 		`Your wallet directory (--wallet) keeps one passport with this device's keys. Commands about
 that passport then need neither its identifier, nor --key, nor --registry.`,
 		newWalletInitCommand(s), newWalletShowCommand(s), newWalletRecoverCommand(s),
@@ -33,7 +33,7 @@ func newWalletInitCommand(s *cli.Session) *cobra.Command {
 	opts := &walletInitOptions{Access: Access{session: s, prompt: signing.NewPrompt(s)}}
 	c := &cobra.Command{
 		Use:   "init [--sheet FILE]",
-		Short: "make keys, a passport and its recovery sheet",
+		Short: "create keys, a passport and its recovery sheet",
 		Long: `Makes a passport at --registry, and this device's three keys: one changes the passport, one
 signs grants, one opens your vaults. It then prints the recovery sheet: the identifier, 24
 words and a QR code. The words are a stronger key, which the wallet does not keep. Put them on

@@ -35,7 +35,7 @@ func newWalletExportCommand(s *cli.Session) *cobra.Command {
 	opts := &walletExportOptions{session: s}
 	c := &cobra.Command{
 		Use:   "export FILE",
-		Short: "write your wallet directory to one file, sealed with a passphrase",
+		Short: "export your wallet directory to a passphrase-encrypted file",
 		Long: `Writes your keys, strands, grants, receipts and proofs to a new file: a backup, or the way to
 another machine. Keys outside the wallet directory are not in it, and neither is your sheet.
 
@@ -96,7 +96,7 @@ func newWalletImportCommand(s *cli.Session) *cobra.Command {
 	opts := &walletImportOptions{session: s}
 	return &cobra.Command{
 		Use:   "import FILE",
-		Short: "make a wallet directory from an export",
+		Short: "import a wallet directory from an export",
 		Long: `Makes the wallet directory from a file of dcann wallet export: all of it, or nothing. The
 directory must be new or empty, so nothing is written over.
 

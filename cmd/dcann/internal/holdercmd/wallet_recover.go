@@ -33,7 +33,7 @@ func newWalletRecoverCommand(s *cli.Session) *cobra.Command {
 	opts := new(walletRecoverOptions)
 	c := &cobra.Command{
 		Use:   "recover [SHEET | --key FILE DID]",
-		Short: "get your passport onto this device, and lock a thief out",
+		Short: "recover your passport on this device, and lock out stolen keys",
 		Long: `Reads your recovery sheet from a file, or as you type it. It makes new keys, puts them into
 the passport in the place of all weaker ones, and finds your strands and vaults.
 

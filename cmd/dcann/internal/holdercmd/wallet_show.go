@@ -20,7 +20,7 @@ func newWalletShowCommand(s *cli.Session) *cobra.Command {
 	opts := &walletShowOptions{session: s}
 	return &cobra.Command{
 		Use:   "show",
-		Short: "show which passport your wallet directory has",
+		Short: "show the passport of your wallet directory",
 		Long: `Shows the wallet's directory, its passport, the registry that it asks, the names of this
 device's keys, and the age of the last copy that dcann vault export has made here. It needs no
 network. What the passport holds, dcann passport show says.`,

@@ -19,7 +19,7 @@ import (
 
 // NewWishCommand returns dcann wish.
 func NewWishCommand(s *cli.Session) *cobra.Command {
-	return cli.Group("wish", "say what you are looking for",
+	return cli.Group("wish", "manage the wishes that offers are matched against",
 		"dcann offer find lists the offers that fit your wishes. These stay in your wallet directory.",
 		newWishAddCommand(s), newWishListCommand(s), newWishRmCommand(s))
 }

@@ -12,7 +12,7 @@ import (
 
 // NewCommand returns dcann key.
 func NewCommand(s *cli.Session) *cobra.Command {
-	return cli.Group("key", "make keys and look at them",
+	return cli.Group("key", "generate and inspect keys",
 		`A key is a file, for Ed25519 or ECDSA P-256. Its public half is written as a Multikey,
 z6Mk… or zDn…, and is what a passport lists. dcann writes PKCS#8 in PEM, with mode 0600. It also
 reads SEC1, DER, JWK and the keys of OpenSSH. Where a key is only listed, its public half is enough.
@@ -41,7 +41,7 @@ func showKey(s *cli.Session, k cli.KeyFile) error {
 func newShowCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:     "show KEY",
-		Short:   "print the public half of a key file, or of a key in your wallet directory",
+		Short:   "print the public key of a key file or a wallet key",
 		Example: `  dcann key show alice.pem`,
 		Args:    cli.Exactly("KEY"),
 		RunE:    func(_ *cobra.Command, args []string) error { return runShow(s, args[0]) },

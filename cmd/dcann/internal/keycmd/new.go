@@ -26,7 +26,7 @@ func newNewCommand(s *cli.Session) *cobra.Command {
 	opts := &newOptions{session: s}
 	c := &cobra.Command{
 		Use:   "new (--out FILE | --name NAME)",
-		Short: "make a key; prints its public half",
+		Short: "generate a key; prints the public key",
 		Long: `Makes a private key, writes it to a file that only you can read, and prints the
 public half. An existing file is never written over.`,
 		Example: `  dcann key new --out alice.pem

@@ -23,7 +23,7 @@ func newSealCommand(s *cli.Session) *cobra.Command {
 	opts := &sealOptions{session: s}
 	c := &cobra.Command{
 		Use:   "seal KEY…",
-		Short: "protect keys with a passphrase, or change their passphrase",
+		Short: "encrypt keys with a passphrase, or change their passphrase",
 		Long: `Replaces each key file by an age file with a passphrase, which age --decrypt opens too.
 All commands and servers take a sealed key where they take a key. They read the passphrase
 from --passphrase-file or DCANN_PASSPHRASE, or else ask for it at a terminal.
@@ -61,7 +61,7 @@ func runSeal(opts *sealOptions) error {
 func newUnsealCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:     "unseal KEY…",
-		Short:   "take the passphrase off keys",
+		Short:   "remove the passphrase from keys",
 		Long:    `Replaces each sealed key file by the file that was sealed, with mode 0600.`,
 		Example: `  dcann key unseal alice.pem`,
 		Args:    cli.AtLeast("KEY"),

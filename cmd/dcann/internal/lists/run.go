@@ -250,7 +250,7 @@ func (r *listing) failure() error {
 
 	detail := fmt.Sprintf("%d of %d identifiers were not %s: %s", total, r.answered, r.Outcome, why)
 	if r.Lookup && kind == string(registry.Quota) {
-		return cli.LookupError(registry.Errorf(registry.Quota, "%s. The server limits the rate of look-ups: "+
+		return cli.LookupError(registry.Errorf(registry.Quota, "%s. The server limits the rate of lookups: "+
 			"to wait for it, give --retry, or a longer time with it", detail))
 	}
 	return &registry.Error{Kind: registry.Kind(kind), Detail: detail}

@@ -26,7 +26,7 @@ func NewBackupCommand(a *cli.Session, ofGate, ofConnector ShowBackup) *cobra.Com
 	var stale, changes bool
 	c := &cobra.Command{
 		Use:   "backup --config FILE (--to FILE | --dir DIR [--changes])",
-		Short: "copy a running registry into one file",
+		Short: "back up a running registry to a file",
 		Long: `Copies all that a running node has, as of one moment, into one file with checksums, while the
 node goes on. Any node can be asked; a read replica spares the others the reading. The node
 first reads all of its state, minutes for a large one, so that no damage gets into the backup.

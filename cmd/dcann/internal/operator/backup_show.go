@@ -23,7 +23,7 @@ func newBackupShowCommand(a *cli.Session, ofGate, ofConnector ShowBackup) *cobra
 	var input backups.Input
 	c := &cobra.Command{
 		Use:   "show FILE",
-		Short: "verify a backup of a registry, a gate or a connector, and say what it holds",
+		Short: "verify and describe a backup of a registry, a gate or a connector",
 		Long: `Reads the whole file, checks its checksums, and says whose backup it is and of when. It needs no
 node and writes nothing. The exit code is 1 if the backup is cut off or altered. FILE - reads
 standard input.`,

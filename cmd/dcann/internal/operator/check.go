@@ -18,7 +18,7 @@ func newClusterCheckCommand(a *cli.Session) *cobra.Command {
 	var full bool
 	c := &cobra.Command{
 		Use:   "check --config FILE",
-		Short: "compare the state of all nodes",
+		Short: "check that all nodes have the same state",
 		Long: `Compares the running hash over everything that the nodes have applied, at one index. Nodes
 that applied the same have the same hash; the exit code is 1 if one differs or does not
 answer. --full also reads the Raft log and every row of every node, and compares the rows with

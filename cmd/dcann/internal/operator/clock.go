@@ -17,7 +17,7 @@ func newClusterConfirmClockCommand(a *cli.Session) *cobra.Command {
 	var flags nodeFlags
 	c := &cobra.Command{
 		Use:   "confirm-clock --config FILE",
-		Short: "say that a node's clock is right, when the node doubts it",
+		Short: "confirm that a node's clock is correct after a clock warning",
 		Long: `A node writes nothing while its clock may be wrong: after the clock was set by more than 5 s
 while the machine ran, when it is behind the registry's last entry, or when nothing was
 written for 30 days and the machine has booted since. What is written at a wrong time keeps

@@ -7,7 +7,7 @@ import (
 )
 
 func NewClusterCommand(a *cli.Session) *cobra.Command {
-	return cli.Group("cluster", "run several nodes as one registry",
+	return cli.Group("cluster", "create and manage a registry's cluster",
 		`Three or five nodes are one registry that goes on when a minority of them fails; read
 replicas beside them answer reads and never vote. Begin with dcann cluster init.
 

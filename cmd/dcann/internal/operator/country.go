@@ -49,7 +49,7 @@ func newCountryInitCommand(s *cli.Session) *cobra.Command {
 	var i countryInit
 	c := &cobra.Command{
 		Use:   "init --dir DIR --country CC --domain DOMAIN --operator NAME --contact ADDRESS --member NAME=KEY…",
-		Short: "write the keys and settings of all servers, and the proposal that founds the zone",
+		Short: "generate all servers' keys and configuration, and the zone's first proposal",
 		Long: `Writes a directory as dcann cluster init does, and adds:
 
   DIR/NAME/etc/          the other settings and keys of that node's server, with Caddy's and Prometheus's

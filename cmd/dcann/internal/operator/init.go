@@ -56,7 +56,7 @@ func newClusterInitCommand(a *cli.Session) *cobra.Command {
 	var i clusterInit
 	c := &cobra.Command{
 		Use:   "init --dir DIR --country CC --node NAME=ADDRESS,HTTP …",
-		Short: "write the configuration, certificates and keys of all nodes of a registry",
+		Short: "generate the configuration, certificates and keys of all nodes",
 		Long:  clusterInitLong,
 		Example: `  dcann cluster init --dir D --country xa \
       --node n1=127.0.0.1:7501,127.0.0.1:7401 \

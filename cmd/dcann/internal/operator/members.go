@@ -20,7 +20,7 @@ func newClusterJoinCommand(a *cli.Session) *cobra.Command {
 	var replica bool
 	c := &cobra.Command{
 		Use:   "join --config FILE NAME=HOST:PORT",
-		Short: "make a running node a member of the cluster",
+		Short: "add a running node to the cluster",
 		Long: `Makes a node that was started and waits a member of the cluster. It first gets everything
 that the others have, and votes only when it has caught up, so that a join never costs the
 others their majority. The command ends when the node votes, a replica's when it is a member;
@@ -103,7 +103,7 @@ func newClusterRemoveCommand(a *cli.Session) *cobra.Command {
 	var node nodeFlags
 	c := &cobra.Command{
 		Use:   "remove --config FILE NAME",
-		Short: "take a node out of the cluster, for good",
+		Short: "remove a node from the cluster permanently",
 		Long: `Takes a member out of the cluster, whether it runs or is lost. The others go on without it:
 what counts as a majority becomes less. Stop the node before or after. To come back, it is
 joined again with an empty data directory.
@@ -137,8 +137,8 @@ func newClusterTransferCommand(a *cli.Session) *cobra.Command {
 	var to string
 	c := &cobra.Command{
 		Use:   "transfer --config FILE",
-		Short: "let another node lead, before the one that leads is stopped",
-		Long: `Lets another member lead: the one named by --to, or else the fittest. Done before the leader
+		Short: "transfer leadership to another node",
+		Long: `Lets another member lead: the one named by --to, or else the healthiest. Done before the leader
 is stopped, writes pause for less than an election takes. A node that is stopped in good
 order does this by itself.`,
 		Example: `  dcann cluster transfer --config D/n1/node.yaml

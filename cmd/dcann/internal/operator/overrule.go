@@ -13,7 +13,7 @@ func newClusterOverruleCommand(a *cli.Session) *cobra.Command {
 	var node nodeFlags
 	c := &cobra.Command{
 		Use:   "overrule --config FILE WITNESS",
-		Short: "sign the log again although a witness objects",
+		Short: "resume signing the log despite a witness's objection",
 		Long: `A registry signs nothing while a witness says that it has cosigned a history which the log
 lacks. If the nodes' files were put back from a copy, the witness is right: the next checkpoint
 would prove a fork, and clients would refuse the log for ever. Then go on with dcann backup and

@@ -17,7 +17,7 @@ import (
 )
 
 func NewPolicyCommand(a *cli.Session) *cobra.Command {
-	return cli.Group("policy", "write down and sign what all nodes of a registry agree on",
+	return cli.Group("policy", "create and sign a registry's policy",
 		`A policy names a registry's country, the keys that accredit organisations, and the
 numbers that every node must apply alike. It is signed by an accreditation key and given
 to the first start of the first node: dcann serve --policy FILE.`,
@@ -113,7 +113,7 @@ func newPolicyNewCommand(a *cli.Session) *cobra.Command {
 	var parts policyFlags
 	c := &cobra.Command{
 		Use:   "new --country CC --key FILE --out FILE",
-		Short: "make and sign the first policy of a registry",
+		Short: "create and sign a registry's first policy",
 		Long: `Makes the first policy of a country's registry, signed by its accreditation key. Keep that
 key away from the nodes: its holder decides which organisations can be trusted.`,
 		Example: `  dcann key new --out accreditation.pem
@@ -154,7 +154,7 @@ func newPolicyNextCommand(a *cli.Session) *cobra.Command {
 	var parts policyFlags
 	c := &cobra.Command{
 		Use:   "next --key FILE --out FILE",
-		Short: "make and sign the policy that follows the one in force",
+		Short: "create and sign the next version of the policy",
 		Long: `Fetches the policy in force from the registry, changes what is named, and signs the next
 with an accreditation key of the one in force. With --accreditation, those keys take the
 place of all accreditation keys: name the keys that stay, too.`,

@@ -16,7 +16,7 @@ import (
 func newPolicyShowCommand(a *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "show FILE",
-		Short: "print what a signed policy says",
+		Short: "show the contents of a signed policy",
 		Long: `Prints a policy, and verifies its signature by the key that it names, which is printed too:
 as a first policy must be, by one of its own accreditation keys; later ones are signed by one
 of the policy before, which the file does not tell. Whether it may follow the one in force is

@@ -13,7 +13,7 @@ import (
 func newClusterPolicyCommand(a *cli.Session) *cobra.Command {
 	c := newPolicySubmitCommand(a)
 	c.Use = "policy --config FILE POLICY"
-	c.Short = "the same as dcann policy submit"
+	c.Short = "alias of dcann policy submit"
 	c.Long = "This is another name for dcann policy submit, which is the usual command."
 	c.Example = "  dcann cluster policy --config D/n1/node.yaml xa-2.jwt"
 	return c
@@ -23,7 +23,7 @@ func newPolicySubmitCommand(a *cli.Session) *cobra.Command {
 	var node nodeFlags
 	c := &cobra.Command{
 		Use:   "submit --config FILE POLICY",
-		Short: "introduce the next policy of the registry",
+		Short: "submit the next version of the policy to the registry",
 		Long: `Sends a signed policy to the cluster. From then on, all nodes apply it. dcann policy next makes
 the policy, and signs it with an accreditation key of the policy in force. The nodes' files of
 the first policy stay as they are.

@@ -18,7 +18,7 @@ func newClusterRecoverCommand(a *cli.Session) *cobra.Command {
 	var force bool
 	c := &cobra.Command{
 		Use:   "recover --config FILE",
-		Short: "go on with what one node has, when the majority is lost for good",
+		Short: "recover from permanent loss of quorum",
 		Long: `Makes a stopped node's data the registry's data, with this node as its only member. It is the
 last resort, when a majority of the voters will never come back. What the lost nodes had
 acknowledged and this one never got is lost: take the node that is furthest. A majority that

@@ -34,7 +34,7 @@ func newClusterRenewCommand(a *cli.Session) *cobra.Command {
 	var add, drop bool
 	c := &cobra.Command{
 		Use:   "renew --dir DIR [NAME …]",
-		Short: "make new certificates for the nodes of a registry",
+		Short: "renew the certificates of a registry's nodes",
 		Long:  clusterRenewLong,
 		Example: `  dcann cluster renew --dir D --days 365 n1
   dcann cluster renew --dir D --add-authority`,

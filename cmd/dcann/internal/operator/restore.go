@@ -38,7 +38,7 @@ func NewRestoreCommand(a *cli.Session) *cobra.Command {
 	var o restoreOptions
 	c := &cobra.Command{
 		Use:   "restore --config FILE [--changes DIR [--until TIME]] ARCHIVE",
-		Short: "begin a node or a cluster from a backup",
+		Short: "restore a node or a cluster from a backup",
 		Long: `Puts what dcann backup wrote into the empty data directory of a node that does not run. The
 archive is verified as it is read; one that is cut off or altered is refused whole, and leaves
 nothing behind. ARCHIVE - reads standard input. An encrypted backup needs --identity.

@@ -32,7 +32,7 @@ queried node knows.
   applied   the last index that the member has applied to its state
   lag       the commit index minus the applied index
   contact   the time since the leader's last contact with it; "none" if it has had none in this term
-  level     the highest state level that its release supports; the cluster's is above the table
+  level     the highest cluster version that its release supports; the cluster's is above the table
   healthy   it had contact lately, has caught up, and has no fault
 
 An unknown value is shown as -. Without a leader, a node knows only its own values, so query each.
@@ -127,7 +127,7 @@ func writeOverview(w io.Writer, o wire.Overview) {
 	case o.Leader == "":
 		_ = cli.PrintLine(w, "no leader: node %s is not in contact with a majority of the voters", o.Node)
 	default:
-		_ = cli.PrintLine(w, "leader: %s, commit index: %d, state level: %d", o.Leader, o.Commit, o.Level)
+		_ = cli.PrintLine(w, "leader: %s, commit index: %d, cluster version: %d", o.Leader, o.Commit, o.Level)
 	}
 
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)

@@ -36,7 +36,7 @@ func newClusterUpdateConfigCommand(a *cli.Session) *cobra.Command {
 	var u updateConfig
 	c := &cobra.Command{
 		Use:   "update-config --config FILE [FILE…]",
-		Short: "write the present voters into the setting node of settings files",
+		Short: "update the list of voters in configuration files",
 		Long: `Asks the cluster for its voters, and writes them into the setting node of each FILE, or without
 arguments into the file of --config. Run it on every node's machine after a voter has joined or
 left. A node needs that list when it starts with an empty disk or from a backup. It needs no

@@ -26,12 +26,14 @@ func newClusterUpgradeCommand(a *cli.Session) *cobra.Command {
 	var node nodeFlags
 	c := &cobra.Command{
 		Use:   "upgrade --config FILE",
-		Short: "raise the level of the state, once every member runs a release that knows it",
-		Long: `The last step of a rolling upgrade. New releases understand the commands of older ones; what
-only they know is used from the level on that all members know, and from then on an older
-release does not start on this data any more. So: stop, replace and start the nodes one after
-the other, then give this command once. It raises the level as far as every member allows,
-says what keeps it from rising, and does nothing while a member cannot be heard.`,
+		Short: "raise the cluster version after all nodes are upgraded",
+		Long: `Completes a rolling upgrade. Stop, upgrade and start the nodes one at a time, then run this
+command once. It raises the cluster version to the highest that all members support, which
+enables that version's features. From then on, a release that does not support it refuses to
+start on this data.
+
+The command names the members that hold the version back. It changes nothing while a member
+is unreachable. JSON, metrics and some messages call the cluster version "level".`,
 		Example: `  dcann cluster upgrade --config D/n1/node.yaml`,
 		Args:    cli.Exactly(),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -48,12 +50,12 @@ says what keeps it from rising, and does nothing while a member cannot be heard.
 
 			raised := map[string]any{"level": level, "before": o.Level, "limit": limit}
 			if level == o.Level {
-				return a.Did(raised, "the state has level %d already; %s", o.Level, limit)
+				return a.Did(raised, "the cluster version is %d already; %s", o.Level, limit)
 			}
 			if err := op.post(c.Context(), wire.PathLevel, []byte(strconv.FormatUint(uint64(level), 10))); err != nil {
 				return err
 			}
-			return a.Did(raised, "the state has level %d, it was %d; %s", level, o.Level, limit)
+			return a.Did(raised, "the cluster version is %d, it was %d; %s", level, o.Level, limit)
 		},
 	}
 	node.add(c)
@@ -108,14 +110,14 @@ func levelFor(o wire.Overview) (level uint32, limit string, err error) {
 	}
 	if len(silent) > 0 {
 		return 0, "", registry.Errorf(registry.Unavailable, "some nodes were not heard from lately: %s. "+
-			"Their releases are unknown, so the cluster stays at feature level %d. Start them, "+
+			"Their releases are unknown, so the cluster stays at version %d. Start them, "+
 			"or remove each node that does not come back (dcann cluster remove --config FILE %s)",
 			strings.Join(silent, ", "), o.Level, silent[0])
 	}
 
 	limit = "all members know no higher one"
 	if newest > least {
-		limit = fmt.Sprintf("level %d waits for a newer release on %s", newest, strings.Join(holding, ", "))
+		limit = fmt.Sprintf("cluster version %d waits for a newer release on %s", newest, strings.Join(holding, ", "))
 	}
 	return max(least, o.Level), limit, nil
 }

@@ -23,7 +23,7 @@ func TestLevelFor(t *testing.T) {
 		"all know more": {wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 3, Heard: millis(time.Second)}}},
 			3, "all members know no higher one", false},
 		"one holds it back": {wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 2, Version: "v2", Heard: millis(0)}}},
-			2, "level 3 waits for a newer release on n2 (release v2)", false},
+			2, "cluster version 3 waits for a newer release on n2 (release v2)", false},
 		"it does not fall": {wire.Overview{Leader: "n1", Level: 3, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 2, Heard: millis(0)}}},
 			3, "n2", false},
 		"never heard":     {wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 3}}}, 0, "not heard from lately: n2", true},

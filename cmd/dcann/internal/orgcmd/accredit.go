@@ -66,7 +66,7 @@ func newAccreditCommand(s *cli.Session) *cobra.Command {
 	}
 	c := &cobra.Command{
 		Use:   "accredit --accreditation-key FILE|--unsigned FILE DID|LIST…",
-		Short: "examine organisations and accredit them, as the registry's operator",
+		Short: "review and accredit organisations, as the registry's operator",
 		Long: `Checks that https://DOMAIN` + accreditation.WellKnownOrganisation + ` lists the identifier. Then it shows
 what the organisation asks for, what has changed since its last accreditation and which names look
 alike, asks you, and signs. You must check yourself that the name and the LEI belong to it.

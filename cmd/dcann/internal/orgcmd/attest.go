@@ -32,7 +32,7 @@ func NewAttestCommand(s *cli.Session) *cobra.Command {
 	opts := &attestOptions{session: s}
 	c := &cobra.Command{
 		Use:   "attest --attestor DID --sign-key FILE --kind KIND --claim NAME=VALUE… PASSPORT",
-		Short: "confirm a person whose identity you have checked; prints her link",
+		Short: "attest a holder's identity; prints the identity link",
 		Long: `Signs that PASSPORT belongs to the person with these claims. Give her the output as a file. She
 keeps it with dcann link add, or in her browser. Nothing is stored, so note in your own records
 which passport a customer has: she should have one at a time.

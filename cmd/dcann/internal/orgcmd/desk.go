@@ -23,7 +23,7 @@ func newDeskCommand(s *cli.Session) *cobra.Command {
 	opts := new(deskOptions)
 	c := &cobra.Command{
 		Use:   "desk --data DIR",
-		Short: "serve the queue as a page on which a clerk decides applications",
+		Short: "serve a web page for reviewing accreditation applications",
 		Long: `Serves a page on this machine. A clerk reads applications there, and approves, declines or asks
 for papers. The page holds no key: she saves her decisions as one file, which dcann sign signs
 and dcann submit sends. Her notes stay in --data.

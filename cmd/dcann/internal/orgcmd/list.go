@@ -18,7 +18,7 @@ import (
 func newShowCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:     "show DID",
-		Short:   "show an organisation as the registry has it",
+		Short:   "show an organisation's record",
 		Example: `  dcann org show did:dcann:xz:b…`,
 		Args:    cli.Exactly("DID"),
 		RunE:    func(c *cobra.Command, args []string) error { return render.ShowRecord(c.Context(), s, args[0]) },
@@ -44,7 +44,7 @@ func newListCommand(s *cli.Session) *cobra.Command {
 	opts := &listOptions{session: s}
 	c := &cobra.Command{
 		Use:   "list",
-		Short: "find organisations",
+		Short: "list and search organisations",
 		Long: `Lists the organisations that match all flags. Without --all, it prints the first page, and
 says how to get the next. dcann org queue lists all that waits for the registry's operator.`,
 		Example: `  dcann org list --role provider --status active

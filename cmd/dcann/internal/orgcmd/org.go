@@ -17,10 +17,10 @@ import (
 // NewOrgCommand returns dcann org.
 func NewOrgCommand(s *cli.Session) *cobra.Command {
 	deactivate := recordcmd.NewEndCommand(s, &cobra.Command{
-		Use: "deactivate --key FILE DID", Short: "end an organisation's record",
+		Use: "deactivate --key FILE DID", Short: "deactivate an organisation",
 		Example: `  dcann org deactivate --key vault.pem did:dcann:xz:b…`,
 	}, false, wallet.Deactivate)
-	group := cli.Group("org", "register a company or a provider, look one up, or accredit it",
+	group := cli.Group("org", "register, look up and accredit companies and providers",
 		`An organisation registers itself with dcann org create. It is pending until the registry's
 operator has checked its identity, with dcann org accredit or on the page of dcann org desk.`,
 		newShowCommand(s), newListCommand(s), recordcmd.NewHistoryCommand(s, "org"), recordcmd.NewCheckCommand(s, "org"),

@@ -27,7 +27,7 @@ func newQueueCommand(s *cli.Session) *cobra.Command {
 	opts := new(queueOptions)
 	c := &cobra.Command{
 		Use:   "queue",
-		Short: "list all that waits for accreditation, oldest first",
+		Short: "list pending accreditation applications, oldest first",
 		Long: `Lists new organisations, those that have changed their name, LEI, jurisdiction, roles or domain,
 and those that have added or changed a use. Each row has the result of the domain check, the
 contact that the domain names, look-alike names, and special categories of data.
@@ -81,7 +81,7 @@ func newRecheckCommand(s *cli.Session) *cobra.Command {
 	x := new(examiner)
 	c := &cobra.Command{
 		Use:   "recheck",
-		Short: "check the domains of all active organisations again",
+		Short: "recheck the domains of all active organisations",
 		Long: `Lists the active organisations whose domain no longer confirms them. It needs no key and changes
 nothing, so a timer can run it. The exit code is 1 if a domain answers without the identifier,
 and otherwise 3 if one cannot be reached. Suspend an organisation with dcann org status.`,

@@ -52,7 +52,7 @@ func findStrand(s *cli.Session, history *registry.Replay, w strands.Which) (regi
 func NewStrandAcceptCommand(s *cli.Session) *cobra.Command {
 	return acceptanceCommand(s, &cobra.Command{
 		Use:   "accept --key FILE [--id NAME | --strand DIGEST] [--provider DID] (DID… | LIST | -)",
-		Short: "confirm, as its provider, that a strand is with you",
+		Short: "confirm that you host a strand, as its provider",
 		Long: `Signs, with a key that the provider's record lists, that the provider holds this strand.
 From then on, the strand resolves to the provider's endpoint. dcann gate does this by itself.
 
@@ -70,7 +70,7 @@ The statement goes to the passport's, with the proof of the provider's record.
 func NewStrandWithdrawCommand(s *cli.Session) *cobra.Command {
 	return acceptanceCommand(s, &cobra.Command{
 		Use:   "withdraw --key FILE [--id NAME | --strand DIGEST] [--provider DID] (DID… | LIST | -)",
-		Short: "say, as its provider, that a strand is no longer with you",
+		Short: "declare that you no longer host a strand, as its provider",
 		Long: `Takes an acceptance back: the strand leads nowhere until it is accepted again.
 
 ` + acceptListHelp,

@@ -27,7 +27,7 @@ func newUpdateCommand(s *cli.Session) *cobra.Command {
 	opts := &updateOptions{Change: signing.NewChange(s)}
 	c := &cobra.Command{
 		Use:   "update --key FILE … DID",
-		Short: "change an organisation's record",
+		Short: "update an organisation's record",
 		Long: `Changes the details that the flags name, and keeps the rest.
 
 --endpoint replaces all endpoints, at once for all strands of the provider. To add one, also

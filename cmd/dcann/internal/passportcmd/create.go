@@ -23,7 +23,7 @@ func newCreateCommand(s *cli.Session) *cobra.Command {
 	opts := &createOptions{session: s}
 	c := &cobra.Command{
 		Use:   "create --rotation KEY[,KEY…]",
-		Short: "make a passport; prints its identifier",
+		Short: "create a passport; prints its identifier",
 		Long: `Makes a passport from key files, and prints its identifier on standard output.
 The usual command is dcann wallet init, which also makes the keys and a recovery sheet.
 

@@ -85,7 +85,7 @@ func newRotateCommand(s *cli.Session) *cobra.Command {
 	opts := &rotateOptions{change: signing.NewChange(s)}
 	c := &cobra.Command{
 		Use:   "rotate --key FILE --rotation KEY[,KEY…] DID",
-		Short: "change the keys that own a passport, as after a lost device",
+		Short: "replace a passport's rotation keys, as after losing a device",
 		Long: `Replaces the rotation keys, strongest first. For 72 hours a key of the old rotation that is
 stronger than --key can undo that.
 The usual command is dcann wallet recover, if you have a recovery sheet.

@@ -17,7 +17,7 @@ import (
 func newListCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
-		Short: "list the passports that your wallet directory knows",
+		Short: "list the passports in your wallet directory",
 		Long: `Lists the passports that this wallet directory has made, changed or checked, as it last saw
 them. It asks no registry, which would learn that they belong together. KEYS names the rotation
 keys that are in the wallet directory. A star marks the passport of dcann wallet init.`,

@@ -10,7 +10,7 @@ import (
 
 // NewPassportCommand returns dcann passport.
 func NewPassportCommand(s *cli.Session) *cobra.Command {
-	c := cli.Group("passport", "own a data passport: make it, change it, get it back",
+	c := cli.Group("passport", "create, update and recover a data passport",
 		`A passport is an identifier that you own by its rotation keys, strongest first. Any of
 them can change it. For 72 hours, a stronger key can undo what a weaker one did.
 
@@ -27,7 +27,7 @@ at a terminal. Without a terminal, or with both --key and the identifier, it onl
 func newDeactivateCommand(s *cli.Session) *cobra.Command {
 	return recordcmd.NewEndCommand(s, &cobra.Command{
 		Use:   "deactivate --key FILE DID",
-		Short: "end a passport; for 72 hours a stronger key can bring it back",
+		Short: "deactivate a passport; a stronger key can undo this for 72 hours",
 		Long: `Ends a passport: it leads nowhere any more and is answered as deactivated. A stronger
 rotation key can undo it for 72 hours; after them it is final and can be erased.
 
@@ -40,7 +40,7 @@ reach. If you have any, type dcann passport close instead: it saves and deletes 
 func newEraseCommand(s *cli.Session) *cobra.Command {
 	return recordcmd.NewEndCommand(s, &cobra.Command{
 		Use:   "erase --key FILE DID",
-		Short: "remove what a registry holds of a deactivated passport, for ever",
+		Short: "erase a deactivated passport from the registry permanently",
 		Long: `Removes the operations and strands of a passport that was deactivated more than 72 hours
 ago. That there was one, and its last operation's name, stay. Nothing brings it back.`,
 		Example: `  dcann passport erase --key alice.pem did:dcann:xz:b…`,

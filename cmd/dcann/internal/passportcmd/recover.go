@@ -29,7 +29,7 @@ func newRecoverCommand(s *cli.Session) *cobra.Command {
 	opts := &recoverOptions{change: signing.NewChange(s)}
 	c := &cobra.Command{
 		Use:   "recover --key FILE [--undo OPERATION] [--rotation KEY,…] DID",
-		Short: "undo what weaker keys did in the last 72 hours",
+		Short: "undo changes made by weaker keys in the last 72 hours",
 		Long: `Undoes an operation and all later ones, and restores the record that was in force before.
 The usual command is dcann wallet recover, which needs only your recovery sheet.
 

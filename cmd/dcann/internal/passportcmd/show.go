@@ -59,7 +59,7 @@ func newShowCommand(s *cli.Session) *cobra.Command {
 	opts := &showOptions{session: s}
 	return opts.bind(&cobra.Command{
 		Use:   "show [--key FILE] DID",
-		Short: "show a passport as the registry has it",
+		Short: "show a passport's record",
 		Long: `Shows a record: its keys, the strands that anyone may see and where they lead. Its holder
 also sees her granted strands; dcann resolve shows only what others see.
 A deactivated or erased one is shown as what is left of it.`,
@@ -101,7 +101,7 @@ func runShow(ctx context.Context, opts *showOptions) error {
 
 func writeGranted(w io.Writer, list []listedStrand) {
 	if len(list) > 0 {
-		_ = cli.PrintLine(w, "  %-10s %s that no look-up shows", "granted", render.Counted(len(list), "strand", "strands"))
+		_ = cli.PrintLine(w, "  %-10s %s that no lookup shows", "granted", render.Counted(len(list), "strand", "strands"))
 	}
 	var rows [][]string
 	for _, s := range list {

@@ -28,7 +28,7 @@ func NewSignCommand(s *cli.Session) *cobra.Command {
 	opts := &signOptions{prompt: signing.NewPrompt(s)}
 	c := &cobra.Command{
 		Use:   "sign --key FILE [--out FILE] UNSIGNED",
-		Short: "sign a prepared change or decisions with a key in a safe, without a network",
+		Short: "sign a prepared change or decisions offline",
 		Long: `Signs the change that a command with --unsigned has written. It verifies the history in that
 file, says in words what the change does to it, and prompts in a terminal. It needs no network. Take
 the result to a machine that has one, and send it with dcann submit.

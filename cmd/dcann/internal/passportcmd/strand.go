@@ -24,7 +24,7 @@ import (
 
 // NewStrandCommand returns dcann strand with add, remove and list. The root command adds the others.
 func NewStrandCommand(s *cli.Session) *cobra.Command {
-	return cli.Group("strand", "say where your data lives, and confirm it as a vault",
+	return cli.Group("strand", "manage strands, the pointers from a passport to its data",
 		`A strand is one stream of a person's data in one vault: "my purchases are with this
 provider, under this path". The holder adds and removes it; the provider accepts or
 withdraws. It leads to the vault once both have signed. If the provider runs a gate,

@@ -23,7 +23,7 @@ func newStrandListCommand(s *cli.Session) *cobra.Command {
 	opts := &showOptions{session: s}
 	return opts.bind(&cobra.Command{
 		Use:   "list [--key FILE] DID",
-		Short: "list the strands of your passport, granted ones too",
+		Short: "list your passport's strands, including unpublished ones",
 		Long: `Lists the strands of a passport with their vaults, and asks only the registry.
 The usual command is dcann vault ls, which also lists their files.
 

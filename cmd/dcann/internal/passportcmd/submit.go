@@ -28,7 +28,7 @@ import (
 func NewSubmitCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "submit FILE",
-		Short: "send what dcann sign has signed",
+		Short: "submit a file that dcann sign has signed",
 		Long: `Sends a signed operation from a file, or from standard input for -, and keeps its proof.
 It is safe to send the same file again: a registry takes an operation only once.
 

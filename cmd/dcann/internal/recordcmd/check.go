@@ -47,7 +47,7 @@ func NewCheckCommand(s *cli.Session, of string) *cobra.Command {
 	opts := &checkOptions{session: s, of: of}
 	c := &cobra.Command{
 		Use:   "check DID",
-		Short: "compare what your wallet knows of a record with what is proved today",
+		Short: "check your wallet's copy of a record against the registry's proof",
 		Long: `Fetches and verifies the proof of a record, and compares it with the proof that your wallet
 directory kept at the last change or check. It finds operations that were made without this
 wallet, and a registry that has lost or rewritten what it proved. It needs no key. Run it from

@@ -22,7 +22,7 @@ func NewRepairCommand(s *cli.Session, of string) *cobra.Command {
 	change := signing.NewChange(s)
 	c := &cobra.Command{
 		Use:   "repair --key FILE DID",
-		Short: "sign again what the registry has lost in a restore",
+		Short: "resubmit changes that the registry lost in a restore",
 		Long: `A registry that is restored from a backup may lose its last changes. Resolvers and vaults that
 saw them refuse the record until its owner has signed them again.
 

@@ -138,7 +138,7 @@ func partsOf(s *resolving.Server) *server.Parts {
 func NewResolverCommand(a *cli.Session) *cobra.Command {
 	return Resolver.Command(a, &cobra.Command{
 		Use:   "resolver (--zone URL --zone-root FILE | --trust FILE) --data DIR",
-		Short: "answer for the passports of all countries, and verify every answer",
+		Short: "run a verifying resolver for all countries",
 		Long: `Runs a validating resolver, until it is interrupted. Your programs ask it as they would ask
 a node: DID Resolution, /v1/records and /v1/resolve. It finds the country in the root zone,
 verifies what that answers, follows passports that have moved, and proves providers abroad.

@@ -87,7 +87,7 @@ func NewCommand(a *cli.Session) *cobra.Command {
 	var s serveFlags
 	c := &cobra.Command{
 		Use:   "serve --data DIR",
-		Short: "run a node of a registry",
+		Short: "run a registry node",
 		Long: `Runs a node until it is interrupted. All it must not lose is under --data.
 
 A first start needs the signed policy of the registry (dcann policy new), or --dev, which

@@ -78,7 +78,7 @@ func (r *walletRole) Check(s *server.Settings) error {
 func NewWalletCommand(a *cli.Session) *cobra.Command {
 	return Wallet.Command(a, &cobra.Command{
 		Use:   "serve (--zone URL --zone-root FILE | --trust FILE) --data DIR",
-		Short: "serve the wallet for browsers",
+		Short: "serve the browser wallet",
 		Long: `Serves the wallet as a web page, until it is interrupted. In it a person gets a passport with a
 passkey, keeps data in vaults, answers companies, and sees who looked. The server holds no key
 and no account. It hands out the page's files, and proves records as dcann resolver does.
@@ -138,7 +138,7 @@ func (r *walletRole) url(listener string) string {
 func NewWalletFilesCommand(a *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "files",
-		Short: "print the SHA-256 of each file of the wallet for browsers",
+		Short: "print the SHA-256 of each file of the browser wallet",
 		Long: `Prints the SHA-256 and the path of each file that dcann wallet serve hands out. Every host of
 this release serves the same bytes, so you can compare what a host sends you. That shows nothing
 about what it sends to others, or later.`,

@@ -48,7 +48,7 @@ func NewConfigCommand(a *cli.Session, kinds ...process.Kind) *cobra.Command {
 	}
 	c := &cobra.Command{
 		Use:   "check FILE…",
-		Short: "check the file of a server, and the files that it names",
+		Short: "validate a server's configuration file and the files it refers to",
 		Long: `Reads each file as its server would at a start, and the keys, certificates, policy, trust file and
 root that it names. Run it on the server's machine and as its user, before a restart. The server may
 be running. The exit code is 2 if anything is wrong.
@@ -70,7 +70,7 @@ bucket. DCANN_* variables do not count. The names of the settings tell whose fil
 		}
 		return checkFiles(a, kinds, append(files, flagged...))
 	}
-	return cli.Group("config", "the configuration files of servers", "", c)
+	return cli.Group("config", "validate the configuration files of servers", "", c)
 }
 
 func checkFiles(a *cli.Session, kinds []process.Kind, files []string) error {

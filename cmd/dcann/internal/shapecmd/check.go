@@ -37,7 +37,7 @@ type problem struct {
 func newCheckCommand(s *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "check FILE|FOLDER…",
-		Short: "check that each line of a file is a valid record",
+		Short: "validate each line of a file as a record",
 		Long: `Counts the valid records of each FILE, and says what is wrong with its first 20 bad lines. If a
 line is bad, the exit code is 1. A signature in the file is skipped, and not verified.
 A FOLDER stands for all its .ndjson files, also those in its subfolders.

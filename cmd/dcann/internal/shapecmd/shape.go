@@ -15,7 +15,7 @@ import (
 
 // NewCommand returns dcann shape.
 func NewCommand(s *cli.Session) *cobra.Command {
-	return cli.Group("shape", "see what records look like, and check files of them",
+	return cli.Group("shape", "inspect record schemas (shapes), and validate files",
 		`A shape says what one record looks like, such as a purchase. A file has one record on each line,
 as JSON. A company asks for shapes with dcann request --shape, and then knows what it will read.`,
 		newListCommand(s), newShowCommand(s), newCheckCommand(s))
@@ -59,7 +59,7 @@ func newListCommand(s *cli.Session) *cobra.Command {
 func newShowCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "show SHAPE",
-		Short: "show the members of a shape and an example, or its JSON Schema",
+		Short: "show a shape's fields and an example, or its JSON Schema",
 		Long:  "Shows the members of a record, and an example. With -o json it prints the shape's JSON Schema.",
 		Example: `  dcann shape show purchase
   dcann shape show purchase -o json > purchase.schema.json`,

@@ -27,7 +27,7 @@ type healthOptions struct {
 func NewHealthCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "health URL",
-		Short: "ask a server whether it is ready",
+		Short: "check whether a server is ready",
 		Long: `Requests /readyz of any DCANN server, and prints the answer with its warnings. A URL with a path is
 used as it is. The exit code is 3 if the server is not ready or does not answer. With --retry, it waits.
 

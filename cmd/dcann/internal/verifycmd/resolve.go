@@ -61,7 +61,7 @@ func NewResolveCommand(s *cli.Session) *cobra.Command {
 	opts := &resolveOptions{session: s}
 	c := &cobra.Command{
 		Use:   "resolve (DID… | FILE | -)",
-		Short: "look up passports and organisations, one or a million",
+		Short: "look up passports and organisations, singly or in bulk",
 		Long: `Resolves passports and organisations. Several identifiers, or those of a list, are answered in
 order; -o json prints one answer a line, with the number of its input line. An identifier that
 cannot be resolved gets a line with the reason, and the others go on.

@@ -23,7 +23,7 @@ func NewTrustCommand(s *cli.Session) *cobra.Command {
 	opts := &trustOptions{session: s}
 	c := &cobra.Command{
 		Use:   "trust [--key KEY --origin ORIGIN]",
-		Short: "print a trust file for the log of a registry",
+		Short: "print a trust file for a registry's log",
 		Long: `Prints a trust file (C2SP tlog-policy) that names the key of a registry's log, and requires
 no witness cosignature. Proofs are checked against such a file: the one of --trust, or trust.txt
 in your wallet directory.

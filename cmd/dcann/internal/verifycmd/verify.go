@@ -28,7 +28,7 @@ func NewVerifyCommand(s *cli.Session) *cobra.Command {
 	opts := &verifyOptions{session: s}
 	c := &cobra.Command{
 		Use:   "verify BUNDLE…",
-		Short: "check proofs offline, and say what they prove and what not",
+		Short: "verify proofs offline",
 		Long: `Checks bundles against a trust file (--trust, or see dcann trust), without a network.
 A bundle comes from dcann prove, from GET /v1/records/DID/bundle, or from proofs/ in your
 wallet directory. BUNDLE - reads standard input.

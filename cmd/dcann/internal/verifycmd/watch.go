@@ -34,7 +34,7 @@ func NewWatchCommand(s *cli.Session) *cobra.Command {
 	opts := &watchOptions{session: s}
 	c := &cobra.Command{
 		Use:   "watch [DID… | FILE | -]",
-		Short: "follow what changes for your customers, or in a registry",
+		Short: "watch passports or a registry for changes",
 		Long: watchAnswersHelp + `
 
 Otherwise it prints the journal of one registry, unverified: every change as it happens,
@@ -82,7 +82,7 @@ func runWatch(ctx context.Context, opts *watchOptions) error {
 	case !opts.answers && !slices.ContainsFunc(opts.args, lists.IsList) && !slices.ContainsFunc(forAnswers, opts.given):
 		return watchJournal(ctx, opts)
 	case len(opts.args) == 0 || opts.given("after") || opts.seals:
-		return cli.Usagef("to watch look-up results, dcann watch expects identifiers or a file that lists them; " +
+		return cli.Usagef("to watch lookup results, dcann watch expects identifiers or a file that lists them; " +
 			"--after and --seals cannot be used in this mode")
 	}
 	return watchAnswers(ctx, opts)

@@ -31,7 +31,7 @@ var Auditor = server.Kind{Name: "auditor", Words: "audit", HTTP: "127.0.0.1:7420
 func NewAuditCommand(s *cli.Session) *cobra.Command {
 	return Auditor.Command(s, &cobra.Command{
 		Use:   "audit --data DIR [URL]",
-		Short: "replay the log of a registry, and hold it to the rules",
+		Short: "audit a registry by replaying its log",
 		Long: `Follows the log at URL from where it left off, until it is interrupted. The trust file (--trust)
 must name the log. URL can be several nodes with commas between. The auditor computes the
 log and the map from the leaves, and checks that every seal names that map, that seqs rise by

@@ -18,7 +18,7 @@ import (
 func NewEvidenceCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "evidence FILE",
-		Short: "check offline that a log has lied",
+		Short: "verify evidence of a log's misbehaviour offline",
 		Long: `Checks a file that a resolver, a witness or an auditor has kept, against the keys in the trust
 file (--trust). It needs nothing but these two files, and need not believe whoever sent the
 evidence: only signatures count.

@@ -99,7 +99,7 @@ func (r *witnessRole) reload(w *witness.Witness) {
 func NewWitnessCommand(s *cli.Session) *cobra.Command {
 	c := Witness.Command(s, &cobra.Command{
 		Use:   "witness --data DIR --key KEY --name NAME",
-		Short: "cosign that the logs of others only grow",
+		Short: "run a witness that cosigns append-only logs",
 		Long: `Runs a witness (C2SP tlog-witness) for the logs in the trust file (--trust), until it is
 interrupted. They need not be registries. A witness cosigns a checkpoint only if it extends
 the last one, which it keeps under --data. So a log cannot show two histories to clients

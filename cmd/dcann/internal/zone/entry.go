@@ -24,7 +24,7 @@ func newEntryCommand(s *cli.Session, read ReadNode) *cobra.Command {
 	var entry federation.Country
 	c := &cobra.Command{
 		Use:   "entry --cluster DIR --operator NAME --contact ADDRESS",
-		Short: "print the entry with which a country asks the board for admission",
+		Short: "print a country's entry, to apply for admission to the zone",
 		Long: `Prints a country's entry for the root zone, from the directory that dcann cluster init wrote. It
 has only public keys. The board gives it to dcann zone init or propose, with --country.
 

@@ -53,7 +53,7 @@ const followedDir = "followed"
 func newKeepCommand(s *cli.Session) *cobra.Command {
 	c := Keeper.Command(s, &cobra.Command{
 		Use:   "keep --dir DIR --data DIR --key ONLINE-KEY",
-		Short: "keep the zone from expiring",
+		Short: "re-sign the zone periodically, so that it does not expire",
 		Long: `Signs snapshot and timestamp at its start and every hour, until it is interrupted. The online
 key can change nothing else. Without this, resolvers mark their answers after 24 hours, and
 refuse all after 7 days.

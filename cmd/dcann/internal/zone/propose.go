@@ -65,7 +65,7 @@ func newInitCommand(s *cli.Session) *cobra.Command {
 	change := changes{Session: s}
 	c := &cobra.Command{
 		Use:   "init --member NAME=KEY… --threshold N --online-key KEY --out PROPOSAL",
-		Short: "write the first proposal of a zone",
+		Short: "create the first proposal of a zone",
 		Long: `Writes the proposal that founds a zone. Each KEY is the output of dcann zone key. The
 members then sign it, and dcann zone publish makes the zone's directory. Its 1.root.json is
 what everybody pins. Countries can be in it already: see dcann zone propose --help.`,
@@ -85,7 +85,7 @@ func newProposeCommand(s *cli.Session) *cobra.Command {
 	change := changes{Session: s}
 	c := &cobra.Command{
 		Use:   "propose --dir DIR --out PROPOSAL",
-		Short: "write a proposal to change the zone, and say what it would change",
+		Short: "create a proposal to change the zone, and show its changes",
 		Long: `Writes a proposal for the members to sign. Only one proposal can follow each version.
 
 A change of the board needs enough signatures of the present board and of the new one. So

@@ -155,7 +155,7 @@ func newVerifyCommand(s *cli.Session) *cobra.Command {
 	var flags cli.ZoneFlags
 	c := &cobra.Command{
 		Use:   "verify --zone URL --zone-root FILE",
-		Short: "check the files of a zone as a newcomer does",
+		Short: "verify a zone's files as a new client would",
 		Long: `Checks all signatures from the pinned root on, the times, and the rules for countries, at each
 place of --zone. It asks no registry and remembers nothing, so it cannot see a rollback.`,
 		Example: `  dcann zone verify --zone /srv/zone --zone-root 1.root.json`,
@@ -195,7 +195,7 @@ func newTrustCommand(s *cli.Session) *cobra.Command {
 	var flags cli.ZoneFlags
 	c := &cobra.Command{
 		Use:   "trust --zone URL --zone-root FILE COUNTRY",
-		Short: "print the trust file that the zone has for a country",
+		Short: "print a country's trust file from the zone",
 		Long: `Prints what clients demand of a country by default: for dcann verify and evidence, or
 to edit. If dcann resolve has both the zone and a trust file, the file says whose signatures
 the countries in it need.`,

@@ -24,7 +24,7 @@ import (
 
 // NewCommand returns dcann zone.
 func NewCommand(s *cli.Session, read ReadNode) *cobra.Command {
-	return cli.Group("zone", "the root zone: which countries belong to the network",
+	return cli.Group("zone", "manage the root zone, the signed list of countries",
 		`The root zone says which countries belong to the network, where their registries are, and
 which keys they sign with. It is a directory of static files (TUF). A board signs it, and no
 member can do that alone.
@@ -40,7 +40,7 @@ func newKeyCommand(s *cli.Session) *cobra.Command {
 	var out string
 	c := &cobra.Command{
 		Use:   "key --out FILE",
-		Short: "make the key of a member of the board, or the online key",
+		Short: "generate a board member's key, or the online key",
 		Long: `Makes an Ed25519 key, and prints its public half for dcann zone init or propose. A member
 makes it on a machine without a network, and keeps it there.`,
 		Example: `  dcann zone key --out anna.pem`,
@@ -69,7 +69,7 @@ func newSignCommand(s *cli.Session) *cobra.Command {
 	var instead bool
 	c := &cobra.Command{
 		Use:   "sign [--dir DIR --zone-root FILE] [--key KEY] PROPOSAL",
-		Short: "read a proposal, and sign it as a member of the board",
+		Short: "review and sign a proposal, as a board member",
 		Long: `Shows the settings that a proposal removes (-) and adds (+), and whose signatures it still needs.
 With --key, it adds yours to the file. Read it without --key first. It needs no network.
 
@@ -164,7 +164,7 @@ func newPublishCommand(s *cli.Session) *cobra.Command {
 	var dir, key string
 	c := &cobra.Command{
 		Use:   "publish --dir DIR --key ONLINE-KEY PROPOSAL…",
-		Short: "put a proposal that enough members have signed into the zone",
+		Short: "publish a proposal that enough board members have signed",
 		Long: `Writes the files of a proposal into the zone's directory, which any web server can serve.
 If members have signed copies of the proposal, name them all. If the command is cut off, type
 it again. If the proposal has a new online key, give that one, and restart dcann zone keep.`,
