@@ -103,13 +103,13 @@ func TestPagesNameNoCommits(t *testing.T) {
 		t.Fatal("scripts/released/commits lists no release")
 	}
 	for _, page := range e2e.Pages(t) {
-		if page == "docs/upgrading.md" || page == "docs/performance.md" {
+		if page == "docs/performance.md" {
 			continue
 		}
 		text := e2e.ReadFile(t, page)
 		for _, commit := range releases {
 			if strings.Contains(text, commit) {
-				t.Errorf("%s names the release %s: move that to docs/upgrading.md or CHANGELOG.md", page, commit)
+				t.Errorf("%s names the release %s: use its number from CHANGELOG.md", page, commit)
 			}
 		}
 	}

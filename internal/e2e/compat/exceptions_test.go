@@ -80,6 +80,13 @@ func TestExceptions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	changelog, err := os.ReadFile(repoRoot + "/CHANGELOG.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, incompatible, _ := strings.Cut(string(changelog), "\n## Incompatible changes")
+	documented := string(page) + incompatible
+
 	for _, e := range readExceptions(t) {
 		known := slices.ContainsFunc(released.All(), func(r released.Release) bool { return r.String() == e.release })
 		switch {
@@ -89,8 +96,8 @@ func TestExceptions(t *testing.T) {
 			t.Errorf("%s: only a difference from 2bd6f12 can have the reason %q. Keep what %s offers", e.subject, e.reason, e.release)
 		case e.reason == "version" && !strings.HasSuffix(e.subject, "Level") && !strings.HasSuffix(e.subject, "Version"):
 			t.Errorf("%s is no version constant: its name ends in neither Level nor Version", e.subject)
-		case !strings.Contains(string(page), "`"+e.subject+"`"):
-			t.Errorf("docs/upgrading.md has no line with `%s`: say there what to write instead", e.subject)
+		case !strings.Contains(documented, "`"+e.subject+"`"):
+			t.Errorf("docs/upgrading.md and the incompatible changes of CHANGELOG.md have no line with `%s`: say there what to write instead", e.subject)
 		}
 	}
 }

@@ -1,0 +1,61 @@
+package repocheck
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/e2e"
+)
+
+// firstGroups returns the first group of each match of pattern in text.
+func firstGroups(pattern, text string) []string {
+	var groups []string
+	for _, match := range regexp.MustCompile(pattern).FindAllStringSubmatch(text, -1) {
+		groups = append(groups, match[1])
+	}
+	return groups
+}
+
+// TestChangelogListsEveryRelease checks that the output of dcann version leads to a row and an entry of the changelog.
+func TestChangelogListsEveryRelease(t *testing.T) {
+	t.Parallel()
+	changelog := e2e.ReadFile(t, "CHANGELOG.md")
+
+	released := firstGroups(`(?m)^([0-9a-f]{12})`, e2e.ReadFile(t, "scripts/released/commits"))
+	slices.Reverse(released)
+	listed := firstGroups(`\| ([0-9a-f]{12}) \|`, changelog)
+	if !slices.Equal(listed, released) {
+		t.Errorf("the table of CHANGELOG.md has the commits %v, want those of scripts/released/commits: %v", listed, released)
+	}
+
+	rows := firstGroups(`(?m)^\| \[([0-9.]+)\]`, changelog)
+	if len(rows) != len(released)+1 {
+		t.Fatalf("the table of CHANGELOG.md has %d rows, want %d: one for each release, and one for the next", len(rows), len(released)+1)
+	}
+	entries := firstGroups(`(?m)^## ([0-9.]+)$`, changelog)
+	if !slices.Equal(entries, rows) {
+		t.Errorf("CHANGELOG.md has the entries %v, want those of its table: %v", entries, rows)
+	}
+
+	printed := firstGroups(`const release = "(.*)"`, e2e.ReadFile(t, "cmd/dcann/version.go"))
+	if !slices.Equal(printed, rows[:1]) {
+		t.Errorf("cmd/dcann/version.go has the release %v, want the changelog's newest, %s", printed, rows[0])
+	}
+}
+
+func TestChangelogSectionsAreInOrder(t *testing.T) {
+	t.Parallel()
+	order := []string{"Security", "Changed", "Added", "Fixed"}
+	releases, _, _ := strings.Cut(e2e.ReadFile(t, "CHANGELOG.md"), "\n## Incompatible changes")
+
+	for _, entry := range strings.Split(releases, "\n## ")[1:] {
+		number, _, _ := strings.Cut(entry, "\n")
+		got := firstGroups(`(?m)^### (.*)$`, entry)
+		want := slices.DeleteFunc(slices.Clone(order), func(section string) bool { return !slices.Contains(got, section) })
+		if !slices.Equal(got, want) {
+			t.Errorf("release %s has the sections %v, want %v", number, got, want)
+		}
+	}
+}
