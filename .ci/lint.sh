@@ -1,7 +1,7 @@
 # The suite lint. .ci/run reads this file.
 # shellcheck shell=bash disable=SC2154 # .ci/run sets work
 
-before_linters=2f6334bf1e6c3fda55f0e3e81a43bfb517f6ed3b # files of this commit are exempt from shellcheck, eslint and tsc
+before_linters=2f6334bf1e6c3fda55f0e3e81a43bfb517f6ed3b # files of this commit are exempt from shellcheck, eslint, Prettier and tsc
 
 # old_files lists the files that are older than the linters. Those of the JavaScript client have moved since.
 old_files() { git ls-tree -r --name-only "$before_linters" | sed -E 'p; s,^scripts/interop/client/,registry/client/js/,'; }
@@ -16,6 +16,7 @@ whole_lint() {
   [ -z "$bad" ] || fail 'run gofmt -w on:' "$bad"
   git cat-file -e "$before_linters" || fail 'the history is missing: run git fetch --unshallow'
   new_files '*.sh' | xargs shellcheck --external-sources .ci/run
+  actionlint
   lint_javascript
   scripts/noble/bundle.sh | cmp - internal/apps/webwallet/page/lib/noble-curves.min.js || fail 'bundle it anew: see scripts/noble/bundle.sh'
   lint_go
@@ -24,13 +25,15 @@ whole_lint() {
   "$work/typecheck" ./cmd/dcann windows/amd64 windows/arm64 darwin/amd64 darwin/arm64 linux/arm64
 }
 
-# eslint sees every new file. tsc sees those that are no tests; what is in scripts/interop and internal/e2e is tests.
+# eslint and Prettier see every new file. tsc sees those that are no tests; what is in scripts/interop and internal/e2e is tests.
 # Nor does it see the recipes, whose libraries the reader installs.
 lint_javascript() {
   local all source found
   mapfile -t all < <(new_files '*.js' '*.mjs' ':!*.min.js')
   mapfile -t source < <(new_files '*.js' '*.mjs' | grep -vP '(^|/)test(data)?/|\.test\.m?js$|^(scripts/interop|internal/e2e|docs/recipes)/')
   .ci/lint/node_modules/.bin/eslint --config .ci/lint/eslint.config.js --max-warnings 0 "${all[@]}"
+  .ci/lint/node_modules/.bin/prettier --config .prettierrc.json --check "${all[@]}" ||
+    fail 'run .ci/lint/node_modules/.bin/prettier --write on these files'
   found=$(.ci/lint/node_modules/.bin/tsc --allowJs --checkJs --noEmit --strict --skipLibCheck --pretty false --module nodenext \
     --target es2024 --lib es2024,dom,dom.iterable,dom.asynciterable --typeRoots .ci/lint/node_modules/@types --types node "${source[@]}") && return
   [ -n "$found" ] || fail 'tsc has failed'

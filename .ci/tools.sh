@@ -3,6 +3,7 @@
 
 gotestsum_version=v1.13.0
 staticcheck_version=v0.8.2
+actionlint_version=1.7.12
 node_version=22.22.3
 seaweedfs_version=4.18
 minio_version=2025.01.20.14.49.07
@@ -99,6 +100,7 @@ tools_of() {
   case $1 in
     lint)
       need shellcheck=shellcheck
+      need_conda actionlint "actionlint=$actionlint_version"
       need_go "honnef.co/go/tools/cmd/staticcheck@$staticcheck_version"
       need_modules .ci/lint
       need_modules scripts/noble
