@@ -38,7 +38,7 @@ func TestSuitesAreListed(t *testing.T) {
 	t.Parallel()
 	all := slices.Concat(planned(t, fullPlan), planned(t, onRequest))
 	functions := e2e.ReadFile(t, ".ci/suites.sh") + e2e.ReadFile(t, ".ci/lint.sh") + e2e.ReadFile(t, ".ci/tools.sh")
-	_, table, _ := strings.Cut(e2e.ReadFile(t, "docs/contributing.md"), "\n## CI\n")
+	_, table, _ := strings.Cut(e2e.ReadFile(t, ".ci/README.md"), "\n## Suites\n")
 	table, _, _ = strings.Cut(table, "\n## ")
 
 	for what, tc := range map[string]struct {
@@ -47,7 +47,7 @@ func TestSuitesAreListed(t *testing.T) {
 	}{
 		"the functions whole_NAME":          {functions, `(?m)^whole_(\w+)\(\)`, all},
 		"the functions short_NAME":          {functions, `(?m)^short_(\w+)\(\)`, planned(t, checkPlan)},
-		"the table in docs/contributing.md": {table, "(?m)^\\| `([a-z-]+)` \\|", all},
+		"the table in .ci/README.md": {table, "(?m)^\\| `([a-z-]+)` \\|", all},
 	} {
 		var names []string
 		for _, found := range regexp.MustCompile(tc.pattern).FindAllStringSubmatch(tc.text, -1) {

@@ -54,12 +54,12 @@ func TestPageAddsUpAndKeepsTextAsText(t *testing.T) {
 }
 
 func TestManualShowsThisCode(t *testing.T) {
-	manual, first := os.ReadFile("../../../docs/grants.md")
+	manual, first := os.ReadFile("README.md")
 	source, second := os.ReadFile("shop.go")
 	if err := errors.Join(first, second); err != nil {
 		t.Fatal(err)
 	}
-	_, section, _ := strings.Cut(string(manual), "### An example shop")
+	_, section, _ := strings.Cut(string(manual), "# An example shop")
 	section, _, _ = strings.Cut(section, "\n#")
 	blocks := strings.Split(section, "```go\n")[1:]
 	if len(blocks) == 0 {

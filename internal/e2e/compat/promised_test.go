@@ -25,7 +25,7 @@ func addedIn(t *testing.T, release released.Release, guard string) facts {
 	t.Helper()
 	text, err := os.ReadFile(goldenPath(release, guard))
 	if err != nil {
-		t.Fatalf(`%v: see "Releases" in docs/contributing.md`, err)
+		t.Fatalf(`%v: see scripts/release/README.md`, err)
 	}
 	f := facts{}
 	for line := range strings.Lines(string(text)) {

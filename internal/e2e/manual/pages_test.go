@@ -31,7 +31,7 @@ var (
 // TestPages types the shell blocks of each page of the manual, like a reader who copies them into a terminal:
 // in order, in one shell, from the top of the repository, with the real binary. Only the addresses differ, so
 // that the test does not meet a registry that already runs here. Each line of a sample must be printed by the
-// commands above it, in the same order. docs/contributing.md says how to write a page.
+// commands above it, in the same order. README.md in this directory says how to write a page.
 func TestPages(t *testing.T) {
 	t.Parallel()
 	typed := 0

@@ -65,7 +65,7 @@ func (s *site) pack(file string) {
 func (s *site) unpack(file string) {
 	packed, err := os.ReadFile(file)
 	if err != nil {
-		s.t.Fatalf(`%v: see "Releases" in docs/contributing.md`, err)
+		s.t.Fatalf(`%v: see scripts/release/README.md`, err)
 	}
 	z, err := zstd.NewReader(bytes.NewReader(packed), zstd.WithDecoderConcurrency(1))
 	s.must(err)
