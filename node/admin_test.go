@@ -151,19 +151,19 @@ func TestAdminCallsAreLogged(t *testing.T) {
 	}
 }
 
-// TestASessionEndsBesideWhoStandsStill checks that a session can end while an operator's client stands still.
+// TestSessionEndsDespiteStalledAdminClients checks that a session can end while an operator's client stands still.
 // One client has stopped reading a backup. Another one never sends the rest of its request.
-func TestASessionEndsBesideWhoStandsStill(t *testing.T) {
+func TestSessionEndsDespiteStalledAdminClients(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		n, s := new(Node), new(session)
 		s.ended, s.end = context.WithCancel(t.Context())
 		n.current.Store(s)
-		begun, over := make(chan struct{}, 2), make(chan error, 2)
+		begun, finished := make(chan struct{}, 2), make(chan error, 2)
 		for name, handle := range map[string]func(w http.ResponseWriter, r *http.Request) error{
 			"not read": func(w http.ResponseWriter, r *http.Request) error {
 				begun <- struct{}{}
-				_, err := io.Copy(backupWriter(w, r), endless{})
+				_, err := io.Copy(backupWriter(w, r), zeroReader{})
 				return err
 			},
 			"not sent": func(_ http.ResponseWriter, r *http.Request) error {
@@ -173,7 +173,7 @@ func TestASessionEndsBesideWhoStandsStill(t *testing.T) {
 			},
 		} {
 			server := memnet.Serve(t, n.adminHandler(func(_ *session, w http.ResponseWriter, r *http.Request) {
-				over <- fmt.Errorf("%s: %w", name, handle(w, r))
+				finished <- fmt.Errorf("%s: %w", name, handle(w, r))
 			}))
 			conn, err := memnet.Dial(t.Context(), "tcp", server.Listener.Addr().String())
 			if err != nil {
@@ -189,7 +189,7 @@ func TestASessionEndsBesideWhoStandsStill(t *testing.T) {
 		s.end()
 		for range 2 {
 			select {
-			case err := <-over:
+			case err := <-finished:
 				if !errors.Is(err, os.ErrDeadlineExceeded) && !errors.Is(err, context.Canceled) {
 					t.Errorf("%v: expected the end of its time", err)
 				}
@@ -206,7 +206,7 @@ func TestBackupEndsWhenItsReaderStalls(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		ended := make(chan error, 1)
 		server := memnet.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			_, err := io.Copy(backupWriter(w, r), endless{})
+			_, err := io.Copy(backupWriter(w, r), zeroReader{})
 			ended <- err
 		}))
 		conn, err := memnet.Dial(t.Context(), "tcp", server.Listener.Addr().String())
@@ -234,7 +234,7 @@ func TestBackupEndsWhenItsReaderStalls(t *testing.T) {
 	})
 }
 
-// endless is a reader of zeros without end.
-type endless struct{}
+// zeroReader is a reader of zeros without end.
+type zeroReader struct{}
 
-func (endless) Read(p []byte) (int, error) { clear(p); return len(p), nil }
+func (zeroReader) Read(p []byte) (int, error) { clear(p); return len(p), nil }

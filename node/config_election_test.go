@@ -13,16 +13,16 @@ import (
 
 // Former bug: with an election time-out of 4 s, a registry had a leader, but no node ever became ready. No
 // node could be sure that its data were at most 5 s old.
-func TestAnElectionTimeoutWithWhichNobodyIsReadyIsRefused(t *testing.T) {
+func TestElectionTimeoutOutOfRangeIsRefused(t *testing.T) {
 	t.Parallel()
-	of := func(d time.Duration) Config {
+	configWith := func(d time.Duration) Config {
 		return Config{
 			Data: "d", Name: "n1", NodeListen: "127.0.0.1:7500", Nodes: []calls.Peer{{Name: "n1", Address: "127.0.0.1:7500"}},
 			NodeCert: "c", NodeKey: "k", NodeCA: "a", ElectionTimeout: d,
 		}
 	}
 	for _, d := range []time.Duration{0, minElectionTimeout, maxElectionTimeout} {
-		if err := of(d).Validate(); err != nil {
+		if err := configWith(d).Validate(); err != nil {
 			t.Errorf("%v: %v", d, err)
 		}
 	}
@@ -34,7 +34,7 @@ func TestAnElectionTimeoutWithWhichNobodyIsReadyIsRefused(t *testing.T) {
 		{maxElectionTimeout + 1, []string{"election-timeout is 2.500000001s", "at most 5s old", "expected at most 2.5s"}},
 		{4 * time.Second, []string{"election-timeout is 4s", "at most 5s old", "expected at most 2.5s"}},
 	} {
-		err := of(tt.d).Validate()
+		err := configWith(tt.d).Validate()
 		if !errors.Is(err, registry.Invalid) {
 			t.Fatalf("%v: got %v: expected kind invalid", tt.d, err)
 		}

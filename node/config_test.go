@@ -43,13 +43,13 @@ func TestConfigValidate(t *testing.T) {
 		{"a name that cannot be", Config{Name: "N 1"}, []string{`name "N 1": expected 1 to 63`}},
 		{"an election that takes long, alone", Config{ElectionTimeout: 5 * time.Second}, []string{"election-timeout is 5s"}},
 		{"an election in no time, alone", Config{ElectionTimeout: time.Millisecond}, []string{"'election-timeout' is 1ms: expected 50ms to 2.5s"}},
-		{"reached at all addresses", several(Config{NodeAddress: "0.0.0.0:7500"}), []string{`node-address "0.0.0.0:7500": expected an address at which`}},
-		{"listens on all", several(Config{NodeListen: "0.0.0.0:7500"}), nil},
-		{"no members", several(Config{Nodes: []calls.Peer{}}), []string{"'node' is empty"}},
-		{"a member twice", several(Config{Nodes: []calls.Peer{{Name: "n1", Address: "a:1"}, {Name: "n1", Address: "a:2"}}}), []string{"the member n1 is named twice"}},
-		{"two at an address", several(Config{Nodes: []calls.Peer{{Name: "n1", Address: "a:1"}, {Name: "n2", Address: "a:1"}}}), []string{"the members n1 and n2 are both at a:1"}},
-		{"a member of a bad name", several(Config{Nodes: []calls.Peer{{Name: "n1", Address: "a:1"}, {Name: "N2", Address: "a:2"}}}), []string{`node N2=a:2: the name is "N2"`}},
-		{"a replica that founds", several(Config{Replica: true}), []string{"replica, but n1 is among"}},
+		{"reached at all addresses", clusterConfig(Config{NodeAddress: "0.0.0.0:7500"}), []string{`node-address "0.0.0.0:7500": expected an address at which`}},
+		{"listens on all", clusterConfig(Config{NodeListen: "0.0.0.0:7500"}), nil},
+		{"no members", clusterConfig(Config{Nodes: []calls.Peer{}}), []string{"'node' is empty"}},
+		{"a member twice", clusterConfig(Config{Nodes: []calls.Peer{{Name: "n1", Address: "a:1"}, {Name: "n1", Address: "a:2"}}}), []string{"the member n1 is named twice"}},
+		{"two at an address", clusterConfig(Config{Nodes: []calls.Peer{{Name: "n1", Address: "a:1"}, {Name: "n2", Address: "a:1"}}}), []string{"the members n1 and n2 are both at a:1"}},
+		{"a member of a bad name", clusterConfig(Config{Nodes: []calls.Peer{{Name: "n1", Address: "a:1"}, {Name: "N2", Address: "a:2"}}}), []string{`node N2=a:2: the name is "N2"`}},
+		{"a replica that founds", clusterConfig(Config{Replica: true}), []string{"replica, but n1 is among"}},
 		{"negative delay", Config{ShutdownDelay: -1}, []string{"shutdown-delay", "0s to 1h"}},
 		{"negative grace", Config{ShutdownGrace: -1}, []string{"shutdown-grace", "negative"}},
 	} {
@@ -82,8 +82,8 @@ func TestConfigNeedsData(t *testing.T) {
 	}
 }
 
-// several completes c to the valid configuration of a node that has other nodes beside it.
-func several(c Config) Config {
+// clusterConfig completes c to the valid configuration of a node that has other nodes beside it.
+func clusterConfig(c Config) Config {
 	c.Name, c.NodeCert, c.NodeKey, c.NodeCA = "n1", "c", "k", "a"
 	if c.NodeListen == "" {
 		c.NodeListen = "127.0.0.1:7500"

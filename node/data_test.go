@@ -28,9 +28,9 @@ func openNode(t *testing.T, c Config) (*Node, error) {
 	return n, err
 }
 
-// TestOthersCannotRead checks that other users cannot read a node's files, because these contain granted
+// TestDataFilesAreUnreadableByOtherUsers checks that other users cannot read a node's files, because these contain granted
 // strands. The node also corrects the permissions of files and directories that it finds.
-func TestOthersCannotRead(t *testing.T) {
+func TestDataFilesAreUnreadableByOtherUsers(t *testing.T) {
 	t.Parallel()
 	data := t.TempDir()
 	if err := os.Chmod(data, 0o755); err != nil {
@@ -68,17 +68,17 @@ func TestOthersCannotRead(t *testing.T) {
 			t.Fatalf("%d files, %v", seen, err)
 		}
 	}
-	kept, err := filepath.Glob(filepath.Join(data, "state", "OPTIONS-*"))
-	if err != nil || len(kept) == 0 {
+	optionFiles, err := filepath.Glob(filepath.Join(data, "state", "OPTIONS-*"))
+	if err != nil || len(optionFiles) == 0 {
 		t.Fatal("no file of the state is kept", err)
 	}
-	if err := os.Chmod(kept[0], 0o644); err != nil {
+	if err := os.Chmod(optionFiles[0], 0o644); err != nil {
 		t.Fatal(err)
 	}
 	if err := restrictDir(filepath.Join(data, "state")); err != nil {
 		t.Fatal(err)
 	}
-	if info, err := os.Stat(kept[0]); err != nil || info.Mode().Perm() != 0o600 {
+	if info, err := os.Stat(optionFiles[0]); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("a file that others could read has mode %v, %v: expected 0600", info.Mode(), err)
 	}
 }
@@ -144,7 +144,7 @@ func TestRaftLogIsMissing(t *testing.T) {
 	}
 }
 
-func TestOthersMayNotReadTheAccreditationKey(t *testing.T) {
+func TestWorldReadableAccreditationKeyIsRefused(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	if _, err := devKey(dir); err != nil {

@@ -6,9 +6,9 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/service"
 )
 
-// TestDescriptorsAreShared checks that clients and strangers cannot take all file descriptors, whatever the
+// TestFileDescriptorBudgetsLeaveReserve checks that clients and strangers cannot take all file descriptors, whatever the
 // limit of the process is.
-func TestDescriptorsAreShared(t *testing.T) {
+func TestFileDescriptorBudgetsLeaveReserve(t *testing.T) {
 	t.Parallel()
 	for _, d := range []descriptors{service.MinDescriptors, 1024, 4096, 65536, 1 << 30} {
 		if left := int(d) - d.public() - d.state() - d.handshakes(); left < int(d)/8 || d.public() < 256 || d.handshakes() < 64 {

@@ -83,9 +83,9 @@ func (s *eventSource) read(res *http.Response) {
 	}
 }
 
-// TestEventSourceGetsOverARestart checks that a web page which follows the events of a node misses none when
+// TestEventSourceMissesNothingAcrossRestart checks that a web page which follows the events of a node misses none when
 // the node restarts. The page also connects while the node is still opening its data.
-func TestEventSourceGetsOverARestart(t *testing.T) {
+func TestEventSourceMissesNothingAcrossRestart(t *testing.T) {
 	t.Parallel()
 	data := t.TempDir()
 	address := testkit.Address(t) // nobody takes it during the restart

@@ -75,7 +75,7 @@ func TestExplorerOfANodeWithoutAZone(t *testing.T) {
 	}
 }
 
-func TestOneVisitorCannotUseUpTheExplorer(t *testing.T) {
+func TestExplorerRateLimitIsPerVisitor(t *testing.T) {
 	t.Parallel()
 	r := runNode(t, func(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")} })
 	status := func(visitor string) int {

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestWhichMachineTheVotersCannotLose(t *testing.T) {
+func TestSinglePointOfFailureAmongVoters(t *testing.T) {
 	t.Parallel()
 	// Each word is the host of a member. ! marks one that is not healthy, and + a replica.
 	for members, want := range map[string]string{
@@ -46,7 +46,7 @@ func (h readyHosts) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.Result(), nil
 }
 
-func TestWhichEndpointClientsCannotLose(t *testing.T) {
+func TestSinglePointOfFailureAmongEndpoints(t *testing.T) {
 	t.Parallel()
 	for urls, want := range map[string]string{
 		"https://10.0.0.1 https://10.0.0.2/ https://10.0.0.3": "",

@@ -11,7 +11,7 @@ import (
 )
 
 // Reload checks the files at once, and does not wait for the next regular check.
-func TestReloadLooksAtOnce(t *testing.T) {
+func TestReloadRereadsCertificateImmediately(t *testing.T) {
 	t.Parallel()
 	certFile, keyFile := filepath.Join(t.TempDir(), "c.pem"), filepath.Join(t.TempDir(), "k.pem")
 	pemtest.WriteCertificate(t, certFile, keyFile, 1)

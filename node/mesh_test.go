@@ -92,7 +92,7 @@ func connect(t *testing.T, answer calls.Answer) (a, b calls.Links) {
 
 // Former bug: writes that a node had forwarded, and that waited at the leader, took all connections to the
 // leader. The node then heard nothing more from its leader, and answered no reads.
-func TestWaitingWritesDoNotKeepANodeFromItsLeader(t *testing.T) {
+func TestForwardedWritesDoNotStarveOtherCalls(t *testing.T) {
 	t.Parallel()
 	gate := make(chan struct{})
 	var waiting atomic.Int64
@@ -123,7 +123,7 @@ func TestWaitingWritesDoNotKeepANodeFromItsLeader(t *testing.T) {
 }
 
 // Former bug: a node closed its cluster and state while it was still answering calls, which used them.
-func TestLinksCloseWhenNothingIsAnsweredAnyMore(t *testing.T) {
+func TestLinksCloseWaitsForRunningCalls(t *testing.T) {
 	t.Parallel()
 	gate, begun := make(chan struct{}), make(chan struct{})
 	var answered atomic.Bool
@@ -156,7 +156,7 @@ func TestLinksCloseWhenNothingIsAnsweredAnyMore(t *testing.T) {
 }
 
 // Raft sends the next message to a node only after the answer to the last one. By default, it would not wait.
-// Then one rejected message could stop replication for ever (TestARejectedMessageStopsNoReplication in
+// Then one rejected message could stop replication for ever (TestRejectedAppendDoesNotStallReplication in
 // node/cluster).
 func TestRaftSendsOneMessageAtATime(t *testing.T) {
 	t.Parallel()

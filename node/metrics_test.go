@@ -27,14 +27,14 @@ import (
 
 var metricRow = regexp.MustCompile("(?m)^\\| `(dcann_\\w+)` \\| (\\w+) \\| (.*) \\|$")
 
-// shownMetric is a metric of a node. Each of its labels has the form "name value".
-type shownMetric struct {
+// exportedMetric is a metric of a node. Each of its labels has the form "name value".
+type exportedMetric struct {
 	name, kind, help string
 	labels           []string
 }
 
 // metricsOf returns the metrics of a node that has answered a request. Some metrics exist only after that.
-func metricsOf(t *testing.T) (metrics []shownMetric) {
+func metricsOf(t *testing.T) (metrics []exportedMetric) {
 	t.Helper()
 	n := runNode(t, nil)
 	res, err := http.Get(n.URL() + "/v1/records/did:dcann:none")
@@ -47,7 +47,7 @@ func metricsOf(t *testing.T) (metrics []shownMetric) {
 		t.Fatal(err)
 	}
 	for _, f := range families {
-		m := shownMetric{name: f.GetName(), kind: strings.ToLower(f.GetType().String()), help: f.GetHelp()}
+		m := exportedMetric{name: f.GetName(), kind: strings.ToLower(f.GetType().String()), help: f.GetHelp()}
 		for _, one := range f.GetMetric() {
 			for _, l := range one.GetLabel() {
 				m.labels = append(m.labels, l.GetName()+" "+l.GetValue())
@@ -160,8 +160,8 @@ func TestBudgetsTable(t *testing.T) {
 	}
 }
 
-// TestMetricsOfANodeAlone checks the metrics of a healthy node that runs alone.
-func TestMetricsOfANodeAlone(t *testing.T) {
+// TestMetricsOfSingleNode checks the metrics of a healthy node that runs alone.
+func TestMetricsOfSingleNode(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, nil)
 	if _, err := n.client(t).Submit(t.Context(), newPassport(t).Bytes()); err != nil {
@@ -205,19 +205,19 @@ func TestMetricsOfANodeAlone(t *testing.T) {
 	}
 }
 
-// putForward are the clocks of this machine, of which the wall clock was put forward.
-type putForward struct {
+// offsetClock are the clocks of this machine, of which the wall clock was put forward.
+type offsetClock struct {
 	clock.Machine
 	by atomic.Int64 // ns
 }
 
-func (c *putForward) Now() time.Time { return c.Machine.Now().Add(time.Duration(c.by.Load())) }
+func (c *offsetClock) Now() time.Time { return c.Machine.Now().Add(time.Duration(c.by.Load())) }
 
-// TestTimeAheadIsTold writes with a clock that is an hour ahead, and then sets the clock right. Registry time
+// TestRegistryTimeAheadIsReported writes with a clock that is an hour ahead, and then sets the clock right. Registry time
 // stays ahead, and both /readyz and the metric say by how much.
-func TestTimeAheadIsTold(t *testing.T) {
+func TestRegistryTimeAheadIsReported(t *testing.T) {
 	t.Parallel()
-	var machine putForward
+	var machine offsetClock
 	machine.by.Store(int64(time.Hour))
 	n := runNode(t, func(c *Config) { c.Clock = &machine })
 	get := func(path string) string {
@@ -233,7 +233,7 @@ func TestTimeAheadIsTold(t *testing.T) {
 		}
 		return string(body)
 	}
-	told := func() (ready string, metric float64) {
+	reported := func() (ready string, metric float64) {
 		t.Helper()
 		_, value, _ := strings.Cut(get(wire.PathMetrics), "\ndcann_registry_time_ahead_seconds ")
 		value, _, _ = strings.Cut(value, "\n")
@@ -243,11 +243,11 @@ func TestTimeAheadIsTold(t *testing.T) {
 		}
 		return get(wire.PathReady), metric
 	}
-	if ready, metric := told(); ready != "ok, but no witness is configured\n" || metric != 0 {
+	if ready, metric := reported(); ready != "ok, but no witness is configured\n" || metric != 0 {
 		t.Errorf("by the clock that it was written with, registry time is ahead: %q, metric %v", ready, metric)
 	}
 	machine.by.Store(0)
-	ready, metric := told()
+	ready, metric := reported()
 	var by string
 	_, err := fmt.Sscanf(ready, "ok, but registry time is %s ahead of this node's clock\n", &by)
 	ahead, _ := time.ParseDuration(by)
@@ -258,9 +258,9 @@ func TestTimeAheadIsTold(t *testing.T) {
 	}
 }
 
-// TestForwardsAreTold checks the metrics that count the writes which a node sent to the leader, and those
+// TestForwardMetrics checks the metrics that count the writes which a node sent to the leader, and those
 // that failed.
-func TestForwardsAreTold(t *testing.T) {
+func TestForwardMetrics(t *testing.T) {
 	t.Parallel()
 	got := map[string]float64{}
 	for _, m := range nodeMetrics {

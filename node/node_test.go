@@ -232,8 +232,8 @@ func TestStopDoesNotWaitForStreams(t *testing.T) {
 	}
 }
 
-// TestStopLetsRequestsEnd checks that a node which stops still answers an operation that a client is sending.
-func TestStopLetsRequestsEnd(t *testing.T) {
+// TestStopFinishesRequestsInFlight checks that a node which stops still answers an operation that a client is sending.
+func TestStopFinishesRequestsInFlight(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, func(c *Config) { c.ShutdownGrace, c.HTTP = patience, testkit.Address(t) }) // no other test takes the port
 	conn, err := net.Dial("tcp", n.public.Addr().String())
@@ -346,7 +346,7 @@ func TestCloseWithoutRun(t *testing.T) {
 
 // Former bug: when the files of the state could not be written, the process ended with a page of stack
 // traces.
-func TestANodeWhoseStateBreaksSaysSo(t *testing.T) {
+func TestRunReturnsErrorWhenStateBreaks(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, nil)
 	n.onStateBroken(errors.New("MANIFEST sync failed"))

@@ -34,7 +34,7 @@ func signedPolicy(t *testing.T, country registry.Country) (path string, p *regis
 	return path, p
 }
 
-func TestAgree(t *testing.T) {
+func TestConfigIsCheckedAgainstStoredPolicy(t *testing.T) {
 	t.Parallel()
 	file, inForce := signedPolicy(t, "fr")
 	other, _ := signedPolicy(t, "fr")
@@ -80,7 +80,7 @@ func TestAgree(t *testing.T) {
 
 // Former bug: a node found the data of another node, and its settings named another policy. It refused the
 // data because of the policy, and did not say whose data they were.
-func TestWhoseDataTheseAreIsSaidFirst(t *testing.T) {
+func TestForeignDataIsReportedBeforePolicyMismatch(t *testing.T) {
 	t.Parallel()
 	first := runNode(t, func(c *Config) { c.Name = "n1" })
 	first.stop()
@@ -96,7 +96,7 @@ func TestWhoseDataTheseAreIsSaidFirst(t *testing.T) {
 	}
 }
 
-func TestAgreeWithTheWrongAccreditationKey(t *testing.T) {
+func TestWrongAccreditationKeyIsRefused(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	key, err := devKey(dir)
@@ -110,7 +110,7 @@ func TestAgreeWithTheWrongAccreditationKey(t *testing.T) {
 	}
 }
 
-func TestDevKeyIsMadeOnceAndForNobodyElse(t *testing.T) {
+func TestDevKeyIsCreatedOnceWithPrivateMode(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	first, err := devKey(dir)

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-func TestAPolicyMustLetThePresentLogSign(t *testing.T) {
+func TestPolicyMustListCheckpointKeyOfCurrentLog(t *testing.T) {
 	t.Parallel()
 	const present, ended, next = "xa.example/xa+1+a", "xa.example/xa+2+b", "xa.example/xa/7+3+c"
 	c := &federation.Country{Code: "xa", Logs: []federation.Log{{Key: present}, {Key: ended, Ended: true}, {Key: next}}}

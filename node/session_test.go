@@ -56,9 +56,9 @@ func TestRequestsWaitForASession(t *testing.T) {
 	}
 }
 
-// TestANodeThatOpensItsDataAgainIsAlive checks that the service manager does not end a node that opens a
+// TestNodeIsAliveWhileReopeningItsData checks that the service manager does not end a node that opens a
 // large state between two sessions.
-func TestANodeThatOpensItsDataAgainIsAlive(t *testing.T) {
+func TestNodeIsAliveWhileReopeningItsData(t *testing.T) {
 	t.Parallel()
 	n := new(Node)
 	if n.Alive(t.Context()) == nil {

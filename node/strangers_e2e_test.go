@@ -18,7 +18,7 @@ import (
 // runNodes runs a registry of three nodes. It calls prepare with each node before the node runs.
 func runNodes(t *testing.T, prepare func(*Node)) (nodes []*running) {
 	t.Helper()
-	h := newTestAuthority(t)
+	authority := newTestAuthority(t)
 	policy, _ := signedPolicy(t, DefaultDevCountry)
 	var members []calls.Peer
 	for i := range 3 {
@@ -27,7 +27,7 @@ func runNodes(t *testing.T, prepare func(*Node)) (nodes []*running) {
 	for _, m := range members {
 		nodes = append(nodes, launch(t, func(c *Config) {
 			c.Dev, c.Policy, c.Name, c.NodeListen, c.Nodes = false, policy, m.Name, m.Address, members
-			c.NodeCert, c.NodeKey, c.NodeCA = h.issue(m.Name)
+			c.NodeCert, c.NodeKey, c.NodeCA = authority.issue(m.Name)
 		}, prepare))
 	}
 	for _, n := range nodes {
@@ -36,11 +36,11 @@ func runNodes(t *testing.T, prepare func(*Node)) (nodes []*running) {
 	return nodes
 }
 
-// crowd opens many connections to address and sends nothing on them. They stay open until the test ends,
+// openIdleConnections opens many connections to address and sends nothing on them. They stay open until the test ends,
 // unless the node closes them.
-func crowd(t *testing.T, address string, many int) {
+func openIdleConnections(t *testing.T, address string, count int) {
 	t.Helper()
-	for range many {
+	for range count {
 		conn, err := net.Dial("tcp", address)
 		if err != nil {
 			t.Fatal(err)
@@ -51,7 +51,7 @@ func crowd(t *testing.T, address string, many int) {
 
 // Former bug: when silent strangers had connected to the ports of the other nodes, these could not elect a
 // new leader.
-func TestSilentStrangersPreventNoElection(t *testing.T) {
+func TestIdleUnauthenticatedConnectionsDoNotBlockElection(t *testing.T) {
 	t.Parallel()
 	nodes := runNodes(t, func(n *Node) {
 		config := n.peerConfig()
@@ -71,10 +71,10 @@ func TestSilentStrangersPreventNoElection(t *testing.T) {
 	})
 	others := slices.Delete(slices.Clone(nodes), leader, leader+1)
 	for _, n := range others {
-		crowd(t, n.mesh.Addr(), 2*n.descriptors.handshakes())
+		openIdleConnections(t, n.mesh.Addr(), 2*n.descriptors.handshakes())
 	}
 	for _, n := range others {
-		testkit.Eventually(t, "a stranger gives way", func() bool { _, gaveWay := n.mesh.Strangers(); return gaveWay > 0 })
+		testkit.Eventually(t, "a stranger gives way", func() bool { _, evicted := n.mesh.Strangers(); return evicted > 0 })
 	}
 	_ = nodes[leader].mesh.Close() // the other nodes no longer hear from the leader
 	c := others[0].client(t)

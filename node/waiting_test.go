@@ -29,7 +29,7 @@ func newcomerConfig(t *testing.T) Config {
 
 // Former bug: a node that had waited for others left an empty log. At its next start, it took this log for a
 // member's. So the node waited before it answered any request, even for /livez.
-func TestANodeThatWaitsAnswersAtEveryStart(t *testing.T) {
+func TestNodeWaitingToJoinAnswersProbesAfterRestart(t *testing.T) {
 	t.Parallel()
 	c := newcomerConfig(t)
 	for range 2 {
@@ -55,15 +55,15 @@ func TestANodeThatWaitsAnswersAtEveryStart(t *testing.T) {
 		if status, _ := get(wire.PathLive); status != http.StatusOK {
 			t.Errorf("%s: %d", wire.PathLive, status)
 		}
-		for said := ""; !strings.Contains(said, "n1 (connection refused)"); {
+		for lastBody := ""; !strings.Contains(lastBody, "n1 (connection refused)"); {
 			status, body := get(wire.PathReady)
-			said = body
+			lastBody = body
 			if status != http.StatusServiceUnavailable || strings.Contains(body, c.Nodes[0].Address) || ctx.Err() != nil {
 				t.Fatalf("%s: %d %s", wire.PathReady, status, body)
 			}
 		}
-		if told := n.whyNoSession().Error(); !strings.Contains(told, c.Nodes[0].Address) {
-			t.Errorf("the operator does not learn the address: %s", told)
+		if reason := n.whyNoSession().Error(); !strings.Contains(reason, c.Nodes[0].Address) {
+			t.Errorf("the operator does not learn the address: %s", reason)
 		}
 		if err := n.Alive(ctx); err != nil { // a restart would not bring the other nodes back
 			t.Errorf("it waits, and is not alive: %v", err)

@@ -18,9 +18,9 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// mustStick requires that Alive does not answer while a loop of n is stuck, and that it succeeds after free
+// mustBlockLiveness requires that Alive does not answer while a loop of n is stuck, and that it succeeds after free
 // has freed the loop.
-func mustStick(t *testing.T, n *node, free func()) {
+func mustBlockLiveness(t *testing.T, n *node, free func()) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 90*time.Second)
 	defer cancel()
@@ -41,16 +41,16 @@ func mustStick(t *testing.T, n *node, free func()) {
 // submitLater starts a write on n. The end of the test waits for its outcome.
 func submitLater(t *testing.T, n *node) {
 	t.Helper()
-	_, op := create()
+	_, op := newPassport()
 	done := make(chan struct{})
 	go func() { defer close(done); _, _ = n.Submit(t.Context(), op) }()
 	t.Cleanup(func() { <-done })
 }
 
-func TestANodeIsNotAliveWhileItsLogIsStuck(t *testing.T) {
+func TestLivenessBlocksWhileLogIsStuck(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
-		mustStick(t, n, n.pauseRaft(t))
+		mustBlockLiveness(t, n, n.pauseRaft(t))
 	})
 }
 
@@ -75,11 +75,11 @@ func (d *stateDisk) MaybeError(op errorfs.Op) error {
 
 // A node is not alive while Apply waits for a disk that hangs. It is alive while Apply waits for space on a
 // full disk, because a restart frees no space.
-func TestANodeIsNotAliveWhileApplyIsStuck(t *testing.T) {
+func TestLivenessBlocksWhileApplyIsStuck(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var disk stateDisk
-		small := state.Options{FS: errorfs.Wrap(vfs.NewMem(), &disk), MemTableBytes: 64 << 10, CacheBytes: 1 << 20}
-		n := startWith(t, t.TempDir(), small, flushless)
+		smallState := state.Options{FS: errorfs.Wrap(vfs.NewMem(), &disk), MemTableBytes: 64 << 10, CacheBytes: 1 << 20}
+		n := startWith(t, t.TempDir(), smallState, noAutoFlush)
 		release := disk.hangs.shut(t)
 		ctx, cancel := context.WithCancel(t.Context())
 		var writers sync.WaitGroup
@@ -90,20 +90,20 @@ func TestANodeIsNotAliveWhileApplyIsStuck(t *testing.T) {
 		for range 8 {
 			writers.Go(func() {
 				for ctx.Err() == nil {
-					_, op := create()
+					_, op := newPassport()
 					_, _ = n.Submit(ctx, op)
 				}
 			})
 		}
-		last, still := uint64(0), 0
+		last, unchangedPolls := uint64(0), 0
 		testkit.Eventually(t, "Apply waits for the disk", func() bool {
 			if now := n.AppliedIndex(); now != last || !n.machine.Applying() {
-				last, still = now, 0
+				last, unchangedPolls = now, 0
 			}
-			still++
-			return still > 50
+			unchangedPolls++
+			return unchangedPolls > 50
 		})
-		mustStick(t, n, func() { disk.full.Store(true); release() })
+		mustBlockLiveness(t, n, func() { disk.full.Store(true); release() })
 	})
 }
 
@@ -111,7 +111,7 @@ func TestANodeIsNotAliveWhileApplyIsStuck(t *testing.T) {
 func TestNodesWithoutAMajorityAreAlive(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
-		leader := f.settled()
+		leader := f.waitSettled()
 		for _, s := range f.servers {
 			f.net.isolate(s.name)
 		}
@@ -136,13 +136,13 @@ func (f *fleet) mustBeAlive() {
 // the clock. A replica is alive although it never votes or leads.
 func TestNodesWithWrongClocksAndReplicasAreAlive(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		clocks := map[string]*setClock{"n1": new(setClock), "n2": new(setClock), "n3": new(setClock), "r1": new(setClock)}
+		clocks := map[string]*fakeClock{"n1": new(fakeClock), "n2": new(fakeClock), "n3": new(fakeClock), "r1": new(fakeClock)}
 		f := startCluster(t, 3, func(name string, c *Config) { c.Clock = clocks[name] })
 		n1 := f.makeLeader("n1")
 		r1 := f.add("r1", true)
 		r1.start()
 		n1.mustJoin(t, calls.Peer{Name: r1.name, Address: r1.address}, true)
-		f.settled()
+		f.waitSettled()
 		f.mustBeAlive()
 		clocks["n1"].asleep.Store(-int64(time.Minute)) // late since the boot: only the others can tell
 		testkit.Eventually(t, "n1's clock is wrong", func() bool { return n1.clocks.Fault() != nil })

@@ -11,9 +11,9 @@ import (
 	"github.com/dcann/dcann/node/calls"
 )
 
-// offNet is a network on which calls to a machine without power are not refused. They get no answer, for
+// newSlowTimeoutNet is a network on which calls to a machine without power are not refused. They get no answer, for
 // longer than a starting node asks.
-func offNet() *memNet {
+func newSlowTimeoutNet() *memNet {
 	n := newNet()
 	n.timeout = 2 * begin.AskTimeout
 	return n
@@ -21,9 +21,9 @@ func offNet() *memNet {
 
 // Former bug: a newcomer asked a machine first that was off, and this took all the time that it had for
 // asking. No newcomer was admitted for as long as the machine was off.
-func TestAMachineThatIsOffKeepsNoNewcomerOut(t *testing.T) {
+func TestJoinSucceedsWhileOneMemberIsUnreachable(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		f := startClusterOn(t, 3, offNet(), inMemory, nil)
+		f := startClusterOn(t, 3, newSlowTimeoutNet(), inMemory, nil)
 		leader := f.makeLeader("n2")
 		f.net.isolate("n1")
 		f.net.cut("n1", "n4")
@@ -33,51 +33,51 @@ func TestAMachineThatIsOffKeepsNoNewcomerOut(t *testing.T) {
 }
 
 // Former bug: while one machine was off, a member that had lost its disk was not admitted again.
-func TestAMachineThatIsOffKeepsNoMemberOut(t *testing.T) {
+func TestWipedMemberRejoinsWhileAnotherIsUnreachable(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		f := startClusterOn(t, 5, offNet(), inMemory, nil)
-		all := f.fill("n2", 10)
+		f := startClusterOn(t, 5, newSlowTimeoutNet(), inMemory, nil)
+		all := f.createPassports("n2", 10)
 		f.makeLeader("n2")
 		n5 := f.server("n5")
 		n5.halt()
 		n5.wipe()
 		f.net.isolate("n1")
 		n5.start()
-		f.mustHold("n5", all...)
+		f.mustHavePassports("n5", all...)
 	})
 }
 
 // Former bug: while one machine was off, a restored node did not start, although other nodes of the same
 // backup had started already.
-func TestAMachineThatIsOffKeepsNobodyWhoWasRestoredOut(t *testing.T) {
+func TestRestoredNodeStartsWhileAnotherIsUnreachable(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
-		all := f.fill("n1", 10)
+		all := f.createPassports("n1", 10)
 		data := f.backup()
-		g := newFleet(t, 3, offNet(), nil)
-		n3 := g.server("n3")
-		for _, s := range g.servers {
+		restoredFleet := newFleet(t, 3, newSlowTimeoutNet(), nil)
+		n3 := restoredFleet.server("n3")
+		for _, s := range restoredFleet.servers {
 			s.onDisk()
-			if err := s.restore(inTime(t), bytes.NewReader(data)); err != nil {
+			if err := s.restore(timeoutContext(t), bytes.NewReader(data)); err != nil {
 				t.Fatal(err)
 			}
 		}
-		restored := t.TempDir() // the data of n3 before it ran Raft
-		if err := os.CopyFS(restored, os.DirFS(n3.dir)); err != nil {
+		restoredDir := t.TempDir() // the data of n3 before it ran Raft
+		if err := os.CopyFS(restoredDir, os.DirFS(n3.dir)); err != nil {
 			t.Fatal(err)
 		}
-		for _, s := range g.servers {
+		for _, s := range restoredFleet.servers {
 			s.start()
 		}
-		for _, s := range g.servers {
-			g.mustHold(s.name, all...)
+		for _, s := range restoredFleet.servers {
+			restoredFleet.mustHavePassports(s.name, all...)
 		}
-		g.makeLeader("n2")
+		restoredFleet.makeLeader("n2")
 		n3.halt()
 		n3.mu.Lock()
-		n3.dir = restored
+		n3.dir = restoredDir
 		n3.mu.Unlock()
-		g.net.isolate("n1")
+		restoredFleet.net.isolate("n1")
 		n3.start()
 		testkit.Eventually(t, "n3 begins by n2", func() bool { return n3.node() != nil })
 	})
@@ -85,11 +85,11 @@ func TestAMachineThatIsOffKeepsNobodyWhoWasRestoredOut(t *testing.T) {
 
 // Former bug: no newcomer was admitted while the settings of the newcomer did not name the leader. The nodes
 // that it asked did not lead, and did not tell it which node did.
-func TestANewcomerFindsALeaderThatItsSettingsDoNotName(t *testing.T) {
+func TestJoiningNodeFindsLeaderMissingFromItsConfig(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
-		all := f.fill("n1", 10)
-		leader := f.settled()
+		all := f.createPassports("n1", 10)
+		leader := f.waitSettled()
 		f.add("n4", false).start()
 		leader.mustJoin(t, calls.Peer{Name: "n4", Address: addressOf("n4")}, false)
 		leader = f.makeLeader("n4")
@@ -97,7 +97,7 @@ func TestANewcomerFindsALeaderThatItsSettingsDoNotName(t *testing.T) {
 		f.net.setAdmits(f.admits)
 		n5.start()
 		leader.mustJoin(t, calls.Peer{Name: "n5", Address: addressOf("n5")}, false)
-		f.mustHold("n5", all...)
+		f.mustHavePassports("n5", all...)
 		testkit.Eventually(t, "n5 goes by the configuration", func() bool {
 			return len(n5.node().others.Told()) == 0 && n5.node().Knows("n4")
 		})
@@ -106,23 +106,23 @@ func TestANewcomerFindsALeaderThatItsSettingsDoNotName(t *testing.T) {
 
 // Former bug: a node was down while another one was joined. When it came back, it did not know the new node
 // and refused its connections. While the new node led, no other node told of it either.
-func TestALeaderIsLetInByWhoWasDownWhenItJoined(t *testing.T) {
+func TestRestartedNodeAcceptsLeaderThatJoinedMeanwhile(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
-		f.settled()
+		f.waitSettled()
 		n3 := f.server("n3")
 		n3.halt()
 		f.add("n4", false).start()
 		f.leader().mustJoin(t, calls.Peer{Name: "n4", Address: addressOf("n4")}, false)
 		f.makeLeader("n4")
-		all := f.fill("n4", 10)
+		all := f.createPassports("n4", 10)
 		// A former leader tries to reach n3 for a while, and would tell it of n4.
 		for _, name := range []string{"n1", "n2"} {
 			f.net.holdRaft(name, "n3")
 		}
 		f.net.setAdmits(f.admits)
 		n3.start()
-		f.mustHold("n3", all...)
+		f.mustHavePassports("n3", all...)
 	})
 }
 

@@ -17,12 +17,12 @@ import (
 
 // Former bug: when a node was stopped during a backup, the log said that its state was damaged and should be
 // moved away.
-func TestABackupThatIsCutShortFindsNoDamage(t *testing.T) {
+func TestCancelledBackupIsNotReportedAsDamage(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n1 := startCluster(t, 1, nil).leader()
-		ended, end := context.WithCancel(t.Context())
-		end()
-		if _, err := n1.Backup(ended, true); !errors.Is(err, context.Canceled) || strings.Contains(err.Error(), "damaged") {
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		if _, err := n1.Backup(ctx, true); !errors.Is(err, context.Canceled) || strings.Contains(err.Error(), "damaged") {
 			t.Errorf("got %v", err)
 		}
 	})
@@ -30,9 +30,9 @@ func TestABackupThatIsCutShortFindsNoDamage(t *testing.T) {
 
 // Former bug: a node that was cut off or removed made backups without a warning. They lacked what the others
 // had acknowledged since.
-func TestABackupOfANodeThatIsCutOffIsRefused(t *testing.T) {
+func TestBackupOfIsolatedNodeIsRefusedOrMarkedStale(t *testing.T) {
 	t.Parallel()
-	for name, lose := range map[string]func(f *fleet, n3 *node){
+	for name, disconnect := range map[string]func(f *fleet, n3 *node){
 		"cut off": func(f *fleet, _ *node) { f.net.isolate("n3") },
 		"removed": func(f *fleet, n3 *node) {
 			f.leader().mustRemove(f.t, "n3")
@@ -41,38 +41,38 @@ func TestABackupOfANodeThatIsCutOffIsRefused(t *testing.T) {
 	} {
 		runInBubble(t, name, func(t *testing.T) {
 			f := startCluster(t, 3, nil)
-			f.settled()
+			f.waitSettled()
 			f.makeLeader("n1")
 			n3 := f.server("n3").node()
-			whole := f.backedUp(n3, false)
-			if whole.AsOf != nil {
-				t.Errorf("a backup with everything says that it is stale, as of %v", whole.AsOf)
+			current := f.backupHeader(n3, false)
+			if current.AsOf != nil {
+				t.Errorf("a backup with everything says that it is stale, as of %v", current.AsOf)
 			}
 			began := time.Now()
-			lose(f, n3)
-			f.fill("n1", 5)
-			if b, err := n3.Backup(inTime(t), false); err == nil {
+			disconnect(f, n3)
+			f.createPassports("n1", 5)
+			if b, err := n3.Backup(timeoutContext(t), false); err == nil {
 				_ = b.Close()
 				t.Fatalf("a backup of index %d, while the others have applied %d", b.Header().Index, f.leader("n3").AppliedIndex())
 			} else if registry.KindOf(err) != registry.Unavailable {
 				t.Errorf("refused with %v: expected kind unavailable", err)
 			}
-			if h := f.backedUp(n3, true); h.AsOf == nil {
+			if h := f.backupHeader(n3, true); h.AsOf == nil {
 				t.Error("a stale backup does not say that it is")
 			} else if made := time.Now(); h.AsOf.Before(began.Add(-time.Minute)) || h.AsOf.After(made) {
 				t.Errorf("a stale backup is as of %v: expected about %v", h.AsOf, began)
 			}
-			if h := f.backedUp(f.leader("n3"), true); h.AsOf != nil {
+			if h := f.backupHeader(f.leader("n3"), true); h.AsOf != nil {
 				t.Errorf("a backup of the leader, which may be stale, is as of %v: it is not", h.AsOf)
 			}
 		})
 	}
 }
 
-// backedUp makes a backup of n and returns its header, as a restore reads it.
-func (f *fleet) backedUp(n *node, stale bool) archive.Header {
+// backupHeader makes a backup of n and returns its header, as a restore reads it.
+func (f *fleet) backupHeader(n *node, stale bool) archive.Header {
 	f.t.Helper()
-	b, err := n.Backup(inTime(f.t), stale)
+	b, err := n.Backup(timeoutContext(f.t), stale)
 	if err != nil {
 		f.t.Fatal(err)
 	}

@@ -39,7 +39,7 @@ func BenchmarkSubmit(b *testing.B) {
 
 // sign fills ops with creates, in parallel.
 func sign(ops []*registry.Operation) {
-	inParallel(8, len(ops), func(i int) { _, ops[i] = create() })
+	inParallel(8, len(ops), func(i int) { _, ops[i] = newPassport() })
 }
 
 func inParallel(workers, n int, do func(i int)) {
@@ -64,7 +64,7 @@ func BenchmarkBareRaft(b *testing.B) {
 		callers, inEntry int
 	}{{"256callers-1op", 256, 1}, {"4callers-64ops", 4, 64}, {"1caller-64ops", 1, 64}} {
 		b.Run(tt.name, func(b *testing.B) {
-			_, op := create()
+			_, op := newPassport()
 			entry := make([]byte, len(op.Bytes())*tt.inEntry)
 			r := bareRaft(b)
 			done := measure(b)

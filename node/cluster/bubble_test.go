@@ -44,7 +44,7 @@ func bubble(t *testing.T, test func(t *testing.T)) {
 
 // withAndWithoutGuard runs the test of a guard twice. With off set, test takes the guard out and expects the
 // hazard to strike. That shows that the test would notice it.
-func withAndWithoutGuard(t *testing.T, test func(t *testing.T, off bool)) {
+func withAndWithoutGuard(t *testing.T, test func(t *testing.T, guardOff bool)) {
 	t.Parallel()
 	runInBubble(t, "guarded", func(t *testing.T) { test(t, false) })
 	runInBubble(t, "unguarded", func(t *testing.T) { test(t, true) })

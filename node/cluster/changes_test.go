@@ -18,7 +18,7 @@ import (
 // restoredState returns the state in a backup of n.
 func restoredState(t *testing.T, n *node) *state.Store {
 	t.Helper()
-	backup, err := n.Backup(inTime(t), false)
+	backup, err := n.Backup(timeoutContext(t), false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func replayFrom(t *testing.T, n *node, st *state.Store) archive.ChangesHeader {
 	t.Helper()
 	var file bytes.Buffer
 	after, term := st.Applied()
-	if err := n.WriteChanges(inTime(t), &file, after, term); err != nil {
+	if err := n.WriteChanges(timeoutContext(t), &file, after, term); err != nil {
 		t.Fatal(err)
 	}
 
@@ -59,18 +59,18 @@ func replayFrom(t *testing.T, n *node, st *state.Store) archive.ChangesHeader {
 func TestChangesReplayAcrossLeadersAndMembers(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
-		f.settled()
+		f.waitSettled()
 		n1 := f.makeLeader("n1")
 		st := restoredState(t, n1)
 
-		f.fill("n1", 3)
+		f.createPassports("n1", 3)
 		if h := replayFrom(t, n1, st); h.Stale {
 			t.Error("the leader's changes are marked as stale")
 		}
 
 		// n1 appends an entry that is never committed. If its file had that entry, the next file would not fit.
 		f.net.isolate("n1")
-		_, overruled := create()
+		_, overruled := newPassport()
 		if err := f.tryWrite("n1", overruled, time.Second); err == nil {
 			t.Fatal("a leader that is cut off has acknowledged a write")
 		}
@@ -80,7 +80,7 @@ func TestChangesReplayAcrossLeadersAndMembers(t *testing.T) {
 
 		leader := f.leader("n1")
 		leader.mustRemove(t, "n1")
-		f.fill("n2", 3)
+		f.createPassports("n2", 3)
 		acknowledged := leader.AppliedIndex()
 		if h := replayFrom(t, f.server("n3").node(), st); h.Index < acknowledged {
 			t.Errorf("the changes end at %d: expected all acknowledged ones, up to %d", h.Index, acknowledged)
@@ -93,7 +93,7 @@ func TestChangesThatDoNotContinueAreRefused(t *testing.T) {
 		f := startCluster(t, 1, nil)
 		n := f.leader()
 		early := n.AppliedIndex()
-		f.fill("n1", 3)
+		f.createPassports("n1", 3)
 		f.cutLogs()
 		index, term := n.data.State.Applied()
 
@@ -107,7 +107,7 @@ func TestChangesThatDoNotContinueAreRefused(t *testing.T) {
 			{"beyond the end", index + 1000, term, registry.Conflict},
 		} {
 			var file bytes.Buffer
-			err := n.WriteChanges(inTime(t), &file, c.after, c.term)
+			err := n.WriteChanges(timeoutContext(t), &file, c.after, c.term)
 			if !errors.Is(err, c.want) || file.Len() > 0 {
 				t.Errorf("%s: got %v after %d bytes: expected %v before the first", c.name, err, file.Len(), c.want)
 			}
@@ -120,7 +120,7 @@ func TestStalledReaderOfChangesHoldsUpNoWrite(t *testing.T) {
 		f := startCluster(t, 1, nil)
 		n := f.leader()
 		after := n.AppliedIndex()
-		f.fill("n1", 1)
+		f.createPassports("n1", 1)
 
 		r, w := io.Pipe()
 		ended := make(chan error, 1)
@@ -129,7 +129,7 @@ func TestStalledReaderOfChangesHoldsUpNoWrite(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		f.fill("n1", 3)
+		f.createPassports("n1", 3)
 		f.cutLogs()
 		r.Close()
 		if err := <-ended; !errors.Is(err, io.ErrClosedPipe) {

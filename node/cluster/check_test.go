@@ -14,39 +14,39 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// oneStopped starts a cluster whose states are equal. It stops one follower, so that the test can change its
+// startWithStoppedFollower starts a cluster whose states are equal. It stops one follower, so that the test can change its
 // data.
-func oneStopped(t *testing.T, change func(name string, c *Config)) (f *fleet, leader *node, stopped *server) {
+func startWithStoppedFollower(t *testing.T, change func(name string, c *Config)) (f *fleet, leader *node, stopped *server) {
 	t.Helper()
 	f = startCluster(t, 3, change)
-	f.fill("n1", 10)
+	f.createPassports("n1", 10)
 	f.mustAgree()
-	leader = f.settled()
+	leader = f.waitSettled()
 	stopped = f.server(f.followers(leader)[0])
 	stopped.halt()
 	return f, leader, stopped
 }
 
-// checked repeats a check until all nodes have answered it.
-func (f *fleet) checked(full bool) (report wire.CheckReport) {
+// checkUntilAllAnswer repeats a check until all nodes have answered it.
+func (f *fleet) checkUntilAllAnswer(full bool) (report wire.CheckReport) {
 	f.t.Helper()
 	testkit.Eventually(f.t, "all nodes answer a check", func() bool {
 		var err error
-		report, err = f.settled().Check(inTime(f.t), full)
+		report, err = f.waitSettled().Check(timeoutContext(f.t), full)
 		return err == nil && !slices.ContainsFunc(report.Nodes, func(n wire.NodeCheck) bool { return n.Hash == "" })
 	})
 	return report
 }
 
 // A check finds the node whose state differs from the others.
-func TestCheckFindsWhoDiffers(t *testing.T) {
+func TestCheckFindsDivergedNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		f, leader, s := oneStopped(t, nil)
-		s.alter(leader)
-		f.fill(leader.cfg.Name, 3) // s has another entry at the first of these indexes
+		f, leader, s := startWithStoppedFollower(t, nil)
+		s.applyForeignEntry(leader)
+		f.createPassports(leader.cfg.Name, 3) // s has another entry at the first of these indexes
 		s.start()
-		f.settled()
-		report := f.checked(false)
+		f.waitSettled()
+		report := f.checkUntilAllAnswer(false)
 		if report.Equal || report.Full || len(report.Nodes) != 3 {
 			t.Fatalf("%+v: expected three nodes of which one differs", report)
 		}
@@ -58,15 +58,15 @@ func TestCheckFindsWhoDiffers(t *testing.T) {
 	})
 }
 
-// alter makes the state of a stopped node apply an entry that the leader never wrote.
-func (s *server) alter(leader *node) {
+// applyForeignEntry makes the state of a stopped node apply an entry that the leader never wrote.
+func (s *server) applyForeignEntry(leader *node) {
 	t := s.f.t
 	t.Helper()
 	stateDir, err := s.stateDir(s.dir, s.fs)
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := small
+	o := smallState
 	o.FS = s.fs
 	st, err := state.Open(stateDir.Path(), o)
 	if err != nil {
@@ -74,7 +74,7 @@ func (s *server) alter(leader *node) {
 	}
 	index, term := st.Applied()
 	batch := state.Batch{Time: leader.clocks.Now(), Seed: [32]byte{1}, Commands: []state.Command{state.TickProposal().Command()}}
-	_, op := create()
+	_, op := newPassport()
 	batch.Commands = append(batch.Commands, state.Command{Type: state.OperationCommand, Bytes: op.Bytes()})
 	data, err := batch.Encode()
 	if err != nil {
@@ -95,15 +95,15 @@ func TestCheckWaitsForTheNextLeader(t *testing.T) {
 		network := newNet()
 		network.timeout = time.Minute
 		f := startClusterOn(t, 3, network, inMemory, func(_ string, c *Config) { c.LeaderWait = time.Minute })
-		f.fill("n1", 3)
+		f.createPassports("n1", 3)
 		for range 3 {
-			leader := f.settled()
+			leader := f.waitSettled()
 			asked := f.server(f.followers(leader)[0]).node()
 			testkit.Eventually(t, "leadership is handed over", func() bool { // an attempt may take too long
-				return f.leader().TransferLeadership(inTime(t), "") == nil
+				return f.leader().TransferLeadership(timeoutContext(t), "") == nil
 			})
 			for _, n := range []*node{leader, asked} {
-				report, err := n.Check(inTime(t), false)
+				report, err := n.Check(timeoutContext(t), false)
 				if err != nil || !report.Equal {
 					t.Errorf("%s after a transfer: %+v, %v", n.cfg.Name, report, err)
 				}
@@ -113,16 +113,16 @@ func TestCheckWaitsForTheNextLeader(t *testing.T) {
 }
 
 // A damaged row does not change the hash of the state. A full check reads the rows and finds it.
-func TestAFullCheckFindsDamage(t *testing.T) {
+func TestFullCheckFindsCorruptRow(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		f, _, s := oneStopped(t, nil)
-		s.damage()
+		f, _, s := startWithStoppedFollower(t, nil)
+		s.corruptRecord()
 		s.start()
-		f.settled()
-		if report := f.checked(false); !report.Equal {
+		f.waitSettled()
+		if report := f.checkUntilAllAnswer(false); !report.Equal {
 			t.Errorf("a check that is not full: %+v: expected equal states", report)
 		}
-		report := f.checked(true)
+		report := f.checkUntilAllAnswer(true)
 		if report.Equal || !report.Full || len(report.Nodes) != 3 {
 			t.Fatalf("%+v: expected three nodes of which one is damaged", report)
 		}
@@ -134,8 +134,8 @@ func TestAFullCheckFindsDamage(t *testing.T) {
 	})
 }
 
-// damage flips a bit of a record in the state of a stopped node.
-func (s *server) damage() {
+// corruptRecord flips a bit of a record in the state of a stopped node.
+func (s *server) corruptRecord() {
 	s.f.t.Helper()
 	stateDir, err := s.stateDir(s.dir, s.fs)
 	if err != nil {

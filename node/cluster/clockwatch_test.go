@@ -32,7 +32,7 @@ func (n *node) knowsClock(t *testing.T) bool {
 // ahead of the clock of this process.
 func (n *node) canWrite(t *testing.T, ahead time.Duration) bool {
 	t.Helper()
-	_, op := createAhead(ahead)
+	_, op := newPassportAhead(ahead)
 	_, err := n.Submit(t.Context(), op)
 	if err != nil && registry.KindOf(err) != registry.Unavailable {
 		t.Fatal(err)
@@ -40,9 +40,9 @@ func (n *node) canWrite(t *testing.T, ahead time.Duration) bool {
 	return err == nil
 }
 
-// mustStandStill requires that a node refuses writes because of its clock, writes nothing by itself, and is
+// mustRefuseWritesForClock requires that a node refuses writes because of its clock, writes nothing by itself, and is
 // not ready.
-func (n *node) mustStandStill(t *testing.T, ahead time.Duration) {
+func (n *node) mustRefuseWritesForClock(t *testing.T, ahead time.Duration) {
 	t.Helper()
 	// After the barrier, Raft's own entry of a new term is in the log.
 	if err := n.raft.Barrier(time.Minute).Error(); err != nil {
@@ -50,7 +50,7 @@ func (n *node) mustStandStill(t *testing.T, ahead time.Duration) {
 	}
 	last, index := n.st.LastTime(), n.raft.LastIndex()
 	for range 3 {
-		_, op := createAhead(ahead)
+		_, op := newPassportAhead(ahead)
 		if _, err := n.Submit(t.Context(), op); err == nil || !strings.Contains(err.Error(), "confirm-clock") {
 			t.Fatalf("a write by a clock that is doubted: %v: expected what to do about the clock", err)
 		}
@@ -64,18 +64,18 @@ func (n *node) mustStandStill(t *testing.T, ahead time.Duration) {
 	}
 }
 
-func TestALoneNodesClockThatIsSetMakesNoTime(t *testing.T) {
+func TestClockStepStopsWritesOnSingleNode(t *testing.T) {
 	t.Parallel()
-	for _, by := range []time.Duration{10 * year, day, 6 * time.Second, -6 * time.Second, -time.Hour} {
-		runInBubble(t, by.String(), func(t *testing.T) {
-			var machine setClock
+	for _, step := range []time.Duration{10 * year, day, 6 * time.Second, -6 * time.Second, -time.Hour} {
+		runInBubble(t, step.String(), func(t *testing.T) {
+			var machine fakeClock
 			var operator operatorMessages
 			n := start(t, t.TempDir(), func(c *Config) { c.Clock, c.OnChange = &machine, operator.add })
 			if !n.canWrite(t, 0) {
 				t.Fatal("a right clock is doubted")
 			}
-			machine.ahead.Store(int64(by))
-			n.mustStandStill(t, by)
+			machine.ahead.Store(int64(step))
+			n.mustRefuseWritesForClock(t, step)
 			if times := operator.count("it was set"); times != 1 {
 				t.Errorf("it said %d times what is wrong: expected once: %q", times, operator.all)
 			}
@@ -89,9 +89,9 @@ func TestALoneNodesClockThatIsSetMakesNoTime(t *testing.T) {
 
 // These are no reasons to call the operator: a leap second, an NTP client that sets the clock by a little, a
 // machine that sleeps for a month, and a registry to which nobody writes meanwhile.
-func TestAClockThatGoesOnIsNotDoubted(t *testing.T) {
+func TestClockIsTrustedAfterLeapSecondAndSuspend(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		var machine setClock
+		var machine fakeClock
 		n := start(t, t.TempDir(), func(c *Config) { c.Clock = &machine })
 		machine.ahead.Add(int64(time.Second))
 		if !n.canWrite(t, 0) {
@@ -115,9 +115,9 @@ func TestAClockThatGoesOnIsNotDoubted(t *testing.T) {
 // On some virtual machines the time since boot runs slow, and the host puts the wall clock forward by a fifth
 // of a second every 40 s. Former bug: after a quarter of an hour this had added up, and all nodes doubted
 // their clocks at once.
-func TestAClockThatIsSetByLittleAllTheTimeIsNotDoubted(t *testing.T) {
+func TestSmallClockStepsDoNotAccumulate(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		var machine setClock
+		var machine fakeClock
 		n := start(t, t.TempDir(), func(c *Config) { c.Clock = &machine })
 		const every = 40 * time.Second
 		for i := range 60 {
@@ -131,12 +131,12 @@ func TestAClockThatIsSetByLittleAllTheTimeIsNotDoubted(t *testing.T) {
 	})
 }
 
-func TestARestartAsksOnlyForWhatIsNotConfirmed(t *testing.T) {
+func TestClockConfirmationAcrossRestartsAndReboots(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		var machine setClock
-		on := func(c *Config) { c.Clock = &machine }
-		n := start(t, t.TempDir(), on)
-		again := func(reboot bool, later, ahead time.Duration) {
+		var machine fakeClock
+		useClock := func(c *Config) { c.Clock = &machine }
+		n := start(t, t.TempDir(), useClock)
+		restart := func(reboot bool, later, ahead time.Duration) {
 			t.Helper()
 			if err := n.close(); err != nil {
 				t.Fatal(err)
@@ -146,61 +146,61 @@ func TestARestartAsksOnlyForWhatIsNotConfirmed(t *testing.T) {
 			}
 			machine.asleep.Add(int64(later))
 			machine.ahead.Add(int64(ahead))
-			fresh, err := open(t.Context(), n.dir, on)
+			fresh, err := open(t.Context(), n.dir, useClock)
 			if err != nil {
 				t.Fatal(err)
 			}
 			*n = *fresh
 			testkit.Eventually(t, "it leads", func() bool { return n.leader() == "a" })
 		}
-		expect := func(right bool, when string) {
+		expectWritable := func(writable bool, when string) {
 			t.Helper()
 			now := time.Duration(machine.ahead.Load() + machine.asleep.Load())
-			if right {
+			if writable {
 				testkit.Eventually(t, when+": it writes", func() bool { return n.canWrite(t, now) })
 				return
 			}
 			t.Log(when)
-			n.mustStandStill(t, now)
+			n.mustRefuseWritesForClock(t, now)
 		}
 		confirm := func() {
 			t.Helper()
 			if _, err := n.ConfirmClock(); err != nil {
 				t.Fatal(err)
 			}
-			expect(true, "confirmed")
+			expectWritable(true, "confirmed")
 		}
-		expect(true, "begun")
-		again(false, time.Minute, 0)
-		expect(true, "restarted")
-		again(false, time.Minute, time.Hour)
-		expect(false, "the clock was set while the node was stopped")
+		expectWritable(true, "begun")
+		restart(false, time.Minute, 0)
+		expectWritable(true, "restarted")
+		restart(false, time.Minute, time.Hour)
+		expectWritable(false, "the clock was set while the node was stopped")
 		confirm()
-		again(false, time.Minute, 0)
-		expect(true, "restarted after that was confirmed")
-		again(true, 20*day, 0)
-		expect(true, "off for 20 days")
-		again(true, 20*day, 0)
-		expect(true, "off for 20 days again, and nobody wrote")
-		again(true, 40*day, 0)
-		expect(false, "off for 40 days, or the machine's battery is dead")
+		restart(false, time.Minute, 0)
+		expectWritable(true, "restarted after that was confirmed")
+		restart(true, 20*day, 0)
+		expectWritable(true, "off for 20 days")
+		restart(true, 20*day, 0)
+		expectWritable(true, "off for 20 days again, and nobody wrote")
+		restart(true, 40*day, 0)
+		expectWritable(false, "off for 40 days, or the machine's battery is dead")
 		confirm()
-		again(true, time.Minute, 0)
-		expect(true, "booted after that was confirmed")
-		again(true, time.Minute, -time.Hour)
-		expect(false, "booted with a clock that is behind the last entry")
+		restart(true, time.Minute, 0)
+		expectWritable(true, "booted after that was confirmed")
+		restart(true, time.Minute, -time.Hour)
+		expectWritable(false, "booted with a clock that is behind the last entry")
 		confirm()
-		again(true, time.Minute, 0)
-		expect(true, "booted while registry time is ahead, as was confirmed")
-		again(true, time.Minute, -time.Hour)
-		expect(false, "booted with a clock that is further behind")
+		restart(true, time.Minute, 0)
+		expectWritable(true, "booted while registry time is ahead, as was confirmed")
+		restart(true, time.Minute, -time.Hour)
+		expectWritable(false, "booted with a clock that is further behind")
 	})
 }
 
 // With --dev the clock always counts as right.
-func TestAClockMayBeTakenToBeRight(t *testing.T) {
+func TestClockRightHookOverridesClockWarning(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		var machine setClock
+		var machine fakeClock
 		var operator operatorMessages
 		n := start(t, t.TempDir(), func(c *Config) {
 			c.Clock, c.ClockRight = &machine, func(doubt string) bool { operator.add(doubt); return true }
@@ -220,13 +220,13 @@ func TestAClockMayBeTakenToBeRight(t *testing.T) {
 }
 
 // The clocks of all nodes follow one time server, which goes wrong.
-func TestClocksThatAreAllSetAlikeMakeNoTime(t *testing.T) {
+func TestClockStepOnAllNodesStopsWritesUntilConfirmed(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		clocks := map[string]*setClock{"n1": new(setClock), "n2": new(setClock), "n3": new(setClock)}
+		clocks := map[string]*fakeClock{"n1": new(fakeClock), "n2": new(fakeClock), "n3": new(fakeClock)}
 		f := startCluster(t, 3, func(name string, c *Config) { c.Clock = clocks[name] })
-		f.allUp()
+		f.waitAllUp()
 		leader := f.leader()
-		_, op := create()
+		_, op := newPassport()
 		f.write("n1", op)
 		for _, s := range f.servers {
 			testkit.Eventually(t, s.name+" knows that its clock is right", func() bool {
@@ -238,7 +238,7 @@ func TestClocksThatAreAllSetAlikeMakeNoTime(t *testing.T) {
 			machine.ahead.Store(int64(day))
 		}
 		for _, s := range f.servers {
-			_, op := createAhead(day)
+			_, op := newPassportAhead(day)
 			if err := f.tryWrite(s.name, op, 3*time.Second); registry.KindOf(err) != registry.Unavailable {
 				t.Errorf("a write through %s: %v: expected none, since all clocks were set", s.name, err)
 			}
@@ -259,7 +259,7 @@ func TestClocksThatAreAllSetAlikeMakeNoTime(t *testing.T) {
 			t.Fatal(err)
 		}
 		testkit.Eventually(t, "n2, whose clock is confirmed, leads, and the others write through it", func() bool {
-			_, op := createAhead(day)
+			_, op := newPassportAhead(day)
 			return f.tryWrite("n3", op, 3*time.Second) == nil && f.leader().cfg.Name == "n2"
 		})
 	})
@@ -267,15 +267,15 @@ func TestClocksThatAreAllSetAlikeMakeNoTime(t *testing.T) {
 
 // The clock of one node is set. The others lead. This node is not ready until its clock is right again or
 // confirmed.
-func TestALeaderWhoseClockIsSetIsNotReady(t *testing.T) {
+func TestLeaderIsNotReadyAfterClockStep(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		clocks := map[string]*setClock{"n1": new(setClock), "n2": new(setClock), "n3": new(setClock)}
+		clocks := map[string]*fakeClock{"n1": new(fakeClock), "n2": new(fakeClock), "n3": new(fakeClock)}
 		f := startCluster(t, 3, func(name string, c *Config) { c.Clock = clocks[name] })
 		n1 := f.makeLeader("n1")
-		_, op := create()
+		_, op := newPassport()
 		f.write("n1", op)
 		clocks["n1"].ahead.Store(int64(time.Minute))
-		_, op = create()
+		_, op = newPassport()
 		f.write("n2", op)
 		if f.leader("n1").st.LastTime() > registry.MillisOf(time.Now().Add(time.Minute/2)) {
 			t.Error("registry time followed a clock that was set")
@@ -290,9 +290,9 @@ func TestALeaderWhoseClockIsSetIsNotReady(t *testing.T) {
 }
 
 // A virtual machine was paused with all its clocks. Then its wall clock is set right.
-func TestAPausedMachineMaySetItsClockRight(t *testing.T) {
+func TestClockCorrectionAfterPauseIsAccepted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		clocks := map[string]*setClock{"n1": new(setClock), "n2": new(setClock), "n3": new(setClock)}
+		clocks := map[string]*fakeClock{"n1": new(fakeClock), "n2": new(fakeClock), "n3": new(fakeClock)}
 		f := startCluster(t, 3, func(name string, c *Config) { c.Clock = clocks[name] })
 		f.makeLeader("n2")
 		n1 := f.server("n1").node()
@@ -307,9 +307,9 @@ func TestAPausedMachineMaySetItsClockRight(t *testing.T) {
 
 // An operator confirmed a wrong clock, or an earlier release wrote by one. The registry goes on and says that
 // registry time is ahead. It also says when the clock has caught up.
-func TestRegistryTimeThatIsAheadIsTold(t *testing.T) {
+func TestRegistryTimeAheadOfClockIsReported(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		var machine setClock
+		var machine fakeClock
 		var operator operatorMessages
 		n := start(t, t.TempDir(), func(c *Config) { c.Clock, c.OnChange = &machine, operator.add })
 		confirm := func() {
@@ -346,11 +346,11 @@ func TestRegistryTimeThatIsAheadIsTold(t *testing.T) {
 
 // Former bug: machines were paused one after the other, and their clocks were set right when they resumed. In
 // the end all nodes doubted their clocks, and no write was possible.
-func TestMachinesThatArePausedInTurnGoOn(t *testing.T) {
+func TestWritesContinueAfterRollingMachinePauses(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		machines := map[string]*setClock{"n1": {}, "n2": {}, "n3": {}}
+		machines := map[string]*fakeClock{"n1": {}, "n2": {}, "n3": {}}
 		f := startClusterOn(t, 3, newNet(), nil, func(name string, c *Config) { c.Clock = machines[name] })
-		f.settled()
+		f.waitSettled()
 		testkit.Eventually(t, "all clocks are known to be right", func() bool {
 			for _, s := range f.servers {
 				if !s.node().knowsClock(t) {
@@ -365,7 +365,7 @@ func TestMachinesThatArePausedInTurnGoOn(t *testing.T) {
 			m.asleep.Store(-int64(30 * time.Second)) // ... and the time since boot lacks the pause
 			testkit.Eventually(t, s.name+" goes on", func() bool { return s.node().Ready() == nil })
 		}
-		_, op := create()
+		_, op := newPassport()
 		f.write("n1", op)
 	})
 }
@@ -381,7 +381,7 @@ func TestManyEntriesDoNotOutrunTheClock(t *testing.T) {
 			}
 		})
 		for range 100 {
-			_, op := create()
+			_, op := newPassport()
 			n.mustSubmit(t, op)
 		}
 		if ahead := time.Until(n.st.LastTime().Time()); ahead > 20*time.Millisecond {

@@ -21,21 +21,21 @@ import (
 
 // Former bug: a follower with a wrong state served it for as long as nobody ran a check. Now the leader
 // compares the states. The follower ends and does not start on these data again, while the others go on.
-func TestANodeWhoseStateDiffersIsFoundAndEnds(t *testing.T) {
+func TestDivergedFollowerIsDetectedAndExits(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		var said operatorMessages
-		f, leader, s := oneStopped(t, func(_ string, c *Config) { c.CompareEvery, c.OnChange = 50*time.Millisecond, said.add })
-		s.alter(leader)
-		f.fill(leader.cfg.Name, 3) // s has another entry at the first of these indexes
+		var messages operatorMessages
+		f, leader, s := startWithStoppedFollower(t, func(_ string, c *Config) { c.CompareEvery, c.OnChange = 50*time.Millisecond, messages.add })
+		s.applyForeignEntry(leader)
+		f.createPassports(leader.cfg.Name, 3) // s has another entry at the first of these indexes
 		s.start()
 		testkit.Eventually(t, s.name+" ends", func() bool { return s.err() != nil })
 		if err := s.err().Error(); !strings.Contains(err, "differs from that of the majority") || !strings.Contains(err, s.name) {
 			t.Errorf("%s ended with %s", s.name, err)
 		}
 		testkit.Eventually(t, "the operator is told who differs", func() bool {
-			return said.count(s.name, "differs from that of the majority") > 0
+			return messages.count(s.name, "differs from that of the majority") > 0
 		})
-		differs := func() (names []string) {
+		divergedNodes := func() (names []string) {
 			for _, n := range f.leader(s.name).Known().Nodes {
 				if n.Differs {
 					names = append(names, n.Name)
@@ -43,7 +43,7 @@ func TestANodeWhoseStateDiffersIsFoundAndEnds(t *testing.T) {
 			}
 			return names
 		}
-		if got := differs(); !slices.Equal(got, []string{s.name}) {
+		if got := divergedNodes(); !slices.Equal(got, []string{s.name}) {
 			t.Errorf("known to differ: %v: expected %s", got, s.name)
 		}
 		s.halt()
@@ -55,16 +55,16 @@ func TestANodeWhoseStateDiffersIsFoundAndEnds(t *testing.T) {
 		s.wipe()
 		s.start()
 		f.mustAgree()
-		testkit.Eventually(t, "nobody differs", func() bool { return len(differs()) == 0 })
+		testkit.Eventually(t, "nobody differs", func() bool { return len(divergedNodes()) == 0 })
 	})
 }
 
 // A leader whose state differs from that of the majority ends too.
-func TestALeaderWhoseStateDiffersEnds(t *testing.T) {
+func TestDivergedLeaderExits(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		f, leader, s := oneStopped(t, func(_ string, c *Config) { c.CompareEvery = time.Hour })
-		s.alter(leader)
-		all := f.fill(leader.cfg.Name, 3)
+		f, leader, s := startWithStoppedFollower(t, func(_ string, c *Config) { c.CompareEvery = time.Hour })
+		s.applyForeignEntry(leader)
+		all := f.createPassports(leader.cfg.Name, 3)
 		s.start()
 		testkit.Eventually(t, s.name+" ends", func() bool { // a comparison needs all answers in time
 			if n := f.leader(); n.cfg.Name == s.name { // not makeLeader: the node may be ending already
@@ -80,25 +80,25 @@ func TestALeaderWhoseStateDiffersEnds(t *testing.T) {
 			t.Errorf("it ended with %s", err)
 		}
 		for _, name := range f.followers(f.leader(s.name)) {
-			f.mustHold(name, all...)
+			f.mustHavePassports(name, all...)
 		}
 	})
 }
 
 // When the states of two nodes differ, nobody can tell which is right. Both go on, and the operator is told.
-func TestWithoutAMajorityNobodyEnds(t *testing.T) {
+func TestDivergenceWithoutMajorityOnlyWarns(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		var said operatorMessages
-		f, leader, s := oneStopped(t, func(_ string, c *Config) { c.CompareEvery, c.OnChange = time.Hour, said.add })
+		var messages operatorMessages
+		f, leader, s := startWithStoppedFollower(t, func(_ string, c *Config) { c.CompareEvery, c.OnChange = time.Hour, messages.add })
 		third := f.followers(leader)[0]
-		s.alter(leader)
-		f.fill(leader.cfg.Name, 3)
+		s.applyForeignEntry(leader)
+		f.createPassports(leader.cfg.Name, 3)
 		s.start()
-		f.settled()
+		f.waitSettled()
 		f.server(third).halt()
 		testkit.Eventually(t, "the operator is told", func() bool { // a comparison needs all answers in time
 			f.leader().comparer.CompareOnce(t.Context())
-			return said.count("nodes", s.name, leader.cfg.Name, "no majority", "dcann cluster check --config FILE --full") > 0
+			return messages.count("nodes", s.name, leader.cfg.Name, "no majority", "dcann cluster check --config FILE --full") > 0
 		})
 		for _, name := range []string{leader.cfg.Name, s.name} {
 			if n := f.server(name).node(); n == nil || n.Err() != nil {
@@ -108,8 +108,8 @@ func TestWithoutAMajorityNobodyEnds(t *testing.T) {
 	})
 }
 
-// spoilEntry flips a bit of an entry's checksum in the file of a running node, as a disk fault does.
-func (n *node) spoilEntry(t *testing.T, index uint64) {
+// corruptEntry flips a bit of an entry's checksum in the file of a running node, as a disk fault does.
+func (n *node) corruptEntry(t *testing.T, index uint64) {
 	t.Helper()
 	var entry raft.Log
 	if err := n.data.Log.GetLog(index, &entry); err != nil {
@@ -138,16 +138,16 @@ func (n *node) spoilEntry(t *testing.T, index uint64) {
 }
 
 // An old entry that no node needs now is damaged. A full check reads it.
-func TestAFullCheckFindsADamagedEntry(t *testing.T) {
+func TestFullCheckFindsCorruptLogEntry(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
-		_, op := create()
-		n.spoilEntry(t, n.mustSubmit(t, op).Index)
-		report, err := n.Check(inTime(t), true)
+		_, op := newPassport()
+		n.corruptEntry(t, n.mustSubmit(t, op).Index)
+		report, err := n.Check(timeoutContext(t), true)
 		if err != nil || report.Equal || !strings.Contains(report.Nodes[0].Problem, "the Raft log") || n.Err() != nil {
 			t.Errorf("%+v, %v: expected a damaged log, and a node that goes on", report, err)
 		}
-		if report, err := n.Check(inTime(t), true); err != nil || !report.Equal {
+		if report, err := n.Check(timeoutContext(t), true); err != nil || !report.Equal {
 			t.Errorf("%+v, %v: expected that the damaged entry was cut off", report, err)
 		}
 	})
@@ -155,25 +155,25 @@ func TestAFullCheckFindsADamagedEntry(t *testing.T) {
 
 // An entry that the leader's state applied long ago is damaged in its log. A follower that catches up needs
 // this entry. The leader ends instead of sending it.
-func TestALeaderWithADamagedEntryEndsBeforeItIsSent(t *testing.T) {
+func TestLeaderExitsInsteadOfSendingCorruptEntry(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		f, leader, s := oneStopped(t, nil)
+		f, leader, s := startWithStoppedFollower(t, nil)
 		index := leader.AppliedIndex() + 1
-		all := f.fill(leader.cfg.Name, 3)
+		all := f.createPassports(leader.cfg.Name, 3)
 		for range logCacheEntries { // pushes the entry out of the cache, so that it is read from the disk
 			testkit.Eventually(t, "one more entry", func() bool {
-				_, err := f.leader().leadership.AppendTick(inTime(t))
+				_, err := f.leader().leadership.AppendTick(timeoutContext(t))
 				return err == nil
 			})
 		}
-		leader.spoilEntry(t, index)
+		leader.corruptEntry(t, index)
 		s.start()
 		testkit.Eventually(t, leader.cfg.Name+" ends", func() bool { return leader.Err() != nil })
 		if err := leader.Err(); !boltlog.IsDamage(err) || !strings.Contains(err.Error(), "entry ") {
 			t.Errorf("%s ended with %v", leader.cfg.Name, err)
 		}
-		f.mustHold(s.name, all...)
-		_, op := create()
+		f.mustHavePassports(s.name, all...)
+		_, op := newPassport()
 		f.write(s.name, op)
 	})
 }
@@ -185,25 +185,25 @@ func (n *node) readDamage(t *testing.T, write func(*registry.Operation)) {
 	testkit.Eventually(t, "a row is read from a damaged file", func() bool {
 		var err error
 		n.use(func() {
-			p, op := create()
+			p, op := newPassport()
 			write(op)
 			testkit.Eventually(t, "the row is here", func() bool {
 				_, err := n.st.Record(p.id)
 				return err == nil || n.Err() != nil
 			})
-			n.spoilTables(t)
+			n.corruptTables(t)
 			_, err = n.st.Record(p.id)
 		})
 		return err != nil || n.Err() != nil
 	})
 }
 
-// flushless lets only the test decide when files of the state are written. So the test never damages a file
+// noAutoFlush lets only the test decide when files of the state are written. So the test never damages a file
 // that is half written.
-func flushless(c *Config) { c.FlushInterval = time.Hour }
+func noAutoFlush(c *Config) { c.FlushInterval = time.Hour }
 
-// spoilTables flushes an open state, and overwrites the rows in its files.
-func (n *node) spoilTables(t *testing.T) {
+// corruptTables flushes an open state, and overwrites the rows in its files.
+func (n *node) corruptTables(t *testing.T) {
 	t.Helper()
 	if err := n.st.Flush(); err != nil {
 		t.Fatal(err)
@@ -231,10 +231,10 @@ func (n *node) spoilTables(t *testing.T) {
 }
 
 // A follower that reads a damaged file of its state ends, and names the file. The others go on.
-func TestANodeWithADamagedFileOfTheStateEnds(t *testing.T) {
+func TestFollowerWithCorruptStateFileExits(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		f := startClusterOn(t, 3, newNet(), nil, func(_ string, c *Config) { flushless(c) })
-		leader := f.settled()
+		f := startClusterOn(t, 3, newNet(), nil, func(_ string, c *Config) { noAutoFlush(c) })
+		leader := f.waitSettled()
 		s := f.server(f.followers(leader)[0])
 		n := s.node()
 		n.readDamage(t, func(op *registry.Operation) { f.write(leader.cfg.Name, op) })
@@ -242,18 +242,18 @@ func TestANodeWithADamagedFileOfTheStateEnds(t *testing.T) {
 		if err := n.Err().Error(); !strings.Contains(err, ".sst is damaged") || !strings.Contains(err, boltlog.Wipe) {
 			t.Errorf("it ended with %s", err)
 		}
-		_, op := create()
+		_, op := newPassport()
 		f.write(leader.cfg.Name, op)
 	})
 }
 
 // The only voter has no other node to answer in its place. With a damaged file it says that it is not ready,
 // and answers what it can.
-func TestTheOnlyVoterWithADamagedFileGoesOn(t *testing.T) {
+func TestSoleVoterWithCorruptStateFileKeepsRunning(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		n := start(t, t.TempDir(), flushless)
+		n := start(t, t.TempDir(), noAutoFlush)
 		// A write just after a seal stays unsealed for a second. With all sealed, the test would wait a minute for the next.
-		_, earlier := create()
+		_, earlier := newPassport()
 		n.mustSubmit(t, earlier)
 		testkit.Eventually(t, "all is sealed", func() bool { due, _ := n.st.SealDue(); return time.Until(due) > 10*time.Second })
 		n.readDamage(t, func(op *registry.Operation) { n.mustSubmit(t, op) })
@@ -280,12 +280,12 @@ func TestTheOnlyVoterWithADamagedFileGoesOn(t *testing.T) {
 
 // Former bug: one flipped bit in an entry that the state had not applied yet made a node serve a wrong
 // record, or none.
-func TestANodeWithADamagedEntryDoesNotStart(t *testing.T) {
+func TestNodeWithCorruptLogEntryDoesNotStart(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), func(c *Config) { c.FlushInterval = time.Hour })
-		p, op := create()
+		p, op := newPassport()
 		n.mustSubmit(t, op)
-		n.becomesIdle(t) // nothing is written while the files are copied
+		n.waitIdle(t) // nothing is written while the files are copied
 		dir := t.TempDir()
 		if err := os.CopyFS(dir, os.DirFS(n.dir)); err != nil { // as kill -9 leaves it
 			t.Fatal(err)
@@ -304,10 +304,10 @@ func TestANodeWithADamagedEntryDoesNotStart(t *testing.T) {
 		if err := os.WriteFile(path, text, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		spoilt, err := open(t.Context(), dir, nil)
+		reopened, err := open(t.Context(), dir, nil)
 		if err == nil {
-			v, err := spoilt.st.Record(p.id)
-			_ = spoilt.close()
+			v, err := reopened.st.Record(p.id)
+			_ = reopened.close()
 			t.Fatalf("it started, and says %+v, %v", v, err)
 		}
 		if !boltlog.IsDamage(err) || !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "entry ") || !strings.Contains(err.Error(), boltlog.Wipe) {

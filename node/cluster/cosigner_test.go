@@ -19,18 +19,18 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// neighbours are real witnesses, each behind a server in memory that the test can make do something else.
-type neighbours struct {
-	module
-	trust   *proof.Trust
-	servers []*witnessServer
-	honest  []http.Handler
-	said    operatorMessages
+// witnessGroup are real witnesses, each behind a server in memory that the test can make do something else.
+type witnessGroup struct {
+	keyModule
+	trust    *proof.Trust
+	servers  []*witnessServer
+	honest   []http.Handler
+	messages operatorMessages
 }
 
-// newNeighbours starts the witnesses w0, w1, …, of which so many are a quorum.
-func newNeighbours(t *testing.T, n, quorum int) *neighbours {
-	ws := &neighbours{module: module{Signer: testkit.Key()}}
+// newWitnessGroup starts the witnesses w0, w1, …, of which so many are a quorum.
+func newWitnessGroup(t *testing.T, n, quorum int) *witnessGroup {
+	ws := &witnessGroup{keyModule: keyModule{Signer: testkit.Key()}}
 	text, names := "log "+rogue.Must(notary.VerifierKey(proof.Origin("registry.example", "zz", 0), ws.Public()))+"\n", ""
 	logs := rogue.Must(proof.ParseLogs([]byte(text)))
 	for i := range n {
@@ -46,7 +46,7 @@ func newNeighbours(t *testing.T, n, quorum int) *neighbours {
 }
 
 // RoundTrip passes a request to the server of its witness.
-func (ws *neighbours) RoundTrip(r *http.Request) (*http.Response, error) {
+func (ws *witnessGroup) RoundTrip(r *http.Request) (*http.Response, error) {
 	var i int
 	if _, err := fmt.Sscanf(r.URL.Host, "w%d.example", &i); err != nil {
 		return nil, err
@@ -96,22 +96,22 @@ func (s *witnessServer) dropRequests() {
 	}
 }
 
-// plug lets a node wait for the witnesses for longer than any test takes.
-func (ws *neighbours) plug(c *Config) {
-	ws.module.plug("", c)
+// configure lets a node wait for the witnesses for longer than any test takes.
+func (ws *witnessGroup) configure(c *Config) {
+	ws.keyModule.configure("", c)
 	c.Witnesses = func(registry.Country) (*proof.Trust, http.RoundTripper) { return ws.trust, ws }
-	c.OnChange, c.QuorumWait = ws.said.add, time.Hour
+	c.OnChange, c.QuorumWait = ws.messages.add, time.Hour
 }
 
 // signatures counts the signed checkpoints, without the empty one.
-func (ws *neighbours) signatures() int { return ws.signed.count() - ws.signed.count("\n0\n") }
+func (ws *witnessGroup) signatures() int { return ws.signed.count() - ws.signed.count("\n0\n") }
 
 func neverAnswers(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 
-// publishes writes something, waits for its checkpoint, and reports whether that has its quorum.
-func (ws *neighbours) publishes(t *testing.T, n *node) bool {
+// publishesWithQuorum writes something, waits for its checkpoint, and reports whether that has its quorum.
+func (ws *witnessGroup) publishesWithQuorum(t *testing.T, n *node) bool {
 	t.Helper()
-	_, op := create()
+	_, op := newPassport()
 	position := n.mustSubmit(t, op).Position
 	testkit.Eventually(t, "the write is published", func() bool {
 		p := n.st.Log().Published()
@@ -120,15 +120,15 @@ func (ws *neighbours) publishes(t *testing.T, n *node) bool {
 	return ws.trust.IsQuorum(notary.Cosigners(ws.trust, n.st.Log().Published().Checkpoint))
 }
 
-func TestEachLeaderGetsItsQuorumBesideBadWitnesses(t *testing.T) {
+func TestWitnessQuorumIsReachedDespiteBadWitnesses(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		ws := newNeighbours(t, 5, 2)
+		ws := newWitnessGroup(t, 5, 2)
 		ws.servers[0].Answer(neverAnswers)
 		ws.servers[1].Answer(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "no", http.StatusForbidden) })
 		ws.servers[2].Show(ws.honest[3]) // passes off the cosignature of another
-		f := startCluster(t, 3, func(_ string, c *Config) { ws.plug(c) })
+		f := startCluster(t, 3, func(_ string, c *Config) { ws.configure(c) })
 		for range 2 {
-			f.fill(f.leader().cfg.Name, 3)
+			f.createPassports(f.leader().cfg.Name, 3)
 			if p := f.mustPublish(); strings.Count(p.Note, "—") != 3 || !ws.trust.IsQuorum(notary.Cosigners(ws.trust, p.Checkpoint)) {
 				t.Errorf("published: %s", p.Note)
 			}
@@ -139,13 +139,13 @@ func TestEachLeaderGetsItsQuorumBesideBadWitnesses(t *testing.T) {
 
 func TestWritesAndSealsDoNotWaitForWitnesses(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		ws := newNeighbours(t, 1, 1)
-		n := start(t, t.TempDir(), func(c *Config) { ws.plug(c); c.MaxUnsealed = 20 })
-		ws.publishes(t, n)
+		ws := newWitnessGroup(t, 1, 1)
+		n := start(t, t.TempDir(), func(c *Config) { ws.configure(c); c.MaxUnsealed = 20 })
+		ws.publishesWithQuorum(t, n)
 		ws.servers[0].Answer(neverAnswers)
 		published, signed := n.st.Log().Published().Size, ws.signed.count()
 		testkit.Eventually(t, "seals take the place of those that wait", func() bool {
-			_, op := create()
+			_, op := newPassport()
 			n.mustSubmit(t, op)
 			time.Sleep(50 * time.Millisecond)
 			return ws.signed.count() > signed+1
@@ -155,50 +155,50 @@ func TestWritesAndSealsDoNotWaitForWitnesses(t *testing.T) {
 		}
 		ws.servers[0].Show(ws.honest[0])
 		ws.servers[0].dropRequests()
-		if !ws.publishes(t, n) {
+		if !ws.publishesWithQuorum(t, n) {
 			t.Error("no quorum, although the witness is back")
 		}
 	})
 }
 
-func TestACheckpointIsPublishedWhenItsTimeIsUp(t *testing.T) {
+func TestCheckpointIsPublishedAfterQuorumTimeout(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		ws := newNeighbours(t, 1, 1)
-		n := start(t, t.TempDir(), func(c *Config) { ws.plug(c); c.QuorumWait = 300 * time.Millisecond })
-		ws.publishes(t, n)
+		ws := newWitnessGroup(t, 1, 1)
+		n := start(t, t.TempDir(), func(c *Config) { ws.configure(c); c.QuorumWait = 300 * time.Millisecond })
+		ws.publishesWithQuorum(t, n)
 		ws.servers[0].Answer(neverAnswers)
-		if ws.publishes(t, n) || n.Status().Unwitnessed == 0 || ws.said.count("published without") == 0 {
+		if ws.publishesWithQuorum(t, n) || n.Status().Unwitnessed == 0 || ws.messages.count("published without") == 0 {
 			t.Errorf("%d were counted; published: %s", n.Status().Unwitnessed, n.st.Log().Published().Note)
 		}
 	})
 }
 
-func TestANewLeaderConsultsBeforeItSigns(t *testing.T) {
+func TestNewLeaderAsksWitnessesBeforeSigning(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		ws := newNeighbours(t, 1, 1)
+		ws := newWitnessGroup(t, 1, 1)
 		ws.servers[0].Fail(registry.Unavailable)
-		n := start(t, t.TempDir(), ws.plug)
-		testkit.Eventually(t, "the operator is told", func() bool { return ws.said.count("not published", "too few witnesses") > 0 })
+		n := start(t, t.TempDir(), ws.configure)
+		testkit.Eventually(t, "the operator is told", func() bool { return ws.messages.count("not published", "too few witnesses") > 0 })
 		if ws.signatures() > 0 {
 			t.Error("signed without a word from the witness")
 		}
 		ws.servers[0].Show(ws.honest[0])
-		if !ws.publishes(t, n) {
+		if !ws.publishesWithQuorum(t, n) {
 			t.Fatal("no quorum")
 		}
 
 		// All files are lost, the guard too. The log begins again under the old origin, and grows past the old
 		// size.
-		again := &neighbours{module: module{Signer: ws.Signer}, trust: ws.trust, servers: ws.servers}
-		n = start(t, t.TempDir(), again.plug)
+		again := &witnessGroup{keyModule: keyModule{Signer: ws.Signer}, trust: ws.trust, servers: ws.servers}
+		n = start(t, t.TempDir(), again.configure)
 		testkit.Eventually(t, "the operator is told of the loss",
-			func() bool { return again.said.count("a checkpoint that this log lacks") > 0 })
+			func() bool { return again.messages.count("a checkpoint that this log lacks") > 0 })
 		for range 3 { // each seal follows the attempt to publish the one before
 			for range 10 {
-				_, op := create()
+				_, op := newPassport()
 				n.mustSubmit(t, op)
 			}
-			n.becomesIdle(t)
+			n.waitIdle(t)
 		}
 		if again.signatures() > 0 {
 			t.Error("a fork was signed")

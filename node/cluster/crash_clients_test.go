@@ -23,39 +23,39 @@ const (
 	openSubjects   = 4  // passports in use at a time
 	subjectEvents  = 60 // a passport with so many events is not used any more, which keeps judging it cheap
 	subjectUnknown = 8  // the same for unknown outcomes: each may double the cost of judging
-	clientPatience = 400 * time.Millisecond
+	clientTimeout  = 400 * time.Millisecond
 	clientPause    = 40 * time.Millisecond // at most, between two acts
 )
 
 // subject is a passport that several clients write. All of them know its key.
 type subject struct {
 	mu      sync.Mutex
-	story   history.Subject
+	trace   history.Subject
 	ops     []*registry.Operation // all that were ever signed
 	head    *registry.Operation   // the newest that a client has seen accepted; nil: none
 	indexes []uint64              // of acknowledged operations
 	unknown int
 }
 
-// holder returns the keys of all passports. To make new ones for each would be most of the work.
-var holder = sync.OnceValues(func() (jws.PrivateKey, jws.Multikey) { return testkit.Key(), testkit.Key().Public().Multikey() })
+// sharedKeys returns the keys of all passports. To make new ones for each would be most of the work.
+var sharedKeys = sync.OnceValues(func() (jws.PrivateKey, jws.Multikey) { return testkit.Key(), testkit.Key().Public().Multikey() })
 
 // sign makes an operation: a create, or an update of head. The caller holds mu.
 func (s *subject) sign() *registry.Operation {
-	key, spare := holder()
+	key, spare := sharedKeys()
 	c := registry.Content{Act: registry.Create, Country: "zz", Iat: time.Now().Unix(), Record: &registry.Record{
 		Kind: registry.Passport, Rotation: []jws.Multikey{key.Public().Multikey()},
 		Keys: []registry.Key{{ID: fmt.Sprintf("k%d", serial.Add(1)), Key: spare, Use: []registry.Use{registry.UseAuth}}},
 	}}
-	if s.story.ID != "" {
-		c.Act, c.Country, c.ID, c.Prev, c.Seq = registry.Update, "", s.story.ID, s.head.Name, s.head.Seq+1
+	if s.trace.ID != "" {
+		c.Act, c.Country, c.ID, c.Prev, c.Seq = registry.Update, "", s.trace.ID, s.head.Name, s.head.Seq+1
 	}
 	op, err := c.Sign(key)
 	if err != nil {
 		panic(err)
 	}
-	if s.story.ID == "" {
-		s.story.ID = op.ID
+	if s.trace.ID == "" {
+		s.trace.ID = op.ID
 	}
 	s.ops = append(s.ops, op)
 	return op
@@ -71,8 +71,8 @@ func (s *subject) next(rng *rand.Rand) *registry.Operation {
 	return s.sign()
 }
 
-// saw notes that an operation was accepted. The caller holds mu.
-func (s *subject) saw(name registry.OpID) {
+// noteAccepted notes that an operation was accepted. The caller holds mu.
+func (s *subject) noteAccepted(name registry.OpID) {
 	i := slices.IndexFunc(s.ops, func(op *registry.Operation) bool { return op.Name == name })
 	if i >= 0 && (s.head == nil || s.head.Seq < s.ops[i].Seq) {
 		s.head = s.ops[i]
@@ -82,32 +82,32 @@ func (s *subject) saw(name registry.OpID) {
 func (s *subject) note(e history.Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.story.Events = append(s.story.Events, e)
+	s.trace.Events = append(s.trace.Events, e)
 	switch {
 	case e.Outcome == history.Unknown:
 		s.unknown++
 	case e.Action == history.Submit && e.Outcome == history.OK:
-		s.saw(e.Op)
+		s.noteAccepted(e.Op)
 		s.indexes = append(s.indexes, e.Index)
 	case e.Action == history.Read || e.Refusal == registry.Conflict:
-		s.saw(e.Head)
+		s.noteAccepted(e.Head)
 	}
 }
 
 func (s *subject) full() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return len(s.story.Events) >= subjectEvents || s.unknown >= subjectUnknown
+	return len(s.trace.Events) >= subjectEvents || s.unknown >= subjectUnknown
 }
 
-// book holds the passports of a round.
-type book struct {
+// passportPool holds the passports of a round.
+type passportPool struct {
 	mu   sync.Mutex
 	open []*subject
 	all  []*subject
 }
 
-func (b *book) pick(rng *rand.Rand) *subject {
+func (b *passportPool) pick(rng *rand.Rand) *subject {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	i := rng.IntN(openSubjects)
@@ -122,7 +122,7 @@ func (b *book) pick(rng *rand.Rand) *subject {
 }
 
 // close returns all passports and empties the book. Clients then get new passports.
-func (b *book) close() []*subject {
+func (b *passportPool) close() []*subject {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	all := b.all
@@ -131,7 +131,7 @@ func (b *book) close() []*subject {
 }
 
 // clients starts the clients. They work until stop is closed.
-func (w *world) clients(round int, stop <-chan struct{}) *sync.WaitGroup {
+func (w *simulation) clients(round int, stop <-chan struct{}) *sync.WaitGroup {
 	var working sync.WaitGroup
 	for id := range clientCount {
 		rng := rand.New(rand.NewPCG(w.seed, uint64(id+(round+1)<<8)))
@@ -142,7 +142,7 @@ func (w *world) clients(round int, stop <-chan struct{}) *sync.WaitGroup {
 					return
 				case <-time.After(time.Duration(rng.Int64N(int64(clientPause)))):
 				}
-				w.act(id, rng, w.servers[rng.IntN(len(w.servers))], w.book.pick(rng), 45)
+				w.act(id, rng, w.servers[rng.IntN(len(w.servers))], w.passportPool.pick(rng), 45)
 			}
 		})
 	}
@@ -151,30 +151,30 @@ func (w *world) clients(round int, stop <-chan struct{}) *sync.WaitGroup {
 
 // act makes a client do one thing through server h: a write in as many of a hundred cases as writes says, else
 // a read.
-func (w *world) act(id int, rng *rand.Rand, h *server, s *subject, writes int) {
-	l := h.node()
-	if l == nil {
+func (w *simulation) act(id int, rng *rand.Rand, srv *server, s *subject, writePercent int) {
+	target := srv.node()
+	if target == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), clientPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), clientTimeout)
 	defer cancel()
-	e := history.Event{Client: id, Node: h.name}
-	l.use(func() {
-		if rng.IntN(100) < writes {
-			w.submit(ctx, l, s, s.next(rng), e)
+	e := history.Event{Client: id, Node: srv.name}
+	target.use(func() {
+		if rng.IntN(100) < writePercent {
+			w.submit(ctx, target, s, s.next(rng), e)
 		} else {
-			w.read(ctx, l, s, rng, e)
+			w.read(ctx, target, s, rng, e)
 		}
 	})
 }
 
-func (w *world) submit(ctx context.Context, l *node, s *subject, op *registry.Operation, e history.Event) {
+func (w *simulation) submit(ctx context.Context, target *node, s *subject, op *registry.Operation, e history.Event) {
 	e.Action, e.Op, e.Prev, e.Call = history.Submit, op.Name, op.Prev, w.now()
-	r, err := l.Submit(ctx, op)
+	r, err := target.Submit(ctx, op)
 	e.Return = w.now()
 	kind := registry.KindOf(err)
 	switch {
-	case errors.Is(l.Err(), errPower), err != nil && kind == registry.Unavailable && !errors.Is(err, calls.ErrNoLeader):
+	case errors.Is(target.Err(), errPower), err != nil && kind == registry.Unavailable && !errors.Is(err, calls.ErrNoLeader):
 		e.Outcome, e.Return = history.Unknown, history.Open
 		w.counts.unknown.Add(1)
 	case err == nil:
@@ -194,9 +194,9 @@ func (w *world) submit(ctx context.Context, l *node, s *subject, op *registry.Op
 	s.note(e)
 }
 
-func (w *world) read(ctx context.Context, l *node, s *subject, rng *rand.Rand, e history.Event) {
+func (w *simulation) read(ctx context.Context, target *node, s *subject, rng *rand.Rand, e history.Event) {
 	s.mu.Lock()
-	id, indexes := s.story.ID, s.indexes
+	id, indexes := s.trace.ID, s.indexes
 	s.mu.Unlock()
 	if id == "" {
 		return
@@ -204,23 +204,23 @@ func (w *world) read(ctx context.Context, l *node, s *subject, rng *rand.Rand, e
 	e.Action, e.Level, e.Call = history.Read, wire.Linearizable, w.now()
 	var err error
 	if rng.IntN(2) == 0 {
-		err = l.ReadIndex(ctx)
+		err = target.ReadIndex(ctx)
 	} else {
 		e.Level = wire.Bounded
 		if len(indexes) > 0 && rng.IntN(2) == 0 {
 			e.MinIndex = indexes[rng.IntN(len(indexes))]
-			err = l.WaitIndex(ctx, e.MinIndex)
+			err = target.WaitIndex(ctx, e.MinIndex)
 		}
-		err = errors.Join(err, l.Bounded())
-		e.Staleness, _ = l.Staleness()
+		err = errors.Join(err, target.Bounded())
+		e.Staleness, _ = target.Staleness()
 	}
 	if err != nil {
 		return
 	}
-	v, err := l.st.Record(id)
+	v, err := target.st.Record(id)
 	e.Return = w.now()
 	switch {
-	case errors.Is(l.Err(), errPower):
+	case errors.Is(target.Err(), errPower):
 		return
 	case err == nil:
 		e.Outcome, e.Head, e.Seq, e.Position = history.OK, v.Head, v.Seq, v.Position

@@ -28,27 +28,27 @@ var (
 	wantedSeed    = flag.Uint64("seed", 1, "which faults TestCrashCluster chooses")
 )
 
-// world is a fleet of three voters and a replica, the last server, in which everything fails. Its clients remember
+// simulation is a fleet of three voters and a replica, the last server, in which everything fails. Its clients remember
 // what they were told.
-type world struct {
+type simulation struct {
 	*fleet
 	seed uint64
 	rng  *rand.Rand // used only by the goroutine that causes the faults
 	bug  bug        // what is wrong with the nodes; mostly nothing
 
-	book    book
-	ledger  history.Ledger
-	kept    []*subject // already judged
-	begun   time.Time
-	chores  sync.WaitGroup // operators, and clients of a duel
-	joining atomic.Bool    // an operator is joining a member that was removed
-	stormy  atomic.Bool
-	sparks  chan string  // servers at a moment at which a power failure is of interest
-	powered chan *server // servers whose power is back
-	counts  *counts
+	passportPool passportPool
+	ledger       history.Ledger
+	verified     []*subject // already judged
+	begun        time.Time
+	background   sync.WaitGroup // operators, and clients of a duel
+	joining      atomic.Bool    // an operator is joining a member that was removed
+	injecting    atomic.Bool
+	crashHints   chan string  // servers at a moment at which a power failure is of interest
+	powered      chan *server // servers whose power is back
+	counts       *counts
 
-	mu    sync.Mutex
-	wrong []history.Violation
+	mu       sync.Mutex
+	detected []history.Violation
 }
 
 // counts says how often each thing happened in one or more worlds.
@@ -70,26 +70,26 @@ type bug struct {
 	unsynced bool          // a power failure loses the last appends to the log
 }
 
-// liveWorld plays one world in a bubble of its own. It returns the violations and the world's history.
-func liveWorld(t *testing.T, seed uint64, b bug, total *counts) (wrong []history.Violation, log string) {
+// runSimulation plays one world in a bubble of its own. It returns the violations and the world's history.
+func runSimulation(t *testing.T, seed uint64, b bug, total *counts) (detected []history.Violation, log string) {
 	bubble(t, func(t *testing.T) {
-		w := &world{
+		w := &simulation{
 			seed: seed, rng: rand.New(rand.NewPCG(seed, 0)), bug: b, begun: time.Now(), counts: total,
-			sparks: make(chan string, 16), powered: make(chan *server, 1024),
+			crashHints: make(chan string, 16), powered: make(chan *server, 1024),
 		}
 		network := newNet()
 		network.timeout, network.latency, network.onRPC = 250*time.Millisecond, 300*time.Microsecond, w.onRPC
 		w.fleet = newFleet(t, 3, network, w.configure)
 		w.add("r1", true)
-		w.reopens = w.ended
-		w.live(4)
-		wrong, log = w.violations(), w.log.String()+w.describe()
+		w.reopens = w.onNodeExit
+		w.run(4)
+		detected, log = w.violations(), w.log.String()+w.describe()
 	})
-	return wrong, log
+	return detected, log
 }
 
 // configure makes elections quick, so that many fit between the faults.
-func (w *world) configure(_ string, c *Config) {
+func (w *simulation) configure(_ string, c *Config) {
 	c.HeartbeatTimeout, c.ProposeTimeout, c.LeaderWait = 100*time.Millisecond, 1500*time.Millisecond, 200*time.Millisecond
 	c.FlushInterval, c.TrailingBytes, c.RemoveDeadAfter, c.FoundingWait = time.Second, 128<<10, -1, 0
 	if w.bug.change != nil {
@@ -97,12 +97,12 @@ func (w *world) configure(_ string, c *Config) {
 	}
 }
 
-// ended judges why a node has ended by itself, and reports whether it is opened again.
-func (w *world) ended(s *server, why error) bool {
+// onNodeExit judges why a node has ended by itself, and reports whether it is opened again.
+func (w *simulation) onNodeExit(s *server, why error) bool {
 	switch {
 	case errors.Is(why, fsm.ErrReplaced):
 		w.counts.installs.Add(1)
-		w.spark(s.name)
+		w.hintCrash(s.name)
 	case strings.Contains(why.Error(), "leadership transfer"):
 		w.counts.gaveUp.Add(1)
 	default:
@@ -112,24 +112,24 @@ func (w *world) ended(s *server, why error) bool {
 	return true
 }
 
-func (w *world) now() time.Duration { return time.Since(w.begun) }
+func (w *simulation) now() time.Duration { return time.Since(w.begun) }
 
-func (w *world) violated(kind history.Fault, format string, args ...any) {
+func (w *simulation) violated(kind history.Fault, format string, args ...any) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.wrong = append(w.wrong, history.Violation{Kind: kind, Detail: fmt.Sprintf(format, args...)})
+	w.detected = append(w.detected, history.Violation{Kind: kind, Detail: fmt.Sprintf(format, args...)})
 }
 
-func (w *world) violations() []history.Violation {
+func (w *simulation) violations() []history.Violation {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return slices.Clone(w.wrong)
+	return slices.Clone(w.detected)
 }
 
-// live runs rounds of faults. After each round the faults stop, and the cluster must recover completely. live
+// run runs rounds of faults. After each round the faults stop, and the cluster must recover completely. live
 // ends with the first violation.
-func (w *world) live(rounds int) {
-	w.found()
+func (w *simulation) run(rounds int) {
+	w.bootstrap()
 	for round := range rounds {
 		if len(w.violations()) > 0 {
 			return
@@ -137,18 +137,18 @@ func (w *world) live(rounds int) {
 		w.counts.rounds.Add(1)
 		stop := make(chan struct{})
 		working := w.clients(round, stop)
-		w.storm(time.Duration(500+w.rng.IntN(1000)) * time.Millisecond)
+		w.injectFaults(time.Duration(500+w.rng.IntN(1000)) * time.Millisecond)
 		w.heal()
 		close(stop)
 		working.Wait()
-		w.agree(w.servers[round%len(w.servers)])
-		w.judge()
+		w.waitForEqualStates(w.servers[round%len(w.servers)])
+		w.checkHistories()
 	}
-	w.inspect(w.kept)
-	for _, h := range w.servers {
-		if l := h.node(); l != nil {
+	w.inspect(w.verified)
+	for _, srv := range w.servers {
+		if l := srv.node(); l != nil {
 			if err := l.st.VerifyContent(context.Background()); err != nil {
-				w.violated(history.Differ, "%s: %v", h.name, err)
+				w.violated(history.Differ, "%s: %v", srv.name, err)
 			}
 		}
 	}
@@ -156,7 +156,7 @@ func (w *world) live(rounds int) {
 
 // within calls do until it returns nil. If that takes longer than d, it records that the cluster does not
 // recover.
-func (w *world) within(d time.Duration, what string, do func() error) bool {
+func (w *simulation) within(d time.Duration, what string, do func() error) bool {
 	deadline := time.Now().Add(d)
 	for {
 		err := do()
@@ -174,21 +174,21 @@ func (w *world) within(d time.Duration, what string, do func() error) bool {
 	}
 }
 
-// peace is how long a cluster may take to recover after the faults have stopped.
-const peace = 45 * time.Second
+// recoveryTimeout is how long a cluster may take to recover after the faults have stopped.
+const recoveryTimeout = 45 * time.Second
 
-// found founds the cluster, sometimes with power failures meanwhile.
-func (w *world) found() {
-	for _, h := range w.servers {
-		h.start()
+// bootstrap founds the cluster, sometimes with power failures meanwhile.
+func (w *simulation) bootstrap() {
+	for _, srv := range w.servers {
+		srv.start()
 	}
 	for range w.rng.IntN(3) {
 		time.Sleep(time.Duration(w.rng.IntN(300)) * time.Millisecond)
-		h := w.servers[w.rng.IntN(len(w.servers))]
-		w.crash(h)
-		h.start()
+		srv := w.servers[w.rng.IntN(len(w.servers))]
+		w.crash(srv)
+		srv.start()
 	}
-	w.within(peace, "a policy", func() error {
+	w.within(recoveryTimeout, "a policy", func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
 		l := w.anyLeader()
@@ -197,13 +197,13 @@ func (w *world) found() {
 		}
 		return l.prepare(ctx)
 	})
-	w.within(peace, "all nodes are members", w.joinAll)
+	w.within(recoveryTimeout, "all nodes are members", w.joinAll)
 }
 
 // anyLeader returns a node that believes that it leads; nil if there is none.
-func (w *world) anyLeader() *node {
-	for _, h := range w.servers {
-		if l := h.node(); l != nil && l.leadership.Leading() != nil {
+func (w *simulation) anyLeader() *node {
+	for _, srv := range w.servers {
+		if l := srv.node(); l != nil && l.leadership.Leading() != nil {
 			return l
 		}
 	}
@@ -211,17 +211,17 @@ func (w *world) anyLeader() *node {
 }
 
 // joinAll makes all servers members.
-func (w *world) joinAll() error {
+func (w *simulation) joinAll() error {
 	l := w.anyLeader()
 	if l == nil {
 		return calls.ErrNoLeader
 	}
-	for _, h := range w.servers {
-		if begin.IsMember(l.members(), h.name) {
+	for _, srv := range w.servers {
+		if begin.IsMember(l.members(), srv.name) {
 			continue
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-		err := l.changer.SendOnce(ctx, membership.Request{Change: membership.ChangeJoin, Name: h.name, Address: addressOf(h.name), Replica: h.replica})
+		err := l.changer.SendOnce(ctx, membership.Request{Change: membership.ChangeJoin, Name: srv.name, Address: addressOf(srv.name), Replica: srv.replica})
 		cancel()
 		if err != nil {
 			return err
@@ -232,15 +232,15 @@ func (w *world) joinAll() error {
 
 // heal gives all servers power and waits until all nodes are members. Sometimes it also waits until all
 // founders vote.
-func (w *world) heal() {
-	for _, h := range w.servers {
-		h.start()
+func (w *simulation) heal() {
+	for _, srv := range w.servers {
+		srv.start()
 	}
-	w.chores.Wait()
-	w.within(peace, "all nodes are members", w.joinAll)
+	w.background.Wait()
+	w.within(recoveryTimeout, "all nodes are members", w.joinAll)
 	if w.rng.IntN(3) == 0 {
-		w.within(peace, "all founders vote", func() error {
-			if !w.threeVote() {
+		w.within(recoveryTimeout, "all founders vote", func() error {
+			if !w.hasThreeVoters() {
 				return errors.New("somebody does not")
 			}
 			return nil
@@ -248,9 +248,9 @@ func (w *world) heal() {
 	}
 }
 
-// agree waits until all nodes have the same state at one index, which comes after all acknowledged writes.
-func (w *world) agree(asked *server) {
-	w.within(peace, "all states are equal", func() error {
+// waitForEqualStates waits until all nodes have the same state at one index, which comes after all acknowledged writes.
+func (w *simulation) waitForEqualStates(asked *server) {
+	w.within(recoveryTimeout, "all states are equal", func() error {
 		l := asked.node()
 		if l == nil {
 			return errors.New("a node is not up")
@@ -274,30 +274,30 @@ func (w *world) agree(asked *server) {
 	})
 }
 
-// judge compares what clients were told in this round with the model, and with the state of every node.
-func (w *world) judge() {
+// checkHistories compares what clients were told in this round with the model, and with the state of every node.
+func (w *simulation) checkHistories() {
 	if len(w.violations()) > 0 {
 		return
 	}
-	all := w.book.close()
+	all := w.passportPool.close()
 	w.inspect(all)
 	for _, s := range all {
-		if len(s.story.Events) == 0 {
+		if len(s.trace.Events) == 0 {
 			continue
 		}
 		w.counts.subjects.Add(1)
-		verdict := history.Judge(&s.story, 10*time.Second)
+		verdict := history.Judge(&s.trace, 10*time.Second)
 		if verdict.Undecided {
 			w.counts.undecided.Add(1)
 		}
-		for _, v := range append(verdict.Violations, w.ledger.Enter(&s.story)...) {
-			w.violated(v.Kind, "%s: %s%s", v.ID, v.Detail, account(&s.story))
+		for _, v := range append(verdict.Violations, w.ledger.Enter(&s.trace)...) {
+			w.violated(v.Kind, "%s: %s%s", v.ID, v.Detail, formatEvents(&s.trace))
 		}
 	}
-	w.kept = append(w.kept, all...)
+	w.verified = append(w.verified, all...)
 }
 
-func account(s *history.Subject) string {
+func formatEvents(s *history.Subject) string {
 	var b strings.Builder
 	events := slices.Clone(s.Events)
 	slices.SortFunc(events, func(a, b history.Event) int { return int(a.Call - b.Call) })
@@ -309,40 +309,40 @@ func account(s *history.Subject) string {
 
 // inspect looks for every acknowledged operation on every node. For the judge, it notes what each node shows,
 // as if a client had read it.
-func (w *world) inspect(all []*subject) {
-	for _, h := range w.servers {
-		l := h.node()
+func (w *simulation) inspect(all []*subject) {
+	for _, srv := range w.servers {
+		l := srv.node()
 		if l == nil {
-			w.violated(history.NoRecovery, "%s is not up", h.name)
+			w.violated(history.NoRecovery, "%s is not up", srv.name)
 			return
 		}
 		call := w.now()
-		if !w.within(peace, "a read index", func() error { return l.ReadIndex(context.Background()) }) {
+		if !w.within(recoveryTimeout, "a read index", func() error { return l.ReadIndex(context.Background()) }) {
 			return
 		}
 		for _, s := range all {
-			if s.story.ID == "" {
+			if s.trace.ID == "" {
 				continue
 			}
-			e := history.Event{Client: clientCount, Node: h.name, Action: history.Read, Level: wire.Linearizable, Call: call}
+			e := history.Event{Client: clientCount, Node: srv.name, Action: history.Read, Level: wire.Linearizable, Call: call}
 			standing := map[registry.OpID]bool{}
-			entries, _, err := l.st.History(s.story.ID, nil, 2*subjectEvents)
+			entries, _, err := l.st.History(s.trace.ID, nil, 2*subjectEvents)
 			for _, entry := range entries {
 				standing[entry.Operation.Name] = !entry.Undone
 			}
-			for op, ack := range s.story.Acked() {
+			for op, ack := range s.trace.Acked() {
 				if !standing[op] {
-					w.violated(history.Lost, "%s: operation %s of %s, acknowledged by %s, is not there (%v)%s", h.name, op, s.story.ID, ack.Node, err, account(&s.story))
+					w.violated(history.Lost, "%s: operation %s of %s, acknowledged by %s, is not there (%v)%s", srv.name, op, s.trace.ID, ack.Node, err, formatEvents(&s.trace))
 				}
 			}
-			v, err := l.st.Record(s.story.ID)
+			v, err := l.st.Record(s.trace.ID)
 			e.Return = w.now()
 			if err == nil {
 				e.Outcome, e.Head, e.Seq, e.Position = history.OK, v.Head, v.Seq, v.Position
 			} else {
 				e.Outcome, e.Refusal = history.Refused, registry.KindOf(err)
 			}
-			s.story.Events = append(s.story.Events, e)
+			s.trace.Events = append(s.trace.Events, e)
 		}
 	}
 }
@@ -357,17 +357,17 @@ func TestCrashCluster(t *testing.T) {
 // but the order of goroutines and Raft's time-outs differ from run to run.
 func crashCluster(t *testing.T, seed, crashes uint64) {
 	var total counts
-	shown := func() bool { return total.acked.Load() > 0 && total.installs.Load() > 0 }
-	for ; total.crashes.Load() < crashes || !shown(); seed++ {
+	exercised := func() bool { return total.acked.Load() > 0 && total.installs.Load() > 0 }
+	for ; total.crashes.Load() < crashes || !exercised(); seed++ {
 		if total.crashes.Load() > crashes+1000 {
 			t.Fatalf("the test shows nothing: %s", &total)
 		}
-		wrong, log := liveWorld(t, seed, bug{}, &total)
-		for _, v := range wrong[:min(len(wrong), 5)] {
+		detected, log := runSimulation(t, seed, bug{}, &total)
+		for _, v := range detected[:min(len(detected), 5)] {
 			t.Errorf("%s: %s", v.Kind, v.Detail)
 		}
-		if len(wrong) > 0 {
-			t.Fatalf("%d violations with -seed %d. The history:\n%s", len(wrong), seed, log)
+		if len(detected) > 0 {
+			t.Fatalf("%d violations with -seed %d. The history:\n%s", len(detected), seed, log)
 		}
 	}
 	t.Log(&total)

@@ -21,15 +21,15 @@ func TestCrashClusterFindsSeededBugs(t *testing.T) {
 		bug  bug
 	}{
 		{"an append that is acknowledged before it is synced", bug{unsynced: true}},
-		{"a log that is cut past what is durable", bug{change: func(c *Config) { rewire(c, unflushed, bareLog) }}},
-		{"reads without a confirmation", bug{change: unconfirmed}},
-		{"a vote without data", bug{change: unadmitted}},
+		{"a log that is cut past what is durable", bug{change: func(c *Config) { rewire(c, withoutSnapshotFlush, withoutLogGuard) }}},
+		{"reads without a confirmation", bug{change: skipLeaderConfirmation}},
+		{"a vote without data", bug{change: skipAdmission}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			var total counts
 			for seed := uint64(1); seed <= 500; seed++ {
-				if wrong, _ := liveWorld(t, seed, tt.bug, &total); len(wrong) > 0 {
+				if wrong, _ := runSimulation(t, seed, tt.bug, &total); len(wrong) > 0 {
 					first, _, _ := strings.Cut(wrong[0].Detail, "\n")
 					t.Logf("found in world %d: %s: %s (%s)", seed, wrong[0].Kind, first, &total)
 					return

@@ -13,7 +13,7 @@ import (
 // A deposed leader has since received entries of a newer term. Its replication may still send its state, in
 // its own old term. A node that installed this state would never have stored the newer term, and would refuse
 // to start again.
-func TestADeposedLeadersStateIsNotInstalled(t *testing.T) {
+func TestSnapshotOfNewerTermIsRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		stateDir, err := fsm.OpenDir(vfs.NewCrashableMem(), "data")
@@ -42,7 +42,7 @@ func TestADeposedLeadersStateIsNotInstalled(t *testing.T) {
 
 // Former bug: a node ended as soon as a received state was in force, and never answered the sender. So the
 // sender sent the state again, for ever.
-func TestWhoSendsAStateIsTold(t *testing.T) {
+func TestSnapshotIsInstalledOnlyOnce(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var mu sync.Mutex
 		opened := map[string]int{}
@@ -52,10 +52,10 @@ func TestWhoSendsAStateIsTold(t *testing.T) {
 			opened[name]++
 		})
 		for range 3 {
-			leader := f.settled()
+			leader := f.waitSettled()
 			behind := f.server(f.followers(leader)[0])
 			behind.halt()
-			all := f.fill(leader.cfg.Name, 20)
+			all := f.createPassports(leader.cfg.Name, 20)
 			for _, s := range f.servers {
 				if n := s.node(); n != nil {
 					_ = n.cutLog(1) // fails if a follower has nothing new yet
@@ -65,7 +65,7 @@ func TestWhoSendsAStateIsTold(t *testing.T) {
 			before := opened[behind.name]
 			mu.Unlock()
 			behind.start()
-			f.mustHold(behind.name, all...)
+			f.mustHavePassports(behind.name, all...)
 			mu.Lock()
 			installed := opened[behind.name] - before - 1
 			mu.Unlock()

@@ -12,31 +12,31 @@ import (
 )
 
 // The power fails. Unlike after a kill, what the state wrote and did not sync is lost, wholly or in part.
-func TestAPowerFailureLosesNothing(t *testing.T) {
+func TestPowerFailureLosesNoAcknowledgedWrite(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir, disk := t.TempDir(), vfs.NewCrashableMem()
 		var all []*passport
 		for round := range 4 {
-			n := onDisk(t, dir, disk)
+			n := startOnDisk(t, dir, disk)
 			for _, p := range all {
-				n.mustHold(t, p)
+				n.mustHavePassports(t, p)
 			}
 			all = append(all, n.writeUntilPowerFails(t, func() {
 				dir, disk = n.afterPowerFailure(t, disk, vfs.CrashCloneCfg{UnsyncedDataPercent: 33 * round, RNG: rand.New(rand.NewPCG(uint64(round), 1))})
 			})...)
 		}
-		n := onDisk(t, dir, disk)
+		n := startOnDisk(t, dir, disk)
 		for _, p := range all {
-			n.mustHold(t, p)
+			n.mustHavePassports(t, p)
 		}
-		n.mustKeepTheRule(t)
+		n.mustHaveNoLogGap(t)
 		t.Logf("%d records, log %d..%d", len(all), n.Status().LogFirst, n.Status().LogLast)
 	})
 }
 
-func onDisk(t *testing.T, dir string, disk vfs.FS) *node {
+func startOnDisk(t *testing.T, dir string, disk vfs.FS) *node {
 	t.Helper()
-	o := small
+	o := smallState
 	o.FS = disk
 	n, err := openAt(t.Context(), dir, "state", o, nil)
 	if err != nil {
@@ -69,7 +69,7 @@ func (n *node) writeUntilPowerFails(t *testing.T, fail func()) (acknowledged []*
 					return
 				default:
 				}
-				p, op := create()
+				p, op := newPassport()
 				if _, err := n.Submit(t.Context(), op); err != nil {
 					t.Errorf("submit: %v", err)
 					return
@@ -92,8 +92,8 @@ func (n *node) writeUntilPowerFails(t *testing.T, fail func()) (acknowledged []*
 			}
 		}
 	})
-	const wait = 40
-	testkit.Eventually(t, "enough writes", func() bool { mu.Lock(); defer mu.Unlock(); return len(all) > wait })
+	const minWrites = 40
+	testkit.Eventually(t, "enough writes", func() bool { mu.Lock(); defer mu.Unlock(); return len(all) > minWrites })
 	mu.Lock()
 	acknowledged = all[:len(all):len(all)]
 	mu.Unlock()

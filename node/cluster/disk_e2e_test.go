@@ -70,7 +70,7 @@ func (n *node) writeUntilRefused(t *testing.T) (acknowledged []*passport) {
 	for range 8 {
 		wg.Go(func() {
 			for {
-				p, op := create()
+				p, op := newPassport()
 				_, err := n.Submit(t.Context(), op)
 				if err != nil {
 					if registry.KindOf(err) != registry.Unavailable {
@@ -88,25 +88,25 @@ func (n *node) writeUntilRefused(t *testing.T) (acknowledged []*passport) {
 	return acknowledged
 }
 
-func (n *node) mustHeal(t *testing.T, acknowledged []*passport) {
+func (n *node) mustRecover(t *testing.T, acknowledged []*passport) {
 	t.Helper()
-	p, op := create()
+	p, op := newPassport()
 	testkit.Eventually(t, "writes after space returned", func() bool {
 		_, err := n.Submit(t.Context(), op)
 		return err == nil
 	})
 	for _, q := range append(acknowledged, p) {
-		n.mustHold(t, q)
+		n.mustHavePassports(t, q)
 	}
-	n.restart(t, func(c *Config) { onRealDisk(c); flushless(c) })
+	n.restart(t, func(c *Config) { onRealDisk(c); noAutoFlush(c) })
 	for _, q := range append(acknowledged, p) {
-		n.mustHold(t, q)
+		n.mustHavePassports(t, q)
 	}
-	n.mustKeepTheRule(t)
+	n.mustHaveNoLogGap(t)
 }
 
 // The disk of the log, or of log and state, is filled up three times.
-func TestAFullDiskHealsWithoutARestart(t *testing.T) {
+func TestFullDiskRecoversWithoutRestart(t *testing.T) {
 	t.Parallel()
 	for _, what := range []string{"log", "log and state"} {
 		runInBubble(t, what, func(t *testing.T) {
@@ -123,7 +123,7 @@ func TestAFullDiskHealsWithoutARestart(t *testing.T) {
 				c.HeartbeatTimeout, c.ProposeTimeout = 100*time.Millisecond, 5*time.Second
 			})
 			for range 3 {
-				giveBack := fillDisk(t, disk, 256<<10)
+				freeSpace := fillDisk(t, disk, 256<<10)
 				acknowledged := n.writeUntilRefused(t)
 				if err := n.Bounded(); err != nil {
 					t.Errorf("a full disk stopped reads: %v", err)
@@ -132,21 +132,21 @@ func TestAFullDiskHealsWithoutARestart(t *testing.T) {
 					t.Fatalf("a full disk stopped the node: %v", err)
 				}
 				t.Logf("%d acknowledged until the disk was full", len(acknowledged))
-				giveBack()
-				n.mustHeal(t, acknowledged)
+				freeSpace()
+				n.mustRecover(t, acknowledged)
 			}
 		})
 	}
 }
 
-func TestTheReserveIsKept(t *testing.T) {
+func TestWritesStopAtDiskReserve(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := smallDisk(t, "192m")
 		n := start(t, dir, func(c *Config) { onRealDisk(c); c.MinFree = 128 << 20 })
-		giveBack := fillDisk(t, dir, 64<<20)
+		freeSpace := fillDisk(t, dir, 64<<20)
 		time.Sleep(2 * time.Second) // the node measures free space only now and then
 		acknowledged := n.writeUntilRefused(t)
-		_, op := create()
+		_, op := newPassport()
 		_, err := n.Submit(t.Context(), op)
 		if e, ok := err.(*registry.Error); !ok || e.Kind != registry.Unavailable || e.RetryAfter == 0 {
 			t.Errorf("got %v: expected unavailable, with a time to come again", err)
@@ -154,13 +154,13 @@ func TestTheReserveIsKept(t *testing.T) {
 		if s := n.Status(); s.LogFull || s.Free >= 128<<20 || n.Ready() != nil {
 			t.Errorf("status %+v, ready %v: expected a node short of space that never found the disk full, and answers reads", s, n.Ready())
 		}
-		giveBack()
-		n.mustHeal(t, acknowledged)
+		freeSpace()
+		n.mustRecover(t, acknowledged)
 	})
 }
 
 // Raft panics when its term cannot be saved. So saving it waits for space.
-func TestTheTermWaitsForSpace(t *testing.T) {
+func TestSavingTermWaitsForDiskSpace(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		disk := smallDisk(t, "4m")
 		open := func(path string) (raftlog.File, error) { return boltlog.Open(path, boltlog.Options(1<<20)) }
@@ -169,7 +169,7 @@ func TestTheTermWaitsForSpace(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer log.Close()
-		giveBack := fillDisk(t, disk, 0)
+		freeSpace := fillDisk(t, disk, 0)
 		large := make([]byte, 512<<10)
 		if err := log.Set([]byte("k"), large); err == nil || !log.Full() {
 			t.Fatalf("set on a full disk: %v", err)
@@ -183,7 +183,7 @@ func TestTheTermWaitsForSpace(t *testing.T) {
 			t.Fatalf("Set returned %v on a full disk", err)
 		case <-time.After(500 * time.Millisecond):
 		}
-		giveBack()
+		freeSpace()
 		if err := <-saved; err != nil {
 			t.Error(err)
 		}
@@ -198,7 +198,7 @@ func TestTheTermWaitsForSpace(t *testing.T) {
 }
 
 // A node that starts on a full disk waits for space. It neither panics nor loses anything.
-func TestStartedOnAFullDiskItWaits(t *testing.T) {
+func TestStartOnFullDiskWaitsForSpace(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		disk, dir := smallDisk(t, "64m"), t.TempDir()
 		if err := os.Symlink(disk, filepath.Join(dir, "raft")); err != nil {
@@ -207,35 +207,35 @@ func TestStartedOnAFullDiskItWaits(t *testing.T) {
 		n := start(t, dir, onRealDisk)
 		var all []*passport
 		for range 20 {
-			p, op := create()
+			p, op := newPassport()
 			n.mustSubmit(t, op)
 			all = append(all, p)
 		}
 		if err := n.close(); err != nil {
 			t.Fatal(err)
 		}
-		giveBack := fillDisk(t, disk, 0)
+		freeSpace := fillDisk(t, disk, 0)
 		again, err := open(t.Context(), dir, onRealDisk)
 		if err != nil {
-			giveBack()
+			freeSpace()
 			t.Fatal(err)
 		}
 		*n = *again
-		giveBack()
+		freeSpace()
 		if err := n.WaitReady(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		for _, p := range all {
-			n.mustHold(t, p)
+			n.mustHavePassports(t, p)
 		}
 	})
 }
 
 // A node that has nothing to write also notices that its disk hangs.
-func TestAnIdleNodeIsNotAliveWhileItsDiskHangs(t *testing.T) {
+func TestLivenessBlocksWhileIdleDiskHangs(t *testing.T) {
 	t.Parallel() // not in a bubble, whose clock stops during a system call
 	n := start(t, t.TempDir(), onRealDisk)
-	n.becomesIdle(t)
+	n.waitIdle(t)
 	// Opening a pipe for writing blocks until the pipe has a reader.
 	pipe := filepath.Join(n.cfg.Dir, health.ProbeFile)
 	if err := os.RemoveAll(pipe); err != nil {
@@ -244,7 +244,7 @@ func TestAnIdleNodeIsNotAliveWhileItsDiskHangs(t *testing.T) {
 	if err := unix.Mkfifo(pipe, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	mustStick(t, n, func() {
+	mustBlockLiveness(t, n, func() {
 		fd, err := unix.Open(pipe, unix.O_RDONLY|unix.O_NONBLOCK, 0)
 		if err != nil {
 			t.Fatal(err)
@@ -254,11 +254,11 @@ func TestAnIdleNodeIsNotAliveWhileItsDiskHangs(t *testing.T) {
 }
 
 // The log of production has no page that a power failure would lose when a write is acknowledged.
-func TestAnAcknowledgedWriteIsOnTheDisk(t *testing.T) {
+func TestAcknowledgedWriteIsSynced(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		unsyncedPages := func(change func(*Config)) uint64 {
 			n := start(t, t.TempDir(), change)
-			_, op := create()
+			_, op := newPassport()
 			n.mustSubmit(t, op)
 			var pages unix.Cachestat_t
 			err := n.data.Log.Exclusively(func() error {

@@ -12,13 +12,13 @@ import (
 
 // A member runs, and a second node of its name asks to be admitted without data. That must not cost the
 // member its vote.
-func TestAMemberThatRunsDoesNotLoseItsVoteToItsTwin(t *testing.T) {
+func TestDuplicateNodeDoesNotDemoteRunningMember(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
-		f.fill("n1", 3)
-		leader := f.settled()
+		f.createPassports("n1", 3)
+		leader := f.waitSettled()
 		name := f.followers(leader)[0]
-		if _, err := leader.changer.Admit(inTime(t), name, 0); !errors.Is(err, registry.Forbidden) {
+		if _, err := leader.changer.Admit(timeoutContext(t), name, 0); !errors.Is(err, registry.Forbidden) {
 			t.Errorf("a twin of %s was let in: %v", name, err)
 		}
 		for _, s := range leader.members().Servers {

@@ -13,19 +13,19 @@ import (
 )
 
 // Former bug: a replica got a vote without the checkpoint key, and nothing was proved once it led.
-func TestNoVoteWithoutWhatTheVotersHave(t *testing.T) {
-	for named, spoil := range map[string]func(*Config){
+func TestPromotionRequiresCheckpointKey(t *testing.T) {
+	for wantError, misconfigure := range map[string]func(*Config){
 		"lacks the checkpoint-key": func(c *Config) { c.Notary = nil },
 		"would sign as":            func(c *Config) { c.Notary.Key = testkit.Key() },
 	} {
-		t.Run(named, func(t *testing.T) {
+		t.Run(wantError, func(t *testing.T) {
 			inBubble(t, func(t *testing.T) {
 				var fixed atomic.Bool
-				key := &module{Signer: testkit.Key()}
+				key := &keyModule{Signer: testkit.Key()}
 				f := startCluster(t, 3, func(name string, c *Config) {
-					key.plug(name, c)
+					key.configure(name, c)
 					if name == "n4" && !fixed.Load() {
-						spoil(c)
+						misconfigure(c)
 					}
 				})
 				f.makeLeader("n1")
@@ -38,9 +38,9 @@ func TestNoVoteWithoutWhatTheVotersHave(t *testing.T) {
 				n4.replica = false
 				n4.start()
 
-				err := follower.Join(inTime(t), peer, false)
-				if registry.KindOf(err) != registry.Conflict || !strings.Contains(err.Error(), named) {
-					t.Fatalf("join: %v: expected a refusal with %q", err, named)
+				err := follower.Join(timeoutContext(t), peer, false)
+				if registry.KindOf(err) != registry.Conflict || !strings.Contains(err.Error(), wantError) {
+					t.Fatalf("join: %v: expected a refusal with %q", err, wantError)
 				}
 				if f.leader().votes("n4") {
 					t.Fatal("n4 votes after the refusal")
@@ -50,7 +50,7 @@ func TestNoVoteWithoutWhatTheVotersHave(t *testing.T) {
 				n4.start()
 				follower.mustJoin(t, peer, false)
 				f.makeLeader("n4")
-				f.fill("n4", 1)
+				f.createPassports("n4", 1)
 				f.mustPublish()
 			})
 		})

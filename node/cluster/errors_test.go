@@ -8,7 +8,7 @@ import (
 )
 
 // Former bug: a node that had too many files open told its clients that the disk was full.
-func TestTheDiskIsNotBlamedForOpenFiles(t *testing.T) {
+func TestStateWriteErrorNamesItsCause(t *testing.T) {
 	t.Parallel()
 	for errno, want := range map[syscall.Errno]string{
 		syscall.EMFILE: "too many files", syscall.ENFILE: "too many files",

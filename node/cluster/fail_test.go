@@ -12,10 +12,10 @@ import (
 )
 
 // An entry of a newer version cannot be applied and must not be skipped. The node stops and says why.
-func TestAnEntryThatCannotBeAppliedStopsTheNode(t *testing.T) {
+func TestUnappliableEntryStopsNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
-		n.becomesIdle(t)
+		n.waitIdle(t)
 		index := n.AppliedIndex()
 		if err := n.raft.Apply([]byte{0xff, 0xff}, 0).Error(); err != nil {
 			t.Fatal(err)
@@ -25,7 +25,7 @@ func TestAnEntryThatCannotBeAppliedStopsTheNode(t *testing.T) {
 			t.Fatal("done without an error")
 		}
 		t.Log(n.Err())
-		_, op := create()
+		_, op := newPassport()
 		if _, err := n.Submit(t.Context(), op); registry.KindOf(err) != registry.Unavailable {
 			t.Errorf("submit: %v", err)
 		}
@@ -46,7 +46,7 @@ func TestAnEntryThatCannotBeAppliedStopsTheNode(t *testing.T) {
 	})
 }
 
-func TestAStalledLogIsNoticed(t *testing.T) {
+func TestStalledLogStopsNodeUnlessSoleVoter(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		for _, alone := range []bool{true, false} {
 			n := start(t, t.TempDir(), func(c *Config) { c.LogStall = 40 * time.Millisecond })
@@ -57,7 +57,7 @@ func TestAStalledLogIsNoticed(t *testing.T) {
 					return !begin.SoleVoter(n.raft.GetConfiguration().Configuration(), n.cfg.Name)
 				})
 			}
-			release := n.hold(t)
+			release := n.blockAppends(t)
 			submitLater(t, n)
 			if alone {
 				testkit.Eventually(t, "it says so", func() bool { return n.Ready() != nil })

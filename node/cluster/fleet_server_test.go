@@ -45,11 +45,11 @@ func (s *server) start() {
 	s.f.log.note("%s starts", s.name)
 	ctx, stop := context.WithCancelCause(context.Background())
 	s.stop, s.stopped, s.last, s.up, s.waiting = stop, make(chan struct{}), nil, true, ""
-	go s.live(ctx, s.stopped, s.dir, s.fs)
+	go s.supervise(ctx, s.stopped, s.dir, s.fs)
 }
 
-// live runs one node after another, as package node does: when the state was replaced, it opens a new node.
-func (s *server) live(ctx context.Context, stopped chan struct{}, dir string, fs vfs.FS) {
+// supervise runs one node after another, as package node does: when the state was replaced, it opens a new node.
+func (s *server) supervise(ctx context.Context, stopped chan struct{}, dir string, fs vfs.FS) {
 	defer close(stopped)
 	for {
 		err := s.runOnce(ctx, dir, fs)
@@ -99,7 +99,7 @@ func (s *server) config(dir string) Config {
 	cfg := Config{
 		Dir: filepath.Join(dir, "raft"), Name: s.name, MinFree: 1, Net: s.f.net.of(s.name, s.address),
 		Address: s.address, Nodes: s.f.founders, Replica: s.replica,
-		Clock: ownClock{}, OpenLog: openQuickLog, OnChange: func(string) {},
+		Clock: steadyClock{}, OpenLog: openQuickLog, OnChange: func(string) {},
 		OnWait: func(what string) { s.mu.Lock(); s.waiting = what; s.mu.Unlock() },
 	}
 	// Most tests begin with a new cluster. There is no existing member that could greet its founders.
@@ -124,7 +124,7 @@ func (s *server) open(ctx context.Context, dir string, fs vfs.FS) (*node, error)
 	if err != nil {
 		return nil, err
 	}
-	o := small
+	o := smallState
 	o.FS = fs
 	st, err := state.Open(stateDir.Path(), o)
 	if err != nil {

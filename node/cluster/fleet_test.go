@@ -92,7 +92,7 @@ func (f *fleet) describe() (text string) {
 
 // halt stops all nodes.
 func (f *fleet) halt() {
-	f.net.calm()
+	f.net.clearFaults()
 	var all sync.WaitGroup
 	for _, s := range f.servers {
 		all.Go(s.halt)
@@ -117,12 +117,12 @@ func (f *fleet) server(name string) *server {
 }
 
 // leader waits for a node that leads and may propose, and returns it. It ignores the nodes named in but.
-func (f *fleet) leader(but ...string) *node {
+func (f *fleet) leader(except ...string) *node {
 	f.t.Helper()
 	var leader *node
-	testkit.Eventually(f.t, fmt.Sprintf("a leader other than %v", but), func() bool {
+	testkit.Eventually(f.t, fmt.Sprintf("a leader other than %v", except), func() bool {
 		for _, s := range f.servers {
-			if n := s.node(); n != nil && !slices.Contains(but, s.name) && n.leadership.Leading() != nil {
+			if n := s.node(); n != nil && !slices.Contains(except, s.name) && n.leadership.Leading() != nil {
 				leader = n
 				return true
 			}
@@ -132,10 +132,10 @@ func (f *fleet) leader(but ...string) *node {
 	return leader
 }
 
-// settled waits until all running nodes follow one leader, have applied what it has committed, and answer
+// waitSettled waits until all running nodes follow one leader, have applied what it has committed, and answer
 // bounded reads. It returns the leader. Nodes with a lease above MaxLeaseTimeout never answer bounded reads,
 // so these are not asked for them.
-func (f *fleet) settled() *node {
+func (f *fleet) waitSettled() *node {
 	f.t.Helper()
 	var leader *node
 	testkit.Eventually(f.t, "all nodes have caught up", func() bool {
@@ -208,31 +208,31 @@ func (f *fleet) write(name string, op *registry.Operation) {
 	})
 }
 
-// fill creates count passports through node name.
-func (f *fleet) fill(name string, count int) []*passport {
+// createPassports creates count passports through node name.
+func (f *fleet) createPassports(name string, count int) []*passport {
 	f.t.Helper()
 	made := make([]*passport, count)
 	ops := make([]*registry.Operation, count)
 	for i := range made {
-		made[i], ops[i] = create()
+		made[i], ops[i] = newPassport()
 	}
 	inParallel(8, count, func(i int) { f.write(name, ops[i]) })
 	return made
 }
 
-// mustHold waits until the node shows the newest operation of each passport.
-func (f *fleet) mustHold(name string, all ...*passport) {
+// mustHavePassports waits until the node shows the newest operation of each passport.
+func (f *fleet) mustHavePassports(name string, all ...*passport) {
 	f.t.Helper()
 	for _, p := range all {
 		testkit.Eventually(f.t, fmt.Sprintf("%s has %s", name, p.id), func() bool {
 			n := f.server(name).node()
-			return n != nil && n.holds(p)
+			return n != nil && n.hasPassport(p)
 		})
 	}
 }
 
-// holds reports whether the state shows the newest operation of p.
-func (n *node) holds(p *passport) (held bool) {
+// hasPassport reports whether the state shows the newest operation of p.
+func (n *node) hasPassport(p *passport) (held bool) {
 	n.use(func() {
 		v, err := n.st.Record(p.id)
 		held = err == nil && v.Head == p.head
@@ -251,7 +251,7 @@ func (f *fleet) mustAgree() {
 		}
 	}()
 	testkit.Eventually(f.t, "all states are equal", func() bool {
-		report, err = f.settled().Check(f.t.Context(), true)
+		report, err = f.waitSettled().Check(f.t.Context(), true)
 		return err == nil && report.Equal
 	})
 }
@@ -273,18 +273,18 @@ func (f *fleet) makeLeader(name string) *node {
 	testkit.Eventually(f.t, name+" leads", func() bool {
 		n := f.leader()
 		if n.cfg.Name != name {
-			_ = n.TransferLeadership(inTime(f.t), name) // fails until that node has caught up
+			_ = n.TransferLeadership(timeoutContext(f.t), name) // fails until that node has caught up
 		}
 		return n.cfg.Name == name
 	})
-	return f.settled()
+	return f.waitSettled()
 }
 
 // mustJoin makes p a member through node n. Like an operator, it retries while the registry is unavailable.
 func (n *node) mustJoin(t testing.TB, p calls.Peer, replica bool) {
 	t.Helper()
 	testkit.Eventually(t, p.Name+" is a member", func() bool {
-		err := n.Join(inTime(t), p, replica)
+		err := n.Join(timeoutContext(t), p, replica)
 		if err != nil && registry.KindOf(err) != registry.Unavailable {
 			t.Fatalf("join %s: %v", p.Name, err)
 		}
@@ -299,7 +299,7 @@ func (n *node) mustRemove(t testing.TB, name string) {
 	tries := 0
 	testkit.Eventually(t, name+" is no member", func() bool {
 		tries++
-		err := n.Remove(inTime(t), name)
+		err := n.Remove(timeoutContext(t), name)
 		if tries > 1 && registry.KindOf(err) == registry.NotFound {
 			return true // an earlier try removed it
 		}
@@ -322,49 +322,49 @@ func (f *fleet) tryWrite(name string, op *registry.Operation, d time.Duration) e
 	return err
 }
 
-// inTime returns a context for something that must succeed within a minute.
-func inTime(t testing.TB) context.Context {
+// timeoutContext returns a context for something that must succeed within a minute.
+func timeoutContext(t testing.TB) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	t.Cleanup(cancel)
 	return ctx
 }
 
-func TestThreeNodesAreACluster(t *testing.T) {
+func TestThreeNodesReplicateAndSurviveLeaderCrash(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
 		var all []*passport
 		for _, s := range f.servers {
-			all = append(all, f.fill(s.name, 5)...)
+			all = append(all, f.createPassports(s.name, 5)...)
 		}
 		for _, s := range f.servers {
-			f.mustHold(s.name, all...)
+			f.mustHavePassports(s.name, all...)
 		}
 		f.mustAgree()
 		leader := f.leader()
 		name := leader.cfg.Name
 		f.server(name).crash(vfs.CrashCloneCfg{})
-		p, op := create()
+		p, op := newPassport()
 		f.write(f.leader(name).cfg.Name, op)
 		f.server(name).start()
-		f.mustHold(name, append(all, p)...)
+		f.mustHavePassports(name, append(all, p)...)
 		f.mustAgree()
 	})
 }
 
 // All nodes lose their power at once, several times.
-func TestAClusterSurvivesAPowerFailure(t *testing.T) {
+func TestClusterSurvivesPowerFailure(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		var all []*passport
 		for range 3 {
-			all = append(all, f.fill("n1", 20)...)
+			all = append(all, f.createPassports("n1", 20)...)
 			for _, s := range f.servers {
 				s.crash(vfs.CrashCloneCfg{UnsyncedDataPercent: 30, RNG: rand.New(rand.NewPCG(1, 1))})
 			}
 			for _, s := range f.servers {
 				s.start()
 			}
-			f.mustHold("n2", all...)
+			f.mustHavePassports("n2", all...)
 		}
 		f.mustAgree()
 	})

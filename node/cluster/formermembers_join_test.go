@@ -16,7 +16,7 @@ import (
 // n1 was recovered, and n2 was joined to it. The former members still count n2 as a member. n2 must drop
 // their Raft messages, as n1 does. Otherwise they would learn its term, lead with its vote, and overrule what
 // it has.
-func TestWhoIsJoinedToARecoveredNodeIsNotTakenByThoseOfBefore(t *testing.T) {
+func TestNodeJoinedAfterRecoveryIgnoresFormerMembers(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var refused atomic.Bool
 		f := startCluster(t, 5, func(name string, c *Config) {
@@ -28,19 +28,19 @@ func TestWhoIsJoinedToARecoveredNodeIsNotTakenByThoseOfBefore(t *testing.T) {
 				}
 			}
 		})
-		f.fill("n2", 5)
-		f.settled()
+		f.createPassports("n2", 5)
+		f.waitSettled()
 		for _, s := range f.servers {
 			s.halt()
 		}
 		n1, n2, n3 := f.server("n1"), f.server("n2"), f.server("n3")
 		n1.recover()
-		p, op := create()
+		p, op := newPassport()
 		f.write("n1", op)
 		n2.wipe()
 		n2.start()
 		n1.node().mustJoin(t, calls.Peer{Name: "n2", Address: addressOf("n2")}, false)
-		f.mustHold("n2", p)
+		f.mustHavePassports("n2", p)
 		for _, name := range []string{"n3", "n4", "n5"} {
 			f.server(name).start()
 		}
@@ -48,18 +48,18 @@ func TestWhoIsJoinedToARecoveredNodeIsNotTakenByThoseOfBefore(t *testing.T) {
 		for range 3 { // several elections, each with messages to n2
 			old := f.leader("n1", "n2")
 			_ = old.handover.TransferToBest(t.Context())
-			q, op := create()
+			q, op := newPassport()
 			f.write("n1", op) // needs n2's help
 			if n2.err() != nil {
 				t.Fatalf("n2 ended: %v", n2.err())
 			}
-			f.mustHold("n2", p, q)
+			f.mustHavePassports("n2", p, q)
 		}
 
 		// n2 leads now, and tells the nodes that it admits of the recovery. So n3 drops messages of former
 		// members too, and so does n1 when it comes back with an empty disk.
 		testkit.Eventually(t, "n2 leads", func() bool {
-			_ = n1.node().TransferLeadership(inTime(t), "n2")
+			_ = n1.node().TransferLeadership(timeoutContext(t), "n2")
 			return n2.node().leadership.Leading() != nil
 		})
 		first, err := n1.node().data.RecoveryRecord()
@@ -70,11 +70,11 @@ func TestWhoIsJoinedToARecoveredNodeIsNotTakenByThoseOfBefore(t *testing.T) {
 		n3.wipe()
 		n3.start()
 		n2.node().mustJoin(t, calls.Peer{Name: "n3", Address: addressOf("n3")}, false)
-		f.mustHold("n3", p)
+		f.mustHavePassports("n3", p)
 		n1.halt()
 		n1.wipe()
 		n1.start()
-		f.mustHold("n1", p)
+		f.mustHavePassports("n1", p)
 		for _, s := range []*server{n1, n3} {
 			r, err := s.node().data.RecoveryRecord()
 			if err != nil || r == nil || r.Index != first.Index || r.Term != first.Term || !slices.Equal(r.FormerMembers, []string{"n4", "n5"}) {
@@ -88,32 +88,32 @@ func TestWhoIsJoinedToARecoveredNodeIsNotTakenByThoseOfBefore(t *testing.T) {
 // names former members, some of which still run with their old data. To the newcomer these are no members.
 // But it accepts a leader of a term since the recovery, even a former member: that node may have been joined
 // again after the newcomer.
-func TestANewcomerHearsOnlyWhoLeadsSinceTheRecovery(t *testing.T) {
+func TestNewNodeAcceptsOnlyLeadersElectedSinceRecovery(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		last := n.raft.LastIndex()
 		// This node is called a, and is a member.
-		far := &begin.RecoveryRecord{FormerMembers: []string{"a", "n2"}, Index: last + 5, Term: 1 << 40}
-		since := &begin.RecoveryRecord{FormerMembers: far.FormerMembers, Index: last, Term: far.Term}
+		notReached := &begin.RecoveryRecord{FormerMembers: []string{"a", "n2"}, Index: last + 5, Term: 1 << 40}
+		reached := &begin.RecoveryRecord{FormerMembers: notReached.FormerMembers, Index: last, Term: notReached.Term}
 		for _, tt := range []struct {
-			name    string
-			from    *begin.RecoveryRecord
-			by      string
-			q       raft.WithRPCHeader
-			refused bool
+			name     string
+			recovery *begin.RecoveryRecord
+			sender   string
+			q        raft.WithRPCHeader
+			refused  bool
 		}{
-			{"a vote for a member of before", far, "a", &raft.RequestVoteRequest{Term: 5}, true},
-			{"a pre-vote for a member of before", far, "a", &raft.RequestPreVoteRequest{Term: 5}, true},
-			{"a leader of before", far, "a", &raft.AppendEntriesRequest{Term: 5}, true},
-			{"a state of before", far, "a", &raft.InstallSnapshotRequest{Term: 5}, true},
-			{"a leader since then", far, "n2", &raft.AppendEntriesRequest{Term: far.Term + 1, PrevLogEntry: last + 70}, false},
-			{"its heartbeat", far, "n2", &raft.AppendEntriesRequest{Term: far.Term + 1}, false},
-			{"its state", far, "n2", &raft.InstallSnapshotRequest{Term: far.Term + 1}, false},
-			{"a vote for a member", since, "a", &raft.RequestVoteRequest{Term: 5}, false},
-			{"a vote for who is none", since, "n2", &raft.RequestVoteRequest{Term: far.Term + 1}, true},
-			{"the state of who is none", since, "n2", &raft.InstallSnapshotRequest{Term: far.Term + 1}, true},
+			{"a vote for a member of before", notReached, "a", &raft.RequestVoteRequest{Term: 5}, true},
+			{"a pre-vote for a member of before", notReached, "a", &raft.RequestPreVoteRequest{Term: 5}, true},
+			{"a leader of before", notReached, "a", &raft.AppendEntriesRequest{Term: 5}, true},
+			{"a state of before", notReached, "a", &raft.InstallSnapshotRequest{Term: 5}, true},
+			{"a leader since then", notReached, "n2", &raft.AppendEntriesRequest{Term: notReached.Term + 1, PrevLogEntry: last + 70}, false},
+			{"its heartbeat", notReached, "n2", &raft.AppendEntriesRequest{Term: notReached.Term + 1}, false},
+			{"its state", notReached, "n2", &raft.InstallSnapshotRequest{Term: notReached.Term + 1}, false},
+			{"a vote for a member", reached, "a", &raft.RequestVoteRequest{Term: 5}, false},
+			{"a vote for who is none", reached, "n2", &raft.RequestVoteRequest{Term: notReached.Term + 1}, true},
+			{"the state of who is none", reached, "n2", &raft.InstallSnapshotRequest{Term: notReached.Term + 1}, true},
 		} {
-			header := raft.RPCHeader{ID: []byte(tt.by)}
+			header := raft.RPCHeader{ID: []byte(tt.sender)}
 			switch q := tt.q.(type) {
 			case *raft.RequestVoteRequest:
 				q.RPCHeader = header
@@ -124,8 +124,8 @@ func TestANewcomerHearsOnlyWhoLeadsSinceTheRecovery(t *testing.T) {
 			case *raft.InstallSnapshotRequest:
 				q.RPCHeader = header
 			}
-			w := n.newFormerMembers(tt.from)
-			if refused := w.Refuse(raft.RPC{Command: tt.q, Reader: strings.NewReader(""), RespChan: make(chan raft.RPCResponse, 1)}); refused != tt.refused {
+			filter := n.newFormerMembers(tt.recovery)
+			if refused := filter.Refuse(raft.RPC{Command: tt.q, Reader: strings.NewReader(""), RespChan: make(chan raft.RPCResponse, 1)}); refused != tt.refused {
 				t.Errorf("%s: refused is %t", tt.name, refused)
 			}
 		}

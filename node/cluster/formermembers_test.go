@@ -34,22 +34,22 @@ func (s *server) recover() {
 // recoveredTooSoon returns a registry of three nodes, of which two seemed lost. n1 was recovered without
 // them, and acknowledged p. Then the two came back with their old data. They are a majority of the former
 // members. taken disables guards.
-func recoveredTooSoon(t *testing.T, taken ...func(*wiring)) (f *fleet, p *passport) {
+func recoveredTooSoon(t *testing.T, disabledGuards ...func(*wiring)) (f *fleet, p *passport) {
 	t.Helper()
-	return recoveredTooSoonOn(t, newNet(), taken...)
+	return recoveredTooSoonOn(t, newNet(), disabledGuards...)
 }
 
-func recoveredTooSoonOn(t *testing.T, network *memNet, taken ...func(*wiring)) (f *fleet, p *passport) {
+func recoveredTooSoonOn(t *testing.T, network *memNet, disabledGuards ...func(*wiring)) (f *fleet, p *passport) {
 	t.Helper()
-	f = startClusterOn(t, 3, network, inMemory, func(_ string, c *Config) { rewire(c, taken...) })
-	f.fill("n2", 5)
-	f.settled()
+	f = startClusterOn(t, 3, network, inMemory, func(_ string, c *Config) { rewire(c, disabledGuards...) })
+	f.createPassports("n2", 5)
+	f.waitSettled()
 	f.makeLeader("n2")
 	for _, s := range f.servers {
 		s.halt()
 	}
 	f.server("n1").recover()
-	p, op := create()
+	p, op := newPassport()
 	f.write("n1", op)
 	f.server("n2").start()
 	f.server("n3").start()
@@ -58,11 +58,11 @@ func recoveredTooSoonOn(t *testing.T, network *memNet, taken ...func(*wiring)) (
 }
 
 // A recovery is refused while a majority is there, unless it is forced.
-func TestALivingMajorityIsNotGoneOnWithout(t *testing.T) {
+func TestRecoverIsRefusedWhileMajorityIsAlive(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		f := startCluster(t, 3, patient)
-		f.fill("n1", 3)
-		f.settled()
+		f := startCluster(t, 3, longTimeouts)
+		f.createPassports("n1", 3)
+		f.waitSettled()
 		f.makeLeader("n2")
 		n1, n2, n3 := f.server("n1"), f.server("n2"), f.server("n3")
 		n1.halt()
@@ -98,11 +98,11 @@ func TestALivingMajorityIsNotGoneOnWithout(t *testing.T) {
 
 // Two of the other four voters answer. With this node they are a majority, so the recovery is refused. If
 // only one answers, the recovery is allowed.
-func TestAMinorityIsGoneOnWithout(t *testing.T) {
+func TestRecoverIsAllowedOnlyForMinority(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 5, nil)
-		f.fill("n1", 3)
-		f.settled()
+		f.createPassports("n1", 3)
+		f.waitSettled()
 		n1 := f.server("n1")
 		for _, name := range []string{"n1", "n2", "n3"} {
 			f.server(name).halt()
@@ -123,22 +123,22 @@ func TestAMinorityIsGoneOnWithout(t *testing.T) {
 		}
 		f.server("n4").halt()
 		n1.recover()
-		_, op := create()
+		_, op := newPassport()
 		f.write("n1", op)
 	})
 }
 
 // A leader of another history overrules entries that a node has applied. The state cannot take them back. So
 // the node stops, instead of going on with data that no other node has.
-func TestANodeWhoseAppliedEntriesAreOverruledStops(t *testing.T) {
-	withAndWithoutGuard(t, func(t *testing.T, off bool) {
-		taken := []func(*wiring){formerMembersHeard}
-		if off {
-			taken = append(taken, bareLog)
+func TestNodeStopsWhenAppliedEntriesAreOverwritten(t *testing.T) {
+	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
+		disabledGuards := []func(*wiring){acceptFormerMembers}
+		if guardOff {
+			disabledGuards = append(disabledGuards, withoutLogGuard)
 		}
-		f, p := recoveredTooSoon(t, taken...)
+		f, p := recoveredTooSoon(t, disabledGuards...)
 		n1 := f.server("n1")
-		if !off {
+		if !guardOff {
 			testkit.Eventually(t, "n1 stops", func() bool { return n1.err() != nil && n1.node() == nil })
 			if err := n1.err(); errors.Is(err, fsm.ErrReplaced) || !strings.Contains(err.Error(), "tried to overwrite entry") {
 				t.Errorf("n1 ended with %v, expected that it was overruled", err)
@@ -147,12 +147,12 @@ func TestANodeWhoseAppliedEntriesAreOverruledStops(t *testing.T) {
 		}
 		var n *node
 		testkit.Eventually(t, "n1 follows", func() bool {
-			_, op := create()
+			_, op := newPassport()
 			_ = f.tryWrite("n2", op, time.Second)
 			n = n1.node()
-			return n != nil && n.leader() != "" && n.leader() != "n1" && n.ReadIndex(inTime(t)) == nil
+			return n != nil && n.leader() != "" && n.leader() != "n1" && n.ReadIndex(timeoutContext(t)) == nil
 		})
-		if !n.holds(p) || f.leader("n1").holds(p) {
+		if !n.hasPassport(p) || f.leader("n1").hasPassport(p) {
 			t.Error("n1 shows what the others do: the test shows nothing")
 		}
 	})
@@ -160,25 +160,25 @@ func TestANodeWhoseAppliedEntriesAreOverruledStops(t *testing.T) {
 
 // n1 was recovered without n2 and n3. They come back with their old data, and are a majority of the former
 // members. They must not undo what n1 has acknowledged since.
-func TestARecoveredNodeIsNotTakenOver(t *testing.T) {
-	withAndWithoutGuard(t, func(t *testing.T, off bool) {
-		var taken []func(*wiring)
-		if off {
-			taken = append(taken, formerMembersHeard)
+func TestRecoveredNodeIgnoresFormerMajority(t *testing.T) {
+	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
+		var disabledGuards []func(*wiring)
+		if guardOff {
+			disabledGuards = append(disabledGuards, acceptFormerMembers)
 		}
-		f, p := recoveredTooSoon(t, taken...)
+		f, p := recoveredTooSoon(t, disabledGuards...)
 		n1 := f.server("n1")
-		if off {
+		if guardOff {
 			testkit.Eventually(t, "n1 stops", func() bool { return n1.err() != nil })
 			return
 		}
 		for range 5 { // several elections, each with messages to n1
 			_ = f.leader("n1").handover.TransferToBest(t.Context())
-			_, op := create()
+			_, op := newPassport()
 			f.write("n1", op)
 		}
 		n := n1.node()
-		if n == nil || n.leadership.Leading() == nil || !n.holds(p) {
+		if n == nil || n.leadership.Leading() == nil || !n.hasPassport(p) {
 			t.Fatalf("n1 is %v: expected that it leads, and shows what it acknowledged", n1.err())
 		}
 		for _, name := range []string{"n2", "n3"} {
@@ -187,10 +187,10 @@ func TestARecoveredNodeIsNotTakenOver(t *testing.T) {
 			s.wipe()
 			s.start()
 			n1.node().mustJoin(t, calls.Peer{Name: name, Address: addressOf(name)}, false)
-			f.mustHold(name, p)
+			f.mustHavePassports(name, p)
 		}
 		f.makeLeader("n3") // n1 accepts its messages again
-		_, op := create()
+		_, op := newPassport()
 		f.write("n1", op)
 		f.mustAgree()
 	})
@@ -198,11 +198,11 @@ func TestARecoveredNodeIsNotTakenOver(t *testing.T) {
 
 // A node was recovered without n2, and does not know that n2 is a member again. The table says which messages
 // of n2 as a leader it accepts.
-func TestWhoIsOfTheSameHistoryIsHeard(t *testing.T) {
+func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		for range 5 {
-			_, op := create()
+			_, op := newPassport()
 			n.mustSubmit(t, op)
 		}
 		last := n.raft.LastIndex()
@@ -214,29 +214,29 @@ func TestWhoIsOfTheSameHistoryIsHeard(t *testing.T) {
 			return l.Term
 		}
 		r := &begin.RecoveryRecord{FormerMembers: []string{"n2"}, Index: last - 2, Term: termOf(last - 2)}
-		w := n.newFormerMembers(r)
+		filter := n.newFormerMembers(r)
 		for _, tt := range []struct {
-			name       string
-			prev, term uint64
-			entries    []*raft.Log
-			ours       bool
-			back       uint64
+			name        string
+			prev, term  uint64
+			entries     []*raft.Log
+			sameHistory bool
+			retryAt     uint64
 		}{
 			{name: "a heartbeat"},
-			{name: "follows upon the entry", prev: r.Index, term: r.Term, ours: true},
+			{name: "follows upon the entry", prev: r.Index, term: r.Term, sameHistory: true},
 			{name: "has another entry there", prev: r.Index, term: r.Term - 1},
-			{name: "follows upon a later one", prev: last, term: termOf(last), ours: true},
-			{name: "follows upon one that was overruled", prev: last, term: r.Term + 1, back: last - 1},
-			{name: "follows upon what this node has not", prev: last + 7, term: r.Term, back: last},
-			{name: "brings the entry", prev: r.Index - 1, entries: []*raft.Log{{Index: r.Index, Term: r.Term}}, ours: true},
+			{name: "follows upon a later one", prev: last, term: termOf(last), sameHistory: true},
+			{name: "follows upon one that was overruled", prev: last, term: r.Term + 1, retryAt: last - 1},
+			{name: "follows upon what this node has not", prev: last + 7, term: r.Term, retryAt: last},
+			{name: "brings the entry", prev: r.Index - 1, entries: []*raft.Log{{Index: r.Index, Term: r.Term}}, sameHistory: true},
 			{name: "overrules the entry", prev: r.Index - 1, entries: []*raft.Log{{Index: r.Index, Term: r.Term + 1}}},
 		} {
 			q := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ID: []byte("n2")}, Term: r.Term + 9, PrevLogEntry: tt.prev, PrevLogTerm: tt.term, Entries: tt.entries}
-			if ours, back := w.SharesHistory(q); ours != tt.ours || back != tt.back {
-				t.Errorf("%s: %t, back to %d: expected %t, %d", tt.name, ours, back, tt.ours, tt.back)
+			if sameHistory, retryAt := filter.SharesHistory(q); sameHistory != tt.sameHistory || retryAt != tt.retryAt {
+				t.Errorf("%s: %t, back to %d: expected %t, %d", tt.name, sameHistory, retryAt, tt.sameHistory, tt.retryAt)
 			}
 			answer := make(chan raft.RPCResponse, 1)
-			if refused := w.Refuse(raft.RPC{Command: q, RespChan: answer}); refused == tt.ours || refused != (len(answer) == 1) {
+			if refused := filter.Refuse(raft.RPC{Command: q, RespChan: answer}); refused == tt.sameHistory || refused != (len(answer) == 1) {
 				t.Errorf("%s: refused is %t, with %d answers", tt.name, refused, len(answer))
 			}
 		}
@@ -255,7 +255,7 @@ func TestWhoIsOfTheSameHistoryIsHeard(t *testing.T) {
 				}
 				stream := strings.NewReader("a state")
 				answer := make(chan raft.RPCResponse, 1)
-				if refused := w.Refuse(raft.RPC{Command: q, Reader: stream, RespChan: answer}); refused != (name == "n2") {
+				if refused := filter.Refuse(raft.RPC{Command: q, Reader: stream, RespChan: answer}); refused != (name == "n2") {
 					t.Errorf("%T of %s: refused is %t", q, name, refused)
 					continue
 				} else if !refused {
@@ -292,7 +292,7 @@ func (p answersProbe) Probe(context.Context, string, string, string, []byte) ([]
 
 // A node that still has its data from before a recovery is not joined. If it were, its messages would be
 // accepted again.
-func TestWhoHasTheDataOfBeforeIsNotJoined(t *testing.T) {
+func TestJoinRefusesNodeWithDataFromBeforeRecovery(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		for _, begun := range []bool{true, false} {
@@ -314,7 +314,7 @@ func TestWhoHasTheDataOfBeforeIsNotJoined(t *testing.T) {
 
 // n2 is wiped, and joined to a node that was recovered. The former members still count on n2. If their
 // entries reach it first, it must refuse them: later it would have to take them back, and could not.
-func TestAWipedNodeIsNotTakenByThoseOfBefore(t *testing.T) {
+func TestWipedNodeIgnoresFormerMembersWhileJoining(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var asked atomic.Int64
 		network := newNet()
@@ -331,22 +331,24 @@ func TestAWipedNodeIsNotTakenByThoseOfBefore(t *testing.T) {
 		f.net.holdRaft("n1", "n2")
 		n2.start()
 		joined := make(chan error, 1)
-		go func() { joined <- n1.node().Join(inTime(t), calls.Peer{Name: "n2", Address: addressOf("n2")}, false) }()
+		go func() {
+			joined <- n1.node().Join(timeoutContext(t), calls.Peer{Name: "n2", Address: addressOf("n2")}, false)
+		}()
 		testkit.Eventually(t, "n2 is let in", func() bool { return n2.node() != nil })
 		entered, before := n2.node().raft.CurrentTerm(), asked.Load()
-		taken := func() bool { return n2.node() == nil || n2.node().raft.LastIndex() > 0 }
+		disabledGuards := func() bool { return n2.node() == nil || n2.node().raft.LastIndex() > 0 }
 		// The first answer would tell n3 in which term to ask again. The second would give it the vote of n2.
-		testkit.Eventually(t, "n3 has asked n2 for its vote several times", func() bool { return taken() || asked.Load() > before+5 })
-		if taken() {
+		testkit.Eventually(t, "n3 has asked n2 for its vote several times", func() bool { return disabledGuards() || asked.Load() > before+5 })
+		if disabledGuards() {
 			t.Fatalf("n2 took what those have that it is not joined to: %v", n2.err())
 		}
 		if term := n3.node().raft.CurrentTerm(); term >= entered {
 			t.Errorf("n3 is in term %d: expected that it does not come to that of n2, %d", term, entered)
 		}
-		f.net.calm()
+		f.net.clearFaults()
 		if err := <-joined; err != nil {
 			t.Fatal(err)
 		}
-		f.mustHold("n2", p)
+		f.mustHavePassports("n2", p)
 	})
 }

@@ -17,8 +17,8 @@ func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 		f, leader, forwarded := startForwarding(t)
 		follower := f.server(f.followers(leader)[0]).node()
 
-		sign := testkit.Key()
-		provider, org := organisation(t, sign)
+		signingKey := testkit.Key()
+		provider, org := newProvider(t, signingKey)
 		strand, err := registry.NewDisclosure(registry.Strand{ID: "flights", Provider: provider.id, Path: "s/flights", Visibility: registry.Public,
 			Class: []string{"https://w3id.org/dpv/pd#PurchasesAndSpendingHabit"}})
 		if err != nil {
@@ -29,7 +29,7 @@ func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 		record.Strands = []registry.Digest{strand.Digest}
 		op := holder.sign(registry.Content{Act: registry.Create, Country: "zz", Record: record}, strand)
 		holder.id, holder.head = op.ID, op.Name
-		status, acceptance := activeNow(t, provider), acceptedBy(t, provider, sign, holder, strand)
+		status, acceptance := activeStatus(t, provider), acceptedBy(t, provider, signingKey, holder, strand)
 
 		for _, tt := range []struct {
 			what   string
@@ -42,7 +42,7 @@ func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 			{"its acceptance", state.AcceptanceCommand, acceptance},
 		} {
 			forwarded()
-			first, err := follower.Submit(inTime(t), tt.object)
+			first, err := follower.Submit(timeoutContext(t), tt.object)
 			if err != nil || first.Known {
 				t.Fatalf("%s: %+v, %v: expected that it is written", tt.what, first, err)
 			}
@@ -50,10 +50,10 @@ func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 			if len(got) != 1 || got[0].Kind != tt.kind || !bytes.Equal(got[0].Bytes, tt.object.Bytes()) {
 				t.Errorf("%s: sent on as %+v: expected %s, once and as it came", tt.what, got, tt.object.Bytes())
 			}
-			again, err := leader.Submit(inTime(t), tt.object)
-			late := again.Index >= first.Index // a seal may have been applied since
+			again, err := leader.Submit(timeoutContext(t), tt.object)
+			indexOK := again.Index >= first.Index // a seal may have been applied since
 			first.Known, first.Index = true, again.Index
-			if err != nil || again != first || !late {
+			if err != nil || again != first || !indexOK {
 				t.Errorf("%s: the leader says %+v, %v: expected that it has it, %+v", tt.what, again, err, first)
 			}
 		}
@@ -66,13 +66,13 @@ func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 	})
 }
 
-// organisation makes a provider whose signing key is sign.
-func organisation(t *testing.T, sign jws.PrivateKey) (*passport, *registry.Operation) {
+// newProvider makes a provider whose signing key is sign.
+func newProvider(t *testing.T, signingKey jws.PrivateKey) (*passport, *registry.Operation) {
 	t.Helper()
 	p := &passport{key: testkit.Key()}
 	op := p.sign(registry.Content{Act: registry.Create, Country: "zz", Record: &registry.Record{
 		Kind: registry.Organisation, Rotation: []jws.Multikey{p.key.Public().Multikey()},
-		Keys: []registry.Key{{ID: "sign-1", Key: sign.Public().Multikey(), Use: []registry.Use{registry.UseSign}}},
+		Keys: []registry.Key{{ID: "sign-1", Key: signingKey.Public().Multikey(), Use: []registry.Use{registry.UseSign}}},
 		Name: "A vault", Jurisdiction: "fi", Roles: []registry.Role{registry.RoleProvider}, Domain: "vault.example",
 		Endpoints: []registry.Endpoint{{Protocol: "https://solidproject.org/TR/protocol", URL: "https://vault.example/"}},
 	}})
@@ -80,8 +80,8 @@ func organisation(t *testing.T, sign jws.PrivateKey) (*passport, *registry.Opera
 	return p, op
 }
 
-// activeNow makes a statement of the registry that org may act.
-func activeNow(t *testing.T, org *passport) *registry.StatusStatement {
+// activeStatus makes a statement of the registry that org may act.
+func activeStatus(t *testing.T, org *passport) *registry.StatusStatement {
 	t.Helper()
 	msg, err := registry.StatusContent{Sub: org.id, Head: org.head, Status: registry.OrgActive, Epoch: 1, Iat: time.Now().Unix()}.Sign(accreditation())
 	if err != nil {
@@ -95,9 +95,9 @@ func activeNow(t *testing.T, org *passport) *registry.StatusStatement {
 }
 
 // acceptedBy makes a provider's statement that it keeps a strand of holder.
-func acceptedBy(t *testing.T, provider *passport, sign jws.PrivateKey, holder *passport, strand registry.Disclosure) *registry.Acceptance {
+func acceptedBy(t *testing.T, provider *passport, signingKey jws.PrivateKey, holder *passport, strand registry.Disclosure) *registry.Acceptance {
 	t.Helper()
-	msg, err := registry.AcceptanceContent{Iss: provider.id, Sub: holder.id, Strand: strand.Digest, Accepted: new(true), Iat: time.Now().Unix()}.Sign(sign, "sign-1")
+	msg, err := registry.AcceptanceContent{Iss: provider.id, Sub: holder.id, Strand: strand.Digest, Accepted: new(true), Iat: time.Now().Unix()}.Sign(signingKey, "sign-1")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,9 +17,9 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// submitted records the writes that nodes forward. since returns the writes that were recorded after its last
+// recordForwards records the writes that nodes forward. since returns the writes that were recorded after its last
 // call.
-func (n *memNet) submitted() (since func() []submitRequest) {
+func (n *memNet) recordForwards() (since func() []submitRequest) {
 	var mu sync.Mutex
 	var sent []submitRequest
 	n.onCall = func(_, _, method string, request []byte) error {
@@ -46,18 +46,18 @@ func (n *memNet) submitted() (since func() []submitRequest) {
 func startForwarding(t *testing.T) (f *fleet, leader *node, forwarded func() []submitRequest) {
 	t.Helper()
 	network := newNet()
-	forwarded = network.submitted()
+	forwarded = network.recordForwards()
 	f = startClusterOn(t, 3, network, inMemory, nil)
-	return f, f.settled(), forwarded
+	return f, f.waitSettled(), forwarded
 }
 
 // A write on a follower arrives at the leader once, with the bytes that the client sent and with its
 // deadline.
-func TestAWriteIsForwardedOnceAsItCame(t *testing.T) {
+func TestWriteIsForwardedOnceUnchanged(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, leader, forwarded := startForwarding(t)
 		follower := f.server(f.followers(leader)[0]).node()
-		p, op := create()
+		p, op := newPassport()
 		ctx, cancel := context.WithTimeout(t.Context(), 7*time.Second)
 		defer cancel()
 		forwarded()
@@ -86,10 +86,10 @@ func TestAWriteIsForwardedOnceAsItCame(t *testing.T) {
 
 // A create whose signature is wrong can never be accepted. Every node refuses it by itself, so forged
 // operations do not load the leader.
-func TestAForgedCreateIsNotForwarded(t *testing.T) {
+func TestForgedCreateIsNotForwarded(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, leader, forwarded := startForwarding(t)
-		_, op := create()
+		_, op := newPassport()
 		header, payload, signature := op.Message().Parts()
 		signature = append([]byte{signature[0] ^ 1}, signature[1:]...)
 		forged, err := registry.ParseOperation([]byte(jws.FromParts(header, payload, signature).Compact() + "~"))
@@ -109,7 +109,7 @@ func TestAForgedCreateIsNotForwarded(t *testing.T) {
 }
 
 // A node counts the writes that it could not forward, whether they were lost on the way or never sent.
-func TestAForwardThatFailsIsCounted(t *testing.T) {
+func TestFailedForwardIsCounted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		faults := make(chan error, 1)
@@ -126,11 +126,11 @@ func TestAForwardThatFailsIsCounted(t *testing.T) {
 		}
 		f := startClusterOn(t, 3, network, inMemory, nil)
 		for _, fault := range []error{errors.New("connection lost"), calls.ErrNotSent} {
-			follower := f.server(f.followers(f.settled())[0]).node()
+			follower := f.server(f.followers(f.waitSettled())[0]).node()
 			before := follower.Status().ForwardErrors
 			faults <- fault
-			_, op := create()
-			_, _ = follower.Submit(inTime(t), op)
+			_, op := newPassport()
+			_, _ = follower.Submit(timeoutContext(t), op)
 			if follower.Status().ForwardErrors == before {
 				t.Errorf("a forward that failed with %q was not counted", fault)
 			}
@@ -139,17 +139,17 @@ func TestAForwardThatFailsIsCounted(t *testing.T) {
 }
 
 // Without a leader, writes and confirmed reads do not hang: the client is told to come again.
-func TestWithoutALeaderNobodyHangs(t *testing.T) {
+func TestRequestsWithoutLeaderFailWithRetryAfter(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(_ string, c *Config) { c.LeaderWait = 300 * time.Millisecond })
-		f.settled()
+		f.waitSettled()
 		f.server("n1").crash(vfs.CrashCloneCfg{})
 		f.server("n2").crash(vfs.CrashCloneCfg{})
 		n3 := f.server("n3").node()
 		testkit.Eventually(t, "nobody leads", func() bool { return n3.leader() == "" && n3.leadership.Leading() == nil })
 		ctx, cancel := context.WithTimeout(t.Context(), 8*time.Second)
 		defer cancel()
-		_, op := create()
+		_, op := newPassport()
 		_, err := n3.Submit(ctx, op)
 		for what, err := range map[string]error{"write": err, "read": n3.ReadIndex(ctx)} {
 			var e *registry.Error
@@ -161,7 +161,7 @@ func TestWithoutALeaderNobodyHangs(t *testing.T) {
 }
 
 // Every node shows what any node has acknowledged. A linearizable read shows it at once.
-func TestEveryNodeReadsWhatWasAcknowledged(t *testing.T) {
+func TestEveryNodeReadsAcknowledgedWrites(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		r := f.add("r1", true)
@@ -171,15 +171,15 @@ func TestEveryNodeReadsWhatWasAcknowledged(t *testing.T) {
 		f.net.delay("*", "*", 3*time.Millisecond)
 		for range 2 {
 			for _, writer := range f.servers {
-				p, op := create()
+				p, op := newPassport()
 				f.write(writer.name, op)
 				for _, reader := range f.servers {
 					var err error
 					testkit.Eventually(t, "a linearizable read", func() bool {
-						err = reader.node().ReadIndex(inTime(t))
+						err = reader.node().ReadIndex(timeoutContext(t))
 						return err == nil
 					})
-					reader.node().mustHold(t, p)
+					reader.node().mustHavePassports(t, p)
 				}
 			}
 		}
@@ -187,15 +187,15 @@ func TestEveryNodeReadsWhatWasAcknowledged(t *testing.T) {
 }
 
 // A follower that is cut off reports how old its state may be, and the report is true.
-func TestACutOffFollowerGrowsStale(t *testing.T) {
+func TestIsolatedFollowerReportsStaleness(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
-		leader := f.settled()
+		leader := f.waitSettled()
 		name := f.followers(leader)[0]
 		follower := f.server(name).node()
 		testkit.Eventually(t, "it is fresh", func() bool { age, known := follower.Staleness(); return known && age < time.Second })
 		f.net.isolate(name)
-		p, op := create()
+		p, op := newPassport()
 		f.write(leader.cfg.Name, op)
 		acknowledged := time.Now()
 		testkit.Eventually(t, "it is stale", func() bool {
@@ -206,31 +206,31 @@ func TestACutOffFollowerGrowsStale(t *testing.T) {
 			}
 			return age > time.Second
 		})
-		if follower.holds(p) {
+		if follower.hasPassport(p) {
 			t.Error("it was not cut off: the test shows nothing")
 		}
-		f.net.calm()
-		f.mustHold(name, p)
+		f.net.clearFaults()
+		f.mustHavePassports(name, p)
 		testkit.Eventually(t, "it is fresh again", func() bool { age, _ := follower.Staleness(); return age < time.Second })
 	})
 }
 
 // While messages are lost and nodes restart, a client that retries gets through. No operation of a passport
 // is refused, because each follows upon one that was acknowledged.
-func TestAChainThroughAllNodesSurvivesTheirFaults(t *testing.T) {
+func TestChainedWritesSurviveMessageLossAndRestarts(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
-		f.settled()
+		f.waitSettled()
 		f.net.lose("*", "*", 0.02)
 		var writers sync.WaitGroup
 		passports := make([]*passport, 3)
 		for i := range passports {
 			writers.Go(func() {
-				p, op := create()
+				p, op := newPassport()
 				passports[i] = p
 				for k := range 12 {
 					f.write(f.servers[(i+k)%3].name, op)
-					p.moved(op)
+					p.setHead(op)
 					op = p.next(registry.Update)
 				}
 			})
@@ -241,24 +241,24 @@ func TestAChainThroughAllNodesSurvivesTheirFaults(t *testing.T) {
 			testkit.Eventually(t, s.name+" is back", func() bool { return s.node() != nil && s.node().Bounded() == nil })
 		}
 		writers.Wait()
-		f.net.calm()
+		f.net.clearFaults()
 		for _, s := range f.servers {
-			f.mustHold(s.name, passports...)
+			f.mustHavePassports(s.name, passports...)
 		}
 		f.mustAgree()
 	})
 }
 
 // A client that writes through a follower finds the result there at once.
-func TestAForwardedWriteIsSeenWhereItWasMade(t *testing.T) {
+func TestForwardedWriteIsVisibleOnFollower(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
-		follower := f.followers(f.settled())[0]
+		follower := f.followers(f.waitSettled())[0]
 		n := f.server(follower).node()
 		for range 5 {
-			p, op := create()
+			p, op := newPassport()
 			f.write(follower, op)
-			if !n.holds(p) {
+			if !n.hasPassport(p) {
 				t.Fatal("a follower answered that a passport was created, and does not know it")
 			}
 		}
@@ -267,10 +267,10 @@ func TestAForwardedWriteIsSeenWhereItWasMade(t *testing.T) {
 
 // The settings of a member do not name the other nodes any more. The member ends and says so, instead of
 // standing for election for ever.
-func TestAMemberThatIsToldOfNoOthersDoesNotStart(t *testing.T) {
+func TestMemberWithoutPeerConfigDoesNotStart(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
-		f.fill("n1", 3)
+		f.createPassports("n1", 3)
 		n1 := f.server("n1")
 		n1.halt()
 		f.change = func(_ string, c *Config) { c.Net, c.Nodes = nil, nil }

@@ -25,56 +25,56 @@ func waitsBeforeFounding(wait bool) func(string, *Config) {
 
 // n1 began a registry alone, and others joined. Then n1's disk is replaced, and its settings name no other
 // node. It must not found a second registry, in which it would answer, acknowledge and vote.
-func TestAWipedFounderFoundsNoSecondRegistry(t *testing.T) {
-	withAndWithoutGuard(t, func(t *testing.T, off bool) {
-		f := startCluster(t, 1, waitsBeforeFounding(!off))
+func TestWipedFounderDoesNotBootstrapAgain(t *testing.T) {
+	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
+		f := startCluster(t, 1, waitsBeforeFounding(!guardOff))
 		for _, name := range []string{"n2", "n3"} {
 			f.add(name, false).start()
 			f.leader().mustJoin(t, calls.Peer{Name: name, Address: addressOf(name)}, false)
 		}
-		all := f.fill("n1", 10)
-		f.settled()
+		all := f.createPassports("n1", 10)
+		f.waitSettled()
 		n1 := f.server("n1")
 		n1.halt()
-		all = append(all, f.fill("n2", 5)...)
+		all = append(all, f.createPassports("n2", 5)...)
 		n1.wipe()
-		f.greetLate()
+		f.delayGreetings()
 		n1.start()
-		if off {
+		if guardOff {
 			testkit.Eventually(t, "n1 founds a registry of its own", func() bool {
 				n := n1.node()
 				return n != nil && n.leadership.Leading() != nil && !n.votes("n2")
 			})
 			return
 		}
-		f.mustHold("n1", all...)
+		f.mustHavePassports("n1", all...)
 		f.mustAgree()
 		testkit.Eventually(t, "n1 votes again", func() bool { return f.leader().votes("n1") })
 	})
 }
 
 // The same, but no member reaches n1 for a long time. Only its own memory of the founding keeps it from another.
-func TestAFounderThatRemembersWaitsForItsMembers(t *testing.T) {
-	withAndWithoutGuard(t, func(t *testing.T, off bool) {
+func TestWipedFounderWithFoundedMarkerWaitsForMembers(t *testing.T) {
+	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		var founded atomic.Bool
 		f := startCluster(t, 1, func(_ string, c *Config) { c.Founded = founded.Load() })
 		for _, name := range []string{"n2", "n3"} {
 			f.add(name, false).start()
 			f.leader().mustJoin(t, calls.Peer{Name: name, Address: addressOf(name)}, false)
 		}
-		held := f.fill("n1", 3)
-		f.settled()
+		passports := f.createPassports("n1", 3)
+		f.waitSettled()
 		f.halt()
-		founded.Store(!off)
+		founded.Store(!guardOff)
 		f.server("n1").wipe()
 		f.server("n1").start()
-		if f.founds("n1") != off {
-			t.Fatalf("n1 founds a registry: %t", !off)
+		if f.startsRaftSoon("n1") != guardOff {
+			t.Fatalf("n1 founds a registry: %t", !guardOff)
 		}
-		if !off {
+		if !guardOff {
 			f.server("n2").start()
 			f.server("n3").start()
-			f.mustHold("n1", held...)
+			f.mustHavePassports("n1", passports...)
 		}
 	})
 }
@@ -82,35 +82,35 @@ func TestAFounderThatRemembersWaitsForItsMembers(t *testing.T) {
 // replacedFounders starts a registry whose founders n2 and n3 were replaced by n4 and n5, and returns the
 // passports in it. begin gives all three founders empty disks at once. Then no founder has data. n4 and n5
 // hold the registry, but no settings name them.
-func replacedFounders(t *testing.T, network *memNet, change func(name string, c *Config)) (f *fleet, held []*passport, begin func()) {
+func replacedFounders(t *testing.T, network *memNet, change func(name string, c *Config)) (f *fleet, passports []*passport, wipeFounders func()) {
 	t.Helper()
 	f = startClusterOn(t, 3, network, inMemory, change)
 	for _, name := range []string{"n4", "n5"} {
 		f.add(name, false).start()
 		f.leader().mustJoin(t, calls.Peer{Name: name, Address: addressOf(name)}, false)
 	}
-	held = f.fill("n1", 10)
+	passports = f.createPassports("n1", 10)
 	f.makeLeader("n4")
 	for _, name := range []string{"n2", "n3"} {
 		f.leader().mustRemove(t, name)
 	}
-	f.mustHold("n4", held...)
-	f.mustHold("n5", held...)
-	return f, held, func() {
+	f.mustHavePassports("n4", passports...)
+	f.mustHavePassports("n5", passports...)
+	return f, passports, func() {
 		for _, s := range f.servers[:3] {
 			s.halt()
 			s.wipe()
 		}
-		f.greetLate()
+		f.delayGreetings()
 		for _, s := range f.servers[:3] {
 			s.start()
 		}
 	}
 }
 
-// greetLate keeps the founders and the other nodes apart for a second. That is less than a founder waits for a
+// delayGreetings keeps the founders and the other nodes apart for a second. That is less than a founder waits for a
 // greeting.
-func (f *fleet) greetLate() {
+func (f *fleet) delayGreetings() {
 	founder := func(name string) bool {
 		return slices.ContainsFunc(f.founders, func(p calls.Peer) bool { return p.Name == name })
 	}
@@ -118,9 +118,9 @@ func (f *fleet) greetLate() {
 	time.AfterFunc(time.Second, func() { f.net.setAdmits(nil) })
 }
 
-// founds reports whether the named node soon takes part in a registry, though it is no member of the one that
+// startsRaftSoon reports whether the named node soon takes part in a registry, though it is no member of the one that
 // exists.
-func (f *fleet) founds(name string) bool {
+func (f *fleet) startsRaftSoon(name string) bool {
 	for began := time.Now(); time.Since(began) < 4*time.Second; time.Sleep(tickInterval) {
 		if f.server(name).node() != nil {
 			return true
@@ -129,21 +129,21 @@ func (f *fleet) founds(name string) bool {
 	return false
 }
 
-func TestReplacedFoundersFoundNoSecondRegistry(t *testing.T) {
-	withAndWithoutGuard(t, func(t *testing.T, off bool) {
-		f, held, begin := replacedFounders(t, newNet(), waitsBeforeFounding(!off))
-		begin()
-		if off {
-			if !f.founds("n2") {
+func TestReplacedFoundersDoNotBootstrapAgain(t *testing.T) {
+	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
+		f, passports, wipeFounders := replacedFounders(t, newNet(), waitsBeforeFounding(!guardOff))
+		wipeFounders()
+		if guardOff {
+			if !f.startsRaftSoon("n2") {
 				t.Error("n2 has founded nothing without the guard: the test shows nothing")
 			}
 			return
 		}
-		f.mustHold("n1", held...)
+		f.mustHavePassports("n1", passports...)
 		if voters := f.leader().voters(); !slices.Contains(voters, "n4") || slices.Contains(voters, "n2") {
 			t.Errorf("%v vote: expected those of the registry that there was", voters)
 		}
-		if f.founds("n2") {
+		if f.startsRaftSoon("n2") {
 			t.Error("n2, which is no member, takes part in a registry")
 		}
 	})
@@ -151,48 +151,48 @@ func TestReplacedFoundersFoundNoSecondRegistry(t *testing.T) {
 
 // A founding node was down for a long time, and was removed. It comes back with an empty disk, to be joined
 // again. It is no longer a member, but the members still tell it that the registry exists.
-func TestARemovedFounderFoundsNoSecondRegistry(t *testing.T) {
+func TestRemovedFounderDoesNotBootstrapAgain(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, waitsBeforeFounding(true))
 		for _, name := range []string{"n2", "n3", "n4"} {
 			f.add(name, false).start()
 			f.leader().mustJoin(t, calls.Peer{Name: name, Address: addressOf(name)}, false)
 		}
-		held := f.fill("n1", 10)
+		passports := f.createPassports("n1", 10)
 		f.makeLeader("n2")
 		n1 := f.server("n1")
 		n1.halt()
 		f.leader("n1").mustRemove(t, "n1")
 		n1.wipe()
 		n1.start()
-		if f.founds("n1") {
+		if f.startsRaftSoon("n1") {
 			t.Fatal("n1, which is no member any more, has founded a registry of its own")
 		}
 		f.leader().mustJoin(t, calls.Peer{Name: "n1", Address: addressOf("n1")}, false)
-		f.mustHold("n1", held...)
+		f.mustHavePassports("n1", passports...)
 		f.mustAgree()
 	})
 }
 
 // n1 is the only founder that is still a member. It hears its leader, but the leader does not hear it. n1
 // tells the other founders of the registry.
-func TestAFounderThatIsCountedOnTellsTheOthers(t *testing.T) {
+func TestFounderTellsOtherFoundersOfExistingCluster(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
-		f, held, begin := replacedFounders(t, network, waitsBeforeFounding(true))
+		f, passports, wipeFounders := replacedFounders(t, network, waitsBeforeFounding(true))
 		network.cutOneWay("n1", "n4")
 		network.cutOneWay("n1", "n5")
-		begin()
-		if f.founds("n2") {
+		wipeFounders()
+		if f.startsRaftSoon("n2") {
 			t.Error("n2, which is no member, takes part in a registry")
 		}
-		network.calm()
-		f.mustHold("n1", held...)
+		network.clearFaults()
+		f.mustHavePassports("n1", passports...)
 	})
 }
 
 // If the same node founds two registries after all, no entry of one may pass for an entry of the other.
-func TestNoTwoFoundingsShareATerm(t *testing.T) {
+func TestBootstrapChoosesUniqueTerm(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		seen := map[uint64]string{}
 		for i := range 3 {
@@ -210,36 +210,36 @@ func TestNoTwoFoundingsShareATerm(t *testing.T) {
 // A registry is restored from a backup, so its history parts from what it did after the backup. No entry of
 // one history may pass for an entry of the other. So a replica that kept its data ends, instead of showing a
 // mixture of both.
-func TestAReplicaOfBeforeARestoreEnds(t *testing.T) {
+func TestReplicaWithDataFromBeforeRestoreExits(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		r1 := f.add("r1", true)
 		r1.start()
 		f.leader().mustJoin(t, calls.Peer{Name: "r1", Address: addressOf("r1")}, true)
-		f.fill("n1", 5)
-		f.mustHold("r1")
+		f.createPassports("n1", 5)
+		f.mustHavePassports("r1")
 		data := f.backup()
-		before := f.settled()
+		before := f.waitSettled()
 		testkit.Eventually(t, "another leads", func() bool {
 			_ = before.handover.TransferToBest(t.Context())
 			return f.leader().cfg.Name != before.cfg.Name
 		})
-		lost := f.fill("n1", 10)
-		f.mustHold("r1", lost...)
+		lost := f.createPassports("n1", 10)
+		f.mustHavePassports("r1", lost...)
 		for _, s := range f.servers {
 			s.halt()
 		}
 		for _, s := range f.servers[:3] {
 			s.onDisk()
-			if err := s.restore(inTime(t), bytes.NewReader(data)); err != nil {
+			if err := s.restore(timeoutContext(t), bytes.NewReader(data)); err != nil {
 				t.Fatal(err)
 			}
 			s.start()
 		}
-		f.fill("n1", 40)
+		f.createPassports("n1", 40)
 		r1.start()
 		// This fails if r1 has ended already.
-		_ = f.leader().Join(inTime(t), calls.Peer{Name: "r1", Address: addressOf("r1")}, true)
+		_ = f.leader().Join(timeoutContext(t), calls.Peer{Name: "r1", Address: addressOf("r1")}, true)
 		testkit.Eventually(t, "r1 ends", func() bool { return r1.err() != nil })
 		if err := r1.err(); !strings.Contains(err.Error(), "different histories of this registry") {
 			t.Errorf("r1 ended with %q: expected it to say that the leader is of another history", err)

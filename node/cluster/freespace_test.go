@@ -18,7 +18,7 @@ func TestNoWriteIsAcceptedBelowTheReserve(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		n.restart(t, func(c *Config) { c.MinFree = math.MaxUint64 })
-		_, op := create()
+		_, op := newPassport()
 		_, err := n.Submit(t.Context(), op)
 		if e, ok := errors.AsType[*registry.Error](err); !ok || e.Kind != registry.Unavailable || e.RetryAfter == 0 || n.Space() == nil {
 			t.Errorf("got %v: expected unavailable, with a time to come again", err)
@@ -52,7 +52,7 @@ func (f *fleet) stolenPassport() (*passport, *registry.Operation) {
 
 	owner.id = created.ID
 	thief.id = created.ID
-	thief.moved(created)
+	thief.setHead(created)
 	theft := thief.next(registry.Update)
 	f.write("n1", theft)
 
@@ -66,7 +66,7 @@ func TestLowDiskStopsGrowthButNotProofs(t *testing.T) {
 	for _, voters := range []int{1, 3} {
 		runInBubble(t, fmt.Sprint(voters, " voters"), func(t *testing.T) {
 			disk := newSizedDisk(2 * DefaultMinFree)
-			f := startSickFleet(t, voters, 1, false, func(_ string, c *Config) { c.Disk = disk })
+			f := startFaultyFleet(t, voters, 1, false, func(_ string, c *Config) { c.Disk = disk })
 			setFree := func(percent uint64) {
 				free := DefaultMinFree * percent / 100
 				disk.free.Store(free)
@@ -74,13 +74,13 @@ func TestLowDiskStopsGrowthButNotProofs(t *testing.T) {
 			}
 			expect := func(what string, object registry.Signed, want error) {
 				t.Helper()
-				if _, err := f.server("n1").node().Submit(inTime(t), object); !errors.Is(err, want) {
+				if _, err := f.server("n1").node().Submit(timeoutContext(t), object); !errors.Is(err, want) {
 					t.Errorf("%s with %d MiB free: got %v, want %v", what, disk.free.Load()>>20, err, want)
 				}
 			}
-			company, founding := organisation(t, testkit.Key())
+			company, founding := newProvider(t, testkit.Key())
 			f.write("n1", founding)
-			_, newcomer := create()
+			_, newcomer := newPassport()
 
 			setFree(199)                // the next measurement is a second away
 			time.Sleep(time.Second / 2) // virtual time: the recovery window is a second too
@@ -88,10 +88,10 @@ func TestLowDiskStopsGrowthButNotProofs(t *testing.T) {
 			setFree(60)
 			expect("a recovery", recovery, nil)
 			expect("a create", newcomer, registry.Unavailable)
-			expect("a status", activeNow(t, company), nil)
+			expect("a status", activeStatus(t, company), nil)
 
 			setFree(30)
-			expect("a status", activeNow(t, company), registry.Unavailable)
+			expect("a status", activeStatus(t, company), registry.Unavailable)
 			f.mustSeal()
 			position := f.leader().st.NextPosition()
 			testkit.Eventually(t, "a proof with the next minute's seal", func() bool { return f.proves("n1", holder, position) })

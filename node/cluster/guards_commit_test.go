@@ -13,40 +13,40 @@ import (
 // entry. Meanwhile it prepares a message for the deposed leader. The message does not reach as far as that
 // entry. But it is sent later, with a commit index that includes the entry. The deposed leader must not take
 // its own entries for committed because of that index.
-func TestWhatOnlyADeposedLeaderHasIsNotCommitted(t *testing.T) {
-	withAndWithoutGuard(t, func(t *testing.T, off bool) {
-		if overrulesTail(t, off) != off {
+func TestDeposedLeaderDoesNotCommitItsOwnTail(t *testing.T) {
+	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
+		if overrulesTail(t, guardOff) != guardOff {
 			t.Error("nothing went wrong without the guard: the test shows nothing")
 		}
 	})
 }
 
-// overrulesTail makes the next leader overrule entries that only n1 has. It reports whether n1 took them for
+// x makes the next leader overrule entries that only n1 has. It reports whether n1 took them for
 // committed, which may happen only with the guard off.
-func overrulesTail(t *testing.T, off bool) (wrongly bool) {
+func overrulesTail(t *testing.T, guardOff bool) (committedTail bool) {
 	t.Helper()
 	network := newNet()
 	f := startClusterOn(t, 3, network, inMemory, func(name string, c *Config) {
-		patient(name, c)
+		longTimeouts(name, c)
 		if name == "n1" { // leads for long enough to write several entries alone
 			c.HeartbeatTimeout, c.LeaseTimeout = 3*time.Second, 3*time.Second
 		}
-		if off {
-			rewire(c, unfiltered)
+		if guardOff {
+			rewire(c, withoutRPCFilter)
 		}
 	})
-	f.allUp()
-	f.fill("n1", 3)
+	f.waitAllUp()
+	f.createPassports("n1", 3)
 	deposed := f.makeLeader("n1")
 	f.mustSeal() // a follower that is held while it writes a seal could not vote
-	f.settled()
+	f.waitSettled()
 	next, other := f.server("n2").node(), f.server("n3").node()
 	network.refuse("n1")
-	written, writes := next.hold(t), other.hold(t)
+	releaseNext, releaseOther := next.blockAppends(t), other.blockAppends(t)
 	var lost []*passport
 	before := deposed.raft.LastIndex()
 	for range 6 { // adds one entry each time
-		p, op := create()
+		p, op := newPassport()
 		lost = append(lost, p)
 		go func() { _ = f.tryWrite("n1", op, 300*time.Millisecond) }()
 		at := deposed.raft.LastIndex()
@@ -59,39 +59,39 @@ func overrulesTail(t *testing.T, off bool) (wrongly bool) {
 	}
 	testkit.Eventually(t, "another leads", func() bool {
 		if other.raft.State() == raft.Leader {
-			next, other, written, writes = other, next, writes, written
+			next, other, releaseNext, releaseOther = other, next, releaseOther, releaseNext
 		}
 		return next.raft.State() == raft.Leader
 	})
-	writes()
+	releaseOther()
 	first := next.raft.LastIndex()
 	// The leader sends to n1 again and again, after longer and longer waits. It prepares each message before
 	// the wait, and sets its commit index after it. One wait lasts from about 3.5 s to 5.5 s after the election.
 	time.Sleep(4500 * time.Millisecond)
-	written()
+	releaseNext()
 	testkit.Eventually(t, "the first entry is committed", func() bool { return next.raft.CommitIndex() > first })
 	network.setAdmits(nil)
 
-	p, op := create()
+	p, op := newPassport()
 	f.write(next.cfg.Name, op)
-	wrong := func() bool {
+	appliedTail := func() bool {
 		n := f.server("n1").node()
 		if n == nil || n.Err() != nil {
 			return true
 		}
 		for _, p := range lost {
-			if n.holds(p) {
+			if n.hasPassport(p) {
 				return true
 			}
 		}
 		return false
 	}
-	if off {
-		testkit.Eventually(t, "n1 has ended, or caught up", func() bool { return wrong() || f.server("n1").node().holds(p) })
-		return wrong()
+	if guardOff {
+		testkit.Eventually(t, "n1 has ended, or caught up", func() bool { return appliedTail() || f.server("n1").node().hasPassport(p) })
+		return appliedTail()
 	}
-	f.mustHold("n1", p)
-	if wrong() {
+	f.mustHavePassports("n1", p)
+	if appliedTail() {
 		t.Errorf("n1 shows what was never committed, or has ended: %v", f.server("n1").err())
 	}
 	f.mustAgree()

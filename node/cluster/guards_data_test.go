@@ -15,15 +15,15 @@ import (
 
 // One of three voters is dead. A fourth node joins that cannot be reached. If it voted at once, only two of
 // four voters would be left, which is no majority.
-func TestWhoJoinsCostsNoMajority(t *testing.T) {
-	withAndWithoutGuard(t, func(t *testing.T, off bool) {
+func TestJoinOfUnreachableNodeKeepsQuorum(t *testing.T) {
+	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 3, nil)
-		leader := f.settled()
+		leader := f.waitSettled()
 		name := leader.cfg.Name
 		dead := f.server(f.followers(leader)[0])
 		dead.crash(vfs.CrashCloneCfg{})
-		_, op := create()
-		if off {
+		_, op := newPassport()
+		if guardOff {
 			leader.raft.AddVoter("n4", raft.ServerAddress(addressOf("n4")), 0, 0)
 			if err := f.tryWrite(name, op, stuckFor); err == nil {
 				t.Error("a write succeeded without the guard: the test shows nothing")
@@ -41,46 +41,46 @@ func TestWhoJoinsCostsNoMajority(t *testing.T) {
 		f.write(name, op)
 		n4 := f.add("n4", false)
 		n4.start()
-		p, op := create()
+		p, op := newPassport()
 		f.write(name, op)
-		f.mustHold("n4", p)
+		f.mustHavePassports("n4", p)
 		testkit.Eventually(t, "n4 votes", func() bool { return slices.Contains(f.leader().voters(), "n4") })
 		dead.start()
-		f.mustHold(dead.name, p)
+		f.mustHavePassports(dead.name, p)
 		f.mustAgree()
 	})
 }
 
 // Two of three voters have acknowledged a write, and one of them loses its disk. If it voted again as if
 // nothing had happened, it could help to elect the third voter, which never had the write.
-func TestWhoLostItsDataDoesNotVoteTheAcknowledgedAway(t *testing.T) {
-	withAndWithoutGuard(t, func(t *testing.T, off bool) {
+func TestWipedVoterCannotElectStaleLeader(t *testing.T) {
+	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 3, func(_ string, c *Config) {
-			if off {
-				unadmitted(c)
+			if guardOff {
+				skipAdmission(c)
 			}
 		})
-		f.settled()
+		f.waitSettled()
 		f.makeLeader("n1")
 		f.server("n3").halt()
-		p, op := create()
+		p, op := newPassport()
 		f.write("n1", op)
-		f.mustHold("n2", p)
+		f.mustHavePassports("n2", p)
 
 		f.server("n2").halt()
 		f.server("n2").wipe()
 		f.server("n1").halt()
 		f.server("n3").start()
 		f.server("n2").start()
-		if off {
+		if guardOff {
 			testkit.Eventually(t, "n2 and n3 elect a leader", func() bool {
 				n3 := f.server("n3").node()
 				return n3 != nil && n3.leadership.Leading() != nil
 			})
 			f.server("n1").start()
-			_, op := create()
+			_, op := newPassport()
 			f.write("n3", op)
-			if f.server("n3").node().holds(p) {
+			if f.server("n3").node().hasPassport(p) {
 				t.Error("nothing was lost without the guard: the test shows nothing")
 			}
 			return
@@ -95,7 +95,7 @@ func TestWhoLostItsDataDoesNotVoteTheAcknowledgedAway(t *testing.T) {
 		}
 		f.server("n1").start()
 		for _, name := range []string{"n1", "n2", "n3"} {
-			f.mustHold(name, p)
+			f.mustHavePassports(name, p)
 		}
 		testkit.Eventually(t, "n2 votes again", func() bool {
 			return slices.Equal(f.leader().voters(), []string{"n1", "n2", "n3"})
@@ -107,27 +107,27 @@ func TestWhoLostItsDataDoesNotVoteTheAcknowledgedAway(t *testing.T) {
 // The log is cut, and then the power fails. Each acknowledged write must be in the durable state or in the
 // log. It is not enough that a snapshot flushes the state: Raft's index of the snapshot counts barriers,
 // which the state never sees. So the log also refuses to be cut past the durable state.
-func TestNothingIsCutThatIsNotDurable(t *testing.T) {
+func TestLogIsNotTruncatedPastDurableState(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
-		name     string
-		taken    []func(*wiring) // guards that are taken out
-		barriers int
-		ok       bool
+		name           string
+		disabledGuards []func(*wiring) // guards that are taken out
+		barriers       int
+		restarts       bool
 	}{
-		{name: "guarded", barriers: 5, ok: true},
-		{name: "not flushed, but clamped", taken: []func(*wiring){unflushed}, barriers: 5, ok: true},
-		{name: "not clamped, with barriers", taken: []func(*wiring){bareLog}, barriers: 5},
-		{name: "neither", taken: []func(*wiring){unflushed, bareLog}},
+		{name: "guarded", barriers: 5, restarts: true},
+		{name: "not flushed, but clamped", disabledGuards: []func(*wiring){withoutSnapshotFlush}, barriers: 5, restarts: true},
+		{name: "not clamped, with barriers", disabledGuards: []func(*wiring){withoutLogGuard}, barriers: 5},
+		{name: "neither", disabledGuards: []func(*wiring){withoutSnapshotFlush, withoutLogGuard}},
 	} {
 		runInBubble(t, tt.name, func(t *testing.T) {
 			f := startCluster(t, 1, func(_ string, c *Config) {
 				c.FlushInterval = time.Hour
-				rewire(c, tt.taken...)
+				rewire(c, tt.disabledGuards...)
 			})
-			all := f.fill("n1", 10)
+			all := f.createPassports("n1", 10)
 			f.mustSeal()
-			n := f.settled()
+			n := f.waitSettled()
 			for range tt.barriers {
 				if err := n.raft.Barrier(time.Second).Error(); err != nil {
 					t.Fatal(err)
@@ -139,13 +139,13 @@ func TestNothingIsCutThatIsNotDurable(t *testing.T) {
 			}
 			f.server("n1").crash(vfs.CrashCloneCfg{})
 			f.server("n1").start()
-			if !tt.ok {
+			if !tt.restarts {
 				testkit.Eventually(t, "it refuses to start", func() bool { return f.server("n1").err() != nil })
 				t.Log(f.server("n1").err())
 				return
 			}
-			f.mustHold("n1", all...)
-			f.settled().mustKeepTheRule(t)
+			f.mustHavePassports("n1", all...)
+			f.waitSettled().mustHaveNoLogGap(t)
 		})
 	}
 }

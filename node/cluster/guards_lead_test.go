@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// only returns change if on is set, and otherwise a change that does nothing.
-func only(on bool, change func(*Config)) func(*Config) {
+// applyIf returns change if on is set, and otherwise a change that does nothing.
+func applyIf(on bool, change func(*Config)) func(*Config) {
 	if on {
 		return change
 	}
@@ -38,7 +38,7 @@ func (f *fleet) progress(name string) (why string) {
 	term := leader.raft.CurrentTerm()
 	for end := time.Now().Add(stuckFor); time.Now().Before(end); {
 		for _, s := range f.servers {
-			_, op := create()
+			_, op := newPassport()
 			if err := f.tryWrite(s.name, op, time.Second); err == nil {
 				return "a write through " + s.name + " succeeded"
 			}
@@ -51,65 +51,65 @@ func (f *fleet) progress(name string) (why string) {
 }
 
 // A leader whose disk hangs still sends heartbeats, so no other node is elected. It must end itself.
-func TestALeaderWhoseDiskHangsMakesRoom(t *testing.T) {
-	withAndWithoutGuard(t, func(t *testing.T, off bool) {
+func TestLeaderWithHungDiskExits(t *testing.T) {
+	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 3, func(_ string, c *Config) {
 			c.LogStall = 2 * time.Second
-			if off {
+			if guardOff {
 				c.LogStall = time.Hour
 			}
 		})
 		leader := f.makeLeader("n1")
 		name := leader.cfg.Name
-		leader.hold(t)
-		_, op := create()
+		leader.blockAppends(t)
+		_, op := newPassport()
 		go func() { _, _ = leader.Submit(t.Context(), op) }()
 		testkit.Eventually(t, "the log hangs", func() bool { return leader.data.Log.Stalled() > 0 })
-		if off {
+		if guardOff {
 			f.mustMakeNoProgress(name)
 			return
 		}
-		f.mustMakeRoom(leader)
+		f.mustExitAndBeReplaced(leader)
 	})
 }
 
 // A scrub hangs while it holds the lock of the log. The node notices that, as it notices an append that
 // hangs.
-func TestALeaderWhoseScrubHangsMakesRoom(t *testing.T) {
-	withAndWithoutGuard(t, func(t *testing.T, off bool) {
+func TestLeaderWithHungScrubExits(t *testing.T) {
+	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 3, func(_ string, c *Config) {
 			c.LogStall = 2 * time.Second
-			if off {
+			if guardOff {
 				c.LogStall = time.Hour
 			}
 		})
 		leader := f.makeLeader("n1")
 		name := leader.cfg.Name
-		leader.seize(t) // as a scrub does for its last part
-		if off {
+		leader.blockLog(t) // as a scrub does for its last part
+		if guardOff {
 			f.mustMakeNoProgress(name)
 			return
 		}
-		f.mustMakeRoom(leader)
+		f.mustExitAndBeReplaced(leader)
 	})
 }
 
-// mustMakeRoom requires that the leader ends itself and that the others go on without it.
-func (f *fleet) mustMakeRoom(leader *node) {
+// mustExitAndBeReplaced requires that the leader ends itself and that the others go on without it.
+func (f *fleet) mustExitAndBeReplaced(leader *node) {
 	f.t.Helper()
 	testkit.Eventually(f.t, "the leader ends", func() bool { return leader.Err() != nil })
 	other := f.leader(leader.cfg.Name).cfg.Name
-	p, op := create()
+	p, op := newPassport()
 	f.write(other, op)
-	f.mustHold(other, p)
+	f.mustHavePassports(other, p)
 }
 
 // When two messages to a follower may be under way and the first is rejected, Raft's sender can wait for
 // ever. It does if it sends a third before it notices the rejection. When both are due, it chooses at random.
-func TestARejectedMessageStopsNoReplication(t *testing.T) {
-	withAndWithoutGuard(t, func(t *testing.T, off bool) {
+func TestRejectedAppendDoesNotStallReplication(t *testing.T) {
+	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		network := newNet()
-		if off {
+		if guardOff {
 			network.maxInFlight = 2
 		}
 		// With two nodes, every write needs both.
@@ -117,12 +117,12 @@ func TestARejectedMessageStopsNoReplication(t *testing.T) {
 			c.HeartbeatTimeout, c.LeaseTimeout = time.Second, time.Second
 		})
 		t.Cleanup(network.closePipelines)
-		leader := f.settled()
+		leader := f.waitSettled()
 		name := leader.cfg.Name
 		follower := f.server(f.followers(leader)[0]).node()
 		deposed := func() bool { return leader.leadership.Leading() == nil }
 		rounds := 10
-		if off {
+		if guardOff {
 			rounds = 200
 		}
 		for range rounds {
@@ -139,21 +139,21 @@ func TestARejectedMessageStopsNoReplication(t *testing.T) {
 				return network.answersHeld(follower.cfg.Name, name) > 0 || deposed()
 			})
 			follower.disk.full.Store(false)
-			network.calm()
+			network.clearFaults()
 
 			last := leader.raft.LastIndex()
-			goesOn := func() bool { return follower.raft.LastIndex() >= last || deposed() }
-			for began := time.Now(); off && !goesOn(); time.Sleep(time.Millisecond) {
+			replicated := func() bool { return follower.raft.LastIndex() >= last || deposed() }
+			for began := time.Now(); guardOff && !replicated(); time.Sleep(time.Millisecond) {
 				if time.Since(began) > stuckFor && f.progress(name) == "" {
 					return
 				}
 			}
-			testkit.Eventually(t, "replication goes on", goesOn) // a sender that hangs does so for ever
-			_, op := create()
+			testkit.Eventually(t, "replication goes on", replicated) // a sender that hangs does so for ever
+			_, op := newPassport()
 			f.write(name, op)
 			f.makeLeader(name)
 		}
-		if off {
+		if guardOff {
 			t.Errorf("%d rejections stopped nothing without the guard: the test shows nothing", rounds)
 		}
 	})
@@ -161,8 +161,8 @@ func TestARejectedMessageStopsNoReplication(t *testing.T) {
 
 // The leader has told another node to take over, and gets no answer. Raft refuses writes for as long as that
 // lasts. The leader must notice it even when no client writes, and end itself.
-func TestATransferThatHangsEnds(t *testing.T) {
-	withAndWithoutGuard(t, func(t *testing.T, off bool) {
+func TestLeaderExitsWhenTransferHangs(t *testing.T) {
+	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		network := newNet()
 		var answer gate
 		network.onRPC = func(from, to, rpc string) error {
@@ -172,21 +172,21 @@ func TestATransferThatHangsEnds(t *testing.T) {
 			return nil
 		}
 		f := startClusterOn(t, 3, network, inMemory, func(_ string, c *Config) {
-			rewire(c, unfiltered) // the filter would give up on the answer
-			if off {
+			rewire(c, withoutRPCFilter) // the filter would give up on the answer
+			if guardOff {
 				c.TransferStall = time.Hour
 			}
 		})
-		leader := f.settled()
+		leader := f.waitSettled()
 		release := answer.shut(t)
-		if err := leader.TransferLeadership(inTime(t), ""); registry.KindOf(err) != registry.Unavailable {
+		if err := leader.TransferLeadership(timeoutContext(t), ""); registry.KindOf(err) != registry.Unavailable {
 			t.Fatalf("a transfer without an answer: %v", err)
 		}
-		if off {
+		if guardOff {
 			f.mustMakeNoProgress(leader.cfg.Name)
 			return
 		}
-		f.mustMakeRoom(leader)
+		f.mustExitAndBeReplaced(leader)
 		if !strings.Contains(leader.Err().Error(), "leadership transfer") {
 			t.Errorf("the leader ended: %v", leader.Err())
 		}
@@ -195,41 +195,41 @@ func TestATransferThatHangsEnds(t *testing.T) {
 }
 
 // A node whose clock is wrong does not lead, and its clock does not set registry time.
-func TestALeaderWithAWrongClockStepsAside(t *testing.T) {
-	withAndWithoutGuard(t, func(t *testing.T, off bool) {
+func TestLeaderWithWrongClockStepsDown(t *testing.T) {
+	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		const ahead = 5 * time.Minute
-		var said operatorMessages
+		var messages operatorMessages
 		f := startCluster(t, 3, func(name string, c *Config) {
 			if name == "n1" {
-				c.Clock = wrongBy(ahead)
-				c.OnChange = said.add
+				c.Clock = clockAheadBy(ahead)
+				c.OnChange = messages.add
 			}
-			if off {
+			if guardOff {
 				clockTrusted(c)
 			}
 		})
 		testkit.Eventually(t, "n1 has led", func() bool {
-			if leader := f.settled(); leader.cfg.Name != "n1" {
-				_, _ = leader.health.Contacts.Ping(inTime(t), "n1", health.PingRequest{WantReport: true}) // or n1 would refuse
+			if leader := f.waitSettled(); leader.cfg.Name != "n1" {
+				_, _ = leader.health.Contacts.Ping(timeoutContext(t), "n1", health.PingRequest{WantReport: true}) // or n1 would refuse
 				_ = leader.handover.TransferTo("n1")
 			}
 			time.Sleep(time.Second)
-			if off {
+			if guardOff {
 				return f.leader().cfg.Name == "n1"
 			}
-			return said.count("n1 hands leadership over", "clock") > 0
+			return messages.count("n1 hands leadership over", "clock") > 0
 		})
 		var jumped bool
 		for _, s := range f.servers {
-			p, op := create()
+			p, op := newPassport()
 			f.write(s.name, op)
-			f.mustHold(s.name, p)
+			f.mustHavePassports(s.name, p)
 			jumped = jumped || s.node().st.LastTime() > registry.MillisOf(time.Now().Add(ahead/2))
 		}
-		if jumped != off {
+		if jumped != guardOff {
 			t.Errorf("registry time followed a wrong clock: %t", jumped)
 		}
-		if !off && f.server("n1").node().leadership.Leading() != nil {
+		if !guardOff && f.server("n1").node().leadership.Leading() != nil {
 			t.Error("a node with a wrong clock leads")
 		}
 	})

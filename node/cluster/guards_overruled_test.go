@@ -11,22 +11,22 @@ import (
 
 // A deposed leader deletes its own entries, because the next leader has others in their place. At that moment
 // its disk is full: the deletion succeeds, and the write of the new entries fails.
-func TestAFullDiskWhileEntriesAreOverruledIsSurvived(t *testing.T) {
-	withAndWithoutGuard(t, func(t *testing.T, off bool) {
+func TestNodeRecoversFromFullDiskDuringLogOverwrite(t *testing.T) {
+	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		network := newNet()
 		f := startClusterOn(t, 3, network, nil, func(name string, c *Config) {
-			if off {
-				rewire(c, bareLog)
+			if guardOff {
+				rewire(c, withoutLogGuard)
 			}
-			patient(name, c)
+			longTimeouts(name, c)
 		})
-		f.allUp()
-		f.fill("n1", 3)
+		f.waitAllUp()
+		f.createPassports("n1", 3)
 		n1 := f.makeLeader("n1")
 		network.isolate("n1")
 		before := n1.raft.LastIndex()
 		for range 3 {
-			_, op := create()
+			_, op := newPassport()
 			_ = f.tryWrite("n1", op, 300*time.Millisecond)
 		}
 		if n1.raft.LastIndex() == before {
@@ -34,25 +34,25 @@ func TestAFullDiskWhileEntriesAreOverruledIsSurvived(t *testing.T) {
 		}
 		f.leader("n1")
 		var deleted atomic.Bool
-		fill := func() {
+		fillDiskBriefly := func() {
 			if !deleted.Swap(true) {
 				n1.disk.full.Store(true)
 				time.AfterFunc(300*time.Millisecond, func() { n1.disk.full.Store(false) })
 			}
 		}
-		n1.disk.deleted.Store(&fill)
-		network.mend("n1", "*")
-		p, op := create()
+		n1.disk.deleted.Store(&fillDiskBriefly)
+		network.reconnect("n1", "*")
+		p, op := newPassport()
 		f.write("n2", op)
 		s := f.server("n1")
-		if off {
-			f.mustHold("n2", p)
-			f.mustHold("n3", p)
+		if guardOff {
+			f.mustHavePassports("n2", p)
+			f.mustHavePassports("n3", p)
 			for began := time.Now(); time.Since(began) < stuckFor; time.Sleep(10 * time.Millisecond) {
 				if !deleted.Load() {
 					began = time.Now()
 				}
-				if n := s.node(); n == nil || n.holds(p) {
+				if n := s.node(); n == nil || n.hasPassport(p) {
 					t.Fatalf("n1 goes on without the guard: the test shows nothing; it ended with %v", s.err())
 				}
 			}
@@ -64,7 +64,7 @@ func TestAFullDiskWhileEntriesAreOverruledIsSurvived(t *testing.T) {
 		}
 		s.halt()
 		s.start()
-		f.mustHold("n1", p)
+		f.mustHavePassports("n1", p)
 		f.mustAgree()
 	})
 }

@@ -14,24 +14,24 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// deposed makes n1 believe for ten seconds that it leads, while another node leads in fact. That node has
+// startDeposedLeader makes n1 believe for ten seconds that it leads, while another node leads in fact. That node has
 // acknowledged an update of p which n1 does not know. Raft's messages to n1 are held back; calls between
 // nodes pass.
 //
 // In production this happens when the leader's process or machine was stopped and resumes: it notices last
 // that its lease is over. Here n1 has a long lease instead. asked is called when Raft's messages to n1 are
 // already held back and no other node has been elected yet. change takes a guard of n1 out, or does nothing.
-func deposed(t *testing.T, change func(*Config), asked func(f *fleet, n1 *node)) (f *fleet, n1 *node, p *passport) {
+func startDeposedLeader(t *testing.T, change func(*Config), beforeElection func(f *fleet, n1 *node)) (f *fleet, n1 *node, p *passport) {
 	t.Helper()
-	return deposedWith(t, func(name string, c *Config) {
+	return startDeposedLeaderWith(t, func(name string, c *Config) {
 		if name == "n1" {
 			change(c)
 		}
-	}, asked)
+	}, beforeElection)
 }
 
-// deposedWith is like deposed, but change is called for every node.
-func deposedWith(t *testing.T, change func(string, *Config), asked func(*fleet, *node)) (f *fleet, n1 *node, p *passport) {
+// startDeposedLeaderWith is like deposed, but change is called for every node.
+func startDeposedLeaderWith(t *testing.T, change func(string, *Config), beforeElection func(*fleet, *node)) (f *fleet, n1 *node, p *passport) {
 	t.Helper()
 	network := newNet()
 	network.timeout = time.Minute // what was held back arrives, however late
@@ -41,23 +41,23 @@ func deposedWith(t *testing.T, change func(string, *Config), asked func(*fleet, 
 			c.HeartbeatTimeout, c.LeaseTimeout = 10*time.Second, 10*time.Second
 		}
 	})
-	f.settled()
+	f.waitSettled()
 	n1 = f.makeLeader("n1")
-	p, op := create()
+	p, op := newPassport()
 	f.write("n1", op)
-	f.settled()
+	f.waitSettled()
 	n1.pauseFollow(t) // its own questions would use up the answers that a test holds back
-	if err := n1.ReadIndex(inTime(t)); err != nil {
+	if err := n1.ReadIndex(timeoutContext(t)); err != nil {
 		t.Fatal(err)
 	}
 	testkit.Eventually(t, "n1 has no open question", func() bool { return len(n1.openQuestions()) == 0 })
 	f.net.holdRaft("n2", "n1")
 	f.net.holdRaft("n3", "n1")
-	asked(f, n1)
+	beforeElection(f, n1)
 	other := f.leader("n1").cfg.Name
 	op = p.next(registry.Update)
 	f.write(other, op)
-	p.moved(op)
+	p.setHead(op)
 	if n1.leadership.Leading() == nil {
 		t.Fatal("n1 does not believe that it leads: the test shows nothing")
 	}
@@ -85,36 +85,36 @@ func (n *node) openQuestions() map[string]int {
 	return open
 }
 
-// mustReadTruly requires that a linearizable read on n1 fails or shows the acknowledged update. With the
+// mustNotReadStale requires that a linearizable read on n1 fails or shows the acknowledged update. With the
 // guard off, it requires a stale read.
-func mustReadTruly(t *testing.T, n1 *node, p *passport, off bool, read func(context.Context) error) {
+func mustNotReadStale(t *testing.T, n1 *node, p *passport, guardOff bool, read func(context.Context) error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), stuckFor)
 	defer cancel()
-	if stale := read(ctx) == nil && !n1.holds(p); stale != off {
+	if stale := read(ctx) == nil && !n1.hasPassport(p); stale != guardOff {
 		t.Errorf("a linearizable read showed the past: %t", stale)
 	}
 }
 
-func TestADeposedLeaderConfirmsNothing(t *testing.T) {
-	withAndWithoutGuard(t, func(t *testing.T, off bool) {
-		_, n1, p := deposed(t, only(off, unconfirmed), func(*fleet, *node) {})
-		mustReadTruly(t, n1, p, off, n1.ReadIndex)
+func TestDeposedLeaderServesNoLinearizableRead(t *testing.T) {
+	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
+		_, n1, p := startDeposedLeader(t, applyIf(guardOff, skipLeaderConfirmation), func(*fleet, *node) {})
+		mustNotReadStale(t, n1, p, guardOff, n1.ReadIndex)
 	})
 }
 
 // A leader that was stopped finds answers to old heartbeats in its buffers. They must not confirm that it
 // leads.
-func TestAnswersOfThePastConfirmNothing(t *testing.T) {
-	withAndWithoutGuard(t, func(t *testing.T, off bool) {
-		f, n1, p := deposed(t, only(off, confirmedByRaft), func(f *fleet, n1 *node) {
+func TestOldHeartbeatRepliesDoNotConfirmLeadership(t *testing.T) {
+	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
+		f, n1, p := startDeposedLeader(t, applyIf(guardOff, confirmedByRaft), func(f *fleet, n1 *node) {
 			n1.raft.VerifyLeader() // makes Raft send heartbeats now
 			testkit.Eventually(t, "answers to heartbeats are under way", func() bool {
 				return f.net.answersHeld("n2", "n1") > 1 && f.net.answersHeld("n3", "n1") > 1
 			})
 			f.net.holdRaft("n1", "*") // the answer to a new heartbeat would tell n1 of the new term
 		})
-		mustReadTruly(t, n1, p, off, func(ctx context.Context) error {
+		mustNotReadStale(t, n1, p, guardOff, func(ctx context.Context) error {
 			answer := make(chan error, 1)
 			go func() { answer <- n1.ReadIndex(ctx) }()
 			synctest.Wait() // the read waits for its confirmation
@@ -126,17 +126,17 @@ func TestAnswersOfThePastConfirmNothing(t *testing.T) {
 }
 
 // A node that wrongly believes that it leads must not refuse an operation because it lacks the one before it.
-func TestADeposedLeaderRefusesNothingFalsely(t *testing.T) {
-	withAndWithoutGuard(t, func(t *testing.T, off bool) {
-		f, _, p := deposed(t, only(off, unconfirmed), func(*fleet, *node) {})
-		unknown, op := create()
+func TestDeposedLeaderDoesNotRejectValidWrite(t *testing.T) {
+	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
+		f, _, p := startDeposedLeader(t, applyIf(guardOff, skipLeaderConfirmation), func(*fleet, *node) {})
+		unknown, op := newPassport()
 		f.write(f.leader("n1").cfg.Name, op)
 		for _, next := range []*registry.Operation{p.next(registry.Update), unknown.next(registry.Update)} {
 			err := f.tryWrite("n1", next, stuckFor)
 			switch kind := registry.KindOf(err); {
 			case err == nil:
 				t.Error("a deposed leader accepted a write")
-			case (kind != registry.Unavailable) != off:
+			case (kind != registry.Unavailable) != guardOff:
 				t.Errorf("a deposed leader refused an operation that follows upon an acknowledged one: %v", err)
 			}
 		}
@@ -145,9 +145,9 @@ func TestADeposedLeaderRefusesNothingFalsely(t *testing.T) {
 
 // A node that wrongly believes that it leads must not refuse a change of members because it lacks the one
 // before it.
-func TestADeposedLeaderRefusesNoChangeOfMembersFalsely(t *testing.T) {
-	withAndWithoutGuard(t, func(t *testing.T, off bool) {
-		f, n1, _ := deposed(t, only(off, unconfirmed), func(*fleet, *node) {})
+func TestDeposedLeaderDoesNotRejectValidMembershipChange(t *testing.T) {
+	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
+		f, n1, _ := startDeposedLeader(t, applyIf(guardOff, skipLeaderConfirmation), func(*fleet, *node) {})
 		f.leader("n1").mustJoin(t, calls.Peer{Name: "r1", Address: addressOf("r1")}, true)
 		ctx, cancel := context.WithTimeout(t.Context(), stuckFor)
 		defer cancel()
@@ -155,7 +155,7 @@ func TestADeposedLeaderRefusesNoChangeOfMembersFalsely(t *testing.T) {
 		switch kind := registry.KindOf(err); {
 		case err == nil:
 			t.Error("a deposed leader changed the members")
-		case (kind != registry.Unavailable) != off:
+		case (kind != registry.Unavailable) != guardOff:
 			t.Errorf("a deposed leader refused to remove a member that had been joined: %v", err)
 		}
 	})
@@ -163,33 +163,33 @@ func TestADeposedLeaderRefusesNoChangeOfMembersFalsely(t *testing.T) {
 
 // A leader is stopped with all that runs in it. Another is elected and acknowledges a write. Then the first
 // one resumes, part by part, with Raft last. The staleness that it reports must be true.
-func TestALeaderThatStoodStillKnowsItsAge(t *testing.T) {
-	withAndWithoutGuard(t, func(t *testing.T, off bool) {
-		f := startCluster(t, 3, func(_ string, c *Config) { only(off, unconfirmed)(c) })
-		f.settled()
+func TestPausedLeaderReportsTrueStaleness(t *testing.T) {
+	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
+		f := startCluster(t, 3, func(_ string, c *Config) { applyIf(guardOff, skipLeaderConfirmation)(c) })
+		f.waitSettled()
 		n1 := f.makeLeader("n1")
 		resumeRaft := n1.pauseRaft(t)
 		resumeRest := n1.pauseFollow(t)
 		f.net.isolate("n1")
-		p, op := create()
+		p, op := newPassport()
 		f.write(f.leader("n1").cfg.Name, op)
 		acknowledged := time.Now()
 		f.net.holdRaft("*", "n1")
-		f.net.mend("n1", "*")
+		f.net.reconnect("n1", "*")
 		resumeRest()
 		testkit.Eventually(t, "n1 goes on", func() bool { return n1.follower.pauses.Load() > 0 })
-		lied := false
+		understated := false
 		for range 40 {
 			began := time.Now()
 			age, known := n1.Staleness()
-			lied = lied || known && !n1.holds(p) && age < began.Sub(acknowledged)
+			understated = understated || known && !n1.hasPassport(p) && age < began.Sub(acknowledged)
 			time.Sleep(tickInterval / 2)
 		}
 		if n1.raft.State() != raft.Leader {
 			t.Error("n1 does not believe that it leads: the test shows nothing")
 		}
-		if lied != off {
-			t.Errorf("a leader of the past said that it shows the present: %t", lied)
+		if understated != guardOff {
+			t.Errorf("a leader of the past said that it shows the present: %t", understated)
 		}
 		resumeRaft()
 	})
@@ -198,8 +198,8 @@ func TestALeaderThatStoodStillKnowsItsAge(t *testing.T) {
 // pauseRaft stops the main loop of a leader's Raft in the middle of a log write, until resume is called.
 func (n *node) pauseRaft(t *testing.T) (resume func()) {
 	t.Helper()
-	resume = n.hold(t)
-	_, op := create()
+	resume = n.blockAppends(t)
+	_, op := newPassport()
 	go func() { _, _ = n.Submit(t.Context(), op) }()
 	testkit.Eventually(t, "Raft waits for its log", func() bool { return n.disk.ending.Load() > 0 })
 	return resume

@@ -12,7 +12,7 @@ import (
 )
 
 // Former bug: transfers that failed one after the other looked like one that hangs, and the leader ended.
-func TestFailedTransfersDoNotEndTheLeader(t *testing.T) {
+func TestFailedTransfersDoNotStopLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		var lost atomic.Bool
@@ -23,7 +23,7 @@ func TestFailedTransfersDoNotEndTheLeader(t *testing.T) {
 			return nil
 		}
 		f := startClusterOn(t, 3, network, inMemory, nil)
-		leader := f.settled()
+		leader := f.waitSettled()
 		lost.Store(true)
 		began := time.Now()
 		testkit.Eventually(t, "transfers have failed for longer than one may hang", func() bool {
@@ -39,62 +39,62 @@ func TestFailedTransfersDoNotEndTheLeader(t *testing.T) {
 // Raft refuses writes while it waits for the next leader to catch up, and a node that is down never does.
 func TestLeadershipIsNotOfferedToANodeThatIsDown(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		f, _, s := oneStopped(t, nil)
+		f, _, s := startWithStoppedFollower(t, nil)
 		testkit.Eventually(t, "the leader refuses", func() bool {
-			err := f.leader().TransferLeadership(inTime(t), s.name)
+			err := f.leader().TransferLeadership(timeoutContext(t), s.name)
 			return err != nil && strings.Contains(err.Error(), s.name+" does not answer")
 		})
 	})
 }
 
 // Former bug: a second transfer to a node that takes no entries hung in Raft, and ended the leader.
-func TestRepeatedTransfersToANodeThatIsBehindStopNothing(t *testing.T) {
+func TestTransferToLaggingNodeIsRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		n1 := f.makeLeader("n1")
 		f.server("n3").node().disk.full.Store(true)
-		f.fill("n1", 1)
+		f.createPassports("n1", 1)
 		time.Sleep(13 * time.Second)
 		for range 3 {
-			if err := n1.TransferLeadership(inTime(t), "n3"); err == nil || !strings.Contains(err.Error(), "so n1 leads on") {
+			if err := n1.TransferLeadership(timeoutContext(t), "n3"); err == nil || !strings.Contains(err.Error(), "so n1 leads on") {
 				t.Errorf("the transfer: %v: expected that Raft is not asked", err)
 			}
-			_, op := create()
+			_, op := newPassport()
 			n1.mustSubmit(t, op)
 		}
 	})
 }
 
 // Former bug: Raft paused for up to 10 s before it sent entries to a node that had been away.
-func TestANodeThatHasJustReturnedTakesOver(t *testing.T) {
+func TestTransferToJustRestartedNodeSucceeds(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		n1 := f.makeLeader("n1")
 		f.server("n3").halt()
-		f.fill("n1", 1)
+		f.createPassports("n1", 1)
 		time.Sleep(13 * time.Second)
 		f.server("n3").start()
 		time.Sleep(lifecycle.LeaderPollInterval)
-		if err := n1.TransferLeadership(inTime(t), "n3"); err != nil {
+		if err := n1.TransferLeadership(timeoutContext(t), "n3"); err != nil {
 			t.Error(err)
 		}
 	})
 }
 
 // Former bug: Raft chose by the length of the log, and so the first node, dead or not.
-func TestATransferWithoutATargetPassesOverADeadNode(t *testing.T) {
+func TestTransferWithoutTargetSkipsDeadNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		n3 := f.makeLeader("n3")
 		f.net.isolate("n1")
-		if err := n3.TransferLeadership(inTime(t), ""); err != nil || f.leader().cfg.Name != "n2" {
+		if err := n3.TransferLeadership(timeoutContext(t), ""); err != nil || f.leader().cfg.Name != "n2" {
 			t.Errorf("%s leads: %v", f.leader().cfg.Name, err)
 		}
 	})
 }
 
 // The transport waits for an answer for longer than a transfer may hang.
-func TestASuccessorThatFallsSilentDoesNotEndTheLeader(t *testing.T) {
+func TestTransferToSilentNodeDoesNotStopLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		network.onRPC = func(_, _, rpc string) error {
@@ -104,11 +104,11 @@ func TestASuccessorThatFallsSilentDoesNotEndTheLeader(t *testing.T) {
 			time.Sleep(5 * time.Second)
 			return errors.New("i/o timeout")
 		}
-		leader := startClusterOn(t, 3, network, inMemory, nil).settled()
-		if leader.TransferLeadership(inTime(t), "") == nil {
+		leader := startClusterOn(t, 3, network, inMemory, nil).waitSettled()
+		if leader.TransferLeadership(timeoutContext(t), "") == nil {
 			t.Fatal("a transfer without an answer has succeeded")
 		}
-		_, op := create()
+		_, op := newPassport()
 		leader.mustSubmit(t, op)
 	})
 }

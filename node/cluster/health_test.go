@@ -14,31 +14,31 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// sickenUntilKnown gives a host a fault, and waits until its node knows of it.
-func (f *sickFleet) sickenUntilKnown(name string, fault *lastingFault) *node {
-	f.sicken(name, fault)
+// injectFaultUntilDetected gives a host a fault, and waits until its node knows of it.
+func (f *faultyFleet) injectFaultUntilDetected(name string, fault *lastingFault) *node {
+	f.injectFault(name, fault)
 	n := f.server(name).node()
 	testkit.Eventually(f.t, name+" knows that it is sick", func() bool { return n.health.Assess().Active.Has(fault.ability) })
 	return n
 }
 
-func TestASickFollowerStaysReadyAndIsNotMadeLeader(t *testing.T) {
+func TestUnhealthyFollowerStaysReadyButIsNotElected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		f := startSickFleet(t, 3, 1, false, nil)
+		f := startFaultyFleet(t, 3, 1, false, nil)
 		n1 := f.makeLeader("n1")
 		time.Sleep(n1.cfg.ReportWait) // n2 forgets that it was asked for its report
-		n2 := f.sickenUntilKnown("n2", diskLow)
+		n2 := f.injectFaultUntilDetected("n2", diskLow)
 		if w := n2.Warnings(); n2.Ready() != nil || len(w) != 1 || !strings.Contains(w[0], "unable to lead: this node's disk is nearly full") {
 			t.Errorf("ready: %v, with the warnings %q", n2.Ready(), w)
 		}
 		if err := n1.handover.TransferTo("n2"); err == nil || !strings.Contains(err.Error(), "n2 is unable to lead") {
 			t.Errorf("a transfer as an earlier release makes it: %v", err)
 		}
-		if err := n1.TransferLeadership(inTime(t), "n2"); err == nil || !strings.Contains(err.Error(), "n2 is less healthy") {
+		if err := n1.TransferLeadership(timeoutContext(t), "n2"); err == nil || !strings.Contains(err.Error(), "n2 is less healthy") {
 			t.Errorf("an operator's transfer: %v", err)
 		}
 		for range 6 {
-			f.restart(f.settled().cfg.Name, true)
+			f.restart(f.waitSettled().cfg.Name, true)
 			if f.leader() == n2 {
 				t.Fatal("the sick node was elected beside fit ones")
 			}
@@ -52,17 +52,17 @@ func TestASickFollowerStaysReadyAndIsNotMadeLeader(t *testing.T) {
 }
 
 // Only the sick node can win the election. It passes its entries on, and then the leadership.
-func TestASickNodeWithTheLongestLogIsElected(t *testing.T) {
+func TestUnhealthyNodeWithLongestLogIsElected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		f := startSickFleet(t, 3, 1, false, nil)
+		f := startFaultyFleet(t, 3, 1, false, nil)
 		f.makeLeader("n1")
-		f.sickenUntilKnown("n2", diskLow)
+		f.injectFaultUntilDetected("n2", diskLow)
 		f.server("n3").halt()
-		written := f.fill("n1", 1)
+		written := f.createPassports("n1", 1)
 		f.server("n1").crash(vfs.CrashCloneCfg{})
 		f.server("n3").start()
-		f.fill("n3", 1)
-		f.mustHold("n3", written...)
+		f.createPassports("n3", 1)
+		f.mustHavePassports("n3", written...)
 	})
 }
 
@@ -84,40 +84,40 @@ func (n withoutPings) Connect(address func(string) (string, bool), answer calls.
 	})
 }
 
-func TestAnEarlierReleaseRanksBetweenFitAndImpaired(t *testing.T) {
+func TestOlderReleaseRanksBetweenHealthyAndImpaired(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		f := startSickFleet(t, 5, 1, false, func(name string, c *Config) {
+		f := startFaultyFleet(t, 5, 1, false, func(name string, c *Config) {
 			if name > "n2" {
 				c.Net = withoutPings{c.Net}
 			}
 		})
 		time.Sleep(2 * f.makeLeader("n1").cfg.ReportWait)
-		f.sicken("n1", keyWrong)
+		f.injectFault("n1", keyWrong)
 		if next := f.leader("n1").cfg.Name; next != "n2" {
 			t.Fatalf("%s leads: expected the node that is known to be fit", next)
 		}
-		f.sicken("n2", keyWrong)
+		f.injectFault("n2", keyWrong)
 		f.leader("n1", "n2")
 	})
 }
 
 // A busy machine is slow for seconds at a time, and not for long on end.
-func TestBoutsOfSlownessAreNoSickness(t *testing.T) {
+func TestBriefSlownessDoesNotMakeNodeUnhealthy(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		var said operatorMessages
-		f := startSickFleet(t, 3, 1, false, func(_ string, c *Config) { c.OnChange = said.add })
+		var messages operatorMessages
+		f := startFaultyFleet(t, 3, 1, false, func(_ string, c *Config) { c.OnChange = messages.add })
 		n1 := f.makeLeader("n1")
 		for range 4 {
-			f.sicken("n1", diskSlow)
-			f.fill("n1", 1)
+			f.injectFault("n1", diskSlow)
+			f.createPassports("n1", 1)
 			time.Sleep(4 * time.Second)
 			f.heal()
 			time.Sleep(3 * time.Second)
-			f.fill("n1", 1)
+			f.createPassports("n1", 1)
 			time.Sleep(time.Second)
 		}
-		if f.leader() != n1 || said.count("n1 is ") > 0 {
-			t.Errorf("%s leads, and n1 was called sick %d times", f.leader().cfg.Name, said.count("n1 is "))
+		if f.leader() != n1 || messages.count("n1 is ") > 0 {
+			t.Errorf("%s leads, and n1 was called sick %d times", f.leader().cfg.Name, messages.count("n1 is "))
 		}
 	})
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// keepCopy copies the directory of a stopped node.
-func (s *server) keepCopy() string {
+// copyDir copies the directory of a stopped node.
+func (s *server) copyDir() string {
 	s.f.t.Helper()
 	to := filepath.Join(s.f.t.TempDir(), "copy")
 	if err := os.CopyFS(to, os.DirFS(s.dir)); err != nil {
@@ -33,9 +33,9 @@ func (s *server) moveTo(dir string) {
 	s.dir = dir
 }
 
-// mustRefuse starts a node, and requires that it refuses to start with an error that contains each part of
+// mustRefuseToStart starts a node, and requires that it refuses to start with an error that contains each part of
 // why.
-func (s *server) mustRefuse(why ...string) {
+func (s *server) mustRefuseToStart(why ...string) {
 	s.f.t.Helper()
 	s.start()
 	testkit.Eventually(s.f.t, s.name+" refuses to start", func() bool { return s.err() != nil })
@@ -53,22 +53,22 @@ func (s *server) mustRefuse(why ...string) {
 func TestDataOfAnotherNodeAreRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
-		f.settled()
+		f.waitSettled()
 		n1, n2, n3 := f.server("n1"), f.server("n2"), f.server("n3")
 		n1.halt()
-		all := f.fill("n2", 3)
+		all := f.createPassports("n2", 3)
 		n2.halt()
 		n3.halt()
 
-		own, copied := n3.dir, n1.keepCopy()
+		own, copied := n3.dir, n1.copyDir()
 		n3.moveTo(copied)
-		n3.mustRefuse("the data of node n1", "this node is n3")
+		n3.mustRefuseToStart("the data of node n1", "this node is n3")
 
 		first, second := n1.dir, n2.dir
 		n1.moveTo(second)
 		n2.moveTo(first)
-		n1.mustRefuse("the data of node n2", "this node is n1")
-		n2.mustRefuse("the data of node n1", "this node is n2")
+		n1.mustRefuseToStart("the data of node n2", "this node is n1")
+		n2.mustRefuseToStart("the data of node n1", "this node is n2")
 
 		n1.moveTo(first)
 		n2.moveTo(second)
@@ -76,31 +76,31 @@ func TestDataOfAnotherNodeAreRefused(t *testing.T) {
 		for _, s := range f.servers {
 			s.start()
 		}
-		f.mustHold("n1", all...)
+		f.mustHavePassports("n1", all...)
 		f.mustAgree()
 	})
 }
 
 // Former bug: a machine was rolled back to an older image. Its node voted as if it had never acknowledged
 // what came after.
-func TestAnOlderCopyOfANodesDataIsAdmittedAnew(t *testing.T) {
+func TestRolledBackNodeIsReadmitted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
-		f.settled()
+		f.waitSettled()
 		n1 := f.server("n1")
 		n1.halt()
-		older := n1.keepCopy()
+		older := n1.copyDir()
 		n1.start()
-		f.settled()
-		all := f.fill("n1", 5)
-		f.mustHold("n1", all...)
-		f.mustKnow("n2", "n1")
+		f.waitSettled()
+		all := f.createPassports("n1", 5)
+		f.mustHavePassports("n1", all...)
+		f.mustKnowProgressOf("n2", "n1")
 		since := n1.node().data.OwnReach().Since
 		n1.halt()
 
 		n1.moveTo(older)
 		n1.start()
-		f.mustHold("n1", all...)
+		f.mustHavePassports("n1", all...)
 		testkit.Eventually(t, "n1 votes again", func() bool {
 			return !f.leader().data.IsNonvoter("n1") && f.server("n1").node() != nil
 		})
@@ -113,24 +113,24 @@ func TestAnOlderCopyOfANodesDataIsAdmittedAnew(t *testing.T) {
 
 // Former bug: two nodes of three were rolled back, and elected one of them. The third lost what it had
 // acknowledged with them.
-func TestTwoOlderCopiesElectNobody(t *testing.T) {
+func TestTwoRolledBackNodesElectNoLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
-		f.settled()
+		f.waitSettled()
 		n1, n2, n3 := f.server("n1"), f.server("n2"), f.server("n3")
 		older := map[*server]string{}
 		for _, s := range f.servers {
 			s.halt()
-			older[s] = s.keepCopy()
+			older[s] = s.copyDir()
 		}
 		for _, s := range f.servers {
 			s.start()
 		}
-		f.settled()
-		all := f.fill("n3", 5)
-		f.mustHold("n3", all...)
-		f.mustKnow("n3", "n1")
-		f.mustKnow("n3", "n2")
+		f.waitSettled()
+		all := f.createPassports("n3", 5)
+		f.mustHavePassports("n3", all...)
+		f.mustKnowProgressOf("n3", "n1")
+		f.mustKnowProgressOf("n3", "n2")
 		for _, s := range f.servers {
 			s.halt()
 		}
@@ -157,12 +157,12 @@ func TestTwoOlderCopiesElectNobody(t *testing.T) {
 		// forgotten entries, so they are no majority with which it could go on.
 		n3.halt()
 		n3.recover()
-		f.mustHold("n3", all...)
+		f.mustHavePassports("n3", all...)
 	})
 }
 
-// mustKnow waits until one node (name) remembers how far the data of another one (other) reach now.
-func (f *fleet) mustKnow(name, other string) {
+// mustKnowProgressOf waits until one node (name) remembers how far the data of another one (other) reach now.
+func (f *fleet) mustKnowProgressOf(name, other string) {
 	f.t.Helper()
 	testkit.Eventually(f.t, name+" knows how far "+other+" is", func() bool {
 		n, o := f.server(name).node(), f.server(other).node()
@@ -174,18 +174,18 @@ func (f *fleet) mustKnow(name, other string) {
 func TestDataOfAnotherRegistryAreRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, g := startClusterOn(t, 3, newNet(), nil, nil), startClusterOn(t, 3, newNet(), nil, nil)
-		f.settled()
-		g.settled()
-		all := f.fill("n1", 3)
+		f.waitSettled()
+		g.waitSettled()
+		all := f.createPassports("n1", 3)
 		n1, other := f.server("n1"), g.server("n1")
 		n1.halt()
 		other.halt()
 		own := n1.dir
-		n1.moveTo(other.keepCopy())
-		n1.mustRefuse("those of n2 and n3 are of another")
+		n1.moveTo(other.copyDir())
+		n1.mustRefuseToStart("those of n2 and n3 are of another")
 		n1.moveTo(own)
 		n1.start()
-		f.mustHold("n1", all...)
+		f.mustHavePassports("n1", all...)
 		f.mustAgree()
 	})
 }
@@ -228,15 +228,15 @@ func TestDataWithoutAStampAreAdoptedOnce(t *testing.T) {
 func TestTwoOfThreeStartWithoutTheThird(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
-		all := f.fill("n2", 3)
-		f.mustHold("n1", all...)
+		all := f.createPassports("n2", 3)
+		f.mustHavePassports("n1", all...)
 		for _, s := range f.servers {
 			s.halt()
 		}
 		f.server("n1").start()
 		f.server("n2").start()
-		p, op := create()
+		p, op := newPassport()
 		f.write("n1", op)
-		f.mustHold("n2", append(all, p)...)
+		f.mustHavePassports("n2", append(all, p)...)
 	})
 }

@@ -12,31 +12,31 @@ import (
 
 // Two restores of one backup put different entries at the same positions. So each restore begins an
 // incarnation. A restart or another leader begins none.
-func TestARestoreBeginsAnIncarnation(t *testing.T) {
+func TestRestoreBeginsNewIncarnation(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
-		f.fill("n1", 5)
+		f.createPassports("n1", 5)
 		f.mustSeal() // so that no seal comes between the backup and the look at the journal
 		data := f.backup()
-		original := f.settled().st.Incarnations()
-		position := f.settled().st.NextPosition()
+		original := f.waitSettled().st.Incarnations()
+		position := f.waitSettled().st.NextPosition()
 		if len(original) != 1 {
 			t.Fatalf("a new registry has the incarnations %+v: expected one", original)
 		}
-		f.fill("n1", 3)
+		f.createPassports("n1", 3)
 
 		seen := original
 		for range 2 {
-			g := newFleet(t, 3, newNet(), nil)
-			for _, s := range g.servers {
+			restoredFleet := newFleet(t, 3, newNet(), nil)
+			for _, s := range restoredFleet.servers {
 				s.onDisk()
-				if err := s.restore(inTime(t), bytes.NewReader(data)); err != nil {
+				if err := s.restore(timeoutContext(t), bytes.NewReader(data)); err != nil {
 					t.Fatal(err)
 				}
 				s.start()
 			}
-			g.fill("n1", 1)
-			restored := g.settled().st.Incarnations()
+			restoredFleet.createPassports("n1", 1)
+			restored := restoredFleet.waitSettled().st.Incarnations()
 			last := restored.Present()
 			if len(restored) != 2 || restored[0] != original[0] || last.Position != position || last.Index >= last.Began {
 				t.Fatalf("restored at position %d: %+v, of %+v", position, restored, original)
@@ -46,15 +46,15 @@ func TestARestoreBeginsAnIncarnation(t *testing.T) {
 			}
 			seen = append(seen[:len(seen):len(seen)], last)
 
-			name := g.leader().cfg.Name
-			g.server(name).halt()
-			g.leader(name)
-			g.server(name).start()
-			g.makeLeader(name)
-			g.server(name).halt() // it leads again after a restart, and its log still says that it was restored
-			g.server(name).start()
-			g.makeLeader(name)
-			if again := g.settled().st.Incarnations(); !slices.Equal(again, restored) {
+			name := restoredFleet.leader().cfg.Name
+			restoredFleet.server(name).halt()
+			restoredFleet.leader(name)
+			restoredFleet.server(name).start()
+			restoredFleet.makeLeader(name)
+			restoredFleet.server(name).halt() // it leads again after a restart, and its log still says that it was restored
+			restoredFleet.server(name).start()
+			restoredFleet.makeLeader(name)
+			if again := restoredFleet.waitSettled().st.Incarnations(); !slices.Equal(again, restored) {
 				t.Errorf("after restarts there are the incarnations %+v: expected %+v", again, restored)
 			}
 		}
@@ -63,30 +63,30 @@ func TestARestoreBeginsAnIncarnation(t *testing.T) {
 
 // n1 is recovered, and its log ends with an entry that the lost majority had overruled. Readers were told the
 // majority's entry at that position. So the recovery begins an incarnation.
-func TestARecoveryBeginsAnIncarnation(t *testing.T) {
+func TestRecoveryBeginsNewIncarnation(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		f := startClusterOn(t, 3, network, inMemory, nil)
-		f.fill("n1", 5)
-		f.settled()
+		f.createPassports("n1", 5)
+		f.waitSettled()
 		deposed := f.makeLeader("n1")
 		f.mustSeal() // so that n1 adds no seal before it is alone
-		f.settled()
+		f.waitSettled()
 		shared := deposed.st.NextPosition()
 		before := deposed.st.Incarnations()
 		network.isolate("n1")
 		end := deposed.raft.LastIndex()
-		_, op := create()
+		_, op := newPassport()
 		testkit.Eventually(t, "n1 has an entry of its own", func() bool {
 			_ = f.tryWrite("n1", op, time.Second)
 			return deposed.raft.LastIndex() > end
 		})
 		network.refuse("n1") // so that no node waits for n1
 		f.leader("n1")
-		f.fill("n2", 3)
-		told, err := f.leader("n1").st.Journal(shared, 1)
-		if err != nil || len(told) != 1 {
-			t.Fatal(told, err)
+		f.createPassports("n2", 3)
+		majorityEntries, err := f.leader("n1").st.Journal(shared, 1)
+		if err != nil || len(majorityEntries) != 1 {
+			t.Fatal(majorityEntries, err)
 		}
 		for _, s := range f.servers {
 			s.halt()
@@ -98,8 +98,8 @@ func TestARecoveryBeginsAnIncarnation(t *testing.T) {
 		f.leader()
 		n1.halt()
 		n1.start()
-		now := f.leader().st
-		all := now.Incarnations()
+		recoveredState := f.leader().st
+		all := recoveredState.Incarnations()
 		if len(all) != len(before)+1 {
 			t.Fatalf("%+v: expected one more than %+v", all, before)
 		}
@@ -107,9 +107,9 @@ func TestARecoveryBeginsAnIncarnation(t *testing.T) {
 		if !known || position > shared || position == 0 {
 			t.Errorf("histories part at position %d: expected %d, or before if less was durable", position, shared)
 		}
-		mine, err := now.Journal(shared, 1)
-		if err != nil || len(mine) != 1 || mine[0].Commitment == told[0].Commitment {
-			t.Errorf("position %d is %+v, and was %+v: the test shows nothing", shared, mine, told)
+		recoveredEntries, err := recoveredState.Journal(shared, 1)
+		if err != nil || len(recoveredEntries) != 1 || recoveredEntries[0].Commitment == majorityEntries[0].Commitment {
+			t.Errorf("position %d is %+v, and was %+v: the test shows nothing", shared, recoveredEntries, majorityEntries)
 		}
 	})
 }

@@ -32,14 +32,14 @@ func (f *fleet) cutLogs() {
 	}
 }
 
-// trip is a reader that calls do once, as soon as it has returned a certain number of bytes (at).
-type trip struct {
+// triggerReader is a reader that calls do once, as soon as it has returned a certain number of bytes (at).
+type triggerReader struct {
 	io.Reader
 	at, read int
 	do       func() error
 }
 
-func (r *trip) Read(p []byte) (int, error) {
+func (r *triggerReader) Read(p []byte) (int, error) {
 	if r.do != nil {
 		if r.read >= r.at {
 			do := r.do
@@ -56,10 +56,10 @@ func (r *trip) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// altered flips a bit in the first byte of each read.
-type altered struct{ io.Reader }
+// bitFlipReader flips a bit in the first byte of each read.
+type bitFlipReader struct{ io.Reader }
 
-func (r altered) Read(p []byte) (int, error) {
+func (r bitFlipReader) Read(p []byte) (int, error) {
 	n, err := r.Reader.Read(p)
 	if n > 0 {
 		p[0] ^= 1
@@ -69,29 +69,29 @@ func (r altered) Read(p []byte) (int, error) {
 
 // A node was away for longer than the log reaches back. It gets the whole state, however the first attempt
 // ends.
-func TestAStateIsInstalled(t *testing.T) {
+func TestSnapshotInstallSurvivesFailedFirstAttempt(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name string
 		// first happens to the first stream, when a part of it was sent.
-		first func(f *fleet, from string, r *trip) error
+		first func(f *fleet, from string, r *triggerReader) error
 		disk  func(string) vfs.FS
 	}{
 		{name: "at once", disk: inMemory},
 		{name: "at once, on disks"},
-		{name: "after the link was cut", disk: inMemory, first: func(f *fleet, from string, _ *trip) error {
+		{name: "after the link was cut", disk: inMemory, first: func(f *fleet, from string, _ *triggerReader) error {
 			f.net.cut(from, "n3")
 			return nil
 		}},
-		{name: "after the receiver crashed", disk: inMemory, first: func(f *fleet, _ string, _ *trip) error {
+		{name: "after the receiver crashed", disk: inMemory, first: func(f *fleet, _ string, _ *triggerReader) error {
 			f.server("n3").crash(vfs.CrashCloneCfg{})
 			return nil
 		}},
-		{name: "after an altered stream", disk: inMemory, first: func(_ *fleet, _ string, r *trip) error {
-			r.Reader = altered{r.Reader}
+		{name: "after an altered stream", disk: inMemory, first: func(_ *fleet, _ string, r *triggerReader) error {
+			r.Reader = bitFlipReader{r.Reader}
 			return nil
 		}},
-		{name: "after a stream that failed", disk: inMemory, first: func(*fleet, string, *trip) error {
+		{name: "after a stream that failed", disk: inMemory, first: func(*fleet, string, *triggerReader) error {
 			return io.ErrUnexpectedEOF
 		}},
 	} {
@@ -109,7 +109,7 @@ func TestAStateIsInstalled(t *testing.T) {
 				if tt.first == nil {
 					return data
 				}
-				r := &trip{Reader: data, at: 20_000}
+				r := &triggerReader{Reader: data, at: 20_000}
 				r.do = func() (err error) {
 					if !once.Swap(true) {
 						err = tt.first(f, from, r)
@@ -120,11 +120,11 @@ func TestAStateIsInstalled(t *testing.T) {
 				return r
 			}
 			f = startClusterOn(t, 3, network, tt.disk, nil)
-			f.settled()
-			before := f.fill("n1", 5)
-			f.mustHold("n3", before...)
+			f.waitSettled()
+			before := f.createPassports("n1", 5)
+			f.mustHavePassports("n3", before...)
 			f.server("n3").halt()
-			all := append(before, f.fill(f.leader("n3").cfg.Name, 40)...)
+			all := append(before, f.createPassports(f.leader("n3").cfg.Name, 40)...)
 			f.cutLogs()
 			f.server("n3").start()
 			if tt.first != nil {
@@ -132,9 +132,9 @@ func TestAStateIsInstalled(t *testing.T) {
 				if f.server("n3").err() != nil { // n3 crashed: it starts on its old state
 					f.server("n3").start()
 				}
-				network.calm()
+				network.clearFaults()
 			}
-			f.mustHold("n3", all...)
+			f.mustHavePassports("n3", all...)
 			f.mustAgree()
 			n3 := f.server("n3").node()
 			installed, _, ok := n3.data.StateDir.Received()
@@ -146,30 +146,30 @@ func TestAStateIsInstalled(t *testing.T) {
 			if held, _ := (storageHooks{receiver.Load().Cluster}).HeldByState(); held < installed {
 				t.Errorf("the node that received the state up to %d would take an entry after %d for lost", installed, held)
 			}
-			n3.mustKeepTheRule(t)
+			n3.mustHaveNoLogGap(t)
 			f.server("n3").crash(vfs.CrashCloneCfg{}) // what was installed must be durable
 			f.server("n3").start()
-			f.mustHold("n3", all...)
+			f.mustHavePassports("n3", all...)
 		})
 	}
 }
 
-// unfitted keeps in the log of a node whatever should be deleted from it before Raft runs.
-func unfitted(c *Config) {
+// skipStartupTruncation keeps in the log of a node whatever should be deleted from it before Raft runs.
+func skipStartupTruncation(c *Config) {
 	open, running := c.withDefaults().OpenLog, new(atomic.Bool)
 	c.OpenLog = func(path string) (raftlog.File, error) {
 		f, err := open(path)
-		return stubbornFile{f, running}, err
+		return noTruncateFile{f, running}, err
 	}
 	rewire(c, func(*wiring) { running.Store(true) })
 }
 
-type stubbornFile struct {
+type noTruncateFile struct {
 	raftlog.File
 	running *atomic.Bool
 }
 
-func (f stubbornFile) DeleteRange(first, last uint64) error {
+func (f noTruncateFile) DeleteRange(first, last uint64) error {
 	if !f.running.Load() {
 		return nil
 	}
@@ -178,18 +178,18 @@ func (f stubbornFile) DeleteRange(first, last uint64) error {
 
 // A deposed leader has a long tail of entries that were never committed. The state that it is sent ends in
 // the middle of this tail. The tail must be deleted.
-func TestAnInstallationOverATailOfThePast(t *testing.T) {
-	withAndWithoutGuard(t, func(t *testing.T, off bool) {
+func TestSnapshotInstallTruncatesUncommittedTail(t *testing.T) {
+	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 3, func(name string, c *Config) {
-			patient(name, c)
-			if off && name == "n1" {
-				unfitted(c)
+			longTimeouts(name, c)
+			if guardOff && name == "n1" {
+				skipStartupTruncation(c)
 			}
 		})
-		f.settled()
+		f.waitSettled()
 		n1 := f.makeLeader("n1")
-		all := f.fill("n1", 5)
-		f.settled()
+		all := f.createPassports("n1", 5)
+		f.waitSettled()
 		f.net.isolate("n1")
 		tick := state.Batch{Time: n1.clocks.Now(), Commands: []state.Command{state.TickProposal().Command()}}
 		data, err := tick.Encode()
@@ -205,19 +205,19 @@ func TestAnInstallationOverATailOfThePast(t *testing.T) {
 		other := f.leader("n1")
 		f.net.refuse("n1") // or a message to n1 that waits could bring it all entries, and nothing would be installed
 		for range 10 {     // adds one entry each time
-			p, op := create()
+			p, op := newPassport()
 			f.write(other.cfg.Name, op)
 			all = append(all, p)
 		}
 		for _, name := range f.followers(n1) {
-			f.mustHold(name, all...)
+			f.mustHavePassports(name, all...)
 		}
 		f.cutLogs()
 		if last := f.leader("n1").raft.LastIndex(); last >= tail || tail == committed {
 			t.Fatalf("the cluster is at %d, the tail ends at %d: the test shows nothing", last, tail)
 		}
 		f.net.setAdmits(nil)
-		if off {
+		if guardOff {
 			testkit.Eventually(t, "n1 does not start on what it was sent", func() bool {
 				err := f.server("n1").err()
 				return err != nil && !errors.Is(err, fsm.ErrReplaced)
@@ -227,14 +227,14 @@ func TestAnInstallationOverATailOfThePast(t *testing.T) {
 			}
 			return
 		}
-		f.mustHold("n1", all...)
+		f.mustHavePassports("n1", all...)
 		f.mustAgree()
 		if _, _, ok := f.server("n1").node().data.StateDir.Received(); !ok {
 			t.Error("nothing was installed: the test shows nothing")
 		}
-		p, op := create()
+		p, op := newPassport()
 		f.write("n1", op)
-		f.mustHold("n1", p)
+		f.mustHavePassports("n1", p)
 	})
 }
 
@@ -242,21 +242,21 @@ func TestAnInstallationOverATailOfThePast(t *testing.T) {
 // never committed. The next leader overrules them, but its state ends where that of the deposed leader does,
 // so it does not help to send it. Nothing is committed without the deposed leader, because the third node is
 // down.
-func TestATailRightBehindTheStateIsOverruled(t *testing.T) {
-	withAndWithoutGuard(t, func(t *testing.T, off bool) {
+func TestUncommittedTailRightAfterSnapshotIsOverwritten(t *testing.T) {
+	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 3, func(name string, c *Config) {
-			patient(name, c)
-			if off && name == "n1" {
-				rewire(c, unfiltered)
+			longTimeouts(name, c)
+			if guardOff && name == "n1" {
+				rewire(c, withoutRPCFilter)
 			}
 		})
-		f.allUp()
+		f.waitAllUp()
 		n1 := f.makeLeader("n1")
-		all := f.fill("n1", 5)
+		all := f.createPassports("n1", 5)
 		f.mustSeal()
-		f.settled()
+		f.waitSettled()
 		next, other := f.server("n2").node(), f.server("n3").node()
-		written, writes := next.hold(t), other.hold(t)
+		releaseNext, releaseOther := next.blockAppends(t), other.blockAppends(t)
 		f.net.isolate("n1")
 		for range 2 {
 			n1.raft.Apply(nil, 0)
@@ -268,8 +268,8 @@ func TestATailRightBehindTheStateIsOverruled(t *testing.T) {
 			return next.raft.State() == raft.Leader
 		})
 		f.net.isolate(other.cfg.Name)
-		written()
-		writes()
+		releaseNext()
+		releaseOther()
 		f.server(other.cfg.Name).halt()
 		testkit.Eventually(t, "the next leader has written an entry of its own", func() bool {
 			_, last, err := next.data.Log.Bounds()
@@ -281,8 +281,8 @@ func TestATailRightBehindTheStateIsOverruled(t *testing.T) {
 		if sent, _ := next.st.Applied(); err != nil || first != at+1 || last < first || sent != at {
 			t.Fatalf("n1 has a state up to %d and the entries %d..%d, the other's state ends at %d (%v): the test shows nothing", at, first, last, sent, err)
 		}
-		f.net.mend("n1", next.cfg.Name)
-		if off {
+		f.net.reconnect("n1", next.cfg.Name)
+		if guardOff {
 			testkit.Eventually(t, "n1 is sent the state that it has", func() bool {
 				n := f.server("n1").node()
 				if n == nil {
@@ -293,26 +293,26 @@ func TestATailRightBehindTheStateIsOverruled(t *testing.T) {
 			})
 			return
 		}
-		p, op := create()
+		p, op := newPassport()
 		f.write("n1", op)
-		f.mustHold("n1", append(all, p)...)
+		f.mustHavePassports("n1", append(all, p)...)
 	})
 }
 
 // The first message of a new leader has no entries. It names the last entry of the leader's log, which may be
 // the last one of the receiver's state.
-func TestTheLastEntryOfTheStateIsCompared(t *testing.T) {
+func TestAppendIsComparedWithLastAppliedEntry(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var filter *transport.Filter
 		n := start(t, t.TempDir(), func(c *Config) { rewire(c, func(w *wiring) { filter = w.trans.(*transport.Filter) }) })
-		for _, otherTerm := range []uint64{0, 1} {
+		for _, termOffset := range []uint64{0, 1} {
 			for again := true; again; { // an entry may be applied meanwhile
 				index, term := n.data.State.Applied()
-				q := &raft.AppendEntriesRequest{PrevLogEntry: index, PrevLogTerm: term + otherTerm, LeaderCommitIndex: index + 5}
-				passes, want := filter.Accept(raft.RPC{Command: q}), index*otherTerm
+				q := &raft.AppendEntriesRequest{PrevLogEntry: index, PrevLogTerm: term + termOffset, LeaderCommitIndex: index + 5}
+				passes, want := filter.Accept(raft.RPC{Command: q}), index*termOffset
 				now, _ := n.data.State.Applied()
 				if again = now != index; !again && (!passes || q.PrevLogEntry != want || q.LeaderCommitIndex != index) {
-					t.Errorf("after entry %d of term %d, the state's being %d: Raft gets %+v", index, term+otherTerm, term, q)
+					t.Errorf("after entry %d of term %d, the state's being %d: Raft gets %+v", index, term+termOffset, term, q)
 				}
 			}
 		}
@@ -320,11 +320,11 @@ func TestTheLastEntryOfTheStateIsCompared(t *testing.T) {
 }
 
 // Two of three nodes are lost for ever. The third is recovered alone, and others join it.
-func TestALostMajorityIsRecoveredFrom(t *testing.T) {
+func TestRecoverFromLostMajority(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
-		all := f.fill("n2", 20)
-		f.mustHold("n1", all...)
+		all := f.createPassports("n2", 20)
+		f.mustHavePassports("n1", all...)
 		for _, s := range f.servers {
 			s.halt()
 			if s.name != "n1" {
@@ -333,8 +333,8 @@ func TestALostMajorityIsRecoveredFrom(t *testing.T) {
 		}
 		n1 := f.server("n1")
 		n1.recover()
-		f.mustHold("n1", all...)
-		p, op := create()
+		f.mustHavePassports("n1", all...)
+		p, op := newPassport()
 		f.write("n1", op)
 		for _, name := range []string{"n2", "n3"} {
 			f.server(name).start()
@@ -344,7 +344,7 @@ func TestALostMajorityIsRecoveredFrom(t *testing.T) {
 				return f.server(name).waiting != ""
 			})
 			f.leader().mustJoin(t, calls.Peer{Name: name, Address: addressOf(name)}, false)
-			f.mustHold(name, append(all, p)...)
+			f.mustHavePassports(name, append(all, p)...)
 		}
 		f.mustAgree()
 	})

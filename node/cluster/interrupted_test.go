@@ -16,11 +16,11 @@ import (
 
 // Former bug: a restore that was killed left a directory behind. Either a start founded another registry in
 // it, or neither a start nor another restore accepted it.
-func TestAnInterruptedRestoreIsBegunAnew(t *testing.T) {
+func TestInterruptedRestoreCanBeRepeated(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 1, newNet(), nil, nil)
-		all := f.fill("n1", 3)
-		b, err := f.server("n1").node().Backup(inTime(t), false)
+		all := f.createPassports("n1", 3)
+		b, err := f.server("n1").node().Backup(timeoutContext(t), false)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -38,13 +38,13 @@ func TestAnInterruptedRestoreIsBegunAnew(t *testing.T) {
 			_, err := Restore(t.Context(), n1.config(n1.dir), n1.dir, r, f.founders, nil, nil)
 			return err
 		}
-		for what, left := range map[string][]string{
+		for what, leftovers := range map[string][]string{
 			"while it received": {"restoring", "state-0-0-1.partial/x"},
 			"before the log":    {"restoring", "state-0-0-1/x", "state.current"},
 			"in the log":        {"restoring", "state-0-0-1/x", "state.current", "raft/" + raftlog.FileName},
 		} {
 			n1.moveTo(t.TempDir())
-			for _, name := range left {
+			for _, name := range leftovers {
 				path := filepath.Join(n1.dir, name)
 				if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 					t.Fatal(err)
@@ -64,7 +64,7 @@ func TestAnInterruptedRestoreIsBegunAnew(t *testing.T) {
 			}
 		}
 		n1.start()
-		f.mustHold("n1", all...)
+		f.mustHavePassports("n1", all...)
 
 		n1.halt()
 		n1.moveTo(t.TempDir())
@@ -76,10 +76,10 @@ func TestAnInterruptedRestoreIsBegunAnew(t *testing.T) {
 
 // Former bug: damage that nobody had read got into backups. These counted as verified, and replaced good
 // ones.
-func TestDamageDoesNotGetIntoABackup(t *testing.T) {
+func TestBackupOfCorruptStateIsRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 1, newNet(), nil, nil)
-		f.fill("n1", 200)
+		f.createPassports("n1", 200)
 		n1 := f.server("n1")
 		n1.halt() // flushes
 		tables, err := filepath.Glob(filepath.Join(n1.dir, "state*", "*.sst"))
@@ -104,7 +104,7 @@ func TestDamageDoesNotGetIntoABackup(t *testing.T) {
 			if n == nil {
 				return false
 			}
-			b, err := n.Backup(inTime(t), true)
+			b, err := n.Backup(timeoutContext(t), true)
 			if err == nil {
 				_ = b.Close()
 				t.Fatal("a damaged state was backed up")

@@ -68,7 +68,7 @@ func (n *node) writeBurstsForEver() error {
 	for {
 		ops := make([]*registry.Operation, 3*minSplitBatch)
 		for i := range ops {
-			_, ops[i] = create()
+			_, ops[i] = newPassport()
 		}
 
 		var burst errgroup.Group
@@ -89,12 +89,12 @@ func (n *node) writeBurstsForEver() error {
 
 func (n *node) writeForEver() error {
 	for {
-		p, op := create()
+		p, op := newPassport()
 		for range 3 {
 			if _, err := n.Submit(context.Background(), op); err != nil {
 				return err
 			}
-			p.moved(op)
+			p.setHead(op)
 			fmt.Println("have", p.id, p.head, n.AppliedIndex())
 			op = p.next(registry.Update)
 			time.Sleep(10 * time.Millisecond)
@@ -104,7 +104,7 @@ func (n *node) writeForEver() error {
 
 func (n *node) eraseForEver() error {
 	for {
-		p, op := create()
+		p, op := newPassport()
 		if _, err := n.Submit(context.Background(), op); err != nil {
 			return err
 		}
@@ -112,7 +112,7 @@ func (n *node) eraseForEver() error {
 		if _, err := n.Submit(context.Background(), op); err != nil {
 			return err
 		}
-		p.moved(op)
+		p.setHead(op)
 		if err := n.eraseWhenFinal(p); err != nil {
 			return err
 		}
@@ -126,7 +126,7 @@ func (n *node) eraseForEver() error {
 	}
 }
 
-func TestKilledAtAnyMomentItLosesNothing(t *testing.T) {
+func TestKillLosesNoAcknowledgedWrite(t *testing.T) {
 	t.Parallel()
 	const rounds = 4
 	dir := t.TempDir()
@@ -135,7 +135,7 @@ func TestKilledAtAnyMomentItLosesNothing(t *testing.T) {
 	for range rounds {
 		index := runAndKill(t, dir, have, gone)
 		highest = max(highest, index)
-		checkRuleOnDisk(t, dir, highest)
+		checkNoLogGapOnDisk(t, dir, highest)
 	}
 	if len(have) == 0 || len(gone) == 0 {
 		t.Fatalf("%d records acknowledged, %d erased: the test shows nothing", len(have), len(gone))
@@ -200,9 +200,9 @@ func runAndKill(t *testing.T, dir string, have map[registry.ID]registry.OpID, go
 	return index
 }
 
-// checkRuleOnDisk checks what a killed node left: F <= D+1 (see DESIGN.md), and the log or the state reaches
+// checkNoLogGapOnDisk checks what a killed node left: F <= D+1 (see DESIGN.md), and the log or the state reaches
 // the last acknowledged index.
-func checkRuleOnDisk(t *testing.T, dir string, acknowledged uint64) {
+func checkNoLogGapOnDisk(t *testing.T, dir string, acknowledged uint64) {
 	t.Helper()
 	st, err := state.Open(filepath.Join(dir, "state"), state.Options{ReadOnly: true, CacheBytes: 1 << 20})
 	if err != nil {

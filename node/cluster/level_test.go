@@ -47,13 +47,13 @@ func (l *otherReleaseLinks) Probe(context.Context, string, string, string, []byt
 
 // Former bug: a node of a release that is too old for the registry's level was joined, and stopped at its
 // first entry.
-func TestAReleaseThatDoesNotKnowTheLevelIsNotJoined(t *testing.T) {
+func TestJoinRefusesReleaseBelowClusterVersion(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(_ string, c *Config) {
 			c.Net = otherRelease{c.Net, begin.HelloReply{MaxLevel: 0, Version: "of old"}}
 		})
-		leader := f.settled()
-		err := leader.Join(inTime(t), calls.Peer{Name: "n4", Address: addressOf("n4")}, false)
+		leader := f.waitSettled()
+		err := leader.Join(timeoutContext(t), calls.Peer{Name: "n4", Address: addressOf("n4")}, false)
 		if !errors.Is(err, registry.Conflict) || !strings.Contains(err.Error(), fmt.Sprintf("version of old, which supports levels up to 0, and this registry is at level %d", state.MaxLevel)) {
 			t.Errorf("joined a node of an old release: %v: expected a conflict that names both levels", err)
 		}
@@ -65,14 +65,14 @@ func TestAReleaseThatDoesNotKnowTheLevelIsNotJoined(t *testing.T) {
 
 // Former bug: a member that had lost its disk was started with a release that is too old, and was admitted
 // again.
-func TestAReleaseThatDoesNotKnowTheLevelDoesNotBegin(t *testing.T) {
+func TestReleaseBelowClusterVersionDoesNotStart(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(name string, c *Config) {
 			if name == "n4" {
 				c.Net = otherRelease{c.Net, begin.HelloReply{Begun: true, Level: state.MaxLevel + 1, MaxLevel: state.MaxLevel + 1, Version: "to come"}}
 			}
 		})
-		leader := f.settled()
+		leader := f.waitSettled()
 		leader.mustJoin(t, calls.Peer{Name: "n4", Address: addressOf("n4")}, true)
 		n4 := f.add("n4", true)
 		n4.start()
@@ -84,10 +84,10 @@ func TestAReleaseThatDoesNotKnowTheLevelDoesNotBegin(t *testing.T) {
 }
 
 // A new registry needs no upgrade, because its first leader raises the level before anything is written.
-func TestANewRegistryBeginsAtTheNewestLevel(t *testing.T) {
+func TestNewRegistryStartsAtNewestClusterVersion(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
-		if got := f.settled().st.Level(); got != state.MaxLevel {
+		if got := f.waitSettled().st.Level(); got != state.MaxLevel {
 			t.Errorf("the level is %d: expected %d", got, state.MaxLevel)
 		}
 	})
@@ -95,7 +95,7 @@ func TestANewRegistryBeginsAtTheNewestLevel(t *testing.T) {
 
 // Former bug: a founder that missed the first election waited to be admitted, while the leader waited for its
 // report. The registry then began at level 1, without proofs.
-func TestALateFounderDoesNotKeepTheLevelDown(t *testing.T) {
+func TestLateFounderDoesNotLowerClusterVersion(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		var elected atomic.Bool

@@ -96,15 +96,15 @@ func (f *diskFile) FreeBytes() int64 {
 	return 0
 }
 
-// hold makes appends to the log of a node hang, until release is called or the test ends. The node still
+// blockAppends makes appends to the log of a node hang, until release is called or the test ends. The node still
 // answers heartbeats. Entries that need this node for their majority are not committed.
-func (n *node) hold(t testing.TB) (release func()) {
+func (n *node) blockAppends(t testing.TB) (release func()) {
 	return n.disk.hangs.shut(t)
 }
 
-// seize blocks every use of a node's log, as a disk that hangs does, until release is called or the test
+// blockLog blocks every use of a node's log, as a disk that hangs does, until release is called or the test
 // ends.
-func (n *node) seize(t testing.TB) (release func()) {
+func (n *node) blockLog(t testing.TB) (release func()) {
 	seized, free, ended := make(chan struct{}), make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(ended)

@@ -9,10 +9,10 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// grow writes one operation again and again, until the log holds more than size bytes.
-func (n *node) grow(t *testing.T, size int64) {
+// growLog writes one operation again and again, until the log holds more than size bytes.
+func (n *node) growLog(t *testing.T, size int64) {
 	t.Helper()
-	_, op := create()
+	_, op := newPassport()
 	batch := state.Batch{Time: n.clocks.Now()}
 	for range (128 << 10) / len(op.Bytes()) {
 		batch.Commands = append(batch.Commands, state.Command{Type: state.OperationCommand, Bytes: op.Bytes()})
@@ -28,51 +28,51 @@ func (n *node) grow(t *testing.T, size int64) {
 	}
 }
 
-// kept waits until a node that flushes all the time has done its maintenance twice. At least one of the two
+// waitForMaintenance waits until a node that flushes all the time has done its maintenance twice. At least one of the two
 // has looked at all that the log held before.
-func (n *node) kept(t *testing.T) {
+func (n *node) waitForMaintenance(t *testing.T) {
 	t.Helper()
 	for range 2 {
-		_, op := create()
+		_, op := newPassport()
 		n.mustSubmit(t, op)
-		n.becomesDurable(t)
+		n.waitDurable(t)
 	}
 }
 
-// becomesDurable waits until the state holds durably what is applied now.
-func (n *node) becomesDurable(t *testing.T) {
+// waitDurable waits until the state holds durably what is applied now.
+func (n *node) waitDurable(t *testing.T) {
 	t.Helper()
 	applied := n.AppliedIndex()
 	testkit.Eventually(t, "what is applied is durable", func() bool { return n.Status().Durable >= applied })
 }
 
-func TestAStateBecomesDurableByItself(t *testing.T) {
+func TestStateIsFlushedPeriodically(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), func(c *Config) { c.FlushInterval = 10 * time.Millisecond })
 		for range 3 {
-			_, op := create()
+			_, op := newPassport()
 			n.mustSubmit(t, op)
-			n.becomesDurable(t)
+			n.waitDurable(t)
 		}
 	})
 }
 
 // While a state is sent to another node, and until that node asks for the entries after it, the log keeps
 // these entries, even beyond its size limit. A larger limit still holds.
-func TestTheLogIsKeptWhileAStateIsSent(t *testing.T) {
+func TestLogIsKeptWhileSnapshotIsSent(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const limit = 512 << 10
 		f := startCluster(t, 1, func(_ string, c *Config) { c.TrailingBytes, c.FlushInterval = limit, time.Millisecond })
-		n := f.settled()
-		_, sent, err := n.machine.Snapshots().Open("for another node")
+		n := f.waitSettled()
+		_, snapshot, err := n.machine.Snapshots().Open("for another node")
 		if err != nil {
 			t.Fatal(err)
 		}
 		mustKeep := func(when string) {
 			t.Helper()
-			n.grow(t, 2*limit)
+			n.growLog(t, 2*limit)
 			first := n.Status().LogFirst
-			n.kept(t)
+			n.waitForMaintenance(t)
 			if s := n.Status(); s.LogFirst != first || s.LogBytes <= 2*limit {
 				t.Errorf("%s the log was cut from %d to %d, and holds %d bytes", when, first, s.LogFirst, s.LogBytes)
 			}
@@ -80,12 +80,12 @@ func TestTheLogIsKeptWhileAStateIsSent(t *testing.T) {
 		mustCut := func(when string) {
 			t.Helper()
 			testkit.Eventually(t, when+" the log is cut", func() bool { return n.data.Log.Bytes() <= limit })
-			n.mustKeepTheRule(t)
+			n.mustHaveNoLogGap(t)
 		}
 		mustKeep("while a checkpoint is open")
-		n.grow(t, maintenance.SnapshotLogFactor*limit)
+		n.growLog(t, maintenance.SnapshotLogFactor*limit)
 		mustCut("beyond its utmost")
-		if err := sent.Close(); err != nil {
+		if err := snapshot.Close(); err != nil {
 			t.Fatal(err)
 		}
 		n.machine.Snapshots().KeepLogFor(time.Hour) // however long this takes

@@ -27,32 +27,38 @@ import (
 func TestNodesJoin(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
-		leader := f.settled()
-		all := f.fill("n1", 20)
-		ask := f.server(f.followers(leader)[0]).node()
+		leader := f.waitSettled()
+		all := f.createPassports("n1", 20)
+		follower := f.server(f.followers(leader)[0]).node()
 		for _, s := range []*server{f.add("r1", true), f.add("n4", false)} {
 			s.start()
-			ask.mustJoin(t, calls.Peer{Name: s.name, Address: s.address}, s.replica)
-			if err := ask.Join(inTime(t), calls.Peer{Name: s.name, Address: s.address}, s.replica); err != nil {
+			follower.mustJoin(t, calls.Peer{Name: s.name, Address: s.address}, s.replica)
+			if err := follower.Join(timeoutContext(t), calls.Peer{Name: s.name, Address: s.address}, s.replica); err != nil {
 				t.Errorf("join %s again: %v", s.name, err)
 			}
-			f.mustHold(s.name, all...)
+			f.mustHavePassports(s.name, all...)
 		}
 		// n4 votes by now. If r1 were promoted at all, it would have been before n4.
-		testkit.Eventually(t, "all know", func() bool { return len(ask.members().Servers) == 5 })
-		if v := ask.voters(); !slices.Equal(v, []string{"n1", "n2", "n3", "n4"}) {
+		testkit.Eventually(t, "all know", func() bool { return len(follower.members().Servers) == 5 })
+		if v := follower.voters(); !slices.Equal(v, []string{"n1", "n2", "n3", "n4"}) {
 			t.Errorf("the voters are %v", v)
 		}
-		p, op := create()
+		p, op := newPassport()
 		f.write("r1", op)
-		f.mustHold("n4", append(all, p)...)
+		f.mustHavePassports("n4", append(all, p)...)
 		f.mustAgree()
 
 		for what, bad := range map[string]func() error{
-			"an address that another has": func() error { return ask.Join(inTime(t), calls.Peer{Name: "n5", Address: addressOf("n1")}, false) },
-			"a voter as a replica":        func() error { return ask.Join(inTime(t), calls.Peer{Name: "n4", Address: addressOf("n4")}, true) },
-			"a bad name":                  func() error { return ask.Join(inTime(t), calls.Peer{Name: "N 5", Address: addressOf("n5")}, false) },
-			"leadership of a replica":     func() error { return ask.TransferLeadership(inTime(t), "r1") },
+			"an address that another has": func() error {
+				return follower.Join(timeoutContext(t), calls.Peer{Name: "n5", Address: addressOf("n1")}, false)
+			},
+			"a voter as a replica": func() error {
+				return follower.Join(timeoutContext(t), calls.Peer{Name: "n4", Address: addressOf("n4")}, true)
+			},
+			"a bad name": func() error {
+				return follower.Join(timeoutContext(t), calls.Peer{Name: "N 5", Address: addressOf("n5")}, false)
+			},
+			"leadership of a replica": func() error { return follower.TransferLeadership(timeoutContext(t), "r1") },
 		} {
 			if err := bad(); registry.KindOf(err) != registry.Invalid {
 				t.Errorf("%s: %v: expected a refusal as invalid", what, err)
@@ -63,13 +69,13 @@ func TestNodesJoin(t *testing.T) {
 
 // A node that votes is a voter, whatever its settings say. The overview shows it as a voter, and it does not
 // start with settings that make it a replica.
-func TestAVoterIsNoReplica(t *testing.T) {
+func TestVoterDoesNotStartAsReplica(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
 		s := f.add("n2", false)
 		s.start()
 		f.leader().mustJoin(t, calls.Peer{Name: "n2", Address: s.address}, false)
-		f.settled()
+		f.waitSettled()
 		leader := f.makeLeader("n1")
 		sent := s.node().follower.ownReport()
 		sent.Replica = true // an earlier release started with such settings, and reported this
@@ -87,34 +93,34 @@ func TestAVoterIsNoReplica(t *testing.T) {
 		}
 		s.replica = false
 		s.start()
-		f.settled()
+		f.waitSettled()
 	})
 }
 
 // A node that was joined moves to another address, and is joined again.
-func TestANodeMoves(t *testing.T) {
+func TestJoinUpdatesMemberAddress(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
 		s := f.add("r1", true)
 		s.start()
 		f.leader().mustJoin(t, calls.Peer{Name: "r1", Address: s.address}, true)
-		f.mustHold("r1", f.fill("n1", 3)...)
+		f.mustHavePassports("r1", f.createPassports("n1", 3)...)
 		s.halt()
 		s.address = "elsewhere:1"
 		s.start()
-		p, op := create()
+		p, op := newPassport()
 		f.write("n1", op)
 		f.leader().mustJoin(t, calls.Peer{Name: "r1", Address: s.address}, true)
-		f.mustHold("r1", p)
+		f.mustHavePassports("r1", p)
 	})
 }
 
 // Nodes look for a founding node where their settings say that it is. So a join with another address is
 // refused. It would report a move that does not happen.
-func TestAFoundingNodeIsNotMovedByAJoin(t *testing.T) {
+func TestJoinDoesNotChangeFounderAddress(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
-		leader := f.settled()
+		leader := f.waitSettled()
 		asked, moved := f.server(f.followers(leader)[0]).node(), f.server(f.followers(leader)[1])
 		before, _ := leader.data.CommittedMembers()
 		moved.halt()
@@ -122,10 +128,10 @@ func TestAFoundingNodeIsNotMovedByAJoin(t *testing.T) {
 		moved.start()
 		for who, join := range map[string]func() error{
 			"a member": func() error {
-				return asked.Join(inTime(t), calls.Peer{Name: moved.name, Address: moved.address}, false)
+				return asked.Join(timeoutContext(t), calls.Peer{Name: moved.name, Address: moved.address}, false)
 			},
 			"the leader": func() error {
-				return asked.changer.SendOnce(inTime(t), membership.Request{Change: membership.ChangeJoin, Name: moved.name, Address: moved.address})
+				return asked.changer.SendOnce(timeoutContext(t), membership.Request{Change: membership.ChangeJoin, Name: moved.name, Address: moved.address})
 			},
 		} {
 			err := join()
@@ -153,10 +159,10 @@ func TestLeadershipIsHandedOver(t *testing.T) {
 				t.Errorf("%s was to lead", s.name)
 			}
 		}
-		leader := f.settled()
+		leader := f.waitSettled()
 		asked := f.server(f.followers(leader)[0]).node()
 		testkit.Eventually(t, "another leads", func() bool { // an attempt fails if a log takes too long
-			return asked.TransferLeadership(inTime(t), "") == nil && f.leader() != leader
+			return asked.TransferLeadership(timeoutContext(t), "") == nil && f.leader() != leader
 		})
 	})
 }
@@ -165,26 +171,26 @@ func TestLeadershipIsHandedOver(t *testing.T) {
 func TestNodesAreRemoved(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
-		leader := f.settled()
+		leader := f.waitSettled()
 		name := leader.cfg.Name
 		others := f.followers(leader)
-		if err := leader.Remove(inTime(t), "n9"); registry.KindOf(err) != registry.NotFound {
+		if err := leader.Remove(timeoutContext(t), "n9"); registry.KindOf(err) != registry.NotFound {
 			t.Errorf("remove who is not there: %v", err)
 		}
 		f.server(others[1]).crash(vfs.CrashCloneCfg{})
 		testkit.Eventually(t, "the dead one counts as dead", func() bool {
 			return time.Since(leader.reports.All()[others[1]].At) > report.MaxAge
 		})
-		if err := leader.Remove(inTime(t), others[0]); registry.KindOf(err) != registry.Conflict {
+		if err := leader.Remove(timeoutContext(t), others[0]); registry.KindOf(err) != registry.Conflict {
 			t.Fatalf("remove one of two that are alive, of three: %v", err)
 		}
-		testkit.Eventually(t, "the dead one is removed", func() bool { return leader.Remove(inTime(t), others[1]) == nil })
+		testkit.Eventually(t, "the dead one is removed", func() bool { return leader.Remove(timeoutContext(t), others[1]) == nil })
 		testkit.Eventually(t, "the leader is removed", func() bool {
-			return f.server(others[0]).node().Remove(inTime(t), name) == nil
+			return f.server(others[0]).node().Remove(timeoutContext(t), name) == nil
 		})
-		p, op := create()
+		p, op := newPassport()
 		f.write(others[0], op)
-		f.mustHold(others[0], p)
+		f.mustHavePassports(others[0], p)
 		if v := f.leader(name).voters(); !slices.Equal(v, []string{others[0]}) {
 			t.Errorf("the voters are %v: expected %s", v, others[0])
 		}
@@ -198,13 +204,13 @@ func TestNodesAreRemoved(t *testing.T) {
 }
 
 // A dead voter is removed only if three voters remain. A dead replica is not removed.
-func TestTheDeadAreTakenOutWhileThreeRemain(t *testing.T) {
+func TestDeadVoterIsRemovedOnlyIfThreeRemain(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 4, func(_ string, c *Config) { c.RemoveDeadAfter = 3 * time.Second })
 		r := f.add("r1", true)
 		r.start()
 		f.leader().mustJoin(t, calls.Peer{Name: "r1", Address: r.address}, true)
-		f.mustHold("r1", f.fill("n1", 1)...)
+		f.mustHavePassports("r1", f.createPassports("n1", 1)...)
 		r.crash(vfs.CrashCloneCfg{})
 		first := f.followers(f.leader())[0]
 		f.server(first).crash(vfs.CrashCloneCfg{})
@@ -227,21 +233,21 @@ func TestTheDeadAreTakenOutWhileThreeRemain(t *testing.T) {
 		}
 		f.server(second).start()
 		r.start()
-		p, op := create()
+		p, op := newPassport()
 		f.write(leader.cfg.Name, op)
-		f.mustHold(second, p)
-		f.mustHold("r1", p)
+		f.mustHavePassports(second, p)
+		f.mustHavePassports("r1", p)
 	})
 }
 
 // Every node answers with what the leader knows of all nodes.
-func TestTheOverviewIsThatOfTheLeader(t *testing.T) {
+func TestEveryNodeServesLeadersOverview(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(_ string, c *Config) { c.Version = "v9" })
-		leader := f.settled()
+		leader := f.waitSettled()
 		for _, s := range f.servers {
 			testkit.Eventually(t, "an overview from "+s.name, func() bool {
-				o, err := s.node().Overview(inTime(t))
+				o, err := s.node().Overview(timeoutContext(t))
 				if err != nil || o.Node != leader.cfg.Name || o.Leader != leader.cfg.Name || len(o.Nodes) != 3 {
 					return false
 				}
@@ -267,11 +273,11 @@ func TestTheOverviewIsThatOfTheLeader(t *testing.T) {
 
 // A level is raised only when every member is known to support it. Any other member would stop at the first
 // command of the new level.
-func TestALevelThatSomeMemberMayNotKnowIsRefused(t *testing.T) {
+func TestClusterVersionIsRaisedOnlyIfAllMembersSupportIt(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		leader := f.makeLeader("n1")
-		refused := func(what string, level uint32, parts ...string) {
+		expectRefusal := func(what string, level uint32, parts ...string) {
 			t.Helper()
 			var err error
 			testkit.Eventually(t, fmt.Sprintf("%s: a refusal that says %q", what, parts), func() bool {
@@ -285,30 +291,30 @@ func TestALevelThatSomeMemberMayNotKnowIsRefused(t *testing.T) {
 		testkit.Eventually(t, "all know the present level", func() bool {
 			return leader.writes.checkLevel(state.MaxLevel) == nil
 		})
-		refused("a level to come", state.MaxLevel+1, " runs version ", fmt.Sprintf("levels up to %d:", state.MaxLevel))
+		expectRefusal("a level to come", state.MaxLevel+1, " runs version ", fmt.Sprintf("levels up to %d:", state.MaxLevel))
 
 		f.server("n3").halt()
-		refused("n3 is silent", state.MaxLevel, "node n3 has not been heard from lately")
+		expectRefusal("n3 is silent", state.MaxLevel, "node n3 has not been heard from lately")
 		leader.reports.Forget("n3")
-		refused("n3 was never heard", state.MaxLevel, "node n3 has not been heard from lately")
+		expectRefusal("n3 was never heard", state.MaxLevel, "node n3 has not been heard from lately")
 		// The report counts for as long as the test takes.
 		leader.reports.Put("n3", report.Received{Report: report.Report{Version: "of old"}, At: time.Now().Add(time.Hour)})
-		refused("n3 is of old", state.MaxLevel, "node n3 runs version of old, which supports levels up to 0:")
+		expectRefusal("n3 is of old", state.MaxLevel, "node n3 runs version of old, which supports levels up to 0:")
 	})
 }
 
 // An operator's request to remove a node was cut off. The operator repeated it, and joined the node again
 // after that. Then the first request arrived. It must not remove the node once more.
-func TestAChangeOfMembersThatComesLateIsNotMade(t *testing.T) {
+func TestStaleMembershipChangeIsRejected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
-		_, before := f.settled().data.CommittedMembers()
+		_, before := f.waitSettled().data.CommittedMembers()
 		f.add("r", true).start()
 		testkit.Eventually(t, "r is joined", func() bool {
-			return f.leader().Join(inTime(t), calls.Peer{Name: "r", Address: addressOf("r")}, true) == nil
+			return f.leader().Join(timeoutContext(t), calls.Peer{Name: "r", Address: addressOf("r")}, true) == nil
 		})
-		leader := f.settled()
-		if err := leader.changer.Handle(inTime(t), membership.Request{Change: membership.ChangeRemove, Name: "r", Seen: before}); !errors.Is(err, calls.ErrNoLeader) {
+		leader := f.waitSettled()
+		if err := leader.changer.Handle(timeoutContext(t), membership.Request{Change: membership.ChangeRemove, Name: "r", Seen: before}); !errors.Is(err, calls.ErrNoLeader) {
 			t.Errorf("a request from before r was joined: %v: expected that nothing was done", err)
 		}
 		if !begin.IsMember(leader.members(), "r") {
@@ -319,12 +325,14 @@ func TestAChangeOfMembersThatComesLateIsNotMade(t *testing.T) {
 
 // Former bug: to join a member again reported that it votes, even if it was dead or had just lost its data.
 // The operator then went on to the next disk.
-func TestJoiningAMemberSaysWhetherItIsThere(t *testing.T) {
+func TestJoinOfExistingMemberChecksItIsAlive(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
-		f.fill("n1", 1)
+		f.createPassports("n1", 1)
 		leader := f.makeLeader("n1")
-		join := func() error { return leader.Join(inTime(t), calls.Peer{Name: "n3", Address: addressOf("n3")}, false) }
+		join := func() error {
+			return leader.Join(timeoutContext(t), calls.Peer{Name: "n3", Address: addressOf("n3")}, false)
+		}
 		testkit.Eventually(t, "n3 is there", func() bool { return join() == nil })
 		f.server("n3").halt()
 		if err := join(); !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), "does not answer") {

@@ -18,7 +18,7 @@ import (
 
 // Former bug: a node whose state directory was removed went on as if it were there. When the node ended, what
 // it had acknowledged was lost.
-func TestANodeWhoseFilesVanishEnds(t *testing.T) {
+func TestNodeExitsWhenItsFilesAreDeleted(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"state", "raft"} {
 		runInBubble(t, name, func(t *testing.T) {
@@ -27,11 +27,11 @@ func TestANodeWhoseFilesVanishEnds(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			st, err := stateDir.Open(small)
+			st, err := stateDir.Open(smallState)
 			if err != nil {
 				t.Fatal(err)
 			}
-			c, err := Open(t.Context(), Config{Dir: filepath.Join(dir, "raft"), Name: "a", MinFree: 1, Clock: ownClock{}, OpenLog: openQuickLog}, st, stateDir, slog.New(slog.DiscardHandler))
+			c, err := Open(t.Context(), Config{Dir: filepath.Join(dir, "raft"), Name: "a", MinFree: 1, Clock: steadyClock{}, OpenLog: openQuickLog}, st, stateDir, slog.New(slog.DiscardHandler))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -59,17 +59,17 @@ func TestANodeWhoseFilesVanishEnds(t *testing.T) {
 }
 
 // Former bug: Pebble's message about a lost or damaged file did not help. The error must say what to do.
-func TestALostFileOfTheStateIsRefusedWithTheWayOut(t *testing.T) {
+func TestMissingStateFileErrorSaysWhatToDo(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
-		_, op := create()
+		_, op := newPassport()
 		n.mustSubmit(t, op)
 		if err := n.close(); err != nil {
 			t.Fatal(err)
 		}
 		for _, tt := range []struct {
-			files string
-			spoil func(path string) error
+			files   string
+			corrupt func(path string) error
 		}{
 			{"*.sst", os.Remove},
 			{"MANIFEST-*", os.Remove},
@@ -85,7 +85,7 @@ func TestALostFileOfTheStateIsRefusedWithTheWayOut(t *testing.T) {
 				t.Fatalf("%s: %v, %v", tt.files, files, err)
 			}
 			for _, path := range files {
-				if err := tt.spoil(path); err != nil {
+				if err := tt.corrupt(path); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -93,7 +93,7 @@ func TestALostFileOfTheStateIsRefusedWithTheWayOut(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			st, err := stateDir.Open(small)
+			st, err := stateDir.Open(smallState)
 			if err == nil {
 				t.Errorf("%s: the state is opened without them: %v", tt.files, st.Close())
 				continue

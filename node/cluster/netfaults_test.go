@@ -48,8 +48,8 @@ func (l faultyLinks) Call(ctx context.Context, name, method string, request []by
 	return l.net.call(ctx, l.Links, l.own, name, method, request)
 }
 
-// unconfirmed makes a node confirm its leadership to itself.
-func unconfirmed(c *Config) {
+// skipLeaderConfirmation makes a node confirm its leadership to itself.
+func skipLeaderConfirmation(c *Config) {
 	c.Net = faultyNet{Network: c.Net, call: func(ctx context.Context, links calls.Links, own calls.Answer, name, method string, request []byte) ([]byte, error) {
 		if method == calls.MethodConfirm {
 			return own(ctx, name, method, request)
@@ -106,9 +106,9 @@ func confirmedEarly(reader *atomic.Pointer[node]) func(*Config) {
 	return func(c *Config) { c.Net = faultyNet{Network: c.Net, call: call} }
 }
 
-// unadmitted lets a node without data run Raft with its vote, as soon as one other node has data. No leader
+// skipAdmission lets a node without data run Raft with its vote, as soon as one other node has data. No leader
 // is asked.
-func unadmitted(c *Config) {
+func skipAdmission(c *Config) {
 	c.Net = faultyNet{Network: c.Net, call: func(ctx context.Context, links calls.Links, _ calls.Answer, name, method string, request []byte) ([]byte, error) {
 		if method == calls.MethodAdmit {
 			return calls.Reply(begin.AdmitReply{Term: 1}, nil)

@@ -16,17 +16,17 @@ type pipe struct {
 	net      *memNet
 	from, to string
 	answers  bool // carries answers, to the node that opened the connection
-	waiting  []piece
+	waiting  []segment
 	size     int
 	closed   bool      // by the writer; the reader still gets what waits
 	broken   bool      // the reader gets nothing more
-	moved    sync.Cond // signals a change to the reader and the writer
+	changed  sync.Cond // signals a change to the reader and the writer
 }
 
 // newPipe adds a pipe to the network. The caller holds mu.
 func (n *memNet) newPipe(from, to string, answers bool) *pipe {
 	p := &pipe{net: n, from: from, to: to, answers: answers}
-	p.moved.L = &n.mu
+	p.changed.L = &n.mu
 	n.pipes[p] = true
 	return p
 }
@@ -37,20 +37,20 @@ func (p *pipe) wait(times ...time.Time) {
 		defer time.AfterFunc(time.Until(slices.MinFunc(times, time.Time.Compare)), func() {
 			p.net.mu.Lock()
 			defer p.net.mu.Unlock()
-			p.moved.Broadcast()
+			p.changed.Broadcast()
 		}).Stop()
 	}
-	p.moved.Wait()
+	p.changed.Wait()
 }
 
 // reset breaks the pipe. The caller holds the lock.
 func (p *pipe) reset() {
 	p.broken = true
 	delete(p.net.pipes, p)
-	p.moved.Broadcast()
+	p.changed.Broadcast()
 }
 
-type piece struct {
+type segment struct {
 	data []byte
 	at   time.Time // when it arrives
 }
@@ -82,7 +82,7 @@ func (c *memConn) Read(b []byte) (int, error) {
 				p.waiting = p.waiting[1:]
 			}
 			p.size -= k
-			p.moved.Broadcast()
+			p.changed.Broadcast()
 			return k, nil
 		case len(p.waiting) > 0:
 			arrives = p.waiting[0].at
@@ -109,9 +109,9 @@ func (c *memConn) Write(b []byte) (int, error) {
 		case !c.writeBy.IsZero() && !time.Now().Before(c.writeBy):
 			return 0, os.ErrDeadlineExceeded
 		case p.size < pipeBytes:
-			p.waiting = append(p.waiting, piece{slices.Clone(b), time.Now().Add(n.latency + l.delay)})
+			p.waiting = append(p.waiting, segment{slices.Clone(b), time.Now().Add(n.latency + l.delay)})
 			p.size += len(b)
-			p.moved.Broadcast()
+			p.changed.Broadcast()
 			return len(b), nil
 		}
 		p.wait(c.writeBy)
@@ -124,7 +124,7 @@ func (c *memConn) Close() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	c.out.closed = true
-	c.out.moved.Broadcast()
+	c.out.changed.Broadcast()
 	c.in.reset()
 	return nil
 }
@@ -136,15 +136,15 @@ func (c *memConn) SetDeadline(t time.Time) error {
 	return errors.Join(c.SetReadDeadline(t), c.SetWriteDeadline(t))
 }
 
-func (c *memConn) SetReadDeadline(t time.Time) error  { return c.until(&c.readBy, t) }
-func (c *memConn) SetWriteDeadline(t time.Time) error { return c.until(&c.writeBy, t) }
+func (c *memConn) SetReadDeadline(t time.Time) error  { return c.setDeadline(&c.readBy, t) }
+func (c *memConn) SetWriteDeadline(t time.Time) error { return c.setDeadline(&c.writeBy, t) }
 
-func (c *memConn) until(deadline *time.Time, t time.Time) error {
+func (c *memConn) setDeadline(deadline *time.Time, t time.Time) error {
 	c.in.net.mu.Lock()
 	defer c.in.net.mu.Unlock()
 	*deadline = t
-	c.in.moved.Broadcast()
-	c.out.moved.Broadcast()
+	c.in.changed.Broadcast()
+	c.out.changed.Broadcast()
 	return nil
 }
 

@@ -41,11 +41,11 @@ type memNet struct {
 	// onInstall, if set before the nodes start, wraps the state that one node sends to another.
 	onInstall func(from, to string, data io.Reader) io.Reader
 
-	mu    sync.Mutex
-	moved sync.Cond // signals a change to all that wait for a link
-	links map[[2]string]*link
-	nodes map[string]*memLinks // only nodes that are up
-	pipes map[*pipe]bool
+	mu      sync.Mutex
+	changed sync.Cond // signals a change to all that wait for a link
+	links   map[[2]string]*link
+	nodes   map[string]*memLinks // only nodes that are up
+	pipes   map[*pipe]bool
 
 	pipelines []raft.AppendPipeline
 
@@ -64,7 +64,7 @@ type link struct {
 
 func newNet() *memNet {
 	n := &memNet{maxInFlight: MaxRPCsInFlight, timeout: 2 * time.Second, log: new(fleetLog), links: map[[2]string]*link{}, nodes: map[string]*memLinks{}, pipes: map[*pipe]bool{}}
-	n.moved.L = &n.mu
+	n.changed.L = &n.mu
 	return n
 }
 
@@ -83,9 +83,9 @@ func (n *memNet) change(from, to string, do func(*link)) {
 		}
 	}
 	for p := range n.pipes {
-		p.moved.Broadcast()
+		p.changed.Broadcast()
 	}
-	n.moved.Broadcast()
+	n.changed.Broadcast()
 }
 
 // link returns the link from one node to another. The caller holds mu.
@@ -107,14 +107,14 @@ func (n *memNet) cut(a, b string) { n.cutOneWay(a, b); n.cutOneWay(b, a) }
 // isolate cuts a node from all others.
 func (n *memNet) isolate(name string) { n.cut(name, "*") }
 
-// mend undoes cuts between two nodes, either of which may be "*".
-func (n *memNet) mend(a, b string) {
+// reconnect undoes cuts between two nodes, either of which may be "*".
+func (n *memNet) reconnect(a, b string) {
 	n.change(a, b, func(l *link) { l.cut = false })
 	n.change(b, a, func(l *link) { l.cut = false })
 }
 
-// calm undoes all faults of the links.
-func (n *memNet) calm() { n.change("*", "*", func(l *link) { *l = link{} }) }
+// clearFaults undoes all faults of the links.
+func (n *memNet) clearFaults() { n.change("*", "*", func(l *link) { *l = link{} }) }
 
 // setAdmits makes nodes refuse nodes that they do not know, as package node does in production.
 func (n *memNet) setAdmits(admits func(at, from string) bool) {
@@ -130,7 +130,7 @@ func (n *memNet) refuse(name string) {
 	n.mu.Lock()
 	n.breakPipes(name)
 	n.mu.Unlock()
-	n.calm()
+	n.clearFaults()
 }
 
 // admitted returns an error if one node (at) refuses another (from). It is called without mu held, since the
@@ -244,7 +244,7 @@ func (n *memNet) breakPipes(name string) {
 			p.reset()
 		}
 	}
-	n.moved.Broadcast()
+	n.changed.Broadcast()
 }
 
 // Close implements Links.
@@ -345,17 +345,17 @@ func (l *memLinks) pass(ctx context.Context, from, to string) error {
 		n.mu.Lock()
 	}
 	if k.cut {
-		stop := context.AfterFunc(ctx, func() { n.mu.Lock(); n.moved.Broadcast(); n.mu.Unlock() })
+		stop := context.AfterFunc(ctx, func() { n.mu.Lock(); n.changed.Broadcast(); n.mu.Unlock() })
 		defer stop()
 	}
 	for from != to && k.cut && ctx.Err() == nil && n.nodes[l.name] == l {
-		n.moved.Wait()
+		n.changed.Wait()
 	}
 	return ctx.Err()
 }
 
-// TestTheNetworkFailsAsTold tests the network in memory itself.
-func TestTheNetworkFailsAsTold(t *testing.T) {
+// TestMemNetInjectsFaults tests the network in memory itself.
+func TestMemNetInjectsFaults(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := newNet()
 		where := func(name string) (string, bool) { return name + ":1", true }
@@ -383,11 +383,11 @@ func TestTheNetworkFailsAsTold(t *testing.T) {
 		}{
 			{"calm", func() {}, true},
 			{"cut there", func() { n.cutOneWay("a", "b") }, false},
-			{"cut back", func() { n.calm(); n.cutOneWay("b", "a") }, false},
-			{"isolated", func() { n.calm(); n.isolate("b") }, false},
-			{"mended", func() { n.mend("b", "*") }, true},
+			{"cut back", func() { n.clearFaults(); n.cutOneWay("b", "a") }, false},
+			{"isolated", func() { n.clearFaults(); n.isolate("b") }, false},
+			{"mended", func() { n.reconnect("b", "*") }, true},
 			{"lossy", func() { n.lose("*", "*", 1) }, false},
-			{"calm again", n.calm, true},
+			{"calm again", n.clearFaults, true},
 			{"crashed", func() { n.crash("b") }, false},
 		} {
 			tt.do()
@@ -399,7 +399,7 @@ func TestTheNetworkFailsAsTold(t *testing.T) {
 }
 
 // Former bug: a call of a newer release was taken for a question about the state's hash.
-func TestAnUnknownCallIsNotTakenForAnother(t *testing.T) {
+func TestUnknownCallMethodIsRejected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n1 := startCluster(t, 1, nil).leader()
 		request, err := calls.Encode(maintenance.HashRequest{})

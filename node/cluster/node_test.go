@@ -60,12 +60,12 @@ func (n *node) cutLog(keep uint64) error {
 	return n.compactor.Truncate(keep)
 }
 
-// small are the options of a state that is cheap to open.
-var small = state.Options{CacheBytes: 1 << 20, MemTableBytes: 256 << 10}
+// smallState are the options of a state that is cheap to open.
+var smallState = state.Options{CacheBytes: 1 << 20, MemTableBytes: 256 << 10}
 
 // open starts a node on dir. It does not wait until the node is ready.
 func open(ctx context.Context, dir string, change func(*Config)) (*node, error) {
-	return openWith(ctx, dir, small, change)
+	return openWith(ctx, dir, smallState, change)
 }
 
 func openWith(ctx context.Context, dir string, o state.Options, change func(*Config)) (*node, error) {
@@ -73,7 +73,7 @@ func openWith(ctx context.Context, dir string, o state.Options, change func(*Con
 }
 
 func openAt(ctx context.Context, dir, stateDir string, o state.Options, change func(*Config)) (*node, error) {
-	cfg := Config{Dir: filepath.Join(dir, "raft"), Name: "a", MinFree: 1, Clock: ownClock{}, OpenLog: openQuickLog}
+	cfg := Config{Dir: filepath.Join(dir, "raft"), Name: "a", MinFree: 1, Clock: steadyClock{}, OpenLog: openQuickLog}
 	if change != nil {
 		change(&cfg)
 	}
@@ -105,7 +105,7 @@ func (n *node) closeState() error {
 // start opens a node, and waits until it is ready and has a policy. The end of the test closes it.
 func start(t testing.TB, dir string, change func(*Config)) *node {
 	t.Helper()
-	return startWith(t, dir, small, change)
+	return startWith(t, dir, smallState, change)
 }
 
 func startWith(t testing.TB, dir string, o state.Options, change func(*Config)) *node {
@@ -178,11 +178,11 @@ type passport struct {
 
 var serial atomic.Int64
 
-// create makes a passport with new keys, and the operation that creates it.
-func create() (*passport, *registry.Operation) { return createAhead(0) }
+// newPassport makes a passport with new keys, and the operation that creates it.
+func newPassport() (*passport, *registry.Operation) { return newPassportAhead(0) }
 
-// createAhead is like create, but the clock of the wallet is ahead.
-func createAhead(ahead time.Duration) (*passport, *registry.Operation) {
+// newPassportAhead is like create, but the clock of the wallet is ahead.
+func newPassportAhead(ahead time.Duration) (*passport, *registry.Operation) {
 	p := &passport{key: testkit.Key(), ahead: ahead}
 	op := p.sign(registry.Content{Act: registry.Create, Country: "zz", Record: p.record("first")})
 	p.id, p.head = op.ID, op.Name
@@ -216,7 +216,7 @@ func (p *passport) sign(c registry.Content, disclosed ...registry.Disclosure) *r
 	return op
 }
 
-func (p *passport) moved(op *registry.Operation) { p.head, p.seq = op.Name, op.Seq }
+func (p *passport) setHead(op *registry.Operation) { p.head, p.seq = op.Name, op.Seq }
 
 // mustSubmit submits op, and fails the test if op is not accepted.
 func (n *node) mustSubmit(t testing.TB, op *registry.Operation) state.Result {
@@ -228,7 +228,7 @@ func (n *node) mustSubmit(t testing.TB, op *registry.Operation) state.Result {
 	return r
 }
 
-func (n *node) mustHold(t testing.TB, p *passport) {
+func (n *node) mustHavePassports(t testing.TB, p *passport) {
 	t.Helper()
 	v, err := n.st.Record(p.id)
 	if err != nil {
@@ -239,9 +239,9 @@ func (n *node) mustHold(t testing.TB, p *passport) {
 	}
 }
 
-// mustKeepTheRule checks that no entry is missing between the durable state and the log: F <= D+1 (DESIGN 9,
+// mustHaveNoLogGap checks that no entry is missing between the durable state and the log: F <= D+1 (DESIGN 9,
 // rule 2).
-func (n *node) mustKeepTheRule(t testing.TB) {
+func (n *node) mustHaveNoLogGap(t testing.TB) {
 	t.Helper()
 	if s := n.Status(); s.LogFirst > s.Durable+1 {
 		t.Fatalf("the log begins at %d and the state is durable up to %d", s.LogFirst, s.Durable)

@@ -29,26 +29,26 @@ func withoutPage(h http.Handler) http.HandlerFunc {
 	}
 }
 
-// outgrow writes until the log is longer than size, and waits until the node has tried to publish that.
-func (n *node) outgrow(t *testing.T, size int64) {
+// growLogPast writes until the log is longer than size, and waits until the node has tried to publish that.
+func (n *node) growLogPast(t *testing.T, size int64) {
 	t.Helper()
 	for range 3 { // each seal follows the attempt to publish the one before
 		for more := true; more; more = n.st.NextPosition() <= uint64(size) {
-			_, op := create()
+			_, op := newPassport()
 			n.mustSubmit(t, op)
 		}
-		n.becomesIdle(t)
+		n.waitIdle(t)
 	}
 }
 
 // A witness that tells only its size, or whose page lags, still keeps a node from signing a second history.
-func TestARolledBackNodeSignsNoFork(t *testing.T) {
+func TestRolledBackNodeSignsNoFork(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"no page", "the page lags", "all files are lost", "away at first"} {
 		runInBubble(t, name, func(t *testing.T) {
-			ws, dir, old := newNeighbours(t, 1, 1), t.TempDir(), t.TempDir()
-			n := start(t, dir, ws.plug)
-			ws.publishes(t, n)
+			ws, dir, old := newWitnessGroup(t, 1, 1), t.TempDir(), t.TempDir()
+			n := start(t, dir, ws.configure)
+			ws.publishesWithQuorum(t, n)
 			page := n.st.Log().Published().Note
 			if err := n.close(); err != nil {
 				t.Fatal(err)
@@ -58,10 +58,10 @@ func TestARolledBackNodeSignsNoFork(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			n = start(t, dir, ws.plug)
-			n.outgrow(t, n.st.Log().Published().Size+10)
-			ws.publishes(t, n)
-			lost := n.st.Log().Published().Size
+			n = start(t, dir, ws.configure)
+			n.growLogPast(t, n.st.Log().Published().Size+10)
+			ws.publishesWithQuorum(t, n)
+			lostSize := n.st.Log().Published().Size
 			if err := n.close(); err != nil {
 				t.Fatal(err)
 			}
@@ -81,16 +81,16 @@ func TestARolledBackNodeSignsNoFork(t *testing.T) {
 				ws.servers[0].Fail(registry.Unavailable)
 			}
 			signed := ws.signatures()
-			n = start(t, old, ws.plug)
-			n.outgrow(t, lost)
+			n = start(t, old, ws.configure)
+			n.growLogPast(t, lostSize)
 			ws.servers[0].Answer(witness)
-			n = n.restart(t, ws.plug)
-			n.outgrow(t, lost)
+			n = n.restart(t, ws.configure)
+			n.growLogPast(t, lostSize)
 			testkit.Eventually(t, "the objection is known", func() bool { return len(n.Objections()) == 1 })
 
 			// It also outlasts the witness.
-			n = n.restart(t, func(c *Config) { ws.plug(c); c.Witnesses = nil })
-			n.outgrow(t, lost)
+			n = n.restart(t, func(c *Config) { ws.configure(c); c.Witnesses = nil })
+			n.growLogPast(t, lostSize)
 			if ws.signatures() > signed {
 				t.Error("a fork was signed")
 			}
@@ -100,9 +100,9 @@ func TestARolledBackNodeSignsNoFork(t *testing.T) {
 
 func TestNothingIsPublishedAfterARefusedProof(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		ws := newNeighbours(t, 1, 1)
-		n := start(t, t.TempDir(), ws.plug)
-		ws.publishes(t, n)
+		ws := newWitnessGroup(t, 1, 1)
+		n := start(t, t.TempDir(), ws.configure)
+		ws.publishesWithQuorum(t, n)
 		ws.servers[0].Answer(withoutPage(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			honest := httptest.NewRecorder()
 			ws.honest[0].ServeHTTP(honest, r)
@@ -112,23 +112,23 @@ func TestNothingIsPublishedAfterARefusedProof(t *testing.T) {
 			w.WriteHeader(honest.Code)
 			_, _ = honest.Body.WriteTo(w)
 		})))
-		n = n.restart(t, ws.plug)
+		n = n.restart(t, ws.configure)
 		published := n.st.Log().Published().Size
-		n.outgrow(t, published)
+		n.growLogPast(t, published)
 		if p := n.st.Log().Published(); p.Size != published || len(n.Objections()) != 1 {
 			t.Errorf("with the objections %v, this was published: %s", n.Objections(), p.Note)
 		}
 	})
 }
 
-func TestAnObjectionBindsEveryLeaderUntilItIsOverruled(t *testing.T) {
+func TestWitnessObjectionStopsEveryLeaderUntilOverruled(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		ws := newNeighbours(t, 2, 1)
-		lies := func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "1000000", http.StatusConflict) }
-		ws.servers[0].Answer(lies)
-		f := startCluster(t, 3, func(_ string, c *Config) { ws.plug(c) })
+		ws := newWitnessGroup(t, 2, 1)
+		claimsLongerLog := func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "1000000", http.StatusConflict) }
+		ws.servers[0].Answer(claimsLongerLog)
+		f := startCluster(t, 3, func(_ string, c *Config) { ws.configure(c) })
 		first := f.leader()
-		f.fill(first.cfg.Name, 1)
+		f.createPassports(first.cfg.Name, 1)
 		for _, name := range f.followers(first) {
 			testkit.Eventually(t, "each voter knows the objection", func() bool {
 				return len(f.server(name).node().Objections()) == 1
@@ -138,12 +138,12 @@ func TestAnObjectionBindsEveryLeaderUntilItIsOverruled(t *testing.T) {
 		signed := ws.signatures()
 		f.server(first.cfg.Name).halt()
 		second := f.leader(first.cfg.Name)
-		second.outgrow(t, 0)
-		if ws.signatures() > signed || ws.said.count("dcann cluster overrule w0") == 0 {
+		second.growLogPast(t, 0)
+		if ws.signatures() > signed || ws.messages.count("dcann cluster overrule w0") == 0 {
 			t.Fatalf("%d checkpoints were signed since the objection", ws.signatures()-signed)
 		}
 
-		ws.servers[0].Answer(lies)
+		ws.servers[0].Answer(claimsLongerLog)
 		if err := second.Overrule("w1"); !errors.Is(err, registry.NotFound) {
 			t.Errorf("a witness without an objection: %v", err)
 		}
@@ -154,47 +154,47 @@ func TestAnObjectionBindsEveryLeaderUntilItIsOverruled(t *testing.T) {
 				}
 			}
 		}
-		if !ws.publishes(t, second) {
+		if !ws.publishesWithQuorum(t, second) {
 			t.Error("no quorum")
 		}
 	})
 }
 
-func TestAnOverrulingEndsWhenTheWitnessCosignsAgain(t *testing.T) {
+func TestOverruleEndsWhenWitnessCosignsAgain(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		ws := newNeighbours(t, 2, 1)
-		lies := func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "1000000", http.StatusConflict) }
-		f := startCluster(t, 3, func(_ string, c *Config) { ws.plug(c) })
+		ws := newWitnessGroup(t, 2, 1)
+		claimsLongerLog := func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "1000000", http.StatusConflict) }
+		f := startCluster(t, 3, func(_ string, c *Config) { ws.configure(c) })
 		origin := f.mustPublish().Origin
-		allKnow := func(what string, is func(notary.Objection) bool) {
+		waitOnAllNodes := func(what string, matches func(notary.Objection) bool) {
 			t.Helper()
 			testkit.Eventually(t, what, func() bool {
-				f.fill("n1", 1)
+				f.createPassports("n1", 1)
 				time.Sleep(200 * time.Millisecond)
 				return !slices.ContainsFunc(f.servers, func(s *server) bool {
-					return !slices.ContainsFunc(s.node().objections.Store.Of(origin), is)
+					return !slices.ContainsFunc(s.node().objections.Store.Of(origin), matches)
 				})
 			})
 		}
 		for _, leader := range []string{"n1", "n2"} {
 			f.makeLeader(leader)
-			ws.servers[0].Answer(lies)
-			allKnow("the objection stands", func(o notary.Objection) bool { return !o.Overruled })
+			ws.servers[0].Answer(claimsLongerLog)
+			waitOnAllNodes("the objection stands", func(o notary.Objection) bool { return !o.Overruled })
 			if err := f.server("n3").node().Overrule("w0"); err != nil {
 				t.Fatal(err)
 			}
 			f.mustPublish()
 			ws.servers[0].Show(ws.honest[0])
-			allKnow("the overruling has ended", func(o notary.Objection) bool { return o.Ended })
+			waitOnAllNodes("the overruling has ended", func(o notary.Objection) bool { return o.Ended })
 			f.mustPublish()
 		}
 	})
 }
 
-func TestARolledBackClusterSignsNoFork(t *testing.T) {
+func TestRolledBackClusterSignsNoFork(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		ws := newNeighbours(t, 1, 1)
-		f := startClusterOn(t, 3, newNet(), nil, func(_ string, c *Config) { ws.plug(c) })
+		ws := newWitnessGroup(t, 1, 1)
+		f := startClusterOn(t, 3, newNet(), nil, func(_ string, c *Config) { ws.configure(c) })
 		whileHalted := func(do func(*server)) {
 			for _, s := range f.servers {
 				s.halt()
@@ -207,8 +207,8 @@ func TestARolledBackClusterSignsNoFork(t *testing.T) {
 		f.server("n3").halt() // the configuration is no longer that of the founders
 		f.server("n3").wipe()
 		f.server("n3").start()
-		f.votesAgain("n3")
-		f.fill("n1", 1)
+		f.waitForVote("n3")
+		f.createPassports("n1", 1)
 		f.mustPublish()
 		copies := map[*server]string{}
 		whileHalted(func(s *server) {
@@ -217,8 +217,8 @@ func TestARolledBackClusterSignsNoFork(t *testing.T) {
 				t.Fatal(err)
 			}
 		})
-		f.fill(f.leader().cfg.Name, 3)
-		lost := f.mustPublish().Size
+		f.createPassports(f.leader().cfg.Name, 3)
+		lostSize := f.mustPublish().Size
 
 		signed := 0
 		whileHalted(func(s *server) {
@@ -230,15 +230,15 @@ func TestARolledBackClusterSignsNoFork(t *testing.T) {
 		})
 		// The witness now tells a size at which this history has a seal too, as the lost one may.
 		var size int64
-		for size <= lost {
-			f.fill(f.leader().cfg.Name, 1)
+		for size <= lostSize {
+			f.createPassports(f.leader().cfg.Name, 1)
 			f.mustSeal()
-			size, _ = f.settled().st.Log().Head()
+			size, _ = f.waitSettled().st.Log().Head()
 		}
 		next := f.followers(f.leader())[0]
 		f.makeLeader(next)
 		for range 3 {
-			f.fill(next, 1)
+			f.createPassports(next, 1)
 			f.mustSeal()
 		}
 		ws.servers[0].Answer(withoutPage(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -251,8 +251,8 @@ func TestARolledBackClusterSignsNoFork(t *testing.T) {
 	})
 }
 
-// votesAgain waits until a node that was wiped has the state and its vote.
-func (f *fleet) votesAgain(name string) {
+// waitForVote waits until a node that was wiped has the state and its vote.
+func (f *fleet) waitForVote(name string) {
 	f.t.Helper()
 	testkit.Eventually(f.t, name+" votes again", func() bool {
 		n := f.server(name).node()
@@ -265,12 +265,12 @@ func (f *fleet) votesAgain(name string) {
 }
 
 // The witness has cosigned a checkpoint that was never published. Only the node that signed it knew that.
-func TestAnUnpublishedCheckpointIsNoObjection(t *testing.T) {
+func TestUnpublishedCheckpointCausesNoObjection(t *testing.T) {
 	t.Parallel()
 	for _, fate := range []string{"follows", "is away", "is wiped", "is removed"} {
 		runInBubble(t, "its signer "+fate, func(t *testing.T) {
-			ws := newNeighbours(t, 1, 1)
-			f := startCluster(t, 3, func(_ string, c *Config) { ws.plug(c) })
+			ws := newWitnessGroup(t, 1, 1)
+			f := startCluster(t, 3, func(_ string, c *Config) { ws.configure(c) })
 			f.makeLeader("n1")
 			f.mustPublish()
 			var cosigned atomic.Bool
@@ -289,25 +289,25 @@ func TestAnUnpublishedCheckpointIsNoObjection(t *testing.T) {
 				w.WriteHeader(answer.Code)
 				_, _ = answer.Body.WriteTo(w)
 			})
-			f.fill("n1", 1)
+			f.createPassports("n1", 1)
 			testkit.Eventually(t, "the witness has cosigned", cosigned.Load)
 			n1 := f.server("n1")
 			n1.halt()
 			switch leader := f.leader("n1"); fate {
 			case "follows":
 				n1.start()
-				f.settled()
+				f.waitSettled()
 			case "is wiped":
 				n1.wipe()
 				n1.start()
-				f.votesAgain("n1")
+				f.waitForVote("n1")
 			case "is removed":
 				leader.mustRemove(t, "n1")
 			}
 			f.makeLeader("n2")
 			f.makeLeader("n3")
 			ws.servers[0].Answer(withoutPage(ws.honest[0]))
-			f.fill("n3", 1)
+			f.createPassports("n3", 1)
 			f.mustPublish()
 		})
 	}

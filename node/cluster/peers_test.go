@@ -39,7 +39,7 @@ func TestCutOffNodeNamesTheCause(t *testing.T) {
 		expectClientsToRead := func(want, unwanted string) {
 			t.Helper()
 			time.Sleep(n3.cfg.ReportWait + MaxContactAge)
-			for _, err := range []error{n3.Ready(), n3.Bounded(), n3.ReadIndex(inTime(t))} {
+			for _, err := range []error{n3.Ready(), n3.Bounded(), n3.ReadIndex(timeoutContext(t))} {
 				text := fmt.Sprint(err)
 				if !errors.Is(err, registry.Unavailable) || !strings.Contains(text, want) || strings.Contains(text, unwanted) {
 					t.Errorf("%q: expected %q without %q", text, want, unwanted)
@@ -49,7 +49,7 @@ func TestCutOffNodeNamesTheCause(t *testing.T) {
 
 		cutOff.Store(true)
 		expectClientsToRead("(DNS has no address for its name)", host)
-		if o, err := n3.Overview(inTime(t)); err != nil || !strings.Contains(o.Nodes[0].Unreachable, host) {
+		if o, err := n3.Overview(timeoutContext(t)); err != nil || !strings.Contains(o.Nodes[0].Unreachable, host) {
 			t.Errorf("the operator does not learn the host: %+v, %v", o, err)
 		}
 

@@ -20,14 +20,14 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// module is a checkpoint key in hardware. It remembers what it signs, and can be switched off.
-type module struct {
+// keyModule is a checkpoint key in hardware. It remembers what it signs, and can be switched off.
+type keyModule struct {
 	jws.Signer
 	signed operatorMessages
 	off    atomic.Bool
 }
 
-func (m *module) Sign(text []byte) ([]byte, error) {
+func (m *keyModule) Sign(text []byte) ([]byte, error) {
 	if m.off.Load() {
 		return nil, errors.New("the module is off")
 	}
@@ -35,8 +35,8 @@ func (m *module) Sign(text []byte) ([]byte, error) {
 	return m.Signer.Sign(text)
 }
 
-// plug lets a node sign with m.
-func (m *module) plug(_ string, c *Config) {
+// configure lets a node sign with m.
+func (m *keyModule) configure(_ string, c *Config) {
 	c.Notary = &notary.Notary{Host: "registry.example", Key: m, Guard: filepath.Join(c.Dir, "signed")}
 }
 
@@ -44,7 +44,7 @@ func (m *module) plug(_ string, c *Config) {
 func (f *fleet) mustPublish() (p *state.Publication) {
 	f.t.Helper()
 	testkit.Eventually(f.t, "all nodes have published the journal", func() bool {
-		st := f.settled().st
+		st := f.waitSettled().st
 		p = st.Log().Published()
 		return p != nil && uint64(p.Size) == st.NextPosition() && !slices.ContainsFunc(f.servers, func(s *server) bool {
 			n := s.node()
@@ -54,69 +54,69 @@ func (f *fleet) mustPublish() (p *state.Publication) {
 	return p
 }
 
-func TestARestoredRegistrySignsUnderANewOrigin(t *testing.T) {
+func TestRestoredRegistrySignsUnderNewOrigin(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		m := &module{Signer: testkit.Key()}
-		f := startCluster(t, 3, m.plug)
+		m := &keyModule{Signer: testkit.Key()}
+		f := startCluster(t, 3, m.configure)
 		old := f.mustPublish()
 		data := f.backup()
 		if h, err := archive.Verify(bytes.NewReader(data)); err != nil || !strings.HasPrefix(h.Published, old.Origin+"\n") {
 			t.Errorf("the archive carries the checkpoint %q: %v", h.Published, err)
 		}
 		f.server(f.leader().cfg.Name).halt() // two of three go on publishing
-		f.fill(f.leader().cfg.Name, 3)
+		f.createPassports(f.leader().cfg.Name, 3)
 		if newer := f.mustPublish(); newer.Origin != old.Origin || newer.Size <= old.Size {
 			t.Fatalf("the next leader publishes %s", newer.Note)
 		}
 
-		m = &module{Signer: m.Signer}
-		g := newFleet(t, 3, newNet(), m.plug)
+		m = &keyModule{Signer: m.Signer}
+		g := newFleet(t, 3, newNet(), m.configure)
 		for _, s := range g.servers {
 			s.onDisk()
-			if err := s.restore(inTime(t), bytes.NewReader(data)); err != nil {
+			if err := s.restore(timeoutContext(t), bytes.NewReader(data)); err != nil {
 				t.Fatal(err)
 			}
 			s.start()
 		}
-		g.fill("n1", 3)
+		g.createPassports("n1", 3)
 		if p := g.mustPublish(); !strings.HasPrefix(p.Origin, old.Origin+"/") || m.signed.count(old.Origin+"\n") > 0 {
 			t.Errorf("the restored registry has signed under the old origin; now it publishes %s", p.Note)
 		}
 	})
 }
 
-func TestWritesGoOnWhileNothingIsSigned(t *testing.T) {
+func TestWritesContinueWhileSigningFails(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		var said operatorMessages
-		m := &module{Signer: testkit.Key()}
+		var messages operatorMessages
+		m := &keyModule{Signer: testkit.Key()}
 		m.off.Store(true)
-		n := start(t, t.TempDir(), func(c *Config) { m.plug("", c); c.OnChange = said.add })
-		testkit.Eventually(t, "the operator is told", func() bool { return said.count("not published", "the module is off") > 0 })
-		_, op := create()
+		n := start(t, t.TempDir(), func(c *Config) { m.configure("", c); c.OnChange = messages.add })
+		testkit.Eventually(t, "the operator is told", func() bool { return messages.count("not published", "the module is off") > 0 })
+		_, op := newPassport()
 		position := n.mustSubmit(t, op).Position
-		n.becomesIdle(t)
+		n.waitIdle(t)
 		m.off.Store(false)
-		testkit.Eventually(t, "the operator is told of the end", func() bool { return said.count("published again") > 0 })
+		testkit.Eventually(t, "the operator is told of the end", func() bool { return messages.count("published again") > 0 })
 		if p := n.st.Log().Published(); uint64(p.Size) <= position {
 			t.Errorf("published: %s", p.Note)
 		}
 
-		other := &module{Signer: testkit.Key()}
-		n = n.restart(t, func(c *Config) { other.plug("", c); c.OnChange = said.add })
-		_, op = create()
+		other := &keyModule{Signer: testkit.Key()}
+		n = n.restart(t, func(c *Config) { other.configure("", c); c.OnChange = messages.add })
+		_, op = newPassport()
 		n.mustSubmit(t, op)
-		testkit.Eventually(t, "the operator is told of the wrong key", func() bool { return said.count("would sign as") > 0 })
+		testkit.Eventually(t, "the operator is told of the wrong key", func() bool { return messages.count("would sign as") > 0 })
 		if other.signed.count() > 0 {
 			t.Error("another key has signed, which no policy allows")
 		}
 	})
 }
 
-// flipping is a state machine whose memory flips a bit in the seed of each batch with an operation. So its
+// bitFlipFSM is a state machine whose memory flips a bit in the seed of each batch with an operation. So its
 // leaves have other commitments than those of the other nodes.
-type flipping struct{ raft.BatchingFSM }
+type bitFlipFSM struct{ raft.BatchingFSM }
 
-func (m flipping) ApplyBatch(logs []*raft.Log) []any {
+func (m bitFlipFSM) ApplyBatch(logs []*raft.Log) []any {
 	logs = slices.Clone(logs)
 	for i, l := range logs {
 		b, err := state.DecodeBatch(l.Data)
@@ -131,22 +131,22 @@ func (m flipping) ApplyBatch(logs []*raft.Log) []any {
 
 // A node with a wrong root never gets it signed. As a leader, it ends when it asks the others. As a follower,
 // it ends when their checkpoint comes.
-func TestANodeWithAnotherRootEnds(t *testing.T) {
+func TestNodeWithWrongRootHashExits(t *testing.T) {
 	t.Parallel()
 	for _, leader := range []string{"n1", "n2"} {
 		runInBubble(t, leader+" leads", func(t *testing.T) {
-			m := &module{Signer: testkit.Key()}
+			m := &keyModule{Signer: testkit.Key()}
 			f := startCluster(t, 3, func(name string, c *Config) {
-				m.plug(name, c)
+				m.configure(name, c)
 				c.CompareEvery = time.Hour
 				if name == "n1" {
 					c.StartRaft = func(rc *raft.Config, fsm raft.FSM, l raft.LogStore, s raft.StableStore, n raft.SnapshotStore, t raft.Transport) (*raft.Raft, error) {
-						return StartRaft(rc, flipping{fsm.(raft.BatchingFSM)}, l, s, n, t)
+						return StartRaft(rc, bitFlipFSM{fsm.(raft.BatchingFSM)}, l, s, n, t)
 					}
 				}
 			})
 			f.makeLeader(leader)
-			f.fill("n3", 1)
+			f.createPassports("n3", 1)
 			n1 := f.server("n1")
 			testkit.Eventually(t, "n1 ends", func() bool { return n1.err() != nil })
 			root := regexp.MustCompile(`has the root hash (\S+) at size .*` + state.IfRootDiffers).FindStringSubmatch(n1.err().Error())
@@ -159,21 +159,21 @@ func TestANodeWithAnotherRootEnds(t *testing.T) {
 	}
 }
 
-func TestAFollowerWarnsOfItsKey(t *testing.T) {
+func TestFollowerWithoutCheckpointKeyWarns(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		var said operatorMessages
-		m := &module{Signer: testkit.Key()}
+		var messages operatorMessages
+		m := &keyModule{Signer: testkit.Key()}
 		f := startCluster(t, 3, func(name string, c *Config) {
-			c.OnChange = said.add
+			c.OnChange = messages.add
 			if name != "n3" {
-				m.plug(name, c)
+				m.configure(name, c)
 			}
 		})
 		testkit.Eventually(t, "n3 warns", func() bool {
 			f.makeLeader("n1")
-			return said.count("n3 is impaired", "no checkpoint-key") > 0
+			return messages.count("n3 is impaired", "no checkpoint-key") > 0
 		})
-		if said.count("would sign as") > 0 {
+		if messages.count("would sign as") > 0 {
 			t.Error("a node with the right key warns")
 		}
 	})

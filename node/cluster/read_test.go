@@ -12,14 +12,14 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-func TestALinearizableReadSeesWhatWasAcknowledged(t *testing.T) {
+func TestLinearizableReadSeesAcknowledgedWrites(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		var wg sync.WaitGroup
 		for range 16 {
 			wg.Go(func() {
 				for range 10 {
-					p, op := create()
+					p, op := newPassport()
 					if _, err := n.Submit(t.Context(), op); err != nil {
 						t.Error(err)
 						return
@@ -27,7 +27,7 @@ func TestALinearizableReadSeesWhatWasAcknowledged(t *testing.T) {
 					if err := n.ReadIndex(t.Context()); err != nil {
 						t.Error(err)
 					}
-					n.mustHold(t, p)
+					n.mustHavePassports(t, p)
 				}
 			})
 		}
@@ -64,7 +64,7 @@ func TestWaitIndex(t *testing.T) {
 		}
 		done := make(chan error, 1)
 		go func() { done <- n.WaitIndex(t.Context(), at+1) }()
-		_, op := create()
+		_, op := newPassport()
 		n.mustSubmit(t, op)
 		if err := <-done; err != nil {
 			t.Error(err)
@@ -106,7 +106,7 @@ func TestCloseEndsTheWaitForAnIndex(t *testing.T) {
 	})
 }
 
-func TestLeadershipOfAnEarlierTerm(t *testing.T) {
+func TestLeadershipOfEarlierTermAllowsNoReadOrWrite(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		var read, write error
@@ -115,7 +115,7 @@ func TestLeadershipOfAnEarlierTerm(t *testing.T) {
 			past = &lifecycle.LeaderTerm{Term: n.raft.CurrentTerm() - 1}
 			n.leadership.current.Store(past)
 			read = n.ReadIndex(t.Context())
-			_, op := create()
+			_, op := newPassport()
 			_, write = n.Submit(t.Context(), op)
 		}
 		if registry.KindOf(read) != registry.Unavailable {
@@ -136,18 +136,18 @@ func TestTheLongestLeaseLetsNodesAnswerBoundedReads(t *testing.T) {
 		f := startCluster(t, 3, func(_ string, c *Config) {
 			c.HeartbeatTimeout, c.LeaseTimeout = MaxLeaseTimeout, MaxLeaseTimeout
 		})
-		f.settled()
+		f.waitSettled()
 	})
 }
 
 // Former bug: right after its start, a node took its state to be no older than the node itself. But what it
 // had heard from the leader may have been out of date by two leases. So it answered bounded reads for a
 // while, even with leases that are too long for them.
-func TestANodeThatHasJustStartedIsNotYoungerThanWhatItHeard(t *testing.T) {
+func TestRestartedNodeDoesNotUnderstateStaleness(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const lease = 2 * time.Second
 		f := startCluster(t, 3, func(_ string, c *Config) { c.HeartbeatTimeout, c.LeaseTimeout = lease, lease })
-		name := f.followers(f.settled())[0]
+		name := f.followers(f.waitSettled())[0]
 		f.server(name).halt()
 		f.server(name).start()
 		testkit.Eventually(t, name+" has heard from its leader", func() bool {

@@ -15,7 +15,7 @@ import (
 
 // Former bug: a leader whose clock was wrong tried only once to hand over its leadership. If that failed, it
 // went on leading and refused all writes, even when its clock had long been right again.
-func TestALeaderThatCannotHandOverTriesAgain(t *testing.T) {
+func TestLeaderWithWrongClockRetriesTransfer(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		var transfersLost atomic.Bool
@@ -27,13 +27,13 @@ func TestALeaderThatCannotHandOverTriesAgain(t *testing.T) {
 			}
 			return nil
 		}
-		clocks := map[string]*setClock{"n1": new(setClock), "n2": new(setClock), "n3": new(setClock)}
+		clocks := map[string]*fakeClock{"n1": new(fakeClock), "n2": new(fakeClock), "n3": new(fakeClock)}
 		f := startClusterOn(t, 3, network, inMemory, func(name string, c *Config) {
 			c.Clock = clocks[name]
 			// Neither the end of the node nor an election by chance may hide what this test is about.
 			c.TransferStall, c.HeartbeatTimeout, c.LeaseTimeout = time.Hour, time.Second, time.Second
 		})
-		leader := f.allUp()
+		leader := f.waitAllUp()
 		name := leader.cfg.Name
 		transfersLost.Store(true)
 		clocks[name].ahead.Store(int64(time.Hour))
@@ -42,45 +42,45 @@ func TestALeaderThatCannotHandOverTriesAgain(t *testing.T) {
 		clocks[name].ahead.Store(0)
 		transfersLost.Store(false)
 		for _, s := range f.servers {
-			p, op := create()
+			p, op := newPassport()
 			f.write(s.name, op)
-			f.mustHold(s.name, p)
+			f.mustHavePassports(s.name, p)
 		}
 	})
 }
 
 // The clock of a leader jumps, and the clocks are compared only later. If registry time followed the jump, it
 // could never go back, and operations signed by a right clock would be refused.
-func TestALeadersClockThatJumpsMakesNoTime(t *testing.T) {
-	for _, by := range []time.Duration{9 * time.Minute, 24 * time.Hour, -24 * time.Hour} {
-		t.Run(by.String(), func(t *testing.T) {
-			withAndWithoutGuard(t, func(t *testing.T, off bool) {
-				var machine setClock
+func TestLeaderClockJumpDoesNotMoveRegistryTime(t *testing.T) {
+	for _, jump := range []time.Duration{9 * time.Minute, 24 * time.Hour, -24 * time.Hour} {
+		t.Run(jump.String(), func(t *testing.T) {
+			withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
+				var machine fakeClock
 				f := startCluster(t, 3, func(name string, c *Config) {
 					if name == "n1" {
 						c.Clock = &machine
 					}
-					if off {
+					if guardOff {
 						clockTrusted(c)
 					}
 				})
 				n1 := f.makeLeader("n1")
-				machine.ahead.Store(int64(by))
+				machine.ahead.Store(int64(jump))
 				refused := false
 				for range 5 {
-					_, op := create()
+					_, op := newPassport()
 					err := f.tryWrite("n1", op, time.Second)
 					refused = refused || registry.KindOf(err) == registry.Invalid
 				}
-				if !off {
+				if !guardOff {
 					f.leader("n1")
 				}
 				machine.ahead.Store(0)
-				p, op := create()
+				p, op := newPassport()
 				f.write("n2", op)
-				f.mustHold("n1", p)
+				f.mustHavePassports("n1", p)
 				jumped := n1.st.LastTime() > registry.MillisOf(time.Now().Add(time.Minute))
-				if wrong := jumped || refused; wrong != off {
+				if wrong := jumped || refused; wrong != guardOff {
 					t.Errorf("registry time followed a clock that jumped: %t; an operation signed by a right clock was refused: %t", jumped, refused)
 				}
 			})
@@ -90,7 +90,7 @@ func TestALeadersClockThatJumpsMakesNoTime(t *testing.T) {
 
 // Former bug: a node had a wrong clock while it led. Later its clock was put right. But whenever no node led,
 // it still said that it could not write because of its clock.
-func TestAClockThatIsRightAgainIsNoCause(t *testing.T) {
+func TestCorrectedClockIsNotBlamedForFailedWrites(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		var transfersLost atomic.Bool
@@ -100,7 +100,7 @@ func TestAClockThatIsRightAgainIsNoCause(t *testing.T) {
 			}
 			return nil
 		}
-		var machine setClock
+		var machine fakeClock
 		f := startClusterOn(t, 3, network, inMemory, func(name string, c *Config) {
 			c.TransferStall, c.LeaderWait = time.Hour, 50*time.Millisecond
 			c.HeartbeatTimeout, c.LeaseTimeout = time.Second, time.Second
@@ -111,17 +111,17 @@ func TestAClockThatIsRightAgainIsNoCause(t *testing.T) {
 		n1 := f.makeLeader("n1")
 		transfersLost.Store(true)
 		machine.ahead.Store(int64(time.Hour))
-		_, op := create()
-		saysClock := func() bool {
+		_, op := newPassport()
+		blamesClock := func() bool {
 			err := f.tryWrite("n1", op, 3*time.Second)
 			return err != nil && strings.Contains(err.Error(), "the clock of node n1")
 		}
-		testkit.Eventually(t, "n1 says that it cannot write because of its clock", saysClock)
+		testkit.Eventually(t, "n1 says that it cannot write because of its clock", blamesClock)
 		network.isolate("n1")
 		testkit.Eventually(t, "n1 does not lead", func() bool { return n1.raft.State() != raft.Leader && n1.leader() == "" })
 		machine.ahead.Store(0)
 		for range 3 {
-			if saysClock() {
+			if blamesClock() {
 				t.Fatal("a node that does not lead, and has a right clock, refuses because of its clock")
 			}
 		}

@@ -22,8 +22,8 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// askedBy calls a method of this node as if node name had called it over the network.
-func (n *node) askedBy(ctx context.Context, name, method string, request any) error {
+// callAs calls a method of this node as if node name had called it over the network.
+func (n *node) callAs(ctx context.Context, name, method string, request any) error {
 	data, err := calls.Encode(request)
 	if err != nil {
 		return err
@@ -40,42 +40,42 @@ func (n *node) admits(t testing.TB, name string, d time.Duration) error {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), d)
 	defer cancel()
-	return n.askedBy(ctx, name, calls.MethodAdmit, calls.None{})
+	return n.callAs(ctx, name, calls.MethodAdmit, calls.None{})
 }
 
 // votes reports whether the node with this name votes, as far as Raft on this node knows.
 func (n *node) votes(name string) bool { return slices.Contains(n.voters(), name) }
 
-// allUp waits until all nodes run and have caught up with the leader. It returns the leader.
-func (f *fleet) allUp() *node {
+// waitAllUp waits until all nodes run and have caught up with the leader. It returns the leader.
+func (f *fleet) waitAllUp() *node {
 	f.t.Helper()
 	testkit.Eventually(f.t, "all nodes run", func() bool {
 		return !slices.ContainsFunc(f.servers, func(s *server) bool { return s.node() == nil })
 	})
-	return f.settled()
+	return f.waitSettled()
 }
 
-// patient allows the log of a node to hang for a long time, and gives a leader that is cut off a second.
-func patient(_ string, c *Config) {
+// longTimeouts allows the log of a node to hang for a long time, and gives a leader that is cut off a second.
+func longTimeouts(_ string, c *Config) {
 	c.LogStall, c.HeartbeatTimeout, c.LeaseTimeout = 10*time.Minute, time.Second, time.Second
 }
 
 // Former bug: a member without data was admitted as soon as the leader alone knew that it does not vote. The
 // next leader might not know it, and count the votes of a node that has forgotten what it acknowledged.
-func TestAWipedMemberWaitsForItsDemotion(t *testing.T) {
+func TestWipedMemberWaitsForCommittedDemotion(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
-		leader := f.allUp()
+		leader := f.waitAllUp()
 		wiped, other := f.followers(leader)[0], f.server(f.followers(leader)[1]).node()
 		f.server(wiped).crash(vfs.CrashCloneCfg{})
-		release := other.hold(t)
-		again := false
+		release := other.blockAppends(t)
+		demoted := false
 		testkit.Eventually(t, "the leader alone knows that the node does not vote", func() bool {
 			if err := leader.admits(t, wiped, 500*time.Millisecond); err == nil {
 				t.Fatal("a member without data was let in before its demotion was committed")
 			}
-			known := again
-			again = !leader.votes(wiped) // the next round asks once more
+			known := demoted
+			demoted = !leader.votes(wiped) // the next round asks once more
 			return known
 		})
 		release()
@@ -90,10 +90,10 @@ func TestAWipedMemberWaitsForItsDemotion(t *testing.T) {
 }
 
 // Former bug: reports that a member had sent before it lost its data gave it the vote back at once.
-func TestAWipedMemberIsNotPromotedForItsFormerLife(t *testing.T) {
+func TestWipedMemberIsNotPromotedOnOldReports(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
-		leader := f.allUp()
+		leader := f.waitAllUp()
 		wiped := f.followers(leader)[0]
 		testkit.Eventually(t, "the leader has heard from it", func() bool { return leader.reports.All()[wiped].Last > 0 })
 		f.server(wiped).crash(vfs.CrashCloneCfg{})
@@ -113,13 +113,13 @@ func TestDeadVotersAreRemovedDownToThree(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const dead = 2 * time.Second
 		f := startCluster(t, 5, func(_ string, c *Config) { c.RemoveDeadAfter = dead })
-		leader := f.allUp()
+		leader := f.waitAllUp()
 		replica := f.add("r1", true)
 		replica.start()
 		leader.mustJoin(t, calls.Peer{Name: replica.name, Address: addressOf(replica.name)}, true)
-		gone := f.followers(f.allUp())
+		gone := f.followers(f.waitAllUp())
 		gone = slices.DeleteFunc(gone, func(name string) bool { return name == replica.name })
-		kept := func() bool {
+		checkMinimumKept := func() bool {
 			now := f.leader()
 			if len(now.voters()) < membership.MinVoters {
 				t.Fatalf("%v vote: a dead voter was removed though fewer than %d remain", now.voters(), membership.MinVoters)
@@ -133,22 +133,22 @@ func TestDeadVotersAreRemovedDownToThree(t *testing.T) {
 			f.server(name).crash(vfs.CrashCloneCfg{})
 		}
 		testkit.Eventually(t, "two dead voters of five are removed", func() bool {
-			return kept() && !f.leader().votes(gone[0]) && !f.leader().votes(gone[1])
+			return checkMinimumKept() && !f.leader().votes(gone[0]) && !f.leader().votes(gone[1])
 		})
 		f.server(gone[2]).crash(vfs.CrashCloneCfg{})
 		last := time.Now()
 		testkit.Eventually(t, "the third has been silent for long", func() bool {
-			return kept() && time.Since(last) > dead+3*membership.AutopilotInterval
+			return checkMinimumKept() && time.Since(last) > dead+3*membership.AutopilotInterval
 		})
 	})
 }
 
 // Former bug: a member was removed while its promotion waited in Raft. The promotion then made it a member
 // again, because Raft was not told on which configuration the promotion was based.
-func TestAPromotionThatComesTooLateUndoesNoRemoval(t *testing.T) {
+func TestLatePromotionDoesNotUndoRemoval(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
-		leader := f.allUp()
+		leader := f.waitAllUp()
 		const name, wait = "n4", time.Minute
 		if err := leader.raft.AddNonvoter(name, raft.ServerAddress(addressOf(name)), 0, wait).Error(); err != nil {
 			t.Fatal(err)
@@ -159,7 +159,7 @@ func TestAPromotionThatComesTooLateUndoesNoRemoval(t *testing.T) {
 		})
 		var releases []func()
 		for _, other := range f.followers(leader) {
-			releases = append(releases, f.server(other).node().hold(t))
+			releases = append(releases, f.server(other).node().blockAppends(t))
 		}
 		// Raft makes every other change after this one.
 		first := leader.raft.AddNonvoter("n5", raft.ServerAddress(addressOf("n5")), 0, wait)
@@ -193,14 +193,14 @@ func promoterOf(n *node) membership.SafePromoter {
 }
 
 // Former bug: a removed node kept its connection. It could still write, and make itself a member again.
-func TestARemovedNodeIsToldNothing(t *testing.T) {
+func TestCallsFromRemovedNodeAreRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
-		leader := f.allUp()
+		leader := f.waitAllUp()
 		gone := f.followers(leader)[0]
 		leader.mustRemove(t, gone)
 		f.server(gone).halt()
-		p, op := create()
+		p, op := newPassport()
 		for _, tt := range []struct {
 			method  string
 			request any
@@ -215,19 +215,19 @@ func TestARemovedNodeIsToldNothing(t *testing.T) {
 			{calls.MethodHash, maintenance.HashRequest{Index: leader.AppliedIndex()}},
 			{calls.MethodAdmit, calls.None{}},
 		} {
-			if err := leader.askedBy(inTime(t), gone, tt.method, tt.request); err == nil || !strings.Contains(err.Error(), "is not a member") {
+			if err := leader.callAs(timeoutContext(t), gone, tt.method, tt.request); err == nil || !strings.Contains(err.Error(), "is not a member") {
 				t.Errorf("%s by a node that was removed: %v: expected to be told that it is no member", tt.method, err)
 			}
 		}
 		for _, method := range []string{calls.MethodHello, calls.MethodConfirm} {
-			if err := leader.askedBy(inTime(t), gone, method, calls.None{}); err != nil {
+			if err := leader.callAs(timeoutContext(t), gone, method, calls.None{}); err != nil {
 				t.Errorf("%s by a node that was removed: %v", method, err)
 			}
 		}
 		if begin.IsMember(leader.members(), gone) {
 			t.Error("a node that was removed has joined by itself")
 		}
-		if leader.holds(p) {
+		if leader.hasPassport(p) {
 			t.Error("a node that was removed has written")
 		}
 		if leader.leadership.Leading() == nil {
@@ -238,10 +238,10 @@ func TestARemovedNodeIsToldNothing(t *testing.T) {
 
 // Former bug: a change of the members had to wait for another one. It was made although its caller had given
 // up meanwhile.
-func TestAChangeOfMembersThatIsGivenUpIsNotMade(t *testing.T) {
+func TestCancelledMembershipChangeIsNotApplied(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
-		leader := f.allUp()
+		leader := f.waitAllUp()
 		others := f.followers(leader)
 		for _, tt := range []struct {
 			method  string
@@ -255,7 +255,7 @@ func TestAChangeOfMembersThatIsGivenUpIsNotMade(t *testing.T) {
 			leader.changer.Changing.Lock() // another change is under way
 			ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 			answered := make(chan error, 1)
-			go func() { answered <- leader.askedBy(ctx, others[0], tt.method, tt.request) }()
+			go func() { answered <- leader.callAs(ctx, others[0], tt.method, tt.request) }()
 			<-ctx.Done()
 			leader.changer.Changing.Unlock()
 			if err := <-answered; err == nil {
@@ -288,7 +288,7 @@ func (a waitingContext) Done() <-chan struct{} {
 
 // Former bug: a leader was deposed and elected again while it was about to admit a node. It told the node its
 // earlier term, so leaders of the terms between could have made the node follow them.
-func TestALeaderThatWasDeposedMeanwhileLetsNobodyIn(t *testing.T) {
+func TestAdmitFailsAfterLeaderChangedTerm(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		n1 := f.makeLeader("n1")
@@ -301,7 +301,7 @@ func TestALeaderThatWasDeposedMeanwhileLetsNobodyIn(t *testing.T) {
 			err error
 		}
 		waits, answered := make(chan struct{}), make(chan outcome, 1)
-		ctx := waitingContext{inTime(t), sync.OnceFunc(func() { close(waits) })}
+		ctx := waitingContext{timeoutContext(t), sync.OnceFunc(func() { close(waits) })}
 		go func() {
 			in, err := n1.changer.Admit(ctx, "n3", 0)
 			answered <- outcome{in, err}
@@ -324,6 +324,6 @@ func TestALeaderThatWasDeposedMeanwhileLetsNobodyIn(t *testing.T) {
 			t.Errorf("%+v, %v: expected that who led in term %d, and leads in %d, lets nobody in", o.in, o.err, before.Term, n1.leadership.Leading().Term)
 		}
 		n3.start()
-		f.settled()
+		f.waitSettled()
 	})
 }

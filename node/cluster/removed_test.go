@@ -11,23 +11,23 @@ import (
 
 // A removed node says so, once in its log and to everybody who asks. It does so too if it was down when it
 // was removed, and after each start. It stops when it is a member again.
-func TestARemovedNodeSaysSo(t *testing.T) {
+func TestRemovedNodeReportsItsRemoval(t *testing.T) {
 	t.Parallel()
 	for name, down := range map[string]bool{"while it runs": false, "while it is down": true} {
 		runInBubble(t, name, func(t *testing.T) {
 			var mu sync.Mutex
-			said := 0
+			reports := 0
 			f := startCluster(t, 3, func(name string, c *Config) {
 				c.OnChange = func(what string) {
 					mu.Lock()
 					defer mu.Unlock()
 					if name == "n3" && strings.Contains(what, "node n3 was removed") {
-						said++
+						reports++
 					}
 				}
 			})
 			leader := f.makeLeader("n1")
-			f.settled()
+			f.waitSettled()
 			n3 := f.server("n3")
 			if down {
 				n3.halt()
@@ -36,35 +36,35 @@ func TestARemovedNodeSaysSo(t *testing.T) {
 			if down {
 				n3.start()
 			}
-			saysSo := func(times int) {
+			expectRemovalReported := func(times int) {
 				t.Helper()
 				testkit.Eventually(t, "n3 knows that it was removed", func() bool {
 					mu.Lock()
 					defer mu.Unlock()
 					n := n3.node()
-					return said == times && n != nil && n.self.IsRemoved()
+					return reports == times && n != nil && n.self.IsRemoved()
 				})
-				_, backup := n3.node().Backup(inTime(t), false)
-				for what, err := range map[string]error{"ready": n3.node().Ready(), "backup": backup, "transfer": n3.node().TransferLeadership(inTime(t), "")} {
+				_, backupErr := n3.node().Backup(timeoutContext(t), false)
+				for what, err := range map[string]error{"ready": n3.node().Ready(), "backup": backupErr, "transfer": n3.node().TransferLeadership(timeoutContext(t), "")} {
 					if err == nil || !strings.Contains(err.Error(), Removal("n3")) {
 						t.Errorf("%s: %v: expected it to say that n3 was removed", what, err)
 					}
 				}
-				if o, err := n3.node().Overview(inTime(t)); err != nil || !o.Removed {
+				if o, err := n3.node().Overview(timeoutContext(t)); err != nil || !o.Removed {
 					t.Errorf("overview: %+v, %v: expected it to say that n3 was removed", o, err)
 				}
 			}
-			saysSo(1)
+			expectRemovalReported(1)
 			n3.halt()
 			n3.start()
-			saysSo(2)
+			expectRemovalReported(2)
 
 			leader.mustJoin(t, calls.Peer{Name: "n3", Address: addressOf("n3")}, false)
 			testkit.Eventually(t, "n3 is ready", func() bool { n := n3.node(); return n != nil && n.Ready() == nil })
 			mu.Lock()
 			defer mu.Unlock()
-			if said != 2 {
-				t.Errorf("n3 said %d times that it was removed: expected once after each start", said)
+			if reports != 2 {
+				t.Errorf("n3 said %d times that it was removed: expected once after each start", reports)
 			}
 		})
 	}

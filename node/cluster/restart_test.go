@@ -17,13 +17,13 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-func TestARestartKeepsEverything(t *testing.T) {
+func TestRestartKeepsAllRecords(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		var all []*passport
 		for range 5 {
 			for range 20 {
-				p, op := create()
+				p, op := newPassport()
 				n.mustSubmit(t, op)
 				all = append(all, p)
 			}
@@ -32,24 +32,24 @@ func TestARestartKeepsEverything(t *testing.T) {
 			if s := n.Status(); s.Applied <= index || s.Term <= term || s.Role != "leader" {
 				t.Errorf("after the restart %+v: expected a new term past index %d", s, index)
 			}
-			n.mustKeepTheRule(t)
+			n.mustHaveNoLogGap(t)
 			for _, p := range all {
-				n.mustHold(t, p)
+				n.mustHavePassports(t, p)
 			}
 			p := all[len(all)-1]
 			op := p.next(registry.Update)
 			n.mustSubmit(t, op)
-			p.moved(op)
+			p.setHead(op)
 		}
 	})
 }
 
 // A node flushes its state when it is closed. So Raft starts at the state's index and replays nothing.
-func TestAGracefulRestartReplaysNothing(t *testing.T) {
+func TestGracefulRestartReplaysNothing(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		for range 10 {
-			_, op := create()
+			_, op := newPassport()
 			n.mustSubmit(t, op)
 		}
 		if err := n.Close(); err != nil {
@@ -66,10 +66,10 @@ func TestAGracefulRestartReplaysNothing(t *testing.T) {
 	})
 }
 
-func TestTheSyntheticSnapshotIsTheState(t *testing.T) {
+func TestSyntheticSnapshotDescribesState(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
-		n.becomesIdle(t)
+		n.waitIdle(t)
 		store := n.machine.Snapshots()
 		metas, err := store.List()
 		if err != nil || len(metas) != 1 {
@@ -128,13 +128,13 @@ func TestTheConfigurationOfARecoveryIsPersisted(t *testing.T) {
 	})
 }
 
-func TestSnapshotsKeepTheRule(t *testing.T) {
+func TestSnapshotLeavesNoLogGap(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		for range 10 {
 			var written uint64
 			for range 10 {
-				_, op := create()
+				_, op := newPassport()
 				written = n.mustSubmit(t, op).Index
 			}
 			// A barrier is an entry that the state never sees. So the snapshot's index lies past the durable
@@ -148,7 +148,7 @@ func TestSnapshotsKeepTheRule(t *testing.T) {
 			if err := n.cutLog(1); err != nil {
 				t.Fatal(err)
 			}
-			n.mustKeepTheRule(t)
+			n.mustHaveNoLogGap(t)
 			// A seal can come at any time, so the durable index may be past the last write.
 			if s := n.Status(); s.LogFirst <= written || s.LogFirst > s.Durable+1 {
 				t.Errorf("the log begins at %d: expected it to be cut up to %d, and not past %d", s.LogFirst, written, s.Durable)
@@ -163,7 +163,7 @@ func TestTheLogIsTrimmedByBytes(t *testing.T) {
 		const limit = 1 << 20
 		n := start(t, t.TempDir(), func(c *Config) { c.TrailingBytes = limit })
 		for n.data.Log.Bytes() <= limit {
-			_, op := create()
+			_, op := newPassport()
 			n.mustSubmit(t, op)
 		}
 		testkit.Eventually(t, "the log is short again", func() bool { return n.data.Log.Bytes() < limit })
@@ -171,7 +171,7 @@ func TestTheLogIsTrimmedByBytes(t *testing.T) {
 		if s.LogFirst == 1 || s.LogLast-s.LogFirst < 50 {
 			t.Errorf("the log is %d..%d: expected it cut to three quarters", s.LogFirst, s.LogLast)
 		}
-		n.mustKeepTheRule(t)
+		n.mustHaveNoLogGap(t)
 	})
 }
 
@@ -184,7 +184,7 @@ func TestTrimmingFlushedEntriesCostsNoFlush(t *testing.T) {
 		})
 		fillTo := func(bytes int64) {
 			for n.data.Log.Bytes() <= bytes {
-				_, op := create()
+				_, op := newPassport()
 				n.mustSubmit(t, op)
 			}
 		}
@@ -200,11 +200,11 @@ func TestTrimmingFlushedEntriesCostsNoFlush(t *testing.T) {
 		if more := n.st.Metrics().Flushes - flushes; more != 0 {
 			t.Errorf("the state was flushed %d more times: expected 0", more)
 		}
-		n.mustKeepTheRule(t)
+		n.mustHaveNoLogGap(t)
 	})
 }
 
-func TestTheStatesOwnFlushPostponesThePeriodicOne(t *testing.T) {
+func TestMemtableFlushPostponesPeriodicFlush(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		time.Sleep(DefaultFlushInterval / 2) // virtual time
@@ -213,7 +213,7 @@ func TestTheStatesOwnFlushPostponesThePeriodicOne(t *testing.T) {
 		}
 		flushedAt := time.Now()
 
-		_, op := create()
+		_, op := newPassport()
 		n.mustSubmit(t, op)
 		applied, _ := n.st.Applied()
 		testkit.Eventually(t, "the write is flushed", func() bool {
@@ -227,10 +227,10 @@ func TestTheStatesOwnFlushPostponesThePeriodicOne(t *testing.T) {
 }
 
 // After a state was sent, the log may have been far longer than its bound. The file is then mostly free pages.
-func TestALogThatIsMostlyFreeIsWrittenAnew(t *testing.T) {
+func TestMostlyFreeLogFileIsRewritten(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
-		p, op := create()
+		p, op := newPassport()
 		n.mustSubmit(t, op)
 		for _, sparse := range []bool{false, true} {
 			before, err := os.Stat(n.data.Log.Path())
@@ -251,16 +251,16 @@ func TestALogThatIsMostlyFreeIsWrittenAnew(t *testing.T) {
 			}
 		}
 		n.restart(t, nil)
-		n.mustHold(t, p)
+		n.mustHavePassports(t, p)
 	})
 }
 
-func TestDataThatDoNotBelongTogetherAreRefused(t *testing.T) {
+func TestMismatchedLogAndStateAreRefused(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
-		name  string
-		spoil func(t *testing.T, index uint64, log *boltlog.File) // index: what the state has applied
-		want  string
+		name    string
+		corrupt func(t *testing.T, index uint64, log *boltlog.File) // index: what the state has applied
+		want    string
 	}{
 		{"the log begins past the state", func(t *testing.T, index uint64, log *boltlog.File) {
 			store(t, log, index+1, index+5, 9)
@@ -304,7 +304,7 @@ func TestDataThatDoNotBelongTogetherAreRefused(t *testing.T) {
 				t.Fatal(err)
 			}
 			index, _ := n.st.Applied()
-			tt.spoil(t, index, log)
+			tt.corrupt(t, index, log)
 			if err := log.Close(); err != nil {
 				t.Fatal(err)
 			}
@@ -323,7 +323,7 @@ func TestDataThatDoNotBelongTogetherAreRefused(t *testing.T) {
 	}
 }
 
-func TestARenamedNodeIsRefused(t *testing.T) {
+func TestRenamedNodeIsRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := t.TempDir()
 		n, err := open(t.Context(), dir, nil)
@@ -339,7 +339,7 @@ func TestARenamedNodeIsRefused(t *testing.T) {
 	})
 }
 
-func TestABootstrapCanBeCutShort(t *testing.T) {
+func TestInterruptedBootstrapResumes(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := t.TempDir()
 		if err := os.MkdirAll(filepath.Join(dir, "raft"), 0o700); err != nil {
@@ -359,7 +359,7 @@ func TestABootstrapCanBeCutShort(t *testing.T) {
 	})
 }
 
-func TestOneDirectoryServesOneNode(t *testing.T) {
+func TestSecondNodeOnSameDirectoryIsRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := t.TempDir()
 		n := start(t, dir, nil)

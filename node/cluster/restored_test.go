@@ -18,7 +18,7 @@ import (
 // backup returns a backup of the leader, taken while the leader runs.
 func (f *fleet) backup() []byte {
 	f.t.Helper()
-	backup, err := f.settled().Backup(inTime(f.t), false)
+	backup, err := f.waitSettled().Backup(timeoutContext(f.t), false)
 	if err != nil {
 		f.t.Fatal(err)
 	}
@@ -46,66 +46,66 @@ func (s *server) restore(ctx context.Context, r io.Reader) error {
 }
 
 // A backup of a running registry is restored as a registry of one node, and as one of three.
-func TestABackupIsRestored(t *testing.T) {
+func TestBackupIsRestored(t *testing.T) {
 	t.Parallel()
 	for _, count := range []int{1, 3} {
 		runInBubble(t, fmt.Sprint(count), func(t *testing.T) {
 			f := startCluster(t, 3, nil)
-			all := f.fill("n3", 10)
+			all := f.createPassports("n3", 10)
 			data := f.backup()
 			f.halt()
-			g := newFleet(t, count, newNet(), nil)
-			for _, s := range g.servers {
+			restored := newFleet(t, count, newNet(), nil)
+			for _, s := range restored.servers {
 				s.onDisk()
 				bad := bytes.Clone(data)
 				bad[len(bad)/2] ^= 1
 				for what, r := range map[string]io.Reader{"altered": bytes.NewReader(bad), "truncated": bytes.NewReader(data[:len(data)-1]), "too long": bytes.NewReader(append(bytes.Clone(data), 0))} {
-					if err := s.restore(inTime(t), r); err == nil {
+					if err := s.restore(timeoutContext(t), r); err == nil {
 						t.Errorf("an archive that is %s was taken", what)
 					}
 				}
-				if err := s.restore(inTime(t), bytes.NewReader(data)); err != nil {
+				if err := s.restore(timeoutContext(t), bytes.NewReader(data)); err != nil {
 					t.Fatal(err)
 				}
-				if err := s.restore(inTime(t), bytes.NewReader(data)); err == nil {
+				if err := s.restore(timeoutContext(t), bytes.NewReader(data)); err == nil {
 					t.Error("restored over data")
 				}
 				s.start()
 			}
-			p, op := create()
-			g.write("n1", op)
-			for _, s := range g.servers {
-				g.mustHold(s.name, append(all[:len(all):len(all)], p)...)
+			p, op := newPassport()
+			restored.write("n1", op)
+			for _, s := range restored.servers {
+				restored.mustHavePassports(s.name, append(all[:len(all):len(all)], p)...)
 			}
-			g.mustAgree()
+			restored.mustAgree()
 
 			// Only the first start needs all nodes. Later a majority begins without the rest.
-			for _, s := range g.servers {
+			for _, s := range restored.servers {
 				s.halt()
 			}
-			for _, s := range g.servers[:count/2+1] {
+			for _, s := range restored.servers[:count/2+1] {
 				s.start()
 			}
-			p, op = create()
-			g.write("n1", op)
-			g.mustHold("n1", append(all[:len(all):len(all)], p)...)
+			p, op = newPassport()
+			restored.write("n1", op)
+			restored.mustHavePassports("n1", append(all[:len(all):len(all)], p)...)
 		})
 	}
 }
 
 // A member of a running registry was restored from a backup. It has forgotten what it acknowledged since, so
 // it must not vote. When it is wiped, it is admitted again.
-func TestAMemberThatWasRestoredAloneDoesNotVote(t *testing.T) {
+func TestMemberRestoredAloneDoesNotStart(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
-		all := f.fill("n1", 20)
+		all := f.createPassports("n1", 20)
 		data := f.backup()
-		all = append(all, f.fill("n2", 5)...) // n3 acknowledges these, and will forget them
+		all = append(all, f.createPassports("n2", 5)...) // n3 acknowledges these, and will forget them
 		n3 := f.server("n3")
-		f.mustHold("n3", all...)
+		f.mustHavePassports("n3", all...)
 		n3.halt()
 		n3.onDisk()
-		if err := n3.restore(inTime(t), bytes.NewReader(data)); err != nil {
+		if err := n3.restore(timeoutContext(t), bytes.NewReader(data)); err != nil {
 			t.Fatal(err)
 		}
 		n3.start()
@@ -116,30 +116,30 @@ func TestAMemberThatWasRestoredAloneDoesNotVote(t *testing.T) {
 		n3.halt()
 		n3.onDisk()
 		n3.start()
-		f.mustHold("n3", all...)
+		f.mustHavePassports("n3", all...)
 		f.mustAgree()
 	})
 }
 
 // A restored registry begins only when all its nodes are restored. A node that is restored a second time is
 // not the one with which the others began, although the backup is the same. So it gives up.
-func TestARestoredRegistryBeginsTogether(t *testing.T) {
+func TestRestoredClusterWaitsForAllNodes(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
-		all := f.fill("n1", 10)
+		all := f.createPassports("n1", 10)
 		data := f.backup()
-		g := newFleet(t, 3, newNet(), nil)
-		again := func(s *server) {
+		restored := newFleet(t, 3, newNet(), nil)
+		restoreAndStart := func(s *server) {
 			t.Helper()
 			s.onDisk()
-			if err := s.restore(inTime(t), bytes.NewReader(data)); err != nil {
+			if err := s.restore(timeoutContext(t), bytes.NewReader(data)); err != nil {
 				t.Fatal(err)
 			}
 			s.start()
 		}
-		n1, n2, n3 := g.servers[0], g.servers[1], g.servers[2]
-		again(n1)
-		again(n2)
+		n1, n2, n3 := restored.servers[0], restored.servers[1], restored.servers[2]
+		restoreAndStart(n1)
+		restoreAndStart(n2)
 		n3.onDisk()
 		n3.start() // without data: it must not found a registry either
 		waits := func(s *server, what string) bool {
@@ -150,20 +150,20 @@ func TestARestoredRegistryBeginsTogether(t *testing.T) {
 		testkit.Eventually(t, "all wait", func() bool {
 			return waits(n1, "n3 (it has no data") && waits(n2, "n3 (it has no data") && waits(n3, "a leader of the cluster that")
 		})
-		for _, s := range g.servers {
+		for _, s := range restored.servers {
 			if s.node() != nil {
 				t.Fatalf("%s runs Raft before n3 has the backup too", s.name)
 			}
 		}
 		n3.halt()
-		again(n3)
-		_, op := create()
-		g.write("n3", op)
-		for _, s := range g.servers {
-			g.mustHold(s.name, all...)
+		restoreAndStart(n3)
+		_, op := newPassport()
+		restored.write("n3", op)
+		for _, s := range restored.servers {
+			restored.mustHavePassports(s.name, all...)
 		}
 		n2.halt()
-		again(n2)
+		restoreAndStart(n2)
 		testkit.Eventually(t, "n2 gives up", func() bool { return n2.err() != nil })
 		if err := n2.err(); !errors.Is(err, registry.Invalid) {
 			t.Errorf("n2, restored once more, ended with %v", err)
@@ -173,24 +173,24 @@ func TestARestoredRegistryBeginsTogether(t *testing.T) {
 
 // Former bug: two nodes that were restored from different backups waited for each other. Each was told that
 // the other goes on without the backup.
-func TestNodesRestoredFromDifferentBackupsSaySo(t *testing.T) {
+func TestRestoreFromDifferentBackupsIsRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
-		f.fill("n1", 3)
+		f.createPassports("n1", 3)
 		backups := [][]byte{f.backup()}
-		f.fill("n1", 3)
+		f.createPassports("n1", 3)
 		backups = append(backups, f.backup())
-		g := newFleet(t, 2, newNet(), nil)
-		for i, s := range g.servers {
+		restored := newFleet(t, 2, newNet(), nil)
+		for i, s := range restored.servers {
 			s.onDisk()
-			if err := s.restore(inTime(t), bytes.NewReader(backups[i])); err != nil {
+			if err := s.restore(timeoutContext(t), bytes.NewReader(backups[i])); err != nil {
 				t.Fatal(err)
 			}
 			s.start()
 		}
-		said := func() error { return errors.Join(g.servers[0].err(), g.servers[1].err()) }
-		testkit.Eventually(t, "one gives up", func() bool { return said() != nil })
-		if err := said(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "from different backups") {
+		exitErr := func() error { return errors.Join(restored.servers[0].err(), restored.servers[1].err()) }
+		testkit.Eventually(t, "one gives up", func() bool { return exitErr() != nil })
+		if err := exitErr(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "from different backups") {
 			t.Errorf("it ended with %v", err)
 		}
 	})
@@ -198,10 +198,10 @@ func TestNodesRestoredFromDifferentBackupsSaySo(t *testing.T) {
 
 // n5 was restored with the others, and is late to begin. Meanwhile n1 lost its data and was admitted again,
 // so it knows nothing of the backup. That is no reason to refuse n5, as long as another node counts on it.
-func TestWhoIsLateToBeginIsCountedOnByOthers(t *testing.T) {
+func TestRestoredNodeMayStartLate(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
-		all := f.fill("n1", 5)
+		all := f.createPassports("n1", 5)
 		data := f.backup()
 		network := newNet()
 		var late atomic.Bool
@@ -212,53 +212,53 @@ func TestWhoIsLateToBeginIsCountedOnByOthers(t *testing.T) {
 			}
 			return nil
 		}
-		g := newFleet(t, 5, network, nil)
-		for _, s := range g.servers {
+		restored := newFleet(t, 5, network, nil)
+		for _, s := range restored.servers {
 			s.onDisk()
-			if err := s.restore(inTime(t), bytes.NewReader(data)); err != nil {
+			if err := s.restore(timeoutContext(t), bytes.NewReader(data)); err != nil {
 				t.Fatal(err)
 			}
 			s.start()
 		}
-		n1, n5 := g.server("n1"), g.server("n5")
-		p, op := create()
-		for _, s := range g.servers[:4] {
+		n1, n5 := restored.server("n1"), restored.server("n5")
+		p, op := newPassport()
+		for _, s := range restored.servers[:4] {
 			testkit.Eventually(t, s.name+" begins", func() bool { return s.node() != nil })
 		}
-		g.write("n2", op)
+		restored.write("n2", op)
 		n1.halt()
 		n1.onDisk()
 		n1.start()
-		g.mustHold("n1", append(all, p)...)
+		restored.mustHavePassports("n1", append(all, p)...)
 		late.Store(false)
 		testkit.Eventually(t, "n5 begins", func() bool { return n5.node() != nil || n5.err() != nil })
 		if err := n5.err(); err != nil {
 			t.Fatalf("n5 ended with %v, although the others count on it", err)
 		}
-		g.mustHold("n5", append(all, p)...)
+		restored.mustHavePassports("n5", append(all, p)...)
 	})
 }
 
 // A backup may be older than the time after which a clock is doubted.
-func TestAnOldBackupIsNoReasonToDoubtTheClock(t *testing.T) {
+func TestRestoreOfOldBackupCausesNoClockWarning(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
-		f.fill("n1", 1)
+		f.createPassports("n1", 1)
 		data := f.backup()
 		for _, tt := range []struct {
-			later time.Duration
-			right bool
+			later   time.Duration
+			trusted bool
 		}{{40 * day, true}, {-time.Hour, false}} {
-			machine := wrongBy(tt.later)
-			g := newFleet(t, 1, newNet(), func(_ string, c *Config) { c.Clock = machine })
-			s := g.servers[0]
+			machine := clockAheadBy(tt.later)
+			restored := newFleet(t, 1, newNet(), func(_ string, c *Config) { c.Clock = machine })
+			s := restored.servers[0]
 			s.onDisk()
-			if err := s.restore(inTime(t), bytes.NewReader(data)); err != nil {
+			if err := s.restore(timeoutContext(t), bytes.NewReader(data)); err != nil {
 				t.Fatal(err)
 			}
 			s.start()
 			testkit.Eventually(t, "it begins", func() bool { return s.node() != nil })
-			if !tt.right {
+			if !tt.trusted {
 				testkit.Eventually(t, "a clock that is behind the backup is doubted", func() bool {
 					return s.node().Clock().Doubt != ""
 				})

@@ -17,18 +17,18 @@ const (
 	eraseDeadline = 15 * scrubPeriod
 )
 
-func scrubbing(_ string, c *Config) {
+func withScrubbing(_ string, c *Config) {
 	c.ScrubEvery = scrubPeriod
 	c.EraseWithin = eraseDeadline
 }
 
 // closedPassport creates and deactivates a passport.
 func (f *fleet) closedPassport() *passport {
-	p, op := create()
+	p, op := newPassport()
 	f.write(f.leader().cfg.Name, op)
 	deactivate := p.next(registry.Deactivate)
 	f.write(f.leader().cfg.Name, deactivate)
-	p.moved(deactivate)
+	p.setHead(deactivate)
 	return p
 }
 
@@ -63,9 +63,9 @@ func (s *server) mustBeClean(t *testing.T, p *passport) {
 	}
 }
 
-func TestSmallRegistryIsCleanWithinTwoPeriods(t *testing.T) {
+func TestErasedDataIsScrubbedWithinTwoPeriods(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		f := startClusterOn(t, 3, newNet(), nil, scrubbing)
+		f := startClusterOn(t, 3, newNet(), nil, withScrubbing)
 		p := f.closedPassport()
 		f.keepErasing(scrubPeriod) // a pass has just run
 		f.erase(p)
@@ -76,7 +76,7 @@ func TestSmallRegistryIsCleanWithinTwoPeriods(t *testing.T) {
 		restarted := f.server(f.followers(f.leader())[0])
 		restarted.halt()
 		restarted.start()
-		f.settled()
+		f.waitSettled()
 		if pending := restarted.node().Status().ErasurePending; pending < scrubPeriod/2 || len(restarted.filesWithKey(t, p)) == 0 {
 			t.Errorf("after half a period the erasure has waited for %v, and the key is in %v", pending, restarted.filesWithKey(t, p))
 		}
@@ -88,9 +88,9 @@ func TestSmallRegistryIsCleanWithinTwoPeriods(t *testing.T) {
 	})
 }
 
-func TestShortAbsenceNeedsNoSnapshotWhoeverLeads(t *testing.T) {
+func TestScrubKeepsLogForBrieflyAbsentFollower(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		f := startCluster(t, 3, scrubbing)
+		f := startCluster(t, 3, withScrubbing)
 		f.makeLeader("n1")
 		f.keepErasing(scrubPeriod)
 
@@ -99,7 +99,7 @@ func TestShortAbsenceNeedsNoSnapshotWhoeverLeads(t *testing.T) {
 			f.keepErasing(scrubPeriod - time.Second)
 			f.makeLeader(next)
 			f.server("n3").start()
-			f.settled()
+			f.waitSettled()
 		}
 
 		if first := f.leader().Status().LogFirst; first <= 1 {
@@ -113,7 +113,7 @@ func TestShortAbsenceNeedsNoSnapshotWhoeverLeads(t *testing.T) {
 
 func TestSnapshotWithErasedDataIsNamedAndExpires(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		f := startClusterOn(t, 1, newNet(), nil, scrubbing)
+		f := startClusterOn(t, 1, newNet(), nil, withScrubbing)
 		p := f.closedPassport()
 		n := f.leader()
 		backup, err := n.Backup(t.Context(), false)
@@ -145,7 +145,7 @@ func TestScrubWaitsForDiskSpaceAndWarns(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		disk := newSizedDisk(100)
 		f := startClusterOn(t, 1, newNet(), nil, func(name string, c *Config) {
-			scrubbing(name, c)
+			withScrubbing(name, c)
 			c.Disk = disk
 		})
 		warnings := func() string { return strings.Join(f.leader().Warnings(), "; ") }
@@ -162,9 +162,9 @@ func TestScrubWaitsForDiskSpaceAndWarns(t *testing.T) {
 	})
 }
 
-func TestEntriesAfterSlowBackupStayForItsFirstFileOfChanges(t *testing.T) {
+func TestScrubKeepsEntriesThatFollowSlowBackup(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		f := startCluster(t, 1, scrubbing)
+		f := startCluster(t, 1, withScrubbing)
 		n := f.leader()
 		backup, err := n.Backup(t.Context(), false)
 		if err != nil {

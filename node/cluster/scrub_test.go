@@ -40,15 +40,15 @@ func filesWith(t *testing.T, dir string, needle []byte) (found []string) {
 	return found
 }
 
-func TestErasedBytesLeaveEveryFile(t *testing.T) {
+func TestScrubRemovesErasedBytesFromEveryFile(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
-		p, op := create()
+		p, op := newPassport()
 		secret := []byte(op.Message().Compact()) // the whole signed text, as the log holds it
 		n.mustSubmit(t, op)
 		var others []*passport
 		for range 50 {
-			q, op := create()
+			q, op := newPassport()
 			n.mustSubmit(t, op)
 			others = append(others, q)
 		}
@@ -57,7 +57,7 @@ func TestErasedBytesLeaveEveryFile(t *testing.T) {
 		}
 		deactivate := p.next(registry.Deactivate)
 		n.mustSubmit(t, deactivate)
-		p.moved(deactivate)
+		p.setHead(deactivate)
 		if err := n.eraseWhenFinal(p); err != nil {
 			t.Fatal(err)
 		}
@@ -68,10 +68,10 @@ func TestErasedBytesLeaveEveryFile(t *testing.T) {
 				t.Errorf("%.20q… is still in %v", needle, found)
 			}
 		}
-		n.mustKeepTheRule(t)
+		n.mustHaveNoLogGap(t)
 		n.restart(t, nil)
 		for _, q := range others {
-			n.mustHold(t, q)
+			n.mustHavePassports(t, q)
 		}
 		before := n.Status().LogFirst
 		scrub(t, n) // nothing was erased since, which the node remembers across the restart
@@ -93,7 +93,7 @@ func scrub(t *testing.T, n *node) {
 
 // A scrub writes the log's file anew. A value that is not copied is lost. For example, without the record of
 // its restore, a node would look to the others of that backup as if it had never been restored.
-func TestAScrubKeepsWhatIsBesideTheLog(t *testing.T) {
+func TestScrubKeepsStableStoreValues(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		notes := [][]byte{[]byte("dcann-restored"), []byte("dcann-recovered")}

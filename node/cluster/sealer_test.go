@@ -41,10 +41,10 @@ func (n *node) sealed() bool {
 	return len(last) == 1 && last[0].Type == registry.EntrySeal
 }
 
-// becomesIdle waits until the journal ends in a seal. Until somebody writes, the next seal comes a minute
-// later. A test calls becomesIdle before it looks at what each entry changes, so that no seal comes in
+// waitIdle waits until the journal ends in a seal. Until somebody writes, the next seal comes a minute
+// later. A test calls waitIdle before it looks at what each entry changes, so that no seal comes in
 // between.
-func (n *node) becomesIdle(t testing.TB) {
+func (n *node) waitIdle(t testing.TB) {
 	t.Helper()
 	testkit.Eventually(t, "the journal is sealed", func() bool { return n.sealed() && n.Status().UnderWay == 0 })
 }
@@ -69,14 +69,14 @@ func TestTheJournalIsSealed(t *testing.T) {
 			leader := f.makeLeader(name)
 			f.mustSeal()
 			before := leader.seals(t)
-			f.fill("n3", 20)
+			f.createPassports("n3", 20)
 			f.mustSeal()
-			if after := f.settled().seals(t); after == before {
+			if after := f.waitSettled().seals(t); after == before {
 				t.Errorf("no seal was made for 20 new entries")
 			}
 		}
 		f.mustAgree()
-		n := f.settled()
+		n := f.waitSettled()
 		due, ok := n.st.SealDue()
 		if wait := due.Sub(n.st.LastTime().Time()); !ok || wait != time.Minute {
 			t.Errorf("the next seal of a journal that does not grow is due after %s, %v: expected a minute", wait, ok)
@@ -125,7 +125,7 @@ func (l *earlierReleaseLinks) Call(ctx context.Context, name, method string, req
 
 // A registry from a release without the journal's log gets this log while clients write. Each node puts the
 // journal into its log on its own. Then the level is raised.
-func TestARegistryFromBeforeTheLogGetsIt(t *testing.T) {
+func TestUpgradeBuildsTransparencyLogDuringWrites(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		known := new(atomic.Uint32)
 		known.Store(state.LogLevel - 1)
@@ -135,13 +135,13 @@ func TestARegistryFromBeforeTheLogGetsIt(t *testing.T) {
 		raise := func(level uint32) {
 			t.Helper()
 			testkit.Eventually(t, "a higher level", func() bool {
-				_, err := f.settled().SubmitLevel(inTime(t), level)
+				_, err := f.waitSettled().SubmitLevel(timeoutContext(t), level)
 				return err == nil || strings.Contains(err.Error(), "already")
 			})
 		}
 		raise(state.LogLevel - 1)
-		before := f.fill("n1", 50)
-		if count := f.settled().seals(t); count != 0 {
+		before := f.createPassports("n1", 50)
+		if count := f.waitSettled().seals(t); count != 0 {
 			t.Fatalf("%d seals before the level of the log", count)
 		}
 		for _, s := range f.servers {
@@ -154,7 +154,7 @@ func TestARegistryFromBeforeTheLogGetsIt(t *testing.T) {
 			var all []*passport
 			defer func() { writing <- all }()
 			for {
-				p, op := create()
+				p, op := newPassport()
 				f.write("n2", op)
 				all = append(all, p)
 				select {
@@ -170,10 +170,10 @@ func TestARegistryFromBeforeTheLogGetsIt(t *testing.T) {
 		close(stop)
 		during := <-writing
 		f.mustSeal()
-		f.mustHold("n3", before...)
-		f.mustHold("n3", during...)
+		f.mustHavePassports("n3", before...)
+		f.mustHavePassports("n3", during...)
 		f.mustAgree()
-		entries, err := f.settled().st.Journal(0, 1000)
+		entries, err := f.waitSettled().st.Journal(0, 1000)
 		if err != nil {
 			t.Fatal(err)
 		}

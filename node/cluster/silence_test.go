@@ -14,32 +14,32 @@ import (
 )
 
 // Raft reads the rest of a state that it refuses or cannot store. Former bug: nothing limited that wait.
-func TestAStateThatStandsStillFreesItsReceiver(t *testing.T) {
+func TestStalledSnapshotDoesNotBlockReceiver(t *testing.T) {
 	t.Parallel()
 	for name, version := range map[string]raft.SnapshotVersion{"not stored": raft.SnapshotVersionMax, "refused": 99} {
 		runInBubble(t, name, func(t *testing.T) {
-			f, still := startWithStalledSender(t, inPart)
-			leader := f.allUp()
+			f, stall := startWithStalledSender(t, partialSnapshotBytes)
+			leader := f.waitAllUp()
 			from, to := leader.cfg.Name, f.followers(leader)[0]
-			state := &raft.InstallSnapshotRequest{Term: leader.raft.CurrentTerm(), Size: 2 * inPart, SnapshotVersion: version,
+			request := &raft.InstallSnapshotRequest{Term: leader.raft.CurrentTerm(), Size: 2 * partialSnapshotBytes, SnapshotVersion: version,
 				Configuration: raft.EncodeConfiguration(leader.members()),
 				RPCHeader:     raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(from), Addr: []byte(addressOf(from))}}
 			go func() {
-				_ = leader.transport.Transport.InstallSnapshot(raft.ServerID(to), raft.ServerAddress(addressOf(to)), state,
-					new(raft.InstallSnapshotResponse), bytes.NewReader(make([]byte, state.Size)))
+				_ = leader.transport.Transport.InstallSnapshot(raft.ServerID(to), raft.ServerAddress(addressOf(to)), request,
+					new(raft.InstallSnapshotResponse), bytes.NewReader(make([]byte, request.Size)))
 			}()
-			f.wait(still, to)
-			f.mustHold(to, f.fill(from, 1)...)
+			f.waitForStall(stall, to)
+			f.mustHavePassports(to, f.createPassports(from, 1)...)
 		})
 	}
 }
 
-func TestACheckWaitsForASlowNodeAndNotForASilentOne(t *testing.T) {
+func TestCheckWaitsForSlowNodeButNotSilentNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		network.timeout = time.Hour
 		f := startClusterOn(t, 3, network, inMemory, nil)
-		leader := f.allUp()
+		leader := f.waitAllUp()
 		name := f.followers(leader)[0]
 		scanning := &f.server(name).node().hasher.Scanning
 		scanning.Lock()
@@ -51,7 +51,7 @@ func TestACheckWaitsForASlowNodeAndNotForASilentOne(t *testing.T) {
 		scanning.Lock()
 		defer time.AfterFunc(time.Minute, scanning.Unlock).Stop()
 		time.AfterFunc(time.Second, func() { f.net.isolate(name) })
-		report, err := leader.Check(inTime(t), true)
+		report, err := leader.Check(timeoutContext(t), true)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -63,10 +63,10 @@ func TestACheckWaitsForASlowNodeAndNotForASilentOne(t *testing.T) {
 	})
 }
 
-func TestAJoinEndsWhenTheNewNodeFallsSilent(t *testing.T) {
+func TestJoinFailsWhenNewNodeFallsSilent(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 1, newNet(), inMemory, nil)
-		leader, s := f.allUp(), f.add("n2", false)
+		leader, s := f.waitAllUp(), f.add("n2", false)
 		s.start()
 		f.net.holdRaft("n1", s.name)
 		time.Sleep(time.Second)

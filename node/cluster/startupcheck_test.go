@@ -15,7 +15,7 @@ import (
 
 // Former bug: a founder that had heard nothing since the founding did not count. So a majority that was there
 // elected nobody.
-func TestAFounderThatHeardNothingSinceCounts(t *testing.T) {
+func TestStartupCheckCountsFounderWithoutEntries(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		for _, other := range []string{"n1", "n2"} {
@@ -23,35 +23,35 @@ func TestAFounderThatHeardNothingSinceCounts(t *testing.T) {
 			network.holdRaft(other, "n3")
 		}
 		f := startClusterOn(t, 3, network, nil, nil)
-		all := f.fill("n1", 3)
-		f.mustHold("n1", all...)
+		all := f.createPassports("n1", 3)
+		f.mustHavePassports("n1", all...)
 		for _, s := range f.servers {
 			s.halt()
 		}
-		network.calm()
+		network.clearFaults()
 		f.server("n1").start()
 		f.server("n3").start()
-		f.mustHold("n3", all...)
+		f.mustHavePassports("n3", all...)
 	})
 }
 
 // Former bug: a node that was off while most voters were replaced waited for the former voters, for ever.
-func TestANodeAsksTheVotersOfToday(t *testing.T) {
+func TestStartupCheckAsksCurrentVoters(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
-		f.settled()
+		f.waitSettled()
 		join := func(name string, replica bool) *server {
 			s := f.add(name, replica)
 			s.fs = nil
 			s.start()
 			testkit.Eventually(t, name+" is joined", func() bool {
-				return f.leader().Join(inTime(t), calls.Peer{Name: name, Address: addressOf(name)}, replica) == nil
+				return f.leader().Join(timeoutContext(t), calls.Peer{Name: name, Address: addressOf(name)}, replica) == nil
 			})
 			return s
 		}
 		r := join("r", true)
-		all := f.fill("n1", 3)
-		f.mustHold("r", all...)
+		all := f.createPassports("n1", 3)
+		f.mustHavePassports("r", all...)
 		r.halt()
 		for joined, removed := range map[string]string{"n4": "n1", "n5": "n2"} {
 			join(joined, false)
@@ -59,17 +59,17 @@ func TestANodeAsksTheVotersOfToday(t *testing.T) {
 			f.makeLeader("n3").mustRemove(t, removed)
 			f.server(removed).halt()
 		}
-		all = append(all, f.fill("n3", 3)...)
+		all = append(all, f.createPassports("n3", 3)...)
 		r.start()
-		f.mustHold("r", all...)
+		f.mustHavePassports("r", all...)
 	})
 }
 
 // Former bug: a node ended by a panic when other nodes greeted it during its recovery.
-func TestARecoveryIsGreeted(t *testing.T) {
+func TestRecoverSurvivesGreetingFromPeer(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
-		f.settled()
+		f.waitSettled()
 		f.server("n1").halt()
 		s := f.server("n3")
 		s.halt()

@@ -28,45 +28,45 @@ func TestReadyMeansCaughtUp(t *testing.T) {
 		defer st.Close()
 		disk := new(logDisk)
 		log := newLog(t, disk)
-		cfg := &Config{Disk: quickDisk{}, LogStall: 20 * time.Millisecond, Clock: ownClock{}}
+		cfg := &Config{Disk: quickDisk{}, LogStall: 20 * time.Millisecond, Clock: steadyClock{}}
 		ready := begin.Ready{Data: &begin.Data{State: st, Log: log}, Others: new(begin.Others)}
 		c := newCluster(cfg, lifecycle.New(), ready, nil, nil)
 		c.clocks.Epoch = began
-		if c.clocks.Watch, err = clock.NewWatch(t.TempDir(), "n1", ownClock{}, func() registry.Millis { return 0 }); err != nil {
+		if c.clocks.Watch, err = clock.NewWatch(t.TempDir(), "n1", steadyClock{}, func() registry.Millis { return 0 }); err != nil {
 			t.Fatal(err)
 		}
 		ago := func(d time.Duration) health.Instant { return c.clocks.Instant().Minus(d) }
-		expect := func(ready bool, when string) {
+		expectReady := func(ready bool, when string) {
 			t.Helper()
 			if err := c.Ready(); (err == nil) != ready {
 				t.Errorf("%s: got %v, expected ready to be %t", when, err, ready)
 			}
 		}
-		expect(false, "before a leader was heard")
+		expectReady(false, "before a leader was heard")
 		c.freshness.recordCommit(ago(2*MaxContactAge), 10, 9)
-		expect(false, "behind what the leader had committed when it was first heard")
+		expectReady(false, "behind what the leader had committed when it was first heard")
 		c.freshness.recordCommit(ago(time.Second), 12, 9)
-		expect(false, "in touch with the leader, and still behind")
+		expectReady(false, "in touch with the leader, and still behind")
 		c.freshness.recordApplied(10)
-		expect(false, "at what the leader had committed long ago")
+		expectReady(false, "at what the leader had committed long ago")
 		c.freshness.recordCommit(ago(time.Second), 12, 11)
-		expect(false, "not at what it had committed a moment ago")
+		expectReady(false, "not at what it had committed a moment ago")
 		c.freshness.recordApplied(12)
-		expect(false, "before it takes part")
+		expectReady(false, "before it takes part")
 		c.participation.Start()
-		expect(true, "at what it had committed a moment ago")
+		expectReady(true, "at what it had committed a moment ago")
 		release := disk.hangs.shut(t)
 		written := make(chan error, 1)
 		go func() { written <- log.StoreLog(&raft.Log{Index: 1, Term: 1}) }()
 		testkit.Eventually(t, "a write hangs", func() bool { return log.Stalled() > 11*time.Millisecond })
-		expect(false, "while a log write has hung for more than half of what a node is given up for")
+		expectReady(false, "while a log write has hung for more than half of what a node is given up for")
 		release()
 		if err := <-written; err != nil {
 			t.Fatal(err)
 		}
-		expect(true, "when the write has ended")
+		expectReady(true, "when the write has ended")
 		c.clocks.Epoch = began.Add(-2 * MaxContactAge) // makes all that was heard older
-		expect(false, "out of touch with the leader")
+		expectReady(false, "out of touch with the leader")
 	})
 }
 
@@ -95,10 +95,10 @@ func TestLeaderChanges(t *testing.T) {
 }
 
 // The values from which metrics are made are filled in.
-func TestStatusKnows(t *testing.T) {
+func TestStatusIsFilledIn(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
-		_, op := create()
+		_, op := newPassport()
 		n.mustSubmit(t, op)
 		s := n.Status()
 		if !s.Fresh || s.Staleness != 0 || !s.ClockKnown || s.ClockOffset != 0 {

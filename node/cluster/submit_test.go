@@ -13,15 +13,15 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-func TestSubmitReturnsTheFirstResultAgain(t *testing.T) {
+func TestSubmitIsIdempotent(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
-		p, op := create()
+		p, op := newPassport()
 		first := n.mustSubmit(t, op)
 		if first.ID != p.id || first.Op != op.Name || first.Known {
 			t.Fatalf("result %+v", first)
 		}
-		n.becomesIdle(t)
+		n.waitIdle(t)
 		applied := n.AppliedIndex()
 		again := n.mustSubmit(t, op)
 		if !again.Known || again.Position != first.Position || again.ID != first.ID {
@@ -34,19 +34,19 @@ func TestSubmitReturnsTheFirstResultAgain(t *testing.T) {
 }
 
 // Each operation of a chain follows upon the one before, which was acknowledged a moment ago.
-func TestAChainIsNeverRefused(t *testing.T) {
+func TestChainedOperationsAreAccepted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		var wg sync.WaitGroup
 		for range 8 {
 			wg.Go(func() {
-				p, op := create()
+				p, op := newPassport()
 				for i := 0; ; i++ {
 					if _, err := n.Submit(t.Context(), op); err != nil {
 						t.Errorf("operation %d of a chain: %v", i, err)
 						return
 					}
-					p.moved(op)
+					p.setHead(op)
 					if i == 10 {
 						return
 					}
@@ -58,10 +58,10 @@ func TestAChainIsNeverRefused(t *testing.T) {
 	})
 }
 
-func TestOfRacingOperationsOneWins(t *testing.T) {
+func TestExactlyOneOfConcurrentUpdatesWins(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
-		p, op := create()
+		p, op := newPassport()
 		n.mustSubmit(t, op)
 		for range 3 {
 			const racers = 16
@@ -93,7 +93,7 @@ func TestOfRacingOperationsOneWins(t *testing.T) {
 					t.Errorf("loser got %v: expected a conflict with head %s", err, ops[winner].Name)
 				}
 			}
-			p.moved(ops[winner])
+			p.setHead(ops[winner])
 		}
 	})
 }
@@ -105,11 +105,11 @@ func TestUnderLoadManyCommandsShareAnEntry(t *testing.T) {
 		ops := make([][]*registry.Operation, submitters)
 		for i := range ops {
 			for range each {
-				_, op := create()
+				_, op := newPassport()
 				ops[i] = append(ops[i], op)
 			}
 		}
-		n.becomesIdle(t)
+		n.waitIdle(t)
 		before := n.Status()
 		seals := n.seals(t)
 		var wg sync.WaitGroup
@@ -124,7 +124,7 @@ func TestUnderLoadManyCommandsShareAnEntry(t *testing.T) {
 			})
 		}
 		wg.Wait()
-		n.becomesIdle(t)
+		n.waitIdle(t)
 		sealed := n.seals(t)
 		s := n.Status()
 		commands, batches := s.Commands-before.Commands, s.Batches-before.Batches
@@ -140,13 +140,13 @@ func TestUnderLoadManyCommandsShareAnEntry(t *testing.T) {
 	})
 }
 
-func TestABatchKeepsItsCaps(t *testing.T) {
+func TestBatchRespectsCommandLimit(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), func(c *Config) { c.BatchCommands, c.Pipeline = 3, 1 })
 		var wg sync.WaitGroup
 		before := n.Status()
 		for range 30 {
-			_, op := create()
+			_, op := newPassport()
 			wg.Go(func() {
 				if _, err := n.Submit(t.Context(), op); err != nil {
 					t.Error(err)
@@ -160,11 +160,11 @@ func TestABatchKeepsItsCaps(t *testing.T) {
 	})
 }
 
-func TestABatchFillsWhileAnotherIsUnderWay(t *testing.T) {
+func TestBatchFillsWhileAnotherIsInFlight(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		p := n.newProposer() // it does not run
-		waits := func(when string, want time.Duration) {
+		expectWait := func(when string, want time.Duration) {
 			t.Helper()
 			began := time.Now()
 			p.awaitCommands()
@@ -172,20 +172,20 @@ func TestABatchFillsWhileAnotherIsUnderWay(t *testing.T) {
 				t.Errorf("%s: waited %v: expected %v", when, time.Since(began), want)
 			}
 		}
-		waits("nothing under way", 0)
+		expectWait("nothing under way", 0)
 		p.slots <- struct{}{}
-		waits("a batch that takes long", batchWait)
+		expectWait("a batch that takes long", batchWait)
 		time.AfterFunc(time.Millisecond, p.freeSlot)
-		waits("a batch that ends", time.Millisecond)
+		expectWait("a batch that ends", time.Millisecond)
 		p.slots <- struct{}{}
 		for range largeBatch {
 			p.queue <- proposal{}
 		}
-		waits("many commands", 0)
+		expectWait("many commands", 0)
 	})
 }
 
-func TestABatchKeepsItsBytes(t *testing.T) {
+func TestBatchRespectsByteLimit(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), func(c *Config) { c.BatchBytes = minBatchBytes })
 		p := n.newProposer() // it does not run, so only the test takes from its queue
@@ -201,7 +201,7 @@ func TestABatchKeepsItsBytes(t *testing.T) {
 
 // A state that lags behind could refuse what others have acknowledged. So a refusal is given only after the
 // state has caught up and the check was made again.
-func TestARefusalIsConfirmedFirst(t *testing.T) {
+func TestRefusalIsRevalidatedAfterReadBarrier(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		stale := errors.New("refused by a state of the past")
@@ -225,31 +225,31 @@ func TestARefusalIsConfirmedFirst(t *testing.T) {
 	})
 }
 
-func TestNobodyWaitsPastTheDeadline(t *testing.T) {
+func TestSubmitReturnsAtDeadline(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
-		release := n.seize(t)
+		release := n.blockLog(t)
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		defer cancel()
-		p, op := create()
+		p, op := newPassport()
 		_, err := n.Submit(ctx, op)
 		release()
 		if registry.KindOf(err) != registry.Unavailable {
 			t.Fatalf("got %v: expected unavailable", err)
 		}
 		n.mustSubmit(t, op) // a retry is safe, whatever the outcome of the first try
-		n.mustHold(t, p)
+		n.mustHavePassports(t, p)
 	})
 }
 
-func TestCloseLetsNobodyHang(t *testing.T) {
+func TestCloseUnblocksSubmitters(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		var wg sync.WaitGroup
 		for range 64 {
 			wg.Go(func() {
 				for {
-					_, op := create()
+					_, op := newPassport()
 					if _, err := n.Submit(t.Context(), op); err != nil {
 						if registry.KindOf(err) != registry.Unavailable {
 							t.Errorf("got %v: expected unavailable", err)
@@ -269,7 +269,7 @@ func TestCloseLetsNobodyHang(t *testing.T) {
 
 // A record on which the check relied changed before Apply. A second check must tell the outcome of the
 // command.
-func TestWhatMovedIsCheckedAgain(t *testing.T) {
+func TestWriteIsRevalidatedAfterPinnedRecordChanges(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		w := n.newWrites() // its proposer does not run: the test sets the outcome of the command

@@ -30,7 +30,7 @@ func startPausedTransfer(t *testing.T, change func(string, *Config)) *pausedTran
 	network.timeout = calls.MaxSnapshotPause
 	network.onInstall = func(_, _ string, data io.Reader) io.Reader {
 		p.copies.Add(1)
-		return &trip{Reader: data, at: inPart, do: func() error {
+		return &triggerReader{Reader: data, at: partialSnapshotBytes, do: func() error {
 			line.pass()
 			return nil
 		}}
@@ -41,7 +41,7 @@ func startPausedTransfer(t *testing.T, change func(string, *Config)) *pausedTran
 	leader := p.makeLeader("n1")
 	ops := largeCreates()
 	inParallel(8, len(ops), func(i int) { p.write("n1", ops[i]) })
-	p.settled()
+	p.waitSettled()
 	p.cutLogs()
 
 	replica := p.add("r1", true)
@@ -53,9 +53,9 @@ func startPausedTransfer(t *testing.T, change func(string, *Config)) *pausedTran
 	return p
 }
 
-func TestJoinTakesOneCopyDespitePauseScrubsAndNewLeader(t *testing.T) {
+func TestJoinNeedsOneSnapshotDespiteScrubsAndLeaderChange(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		f := startPausedTransfer(t, scrubbing)
+		f := startPausedTransfer(t, withScrubbing)
 		f.keepErasing(3 * scrubPeriod)
 
 		// The next leader starts, and scrubs before it hears of the transfer.
@@ -64,7 +64,7 @@ func TestJoinTakesOneCopyDespitePauseScrubsAndNewLeader(t *testing.T) {
 		f.server("n2").start()
 		time.Sleep(scrubPeriod / 4) // virtual time
 		f.net.setAdmits(nil)
-		testkit.Eventually(t, "n2 leads", func() bool { return f.leader().TransferLeadership(inTime(t), "n2") == nil })
+		testkit.Eventually(t, "n2 leads", func() bool { return f.leader().TransferLeadership(timeoutContext(t), "n2") == nil })
 		f.keepErasing(4 * scrubPeriod)
 
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -74,7 +74,7 @@ func TestJoinTakesOneCopyDespitePauseScrubsAndNewLeader(t *testing.T) {
 		}
 
 		f.resume()
-		f.settled()
+		f.waitSettled()
 		if copies := f.copies.Load(); copies != 1 {
 			t.Errorf("the join took %d copies, want 1", copies)
 		}
@@ -120,7 +120,7 @@ func TestReceiverWithoutSpaceRefusesBeforeTheCopy(t *testing.T) {
 				c.Disk = disk
 			}
 		})
-		written := f.fill("n1", 3)
+		written := f.createPassports("n1", 3)
 		f.cutLogs()
 
 		f.add("n2", false).start()
@@ -136,7 +136,7 @@ func TestReceiverWithoutSpaceRefusesBeforeTheCopy(t *testing.T) {
 		}
 
 		disk.free.Store(1 << 30)
-		f.mustHold("n2", written...)
+		f.mustHavePassports("n2", written...)
 	})
 }
 

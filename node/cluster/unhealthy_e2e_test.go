@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// TestASickNodeStopsOnlyItself with every history, another seed, more mixes, and a longer rest.
-func TestASickNodeStopsOnlyItselfAtLength(t *testing.T) {
+// TestClusterToleratesUnhealthyMinority with every history, another seed, more mixes, and a longer rest.
+func TestClusterToleratesUnhealthyMinorityAtLength(t *testing.T) {
 	t.Parallel()
-	playSick(t, sickHistories(*sickSeed+1, 40, 6*time.Second))
+	runFaultScenarios(t, faultScenarios(*scenarioSeed+1, 40, 6*time.Second))
 }

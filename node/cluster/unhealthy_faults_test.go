@@ -58,11 +58,11 @@ var (
 type host struct {
 	fault    atomic.Pointer[lastingFault]
 	stopping atomic.Bool // ends what hangs, as the end of a process does
-	clock    setClock
+	clock    fakeClock
 	guard    string
 
 	key, otherKey jws.Signer
-	witnesses     *neighbours // may be nil
+	witnesses     *witnessGroup // may be nil
 }
 
 func (h *host) has(f *lastingFault) bool { return h.fault.Load() == f }
@@ -73,7 +73,7 @@ func (h *host) hangIf(f *lastingFault) {
 	}
 }
 
-func (h *host) plug(c *Config) {
+func (h *host) configure(c *Config) {
 	c.Disk, c.Clock, c.MinFree = h, &h.clock, DefaultMinFree
 	c.OpenLog = func(path string) (raftlog.File, error) {
 		if h.has(diskReadOnly) {

@@ -18,28 +18,28 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// sickFleet is a fleet that signs its log, and whose hosts can get lasting faults.
-type sickFleet struct {
+// faultyFleet is a fleet that signs its log, and whose hosts can get lasting faults.
+type faultyFleet struct {
 	*fleet
 	rng   *rand.Rand
 	hosts map[string]*host
 	trust *proof.Trust
 }
 
-// startSickFleet returns when the first checkpoint is published. change may be nil.
-func startSickFleet(t *testing.T, voters int, seed uint64, witnessed bool, change func(string, *Config)) *sickFleet {
-	f := &sickFleet{rng: rand.New(rand.NewPCG(seed, 0)), hosts: map[string]*host{}}
-	var witnesses *neighbours
+// startFaultyFleet returns when the first checkpoint is published. change may be nil.
+func startFaultyFleet(t *testing.T, voters int, seed uint64, witnessed bool, change func(string, *Config)) *faultyFleet {
+	f := &faultyFleet{rng: rand.New(rand.NewPCG(seed, 0)), hosts: map[string]*host{}}
+	var witnesses *witnessGroup
 	var key jws.Signer = testkit.Key()
 	if witnessed {
-		witnesses = newNeighbours(t, 1, 1)
+		witnesses = newWitnessGroup(t, 1, 1)
 		key, f.trust = witnesses.Signer, witnesses.trust
 	} else {
 		line := rogue.Must(notary.VerifierKey(proof.Origin("registry.example", "zz", 0), key.Public()))
 		f.trust = rogue.Must(proof.ParseTrust([]byte("log " + line + "\nquorum none\n")))
 	}
 	f.fleet = newFleet(t, voters, newNet(), func(name string, c *Config) {
-		f.hosts[name].plug(c)
+		f.hosts[name].configure(c)
 		if change != nil {
 			change(name, c)
 		}
@@ -60,8 +60,8 @@ func startSickFleet(t *testing.T, voters int, seed uint64, witnessed bool, chang
 	return f
 }
 
-// sicken gives a host a fault.
-func (f *sickFleet) sicken(name string, fault *lastingFault) {
+// injectFault gives a host a fault.
+func (f *faultyFleet) injectFault(name string, fault *lastingFault) {
 	f.log.note("%s FALLS SICK: %s", name, fault.name)
 	h := f.hosts[name]
 	h.fault.Store(fault)
@@ -93,9 +93,9 @@ func (f *sickFleet) sicken(name string, fault *lastingFault) {
 }
 
 // forceLeader makes a node lead however fit it is, as a leader of an earlier release does.
-func (f *sickFleet) forceLeader(name string) {
+func (f *faultyFleet) forceLeader(name string) {
 	testkit.Eventually(f.t, name+" leads", func() bool {
-		leader := f.settled()
+		leader := f.waitSettled()
 		if leader.cfg.Name != name {
 			_ = leader.handover.TransferTo(name)
 		}
@@ -104,14 +104,14 @@ func (f *sickFleet) forceLeader(name string) {
 }
 
 // others returns the names of all other servers, shuffled.
-func (f *sickFleet) others(name string) (names []string) {
+func (f *faultyFleet) others(name string) (names []string) {
 	for _, i := range f.rng.Perm(len(f.servers)) {
 		names = append(names, f.servers[i].name)
 	}
 	return slices.DeleteFunc(names, func(other string) bool { return other == name })
 }
 
-func (f *sickFleet) restart(name string, crash bool) {
+func (f *faultyFleet) restart(name string, crash bool) {
 	s, h := f.server(name), f.hosts[name]
 	h.stopping.Store(true)
 	if crash {
@@ -124,9 +124,9 @@ func (f *sickFleet) restart(name string, crash bool) {
 }
 
 // heal takes all faults away. It restarts only the nodes that need it.
-func (f *sickFleet) heal() {
+func (f *faultyFleet) heal() {
 	f.log.note("ALL ARE HEALED")
-	f.net.calm()
+	f.net.clearFaults()
 	var restart, mayEnd []string
 	for _, s := range f.servers {
 		h := f.hosts[s.name]
@@ -162,7 +162,7 @@ func (f *fleet) term() (term uint64) {
 }
 
 // proves reports whether a node has a proof of the passport that a client accepts.
-func (f *sickFleet) proves(name string, p *passport, position uint64) (proved bool) {
+func (f *faultyFleet) proves(name string, p *passport, position uint64) (proved bool) {
 	if n := f.server(name).node(); n != nil {
 		n.use(func() {
 			if last := n.st.Log().Published(); last == nil || uint64(last.Size) <= position {

@@ -26,11 +26,11 @@ func rewire(c *Config, changes ...func(*wiring)) {
 	}
 }
 
-// bareLog lets Raft do to its log whatever it wants.
-func bareLog(w *wiring) { w.log = w.log.(*raftlog.Guarded).Log }
+// withoutLogGuard lets Raft do to its log whatever it wants.
+func withoutLogGuard(w *wiring) { w.log = w.log.(*raftlog.Guarded).Log }
 
-// unflushed makes snapshots that do not make the state durable.
-func unflushed(w *wiring) { w.machine = lazyMachine{w.machine.(raft.BatchingFSM)} }
+// withoutSnapshotFlush makes snapshots that do not make the state durable.
+func withoutSnapshotFlush(w *wiring) { w.machine = lazyMachine{w.machine.(raft.BatchingFSM)} }
 
 type lazyMachine struct{ raft.BatchingFSM }
 
@@ -41,11 +41,11 @@ type lazySnapshot struct{}
 func (lazySnapshot) Persist(sink raft.SnapshotSink) error { return sink.Close() }
 func (lazySnapshot) Release()                             {}
 
-// formerMembersHeard lets Raft receive the messages of members that a recovery left behind.
-func formerMembersHeard(w *wiring) { w.trans.(*transport.Filter).FormerMembers = nil }
+// acceptFormerMembers lets Raft receive the messages of members that a recovery left behind.
+func acceptFormerMembers(w *wiring) { w.trans.(*transport.Filter).FormerMembers = nil }
 
-// unfiltered connects Raft to the network without any filter.
-func unfiltered(w *wiring) {
+// withoutRPCFilter connects Raft to the network without any filter.
+func withoutRPCFilter(w *wiring) {
 	f := w.trans.(*transport.Filter)
 	w.trans = f.Transport
 	f.Transport = deaf{f.Transport}

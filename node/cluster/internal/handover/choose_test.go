@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestChoose(t *testing.T) {
+func TestChooseSuccessor(t *testing.T) {
 	t.Parallel()
 	slowDisk := health.Faults{health.NewFault(wire.AbilityStore, wire.Impaired, "slow")}
 	healthy := candidate{name: "healthy", caughtUp: true}

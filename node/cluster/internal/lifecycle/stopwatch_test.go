@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestAStopwatchLeavesOutPauses(t *testing.T) {
+func TestStopwatchExcludesPauses(t *testing.T) {
 	t.Parallel()
 	var s Stopwatch
 	began := time.Now()

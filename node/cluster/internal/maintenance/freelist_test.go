@@ -2,7 +2,7 @@ package maintenance
 
 import "testing"
 
-func TestLogIsRewrittenOnceItsFreelistHasCostAsMuch(t *testing.T) {
+func TestLogRewriteIsDueWhenFreelistWritesExceedLogSize(t *testing.T) {
 	const logBytes = 100 << 20
 	var cost freelistCost
 

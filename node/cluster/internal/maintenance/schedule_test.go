@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestPassIsSpreadBySizeOfState(t *testing.T) {
+func TestScrubPassPeriodGrowsWithStateSize(t *testing.T) {
 	byDefault := Schedule{Period: time.Hour, MaxPassPeriod: 56 * time.Hour}
 	hourly := Schedule{Period: time.Hour, MaxPassPeriod: time.Hour}
 

@@ -6,22 +6,22 @@ import (
 )
 
 // Former bug: a node that had stood still in the middle of a write took its disk for hung, and ended.
-func TestAPauseIsNoHungDisk(t *testing.T) {
+func TestProcessPauseIsNotTakenForHungDisk(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
-		taken []time.Duration // seconds that the write has taken, at each look
-		hangs bool            // at the last look; never before
+		elapsed []time.Duration // seconds that the write has taken, at each look
+		hangs   bool            // at the last look; never before
 	}{
 		"a hung disk":               {[]time.Duration{1, 3, 5, 7, 9}, true},
 		"a pause":                   {[]time.Duration{0, 60, 61}, false},
 		"a pause in a slow write":   {[]time.Duration{1, 3, 60}, false},
 		"a pause, then a hung disk": {[]time.Duration{0, 60, 62, 64}, true},
 	} {
-		w, began := stallDetector{timeout: 8 * time.Second}, time.Now()
-		for i, taken := range tt.taken {
-			taken *= time.Second
-			if got := w.hangs(began.Add(taken), taken); got != (tt.hangs && i == len(tt.taken)-1) {
-				t.Errorf("%s: after %s, hangs is %t", name, taken, got)
+		detector, began := stallDetector{timeout: 8 * time.Second}, time.Now()
+		for i, elapsed := range tt.elapsed {
+			elapsed *= time.Second
+			if got := detector.hangs(began.Add(elapsed), elapsed); got != (tt.hangs && i == len(tt.elapsed)-1) {
+				t.Errorf("%s: after %s, hangs is %t", name, elapsed, got)
 			}
 		}
 	}

@@ -12,7 +12,7 @@ import (
 
 // Former bug: after all nodes had stood still together, the leader took its own pause for the silence of the
 // others, and removed a voter that was alive.
-func TestALeadersPauseIsNobodysSilence(t *testing.T) {
+func TestLeaderPauseDoesNotMarkFollowersDead(t *testing.T) {
 	t.Parallel()
 	began := time.Now()
 	members := raft.Configuration{Servers: []raft.Server{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}}
@@ -20,15 +20,15 @@ func TestALeadersPauseIsNobodysSilence(t *testing.T) {
 	leader.Reports.Put("n3", report.Received{At: began})
 
 	for name, tt := range map[string]struct {
-		looksEvery time.Duration
-		want       autopilot.NodeStatus
+		pollInterval time.Duration
+		want         autopilot.NodeStatus
 	}{
 		"the leader listened all the time": {time.Minute, autopilot.NodeFailed},
 		"the leader stood still":           {2 * time.Hour, autopilot.NodeAlive},
 	} {
 		d := &delegate{node: leader}
 		var got autopilot.NodeStatus
-		for passed := time.Duration(0); passed <= 2*time.Hour; passed += tt.looksEvery {
+		for passed := time.Duration(0); passed <= 2*time.Hour; passed += tt.pollInterval {
 			got = d.servers(members, began.Add(passed))["n3"].NodeStatus
 		}
 		if got != tt.want {

@@ -13,7 +13,7 @@ import (
 
 // Former bug: the autopilot promoted a node from a list that was older than the node's removal, and so made
 // it a member again.
-func TestRemovedIsNotPromoted(t *testing.T) {
+func TestRemovedNodeIsNotPromoted(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		// Raft's timers keep the clock going, so synctest does not notice a test that waits for ever.

@@ -13,49 +13,49 @@ import (
 	"github.com/dcann/dcann/node/raftlog"
 )
 
-// storm causes faults for a while.
-func (w *world) storm(d time.Duration) {
-	harms := []struct {
+// injectFaults causes faults for a while.
+func (w *simulation) injectFaults(d time.Duration) {
+	faults := []struct {
 		weight int
 		do     func()
 	}{
-		{28, func() { w.crashAnd(w.anyServer()) }},
-		{8, func() { w.crashAnd(w.others(w.voter())...) }},
-		{6, func() { w.crashAnd(w.servers...) }},
+		{28, func() { w.crashAndRestart(w.anyServer()) }},
+		{8, func() { w.crashAndRestart(w.others(w.voter())...) }},
+		{6, func() { w.crashAndRestart(w.servers...) }},
 		{6, func() { w.restart(w.anyServer()) }},
-		{26, w.harmLinks},
-		{14, w.net.calm},
+		{26, w.disturbLinks},
+		{14, w.net.clearFaults},
 		{22, w.cutSomeLogs},
-		{10, w.install},
+		{10, w.forceSnapshotInstall},
 		{18, w.transfer},
 		{8, w.replaceDisk},
 		{8, w.removeMember},
 	}
 	sum := 0
-	for _, h := range harms {
+	for _, h := range faults {
 		sum += h.weight
 	}
-	w.stormy.Store(true)
+	w.injecting.Store(true)
 	until := time.Now().Add(d)
 	for time.Now().Before(until) && len(w.violations()) == 0 {
 		n := w.rng.IntN(sum)
-		for _, h := range harms {
+		for _, h := range faults {
 			if n -= h.weight; n < 0 {
 				h.do()
 				break
 			}
 		}
-		w.rest([]int{1, 10, 50, 200}[w.rng.IntN(4)])
+		w.pause([]int{1, 10, 50, 200}[w.rng.IntN(4)])
 	}
-	w.stormy.Store(false)
+	w.injecting.Store(false)
 	synctest.Wait() // onRPC may be about to harm a link
 	w.log.note("the faults stop")
-	w.net.calm()
+	w.net.clearFaults()
 }
 
-// rest waits for a random time of up to so many milliseconds. A server that calls spark meanwhile loses its
+// pause waits for a random time of up to so many milliseconds. A server that calls spark meanwhile loses its
 // power in two of three cases.
-func (w *world) rest(milliseconds int) {
+func (w *simulation) pause(milliseconds int) {
 	after := time.After(time.Duration(w.rng.IntN(1000*milliseconds)) * time.Microsecond)
 	for {
 		select {
@@ -63,32 +63,32 @@ func (w *world) rest(milliseconds int) {
 			return
 		case s := <-w.powered:
 			s.start()
-		case name := <-w.sparks:
+		case name := <-w.crashHints:
 			if w.rng.IntN(3) > 0 {
 				time.Sleep(time.Duration(w.rng.IntN(4000)) * time.Microsecond)
-				w.crashAnd(w.server(name))
+				w.crashAndRestart(w.server(name))
 			}
 		}
 	}
 }
 
-// spark tells the storm that a server is in the middle of something. It does not block.
-func (w *world) spark(name string) {
+// hintCrash tells the storm that a server is in the middle of something. It does not block.
+func (w *simulation) hintCrash(name string) {
 	select {
-	case w.sparks <- name:
+	case w.crashHints <- name:
 	default:
 	}
 }
 
 // onRPC causes faults when a node sends its state or hands over leadership. It does nothing after the storm,
 // when nodes that are stopped hand over too.
-func (w *world) onRPC(from, to, rpc string) error {
-	if !w.stormy.Load() {
+func (w *simulation) onRPC(from, to, rpc string) error {
+	if !w.injecting.Load() {
 		return nil
 	}
 	switch rpc {
 	case "InstallSnapshot":
-		w.spark([]string{from, to}[rand.IntN(2)])
+		w.hintCrash([]string{from, to}[rand.IntN(2)])
 	case "TimeoutNow":
 		switch rand.IntN(3) {
 		case 0:
@@ -104,22 +104,22 @@ func (w *world) onRPC(from, to, rpc string) error {
 }
 
 // cutIncoming stops all messages to a node. What the node sends on open connections still arrives.
-func (w *world) cutIncoming(name string) {
+func (w *simulation) cutIncoming(name string) {
 	w.net.cutOneWay("*", name)
 	w.counts.cuts.Add(1)
 }
 
-func (w *world) anyServer() *server {
-	if l := w.anyLeader(); l != nil && w.rng.IntN(2) == 0 {
-		return w.server(l.cfg.Name)
+func (w *simulation) anyServer() *server {
+	if n := w.anyLeader(); n != nil && w.rng.IntN(2) == 0 {
+		return w.server(n.cfg.Name)
 	}
 	return w.servers[w.rng.IntN(len(w.servers))]
 }
 
-func (w *world) voter() *server { return w.servers[w.rng.IntN(len(w.servers)-1)] }
+func (w *simulation) voter() *server { return w.servers[w.rng.IntN(len(w.servers)-1)] }
 
 // others returns the voters except h.
-func (w *world) others(h *server) (others []*server) {
+func (w *simulation) others(h *server) (others []*server) {
 	for _, o := range w.servers[:len(w.servers)-1] {
 		if o != h {
 			others = append(others, o)
@@ -128,7 +128,7 @@ func (w *world) others(h *server) (others []*server) {
 	return others
 }
 
-func (w *world) crash(h *server) {
+func (w *simulation) crash(h *server) {
 	unsynced := vfs.CrashCloneCfg{UnsyncedDataPercent: w.rng.IntN(101), RNG: rand.New(rand.NewPCG(w.rng.Uint64(), 0))}
 	if !h.crash(unsynced) {
 		return
@@ -140,7 +140,7 @@ func (w *world) crash(h *server) {
 }
 
 // loseLastAppends deletes from the log of a stopped node what a kernel had not yet written back.
-func (w *world) loseLastAppends(h *server) {
+func (w *simulation) loseLastAppends(h *server) {
 	log, err := openQuickLog(filepath.Join(h.dir, "raft", raftlog.FileName))
 	if err != nil {
 		return // the node has not begun yet
@@ -154,24 +154,24 @@ func (w *world) loseLastAppends(h *server) {
 	}
 }
 
-// crashAnd takes the power of servers, and gives it back after a while.
-func (w *world) crashAnd(servers ...*server) {
+// crashAndRestart takes the power of servers, and gives it back after a while.
+func (w *simulation) crashAndRestart(servers ...*server) {
 	for _, h := range servers {
 		w.crash(h)
 	}
 	for _, h := range servers {
-		off := time.Duration(w.rng.IntN([]int{1, 30, 300}[w.rng.IntN(3)])) * time.Millisecond
-		time.AfterFunc(off, func() { w.powered <- h })
+		downtime := time.Duration(w.rng.IntN([]int{1, 30, 300}[w.rng.IntN(3)])) * time.Millisecond
+		time.AfterFunc(downtime, func() { w.powered <- h })
 	}
 }
 
-func (w *world) restart(h *server) {
+func (w *simulation) restart(h *server) {
 	h.halt()
 	h.start()
 }
 
-// harmLinks cuts or slows links, or makes them lose messages.
-func (w *world) harmLinks() {
+// disturbLinks cuts or slows links, or makes them lose messages.
+func (w *simulation) disturbLinks() {
 	a, b := w.anyServer().name, w.anyServer().name
 	w.counts.cuts.Add(1)
 	switch w.rng.IntN(6) {
@@ -192,76 +192,76 @@ func (w *world) harmLinks() {
 }
 
 // cutSomeLogs makes some nodes flush their state, or take a snapshot and cut the log to a few entries.
-func (w *world) cutSomeLogs() {
+func (w *simulation) cutSomeLogs() {
 	for _, h := range w.servers {
-		l := h.node()
-		if l == nil || w.rng.IntN(2) == 0 {
+		n := h.node()
+		if n == nil || w.rng.IntN(2) == 0 {
 			continue
 		}
 		keep := uint64(1 + w.rng.IntN(8))
 		flush := w.rng.IntN(4) == 0
-		w.chores.Go(func() {
-			l.use(func() {
+		w.background.Go(func() {
+			n.use(func() {
 				if flush {
-					_ = l.st.Flush() // fails only if the disk does, and is then tried again
+					_ = n.st.Flush() // fails only if the disk does, and is then tried again
 					return
 				}
-				_ = l.cutLog(keep) // fails if there is nothing new, or the node has just ended
+				_ = n.cutLog(keep) // fails if there is nothing new, or the node has just ended
 			})
 		})
 	}
 }
 
-// install keeps a node down until the others have deleted the entries that it lacks. It then needs a whole
+// forceSnapshotInstall keeps a node down until the others have deleted the entries that it lacks. It then needs a whole
 // state.
-func (w *world) install() {
+func (w *simulation) forceSnapshotInstall() {
 	h := w.anyServer()
 	w.crash(h)
-	w.net.mend(h.name, "*")
+	w.net.reconnect(h.name, "*")
 	time.Sleep(time.Duration(20+w.rng.IntN(150)) * time.Millisecond)
 	for range 2 {
 		for _, o := range w.servers {
-			if l := o.node(); l != nil {
-				l.use(func() {
-					_ = l.cutLog(1)
+			if n := o.node(); n != nil {
+				n.use(func() {
+					_ = n.cutLog(1)
 				})
 			}
 		}
 	}
 	w.log.note("%s was left behind", h.name)
 	h.start()
-	w.rest(300)
+	w.pause(300)
 }
 
 // transfer hands leadership to a voter.
-func (w *world) transfer() {
-	l, to := w.anyLeader(), w.voter()
-	if l == nil {
+func (w *simulation) transfer() {
+	n, to := w.anyLeader(), w.voter()
+	if n == nil {
 		return
 	}
 	if w.rng.IntN(3) > 0 {
-		w.net.calm()
+		w.net.clearFaults()
 	}
-	w.log.note("%s hands over to %s", l.cfg.Name, to.name)
+	w.log.note("%s hands over to %s", n.cfg.Name, to.name)
 	w.counts.transfers.Add(1)
-	w.chores.Go(func() {
-		l.use(func() {
+	w.background.Go(func() {
+		n.use(func() {
 			ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 			defer cancel()
-			_ = l.TransferLeadership(ctx, to.name) // may fail: the cluster must survive both
+			_ = n.TransferLeadership(ctx, to.name) // may fail: the cluster must survive both
 		})
 	})
-	w.duel(w.server(l.cfg.Name), to)
-	w.rest(200)
+	w.raceOldAndNewLeader(w.server(n.cfg.Name), to)
+	w.pause(200)
 }
 
-// duel adds two clients for a moment. One writes through the next leader, the other reads the same passport
+// raceOldAndNewLeader adds two clients for a moment. One writes through the next leader, the other reads the same passport
 // through the old one.
-func (w *world) duel(old, next *server) {
-	s := w.book.pick(w.rng)
+func (w *simulation) raceOldAndNewLeader(old, next *server) {
+	s := w.passportPool.pick(w.rng)
 	for id, h := range []*server{old, next} {
 		rng := rand.New(rand.NewPCG(w.rng.Uint64(), 0))
-		w.chores.Go(func() {
+		w.background.Go(func() {
 			for began := time.Now(); time.Since(began) < 200*time.Millisecond && !s.full(); {
 				w.act(clientCount+1+id, rng, h, s, 100*id)
 				time.Sleep(clientPause / 8)
@@ -270,12 +270,12 @@ func (w *world) duel(old, next *server) {
 	}
 }
 
-// threeVote reports whether three voters are up and each of them knows of three voters. Then a disk may be
+// hasThreeVoters reports whether three voters are up and each of them knows of three voters. Then a disk may be
 // lost, since two nodes hold every acknowledged write.
-func (w *world) threeVote() bool {
+func (w *simulation) hasThreeVoters() bool {
 	for _, h := range w.others(nil) {
-		l := h.node()
-		if l == nil || len(l.voters()) != len(w.founders) {
+		n := h.node()
+		if n == nil || len(n.voters()) != len(w.founders) {
 			return false
 		}
 	}
@@ -284,48 +284,48 @@ func (w *world) threeVote() bool {
 
 // replaceDisk gives a voter empty disks, while one of the others lags and the third cannot be reached. The
 // node that lags must not be elected by the vote of the node that has lost everything.
-func (w *world) replaceDisk() {
-	if w.joining.Load() || !w.threeVote() {
+func (w *simulation) replaceDisk() {
+	if w.joining.Load() || !w.hasThreeVoters() {
 		return
 	}
 	h := w.voter()
 	others := w.others(h)
 	w.rng.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
-	w.net.calm()
+	w.net.clearFaults()
 	w.net.isolate(others[0].name)
 	time.Sleep(time.Duration(w.rng.IntN(150)) * time.Millisecond)
-	if !w.threeVote() {
+	if !w.hasThreeVoters() {
 		return
 	}
 	w.log.note("%s gets a new disk, %s lags, %s is alone", h.name, others[0].name, others[1].name)
 	w.counts.wipes.Add(1)
 	w.wipe(h)
 	w.net.isolate(others[1].name)
-	w.net.mend(others[0].name, h.name)
+	w.net.reconnect(others[0].name, h.name)
 	h.start()
-	w.rest(600)
-	w.net.mend(others[1].name, "*")
+	w.pause(600)
+	w.net.reconnect(others[1].name, "*")
 }
 
 // wipe takes the power of a server and gives it empty disks.
-func (w *world) wipe(h *server) {
+func (w *simulation) wipe(h *server) {
 	w.crash(h)
 	h.wipe()
 }
 
 // removeMember removes a node from the cluster, gives it empty disks and lets it join again.
-func (w *world) removeMember() {
-	h, l := w.servers[w.rng.IntN(len(w.servers))], w.anyLeader()
-	if w.joining.Load() || l == nil || l.cfg.Name == h.name || !h.replica && !w.threeVote() {
+func (w *simulation) removeMember() {
+	h, n := w.servers[w.rng.IntN(len(w.servers))], w.anyLeader()
+	if w.joining.Load() || n == nil || n.cfg.Name == h.name || !h.replica && !w.hasThreeVoters() {
 		return
 	}
 	w.log.note("%s is to be removed", h.name)
-	w.net.calm()
+	w.net.clearFaults()
 	var err error
-	if !l.use(func() {
+	if !n.use(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
-		err = l.Remove(ctx, h.name)
+		err = n.Remove(ctx, h.name)
 	}) || err != nil {
 		w.log.note("%s is not removed: %v", h.name, err)
 		return
@@ -336,7 +336,7 @@ func (w *world) removeMember() {
 	h.start()
 	w.joining.Store(true)
 	late := time.Duration(w.rng.IntN(300)) * time.Millisecond
-	w.chores.Go(func() {
+	w.background.Go(func() {
 		defer w.joining.Store(false)
 		time.Sleep(late)
 		for try := 0; try < 20 && w.joinAll() != nil; try++ {

@@ -11,15 +11,15 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// startUnheardLeader makes n1 the leader of three nodes, none of which can call n1. n1 can call them, and its
+// startUnreachableLeader makes n1 the leader of three nodes, none of which can call n1. n1 can call them, and its
 // Raft messages arrive. But n1 gets no reports of how far the others are or what their clocks say. Unless
 // successors is set, n1 cannot hand over its leadership either.
-func startUnheardLeader(t *testing.T, successors bool, change func(name string, c *Config)) (*fleet, *node) {
+func startUnreachableLeader(t *testing.T, canTransfer bool, change func(name string, c *Config)) (*fleet, *node) {
 	t.Helper()
 	network := newNet()
 	var cutOff atomic.Bool
 	network.onRPC = func(from, to, rpc string) error {
-		if cutOff.Load() && !successors && rpc == "TimeoutNow" && from == "n1" && to != "n1" {
+		if cutOff.Load() && !canTransfer && rpc == "TimeoutNow" && from == "n1" && to != "n1" {
 			return errors.New("connection refused")
 		}
 		return nil
@@ -55,37 +55,37 @@ func (f *fleet) offerLeadership(to *node) {
 }
 
 // Former bug: a leader that the others could not call never accepted a write, and led for ever.
-func TestALeaderThatNobodyCanCallLetsGo(t *testing.T) {
-	withAndWithoutGuard(t, func(t *testing.T, off bool) {
-		var said operatorMessages
-		f, _ := startUnheardLeader(t, true, func(name string, c *Config) {
-			if off {
+func TestUnreachableLeaderTransfersLeadership(t *testing.T) {
+	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
+		var messages operatorMessages
+		f, _ := startUnreachableLeader(t, true, func(name string, c *Config) {
+			if guardOff {
 				c.ReportWait = time.Hour
 			}
 			if name == "n1" {
-				c.OnChange = said.add
+				c.OnChange = messages.add
 			}
 		})
-		if off {
+		if guardOff {
 			f.mustMakeNoProgress("n1")
 			return
 		}
-		_, op := create()
+		_, op := newPassport()
 		f.write(f.leader("n1").cfg.Name, op)
-		if said.count("reach it at n1:7500") == 0 {
+		if messages.count("reach it at n1:7500") == 0 {
 			t.Error("n1 did not say why it does not lead")
 		}
 	})
 }
 
 // A leader that the others cannot call, and that cannot hand over either, falls silent.
-func TestALeaderThatNobodyCanCallNorReplaceFallsSilent(t *testing.T) {
+func TestUnreachableLeaderMutesItselfIfTransferFails(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		var said operatorMessages
-		f, n1 := startUnheardLeader(t, false, func(_ string, c *Config) { c.OnChange = said.add })
-		_, op := create()
+		var messages operatorMessages
+		f, n1 := startUnreachableLeader(t, false, func(_ string, c *Config) { c.OnChange = messages.add })
+		_, op := newPassport()
 		f.write(f.leader("n1").cfg.Name, op)
-		if n1.Err() != nil || said.count("n1 falls silent", "n1:7500") != 1 || n1.Status().FitnessHandovers != 1 {
+		if n1.Err() != nil || messages.count("n1 falls silent", "n1:7500") != 1 || n1.Status().FitnessHandovers != 1 {
 			t.Errorf("n1 has ended with %v: expected that it runs, and has said and counted that it fell silent", n1.Err())
 		}
 	})

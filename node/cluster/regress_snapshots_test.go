@@ -24,21 +24,21 @@ type stalledSender struct {
 	begun   atomic.Bool   // a sender has stopped already
 	reached chan struct{} // closed when the sender stops
 	sender  string        // its name, from then on
-	goOn    chan struct{} // closed to make the sender give up
+	giveUp  chan struct{} // closed to make the sender give up
 
 	// If ready is set, the state waits for it, and the receiver gets nothing else from the sender in that term.
 	ready func(receiver string) bool
 }
 
-// Read blocks the first sender until goOn is closed.
+// Read blocks the first sender until giveUp is closed.
 func (t *stallTransport) Read([]byte) (int, error) {
-	s := t.still
+	s := t.stall
 	if s.begun.Swap(true) {
 		return 0, io.EOF
 	}
 	s.sender = t.links.name
 	close(s.reached)
-	<-s.goOn
+	<-s.giveUp
 	return 0, errors.New("the sender stood still")
 }
 
@@ -46,19 +46,19 @@ func (t *stallTransport) Read([]byte) (int, error) {
 // bytes.
 func startWithStalledSender(t *testing.T, after int64) (*fleet, *stalledSender) {
 	t.Helper()
-	still := &stalledSender{after: after, reached: make(chan struct{}), goOn: make(chan struct{})}
+	stall := &stalledSender{after: after, reached: make(chan struct{}), giveUp: make(chan struct{})}
 	network := newNet()
 	f := startClusterOn(t, 3, network, inMemory, func(name string, c *Config) {
-		c.Net = stallNet{network.of(name, addressOf(name)), still}
+		c.Net = stallNet{network.of(name, addressOf(name)), stall}
 	})
-	t.Cleanup(func() { close(still.goOn) })
-	return f, still
+	t.Cleanup(func() { close(stall.giveUp) })
+	return f, stall
 }
 
 // stallNet is a network on which a state stops in the middle.
 type stallNet struct {
 	calls.Network
-	still *stalledSender
+	stall *stalledSender
 }
 
 // Connect implements Network.
@@ -67,12 +67,12 @@ func (n stallNet) Connect(address func(string) (string, bool), answer calls.Answ
 	if err != nil {
 		return nil, err
 	}
-	return &stallLinks{l.(*memLinks), n.still}, nil
+	return &stallLinks{l.(*memLinks), n.stall}, nil
 }
 
 type stallLinks struct {
 	*memLinks
-	still *stalledSender
+	stall *stalledSender
 }
 
 // Transport implements Links.
@@ -81,7 +81,7 @@ func (l *stallLinks) Transport() (raft.Transport, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &stallTransport{memTransport: trans.(*memTransport), still: l.still}, nil
+	return &stallTransport{memTransport: trans.(*memTransport), stall: l.stall}, nil
 }
 
 // Interrupt implements Interrupter.
@@ -97,8 +97,8 @@ func (l *memLinks) Interrupt() {
 
 type stallTransport struct {
 	*memTransport
-	still   *stalledSender
-	unheard atomic.Value // the followerInTerm that gets no entries and no heartbeats
+	stall *stalledSender
+	muted atomic.Value // the followerInTerm that gets no entries and no heartbeats
 }
 
 type followerInTerm struct {
@@ -108,7 +108,7 @@ type followerInTerm struct {
 
 // AppendEntries implements raft.Transport.
 func (t *stallTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
-	if t.unheard.Load() == (followerInTerm{id, q.Term}) {
+	if t.muted.Load() == (followerInTerm{id, q.Term}) {
 		return errors.New("the message was lost")
 	}
 	return t.memTransport.AppendEntries(id, target, q, a)
@@ -116,27 +116,27 @@ func (t *stallTransport) AppendEntries(id raft.ServerID, target raft.ServerAddre
 
 // InstallSnapshot implements raft.Transport.
 func (t *stallTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, q *raft.InstallSnapshotRequest, a *raft.InstallSnapshotResponse, data io.Reader) error {
-	if q.Size <= t.still.after {
-		return fmt.Errorf("a state of %d bytes: expected more than %d, for a part of them to be sent", q.Size, t.still.after)
+	if q.Size <= t.stall.after {
+		return fmt.Errorf("a state of %d bytes: expected more than %d, for a part of them to be sent", q.Size, t.stall.after)
 	}
-	if t.still.ready != nil && !t.still.begun.Load() {
-		t.unheard.Store(followerInTerm{id, q.Term})
-		ready := testkit.Condition("the receiver", func() bool { return t.still.ready(string(id)) })
+	if t.stall.ready != nil && !t.stall.begun.Load() {
+		t.muted.Store(followerInTerm{id, q.Term})
+		ready := testkit.Condition("the receiver", func() bool { return t.stall.ready(string(id)) })
 		if err := testkit.Poll(context.Background(), testkit.Patience, ready); err != nil {
 			return err
 		}
 	}
 	data = struct{ io.Reader }{data} // hides io.WriterTo, which would begin again
-	first := io.LimitReader(data, t.still.after)
+	first := io.LimitReader(data, t.stall.after)
 	return t.memTransport.InstallSnapshot(id, target, q, a, io.MultiReader(first, t, data))
 }
 
 // largeRecord is the least number of bytes that each of largeCreates adds to a state.
 const largeRecord = 800
 
-// largeCreates returns creates of passports with ten keys, enough for a state of more than inPart bytes.
+// largeCreates returns creates of passports with ten keys, enough for a state of more than partialSnapshotBytes bytes.
 var largeCreates = sync.OnceValue(func() (ops []*registry.Operation) {
-	for range 2 + inPart/largeRecord {
+	for range 2 + partialSnapshotBytes/largeRecord {
 		p := &passport{key: testkit.Key()}
 		r := p.record("first")
 		for len(r.Keys) < 10 {
@@ -147,9 +147,9 @@ var largeCreates = sync.OnceValue(func() (ops []*registry.Operation) {
 	return ops
 })
 
-// behind makes a follower fall so far behind that it needs the leader's state. The state has at least so many
+// makeLaggingFollower makes a follower fall so far behind that it needs the leader's state. The state has at least so many
 // bytes.
-func (f *fleet) behind(leader *node, bytes int) *server {
+func (f *fleet) makeLaggingFollower(leader *node, bytes int) *server {
 	f.t.Helper()
 	s := f.server(f.followers(leader)[0])
 	s.halt()
@@ -160,19 +160,19 @@ func (f *fleet) behind(leader *node, bytes int) *server {
 	return s
 }
 
-// wait waits until the sender has stopped and the receiver has read what was sent.
-func (f *fleet) wait(still *stalledSender, to string) {
+// waitForStall waits until the sender has stopped and the receiver has read what was sent.
+func (f *fleet) waitForStall(stall *stalledSender, to string) {
 	f.t.Helper()
 	select {
-	case <-still.reached:
+	case <-stall.reached:
 	case <-time.After(90 * time.Second):
 		f.t.Fatal("no state was sent, or too small a one")
 	}
-	testkit.Eventually(f.t, "what was sent comes", func() bool { return !f.net.onItsWay(still.sender, to) })
+	testkit.Eventually(f.t, "what was sent comes", func() bool { return !f.net.hasUnreadRequest(stall.sender, to) })
 }
 
-// onItsWay reports whether a Raft request from one node to another has not been read yet.
-func (n *memNet) onItsWay(from, to string) bool {
+// hasUnreadRequest reports whether a Raft request from one node to another has not been read yet.
+func (n *memNet) hasUnreadRequest(from, to string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for p := range n.pipes {
@@ -195,31 +195,31 @@ func (s *server) mustHalt(doing string) {
 	}
 }
 
-// inPart is a number of bytes after which a sender has a part of its state under way. Raft writes 256 KiB at
+// partialSnapshotBytes is a number of bytes after which a sender has a part of its state under way. Raft writes 256 KiB at
 // once.
-const inPart = 257 << 10
+const partialSnapshotBytes = 257 << 10
 
 // Raft receives a state in its main loop. Former bug: when the leader that sent it stood still, the receiver
 // could not vote for another leader for as long as the connection stayed open. A receiver that stood for
 // election when the state came refused its vote for ever.
-func TestALeaderThatStandsStillWhileItSendsItsStateIsReplaced(t *testing.T) {
+func TestLeaderStalledInSnapshotSendIsReplaced(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name      string
 		after     int64
 		candidate bool
-	}{{"before it", 0, false}, {"within it", inPart, false}, {"to a candidate", inPart, true}} {
+	}{{"before it", 0, false}, {"within it", partialSnapshotBytes, false}, {"to a candidate", partialSnapshotBytes, true}} {
 		runInBubble(t, tt.name, func(t *testing.T) {
-			f, still := startWithStalledSender(t, tt.after)
+			f, stall := startWithStalledSender(t, tt.after)
 			if tt.candidate {
-				still.ready = func(receiver string) bool {
+				stall.ready = func(receiver string) bool {
 					n := f.server(receiver).node()
 					return n != nil && n.raft.State() == raft.Candidate
 				}
 			}
-			receiver := f.behind(f.allUp(), int(tt.after)+1)
-			f.wait(still, receiver.name)
-			f.net.isolate(still.sender)
+			receiver := f.makeLaggingFollower(f.waitAllUp(), int(tt.after)+1)
+			f.waitForStall(stall, receiver.name)
+			f.net.isolate(stall.sender)
 			isolated := time.Now()
 			testkit.Eventually(t, "the receiver stops waiting", func() bool {
 				n := receiver.node()
@@ -228,45 +228,45 @@ func TestALeaderThatStandsStillWhileItSendsItsStateIsReplaced(t *testing.T) {
 			if took, limit := time.Since(isolated), 8*DefaultHeartbeatTimeout; took > limit {
 				t.Errorf("the receiver could not vote for %v, want at most %v", took, limit)
 			}
-			other := f.leader(still.sender).cfg.Name
-			_, op := create()
+			other := f.leader(stall.sender).cfg.Name
+			_, op := newPassport()
 			f.write(other, op)
 		})
 	}
 }
 
 // Raft refuses the state of an earlier term, but reads it to its end in its main loop.
-func TestADeposedLeaderThatStandsStillWhileItSendsItsStateStopsNobody(t *testing.T) {
+func TestStalledSnapshotOfDeposedLeaderDoesNotBlockReceiver(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		f, still := startWithStalledSender(t, inPart)
-		names := f.followers(f.allUp())
+		f, stall := startWithStalledSender(t, partialSnapshotBytes)
+		names := f.followers(f.waitAllUp())
 		from, to := names[0], names[1]
-		state := &raft.InstallSnapshotRequest{Term: f.server(to).node().raft.CurrentTerm() - 1, Size: 2 * inPart,
+		state := &raft.InstallSnapshotRequest{Term: f.server(to).node().raft.CurrentTerm() - 1, Size: 2 * partialSnapshotBytes,
 			RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(from), Addr: []byte(addressOf(from))}}
 		sender := f.server(from).node().transport.Transport
 		go func() {
 			_ = sender.InstallSnapshot(raft.ServerID(to), raft.ServerAddress(addressOf(to)), state, new(raft.InstallSnapshotResponse),
 				bytes.NewReader(make([]byte, state.Size)))
 		}()
-		f.wait(still, to)
-		f.mustHold(to, f.fill(from, 1)...)
+		f.waitForStall(stall, to)
+		f.mustHavePassports(to, f.createPassports(from, 1)...)
 	})
 }
 
-func TestANodeCanBeStoppedWhileItReceivesAState(t *testing.T) {
+func TestNodeStopsWhileReceivingSnapshot(t *testing.T) {
 	t.Parallel()
-	for _, after := range []int64{0, inPart} {
+	for _, after := range []int64{0, partialSnapshotBytes} {
 		runInBubble(t, "", func(t *testing.T) {
-			f, still := startWithStalledSender(t, after)
-			leader := f.allUp()
-			receiver := f.behind(leader, int(after)+1)
-			f.wait(still, receiver.name)
+			f, stall := startWithStalledSender(t, after)
+			leader := f.waitAllUp()
+			receiver := f.makeLaggingFollower(leader, int(after)+1)
+			f.waitForStall(stall, receiver.name)
 			receiver.mustHalt("receives a state")
 		})
 	}
 }
 
-func TestANodeCanBeStoppedWhileItSendsItsState(t *testing.T) {
+func TestNodeStopsWhileSendingSnapshot(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		network.timeout = 10 * time.Minute
@@ -277,10 +277,10 @@ func TestANodeCanBeStoppedWhileItSendsItsState(t *testing.T) {
 			return nil
 		}
 		f := startClusterOn(t, 3, network, inMemory, nil)
-		leader := f.allUp()
+		leader := f.waitAllUp()
 		name := leader.cfg.Name
-		receiver := f.behind(leader, 0).name
-		testkit.Eventually(t, "the state is being sent", func() bool { return network.onItsWay(name, receiver) })
+		receiver := f.makeLaggingFollower(leader, 0).name
+		testkit.Eventually(t, "the state is being sent", func() bool { return network.hasUnreadRequest(name, receiver) })
 		f.server(name).mustHalt("sends its state")
 	})
 }
