@@ -43,11 +43,11 @@ func TestAdminLevel(t *testing.T) {
 		admin.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/level", strings.NewReader(tt.body)))
 		err := wire.ReadProblem(w.Code, w.Header(), w.Body.Bytes(), time.Now())
 		if registry.KindOf(err) != tt.want || !strings.Contains(err.Error(), tt.says) {
-			t.Errorf("%s: %v: expected %s, and %q", tt.name, err, tt.want, tt.says)
+			t.Errorf("%s: got %v, want %s, and %q", tt.name, err, tt.want, tt.says)
 		}
 	}
 	if got := n.current.Load().store.Level(); got != state.MaxLevel {
-		t.Errorf("the level is %d: expected %d", got, state.MaxLevel)
+		t.Errorf("the level is %d, want %d", got, state.MaxLevel)
 	}
 }
 
@@ -62,7 +62,7 @@ func TestAdminOnTCPIsForTheOperatorOnly(t *testing.T) {
 		t.Fatal(err)
 	}
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("the token's file: %v, %v: expected mode 0600", info.Mode(), err)
+		t.Errorf("the token's file: got %v, %v, want mode 0600", info.Mode(), err)
 	}
 	token := "Bearer " + strings.TrimSpace(string(text))
 	for _, call := range []struct{ method, path string }{
@@ -71,14 +71,19 @@ func TestAdminOnTCPIsForTheOperatorOnly(t *testing.T) {
 	} {
 		for _, tt := range []struct {
 			header, value string
-			refused       int
+			refused       int // the status of the refusal; 0: the request is let through
 		}{
-			{"Origin", "https://page.example", http.StatusForbidden}, {"Origin", "null", http.StatusForbidden},
-			{"Sec-Fetch-Site", "cross-site", http.StatusForbidden}, {"Sec-Fetch-Site", "none", http.StatusForbidden},
-			{"Host", "evil.example", http.StatusForbidden}, {"Host", "127.0.0.1.evil.example:80", http.StatusForbidden},
-			{"Authorization", "", http.StatusUnauthorized}, {"Authorization", "Bearer x", http.StatusUnauthorized},
+			{"Origin", "https://page.example", http.StatusForbidden},
+			{"Origin", "null", http.StatusForbidden},
+			{"Sec-Fetch-Site", "cross-site", http.StatusForbidden},
+			{"Sec-Fetch-Site", "none", http.StatusForbidden},
+			{"Host", "evil.example", http.StatusForbidden},
+			{"Host", "127.0.0.1.evil.example:80", http.StatusForbidden},
+			{"Authorization", "", http.StatusUnauthorized},
+			{"Authorization", "Bearer x", http.StatusUnauthorized},
 			{"Authorization", strings.ToLower(token), http.StatusUnauthorized},
-			{"Host", "localhost:80", 0}, {"Authorization", token, 0},
+			{"Host", "localhost:80", 0},
+			{"Authorization", token, 0},
 		} {
 			r, err := http.NewRequestWithContext(t.Context(), call.method, "http://"+n.Admin()+call.path, strings.NewReader("{}"))
 			if err != nil {
@@ -99,7 +104,7 @@ func TestAdminOnTCPIsForTheOperatorOnly(t *testing.T) {
 				got = 0
 			}
 			if got != tt.refused {
-				t.Errorf("%s %s with %s %q: status %d", call.method, call.path, tt.header, tt.value, res.StatusCode)
+				t.Errorf("%s %s with %s %q: got status %d, want the refusal %d (0: none)", call.method, call.path, tt.header, tt.value, res.StatusCode, tt.refused)
 			}
 		}
 	}
@@ -112,7 +117,7 @@ func TestAdminSocketNeedsNoToken(t *testing.T) {
 	n := runNode(t, func(c *Config) { c.Admin = "" })
 	path, _ := strings.CutPrefix(n.Admin(), "unix:")
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("the socket: %v, %v: expected mode 0600", info, err)
+		t.Errorf("the socket: got %v, %v, want mode 0600", info, err)
 	}
 	for header, want := range map[string]int{"X-Nothing": http.StatusOK, "Origin": http.StatusForbidden} {
 		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "http://any/cluster", nil)
@@ -120,7 +125,7 @@ func TestAdminSocketNeedsNoToken(t *testing.T) {
 		w := httptest.NewRecorder()
 		n.adminServer().Handler.ServeHTTP(w, r)
 		if w.Code != want {
-			t.Errorf("with %s: status %d: expected %d: %s", header, w.Code, want, w.Body)
+			t.Errorf("with %s: status %d, want %d: %s", header, w.Code, want, w.Body)
 		}
 	}
 }
@@ -134,19 +139,23 @@ func TestAdminCallsAreLogged(t *testing.T) {
 	n.current.Store(running.current.Load())
 	admin := n.adminServer().Handler
 	for _, tt := range []struct{ method, path, body, token, want string }{
-		{"POST", "/scrub", "", "the-secret", `call="POST /scrub" outcome=done status=204`},
-		{"GET", "/backup", "", "the-secret", `call="GET /backup" outcome=done status=200`},
-		{"POST", "/cluster/remove", `{"name":"n9"}`, "the-secret", `arguments="{\"name\":\"n9\"}" outcome=refused`},
-		{"POST", "/level", "1", "the-secret", `state_level=1 outcome=refused`},
-		{"GET", "/metrics", "", "another-secret", `call="GET /metrics" outcome=refused status=401`},
-		{"GET", "/metrics", "", "the-secret", ""},
+		{method: "POST", path: "/scrub", token: "the-secret", want: `call="POST /scrub" outcome=done status=204`},
+		{method: "GET", path: "/backup", token: "the-secret", want: `call="GET /backup" outcome=done status=200`},
+		{
+			method: "POST",
+			path:   "/cluster/remove", body: `{"name":"n9"}`, token: "the-secret",
+			want: `arguments="{\"name\":\"n9\"}" outcome=refused`,
+		},
+		{method: "POST", path: "/level", body: "1", token: "the-secret", want: `state_level=1 outcome=refused`},
+		{method: "GET", path: "/metrics", token: "another-secret", want: `call="GET /metrics" outcome=refused status=401`},
+		{method: "GET", path: "/metrics", token: "the-secret", want: ""},
 	} {
 		lines.Reset()
 		r := httptest.NewRequestWithContext(t.Context(), tt.method, "http://localhost"+tt.path, strings.NewReader(tt.body))
 		r.Header.Set("Authorization", "Bearer "+tt.token)
 		admin.ServeHTTP(httptest.NewRecorder(), r)
 		if got := lines.String(); !strings.Contains(got, tt.want) || tt.want == "" && got != "" || strings.Contains(got, "secret") {
-			t.Errorf("%s %s: the log has %q: expected %q", tt.method, tt.path, got, tt.want)
+			t.Errorf("%s %s: the log has %q, want %q", tt.method, tt.path, got, tt.want)
 		}
 	}
 }
@@ -159,7 +168,8 @@ func TestSessionEndsDespiteStalledAdminClients(t *testing.T) {
 		n, s := new(Node), new(session)
 		s.ended, s.end = context.WithCancel(t.Context())
 		n.current.Store(s)
-		begun, finished := make(chan struct{}, 2), make(chan error, 2)
+		begun := make(chan struct{}, 2)
+		finished := make(chan error, 2)
 		for name, handle := range map[string]func(w http.ResponseWriter, r *http.Request) error{
 			"not read": func(w http.ResponseWriter, r *http.Request) error {
 				begun <- struct{}{}
@@ -191,10 +201,10 @@ func TestSessionEndsDespiteStalledAdminClients(t *testing.T) {
 			select {
 			case err := <-finished:
 				if !errors.Is(err, os.ErrDeadlineExceeded) && !errors.Is(err, context.Canceled) {
-					t.Errorf("%v: expected the end of its time", err)
+					t.Errorf("got %v, want a deadline or cancellation error", err)
 				}
 			case <-time.After(time.Minute):
-				t.Fatal("the session waits for who stands still")
+				t.Fatal("a handler still waits for its stalled client a minute after the session ended")
 			}
 		}
 		s.handlers.End()
@@ -219,7 +229,7 @@ func TestBackupEndsWhenItsReaderStalls(t *testing.T) {
 		for range 3 {
 			time.Sleep(backupStallLimit - time.Second)
 			if _, err := io.CopyN(io.Discard, conn, 8<<20); err != nil {
-				t.Fatalf("a slow reader gets %v: expected more of the backup", err)
+				t.Fatalf("a slow reader gets %v, want more of the backup", err)
 			}
 		}
 
@@ -237,4 +247,7 @@ func TestBackupEndsWhenItsReaderStalls(t *testing.T) {
 // zeroReader is a reader of zeros without end.
 type zeroReader struct{}
 
-func (zeroReader) Read(p []byte) (int, error) { clear(p); return len(p), nil }
+func (zeroReader) Read(p []byte) (int, error) {
+	clear(p)
+	return len(p), nil
+}

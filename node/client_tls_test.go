@@ -32,7 +32,7 @@ func TestCAIsReloaded(t *testing.T) {
 		return answer.Body.Close()
 	}
 	if ask() == nil {
-		t.Fatal("the node trusts another authority")
+		t.Fatal("the request succeeded, although the CA file has another authority")
 	}
 
 	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: witness.Certificate().Raw})

@@ -23,7 +23,7 @@ func TestElectionTimeoutOutOfRangeIsRefused(t *testing.T) {
 	}
 	for _, d := range []time.Duration{0, minElectionTimeout, maxElectionTimeout} {
 		if err := configWith(d).Validate(); err != nil {
-			t.Errorf("%v: %v", d, err)
+			t.Errorf("election timeout %v: got %v, want nil", d, err)
 		}
 	}
 	for _, tt := range []struct {
@@ -36,7 +36,7 @@ func TestElectionTimeoutOutOfRangeIsRefused(t *testing.T) {
 	} {
 		err := configWith(tt.d).Validate()
 		if !errors.Is(err, registry.Invalid) {
-			t.Fatalf("%v: got %v: expected kind invalid", tt.d, err)
+			t.Fatalf("%v: got %v, want kind invalid", tt.d, err)
 		}
 		for _, part := range tt.want {
 			if !strings.Contains(err.Error(), part) {
@@ -50,6 +50,6 @@ func TestTheLongestElectionTimeoutHasTheLongestLease(t *testing.T) {
 	t.Parallel()
 	c := Config{ElectionTimeout: maxElectionTimeout}
 	if lease := c.cluster(nil).LeaseTimeout; lease != cluster.MaxLeaseTimeout {
-		t.Errorf("the lease is %v: expected %v", lease, cluster.MaxLeaseTimeout)
+		t.Errorf("the lease is %v, want %v", lease, cluster.MaxLeaseTimeout)
 	}
 }

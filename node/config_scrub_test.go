@@ -11,7 +11,7 @@ func TestScrubSettings(t *testing.T) {
 	const hour, day = time.Hour, 24 * time.Hour
 	for _, tt := range []struct {
 		every, within time.Duration
-		want          [3]time.Duration
+		want          [3]time.Duration // ScrubEvery, RewriteEvery and EraseWithin of the cluster
 	}{
 		{0, 0, [3]time.Duration{hour, 56 * hour, 7 * day}},
 		{hour, 0, [3]time.Duration{hour, hour, 7 * day}},

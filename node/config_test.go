@@ -20,13 +20,13 @@ func TestConfigValidate(t *testing.T) {
 		{"defaults", Config{}, nil},
 		{"dev", Config{Dev: true, Country: "xz", RecoveryWindow: time.Second}, nil},
 		{"a real country needs no policy file later", Config{Country: "fr"}, nil},
-		{"http with a port that cannot be", Config{HTTP: "localhost:99999"}, []string{"http", "99999", "65535"}},
+		{"http with a port out of range", Config{HTTP: "localhost:99999"}, []string{"http", "99999", "65535"}},
 		{"cache negative", Config{CacheBytes: -5}, []string{"cache-bytes is -5"}},
-		{"cache of nothing", Config{CacheBytes: 1<<20 - 1}, []string{"cache-bytes is 1048575", "at least 1048576"}},
+		{"cache too small", Config{CacheBytes: 1<<20 - 1}, []string{"cache-bytes is 1048575", "at least 1048576"}},
 		{"small cache", Config{CacheBytes: 1 << 20}, nil},
-		{"dead in a moment", Config{RemoveDeadAfter: 29 * time.Second}, []string{"remove-dead-after is 29s", "at least 30s", "negative"}},
-		{"dead soon", Config{RemoveDeadAfter: 30 * time.Second}, nil},
-		{"never dead", Config{RemoveDeadAfter: -1}, nil},
+		{"remove-dead-after too short", Config{RemoveDeadAfter: 29 * time.Second}, []string{"remove-dead-after is 29s", "at least 30s", "negative"}},
+		{"shortest remove-dead-after", Config{RemoveDeadAfter: 30 * time.Second}, nil},
+		{"remove-dead-after disabled", Config{RemoveDeadAfter: -1}, nil},
 		{"http without port", Config{HTTP: "localhost"}, []string{"http", "localhost"}},
 		{"half a certificate", Config{TLSCert: "c.pem"}, []string{"tls-cert", "c.pem", "tls-key", `""`}},
 		{"dev and a policy", Config{Dev: true, Policy: "p.jwt"}, []string{"dev", "p.jwt"}},
@@ -35,15 +35,15 @@ func TestConfigValidate(t *testing.T) {
 		{"window of half a second", Config{Dev: true, RecoveryWindow: 500 * time.Millisecond}, []string{"500ms", "whole seconds"}},
 		{"window of a year", Config{Dev: true, RecoveryWindow: 9000 * time.Hour}, []string{"9000h", "720h"}},
 		{"no country", Config{Country: "France"}, []string{"France"}},
-		{"admin to the world", Config{Admin: "0.0.0.0:7401"}, []string{"0.0.0.0:7401", "loopback"}},
+		{"admin on all interfaces", Config{Admin: "0.0.0.0:7401"}, []string{"0.0.0.0:7401", "loopback"}},
 		{"admin without address", Config{Admin: "here"}, []string{"here", "unix:"}},
 		{"admin on loopback", Config{Admin: "[::1]:7401"}, nil},
 		{"no admin", Config{Admin: AdminOff}, nil},
-		{"a socket that no system takes", Config{Admin: "unix:/" + strings.Repeat("x", 200)}, []string{"103 bytes"}},
-		{"a name that cannot be", Config{Name: "N 1"}, []string{`name "N 1": expected 1 to 63`}},
-		{"an election that takes long, alone", Config{ElectionTimeout: 5 * time.Second}, []string{"election-timeout is 5s"}},
-		{"an election in no time, alone", Config{ElectionTimeout: time.Millisecond}, []string{"'election-timeout' is 1ms: expected 50ms to 2.5s"}},
-		{"reached at all addresses", clusterConfig(Config{NodeAddress: "0.0.0.0:7500"}), []string{`node-address "0.0.0.0:7500": expected an address at which`}},
+		{"socket path too long", Config{Admin: "unix:/" + strings.Repeat("x", 200)}, []string{"103 bytes"}},
+		{"invalid name", Config{Name: "N 1"}, []string{`name "N 1": expected 1 to 63`}},
+		{"election timeout too long", Config{ElectionTimeout: 5 * time.Second}, []string{"election-timeout is 5s"}},
+		{"election timeout too short", Config{ElectionTimeout: time.Millisecond}, []string{"'election-timeout' is 1ms: expected 50ms to 2.5s"}},
+		{"wildcard node address", clusterConfig(Config{NodeAddress: "0.0.0.0:7500"}), []string{`node-address "0.0.0.0:7500": expected an address at which`}},
 		{"listens on all", clusterConfig(Config{NodeListen: "0.0.0.0:7500"}), nil},
 		{"no members", clusterConfig(Config{Nodes: []calls.Peer{}}), []string{"'node' is empty"}},
 		{"a member twice", clusterConfig(Config{Nodes: []calls.Peer{{Name: "n1", Address: "a:1"}, {Name: "n1", Address: "a:2"}}}), []string{"the member n1 is named twice"}},
@@ -59,16 +59,16 @@ func TestConfigValidate(t *testing.T) {
 			err := tt.config.Validate()
 			if len(tt.want) == 0 {
 				if err != nil {
-					t.Fatal(err)
+					t.Fatalf("got %v, want a valid configuration", err)
 				}
 				return
 			}
 			if !errors.Is(err, registry.Invalid) {
-				t.Fatalf("got %v: expected kind invalid", err)
+				t.Fatalf("got %v, want kind invalid", err)
 			}
 			for _, part := range tt.want {
 				if !strings.Contains(err.Error(), part) || strings.Contains(err.Error(), "cluster:") {
-					t.Errorf("%q does not name %q", err, part)
+					t.Errorf("got %q, want it to contain %q and no package prefix", err, part)
 				}
 			}
 		})
@@ -78,13 +78,16 @@ func TestConfigValidate(t *testing.T) {
 func TestConfigNeedsData(t *testing.T) {
 	t.Parallel()
 	if err := (Config{}).Validate(); !errors.Is(err, registry.Invalid) {
-		t.Errorf("got %v: expected kind invalid", err)
+		t.Errorf("got %v, want kind invalid", err)
 	}
 }
 
 // clusterConfig completes c to the valid configuration of a node that has other nodes beside it.
 func clusterConfig(c Config) Config {
-	c.Name, c.NodeCert, c.NodeKey, c.NodeCA = "n1", "c", "k", "a"
+	c.Name = "n1"
+	c.NodeCert = "c"
+	c.NodeKey = "k"
+	c.NodeCA = "a"
 	if c.NodeListen == "" {
 		c.NodeListen = "127.0.0.1:7500"
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// openNode opens a node without running it. The end of the test closes it.
 func openNode(t *testing.T, c Config) (*Node, error) {
 	t.Helper()
 	n, err := Open(t.Context(), c, "test", slog.New(slog.DiscardHandler))
@@ -45,7 +46,7 @@ func TestDataFilesAreUnreadableByOtherUsers(t *testing.T) {
 		for _, dir := range []string{"state", raftDir} {
 			info, err := os.Stat(filepath.Join(data, dir))
 			if err != nil || info.Mode().Perm() != 0o700 {
-				t.Errorf("first %v: %s has mode %v, %v: expected 0700", first, dir, info.Mode(), err)
+				t.Errorf("first %v: %s has mode %v, %v, want 0700", first, dir, info.Mode(), err)
 			}
 		}
 		if err := n.Close(); err != nil {
@@ -65,12 +66,12 @@ func TestDataFilesAreUnreadableByOtherUsers(t *testing.T) {
 			}
 			return nil
 		}); err != nil || seen < 4 {
-			t.Fatalf("%d files, %v", seen, err)
+			t.Fatalf("walked %d files (%v), want at least 4", seen, err)
 		}
 	}
 	optionFiles, err := filepath.Glob(filepath.Join(data, "state", "OPTIONS-*"))
 	if err != nil || len(optionFiles) == 0 {
-		t.Fatal("no file of the state is kept", err)
+		t.Fatalf("found no OPTIONS file in the state: %v", err)
 	}
 	if err := os.Chmod(optionFiles[0], 0o644); err != nil {
 		t.Fatal(err)
@@ -79,7 +80,7 @@ func TestDataFilesAreUnreadableByOtherUsers(t *testing.T) {
 		t.Fatal(err)
 	}
 	if info, err := os.Stat(optionFiles[0]); err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("a file that others could read has mode %v, %v: expected 0600", info.Mode(), err)
+		t.Errorf("a file that others could read has mode %v, %v, want 0600", info.Mode(), err)
 	}
 }
 
@@ -100,13 +101,13 @@ func TestNotReadyWithoutPolicy(t *testing.T) {
 		return w.Code
 	}
 	if got := status(); got != http.StatusServiceUnavailable {
-		t.Errorf("/readyz says %d before there is a policy: expected 503", got)
+		t.Errorf("/readyz says %d before there is a policy, want 503", got)
 	}
 	if err := n.ensurePolicy(t.Context(), n.current.Load()); err != nil {
 		t.Fatal(err)
 	}
 	if got := status(); got != http.StatusOK {
-		t.Errorf("/readyz says %d: expected 200", got)
+		t.Errorf("/readyz says %d, want 200", got)
 	}
 }
 
@@ -133,11 +134,11 @@ func TestRaftLogIsMissing(t *testing.T) {
 	}
 	for _, c.Dev = range []bool{true, false} {
 		if _, err := openNode(t, c); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "but its Raft log") {
-			t.Errorf("dev %v: got %v: expected to be told that the Raft log is missing", c.Dev, err)
+			t.Errorf("dev %v: got %v, want an error that says that the Raft log is missing", c.Dev, err)
 		}
 	}
 	if _, err := devKey(c.Data); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "is missing") {
-		t.Errorf("got %v: expected to be told that the key is missing", err)
+		t.Errorf("got %v, want an error that says that the key is missing", err)
 	}
 	if _, err := os.Stat(key); !errors.Is(err, fs.ErrNotExist) {
 		t.Error("a new accreditation key was made for a registry that would not know it")
@@ -155,12 +156,12 @@ func TestWorldReadableAccreditationKeyIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := devKey(dir); err != nil {
-		t.Errorf("a group's: %v", err)
+		t.Errorf("key with mode 0660: got %v, want nil", err)
 	}
 	if err := os.Chmod(path, 0o644); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := devKey(dir); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "chmod 600 "+path) {
-		t.Errorf("got %v: expected to be told the chmod", err)
+		t.Errorf("key with mode 0644: got %v, want Invalid with the chmod command", err)
 	}
 }

@@ -24,7 +24,7 @@ type eventSource struct {
 	url          string
 	lastID       string
 	reconnection time.Duration
-	answers      atomic.Int32 // good ones
+	answers      atomic.Int32 // successful responses
 	events       chan string  // their ids
 }
 
@@ -41,7 +41,8 @@ func (s *eventSource) run(ctx context.Context) error {
 			req.Header.Set("Last-Event-ID", s.lastID)
 		}
 		if res, err := http.DefaultClient.Do(req); err == nil { // after a network error, it connects again
-			typ, origin := res.Header.Get("Content-Type"), res.Header.Get("Access-Control-Allow-Origin")
+			typ := res.Header.Get("Content-Type")
+			origin := res.Header.Get("Access-Control-Allow-Origin")
 			if res.StatusCode != http.StatusOK || typ != "text/event-stream" || origin != "*" {
 				res.Body.Close()
 				return fmt.Errorf("status %d with %q for %q: the EventSource gives up for ever", res.StatusCode, typ, origin)
@@ -147,7 +148,10 @@ func TestEventSourceMissesNothingAcrossRestart(t *testing.T) {
 	create(n)
 	create(n)
 	var want []string
-	each := func(e wire.Event) error { want = append(want, e.Cursor.String()); return nil }
+	each := func(e wire.Event) error {
+		want = append(want, e.Cursor.String())
+		return nil
+	}
 	if err := n.client(t).Events(t.Context(), client.Follow{}, each); err != nil {
 		t.Fatal(err)
 	}

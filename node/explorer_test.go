@@ -70,7 +70,7 @@ func TestExplorerOfANodeWithoutAZone(t *testing.T) {
 	} {
 		status, page := r.explore(t, c.route, c.want)
 		if status != c.status || strings.Contains(page, "<script") || strings.Contains(page, `"<b>`) {
-			t.Errorf("%s: %d: expected %d, and no markup of the visitor's\n%s", c.route, status, c.status, page)
+			t.Errorf("%s: got %d, want %d, and no markup of the visitor's\n%s", c.route, status, c.status, page)
 		}
 	}
 }
@@ -88,10 +88,10 @@ func TestExplorerRateLimitIsPerVisitor(t *testing.T) {
 	}
 	for pages := 0; status("192.0.2.1") != http.StatusTooManyRequests; pages++ {
 		if pages > 900 {
-			t.Fatal("one visitor has no limit")
+			t.Fatal("one visitor got over 900 pages, want status 429 before that")
 		}
 	}
 	if got := status("192.0.2.2"); got == http.StatusTooManyRequests {
-		t.Errorf("another visitor gets %d", got)
+		t.Errorf("another visitor got status %d, want no rate limit", got)
 	}
 }

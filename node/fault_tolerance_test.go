@@ -30,7 +30,7 @@ func TestSinglePointOfFailureAmongVoters(t *testing.T) {
 				Voter: word[0] != '+', Healthy: word[0] != '!'})
 		}
 		if got := voterGroup(o).singlePointOfFailure(t.Context()); (got == "") != (want == "") || !strings.Contains(got, want) {
-			t.Errorf("%s: %q: expected %q", members, got, want)
+			t.Errorf("%s: got %q, want %q", members, got, want)
 		}
 	}
 }
@@ -56,7 +56,7 @@ func TestSinglePointOfFailureAmongEndpoints(t *testing.T) {
 	} {
 		g := endpointGroup(strings.Fields(urls), readyHosts{"10.0.0.1": true, "10.0.0.2": true})
 		if got := g.singlePointOfFailure(t.Context()); (got == "") != (want == "") || !strings.Contains(got, want) {
-			t.Errorf("%s: %q: expected %q", urls, got, want)
+			t.Errorf("%s: got %q, want %q", urls, got, want)
 		}
 	}
 }

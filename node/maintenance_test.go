@@ -13,7 +13,8 @@ import (
 // Reload checks the files at once, and does not wait for the next regular check.
 func TestReloadRereadsCertificateImmediately(t *testing.T) {
 	t.Parallel()
-	certFile, keyFile := filepath.Join(t.TempDir(), "c.pem"), filepath.Join(t.TempDir(), "k.pem")
+	certFile := filepath.Join(t.TempDir(), "c.pem")
+	keyFile := filepath.Join(t.TempDir(), "k.pem")
 	pemtest.WriteCertificate(t, certFile, keyFile, 1)
 	c, err := service.OpenCertificate(certFile, keyFile)
 	if err != nil {
@@ -26,7 +27,7 @@ func TestReloadRereadsCertificateImmediately(t *testing.T) {
 		n.Reload()
 		synctest.Wait()
 		if got := c.Leaf().SerialNumber.Int64(); got != 2 {
-			t.Errorf("certificate %d is in use: expected 2", got)
+			t.Errorf("certificate %d is in use, want 2", got)
 		}
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// limitedTo returns the configuration of a node in a cgroup with the given memory limit.
 func limitedTo(cgroupMiB int64) Config {
 	return Config{Parts: Parts{MemoryLimit: memory.RuntimeLimit(cgroupMiB << 20)}}
 }
@@ -29,7 +30,7 @@ func TestMemoryBudgets(t *testing.T) {
 		"a setting wins": {ownCache, memoryBudgets{1 << 30, 12 << 20, 24 << 20, 112 << 20, 1152}},
 	} {
 		if got := c.config.memoryBudgets(); got != c.want {
-			t.Errorf("%s: %+v: expected %+v", name, got, c.want)
+			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
 		}
 	}
 }
@@ -40,7 +41,7 @@ func TestNeededMemoryEndsTheWarning(t *testing.T) {
 		mapBytes := 7 * passports
 		gotMiB := memory.CgroupLimitFor(limitedTo(64).neededMemory(mapBytes)) >> 20
 		if gotMiB != wantMiB {
-			t.Errorf("%d passports need %d MiB: expected %d", passports, gotMiB, wantMiB)
+			t.Errorf("%d passports need %d MiB, want %d", passports, gotMiB, wantMiB)
 		}
 		if !limitedTo(gotMiB).hasEnoughMemory(mapBytes) || limitedTo(gotMiB-128).hasEnoughMemory(mapBytes) {
 			t.Errorf("%d passports: %d MiB is not the limit at which the warning ends", passports, gotMiB)

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
+// pipeLayer is a stream layer whose Dial returns a prepared connection.
 type pipeLayer struct {
 	raft.StreamLayer
 	conn net.Conn
@@ -17,19 +18,21 @@ type pipeLayer struct {
 
 func (l pipeLayer) Dial(raft.ServerAddress, time.Duration) (net.Conn, error) { return l.conn, nil }
 
+// A large Raft message may take longer than its deadline while the receiver keeps reading. A receiver that stalls
+// makes it time out, however far off the deadline is.
 func TestRaftMessageDeadlineFollowsProgress(t *testing.T) {
 	t.Parallel()
 	const chunks = 20
 	for name, tt := range map[string]struct {
 		deadline     time.Duration
-		chunksRead   int // parts, one a second
+		chunksRead   int // by the receiver, one a second
 		answers      bool
 		wantDuration time.Duration
 	}{
-		"a slow link":                  {raftTimeout, chunks, true, chunks * time.Second},
-		"a receiver that stands still": {24 * time.Hour, 2, false, 2*time.Second + maxWriteTimeout},
-		"entries in a line's buffers":  {raftTimeout, chunks, false, chunks*(time.Second+chunkTransit) + raftTimeout},
-		"no answer":                    {24 * time.Hour, chunks, false, chunks*time.Second + maxReplyTimeout},
+		"a slow link":                  {deadline: raftTimeout, chunksRead: chunks, answers: true, wantDuration: chunks * time.Second},
+		"a receiver that stands still": {deadline: 24 * time.Hour, chunksRead: 2, wantDuration: 2*time.Second + maxWriteTimeout},
+		"entries in a line's buffers":  {deadline: raftTimeout, chunksRead: chunks, wantDuration: chunks*(time.Second+chunkTransit) + raftTimeout},
+		"no answer":                    {deadline: 24 * time.Hour, chunksRead: chunks, wantDuration: chunks*time.Second + maxReplyTimeout},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			sender, receiver := net.Pipe()
@@ -51,7 +54,7 @@ func TestRaftMessageDeadlineFollowsProgress(t *testing.T) {
 				_, err = conn.Read(make([]byte, 1))
 			}
 			if took := time.Since(began); (err == nil) != tt.answers || took != tt.wantDuration {
-				t.Errorf("%s: %v after %s: expected the end after %s", name, err, took, tt.wantDuration)
+				t.Errorf("%s: got %v after %s, want the end after %s with success = %t", name, err, took, tt.wantDuration, tt.answers)
 			}
 		})
 	}

@@ -105,7 +105,11 @@ func TestForwardedWritesDoNotStarveOtherCalls(t *testing.T) {
 	})
 	ctx, cancel := context.WithCancel(t.Context())
 	var writers sync.WaitGroup
-	t.Cleanup(func() { cancel(); close(gate); writers.Wait() })
+	t.Cleanup(func() {
+		cancel()
+		close(gate)
+		writers.Wait()
+	})
 	for range 2 * peer.CallsPerNode {
 		writers.Go(func() { _, _ = a.Call(ctx, "b", calls.MethodSubmit, nil) })
 	}
@@ -116,7 +120,7 @@ func TestForwardedWritesDoNotStarveOtherCalls(t *testing.T) {
 			reply, err := a.Call(ctx, "b", method, nil)
 			cancel()
 			if err != nil || string(reply) != method {
-				t.Fatalf("%s, while %d writes wait: %q, %v", method, waiting.Load(), reply, err)
+				t.Fatalf("%s while %d writes wait: got %q, %v, want the method's name", method, waiting.Load(), reply, err)
 			}
 		}
 	}
@@ -125,7 +129,8 @@ func TestForwardedWritesDoNotStarveOtherCalls(t *testing.T) {
 // Former bug: a node closed its cluster and state while it was still answering calls, which used them.
 func TestLinksCloseWaitsForRunningCalls(t *testing.T) {
 	t.Parallel()
-	gate, begun := make(chan struct{}), make(chan struct{})
+	gate := make(chan struct{})
+	begun := make(chan struct{})
 	var answered atomic.Bool
 	a, b := connect(t, func(context.Context, string, string, []byte) ([]byte, error) {
 		close(begun)
@@ -171,6 +176,6 @@ func TestRaftSendsOneMessageAtATime(t *testing.T) {
 		}
 	})
 	if _, err := trans.AppendEntriesPipeline("b", ""); !errors.Is(err, raft.ErrPipelineReplicationNotSupported) {
-		t.Errorf("a pipeline to another node: %v: expected %v", err, raft.ErrPipelineReplicationNotSupported)
+		t.Errorf("a pipeline to another node: got %v, want %v", err, raft.ErrPipelineReplicationNotSupported)
 	}
 }

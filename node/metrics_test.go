@@ -78,8 +78,9 @@ func TestMetricsTable(t *testing.T) {
 			have[m.name] = m.kind + ": " + m.help
 		}
 	}
+	kinds := map[prometheus.ValueType]string{0: "histogram", prometheus.GaugeValue: "gauge", prometheus.CounterValue: "counter"}
 	for _, m := range nodeMetrics { // a node that is alone does not report all of them
-		have[m.name] = map[prometheus.ValueType]string{0: "histogram", prometheus.GaugeValue: "gauge", prometheus.CounterValue: "counter"}[m.kind] + ": " + m.help
+		have[m.name] = kinds[m.kind] + ": " + m.help
 	}
 	var rows []string
 	for name, what := range have {
@@ -129,7 +130,7 @@ func TestBudgetsTable(t *testing.T) {
 	}
 	rows := strings.Split(table, "\n")
 	if len(rows) < 15 {
-		t.Fatalf("the table has %d budgets: expected at least 15", len(rows))
+		t.Fatalf("the table has %d budgets, want at least 15", len(rows))
 	}
 	for i, want := range []string{
 		fmt.Sprintf("descriptors (files and connections) | the process's hard limit, at least %d | –", service.MinDescriptors),
@@ -149,7 +150,7 @@ func TestBudgetsTable(t *testing.T) {
 		cells := strings.Split(strings.Trim(row, "| "), " | ")
 		metrics := budgetMetric.FindAllStringSubmatch(cells[len(cells)-1], -1)
 		if len(cells) != 5 || len(metrics) == 0 {
-			t.Errorf("%q: expected five cells, the last with a metric", row)
+			t.Errorf("got %q, want five cells, the last with a metric", row)
 		}
 		for _, m := range metrics {
 			label := m[1] + " " + m[2] + " " + m[3]
@@ -197,7 +198,7 @@ func TestMetricsOfSingleNode(t *testing.T) {
 		"dcann_clock_offset_seconds": 0, "dcann_application_oldest_age_seconds": 0,
 	} {
 		if value, ok := got[name]; !ok || value != want {
-			t.Errorf("%s is %v (told: %t): expected %v", name, value, ok, want)
+			t.Errorf("%s is %v (present: %t), want %v", name, value, ok, want)
 		}
 	}
 	if got["dcann_raft_log_write_seconds"] == 0 {
@@ -205,7 +206,7 @@ func TestMetricsOfSingleNode(t *testing.T) {
 	}
 }
 
-// offsetClock are the clocks of this machine, of which the wall clock was put forward.
+// offsetClock is this machine's clock with the wall clock put forward.
 type offsetClock struct {
 	clock.Machine
 	by atomic.Int64 // ns
@@ -244,7 +245,7 @@ func TestRegistryTimeAheadIsReported(t *testing.T) {
 		return get(wire.PathReady), metric
 	}
 	if ready, metric := reported(); ready != "ok, but no witness is configured\n" || metric != 0 {
-		t.Errorf("by the clock that it was written with, registry time is ahead: %q, metric %v", ready, metric)
+		t.Errorf("before the clock is set back: got %q and the metric %v, want no time ahead", ready, metric)
 	}
 	machine.by.Store(0)
 	ready, metric := reported()
@@ -253,7 +254,7 @@ func TestRegistryTimeAheadIsReported(t *testing.T) {
 	ahead, _ := time.ParseDuration(by)
 	for where, ahead := range map[string]time.Duration{wire.PathReady: ahead, "the metric": time.Duration(metric * float64(time.Second))} {
 		if ahead > time.Hour || ahead < time.Hour-patience {
-			t.Errorf("%s says that registry time is %s ahead: expected nearly an hour (%q, %v)", where, ahead, ready, err)
+			t.Errorf("%s says that registry time is %s ahead, want nearly an hour (%q, %v)", where, ahead, ready, err)
 		}
 	}
 }
@@ -269,6 +270,6 @@ func TestForwardMetrics(t *testing.T) {
 		}
 	}
 	if want := map[string]float64{"dcann_forwards_total": 7, "dcann_forward_errors_total": 2}; !maps.Equal(got, want) {
-		t.Errorf("told %v: expected %v", got, want)
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -136,7 +136,8 @@ func TestClientAndNode(t *testing.T) {
 	var ops [][]byte
 	for range many {
 		op := newPassport(t)
-		ids, ops = append(ids, op.ID), append(ops, op.Bytes())
+		ids = append(ids, op.ID)
+		ops = append(ops, op.Bytes())
 	}
 
 	// The events are followed live, from before the first write.
@@ -169,7 +170,7 @@ func TestClientAndNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !slices.Equal(got, ids) {
-		t.Fatalf("%d answers: expected those of %d operations in their order", len(got), many)
+		t.Fatalf("%d answers, want those of %d operations in their order", len(got), many)
 	}
 	subjects := map[wire.Subject]bool{}
 	for _, id := range ids {
@@ -179,7 +180,7 @@ func TestClientAndNode(t *testing.T) {
 		select {
 		case e := <-seen:
 			if !subjects[e.Subject] || e.ID != "" {
-				t.Fatalf("event %d: %+v", i, e)
+				t.Fatalf("event %d: got %+v, want a new subject of the batch and no ID", i, e)
 			}
 			delete(subjects, e.Subject)
 		case <-time.After(patience):
@@ -188,7 +189,7 @@ func TestClientAndNode(t *testing.T) {
 	}
 	stop()
 	if err := <-followed; !errors.Is(err, context.Canceled) {
-		t.Errorf("the stream ended with %v", err)
+		t.Errorf("the stream ended with %v, want context.Canceled", err)
 	}
 
 	unknown := newPassport(t).ID
@@ -198,20 +199,20 @@ func TestClientAndNode(t *testing.T) {
 		if l.Record != nil && l.Record.ID == asked[at] {
 			found++
 		} else if asked[at] != unknown || !errors.Is(l.Problem.Err(), registry.NotFound) {
-			t.Errorf("answer %d: %+v", at, l)
+			t.Errorf("answer %d: got %+v, want the record %s, or NotFound for the unknown ID", at, l, asked[at])
 		}
 		at++
 		return nil
 	}); err != nil || found != many || at != many+1 {
-		t.Errorf("%d found of %d answered, %v", found, at, err)
+		t.Errorf("Resolve found %d of %d (%v), want %d of %d", found, at, err, many, many+1)
 	}
 	result, err := c.ResolveDID(t.Context(), string(ids[0]))
 	if err != nil || !bytes.Contains(result.Document, []byte(ids[0])) {
-		t.Errorf("got %s, %v", result.Document, err)
+		t.Errorf("ResolveDID: got %s, %v, want the document of %s", result.Document, err, ids[0])
 	}
 	again, err := c.Submit(t.Context(), ops[0])
 	if err != nil || !again.Known || again.Op != ids[0].Create() {
-		t.Errorf("submitted again: %+v, %v: expected the first result", again, err)
+		t.Errorf("submitted again: got %+v, %v, want the first result", again, err)
 	}
 }
 
@@ -228,7 +229,7 @@ func TestStopDoesNotWaitForStreams(t *testing.T) {
 	n.stop()
 	n.wait(t)
 	if _, err := io.ReadAll(res.Body); err != nil {
-		t.Errorf("the stream was cut: %v: expected its end", err)
+		t.Errorf("the stream was cut: got %v, want its end", err)
 	}
 }
 
@@ -245,7 +246,7 @@ func TestStopFinishesRequestsInFlight(t *testing.T) {
 	fmt.Fprintf(conn, "POST %s HTTP/1.1\r\nHost: x\r\nContent-Type: %s\r\nContent-Length: %d\r\nExpect: 100-continue\r\n\r\n", wire.PathOperations, wire.TypeOperation, len(body))
 	answers := bufio.NewReader(conn)
 	if line, err := answers.ReadString('\n'); err != nil || !strings.Contains(line, "100") {
-		t.Fatalf("got %q, %v: expected to be told to go on", line, err)
+		t.Fatalf("got %q, %v, want 100 Continue", line, err)
 	}
 	n.stop() // the handler has the request now, and waits for its body
 	for {    // the listener is closed first
@@ -263,7 +264,7 @@ func TestStopFinishesRequestsInFlight(t *testing.T) {
 	}
 	res, err := http.ReadResponse(answers, nil)
 	if err != nil || res.StatusCode != http.StatusCreated {
-		t.Fatalf("got %v, %v: expected 201", res, err)
+		t.Fatalf("got %v, %v, want 201", res, err)
 	}
 	res.Body.Close()
 	n.wait(t)
@@ -275,7 +276,7 @@ func TestSecondNodeOnTheSameData(t *testing.T) {
 	second := n.config
 	second.HTTP = "127.0.0.1:0"
 	if _, err := Open(t.Context(), second, "test", slog.New(slog.DiscardHandler)); !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), "in use by process") {
-		t.Errorf("got %v: expected unavailable, and by whom", err)
+		t.Errorf("got %v, want unavailable, and by whom", err)
 	}
 	// The second node did no harm to the first.
 	if _, err := n.client(t).Submit(t.Context(), newPassport(t).Bytes()); err != nil {
@@ -288,18 +289,19 @@ func TestAddressInUse(t *testing.T) {
 	n := runNode(t, nil)
 	c := Config{Data: t.TempDir(), HTTP: n.public.Addr().String(), Admin: AdminOff, Dev: true}
 	if _, err := Open(t.Context(), c, "test", slog.New(slog.DiscardHandler)); !errors.Is(err, ErrAddressInUse) || !strings.Contains(err.Error(), c.HTTP) {
-		t.Errorf("got %v: expected to be told which address is in use", err)
+		t.Errorf("got %v, want an error that says which address is in use", err)
 	}
 }
 
 func TestTLSWithReload(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	certFile, keyFile := filepath.Join(dir, "c.pem"), filepath.Join(dir, "k.pem")
+	certFile := filepath.Join(dir, "c.pem")
+	keyFile := filepath.Join(dir, "k.pem")
 	pemtest.WriteCertificate(t, certFile, keyFile, 1)
 	n := runNode(t, func(c *Config) { c.TLSCert, c.TLSKey = certFile, keyFile })
 	if !strings.HasPrefix(n.URL(), "https://") {
-		t.Errorf("URL is %s", n.URL())
+		t.Errorf("URL is %s, want https", n.URL())
 	}
 	serial := func() int64 {
 		c := &http.Client{Transport: &http.Transport{DisableKeepAlives: true, ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
@@ -309,24 +311,24 @@ func TestTLSWithReload(t *testing.T) {
 		}
 		defer res.Body.Close()
 		if res.StatusCode != http.StatusOK || res.ProtoMajor != 2 {
-			t.Errorf("got %s by %s: expected 200 by HTTP/2", res.Status, res.Proto)
+			t.Errorf("got %s by %s, want 200 by HTTP/2", res.Status, res.Proto)
 		}
 		return res.TLS.PeerCertificates[0].SerialNumber.Int64()
 	}
 	if got := serial(); got != 1 {
-		t.Errorf("serial %d: expected 1", got)
+		t.Errorf("serial %d, want 1", got)
 	}
 	pemtest.WriteCertificate(t, certFile, keyFile, 2)
 	if _, err := n.cert.Reload(); err != nil {
 		t.Fatal(err)
 	}
 	if got := serial(); got != 2 {
-		t.Errorf("serial %d after a change: expected 2", got)
+		t.Errorf("serial %d after a change, want 2", got)
 	}
 	// A client that does not trust the certificate gets an error that says so, and not that the registry is
 	// unreachable.
 	if _, err := n.client(t).Registry(t.Context()); !errors.Is(err, registry.Unverifiable) {
-		t.Errorf("got %v: expected unverifiable", err)
+		t.Errorf("got %v, want unverifiable", err)
 	}
 }
 
@@ -354,7 +356,7 @@ func TestRunReturnsErrorWhenStateBreaks(t *testing.T) {
 	err := <-n.ended
 	n.ended <- nil // as expected
 	if err == nil || !strings.Contains(err.Error(), "cannot be written any more: MANIFEST sync failed") {
-		t.Errorf("it ended with %v", err)
+		t.Errorf("Run returned %v, want the state's write error", err)
 	}
 }
 
@@ -367,14 +369,14 @@ func TestDiskLog(t *testing.T) {
 		d.check(free, log)
 	}
 	if lines := strings.Count(out.String(), "\n"); lines != 2 || !strings.Contains(out.String(), "refusing writes") || !strings.Contains(out.String(), "accepting writes") {
-		t.Errorf("logged %d lines: expected one when it got low and one when it was well again:\n%s", lines, &out)
+		t.Errorf("logged %d lines, want one when it got low and one when it was well again:\n%s", lines, &out)
 	}
 }
 
 func TestStartNeedsSpace(t *testing.T) {
 	t.Parallel()
 	if err := checkSpace(t.TempDir(), 1<<62); !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), "make space") {
-		t.Errorf("got %v: expected unavailable, and what to do", err)
+		t.Errorf("got %v, want unavailable, and what to do", err)
 	}
 	if err := checkSpace(os.TempDir(), 1); err != nil {
 		t.Error(err)

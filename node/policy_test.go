@@ -18,7 +18,8 @@ func signedPolicy(t *testing.T, country registry.Country) (path string, p *regis
 	t.Helper()
 	key := testkit.KeyOf(jws.ES256)
 	policy := registry.DefaultPolicy(country)
-	policy.Accreditation, policy.Iat = []jws.Multikey{key.Public().Multikey()}, 1_795_000_000
+	policy.Accreditation = []jws.Multikey{key.Public().Multikey()}
+	policy.Iat = 1_795_000_000
 	signed, err := policy.Sign(key)
 	if err != nil {
 		t.Fatal(err)
@@ -49,8 +50,8 @@ func TestConfigIsCheckedAgainstStoredPolicy(t *testing.T) {
 		policy *registry.Policy
 		want   []string
 	}{
-		{"nothing said", Config{}, inForce, nil},
-		{"all said again", Config{Country: "fr", Policy: file}, inForce, nil},
+		{"no settings", Config{}, inForce, nil},
+		{"matching settings", Config{Country: "fr", Policy: file}, inForce, nil},
 		{"the first policy, after it was followed by another", Config{Policy: file}, &later, nil},
 		{"another country", Config{Country: "de"}, inForce, []string{"de", "fr"}},
 		{"a policy of another country", Config{Policy: foreign}, &later, []string{"country de", "country fr"}},
@@ -67,7 +68,7 @@ func TestConfigIsCheckedAgainstStoredPolicy(t *testing.T) {
 				t.Fatal(err)
 			}
 			if len(tt.want) > 0 && !errors.Is(err, registry.Invalid) {
-				t.Fatalf("got %v: expected kind invalid", err)
+				t.Fatalf("got %v, want kind invalid", err)
 			}
 			for _, part := range tt.want {
 				if !strings.Contains(err.Error(), part) {
@@ -92,7 +93,7 @@ func TestForeignDataIsReportedBeforePolicyMismatch(t *testing.T) {
 	c.Name, c.Dev = "n2", false
 	c.Policy, _ = signedPolicy(t, DefaultDevCountry)
 	if _, err := openNode(t, c); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "holds the data of node n1") {
-		t.Errorf("got %v: expected to be told whose data these are", err)
+		t.Errorf("got %v, want an error that says whose data these are", err)
 	}
 }
 
@@ -106,7 +107,7 @@ func TestWrongAccreditationKeyIsRefused(t *testing.T) {
 	_, p := signedPolicy(t, "xz")
 	err = checkAgainstPolicy(Config{Dev: true, Data: dir}, p)
 	if !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), string(key.Public().Multikey())) || !strings.Contains(err.Error(), string(p.Accreditation[0])) {
-		t.Errorf("got %v: expected both keys to be named", err)
+		t.Errorf("got %v, want both keys to be named", err)
 	}
 }
 
@@ -119,11 +120,11 @@ func TestDevKeyIsCreatedOnceWithPrivateMode(t *testing.T) {
 	}
 	again, err := devKey(dir)
 	if err != nil || again.Public().Multikey() != first.Public().Multikey() {
-		t.Errorf("got %v, %v: expected %v again", again, err, first)
+		t.Errorf("got %v, %v, want %v again", again, err, first)
 	}
 	info, err := os.Stat(filepath.Join(dir, AccreditationFile))
 	if err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("got %v, %v: expected mode 0600", info.Mode(), err)
+		t.Errorf("got %v, %v, want mode 0600", info.Mode(), err)
 	}
 }
 
@@ -147,7 +148,7 @@ func TestFirstPolicy(t *testing.T) {
 			raw, err := firstPolicy(tt.config)
 			if tt.want != "" {
 				if !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), tt.want) {
-					t.Errorf("got %v: expected invalid, with %q", err, tt.want)
+					t.Errorf("got %v, want invalid, with %q", err, tt.want)
 				}
 				return
 			}

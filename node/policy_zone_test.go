@@ -11,7 +11,12 @@ import (
 
 func TestPolicyMustListCheckpointKeyOfCurrentLog(t *testing.T) {
 	t.Parallel()
-	const present, ended, next = "xa.example/xa+1+a", "xa.example/xa+2+b", "xa.example/xa/7+3+c"
+	// Checkpoint keys in the root zone. Each begins with the origin of its log.
+	const (
+		present = "xa.example/xa+1+a"
+		ended   = "xa.example/xa+2+b"
+		next    = "xa.example/xa/7+3+c"
+	)
 	c := &federation.Country{Code: "xa", Logs: []federation.Log{{Key: present}, {Key: ended, Ended: true}, {Key: next}}}
 	for _, tc := range []struct {
 		origin  string
@@ -27,7 +32,7 @@ func TestPolicyMustListCheckpointKeyOfCurrentLog(t *testing.T) {
 	} {
 		err := checkAdmitted(c, &registry.Policy{Checkpoint: tc.keys}, tc.origin)
 		if (err == nil) != (tc.refusal == "") || !strings.Contains(fmt.Sprint(err), tc.refusal) {
-			t.Errorf("%v for the log %q: %v: expected %q", tc.keys, tc.origin, err, tc.refusal)
+			t.Errorf("%v for the log %q: got %v, want %q", tc.keys, tc.origin, err, tc.refusal)
 		}
 	}
 }

@@ -33,7 +33,7 @@ func TestProfileListMistakes(t *testing.T) {
 		}
 
 		if got := listMistakes(listed, members); got != want {
-			t.Errorf("%s: %q: expected %q", list, got, want)
+			t.Errorf("%s: got %q, want %q", list, got, want)
 		}
 	}
 }
@@ -56,6 +56,6 @@ func TestProfileDifferences(t *testing.T) {
 		"the setting election-timeout differs between voters: 1s on n2; 500ms on n1",
 	}
 	if !slices.Equal(o.Warnings, warnings) || !slices.Equal(o.Notes, notes) {
-		t.Errorf("warnings %q, notes %q", o.Warnings, o.Notes)
+		t.Errorf("got the warnings %q and notes %q, want %q and %q", o.Warnings, o.Notes, warnings, notes)
 	}
 }

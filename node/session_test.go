@@ -24,14 +24,29 @@ func TestRequestsWaitForASession(t *testing.T) {
 		status     int
 		after      time.Duration
 	}{
-		{"opened", "/v1/x", func(n *Node, _ context.CancelFunc) { n.current.Store(new(session)) }, nil, http.StatusOK, time.Second},
-		{"ready?", wire.PathReady, nil, nil, http.StatusServiceUnavailable, 0},
-		{"alive?", wire.PathLive, nil, nil, http.StatusServiceUnavailable, 0},
-		{"waits for others", "/v1/x", nil, &others, http.StatusServiceUnavailable, 0},
-		{"finds that it waits", "/v1/x", func(n *Node, _ context.CancelFunc) { n.waiting.Store(&others) }, nil, http.StatusServiceUnavailable, time.Second},
-		{"stopped", "/v1/x", func(n *Node, _ context.CancelFunc) { close(n.stopping) }, nil, http.StatusServiceUnavailable, time.Second},
-		{"nobody waits any more", "/v1/x", func(_ *Node, leave context.CancelFunc) { leave() }, nil, 0, time.Second},
-		{"takes long", "/v1/x", nil, nil, http.StatusServiceUnavailable, openingWait},
+		{
+			name: "opened",
+			path: "/v1/x", meanwhile: func(n *Node, _ context.CancelFunc) { n.current.Store(new(session)) },
+			status: http.StatusOK, after: time.Second,
+		},
+		{name: "ready?", path: wire.PathReady, status: http.StatusServiceUnavailable},
+		{name: "alive?", path: wire.PathLive, status: http.StatusServiceUnavailable},
+		{name: "waits for others", path: "/v1/x", waits: &others, status: http.StatusServiceUnavailable},
+		{
+			name: "finds that it waits",
+			path: "/v1/x", meanwhile: func(n *Node, _ context.CancelFunc) { n.waiting.Store(&others) },
+			status: http.StatusServiceUnavailable, after: time.Second,
+		},
+		{
+			name: "stopped",
+			path: "/v1/x", meanwhile: func(n *Node, _ context.CancelFunc) { close(n.stopping) },
+			status: http.StatusServiceUnavailable, after: time.Second,
+		},
+		{
+			name: "nobody waits any more",
+			path: "/v1/x", meanwhile: func(_ *Node, leave context.CancelFunc) { leave() }, after: time.Second,
+		},
+		{name: "takes long", path: "/v1/x", status: http.StatusServiceUnavailable, after: openingWait},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -49,7 +64,7 @@ func TestRequestsWaitForASession(t *testing.T) {
 				n.inSession(func(*session) http.Handler { return answer(http.StatusOK) }, answer(http.StatusServiceUnavailable)).
 					ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(ctx, http.MethodGet, tt.path, nil))
 				if took := time.Since(began); status != tt.status || took < tt.after || took > tt.after+2*openingPoll {
-					t.Errorf("status %d after %s: expected %d after %s", status, took, tt.status, tt.after)
+					t.Errorf("status %d after %s, want %d after %s", status, took, tt.status, tt.after)
 				}
 			})
 		})
@@ -67,7 +82,7 @@ func TestNodeIsAliveWhileReopeningItsData(t *testing.T) {
 	now := time.Now()
 	n.sessionEnded.Store(&now)
 	if err := n.Alive(t.Context()); err != nil {
-		t.Errorf("between two sessions: %v", err)
+		t.Errorf("Alive between two sessions: got %v, want nil", err)
 	}
 	before := now.Add(-2 * reopenTime)
 	n.sessionEnded.Store(&before)

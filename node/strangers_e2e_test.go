@@ -26,7 +26,11 @@ func runNodes(t *testing.T, prepare func(*Node)) (nodes []*running) {
 	}
 	for _, m := range members {
 		nodes = append(nodes, launch(t, func(c *Config) {
-			c.Dev, c.Policy, c.Name, c.NodeListen, c.Nodes = false, policy, m.Name, m.Address, members
+			c.Dev = false
+			c.Policy = policy
+			c.Name = m.Name
+			c.NodeListen = m.Address
+			c.Nodes = members
 			c.NodeCert, c.NodeKey, c.NodeCA = authority.issue(m.Name)
 		}, prepare))
 	}
@@ -49,8 +53,8 @@ func openIdleConnections(t *testing.T, address string, count int) {
 	}
 }
 
-// Former bug: when silent strangers had connected to the ports of the other nodes, these could not elect a
-// new leader.
+// Former bug: idle connections without a certificate ("strangers") filled the node ports of the followers. These
+// could then not elect a new leader.
 func TestIdleUnauthenticatedConnectionsDoNotBlockElection(t *testing.T) {
 	t.Parallel()
 	nodes := runNodes(t, func(n *Node) {
@@ -74,7 +78,10 @@ func TestIdleUnauthenticatedConnectionsDoNotBlockElection(t *testing.T) {
 		openIdleConnections(t, n.mesh.Addr(), 2*n.descriptors.handshakes())
 	}
 	for _, n := range others {
-		testkit.Eventually(t, "a stranger gives way", func() bool { _, evicted := n.mesh.Strangers(); return evicted > 0 })
+		testkit.Eventually(t, "an idle connection is evicted", func() bool {
+			_, evicted := n.mesh.Strangers()
+			return evicted > 0
+		})
 	}
 	_ = nodes[leader].mesh.Close() // the other nodes no longer hear from the leader
 	c := others[0].client(t)
@@ -87,7 +94,7 @@ func TestIdleUnauthenticatedConnectionsDoNotBlockElection(t *testing.T) {
 			return
 		}
 		if ctx.Err() != nil {
-			t.Fatalf("nothing is written without the former leader: %v", err)
+			t.Fatalf("write after the leader was cut off: got %v, want success", err)
 		}
 		time.Sleep(50 * time.Millisecond)
 	}

@@ -53,20 +53,20 @@ func TestNodeWaitingToJoinAnswersProbesAfterRestart(t *testing.T) {
 			return r.StatusCode, string(text)
 		}
 		if status, _ := get(wire.PathLive); status != http.StatusOK {
-			t.Errorf("%s: %d", wire.PathLive, status)
+			t.Errorf("%s: got status %d, want 200", wire.PathLive, status)
 		}
 		for lastBody := ""; !strings.Contains(lastBody, "n1 (connection refused)"); {
 			status, body := get(wire.PathReady)
 			lastBody = body
 			if status != http.StatusServiceUnavailable || strings.Contains(body, c.Nodes[0].Address) || ctx.Err() != nil {
-				t.Fatalf("%s: %d %s", wire.PathReady, status, body)
+				t.Fatalf("%s: got %d %s, want 503 that names n1 and the cause, but not its address", wire.PathReady, status, body)
 			}
 		}
 		if reason := n.whyNoSession().Error(); !strings.Contains(reason, c.Nodes[0].Address) {
-			t.Errorf("the operator does not learn the address: %s", reason)
+			t.Errorf("the operator's message is %q, want n1's address in it", reason)
 		}
 		if err := n.Alive(ctx); err != nil { // a restart would not bring the other nodes back
-			t.Errorf("it waits, and is not alive: %v", err)
+			t.Errorf("Alive while waiting: got %v, want nil", err)
 		}
 		cancel()
 		if err := <-ended; err != nil {

@@ -29,12 +29,12 @@ func mustBlockLiveness(t *testing.T, n *node, free func()) {
 	select {
 	case err := <-answer:
 		free()
-		t.Fatalf("alive: got %v, while a loop is stuck", err)
+		t.Fatalf("Alive returned %v, want it to block while a loop is stuck", err)
 	case <-time.After(5 * maintenance.ProgressInterval): // a longer wait could only find more
 	}
 	free()
 	if err := <-answer; err != nil {
-		t.Errorf("alive: %v, when nothing is stuck", err)
+		t.Errorf("Alive after the loop was freed: got %v, want nil", err)
 	}
 }
 
@@ -43,7 +43,10 @@ func submitLater(t *testing.T, n *node) {
 	t.Helper()
 	_, op := newPassport()
 	done := make(chan struct{})
-	go func() { defer close(done); _, _ = n.Submit(t.Context(), op) }()
+	go func() {
+		defer close(done)
+		_, _ = n.Submit(t.Context(), op)
+	}()
 	t.Cleanup(func() { <-done })
 }
 
@@ -103,7 +106,10 @@ func TestLivenessBlocksWhileApplyIsStuck(t *testing.T) {
 			unchangedPolls++
 			return unchangedPolls > 50
 		})
-		mustBlockLiveness(t, n, func() { disk.full.Store(true); release() })
+		mustBlockLiveness(t, n, func() {
+			disk.full.Store(true)
+			release()
+		})
 	})
 }
 
@@ -127,7 +133,7 @@ func (f *fleet) mustBeAlive() {
 	defer cancel()
 	for _, s := range f.servers {
 		if err := s.node().Alive(ctx); err != nil {
-			f.t.Errorf("%s: %v", s.name, err)
+			f.t.Errorf("Alive on %s: got %v, want nil", s.name, err)
 		}
 	}
 }

@@ -79,7 +79,7 @@ func TestRestoredNodeStartsWhileAnotherIsUnreachable(t *testing.T) {
 		n3.mu.Unlock()
 		restoredFleet.net.isolate("n1")
 		n3.start()
-		testkit.Eventually(t, "n3 begins by n2", func() bool { return n3.node() != nil })
+		testkit.Eventually(t, "n3 starts with n2's answer", func() bool { return n3.node() != nil })
 	})
 }
 
@@ -98,7 +98,7 @@ func TestJoiningNodeFindsLeaderMissingFromItsConfig(t *testing.T) {
 		n5.start()
 		leader.mustJoin(t, calls.Peer{Name: "n5", Address: addressOf("n5")}, false)
 		f.mustHavePassports("n5", all...)
-		testkit.Eventually(t, "n5 goes by the configuration", func() bool {
+		testkit.Eventually(t, "n5 knows n4 from the Raft configuration", func() bool {
 			return len(n5.node().others.Told()) == 0 && n5.node().Knows("n4")
 		})
 	})

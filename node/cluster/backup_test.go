@@ -23,7 +23,7 @@ func TestCancelledBackupIsNotReportedAsDamage(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		if _, err := n1.Backup(ctx, true); !errors.Is(err, context.Canceled) || strings.Contains(err.Error(), "damaged") {
-			t.Errorf("got %v", err)
+			t.Errorf("cancelled backup: got %v, want context.Canceled and no mention of damage", err)
 		}
 	})
 }
@@ -46,24 +46,24 @@ func TestBackupOfIsolatedNodeIsRefusedOrMarkedStale(t *testing.T) {
 			n3 := f.server("n3").node()
 			current := f.backupHeader(n3, false)
 			if current.AsOf != nil {
-				t.Errorf("a backup with everything says that it is stale, as of %v", current.AsOf)
+				t.Errorf("backup of a connected node: AsOf = %v, want nil", current.AsOf)
 			}
 			began := time.Now()
 			disconnect(f, n3)
 			f.createPassports("n1", 5)
 			if b, err := n3.Backup(timeoutContext(t), false); err == nil {
 				_ = b.Close()
-				t.Fatalf("a backup of index %d, while the others have applied %d", b.Header().Index, f.leader("n3").AppliedIndex())
+				t.Fatalf("got a backup at index %d, want a refusal: the others have applied %d", b.Header().Index, f.leader("n3").AppliedIndex())
 			} else if registry.KindOf(err) != registry.Unavailable {
-				t.Errorf("refused with %v: expected kind unavailable", err)
+				t.Errorf("refused with %v, want kind unavailable", err)
 			}
 			if h := f.backupHeader(n3, true); h.AsOf == nil {
-				t.Error("a stale backup does not say that it is")
+				t.Error("stale backup: AsOf is nil, want a time")
 			} else if made := time.Now(); h.AsOf.Before(began.Add(-time.Minute)) || h.AsOf.After(made) {
-				t.Errorf("a stale backup is as of %v: expected about %v", h.AsOf, began)
+				t.Errorf("a stale backup is as of %v, want about %v", h.AsOf, began)
 			}
 			if h := f.backupHeader(f.leader("n3"), true); h.AsOf != nil {
-				t.Errorf("a backup of the leader, which may be stale, is as of %v: it is not", h.AsOf)
+				t.Errorf("backup of the leader with stale allowed: AsOf = %v, want nil", h.AsOf)
 			}
 		})
 	}

@@ -21,7 +21,10 @@ func BenchmarkSubmit(b *testing.B) {
 		b.Run(fmt.Sprintf("pipeline-%d", pipeline), func(b *testing.B) {
 			ops := make([]*registry.Operation, b.N)
 			sign(ops)
-			n := startWith(b, b.TempDir(), state.Options{}, func(c *Config) { onRealDisk(c); c.Pipeline = pipeline })
+			n := startWith(b, b.TempDir(), state.Options{}, func(c *Config) {
+				onRealDisk(c)
+				c.Pipeline = pipeline
+			})
 			before := n.Status()
 			b.ReportAllocs()
 			done := measure(b)
@@ -42,6 +45,7 @@ func sign(ops []*registry.Operation) {
 	inParallel(8, len(ops), func(i int) { _, ops[i] = newPassport() })
 }
 
+// inParallel calls do for each i from 0 to n-1, on the given number of goroutines.
 func inParallel(workers, n int, do func(i int)) {
 	var next atomic.Int64
 	var wg sync.WaitGroup
@@ -105,7 +109,7 @@ func BenchmarkApply(b *testing.B) {
 	for i := range entries {
 		results, err := n.st.ApplyBatch(entries[i : i+1])
 		if err != nil || results[0][0].Err != nil {
-			b.Fatal(err, results[0][0].Err)
+			b.Fatalf("apply: %v, first result: got %v, want no errors", err, results[0][0].Err)
 		}
 	}
 	done()
@@ -123,6 +127,7 @@ func measure(b *testing.B) func() {
 	}
 }
 
+// processorTime returns the user and system time that this process has used.
 func processorTime(b *testing.B) time.Duration {
 	var u unix.Rusage
 	if err := unix.Getrusage(unix.RUSAGE_SELF, &u); err != nil {

@@ -42,8 +42,8 @@ func bubble(t *testing.T, test func(t *testing.T)) {
 	})
 }
 
-// withAndWithoutGuard runs the test of a guard twice. With off set, test takes the guard out and expects the
-// hazard to strike. That shows that the test would notice it.
+// withAndWithoutGuard runs the test of a safety check twice. With guardOff set, test disables the check and
+// expects the failure that it prevents. That proves that the test can detect this failure.
 func withAndWithoutGuard(t *testing.T, test func(t *testing.T, guardOff bool)) {
 	t.Parallel()
 	runInBubble(t, "guarded", func(t *testing.T) { test(t, false) })
@@ -62,6 +62,7 @@ func (g *gate) shut(t testing.TB) (open func()) {
 	return open
 }
 
+// pass blocks while the gate is shut.
 func (g *gate) pass() {
 	if opened := g.opened.Load(); opened != nil {
 		<-*opened

@@ -51,7 +51,7 @@ func replayFrom(t *testing.T, n *node, st *state.Store) archive.ChangesHeader {
 	})
 	index, hash := st.StateHash()
 	if err != nil || index != h.Index || hex.EncodeToString(hash[:]) != h.StateHash {
-		t.Fatalf("the replay ends at %d with the hash %x, %v: expected %+v", index, hash, err, h)
+		t.Fatalf("the replay ends at %d with the hash %x, %v, want %+v", index, hash, err, h)
 	}
 	return h
 }
@@ -83,7 +83,7 @@ func TestChangesReplayAcrossLeadersAndMembers(t *testing.T) {
 		f.createPassports("n2", 3)
 		acknowledged := leader.AppliedIndex()
 		if h := replayFrom(t, f.server("n3").node(), st); h.Index < acknowledged {
-			t.Errorf("the changes end at %d: expected all acknowledged ones, up to %d", h.Index, acknowledged)
+			t.Errorf("the changes end at %d, want all acknowledged ones, up to %d", h.Index, acknowledged)
 		}
 	})
 }
@@ -109,7 +109,7 @@ func TestChangesThatDoNotContinueAreRefused(t *testing.T) {
 			var file bytes.Buffer
 			err := n.WriteChanges(timeoutContext(t), &file, c.after, c.term)
 			if !errors.Is(err, c.want) || file.Len() > 0 {
-				t.Errorf("%s: got %v after %d bytes: expected %v before the first", c.name, err, file.Len(), c.want)
+				t.Errorf("%s: got %v after %d bytes, want %v before the first", c.name, err, file.Len(), c.want)
 			}
 		}
 	})
@@ -133,7 +133,7 @@ func TestStalledReaderOfChangesHoldsUpNoWrite(t *testing.T) {
 		f.cutLogs()
 		r.Close()
 		if err := <-ended; !errors.Is(err, io.ErrClosedPipe) {
-			t.Errorf("got %v: expected the reader's error", err)
+			t.Errorf("got %v, want the reader's error", err)
 		}
 	})
 }

@@ -48,11 +48,11 @@ func TestCheckFindsDivergedNode(t *testing.T) {
 		f.waitSettled()
 		report := f.checkUntilAllAnswer(false)
 		if report.Equal || report.Full || len(report.Nodes) != 3 {
-			t.Fatalf("%+v: expected three nodes of which one differs", report)
+			t.Fatalf("got %+v, want three nodes of which one differs", report)
 		}
 		for _, n := range report.Nodes {
 			if (n.Problem != "") != (n.Name == s.name) || n.Hash == "" {
-				t.Errorf("%+v: expected a problem of %s only", n, s.name)
+				t.Errorf("got %+v, want a problem of %s only", n, s.name)
 			}
 		}
 	})
@@ -105,7 +105,7 @@ func TestCheckWaitsForTheNextLeader(t *testing.T) {
 			for _, n := range []*node{leader, asked} {
 				report, err := n.Check(timeoutContext(t), false)
 				if err != nil || !report.Equal {
-					t.Errorf("%s after a transfer: %+v, %v", n.cfg.Name, report, err)
+					t.Errorf("check on %s after a transfer: got %+v, %v, want equal states", n.cfg.Name, report, err)
 				}
 			}
 		}
@@ -120,15 +120,18 @@ func TestFullCheckFindsCorruptRow(t *testing.T) {
 		s.start()
 		f.waitSettled()
 		if report := f.checkUntilAllAnswer(false); !report.Equal {
-			t.Errorf("a check that is not full: %+v: expected equal states", report)
+			t.Errorf("a check that is not full: got %+v, want equal states", report)
 		}
 		report := f.checkUntilAllAnswer(true)
 		if report.Equal || !report.Full || len(report.Nodes) != 3 {
-			t.Fatalf("%+v: expected three nodes of which one is damaged", report)
+			t.Fatalf("got %+v, want three nodes of which one is damaged", report)
 		}
 		for _, n := range report.Nodes {
-			if (n.Problem != "") != (n.Name == s.name) || strings.Contains(n.Problem, "differs") || n.Hash != report.Nodes[0].Hash {
-				t.Errorf("%+v: expected that only the rows of %s are not what its hash says", n, s.name)
+			if (n.Problem != "") != (n.Name == s.name) {
+				t.Errorf("%s has the problem %q, want a problem only on %s", n.Name, n.Problem, s.name)
+			}
+			if strings.Contains(n.Problem, "differs") || n.Hash != report.Nodes[0].Hash {
+				t.Errorf("%s: got %+v, want the common hash %s", n.Name, n, report.Nodes[0].Hash)
 			}
 		}
 	})
@@ -152,7 +155,8 @@ func (s *server) corruptRecord() {
 	if !rows.First() {
 		s.f.t.Fatal("there are no records")
 	}
-	key, value := slices.Clone(rows.Key()), slices.Clone(rows.Value())
+	key := slices.Clone(rows.Key())
+	value := slices.Clone(rows.Value())
 	value[len(value)-1] ^= 1
 	if err := errors.Join(rows.Close(), db.Set(key, value, pebble.NoSync), db.Flush(), db.Close()); err != nil {
 		s.f.t.Fatal(err)

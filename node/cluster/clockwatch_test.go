@@ -52,15 +52,15 @@ func (n *node) mustRefuseWritesForClock(t *testing.T, ahead time.Duration) {
 	for range 3 {
 		_, op := newPassportAhead(ahead)
 		if _, err := n.Submit(t.Context(), op); err == nil || !strings.Contains(err.Error(), "confirm-clock") {
-			t.Fatalf("a write by a clock that is doubted: %v: expected what to do about the clock", err)
+			t.Fatalf("write with a suspect clock: got %v, want an error that mentions confirm-clock", err)
 		}
 		n.leadership.establish()
 	}
 	if n.st.LastTime() != last || n.raft.LastIndex() != index {
-		t.Errorf("registry time went from %d to %d, and the log from %d to %d, by a clock that is doubted", last, n.st.LastTime(), index, n.raft.LastIndex())
+		t.Errorf("with a suspect clock, registry time went from %d to %d and the log from %d to %d, want no change", last, n.st.LastTime(), index, n.raft.LastIndex())
 	}
 	if err := n.Ready(); err == nil || !strings.Contains(err.Error(), "confirm-clock") {
-		t.Errorf("ready: %v: expected what to do about the clock", err)
+		t.Errorf("ready: got %v, want what to do about the clock", err)
 	}
 }
 
@@ -72,12 +72,12 @@ func TestClockStepStopsWritesOnSingleNode(t *testing.T) {
 			var operator operatorMessages
 			n := start(t, t.TempDir(), func(c *Config) { c.Clock, c.OnChange = &machine, operator.add })
 			if !n.canWrite(t, 0) {
-				t.Fatal("a right clock is doubted")
+				t.Fatal("a write was refused before the clock was changed")
 			}
 			machine.ahead.Store(int64(step))
 			n.mustRefuseWritesForClock(t, step)
 			if times := operator.count("it was set"); times != 1 {
-				t.Errorf("it said %d times what is wrong: expected once: %q", times, operator.all)
+				t.Errorf("got %d clock warnings, want 1: %q", times, operator.all)
 			}
 			machine.ahead.Store(0)
 			testkit.Eventually(t, "it goes on by itself with a clock that is right again", func() bool {
@@ -95,18 +95,18 @@ func TestClockIsTrustedAfterLeapSecondAndSuspend(t *testing.T) {
 		n := start(t, t.TempDir(), func(c *Config) { c.Clock = &machine })
 		machine.ahead.Add(int64(time.Second))
 		if !n.canWrite(t, 0) {
-			t.Error("doubted after a leap second")
+			t.Error("a write was refused after a leap second")
 		}
 		machine.asleep.Store(int64(40 * day))
 		if !n.canWrite(t, 40*day) {
-			t.Error("doubted after a suspension of 40 days")
+			t.Error("a write was refused after a suspension of 40 days")
 		}
 		for i := range 3 { // in small steps
 			machine.ahead.Add(int64(-3 * time.Second))
 			machine.asleep.Add(int64(2 * time.Minute))
 			n.clocks.Watch.NoteRight()
 			if !n.canWrite(t, 40*day+time.Duration(i+1)*2*time.Minute) {
-				t.Error("doubted after a small step")
+				t.Errorf("a write was refused after small step %d", i)
 			}
 		}
 	})
@@ -125,7 +125,7 @@ func TestSmallClockStepsDoNotAccumulate(t *testing.T) {
 			machine.asleep.Add(int64(every))
 			n.clocks.Watch.NoteRight()
 			if !n.canWrite(t, time.Duration(i+1)*every) {
-				t.Fatalf("doubted after %v", time.Duration(i+1)*every)
+				t.Fatalf("a write was refused after %v of small steps", time.Duration(i+1)*every)
 			}
 		}
 	})
@@ -136,6 +136,7 @@ func TestClockConfirmationAcrossRestartsAndReboots(t *testing.T) {
 		var machine fakeClock
 		useClock := func(c *Config) { c.Clock = &machine }
 		n := start(t, t.TempDir(), useClock)
+		// The node is down for the time later. Meanwhile its wall clock is stepped by ahead.
 		restart := func(reboot bool, later, ahead time.Duration) {
 			t.Helper()
 			if err := n.close(); err != nil {
@@ -203,18 +204,21 @@ func TestClockRightHookOverridesClockWarning(t *testing.T) {
 		var machine fakeClock
 		var operator operatorMessages
 		n := start(t, t.TempDir(), func(c *Config) {
-			c.Clock, c.ClockRight = &machine, func(doubt string) bool { operator.add(doubt); return true }
+			c.Clock, c.ClockRight = &machine, func(doubt string) bool {
+				operator.add(doubt)
+				return true
+			}
 		})
 		machine.ahead.Store(int64(10 * year))
 		if !n.canWrite(t, 10*year) || n.Ready() != nil {
-			t.Error("a clock that is taken to be right is doubted")
+			t.Errorf("clock 10 years ahead: the node refuses writes or is not ready (%v)", n.Ready())
 		}
 		machine.ahead.Store(0)
 		if !n.canWrite(t, 0) {
-			t.Error("a clock that is taken to be right, and behind, is doubted")
+			t.Error("clock set back: the node refuses writes")
 		}
 		if len(operator.all) != 2 {
-			t.Errorf("it said %q: expected each doubt once", operator.all)
+			t.Errorf("ClockRight was called with %q, want one call for each of the two steps", operator.all)
 		}
 	})
 }
@@ -240,7 +244,7 @@ func TestClockStepOnAllNodesStopsWritesUntilConfirmed(t *testing.T) {
 		for _, s := range f.servers {
 			_, op := newPassportAhead(day)
 			if err := f.tryWrite(s.name, op, 3*time.Second); registry.KindOf(err) != registry.Unavailable {
-				t.Errorf("a write through %s: %v: expected none, since all clocks were set", s.name, err)
+				t.Errorf("a write through %s: got %v, want none, since all clocks were set", s.name, err)
 			}
 			testkit.Eventually(t, s.name+" is not ready", func() bool {
 				err := s.node().Ready()
@@ -323,12 +327,12 @@ func TestRegistryTimeAheadOfClockIsReported(t *testing.T) {
 		testkit.Eventually(t, "it writes by a wrong clock that was confirmed", func() bool { return n.canWrite(t, time.Hour) })
 		machine.ahead.Store(0)
 		if r := n.Clock(); r.Doubt == "" || time.Duration(r.Ahead)*time.Millisecond < time.Hour-time.Minute {
-			t.Errorf("%+v: expected a doubt, and registry time an hour ahead", r)
+			t.Errorf("got %+v, want a doubt, and registry time an hour ahead", r)
 		}
 		confirm()
 		testkit.Eventually(t, "it writes by the right clock", func() bool { return n.canWrite(t, 0) })
 		if n.TimeAhead() == 0 || n.Ready() != nil {
-			t.Errorf("registry time is %s ahead, ready: %v: expected an hour, and ready", n.TimeAhead(), n.Ready())
+			t.Errorf("registry time is %s ahead, ready: got %v, want an hour, and ready", n.TimeAhead(), n.Ready())
 		}
 		testkit.Eventually(t, "it says that registry time is ahead", func() bool {
 			return operator.count(" ahead of the clock") == 1
@@ -336,10 +340,10 @@ func TestRegistryTimeAheadOfClockIsReported(t *testing.T) {
 		machine.asleep.Store(int64(time.Hour))
 		testkit.Eventually(t, "it says that the clock has caught up", func() bool { return operator.count("not ahead") == 1 })
 		if n.TimeAhead() != 0 || n.Ready() != nil || !n.canWrite(t, time.Hour) {
-			t.Error("the clock has caught up, and it still matters")
+			t.Errorf("after the clock caught up: %v ahead, Ready = %v, want 0, nil and a successful write", n.TimeAhead(), n.Ready())
 		}
 		if times := operator.count(" ahead of the clock"); times != 2 { // the message about the end counts too
-			t.Errorf("it said %d times that registry time is ahead: expected once: %q", times, operator.all)
+			t.Errorf("it said %d times that registry time is ahead, want once: %q", times, operator.all)
 		}
 	})
 }
@@ -385,7 +389,7 @@ func TestManyEntriesDoNotOutrunTheClock(t *testing.T) {
 			n.mustSubmit(t, op)
 		}
 		if ahead := time.Until(n.st.LastTime().Time()); ahead > 20*time.Millisecond {
-			t.Errorf("registry time is %s ahead of the clock", ahead)
+			t.Errorf("registry time is %s ahead of the clock, want at most 20ms", ahead)
 		}
 	})
 }

@@ -24,13 +24,16 @@ import (
 func TestDivergedFollowerIsDetectedAndExits(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var messages operatorMessages
-		f, leader, s := startWithStoppedFollower(t, func(_ string, c *Config) { c.CompareEvery, c.OnChange = 50*time.Millisecond, messages.add })
+		f, leader, s := startWithStoppedFollower(t, func(_ string, c *Config) {
+			c.CompareEvery = 50 * time.Millisecond
+			c.OnChange = messages.add
+		})
 		s.applyForeignEntry(leader)
 		f.createPassports(leader.cfg.Name, 3) // s has another entry at the first of these indexes
 		s.start()
 		testkit.Eventually(t, s.name+" ends", func() bool { return s.err() != nil })
 		if err := s.err().Error(); !strings.Contains(err, "differs from that of the majority") || !strings.Contains(err, s.name) {
-			t.Errorf("%s ended with %s", s.name, err)
+			t.Errorf("%s exited with %q, want an error that names it as differing from the majority", s.name, err)
 		}
 		testkit.Eventually(t, "the operator is told who differs", func() bool {
 			return messages.count(s.name, "differs from that of the majority") > 0
@@ -44,13 +47,13 @@ func TestDivergedFollowerIsDetectedAndExits(t *testing.T) {
 			return names
 		}
 		if got := divergedNodes(); !slices.Equal(got, []string{s.name}) {
-			t.Errorf("known to differ: %v: expected %s", got, s.name)
+			t.Errorf("known to differ: got %v, want %s", got, s.name)
 		}
 		s.halt()
 		s.start()
 		testkit.Eventually(t, s.name+" does not start again", func() bool { return s.err() != nil })
 		if err := s.err().Error(); !strings.Contains(err, "data as invalid") || !strings.Contains(err, filepath.Join(s.dir, "raft", "unfit")) {
-			t.Errorf("started again it says %s", err)
+			t.Errorf("restart: got %q, want a refusal that names the marker file", err)
 		}
 		s.wipe()
 		s.start()
@@ -77,7 +80,7 @@ func TestDivergedLeaderExits(t *testing.T) {
 			return s.err() != nil
 		})
 		if err := s.err().Error(); !strings.Contains(err, "differs from that of the majority") {
-			t.Errorf("it ended with %s", err)
+			t.Errorf("the leader exited with %q, want an error that it differs from the majority", err)
 		}
 		for _, name := range f.followers(f.leader(s.name)) {
 			f.mustHavePassports(name, all...)
@@ -145,10 +148,10 @@ func TestFullCheckFindsCorruptLogEntry(t *testing.T) {
 		n.corruptEntry(t, n.mustSubmit(t, op).Index)
 		report, err := n.Check(timeoutContext(t), true)
 		if err != nil || report.Equal || !strings.Contains(report.Nodes[0].Problem, "the Raft log") || n.Err() != nil {
-			t.Errorf("%+v, %v: expected a damaged log, and a node that goes on", report, err)
+			t.Errorf("got %+v, %v, want a damaged log, and a node that goes on", report, err)
 		}
 		if report, err := n.Check(timeoutContext(t), true); err != nil || !report.Equal {
-			t.Errorf("%+v, %v: expected that the damaged entry was cut off", report, err)
+			t.Errorf("got %+v, %v: expected that the damaged entry was cut off", report, err)
 		}
 	})
 }
@@ -170,7 +173,7 @@ func TestLeaderExitsInsteadOfSendingCorruptEntry(t *testing.T) {
 		s.start()
 		testkit.Eventually(t, leader.cfg.Name+" ends", func() bool { return leader.Err() != nil })
 		if err := leader.Err(); !boltlog.IsDamage(err) || !strings.Contains(err.Error(), "entry ") {
-			t.Errorf("%s ended with %v", leader.cfg.Name, err)
+			t.Errorf("%s exited with %v, want a damage error that names the entry", leader.cfg.Name, err)
 		}
 		f.mustHavePassports(s.name, all...)
 		_, op := newPassport()
@@ -210,7 +213,7 @@ func (n *node) corruptTables(t *testing.T) {
 	}
 	tables, err := filepath.Glob(filepath.Join(n.dir, "state", "*.sst"))
 	if err != nil || len(tables) == 0 {
-		t.Fatalf("%v, %v", tables, err)
+		t.Fatalf("table files: got %v, %v, want at least one", tables, err)
 	}
 	for _, path := range tables {
 		f, err := os.OpenFile(path, os.O_WRONLY, 0)
@@ -240,7 +243,7 @@ func TestFollowerWithCorruptStateFileExits(t *testing.T) {
 		n.readDamage(t, func(op *registry.Operation) { f.write(leader.cfg.Name, op) })
 		testkit.Eventually(t, s.name+" ends", func() bool { return n.Err() != nil })
 		if err := n.Err().Error(); !strings.Contains(err, ".sst is damaged") || !strings.Contains(err, boltlog.Wipe) {
-			t.Errorf("it ended with %s", err)
+			t.Errorf("the follower exited with %q, want the damaged file and the advice to wipe", err)
 		}
 		_, op := newPassport()
 		f.write(leader.cfg.Name, op)
@@ -255,14 +258,17 @@ func TestSoleVoterWithCorruptStateFileKeepsRunning(t *testing.T) {
 		// A write just after a seal stays unsealed for a second. With all sealed, the test would wait a minute for the next.
 		_, earlier := newPassport()
 		n.mustSubmit(t, earlier)
-		testkit.Eventually(t, "all is sealed", func() bool { due, _ := n.st.SealDue(); return time.Until(due) > 10*time.Second })
+		testkit.Eventually(t, "all is sealed", func() bool {
+			due, _ := n.st.SealDue()
+			return time.Until(due) > 10*time.Second
+		})
 		n.readDamage(t, func(op *registry.Operation) { n.mustSubmit(t, op) })
 		if err := n.Ready(); err == nil || !strings.Contains(err.Error(), ".sst is damaged") {
-			t.Errorf("ready: %v", err)
+			t.Errorf("Ready: got %v, want an error that names the damaged file", err)
 		}
 		n.quarantine.FailIfDamaged()
 		if n.Err() != nil {
-			t.Errorf("it ended: %v", n.Err())
+			t.Errorf("the sole voter exited with %v, want it to keep running", n.Err())
 		}
 		// Former bug: the next seal was committed, and could not be applied without the damaged file. The node
 		// ended, and every start ended in the same way.
@@ -272,7 +278,7 @@ func TestSoleVoterWithCorruptStateFileKeepsRunning(t *testing.T) {
 		})
 		n.sealer.Step(t.Context())
 		if n.Err() != nil {
-			t.Errorf("it ended at a seal: %v", n.Err())
+			t.Errorf("the sole voter exited at a seal with %v, want it to keep running", n.Err())
 		}
 		n.Fail(errPower) // a damaged state cannot be closed in good order
 	})
@@ -308,10 +314,10 @@ func TestNodeWithCorruptLogEntryDoesNotStart(t *testing.T) {
 		if err == nil {
 			v, err := reopened.st.Record(p.id)
 			_ = reopened.close()
-			t.Fatalf("it started, and says %+v, %v", v, err)
+			t.Fatalf("the node started and serves %+v, %v, want it to refuse to start", v, err)
 		}
 		if !boltlog.IsDamage(err) || !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "entry ") || !strings.Contains(err.Error(), boltlog.Wipe) {
-			t.Errorf("it says %v: expected the file, the entry and what to do", err)
+			t.Errorf("open: got %v, want the file, the entry and what to do", err)
 		}
 	})
 }

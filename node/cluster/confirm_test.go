@@ -11,7 +11,8 @@ import (
 	"github.com/dcann/dcann/node/calls"
 )
 
-// watchedNet is a Network that counts the questions for a confirmation that its node sends and answers.
+// watchedNet is a Network that counts the confirm calls ("questions") that its node sends and answers. A leader
+// sends them to the voters before a linearizable read.
 type watchedNet struct {
 	calls.Network
 	mu        sync.Mutex
@@ -39,7 +40,7 @@ func (w *watchedNet) update(do func()) {
 	do()
 }
 
-// check calls holds while the counters are locked, and returns its result.
+// check evaluates condition while the counters are locked.
 func (w *watchedNet) check(condition func() bool) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -56,7 +57,11 @@ func (l *watchedLinks) Call(ctx context.Context, name, method string, request []
 		return l.Links.Call(ctx, name, method, request)
 	}
 	w := l.net
-	w.update(func() { w.asked[name]++; w.open[name]++; w.maxOpen = max(w.maxOpen, w.open[name]) })
+	w.update(func() {
+		w.asked[name]++
+		w.open[name]++
+		w.maxOpen = max(w.maxOpen, w.open[name])
+	})
 	reply, err := l.Links.Call(ctx, name, method, request)
 	w.update(func() {
 		w.open[name]--
@@ -102,10 +107,10 @@ func TestReadIndexSharesAndNeverCancelsConfirmCalls(t *testing.T) {
 		})
 		w.check(func() bool {
 			if w.cancelled > 0 {
-				t.Errorf("%d questions were given up: %v were asked for %d reads", w.cancelled, w.asked, reads)
+				t.Errorf("%d confirm calls were cancelled, want 0: %v were sent for %d reads", w.cancelled, w.asked, reads)
 			}
 			if w.maxOpen > 1 {
-				t.Errorf("%d questions to one voter were under way at once: expected one, which the reads share", w.maxOpen)
+				t.Errorf("%d questions to one voter were under way at once, want one, which the reads share", w.maxOpen)
 			}
 			return true
 		})

@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// witnessGroup are real witnesses, each behind a server in memory that the test can make do something else.
+// witnessGroup is a set of real witnesses. Each runs behind an in-memory server whose handler a test can replace.
 type witnessGroup struct {
 	keyModule
 	trust    *proof.Trust
@@ -28,18 +28,22 @@ type witnessGroup struct {
 	messages operatorMessages
 }
 
-// newWitnessGroup starts the witnesses w0, w1, …, of which so many are a quorum.
+// newWitnessGroup starts n witnesses, named w0, w1 and so on, and a trust policy that requires quorum of them.
 func newWitnessGroup(t *testing.T, n, quorum int) *witnessGroup {
 	ws := &witnessGroup{keyModule: keyModule{Signer: testkit.Key()}}
-	text, names := "log "+rogue.Must(notary.VerifierKey(proof.Origin("registry.example", "zz", 0), ws.Public()))+"\n", ""
+	text := "log " + rogue.Must(notary.VerifierKey(proof.Origin("registry.example", "zz", 0), ws.Public())) + "\n"
+	names := ""
 	logs := rogue.Must(proof.ParseLogs([]byte(text)))
 	for i := range n {
-		c, server := rogue.Must(realwitness.NewCosigner(fmt.Sprintf("w%d.example", i), testkit.Key())), new(witnessServer)
+		c := rogue.Must(realwitness.NewCosigner(fmt.Sprintf("w%d.example", i), testkit.Key()))
+		server := new(witnessServer)
 		w := rogue.Must(realwitness.Open(realwitness.Config{Data: t.TempDir(), Trust: logs, Cosigner: c, Now: time.Now,
 			Log: slog.New(slog.DiscardHandler)}))
 		server.Show(w.Handler())
-		ws.servers, ws.honest = append(ws.servers, server), append(ws.honest, w.Handler())
-		text, names = text+fmt.Sprintf("witness w%d %s https://w%d.example\n", i, c.Key(), i), names+fmt.Sprint(" w", i)
+		ws.servers = append(ws.servers, server)
+		ws.honest = append(ws.honest, w.Handler())
+		text = text + fmt.Sprintf("witness w%d %s https://w%d.example\n", i, c.Key(), i)
+		names = names + fmt.Sprint(" w", i)
 	}
 	ws.trust = rogue.Must(proof.ParseTrust(fmt.Appendf(nil, "%sgroup enough %d%s\nquorum enough\n", text, quorum, names)))
 	return ws
@@ -96,11 +100,12 @@ func (s *witnessServer) dropRequests() {
 	}
 }
 
-// configure lets a node wait for the witnesses for longer than any test takes.
+// configure makes a node use the witnesses, and wait for them for longer than any test takes.
 func (ws *witnessGroup) configure(c *Config) {
 	ws.keyModule.configure("", c)
 	c.Witnesses = func(registry.Country) (*proof.Trust, http.RoundTripper) { return ws.trust, ws }
-	c.OnChange, c.QuorumWait = ws.messages.add, time.Hour
+	c.OnChange = ws.messages.add
+	c.QuorumWait = time.Hour
 }
 
 // signatures counts the signed checkpoints, without the empty one.
@@ -130,7 +135,7 @@ func TestWitnessQuorumIsReachedDespiteBadWitnesses(t *testing.T) {
 		for range 2 {
 			f.createPassports(f.leader().cfg.Name, 3)
 			if p := f.mustPublish(); strings.Count(p.Note, "—") != 3 || !ws.trust.IsQuorum(notary.Cosigners(ws.trust, p.Checkpoint)) {
-				t.Errorf("published: %s", p.Note)
+				t.Errorf("want a checkpoint with three signatures and a quorum, got:\n%s", p.Note)
 			}
 			f.server(f.leader().cfg.Name).halt()
 		}
@@ -140,10 +145,14 @@ func TestWitnessQuorumIsReachedDespiteBadWitnesses(t *testing.T) {
 func TestWritesAndSealsDoNotWaitForWitnesses(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 1, 1)
-		n := start(t, t.TempDir(), func(c *Config) { ws.configure(c); c.MaxUnsealed = 20 })
+		n := start(t, t.TempDir(), func(c *Config) {
+			ws.configure(c)
+			c.MaxUnsealed = 20
+		})
 		ws.publishesWithQuorum(t, n)
 		ws.servers[0].Answer(neverAnswers)
-		published, signed := n.st.Log().Published().Size, ws.signed.count()
+		published := n.st.Log().Published().Size
+		signed := ws.signed.count()
 		testkit.Eventually(t, "seals take the place of those that wait", func() bool {
 			_, op := newPassport()
 			n.mustSubmit(t, op)
@@ -151,7 +160,7 @@ func TestWritesAndSealsDoNotWaitForWitnesses(t *testing.T) {
 			return ws.signed.count() > signed+1
 		})
 		if p := n.st.Log().Published(); p.Size != published {
-			t.Errorf("published before its time: %s", p.Note)
+			t.Errorf("a checkpoint was published while the witness was silent:\n%s", p.Note)
 		}
 		ws.servers[0].Show(ws.honest[0])
 		ws.servers[0].dropRequests()
@@ -164,11 +173,14 @@ func TestWritesAndSealsDoNotWaitForWitnesses(t *testing.T) {
 func TestCheckpointIsPublishedAfterQuorumTimeout(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 1, 1)
-		n := start(t, t.TempDir(), func(c *Config) { ws.configure(c); c.QuorumWait = 300 * time.Millisecond })
+		n := start(t, t.TempDir(), func(c *Config) {
+			ws.configure(c)
+			c.QuorumWait = 300 * time.Millisecond
+		})
 		ws.publishesWithQuorum(t, n)
 		ws.servers[0].Answer(neverAnswers)
 		if ws.publishesWithQuorum(t, n) || n.Status().Unwitnessed == 0 || ws.messages.count("published without") == 0 {
-			t.Errorf("%d were counted; published: %s", n.Status().Unwitnessed, n.st.Log().Published().Note)
+			t.Errorf("want a checkpoint without quorum that is counted and reported, got the count %d and:\n%s", n.Status().Unwitnessed, n.st.Log().Published().Note)
 		}
 	})
 }
@@ -180,11 +192,11 @@ func TestNewLeaderAsksWitnessesBeforeSigning(t *testing.T) {
 		n := start(t, t.TempDir(), ws.configure)
 		testkit.Eventually(t, "the operator is told", func() bool { return ws.messages.count("not published", "too few witnesses") > 0 })
 		if ws.signatures() > 0 {
-			t.Error("signed without a word from the witness")
+			t.Errorf("%d checkpoints were signed before the witness answered, want 0", ws.signatures())
 		}
 		ws.servers[0].Show(ws.honest[0])
 		if !ws.publishesWithQuorum(t, n) {
-			t.Fatal("no quorum")
+			t.Fatal("the checkpoint has no quorum, although the witness is back")
 		}
 
 		// All files are lost, the guard too. The log begins again under the old origin, and grows past the old
@@ -201,7 +213,7 @@ func TestNewLeaderAsksWitnessesBeforeSigning(t *testing.T) {
 			n.waitIdle(t)
 		}
 		if again.signatures() > 0 {
-			t.Error("a fork was signed")
+			t.Errorf("%d checkpoints of a forked log were signed, want 0", again.signatures())
 		}
 	})
 }

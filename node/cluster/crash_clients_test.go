@@ -17,7 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// How the clients behave.
+// The clients of the crash simulation (see TestCrashCluster) read and write passports, and record each outcome for
+// the linearizability check.
 const (
 	clientCount    = 5
 	openSubjects   = 4  // passports in use at a time
@@ -48,7 +49,11 @@ func (s *subject) sign() *registry.Operation {
 		Keys: []registry.Key{{ID: fmt.Sprintf("k%d", serial.Add(1)), Key: spare, Use: []registry.Use{registry.UseAuth}}},
 	}}
 	if s.trace.ID != "" {
-		c.Act, c.Country, c.ID, c.Prev, c.Seq = registry.Update, "", s.trace.ID, s.head.Name, s.head.Seq+1
+		c.Act = registry.Update
+		c.Country = ""
+		c.ID = s.trace.ID
+		c.Prev = s.head.Name
+		c.Seq = s.head.Seq + 1
 	}
 	op, err := c.Sign(key)
 	if err != nil {
@@ -79,6 +84,7 @@ func (s *subject) noteAccepted(name registry.OpID) {
 	}
 }
 
+// note records the outcome of a read or a write.
 func (s *subject) note(e history.Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -94,6 +100,7 @@ func (s *subject) note(e history.Event) {
 	}
 }
 
+// full reports whether the history is so long that clients should move to another passport.
 func (s *subject) full() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -107,6 +114,7 @@ type passportPool struct {
 	all  []*subject
 }
 
+// pick returns a random passport in use. It replaces one that is full.
 func (b *passportPool) pick(rng *rand.Rand) *subject {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -142,15 +150,15 @@ func (w *simulation) clients(round int, stop <-chan struct{}) *sync.WaitGroup {
 					return
 				case <-time.After(time.Duration(rng.Int64N(int64(clientPause)))):
 				}
-				w.act(id, rng, w.servers[rng.IntN(len(w.servers))], w.passportPool.pick(rng), 45)
+				const writePercent = 45
+				w.act(id, rng, w.servers[rng.IntN(len(w.servers))], w.passportPool.pick(rng), writePercent)
 			}
 		})
 	}
 	return &working
 }
 
-// act makes a client do one thing through server h: a write in as many of a hundred cases as writes says, else
-// a read.
+// act makes client id send one request through srv: a write with a probability of writePercent, or else a read.
 func (w *simulation) act(id int, rng *rand.Rand, srv *server, s *subject, writePercent int) {
 	target := srv.node()
 	if target == nil {
@@ -168,8 +176,12 @@ func (w *simulation) act(id int, rng *rand.Rand, srv *server, s *subject, writeP
 	})
 }
 
+// submit sends op through n, and records the outcome.
 func (w *simulation) submit(ctx context.Context, target *node, s *subject, op *registry.Operation, e history.Event) {
-	e.Action, e.Op, e.Prev, e.Call = history.Submit, op.Name, op.Prev, w.now()
+	e.Action = history.Submit
+	e.Op = op.Name
+	e.Prev = op.Prev
+	e.Call = w.now()
 	r, err := target.Submit(ctx, op)
 	e.Return = w.now()
 	kind := registry.KindOf(err)
@@ -178,7 +190,10 @@ func (w *simulation) submit(ctx context.Context, target *node, s *subject, op *r
 		e.Outcome, e.Return = history.Unknown, history.Open
 		w.counts.unknown.Add(1)
 	case err == nil:
-		e.Outcome, e.Seq, e.Position, e.Index = history.OK, r.Seq, r.Position, r.Index
+		e.Outcome = history.OK
+		e.Seq = r.Seq
+		e.Position = r.Position
+		e.Index = r.Index
 		w.counts.acked.Add(1)
 	case kind == registry.Unavailable:
 		// The error says that nothing was written, so no event is noted. If something was written after all,
@@ -194,6 +209,7 @@ func (w *simulation) submit(ctx context.Context, target *node, s *subject, op *r
 	s.note(e)
 }
 
+// read does a linearizable or a bounded read on n, and records the outcome.
 func (w *simulation) read(ctx context.Context, target *node, s *subject, rng *rand.Rand, e history.Event) {
 	s.mu.Lock()
 	id, indexes := s.trace.ID, s.indexes
@@ -201,7 +217,9 @@ func (w *simulation) read(ctx context.Context, target *node, s *subject, rng *ra
 	if id == "" {
 		return
 	}
-	e.Action, e.Level, e.Call = history.Read, wire.Linearizable, w.now()
+	e.Action = history.Read
+	e.Level = wire.Linearizable
+	e.Call = w.now()
 	var err error
 	if rng.IntN(2) == 0 {
 		err = target.ReadIndex(ctx)
@@ -223,9 +241,13 @@ func (w *simulation) read(ctx context.Context, target *node, s *subject, rng *ra
 	case errors.Is(target.Err(), errPower):
 		return
 	case err == nil:
-		e.Outcome, e.Head, e.Seq, e.Position = history.OK, v.Head, v.Seq, v.Position
+		e.Outcome = history.OK
+		e.Head = v.Head
+		e.Seq = v.Seq
+		e.Position = v.Position
 	default:
-		e.Outcome, e.Refusal = history.Refused, registry.KindOf(err)
+		e.Outcome = history.Refused
+		e.Refusal = registry.KindOf(err)
 	}
 	w.counts.reads.Add(1)
 	s.note(e)

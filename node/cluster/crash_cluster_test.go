@@ -28,8 +28,8 @@ var (
 	wantedSeed    = flag.Uint64("seed", 1, "which faults TestCrashCluster chooses")
 )
 
-// simulation is a fleet of three voters and a replica, the last server, in which everything fails. Its clients remember
-// what they were told.
+// simulation is a fleet of three voters and a replica (the last server) under random faults. Its clients record every
+// response, and these histories are checked after each round.
 type simulation struct {
 	*fleet
 	seed uint64
@@ -40,7 +40,7 @@ type simulation struct {
 	ledger       history.Ledger
 	verified     []*subject // already judged
 	begun        time.Time
-	background   sync.WaitGroup // operators, and clients of a duel
+	background   sync.WaitGroup // operators' commands and extra clients
 	joining      atomic.Bool    // an operator is joining a member that was removed
 	injecting    atomic.Bool
 	crashHints   chan string  // servers at a moment at which a power failure is of interest
@@ -51,7 +51,7 @@ type simulation struct {
 	detected []history.Violation
 }
 
-// counts says how often each thing happened in one or more worlds.
+// counts says how often each thing happened in one or more simulations.
 type counts struct {
 	crashes, installs, cuts, wipes, removals, transfers, gaveUp, rounds atomic.Uint64
 	acked, unknown, refused, reads, subjects, undecided                 atomic.Uint64
@@ -64,13 +64,13 @@ func (c *counts) String() string {
 		c.acked.Load(), c.unknown.Load(), c.refused.Load(), c.reads.Load(), c.subjects.Load(), c.undecided.Load())
 }
 
-// bug is a guard that the nodes of a world lack.
+// bug is a guard that the nodes of a simulation lack.
 type bug struct {
 	change   func(*Config) // takes the guard out; nil: the nodes lack none
 	unsynced bool          // a power failure loses the last appends to the log
 }
 
-// runSimulation plays one world in a bubble of its own. It returns the violations and the world's history.
+// runSimulation runs one simulation in virtual time. It returns the violations and the fleet's log.
 func runSimulation(t *testing.T, seed uint64, b bug, total *counts) (detected []history.Violation, log string) {
 	bubble(t, func(t *testing.T) {
 		w := &simulation{
@@ -78,20 +78,28 @@ func runSimulation(t *testing.T, seed uint64, b bug, total *counts) (detected []
 			crashHints: make(chan string, 16), powered: make(chan *server, 1024),
 		}
 		network := newNet()
-		network.timeout, network.latency, network.onRPC = 250*time.Millisecond, 300*time.Microsecond, w.onRPC
+		network.timeout = 250 * time.Millisecond
+		network.latency = 300 * time.Microsecond
+		network.onRPC = w.onRPC
 		w.fleet = newFleet(t, 3, network, w.configure)
 		w.add("r1", true)
 		w.reopens = w.onNodeExit
 		w.run(4)
-		detected, log = w.violations(), w.log.String()+w.describe()
+		detected = w.violations()
+		log = w.log.String() + w.describe()
 	})
 	return detected, log
 }
 
 // configure makes elections quick, so that many fit between the faults.
 func (w *simulation) configure(_ string, c *Config) {
-	c.HeartbeatTimeout, c.ProposeTimeout, c.LeaderWait = 100*time.Millisecond, 1500*time.Millisecond, 200*time.Millisecond
-	c.FlushInterval, c.TrailingBytes, c.RemoveDeadAfter, c.FoundingWait = time.Second, 128<<10, -1, 0
+	c.HeartbeatTimeout = 100 * time.Millisecond
+	c.ProposeTimeout = 1500 * time.Millisecond
+	c.LeaderWait = 200 * time.Millisecond
+	c.FlushInterval = time.Second
+	c.TrailingBytes = 128 << 10
+	c.RemoveDeadAfter = -1
+	c.FoundingWait = 0
 	if w.bug.change != nil {
 		w.bug.change(c)
 	}
@@ -241,7 +249,7 @@ func (w *simulation) heal() {
 	if w.rng.IntN(3) == 0 {
 		w.within(recoveryTimeout, "all founders vote", func() error {
 			if !w.hasThreeVoters() {
-				return errors.New("somebody does not")
+				return errors.New("a founder is down or has no vote")
 			}
 			return nil
 		})
@@ -297,6 +305,7 @@ func (w *simulation) checkHistories() {
 	w.verified = append(w.verified, all...)
 }
 
+// formatEvents lists the events of a passport in the order of their calls.
 func formatEvents(s *history.Subject) string {
 	var b strings.Builder
 	events := slices.Clone(s.Events)
@@ -338,9 +347,13 @@ func (w *simulation) inspect(all []*subject) {
 			v, err := l.st.Record(s.trace.ID)
 			e.Return = w.now()
 			if err == nil {
-				e.Outcome, e.Head, e.Seq, e.Position = history.OK, v.Head, v.Seq, v.Position
+				e.Outcome = history.OK
+				e.Head = v.Head
+				e.Seq = v.Seq
+				e.Position = v.Position
 			} else {
-				e.Outcome, e.Refusal = history.Refused, registry.KindOf(err)
+				e.Outcome = history.Refused
+				e.Refusal = registry.KindOf(err)
 			}
 			s.trace.Events = append(s.trace.Events, e)
 		}
@@ -353,14 +366,14 @@ func TestCrashCluster(t *testing.T) {
 	crashCluster(t, *wantedSeed, *wantedCrashes)
 }
 
-// crashCluster plays worlds, from a seed on, until there were enough power failures. A seed gives the same choices,
+// crashCluster runs simulations, from a seed on, until there were enough power failures. A seed gives the same choices,
 // but the order of goroutines and Raft's time-outs differ from run to run.
 func crashCluster(t *testing.T, seed, crashes uint64) {
 	var total counts
 	exercised := func() bool { return total.acked.Load() > 0 && total.installs.Load() > 0 }
 	for ; total.crashes.Load() < crashes || !exercised(); seed++ {
 		if total.crashes.Load() > crashes+1000 {
-			t.Fatalf("the test shows nothing: %s", &total)
+			t.Fatalf("want at least one acknowledged write and one installed snapshot, got: %s", &total)
 		}
 		detected, log := runSimulation(t, seed, bug{}, &total)
 		for _, v := range detected[:min(len(detected), 5)] {

@@ -7,13 +7,13 @@ import (
 	"testing"
 )
 
-// TestCrashCluster with more and other worlds.
+// This is TestCrashCluster with other seeds and more crashes.
 func TestCrashClusterAtLength(t *testing.T) {
 	t.Parallel()
 	crashCluster(t, 100, 600)
 }
 
-// The same worlds find the bug when a node lacks one of its guards.
+// The crash simulation must report a violation when one of the nodes' safety checks is disabled.
 func TestCrashClusterFindsSeededBugs(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
@@ -31,11 +31,11 @@ func TestCrashClusterFindsSeededBugs(t *testing.T) {
 			for seed := uint64(1); seed <= 500; seed++ {
 				if wrong, _ := runSimulation(t, seed, tt.bug, &total); len(wrong) > 0 {
 					first, _, _ := strings.Cut(wrong[0].Detail, "\n")
-					t.Logf("found in world %d: %s: %s (%s)", seed, wrong[0].Kind, first, &total)
+					t.Logf("found with seed %d: %s: %s (%s)", seed, wrong[0].Kind, first, &total)
 					return
 				}
 			}
-			t.Errorf("it was not found: %s", &total)
+			t.Errorf("no violation in 500 simulations, want at least one: %s", &total)
 		})
 	}
 }

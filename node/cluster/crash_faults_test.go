@@ -13,7 +13,8 @@ import (
 	"github.com/dcann/dcann/node/raftlog"
 )
 
-// injectFaults causes faults for a while.
+// injectFaults injects random faults into the crash simulation for the duration d. A fault's weight is its relative
+// frequency.
 func (w *simulation) injectFaults(d time.Duration) {
 	faults := []struct {
 		weight int
@@ -40,7 +41,8 @@ func (w *simulation) injectFaults(d time.Duration) {
 	for time.Now().Before(until) && len(w.violations()) == 0 {
 		n := w.rng.IntN(sum)
 		for _, h := range faults {
-			if n -= h.weight; n < 0 {
+			n -= h.weight
+			if n < 0 {
 				h.do()
 				break
 			}
@@ -53,7 +55,7 @@ func (w *simulation) injectFaults(d time.Duration) {
 	w.net.clearFaults()
 }
 
-// pause waits for a random time of up to so many milliseconds. A server that calls spark meanwhile loses its
+// pause waits for a random time of up to so many milliseconds. A server that calls hintCrash meanwhile loses its
 // power in two of three cases.
 func (w *simulation) pause(milliseconds int) {
 	after := time.After(time.Duration(w.rng.IntN(1000*milliseconds)) * time.Microsecond)
@@ -72,7 +74,7 @@ func (w *simulation) pause(milliseconds int) {
 	}
 }
 
-// hintCrash tells the storm that a server is in the middle of something. It does not block.
+// hintCrash reports that a server is in a critical step, so that a crash now would be a good test. It does not block.
 func (w *simulation) hintCrash(name string) {
 	select {
 	case w.crashHints <- name:
@@ -80,7 +82,7 @@ func (w *simulation) hintCrash(name string) {
 	}
 }
 
-// onRPC causes faults when a node sends its state or hands over leadership. It does nothing after the storm,
+// onRPC causes faults when a node sends its state or hands over leadership. It does nothing after injectFaults,
 // when nodes that are stopped hand over too.
 func (w *simulation) onRPC(from, to, rpc string) error {
 	if !w.injecting.Load() {
@@ -109,6 +111,7 @@ func (w *simulation) cutIncoming(name string) {
 	w.counts.cuts.Add(1)
 }
 
+// anyServer returns the leader in half of the cases, and otherwise a random server.
 func (w *simulation) anyServer() *server {
 	if n := w.anyLeader(); n != nil && w.rng.IntN(2) == 0 {
 		return w.server(n.cfg.Name)
@@ -116,6 +119,7 @@ func (w *simulation) anyServer() *server {
 	return w.servers[w.rng.IntN(len(w.servers))]
 }
 
+// voter returns a random voter. The last server is the replica.
 func (w *simulation) voter() *server { return w.servers[w.rng.IntN(len(w.servers)-1)] }
 
 // others returns the voters except h.
@@ -128,6 +132,7 @@ func (w *simulation) others(h *server) (others []*server) {
 	return others
 }
 
+// crash cuts a server's power. A random share of its unsynced data survives.
 func (w *simulation) crash(h *server) {
 	unsynced := vfs.CrashCloneCfg{UnsyncedDataPercent: w.rng.IntN(101), RNG: rand.New(rand.NewPCG(w.rng.Uint64(), 0))}
 	if !h.crash(unsynced) {
@@ -160,7 +165,8 @@ func (w *simulation) crashAndRestart(servers ...*server) {
 		w.crash(h)
 	}
 	for _, h := range servers {
-		downtime := time.Duration(w.rng.IntN([]int{1, 30, 300}[w.rng.IntN(3)])) * time.Millisecond
+		limit := []int{1, 30, 300}[w.rng.IntN(3)]
+		downtime := time.Duration(w.rng.IntN(limit)) * time.Millisecond
 		time.AfterFunc(downtime, func() { w.powered <- h })
 	}
 }
@@ -315,18 +321,20 @@ func (w *simulation) wipe(h *server) {
 
 // removeMember removes a node from the cluster, gives it empty disks and lets it join again.
 func (w *simulation) removeMember() {
-	h, n := w.servers[w.rng.IntN(len(w.servers))], w.anyLeader()
+	h := w.servers[w.rng.IntN(len(w.servers))]
+	n := w.anyLeader()
 	if w.joining.Load() || n == nil || n.cfg.Name == h.name || !h.replica && !w.hasThreeVoters() {
 		return
 	}
 	w.log.note("%s is to be removed", h.name)
 	w.net.clearFaults()
 	var err error
-	if !n.use(func() {
+	ran := n.use(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
 		err = n.Remove(ctx, h.name)
-	}) || err != nil {
+	})
+	if !ran || err != nil {
 		w.log.note("%s is not removed: %v", h.name, err)
 		return
 	}

@@ -31,7 +31,7 @@ func TestSnapshotOfNewerTermIsRefused(t *testing.T) {
 				t.Fatal(err)
 			}
 			if _, err := s.Write([]byte("some of it")); (err != nil) != tt.refused {
-				t.Errorf("a state as of term %d, in term %d: %v", tt.term, term, err)
+				t.Errorf("snapshot of term %d, received in term %d: got %v, want refused = %t", tt.term, term, err, tt.refused)
 			}
 			if err := s.Cancel(); err != nil {
 				t.Error(err)
@@ -70,7 +70,7 @@ func TestSnapshotIsInstalledOnlyOnce(t *testing.T) {
 			installed := opened[behind.name] - before - 1
 			mu.Unlock()
 			if installed != 1 {
-				t.Errorf("the state was installed %d times", installed)
+				t.Errorf("the snapshot was installed %d times, want 1", installed)
 			}
 		}
 	})

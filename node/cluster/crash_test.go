@@ -21,9 +21,11 @@ func TestPowerFailureLosesNoAcknowledgedWrite(t *testing.T) {
 			for _, p := range all {
 				n.mustHavePassports(t, p)
 			}
-			all = append(all, n.writeUntilPowerFails(t, func() {
-				dir, disk = n.afterPowerFailure(t, disk, vfs.CrashCloneCfg{UnsyncedDataPercent: 33 * round, RNG: rand.New(rand.NewPCG(uint64(round), 1))})
-			})...)
+			unsynced := vfs.CrashCloneCfg{UnsyncedDataPercent: 33 * round, RNG: rand.New(rand.NewPCG(uint64(round), 1))}
+			acknowledged := n.writeUntilPowerFails(t, func() {
+				dir, disk = n.afterPowerFailure(t, disk, unsynced)
+			})
+			all = append(all, acknowledged...)
 		}
 		n := startOnDisk(t, dir, disk)
 		for _, p := range all {
@@ -34,6 +36,7 @@ func TestPowerFailureLosesNoAcknowledgedWrite(t *testing.T) {
 	})
 }
 
+// startOnDisk starts a node with its Raft log in dir and its state on disk.
 func startOnDisk(t *testing.T, dir string, disk vfs.FS) *node {
 	t.Helper()
 	o := smallState
@@ -93,7 +96,11 @@ func (n *node) writeUntilPowerFails(t *testing.T, fail func()) (acknowledged []*
 		}
 	})
 	const minWrites = 40
-	testkit.Eventually(t, "enough writes", func() bool { mu.Lock(); defer mu.Unlock(); return len(all) > minWrites })
+	testkit.Eventually(t, "enough writes", func() bool {
+		mu.Lock()
+		defer mu.Unlock()
+		return len(all) > minWrites
+	})
 	mu.Lock()
 	acknowledged = all[:len(all):len(all)]
 	mu.Unlock()

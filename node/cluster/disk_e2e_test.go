@@ -74,7 +74,7 @@ func (n *node) writeUntilRefused(t *testing.T) (acknowledged []*passport) {
 				_, err := n.Submit(t.Context(), op)
 				if err != nil {
 					if registry.KindOf(err) != registry.Unavailable {
-						t.Errorf("on a full disk: %v: expected unavailable", err)
+						t.Errorf("on a full disk: got %v, want unavailable", err)
 					}
 					return
 				}
@@ -88,6 +88,8 @@ func (n *node) writeUntilRefused(t *testing.T) (acknowledged []*passport) {
 	return acknowledged
 }
 
+// mustRecover requires that the node accepts writes again, and has all acknowledged passports before and after a
+// restart.
 func (n *node) mustRecover(t *testing.T, acknowledged []*passport) {
 	t.Helper()
 	p, op := newPassport()
@@ -98,7 +100,10 @@ func (n *node) mustRecover(t *testing.T, acknowledged []*passport) {
 	for _, q := range append(acknowledged, p) {
 		n.mustHavePassports(t, q)
 	}
-	n.restart(t, func(c *Config) { onRealDisk(c); noAutoFlush(c) })
+	n.restart(t, func(c *Config) {
+		onRealDisk(c)
+		noAutoFlush(c)
+	})
 	for _, q := range append(acknowledged, p) {
 		n.mustHavePassports(t, q)
 	}
@@ -120,7 +125,8 @@ func TestFullDiskRecoversWithoutRestart(t *testing.T) {
 			}
 			n := start(t, dir, func(c *Config) {
 				onRealDisk(c)
-				c.HeartbeatTimeout, c.ProposeTimeout = 100*time.Millisecond, 5*time.Second
+				c.HeartbeatTimeout = 100 * time.Millisecond
+				c.ProposeTimeout = 5 * time.Second
 			})
 			for range 3 {
 				freeSpace := fillDisk(t, disk, 256<<10)
@@ -142,17 +148,20 @@ func TestFullDiskRecoversWithoutRestart(t *testing.T) {
 func TestWritesStopAtDiskReserve(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := smallDisk(t, "192m")
-		n := start(t, dir, func(c *Config) { onRealDisk(c); c.MinFree = 128 << 20 })
+		n := start(t, dir, func(c *Config) {
+			onRealDisk(c)
+			c.MinFree = 128 << 20
+		})
 		freeSpace := fillDisk(t, dir, 64<<20)
 		time.Sleep(2 * time.Second) // the node measures free space only now and then
 		acknowledged := n.writeUntilRefused(t)
 		_, op := newPassport()
 		_, err := n.Submit(t.Context(), op)
 		if e, ok := err.(*registry.Error); !ok || e.Kind != registry.Unavailable || e.RetryAfter == 0 {
-			t.Errorf("got %v: expected unavailable, with a time to come again", err)
+			t.Errorf("got %v, want unavailable, with a time to come again", err)
 		}
 		if s := n.Status(); s.LogFull || s.Free >= 128<<20 || n.Ready() != nil {
-			t.Errorf("status %+v, ready %v: expected a node short of space that never found the disk full, and answers reads", s, n.Ready())
+			t.Errorf("status %+v, ready %v, want a node short of space that never found the disk full, and answers reads", s, n.Ready())
 		}
 		freeSpace()
 		n.mustRecover(t, acknowledged)
@@ -172,15 +181,16 @@ func TestSavingTermWaitsForDiskSpace(t *testing.T) {
 		freeSpace := fillDisk(t, disk, 0)
 		large := make([]byte, 512<<10)
 		if err := log.Set([]byte("k"), large); err == nil || !log.Full() {
-			t.Fatalf("set on a full disk: %v", err)
+			t.Fatalf("Set on a full disk: got %v, want an error and a log that reports Full", err)
 		}
 		quit := make(chan struct{})
 		stable := log.Stable(quit)
-		saved, ended := make(chan error, 1), make(chan struct{})
+		saved := make(chan error, 1)
+		ended := make(chan struct{})
 		go func() { saved <- stable.Set([]byte("k"), large) }()
 		select {
 		case err := <-saved:
-			t.Fatalf("Set returned %v on a full disk", err)
+			t.Fatalf("Set returned %v on a full disk, want it to block", err)
 		case <-time.After(500 * time.Millisecond):
 		}
 		freeSpace()
@@ -190,7 +200,7 @@ func TestSavingTermWaitsForDiskSpace(t *testing.T) {
 		fillDisk(t, disk, 0)
 		go func() {
 			defer close(ended)
-			t.Errorf("Set returned %v after the end", stable.Set([]byte("l"), large))
+			t.Errorf("Set returned %v after quit, want it to end its goroutine", stable.Set([]byte("l"), large))
 		}()
 		close(quit)
 		<-ended

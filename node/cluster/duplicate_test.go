@@ -19,7 +19,7 @@ func TestDuplicateNodeDoesNotDemoteRunningMember(t *testing.T) {
 		leader := f.waitSettled()
 		name := f.followers(leader)[0]
 		if _, err := leader.changer.Admit(timeoutContext(t), name, 0); !errors.Is(err, registry.Forbidden) {
-			t.Errorf("a twin of %s was let in: %v", name, err)
+			t.Errorf("admitting a duplicate of %s: got %v, want Forbidden", name, err)
 		}
 		for _, s := range leader.members().Servers {
 			if s.Suffrage != raft.Voter {

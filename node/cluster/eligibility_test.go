@@ -40,7 +40,7 @@ func TestPromotionRequiresCheckpointKey(t *testing.T) {
 
 				err := follower.Join(timeoutContext(t), peer, false)
 				if registry.KindOf(err) != registry.Conflict || !strings.Contains(err.Error(), wantError) {
-					t.Fatalf("join: %v: expected a refusal with %q", err, wantError)
+					t.Fatalf("join: got %v, want a refusal with %q", err, wantError)
 				}
 				if f.leader().votes("n4") {
 					t.Fatal("n4 votes after the refusal")

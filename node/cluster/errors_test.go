@@ -15,7 +15,7 @@ func TestStateWriteErrorNamesItsCause(t *testing.T) {
 		syscall.ENOSPC: "disk is full", syscall.EIO: "disk is full or fails",
 	} {
 		if got := stateWriteError(&fs.PathError{Op: "create", Path: "000012.sst", Err: errno}); !strings.Contains(got.Error(), want) {
-			t.Errorf("%v: a client is told %q: expected %q", errno, got, want)
+			t.Errorf("%v: a client is told %q, want %q", errno, got, want)
 		}
 	}
 }

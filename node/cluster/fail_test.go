@@ -22,23 +22,23 @@ func TestUnappliableEntryStopsNode(t *testing.T) {
 		}
 		<-n.Done()
 		if n.Err() == nil {
-			t.Fatal("done without an error")
+			t.Fatal("the node stopped with a nil Err, want the cause")
 		}
 		t.Log(n.Err())
 		_, op := newPassport()
 		if _, err := n.Submit(t.Context(), op); registry.KindOf(err) != registry.Unavailable {
-			t.Errorf("submit: %v", err)
+			t.Errorf("Submit on the stopped node: got %v, want Unavailable", err)
 		}
 		if err := n.Bounded(); registry.KindOf(err) != registry.Unavailable {
-			t.Errorf("bounded: %v", err)
+			t.Errorf("Bounded on the stopped node: got %v, want Unavailable", err)
 		}
 		if n.Ready() == nil {
-			t.Error("it says that it is ready")
+			t.Error("Ready on the stopped node: got nil, want an error")
 		}
 		// Raft goes on. The entries after the one that failed must not be applied.
 		responses := n.machine.ApplyBatch([]*raft.Log{{Index: index + 2, Type: raft.LogCommand}})
 		if _, failed := responses[0].(error); !failed || n.AppliedIndex() != index {
-			t.Errorf("an entry after the one that failed: %v, applied %d", responses[0], n.AppliedIndex())
+			t.Errorf("entry after the failed one: got %v at applied index %d, want an error at %d", responses[0], n.AppliedIndex(), index)
 		}
 		if err := n.Close(); err != nil {
 			t.Errorf("close: %v", err)
@@ -60,7 +60,7 @@ func TestStalledLogStopsNodeUnlessSoleVoter(t *testing.T) {
 			release := n.blockAppends(t)
 			submitLater(t, n)
 			if alone {
-				testkit.Eventually(t, "it says so", func() bool { return n.Ready() != nil })
+				testkit.Eventually(t, "the node is not ready", func() bool { return n.Ready() != nil })
 				if n.Err() != nil {
 					t.Error("the only voter gave up, though nobody else could lead")
 				}

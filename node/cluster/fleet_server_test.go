@@ -44,7 +44,11 @@ func (s *server) start() {
 	}
 	s.f.log.note("%s starts", s.name)
 	ctx, stop := context.WithCancelCause(context.Background())
-	s.stop, s.stopped, s.last, s.up, s.waiting = stop, make(chan struct{}), nil, true, ""
+	s.stop = stop
+	s.stopped = make(chan struct{})
+	s.last = nil
+	s.up = true
+	s.waiting = ""
 	go s.supervise(ctx, s.stopped, s.dir, s.fs)
 }
 
@@ -95,12 +99,17 @@ func (s *server) set(n *node, err error) {
 	s.now, s.last = n, err
 }
 
+// config returns the node's settings, with the test's changes.
 func (s *server) config(dir string) Config {
 	cfg := Config{
 		Dir: filepath.Join(dir, "raft"), Name: s.name, MinFree: 1, Net: s.f.net.of(s.name, s.address),
 		Address: s.address, Nodes: s.f.founders, Replica: s.replica,
 		Clock: steadyClock{}, OpenLog: openQuickLog, OnChange: func(string) {},
-		OnWait: func(what string) { s.mu.Lock(); s.waiting = what; s.mu.Unlock() },
+		OnWait: func(what string) {
+			s.mu.Lock()
+			s.waiting = what
+			s.mu.Unlock()
+		},
 	}
 	// Most tests begin with a new cluster. There is no existing member that could greet its founders.
 	cfg.FoundingWait = 1
@@ -108,7 +117,10 @@ func (s *server) config(dir string) Config {
 		s.f.change(s.name, &cfg)
 	}
 	tell := cfg.OnChange
-	cfg.OnChange = func(what string) { s.f.log.note("%s says: %s", s.name, what); tell(what) }
+	cfg.OnChange = func(what string) {
+		s.f.log.note("%s says: %s", s.name, what)
+		tell(what)
+	}
 	return cfg
 }
 
@@ -149,7 +161,10 @@ func (s *server) node() *node {
 // describe tells the condition of the node, for the log of a failed test.
 func (s *server) describe() string {
 	s.mu.Lock()
-	n, up, last, waiting := s.now, s.up, s.last, s.waiting
+	n := s.now
+	up := s.up
+	last := s.last
+	waiting := s.waiting
 	s.mu.Unlock()
 	if n == nil {
 		return fmt.Sprintf("%s: up %t, ended by %v, waits for %q", s.name, up, last, waiting)
@@ -180,6 +195,7 @@ func (s *server) crash(unsynced vfs.CrashCloneCfg) bool {
 	return up
 }
 
+// end stops the node with the given cause and waits for it. It reports whether the server was up.
 func (s *server) end(cause error) (up bool) {
 	s.mu.Lock()
 	stop, stopped, up := s.stop, s.stopped, s.up

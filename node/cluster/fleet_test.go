@@ -116,7 +116,7 @@ func (f *fleet) server(name string) *server {
 	return f.servers[i]
 }
 
-// leader waits for a node that leads and may propose, and returns it. It ignores the nodes named in but.
+// leader waits for a node that leads and may propose, and returns it. It ignores the nodes named in except.
 func (f *fleet) leader(except ...string) *node {
 	f.t.Helper()
 	var leader *node
@@ -145,7 +145,14 @@ func (f *fleet) waitSettled() *node {
 			s.mu.Lock()
 			n, up := s.now, s.up
 			s.mu.Unlock()
-			if up && (n == nil || n.AppliedIndex() < commit || n.Bounded() != nil && n.cfg.LeaseTimeout <= MaxLeaseTimeout || n.leader() != leader.cfg.Name) {
+			if !up {
+				continue
+			}
+			if n == nil || n.AppliedIndex() < commit {
+				return false
+			}
+			stale := n.Bounded() != nil && n.cfg.LeaseTimeout <= MaxLeaseTimeout
+			if stale || n.leader() != leader.cfg.Name {
 				return false
 			}
 		}

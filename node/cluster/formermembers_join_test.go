@@ -33,7 +33,9 @@ func TestNodeJoinedAfterRecoveryIgnoresFormerMembers(t *testing.T) {
 		for _, s := range f.servers {
 			s.halt()
 		}
-		n1, n2, n3 := f.server("n1"), f.server("n2"), f.server("n3")
+		n1 := f.server("n1")
+		n2 := f.server("n2")
+		n3 := f.server("n3")
 		n1.recover()
 		p, op := newPassport()
 		f.write("n1", op)
@@ -44,7 +46,7 @@ func TestNodeJoinedAfterRecoveryIgnoresFormerMembers(t *testing.T) {
 		for _, name := range []string{"n3", "n4", "n5"} {
 			f.server(name).start()
 		}
-		testkit.Eventually(t, "n2 hears of those of before", func() bool { return refused.Load() || n2.err() != nil })
+		testkit.Eventually(t, "n2 gets a message from a former member", func() bool { return refused.Load() || n2.err() != nil })
 		for range 3 { // several elections, each with messages to n2
 			old := f.leader("n1", "n2")
 			_ = old.handover.TransferToBest(t.Context())
@@ -78,7 +80,7 @@ func TestNodeJoinedAfterRecoveryIgnoresFormerMembers(t *testing.T) {
 		for _, s := range []*server{n1, n3} {
 			r, err := s.node().data.RecoveryRecord()
 			if err != nil || r == nil || r.Index != first.Index || r.Term != first.Term || !slices.Equal(r.FormerMembers, []string{"n4", "n5"}) {
-				t.Errorf("%s keeps %+v, %v: expected to be wary of n4 and n5, as of entry %d of term %d", s.name, r, err, first.Index, first.Term)
+				t.Errorf("recovery record of %s: got %+v, %v, want the former members n4 and n5, index %d and term %d", s.name, r, err, first.Index, first.Term)
 			}
 		}
 	})
@@ -92,7 +94,7 @@ func TestNewNodeAcceptsOnlyLeadersElectedSinceRecovery(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		last := n.raft.LastIndex()
-		// This node is called a, and is a member.
+		// This node is called a, and is a member. Its log has either not reached the recovery's entry, or has.
 		notReached := &begin.RecoveryRecord{FormerMembers: []string{"a", "n2"}, Index: last + 5, Term: 1 << 40}
 		reached := &begin.RecoveryRecord{FormerMembers: notReached.FormerMembers, Index: last, Term: notReached.Term}
 		for _, tt := range []struct {
@@ -102,16 +104,41 @@ func TestNewNodeAcceptsOnlyLeadersElectedSinceRecovery(t *testing.T) {
 			q        raft.WithRPCHeader
 			refused  bool
 		}{
-			{"a vote for a member of before", notReached, "a", &raft.RequestVoteRequest{Term: 5}, true},
-			{"a pre-vote for a member of before", notReached, "a", &raft.RequestPreVoteRequest{Term: 5}, true},
-			{"a leader of before", notReached, "a", &raft.AppendEntriesRequest{Term: 5}, true},
-			{"a state of before", notReached, "a", &raft.InstallSnapshotRequest{Term: 5}, true},
-			{"a leader since then", notReached, "n2", &raft.AppendEntriesRequest{Term: notReached.Term + 1, PrevLogEntry: last + 70}, false},
-			{"its heartbeat", notReached, "n2", &raft.AppendEntriesRequest{Term: notReached.Term + 1}, false},
-			{"its state", notReached, "n2", &raft.InstallSnapshotRequest{Term: notReached.Term + 1}, false},
-			{"a vote for a member", reached, "a", &raft.RequestVoteRequest{Term: 5}, false},
-			{"a vote for who is none", reached, "n2", &raft.RequestVoteRequest{Term: notReached.Term + 1}, true},
-			{"the state of who is none", reached, "n2", &raft.InstallSnapshotRequest{Term: notReached.Term + 1}, true},
+			{name: "a vote for a former member", recovery: notReached, sender: "a", q: &raft.RequestVoteRequest{Term: 5}, refused: true},
+			{
+				name:     "a pre-vote for a former member",
+				recovery: notReached, sender: "a", q: &raft.RequestPreVoteRequest{Term: 5}, refused: true,
+			},
+			{name: "entries of a former leader", recovery: notReached, sender: "a", q: &raft.AppendEntriesRequest{Term: 5}, refused: true},
+			{
+				name:     "a snapshot of a former leader",
+				recovery: notReached, sender: "a", q: &raft.InstallSnapshotRequest{Term: 5}, refused: true,
+			},
+			{
+				name:     "a leader elected after the recovery",
+				recovery: notReached, sender: "n2",
+				q: &raft.AppendEntriesRequest{Term: notReached.Term + 1, PrevLogEntry: last + 70}, refused: false,
+			},
+			{
+				name:     "its heartbeat",
+				recovery: notReached, sender: "n2", q: &raft.AppendEntriesRequest{Term: notReached.Term + 1},
+				refused: false,
+			},
+			{
+				name:     "its snapshot",
+				recovery: notReached, sender: "n2", q: &raft.InstallSnapshotRequest{Term: notReached.Term + 1},
+				refused: false,
+			},
+			{name: "a vote for a member", recovery: reached, sender: "a", q: &raft.RequestVoteRequest{Term: 5}, refused: false},
+			{
+				name:     "a vote for a non-member",
+				recovery: reached, sender: "n2", q: &raft.RequestVoteRequest{Term: notReached.Term + 1}, refused: true,
+			},
+			{
+				name:     "a snapshot of a non-member",
+				recovery: reached, sender: "n2", q: &raft.InstallSnapshotRequest{Term: notReached.Term + 1},
+				refused: true,
+			},
 		} {
 			header := raft.RPCHeader{ID: []byte(tt.sender)}
 			switch q := tt.q.(type) {
@@ -125,8 +152,9 @@ func TestNewNodeAcceptsOnlyLeadersElectedSinceRecovery(t *testing.T) {
 				q.RPCHeader = header
 			}
 			filter := n.newFormerMembers(tt.recovery)
-			if refused := filter.Refuse(raft.RPC{Command: tt.q, Reader: strings.NewReader(""), RespChan: make(chan raft.RPCResponse, 1)}); refused != tt.refused {
-				t.Errorf("%s: refused is %t", tt.name, refused)
+			rpc := raft.RPC{Command: tt.q, Reader: strings.NewReader(""), RespChan: make(chan raft.RPCResponse, 1)}
+			if refused := filter.Refuse(rpc); refused != tt.refused {
+				t.Errorf("%s: refused = %t, want %t", tt.name, refused, tt.refused)
 			}
 		}
 	})

@@ -33,7 +33,7 @@ func (s *server) recover() {
 
 // recoveredTooSoon returns a registry of three nodes, of which two seemed lost. n1 was recovered without
 // them, and acknowledged p. Then the two came back with their old data. They are a majority of the former
-// members. taken disables guards.
+// members.
 func recoveredTooSoon(t *testing.T, disabledGuards ...func(*wiring)) (f *fleet, p *passport) {
 	t.Helper()
 	return recoveredTooSoonOn(t, newNet(), disabledGuards...)
@@ -64,7 +64,9 @@ func TestRecoverIsRefusedWhileMajorityIsAlive(t *testing.T) {
 		f.createPassports("n1", 3)
 		f.waitSettled()
 		f.makeLeader("n2")
-		n1, n2, n3 := f.server("n1"), f.server("n2"), f.server("n3")
+		n1 := f.server("n1")
+		n2 := f.server("n2")
+		n3 := f.server("n3")
 		n1.halt()
 		stateDir, err := n1.stateDir(n1.dir, n1.fs)
 		if err != nil {
@@ -74,11 +76,11 @@ func TestRecoverIsRefusedWhileMajorityIsAlive(t *testing.T) {
 			t.Helper()
 			_, err := Recover(t.Context(), n1.config(n1.dir), stateDir, false)
 			if !errors.Is(err, registry.Conflict) {
-				t.Fatalf("recover beside a majority: %v, expected a refusal as conflict", err)
+				t.Fatalf("recover beside a majority: got %v, want a refusal as conflict", err)
 			}
 			for _, part := range append(parts, "Nothing was changed", "Start node n1", "dcann cluster remove --config FILE n1") {
 				if !strings.Contains(err.Error(), part) {
-					t.Errorf("recover beside a majority: %v, expected it to say %q", err, part)
+					t.Errorf("recover beside a majority: got %v, want it to say %q", err, part)
 				}
 			}
 		}
@@ -91,7 +93,7 @@ func TestRecoverIsRefusedWhileMajorityIsAlive(t *testing.T) {
 		f.leader("n1", "n2")
 		refused("n3 answered", "n3 goes on without n1")
 		if _, err := Recover(t.Context(), n1.config(n1.dir), stateDir, true); err != nil {
-			t.Errorf("by force: %v", err)
+			t.Errorf("forced recovery: got %v, want nil", err)
 		}
 	})
 }
@@ -119,7 +121,7 @@ func TestRecoverIsAllowedOnlyForMinority(t *testing.T) {
 		}
 		_, err = Recover(t.Context(), n1.config(n1.dir), stateDir, false)
 		if !errors.Is(err, registry.Conflict) || !strings.Contains(err.Error(), "with node n1, 3 of the 5 that vote are there") {
-			t.Errorf("recover beside two of five: %v", err)
+			t.Errorf("recovery while three of five voters are alive: got %v, want a Conflict that counts them", err)
 		}
 		f.server("n4").halt()
 		n1.recover()
@@ -153,7 +155,7 @@ func TestNodeStopsWhenAppliedEntriesAreOverwritten(t *testing.T) {
 			return n != nil && n.leader() != "" && n.leader() != "n1" && n.ReadIndex(timeoutContext(t)) == nil
 		})
 		if !n.hasPassport(p) || f.leader("n1").hasPassport(p) {
-			t.Error("n1 shows what the others do: the test shows nothing")
+			t.Error("precondition not met: n1 shows what the others do")
 		}
 	})
 }
@@ -233,11 +235,11 @@ func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 		} {
 			q := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ID: []byte("n2")}, Term: r.Term + 9, PrevLogEntry: tt.prev, PrevLogTerm: tt.term, Entries: tt.entries}
 			if sameHistory, retryAt := filter.SharesHistory(q); sameHistory != tt.sameHistory || retryAt != tt.retryAt {
-				t.Errorf("%s: %t, back to %d: expected %t, %d", tt.name, sameHistory, retryAt, tt.sameHistory, tt.retryAt)
+				t.Errorf("%s: %t, back to %d, want %t, %d", tt.name, sameHistory, retryAt, tt.sameHistory, tt.retryAt)
 			}
 			answer := make(chan raft.RPCResponse, 1)
 			if refused := filter.Refuse(raft.RPC{Command: q, RespChan: answer}); refused == tt.sameHistory || refused != (len(answer) == 1) {
-				t.Errorf("%s: refused is %t, with %d answers", tt.name, refused, len(answer))
+				t.Errorf("%s: refused = %t with %d responses, want %t, and one response for a refusal", tt.name, refused, len(answer), !tt.sameHistory)
 			}
 		}
 		for _, q := range []any{&raft.RequestVoteRequest{}, &raft.RequestPreVoteRequest{}, &raft.TimeoutNowRequest{}, &raft.InstallSnapshotRequest{}} {
@@ -256,7 +258,7 @@ func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 				stream := strings.NewReader("a state")
 				answer := make(chan raft.RPCResponse, 1)
 				if refused := filter.Refuse(raft.RPC{Command: q, Reader: stream, RespChan: answer}); refused != (name == "n2") {
-					t.Errorf("%T of %s: refused is %t", q, name, refused)
+					t.Errorf("%T from %s: refused = %t, want only n2 refused", q, name, refused)
 					continue
 				} else if !refused {
 					continue
@@ -264,15 +266,15 @@ func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 				switch a := (<-answer).Response.(type) {
 				case *raft.RequestVoteResponse:
 					if a.Granted || a.Term != 1<<40 {
-						t.Errorf("%+v: expected no vote, and no other term", a)
+						t.Errorf("got %+v, want no vote, and no other term", a)
 					}
 				case *raft.RequestPreVoteResponse:
 					if a.Granted || a.Term != 1<<40 {
-						t.Errorf("%+v: expected no vote, and no other term", a)
+						t.Errorf("got %+v, want no vote, and no other term", a)
 					}
 				case *raft.InstallSnapshotResponse:
 					if stream.Len() != 0 {
-						t.Errorf("%d bytes of the state are left to be taken for a message", stream.Len())
+						t.Errorf("%d bytes of the refused snapshot are unread, want 0", stream.Len())
 					}
 				}
 			}
@@ -305,7 +307,7 @@ func TestJoinRefusesNodeWithDataFromBeforeRecovery(t *testing.T) {
 			for _, name := range []string{"n2", "n4"} {
 				err := m.Probe(t.Context(), membership.Request{Change: membership.ChangeJoin, Name: name, Address: addressOf(name)})
 				if refused := errors.Is(err, registry.Invalid); refused != (begun && name == "n2") {
-					t.Errorf("%s, begun %t: %v", name, begun, err)
+					t.Errorf("probe of %s, has data %t: got %v, want Invalid only for n2 with data", name, begun, err)
 				}
 			}
 		}
@@ -325,7 +327,9 @@ func TestWipedNodeIgnoresFormerMembersWhileJoining(t *testing.T) {
 			return nil
 		}
 		f, p := recoveredTooSoonOn(t, network)
-		n1, n2, n3 := f.server("n1"), f.server("n2"), f.server("n3")
+		n1 := f.server("n1")
+		n2 := f.server("n2")
+		n3 := f.server("n3")
 		n2.halt()
 		n2.wipe()
 		f.net.holdRaft("n1", "n2")
@@ -335,15 +339,16 @@ func TestWipedNodeIgnoresFormerMembersWhileJoining(t *testing.T) {
 			joined <- n1.node().Join(timeoutContext(t), calls.Peer{Name: "n2", Address: addressOf("n2")}, false)
 		}()
 		testkit.Eventually(t, "n2 is let in", func() bool { return n2.node() != nil })
-		entered, before := n2.node().raft.CurrentTerm(), asked.Load()
-		disabledGuards := func() bool { return n2.node() == nil || n2.node().raft.LastIndex() > 0 }
+		entered := n2.node().raft.CurrentTerm()
+		before := asked.Load()
+		takenOver := func() bool { return n2.node() == nil || n2.node().raft.LastIndex() > 0 }
 		// The first answer would tell n3 in which term to ask again. The second would give it the vote of n2.
-		testkit.Eventually(t, "n3 has asked n2 for its vote several times", func() bool { return disabledGuards() || asked.Load() > before+5 })
-		if disabledGuards() {
-			t.Fatalf("n2 took what those have that it is not joined to: %v", n2.err())
+		testkit.Eventually(t, "n3 has asked n2 for its vote several times", func() bool { return takenOver() || asked.Load() > before+5 })
+		if takenOver() {
+			t.Fatalf("n2 accepted entries from the former members, or exited: %v", n2.err())
 		}
 		if term := n3.node().raft.CurrentTerm(); term >= entered {
-			t.Errorf("n3 is in term %d: expected that it does not come to that of n2, %d", term, entered)
+			t.Errorf("n3 is in term %d, want less than n2's term %d", term, entered)
 		}
 		f.net.clearFaults()
 		if err := <-joined; err != nil {

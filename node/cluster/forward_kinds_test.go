@@ -29,7 +29,8 @@ func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 		record.Strands = []registry.Digest{strand.Digest}
 		op := holder.sign(registry.Content{Act: registry.Create, Country: "zz", Record: record}, strand)
 		holder.id, holder.head = op.ID, op.Name
-		status, acceptance := activeStatus(t, provider), acceptedBy(t, provider, signingKey, holder, strand)
+		status := activeStatus(t, provider)
+		acceptance := acceptedBy(t, provider, signingKey, holder, strand)
 
 		for _, tt := range []struct {
 			what   string
@@ -44,17 +45,17 @@ func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 			forwarded()
 			first, err := follower.Submit(timeoutContext(t), tt.object)
 			if err != nil || first.Known {
-				t.Fatalf("%s: %+v, %v: expected that it is written", tt.what, first, err)
+				t.Fatalf("%s: got %+v, %v: expected that it is written", tt.what, first, err)
 			}
 			got := forwarded()
 			if len(got) != 1 || got[0].Kind != tt.kind || !bytes.Equal(got[0].Bytes, tt.object.Bytes()) {
-				t.Errorf("%s: sent on as %+v: expected %s, once and as it came", tt.what, got, tt.object.Bytes())
+				t.Errorf("%s: forwarded %+v, want exactly one request with %s", tt.what, got, tt.object.Bytes())
 			}
 			again, err := leader.Submit(timeoutContext(t), tt.object)
 			indexOK := again.Index >= first.Index // a seal may have been applied since
 			first.Known, first.Index = true, again.Index
 			if err != nil || again != first || !indexOK {
-				t.Errorf("%s: the leader says %+v, %v: expected that it has it, %+v", tt.what, again, err, first)
+				t.Errorf("%s, repeated on the leader: got %+v, %v, want %+v", tt.what, again, err, first)
 			}
 		}
 		for _, n := range []*node{leader, follower} {
@@ -66,7 +67,7 @@ func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 	})
 }
 
-// newProvider makes a provider whose signing key is sign.
+// newProvider makes a provider with the given signing key.
 func newProvider(t *testing.T, signingKey jws.PrivateKey) (*passport, *registry.Operation) {
 	t.Helper()
 	p := &passport{key: testkit.Key()}

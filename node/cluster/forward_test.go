@@ -63,23 +63,23 @@ func TestWriteIsForwardedOnceUnchanged(t *testing.T) {
 		forwarded()
 		first, err := follower.Submit(ctx, op)
 		if err != nil || first.ID != p.id || first.Known {
-			t.Fatalf("%+v, %v", first, err)
+			t.Fatalf("first submit: got %+v, %v, want a new record %s", first, err, p.id)
 		}
 		again, err := follower.Submit(ctx, op)
 		if err != nil || !again.Known || again.Position != first.Position || again.Index < first.Index {
-			t.Errorf("the same again: %+v, %v: expected the first result, %+v", again, err, first)
+			t.Errorf("the same again: got %+v, %v, want the first result, %+v", again, err, first)
 		}
 		got := forwarded()
 		if len(got) != 2 {
-			t.Fatalf("two writes were sent on %d times", len(got))
+			t.Fatalf("got %d forwarded requests, want 2", len(got))
 		}
 		if r := got[0]; !bytes.Equal(r.Bytes, op.Bytes()) || r.Left <= 0 || r.Left > 7*time.Second {
-			t.Errorf("sent on: %+v", r)
+			t.Errorf("forwarded %+v, want the client's bytes and a deadline of at most 7s", r)
 		}
 		stale := p.sign(registry.Content{Act: registry.Update, ID: p.id, Prev: p.next(registry.Update).Name, Seq: 1, Record: p.record("x")})
 		_, err = follower.Submit(ctx, stale)
 		if e, ok := errors.AsType[*registry.Error](err); !ok || e.Kind != registry.Conflict || e.Head != p.head {
-			t.Errorf("a refusal by the leader: %v: expected a conflict with head %s", err, p.head)
+			t.Errorf("a refusal by the leader: got %v, want a conflict with head %s", err, p.head)
 		}
 	})
 }
@@ -99,7 +99,7 @@ func TestForgedCreateIsNotForwarded(t *testing.T) {
 		forwarded()
 		for _, s := range f.servers {
 			if _, err := s.node().Submit(t.Context(), forged); registry.KindOf(err) != registry.BadSignature {
-				t.Errorf("%s: %v: expected a bad signature", s.name, err)
+				t.Errorf("%s: got %v, want a bad signature", s.name, err)
 			}
 		}
 		if got := forwarded(); len(got) > 0 {
@@ -154,7 +154,7 @@ func TestRequestsWithoutLeaderFailWithRetryAfter(t *testing.T) {
 		for what, err := range map[string]error{"write": err, "read": n3.ReadIndex(ctx)} {
 			var e *registry.Error
 			if !errors.As(err, &e) || e.Kind != registry.Unavailable || e.RetryAfter <= 0 || ctx.Err() != nil {
-				t.Errorf("a %s without a leader: %v (%v): expected Unavailable with RetryAfter, in good time", what, err, ctx.Err())
+				t.Errorf("a %s without a leader: %v (%v), want Unavailable with RetryAfter, in good time", what, err, ctx.Err())
 			}
 		}
 	})
@@ -193,7 +193,10 @@ func TestIsolatedFollowerReportsStaleness(t *testing.T) {
 		leader := f.waitSettled()
 		name := f.followers(leader)[0]
 		follower := f.server(name).node()
-		testkit.Eventually(t, "it is fresh", func() bool { age, known := follower.Staleness(); return known && age < time.Second })
+		testkit.Eventually(t, "it is fresh", func() bool {
+			age, known := follower.Staleness()
+			return known && age < time.Second
+		})
 		f.net.isolate(name)
 		p, op := newPassport()
 		f.write(leader.cfg.Name, op)
@@ -202,16 +205,19 @@ func TestIsolatedFollowerReportsStaleness(t *testing.T) {
 			began := time.Now()
 			age, known := follower.Staleness()
 			if !known || age < began.Sub(acknowledged) {
-				t.Fatalf("it says that it is %s old, and does not show what was acknowledged %s ago", age, began.Sub(acknowledged))
+				t.Fatalf("the follower reports a staleness of %s, want at least %s", age, began.Sub(acknowledged))
 			}
 			return age > time.Second
 		})
 		if follower.hasPassport(p) {
-			t.Error("it was not cut off: the test shows nothing")
+			t.Error("precondition not met: it was not cut off")
 		}
 		f.net.clearFaults()
 		f.mustHavePassports(name, p)
-		testkit.Eventually(t, "it is fresh again", func() bool { age, _ := follower.Staleness(); return age < time.Second })
+		testkit.Eventually(t, "it is fresh again", func() bool {
+			age, _ := follower.Staleness()
+			return age < time.Second
+		})
 	})
 }
 
@@ -277,7 +283,7 @@ func TestMemberWithoutPeerConfigDoesNotStart(t *testing.T) {
 		n1.start()
 		testkit.Eventually(t, "n1 ends", func() bool { return n1.err() != nil })
 		if err := n1.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "n1, n2, n3") {
-			t.Errorf("n1 ended with %v", err)
+			t.Errorf("n1 exited with %v, want Invalid with the names of the members", err)
 		}
 	})
 }

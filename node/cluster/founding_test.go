@@ -69,7 +69,7 @@ func TestWipedFounderWithFoundedMarkerWaitsForMembers(t *testing.T) {
 		f.server("n1").wipe()
 		f.server("n1").start()
 		if f.startsRaftSoon("n1") != guardOff {
-			t.Fatalf("n1 founds a registry: %t", !guardOff)
+			t.Fatalf("n1 founded a registry: got %t, want %t", !guardOff, guardOff)
 		}
 		if !guardOff {
 			f.server("n2").start()
@@ -80,7 +80,7 @@ func TestWipedFounderWithFoundedMarkerWaitsForMembers(t *testing.T) {
 }
 
 // replacedFounders starts a registry whose founders n2 and n3 were replaced by n4 and n5, and returns the
-// passports in it. begin gives all three founders empty disks at once. Then no founder has data. n4 and n5
+// passports in it. wipeFounders gives all three founders empty disks at once. Then no founder has data. n4 and n5
 // hold the registry, but no settings name them.
 func replacedFounders(t *testing.T, network *memNet, change func(name string, c *Config)) (f *fleet, passports []*passport, wipeFounders func()) {
 	t.Helper()
@@ -135,13 +135,13 @@ func TestReplacedFoundersDoNotBootstrapAgain(t *testing.T) {
 		wipeFounders()
 		if guardOff {
 			if !f.startsRaftSoon("n2") {
-				t.Error("n2 has founded nothing without the guard: the test shows nothing")
+				t.Error("precondition not met: n2 has founded nothing without the guard")
 			}
 			return
 		}
 		f.mustHavePassports("n1", passports...)
 		if voters := f.leader().voters(); !slices.Contains(voters, "n4") || slices.Contains(voters, "n2") {
-			t.Errorf("%v vote: expected those of the registry that there was", voters)
+			t.Errorf("voters: got %v, want n4 and not n2", voters)
 		}
 		if f.startsRaftSoon("n2") {
 			t.Error("n2, which is no member, takes part in a registry")
@@ -200,7 +200,7 @@ func TestBootstrapChoosesUniqueTerm(t *testing.T) {
 			leader := f.leader()
 			_, term := leader.st.Applied()
 			if other := seen[term]; other != "" || term < 1<<30 {
-				t.Errorf("registry %d goes on in term %d, and %s too", i, term, other)
+				t.Errorf("registry %d has the term %d (also used by %q), want a unique term of at least 2^30", i, term, other)
 			}
 			seen[term] = fmt.Sprintf("registry %d", i)
 		}
@@ -242,10 +242,10 @@ func TestReplicaWithDataFromBeforeRestoreExits(t *testing.T) {
 		_ = f.leader().Join(timeoutContext(t), calls.Peer{Name: "r1", Address: addressOf("r1")}, true)
 		testkit.Eventually(t, "r1 ends", func() bool { return r1.err() != nil })
 		if err := r1.err(); !strings.Contains(err.Error(), "different histories of this registry") {
-			t.Errorf("r1 ended with %q: expected it to say that the leader is of another history", err)
+			t.Errorf("r1 ended with %q, want it to say that the leader is of another history", err)
 		}
 		if n := r1.node(); n != nil {
-			t.Error("r1 runs")
+			t.Error("r1 still runs, want it to have exited")
 		}
 	})
 }

@@ -21,10 +21,10 @@ func TestNoWriteIsAcceptedBelowTheReserve(t *testing.T) {
 		_, op := newPassport()
 		_, err := n.Submit(t.Context(), op)
 		if e, ok := errors.AsType[*registry.Error](err); !ok || e.Kind != registry.Unavailable || e.RetryAfter == 0 || n.Space() == nil {
-			t.Errorf("got %v: expected unavailable, with a time to come again", err)
+			t.Errorf("got %v, want unavailable, with a time to come again", err)
 		}
 		if err := n.Ready(); err != nil {
-			t.Errorf("ready: %v", err)
+			t.Errorf("Ready below the reserve: got %v, want nil", err)
 		}
 	})
 }
@@ -61,12 +61,14 @@ func (f *fleet) stolenPassport() (*passport, *registry.Operation) {
 	})
 }
 
+// As free space falls below the reserve, creates stop first, then status statements, and seals last.
 func TestLowDiskStopsGrowthButNotProofs(t *testing.T) {
 	t.Parallel()
 	for _, voters := range []int{1, 3} {
 		runInBubble(t, fmt.Sprint(voters, " voters"), func(t *testing.T) {
 			disk := newSizedDisk(2 * DefaultMinFree)
 			f := startFaultyFleet(t, voters, 1, false, func(_ string, c *Config) { c.Disk = disk })
+			// setFree sets the free space to a percentage of the reserve.
 			setFree := func(percent uint64) {
 				free := DefaultMinFree * percent / 100
 				disk.free.Store(free)

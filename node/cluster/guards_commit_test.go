@@ -16,7 +16,7 @@ import (
 func TestDeposedLeaderDoesNotCommitItsOwnTail(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		if overrulesTail(t, guardOff) != guardOff {
-			t.Error("nothing went wrong without the guard: the test shows nothing")
+			t.Error("precondition not met: nothing went wrong without the guard")
 		}
 	})
 }
@@ -29,7 +29,8 @@ func overrulesTail(t *testing.T, guardOff bool) (committedTail bool) {
 	f := startClusterOn(t, 3, network, inMemory, func(name string, c *Config) {
 		longTimeouts(name, c)
 		if name == "n1" { // leads for long enough to write several entries alone
-			c.HeartbeatTimeout, c.LeaseTimeout = 3*time.Second, 3*time.Second
+			c.HeartbeatTimeout = 3 * time.Second
+			c.LeaseTimeout = 3 * time.Second
 		}
 		if guardOff {
 			rewire(c, withoutRPCFilter)
@@ -40,9 +41,11 @@ func overrulesTail(t *testing.T, guardOff bool) (committedTail bool) {
 	deposed := f.makeLeader("n1")
 	f.mustSeal() // a follower that is held while it writes a seal could not vote
 	f.waitSettled()
-	next, other := f.server("n2").node(), f.server("n3").node()
+	next := f.server("n2").node()
+	other := f.server("n3").node()
 	network.refuse("n1")
-	releaseNext, releaseOther := next.blockAppends(t), other.blockAppends(t)
+	releaseNext := next.blockAppends(t)
+	releaseOther := other.blockAppends(t)
 	var lost []*passport
 	before := deposed.raft.LastIndex()
 	for range 6 { // adds one entry each time
@@ -55,11 +58,12 @@ func overrulesTail(t *testing.T, guardOff bool) (committedTail bool) {
 		}
 	}
 	if deposed.raft.LastIndex() < before+3 {
-		t.Fatalf("n1's log ends at %d, before at %d: the test shows nothing", deposed.raft.LastIndex(), before)
+		t.Fatalf("precondition not met: n1's log ends at %d, before at %d", deposed.raft.LastIndex(), before)
 	}
 	testkit.Eventually(t, "another leads", func() bool {
 		if other.raft.State() == raft.Leader {
-			next, other, releaseNext, releaseOther = other, next, releaseOther, releaseNext
+			next, other = other, next
+			releaseNext, releaseOther = releaseOther, releaseNext
 		}
 		return next.raft.State() == raft.Leader
 	})

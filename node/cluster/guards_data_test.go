@@ -26,7 +26,7 @@ func TestJoinOfUnreachableNodeKeepsQuorum(t *testing.T) {
 		if guardOff {
 			leader.raft.AddVoter("n4", raft.ServerAddress(addressOf("n4")), 0, 0)
 			if err := f.tryWrite(name, op, stuckFor); err == nil {
-				t.Error("a write succeeded without the guard: the test shows nothing")
+				t.Error("precondition not met: a write succeeded without the guard")
 			}
 			return
 		}
@@ -34,7 +34,7 @@ func TestJoinOfUnreachableNodeKeepsQuorum(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
 			if leader.Join(ctx, calls.Peer{Name: "n4", Address: addressOf("n4")}, false) == nil {
-				t.Fatal("a node that nobody has heard of was told to vote")
+				t.Fatal("Join of an unreachable voter: got nil, want an error")
 			}
 			return f.leader().data.IsNonvoter("n4")
 		})
@@ -81,7 +81,7 @@ func TestWipedVoterCannotElectStaleLeader(t *testing.T) {
 			_, op := newPassport()
 			f.write("n3", op)
 			if f.server("n3").node().hasPassport(p) {
-				t.Error("nothing was lost without the guard: the test shows nothing")
+				t.Error("precondition not met: nothing was lost without the guard")
 			}
 			return
 		}
@@ -111,7 +111,7 @@ func TestLogIsNotTruncatedPastDurableState(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name           string
-		disabledGuards []func(*wiring) // guards that are taken out
+		disabledGuards []func(*wiring)
 		barriers       int
 		restarts       bool
 	}{

@@ -22,7 +22,8 @@ func TestNewerTermIsAdoptedOnlyAfterPendingAppend(t *testing.T) {
 		f.waitAllUp()
 		f.createPassports("n1", 3)
 		n1, n2 := f.makeLeader("n1"), f.server("n2").node()
-		term, last := n1.raft.CurrentTerm(), n1.raft.LastIndex()
+		term := n1.raft.CurrentTerm()
+		last := n1.raft.LastIndex()
 		releaseAppend := n1.blockAppends(t)
 		_, op := newPassport()
 		go func() { _ = f.tryWrite("n1", op, time.Second) }()
@@ -35,7 +36,8 @@ func TestNewerTermIsAdoptedOnlyAfterPendingAppend(t *testing.T) {
 		answered := make(chan raft.AppendEntriesResponse, 1)
 		go func() {
 			var response raft.AppendEntriesResponse
-			if err := n2.transport.Transport.AppendEntries("n1", raft.ServerAddress(addressOf("n1")), &raft.AppendEntriesRequest{RPCHeader: header, Term: term + 1}, &response); err != nil {
+			heartbeat := &raft.AppendEntriesRequest{RPCHeader: header, Term: term + 1}
+			if err := n2.transport.Transport.AppendEntries("n1", raft.ServerAddress(addressOf("n1")), heartbeat, &response); err != nil {
 				t.Error(err)
 			}
 			answered <- response
@@ -43,7 +45,7 @@ func TestNewerTermIsAdoptedOnlyAfterPendingAppend(t *testing.T) {
 		if guardOff {
 			testkit.Eventually(t, "n1 is of the next term while it writes", func() bool { return n1.raft.CurrentTerm() > term })
 			if index, err := n1.data.Log.LastIndex(); err != nil || n1.raft.LastIndex() >= index {
-				t.Errorf("n1 has written by then: the log ends at %d, for Raft at %d, %v", index, n1.raft.LastIndex(), err)
+				t.Errorf("the log ends at %d and Raft's last index is %d (%v), want the append still pending", index, n1.raft.LastIndex(), err)
 			}
 			releaseAppend()
 			<-answered
@@ -51,15 +53,15 @@ func TestNewerTermIsAdoptedOnlyAfterPendingAppend(t *testing.T) {
 		}
 		select {
 		case response := <-answered:
-			t.Errorf("n1 answered %+v while it wrote", response)
+			t.Errorf("n1 answered %+v during its append, want no answer yet", response)
 		case <-time.After(300 * time.Millisecond):
 		}
 		if n1.raft.State() != raft.Leader || n1.raft.CurrentTerm() != term {
-			t.Errorf("n1 is %v in term %d while it writes: expected it to lead in %d", n1.raft.State(), n1.raft.CurrentTerm(), term)
+			t.Errorf("n1 is %v in term %d while it writes, want it to lead in %d", n1.raft.State(), n1.raft.CurrentTerm(), term)
 		}
 		releaseAppend()
 		if response := <-answered; response.Term != term+1 {
-			t.Errorf("n1 answered %+v: expected term %d", response, term+1)
+			t.Errorf("n1 answered %+v, want term %d", response, term+1)
 		}
 		p, op := newPassport()
 		f.write("n1", op)

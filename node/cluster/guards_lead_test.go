@@ -27,7 +27,7 @@ const stuckFor = 3 * time.Second
 func (f *fleet) mustMakeNoProgress(name string) {
 	f.t.Helper()
 	if why := f.progress(name); why != "" {
-		f.t.Errorf("%s without the guard: the test shows nothing", why)
+		f.t.Errorf("precondition not met: %s without the guard", why)
 	}
 }
 
@@ -114,7 +114,8 @@ func TestRejectedAppendDoesNotStallReplication(t *testing.T) {
 		}
 		// With two nodes, every write needs both.
 		f := startClusterOn(t, 2, network, inMemory, func(_ string, c *Config) {
-			c.HeartbeatTimeout, c.LeaseTimeout = time.Second, time.Second
+			c.HeartbeatTimeout = time.Second
+			c.LeaseTimeout = time.Second
 		})
 		t.Cleanup(network.closePipelines)
 		leader := f.waitSettled()
@@ -154,7 +155,7 @@ func TestRejectedAppendDoesNotStallReplication(t *testing.T) {
 			f.makeLeader(name)
 		}
 		if guardOff {
-			t.Errorf("%d rejections stopped nothing without the guard: the test shows nothing", rounds)
+			t.Errorf("precondition not met: %d rejections stopped nothing without the guard", rounds)
 		}
 	})
 }
@@ -180,7 +181,7 @@ func TestLeaderExitsWhenTransferHangs(t *testing.T) {
 		leader := f.waitSettled()
 		release := answer.shut(t)
 		if err := leader.TransferLeadership(timeoutContext(t), ""); registry.KindOf(err) != registry.Unavailable {
-			t.Fatalf("a transfer without an answer: %v", err)
+			t.Fatalf("transfer without an answer: got %v, want Unavailable", err)
 		}
 		if guardOff {
 			f.mustMakeNoProgress(leader.cfg.Name)
@@ -188,7 +189,7 @@ func TestLeaderExitsWhenTransferHangs(t *testing.T) {
 		}
 		f.mustExitAndBeReplaced(leader)
 		if !strings.Contains(leader.Err().Error(), "leadership transfer") {
-			t.Errorf("the leader ended: %v", leader.Err())
+			t.Errorf("the leader exited with %v, want an error about the leadership transfer", leader.Err())
 		}
 		release()
 	})
@@ -224,10 +225,12 @@ func TestLeaderWithWrongClockStepsDown(t *testing.T) {
 			p, op := newPassport()
 			f.write(s.name, op)
 			f.mustHavePassports(s.name, p)
-			jumped = jumped || s.node().st.LastTime() > registry.MillisOf(time.Now().Add(ahead/2))
+			if s.node().st.LastTime() > registry.MillisOf(time.Now().Add(ahead/2)) {
+				jumped = true
+			}
 		}
 		if jumped != guardOff {
-			t.Errorf("registry time followed a wrong clock: %t", jumped)
+			t.Errorf("registry time followed the wrong clock: got %t, want %t", jumped, guardOff)
 		}
 		if !guardOff && f.server("n1").node().leadership.Leading() != nil {
 			t.Error("a node with a wrong clock leads")

@@ -30,7 +30,7 @@ func TestNodeRecoversFromFullDiskDuringLogOverwrite(t *testing.T) {
 			_ = f.tryWrite("n1", op, 300*time.Millisecond)
 		}
 		if n1.raft.LastIndex() == before {
-			t.Fatal("n1 has nothing that could be overruled: the test shows nothing")
+			t.Fatal("precondition not met: n1 has nothing that could be overruled")
 		}
 		f.leader("n1")
 		var deleted atomic.Bool
@@ -46,6 +46,7 @@ func TestNodeRecoversFromFullDiskDuringLogOverwrite(t *testing.T) {
 		f.write("n2", op)
 		s := f.server("n1")
 		if guardOff {
+			// Without the guard, n1 keeps running and never catches up.
 			f.mustHavePassports("n2", p)
 			f.mustHavePassports("n3", p)
 			for began := time.Now(); time.Since(began) < stuckFor; time.Sleep(10 * time.Millisecond) {
@@ -60,7 +61,7 @@ func TestNodeRecoversFromFullDiskDuringLogOverwrite(t *testing.T) {
 		}
 		testkit.Eventually(t, "n1 ends", func() bool { return s.node() == nil && s.err() != nil })
 		if !strings.Contains(s.err().Error(), "cannot write their replacements") {
-			t.Errorf("n1 ended with %v", s.err())
+			t.Errorf("n1 exited with %v, want an error that it cannot write the replacement entries", s.err())
 		}
 		s.halt()
 		s.start()

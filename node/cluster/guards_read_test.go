@@ -19,7 +19,7 @@ import (
 // nodes pass.
 //
 // In production this happens when the leader's process or machine was stopped and resumes: it notices last
-// that its lease is over. Here n1 has a long lease instead. asked is called when Raft's messages to n1 are
+// that its lease is over. Here n1 has a long lease instead. beforeElection is called when Raft's messages to n1 are
 // already held back and no other node has been elected yet. change takes a guard of n1 out, or does nothing.
 func startDeposedLeader(t *testing.T, change func(*Config), beforeElection func(f *fleet, n1 *node)) (f *fleet, n1 *node, p *passport) {
 	t.Helper()
@@ -38,7 +38,8 @@ func startDeposedLeaderWith(t *testing.T, change func(string, *Config), beforeEl
 	f = startClusterOn(t, 3, network, inMemory, func(name string, c *Config) {
 		change(name, c)
 		if name == "n1" {
-			c.HeartbeatTimeout, c.LeaseTimeout = 10*time.Second, 10*time.Second
+			c.HeartbeatTimeout = 10 * time.Second
+			c.LeaseTimeout = 10 * time.Second
 		}
 	})
 	f.waitSettled()
@@ -59,7 +60,7 @@ func startDeposedLeaderWith(t *testing.T, change func(string, *Config), beforeEl
 	f.write(other, op)
 	p.setHead(op)
 	if n1.leadership.Leading() == nil {
-		t.Fatal("n1 does not believe that it leads: the test shows nothing")
+		t.Fatal("precondition not met: n1 does not believe that it leads")
 	}
 	return f, n1, p
 }
@@ -92,7 +93,7 @@ func mustNotReadStale(t *testing.T, n1 *node, p *passport, guardOff bool, read f
 	ctx, cancel := context.WithTimeout(t.Context(), stuckFor)
 	defer cancel()
 	if stale := read(ctx) == nil && !n1.hasPassport(p); stale != guardOff {
-		t.Errorf("a linearizable read showed the past: %t", stale)
+		t.Errorf("the linearizable read was stale: got %t, want %t", stale, guardOff)
 	}
 }
 
@@ -137,7 +138,7 @@ func TestDeposedLeaderDoesNotRejectValidWrite(t *testing.T) {
 			case err == nil:
 				t.Error("a deposed leader accepted a write")
 			case (kind != registry.Unavailable) != guardOff:
-				t.Errorf("a deposed leader refused an operation that follows upon an acknowledged one: %v", err)
+				t.Errorf("valid write on a deposed leader: got %v, want Unavailable exactly when the guard is on", err)
 			}
 		}
 	})
@@ -156,7 +157,7 @@ func TestDeposedLeaderDoesNotRejectValidMembershipChange(t *testing.T) {
 		case err == nil:
 			t.Error("a deposed leader changed the members")
 		case (kind != registry.Unavailable) != guardOff:
-			t.Errorf("a deposed leader refused to remove a member that had been joined: %v", err)
+			t.Errorf("valid removal on a deposed leader: got %v, want Unavailable exactly when the guard is on", err)
 		}
 	})
 }
@@ -182,14 +183,16 @@ func TestPausedLeaderReportsTrueStaleness(t *testing.T) {
 		for range 40 {
 			began := time.Now()
 			age, known := n1.Staleness()
-			understated = understated || known && !n1.hasPassport(p) && age < began.Sub(acknowledged)
+			if known && !n1.hasPassport(p) && age < began.Sub(acknowledged) {
+				understated = true
+			}
 			time.Sleep(tickInterval / 2)
 		}
 		if n1.raft.State() != raft.Leader {
-			t.Error("n1 does not believe that it leads: the test shows nothing")
+			t.Error("precondition not met: n1 does not believe that it leads")
 		}
 		if understated != guardOff {
-			t.Errorf("a leader of the past said that it shows the present: %t", understated)
+			t.Errorf("the deposed leader understated its staleness: got %t, want %t", understated, guardOff)
 		}
 		resumeRaft()
 	})

@@ -54,10 +54,10 @@ func TestTransferToLaggingNodeIsRefused(t *testing.T) {
 		n1 := f.makeLeader("n1")
 		f.server("n3").node().disk.full.Store(true)
 		f.createPassports("n1", 1)
-		time.Sleep(13 * time.Second)
+		time.Sleep(13 * time.Second) // virtual time, in which Raft's retry delay reaches its maximum
 		for range 3 {
 			if err := n1.TransferLeadership(timeoutContext(t), "n3"); err == nil || !strings.Contains(err.Error(), "so n1 leads on") {
-				t.Errorf("the transfer: %v: expected that Raft is not asked", err)
+				t.Errorf("transfer to the lagging n3: got %v, want a refusal that says n1 leads on", err)
 			}
 			_, op := newPassport()
 			n1.mustSubmit(t, op)
@@ -72,11 +72,11 @@ func TestTransferToJustRestartedNodeSucceeds(t *testing.T) {
 		n1 := f.makeLeader("n1")
 		f.server("n3").halt()
 		f.createPassports("n1", 1)
-		time.Sleep(13 * time.Second)
+		time.Sleep(13 * time.Second) // virtual time, in which Raft's retry delay reaches its maximum
 		f.server("n3").start()
 		time.Sleep(lifecycle.LeaderPollInterval)
 		if err := n1.TransferLeadership(timeoutContext(t), "n3"); err != nil {
-			t.Error(err)
+			t.Errorf("transfer to the restarted n3: got %v, want nil", err)
 		}
 	})
 }
@@ -88,7 +88,7 @@ func TestTransferWithoutTargetSkipsDeadNode(t *testing.T) {
 		n3 := f.makeLeader("n3")
 		f.net.isolate("n1")
 		if err := n3.TransferLeadership(timeoutContext(t), ""); err != nil || f.leader().cfg.Name != "n2" {
-			t.Errorf("%s leads: %v", f.leader().cfg.Name, err)
+			t.Errorf("after the transfer %s leads (error %v), want n2", f.leader().cfg.Name, err)
 		}
 	})
 }

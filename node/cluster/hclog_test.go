@@ -23,6 +23,6 @@ func TestRaftLogsGoToSlog(t *testing.T) {
 		}
 	}
 	if strings.Contains(got, "entering leader state") {
-		t.Error("what Raft does every day is logged above debug")
+		t.Errorf("Raft's info message was logged at info level, want debug:\n%s", got)
 	}
 }

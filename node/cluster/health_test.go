@@ -18,7 +18,7 @@ import (
 func (f *faultyFleet) injectFaultUntilDetected(name string, fault *lastingFault) *node {
 	f.injectFault(name, fault)
 	n := f.server(name).node()
-	testkit.Eventually(f.t, name+" knows that it is sick", func() bool { return n.health.Assess().Active.Has(fault.ability) })
+	testkit.Eventually(f.t, name+" knows that it is unhealthy", func() bool { return n.health.Assess().Active.Has(fault.ability) })
 	return n
 }
 
@@ -29,29 +29,29 @@ func TestUnhealthyFollowerStaysReadyButIsNotElected(t *testing.T) {
 		time.Sleep(n1.cfg.ReportWait) // n2 forgets that it was asked for its report
 		n2 := f.injectFaultUntilDetected("n2", diskLow)
 		if w := n2.Warnings(); n2.Ready() != nil || len(w) != 1 || !strings.Contains(w[0], "unable to lead: this node's disk is nearly full") {
-			t.Errorf("ready: %v, with the warnings %q", n2.Ready(), w)
+			t.Errorf("Ready = %v with the warnings %q, want nil and one warning about the disk", n2.Ready(), w)
 		}
 		if err := n1.handover.TransferTo("n2"); err == nil || !strings.Contains(err.Error(), "n2 is unable to lead") {
-			t.Errorf("a transfer as an earlier release makes it: %v", err)
+			t.Errorf("unchecked transfer, as by an older release: got %v, want n2 to refuse", err)
 		}
 		if err := n1.TransferLeadership(timeoutContext(t), "n2"); err == nil || !strings.Contains(err.Error(), "n2 is less healthy") {
-			t.Errorf("an operator's transfer: %v", err)
+			t.Errorf("operator's transfer: got %v, want a refusal because n2 is less healthy", err)
 		}
 		for range 6 {
 			f.restart(f.waitSettled().cfg.Name, true)
 			if f.leader() == n2 {
-				t.Fatal("the sick node was elected beside fit ones")
+				t.Fatal("the unhealthy n2 was elected, want a healthy node")
 			}
 		}
 		f.heal()
 		time.Sleep(2 * health.ProbeInterval)
 		if grade := n2.follower.ownReport().Grade; grade != wire.Impaired {
-			t.Errorf("right after its healing the node is %s", grade)
+			t.Errorf("right after its recovery n2 is %s, want impaired", grade)
 		}
 	})
 }
 
-// Only the sick node can win the election. It passes its entries on, and then the leadership.
+// Only the unhealthy node can win the election. It passes its entries on, and then the leadership.
 func TestUnhealthyNodeWithLongestLogIsElected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startFaultyFleet(t, 3, 1, false, nil)
@@ -94,7 +94,7 @@ func TestOlderReleaseRanksBetweenHealthyAndImpaired(t *testing.T) {
 		time.Sleep(2 * f.makeLeader("n1").cfg.ReportWait)
 		f.injectFault("n1", keyWrong)
 		if next := f.leader("n1").cfg.Name; next != "n2" {
-			t.Fatalf("%s leads: expected the node that is known to be fit", next)
+			t.Fatalf("%s leads, want n2, the only node known to be healthy", next)
 		}
 		f.injectFault("n2", keyWrong)
 		f.leader("n1", "n2")
@@ -117,7 +117,7 @@ func TestBriefSlownessDoesNotMakeNodeUnhealthy(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		if f.leader() != n1 || messages.count("n1 is ") > 0 {
-			t.Errorf("%s leads, and n1 was called sick %d times", f.leader().cfg.Name, messages.count("n1 is "))
+			t.Errorf("%s leads and n1 was reported unhealthy %d times, want n1 and 0", f.leader().cfg.Name, messages.count("n1 is "))
 		}
 	})
 }

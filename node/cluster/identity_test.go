@@ -42,7 +42,7 @@ func (s *server) mustRefuseToStart(why ...string) {
 	err := s.err()
 	for _, w := range why {
 		if !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), w) {
-			s.f.t.Errorf("%s: %v: expected an invalid start that names %q", s.name, err, w)
+			s.f.t.Errorf("%s: got %v, want an invalid start that names %q", s.name, err, w)
 		}
 	}
 	s.halt()
@@ -54,7 +54,9 @@ func TestDataOfAnotherNodeAreRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
 		f.waitSettled()
-		n1, n2, n3 := f.server("n1"), f.server("n2"), f.server("n3")
+		n1 := f.server("n1")
+		n2 := f.server("n2")
+		n3 := f.server("n3")
 		n1.halt()
 		all := f.createPassports("n2", 3)
 		n2.halt()
@@ -106,7 +108,7 @@ func TestRolledBackNodeIsReadmitted(t *testing.T) {
 		})
 		f.mustAgree()
 		if now := f.server("n1").node().data.OwnReach().Since; now <= since {
-			t.Errorf("n1 lives since term %d, as before, when it did since %d: it was not admitted anew", now, since)
+			t.Errorf("n1 was admitted in term %d, want a new admission after term %d", now, since)
 		}
 	})
 }
@@ -117,7 +119,9 @@ func TestTwoRolledBackNodesElectNoLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
 		f.waitSettled()
-		n1, n2, n3 := f.server("n1"), f.server("n2"), f.server("n3")
+		n1 := f.server("n1")
+		n2 := f.server("n2")
+		n3 := f.server("n3")
 		older := map[*server]string{}
 		for _, s := range f.servers {
 			s.halt()
@@ -165,7 +169,8 @@ func TestTwoRolledBackNodesElectNoLeader(t *testing.T) {
 func (f *fleet) mustKnowProgressOf(name, other string) {
 	f.t.Helper()
 	testkit.Eventually(f.t, name+" knows how far "+other+" is", func() bool {
-		n, o := f.server(name).node(), f.server(other).node()
+		n := f.server(name).node()
+		o := f.server(other).node()
 		return n != nil && o != nil && !n.data.Reaches.Known(other).Before(o.data.OwnReach())
 	})
 }
@@ -173,7 +178,8 @@ func (f *fleet) mustKnowProgressOf(name, other string) {
 // The data come from another registry, where a node had the same name. They are refused.
 func TestDataOfAnotherRegistryAreRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		f, g := startClusterOn(t, 3, newNet(), nil, nil), startClusterOn(t, 3, newNet(), nil, nil)
+		f := startClusterOn(t, 3, newNet(), nil, nil)
+		g := startClusterOn(t, 3, newNet(), nil, nil)
 		f.waitSettled()
 		g.waitSettled()
 		all := f.createPassports("n1", 3)
@@ -213,13 +219,13 @@ func TestDataWithoutAStampAreAdoptedOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		if since := n.data.OwnReach().Since; since != 5 {
-			t.Errorf("the stamp says that this life of the node began in term %d: expected 5", since)
+			t.Errorf("the stamp has the term %d, want 5", since)
 		}
 		if err := n.close(); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := open(t.Context(), dir, func(c *Config) { c.Name = "b" }); !errors.Is(err, registry.Invalid) {
-			t.Errorf("the same data for another node: %v: expected them to be refused", err)
+			t.Errorf("the same data for another node: got %v, want them to be refused", err)
 		}
 	})
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// Two restores of one backup put different entries at the same positions. So each restore begins an
-// incarnation. A restart or another leader begins none.
+// An incarnation identifies one history of the journal. Two restores of one backup put different entries at the
+// same positions, so each restore begins a new incarnation. A restart or a new leader does not.
 func TestRestoreBeginsNewIncarnation(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -21,7 +21,7 @@ func TestRestoreBeginsNewIncarnation(t *testing.T) {
 		original := f.waitSettled().st.Incarnations()
 		position := f.waitSettled().st.NextPosition()
 		if len(original) != 1 {
-			t.Fatalf("a new registry has the incarnations %+v: expected one", original)
+			t.Fatalf("a new registry has the incarnations %+v, want one", original)
 		}
 		f.createPassports("n1", 3)
 
@@ -39,7 +39,7 @@ func TestRestoreBeginsNewIncarnation(t *testing.T) {
 			restored := restoredFleet.waitSettled().st.Incarnations()
 			last := restored.Present()
 			if len(restored) != 2 || restored[0] != original[0] || last.Position != position || last.Index >= last.Began {
-				t.Fatalf("restored at position %d: %+v, of %+v", position, restored, original)
+				t.Fatalf("after a restore at position %d: got the incarnations %+v, want %+v and a new one at that position", position, restored, original)
 			}
 			if slices.ContainsFunc(seen, func(i state.Incarnation) bool { return i.Number == last.Number || i.Name == last.Name }) {
 				t.Errorf("%+v: number and name are those of another incarnation, of %+v", last, seen)
@@ -55,7 +55,7 @@ func TestRestoreBeginsNewIncarnation(t *testing.T) {
 			restoredFleet.server(name).start()
 			restoredFleet.makeLeader(name)
 			if again := restoredFleet.waitSettled().st.Incarnations(); !slices.Equal(again, restored) {
-				t.Errorf("after restarts there are the incarnations %+v: expected %+v", again, restored)
+				t.Errorf("after restarts there are the incarnations %+v, want %+v", again, restored)
 			}
 		}
 	})
@@ -86,7 +86,7 @@ func TestRecoveryBeginsNewIncarnation(t *testing.T) {
 		f.createPassports("n2", 3)
 		majorityEntries, err := f.leader("n1").st.Journal(shared, 1)
 		if err != nil || len(majorityEntries) != 1 {
-			t.Fatal(majorityEntries, err)
+			t.Fatalf("the majority's journal: got %+v, %v, want one entry", majorityEntries, err)
 		}
 		for _, s := range f.servers {
 			s.halt()
@@ -101,15 +101,15 @@ func TestRecoveryBeginsNewIncarnation(t *testing.T) {
 		recoveredState := f.leader().st
 		all := recoveredState.Incarnations()
 		if len(all) != len(before)+1 {
-			t.Fatalf("%+v: expected one more than %+v", all, before)
+			t.Fatalf("got %+v, want one more than %+v", all, before)
 		}
 		position, _, known := all.Shared(before.Present().Number)
 		if !known || position > shared || position == 0 {
-			t.Errorf("histories part at position %d: expected %d, or before if less was durable", position, shared)
+			t.Errorf("histories part at position %d, want %d, or before if less was durable", position, shared)
 		}
 		recoveredEntries, err := recoveredState.Journal(shared, 1)
 		if err != nil || len(recoveredEntries) != 1 || recoveredEntries[0].Commitment == majorityEntries[0].Commitment {
-			t.Errorf("position %d is %+v, and was %+v: the test shows nothing", shared, recoveredEntries, majorityEntries)
+			t.Errorf("precondition not met: position %d is %+v, and was %+v", shared, recoveredEntries, majorityEntries)
 		}
 	})
 }

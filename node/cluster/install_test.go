@@ -73,7 +73,7 @@ func TestSnapshotInstallSurvivesFailedFirstAttempt(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name string
-		// first happens to the first stream, when a part of it was sent.
+		// first is the fault that hits the first snapshot stream, after a part of it was sent.
 		first func(f *fleet, from string, r *triggerReader) error
 		disk  func(string) vfs.FS
 	}{
@@ -139,7 +139,7 @@ func TestSnapshotInstallSurvivesFailedFirstAttempt(t *testing.T) {
 			n3 := f.server("n3").node()
 			installed, _, ok := n3.data.StateDir.Received()
 			if !ok {
-				t.Error("nothing was installed: the test shows nothing")
+				t.Error("precondition not met: nothing was installed")
 			}
 			// Until the receiver ends, Raft may ask it for entries that only the installed state covers. The
 			// node must not take them for lost.
@@ -156,7 +156,8 @@ func TestSnapshotInstallSurvivesFailedFirstAttempt(t *testing.T) {
 
 // skipStartupTruncation keeps in the log of a node whatever should be deleted from it before Raft runs.
 func skipStartupTruncation(c *Config) {
-	open, running := c.withDefaults().OpenLog, new(atomic.Bool)
+	open := c.withDefaults().OpenLog
+	running := new(atomic.Bool)
 	c.OpenLog = func(path string) (raftlog.File, error) {
 		f, err := open(path)
 		return noTruncateFile{f, running}, err
@@ -164,6 +165,7 @@ func skipStartupTruncation(c *Config) {
 	rewire(c, func(*wiring) { running.Store(true) })
 }
 
+// noTruncateFile ignores DeleteRange until Raft runs.
 type noTruncateFile struct {
 	raftlog.File
 	running *atomic.Bool
@@ -214,7 +216,7 @@ func TestSnapshotInstallTruncatesUncommittedTail(t *testing.T) {
 		}
 		f.cutLogs()
 		if last := f.leader("n1").raft.LastIndex(); last >= tail || tail == committed {
-			t.Fatalf("the cluster is at %d, the tail ends at %d: the test shows nothing", last, tail)
+			t.Fatalf("precondition not met: the cluster is at %d, the tail ends at %d", last, tail)
 		}
 		f.net.setAdmits(nil)
 		if guardOff {
@@ -223,14 +225,14 @@ func TestSnapshotInstallTruncatesUncommittedTail(t *testing.T) {
 				return err != nil && !errors.Is(err, fsm.ErrReplaced)
 			})
 			if err := f.server("n1").err(); !strings.Contains(err.Error(), "from different histories") {
-				t.Errorf("n1 ended with %v", err)
+				t.Errorf("n1 exited with %v, want an error about different histories", err)
 			}
 			return
 		}
 		f.mustHavePassports("n1", all...)
 		f.mustAgree()
 		if _, _, ok := f.server("n1").node().data.StateDir.Received(); !ok {
-			t.Error("nothing was installed: the test shows nothing")
+			t.Error("precondition not met: nothing was installed")
 		}
 		p, op := newPassport()
 		f.write("n1", op)
@@ -255,8 +257,10 @@ func TestUncommittedTailRightAfterSnapshotIsOverwritten(t *testing.T) {
 		all := f.createPassports("n1", 5)
 		f.mustSeal()
 		f.waitSettled()
-		next, other := f.server("n2").node(), f.server("n3").node()
-		releaseNext, releaseOther := next.blockAppends(t), other.blockAppends(t)
+		next := f.server("n2").node()
+		other := f.server("n3").node()
+		releaseNext := next.blockAppends(t)
+		releaseOther := other.blockAppends(t)
 		f.net.isolate("n1")
 		for range 2 {
 			n1.raft.Apply(nil, 0)
@@ -279,7 +283,7 @@ func TestUncommittedTailRightAfterSnapshotIsOverwritten(t *testing.T) {
 		first, last, err := n1.data.Log.Bounds()
 		at, _ := n1.st.Applied()
 		if sent, _ := next.st.Applied(); err != nil || first != at+1 || last < first || sent != at {
-			t.Fatalf("n1 has a state up to %d and the entries %d..%d, the other's state ends at %d (%v): the test shows nothing", at, first, last, sent, err)
+			t.Fatalf("precondition not met: n1 has a state up to %d and the entries %d..%d, the other's state ends at %d (%v)", at, first, last, sent, err)
 		}
 		f.net.reconnect("n1", next.cfg.Name)
 		if guardOff {
@@ -309,10 +313,12 @@ func TestAppendIsComparedWithLastAppliedEntry(t *testing.T) {
 			for again := true; again; { // an entry may be applied meanwhile
 				index, term := n.data.State.Applied()
 				q := &raft.AppendEntriesRequest{PrevLogEntry: index, PrevLogTerm: term + termOffset, LeaderCommitIndex: index + 5}
-				passes, want := filter.Accept(raft.RPC{Command: q}), index*termOffset
+				passes := filter.Accept(raft.RPC{Command: q})
+				want := index * termOffset
 				now, _ := n.data.State.Applied()
-				if again = now != index; !again && (!passes || q.PrevLogEntry != want || q.LeaderCommitIndex != index) {
-					t.Errorf("after entry %d of term %d, the state's being %d: Raft gets %+v", index, term+termOffset, term, q)
+				again = now != index
+				if !again && (!passes || q.PrevLogEntry != want || q.LeaderCommitIndex != index) {
+					t.Errorf("term offset %d: accepted = %t with %+v, want true with PrevLogEntry %d and LeaderCommitIndex %d", termOffset, passes, q, want, index)
 				}
 			}
 		}

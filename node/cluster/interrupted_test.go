@@ -54,13 +54,13 @@ func TestInterruptedRestoreCanBeRepeated(t *testing.T) {
 				}
 			}
 			if !RestoreInterrupted(n1.dir) {
-				t.Errorf("killed %s: it does not show", what)
+				t.Errorf("killed %s: RestoreInterrupted = false, want true", what)
 			}
 			if err := restore(bytes.NewReader(backup.Bytes())); err != nil {
-				t.Errorf("killed %s, and tried again: %v", what, err)
+				t.Errorf("killed %s: second restore: got %v, want nil", what, err)
 			}
 			if RestoreInterrupted(n1.dir) {
-				t.Errorf("killed %s, and done again: it still shows", what)
+				t.Errorf("killed %s: RestoreInterrupted = true after the second restore, want false", what)
 			}
 		}
 		n1.start()
@@ -69,7 +69,7 @@ func TestInterruptedRestoreCanBeRepeated(t *testing.T) {
 		n1.halt()
 		n1.moveTo(t.TempDir())
 		if err := restore(bytes.NewReader(backup.Bytes()[:backup.Len()/2])); err == nil || RestoreInterrupted(n1.dir) {
-			t.Errorf("half a backup: %v: expected it to be refused, and nothing to be left", err)
+			t.Errorf("half a backup: got %v, want it to be refused, and nothing to be left", err)
 		}
 	})
 }
@@ -84,7 +84,7 @@ func TestBackupOfCorruptStateIsRefused(t *testing.T) {
 		n1.halt() // flushes
 		tables, err := filepath.Glob(filepath.Join(n1.dir, "state*", "*.sst"))
 		if err != nil || len(tables) == 0 {
-			t.Fatalf("%v, %v: expected tables of the state", tables, err)
+			t.Fatalf("got %v, %v, want tables of the state", tables, err)
 		}
 		for _, path := range tables {
 			content, err := os.ReadFile(path)

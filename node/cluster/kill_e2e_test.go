@@ -45,7 +45,9 @@ func TestMain(m *testing.M) {
 func child(dir string) error {
 	n, err := open(context.Background(), dir, func(c *Config) {
 		onRealDisk(c)
-		c.FlushInterval, c.FlushBytes, c.TrailingBytes = time.Millisecond, 1, 512<<10
+		c.FlushInterval = time.Millisecond
+		c.FlushBytes = 1
+		c.TrailingBytes = 512 << 10
 	})
 	if err != nil {
 		return err
@@ -130,7 +132,8 @@ func TestKillLosesNoAcknowledgedWrite(t *testing.T) {
 	t.Parallel()
 	const rounds = 4
 	dir := t.TempDir()
-	have, gone := map[registry.ID]registry.OpID{}, map[registry.ID]bool{}
+	have := map[registry.ID]registry.OpID{}
+	gone := map[registry.ID]bool{}
 	var highest uint64
 	for range rounds {
 		index := runAndKill(t, dir, have, gone)
@@ -138,7 +141,7 @@ func TestKillLosesNoAcknowledgedWrite(t *testing.T) {
 		checkNoLogGapOnDisk(t, dir, highest)
 	}
 	if len(have) == 0 || len(gone) == 0 {
-		t.Fatalf("%d records acknowledged, %d erased: the test shows nothing", len(have), len(gone))
+		t.Fatalf("precondition not met: %d records acknowledged, %d erased", len(have), len(gone))
 	}
 	n := start(t, dir, nil)
 	for id, head := range have {
@@ -155,7 +158,7 @@ func TestKillLosesNoAcknowledgedWrite(t *testing.T) {
 	}
 	for id := range gone {
 		if v, err := n.st.Record(id); err != nil || v.Status != registry.Erased {
-			t.Errorf("erased record %s: %+v, %v", id, v, err)
+			t.Errorf("record %s: got %+v, %v, want it erased", id, v, err)
 		}
 	}
 	if err := n.st.VerifyContent(t.Context()); err != nil {
@@ -200,7 +203,7 @@ func runAndKill(t *testing.T, dir string, have map[registry.ID]registry.OpID, go
 	return index
 }
 
-// checkNoLogGapOnDisk checks what a killed node left: F <= D+1 (see DESIGN.md), and the log or the state reaches
+// checkNoLogGapOnDisk checks what a killed node left: no gap between state and log, and the log or the state reaches
 // the last acknowledged index.
 func checkNoLogGapOnDisk(t *testing.T, dir string, acknowledged uint64) {
 	t.Helper()
@@ -218,7 +221,7 @@ func checkNoLogGapOnDisk(t *testing.T, dir string, acknowledged uint64) {
 	}
 	first, last := bounds(t, db)
 	if first > durable+1 || max(last, durable) < acknowledged {
-		t.Errorf("log %d..%d, state durable up to %d, acknowledged up to %d", first, last, durable, acknowledged)
+		t.Errorf("log %d..%d, state durable up to %d: want no gap, and all entries up to the acknowledged %d", first, last, durable, acknowledged)
 	}
 	if err := errors.Join(db.Close(), st.Close()); err != nil {
 		t.Error(err)

@@ -45,7 +45,7 @@ func (l *otherReleaseLinks) Probe(context.Context, string, string, string, []byt
 	return calls.Reply(l.hello, nil)
 }
 
-// Former bug: a node of a release that is too old for the registry's level was joined, and stopped at its
+// Former bug: a node of a release that is too old for the cluster version (level) was joined, and stopped at its
 // first entry.
 func TestJoinRefusesReleaseBelowClusterVersion(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
@@ -54,11 +54,12 @@ func TestJoinRefusesReleaseBelowClusterVersion(t *testing.T) {
 		})
 		leader := f.waitSettled()
 		err := leader.Join(timeoutContext(t), calls.Peer{Name: "n4", Address: addressOf("n4")}, false)
-		if !errors.Is(err, registry.Conflict) || !strings.Contains(err.Error(), fmt.Sprintf("version of old, which supports levels up to 0, and this registry is at level %d", state.MaxLevel)) {
-			t.Errorf("joined a node of an old release: %v: expected a conflict that names both levels", err)
+		want := fmt.Sprintf("version of old, which supports levels up to 0, and this registry is at level %d", state.MaxLevel)
+		if !errors.Is(err, registry.Conflict) || !strings.Contains(err.Error(), want) {
+			t.Errorf("Join of an old release: got %v, want Conflict with %q", err, want)
 		}
 		if begin.IsMember(leader.members(), "n4") {
-			t.Error("it is a member")
+			t.Error("n4 is a member after its join was refused")
 		}
 	})
 }
@@ -77,8 +78,9 @@ func TestReleaseBelowClusterVersionDoesNotStart(t *testing.T) {
 		n4 := f.add("n4", true)
 		n4.start()
 		testkit.Eventually(t, "n4 begins or gives up", func() bool { return n4.node() != nil || n4.err() != nil })
-		if err := n4.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), fmt.Sprintf("to come, is at feature level %d", state.MaxLevel+1)) {
-			t.Errorf("n4: %v: expected to be told both levels", err)
+		want := fmt.Sprintf("to come, is at feature level %d", state.MaxLevel+1)
+		if err := n4.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), want) {
+			t.Errorf("start of n4: got %v, want Invalid with %q", err, want)
 		}
 	})
 }
@@ -88,7 +90,7 @@ func TestNewRegistryStartsAtNewestClusterVersion(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		if got := f.waitSettled().st.Level(); got != state.MaxLevel {
-			t.Errorf("the level is %d: expected %d", got, state.MaxLevel)
+			t.Errorf("the level is %d, want %d", got, state.MaxLevel)
 		}
 	})
 }
@@ -112,7 +114,7 @@ func TestLateFounderDoesNotLowerClusterVersion(t *testing.T) {
 		level := f.leader().st.Level()
 		elected.Store(true)
 		if level != state.MaxLevel {
-			t.Errorf("the registry began at level %d: expected %d", level, state.MaxLevel)
+			t.Errorf("the registry began at level %d, want %d", level, state.MaxLevel)
 		}
 		f.prepare()
 		f.mustAgree()

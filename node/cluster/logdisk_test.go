@@ -32,7 +32,7 @@ func (f quickFile) StoreLogs(logs []*raft.Log) error {
 	return f.File.StoreLogs(logs)
 }
 
-// quickDisk spares the machine's disk the probes.
+// quickDisk is the local disk without the write probes of the health check.
 type quickDisk struct{ health.LocalDisk }
 
 func (quickDisk) Probe(string) error { return nil }
@@ -105,13 +105,22 @@ func (n *node) blockAppends(t testing.TB) (release func()) {
 // blockLog blocks every use of a node's log, as a disk that hangs does, until release is called or the test
 // ends.
 func (n *node) blockLog(t testing.TB) (release func()) {
-	seized, free, ended := make(chan struct{}), make(chan struct{}), make(chan struct{})
+	seized := make(chan struct{})
+	free := make(chan struct{})
+	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		_ = n.data.Log.Exclusively(func() error { close(seized); <-free; return nil })
+		_ = n.data.Log.Exclusively(func() error {
+			close(seized)
+			<-free
+			return nil
+		})
 	}()
 	<-seized
-	release = sync.OnceFunc(func() { close(free); <-ended })
+	release = sync.OnceFunc(func() {
+		close(free)
+		<-ended
+	})
 	t.Cleanup(release)
 	return release
 }

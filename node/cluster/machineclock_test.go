@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// steadyClock has the clocks of a machine whose wall clock nobody sets. It follows the clock of a bubble. Outside of
-// one, it ignores the host of a virtual machine, which sets the wall clock after a pause.
+// steadyClock is a machine clock that never jumps. Inside a synctest bubble it follows virtual time. Outside, it
+// follows the monotonic clock, so that a step of the real wall clock does not disturb a test.
 type steadyClock struct{}
 
 var processStart = time.Now()
@@ -15,7 +15,7 @@ func (steadyClock) Now() time.Time             { return processStart.Add(time.Si
 func (c steadyClock) SinceBoot() time.Duration { return time.Duration(c.Now().UnixNano()) }
 func (steadyClock) Boot() string               { return "first" }
 
-// fakeClock has the clocks of a machine that a test sets, suspends and boots.
+// fakeClock is a machine clock on which a test simulates clock steps, suspensions and reboots.
 type fakeClock struct {
 	machine steadyClock
 	ahead   atomic.Int64 // ns by which the wall clock was put forward
@@ -34,7 +34,7 @@ func (c *fakeClock) SinceBoot() time.Duration {
 // Boot returns another value after each boot.
 func (c *fakeClock) Boot() string { return time.Duration(c.boots.Load()).String() }
 
-// clockAheadBy returns clocks of which the wall clock was never right.
+// clockAheadBy returns a clock that has been ahead by the given duration since boot.
 func clockAheadBy(ahead time.Duration) *fakeClock {
 	c := new(fakeClock)
 	c.ahead.Store(int64(ahead))

@@ -74,7 +74,7 @@ func TestLogIsKeptWhileSnapshotIsSent(t *testing.T) {
 			first := n.Status().LogFirst
 			n.waitForMaintenance(t)
 			if s := n.Status(); s.LogFirst != first || s.LogBytes <= 2*limit {
-				t.Errorf("%s the log was cut from %d to %d, and holds %d bytes", when, first, s.LogFirst, s.LogBytes)
+				t.Errorf("%s: the log's first index went from %d to %d and it holds %d bytes, want no truncation", when, first, s.LogFirst, s.LogBytes)
 			}
 		}
 		mustCut := func(when string) {
@@ -82,14 +82,14 @@ func TestLogIsKeptWhileSnapshotIsSent(t *testing.T) {
 			testkit.Eventually(t, when+" the log is cut", func() bool { return n.data.Log.Bytes() <= limit })
 			n.mustHaveNoLogGap(t)
 		}
-		mustKeep("while a checkpoint is open")
+		mustKeep("while a snapshot is open")
 		n.growLog(t, maintenance.SnapshotLogFactor*limit)
-		mustCut("beyond its utmost")
+		mustCut("beyond the larger limit")
 		if err := snapshot.Close(); err != nil {
 			t.Fatal(err)
 		}
 		n.machine.Snapshots().KeepLogFor(time.Hour) // however long this takes
-		mustKeep("after a checkpoint was sent")
+		mustKeep("after a snapshot was sent")
 		n.machine.Snapshots().KeepLogFor(0)
 		mustCut("after that")
 	})

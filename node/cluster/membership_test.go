@@ -41,7 +41,7 @@ func TestNodesJoin(t *testing.T) {
 		// n4 votes by now. If r1 were promoted at all, it would have been before n4.
 		testkit.Eventually(t, "all know", func() bool { return len(follower.members().Servers) == 5 })
 		if v := follower.voters(); !slices.Equal(v, []string{"n1", "n2", "n3", "n4"}) {
-			t.Errorf("the voters are %v", v)
+			t.Errorf("voters: got %v, want n1 to n4", v)
 		}
 		p, op := newPassport()
 		f.write("r1", op)
@@ -61,7 +61,7 @@ func TestNodesJoin(t *testing.T) {
 			"leadership of a replica": func() error { return follower.TransferLeadership(timeoutContext(t), "r1") },
 		} {
 			if err := bad(); registry.KindOf(err) != registry.Invalid {
-				t.Errorf("%s: %v: expected a refusal as invalid", what, err)
+				t.Errorf("%s: got %v, want a refusal as invalid", what, err)
 			}
 		}
 	})
@@ -82,7 +82,7 @@ func TestVoterDoesNotStartAsReplica(t *testing.T) {
 		leader.reports.Put("n2", report.Received{Report: sent, At: time.Now()})
 		o := leader.localOverview()
 		if i := slices.IndexFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.Name == "n2" }); i < 0 || !o.Nodes[i].Voter || o.Nodes[i].Replica {
-			t.Errorf("n2 votes, and the overview is %+v", o.Nodes)
+			t.Errorf("overview: got %+v, want n2 as a voter and not a replica", o.Nodes)
 		}
 		s.halt()
 		s.replica = true
@@ -121,7 +121,8 @@ func TestJoinDoesNotChangeFounderAddress(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		leader := f.waitSettled()
-		asked, moved := f.server(f.followers(leader)[0]).node(), f.server(f.followers(leader)[1])
+		asked := f.server(f.followers(leader)[0]).node()
+		moved := f.server(f.followers(leader)[1])
 		before, _ := leader.data.CommittedMembers()
 		moved.halt()
 		moved.address = "elsewhere:1"
@@ -136,16 +137,16 @@ func TestJoinDoesNotChangeFounderAddress(t *testing.T) {
 		} {
 			err := join()
 			if !errors.Is(err, registry.Invalid) {
-				t.Fatalf("%s: %v: expected a refusal as invalid", who, err)
+				t.Fatalf("%s: got %v, want a refusal as invalid", who, err)
 			}
 			for _, part := range []string{"nothing was changed", addressOf(moved.name), moved.address, "restart them one by one"} {
 				if !strings.Contains(err.Error(), part) {
-					t.Errorf("%s: %v: expected it to say %q", who, err, part)
+					t.Errorf("%s: got %v, want it to say %q", who, err, part)
 				}
 			}
 		}
 		if after, _ := leader.data.CommittedMembers(); !slices.Equal(before, after) {
-			t.Errorf("the members were %v and are %v", before, after)
+			t.Errorf("the members changed from %v to %v, want no change", before, after)
 		}
 	})
 }
@@ -156,7 +157,7 @@ func TestLeadershipIsHandedOver(t *testing.T) {
 		for _, s := range f.servers {
 			f.makeLeader(s.name)
 			if f.leader().cfg.Name != s.name {
-				t.Errorf("%s was to lead", s.name)
+				t.Errorf("%s leads, want %s", f.leader().cfg.Name, s.name)
 			}
 		}
 		leader := f.waitSettled()
@@ -175,14 +176,14 @@ func TestNodesAreRemoved(t *testing.T) {
 		name := leader.cfg.Name
 		others := f.followers(leader)
 		if err := leader.Remove(timeoutContext(t), "n9"); registry.KindOf(err) != registry.NotFound {
-			t.Errorf("remove who is not there: %v", err)
+			t.Errorf("removing an unknown node: got %v, want NotFound", err)
 		}
 		f.server(others[1]).crash(vfs.CrashCloneCfg{})
 		testkit.Eventually(t, "the dead one counts as dead", func() bool {
 			return time.Since(leader.reports.All()[others[1]].At) > report.MaxAge
 		})
 		if err := leader.Remove(timeoutContext(t), others[0]); registry.KindOf(err) != registry.Conflict {
-			t.Fatalf("remove one of two that are alive, of three: %v", err)
+			t.Fatalf("removing one of the two live voters: got %v, want Conflict", err)
 		}
 		testkit.Eventually(t, "the dead one is removed", func() bool { return leader.Remove(timeoutContext(t), others[1]) == nil })
 		testkit.Eventually(t, "the leader is removed", func() bool {
@@ -192,11 +193,11 @@ func TestNodesAreRemoved(t *testing.T) {
 		f.write(others[0], op)
 		f.mustHavePassports(others[0], p)
 		if v := f.leader(name).voters(); !slices.Equal(v, []string{others[0]}) {
-			t.Errorf("the voters are %v: expected %s", v, others[0])
+			t.Errorf("the voters are %v, want %s", v, others[0])
 		}
 		// A removed node says that its state grows stale, instead of answering from the past.
 		removed := f.server(name).node()
-		testkit.Eventually(t, "who was removed grows stale", func() bool {
+		testkit.Eventually(t, "the removed node grows stale", func() bool {
 			age, known := removed.Staleness()
 			return !known || age > time.Second
 		})
@@ -217,14 +218,14 @@ func TestDeadVoterIsRemovedOnlyIfThreeRemain(t *testing.T) {
 		testkit.Eventually(t, "the dead voter is taken out", func() bool { return len(f.leader().voters()) == 3 })
 		leader := f.leader()
 		if slices.Contains(leader.voters(), first) {
-			t.Errorf("another was taken out: %v", leader.voters())
+			t.Errorf("voters: got %v, want the dead %s removed", leader.voters(), first)
 		}
 		second := f.followers(leader)[0]
 		f.server(second).crash(vfs.CrashCloneCfg{})
 		dead := time.Now()
 		for time.Since(dead) < leader.cfg.RemoveDeadAfter+2*time.Second { // nothing may happen
 			if len(leader.voters()) != 3 {
-				t.Fatalf("of three voters one was taken out: %v", leader.voters())
+				t.Fatalf("voters: got %v, want three to remain", leader.voters())
 			}
 			time.Sleep(tickInterval)
 		}
@@ -285,7 +286,7 @@ func TestClusterVersionIsRaisedOnlyIfAllMembersSupportIt(t *testing.T) {
 				return err != nil && !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(err.Error(), part) })
 			})
 			if !errors.Is(err, registry.Conflict) {
-				t.Errorf("%s: %v: expected a conflict", what, err)
+				t.Errorf("%s: got %v, want a conflict", what, err)
 			}
 		}
 		testkit.Eventually(t, "all know the present level", func() bool {
@@ -315,10 +316,10 @@ func TestStaleMembershipChangeIsRejected(t *testing.T) {
 		})
 		leader := f.waitSettled()
 		if err := leader.changer.Handle(timeoutContext(t), membership.Request{Change: membership.ChangeRemove, Name: "r", Seen: before}); !errors.Is(err, calls.ErrNoLeader) {
-			t.Errorf("a request from before r was joined: %v: expected that nothing was done", err)
+			t.Errorf("request from before r joined: got %v, want ErrNoLeader", err)
 		}
 		if !begin.IsMember(leader.members(), "r") {
-			t.Error("r was removed")
+			t.Error("the stale request removed r")
 		}
 	})
 }
@@ -336,7 +337,7 @@ func TestJoinOfExistingMemberChecksItIsAlive(t *testing.T) {
 		testkit.Eventually(t, "n3 is there", func() bool { return join() == nil })
 		f.server("n3").halt()
 		if err := join(); !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), "does not answer") {
-			t.Errorf("join a member that is down: %v", err)
+			t.Errorf("joining a member that is down: got %v, want Unavailable because it does not answer", err)
 		}
 		f.server("n3").wipe()
 		f.server("n3").start()

@@ -31,7 +31,8 @@ func TestNodeExitsWhenItsFilesAreDeleted(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			c, err := Open(t.Context(), Config{Dir: filepath.Join(dir, "raft"), Name: "a", MinFree: 1, Clock: steadyClock{}, OpenLog: openQuickLog}, st, stateDir, slog.New(slog.DiscardHandler))
+			cfg := Config{Dir: filepath.Join(dir, "raft"), Name: "a", MinFree: 1, Clock: steadyClock{}, OpenLog: openQuickLog}
+			c, err := Open(t.Context(), cfg, st, stateDir, slog.New(slog.DiscardHandler))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -46,13 +47,13 @@ func TestNodeExitsWhenItsFilesAreDeleted(t *testing.T) {
 			select {
 			case <-c.Done():
 			case <-time.After(90 * time.Second):
-				t.Fatal("it goes on")
+				t.Fatal("the node still runs 90s after its files were deleted")
 			}
 			if err := c.Err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), boltlog.Wipe) {
-				t.Errorf("it ended with %v: expected what is gone, and what to do", err)
+				t.Errorf("the node exited with %v, want Invalid with the missing path and the advice to wipe", err)
 			}
 			if c.Ready() == nil {
-				t.Error("it is ready")
+				t.Error("Ready after the exit: got nil, want an error")
 			}
 		})
 	}
@@ -82,7 +83,7 @@ func TestMissingStateFileErrorSaysWhatToDo(t *testing.T) {
 			}
 			files, err := filepath.Glob(filepath.Join(dir, "state", tt.files))
 			if err != nil || len(files) == 0 {
-				t.Fatalf("%s: %v, %v", tt.files, files, err)
+				t.Fatalf("files matching %s: got %v, %v, want at least one", tt.files, files, err)
 			}
 			for _, path := range files {
 				if err := tt.corrupt(path); err != nil {
@@ -95,11 +96,11 @@ func TestMissingStateFileErrorSaysWhatToDo(t *testing.T) {
 			}
 			st, err := stateDir.Open(smallState)
 			if err == nil {
-				t.Errorf("%s: the state is opened without them: %v", tt.files, st.Close())
+				t.Errorf("damaged %s: Open succeeded (Close: %v), want an error", tt.files, st.Close())
 				continue
 			}
 			if text := err.Error(); !strings.Contains(text, dir) || !strings.HasSuffix(text, boltlog.Wipe) || strings.ContainsAny(text, "\n<") {
-				t.Errorf("%s: %s: expected one line that ends with what to do", tt.files, text)
+				t.Errorf("%s: got %s, want one line that ends with what to do", tt.files, text)
 			}
 		}
 	})

@@ -136,7 +136,8 @@ func clockTrusted(c *Config) {
 		if method != calls.MethodFollow || calls.Decode(request, &q) != nil {
 			return request
 		}
-		q.Clock, q.ClockWarning = registry.MillisOf(own.Now()), ""
+		q.Clock = registry.MillisOf(own.Now())
+		q.ClockWarning = ""
 		changed, err := calls.Encode(q)
 		if err != nil {
 			return request

@@ -33,12 +33,15 @@ func (n *memNet) newPipe(from, to string, answers bool) *pipe {
 
 // wait waits for a change, or for the first of the given times that is not zero. The caller holds the lock.
 func (p *pipe) wait(times ...time.Time) {
-	if times = slices.DeleteFunc(times, time.Time.IsZero); len(times) > 0 {
-		defer time.AfterFunc(time.Until(slices.MinFunc(times, time.Time.Compare)), func() {
+	times = slices.DeleteFunc(times, time.Time.IsZero)
+	if len(times) > 0 {
+		earliest := slices.MinFunc(times, time.Time.Compare)
+		timer := time.AfterFunc(time.Until(earliest), func() {
 			p.net.mu.Lock()
 			defer p.net.mu.Unlock()
 			p.changed.Broadcast()
-		}).Stop()
+		})
+		defer timer.Stop()
 	}
 	p.changed.Wait()
 }
@@ -50,6 +53,7 @@ func (p *pipe) reset() {
 	p.changed.Broadcast()
 }
 
+// segment is the data of one Write.
 type segment struct {
 	data []byte
 	at   time.Time // when it arrives
@@ -75,10 +79,11 @@ func (c *memConn) Read(b []byte) (int, error) {
 			return 0, errors.New("connection reset")
 		case !c.readBy.IsZero() && !now.Before(c.readBy):
 			return 0, os.ErrDeadlineExceeded
-		case p.blocked():
+		case p.blocked(): // wait for the link
 		case len(p.waiting) > 0 && !p.waiting[0].at.After(now):
 			k := copy(b, p.waiting[0].data)
-			if p.waiting[0].data = p.waiting[0].data[k:]; len(p.waiting[0].data) == 0 {
+			p.waiting[0].data = p.waiting[0].data[k:]
+			if len(p.waiting[0].data) == 0 {
 				p.waiting = p.waiting[1:]
 			}
 			p.size -= k

@@ -66,7 +66,8 @@ func (l *memListener) Dial(to raft.ServerAddress, timeout time.Duration) (net.Co
 		return nil, net.ErrClosed
 	default:
 	}
-	there, back := n.newPipe(l.name, name, false), n.newPipe(name, l.name, true)
+	there := n.newPipe(l.name, name, false)
+	back := n.newPipe(name, l.name, true)
 	select {
 	case other.accept <- &memConn{in: there, out: back}:
 	default:

@@ -102,7 +102,10 @@ func (n *memNet) link(from, to string) *link {
 // connection needs both.
 func (n *memNet) cutOneWay(from, to string) { n.change(from, to, func(l *link) { l.cut = true }) }
 
-func (n *memNet) cut(a, b string) { n.cutOneWay(a, b); n.cutOneWay(b, a) }
+func (n *memNet) cut(a, b string) {
+	n.cutOneWay(a, b)
+	n.cutOneWay(b, a)
+}
 
 // isolate cuts a node from all others.
 func (n *memNet) isolate(name string) { n.cut(name, "*") }
@@ -154,7 +157,7 @@ func (n *memNet) delay(from, to string, d time.Duration) {
 	n.change(from, to, func(l *link) { l.delay = d })
 }
 
-// holdRaft holds back Raft's requests and answers from one node to another, until calm. releaseAnswers lets
+// holdRaft holds back Raft's requests and answers from one node to another, until clearFaults. releaseAnswers lets
 // the answers through before that.
 func (n *memNet) holdRaft(from, to string) {
 	n.change(from, to, func(l *link) { l.holdRequests, l.holdAnswers = true, true })
@@ -179,7 +182,11 @@ func (n *memNet) answersHeld(from, to string) (count int) {
 // blocked reports whether the link holds back what is in the pipe. The caller holds mu.
 func (p *pipe) blocked() bool {
 	l := p.net.link(p.from, p.to)
-	return p.from != p.to && (l.cut || p.answers && l.holdAnswers || !p.answers && l.holdRequests)
+	held := l.holdRequests
+	if p.answers {
+		held = l.holdAnswers
+	}
+	return p.from != p.to && (l.cut || held)
 }
 
 // of returns the network as one node sees it. Other nodes reach this node at address.
@@ -345,7 +352,11 @@ func (l *memLinks) pass(ctx context.Context, from, to string) error {
 		n.mu.Lock()
 	}
 	if k.cut {
-		stop := context.AfterFunc(ctx, func() { n.mu.Lock(); n.changed.Broadcast(); n.mu.Unlock() })
+		stop := context.AfterFunc(ctx, func() {
+			n.mu.Lock()
+			n.changed.Broadcast()
+			n.mu.Unlock()
+		})
 		defer stop()
 	}
 	for from != to && k.cut && ctx.Err() == nil && n.nodes[l.name] == l {
@@ -372,7 +383,7 @@ func TestMemNetInjectsFaults(t *testing.T) {
 		call := func() error {
 			reply, err := a.Call(t.Context(), "b", "echo", []byte("x"))
 			if err == nil && string(reply) != "a x" {
-				t.Errorf("reply %q", reply)
+				t.Errorf("got the reply %q, want %q", reply, "a x")
 			}
 			return err
 		}
@@ -383,8 +394,14 @@ func TestMemNetInjectsFaults(t *testing.T) {
 		}{
 			{"calm", func() {}, true},
 			{"cut there", func() { n.cutOneWay("a", "b") }, false},
-			{"cut back", func() { n.clearFaults(); n.cutOneWay("b", "a") }, false},
-			{"isolated", func() { n.clearFaults(); n.isolate("b") }, false},
+			{"cut back", func() {
+				n.clearFaults()
+				n.cutOneWay("b", "a")
+			}, false},
+			{"isolated", func() {
+				n.clearFaults()
+				n.isolate("b")
+			}, false},
 			{"mended", func() { n.reconnect("b", "*") }, true},
 			{"lossy", func() { n.lose("*", "*", 1) }, false},
 			{"calm again", n.clearFaults, true},
@@ -392,7 +409,7 @@ func TestMemNetInjectsFaults(t *testing.T) {
 		} {
 			tt.do()
 			if err := call(); (err == nil) != tt.ok {
-				t.Errorf("%s: %v", tt.what, err)
+				t.Errorf("%s: got %v, want success = %t", tt.what, err, tt.ok)
 			}
 		}
 	})
@@ -407,7 +424,7 @@ func TestUnknownCallMethodIsRejected(t *testing.T) {
 			t.Fatal(err)
 		}
 		if reply, err := n1.dispatch(t.Context(), "n1", "of-a-newer-release", request); err == nil {
-			t.Errorf("answered with %q", reply)
+			t.Errorf("unknown method: got the reply %q, want an error", reply)
 		}
 	})
 }

@@ -142,6 +142,7 @@ func (n *node) restart(t *testing.T, change func(*Config)) *node {
 	return n
 }
 
+// accreditation returns the key that signs the policies and status statements of all test registries.
 var accreditation = sync.OnceValue(func() jws.PrivateKey { return testkit.Key() })
 
 // prepare waits until n is ready and gives it a first policy with wide quotas and a short recovery window.
@@ -153,7 +154,11 @@ func (n *node) prepare(ctx context.Context) error {
 	}
 	p := registry.DefaultPolicy("zz")
 	p.Accreditation = []jws.Multikey{accreditation().Public().Multikey()}
-	p.RecoveryWindow, p.PerHour, p.PerDay, p.Deactivations, p.Iat = 1, 1000, 1000, 1000, time.Now().Unix()
+	p.RecoveryWindow = 1
+	p.PerHour = 1000
+	p.PerDay = 1000
+	p.Deactivations = 1000
+	p.Iat = time.Now().Unix()
 	msg, err := p.Sign(accreditation())
 	if err != nil {
 		return err
@@ -176,6 +181,7 @@ type passport struct {
 	ahead time.Duration // how far the wallet's clock is ahead
 }
 
+// serial makes key IDs unique.
 var serial atomic.Int64
 
 // newPassport makes a passport with new keys, and the operation that creates it.
@@ -198,7 +204,7 @@ func (p *passport) record(keyID string) *registry.Record {
 
 func (p *passport) spare() jws.Multikey { return testkit.Key().Public().Multikey() }
 
-// next signs an operation that follows upon the head. It does not change the head; moved does.
+// next signs an operation that follows upon the head. It does not change the head; setHead does.
 func (p *passport) next(act registry.Act) *registry.Operation {
 	c := registry.Content{Act: act, ID: p.id, Prev: p.head, Seq: p.seq + 1}
 	if act == registry.Update {
@@ -216,6 +222,7 @@ func (p *passport) sign(c registry.Content, disclosed ...registry.Disclosure) *r
 	return op
 }
 
+// setHead records that the registry has accepted op.
 func (p *passport) setHead(op *registry.Operation) { p.head, p.seq = op.Name, op.Seq }
 
 // mustSubmit submits op, and fails the test if op is not accepted.
@@ -228,6 +235,7 @@ func (n *node) mustSubmit(t testing.TB, op *registry.Operation) state.Result {
 	return r
 }
 
+// mustHavePassports requires that the node's state has the newest operation of p.
 func (n *node) mustHavePassports(t testing.TB, p *passport) {
 	t.Helper()
 	v, err := n.st.Record(p.id)
@@ -235,15 +243,15 @@ func (n *node) mustHavePassports(t testing.TB, p *passport) {
 		t.Fatalf("acknowledged record %s: %v", p.id, err)
 	}
 	if v.Head != p.head {
-		t.Fatalf("record %s has head %s: expected %s", p.id, v.Head, p.head)
+		t.Fatalf("record %s has head %s, want %s", p.id, v.Head, p.head)
 	}
 }
 
-// mustHaveNoLogGap checks that no entry is missing between the durable state and the log: F <= D+1 (DESIGN 9,
-// rule 2).
+// mustHaveNoLogGap checks that no entry is missing between the durable state and the first entry of the log (DESIGN
+// 9, rule 2).
 func (n *node) mustHaveNoLogGap(t testing.TB) {
 	t.Helper()
 	if s := n.Status(); s.LogFirst > s.Durable+1 {
-		t.Fatalf("the log begins at %d and the state is durable up to %d", s.LogFirst, s.Durable)
+		t.Fatalf("the log begins at %d and the state is durable up to %d, want no gap", s.LogFirst, s.Durable)
 	}
 }

@@ -46,7 +46,9 @@ func TestRolledBackNodeSignsNoFork(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"no page", "the page lags", "all files are lost", "away at first"} {
 		runInBubble(t, name, func(t *testing.T) {
-			ws, dir, old := newWitnessGroup(t, 1, 1), t.TempDir(), t.TempDir()
+			ws := newWitnessGroup(t, 1, 1)
+			dir := t.TempDir()
+			old := t.TempDir()
 			n := start(t, dir, ws.configure)
 			ws.publishesWithQuorum(t, n)
 			page := n.st.Log().Published().Note
@@ -88,11 +90,14 @@ func TestRolledBackNodeSignsNoFork(t *testing.T) {
 			n.growLogPast(t, lostSize)
 			testkit.Eventually(t, "the objection is known", func() bool { return len(n.Objections()) == 1 })
 
-			// It also outlasts the witness.
-			n = n.restart(t, func(c *Config) { ws.configure(c); c.Witnesses = nil })
+			// The objection stays even when the witness is no longer configured.
+			n = n.restart(t, func(c *Config) {
+				ws.configure(c)
+				c.Witnesses = nil
+			})
 			n.growLogPast(t, lostSize)
 			if ws.signatures() > signed {
-				t.Error("a fork was signed")
+				t.Errorf("%d checkpoints of a forked log were signed, want 0", ws.signatures()-signed)
 			}
 		})
 	}
@@ -116,11 +121,13 @@ func TestNothingIsPublishedAfterARefusedProof(t *testing.T) {
 		published := n.st.Log().Published().Size
 		n.growLogPast(t, published)
 		if p := n.st.Log().Published(); p.Size != published || len(n.Objections()) != 1 {
-			t.Errorf("with the objections %v, this was published: %s", n.Objections(), p.Note)
+			t.Errorf("want one objection and no new checkpoint, got %v and:\n%s", n.Objections(), p.Note)
 		}
 	})
 }
 
+// A witness objects when it knows a checkpoint that the log lacks. No leader signs until the operator overrules
+// it.
 func TestWitnessObjectionStopsEveryLeaderUntilOverruled(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 2, 1)
@@ -140,12 +147,12 @@ func TestWitnessObjectionStopsEveryLeaderUntilOverruled(t *testing.T) {
 		second := f.leader(first.cfg.Name)
 		second.growLogPast(t, 0)
 		if ws.signatures() > signed || ws.messages.count("dcann cluster overrule w0") == 0 {
-			t.Fatalf("%d checkpoints were signed since the objection", ws.signatures()-signed)
+			t.Fatalf("%d checkpoints were signed since the objection, want 0 and a hint at the command overrule", ws.signatures()-signed)
 		}
 
 		ws.servers[0].Answer(claimsLongerLog)
 		if err := second.Overrule("w1"); !errors.Is(err, registry.NotFound) {
-			t.Errorf("a witness without an objection: %v", err)
+			t.Errorf("overruling a witness without an objection: got %v, want NotFound", err)
 		}
 		for _, name := range f.followers(second) {
 			if name != first.cfg.Name {
@@ -155,7 +162,7 @@ func TestWitnessObjectionStopsEveryLeaderUntilOverruled(t *testing.T) {
 			}
 		}
 		if !ws.publishesWithQuorum(t, second) {
-			t.Error("no quorum")
+			t.Error("the checkpoint after the overrule has no quorum")
 		}
 	})
 }
@@ -246,7 +253,7 @@ func TestRolledBackClusterSignsNoFork(t *testing.T) {
 		})))
 		testkit.Eventually(t, "the objection is known", func() bool { return len(f.leader().Objections()) == 1 })
 		if ws.signatures() > signed {
-			t.Error("a fork was signed")
+			t.Errorf("%d checkpoints of a forked log were signed, want 0", ws.signatures()-signed)
 		}
 	})
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// A node that cannot reach its peers tells clients the cause. Only the operator sees the peers' host names.
 func TestCutOffNodeNamesTheCause(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const host = "private.example"
@@ -42,7 +43,7 @@ func TestCutOffNodeNamesTheCause(t *testing.T) {
 			for _, err := range []error{n3.Ready(), n3.Bounded(), n3.ReadIndex(timeoutContext(t))} {
 				text := fmt.Sprint(err)
 				if !errors.Is(err, registry.Unavailable) || !strings.Contains(text, want) || strings.Contains(text, unwanted) {
-					t.Errorf("%q: expected %q without %q", text, want, unwanted)
+					t.Errorf("got %q, want %q without %q", text, want, unwanted)
 				}
 			}
 		}
@@ -50,7 +51,7 @@ func TestCutOffNodeNamesTheCause(t *testing.T) {
 		cutOff.Store(true)
 		expectClientsToRead("(DNS has no address for its name)", host)
 		if o, err := n3.Overview(timeoutContext(t)); err != nil || !strings.Contains(o.Nodes[0].Unreachable, host) {
-			t.Errorf("the operator does not learn the host: %+v, %v", o, err)
+			t.Errorf("Overview: got %+v, %v, want it to name %s", o, err, host)
 		}
 
 		local.Set(errors.New("a cause on this machine"))
@@ -58,6 +59,8 @@ func TestCutOffNodeNamesTheCause(t *testing.T) {
 
 		local.Set(nil)
 		cutOff.Store(false)
-		testkit.Eventually(t, "nothing is left", func() bool { return n3.Ready() == nil && n3.PeerWarning() == "" && n3.Warnings() == nil })
+		testkit.Eventually(t, "n3 is ready, without warnings", func() bool {
+			return n3.Ready() == nil && n3.PeerWarning() == "" && n3.Warnings() == nil
+		})
 	})
 }

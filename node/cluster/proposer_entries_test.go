@@ -39,7 +39,7 @@ func TestSplitBatchIsWrittenAboutOnce(t *testing.T) {
 	stats := store.Stats()
 	times := float64(stats.TxStats.GetPageAlloc()) / (batches * commands * commandBytes)
 	if times < 1 || times > 1.25 {
-		t.Errorf("Bolt wrote %.2f times the commands' bytes: expected 1 to 1.25", times)
+		t.Errorf("Bolt wrote %.2f times the commands' bytes, want 1 to 1.25", times)
 	}
 }
 
@@ -76,7 +76,7 @@ func TestLeadershipLostWithinASplitBatch(t *testing.T) {
 
 		for i, c := range cases {
 			if got := <-outcomes[i]; !errors.Is(got.err, c.want) {
-				t.Errorf("entry %d ended with %v: expected %v", i, got.err, c.want)
+				t.Errorf("entry %d ended with %v, want %v", i, got.err, c.want)
 			}
 		}
 		if len(p.slots) != 0 {

@@ -61,12 +61,12 @@ func TestRestoredRegistrySignsUnderNewOrigin(t *testing.T) {
 		old := f.mustPublish()
 		data := f.backup()
 		if h, err := archive.Verify(bytes.NewReader(data)); err != nil || !strings.HasPrefix(h.Published, old.Origin+"\n") {
-			t.Errorf("the archive carries the checkpoint %q: %v", h.Published, err)
+			t.Errorf("the archive has the checkpoint %q (%v), want one of the origin %s", h.Published, err, old.Origin)
 		}
 		f.server(f.leader().cfg.Name).halt() // two of three go on publishing
 		f.createPassports(f.leader().cfg.Name, 3)
 		if newer := f.mustPublish(); newer.Origin != old.Origin || newer.Size <= old.Size {
-			t.Fatalf("the next leader publishes %s", newer.Note)
+			t.Fatalf("want the next leader to extend the log under the same origin, got:\n%s", newer.Note)
 		}
 
 		m = &keyModule{Signer: m.Signer}
@@ -90,7 +90,10 @@ func TestWritesContinueWhileSigningFails(t *testing.T) {
 		var messages operatorMessages
 		m := &keyModule{Signer: testkit.Key()}
 		m.off.Store(true)
-		n := start(t, t.TempDir(), func(c *Config) { m.configure("", c); c.OnChange = messages.add })
+		n := start(t, t.TempDir(), func(c *Config) {
+			m.configure("", c)
+			c.OnChange = messages.add
+		})
 		testkit.Eventually(t, "the operator is told", func() bool { return messages.count("not published", "the module is off") > 0 })
 		_, op := newPassport()
 		position := n.mustSubmit(t, op).Position
@@ -98,11 +101,14 @@ func TestWritesContinueWhileSigningFails(t *testing.T) {
 		m.off.Store(false)
 		testkit.Eventually(t, "the operator is told of the end", func() bool { return messages.count("published again") > 0 })
 		if p := n.st.Log().Published(); uint64(p.Size) <= position {
-			t.Errorf("published: %s", p.Note)
+			t.Errorf("the published size is %d, want more than %d", p.Size, position)
 		}
 
 		other := &keyModule{Signer: testkit.Key()}
-		n = n.restart(t, func(c *Config) { other.configure("", c); c.OnChange = messages.add })
+		n = n.restart(t, func(c *Config) {
+			other.configure("", c)
+			c.OnChange = messages.add
+		})
 		_, op = newPassport()
 		n.mustSubmit(t, op)
 		testkit.Eventually(t, "the operator is told of the wrong key", func() bool { return messages.count("would sign as") > 0 })
@@ -151,7 +157,7 @@ func TestNodeWithWrongRootHashExits(t *testing.T) {
 			testkit.Eventually(t, "n1 ends", func() bool { return n1.err() != nil })
 			root := regexp.MustCompile(`has the root hash (\S+) at size .*` + state.IfRootDiffers).FindStringSubmatch(n1.err().Error())
 			if root == nil || m.signed.count(root[1]) > 0 {
-				t.Errorf("n1 ended with %q: expected a root that was never signed, and what to do", n1.err())
+				t.Errorf("n1 ended with %q, want a root that was never signed, and what to do", n1.err())
 			}
 			n1.halt()
 			f.mustPublish()

@@ -42,16 +42,16 @@ func TestReadRoundsAreJoinedOnlyBeforeTheyBegin(t *testing.T) {
 	r := newReadRounds()
 	first, second := r.join(), r.join()
 	if first != second {
-		t.Error("two that wait for a confirmation to begin got two of them")
+		t.Error("two waiting reads got different rounds, want one shared round")
 	}
 	if began := r.begin(); began != first {
-		t.Error("another round began")
+		t.Error("begin returned another round than the one that the reads joined")
 	}
 	if third := r.join(); third == first {
 		t.Error("a request joined a confirmation that had begun before it")
 	}
 	if r.begin() == nil || r.begin() != nil {
-		t.Error("a round is to begin once")
+		t.Error("want begin to return the pending round once, and then nil")
 	}
 }
 
@@ -60,19 +60,19 @@ func TestWaitIndex(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		at := n.AppliedIndex()
 		if err := n.WaitIndex(t.Context(), at); err != nil {
-			t.Error(err)
+			t.Errorf("WaitIndex for the applied index: got %v, want nil", err)
 		}
 		done := make(chan error, 1)
 		go func() { done <- n.WaitIndex(t.Context(), at+1) }()
 		_, op := newPassport()
 		n.mustSubmit(t, op)
 		if err := <-done; err != nil {
-			t.Error(err)
+			t.Errorf("WaitIndex for the next index: got %v, want nil", err)
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		if err := n.WaitIndex(ctx, at+1000); registry.KindOf(err) != registry.Unavailable {
-			t.Errorf("waiting for what never comes: %v", err)
+			t.Errorf("cancelled WaitIndex: got %v, want Unavailable", err)
 		}
 	})
 }
@@ -93,7 +93,8 @@ func (c watchedContext) Done() <-chan struct{} {
 func TestCloseEndsTheWaitForAnIndex(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
-		done, waits := make(chan error, 1), make(chan struct{})
+		done := make(chan error, 1)
+		waits := make(chan struct{})
 		ctx := watchedContext{t.Context(), sync.OnceFunc(func() { close(waits) })}
 		go func() { done <- n.WaitIndex(ctx, n.AppliedIndex()+1000) }()
 		<-waits
@@ -119,13 +120,13 @@ func TestLeadershipOfEarlierTermAllowsNoReadOrWrite(t *testing.T) {
 			_, write = n.Submit(t.Context(), op)
 		}
 		if registry.KindOf(read) != registry.Unavailable {
-			t.Errorf("ReadIndex in a term without an entry of its own: %v", read)
+			t.Errorf("ReadIndex in a term without an entry of its own: got %v, want Unavailable", read)
 		}
 		if registry.KindOf(write) != registry.Unavailable {
-			t.Errorf("Submit in a term without an entry of its own: %v", write)
+			t.Errorf("Submit in a term without an entry of its own: got %v, want Unavailable", write)
 		}
 		if err := n.Bounded(); err != nil {
-			t.Errorf("the only voter knows its own state: %v", err)
+			t.Errorf("Bounded on the sole voter: got %v, want nil", err)
 		}
 	})
 }
@@ -134,7 +135,8 @@ func TestLeadershipOfEarlierTermAllowsNoReadOrWrite(t *testing.T) {
 func TestTheLongestLeaseLetsNodesAnswerBoundedReads(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(_ string, c *Config) {
-			c.HeartbeatTimeout, c.LeaseTimeout = MaxLeaseTimeout, MaxLeaseTimeout
+			c.HeartbeatTimeout = MaxLeaseTimeout
+			c.LeaseTimeout = MaxLeaseTimeout
 		})
 		f.waitSettled()
 	})
@@ -157,7 +159,7 @@ func TestRestartedNodeDoesNotUnderstateStaleness(t *testing.T) {
 			}
 			age, known := n.Staleness()
 			if known && age < 2*lease {
-				t.Fatalf("%s says that its state is %v old: it can be sure of no less than %v", name, age, 2*lease)
+				t.Fatalf("%s reports a staleness of %v, want at least %v", name, age, 2*lease)
 			}
 			return known
 		})

@@ -31,7 +31,9 @@ func TestLeaderWithWrongClockRetriesTransfer(t *testing.T) {
 		f := startClusterOn(t, 3, network, inMemory, func(name string, c *Config) {
 			c.Clock = clocks[name]
 			// Neither the end of the node nor an election by chance may hide what this test is about.
-			c.TransferStall, c.HeartbeatTimeout, c.LeaseTimeout = time.Hour, time.Second, time.Second
+			c.TransferStall = time.Hour
+			c.HeartbeatTimeout = time.Second
+			c.LeaseTimeout = time.Second
 		})
 		leader := f.waitAllUp()
 		name := leader.cfg.Name
@@ -70,7 +72,9 @@ func TestLeaderClockJumpDoesNotMoveRegistryTime(t *testing.T) {
 				for range 5 {
 					_, op := newPassport()
 					err := f.tryWrite("n1", op, time.Second)
-					refused = refused || registry.KindOf(err) == registry.Invalid
+					if registry.KindOf(err) == registry.Invalid {
+						refused = true
+					}
 				}
 				if !guardOff {
 					f.leader("n1")
@@ -81,7 +85,7 @@ func TestLeaderClockJumpDoesNotMoveRegistryTime(t *testing.T) {
 				f.mustHavePassports("n1", p)
 				jumped := n1.st.LastTime() > registry.MillisOf(time.Now().Add(time.Minute))
 				if wrong := jumped || refused; wrong != guardOff {
-					t.Errorf("registry time followed a clock that jumped: %t; an operation signed by a right clock was refused: %t", jumped, refused)
+					t.Errorf("registry time jumped: %t, a valid operation was refused: got %t, want either exactly when the guard is off", jumped, refused)
 				}
 			})
 		})
@@ -102,8 +106,10 @@ func TestCorrectedClockIsNotBlamedForFailedWrites(t *testing.T) {
 		}
 		var machine fakeClock
 		f := startClusterOn(t, 3, network, inMemory, func(name string, c *Config) {
-			c.TransferStall, c.LeaderWait = time.Hour, 50*time.Millisecond
-			c.HeartbeatTimeout, c.LeaseTimeout = time.Second, time.Second
+			c.TransferStall = time.Hour
+			c.LeaderWait = 50 * time.Millisecond
+			c.HeartbeatTimeout = time.Second
+			c.LeaseTimeout = time.Second
 			if name == "n1" {
 				c.Clock = &machine
 			}

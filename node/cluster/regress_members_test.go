@@ -57,7 +57,9 @@ func (f *fleet) waitAllUp() *node {
 
 // longTimeouts allows the log of a node to hang for a long time, and gives a leader that is cut off a second.
 func longTimeouts(_ string, c *Config) {
-	c.LogStall, c.HeartbeatTimeout, c.LeaseTimeout = 10*time.Minute, time.Second, time.Second
+	c.LogStall = 10 * time.Minute
+	c.HeartbeatTimeout = time.Second
+	c.LeaseTimeout = time.Second
 }
 
 // Former bug: a member without data was admitted as soon as the leader alone knew that it does not vote. The
@@ -66,7 +68,8 @@ func TestWipedMemberWaitsForCommittedDemotion(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		leader := f.waitAllUp()
-		wiped, other := f.followers(leader)[0], f.server(f.followers(leader)[1]).node()
+		wiped := f.followers(leader)[0]
+		other := f.server(f.followers(leader)[1]).node()
 		f.server(wiped).crash(vfs.CrashCloneCfg{})
 		release := other.blockAppends(t)
 		demoted := false
@@ -216,7 +219,7 @@ func TestCallsFromRemovedNodeAreRefused(t *testing.T) {
 			{calls.MethodAdmit, calls.None{}},
 		} {
 			if err := leader.callAs(timeoutContext(t), gone, tt.method, tt.request); err == nil || !strings.Contains(err.Error(), "is not a member") {
-				t.Errorf("%s by a node that was removed: %v: expected to be told that it is no member", tt.method, err)
+				t.Errorf("%s by a node that was removed: got %v, want an error that says that it is no member", tt.method, err)
 			}
 		}
 		for _, method := range []string{calls.MethodHello, calls.MethodConfirm} {
@@ -259,7 +262,7 @@ func TestCancelledMembershipChangeIsNotApplied(t *testing.T) {
 			<-ctx.Done()
 			leader.changer.Changing.Unlock()
 			if err := <-answered; err == nil {
-				t.Errorf("%s %+v: no error when its time was over", tt.method, tt.request)
+				t.Errorf("%s %+v after its deadline: got nil, want an error", tt.method, tt.request)
 			}
 			cancel()
 		}
@@ -267,7 +270,7 @@ func TestCancelledMembershipChangeIsNotApplied(t *testing.T) {
 			t.Fatal(err)
 		}
 		if voters := leader.voters(); len(voters) != 3 || len(leader.members().Servers) != 3 {
-			t.Errorf("members %v: expected the three that there were", leader.members().Servers)
+			t.Errorf("members %v, want the three that there were", leader.members().Servers)
 		}
 		if leader.leadership.Leading() == nil {
 			t.Error("leadership was handed over")
@@ -300,7 +303,8 @@ func TestAdmitFailsAfterLeaderChangedTerm(t *testing.T) {
 			in  begin.AdmitReply
 			err error
 		}
-		waits, answered := make(chan struct{}), make(chan outcome, 1)
+		waits := make(chan struct{})
+		answered := make(chan outcome, 1)
 		ctx := waitingContext{timeoutContext(t), sync.OnceFunc(func() { close(waits) })}
 		go func() {
 			in, err := n1.changer.Admit(ctx, "n3", 0)
@@ -321,7 +325,7 @@ func TestAdmitFailsAfterLeaderChangedTerm(t *testing.T) {
 		})
 		n1.changer.Changing.Unlock()
 		if o := <-answered; !errors.Is(o.err, calls.ErrNoLeader) {
-			t.Errorf("%+v, %v: expected that who led in term %d, and leads in %d, lets nobody in", o.in, o.err, before.Term, n1.leadership.Leading().Term)
+			t.Errorf("Admit: got %+v, %v, want ErrNoLeader because the term changed from %d to %d", o.in, o.err, before.Term, n1.leadership.Leading().Term)
 		}
 		n3.start()
 		f.waitSettled()

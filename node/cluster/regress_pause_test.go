@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// Former bug: while a write to its log hung, a leader did not notice that it had been deposed. It said for as long as
-// that took that what it showed was two leases old.
+// Former bug: while a write to its log hung, a leader did not notice that it had been deposed. It kept reporting a
+// staleness of two leases.
 func TestDeposedLeaderWithHungLogReportsTrueStaleness(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -26,15 +26,15 @@ func TestDeposedLeaderWithHungLogReportsTrueStaleness(t *testing.T) {
 			past := time.Since(acknowledged)
 			age, known := n1.Staleness()
 			if known && age < past {
-				t.Fatalf("what was acknowledged %v ago is not there, and n1 says that its state is %v old", past, age)
+				t.Fatalf("n1 lacks a write from %v ago, but reports a staleness of only %v", past, age)
 			}
 			return age > 3*n1.follower.maxLeaderStaleness()
 		})
 		if reply, err := n1.follower.handleReport("n2", report); err == nil {
-			t.Errorf("a leader that may be deposed answered %+v", reply)
+			t.Errorf("handleReport on the deposed leader: got %+v, want an error", reply)
 		}
 		if n1.raft.State() != raft.Leader || n1.hasPassport(p) {
-			t.Error("n1 knows that it was deposed: the test shows nothing")
+			t.Error("precondition not met: n1 knows that it was deposed")
 		}
 		resume()
 	})
@@ -50,7 +50,7 @@ func TestSuspendedLeaderReportsTrueStaleness(t *testing.T) {
 		before := n1.follower.pauses.Load()
 		age := stalenessAfterSuspend(t, n1, clocks["n1"])
 		if understated := age < suspension; understated != guardOff {
-			t.Errorf("a leader that was suspended for %s said that what it shows is %s old", suspension, age)
+			t.Errorf("after a suspension of %s the leader reports a staleness of %s, want understated = %t", suspension, age, guardOff)
 		}
 		if !guardOff {
 			testkit.Eventually(t, "n1 notices, or another node has taken over", func() bool {
@@ -68,7 +68,7 @@ func TestSuspendedFollowerReportsTrueStaleness(t *testing.T) {
 		f, clocks := startSuspendable(t, false)
 		f.makeLeader("n1")
 		if age := stalenessAfterSuspend(t, f.server("n2").node(), clocks["n2"]); age < suspension {
-			t.Errorf("a follower that was suspended for %s said that what it shows is %s old", suspension, age)
+			t.Errorf("after a suspension of %s the follower reports a staleness of %s, want at least as much", suspension, age)
 		}
 		f.waitSettled()
 	})
@@ -78,7 +78,7 @@ func TestSuspendedFollowerReportsTrueStaleness(t *testing.T) {
 const suspension = 3 * time.Second
 
 // startSuspendable starts a cluster, and returns clocks by which a test pretends that a machine was
-// suspended. The monotonic clock of a process stands still meanwhile. If blind is set, so does the wall
+// suspended. The monotonic clock of a process stands still meanwhile. If freezeWallClock is set, so does the wall
 // clock.
 func startSuspendable(t *testing.T, freezeWallClock bool) (*fleet, map[string]*fakeClock) {
 	clocks := map[string]*fakeClock{"n1": new(fakeClock), "n2": new(fakeClock), "n3": new(fakeClock)}

@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// stalledSender makes the first node that sends a state stop in the middle.
+// stalledSender makes the first node that sends a snapshot of its state stop in the middle.
 type stalledSender struct {
 	after   int64         // bytes that are sent before
 	begun   atomic.Bool   // a sender has stopped already
@@ -187,7 +187,10 @@ func (n *memNet) hasUnreadRequest(from, to string) bool {
 func (s *server) mustHalt(doing string) {
 	s.f.t.Helper()
 	halted := make(chan struct{})
-	go func() { s.halt(); close(halted) }()
+	go func() {
+		s.halt()
+		close(halted)
+	}()
 	select {
 	case <-halted:
 	case <-time.After(90 * time.Second):
@@ -256,7 +259,7 @@ func TestStalledSnapshotOfDeposedLeaderDoesNotBlockReceiver(t *testing.T) {
 func TestNodeStopsWhileReceivingSnapshot(t *testing.T) {
 	t.Parallel()
 	for _, after := range []int64{0, partialSnapshotBytes} {
-		runInBubble(t, "", func(t *testing.T) {
+		runInBubble(t, fmt.Sprint("after ", after, " bytes"), func(t *testing.T) {
 			f, stall := startWithStalledSender(t, after)
 			leader := f.waitAllUp()
 			receiver := f.makeLaggingFollower(leader, int(after)+1)

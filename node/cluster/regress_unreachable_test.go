@@ -13,7 +13,7 @@ import (
 
 // startUnreachableLeader makes n1 the leader of three nodes, none of which can call n1. n1 can call them, and its
 // Raft messages arrive. But n1 gets no reports of how far the others are or what their clocks say. Unless
-// successors is set, n1 cannot hand over its leadership either.
+// canTransfer is set, n1 cannot hand over its leadership either.
 func startUnreachableLeader(t *testing.T, canTransfer bool, change func(name string, c *Config)) (*fleet, *node) {
 	t.Helper()
 	network := newNet()
@@ -78,15 +78,21 @@ func TestUnreachableLeaderTransfersLeadership(t *testing.T) {
 	})
 }
 
-// A leader that the others cannot call, and that cannot hand over either, falls silent.
+// A leader that the others cannot call, and that cannot hand over either, stops its heartbeats.
 func TestUnreachableLeaderMutesItselfIfTransferFails(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var messages operatorMessages
 		f, n1 := startUnreachableLeader(t, false, func(_ string, c *Config) { c.OnChange = messages.add })
 		_, op := newPassport()
 		f.write(f.leader("n1").cfg.Name, op)
-		if n1.Err() != nil || messages.count("n1 falls silent", "n1:7500") != 1 || n1.Status().FitnessHandovers != 1 {
-			t.Errorf("n1 has ended with %v: expected that it runs, and has said and counted that it fell silent", n1.Err())
+		if err := n1.Err(); err != nil {
+			t.Errorf("n1 exited with %v, want it to keep running", err)
+		}
+		if got := messages.count("n1 falls silent", "n1:7500"); got != 1 {
+			t.Errorf("n1 reported %d times that it falls silent, want 1", got)
+		}
+		if got := n1.Status().FitnessHandovers; got != 1 {
+			t.Errorf("FitnessHandovers = %d, want 1", got)
 		}
 	})
 }

@@ -47,11 +47,11 @@ func TestRemovedNodeReportsItsRemoval(t *testing.T) {
 				_, backupErr := n3.node().Backup(timeoutContext(t), false)
 				for what, err := range map[string]error{"ready": n3.node().Ready(), "backup": backupErr, "transfer": n3.node().TransferLeadership(timeoutContext(t), "")} {
 					if err == nil || !strings.Contains(err.Error(), Removal("n3")) {
-						t.Errorf("%s: %v: expected it to say that n3 was removed", what, err)
+						t.Errorf("%s: got %v, want it to say that n3 was removed", what, err)
 					}
 				}
 				if o, err := n3.node().Overview(timeoutContext(t)); err != nil || !o.Removed {
-					t.Errorf("overview: %+v, %v: expected it to say that n3 was removed", o, err)
+					t.Errorf("overview: got %+v, %v, want it to say that n3 was removed", o, err)
 				}
 			}
 			expectRemovalReported(1)
@@ -60,11 +60,14 @@ func TestRemovedNodeReportsItsRemoval(t *testing.T) {
 			expectRemovalReported(2)
 
 			leader.mustJoin(t, calls.Peer{Name: "n3", Address: addressOf("n3")}, false)
-			testkit.Eventually(t, "n3 is ready", func() bool { n := n3.node(); return n != nil && n.Ready() == nil })
+			testkit.Eventually(t, "n3 is ready", func() bool {
+				n := n3.node()
+				return n != nil && n.Ready() == nil
+			})
 			mu.Lock()
 			defer mu.Unlock()
 			if reports != 2 {
-				t.Errorf("n3 said %d times that it was removed: expected once after each start", reports)
+				t.Errorf("n3 said %d times that it was removed, want once after each start", reports)
 			}
 		})
 	}

@@ -30,7 +30,7 @@ func TestRestartKeepsAllRecords(t *testing.T) {
 			index, term := n.AppliedIndex(), n.Status().Term
 			n.restart(t, nil)
 			if s := n.Status(); s.Applied <= index || s.Term <= term || s.Role != "leader" {
-				t.Errorf("after the restart %+v: expected a new term past index %d", s, index)
+				t.Errorf("after the restart %+v, want a new term past index %d", s, index)
 			}
 			n.mustHaveNoLogGap(t)
 			for _, p := range all {
@@ -57,11 +57,11 @@ func TestGracefulRestartReplaysNothing(t *testing.T) {
 		}
 		applied, _ := n.st.Applied()
 		if durable, err := n.st.DurableIndex(); err != nil || durable != applied {
-			t.Errorf("durable up to %d, %v: expected %d", durable, err, applied)
+			t.Errorf("durable up to %d, %v, want %d", durable, err, applied)
 		}
 		metas, err := n.machine.Snapshots().List()
 		if err != nil || len(metas) != 1 || metas[0].Index != applied {
-			t.Errorf("List: %v, %v: expected one snapshot at %d", metas, err, applied)
+			t.Errorf("List: got %v, %v, want one snapshot at %d", metas, err, applied)
 		}
 	})
 }
@@ -73,12 +73,12 @@ func TestSyntheticSnapshotDescribesState(t *testing.T) {
 		store := n.machine.Snapshots()
 		metas, err := store.List()
 		if err != nil || len(metas) != 1 {
-			t.Fatalf("List: %v, %v", metas, err)
+			t.Fatalf("List: got %v, %v, want one snapshot", metas, err)
 		}
 		m := metas[0]
 		index, term := n.st.Applied()
 		if m.Index != index || m.Term != term || m.ConfigurationIndex != 1 || len(m.Configuration.Servers) != 1 || m.Configuration.Servers[0].ID != "a" {
-			t.Errorf("%+v: expected index %d, term %d and the configuration of entry 1", m, index, term)
+			t.Errorf("got %+v, want index %d, term %d and the configuration of entry 1", m, index, term)
 		}
 		if _, _, err := store.Open(m.ID); err == nil {
 			t.Error("Open returned no error, though there is nothing to send")
@@ -123,7 +123,7 @@ func TestTheConfigurationOfARecoveryIsPersisted(t *testing.T) {
 		}
 		defer again.close()
 		if m := again.Status().Members; len(m) != 2 || m[1].Name != "b" || m[1].Voter {
-			t.Errorf("members %+v: expected those of the recovery", m)
+			t.Errorf("members %+v, want those of the recovery", m)
 		}
 	})
 }
@@ -151,7 +151,7 @@ func TestSnapshotLeavesNoLogGap(t *testing.T) {
 			n.mustHaveNoLogGap(t)
 			// A seal can come at any time, so the durable index may be past the last write.
 			if s := n.Status(); s.LogFirst <= written || s.LogFirst > s.Durable+1 {
-				t.Errorf("the log begins at %d: expected it to be cut up to %d, and not past %d", s.LogFirst, written, s.Durable)
+				t.Errorf("the log begins at %d, want it to be cut up to %d, and not past %d", s.LogFirst, written, s.Durable)
 			}
 		}
 		n.restart(t, nil)
@@ -169,7 +169,7 @@ func TestTheLogIsTrimmedByBytes(t *testing.T) {
 		testkit.Eventually(t, "the log is short again", func() bool { return n.data.Log.Bytes() < limit })
 		s := n.Status()
 		if s.LogFirst == 1 || s.LogLast-s.LogFirst < 50 {
-			t.Errorf("the log is %d..%d: expected it cut to three quarters", s.LogFirst, s.LogLast)
+			t.Errorf("the log is %d..%d, want it cut to three quarters", s.LogFirst, s.LogLast)
 		}
 		n.mustHaveNoLogGap(t)
 	})
@@ -198,7 +198,7 @@ func TestTrimmingFlushedEntriesCostsNoFlush(t *testing.T) {
 		fillTo(limit)
 		testkit.Eventually(t, "the log is short again", func() bool { return n.data.Log.Bytes() < limit })
 		if more := n.st.Metrics().Flushes - flushes; more != 0 {
-			t.Errorf("the state was flushed %d more times: expected 0", more)
+			t.Errorf("the state was flushed %d more times, want 0", more)
 		}
 		n.mustHaveNoLogGap(t)
 	})
@@ -221,7 +221,7 @@ func TestMemtableFlushPostponesPeriodicFlush(t *testing.T) {
 			return err == nil && durable >= applied
 		})
 		if after := time.Since(flushedAt); after < DefaultFlushInterval || after > DefaultFlushInterval+3*time.Second {
-			t.Errorf("the next flush came after %v: expected %v", after, DefaultFlushInterval)
+			t.Errorf("the next flush came after %v, want %v", after, DefaultFlushInterval)
 		}
 	})
 }
@@ -247,7 +247,7 @@ func TestMostlyFreeLogFileIsRewritten(t *testing.T) {
 				t.Fatal(err)
 			}
 			if after, err := os.Stat(n.data.Log.Path()); err != nil || os.SameFile(before, after) == sparse {
-				t.Errorf("mostly free is %v: %v: expected a new file then, and only then", sparse, err)
+				t.Errorf("mostly free = %v (Stat: %v): want a new file exactly when the old one is mostly free", sparse, err)
 			}
 		}
 		n.restart(t, nil)
@@ -314,10 +314,10 @@ func TestMismatchedLogAndStateAreRefused(t *testing.T) {
 			again, err := open(t.Context(), dir, nil)
 			if err == nil {
 				_ = again.close()
-				t.Fatal("it started")
+				t.Fatalf("the node started, want an error with %q", tt.want)
 			}
 			if !strings.Contains(err.Error(), tt.want) || !strings.Contains(err.Error(), boltlog.Wipe) {
-				t.Errorf("refused with %q: expected it to say %q and what to do", err, tt.want)
+				t.Errorf("refused with %q, want it to say %q and what to do", err, tt.want)
 			}
 		})
 	}
@@ -334,7 +334,7 @@ func TestRenamedNodeIsRefused(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := open(t.Context(), dir, func(c *Config) { c.Name = "b" }); err == nil || !strings.Contains(err.Error(), "the data of node a") {
-			t.Errorf("open under another name: %v", err)
+			t.Errorf("open under another name: got %v, want an error that names node a", err)
 		}
 	})
 }
@@ -364,7 +364,7 @@ func TestSecondNodeOnSameDirectoryIsRefused(t *testing.T) {
 		dir := t.TempDir()
 		n := start(t, dir, nil)
 		if _, err := Open(context.Background(), Config{Dir: filepath.Join(dir, "raft"), Name: "a"}, n.st, nil, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "another node") {
-			t.Errorf("a second node on the same log: %v", err)
+			t.Errorf("second node on the same log: got %v, want an error about another node", err)
 		}
 	})
 }
@@ -372,12 +372,17 @@ func TestSecondNodeOnSameDirectoryIsRefused(t *testing.T) {
 func TestConfigIsValidated(t *testing.T) {
 	t.Parallel()
 	for _, c := range []Config{
-		{Name: "a"}, {Dir: "x"}, {Dir: "x", Name: "A b"}, {Dir: "x", Name: "a", Pipeline: -1},
-		{Dir: "x", Name: "a", BatchCommands: 1 << 20}, {Dir: "x", Name: "a", BatchBytes: 1},
-		{Dir: "x", Name: "a", HeartbeatTimeout: 100e6, LeaseTimeout: 200e6}, {Dir: "x", Name: "a", FlushBytes: -1},
+		{Name: "a"},
+		{Dir: "x"},
+		{Dir: "x", Name: "A b"},
+		{Dir: "x", Name: "a", Pipeline: -1},
+		{Dir: "x", Name: "a", BatchCommands: 1 << 20},
+		{Dir: "x", Name: "a", BatchBytes: 1},
+		{Dir: "x", Name: "a", HeartbeatTimeout: 100 * time.Millisecond, LeaseTimeout: 200 * time.Millisecond},
+		{Dir: "x", Name: "a", FlushBytes: -1},
 	} {
 		if err := c.Validate(); err == nil {
-			t.Errorf("%+v is valid", c)
+			t.Errorf("Validate(%+v) = nil, want an error", c)
 		}
 	}
 }

@@ -27,7 +27,7 @@ func (f *fleet) backup() []byte {
 		f.t.Error(err)
 	}
 	if err != nil || int64(len(data)) != backup.Size() {
-		f.t.Fatalf("%d bytes of %d: %v", len(data), backup.Size(), err)
+		f.t.Fatalf("read %d bytes of the backup, want %d: %v", len(data), backup.Size(), err)
 	}
 	return data
 }
@@ -61,14 +61,14 @@ func TestBackupIsRestored(t *testing.T) {
 				bad[len(bad)/2] ^= 1
 				for what, r := range map[string]io.Reader{"altered": bytes.NewReader(bad), "truncated": bytes.NewReader(data[:len(data)-1]), "too long": bytes.NewReader(append(bytes.Clone(data), 0))} {
 					if err := s.restore(timeoutContext(t), r); err == nil {
-						t.Errorf("an archive that is %s was taken", what)
+						t.Errorf("restore of an archive that is %s: got nil, want an error", what)
 					}
 				}
 				if err := s.restore(timeoutContext(t), bytes.NewReader(data)); err != nil {
 					t.Fatal(err)
 				}
 				if err := s.restore(timeoutContext(t), bytes.NewReader(data)); err == nil {
-					t.Error("restored over data")
+					t.Error("restore over existing data: got nil, want an error")
 				}
 				s.start()
 			}
@@ -111,7 +111,7 @@ func TestMemberRestoredAloneDoesNotStart(t *testing.T) {
 		n3.start()
 		testkit.Eventually(t, "n3 gives up", func() bool { return n3.err() != nil })
 		if err := n3.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "empty its data directory") {
-			t.Fatalf("n3 ended with %v, expected an error of kind invalid that says what to do", err)
+			t.Fatalf("n3 ended with %v, want an error of kind invalid that says what to do", err)
 		}
 		n3.halt()
 		n3.onDisk()
@@ -137,7 +137,9 @@ func TestRestoredClusterWaitsForAllNodes(t *testing.T) {
 			}
 			s.start()
 		}
-		n1, n2, n3 := restored.servers[0], restored.servers[1], restored.servers[2]
+		n1 := restored.servers[0]
+		n2 := restored.servers[1]
+		n3 := restored.servers[2]
 		restoreAndStart(n1)
 		restoreAndStart(n2)
 		n3.onDisk()
@@ -166,7 +168,7 @@ func TestRestoredClusterWaitsForAllNodes(t *testing.T) {
 		restoreAndStart(n2)
 		testkit.Eventually(t, "n2 gives up", func() bool { return n2.err() != nil })
 		if err := n2.err(); !errors.Is(err, registry.Invalid) {
-			t.Errorf("n2, restored once more, ended with %v", err)
+			t.Errorf("n2, restored a second time, exited with %v, want Invalid", err)
 		}
 	})
 }
@@ -191,7 +193,7 @@ func TestRestoreFromDifferentBackupsIsRefused(t *testing.T) {
 		exitErr := func() error { return errors.Join(restored.servers[0].err(), restored.servers[1].err()) }
 		testkit.Eventually(t, "one gives up", func() bool { return exitErr() != nil })
 		if err := exitErr(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "from different backups") {
-			t.Errorf("it ended with %v", err)
+			t.Errorf("the nodes exited with %v, want Invalid because of different backups", err)
 		}
 	})
 }
@@ -220,7 +222,8 @@ func TestRestoredNodeMayStartLate(t *testing.T) {
 			}
 			s.start()
 		}
-		n1, n5 := restored.server("n1"), restored.server("n5")
+		n1 := restored.server("n1")
+		n5 := restored.server("n5")
 		p, op := newPassport()
 		for _, s := range restored.servers[:4] {
 			testkit.Eventually(t, s.name+" begins", func() bool { return s.node() != nil })

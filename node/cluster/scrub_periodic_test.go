@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The sleeps in this file pass virtual time.
+// A scrub removes erased data from a node's files. The sleeps in this file pass virtual time.
 
 const (
 	scrubPeriod   = 4 * time.Second
@@ -53,6 +53,7 @@ func (s *server) filesWithKey(t *testing.T, p *passport) []string {
 	return append(filesWith(t, s.dir, []byte(header)), filesWith(t, s.dir, []byte(p.key.Public().Multikey())[8:])...)
 }
 
+// mustBeClean requires that no file has the key of p, and that no erasure is pending.
 func (s *server) mustBeClean(t *testing.T, p *passport) {
 	t.Helper()
 	if found := s.filesWithKey(t, p); len(found) > 0 {
@@ -71,14 +72,14 @@ func TestErasedDataIsScrubbedWithinTwoPeriods(t *testing.T) {
 		f.erase(p)
 		deadline := time.After(2 * scrubPeriod)
 
-		// A restart puts nothing off, and forgets no time.
+		// A restart neither delays the scrub nor resets the age of the pending erasure.
 		time.Sleep(scrubPeriod / 2)
 		restarted := f.server(f.followers(f.leader())[0])
 		restarted.halt()
 		restarted.start()
 		f.waitSettled()
 		if pending := restarted.node().Status().ErasurePending; pending < scrubPeriod/2 || len(restarted.filesWithKey(t, p)) == 0 {
-			t.Errorf("after half a period the erasure has waited for %v, and the key is in %v", pending, restarted.filesWithKey(t, p))
+			t.Errorf("after half a period: pending for %v with the key in %v, want at least half a period and a file", pending, restarted.filesWithKey(t, p))
 		}
 
 		<-deadline
@@ -183,7 +184,7 @@ func TestScrubKeepsEntriesThatFollowSlowBackup(t *testing.T) {
 
 		time.Sleep(scrubPeriod)
 		if pending := n.Status().ErasurePending; pending != 0 {
-			t.Errorf("two periods after the backup, an erasure has waited for %v", pending)
+			t.Errorf("two periods after the backup, an erasure has waited for %v, want none pending", pending)
 		}
 	})
 }

@@ -53,7 +53,7 @@ func TestScrubRemovesErasedBytesFromEveryFile(t *testing.T) {
 			others = append(others, q)
 		}
 		if len(filesWith(t, n.dir, secret)) == 0 {
-			t.Fatal("the signed text is in no file: the test shows nothing")
+			t.Fatal("precondition not met: the signed text is in no file")
 		}
 		deactivate := p.next(registry.Deactivate)
 		n.mustSubmit(t, deactivate)
@@ -81,13 +81,14 @@ func TestScrubRemovesErasedBytesFromEveryFile(t *testing.T) {
 	})
 }
 
+// scrub runs a scrub, and requires that it covers the last erasure.
 func scrub(t *testing.T, n *node) {
 	t.Helper()
 	if err := n.Scrub(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if got, want := n.Status().Scrubbed, n.st.ErasureIndex(); got != want {
-		t.Errorf("scrubbed up to %d: expected %d", got, want)
+		t.Errorf("scrubbed up to %d, want %d", got, want)
 	}
 }
 
@@ -108,11 +109,11 @@ func TestScrubKeepsStableStoreValues(t *testing.T) {
 		}
 		for _, key := range append(notes, raftlog.KeyCurrentTerm, []byte("dcann-identity")) {
 			if before[string(key)] == "" {
-				t.Errorf("there is no %s: the test shows nothing", key)
+				t.Errorf("precondition not met: there is no %s", key)
 			}
 		}
 		if after := n.valuesInFile(t); !maps.Equal(before, after) {
-			t.Errorf("the new file holds %q: expected %q", after, before)
+			t.Errorf("the new file holds %q, want %q", after, before)
 		}
 	})
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// seals returns how many of the journal's entries are seals.
+// seals returns how many of the journal's entries are seals. A seal commits the log to all entries before it.
 func (n *node) seals(t testing.TB) (count int) {
 	t.Helper()
 	for from := uint64(0); ; {
@@ -79,7 +79,7 @@ func TestTheJournalIsSealed(t *testing.T) {
 		n := f.waitSettled()
 		due, ok := n.st.SealDue()
 		if wait := due.Sub(n.st.LastTime().Time()); !ok || wait != time.Minute {
-			t.Errorf("the next seal of a journal that does not grow is due after %s, %v: expected a minute", wait, ok)
+			t.Errorf("the next seal of a journal that does not grow is due after %s, %v, want a minute", wait, ok)
 		}
 	})
 }
@@ -130,7 +130,8 @@ func TestUpgradeBuildsTransparencyLogDuringWrites(t *testing.T) {
 		known := new(atomic.Uint32)
 		known.Store(state.LogLevel - 1)
 		f := startCluster(t, 3, func(_ string, c *Config) {
-			c.Net, c.ReportWait = earlierRelease{c.Net, known}, time.Second
+			c.Net = earlierRelease{c.Net, known}
+			c.ReportWait = time.Second
 		})
 		raise := func(level uint32) {
 			t.Helper()
@@ -142,7 +143,7 @@ func TestUpgradeBuildsTransparencyLogDuringWrites(t *testing.T) {
 		raise(state.LogLevel - 1)
 		before := f.createPassports("n1", 50)
 		if count := f.waitSettled().seals(t); count != 0 {
-			t.Fatalf("%d seals before the level of the log", count)
+			t.Fatalf("%d seals before the level of the log, want 0", count)
 		}
 		for _, s := range f.servers {
 			testkit.Eventually(t, s.name+" has put the journal into its log", func() bool { return s.node().st.Unlogged() == 0 })
@@ -182,12 +183,12 @@ func TestUpgradeBuildsTransparencyLogDuringWrites(t *testing.T) {
 			if e.Type == registry.EntryPolicy {
 				policies++
 				if e.Seq != 0 || e.Position < uint64(len(before)) {
-					t.Errorf("the policy in force is entry %d with seq %d: expected seq 0, after the entries from before", e.Position, e.Seq)
+					t.Errorf("the policy in force is entry %d with seq %d, want seq 0, after the entries from before", e.Position, e.Seq)
 				}
 			}
 		}
 		if policies != 1 {
-			t.Errorf("%d policies in the journal: expected the one in force", policies)
+			t.Errorf("%d policies in the journal, want the one in force", policies)
 		}
 	})
 }

@@ -45,7 +45,7 @@ func TestCheckWaitsForSlowNodeButNotSilentNode(t *testing.T) {
 		scanning.Lock()
 		time.AfterFunc(time.Minute, scanning.Unlock)
 		if report, err := leader.Check(t.Context(), true); err != nil || !report.Equal {
-			t.Errorf("a scan of a minute: %+v, %v", report, err)
+			t.Errorf("check with a scan of one minute: got %+v, %v, want equal states", report, err)
 		}
 
 		scanning.Lock()
@@ -57,7 +57,7 @@ func TestCheckWaitsForSlowNodeButNotSilentNode(t *testing.T) {
 		}
 		for _, n := range report.Nodes {
 			if strings.Contains(n.Problem, "silent for 20s") != (n.Name == name) {
-				t.Errorf("%s is cut off during its scan: %+v", name, n)
+				t.Errorf("want only %s reported as silent, got %+v", name, n)
 			}
 		}
 	})
@@ -75,7 +75,7 @@ func TestJoinFailsWhenNewNodeFallsSilent(t *testing.T) {
 		defer cancel()
 		err := leader.Join(ctx, calls.Peer{Name: s.name, Address: s.address}, false)
 		if err == nil || !strings.Contains(err.Error(), "has been silent") {
-			t.Errorf("got %v: expected to be told of the silence", err)
+			t.Errorf("Join: got %v, want an error that the node has been silent", err)
 		}
 	})
 }

@@ -79,7 +79,7 @@ func TestRecoverSurvivesGreetingFromPeer(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := Recover(t.Context(), s.config(s.dir), stateDir, false); !errors.Is(err, registry.Conflict) {
-			t.Errorf("recover n3 beside n2: %v: expected a conflict, since they are a majority", err)
+			t.Errorf("recover n3 beside n2: got %v, want a conflict, since they are a majority", err)
 		}
 	})
 }

@@ -39,7 +39,7 @@ func TestReadyMeansCaughtUp(t *testing.T) {
 		expectReady := func(ready bool, when string) {
 			t.Helper()
 			if err := c.Ready(); (err == nil) != ready {
-				t.Errorf("%s: got %v, expected ready to be %t", when, err, ready)
+				t.Errorf("%s: got %v, want ready to be %t", when, err, ready)
 			}
 		}
 		expectReady(false, "before a leader was heard")
@@ -59,7 +59,7 @@ func TestReadyMeansCaughtUp(t *testing.T) {
 		written := make(chan error, 1)
 		go func() { written <- log.StoreLog(&raft.Log{Index: 1, Term: 1}) }()
 		testkit.Eventually(t, "a write hangs", func() bool { return log.Stalled() > 11*time.Millisecond })
-		expectReady(false, "while a log write has hung for more than half of what a node is given up for")
+		expectReady(false, "while a log write has hung for more than half of LogStall")
 		release()
 		if err := <-written; err != nil {
 			t.Fatal(err)
@@ -89,7 +89,7 @@ func TestLeaderChanges(t *testing.T) {
 		{"c", 6, true},
 	} {
 		if got := r.changed(step.leader, step.term); got != step.want {
-			t.Errorf("step %d, %q in term %d: %t, expected %t", i, step.leader, step.term, got, step.want)
+			t.Errorf("step %d, %q in term %d: got %t, want %t", i, step.leader, step.term, got, step.want)
 		}
 	}
 }
@@ -102,13 +102,13 @@ func TestStatusIsFilledIn(t *testing.T) {
 		n.mustSubmit(t, op)
 		s := n.Status()
 		if !s.Fresh || s.Staleness != 0 || !s.ClockKnown || s.ClockOffset != 0 {
-			t.Errorf("staleness %s (known: %t), clock %s off (known: %t): expected 0 of both, known", s.Staleness, s.Fresh, s.ClockOffset, s.ClockKnown)
+			t.Errorf("staleness %s (known: %t), clock %s off (known: %t), want 0 of both, known", s.Staleness, s.Fresh, s.ClockOffset, s.ClockKnown)
 		}
 		if s.LogWrites.Count == 0 || s.LogWrites.Sum == 0 {
-			t.Errorf("%d log writes took %s: expected some", s.LogWrites.Count, s.LogWrites.Sum)
+			t.Errorf("%d log writes took %s, want some", s.LogWrites.Count, s.LogWrites.Sum)
 		}
 		if k := n.Known(); len(k.Nodes) != 1 || k.Nodes[0].Name != s.Name || !k.Nodes[0].Healthy || !k.Nodes[0].Leader {
-			t.Errorf("known are %+v: expected one healthy leader", k.Nodes)
+			t.Errorf("known nodes: got %+v, want one healthy leader", k.Nodes)
 		}
 	})
 }

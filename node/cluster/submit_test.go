@@ -19,13 +19,13 @@ func TestSubmitIsIdempotent(t *testing.T) {
 		p, op := newPassport()
 		first := n.mustSubmit(t, op)
 		if first.ID != p.id || first.Op != op.Name || first.Known {
-			t.Fatalf("result %+v", first)
+			t.Fatalf("first submit: got %+v, want a new record %s with the operation %s", first, p.id, op.Name)
 		}
 		n.waitIdle(t)
 		applied := n.AppliedIndex()
 		again := n.mustSubmit(t, op)
 		if !again.Known || again.Position != first.Position || again.ID != first.ID {
-			t.Errorf("the second result is %+v: expected the first, known", again)
+			t.Errorf("the second result is %+v, want the first, known", again)
 		}
 		if n.AppliedIndex() != applied {
 			t.Error("a known operation was proposed")
@@ -90,7 +90,7 @@ func TestExactlyOneOfConcurrentUpdatesWins(t *testing.T) {
 			for i, err := range errs {
 				var e *registry.Error
 				if i != winner && (!errors.As(err, &e) || e.Kind != registry.Conflict || e.Head != ops[winner].Name) {
-					t.Errorf("loser got %v: expected a conflict with head %s", err, ops[winner].Name)
+					t.Errorf("loser got %v, want a conflict with head %s", err, ops[winner].Name)
 				}
 			}
 			p.setHead(ops[winner])
@@ -127,15 +127,16 @@ func TestUnderLoadManyCommandsShareAnEntry(t *testing.T) {
 		n.waitIdle(t)
 		sealed := n.seals(t)
 		s := n.Status()
-		commands, batches := s.Commands-before.Commands, s.Batches-before.Batches
+		commands := s.Commands - before.Commands
+		batches := s.Batches - before.Batches
 		if want := uint64(submitters*each + sealed - seals); commands != want {
-			t.Errorf("%d commands proposed: expected %d", commands, want)
+			t.Errorf("%d commands proposed, want %d", commands, want)
 		}
 		if batches*4 > commands {
-			t.Errorf("%d commands went out in %d batches: expected at least 4 in each", commands, batches)
+			t.Errorf("%d commands went out in %d batches, want at least 4 in each", commands, batches)
 		}
 		if s.UnderWay != 0 || s.Queued != 0 {
-			t.Errorf("%d batches and %d commands left behind", s.UnderWay, s.Queued)
+			t.Errorf("%d batches and %d commands left behind, want none", s.UnderWay, s.Queued)
 		}
 	})
 }
@@ -155,7 +156,7 @@ func TestBatchRespectsCommandLimit(t *testing.T) {
 		}
 		wg.Wait()
 		if s := n.Status(); s.Batches-before.Batches < 10 {
-			t.Errorf("30 commands went out in %d batches of at most 3", s.Batches-before.Batches)
+			t.Errorf("30 commands went out in %d batches of at most 3, want at least 10 batches", s.Batches-before.Batches)
 		}
 	})
 }
@@ -169,7 +170,7 @@ func TestBatchFillsWhileAnotherIsInFlight(t *testing.T) {
 			began := time.Now()
 			p.awaitCommands()
 			if time.Since(began) != want {
-				t.Errorf("%s: waited %v: expected %v", when, time.Since(began), want)
+				t.Errorf("%s: waited %v, want %v", when, time.Since(began), want)
 			}
 		}
 		expectWait("nothing under way", 0)
@@ -194,7 +195,7 @@ func TestBatchRespectsByteLimit(t *testing.T) {
 			p.queue <- big
 		}
 		if batch, rest := p.fill([]proposal{big}); len(batch) != 2 || len(rest) != 1 {
-			t.Errorf("%d proposals in the batch, %d carried over: expected 2 and 1", len(batch), len(rest))
+			t.Errorf("%d proposals in the batch, %d carried over, want 2 and 1", len(batch), len(rest))
 		}
 	})
 }
@@ -214,13 +215,13 @@ func TestRefusalIsRevalidatedAfterReadBarrier(t *testing.T) {
 			return state.Proposal{}, &state.Result{Known: true}, nil
 		})
 		if err != nil || calls != 2 {
-			t.Errorf("%v after %d checks: expected the second, confirmed check to count", err, calls)
+			t.Errorf("%v after %d checks, want the second, confirmed check to count", err, calls)
 		}
 		n.leadership.current.Store(nil) // as if leadership were lost in between
 		if _, err := n.writes.submitAsLeader(t.Context(), health.Ordinary, func(registry.Millis) (state.Proposal, *state.Result, error) {
 			return state.Proposal{}, nil, stale
 		}); registry.KindOf(err) != registry.Unavailable {
-			t.Errorf("refused with %v by a node that does not lead", err)
+			t.Errorf("submit after leadership was lost: got %v, want Unavailable", err)
 		}
 	})
 }
@@ -235,7 +236,7 @@ func TestSubmitReturnsAtDeadline(t *testing.T) {
 		_, err := n.Submit(ctx, op)
 		release()
 		if registry.KindOf(err) != registry.Unavailable {
-			t.Fatalf("got %v: expected unavailable", err)
+			t.Fatalf("got %v, want unavailable", err)
 		}
 		n.mustSubmit(t, op) // a retry is safe, whatever the outcome of the first try
 		n.mustHavePassports(t, p)
@@ -252,7 +253,7 @@ func TestCloseUnblocksSubmitters(t *testing.T) {
 					_, op := newPassport()
 					if _, err := n.Submit(t.Context(), op); err != nil {
 						if registry.KindOf(err) != registry.Unavailable {
-							t.Errorf("got %v: expected unavailable", err)
+							t.Errorf("got %v, want unavailable", err)
 						}
 						return
 					}
@@ -287,7 +288,7 @@ func TestWriteIsRevalidatedAfterPinnedRecordChanges(t *testing.T) {
 			return state.Proposal{}, &state.Result{Known: true}, nil
 		})
 		if err != nil || calls != 2 {
-			t.Errorf("%v after %d checks: expected the second to count", err, calls)
+			t.Errorf("%v after %d checks, want the second to count", err, calls)
 		}
 	})
 }

@@ -82,7 +82,7 @@ func TestJoinNeedsOneSnapshotDespiteScrubsAndLeaderChange(t *testing.T) {
 		time.Sleep(2 * scrubPeriod) // virtual time
 		for _, s := range f.servers {
 			if pending := s.node().Status().ErasurePending; pending != 0 {
-				t.Errorf("two periods after the join, an erasure on %s has waited for %v", s.name, pending)
+				t.Errorf("two periods after the join, an erasure on %s has waited for %v, want none pending", s.name, pending)
 			}
 		}
 	})
@@ -100,7 +100,7 @@ func TestEndlessTransferDoesNotHoldErasurePastDeadline(t *testing.T) {
 		time.Sleep(deadline) // virtual time
 		for _, voter := range f.founders {
 			if pending := f.server(voter.Name).node().Status().ErasurePending; pending != 0 {
-				t.Errorf("at the deadline, the erasure on %s has waited for %v", voter.Name, pending)
+				t.Errorf("at the deadline, the erasure on %s has waited for %v, want none pending", voter.Name, pending)
 			}
 		}
 	})

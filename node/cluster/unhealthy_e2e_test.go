@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// TestClusterToleratesUnhealthyMinority with every history, another seed, more mixes, and a longer rest.
+// This is TestClusterToleratesUnhealthyMinority with every scenario, another seed, more mixed faults, and a longer stable
+// term.
 func TestClusterToleratesUnhealthyMinorityAtLength(t *testing.T) {
 	t.Parallel()
 	runFaultScenarios(t, faultScenarios(*scenarioSeed+1, 40, 6*time.Second))

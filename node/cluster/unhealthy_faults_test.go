@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// lastingFault is a sickness that a test gives a host. It outlasts a restart.
+// lastingFault is a fault that a test injects into a host. It outlasts a restart.
 type lastingFault struct {
 	name    string
 	ability wire.Ability
@@ -54,7 +54,8 @@ var (
 	}
 )
 
-// host has the disk, the clock, the key and the way to the witnesses of one server.
+// host simulates the machine of one server: its disk, clock, signing key and route to the witnesses. Each of them
+// misbehaves according to the current fault.
 type host struct {
 	fault    atomic.Pointer[lastingFault]
 	stopping atomic.Bool // ends what hangs, as the end of a process does
@@ -67,14 +68,18 @@ type host struct {
 
 func (h *host) has(f *lastingFault) bool { return h.fault.Load() == f }
 
+// hangIf blocks for as long as the host has the fault f.
 func (h *host) hangIf(f *lastingFault) {
 	for h.has(f) && !h.stopping.Load() {
 		time.Sleep(250 * time.Millisecond)
 	}
 }
 
+// configure makes a node run on this host.
 func (h *host) configure(c *Config) {
-	c.Disk, c.Clock, c.MinFree = h, &h.clock, DefaultMinFree
+	c.Disk = h
+	c.Clock = &h.clock
+	c.MinFree = DefaultMinFree
 	c.OpenLog = func(path string) (raftlog.File, error) {
 		if h.has(diskReadOnly) {
 			return nil, syscall.EROFS
@@ -128,6 +133,7 @@ func (h *host) RoundTrip(r *http.Request) (*http.Response, error) {
 	return h.witnesses.RoundTrip(r)
 }
 
+// hostLog is a Raft log file with the host's disk faults.
 type hostLog struct {
 	raftlog.File
 	host *host
@@ -150,6 +156,7 @@ func (f hostLog) Set(key, value []byte) error {
 	return f.File.Set(key, value)
 }
 
+// hostMachine is a state machine that hangs while the host has the fault stateHangs.
 type hostMachine struct {
 	raft.BatchingFSM
 	host *host
@@ -160,6 +167,7 @@ func (m hostMachine) ApplyBatch(logs []*raft.Log) []any {
 	return m.BatchingFSM.ApplyBatch(logs)
 }
 
+// hostKey is a checkpoint key with the host's key faults.
 type hostKey struct {
 	jws.Signer
 	host *host

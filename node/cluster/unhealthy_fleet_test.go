@@ -62,12 +62,13 @@ func startFaultyFleet(t *testing.T, voters int, seed uint64, witnessed bool, cha
 
 // injectFault gives a host a fault.
 func (f *faultyFleet) injectFault(name string, fault *lastingFault) {
-	f.log.note("%s FALLS SICK: %s", name, fault.name)
+	f.log.note("%s GETS A FAULT: %s", name, fault.name)
 	h := f.hosts[name]
 	h.fault.Store(fault)
 	switch fault {
 	case clockWrong:
-		h.clock.ahead.Store(int64(time.Hour) * (2*f.rng.Int64N(2) - 1))
+		direction := 2*f.rng.Int64N(2) - 1 // -1 or 1
+		h.clock.ahead.Store(int64(time.Hour) * direction)
 	case keyMissing: // settings are read at the start
 		led := f.server(name).node().leadership.Leading() != nil
 		f.restart(name, false)
@@ -92,7 +93,7 @@ func (f *faultyFleet) injectFault(name string, fault *lastingFault) {
 	}
 }
 
-// forceLeader makes a node lead however fit it is, as a leader of an earlier release does.
+// forceLeader makes a node lead regardless of its health, as a leader of an earlier release does.
 func (f *faultyFleet) forceLeader(name string) {
 	testkit.Eventually(f.t, name+" leads", func() bool {
 		leader := f.waitSettled()
@@ -125,7 +126,7 @@ func (f *faultyFleet) restart(name string, crash bool) {
 
 // heal takes all faults away. It restarts only the nodes that need it.
 func (f *faultyFleet) heal() {
-	f.log.note("ALL ARE HEALED")
+	f.log.note("ALL FAULTS ARE REMOVED")
 	f.net.clearFaults()
 	var restart, mayEnd []string
 	for _, s := range f.servers {

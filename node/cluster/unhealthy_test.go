@@ -17,17 +17,18 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-var scenarioSeed = flag.Uint64("sick.seed", 1, "the seed of the histories with sick nodes")
+var scenarioSeed = flag.Uint64("sick.seed", 1, "the seed of the scenarios with unhealthy nodes")
 
-// How long a country may pause, from the last thing that happens to it.
+// How long writes and proofs may pause after the last fault or restart.
 const (
 	writesAfterError   = 10 * time.Second
 	writesAfterSilence = 30 * time.Second
 	proofsAfter        = 60 * time.Second
 )
 
-// While a majority of the voters is fit, writes and proofs go on, however long the others stay sick.
-// This sample gives each fault to a leader, and plays one of its crossings in turn. The second tier plays them all.
+// While a majority of the voters is healthy, writes and proofs continue, however long the others stay unhealthy.
+// This test gives each fault to a leader, and runs one of its variants. The test with the tag e2e runs all
+// variants.
 func TestClusterToleratesUnhealthyMinority(t *testing.T) {
 	t.Parallel()
 	var scenarios []faultScenario
@@ -48,7 +49,7 @@ func TestLeaderWhoseEntriesAreLostStepsDown(t *testing.T) {
 	})
 }
 
-// A new finding of the judgement needs a lasting fault that shows it.
+// Each ability that the health check assesses needs a fault in lastingFaults that takes it away.
 func TestEachAbilityHasALastingFault(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		for _, o := range start(t, t.TempDir(), nil).health.Results() {
@@ -65,7 +66,7 @@ type faultScenario struct {
 	voters    int
 	faults    []*lastingFault // of one node each
 	role      string          // has the first fault: "leader", "follower" or "all"
-	meanwhile []string        // "restart" of a sick node, or "election" after a restart of the leader
+	meanwhile []string        // "restart" of an unhealthy node, or "election" after a restart of the leader
 	stableFor time.Duration   // for how long the term must stay the same
 }
 
@@ -77,40 +78,47 @@ func (h faultScenario) String() string {
 	return fmt.Sprintf("%s,%s of %d,%s,seed %d", strings.Join(names, " and "), h.role, h.voters, strings.Join(h.meanwhile, " and "), h.seed)
 }
 
-// variantsPerFault counts the histories of one fault beside its plain one: shared by all, and by role, size and event.
+// variantsPerFault counts the variants of a fault's basic scenario: one in which all nodes have the fault, and one for
+// each combination of cluster size, role and event.
 const variantsPerFault = 1 + 2*2*2
 
-// faultScenarios gives each fault to a leader, plays all its crossings, and adds histories that mix faults.
+// faultScenarios returns the basic scenario and the variants of each fault, followed by scenarios with two faults.
 func faultScenarios(seed uint64, mixed int, stableFor time.Duration) (all []faultScenario) {
-	rng, roles, events := rand.New(rand.NewPCG(seed, 1)), []string{"leader", "follower"}, []string{"restart", "election"}
+	rng := rand.New(rand.NewPCG(seed, 1))
+	roles := []string{"leader", "follower"}
+	events := []string{"restart", "election"}
 	add := func(voters int, role string, meanwhile []string, faults ...*lastingFault) {
-		all = append(all, faultScenario{rng.Uint64N(1e6), voters, faults, role, meanwhile, stableFor})
+		all = append(all, faultScenario{
+			seed: rng.Uint64N(1e6), voters: voters, faults: faults, role: role, meanwhile: meanwhile, stableFor: stableFor,
+		})
 	}
 	for _, fault := range lastingFaults {
 		add(3, "leader", nil, fault)
-		for i := range variantsPerFault {
-			if i == variantsPerFault-1 {
-				add(3, "all", nil, fault)
-			} else {
-				add(3+2*(i%2), roles[i/2%2], []string{events[i/4]}, fault)
+		for _, event := range events {
+			for _, role := range roles {
+				add(3, role, []string{event}, fault)
+				add(5, role, []string{event}, fault)
 			}
 		}
+		add(3, "all", nil, fault)
 	}
 	for range mixed {
 		two := rng.Perm(len(lastingFaults))
 		meanwhile := []string{events[rng.IntN(2)], events[rng.IntN(2)]}[:rng.IntN(3)]
-		add(5, roles[rng.IntN(4)/3], meanwhile, lastingFaults[two[0]], lastingFaults[two[1]])
+		role := roles[rng.IntN(4)/3] // the leader in three of four cases
+		add(5, role, meanwhile, lastingFaults[two[0]], lastingFaults[two[1]])
 	}
 	return all
 }
 
-// runFaultScenarios plays the histories, and logs the longest pauses for each fault.
+// runFaultScenarios runs the scenarios, and logs the longest pauses for each fault.
 func runFaultScenarios(t *testing.T, scenarios []faultScenario) {
 	var mu sync.Mutex
-	writes, proofs := map[*lastingFault]time.Duration{}, map[*lastingFault]time.Duration{}
+	writes := map[*lastingFault]time.Duration{}
+	proofs := map[*lastingFault]time.Duration{}
 	mix := &lastingFault{name: "two at once"}
 	t.Cleanup(func() {
-		t.Logf("%d histories; the longest pauses:", len(scenarios))
+		t.Logf("%d scenarios; the longest pauses:", len(scenarios))
 		for _, f := range append(slices.Clone(lastingFaults), mix) {
 			t.Logf("%-24s writes %4.1f s, proofs %4.1f s", f.name, writes[f].Seconds(), proofs[f].Seconds())
 		}
@@ -129,12 +137,13 @@ func runFaultScenarios(t *testing.T, scenarios []faultScenario) {
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			writes[f], proofs[f] = max(writes[f], write), max(proofs[f], proof)
+			writes[f] = max(writes[f], write)
+			proofs[f] = max(proofs[f], proof)
 		})
 	}
 }
 
-// scenarioRun plays one history, and fails the test if the fleet does not do its duty.
+// scenarioRun runs one scenario, and fails the test if writes or proofs pause for too long.
 type scenarioRun struct {
 	*faultyFleet
 	faultScenario
@@ -149,7 +158,8 @@ func (run *scenarioRun) play() (writes, proofs time.Duration) {
 	if run.role == "leader" {
 		slices.Reverse(names)
 	}
-	unhealthy, limit := names[:len(run.faults)], writesAfterError
+	unhealthy := names[:len(run.faults)]
+	limit := writesAfterError
 	run.asked = names[len(unhealthy):]
 	for i, fault := range run.faults {
 		if fault == keyMissing && i > 0 { // first, since it needs a fleet that works
@@ -205,7 +215,7 @@ func (run *scenarioRun) playShared() {
 	// These show only in a node that leads, or make Raft or the test itself change the leader.
 	moves := []*lastingFault{guardDamaged, keyMissing, diskFull, diskReadOnly, diskHangs, oneLink, largeLost}
 	if run.term() != term && !slices.Contains(moves, fault) {
-		run.t.Errorf("a sickness that all share has moved the term from %d to %d", term, run.term())
+		run.t.Errorf("a fault that all nodes share moved the term from %d to %d, want no election", term, run.term())
 	}
 	run.mustRecover()
 	run.mustWork(writesAfterError, true)
@@ -244,7 +254,7 @@ func (run *scenarioRun) tryCreate(name string) (p *passport, position uint64) {
 }
 
 // mustWork asks for a write and its proof, and returns how long each took. It first lets a second pass, in which a
-// leader may not know of its sickness. That second counts unless the first try succeeds at once.
+// leader may not know of its fault. That second counts unless the first try succeeds at once.
 func (run *scenarioRun) mustWork(limit time.Duration, proved bool) (writes, proofs time.Duration) {
 	run.t.Helper()
 	const grace = health.ProbeInterval + 100*time.Millisecond
@@ -273,7 +283,7 @@ func (run *scenarioRun) mustBeReportedUnhealthy(name string) {
 	if fault.latent || fault == oneLink && run.voters == 3 { // two of three are a majority
 		return
 	}
-	run.await(name+" is known as sick, and another leads", time.Now(), writesAfterSilence, func() bool {
+	run.await(name+" is reported as unhealthy, and another leads", time.Now(), writesAfterSilence, func() bool {
 		n := run.server(name).node()
 		// A node that starts and reaches no majority waits for one, and Ready says so.
 		if n == nil && !fault.fatal || n != nil && n.participation.HasStarted() && !n.health.Assess().Active.Has(fault.ability) {

@@ -7,7 +7,8 @@ import (
 	"github.com/dcann/dcann/node/raftlog"
 )
 
-// wiring is what Raft is started with. Tests take guards out by connecting Raft to what is behind them.
+// wiring holds the parts that Raft is started with. A test disables a safety check by replacing a wrapper with the
+// part that it wraps.
 type wiring struct {
 	machine raft.FSM
 	log     raft.LogStore

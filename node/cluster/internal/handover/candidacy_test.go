@@ -15,7 +15,7 @@ func TestElectionDelay(t *testing.T) {
 		wire.Unable:   16 * time.Second,
 	} {
 		if got := electionDelay(grade, 2*time.Second); got != want {
-			t.Errorf("%v: %s: expected %s", grade, got, want)
+			t.Errorf("%v: got %s, want %s", grade, got, want)
 		}
 	}
 }

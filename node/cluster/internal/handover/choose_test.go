@@ -28,26 +28,52 @@ func TestChooseSuccessor(t *testing.T) {
 		accept      filter
 		want        choice
 	}{
-		{"the healthiest", []candidate{slow, older, healthy}, nil, anyVoter, choice{successor: "healthy"}},
-		{"an older release before a fault", []candidate{slow, older}, nil, anyVoter, choice{successor: "older"}},
-		{"a slow disk before a wrong clock", []candidate{fastClock, slow}, nil, anyVoter, choice{successor: "slow"}},
-		{"only one that has caught up", []candidate{behind, slow}, nil, anyVoter, choice{successor: "slow"}},
-		{"no other voter", nil, nil, anyVoter, choice{reason: "no other node votes"}},
-		{"one is behind and one is down", []candidate{behind}, []candidate{down}, anyVoter,
-			choice{reason: "node behind has not caught up, and node down does not answer (timeout)", worthWaiting: true}},
-		{"a shared fault", []candidate{slow}, nil, healthierFilter(slowDisk.Rank()), choice{reason: errNotHealthier.Error()}},
-		{"the requested voter", []candidate{healthy, older}, nil, requestedFilter("older", 0), choice{successor: "older"}},
-		{"the requested voter is down", []candidate{healthy}, []candidate{down}, requestedFilter("down", 0),
-			choice{reason: "node down does not answer (timeout)"}},
-		{"the requested voter is less healthy", []candidate{healthy, slow}, nil, requestedFilter("slow", 0),
-			choice{reason: "node slow is less healthy than the current leader, so it should not become the leader (slow)"}},
-		{"the requested voter has recovered", []candidate{recovered}, nil, requestedFilter("recovered", 0),
-			choice{successor: "recovered"}},
+		{name: "the healthiest", answered: []candidate{slow, older, healthy}, accept: anyVoter, want: choice{successor: "healthy"}},
+		{
+			name:     "an older release before a fault",
+			answered: []candidate{slow, older}, accept: anyVoter, want: choice{successor: "older"},
+		},
+		{
+			name:     "a slow disk before a wrong clock",
+			answered: []candidate{fastClock, slow}, accept: anyVoter, want: choice{successor: "slow"},
+		},
+		{name: "only one that has caught up", answered: []candidate{behind, slow}, accept: anyVoter, want: choice{successor: "slow"}},
+		{name: "no other voter", accept: anyVoter, want: choice{reason: "no other node votes"}},
+		{
+			name:     "one is behind and one is down",
+			answered: []candidate{behind}, unreachable: []candidate{down}, accept: anyVoter,
+			want: choice{reason: "node behind has not caught up, and node down does not answer (timeout)", worthWaiting: true},
+		},
+		{
+			name:     "a shared fault",
+			answered: []candidate{slow}, accept: healthierFilter(slowDisk.Rank()),
+			want: choice{reason: errNotHealthier.Error()},
+		},
+		{
+			name:     "the requested voter",
+			answered: []candidate{healthy, older}, accept: requestedFilter("older", 0),
+			want: choice{successor: "older"},
+		},
+		{
+			name:     "the requested voter is down",
+			answered: []candidate{healthy}, unreachable: []candidate{down}, accept: requestedFilter("down", 0),
+			want: choice{reason: "node down does not answer (timeout)"},
+		},
+		{
+			name:     "the requested voter is less healthy",
+			answered: []candidate{healthy, slow}, accept: requestedFilter("slow", 0),
+			want: choice{reason: "node slow is less healthy than the current leader, so it should not become the leader (slow)"},
+		},
+		{
+			name:     "the requested voter has recovered",
+			answered: []candidate{recovered}, accept: requestedFilter("recovered", 0),
+			want: choice{successor: "recovered"},
+		},
 	} {
 		sortByHealth(tt.answered)
 		poll := pollResult{answered: tt.answered, unreachable: tt.unreachable}
 		if got := poll.choose(tt.accept); got != tt.want {
-			t.Errorf("%s: %+v: expected %+v", tt.name, got, tt.want)
+			t.Errorf("%s: got %+v, want %+v", tt.name, got, tt.want)
 		}
 	}
 }
@@ -62,14 +88,17 @@ func TestPollMajorities(t *testing.T) {
 		poll              pollResult
 		answered, healthy bool
 	}{
-		{"the only voter", pollResult{voters: 1}, false, false},
-		{"one of two others", pollResult{voters: 3, answered: []candidate{healthy}}, true, false},
-		{"both others", pollResult{voters: 3, answered: []candidate{healthy, healthy}}, true, true},
-		{"both others, one unhealthy", pollResult{voters: 3, answered: []candidate{healthy, full}}, true, false},
-		{"one of four others", pollResult{voters: 5, answered: []candidate{healthy}}, false, false},
+		{name: "the only voter", poll: pollResult{voters: 1}, healthy: false},
+		{name: "one of two others", poll: pollResult{voters: 3, answered: []candidate{healthy}}, answered: true, healthy: false},
+		{name: "both others", poll: pollResult{voters: 3, answered: []candidate{healthy, healthy}}, answered: true, healthy: true},
+		{
+			name: "both others, one unhealthy",
+			poll: pollResult{voters: 3, answered: []candidate{healthy, full}}, answered: true, healthy: false,
+		},
+		{name: "one of four others", poll: pollResult{voters: 5, answered: []candidate{healthy}}, healthy: false},
 	} {
 		if answered, healthy := tt.poll.majorityAnswered(), tt.poll.healthyMajority(); answered != tt.answered || healthy != tt.healthy {
-			t.Errorf("%s: a majority answered: %t, is healthy: %t", tt.name, answered, healthy)
+			t.Errorf("%s: majorityAnswered = %t, healthyMajority = %t, want %t, %t", tt.name, answered, healthy, tt.answered, tt.healthy)
 		}
 	}
 }

@@ -42,24 +42,54 @@ func TestDecideStepDown(t *testing.T) {
 		want      action
 		wantDueAt time.Time
 	}{
-		{"a healthier voter starts the delay", slow, pollOf(3, nil, slow), false, unset, actionWait, delayed},
-		{"the delay is not over", slow, pollOf(3, nil, slow), false, soon, actionWait, soon},
-		{"the delay is over", slow, pollOf(3, nil, slow), false, now, actionTransfer, now},
-		{"a lesser fault is healthier", full, pollOf(3, slow, full), false, now, actionTransfer, now},
-		{"a shared fault ends the delay", slow, pollOf(3, slow, slow), false, now, actionStay, unset},
-		{"the others are less healthy", slow, pollOf(3, full, full), false, now, actionStay, unset},
-		{"a wrong clock has no delay", wrongClock, pollOf(3, nil, nil), false, unset, actionTransfer, delayed},
-		{"nobody answers, without a network fault", full, pollOf(3), false, now, actionStay, unset},
-		{"being cut off starts the delay", cutOff, pollOf(3), false, unset, actionWait, delayed},
-		{"cut off for the whole delay", cutOff, pollOf(3), false, now, actionMute, now},
-		{"cut off, and muted before", cutOff, pollOf(3), true, now, actionStay, unset},
-		{"a majority shares the network fault", cutOff, pollOf(3, cutOff), false, now, actionStay, unset},
-		{"a minority shares the network fault", cutOff, pollOf(5, cutOff), false, now, actionMute, now},
-		{"cut off, but a healthy voter answers", cutOff, pollOf(5, nil), false, now, actionTransfer, now},
+		{
+			name:   "a healthier voter starts the delay",
+			faults: slow, poll: pollOf(3, nil, slow), dueAt: unset, want: actionWait, wantDueAt: delayed,
+		},
+		{name: "the delay is not over", faults: slow, poll: pollOf(3, nil, slow), dueAt: soon, want: actionWait, wantDueAt: soon},
+		{name: "the delay is over", faults: slow, poll: pollOf(3, nil, slow), dueAt: now, want: actionTransfer, wantDueAt: now},
+		{
+			name:   "a lesser fault is healthier",
+			faults: full, poll: pollOf(3, slow, full), dueAt: now, want: actionTransfer, wantDueAt: now,
+		},
+		{
+			name:   "a shared fault ends the delay",
+			faults: slow, poll: pollOf(3, slow, slow), dueAt: now, want: actionStay, wantDueAt: unset,
+		},
+		{
+			name:   "the others are less healthy",
+			faults: slow, poll: pollOf(3, full, full), dueAt: now, want: actionStay, wantDueAt: unset,
+		},
+		{
+			name:   "a wrong clock has no delay",
+			faults: wrongClock, poll: pollOf(3, nil, nil), dueAt: unset, want: actionTransfer, wantDueAt: delayed,
+		},
+		{
+			name:   "nobody answers, without a network fault",
+			faults: full, poll: pollOf(3), dueAt: now, want: actionStay, wantDueAt: unset,
+		},
+		{name: "being cut off starts the delay", faults: cutOff, poll: pollOf(3), dueAt: unset, want: actionWait, wantDueAt: delayed},
+		{name: "cut off for the whole delay", faults: cutOff, poll: pollOf(3), dueAt: now, want: actionMute, wantDueAt: now},
+		{
+			name:   "cut off, and muted before",
+			faults: cutOff, poll: pollOf(3), hasMuted: true, dueAt: now, want: actionStay, wantDueAt: unset,
+		},
+		{
+			name:   "a majority shares the network fault",
+			faults: cutOff, poll: pollOf(3, cutOff), dueAt: now, want: actionStay, wantDueAt: unset,
+		},
+		{
+			name:   "a minority shares the network fault",
+			faults: cutOff, poll: pollOf(5, cutOff), dueAt: now, want: actionMute, wantDueAt: now,
+		},
+		{
+			name:   "cut off, but a healthy voter answers",
+			faults: cutOff, poll: pollOf(5, nil), dueAt: now, want: actionTransfer, wantDueAt: now,
+		},
 	} {
 		got, dueAt := decideStepDown(tt.faults, tt.poll, tt.hasMuted, tt.dueAt, now)
 		if got != tt.want || !dueAt.Equal(tt.wantDueAt) {
-			t.Errorf("%s: %s, due at %s: expected %s, due at %s", tt.name, got, dueAt, tt.want, tt.wantDueAt)
+			t.Errorf("%s: %s, due at %s, want %s, due at %s", tt.name, got, dueAt, tt.want, tt.wantDueAt)
 		}
 	}
 }
@@ -77,14 +107,17 @@ func TestElectionHelps(t *testing.T) {
 		commit uint64
 		want   bool
 	}{
-		{"unable, beside a healthy majority", full, pollOf(3, nil, nil), minCommit, true},
-		{"only impaired", slow, pollOf(3, nil, nil), minCommit, false},
-		{"too few answer", full, pollOf(3, nil), minCommit, false},
-		{"too few are healthy", full, pollOf(3, nil, slow), minCommit, false},
-		{"nothing was committed since the last election", full, pollOf(3, nil, nil), minCommit - 1, false},
+		{name: "unable, beside a healthy majority", faults: full, poll: pollOf(3, nil, nil), commit: minCommit, want: true},
+		{name: "only impaired", faults: slow, poll: pollOf(3, nil, nil), commit: minCommit, want: false},
+		{name: "too few answer", faults: full, poll: pollOf(3, nil), commit: minCommit, want: false},
+		{name: "too few are healthy", faults: full, poll: pollOf(3, nil, slow), commit: minCommit, want: false},
+		{
+			name:   "nothing was committed since the last election",
+			faults: full, poll: pollOf(3, nil, nil), commit: minCommit - 1, want: false,
+		},
 	} {
 		if got := electionHelps(tt.faults, tt.poll, tt.commit, minCommit); got != tt.want {
-			t.Errorf("%s: an election helps: %t", tt.name, got)
+			t.Errorf("%s: electionHelps = %t, want %t", tt.name, got, tt.want)
 		}
 	}
 }

@@ -28,17 +28,32 @@ func TestAssess(t *testing.T) {
 		reasons   string
 		recovered bool
 	}{
-		{"all checks pass", []Result{storeOK}, nil, wire.Fit, "", false},
-		{"a slow disk", []Result{storeOK, slow}, nil, wire.Impaired, "slow", false},
-		{"one fault for each ability", []Result{full, slow, noKey}, nil, wire.Unable, "full; and no key", false},
-		{"just recovered", []Result{storeOK, storeOK}, wasFull(time.Second), wire.Impaired, "until a moment ago, full", true},
-		{"recovered long ago", []Result{storeOK}, wasFull(recoveryPeriod), wire.Fit, "", false},
-		{"an active fault hides a past one", []Result{storeOK, slow}, wasFull(time.Second), wire.Impaired, "slow", false},
-		{"recovered in part", []Result{storeOK, noKey}, wasFull(0), wire.Impaired, "no key; and until a moment ago, full", false},
+		{name: "all checks pass", results: []Result{storeOK}, grade: wire.Fit, recovered: false},
+		{name: "a slow disk", results: []Result{storeOK, slow}, grade: wire.Impaired, reasons: "slow", recovered: false},
+		{
+			name:    "one fault for each ability",
+			results: []Result{full, slow, noKey}, grade: wire.Unable, reasons: "full; and no key", recovered: false,
+		},
+		{
+			name:    "just recovered",
+			results: []Result{storeOK, storeOK}, past: wasFull(time.Second), grade: wire.Impaired,
+			reasons: "until a moment ago, full", recovered: true,
+		},
+		{name: "recovered long ago", results: []Result{storeOK}, past: wasFull(recoveryPeriod), grade: wire.Fit, recovered: false},
+		{
+			name:    "an active fault hides a past one",
+			results: []Result{storeOK, slow}, past: wasFull(time.Second), grade: wire.Impaired, reasons: "slow",
+			recovered: false,
+		},
+		{
+			name:    "recovered in part",
+			results: []Result{storeOK, noKey}, past: wasFull(0), grade: wire.Impaired,
+			reasons: "no key; and until a moment ago, full", recovered: false,
+		},
 	} {
 		got := assess(tt.results, tt.past, now)
 		if got.All().Grade() != tt.grade || got.All().String() != tt.reasons || got.Recovered() != tt.recovered {
-			t.Errorf("%s: %+v: expected %s, %q, recovered %t", tt.name, got, tt.grade, tt.reasons, tt.recovered)
+			t.Errorf("%s: got %+v, want %s, %q, recovered %t", tt.name, got, tt.grade, tt.reasons, tt.recovered)
 		}
 	}
 }
@@ -73,17 +88,17 @@ func TestOffsetFromMajority(t *testing.T) {
 		ahead   time.Duration
 		known   bool
 	}{
-		{"no reports", nil, 0, false},
-		{"this clock is wrong", map[string]report.Received{"n2": behind, "n3": behind}, time.Minute, true},
-		{"another clock is wrong", map[string]report.Received{"n2": behind, "n3": {At: now}}, 0, true},
-		{"two clocks that differ", map[string]report.Received{"n2": behind}, 30 * time.Second, true},
-		{"an old report", map[string]report.Received{"n2": old}, 0, false},
-		{"a report from before this clock was set", map[string]report.Received{"n2": beforeStep}, 0, false},
-		{"a nonvoter's report", map[string]report.Received{"replica": behind}, 0, false},
+		{name: "no reports", known: false},
+		{name: "this clock is wrong", reports: map[string]report.Received{"n2": behind, "n3": behind}, ahead: time.Minute, known: true},
+		{name: "another clock is wrong", reports: map[string]report.Received{"n2": behind, "n3": {At: now}}, known: true},
+		{name: "two clocks that differ", reports: map[string]report.Received{"n2": behind}, ahead: 30 * time.Second, known: true},
+		{name: "an old report", reports: map[string]report.Received{"n2": old}, known: false},
+		{name: "a report from before this clock was set", reports: map[string]report.Received{"n2": beforeStep}, known: false},
+		{name: "a nonvoter's report", reports: map[string]report.Received{"replica": behind}, known: false},
 	} {
 		ahead, known := offsetFromMajority("n1", []string{"n1", "n2", "n3"}, tt.reports, 0, now)
 		if ahead != tt.ahead || known != tt.known {
-			t.Errorf("%s: %s, known %t: expected %s, %t", tt.name, ahead, known, tt.ahead, tt.known)
+			t.Errorf("%s: %s, known %t, want %s, %t", tt.name, ahead, known, tt.ahead, tt.known)
 		}
 	}
 }

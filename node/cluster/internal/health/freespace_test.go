@@ -12,6 +12,6 @@ func TestFreeSpaceIsKnownFromTheBeginning(t *testing.T) {
 	f := NewFreeSpace(LocalDisk{}, t.TempDir(), 1)
 	f.measuredAt.Store(int64(clock.Steady())) // as if another caller were measuring
 	if err := f.Check(Ordinary); err != nil {
-		t.Error(err)
+		t.Errorf("Check during the first measurement: got %v, want nil", err)
 	}
 }

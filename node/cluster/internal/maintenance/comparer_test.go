@@ -18,17 +18,17 @@ func TestReferenceHash(t *testing.T) {
 		want       string
 		byMajority bool
 	}{
-		{"all agree", [4]string{"a", "a", "a", "a"}, "a", true},
-		{"the leader differs", [4]string{"a", "b", "a", "b"}, "a", true},
-		{"a replica does not count", [4]string{"a", "b", "", "a"}, "b", false},
-		{"silence is no majority", [4]string{"", "b", "", ""}, "b", false},
+		{name: "all agree", hashes: [4]string{"a", "a", "a", "a"}, want: "a", byMajority: true},
+		{name: "the leader differs", hashes: [4]string{"a", "b", "a", "b"}, want: "a", byMajority: true},
+		{name: "a replica does not count", hashes: [4]string{"a", "b", "", "a"}, want: "b", byMajority: false},
+		{name: "silence is no majority", hashes: [4]string{"", "b", "", ""}, want: "b", byMajority: false},
 	} {
 		var results []wire.NodeCheck
 		for _, hash := range tt.hashes {
 			results = append(results, wire.NodeCheck{Hash: hash})
 		}
 		if got, byMajority := referenceHash(members, results, "leader"); got != tt.want || byMajority != tt.byMajority {
-			t.Errorf("%s: %q, by a majority: %t", tt.name, got, byMajority)
+			t.Errorf("%s: got %q, by majority %t, want %q, %t", tt.name, got, byMajority, tt.want, tt.byMajority)
 		}
 	}
 }

@@ -2,6 +2,8 @@ package maintenance
 
 import "testing"
 
+// Bolt writes its list of free pages with each append. A rewrite of the file is due once these writes have cost as
+// much as the rewrite would. The steps build on each other.
 func TestLogRewriteIsDueWhenFreelistWritesExceedLogSize(t *testing.T) {
 	const logBytes = 100 << 20
 	var cost freelistCost
@@ -12,14 +14,14 @@ func TestLogRewriteIsDueWhenFreelistWritesExceedLogSize(t *testing.T) {
 		free    int64
 		want    bool
 	}{
-		{"a short list, written very often", 1_000_000, 1 << 20, false},
-		{"64 KiB, a thousand times", 1_001_000, 32 << 20, false},
-		{"and a thousand times more", 1_002_000, 32 << 20, true},
-		{"just after that", 1_002_010, 32 << 20, false},
-		{"a very long list", 1_002_010, 200 << 20, true},
+		{name: "a short list, written very often", appends: 1_000_000, free: 1 << 20, want: false},
+		{name: "64 KiB, a thousand times", appends: 1_001_000, free: 32 << 20, want: false},
+		{name: "and a thousand times more", appends: 1_002_000, free: 32 << 20, want: true},
+		{name: "just after that", appends: 1_002_010, free: 32 << 20, want: false},
+		{name: "a very long list", appends: 1_002_010, free: 200 << 20, want: true},
 	} {
 		if got := cost.isRewriteDue(step.appends, step.free, logBytes); got != step.want {
-			t.Errorf("%s: a rewrite is due: %v, want %v", step.name, got, step.want)
+			t.Errorf("%s: a rewrite is due: got %v, want %v", step.name, got, step.want)
 		}
 	}
 }

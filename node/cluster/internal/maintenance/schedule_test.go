@@ -15,10 +15,10 @@ func TestScrubPassPeriodGrowsWithStateSize(t *testing.T) {
 		bytes         uint64
 		period, takes time.Duration
 	}{
-		{"small", byDefault, 100 << 20, time.Hour, 0},
-		{"a million passports", byDefault, 1100 << 20, 5 * time.Hour, 150 * time.Minute},
-		{"fifty million", byDefault, 60 << 30, 56 * time.Hour, 28 * time.Hour},
-		{"fifty million, hourly", hourly, 60 << 30, time.Hour, 30 * time.Minute},
+		{name: "small", schedule: byDefault, bytes: 100 << 20, period: time.Hour},
+		{name: "a million passports", schedule: byDefault, bytes: 1100 << 20, period: 5 * time.Hour, takes: 150 * time.Minute},
+		{name: "fifty million", schedule: byDefault, bytes: 60 << 30, period: 56 * time.Hour, takes: 28 * time.Hour},
+		{name: "fifty million, hourly", schedule: hourly, bytes: 60 << 30, period: time.Hour, takes: 30 * time.Minute},
 	} {
 		period := tt.schedule.passPeriod(tt.bytes)
 		takes := tt.schedule.stepDelay(tt.bytes, 1)

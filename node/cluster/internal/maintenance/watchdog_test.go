@@ -17,11 +17,13 @@ func TestProcessPauseIsNotTakenForHungDisk(t *testing.T) {
 		"a pause in a slow write":   {[]time.Duration{1, 3, 60}, false},
 		"a pause, then a hung disk": {[]time.Duration{0, 60, 62, 64}, true},
 	} {
-		detector, began := stallDetector{timeout: 8 * time.Second}, time.Now()
+		detector := stallDetector{timeout: 8 * time.Second}
+		began := time.Now()
 		for i, elapsed := range tt.elapsed {
 			elapsed *= time.Second
-			if got := detector.hangs(began.Add(elapsed), elapsed); got != (tt.hangs && i == len(tt.elapsed)-1) {
-				t.Errorf("%s: after %s, hangs is %t", name, elapsed, got)
+			want := tt.hangs && i == len(tt.elapsed)-1
+			if got := detector.hangs(began.Add(elapsed), elapsed); got != want {
+				t.Errorf("%s: after %s, hangs = %t, want %t", name, elapsed, got, want)
 			}
 		}
 	}

@@ -32,7 +32,7 @@ func TestLeaderPauseDoesNotMarkFollowersDead(t *testing.T) {
 			got = d.servers(members, began.Add(passed))["n3"].NodeStatus
 		}
 		if got != tt.want {
-			t.Errorf("%s: n3 is %s: expected %s", name, got, tt.want)
+			t.Errorf("%s: n3 is %s, want %s", name, got, tt.want)
 		}
 	}
 }

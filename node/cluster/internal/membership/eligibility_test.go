@@ -19,14 +19,14 @@ func TestIsPromotable(t *testing.T) {
 		age    time.Duration
 		want   bool
 	}{
-		{"up to date", report.Report{Applied: configIndex}, MaxSilence, true},
-		{"a replica", report.Report{Applied: configIndex, Replica: true}, 0, false},
-		{"an old report", report.Report{Applied: configIndex}, MaxSilence + 1, false},
-		{"behind the configuration", report.Report{Applied: configIndex - 1}, 0, false},
+		{name: "up to date", report: report.Report{Applied: configIndex}, age: MaxSilence, want: true},
+		{name: "a replica", report: report.Report{Applied: configIndex, Replica: true}, want: false},
+		{name: "an old report", report: report.Report{Applied: configIndex}, age: MaxSilence + 1, want: false},
+		{name: "behind the configuration", report: report.Report{Applied: configIndex - 1}, want: false},
 	} {
 		member := report.Received{Report: tt.report, At: now.Add(-tt.age)}
 		if got := isPromotable(member, configIndex, now); got != tt.want {
-			t.Errorf("%s: promotable is %t", tt.name, got)
+			t.Errorf("%s: isPromotable = %t, want %t", tt.name, got, tt.want)
 		}
 	}
 }
@@ -51,7 +51,7 @@ func TestFindBlocker(t *testing.T) {
 		{"a fault of the leader alone", plain, slow, ""},
 	} {
 		if blocker, found := findBlocker(tt.member, tt.leader); blocker.Ability != tt.want || found != (tt.want != "") {
-			t.Errorf("%s: %+v, found %t: expected %q", tt.name, blocker, found, tt.want)
+			t.Errorf("%s: %+v, found %t, want %q", tt.name, blocker, found, tt.want)
 		}
 	}
 }

@@ -29,16 +29,25 @@ func TestCheckLevel(t *testing.T) {
 		reports     map[string]report.Received
 		want        error
 	}{
-		{"at every limit", level, maxUnlogged, reported(level, maxUnlogged, report.MaxAge), nil},
-		{"no report", level, 0, nil, registry.Conflict},
-		{"an old report", level, 0, reported(level, 0, report.MaxAge+1), registry.Conflict},
-		{"an older release", level, 0, reported(level-1, 0, 0), registry.Conflict},
-		{"the leader is building its log", level, maxUnlogged + 1, reported(level, 0, 0), registry.Unavailable},
-		{"the member is building its log", level, 0, reported(level, maxUnlogged+1, 0), registry.Unavailable},
-		{"a level without the log", level - 1, maxUnlogged + 1, reported(level, maxUnlogged+1, 0), nil},
+		{
+			name:  "at every limit",
+			level: level, ownUnlogged: maxUnlogged, reports: reported(level, maxUnlogged, report.MaxAge), want: nil,
+		},
+		{name: "no report", level: level, want: registry.Conflict},
+		{name: "an old report", level: level, reports: reported(level, 0, report.MaxAge+1), want: registry.Conflict},
+		{name: "an older release", level: level, reports: reported(level-1, 0, 0), want: registry.Conflict},
+		{
+			name:  "the leader is building its log",
+			level: level, ownUnlogged: maxUnlogged + 1, reports: reported(level, 0, 0), want: registry.Unavailable,
+		},
+		{name: "the member is building its log", level: level, reports: reported(level, maxUnlogged+1, 0), want: registry.Unavailable},
+		{
+			name:  "a level without the log",
+			level: level - 1, ownUnlogged: maxUnlogged + 1, reports: reported(level, maxUnlogged+1, 0), want: nil,
+		},
 	} {
 		if err := CheckLevel(tt.level, "leader", tt.ownUnlogged, members, tt.reports, now); !errors.Is(err, tt.want) {
-			t.Errorf("%s: %v: expected %v", tt.name, err, tt.want)
+			t.Errorf("%s: got %v, want %v", tt.name, err, tt.want)
 		}
 	}
 }

@@ -25,7 +25,8 @@ func TestRemovedNodeIsNotPromoted(t *testing.T) {
 
 		config := raft.DefaultConfig()
 		config.LocalID, config.LogOutput = "n1", io.Discard
-		config.HeartbeatTimeout, config.ElectionTimeout = 50*time.Millisecond, 50*time.Millisecond
+		config.HeartbeatTimeout = 50 * time.Millisecond
+		config.ElectionTimeout = 50 * time.Millisecond
 		config.LeaderLeaseTimeout = 50 * time.Millisecond
 		store := raft.NewInmemStore()
 		address, transport := raft.NewInmemTransport("n1")
@@ -41,13 +42,19 @@ func TestRemovedNodeIsNotPromoted(t *testing.T) {
 		for r.State() != raft.Leader {
 			time.Sleep(time.Millisecond)
 		}
+		promoter := SafePromoter{
+			Raft:      r,
+			Committed: func() ([]raft.Server, uint64) { return r.GetConfiguration().Configuration().Servers, 0 },
+		}
+
+		// A removed node is not promoted.
 		if err := r.AddNonvoter("n2", "n2", 0, time.Minute).Error(); err != nil {
 			t.Fatal(err)
 		}
 		if err := r.RemoveServer("n2", 0, time.Minute).Error(); err != nil {
 			t.Fatal(err)
 		}
-		if err := (SafePromoter{r, func() ([]raft.Server, uint64) { return r.GetConfiguration().Configuration().Servers, 0 }}).AddVoter("n2", "n2", 0, time.Minute).Error(); err == nil {
+		if err := promoter.AddVoter("n2", "n2", 0, time.Minute).Error(); err == nil {
 			t.Error("a node that was removed was promoted")
 		}
 		future := r.GetConfiguration()
@@ -55,14 +62,14 @@ func TestRemovedNodeIsNotPromoted(t *testing.T) {
 			t.Fatal(err)
 		}
 		if servers := future.Configuration().Servers; len(servers) != 1 {
-			t.Errorf("members %v: expected n1 alone", servers)
+			t.Errorf("members %v, want n1 alone", servers)
 		}
 		// A member is promoted, and keeps its present address. The promotion cannot be committed, because n3 does
 		// not answer.
 		if err := r.AddNonvoter("n3", "n3", 0, time.Minute).Error(); err != nil {
 			t.Fatal(err)
 		}
-		_ = (SafePromoter{r, func() ([]raft.Server, uint64) { return r.GetConfiguration().Configuration().Servers, 0 }}).AddVoter("n3", "where n3 was before", 0, time.Minute)
+		_ = promoter.AddVoter("n3", "where n3 was before", 0, time.Minute)
 		for {
 			future := r.GetConfiguration()
 			if err := future.Error(); err != nil {
@@ -71,14 +78,15 @@ func TestRemovedNodeIsNotPromoted(t *testing.T) {
 			servers := future.Configuration().Servers
 			if len(servers) == 2 && servers[1].Suffrage == raft.Voter {
 				if servers[1].Address != "n3" {
-					t.Errorf("n3 is looked for at %q: expected where it is", servers[1].Address)
+					t.Errorf("n3 has the address %q, want n3", servers[1].Address)
 				}
 				break
 			}
 			time.Sleep(time.Millisecond)
 		}
-		if err := (SafePromoter{r, func() ([]raft.Server, uint64) { return r.GetConfiguration().Configuration().Servers, 0 }}).AddVoter("n3", "where n3 was before", 0, time.Minute).Error(); err == nil || !strings.Contains(err.Error(), "already a voter") {
-			t.Errorf("a node that votes is promoted again, by a decision that was made before: %v", err)
+		err = promoter.AddVoter("n3", "where n3 was before", 0, time.Minute).Error()
+		if err == nil || !strings.Contains(err.Error(), "already a voter") {
+			t.Errorf("second promotion of n3: got %v, want an error that it is already a voter", err)
 		}
 	})
 }

@@ -20,7 +20,7 @@ func TestReplicasOfAnotherRegistryDoNotCount(t *testing.T) {
 
 	check := StartupCheck{Settings: Settings{Name: "n1", OnChange: func(string) {}}}
 	if left, err := check.dropForeign(replies, own, []string{"n1"}); err != nil || len(left) != 1 || left[0].Peer.Name != "r2" {
-		t.Errorf("%+v, %v: expected r2 alone", left, err)
+		t.Errorf("got %+v, %v, want r2 alone", left, err)
 	}
 }
 
@@ -36,19 +36,25 @@ func TestMajorityAnswered(t *testing.T) {
 		err   error
 		want  bool
 	}{
-		{"a voter with data", "n2", begin.HelloReply{Begun: true}, nil, true},
-		{"a voter with the founding entry", "n2", begin.HelloReply{Founded: true}, nil, true},
-		{"a voter without data", "n2", begin.HelloReply{}, nil, false},
-		{"a voter that was rolled back", "n2", begin.HelloReply{Begun: true, Forgot: true}, nil, false},
-		{"a failed call", "n2", begin.HelloReply{Begun: true}, errors.New("timeout"), false},
-		{"a nonvoter", "replica", begin.HelloReply{Begun: true}, nil, false},
-		{"the cluster has grown", "n2", begin.HelloReply{Begun: true, Changed: ownConfigIndex + 1, Voters: five}, nil, false},
-		{"the cluster was larger before", "n2", begin.HelloReply{Begun: true, Changed: ownConfigIndex - 1, Voters: five}, nil, true},
+		{name: "a voter with data", from: "n2", hello: begin.HelloReply{Begun: true}, want: true},
+		{name: "a voter with the founding entry", from: "n2", hello: begin.HelloReply{Founded: true}, want: true},
+		{name: "a voter without data", from: "n2", hello: begin.HelloReply{}, want: false},
+		{name: "a voter that was rolled back", from: "n2", hello: begin.HelloReply{Begun: true, Forgot: true}, want: false},
+		{name: "a failed call", from: "n2", hello: begin.HelloReply{Begun: true}, err: errors.New("timeout"), want: false},
+		{name: "a nonvoter", from: "replica", hello: begin.HelloReply{Begun: true}, want: false},
+		{
+			name: "the cluster has grown",
+			from: "n2", hello: begin.HelloReply{Begun: true, Changed: ownConfigIndex + 1, Voters: five}, want: false,
+		},
+		{
+			name: "the cluster was larger before",
+			from: "n2", hello: begin.HelloReply{Begun: true, Changed: ownConfigIndex - 1, Voters: five}, want: true,
+		},
 	} {
 		answers := []begin.Answer{{Peer: calls.Peer{Name: tt.from}, Hello: tt.hello, Err: tt.err}}
 		voters := latestVoters([]string{"n1", "n2", "n3"}, ownConfigIndex, answers)
 		if got := majorityAnswered("n1", voters, answers); got != tt.want {
-			t.Errorf("%s: a majority has answered: %t", tt.name, got)
+			t.Errorf("%s: majorityAnswered = %t, want %t", tt.name, got, tt.want)
 		}
 	}
 }
