@@ -46,6 +46,7 @@ func TestAdminLevel(t *testing.T) {
 			t.Errorf("%s: got %v, want %s, and %q", tt.name, err, tt.want, tt.says)
 		}
 	}
+
 	if got := n.current.Load().store.Level(); got != state.MaxLevel {
 		t.Errorf("the level is %d, want %d", got, state.MaxLevel)
 	}
@@ -64,6 +65,7 @@ func TestAdminOnTCPIsForTheOperatorOnly(t *testing.T) {
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("the token's file: got %v, %v, want mode 0600", info.Mode(), err)
 	}
+
 	token := "Bearer " + strings.TrimSpace(string(text))
 	for _, call := range []struct{ method, path string }{
 		{http.MethodPost, "/scrub"}, {http.MethodPost, "/cluster/transfer"}, {http.MethodPost, "/policy"},
@@ -89,11 +91,13 @@ func TestAdminOnTCPIsForTheOperatorOnly(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			r.Header.Set("Authorization", token)
 			r.Header.Set(tt.header, tt.value)
 			if tt.header == "Host" {
 				r.Host = tt.value
 			}
+
 			res, err := http.DefaultClient.Do(r)
 			if err != nil {
 				t.Fatal(err)
@@ -104,7 +108,8 @@ func TestAdminOnTCPIsForTheOperatorOnly(t *testing.T) {
 				got = 0
 			}
 			if got != tt.refused {
-				t.Errorf("%s %s with %s %q: got status %d, want the refusal %d (0: none)", call.method, call.path, tt.header, tt.value, res.StatusCode, tt.refused)
+				t.Errorf("%s %s with %s %q: got status %d, want the refusal %d (0: none)",
+					call.method, call.path, tt.header, tt.value, res.StatusCode, tt.refused)
 			}
 		}
 	}
@@ -119,6 +124,7 @@ func TestAdminSocketNeedsNoToken(t *testing.T) {
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("the socket: got %v, %v, want mode 0600", info, err)
 	}
+
 	for header, want := range map[string]int{"X-Nothing": http.StatusOK, "Origin": http.StatusForbidden} {
 		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "http://any/cluster", nil)
 		r.Header.Set(header, "https://page.example")
@@ -138,6 +144,7 @@ func TestAdminCallsAreLogged(t *testing.T) {
 	n.lastBackup = running.lastBackup
 	n.current.Store(running.current.Load())
 	admin := n.adminServer().Handler
+
 	for _, tt := range []struct{ method, path, body, token, want string }{
 		{method: "POST", path: "/scrub", token: "the-secret", want: `call="POST /scrub" outcome=done status=204`},
 		{method: "GET", path: "/backup", token: "the-secret", want: `call="GET /backup" outcome=done status=200`},
@@ -194,6 +201,7 @@ func TestSessionEndsDespiteStalledAdminClients(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		<-begun
 		<-begun
 		s.end()
@@ -219,11 +227,13 @@ func TestBackupEndsWhenItsReaderStalls(t *testing.T) {
 			_, err := io.Copy(backupWriter(w, r), zeroReader{})
 			ended <- err
 		}))
+
 		conn, err := memnet.Dial(t.Context(), "tcp", server.Listener.Addr().String())
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer conn.Close()
+
 		fmt.Fprint(conn, "GET / HTTP/1.1\r\nHost: x\r\n\r\n")
 
 		for range 3 {

@@ -21,11 +21,13 @@ func TestElectionTimeoutOutOfRangeIsRefused(t *testing.T) {
 			NodeCert: "c", NodeKey: "k", NodeCA: "a", ElectionTimeout: d,
 		}
 	}
+
 	for _, d := range []time.Duration{0, minElectionTimeout, maxElectionTimeout} {
 		if err := configWith(d).Validate(); err != nil {
 			t.Errorf("election timeout %v: got %v, want nil", d, err)
 		}
 	}
+
 	for _, tt := range []struct {
 		d    time.Duration
 		want []string

@@ -66,6 +66,7 @@ func TestConfigValidate(t *testing.T) {
 			if !errors.Is(err, registry.Invalid) {
 				t.Fatalf("got %v, want kind invalid", err)
 			}
+
 			for _, part := range tt.want {
 				if !strings.Contains(err.Error(), part) || strings.Contains(err.Error(), "cluster:") {
 					t.Errorf("got %q, want it to contain %q and no package prefix", err, part)

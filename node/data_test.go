@@ -37,18 +37,21 @@ func TestDataFilesAreUnreadableByOtherUsers(t *testing.T) {
 	if err := os.Chmod(data, 0o755); err != nil {
 		t.Fatal(err)
 	}
+
 	c := Config{Data: data, HTTP: "127.0.0.1:0", Admin: AdminOff, Dev: true, MinFree: 1 << 20}
 	for _, first := range []bool{true, false} {
 		n, err := openNode(t, c)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for _, dir := range []string{"state", raftDir} {
 			info, err := os.Stat(filepath.Join(data, dir))
 			if err != nil || info.Mode().Perm() != 0o700 {
 				t.Errorf("first %v: %s has mode %v, %v, want 0700", first, dir, info.Mode(), err)
 			}
 		}
+
 		if err := n.Close(); err != nil {
 			t.Fatal(err)
 		}
@@ -69,6 +72,7 @@ func TestDataFilesAreUnreadableByOtherUsers(t *testing.T) {
 			t.Fatalf("walked %d files (%v), want at least 4", seen, err)
 		}
 	}
+
 	optionFiles, err := filepath.Glob(filepath.Join(data, "state", "OPTIONS-*"))
 	if err != nil || len(optionFiles) == 0 {
 		t.Fatalf("found no OPTIONS file in the state: %v", err)
@@ -95,6 +99,7 @@ func TestNotReadyWithoutPolicy(t *testing.T) {
 	if err := n.current.Load().cluster.WaitReady(t.Context()); err != nil {
 		t.Fatal(err)
 	}
+
 	status := func() int {
 		w := httptest.NewRecorder()
 		n.current.Load().api.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, wire.PathReady, nil))
@@ -126,17 +131,20 @@ func TestRaftLogIsMissing(t *testing.T) {
 	if err := n.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	key := filepath.Join(c.Data, AccreditationFile)
 	for _, path := range []string{key, filepath.Join(c.Data, raftDir)} {
 		if err := os.RemoveAll(path); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	for _, c.Dev = range []bool{true, false} {
 		if _, err := openNode(t, c); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "but its Raft log") {
 			t.Errorf("dev %v: got %v, want an error that says that the Raft log is missing", c.Dev, err)
 		}
 	}
+
 	if _, err := devKey(c.Data); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "is missing") {
 		t.Errorf("got %v, want an error that says that the key is missing", err)
 	}
@@ -151,6 +159,7 @@ func TestWorldReadableAccreditationKeyIsRefused(t *testing.T) {
 	if _, err := devKey(dir); err != nil {
 		t.Fatal(err)
 	}
+
 	path := filepath.Join(dir, AccreditationFile)
 	if err := os.Chmod(path, 0o660); err != nil { // as Kubernetes sets it on a volume with fsGroup
 		t.Fatal(err)

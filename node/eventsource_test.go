@@ -35,6 +35,7 @@ func (s *eventSource) run(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+
 		req.Header.Set("Accept", "text/event-stream")
 		req.Header.Set("Cache-Control", "no-store")
 		if s.lastID != "" {
@@ -50,6 +51,7 @@ func (s *eventSource) run(ctx context.Context) error {
 			s.answers.Add(1)
 			s.read(res)
 		}
+
 		select {
 		case <-time.After(s.reconnection / 100):
 		case <-ctx.Done():
@@ -101,6 +103,7 @@ func TestEventSourceMissesNothingAcrossRestart(t *testing.T) {
 			t.Error(err)
 		}
 	})
+
 	var got []string
 	next := func() {
 		t.Helper()
@@ -114,6 +117,7 @@ func TestEventSourceMissesNothingAcrossRestart(t *testing.T) {
 			t.Fatalf("no event after %v", got)
 		}
 	}
+
 	create := func(n *running) {
 		t.Helper()
 		if _, err := n.client(t).Submit(t.Context(), newPassport(t).Bytes()); err != nil {
@@ -121,6 +125,7 @@ func TestEventSourceMissesNothingAcrossRestart(t *testing.T) {
 		}
 		next()
 	}
+
 	next() // the policy
 	create(n)
 	n.stop()
@@ -136,6 +141,7 @@ func TestEventSourceMissesNothingAcrossRestart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	server := &http.Server{Handler: opening.publicHandler()}
 	go func() { _ = server.Serve(l) }()
 	before := source.answers.Load()

@@ -44,6 +44,7 @@ func TestExplorerOfANodeWithoutAZone(t *testing.T) {
 	if _, _, err := r.client(t).Bundle(t.Context(), op.ID, proof.Query{}, true); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, c := range []struct {
 		route  string
 		status int
@@ -86,11 +87,13 @@ func TestExplorerRateLimitIsPerVisitor(t *testing.T) {
 		r.publicHandler().ServeHTTP(w, request)
 		return w.Code
 	}
+
 	for pages := 0; status("192.0.2.1") != http.StatusTooManyRequests; pages++ {
 		if pages > 900 {
 			t.Fatal("one visitor got over 900 pages, want status 429 before that")
 		}
 	}
+
 	if got := status("192.0.2.2"); got == http.StatusTooManyRequests {
 		t.Errorf("another visitor got status %d, want no rate limit", got)
 	}

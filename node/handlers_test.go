@@ -21,6 +21,7 @@ func TestRunWaitsForHandlers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	req.Header.Set("Content-Type", wire.TypeNDJSON)
 	answered := make(chan struct{})
 	go func() {
@@ -33,6 +34,7 @@ func TestRunWaitsForHandlers(t *testing.T) {
 		t.Fatal(err)
 	}
 	testkit.Eventually(t, "the request is being handled", func() bool { return n.busy() })
+
 	n.stop()
 	n.wait(t)
 	if n.busy() {

@@ -20,6 +20,7 @@ func TestReloadRereadsCertificateImmediately(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	pemtest.WriteCertificate(t, certFile, keyFile, 2)
 	synctest.Test(t, func(t *testing.T) { // in which no time passes by itself
 		n := &Node{log: slog.New(slog.DiscardHandler), cert: c, reload: make(chan struct{}, 1)}

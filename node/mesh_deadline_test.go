@@ -46,6 +46,7 @@ func TestRaftMessageDeadlineFollowsProgress(t *testing.T) {
 					_, _ = receiver.Write([]byte{1})
 				}
 			}()
+
 			conn, _ := (&raftLayer{StreamLayer: pipeLayer{conn: sender}}).Dial("", 0)
 			began := time.Now()
 			_ = conn.SetDeadline(began.Add(tt.deadline))

@@ -42,10 +42,12 @@ func (h testAuthority) issue(name string) (cert, key, ca string) {
 	if err != nil {
 		h.t.Fatal(err)
 	}
+
 	certPEM, keyPEM, err := h.authority.Issue(name, nil, time.Now(), time.Hour)
 	if err != nil {
 		h.t.Fatal(err)
 	}
+
 	file := func(kind string, data []byte) string {
 		path := filepath.Join(h.dir, name+"-"+kind)
 		if err := os.WriteFile(path, data, 0o600); err != nil {
@@ -103,6 +105,7 @@ func TestForwardedWritesDoNotStarveOtherCalls(t *testing.T) {
 		}
 		return []byte(method), nil
 	})
+
 	ctx, cancel := context.WithCancel(t.Context())
 	var writers sync.WaitGroup
 	t.Cleanup(func() {
@@ -110,10 +113,12 @@ func TestForwardedWritesDoNotStarveOtherCalls(t *testing.T) {
 		close(gate)
 		writers.Wait()
 	})
+
 	for range 2 * peer.CallsPerNode {
 		writers.Go(func() { _, _ = a.Call(ctx, "b", calls.MethodSubmit, nil) })
 	}
 	testkit.Eventually(t, "writes hold all their connections", func() bool { return waiting.Load() >= peer.CallsPerNode })
+
 	for range 3 {
 		for _, method := range []string{"follow", "read-index", "confirm", "membership"} {
 			ctx, cancel := context.WithTimeout(t.Context(), patience)
@@ -138,6 +143,7 @@ func TestLinksCloseWaitsForRunningCalls(t *testing.T) {
 		answered.Store(true)
 		return nil, nil
 	})
+
 	var caller sync.WaitGroup
 	caller.Go(func() { _, _ = a.Call(t.Context(), "b", "follow", nil) })
 	<-begun

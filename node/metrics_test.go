@@ -46,6 +46,7 @@ func metricsOf(t *testing.T) (metrics []exportedMetric) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, f := range families {
 		m := exportedMetric{name: f.GetName(), kind: strings.ToLower(f.GetType().String()), help: f.GetHelp()}
 		for _, one := range f.GetMetric() {
@@ -65,6 +66,7 @@ func TestMetricsTable(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	_, after, _ := strings.Cut(string(text), "\n## Metrics\n")
 	table, _, _ := strings.Cut(after, "\n## Alerts\n")
 	listed := map[string]string{}
@@ -78,10 +80,12 @@ func TestMetricsTable(t *testing.T) {
 			have[m.name] = m.kind + ": " + m.help
 		}
 	}
+
 	kinds := map[prometheus.ValueType]string{0: "histogram", prometheus.GaugeValue: "gauge", prometheus.CounterValue: "counter"}
 	for _, m := range nodeMetrics { // a node that is alone does not report all of them
 		have[m.name] = kinds[m.kind] + ": " + m.help
 	}
+
 	var rows []string
 	for name, what := range have {
 		kind, help, _ := strings.Cut(what, ": ")
@@ -90,11 +94,13 @@ func TestMetricsTable(t *testing.T) {
 			t.Errorf("%s is %q: the table in docs/monitoring.md says %q", name, what, listed[name])
 		}
 	}
+
 	for name := range listed {
 		if have[name] == "" && !strings.HasPrefix(name, "dcann_http_") { // some of these exist only after other requests
 			t.Errorf("%s is in docs/monitoring.md, and no node has it", name)
 		}
 	}
+
 	if t.Failed() {
 		slices.Sort(rows)
 		t.Logf("the table should be\n%s", strings.Join(rows, "\n"))
@@ -115,6 +121,7 @@ func TestBudgetsTable(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	_, after, _ := strings.Cut(thousands.ReplaceAllString(string(text), "$1$2"), "\n## Budgets\n")
 	_, table, _ := strings.Cut(after, "|---|---|---|---|---|\n")
 	table, _, _ = strings.Cut(table, "\n\n")
@@ -125,6 +132,7 @@ func TestBudgetsTable(t *testing.T) {
 			have[m.name+" "+label] = true
 		}
 	}
+
 	for _, m := range nodeMetrics { // a node that is alone does not report all of them
 		have[m.name] = true
 	}
@@ -132,6 +140,7 @@ func TestBudgetsTable(t *testing.T) {
 	if len(rows) < 15 {
 		t.Fatalf("the table has %d budgets, want at least 15", len(rows))
 	}
+
 	for i, want := range []string{
 		fmt.Sprintf("descriptors (files and connections) | the process's hard limit, at least %d | –", service.MinDescriptors),
 		fmt.Sprintf("connections to the public address | %d, or half of the descriptors if that is less | %d; an IPv6 /64 counts as one address, and a /48 may have %d;",
@@ -146,6 +155,7 @@ func TestBudgetsTable(t *testing.T) {
 			t.Errorf("the table says\n%s\nthe code says\n| %s", rows[i], want)
 		}
 	}
+
 	for _, row := range rows {
 		cells := strings.Split(strings.Trim(row, "| "), " | ")
 		metrics := budgetMetric.FindAllStringSubmatch(cells[len(cells)-1], -1)
@@ -168,11 +178,13 @@ func TestMetricsOfSingleNode(t *testing.T) {
 	if _, err := n.client(t).Submit(t.Context(), newPassport(t).Bytes()); err != nil {
 		t.Fatal(err)
 	}
+
 	gather := func() map[string]float64 {
 		families, err := n.current.Load().metrics.Gather()
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		got := map[string]float64{}
 		for _, f := range families {
 			for _, m := range f.GetMetric() {
@@ -186,12 +198,14 @@ func TestMetricsOfSingleNode(t *testing.T) {
 		}
 		return got
 	}
+
 	var got map[string]float64
 	testkit.Eventually(t, "the last seal is applied, and the organisations are counted", func() bool {
 		got = gather()
 		_, counted := got["dcann_organisations"]
 		return counted && got["dcann_raft_apply_lag_entries"] <= 0
 	})
+
 	for name, want := range map[string]float64{
 		"dcann_node_ready": 1, "dcann_raft_leader": 1, "dcann_raft_leader_known": 1, "dcann_raft_voters": 1, "dcann_raft_nonvoters": 0,
 		"dcann_staleness_seconds": 0, "dcann_raft_apply_lag_entries": 0, "dcann_member_healthy": 1, "dcann_disk_low": 0, "dcann_state_level": state.MaxLevel,
@@ -201,6 +215,7 @@ func TestMetricsOfSingleNode(t *testing.T) {
 			t.Errorf("%s is %v (present: %t), want %v", name, value, ok, want)
 		}
 	}
+
 	if got["dcann_raft_log_write_seconds"] == 0 {
 		t.Error("no write to the log was counted")
 	}
@@ -234,6 +249,7 @@ func TestRegistryTimeAheadIsReported(t *testing.T) {
 		}
 		return string(body)
 	}
+
 	reported := func() (ready string, metric float64) {
 		t.Helper()
 		_, value, _ := strings.Cut(get(wire.PathMetrics), "\ndcann_registry_time_ahead_seconds ")
@@ -247,6 +263,7 @@ func TestRegistryTimeAheadIsReported(t *testing.T) {
 	if ready, metric := reported(); ready != "ok, but no witness is configured\n" || metric != 0 {
 		t.Errorf("before the clock is set back: got %q and the metric %v, want no time ahead", ready, metric)
 	}
+
 	machine.by.Store(0)
 	ready, metric := reported()
 	var by string

@@ -71,10 +71,12 @@ func launch(t *testing.T, change func(*Config), prepare func(*Node)) *running {
 	if change != nil {
 		change(&c)
 	}
+
 	n, err := Open(t.Context(), c, "test", slog.New(slog.NewTextHandler(t.Output(), nil)))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	prepare(n)
 	ctx, stop := context.WithCancel(context.Background())
 	r := &running{Node: n, stop: stop, ended: make(chan error, 1)}
@@ -172,10 +174,12 @@ func TestClientAndNode(t *testing.T) {
 	if !slices.Equal(got, ids) {
 		t.Fatalf("%d answers, want those of %d operations in their order", len(got), many)
 	}
+
 	subjects := map[wire.Subject]bool{}
 	for _, id := range ids {
 		subjects[wire.Subject(id.Subject())] = true
 	}
+
 	for i := range many {
 		select {
 		case e := <-seen:
@@ -187,6 +191,7 @@ func TestClientAndNode(t *testing.T) {
 			t.Fatalf("event %d does not come", i)
 		}
 	}
+
 	stop()
 	if err := <-followed; !errors.Is(err, context.Canceled) {
 		t.Errorf("the stream ended with %v, want context.Canceled", err)
@@ -206,10 +211,12 @@ func TestClientAndNode(t *testing.T) {
 	}); err != nil || found != many || at != many+1 {
 		t.Errorf("Resolve found %d of %d (%v), want %d of %d", found, at, err, many, many+1)
 	}
+
 	result, err := c.ResolveDID(t.Context(), string(ids[0]))
 	if err != nil || !bytes.Contains(result.Document, []byte(ids[0])) {
 		t.Errorf("ResolveDID: got %s, %v, want the document of %s", result.Document, err, ids[0])
 	}
+
 	again, err := c.Submit(t.Context(), ops[0])
 	if err != nil || !again.Known || again.Op != ids[0].Create() {
 		t.Errorf("submitted again: got %+v, %v, want the first result", again, err)
@@ -242,12 +249,14 @@ func TestStopFinishesRequestsInFlight(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
+
 	body := newPassport(t).Bytes()
 	fmt.Fprintf(conn, "POST %s HTTP/1.1\r\nHost: x\r\nContent-Type: %s\r\nContent-Length: %d\r\nExpect: 100-continue\r\n\r\n", wire.PathOperations, wire.TypeOperation, len(body))
 	answers := bufio.NewReader(conn)
 	if line, err := answers.ReadString('\n'); err != nil || !strings.Contains(line, "100") {
 		t.Fatalf("got %q, %v, want 100 Continue", line, err)
 	}
+
 	n.stop() // the handler has the request now, and waits for its body
 	for {    // the listener is closed first
 		probe, err := net.Dial("tcp", n.public.Addr().String())
@@ -256,12 +265,14 @@ func TestStopFinishesRequestsInFlight(t *testing.T) {
 		}
 		probe.Close()
 	}
+
 	if _, err := conn.Write(body); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := answers.ReadString('\n'); err != nil { // the empty line after 100
 		t.Fatal(err)
 	}
+
 	res, err := http.ReadResponse(answers, nil)
 	if err != nil || res.StatusCode != http.StatusCreated {
 		t.Fatalf("got %v, %v, want 201", res, err)
@@ -275,7 +286,8 @@ func TestSecondNodeOnTheSameData(t *testing.T) {
 	n := runNode(t, nil)
 	second := n.config
 	second.HTTP = "127.0.0.1:0"
-	if _, err := Open(t.Context(), second, "test", slog.New(slog.DiscardHandler)); !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), "in use by process") {
+	if _, err := Open(t.Context(), second, "test", slog.New(slog.DiscardHandler)); !errors.Is(err, registry.Unavailable) ||
+		!strings.Contains(err.Error(), "in use by process") {
 		t.Errorf("got %v, want unavailable, and by whom", err)
 	}
 	// The second node did no harm to the first.
@@ -288,7 +300,8 @@ func TestAddressInUse(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, nil)
 	c := Config{Data: t.TempDir(), HTTP: n.public.Addr().String(), Admin: AdminOff, Dev: true}
-	if _, err := Open(t.Context(), c, "test", slog.New(slog.DiscardHandler)); !errors.Is(err, ErrAddressInUse) || !strings.Contains(err.Error(), c.HTTP) {
+	if _, err := Open(t.Context(), c, "test", slog.New(slog.DiscardHandler)); !errors.Is(err, ErrAddressInUse) ||
+		!strings.Contains(err.Error(), c.HTTP) {
 		t.Errorf("got %v, want an error that says which address is in use", err)
 	}
 }
@@ -303,8 +316,14 @@ func TestTLSWithReload(t *testing.T) {
 	if !strings.HasPrefix(n.URL(), "https://") {
 		t.Errorf("URL is %s, want https", n.URL())
 	}
+
 	serial := func() int64 {
-		c := &http.Client{Transport: &http.Transport{DisableKeepAlives: true, ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
+		c := &http.Client{Transport: &http.Transport{
+			DisableKeepAlives: true,
+			ForceAttemptHTTP2: true,
+			TLSClientConfig:   &tls.Config{InsecureSkipVerify: true},
+		}}
+
 		res, err := c.Get(n.URL() + wire.PathReady)
 		if err != nil {
 			t.Fatal(err)
@@ -318,6 +337,7 @@ func TestTLSWithReload(t *testing.T) {
 	if got := serial(); got != 1 {
 		t.Errorf("serial %d, want 1", got)
 	}
+
 	pemtest.WriteCertificate(t, certFile, keyFile, 2)
 	if _, err := n.cert.Reload(); err != nil {
 		t.Fatal(err)
@@ -325,6 +345,7 @@ func TestTLSWithReload(t *testing.T) {
 	if got := serial(); got != 2 {
 		t.Errorf("serial %d after a change, want 2", got)
 	}
+
 	// A client that does not trust the certificate gets an error that says so, and not that the registry is
 	// unreachable.
 	if _, err := n.client(t).Registry(t.Context()); !errors.Is(err, registry.Unverifiable) {
@@ -368,7 +389,8 @@ func TestDiskLog(t *testing.T) {
 	for _, free := range []uint64{20, 5, 4, 30, 30} {
 		d.check(free, log)
 	}
-	if lines := strings.Count(out.String(), "\n"); lines != 2 || !strings.Contains(out.String(), "refusing writes") || !strings.Contains(out.String(), "accepting writes") {
+	if lines := strings.Count(out.String(), "\n"); lines != 2 || !strings.Contains(out.String(), "refusing writes") ||
+		!strings.Contains(out.String(), "accepting writes") {
 		t.Errorf("logged %d lines, want one when it got low and one when it was well again:\n%s", lines, &out)
 	}
 }

@@ -24,10 +24,12 @@ func signedPolicy(t *testing.T, country registry.Country) (path string, p *regis
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	path = filepath.Join(t.TempDir(), "policy.jwt")
 	if err := os.WriteFile(path, []byte(signed.Compact()+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+
 	_, p, err = readPolicy(path)
 	if err != nil {
 		t.Fatal(err)
@@ -44,6 +46,7 @@ func TestConfigIsCheckedAgainstStoredPolicy(t *testing.T) {
 	later.Version = 2
 	dev := *inForce
 	dev.Country = "xz"
+
 	for _, tt := range []struct {
 		name   string
 		config Config
@@ -70,6 +73,7 @@ func TestConfigIsCheckedAgainstStoredPolicy(t *testing.T) {
 			if len(tt.want) > 0 && !errors.Is(err, registry.Invalid) {
 				t.Fatalf("got %v, want kind invalid", err)
 			}
+
 			for _, part := range tt.want {
 				if !strings.Contains(err.Error(), part) {
 					t.Errorf("%q does not name %q", err, part)
@@ -89,6 +93,7 @@ func TestForeignDataIsReportedBeforePolicyMismatch(t *testing.T) {
 	if err := first.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	c := first.config
 	c.Name, c.Dev = "n2", false
 	c.Policy, _ = signedPolicy(t, DefaultDevCountry)
@@ -106,7 +111,8 @@ func TestWrongAccreditationKeyIsRefused(t *testing.T) {
 	}
 	_, p := signedPolicy(t, "xz")
 	err = checkAgainstPolicy(Config{Dev: true, Data: dir}, p)
-	if !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), string(key.Public().Multikey())) || !strings.Contains(err.Error(), string(p.Accreditation[0])) {
+	if !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), string(key.Public().Multikey())) ||
+		!strings.Contains(err.Error(), string(p.Accreditation[0])) {
 		t.Errorf("got %v, want both keys to be named", err)
 	}
 }
@@ -118,10 +124,12 @@ func TestDevKeyIsCreatedOnceWithPrivateMode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	again, err := devKey(dir)
 	if err != nil || again.Public().Multikey() != first.Public().Multikey() {
 		t.Errorf("got %v, %v, want %v again", again, err, first)
 	}
+
 	info, err := os.Stat(filepath.Join(dir, AccreditationFile))
 	if err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("got %v, %v, want mode 0600", info.Mode(), err)
@@ -155,6 +163,7 @@ func TestFirstPolicy(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			if _, err := registry.ParsePolicy(raw, nil); err != nil {
 				t.Error(err)
 			}

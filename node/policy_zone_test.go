@@ -17,6 +17,7 @@ func TestPolicyMustListCheckpointKeyOfCurrentLog(t *testing.T) {
 		ended   = "xa.example/xa+2+b"
 		next    = "xa.example/xa/7+3+c"
 	)
+
 	c := &federation.Country{Code: "xa", Logs: []federation.Log{{Key: present}, {Key: ended, Ended: true}, {Key: next}}}
 	for _, tc := range []struct {
 		origin  string

@@ -43,6 +43,7 @@ func TestProfileDifferences(t *testing.T) {
 	o := wire.Overview{Nodes: []wire.NodeStatus{
 		{Name: "n1", Voter: true}, {Name: "n2", Voter: true}, {Name: "old", Voter: true, Healthy: true}, {Name: "r1", Replica: true},
 	}}
+
 	profileOf := func(c Config) calls.Profile { return (&Node{config: c.withDefaults()}).profile() }
 	addProfiles(&o, map[string]calls.Profile{
 		"n1": profileOf(Config{LogHost: "a.example", RequestsPerSecond: 1000}), // the default, spelled out

@@ -58,6 +58,7 @@ func TestRequestsWaitForASession(t *testing.T) {
 				if tt.meanwhile != nil {
 					time.AfterFunc(time.Second, func() { tt.meanwhile(n, leave) })
 				}
+
 				status := 0
 				answer := func(code int) http.HandlerFunc { return func(http.ResponseWriter, *http.Request) { status = code } }
 				began := time.Now()
@@ -79,11 +80,13 @@ func TestNodeIsAliveWhileReopeningItsData(t *testing.T) {
 	if n.Alive(t.Context()) == nil {
 		t.Error("alive before it has opened anything")
 	}
+
 	now := time.Now()
 	n.sessionEnded.Store(&now)
 	if err := n.Alive(t.Context()); err != nil {
 		t.Errorf("Alive between two sessions: got %v, want nil", err)
 	}
+
 	before := now.Add(-2 * reopenTime)
 	n.sessionEnded.Store(&before)
 	if n.Alive(t.Context()) == nil {

@@ -24,6 +24,7 @@ func runNodes(t *testing.T, prepare func(*Node)) (nodes []*running) {
 	for i := range 3 {
 		members = append(members, calls.Peer{Name: fmt.Sprintf("n%d", i+1), Address: testkit.Address(t)})
 	}
+
 	for _, m := range members {
 		nodes = append(nodes, launch(t, func(c *Config) {
 			c.Dev = false
@@ -34,6 +35,7 @@ func runNodes(t *testing.T, prepare func(*Node)) (nodes []*running) {
 			c.NodeCert, c.NodeKey, c.NodeCA = authority.issue(m.Name)
 		}, prepare))
 	}
+
 	for _, n := range nodes {
 		n.await(t)
 	}
@@ -66,6 +68,7 @@ func TestIdleUnauthenticatedConnectionsDoNotBlockElection(t *testing.T) {
 			t.Fatal(err)
 		}
 	})
+
 	role := func(n *running) string { return n.current.Load().cluster.Status().Role }
 	leads := func(n *running) bool { return role(n) == "leader" }
 	var leader int
@@ -73,10 +76,12 @@ func TestIdleUnauthenticatedConnectionsDoNotBlockElection(t *testing.T) {
 		leader = slices.IndexFunc(nodes, leads)
 		return leader >= 0
 	})
+
 	others := slices.Delete(slices.Clone(nodes), leader, leader+1)
 	for _, n := range others {
 		openIdleConnections(t, n.mesh.Addr(), 2*n.descriptors.handshakes())
 	}
+
 	for _, n := range others {
 		testkit.Eventually(t, "an idle connection is evicted", func() bool {
 			_, evicted := n.mesh.Strangers()
@@ -88,6 +93,7 @@ func TestIdleUnauthenticatedConnectionsDoNotBlockElection(t *testing.T) {
 	op := newPassport(t).Bytes()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
+
 	for {
 		_, err := c.Submit(ctx, op)
 		if err == nil {

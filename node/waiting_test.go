@@ -38,6 +38,7 @@ func TestNodeWaitingToJoinAnswersProbesAfterRestart(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		ended := make(chan error, 1)
 		go func() { ended <- n.Run(ctx) }()
 		get := func(path string) (status int, body string) {
@@ -55,6 +56,7 @@ func TestNodeWaitingToJoinAnswersProbesAfterRestart(t *testing.T) {
 		if status, _ := get(wire.PathLive); status != http.StatusOK {
 			t.Errorf("%s: got status %d, want 200", wire.PathLive, status)
 		}
+
 		for lastBody := ""; !strings.Contains(lastBody, "n1 (connection refused)"); {
 			status, body := get(wire.PathReady)
 			lastBody = body
@@ -62,12 +64,14 @@ func TestNodeWaitingToJoinAnswersProbesAfterRestart(t *testing.T) {
 				t.Fatalf("%s: got %d %s, want 503 that names n1 and the cause, but not its address", wire.PathReady, status, body)
 			}
 		}
+
 		if reason := n.whyNoSession().Error(); !strings.Contains(reason, c.Nodes[0].Address) {
 			t.Errorf("the operator's message is %q, want n1's address in it", reason)
 		}
 		if err := n.Alive(ctx); err != nil { // a restart would not bring the other nodes back
 			t.Errorf("Alive while waiting: got %v, want nil", err)
 		}
+
 		cancel()
 		if err := <-ended; err != nil {
 			t.Error(err)

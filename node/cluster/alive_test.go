@@ -32,6 +32,7 @@ func mustBlockLiveness(t *testing.T, n *node, free func()) {
 		t.Fatalf("Alive returned %v, want it to block while a loop is stuck", err)
 	case <-time.After(5 * maintenance.ProgressInterval): // a longer wait could only find more
 	}
+
 	free()
 	if err := <-answer; err != nil {
 		t.Errorf("Alive after the loop was freed: got %v, want nil", err)
@@ -90,6 +91,7 @@ func TestLivenessBlocksWhileApplyIsStuck(t *testing.T) {
 		defer disk.full.Store(false)
 		defer release()
 		defer cancel()
+
 		for range 8 {
 			writers.Go(func() {
 				for ctx.Err() == nil {
@@ -98,6 +100,7 @@ func TestLivenessBlocksWhileApplyIsStuck(t *testing.T) {
 				}
 			})
 		}
+
 		last, unchangedPolls := uint64(0), 0
 		testkit.Eventually(t, "Apply waits for the disk", func() bool {
 			if now := n.AppliedIndex(); now != last || !n.machine.Applying() {
@@ -148,11 +151,13 @@ func TestNodesWithWrongClocksAndReplicasAreAlive(t *testing.T) {
 		r1 := f.add("r1", true)
 		r1.start()
 		n1.mustJoin(t, calls.Peer{Name: r1.name, Address: r1.address}, true)
+
 		f.waitSettled()
 		f.mustBeAlive()
 		clocks["n1"].asleep.Store(-int64(time.Minute)) // late since the boot: only the others can tell
 		testkit.Eventually(t, "n1's clock is wrong", func() bool { return n1.clocks.Fault() != nil })
 		f.mustBeAlive()
+
 		for _, machine := range clocks {
 			machine.ahead.Store(int64(day))
 		}

@@ -62,16 +62,19 @@ func TestRestoredNodeStartsWhileAnotherIsUnreachable(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		restoredDir := t.TempDir() // the data of n3 before it ran Raft
 		if err := os.CopyFS(restoredDir, os.DirFS(n3.dir)); err != nil {
 			t.Fatal(err)
 		}
+
 		for _, s := range restoredFleet.servers {
 			s.start()
 		}
 		for _, s := range restoredFleet.servers {
 			restoredFleet.mustHavePassports(s.name, all...)
 		}
+
 		restoredFleet.makeLeader("n2")
 		n3.halt()
 		n3.mu.Lock()
@@ -92,6 +95,7 @@ func TestJoiningNodeFindsLeaderMissingFromItsConfig(t *testing.T) {
 		leader := f.waitSettled()
 		f.add("n4", false).start()
 		leader.mustJoin(t, calls.Peer{Name: "n4", Address: addressOf("n4")}, false)
+
 		leader = f.makeLeader("n4")
 		n5 := f.add("n5", false)
 		f.net.setAdmits(f.admits)
@@ -116,6 +120,7 @@ func TestRestartedNodeAcceptsLeaderThatJoinedMeanwhile(t *testing.T) {
 		f.leader().mustJoin(t, calls.Peer{Name: "n4", Address: addressOf("n4")}, false)
 		f.makeLeader("n4")
 		all := f.createPassports("n4", 10)
+
 		// A former leader tries to reach n3 for a while, and would tell it of n4.
 		for _, name := range []string{"n1", "n2"} {
 			f.net.holdRaft(name, "n3")

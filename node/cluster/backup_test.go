@@ -48,6 +48,7 @@ func TestBackupOfIsolatedNodeIsRefusedOrMarkedStale(t *testing.T) {
 			if current.AsOf != nil {
 				t.Errorf("backup of a connected node: AsOf = %v, want nil", current.AsOf)
 			}
+
 			began := time.Now()
 			disconnect(f, n3)
 			f.createPassports("n1", 5)
@@ -62,6 +63,7 @@ func TestBackupOfIsolatedNodeIsRefusedOrMarkedStale(t *testing.T) {
 			} else if made := time.Now(); h.AsOf.Before(began.Add(-time.Minute)) || h.AsOf.After(made) {
 				t.Errorf("a stale backup is as of %v, want about %v", h.AsOf, began)
 			}
+
 			if h := f.backupHeader(f.leader("n3"), true); h.AsOf != nil {
 				t.Errorf("backup of the leader with stale allowed: AsOf = %v, want nil", h.AsOf)
 			}
@@ -77,11 +79,13 @@ func (f *fleet) backupHeader(n *node, stale bool) archive.Header {
 		f.t.Fatal(err)
 	}
 	defer b.Close()
+
 	r, w := io.Pipe()
 	go func() {
 		_, err := b.WriteTo(w)
 		w.CloseWithError(err)
 	}()
+
 	h, err := archive.Receive(vfs.NewMem(), r, "copy", archive.Limits{}, nil)
 	if err != nil {
 		f.t.Fatal(err)

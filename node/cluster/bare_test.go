@@ -20,6 +20,7 @@ func bareRaft(b *testing.B) *raft.Raft {
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	cfg := raftConfig(Config{Name: "a"}.withDefaults(), RaftLogger(slog.New(slog.DiscardHandler)))
 	cfg.NotifyCh = make(chan bool, 1)
 	leads := make(chan bool, 1)
@@ -30,10 +31,12 @@ func bareRaft(b *testing.B) *raft.Raft {
 	if err := raft.BootstrapCluster(cfg, db, db, snaps, trans, servers); err != nil {
 		b.Fatal(err)
 	}
+
 	r, err := raft.NewRaft(cfg, noopFSM{}, db, db, snaps, trans)
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	<-leads
 	b.Cleanup(func() {
 		if err := errors.Join(r.Shutdown().Error(), db.Close()); err != nil {

@@ -25,6 +25,7 @@ func BenchmarkSubmit(b *testing.B) {
 				onRealDisk(c)
 				c.Pipeline = pipeline
 			})
+
 			before := n.Status()
 			b.ReportAllocs()
 			done := measure(b)
@@ -33,6 +34,7 @@ func BenchmarkSubmit(b *testing.B) {
 					b.Error(err)
 				}
 			})
+
 			done()
 			s := n.Status()
 			b.ReportMetric(float64(s.Commands-before.Commands)/float64(s.Batches-before.Batches), "ops/batch")
@@ -91,6 +93,7 @@ func BenchmarkApply(b *testing.B) {
 	if err := n.Close(); err != nil {
 		b.Fatal(err)
 	}
+
 	var entries []state.Entry
 	for i := 0; i < len(ops); i += 64 {
 		batch := state.Batch{Time: n.clocks.Now()}
@@ -104,6 +107,7 @@ func BenchmarkApply(b *testing.B) {
 		index++
 		entries = append(entries, state.Entry{Index: index, Term: 1 << 20, Data: data})
 	}
+
 	b.ReportAllocs()
 	done := measure(b)
 	for i := range entries {

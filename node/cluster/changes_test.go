@@ -28,6 +28,7 @@ func restoredState(t *testing.T, n *node) *state.Store {
 	if _, err := archive.Receive(fs, backup.Reader, "copy", archive.Limits{}, nil); err != nil {
 		t.Fatal(err)
 	}
+
 	st, err := state.Open("copy", state.Options{FS: fs})
 	if err != nil {
 		t.Fatal(err)
@@ -49,6 +50,7 @@ func replayFrom(t *testing.T, n *node, st *state.Store) archive.ChangesHeader {
 		_, err := st.ApplyBatch([]state.Entry{e})
 		return err
 	})
+
 	index, hash := st.StateHash()
 	if err != nil || index != h.Index || hex.EncodeToString(hash[:]) != h.StateHash {
 		t.Fatalf("the replay ends at %d with the hash %x, %v, want %+v", index, hash, err, h)

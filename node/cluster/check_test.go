@@ -50,6 +50,7 @@ func TestCheckFindsDivergedNode(t *testing.T) {
 		if report.Equal || report.Full || len(report.Nodes) != 3 {
 			t.Fatalf("got %+v, want three nodes of which one differs", report)
 		}
+
 		for _, n := range report.Nodes {
 			if (n.Problem != "") != (n.Name == s.name) || n.Hash == "" {
 				t.Errorf("got %+v, want a problem of %s only", n, s.name)
@@ -66,12 +67,14 @@ func (s *server) applyForeignEntry(leader *node) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	o := smallState
 	o.FS = s.fs
 	st, err := state.Open(stateDir.Path(), o)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	index, term := st.Applied()
 	batch := state.Batch{Time: leader.clocks.Now(), Seed: [32]byte{1}, Commands: []state.Command{state.TickProposal().Command()}}
 	_, op := newPassport()
@@ -96,6 +99,7 @@ func TestCheckWaitsForTheNextLeader(t *testing.T) {
 		network.timeout = time.Minute
 		f := startClusterOn(t, 3, network, inMemory, func(_ string, c *Config) { c.LeaderWait = time.Minute })
 		f.createPassports("n1", 3)
+
 		for range 3 {
 			leader := f.waitSettled()
 			asked := f.server(f.followers(leader)[0]).node()
@@ -122,10 +126,12 @@ func TestFullCheckFindsCorruptRow(t *testing.T) {
 		if report := f.checkUntilAllAnswer(false); !report.Equal {
 			t.Errorf("a check that is not full: got %+v, want equal states", report)
 		}
+
 		report := f.checkUntilAllAnswer(true)
 		if report.Equal || !report.Full || len(report.Nodes) != 3 {
 			t.Fatalf("got %+v, want three nodes of which one is damaged", report)
 		}
+
 		for _, n := range report.Nodes {
 			if (n.Problem != "") != (n.Name == s.name) {
 				t.Errorf("%s has the problem %q, want a problem only on %s", n.Name, n.Problem, s.name)
@@ -144,10 +150,12 @@ func (s *server) corruptRecord() {
 	if err != nil {
 		s.f.t.Fatal(err)
 	}
+
 	db, err := pebble.Open(stateDir.Path(), &pebble.Options{FS: s.fs, DisableWAL: true, Logger: quietLogger{pebble.DefaultLogger}})
 	if err != nil {
 		s.f.t.Fatal(err)
 	}
+
 	rows, err := db.NewIter(&pebble.IterOptions{LowerBound: []byte("r"), UpperBound: []byte("s")})
 	if err != nil {
 		s.f.t.Fatal(err)
@@ -155,6 +163,7 @@ func (s *server) corruptRecord() {
 	if !rows.First() {
 		s.f.t.Fatal("there are no records")
 	}
+
 	key := slices.Clone(rows.Key())
 	value := slices.Clone(rows.Value())
 	value[len(value)-1] ^= 1

@@ -48,6 +48,7 @@ func (n *node) mustRefuseWritesForClock(t *testing.T, ahead time.Duration) {
 	if err := n.raft.Barrier(time.Minute).Error(); err != nil {
 		t.Fatal(err)
 	}
+
 	last, index := n.st.LastTime(), n.raft.LastIndex()
 	for range 3 {
 		_, op := newPassportAhead(ahead)
@@ -56,8 +57,10 @@ func (n *node) mustRefuseWritesForClock(t *testing.T, ahead time.Duration) {
 		}
 		n.leadership.establish()
 	}
+
 	if n.st.LastTime() != last || n.raft.LastIndex() != index {
-		t.Errorf("with a suspect clock, registry time went from %d to %d and the log from %d to %d, want no change", last, n.st.LastTime(), index, n.raft.LastIndex())
+		t.Errorf("with a suspect clock, registry time went from %d to %d and the log from %d to %d, want no change",
+			last, n.st.LastTime(), index, n.raft.LastIndex())
 	}
 	if err := n.Ready(); err == nil || !strings.Contains(err.Error(), "confirm-clock") {
 		t.Errorf("ready: got %v, want what to do about the clock", err)
@@ -74,11 +77,13 @@ func TestClockStepStopsWritesOnSingleNode(t *testing.T) {
 			if !n.canWrite(t, 0) {
 				t.Fatal("a write was refused before the clock was changed")
 			}
+
 			machine.ahead.Store(int64(step))
 			n.mustRefuseWritesForClock(t, step)
 			if times := operator.count("it was set"); times != 1 {
 				t.Errorf("got %d clock warnings, want 1: %q", times, operator.all)
 			}
+
 			machine.ahead.Store(0)
 			testkit.Eventually(t, "it goes on by itself with a clock that is right again", func() bool {
 				return n.canWrite(t, 0) && n.Ready() == nil
@@ -97,10 +102,12 @@ func TestClockIsTrustedAfterLeapSecondAndSuspend(t *testing.T) {
 		if !n.canWrite(t, 0) {
 			t.Error("a write was refused after a leap second")
 		}
+
 		machine.asleep.Store(int64(40 * day))
 		if !n.canWrite(t, 40*day) {
 			t.Error("a write was refused after a suspension of 40 days")
 		}
+
 		for i := range 3 { // in small steps
 			machine.ahead.Add(int64(-3 * time.Second))
 			machine.asleep.Add(int64(2 * time.Minute))
@@ -136,6 +143,7 @@ func TestClockConfirmationAcrossRestartsAndReboots(t *testing.T) {
 		var machine fakeClock
 		useClock := func(c *Config) { c.Clock = &machine }
 		n := start(t, t.TempDir(), useClock)
+
 		// The node is down for the time later. Meanwhile its wall clock is stepped by ahead.
 		restart := func(reboot bool, later, ahead time.Duration) {
 			t.Helper()
@@ -145,6 +153,7 @@ func TestClockConfirmationAcrossRestartsAndReboots(t *testing.T) {
 			if reboot {
 				machine.boots.Add(1)
 			}
+
 			machine.asleep.Add(int64(later))
 			machine.ahead.Add(int64(ahead))
 			fresh, err := open(t.Context(), n.dir, useClock)
@@ -154,6 +163,7 @@ func TestClockConfirmationAcrossRestartsAndReboots(t *testing.T) {
 			*n = *fresh
 			testkit.Eventually(t, "it leads", func() bool { return n.leader() == "a" })
 		}
+
 		expectWritable := func(writable bool, when string) {
 			t.Helper()
 			now := time.Duration(machine.ahead.Load() + machine.asleep.Load())
@@ -164,6 +174,7 @@ func TestClockConfirmationAcrossRestartsAndReboots(t *testing.T) {
 			t.Log(when)
 			n.mustRefuseWritesForClock(t, now)
 		}
+
 		confirm := func() {
 			t.Helper()
 			if _, err := n.ConfirmClock(); err != nil {
@@ -172,24 +183,29 @@ func TestClockConfirmationAcrossRestartsAndReboots(t *testing.T) {
 			expectWritable(true, "confirmed")
 		}
 		expectWritable(true, "begun")
+
 		restart(false, time.Minute, 0)
 		expectWritable(true, "restarted")
 		restart(false, time.Minute, time.Hour)
 		expectWritable(false, "the clock was set while the node was stopped")
+
 		confirm()
 		restart(false, time.Minute, 0)
 		expectWritable(true, "restarted after that was confirmed")
 		restart(true, 20*day, 0)
 		expectWritable(true, "off for 20 days")
+
 		restart(true, 20*day, 0)
 		expectWritable(true, "off for 20 days again, and nobody wrote")
 		restart(true, 40*day, 0)
 		expectWritable(false, "off for 40 days, or the machine's battery is dead")
+
 		confirm()
 		restart(true, time.Minute, 0)
 		expectWritable(true, "booted after that was confirmed")
 		restart(true, time.Minute, -time.Hour)
 		expectWritable(false, "booted with a clock that is behind the last entry")
+
 		confirm()
 		restart(true, time.Minute, 0)
 		expectWritable(true, "booted while registry time is ahead, as was confirmed")
@@ -209,10 +225,12 @@ func TestClockRightHookOverridesClockWarning(t *testing.T) {
 				return true
 			}
 		})
+
 		machine.ahead.Store(int64(10 * year))
 		if !n.canWrite(t, 10*year) || n.Ready() != nil {
 			t.Errorf("clock 10 years ahead: the node refuses writes or is not ready (%v)", n.Ready())
 		}
+
 		machine.ahead.Store(0)
 		if !n.canWrite(t, 0) {
 			t.Error("clock set back: the node refuses writes")
@@ -237,10 +255,12 @@ func TestClockStepOnAllNodesStopsWritesUntilConfirmed(t *testing.T) {
 				return s.node().knowsClock(t)
 			})
 		}
+
 		before := leader.st.LastTime()
 		for _, machine := range clocks {
 			machine.ahead.Store(int64(day))
 		}
+
 		for _, s := range f.servers {
 			_, op := newPassportAhead(day)
 			if err := f.tryWrite(s.name, op, 3*time.Second); registry.KindOf(err) != registry.Unavailable {
@@ -322,6 +342,7 @@ func TestRegistryTimeAheadOfClockIsReported(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		machine.ahead.Store(int64(time.Hour))
 		confirm()
 		testkit.Eventually(t, "it writes by a wrong clock that was confirmed", func() bool { return n.canWrite(t, time.Hour) })
@@ -329,6 +350,7 @@ func TestRegistryTimeAheadOfClockIsReported(t *testing.T) {
 		if r := n.Clock(); r.Doubt == "" || time.Duration(r.Ahead)*time.Millisecond < time.Hour-time.Minute {
 			t.Errorf("got %+v, want a doubt, and registry time an hour ahead", r)
 		}
+
 		confirm()
 		testkit.Eventually(t, "it writes by the right clock", func() bool { return n.canWrite(t, 0) })
 		if n.TimeAhead() == 0 || n.Ready() != nil {
@@ -337,6 +359,7 @@ func TestRegistryTimeAheadOfClockIsReported(t *testing.T) {
 		testkit.Eventually(t, "it says that registry time is ahead", func() bool {
 			return operator.count(" ahead of the clock") == 1
 		})
+
 		machine.asleep.Store(int64(time.Hour))
 		testkit.Eventually(t, "it says that the clock has caught up", func() bool { return operator.count("not ahead") == 1 })
 		if n.TimeAhead() != 0 || n.Ready() != nil || !n.canWrite(t, time.Hour) {
@@ -363,6 +386,7 @@ func TestWritesContinueAfterRollingMachinePauses(t *testing.T) {
 			}
 			return true
 		})
+
 		for _, s := range f.servers {
 			m := machines[s.name]
 			m.ahead.Store(int64(30 * time.Second))   // the wall clock is right ...

@@ -28,6 +28,7 @@ func TestDivergedFollowerIsDetectedAndExits(t *testing.T) {
 			c.CompareEvery = 50 * time.Millisecond
 			c.OnChange = messages.add
 		})
+
 		s.applyForeignEntry(leader)
 		f.createPassports(leader.cfg.Name, 3) // s has another entry at the first of these indexes
 		s.start()
@@ -38,6 +39,7 @@ func TestDivergedFollowerIsDetectedAndExits(t *testing.T) {
 		testkit.Eventually(t, "the operator is told who differs", func() bool {
 			return messages.count(s.name, "differs from that of the majority") > 0
 		})
+
 		divergedNodes := func() (names []string) {
 			for _, n := range f.leader(s.name).Known().Nodes {
 				if n.Differs {
@@ -49,12 +51,14 @@ func TestDivergedFollowerIsDetectedAndExits(t *testing.T) {
 		if got := divergedNodes(); !slices.Equal(got, []string{s.name}) {
 			t.Errorf("known to differ: got %v, want %s", got, s.name)
 		}
+
 		s.halt()
 		s.start()
 		testkit.Eventually(t, s.name+" does not start again", func() bool { return s.err() != nil })
 		if err := s.err().Error(); !strings.Contains(err, "data as invalid") || !strings.Contains(err, filepath.Join(s.dir, "raft", "unfit")) {
 			t.Errorf("restart: got %q, want a refusal that names the marker file", err)
 		}
+
 		s.wipe()
 		s.start()
 		f.mustAgree()
@@ -82,6 +86,7 @@ func TestDivergedLeaderExits(t *testing.T) {
 		if err := s.err().Error(); !strings.Contains(err, "differs from that of the majority") {
 			t.Errorf("the leader exited with %q, want an error that it differs from the majority", err)
 		}
+
 		for _, name := range f.followers(f.leader(s.name)) {
 			f.mustHavePassports(name, all...)
 		}
@@ -103,6 +108,7 @@ func TestDivergenceWithoutMajorityOnlyWarns(t *testing.T) {
 			f.leader().comparer.CompareOnce(t.Context())
 			return messages.count("nodes", s.name, leader.cfg.Name, "no majority", "dcann cluster check --config FILE --full") > 0
 		})
+
 		for _, name := range []string{leader.cfg.Name, s.name} {
 			if n := f.server(name).node(); n == nil || n.Err() != nil {
 				t.Errorf("%s ended: %v", name, f.server(name).err())
@@ -118,16 +124,19 @@ func (n *node) corruptEntry(t *testing.T, index uint64) {
 	if err := n.data.Log.GetLog(index, &entry); err != nil {
 		t.Fatal(err)
 	}
+
 	checksum := append([]byte("Extensions\xa4"), entry.Extensions...) // as MessagePack has it
 	err := n.data.Log.Exclusively(func() error {
 		text, err := os.ReadFile(n.data.Log.Path())
 		if err != nil {
 			return err
 		}
+
 		f, err := os.OpenFile(n.data.Log.Path(), os.O_WRONLY, 0)
 		if err != nil {
 			return err
 		}
+
 		for at := bytes.Index(text, checksum); at >= 0 && err == nil; at = bytes.Index(text, checksum) { // free pages too
 			at += len(checksum) - 1
 			text[at] ^= 1
@@ -169,6 +178,7 @@ func TestLeaderExitsInsteadOfSendingCorruptEntry(t *testing.T) {
 				return err == nil
 			})
 		}
+
 		leader.corruptEntry(t, index)
 		s.start()
 		testkit.Eventually(t, leader.cfg.Name+" ends", func() bool { return leader.Err() != nil })
@@ -211,10 +221,12 @@ func (n *node) corruptTables(t *testing.T) {
 	if err := n.st.Flush(); err != nil {
 		t.Fatal(err)
 	}
+
 	tables, err := filepath.Glob(filepath.Join(n.dir, "state", "*.sst"))
 	if err != nil || len(tables) == 0 {
 		t.Fatalf("table files: got %v, %v, want at least one", tables, err)
 	}
+
 	for _, path := range tables {
 		f, err := os.OpenFile(path, os.O_WRONLY, 0)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -223,6 +235,7 @@ func (n *node) corruptTables(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		info, err := f.Stat()
 		if err == nil {
 			_, err = f.Write(make([]byte, info.Size()*4/5)) // the rows; the index after them stays
@@ -262,20 +275,24 @@ func TestSoleVoterWithCorruptStateFileKeepsRunning(t *testing.T) {
 			due, _ := n.st.SealDue()
 			return time.Until(due) > 10*time.Second
 		})
+
 		n.readDamage(t, func(op *registry.Operation) { n.mustSubmit(t, op) })
 		if err := n.Ready(); err == nil || !strings.Contains(err.Error(), ".sst is damaged") {
 			t.Errorf("Ready: got %v, want an error that names the damaged file", err)
 		}
+
 		n.quarantine.FailIfDamaged()
 		if n.Err() != nil {
 			t.Errorf("the sole voter exited with %v, want it to keep running", n.Err())
 		}
+
 		// Former bug: the next seal was committed, and could not be applied without the damaged file. The node
 		// ended, and every start ended in the same way.
 		testkit.Eventually(t, "a seal is due", func() bool {
 			due, ok := n.st.SealDue()
 			return ok && !due.After(time.Now())
 		})
+
 		n.sealer.Step(t.Context())
 		if n.Err() != nil {
 			t.Errorf("the sole voter exited at a seal with %v, want it to keep running", n.Err())
@@ -296,6 +313,7 @@ func TestNodeWithCorruptLogEntryDoesNotStart(t *testing.T) {
 		if err := os.CopyFS(dir, os.DirFS(n.dir)); err != nil { // as kill -9 leaves it
 			t.Fatal(err)
 		}
+
 		path := filepath.Join(dir, "raft", "raft.db")
 		text, err := os.ReadFile(path)
 		if err != nil {
@@ -304,19 +322,22 @@ func TestNodeWithCorruptLogEntryDoesNotStart(t *testing.T) {
 		if !bytes.Contains(text, op.Bytes()) {
 			t.Fatal("the operation is not in the log")
 		}
+
 		wrong := slices.Clone(op.Bytes())
 		wrong[300] ^= 1
 		text = bytes.ReplaceAll(text, op.Bytes(), wrong) // the file may still contain earlier pages
 		if err := os.WriteFile(path, text, 0o600); err != nil {
 			t.Fatal(err)
 		}
+
 		reopened, err := open(t.Context(), dir, nil)
 		if err == nil {
 			v, err := reopened.st.Record(p.id)
 			_ = reopened.close()
 			t.Fatalf("the node started and serves %+v, %v, want it to refuse to start", v, err)
 		}
-		if !boltlog.IsDamage(err) || !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "entry ") || !strings.Contains(err.Error(), boltlog.Wipe) {
+		if !boltlog.IsDamage(err) || !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "entry ") ||
+			!strings.Contains(err.Error(), boltlog.Wipe) {
 			t.Errorf("open: got %v, want the file, the entry and what to do", err)
 		}
 	})

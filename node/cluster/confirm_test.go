@@ -62,6 +62,7 @@ func (l *watchedLinks) Call(ctx context.Context, name, method string, request []
 		w.open[name]++
 		w.maxOpen = max(w.maxOpen, w.open[name])
 	})
+
 	reply, err := l.Links.Call(ctx, name, method, request)
 	w.update(func() {
 		w.open[name]--
@@ -101,10 +102,12 @@ func TestReadIndexSharesAndNeverCancelsConfirmCalls(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		f.net.reconnect("n3", "n1")
 		testkit.Eventually(t, "no question is open", func() bool {
 			return w.check(func() bool { return w.open["n2"]+w.open["n3"] == 0 })
 		})
+
 		w.check(func() bool {
 			if w.cancelled > 0 {
 				t.Errorf("%d confirm calls were cancelled, want 0: %v were sent for %d reads", w.cancelled, w.asked, reads)

@@ -149,6 +149,7 @@ func TestWritesAndSealsDoNotWaitForWitnesses(t *testing.T) {
 			ws.configure(c)
 			c.MaxUnsealed = 20
 		})
+
 		ws.publishesWithQuorum(t, n)
 		ws.servers[0].Answer(neverAnswers)
 		published := n.st.Log().Published().Size
@@ -162,6 +163,7 @@ func TestWritesAndSealsDoNotWaitForWitnesses(t *testing.T) {
 		if p := n.st.Log().Published(); p.Size != published {
 			t.Errorf("a checkpoint was published while the witness was silent:\n%s", p.Note)
 		}
+
 		ws.servers[0].Show(ws.honest[0])
 		ws.servers[0].dropRequests()
 		if !ws.publishesWithQuorum(t, n) {
@@ -180,7 +182,8 @@ func TestCheckpointIsPublishedAfterQuorumTimeout(t *testing.T) {
 		ws.publishesWithQuorum(t, n)
 		ws.servers[0].Answer(neverAnswers)
 		if ws.publishesWithQuorum(t, n) || n.Status().Unwitnessed == 0 || ws.messages.count("published without") == 0 {
-			t.Errorf("want a checkpoint without quorum that is counted and reported, got the count %d and:\n%s", n.Status().Unwitnessed, n.st.Log().Published().Note)
+			t.Errorf("want a checkpoint without quorum that is counted and reported, got the count %d and:\n%s",
+				n.Status().Unwitnessed, n.st.Log().Published().Note)
 		}
 	})
 }
@@ -194,6 +197,7 @@ func TestNewLeaderAsksWitnessesBeforeSigning(t *testing.T) {
 		if ws.signatures() > 0 {
 			t.Errorf("%d checkpoints were signed before the witness answered, want 0", ws.signatures())
 		}
+
 		ws.servers[0].Show(ws.honest[0])
 		if !ws.publishesWithQuorum(t, n) {
 			t.Fatal("the checkpoint has no quorum, although the witness is back")
@@ -205,6 +209,7 @@ func TestNewLeaderAsksWitnessesBeforeSigning(t *testing.T) {
 		n = start(t, t.TempDir(), again.configure)
 		testkit.Eventually(t, "the operator is told of the loss",
 			func() bool { return again.messages.count("a checkpoint that this log lacks") > 0 })
+
 		for range 3 { // each seal follows the attempt to publish the one before
 			for range 10 {
 				_, op := newPassport()
@@ -212,6 +217,7 @@ func TestNewLeaderAsksWitnessesBeforeSigning(t *testing.T) {
 			}
 			n.waitIdle(t)
 		}
+
 		if again.signatures() > 0 {
 			t.Errorf("%d checkpoints of a forked log were signed, want 0", again.signatures())
 		}

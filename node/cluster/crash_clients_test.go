@@ -55,6 +55,7 @@ func (s *subject) sign() *registry.Operation {
 		c.Prev = s.head.Name
 		c.Seq = s.head.Seq + 1
 	}
+
 	op, err := c.Sign(key)
 	if err != nil {
 		panic(err)
@@ -164,6 +165,7 @@ func (w *simulation) act(id int, rng *rand.Rand, srv *server, s *subject, writeP
 	if target == nil {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), clientTimeout)
 	defer cancel()
 	e := history.Event{Client: id, Node: srv.name}
@@ -217,6 +219,7 @@ func (w *simulation) read(ctx context.Context, target *node, s *subject, rng *ra
 	if id == "" {
 		return
 	}
+
 	e.Action = history.Read
 	e.Level = wire.Linearizable
 	e.Call = w.now()
@@ -235,6 +238,7 @@ func (w *simulation) read(ctx context.Context, target *node, s *subject, rng *ra
 	if err != nil {
 		return
 	}
+
 	v, err := target.st.Record(id)
 	e.Return = w.now()
 	switch {

@@ -77,6 +77,7 @@ func runSimulation(t *testing.T, seed uint64, b bug, total *counts) (detected []
 			seed: seed, rng: rand.New(rand.NewPCG(seed, 0)), bug: b, begun: time.Now(), counts: total,
 			crashHints: make(chan string, 16), powered: make(chan *server, 1024),
 		}
+
 		network := newNet()
 		network.timeout = 250 * time.Millisecond
 		network.latency = 300 * time.Microsecond
@@ -152,6 +153,7 @@ func (w *simulation) run(rounds int) {
 		w.waitForEqualStates(w.servers[round%len(w.servers)])
 		w.checkHistories()
 	}
+
 	w.inspect(w.verified)
 	for _, srv := range w.servers {
 		if l := srv.node(); l != nil {
@@ -196,6 +198,7 @@ func (w *simulation) bootstrap() {
 		w.crash(srv)
 		srv.start()
 	}
+
 	w.within(recoveryTimeout, "a policy", func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
@@ -224,12 +227,19 @@ func (w *simulation) joinAll() error {
 	if l == nil {
 		return calls.ErrNoLeader
 	}
+
 	for _, srv := range w.servers {
 		if begin.IsMember(l.members(), srv.name) {
 			continue
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-		err := l.changer.SendOnce(ctx, membership.Request{Change: membership.ChangeJoin, Name: srv.name, Address: addressOf(srv.name), Replica: srv.replica})
+		err := l.changer.SendOnce(ctx, membership.Request{
+			Change:  membership.ChangeJoin,
+			Name:    srv.name,
+			Address: addressOf(srv.name),
+			Replica: srv.replica,
+		})
+
 		cancel()
 		if err != nil {
 			return err
@@ -263,17 +273,20 @@ func (w *simulation) waitForEqualStates(asked *server) {
 		if l == nil {
 			return errors.New("a node is not up")
 		}
+
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
 		report, err := l.Check(ctx, false)
 		if err != nil {
 			return err
 		}
+
 		for _, n := range report.Nodes {
 			if strings.Contains(n.Problem, "differs") {
 				w.violated(history.Differ, "at index %d: %+v", report.Index, report.Nodes)
 			}
 		}
+
 		if !report.Equal || len(report.Nodes) != len(w.servers) {
 			_ = w.joinAll() // a removal whose outcome was unknown may have happened since
 			return fmt.Errorf("%+v", report)
@@ -289,6 +302,7 @@ func (w *simulation) checkHistories() {
 	}
 	all := w.passportPool.close()
 	w.inspect(all)
+
 	for _, s := range all {
 		if len(s.trace.Events) == 0 {
 			continue
@@ -325,10 +339,12 @@ func (w *simulation) inspect(all []*subject) {
 			w.violated(history.NoRecovery, "%s is not up", srv.name)
 			return
 		}
+
 		call := w.now()
 		if !w.within(recoveryTimeout, "a read index", func() error { return l.ReadIndex(context.Background()) }) {
 			return
 		}
+
 		for _, s := range all {
 			if s.trace.ID == "" {
 				continue
@@ -339,11 +355,13 @@ func (w *simulation) inspect(all []*subject) {
 			for _, entry := range entries {
 				standing[entry.Operation.Name] = !entry.Undone
 			}
+
 			for op, ack := range s.trace.Acked() {
 				if !standing[op] {
 					w.violated(history.Lost, "%s: operation %s of %s, acknowledged by %s, is not there (%v)%s", srv.name, op, s.trace.ID, ack.Node, err, formatEvents(&s.trace))
 				}
 			}
+
 			v, err := l.st.Record(s.trace.ID)
 			e.Return = w.now()
 			if err == nil {

@@ -32,10 +32,12 @@ func (w *simulation) injectFaults(d time.Duration) {
 		{8, w.replaceDisk},
 		{8, w.removeMember},
 	}
+
 	sum := 0
 	for _, h := range faults {
 		sum += h.weight
 	}
+
 	w.injecting.Store(true)
 	until := time.Now().Add(d)
 	for time.Now().Before(until) && len(w.violations()) == 0 {
@@ -49,6 +51,7 @@ func (w *simulation) injectFaults(d time.Duration) {
 		}
 		w.pause([]int{1, 10, 50, 200}[w.rng.IntN(4)])
 	}
+
 	w.injecting.Store(false)
 	synctest.Wait() // onRPC may be about to harm a link
 	w.log.note("the faults stop")
@@ -204,6 +207,7 @@ func (w *simulation) cutSomeLogs() {
 		if n == nil || w.rng.IntN(2) == 0 {
 			continue
 		}
+
 		keep := uint64(1 + w.rng.IntN(8))
 		flush := w.rng.IntN(4) == 0
 		w.background.Go(func() {
@@ -225,6 +229,7 @@ func (w *simulation) forceSnapshotInstall() {
 	w.crash(h)
 	w.net.reconnect(h.name, "*")
 	time.Sleep(time.Duration(20+w.rng.IntN(150)) * time.Millisecond)
+
 	for range 2 {
 		for _, o := range w.servers {
 			if n := o.node(); n != nil {
@@ -234,6 +239,7 @@ func (w *simulation) forceSnapshotInstall() {
 			}
 		}
 	}
+
 	w.log.note("%s was left behind", h.name)
 	h.start()
 	w.pause(300)
@@ -248,6 +254,7 @@ func (w *simulation) transfer() {
 	if w.rng.IntN(3) > 0 {
 		w.net.clearFaults()
 	}
+
 	w.log.note("%s hands over to %s", n.cfg.Name, to.name)
 	w.counts.transfers.Add(1)
 	w.background.Go(func() {
@@ -303,6 +310,7 @@ func (w *simulation) replaceDisk() {
 	if !w.hasThreeVoters() {
 		return
 	}
+
 	w.log.note("%s gets a new disk, %s lags, %s is alone", h.name, others[0].name, others[1].name)
 	w.counts.wipes.Add(1)
 	w.wipe(h)
@@ -326,6 +334,7 @@ func (w *simulation) removeMember() {
 	if w.joining.Load() || n == nil || n.cfg.Name == h.name || !h.replica && !w.hasThreeVoters() {
 		return
 	}
+
 	w.log.note("%s is to be removed", h.name)
 	w.net.clearFaults()
 	var err error
@@ -338,6 +347,7 @@ func (w *simulation) removeMember() {
 		w.log.note("%s is not removed: %v", h.name, err)
 		return
 	}
+
 	w.log.note("%s is removed and gets a new disk", h.name)
 	w.counts.removals.Add(1)
 	w.wipe(h)

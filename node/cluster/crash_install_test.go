@@ -20,6 +20,7 @@ func TestSnapshotOfNewerTermIsRefused(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		term := n.raft.CurrentTerm()
 		snaps := fsm.New(n.st, stateDir, storageHooks{n.Cluster}).Snapshots()
 		for _, tt := range []struct {
@@ -51,6 +52,7 @@ func TestSnapshotIsInstalledOnlyOnce(t *testing.T) {
 			defer mu.Unlock()
 			opened[name]++
 		})
+
 		for range 3 {
 			leader := f.waitSettled()
 			behind := f.server(f.followers(leader)[0])
@@ -61,11 +63,13 @@ func TestSnapshotIsInstalledOnlyOnce(t *testing.T) {
 					_ = n.cutLog(1) // fails if a follower has nothing new yet
 				}
 			}
+
 			mu.Lock()
 			before := opened[behind.name]
 			mu.Unlock()
 			behind.start()
 			f.mustHavePassports(behind.name, all...)
+
 			mu.Lock()
 			installed := opened[behind.name] - before - 1
 			mu.Unlock()

@@ -27,6 +27,7 @@ func TestPowerFailureLosesNoAcknowledgedWrite(t *testing.T) {
 			})
 			all = append(all, acknowledged...)
 		}
+
 		n := startOnDisk(t, dir, disk)
 		for _, p := range all {
 			n.mustHavePassports(t, p)
@@ -72,17 +73,20 @@ func (n *node) writeUntilPowerFails(t *testing.T, fail func()) (acknowledged []*
 					return
 				default:
 				}
+
 				p, op := newPassport()
 				if _, err := n.Submit(t.Context(), op); err != nil {
 					t.Errorf("submit: %v", err)
 					return
 				}
+
 				mu.Lock()
 				all = append(all, p)
 				mu.Unlock()
 			}
 		})
 	}
+
 	wg.Go(func() { // flushes the state and cuts the log all the time
 		for {
 			select {
@@ -95,12 +99,14 @@ func (n *node) writeUntilPowerFails(t *testing.T, fail func()) (acknowledged []*
 			}
 		}
 	})
+
 	const minWrites = 40
 	testkit.Eventually(t, "enough writes", func() bool {
 		mu.Lock()
 		defer mu.Unlock()
 		return len(all) > minWrites
 	})
+
 	mu.Lock()
 	acknowledged = all[:len(all):len(all)]
 	mu.Unlock()

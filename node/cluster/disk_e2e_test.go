@@ -45,12 +45,14 @@ func fillDisk(t *testing.T, dir string, left uint64) func() {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	block := make([]byte, 16<<10)
 	for space.Measure() > left {
 		if _, err := f.Write(block); err != nil {
 			break
 		}
 	}
+
 	if err := f.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -97,6 +99,7 @@ func (n *node) mustRecover(t *testing.T, acknowledged []*passport) {
 		_, err := n.Submit(t.Context(), op)
 		return err == nil
 	})
+
 	for _, q := range append(acknowledged, p) {
 		n.mustHavePassports(t, q)
 	}
@@ -104,6 +107,7 @@ func (n *node) mustRecover(t *testing.T, acknowledged []*passport) {
 		onRealDisk(c)
 		noAutoFlush(c)
 	})
+
 	for _, q := range append(acknowledged, p) {
 		n.mustHavePassports(t, q)
 	}
@@ -123,11 +127,13 @@ func TestFullDiskRecoversWithoutRestart(t *testing.T) {
 			} else {
 				dir = disk
 			}
+
 			n := start(t, dir, func(c *Config) {
 				onRealDisk(c)
 				c.HeartbeatTimeout = 100 * time.Millisecond
 				c.ProposeTimeout = 5 * time.Second
 			})
+
 			for range 3 {
 				freeSpace := fillDisk(t, disk, 256<<10)
 				acknowledged := n.writeUntilRefused(t)
@@ -152,6 +158,7 @@ func TestWritesStopAtDiskReserve(t *testing.T) {
 			onRealDisk(c)
 			c.MinFree = 128 << 20
 		})
+
 		freeSpace := fillDisk(t, dir, 64<<20)
 		time.Sleep(2 * time.Second) // the node measures free space only now and then
 		acknowledged := n.writeUntilRefused(t)
@@ -178,11 +185,13 @@ func TestSavingTermWaitsForDiskSpace(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer log.Close()
+
 		freeSpace := fillDisk(t, disk, 0)
 		large := make([]byte, 512<<10)
 		if err := log.Set([]byte("k"), large); err == nil || !log.Full() {
 			t.Fatalf("Set on a full disk: got %v, want an error and a log that reports Full", err)
 		}
+
 		quit := make(chan struct{})
 		stable := log.Stable(quit)
 		saved := make(chan error, 1)
@@ -193,10 +202,12 @@ func TestSavingTermWaitsForDiskSpace(t *testing.T) {
 			t.Fatalf("Set returned %v on a full disk, want it to block", err)
 		case <-time.After(500 * time.Millisecond):
 		}
+
 		freeSpace()
 		if err := <-saved; err != nil {
 			t.Error(err)
 		}
+
 		fillDisk(t, disk, 0)
 		go func() {
 			defer close(ended)
@@ -214,6 +225,7 @@ func TestStartOnFullDiskWaitsForSpace(t *testing.T) {
 		if err := os.Symlink(disk, filepath.Join(dir, "raft")); err != nil {
 			t.Fatal(err)
 		}
+
 		n := start(t, dir, onRealDisk)
 		var all []*passport
 		for range 20 {
@@ -221,6 +233,7 @@ func TestStartOnFullDiskWaitsForSpace(t *testing.T) {
 			n.mustSubmit(t, op)
 			all = append(all, p)
 		}
+
 		if err := n.close(); err != nil {
 			t.Fatal(err)
 		}
@@ -230,11 +243,13 @@ func TestStartOnFullDiskWaitsForSpace(t *testing.T) {
 			freeSpace()
 			t.Fatal(err)
 		}
+
 		*n = *again
 		freeSpace()
 		if err := n.WaitReady(t.Context()); err != nil {
 			t.Fatal(err)
 		}
+
 		for _, p := range all {
 			n.mustHavePassports(t, p)
 		}
@@ -246,6 +261,7 @@ func TestLivenessBlocksWhileIdleDiskHangs(t *testing.T) {
 	t.Parallel() // not in a bubble, whose clock stops during a system call
 	n := start(t, t.TempDir(), onRealDisk)
 	n.waitIdle(t)
+
 	// Opening a pipe for writing blocks until the pipe has a reader.
 	pipe := filepath.Join(n.cfg.Dir, health.ProbeFile)
 	if err := os.RemoveAll(pipe); err != nil {

@@ -21,11 +21,13 @@ func TestDuplicateNodeDoesNotDemoteRunningMember(t *testing.T) {
 		if _, err := leader.changer.Admit(timeoutContext(t), name, 0); !errors.Is(err, registry.Forbidden) {
 			t.Errorf("admitting a duplicate of %s: got %v, want Forbidden", name, err)
 		}
+
 		for _, s := range leader.members().Servers {
 			if s.Suffrage != raft.Voter {
 				t.Errorf("%s has lost its vote", s.ID)
 			}
 		}
+
 		// The node itself is admitted when it has lost its data.
 		f.server(name).halt()
 		f.server(name).wipe()

@@ -28,11 +28,13 @@ func TestPromotionRequiresCheckpointKey(t *testing.T) {
 						misconfigure(c)
 					}
 				})
+
 				f.makeLeader("n1")
 				n4, peer, follower := f.add("n4", true), calls.Peer{Name: "n4", Address: addressOf("n4")}, f.server("n2").node()
 				n4.start()
 				follower.mustJoin(t, peer, true)
 				f.mustPublish()
+
 				time.Sleep(2 * membership.StabilizationTime)
 				n4.halt()
 				n4.replica = false
@@ -45,10 +47,12 @@ func TestPromotionRequiresCheckpointKey(t *testing.T) {
 				if f.leader().votes("n4") {
 					t.Fatal("n4 votes after the refusal")
 				}
+
 				n4.halt()
 				fixed.Store(true)
 				n4.start()
 				follower.mustJoin(t, peer, false)
+
 				f.makeLeader("n4")
 				f.createPassports("n4", 1)
 				f.mustPublish()

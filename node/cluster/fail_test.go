@@ -20,10 +20,12 @@ func TestUnappliableEntryStopsNode(t *testing.T) {
 		if err := n.raft.Apply([]byte{0xff, 0xff}, 0).Error(); err != nil {
 			t.Fatal(err)
 		}
+
 		<-n.Done()
 		if n.Err() == nil {
 			t.Fatal("the node stopped with a nil Err, want the cause")
 		}
+
 		t.Log(n.Err())
 		_, op := newPassport()
 		if _, err := n.Submit(t.Context(), op); registry.KindOf(err) != registry.Unavailable {
@@ -35,6 +37,7 @@ func TestUnappliableEntryStopsNode(t *testing.T) {
 		if n.Ready() == nil {
 			t.Error("Ready on the stopped node: got nil, want an error")
 		}
+
 		// Raft goes on. The entries after the one that failed must not be applied.
 		responses := n.machine.ApplyBatch([]*raft.Log{{Index: index + 2, Type: raft.LogCommand}})
 		if _, failed := responses[0].(error); !failed || n.AppliedIndex() != index {
@@ -57,6 +60,7 @@ func TestStalledLogStopsNodeUnlessSoleVoter(t *testing.T) {
 					return !begin.SoleVoter(n.raft.GetConfiguration().Configuration(), n.cfg.Name)
 				})
 			}
+
 			release := n.blockAppends(t)
 			submitLater(t, n)
 			if alone {

@@ -42,6 +42,7 @@ func (s *server) start() {
 	if s.up && s.last == nil {
 		return
 	}
+
 	s.f.log.note("%s starts", s.name)
 	ctx, stop := context.WithCancelCause(context.Background())
 	s.stop = stop
@@ -71,11 +72,13 @@ func (s *server) runOnce(ctx context.Context, dir string, fs vfs.FS) error {
 	if err != nil {
 		return err
 	}
+
 	s.set(n, nil)
 	select {
 	case <-ctx.Done():
 	case <-n.Done():
 	}
+
 	s.set(nil, nil)
 	if failure, ok := errors.AsType[powerFailure](context.Cause(ctx)); ok {
 		n.Fail(errPower)
@@ -111,11 +114,13 @@ func (s *server) config(dir string) Config {
 			s.mu.Unlock()
 		},
 	}
+
 	// Most tests begin with a new cluster. There is no existing member that could greet its founders.
 	cfg.FoundingWait = 1
 	if s.f.change != nil {
 		s.f.change(s.name, &cfg)
 	}
+
 	tell := cfg.OnChange
 	cfg.OnChange = func(what string) {
 		s.f.log.note("%s says: %s", s.name, what)
@@ -136,12 +141,14 @@ func (s *server) open(ctx context.Context, dir string, fs vfs.FS) (*node, error)
 	if err != nil {
 		return nil, err
 	}
+
 	o := smallState
 	o.FS = fs
 	st, err := state.Open(stateDir.Path(), o)
 	if err != nil {
 		return nil, err
 	}
+
 	cfg, disk := s.config(dir), new(logDisk)
 	disk.attach(&cfg)
 	c, err := Open(ctx, cfg, st, stateDir, s.f.log.of(s.name))

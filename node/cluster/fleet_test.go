@@ -151,6 +151,7 @@ func (f *fleet) waitSettled() *node {
 			if n == nil || n.AppliedIndex() < commit {
 				return false
 			}
+
 			stale := n.Bounded() != nil && n.cfg.LeaseTimeout <= MaxLeaseTimeout
 			if stale || n.leader() != leader.cfg.Name {
 				return false
@@ -343,10 +344,12 @@ func TestThreeNodesReplicateAndSurviveLeaderCrash(t *testing.T) {
 		for _, s := range f.servers {
 			all = append(all, f.createPassports(s.name, 5)...)
 		}
+
 		for _, s := range f.servers {
 			f.mustHavePassports(s.name, all...)
 		}
 		f.mustAgree()
+
 		leader := f.leader()
 		name := leader.cfg.Name
 		f.server(name).crash(vfs.CrashCloneCfg{})

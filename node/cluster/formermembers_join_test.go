@@ -28,11 +28,13 @@ func TestNodeJoinedAfterRecoveryIgnoresFormerMembers(t *testing.T) {
 				}
 			}
 		})
+
 		f.createPassports("n2", 5)
 		f.waitSettled()
 		for _, s := range f.servers {
 			s.halt()
 		}
+
 		n1 := f.server("n1")
 		n2 := f.server("n2")
 		n3 := f.server("n3")
@@ -43,10 +45,12 @@ func TestNodeJoinedAfterRecoveryIgnoresFormerMembers(t *testing.T) {
 		n2.start()
 		n1.node().mustJoin(t, calls.Peer{Name: "n2", Address: addressOf("n2")}, false)
 		f.mustHavePassports("n2", p)
+
 		for _, name := range []string{"n3", "n4", "n5"} {
 			f.server(name).start()
 		}
 		testkit.Eventually(t, "n2 gets a message from a former member", func() bool { return refused.Load() || n2.err() != nil })
+
 		for range 3 { // several elections, each with messages to n2
 			old := f.leader("n1", "n2")
 			_ = old.handover.TransferToBest(t.Context())
@@ -64,23 +68,28 @@ func TestNodeJoinedAfterRecoveryIgnoresFormerMembers(t *testing.T) {
 			_ = n1.node().TransferLeadership(timeoutContext(t), "n2")
 			return n2.node().leadership.Leading() != nil
 		})
+
 		first, err := n1.node().data.RecoveryRecord()
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		n3.halt()
 		n3.wipe()
 		n3.start()
 		n2.node().mustJoin(t, calls.Peer{Name: "n3", Address: addressOf("n3")}, false)
 		f.mustHavePassports("n3", p)
+
 		n1.halt()
 		n1.wipe()
 		n1.start()
 		f.mustHavePassports("n1", p)
+
 		for _, s := range []*server{n1, n3} {
 			r, err := s.node().data.RecoveryRecord()
 			if err != nil || r == nil || r.Index != first.Index || r.Term != first.Term || !slices.Equal(r.FormerMembers, []string{"n4", "n5"}) {
-				t.Errorf("recovery record of %s: got %+v, %v, want the former members n4 and n5, index %d and term %d", s.name, r, err, first.Index, first.Term)
+				t.Errorf("recovery record of %s: got %+v, %v, want the former members n4 and n5, index %d and term %d",
+					s.name, r, err, first.Index, first.Term)
 			}
 		}
 	})
@@ -97,6 +106,7 @@ func TestNewNodeAcceptsOnlyLeadersElectedSinceRecovery(t *testing.T) {
 		// This node is called a, and is a member. Its log has either not reached the recovery's entry, or has.
 		notReached := &begin.RecoveryRecord{FormerMembers: []string{"a", "n2"}, Index: last + 5, Term: 1 << 40}
 		reached := &begin.RecoveryRecord{FormerMembers: notReached.FormerMembers, Index: last, Term: notReached.Term}
+
 		for _, tt := range []struct {
 			name     string
 			recovery *begin.RecoveryRecord
@@ -151,6 +161,7 @@ func TestNewNodeAcceptsOnlyLeadersElectedSinceRecovery(t *testing.T) {
 			case *raft.InstallSnapshotRequest:
 				q.RPCHeader = header
 			}
+
 			filter := n.newFormerMembers(tt.recovery)
 			rpc := raft.RPC{Command: tt.q, Reader: strings.NewReader(""), RespChan: make(chan raft.RPCResponse, 1)}
 			if refused := filter.Refuse(rpc); refused != tt.refused {

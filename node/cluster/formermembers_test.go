@@ -48,6 +48,7 @@ func recoveredTooSoonOn(t *testing.T, network *memNet, disabledGuards ...func(*w
 	for _, s := range f.servers {
 		s.halt()
 	}
+
 	f.server("n1").recover()
 	p, op := newPassport()
 	f.write("n1", op)
@@ -72,6 +73,7 @@ func TestRecoverIsRefusedWhileMajorityIsAlive(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		refused := func(parts ...string) {
 			t.Helper()
 			_, err := Recover(t.Context(), n1.config(n1.dir), stateDir, false)
@@ -84,6 +86,7 @@ func TestRecoverIsRefusedWhileMajorityIsAlive(t *testing.T) {
 				}
 			}
 		}
+
 		refused("n2, n3 answered", "n3 says that n2 leads")
 
 		// One other node is enough for a refusal if it leads.
@@ -109,20 +112,24 @@ func TestRecoverIsAllowedOnlyForMinority(t *testing.T) {
 		for _, name := range []string{"n1", "n2", "n3"} {
 			f.server(name).halt()
 		}
+
 		for _, name := range []string{"n4", "n5"} {
 			testkit.Eventually(t, name+" finds that nobody leads", func() bool {
 				n := f.server(name).node()
 				return n != nil && n.leader() == ""
 			})
 		}
+
 		stateDir, err := n1.stateDir(n1.dir, n1.fs)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		_, err = Recover(t.Context(), n1.config(n1.dir), stateDir, false)
 		if !errors.Is(err, registry.Conflict) || !strings.Contains(err.Error(), "with node n1, 3 of the 5 that vote are there") {
 			t.Errorf("recovery while three of five voters are alive: got %v, want a Conflict that counts them", err)
 		}
+
 		f.server("n4").halt()
 		n1.recover()
 		_, op := newPassport()
@@ -138,6 +145,7 @@ func TestNodeStopsWhenAppliedEntriesAreOverwritten(t *testing.T) {
 		if guardOff {
 			disabledGuards = append(disabledGuards, withoutLogGuard)
 		}
+
 		f, p := recoveredTooSoon(t, disabledGuards...)
 		n1 := f.server("n1")
 		if !guardOff {
@@ -147,6 +155,7 @@ func TestNodeStopsWhenAppliedEntriesAreOverwritten(t *testing.T) {
 			}
 			return
 		}
+
 		var n *node
 		testkit.Eventually(t, "n1 follows", func() bool {
 			_, op := newPassport()
@@ -168,21 +177,25 @@ func TestRecoveredNodeIgnoresFormerMajority(t *testing.T) {
 		if guardOff {
 			disabledGuards = append(disabledGuards, acceptFormerMembers)
 		}
+
 		f, p := recoveredTooSoon(t, disabledGuards...)
 		n1 := f.server("n1")
 		if guardOff {
 			testkit.Eventually(t, "n1 stops", func() bool { return n1.err() != nil })
 			return
 		}
+
 		for range 5 { // several elections, each with messages to n1
 			_ = f.leader("n1").handover.TransferToBest(t.Context())
 			_, op := newPassport()
 			f.write("n1", op)
 		}
+
 		n := n1.node()
 		if n == nil || n.leadership.Leading() == nil || !n.hasPassport(p) {
 			t.Fatalf("n1 is %v: expected that it leads, and shows what it acknowledged", n1.err())
 		}
+
 		for _, name := range []string{"n2", "n3"} {
 			s := f.server(name)
 			s.halt()
@@ -191,6 +204,7 @@ func TestRecoveredNodeIgnoresFormerMajority(t *testing.T) {
 			n1.node().mustJoin(t, calls.Peer{Name: name, Address: addressOf(name)}, false)
 			f.mustHavePassports(name, p)
 		}
+
 		f.makeLeader("n3") // n1 accepts its messages again
 		_, op := newPassport()
 		f.write("n1", op)
@@ -207,6 +221,7 @@ func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 			_, op := newPassport()
 			n.mustSubmit(t, op)
 		}
+
 		last := n.raft.LastIndex()
 		termOf := func(index uint64) uint64 {
 			var l raft.Log
@@ -215,6 +230,7 @@ func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 			}
 			return l.Term
 		}
+
 		r := &begin.RecoveryRecord{FormerMembers: []string{"n2"}, Index: last - 2, Term: termOf(last - 2)}
 		filter := n.newFormerMembers(r)
 		for _, tt := range []struct {
@@ -233,15 +249,23 @@ func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 			{name: "brings the entry", prev: r.Index - 1, entries: []*raft.Log{{Index: r.Index, Term: r.Term}}, sameHistory: true},
 			{name: "overrules the entry", prev: r.Index - 1, entries: []*raft.Log{{Index: r.Index, Term: r.Term + 1}}},
 		} {
-			q := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ID: []byte("n2")}, Term: r.Term + 9, PrevLogEntry: tt.prev, PrevLogTerm: tt.term, Entries: tt.entries}
+			q := &raft.AppendEntriesRequest{
+				RPCHeader:    raft.RPCHeader{ID: []byte("n2")},
+				Term:         r.Term + 9,
+				PrevLogEntry: tt.prev,
+				PrevLogTerm:  tt.term,
+				Entries:      tt.entries,
+			}
 			if sameHistory, retryAt := filter.SharesHistory(q); sameHistory != tt.sameHistory || retryAt != tt.retryAt {
 				t.Errorf("%s: %t, back to %d, want %t, %d", tt.name, sameHistory, retryAt, tt.sameHistory, tt.retryAt)
 			}
+
 			answer := make(chan raft.RPCResponse, 1)
 			if refused := filter.Refuse(raft.RPC{Command: q, RespChan: answer}); refused == tt.sameHistory || refused != (len(answer) == 1) {
 				t.Errorf("%s: refused = %t with %d responses, want %t, and one response for a refusal", tt.name, refused, len(answer), !tt.sameHistory)
 			}
 		}
+
 		for _, q := range []any{&raft.RequestVoteRequest{}, &raft.RequestPreVoteRequest{}, &raft.TimeoutNowRequest{}, &raft.InstallSnapshotRequest{}} {
 			for _, name := range []string{"n2", "n3"} {
 				header := raft.RPCHeader{ID: []byte(name)}
@@ -255,6 +279,7 @@ func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 				case *raft.InstallSnapshotRequest:
 					q.RPCHeader = header
 				}
+
 				stream := strings.NewReader("a state")
 				answer := make(chan raft.RPCResponse, 1)
 				if refused := filter.Refuse(raft.RPC{Command: q, Reader: stream, RespChan: answer}); refused != (name == "n2") {
@@ -263,6 +288,7 @@ func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 				} else if !refused {
 					continue
 				}
+
 				switch a := (<-answer).Response.(type) {
 				case *raft.RequestVoteResponse:
 					if a.Granted || a.Term != 1<<40 {
@@ -326,6 +352,7 @@ func TestWipedNodeIgnoresFormerMembersWhileJoining(t *testing.T) {
 			}
 			return nil
 		}
+
 		f, p := recoveredTooSoonOn(t, network)
 		n1 := f.server("n1")
 		n2 := f.server("n2")
@@ -339,9 +366,11 @@ func TestWipedNodeIgnoresFormerMembersWhileJoining(t *testing.T) {
 			joined <- n1.node().Join(timeoutContext(t), calls.Peer{Name: "n2", Address: addressOf("n2")}, false)
 		}()
 		testkit.Eventually(t, "n2 is let in", func() bool { return n2.node() != nil })
+
 		entered := n2.node().raft.CurrentTerm()
 		before := asked.Load()
 		takenOver := func() bool { return n2.node() == nil || n2.node().raft.LastIndex() > 0 }
+
 		// The first answer would tell n3 in which term to ask again. The second would give it the vote of n2.
 		testkit.Eventually(t, "n3 has asked n2 for its vote several times", func() bool { return takenOver() || asked.Load() > before+5 })
 		if takenOver() {
@@ -350,6 +379,7 @@ func TestWipedNodeIgnoresFormerMembersWhileJoining(t *testing.T) {
 		if term := n3.node().raft.CurrentTerm(); term >= entered {
 			t.Errorf("n3 is in term %d, want less than n2's term %d", term, entered)
 		}
+
 		f.net.clearFaults()
 		if err := <-joined; err != nil {
 			t.Fatal(err)

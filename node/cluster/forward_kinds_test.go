@@ -24,6 +24,7 @@ func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		holder := &passport{key: testkit.Key()}
 		record := holder.record("first")
 		record.Strands = []registry.Digest{strand.Digest}
@@ -47,10 +48,12 @@ func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 			if err != nil || first.Known {
 				t.Fatalf("%s: got %+v, %v: expected that it is written", tt.what, first, err)
 			}
+
 			got := forwarded()
 			if len(got) != 1 || got[0].Kind != tt.kind || !bytes.Equal(got[0].Bytes, tt.object.Bytes()) {
 				t.Errorf("%s: forwarded %+v, want exactly one request with %s", tt.what, got, tt.object.Bytes())
 			}
+
 			again, err := leader.Submit(timeoutContext(t), tt.object)
 			indexOK := again.Index >= first.Index // a seal may have been applied since
 			first.Known, first.Index = true, again.Index
@@ -58,6 +61,7 @@ func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 				t.Errorf("%s, repeated on the leader: got %+v, %v, want %+v", tt.what, again, err, first)
 			}
 		}
+
 		for _, n := range []*node{leader, follower} {
 			testkit.Eventually(t, n.cfg.Name+" shows a strand that is accepted", func() bool {
 				v, err := n.st.Record(holder.id)
@@ -84,10 +88,17 @@ func newProvider(t *testing.T, signingKey jws.PrivateKey) (*passport, *registry.
 // activeStatus makes a statement of the registry that org may act.
 func activeStatus(t *testing.T, org *passport) *registry.StatusStatement {
 	t.Helper()
-	msg, err := registry.StatusContent{Sub: org.id, Head: org.head, Status: registry.OrgActive, Epoch: 1, Iat: time.Now().Unix()}.Sign(accreditation())
+	msg, err := registry.StatusContent{
+		Sub:    org.id,
+		Head:   org.head,
+		Status: registry.OrgActive,
+		Epoch:  1,
+		Iat:    time.Now().Unix(),
+	}.Sign(accreditation())
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	s, err := registry.ParseStatus([]byte(msg.Compact()))
 	if err != nil {
 		t.Fatal(err)
@@ -98,10 +109,17 @@ func activeStatus(t *testing.T, org *passport) *registry.StatusStatement {
 // acceptedBy makes a provider's statement that it keeps a strand of holder.
 func acceptedBy(t *testing.T, provider *passport, signingKey jws.PrivateKey, holder *passport, strand registry.Disclosure) *registry.Acceptance {
 	t.Helper()
-	msg, err := registry.AcceptanceContent{Iss: provider.id, Sub: holder.id, Strand: strand.Digest, Accepted: new(true), Iat: time.Now().Unix()}.Sign(signingKey, "sign-1")
+	msg, err := registry.AcceptanceContent{
+		Iss:      provider.id,
+		Sub:      holder.id,
+		Strand:   strand.Digest,
+		Accepted: new(true),
+		Iat:      time.Now().Unix(),
+	}.Sign(signingKey, "sign-1")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	a, err := registry.ParseAcceptance([]byte(msg.Compact()))
 	if err != nil {
 		t.Fatal(err)

@@ -60,15 +60,18 @@ func TestWriteIsForwardedOnceUnchanged(t *testing.T) {
 		p, op := newPassport()
 		ctx, cancel := context.WithTimeout(t.Context(), 7*time.Second)
 		defer cancel()
+
 		forwarded()
 		first, err := follower.Submit(ctx, op)
 		if err != nil || first.ID != p.id || first.Known {
 			t.Fatalf("first submit: got %+v, %v, want a new record %s", first, err, p.id)
 		}
+
 		again, err := follower.Submit(ctx, op)
 		if err != nil || !again.Known || again.Position != first.Position || again.Index < first.Index {
 			t.Errorf("the same again: got %+v, %v, want the first result, %+v", again, err, first)
 		}
+
 		got := forwarded()
 		if len(got) != 2 {
 			t.Fatalf("got %d forwarded requests, want 2", len(got))
@@ -76,6 +79,7 @@ func TestWriteIsForwardedOnceUnchanged(t *testing.T) {
 		if r := got[0]; !bytes.Equal(r.Bytes, op.Bytes()) || r.Left <= 0 || r.Left > 7*time.Second {
 			t.Errorf("forwarded %+v, want the client's bytes and a deadline of at most 7s", r)
 		}
+
 		stale := p.sign(registry.Content{Act: registry.Update, ID: p.id, Prev: p.next(registry.Update).Name, Seq: 1, Record: p.record("x")})
 		_, err = follower.Submit(ctx, stale)
 		if e, ok := errors.AsType[*registry.Error](err); !ok || e.Kind != registry.Conflict || e.Head != p.head {
@@ -96,12 +100,14 @@ func TestForgedCreateIsNotForwarded(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		forwarded()
 		for _, s := range f.servers {
 			if _, err := s.node().Submit(t.Context(), forged); registry.KindOf(err) != registry.BadSignature {
 				t.Errorf("%s: got %v, want a bad signature", s.name, err)
 			}
 		}
+
 		if got := forwarded(); len(got) > 0 {
 			t.Errorf("%d forged operations were sent to the leader, %s", len(got), leader.cfg.Name)
 		}
@@ -124,6 +130,7 @@ func TestFailedForwardIsCounted(t *testing.T) {
 				return nil
 			}
 		}
+
 		f := startClusterOn(t, 3, network, inMemory, nil)
 		for _, fault := range []error{errors.New("connection lost"), calls.ErrNotSent} {
 			follower := f.server(f.followers(f.waitSettled())[0]).node()
@@ -147,6 +154,7 @@ func TestRequestsWithoutLeaderFailWithRetryAfter(t *testing.T) {
 		f.server("n2").crash(vfs.CrashCloneCfg{})
 		n3 := f.server("n3").node()
 		testkit.Eventually(t, "nobody leads", func() bool { return n3.leader() == "" && n3.leadership.Leading() == nil })
+
 		ctx, cancel := context.WithTimeout(t.Context(), 8*time.Second)
 		defer cancel()
 		_, op := newPassport()
@@ -168,6 +176,7 @@ func TestEveryNodeReadsAcknowledgedWrites(t *testing.T) {
 		r.start()
 		f.leader().mustJoin(t, calls.Peer{Name: "r1", Address: addressOf("r1")}, true)
 		testkit.Eventually(t, "the replica runs", func() bool { return r.node() != nil && r.node().Bounded() == nil })
+
 		f.net.delay("*", "*", 3*time.Millisecond)
 		for range 2 {
 			for _, writer := range f.servers {
@@ -197,6 +206,7 @@ func TestIsolatedFollowerReportsStaleness(t *testing.T) {
 			age, known := follower.Staleness()
 			return known && age < time.Second
 		})
+
 		f.net.isolate(name)
 		p, op := newPassport()
 		f.write(leader.cfg.Name, op)
@@ -212,6 +222,7 @@ func TestIsolatedFollowerReportsStaleness(t *testing.T) {
 		if follower.hasPassport(p) {
 			t.Error("precondition not met: it was not cut off")
 		}
+
 		f.net.clearFaults()
 		f.mustHavePassports(name, p)
 		testkit.Eventually(t, "it is fresh again", func() bool {
@@ -241,6 +252,7 @@ func TestChainedWritesSurviveMessageLossAndRestarts(t *testing.T) {
 				}
 			})
 		}
+
 		for _, s := range f.servers {
 			s.crash(vfs.CrashCloneCfg{})
 			s.start()

@@ -32,6 +32,7 @@ func TestWipedFounderDoesNotBootstrapAgain(t *testing.T) {
 			f.add(name, false).start()
 			f.leader().mustJoin(t, calls.Peer{Name: name, Address: addressOf(name)}, false)
 		}
+
 		all := f.createPassports("n1", 10)
 		f.waitSettled()
 		n1 := f.server("n1")
@@ -62,6 +63,7 @@ func TestWipedFounderWithFoundedMarkerWaitsForMembers(t *testing.T) {
 			f.add(name, false).start()
 			f.leader().mustJoin(t, calls.Peer{Name: name, Address: addressOf(name)}, false)
 		}
+
 		passports := f.createPassports("n1", 3)
 		f.waitSettled()
 		f.halt()
@@ -89,6 +91,7 @@ func replacedFounders(t *testing.T, network *memNet, change func(name string, c 
 		f.add(name, false).start()
 		f.leader().mustJoin(t, calls.Peer{Name: name, Address: addressOf(name)}, false)
 	}
+
 	passports = f.createPassports("n1", 10)
 	f.makeLeader("n4")
 	for _, name := range []string{"n2", "n3"} {
@@ -143,6 +146,7 @@ func TestReplacedFoundersDoNotBootstrapAgain(t *testing.T) {
 		if voters := f.leader().voters(); !slices.Contains(voters, "n4") || slices.Contains(voters, "n2") {
 			t.Errorf("voters: got %v, want n4 and not n2", voters)
 		}
+
 		if f.startsRaftSoon("n2") {
 			t.Error("n2, which is no member, takes part in a registry")
 		}
@@ -158,6 +162,7 @@ func TestRemovedFounderDoesNotBootstrapAgain(t *testing.T) {
 			f.add(name, false).start()
 			f.leader().mustJoin(t, calls.Peer{Name: name, Address: addressOf(name)}, false)
 		}
+
 		passports := f.createPassports("n1", 10)
 		f.makeLeader("n2")
 		n1 := f.server("n1")
@@ -168,6 +173,7 @@ func TestRemovedFounderDoesNotBootstrapAgain(t *testing.T) {
 		if f.startsRaftSoon("n1") {
 			t.Fatal("n1, which is no member any more, has founded a registry of its own")
 		}
+
 		f.leader().mustJoin(t, calls.Peer{Name: "n1", Address: addressOf("n1")}, false)
 		f.mustHavePassports("n1", passports...)
 		f.mustAgree()
@@ -218,17 +224,20 @@ func TestReplicaWithDataFromBeforeRestoreExits(t *testing.T) {
 		f.leader().mustJoin(t, calls.Peer{Name: "r1", Address: addressOf("r1")}, true)
 		f.createPassports("n1", 5)
 		f.mustHavePassports("r1")
+
 		data := f.backup()
 		before := f.waitSettled()
 		testkit.Eventually(t, "another leads", func() bool {
 			_ = before.handover.TransferToBest(t.Context())
 			return f.leader().cfg.Name != before.cfg.Name
 		})
+
 		lost := f.createPassports("n1", 10)
 		f.mustHavePassports("r1", lost...)
 		for _, s := range f.servers {
 			s.halt()
 		}
+
 		for _, s := range f.servers[:3] {
 			s.onDisk()
 			if err := s.restore(timeoutContext(t), bytes.NewReader(data)); err != nil {
@@ -236,6 +245,7 @@ func TestReplicaWithDataFromBeforeRestoreExits(t *testing.T) {
 			}
 			s.start()
 		}
+
 		f.createPassports("n1", 40)
 		r1.start()
 		// This fails if r1 has ended already.

@@ -74,12 +74,14 @@ func TestLowDiskStopsGrowthButNotProofs(t *testing.T) {
 				disk.free.Store(free)
 				testkit.Eventually(t, "the leader measures the disk", func() bool { return f.leader().Status().Free == free })
 			}
+
 			expect := func(what string, object registry.Signed, want error) {
 				t.Helper()
 				if _, err := f.server("n1").node().Submit(timeoutContext(t), object); !errors.Is(err, want) {
 					t.Errorf("%s with %d MiB free: got %v, want %v", what, disk.free.Load()>>20, err, want)
 				}
 			}
+
 			company, founding := newProvider(t, testkit.Key())
 			f.write("n1", founding)
 			_, newcomer := newPassport()

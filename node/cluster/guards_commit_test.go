@@ -36,10 +36,12 @@ func overrulesTail(t *testing.T, guardOff bool) (committedTail bool) {
 			rewire(c, withoutRPCFilter)
 		}
 	})
+
 	f.waitAllUp()
 	f.createPassports("n1", 3)
 	deposed := f.makeLeader("n1")
 	f.mustSeal() // a follower that is held while it writes a seal could not vote
+
 	f.waitSettled()
 	next := f.server("n2").node()
 	other := f.server("n3").node()
@@ -57,6 +59,7 @@ func overrulesTail(t *testing.T, guardOff bool) (committedTail bool) {
 			time.Sleep(time.Millisecond)
 		}
 	}
+
 	if deposed.raft.LastIndex() < before+3 {
 		t.Fatalf("precondition not met: n1's log ends at %d, before at %d", deposed.raft.LastIndex(), before)
 	}
@@ -67,6 +70,7 @@ func overrulesTail(t *testing.T, guardOff bool) (committedTail bool) {
 		}
 		return next.raft.State() == raft.Leader
 	})
+
 	releaseOther()
 	first := next.raft.LastIndex()
 	// The leader sends to n1 again and again, after longer and longer waits. It prepares each message before
@@ -74,6 +78,7 @@ func overrulesTail(t *testing.T, guardOff bool) (committedTail bool) {
 	time.Sleep(4500 * time.Millisecond)
 	releaseNext()
 	testkit.Eventually(t, "the first entry is committed", func() bool { return next.raft.CommitIndex() > first })
+
 	network.setAdmits(nil)
 
 	p, op := newPassport()

@@ -38,6 +38,7 @@ func TestJoinOfUnreachableNodeKeepsQuorum(t *testing.T) {
 			}
 			return f.leader().data.IsNonvoter("n4")
 		})
+
 		f.write(name, op)
 		n4 := f.add("n4", false)
 		n4.start()
@@ -45,6 +46,7 @@ func TestJoinOfUnreachableNodeKeepsQuorum(t *testing.T) {
 		f.write(name, op)
 		f.mustHavePassports("n4", p)
 		testkit.Eventually(t, "n4 votes", func() bool { return slices.Contains(f.leader().voters(), "n4") })
+
 		dead.start()
 		f.mustHavePassports(dead.name, p)
 		f.mustAgree()
@@ -60,6 +62,7 @@ func TestWipedVoterCannotElectStaleLeader(t *testing.T) {
 				skipAdmission(c)
 			}
 		})
+
 		f.waitSettled()
 		f.makeLeader("n1")
 		f.server("n3").halt()
@@ -93,6 +96,7 @@ func TestWipedVoterCannotElectStaleLeader(t *testing.T) {
 		if f.server("n2").node() != nil {
 			t.Error("a node without data runs Raft")
 		}
+
 		f.server("n1").start()
 		for _, name := range []string{"n1", "n2", "n3"} {
 			f.mustHavePassports(name, p)
@@ -125,6 +129,7 @@ func TestLogIsNotTruncatedPastDurableState(t *testing.T) {
 				c.FlushInterval = time.Hour
 				rewire(c, tt.disabledGuards...)
 			})
+
 			all := f.createPassports("n1", 10)
 			f.mustSeal()
 			n := f.waitSettled()
@@ -133,10 +138,12 @@ func TestLogIsNotTruncatedPastDurableState(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
+
 			err := n.cutLog(1)
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			f.server("n1").crash(vfs.CrashCloneCfg{})
 			f.server("n1").start()
 			if !tt.restarts {

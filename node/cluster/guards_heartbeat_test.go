@@ -19,6 +19,7 @@ func TestNewerTermIsAdoptedOnlyAfterPendingAppend(t *testing.T) {
 				rewire(c, withoutRPCFilter)
 			}
 		})
+
 		f.waitAllUp()
 		f.createPassports("n1", 3)
 		n1, n2 := f.makeLeader("n1"), f.server("n2").node()
@@ -51,6 +52,7 @@ func TestNewerTermIsAdoptedOnlyAfterPendingAppend(t *testing.T) {
 			<-answered
 			return
 		}
+
 		select {
 		case response := <-answered:
 			t.Errorf("n1 answered %+v during its append, want no answer yet", response)
@@ -59,10 +61,12 @@ func TestNewerTermIsAdoptedOnlyAfterPendingAppend(t *testing.T) {
 		if n1.raft.State() != raft.Leader || n1.raft.CurrentTerm() != term {
 			t.Errorf("n1 is %v in term %d while it writes, want it to lead in %d", n1.raft.State(), n1.raft.CurrentTerm(), term)
 		}
+
 		releaseAppend()
 		if response := <-answered; response.Term != term+1 {
 			t.Errorf("n1 answered %+v, want term %d", response, term+1)
 		}
+
 		p, op := newPassport()
 		f.write("n1", op)
 		f.mustHavePassports("n1", p)

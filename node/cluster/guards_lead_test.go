@@ -44,6 +44,7 @@ func (f *fleet) progress(name string) (why string) {
 			}
 		}
 	}
+
 	if leader.raft.CurrentTerm() != term || leader.leader() != name {
 		return name + " was deposed"
 	}
@@ -59,6 +60,7 @@ func TestLeaderWithHungDiskExits(t *testing.T) {
 				c.LogStall = time.Hour
 			}
 		})
+
 		leader := f.makeLeader("n1")
 		name := leader.cfg.Name
 		leader.blockAppends(t)
@@ -83,6 +85,7 @@ func TestLeaderWithHungScrubExits(t *testing.T) {
 				c.LogStall = time.Hour
 			}
 		})
+
 		leader := f.makeLeader("n1")
 		name := leader.cfg.Name
 		leader.blockLog(t) // as a scrub does for its last part
@@ -112,12 +115,14 @@ func TestRejectedAppendDoesNotStallReplication(t *testing.T) {
 		if guardOff {
 			network.maxInFlight = 2
 		}
+
 		// With two nodes, every write needs both.
 		f := startClusterOn(t, 2, network, inMemory, func(_ string, c *Config) {
 			c.HeartbeatTimeout = time.Second
 			c.LeaseTimeout = time.Second
 		})
 		t.Cleanup(network.closePipelines)
+
 		leader := f.waitSettled()
 		name := leader.cfg.Name
 		follower := f.server(f.followers(leader)[0]).node()
@@ -126,6 +131,7 @@ func TestRejectedAppendDoesNotStallReplication(t *testing.T) {
 		if guardOff {
 			rounds = 200
 		}
+
 		for range rounds {
 			network.holdRaft(follower.cfg.Name, name)
 			follower.disk.full.Store(true) // it rejects entries
@@ -139,6 +145,7 @@ func TestRejectedAppendDoesNotStallReplication(t *testing.T) {
 			testkit.Eventually(t, "the follower answers", func() bool {
 				return network.answersHeld(follower.cfg.Name, name) > 0 || deposed()
 			})
+
 			follower.disk.full.Store(false)
 			network.clearFaults()
 
@@ -150,10 +157,12 @@ func TestRejectedAppendDoesNotStallReplication(t *testing.T) {
 				}
 			}
 			testkit.Eventually(t, "replication goes on", replicated) // a sender that hangs does so for ever
+
 			_, op := newPassport()
 			f.write(name, op)
 			f.makeLeader(name)
 		}
+
 		if guardOff {
 			t.Errorf("precondition not met: %d rejections stopped nothing without the guard", rounds)
 		}
@@ -172,12 +181,14 @@ func TestLeaderExitsWhenTransferHangs(t *testing.T) {
 			}
 			return nil
 		}
+
 		f := startClusterOn(t, 3, network, inMemory, func(_ string, c *Config) {
 			rewire(c, withoutRPCFilter) // the filter would give up on the answer
 			if guardOff {
 				c.TransferStall = time.Hour
 			}
 		})
+
 		leader := f.waitSettled()
 		release := answer.shut(t)
 		if err := leader.TransferLeadership(timeoutContext(t), ""); registry.KindOf(err) != registry.Unavailable {
@@ -220,6 +231,7 @@ func TestLeaderWithWrongClockStepsDown(t *testing.T) {
 			}
 			return messages.count("n1 hands leadership over", "clock") > 0
 		})
+
 		var jumped bool
 		for _, s := range f.servers {
 			p, op := newPassport()
@@ -229,6 +241,7 @@ func TestLeaderWithWrongClockStepsDown(t *testing.T) {
 				jumped = true
 			}
 		}
+
 		if jumped != guardOff {
 			t.Errorf("registry time followed the wrong clock: got %t, want %t", jumped, guardOff)
 		}

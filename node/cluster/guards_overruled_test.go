@@ -20,6 +20,7 @@ func TestNodeRecoversFromFullDiskDuringLogOverwrite(t *testing.T) {
 			}
 			longTimeouts(name, c)
 		})
+
 		f.waitAllUp()
 		f.createPassports("n1", 3)
 		n1 := f.makeLeader("n1")
@@ -29,6 +30,7 @@ func TestNodeRecoversFromFullDiskDuringLogOverwrite(t *testing.T) {
 			_, op := newPassport()
 			_ = f.tryWrite("n1", op, 300*time.Millisecond)
 		}
+
 		if n1.raft.LastIndex() == before {
 			t.Fatal("precondition not met: n1 has nothing that could be overruled")
 		}
@@ -40,6 +42,7 @@ func TestNodeRecoversFromFullDiskDuringLogOverwrite(t *testing.T) {
 				time.AfterFunc(300*time.Millisecond, func() { n1.disk.full.Store(false) })
 			}
 		}
+
 		n1.disk.deleted.Store(&fillDiskBriefly)
 		network.reconnect("n1", "*")
 		p, op := newPassport()
@@ -63,6 +66,7 @@ func TestNodeRecoversFromFullDiskDuringLogOverwrite(t *testing.T) {
 		if !strings.Contains(s.err().Error(), "cannot write their replacements") {
 			t.Errorf("n1 exited with %v, want an error that it cannot write the replacement entries", s.err())
 		}
+
 		s.halt()
 		s.start()
 		f.mustHavePassports("n1", p)

@@ -42,6 +42,7 @@ func startDeposedLeaderWith(t *testing.T, change func(string, *Config), beforeEl
 			c.LeaseTimeout = 10 * time.Second
 		}
 	})
+
 	f.waitSettled()
 	n1 = f.makeLeader("n1")
 	p, op := newPassport()
@@ -52,6 +53,7 @@ func startDeposedLeaderWith(t *testing.T, change func(string, *Config), beforeEl
 		t.Fatal(err)
 	}
 	testkit.Eventually(t, "n1 has no open question", func() bool { return len(n1.openQuestions()) == 0 })
+
 	f.net.holdRaft("n2", "n1")
 	f.net.holdRaft("n3", "n1")
 	beforeElection(f, n1)
@@ -179,6 +181,7 @@ func TestPausedLeaderReportsTrueStaleness(t *testing.T) {
 		f.net.reconnect("n1", "*")
 		resumeRest()
 		testkit.Eventually(t, "n1 goes on", func() bool { return n1.follower.pauses.Load() > 0 })
+
 		understated := false
 		for range 40 {
 			began := time.Now()
@@ -188,6 +191,7 @@ func TestPausedLeaderReportsTrueStaleness(t *testing.T) {
 			}
 			time.Sleep(tickInterval / 2)
 		}
+
 		if n1.raft.State() != raft.Leader {
 			t.Error("precondition not met: n1 does not believe that it leads")
 		}

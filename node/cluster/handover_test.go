@@ -22,6 +22,7 @@ func TestFailedTransfersDoNotStopLeader(t *testing.T) {
 			}
 			return nil
 		}
+
 		f := startClusterOn(t, 3, network, inMemory, nil)
 		leader := f.waitSettled()
 		lost.Store(true)
@@ -104,6 +105,7 @@ func TestTransferToSilentNodeDoesNotStopLeader(t *testing.T) {
 			time.Sleep(5 * time.Second)
 			return errors.New("i/o timeout")
 		}
+
 		leader := startClusterOn(t, 3, network, inMemory, nil).waitSettled()
 		if leader.TransferLeadership(timeoutContext(t), "") == nil {
 			t.Fatal("a transfer without an answer has succeeded")

@@ -22,6 +22,7 @@ func TestRaftLogsGoToSlog(t *testing.T) {
 			t.Errorf("log is\n%s\nexpected it to contain %s", got, want)
 		}
 	}
+
 	if strings.Contains(got, "entering leader state") {
 		t.Errorf("Raft's info message was logged at info level, want debug:\n%s", got)
 	}

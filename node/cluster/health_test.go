@@ -37,12 +37,14 @@ func TestUnhealthyFollowerStaysReadyButIsNotElected(t *testing.T) {
 		if err := n1.TransferLeadership(timeoutContext(t), "n2"); err == nil || !strings.Contains(err.Error(), "n2 is less healthy") {
 			t.Errorf("operator's transfer: got %v, want a refusal because n2 is less healthy", err)
 		}
+
 		for range 6 {
 			f.restart(f.waitSettled().cfg.Name, true)
 			if f.leader() == n2 {
 				t.Fatal("the unhealthy n2 was elected, want a healthy node")
 			}
 		}
+
 		f.heal()
 		time.Sleep(2 * health.ProbeInterval)
 		if grade := n2.follower.ownReport().Grade; grade != wire.Impaired {
@@ -116,6 +118,7 @@ func TestBriefSlownessDoesNotMakeNodeUnhealthy(t *testing.T) {
 			f.createPassports("n1", 1)
 			time.Sleep(time.Second)
 		}
+
 		if f.leader() != n1 || messages.count("n1 is ") > 0 {
 			t.Errorf("%s leads and n1 was reported unhealthy %d times, want n1 and 0", f.leader().cfg.Name, messages.count("n1 is "))
 		}

@@ -97,6 +97,7 @@ func TestRolledBackNodeIsReadmitted(t *testing.T) {
 		all := f.createPassports("n1", 5)
 		f.mustHavePassports("n1", all...)
 		f.mustKnowProgressOf("n2", "n1")
+
 		since := n1.node().data.OwnReach().Since
 		n1.halt()
 
@@ -127,6 +128,7 @@ func TestTwoRolledBackNodesElectNoLeader(t *testing.T) {
 			s.halt()
 			older[s] = s.copyDir()
 		}
+
 		for _, s := range f.servers {
 			s.start()
 		}
@@ -135,6 +137,7 @@ func TestTwoRolledBackNodesElectNoLeader(t *testing.T) {
 		f.mustHavePassports("n3", all...)
 		f.mustKnowProgressOf("n3", "n1")
 		f.mustKnowProgressOf("n3", "n2")
+
 		for _, s := range f.servers {
 			s.halt()
 		}
@@ -148,6 +151,7 @@ func TestTwoRolledBackNodesElectNoLeader(t *testing.T) {
 			defer f.net.mu.Unlock()
 			return f.net.nodes["n3"] != nil
 		})
+
 		n1.start()
 		n2.start()
 		for _, s := range []*server{n1, n2} {
@@ -157,6 +161,7 @@ func TestTwoRolledBackNodesElectNoLeader(t *testing.T) {
 				return s.waiting != ""
 			})
 		}
+
 		// This is what the operator does: the node that holds most is recovered alone. The other two have
 		// forgotten entries, so they are no majority with which it could go on.
 		n3.halt()
@@ -189,6 +194,7 @@ func TestDataOfAnotherRegistryAreRefused(t *testing.T) {
 		own := n1.dir
 		n1.moveTo(other.copyDir())
 		n1.mustRefuseToStart("those of n2 and n3 are of another")
+
 		n1.moveTo(own)
 		n1.start()
 		f.mustHavePassports("n1", all...)
@@ -203,17 +209,20 @@ func TestDataWithoutAStampAreAdoptedOnce(t *testing.T) {
 		if err := os.Mkdir(filepath.Join(dir, "raft"), 0o700); err != nil {
 			t.Fatal(err)
 		}
+
 		path := filepath.Join(dir, "raft", raftlog.FileName)
 		old, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: &bbolt.Options{NoFreelistSync: true}})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		members := raft.Configuration{Servers: []raft.Server{{ID: "a", Address: "a"}}}
 		err = errors.Join(old.SetUint64(raftlog.KeyCurrentTerm, 5),
 			old.StoreLog(&raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(members)}), old.Close())
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		n, err := open(t.Context(), dir, nil)
 		if err != nil {
 			t.Fatal(err)

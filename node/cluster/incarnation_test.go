@@ -23,6 +23,7 @@ func TestRestoreBeginsNewIncarnation(t *testing.T) {
 		if len(original) != 1 {
 			t.Fatalf("a new registry has the incarnations %+v, want one", original)
 		}
+
 		f.createPassports("n1", 3)
 
 		seen := original
@@ -35,15 +36,18 @@ func TestRestoreBeginsNewIncarnation(t *testing.T) {
 				}
 				s.start()
 			}
+
 			restoredFleet.createPassports("n1", 1)
 			restored := restoredFleet.waitSettled().st.Incarnations()
 			last := restored.Present()
 			if len(restored) != 2 || restored[0] != original[0] || last.Position != position || last.Index >= last.Began {
-				t.Fatalf("after a restore at position %d: got the incarnations %+v, want %+v and a new one at that position", position, restored, original)
+				t.Fatalf("after a restore at position %d: got the incarnations %+v, want %+v and a new one at that position",
+					position, restored, original)
 			}
 			if slices.ContainsFunc(seen, func(i state.Incarnation) bool { return i.Number == last.Number || i.Name == last.Name }) {
 				t.Errorf("%+v: number and name are those of another incarnation, of %+v", last, seen)
 			}
+
 			seen = append(seen[:len(seen):len(seen)], last)
 
 			name := restoredFleet.leader().cfg.Name
@@ -71,6 +75,7 @@ func TestRecoveryBeginsNewIncarnation(t *testing.T) {
 		f.waitSettled()
 		deposed := f.makeLeader("n1")
 		f.mustSeal() // so that n1 adds no seal before it is alone
+
 		f.waitSettled()
 		shared := deposed.st.NextPosition()
 		before := deposed.st.Incarnations()
@@ -81,6 +86,7 @@ func TestRecoveryBeginsNewIncarnation(t *testing.T) {
 			_ = f.tryWrite("n1", op, time.Second)
 			return deposed.raft.LastIndex() > end
 		})
+
 		network.refuse("n1") // so that no node waits for n1
 		f.leader("n1")
 		f.createPassports("n2", 3)
@@ -88,6 +94,7 @@ func TestRecoveryBeginsNewIncarnation(t *testing.T) {
 		if err != nil || len(majorityEntries) != 1 {
 			t.Fatalf("the majority's journal: got %+v, %v, want one entry", majorityEntries, err)
 		}
+
 		for _, s := range f.servers {
 			s.halt()
 		}
@@ -103,10 +110,12 @@ func TestRecoveryBeginsNewIncarnation(t *testing.T) {
 		if len(all) != len(before)+1 {
 			t.Fatalf("got %+v, want one more than %+v", all, before)
 		}
+
 		position, _, known := all.Shared(before.Present().Number)
 		if !known || position > shared || position == 0 {
 			t.Errorf("histories part at position %d, want %d, or before if less was durable", position, shared)
 		}
+
 		recoveredEntries, err := recoveredState.Journal(shared, 1)
 		if err != nil || len(recoveredEntries) != 1 || recoveredEntries[0].Commitment == majorityEntries[0].Commitment {
 			t.Errorf("precondition not met: position %d is %+v, and was %+v", shared, recoveredEntries, majorityEntries)

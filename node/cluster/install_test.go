@@ -51,6 +51,7 @@ func (r *triggerReader) Read(p []byte) (int, error) {
 			p = p[:min(len(p), r.at-r.read)]
 		}
 	}
+
 	n, err := r.Reader.Read(p)
 	r.read += n
 	return n, err
@@ -109,6 +110,7 @@ func TestSnapshotInstallSurvivesFailedFirstAttempt(t *testing.T) {
 				if tt.first == nil {
 					return data
 				}
+
 				r := &triggerReader{Reader: data, at: 20_000}
 				r.do = func() (err error) {
 					if !once.Swap(true) {
@@ -119,10 +121,12 @@ func TestSnapshotInstallSurvivesFailedFirstAttempt(t *testing.T) {
 				}
 				return r
 			}
+
 			f = startClusterOn(t, 3, network, tt.disk, nil)
 			f.waitSettled()
 			before := f.createPassports("n1", 5)
 			f.mustHavePassports("n3", before...)
+
 			f.server("n3").halt()
 			all := append(before, f.createPassports(f.leader("n3").cfg.Name, 40)...)
 			f.cutLogs()
@@ -136,17 +140,20 @@ func TestSnapshotInstallSurvivesFailedFirstAttempt(t *testing.T) {
 			}
 			f.mustHavePassports("n3", all...)
 			f.mustAgree()
+
 			n3 := f.server("n3").node()
 			installed, _, ok := n3.data.StateDir.Received()
 			if !ok {
 				t.Error("precondition not met: nothing was installed")
 			}
+
 			// Until the receiver ends, Raft may ask it for entries that only the installed state covers. The
 			// node must not take them for lost.
 			if held, _ := (storageHooks{receiver.Load().Cluster}).HeldByState(); held < installed {
 				t.Errorf("the node that received the state up to %d would take an entry after %d for lost", installed, held)
 			}
 			n3.mustHaveNoLogGap(t)
+
 			f.server("n3").crash(vfs.CrashCloneCfg{}) // what was installed must be durable
 			f.server("n3").start()
 			f.mustHavePassports("n3", all...)
@@ -188,6 +195,7 @@ func TestSnapshotInstallTruncatesUncommittedTail(t *testing.T) {
 				skipStartupTruncation(c)
 			}
 		})
+
 		f.waitSettled()
 		n1 := f.makeLeader("n1")
 		all := f.createPassports("n1", 5)
@@ -198,11 +206,13 @@ func TestSnapshotInstallTruncatesUncommittedTail(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		committed := n1.raft.LastIndex()
 		for range 300 {
 			n1.raft.Apply(data, 0)
 		}
 		testkit.Eventually(t, "n1 is deposed", func() bool { return n1.leadership.Leading() == nil })
+
 		tail := n1.raft.LastIndex()
 		other := f.leader("n1")
 		f.net.refuse("n1") // or a message to n1 that waits could bring it all entries, and nothing would be installed
@@ -211,6 +221,7 @@ func TestSnapshotInstallTruncatesUncommittedTail(t *testing.T) {
 			f.write(other.cfg.Name, op)
 			all = append(all, p)
 		}
+
 		for _, name := range f.followers(n1) {
 			f.mustHavePassports(name, all...)
 		}
@@ -218,6 +229,7 @@ func TestSnapshotInstallTruncatesUncommittedTail(t *testing.T) {
 		if last := f.leader("n1").raft.LastIndex(); last >= tail || tail == committed {
 			t.Fatalf("precondition not met: the cluster is at %d, the tail ends at %d", last, tail)
 		}
+
 		f.net.setAdmits(nil)
 		if guardOff {
 			testkit.Eventually(t, "n1 does not start on what it was sent", func() bool {
@@ -234,6 +246,7 @@ func TestSnapshotInstallTruncatesUncommittedTail(t *testing.T) {
 		if _, _, ok := f.server("n1").node().data.StateDir.Received(); !ok {
 			t.Error("precondition not met: nothing was installed")
 		}
+
 		p, op := newPassport()
 		f.write("n1", op)
 		f.mustHavePassports("n1", p)
@@ -252,10 +265,12 @@ func TestUncommittedTailRightAfterSnapshotIsOverwritten(t *testing.T) {
 				rewire(c, withoutRPCFilter)
 			}
 		})
+
 		f.waitAllUp()
 		n1 := f.makeLeader("n1")
 		all := f.createPassports("n1", 5)
 		f.mustSeal()
+
 		f.waitSettled()
 		next := f.server("n2").node()
 		other := f.server("n3").node()
@@ -271,6 +286,7 @@ func TestUncommittedTailRightAfterSnapshotIsOverwritten(t *testing.T) {
 			}
 			return next.raft.State() == raft.Leader
 		})
+
 		f.net.isolate(other.cfg.Name)
 		releaseNext()
 		releaseOther()
@@ -279,12 +295,15 @@ func TestUncommittedTailRightAfterSnapshotIsOverwritten(t *testing.T) {
 			_, last, err := next.data.Log.Bounds()
 			return err == nil && last > next.AppliedIndex()
 		})
+
 		f.cutLogs()
 		first, last, err := n1.data.Log.Bounds()
 		at, _ := n1.st.Applied()
 		if sent, _ := next.st.Applied(); err != nil || first != at+1 || last < first || sent != at {
-			t.Fatalf("precondition not met: n1 has a state up to %d and the entries %d..%d, the other's state ends at %d (%v)", at, first, last, sent, err)
+			t.Fatalf("precondition not met: n1 has a state up to %d and the entries %d..%d, the other's state ends at %d (%v)",
+				at, first, last, sent, err)
 		}
+
 		f.net.reconnect("n1", next.cfg.Name)
 		if guardOff {
 			testkit.Eventually(t, "n1 is sent the state that it has", func() bool {
@@ -297,6 +316,7 @@ func TestUncommittedTailRightAfterSnapshotIsOverwritten(t *testing.T) {
 			})
 			return
 		}
+
 		p, op := newPassport()
 		f.write("n1", op)
 		f.mustHavePassports("n1", append(all, p)...)
@@ -318,7 +338,8 @@ func TestAppendIsComparedWithLastAppliedEntry(t *testing.T) {
 				now, _ := n.data.State.Applied()
 				again = now != index
 				if !again && (!passes || q.PrevLogEntry != want || q.LeaderCommitIndex != index) {
-					t.Errorf("term offset %d: accepted = %t with %+v, want true with PrevLogEntry %d and LeaderCommitIndex %d", termOffset, passes, q, want, index)
+					t.Errorf("term offset %d: accepted = %t with %+v, want true with PrevLogEntry %d and LeaderCommitIndex %d",
+						termOffset, passes, q, want, index)
 				}
 			}
 		}
@@ -337,11 +358,13 @@ func TestRecoverFromLostMajority(t *testing.T) {
 				s.wipe()
 			}
 		}
+
 		n1 := f.server("n1")
 		n1.recover()
 		f.mustHavePassports("n1", all...)
 		p, op := newPassport()
 		f.write("n1", op)
+
 		for _, name := range []string{"n2", "n3"} {
 			f.server(name).start()
 			testkit.Eventually(t, name+" waits to be joined", func() bool {

@@ -24,6 +24,7 @@ func TestInterruptedRestoreCanBeRepeated(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		var backup bytes.Buffer
 		_, err = b.WriteTo(&backup)
 		if err := b.Close(); err != nil {
@@ -32,12 +33,14 @@ func TestInterruptedRestoreCanBeRepeated(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		n1 := f.server("n1")
 		n1.halt()
 		restore := func(r io.Reader) error {
 			_, err := Restore(t.Context(), n1.config(n1.dir), n1.dir, r, f.founders, nil, nil)
 			return err
 		}
+
 		for what, leftovers := range map[string][]string{
 			"while it received": {"restoring", "state-0-0-1.partial/x"},
 			"before the log":    {"restoring", "state-0-0-1/x", "state.current"},
@@ -53,6 +56,7 @@ func TestInterruptedRestoreCanBeRepeated(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
+
 			if !RestoreInterrupted(n1.dir) {
 				t.Errorf("killed %s: RestoreInterrupted = false, want true", what)
 			}
@@ -63,6 +67,7 @@ func TestInterruptedRestoreCanBeRepeated(t *testing.T) {
 				t.Errorf("killed %s: RestoreInterrupted = true after the second restore, want false", what)
 			}
 		}
+
 		n1.start()
 		f.mustHavePassports("n1", all...)
 
@@ -86,6 +91,7 @@ func TestBackupOfCorruptStateIsRefused(t *testing.T) {
 		if err != nil || len(tables) == 0 {
 			t.Fatalf("got %v, %v, want tables of the state", tables, err)
 		}
+
 		for _, path := range tables {
 			content, err := os.ReadFile(path)
 			if err != nil {
@@ -98,6 +104,7 @@ func TestBackupOfCorruptStateIsRefused(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		n1.start()
 		testkit.Eventually(t, "a backup is refused", func() bool {
 			n := n1.node()

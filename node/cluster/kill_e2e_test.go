@@ -55,11 +55,13 @@ func child(dir string) error {
 	if err := n.prepare(context.Background()); err != nil {
 		return err
 	}
+
 	fmt.Println("ready")
 	errs := make(chan error)
 	for range 8 {
 		go func() { errs <- n.writeForEver() }()
 	}
+
 	go func() { errs <- n.writeBurstsForEver() }()
 	go func() { errs <- n.eraseForEver() }()
 	return <-errs
@@ -83,6 +85,7 @@ func (n *node) writeBurstsForEver() error {
 				return nil
 			})
 		}
+
 		if err := burst.Wait(); err != nil {
 			return err
 		}
@@ -110,14 +113,17 @@ func (n *node) eraseForEver() error {
 		if _, err := n.Submit(context.Background(), op); err != nil {
 			return err
 		}
+
 		op = p.next(registry.Deactivate)
 		if _, err := n.Submit(context.Background(), op); err != nil {
 			return err
 		}
+
 		p.setHead(op)
 		if err := n.eraseWhenFinal(p); err != nil {
 			return err
 		}
+
 		fmt.Println("gone", p.id, "-", n.AppliedIndex())
 		for range 3 {
 			if err := n.Scrub(context.Background()); err != nil {
@@ -140,6 +146,7 @@ func TestKillLosesNoAcknowledgedWrite(t *testing.T) {
 		highest = max(highest, index)
 		checkNoLogGapOnDisk(t, dir, highest)
 	}
+
 	if len(have) == 0 || len(gone) == 0 {
 		t.Fatalf("precondition not met: %d records acknowledged, %d erased", len(have), len(gone))
 	}
@@ -156,11 +163,13 @@ func TestKillLosesNoAcknowledgedWrite(t *testing.T) {
 			}
 		}
 	}
+
 	for id := range gone {
 		if v, err := n.st.Record(id); err != nil || v.Status != registry.Erased {
 			t.Errorf("record %s: got %+v, %v, want it erased", id, v, err)
 		}
 	}
+
 	if err := n.st.VerifyContent(t.Context()); err != nil {
 		t.Error(err)
 	}
@@ -175,9 +184,11 @@ func runAndKill(t *testing.T, dir string, have map[registry.ID]registry.OpID, go
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	cmd := exec.Command(exe)
 	cmd.Env = append(os.Environ(), childDir+"="+dir)
 	p := proc.Start(t, cmd)
+
 	// The kill comes when the child has erased a record, while it scrubs or soon after.
 	if err := p.Await(t.Context(), testkit.Condition("an erasure", func() bool { return strings.Contains(p.Log(), "\ngone ") })); err != nil {
 		t.Fatal(err)
@@ -186,6 +197,7 @@ func runAndKill(t *testing.T, dir string, have map[registry.ID]registry.OpID, go
 	if code := p.Stop(os.Kill); code != -1 {
 		t.Fatal("the child ended by itself")
 	}
+
 	for line := range strings.Lines(p.Log()) {
 		f := strings.Fields(line)
 		if len(f) != 4 || !strings.HasSuffix(line, "\n") { // the kill may cut a line off
@@ -211,14 +223,17 @@ func checkNoLogGapOnDisk(t *testing.T, dir string, acknowledged uint64) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	db, err := boltlog.Open(filepath.Join(dir, "raft", raftlog.FileName), boltlog.Options(0))
 	if err != nil {
 		t.Fatal(errors.Join(err, st.Close()))
 	}
+
 	durable, err := st.DurableIndex()
 	if err != nil {
 		t.Error(err)
 	}
+
 	first, last := bounds(t, db)
 	if first > durable+1 || max(last, durable) < acknowledged {
 		t.Errorf("log %d..%d, state durable up to %d: want no gap, and all entries up to the acknowledged %d", first, last, durable, acknowledged)

@@ -73,11 +73,13 @@ func TestReleaseBelowClusterVersionDoesNotStart(t *testing.T) {
 				c.Net = otherRelease{c.Net, begin.HelloReply{Begun: true, Level: state.MaxLevel + 1, MaxLevel: state.MaxLevel + 1, Version: "to come"}}
 			}
 		})
+
 		leader := f.waitSettled()
 		leader.mustJoin(t, calls.Peer{Name: "n4", Address: addressOf("n4")}, true)
 		n4 := f.add("n4", true)
 		n4.start()
 		testkit.Eventually(t, "n4 begins or gives up", func() bool { return n4.node() != nil || n4.err() != nil })
+
 		want := fmt.Sprintf("to come, is at feature level %d", state.MaxLevel+1)
 		if err := n4.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), want) {
 			t.Errorf("start of n4: got %v, want Invalid with %q", err, want)
@@ -107,10 +109,12 @@ func TestLateFounderDoesNotLowerClusterVersion(t *testing.T) {
 			}
 			return nil
 		}
+
 		f := newFleet(t, 3, network, nil)
 		for _, s := range f.servers {
 			s.start()
 		}
+
 		level := f.leader().st.Level()
 		elected.Store(true)
 		if level != state.MaxLevel {

@@ -116,6 +116,7 @@ func (n *node) blockLog(t testing.TB) (release func()) {
 			return nil
 		})
 	}()
+
 	<-seized
 	release = sync.OnceFunc(func() {
 		close(free)

@@ -17,10 +17,12 @@ func (n *node) growLog(t *testing.T, size int64) {
 	for range (128 << 10) / len(op.Bytes()) {
 		batch.Commands = append(batch.Commands, state.Command{Type: state.OperationCommand, Bytes: op.Bytes()})
 	}
+
 	data, err := batch.Encode()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for n.data.Log.Bytes() <= size {
 		if err := n.raft.Apply(data, 0).Error(); err != nil {
 			t.Fatal(err)
@@ -68,6 +70,7 @@ func TestLogIsKeptWhileSnapshotIsSent(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		mustKeep := func(when string) {
 			t.Helper()
 			n.growLog(t, 2*limit)
@@ -77,17 +80,20 @@ func TestLogIsKeptWhileSnapshotIsSent(t *testing.T) {
 				t.Errorf("%s: the log's first index went from %d to %d and it holds %d bytes, want no truncation", when, first, s.LogFirst, s.LogBytes)
 			}
 		}
+
 		mustCut := func(when string) {
 			t.Helper()
 			testkit.Eventually(t, when+" the log is cut", func() bool { return n.data.Log.Bytes() <= limit })
 			n.mustHaveNoLogGap(t)
 		}
 		mustKeep("while a snapshot is open")
+
 		n.growLog(t, maintenance.SnapshotLogFactor*limit)
 		mustCut("beyond the larger limit")
 		if err := snapshot.Close(); err != nil {
 			t.Fatal(err)
 		}
+
 		n.machine.Snapshots().KeepLogFor(time.Hour) // however long this takes
 		mustKeep("after a snapshot was sent")
 		n.machine.Snapshots().KeepLogFor(0)

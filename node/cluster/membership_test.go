@@ -38,11 +38,13 @@ func TestNodesJoin(t *testing.T) {
 			}
 			f.mustHavePassports(s.name, all...)
 		}
+
 		// n4 votes by now. If r1 were promoted at all, it would have been before n4.
 		testkit.Eventually(t, "all know", func() bool { return len(follower.members().Servers) == 5 })
 		if v := follower.voters(); !slices.Equal(v, []string{"n1", "n2", "n3", "n4"}) {
 			t.Errorf("voters: got %v, want n1 to n4", v)
 		}
+
 		p, op := newPassport()
 		f.write("r1", op)
 		f.mustHavePassports("n4", append(all, p)...)
@@ -81,16 +83,20 @@ func TestVoterDoesNotStartAsReplica(t *testing.T) {
 		sent.Replica = true // an earlier release started with such settings, and reported this
 		leader.reports.Put("n2", report.Received{Report: sent, At: time.Now()})
 		o := leader.localOverview()
-		if i := slices.IndexFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.Name == "n2" }); i < 0 || !o.Nodes[i].Voter || o.Nodes[i].Replica {
+		if i := slices.IndexFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.Name == "n2" }); i < 0 ||
+			!o.Nodes[i].Voter || o.Nodes[i].Replica {
 			t.Errorf("overview: got %+v, want n2 as a voter and not a replica", o.Nodes)
 		}
+
 		s.halt()
 		s.replica = true
 		s.start()
 		testkit.Eventually(t, "n2 does not start", func() bool { return s.err() != nil })
-		if err := s.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "node n2 is a voter") || !strings.Contains(err.Error(), "dcann cluster remove --config FILE n2") {
+		if err := s.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "node n2 is a voter") ||
+			!strings.Contains(err.Error(), "dcann cluster remove --config FILE n2") {
 			t.Errorf("n2 ended with %v: expected that it is told what to do", err)
 		}
+
 		s.replica = false
 		s.start()
 		f.waitSettled()
@@ -127,6 +133,7 @@ func TestJoinDoesNotChangeFounderAddress(t *testing.T) {
 		moved.halt()
 		moved.address = "elsewhere:1"
 		moved.start()
+
 		for who, join := range map[string]func() error{
 			"a member": func() error {
 				return asked.Join(timeoutContext(t), calls.Peer{Name: moved.name, Address: moved.address}, false)
@@ -145,6 +152,7 @@ func TestJoinDoesNotChangeFounderAddress(t *testing.T) {
 				}
 			}
 		}
+
 		if after, _ := leader.data.CommittedMembers(); !slices.Equal(before, after) {
 			t.Errorf("the members changed from %v to %v, want no change", before, after)
 		}
@@ -178,6 +186,7 @@ func TestNodesAreRemoved(t *testing.T) {
 		if err := leader.Remove(timeoutContext(t), "n9"); registry.KindOf(err) != registry.NotFound {
 			t.Errorf("removing an unknown node: got %v, want NotFound", err)
 		}
+
 		f.server(others[1]).crash(vfs.CrashCloneCfg{})
 		testkit.Eventually(t, "the dead one counts as dead", func() bool {
 			return time.Since(leader.reports.All()[others[1]].At) > report.MaxAge
@@ -189,12 +198,14 @@ func TestNodesAreRemoved(t *testing.T) {
 		testkit.Eventually(t, "the leader is removed", func() bool {
 			return f.server(others[0]).node().Remove(timeoutContext(t), name) == nil
 		})
+
 		p, op := newPassport()
 		f.write(others[0], op)
 		f.mustHavePassports(others[0], p)
 		if v := f.leader(name).voters(); !slices.Equal(v, []string{others[0]}) {
 			t.Errorf("the voters are %v, want %s", v, others[0])
 		}
+
 		// A removed node says that its state grows stale, instead of answering from the past.
 		removed := f.server(name).node()
 		testkit.Eventually(t, "the removed node grows stale", func() bool {
@@ -212,14 +223,17 @@ func TestDeadVoterIsRemovedOnlyIfThreeRemain(t *testing.T) {
 		r.start()
 		f.leader().mustJoin(t, calls.Peer{Name: "r1", Address: r.address}, true)
 		f.mustHavePassports("r1", f.createPassports("n1", 1)...)
+
 		r.crash(vfs.CrashCloneCfg{})
 		first := f.followers(f.leader())[0]
 		f.server(first).crash(vfs.CrashCloneCfg{})
 		testkit.Eventually(t, "the dead voter is taken out", func() bool { return len(f.leader().voters()) == 3 })
+
 		leader := f.leader()
 		if slices.Contains(leader.voters(), first) {
 			t.Errorf("voters: got %v, want the dead %s removed", leader.voters(), first)
 		}
+
 		second := f.followers(leader)[0]
 		f.server(second).crash(vfs.CrashCloneCfg{})
 		dead := time.Now()
@@ -229,6 +243,7 @@ func TestDeadVoterIsRemovedOnlyIfThreeRemain(t *testing.T) {
 			}
 			time.Sleep(tickInterval)
 		}
+
 		if !begin.IsMember(leader.members(), "r1") {
 			t.Error("a dead replica was taken out")
 		}
@@ -257,6 +272,7 @@ func TestEveryNodeServesLeadersOverview(t *testing.T) {
 				})
 			})
 		}
+
 		others := f.followers(leader)
 		f.server(others[0]).crash(vfs.CrashCloneCfg{})
 		testkit.Eventually(t, "the dead one is not healthy", func() bool {
@@ -298,6 +314,7 @@ func TestClusterVersionIsRaisedOnlyIfAllMembersSupportIt(t *testing.T) {
 		expectRefusal("n3 is silent", state.MaxLevel, "node n3 has not been heard from lately")
 		leader.reports.Forget("n3")
 		expectRefusal("n3 was never heard", state.MaxLevel, "node n3 has not been heard from lately")
+
 		// The report counts for as long as the test takes.
 		leader.reports.Put("n3", report.Received{Report: report.Report{Version: "of old"}, At: time.Now().Add(time.Hour)})
 		expectRefusal("n3 is of old", state.MaxLevel, "node n3 runs version of old, which supports levels up to 0:")
@@ -314,6 +331,7 @@ func TestStaleMembershipChangeIsRejected(t *testing.T) {
 		testkit.Eventually(t, "r is joined", func() bool {
 			return f.leader().Join(timeoutContext(t), calls.Peer{Name: "r", Address: addressOf("r")}, true) == nil
 		})
+
 		leader := f.waitSettled()
 		if err := leader.changer.Handle(timeoutContext(t), membership.Request{Change: membership.ChangeRemove, Name: "r", Seen: before}); !errors.Is(err, calls.ErrNoLeader) {
 			t.Errorf("request from before r joined: got %v, want ErrNoLeader", err)
@@ -335,10 +353,12 @@ func TestJoinOfExistingMemberChecksItIsAlive(t *testing.T) {
 			return leader.Join(timeoutContext(t), calls.Peer{Name: "n3", Address: addressOf("n3")}, false)
 		}
 		testkit.Eventually(t, "n3 is there", func() bool { return join() == nil })
+
 		f.server("n3").halt()
 		if err := join(); !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), "does not answer") {
 			t.Errorf("joining a member that is down: got %v, want Unavailable because it does not answer", err)
 		}
+
 		f.server("n3").wipe()
 		f.server("n3").start()
 		testkit.Eventually(t, "n3 is there again", func() bool { return join() == nil })

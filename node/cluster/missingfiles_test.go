@@ -27,10 +27,12 @@ func TestNodeExitsWhenItsFilesAreDeleted(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			st, err := stateDir.Open(smallState)
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			cfg := Config{Dir: filepath.Join(dir, "raft"), Name: "a", MinFree: 1, Clock: steadyClock{}, OpenLog: openQuickLog}
 			c, err := Open(t.Context(), cfg, st, stateDir, slog.New(slog.DiscardHandler))
 			if err != nil {
@@ -40,16 +42,19 @@ func TestNodeExitsWhenItsFilesAreDeleted(t *testing.T) {
 			if err := c.WaitReady(t.Context()); err != nil {
 				t.Fatal(err)
 			}
+
 			path := filepath.Join(dir, name)
 			if err := os.RemoveAll(path); err != nil {
 				t.Fatal(err)
 			}
+
 			select {
 			case <-c.Done():
 			case <-time.After(90 * time.Second):
 				t.Fatal("the node still runs 90s after its files were deleted")
 			}
-			if err := c.Err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), boltlog.Wipe) {
+			if err := c.Err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), path) ||
+				!strings.Contains(err.Error(), boltlog.Wipe) {
 				t.Errorf("the node exited with %v, want Invalid with the missing path and the advice to wipe", err)
 			}
 			if c.Ready() == nil {
@@ -68,6 +73,7 @@ func TestMissingStateFileErrorSaysWhatToDo(t *testing.T) {
 		if err := n.close(); err != nil {
 			t.Fatal(err)
 		}
+
 		for _, tt := range []struct {
 			files   string
 			corrupt func(path string) error
@@ -81,19 +87,23 @@ func TestMissingStateFileErrorSaysWhatToDo(t *testing.T) {
 			if err := os.CopyFS(dir, os.DirFS(n.dir)); err != nil {
 				t.Fatal(err)
 			}
+
 			files, err := filepath.Glob(filepath.Join(dir, "state", tt.files))
 			if err != nil || len(files) == 0 {
 				t.Fatalf("files matching %s: got %v, %v, want at least one", tt.files, files, err)
 			}
+
 			for _, path := range files {
 				if err := tt.corrupt(path); err != nil {
 					t.Fatal(err)
 				}
 			}
+
 			stateDir, err := fsm.OpenDir(vfs.Default, dir)
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			st, err := stateDir.Open(smallState)
 			if err == nil {
 				t.Errorf("damaged %s: Open succeeded (Close: %v), want an error", tt.files, st.Close())

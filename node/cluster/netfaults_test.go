@@ -68,6 +68,7 @@ func confirmedByRaft(c *Config) {
 		running.Store(r)
 		return r, err
 	}
+
 	c.Net = faultyNet{Network: c.Net, call: func(ctx context.Context, links calls.Links, own calls.Answer, name, method string, request []byte) ([]byte, error) {
 		if method != calls.MethodConfirm {
 			return links.Call(ctx, name, method, request)
@@ -130,6 +131,7 @@ func clockTrusted(c *Config) {
 	if own == nil {
 		own = clock.Machine{}
 	}
+
 	c.ClockRight = func(string) bool { return true }
 	c.Net = faultyNet{Network: c.Net, request: func(method string, request []byte) []byte {
 		var q report.Report

@@ -107,6 +107,7 @@ func (c *memConn) Write(b []byte) (int, error) {
 		p.reset()
 		c.in.reset()
 	}
+
 	for {
 		switch {
 		case p.broken || p.closed:

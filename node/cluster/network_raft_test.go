@@ -54,6 +54,7 @@ func (l *memListener) Dial(to raft.ServerAddress, timeout time.Duration) (net.Co
 	if err := errors.Join(l.pass(ctx, l.name, name), l.pass(ctx, name, l.name), l.net.admitted(name, l.name)); err != nil {
 		return nil, err
 	}
+
 	n := l.net
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -61,11 +62,13 @@ func (l *memListener) Dial(to raft.ServerAddress, timeout time.Duration) (net.Co
 	if err != nil {
 		return nil, err
 	}
+
 	select {
 	case <-l.ended:
 		return nil, net.ErrClosed
 	default:
 	}
+
 	there := n.newPipe(l.name, name, false)
 	back := n.newPipe(name, l.name, true)
 	select {

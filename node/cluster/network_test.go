@@ -63,7 +63,14 @@ type link struct {
 }
 
 func newNet() *memNet {
-	n := &memNet{maxInFlight: MaxRPCsInFlight, timeout: 2 * time.Second, log: new(fleetLog), links: map[[2]string]*link{}, nodes: map[string]*memLinks{}, pipes: map[*pipe]bool{}}
+	n := &memNet{
+		maxInFlight: MaxRPCsInFlight,
+		timeout:     2 * time.Second,
+		log:         new(fleetLog),
+		links:       map[[2]string]*link{},
+		nodes:       map[string]*memLinks{},
+		pipes:       map[*pipe]bool{},
+	}
 	n.changed.L = &n.mu
 	return n
 }
@@ -82,6 +89,7 @@ func (n *memNet) change(from, to string, do func(*link)) {
 			}
 		}
 	}
+
 	for p := range n.pipes {
 		p.changed.Broadcast()
 	}
@@ -205,10 +213,12 @@ func (p *memPort) Connect(address func(string) (string, bool), answer calls.Answ
 	if n.nodes[p.name] != nil {
 		return nil, fmt.Errorf("node %s is up already", p.name)
 	}
+
 	for other := range n.nodes {
 		n.link(p.name, other)
 		n.link(other, p.name)
 	}
+
 	l := &memLinks{memPort: *p, addressOf: address, answer: answer, accept: make(chan net.Conn, 16), down: make(chan struct{})}
 	n.nodes[p.name] = l
 	return l, nil
@@ -296,11 +306,13 @@ func (l *memLinks) Call(ctx context.Context, name, method string, request []byte
 			return nil, err
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, l.net.timeout)
 	defer cancel()
 	if err := errors.Join(l.pass(ctx, l.name, name), l.net.admitted(name, l.name)); err != nil {
 		return nil, err
 	}
+
 	l.net.mu.Lock()
 	other, err := l.reach(name)
 	if err == nil {
@@ -310,16 +322,19 @@ func (l *memLinks) Call(ctx context.Context, name, method string, request []byte
 	if err != nil {
 		return nil, err
 	}
+
 	type outcome struct {
 		reply []byte
 		err   error
 	}
+
 	answered := make(chan outcome, 1)
 	go func() { // its context ends when Call returns, and so when either node goes down
 		defer other.answering.Done()
 		reply, err := other.answer(ctx, l.name, method, slices.Clone(request))
 		answered <- outcome{slices.Clone(reply), err}
 	}()
+
 	select {
 	case o := <-answered:
 		if err := l.pass(ctx, name, l.name); err != nil {
@@ -351,6 +366,7 @@ func (l *memLinks) pass(ctx context.Context, from, to string) error {
 		}
 		n.mu.Lock()
 	}
+
 	if k.cut {
 		stop := context.AfterFunc(ctx, func() {
 			n.mu.Lock()
@@ -359,6 +375,7 @@ func (l *memLinks) pass(ctx context.Context, from, to string) error {
 		})
 		defer stop()
 	}
+
 	for from != to && k.cut && ctx.Err() == nil && n.nodes[l.name] == l {
 		n.changed.Wait()
 	}
@@ -373,6 +390,7 @@ func TestMemNetInjectsFaults(t *testing.T) {
 		echo := func(_ context.Context, from, _ string, request []byte) ([]byte, error) {
 			return append([]byte(from+" "), request...), nil
 		}
+
 		a, err := n.of("a", "a:1").Connect(where, echo)
 		if err != nil {
 			t.Fatal(err)
@@ -380,6 +398,7 @@ func TestMemNetInjectsFaults(t *testing.T) {
 		if _, err := n.of("b", "b:1").Connect(where, echo); err != nil {
 			t.Fatal(err)
 		}
+
 		call := func() error {
 			reply, err := a.Call(t.Context(), "b", "echo", []byte("x"))
 			if err == nil && string(reply) != "a x" {
@@ -387,6 +406,7 @@ func TestMemNetInjectsFaults(t *testing.T) {
 			}
 			return err
 		}
+
 		for _, tt := range []struct {
 			what string
 			do   func()

@@ -77,12 +77,14 @@ func openAt(ctx context.Context, dir, stateDir string, o state.Options, change f
 	if change != nil {
 		change(&cfg)
 	}
+
 	disk := new(logDisk)
 	disk.attach(&cfg)
 	st, err := state.Open(stateDir, o)
 	if err != nil {
 		return nil, err
 	}
+
 	c, err := Open(ctx, cfg, st, nil, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return nil, errors.Join(err, st.Close())
@@ -131,10 +133,12 @@ func (n *node) restart(t *testing.T, change func(*Config)) *node {
 	if err := n.close(); err != nil {
 		t.Fatal(err)
 	}
+
 	fresh, err := open(t.Context(), n.dir, change)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	*n = *fresh
 	if err := n.prepare(t.Context()); err != nil {
 		t.Fatal(err)
@@ -152,6 +156,7 @@ func (n *node) prepare(ctx context.Context) error {
 	if err := n.WaitReady(ctx); err != nil || n.st.Policy() != nil {
 		return err
 	}
+
 	p := registry.DefaultPolicy("zz")
 	p.Accreditation = []jws.Multikey{accreditation().Public().Multikey()}
 	p.RecoveryWindow = 1
@@ -163,6 +168,7 @@ func (n *node) prepare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	signed, err := registry.ParseSignedPolicy([]byte(msg.Compact()))
 	if err != nil {
 		return err

@@ -60,6 +60,7 @@ func TestRolledBackNodeSignsNoFork(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
+
 			n = start(t, dir, ws.configure)
 			n.growLogPast(t, n.st.Log().Published().Size+10)
 			ws.publishesWithQuorum(t, n)
@@ -78,10 +79,12 @@ func TestRolledBackNodeSignsNoFork(t *testing.T) {
 					ws.honest[0].ServeHTTP(w, r)
 				}
 			}
+
 			ws.servers[0].Answer(witness)
 			if name == "away at first" {
 				ws.servers[0].Fail(registry.Unavailable)
 			}
+
 			signed := ws.signatures()
 			n = start(t, old, ws.configure)
 			n.growLogPast(t, lostSize)
@@ -95,6 +98,7 @@ func TestRolledBackNodeSignsNoFork(t *testing.T) {
 				ws.configure(c)
 				c.Witnesses = nil
 			})
+
 			n.growLogPast(t, lostSize)
 			if ws.signatures() > signed {
 				t.Errorf("%d checkpoints of a forked log were signed, want 0", ws.signatures()-signed)
@@ -117,6 +121,7 @@ func TestNothingIsPublishedAfterARefusedProof(t *testing.T) {
 			w.WriteHeader(honest.Code)
 			_, _ = honest.Body.WriteTo(w)
 		})))
+
 		n = n.restart(t, ws.configure)
 		published := n.st.Log().Published().Size
 		n.growLogPast(t, published)
@@ -141,6 +146,7 @@ func TestWitnessObjectionStopsEveryLeaderUntilOverruled(t *testing.T) {
 				return len(f.server(name).node().Objections()) == 1
 			})
 		}
+
 		ws.servers[0].Fail(registry.Unavailable)
 		signed := ws.signatures()
 		f.server(first.cfg.Name).halt()
@@ -154,6 +160,7 @@ func TestWitnessObjectionStopsEveryLeaderUntilOverruled(t *testing.T) {
 		if err := second.Overrule("w1"); !errors.Is(err, registry.NotFound) {
 			t.Errorf("overruling a witness without an objection: got %v, want NotFound", err)
 		}
+
 		for _, name := range f.followers(second) {
 			if name != first.cfg.Name {
 				if err := f.server(name).node().Overrule("w0"); err != nil {
@@ -161,6 +168,7 @@ func TestWitnessObjectionStopsEveryLeaderUntilOverruled(t *testing.T) {
 				}
 			}
 		}
+
 		if !ws.publishesWithQuorum(t, second) {
 			t.Error("the checkpoint after the overrule has no quorum")
 		}
@@ -183,6 +191,7 @@ func TestOverruleEndsWhenWitnessCosignsAgain(t *testing.T) {
 				})
 			})
 		}
+
 		for _, leader := range []string{"n1", "n2"} {
 			f.makeLeader(leader)
 			ws.servers[0].Answer(claimsLongerLog)
@@ -211,12 +220,14 @@ func TestRolledBackClusterSignsNoFork(t *testing.T) {
 				s.start()
 			}
 		}
+
 		f.server("n3").halt() // the configuration is no longer that of the founders
 		f.server("n3").wipe()
 		f.server("n3").start()
 		f.waitForVote("n3")
 		f.createPassports("n1", 1)
 		f.mustPublish()
+
 		copies := map[*server]string{}
 		whileHalted(func(s *server) {
 			copies[s] = t.TempDir()
@@ -224,6 +235,7 @@ func TestRolledBackClusterSignsNoFork(t *testing.T) {
 				t.Fatal(err)
 			}
 		})
+
 		f.createPassports(f.leader().cfg.Name, 3)
 		lostSize := f.mustPublish().Size
 
@@ -235,6 +247,7 @@ func TestRolledBackClusterSignsNoFork(t *testing.T) {
 				signed = ws.signatures()
 			}
 		})
+
 		// The witness now tells a size at which this history has a seal too, as the lost one may.
 		var size int64
 		for size <= lostSize {
@@ -242,12 +255,14 @@ func TestRolledBackClusterSignsNoFork(t *testing.T) {
 			f.mustSeal()
 			size, _ = f.waitSettled().st.Log().Head()
 		}
+
 		next := f.followers(f.leader())[0]
 		f.makeLeader(next)
 		for range 3 {
 			f.createPassports(next, 1)
 			f.mustSeal()
 		}
+
 		ws.servers[0].Answer(withoutPage(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			http.Error(w, fmt.Sprint(size), http.StatusConflict)
 		})))
@@ -280,6 +295,7 @@ func TestUnpublishedCheckpointCausesNoObjection(t *testing.T) {
 			f := startCluster(t, 3, func(_ string, c *Config) { ws.configure(c) })
 			f.makeLeader("n1")
 			f.mustPublish()
+
 			var cosigned atomic.Bool
 			ws.servers[0].Answer(func(w http.ResponseWriter, r *http.Request) {
 				answer := httptest.NewRecorder()
@@ -291,11 +307,13 @@ func TestUnpublishedCheckpointCausesNoObjection(t *testing.T) {
 					w.WriteHeader(http.StatusServiceUnavailable)
 					return
 				}
+
 				// After an election the leader consults the witness before it signs.
 				maps.Copy(w.Header(), answer.Header())
 				w.WriteHeader(answer.Code)
 				_, _ = answer.Body.WriteTo(w)
 			})
+
 			f.createPassports("n1", 1)
 			testkit.Eventually(t, "the witness has cosigned", cosigned.Load)
 			n1 := f.server("n1")
@@ -311,6 +329,7 @@ func TestUnpublishedCheckpointCausesNoObjection(t *testing.T) {
 			case "is removed":
 				leader.mustRemove(t, "n1")
 			}
+
 			f.makeLeader("n2")
 			f.makeLeader("n3")
 			ws.servers[0].Answer(withoutPage(ws.honest[0]))

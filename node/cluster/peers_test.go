@@ -28,12 +28,14 @@ func TestCutOffNodeNamesTheCause(t *testing.T) {
 			}
 			return links.Call(ctx, name, method, request)
 		}
+
 		f := startCluster(t, 3, func(name string, c *Config) {
 			if name == "n3" {
 				c.Net = faultyNet{Network: c.Net, call: call}
 				c.NetFault = local.Get
 			}
 		})
+
 		f.makeLeader("n1")
 		n3 := f.server("n3").node()
 

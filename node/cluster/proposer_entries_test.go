@@ -18,6 +18,7 @@ func TestSplitBatchIsWrittenAboutOnce(t *testing.T) {
 		commands     = 100
 		commandBytes = 1600
 	)
+
 	store, err := raftboltdb.New(raftboltdb.Options{Path: filepath.Join(t.TempDir(), "raft.db"), NoSync: true})
 	if err != nil {
 		t.Fatal(err)
@@ -60,6 +61,7 @@ func TestLeadershipLostWithinASplitBatch(t *testing.T) {
 			{raft.ErrLeadershipLost, errOutcomeUnknown},
 			{raft.ErrNotLeader, calls.ErrNoLeader},
 		}
+
 		outcomes := make([]chan outcome, len(cases))
 		entries := make([]*proposedEntry, len(cases))
 		for i, c := range cases {
@@ -79,6 +81,7 @@ func TestLeadershipLostWithinASplitBatch(t *testing.T) {
 				t.Errorf("entry %d ended with %v, want %v", i, got.err, c.want)
 			}
 		}
+
 		if len(p.slots) != 0 {
 			t.Error("the batch still holds its slot")
 		}

@@ -63,6 +63,7 @@ func TestRestoredRegistrySignsUnderNewOrigin(t *testing.T) {
 		if h, err := archive.Verify(bytes.NewReader(data)); err != nil || !strings.HasPrefix(h.Published, old.Origin+"\n") {
 			t.Errorf("the archive has the checkpoint %q (%v), want one of the origin %s", h.Published, err, old.Origin)
 		}
+
 		f.server(f.leader().cfg.Name).halt() // two of three go on publishing
 		f.createPassports(f.leader().cfg.Name, 3)
 		if newer := f.mustPublish(); newer.Origin != old.Origin || newer.Size <= old.Size {
@@ -78,6 +79,7 @@ func TestRestoredRegistrySignsUnderNewOrigin(t *testing.T) {
 			}
 			s.start()
 		}
+
 		g.createPassports("n1", 3)
 		if p := g.mustPublish(); !strings.HasPrefix(p.Origin, old.Origin+"/") || m.signed.count(old.Origin+"\n") > 0 {
 			t.Errorf("the restored registry has signed under the old origin; now it publishes %s", p.Note)
@@ -95,6 +97,7 @@ func TestWritesContinueWhileSigningFails(t *testing.T) {
 			c.OnChange = messages.add
 		})
 		testkit.Eventually(t, "the operator is told", func() bool { return messages.count("not published", "the module is off") > 0 })
+
 		_, op := newPassport()
 		position := n.mustSubmit(t, op).Position
 		n.waitIdle(t)
@@ -109,6 +112,7 @@ func TestWritesContinueWhileSigningFails(t *testing.T) {
 			other.configure("", c)
 			c.OnChange = messages.add
 		})
+
 		_, op = newPassport()
 		n.mustSubmit(t, op)
 		testkit.Eventually(t, "the operator is told of the wrong key", func() bool { return messages.count("would sign as") > 0 })
@@ -151,10 +155,12 @@ func TestNodeWithWrongRootHashExits(t *testing.T) {
 					}
 				}
 			})
+
 			f.makeLeader(leader)
 			f.createPassports("n3", 1)
 			n1 := f.server("n1")
 			testkit.Eventually(t, "n1 ends", func() bool { return n1.err() != nil })
+
 			root := regexp.MustCompile(`has the root hash (\S+) at size .*` + state.IfRootDiffers).FindStringSubmatch(n1.err().Error())
 			if root == nil || m.signed.count(root[1]) > 0 {
 				t.Errorf("n1 ended with %q, want a root that was never signed, and what to do", n1.err())

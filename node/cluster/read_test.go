@@ -50,6 +50,7 @@ func TestReadRoundsAreJoinedOnlyBeforeTheyBegin(t *testing.T) {
 	if third := r.join(); third == first {
 		t.Error("a request joined a confirmation that had begun before it")
 	}
+
 	if r.begin() == nil || r.begin() != nil {
 		t.Error("want begin to return the pending round once, and then nil")
 	}
@@ -62,6 +63,7 @@ func TestWaitIndex(t *testing.T) {
 		if err := n.WaitIndex(t.Context(), at); err != nil {
 			t.Errorf("WaitIndex for the applied index: got %v, want nil", err)
 		}
+
 		done := make(chan error, 1)
 		go func() { done <- n.WaitIndex(t.Context(), at+1) }()
 		_, op := newPassport()
@@ -69,6 +71,7 @@ func TestWaitIndex(t *testing.T) {
 		if err := <-done; err != nil {
 			t.Errorf("WaitIndex for the next index: got %v, want nil", err)
 		}
+
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		if err := n.WaitIndex(ctx, at+1000); registry.KindOf(err) != registry.Unavailable {
@@ -119,6 +122,7 @@ func TestLeadershipOfEarlierTermAllowsNoReadOrWrite(t *testing.T) {
 			_, op := newPassport()
 			_, write = n.Submit(t.Context(), op)
 		}
+
 		if registry.KindOf(read) != registry.Unavailable {
 			t.Errorf("ReadIndex in a term without an entry of its own: got %v, want Unavailable", read)
 		}

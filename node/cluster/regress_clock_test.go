@@ -27,6 +27,7 @@ func TestLeaderWithWrongClockRetriesTransfer(t *testing.T) {
 			}
 			return nil
 		}
+
 		clocks := map[string]*fakeClock{"n1": new(fakeClock), "n2": new(fakeClock), "n3": new(fakeClock)}
 		f := startClusterOn(t, 3, network, inMemory, func(name string, c *Config) {
 			c.Clock = clocks[name]
@@ -35,12 +36,14 @@ func TestLeaderWithWrongClockRetriesTransfer(t *testing.T) {
 			c.HeartbeatTimeout = time.Second
 			c.LeaseTimeout = time.Second
 		})
+
 		leader := f.waitAllUp()
 		name := leader.cfg.Name
 		transfersLost.Store(true)
 		clocks[name].ahead.Store(int64(time.Hour))
 		testkit.Eventually(t, "it tries to hand over", func() bool { return tried.Load() > 0 })
 		testkit.Eventually(t, "it may not propose", func() bool { return leader.leadership.Leading() == nil })
+
 		clocks[name].ahead.Store(0)
 		transfersLost.Store(false)
 		for _, s := range f.servers {
@@ -66,6 +69,7 @@ func TestLeaderClockJumpDoesNotMoveRegistryTime(t *testing.T) {
 						clockTrusted(c)
 					}
 				})
+
 				n1 := f.makeLeader("n1")
 				machine.ahead.Store(int64(jump))
 				refused := false
@@ -76,6 +80,7 @@ func TestLeaderClockJumpDoesNotMoveRegistryTime(t *testing.T) {
 						refused = true
 					}
 				}
+
 				if !guardOff {
 					f.leader("n1")
 				}
@@ -83,6 +88,7 @@ func TestLeaderClockJumpDoesNotMoveRegistryTime(t *testing.T) {
 				p, op := newPassport()
 				f.write("n2", op)
 				f.mustHavePassports("n1", p)
+
 				jumped := n1.st.LastTime() > registry.MillisOf(time.Now().Add(time.Minute))
 				if wrong := jumped || refused; wrong != guardOff {
 					t.Errorf("registry time jumped: %t, a valid operation was refused: got %t, want either exactly when the guard is off", jumped, refused)
@@ -104,6 +110,7 @@ func TestCorrectedClockIsNotBlamedForFailedWrites(t *testing.T) {
 			}
 			return nil
 		}
+
 		var machine fakeClock
 		f := startClusterOn(t, 3, network, inMemory, func(name string, c *Config) {
 			c.TransferStall = time.Hour
@@ -114,6 +121,7 @@ func TestCorrectedClockIsNotBlamedForFailedWrites(t *testing.T) {
 				c.Clock = &machine
 			}
 		})
+
 		n1 := f.makeLeader("n1")
 		transfersLost.Store(true)
 		machine.ahead.Store(int64(time.Hour))
@@ -123,6 +131,7 @@ func TestCorrectedClockIsNotBlamedForFailedWrites(t *testing.T) {
 			return err != nil && strings.Contains(err.Error(), "the clock of node n1")
 		}
 		testkit.Eventually(t, "n1 says that it cannot write because of its clock", blamesClock)
+
 		network.isolate("n1")
 		testkit.Eventually(t, "n1 does not lead", func() bool { return n1.raft.State() != raft.Leader && n1.leader() == "" })
 		machine.ahead.Store(0)

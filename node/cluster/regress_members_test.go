@@ -81,6 +81,7 @@ func TestWipedMemberWaitsForCommittedDemotion(t *testing.T) {
 			demoted = !leader.votes(wiped) // the next round asks once more
 			return known
 		})
+
 		release()
 		testkit.Eventually(t, "the node is let in", func() bool { return leader.admits(t, wiped, time.Second) == nil })
 		data, _ := leader.st.Configuration()
@@ -99,6 +100,7 @@ func TestWipedMemberIsNotPromotedOnOldReports(t *testing.T) {
 		leader := f.waitAllUp()
 		wiped := f.followers(leader)[0]
 		testkit.Eventually(t, "the leader has heard from it", func() bool { return leader.reports.All()[wiped].Last > 0 })
+
 		f.server(wiped).crash(vfs.CrashCloneCfg{})
 		gone := time.Now()
 		testkit.Eventually(t, "the node is let in", func() bool { return leader.admits(t, wiped, time.Second) == nil })
@@ -120,6 +122,7 @@ func TestDeadVotersAreRemovedDownToThree(t *testing.T) {
 		replica := f.add("r1", true)
 		replica.start()
 		leader.mustJoin(t, calls.Peer{Name: replica.name, Address: addressOf(replica.name)}, true)
+
 		gone := f.followers(f.waitAllUp())
 		gone = slices.DeleteFunc(gone, func(name string) bool { return name == replica.name })
 		checkMinimumKept := func() bool {
@@ -132,12 +135,14 @@ func TestDeadVotersAreRemovedDownToThree(t *testing.T) {
 			}
 			return true
 		}
+
 		for _, name := range []string{replica.name, gone[0], gone[1]} {
 			f.server(name).crash(vfs.CrashCloneCfg{})
 		}
 		testkit.Eventually(t, "two dead voters of five are removed", func() bool {
 			return checkMinimumKept() && !f.leader().votes(gone[0]) && !f.leader().votes(gone[1])
 		})
+
 		f.server(gone[2]).crash(vfs.CrashCloneCfg{})
 		last := time.Now()
 		testkit.Eventually(t, "the third has been silent for long", func() bool {
@@ -160,10 +165,12 @@ func TestLatePromotionDoesNotUndoRemoval(t *testing.T) {
 			data, _ := leader.st.Configuration()
 			return begin.IsMember(raft.DecodeConfiguration(data), name)
 		})
+
 		var releases []func()
 		for _, other := range f.followers(leader) {
 			releases = append(releases, f.server(other).node().blockAppends(t))
 		}
+
 		// Raft makes every other change after this one.
 		first := leader.raft.AddNonvoter("n5", raft.ServerAddress(addressOf("n5")), 0, wait)
 		var removal, promotion raft.IndexFuture
@@ -179,6 +186,7 @@ func TestLatePromotionDoesNotUndoRemoval(t *testing.T) {
 		if err := first.Error(); err != nil {
 			t.Fatal(err)
 		}
+
 		if err := removal.Error(); err != nil {
 			t.Fatal(err)
 		}
@@ -202,6 +210,7 @@ func TestCallsFromRemovedNodeAreRefused(t *testing.T) {
 		leader := f.waitAllUp()
 		gone := f.followers(leader)[0]
 		leader.mustRemove(t, gone)
+
 		f.server(gone).halt()
 		p, op := newPassport()
 		for _, tt := range []struct {
@@ -218,15 +227,18 @@ func TestCallsFromRemovedNodeAreRefused(t *testing.T) {
 			{calls.MethodHash, maintenance.HashRequest{Index: leader.AppliedIndex()}},
 			{calls.MethodAdmit, calls.None{}},
 		} {
-			if err := leader.callAs(timeoutContext(t), gone, tt.method, tt.request); err == nil || !strings.Contains(err.Error(), "is not a member") {
+			if err := leader.callAs(timeoutContext(t), gone, tt.method, tt.request); err == nil ||
+				!strings.Contains(err.Error(), "is not a member") {
 				t.Errorf("%s by a node that was removed: got %v, want an error that says that it is no member", tt.method, err)
 			}
 		}
+
 		for _, method := range []string{calls.MethodHello, calls.MethodConfirm} {
 			if err := leader.callAs(timeoutContext(t), gone, method, calls.None{}); err != nil {
 				t.Errorf("%s by a node that was removed: %v", method, err)
 			}
 		}
+
 		if begin.IsMember(leader.members(), gone) {
 			t.Error("a node that was removed has joined by itself")
 		}
@@ -266,6 +278,7 @@ func TestCancelledMembershipChangeIsNotApplied(t *testing.T) {
 			}
 			cancel()
 		}
+
 		if err := leader.raft.Barrier(time.Minute).Error(); err != nil { // waits for whatever was begun
 			t.Fatal(err)
 		}
@@ -303,6 +316,7 @@ func TestAdmitFailsAfterLeaderChangedTerm(t *testing.T) {
 			in  begin.AdmitReply
 			err error
 		}
+
 		waits := make(chan struct{})
 		answered := make(chan outcome, 1)
 		ctx := waitingContext{timeoutContext(t), sync.OnceFunc(func() { close(waits) })}
@@ -310,6 +324,7 @@ func TestAdmitFailsAfterLeaderChangedTerm(t *testing.T) {
 			in, err := n1.changer.Admit(ctx, "n3", 0)
 			answered <- outcome{in, err}
 		}()
+
 		<-waits
 		before := n1.leadership.Leading()
 		testkit.Eventually(t, "n2 leads", func() bool {
@@ -325,7 +340,8 @@ func TestAdmitFailsAfterLeaderChangedTerm(t *testing.T) {
 		})
 		n1.changer.Changing.Unlock()
 		if o := <-answered; !errors.Is(o.err, calls.ErrNoLeader) {
-			t.Errorf("Admit: got %+v, %v, want ErrNoLeader because the term changed from %d to %d", o.in, o.err, before.Term, n1.leadership.Leading().Term)
+			t.Errorf("Admit: got %+v, %v, want ErrNoLeader because the term changed from %d to %d",
+				o.in, o.err, before.Term, n1.leadership.Leading().Term)
 		}
 		n3.start()
 		f.waitSettled()

@@ -33,6 +33,7 @@ func TestDeposedLeaderWithHungLogReportsTrueStaleness(t *testing.T) {
 		if reply, err := n1.follower.handleReport("n2", report); err == nil {
 			t.Errorf("handleReport on the deposed leader: got %+v, want an error", reply)
 		}
+
 		if n1.raft.State() != raft.Leader || n1.hasPassport(p) {
 			t.Error("precondition not met: n1 knows that it was deposed")
 		}
@@ -57,6 +58,7 @@ func TestSuspendedLeaderReportsTrueStaleness(t *testing.T) {
 				return n1.follower.pauses.Load() > before || n1.leadership.Leading() == nil
 			})
 		}
+
 		p, op := newPassport()
 		f.write("n2", op)
 		f.mustHavePassports("n1", p)

@@ -126,6 +126,7 @@ func (t *stallTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAdd
 			return err
 		}
 	}
+
 	data = struct{ io.Reader }{data} // hides io.WriterTo, which would begin again
 	first := io.LimitReader(data, t.stall.after)
 	return t.memTransport.InstallSnapshot(id, target, q, a, io.MultiReader(first, t, data))
@@ -220,6 +221,7 @@ func TestLeaderStalledInSnapshotSendIsReplaced(t *testing.T) {
 					return n != nil && n.raft.State() == raft.Candidate
 				}
 			}
+
 			receiver := f.makeLaggingFollower(f.waitAllUp(), int(tt.after)+1)
 			f.waitForStall(stall, receiver.name)
 			f.net.isolate(stall.sender)
@@ -231,6 +233,7 @@ func TestLeaderStalledInSnapshotSendIsReplaced(t *testing.T) {
 			if took, limit := time.Since(isolated), 8*DefaultHeartbeatTimeout; took > limit {
 				t.Errorf("the receiver could not vote for %v, want at most %v", took, limit)
 			}
+
 			other := f.leader(stall.sender).cfg.Name
 			_, op := newPassport()
 			f.write(other, op)
@@ -279,6 +282,7 @@ func TestNodeStopsWhileSendingSnapshot(t *testing.T) {
 			}
 			return nil
 		}
+
 		f := startClusterOn(t, 3, network, inMemory, nil)
 		leader := f.waitAllUp()
 		name := leader.cfg.Name

@@ -24,12 +24,14 @@ func startUnreachableLeader(t *testing.T, canTransfer bool, change func(name str
 		}
 		return nil
 	}
+
 	network.onCall = func(_, to, _ string, _ []byte) error {
 		if cutOff.Load() && to == "n1" {
 			return errors.New("connection refused")
 		}
 		return nil
 	}
+
 	f := startClusterOn(t, 3, network, inMemory, change)
 	f.makeLeader("n2")
 	n1 := f.server("n1").node()
@@ -70,6 +72,7 @@ func TestUnreachableLeaderTransfersLeadership(t *testing.T) {
 			f.mustMakeNoProgress("n1")
 			return
 		}
+
 		_, op := newPassport()
 		f.write(f.leader("n1").cfg.Name, op)
 		if messages.count("reach it at n1:7500") == 0 {

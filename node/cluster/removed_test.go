@@ -26,6 +26,7 @@ func TestRemovedNodeReportsItsRemoval(t *testing.T) {
 					}
 				}
 			})
+
 			leader := f.makeLeader("n1")
 			f.waitSettled()
 			n3 := f.server("n3")
@@ -36,6 +37,7 @@ func TestRemovedNodeReportsItsRemoval(t *testing.T) {
 			if down {
 				n3.start()
 			}
+
 			expectRemovalReported := func(times int) {
 				t.Helper()
 				testkit.Eventually(t, "n3 knows that it was removed", func() bool {
@@ -44,17 +46,24 @@ func TestRemovedNodeReportsItsRemoval(t *testing.T) {
 					n := n3.node()
 					return reports == times && n != nil && n.self.IsRemoved()
 				})
+
 				_, backupErr := n3.node().Backup(timeoutContext(t), false)
-				for what, err := range map[string]error{"ready": n3.node().Ready(), "backup": backupErr, "transfer": n3.node().TransferLeadership(timeoutContext(t), "")} {
+				for what, err := range map[string]error{
+					"ready":    n3.node().Ready(),
+					"backup":   backupErr,
+					"transfer": n3.node().TransferLeadership(timeoutContext(t), ""),
+				} {
 					if err == nil || !strings.Contains(err.Error(), Removal("n3")) {
 						t.Errorf("%s: got %v, want it to say that n3 was removed", what, err)
 					}
 				}
+
 				if o, err := n3.node().Overview(timeoutContext(t)); err != nil || !o.Removed {
 					t.Errorf("overview: got %+v, %v, want it to say that n3 was removed", o, err)
 				}
 			}
 			expectRemovalReported(1)
+
 			n3.halt()
 			n3.start()
 			expectRemovalReported(2)
@@ -64,6 +73,7 @@ func TestRemovedNodeReportsItsRemoval(t *testing.T) {
 				n := n3.node()
 				return n != nil && n.Ready() == nil
 			})
+
 			mu.Lock()
 			defer mu.Unlock()
 			if reports != 2 {

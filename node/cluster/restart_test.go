@@ -27,12 +27,14 @@ func TestRestartKeepsAllRecords(t *testing.T) {
 				n.mustSubmit(t, op)
 				all = append(all, p)
 			}
+
 			index, term := n.AppliedIndex(), n.Status().Term
 			n.restart(t, nil)
 			if s := n.Status(); s.Applied <= index || s.Term <= term || s.Role != "leader" {
 				t.Errorf("after the restart %+v, want a new term past index %d", s, index)
 			}
 			n.mustHaveNoLogGap(t)
+
 			for _, p := range all {
 				n.mustHavePassports(t, p)
 			}
@@ -52,6 +54,7 @@ func TestGracefulRestartReplaysNothing(t *testing.T) {
 			_, op := newPassport()
 			n.mustSubmit(t, op)
 		}
+
 		if err := n.Close(); err != nil {
 			t.Fatal(err)
 		}
@@ -59,6 +62,7 @@ func TestGracefulRestartReplaysNothing(t *testing.T) {
 		if durable, err := n.st.DurableIndex(); err != nil || durable != applied {
 			t.Errorf("durable up to %d, %v, want %d", durable, err, applied)
 		}
+
 		metas, err := n.machine.Snapshots().List()
 		if err != nil || len(metas) != 1 || metas[0].Index != applied {
 			t.Errorf("List: got %v, %v, want one snapshot at %d", metas, err, applied)
@@ -75,9 +79,11 @@ func TestSyntheticSnapshotDescribesState(t *testing.T) {
 		if err != nil || len(metas) != 1 {
 			t.Fatalf("List: got %v, %v, want one snapshot", metas, err)
 		}
+
 		m := metas[0]
 		index, term := n.st.Applied()
-		if m.Index != index || m.Term != term || m.ConfigurationIndex != 1 || len(m.Configuration.Servers) != 1 || m.Configuration.Servers[0].ID != "a" {
+		if m.Index != index || m.Term != term || m.ConfigurationIndex != 1 || len(m.Configuration.Servers) != 1 ||
+			m.Configuration.Servers[0].ID != "a" {
 			t.Errorf("got %+v, want index %d, term %d and the configuration of entry 1", m, index, term)
 		}
 		if _, _, err := store.Open(m.ID); err == nil {
@@ -86,6 +92,7 @@ func TestSyntheticSnapshotDescribesState(t *testing.T) {
 		if err := n.cutLog(1); err != nil {
 			t.Fatal(err)
 		}
+
 		if data, at := n.st.Configuration(); at != 1 || len(raft.DecodeConfiguration(data).Servers) != 1 {
 			t.Error("an ordinary snapshot changed the configuration")
 		}
@@ -101,12 +108,14 @@ func TestTheConfigurationOfARecoveryIsPersisted(t *testing.T) {
 		if err := n.Close(); err != nil {
 			t.Fatal(err)
 		}
+
 		index, term := n.st.Applied()
 		forced := raft.Configuration{Servers: []raft.Server{{ID: "a", Address: "a"}, {ID: "b", Address: "b", Suffrage: raft.Nonvoter}}}
 		s, err := n.machine.Snapshots().Create(1, index+1, term, forced, 1, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		snapshot, err := n.machine.Snapshot()
 		if err == nil {
 			err = snapshot.Persist(s)
@@ -117,6 +126,7 @@ func TestTheConfigurationOfARecoveryIsPersisted(t *testing.T) {
 		if err := n.closeState(); err != nil {
 			t.Fatal(err)
 		}
+
 		again, err := open(t.Context(), dir, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -137,6 +147,7 @@ func TestSnapshotLeavesNoLogGap(t *testing.T) {
 				_, op := newPassport()
 				written = n.mustSubmit(t, op).Index
 			}
+
 			// A barrier is an entry that the state never sees. So the snapshot's index lies past the durable
 			// index.
 			if err := n.raft.Barrier(0).Error(); err != nil {
@@ -149,6 +160,7 @@ func TestSnapshotLeavesNoLogGap(t *testing.T) {
 				t.Fatal(err)
 			}
 			n.mustHaveNoLogGap(t)
+
 			// A seal can come at any time, so the durable index may be past the last write.
 			if s := n.Status(); s.LogFirst <= written || s.LogFirst > s.Durable+1 {
 				t.Errorf("the log begins at %d, want it to be cut up to %d, and not past %d", s.LogFirst, written, s.Durable)
@@ -182,6 +194,7 @@ func TestTrimmingFlushedEntriesCostsNoFlush(t *testing.T) {
 			c.TrailingBytes = limit
 			c.FlushInterval = time.Hour
 		})
+
 		fillTo := func(bytes int64) {
 			for n.data.Log.Bytes() <= bytes {
 				_, op := newPassport()
@@ -193,6 +206,7 @@ func TestTrimmingFlushedEntriesCostsNoFlush(t *testing.T) {
 		if err := n.st.Flush(); err != nil {
 			t.Fatal(err)
 		}
+
 		flushes := n.st.Metrics().Flushes
 
 		fillTo(limit)
@@ -211,6 +225,7 @@ func TestMemtableFlushPostponesPeriodicFlush(t *testing.T) {
 		if err := n.st.Flush(); err != nil { // as Pebble does when a memtable is full
 			t.Fatal(err)
 		}
+
 		flushedAt := time.Now()
 
 		_, op := newPassport()
@@ -237,6 +252,7 @@ func TestMostlyFreeLogFileIsRewritten(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			n.disk.sparse.Store(sparse)
 			if sparse {
 				testkit.Eventually(t, "the node shrinks the file, although no cut is due", func() bool {
@@ -299,10 +315,12 @@ func TestMismatchedLogAndStateAreRefused(t *testing.T) {
 			if err := n.Close(); err != nil {
 				t.Fatal(err)
 			}
+
 			log, err := boltlog.Open(n.data.Log.Path(), boltlog.Options(0))
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			index, _ := n.st.Applied()
 			tt.corrupt(t, index, log)
 			if err := log.Close(); err != nil {
@@ -311,6 +329,7 @@ func TestMismatchedLogAndStateAreRefused(t *testing.T) {
 			if err := n.closeState(); err != nil {
 				t.Fatal(err)
 			}
+
 			again, err := open(t.Context(), dir, nil)
 			if err == nil {
 				_ = again.close()
@@ -333,7 +352,8 @@ func TestRenamedNodeIsRefused(t *testing.T) {
 		if err := n.close(); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := open(t.Context(), dir, func(c *Config) { c.Name = "b" }); err == nil || !strings.Contains(err.Error(), "the data of node a") {
+		if _, err := open(t.Context(), dir, func(c *Config) { c.Name = "b" }); err == nil ||
+			!strings.Contains(err.Error(), "the data of node a") {
 			t.Errorf("open under another name: got %v, want an error that names node a", err)
 		}
 	})
@@ -345,6 +365,7 @@ func TestInterruptedBootstrapResumes(t *testing.T) {
 		if err := os.MkdirAll(filepath.Join(dir, "raft"), 0o700); err != nil {
 			t.Fatal(err)
 		}
+
 		db, err := boltlog.Open(filepath.Join(dir, "raft", raftlog.FileName), boltlog.Options(0))
 		if err != nil {
 			t.Fatal(err)
@@ -363,7 +384,8 @@ func TestSecondNodeOnSameDirectoryIsRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := t.TempDir()
 		n := start(t, dir, nil)
-		if _, err := Open(context.Background(), Config{Dir: filepath.Join(dir, "raft"), Name: "a"}, n.st, nil, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "another node") {
+		if _, err := Open(context.Background(), Config{Dir: filepath.Join(dir, "raft"), Name: "a"}, n.st, nil, slog.New(slog.DiscardHandler)); err == nil ||
+			!strings.Contains(err.Error(), "another node") {
 			t.Errorf("second node on the same log: got %v, want an error about another node", err)
 		}
 	})

@@ -22,6 +22,7 @@ func (f *fleet) backup() []byte {
 	if err != nil {
 		f.t.Fatal(err)
 	}
+
 	data, err := io.ReadAll(backup)
 	if err := backup.Close(); err != nil {
 		f.t.Error(err)
@@ -59,11 +60,16 @@ func TestBackupIsRestored(t *testing.T) {
 				s.onDisk()
 				bad := bytes.Clone(data)
 				bad[len(bad)/2] ^= 1
-				for what, r := range map[string]io.Reader{"altered": bytes.NewReader(bad), "truncated": bytes.NewReader(data[:len(data)-1]), "too long": bytes.NewReader(append(bytes.Clone(data), 0))} {
+				for what, r := range map[string]io.Reader{
+					"altered":   bytes.NewReader(bad),
+					"truncated": bytes.NewReader(data[:len(data)-1]),
+					"too long":  bytes.NewReader(append(bytes.Clone(data), 0)),
+				} {
 					if err := s.restore(timeoutContext(t), r); err == nil {
 						t.Errorf("restore of an archive that is %s: got nil, want an error", what)
 					}
 				}
+
 				if err := s.restore(timeoutContext(t), bytes.NewReader(data)); err != nil {
 					t.Fatal(err)
 				}
@@ -72,6 +78,7 @@ func TestBackupIsRestored(t *testing.T) {
 				}
 				s.start()
 			}
+
 			p, op := newPassport()
 			restored.write("n1", op)
 			for _, s := range restored.servers {
@@ -86,6 +93,7 @@ func TestBackupIsRestored(t *testing.T) {
 			for _, s := range restored.servers[:count/2+1] {
 				s.start()
 			}
+
 			p, op = newPassport()
 			restored.write("n1", op)
 			restored.mustHavePassports("n1", append(all[:len(all):len(all)], p)...)
@@ -103,16 +111,19 @@ func TestMemberRestoredAloneDoesNotStart(t *testing.T) {
 		all = append(all, f.createPassports("n2", 5)...) // n3 acknowledges these, and will forget them
 		n3 := f.server("n3")
 		f.mustHavePassports("n3", all...)
+
 		n3.halt()
 		n3.onDisk()
 		if err := n3.restore(timeoutContext(t), bytes.NewReader(data)); err != nil {
 			t.Fatal(err)
 		}
+
 		n3.start()
 		testkit.Eventually(t, "n3 gives up", func() bool { return n3.err() != nil })
 		if err := n3.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "empty its data directory") {
 			t.Fatalf("n3 ended with %v, want an error of kind invalid that says what to do", err)
 		}
+
 		n3.halt()
 		n3.onDisk()
 		n3.start()
@@ -137,6 +148,7 @@ func TestRestoredClusterWaitsForAllNodes(t *testing.T) {
 			}
 			s.start()
 		}
+
 		n1 := restored.servers[0]
 		n2 := restored.servers[1]
 		n3 := restored.servers[2]
@@ -152,11 +164,13 @@ func TestRestoredClusterWaitsForAllNodes(t *testing.T) {
 		testkit.Eventually(t, "all wait", func() bool {
 			return waits(n1, "n3 (it has no data") && waits(n2, "n3 (it has no data") && waits(n3, "a leader of the cluster that")
 		})
+
 		for _, s := range restored.servers {
 			if s.node() != nil {
 				t.Fatalf("%s runs Raft before n3 has the backup too", s.name)
 			}
 		}
+
 		n3.halt()
 		restoreAndStart(n3)
 		_, op := newPassport()
@@ -164,6 +178,7 @@ func TestRestoredClusterWaitsForAllNodes(t *testing.T) {
 		for _, s := range restored.servers {
 			restored.mustHavePassports(s.name, all...)
 		}
+
 		n2.halt()
 		restoreAndStart(n2)
 		testkit.Eventually(t, "n2 gives up", func() bool { return n2.err() != nil })
@@ -190,6 +205,7 @@ func TestRestoreFromDifferentBackupsIsRefused(t *testing.T) {
 			}
 			s.start()
 		}
+
 		exitErr := func() error { return errors.Join(restored.servers[0].err(), restored.servers[1].err()) }
 		testkit.Eventually(t, "one gives up", func() bool { return exitErr() != nil })
 		if err := exitErr(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "from different backups") {
@@ -214,6 +230,7 @@ func TestRestoredNodeMayStartLate(t *testing.T) {
 			}
 			return nil
 		}
+
 		restored := newFleet(t, 5, network, nil)
 		for _, s := range restored.servers {
 			s.onDisk()
@@ -222,17 +239,20 @@ func TestRestoredNodeMayStartLate(t *testing.T) {
 			}
 			s.start()
 		}
+
 		n1 := restored.server("n1")
 		n5 := restored.server("n5")
 		p, op := newPassport()
 		for _, s := range restored.servers[:4] {
 			testkit.Eventually(t, s.name+" begins", func() bool { return s.node() != nil })
 		}
+
 		restored.write("n2", op)
 		n1.halt()
 		n1.onDisk()
 		n1.start()
 		restored.mustHavePassports("n1", append(all, p)...)
+
 		late.Store(false)
 		testkit.Eventually(t, "n5 begins", func() bool { return n5.node() != nil || n5.err() != nil })
 		if err := n5.err(); err != nil {
@@ -259,6 +279,7 @@ func TestRestoreOfOldBackupCausesNoClockWarning(t *testing.T) {
 			if err := s.restore(timeoutContext(t), bytes.NewReader(data)); err != nil {
 				t.Fatal(err)
 			}
+
 			s.start()
 			testkit.Eventually(t, "it begins", func() bool { return s.node() != nil })
 			if !tt.trusted {

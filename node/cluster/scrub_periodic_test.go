@@ -79,7 +79,8 @@ func TestErasedDataIsScrubbedWithinTwoPeriods(t *testing.T) {
 		restarted.start()
 		f.waitSettled()
 		if pending := restarted.node().Status().ErasurePending; pending < scrubPeriod/2 || len(restarted.filesWithKey(t, p)) == 0 {
-			t.Errorf("after half a period: pending for %v with the key in %v, want at least half a period and a file", pending, restarted.filesWithKey(t, p))
+			t.Errorf("after half a period: pending for %v with the key in %v, want at least half a period and a file",
+				pending, restarted.filesWithKey(t, p))
 		}
 
 		<-deadline
@@ -121,6 +122,7 @@ func TestSnapshotWithErasedDataIsNamedAndExpires(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		f.erase(p)
 
 		if err := n.Scrub(t.Context()); err == nil || !strings.Contains(err.Error(), "for a backup") {
@@ -149,6 +151,7 @@ func TestScrubWaitsForDiskSpaceAndWarns(t *testing.T) {
 			withScrubbing(name, c)
 			c.Disk = disk
 		})
+
 		warnings := func() string { return strings.Join(f.leader().Warnings(), "; ") }
 		p := f.closedPassport()
 		f.erase(p)
@@ -171,12 +174,14 @@ func TestScrubKeepsEntriesThatFollowSlowBackup(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		next := backup.Header().Index + 1
 
 		f.keepErasing(3 * scrubPeriod)
 		if err := backup.Close(); err != nil {
 			t.Fatal(err)
 		}
+
 		time.Sleep(scrubPeriod * 3 / 4)
 		if first := n.Status().LogFirst; first > next {
 			t.Errorf("soon after the backup, the log begins at %d, want at most %d", first, next)

@@ -46,21 +46,25 @@ func TestScrubRemovesErasedBytesFromEveryFile(t *testing.T) {
 		p, op := newPassport()
 		secret := []byte(op.Message().Compact()) // the whole signed text, as the log holds it
 		n.mustSubmit(t, op)
+
 		var others []*passport
 		for range 50 {
 			q, op := newPassport()
 			n.mustSubmit(t, op)
 			others = append(others, q)
 		}
+
 		if len(filesWith(t, n.dir, secret)) == 0 {
 			t.Fatal("precondition not met: the signed text is in no file")
 		}
 		deactivate := p.next(registry.Deactivate)
 		n.mustSubmit(t, deactivate)
+
 		p.setHead(deactivate)
 		if err := n.eraseWhenFinal(p); err != nil {
 			t.Fatal(err)
 		}
+
 		scrub(t, n)
 		key := []byte(p.key.Public().Multikey())
 		for _, needle := range [][]byte{secret, key, op.RecordJSON()} {
@@ -69,10 +73,12 @@ func TestScrubRemovesErasedBytesFromEveryFile(t *testing.T) {
 			}
 		}
 		n.mustHaveNoLogGap(t)
+
 		n.restart(t, nil)
 		for _, q := range others {
 			n.mustHavePassports(t, q)
 		}
+
 		before := n.Status().LogFirst
 		scrub(t, n) // nothing was erased since, which the node remembers across the restart
 		if got := n.Status().LogFirst; got != before {
@@ -103,15 +109,18 @@ func TestScrubKeepsStableStoreValues(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		before := n.valuesInFile(t)
 		if err := n.data.Log.Rewrite(); err != nil {
 			t.Fatal(err)
 		}
+
 		for _, key := range append(notes, raftlog.KeyCurrentTerm, []byte("dcann-identity")) {
 			if before[string(key)] == "" {
 				t.Errorf("precondition not met: there is no %s", key)
 			}
 		}
+
 		if after := n.valuesInFile(t); !maps.Equal(before, after) {
 			t.Errorf("the new file holds %q, want %q", after, before)
 		}
@@ -129,16 +138,19 @@ func (n *node) valuesInFile(t *testing.T) map[string]string {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	log, err := boltlog.Open(path, &bbolt.Options{ReadOnly: true})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer log.Close()
+
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer db.Close()
+
 	found := make(map[string]string)
 	err = db.View(func(tx *bbolt.Tx) error {
 		return tx.Bucket([]byte("conf")).ForEach(func(key, _ []byte) error {

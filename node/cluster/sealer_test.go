@@ -23,11 +23,13 @@ func (n *node) seals(t testing.TB) (count int) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for _, e := range entries {
 			if e.Type == registry.EntrySeal {
 				count++
 			}
 		}
+
 		if len(entries) == 0 {
 			return count
 		}
@@ -76,6 +78,7 @@ func TestTheJournalIsSealed(t *testing.T) {
 			}
 		}
 		f.mustAgree()
+
 		n := f.waitSettled()
 		due, ok := n.st.SealDue()
 		if wait := due.Sub(n.st.LastTime().Time()); !ok || wait != time.Minute {
@@ -114,6 +117,7 @@ func (l *earlierReleaseLinks) Call(ctx context.Context, name, method string, req
 			return nil, err
 		}
 	}
+
 	answer, err := l.Links.Call(ctx, name, method, request)
 	var hello begin.HelloReply
 	if method == calls.MethodHello && err == nil && calls.Open(answer, &hello) == nil {
@@ -133,6 +137,7 @@ func TestUpgradeBuildsTransparencyLogDuringWrites(t *testing.T) {
 			c.Net = earlierRelease{c.Net, known}
 			c.ReportWait = time.Second
 		})
+
 		raise := func(level uint32) {
 			t.Helper()
 			testkit.Eventually(t, "a higher level", func() bool {
@@ -140,11 +145,13 @@ func TestUpgradeBuildsTransparencyLogDuringWrites(t *testing.T) {
 				return err == nil || strings.Contains(err.Error(), "already")
 			})
 		}
+
 		raise(state.LogLevel - 1)
 		before := f.createPassports("n1", 50)
 		if count := f.waitSettled().seals(t); count != 0 {
 			t.Fatalf("%d seals before the level of the log, want 0", count)
 		}
+
 		for _, s := range f.servers {
 			testkit.Eventually(t, s.name+" has put the journal into its log", func() bool { return s.node().st.Unlogged() == 0 })
 		}
@@ -165,6 +172,7 @@ func TestUpgradeBuildsTransparencyLogDuringWrites(t *testing.T) {
 				}
 			}
 		}()
+
 		known.Store(state.MaxLevel)
 		raise(state.MaxLevel)
 		f.mustSeal()
@@ -174,10 +182,12 @@ func TestUpgradeBuildsTransparencyLogDuringWrites(t *testing.T) {
 		f.mustHavePassports("n3", before...)
 		f.mustHavePassports("n3", during...)
 		f.mustAgree()
+
 		entries, err := f.waitSettled().st.Journal(0, 1000)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		policies := 0
 		for _, e := range entries {
 			if e.Type == registry.EntryPolicy {
@@ -187,6 +197,7 @@ func TestUpgradeBuildsTransparencyLogDuringWrites(t *testing.T) {
 				}
 			}
 		}
+
 		if policies != 1 {
 			t.Errorf("%d policies in the journal, want the one in force", policies)
 		}

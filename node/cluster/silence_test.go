@@ -55,6 +55,7 @@ func TestCheckWaitsForSlowNodeButNotSilentNode(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for _, n := range report.Nodes {
 			if strings.Contains(n.Problem, "silent for 20s") != (n.Name == name) {
 				t.Errorf("want only %s reported as silent, got %+v", name, n)

@@ -22,12 +22,14 @@ func TestStartupCheckCountsFounderWithoutEntries(t *testing.T) {
 			network.holdRaft("n3", other)
 			network.holdRaft(other, "n3")
 		}
+
 		f := startClusterOn(t, 3, network, nil, nil)
 		all := f.createPassports("n1", 3)
 		f.mustHavePassports("n1", all...)
 		for _, s := range f.servers {
 			s.halt()
 		}
+
 		network.clearFaults()
 		f.server("n1").start()
 		f.server("n3").start()
@@ -49,6 +51,7 @@ func TestStartupCheckAsksCurrentVoters(t *testing.T) {
 			})
 			return s
 		}
+
 		r := join("r", true)
 		all := f.createPassports("n1", 3)
 		f.mustHavePassports("r", all...)
@@ -59,6 +62,7 @@ func TestStartupCheckAsksCurrentVoters(t *testing.T) {
 			f.makeLeader("n3").mustRemove(t, removed)
 			f.server(removed).halt()
 		}
+
 		all = append(all, f.createPassports("n3", 3)...)
 		r.start()
 		f.mustHavePassports("r", all...)

@@ -26,6 +26,7 @@ func TestReadyMeansCaughtUp(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer st.Close()
+
 		disk := new(logDisk)
 		log := newLog(t, disk)
 		cfg := &Config{Disk: quickDisk{}, LogStall: 20 * time.Millisecond, Clock: steadyClock{}}
@@ -35,6 +36,7 @@ func TestReadyMeansCaughtUp(t *testing.T) {
 		if c.clocks.Watch, err = clock.NewWatch(t.TempDir(), "n1", steadyClock{}, func() registry.Millis { return 0 }); err != nil {
 			t.Fatal(err)
 		}
+
 		ago := func(d time.Duration) health.Instant { return c.clocks.Instant().Minus(d) }
 		expectReady := func(ready bool, when string) {
 			t.Helper()
@@ -43,23 +45,28 @@ func TestReadyMeansCaughtUp(t *testing.T) {
 			}
 		}
 		expectReady(false, "before a leader was heard")
+
 		c.freshness.recordCommit(ago(2*MaxContactAge), 10, 9)
 		expectReady(false, "behind what the leader had committed when it was first heard")
 		c.freshness.recordCommit(ago(time.Second), 12, 9)
 		expectReady(false, "in touch with the leader, and still behind")
+
 		c.freshness.recordApplied(10)
 		expectReady(false, "at what the leader had committed long ago")
 		c.freshness.recordCommit(ago(time.Second), 12, 11)
 		expectReady(false, "not at what it had committed a moment ago")
+
 		c.freshness.recordApplied(12)
 		expectReady(false, "before it takes part")
 		c.participation.Start()
 		expectReady(true, "at what it had committed a moment ago")
+
 		release := disk.hangs.shut(t)
 		written := make(chan error, 1)
 		go func() { written <- log.StoreLog(&raft.Log{Index: 1, Term: 1}) }()
 		testkit.Eventually(t, "a write hangs", func() bool { return log.Stalled() > 11*time.Millisecond })
 		expectReady(false, "while a log write has hung for more than half of LogStall")
+
 		release()
 		if err := <-written; err != nil {
 			t.Fatal(err)

@@ -21,6 +21,7 @@ func TestSubmitIsIdempotent(t *testing.T) {
 		if first.ID != p.id || first.Op != op.Name || first.Known {
 			t.Fatalf("first submit: got %+v, want a new record %s with the operation %s", first, p.id, op.Name)
 		}
+
 		n.waitIdle(t)
 		applied := n.AppliedIndex()
 		again := n.mustSubmit(t, op)
@@ -69,6 +70,7 @@ func TestExactlyOneOfConcurrentUpdatesWins(t *testing.T) {
 			for i := range ops {
 				ops[i] = p.next(registry.Update)
 			}
+
 			errs := make([]error, racers)
 			var wg sync.WaitGroup
 			for i := range ops {
@@ -84,6 +86,7 @@ func TestExactlyOneOfConcurrentUpdatesWins(t *testing.T) {
 					winner = i
 				}
 			}
+
 			if winner < 0 {
 				t.Fatalf("nobody won: %v", errs)
 			}
@@ -109,6 +112,7 @@ func TestUnderLoadManyCommandsShareAnEntry(t *testing.T) {
 				ops[i] = append(ops[i], op)
 			}
 		}
+
 		n.waitIdle(t)
 		before := n.Status()
 		seals := n.seals(t)
@@ -132,6 +136,7 @@ func TestUnderLoadManyCommandsShareAnEntry(t *testing.T) {
 		if want := uint64(submitters*each + sealed - seals); commands != want {
 			t.Errorf("%d commands proposed, want %d", commands, want)
 		}
+
 		if batches*4 > commands {
 			t.Errorf("%d commands went out in %d batches, want at least 4 in each", commands, batches)
 		}
@@ -174,10 +179,12 @@ func TestBatchFillsWhileAnotherIsInFlight(t *testing.T) {
 			}
 		}
 		expectWait("nothing under way", 0)
+
 		p.slots <- struct{}{}
 		expectWait("a batch that takes long", batchWait)
 		time.AfterFunc(time.Millisecond, p.freeSlot)
 		expectWait("a batch that ends", time.Millisecond)
+
 		p.slots <- struct{}{}
 		for range largeBatch {
 			p.queue <- proposal{}
@@ -217,6 +224,7 @@ func TestRefusalIsRevalidatedAfterReadBarrier(t *testing.T) {
 		if err != nil || calls != 2 {
 			t.Errorf("%v after %d checks, want the second, confirmed check to count", err, calls)
 		}
+
 		n.leadership.current.Store(nil) // as if leadership were lost in between
 		if _, err := n.writes.submitAsLeader(t.Context(), health.Ordinary, func(registry.Millis) (state.Proposal, *state.Result, error) {
 			return state.Proposal{}, nil, stale
@@ -279,6 +287,7 @@ func TestWriteIsRevalidatedAfterPinnedRecordChanges(t *testing.T) {
 			moved := &registry.Error{Kind: registry.Conflict}
 			pr.outcome <- outcome{result: state.Result{Moved: true, Err: moved}, err: moved}
 		}()
+
 		calls := 0
 		_, err := w.submitAsLeader(t.Context(), health.Ordinary, func(registry.Millis) (state.Proposal, *state.Result, error) {
 			calls++

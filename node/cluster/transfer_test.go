@@ -35,6 +35,7 @@ func startPausedTransfer(t *testing.T, change func(string, *Config)) *pausedTran
 			return nil
 		}}
 	}
+
 	p.fleet = startClusterOn(t, 3, network, inMemory, change)
 	p.resume = line.shut(t)
 
@@ -65,6 +66,7 @@ func TestJoinNeedsOneSnapshotDespiteScrubsAndLeaderChange(t *testing.T) {
 		time.Sleep(scrubPeriod / 4) // virtual time
 		f.net.setAdmits(nil)
 		testkit.Eventually(t, "n2 leads", func() bool { return f.leader().TransferLeadership(timeoutContext(t), "n2") == nil })
+
 		f.keepErasing(4 * scrubPeriod)
 
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -95,6 +97,7 @@ func TestEndlessTransferDoesNotHoldErasurePastDeadline(t *testing.T) {
 			c.ScrubEvery = scrubPeriod
 			c.EraseWithin = deadline
 		})
+
 		f.erase(f.closedPassport())
 
 		time.Sleep(deadline) // virtual time
@@ -114,12 +117,14 @@ func TestReceiverWithoutSpaceRefusesBeforeTheCopy(t *testing.T) {
 			copies.Add(1)
 			return data
 		}
+
 		disk := newSizedDisk(10 << 20)
 		f := startClusterOn(t, 1, network, inMemory, func(name string, c *Config) {
 			if name == "n2" {
 				c.Disk = disk
 			}
 		})
+
 		written := f.createPassports("n1", 3)
 		f.cutLogs()
 

@@ -87,6 +87,7 @@ func (h *host) configure(c *Config) {
 		f, err := openQuickLog(path)
 		return hostLog{f, h}, err
 	}
+
 	rewire(c, func(w *wiring) { w.machine = hostMachine{w.machine.(raft.BatchingFSM), h} })
 	if !h.has(keyMissing) {
 		c.Notary = &notary.Notary{Host: "registry.example", Key: hostKey{h.key, h}, Guard: h.guard}

@@ -38,23 +38,27 @@ func startFaultyFleet(t *testing.T, voters int, seed uint64, witnessed bool, cha
 		line := rogue.Must(notary.VerifierKey(proof.Origin("registry.example", "zz", 0), key.Public()))
 		f.trust = rogue.Must(proof.ParseTrust([]byte("log " + line + "\nquorum none\n")))
 	}
+
 	f.fleet = newFleet(t, voters, newNet(), func(name string, c *Config) {
 		f.hosts[name].configure(c)
 		if change != nil {
 			change(name, c)
 		}
 	})
+
 	f.net.timeout = 5 * time.Second // as in package node
 	for _, s := range f.servers {
 		h := &host{key: key, otherKey: testkit.Key(), witnesses: witnesses, guard: filepath.Join(s.dir, "signed")}
 		f.hosts[s.name] = h
 		t.Cleanup(func() { h.stopping.Store(true) })
 	}
+
 	f.net.dropsEntries = func(from string) bool { return f.hosts[from].has(largeLost) }
 	f.net.setAdmits(func(at, from string) bool { return !f.hosts[at].has(notCallable) && !f.hosts[from].has(cannotCall) })
 	for _, s := range f.servers {
 		s.start()
 	}
+
 	f.prepare()
 	f.mustPublish()
 	return f
@@ -141,12 +145,14 @@ func (f *faultyFleet) heal() {
 			restart = append(restart, s.name)
 		}
 	}
+
 	for _, name := range mayEnd {
 		time.Sleep(health.SampleInterval) // a write that still hangs may end the node yet
 		if f.server(name).node() == nil {
 			restart = append(restart, name)
 		}
 	}
+
 	for _, name := range restart {
 		f.restart(name, false)
 	}

@@ -92,6 +92,7 @@ func faultScenarios(seed uint64, mixed int, stableFor time.Duration) (all []faul
 			seed: rng.Uint64N(1e6), voters: voters, faults: faults, role: role, meanwhile: meanwhile, stableFor: stableFor,
 		})
 	}
+
 	for _, fault := range lastingFaults {
 		add(3, "leader", nil, fault)
 		for _, event := range events {
@@ -102,6 +103,7 @@ func faultScenarios(seed uint64, mixed int, stableFor time.Duration) (all []faul
 		}
 		add(3, "all", nil, fault)
 	}
+
 	for range mixed {
 		two := rng.Perm(len(lastingFaults))
 		meanwhile := []string{events[rng.IntN(2)], events[rng.IntN(2)]}[:rng.IntN(3)]
@@ -123,6 +125,7 @@ func runFaultScenarios(t *testing.T, scenarios []faultScenario) {
 			t.Logf("%-24s writes %4.1f s, proofs %4.1f s", f.name, writes[f].Seconds(), proofs[f].Seconds())
 		}
 	})
+
 	for _, h := range scenarios {
 		runInBubble(t, h.String(), func(t *testing.T) {
 			run := &scenarioRun{faultyFleet: startFaultyFleet(t, h.voters, h.seed, slices.Contains(h.faults, noWitnesses), nil), faultScenario: h}
@@ -130,11 +133,13 @@ func runFaultScenarios(t *testing.T, scenarios []faultScenario) {
 				run.playShared()
 				return
 			}
+
 			write, proof := run.play()
 			f := h.faults[0]
 			if len(h.faults) > 1 {
 				f = mix
 			}
+
 			mu.Lock()
 			defer mu.Unlock()
 			writes[f] = max(writes[f], write)
@@ -158,6 +163,7 @@ func (run *scenarioRun) play() (writes, proofs time.Duration) {
 	if run.role == "leader" {
 		slices.Reverse(names)
 	}
+
 	unhealthy := names[:len(run.faults)]
 	limit := writesAfterError
 	run.asked = names[len(unhealthy):]
@@ -166,6 +172,7 @@ func (run *scenarioRun) play() (writes, proofs time.Duration) {
 			run.injectFault(unhealthy[i], fault)
 		}
 	}
+
 	for i, fault := range run.faults {
 		if !run.hosts[unhealthy[i]].has(fault) {
 			run.injectFault(unhealthy[i], fault)
@@ -174,6 +181,7 @@ func (run *scenarioRun) play() (writes, proofs time.Duration) {
 			limit = writesAfterSilence
 		}
 	}
+
 	for _, event := range run.meanwhile {
 		run.tryCreate(unhealthy[0])
 		time.Sleep(time.Duration(run.rng.Int64N(int64(3 * time.Second))))
@@ -183,6 +191,7 @@ func (run *scenarioRun) play() (writes, proofs time.Duration) {
 		}
 		run.restart(name, run.rng.IntN(3) > 0)
 	}
+
 	writes, proofs = run.mustWork(limit, true)
 	term, worked := run.term(), time.Now()
 	for _, name := range unhealthy {
@@ -206,12 +215,14 @@ func (run *scenarioRun) playShared() {
 			run.waitSettled()
 		}
 	}
+
 	if fault.ability == wire.AbilitySign || fault.ability == wire.AbilityPublish {
 		run.mustWork(writesAfterError, false)
 	} else {
 		run.tryCreate(run.asked[0])
 	}
 	run.mustKeepTerm(term, time.Now(), 15*time.Second+run.stableFor)
+
 	// These show only in a node that leads, or make Raft or the test itself change the leader.
 	moves := []*lastingFault{guardDamaged, keyMissing, diskFull, diskReadOnly, diskHangs, oneLink, largeLost}
 	if run.term() != term && !slices.Contains(moves, fault) {
@@ -238,6 +249,7 @@ func (run *scenarioRun) tryCreate(name string) (p *passport, position uint64) {
 	if n == nil {
 		return nil, 0
 	}
+
 	ctx, cancel := context.WithTimeout(run.t.Context(), time.Second)
 	defer cancel()
 	p, op := newPassport()
@@ -270,6 +282,7 @@ func (run *scenarioRun) mustWork(limit time.Duration, proved bool) (writes, proo
 	if time.Since(began) < grace+report.Interval {
 		began = began.Add(grace)
 	}
+
 	writes = time.Since(began)
 	run.await("its proof", began, proofsAfter, func() bool {
 		return !proved || slices.ContainsFunc(run.asked, func(name string) bool { return run.proves(name, p, position) })

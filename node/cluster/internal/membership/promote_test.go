@@ -34,11 +34,13 @@ func TestRemovedNodeIsNotPromoted(t *testing.T) {
 		if err := raft.BootstrapCluster(config, store, store, raft.NewInmemSnapshotStore(), transport, first); err != nil {
 			t.Fatal(err)
 		}
+
 		r, err := raft.NewRaft(config, &raft.MockFSM{}, store, store, raft.NewInmemSnapshotStore(), transport)
 		if err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = r.Shutdown().Error() })
+
 		for r.State() != raft.Leader {
 			time.Sleep(time.Millisecond)
 		}
@@ -57,6 +59,7 @@ func TestRemovedNodeIsNotPromoted(t *testing.T) {
 		if err := promoter.AddVoter("n2", "n2", 0, time.Minute).Error(); err == nil {
 			t.Error("a node that was removed was promoted")
 		}
+
 		future := r.GetConfiguration()
 		if err := future.Error(); err != nil {
 			t.Fatal(err)
@@ -64,6 +67,7 @@ func TestRemovedNodeIsNotPromoted(t *testing.T) {
 		if servers := future.Configuration().Servers; len(servers) != 1 {
 			t.Errorf("members %v, want n1 alone", servers)
 		}
+
 		// A member is promoted, and keeps its present address. The promotion cannot be committed, because n3 does
 		// not answer.
 		if err := r.AddNonvoter("n3", "n3", 0, time.Minute).Error(); err != nil {
@@ -84,6 +88,7 @@ func TestRemovedNodeIsNotPromoted(t *testing.T) {
 			}
 			time.Sleep(time.Millisecond)
 		}
+
 		err = promoter.AddVoter("n3", "where n3 was before", 0, time.Minute).Error()
 		if err == nil || !strings.Contains(err.Error(), "already a voter") {
 			t.Errorf("second promotion of n3: got %v, want an error that it is already a voter", err)
