@@ -45,8 +45,8 @@ func TestSuitesAreListed(t *testing.T) {
 		text, pattern string
 		want          []string
 	}{
-		"the functions whole_NAME":          {functions, `(?m)^whole_(\w+)\(\)`, all},
-		"the functions short_NAME":          {functions, `(?m)^short_(\w+)\(\)`, planned(t, checkPlan)},
+		"the functions whole_NAME":   {functions, `(?m)^whole_(\w+)\(\)`, all},
+		"the functions short_NAME":   {functions, `(?m)^short_(\w+)\(\)`, planned(t, checkPlan)},
 		"the table in .ci/README.md": {table, "(?m)^\\| `([a-z-]+)` \\|", all},
 	} {
 		var names []string
