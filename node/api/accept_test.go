@@ -11,15 +11,15 @@ import (
 
 func TestNegotiate(t *testing.T) {
 	t.Parallel()
-	const nothing = representation(255)
-	old := wire.TypeJSONLD + `;profile="https://w3id.org/did-resolution"`
+	const notAcceptable = representation(255)
+	legacyType := wire.TypeJSONLD + `;profile="https://w3id.org/did-resolution"`
 	for header, want := range map[string]representation{
 		"":                               asResolution,
 		"*/*":                            asResolution,
 		"*":                              asResolution,
 		"application/*":                  asResolution,
 		wire.TypeResolution:              asResolution,
-		old:                              asResolution,
+		legacyType:                       asResolution,
 		wire.TypeDID:                     asDID,
 		"Application/DID":                asDID,
 		wire.TypeDIDJSON:                 asDIDJSON,
@@ -30,10 +30,10 @@ func TestNegotiate(t *testing.T) {
 		"application/did;q=0.5, application/did+json;q=0.9":  asDIDJSON,
 		"application/did+json, application/did":              asDIDJSON,
 		"application/did-resolution, application/did;q=nope": asResolution,
-		"text/html":                           nothing,
-		"application/json":                    nothing,
-		"application/did;q=0":                 nothing,
-		"application/did;q=0.000, */*;q=0":    nothing,
+		"text/html":                           notAcceptable,
+		"application/json":                    notAcceptable,
+		"application/did;q=0":                 notAcceptable,
+		"application/did;q=0.000, */*;q=0":    notAcceptable,
 		"application/did;q=0, */*":            asResolution,
 		"*/*, application/did-resolution;q=0": asDID,
 		"*/*, application/did-resolution;q=0, application/did;q=0.2": asDIDJSON,
@@ -47,7 +47,7 @@ func TestNegotiate(t *testing.T) {
 		" ,, application/did+json ; Q=0.3 ,\tapplication/did\t;\tq=0.2, text/*,": asDIDJSON,
 	} {
 		got, ok := negotiate([]string{header}, asResolution, asDID, asDIDJSON, asDIDLD, asDereferenced)
-		if ok != (want != nothing) || ok && got != want {
+		if ok != (want != notAcceptable) || ok && got != want {
 			t.Errorf("%q is %d %v, expected %d", header, got, ok, want)
 		}
 		if quick, sure := quickAccept([]string{header}); sure && quick != got {
@@ -64,7 +64,7 @@ func TestNegotiate(t *testing.T) {
 func TestNegotiateFragments(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		path := wire.PathIdentifiers + url.PathEscape(string(holder.id)+"#grant-1")
 		for accept, want := range map[string]string{

@@ -39,15 +39,15 @@ func TestStaleness(t *testing.T) {
 	}
 }
 
-// TestReadsTellStaleness checks that every read tells its staleness, measured before anything was looked up,
+// TestReadsReportStaleness checks that every read tells its staleness, measured before anything was looked up,
 // and that no write does.
-func TestReadsTellStaleness(t *testing.T) {
+func TestReadsReportStaleness(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		cl := &faulty{staleness: func() (time.Duration, bool) { return 3500 * time.Millisecond, true }}
-		f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		cl := &faultyCluster{staleness: func() (time.Duration, bool) { return 3500 * time.Millisecond, true }}
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
 		p, _ := f.passport()
-		told := func(a answer, want string) {
+		expectStaleness := func(a answer, want string) {
 			t.Helper()
 			a.want(t, a.StatusCode)
 			if got := a.Header.Get("Dcann-Staleness"); got != want || a.Header.Get("Dcann-Index") == "" && want != "" {
@@ -59,32 +59,32 @@ func TestReadsTellStaleness(t *testing.T) {
 		if absent == p.id {
 			absent = registry.ID(did[:len(did)-2] + "ba")
 		}
-		all := func(query, want string) {
+		expectOnAllReads := func(query, want string) {
 			t.Helper()
 			for range 3 { // the later ones come from the cache
-				told(f.get(wire.PathIdentifiers+did+query), want)
+				expectStaleness(f.get(wire.PathIdentifiers+did+query), want)
 			}
-			told(f.get(wire.RecordPath(p.id)+query), want)
-			told(f.get(wire.HistoryPath(p.id, nil, 0)+query), want)
-			told(f.get(wire.RecordPath(absent)+query).want(t, 404), want)
-			told(f.get(wire.HistoryPath(absent, nil, 0)+query).want(t, 404), want)
-			told(f.get(wire.PathIdentifiers+string(absent)+query).want(t, 404), want)
-			told(f.get(wire.PathOrganisations+query), want)
-			told(f.get(wire.PathEvents+"?follow=false"+strings.Replace(query, "?", "&", 1)), want)
-			told(f.post(wire.PathResolve+query, wire.TypeJSON, fmt.Appendf(nil, "[%q]", did)), want)
-			told(f.post(wire.PathIdentifiers+did+query, wire.TypeJSON, []byte("{}")), want)
+			expectStaleness(f.get(wire.RecordPath(p.id)+query), want)
+			expectStaleness(f.get(wire.HistoryPath(p.id, nil, 0)+query), want)
+			expectStaleness(f.get(wire.RecordPath(absent)+query).want(t, 404), want)
+			expectStaleness(f.get(wire.HistoryPath(absent, nil, 0)+query).want(t, 404), want)
+			expectStaleness(f.get(wire.PathIdentifiers+string(absent)+query).want(t, 404), want)
+			expectStaleness(f.get(wire.PathOrganisations+query), want)
+			expectStaleness(f.get(wire.PathEvents+"?follow=false"+strings.Replace(query, "?", "&", 1)), want)
+			expectStaleness(f.post(wire.PathResolve+query, wire.TypeJSON, fmt.Appendf(nil, "[%q]", did)), want)
+			expectStaleness(f.post(wire.PathIdentifiers+did+query, wire.TypeJSON, []byte("{}")), want)
 		}
-		all("", "4")
-		all("?consistency=bounded", "4")
-		all("?consistency=stale&min_index=1", "4")
-		all("?consistency=linearizable", "0")
+		expectOnAllReads("", "4")
+		expectOnAllReads("?consistency=bounded", "4")
+		expectOnAllReads("?consistency=stale&min_index=1", "4")
+		expectOnAllReads("?consistency=linearizable", "0")
 		cl.staleness = func() (time.Duration, bool) { return 0, false }
-		all("?consistency=stale", wire.StalenessUnknown)
-		told(f.get(wire.PathRegistry), wire.StalenessUnknown)
+		expectOnAllReads("?consistency=stale", wire.StalenessUnknown)
+		expectStaleness(f.get(wire.PathRegistry), wire.StalenessUnknown)
 		stale := wire.RecordPath(p.id) + "?consistency=stale"
 		etag := f.get(stale).Header.Get("Etag")
-		told(f.get(stale, "If-None-Match", etag).want(t, 304), wire.StalenessUnknown)
-		told(f.post(wire.PathOperations, wire.TypeOperation, p.sign(nil).Bytes()).want(t, 201), "")
+		expectStaleness(f.get(stale, "If-None-Match", etag).want(t, 304), wire.StalenessUnknown)
+		expectStaleness(f.post(wire.PathOperations, wire.TypeOperation, p.sign(nil).Bytes()).want(t, 201), "")
 		exposed := f.get(wire.PathRegistry).Header.Get("Access-Control-Expose-Headers")
 		if !strings.Contains(exposed, "Dcann-Staleness") {
 			t.Errorf("browsers may read only %s", exposed)
@@ -95,16 +95,16 @@ func TestReadsTellStaleness(t *testing.T) {
 			}
 		}
 		cl.staleness = nil
-		told(f.get(wire.RecordPath(p.id)), "0") // the only voter
+		expectStaleness(f.get(wire.RecordPath(p.id)), "0") // the only voter
 	})
 }
 
 // The clock may be put forward, or the process stand still, just after the cluster has allowed a bounded read.
-func TestABoundedAnswerIsNeverOlderThanItsBound(t *testing.T) {
+func TestBoundedReadIsRefusedBeyondMaxStaleness(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		cl := &faulty{}
-		f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		cl := &faultyCluster{}
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
 		p, _ := f.passport()
 		for _, path := range []string{wire.RecordPath(p.id), wire.RecordPath(p.id) + "?min_index=1", wire.PathIdentifiers + string(p.id)} {
 			cl.staleness = func() (time.Duration, bool) { return wire.MaxStaleness, true }
@@ -118,13 +118,13 @@ func TestABoundedAnswerIsNeverOlderThanItsBound(t *testing.T) {
 	})
 }
 
-// TestStalenessIsTakenFirst checks that the answer shows a write that happens after the headers were
+// TestStalenessIsMeasuredBeforeLookup checks that the answer shows a write that happens after the headers were
 // determined, but before the look-up.
-func TestStalenessIsTakenFirst(t *testing.T) {
+func TestStalenessIsMeasuredBeforeLookup(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		cl := &faulty{}
-		f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		cl := &faultyCluster{}
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
 		p, _ := f.passport()
 		for _, path := range []string{wire.RecordPath(p.id), wire.HistoryPath(p.id, nil, 0), wire.PathIdentifiers + string(p.id)} {
 			f.get(path)
@@ -145,9 +145,9 @@ func TestStalenessIsTakenFirst(t *testing.T) {
 	})
 }
 
-// TestLengthIsTold checks that every answer has a Content-Length, from resolveHandlers.send or from net/http, and no
+// TestResponsesHaveContentLength checks that every answer has a Content-Length, from resolveHandlers.send or from net/http, and no
 // more headers than fit into a small map: see resolveHandlers.send.
-func TestLengthIsTold(t *testing.T) {
+func TestResponsesHaveContentLength(t *testing.T) {
 	t.Parallel()
 	for _, vary := range [][]string{nil, valueVaryAccept} {
 		for _, size := range []int{0, 1, 1000, autoLengthBytes - 1, autoLengthBytes, autoLengthBytes + 1, 3 * autoLengthBytes} {
@@ -186,13 +186,13 @@ func TestLengthIsTold(t *testing.T) {
 	}
 }
 
-// TestIndexOfAWrite checks that the answer to a write has the index of its entry, even on a node that has not
+// TestWriteResponseHasEntryIndex checks that the answer to a write has the index of its entry, even on a node that has not
 // applied it yet.
-func TestIndexOfAWrite(t *testing.T) {
+func TestWriteResponseHasEntryIndex(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		cl := &faulty{}
-		f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		cl := &faultyCluster{}
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
 		p, _ := f.passport()
 		op := p.sign(nil)
 		index := func(a answer) uint64 {
@@ -229,13 +229,13 @@ func TestIndexOfAWrite(t *testing.T) {
 	})
 }
 
-// TestOverTheLimitOnALaggingNode checks a creation from an address over its limit. The node must judge it by
+// TestCreationLimitUsesNewestStateOnLaggingNode checks a creation from an address over its limit. The node must judge it by
 // the newest state, not by its own old one. If it cannot get the newest state, it must not judge at all.
-func TestOverTheLimitOnALaggingNode(t *testing.T) {
+func TestCreationLimitUsesNewestStateOnLaggingNode(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		cl := &faulty{}
-		f := newServer(t, setting{
+		cl := &faultyCluster{}
+		f := newFixture(t, fixtureOptions{
 			api:  func(c *Config) { c.CreationsPerHour, c.LimitLoopback = 1, true },
 			raft: func(c Cluster) Cluster { cl.Cluster = c; return cl },
 		})
@@ -256,7 +256,7 @@ func TestOverTheLimitOnALaggingNode(t *testing.T) {
 		send().problem(t, registry.Unavailable)
 		cl.read = nil
 		send().problem(t, registry.Quota)
-		cl.reading = func() { // meanwhile another node accepts the creation, and this node catches up
+		cl.onReadIndex = func() { // meanwhile another node accepts the creation, and this node catches up
 			if _, err := cl.Cluster.Submit(t.Context(), op); err != nil {
 				t.Error(err)
 			}
@@ -265,17 +265,17 @@ func TestOverTheLimitOnALaggingNode(t *testing.T) {
 	})
 }
 
-// TestUnavailableSaysWhen checks that every 503 has Retry-After, and that every wait for the cluster has a
+// TestUnavailableHasRetryAfter checks that every 503 has Retry-After, and that every wait for the cluster has a
 // limit.
-func TestUnavailableSaysWhen(t *testing.T) {
+func TestUnavailableHasRetryAfter(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		cl := &faulty{bounding: func(ctx context.Context) {
+		cl := &faultyCluster{onWait: func(ctx context.Context) {
 			if deadline, ok := ctx.Deadline(); !ok || time.Until(deadline) > wire.MaxWait {
 				t.Errorf("the cluster may take until %v", deadline)
 			}
 		}}
-		f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
 		p, _ := f.passport()
 		did := string(p.id)
 		status, err := registry.StatusContent{Sub: p.id, Head: p.head, Status: registry.OrgActive, Epoch: 1, Iat: time.Now().Unix()}.Sign(f.accreditation)
@@ -320,15 +320,15 @@ func TestUnavailableSaysWhen(t *testing.T) {
 	})
 }
 
-// TestANodeThatHasJustStartedAsksItsLeader checks that a node does not refuse reads only because it has not
+// TestJustStartedNodeAsksLeaderBeforeRefusingRead checks that a node does not refuse reads only because it has not
 // heard from a leader since its start. A node that has lost its leader refuses at once.
-func TestANodeThatHasJustStartedAsksItsLeader(t *testing.T) {
+func TestJustStartedNodeAsksLeaderBeforeRefusingRead(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		late := registry.Errorf(registry.Unavailable, "too old")
 		asked, heard := 0, false
-		cl := &faulty{bounded: late, reading: func() { asked++ }, staleness: func() (time.Duration, bool) { return time.Hour, heard }}
-		f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		cl := &faultyCluster{bounded: late, onReadIndex: func() { asked++ }, staleness: func() (time.Duration, bool) { return time.Hour, heard }}
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
 		p, _ := f.passport()
 		for _, path := range []string{wire.RecordPath(p.id), wire.RecordPath(p.id) + "?min_index=1", wire.PathIdentifiers + string(p.id), wire.PathEvents + "?follow=false"} {
 			asked, heard, cl.read = 0, false, nil

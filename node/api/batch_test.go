@@ -35,14 +35,14 @@ func ndjson[T any](t testing.TB, body []byte) []T {
 func TestResolveBatch(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		var known []registry.ID
 		for range 5 {
 			p, _ := f.passport()
 			known = append(known, p.id)
 		}
-		gone, _ := f.passport()
-		gone.deactivate()
+		deactivated, _ := f.passport()
+		deactivated.deactivate()
 		foreign := "did:dcann:de:" + string(known[0][13:])
 		unknown := string(known[0][:17]) + strings.Repeat("a", 52)
 		var ids []string
@@ -56,7 +56,7 @@ func TestResolveBatch(t *testing.T) {
 			case 30:
 				ids = append(ids, unknown)
 			case 40:
-				ids = append(ids, string(gone.id))
+				ids = append(ids, string(deactivated.id))
 			case 50:
 				ids = append(ids, strings.Repeat("x", 300))
 			}
@@ -89,7 +89,7 @@ func TestResolveBatch(t *testing.T) {
 			if want == 421 && line.Problem.Country != "de" {
 				t.Errorf("foreign: %+v", line.Problem)
 			}
-			if ids[i] == string(gone.id) && (line.Record.Status != registry.Deactivated || line.Record.Record != nil) {
+			if ids[i] == string(deactivated.id) && (line.Record.Status != registry.Deactivated || line.Record.Record != nil) {
 				t.Errorf("a tombstone: %+v", line.Record)
 			}
 			if want == 200 && line.Record.ID != registry.ID(ids[i]) {
@@ -120,7 +120,7 @@ func TestResolveBatch(t *testing.T) {
 func TestOperationBatch(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		const width = 40
 		parties := make([]*party, width)
 		for i := range parties {
@@ -192,7 +192,7 @@ func TestOperationBatch(t *testing.T) {
 func TestOperationBatchLimits(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		post := func(body []byte) answer { return f.post(wire.PathBatch, wire.TypeNDJSON, body) }
 		if a := post(nil).want(t, 200); len(a.body) != 0 {
 			t.Errorf("nothing: %q", a.body)
@@ -207,7 +207,7 @@ func TestOperationBatchLimits(t *testing.T) {
 			t.Errorf("an operation over its cap: %+v", got)
 		}
 		f.post(wire.PathBatch, wire.TypeJSON, nil).want(t, http.StatusUnsupportedMediaType)
-		req, err := http.NewRequestWithContext(t.Context(), "POST", f.url+wire.PathBatch, &endless{unit: []byte(line)})
+		req, err := http.NewRequestWithContext(t.Context(), "POST", f.url+wire.PathBatch, &endlessBody{unit: []byte(line)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -221,13 +221,13 @@ func TestOperationBatchLimits(t *testing.T) {
 	})
 }
 
-// endless is a body without an end.
-type endless struct {
+// endlessBody is a body without an end.
+type endlessBody struct {
 	unit []byte
 	at   int
 }
 
-func (e *endless) Read(p []byte) (int, error) {
+func (e *endlessBody) Read(p []byte) (int, error) {
 	n := copy(p, e.unit[e.at:])
 	e.at = (e.at + n) % len(e.unit)
 	return n, nil
@@ -236,7 +236,7 @@ func (e *endless) Read(p []byte) (int, error) {
 func TestOrganisations(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		tag := rand.Text()
 		var all []registry.ID
 		for i := range 7 {
@@ -291,7 +291,7 @@ func TestOrganisations(t *testing.T) {
 func TestHistoryPages(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		provider := f.provider("https://v.example/")
 		holder, _ := f.passport(provider)
 		granted, err := registry.NewDisclosure(registry.Strand{ID: "secret", Provider: provider.id, Path: "g", Visibility: registry.Granted})

@@ -147,11 +147,11 @@ func (s *series) round(b testing.TB, address string, connections int, pick func(
 
 // compare reports the rates of ours and theirs, and the ratios of both measures. Each request of ours counts
 // as n.
-func compare(b *testing.B, ours, theirs *series, n float64) {
+func compare(b *testing.B, ours, baseline *series, n float64) {
 	b.ReportMetric(n*median(ours.second), "ours/s")
-	b.ReportMetric(median(theirs.second), "theirs/s")
-	b.ReportMetric(n*median(ours.second)/median(theirs.second), "ratio")
-	b.ReportMetric(n*median(ours.cpu)/median(theirs.cpu), "cpu-ratio")
+	b.ReportMetric(median(baseline.second), "theirs/s")
+	b.ReportMetric(n*median(ours.second)/median(baseline.second), "ratio")
+	b.ReportMetric(n*median(ours.cpu)/median(baseline.cpu), "cpu-ratio")
 	b.ReportMetric(0, "ns/op")
 }
 
@@ -195,9 +195,9 @@ func bareHandler(sample answer) http.Handler {
 	return e
 }
 
-// population creates n passports with one strand each. It submits their operations in batches through the
+// createPassports creates n passports with one strand each. It submits their operations in batches through the
 // API.
-func population(f *fixture, n int) []registry.ID {
+func createPassports(f *fixture, n int) []registry.ID {
 	f.Helper()
 	provider := f.provider("https://vault.example/")
 	ids := make([]registry.ID, 0, n)
@@ -209,7 +209,7 @@ func population(f *fixture, n int) []registry.ID {
 		for w := range 4 {
 			making.Go(func() {
 				for i := w; i < len(part); i += 4 {
-					op := draft(f, provider)
+					op := signCreate(f, provider)
 					ids[base+i] = op.ID
 					line, err := json.Marshal(string(op.Bytes()))
 					if err != nil {
@@ -228,7 +228,7 @@ func population(f *fixture, n int) []registry.ID {
 	return ids
 }
 
-func draft(f *fixture, provider *party) *registry.Operation {
+func signCreate(f *fixture, provider *party) *registry.Operation {
 	p := &party{f: f, rotation: []jws.PrivateKey{testkit.Key()}}
 	p.record = registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{p.rotation[0].Public().Multikey()},
 		Keys: []registry.Key{{ID: "grant-1", Key: testkit.Key().Public().Multikey(), Use: []registry.Use{registry.UseGrant}}}}
@@ -261,8 +261,8 @@ func warm(b testing.TB, address string, all [][]byte) {
 
 // BenchmarkHotResolve compares resolving 10,000 identifiers, requested by Zipf's law, with the bare handler.
 func BenchmarkHotResolve(b *testing.B) {
-	f := newServer(b, setting{})
-	ids := population(f, size(10_000))
+	f := newFixture(b, fixtureOptions{})
+	ids := createPassports(f, passportCount(10_000))
 	address := strings.TrimPrefix(f.url, "http://")
 	sample := f.get(wire.PathIdentifiers+string(ids[0])).want(b, 200)
 	bare := bareServer(b, sample, f.HTTPServer())
@@ -276,12 +276,12 @@ func BenchmarkHotResolve(b *testing.B) {
 	warm(b, address, all)
 	warm(b, address, all)
 	for b.Loop() {
-		var ours, theirs series
+		var ours, baseline series
 		for range benchRounds {
 			ours.round(b, address, benchConnections, pick)
-			theirs.round(b, bare, benchConnections, pick)
+			baseline.round(b, bare, benchConnections, pick)
 		}
-		compare(b, &ours, &theirs, 1)
+		compare(b, &ours, &baseline, 1)
 	}
 }
 
@@ -290,8 +290,8 @@ func BenchmarkHotResolve(b *testing.B) {
 func BenchmarkBatchResolve(b *testing.B) {
 	for name, cacheBytes := range map[string]int64{"hot": 0, "uncached": -1} {
 		b.Run(name, func(b *testing.B) {
-			f := newServer(b, setting{api: func(c *Config) { c.CacheBytes = cacheBytes }})
-			ids := population(f, size(10_000))
+			f := newFixture(b, fixtureOptions{api: func(c *Config) { c.CacheBytes = cacheBytes }})
+			ids := createPassports(f, passportCount(10_000))
 			address := strings.TrimPrefix(f.url, "http://")
 			all := requests(wire.PathIdentifiers+"%s", ids)
 			single := func(r *rand.Rand) []byte { return all[r.IntN(len(all))] }
@@ -322,8 +322,8 @@ func BenchmarkBatchResolve(b *testing.B) {
 func BenchmarkJWKSet(b *testing.B) {
 	for name, cacheBytes := range map[string]int64{"hot": 0, "uncached": -1} {
 		b.Run(name, func(b *testing.B) {
-			f := newServer(b, setting{api: func(c *Config) { c.CacheBytes = cacheBytes }})
-			ids := population(f, size(10_000))
+			f := newFixture(b, fixtureOptions{api: func(c *Config) { c.CacheBytes = cacheBytes }})
+			ids := createPassports(f, passportCount(10_000))
 			address := strings.TrimPrefix(f.url, "http://")
 			records := requests(wire.PathRecords+"%s", ids)
 			sets := requests(wire.PathRecords+"%s"+wire.SuffixJWKS, ids)
@@ -352,8 +352,8 @@ func (d *discard) Write(p []byte) (int, error) { return len(p), nil }
 
 // BenchmarkHandler measures what the hot path costs in addition to echo, without HTTP.
 func BenchmarkHandler(b *testing.B) {
-	f := newServer(b, setting{})
-	holder, _, _ := f.placed("https://vault.example/")
+	f := newFixture(b, fixtureOptions{})
+	holder, _, _ := f.passportWithProvider("https://vault.example/")
 	path := wire.PathIdentifiers + string(holder.id)
 	f.get(path)
 	sample := f.get(path).want(b, 200)
@@ -374,8 +374,8 @@ func BenchmarkHandler(b *testing.B) {
 
 // BenchmarkRender measures how long it takes to render an answer that is not in the cache, without HTTP.
 func BenchmarkRender(b *testing.B) {
-	f := newServer(b, setting{})
-	holder, _, _ := f.placed("https://vault.example/")
+	f := newFixture(b, fixtureOptions{})
+	holder, _, _ := f.passportWithProvider("https://vault.example/")
 	v, err := f.store.Record(holder.id)
 	if err != nil {
 		b.Fatal(err)
@@ -410,8 +410,8 @@ func BenchmarkRender(b *testing.B) {
 	})
 }
 
-// size returns how many passports a benchmark creates. DCANN_BENCH_PASSPORTS overrides def.
-func size(def int) int {
+// passportCount returns how many passports a benchmark creates. DCANN_BENCH_PASSPORTS overrides def.
+func passportCount(def int) int {
 	if n, err := strconv.Atoi(os.Getenv("DCANN_BENCH_PASSPORTS")); err == nil && n > 0 {
 		return n
 	}

@@ -14,9 +14,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// begun starts a request with a body from an address. The caller sends the body through the returned writer.
+// startPost starts a request with a body from an address. The caller sends the body through the returned writer.
 // The answer comes through the channel.
-func (f *fixture) begun(path, contentType, from string) (*io.PipeWriter, <-chan answer) {
+func (f *fixture) startPost(path, contentType, from string) (*io.PipeWriter, <-chan answer) {
 	f.Helper()
 	r, w := io.Pipe()
 	f.Cleanup(func() { r.Close() })
@@ -43,7 +43,7 @@ func (f *fixture) begun(path, contentType, from string) (*io.PipeWriter, <-chan 
 // drip sends piece bytes of a body every 10 ms, or one byte and then nothing if piece is 0. It returns the
 // answer.
 func (f *fixture) drip(path, contentType string, piece int) answer {
-	w, answered := f.begun(path, contentType, "192.0.2.1")
+	w, answered := f.startPost(path, contentType, "192.0.2.1")
 	sent := make(chan struct{})
 	go func() {
 		defer close(sent)
@@ -65,17 +65,17 @@ func (f *fixture) drip(path, contentType string, piece int) answer {
 	return a
 }
 
-var proxied = func(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")} }
+var trustLoopbackProxy = func(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")} }
 
-// TestHalfBatchesCloseNothing checks that batches whose rest never comes do not hold up the batches of
+// TestUnfinishedBatchesDoNotBlockOtherClients checks that batches whose rest never comes do not hold up the batches of
 // others.
-func TestHalfBatchesCloseNothing(t *testing.T) {
+func TestUnfinishedBatchesDoNotBlockOtherClients(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{api: proxied})
+		f := newFixture(t, fixtureOptions{api: trustLoopbackProxy})
 		for _, c := range []struct {
 			path, contentType, part, whole string
-			of                             *limit.Budget
+			budget                         *limit.Budget
 			share                          int
 		}{
 			{wire.PathBatch, wire.TypeNDJSON, "1\n", "1\n", f.limits.batches, wire.MaxBatchesPerAddress},
@@ -84,29 +84,29 @@ func TestHalfBatchesCloseNothing(t *testing.T) {
 			const addresses = 20
 			for i := range addresses {
 				for range c.share {
-					w, _ := f.begun(c.path, c.contentType, fmt.Sprintf("192.0.2.%d", i+1))
+					w, _ := f.startPost(c.path, c.contentType, fmt.Sprintf("192.0.2.%d", i+1))
 					go func() { _, _ = io.WriteString(w, c.part) }()
 				}
 			}
-			testkit.Eventually(t, "the beginnings", func() bool { return c.of.Used() == int64(addresses*c.share) })
+			testkit.Eventually(t, "the beginnings", func() bool { return c.budget.Used() == int64(addresses*c.share) })
 			f.post(c.path, c.contentType, []byte(c.whole), "X-Forwarded-For", "198.51.100.1").want(t, http.StatusOK)
 		}
 	})
 }
 
-// TestSlowBodies checks three senders: one falls silent, one is too slow, and one never ends. Each loses its
+// TestSlowRequestBodyTimesOut checks three senders: one falls silent, one is too slow, and one never ends. Each loses its
 // place, and the answer says why.
-func TestSlowBodies(t *testing.T) {
+func TestSlowRequestBodyTimesOut(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{api: func(c *Config) { proxied(c); c.BodySilence = 300 * time.Millisecond }})
-		endless := newServer(t, setting{api: func(c *Config) { proxied(c); c.BodyTimeout = 300 * time.Millisecond }})
+		f := newFixture(t, fixtureOptions{api: func(c *Config) { trustLoopbackProxy(c); c.BodySilence = 300 * time.Millisecond }})
+		shortTimeout := newFixture(t, fixtureOptions{api: func(c *Config) { trustLoopbackProxy(c); c.BodyTimeout = 300 * time.Millisecond }})
 		for _, c := range []struct {
-			what  string
-			on    *fixture
-			piece int // bytes every 10 ms; 0: silence
+			what   string
+			server *fixture
+			piece  int // bytes every 10 ms; 0: silence
 		}{
-			{"silence", f, 0}, {"dripping", f, 1}, {"no end", endless, 100},
+			{"silence", f, 0}, {"dripping", f, 1}, {"no end", shortTimeout, 100},
 		} {
 			for path, contentType := range map[string]string{
 				wire.PathBatch: wire.TypeNDJSON, wire.PathResolve: wire.TypeJSON, wire.PathOperations: wire.TypeOperation,
@@ -114,7 +114,7 @@ func TestSlowBodies(t *testing.T) {
 				if c.piece > 1 && path != wire.PathBatch {
 					continue // the other bodies are too small for this
 				}
-				a := c.on.drip(path, contentType, c.piece)
+				a := c.server.drip(path, contentType, c.piece)
 				if a.Response == nil {
 					t.Fatalf("%s, %s: no answer", c.what, path)
 				}

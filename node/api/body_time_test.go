@@ -18,9 +18,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestLongBodies checks that a body may take longer than an answer, in both versions of HTTP. It may even
+// TestSteadyUploadMayOutlastTimeouts checks that a body may take longer than an answer, in both versions of HTTP. It may even
 // take longer than wire.BodyTimeout if the node is what is slow.
-func TestLongBodies(t *testing.T) {
+func TestSteadyUploadMayOutlastTimeouts(t *testing.T) {
 	t.Parallel()
 	const piece, pieces = 16 << 10, 20
 	for _, c := range []struct {
@@ -34,7 +34,7 @@ func TestLongBodies(t *testing.T) {
 			t.Run(fmt.Sprintf("%s, HTTP/%d", c.what, version), func(t *testing.T) {
 				t.Parallel()
 				synctest.Test(t, func(t *testing.T) {
-					client := served(t, version, readPieces(piece, c.node))
+					client := serveInMemory(t, version, readPieces(piece, c.node))
 					res, err := client.Post("http://node", wire.TypeNDJSON, sendPieces(piece, pieces, c.sender))
 					if err != nil {
 						t.Fatal(err)
@@ -85,9 +85,9 @@ func readPieces(size int, pause time.Duration) http.HandlerFunc {
 	}
 }
 
-// served returns a client of handler. The server has the time-outs of a node. Both use the clock of the
+// serveInMemory returns a client of handler. The server has the time-outs of a node. Both use the clock of the
 // test's synctest bubble.
-func served(t *testing.T, version int, handler http.HandlerFunc) *http.Client {
+func serveInMemory(t *testing.T, version int, handler http.HandlerFunc) *http.Client {
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(version == 1)
 	protocols.SetUnencryptedHTTP2(version == 2)

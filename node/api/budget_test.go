@@ -17,26 +17,26 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestSharesOfAnAddress checks that an address can have only its share under way, and that other addresses
+// TestConcurrentRequestsAreLimitedPerAddress checks that an address can have only its share under way, and that other addresses
 // keep theirs. When a request ends, its place is free again.
-func TestSharesOfAnAddress(t *testing.T) {
+func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{api: func(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")} }})
+		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")} }})
 		const header, one, other = "X-Forwarded-For", "192.0.2.1", "192.0.2.2"
 		running := func(b *limit.Budget) int { return int(heldBy(b, one)) }
-		refused := func(a answer) {
+		expectRefused := func(a answer) {
 			t.Helper()
 			if p := a.problem(t, registry.Quota); p.RetryAfter != 2 || a.Header.Get("Retry-After") != "2" {
 				t.Errorf("%s: %+v %v", a.Request.URL, p, a.Header)
 			}
 		}
 
-		var last *follower
+		var last *eventReader
 		for range wire.MaxStreamsPerAddress {
 			last = f.followEvents(wire.PathEvents, header, one)
 		}
-		refused(f.get(wire.PathEvents, header, one))
+		expectRefused(f.get(wire.PathEvents, header, one))
 		f.get(wire.EventsPath(wire.Cursor{}, 0, false), header, other).want(t, http.StatusOK)
 		last.cancel()
 		testkit.Eventually(t, "the place of a stream that ended", func() bool {
@@ -46,8 +46,8 @@ func TestSharesOfAnAddress(t *testing.T) {
 
 		for _, c := range []struct {
 			path, contentType, body string
-			of                      *limit.Budget
-			most                    int
+			budget                  *limit.Budget
+			maximum                 int
 		}{
 			{wire.PathBatch, wire.TypeNDJSON, "1\n", f.limits.batches, wire.MaxBatchesPerAddress},
 			{wire.PathResolve, wire.TypeJSON, "[]", f.limits.resolves, wire.MaxResolvesPerAddress},
@@ -55,12 +55,12 @@ func TestSharesOfAnAddress(t *testing.T) {
 			post := func(addr string) answer { return f.post(c.path, c.contentType, []byte(c.body), header, addr) }
 			var open []*io.PipeWriter
 			var answers []<-chan answer
-			for range c.most { // bodies that do not end
-				w, answered := f.begun(c.path, c.contentType, one)
+			for range c.maximum { // bodies that do not end
+				w, answered := f.startPost(c.path, c.contentType, one)
 				open, answers = append(open, w), append(answers, answered)
 			}
-			testkit.Eventually(t, "the places of "+c.path, func() bool { return running(c.of) == c.most })
-			refused(post(one))
+			testkit.Eventually(t, "the places of "+c.path, func() bool { return running(c.budget) == c.maximum })
+			expectRefused(post(one))
 			post(other).want(t, http.StatusOK)
 			for _, w := range open {
 				_, _ = io.WriteString(w, c.body)
@@ -71,7 +71,7 @@ func TestSharesOfAnAddress(t *testing.T) {
 					t.Errorf("%s: the answer is %+v", c.path, a)
 				}
 			}
-			testkit.Eventually(t, "the end of "+c.path, func() bool { return running(c.of) == 0 })
+			testkit.Eventually(t, "the end of "+c.path, func() bool { return running(c.budget) == 0 })
 			post(one).want(t, http.StatusOK)
 		}
 		metrics := string(f.get(wire.PathMetrics).body)
@@ -91,13 +91,13 @@ func heldBy(b *limit.Budget, addr string) int64 {
 	return b.Held(limit.SourceOf(netip.MustParseAddr(addr)))
 }
 
-// TestBatchOutlastsItsBody checks a batch whose operations take longer than the time for its body. The passed
+// TestBatchMayOutlastBodyDeadline checks a batch whose operations take longer than the time for its body. The passed
 // deadline must not look as if the client had gone.
-func TestBatchOutlastsItsBody(t *testing.T) {
+func TestBatchMayOutlastBodyDeadline(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		cl := &faulty{}
-		f := newServer(t, setting{
+		cl := &faultyCluster{}
+		f := newFixture(t, fixtureOptions{
 			api:    func(c *Config) { c.BodySilence = time.Second },
 			raft:   func(c Cluster) Cluster { cl.Cluster = c; return cl },
 			server: func(s *http.Server) { s.WriteTimeout = time.Second },
@@ -114,16 +114,16 @@ func TestBatchOutlastsItsBody(t *testing.T) {
 	})
 }
 
-// TestAnnouncedBodies checks that clients which announce bodies but send none leave memory for the requests
+// TestPendingBodyReservesLittleMemory checks that clients which announce bodies but send none leave memory for the requests
 // of others.
-func TestAnnouncedBodies(t *testing.T) {
+func TestPendingBodyReservesLittleMemory(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		p, _ := f.passport()
-		w, answered := f.begun(wire.PathOperations, wire.TypeOperation, "192.0.2.1")
+		w, answered := f.startPost(wire.PathOperations, wire.TypeOperation, "192.0.2.1")
 		testkit.Eventually(t, "the request", func() bool { return f.limits.memory.Used() == announcedBytes })
-		free := taken(f.parseTokens)
+		free := takeAllTokens(f.parseTokens)
 		_, _ = w.Write(p.sign(nil).Bytes())
 		w.Close()
 		testkit.Eventually(t, "the body", func() bool { return f.limits.memory.Used() == requestBytes })
@@ -179,11 +179,11 @@ func TestBudgetsTable(t *testing.T) {
 				t.Errorf("the table in node/DESIGN.md says\n%s\nthe code says\n| %s", row, want[i])
 			}
 		}
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		processors := usableProcessors()
-		for turns, most := range map[chan struct{}]int{f.pageTokens: processors / 2, f.Server.events.renderTokens: processors / 2, f.compressTokens: processors / 2, f.parseTokens: processors} {
-			if cap(turns) != max(1, most) {
-				t.Errorf("%d turns on %d processors: expected %d", cap(turns), processors, most)
+		for tokens, maximum := range map[chan struct{}]int{f.pageTokens: processors / 2, f.Server.events.renderTokens: processors / 2, f.compressTokens: processors / 2, f.parseTokens: processors} {
+			if cap(tokens) != max(1, maximum) {
+				t.Errorf("%d turns on %d processors: expected %d", cap(tokens), processors, maximum)
 			}
 		}
 		from, now := limit.SourceOf(netip.MustParseAddr("192.0.2.1")), time.Now()

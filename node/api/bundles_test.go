@@ -15,36 +15,36 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-var ofOneSeal = regexp.MustCompile(`"size":\d+,"asOf":"[^"]*"|at size \d+|as of [0-9TZ:.-]+|,"finalAt":"[^"]*"`)
+var sealDependentFields = regexp.MustCompile(`"size":\d+,"asOf":"[^"]*"|at size \d+|as of [0-9TZ:.-]+|,"finalAt":"[^"]*"`)
 
-func TestManyBundlesAreTheSingleOnes(t *testing.T) {
+func TestBundleBatchMatchesSingleBundles(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newBorder(t, -1)
-		alice, vault, _ := b.home.placed("https://a.example/")
-		moved, _, d := b.home.placed("https://b.example/")
-		gone, _, _ := b.home.placed("https://c.example/")
-		long, _ := b.home.passport()
+		b := newTwoCountries(t, -1)
+		alice, vault, _ := b.home.passportWithProvider("https://a.example/")
+		moved, _, d := b.home.passportWithProvider("https://b.example/")
+		deactivated, _, _ := b.home.passportWithProvider("https://c.example/")
+		longHistory, _ := b.home.passport()
 		for range pageStep {
-			long.update(func(*registry.Record) {})
+			longHistory.update(func(*registry.Record) {})
 		}
-		gone.deactivate()
+		deactivated.deactivate()
 		b.move(t, moved, d)
-		nobody, foreign := registry.NewID(country, registry.OpIDOf([32]byte{1})), registry.NewID("xb", registry.OpIDOf([32]byte{1}))
-		ids := []registry.ID{nobody, alice.id, moved.id, vault.id, gone.id, long.id, foreign, alice.id}
-		b.ask(t, wire.PathLive)
+		unknown, foreign := registry.NewID(country, registry.OpIDOf([32]byte{1})), registry.NewID("xb", registry.OpIDOf([32]byte{1}))
+		ids := []registry.ID{unknown, alice.id, moved.id, vault.id, deactivated.id, longHistory.id, foreign, alice.id}
+		b.askResolver(t, wire.PathLive)
 
-		ask := func(query string, ids any) answer {
+		postBatch := func(query string, ids any) answer {
 			return b.home.post(wire.PathBundles+query, wire.TypeJSON, rogue.Must(wire.Encode(ids)))
 		}
-		lines := slices.Collect(bytes.Lines(ask("", ids).want(t, http.StatusOK).body))
+		lines := slices.Collect(bytes.Lines(postBatch("", ids).want(t, http.StatusOK).body))
 		head := rogue.Must(proof.ParseBundle(lines[0]))
 		if len(lines) != len(ids)+1 {
 			t.Fatalf("%d lines for %d identifiers", len(lines), len(ids))
 		}
 		for i, id := range ids {
 			got, err := head.WithPart(lines[i+1])
-			if (id == long.id || id == foreign) != (err != nil) {
+			if (id == longHistory.id || id == foreign) != (err != nil) {
 				t.Errorf("line %d: %v", i+1, err)
 			}
 			if err != nil {
@@ -56,21 +56,21 @@ func TestManyBundlesAreTheSingleOnes(t *testing.T) {
 				t.Errorf("line %d: %s\nexpected %s", i+1, got.JSON(), want.JSON())
 			}
 		}
-		if a := ask("?policy_from=1", ids[:1]).want(t, http.StatusOK); bytes.Contains(a.body, []byte(`"entries"`)) {
+		if a := postBatch("?policy_from=1", ids[:1]).want(t, http.StatusOK); bytes.Contains(a.body, []byte(`"entries"`)) {
 			t.Errorf("with policy_from: %s", a.body)
 		}
-		ask("?policy_from=2", ids).problem(t, registry.Conflict)
-		ask("", []string{"nonsense"}).problem(t, registry.Invalid)
-		ask("", slices.Repeat(ids[:1], wire.MaxBundles+1)).problem(t, registry.TooLarge)
-		ask("", strings.Repeat(" ", wire.MaxBundlesBytes)).problem(t, registry.TooLarge)
+		postBatch("?policy_from=2", ids).problem(t, registry.Conflict)
+		postBatch("", []string{"nonsense"}).problem(t, registry.Invalid)
+		postBatch("", slices.Repeat(ids[:1], wire.MaxBundles+1)).problem(t, registry.TooLarge)
+		postBatch("", strings.Repeat(" ", wire.MaxBundlesBytes)).problem(t, registry.TooLarge)
 
 		var singly []byte
-		cold := b.ask(t, wire.PathResolve, ids...).body
+		batched := b.askResolver(t, wire.PathResolve, ids...).body
 		for _, id := range ids {
-			singly = append(singly, b.ask(t, wire.PathResolve+"?consistency=linearizable", id).body...)
+			singly = append(singly, b.askResolver(t, wire.PathResolve+"?consistency=linearizable", id).body...)
 		}
-		if !bytes.Equal(ofOneSeal.ReplaceAll(cold, nil), ofOneSeal.ReplaceAll(singly, nil)) {
-			t.Errorf("a resolver's batch:\n%s\nexpected\n%s", cold, singly)
+		if !bytes.Equal(sealDependentFields.ReplaceAll(batched, nil), sealDependentFields.ReplaceAll(singly, nil)) {
+			t.Errorf("a resolver's batch:\n%s\nexpected\n%s", batched, singly)
 		}
 	})
 }

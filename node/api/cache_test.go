@@ -14,14 +14,14 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestProvidersMoveIsSeenAtOnce changes the endpoint of a provider while other clients read a passport, so
+// TestProviderChangeInvalidatesCache changes the endpoint of a provider while other clients read a passport, so
 // that its answers are in the cache. As soon as the change is acknowledged, every form of the answer must
 // show it.
-func TestProvidersMoveIsSeenAtOnce(t *testing.T) {
+func TestProviderChangeInvalidatesCache(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
-		holder, provider, _ := f.placed("https://v0.example/")
+		f := newFixture(t, fixtureOptions{})
+		holder, provider, _ := f.passportWithProvider("https://v0.example/")
 		paths := map[string][]string{
 			wire.RecordPath(holder.id):                               nil,
 			wire.PathIdentifiers + string(holder.id):                 nil,
@@ -30,7 +30,7 @@ func TestProvidersMoveIsSeenAtOnce(t *testing.T) {
 		}
 		batch := []byte(`["` + string(holder.id) + `"]`)
 		for i := 1; i <= 20; i++ {
-			moved := fmt.Sprintf("https://v%d.example/", i)
+			newURL := fmt.Sprintf("https://v%d.example/", i)
 			var readers sync.WaitGroup
 			for path, header := range paths {
 				readers.Go(func() {
@@ -41,14 +41,14 @@ func TestProvidersMoveIsSeenAtOnce(t *testing.T) {
 					}
 				})
 			}
-			provider.update(func(r *registry.Record) { r.Endpoints[0].URL = moved })
+			provider.update(func(r *registry.Record) { r.Endpoints[0].URL = newURL })
 			readers.Wait()
 			for path, header := range paths {
-				if a := f.get(path, header...); !bytes.Contains(a.body, []byte(moved)) {
+				if a := f.get(path, header...); !bytes.Contains(a.body, []byte(newURL)) {
 					t.Fatalf("move %d: %s still shows %s", i, path, a.body)
 				}
 			}
-			if a := f.post(wire.PathResolve, wire.TypeJSON, batch); !bytes.Contains(a.body, []byte(moved)) {
+			if a := f.post(wire.PathResolve, wire.TypeJSON, batch); !bytes.Contains(a.body, []byte(newURL)) {
 				t.Fatalf("move %d: a batch still shows %s", i, a.body)
 			}
 		}
@@ -70,8 +70,8 @@ func TestProvidersMoveIsSeenAtOnce(t *testing.T) {
 func TestConditionalReads(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
-		holder, provider, _ := f.placed("https://v.example/")
+		f := newFixture(t, fixtureOptions{})
+		holder, provider, _ := f.passportWithProvider("https://v.example/")
 		for _, path := range []string{wire.RecordPath(holder.id), wire.PathIdentifiers + string(holder.id)} {
 			first := f.get(path).want(t, 200)
 			tag := first.Header.Get("Etag")
@@ -94,12 +94,12 @@ func TestConditionalReads(t *testing.T) {
 	})
 }
 
-// TestFinalAtPasses checks that an answer with finalAt is not given after that time, from the cache or
+// TestCachedFinalAtExpires checks that an answer with finalAt is not given after that time, from the cache or
 // otherwise.
-func TestFinalAtPasses(t *testing.T) {
+func TestCachedFinalAtExpires(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{policy: func(p *registry.Policy) { p.RecoveryWindow = 1 }})
+		f := newFixture(t, fixtureOptions{policy: func(p *registry.Policy) { p.RecoveryWindow = 1 }})
 		holder, _ := f.passport()
 		weak := *holder
 		weak.rotation = holder.rotation[1:]
@@ -127,10 +127,10 @@ func TestFinalAtPasses(t *testing.T) {
 func TestCacheIsUsed(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		p, _ := f.passport()
 		path := wire.PathIdentifiers + string(p.id)
-		counted := func(misses, hits int) {
+		expectCounts := func(misses, hits int) {
 			t.Helper()
 			text := string(f.get(wire.PathMetrics).body)
 			for result, n := range map[string]int{"miss": misses, "hit": hits} {
@@ -140,22 +140,22 @@ func TestCacheIsUsed(t *testing.T) {
 			}
 		}
 		f.get(path).want(t, 200)
-		counted(1, 0)
+		expectCounts(1, 0)
 		f.get(path).want(t, 200)
-		counted(2, 0) // from here on, the answer is in the cache
+		expectCounts(2, 0) // from here on, the answer is in the cache
 		f.get(path+"?noCache=true").want(t, 200)
-		counted(2, 0)
+		expectCounts(2, 0)
 		f.get(path).want(t, 200)
-		counted(2, 1)
+		expectCounts(2, 1)
 		p.update(nil)
 		f.get(path).want(t, 200)
-		counted(3, 1)
+		expectCounts(3, 1)
 		f.get(path).want(t, 200)
-		counted(3, 2)
-		off := newServer(t, setting{api: func(c *Config) { c.CacheBytes = -1 }})
-		q, _ := off.passport()
+		expectCounts(3, 2)
+		uncached := newFixture(t, fixtureOptions{api: func(c *Config) { c.CacheBytes = -1 }})
+		q, _ := uncached.passport()
 		for range 2 {
-			off.get(wire.RecordPath(q.id)).want(t, 200)
+			uncached.get(wire.RecordPath(q.id)).want(t, 200)
 		}
 	})
 }

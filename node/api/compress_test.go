@@ -20,8 +20,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// plain returns the decompressed body of a.
-func (a answer) plain(t testing.TB) []byte {
+// decompressed returns the decompressed body of a.
+func (a answer) decompressed(t testing.TB) []byte {
 	t.Helper()
 	in := io.Reader(bytes.NewReader(a.body))
 	var err error
@@ -41,10 +41,10 @@ func (a answer) plain(t testing.TB) []byte {
 	return body
 }
 
-// long returns a registry with answers that are worth compressing: a passport with some operations, and some
+// newCompressibleFixture returns a registry with answers that are worth compressing: a passport with some operations, and some
 // organisations.
-func long(t testing.TB, with setting) (*fixture, *party) {
-	f := newServer(t, with)
+func newCompressibleFixture(t testing.TB, with fixtureOptions) (*fixture, *party) {
+	f := newFixture(t, with)
 	holder, _ := f.passport()
 	for range 4 {
 		holder.update(nil)
@@ -56,7 +56,7 @@ func long(t testing.TB, with setting) (*fixture, *party) {
 func TestLongAnswersAreCompressed(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f, holder := long(t, setting{})
+		f, holder := newCompressibleFixture(t, fixtureOptions{})
 		list := slices.Repeat([]registry.ID{holder.id}, 200)
 		ids, err := wire.Encode(list)
 		if err != nil {
@@ -78,19 +78,19 @@ func TestLongAnswersAreCompressed(t *testing.T) {
 			{"GET", wire.EventsPath(wire.Cursor{}, 0, false), "", nil},
 			{"GET", wire.PathOpenAPI, "", nil},
 		} {
-			whole := f.do(c.method, c.path, c.body, "Content-Type", c.mediaType).want(t, http.StatusOK)
-			if whole.Header.Get("Content-Encoding") != "" {
+			uncompressed := f.do(c.method, c.path, c.body, "Content-Type", c.mediaType).want(t, http.StatusOK)
+			if uncompressed.Header.Get("Content-Encoding") != "" {
 				t.Errorf("%s: compressed unasked", c.path)
 			}
 			for coding, accept := range map[string]string{"gzip": "gzip, deflate", "zstd": "gzip, br, zstd"} {
-				a := f.ask(c.method, c.path, c.body, "Content-Type", c.mediaType, "Accept-Encoding", accept).want(t, http.StatusOK)
-				if a.Header.Get("Content-Encoding") != coding || !strings.Contains(a.Header.Get("Vary"), "Accept-Encoding") || len(a.body) >= len(whole.body)*3/4 {
-					t.Errorf("%s: %d bytes of %d, %v: expected %s", c.path, len(a.body), len(whole.body), a.Header, coding)
+				a := f.doUnchecked(c.method, c.path, c.body, "Content-Type", c.mediaType, "Accept-Encoding", accept).want(t, http.StatusOK)
+				if a.Header.Get("Content-Encoding") != coding || !strings.Contains(a.Header.Get("Vary"), "Accept-Encoding") || len(a.body) >= len(uncompressed.body)*3/4 {
+					t.Errorf("%s: %d bytes of %d, %v: expected %s", c.path, len(a.body), len(uncompressed.body), a.Header, coding)
 				}
-				if !bytes.Equal(index.ReplaceAll(a.plain(t), nil), index.ReplaceAll(whole.body, nil)) {
+				if !bytes.Equal(index.ReplaceAll(a.decompressed(t), nil), index.ReplaceAll(uncompressed.body, nil)) {
 					t.Errorf("%s: %s holds another text", c.path, coding)
 				}
-				if a.Header.Get("Content-Type") != whole.Header.Get("Content-Type") {
+				if a.Header.Get("Content-Type") != uncompressed.Header.Get("Content-Type") {
 					t.Errorf("%s: content-type %v", c.path, a.Header)
 				}
 			}
@@ -116,7 +116,7 @@ func TestLongAnswersAreCompressed(t *testing.T) {
 func TestCompressedTagsMatch(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		seen := make(map[string]bool)
 		for _, coding := range []string{"identity", "gzip", "zstd"} {
 			tag := f.get(wire.PathOpenAPI, "Accept-Encoding", coding).want(t, http.StatusOK).Header.Get("Etag")
@@ -124,7 +124,7 @@ func TestCompressedTagsMatch(t *testing.T) {
 				t.Errorf("%s: ETag %s, seen before: %v", coding, tag, seen[tag])
 			}
 			seen[tag] = true
-			a := f.ask("GET", wire.PathOpenAPI, nil, "Accept-Encoding", coding, "If-None-Match", tag).want(t, http.StatusNotModified)
+			a := f.doUnchecked("GET", wire.PathOpenAPI, nil, "Accept-Encoding", coding, "If-None-Match", tag).want(t, http.StatusNotModified)
 			if a.Header.Get("Etag") != tag || a.Header.Get("Vary") != "Accept-Encoding" || a.Header.Get("Content-Encoding") != "" {
 				t.Errorf("%s: 304 with %v", coding, a.Header)
 			}
@@ -132,12 +132,12 @@ func TestCompressedTagsMatch(t *testing.T) {
 	})
 }
 
-// TestWhatIsNotCompressed checks the answers that are never compressed: records and documents, which the
+// TestShortAndCachedResponsesAreNotCompressed checks the answers that are never compressed: records and documents, which the
 // cache holds as they are sent, short answers, refusals and live events.
-func TestWhatIsNotCompressed(t *testing.T) {
+func TestShortAndCachedResponsesAreNotCompressed(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f, holder := long(t, setting{})
+		f, holder := newCompressibleFixture(t, fixtureOptions{})
 		for _, path := range []string{
 			wire.RecordPath(holder.id), wire.PathIdentifiers + string(holder.id), wire.PathRegistry,
 			wire.PathOrganisations + "?name=nobody", wire.PathOrganisations + "?role=nobody",
@@ -159,7 +159,7 @@ func TestWhatIsNotCompressed(t *testing.T) {
 func TestNoMemoryToCompress(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f, holder := long(t, setting{api: func(c *Config) { c.MemoryBytes = compressorBytes }})
+		f, holder := newCompressibleFixture(t, fixtureOptions{api: func(c *Config) { c.MemoryBytes = compressorBytes }})
 		a := f.get(wire.HistoryPath(holder.id, nil, 0), "Accept-Encoding", "gzip").want(t, http.StatusOK)
 		if a.Header.Get("Content-Encoding") != "" {
 			t.Errorf("compressed: %v", a.Header)

@@ -95,10 +95,10 @@ func textValue(text string, schema *jsonschema.Schema) any {
 
 // The headers that every answer may have according to the description, and the headers of HTTP itself.
 var (
-	everywhere = []string{
+	commonHeaders = []string{
 		"Access-Control-Allow-Origin", "Access-Control-Expose-Headers", "X-Content-Type-Options", "X-Request-Id",
 		"Vary"}
-	ofHTTP = []string{"Connection", "Content-Encoding", "Content-Length", "Content-Type", "Date", "Transfer-Encoding"}
+	transportHeaders = []string{"Connection", "Content-Encoding", "Content-Length", "Content-Type", "Date", "Transfer-Encoding"}
 )
 
 // find returns the operation in the file for a request, or nil if there is none.
@@ -130,9 +130,9 @@ func (c *contract) check(a answer) error {
 // checkCaching checks what the file says about all answers: only an answer with an ETag may be kept, and an
 // error has the header Vary if the good answer has it.
 func (op *operation) checkCaching(a answer) (err error) {
-	tag, kept := a.Header.Get("Etag"), a.Header.Get("Cache-Control")
-	if (tag != "") != (kept == valueRevalidate[0]) && kept != "" { // tiles have a lifetime instead
-		err = fmt.Errorf("ETag %q with Cache-Control %q", tag, kept)
+	tag, cacheControl := a.Header.Get("Etag"), a.Header.Get("Cache-Control")
+	if (tag != "") != (cacheControl == valueRevalidate[0]) && cacheControl != "" { // tiles have a lifetime instead
+		err = fmt.Errorf("ETag %q with Cache-Control %q", tag, cacheControl)
 	}
 	_, varies := op.responses[http.StatusOK].headers["Vary"]
 	if varies && a.StatusCode != http.StatusRequestHeaderFieldsTooLarge && a.Header.Get("Vary") == "" {
@@ -152,10 +152,10 @@ func (r response) checkHeaders(got http.Header) (err error) {
 		switch {
 		case len(values) == 0: // the header was not sent
 		case ok:
-			if failed := h.schema.Validate(textValue(strings.Join(values, ", "), h.schema)); failed != nil {
-				err = errors.Join(err, fmt.Errorf("header %s: %w", name, failed))
+			if invalid := h.schema.Validate(textValue(strings.Join(values, ", "), h.schema)); invalid != nil {
+				err = errors.Join(err, fmt.Errorf("header %s: %w", name, invalid))
 			}
-		case !slices.Contains(everywhere, name) && !slices.Contains(ofHTTP, name):
+		case !slices.Contains(commonHeaders, name) && !slices.Contains(transportHeaders, name):
 			err = errors.Join(err, fmt.Errorf("header %s: %q is not in the file", name, values))
 		}
 	}

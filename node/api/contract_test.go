@@ -18,7 +18,7 @@ import (
 
 // contract is openapi.yaml in the form that the tests compare requests and answers with.
 type contract struct {
-	file       place
+	file       specNode
 	operations []*operation
 	problem    *jsonschema.Schema
 	options    *jsonschema.Schema // of DID Resolution, all of them together
@@ -29,7 +29,7 @@ type operation struct {
 	id, method, path string
 	parameters       []parameter
 	bodies           map[string]*jsonschema.Schema // by media type
-	bodiless         bool                          // the body may be left out
+	bodyOptional     bool                          // the body may be left out
 	responses        map[int]response
 }
 
@@ -58,15 +58,15 @@ type header struct {
 	schema   *jsonschema.Schema
 }
 
-// place is a value in the file with the JSON pointer to it. Schemas are compiled by that pointer.
-type place struct {
+// specNode is a value in the file with the JSON pointer to it. Schemas are compiled by that pointer.
+type specNode struct {
 	file    any
 	pointer string
 	value   any
 }
 
 // at returns the place of a member or an array element. It follows references on the way.
-func (p place) at(names ...string) place {
+func (p specNode) at(names ...string) specNode {
 	for _, name := range names {
 		p = p.resolved()
 		p.pointer += "/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(name)
@@ -83,16 +83,16 @@ func (p place) at(names ...string) place {
 	return p
 }
 
-func (p place) resolved() place {
+func (p specNode) resolved() specNode {
 	m, _ := p.value.(map[string]any)
 	if ref, ok := m["$ref"].(string); ok {
-		return place{file: p.file, value: p.file}.at(strings.Split(ref[len("#/"):], "/")...).resolved()
+		return specNode{file: p.file, value: p.file}.at(strings.Split(ref[len("#/"):], "/")...).resolved()
 	}
 	return p
 }
 
 // names returns the names of the members, or the indexes of an array.
-func (p place) names() (list []string) {
+func (p specNode) names() (list []string) {
 	switch v := p.resolved().value.(type) {
 	case map[string]any:
 		for name := range v {
@@ -107,17 +107,17 @@ func (p place) names() (list []string) {
 	return list
 }
 
-func (p place) text() string {
+func (p specNode) text() string {
 	s, _ := p.resolved().value.(string)
 	return s
 }
 
-func (p place) true() bool { return p.resolved().value == true }
+func (p specNode) isTrue() bool { return p.resolved().value == true }
 
 const contractURL = "https://dcann.org/openapi.yaml"
 
-// theContract reads openapi.yaml once for all tests. It returns an error for an invalid schema or reference.
-var theContract = sync.OnceValues(func() (*contract, error) {
+// loadContract reads openapi.yaml once for all tests. It returns an error for an invalid schema or reference.
+var loadContract = sync.OnceValues(func() (*contract, error) {
 	var file any
 	if err := yaml.Unmarshal(openAPI, &file); err != nil {
 		return nil, err
@@ -140,13 +140,13 @@ var theContract = sync.OnceValues(func() (*contract, error) {
 	if err := compiler.AddResource(contractURL, file); err != nil {
 		return nil, err
 	}
-	return readContract(place{file: file, value: file}, compiler)
+	return readContract(specNode{file: file, value: file}, compiler)
 })
 
-func readContract(file place, compiler *jsonschema.Compiler) (c *contract, err error) {
-	compile := func(p place) *jsonschema.Schema {
-		schema, failed := compiler.Compile(contractURL + "#" + p.pointer)
-		err = errors.Join(err, failed)
+func readContract(file specNode, compiler *jsonschema.Compiler) (c *contract, err error) {
+	compile := func(p specNode) *jsonschema.Schema {
+		schema, compileErr := compiler.Compile(contractURL + "#" + p.pointer)
+		err = errors.Join(err, compileErr)
 		return schema
 	}
 	schemas := file.at("components", "schemas")
@@ -165,9 +165,9 @@ func readContract(file place, compiler *jsonschema.Compiler) (c *contract, err e
 	return c, err
 }
 
-func readOperation(item place, method string, compile func(place) *jsonschema.Schema) *operation {
+func readOperation(item specNode, method string, compile func(specNode) *jsonschema.Schema) *operation {
 	from := item.at(method)
-	bodies := func(content place) map[string]*jsonschema.Schema {
+	bodies := func(content specNode) map[string]*jsonschema.Schema {
 		m := make(map[string]*jsonschema.Schema)
 		for _, name := range content.names() {
 			m[name] = compile(content.at(name, "schema"))
@@ -176,14 +176,14 @@ func readOperation(item place, method string, compile func(place) *jsonschema.Sc
 	}
 	op := &operation{
 		id: from.at("operationId").text(), method: strings.ToUpper(method),
-		bodies: bodies(from.at("requestBody", "content")), bodiless: !from.at("requestBody", "required").true(), responses: make(map[int]response),
+		bodies: bodies(from.at("requestBody", "content")), bodyOptional: !from.at("requestBody", "required").isTrue(), responses: make(map[int]response),
 	}
-	for _, list := range []place{item.at("parameters"), from.at("parameters")} {
+	for _, list := range []specNode{item.at("parameters"), from.at("parameters")} {
 		for _, i := range list.names() {
 			p := list.at(i)
 			op.parameters = append(op.parameters, parameter{
 				name: p.at("name").text(), in: p.at("in").text(),
-				empty: p.at("allowEmptyValue").true(), schema: compile(p.at("schema")),
+				empty: p.at("allowEmptyValue").isTrue(), schema: compile(p.at("schema")),
 			})
 		}
 	}
@@ -193,13 +193,13 @@ func readOperation(item place, method string, compile func(place) *jsonschema.Sc
 		headers := make(map[string]header)
 		for _, name := range r.at("headers").names() {
 			h := r.at("headers", name)
-			headers[http.CanonicalHeaderKey(name)] = header{h.at("required").true() ||
-				slices.Contains(ofNodes, name), compile(h.at("schema"))}
+			headers[http.CanonicalHeaderKey(name)] = header{h.at("required").isTrue() ||
+				slices.Contains(nodeOnlyHeaders, name), compile(h.at("schema"))}
 		}
 		op.responses[code] = response{headers: headers, bodies: bodies(r.at("content"))}
 	}
 	return op
 }
 
-// ofNodes are the headers that the file marks with x-dcann-node.
-var ofNodes = []string{wire.HeaderIndex, wire.HeaderStaleness}
+// nodeOnlyHeaders are the headers that the file marks with x-dcann-node.
+var nodeOnlyHeaders = []string{wire.HeaderIndex, wire.HeaderStaleness}

@@ -18,34 +18,34 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// twice is the history of a journal that was restored twice from the same backup. The backup has 3 entries,
+// restoredTwice is the history of a journal that was restored twice from the same backup. The backup has 3 entries,
 // up to Raft index 20.
-var twice = state.Incarnations{
+var restoredTwice = state.Incarnations{
 	{Number: 100, Position: 0, Index: 2, Began: 2},
 	{Number: 200, Position: 3, Index: 20, Began: 23},
 	{Number: 300, Position: 3, Index: 20, Began: 24},
 }
 
-func TestCursorsOfEvents(t *testing.T) {
+func TestEventCursorIsValidatedAcrossRestores(t *testing.T) {
 	t.Parallel()
 	founded := state.Incarnations{{Number: 500, Position: 0, Index: 2}, {Number: 600, Position: 0, Index: 2}}
 	for name, c := range map[string]struct {
-		history state.Incarnations
-		after   string
-		is      string // the cursor after which events go on; empty: it is refused
-		instead string
-		says    string
+		history   state.Incarnations
+		after     string
+		accepted  string // the cursor after which events go on; empty: it is refused
+		suggested string
+		detail    string
 	}{
-		"the beginning":                       {twice, "start", "start", "", ""},
-		"of now":                              {twice, "300.6", "300.6", "", ""},
-		"a number alone":                      {twice, "6", "300.6", "", ""},
-		"a number alone, beyond the end":      {twice, "7", "", "start", "the journal has 7 entries, the first at position 0. Check the cursor"},
-		"beyond the end":                      {twice, "300.7", "", "start", "the journal has 7 entries, the first at position 0. Check the cursor"},
-		"before the parting":                  {twice, "100.2", "100.2", "", ""},
-		"after the parting":                   {twice, "100.3", "", "300.2", "other entries from position 3 on. Forget what was read from position 3 on, and go on with after=300.2"},
-		"of the first restore, and before it": {twice, "200.2", "200.2", "", ""},
-		"of the first restore":                {twice, "200.5", "", "300.2", "go on with after=300.2"},
-		"of another registry":                 {twice, "150.1", "", "start", "no incarnation 150. Check the cursor"},
+		"the beginning":                       {restoredTwice, "start", "start", "", ""},
+		"of now":                              {restoredTwice, "300.6", "300.6", "", ""},
+		"a number alone":                      {restoredTwice, "6", "300.6", "", ""},
+		"a number alone, beyond the end":      {restoredTwice, "7", "", "start", "the journal has 7 entries, the first at position 0. Check the cursor"},
+		"beyond the end":                      {restoredTwice, "300.7", "", "start", "the journal has 7 entries, the first at position 0. Check the cursor"},
+		"before the parting":                  {restoredTwice, "100.2", "100.2", "", ""},
+		"after the parting":                   {restoredTwice, "100.3", "", "300.2", "other entries from position 3 on. Forget what was read from position 3 on, and go on with after=300.2"},
+		"of the first restore, and before it": {restoredTwice, "200.2", "200.2", "", ""},
+		"of the first restore":                {restoredTwice, "200.5", "", "300.2", "go on with after=300.2"},
+		"of another registry":                 {restoredTwice, "150.1", "", "start", "no incarnation 150. Check the cursor"},
 		"nothing is shared":                   {founded, "500.0", "", "start", "Forget what was read from position 0 on, and go on with after=start"},
 		"at level 1":                          {nil, "6", "6", "", ""},
 		"at level 1, of later":                {nil, "100.1", "", "start", "no incarnation 100"},
@@ -59,18 +59,18 @@ func TestCursorsOfEvents(t *testing.T) {
 			got, err := validateCursorIn(c.history, 7, after)
 			p := wire.ProblemOf(err)
 			switch {
-			case c.is != "" && (err != nil || got.String() != c.is):
-				t.Errorf("goes on after %s, %v: expected %s", got, err, c.is)
-			case c.is == "" && (p.Status != http.StatusConflict || p.After != c.instead || !strings.Contains(p.Detail, c.says)):
-				t.Errorf("%+v: expected a conflict that says %q and after %s", p, c.says, c.instead)
+			case c.accepted != "" && (err != nil || got.String() != c.accepted):
+				t.Errorf("goes on after %s, %v: expected %s", got, err, c.accepted)
+			case c.accepted == "" && (p.Status != http.StatusConflict || p.After != c.suggested || !strings.Contains(p.Detail, c.detail)):
+				t.Errorf("%+v: expected a conflict that says %q and after %s", p, c.detail, c.suggested)
 			}
 		})
 	}
 }
 
-func TestCursorsOfIndexes(t *testing.T) {
+func TestMinIndexIsValidatedAcrossRestores(t *testing.T) {
 	t.Parallel()
-	for index, instead := range map[string]string{
+	for index, suggested := range map[string]string{
 		"300.99": "", "99": "", "200.20": "", "100.20": "", "100.1": "",
 		"200.21": "300.20", "100.21": "300.20", "150.1": "0",
 	} {
@@ -79,28 +79,28 @@ func TestCursorsOfIndexes(t *testing.T) {
 			t.Fatal(err)
 		}
 		p := wire.Problem{}
-		if err := validateMinIndex(twice, c); err != nil {
+		if err := validateMinIndex(restoredTwice, c); err != nil {
 			p = wire.ProblemOf(err)
 		}
-		if p.MinIndex != instead || (instead != "") != (p.Status == http.StatusConflict) {
-			t.Errorf("min_index %s: %+v: expected to be told %q", index, p, instead)
+		if p.MinIndex != suggested || (suggested != "") != (p.Status == http.StatusConflict) {
+			t.Errorf("min_index %s: %+v: expected to be told %q", index, p, suggested)
 		}
 	}
 }
 
-// driven is the Cluster of a node whose state is changed directly by a test.
-type driven struct {
+// manualCluster is the Cluster of a node whose state is changed directly by a test.
+type manualCluster struct {
 	Cluster
 	st *state.Store
 }
 
-func (d driven) Bounded() error                   { return nil }
-func (d driven) ReadIndex(context.Context) error  { return nil }
-func (d driven) Staleness() (time.Duration, bool) { return 0, true }
-func (d driven) AppliedIndex() uint64             { index, _ := d.st.Applied(); return index }
+func (d manualCluster) Bounded() error                   { return nil }
+func (d manualCluster) ReadIndex(context.Context) error  { return nil }
+func (d manualCluster) Staleness() (time.Duration, bool) { return 0, true }
+func (d manualCluster) AppliedIndex() uint64             { index, _ := d.st.Applied(); return index }
 
 // apply applies proposals, each as a Raft entry of its own.
-func (d driven) apply(t *testing.T, proposals ...state.Proposal) {
+func (d manualCluster) apply(t *testing.T, proposals ...state.Proposal) {
 	t.Helper()
 	var entries []state.Entry
 	for i, p := range proposals {
@@ -122,8 +122,8 @@ func (d driven) apply(t *testing.T, proposals ...state.Proposal) {
 	}
 }
 
-// establish puts a first policy in force.
-func (d driven) establish(t *testing.T) {
+// installPolicy puts a first policy in force.
+func (d manualCluster) installPolicy(t *testing.T) {
 	t.Helper()
 	policy := registry.DefaultPolicy(country)
 	accreditation := testkit.Key()
@@ -143,7 +143,7 @@ func (d driven) establish(t *testing.T) {
 	d.apply(t, p)
 }
 
-func (d driven) create(t *testing.T) {
+func (d manualCluster) create(t *testing.T) {
 	t.Helper()
 	k := testkit.Key()
 	op, err := registry.Content{Act: registry.Create, Country: country, Iat: time.Now().Unix(), Record: &registry.Record{
@@ -160,19 +160,19 @@ func (d driven) create(t *testing.T) {
 
 // If a new incarnation begins while a stream is open, the stream goes on only if the journal still holds
 // everything that it has told. A node that was recovered may have to take back entries that it has shown.
-func TestAnIncarnationBeginsUnderAStream(t *testing.T) {
+func TestEventStreamEndsIfNewIncarnationDropsItsEntries(t *testing.T) {
 	t.Parallel()
 	st, err := state.Open(t.TempDir(), state.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer st.Close()
-	d := driven{st: st}
+	d := manualCluster{st: st}
 	level, err := st.LevelProposal(2)
 	if err != nil {
 		t.Fatal(err)
 	}
-	d.establish(t)
+	d.installPolicy(t)
 	d.create(t)
 	d.create(t)
 
@@ -212,20 +212,20 @@ func TestAnIncarnationBeginsUnderAStream(t *testing.T) {
 	}
 	d.apply(t, level)
 	d.create(t)
-	one := st.Incarnations().Present().Number
-	if e := event(old); e.Cursor != wire.CursorAt(one, 2) {
-		t.Errorf("at level 2 the cursor is %s: expected %d.2", e.Cursor, one)
+	firstIncarnation := st.Incarnations().Present().Number
+	if e := event(old); e.Cursor != wire.CursorAt(firstIncarnation, 2) {
+		t.Errorf("at level 2 the cursor is %s: expected %d.2", e.Cursor, firstIncarnation)
 	}
 	ahead := follow("2")
 	d.create(t)
 	event(ahead) // position 3
 
 	d.apply(t, state.IncarnationProposal(3, 0))
-	two := st.Incarnations().Present().Number
+	secondIncarnation := st.Incarnations().Present().Number
 	fresh := follow("2")
 	d.create(t)
-	if e := event(fresh); e.Cursor != wire.CursorAt(two, 3) {
-		t.Errorf("after the parting the cursor is %s: expected %d.3", e.Cursor, two)
+	if e := event(fresh); e.Cursor != wire.CursorAt(secondIncarnation, 3) {
+		t.Errorf("after the parting the cursor is %s: expected %d.3", e.Cursor, secondIncarnation)
 	}
 	d.apply(t, state.IncarnationProposal(st.NextPosition(), 0)) // the journal keeps all that fresh has seen
 	event(fresh)
@@ -238,7 +238,7 @@ func TestAnIncarnationBeginsUnderAStream(t *testing.T) {
 			t.Fatalf("a stream that told position 3 of the incarnation before goes on with %s", ahead.Bytes())
 		}
 	}
-	res, err := http.Get(server.URL + wire.PathEvents + "?follow=false&after=" + wire.CursorAt(one, 3).String())
+	res, err := http.Get(server.URL + wire.PathEvents + "?follow=false&after=" + wire.CursorAt(firstIncarnation, 3).String())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-func TestDeprecatedSettingsCount(t *testing.T) {
+func TestDeprecatedSettingsStillApply(t *testing.T) {
 	t.Parallel()
 	c := Config{MaxBatches: 3, ReadTimeout: time.Second, MaxBatchTime: time.Minute}.withDefaults()
 	batches := newLimits(c, newMetrics(prometheus.NewRegistry())).batches.Total

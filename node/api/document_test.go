@@ -45,7 +45,7 @@ func newKey(id string, uses ...registry.Use) registry.Key {
 func TestDocumentLeavesOutStolenKeys(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newBorder(t, -1)
+		b := newTwoCountries(t, -1)
 		vault := b.home.provider("https://a.example/")
 		vault.update(func(r *registry.Record) {
 			r.Keys = append(r.Keys,
@@ -68,7 +68,7 @@ func TestDocumentLeavesOutStolenKeys(t *testing.T) {
 		const inUse = " authenticates asserts"
 		for server, get := range map[string]func(string) answer{
 			"node":     func(path string) answer { return b.home.get(path) },
-			"resolver": func(path string) answer { return b.ask(t, path) },
+			"resolver": func(path string) answer { return b.askResolver(t, path) },
 		} {
 			for path, want := range map[string]string{
 				path:   "sign-1" + inUse + ", retired revoked " + now.UTC().Format(wire.SecondsLayout),
@@ -90,7 +90,7 @@ func TestDocumentLeavesOutStolenKeys(t *testing.T) {
 func TestUndoneVersionLeavesOutTheThiefsKey(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newBorder(t, -1)
+		b := newTwoCountries(t, -1)
 		vault := b.home.provider("https://a.example/")
 		strong, weak := vault.rotation[0], testkit.Key()
 		vault.update(func(r *registry.Record) { r.Rotation = append(r.Rotation, weak.Public().Multikey()) })
@@ -104,7 +104,7 @@ func TestUndoneVersionLeavesOutTheThiefsKey(t *testing.T) {
 		vault.send(vault.sign(func(c *registry.Content) { c.Act, c.Undo = registry.Recover, theft }))
 
 		path := wire.PathIdentifiers + string(vault.id) + "?versionId=" + string(theft)
-		for server, a := range map[string]answer{"node": b.home.get(path), "resolver": b.ask(t, path)} {
+		for server, a := range map[string]answer{"node": b.home.get(path), "resolver": b.askResolver(t, path)} {
 			if got, want := keysOf(t, a), "sign-1 authenticates asserts"; got != want {
 				t.Errorf("%s: the keys are %q, expected %q", server, got, want)
 			}

@@ -23,15 +23,15 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// follower reads a stream of events line by line.
-type follower struct {
+// eventReader reads a stream of events line by line.
+type eventReader struct {
 	t      testing.TB
 	lines  chan string
 	cancel context.CancelFunc
 	ended  chan struct{}
 }
 
-func (f *fixture) followEvents(path string, header ...string) *follower {
+func (f *fixture) followEvents(path string, header ...string) *eventReader {
 	f.Helper()
 	ctx, cancel := context.WithCancel(f.Context())
 	req, err := http.NewRequestWithContext(ctx, "GET", f.url+path, nil)
@@ -47,7 +47,7 @@ func (f *fixture) followEvents(path string, header ...string) *follower {
 	if err != nil || res.StatusCode != 200 {
 		f.Fatalf("follow: %v %v", res, err)
 	}
-	w := &follower{t: f, lines: make(chan string), cancel: cancel, ended: make(chan struct{})}
+	w := &eventReader{t: f, lines: make(chan string), cancel: cancel, ended: make(chan struct{})}
 	go func() {
 		defer close(w.ended)
 		defer res.Body.Close()
@@ -64,7 +64,7 @@ func (f *fixture) followEvents(path string, header ...string) *follower {
 }
 
 // next returns the next line for which ok is true.
-func (w *follower) next(ok func(string) bool) string {
+func (w *eventReader) next(ok func(string) bool) string {
 	w.t.Helper()
 	deadline := time.After(patience)
 	for {
@@ -82,7 +82,7 @@ func (w *follower) next(ok func(string) bool) string {
 }
 
 // drain reads until the server ends the stream.
-func (w *follower) drain() {
+func (w *eventReader) drain() {
 	w.t.Helper()
 	deadline := time.After(patience)
 	for {
@@ -96,7 +96,7 @@ func (w *follower) drain() {
 	}
 }
 
-func (w *follower) event() wire.Event {
+func (w *eventReader) event() wire.Event {
 	w.t.Helper()
 	var e wire.Event
 	decode(w.t, []byte(w.next(func(s string) bool { return s != "" })), &e)
@@ -106,8 +106,8 @@ func (w *follower) event() wire.Event {
 func TestEvents(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
-		holder, provider, d := f.placed("https://v.example/")
+		f := newFixture(t, fixtureOptions{})
+		holder, provider, d := f.passportWithProvider("https://v.example/")
 		holder.update(nil)
 		all := ndjson[wire.Event](t, f.get(wire.EventsPath(wire.Cursor{}, 0, false)).want(t, 200).body)
 		want := []struct {
@@ -145,18 +145,18 @@ func TestEvents(t *testing.T) {
 		}
 
 		// The events can also be read in pages, each after the last cursor of the page before.
-		var pieced []wire.Event
+		var paged []wire.Event
 		after := wire.Cursor{}
 		for {
 			page := ndjson[wire.Event](t, f.get(wire.EventsPath(after, 2, false)).want(t, 200).body)
-			pieced = append(pieced, page...)
+			paged = append(paged, page...)
 			if len(page) < 2 {
 				break
 			}
 			after = page[1].Cursor
 		}
-		if len(pieced) < len(want) || pieced[len(pieced)-1].Cursor != all[len(all)-1].Cursor {
-			t.Errorf("in pages: %d events", len(pieced))
+		if len(paged) < len(want) || paged[len(paged)-1].Cursor != all[len(all)-1].Cursor {
+			t.Errorf("in pages: %d events", len(paged))
 		}
 		for _, q := range []string{"after=x", "after=-1", "limit=0", "follow=maybe", "follow=", "seals=", "seals=1", "hello=1"} {
 			f.get(wire.PathEvents+"?"+q).problem(t, registry.Invalid)
@@ -170,13 +170,13 @@ func TestEvents(t *testing.T) {
 func TestEventsBeyondTheEnd(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		cl := &faulty{}
-		f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		cl := &faultyCluster{}
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
 		p, _ := f.passport()
 		const ahead = 5
 		beyond := wire.CursorAt(0, p.update(nil).Position+ahead)
-		if told := f.get(wire.EventsPath(beyond, 0, false)).problem(t, registry.Conflict); told.After != wire.CursorStart {
-			t.Errorf("beyond the journal: %+v", told)
+		if eventCount := f.get(wire.EventsPath(beyond, 0, false)).problem(t, registry.Conflict); eventCount.After != wire.CursorStart {
+			t.Errorf("beyond the journal: %+v", eventCount)
 		}
 		cl.read = registry.Errorf(registry.Unavailable, "no leader")
 		f.get(wire.EventsPath(beyond, 0, false)).problem(t, registry.Unavailable) // it cannot know
@@ -186,7 +186,7 @@ func TestEventsBeyondTheEnd(t *testing.T) {
 		for range ahead {
 			ops = append(ops, f.newPassport())
 		}
-		cl.reading = func() { // this node lags; the read index makes it catch up
+		cl.onReadIndex = func() { // this node lags; the read index makes it catch up
 			for i := 0; f.store.NextPosition() < beyond.Next; i++ {
 				if _, err := cl.Cluster.Submit(t.Context(), ops[i]); err != nil {
 					t.Error(err)
@@ -204,7 +204,7 @@ func TestEventsBeyondTheEnd(t *testing.T) {
 func TestEventsLive(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		present := f.store.Incarnations().Present().Number
 		start := wire.CursorAt(present, f.store.NextPosition()-1)
@@ -250,19 +250,19 @@ func TestEventsLive(t *testing.T) {
 	})
 }
 
-// TestEventsEndWhereTheNodeIsCutOff checks that a node without contact to its leader sends no heartbeats. A
+// TestEventStreamEndsWhenNodeLosesLeader checks that a node without contact to its leader sends no heartbeats. A
 // heartbeat says that nothing has happened, which this node cannot know.
-func TestEventsEndWhereTheNodeIsCutOff(t *testing.T) {
+func TestEventStreamEndsWhenNodeLosesLeader(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		cl := &faulty{}
-		f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		cl := &faultyCluster{}
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
 		path := wire.PathEvents + "?follow=true"
 		bounded := f.followEvents(path)
 		linearizable := f.followEvents(path+"&consistency=linearizable", "Accept", wire.TypeEventStream)
 		stale := f.followEvents(path + "&consistency=stale")
 		beat := func(line string) bool { return line == "" || line == ":" }
-		for _, w := range []*follower{bounded, linearizable, stale} {
+		for _, w := range []*eventReader{bounded, linearizable, stale} {
 			w.next(beat)
 			w.next(beat) // the stream must last beyond the first heartbeat
 		}
@@ -275,12 +275,12 @@ func TestEventsEndWhereTheNodeIsCutOff(t *testing.T) {
 	})
 }
 
-// TestStreamsEndWithTheirLife checks that a stream ends after its longest life. A client connects again and
+// TestEventStreamEndsAfterMaxLifetime checks that a stream ends after its longest life. A client connects again and
 // misses nothing.
-func TestStreamsEndWithTheirLife(t *testing.T) {
+func TestEventStreamEndsAfterMaxLifetime(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{api: func(c *Config) { c.StreamLife, c.Heartbeat = 100*time.Millisecond, time.Hour }})
+		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.StreamLife, c.Heartbeat = 100*time.Millisecond, time.Hour }})
 		f.followEvents(wire.PathEvents).drain()
 		c, err := client.New(f.url, client.Options{Transport: memnet.Transport()})
 		if err != nil {
@@ -288,14 +288,14 @@ func TestStreamsEndWithTheirLife(t *testing.T) {
 		}
 		defer c.Close()
 		holder, _ := f.passport()
-		const lives = 3
+		const streamCount = 3
 		var ended int
 		var written []uint64
 		err = c.Events(t.Context(), client.Follow{
 			After: wire.CursorAt(0, f.store.NextPosition()-1), Live: true,
 			Disconnected: func(error) {
 				ended++
-				if ended <= lives {
+				if ended <= streamCount {
 					written = append(written, holder.update(nil).Position)
 				}
 			},
@@ -304,12 +304,12 @@ func TestStreamsEndWithTheirLife(t *testing.T) {
 				t.Fatalf("event %d came, expected %d", e.Position, written)
 			}
 			written = written[1:]
-			if ended == lives {
+			if ended == streamCount {
 				return io.EOF
 			}
 			return nil
 		})
-		if err != io.EOF || ended != lives {
+		if err != io.EOF || ended != streamCount {
 			t.Errorf("after %d streams: %v", ended, err)
 		}
 	})
@@ -318,7 +318,7 @@ func TestStreamsEndWithTheirLife(t *testing.T) {
 func TestEventStreamsAreBounded(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{api: func(c *Config) { c.MaxStreams = 2 }})
+		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.MaxStreams = 2 }})
 		f.followEvents(wire.PathEvents)
 		w := f.followEvents(wire.PathEvents)
 		f.get(wire.PathEvents).problem(t, registry.Unavailable)
@@ -348,16 +348,16 @@ func (f *fixture) newPassport() *registry.Operation {
 	return p.sign(nil)
 }
 
-// forgetful is the connection of a reader that keeps nothing. It counts the lines.
-type forgetful struct {
+// lineCounter is the connection of a reader that keeps nothing. It counts the lines.
+type lineCounter struct {
 	header http.Header
 	lines  *atomic.Int64
 }
 
-func (w forgetful) Header() http.Header { return w.header }
-func (w forgetful) WriteHeader(int)     {}
-func (w forgetful) Flush()              {}
-func (w forgetful) Write(b []byte) (int, error) {
+func (w lineCounter) Header() http.Header { return w.header }
+func (w lineCounter) WriteHeader(int)     {}
+func (w lineCounter) Flush()              {}
+func (w lineCounter) Write(b []byte) (int, error) {
 	w.lines.Add(int64(bytes.Count(b, []byte("\n"))))
 	return len(b), nil
 }
@@ -366,9 +366,9 @@ func (w forgetful) Write(b []byte) (int, error) {
 // about 30 KiB, nor a buffer. The test is not parallel, because it measures the memory of the process.
 func TestIdleStreamsHoldNoBuffers(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{api: func(c *Config) { c.Heartbeat = time.Hour }})
+		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.Heartbeat = time.Hour }})
 		f.passports(130)
-		told := len(ndjson[wire.Event](t, f.get(wire.EventsPath(wire.Cursor{}, 0, false)).want(t, http.StatusOK).body))
+		eventCount := len(ndjson[wire.Event](t, f.get(wire.EventsPath(wire.Cursor{}, 0, false)).want(t, http.StatusOK).body))
 		heap := func() int {
 			runtime.GC()
 			runtime.GC() // a sync.Pool gives its memory back at the second time
@@ -385,9 +385,9 @@ func TestIdleStreamsHoldNoBuffers(t *testing.T) {
 			// With a limit, each stream has a page of its own (eventPages.get).
 			r := httptest.NewRequest(http.MethodGet, f.url+wire.EventsPath(wire.Cursor{}, 1000, true), nil)
 			r.RemoteAddr = "127.0.0.1:1" // a program on this machine may take all streams
-			running.Go(func() { f.Handler().ServeHTTP(forgetful{http.Header{}, &lines}, r) })
+			running.Go(func() { f.Handler().ServeHTTP(lineCounter{http.Header{}, &lines}, r) })
 		}
-		all := streams * int64(told)
+		all := streams * int64(eventCount)
 		testkit.Eventually(t, "all streams have told all events", func() bool { return lines.Load() == all })
 		held := 0
 		defer func() { t.Logf("an idle stream holds %d bytes", held) }()
@@ -398,13 +398,13 @@ func TestIdleStreamsHoldNoBuffers(t *testing.T) {
 	})
 }
 
-// TestCloseEndsAReaderFarBehind checks that Close also ends the stream of a reader that has so much to read
+// TestCloseEndsLaggingEventStream checks that Close also ends the stream of a reader that has so much to read
 // that the server never waits. A reader without follow must not get an orderly end, which would say that this
 // was all.
-func TestCloseEndsAReaderFarBehind(t *testing.T) {
+func TestCloseEndsLaggingEventStream(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		f.passports(300) // more than fit into a buffer
 		f.Close()
 		if a := f.get(wire.PathEvents).want(t, http.StatusOK); len(a.body) < eventBytes || len(a.body) > eventBytes+1024 {
@@ -428,12 +428,12 @@ func TestCloseEndsAReaderFarBehind(t *testing.T) {
 	})
 }
 
-// TestSlowReader checks that a reader that stops reading is cut off, however much is left to read, and that
+// TestStalledBatchReaderIsDisconnected checks that a reader that stops reading is cut off, however much is left to read, and that
 // the goroutines of a batch then end.
-func TestSlowReader(t *testing.T) {
+func TestStalledBatchReaderIsDisconnected(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{api: func(c *Config) { c.WriteTimeout = 200 * time.Millisecond }})
+		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.WriteTimeout = 200 * time.Millisecond }})
 		p, _ := f.passport()
 		body := []byte("[" + strings.Repeat(`"`+string(p.id)+`",`, wire.MaxResolve-1) + `"` + string(p.id) + `"]`)
 		req, err := http.NewRequestWithContext(t.Context(), "POST", f.url+wire.PathResolve, bytes.NewReader(body))

@@ -44,8 +44,8 @@ type fixture struct {
 	log           *syncBuffer
 }
 
-// setting changes the parts of a fixture.
-type setting struct {
+// fixtureOptions changes the parts of a fixture.
+type fixtureOptions struct {
 	api    func(*Config)
 	policy func(*registry.Policy)
 	raft   func(Cluster) Cluster
@@ -54,18 +54,18 @@ type setting struct {
 	zone   state.Zone
 }
 
-// newServer starts a registry with a policy. It is closed when the test ends.
-func newServer(t testing.TB, with setting) *fixture {
+// newFixture starts a registry with a policy. It is closed when the test ends.
+func newFixture(t testing.TB, options fixtureOptions) *fixture {
 	t.Helper()
 	dir := t.TempDir()
 	store, err := state.Open(filepath.Join(dir, "state"),
-		state.Options{CacheBytes: 8 << 20, MemTableBytes: 4 << 20, Zone: with.zone})
+		state.Options{CacheBytes: 8 << 20, MemTableBytes: 4 << 20, Zone: options.zone})
 	if err != nil {
 		t.Fatal(err)
 	}
 	member := cluster.Config{Dir: filepath.Join(dir, "raft"), Name: "a", MinFree: 1, Clock: steadyClocks{}}
-	if with.signer != nil {
-		member.Notary = &notary.Notary{Host: "registry.example", Key: with.signer, Guard: filepath.Join(dir, "signed")}
+	if options.signer != nil {
+		member.Notary = &notary.Notary{Host: "registry.example", Key: options.signer, Guard: filepath.Join(dir, "signed")}
 	}
 	cl, err := cluster.Open(t.Context(), member, store, nil, slog.New(slog.DiscardHandler))
 	if err != nil {
@@ -77,7 +77,7 @@ func newServer(t testing.TB, with setting) *fixture {
 		}
 	})
 	f := &fixture{TB: t, store: store, cluster: cl, accreditation: testkit.Key(), log: new(syncBuffer)}
-	f.establish(with.policy)
+	f.installPolicy(options.policy)
 
 	config := Config{Version: "test", Heartbeat: 50 * time.Millisecond}
 	config.ZoneFile = func(_ context.Context, name string) (io.ReadCloser, error) {
@@ -86,17 +86,17 @@ func newServer(t testing.TB, with setting) *fixture {
 		}
 		return io.NopCloser(strings.NewReader("{}")), nil
 	}
-	if with.api != nil {
-		with.api(&config)
+	if options.api != nil {
+		options.api(&config)
 	}
 	var raft Cluster = cl
-	if with.raft != nil {
-		raft = with.raft(cl)
+	if options.raft != nil {
+		raft = options.raft(cl)
 	}
 	if f.Server, err = New(config, raft, store, slog.New(slog.NewTextHandler(f.log, nil))); err != nil {
 		t.Fatal(err)
 	}
-	f.serve(with.server)
+	f.serve(options.server)
 	return f
 }
 
@@ -108,8 +108,8 @@ func (steadyClocks) Now() time.Time           { return time.Now() }
 func (steadyClocks) SinceBoot() time.Duration { return time.Duration(time.Now().UnixNano()) }
 func (steadyClocks) Boot() string             { return "boot" }
 
-// establish gives the registry a first policy with wide quotas.
-func (f *fixture) establish(change func(*registry.Policy)) {
+// installPolicy gives the registry a first policy with wide quotas.
+func (f *fixture) installPolicy(change func(*registry.Policy)) {
 	ctx, cancel := context.WithTimeout(f.Context(), time.Minute)
 	defer cancel()
 	if err := f.cluster.WaitReady(ctx); err != nil {
@@ -136,7 +136,7 @@ func (f *fixture) establish(change func(*registry.Policy)) {
 
 func (f *fixture) serve(change func(*http.Server)) {
 	l, transport := memnet.Listen(), memnet.Transport()
-	if _, measures := f.TB.(*testing.B); measures { // the cost of sockets counts
+	if _, isBenchmark := f.TB.(*testing.B); isBenchmark { // the cost of sockets counts
 		l.Close()
 		l, transport = rogue.Must(net.Listen("tcp", "127.0.0.1:0")), new(http.Transport)
 	}
@@ -390,8 +390,8 @@ func (p *party) accept(holder *party, d registry.Disclosure, accepted bool) wire
 	return done
 }
 
-// placed creates a passport with one strand, which its provider has accepted.
-func (f *fixture) placed(endpoints ...string) (holder, provider *party, d registry.Disclosure) {
+// passportWithProvider creates a passport with one strand, which its provider has accepted.
+func (f *fixture) passportWithProvider(endpoints ...string) (holder, provider *party, d registry.Disclosure) {
 	f.Helper()
 	provider = f.provider(endpoints...)
 	holder, disclosures := f.passport(provider)

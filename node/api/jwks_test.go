@@ -46,13 +46,13 @@ func wantKeys(t *testing.T, a answer, owner registry.ID, keys ...registry.Key) {
 func TestJWKSetHasTheKeysThatMaySign(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newBorder(t, -1)
+		b := newTwoCountries(t, -1)
 		expect := func(p *party, keys ...registry.Key) {
 			t.Helper()
 			for range 3 { // the last answer is from the cache
 				wantKeys(t, b.home.get(jwksPath(p.id)), p.id, keys...)
 			}
-			wantKeys(t, b.ask(t, jwksPath(p.id)+"?consistency=linearizable"), p.id, keys...)
+			wantKeys(t, b.askResolver(t, jwksPath(p.id)+"?consistency=linearizable"), p.id, keys...)
 		}
 		retire := func(p *party, index int, ago int64) {
 			p.update(func(r *registry.Record) { r.Keys[index].Retired = new(time.Now().Unix() - ago) })
@@ -88,12 +88,12 @@ func TestJWKSetHasTheKeysThatMaySign(t *testing.T) {
 func TestJWKSetHasTheHeadersAndErrorsOfTheRecord(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newBorder(t, -1)
+		b := newTwoCountries(t, -1)
 		alice, _ := b.home.passport()
 		absent := registry.OpIDOf([32]byte{1})
 		for server, get := range map[string]func(string) answer{
 			"node":     func(path string) answer { return b.home.get(path) },
-			"resolver": func(path string) answer { return b.ask(t, path) },
+			"resolver": func(path string) answer { return b.askResolver(t, path) },
 		} {
 			for _, c := range []struct {
 				id    registry.ID
@@ -123,7 +123,7 @@ func TestJWKSetHasTheHeadersAndErrorsOfTheRecord(t *testing.T) {
 	})
 }
 
-func TestJWKSetOfAMovedPassportNamesItsCountry(t *testing.T) {
+func TestJWKSetOfMovedPassportNamesNewCountry(t *testing.T) {
 	t.Parallel()
 	_, err := renderJWKSet(&state.View{ID: testID, Status: registry.Moved, To: "xb"}, testTime)
 	if p := wire.ProblemOf(err); p.Status != http.StatusMisdirectedRequest || p.Country != "xb" {

@@ -19,12 +19,12 @@ func TestManyRandomRequests(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) { requestAtRandom(t, 4000) })
 }
 
-// TestScansEnd checks that a page which finds nothing ends after maxExamined organisations, and says where to go
+// TestOrganisationScanIsBoundedPerPage checks that a page which finds nothing ends after maxExamined organisations, and says where to go
 // on.
-func TestScansEnd(t *testing.T) {
+func TestOrganisationScanIsBoundedPerPage(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		key := testkit.Key()
 		var body []byte
 		for i := range maxExamined + 1 {

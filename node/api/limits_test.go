@@ -20,9 +20,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestAProxyThatIsNotNamed checks that all clients of a proxy on this machine count as one address until
+// TestUntrustedProxyIsLoggedOnce checks that all clients of a proxy on this machine count as one address until
 // trusted-proxies names the proxy. The log says so once.
-func TestAProxyThatIsNotNamed(t *testing.T) {
+func TestUntrustedProxyIsLoggedOnce(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		const warning = "trusted_proxies=127.0.0.1/32"
@@ -35,9 +35,9 @@ func TestAProxyThatIsNotNamed(t *testing.T) {
 			{"a page in a browser on it", "", "Origin", nil, 0},
 			{"a proxy that names its clients", "", "X-Forwarded-For", nil, 1},
 			{"a proxy that passes the host on", "registry.example", "", nil, 1},
-			{"a trusted proxy", "registry.example", "X-Forwarded-For", proxied, 0},
+			{"a trusted proxy", "registry.example", "X-Forwarded-For", trustLoopbackProxy, 0},
 		} {
-			f := newServer(t, setting{api: c.api})
+			f := newFixture(t, fixtureOptions{api: c.api})
 			for range 2 {
 				r := httptest.NewRequest(http.MethodGet, wire.PathRegistry, nil)
 				r.RemoteAddr, r.Host = "127.0.0.1:5", cmp.Or(c.host, "localhost:7400")
@@ -56,7 +56,7 @@ func TestAProxyThatIsNotNamed(t *testing.T) {
 func TestRequestLimit(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{api: func(c *Config) {
+		f := newFixture(t, fixtureOptions{api: func(c *Config) {
 			c.RequestsPerSecond, c.TrustedProxies = 1, []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 		}})
 		from := func(addr string) answer { return f.get(wire.PathRegistry, "X-Forwarded-For", addr) }
@@ -82,7 +82,7 @@ func TestRequestLimit(t *testing.T) {
 func TestScrapesAreLimited(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{api: func(c *Config) { proxied(c); c.RequestsPerSecond = 1 }})
+		f := newFixture(t, fixtureOptions{api: func(c *Config) { trustLoopbackProxy(c); c.RequestsPerSecond = 1 }})
 		scrape := func(addr string) answer { return f.get(wire.PathMetrics, "X-Forwarded-For", addr) }
 		for range 3 {
 			f.get(wire.PathRegistry, "X-Forwarded-For", "192.0.2.1")
@@ -99,57 +99,57 @@ func TestScrapesAreLimited(t *testing.T) {
 func TestCreationLimit(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{api: func(c *Config) { c.CreationsPerHour, c.LimitLoopback = 2, true }})
+		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.CreationsPerHour, c.LimitLoopback = 2, true }})
 		first, _ := f.passport()
 		created := f.get(wire.HistoryPath(first.id, nil, 1)).want(t, 200)
 		var h wire.History
 		decode(t, created.body, &h)
-		again := []byte(h.Operations[0].Operation)
+		knownCreate := []byte(h.Operations[0].Operation)
 		draft := func(change func(*registry.Content)) []byte {
 			k := testkit.Key()
 			p := &party{f: f, rotation: []jws.PrivateKey{k}}
 			p.record = registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{k.Public().Multikey()}, Strands: registry.PadStrands(nil)}
 			return p.sign(change).Bytes()
 		}
-		old := func(c *registry.Content) { c.Iat -= 3600 }
+		backdate := func(c *registry.Content) { c.Iat -= 3600 }
 		send := func(raw []byte) answer { return f.post(wire.PathOperations, wire.TypeOperation, raw) }
 		for range 3 {
-			send(again).want(t, 200)
-			send(draft(old)).problem(t, registry.Invalid)
+			send(knownCreate).want(t, 200)
+			send(draft(backdate)).problem(t, registry.Invalid)
 		}
 		send(draft(nil)).want(t, 201)
 		a := send(draft(nil))
 		if p := a.problem(t, registry.Quota); p.RetryAfter < 60 || !strings.Contains(p.Detail, "creationsPerHour") {
 			t.Errorf("over the limit: %+v", p)
 		}
-		send(again).want(t, 200)
-		send(draft(old)).problem(t, registry.Invalid)
+		send(knownCreate).want(t, 200)
+		send(draft(backdate)).problem(t, registry.Invalid)
 		first.update(nil) // only creations count
-		batch := fmt.Appendf(nil, "%q\n%q\n", again, draft(nil))
+		batch := fmt.Appendf(nil, "%q\n%q\n", knownCreate, draft(nil))
 		if got := ndjson[wire.BatchLine](t, f.post(wire.PathBatch, wire.TypeNDJSON, batch).want(t, 200).body); got[0].Status != 200 || got[1].Status != 429 {
 			t.Errorf("in a batch: %+v", got)
 		}
 	})
 }
 
-// TestOverTheLimitTheLeaderJudgesTheDate checks creations from an address over its limit whose date is nearly
+// TestOverCreationLimitBorderlineDateGetsQuotaError checks creations from an address over its limit whose date is nearly
 // right. A node whose clock differs slightly from the leader's must not refuse them for their date, because
 // the leader might not.
-func TestOverTheLimitTheLeaderJudgesTheDate(t *testing.T) {
+func TestOverCreationLimitBorderlineDateGetsQuotaError(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		var leader *judge
-		f := newServer(t, setting{
+		var leader *countingCluster
+		f := newFixture(t, fixtureOptions{
 			api:  func(c *Config) { c.CreationsPerHour, c.LimitLoopback = 1, true },
-			raft: func(c Cluster) Cluster { leader = &judge{Cluster: c}; return leader },
+			raft: func(c Cluster) Cluster { leader = &countingCluster{Cluster: c}; return leader },
 		})
 		f.passport()
 		skew := time.Duration(f.store.Policy().MaxClockSkew) * time.Second
 		for _, tt := range []struct {
-			what  string
-			off   time.Duration
-			asked bool
-			kind  registry.Kind
+			what   string
+			offset time.Duration
+			asked  bool
+			kind   registry.Kind
 		}{
 			{"a little too old", -skew - maxClockSkew/2, false, registry.Quota},
 			{"a little too new", skew + maxClockSkew/2, false, registry.Quota},
@@ -159,7 +159,7 @@ func TestOverTheLimitTheLeaderJudgesTheDate(t *testing.T) {
 			k := testkit.Key()
 			p := &party{f: f, rotation: []jws.PrivateKey{k}}
 			p.record = registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{k.Public().Multikey()}, Strands: registry.PadStrands(nil)}
-			raw := p.sign(func(c *registry.Content) { c.Iat += int64(tt.off / time.Second) }).Bytes()
+			raw := p.sign(func(c *registry.Content) { c.Iat += int64(tt.offset / time.Second) }).Bytes()
 			before := leader.asked.Load()
 			f.post(wire.PathOperations, wire.TypeOperation, raw).problem(t, tt.kind)
 			if asked := leader.asked.Load() > before; asked != tt.asked {
@@ -169,13 +169,13 @@ func TestOverTheLimitTheLeaderJudgesTheDate(t *testing.T) {
 	})
 }
 
-// judge counts how often the leader is asked.
-type judge struct {
+// countingCluster counts how often the leader is asked.
+type countingCluster struct {
 	Cluster
 	asked atomic.Int64
 }
 
-func (j *judge) Submit(ctx context.Context, o registry.Signed) (state.Result, error) {
+func (j *countingCluster) Submit(ctx context.Context, o registry.Signed) (state.Result, error) {
 	j.asked.Add(1)
 	return j.Cluster.Submit(ctx, o)
 }

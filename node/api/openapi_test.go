@@ -14,9 +14,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func readTheContract(t testing.TB) *contract {
+func mustLoadContract(t testing.TB) *contract {
 	t.Helper()
-	c, err := theContract()
+	c, err := loadContract()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -26,7 +26,7 @@ func readTheContract(t testing.TB) *contract {
 // conforms compares an answer with openapi.yaml. The harness calls it for every answer of every test.
 func (a answer) conforms(t testing.TB) {
 	t.Helper()
-	if err := readTheContract(t).check(a); err != nil {
+	if err := mustLoadContract(t).check(a); err != nil {
 		t.Errorf("%s %s, status %d, is not as openapi.yaml says: %v\n%.600s",
 			a.Request.Method, a.Request.URL, a.StatusCode, err, a.body)
 	}
@@ -36,9 +36,9 @@ func (a answer) conforms(t testing.TB) {
 func TestOpenAPIHasEveryRoute(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		var want, got []string
-		for _, op := range readTheContract(t).operations {
+		for _, op := range mustLoadContract(t).operations {
 			want = append(want, op.method+" "+op.path)
 			if _, ok := op.responses[http.StatusNotModified]; ok != (op.method == http.MethodGet) {
 				t.Errorf("%s %s, status 304: %v, expected it for GET alone", op.method, op.path, ok)
@@ -65,7 +65,7 @@ func TestOpenAPIHasEveryRoute(t *testing.T) {
 // TestOpenAPILimits checks that the numbers in the file equal the constants in the code.
 func TestOpenAPILimits(t *testing.T) {
 	t.Parallel()
-	file := readTheContract(t).file
+	file := mustLoadContract(t).file
 	schemas := file.at("components", "schemas")
 	record := schemas.at("OrganisationRecord", "properties")
 	use := record.at("uses", "items", "properties")
@@ -73,7 +73,7 @@ func TestOpenAPILimits(t *testing.T) {
 	bundles := file.at("paths", wire.PathBundles, "post")
 	did := file.at("paths", wire.PathIdentifiers+"{did}")
 	for _, c := range []struct {
-		in    place
+		in    specNode
 		name  string
 		limit int
 	}{
@@ -114,7 +114,7 @@ func TestOpenAPILimits(t *testing.T) {
 	minutes := func(d time.Duration) string { return fmt.Sprintf("%d min", int(d.Minutes())) }
 	seconds := func(d time.Duration) string { return fmt.Sprintf("%d s", int(d.Seconds())) }
 	for _, c := range []struct {
-		in    place
+		in    specNode
 		words []string
 	}{
 		{file.at("info"), []string{
@@ -139,7 +139,7 @@ func TestOpenAPILimits(t *testing.T) {
 			fmt.Sprintf("metrics %d times a second", scrapesPerSecond),
 			fmt.Sprintf("serves %d streams", wire.MaxStreams),
 			fmt.Sprintf("about %d MiB", wire.MaxPageBytes>>20),
-			"`" + strings.Join(everywhere[:2], "`, `") + "`",
+			"`" + strings.Join(commonHeaders[:2], "`, `") + "`",
 		}},
 		{file.at("paths", wire.PathEvents, "get"), []string{
 			"at most " + seconds(wire.Heartbeat), "at most " + minutes(wire.StreamLife)}},
@@ -168,12 +168,12 @@ func TestOpenAPILimits(t *testing.T) {
 func TestWellKnown(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
-		var who wire.Registry
-		decode(t, f.get(wire.PathRegistry).want(t, 200).body, &who)
-		if who.Country != country || who.Version != "test" || len(who.AccreditationKeys) != 1 || who.AccreditationKeys[0] != string(f.accreditation.Public().Multikey()) ||
-			who.Limits.OperationBytes != wire.MaxOperation || who.Limits.RequestsPerSecond != DefaultRequestsPerSecond || who.Policy.Version != 1 {
-			t.Errorf("registry: %+v", who)
+		f := newFixture(t, fixtureOptions{})
+		var info wire.Registry
+		decode(t, f.get(wire.PathRegistry).want(t, 200).body, &info)
+		if info.Country != country || info.Version != "test" || len(info.AccreditationKeys) != 1 || info.AccreditationKeys[0] != string(f.accreditation.Public().Multikey()) ||
+			info.Limits.OperationBytes != wire.MaxOperation || info.Limits.RequestsPerSecond != DefaultRequestsPerSecond || info.Policy.Version != 1 {
+			t.Errorf("registry: %+v", info)
 		}
 		if p := f.get(wire.PathRegistry+"?x=1").problem(t, registry.Invalid); !strings.Contains(p.Detail, "takes no parameters") {
 			t.Errorf("a parameter where there are none: %s", p.Detail)

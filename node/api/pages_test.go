@@ -56,12 +56,12 @@ func (f *fixture) longHistory() (id registry.ID, n int) {
 	return p.id, n
 }
 
-// TestPagesEndInBytes checks that a page of a long history ends at its size, before its limit. Together, the
+// TestHistoryPageIsLimitedByBytes checks that a page of a long history ends at its size, before its limit. Together, the
 // pages must contain everything.
-func TestPagesEndInBytes(t *testing.T) {
+func TestHistoryPageIsLimitedByBytes(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		id, want := f.longHistory()
 		pages, seqs := 0, []uint64{}
 		for after := (*uint64)(nil); ; pages++ {
@@ -89,7 +89,7 @@ func TestPagesEndInBytes(t *testing.T) {
 func TestOrganisationsInSteps(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		const n = 2*pageStep + 3
 		for i := range n {
 			f.organisation(fmt.Sprintf("Organisation %d", i), "https://v.example/")
@@ -111,17 +111,17 @@ func TestOrganisationsInSteps(t *testing.T) {
 			}
 		}
 
-		gone, leave := context.WithCancel(t.Context())
-		leave()
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
 		p := &page{memory: limit.Hold{Of: f.limits.memory, From: limit.Source{Exempt: true}}, left: wire.MaxPage, throttle: &f.throttle}
-		if err := (recordHandlers{f.writes.localState}).renderOrganisations(gone, p, state.OrganisationQuery{}); !errors.Is(err, context.Canceled) || wire.MaxPage-p.left != pageStep {
+		if err := (recordHandlers{f.writes.localState}).renderOrganisations(ctx, p, state.OrganisationQuery{}); !errors.Is(err, context.Canceled) || wire.MaxPage-p.left != pageStep {
 			t.Errorf("without a client: %d entries and %v", wire.MaxPage-p.left, err)
 		}
 	})
 }
 
-// unread requests path from an address, and does not read the answer.
-func (f *fixture) unread(path, from string) net.Conn {
+// requestWithoutReading requests path from an address, and does not read the answer.
+func (f *fixture) requestWithoutReading(path, from string) net.Conn {
 	f.Helper()
 	c, err := memnet.Dial(f.Context(), "tcp", strings.TrimPrefix(f.url, "http://"))
 	if err != nil {
@@ -134,23 +134,23 @@ func (f *fixture) unread(path, from string) net.Conn {
 	return c
 }
 
-// TestUnreadAnswers checks answers that nobody reads. They take no more memory than their budget, leave the
+// TestUnreadResponsesStayWithinMemoryBudget checks answers that nobody reads. They take no more memory than their budget, leave the
 // others their share, and are given up after a time without progress.
-func TestUnreadAnswers(t *testing.T) {
+func TestUnreadResponsesStayWithinMemoryBudget(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		const memory = 32 << 20
-		f := newServer(t, setting{
-			api:    func(c *Config) { proxied(c); c.MemoryBytes, c.WriteTimeout = memory, 2*time.Second },
+		f := newFixture(t, fixtureOptions{
+			api:    func(c *Config) { trustLoopbackProxy(c); c.MemoryBytes, c.WriteTimeout = memory, 2*time.Second },
 			server: func(s *http.Server) { s.WriteTimeout = 0 },
 		})
 		id, _ := f.longHistory()
 		path := wire.HistoryPath(id, nil, wire.MaxPage)
 		b := f.limits.memory
-		first := f.unread(path, "192.0.2.1")
+		first := f.requestWithoutReading(path, "192.0.2.1")
 		for range 10 {
 			synctest.Wait()
-			f.unread(path, "192.0.2.1")
+			f.requestWithoutReading(path, "192.0.2.1")
 		}
 		synctest.Wait()
 		if held := heldBy(b, "192.0.2.1"); held == 0 || held > memory/4 {
@@ -178,15 +178,15 @@ func TestUnreadStreamsOfOneConnection(t *testing.T) {
 		protocols := new(http.Protocols)
 		protocols.SetUnencryptedHTTP2(true)
 		protocols.SetHTTP1(true)
-		f := newServer(t, setting{
-			api:    func(c *Config) { proxied(c); c.MemoryBytes = memory },
+		f := newFixture(t, fixtureOptions{
+			api:    func(c *Config) { trustLoopbackProxy(c); c.MemoryBytes = memory },
 			server: func(s *http.Server) { s.Protocols = protocols },
 		})
 		id, _ := f.longHistory()
-		only2 := new(http.Protocols)
-		only2.SetUnencryptedHTTP2(true)
+		http2Only := new(http.Protocols)
+		http2Only.SetUnencryptedHTTP2(true)
 		client := &http.Client{Transport: &http.Transport{
-			DialContext: memnet.Dial, Protocols: only2, DisableCompression: true, HTTP2: &http.HTTP2Config{MaxReceiveBufferPerStream: 64 << 10, MaxReceiveBufferPerConnection: 1 << 20},
+			DialContext: memnet.Dial, Protocols: http2Only, DisableCompression: true, HTTP2: &http.HTTP2Config{MaxReceiveBufferPerStream: 64 << 10, MaxReceiveBufferPerConnection: 1 << 20},
 		}}
 		t.Cleanup(client.CloseIdleConnections)
 		refused := 0

@@ -25,17 +25,17 @@ func linesOf(values ...jsontext.Value) []byte {
 	return lines
 }
 
-func TestBatchAsJSONHasTheLinesOfTheBatch(t *testing.T) {
+func TestJSONBatchMatchesNDJSONBatch(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newBorder(t, -1)
-		alice, vault, _ := b.home.placed("https://a.example/")
+		b := newTwoCountries(t, -1)
+		alice, vault, _ := b.home.passportWithProvider("https://a.example/")
 		some := []registry.ID{alice.id, "no\nbody", vault.id, registry.NewID(country, registry.OpIDOf([32]byte{1}))}
 		for server, post := range map[string]func(string, []registry.ID) answer{
 			"node": func(path string, ids []registry.ID) answer {
 				return b.home.post(path, wire.TypeJSON, rogue.Must(wire.Encode(ids)), "Accept", wire.TypeJSON)
 			},
-			"resolver": func(path string, ids []registry.ID) answer { return b.ask(t, path, ids...) },
+			"resolver": func(path string, ids []registry.ID) answer { return b.askResolver(t, path, ids...) },
 		} {
 			for _, ids := range [][]registry.ID{{}, some[:1], slices.Repeat(some, chunkSize)} { // the last takes several writes
 				var elements []jsontext.Value
@@ -45,7 +45,7 @@ func TestBatchAsJSONHasTheLinesOfTheBatch(t *testing.T) {
 				if got := lines.Header.Get("Content-Type"); got != wire.TypeNDJSON {
 					t.Errorf("%s: the route of NDJSON answers with %s", server, got)
 				}
-				got, want := ofOneSide.ReplaceAll(linesOf(elements...), nil), ofOneSide.ReplaceAll(lines.body, nil)
+				got, want := serverSpecificFields.ReplaceAll(linesOf(elements...), nil), serverSpecificFields.ReplaceAll(lines.body, nil)
 				if len(elements) != len(ids) || !bytes.Equal(got, want) {
 					t.Errorf("%s, %d identifiers: got\n%.2000s\nexpected\n%.2000s", server, len(ids), got, want)
 				}
@@ -54,11 +54,11 @@ func TestBatchAsJSONHasTheLinesOfTheBatch(t *testing.T) {
 	})
 }
 
-func TestBundlesAsJSONHasTheLinesOfTheBundles(t *testing.T) {
+func TestJSONBundlesMatchNDJSONBundles(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{signer: testkit.Key()})
-		alice, vault, _ := f.placed("https://a.example/")
+		f := newFixture(t, fixtureOptions{signer: testkit.Key()})
+		alice, vault, _ := f.passportWithProvider("https://a.example/")
 		f.writes.awaitPublished(t.Context(), f.store.NextPosition())
 		for _, ids := range [][]registry.ID{{}, {alice.id, vault.id}} {
 			body := rogue.Must(wire.Encode(ids))
@@ -79,8 +79,8 @@ func TestBundlesAsJSONHasTheLinesOfTheBundles(t *testing.T) {
 func TestPagesOfEventsAddUpToTheStream(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
-		population(f, 250) // more than eventBytes
+		f := newFixture(t, fixtureOptions{})
+		createPassports(f, 250) // more than eventBytes
 		stream := f.get(wire.PathEvents+"?follow=false", "Accept", wire.TypeJSON).want(t, http.StatusOK).body
 
 		for limit, wantPages := range map[string]int{"": 3, "&limit=1000": 1} {

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// ask is fixture.do for behaviour that HTTP itself defines and openapi.yaml need not describe.
-func (f *fixture) ask(method, path string, body []byte, header ...string) answer {
+// doUnchecked is fixture.do for behaviour that HTTP itself defines and openapi.yaml need not describe.
+func (f *fixture) doUnchecked(method, path string, body []byte, header ...string) answer {
 	f.Helper()
 	h := make(http.Header)
 	for i := 0; i < len(header); i += 2 {
@@ -23,15 +23,15 @@ func (f *fixture) ask(method, path string, body []byte, header ...string) answer
 	return a
 }
 
-// TestConditions compares If-Match and If-None-Match with RFC 9110, section 13. TAG stands for the ETag of
+// TestConditionalRequests compares If-Match and If-None-Match with RFC 9110, section 13. TAG stands for the ETag of
 // the answer.
-func TestConditions(t *testing.T) {
+func TestConditionalRequests(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
-		gone, _ := f.passport()
-		gone.deactivate()
+		deactivated, _ := f.passport()
+		deactivated.deactivate()
 		record, did := wire.RecordPath(holder.id), wire.PathIdentifiers+string(holder.id)
 		history := wire.HistoryPath(holder.id, nil, 0)
 		for _, c := range []struct {
@@ -56,7 +56,7 @@ func TestConditions(t *testing.T) {
 			{"GET", record, `If-Modified-Since: Fri, 01 Jan 2100 00:00:00 GMT`, 200},
 			{"GET", record, `If-Unmodified-Since: Thu, 01 Jan 1970 00:00:01 GMT`, 200},
 			{"GET", wire.PathRecords + "x", `If-Match: "x"`, 400}, // other errors come first
-			{"GET", wire.PathIdentifiers + string(gone.id), `If-None-Match: *`, 410},
+			{"GET", wire.PathIdentifiers + string(deactivated.id), `If-None-Match: *`, 410},
 			{"GET", did, `If-Match: "x"`, 412},
 			{"GET", did, `If-None-Match: TAG`, 304},
 			{"POST", did, `If-Match: TAG`, 200},
@@ -92,37 +92,37 @@ func TestConditions(t *testing.T) {
 					body = []byte("[]")
 				}
 			}
-			whole := f.ask(c.method, c.path, body, header...)
-			tag := whole.Header.Get("Etag")
+			unconditional := f.doUnchecked(c.method, c.path, body, header...)
+			tag := unconditional.Header.Get("Etag")
 			for condition := range strings.SplitSeq(c.header, "| ") {
 				name, value, _ := strings.Cut(condition, ": ")
 				header = append(header, name, strings.ReplaceAll(value, "TAG", tag))
 			}
-			a := f.ask(c.method, c.path, body, header...)
+			a := f.doUnchecked(c.method, c.path, body, header...)
 			if a.StatusCode != c.want {
 				t.Errorf("%s %s with %s: %d, expected %d: %.200s", c.method, c.path, c.header, a.StatusCode, c.want, a.body)
 			}
 			if c.want == 304 && (len(a.body) > 0 || a.Header.Get("Content-Type") != "") {
 				t.Errorf("%s %s with %s: 304 with %q %v, expected no content", c.method, c.path, c.header, a.body, a.Header)
 			}
-			if strings.Join(a.Header["Vary"], ", ") != strings.Join(whole.Header["Vary"], ", ") {
-				t.Errorf("%s %s with %s: %d with Vary %q, expected %q", c.method, c.path, c.header, a.StatusCode, a.Header["Vary"], whole.Header["Vary"])
+			if strings.Join(a.Header["Vary"], ", ") != strings.Join(unconditional.Header["Vary"], ", ") {
+				t.Errorf("%s %s with %s: %d with Vary %q, expected %q", c.method, c.path, c.header, a.StatusCode, a.Header["Vary"], unconditional.Header["Vary"])
 			}
 			for _, name := range []string{"Etag", "Cache-Control"} { // section 15.4.5
-				if c.want == 304 && a.Header.Get(name) != whole.Header.Get(name) {
-					t.Errorf("%s %s with %s: 304 with %v, expected %s as with 200: %v", c.method, c.path, c.header, a.Header, name, whole.Header)
+				if c.want == 304 && a.Header.Get(name) != unconditional.Header.Get(name) {
+					t.Errorf("%s %s with %s: 304 with %v, expected %s as with 200: %v", c.method, c.path, c.header, a.Header, name, unconditional.Header)
 				}
 			}
 		}
 	})
 }
 
-// TestUnmetConditionsSayWhy checks that 412 names the header that was not met, and does not call an answer
+// TestPreconditionFailedNamesHeader checks that 412 names the header that was not met, and does not call an answer
 // changed that is still the same.
-func TestUnmetConditionsSayWhy(t *testing.T) {
+func TestPreconditionFailedNamesHeader(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		did := wire.PathIdentifiers + string(holder.id)
 		tag := f.get(did).Header.Get("Etag")
@@ -140,21 +140,21 @@ func TestUnmetConditionsSayWhy(t *testing.T) {
 	})
 }
 
-// TestNothingIsWrittenIfItWasToMatch checks that a write with If-Match is refused, because nothing at its
+// TestWriteWithIfMatchIsRefused checks that a write with If-Match is refused, because nothing at its
 // address has an ETag. The condition of an operation is its prev.
-func TestNothingIsWrittenIfItWasToMatch(t *testing.T) {
+func TestWriteWithIfMatchIsRefused(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		op := holder.sign(nil)
 		line := []byte(`"` + string(op.Bytes()) + `"`)
-		f.ask("POST", wire.PathOperations, op.Bytes(), "Content-Type", wire.TypeOperation, "If-Match", `"x"`).want(t, http.StatusPreconditionFailed)
-		f.ask("POST", wire.PathBatch, line, "Content-Type", wire.TypeNDJSON, "If-Match", `"x"`).want(t, http.StatusPreconditionFailed)
+		f.doUnchecked("POST", wire.PathOperations, op.Bytes(), "Content-Type", wire.TypeOperation, "If-Match", `"x"`).want(t, http.StatusPreconditionFailed)
+		f.doUnchecked("POST", wire.PathBatch, line, "Content-Type", wire.TypeNDJSON, "If-Match", `"x"`).want(t, http.StatusPreconditionFailed)
 		if v, err := f.store.Record(holder.id); err != nil || v.Head != holder.head {
 			t.Errorf("the head is %v %v, expected %s", v, err, holder.head)
 		}
-		f.ask("POST", wire.PathOperations, op.Bytes(), "Content-Type", wire.TypeOperation, "If-None-Match", "*").want(t, http.StatusCreated)
+		f.doUnchecked("POST", wire.PathOperations, op.Bytes(), "Content-Type", wire.TypeOperation, "If-None-Match", "*").want(t, http.StatusCreated)
 	})
 }
 
@@ -162,28 +162,28 @@ func TestNothingIsWrittenIfItWasToMatch(t *testing.T) {
 func TestHeadOfEvents(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		for accept, want := range map[string]string{"": wire.TypeNDJSON, wire.TypeEventStream: wire.TypeEventStream} {
 			a := f.do("HEAD", wire.PathEvents, nil, "Accept", accept).want(t, http.StatusOK)
 			if len(a.body) > 0 || a.Header.Get("Content-Type") != want || a.Header.Get("Dcann-Index") == "" {
 				t.Errorf("HEAD with Accept %q: %q %v", accept, a.body, a.Header)
 			}
 		}
-		f.ask("HEAD", wire.PathEvents+"?after=x", nil).want(t, http.StatusBadRequest)
+		f.doUnchecked("HEAD", wire.PathEvents+"?after=x", nil).want(t, http.StatusBadRequest)
 	})
 }
 
-// TestUnsupportedBodiesSayWhatIs checks that 415 names what is supported (RFC 9110, section 15.5.16).
-func TestUnsupportedBodiesSayWhatIs(t *testing.T) {
+// TestUnsupportedMediaTypeNamesSupportedOne checks that 415 names what is supported (RFC 9110, section 15.5.16).
+func TestUnsupportedMediaTypeNamesSupportedOne(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		for _, c := range []struct{ typ, coding, header, want string }{
 			{"text/plain", "", "Accept", wire.TypeJSON},
 			{wire.TypeJSON, "gzip", "Accept-Encoding", "identity"},
 			{wire.TypeJSON, "Identity", "", ""},
 		} {
-			a := f.ask("POST", wire.PathResolve, []byte("[]"), "Content-Type", c.typ, "Content-Encoding", c.coding)
+			a := f.doUnchecked("POST", wire.PathResolve, []byte("[]"), "Content-Type", c.typ, "Content-Encoding", c.coding)
 			if refused := a.StatusCode == http.StatusUnsupportedMediaType; refused != (c.want != "") || a.Header.Get(c.header) != c.want {
 				t.Errorf("%s %s: %d %v, expected %s: %s", c.typ, c.coding, a.StatusCode, a.Header, c.header, c.want)
 			}

@@ -19,9 +19,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// withGranted creates a passport with a public strand, and with the granted one that it returns.
-func (f *fixture) withGranted() (*party, registry.Disclosure) {
-	alice, vault, public := f.placed("http://localhost:8080/")
+// passportWithGrantedStrand creates a passport with a public strand, and with the granted one that it returns.
+func (f *fixture) passportWithGrantedStrand() (*party, registry.Disclosure) {
+	alice, vault, public := f.passportWithProvider("http://localhost:8080/")
 	hidden := rogue.Must(registry.NewDisclosure(registry.Strand{ID: "health", Provider: vault.id, Path: "s/hidden",
 		Visibility: registry.Granted}))
 	alice.update(func(r *registry.Record) {
@@ -30,21 +30,21 @@ func (f *fixture) withGranted() (*party, registry.Disclosure) {
 	return alice, hidden
 }
 
-func TestOnlyARotationKeyInForceReadsGrantedStrands(t *testing.T) {
+func TestPrivateReadRequiresCurrentRotationKey(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
-		alice, hidden := f.withGranted()
+		f := newFixture(t, fixtureOptions{})
+		alice, hidden := f.passportWithGrantedStrand()
 		bob, _ := f.passport()
-		lost := alice.rotation[1]
+		removedKey := alice.rotation[1]
 		alice.update(func(r *registry.Record) { r.Rotation = r.Rotation[:1] })
-		ask := func(key jws.Signer, iss registry.ID, aud registry.Country, off time.Duration) string {
-			return rogue.Must(registry.AskContent{Iss: iss, Aud: aud, Iat: time.Now().Add(off).Unix()}.Sign(key)).Compact()
+		signRequest := func(key jws.Signer, iss registry.ID, aud registry.Country, offset time.Duration) string {
+			return rogue.Must(registry.AskContent{Iss: iss, Aud: aud, Iat: time.Now().Add(offset).Unix()}.Sign(key)).Compact()
 		}
 		post := func(text string) answer {
 			return f.post(wire.RecordPath(alice.id)+wire.SuffixPrivate, wire.TypeStatement, []byte(text))
 		}
-		good, other := ask(alice.rotation[0], alice.id, country, 0), ask(alice.rotation[0], alice.id, country, time.Hour)
+		good, future := signRequest(alice.rotation[0], alice.id, country, 0), signRequest(alice.rotation[0], alice.id, country, time.Hour)
 		a := post(good).want(t, http.StatusOK)
 		if !bytes.Contains(a.body, []byte(hidden.Text)) || a.Header.Get("Cache-Control") != "private, no-store" ||
 			a.Header.Get("Etag") != "" {
@@ -54,19 +54,19 @@ func TestOnlyARotationKeyInForceReadsGrantedStrands(t *testing.T) {
 			bytes.Contains(public, []byte("disclosure")) {
 			t.Errorf("everybody gets %s", public)
 		}
-		cut := func(text string) int { return strings.LastIndex(text, ".") }
+		lastDot := func(text string) int { return strings.LastIndex(text, ".") }
 		for name, c := range map[string]struct {
 			text string
 			kind registry.Kind
 		}{
-			"a removed key":      {ask(lost, alice.id, country, 0), registry.Forbidden},
-			"a grant key":        {ask(alice.signer, alice.id, country, 0), registry.Forbidden},
-			"another's key":      {ask(bob.rotation[0], alice.id, country, 0), registry.Forbidden},
-			"another's own ask":  {ask(bob.rotation[0], bob.id, country, 0), registry.Invalid},
-			"another country":    {ask(alice.rotation[0], alice.id, "xb", 0), registry.Invalid},
-			"too old":            {ask(alice.rotation[0], alice.id, country, -62*time.Second), registry.Invalid},
-			"an hour ahead":      {other, registry.Invalid},
-			"a wrong signature":  {good[:cut(good)] + other[cut(other):], registry.BadSignature},
+			"a removed key":      {signRequest(removedKey, alice.id, country, 0), registry.Forbidden},
+			"a grant key":        {signRequest(alice.signer, alice.id, country, 0), registry.Forbidden},
+			"another's key":      {signRequest(bob.rotation[0], alice.id, country, 0), registry.Forbidden},
+			"another's own ask":  {signRequest(bob.rotation[0], bob.id, country, 0), registry.Invalid},
+			"another country":    {signRequest(alice.rotation[0], alice.id, "xb", 0), registry.Invalid},
+			"too old":            {signRequest(alice.rotation[0], alice.id, country, -62*time.Second), registry.Invalid},
+			"an hour ahead":      {future, registry.Invalid},
+			"a wrong signature":  {good[:lastDot(good)] + future[lastDot(future):], registry.BadSignature},
 			"a published update": {alice.sign(nil).Message().Compact(), registry.Invalid},
 		} {
 			t.Log(name)
@@ -75,16 +75,16 @@ func TestOnlyARotationKeyInForceReadsGrantedStrands(t *testing.T) {
 	})
 }
 
-func TestTheHolderReadsWhatARecoveryCouldBringBack(t *testing.T) {
+func TestPrivateReadShowsRecoverableStrandsOnRequest(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
-		alice, hidden := f.withGranted()
+		f := newFixture(t, fixtureOptions{})
+		alice, hidden := f.passportWithGrantedStrand()
 		slices.Reverse(alice.rotation) // the weaker key signs, so that the stronger one can undo it
 		alice.update(func(r *registry.Record) { r.Strands = registry.PadStrands(nil) })
-		ask := rogue.Must(registry.AskContent{Iss: alice.id, Aud: country, Iat: time.Now().Unix()}.Sign(alice.rotation[0]))
+		signRequest := rogue.Must(registry.AskContent{Iss: alice.id, Aud: country, Iat: time.Now().Unix()}.Sign(alice.rotation[0]))
 		for query, shown := range map[string]bool{"": false, "?earlier=true": true} {
-			a := f.post(wire.RecordPath(alice.id)+wire.SuffixPrivate+query, wire.TypeStatement, []byte(ask.Compact()))
+			a := f.post(wire.RecordPath(alice.id)+wire.SuffixPrivate+query, wire.TypeStatement, []byte(signRequest.Compact()))
 			if bytes.Contains(a.want(t, http.StatusOK).body, []byte(hidden.Text)) != shown {
 				t.Errorf("with %q the holder gets %s", query, a.body)
 			}
@@ -95,8 +95,8 @@ func TestTheHolderReadsWhatARecoveryCouldBringBack(t *testing.T) {
 func TestTheClientReadsGrantedStrands(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
-		alice, hidden := f.withGranted()
+		f := newFixture(t, fixtureOptions{})
+		alice, hidden := f.passportWithGrantedStrand()
 		alice.deactivate()
 		c := rogue.Must(client.New(f.url, client.Options{Transport: memnet.Transport()}))
 		defer c.Close()
@@ -109,12 +109,12 @@ func TestTheClientReadsGrantedStrands(t *testing.T) {
 			t.Errorf("asking for another country: %v", err)
 		}
 
-		liar := memnet.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		tamperingServer := memnet.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			honest := httptest.NewRecorder()
 			f.Handler().ServeHTTP(honest, r)
 			_, _ = w.Write(bytes.ReplaceAll(honest.Body.Bytes(), []byte(`"s/hidden"`), []byte(`"s/others"`)))
 		}))
-		c = rogue.Must(client.New(liar.URL, client.Options{Transport: memnet.Transport()}))
+		c = rogue.Must(client.New(tamperingServer.URL, client.Options{Transport: memnet.Transport()}))
 		defer c.Close()
 		if _, err := c.Private(t.Context(), alice.id, country, alice.rotation[1]); err == nil ||
 			!strings.Contains(err.Error(), "differs") {

@@ -22,9 +22,9 @@ func (f *fixture) trust() *proof.Trust {
 		p := f.store.Log().Published()
 		return p != nil && uint64(p.Size) == f.store.NextPosition()
 	})
-	var who wire.Registry
-	decode(f, f.get(wire.PathRegistry).want(f, 200).body, &who)
-	text, _ := proof.TrustOnly(who.CheckpointKey)
+	var info wire.Registry
+	decode(f, f.get(wire.PathRegistry).want(f, 200).body, &info)
+	text, _ := proof.TrustOnly(info.CheckpointKey)
 	trust, err := proof.ParseTrust(text)
 	if err != nil {
 		f.Fatal(err)
@@ -32,7 +32,7 @@ func (f *fixture) trust() *proof.Trust {
 	return trust
 }
 
-func (f *fixture) proved(trust *proof.Trust, path string, known proof.Known) *proof.Answer {
+func (f *fixture) verifyBundle(trust *proof.Trust, path string, known proof.Known) *proof.Answer {
 	f.Helper()
 	b, err := proof.ParseBundle(f.get(path).want(f, 200).body)
 	if err != nil {
@@ -45,18 +45,18 @@ func (f *fixture) proved(trust *proof.Trust, path string, known proof.Known) *pr
 	return a
 }
 
-func publishing(t testing.TB) *fixture {
-	return newServer(t, setting{signer: testkit.Key(), api: func(c *Config) { c.SealWait = patience }})
+func newSigningFixture(t testing.TB) *fixture {
+	return newFixture(t, fixtureOptions{signer: testkit.Key(), api: func(c *Config) { c.SealWait = patience }})
 }
 
 func TestBundles(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := publishing(t)
+		f := newSigningFixture(t)
 		trust := f.trust()
-		holder, provider, strand := f.placed("https://vault.example/")
-		vault := f.proved(trust, wire.BundlePath(provider.id, proof.Query{}, true), nil)
-		first := f.proved(trust, wire.BundlePath(holder.id, proof.Query{}, false), vault.Subject)
+		holder, provider, strand := f.passportWithProvider("https://vault.example/")
+		vault := f.verifyBundle(trust, wire.BundlePath(provider.id, proof.Query{}, true), nil)
+		first := f.verifyBundle(trust, wire.BundlePath(holder.id, proof.Query{}, false), vault.Subject)
 		if len(first.Strands) != 1 || len(first.Strands[0].Endpoints) != 1 {
 			t.Fatalf("%+v: expected a strand with its endpoint", first.Strands)
 		}
@@ -70,17 +70,17 @@ func TestBundles(t *testing.T) {
 				t.Errorf("Dcann-Sealed is %d after a sealed write at position %d", size, result.Position)
 			}
 		}
-		next := f.proved(trust, wire.BundlePath(holder.id, proof.Query{From: 1, PolicyFrom: 1, Version: holder.id.Create()}, false), first.Subject)
+		next := f.verifyBundle(trust, wire.BundlePath(holder.id, proof.Query{From: 1, PolicyFrom: 1, Version: holder.id.Create()}, false), first.Subject)
 		if next.Record(holder.id).History().Lineage().Head != op.Name || next.Version.Operation.Seq != 0 {
 			t.Error("expected the new head, and the first version")
 		}
 
 		subject := strand.Subject(holder.id)
-		if s := f.proved(trust, wire.PathSubjects+hex.EncodeToString(subject[:])+wire.SuffixBundle, nil).Subject(merkle.Key(subject)); s.Opening.Count != 1 {
+		if s := f.verifyBundle(trust, wire.PathSubjects+hex.EncodeToString(subject[:])+wire.SuffixBundle, nil).Subject(merkle.Key(subject)); s.Opening.Count != 1 {
 			t.Errorf("the strand: %+v", s.Opening)
 		}
-		nobody := registry.NewID(country, op.Name)
-		if s := f.proved(trust, wire.BundlePath(nobody, proof.Query{}, false), nil).Record(nobody); s.Status() != "" {
+		unknown := registry.NewID(country, op.Name)
+		if s := f.verifyBundle(trust, wire.BundlePath(unknown, proof.Query{}, false), nil).Record(unknown); s.Status() != "" {
 			t.Errorf("a record that does not exist is %s", s.Status())
 		}
 		f.get(wire.BundlePath(registry.NewID("de", op.Name), proof.Query{}, false)).problem(t, registry.Misdirected)
@@ -90,10 +90,10 @@ func TestBundles(t *testing.T) {
 }
 
 // Long pages cannot keep a short bundle waiting. A long bundle is a page itself.
-func TestOnlyLongBundlesWaitForATurn(t *testing.T) {
+func TestOnlyLongBundlesWaitForPageToken(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := publishing(t)
+		f := newSigningFixture(t)
 		short, _ := f.passport()
 		long, _ := f.passport()
 		for range pageStep {
@@ -103,9 +103,9 @@ func TestOnlyLongBundlesWaitForATurn(t *testing.T) {
 		for range cap(f.pageTokens) {
 			f.pageTokens <- struct{}{}
 		}
-		f.proved(trust, wire.BundlePath(short.id, proof.Query{}, false), nil)
+		f.verifyBundle(trust, wire.BundlePath(short.id, proof.Query{}, false), nil)
 		var asked sync.WaitGroup
-		asked.Go(func() { f.proved(trust, wire.BundlePath(long.id, proof.Query{}, false), nil) })
+		asked.Go(func() { f.verifyBundle(trust, wire.BundlePath(long.id, proof.Query{}, false), nil) })
 		testkit.Eventually(t, "the long bundle waits", func() bool { return f.limits.pages.Used() == 1 })
 		<-f.pageTokens
 		asked.Wait()
@@ -115,7 +115,7 @@ func TestOnlyLongBundlesWaitForATurn(t *testing.T) {
 func TestTiles(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := publishing(t)
+		f := newSigningFixture(t)
 		var all sync.WaitGroup
 		for range 32 {
 			all.Go(func() {
@@ -128,15 +128,15 @@ func TestTiles(t *testing.T) {
 		f.trust()
 		epoch := strconv.FormatUint(f.store.Log().Published().Epoch, 10)
 		for path, want := range map[string]struct {
-			size int
-			kept string
+			size         int
+			cacheControl string
 		}{
 			"/zz/tile/0/000": {256 * 32, "immutable"}, "/zz/tile/entries/000": {256 * 84, "immutable"},
 			"/zz/tile/1/000.p/1": {32, "max-age=60"}, "/tile/entries/001.p/2": {2 * 84, "max-age=60"},
 			"/tile/0/000": {256 * 32, "max-age=60"}, "/tile/0/000?epoch=0": {256 * 32, "max-age=60"}, // a restore changes these
 			"/tile/0/000?epoch=" + epoch: {256 * 32, "immutable"},
 		} {
-			if a := f.get(path).want(t, 200); len(a.body) != want.size || !strings.HasSuffix(a.Header.Get("Cache-Control"), want.kept) {
+			if a := f.get(path).want(t, 200); len(a.body) != want.size || !strings.HasSuffix(a.Header.Get("Cache-Control"), want.cacheControl) {
 				t.Errorf("%s: %d bytes, %v", path, len(a.body), a.Header)
 			}
 		}
@@ -152,10 +152,10 @@ func TestTiles(t *testing.T) {
 	})
 }
 
-func TestARegistryWithoutAKeyProvesNothing(t *testing.T) {
+func TestProofsAreUnavailableWithoutCheckpointKey(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{api: func(c *Config) { c.SealWait = time.Millisecond }})
+		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.SealWait = time.Millisecond }})
 		holder, _ := f.passport()
 		op := holder.sign(nil)
 		if p := f.post(wire.PathOperations+"?sealed=true", wire.TypeOperation, op.Bytes()).problem(t, registry.Unavailable); !strings.Contains(p.Detail, "was accepted") {

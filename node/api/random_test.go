@@ -28,22 +28,22 @@ func TestRandomRequests(t *testing.T) {
 }
 
 func requestAtRandom(t *testing.T, atLeast uint64) {
-	c := readTheContract(t)
-	w := newWorld(t, c)
+	c := mustLoadContract(t)
+	g := newGenerator(t, c)
 	seed := *randomSeed
 	unanswered := make(map[string]bool) // the operations for which no request has succeeded
 	for _, op := range c.operations {
-		if !slices.Contains(acrossBorders, op.id) {
+		if !slices.Contains(moveOperations, op.id) {
 			unanswered[op.id] = true
 		}
 	}
-	for i, failed := uint64(0), 0; failed < 5 && (i < atLeast || len(unanswered) > 0 && i < 50_000); i++ {
-		r := w.request(rand.New(rand.NewPCG(seed, i)))
-		a := w.serve(r)
-		if err := errors.Join(c.check(a), r.judge(c, a.StatusCode)); err != nil {
+	for i, failures := uint64(0), 0; failures < 5 && (i < atLeast || len(unanswered) > 0 && i < 50_000); i++ {
+		r := g.request(rand.New(rand.NewPCG(seed, i)))
+		a := g.serve(r)
+		if err := errors.Join(c.check(a), r.checkStatus(c, a.StatusCode)); err != nil {
 			t.Errorf("-seed %d, request %d: %v\n%s %s %v\n%.2000q\nis answered with %d %v\n%.2000s",
 				seed, i, err, r.method, r.target(), r.header, r.body, a.StatusCode, a.Header, a.body)
-			failed++
+			failures++
 		}
 		if a.StatusCode < 300 && r.method == r.op.method {
 			delete(unanswered, r.op.id)
@@ -54,15 +54,15 @@ func requestAtRandom(t *testing.T, atLeast uint64) {
 	}
 }
 
-// acrossBorders are the operations whose bodies no dice can make. TestAMoveOverHTTP has them succeed.
-var acrossBorders = []string{"submitArrival", "submitDeparture", "postRecordBundle"}
+// moveOperations are the operations whose bodies no dice can make. TestMoveOverHTTP has them succeed.
+var moveOperations = []string{"submitArrival", "submitDeparture", "postRecordBundle"}
 
 // serve answers r in this goroutine, which is cheaper than over a connection.
-func (w *world) serve(r *request) answer {
-	req := httptest.NewRequestWithContext(w.f.Context(), r.method, r.target(), bytes.NewReader(r.body))
+func (g *generator) serve(r *request) answer {
+	req := httptest.NewRequestWithContext(g.f.Context(), r.method, r.target(), bytes.NewReader(r.body))
 	req.Header, req.Host, req.RemoteAddr = r.header, "localhost", "127.0.0.1:1"
 	recorder := httptest.NewRecorder()
-	w.f.Handler().ServeHTTP(recorder, req)
+	g.f.Handler().ServeHTTP(recorder, req)
 	res := recorder.Result()
 	res.Request = req
 	return answer{res, recorder.Body.Bytes()}
@@ -89,39 +89,39 @@ func (r *request) target() string {
 	return path
 }
 
-// judge checks that the server refused the request if the file forbids it, and only then.
-func (r *request) judge(c *contract, status int) error {
+// checkStatus checks that the server refused the request if the file forbids it, and only then.
+func (r *request) checkStatus(c *contract, status int) error {
 	if r.method != r.op.method && (r.method != http.MethodHead || r.op.method != http.MethodGet) {
 		return nil // check tests this case
 	}
 	if _, refuses := r.op.responses[http.StatusBadRequest]; !refuses {
 		return nil // this operation ignores what it does not know
 	}
-	wrong := r.fault(c)
+	violation := r.violation(c)
 	refusals := []int{http.StatusBadRequest, http.StatusUnsupportedMediaType, http.StatusNotImplemented}
 	refused := slices.Contains(refusals, status)
 	switch {
-	case wrong != nil && status < 400:
-		return fmt.Errorf("openapi.yaml forbids the request, which is not refused: %w", wrong)
-	case wrong == nil && refused && !r.further():
+	case violation != nil && status < 400:
+		return fmt.Errorf("openapi.yaml forbids the request, which is not refused: %w", violation)
+	case violation == nil && refused && !r.mayBreakUnstatedRule():
 		return errors.New("openapi.yaml allows the request, which is refused for its form")
 	}
 	return nil
 }
 
-// further reports whether the request may break a rule that openapi.yaml cannot express. There are such rules
+// mayBreakUnstatedRule reports whether the request may break a rule that openapi.yaml cannot express. There are such rules
 // for signed objects, for the parts of a DID URL after the DID, for relative references, and for the
 // parameter after of a next page.
-func (r *request) further() bool {
+func (r *request) mayBreakUnstatedRule() bool {
 	signed := r.op.bodies[wire.TypeOperation] != nil || r.op.bodies[wire.TypeStatement] != nil ||
-		slices.Contains(acrossBorders, r.op.id)
+		slices.Contains(moveOperations, r.op.id)
 	pageEnd := r.op.id == "listOrganisations" && strings.Contains(r.target(), "after=")
 	relative := strings.Contains(r.target()+string(r.body), "relativeRef")
 	return signed || pageEnd || relative || strings.ContainsAny(r.path, "/?#")
 }
 
-// fault returns what the file forbids in the request, or nil.
-func (r *request) fault(c *contract) error {
+// violation returns what the file forbids in the request, or nil.
+func (r *request) violation(c *contract) error {
 	options := make(map[string]any)
 	for _, q := range r.query {
 		p, known := r.op.parameter("query", q[0])
@@ -150,19 +150,19 @@ func (r *request) fault(c *contract) error {
 		}
 	}
 	if r.op.method == http.MethodPost {
-		return r.faultOfBody(options)
+		return r.bodyViolation(options)
 	}
 	return nil
 }
 
-// faultOfBody returns what the file forbids in the body, or nil. options are the options in the query, which
+// bodyViolation returns what the file forbids in the body, or nil. options are the options in the query, which
 // the body must not repeat.
-func (r *request) faultOfBody(options map[string]any) error {
-	if r.op.bodiless && len(r.body) == 0 {
+func (r *request) bodyViolation(options map[string]any) error {
+	if r.op.bodyOptional && len(r.body) == 0 {
 		return nil
 	}
 	mediaType := r.header.Get("Content-Type")
-	if r.op.bodiless && mediaType == "" {
+	if r.op.bodyOptional && mediaType == "" {
 		mediaType = wire.TypeJSON
 	}
 	schema := r.op.bodies[mediaType]
@@ -187,14 +187,14 @@ func (r *request) faultOfBody(options map[string]any) error {
 
 // request returns a random request for a random operation. One in four has something in addition that does
 // not belong there.
-func (w *world) request(t *rand.Rand) *request {
-	op := pick(t, w.contract.operations)
+func (g *generator) request(rng *rand.Rand) *request {
+	op := pick(rng, g.contract.operations)
 	r := &request{op: op, method: op.method, header: make(http.Header)}
 	for _, p := range op.parameters {
-		if p.in != "path" && !oneIn(t, 3) {
+		if p.in != "path" && !oneIn(rng, 3) {
 			continue
 		}
-		text := w.text(t, p.schema)
+		text := g.text(rng, p.schema)
 		switch p.in {
 		case "path":
 			r.path = text
@@ -204,39 +204,39 @@ func (w *world) request(t *rand.Rand) *request {
 			r.header.Set(p.name, headerText(text))
 		}
 	}
-	if oneIn(t, 2) {
-		r.header.Set("Accept", pick(t, w.accepts))
+	if oneIn(rng, 2) {
+		r.header.Set("Accept", pick(rng, g.accepts))
 	}
-	if oneIn(t, 10) {
-		r.header.Set(pick(t, []string{"If-Match", "If-None-Match"}), headerText(w.text(t, w.tags)))
+	if oneIn(rng, 10) {
+		r.header.Set(pick(rng, []string{"If-Match", "If-None-Match"}), headerText(g.text(rng, g.tags)))
 	}
 	if op.method == http.MethodPost {
-		mediaType := pick(t, sortedKeys(op.bodies))
+		mediaType := pick(rng, sortedKeys(op.bodies))
 		r.header.Set("Content-Type", mediaType)
-		if !op.bodiless || !oneIn(t, 4) {
-			r.body = w.body(t, mediaType, op.bodies[mediaType])
+		if !op.bodyOptional || !oneIn(rng, 4) {
+			r.body = g.body(rng, mediaType, op.bodies[mediaType])
 		}
 	}
-	if oneIn(t, 4) {
-		switch t.IntN(4) {
+	if oneIn(rng, 4) {
+		switch rng.IntN(4) {
 		case 0:
-			r.method = pick(t, []string{"HEAD", "OPTIONS", "GET", "POST", "PUT", "DELETE", "PATCH"})
+			r.method = pick(rng, []string{"HEAD", "OPTIONS", "GET", "POST", "PUT", "DELETE", "PATCH"})
 		case 1:
-			name := pick(t, []string{"x", "limit", "after", "noCache", "Follow"})
+			name := pick(rng, []string{"x", "limit", "after", "noCache", "Follow"})
 			r.query = append(r.query, [2]string{name, "1"})
 		case 2:
 			r.query = append(r.query, r.query...)
 		case 3:
-			mediaType := pick(t, []string{"", "text/plain", "application/json", wire.TypeStatement})
+			mediaType := pick(rng, []string{"", "text/plain", "application/json", wire.TypeStatement})
 			r.header.Set("Content-Type", mediaType)
 		}
 	}
 	return r
 }
 
-func oneIn(t *rand.Rand, n int) bool { return t.IntN(n) == 0 }
+func oneIn(rng *rand.Rand, n int) bool { return rng.IntN(n) == 0 }
 
-func pick[T any](t *rand.Rand, list []T) T { return list[t.IntN(len(list))] }
+func pick[T any](rng *rand.Rand, list []T) T { return list[rng.IntN(len(list))] }
 
 // headerText returns text without the characters that a header cannot contain.
 func headerText(text string) string {

@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// resolved decodes a resolution result.
-func resolved(t testing.TB, a answer) wire.Resolution {
+// decodeResolution decodes a resolution result.
+func decodeResolution(t testing.TB, a answer) wire.Resolution {
 	t.Helper()
 	var r wire.Resolution
 	if got := a.Header.Get("Content-Type"); got != wire.TypeResolution {
@@ -23,8 +23,8 @@ func resolved(t testing.TB, a answer) wire.Resolution {
 	return r
 }
 
-// failed checks an error of DID Resolution: the status, the code, and null for the missing objects.
-func failed(t testing.TB, a answer, code wire.ResolutionCode) {
+// expectResolutionError checks an error of DID Resolution: the status, the code, and null for the missing objects.
+func expectResolutionError(t testing.TB, a answer, code wire.ResolutionCode) {
 	t.Helper()
 	a.want(t, code.Status())
 	if a.Header.Get("Content-Type") == wire.TypeDereferenced {
@@ -35,7 +35,7 @@ func failed(t testing.TB, a answer, code wire.ResolutionCode) {
 		}
 		return
 	}
-	r := resolved(t, a)
+	r := decodeResolution(t, a)
 	if r.Metadata.Error == nil || r.Metadata.Error.Type != wire.ResolutionBase+string(code) || string(r.Document) != "null" || !strings.Contains(string(a.body), `"didDocumentMetadata":{}`) {
 		t.Fatalf("%s: %s, expected %s", a.Request.URL, a.body, code)
 	}
@@ -44,12 +44,12 @@ func failed(t testing.TB, a answer, code wire.ResolutionCode) {
 func TestResolve(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
-		holder, provider, _ := f.placed("https://vault.example/")
+		f := newFixture(t, fixtureOptions{})
+		holder, provider, _ := f.passportWithProvider("https://vault.example/")
 		path := wire.PathIdentifiers + string(holder.id)
 
 		a := f.get(path).want(t, http.StatusOK)
-		r := resolved(t, a)
+		r := decodeResolution(t, a)
 		var doc wire.Document
 		decode(t, r.Document, &doc)
 		id := string(holder.id)
@@ -69,7 +69,7 @@ func TestResolve(t *testing.T) {
 		}
 
 		var org wire.Document
-		decode(t, resolved(t, f.get(wire.PathIdentifiers+string(provider.id)).want(t, 200)).Document, &org)
+		decode(t, decodeResolution(t, f.get(wire.PathIdentifiers+string(provider.id)).want(t, 200)).Document, &org)
 		if len(org.Service) != 1 || org.Service[0].Type != "VaultProvider" || org.Service[0].Endpoint[0] != "https://vault.example/" ||
 			strings.Join(org.Authentication, " ") != string(provider.id)+"#sign-1" ||
 			strings.Join(org.AssertionMethod, " ") != string(provider.id)+"#sign-1" {
@@ -81,7 +81,7 @@ func TestResolve(t *testing.T) {
 func TestRepresentations(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		path := wire.PathIdentifiers + string(holder.id)
 		encoded := wire.PathIdentifiers + url.QueryEscape(string(holder.id))
@@ -117,8 +117,8 @@ func TestRepresentations(t *testing.T) {
 		if a := f.get(path+"%23grant-1", "Accept", wire.TypeJSON).want(t, 200); a.Header.Get("Content-Type") != wire.TypeJSON {
 			t.Errorf("a key as plain JSON has the headers %v", a.Header)
 		}
-		failed(t, f.get(path, "Accept", "text/html"), wire.RepresentationNotSupported)
-		failed(t, f.get(encoded+"?accept=text%2Fhtml"), wire.RepresentationNotSupported)
+		expectResolutionError(t, f.get(path, "Accept", "text/html"), wire.RepresentationNotSupported)
+		expectResolutionError(t, f.get(encoded+"?accept=text%2Fhtml"), wire.RepresentationNotSupported)
 		if a := f.get(encoded).want(t, 200); a.Header.Get("Content-Type") != wire.TypeResolution {
 			t.Errorf("percent-encoded: %v", a.Header)
 		}
@@ -132,7 +132,7 @@ func TestRepresentations(t *testing.T) {
 func TestResolutionErrors(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		id := string(holder.id)
 		unknown := id[:len(id)-52] + strings.Repeat("a", 52)
@@ -190,9 +190,9 @@ func TestResolutionErrors(t *testing.T) {
 			"accept that we lack":          {id + "?accept=text/html", wire.RepresentationNotSupported},
 		} {
 			t.Log(name)
-			failed(t, f.get(wire.PathIdentifiers+c.path), c.code)
+			expectResolutionError(t, f.get(wire.PathIdentifiers+c.path), c.code)
 		}
-		failed(t, f.get("/1.0/identifiers"), wire.InvalidDID)
+		expectResolutionError(t, f.get("/1.0/identifiers"), wire.InvalidDID)
 		// Another country answers for foreign identifiers.
 		if p := f.get(wire.PathIdentifiers+"did:dcann:de:"+id[13:]).problem(t, registry.Misdirected); p.Country != "de" {
 			t.Errorf("foreign: %+v", p)
@@ -203,7 +203,7 @@ func TestResolutionErrors(t *testing.T) {
 func TestDeactivatedIsGone(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		first := holder.head
 		path := wire.PathIdentifiers + string(holder.id)
@@ -211,7 +211,7 @@ func TestDeactivatedIsGone(t *testing.T) {
 		holder.deactivate()
 		for range 2 {
 			a := f.get(path).want(t, http.StatusGone)
-			if r := resolved(t, a); string(r.Document) != "null" || !r.DocumentMetadata.Deactivated || r.Metadata.Error != nil {
+			if r := decodeResolution(t, a); string(r.Document) != "null" || !r.DocumentMetadata.Deactivated || r.Metadata.Error != nil {
 				t.Errorf("deactivated: %s", a.body)
 			}
 		}
@@ -221,7 +221,7 @@ func TestDeactivatedIsGone(t *testing.T) {
 		f.get(path+"?versionId="+string(first)).want(t, http.StatusOK)
 		later := time.Now().Add(time.Hour).UTC().Format(wire.SecondsLayout)
 		for _, q := range []string{"?versionId=" + string(holder.head), "?versionTime=" + later} {
-			if r := resolved(t, f.get(path+q).want(t, http.StatusGone)); string(r.Document) != "null" || !r.DocumentMetadata.Deactivated {
+			if r := decodeResolution(t, f.get(path+q).want(t, http.StatusGone)); string(r.Document) != "null" || !r.DocumentMetadata.Deactivated {
 				t.Errorf("the deactivation, asked for by %s: %+v", q, r)
 			}
 		}
@@ -234,7 +234,7 @@ func TestDeactivatedIsGone(t *testing.T) {
 func TestErasedIsGone(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{policy: func(p *registry.Policy) { p.RecoveryWindow = 1 }})
+		f := newFixture(t, fixtureOptions{policy: func(p *registry.Policy) { p.RecoveryWindow = 1 }})
 		holder, _ := f.passport()
 		first := holder.head
 		holder.deactivate()
@@ -247,7 +247,7 @@ func TestErasedIsGone(t *testing.T) {
 		for _, q := range []string{"", "?versionId=" + string(first), "?versionId=" + string(holder.head), "?versionTime=" + later} {
 			for _, accept := range []string{"", wire.TypeDID} {
 				a := f.get(wire.PathIdentifiers+string(holder.id)+q, "Accept", accept).want(t, http.StatusGone)
-				if r := resolved(t, a); string(r.Document) != "null" || !r.DocumentMetadata.Deactivated {
+				if r := decodeResolution(t, a); string(r.Document) != "null" || !r.DocumentMetadata.Deactivated {
 					t.Errorf("erased, asked for by %q: %s", q, a.body)
 				}
 			}
@@ -258,48 +258,48 @@ func TestErasedIsGone(t *testing.T) {
 func TestVersions(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		first := holder.head
 		path := wire.PathIdentifiers + string(holder.id)
-		created := resolved(t, f.get(path)).DocumentMetadata.Created
+		created := decodeResolution(t, f.get(path)).DocumentMetadata.Created
 		second := testkit.Key()
 		holder.update(func(r *registry.Record) { r.Keys[0].Key = second.Public().Multikey() })
 
-		old := resolved(t, f.get(path+"?versionId="+string(first)).want(t, 200))
+		old := decodeResolution(t, f.get(path+"?versionId="+string(first)).want(t, 200))
 		if m := old.DocumentMetadata; m.VersionID != first || m.NextVersionID != holder.head || m.NextUpdate == "" || m.Updated != "" || m.Undone || strings.Contains(string(old.Document), string(second.Public().Multikey())) {
 			t.Errorf("the first version: %+v %s", m, old.Document)
 		}
-		now := resolved(t, f.get(path+"?versionId="+string(holder.head)).want(t, 200))
+		now := decodeResolution(t, f.get(path+"?versionId="+string(holder.head)).want(t, 200))
 		if m := now.DocumentMetadata; m.VersionID != holder.head || m.NextVersionID != "" || m.Updated == "" {
 			t.Errorf("the last version: %+v", m)
 		}
 		// Both operations may fall into one second. The version at the end of that second is the newest.
 		future := time.Now().Add(time.Hour).UTC().Format(wire.SecondsLayout)
-		if m := resolved(t, f.get(path+"?versionTime="+future).want(t, 200)).DocumentMetadata; m.VersionID != holder.head {
+		if m := decodeResolution(t, f.get(path+"?versionTime="+future).want(t, 200)).DocumentMetadata; m.VersionID != holder.head {
 			t.Errorf("an hour from now: %+v", m)
 		}
-		if m := resolved(t, f.get(path+"?versionTime="+created).want(t, 200)).DocumentMetadata; m.VersionID != first && m.VersionID != holder.head {
+		if m := decodeResolution(t, f.get(path+"?versionTime="+created).want(t, 200)).DocumentMetadata; m.VersionID != first && m.VersionID != holder.head {
 			t.Errorf("at creation: %+v", m)
 		}
 		// An undone version can still be read by its name, and is marked as undone.
-		undone := holder.head
+		beforeWeak := holder.head
 		holder.rotation[0], holder.rotation[1] = holder.rotation[1], holder.rotation[0]
 		holder.record.Rotation = []registry.Record{holder.record}[0].Rotation
 		holder.update(nil) // signed by the weaker key
 		weak := holder.head
 		holder.rotation[0], holder.rotation[1] = holder.rotation[1], holder.rotation[0]
-		if m := resolved(t, f.get(path)).DocumentMetadata; m.FinalAt == "" {
+		if m := decodeResolution(t, f.get(path)).DocumentMetadata; m.FinalAt == "" {
 			t.Errorf("a weak key's operation is not final: %+v", m)
 		}
 		holder.send(holder.sign(func(c *registry.Content) { c.Act, c.Undo = registry.Recover, weak }))
-		if m := resolved(t, f.get(path+"?versionId="+string(weak)).want(t, 200)).DocumentMetadata; !m.Undone || m.VersionID != weak {
+		if m := decodeResolution(t, f.get(path+"?versionId="+string(weak)).want(t, 200)).DocumentMetadata; !m.Undone || m.VersionID != weak {
 			t.Errorf("the undone version: %+v", m)
 		}
-		if m := resolved(t, f.get(path+"?versionId="+string(undone)).want(t, 200)).DocumentMetadata; m.Undone {
+		if m := decodeResolution(t, f.get(path+"?versionId="+string(beforeWeak)).want(t, 200)).DocumentMetadata; m.Undone {
 			t.Errorf("the version before: %+v", m)
 		}
-		if m := resolved(t, f.get(path)).DocumentMetadata; m.FinalAt != "" || m.VersionID != holder.head {
+		if m := decodeResolution(t, f.get(path)).DocumentMetadata; m.FinalAt != "" || m.VersionID != holder.head {
 			t.Errorf("after the recovery: %+v", m)
 		}
 	})
@@ -309,7 +309,7 @@ func TestVersions(t *testing.T) {
 func TestServicesOfAnEarlierVersion(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		provider := f.provider("https://vault.example/")
 		holder, disclosures := f.passport(provider)
 		earlier := wire.PathIdentifiers + string(holder.id) + "?versionId=" + string(holder.head)
@@ -326,7 +326,7 @@ func TestServicesOfAnEarlierVersion(t *testing.T) {
 func TestOptions(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		holder, _ := f.passport()
 		path := wire.PathIdentifiers + string(holder.id)
 		for _, q := range []string{
@@ -337,7 +337,7 @@ func TestOptions(t *testing.T) {
 		}
 		// A whole DID URL in the path, encoded.
 		f.get(wire.PathIdentifiers+url.QueryEscape(string(holder.id)+"?versionId="+string(holder.head))).want(t, 200)
-		failed(t, f.get(wire.PathIdentifiers+url.QueryEscape(string(holder.id)+"?versionId=x")), wire.InvalidOptions)
+		expectResolutionError(t, f.get(wire.PathIdentifiers+url.QueryEscape(string(holder.id)+"?versionId=x")), wire.InvalidOptions)
 
 		for body, code := range map[string]wire.ResolutionCode{
 			`{}`: "", `{"noCache":true}`: "", `{"accept":"application/did"}`: "", `{"versionId":"` + string(holder.head) + `","expandRelativeUrls":false}`: "",
@@ -352,10 +352,10 @@ func TestOptions(t *testing.T) {
 				a.want(t, http.StatusOK)
 				continue
 			}
-			failed(t, a, code)
+			expectResolutionError(t, a, code)
 		}
-		failed(t, f.post(path+"?versionId="+string(holder.head), wire.TypeJSON, []byte(`{"versionId":"`+string(holder.head)+`"}`)), wire.InvalidOptions)
-		failed(t, f.post(wire.PathIdentifiers+"did:web:x", wire.TypeJSON, []byte(`{"hello":1}`)), wire.MethodNotSupported)
+		expectResolutionError(t, f.post(path+"?versionId="+string(holder.head), wire.TypeJSON, []byte(`{"versionId":"`+string(holder.head)+`"}`)), wire.InvalidOptions)
+		expectResolutionError(t, f.post(wire.PathIdentifiers+"did:web:x", wire.TypeJSON, []byte(`{"hello":1}`)), wire.MethodNotSupported)
 		f.post(path, "text/plain", []byte(`{}`)).want(t, http.StatusUnsupportedMediaType)
 		f.post(path, wire.TypeJSON, make([]byte, wire.MaxOptions+1)).problem(t, registry.TooLarge)
 	})
@@ -364,8 +364,8 @@ func TestOptions(t *testing.T) {
 func TestDereference(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
-		holder, provider, _ := f.placed("https://vault.example/base/", "https://second.example/")
+		f := newFixture(t, fixtureOptions{})
+		holder, provider, _ := f.passportWithProvider("https://vault.example/base/", "https://second.example/")
 		path := wire.PathIdentifiers + string(holder.id)
 		const base = "https://vault.example/base/s/a/"
 
@@ -386,7 +386,7 @@ func TestDereference(t *testing.T) {
 			for _, accept := range []string{"", "*/*", "text/html", wire.TypeResolution, wire.TypeDereferenced} {
 				a := f.get(path+q, "Accept", accept)
 				if want == "" {
-					failed(t, a, wire.InvalidDIDURL)
+					expectResolutionError(t, a, wire.InvalidDIDURL)
 					continue
 				}
 				a.want(t, http.StatusSeeOther)
@@ -413,11 +413,11 @@ func TestDereference(t *testing.T) {
 		if service.Type != "DataVault" || len(service.Endpoint) != 2 || a.Header.Get("Content-Type") != wire.TypeDIDJSON {
 			t.Errorf("a strand: %s", a.body)
 		}
-		failed(t, f.get(path+"%23grant-1", "Accept", wire.TypeResolution), wire.RepresentationNotSupported)
+		expectResolutionError(t, f.get(path+"%23grant-1", "Accept", wire.TypeResolution), wire.RepresentationNotSupported)
 
 		// A strand whose endpoint is withheld is not a service.
 		provider.accredit(registry.OrgSuspended)
-		failed(t, f.get(path+"?service=strand-1"), wire.DIDNotFound)
-		failed(t, f.get(path+"%23strand-1"), wire.DIDNotFound)
+		expectResolutionError(t, f.get(path+"?service=strand-1"), wire.DIDNotFound)
+		expectResolutionError(t, f.get(path+"%23strand-1"), wire.DIDNotFound)
 	})
 }

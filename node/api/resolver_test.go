@@ -25,25 +25,25 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// border is two registries that trust each other, and a resolver for both.
-type border struct {
+// twoCountries is two registries that trust each other, and a resolver for both.
+type twoCountries struct {
 	home, abroad, resolver *fixture
 	trust                  atomic.Pointer[proof.Trust]
 	failure                atomic.Value                     // resolver.Kind: of the country at home
 	ahead                  atomic.Int64                     // the resolver's clock
-	left                   atomic.Bool                      // the country at home, if it is suspended
-	searched               atomic.Pointer[registry.Country] // the first other country that was looked up after that
+	homeSuspended          atomic.Bool                      // the country at home, if it is suspended
+	firstSearched          atomic.Pointer[registry.Country] // the first other country that was looked up after that
 }
 
-func (b *border) Registry(_ context.Context, c registry.Country) (resolver.Registry, error) {
+func (b *twoCountries) Registry(_ context.Context, c registry.Country) (resolver.Registry, error) {
 	r := resolver.Registry{Nodes: []string{b.home.url}, Signers: b.trust.Load()}
-	if c != country && b.left.Load() {
-		b.searched.CompareAndSwap(nil, &c)
+	if c != country && b.homeSuspended.Load() {
+		b.firstSearched.CompareAndSwap(nil, &c)
 	}
 	switch kind, _ := b.failure.Load().(resolver.Kind); {
 	case c == "xb":
 		r.Nodes[0] = b.abroad.url
-	case c == "xc" && b.left.Load():
+	case c == "xc" && b.homeSuspended.Load():
 		return r, &resolver.Error{Kind: resolver.Unreachable}
 	case c != country:
 		return r, &resolver.Error{Kind: resolver.Untrusted, Detail: "no such country"}
@@ -58,19 +58,19 @@ func (b *border) Registry(_ context.Context, c registry.Country) (resolver.Regis
 }
 
 // Remaining implements resolver.Federation.
-func (b *border) Remaining(registry.Country) []registry.Country {
-	if !b.left.Load() {
+func (b *twoCountries) Remaining(registry.Country) []registry.Country {
+	if !b.homeSuspended.Load() {
 		return nil
 	}
 	return []registry.Country{"xb", "xc"}
 }
 
-func newBorder(t *testing.T, misses int) *border {
-	b, lines := new(border), "quorum none\n"
-	for code, place := range map[registry.Country]**fixture{country: &b.home, "xb": &b.abroad} {
+func newTwoCountries(t *testing.T, misses int) *twoCountries {
+	b, lines := new(twoCountries), "quorum none\n"
+	for code, slot := range map[registry.Country]**fixture{country: &b.home, "xb": &b.abroad} {
 		key := testkit.Key()
 		lines += "log " + rogue.Must(notary.VerifierKey("registry.example/"+string(code), key.Public())) + "\n"
-		*place = newServer(t, setting{signer: key,
+		*slot = newFixture(t, fixtureOptions{signer: key,
 			policy: func(p *registry.Policy) { p.Country, p.RecoveryWindow = code, 1 },
 			zone:   func(registry.Country) (*proof.Trust, error) { return b.trust.Load(), nil },
 			api: func(c *Config) {
@@ -89,8 +89,8 @@ func newBorder(t *testing.T, misses int) *border {
 	return b
 }
 
-// ask asks the resolver once all is published, and holds its answer against openapi.yaml.
-func (b *border) ask(t *testing.T, path string, ids ...registry.ID) answer {
+// askResolver asks the resolver once all is published, and holds its answer against openapi.yaml.
+func (b *twoCountries) askResolver(t *testing.T, path string, ids ...registry.ID) answer {
 	t.Helper()
 	for _, f := range []*fixture{b.home, b.abroad} {
 		f.writes.awaitPublished(t.Context(), f.store.NextPosition())
@@ -99,8 +99,8 @@ func (b *border) ask(t *testing.T, path string, ids ...registry.ID) answer {
 	if ids != nil {
 		method, body = http.MethodPost, rogue.Must(wire.Encode(ids))
 	}
-	a, c := rogue.Must(b.resolver.exchange(method, path, body, http.Header{"Content-Type": valueJSON})), readTheContract(t)
-	for _, name := range ofNodes {
+	a, c := rogue.Must(b.resolver.exchange(method, path, body, http.Header{"Content-Type": valueJSON})), mustLoadContract(t)
+	for _, name := range nodeOnlyHeaders {
 		if _, listed := c.find(method, a.Request.URL.EscapedPath()).responses[a.StatusCode].headers[name]; listed &&
 			a.Header.Get(name) == "" {
 			a.Header.Set(name, "0")
@@ -112,14 +112,14 @@ func (b *border) ask(t *testing.T, path string, ids ...registry.ID) answer {
 	return a
 }
 
-var ofOneSide = regexp.MustCompile(`,"(proof|proved)":\{[^}]*\}|,"position":\d+|,"(since|finalAt)":"[^"]*"`)
+var serverSpecificFields = regexp.MustCompile(`,"(proof|proved)":\{[^}]*\}|,"position":\d+|,"(since|finalAt)":"[^"]*"`)
 
-func TestAResolverAnswersAsTheNodeDoes(t *testing.T) {
+func TestResolverResponsesMatchNode(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newBorder(t, -1)
-		alice, vault, d := b.home.placed("https://a.example/", "https://b.example/")
-		bob, _, _ := b.home.placed("https://c.example/")
+		b := newTwoCountries(t, -1)
+		alice, vault, d := b.home.passportWithProvider("https://a.example/", "https://b.example/")
+		bob, _, _ := b.home.passportWithProvider("https://c.example/")
 		alice.update(func(r *registry.Record) { r.Keys = nil })
 		vault.update(func(r *registry.Record) { r.Endpoints[0].URL += "new/" })
 		bob.deactivate()
@@ -133,10 +133,10 @@ func TestAResolverAnswersAsTheNodeDoes(t *testing.T) {
 				paths = append(paths, wire.PathIdentifiers+string(id)+rest)
 			}
 			for _, path := range paths {
-				got, want := b.ask(t, path), b.home.get(path)
+				got, want := b.askResolver(t, path), b.home.get(path)
 				if got.StatusCode != want.StatusCode || got.Header.Get("Location") != want.Header.Get("Location") ||
 					got.StatusCode != http.StatusNotFound &&
-						!bytes.Equal(ofOneSide.ReplaceAll(got.body, nil), ofOneSide.ReplaceAll(want.body, nil)) {
+						!bytes.Equal(serverSpecificFields.ReplaceAll(got.body, nil), serverSpecificFields.ReplaceAll(want.body, nil)) {
 					t.Errorf("%s: %d %s: expected %d %s", path, got.StatusCode, got.body, want.StatusCode, want.body)
 				}
 			}
@@ -144,48 +144,48 @@ func TestAResolverAnswersAsTheNodeDoes(t *testing.T) {
 	})
 }
 
-func TestAResolverKeepsNothingRenderedThatItKnowsBetter(t *testing.T) {
+func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newBorder(t, -1)
-		alice, vault, d := b.home.placed("https://a.example/")
+		b := newTwoCountries(t, -1)
+		alice, vault, d := b.home.passportWithProvider("https://a.example/")
 		path := wire.RecordPath(alice.id)
 		warm := func() {
 			b.failure.Store(resolver.Kind(""))
 			testkit.Eventually(t, "the rendered answer is kept", func() bool {
-				b.ask(t, path).want(t, http.StatusOK)
-				_, kept := b.resolver.resolves.cached(alice.id, asRecord, false)
-				return kept
+				b.askResolver(t, path).want(t, http.StatusOK)
+				_, cached := b.resolver.resolves.cached(alice.id, asRecord, false)
+				return cached
 			})
 		}
 		warm()
 		vault.update(func(r *registry.Record) { r.Endpoints[0].URL += "new/" })
-		b.ask(t, wire.RecordPath(vault.id))
-		if !bytes.Contains(b.ask(t, path).body, []byte("/new/")) {
+		b.askResolver(t, wire.RecordPath(vault.id))
+		if !bytes.Contains(b.askResolver(t, path).body, []byte("/new/")) {
 			t.Error("it shows an endpoint that it has proved to be old")
 		}
 		for kind, want := range map[resolver.Kind]registry.Kind{resolver.Suspended: registry.Suspended,
 			resolver.Stale: registry.Stale} {
 			warm()
 			b.failure.Store(kind)
-			b.ask(t, path).problem(t, want)
+			b.askResolver(t, path).problem(t, want)
 		}
 		warm()
 		b.failure.Store(resolver.Unreachable)
 		b.ahead.Store(int64(30 * time.Minute))
 		for _, path := range []string{path, path, path,
 			wire.PathIdentifiers + string(alice.id) + "?service=" + d.Strand.ID + "&relativeRef=x"} {
-			if a := b.ask(t, path); a.StatusCode >= 400 || a.Header.Get(wire.HeaderStale) != "true" {
+			if a := b.askResolver(t, path); a.StatusCode >= 400 || a.Header.Get(wire.HeaderStale) != "true" {
 				t.Errorf("%s: %d %v: expected a stale answer", path, a.StatusCode, a.Header)
 			}
 		}
-		b.ask(t, path+"?consistency=linearizable").problem(t, registry.Unavailable)
+		b.askResolver(t, path+"?consistency=linearizable").problem(t, registry.Unavailable)
 		b.failure.Store(resolver.Unverifiable)
-		b.ask(t, path).problem(t, registry.Unverifiable)
+		b.askResolver(t, path).problem(t, registry.Unverifiable)
 		b.failure.Store(resolver.Unreachable)
-		b.ask(t, path).problem(t, registry.Unavailable)
-		b.ask(t, path+"?min_index=3").problem(t, registry.Invalid)
-		b.ask(t, wire.RecordPath(registry.NewID("xq", alice.id.Create()))).problem(t, registry.Misdirected)
+		b.askResolver(t, path).problem(t, registry.Unavailable)
+		b.askResolver(t, path+"?min_index=3").problem(t, registry.Invalid)
+		b.askResolver(t, wire.RecordPath(registry.NewID("xq", alice.id.Create()))).problem(t, registry.Misdirected)
 		if a := rogue.Must(b.resolver.exchange(http.MethodGet, path+wire.SuffixOperations, nil, nil)); !bytes.Contains(a.body,
 			[]byte("ask a node")) {
 			t.Errorf("a path of nodes: %s", a.body)
@@ -196,21 +196,21 @@ func TestAResolverKeepsNothingRenderedThatItKnowsBetter(t *testing.T) {
 	})
 }
 
-func TestAServiceWhoseCountryGivesNoProofIsNotAbsent(t *testing.T) {
+func TestUnprovableServiceIsAnErrorInsteadOfNotFound(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newBorder(t, -1)
-		alice, _, d := b.home.placed("https://a.example/")
+		b := newTwoCountries(t, -1)
+		alice, _, d := b.home.passportWithProvider("https://a.example/")
 		b.move(t, alice, d)
 		path := wire.PathIdentifiers + string(alice.id)
-		b.ask(t, path).want(t, http.StatusOK)
+		b.askResolver(t, path).want(t, http.StatusOK)
 		for kind, want := range map[resolver.Kind]registry.Kind{resolver.Unreachable: registry.Unavailable,
 			resolver.Suspended: registry.Suspended, resolver.Unverifiable: registry.Unverifiable} {
 			b.failure.Store(kind)
-			b.ask(t, path+"?noCache=true&service="+d.Strand.ID+"&relativeRef=x").problem(t, want)
-			b.ask(t, path+"%23"+d.Strand.ID+"?noCache=true").problem(t, want)
-			b.ask(t, path+"?noCache=true&service=another&relativeRef=x").want(t, http.StatusNotFound)
-			a, why := b.ask(t, path+"?noCache=true").want(t, http.StatusOK), "country-"+string(kind)
+			b.askResolver(t, path+"?noCache=true&service="+d.Strand.ID+"&relativeRef=x").problem(t, want)
+			b.askResolver(t, path+"%23"+d.Strand.ID+"?noCache=true").problem(t, want)
+			b.askResolver(t, path+"?noCache=true&service=another&relativeRef=x").want(t, http.StatusNotFound)
+			a, why := b.askResolver(t, path+"?noCache=true").want(t, http.StatusOK), "country-"+string(kind)
 			if a.Header.Get(wire.HeaderIncomplete) != why || !bytes.Contains(a.body, []byte(`"incomplete":"`+why)) {
 				t.Errorf("%v %s: expected the mark %s", a.Header, a.body, why)
 			}
@@ -218,51 +218,51 @@ func TestAServiceWhoseCountryGivesNoProofIsNotAbsent(t *testing.T) {
 	})
 }
 
-func TestAResolverSays304ForWhatHasNotChanged(t *testing.T) {
+func TestResolverReturns304ForUnchangedRecord(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newBorder(t, -1)
-		alice, vault, _ := b.home.placed("https://a.example/")
+		b := newTwoCountries(t, -1)
+		alice, vault, _ := b.home.passportWithProvider("https://a.example/")
 		for i, path := range []string{wire.RecordPath(alice.id), wire.PathIdentifiers + string(alice.id)} {
-			const afresh = "?consistency=linearizable"
-			first := b.ask(t, path+afresh)
-			since := func(path string) answer {
-				b.ask(t, path)
+			const linearizable = "?consistency=linearizable"
+			first := b.askResolver(t, path+linearizable)
+			conditionalGet := func(path string) answer {
+				b.askResolver(t, path)
 				return rogue.Must(b.resolver.exchange(http.MethodGet, path, nil, http.Header{"If-None-Match": first.Header["Etag"]}))
 			}
-			b.home.placed("https://other.example/") // the log grows
-			if bytes.Equal(b.ask(t, path+afresh).body, first.body) {
+			b.home.passportWithProvider("https://other.example/") // the log grows
+			if bytes.Equal(b.askResolver(t, path+linearizable).body, first.body) {
 				t.Fatal("the proof is still the same")
 			}
-			if a := since(path+afresh).want(t, http.StatusNotModified); a.Header.Get("Dcann-Staleness") == "" {
+			if a := conditionalGet(path+linearizable).want(t, http.StatusNotModified); a.Header.Get("Dcann-Staleness") == "" {
 				t.Errorf("304 without the age: %v", a.Header)
 			}
 			b.failure.Store(resolver.Unreachable)
 			b.ahead.Store(int64(2 * time.Minute))
-			since(path).want(t, http.StatusOK) // it is stale now
+			conditionalGet(path).want(t, http.StatusOK) // it is stale now
 			b.failure.Store(resolver.Kind(""))
 			b.ahead.Store(0)
 			vault.update(func(r *registry.Record) { r.Endpoints[0].URL += fmt.Sprint(i, "/") })
-			since(path+afresh).want(t, http.StatusOK)
+			conditionalGet(path+linearizable).want(t, http.StatusOK)
 		}
 	})
 }
 
-func TestAResolverHandsOutBundlesAndTakesAHint(t *testing.T) {
+func TestResolverServesBundleWithCountryHint(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newBorder(t, -1)
-		alice, _, d := b.home.placed("https://a.example/")
+		b := newTwoCountries(t, -1)
+		alice, _, d := b.home.passportWithProvider("https://a.example/")
 		b.move(t, alice, d)
-		b.left.Store(true)
+		b.homeSuspended.Store(true)
 		b.failure.Store(resolver.Suspended)
 		path := wire.RecordPath(alice.id)
-		b.ask(t, path+"?hint=XB").problem(t, registry.Invalid)
-		b.ask(t, wire.PathIdentifiers+string(alice.id)+"?hint=France").want(t, http.StatusBadRequest)
-		b.ask(t, wire.PathIdentifiers+string(alice.id)+"?hint=xb").want(t, http.StatusOK)
-		b.ask(t, path+"?hint=xb").want(t, http.StatusOK)
-		b.ask(t, path+wire.SuffixBundle+"?hint=xb").want(t, http.StatusOK)
-		b.ask(t, path+wire.SuffixBundle+"?from=1").problem(t, registry.Conflict)
+		b.askResolver(t, path+"?hint=XB").problem(t, registry.Invalid)
+		b.askResolver(t, wire.PathIdentifiers+string(alice.id)+"?hint=France").want(t, http.StatusBadRequest)
+		b.askResolver(t, wire.PathIdentifiers+string(alice.id)+"?hint=xb").want(t, http.StatusOK)
+		b.askResolver(t, path+"?hint=xb").want(t, http.StatusOK)
+		b.askResolver(t, path+wire.SuffixBundle+"?hint=xb").want(t, http.StatusOK)
+		b.askResolver(t, path+wire.SuffixBundle+"?from=1").problem(t, registry.Conflict)
 
 		c := rogue.Must(client.New(b.resolver.url, client.Options{Transport: memnet.Transport()}))
 		defer c.Close()
@@ -276,28 +276,28 @@ func TestAResolverHandsOutBundlesAndTakesAHint(t *testing.T) {
 	})
 }
 
-func TestABatchTakesAHint(t *testing.T) {
+func TestResolverBatchFollowsCountryHint(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newBorder(t, -1)
-		b.left.Store(true)
+		b := newTwoCountries(t, -1)
+		b.homeSuspended.Store(true)
 		b.failure.Store(resolver.Suspended)
-		b.ask(t, wire.PathResolve+"?hint=XB", "nonsense").problem(t, registry.Invalid)
+		b.askResolver(t, wire.PathResolve+"?hint=XB", "nonsense").problem(t, registry.Invalid)
 		for _, hint := range []registry.Country{"xb", "xc"} {
-			b.searched.Store(nil)
-			nobody := registry.NewID(country, registry.OpIDOf([32]byte{1}))
-			b.ask(t, wire.PathResolve+"?hint="+string(hint), nobody).want(t, http.StatusOK)
-			if first := b.searched.Load(); first == nil || *first != hint {
+			b.firstSearched.Store(nil)
+			unknown := registry.NewID(country, registry.OpIDOf([32]byte{1}))
+			b.askResolver(t, wire.PathResolve+"?hint="+string(hint), unknown).want(t, http.StatusOK)
+			if first := b.firstSearched.Load(); first == nil || *first != hint {
 				t.Errorf("the search has not begun in %s", hint)
 			}
 		}
 	})
 }
 
-func TestAResolverHandsOutABundleOfSeveralPages(t *testing.T) {
+func TestResolverServesMultiPageBundle(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newBorder(t, -1)
+		b := newTwoCountries(t, -1)
 		alice, _ := b.home.passport()
 		var batch []byte
 		for range proof.MaxEntries {
@@ -306,7 +306,7 @@ func TestAResolverHandsOutABundleOfSeveralPages(t *testing.T) {
 			alice.head, alice.seq = op.Name, op.Seq
 		}
 		b.home.post(wire.PathBatch, wire.TypeNDJSON, batch).want(t, http.StatusOK)
-		b.ask(t, wire.RecordPath(alice.id)).want(t, http.StatusOK)
+		b.askResolver(t, wire.RecordPath(alice.id)).want(t, http.StatusOK)
 		c := rogue.Must(client.New(b.resolver.url, client.Options{Transport: memnet.Transport()}))
 		defer c.Close()
 		bundle, pages, err := c.Bundle(t.Context(), alice.id, proof.Query{}, false)
@@ -321,7 +321,7 @@ func TestAResolverHandsOutABundleOfSeveralPages(t *testing.T) {
 }
 
 // move takes a passport with one strand from home to abroad.
-func (b *border) move(t *testing.T, alice *party, d registry.Disclosure) {
+func (b *twoCountries) move(t *testing.T, alice *party, d registry.Disclosure) {
 	record := wire.RecordPath(alice.id)
 	alice.send(alice.sign(func(c *registry.Content) { c.Act, c.To, c.Record = registry.Transfer, "xb", &alice.record }))
 	s := b.home.store
@@ -334,19 +334,19 @@ func (b *border) move(t *testing.T, alice *party, d registry.Disclosure) {
 	b.abroad.post(wire.PathArrivals, wire.TypeJSON, proof.Attach(arrival, pages)).want(t, http.StatusCreated)
 }
 
-func TestABatchOfSeveralCountriesAndTheBudgetOfMisses(t *testing.T) {
+func TestResolverBatchAcrossCountriesRespectsMissLimit(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newBorder(t, 1)
-		alice, _, _ := b.home.placed("https://a.example/")
-		b.ask(t, wire.RecordPath(alice.id))
+		b := newTwoCountries(t, 1)
+		alice, _, _ := b.home.passportWithProvider("https://a.example/")
+		b.askResolver(t, wire.RecordPath(alice.id))
 		var ids []registry.ID
 		for i := range 2 * missBurstSeconds {
-			nobody := registry.OpIDOf([32]byte{1, byte(i)})
-			ids = append(ids, alice.id, registry.NewID("xb", nobody), registry.NewID("xq", nobody), "nonsense")
+			unknown := registry.OpIDOf([32]byte{1, byte(i)})
+			ids = append(ids, alice.id, registry.NewID("xb", unknown), registry.NewID("xq", unknown), "nonsense")
 		}
 		counts, i := map[int]int{}, 0
-		for text := range bytes.Lines(b.ask(t, wire.PathResolve, ids...).body) {
+		for text := range bytes.Lines(b.askResolver(t, wire.PathResolve, ids...).body) {
 			var l wire.ResolveLine
 			if wire.Decode(text, &l) != nil || l.ID != string(ids[i]) {
 				t.Fatalf("line %d: %s", i, text)
@@ -361,11 +361,11 @@ func TestABatchOfSeveralCountriesAndTheBudgetOfMisses(t *testing.T) {
 	})
 }
 
-func TestAMoveOverHTTP(t *testing.T) {
+func TestMoveOverHTTP(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newBorder(t, -1)
-		alice, vault, d := b.home.placed("https://a.example/")
+		b := newTwoCountries(t, -1)
+		alice, vault, d := b.home.passportWithProvider("https://a.example/")
 		record, fresh := wire.RecordPath(alice.id), "?consistency=linearizable"
 		alice.send(alice.sign(func(c *registry.Content) { c.Act, c.To, c.Record = registry.Transfer, "xb", &alice.record }))
 		s := b.home.store
@@ -373,7 +373,7 @@ func TestAMoveOverHTTP(t *testing.T) {
 			<-grown
 		}
 		b.home.get(record).want(t, http.StatusOK)
-		b.ask(t, record).problem(t, registry.InTransit)
+		b.askResolver(t, record).problem(t, registry.InTransit)
 		c := rogue.Must(client.New(b.home.url, client.Options{Transport: memnet.Transport(), Abroad: memnet.Transport()}))
 		defer c.Close()
 		if _, err := c.ResolveDID(t.Context(), string(alice.id)); !errors.Is(err, registry.Misdirected) {
@@ -389,7 +389,7 @@ func TestAMoveOverHTTP(t *testing.T) {
 		b.home.post(wire.PathDepartures, wire.TypeJSON, proof.Attach(arrival, there)).want(t, http.StatusCreated)
 		b.abroad.get(record+wire.SuffixOperations).want(t, http.StatusOK)
 		b.abroad.get(wire.PathEvents+"?follow=false").want(t, http.StatusOK)
-		if a := b.ask(t, record+fresh); !bytes.Contains(a.body, []byte("https://a.example/")) {
+		if a := b.askResolver(t, record+fresh); !bytes.Contains(a.body, []byte("https://a.example/")) {
 			t.Errorf("after the move: %s", a.body)
 		}
 		err := c.Resolve(t.Context(), []registry.ID{alice.id}, func(l wire.ResolveLine) error {

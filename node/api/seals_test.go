@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// newDriven serves a registry whose state is changed directly by the test. It has a policy.
-func newDriven(t *testing.T) (*fixture, driven) {
+// newManualFixture serves a registry whose state is changed directly by the test. It has a policy.
+func newManualFixture(t *testing.T) (*fixture, manualCluster) {
 	t.Helper()
 	st, err := state.Open(t.TempDir(), state.Options{})
 	if err != nil {
@@ -28,13 +28,13 @@ func newDriven(t *testing.T) (*fixture, driven) {
 			t.Error(err)
 		}
 	})
-	d := driven{st: st}
+	d := manualCluster{st: st}
 	level, err := st.LevelProposal(state.MaxLevel)
 	if err != nil {
 		t.Fatal(err)
 	}
 	d.apply(t, level)
-	d.establish(t)
+	d.installPolicy(t)
 	f := &fixture{TB: t, store: st}
 	if f.Server, err = New(Config{Heartbeat: 50 * time.Millisecond}, d, st, slog.New(slog.DiscardHandler)); err != nil {
 		t.Fatal(err)
@@ -43,7 +43,7 @@ func newDriven(t *testing.T) (*fixture, driven) {
 	return f, d
 }
 
-func (d driven) seal(t *testing.T, times int) {
+func (d manualCluster) seal(t *testing.T, times int) {
 	t.Helper()
 	d.apply(t, slices.Repeat([]state.Proposal{state.SealProposal()}, times)...)
 }
@@ -53,12 +53,12 @@ func (d driven) seal(t *testing.T, times int) {
 func TestPoliciesAndSealsAreEvents(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f, d := newDriven(t)
+		f, d := newManualFixture(t)
 		d.create(t)
 		d.seal(t, 1)
 		d.create(t)
 		d.seal(t, 1)
-		ask := func(path string) (events []wire.Event, types string) {
+		getEvents := func(path string) (events []wire.Event, types string) {
 			t.Helper()
 			events = ndjson[wire.Event](t, f.get(path).want(t, http.StatusOK).body)
 			for _, e := range events {
@@ -66,7 +66,7 @@ func TestPoliciesAndSealsAreEvents(t *testing.T) {
 			}
 			return events, types
 		}
-		events, types := ask(wire.EventsPath(wire.Cursor{}, 0, false))
+		events, types := getEvents(wire.EventsPath(wire.Cursor{}, 0, false))
 		if types != "policy create create " || events[2].Position != 3 {
 			t.Fatalf("%s: %+v", types, events)
 		}
@@ -74,13 +74,13 @@ func TestPoliciesAndSealsAreEvents(t *testing.T) {
 		if err != nil || policy.Name != events[0].Op || policy.Version != 1 || events[0].ID != "" {
 			t.Errorf("the policy: %+v, %v", events[0], err)
 		}
-		if _, types := ask(wire.EventsPath(events[1].Cursor, 1, false)); types != "create " {
+		if _, types := getEvents(wire.EventsPath(events[1].Cursor, 1, false)); types != "create " {
 			t.Errorf("a seal counts as one of the events that were asked for: %s", types)
 		}
-		if _, types := ask(wire.PathEvents + "?seals=false&follow=false"); types != "policy create create " {
+		if _, types := getEvents(wire.PathEvents + "?seals=false&follow=false"); types != "policy create create " {
 			t.Errorf("without seals: %s", types)
 		}
-		events, types = ask(wire.SealsPath(wire.Cursor{}, 0, false))
+		events, types = getEvents(wire.SealsPath(wire.Cursor{}, 0, false))
 		if types != "policy create seal create seal " {
 			t.Fatalf("with seals: %s", types)
 		}
@@ -104,12 +104,12 @@ func TestPoliciesAndSealsAreEvents(t *testing.T) {
 	})
 }
 
-// TestAStreamGoesPastSeals checks that a stream does not read the seals again that it has gone past, and
+// TestEventStreamSkipsSeals checks that a stream does not read the seals again that it has gone past, and
 // sends heartbeats although new ones come all the time.
-func TestAStreamGoesPastSeals(t *testing.T) {
+func TestEventStreamSkipsSeals(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f, d := newDriven(t)
+		f, d := newManualFixture(t)
 		d.seal(t, 2*maxPageEntries)
 		w := f.followEvents(wire.PathEvents)
 		w.event() // the policy
@@ -142,16 +142,16 @@ func TestAStreamGoesPastSeals(t *testing.T) {
 func TestSealsBeforeACompressedEvent(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f, d := newDriven(t)
+		f, d := newManualFixture(t)
 		d.seal(t, 2*maxPageEntries)
 		for range 20 {
 			d.create(t)
 		}
 		path := wire.EventsPath(wire.CursorAt(0, 0), 0, false)
-		whole := f.get(path).want(t, http.StatusOK)
-		compressed := f.ask(http.MethodGet, path, nil, "Accept-Encoding", "gzip").want(t, http.StatusOK)
-		if compressed.Header.Get("Content-Encoding") != "gzip" || !bytes.Equal(compressed.plain(t), whole.body) || len(whole.body) < minCompressBytes {
-			t.Errorf("%v, %d bytes for %d", compressed.Header, len(compressed.body), len(whole.body))
+		uncompressed := f.get(path).want(t, http.StatusOK)
+		compressed := f.doUnchecked(http.MethodGet, path, nil, "Accept-Encoding", "gzip").want(t, http.StatusOK)
+		if compressed.Header.Get("Content-Encoding") != "gzip" || !bytes.Equal(compressed.decompressed(t), uncompressed.body) || len(uncompressed.body) < minCompressBytes {
+			t.Errorf("%v, %d bytes for %d", compressed.Header, len(compressed.body), len(uncompressed.body))
 		}
 	})
 }

@@ -29,30 +29,30 @@ func (kind noPrivateReads) RoundTrip(r *http.Request) (*http.Response, error) {
 	return out.Result(), nil
 }
 
-func TestAMoveFromASecondDeviceSaysWhatItMayHaveLost(t *testing.T) {
+func TestMoveFromSecondDeviceWarnsOfMissingStrands(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newBorder(t, -1)
-		var people [2]*party
-		for i := range people {
-			p, _ := b.home.withGranted()
-			p.send(p.sign(func(c *registry.Content) { c.Act, c.To = registry.Transfer, "xb" }))
-			people[i] = p
+		b := newTwoCountries(t, -1)
+		var holders [2]*party
+		for i := range holders {
+			holder, _ := b.home.passportWithGrantedStrand()
+			holder.send(holder.sign(func(c *registry.Content) { c.Act, c.To = registry.Transfer, "xb" }))
+			holders[i] = holder
 		}
 		for _, step := range []struct {
-			name             string
-			p                *party
-			donor, recipient registry.Kind
-			fails            error
-			warning          string
+			name                           string
+			holder                         *party
+			donorRefusal, recipientRefusal registry.Kind
+			wantErr                        error
+			warning                        string
 		}{
-			{"the donor is busy", people[0], registry.Unavailable, "", registry.Unavailable, ""},
-			{"the recipient shows no strands", people[0], "", registry.Unavailable, nil, "it is not known whether"},
-			{"both show them", people[0], "", "", nil, ""},
-			{"the donor is of an earlier release", people[1], registry.NotFound, "", nil, "only those known to this wallet are moved (0)"},
-			{"the passport has arrived without its strand", people[1], "", "", nil, "did not arrive in country xb"},
+			{"the donor is busy", holders[0], registry.Unavailable, "", registry.Unavailable, ""},
+			{"the recipient shows no strands", holders[0], "", registry.Unavailable, nil, "it is not known whether"},
+			{"both show them", holders[0], "", "", nil, ""},
+			{"the donor is of an earlier release", holders[1], registry.NotFound, "", nil, "only those known to this wallet are moved (0)"},
+			{"the passport has arrived without its strand", holders[1], "", "", nil, "did not arrive in country xb"},
 		} {
-			at := func(f *fixture, kind registry.Kind) *client.Client {
+			clientOf := func(f *fixture, kind registry.Kind) *client.Client {
 				return rogue.Must(client.New(f.url,
 					client.Options{Transport: noPrivateReads(kind), Consistency: wire.Linearizable}))
 			}
@@ -62,10 +62,10 @@ func TestAMoveFromASecondDeviceSaysWhatItMayHaveLost(t *testing.T) {
 					warnings += fmt.Sprintf(format, args...)
 				}
 			}}
-			_, err := w.Move(t.Context(), wallet.Move{ID: step.p.id, To: "xb", Key: step.p.rotation[0], Wait: patience,
-				Overdue: patience, Donor: at(b.home, step.donor), Recipient: at(b.abroad, step.recipient)})
-			if !errors.Is(err, step.fails) || !strings.Contains(warnings, step.warning) || step.warning == "" && warnings != "" {
-				t.Errorf("%s: %v, with the warnings %q: expected %v and %q", step.name, err, warnings, step.fails, step.warning)
+			_, err := w.Move(t.Context(), wallet.Move{ID: step.holder.id, To: "xb", Key: step.holder.rotation[0], Wait: patience,
+				Overdue: patience, Donor: clientOf(b.home, step.donorRefusal), Recipient: clientOf(b.abroad, step.recipientRefusal)})
+			if !errors.Is(err, step.wantErr) || !strings.Contains(warnings, step.warning) || step.warning == "" && warnings != "" {
+				t.Errorf("%s: %v, with the warnings %q: expected %v and %q", step.name, err, warnings, step.wantErr, step.warning)
 			}
 		}
 	})

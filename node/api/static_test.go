@@ -16,7 +16,7 @@ import (
 func TestTerms(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		page := f.get(wire.PathTerms).want(t, http.StatusOK)
 		file := f.get(wire.PathContext).want(t, http.StatusOK)
 		if p, c := page.Header.Get("Content-Type"), file.Header.Get("Content-Type"); p != "text/html; charset=utf-8" || c != wire.TypeJSONLD {

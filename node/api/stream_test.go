@@ -21,47 +21,47 @@ import (
 // it is lost once a deadline has passed, even if nothing was being written.
 type slowReader struct {
 	*httptest.ResponseRecorder
-	takes    time.Duration
+	readTime time.Duration
 	deadline time.Time
-	lost     bool
+	expired  bool
 }
 
 func (r *slowReader) SetWriteDeadline(t time.Time) error {
-	r.lost = r.lost || !r.deadline.IsZero() && !time.Now().Before(r.deadline)
+	r.expired = r.expired || !r.deadline.IsZero() && !time.Now().Before(r.deadline)
 	r.deadline = t
 	return nil
 }
 
 func (r *slowReader) Write(b []byte) (int, error) {
-	time.Sleep(min(r.takes, time.Until(r.deadline)))
-	if r.lost || !time.Now().Before(r.deadline) {
+	time.Sleep(min(r.readTime, time.Until(r.deadline)))
+	if r.expired || !time.Now().Before(r.deadline) {
 		return 0, os.ErrDeadlineExceeded
 	}
 	return len(b), nil
 }
 
-// busy returns a frame that can only compress answers and render batches. It rests after each piece of
+// newBusyServer returns a frame that can only compress answers and render batches. It rests after each piece of
 // this work.
-func busy(rest time.Duration) *sharedState {
+func newBusyServer(pause time.Duration) *sharedState {
 	return &sharedState{
 		config:         Config{WriteTimeout: wire.WriteTimeout, Clock: clock.Machine{}},
 		compressTokens: make(chan struct{}, 1),
 		workerTokens:   make(chan struct{}, 1),
 		limits:         newLimits(Config{MemoryBytes: DefaultMemoryBytes}, newMetrics(prometheus.NewRegistry())),
-		throttle:       throttle{inFlight: func() int64 { time.Sleep(rest); return 1 }},
+		throttle:       throttle{inFlight: func() int64 { time.Sleep(pause); return 1 }},
 	}
 }
 
-// TestSlowReaders checks that a reader which takes each piece just in time cannot keep a long answer in
+// TestSlowReaderIsCutOffBelowMinimumRate checks that a reader which takes each piece just in time cannot keep a long answer in
 // memory for many minutes. The time that the node takes to compress does not count against the reader.
-func TestSlowReaders(t *testing.T) {
+func TestSlowReaderIsCutOffBelowMinimumRate(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
-		name  string
-		bytes int
-		takes time.Duration // for a piece
-		rests time.Duration // of the node, after it compressed a piece; 0: the answer is not compressed
-		cut   bool
+		name      string
+		bytes     int
+		readTime  time.Duration // for a piece
+		nodePause time.Duration // of the node, after it compressed a piece; 0: the answer is not compressed
+		cut       bool
 	}{
 		{"a line of 16 KiB a second", 1 << 20, 4 * time.Second, 0, false},
 		{"a short answer, slowly", 64 << 10, 29 * time.Second, 0, false},
@@ -73,12 +73,12 @@ func TestSlowReaders(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				reader := &slowReader{ResponseRecorder: httptest.NewRecorder(), takes: test.takes}
+				reader := &slowReader{ResponseRecorder: httptest.NewRecorder(), readTime: test.readTime}
 				r := httptest.NewRequest(http.MethodGet, "/", nil)
-				if test.rests > 0 {
+				if test.nodePause > 0 {
 					r.Header.Set("Accept-Encoding", "gzip")
 				}
-				w := busy(test.rests).newCompressedStream(echo.New().NewContext(r, reader))
+				w := newBusyServer(test.nodePause).newCompressedStream(echo.New().NewContext(r, reader))
 				defer w.close()
 				text := make([]byte, test.bytes)
 				_, _ = rand.NewChaCha8([32]byte{}).Read(text) // each piece stays long when it is compressed
@@ -86,7 +86,7 @@ func TestSlowReaders(t *testing.T) {
 				if err == nil {
 					err = w.end()
 				}
-				if coding := reader.Header().Get("Content-Encoding"); (coding == "gzip") != (test.rests > 0) {
+				if coding := reader.Header().Get("Content-Encoding"); (coding == "gzip") != (test.nodePause > 0) {
 					t.Errorf("Content-Encoding %q", coding)
 				}
 				if cut := errors.Is(err, os.ErrDeadlineExceeded); cut != test.cut || !cut && err != nil {
@@ -97,12 +97,12 @@ func TestSlowReaders(t *testing.T) {
 	}
 }
 
-// TestReadersWaitForABusyNode checks that the reader of a batch is not cut off while the node renders the
+// TestBatchReaderIsNotCutOffWhileNodeIsBusy checks that the reader of a batch is not cut off while the node renders the
 // next lines.
-func TestReadersWaitForABusyNode(t *testing.T) {
+func TestBatchReaderIsNotCutOffWhileNodeIsBusy(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s := busy(2 * wire.WriteTimeout)
+		s := newBusyServer(2 * wire.WriteTimeout)
 		reader := &slowReader{ResponseRecorder: httptest.NewRecorder()}
 		c := echo.New().NewContext(httptest.NewRequest(http.MethodPost, "/", nil), reader)
 		order := make(chan *chunk, 2)
@@ -114,8 +114,8 @@ func TestReadersWaitForABusyNode(t *testing.T) {
 		}
 		close(order)
 		err := (batchResolver{&resolveHandlers{sharedState: s}, asNDJSON}).writeInOrder(t.Context(), order, nil, newStream(c, wire.WriteTimeout), "")
-		if err != nil || reader.lost {
-			t.Errorf("%v, cut off %t", err, reader.lost)
+		if err != nil || reader.expired {
+			t.Errorf("%v, cut off %t", err, reader.expired)
 		}
 	})
 }

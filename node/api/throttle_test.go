@@ -14,11 +14,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestWorkRestsWhileOthersRunLate(t *testing.T) {
+func TestThrottlePauseGrowsWithSchedulerLag(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		inFlight         int64
-		late, work, rest time.Duration
+		inFlight             int64
+		lag, work, wantPause time.Duration
 	}{
 		{100, 0, time.Second, 0},
 		{100, lagUnit - 1, time.Second, 0},
@@ -30,20 +30,20 @@ func TestWorkRestsWhileOthersRunLate(t *testing.T) {
 		{0, time.Minute, time.Second, 0},
 	} {
 		s := throttle{inFlight: func() int64 { return c.inFlight }}
-		s.lag.Store(int64(c.late))
-		if rest := s.pauseFor(c.work); rest != c.rest {
-			t.Errorf("others run %v late: %v after work of %v, expected %v", c.late, rest, c.work, c.rest)
+		s.lag.Store(int64(c.lag))
+		if wantPause := s.pauseFor(c.work); wantPause != c.wantPause {
+			t.Errorf("others run %v late: %v after work of %v, expected %v", c.lag, wantPause, c.work, c.wantPause)
 		}
 	}
 }
 
-// TestPagesRestInTheirTurn checks that a page pauses before it gives up its turn. Otherwise the next page
+// TestThrottledPageKeepsItsToken checks that a page pauses before it gives up its turn. Otherwise the next page
 // would begin at once, and the processors would stay as overloaded as before.
-func TestPagesRestInTheirTurn(t *testing.T) {
+func TestThrottledPageKeepsItsToken(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const work = time.Millisecond
-		s := onlyPages()
+		s := newPageLimiter()
 		s.throttle.inFlight = func() int64 { return 3 }
 		s.throttle.lag.Store(int64(lagUnit))
 		began := time.Now()
@@ -63,29 +63,29 @@ func TestPagesRestInTheirTurn(t *testing.T) {
 	})
 }
 
-// TestLongWorkRests checks that each kind of work that can wait asks the strain whether it must pause.
-func TestLongWorkRests(t *testing.T) {
+// TestLongWorkIsThrottled checks that each kind of work that can wait asks the strain whether it must pause.
+func TestLongWorkIsThrottled(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
-		var asked atomic.Int64
-		f.throttle.inFlight = func() int64 { asked.Add(1); return 1 }
-		told := wire.EventsPath(wire.Cursor{}, 0, false)
+		f := newFixture(t, fixtureOptions{})
+		var throttleCalls atomic.Int64
+		f.throttle.inFlight = func() int64 { throttleCalls.Add(1); return 1 }
+		eventsPath := wire.EventsPath(wire.Cursor{}, 0, false)
 		for _, c := range []struct{ work, method, path, body string }{
 			{"a page of organisations", "GET", wire.PathOrganisations, ""},
-			{"events", "GET", told, ""},
+			{"events", "GET", eventsPath, ""},
 			{"a batch of identifiers", "POST", wire.PathResolve, `["did:example:1"]`},
 		} {
-			before := asked.Load()
-			f.ask(c.method, c.path, []byte(c.body), "Content-Type", "application/json", "Accept-Encoding", "identity").want(t, http.StatusOK)
-			if asked.Load() == before {
+			before := throttleCalls.Load()
+			f.doUnchecked(c.method, c.path, []byte(c.body), "Content-Type", "application/json", "Accept-Encoding", "identity").want(t, http.StatusOK)
+			if throttleCalls.Load() == before {
 				t.Errorf("%s does not rest on a busy machine", c.work)
 			}
 		}
 		p := f.newChunkCompressor("gzip", limit.Source{})
 		defer p.memory.Release()
-		before := asked.Load()
-		if _, err := p.compress(func(to compressor) error { return to.Close() }); err != nil || asked.Load() == before {
+		before := throttleCalls.Load()
+		if _, err := p.compress(func(to compressor) error { return to.Close() }); err != nil || throttleCalls.Load() == before {
 			t.Errorf("compression does not rest on a busy machine: %v", err)
 		}
 	})

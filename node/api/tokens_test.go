@@ -23,30 +23,30 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// taken takes all turns of one kind. free gives them back.
-func taken(turns chan struct{}) (free func()) {
-	for range cap(turns) {
-		turns <- struct{}{}
+// takeAllTokens takes all turns of one kind. free gives them back.
+func takeAllTokens(tokens chan struct{}) (free func()) {
+	for range cap(tokens) {
+		tokens <- struct{}{}
 	}
 	return func() {
-		for range cap(turns) {
-			<-turns
+		for range cap(tokens) {
+			<-tokens
 		}
 	}
 }
 
-// TestWorkTakesTurns checks that work which keeps a processor busy for long waits for other work of its kind,
+// TestHeavyWorkWaitsForToken checks that work which keeps a processor busy for long waits for other work of its kind,
 // and holds up nothing else.
-func TestWorkTakesTurns(t *testing.T) {
+func TestHeavyWorkWaitsForToken(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		p, _ := f.passport()
 		events := wire.EventsPath(wire.Cursor{}, 0, false)
 		forged := p.sign(nil).Bytes() // refused at once when it gets its turn
 		copy(forged[bytes.LastIndexByte(forged, '.')+1:], "AAAA")
 		for _, c := range []struct {
-			turns                     chan struct{}
+			tokens                    chan struct{}
 			method, path, contentType string
 			body                      []byte
 			status                    int
@@ -58,7 +58,7 @@ func TestWorkTakesTurns(t *testing.T) {
 			{f.parseTokens, http.MethodPost, wire.PathOperations, wire.TypeOperation, []byte("no operation"), http.StatusBadRequest},
 			{f.writes.lineTokens, http.MethodPost, wire.PathBatch, wire.TypeNDJSON, fmt.Appendf(nil, "%q\n", forged), http.StatusOK},
 		} {
-			free := taken(c.turns)
+			free := takeAllTokens(c.tokens)
 			req, err := http.NewRequestWithContext(t.Context(), c.method, f.url+c.path, bytes.NewReader(c.body))
 			if err != nil {
 				t.Fatal(err)
@@ -94,17 +94,17 @@ func TestWorkTakesTurns(t *testing.T) {
 	})
 }
 
-// onlyPages returns a server that can only wait for the turn of a page.
-func onlyPages() *sharedState {
+// newPageLimiter returns a server that can only wait for the turn of a page.
+func newPageLimiter() *sharedState {
 	return &sharedState{pageTokens: make(chan struct{}, 1), limits: newLimits(Config{}, newMetrics(prometheus.NewRegistry()))}
 }
 
-// TestWhoHangsUpLosesTheTurn checks that nothing is rendered for a client that has gone.
-func TestWhoHangsUpLosesTheTurn(t *testing.T) {
+// TestCancelledPageStopsWaitingForToken checks that nothing is rendered for a client that has gone.
+func TestCancelledPageStopsWaitingForToken(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s := onlyPages()
-		taken(s.pageTokens)
+		s := newPageLimiter()
+		takeAllTokens(s.pageTokens)
 		ctx, hangUp := context.WithCancel(t.Context())
 		ended := make(chan error)
 		go func() { ended <- s.renderPage(ctx, new(page), nil) }()
@@ -116,12 +116,12 @@ func TestWhoHangsUpLosesTheTurn(t *testing.T) {
 	})
 }
 
-// TestPagesWaitTenSeconds checks that a page which gets no turn for 10 s is refused with 503.
-func TestPagesWaitTenSeconds(t *testing.T) {
+// TestPageWaitsTenSecondsForToken checks that a page which gets no turn for 10 s is refused with 503.
+func TestPageWaitsTenSecondsForToken(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s := onlyPages()
-		taken(s.pageTokens)
+		s := newPageLimiter()
+		takeAllTokens(s.pageTokens)
 		began := time.Now()
 		err := s.renderPage(t.Context(), new(page), nil)
 		if took := time.Since(began); took != 10*time.Second || registry.KindOf(err) != registry.Unavailable {
@@ -130,9 +130,9 @@ func TestPagesWaitTenSeconds(t *testing.T) {
 	})
 }
 
-// TestLinesOfOneBatch checks that a long batch has at most maxLinesPerBatch lines under way, so that it leaves
+// TestBatchLimitsLinesInFlight checks that a long batch has at most maxLinesPerBatch lines under way, so that it leaves
 // places to other batches.
-func TestLinesOfOneBatch(t *testing.T) {
+func TestBatchLimitsLinesInFlight(t *testing.T) {
 	t.Parallel()
 	key := testkit.Key()
 	op, err := registry.Content{Act: registry.Create, Country: country, Iat: time.Now().Unix(), Record: &registry.Record{
@@ -144,10 +144,10 @@ func TestLinesOfOneBatch(t *testing.T) {
 	body := bytes.Repeat(fmt.Appendf(nil, "%q\n", op.Bytes()), all)
 	synctest.Test(t, func(t *testing.T) {
 		s := newWriteHandlers(&localState{
-			cluster:     &faulty{fault: registry.Errorf(registry.Unavailable, "no leader")},
+			cluster:     &faultyCluster{fault: registry.Errorf(registry.Unavailable, "no leader")},
 			sharedState: &sharedState{limits: newLimits(Config{}.withDefaults(), newMetrics(prometheus.NewRegistry())), parseTokens: make(chan struct{}, 1)},
 		})
-		free := taken(s.parseTokens)
+		free := takeAllTokens(s.parseTokens)
 		c := echo.New().NewContext(httptest.NewRequest(http.MethodPost, wire.PathBatch, bytes.NewReader(body)), httptest.NewRecorder())
 		answered := make(chan int)
 		go func() {
@@ -168,13 +168,13 @@ func TestLinesOfOneBatch(t *testing.T) {
 	})
 }
 
-// TestAStreamThatWaitsForItsTurn checks that a stream gets heartbeats while it waits for its turn, and ends
+// TestEventStreamSendsHeartbeatsWhileWaitingForToken checks that a stream gets heartbeats while it waits for its turn, and ends
 // when the server closes.
-func TestAStreamThatWaitsForItsTurn(t *testing.T) {
+func TestEventStreamSendsHeartbeatsWhileWaitingForToken(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{api: func(c *Config) { c.Heartbeat = 5 * time.Millisecond }})
-		taken(f.Server.events.renderTokens)
+		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.Heartbeat = 5 * time.Millisecond }})
+		takeAllTokens(f.Server.events.renderTokens)
 		w := f.followEvents(wire.PathEvents)
 		w.next(func(line string) bool { return line == "" })
 		go f.Server.Close()
@@ -182,13 +182,13 @@ func TestAStreamThatWaitsForItsTurn(t *testing.T) {
 	})
 }
 
-// TestPagesOfAnAddress checks that one address can have only a few pages waiting, so that another address
+// TestWaitingPagesAreLimitedPerAddress checks that one address can have only a few pages waiting, so that another address
 // finds a place behind them.
-func TestPagesOfAnAddress(t *testing.T) {
+func TestWaitingPagesAreLimitedPerAddress(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{api: func(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")} }})
-		free := taken(f.pageTokens)
+		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")} }})
+		free := takeAllTokens(f.pageTokens)
 		const header, one, other = "X-Forwarded-For", "192.0.2.1", "192.0.2.2"
 		answered := make(chan int)
 		ask := func(addr string) { answered <- f.get(wire.PathOrganisations, header, addr).StatusCode }

@@ -13,48 +13,48 @@ import (
 func TestNodeAndResolverAgreeOnAccreditedUses(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newBorder(t, 0)
+		b := newTwoCountries(t, 0)
 		shop := b.home.organisation("Shop", "http://localhost:8080/")
 		old := registry.Purpose{Purpose: []string{"https://w3id.org/dpv#Marketing"}, Class: []string{dpvClass},
 			Max: &registry.Bounds{Life: 90, Frequency: registry.Frequency{N: 4, Per: 30}}}
 		added := registry.Purpose{Purpose: old.Purpose, Class: old.Class}
-		expect := func(want ...registry.Purpose) {
+		expectUses := func(want ...registry.Purpose) {
 			t.Helper()
 			path := wire.RecordPath(shop.id)
-			for who, a := range map[string]answer{
-				"node": b.home.get(path), "resolver": b.ask(t, path+"?consistency=linearizable"), "resolver's cache": b.ask(t, path),
+			for server, a := range map[string]answer{
+				"node": b.home.get(path), "resolver": b.askResolver(t, path+"?consistency=linearizable"), "resolver's cache": b.askResolver(t, path),
 			} {
 				var r wire.Record
 				decode(t, a.want(t, http.StatusOK).body, &r)
 				if !reflect.DeepEqual(r.AccreditedUses, want) {
-					t.Errorf("the %s says %s: expected the accredited uses %+v", who, a.body, want)
+					t.Errorf("the %s says %s: expected the accredited uses %+v", server, a.body, want)
 				}
 			}
 		}
 		shop.update(func(r *registry.Record) {
 			r.Roles, r.Uses = append(r.Roles, registry.RoleRecipient), []registry.Purpose{old}
 		})
-		expect()
+		expectUses()
 		shop.accredit(registry.OrgActive)
-		expect(old)
+		expectUses(old)
 		shop.update(func(r *registry.Record) { r.Uses = []registry.Purpose{added, old} })
-		expect(old)
+		expectUses(old)
 		shop.accredit(registry.OrgActive)
-		expect(added, old)
+		expectUses(added, old)
 		shop.update(func(r *registry.Record) { r.Name = "Bank" })
-		expect()
+		expectUses()
 		shop.update(func(r *registry.Record) { r.Name = "Shop" })
-		expect(added, old)
+		expectUses(added, old)
 		shop.deactivate()
-		expect()
+		expectUses()
 	})
 }
 
-func TestAnEndpointOnLocalhostIsDereferenced(t *testing.T) {
+func TestLocalhostEndpointIsDereferenced(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
-		alice, _, _ := f.placed("http://localhost:8080/")
+		f := newFixture(t, fixtureOptions{})
+		alice, _, _ := f.passportWithProvider("http://localhost:8080/")
 		a := f.get(wire.PathIdentifiers+string(alice.id)+"?service=strand-1&relativeRef=2026.json", "Accept", "text/uri-list")
 		if got := a.Header.Get("Location"); got != "http://localhost:8080/s/a/2026.json" {
 			t.Errorf("%s to %q: %s", a.Status, got, a.body)

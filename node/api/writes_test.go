@@ -22,7 +22,7 @@ import (
 func TestSubmit(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		p, _ := f.passport()
 		op := p.sign(nil)
 		a := f.post(wire.PathOperations, wire.TypeOperation+"; charset=utf-8", op.Bytes()).want(t, http.StatusCreated)
@@ -49,25 +49,25 @@ func TestSubmit(t *testing.T) {
 func TestWriteRefusals(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{policy: func(p *registry.Policy) { p.PerHour, p.PerDay = 3, 3 }})
+		f := newFixture(t, fixtureOptions{policy: func(p *registry.Policy) { p.PerHour, p.PerDay = 3, 3 }})
 		p, _ := f.passport()
 		stranger := testkit.Key()
-		// broken returns op with the signature of other content. That content has a seq that op never has, so the
+		// withWrongSignature returns op with the signature of other content. That content has a seq that op never has, so the
 		// signature never fits by chance.
-		broken := func(op *registry.Operation) []byte {
+		withWrongSignature := func(op *registry.Operation) []byte {
 			raw := op.Bytes()
 			dot, tilde := bytes.LastIndexByte(raw, '.'), bytes.IndexByte(raw, '~')
 			other := p.sign(func(c *registry.Content) { c.Seq += 100 }).Bytes()
 			return append(append(bytes.Clone(raw[:dot]), other[bytes.LastIndexByte(other, '.'):bytes.IndexByte(other, '~')]...), raw[tilde:]...)
 		}
 		send := func(raw []byte) answer { return f.post(wire.PathOperations, wire.TypeOperation, raw) }
-		by := func(k jws.PrivateKey, change func(*registry.Content)) []byte {
+		signedBy := func(k jws.PrivateKey, change func(*registry.Content)) []byte {
 			other := *p
 			other.rotation = []jws.PrivateKey{k}
 			return other.sign(change).Bytes()
 		}
-		gone, _ := f.passport()
-		gone.deactivate()
+		deactivated, _ := f.passport()
+		deactivated.deactivate()
 
 		send(make([]byte, wire.MaxOperation+1)).problem(t, registry.TooLarge)
 		send([]byte("hello")).problem(t, registry.Invalid)
@@ -81,15 +81,15 @@ func TestWriteRefusals(t *testing.T) {
 			t.Errorf("misdirected: %+v", pr)
 		}
 		send(p.sign(func(c *registry.Content) { c.ID = registry.NewID(country, p.sign(nil).Name) }).Bytes()).problem(t, registry.NotFound)
-		send(gone.sign(nil).Bytes()).problem(t, registry.Gone)
-		if pr := send(p.sign(func(c *registry.Content) { c.Prev = gone.head }).Bytes()).problem(t, registry.Conflict); pr.Head != p.head {
+		send(deactivated.sign(nil).Bytes()).problem(t, registry.Gone)
+		if pr := send(p.sign(func(c *registry.Content) { c.Prev = deactivated.head }).Bytes()).problem(t, registry.Conflict); pr.Head != p.head {
 			t.Errorf("conflict: %+v, expected head %s", pr, p.head)
 		}
-		send(by(stranger, func(c *registry.Content) { c.Prev = gone.head })).problem(t, registry.Conflict)
-		send(broken(p.sign(func(c *registry.Content) { c.Prev = gone.head }))).problem(t, registry.Conflict)
-		send(by(stranger, func(c *registry.Content) { c.Seq = 7 })).problem(t, registry.Invalid)
-		send(by(stranger, nil)).problem(t, registry.Forbidden)
-		send(broken(p.sign(nil))).problem(t, registry.BadSignature)
+		send(signedBy(stranger, func(c *registry.Content) { c.Prev = deactivated.head })).problem(t, registry.Conflict)
+		send(withWrongSignature(p.sign(func(c *registry.Content) { c.Prev = deactivated.head }))).problem(t, registry.Conflict)
+		send(signedBy(stranger, func(c *registry.Content) { c.Seq = 7 })).problem(t, registry.Invalid)
+		send(signedBy(stranger, nil)).problem(t, registry.Forbidden)
+		send(withWrongSignature(p.sign(nil))).problem(t, registry.BadSignature)
 		send(p.sign(func(c *registry.Content) { c.Iat -= 3600 }).Bytes()).problem(t, registry.Invalid)
 		p.update(nil)
 		p.update(nil)
@@ -106,7 +106,7 @@ func TestWriteRefusals(t *testing.T) {
 func TestStatements(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		org := f.organisation("A & Söhne", "https://v.example/")
 		head := org.head
 		sign := func(change func(*registry.StatusContent), key jws.PrivateKey) []byte {
@@ -157,50 +157,50 @@ func TestStatements(t *testing.T) {
 	})
 }
 
-// faulty is a cluster whose answers the test chooses.
-type faulty struct {
+// faultyCluster is a cluster whose answers the test chooses.
+type faultyCluster struct {
 	Cluster
 	bounded, read, wait, ready error
 	cutOff                     atomic.Bool           // Bounded refuses; may change while requests are served
 	fault                      error                 // the error of every write
-	reading                    func()                // called during ReadIndex
-	bounding                   func(context.Context) // gets the context of every call that waits
+	onReadIndex                func()                // called during ReadIndex
+	onWait                     func(context.Context) // gets the context of every call that waits
 	staleness                  func() (time.Duration, bool)
 	submit                     func() (state.Result, error)
 	delay                      time.Duration // of Submit, unless its context ends earlier
 }
 
-func (c *faulty) Bounded() error {
+func (c *faultyCluster) Bounded() error {
 	if c.cutOff.Load() {
 		return registry.Errorf(registry.Unavailable, "cut off")
 	}
 	return c.bounded
 }
-func (c *faulty) ReadIndex(ctx context.Context) error {
-	c.see(ctx)
-	if c.reading != nil {
-		c.reading()
+func (c *faultyCluster) ReadIndex(ctx context.Context) error {
+	c.observe(ctx)
+	if c.onReadIndex != nil {
+		c.onReadIndex()
 	}
 	return c.read
 }
-func (c *faulty) WaitIndex(ctx context.Context, _ uint64) error {
-	c.see(ctx)
+func (c *faultyCluster) WaitIndex(ctx context.Context, _ uint64) error {
+	c.observe(ctx)
 	return c.wait
 }
-func (c *faulty) Ready() error { return c.ready }
-func (c *faulty) Staleness() (time.Duration, bool) {
+func (c *faultyCluster) Ready() error { return c.ready }
+func (c *faultyCluster) Staleness() (time.Duration, bool) {
 	if c.staleness != nil {
 		return c.staleness()
 	}
 	return c.Cluster.Staleness()
 }
-func (c *faulty) see(ctx context.Context) {
-	if c.bounding != nil {
-		c.bounding(ctx)
+func (c *faultyCluster) observe(ctx context.Context) {
+	if c.onWait != nil {
+		c.onWait(ctx)
 	}
 }
-func (c *faulty) Submit(ctx context.Context, o registry.Signed) (state.Result, error) {
-	c.see(ctx)
+func (c *faultyCluster) Submit(ctx context.Context, o registry.Signed) (state.Result, error) {
+	c.observe(ctx)
 	if c.fault != nil {
 		return state.Result{}, c.fault
 	}
@@ -217,49 +217,49 @@ func (c *faulty) Submit(ctx context.Context, o registry.Signed) (state.Result, e
 	return c.Cluster.Submit(ctx, o)
 }
 
-// TestGate checks that each consistency level asks the cluster the right question, and passes a refusal on.
-func TestGate(t *testing.T) {
+// TestConsistencyLevels checks that each consistency level asks the cluster the right question, and passes a refusal on.
+func TestConsistencyLevels(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		away := &registry.Error{Kind: registry.Unavailable, Detail: "no leader", RetryAfter: 3 * time.Second}
-		cl := &faulty{}
-		f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		noLeader := &registry.Error{Kind: registry.Unavailable, Detail: "no leader", RetryAfter: 3 * time.Second}
+		cl := &faultyCluster{}
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
 		p, _ := f.passport()
 		paths := []string{wire.RecordPath(p.id), wire.PathIdentifiers + string(p.id), wire.HistoryPath(p.id, nil, 5), wire.PathOrganisations, wire.PathEvents + "?follow=false"}
-		with := func(path, query string) string {
+		withQuery := func(path, query string) string {
 			if strings.Contains(path, "?") {
 				return path + "&" + query
 			}
 			return path + "?" + query
 		}
 		for _, path := range paths {
-			cl.bounded, cl.read, cl.wait = nil, away, context.DeadlineExceeded
+			cl.bounded, cl.read, cl.wait = nil, noLeader, context.DeadlineExceeded
 			f.get(path).want(t, 200)
-			f.get(with(path, "consistency=stale")).want(t, 200)
-			a := f.get(with(path, "consistency=linearizable"))
+			f.get(withQuery(path, "consistency=stale")).want(t, 200)
+			a := f.get(withQuery(path, "consistency=linearizable"))
 			if pr := a.problem(t, registry.Unavailable); pr.RetryAfter != 3 || a.Header.Get("Retry-After") != "3" {
 				t.Errorf("%s: %+v", path, pr)
 			}
-			if pr := f.get(with(path, "min_index=999999999")).problem(t, registry.Unavailable); pr.RetryAfter < 1 {
+			if pr := f.get(withQuery(path, "min_index=999999999")).problem(t, registry.Unavailable); pr.RetryAfter < 1 {
 				t.Errorf("%s: %+v", path, pr)
 			}
-			f.get(with(path, "min_index=1")).want(t, 200)
-			cl.bounded, cl.read, cl.wait = away, nil, nil
+			f.get(withQuery(path, "min_index=1")).want(t, 200)
+			cl.bounded, cl.read, cl.wait = noLeader, nil, nil
 			f.get(path).problem(t, registry.Unavailable)
-			f.get(with(path, "consistency=bounded")).problem(t, registry.Unavailable)
-			f.get(with(path, "consistency=linearizable")).want(t, 200)
-			f.get(with(path, "consistency=stale&min_index=999999999")).want(t, 200)
+			f.get(withQuery(path, "consistency=bounded")).problem(t, registry.Unavailable)
+			f.get(withQuery(path, "consistency=linearizable")).want(t, 200)
+			f.get(withQuery(path, "consistency=stale&min_index=999999999")).want(t, 200)
 		}
-		f.get(with(paths[0], "consistency=soon")).problem(t, registry.Invalid)
-		f.get(with(paths[0], "consistency=stale&consistency=stale")).problem(t, registry.Invalid)
-		f.get(with(paths[0], "min_index=x")).problem(t, registry.Invalid)
-		f.get(with(paths[0], "hello=1")).problem(t, registry.Invalid)
+		f.get(withQuery(paths[0], "consistency=soon")).problem(t, registry.Invalid)
+		f.get(withQuery(paths[0], "consistency=stale&consistency=stale")).problem(t, registry.Invalid)
+		f.get(withQuery(paths[0], "min_index=x")).problem(t, registry.Invalid)
+		f.get(withQuery(paths[0], "hello=1")).problem(t, registry.Invalid)
 
 		cl.ready = errors.New("catching up")
 		if pr := f.get(wire.PathReady).problem(t, registry.Unavailable); pr.Detail != "not ready: catching up" || pr.RetryAfter < 1 {
 			t.Errorf("readyz: %+v", pr)
 		}
-		cl.ready = away
+		cl.ready = noLeader
 		if pr := f.get(wire.PathReady).problem(t, registry.Unavailable); !strings.Contains(pr.Detail, "no leader") || pr.RetryAfter != 3 {
 			t.Errorf("readyz: %+v", pr)
 		}
@@ -267,13 +267,13 @@ func TestGate(t *testing.T) {
 	})
 }
 
-// TestInternalErrorsTellNothing checks that the cause of an internal error appears only in the log, with the
+// TestInternalErrorIsHiddenFromClient checks that the cause of an internal error appears only in the log, with the
 // request's ID.
-func TestInternalErrorsTellNothing(t *testing.T) {
+func TestInternalErrorIsHiddenFromClient(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		cl := &faulty{}
-		f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		cl := &faultyCluster{}
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
 		p, _ := f.passport()
 		for name, fail := range map[string]func() (state.Result, error){
 			"an error": func() (state.Result, error) { return state.Result{}, errors.New("secret of pebble") },
@@ -302,8 +302,8 @@ func TestInternalErrorsTellNothing(t *testing.T) {
 func TestPanicInABatch(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		cl := &faulty{}
-		f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		cl := &faultyCluster{}
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
 		p, _ := f.passport()
 		check := func(what string, status int, problem *wire.Problem, name string) {
 			t.Helper()
@@ -351,13 +351,13 @@ func (f *fixture) breakState() {
 func TestResolutionFailureIsLogged(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		cl := &faulty{}
-		f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		cl := &faultyCluster{}
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
 		p, _ := f.passport()
 		cl.bounded = errors.New("secret of raft")
 		for name, q := range map[string]string{"first": "", "second": "?versionId=" + string(p.head)} {
 			a := f.get(wire.PathIdentifiers+string(p.id)+q, "X-Request-Id", name)
-			failed(t, a, wire.InternalError)
+			expectResolutionError(t, a, wire.InternalError)
 			if strings.Contains(string(a.body), "secret") {
 				t.Errorf("the client is told: %s", a.body)
 			}
@@ -367,7 +367,7 @@ func TestResolutionFailureIsLogged(t *testing.T) {
 		}
 		cl.bounded = nil
 		f.breakState()
-		failed(t, f.get(wire.PathIdentifiers+string(p.id), "X-Request-Id", "third"), wire.InternalError)
+		expectResolutionError(t, f.get(wire.PathIdentifiers+string(p.id), "X-Request-Id", "third"), wire.InternalError)
 		if log := f.log.String(); !strings.Contains(log, "third") || !strings.Contains(log, "goroutine") {
 			t.Errorf("log of a panic: %q", log)
 		}
@@ -377,7 +377,7 @@ func TestResolutionFailureIsLogged(t *testing.T) {
 func TestUnknownRoutes(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		for _, c := range []struct {
 			method, path, allow string
 			status              int

@@ -13,16 +13,16 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestFilesOfTheZone(t *testing.T) {
+func TestOnlyRootZoneFilesAreServed(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		dir, long := federation.Dir(t.TempDir()), []byte(`{"a":"`+strings.Repeat("b", 200_000)+`"}`)
-		if err := dir.Write(federation.File{Name: "1.root.json", Text: long}, federation.File{Name: "key.pem", Text: long}); err != nil {
+		dir, content := federation.Dir(t.TempDir()), []byte(`{"a":"`+strings.Repeat("b", 200_000)+`"}`)
+		if err := dir.Write(federation.File{Name: "1.root.json", Text: content}, federation.File{Name: "key.pem", Text: content}); err != nil {
 			t.Fatal(err)
 		}
-		f := newServer(t, setting{api: func(c *Config) { c.ZoneFile = dir.Open }})
-		if a := f.get(wire.PathZone+"1.root.json").want(t, http.StatusOK); !bytes.Equal(a.body, long) {
-			t.Errorf("%d bytes of %d", len(a.body), len(long))
+		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.ZoneFile = dir.Open }})
+		if a := f.get(wire.PathZone+"1.root.json").want(t, http.StatusOK); !bytes.Equal(a.body, content) {
+			t.Errorf("%d bytes of %d", len(a.body), len(content))
 		}
 		for _, name := range []string{"2.root.json", "key.pem", "..%2F" + filepath.Base(string(dir)) + "%2F1.root.json"} {
 			f.get(wire.PathZone+name).problem(t, registry.NotFound)
@@ -30,10 +30,10 @@ func TestFilesOfTheZone(t *testing.T) {
 	})
 }
 
-func TestAZoneVersionIsAnEvent(t *testing.T) {
+func TestRootZoneVersionAppearsInEvents(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f, d := newDriven(t)
+		f, d := newManualFixture(t)
 		role := registry.RoleVersion{Version: 3, SHA256: strings.Repeat("a", 64)}
 		p, err := f.store.ZoneProposal(registry.ZoneVersion{Root: role, Targets: role})
 		if err != nil {

@@ -27,7 +27,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-func put(t testing.TB, fs vfs.FS, dir string, files map[string]string) {
+func writeFiles(t testing.TB, fs vfs.FS, dir string, files map[string]string) {
 	t.Helper()
 	must(t, fs.MkdirAll(dir, 0o700))
 	for name, text := range files {
@@ -38,7 +38,7 @@ func put(t testing.TB, fs vfs.FS, dir string, files map[string]string) {
 	}
 }
 
-func get(t testing.TB, fs vfs.FS, dir string) map[string]string {
+func readFiles(t testing.TB, fs vfs.FS, dir string) map[string]string {
 	t.Helper()
 	names, err := fs.List(dir)
 	must(t, err)
@@ -53,8 +53,8 @@ func get(t testing.TB, fs vfs.FS, dir string) map[string]string {
 	return files
 }
 
-// nothing fails the test if fs has dir, or the temporary directory of a failed Receive.
-func nothing(t testing.TB, fs vfs.FS, dir string) {
+// mustNotExist fails the test if fs has dir, or the temporary directory of a failed Receive.
+func mustNotExist(t testing.TB, fs vfs.FS, dir string) {
 	t.Helper()
 	for _, d := range []string{dir, dir + ".partial"} {
 		if _, err := fs.Stat(d); !errors.Is(err, os.ErrNotExist) {
@@ -69,14 +69,14 @@ func testHeader() Header {
 		Created: time.Date(2026, 10, 1, 12, 0, 0, 5, time.UTC)}
 }
 
-func small() map[string]string {
+func sampleFiles() map[string]string {
 	return map[string]string{"000001.sst": "one", "MANIFEST-000002": "second file", "empty": ""}
 }
 
-func archived(t testing.TB, files map[string]string) []byte {
+func archiveOf(t testing.TB, files map[string]string) []byte {
 	t.Helper()
 	fs := vfs.NewMem()
-	put(t, fs, "from", files)
+	writeFiles(t, fs, "from", files)
 	src, err := New(fs, "from", testHeader())
 	must(t, err)
 	var b bytes.Buffer
@@ -93,12 +93,12 @@ func TestRoundTrip(t *testing.T) {
 	long := make([]byte, 3*chunk+17)
 	_, _ = rand.NewChaCha8([32]byte{1}).Read(long)
 	for name, files := range map[string]map[string]string{
-		"none": {}, "one": {"a": "hello\n"}, "small": small(), "empty": {"a": "", "b": ""},
+		"none": {}, "one": {"a": "hello\n"}, "small": sampleFiles(), "empty": {"a": "", "b": ""},
 		"long": {"0": "x", "1": string(long), "2": string(long[:chunk])},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b := archived(t, files)
+			b := archiveOf(t, files)
 			for name, r := range map[string]io.Reader{
 				"whole": bytes.NewReader(b), "halves": iotest.HalfReader(bytes.NewReader(b)), "bytes": iotest.OneByteReader(bytes.NewReader(b)),
 			} {
@@ -106,7 +106,7 @@ func TestRoundTrip(t *testing.T) {
 				var done, total int64
 				h, err := Receive(fs, r, "to", Limits{}, func(d, n int64) { done, total = d, n })
 				must(t, err)
-				if got := get(t, fs, "to"); !reflect.DeepEqual(got, files) {
+				if got := readFiles(t, fs, "to"); !reflect.DeepEqual(got, files) {
 					t.Errorf("%s: the files differ", name)
 				}
 				want := testHeader()
@@ -117,7 +117,7 @@ func TestRoundTrip(t *testing.T) {
 				if done != int64(len(b)) || total != done {
 					t.Errorf("%s: progress ends at %d of %d: expected %d", name, done, total, len(b))
 				}
-				nothing(t, fs, "to.partial")
+				mustNotExist(t, fs, "to.partial")
 			}
 			if h, err := Verify(bytes.NewReader(b)); err != nil || h.Index != 7 || len(h.Files) != len(files) {
 				t.Errorf("Verify: %+v, %v", h, err)
@@ -130,10 +130,10 @@ func TestRoundTrip(t *testing.T) {
 func TestReader(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
-	put(t, fs, "from", small())
+	writeFiles(t, fs, "from", sampleFiles())
 	src, err := New(fs, "from", testHeader())
 	must(t, err)
-	want := archived(t, small())
+	want := archiveOf(t, sampleFiles())
 	half := src.Reader()
 	_, err = io.CopyN(io.Discard, half, src.Size()-50)
 	must(t, err)
@@ -148,7 +148,7 @@ func TestReader(t *testing.T) {
 func TestPebbleCheckpoint(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	db, err := pebble.Open(filepath.Join(dir, "db"), &pebble.Options{Logger: quiet{}})
+	db, err := pebble.Open(filepath.Join(dir, "db"), &pebble.Options{Logger: quietLogger{}})
 	must(t, err)
 	for i := range 1000 {
 		must(t, db.Set(fmt.Appendf(nil, "key %d", i), bytes.Repeat([]byte{byte(i)}, 100), pebble.NoSync))
@@ -159,7 +159,7 @@ func TestPebbleCheckpoint(t *testing.T) {
 	r := src.Reader()
 	_, err = Receive(vfs.Default, r, filepath.Join(dir, "to"), Limits{}, nil)
 	must(t, errors.Join(err, r.Close()))
-	db, err = pebble.Open(filepath.Join(dir, "to"), &pebble.Options{Logger: quiet{}, ErrorIfNotExists: true})
+	db, err = pebble.Open(filepath.Join(dir, "to"), &pebble.Options{Logger: quietLogger{}, ErrorIfNotExists: true})
 	must(t, err)
 	value, closer, err := db.Get([]byte("key 999"))
 	must(t, err)
@@ -169,17 +169,17 @@ func TestPebbleCheckpoint(t *testing.T) {
 	must(t, errors.Join(closer.Close(), db.Close()))
 }
 
-type quiet struct{}
+type quietLogger struct{}
 
-func (quiet) Infof(string, ...any)         {}
-func (quiet) Errorf(string, ...any)        {}
-func (quiet) Fatalf(f string, args ...any) { panic(fmt.Sprintf(f, args...)) }
+func (quietLogger) Infof(string, ...any)         {}
+func (quietLogger) Errorf(string, ...any)        {}
+func (quietLogger) Fatalf(f string, args ...any) { panic(fmt.Sprintf(f, args...)) }
 
 // The worked example of the package comment.
-func TestExample(t *testing.T) {
+func TestPackageCommentExample(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
-	put(t, fs, "from", map[string]string{"a": "hi\n"})
+	writeFiles(t, fs, "from", map[string]string{"a": "hi\n"})
 	src, err := New(fs, "from", Header{Kind: "backup", Country: "qm", Node: "n1", Version: "0.1.0", Level: 1, Index: 9, Term: 2,
 		Position: 6, StateHash: "00ff", Configuration: []byte("cfg"), ConfigurationIndex: 1, Created: time.Unix(1790000000, 0)})
 	must(t, err)
@@ -223,7 +223,7 @@ func TestNewRefuses(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			fs := vfs.NewMem()
-			put(t, fs, "from", c.files)
+			writeFiles(t, fs, "from", c.files)
 			if c.sub {
 				must(t, fs.MkdirAll("from/sub", 0o700))
 			}
@@ -242,27 +242,27 @@ func TestNewRefuses(t *testing.T) {
 }
 
 // A file that changes while it is archived is found.
-func TestSourceChanges(t *testing.T) {
+func TestFileChangedWhileArchivingIsDetected(t *testing.T) {
 	t.Parallel()
 	for name, text := range map[string]string{"shorter": "o", "longer": "one more"} {
 		fs := vfs.NewMem()
-		put(t, fs, "from", small())
+		writeFiles(t, fs, "from", sampleFiles())
 		src, err := New(fs, "from", testHeader())
 		must(t, err)
-		put(t, fs, "from", map[string]string{"000001.sst": text})
+		writeFiles(t, fs, "from", map[string]string{"000001.sst": text})
 		if _, err := src.WriteTo(io.Discard); err == nil || !strings.Contains(err.Error(), "000001.sst") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 	names := slices.Sorted(func(yield func(string) bool) {
-		for n := range small() {
+		for n := range sampleFiles() {
 			if !yield(n) {
 				return
 			}
 		}
 	})
 	fs := vfs.NewMem()
-	put(t, fs, "from", small())
+	writeFiles(t, fs, "from", sampleFiles())
 	src, err := New(fs, "from", testHeader())
 	must(t, err)
 	must(t, fs.Remove("from/"+names[2]))

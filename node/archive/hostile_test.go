@@ -18,9 +18,9 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 )
 
-// refused fails the test unless Receive refuses b as damaged and leaves no files. The damage must be at
+// mustRefuse fails the test unless Receive refuses b as damaged and leaves no files. The damage must be at
 // offset, unless offset is negative.
-func refused(t testing.TB, b []byte, offset int64, want string) {
+func mustRefuse(t testing.TB, b []byte, offset int64, want string) {
 	t.Helper()
 	fs := vfs.NewMem()
 	_, err := Receive(fs, bytes.NewReader(b), "to", Limits{}, nil)
@@ -28,50 +28,50 @@ func refused(t testing.TB, b []byte, offset int64, want string) {
 	if !errors.As(err, &damaged) || !strings.Contains(err.Error(), want) || offset >= 0 && damaged.Offset != offset {
 		t.Fatalf("got %v, want damage at %d and %q", err, offset, want)
 	}
-	nothing(t, fs, "to")
+	mustNotExist(t, fs, "to")
 }
 
-func TestEveryByteCounts(t *testing.T) {
+func TestReceiveDetectsEveryAlteredByte(t *testing.T) {
 	t.Parallel()
-	b := archived(t, small())
+	b := archiveOf(t, sampleFiles())
 	for i := range b {
 		c := bytes.Clone(b)
 		c[i] ^= []byte{1, 0x80, 0xff}[i%3]
-		refused(t, c, -1, "damaged archive")
+		mustRefuse(t, c, -1, "damaged archive")
 	}
 }
 
-func TestTruncated(t *testing.T) {
+func TestReceiveRefusesTruncatedArchive(t *testing.T) {
 	t.Parallel()
-	b := archived(t, small())
+	b := archiveOf(t, sampleFiles())
 	for n := range b {
-		refused(t, b[:n], -1, "it ends after")
+		mustRefuse(t, b[:n], -1, "it ends after")
 	}
 }
 
-func TestExtended(t *testing.T) {
+func TestReceiveRefusesTrailingBytes(t *testing.T) {
 	t.Parallel()
-	b := archived(t, small())
-	refused(t, append(bytes.Clone(b), 0), int64(len(b)), "at least 1 bytes follow")
-	refused(t, append(bytes.Clone(b), b...), int64(len(b)), "follow")
+	b := archiveOf(t, sampleFiles())
+	mustRefuse(t, append(bytes.Clone(b), 0), int64(len(b)), "at least 1 bytes follow")
+	mustRefuse(t, append(bytes.Clone(b), b...), int64(len(b)), "follow")
 }
 
 // The error for a damaged archive names the file, and the offset in the archive.
 func TestDamageIsNamed(t *testing.T) {
 	t.Parallel()
-	b := archived(t, small())
+	b := archiveOf(t, sampleFiles())
 	at := bytes.Index(b, []byte("second file"))
 	c := bytes.Clone(b)
 	c[at+3] ^= 1
-	refused(t, c, int64(at), "file MANIFEST-000002")
-	refused(t, b[:at+3], int64(at), "it ends after 3 bytes of this part: expected 11")
-	refused(t, b[:at+13], int64(at+11), "it ends after 2 bytes of this part: expected 32")
-	refused(t, b[:len(b)-1], int64(len(b)-32), "expected 32")
-	refused(t, []byte("PK\x03\x04 this is something else"), 0, "expected \"dcann archive 1")
+	mustRefuse(t, c, int64(at), "file MANIFEST-000002")
+	mustRefuse(t, b[:at+3], int64(at), "it ends after 3 bytes of this part: expected 11")
+	mustRefuse(t, b[:at+13], int64(at+11), "it ends after 2 bytes of this part: expected 32")
+	mustRefuse(t, b[:len(b)-1], int64(len(b)-32), "expected 32")
+	mustRefuse(t, []byte("PK\x03\x04 this is something else"), 0, "expected \"dcann archive 1")
 }
 
-// framed makes an archive with any header and files. All its checksums are right.
-func framed(header string, files ...string) []byte {
+// rawArchive makes an archive with any header and files. All its checksums are right.
+func rawArchive(header string, files ...string) []byte {
 	b := binary.BigEndian.AppendUint32([]byte(magic), uint32(len(header)))
 	b = append(b, header...)
 	sum := sha256.Sum256([]byte(header))
@@ -93,9 +93,9 @@ func headerJSON(files string) string {
 func TestHostileHeaders(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
-	_, err := Receive(fs, bytes.NewReader(framed(headerJSON(`{"name":"a","size":1},{"name":"b","size":0}`), "x", "")), "to", Limits{}, nil)
+	_, err := Receive(fs, bytes.NewReader(rawArchive(headerJSON(`{"name":"a","size":1},{"name":"b","size":0}`), "x", "")), "to", Limits{}, nil)
 	must(t, err) // an archive like this is accepted, so the ones below are refused for their headers
-	h, err := Receive(fs, bytes.NewReader(framed(strings.Replace(headerJSON(`{"name":"a","size":1},{"name":"b","size":0}`), `"files"`, `"asOf":"2026-01-01T00:00:00Z","files"`, 1), "x", "")), "stale", Limits{}, nil)
+	h, err := Receive(fs, bytes.NewReader(rawArchive(strings.Replace(headerJSON(`{"name":"a","size":1},{"name":"b","size":0}`), `"files"`, `"asOf":"2026-01-01T00:00:00Z","files"`, 1), "x", "")), "stale", Limits{}, nil)
 	must(t, err)
 	if h.AsOf == nil || h.AsOf.Year() != 2026 {
 		t.Errorf("asOf is %v: expected the 1st of January 2026", h.AsOf)
@@ -127,17 +127,17 @@ func TestHostileHeaders(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			refused(t, framed(header, "x", "x"), -1, "header")
+			mustRefuse(t, rawArchive(header, "x", "x"), -1, "header")
 		})
 	}
 }
 
 // Receive must not allocate memory for a length that the archive only claims to have.
-func TestUntrueSizes(t *testing.T) {
+func TestReceiveDoesNotTrustDeclaredSizes(t *testing.T) {
 	t.Parallel()
 	b := binary.BigEndian.AppendUint32([]byte(magic), math.MaxUint32)
-	refused(t, b, int64(len(magic)), "4294967295 bytes")
-	refused(t, framed(headerJSON(fmt.Sprintf(`{"name":"a","size":%d}`, int64(math.MaxInt64/2))), "x"), -1, "it ends after")
+	mustRefuse(t, b, int64(len(magic)), "4294967295 bytes")
+	mustRefuse(t, rawArchive(headerJSON(fmt.Sprintf(`{"name":"a","size":%d}`, int64(math.MaxInt64/2))), "x"), -1, "it ends after")
 	b = binary.BigEndian.AppendUint32([]byte(magic), MaxHeader)
 	r := NewReceiver(vfs.NewMem(), "to", Limits{}, nil)
 	_, err := r.Write(b)
@@ -147,9 +147,9 @@ func TestUntrueSizes(t *testing.T) {
 	}
 }
 
-func TestLimits(t *testing.T) {
+func TestReceiveChecksFreeSpace(t *testing.T) {
 	t.Parallel()
-	b := archived(t, small()) // 14 bytes of files
+	b := archiveOf(t, sampleFiles()) // 14 bytes of files
 	for name, c := range map[string]struct {
 		limit Limits
 		free  uint64
@@ -167,7 +167,7 @@ func TestLimits(t *testing.T) {
 				t.Fatalf("got %v", err)
 			}
 			if err != nil {
-				nothing(t, fs, "to")
+				mustNotExist(t, fs, "to")
 			}
 		})
 	}
@@ -175,36 +175,36 @@ func TestLimits(t *testing.T) {
 
 func TestDestination(t *testing.T) {
 	t.Parallel()
-	b := archived(t, small())
+	b := archiveOf(t, sampleFiles())
 	fs := vfs.NewMem()
-	put(t, fs, "to", map[string]string{"mine": "x"})
+	writeFiles(t, fs, "to", map[string]string{"mine": "x"})
 	if _, err := Receive(fs, bytes.NewReader(b), "to", Limits{}, nil); !errors.Is(err, os.ErrExist) {
 		t.Errorf("over another: %v", err)
 	}
-	if got := get(t, fs, "to"); len(got) != 1 {
+	if got := readFiles(t, fs, "to"); len(got) != 1 {
 		t.Errorf("what was there is %v", got)
 	}
 	if _, err := Receive(fs, bytes.NewReader(b), "no/where", Limits{}, nil); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("no parent: %v", err)
 	}
-	put(t, fs, "new.partial", map[string]string{"stale": "x"})
+	writeFiles(t, fs, "new.partial", map[string]string{"stale": "x"})
 	_, err := Receive(fs, bytes.NewReader(b), "new", Limits{}, nil)
 	must(t, err)
-	if got := get(t, fs, "new"); len(got) != 3 {
+	if got := readFiles(t, fs, "new"); len(got) != 3 {
 		t.Errorf("a stale file came along: %v", got)
 	}
 }
 
 func TestReceiver(t *testing.T) {
 	t.Parallel()
-	b := archived(t, small())
+	b := archiveOf(t, sampleFiles())
 	fs := vfs.NewMem()
 	r := NewReceiver(fs, "to", Limits{}, nil)
 	_, err := r.Write(b[:len(b)-40])
 	must(t, err)
 	r.Abort()
 	r.Abort()
-	nothing(t, fs, "to")
+	mustNotExist(t, fs, "to")
 	if _, err := r.Write(b); err == nil {
 		t.Error("it writes after Abort")
 	}
@@ -219,30 +219,30 @@ func TestReceiver(t *testing.T) {
 	if first == nil || !errors.Is(again, first) || !errors.Is(last, first) {
 		t.Errorf("errors %v, %v, %v", first, again, last)
 	}
-	nothing(t, fs, "to")
+	mustNotExist(t, fs, "to")
 }
 
 // If the reader fails, Receive returns its error and leaves no files.
 func TestReadFails(t *testing.T) {
 	t.Parallel()
-	b := archived(t, small())
+	b := archiveOf(t, sampleFiles())
 	broken := errors.New("connection reset")
 	fs := vfs.NewMem()
-	_, err := Receive(fs, io.MultiReader(bytes.NewReader(b[:len(b)-40]), failing{broken}), "to", Limits{}, nil)
+	_, err := Receive(fs, io.MultiReader(bytes.NewReader(b[:len(b)-40]), failingReader{broken}), "to", Limits{}, nil)
 	if !errors.Is(err, broken) {
 		t.Errorf("got %v", err)
 	}
-	nothing(t, fs, "to")
+	mustNotExist(t, fs, "to")
 }
 
-type failing struct{ err error }
+type failingReader struct{ err error }
 
-func (f failing) Read([]byte) (int, error) { return 0, f.err }
+func (f failingReader) Read([]byte) (int, error) { return 0, f.err }
 
 // If any one operation on the disk fails, Receive leaves nothing that looks like a complete archive.
 func TestDiskFails(t *testing.T) {
 	t.Parallel()
-	b := archived(t, small())
+	b := archiveOf(t, sampleFiles())
 	for fail := 0; ; fail++ {
 		n, mem := 0, vfs.NewMem()
 		fs := errorfs.Wrap(mem, errorfs.InjectorFunc(func(op errorfs.Op) error {
@@ -266,14 +266,14 @@ func TestDiskFails(t *testing.T) {
 		if !errors.Is(err, syscall.ENOSPC) || h.Files != nil {
 			t.Fatalf("operation %d fails: %v", fail, err)
 		}
-		nothing(t, mem, "to")
+		mustNotExist(t, mem, "to")
 	}
 }
 
 // After a crash at any moment, the directory is complete or absent, and the archive can be received again.
-func TestCrash(t *testing.T) {
+func TestReceiveIsAtomicAcrossCrashes(t *testing.T) {
 	t.Parallel()
-	b := archived(t, small())
+	b := archiveOf(t, sampleFiles())
 	whole, absent := 0, 0
 	for seed := range uint64(5) {
 		mem := vfs.NewCrashableMem()
@@ -283,11 +283,11 @@ func TestCrash(t *testing.T) {
 			must(t, errors.Join(err, d.Sync(), d.Close()))
 		}
 		rng := rand.New(rand.NewPCG(seed, 1))
-		look := func() {
+		checkCrashNow := func() {
 			fs := mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: int(seed) * 25, RNG: rng})
 			if _, err := fs.Stat("data/to"); err != nil {
 				absent++
-			} else if got := get(t, fs, "data/to"); fmt.Sprint(got) != fmt.Sprint(small()) {
+			} else if got := readFiles(t, fs, "data/to"); fmt.Sprint(got) != fmt.Sprint(sampleFiles()) {
 				t.Errorf("a crash leaves %v", got)
 			} else {
 				whole++
@@ -299,14 +299,14 @@ func TestCrash(t *testing.T) {
 		}
 		fs := errorfs.Wrap(mem, errorfs.InjectorFunc(func(op errorfs.Op) error {
 			if op.Kind.ReadOrWrite() == errorfs.OpIsWrite {
-				look()
+				checkCrashNow()
 			}
 			return nil
 		}))
 		_, err := Receive(fs, bytes.NewReader(b), "data/to", Limits{}, nil)
 		must(t, err)
 		before := absent
-		look()
+		checkCrashNow()
 		if absent != before {
 			t.Error("what was received is not durable")
 		}
@@ -319,14 +319,14 @@ func TestCrash(t *testing.T) {
 // An archive that is accepted is archived to the same bytes again. No archive makes Receive panic, or write
 // outside of its directory.
 func FuzzReceive(f *testing.F) {
-	whole := archived(f, small())
+	whole := archiveOf(f, sampleFiles())
 	f.Add(whole)
 	f.Add(whole[:len(whole)-1])
-	f.Add(archived(f, map[string]string{}))
-	f.Add(framed(headerJSON(`{"name":"..","size":1}`), "x"))
-	f.Add(framed(headerJSON(`{"name":"a","size":1}`), "x"))
+	f.Add(archiveOf(f, map[string]string{}))
+	f.Add(rawArchive(headerJSON(`{"name":"..","size":1}`), "x"))
+	f.Add(rawArchive(headerJSON(`{"name":"a","size":1}`), "x"))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		for _, b := range [][]byte{b, repaired(b)} {
+		for _, b := range [][]byte{b, withValidChecksums(b)} {
 			fs := vfs.NewMem()
 			h, err := Receive(fs, bytes.NewReader(b), "to", Limits{}, nil)
 			if err != nil {
@@ -350,14 +350,14 @@ func FuzzReceive(f *testing.F) {
 	})
 }
 
-// repaired makes an archive of b, as a header and one file, with the right checksums. So the fuzzer also
+// withValidChecksums makes an archive of b, as a header and one file, with the right checksums. So the fuzzer also
 // reaches the code behind the checksums.
-func repaired(b []byte) []byte {
+func withValidChecksums(b []byte) []byte {
 	if len(b) < prefixLen {
 		return b
 	}
 	n := int(binary.BigEndian.Uint32(b[len(magic):])) % (len(b) - prefixLen + 1)
-	return framed(string(b[prefixLen:prefixLen+n]), string(b[prefixLen+n:]))
+	return rawArchive(string(b[prefixLen:prefixLen+n]), string(b[prefixLen+n:]))
 }
 
 func BenchmarkSHA256(b *testing.B) {
@@ -370,7 +370,7 @@ func BenchmarkSHA256(b *testing.B) {
 
 func BenchmarkArchive(b *testing.B) {
 	fs := vfs.NewMem()
-	put(b, fs, "from", map[string]string{"a": string(make([]byte, 8<<20)), "b": string(make([]byte, 8<<20))})
+	writeFiles(b, fs, "from", map[string]string{"a": string(make([]byte, 8<<20)), "b": string(make([]byte, 8<<20))})
 	src, err := New(fs, "from", testHeader())
 	must(b, err)
 	b.Run("write", func(b *testing.B) {

@@ -13,7 +13,7 @@ import (
 // anywhere.
 func TestVerify(t *testing.T) {
 	t.Parallel()
-	whole := archived(t, small())
+	whole := archiveOf(t, sampleFiles())
 	want, err := Receive(vfs.NewMem(), bytes.NewReader(whole), "to", Limits{}, nil)
 	must(t, err)
 	got, err := Verify(bytes.NewReader(whole))
@@ -21,7 +21,7 @@ func TestVerify(t *testing.T) {
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("header %+v: expected %+v", got, want)
 	}
-	for i := 0; i < len(whole); i += 13 { // Verify is Receive, for which TestEveryByteCounts tries each byte
+	for i := 0; i < len(whole); i += 13 { // Verify is Receive, for which TestReceiveDetectsEveryAlteredByte tries each byte
 		altered := bytes.Clone(whole)
 		altered[i] ^= 1
 		for what, damaged := range map[string][]byte{"cut": whole[:i], "altered": altered} {

@@ -12,46 +12,46 @@ import (
 
 // A founder was missing for a while. A member of an existing cluster may have greeted it in that time, and it
 // may have lost its data since. So the wait before a founding begins again.
-func TestTheWaitBeforeAFoundingBeginsAnew(t *testing.T) {
+func TestBootstrapWaitRestartsWhenFounderIsMissing(t *testing.T) {
 	t.Parallel()
 	began := time.Now()
-	var s quietTimer
+	var timer quietTimer
 	for i, tt := range []struct {
-		could  bool
-		lasted time.Duration // in seconds; the steps are one second apart
+		canBootstrap bool
+		wantSeconds  time.Duration // in seconds; the steps are one second apart
 	}{{false, 0}, {true, 0}, {true, 1}, {true, 2}, {false, 0}, {false, 0}, {true, 0}, {true, 1}} {
-		if got := s.observe(tt.could, began.Add(time.Duration(i)*time.Second)); got != tt.lasted*time.Second {
-			t.Errorf("after %d s: %v, expected %d s", i, got, tt.lasted)
+		if got := timer.observe(tt.canBootstrap, began.Add(time.Duration(i)*time.Second)); got != tt.wantSeconds*time.Second {
+			t.Errorf("after %d s: %v, expected %d s", i, got, tt.wantSeconds)
 		}
 	}
 }
 
 // A newcomer is told of a recovery when it is admitted. It may have been told of one before, in an admission
 // that got no further. It keeps the newest.
-func TestTheNewestRecoveryOfWhichANewcomerIsToldIsKept(t *testing.T) {
+func TestAdmissionKeepsNewestRecoveryRecord(t *testing.T) {
 	t.Parallel()
 	early, late := &RecoveryRecord{FormerMembers: []string{"n3"}, Index: 7, Term: 1 << 30}, &RecoveryRecord{FormerMembers: []string{"n1", "n4"}, Index: 9, Term: 1 << 31}
 	for _, tt := range []struct {
-		name                        string
-		before, learned, readRecord *RecoveryRecord
+		name                  string
+		before, learned, want *RecoveryRecord
 	}{
 		{name: "none"},
-		{name: "the first", learned: early, readRecord: early},
-		{name: "a leader that was not told", before: early, readRecord: early},
-		{name: "members were joined since", before: early, learned: &RecoveryRecord{Index: 7, Term: 1 << 30}, readRecord: &RecoveryRecord{Index: 7, Term: 1 << 30}},
-		{name: "a second recovery", before: early, learned: late, readRecord: late},
-		{name: "a leader of before the second", before: late, learned: early, readRecord: late},
+		{name: "the first", learned: early, want: early},
+		{name: "a leader that was not told", before: early, want: early},
+		{name: "members were joined since", before: early, learned: &RecoveryRecord{Index: 7, Term: 1 << 30}, want: &RecoveryRecord{Index: 7, Term: 1 << 30}},
+		{name: "a second recovery", before: early, learned: late, want: late},
+		{name: "a leader of before the second", before: late, learned: early, want: late},
 	} {
 		d := &Data{Log: openLog(t)}
-		b := newStartup(t.Context(), Config{}, d, 0)
+		starting := newStartup(t.Context(), Config{}, d, 0)
 		for i, learned := range []*RecoveryRecord{tt.before, tt.learned} {
-			if err := b.storeAdmission(AdmitReply{Term: uint64(i + 5), Recovered: learned}); err != nil {
+			if err := starting.storeAdmission(AdmitReply{Term: uint64(i + 5), Recovered: learned}); err != nil {
 				t.Fatal(err)
 			}
 		}
 		r, err := d.RecoveryRecord()
-		if err != nil || (r == nil) != (tt.readRecord == nil) || r != nil && (r.Index != tt.readRecord.Index || r.Term != tt.readRecord.Term || !slices.Equal(r.FormerMembers, tt.readRecord.FormerMembers)) {
-			t.Errorf("%s: %+v, %v: expected %+v", tt.name, r, err, tt.readRecord)
+		if err != nil || (r == nil) != (tt.want == nil) || r != nil && (r.Index != tt.want.Index || r.Term != tt.want.Term || !slices.Equal(r.FormerMembers, tt.want.FormerMembers)) {
+			t.Errorf("%s: %+v, %v: expected %+v", tt.name, r, err, tt.want)
 		}
 		if term, err := d.Log.GetUint64(raftlog.KeyCurrentTerm); term != 6 {
 			t.Errorf("%s: term %d, %v: expected 6", tt.name, term, err)

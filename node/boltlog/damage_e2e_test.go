@@ -11,7 +11,7 @@ func TestManyPowerFailures(t *testing.T) {
 	failPower(t, 200)
 }
 
-func TestAFlippedBitInEveryByteOfEachHead(t *testing.T) {
+func TestBitFlipInEveryPageHeaderByte(t *testing.T) {
 	t.Parallel()
 	flipBits(t, 1)
 }

@@ -17,15 +17,15 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// holding is everything that Raft and this package read from a log's file.
-type holding struct {
+// logContents is everything that Raft and this package read from a log's file.
+type logContents struct {
 	First, Last uint64
 	Entries     []raft.Log
 	Values      []string
 }
 
 // read opens the log at path and reads everything in it.
-func (h *holding) read(path string) error {
+func (h *logContents) read(path string) error {
 	db, err := Open(path, unsynced(0))
 	if err != nil {
 		return err
@@ -55,9 +55,9 @@ func (h *holding) read(path string) error {
 	return nil
 }
 
-// logToFlip makes a log with entries of all sizes, a term and a vote. Its free pages hold what it held before:
+// sampleLog makes a log with entries of all sizes, a term and a vote. Its free pages hold what it held before:
 // fewer entries, entries that were overwritten, and earlier votes. restored is the size of one more value.
-func logToFlip(t *testing.T, restored int) (path string) {
+func sampleLog(t *testing.T, restored int) (path string) {
 	t.Helper()
 	db, err := Open(filepath.Join(t.TempDir(), "raft.db"), unsynced(0))
 	must(t, err)
@@ -94,104 +94,104 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// trials reads changed copies of a log's file. Each must read as the file does, or be refused as damaged.
-type trials struct {
-	t            *testing.T
-	dir          string
-	whole        []byte // the file
-	page         int    // size of its pages
-	want         holding
-	count, found int
+// corruptor reads changed copies of a log's file. Each must read as the file does, or be refused as damaged.
+type corruptor struct {
+	t               *testing.T
+	dir             string
+	whole           []byte // the file
+	page            int    // size of its pages
+	want            logContents
+	count, detected int
 }
 
-func newTrials(t *testing.T, path string) *trials {
+func newCorruptor(t *testing.T, path string) *corruptor {
 	t.Helper()
-	tr := &trials{t: t, dir: t.TempDir(), whole: contentOf(t, path)}
-	head, err := readMeta(bytes.NewReader(tr.whole), 0)
+	c := &corruptor{t: t, dir: t.TempDir(), whole: contentOf(t, path)}
+	head, err := readMeta(bytes.NewReader(c.whole), 0)
 	must(t, err)
-	tr.page = int(head.pageSize)
-	must(t, tr.want.read(path))
-	return tr
+	c.page = int(head.pageSize)
+	must(t, c.want.read(path))
+	return c
 }
 
 // used returns the part of the file that was ever written.
-func (tr *trials) used() int { return len(bytes.TrimRight(tr.whole, "\x00")) }
+func (c *corruptor) used() int { return len(bytes.TrimRight(c.whole, "\x00")) }
 
-// try changes one byte.
-func (tr *trials) try(at int, to byte) {
-	tr.count++
-	spoilt := filepath.Join(tr.dir, fmt.Sprint(tr.count)) // a new file each time: Bolt may keep one open
-	defer os.Remove(spoilt)
-	b := bytes.Clone(tr.whole)
+// setByte changes one byte.
+func (c *corruptor) setByte(at int, to byte) {
+	c.count++
+	corrupted := filepath.Join(c.dir, fmt.Sprint(c.count)) // a new file each time: Bolt may keep one open
+	defer os.Remove(corrupted)
+	b := bytes.Clone(c.whole)
 	b[at] = to
-	must(tr.t, os.WriteFile(spoilt, b, 0o600))
-	what := fmt.Sprintf("byte %d of page %d is %#x instead of %#x", at%tr.page, at/tr.page, to, tr.whole[at])
-	var got holding
-	switch err := got.read(spoilt); {
-	case err == nil && !reflect.DeepEqual(got, tr.want):
-		tr.t.Errorf("%s: it reads other than was written, with entries %d to %d and %.40q", what, got.First, got.Last, got.Values)
+	must(c.t, os.WriteFile(corrupted, b, 0o600))
+	what := fmt.Sprintf("byte %d of page %d is %#x instead of %#x", at%c.page, at/c.page, to, c.whole[at])
+	var got logContents
+	switch err := got.read(corrupted); {
+	case err == nil && !reflect.DeepEqual(got, c.want):
+		c.t.Errorf("%s: it reads other than was written, with entries %d to %d and %.40q", what, got.First, got.Last, got.Values)
 	case err != nil && (!IsDamage(err) || !strings.Contains(err.Error(), Wipe)):
-		tr.t.Errorf("%s: %v: expected to be told that the log is damaged, and what to do", what, err)
+		c.t.Errorf("%s: %v: expected to be told that the log is damaged, and what to do", what, err)
 	case err != nil:
-		tr.found++
+		c.detected++
 	}
 }
 
-func (tr *trials) flip(at, bit int) { tr.try(at, tr.whole[at]^1<<bit) }
+func (c *corruptor) flip(at, bit int) { c.setByte(at, c.whole[at]^1<<bit) }
 
 // Former bug: one flipped bit in an entry that was not applied yet made a node serve a wrong record, or none.
 // Bolt does not protect its own pages either.
-func TestAFlippedBitIsFoundOrDoesNothing(t *testing.T) {
+func TestBitFlipIsDetectedOrHarmless(t *testing.T) {
 	t.Parallel()
 	flipBits(t, 5)
 }
 
 // flipBits flips bits in the heads of all pages, and in other bytes that were written. It tries one in so many.
 func flipBits(t *testing.T, oneIn int) {
-	for name, path := range map[string]string{"this release": logToFlip(t, 4), "2f6334b": releasedLog(t)} {
+	for name, path := range map[string]string{"this release": sampleLog(t, 4), "2f6334b": releasedLog(t)} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			tr, rng := newTrials(t, path), rand.New(rand.NewPCG(1, 2))
+			c, rng := newCorruptor(t, path), rand.New(rand.NewPCG(1, 2))
 			const heads = 48 // the header of a page, and the positions of its first elements
 			var written []int
-			for at := range tr.used() {
-				if at%tr.page < heads && at%oneIn == 0 {
-					tr.flip(at, rng.IntN(8))
-				} else if tr.whole[at] != 0 {
+			for at := range c.used() {
+				if at%c.page < heads && at%oneIn == 0 {
+					c.flip(at, rng.IntN(8))
+				} else if c.whole[at] != 0 {
 					written = append(written, at)
 				}
 			}
 			for range 400 / oneIn {
-				tr.flip(written[rng.IntN(len(written))], rng.IntN(8))
+				c.flip(written[rng.IntN(len(written))], rng.IntN(8))
 			}
-			if tr.found < tr.count/5 {
-				t.Errorf("%d of %d flips were found: expected more", tr.found, tr.count)
+			if c.detected < c.count/5 {
+				t.Errorf("%d of %d flips were found: expected more", c.detected, c.count)
 			}
-			t.Logf("%d of %d flips were found, the others hit what nobody reads", tr.found, tr.count)
+			t.Logf("%d of %d flips were found, the others hit what nobody reads", c.detected, c.count)
 		})
 	}
 }
 
 // A vote is in the record and in its copy, each under a key. No flip in any of them changes it.
-func TestAFlippedBitChangesNoVote(t *testing.T) {
+func TestBitFlipChangesNoVote(t *testing.T) {
 	t.Parallel()
-	tr, rng := newTrials(t, logToFlip(t, 4)), rand.New(rand.NewPCG(1, 2))
-	root := int(tr.head().root) * tr.page // few values are inside the root page
-	page := bytes.TrimRight(tr.whole[root:root+tr.page], "\x00")
+	c, rng := newCorruptor(t, sampleLog(t, 4)), rand.New(rand.NewPCG(1, 2))
+	root := int(c.head().root) * c.page // few values are inside the root page
+	page := bytes.TrimRight(c.whole[root:root+c.page], "\x00")
 	if bytes.Count(page, []byte("LastVoteCand")) != 2 {
 		t.Fatal("the vote and its copy are not in the root page")
 	}
 	for i := range page {
-		tr.flip(root+i, rng.IntN(8))
+		c.flip(root+i, rng.IntN(8))
 	}
 }
 
 // head returns the newer of the file's two first pages.
-func (tr *trials) head() metaPage {
-	first, err := readMeta(bytes.NewReader(tr.whole), 0)
-	must(tr.t, err)
-	second, err := readMeta(bytes.NewReader(tr.whole), int64(tr.page))
-	must(tr.t, err)
+func (c *corruptor) head() metaPage {
+	first, err := readMeta(bytes.NewReader(c.whole), 0)
+	must(c.t, err)
+	second, err := readMeta(bytes.NewReader(c.whole), int64(c.page))
+	must(c.t, err)
 	if second.transaction > first.transaction {
 		return second
 	}
@@ -200,49 +200,49 @@ func (tr *trials) head() metaPage {
 
 // One flipped bit makes 0 of a page's count of 1, 2 or 4 elements. Nothing else in the page contradicts that
 // count, and the first or the last entries are gone.
-func TestAPageThatSeemsEmptyIsFound(t *testing.T) {
+func TestZeroedElementCountIsDetected(t *testing.T) {
 	t.Parallel()
-	tr := newTrials(t, logToFlip(t, 4))
-	for at := 2 * tr.page; at < tr.used(); at += tr.page {
-		tr.try(at+10, 0)
+	c := newCorruptor(t, sampleLog(t, 4))
+	for at := 2 * c.page; at < c.used(); at += c.page {
+		c.setByte(at+10, 0)
 	}
-	if tr.found < 3 {
-		t.Errorf("%d were found: expected one for each page in use", tr.found)
+	if c.detected < 3 {
+		t.Errorf("%d were found: expected one for each page in use", c.detected)
 	}
 }
 
 // One flipped bit in a reference to a page can lead to an older version of that page, whose entries and values
 // all have the right checksums. Which page has which number is chance, so the test tries every page.
-func TestAReferenceToAnOlderPageIsFound(t *testing.T) {
+func TestReferenceToOlderPageIsDetected(t *testing.T) {
 	t.Parallel()
-	tr := newTrials(t, logToFlip(t, 1500)) // so many values have a page of their own
-	head := tr.head()
+	c := newCorruptor(t, sampleLog(t, 1500)) // so many values have a page of their own
+	head := c.head()
 	var follow func(number int)
 	follow = func(number int) {
-		page := number * tr.page
-		kind, count := native.Uint16(tr.whole[page+8:]), int(native.Uint16(tr.whole[page+10:]))
+		page := number * c.page
+		kind, count := native.Uint16(c.whole[page+8:]), int(native.Uint16(c.whole[page+10:]))
 		for i := range count {
 			element := page + pageHeader + i*elementSize
 			at := element + 8
-			if e := tr.whole[element:]; kind == leafPage && native.Uint32(e) == 0 {
+			if e := c.whole[element:]; kind == leafPage && native.Uint32(e) == 0 {
 				continue
 			} else if kind == leafPage { // a bucket, whose value begins with the number of its root
 				at = element + int(native.Uint32(e[4:])+native.Uint32(e[8:]))
 			}
 			for other := range byte(head.pages) {
-				tr.try(at, other)
+				c.setByte(at, other)
 			}
-			follow(int(native.Uint64(tr.whole[at:])))
+			follow(int(native.Uint64(c.whole[at:])))
 		}
 	}
 	follow(int(head.root))
-	if tr.found < 100 {
-		t.Errorf("%d of %d wrong references were found: expected more", tr.found, tr.count)
+	if c.detected < 100 {
+		t.Errorf("%d of %d wrong references were found: expected more", c.detected, c.count)
 	}
 }
 
 // The keys of a small log are in one page, so nothing limits the first and the last of them.
-func TestAFlippedKeyAtEitherEndIsFound(t *testing.T) {
+func TestFlippedFirstOrLastKeyIsDetected(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ first, last, from, to uint64 }{{1, 1, 1, 0}, {5, 6, 5, 4}, {5, 6, 6, 7}} {
 		db, err := Open(filepath.Join(t.TempDir(), "raft.db"), unsynced(0))
@@ -273,9 +273,9 @@ func replaceIn(t *testing.T, path, old, text string) {
 }
 
 // An open log loses its last entry. A write would copy the damaged page into one that passes every check.
-func TestALogThatLostItsEndIsNotWritten(t *testing.T) {
+func TestLogThatLostLastEntryRefusesWrites(t *testing.T) {
 	t.Parallel()
-	db, err := Open(logToFlip(t, 4), unsynced(0))
+	db, err := Open(sampleLog(t, 4), unsynced(0))
 	must(t, err)
 	defer db.Close()
 	must(t, db.store.DeleteRange(13, 13))

@@ -25,48 +25,48 @@ func releasedLog(t *testing.T) (path string) {
 	return path
 }
 
-// asEarlier opens a file as release 2bd6f12 does, and runs do.
-func asEarlier(t *testing.T, path string, do func(*raftboltdb.BoltStore) error) {
+// withOldRelease opens a file as release 2bd6f12 does, and runs do.
+func withOldRelease(t *testing.T, path string, do func(*raftboltdb.BoltStore) error) {
 	t.Helper()
 	db, err := raftboltdb.New(raftboltdb.Options{Path: path, NoSync: true, BoltOptions: &bbolt.Options{NoFreelistSync: true}})
 	must(t, err)
 	must(t, errors.Join(do(db), db.Close()))
 }
 
-// asNow opens a file, and runs do.
-func asNow(t *testing.T, path string, do func(*File) error) {
+// withCurrentRelease opens a file, and runs do.
+func withCurrentRelease(t *testing.T, path string, do func(*File) error) {
 	t.Helper()
 	db, err := Open(path, unsynced(0))
 	must(t, err)
 	must(t, errors.Join(do(db), db.Close()))
 }
 
-func TestALogWithAnAccountOpensWhole(t *testing.T) {
+func TestLogWithLegacyChecksumsOpens(t *testing.T) {
 	t.Parallel()
 	path := releasedLog(t)
 	want := []string{"CurrentTerm 0000000000000004 <nil>", "LastVoteTerm 0000000000000004 <nil>", "LastVoteCand 6e32 <nil>"}
 	for range 2 { // before and after it was taken over
-		var h holding
+		var h logContents
 		must(t, h.read(path))
 		if h.First != 3 || h.Last != 6 || string(h.Entries[3].Data) != "of an earlier release" || !slices.Equal(h.Values[:3], want) {
 			t.Errorf("it holds %+v", h)
 		}
 	}
 	replaceIn(t, path, "Extensions", "Extensionr")
-	if err := new(holding).read(path); !IsDamage(err) {
+	if err := new(logContents).read(path); !IsDamage(err) {
 		t.Errorf("entries that have lost their checksums: %v: expected damage", err)
 	}
 
 	path = releasedLog(t)
 	replaceIn(t, path, "LastVoteCandn2", "LastVoteCandn3")
-	if err := new(holding).read(path); !IsDamage(err) {
+	if err := new(logContents).read(path); !IsDamage(err) {
 		t.Errorf("a vote that the account contradicts: %v: expected damage", err)
 	}
 }
 
 // A log of release 2bd6f12 has no checksums. It is accepted as it is, but only once. An operator can go back and
 // forth, and each release finds the term that the other wrote.
-func TestALogOfAnEarlierReleaseIsTakenOnce(t *testing.T) {
+func TestLogWithoutChecksumsSurvivesUpgradeAndDowngrade(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "raft.db")
 	type store interface {
@@ -83,37 +83,37 @@ func TestALogOfAnEarlierReleaseIsTakenOnce(t *testing.T) {
 		}
 		return db.SetUint64([]byte("CurrentTerm"), to)
 	}
-	earlier := func(from, to uint64) {
-		asEarlier(t, path, func(db *raftboltdb.BoltStore) error { return add(db, from, to) })
+	appendAsOld := func(from, to uint64) {
+		withOldRelease(t, path, func(db *raftboltdb.BoltStore) error { return add(db, from, to) })
 	}
-	now := func(from, to uint64) { asNow(t, path, func(db *File) error { return add(db, from, to) }) }
-	mustHold := func(last, checksumsFrom int) {
+	appendAsCurrent := func(from, to uint64) { withCurrentRelease(t, path, func(db *File) error { return add(db, from, to) }) }
+	expectEntries := func(last, wantChecksums int) {
 		t.Helper()
-		var h holding
+		var h logContents
 		if err := h.read(path); err != nil || len(h.Entries) != last {
 			t.Fatalf("%d entries, %v: expected %d", len(h.Entries), err, last)
 		}
 		for _, l := range h.Entries {
 			if len(l.Extensions) > 0 {
-				checksumsFrom--
+				wantChecksums--
 			}
 		}
-		if checksumsFrom != 0 {
-			t.Errorf("%d more entries than expected are without a checksum", checksumsFrom)
+		if wantChecksums != 0 {
+			t.Errorf("%d more entries than expected are without a checksum", wantChecksums)
 		}
 	}
-	earlier(1, 4)
-	mustHold(4, 0)
-	now(5, 7)
-	mustHold(7, 3)
-	earlier(8, 9)
-	mustHold(9, 3)
-	now(10, 10)
-	mustHold(10, 4)
+	appendAsOld(1, 4)
+	expectEntries(4, 0)
+	appendAsCurrent(5, 7)
+	expectEntries(7, 3)
+	appendAsOld(8, 9)
+	expectEntries(9, 3)
+	appendAsCurrent(10, 10)
+	expectEntries(10, 4)
 
 	// From here on an entry without a checksum is a damaged one.
 	replaceIn(t, path, "Extensions", "Extensionr")
-	asNow(t, path, func(db *File) error {
+	withCurrentRelease(t, path, func(db *File) error {
 		if err := db.GetLog(10, new(raft.Log)); !IsDamage(err) {
 			t.Errorf("an entry that has lost its checksum: %v", err)
 		}
@@ -124,10 +124,10 @@ func TestALogOfAnEarlierReleaseIsTakenOnce(t *testing.T) {
 // A crash in Set leaves a copy that differs from the record. An earlier release must not take it for the vote.
 func TestTheCopyOfAVoteIsRepaired(t *testing.T) {
 	t.Parallel()
-	path, key := logToFlip(t, 4), []byte("LastVoteCand")
-	asNow(t, path, func(db *File) error { return db.store.Set(key, []byte("n3")) })
-	asNow(t, path, func(*File) error { return nil })
-	asEarlier(t, path, func(db *raftboltdb.BoltStore) error {
+	path, key := sampleLog(t, 4), []byte("LastVoteCand")
+	withCurrentRelease(t, path, func(db *File) error { return db.store.Set(key, []byte("n3")) })
+	withCurrentRelease(t, path, func(*File) error { return nil })
+	withOldRelease(t, path, func(db *raftboltdb.BoltStore) error {
 		vote, err := db.Get(key)
 		if string(vote) != "n2" {
 			t.Errorf("the vote is for %q: expected n2", vote)
@@ -136,10 +136,10 @@ func TestTheCopyOfAVoteIsRepaired(t *testing.T) {
 	})
 }
 
-func TestALogOfANewerReleaseIsRefused(t *testing.T) {
+func TestLogOfNewerReleaseIsRefused(t *testing.T) {
 	t.Parallel()
-	path := logToFlip(t, 4)
-	asNow(t, path, func(db *File) error {
+	path := sampleLog(t, 4)
+	withCurrentRelease(t, path, func(db *File) error {
 		b := append([]byte{version + 1}, "anything"...)
 		return db.store.Set([]byte(keyRecord), binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli)))
 	})
@@ -154,7 +154,7 @@ func TestALogOfANewerReleaseIsRefused(t *testing.T) {
 }
 
 // Programs call DB, and pass no options or read-only ones.
-func TestWhatProgramsDoWithALog(t *testing.T) {
+func TestOpenWithNilOrReadOnlyOptions(t *testing.T) {
 	t.Parallel()
 	path := releasedLog(t)
 	for _, o := range []*bbolt.Options{{ReadOnly: true}, nil, {ReadOnly: true}} {

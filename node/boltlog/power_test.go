@@ -23,14 +23,14 @@ const sectorSize = 512
 
 // After a power failure in the middle of a transaction, some sectors of its pages are written, but not the
 // first page, which refers to them. That is no damage: the log is as it was before the transaction.
-func TestAPowerFailureIsNoDamageToTheLog(t *testing.T) {
+func TestTornTransactionLeavesLogReadable(t *testing.T) {
 	t.Parallel()
 	failPower(t, 40)
 }
 
 // failPower makes so many transactions, and tears every second one.
 func failPower(t *testing.T, steps int) {
-	path, cut := filepath.Join(t.TempDir(), "raft.db"), filepath.Join(t.TempDir(), "cut.db")
+	path, tornPath := filepath.Join(t.TempDir(), "raft.db"), filepath.Join(t.TempDir(), "cut.db")
 	db, err := Open(path, unsynced(0))
 	if err != nil {
 		t.Fatal(err)
@@ -40,15 +40,15 @@ func failPower(t *testing.T, steps int) {
 	before := contentOf(t, path)
 	first, next := uint64(1), uint64(1)
 	for step := range steps {
-		if first, next, err = anyTransaction(db, rng, first, next); err != nil {
+		if first, next, err = randomTransaction(db, rng, first, next); err != nil {
 			t.Fatalf("step %d: %v", step, err)
 		}
 		after := contentOf(t, path)
 		if step%2 == 0 {
-			if err := os.WriteFile(cut, torn(rng, before, after), 0o600); err != nil {
+			if err := os.WriteFile(tornPath, torn(rng, before, after), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			if err := readAll(cut); err != nil {
+			if err := readAll(tornPath); err != nil {
 				t.Fatalf("step %d: %v", step, err)
 			}
 		}
@@ -65,9 +65,9 @@ func contentOf(t *testing.T, path string) []byte {
 	return content
 }
 
-// anyTransaction makes a random change that Raft could make. The log holds the entries from first to next-1.
-// anyTransaction returns the new values of first and next.
-func anyTransaction(db *File, rng *rand.Rand, first, next uint64) (uint64, uint64, error) {
+// randomTransaction makes a random change that Raft could make. The log holds the entries from first to next-1.
+// randomTransaction returns the new values of first and next.
+func randomTransaction(db *File, rng *rand.Rand, first, next uint64) (uint64, uint64, error) {
 	switch what := rng.IntN(10); {
 	case what < 6:
 		var logs []*raft.Log

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestAppliedIndexWakesWhoItReaches(t *testing.T) {
+func TestAppliedIndexWakesWaiters(t *testing.T) {
 	t.Parallel()
 	var a appliedIndex
 	var wg sync.WaitGroup

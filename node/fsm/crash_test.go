@@ -8,7 +8,7 @@ import (
 
 // Former bug: the files of the state were synced, but the directory above theirs was not. So a power failure
 // could remove the whole directory of the state.
-func TestAPowerFailureLeavesTheDirectoryOfTheState(t *testing.T) {
+func TestStateDirectorySurvivesPowerFailure(t *testing.T) {
 	t.Parallel()
 	disk := vfs.NewCrashableMem()
 	if _, err := OpenDir(disk, "data"); err != nil {

@@ -13,42 +13,42 @@ import (
 
 // A crash can leave other states and checkpoints beside the state in force. The next start removes them,
 // because they take space: a checkpoint holds on to files that the state has long replaced.
-func TestWhatIsNotInForceIsRemovedAtTheNextStart(t *testing.T) {
+func TestOpenDirRemovesLeftoverStates(t *testing.T) {
 	t.Parallel()
-	for _, inForce := range []string{firstState, statePrefix + "9-1-1"} {
-		t.Run(inForce, func(t *testing.T) {
+	for _, active := range []string{firstState, statePrefix + "9-1-1"} {
+		t.Run(active, func(t *testing.T) {
 			t.Parallel()
 			fs := vfs.NewMem()
-			p, err := OpenDir(fs, "data")
+			stateDir, err := OpenDir(fs, "data")
 			if err != nil {
 				t.Fatal(err)
 			}
-			if inForce != firstState {
-				if err := p.activate(inForce, 9, 1); err != nil {
+			if active != firstState {
+				if err := stateDir.activate(active, 9, 1); err != nil {
 					t.Fatal(err)
 				}
 			}
 			for _, name := range []string{
-				"raft", inForce, firstState, // the first state may have been in force before
-				path.Base(p.snapshotPath()), path.Base(p.snapshotPath()),
-				p.newName(7, 1), p.newName(8, 1) + partial, pointerFile + files.TemporarySuffix,
+				"raft", active, firstState, // the first state may have been in force before
+				path.Base(stateDir.snapshotPath()), path.Base(stateDir.snapshotPath()),
+				stateDir.newName(7, 1), stateDir.newName(8, 1) + partial, pointerFile + files.TemporarySuffix,
 			} {
 				if err := fs.MkdirAll(fs.PathJoin("data", name, "full"), 0o700); err != nil {
 					t.Fatal(err)
 				}
 			}
-			want := []string{"raft", inForce}
-			if inForce != firstState {
+			want := []string{"raft", active}
+			if active != firstState {
 				want = append(want, pointerFile)
 			}
-			if p, err = OpenDir(fs, "data"); err != nil {
+			if stateDir, err = OpenDir(fs, "data"); err != nil {
 				t.Fatal(err)
 			}
 			left, err := fs.List("data")
 			slices.Sort(left)
 			slices.Sort(want)
-			if err != nil || !slices.Equal(left, want) || p.current != inForce {
-				t.Errorf("there are %q, and %s is in force, %v: expected %q", left, p.current, err, want)
+			if err != nil || !slices.Equal(left, want) || stateDir.current != active {
+				t.Errorf("there are %q, and %s is in force, %v: expected %q", left, stateDir.current, err, want)
 			}
 		})
 	}
@@ -56,7 +56,7 @@ func TestWhatIsNotInForceIsRemovedAtTheNextStart(t *testing.T) {
 
 // Former bug: a start removed everything whose name began with state- or checkpoint-, and the second try of a
 // restore everything that began with state.
-func TestAnOperatorsFilesStay(t *testing.T) {
+func TestCleanupKeepsOperatorFiles(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	names := []string{"checkpoint-key.pem", "state-copy", "state-2026-07-01.backup", "state.backup"}

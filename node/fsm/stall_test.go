@@ -40,18 +40,18 @@ func (n fakeNode) Term() (uint64, error) { return n.term, nil }
 
 // Former bug: a node had a slow disk while it installed a state. It took the sender for silent and cut it
 // off, and was sent the state again, for ever.
-func TestAReceiverWithASlowDiskBlamesNoSender(t *testing.T) {
+func TestSlowReceiverDiskIsNotTakenForStalledSender(t *testing.T) {
 	t.Parallel()
 	fs := &slowFS{FS: vfs.NewMem(), reached: make(chan struct{}), open: make(chan struct{})}
 	stateDir, err := OpenDir(fs, "data")
 	if err != nil {
 		t.Fatal(err)
 	}
-	own, err := OpenDir(vfs.NewMem(), "data")
+	senderDir, err := OpenDir(vfs.NewMem(), "data")
 	if err != nil {
 		t.Fatal(err)
 	}
-	st, err := own.Open(state.Options{CacheBytes: 1 << 20})
+	st, err := senderDir.Open(state.Options{CacheBytes: 1 << 20})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,43 +60,43 @@ func TestAReceiverWithASlowDiskBlamesNoSender(t *testing.T) {
 	if _, err := st.ApplyBatch([]state.Entry{{Index: 1, Term: 1, Data: members, Configuration: true}}); err != nil {
 		t.Fatal(err)
 	}
-	stream, err := OpenCheckpoint(st, own, archive.Header{Kind: "checkpoint"}, nil)
+	stream, err := OpenCheckpoint(st, senderDir, archive.Header{Kind: "checkpoint"}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer stream.Close()
-	whole, err := io.ReadAll(stream)
+	snapshot, err := io.ReadAll(stream)
 	if err != nil {
 		t.Fatal(err)
 	}
 	h := stream.Header()
 	snaps := New(st, stateDir, fakeNode{term: h.Term}).Snapshots()
-	silent := func(when string, want bool) {
+	expectStalled := func(when string, want bool) {
 		t.Helper()
 		if got := snaps.stalledAt(clock.Steady() + time.Hour); got != want {
 			t.Errorf("%s, an hour later: the sender is taken for silent: %t", when, got)
 		}
 	}
-	silent("nothing is received", false)
-	s, err := snaps.Create(1, h.Index+1, h.Term, raft.DecodeConfiguration(h.Configuration), h.ConfigurationIndex, nil)
+	expectStalled("nothing is received", false)
+	sink, err := snaps.Create(1, h.Index+1, h.Term, raft.DecodeConfiguration(h.Configuration), h.ConfigurationIndex, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	silent("before the first byte", true)
+	expectStalled("before the first byte", true)
 	written := make(chan error, 1)
 	go func() {
-		_, err := s.Write(whole)
+		_, err := sink.Write(snapshot)
 		written <- err
 	}()
 	<-fs.reached
-	silent("while the disk is busy", false)
+	expectStalled("while the disk is busy", false)
 	close(fs.open)
 	if err := <-written; err != nil {
 		t.Fatal(err)
 	}
-	silent("when the disk is done", true)
-	if err := s.Cancel(); err != nil {
+	expectStalled("when the disk is done", true)
+	if err := sink.Cancel(); err != nil {
 		t.Error(err)
 	}
-	silent("when it was given up", false)
+	expectStalled("when it was given up", false)
 }

@@ -17,7 +17,7 @@ import (
 )
 
 // The witness has no monitoring page, and signs with the library that other witnesses use.
-func TestAWitnessWithAnMLDSAKeyIsAQuorum(t *testing.T) {
+func TestMLDSAWitnessCountsTowardsQuorum(t *testing.T) {
 	t.Parallel()
 	private, public, err := formats.GenerateMLDSAKey("witness.example")
 	signer, r, server := rogue.Must(formats.NewSignerForCosignatureV1(rogue.Must(private, err))), rogue.New(), rogue.NewNode()
@@ -32,13 +32,13 @@ func TestAWitnessWithAnMLDSAKeyIsAQuorum(t *testing.T) {
 		_, _ = w.Write(line)
 	})
 	trust := rogue.Must(proof.ParseTrust(fmt.Appendf(nil, "log %s\nwitness w %s %s\nquorum w", r.Key(), public, server.URL)))
-	ws := NewWitnesses(trust, nil, func(said string) { t.Error(said) })
+	ws := NewWitnesses(trust, nil, func(warning string) { t.Error(warning) })
 	defer ws.Close()
 	published, v := r.Seal(), r.Seal()
 	if err := ws.Consult(t.Context(), Consultation{Next: v.Checkpoint, Inherited: v.Size, Published: published.Note}); err != nil {
 		t.Fatal(err)
 	}
-	cosigned, quorum := ws.Ask(t.Context(), v.Checkpoint, roots{}).Wait(t.Context())
+	cosigned, quorum := ws.Ask(t.Context(), v.Checkpoint, fakeLog{}).Wait(t.Context())
 	if !quorum || !strings.Contains(cosigned, "— witness.example ") {
 		t.Fatalf("no quorum: %.300s", cosigned)
 	}

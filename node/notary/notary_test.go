@@ -16,41 +16,41 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// roots is a log that has these roots, by size.
-type roots map[int64]merkle.Hash
+// fakeLog is a log that has these roots, by size.
+type fakeLog map[int64]merkle.Hash
 
-func (r roots) Holds(size int64, root merkle.Hash) error {
+func (r fakeLog) Holds(size int64, root merkle.Hash) error {
 	if r[size] != root {
 		return proof.ErrOtherRoot
 	}
 	return nil
 }
 
-func (roots) Growth(int64, proof.Checkpoint) ([]merkle.Hash, error) {
+func (fakeLog) Growth(int64, proof.Checkpoint) ([]merkle.Hash, error) {
 	return nil, errors.ErrUnsupported
 }
 
-// counting is a key that counts its signatures.
-type counting struct {
+// countingSigner is a key that counts its signatures.
+type countingSigner struct {
 	jws.Signer
 	signatures int
 }
 
-func (c *counting) Sign(text []byte) ([]byte, error) {
+func (c *countingSigner) Sign(text []byte) ([]byte, error) {
 	c.signatures++
 	return c.Signer.Sign(text)
 }
 
-func TestOnlyWhatExtendsTheLastCheckpointIsSigned(t *testing.T) {
+func TestSignRequiresExtensionOfLastCheckpoint(t *testing.T) {
 	t.Parallel()
 	const origin = "registry.example/xa"
-	honest, forked := roots{4: {4}, 5: {5}, 6: {6}}, roots{5: {15}, 6: {16}}
+	honest, forked := fakeLog{4: {4}, 5: {5}, 6: {6}}, fakeLog{5: {15}, 6: {16}}
 	for name, tc := range map[string]struct {
 		epoch   uint64
 		size    int64
 		root    byte
-		log     roots
-		spoil   func(guard string) error
+		log     fakeLog
+		damage  func(guard string) error
 		refusal string
 	}{
 		"longer":             {7, 6, 6, honest, nil, ""},
@@ -67,10 +67,10 @@ func TestOnlyWhatExtendsTheLastCheckpointIsSigned(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			private := testkit.Key()
-			key, guard := &counting{Signer: private}, filepath.Join(t.TempDir(), "guard")
+			key, guard := &countingSigner{Signer: private}, filepath.Join(t.TempDir(), "guard")
 			_, err := (&Notary{Key: private, Guard: guard}).Sign(proof.Checkpoint{Origin: origin, Epoch: 7, Size: 5, Root: honest[5]}, honest)
-			if err == nil && tc.spoil != nil {
-				err = tc.spoil(guard)
+			if err == nil && tc.damage != nil {
+				err = tc.damage(guard)
 			}
 			if err != nil {
 				t.Fatal(err)
@@ -84,8 +84,8 @@ func TestOnlyWhatExtendsTheLastCheckpointIsSigned(t *testing.T) {
 			}
 			text, _ := VerifierKey(origin, key.Public())
 			verifier, _ := note.NewVerifier(text)
-			if c, _, _, wrong := formats.ParseCheckpoint([]byte(signed), origin, verifier); wrong != nil || int64(c.Size) != tc.size {
-				t.Errorf("%q: %v, %v", signed, err, wrong)
+			if c, _, _, parseErr := formats.ParseCheckpoint([]byte(signed), origin, verifier); parseErr != nil || int64(c.Size) != tc.size {
+				t.Errorf("%q: %v, %v", signed, err, parseErr)
 			}
 		})
 	}

@@ -22,10 +22,10 @@ func TestObjectionsLastUntilTheyAreOverruled(t *testing.T) {
 	proved := claim
 	proved.Proved = true
 	for _, step := range []struct {
-		name     string
-		do       func(*Objections) error
-		refusal  error
-		standing int
+		name         string
+		do           func(*Objections) error
+		wantErr      error
+		wantStanding int
 	}{
 		{"nothing to overrule", func(s *Objections) error { return s.Overrule("log", "w") }, registry.NotFound, 0},
 		{"a claim", func(s *Objections) error { return s.Add(claim, claim) }, nil, 1},
@@ -36,7 +36,7 @@ func TestObjectionsLastUntilTheyAreOverruled(t *testing.T) {
 		{"a proof stays", func(s *Objections) error { return s.Overrule("log", "w") }, registry.Conflict, 1},
 	} {
 		err := step.do(n.OpenObjections())
-		if s := n.OpenObjections(); !errors.Is(err, step.refusal) || len(s.Standing("log")) != step.standing || len(s.Standing("other")) > 0 {
+		if s := n.OpenObjections(); !errors.Is(err, step.wantErr) || len(s.Standing("log")) != step.wantStanding || len(s.Standing("other")) > 0 {
 			t.Errorf("%s: %v; after a restart: %v", step.name, err, s.Standing("log"))
 		}
 	}
@@ -57,7 +57,7 @@ func TestUnreadableObjectionsAreReportedAndKept(t *testing.T) {
 	}
 }
 
-func TestTheLaterStepOfAnObjectionWinsInAnyOrder(t *testing.T) {
+func TestObjectionMergeKeepsLaterState(t *testing.T) {
 	t.Parallel()
 	steps := []Objection{{}, {Overruled: true}, {Overruled: true, Ended: true}, {Earlier: 1}, {Earlier: 1, Overruled: true}}
 	for i, a := range steps {
@@ -69,7 +69,7 @@ func TestTheLaterStepOfAnObjectionWinsInAnyOrder(t *testing.T) {
 	}
 }
 
-func TestTheGuardTellsWhatWasSigned(t *testing.T) {
+func TestGuardFileVersions(t *testing.T) {
 	t.Parallel()
 	c := proof.Checkpoint{Origin: "registry.example/xa", Epoch: 1, Size: 5, Root: merkle.Hash{5}}
 	first := fmt.Sprintf(guardFormat, c.Epoch, c.Size, c.Root)
@@ -81,8 +81,8 @@ func TestTheGuardTellsWhatWasSigned(t *testing.T) {
 		if got := n.Last(); !reflect.DeepEqual(got, want) {
 			t.Errorf("%q: %v: expected %v", second, got, want)
 		}
-		_, err := n.Sign(c, roots{5: c.Root})
-		if said := fmt.Sprint(err); strings.Contains(said, "newer release") != (want == nil) || strings.Contains(said, "empty") {
+		_, err := n.Sign(c, fakeLog{5: c.Root})
+		if message := fmt.Sprint(err); strings.Contains(message, "newer release") != (want == nil) || strings.Contains(message, "empty") {
 			t.Errorf("%q: signing: %v", second, err)
 		}
 	}

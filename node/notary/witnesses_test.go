@@ -30,7 +30,7 @@ func oneWitness(t *testing.T, r *rogue.Registry) (*Witnesses, *witness.Cosigner,
 }
 
 // One wrong line in a published checkpoint would make clients refuse all of it.
-func TestOnlyAGoodCosignatureIsTaken(t *testing.T) {
+func TestOnlyValidCosignatureIsAccepted(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	ws, c, server := oneWitness(t, r)
@@ -45,14 +45,14 @@ func TestOnlyAGoodCosignatureIsTaken(t *testing.T) {
 	} {
 		server.Answer(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, answer) })
 		ws.states["w"].size = 0
-		if s, err := ws.cosign(t.Context(), ws.trust.Witnesses("")[0], v.Checkpoint, roots{}); s.line != want ||
+		if s, err := ws.cosign(t.Context(), ws.trust.Witnesses("")[0], v.Checkpoint, fakeLog{}); s.line != want ||
 			(err == nil) != (want != "") {
 			t.Errorf("of %.300q, %q is taken: %v", answer, s.line, err)
 		}
 	}
 }
 
-func TestWhatAWitnessMaySayWhenConsulted(t *testing.T) {
+func TestConsultInterpretsWitnessResponses(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	published := r.Seal()
@@ -60,10 +60,10 @@ func TestWhatAWitnessMaySayWhenConsulted(t *testing.T) {
 	lost.Grow(3)
 	r.Grow(20)
 	q := Consultation{Next: r.Seal().Checkpoint, Inherited: 8, Published: published.Note, Keys: []string{r.Key()},
-		Log: roots{7: published.Root}, Sealed: func(size int64) bool { return size != 6 }}
+		Log: fakeLog{7: published.Root}, Sealed: func(size int64) bool { return size != 6 }}
 	for name, c := range map[string]struct {
-		get, post  int
-		body, want string
+		getStatus, postStatus int
+		body, want            string
 	}{
 		"it shows what was published":   {200, 200, published.Note, ""},
 		"it shows what was lost":        {200, 503, lost.Seal().Note, ErrAhead.Error()},
@@ -77,7 +77,7 @@ func TestWhatAWitnessMaySayWhenConsulted(t *testing.T) {
 	} {
 		ws, _, server := oneWitness(t, r)
 		server.Answer(func(w http.ResponseWriter, r *http.Request) {
-			w.WriteHeader(map[string]int{"GET": c.get, "POST": c.post}[r.Method])
+			w.WriteHeader(map[string]int{"GET": c.getStatus, "POST": c.postStatus}[r.Method])
 			fmt.Fprint(w, c.body)
 		})
 		if err := ws.Consult(t.Context(), q); (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
@@ -86,16 +86,16 @@ func TestWhatAWitnessMaySayWhenConsulted(t *testing.T) {
 	}
 }
 
-func TestWhichRefusalsAreObjections(t *testing.T) {
+func TestWitnessRefusalIsObjectionOnlyIfItContradictsLog(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	old := r.Seal()
 	r.Grow(20)
 	next := r.Seal()
 	for name, c := range map[string]struct {
-		size, then int // what it tells, and its status for a request from there
-		page       string
-		objects    bool
+		size, status  int // what it tells, and its status for a request from there
+		page          string
+		wantObjection bool
 	}{
 		"it has more than the log":          {int(next.Size) + 1, 409, "", true},
 		"it refuses the proof":              {int(old.Size), 422, "", true},
@@ -113,26 +113,26 @@ func TestWhichRefusalsAreObjections(t *testing.T) {
 			case r.Method == http.MethodGet:
 				fmt.Fprint(w, c.page)
 			case bytes.HasPrefix(body, fmt.Appendf(nil, "old %d\n", c.size)):
-				http.Error(w, fmt.Sprint(c.size), c.then)
+				http.Error(w, fmt.Sprint(c.size), c.status)
 			default:
 				http.Error(w, fmt.Sprint(c.size), http.StatusConflict)
 			}
 		})
-		_, err := ws.cosign(t.Context(), ws.trust.Witnesses("")[0], next.Checkpoint, anyGrowth{roots{old.Size: old.Root}})
-		if got := ws.Objections(); err == nil || (len(got) > 0) != c.objects {
+		_, err := ws.cosign(t.Context(), ws.trust.Witnesses("")[0], next.Checkpoint, logWithEmptyProofs{fakeLog{old.Size: old.Root}})
+		if got := ws.Objections(); err == nil || (len(got) > 0) != c.wantObjection {
 			t.Errorf("%s: %v, with the objections %v", name, err, got)
 		}
 	}
 }
 
-// anyGrowth is a log for witnesses that look at no proof.
-type anyGrowth struct{ roots }
+// logWithEmptyProofs is a log for witnesses that look at no proof.
+type logWithEmptyProofs struct{ fakeLog }
 
-func (anyGrowth) Growth(int64, proof.Checkpoint) ([]merkle.Hash, error) { return nil, nil }
+func (logWithEmptyProofs) Growth(int64, proof.Checkpoint) ([]merkle.Hash, error) { return nil, nil }
 
-// inBubble runs test with a clock of its own, and the witnesses near and far, of which one is a quorum. far
+// withTwoWitnesses runs test with a clock of its own, and the witnesses near and far, of which one is a quorum. far
 // cosigns unless its function returns another answer.
-func inBubble(t *testing.T, far func() *http.Response, test func(*testing.T, func() (cosigned string))) {
+func withTwoWitnesses(t *testing.T, far func() *http.Response, test func(*testing.T, func() (cosigned string))) {
 	synctest.Test(t, func(t *testing.T) {
 		key, logKey := testkit.Key(), testkit.Key()
 		cosigners := map[string]*witness.Cosigner{"near": rogue.Must(witness.NewCosigner("near.example", key)),
@@ -154,7 +154,7 @@ func inBubble(t *testing.T, far func() *http.Response, test func(*testing.T, fun
 		defer ws.Close()
 		test(t, func() string {
 			c := proof.Checkpoint{Origin: origin, Note: signed, Time: time.Now()}
-			cosigned, _ := ws.Ask(t.Context(), c, roots{}).Wait(t.Context())
+			cosigned, _ := ws.Ask(t.Context(), c, fakeLog{}).Wait(t.Context())
 			return cosigned
 		})
 	})
@@ -164,18 +164,18 @@ type roundTripper func(*http.Request) *http.Response
 
 func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r), nil }
 
-func TestADistantWitnessIsWaitedForAndASlowOneIsNot(t *testing.T) {
+func TestExtraWitnessIsAwaitedForUpToOneSecond(t *testing.T) {
 	t.Parallel()
 	var delay atomic.Int64
 	far := func() *http.Response { time.Sleep(time.Duration(delay.Load())); return nil }
-	inBubble(t, far, func(t *testing.T, publish func() string) {
+	withTwoWitnesses(t, far, func(t *testing.T, publish func() string) {
 		for _, d := range []time.Duration{250 * time.Millisecond, 3 * time.Second, 900 * time.Millisecond} {
 			delay.Store(int64(d))
 			for i := range 8 { // one checkpoint follows the other at once, or after a rest
 				began := time.Now()
-				has, took := strings.Contains(publish(), "far.example"), time.Since(began)
-				if took > time.Second || i > 0 && (has != (d < time.Second) || !has && took > 0) {
-					t.Errorf("at a distance of %s, checkpoint %d took %s; it has the cosignature: %t", d, i, took, has)
+				cosigned, took := strings.Contains(publish(), "far.example"), time.Since(began)
+				if took > time.Second || i > 0 && (cosigned != (d < time.Second) || !cosigned && took > 0) {
+					t.Errorf("at a distance of %s, checkpoint %d took %s; it has the cosignature: %t", d, i, took, cosigned)
 				}
 				if i%4 == 0 {
 					time.Sleep(10 * time.Second)
@@ -186,7 +186,7 @@ func TestADistantWitnessIsWaitedForAndASlowOneIsNot(t *testing.T) {
 	})
 }
 
-func TestAWitnessGetsThePauseThatItAsksFor(t *testing.T) {
+func TestWitnessRetryAfterIsHonoured(t *testing.T) {
 	t.Parallel()
 	for header, want := range map[string]time.Duration{
 		"20": 20 * time.Second, "Sat, 01 Jan 2000 00:01:00 GMT": time.Minute, "86400": maxPause, "soon": retryPause,
@@ -196,7 +196,7 @@ func TestAWitnessGetsThePauseThatItAsksFor(t *testing.T) {
 			asked <- time.Now()
 			return &http.Response{StatusCode: http.StatusTooManyRequests, Header: http.Header{"Retry-After": {header}}, Body: http.NoBody}
 		}
-		inBubble(t, far, func(t *testing.T, publish func() string) {
+		withTwoWitnesses(t, far, func(t *testing.T, publish func() string) {
 			for len(asked) < 2 {
 				publish()
 				time.Sleep(time.Second)
@@ -208,12 +208,12 @@ func TestAWitnessGetsThePauseThatItAsksFor(t *testing.T) {
 	}
 }
 
-// unreadable is a log on a disk that fails.
-type unreadable struct{ anyGrowth }
+// unreadableLog is a log on a disk that fails.
+type unreadableLog struct{ logWithEmptyProofs }
 
-func (unreadable) Holds(int64, merkle.Hash) error { return io.ErrUnexpectedEOF }
+func (unreadableLog) Holds(int64, merkle.Hash) error { return io.ErrUnexpectedEOF }
 
-func TestAFailedReadIsNoObjection(t *testing.T) {
+func TestLocalReadErrorCausesNoObjection(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	old := r.Seal()
@@ -228,21 +228,21 @@ func TestAFailedReadIsNoObjection(t *testing.T) {
 		http.Error(w, fmt.Sprint(old.Size), http.StatusConflict)
 	})
 	w := ws.trust.Witnesses("")[0]
-	q := Consultation{Next: next.Checkpoint, Inherited: old.Size, Published: old.Note, Keys: []string{r.Key()}, Log: unreadable{}}
+	q := Consultation{Next: next.Checkpoint, Inherited: old.Size, Published: old.Note, Keys: []string{r.Key()}, Log: unreadableLog{}}
 	if err := ws.checkLatest(t.Context(), w, q); err == nil || len(ws.Objections()) > 0 {
 		t.Errorf("its page: %v, with the objections %v", err, ws.Objections())
 	}
 	if err := ws.Consult(t.Context(), q); !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("consulted: %v", err)
 	}
-	if ws.contradicts(t.Context(), w, next.Checkpoint, unreadable{}, old.Size, registry.Unverifiable) {
+	if ws.contradicts(t.Context(), w, next.Checkpoint, unreadableLog{}, old.Size, registry.Unverifiable) {
 		t.Error("an auditor's refusal is taken for an objection")
 	}
-	q.Log = roots{old.Size: old.Root}
+	q.Log = fakeLog{old.Size: old.Root}
 	if err := ws.Consult(t.Context(), q); err != nil || len(ws.Objections()) > 0 {
 		t.Errorf("the disk works again: %v, with the objections %v", err, ws.Objections())
 	}
-	q.Log = roots{}
+	q.Log = fakeLog{}
 	if err := ws.checkLatest(t.Context(), w, q); err == nil || len(ws.Objections()) != 1 || !ws.Objections()[0].Proved {
 		t.Errorf("another root: %v, with the objections %v", err, ws.Objections())
 	}

@@ -29,38 +29,38 @@ func newTestAuthority(t *testing.T) *testAuthority {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := &testAuthority{dir: t.TempDir(), authority: a}
+	ca := &testAuthority{dir: t.TempDir(), authority: a}
 	cert, _, err := a.PEM()
 	if err != nil {
 		t.Fatal(err)
 	}
-	write(t, h.path("ca"), cert)
-	return h
+	replaceFile(t, ca.path("ca"), cert)
+	return ca
 }
 
-func (h *testAuthority) path(name string) string { return filepath.Join(h.dir, name+".pem") }
+func (ca *testAuthority) path(name string) string { return filepath.Join(ca.dir, name+".pem") }
 
 // issue writes the files of a node and gives the configuration that uses them.
-func (h *testAuthority) issue(t *testing.T, name string) Config {
+func (ca *testAuthority) issue(t *testing.T, name string) Config {
 	t.Helper()
-	return h.issueAt(t, name, h.authority, time.Now(), name)
+	return ca.issueAt(t, name, ca.authority, time.Now(), name)
 }
 
 // issueAt writes the files of the node name. The authority by issues the certificate for subject. It is valid
 // for a day from at.
-func (h *testAuthority) issueAt(t *testing.T, name string, by *Authority, at time.Time, subject string) Config {
+func (ca *testAuthority) issueAt(t *testing.T, name string, by *Authority, at time.Time, subject string) Config {
 	t.Helper()
 	cert, key, err := by.Issue(subject, []string{"localhost", "127.0.0.1"}, at, 24*time.Hour)
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := Config{Name: name, Listen: "127.0.0.1:0", Cert: h.path(name + "-cert"), Key: h.path(name + "-key"), CA: h.path("ca")}
-	write(t, c.Cert, cert)
-	write(t, c.Key, key)
+	c := Config{Name: name, Listen: "127.0.0.1:0", Cert: ca.path(name + "-cert"), Key: ca.path(name + "-key"), CA: ca.path("ca")}
+	replaceFile(t, c.Cert, cert)
+	replaceFile(t, c.Key, key)
 	return c
 }
 
-func write(t *testing.T, path string, data []byte) {
+func replaceFile(t *testing.T, path string, data []byte) {
 	t.Helper()
 	// Put a new file in place of the old one, as the tools of operators do. Its modification time differs
 	// from the old file's.
@@ -106,40 +106,40 @@ func clientConfig(t *testing.T, c Config) *tls.Config {
 	return config
 }
 
-// lines is a log that a test reads.
-type lines struct {
+// logBuffer is a log that a test reads.
+type logBuffer struct {
 	mu sync.Mutex
 	b  bytes.Buffer
 }
 
-func (l *lines) Write(p []byte) (int, error) {
+func (l *logBuffer) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.b.Write(p)
 }
 
-func (l *lines) String() string {
+func (l *logBuffer) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.b.String()
 }
 
-func (l *lines) logger() *slog.Logger { return slog.New(slog.NewTextHandler(l, nil)) }
+func (l *logBuffer) logger() *slog.Logger { return slog.New(slog.NewTextHandler(l, nil)) }
 
-func (m *Mesh) counted(k kind) int {
+func (m *Mesh) connsOfKind(k kind) int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.count[k]
 }
 
-func (m *Mesh) listed() int {
+func (m *Mesh) connCount() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return len(m.links)
 }
 
-// expectEnd fails the test unless the other end closes the connection. It ignores what arrives before that.
-func expectEnd(t *testing.T, conn net.Conn) {
+// expectClosed fails the test unless the other end closes the connection. It ignores what arrives before that.
+func expectClosed(t *testing.T, conn net.Conn) {
 	t.Helper()
 	if err := conn.SetReadDeadline(time.Now().Add(20 * time.Second)); err != nil {
 		t.Fatal(err)
@@ -156,7 +156,7 @@ func expectEnd(t *testing.T, conn net.Conn) {
 	}
 }
 
-func mention(t *testing.T, err error, parts ...string) {
+func expectErrorWith(t *testing.T, err error, parts ...string) {
 	t.Helper()
 	if err == nil {
 		t.Fatalf("no error, expected one with %q", parts)

@@ -16,8 +16,8 @@ import (
 func TestClose(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		h := newTestAuthority(t)
-		c1, c2 := h.issue(t, "n1"), h.issue(t, "n2")
+		ca := newTestAuthority(t)
+		c1, c2 := ca.issue(t, "n1"), ca.issue(t, "n2")
 		m1, m2 := open(t, c1), open(t, c2)
 		echo(t, m1.Raft())
 		serveCalls(t, m1)
@@ -39,7 +39,7 @@ func TestClose(t *testing.T) {
 		}
 		defer stranger.Close()
 		testkit.Eventually(t, "three connections", func() bool {
-			return m1.counted(kindRaft) == 1 && m1.counted(kindCalls) == 1 && m1.counted(kindNew) == 1
+			return m1.connsOfKind(kindRaft) == 1 && m1.connsOfKind(kindCalls) == 1 && m1.connsOfKind(kindNew) == 1
 		})
 		for _, m := range []*Mesh{m1, m2} {
 			if err := m.Close(); err != nil {
@@ -48,11 +48,11 @@ func TestClose(t *testing.T) {
 			if err := m.Close(); err != nil {
 				t.Error(err)
 			}
-			if n := m.listed(); n != 0 {
+			if n := m.connCount(); n != 0 {
 				t.Errorf("%s: %d connections on the list", m.config.Name, n)
 			}
 		}
-		expectEnd(t, stranger)
+		expectClosed(t, stranger)
 		if _, err := raftConn.Read(make([]byte, 1)); err == nil || errors.Is(err, io.ErrNoProgress) {
 			t.Errorf("read from a closed mesh: %v", err)
 		}
@@ -76,8 +76,8 @@ func TestClose(t *testing.T) {
 func TestDialAfterClose(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		h := newTestAuthority(t)
-		m1, m2 := open(t, h.issue(t, "n1")), open(t, h.issue(t, "n2"))
+		ca := newTestAuthority(t)
+		m1, m2 := open(t, ca.issue(t, "n1")), open(t, ca.issue(t, "n2"))
 		echo(t, m1.Raft())
 		previous := m2.Raft()
 		previous.Close()

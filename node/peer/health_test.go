@@ -15,15 +15,15 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-func TestExpiryIsNamedOnBothSides(t *testing.T) {
+func TestCertificateExpiryIsReportedOnBothSides(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		h := newTestAuthority(t)
-		n1 := open(t, h.issueAt(t, "n1", h.authority, time.Now().Add(-23*time.Hour), "n1"))
-		n2 := open(t, h.issue(t, "n2"))
+		ca := newTestAuthority(t)
+		n1 := open(t, ca.issueAt(t, "n1", ca.authority, time.Now().Add(-23*time.Hour), "n1"))
+		n2 := open(t, ca.issue(t, "n2"))
 		expect := func(got any, want string) {
 			t.Helper()
-			if text := fmt.Sprint(got); !strings.Contains(text, want) || strings.Contains(text, h.dir) {
+			if text := fmt.Sprint(got); !strings.Contains(text, want) || strings.Contains(text, ca.dir) {
 				t.Errorf("%q: expected %q, and no path", text, want)
 			}
 		}
@@ -35,13 +35,13 @@ func TestExpiryIsNamedOnBothSides(t *testing.T) {
 		_, err := n2.Raft().Dial(raftTarget(n1), 0)
 		expect(cause.Of(err), "its certificate has expired")
 
-		h.issue(t, "n1")
+		ca.issue(t, "n1")
 		if _, err := n1.Reload(); err != nil || n1.Warnings() != nil {
 			t.Errorf("after the renewal: %v, %q", err, n1.Warnings())
 		}
 
-		time.Sleep(time.Until(h.authority.Expires()) - time.Hour)
-		h.issue(t, "n1")
+		time.Sleep(time.Until(ca.authority.Expires()) - time.Hour)
+		ca.issue(t, "n1")
 		_, _ = n1.Reload()
 		expect(n1.Warnings(), "authority (node-ca) expires on")
 	})
@@ -50,8 +50,8 @@ func TestExpiryIsNamedOnBothSides(t *testing.T) {
 func TestLoopbackListenerIsAFaultOnlyIfItHidesTheNode(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		h := newTestAuthority(t)
-		n1 := open(t, h.issue(t, "n1"))
+		ca := newTestAuthority(t)
+		n1 := open(t, ca.issue(t, "n1"))
 		n1.network.dial = func(_ context.Context, _, address string) (net.Conn, error) {
 			return nil, &net.OpError{Op: "dial", Addr: net.TCPAddrFromAddrPort(netip.MustParseAddrPort(address)), Err: syscall.ECONNREFUSED}
 		}
@@ -66,7 +66,7 @@ func TestLoopbackListenerIsAFaultOnlyIfItHidesTheNode(t *testing.T) {
 			t.Errorf("with a peer on another machine: %v", err)
 		}
 
-		_, err := open(t, h.issue(t, "n2")).Raft().Dial(raftTarget(n1), 0)
+		_, err := open(t, ca.issue(t, "n2")).Raft().Dial(raftTarget(n1), 0)
 		if err != nil || n1.Fault() != nil {
 			t.Errorf("after a peer has come through a tunnel: %v, %v", err, n1.Fault())
 		}

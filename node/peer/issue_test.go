@@ -11,11 +11,11 @@ import (
 func TestAuthority(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
-	made, err := NewAuthority("Registry LT nodes", now)
+	original, err := NewAuthority("Registry LT nodes", now)
 	if err != nil {
 		t.Fatal(err)
 	}
-	certPEM, keyPEM, err := made.PEM()
+	certPEM, keyPEM, err := original.PEM()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,11 +34,11 @@ func TestAuthority(t *testing.T) {
 	if got := pair.Leaf.DNSNames; !slices.Equal(got, []string{"n1", "n1.example"}) || len(pair.Leaf.IPAddresses) != 1 {
 		t.Errorf("names %q and %v", got, pair.Leaf.IPAddresses)
 	}
-	if pair.Leaf.NotAfter.After(made.cert.NotAfter) {
+	if pair.Leaf.NotAfter.After(original.cert.NotAfter) {
 		t.Error("a certificate outlives the authority")
 	}
 	pool := x509.NewCertPool()
-	pool.AddCert(made.cert)
+	pool.AddCert(original.cert)
 	if _, err := pair.Leaf.Verify(x509.VerifyOptions{Roots: pool, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}); err != nil {
 		t.Error(err)
 	}
@@ -67,7 +67,7 @@ func TestAuthority(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, bundle := range []string{string(nextCert) + string(certPEM), string(certPEM) + string(nextCert)} {
-		if of, err := LoadAuthority([]byte(bundle), nextKey); err != nil || !of.cert.Equal(next.cert) {
+		if loaded, err := LoadAuthority([]byte(bundle), nextKey); err != nil || !loaded.cert.Equal(next.cert) {
 			t.Errorf("of two authorities the one of the key is not found: %v", err)
 		}
 	}

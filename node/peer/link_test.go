@@ -62,8 +62,8 @@ func transport(m *Mesh) *raft.NetworkTransport {
 func TestRaft(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		h := newTestAuthority(t)
-		m1, m2 := open(t, h.issue(t, "n1")), open(t, h.issue(t, "n2"))
+		ca := newTestAuthority(t)
+		m1, m2 := open(t, ca.issue(t, "n1")), open(t, ca.issue(t, "n2"))
 		t2 := transport(m2)
 		defer t2.Close()
 		for round := range 2 {
@@ -71,8 +71,8 @@ func TestRaft(t *testing.T) {
 			if got := t1.LocalAddr(); got != raftTarget(m1) {
 				t.Errorf("local address %q, expected %q", got, raftTarget(m1))
 			}
-			answer(t, t1, 7)
-			answer(t, t2, 8)
+			grantVotes(t, t1, 7)
+			grantVotes(t, t2, 8)
 			var vote raft.RequestVoteResponse
 			if err := t1.RequestVote("n2", raftTarget(m2), &raft.RequestVoteRequest{Term: 3}, &vote); err != nil || vote.Term != 8 {
 				t.Fatalf("round %d: n2 said %d, %v", round, vote.Term, err)
@@ -83,33 +83,33 @@ func TestRaft(t *testing.T) {
 			}
 			t1.Close()
 			testkit.Eventually(t, "no connection of n1 after its Raft closed", func() bool {
-				return m1.listed() == 0 && m2.counted(kindRaft) == 0
+				return m1.connCount() == 0 && m2.connsOfKind(kindRaft) == 0
 			})
 		}
 		// While n1 has no transport, a connection to its Raft waits for the next one.
 		t2.CloseStreams()
-		came := make(chan error, 1)
+		connected := make(chan error, 1)
 		go func() {
 			pipeline, err := t2.AppendEntriesPipeline("n1", raftTarget(m1))
 			if err == nil {
 				pipeline.Close()
 			}
-			came <- err
+			connected <- err
 		}()
-		testkit.Eventually(t, "a connection of n2 waits", func() bool { return m1.counted(kindNew) == 1 })
+		testkit.Eventually(t, "a connection of n2 waits", func() bool { return m1.connsOfKind(kindNew) == 1 })
 		t1 := transport(m1)
-		if err := <-came; err != nil {
+		if err := <-connected; err != nil {
 			t.Errorf("who came before Raft began anew was refused: %v", err)
 		}
 		t1.Close()
 
 		t2.CloseStreams()
 		_, err := t2.AppendEntriesPipeline("n1", raftTarget(m1))
-		mention(t, err, "node n1 at "+m1.Addr(), "node n1 is not accepting connections for Raft")
+		expectErrorWith(t, err, "node n1 at "+m1.Addr(), "node n1 is not accepting connections for Raft")
 	})
 }
 
-func answer(t *testing.T, tr *raft.NetworkTransport, term uint64) {
+func grantVotes(t *testing.T, tr *raft.NetworkTransport, term uint64) {
 	t.Helper()
 	done := make(chan struct{})
 	t.Cleanup(func() { close(done) })
@@ -179,8 +179,8 @@ func call(ctx context.Context, c *http.Client, url string) (string, error) {
 func TestCalls(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		h := newTestAuthority(t)
-		m1, m2 := open(t, h.issue(t, "n1")), open(t, h.issue(t, "N2.registry.example"))
+		ca := newTestAuthority(t)
+		m1, m2 := open(t, ca.issue(t, "n1")), open(t, ca.issue(t, "N2.registry.example"))
 		serveCalls(t, m1)
 		s2 := serveCalls(t, m2)
 		c1, c2 := caller(m1, m1, m2), caller(m2, m1)
@@ -192,7 +192,7 @@ func TestCalls(t *testing.T) {
 				t.Fatalf("got %q, %v", got, err)
 			}
 		}
-		if n := m2.counted(kindCalls); n != 1 {
+		if n := m2.connsOfKind(kindCalls); n != 1 {
 			t.Errorf("%d connections for calls one after the other, expected 1", n)
 		}
 		if got, err := call(t.Context(), c1, "http://n1/"); err != nil || got != "n1 hears n1 by HTTP/1.1" {
@@ -204,14 +204,14 @@ func TestCalls(t *testing.T) {
 			t.Errorf("got %v, expected the deadline", err)
 		}
 		_, err := call(t.Context(), c2, "http://n3/")
-		mention(t, err, "node n3", "not known")
+		expectErrorWith(t, err, "node n3", "not known")
 		_, err = call(t.Context(), c2, "https://n1/")
-		mention(t, err, "http://NAME/path")
+		expectErrorWith(t, err, "http://NAME/path")
 
 		// One server is closed. Then the next one serves on the same mesh.
 		s2.Close()
 		_, err = call(t.Context(), c1, "http://N2.registry.example/")
-		mention(t, err, "N2.registry.example", "not accepting connections for calls")
+		expectErrorWith(t, err, "N2.registry.example", "not accepting connections for calls")
 		serveCalls(t, m2)
 		if _, err := call(t.Context(), c1, "http://N2.registry.example/"); err != nil {
 			t.Error(err)
@@ -219,13 +219,13 @@ func TestCalls(t *testing.T) {
 	})
 }
 
-// TestCallsFinish checks that accepted connections stay usable after the listener was closed. A server that
+// TestAcceptedConnectionOutlivesListener checks that accepted connections stay usable after the listener was closed. A server that
 // shuts down closes its listener first, and then answers the last requests.
-func TestCallsFinish(t *testing.T) {
+func TestAcceptedConnectionOutlivesListener(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		h := newTestAuthority(t)
-		m1, m2 := open(t, h.issue(t, "n1")), open(t, h.issue(t, "n2"))
+		ca := newTestAuthority(t)
+		m1, m2 := open(t, ca.issue(t, "n1")), open(t, ca.issue(t, "n2"))
 		l := m1.Calls()
 		accepted := make(chan net.Conn, 1)
 		go func() {
@@ -248,7 +248,7 @@ func TestCallsFinish(t *testing.T) {
 	})
 }
 
-func TestNameOfOther(t *testing.T) {
+func TestNameOfForeignConnectionIsEmpty(t *testing.T) {
 	t.Parallel()
 	a, b := net.Pipe()
 	defer a.Close()
@@ -261,12 +261,12 @@ func TestNameOfOther(t *testing.T) {
 	}
 }
 
-// TestDeadlinesEnd checks that the deadline of the handshake does not end a connection that is in use.
-func TestDeadlinesEnd(t *testing.T) {
+// TestHandshakeDeadlineIsCleared checks that the deadline of the handshake does not end a connection that is in use.
+func TestHandshakeDeadlineIsCleared(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		h := newTestAuthority(t)
-		m1, m2 := open(t, h.issue(t, "n1")), open(t, h.issue(t, "n2"))
+		ca := newTestAuthority(t)
+		m1, m2 := open(t, ca.issue(t, "n1")), open(t, ca.issue(t, "n2"))
 		echo(t, m1.Raft())
 		conn, err := m2.Raft().Dial(raftTarget(m1), 0)
 		if err != nil {

@@ -16,12 +16,12 @@ import (
 
 // flood keeps many silent connections to addr open until the test ends. They come from the addresses in from,
 // in turn. When one is closed, flood opens another one.
-func flood(t *testing.T, addr string, many int, from ...string) {
+func flood(t *testing.T, addr string, count int, from ...string) {
 	t.Helper()
 	ctx, end := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	t.Cleanup(func() { end(); running.Wait() })
-	for i := range many {
+	for i := range count {
 		running.Go(func() {
 			for ctx.Err() == nil {
 				if conn, err := memnet.DialFrom(ctx, net.ParseIP(from[i%len(from)]), addr); err == nil {
@@ -41,15 +41,15 @@ func flood(t *testing.T, addr string, many int, from ...string) {
 
 // Former bug: strangers that connected and stayed silent took all places for handshakes. When the leader was
 // lost, the other nodes could not reach each other to elect a new one.
-func TestSilentStrangersKeepNobodyOut(t *testing.T) {
+func TestIdleConnectionsDoNotLockOutMembers(t *testing.T) {
 	t.Parallel()
 	few := []string{"127.0.0.1", "192.0.2.1", "192.0.2.2", "198.51.100.1"}
 	for name, from := range map[string][]string{"from the member's own address": few[:1], "from a few addresses": few} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			testkit.Virtual(t, func(t *testing.T) {
-				h := newTestAuthority(t)
-				c1, c2 := h.issue(t, "n1"), h.issue(t, "n2")
+				ca := newTestAuthority(t)
+				c1, c2 := ca.issue(t, "n1"), ca.issue(t, "n2")
 				c1.HandshakeTimeout = time.Hour // nobody leaves by itself
 				m1, m2 := open(t, c1), open(t, c2)
 				echo(t, m1.Raft())
@@ -78,10 +78,10 @@ type remote struct {
 
 func (r remote) RemoteAddr() net.Addr { return r.addr }
 
-func TestWhichStrangerGivesWay(t *testing.T) {
+func TestPendingConnectionEvictionOrder(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
-		name, add, stay string // each an address; ! has begun a handshake; those of 10.0.0.0/8 are members'
+		name, add, remaining string // each an address; ! has begun a handshake; those of 10.0.0.0/8 are members'
 	}{
 		{"places for all", "1.0.0.1 1.0.0.2 1.0.0.3 1.0.0.4", "1.0.0.1 1.0.0.2 1.0.0.3 1.0.0.4"},
 		{"the oldest", "1.0.0.1 1.0.0.2 1.0.0.3 1.0.0.4 1.0.0.5", "1.0.0.2 1.0.0.3 1.0.0.4 1.0.0.5"},
@@ -96,24 +96,24 @@ func TestWhichStrangerGivesWay(t *testing.T) {
 			t.Parallel()
 			known := map[memberKey]netip.Addr{{"n1", true}: netip.MustParseAddr("10.0.0.1")}
 			s := pendingConns{limit: 4, from: map[netip.Addr]*addrCounts{}, known: known}
-			said := map[*link]string{}
-			for _, who := range strings.Fields(tt.add) {
-				text, startedHandshake := strings.CutSuffix(who, "!")
+			labels := map[*link]string{}
+			for _, label := range strings.Fields(tt.add) {
+				text, startedHandshake := strings.CutSuffix(label, "!")
 				l := &link{Conn: remote{addr: &net.TCPAddr{IP: net.ParseIP(text)}}}
-				said[l] = who
+				labels[l] = label
 				s.add(l)
 				if startedHandshake {
 					s.startedHandshake(l)
 				}
 			}
-			var stay []string
+			var remaining []string
 			for _, l := range s.waiting {
-				stay = append(stay, said[l])
+				remaining = append(remaining, labels[l])
 			}
-			if got := strings.Join(stay, " "); got != tt.stay {
-				t.Errorf("there stay %s: expected %s", got, tt.stay)
+			if got := strings.Join(remaining, " "); got != tt.remaining {
+				t.Errorf("there stay %s: expected %s", got, tt.remaining)
 			}
-			for l := range said {
+			for l := range labels {
 				s.remove(l)
 			}
 			if len(s.from) != 0 || s.members != 0 || s.others != 0 {

@@ -15,43 +15,43 @@ import (
 	"github.com/dcann/dcann/internal/testkit/memnet"
 )
 
-// TestStrangers connects strangers to n1, one after the other. n1 must close each connection, and log the
+// TestInvalidConnectionsAreClosedAndLogged connects strangers to n1, one after the other. n1 must close each connection, and log the
 // reason for the operator.
-func TestStrangers(t *testing.T) {
+func TestInvalidConnectionsAreClosedAndLogged(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
-		name  string
-		visit func(t *testing.T, h *testAuthority, addr string) (net.Conn, error)
-		log   string
-		says  string // the reason that a node of this registry gets
+		name    string
+		connect func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error)
+		log     string
+		reply   string // the reason that a node of this registry gets
 	}{
-		{"no client certificate", func(t *testing.T, h *testAuthority, addr string) (net.Conn, error) {
-			return handshake(addr, clientConfig(t, Config{CA: h.path("ca")}), "R")
+		{"no client certificate", func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
+			return handshake(addr, clientConfig(t, Config{CA: ca.path("ca")}), "R")
 		}, "client didn't provide a certificate", ""},
-		{"wrong CA", func(t *testing.T, h *testAuthority, addr string) (net.Conn, error) {
-			c := h.issueAt(t, "n2", newTestAuthority(t).authority, time.Now(), "n2")
+		{"wrong CA", func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
+			c := ca.issueAt(t, "n2", newTestAuthority(t).authority, time.Now(), "n2")
 			return handshake(addr, clientConfig(t, c), "R")
 		}, "unknown authority", ""},
-		{"expired", func(t *testing.T, h *testAuthority, addr string) (net.Conn, error) {
-			c := h.issueAt(t, "n2", h.authority, time.Now().Add(-48*time.Hour), "n2")
+		{"expired", func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
+			c := ca.issueAt(t, "n2", ca.authority, time.Now().Add(-48*time.Hour), "n2")
 			return handshake(addr, clientConfig(t, c), "R")
 		}, "expired", ""},
-		{"TLS 1.2", func(t *testing.T, h *testAuthority, addr string) (net.Conn, error) {
-			config := clientConfig(t, h.issue(t, "n2"))
+		{"TLS 1.2", func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
+			config := clientConfig(t, ca.issue(t, "n2"))
 			config.MaxVersion = tls.VersionTLS12
 			return handshake(addr, config, "R")
 		}, "unsupported versions", ""},
-		{"not admitted", func(t *testing.T, h *testAuthority, addr string) (net.Conn, error) {
-			return handshake(addr, clientConfig(t, h.issue(t, "n9")), "R")
+		{"not admitted", func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
+			return handshake(addr, clientConfig(t, ca.issue(t, "n9")), "R")
 		}, `knows no member named \"n9\"`, "run dcann cluster join n9=HOST:PORT"},
-		{"unknown first byte", func(t *testing.T, h *testAuthority, addr string) (net.Conn, error) {
-			return handshake(addr, clientConfig(t, h.issue(t, "n2")), "X")
+		{"unknown first byte", func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
+			return handshake(addr, clientConfig(t, ca.issue(t, "n2")), "X")
 		}, "first byte 0x58", "first byte 0x58"},
-		{"kind of the inside", func(t *testing.T, h *testAuthority, addr string) (net.Conn, error) {
-			return handshake(addr, clientConfig(t, h.issue(t, "n2")), "\x00")
+		{"kind of the inside", func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
+			return handshake(addr, clientConfig(t, ca.issue(t, "n2")), "\x00")
 		}, "first byte 0x00", "first byte 0x00"},
-		{"no server for calls", func(t *testing.T, h *testAuthority, addr string) (net.Conn, error) {
-			return handshake(addr, clientConfig(t, h.issue(t, "n2")), "C")
+		{"no server for calls", func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
+			return handshake(addr, clientConfig(t, ca.issue(t, "n2")), "C")
 		}, "not accepting connections for calls", "not accepting connections for calls"},
 		{"garbage", func(_ *testing.T, _ *testAuthority, addr string) (net.Conn, error) {
 			return send(addr, strings.Repeat("\xff\x00\x16\x03", 50))
@@ -60,10 +60,10 @@ func TestStrangers(t *testing.T) {
 			return send(addr, "GET / HTTP/1.1\r\nHost: n1\r\n\r\n")
 		}, "first record does not look like a TLS handshake", ""},
 		{"silent", func(_ *testing.T, _ *testAuthority, addr string) (net.Conn, error) { return send(addr, "") }, "i/o timeout", ""},
-		{"silent after the handshake", func(t *testing.T, h *testAuthority, addr string) (net.Conn, error) {
-			return handshake(addr, clientConfig(t, h.issue(t, "n2")), "")
+		{"silent after the handshake", func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
+			return handshake(addr, clientConfig(t, ca.issue(t, "n2")), "")
 		}, "the peer sent no data within", ""},
-		{"gone", func(t *testing.T, h *testAuthority, addr string) (net.Conn, error) {
+		{"gone", func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
 			conn, err := send(addr, "\x16")
 			if err == nil {
 				conn.Close()
@@ -74,9 +74,9 @@ func TestStrangers(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			testkit.Virtual(t, func(t *testing.T) {
-				h := newTestAuthority(t)
-				c := h.issue(t, "n1")
-				var log lines
+				ca := newTestAuthority(t)
+				c := ca.issue(t, "n1")
+				var log logBuffer
 				c.Log = log.logger()
 				c.Admit = func(name string) bool { return name != "n9" }
 				m := open(t, c)
@@ -87,18 +87,18 @@ func TestStrangers(t *testing.T) {
 						conn.Close()
 					}
 				}()
-				conn, err := tt.visit(t, h, m.Addr())
+				conn, err := tt.connect(t, ca, m.Addr())
 				if conn != nil {
 					defer conn.Close()
-					if err == nil && tt.says != "" {
-						if err = readAnswer(conn); err == nil || !strings.Contains(err.Error(), tt.says) {
-							t.Errorf("heard %v, expected %q", err, tt.says)
+					if err == nil && tt.reply != "" {
+						if err = readAnswer(conn); err == nil || !strings.Contains(err.Error(), tt.reply) {
+							t.Errorf("heard %v, expected %q", err, tt.reply)
 						}
 					}
-					expectEnd(t, conn)
+					expectClosed(t, conn)
 				}
 				testkit.Eventually(t, "a line that says "+tt.log, func() bool { return strings.Contains(log.String(), tt.log) })
-				testkit.Eventually(t, "no connection on the list", func() bool { return m.listed() == 0 })
+				testkit.Eventually(t, "no connection on the list", func() bool { return m.connCount() == 0 })
 			})
 		})
 	}
@@ -131,31 +131,31 @@ func send(addr, text string) (net.Conn, error) {
 func TestDialRefuses(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		h := newTestAuthority(t)
-		c1 := h.issue(t, "n1")
+		ca := newTestAuthority(t)
+		c1 := ca.issue(t, "n1")
 		c1.Admit = func(name string) bool { return name != "n9" }
-		m1, m2, m9 := open(t, c1), open(t, h.issue(t, "n2")), open(t, h.issue(t, "n9"))
+		m1, m2, m9 := open(t, c1), open(t, ca.issue(t, "n2")), open(t, ca.issue(t, "n9"))
 		echo(t, m1.Raft())
 		r2 := m2.Raft()
 
 		_, err := r2.Dial(raftTarget(m2)+"x", 0)
-		mention(t, err, "node n2 at")
+		expectErrorWith(t, err, "node n2 at")
 		_, err = r2.Dial("127.0.0.1:1", 0)
-		mention(t, err, "expected NAME=HOST:PORT")
+		expectErrorWith(t, err, "expected NAME=HOST:PORT")
 
 		at := "node n3 at " + m1.Addr()
 		other := &Mesh{config: Config{Name: "n3"}, listener: m1.listener}
 		_, err = r2.Dial(raftTarget(other), 0)
-		mention(t, err, at, `certificate for "n3"`, "valid for n1")
+		expectErrorWith(t, err, at, `certificate for "n3"`, "valid for n1")
 
 		_, err = m9.Raft().Dial(raftTarget(m1), 0)
-		mention(t, err, "node n1 at "+m1.Addr(), `knows no member named \"n9\"`)
+		expectErrorWith(t, err, "node n1 at "+m1.Addr(), `knows no member named \"n9\"`)
 
 		// An impostor has a certificate for n1 from another CA, and admits every node.
 		foreign := newTestAuthority(t)
 		impostor := open(t, foreign.issue(t, "n1"))
 		_, err = r2.Dial(raftTarget(impostor), 0)
-		mention(t, err, "node n1 at "+impostor.Addr(), h.path("ca"), "unknown authority")
+		expectErrorWith(t, err, "node n1 at "+impostor.Addr(), ca.path("ca"), "unknown authority")
 
 		// A server accepts connections and sends nothing.
 		silent := memnet.Listen()
@@ -163,21 +163,21 @@ func TestDialRefuses(t *testing.T) {
 		ctx, cancel := context.WithCancelCause(t.Context())
 		time.AfterFunc(50*time.Millisecond, func() { cancel(nil) })
 		_, err = m2.dial(ctx, "n1", silent.Addr().String(), kindCalls, nil)
-		mention(t, err, "node n1 at", "context canceled")
+		expectErrorWith(t, err, "node n1 at", "context canceled")
 		mute := &Mesh{config: Config{Name: "n1"}, listener: silent}
 		_, err = r2.Dial(raftTarget(mute), 50*time.Millisecond)
-		mention(t, err, "node n1 at")
+		expectErrorWith(t, err, "node n1 at")
 		// A server does the handshake, and then does not answer.
 		pair, err := tls.LoadX509KeyPair(c1.Cert, c1.Key)
 		if err != nil {
 			t.Fatal(err)
 		}
-		shy := tls.NewListener(silent, &tls.Config{Certificates: []tls.Certificate{pair}, ClientAuth: tls.RequestClientCert, MinVersion: tls.VersionTLS13})
+		handshakeOnly := tls.NewListener(silent, &tls.Config{Certificates: []tls.Certificate{pair}, ClientAuth: tls.RequestClientCert, MinVersion: tls.VersionTLS13})
 		ctx, cancel = context.WithCancelCause(t.Context())
 		gone := errors.New("no longer wanted")
 		go func() {
 			for {
-				conn, err := shy.Accept()
+				conn, err := handshakeOnly.Accept()
 				if err != nil {
 					return
 				}
@@ -189,40 +189,40 @@ func TestDialRefuses(t *testing.T) {
 			}
 		}()
 		_, err = m2.dial(ctx, "n1", silent.Addr().String(), kindCalls, nil)
-		mention(t, err, "node n1 at", gone.Error())
-		if n := m2.listed(); n != 0 {
+		expectErrorWith(t, err, "node n1 at", gone.Error())
+		if n := m2.connCount(); n != 0 {
 			t.Errorf("%d connections stay on the list", n)
 		}
 	})
 }
 
-// TestWildcard checks that a certificate with a wildcard is not accepted as that of a node.
-func TestWildcard(t *testing.T) {
+// TestWildcardCertificateIsRefused checks that a certificate with a wildcard is not accepted as that of a node.
+func TestWildcardCertificateIsRefused(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		h := newTestAuthority(t)
-		m := open(t, h.issue(t, "n2"))
-		cert, key, err := h.authority.Issue("n1", []string{"*.example"}, time.Now(), time.Hour)
+		ca := newTestAuthority(t)
+		m := open(t, ca.issue(t, "n2"))
+		cert, key, err := ca.authority.Issue("n1", []string{"*.example"}, time.Now(), time.Hour)
 		if err != nil {
 			t.Fatal(err)
 		}
-		c := Config{Name: "n1", Listen: "127.0.0.1:0", Cert: h.path("w"), Key: h.path("wk"), CA: h.path("ca")}
-		write(t, c.Cert, cert)
-		write(t, c.Key, key)
+		c := Config{Name: "n1", Listen: "127.0.0.1:0", Cert: ca.path("w"), Key: ca.path("wk"), CA: ca.path("ca")}
+		replaceFile(t, c.Cert, cert)
+		replaceFile(t, c.Key, key)
 		w := open(t, c)
 		echo(t, w.Calls())
 		_, err = m.dial(t.Context(), "n3.example", w.Addr(), kindCalls, nil)
-		mention(t, err, "node n3.example", `certificate is for "n1", "*.example"`)
+		expectErrorWith(t, err, "node n3.example", `certificate is for "n1", "*.example"`)
 	})
 }
 
 func TestMaxConns(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		h := newTestAuthority(t)
-		c := h.issue(t, "n1")
+		ca := newTestAuthority(t)
+		c := ca.issue(t, "n1")
 		c.MaxConns = 2
-		m1, m2 := open(t, c), open(t, h.issue(t, "n2"))
+		m1, m2 := open(t, c), open(t, ca.issue(t, "n2"))
 		echo(t, m1.Raft())
 		echo(t, m1.Calls())
 		dial := func(k kind) (net.Conn, error) { return m2.dial(t.Context(), "n1", m1.Addr(), k, nil) }
@@ -235,7 +235,7 @@ func TestMaxConns(t *testing.T) {
 			calls = append(calls, conn)
 		}
 		_, err := dial(kindCalls)
-		mention(t, err, "too many connections", "node n1 has 2 connections for calls")
+		expectErrorWith(t, err, "too many connections", "node n1 has 2 connections for calls")
 		raft, err := dial(kindRaft)
 		if err != nil {
 			t.Fatalf("calls keep Raft out: %v", err)
@@ -258,9 +258,9 @@ func TestMaxConns(t *testing.T) {
 func TestMaxHandshakes(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		h := newTestAuthority(t)
-		c := h.issue(t, "n1")
-		var log lines
+		ca := newTestAuthority(t)
+		c := ca.issue(t, "n1")
+		var log logBuffer
 		c.Log = log.logger()
 		c.MaxHandshakes = 2
 		m := open(t, c)
@@ -274,36 +274,36 @@ func TestMaxHandshakes(t *testing.T) {
 			strangers = append(strangers, conn)
 			testkit.Eventually(t, "the stranger to be counted", func() bool { n, gone := m.Strangers(); return n+int(gone) == i+1 })
 		}
-		expectEnd(t, strangers[0])
-		if n, evictions := m.Strangers(); n != 2 || evictions != 1 || m.listed() != 2 {
-			t.Errorf("%d strangers wait and %d gave way, %d connections are listed: expected 2, 1 and 2", n, evictions, m.listed())
+		expectClosed(t, strangers[0])
+		if n, evictions := m.Strangers(); n != 2 || evictions != 1 || m.connCount() != 2 {
+			t.Errorf("%d strangers wait and %d gave way, %d connections are listed: expected 2, 1 and 2", n, evictions, m.connCount())
 		}
 		testkit.Eventually(t, "a line that says so", func() bool { return strings.Contains(log.String(), errEvicted.Error()) })
 	})
 }
 
-// TestNobodyAccepts checks that connections are closed if no server accepts them.
-func TestNobodyAccepts(t *testing.T) {
+// TestUnacceptedConnectionIsClosed checks that connections are closed if no server accepts them.
+func TestUnacceptedConnectionIsClosed(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		h := newTestAuthority(t)
-		c := h.issue(t, "n1")
-		var log lines
+		ca := newTestAuthority(t)
+		c := ca.issue(t, "n1")
+		var log logBuffer
 		c.Log = log.logger()
-		m1, m2 := open(t, c), open(t, h.issue(t, "n2"))
+		m1, m2 := open(t, c), open(t, ca.issue(t, "n2"))
 		m1.Calls()
 		conn, err := m2.dial(t.Context(), "n1", m1.Addr(), kindCalls, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		expectEnd(t, conn)
+		expectClosed(t, conn)
 		testkit.Eventually(t, "an empty list and a line", func() bool {
-			return m1.listed() == 0 && strings.Contains(log.String(), "was not accepted within")
+			return m1.connCount() == 0 && strings.Contains(log.String(), "was not accepted within")
 		})
 	})
 }
 
-func TestRefusals(t *testing.T) {
+func TestRefusalLogIsRateLimited(t *testing.T) {
 	t.Parallel()
 	var r refusals
 	now := time.Now()

@@ -14,11 +14,11 @@ import (
 // Former bug: connections that were made with a stolen key still worked after the operator had replaced all
 // certificates as the guide says. In this procedure, all nodes first trust a second authority too, then get
 // certificates from it, and then trust only the second one.
-func TestAStolenKeyIsWorthNothingAfterTheRotation(t *testing.T) {
+func TestCARotationClosesConnectionsOfOldKey(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		h := newTestAuthority(t)
-		c1, c2 := h.issue(t, "n1"), h.issue(t, "n2")
+		ca := newTestAuthority(t)
+		c1, c2 := ca.issue(t, "n1"), ca.issue(t, "n2")
 		stolen := c2
 		for _, file := range []*string{&stolen.Cert, &stolen.Key, &stolen.CA} {
 			text, err := os.ReadFile(*file)
@@ -26,7 +26,7 @@ func TestAStolenKeyIsWorthNothingAfterTheRotation(t *testing.T) {
 				t.Fatal(err)
 			}
 			*file = filepath.Join(t.TempDir(), filepath.Base(*file))
-			write(t, *file, text)
+			replaceFile(t, *file, text)
 		}
 		n1, n2, intruder := open(t, c1), open(t, c2), open(t, stolen)
 		for _, m := range []*Mesh{n1, intruder} {
@@ -42,7 +42,7 @@ func TestAStolenKeyIsWorthNothingAfterTheRotation(t *testing.T) {
 			ping(t, conn)
 			return conn
 		}
-		bad := map[string]net.Conn{
+		intruderConns := map[string]net.Conn{
 			"a call":            dial(intruder, n1, kindCalls),
 			"a message of Raft": dial(intruder, n1, kindRaft),
 			"a call to it":      dial(n1, intruder, kindCalls), // an honest node calls the intruder
@@ -51,7 +51,7 @@ func TestAStolenKeyIsWorthNothingAfterTheRotation(t *testing.T) {
 		if err := streaming.SetDeadline(time.Time{}); err != nil {
 			t.Fatal(err)
 		}
-		go func() { defer close(streamed); _, _ = io.Copy(streaming, endless{}) }()
+		go func() { defer close(streamed); _, _ = io.Copy(streaming, endlessReader{}) }()
 		go io.Copy(io.Discard, streaming)
 
 		reload := func() {
@@ -66,21 +66,21 @@ func TestAStolenKeyIsWorthNothingAfterTheRotation(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		previous, _, _ := h.authority.PEM()
+		previous, _, _ := ca.authority.PEM()
 		trusted, _, _ := next.PEM()
-		write(t, h.path("ca"), append(trusted, previous...))
+		replaceFile(t, ca.path("ca"), append(trusted, previous...))
 		reload()
-		h.issueAt(t, "n1", next, time.Now(), "n1")
-		h.issueAt(t, "n2", next, time.Now(), "n2")
+		ca.issueAt(t, "n1", next, time.Now(), "n1")
+		ca.issueAt(t, "n2", next, time.Now(), "n2")
 		reload()
 		honest := dial(n2, n1, kindRaft)
-		for _, conn := range bad {
+		for _, conn := range intruderConns {
 			ping(t, conn) // its certificate is still trusted
 		}
-		write(t, h.path("ca"), trusted)
+		replaceFile(t, ca.path("ca"), trusted)
 		reload()
 
-		for what, conn := range bad {
+		for what, conn := range intruderConns {
 			_, _ = conn.Write([]byte("ping"))
 			if n, err := conn.Read(make([]byte, 4)); err == nil {
 				t.Errorf("%s: answered with %d bytes", what, n)
@@ -95,17 +95,17 @@ func TestAStolenKeyIsWorthNothingAfterTheRotation(t *testing.T) {
 	})
 }
 
-// endless is a stream without end.
-type endless struct{}
+// endlessReader is a stream without end.
+type endlessReader struct{}
 
-func (endless) Read(b []byte) (int, error) { return len(b), nil }
+func (endlessReader) Read(b []byte) (int, error) { return len(b), nil }
 
 // Former bug: when a node's certificate expired, its open connections went on.
-func TestAConnectionEndsWithItsCertificate(t *testing.T) {
+func TestConnectionClosesWhenCertificateExpires(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		h := newTestAuthority(t)
-		m1, m2 := open(t, h.issue(t, "n1")), open(t, h.issue(t, "n2"))
+		ca := newTestAuthority(t)
+		m1, m2 := open(t, ca.issue(t, "n1")), open(t, ca.issue(t, "n2"))
 		echo(t, m1.Raft())
 		conn, err := m2.Raft().Dial(raftTarget(m1), 0)
 		if err != nil {
@@ -114,7 +114,7 @@ func TestAConnectionEndsWithItsCertificate(t *testing.T) {
 		m1.closeUnverified(time.Now().Add(23 * time.Hour))
 		ping(t, conn)
 		m1.closeUnverified(time.Now().Add(25 * time.Hour))
-		expectEnd(t, conn)
-		testkit.Eventually(t, "no connection on the list", func() bool { return m1.listed() == 0 })
+		expectClosed(t, conn)
+		testkit.Eventually(t, "no connection on the list", func() bool { return m1.connCount() == 0 })
 	})
 }

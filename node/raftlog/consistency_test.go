@@ -7,9 +7,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// received makes the log of a node right after another node's state was put in force. That state is as of
+// logAfterInstall makes the log of a node right after another node's state was put in force. That state is as of
 // term. logs are the entries that the log still holds from before.
-func received(t *testing.T, term uint64, logs ...*raft.Log) *Log {
+func logAfterInstall(t *testing.T, term uint64, logs ...*raft.Log) *Log {
 	t.Helper()
 	l := openLog(t, filepath.Join(t.TempDir(), FileName))
 	if err := l.StoreLogs(logs); err != nil {
@@ -23,10 +23,10 @@ func received(t *testing.T, term uint64, logs ...*raft.Log) *Log {
 
 // An installed state can leave a gap of a million entries in the log. Former bug: the node deleted each of
 // the missing entries one by one.
-func TestALogWithAGapIsSettledAtOnce(t *testing.T) {
+func TestFitToSkipsGapInOneTransaction(t *testing.T) {
 	t.Parallel()
 	const index, term = 1_000_000, 2
-	l := received(t, term, append(entries(1, 10, 1), entries(index+1, index+5, term)...)...)
+	l := logAfterInstall(t, term, append(entries(1, 10, 1), entries(index+1, index+5, term)...)...)
 	file := &countingFile{File: l.file}
 	l.file = file
 	if err := l.FitTo(index, term); err != nil {
@@ -56,12 +56,12 @@ func (f *countingFile) DeleteRange(first, last uint64) error {
 
 // Former bug: entries that contradict an installed state were deleted from the first one on. After a crash in
 // the middle of that, the log began too far after the state, and the node did not start any more.
-func TestACrashWhileEntriesAreOverruledIsSurvived(t *testing.T) {
+func TestFitToSurvivesCrashes(t *testing.T) {
 	t.Parallel()
 	const index, term, last = 600, 2, 10_000
-	l := received(t, term, entries(1, last, 1)...)
+	l := logAfterInstall(t, term, entries(1, last, 1)...)
 	crashes := 0
-	for ; !l.crashWhileSettling(t, index, term); crashes++ {
+	for ; !l.fitToAndCrash(t, index, term); crashes++ {
 		l = openLog(t, l.path)
 	}
 	if crashes == 0 {
@@ -75,11 +75,11 @@ func TestACrashWhileEntriesAreOverruledIsSurvived(t *testing.T) {
 	}
 }
 
-// crashWhileSettling adjusts the log to an installed state, and crashes after its first write. It returns
+// fitToAndCrash adjusts the log to an installed state, and crashes after its first write. It returns
 // true if no write was left to do.
-func (l *Log) crashWhileSettling(t *testing.T, index, term uint64) (done bool) {
+func (l *Log) fitToAndCrash(t *testing.T, index, term uint64) (done bool) {
 	t.Helper()
-	file := &dyingFile{File: l.file}
+	file := &crashingFile{File: l.file}
 	l.file = file
 	err := l.FitTo(index, term)
 	if err != nil && !file.dead {
@@ -88,13 +88,13 @@ func (l *Log) crashWhileSettling(t *testing.T, index, term uint64) (done bool) {
 	return !file.dead
 }
 
-// dyingFile is closed by its first deletion, as if the process had ended right after it.
-type dyingFile struct {
+// crashingFile is closed by its first deletion, as if the process had ended right after it.
+type crashingFile struct {
 	File
 	dead bool
 }
 
-func (f *dyingFile) DeleteRange(first, last uint64) error {
+func (f *crashingFile) DeleteRange(first, last uint64) error {
 	err := f.File.DeleteRange(first, last)
 	if err == nil {
 		f.dead = true

@@ -92,16 +92,16 @@ func TestDeleteRange(t *testing.T) {
 	t.Parallel()
 	const last, applied, durable = 2000, 1300, 1200
 	for _, tt := range []struct {
-		name                  string
-		from, to              uint64
-		wantFirst, wantLast   uint64
-		unguarded             bool
-		breaksTheRuleOnRemove bool
-		stops                 bool
+		name                string
+		from, to            uint64
+		wantFirst, wantLast uint64
+		unguarded           bool
+		wantGap             bool
+		stops               bool
 	}{
 		{name: "a prefix up to what is durable", from: 1, to: 1000, wantFirst: 1001, wantLast: last},
 		{name: "a prefix past what is durable is clamped", from: 1, to: 1500, wantFirst: durable + 1, wantLast: last},
-		{name: "without the guard it loses entries", from: 1, to: 1500, unguarded: true, wantFirst: 1501, wantLast: last, breaksTheRuleOnRemove: true},
+		{name: "without the guard it loses entries", from: 1, to: 1500, unguarded: true, wantFirst: 1501, wantLast: last, wantGap: true},
 		{name: "a suffix passes", from: applied + 1, to: last, wantFirst: 1, wantLast: applied},
 		{name: "a suffix of what is applied stops the node", from: applied, to: last, wantFirst: 1, wantLast: last, stops: true},
 		{name: "everything stops the node", from: 1, to: last, wantFirst: 1, wantLast: last, stops: true},
@@ -111,14 +111,14 @@ func TestDeleteRange(t *testing.T) {
 			t.Parallel()
 			s := newLog(t, last, durable)
 			s.node = fakeNode{durable, applied}
-			var failed error
-			s.fail = func(err error) { failed = err }
+			var fatalErr error
+			s.fail = func(err error) { fatalErr = err }
 			log := raft.LogStore(s)
 			if tt.unguarded {
 				log = s.Log
 			}
-			if err := log.DeleteRange(tt.from, tt.to); (err != nil) != tt.stops || (failed != nil) != tt.stops {
-				t.Fatalf("DeleteRange: %v, the node was told %v", err, failed)
+			if err := log.DeleteRange(tt.from, tt.to); (err != nil) != tt.stops || (fatalErr != nil) != tt.stops {
+				t.Fatalf("DeleteRange: %v, the node was told %v", err, fatalErr)
 			}
 			if err := s.StoreLog(&raft.Log{Index: last + 1, Term: 2}); (err != nil) != tt.stops {
 				t.Errorf("StoreLog after that: %v", err)
@@ -130,8 +130,8 @@ func TestDeleteRange(t *testing.T) {
 			if first != tt.wantFirst || lastNow != tt.wantLast {
 				t.Errorf("the log is %d..%d: expected %d..%d", first, lastNow, tt.wantFirst, tt.wantLast)
 			}
-			if broken := first > durable+1; broken != tt.breaksTheRuleOnRemove {
-				t.Errorf("F = %d, D = %d: rule broken is %v, expected %v", first, durable, broken, tt.breaksTheRuleOnRemove)
+			if gap := first > durable+1; gap != tt.wantGap {
+				t.Errorf("F = %d, D = %d: rule broken is %v, expected %v", first, durable, gap, tt.wantGap)
 			}
 		})
 	}
@@ -181,16 +181,16 @@ func TestIsFull(t *testing.T) {
 	}
 }
 
-func TestAWriteThatFailsForGoodStopsTheLog(t *testing.T) {
+func TestPermanentWriteErrorStopsLog(t *testing.T) {
 	t.Parallel()
-	var failed error
+	var fatalErr error
 	s := newLog(t, 3, 3)
-	s.fail = func(err error) { failed = err }
+	s.fail = func(err error) { fatalErr = err }
 	if err := s.file.Close(); err != nil { // stands for any error of Bolt but a full disk
 		t.Fatal(err)
 	}
-	if err := s.StoreLog(&raft.Log{Index: 4}); !errors.Is(err, berrors.ErrDatabaseNotOpen) || failed == nil {
-		t.Errorf("StoreLog: %v, reported %v", err, failed)
+	if err := s.StoreLog(&raft.Log{Index: 4}); !errors.Is(err, berrors.ErrDatabaseNotOpen) || fatalErr == nil {
+		t.Errorf("StoreLog: %v, reported %v", err, fatalErr)
 	}
 	if err := s.DeleteRange(1, 2); err == nil {
 		t.Error("the log is still written after a failure")
@@ -214,7 +214,7 @@ func TestRewriteGivesFreePagesBack(t *testing.T) {
 	}
 }
 
-func TestRewriteKeepsWhatTheLogHolds(t *testing.T) {
+func TestRewriteKeepsEntriesAndValues(t *testing.T) {
 	t.Parallel()
 	s := newLog(t, 300, 300)
 	if err := s.DeleteRange(1, 100); err != nil {
@@ -259,11 +259,11 @@ func TestRewriteKeepsWhatTheLogHolds(t *testing.T) {
 
 // When the directory cannot be synced, a crash may leave the old file or the new one at path. So nothing may
 // be acknowledged that only one of them holds.
-func TestRewriteWhoseRenameIsInDoubtStopsTheLog(t *testing.T) {
+func TestRewriteStopsLogIfDirectorySyncFails(t *testing.T) {
 	t.Parallel()
 	s := newLog(t, 3, 3)
-	var failed error
-	s.fail = func(err error) { failed = err }
+	var fatalErr error
+	s.fail = func(err error) { fatalErr = err }
 	s.syncDir = func(string) error { return syscall.EIO }
 	if err := s.Rewrite(); !errors.Is(err, syscall.EIO) {
 		t.Fatalf("rewrite: %v: expected that it could not sync", err)
@@ -274,8 +274,8 @@ func TestRewriteWhoseRenameIsInDoubtStopsTheLog(t *testing.T) {
 	if err := s.Set([]byte("LastVoteTerm"), bigEndian(7)); err == nil {
 		t.Error("a vote was acknowledged")
 	}
-	if !errors.Is(failed, syscall.EIO) {
-		t.Errorf("the node was told %v: expected to stop", failed)
+	if !errors.Is(fatalErr, syscall.EIO) {
+		t.Errorf("the node was told %v: expected to stop", fatalErr)
 	}
 	if first, last := bounds(t, s); first != 1 || last != 3 {
 		t.Errorf("the log reads %d..%d: expected 1..3", first, last)
@@ -284,7 +284,7 @@ func TestRewriteWhoseRenameIsInDoubtStopsTheLog(t *testing.T) {
 
 // A rename that fails leaves the log as it was. The new file is removed, since the next rewrite would take it
 // up.
-func TestRewriteThatCannotRename(t *testing.T) {
+func TestFailedRenameLeavesLogIntact(t *testing.T) {
 	t.Parallel()
 	s := newLog(t, 3, 3)
 	path := s.path
@@ -328,10 +328,10 @@ func TestRaftNeverSeesADamagedEntry(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := openLog(t, l.path).Guard(fakeNode{committed: 2})
-	var failed error
-	s.fail = func(err error) { failed = err }
-	if err := s.GetLog(2, new(raft.Log)); err != raft.ErrLogNotFound || failed != nil {
-		t.Errorf("an entry that is missing below an installed state: %v, %v: expected Raft's own error", err, failed)
+	var fatalErr error
+	s.fail = func(err error) { fatalErr = err }
+	if err := s.GetLog(2, new(raft.Log)); err != raft.ErrLogNotFound || fatalErr != nil {
+		t.Errorf("an entry that is missing below an installed state: %v, %v: expected Raft's own error", err, fatalErr)
 	}
 	ended := make(chan bool)
 	go func() {
@@ -340,8 +340,8 @@ func TestRaftNeverSeesADamagedEntry(t *testing.T) {
 		_ = s.GetLog(3, new(raft.Log))
 		returned = true
 	}()
-	if !<-ended || !boltlog.IsDamage(failed) {
-		t.Errorf("a damaged entry was answered, and the node was told %v", failed)
+	if !<-ended || !boltlog.IsDamage(fatalErr) {
+		t.Errorf("a damaged entry was answered, and the node was told %v", fatalErr)
 	}
 	if err := s.StoreLog(&raft.Log{Index: 6}); err == nil {
 		t.Error("the log is still written")

@@ -27,9 +27,9 @@ func termsOf(t *testing.T, s raft.LogStore) map[uint64]uint64 {
 	return terms
 }
 
-// mustBe requires that the log has entries of these terms, and that the next start finds the same in its
+// mustHaveTerms requires that the log has entries of these terms, and that the next start finds the same in its
 // file. It closes the log.
-func (l *Log) mustBe(t *testing.T, want map[uint64]uint64) {
+func (l *Log) mustHaveTerms(t *testing.T, want map[uint64]uint64) {
 	t.Helper()
 	if got := termsOf(t, l); fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("the log has entries of terms %v: expected %v", got, want)
@@ -48,7 +48,7 @@ func (l *Log) mustBe(t *testing.T, want map[uint64]uint64) {
 }
 
 // Most entries are copied while the log is written. What changes meanwhile must be in the new file too.
-func TestRewriteFollowsWhatIsWrittenMeanwhile(t *testing.T) {
+func TestRewriteIncludesChangesMadeDuringCopy(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name   string
@@ -111,13 +111,13 @@ func TestRewriteFollowsWhatIsWrittenMeanwhile(t *testing.T) {
 			if got, err := s.GetUint64(KeyCurrentTerm); got != term {
 				t.Errorf("the term is %d, %v: expected %d", got, err, term)
 			}
-			s.mustBe(t, want)
+			s.mustHaveTerms(t, want)
 		})
 	}
 }
 
 // Entries are appended, overwritten and deleted while the log's file is rewritten, again and again.
-func TestRewriteBesideAWriter(t *testing.T) {
+func TestRewriteWithConcurrentWriter(t *testing.T) {
 	t.Parallel()
 	s := newLog(t, 500, 1<<40)
 	want := termsOf(t, s)
@@ -165,11 +165,11 @@ func TestRewriteBesideAWriter(t *testing.T) {
 	}
 	close(stop)
 	writer.Wait()
-	s.mustBe(t, want)
+	s.mustHaveTerms(t, want)
 }
 
 // The log can be read while it is copied.
-func TestRewriteCopiesBesideOthers(t *testing.T) {
+func TestRewriteCopiesUnderReadLock(t *testing.T) {
 	t.Parallel()
 	s := newLog(t, 300, 300)
 	db, err := boltlog.Open(s.path+files.TemporarySuffix, boltlog.Options(1<<20))
@@ -185,7 +185,7 @@ func TestRewriteCopiesBesideOthers(t *testing.T) {
 }
 
 // The time for which a write waits for the log is measured, whatever holds the log.
-func TestWaitingForTheLogIsTimed(t *testing.T) {
+func TestStalledIncludesWaitForLock(t *testing.T) {
 	t.Parallel()
 	for name, write := range map[string]func(*Guarded) error{
 		"an append":        func(s *Guarded) error { return s.StoreLog(&raft.Log{Index: 4, Term: 1}) },

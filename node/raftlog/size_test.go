@@ -11,25 +11,25 @@ func TestSizeCutsToTheLimit(t *testing.T) {
 	t.Parallel()
 	var s sizeEstimate
 	s.start(0, 0, 0)
-	const entry = 1000
+	const entryBytes = 1000
 	for i := uint64(1); i <= 10_000; i++ {
-		s.stored(i, entry)
+		s.stored(i, entryBytes)
 	}
-	if got := s.retained(); got != 10_000*entry {
-		t.Fatalf("retained %d: expected %d", got, 10_000*entry)
+	if got := s.retained(); got != 10_000*entryBytes {
+		t.Fatalf("retained %d: expected %d", got, 10_000*entryBytes)
 	}
-	for _, limit := range []int64{entry, 2_000_000, 5_000_000, 20_000_000} {
+	for _, limit := range []int64{entryBytes, 2_000_000, 5_000_000, 20_000_000} {
 		n := s.trailing(limit)
-		if n < 1 || int64(n)*entry > max(limit, entry) {
-			t.Errorf("trailing(%d) = %d entries of %d bytes", limit, n, entry)
+		if n < 1 || int64(n)*entryBytes > max(limit, entryBytes) {
+			t.Errorf("trailing(%d) = %d entries of %d bytes", limit, n, entryBytes)
 		}
-		if limit >= markEvery && limit < 10_000*entry && int64(n)*entry < limit-2*markEvery {
+		if limit >= markEvery && limit < 10_000*entryBytes && int64(n)*entryBytes < limit-2*markEvery {
 			t.Errorf("trailing(%d) = %d entries: far too few", limit, n)
 		}
 	}
 	s.removed(8000)
-	if got := s.retained(); got < 2000*entry || got > 2000*entry+markEvery+entry {
-		t.Errorf("after removing 8000, retained %d: expected about %d", got, 2000*entry)
+	if got := s.retained(); got < 2000*entryBytes || got > 2000*entryBytes+markEvery+entryBytes {
+		t.Errorf("after removing 8000, retained %d: expected about %d", got, 2000*entryBytes)
 	}
 }
 
@@ -45,7 +45,7 @@ func TestSizeFoundAtStart(t *testing.T) {
 	}
 }
 
-func TestBoltCostIsWhatTheFileGrowsBy(t *testing.T) {
+func TestSizeEstimateMatchesBoltUsage(t *testing.T) {
 	t.Parallel()
 	for _, size := range []int{50, 700, 3000, 45_000} {
 		s := newLog(t, 0, 0)

@@ -22,34 +22,34 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-func TestOnlyOldAnswersAreSweptAndAFullDiskTakesNothing(t *testing.T) {
+func TestSweepRemovesOnlyOldAnswersAndFullDiskRefusesWrites(t *testing.T) {
 	t.Parallel()
 	dir, now := t.TempDir(), time.Now()
 	open := func(reserve uint64) *store {
 		return rogue.Must(openStore(dir, reserve, func() time.Time { return now }, slog.New(slog.DiscardHandler)))
 	}
-	s, one := open(1), func([]byte) []byte { return []byte{1} }
-	kept := map[resolver.Shelf]int{resolver.Answers: 1, resolver.Counts: 2, resolver.Homes: 2, resolver.Logs: 2}
+	s, setOne := open(1), func([]byte) []byte { return []byte{1} }
+	wantKept := map[resolver.Shelf]int{resolver.Answers: 1, resolver.Counts: 2, resolver.Homes: 2, resolver.Logs: 2}
 	for i := range byte(2) {
-		for shelf := range kept {
-			rogue.Must(0, s.Update(shelf, resolver.Key{i}, one))
+		for shelf := range wantKept {
+			rogue.Must(0, s.Update(shelf, resolver.Key{i}, setOne))
 		}
 		now = now.Add(time.Hour)
 	}
 	rogue.Must(0, errors.Join(s.sweep(t.Context(), 90*time.Minute), s.db.Close()))
 	s = open(math.MaxUint64)
 	defer s.db.Close()
-	for shelf, want := range kept {
+	for shelf, want := range wantKept {
 		if n := len(rogue.Must(s.Get(shelf, resolver.Key{0}))) + len(rogue.Must(s.Get(shelf, resolver.Key{1}))); n != want {
 			t.Errorf("%d %s: expected %d", n, shelf, want)
 		}
 	}
-	if err := s.Update(resolver.Counts, resolver.Key{2}, one); err == nil || !strings.Contains(err.Error(), "MiB free") {
+	if err := s.Update(resolver.Counts, resolver.Key{2}, setOne); err == nil || !strings.Contains(err.Error(), "MiB free") {
 		t.Errorf("on a full disk: %v", err)
 	}
 }
 
-func TestDamageIsAnErrorAndIsRemembered(t *testing.T) {
+func TestCorruptTableFailsReadAndHealthCheck(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	s := rogue.Must(openStore(dir, 1, time.Now, slog.New(slog.DiscardHandler)))
@@ -61,39 +61,39 @@ func TestDamageIsAnErrorAndIsRemembered(t *testing.T) {
 	}
 }
 
-// noTables is a disk that has room for everything but tables, while full is set.
-type noTables struct {
+// fullDiskFS is a disk that has room for everything but tables, while full is set.
+type fullDiskFS struct {
 	vfs.FS
 	full *atomic.Bool
 }
 
-func (d noTables) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
+func (d fullDiskFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	if d.full.Load() && filepath.Ext(name) == ".sst" {
 		return nil, syscall.ENOSPC
 	}
 	return d.FS.Create(name, category)
 }
 
-func TestAFlushThatFailsIsToldAndHoldsUpNoStart(t *testing.T) {
+func TestFailedFlushIsReportedWithoutHanging(t *testing.T) {
 	t.Parallel()
-	disk, dir := noTables{vfs.NewMem(), new(atomic.Bool)}, t.TempDir()
+	disk, dir := fullDiskFS{vfs.NewMem(), new(atomic.Bool)}, t.TempDir()
 	defer disk.full.Store(false)
 	open := func() (*store, error) { return openStoreOn(disk, dir, 1, time.Now, slog.New(slog.DiscardHandler)) }
-	s, one := rogue.Must(open()), func([]byte) []byte { return []byte{1} }
-	rogue.Must(0, s.Update(resolver.Counts, resolver.Key{1}, one))
+	s, setOne := rogue.Must(open()), func([]byte) []byte { return []byte{1} }
+	rogue.Must(0, s.Update(resolver.Counts, resolver.Key{1}, setOne))
 	rogue.Must(0, s.db.Close())
 	disk.full.Store(true)
 	if _, err := open(); !errors.Is(err, syscall.ENOSPC) || strings.Contains(err.Error(), "damaged") {
 		t.Errorf("a start: %v", err)
 	}
 
-	running := noTables{vfs.NewMem(), new(atomic.Bool)}
+	running := fullDiskFS{vfs.NewMem(), new(atomic.Bool)}
 	s = rogue.Must(openStoreOn(running, dir, 1, time.Now, slog.New(slog.DiscardHandler)))
-	rogue.Must(0, s.Update(resolver.Counts, resolver.Key{1}, one))
+	rogue.Must(0, s.Update(resolver.Counts, resolver.Key{1}, setOne))
 	running.full.Store(true)
 	flushed := rogue.Must(s.db.AsyncFlush())
 	<-s.background.first
-	if s.check() == nil || s.Update(resolver.Counts, resolver.Key{2}, one) == nil {
+	if s.check() == nil || s.Update(resolver.Counts, resolver.Key{2}, setOne) == nil {
 		t.Error("the store is ready, or takes a write")
 	}
 	running.full.Store(false)
@@ -101,7 +101,7 @@ func TestAFlushThatFailsIsToldAndHoldsUpNoStart(t *testing.T) {
 	rogue.Must(0, s.db.Close())
 }
 
-func TestACountThatWasReadSurvivesACrash(t *testing.T) {
+func TestCountThatWasReadSurvivesCrash(t *testing.T) {
 	t.Parallel()
 	dir, disk := t.TempDir(), vfs.NewCrashableMem()
 	open := func(on vfs.FS) *store {
@@ -133,7 +133,7 @@ func TestACountThatWasReadSurvivesACrash(t *testing.T) {
 	}
 }
 
-func TestADamagedCheckpointIsFoundBeforeAnyLookUp(t *testing.T) {
+func TestHealthCheckFindsCorruptCheckpoint(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
 	s := rogue.Must(openStore(t.TempDir(), 1, func() time.Time { return now }, slog.New(slog.DiscardHandler)))
@@ -150,7 +150,7 @@ func TestADamagedCheckpointIsFoundBeforeAnyLookUp(t *testing.T) {
 	}
 }
 
-func TestASweepFindsDamagedCounts(t *testing.T) {
+func TestSweepFindsCorruptCounts(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	s := rogue.Must(openStore(dir, 1, time.Now, slog.New(slog.DiscardHandler)))
@@ -170,7 +170,7 @@ func overwrite(dir, pattern string, at int64) {
 }
 
 // Pebble would take the damage for the end of the log, and drop all counts after it.
-func TestADamagedWriteAheadLogStopsTheStart(t *testing.T) {
+func TestCorruptWriteAheadLogFailsOpen(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	open := func() (*store, error) { return openStore(dir, 1, time.Now, slog.New(slog.DiscardHandler)) }
@@ -189,7 +189,7 @@ func TestADamagedWriteAheadLogStopsTheStart(t *testing.T) {
 	}
 }
 
-func TestADiskThatCannotBeReadIsToldWhileThatLasts(t *testing.T) {
+func TestReadErrorIsReportedUntilDiskRecovers(t *testing.T) {
 	t.Parallel()
 	fault := &errorfs.Toggle{Injector: errorfs.ErrInjected.If(errorfs.Reads)}
 	s := rogue.Must(openStoreOn(errorfs.Wrap(vfs.NewMem(), fault), t.TempDir(), 1, time.Now, slog.New(slog.DiscardHandler)))

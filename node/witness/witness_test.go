@@ -51,7 +51,7 @@ func (w *Witness) post(t *testing.T, body []byte, status int) *httptest.Response
 	return out
 }
 
-func TestEveryStatus(t *testing.T) {
+func TestAddCheckpointStatuses(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	fork := r.Fork()
@@ -59,14 +59,14 @@ func TestEveryStatus(t *testing.T) {
 	r.Grow(2)
 	first := r.Seal()
 	fork.Grow(3)
-	twin, longer, next := fork.Seal(), fork.Seal(), r.Seal()
+	sameSizeFork, longerFork, next := fork.Seal(), fork.Seal(), r.Seal()
 	good := string(next.Request(first.Size).Bytes())
 	changed := func(old, new string) []byte { return []byte(strings.Replace(good, old, new, 1)) }
 	hash := next.Root.String() + "\n"
 	for name, c := range map[string]struct {
-		body   []byte
-		status int
-		kept   string
+		body     []byte
+		status   int
+		evidence string
 	}{
 		"growth":                   {[]byte(good), 200, ""},
 		"the same again":           {first.Request(first.Size).Bytes(), 200, ""},
@@ -88,9 +88,9 @@ func TestEveryStatus(t *testing.T) {
 		"an older checkpoint":    {older.Request(older.Size).Bytes(), 409, ""},
 		"an endless body":        {[]byte(good + strings.Repeat(" ", 1<<20)), 413, ""},
 		"an invalid proof":       {changed("\n", "\n"+hash), 422, "unproved"},
-		"another root":           {twin.Request(first.Size).Bytes(), 422, "fork.evidence"},
-		"another root, old is 0": {twin.Request(0).Bytes(), 409, "fork.evidence"},
-		"a longer branch":        {longer.Request(first.Size).Bytes(), 422, "fork.evidence"},
+		"another root":           {sameSizeFork.Request(first.Size).Bytes(), 422, "fork.evidence"},
+		"another root, old is 0": {sameSizeFork.Request(0).Bytes(), 409, "fork.evidence"},
+		"a longer branch":        {longerFork.Request(first.Size).Bytes(), 422, "fork.evidence"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			config := configFor(t, r)
@@ -104,22 +104,22 @@ func TestEveryStatus(t *testing.T) {
 			if shown := w.do("GET", "/"+wire.OriginHash(r.Origin)+"/checkpoint", nil).Body.String(); c.status != 200 && shown != cosigned {
 				t.Errorf("after a refusal, the witness shows %s", shown)
 			}
-			dir, kept := rogue.Must(MakeDir(config.Data, r.Origin)), ""
+			dir, evidence := rogue.Must(MakeDir(config.Data, r.Origin)), ""
 			for _, f := range rogue.Must(os.ReadDir(string(dir)))[1:] {
-				kept += f.Name()
+				evidence += f.Name()
 			}
-			if metrics := w.do("GET", "/metrics", nil).Body.String(); strings.Contains(metrics, `forked{origin="rogue.example/xz"} 1`) != (kept == "fork.evidence") {
+			if metrics := w.do("GET", "/metrics", nil).Body.String(); strings.Contains(metrics, `forked{origin="rogue.example/xz"} 1`) != (evidence == "fork.evidence") {
 				t.Error(metrics)
 			}
-			file, _ := os.ReadFile(dir.File(kept))
-			if _, err := audit.Check(bytes.NewReader(file), config.Trust); kept != c.kept || (err == nil) != (kept == "fork.evidence") {
-				t.Errorf("kept %q, expected %q: %v", kept, c.kept, err)
+			file, _ := os.ReadFile(dir.File(evidence))
+			if _, err := audit.Check(bytes.NewReader(file), config.Trust); evidence != c.evidence || (err == nil) != (evidence == "fork.evidence") {
+				t.Errorf("kept %q, expected %q: %v", evidence, c.evidence, err)
 			}
 		})
 	}
 }
 
-func TestALogThatIsNoRegistry(t *testing.T) {
+func TestWitnessCosignsGenericLog(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	r.Origin = "example.com/behind-the-sofa"
@@ -166,7 +166,7 @@ func TestOnlyOneOfManyBranchesIsCosigned(t *testing.T) {
 	}
 }
 
-func TestNothingIsCosignedThatIsNotOnDisk(t *testing.T) {
+func TestCosignatureRequiresStoredCheckpoint(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	config := configFor(t, r)
@@ -184,7 +184,7 @@ func TestNothingIsCosignedThatIsNotOnDisk(t *testing.T) {
 	}
 }
 
-func TestAnAuditorsKeyIsNoWitness(t *testing.T) {
+func TestAuditorKeyIsRefusedAsWitnessKey(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	config := configFor(t, r)

@@ -13,18 +13,18 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// founding is the cluster of a node whose registry has no policy yet.
-type founding struct {
-	driven
+// foundingCluster is the cluster of a node whose registry has no policy yet.
+type foundingCluster struct {
+	manualCluster
 	ready, space error
 }
 
-func (f founding) Ready() error { return f.ready }
-func (f founding) Space() error { return f.space }
+func (f foundingCluster) Ready() error { return f.ready }
+func (f foundingCluster) Space() error { return f.space }
 
-// TestWhyThereIsNoPolicy checks that a node without a policy says what it waits for, and does not tell
+// TestNodeWithoutPolicyNamesTheCause checks that a node without a policy says what it waits for, and does not tell
 // clients to ask the operator.
-func TestWhyThereIsNoPolicy(t *testing.T) {
+func TestNodeWithoutPolicyNamesTheCause(t *testing.T) {
 	t.Parallel()
 	st, err := state.Open(t.TempDir(), state.Options{})
 	if err != nil {
@@ -33,7 +33,7 @@ func TestWhyThereIsNoPolicy(t *testing.T) {
 	t.Cleanup(func() { _ = st.Close() })
 	record := wire.RecordPath(registry.NewID(country, registry.OpIDOf([32]byte{1})))
 	unavailable := func(why string) error { return registry.Errorf(registry.Unavailable, "%s", why) }
-	for want, cl := range map[string]founding{
+	for want, cl := range map[string]foundingCluster{
 		"node n2 has not caught up":     {ready: unavailable("node n2 has not caught up"), space: unavailable("and the disk is full")},
 		"the disk is full":              {space: unavailable("the disk is full")},
 		"first policy is being written": {},
@@ -60,7 +60,7 @@ func TestWhyThereIsNoPolicy(t *testing.T) {
 func TestWrongCursorsAreNamed(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newServer(t, setting{})
+		f := newFixture(t, fixtureOptions{})
 		p := f.get(wire.PathEvents+"?after=0", wire.HeaderLastEventID, "x").problem(t, registry.Invalid)
 		if !strings.HasPrefix(p.Detail, wire.HeaderLastEventID) {
 			t.Errorf("a wrong Last-Event-ID: %s", p.Detail)
@@ -78,20 +78,20 @@ func TestWrongCursorsAreNamed(t *testing.T) {
 	})
 }
 
-// TestEventSourceComesAgain checks that an EventSource gets a stream that ends at once instead of a temporary
+// TestEventSourceGetsRetryInsteadOf503 checks that an EventSource gets a stream that ends at once instead of a temporary
 // refusal.
-func TestEventSourceComesAgain(t *testing.T) {
+func TestEventSourceGetsRetryInsteadOf503(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		cl := &faulty{bounded: registry.Errorf(registry.Unavailable, "no leader")}
-		f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		cl := &faultyCluster{bounded: registry.Errorf(registry.Unavailable, "no leader")}
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
 		for accept, status := range map[string]int{wire.TypeEventStream: http.StatusOK, wire.TypeNDJSON: http.StatusServiceUnavailable} {
 			a := f.get(wire.PathEvents, "Accept", accept).want(t, status)
 			if status != http.StatusOK {
 				continue
 			}
-			retries, says := strings.HasPrefix(string(a.body), "retry: "), strings.HasSuffix(string(a.body), "\n: \"no leader\"\n\n")
-			if a.Header.Get("Content-Type") != wire.TypeEventStream || !retries || !says {
+			retries, namesCause := strings.HasPrefix(string(a.body), "retry: "), strings.HasSuffix(string(a.body), "\n: \"no leader\"\n\n")
+			if a.Header.Get("Content-Type") != wire.TypeEventStream || !retries || !namesCause {
 				t.Errorf("got %v %q", a.Header, a.body)
 			}
 		}

@@ -20,11 +20,11 @@ var wrongTexts = []string{
 }
 
 // text returns a random text for a parameter.
-func (w *world) text(t *rand.Rand, s *jsonschema.Schema) string {
-	if oneIn(t, 8) {
-		return pick(t, wrongTexts)
+func (g *generator) text(rng *rand.Rand, s *jsonschema.Schema) string {
+	if oneIn(rng, 8) {
+		return pick(rng, wrongTexts)
 	}
-	v := w.value(t, s)
+	v := g.value(rng, s)
 	if text, ok := v.(string); ok {
 		return text
 	}
@@ -40,31 +40,31 @@ func encode(v any) []byte {
 }
 
 // body returns a random body of a media type.
-func (w *world) body(t *rand.Rand, mediaType string, s *jsonschema.Schema) []byte {
+func (g *generator) body(rng *rand.Rand, mediaType string, s *jsonschema.Schema) []byte {
 	switch mediaType {
 	case wire.TypeOperation, wire.TypeStatement:
-		return []byte(w.signed(t, s))
+		return []byte(g.signed(rng, s))
 	case wire.TypeNDJSON:
 		var body []byte
-		for range t.IntN(4) {
-			body = append(append(body, encode(w.signed(t, s))...), '\n')
+		for range rng.IntN(4) {
+			body = append(append(body, encode(g.signed(rng, s))...), '\n')
 		}
 		return body
 	}
-	v := w.value(t, s)
-	if oneIn(t, 3) {
-		v = w.spoil(t, v)
+	v := g.value(rng, s)
+	if oneIn(rng, 3) {
+		v = g.mutate(rng, v)
 	}
 	return encode(v)
 }
 
-// spoil returns v with one random change.
-func (w *world) spoil(t *rand.Rand, v any) any {
+// mutate returns v with one random change.
+func (g *generator) mutate(rng *rand.Rand, v any) any {
 	switch v := v.(type) {
 	case map[string]any:
 		if names := sortedKeys(v); len(names) > 0 {
-			name := pick(t, names)
-			switch t.IntN(4) {
+			name := pick(rng, names)
+			switch rng.IntN(4) {
 			case 0:
 				delete(v, name)
 			case 1:
@@ -72,29 +72,29 @@ func (w *world) spoil(t *rand.Rand, v any) any {
 			case 2:
 				v[name] = nil
 			case 3:
-				v[name] = w.spoil(t, v[name])
+				v[name] = g.mutate(rng, v[name])
 			}
 			return v
 		}
 		return map[string]any{"x": 1}
 	case []any:
 		if len(v) > 0 {
-			i := t.IntN(len(v))
-			v[i] = w.spoil(t, v[i])
+			i := rng.IntN(len(v))
+			v[i] = g.mutate(rng, v[i])
 			return v
 		}
 		return []any{nil}
 	}
-	return pick(t, []any{nil, true, 0, -1, 1.5, "", "x", "\u202e", []any{}, map[string]any{}})
+	return pick(rng, []any{nil, true, 0, -1, 1.5, "", "x", "\u202e", []any{}, map[string]any{}})
 }
 
 // value returns a random value that fits a schema. Usually the registry knows it.
-func (w *world) value(t *rand.Rand, s *jsonschema.Schema) any {
+func (g *generator) value(rng *rand.Rand, s *jsonschema.Schema) any {
 	for {
 		location := strings.TrimSuffix(s.Location, "/schema")
 		name := location[strings.LastIndexByte(location, '/')+1:]
-		if known := w.known[name]; len(known) > 0 && !oneIn(t, 8) {
-			return pick(t, known)
+		if known := g.known[name]; len(known) > 0 && !oneIn(rng, 8) {
+			return pick(rng, known)
 		}
 		if s.Ref == nil {
 			break
@@ -105,43 +105,43 @@ func (w *world) value(t *rand.Rand, s *jsonschema.Schema) any {
 	case s.Const != nil:
 		return *s.Const
 	case s.Enum != nil:
-		return pick(t, s.Enum.Values)
+		return pick(rng, s.Enum.Values)
 	case len(s.OneOf) > 0:
-		return w.value(t, pick(t, s.OneOf))
+		return g.value(rng, pick(rng, s.OneOf))
 	}
 	switch s.Types.ToStrings()[0] {
 	case "object":
-		return w.object(t, s)
+		return g.object(rng, s)
 	case "array":
 		list := []any{}
 		for _, item := range s.PrefixItems {
-			list = append(list, w.value(t, item))
+			list = append(list, g.value(rng, item))
 		}
-		for n := max(valueOr(s.MinItems, 0), t.IntN(4)); s.Items2020 != nil && len(list) < n; {
-			list = append(list, w.value(t, s.Items2020))
+		for n := max(valueOr(s.MinItems, 0), rng.IntN(4)); s.Items2020 != nil && len(list) < n; {
+			list = append(list, g.value(rng, s.Items2020))
 		}
 		return list
 	case "integer":
 		least := bound(s.Minimum, 0)
 		most := bound(s.Maximum, least+100)
-		if !oneIn(t, 4) {
+		if !oneIn(rng, 4) {
 			most = min(most, least+100)
 		}
-		return least + int64(t.Uint64N(uint64(most-least)+1))
+		return least + int64(rng.Uint64N(uint64(most-least)+1))
 	case "boolean":
-		return oneIn(t, 2)
+		return oneIn(rng, 2)
 	}
 	if s.Pattern != nil {
-		return rapid.StringMatching(s.Pattern.String()).Example(t.Int())
+		return rapid.StringMatching(s.Pattern.String()).Example(rng.Int())
 	}
-	return rapid.StringN(valueOr(s.MinLength, 0), 20, -1).Example(t.Int())
+	return rapid.StringN(valueOr(s.MinLength, 0), 20, -1).Example(rng.Int())
 }
 
-func (w *world) object(t *rand.Rand, s *jsonschema.Schema) any {
+func (g *generator) object(rng *rand.Rand, s *jsonschema.Schema) any {
 	v := make(map[string]any)
 	for _, name := range sortedKeys(s.Properties) {
-		if slices.Contains(s.Required, name) || oneIn(t, 4) {
-			v[name] = w.value(t, s.Properties[name])
+		if slices.Contains(s.Required, name) || oneIn(rng, 4) {
+			v[name] = g.value(rng, s.Properties[name])
 		}
 	}
 	return v
