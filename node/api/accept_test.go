@@ -48,14 +48,14 @@ func TestNegotiate(t *testing.T) {
 	} {
 		got, ok := negotiate([]string{header}, asResolution, asDID, asDIDJSON, asDIDLD, asDereferenced)
 		if ok != (want != notAcceptable) || ok && got != want {
-			t.Errorf("%q is %d %v, expected %d", header, got, ok, want)
+			t.Errorf("Accept %q: got representation %d (ok %v), want %d", header, got, ok, want)
 		}
 		if quick, sure := quickAccept([]string{header}); sure && quick != got {
-			t.Errorf("%q is %d quickly and %d slowly", header, quick, got)
+			t.Errorf("Accept %q: quickAccept = %d, negotiate = %d, want the same", header, quick, got)
 		}
 	}
 	if got, ok := negotiate([]string{"application/did;q=0.5", "application/did+json"}, asDID, asDIDJSON); !ok || got != asDIDJSON {
-		t.Errorf("a header of two lines is %d %v", got, ok)
+		t.Errorf("two Accept lines: got representation %d (ok %v), want %d", got, ok, asDIDJSON)
 	}
 }
 
@@ -74,7 +74,7 @@ func TestNegotiateFragments(t *testing.T) {
 			wire.TypeDereferenced + ";q=0, */*;q=0.1":                wire.TypeDID,
 		} {
 			if a := f.get(path, "Accept", accept).want(t, http.StatusOK); a.Header.Get("Content-Type") != want {
-				t.Errorf("%q: %s, expected %s", accept, a.Header.Get("Content-Type"), want)
+				t.Errorf("%q: got %s, want %s", accept, a.Header.Get("Content-Type"), want)
 			}
 		}
 	})
@@ -98,7 +98,7 @@ func TestAcceptsEvents(t *testing.T) {
 		`text/x;a="b,text/event-stream"`:                false,
 	} {
 		if got := acceptsEvents([]string{header}); got != want {
-			t.Errorf("%q: %v, expected %v", header, got, want)
+			t.Errorf("%q: got %v, want %v", header, got, want)
 		}
 	}
 }
@@ -122,7 +122,7 @@ func TestCodingOf(t *testing.T) {
 		"gzip;q=0.001, identity;q=0, *;q=0": "gzip",
 	} {
 		if got := codingOf([]string{header}); got != want {
-			t.Errorf("%q: %q, expected %q", header, got, want)
+			t.Errorf("%q: got %q, want %q", header, got, want)
 		}
 	}
 }

@@ -34,7 +34,7 @@ func TestStaleness(t *testing.T) {
 		{0, false, wire.StalenessUnknown}, {time.Second, false, wire.StalenessUnknown},
 	} {
 		if got := stalenessValue(c.age, c.known); len(got) != 1 || got[0] != c.want {
-			t.Errorf("%v, %v: %q, expected %s", c.age, c.known, got, c.want)
+			t.Errorf("%v, %v: got %q, want %s", c.age, c.known, got, c.want)
 		}
 	}
 }
@@ -45,13 +45,16 @@ func TestReadsReportStaleness(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		cl := &faultyCluster{staleness: func() (time.Duration, bool) { return 3500 * time.Millisecond, true }}
-		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
+			cl.Cluster = c
+			return cl
+		}})
 		p, _ := f.passport()
 		expectStaleness := func(a answer, want string) {
 			t.Helper()
 			a.want(t, a.StatusCode)
 			if got := a.Header.Get("Dcann-Staleness"); got != want || a.Header.Get("Dcann-Index") == "" && want != "" {
-				t.Errorf("%s %s: staleness %q, expected %q; %v", a.Request.Method, a.Request.URL, got, want, a.Header)
+				t.Errorf("%s %s: staleness %q, want %q; %v", a.Request.Method, a.Request.URL, got, want, a.Header)
 			}
 		}
 		did := string(p.id)
@@ -87,7 +90,7 @@ func TestReadsReportStaleness(t *testing.T) {
 		expectStaleness(f.post(wire.PathOperations, wire.TypeOperation, p.sign(nil).Bytes()).want(t, 201), "")
 		exposed := f.get(wire.PathRegistry).Header.Get("Access-Control-Expose-Headers")
 		if !strings.Contains(exposed, "Dcann-Staleness") {
-			t.Errorf("browsers may read only %s", exposed)
+			t.Errorf("exposed headers: got %s, want Dcann-Staleness among them", exposed)
 		}
 		for name := range strings.SplitSeq(exposed, ", ") {
 			if !strings.Contains(strings.ToLower(string(openAPI)), strings.ToLower(name)) {
@@ -104,7 +107,10 @@ func TestBoundedReadIsRefusedBeyondMaxStaleness(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		cl := &faultyCluster{}
-		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
+			cl.Cluster = c
+			return cl
+		}})
 		p, _ := f.passport()
 		for _, path := range []string{wire.RecordPath(p.id), wire.RecordPath(p.id) + "?min_index=1", wire.PathIdentifiers + string(p.id)} {
 			cl.staleness = func() (time.Duration, bool) { return wire.MaxStaleness, true }
@@ -112,7 +118,7 @@ func TestBoundedReadIsRefusedBeyondMaxStaleness(t *testing.T) {
 			f.get(path).want(t, http.StatusOK) // puts the answer into the cache
 			cl.staleness = func() (time.Duration, bool) { return wire.MaxStaleness + 1, true }
 			if a := f.get(path); a.StatusCode != http.StatusServiceUnavailable || a.Header.Get("Retry-After") == "" {
-				t.Errorf("%s: status %d, %v: expected 503 with Retry-After", path, a.StatusCode, a.Header)
+				t.Errorf("%s: status %d, %v, want 503 with Retry-After", path, a.StatusCode, a.Header)
 			}
 		}
 	})
@@ -124,7 +130,10 @@ func TestStalenessIsMeasuredBeforeLookup(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		cl := &faultyCluster{}
-		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
+			cl.Cluster = c
+			return cl
+		}})
 		p, _ := f.passport()
 		for _, path := range []string{wire.RecordPath(p.id), wire.HistoryPath(p.id, nil, 0), wire.PathIdentifiers + string(p.id)} {
 			f.get(path)
@@ -175,10 +184,10 @@ func TestResponsesHaveContentLength(t *testing.T) {
 				body, err := io.ReadAll(res.Body)
 				res.Body.Close()
 				if err != nil || method == http.MethodGet && len(body) != size || res.Header.Get("Content-Length") != strconv.Itoa(size) {
-					t.Errorf("%s of %d bytes, vary %v: %d bytes, %v, %v", method, size, vary, len(body), res.Header, err)
+					t.Errorf("%s of %d bytes, vary %v: got %d bytes with %v, %v, want the whole body and its Content-Length", method, size, vary, len(body), res.Header, err)
 				}
 				if headers > 8 && size <= autoLengthBytes {
-					t.Errorf("%d bytes, vary %v: %d headers do not fit", size, vary, headers)
+					t.Errorf("%d bytes, vary %v: got %d headers, want at most 8", size, vary, headers)
 				}
 			}
 			server.Close()
@@ -192,39 +201,45 @@ func TestWriteResponseHasEntryIndex(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		cl := &faultyCluster{}
-		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
+			cl.Cluster = c
+			return cl
+		}})
 		p, _ := f.passport()
 		op := p.sign(nil)
 		index := func(a answer) uint64 {
 			t.Helper()
 			c, err := wire.ParseCursor(a.Header.Get("Dcann-Index"))
 			if err != nil || c.Incarnation != f.store.Incarnations().Present().Number {
-				t.Fatalf("%v in %v", err, a.Header)
+				t.Fatalf("Dcann-Index: got error %v in %v, want a cursor of the current incarnation", err, a.Header)
 			}
 			return c.Number()
 		}
 		batch := fmt.Appendf(nil, "%q\n%q\n", op.Bytes(), "hello")
 		for _, known := range []bool{false, true} {
-			status := map[bool]int{false: 201, true: 200}[known]
+			status := http.StatusCreated
+			if known {
+				status = http.StatusOK
+			}
 			cl.submit = func() (state.Result, error) {
 				return state.Result{ID: op.ID, Op: op.Name, Seq: 1, Position: 1, Index: 1 << 40, Known: known, Incarnation: f.store.Incarnations().Present().Number}, nil
 			}
 			if n := index(f.post(wire.PathOperations, wire.TypeOperation, op.Bytes()).want(t, status)); n != 1<<40 {
-				t.Errorf("known %v: index %d", known, n)
+				t.Errorf("known %v: got index %d, want 1<<40", known, n)
 			}
 			a := f.post(wire.PathBatch, wire.TypeNDJSON, batch).want(t, 200)
 			lines := ndjson[wire.BatchLine](t, a.body)
 			if n := index(a); n != 1<<40 || len(lines) != 2 || lines[0].Index == nil || *lines[0].Index != 1<<40 || lines[1].Index != nil {
-				t.Errorf("a batch, known %v: index %d, %s", known, n, a.body)
+				t.Errorf("batch, known %v: got index %d and %s, want 1<<40 in the header and on the first of two lines only", known, n, a.body)
 			}
 		}
 		cl.submit = func() (state.Result, error) { return state.Result{ID: op.ID, Op: op.Name, Index: 1, Known: true}, nil }
 		if n := index(f.post(wire.PathOperations, wire.TypeOperation, op.Bytes()).want(t, 200)); n != f.cluster.AppliedIndex() {
-			t.Errorf("an old entry: index %d, applied %d", n, f.cluster.AppliedIndex())
+			t.Errorf("old entry: got index %d, want the applied index %d", n, f.cluster.AppliedIndex())
 		}
 		cl.submit = nil
 		if n := index(f.post(wire.PathOperations, wire.TypeOperation, op.Bytes()).want(t, 201)); n < 3 || n > f.cluster.AppliedIndex() {
-			t.Errorf("index %d, applied %d", n, f.cluster.AppliedIndex())
+			t.Errorf("real write: got index %d, want 3 to %d", n, f.cluster.AppliedIndex())
 		}
 	})
 }
@@ -236,8 +251,11 @@ func TestCreationLimitUsesNewestStateOnLaggingNode(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		cl := &faultyCluster{}
 		f := newFixture(t, fixtureOptions{
-			api:  func(c *Config) { c.CreationsPerHour, c.LimitLoopback = 1, true },
-			raft: func(c Cluster) Cluster { cl.Cluster = c; return cl },
+			api: func(c *Config) { c.CreationsPerHour, c.LimitLoopback = 1, true },
+			raft: func(c Cluster) Cluster {
+				cl.Cluster = c
+				return cl
+			},
 		})
 		f.passport() // uses up the limit
 		draft := func() *registry.Operation {
@@ -250,7 +268,7 @@ func TestCreationLimitUsesNewestStateOnLaggingNode(t *testing.T) {
 		send := func() answer { return f.post(wire.PathOperations, wire.TypeOperation, op.Bytes()) }
 		cl.read = &registry.Error{Kind: registry.Unavailable, Detail: "no leader", RetryAfter: 3 * time.Second}
 		if p := send().problem(t, registry.Unavailable); p.RetryAfter != 3 {
-			t.Errorf("without a leader: %+v", p)
+			t.Errorf("without a leader: got %+v, want RetryAfter 3", p)
 		}
 		cl.read = context.DeadlineExceeded
 		send().problem(t, registry.Unavailable)
@@ -272,10 +290,13 @@ func TestUnavailableHasRetryAfter(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		cl := &faultyCluster{onWait: func(ctx context.Context) {
 			if deadline, ok := ctx.Deadline(); !ok || time.Until(deadline) > wire.MaxWait {
-				t.Errorf("the cluster may take until %v", deadline)
+				t.Errorf("the cluster call has the deadline %v, want one within %v", deadline, wire.MaxWait)
 			}
 		}}
-		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
+			cl.Cluster = c
+			return cl
+		}})
 		p, _ := f.passport()
 		did := string(p.id)
 		status, err := registry.StatusContent{Sub: p.id, Head: p.head, Status: registry.OrgActive, Epoch: 1, Iat: time.Now().Unix()}.Sign(f.accreditation)
@@ -287,34 +308,43 @@ func TestUnavailableHasRetryAfter(t *testing.T) {
 			t.Fatal(err)
 		}
 		for name, fault := range map[string]error{
-			"a refusal":   registry.Errorf(registry.Unavailable, "no leader"),
-			"a time-out":  context.DeadlineExceeded,
-			"a given up":  context.Canceled,
-			"with a time": &registry.Error{Kind: registry.Unavailable, Detail: "no leader", RetryAfter: 1500 * time.Millisecond},
+			"a refusal":      registry.Errorf(registry.Unavailable, "no leader"),
+			"a time-out":     context.DeadlineExceeded,
+			"a cancellation": context.Canceled,
+			"with a time":    &registry.Error{Kind: registry.Unavailable, Detail: "no leader", RetryAfter: 1500 * time.Millisecond},
 		} {
 			cl.bounded = registry.Errorf(registry.Unavailable, "not heard from a leader")
 			if own, ok := errors.AsType[*registry.Error](fault); ok {
 				cl.bounded = own
 			}
-			cl.read, cl.wait, cl.ready, cl.fault = fault, fault, fault, fault
+			cl.read = fault
+			cl.wait = fault
+			cl.ready = fault
+			cl.fault = fault
 			for _, q := range []string{"", "?consistency=linearizable", "?consistency=stale&min_index=99999999"} {
 				batch := fmt.Appendf(nil, "[%q]", did)
 				for _, a := range []answer{
-					f.get(wire.PathIdentifiers + did + q), f.get(wire.RecordPath(p.id) + q), f.get(wire.HistoryPath(p.id, nil, 0) + q),
-					f.get(wire.PathOrganisations + q), f.get(wire.PathEvents + q), f.post(wire.PathResolve+q, wire.TypeJSON, batch),
-					f.post(wire.PathIdentifiers+did+q, wire.TypeJSON, []byte("{}")), f.get(wire.PathReady),
+					f.get(wire.PathIdentifiers + did + q),
+					f.get(wire.RecordPath(p.id) + q),
+					f.get(wire.HistoryPath(p.id, nil, 0) + q),
+					f.get(wire.PathOrganisations + q),
+					f.get(wire.PathEvents + q),
+					f.post(wire.PathResolve+q, wire.TypeJSON, batch),
+					f.post(wire.PathIdentifiers+did+q, wire.TypeJSON, []byte("{}")),
+					f.get(wire.PathReady),
 					f.post(wire.PathOperations, wire.TypeOperation, p.sign(nil).Bytes()),
-					f.post(wire.PathStatuses, wire.TypeStatement, []byte(status.Compact())), f.post(wire.PathAcceptances, wire.TypeStatement, []byte(acceptance.Compact())),
+					f.post(wire.PathStatuses, wire.TypeStatement, []byte(status.Compact())),
+					f.post(wire.PathAcceptances, wire.TypeStatement, []byte(acceptance.Compact())),
 				} {
 					pr := a.problem(t, registry.Unavailable)
 					if seconds := a.Header.Get("Retry-After"); pr.RetryAfter < 1 || seconds != strconv.FormatInt(pr.RetryAfter, 10) || name == "with a time" && seconds != "2" {
-						t.Errorf("%s, %s %s: Retry-After %q, %+v", name, a.Request.Method, a.Request.URL, seconds, pr)
+						t.Errorf("%s, %s %s: got Retry-After %q and %+v, want the same delay in both, rounded up to seconds", name, a.Request.Method, a.Request.URL, seconds, pr)
 					}
 				}
 			}
 			a := f.post(wire.PathBatch, wire.TypeNDJSON, fmt.Appendf(nil, "%q\n", p.sign(nil).Bytes())).want(t, 200)
 			if got := ndjson[wire.BatchLine](t, a.body); len(got) != 1 || got[0].Status != 503 || got[0].Problem.RetryAfter < 1 {
-				t.Errorf("%s, a line of a batch: %s", name, a.body)
+				t.Errorf("%s: got the batch result %s, want one line with 503 and a retry delay", name, a.body)
 			}
 		}
 	})
@@ -328,21 +358,24 @@ func TestJustStartedNodeAsksLeaderBeforeRefusingRead(t *testing.T) {
 		late := registry.Errorf(registry.Unavailable, "too old")
 		asked, heard := 0, false
 		cl := &faultyCluster{bounded: late, onReadIndex: func() { asked++ }, staleness: func() (time.Duration, bool) { return time.Hour, heard }}
-		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
+			cl.Cluster = c
+			return cl
+		}})
 		p, _ := f.passport()
 		for _, path := range []string{wire.RecordPath(p.id), wire.RecordPath(p.id) + "?min_index=1", wire.PathIdentifiers + string(p.id), wire.PathEvents + "?follow=false"} {
 			asked, heard, cl.read = 0, false, nil
 			if a := f.get(path).want(t, http.StatusOK); a.Header.Get("Dcann-Staleness") != "0" || asked != 1 {
-				t.Errorf("%s: staleness %q after %d questions: expected 0 after one", path, a.Header.Get("Dcann-Staleness"), asked)
+				t.Errorf("%s: staleness %q after %d ReadIndex calls, want 0 after one", path, a.Header.Get("Dcann-Staleness"), asked)
 			}
 			cl.read = registry.Errorf(registry.Unavailable, "nobody leads")
 			if a := f.get(path).want(t, http.StatusServiceUnavailable); !strings.Contains(string(a.body), "too old") {
-				t.Errorf("%s: %s", path, a.body)
+				t.Errorf("%s without a leader: got %s, want the error of the bounded read", path, a.body)
 			}
 			asked, heard, cl.read = 0, true, nil
 			f.get(path).want(t, http.StatusServiceUnavailable)
 			if asked != 0 {
-				t.Errorf("%s: a node that was cut off asked before it refused", path)
+				t.Errorf("%s: a node that has lost its leader made %d ReadIndex calls, want 0", path, asked)
 			}
 		}
 	})

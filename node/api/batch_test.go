@@ -67,16 +67,16 @@ func TestResolveBatch(t *testing.T) {
 		}
 		a := f.post(wire.PathResolve, wire.TypeJSON, body).want(t, http.StatusOK)
 		if a.Header.Get("Content-Type") != wire.TypeNDJSON || a.Header.Get("Dcann-Index") == "" {
-			t.Errorf("headers: %v", a.Header)
+			t.Errorf("got the headers %v, want NDJSON and Dcann-Index", a.Header)
 		}
 		got := ndjson[wire.ResolveLine](t, a.body)
 		if len(got) != len(ids) {
-			t.Fatalf("%d lines for %d identifiers", len(got), len(ids))
+			t.Fatalf("got %d lines, want %d", len(got), len(ids))
 		}
 		for i, line := range got {
 			want := 200
 			switch {
-			case len(ids[i]) != 69:
+			case len(ids[i]) != len(known[0]):
 				want = 400
 			case ids[i] == foreign:
 				want = 421
@@ -84,26 +84,26 @@ func TestResolveBatch(t *testing.T) {
 				want = 404
 			}
 			if line.Status != want || !strings.HasPrefix(ids[i], line.ID) || (line.Record != nil) != (want == 200) || (line.Problem != nil) != (want != 200) {
-				t.Fatalf("line %d for %q: %+v, expected %d", i, ids[i], line, want)
+				t.Fatalf("line %d for %q: got %+v, want %d", i, ids[i], line, want)
 			}
 			if want == 421 && line.Problem.Country != "de" {
-				t.Errorf("foreign: %+v", line.Problem)
+				t.Errorf("foreign identifier: got %+v, want the country de", line.Problem)
 			}
 			if ids[i] == string(deactivated.id) && (line.Record.Status != registry.Deactivated || line.Record.Record != nil) {
-				t.Errorf("a tombstone: %+v", line.Record)
+				t.Errorf("deactivated passport: got %+v, want its status without a record", line.Record)
 			}
 			if want == 200 && line.Record.ID != registry.ID(ids[i]) {
-				t.Fatalf("line %d is of %s, expected %s", i, line.Record.ID, ids[i])
+				t.Fatalf("line %d is of %s, want %s", i, line.Record.ID, ids[i])
 			}
 		}
 		// The record has the same text as when it is read alone.
 		single := f.get(wire.RecordPath(known[0])).want(t, 200)
 		if first, _, _ := bytes.Cut(a.body, []byte("\n")); string(first) != `{"id":"`+string(known[0])+`","status":200,"record":`+string(single.body)+`}` {
-			t.Errorf("the first line is %s", first)
+			t.Errorf("the first line is %s, want the record %s", first, single.body)
 		}
 
 		if a := f.post(wire.PathResolve, wire.TypeJSON, []byte(`[]`)).want(t, 200); len(a.body) != 0 {
-			t.Errorf("nothing: %q", a.body)
+			t.Errorf("empty batch: got %q, want an empty body", a.body)
 		}
 		f.post(wire.PathResolve, wire.TypeJSON, []byte(`{}`)).problem(t, registry.Invalid)
 		f.post(wire.PathResolve, wire.TypeJSON, nil).problem(t, registry.Invalid)
@@ -140,7 +140,9 @@ func TestOperationBatch(t *testing.T) {
 				t.Fatal(err)
 			}
 			body.Write(append(line, '\n'))
-			owner, names, want = append(owner, i), append(names, op.Name), append(want, status)
+			owner = append(owner, i)
+			names = append(names, op.Name)
+			want = append(want, status)
 		}
 		next := func(i int, change func(*registry.Content)) *registry.Operation {
 			p := parties[i]
@@ -151,7 +153,7 @@ func TestOperationBatch(t *testing.T) {
 		for round := range 4 {
 			for i := range parties {
 				switch {
-				case i%10 == 3 && round == 2: // the third of five fails
+				case i%10 == 3 && round == 2: // every tenth passport gets a wrong third operation
 					add(i, 400, next(i, func(c *registry.Content) { c.Seq = 99 }))
 				case i%10 == 3 && round > 2:
 					add(i, 409, next(i, func(c *registry.Content) { c.Seq = 3 }))
@@ -162,18 +164,21 @@ func TestOperationBatch(t *testing.T) {
 			if round == 1 { // lines without an identifier affect no others
 				body.WriteString("\"hello\"\nhello\n\n{}\r\n")
 				want = append(want, 400, 400, 400)
-				owner, names = append(owner, -1, -1, -1), append(names, "", "", "")
+				owner = append(owner, -1, -1, -1)
+				names = append(names, "", "", "")
 			}
 		}
 		text := bytes.TrimSuffix(body.Bytes(), []byte("\n")) // the last line may lack its line end
 		a := f.post(wire.PathBatch, wire.TypeNDJSON, text).want(t, http.StatusOK)
 		got := ndjson[wire.BatchLine](t, a.body)
 		if len(got) != len(want) {
-			t.Fatalf("%d results for %d lines", len(got), len(want))
+			t.Fatalf("got %d results, want %d", len(got), len(want))
 		}
 		for i, line := range got {
-			if line.Status != want[i] || (line.Problem != nil) != (want[i] >= 400) || (line.Position != nil) != (want[i] < 400) || (line.Index != nil) != (want[i] < 400) || line.Op != names[i] {
-				t.Errorf("line %d: %+v %+v, expected %d of %s", i, line, line.Problem, want[i], names[i])
+			ok := want[i] < 400
+			rightFields := (line.Problem == nil) == ok && (line.Position != nil) == ok && (line.Index != nil) == ok
+			if line.Status != want[i] || line.Op != names[i] || !rightFields {
+				t.Errorf("line %d: got %+v %+v, want %d of %s", i, line, line.Problem, want[i], names[i])
 			}
 			if line.Problem != nil && line.Problem.Type == wire.ProblemBase+"conflict" && owner[i]%10 != 3 {
 				t.Errorf("line %d of party %d fails for another's fault", i, owner[i])
@@ -183,7 +188,7 @@ func TestOperationBatch(t *testing.T) {
 		again := ndjson[wire.BatchLine](t, f.post(wire.PathBatch, wire.TypeNDJSON, text).want(t, 200).body)
 		for i, line := range again {
 			if want[i] == 201 && (line.Status != 200 || *line.Seq != *got[i].Seq || *line.Position != *got[i].Position) {
-				t.Errorf("line %d again: %+v, expected as %+v", i, line, got[i])
+				t.Errorf("line %d again: got %+v, want as %+v", i, line, got[i])
 			}
 		}
 	})
@@ -195,16 +200,16 @@ func TestOperationBatchLimits(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		post := func(body []byte) answer { return f.post(wire.PathBatch, wire.TypeNDJSON, body) }
 		if a := post(nil).want(t, 200); len(a.body) != 0 {
-			t.Errorf("nothing: %q", a.body)
+			t.Errorf("empty batch: got %q, want an empty body", a.body)
 		}
 		post([]byte(`"`+strings.Repeat("x", wire.MaxBatchLine)+`"`)).problem(t, registry.TooLarge)
 		post(bytes.Repeat([]byte("1\n"), wire.MaxBatch+1)).problem(t, registry.TooLarge)
 		if got := ndjson[wire.BatchLine](t, post(bytes.Repeat([]byte("1\n"), wire.MaxBatch)).want(t, 200).body); len(got) != wire.MaxBatch || got[0].Status != 400 {
-			t.Errorf("%d results", len(got))
+			t.Errorf("largest batch: got %d results, want %d with status 400", len(got), wire.MaxBatch)
 		}
 		line := `"` + strings.Repeat("x", wire.MaxOperation+1) + "\"\n"
 		if got := ndjson[wire.BatchLine](t, post([]byte(line)).want(t, 200).body); len(got) != 1 || got[0].Status != 413 {
-			t.Errorf("an operation over its cap: %+v", got)
+			t.Errorf("oversized operation: got %+v, want one line with status 413", got)
 		}
 		f.post(wire.PathBatch, wire.TypeJSON, nil).want(t, http.StatusUnsupportedMediaType)
 		req, err := http.NewRequestWithContext(t.Context(), "POST", f.url+wire.PathBatch, &endlessBody{unit: []byte(line)})
@@ -215,7 +220,7 @@ func TestOperationBatchLimits(t *testing.T) {
 		if res, err := f.client.Do(req); err == nil { // otherwise the connection was cut, which is allowed, too
 			defer res.Body.Close()
 			if res.StatusCode != http.StatusRequestEntityTooLarge {
-				t.Errorf("a body without end: %d", res.StatusCode)
+				t.Errorf("endless body: got status %d, want 413", res.StatusCode)
 			}
 		}
 	})
@@ -253,7 +258,7 @@ func TestOrganisations(t *testing.T) {
 				for _, r := range page.Organisations {
 					ids = append(ids, r.ID)
 					if r.Organisation == nil || len(r.Record) == 0 {
-						t.Fatalf("an organisation without its parts: %+v", r)
+						t.Fatalf("got %+v, want an organisation with its status and record", r)
 					}
 				}
 				if page.Next == "" {
@@ -279,10 +284,13 @@ func TestOrganisations(t *testing.T) {
 			"by domain":       {wire.OrganisationQuery{Domain: "v.example"}, 0},
 		} {
 			if got := list(c.q); len(got) != c.want || c.want == 7 && !slices.Equal(got, all) {
-				t.Errorf("%s: %d organisations, expected %d", name, len(got), c.want)
+				t.Errorf("%s: %d organisations, want %d", name, len(got), c.want)
 			}
 		}
-		for _, q := range []string{"role=king", "status=good", "name=", "limit=0", "limit=1001", "limit=x", "hello=1", "role=provider&role=provider", "%zz=1", "name=" + strings.Repeat("a", 201)} {
+		for _, q := range []string{
+			"role=king", "status=good", "name=", "limit=0", "limit=1001", "limit=x",
+			"hello=1", "role=provider&role=provider", "%zz=1", "name=" + strings.Repeat("a", 201),
+		} {
 			f.get(wire.PathOrganisations+"?"+q).problem(t, registry.Invalid)
 		}
 	})
@@ -315,15 +323,16 @@ func TestHistoryPages(t *testing.T) {
 				seqs = append(seqs, e.Seq)
 				op, err := registry.ParseOperation([]byte(e.Operation))
 				if err != nil || op.Name != e.Op {
-					t.Errorf("operation %d: %v", e.Seq, err)
+					t.Errorf("operation %d: parse error %v, want an operation named %s", e.Seq, err, e.Op)
 				}
 			}
-			if after = h.Next; after == nil {
+			after = h.Next
+			if after == nil {
 				break
 			}
 		}
 		if !slices.Equal(seqs, []uint64{0, 1, 2, 3, 4}) {
-			t.Errorf("pages give %v", seqs)
+			t.Errorf("the pages have the sequence numbers %v, want 0 to 4", seqs)
 		}
 		a := f.get(wire.RecordPath(holder.id)).want(t, 200)
 		if strings.Contains(string(a.body), "secret") {

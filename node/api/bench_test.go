@@ -83,6 +83,7 @@ func (c *wireClient) do(request []byte) (int, error) {
 	return c.chunks()
 }
 
+// chunks discards a chunked body and returns its length.
 func (c *wireClient) chunks() (total int, err error) {
 	for {
 		line, err := c.in.ReadSlice('\n')
@@ -142,10 +143,11 @@ type series struct{ second, cpu []float64 }
 
 func (s *series) round(b testing.TB, address string, connections int, pick func(*rand.Rand) []byte) {
 	second, cpu := rate(b, address, connections, pick)
-	s.second, s.cpu = append(s.second, second), append(s.cpu, cpu)
+	s.second = append(s.second, second)
+	s.cpu = append(s.cpu, cpu)
 }
 
-// compare reports the rates of ours and theirs, and the ratios of both measures. Each request of ours counts
+// compare reports the rates of ours and baseline, and the ratios of both measures. Each request of ours counts
 // as n.
 func compare(b *testing.B, ours, baseline *series, n float64) {
 	b.ReportMetric(n*median(ours.second), "ours/s")
@@ -170,7 +172,10 @@ func bareServer(b testing.TB, sample answer, config *http.Server) string {
 	config.Handler = bareHandler(sample)
 	var serving sync.WaitGroup
 	serving.Go(func() { _ = config.Serve(l) })
-	b.Cleanup(func() { _ = config.Close(); serving.Wait() })
+	b.Cleanup(func() {
+		_ = config.Close()
+		serving.Wait()
+	})
 	return l.Addr().String()
 }
 
@@ -228,6 +233,7 @@ func createPassports(f *fixture, n int) []registry.ID {
 	return ids
 }
 
+// signCreate signs the create of a passport with one strand at provider.
 func signCreate(f *fixture, provider *party) *registry.Operation {
 	p := &party{f: f, rotation: []jws.PrivateKey{testkit.Key()}}
 	p.record = registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{p.rotation[0].Public().Multikey()},
@@ -240,6 +246,7 @@ func signCreate(f *fixture, provider *party) *registry.Operation {
 	return p.sign(nil, d)
 }
 
+// requests returns a raw GET request for each identifier. format is the path.
 func requests(format string, ids []registry.ID) [][]byte {
 	out := make([][]byte, len(ids))
 	for i, id := range ids {
@@ -404,7 +411,7 @@ func BenchmarkRender(b *testing.B) {
 		f.resolves.putCached(holder.id, asResolution, a)
 		for b.Loop() {
 			if _, ok := f.resolves.cached(holder.id, asResolution, false); !ok {
-				b.Fatal("not cached")
+				b.Fatal("the response is not in the cache after putCached")
 			}
 		}
 	})

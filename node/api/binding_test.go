@@ -26,7 +26,7 @@ func TestBinding(t *testing.T) {
 
 		for name, c := range map[string]struct {
 			path, accept string
-			postType     string // the media type of a POST
+			postType     string // the media type of a POST; "none": a POST without one; "": a GET
 			body         string
 			status       int
 			mediaType    string
@@ -73,20 +73,30 @@ func TestBinding(t *testing.T) {
 			"a service by its fragment":    {path: "DID?service=strand-1", status: 303, location: firstServiceURL},
 			"a service by a relative id":   {path: "DID?service=%23strand-1", status: 303, location: firstServiceURL},
 			"a service by its absolute id": {path: "DID?service=DID%23strand-1", status: 303, location: firstServiceURL},
-			"a service of another DID":     {path: "DID?service=did:x:y%23strand-1", status: 404, mediaType: wire.TypeDereferenced, code: wire.DIDNotFound},
+			"a service of another DID": {path: "DID?service=did:x:y%23strand-1",
+				status: 404, mediaType: wire.TypeDereferenced, code: wire.DIDNotFound},
 			"a service without a name": {path: "DID?service=%23",
 				status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
-			"a service by half an id":         {path: "DID?service=DIDstrand-1", status: 404, mediaType: wire.TypeDereferenced, code: wire.DIDNotFound},
-			"a service as a list of URLs":     {path: "DID?service=strand-1&relativeRef=b", accept: "text/uri-list", status: 303, location: firstServiceURL + "b"},
-			"a service in a result":           {path: "DID?service=strand-1", accept: wire.TypeDereferenced, status: 303, location: firstServiceURL},
-			"a service as a resolution":       {path: "DID?service=strand-1", accept: wire.TypeResolution, status: 303, location: firstServiceURL},
-			"a service with a fragment":       {path: "DID%3Fservice=strand-1%26relativeRef=b%23c", status: 303, location: firstServiceURL + "b#c"},
-			"a service with two fragments":    {path: "DID%3Fservice=strand-1%26relativeRef=b%2523d%23c", status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
-			"the document with one service":   {path: "DID?service=strand-2", accept: wire.TypeDID, status: 200, mediaType: wire.TypeDID, has: []string{`"id":"DID"`, `#strand-2","type":"DataVault"`, `#grant-1"`}, lacks: []string{"#strand-1"}},
-			"the same as JSON":                {path: "DID?service=%23strand-2", accept: wire.TypeDIDJSON, status: 200, mediaType: wire.TypeDIDJSON, has: []string{"#strand-2"}, lacks: []string{"#strand-1", "@context"}},
-			"a service of such a document":    {path: "DID%3Fservice=strand-2%23strand-2", accept: wire.TypeDID, status: 200, mediaType: wire.TypeDID, has: []string{`"id":"DID#strand-2"`}, lacks: []string{"#grant-1"}},
-			"a service that is not in it":     {path: "DID%3Fservice=strand-2%23strand-1", accept: wire.TypeDID, status: 404, mediaType: wire.TypeDereferenced, code: wire.DIDNotFound},
-			"a document without such service": {path: "DID?service=nothing", accept: wire.TypeDID, status: 404, mediaType: wire.TypeDereferenced, code: wire.DIDNotFound},
+			"a service by half an id": {path: "DID?service=DIDstrand-1",
+				status: 404, mediaType: wire.TypeDereferenced, code: wire.DIDNotFound},
+			"a service as a list of URLs": {path: "DID?service=strand-1&relativeRef=b", accept: "text/uri-list",
+				status: 303, location: firstServiceURL + "b"},
+			"a service in a result":     {path: "DID?service=strand-1", accept: wire.TypeDereferenced, status: 303, location: firstServiceURL},
+			"a service as a resolution": {path: "DID?service=strand-1", accept: wire.TypeResolution, status: 303, location: firstServiceURL},
+			"a service with a fragment": {path: "DID%3Fservice=strand-1%26relativeRef=b%23c", status: 303, location: firstServiceURL + "b#c"},
+			"a service with two fragments": {path: "DID%3Fservice=strand-1%26relativeRef=b%2523d%23c",
+				status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
+			"the document with one service": {path: "DID?service=strand-2", accept: wire.TypeDID,
+				status: 200, mediaType: wire.TypeDID,
+				has: []string{`"id":"DID"`, `#strand-2","type":"DataVault"`, `#grant-1"`}, lacks: []string{"#strand-1"}},
+			"the same as JSON": {path: "DID?service=%23strand-2", accept: wire.TypeDIDJSON,
+				status: 200, mediaType: wire.TypeDIDJSON, has: []string{"#strand-2"}, lacks: []string{"#strand-1", "@context"}},
+			"a service of such a document": {path: "DID%3Fservice=strand-2%23strand-2", accept: wire.TypeDID,
+				status: 200, mediaType: wire.TypeDID, has: []string{`"id":"DID#strand-2"`}, lacks: []string{"#grant-1"}},
+			"a service that is not in it": {path: "DID%3Fservice=strand-2%23strand-1", accept: wire.TypeDID,
+				status: 404, mediaType: wire.TypeDereferenced, code: wire.DIDNotFound},
+			"a document without such service": {path: "DID?service=nothing", accept: wire.TypeDID,
+				status: 404, mediaType: wire.TypeDereferenced, code: wire.DIDNotFound},
 
 			"a document and a reference to another host": {path: "DID?service=strand-1&relativeRef=http://evil/", accept: wire.TypeDID,
 				status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
@@ -100,18 +110,22 @@ func TestBinding(t *testing.T) {
 			"at the first second of 1970":       {path: "DID?versionTime=1970-01-01T00:00:00Z", status: 404, mediaType: wire.TypeResolution, code: wire.DIDNotFound},
 			"long before":                       {path: "DID?versionTime=0001-01-01T00:00:00Z", status: 404, mediaType: wire.TypeResolution, code: wire.DIDNotFound},
 
-			"POST with options for resolving":     {path: "DID", postType: wire.TypeResolution, body: `{"noCache":true}`, status: 200, mediaType: wire.TypeResolution},
-			"POST with options for dereferencing": {path: "DID", postType: wire.TypeDereferenced, accept: wire.TypeDereferenced, body: `{"noCache":true}`, status: 200, mediaType: wire.TypeDereferenced},
-			"POST with an option of no form":      {path: "DID", postType: wire.TypeResolution, body: `{"noCache":1}`, status: 400, mediaType: wire.TypeResolution, code: wire.InvalidOptions},
-			"POST without a body":                 {path: "DID", postType: "none", status: 200, mediaType: wire.TypeResolution},
-			"POST without a body, of a type":      {path: "DID", postType: wire.TypeResolution, status: 200, mediaType: wire.TypeResolution},
-			"POST of text":                        {path: "DID", postType: "text/plain", body: `{}`, status: 415, mediaType: wire.TypeProblem},
-			"POST of a body without a type":       {path: "DID", postType: "none", body: `{"noCache":1}`, status: 400, mediaType: wire.TypeResolution, code: wire.InvalidOptions},
+			"POST with options for resolving": {path: "DID", postType: wire.TypeResolution, body: `{"noCache":true}`, status: 200, mediaType: wire.TypeResolution},
+			"POST with options for dereferencing": {path: "DID", postType: wire.TypeDereferenced, accept: wire.TypeDereferenced, body: `{"noCache":true}`,
+				status: 200, mediaType: wire.TypeDereferenced},
+			"POST with an option of no form": {path: "DID", postType: wire.TypeResolution, body: `{"noCache":1}`,
+				status: 400, mediaType: wire.TypeResolution, code: wire.InvalidOptions},
+			"POST without a body":            {path: "DID", postType: "none", status: 200, mediaType: wire.TypeResolution},
+			"POST without a body, of a type": {path: "DID", postType: wire.TypeResolution, status: 200, mediaType: wire.TypeResolution},
+			"POST of text":                   {path: "DID", postType: "text/plain", body: `{}`, status: 415, mediaType: wire.TypeProblem},
+			"POST of a body without a type": {path: "DID", postType: "none", body: `{"noCache":1}`,
+				status: 400, mediaType: wire.TypeResolution, code: wire.InvalidOptions},
 			"POST to what is no DID URL": {path: "hello", postType: wire.TypeJSON, accept: wire.TypeDereferenced, body: `{"hello":1}`,
 				status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
 		} {
 			t.Log(name)
-			method, headers := http.MethodGet, []string{"Accept", c.accept}
+			method := http.MethodGet
+			headers := []string{"Accept", c.accept}
 			if c.postType != "" {
 				method = http.MethodPost
 			}
@@ -123,19 +137,19 @@ func TestBinding(t *testing.T) {
 				expectResolutionError(t, a, c.code)
 			}
 			if got := a.Header.Get("Content-Type"); got != c.mediaType {
-				t.Errorf("content-type %s, expected %s: %s", got, c.mediaType, a.body)
+				t.Errorf("%s: got Content-Type %s, want %s: %s", name, got, c.mediaType, a.body)
 			}
 			if got := a.Header.Get("Location"); got != c.location || c.location != "" && len(a.body) > 0 {
-				t.Errorf("location %q, expected %q, with %d bytes of body", got, c.location, len(a.body))
+				t.Errorf("%s: got Location %q and %d bytes of body, want %q, and no body in a redirect", name, got, len(a.body), c.location)
 			}
 			for _, words := range c.has {
 				if !strings.Contains(string(a.body), placeholders.Replace(words)) {
-					t.Errorf("no %s in %s", words, a.body)
+					t.Errorf("%s: the body lacks %s: %s", name, words, a.body)
 				}
 			}
 			for _, words := range c.lacks {
 				if strings.Contains(string(a.body), placeholders.Replace(words)) {
-					t.Errorf("%s in %s", words, a.body)
+					t.Errorf("%s: the body must not contain %s: %s", name, words, a.body)
 				}
 			}
 		}

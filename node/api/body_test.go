@@ -65,6 +65,7 @@ func (f *fixture) drip(path, contentType string, piece int) answer {
 	return a
 }
 
+// trustLoopbackProxy makes the server trust X-Forwarded-For from loopback, so that a test can act as many clients.
 var trustLoopbackProxy = func(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")} }
 
 // TestUnfinishedBatchesDoNotBlockOtherClients checks that batches whose rest never comes do not hold up the batches of
@@ -78,8 +79,16 @@ func TestUnfinishedBatchesDoNotBlockOtherClients(t *testing.T) {
 			budget                         *limit.Budget
 			share                          int
 		}{
-			{wire.PathBatch, wire.TypeNDJSON, "1\n", "1\n", f.limits.batches, wire.MaxBatchesPerAddress},
-			{wire.PathResolve, wire.TypeJSON, `["a",`, `["a"]`, f.limits.resolves, wire.MaxResolvesPerAddress},
+			{
+				path:        wire.PathBatch,
+				contentType: wire.TypeNDJSON, part: "1\n", whole: "1\n", budget: f.limits.batches,
+				share: wire.MaxBatchesPerAddress,
+			},
+			{
+				path:        wire.PathResolve,
+				contentType: wire.TypeJSON, part: `["a",`, whole: `["a"]`, budget: f.limits.resolves,
+				share: wire.MaxResolvesPerAddress,
+			},
 		} {
 			const addresses = 20
 			for i := range addresses {
@@ -88,7 +97,7 @@ func TestUnfinishedBatchesDoNotBlockOtherClients(t *testing.T) {
 					go func() { _, _ = io.WriteString(w, c.part) }()
 				}
 			}
-			testkit.Eventually(t, "the beginnings", func() bool { return c.budget.Used() == int64(addresses*c.share) })
+			testkit.Eventually(t, "all unfinished requests are in flight", func() bool { return c.budget.Used() == int64(addresses*c.share) })
 			f.post(c.path, c.contentType, []byte(c.whole), "X-Forwarded-For", "198.51.100.1").want(t, http.StatusOK)
 		}
 	})
@@ -99,8 +108,14 @@ func TestUnfinishedBatchesDoNotBlockOtherClients(t *testing.T) {
 func TestSlowRequestBodyTimesOut(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newFixture(t, fixtureOptions{api: func(c *Config) { trustLoopbackProxy(c); c.BodySilence = 300 * time.Millisecond }})
-		shortTimeout := newFixture(t, fixtureOptions{api: func(c *Config) { trustLoopbackProxy(c); c.BodyTimeout = 300 * time.Millisecond }})
+		f := newFixture(t, fixtureOptions{api: func(c *Config) {
+			trustLoopbackProxy(c)
+			c.BodySilence = 300 * time.Millisecond
+		}})
+		shortTimeout := newFixture(t, fixtureOptions{api: func(c *Config) {
+			trustLoopbackProxy(c)
+			c.BodyTimeout = 300 * time.Millisecond
+		}})
 		for _, c := range []struct {
 			what   string
 			server *fixture
@@ -119,11 +134,11 @@ func TestSlowRequestBodyTimesOut(t *testing.T) {
 					t.Fatalf("%s, %s: no answer", c.what, path)
 				}
 				if a.StatusCode != http.StatusRequestTimeout || !strings.Contains(string(a.body), "too slowly") {
-					t.Errorf("%s, %s: status %d: %s", c.what, path, a.StatusCode, a.body)
+					t.Errorf("%s, %s: got status %d with %s, want 408 that says the body came too slowly", c.what, path, a.StatusCode, a.body)
 				}
 				a.conforms(t)
 			}
 		}
-		testkit.Eventually(t, "the places", func() bool { return f.limits.batches.Used()+f.limits.resolves.Used() == 0 })
+		testkit.Eventually(t, "all budgets are released", func() bool { return f.limits.batches.Used()+f.limits.resolves.Used() == 0 })
 	})
 }

@@ -41,7 +41,7 @@ func TestSteadyUploadMayOutlastTimeouts(t *testing.T) {
 					}
 					defer res.Body.Close()
 					if text, err := io.ReadAll(res.Body); res.StatusCode != http.StatusOK || res.ProtoMajor != version || err != nil {
-						t.Errorf("%s %s: %s, %v", res.Proto, res.Status, text, err)
+						t.Errorf("got %s %s: %s, %v, want 200 over HTTP/%d", res.Proto, res.Status, text, err, version)
 					}
 				})
 			})

@@ -23,12 +23,16 @@ func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")} }})
-		const header, one, other = "X-Forwarded-For", "192.0.2.1", "192.0.2.2"
+		const (
+			header = "X-Forwarded-For"
+			one    = "192.0.2.1"
+			other  = "192.0.2.2"
+		)
 		running := func(b *limit.Budget) int { return int(heldBy(b, one)) }
 		expectRefused := func(a answer) {
 			t.Helper()
 			if p := a.problem(t, registry.Quota); p.RetryAfter != 2 || a.Header.Get("Retry-After") != "2" {
-				t.Errorf("%s: %+v %v", a.Request.URL, p, a.Header)
+				t.Errorf("%s: got %+v with %v, want Retry-After 2 in both", a.Request.URL, p, a.Header)
 			}
 		}
 
@@ -49,15 +53,19 @@ func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 			budget                  *limit.Budget
 			maximum                 int
 		}{
-			{wire.PathBatch, wire.TypeNDJSON, "1\n", f.limits.batches, wire.MaxBatchesPerAddress},
-			{wire.PathResolve, wire.TypeJSON, "[]", f.limits.resolves, wire.MaxResolvesPerAddress},
+			{path: wire.PathBatch, contentType: wire.TypeNDJSON, body: "1\n", budget: f.limits.batches, maximum: wire.MaxBatchesPerAddress},
+			{
+				path:        wire.PathResolve,
+				contentType: wire.TypeJSON, body: "[]", budget: f.limits.resolves, maximum: wire.MaxResolvesPerAddress,
+			},
 		} {
 			post := func(addr string) answer { return f.post(c.path, c.contentType, []byte(c.body), header, addr) }
 			var open []*io.PipeWriter
 			var answers []<-chan answer
 			for range c.maximum { // bodies that do not end
 				w, answered := f.startPost(c.path, c.contentType, one)
-				open, answers = append(open, w), append(answers, answered)
+				open = append(open, w)
+				answers = append(answers, answered)
 			}
 			testkit.Eventually(t, "the places of "+c.path, func() bool { return running(c.budget) == c.maximum })
 			expectRefused(post(one))
@@ -68,7 +76,7 @@ func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 			}
 			for _, answered := range answers {
 				if a := <-answered; a.Response == nil || a.StatusCode != http.StatusOK {
-					t.Errorf("%s: the answer is %+v", c.path, a)
+					t.Errorf("%s: got %+v, want status 200", c.path, a)
 				}
 			}
 			testkit.Eventually(t, "the end of "+c.path, func() bool { return running(c.budget) == 0 })
@@ -81,7 +89,7 @@ func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 			}
 		}
 		if !strings.Contains(metrics, fmt.Sprintf("dcann_http_in_use{budget=\"streams\"} %d\n", wire.MaxStreamsPerAddress-1)) {
-			t.Errorf("the streams in use are not told in\n%s", metrics)
+			t.Errorf("the metrics lack the number of streams in use:\n%s", metrics)
 		}
 	})
 }
@@ -98,15 +106,18 @@ func TestBatchMayOutlastBodyDeadline(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		cl := &faultyCluster{}
 		f := newFixture(t, fixtureOptions{
-			api:    func(c *Config) { c.BodySilence = time.Second },
-			raft:   func(c Cluster) Cluster { cl.Cluster = c; return cl },
+			api: func(c *Config) { c.BodySilence = time.Second },
+			raft: func(c Cluster) Cluster {
+				cl.Cluster = c
+				return cl
+			},
 			server: func(s *http.Server) { s.WriteTimeout = time.Second },
 		})
 		p, _ := f.passport()
 		line := append(append([]byte{'"'}, p.sign(nil).Bytes()...), "\"\n"...)
 		cl.delay = 2 * time.Second
 		if got := ndjson[wire.BatchLine](t, f.post(wire.PathBatch, wire.TypeNDJSON, line).want(t, http.StatusOK).body); got[0].Status != http.StatusCreated {
-			t.Errorf("a slow operation: %+v", got[0].Problem)
+			t.Errorf("slow operation: got the problem %+v, want status 201", got[0].Problem)
 		}
 		// A sender whose batch is refused as a whole, and late, still gets the answer.
 		long := append(line, strings.Repeat("x", wire.MaxBatchLine+1)...)
@@ -129,7 +140,7 @@ func TestPendingBodyReservesLittleMemory(t *testing.T) {
 		testkit.Eventually(t, "the body", func() bool { return f.limits.memory.Used() == requestBytes })
 		free()
 		if a := <-answered; a.Response == nil || a.StatusCode != http.StatusCreated {
-			t.Errorf("the answer is %+v", a)
+			t.Errorf("got %+v, want status 201", a)
 		}
 	})
 }
@@ -172,7 +183,7 @@ func TestBudgetsTable(t *testing.T) {
 			"signatures that are being checked | as many as there are processors | –",
 		}
 		if len(rows) != len(want) {
-			t.Fatalf("the table has %d rows from the requests on: expected %d", len(rows), len(want))
+			t.Fatalf("the table has %d rows from the requests on, want %d", len(rows), len(want))
 		}
 		for i, row := range rows {
 			if !strings.HasPrefix(row, "| "+want[i]) {
@@ -181,14 +192,20 @@ func TestBudgetsTable(t *testing.T) {
 		}
 		f := newFixture(t, fixtureOptions{})
 		processors := usableProcessors()
-		for tokens, maximum := range map[chan struct{}]int{f.pageTokens: processors / 2, f.Server.events.renderTokens: processors / 2, f.compressTokens: processors / 2, f.parseTokens: processors} {
+		for tokens, maximum := range map[chan struct{}]int{
+			f.pageTokens:                 processors / 2,
+			f.Server.events.renderTokens: processors / 2,
+			f.compressTokens:             processors / 2,
+			f.parseTokens:                processors,
+		} {
 			if cap(tokens) != max(1, maximum) {
-				t.Errorf("%d turns on %d processors: expected %d", cap(tokens), processors, maximum)
+				t.Errorf("%d tokens on %d processors, want %d", cap(tokens), processors, maximum)
 			}
 		}
-		from, now := limit.SourceOf(netip.MustParseAddr("192.0.2.1")), time.Now()
+		from := limit.SourceOf(netip.MustParseAddr("192.0.2.1"))
+		now := time.Now()
 		if r := f.limits.requests; r.Take(from, 2*DefaultRequestsPerSecond, now) != 0 || r.Take(from, 1, now) == 0 {
-			t.Error("expected twice as many requests at once as in a second")
+			t.Errorf("the burst of the request limit is not exactly %d", 2*DefaultRequestsPerSecond)
 		}
 	})
 }

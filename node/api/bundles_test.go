@@ -15,12 +15,15 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// sealDependentFields matches the parts of a response that change with each seal of the log.
 var sealDependentFields = regexp.MustCompile(`"size":\d+,"asOf":"[^"]*"|at size \d+|as of [0-9TZ:.-]+|,"finalAt":"[^"]*"`)
 
+// A bundle is a record with its proofs. In a batch, the first line holds what all bundles share, and each further
+// line the rest of one bundle.
 func TestBundleBatchMatchesSingleBundles(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newTwoCountries(t, -1)
+		b := newTwoCountries(t, noMissLimit)
 		alice, vault, _ := b.home.passportWithProvider("https://a.example/")
 		moved, _, d := b.home.passportWithProvider("https://b.example/")
 		deactivated, _, _ := b.home.passportWithProvider("https://c.example/")
@@ -30,9 +33,10 @@ func TestBundleBatchMatchesSingleBundles(t *testing.T) {
 		}
 		deactivated.deactivate()
 		b.move(t, moved, d)
-		unknown, foreign := registry.NewID(country, registry.OpIDOf([32]byte{1})), registry.NewID("xb", registry.OpIDOf([32]byte{1}))
+		unknown := registry.NewID(country, registry.OpIDOf([32]byte{1}))
+		foreign := registry.NewID("xb", registry.OpIDOf([32]byte{1}))
 		ids := []registry.ID{unknown, alice.id, moved.id, vault.id, deactivated.id, longHistory.id, foreign, alice.id}
-		b.askResolver(t, wire.PathLive)
+		b.askResolver(t, wire.PathLive) // waits until both logs are published
 
 		postBatch := func(query string, ids any) answer {
 			return b.home.post(wire.PathBundles+query, wire.TypeJSON, rogue.Must(wire.Encode(ids)))
@@ -40,12 +44,13 @@ func TestBundleBatchMatchesSingleBundles(t *testing.T) {
 		lines := slices.Collect(bytes.Lines(postBatch("", ids).want(t, http.StatusOK).body))
 		head := rogue.Must(proof.ParseBundle(lines[0]))
 		if len(lines) != len(ids)+1 {
-			t.Fatalf("%d lines for %d identifiers", len(lines), len(ids))
+			t.Fatalf("got %d lines for %d identifiers, want one more than identifiers", len(lines), len(ids))
 		}
 		for i, id := range ids {
 			got, err := head.WithPart(lines[i+1])
-			if (id == longHistory.id || id == foreign) != (err != nil) {
-				t.Errorf("line %d: %v", i+1, err)
+			wantErr := id == longHistory.id || id == foreign
+			if (err != nil) != wantErr {
+				t.Errorf("line %d: got %v, want an error: %t", i+1, err, wantErr)
 			}
 			if err != nil {
 				continue
@@ -57,13 +62,14 @@ func TestBundleBatchMatchesSingleBundles(t *testing.T) {
 			}
 		}
 		if a := postBatch("?policy_from=1", ids[:1]).want(t, http.StatusOK); bytes.Contains(a.body, []byte(`"entries"`)) {
-			t.Errorf("with policy_from: %s", a.body)
+			t.Errorf("with policy_from=1: got %s, want no policy entries", a.body)
 		}
 		postBatch("?policy_from=2", ids).problem(t, registry.Conflict)
 		postBatch("", []string{"nonsense"}).problem(t, registry.Invalid)
 		postBatch("", slices.Repeat(ids[:1], wire.MaxBundles+1)).problem(t, registry.TooLarge)
 		postBatch("", strings.Repeat(" ", wire.MaxBundlesBytes)).problem(t, registry.TooLarge)
 
+		// A resolver gives the same results for a batch as for single lookups.
 		var singly []byte
 		batched := b.askResolver(t, wire.PathResolve, ids...).body
 		for _, id := range ids {

@@ -60,7 +60,7 @@ func TestProviderChangeInvalidatesCache(t *testing.T) {
 			provider.accredit(c.status)
 			for path, header := range paths {
 				if a := f.get(path, header...); bytes.Contains(a.body, []byte("https://v20.example/")) != c.shown {
-					t.Fatalf("%s: %s shows %s", c.status, path, a.body)
+					t.Fatalf("provider %s: %s shows %s, want the endpoint shown = %t", c.status, path, a.body, c.shown)
 				}
 			}
 		}
@@ -76,12 +76,12 @@ func TestConditionalReads(t *testing.T) {
 			first := f.get(path).want(t, 200)
 			tag := first.Header.Get("Etag")
 			if tag == "" || !strings.Contains(first.Header.Get("Cache-Control"), "no-cache") || first.Header.Get("Dcann-Index") == "" || first.Header.Get("Access-Control-Allow-Origin") != "*" {
-				t.Errorf("headers: %v", first.Header)
+				t.Errorf("got the headers %v, want ETag, no-cache, Dcann-Index and CORS for any origin", first.Header)
 			}
 			for _, match := range []string{tag, "W/" + tag, `"x", ` + tag, "*"} {
 				a := f.get(path, "If-None-Match", match).want(t, http.StatusNotModified)
 				if len(a.body) != 0 || a.Header.Get("Etag") != tag || a.Header.Get("Dcann-Index") == "" {
-					t.Errorf("304: %q %v", a.body, a.Header)
+					t.Errorf("304 response: got %q with %v, want no body, the same ETag and Dcann-Index", a.body, a.Header)
 				}
 			}
 			f.get(path, "If-None-Match", `"x"`).want(t, 200)
@@ -89,7 +89,7 @@ func TestConditionalReads(t *testing.T) {
 		tag := f.get(wire.RecordPath(holder.id)).Header.Get("Etag")
 		provider.accredit(registry.OrgSuspended)
 		if a := f.get(wire.RecordPath(holder.id), "If-None-Match", tag).want(t, 200); a.Header.Get("Etag") == tag {
-			t.Error("another answer has the same tag")
+			t.Errorf("the ETag is still %s after the record changed", tag)
 		}
 	})
 }
@@ -107,7 +107,7 @@ func TestCachedFinalAtExpires(t *testing.T) {
 		paths := []string{wire.RecordPath(holder.id), wire.PathIdentifiers + string(holder.id)}
 		v, err := f.store.Record(holder.id)
 		if err != nil || v.Seq != done.Seq || v.FinalAt == 0 {
-			t.Fatalf("view %+v %v", v, err)
+			t.Fatalf("after the weaker key's update: got %+v, %v, want that update with a FinalAt", v, err)
 		}
 		for _, path := range paths {
 			if a := f.get(path); !bytes.Contains(a.body, []byte("finalAt")) {
@@ -117,7 +117,7 @@ func TestCachedFinalAtExpires(t *testing.T) {
 		time.Sleep(time.Until(v.FinalAt.Time()) + time.Millisecond)
 		for _, path := range paths {
 			if a := f.get(path); bytes.Contains(a.body, []byte("finalAt")) {
-				t.Errorf("%s: %s", path, a.body)
+				t.Errorf("%s: got %s, want no finalAt after that time", path, a.body)
 			}
 		}
 	})
@@ -135,7 +135,7 @@ func TestCacheIsUsed(t *testing.T) {
 			text := string(f.get(wire.PathMetrics).body)
 			for result, n := range map[string]int{"miss": misses, "hit": hits} {
 				if !strings.Contains(text, fmt.Sprintf("dcann_http_rendered_total{result=%q} %d\n", result, n)) {
-					t.Errorf("expected %d %s", n, result)
+					t.Errorf("the metrics do not count %d of the result %q", n, result)
 				}
 			}
 		}

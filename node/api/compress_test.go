@@ -80,18 +80,18 @@ func TestLongAnswersAreCompressed(t *testing.T) {
 		} {
 			uncompressed := f.do(c.method, c.path, c.body, "Content-Type", c.mediaType).want(t, http.StatusOK)
 			if uncompressed.Header.Get("Content-Encoding") != "" {
-				t.Errorf("%s: compressed unasked", c.path)
+				t.Errorf("%s: the response is compressed without Accept-Encoding", c.path)
 			}
 			for coding, accept := range map[string]string{"gzip": "gzip, deflate", "zstd": "gzip, br, zstd"} {
 				a := f.doUnchecked(c.method, c.path, c.body, "Content-Type", c.mediaType, "Accept-Encoding", accept).want(t, http.StatusOK)
 				if a.Header.Get("Content-Encoding") != coding || !strings.Contains(a.Header.Get("Vary"), "Accept-Encoding") || len(a.body) >= len(uncompressed.body)*3/4 {
-					t.Errorf("%s: %d bytes of %d, %v: expected %s", c.path, len(a.body), len(uncompressed.body), a.Header, coding)
+					t.Errorf("%s: %d bytes of %d, %v, want %s", c.path, len(a.body), len(uncompressed.body), a.Header, coding)
 				}
 				if !bytes.Equal(index.ReplaceAll(a.decompressed(t), nil), index.ReplaceAll(uncompressed.body, nil)) {
-					t.Errorf("%s: %s holds another text", c.path, coding)
+					t.Errorf("%s: the %s body differs from the uncompressed one", c.path, coding)
 				}
 				if a.Header.Get("Content-Type") != uncompressed.Header.Get("Content-Type") {
-					t.Errorf("%s: content-type %v", c.path, a.Header)
+					t.Errorf("%s: got the headers %v, want the Content-Type of the uncompressed response", c.path, a.Header)
 				}
 			}
 		}
@@ -104,9 +104,12 @@ func TestLongAnswersAreCompressed(t *testing.T) {
 		}
 		defer c.Close()
 		lines := 0
-		err = c.Resolve(t.Context(), list, func(wire.ResolveLine) error { lines++; return nil })
+		err = c.Resolve(t.Context(), list, func(wire.ResolveLine) error {
+			lines++
+			return nil
+		})
 		if err != nil || lines != len(list) {
-			t.Errorf("%d lines, %v", lines, err)
+			t.Errorf("Resolve: got %d lines, %v, want %d", lines, err, len(list))
 		}
 	})
 }
@@ -121,12 +124,12 @@ func TestCompressedTagsMatch(t *testing.T) {
 		for _, coding := range []string{"identity", "gzip", "zstd"} {
 			tag := f.get(wire.PathOpenAPI, "Accept-Encoding", coding).want(t, http.StatusOK).Header.Get("Etag")
 			if !strings.HasPrefix(tag, `"`) || seen[tag] {
-				t.Errorf("%s: ETag %s, seen before: %v", coding, tag, seen[tag])
+				t.Errorf("%s: got ETag %s (seen before: %v), want a new strong one", coding, tag, seen[tag])
 			}
 			seen[tag] = true
 			a := f.doUnchecked("GET", wire.PathOpenAPI, nil, "Accept-Encoding", coding, "If-None-Match", tag).want(t, http.StatusNotModified)
 			if a.Header.Get("Etag") != tag || a.Header.Get("Vary") != "Accept-Encoding" || a.Header.Get("Content-Encoding") != "" {
-				t.Errorf("%s: 304 with %v", coding, a.Header)
+				t.Errorf("%s: got 304 with %v, want the same ETag, Vary and no Content-Encoding", coding, a.Header)
 			}
 		}
 	})
@@ -149,7 +152,7 @@ func TestShortAndCachedResponsesAreNotCompressed(t *testing.T) {
 		}
 		f.followEvents(wire.PathEvents, "Accept-Encoding", "gzip").event() // a line of JSON
 		if a := f.do("HEAD", wire.PathOrganisations, nil, "Accept-Encoding", "gzip").want(t, 200); a.Header.Get("Content-Length") != "" {
-			t.Errorf("HEAD tells the length of another answer than GET: %v", a.Header)
+			t.Errorf("HEAD with gzip: got %v, want no Content-Length", a.Header)
 		}
 	})
 }
@@ -162,7 +165,7 @@ func TestNoMemoryToCompress(t *testing.T) {
 		f, holder := newCompressibleFixture(t, fixtureOptions{api: func(c *Config) { c.MemoryBytes = compressorBytes }})
 		a := f.get(wire.HistoryPath(holder.id, nil, 0), "Accept-Encoding", "gzip").want(t, http.StatusOK)
 		if a.Header.Get("Content-Encoding") != "" {
-			t.Errorf("compressed: %v", a.Header)
+			t.Errorf("got the headers %v, want no Content-Encoding", a.Header)
 		}
 	})
 }

@@ -17,6 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// This file checks responses against openapi.yaml, called "the file" below. The fixture does that for every response.
+
 // signedParts decodes a compact JWS or an SD-JWT into an array of header, payload and disclosures.
 func signedParts(text []byte) (any, error) {
 	signed, disclosures, _ := strings.Cut(string(text), "~")
@@ -130,7 +132,8 @@ func (c *contract) check(a answer) error {
 // checkCaching checks what the file says about all answers: only an answer with an ETag may be kept, and an
 // error has the header Vary if the good answer has it.
 func (op *operation) checkCaching(a answer) (err error) {
-	tag, cacheControl := a.Header.Get("Etag"), a.Header.Get("Cache-Control")
+	tag := a.Header.Get("Etag")
+	cacheControl := a.Header.Get("Cache-Control")
 	if (tag != "") != (cacheControl == valueRevalidate[0]) && cacheControl != "" { // tiles have a lifetime instead
 		err = fmt.Errorf("ETag %q with Cache-Control %q", tag, cacheControl)
 	}
@@ -141,6 +144,7 @@ func (op *operation) checkCaching(a answer) (err error) {
 	return err
 }
 
+// checkHeaders requires that the required headers are present, and that each header is documented and valid.
 func (r response) checkHeaders(got http.Header) (err error) {
 	for name, h := range r.headers {
 		if _, ok := got[name]; !ok && h.required {
@@ -162,6 +166,7 @@ func (r response) checkHeaders(got http.Header) (err error) {
 	return err
 }
 
+// checkBody validates the body against the schema of its media type.
 func (r response) checkBody(a answer) error {
 	if len(r.bodies) == 0 && len(a.body) == 0 {
 		return nil

@@ -65,7 +65,7 @@ type specNode struct {
 	value   any
 }
 
-// at returns the place of a member or an array element. It follows references on the way.
+// at returns the node of a member or an array element. It follows references on the way.
 func (p specNode) at(names ...string) specNode {
 	for _, name := range names {
 		p = p.resolved()
@@ -83,6 +83,7 @@ func (p specNode) at(names ...string) specNode {
 	return p
 }
 
+// resolved follows $ref until it reaches a value.
 func (p specNode) resolved() specNode {
 	m, _ := p.value.(map[string]any)
 	if ref, ok := m["$ref"].(string); ok {
@@ -135,7 +136,10 @@ var loadContract = sync.OnceValues(func() (*contract, error) {
 	compiler.AssertContent()
 	for _, name := range []string{wire.TypeOperation, wire.TypeStatement} {
 		compiler.RegisterContentMediaType(&jsonschema.MediaType{Name: name, UnmarshalJSON: signedParts,
-			Validate: func(text []byte) error { _, err := signedParts(text); return err }})
+			Validate: func(text []byte) error {
+				_, err := signedParts(text)
+				return err
+			}})
 	}
 	if err := compiler.AddResource(contractURL, file); err != nil {
 		return nil, err
@@ -143,6 +147,7 @@ var loadContract = sync.OnceValues(func() (*contract, error) {
 	return readContract(specNode{file: file, value: file}, compiler)
 })
 
+// readContract collects all operations of the file, and compiles their schemas.
 func readContract(file specNode, compiler *jsonschema.Compiler) (c *contract, err error) {
 	compile := func(p specNode) *jsonschema.Schema {
 		schema, compileErr := compiler.Compile(contractURL + "#" + p.pointer)
@@ -151,7 +156,8 @@ func readContract(file specNode, compiler *jsonschema.Compiler) (c *contract, er
 	}
 	schemas := file.at("components", "schemas")
 	c = &contract{file: file}
-	c.problem, c.options = compile(schemas.at("Problem")), compile(schemas.at("ResolutionOptions"))
+	c.problem = compile(schemas.at("Problem"))
+	c.options = compile(schemas.at("ResolutionOptions"))
 	for _, path := range file.at("paths").names() {
 		item := file.at("paths", path)
 		for _, method := range item.names() {
@@ -165,6 +171,7 @@ func readContract(file specNode, compiler *jsonschema.Compiler) (c *contract, er
 	return c, err
 }
 
+// readOperation reads one method of a path item.
 func readOperation(item specNode, method string, compile func(specNode) *jsonschema.Schema) *operation {
 	from := item.at(method)
 	bodies := func(content specNode) map[string]*jsonschema.Schema {
@@ -193,8 +200,10 @@ func readOperation(item specNode, method string, compile func(specNode) *jsonsch
 		headers := make(map[string]header)
 		for _, name := range r.at("headers").names() {
 			h := r.at("headers", name)
-			headers[http.CanonicalHeaderKey(name)] = header{h.at("required").isTrue() ||
-				slices.Contains(nodeOnlyHeaders, name), compile(h.at("schema"))}
+			headers[http.CanonicalHeaderKey(name)] = header{
+				required: h.at("required").isTrue() || slices.Contains(nodeOnlyHeaders, name),
+				schema:   compile(h.at("schema")),
+			}
 		}
 		op.responses[code] = response{headers: headers, bodies: bodies(r.at("content"))}
 	}

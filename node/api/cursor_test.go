@@ -26,6 +26,7 @@ var restoredTwice = state.Incarnations{
 	{Number: 300, Position: 3, Index: 20, Began: 24},
 }
 
+// A cursor has the form INCARNATION.POSITION. Each restore begins a new incarnation of the journal.
 func TestEventCursorIsValidatedAcrossRestores(t *testing.T) {
 	t.Parallel()
 	founded := state.Incarnations{{Number: 500, Position: 0, Index: 2}, {Number: 600, Position: 0, Index: 2}}
@@ -33,22 +34,38 @@ func TestEventCursorIsValidatedAcrossRestores(t *testing.T) {
 		history   state.Incarnations
 		after     string
 		accepted  string // the cursor after which events go on; empty: it is refused
-		suggested string
+		suggested string // the cursor that a refusal suggests
 		detail    string
 	}{
-		"the beginning":                       {restoredTwice, "start", "start", "", ""},
-		"of now":                              {restoredTwice, "300.6", "300.6", "", ""},
-		"a number alone":                      {restoredTwice, "6", "300.6", "", ""},
-		"a number alone, beyond the end":      {restoredTwice, "7", "", "start", "the journal has 7 entries, the first at position 0. Check the cursor"},
-		"beyond the end":                      {restoredTwice, "300.7", "", "start", "the journal has 7 entries, the first at position 0. Check the cursor"},
-		"before the parting":                  {restoredTwice, "100.2", "100.2", "", ""},
-		"after the parting":                   {restoredTwice, "100.3", "", "300.2", "other entries from position 3 on. Forget what was read from position 3 on, and go on with after=300.2"},
-		"of the first restore, and before it": {restoredTwice, "200.2", "200.2", "", ""},
-		"of the first restore":                {restoredTwice, "200.5", "", "300.2", "go on with after=300.2"},
-		"of another registry":                 {restoredTwice, "150.1", "", "start", "no incarnation 150. Check the cursor"},
-		"nothing is shared":                   {founded, "500.0", "", "start", "Forget what was read from position 0 on, and go on with after=start"},
-		"at level 1":                          {nil, "6", "6", "", ""},
-		"at level 1, of later":                {nil, "100.1", "", "start", "no incarnation 100"},
+		"the beginning":           {history: restoredTwice, after: "start", accepted: "start"},
+		"the current incarnation": {history: restoredTwice, after: "300.6", accepted: "300.6"},
+		"a number alone":          {history: restoredTwice, after: "6", accepted: "300.6"},
+		"a number alone, beyond the end": {
+			history: restoredTwice,
+			after:   "7", suggested: "start",
+			detail: "the journal has 7 entries, the first at position 0. Check the cursor",
+		},
+		"beyond the end": {
+			history: restoredTwice,
+			after:   "300.7", suggested: "start",
+			detail: "the journal has 7 entries, the first at position 0. Check the cursor",
+		},
+		"before the histories diverge": {history: restoredTwice, after: "100.2", accepted: "100.2"},
+		"after the histories diverge": {
+			history: restoredTwice,
+			after:   "100.3", suggested: "300.2",
+			detail: "other entries from position 3 on. Forget what was read from position 3 on, and go on with after=300.2",
+		},
+		"of the first restore, and before it": {history: restoredTwice, after: "200.2", accepted: "200.2"},
+		"of the first restore":                {history: restoredTwice, after: "200.5", suggested: "300.2", detail: "go on with after=300.2"},
+		"of another registry":                 {history: restoredTwice, after: "150.1", suggested: "start", detail: "no incarnation 150. Check the cursor"},
+		"nothing is shared": {
+			history: founded,
+			after:   "500.0", suggested: "start",
+			detail: "Forget what was read from position 0 on, and go on with after=start",
+		},
+		"at level 1":           {history: nil, after: "6", accepted: "6"},
+		"at level 1, of later": {history: nil, after: "100.1", suggested: "start", detail: "no incarnation 100"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -60,9 +77,9 @@ func TestEventCursorIsValidatedAcrossRestores(t *testing.T) {
 			p := wire.ProblemOf(err)
 			switch {
 			case c.accepted != "" && (err != nil || got.String() != c.accepted):
-				t.Errorf("goes on after %s, %v: expected %s", got, err, c.accepted)
+				t.Errorf("got the cursor %s, %v, want %s", got, err, c.accepted)
 			case c.accepted == "" && (p.Status != http.StatusConflict || p.After != c.suggested || !strings.Contains(p.Detail, c.detail)):
-				t.Errorf("%+v: expected a conflict that says %q and after %s", p, c.detail, c.suggested)
+				t.Errorf("got %+v, want a conflict that says %q and after %s", p, c.detail, c.suggested)
 			}
 		})
 	}
@@ -83,7 +100,7 @@ func TestMinIndexIsValidatedAcrossRestores(t *testing.T) {
 			p = wire.ProblemOf(err)
 		}
 		if p.MinIndex != suggested || (suggested != "") != (p.Status == http.StatusConflict) {
-			t.Errorf("min_index %s: %+v: expected to be told %q", index, p, suggested)
+			t.Errorf("min_index %s: got %+v, want an error that says %q", index, p, suggested)
 		}
 	}
 }
@@ -97,7 +114,10 @@ type manualCluster struct {
 func (d manualCluster) Bounded() error                   { return nil }
 func (d manualCluster) ReadIndex(context.Context) error  { return nil }
 func (d manualCluster) Staleness() (time.Duration, bool) { return 0, true }
-func (d manualCluster) AppliedIndex() uint64             { index, _ := d.st.Applied(); return index }
+func (d manualCluster) AppliedIndex() uint64 {
+	index, _ := d.st.Applied()
+	return index
+}
 
 // apply applies proposals, each as a Raft entry of its own.
 func (d manualCluster) apply(t *testing.T, proposals ...state.Proposal) {
@@ -127,7 +147,8 @@ func (d manualCluster) installPolicy(t *testing.T) {
 	t.Helper()
 	policy := registry.DefaultPolicy(country)
 	accreditation := testkit.Key()
-	policy.Accreditation, policy.Iat = []jws.Multikey{accreditation.Public().Multikey()}, time.Now().Unix()
+	policy.Accreditation = []jws.Multikey{accreditation.Public().Multikey()}
+	policy.Iat = time.Now().Unix()
 	signed, err := policy.Sign(accreditation)
 	if err != nil {
 		t.Fatal(err)
@@ -189,7 +210,7 @@ func TestEventStreamEndsIfNewIncarnationDropsItsEntries(t *testing.T) {
 		t.Helper()
 		res, err := http.Get(server.URL + wire.PathEvents + "?after=" + after)
 		if err != nil || res.StatusCode != http.StatusOK {
-			t.Fatal(res, err)
+			t.Fatalf("GET events: got %v, %v, want status 200", res, err)
 		}
 		t.Cleanup(func() { _ = res.Body.Close() })
 		return bufio.NewScanner(res.Body)
@@ -208,13 +229,13 @@ func TestEventStreamEndsIfNewIncarnationDropsItsEntries(t *testing.T) {
 
 	old := follow("0")
 	if e := event(old); e.Cursor != wire.CursorAt(0, 1) {
-		t.Errorf("at level 1 the cursor is %s: expected a number alone", e.Cursor)
+		t.Errorf("at level 1 the cursor is %s, want a number alone", e.Cursor)
 	}
 	d.apply(t, level)
 	d.create(t)
 	firstIncarnation := st.Incarnations().Present().Number
 	if e := event(old); e.Cursor != wire.CursorAt(firstIncarnation, 2) {
-		t.Errorf("at level 2 the cursor is %s: expected %d.2", e.Cursor, firstIncarnation)
+		t.Errorf("at level 2 the cursor is %s, want %d.2", e.Cursor, firstIncarnation)
 	}
 	ahead := follow("2")
 	d.create(t)
@@ -225,17 +246,17 @@ func TestEventStreamEndsIfNewIncarnationDropsItsEntries(t *testing.T) {
 	fresh := follow("2")
 	d.create(t)
 	if e := event(fresh); e.Cursor != wire.CursorAt(secondIncarnation, 3) {
-		t.Errorf("after the parting the cursor is %s: expected %d.3", e.Cursor, secondIncarnation)
+		t.Errorf("after the new incarnation the cursor is %s, want %d.3", e.Cursor, secondIncarnation)
 	}
 	d.apply(t, state.IncarnationProposal(st.NextPosition(), 0)) // the journal keeps all that fresh has seen
 	event(fresh)
 	d.create(t)
 	if e := event(fresh); e.Cursor != wire.CursorAt(st.Incarnations().Present().Number, 5) {
-		t.Errorf("a stream that told nothing else goes on with %s", e.Cursor)
+		t.Errorf("an unaffected stream continues with %s, want position 5 of the current incarnation", e.Cursor)
 	}
 	for ahead.Scan() {
 		if len(ahead.Bytes()) > 0 {
-			t.Fatalf("a stream that told position 3 of the incarnation before goes on with %s", ahead.Bytes())
+			t.Fatalf("a stream that sent the dropped position 3 continues with %s, want it to end", ahead.Bytes())
 		}
 	}
 	res, err := http.Get(server.URL + wire.PathEvents + "?follow=false&after=" + wire.CursorAt(firstIncarnation, 3).String())
@@ -245,6 +266,6 @@ func TestEventStreamEndsIfNewIncarnationDropsItsEntries(t *testing.T) {
 	defer res.Body.Close()
 	body, _ := io.ReadAll(res.Body)
 	if res.StatusCode != http.StatusConflict || !strings.Contains(string(body), `"after":"`+wire.CursorAt(st.Incarnations().Present().Number, 2).String()+`"`) {
-		t.Errorf("its reader connects again: %s %s", res.Status, body)
+		t.Errorf("reconnect with the old cursor: got %s %s, want 409 that suggests position 2", res.Status, body)
 	}
 }

@@ -12,9 +12,9 @@ func TestDeprecatedSettingsStillApply(t *testing.T) {
 	c := Config{MaxBatches: 3, ReadTimeout: time.Second, MaxBatchTime: time.Minute}.withDefaults()
 	batches := newLimits(c, newMetrics(prometheus.NewRegistry())).batches.Total
 	if batches != 3 || c.BodySilence != time.Second || c.BodyTimeout != time.Minute {
-		t.Errorf("%d batches, silence %s, time-out %s: expected 3, 1s and 1m", batches, c.BodySilence, c.BodyTimeout)
+		t.Errorf("%d batches, silence %s, time-out %s, want 3, 1s and 1m", batches, c.BodySilence, c.BodyTimeout)
 	}
 	if c := (Config{ReadTimeout: time.Second, BodySilence: time.Hour}).withDefaults(); c.BodySilence != time.Hour {
-		t.Errorf("silence %s: expected BodySilence to count before ReadTimeout", c.BodySilence)
+		t.Errorf("silence %s, want BodySilence to count before ReadTimeout", c.BodySilence)
 	}
 }

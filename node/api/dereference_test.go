@@ -8,6 +8,7 @@ import (
 
 const endpoint = "https://vault.example/s/8f3c/"
 
+// locate resolves a relative reference against a service's endpoint. "" means that it must refuse the reference.
 func TestLocate(t *testing.T) {
 	t.Parallel()
 	for ref, want := range map[string]string{
@@ -81,19 +82,19 @@ func TestLocate(t *testing.T) {
 		got, err := locate(endpoint, ref, "")
 		switch {
 		case want == "" && err == nil:
-			t.Errorf("%q leads to %q, expected it to be refused", ref, got)
+			t.Errorf("%q leads to %q, want it to be refused", ref, got)
 		case want != "" && (err != nil || got != want):
-			t.Errorf("%q leads to %q %v, expected %q", ref, got, err, want)
+			t.Errorf("%q leads to %q %v, want %q", ref, got, err, want)
 		}
 	}
 	if got, err := locate(endpoint, "a", "frag"); err != nil || got != endpoint+"a#frag" {
-		t.Errorf("a fragment: %q %v", got, err)
+		t.Errorf("with a fragment: got %q, %v, want it appended", got, err)
 	}
 	if got, err := locate(endpoint, "a#own", "frag"); err == nil {
-		t.Errorf("two fragments: %q", got)
+		t.Errorf("with two fragments: got %q, want an error", got)
 	}
 	if got, err := locate("https://vault.example/a%20b/", "c", ""); err != nil || got != "https://vault.example/a%20b/c" {
-		t.Errorf("an encoded endpoint: %q %v", got, err)
+		t.Errorf("percent-encoded endpoint: got %q, %v, want its encoding kept", got, err)
 	}
 }
 
@@ -109,7 +110,7 @@ func TestDecodeFully(t *testing.T) {
 		"a%":                                     "a%",
 	} {
 		if got := decodeFully(in); got != want {
-			t.Errorf("%.20q is decoded as %.20q, expected %.20q", in, got, want)
+			t.Errorf("%.20q is decoded as %.20q, want %.20q", in, got, want)
 		}
 	}
 }
@@ -129,10 +130,10 @@ func FuzzLocate(f *testing.F) {
 			return
 		}
 		if !strings.HasPrefix(got, endpoint) {
-			t.Fatalf("%q leads to %q", ref, got)
+			t.Fatalf("%q leads to %q, want a URL below the endpoint", ref, got)
 		}
 		if strings.ContainsAny(got, "\r\n\\ ") {
-			t.Fatalf("%q leads to %q", ref, got)
+			t.Fatalf("%q leads to %q, want no line break, backslash or space", ref, got)
 		}
 		path, _, _ := strings.Cut(strings.SplitN(got, "#", 2)[0], "?")
 		for range 20 {
@@ -161,12 +162,12 @@ func FuzzParseResolution(f *testing.F) {
 		r, rerr := parseResolution(target, query, []byte(body), []string{accept})
 		if rerr != nil {
 			if rerr.code.Status() < 400 || rerr.detail == "" {
-				t.Fatalf("%q: error %+v", target, rerr)
+				t.Fatalf("%q: got the error %+v, want an error status and a detail", target, rerr)
 			}
 			return
 		}
 		if !strings.HasPrefix(target, string(r.id)) || r.versionID != "" && r.versionTime != 0 {
-			t.Fatalf("%q is understood as %+v", target, r)
+			t.Fatalf("%q is parsed as %+v, want its own DID and at most one kind of version", target, r)
 		}
 	})
 }

@@ -42,10 +42,11 @@ func newKey(id string, uses ...registry.Use) registry.Key {
 	return registry.Key{ID: id, Key: testkit.Key().Public().Multikey(), Use: uses}
 }
 
+// A key counts as stolen if its retirement is dated before the operation that retires it.
 func TestDocumentLeavesOutStolenKeys(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newTwoCountries(t, -1)
+		b := newTwoCountries(t, noMissLimit)
 		vault := b.home.provider("https://a.example/")
 		vault.update(func(r *registry.Record) {
 			r.Keys = append(r.Keys,
@@ -75,7 +76,7 @@ func TestDocumentLeavesOutStolenKeys(t *testing.T) {
 				before: "sign-1" + inUse + ", retired" + inUse,
 			} {
 				if got := keysOf(t, get(path)); got != want {
-					t.Errorf("%s, %s: the keys are %q, expected %q", server, path, got, want)
+					t.Errorf("%s, %s: the keys are %q, want %q", server, path, got, want)
 				}
 			}
 			get(path+"%23retired").want(t, http.StatusOK)
@@ -90,7 +91,7 @@ func TestDocumentLeavesOutStolenKeys(t *testing.T) {
 func TestUndoneVersionLeavesOutTheThiefsKey(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newTwoCountries(t, -1)
+		b := newTwoCountries(t, noMissLimit)
 		vault := b.home.provider("https://a.example/")
 		strong, weak := vault.rotation[0], testkit.Key()
 		vault.update(func(r *registry.Record) { r.Rotation = append(r.Rotation, weak.Public().Multikey()) })
@@ -106,7 +107,7 @@ func TestUndoneVersionLeavesOutTheThiefsKey(t *testing.T) {
 		path := wire.PathIdentifiers + string(vault.id) + "?versionId=" + string(theft)
 		for server, a := range map[string]answer{"node": b.home.get(path), "resolver": b.askResolver(t, path)} {
 			if got, want := keysOf(t, a), "sign-1 authenticates asserts"; got != want {
-				t.Errorf("%s: the keys are %q, expected %q", server, got, want)
+				t.Errorf("%s: the keys are %q, want %q", server, got, want)
 			}
 		}
 	})
@@ -117,9 +118,9 @@ func TestRetiredKeysAreSuspectWithoutAKeyring(t *testing.T) {
 	keys := []registry.Key{newKey("old", registry.UseSign), newKey("new", registry.UseSign)}
 	keys[0].Retired = new(int64)
 	if got := withoutStolen(&state.View{Keys: keys}, nil); len(got) != 1 || got[0].ID != "new" {
-		t.Errorf("got %+v, expected only the key in use", got)
+		t.Errorf("got %+v, want only the key in use", got)
 	}
 	if got := withoutStolen(&state.View{Keys: keys, Undone: true}, nil); len(got) != 0 {
-		t.Errorf("got %+v, expected no key in an undone version", got)
+		t.Errorf("got %+v, want no key in an undone version", got)
 	}
 }

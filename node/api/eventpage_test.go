@@ -7,37 +7,42 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestEventPageCache checks when a rendered page may be told again.
+// A rendered page of events is served from the cache only for the same query, and while the journal would still
+// give the same page.
 func TestEventPageCache(t *testing.T) {
 	t.Parallel()
 	var pages eventPages
 	journal := journalState{erasure: 5, incarnation: 1}
 	lastQuery := eventQuery{after: wire.CursorAt(1, 7), limit: math.MaxInt}
 	fullQuery := eventQuery{after: wire.CursorAt(1, 3), limit: math.MaxInt}
-	lastPage, fullPage := &eventPage{end: 10}, &eventPage{more: true, end: 10}
+	lastPage := &eventPage{end: 10}
+	fullPage := &eventPage{more: true, end: 10}
 	pages.put(journal, &lastQuery, lastPage)
 	pages.put(journal, &fullQuery, fullPage)
 	if pages.get(journal, 10, &lastQuery) != lastPage || pages.get(journal, 10, &fullQuery) != fullPage {
-		t.Error("the pages are not kept")
+		t.Error("get does not return the pages that were just put")
 	}
 	if pages.get(journal, 11, &lastQuery) != nil {
-		t.Error("the last page is told although the journal has grown")
+		t.Error("the last page is served from the cache although the journal has grown")
 	}
 	if pages.get(journal, 11, &fullQuery) != fullPage {
 		t.Error("a full page is lost when the journal grows")
 	}
 	for name, other := range map[string]eventQuery{
-		"another place":       {after: wire.CursorAt(1, 8), limit: math.MaxInt},
+		"another position":    {after: wire.CursorAt(1, 8), limit: math.MaxInt},
 		"another incarnation": {after: wire.CursorAt(2, 7), limit: math.MaxInt},
 		"server-sent events":  {after: lastQuery.after, limit: math.MaxInt, sse: true},
 		"seals":               {after: lastQuery.after, limit: math.MaxInt, seals: true},
 		"a limit":             {after: lastQuery.after, limit: 1},
 	} {
 		if pages.get(journal, 10, &other) != nil {
-			t.Errorf("%s: gets the same page", name)
+			t.Errorf("a query with %s hits the cache, want a miss", name)
 		}
 	}
-	for name, next := range map[string]journalState{"an erasure": {6, 1}, "a restore": {5, 2}} {
+	for name, next := range map[string]journalState{
+		"an erasure": {erasure: 6, incarnation: 1},
+		"a restore":  {erasure: 5, incarnation: 2},
+	} {
 		if pages.get(next, 10, &fullQuery) != nil {
 			t.Errorf("a page outlives %s", name)
 		}
@@ -52,6 +57,6 @@ func TestEventPageCache(t *testing.T) {
 		pages.put(erased, &eventQuery{after: wire.CursorAt(1, i), limit: math.MaxInt}, fullPage)
 	}
 	if len(pages.pages) > maxEventPages {
-		t.Errorf("%d pages are kept: expected at most %d", len(pages.pages), maxEventPages)
+		t.Errorf("%d pages are kept, want at most %d", len(pages.pages), maxEventPages)
 	}
 }

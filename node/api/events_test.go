@@ -31,6 +31,7 @@ type eventReader struct {
 	ended  chan struct{}
 }
 
+// followEvents opens a stream of events. header alternates names and values.
 func (f *fixture) followEvents(path string, header ...string) *eventReader {
 	f.Helper()
 	ctx, cancel := context.WithCancel(f.Context())
@@ -45,7 +46,7 @@ func (f *fixture) followEvents(path string, header ...string) *eventReader {
 	res, err := f.client.Do(req)
 	late.Stop()
 	if err != nil || res.StatusCode != 200 {
-		f.Fatalf("follow: %v %v", res, err)
+		f.Fatalf("opening the stream: got %v, %v, want status 200", res, err)
 	}
 	w := &eventReader{t: f, lines: make(chan string), cancel: cancel, ended: make(chan struct{})}
 	go func() {
@@ -59,7 +60,10 @@ func (f *fixture) followEvents(path string, header ...string) *eventReader {
 			}
 		}
 	}()
-	f.Cleanup(func() { cancel(); <-w.ended })
+	f.Cleanup(func() {
+		cancel()
+		<-w.ended
+	})
 	return w
 }
 
@@ -76,7 +80,7 @@ func (w *eventReader) next(ok func(string) bool) string {
 		case <-w.ended:
 			w.t.Fatal("the stream ended")
 		case <-deadline:
-			w.t.Fatal("waited in vain for an event")
+			w.t.Fatal("timed out waiting for an event")
 		}
 	}
 }
@@ -96,6 +100,7 @@ func (w *eventReader) drain() {
 	}
 }
 
+// event returns the next event, and skips heartbeats.
 func (w *eventReader) event() wire.Event {
 	w.t.Helper()
 	var e wire.Event
@@ -115,29 +120,33 @@ func TestEvents(t *testing.T) {
 			subject registry.SubjectKey
 			org     bool
 		}{
-			{registry.EntryCreate.String(), provider.id.Subject(), true}, {registry.EntryPending.String(), provider.id.Subject(), true}, {registry.EntryActive.String(), provider.id.Subject(), true},
-			{registry.EntryCreate.String(), holder.id.Subject(), false}, {registry.EntryAccepted.String(), d.Subject(holder.id), false}, {registry.EntryUpdate.String(), holder.id.Subject(), false},
+			{registry.EntryCreate.String(), provider.id.Subject(), true},
+			{registry.EntryPending.String(), provider.id.Subject(), true},
+			{registry.EntryActive.String(), provider.id.Subject(), true},
+			{registry.EntryCreate.String(), holder.id.Subject(), false},
+			{registry.EntryAccepted.String(), d.Subject(holder.id), false},
+			{registry.EntryUpdate.String(), holder.id.Subject(), false},
 		}
 		if len(all) < len(want) {
-			t.Fatalf("%d events: %+v", len(all), all)
+			t.Fatalf("got %d events %+v, want at least %d", len(all), all, len(want))
 		}
 		all = all[len(all)-len(want):]
 		for i, e := range all {
 			if e.Type != want[i].kind || registry.SubjectKey(e.Subject) != want[i].subject || (e.ID != "") != want[i].org || e.Time == 0 {
-				t.Errorf("event %d: %+v, expected %+v", i, e, want[i])
+				t.Errorf("event %d: got %+v, want %+v", i, e, want[i])
 			}
 			if i > 0 && e.Position <= all[i-1].Position {
 				t.Errorf("event %d has position %d after %d", i, e.Position, all[i-1].Position)
 			}
 			if (e.Operation+e.Statement != "") != want[i].org {
-				t.Errorf("event %d: signed object %q %q", i, e.Operation, e.Statement)
+				t.Errorf("event %d: got the operation %q and statement %q, want one only for an organisation", i, e.Operation, e.Statement)
 			}
 		}
 		if op, err := registry.ParseOperation([]byte(all[0].Operation)); err != nil || op.Name != all[0].Op || op.ID != provider.id {
-			t.Errorf("the provider's operation: %v", err)
+			t.Errorf("the first event does not carry the provider's create (parse error: %v)", err)
 		}
 		if st, err := registry.ParseStatus([]byte(all[2].Statement)); err != nil || st.Name != all[2].Op {
-			t.Errorf("the provider's status: %v", err)
+			t.Errorf("the third event does not carry the provider's status (parse error: %v)", err)
 		}
 		raw := string(f.get(wire.EventsPath(wire.Cursor{}, 0, false)).body)
 		if strings.Contains(raw, string(holder.id)) || strings.Contains(raw, d.Text) || strings.Contains(raw, string(d.Digest)) {
@@ -156,7 +165,7 @@ func TestEvents(t *testing.T) {
 			after = page[1].Cursor
 		}
 		if len(paged) < len(want) || paged[len(paged)-1].Cursor != all[len(all)-1].Cursor {
-			t.Errorf("in pages: %d events", len(paged))
+			t.Errorf("read in pages: got %d events, want at least %d, up to the last one", len(paged), len(want))
 		}
 		for _, q := range []string{"after=x", "after=-1", "limit=0", "follow=maybe", "follow=", "seals=", "seals=1", "hello=1"} {
 			f.get(wire.PathEvents+"?"+q).problem(t, registry.Invalid)
@@ -171,12 +180,15 @@ func TestEventsBeyondTheEnd(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		cl := &faultyCluster{}
-		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
+			cl.Cluster = c
+			return cl
+		}})
 		p, _ := f.passport()
 		const ahead = 5
 		beyond := wire.CursorAt(0, p.update(nil).Position+ahead)
-		if eventCount := f.get(wire.EventsPath(beyond, 0, false)).problem(t, registry.Conflict); eventCount.After != wire.CursorStart {
-			t.Errorf("beyond the journal: %+v", eventCount)
+		if problem := f.get(wire.EventsPath(beyond, 0, false)).problem(t, registry.Conflict); problem.After != wire.CursorStart {
+			t.Errorf("cursor beyond the journal: got %+v, want the advice to begin at the start", problem)
 		}
 		cl.read = registry.Errorf(registry.Unavailable, "no leader")
 		f.get(wire.EventsPath(beyond, 0, false)).problem(t, registry.Unavailable) // it cannot know
@@ -195,7 +207,7 @@ func TestEventsBeyondTheEnd(t *testing.T) {
 		}
 		for _, e := range ndjson[wire.Event](t, f.get(wire.EventsPath(beyond, 0, false)).want(t, 200).body) {
 			if e.Position < beyond.Next {
-				t.Errorf("at the end: %+v", e)
+				t.Errorf("got the event %+v, want none before position %d", e, beyond.Next)
 			}
 		}
 	})
@@ -214,28 +226,29 @@ func TestEventsLive(t *testing.T) {
 		s.next(func(line string) bool { return line == ":" }) // a heartbeat
 		done := holder.update(nil)
 		if e := w.event(); e.Position != done.Position || e.Type != registry.EntryUpdate.String() {
-			t.Errorf("live: %+v, expected %+v", e, done)
+			t.Errorf("live: got %+v, want %+v", e, done)
 		}
 		starts := func(p string) func(string) bool { return func(line string) bool { return strings.HasPrefix(line, p) } }
 		if id := s.next(starts("id: ")); id != "id: "+wire.CursorAt(present, done.Position).String() {
-			t.Errorf("SSE: %s", id)
+			t.Errorf("SSE: got %q, want the cursor of position %d", id, done.Position)
 		}
 		if kind := s.next(starts("event: ")); kind != "event: update" {
-			t.Errorf("SSE: %s", kind)
+			t.Errorf("SSE: got %q, want the event type update", kind)
 		}
 		var e wire.Event
 		decode(t, []byte(strings.TrimPrefix(s.next(starts("data: ")), "data: ")), &e)
 		if e.Position != done.Position {
-			t.Errorf("SSE: %+v", e)
+			t.Errorf("SSE: got %+v, want position %d", e, done.Position)
 		}
 		s.cancel()
 		<-s.ended
 
 		// A browser that lost its connection sends the first URL again, and the last position that it saw.
-		second, third := holder.update(nil), holder.update(nil)
+		second := holder.update(nil)
+		third := holder.update(nil)
 		s = f.followEvents(wire.EventsPath(start, 0, true), "Accept", "text/event-stream", "Last-Event-ID", wire.CursorAt(present, second.Position).String())
 		if id := s.next(starts("id: ")); id != "id: "+wire.CursorAt(present, third.Position).String() {
-			t.Errorf("resumed at %s, expected %d", id, third.Position)
+			t.Errorf("resumed at %s, want %d", id, third.Position)
 		}
 		limited := f.followEvents(wire.EventsPath(start, 2, true))
 		for range 2 {
@@ -256,7 +269,10 @@ func TestEventStreamEndsWhenNodeLosesLeader(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		cl := &faultyCluster{}
-		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
+			cl.Cluster = c
+			return cl
+		}})
 		path := wire.PathEvents + "?follow=true"
 		bounded := f.followEvents(path)
 		linearizable := f.followEvents(path+"&consistency=linearizable", "Accept", wire.TypeEventStream)
@@ -301,7 +317,7 @@ func TestEventStreamEndsAfterMaxLifetime(t *testing.T) {
 			},
 		}, func(e wire.Event) error {
 			if len(written) == 0 || e.Position != written[0] {
-				t.Fatalf("event %d came, expected %d", e.Position, written)
+				t.Fatalf("event %d came, want %d", e.Position, written)
 			}
 			written = written[1:]
 			if ended == streamCount {
@@ -310,7 +326,7 @@ func TestEventStreamEndsAfterMaxLifetime(t *testing.T) {
 			return nil
 		})
 		if err != io.EOF || ended != streamCount {
-			t.Errorf("after %d streams: %v", ended, err)
+			t.Errorf("Events returned after %d streams with %v, want io.EOF after %d", ended, err, streamCount)
 		}
 	})
 }
@@ -348,7 +364,7 @@ func (f *fixture) newPassport() *registry.Operation {
 	return p.sign(nil)
 }
 
-// lineCounter is the connection of a reader that keeps nothing. It counts the lines.
+// lineCounter is a ResponseWriter that discards the body and counts its lines.
 type lineCounter struct {
 	header http.Header
 	lines  *atomic.Int64
@@ -380,7 +396,10 @@ func TestIdleStreamsHoldNoBuffers(t *testing.T) {
 		const streams = 200
 		var lines atomic.Int64
 		var running sync.WaitGroup
-		t.Cleanup(func() { f.Close(); running.Wait() })
+		t.Cleanup(func() {
+			f.Close()
+			running.Wait()
+		})
 		for range streams {
 			// With a limit, each stream has a page of its own (eventPages.get).
 			r := httptest.NewRequest(http.MethodGet, f.url+wire.EventsPath(wire.Cursor{}, 1000, true), nil)
@@ -388,7 +407,7 @@ func TestIdleStreamsHoldNoBuffers(t *testing.T) {
 			running.Go(func() { f.Handler().ServeHTTP(lineCounter{http.Header{}, &lines}, r) })
 		}
 		all := streams * int64(eventCount)
-		testkit.Eventually(t, "all streams have told all events", func() bool { return lines.Load() == all })
+		testkit.Eventually(t, "all streams have sent all events", func() bool { return lines.Load() == all })
 		held := 0
 		defer func() { t.Logf("an idle stream holds %d bytes", held) }()
 		testkit.Eventually(t, "the streams hold less than 12 KiB each", func() bool {
@@ -408,7 +427,7 @@ func TestCloseEndsLaggingEventStream(t *testing.T) {
 		f.passports(300) // more than fit into a buffer
 		f.Close()
 		if a := f.get(wire.PathEvents).want(t, http.StatusOK); len(a.body) < eventBytes || len(a.body) > eventBytes+1024 {
-			t.Errorf("%d events after Close, of %d bytes: expected one buffer", len(ndjson[wire.Event](t, a.body)), len(a.body))
+			t.Errorf("%d events after Close, of %d bytes, want one buffer", len(ndjson[wire.Event](t, a.body)), len(a.body))
 		}
 		for _, coding := range []string{"identity", "gzip"} {
 			r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, f.url+wire.EventsPath(wire.Cursor{}, 0, false), nil)
@@ -422,7 +441,7 @@ func TestCloseEndsLaggingEventStream(t *testing.T) {
 			}
 			defer res.Body.Close()
 			if n, err := io.Copy(io.Discard, res.Body); err == nil {
-				t.Errorf("part of the journal, %d bytes of %s, ends as if it were all", n, coding)
+				t.Errorf("a truncated stream (%d bytes, %s) ended cleanly, want a read error", n, coding)
 			}
 		}
 	})
@@ -453,7 +472,7 @@ func TestStalledBatchReaderIsDisconnected(t *testing.T) {
 			return strings.Contains(string(f.get(wire.PathMetrics).body), `dcann_http_requests_total{route="/v1/resolve",status="200"} 1`)
 		})
 		if n, err := io.Copy(io.Discard, res.Body); err == nil {
-			t.Errorf("the reader still got everything, %d bytes", n)
+			t.Errorf("the stalled reader got the whole response (%d bytes), want a read error", n)
 		}
 	})
 }

@@ -117,7 +117,10 @@ func (f *fixture) installPolicy(change func(*registry.Policy)) {
 	}
 	p := registry.DefaultPolicy(country)
 	p.Accreditation = []jws.Multikey{f.accreditation.Public().Multikey()}
-	p.PerHour, p.PerDay, p.Deactivations, p.Iat = 1000, 1000, 1000, time.Now().Unix()
+	p.PerHour = 1000
+	p.PerDay = 1000
+	p.Deactivations = 1000
+	p.Iat = time.Now().Unix()
 	if change != nil {
 		change(&p)
 	}
@@ -134,13 +137,16 @@ func (f *fixture) installPolicy(change func(*registry.Policy)) {
 	}
 }
 
+// serve starts the HTTP server and makes a client for it. Only benchmarks use real sockets.
 func (f *fixture) serve(change func(*http.Server)) {
 	l, transport := memnet.Listen(), memnet.Transport()
 	if _, isBenchmark := f.TB.(*testing.B); isBenchmark { // the cost of sockets counts
 		l.Close()
-		l, transport = rogue.Must(net.Listen("tcp", "127.0.0.1:0")), new(http.Transport)
+		l = rogue.Must(net.Listen("tcp", "127.0.0.1:0"))
+		transport = new(http.Transport)
 	}
-	transport.MaxIdleConnsPerHost, transport.DisableCompression = 64, true
+	transport.MaxIdleConnsPerHost = 64
+	transport.DisableCompression = true
 	server := f.HTTPServer()
 	if change != nil {
 		change(server)
@@ -225,7 +231,7 @@ func (f *fixture) post(path, contentType string, body []byte, header ...string) 
 func (a answer) want(t testing.TB, status int) answer {
 	t.Helper()
 	if a.StatusCode != status {
-		t.Fatalf("%s %s: status %d, expected %d: %s", a.Request.Method, a.Request.URL, a.StatusCode, status, a.body)
+		t.Fatalf("%s %s: status %d, want %d: %s", a.Request.Method, a.Request.URL, a.StatusCode, status, a.body)
 	}
 	return a
 }
@@ -237,7 +243,7 @@ func (a answer) problem(t testing.TB, kind registry.Kind) wire.Problem {
 	var p wire.Problem
 	decode(t, a.body, &p)
 	if got := a.Header.Get("Content-Type"); got != wire.TypeProblem || p.Type != wire.ProblemBase+string(kind) || p.Status != a.StatusCode {
-		t.Fatalf("%s: content-type %s, problem %+v, expected kind %s", a.Request.URL, got, p, kind)
+		t.Fatalf("%s: content-type %s, problem %+v, want kind %s", a.Request.URL, got, p, kind)
 	}
 	if p.Detail == "" && kind != registry.Internal {
 		t.Errorf("%s: the problem has no detail", a.Request.URL)
@@ -249,7 +255,7 @@ func (a answer) problem(t testing.TB, kind registry.Kind) wire.Problem {
 func decode(t testing.TB, body []byte, v any) {
 	t.Helper()
 	if err := json.Unmarshal(body, v, json.RejectUnknownMembers(true)); err != nil {
-		t.Fatalf("%v in %s", err, body)
+		t.Fatalf("decode: %v in %s", err, body)
 	}
 }
 
@@ -333,7 +339,8 @@ func (f *fixture) passport(providers ...*party) (*party, []registry.Disclosure) 
 		if err != nil {
 			f.Fatal(err)
 		}
-		disclosures, digests = append(disclosures, d), append(digests, d.Digest)
+		disclosures = append(disclosures, d)
+		digests = append(digests, d.Digest)
 	}
 	p.record.Strands = registry.PadStrands(digests)
 	p.send(p.sign(nil, disclosures...))

@@ -32,21 +32,21 @@ func wantKeys(t *testing.T, a answer, owner registry.ID, keys ...registry.Key) {
 	for _, k := range set.Keys {
 		got = append(got, k.KeyID+" "+rogue.Must(jws.NewPublicKey(k.Key)).String())
 		if _, p256 := k.Key.(*ecdsa.PublicKey); p256 != (k.Algorithm == "ES256") {
-			t.Errorf("the %T %s has the alg %q, expected ES256 for P-256 alone", k.Key, k.KeyID, k.Algorithm)
+			t.Errorf("the %T %s has the alg %q, want ES256 for P-256 alone", k.Key, k.KeyID, k.Algorithm)
 		}
 	}
 	for _, k := range keys {
 		want = append(want, string(owner)+"#"+k.ID+" "+string(k.Key))
 	}
 	if !slices.Equal(got, want) {
-		t.Errorf("%s has the keys %q, expected %q", a.Request.URL, got, want)
+		t.Errorf("%s has the keys %q, want %q", a.Request.URL, got, want)
 	}
 }
 
 func TestJWKSetHasTheKeysThatMaySign(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newTwoCountries(t, -1)
+		b := newTwoCountries(t, noMissLimit)
 		expect := func(p *party, keys ...registry.Key) {
 			t.Helper()
 			for range 3 { // the last answer is from the cache
@@ -88,7 +88,7 @@ func TestJWKSetHasTheKeysThatMaySign(t *testing.T) {
 func TestJWKSetHasTheHeadersAndErrorsOfTheRecord(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newTwoCountries(t, -1)
+		b := newTwoCountries(t, noMissLimit)
 		alice, _ := b.home.passport()
 		absent := registry.OpIDOf([32]byte{1})
 		for server, get := range map[string]func(string) answer{
@@ -103,9 +103,10 @@ func TestJWKSetHasTheHeadersAndErrorsOfTheRecord(t *testing.T) {
 				{registry.ID(strings.ReplaceAll(string(alice.id), ":", "%3A")), ""},
 				{registry.NewID(country, absent), ""}, {registry.NewID("xd", absent), ""},
 			} {
-				record, set := get(wire.RecordPath(c.id)+c.query), get(jwksPath(c.id)+c.query)
+				record := get(wire.RecordPath(c.id) + c.query)
+				set := get(jwksPath(c.id) + c.query)
 				if set.StatusCode != record.StatusCode {
-					t.Errorf("%s, %v: status %d, and the record has %d", server, c, set.StatusCode, record.StatusCode)
+					t.Errorf("%s, %v: got status %d, want %d as for the record", server, c, set.StatusCode, record.StatusCode)
 				}
 				for name := range record.Header {
 					if set.Header.Get(name) == "" {
@@ -113,7 +114,7 @@ func TestJWKSetHasTheHeadersAndErrorsOfTheRecord(t *testing.T) {
 					}
 				}
 				if got, want := set.Header.Get("Cache-Control"), record.Header.Get("Cache-Control"); got != want {
-					t.Errorf("%s, %v: Cache-Control is %q, expected %q", server, c, got, want)
+					t.Errorf("%s, %v: Cache-Control is %q, want %q", server, c, got, want)
 				}
 			}
 		}
@@ -127,6 +128,6 @@ func TestJWKSetOfMovedPassportNamesNewCountry(t *testing.T) {
 	t.Parallel()
 	_, err := renderJWKSet(&state.View{ID: testID, Status: registry.Moved, To: "xb"}, testTime)
 	if p := wire.ProblemOf(err); p.Status != http.StatusMisdirectedRequest || p.Country != "xb" {
-		t.Errorf("got %+v, expected 421 with the country", p)
+		t.Errorf("got %+v, want 421 with the country", p)
 	}
 }

@@ -39,18 +39,20 @@ func TestOrganisationScanIsBoundedPerPage(t *testing.T) {
 		}
 		for _, line := range ndjson[wire.BatchLine](f, f.post(wire.PathBatch, wire.TypeNDJSON, body).want(f, http.StatusOK).body) {
 			if line.Status != http.StatusCreated {
-				t.Fatalf("%+v", line)
+				t.Fatalf("creating the organisations: got %+v, want status 201", line)
 			}
 		}
-		for q, pages := (wire.OrganisationQuery{Role: registry.RoleRecipient}), 1; ; pages++ {
+		q := wire.OrganisationQuery{Role: registry.RoleRecipient}
+		for pages := 1; ; pages++ {
 			var page wire.OrganisationPage
 			decode(t, f.get(q.Path()).want(t, http.StatusOK).body, &page)
 			if len(page.Organisations) > 0 {
-				t.Fatalf("%d organisations fit: expected none", len(page.Organisations))
+				t.Fatalf("%d organisations fit, want none", len(page.Organisations))
 			}
-			if q.After = page.Next; q.After == "" {
+			q.After = page.Next
+			if q.After == "" {
 				if pages != 2 {
-					t.Errorf("%d pages: expected 2", pages)
+					t.Errorf("%d pages, want 2", pages)
 				}
 				return
 			}

@@ -31,23 +31,24 @@ func TestUntrustedProxyIsLoggedOnce(t *testing.T) {
 			api                func(*Config)
 			warnings           int
 		}{
-			{"a program on this machine", "", "", nil, 0},
-			{"a page in a browser on it", "", "Origin", nil, 0},
-			{"a proxy that names its clients", "", "X-Forwarded-For", nil, 1},
-			{"a proxy that passes the host on", "registry.example", "", nil, 1},
-			{"a trusted proxy", "registry.example", "X-Forwarded-For", trustLoopbackProxy, 0},
+			{what: "a program on this machine"},
+			{what: "a page in a browser on it", header: "Origin"},
+			{what: "a proxy that names its clients", header: "X-Forwarded-For", warnings: 1},
+			{what: "a proxy that passes the host on", host: "registry.example", warnings: 1},
+			{what: "a trusted proxy", host: "registry.example", header: "X-Forwarded-For", api: trustLoopbackProxy},
 		} {
 			f := newFixture(t, fixtureOptions{api: c.api})
 			for range 2 {
 				r := httptest.NewRequest(http.MethodGet, wire.PathRegistry, nil)
-				r.RemoteAddr, r.Host = "127.0.0.1:5", cmp.Or(c.host, "localhost:7400")
+				r.RemoteAddr = "127.0.0.1:5"
+				r.Host = cmp.Or(c.host, "localhost:7400")
 				if c.header != "" {
 					r.Header.Set(c.header, "192.0.2.1")
 				}
 				f.Handler().ServeHTTP(httptest.NewRecorder(), r)
 			}
 			if got := strings.Count(f.log.String(), warning); got != c.warnings {
-				t.Errorf("%s: %d warnings, expected %d: %s", c.what, got, c.warnings, f.log)
+				t.Errorf("%s: %d warnings, want %d: %s", c.what, got, c.warnings, f.log)
 			}
 		}
 	})
@@ -57,7 +58,8 @@ func TestRequestLimit(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) {
-			c.RequestsPerSecond, c.TrustedProxies = 1, []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
+			c.RequestsPerSecond = 1
+			c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 		}})
 		from := func(addr string) answer { return f.get(wire.PathRegistry, "X-Forwarded-For", addr) }
 		for range 2 {
@@ -65,7 +67,7 @@ func TestRequestLimit(t *testing.T) {
 		}
 		a := from("192.0.2.1")
 		if p := a.problem(t, registry.Quota); p.RetryAfter != 1 || a.Header.Get("Retry-After") != "1" {
-			t.Errorf("over the limit: %+v %v", p, a.Header)
+			t.Errorf("over the limit: got %+v with %v, want Retry-After 1 in both", p, a.Header)
 		}
 		from("192.0.2.2").want(t, 200)
 		for range 5 {
@@ -82,13 +84,16 @@ func TestRequestLimit(t *testing.T) {
 func TestScrapesAreLimited(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f := newFixture(t, fixtureOptions{api: func(c *Config) { trustLoopbackProxy(c); c.RequestsPerSecond = 1 }})
+		f := newFixture(t, fixtureOptions{api: func(c *Config) {
+			trustLoopbackProxy(c)
+			c.RequestsPerSecond = 1
+		}})
 		scrape := func(addr string) answer { return f.get(wire.PathMetrics, "X-Forwarded-For", addr) }
 		for range 3 {
 			f.get(wire.PathRegistry, "X-Forwarded-For", "192.0.2.1")
 		}
 		scrape("192.0.2.1").want(t, http.StatusOK)
-		f.limits.scrapes.Give(limit.SourceOf(netip.MustParseAddr("192.0.2.1")), -2*scrapeBurst, time.Now())
+		f.limits.scrapes.Give(limit.SourceOf(netip.MustParseAddr("192.0.2.1")), -2*scrapeBurst, time.Now()) // uses up the allowance
 		scrape("192.0.2.1").problem(t, registry.Quota)
 		scrape("192.0.2.2").want(t, http.StatusOK)
 	})
@@ -120,14 +125,14 @@ func TestCreationLimit(t *testing.T) {
 		send(draft(nil)).want(t, 201)
 		a := send(draft(nil))
 		if p := a.problem(t, registry.Quota); p.RetryAfter < 60 || !strings.Contains(p.Detail, "creationsPerHour") {
-			t.Errorf("over the limit: %+v", p)
+			t.Errorf("over the limit: got %+v, want creationsPerHour named, and a RetryAfter of at least 60", p)
 		}
 		send(knownCreate).want(t, 200)
 		send(draft(backdate)).problem(t, registry.Invalid)
 		first.update(nil) // only creations count
 		batch := fmt.Appendf(nil, "%q\n%q\n", knownCreate, draft(nil))
 		if got := ndjson[wire.BatchLine](t, f.post(wire.PathBatch, wire.TypeNDJSON, batch).want(t, 200).body); got[0].Status != 200 || got[1].Status != 429 {
-			t.Errorf("in a batch: %+v", got)
+			t.Errorf("batch of a known and a new create: got %+v, want 200 and 429", got)
 		}
 	})
 }
@@ -140,8 +145,11 @@ func TestOverCreationLimitBorderlineDateGetsQuotaError(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		var leader *countingCluster
 		f := newFixture(t, fixtureOptions{
-			api:  func(c *Config) { c.CreationsPerHour, c.LimitLoopback = 1, true },
-			raft: func(c Cluster) Cluster { leader = &countingCluster{Cluster: c}; return leader },
+			api: func(c *Config) { c.CreationsPerHour, c.LimitLoopback = 1, true },
+			raft: func(c Cluster) Cluster {
+				leader = &countingCluster{Cluster: c}
+				return leader
+			},
 		})
 		f.passport()
 		skew := time.Duration(f.store.Policy().MaxClockSkew) * time.Second
@@ -151,10 +159,10 @@ func TestOverCreationLimitBorderlineDateGetsQuotaError(t *testing.T) {
 			asked  bool
 			kind   registry.Kind
 		}{
-			{"a little too old", -skew - maxClockSkew/2, false, registry.Quota},
-			{"a little too new", skew + maxClockSkew/2, false, registry.Quota},
-			{"too old", -skew - 2*maxClockSkew, true, registry.Invalid},
-			{"too new", skew + 2*maxClockSkew, true, registry.Invalid},
+			{what: "a little too old", offset: -skew - maxClockSkew/2, kind: registry.Quota},
+			{what: "a little too new", offset: skew + maxClockSkew/2, kind: registry.Quota},
+			{what: "too old", offset: -skew - 2*maxClockSkew, asked: true, kind: registry.Invalid},
+			{what: "too new", offset: skew + 2*maxClockSkew, asked: true, kind: registry.Invalid},
 		} {
 			k := testkit.Key()
 			p := &party{f: f, rotation: []jws.PrivateKey{k}}
@@ -163,7 +171,7 @@ func TestOverCreationLimitBorderlineDateGetsQuotaError(t *testing.T) {
 			before := leader.asked.Load()
 			f.post(wire.PathOperations, wire.TypeOperation, raw).problem(t, tt.kind)
 			if asked := leader.asked.Load() > before; asked != tt.asked {
-				t.Errorf("%s: the leader was asked: %v, expected %v", tt.what, asked, tt.asked)
+				t.Errorf("%s: the leader was asked: got %v, want %v", tt.what, asked, tt.asked)
 			}
 		}
 	})

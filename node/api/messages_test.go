@@ -48,7 +48,7 @@ func TestNodeWithoutPolicyNamesTheCause(t *testing.T) {
 			s.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, path, nil))
 			body := w.Body.String()
 			if w.Code != http.StatusServiceUnavailable || !strings.Contains(body, want) || strings.Contains(body, "operator") {
-				t.Errorf("%s: %d %s: expected 503 with %q", path, w.Code, body, want)
+				t.Errorf("%s: got %d %s, want 503 with %q", path, w.Code, body, want)
 			}
 		}
 		s.Close()
@@ -63,16 +63,16 @@ func TestWrongCursorsAreNamed(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		p := f.get(wire.PathEvents+"?after=0", wire.HeaderLastEventID, "x").problem(t, registry.Invalid)
 		if !strings.HasPrefix(p.Detail, wire.HeaderLastEventID) {
-			t.Errorf("a wrong Last-Event-ID: %s", p.Detail)
+			t.Errorf("malformed Last-Event-ID: got %q, want it to begin with the header's name", p.Detail)
 		}
 		p = f.get(wire.PathEvents+"?after=start", wire.HeaderLastEventID, "999").problem(t, registry.Conflict)
 		if !strings.HasPrefix(p.Detail, wire.HeaderLastEventID) || !strings.Contains(p.Detail, "Leave the header out") {
-			t.Errorf("a Last-Event-ID beyond the end: %s", p.Detail)
+			t.Errorf("Last-Event-ID beyond the end: got %q, want the header's name and the advice to leave it out", p.Detail)
 		}
 		for _, index := range []string{"start", "x", "-1"} {
 			p := f.get(wire.PathOrganisations+"?min_index="+index).problem(t, registry.Invalid)
 			if !strings.HasPrefix(p.Detail, "min_index") || strings.Contains(p.Detail, "or start") {
-				t.Errorf("min_index=%s: %s", index, p.Detail)
+				t.Errorf("min_index=%s: got %q, want it to name min_index and not to suggest start", index, p.Detail)
 			}
 		}
 	})
@@ -84,15 +84,19 @@ func TestEventSourceGetsRetryInsteadOf503(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		cl := &faultyCluster{bounded: registry.Errorf(registry.Unavailable, "no leader")}
-		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
+			cl.Cluster = c
+			return cl
+		}})
 		for accept, status := range map[string]int{wire.TypeEventStream: http.StatusOK, wire.TypeNDJSON: http.StatusServiceUnavailable} {
 			a := f.get(wire.PathEvents, "Accept", accept).want(t, status)
 			if status != http.StatusOK {
 				continue
 			}
-			retries, namesCause := strings.HasPrefix(string(a.body), "retry: "), strings.HasSuffix(string(a.body), "\n: \"no leader\"\n\n")
+			retries := strings.HasPrefix(string(a.body), "retry: ")
+			namesCause := strings.HasSuffix(string(a.body), "\n: \"no leader\"\n\n")
 			if a.Header.Get("Content-Type") != wire.TypeEventStream || !retries || !namesCause {
-				t.Errorf("got %v %q", a.Header, a.body)
+				t.Errorf("got %v %q, want an event stream with a retry field and the cause", a.Header, a.body)
 			}
 		}
 		f.get(wire.PathEvents+"?after=x", "Accept", wire.TypeEventStream).problem(t, registry.Invalid)

@@ -41,7 +41,7 @@ func TestOpenAPIHasEveryRoute(t *testing.T) {
 		for _, op := range mustLoadContract(t).operations {
 			want = append(want, op.method+" "+op.path)
 			if _, ok := op.responses[http.StatusNotModified]; ok != (op.method == http.MethodGet) {
-				t.Errorf("%s %s, status 304: %v, expected it for GET alone", op.method, op.path, ok)
+				t.Errorf("%s %s, status 304: got %v, want it for GET alone", op.method, op.path, ok)
 			}
 		}
 		for _, r := range f.routes {
@@ -53,11 +53,12 @@ func TestOpenAPIHasEveryRoute(t *testing.T) {
 		}
 		slices.Sort(want)
 		slices.Sort(got)
-		if got = slices.Compact(got); !slices.Equal(got, want) {
+		got = slices.Compact(got)
+		if !slices.Equal(got, want) {
 			t.Errorf("registered\n%s\nin openapi.yaml\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 		}
 		if a := f.get(wire.PathOpenAPI).want(t, 200); !bytes.Equal(a.body, openAPI) || a.Header.Get("Content-Type") != wire.TypeYAML {
-			t.Errorf("%s: %v", wire.PathOpenAPI, a.Header)
+			t.Errorf("%s: got a response with %v, want the embedded file as YAML", wire.PathOpenAPI, a.Header)
 		}
 	})
 }
@@ -100,7 +101,7 @@ func TestOpenAPILimits(t *testing.T) {
 		{schemas.at("Status", "properties", "reason"), "maxLength", registry.MaxReason},
 	} {
 		if got := fmt.Sprint(c.in.at(c.name).value); got != fmt.Sprint(c.limit) {
-			t.Errorf("%s: %s is %s, expected %d", c.in.pointer, c.name, got, c.limit)
+			t.Errorf("%s: %s is %s, want %d", c.in.pointer, c.name, got, c.limit)
 		}
 	}
 	var kinds []string
@@ -171,21 +172,26 @@ func TestWellKnown(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		var info wire.Registry
 		decode(t, f.get(wire.PathRegistry).want(t, 200).body, &info)
-		if info.Country != country || info.Version != "test" || len(info.AccreditationKeys) != 1 || info.AccreditationKeys[0] != string(f.accreditation.Public().Multikey()) ||
-			info.Limits.OperationBytes != wire.MaxOperation || info.Limits.RequestsPerSecond != DefaultRequestsPerSecond || info.Policy.Version != 1 {
-			t.Errorf("registry: %+v", info)
+		if info.Country != country || info.Version != "test" || info.Policy.Version != 1 {
+			t.Errorf("got %+v, want country %s, version test and policy version 1", info, country)
+		}
+		if want := []string{string(f.accreditation.Public().Multikey())}; !slices.Equal(info.AccreditationKeys, want) {
+			t.Errorf("got the accreditation keys %q, want %q", info.AccreditationKeys, want)
+		}
+		if info.Limits.OperationBytes != wire.MaxOperation || info.Limits.RequestsPerSecond != DefaultRequestsPerSecond {
+			t.Errorf("got the limits %+v, want the defaults", info.Limits)
 		}
 		if p := f.get(wire.PathRegistry+"?x=1").problem(t, registry.Invalid); !strings.Contains(p.Detail, "takes no parameters") {
-			t.Errorf("a parameter where there are none: %s", p.Detail)
+			t.Errorf("unknown parameter: got %q, want it to say that the route takes no parameters", p.Detail)
 		}
 		if a := f.get(wire.PathLive).want(t, 200); string(a.body) != "ok\n" {
-			t.Errorf("livez: %q", a.body)
+			t.Errorf("livez: got %q, want ok", a.body)
 		}
 		if a := f.get(wire.PathReady).want(t, 200); string(a.body) != "ok\n" {
-			t.Errorf("readyz: %q", a.body)
+			t.Errorf("readyz: got %q, want ok", a.body)
 		}
 		if a := f.get(wire.PathMetrics).want(t, 200); !strings.Contains(string(a.body), "dcann_http_requests_total") {
-			t.Errorf("metrics: %.300q", a.body)
+			t.Errorf("metrics: got %.300q, want dcann_http_requests_total", a.body)
 		}
 	})
 }

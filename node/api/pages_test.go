@@ -37,7 +37,8 @@ func (f *fixture) longHistory() (id registry.ID, n int) {
 		if err != nil {
 			f.Fatal(err)
 		}
-		disclosures, digests = append(disclosures, d), append(digests, d.Digest)
+		disclosures = append(disclosures, d)
+		digests = append(digests, d.Digest)
 	}
 	p.record.Strands = registry.PadStrands(digests)
 	p.update(nil, disclosures[:32]...)
@@ -50,7 +51,7 @@ func (f *fixture) longHistory() (id registry.ID, n int) {
 	}
 	for _, line := range ndjson[wire.BatchLine](f, f.post(wire.PathBatch, wire.TypeNDJSON, body).want(f, http.StatusOK).body) {
 		if line.Status != http.StatusCreated {
-			f.Fatalf("%+v", line)
+			f.Fatalf("writing the history: got %+v, want status 201", line)
 		}
 	}
 	return p.id, n
@@ -67,19 +68,20 @@ func TestHistoryPageIsLimitedByBytes(t *testing.T) {
 		for after := (*uint64)(nil); ; pages++ {
 			a := f.get(wire.HistoryPath(id, after, wire.MaxPage)).want(t, http.StatusOK)
 			if most := wire.MaxPageBytes + pageStep*(wire.MaxOperation+1024); len(a.body) > most {
-				t.Errorf("a page has %d bytes, expected at most %d", len(a.body), most)
+				t.Errorf("a page has %d bytes, want at most %d", len(a.body), most)
 			}
 			var h wire.History
 			decode(t, a.body, &h)
 			for _, e := range h.Operations {
 				seqs = append(seqs, e.Seq)
 			}
-			if after = h.Next; after == nil {
+			after = h.Next
+			if after == nil {
 				break
 			}
 		}
 		if len(seqs) != want || !slices.IsSorted(seqs) || pages < 2 {
-			t.Errorf("%d pages before the last, with %v: expected %d operations on 3 or more", pages, seqs, want)
+			t.Errorf("%d pages before the last, with %v, want %d operations on 3 or more", pages, seqs, want)
 		}
 	})
 }
@@ -95,16 +97,18 @@ func TestOrganisationsInSteps(t *testing.T) {
 			f.organisation(fmt.Sprintf("Organisation %d", i), "https://v.example/")
 		}
 		for limit, pages := range map[int]int{wire.MaxPage: 1, pageStep + 2: 2, 5: 7} {
-			seen, q := map[registry.ID]bool{}, wire.OrganisationQuery{Status: registry.OrgPending, Limit: limit}
+			seen := map[registry.ID]bool{}
+			q := wire.OrganisationQuery{Status: registry.OrgPending, Limit: limit}
 			for got := 1; ; got++ {
 				var page wire.OrganisationPage
 				decode(t, f.get(q.Path()).want(t, http.StatusOK).body, &page)
 				for _, o := range page.Organisations {
 					seen[o.ID] = true
 				}
-				if q.After = page.Next; q.After == "" {
+				q.After = page.Next
+				if q.After == "" {
 					if len(seen) != n || got != pages {
-						t.Errorf("by %d: %d organisations on %d pages, expected %d on %d", limit, len(seen), got, n, pages)
+						t.Errorf("by %d: %d organisations on %d pages, want %d on %d", limit, len(seen), got, n, pages)
 					}
 					break
 				}
@@ -114,8 +118,9 @@ func TestOrganisationsInSteps(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		p := &page{memory: limit.Hold{Of: f.limits.memory, From: limit.Source{Exempt: true}}, left: wire.MaxPage, throttle: &f.throttle}
-		if err := (recordHandlers{f.writes.localState}).renderOrganisations(ctx, p, state.OrganisationQuery{}); !errors.Is(err, context.Canceled) || wire.MaxPage-p.left != pageStep {
-			t.Errorf("without a client: %d entries and %v", wire.MaxPage-p.left, err)
+		err := recordHandlers{f.writes.localState}.renderOrganisations(ctx, p, state.OrganisationQuery{})
+		if !errors.Is(err, context.Canceled) || wire.MaxPage-p.left != pageStep {
+			t.Errorf("cancelled request: got %d entries and %v, want %d and context.Canceled", wire.MaxPage-p.left, err, pageStep)
 		}
 	})
 }
@@ -141,7 +146,11 @@ func TestUnreadResponsesStayWithinMemoryBudget(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		const memory = 32 << 20
 		f := newFixture(t, fixtureOptions{
-			api:    func(c *Config) { trustLoopbackProxy(c); c.MemoryBytes, c.WriteTimeout = memory, 2*time.Second },
+			api: func(c *Config) {
+				trustLoopbackProxy(c)
+				c.MemoryBytes = memory
+				c.WriteTimeout = 2 * time.Second
+			},
 			server: func(s *http.Server) { s.WriteTimeout = 0 },
 		})
 		id, _ := f.longHistory()
@@ -154,17 +163,17 @@ func TestUnreadResponsesStayWithinMemoryBudget(t *testing.T) {
 		}
 		synctest.Wait()
 		if held := heldBy(b, "192.0.2.1"); held == 0 || held > memory/4 {
-			t.Errorf("an address holds %d bytes of %d", held, memory)
+			t.Errorf("one address holds %d bytes of %d, want some, and at most a quarter", held, memory)
 		}
 		if p := f.get(path, "X-Forwarded-For", "192.0.2.1").problem(t, registry.Quota); p.RetryAfter != 2 {
-			t.Errorf("beyond the share: %+v", p)
+			t.Errorf("beyond the share: got %+v, want RetryAfter 2", p)
 		}
 		f.get(wire.HistoryPath(id, nil, 1), "X-Forwarded-For", "198.51.100.1").want(t, http.StatusOK)
 
 		testkit.Eventually(t, "the answers to be given up", func() bool { return b.Used() == 0 })
 		_ = first.SetReadDeadline(time.Now().Add(patience))
 		if n, err := io.Copy(io.Discard, first); errors.Is(err, os.ErrDeadlineExceeded) || n >= wire.MaxPageBytes {
-			t.Errorf("an answer that was not read for long: %d bytes came, then %v", n, err)
+			t.Errorf("late read: got %d bytes, then %v, want a connection closed within the page", n, err)
 		}
 	})
 }
@@ -179,7 +188,10 @@ func TestUnreadStreamsOfOneConnection(t *testing.T) {
 		protocols.SetUnencryptedHTTP2(true)
 		protocols.SetHTTP1(true)
 		f := newFixture(t, fixtureOptions{
-			api:    func(c *Config) { trustLoopbackProxy(c); c.MemoryBytes = memory },
+			api: func(c *Config) {
+				trustLoopbackProxy(c)
+				c.MemoryBytes = memory
+			},
 			server: func(s *http.Server) { s.Protocols = protocols },
 		})
 		id, _ := f.longHistory()
@@ -202,14 +214,14 @@ func TestUnreadStreamsOfOneConnection(t *testing.T) {
 			}
 			t.Cleanup(func() { res.Body.Close() })
 			if res.ProtoMajor != 2 {
-				t.Fatalf("the answer came by %s", res.Proto)
+				t.Fatalf("got %s, want HTTP/2", res.Proto)
 			}
 			if res.StatusCode == http.StatusTooManyRequests {
 				refused++
 			}
 		}
 		if held := heldBy(f.limits.memory, "192.0.2.1"); refused == 0 || held > memory/4 {
-			t.Errorf("%d of 10 were refused, and %d bytes of %d are held", refused, held, memory)
+			t.Errorf("%d of 10 were refused and %d bytes of %d are held, want a refusal and at most a quarter", refused, held, memory)
 		}
 	})
 }

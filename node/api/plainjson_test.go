@@ -28,7 +28,7 @@ func linesOf(values ...jsontext.Value) []byte {
 func TestJSONBatchMatchesNDJSONBatch(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newTwoCountries(t, -1)
+		b := newTwoCountries(t, noMissLimit)
 		alice, vault, _ := b.home.passportWithProvider("https://a.example/")
 		some := []registry.ID{alice.id, "no\nbody", vault.id, registry.NewID(country, registry.OpIDOf([32]byte{1}))}
 		for server, post := range map[string]func(string, []registry.ID) answer{
@@ -43,9 +43,10 @@ func TestJSONBatchMatchesNDJSONBatch(t *testing.T) {
 				lines := post(wire.PathResolve, ids).want(t, http.StatusOK)
 
 				if got := lines.Header.Get("Content-Type"); got != wire.TypeNDJSON {
-					t.Errorf("%s: the route of NDJSON answers with %s", server, got)
+					t.Errorf("%s: got Content-Type %s, want NDJSON", server, got)
 				}
-				got, want := serverSpecificFields.ReplaceAll(linesOf(elements...), nil), serverSpecificFields.ReplaceAll(lines.body, nil)
+				got := serverSpecificFields.ReplaceAll(linesOf(elements...), nil)
+				want := serverSpecificFields.ReplaceAll(lines.body, nil)
 				if len(elements) != len(ids) || !bytes.Equal(got, want) {
 					t.Errorf("%s, %d identifiers: got\n%.2000s\nexpected\n%.2000s", server, len(ids), got, want)
 				}
@@ -68,7 +69,8 @@ func TestJSONBundlesMatchNDJSONBundles(t *testing.T) {
 			}
 			decode(t, f.post(wire.PathBundles+wire.SuffixJSON, wire.TypeJSON, body).want(t, http.StatusOK).body, &list)
 
-			got, want := slices.Concat(linesOf(list.Policy), linesOf(list.Parts...)), f.post(wire.PathBundles, wire.TypeJSON, body).body
+			got := slices.Concat(linesOf(list.Policy), linesOf(list.Parts...))
+			want := f.post(wire.PathBundles, wire.TypeJSON, body).body
 			if !bytes.Equal(got, want) {
 				t.Errorf("got\n%s\nexpected\n%s", got, want)
 			}
@@ -97,14 +99,14 @@ func TestPagesOfEventsAddUpToTheStream(t *testing.T) {
 				after = page.Next
 			}
 			if pages != wantPages || !bytes.Equal(got, stream) {
-				t.Errorf("%q: %d pages with %d bytes, expected %d with %d", limit, pages, len(got), wantPages, len(stream))
+				t.Errorf("%q: %d pages with %d bytes, want %d with %d", limit, pages, len(got), wantPages, len(stream))
 			}
 		}
 
 		events := ndjson[wire.Event](t, stream)
 		last := events[len(events)-1].Cursor.String()
 		if a := f.get(wire.PathEvents + wire.SuffixJSON + "?after=" + last); string(a.body) != `{"events":[]}` {
-			t.Errorf("after the last event: %s", a.body)
+			t.Errorf("after the last event: got %s, want an empty page", a.body)
 		}
 		f.get(wire.PathEvents+wire.SuffixJSON+"?after=7.1").problem(t, registry.Conflict)
 	})
@@ -121,6 +123,6 @@ func TestLogPrefixWithAnEncodedSlash(t *testing.T) {
 	w := httptest.NewRecorder()
 	router.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/fr%2F1795"+wire.PathCheckpoint, nil))
 	if got := w.Body.String(); got != "/fr/1795" {
-		t.Errorf("the prefix is %q, expected /fr/1795", got)
+		t.Errorf("the prefix is %q, want /fr/1795", got)
 	}
 }

@@ -32,7 +32,8 @@ func TestConditionalRequests(t *testing.T) {
 		holder, _ := f.passport()
 		deactivated, _ := f.passport()
 		deactivated.deactivate()
-		record, did := wire.RecordPath(holder.id), wire.PathIdentifiers+string(holder.id)
+		record := wire.RecordPath(holder.id)
+		did := wire.PathIdentifiers + string(holder.id)
 		history := wire.HistoryPath(holder.id, nil, 0)
 		for _, c := range []struct {
 			method, path string
@@ -100,17 +101,17 @@ func TestConditionalRequests(t *testing.T) {
 			}
 			a := f.doUnchecked(c.method, c.path, body, header...)
 			if a.StatusCode != c.want {
-				t.Errorf("%s %s with %s: %d, expected %d: %.200s", c.method, c.path, c.header, a.StatusCode, c.want, a.body)
+				t.Errorf("%s %s with %s: got %d, want %d: %.200s", c.method, c.path, c.header, a.StatusCode, c.want, a.body)
 			}
 			if c.want == 304 && (len(a.body) > 0 || a.Header.Get("Content-Type") != "") {
-				t.Errorf("%s %s with %s: 304 with %q %v, expected no content", c.method, c.path, c.header, a.body, a.Header)
+				t.Errorf("%s %s with %s: 304 with %q %v, want no content", c.method, c.path, c.header, a.body, a.Header)
 			}
 			if strings.Join(a.Header["Vary"], ", ") != strings.Join(unconditional.Header["Vary"], ", ") {
-				t.Errorf("%s %s with %s: %d with Vary %q, expected %q", c.method, c.path, c.header, a.StatusCode, a.Header["Vary"], unconditional.Header["Vary"])
+				t.Errorf("%s %s with %s: %d with Vary %q, want %q", c.method, c.path, c.header, a.StatusCode, a.Header["Vary"], unconditional.Header["Vary"])
 			}
 			for _, name := range []string{"Etag", "Cache-Control"} { // section 15.4.5
 				if c.want == 304 && a.Header.Get(name) != unconditional.Header.Get(name) {
-					t.Errorf("%s %s with %s: 304 with %v, expected %s as with 200: %v", c.method, c.path, c.header, a.Header, name, unconditional.Header)
+					t.Errorf("%s %s with %s: 304 with %v, want %s as with 200: %v", c.method, c.path, c.header, a.Header, name, unconditional.Header)
 				}
 			}
 		}
@@ -134,7 +135,7 @@ func TestPreconditionFailedNamesHeader(t *testing.T) {
 			var p wire.Problem
 			decode(t, f.post(c.path, wire.TypeJSON, nil, c.header, c.value).want(t, http.StatusPreconditionFailed).body, &p)
 			if !strings.HasPrefix(p.Detail, c.want) {
-				t.Errorf("%s with %s: %s gives %q, expected %q", c.path, c.header, c.value, p.Detail, c.want)
+				t.Errorf("%s with %s: %s gives %q, want %q", c.path, c.header, c.value, p.Detail, c.want)
 			}
 		}
 	})
@@ -152,7 +153,7 @@ func TestWriteWithIfMatchIsRefused(t *testing.T) {
 		f.doUnchecked("POST", wire.PathOperations, op.Bytes(), "Content-Type", wire.TypeOperation, "If-Match", `"x"`).want(t, http.StatusPreconditionFailed)
 		f.doUnchecked("POST", wire.PathBatch, line, "Content-Type", wire.TypeNDJSON, "If-Match", `"x"`).want(t, http.StatusPreconditionFailed)
 		if v, err := f.store.Record(holder.id); err != nil || v.Head != holder.head {
-			t.Errorf("the head is %v %v, expected %s", v, err, holder.head)
+			t.Errorf("the head is %v %v, want %s", v, err, holder.head)
 		}
 		f.doUnchecked("POST", wire.PathOperations, op.Bytes(), "Content-Type", wire.TypeOperation, "If-None-Match", "*").want(t, http.StatusCreated)
 	})
@@ -166,7 +167,7 @@ func TestHeadOfEvents(t *testing.T) {
 		for accept, want := range map[string]string{"": wire.TypeNDJSON, wire.TypeEventStream: wire.TypeEventStream} {
 			a := f.do("HEAD", wire.PathEvents, nil, "Accept", accept).want(t, http.StatusOK)
 			if len(a.body) > 0 || a.Header.Get("Content-Type") != want || a.Header.Get("Dcann-Index") == "" {
-				t.Errorf("HEAD with Accept %q: %q %v", accept, a.body, a.Header)
+				t.Errorf("HEAD with Accept %q: got %q with %v, want no body, Dcann-Index and the type %s", accept, a.body, a.Header, want)
 			}
 		}
 		f.doUnchecked("HEAD", wire.PathEvents+"?after=x", nil).want(t, http.StatusBadRequest)
@@ -185,12 +186,12 @@ func TestUnsupportedMediaTypeNamesSupportedOne(t *testing.T) {
 		} {
 			a := f.doUnchecked("POST", wire.PathResolve, []byte("[]"), "Content-Type", c.typ, "Content-Encoding", c.coding)
 			if refused := a.StatusCode == http.StatusUnsupportedMediaType; refused != (c.want != "") || a.Header.Get(c.header) != c.want {
-				t.Errorf("%s %s: %d %v, expected %s: %s", c.typ, c.coding, a.StatusCode, a.Header, c.header, c.want)
+				t.Errorf("%s %s: got %d %v, want %s: %s", c.typ, c.coding, a.StatusCode, a.Header, c.header, c.want)
 			}
 		}
 		a := f.post(wire.PathStatuses, wire.TypeOperation, nil)
 		if a.want(t, http.StatusUnsupportedMediaType).Header.Get("Accept") != wire.TypeStatement {
-			t.Errorf("statement: %v", a.Header)
+			t.Errorf("wrong type for a statement: got %v, want Accept: %s", a.Header, wire.TypeStatement)
 		}
 	})
 }

@@ -19,7 +19,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// passportWithGrantedStrand creates a passport with a public strand, and with the granted one that it returns.
+// passportWithGrantedStrand creates a passport with a public strand and a granted one, which the public record does not show. It
+// returns the disclosure of the granted strand.
 func (f *fixture) passportWithGrantedStrand() (*party, registry.Disclosure) {
 	alice, vault, public := f.passportWithProvider("http://localhost:8080/")
 	hidden := rogue.Must(registry.NewDisclosure(registry.Strand{ID: "health", Provider: vault.id, Path: "s/hidden",
@@ -44,15 +45,16 @@ func TestPrivateReadRequiresCurrentRotationKey(t *testing.T) {
 		post := func(text string) answer {
 			return f.post(wire.RecordPath(alice.id)+wire.SuffixPrivate, wire.TypeStatement, []byte(text))
 		}
-		good, future := signRequest(alice.rotation[0], alice.id, country, 0), signRequest(alice.rotation[0], alice.id, country, time.Hour)
+		good := signRequest(alice.rotation[0], alice.id, country, 0)
+		future := signRequest(alice.rotation[0], alice.id, country, time.Hour)
 		a := post(good).want(t, http.StatusOK)
 		if !bytes.Contains(a.body, []byte(hidden.Text)) || a.Header.Get("Cache-Control") != "private, no-store" ||
 			a.Header.Get("Etag") != "" {
-			t.Errorf("the holder gets %v %s", a.Header, a.body)
+			t.Errorf("private read: got %v %s, want the granted strand, no-store and no ETag", a.Header, a.body)
 		}
 		if public := f.get(wire.RecordPath(alice.id)).body; bytes.Contains(public, []byte("hidden")) ||
 			bytes.Contains(public, []byte("disclosure")) {
-			t.Errorf("everybody gets %s", public)
+			t.Errorf("public read: got %s, want no granted strand and no disclosure", public)
 		}
 		lastDot := func(text string) int { return strings.LastIndex(text, ".") }
 		for name, c := range map[string]struct {
@@ -82,11 +84,11 @@ func TestPrivateReadShowsRecoverableStrandsOnRequest(t *testing.T) {
 		alice, hidden := f.passportWithGrantedStrand()
 		slices.Reverse(alice.rotation) // the weaker key signs, so that the stronger one can undo it
 		alice.update(func(r *registry.Record) { r.Strands = registry.PadStrands(nil) })
-		signRequest := rogue.Must(registry.AskContent{Iss: alice.id, Aud: country, Iat: time.Now().Unix()}.Sign(alice.rotation[0]))
+		request := rogue.Must(registry.AskContent{Iss: alice.id, Aud: country, Iat: time.Now().Unix()}.Sign(alice.rotation[0]))
 		for query, shown := range map[string]bool{"": false, "?earlier=true": true} {
-			a := f.post(wire.RecordPath(alice.id)+wire.SuffixPrivate+query, wire.TypeStatement, []byte(signRequest.Compact()))
+			a := f.post(wire.RecordPath(alice.id)+wire.SuffixPrivate+query, wire.TypeStatement, []byte(request.Compact()))
 			if bytes.Contains(a.want(t, http.StatusOK).body, []byte(hidden.Text)) != shown {
-				t.Errorf("with %q the holder gets %s", query, a.body)
+				t.Errorf("query %q: got %s, want the removed strand shown = %t", query, a.body, shown)
 			}
 		}
 	})
@@ -103,10 +105,10 @@ func TestTheClientReadsGrantedStrands(t *testing.T) {
 		r, err := c.Private(t.Context(), alice.id, country, alice.rotation[1])
 		if err != nil || r.Status != registry.Deactivated || len(r.Strands) != 2 ||
 			r.Strands[0].Disclosure != hidden.Text && r.Strands[1].Disclosure != hidden.Text {
-			t.Fatalf("%+v, %v", r, err)
+			t.Fatalf("Private: got %+v, %v, want a deactivated record with both strands", r, err)
 		}
 		if _, err := c.Private(t.Context(), alice.id, "xb", alice.rotation[1]); !errors.Is(err, registry.Misdirected) {
-			t.Errorf("asking for another country: %v", err)
+			t.Errorf("request for another country: got %v, want Misdirected", err)
 		}
 
 		tamperingServer := memnet.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -118,7 +120,7 @@ func TestTheClientReadsGrantedStrands(t *testing.T) {
 		defer c.Close()
 		if _, err := c.Private(t.Context(), alice.id, country, alice.rotation[1]); err == nil ||
 			!strings.Contains(err.Error(), "differs") {
-			t.Errorf("a path that is not that of the disclosure: %v", err)
+			t.Errorf("tampered path: got %v, want an error that it differs from the disclosure", err)
 		}
 	})
 }

@@ -32,6 +32,7 @@ func (f *fixture) trust() *proof.Trust {
 	return trust
 }
 
+// verifyBundle fetches the bundle at path, and verifies its proofs.
 func (f *fixture) verifyBundle(trust *proof.Trust, path string, known proof.Known) *proof.Answer {
 	f.Helper()
 	b, err := proof.ParseBundle(f.get(path).want(f, 200).body)
@@ -45,6 +46,7 @@ func (f *fixture) verifyBundle(trust *proof.Trust, path string, known proof.Know
 	return a
 }
 
+// newSigningFixture starts a registry that signs checkpoints of its log.
 func newSigningFixture(t testing.TB) *fixture {
 	return newFixture(t, fixtureOptions{signer: testkit.Key(), api: func(c *Config) { c.SealWait = patience }})
 }
@@ -58,7 +60,7 @@ func TestBundles(t *testing.T) {
 		vault := f.verifyBundle(trust, wire.BundlePath(provider.id, proof.Query{}, true), nil)
 		first := f.verifyBundle(trust, wire.BundlePath(holder.id, proof.Query{}, false), vault.Subject)
 		if len(first.Strands) != 1 || len(first.Strands[0].Endpoints) != 1 {
-			t.Fatalf("%+v: expected a strand with its endpoint", first.Strands)
+			t.Fatalf("got %+v, want a strand with its endpoint", first.Strands)
 		}
 
 		op := holder.sign(nil)
@@ -72,16 +74,17 @@ func TestBundles(t *testing.T) {
 		}
 		next := f.verifyBundle(trust, wire.BundlePath(holder.id, proof.Query{From: 1, PolicyFrom: 1, Version: holder.id.Create()}, false), first.Subject)
 		if next.Record(holder.id).History().Lineage().Head != op.Name || next.Version.Operation.Seq != 0 {
-			t.Error("expected the new head, and the first version")
+			t.Errorf("got the head %s and version %d, want %s and 0", next.Record(holder.id).History().Lineage().Head, next.Version.Operation.Seq, op.Name)
 		}
 
 		subject := strand.Subject(holder.id)
-		if s := f.verifyBundle(trust, wire.PathSubjects+hex.EncodeToString(subject[:])+wire.SuffixBundle, nil).Subject(merkle.Key(subject)); s.Opening.Count != 1 {
-			t.Errorf("the strand: %+v", s.Opening)
+		strandPath := wire.PathSubjects + hex.EncodeToString(subject[:]) + wire.SuffixBundle
+		if s := f.verifyBundle(trust, strandPath, nil).Subject(merkle.Key(subject)); s.Opening.Count != 1 {
+			t.Errorf("the strand's subject: got %+v, want one entry", s.Opening)
 		}
 		unknown := registry.NewID(country, op.Name)
 		if s := f.verifyBundle(trust, wire.BundlePath(unknown, proof.Query{}, false), nil).Record(unknown); s.Status() != "" {
-			t.Errorf("a record that does not exist is %s", s.Status())
+			t.Errorf("unknown record: got status %q, want none", s.Status())
 		}
 		f.get(wire.BundlePath(registry.NewID("de", op.Name), proof.Query{}, false)).problem(t, registry.Misdirected)
 		f.get(wire.BundlePath(holder.id, proof.Query{From: 3}, false)).problem(t, registry.Conflict)
@@ -127,17 +130,27 @@ func TestTiles(t *testing.T) {
 		all.Wait()
 		f.trust()
 		epoch := strconv.FormatUint(f.store.Log().Published().Epoch, 10)
+		const (
+			tileWidth  = 256
+			hashBytes  = 32
+			entryBytes = 84
+		)
 		for path, want := range map[string]struct {
 			size         int
 			cacheControl string
 		}{
-			"/zz/tile/0/000": {256 * 32, "immutable"}, "/zz/tile/entries/000": {256 * 84, "immutable"},
-			"/zz/tile/1/000.p/1": {32, "max-age=60"}, "/tile/entries/001.p/2": {2 * 84, "max-age=60"},
-			"/tile/0/000": {256 * 32, "max-age=60"}, "/tile/0/000?epoch=0": {256 * 32, "max-age=60"}, // a restore changes these
-			"/tile/0/000?epoch=" + epoch: {256 * 32, "immutable"},
+			"/zz/tile/0/000":             {tileWidth * hashBytes, "immutable"},
+			"/zz/tile/entries/000":       {tileWidth * entryBytes, "immutable"},
+			"/zz/tile/1/000.p/1":         {hashBytes, "max-age=60"},
+			"/tile/entries/001.p/2":      {2 * entryBytes, "max-age=60"},
+			"/tile/0/000?epoch=" + epoch: {tileWidth * hashBytes, "immutable"},
+
+			// A restore changes these.
+			"/tile/0/000":         {tileWidth * hashBytes, "max-age=60"},
+			"/tile/0/000?epoch=0": {tileWidth * hashBytes, "max-age=60"},
 		} {
 			if a := f.get(path).want(t, 200); len(a.body) != want.size || !strings.HasSuffix(a.Header.Get("Cache-Control"), want.cacheControl) {
-				t.Errorf("%s: %d bytes, %v", path, len(a.body), a.Header)
+				t.Errorf("%s: got %d bytes with %v, want %+v", path, len(a.body), a.Header, want)
 			}
 		}
 		for _, path := range []string{"0/001", "1/000.p/2", "entries/002.p/1", "0/0", "63/x999/x999/x999/x999/x999/999", "0/000?epoch=1"} {
@@ -147,7 +160,7 @@ func TestTiles(t *testing.T) {
 			f.get(path).problem(t, registry.NotFound)
 		}
 		if a := f.get("/zz"+wire.PathCheckpoint).want(t, 200); a.Header.Get("Cache-Control") != "no-store" || !strings.HasPrefix(string(a.body), "registry.example/zz\n") {
-			t.Errorf("%v\n%s", a.Header, a.body)
+			t.Errorf("checkpoint: got %v\n%s\nwant no-store and the origin registry.example/zz", a.Header, a.body)
 		}
 	})
 }
@@ -159,11 +172,11 @@ func TestProofsAreUnavailableWithoutCheckpointKey(t *testing.T) {
 		holder, _ := f.passport()
 		op := holder.sign(nil)
 		if p := f.post(wire.PathOperations+"?sealed=true", wire.TypeOperation, op.Bytes()).problem(t, registry.Unavailable); !strings.Contains(p.Detail, "was accepted") {
-			t.Error(p.Detail)
+			t.Errorf("sealed write: got %q, want it to say that the write was accepted", p.Detail)
 		}
 		for _, path := range []string{wire.PathCheckpoint, wire.BundlePath(holder.id, proof.Query{}, false), wire.BundlePath(holder.id, proof.Query{}, true)} {
 			if p := f.get(path).problem(t, registry.Unavailable); !strings.Contains(p.Detail, "checkpoint-key") {
-				t.Errorf("%s: %s", path, p.Detail)
+				t.Errorf("%s: got %q, want it to name checkpoint-key", path, p.Detail)
 			}
 		}
 	})

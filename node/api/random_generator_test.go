@@ -17,7 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// generator is a registry that contains something of every kind, with what a client may know about it.
+// generator generates the requests of TestRandomRequests. It has a registry with records in every state, and knows
+// their identifiers, so that many requests succeed.
 type generator struct {
 	f        *fixture
 	contract *contract
@@ -51,7 +52,9 @@ func newGenerator(t *testing.T, c *contract) *generator {
 	erased, _ := f.passport()
 	erased.deactivate()
 	holder, provider, strand := f.passportWithProvider("https://vault.example/", "https://vault.example/b/")
-	g.holder, g.provider, g.strand = holder, provider, strand.Digest
+	g.holder = holder
+	g.provider = provider
+	g.strand = strand.Digest
 	pending := f.organisation("Pending", "https://pending.example/")
 	suspended := f.provider("https://suspended.example/")
 	withheld, disclosures := f.passport(pending, suspended, provider)
@@ -81,14 +84,20 @@ func (g *generator) collectKnownValues() {
 	index := g.f.get(wire.PathRecords + string(g.provider.id)).Header.Get("Dcann-Index")
 	second := time.Now().UTC().Format(wire.SecondsLayout)
 	g.known = map[string][]any{
-		"Country": {string(country)}, "UnixTime": {time.Now().Unix()}, "Second": {second, "2100-01-01T00:00:00Z"},
-		"Digest": {string(g.strand)}, "Name": {"strand-1", "grant-1", "sign-1"}, "Class": {dpvClass},
-		"Index": {index, "0", "1", "999999999"}, "Cursor": {index, "0", "5", "start", "7.1"},
+		"Country":     {string(country)},
+		"UnixTime":    {time.Now().Unix()},
+		"Second":      {second, "2100-01-01T00:00:00Z"},
+		"Digest":      {string(g.strand)},
+		"Name":        {"strand-1", "grant-1", "sign-1"},
+		"Class":       {dpvClass},
+		"Index":       {index, "0", "1", "999999999"},
+		"Cursor":      {index, "0", "5", "start", "7.1"},
 		"service":     {"strand-1", "strand-2", "endpoint.1", "endpoint.2", "grant-1", "#strand-1"},
 		"relativeRef": {"", "a/b?c=d#e", "../x", "https://elsewhere.example/", "%2e%2e/"},
 		"ifNoneMatch": {"*", `"x", W/"y"`},
 		"ZoneFile":    {"timestamp.json", "2.root.json"},
-		"TilePath":    {"0/000.p/1", "entries/000.p/2", "0/999", "1/x001/000"}, "Hash": {fmt.Sprintf("%x", g.holder.id.Subject())},
+		"TilePath":    {"0/000.p/1", "entries/000.p/2", "0/999", "1/x001/000"},
+		"Hash":        {fmt.Sprintf("%x", g.holder.id.Subject())},
 	}
 	for _, p := range g.parties {
 		id := string(p.id)
@@ -120,7 +129,8 @@ func (g *generator) signed(rng *rand.Rand, s *jsonschema.Schema) string {
 	for s.Ref != nil {
 		s = s.Ref
 	}
-	header, payload := s.ContentSchema.PrefixItems[0], s.ContentSchema.PrefixItems[1]
+	header := s.ContentSchema.PrefixItems[0]
+	payload := s.ContentSchema.PrefixItems[1]
 	typ := (*header.Properties["typ"].Const).(string)
 	p := pick(rng, g.parties)
 	content, key, kid := g.validPayload(rng, p, typ, payload)
@@ -155,7 +165,7 @@ func (g *generator) validPayload(rng *rand.Rand, p *party, typ string, schema *j
 	case registry.TypAsk:
 		payload = map[string]any{"v": 1, "iss": p.id, "aud": country, "iat": now}
 		return payload, p.rotation[0], string(p.rotation[0].Public().Multikey())
-	case registry.TypOperation:
+	case registry.TypOperation: // see below
 	default: // a provider's statement
 		members := map[string]any{"v": 1, "iss": g.provider.id, "sub": g.holder.id, "strand": g.strand, "accepted": true, "iat": now}
 		for schema.Ref != nil {

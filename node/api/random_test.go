@@ -37,7 +37,11 @@ func requestAtRandom(t *testing.T, atLeast uint64) {
 			unanswered[op.id] = true
 		}
 	}
-	for i, failures := uint64(0), 0; failures < 5 && (i < atLeast || len(unanswered) > 0 && i < 50_000); i++ {
+	failures := 0
+	for i := uint64(0); failures < 5; i++ {
+		if i >= atLeast && (len(unanswered) == 0 || i >= 50_000) {
+			break
+		}
 		r := g.request(rand.New(rand.NewPCG(seed, i)))
 		a := g.serve(r)
 		if err := errors.Join(c.check(a), r.checkStatus(c, a.StatusCode)); err != nil {
@@ -54,13 +58,15 @@ func requestAtRandom(t *testing.T, atLeast uint64) {
 	}
 }
 
-// moveOperations are the operations whose bodies no dice can make. TestMoveOverHTTP has them succeed.
+// moveOperations are the operations whose bodies cannot be generated at random. TestMoveOverHTTP covers them.
 var moveOperations = []string{"submitArrival", "submitDeparture", "postRecordBundle"}
 
 // serve answers r in this goroutine, which is cheaper than over a connection.
 func (g *generator) serve(r *request) answer {
 	req := httptest.NewRequestWithContext(g.f.Context(), r.method, r.target(), bytes.NewReader(r.body))
-	req.Header, req.Host, req.RemoteAddr = r.header, "localhost", "127.0.0.1:1"
+	req.Header = r.header
+	req.Host = "localhost"
+	req.RemoteAddr = "127.0.0.1:1"
 	recorder := httptest.NewRecorder()
 	g.f.Handler().ServeHTTP(recorder, req)
 	res := recorder.Result()
@@ -84,7 +90,11 @@ func (r *request) target() string {
 		"{log}", string(country)).Replace(r.op.path)
 	for i, q := range r.query {
 		value := strings.ReplaceAll(url.QueryEscape(q[1]), "+", "%20")
-		path += string("?&"[min(i, 1)]) + url.QueryEscape(q[0]) + "=" + value
+		separator := "&"
+		if i == 0 {
+			separator = "?"
+		}
+		path += separator + url.QueryEscape(q[0]) + "=" + value
 	}
 	return path
 }
@@ -136,7 +146,8 @@ func (r *request) violation(c *contract) error {
 	for _, p := range r.op.parameters {
 		value, given := r.path, p.in == "path"
 		if p.in == "header" {
-			value, given = r.header.Get(p.name), r.header.Get(p.name) != ""
+			value = r.header.Get(p.name)
+			given = r.header.Get(p.name) != ""
 		}
 		if given && p.name != "log" { // target fills that in
 			if err := p.schema.Validate(textValue(value, p.schema)); err != nil {

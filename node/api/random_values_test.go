@@ -13,6 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// This file generates random parameters and bodies from JSON schemas, for TestRandomRequests.
+
 // wrongTexts are values for parameters of every type. Some of them are right for some types.
 var wrongTexts = []string{
 	"", "null", "x", "0", "-1", "+1", "01", "1.0", "1e3", " 1", "9223372036854775808", strings.Repeat("9", 3000),
@@ -137,6 +139,7 @@ func (g *generator) value(rng *rand.Rand, s *jsonschema.Schema) any {
 	return rapid.StringN(valueOr(s.MinLength, 0), 20, -1).Example(rng.Int())
 }
 
+// object returns an object with all required members of the schema, and some of the optional ones.
 func (g *generator) object(rng *rand.Rand, s *jsonschema.Schema) any {
 	v := make(map[string]any)
 	for _, name := range sortedKeys(s.Properties) {

@@ -28,14 +28,26 @@ func randomView(r *rand.Rand) *state.View {
 	}
 	retired := int64(5)
 	v := &state.View{
-		ID: testID, Kind: registry.Passport, Status: []registry.Status{registry.Active, registry.Deactivated, registry.Erased}[r.IntN(3)],
-		Head: "bhead", Seq: r.Uint64N(9), Created: testTime, Updated: testTime + registry.Millis(r.IntN(5000)),
-		FinalAt: []registry.Millis{0, testTime - 1, testTime, testTime + 1}[r.IntN(4)], Position: r.Uint64(),
-		Version: "bversion", VersionSeq: r.Uint64N(2), VersionTime: testTime, NextVersion: registry.OpID([]string{"", "bnext"}[r.IntN(2)]), NextUpdate: testTime,
-		Undone: r.IntN(2) == 0, RecordJSON: []byte(`{"kind":"passport"}`),
+		ID:          testID,
+		Kind:        registry.Passport,
+		Status:      pick(r, []registry.Status{registry.Active, registry.Deactivated, registry.Erased}),
+		Head:        "bhead",
+		Seq:         r.Uint64N(9),
+		Created:     testTime,
+		Updated:     testTime + registry.Millis(r.IntN(5000)),
+		FinalAt:     pick(r, []registry.Millis{0, testTime - 1, testTime, testTime + 1}),
+		Position:    r.Uint64(),
+		Version:     "bversion",
+		VersionSeq:  r.Uint64N(2),
+		VersionTime: testTime,
+		NextVersion: pick(r, []registry.OpID{"", "bnext"}),
+		NextUpdate:  testTime,
+		Undone:      r.IntN(2) == 0,
+		RecordJSON:  []byte(`{"kind":"passport"}`),
 	}
 	for i := range r.IntN(4) {
-		k := registry.Key{ID: "k" + string(rune('0'+i)), Key: jws.Multikey("z" + word()), Use: [][]registry.Use{{registry.UseGrant}, {registry.UseAuth}, {registry.UseGrant, registry.UseAuth}, {registry.UseSign}}[r.IntN(4)]}
+		uses := [][]registry.Use{{registry.UseGrant}, {registry.UseAuth}, {registry.UseGrant, registry.UseAuth}, {registry.UseSign}}
+		k := registry.Key{ID: "k" + string(rune('0'+i)), Key: jws.Multikey("z" + word()), Use: pick(r, uses)}
 		if r.IntN(3) == 0 {
 			k.Retired = &retired
 		}
@@ -46,7 +58,8 @@ func randomView(r *rand.Rand) *state.View {
 			ID: "s" + string(rune('0'+i)), Provider: testID, Path: "s/a", Visibility: registry.Public,
 		}}}
 		for range r.IntN(3) {
-			s.Strand.Class, s.Strand.Tags = append(s.Strand.Class, word()), append(s.Strand.Tags, word())
+			s.Strand.Class = append(s.Strand.Class, word())
+			s.Strand.Tags = append(s.Strand.Tags, word())
 		}
 		if r.IntN(2) == 0 {
 			s.Acceptance = &registry.AcceptanceState{Accepted: r.IntN(2) == 0}
@@ -106,6 +119,7 @@ func endpointsOf(s state.StrandView) (urls wire.Endpoints) {
 	return urls
 }
 
+// documentOf returns the DID document that the renderer must produce for v.
 func documentOf(v *state.View, context string) wire.Document {
 	d := wire.Document{ID: v.ID}
 	if context != "" {
@@ -138,6 +152,7 @@ func documentOf(v *state.View, context string) wire.Document {
 	return d
 }
 
+// metadataOf returns the document metadata that the renderer must produce for v.
 func metadataOf(v *state.View) wire.DocumentMetadata {
 	second := func(m registry.Millis) string { return m.Time().Format(wire.SecondsLayout) }
 	m := wire.DocumentMetadata{Created: second(v.Created), Deactivated: v.Status != registry.Active, VersionID: v.Version, Undone: v.Undone}
@@ -148,7 +163,8 @@ func metadataOf(v *state.View) wire.DocumentMetadata {
 		m.Updated = second(v.VersionTime)
 	}
 	if v.NextVersion != "" {
-		m.NextVersionID, m.NextUpdate = v.NextVersion, second(v.NextUpdate)
+		m.NextVersionID = v.NextVersion
+		m.NextUpdate = second(v.NextUpdate)
 	}
 	if v.FinalAt >= testTime {
 		m.FinalAt = second(v.FinalAt)
@@ -191,14 +207,14 @@ func FuzzAppendString(f *testing.F) {
 	f.Fuzz(func(t *testing.T, s string) {
 		got := appendString(nil, s)
 		if !stdjson.Valid(got) {
-			t.Fatalf("%q is written as %s", s, got)
+			t.Fatalf("%q is written as %s, want valid JSON", s, got)
 		}
 		var back string
 		if err := stdjson.Unmarshal(got, &back); err != nil || back != strings.ToValidUTF8(s, "\ufffd") && back != s && !strings.Contains(back, "\ufffd") {
 			t.Fatalf("%q comes back as %q %v", s, back, err)
 		}
 		if want, err := json.Marshal(s); err == nil && !bytes.Equal(got, want) {
-			t.Fatalf("%q is written as %s, expected %s", s, got, want)
+			t.Fatalf("%q is written as %s, want %s", s, got, want)
 		}
 	})
 }
@@ -226,19 +242,19 @@ func TestParseIdentifiers(t *testing.T) {
 	} {
 		ids, err := parseIdentifiers([]byte(text))
 		if err != nil || strings.Join(ids, " ") != want {
-			t.Errorf("%s is %q %v, expected %q", text, ids, err, want)
+			t.Errorf("%s is %q %v, want %q", text, ids, err, want)
 		}
 	}
 	for _, text := range []string{``, `[`, `["a"`, `["a",]`, `[,]`, `["a" "b"]`, `["a"]]`, `["a"] x`, `{"a":1}`, `[1]`, `[null]`, `["a]`, `"a"`, "[\"\n\"]", "[\"\xff\"]"} {
 		if ids, err := parseIdentifiers([]byte(text)); registry.KindOf(err) != registry.Invalid {
-			t.Errorf("%q is %q %v, expected invalid", text, ids, err)
+			t.Errorf("%q is %q %v, want invalid", text, ids, err)
 		}
 	}
 	if _, err := parseIdentifiers([]byte("[" + strings.Repeat(`"a",`, wire.MaxResolve) + `"a"]`)); registry.KindOf(err) != registry.TooLarge {
-		t.Errorf("one too many: %v", err)
+		t.Errorf("one identifier too many: got %v, want TooLarge", err)
 	}
 	if ids, err := parseIdentifiers([]byte("[" + strings.Repeat(`"a",`, wire.MaxResolve-1) + `"a"]`)); err != nil || len(ids) != wire.MaxResolve {
-		t.Errorf("as many as allowed: %d %v", len(ids), err)
+		t.Errorf("largest batch: got %d identifiers, %v, want %d", len(ids), err, wire.MaxResolve)
 	}
 }
 
@@ -255,10 +271,10 @@ func FuzzScanStrings(f *testing.F) {
 		}
 		var want []string
 		if err := jws.DecodeJSON([]byte(text), &want); err != nil {
-			t.Fatalf("%q is taken, but %v", text, err)
+			t.Fatalf("scanStrings accepts %q, but the strict parser says %v", text, err)
 		}
 		if len(ids) != len(want) || strings.Join(ids, "\x00") != strings.Join(want, "\x00") {
-			t.Fatalf("%q is %q, expected %q", text, ids, want)
+			t.Fatalf("%q is %q, want %q", text, ids, want)
 		}
 	})
 }

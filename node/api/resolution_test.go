@@ -17,7 +17,7 @@ func decodeResolution(t testing.TB, a answer) wire.Resolution {
 	t.Helper()
 	var r wire.Resolution
 	if got := a.Header.Get("Content-Type"); got != wire.TypeResolution {
-		t.Fatalf("%s: content-type %s: %s", a.Request.URL, got, a.body)
+		t.Fatalf("%s: got Content-Type %s, want a resolution result: %s", a.Request.URL, got, a.body)
 	}
 	decode(t, a.body, &r)
 	return r
@@ -31,13 +31,13 @@ func expectResolutionError(t testing.TB, a answer, code wire.ResolutionCode) {
 		var d wire.Dereferencing
 		decode(t, a.body, &d)
 		if d.Metadata.Error == nil || d.Metadata.Error.Type != wire.ResolutionBase+string(code) || string(d.Content) != "null" || !strings.Contains(string(a.body), `"contentMetadata":{}`) {
-			t.Fatalf("%s: %s, expected %s", a.Request.URL, a.body, code)
+			t.Fatalf("%s: got %s, want %s", a.Request.URL, a.body, code)
 		}
 		return
 	}
 	r := decodeResolution(t, a)
 	if r.Metadata.Error == nil || r.Metadata.Error.Type != wire.ResolutionBase+string(code) || string(r.Document) != "null" || !strings.Contains(string(a.body), `"didDocumentMetadata":{}`) {
-		t.Fatalf("%s: %s, expected %s", a.Request.URL, a.body, code)
+		t.Fatalf("%s: got %s, want %s", a.Request.URL, a.body, code)
 	}
 }
 
@@ -53,19 +53,24 @@ func TestResolve(t *testing.T) {
 		var doc wire.Document
 		decode(t, r.Document, &doc)
 		id := string(holder.id)
-		if doc.ID != holder.id || string(doc.Context) != wire.ContextDID || len(doc.VerificationMethod) != 2 || doc.VerificationMethod[0].ID != id+"#grant-1" ||
-			doc.VerificationMethod[0].Type != "Multikey" || doc.VerificationMethod[0].PublicKeyMultibase != string(holder.record.Keys[0].Key) ||
-			strings.Join(doc.AssertionMethod, " ") != id+"#grant-1" || strings.Join(doc.Authentication, " ") != id+"#auth-1" {
-			t.Errorf("document %s", r.Document)
+		if doc.ID != holder.id || string(doc.Context) != wire.ContextDID || len(doc.VerificationMethod) != 2 {
+			t.Fatalf("got the document %s, want the ID %s, the DID context and two keys", r.Document, id)
+		}
+		key := doc.VerificationMethod[0]
+		if key.ID != id+"#grant-1" || key.Type != "Multikey" || key.PublicKeyMultibase != string(holder.record.Keys[0].Key) {
+			t.Errorf("got the first key %+v, want the Multikey grant-1", key)
+		}
+		if strings.Join(doc.AssertionMethod, " ") != id+"#grant-1" || strings.Join(doc.Authentication, " ") != id+"#auth-1" {
+			t.Errorf("got assertion by %q and authentication by %q, want grant-1 and auth-1", doc.AssertionMethod, doc.Authentication)
 		}
 		if len(doc.Service) != 1 || doc.Service[0].ID != id+"#strand-1" || doc.Service[0].Type != "DataVault" || doc.Service[0].Endpoint[0] != "https://vault.example/s/a/" {
-			t.Errorf("services %+v", doc.Service)
+			t.Errorf("got the services %+v, want the DataVault strand-1 at the provider's endpoint", doc.Service)
 		}
 		if m := r.DocumentMetadata; m.VersionID != holder.head || m.Created == "" || m.Updated != "" || m.Deactivated || m.NextVersionID != "" {
-			t.Errorf("metadata %+v", m)
+			t.Errorf("got the metadata %+v, want that of a first version %s", m, holder.head)
 		}
 		if r.Metadata.ContentType != wire.TypeDID {
-			t.Errorf("resolution metadata %+v", r.Metadata)
+			t.Errorf("got the resolution metadata %+v, want the content type %s", r.Metadata, wire.TypeDID)
 		}
 
 		var org wire.Document
@@ -73,7 +78,7 @@ func TestResolve(t *testing.T) {
 		if len(org.Service) != 1 || org.Service[0].Type != "VaultProvider" || org.Service[0].Endpoint[0] != "https://vault.example/" ||
 			strings.Join(org.Authentication, " ") != string(provider.id)+"#sign-1" ||
 			strings.Join(org.AssertionMethod, " ") != string(provider.id)+"#sign-1" {
-			t.Errorf("provider's document %+v", org)
+			t.Errorf("got the provider's document %+v, want one VaultProvider service and the key sign-1", org)
 		}
 	})
 }
@@ -102,28 +107,28 @@ func TestRepresentations(t *testing.T) {
 			for range 2 { // the first answer is rendered, the next may come from the cache
 				a := f.get(path, "Accept", accept).want(t, http.StatusOK)
 				if got := a.Header.Get("Content-Type"); got != want.contentType || a.Header.Get("Vary") != "Accept" || a.Header.Get("Etag") == "" {
-					t.Errorf("%q: content-type %s, headers %v", accept, got, a.Header)
+					t.Errorf("Accept %q: got Content-Type %s with %v, want %s with Vary and an ETag", accept, got, a.Header, want.contentType)
 				}
 				if has := strings.Contains(string(a.body), "@context"); has != (want.context != "") || !strings.Contains(string(a.body), want.context) {
-					t.Errorf("%q: context of %s", accept, a.body)
+					t.Errorf("Accept %q: got %s, want the context %q", accept, a.body, want.context)
 				}
 			}
 			if accept != "" && !strings.Contains(accept, ",") {
 				if a := f.get(encoded+"?accept="+url.QueryEscape(accept), "Accept", "text/html").want(t, 200); a.Header.Get("Content-Type") != want.contentType {
-					t.Errorf("accept=%s: content-type %s", accept, a.Header.Get("Content-Type"))
+					t.Errorf("accept=%s: got Content-Type %s, want %s", accept, a.Header.Get("Content-Type"), want.contentType)
 				}
 			}
 		}
 		if a := f.get(path+"%23grant-1", "Accept", wire.TypeJSON).want(t, 200); a.Header.Get("Content-Type") != wire.TypeJSON {
-			t.Errorf("a key as plain JSON has the headers %v", a.Header)
+			t.Errorf("a key as plain JSON has the headers %v, want application/json", a.Header)
 		}
 		expectResolutionError(t, f.get(path, "Accept", "text/html"), wire.RepresentationNotSupported)
 		expectResolutionError(t, f.get(encoded+"?accept=text%2Fhtml"), wire.RepresentationNotSupported)
 		if a := f.get(encoded).want(t, 200); a.Header.Get("Content-Type") != wire.TypeResolution {
-			t.Errorf("percent-encoded: %v", a.Header)
+			t.Errorf("percent-encoded DID: got %v, want a resolution result", a.Header)
 		}
 		if a := f.do(http.MethodHead, path, nil).want(t, 200); len(a.body) != 0 || a.ContentLength <= 0 {
-			t.Errorf("HEAD: %d bytes, length %d", len(a.body), a.ContentLength)
+			t.Errorf("HEAD: got %d bytes and Content-Length %d, want a length and no body", len(a.body), a.ContentLength)
 		}
 	})
 }
@@ -195,7 +200,7 @@ func TestResolutionErrors(t *testing.T) {
 		expectResolutionError(t, f.get("/1.0/identifiers"), wire.InvalidDID)
 		// Another country answers for foreign identifiers.
 		if p := f.get(wire.PathIdentifiers+"did:dcann:de:"+id[13:]).problem(t, registry.Misdirected); p.Country != "de" {
-			t.Errorf("foreign: %+v", p)
+			t.Errorf("foreign DID: got %+v, want the country de", p)
 		}
 	})
 }
@@ -212,7 +217,7 @@ func TestDeactivatedIsGone(t *testing.T) {
 		for range 2 {
 			a := f.get(path).want(t, http.StatusGone)
 			if r := decodeResolution(t, a); string(r.Document) != "null" || !r.DocumentMetadata.Deactivated || r.Metadata.Error != nil {
-				t.Errorf("deactivated: %s", a.body)
+				t.Errorf("got %s, want a null document that is marked deactivated, and no error", a.body)
 			}
 		}
 		f.get(path, "Accept", wire.TypeDIDJSON).want(t, http.StatusGone)
@@ -222,7 +227,7 @@ func TestDeactivatedIsGone(t *testing.T) {
 		later := time.Now().Add(time.Hour).UTC().Format(wire.SecondsLayout)
 		for _, q := range []string{"?versionId=" + string(holder.head), "?versionTime=" + later} {
 			if r := decodeResolution(t, f.get(path+q).want(t, http.StatusGone)); string(r.Document) != "null" || !r.DocumentMetadata.Deactivated {
-				t.Errorf("the deactivation, asked for by %s: %+v", q, r)
+				t.Errorf("query %s: got %+v, want a null document that is marked deactivated", q, r)
 			}
 		}
 		f.get(path+"?versionTime="+later+"&service=strand-1").want(t, http.StatusGone)
@@ -248,7 +253,7 @@ func TestErasedIsGone(t *testing.T) {
 			for _, accept := range []string{"", wire.TypeDID} {
 				a := f.get(wire.PathIdentifiers+string(holder.id)+q, "Accept", accept).want(t, http.StatusGone)
 				if r := decodeResolution(t, a); string(r.Document) != "null" || !r.DocumentMetadata.Deactivated {
-					t.Errorf("erased, asked for by %q: %s", q, a.body)
+					t.Errorf("query %q: got %s, want a null document that is marked deactivated", q, a.body)
 				}
 			}
 		}
@@ -268,19 +273,19 @@ func TestVersions(t *testing.T) {
 
 		old := decodeResolution(t, f.get(path+"?versionId="+string(first)).want(t, 200))
 		if m := old.DocumentMetadata; m.VersionID != first || m.NextVersionID != holder.head || m.NextUpdate == "" || m.Updated != "" || m.Undone || strings.Contains(string(old.Document), string(second.Public().Multikey())) {
-			t.Errorf("the first version: %+v %s", m, old.Document)
+			t.Errorf("first version: got %+v %s, want the old key and a link to the next version", m, old.Document)
 		}
 		now := decodeResolution(t, f.get(path+"?versionId="+string(holder.head)).want(t, 200))
 		if m := now.DocumentMetadata; m.VersionID != holder.head || m.NextVersionID != "" || m.Updated == "" {
-			t.Errorf("the last version: %+v", m)
+			t.Errorf("last version: got %+v, want the head, with an update time and no next version", m)
 		}
 		// Both operations may fall into one second. The version at the end of that second is the newest.
 		future := time.Now().Add(time.Hour).UTC().Format(wire.SecondsLayout)
 		if m := decodeResolution(t, f.get(path+"?versionTime="+future).want(t, 200)).DocumentMetadata; m.VersionID != holder.head {
-			t.Errorf("an hour from now: %+v", m)
+			t.Errorf("version in an hour: got %+v, want the head", m)
 		}
 		if m := decodeResolution(t, f.get(path+"?versionTime="+created).want(t, 200)).DocumentMetadata; m.VersionID != first && m.VersionID != holder.head {
-			t.Errorf("at creation: %+v", m)
+			t.Errorf("version at creation: got %+v, want the first one or the head", m)
 		}
 		// An undone version can still be read by its name, and is marked as undone.
 		beforeWeak := holder.head
@@ -290,17 +295,17 @@ func TestVersions(t *testing.T) {
 		weak := holder.head
 		holder.rotation[0], holder.rotation[1] = holder.rotation[1], holder.rotation[0]
 		if m := decodeResolution(t, f.get(path)).DocumentMetadata; m.FinalAt == "" {
-			t.Errorf("a weak key's operation is not final: %+v", m)
+			t.Errorf("after the weaker key's update: got %+v, want a FinalAt", m)
 		}
 		holder.send(holder.sign(func(c *registry.Content) { c.Act, c.Undo = registry.Recover, weak }))
 		if m := decodeResolution(t, f.get(path+"?versionId="+string(weak)).want(t, 200)).DocumentMetadata; !m.Undone || m.VersionID != weak {
-			t.Errorf("the undone version: %+v", m)
+			t.Errorf("undone version: got %+v, want it marked undone", m)
 		}
 		if m := decodeResolution(t, f.get(path+"?versionId="+string(beforeWeak)).want(t, 200)).DocumentMetadata; m.Undone {
-			t.Errorf("the version before: %+v", m)
+			t.Errorf("version before the undone one: got %+v, want it not marked undone", m)
 		}
 		if m := decodeResolution(t, f.get(path)).DocumentMetadata; m.FinalAt != "" || m.VersionID != holder.head {
-			t.Errorf("after the recovery: %+v", m)
+			t.Errorf("after the recovery: got %+v, want the head without a FinalAt", m)
 		}
 	})
 }
@@ -317,7 +322,7 @@ func TestServicesOfAnEarlierVersion(t *testing.T) {
 		for _, accepted := range []bool{true, false} {
 			provider.accept(holder, disclosures[0], accepted)
 			if a := f.get(earlier).want(t, http.StatusOK); strings.Contains(string(a.body), "https://vault.example/") != accepted {
-				t.Errorf("accepted %v: %s", accepted, a.body)
+				t.Errorf("accepted = %v: got %s, want the endpoint only while the strand is accepted", accepted, a.body)
 			}
 		}
 	})
@@ -340,12 +345,26 @@ func TestOptions(t *testing.T) {
 		expectResolutionError(t, f.get(wire.PathIdentifiers+url.QueryEscape(string(holder.id)+"?versionId=x")), wire.InvalidOptions)
 
 		for body, code := range map[string]wire.ResolutionCode{
-			`{}`: "", `{"noCache":true}`: "", `{"accept":"application/did"}`: "", `{"versionId":"` + string(holder.head) + `","expandRelativeUrls":false}`: "",
-			`{"noCache":"maybe"}`: wire.InvalidOptions, `{"noCache":null}`: wire.InvalidOptions, `[]`: wire.InvalidOptions, `{`: wire.InvalidOptions,
-			`{"noCache":true,"noCache":true}`: wire.InvalidOptions, `{"versionId":"x"}`: wire.InvalidOptions, `{"versionId":{}}`: wire.InvalidOptions,
-			`{"noCache":"true"}`: "", `{"expandRelativeUrls":"false"}`: "", `{"min_index":1}`: "", `{"min_index":"01"}`: "",
-			`{"service":true}`: wire.InvalidOptions, `{"min_index":"1"}`: "",
-			`{"hello":1}`: wire.FeatureNotSupported, `{"accept":"text/html"}`: wire.RepresentationNotSupported,
+			`{}`:                             "",
+			`{"noCache":true}`:               "",
+			`{"noCache":"true"}`:             "",
+			`{"accept":"application/did"}`:   "",
+			`{"expandRelativeUrls":"false"}`: "",
+			`{"min_index":1}`:                "",
+			`{"min_index":"01"}`:             "",
+			`{"min_index":"1"}`:              "",
+			`{"versionId":"` + string(holder.head) + `","expandRelativeUrls":false}`: "",
+
+			`{"noCache":"maybe"}`:             wire.InvalidOptions,
+			`{"noCache":null}`:                wire.InvalidOptions,
+			`[]`:                              wire.InvalidOptions,
+			`{`:                               wire.InvalidOptions,
+			`{"noCache":true,"noCache":true}`: wire.InvalidOptions,
+			`{"versionId":"x"}`:               wire.InvalidOptions,
+			`{"versionId":{}}`:                wire.InvalidOptions,
+			`{"service":true}`:                wire.InvalidOptions,
+			`{"hello":1}`:                     wire.FeatureNotSupported,
+			`{"accept":"text/html"}`:          wire.RepresentationNotSupported,
 		} {
 			a := f.post(path, wire.TypeJSON, []byte(body))
 			if code == "" {
@@ -391,12 +410,12 @@ func TestDereference(t *testing.T) {
 				}
 				a.want(t, http.StatusSeeOther)
 				if got := a.Header.Get("Location"); got != want || len(a.body) != 0 {
-					t.Errorf("%s: location %q body %q, expected %q", q, got, a.body, want)
+					t.Errorf("%s: location %q body %q, want %q", q, got, a.body, want)
 				}
 			}
 		}
 		if a := f.get(wire.PathIdentifiers+string(provider.id)+"?service=endpoint.2").want(t, 303); a.Header.Get("Location") != "https://second.example/" {
-			t.Errorf("the provider's second endpoint: %v", a.Header)
+			t.Errorf("the provider's second endpoint: got %v, want a redirect to second.example", a.Header)
 		}
 
 		a := f.get(path+"%23grant-1").want(t, 200)
@@ -405,13 +424,13 @@ func TestDereference(t *testing.T) {
 		var method wire.VerificationMethod
 		decode(t, d.Content, &method)
 		if method.ID != string(holder.id)+"#grant-1" || d.ContentMetadata.VersionID != holder.head {
-			t.Errorf("a key: %s", a.body)
+			t.Errorf("fragment grant-1: got %s, want that key of the current version", a.body)
 		}
 		var service wire.Service
 		a = f.get(path+"%23strand-1", "Accept", wire.TypeDIDJSON).want(t, 200)
 		decode(t, a.body, &service)
 		if service.Type != "DataVault" || len(service.Endpoint) != 2 || a.Header.Get("Content-Type") != wire.TypeDIDJSON {
-			t.Errorf("a strand: %s", a.body)
+			t.Errorf("fragment strand-1: got %s, want a DataVault with two endpoints, as DID JSON", a.body)
 		}
 		expectResolutionError(t, f.get(path+"%23grant-1", "Accept", wire.TypeResolution), wire.RepresentationNotSupported)
 

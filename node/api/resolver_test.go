@@ -29,12 +29,13 @@ import (
 type twoCountries struct {
 	home, abroad, resolver *fixture
 	trust                  atomic.Pointer[proof.Trust]
-	failure                atomic.Value                     // resolver.Kind: of the country at home
-	ahead                  atomic.Int64                     // the resolver's clock
-	homeSuspended          atomic.Bool                      // the country at home, if it is suspended
+	failure                atomic.Value                     // resolver.Kind: how lookups of the home country fail
+	ahead                  atomic.Int64                     // how far the resolver's clock is ahead
+	homeSuspended          atomic.Bool                      // lets the resolver search the other countries
 	firstSearched          atomic.Pointer[registry.Country] // the first other country that was looked up after that
 }
 
+// Registry tells the resolver where a country's nodes are, and injects the chosen failure.
 func (b *twoCountries) Registry(_ context.Context, c registry.Country) (resolver.Registry, error) {
 	r := resolver.Registry{Nodes: []string{b.home.url}, Signers: b.trust.Load()}
 	if c != country && b.homeSuspended.Load() {
@@ -65,6 +66,10 @@ func (b *twoCountries) Remaining(registry.Country) []registry.Country {
 	return []registry.Country{"xb", "xc"}
 }
 
+// noMissLimit lets a client make any number of lookups that miss the resolver's cache.
+const noMissLimit = -1
+
+// newTwoCountries starts both registries and the resolver. misses is the resolver's MissesPerSecond.
 func newTwoCountries(t *testing.T, misses int) *twoCountries {
 	b, lines := new(twoCountries), "quorum none\n"
 	for code, slot := range map[registry.Country]**fixture{country: &b.home, "xb": &b.abroad} {
@@ -74,7 +79,10 @@ func newTwoCountries(t *testing.T, misses int) *twoCountries {
 			policy: func(p *registry.Policy) { p.Country, p.RecoveryWindow = code, 1 },
 			zone:   func(registry.Country) (*proof.Trust, error) { return b.trust.Load(), nil },
 			api: func(c *Config) {
-				c.Endpoints = func(of registry.Country) []string { r, _ := b.Registry(t.Context(), of); return r.Nodes }
+				c.Endpoints = func(of registry.Country) []string {
+					r, _ := b.Registry(t.Context(), of)
+					return r.Nodes
+				}
 			}})
 	}
 	b.trust.Store(rogue.Must(proof.ParseTrust([]byte(lines))))
@@ -89,7 +97,8 @@ func newTwoCountries(t *testing.T, misses int) *twoCountries {
 	return b
 }
 
-// askResolver asks the resolver once all is published, and holds its answer against openapi.yaml.
+// askResolver waits until both logs are published, sends a request to the resolver, and checks the response against
+// openapi.yaml. With ids, the request is a POST of this batch.
 func (b *twoCountries) askResolver(t *testing.T, path string, ids ...registry.ID) answer {
 	t.Helper()
 	for _, f := range []*fixture{b.home, b.abroad} {
@@ -97,27 +106,31 @@ func (b *twoCountries) askResolver(t *testing.T, path string, ids ...registry.ID
 	}
 	method, body := http.MethodGet, []byte(nil)
 	if ids != nil {
-		method, body = http.MethodPost, rogue.Must(wire.Encode(ids))
+		method = http.MethodPost
+		body = rogue.Must(wire.Encode(ids))
 	}
-	a, c := rogue.Must(b.resolver.exchange(method, path, body, http.Header{"Content-Type": valueJSON})), mustLoadContract(t)
+	a := rogue.Must(b.resolver.exchange(method, path, body, http.Header{"Content-Type": valueJSON}))
+	c := mustLoadContract(t)
+	// A resolver does not send the headers that only nodes have. Fill them in for the check.
 	for _, name := range nodeOnlyHeaders {
-		if _, listed := c.find(method, a.Request.URL.EscapedPath()).responses[a.StatusCode].headers[name]; listed &&
-			a.Header.Get(name) == "" {
+		_, listed := c.find(method, a.Request.URL.EscapedPath()).responses[a.StatusCode].headers[name]
+		if listed && a.Header.Get(name) == "" {
 			a.Header.Set(name, "0")
 		}
 	}
 	if err := c.check(a); err != nil {
-		t.Errorf("%s: %v\n%s", path, err, a.body)
+		t.Errorf("%s: the response violates openapi.yaml: %v\n%s", path, err, a.body)
 	}
 	return a
 }
 
+// serverSpecificFields matches the members in which the responses of a node and a resolver may differ.
 var serverSpecificFields = regexp.MustCompile(`,"(proof|proved)":\{[^}]*\}|,"position":\d+|,"(since|finalAt)":"[^"]*"`)
 
 func TestResolverResponsesMatchNode(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newTwoCountries(t, -1)
+		b := newTwoCountries(t, noMissLimit)
 		alice, vault, d := b.home.passportWithProvider("https://a.example/", "https://b.example/")
 		bob, _, _ := b.home.passportWithProvider("https://c.example/")
 		alice.update(func(r *registry.Record) { r.Keys = nil })
@@ -133,11 +146,12 @@ func TestResolverResponsesMatchNode(t *testing.T) {
 				paths = append(paths, wire.PathIdentifiers+string(id)+rest)
 			}
 			for _, path := range paths {
-				got, want := b.askResolver(t, path), b.home.get(path)
+				got := b.askResolver(t, path)
+				want := b.home.get(path)
 				if got.StatusCode != want.StatusCode || got.Header.Get("Location") != want.Header.Get("Location") ||
 					got.StatusCode != http.StatusNotFound &&
 						!bytes.Equal(serverSpecificFields.ReplaceAll(got.body, nil), serverSpecificFields.ReplaceAll(want.body, nil)) {
-					t.Errorf("%s: %d %s: expected %d %s", path, got.StatusCode, got.body, want.StatusCode, want.body)
+					t.Errorf("%s: got %d %s, want %d %s", path, got.StatusCode, got.body, want.StatusCode, want.body)
 				}
 			}
 		}
@@ -147,7 +161,7 @@ func TestResolverResponsesMatchNode(t *testing.T) {
 func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newTwoCountries(t, -1)
+		b := newTwoCountries(t, noMissLimit)
 		alice, vault, d := b.home.passportWithProvider("https://a.example/")
 		path := wire.RecordPath(alice.id)
 		warm := func() {
@@ -162,7 +176,7 @@ func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 		vault.update(func(r *registry.Record) { r.Endpoints[0].URL += "new/" })
 		b.askResolver(t, wire.RecordPath(vault.id))
 		if !bytes.Contains(b.askResolver(t, path).body, []byte("/new/")) {
-			t.Error("it shows an endpoint that it has proved to be old")
+			t.Error("the resolver serves the old endpoint after it has seen the provider's new one")
 		}
 		for kind, want := range map[resolver.Kind]registry.Kind{resolver.Suspended: registry.Suspended,
 			resolver.Stale: registry.Stale} {
@@ -176,7 +190,7 @@ func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 		for _, path := range []string{path, path, path,
 			wire.PathIdentifiers + string(alice.id) + "?service=" + d.Strand.ID + "&relativeRef=x"} {
 			if a := b.askResolver(t, path); a.StatusCode >= 400 || a.Header.Get(wire.HeaderStale) != "true" {
-				t.Errorf("%s: %d %v: expected a stale answer", path, a.StatusCode, a.Header)
+				t.Errorf("%s: got %d %v, want a stale answer", path, a.StatusCode, a.Header)
 			}
 		}
 		b.askResolver(t, path+"?consistency=linearizable").problem(t, registry.Unavailable)
@@ -186,9 +200,9 @@ func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 		b.askResolver(t, path).problem(t, registry.Unavailable)
 		b.askResolver(t, path+"?min_index=3").problem(t, registry.Invalid)
 		b.askResolver(t, wire.RecordPath(registry.NewID("xq", alice.id.Create()))).problem(t, registry.Misdirected)
-		if a := rogue.Must(b.resolver.exchange(http.MethodGet, path+wire.SuffixOperations, nil, nil)); !bytes.Contains(a.body,
-			[]byte("ask a node")) {
-			t.Errorf("a path of nodes: %s", a.body)
+		a := rogue.Must(b.resolver.exchange(http.MethodGet, path+wire.SuffixOperations, nil, nil))
+		if !bytes.Contains(a.body, []byte("ask a node")) {
+			t.Errorf("a route that only nodes serve: got %s, want the advice to ask a node", a.body)
 		}
 		if log := b.resolver.log.String(); strings.Contains(log, "did:") {
 			t.Errorf("the log names a record: %s", log)
@@ -199,7 +213,7 @@ func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 func TestUnprovableServiceIsAnErrorInsteadOfNotFound(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newTwoCountries(t, -1)
+		b := newTwoCountries(t, noMissLimit)
 		alice, _, d := b.home.passportWithProvider("https://a.example/")
 		b.move(t, alice, d)
 		path := wire.PathIdentifiers + string(alice.id)
@@ -210,9 +224,10 @@ func TestUnprovableServiceIsAnErrorInsteadOfNotFound(t *testing.T) {
 			b.askResolver(t, path+"?noCache=true&service="+d.Strand.ID+"&relativeRef=x").problem(t, want)
 			b.askResolver(t, path+"%23"+d.Strand.ID+"?noCache=true").problem(t, want)
 			b.askResolver(t, path+"?noCache=true&service=another&relativeRef=x").want(t, http.StatusNotFound)
-			a, why := b.askResolver(t, path+"?noCache=true").want(t, http.StatusOK), "country-"+string(kind)
+			a := b.askResolver(t, path+"?noCache=true").want(t, http.StatusOK)
+			why := "country-" + string(kind)
 			if a.Header.Get(wire.HeaderIncomplete) != why || !bytes.Contains(a.body, []byte(`"incomplete":"`+why)) {
-				t.Errorf("%v %s: expected the mark %s", a.Header, a.body, why)
+				t.Errorf("got %v %s, want the mark %s", a.Header, a.body, why)
 			}
 		}
 	})
@@ -221,7 +236,7 @@ func TestUnprovableServiceIsAnErrorInsteadOfNotFound(t *testing.T) {
 func TestResolverReturns304ForUnchangedRecord(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newTwoCountries(t, -1)
+		b := newTwoCountries(t, noMissLimit)
 		alice, vault, _ := b.home.passportWithProvider("https://a.example/")
 		for i, path := range []string{wire.RecordPath(alice.id), wire.PathIdentifiers + string(alice.id)} {
 			const linearizable = "?consistency=linearizable"
@@ -235,7 +250,7 @@ func TestResolverReturns304ForUnchangedRecord(t *testing.T) {
 				t.Fatal("the proof is still the same")
 			}
 			if a := conditionalGet(path+linearizable).want(t, http.StatusNotModified); a.Header.Get("Dcann-Staleness") == "" {
-				t.Errorf("304 without the age: %v", a.Header)
+				t.Errorf("got 304 with %v, want Dcann-Staleness", a.Header)
 			}
 			b.failure.Store(resolver.Unreachable)
 			b.ahead.Store(int64(2 * time.Minute))
@@ -251,7 +266,7 @@ func TestResolverReturns304ForUnchangedRecord(t *testing.T) {
 func TestResolverServesBundleWithCountryHint(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newTwoCountries(t, -1)
+		b := newTwoCountries(t, noMissLimit)
 		alice, _, d := b.home.passportWithProvider("https://a.example/")
 		b.move(t, alice, d)
 		b.homeSuspended.Store(true)
@@ -271,7 +286,7 @@ func TestResolverServesBundleWithCountryHint(t *testing.T) {
 			t.Fatal(err)
 		}
 		if a, err := proof.Verify(bundle, b.trust.Load(), nil, time.Now()); err != nil || a.Record(alice.id).Status() != registry.Active {
-			t.Errorf("the bundle of the resolver: %v", err)
+			t.Errorf("verifying the resolver's bundle: got %v, want an active record", err)
 		}
 	})
 }
@@ -279,7 +294,7 @@ func TestResolverServesBundleWithCountryHint(t *testing.T) {
 func TestResolverBatchFollowsCountryHint(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newTwoCountries(t, -1)
+		b := newTwoCountries(t, noMissLimit)
 		b.homeSuspended.Store(true)
 		b.failure.Store(resolver.Suspended)
 		b.askResolver(t, wire.PathResolve+"?hint=XB", "nonsense").problem(t, registry.Invalid)
@@ -297,7 +312,7 @@ func TestResolverBatchFollowsCountryHint(t *testing.T) {
 func TestResolverServesMultiPageBundle(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newTwoCountries(t, -1)
+		b := newTwoCountries(t, noMissLimit)
 		alice, _ := b.home.passport()
 		var batch []byte
 		for range proof.MaxEntries {
@@ -311,11 +326,11 @@ func TestResolverServesMultiPageBundle(t *testing.T) {
 		defer c.Close()
 		bundle, pages, err := c.Bundle(t.Context(), alice.id, proof.Query{}, false)
 		if err != nil || bytes.Count(pages, []byte(`"more":true`)) != 1 {
-			t.Fatalf("%v: expected two pages", err)
+			t.Fatalf("got %v, want two pages", err)
 		}
 		a, err := proof.Verify(bundle, b.trust.Load(), nil, time.Now())
 		if err != nil || a.Record(alice.id).Opening.Count != alice.seq+1 {
-			t.Errorf("the joined pages: %v", err)
+			t.Errorf("verifying the joined pages: got %v, want a record with %d entries", err, alice.seq+1)
 		}
 	})
 }
@@ -349,14 +364,14 @@ func TestResolverBatchAcrossCountriesRespectsMissLimit(t *testing.T) {
 		for text := range bytes.Lines(b.askResolver(t, wire.PathResolve, ids...).body) {
 			var l wire.ResolveLine
 			if wire.Decode(text, &l) != nil || l.ID != string(ids[i]) {
-				t.Fatalf("line %d: %s", i, text)
+				t.Fatalf("line %d: got %s, want the result for %s", i, text, ids[i])
 			}
 			counts[l.Status]++
 			i++
 		}
 		if n := len(ids) / 4; counts[200] != n || counts[421] != n || counts[400] != n || counts[404] < n/2-1 ||
 			counts[429] == 0 || i != 4*n {
-			t.Errorf("statuses: %v", counts)
+			t.Errorf("got the status counts %v, want %d each of 200, 400 and 421, and the rest split between 404 and 429", counts, n)
 		}
 	})
 }
@@ -364,9 +379,10 @@ func TestResolverBatchAcrossCountriesRespectsMissLimit(t *testing.T) {
 func TestMoveOverHTTP(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newTwoCountries(t, -1)
+		b := newTwoCountries(t, noMissLimit)
 		alice, vault, d := b.home.passportWithProvider("https://a.example/")
-		record, fresh := wire.RecordPath(alice.id), "?consistency=linearizable"
+		record := wire.RecordPath(alice.id)
+		fresh := "?consistency=linearizable"
 		alice.send(alice.sign(func(c *registry.Content) { c.Act, c.To, c.Record = registry.Transfer, "xb", &alice.record }))
 		s := b.home.store
 		for grown := s.Grown(false); rogue.Must(s.Record(alice.id)).Status != registry.Moved; grown = s.Grown(false) {
@@ -377,7 +393,7 @@ func TestMoveOverHTTP(t *testing.T) {
 		c := rogue.Must(client.New(b.home.url, client.Options{Transport: memnet.Transport(), Abroad: memnet.Transport()}))
 		defer c.Close()
 		if _, err := c.ResolveDID(t.Context(), string(alice.id)); !errors.Is(err, registry.Misdirected) {
-			t.Errorf("between two countries that refer to each other: %v", err)
+			t.Errorf("while the passport is in transit: got %v, want Misdirected", err)
 		}
 
 		pages := b.home.post(record+wire.SuffixBundle, wire.TypeJSON, []byte(`{"disclosures":["`+d.Text+`"]}`)).want(t,
@@ -390,7 +406,7 @@ func TestMoveOverHTTP(t *testing.T) {
 		b.abroad.get(record+wire.SuffixOperations).want(t, http.StatusOK)
 		b.abroad.get(wire.PathEvents+"?follow=false").want(t, http.StatusOK)
 		if a := b.askResolver(t, record+fresh); !bytes.Contains(a.body, []byte("https://a.example/")) {
-			t.Errorf("after the move: %s", a.body)
+			t.Errorf("after the move: got %s, want the strand's endpoint", a.body)
 		}
 		err := c.Resolve(t.Context(), []registry.ID{alice.id}, func(l wire.ResolveLine) error {
 			if l.Record == nil || len(l.Record.Strands) != 1 || l.Record.Strands[0].Provider != vault.id ||
@@ -400,7 +416,7 @@ func TestMoveOverHTTP(t *testing.T) {
 			return nil
 		})
 		if err != nil {
-			t.Error(err)
+			t.Errorf("Resolve after the move: %v", err)
 		}
 	})
 }

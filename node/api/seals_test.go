@@ -43,13 +43,13 @@ func newManualFixture(t *testing.T) (*fixture, manualCluster) {
 	return f, d
 }
 
+// seal appends seals to the journal. A seal commits the log to all entries before it.
 func (d manualCluster) seal(t *testing.T, times int) {
 	t.Helper()
 	d.apply(t, slices.Repeat([]state.Proposal{state.SealProposal()}, times)...)
 }
 
-// TestPoliciesAndSealsAreEvents checks that every reader is told the policies, and a reader that asks for
-// seals is told these, too.
+// Every reader of events gets the policies. Only a reader that asks for seals gets those too.
 func TestPoliciesAndSealsAreEvents(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -68,21 +68,21 @@ func TestPoliciesAndSealsAreEvents(t *testing.T) {
 		}
 		events, types := getEvents(wire.EventsPath(wire.Cursor{}, 0, false))
 		if types != "policy create create " || events[2].Position != 3 {
-			t.Fatalf("%s: %+v", types, events)
+			t.Fatalf("got the types %q in %+v, want a policy and two creates, the last at position 3", types, events)
 		}
 		policy, err := registry.ParseSignedPolicy([]byte(events[0].Statement))
 		if err != nil || policy.Name != events[0].Op || policy.Version != 1 || events[0].ID != "" {
-			t.Errorf("the policy: %+v, %v", events[0], err)
+			t.Errorf("policy event: got %+v, %v, want the signed policy of version 1", events[0], err)
 		}
 		if _, types := getEvents(wire.EventsPath(events[1].Cursor, 1, false)); types != "create " {
-			t.Errorf("a seal counts as one of the events that were asked for: %s", types)
+			t.Errorf("limit 1 before a seal: got %q, want the next create", types)
 		}
 		if _, types := getEvents(wire.PathEvents + "?seals=false&follow=false"); types != "policy create create " {
-			t.Errorf("without seals: %s", types)
+			t.Errorf("seals=false: got %q, want a policy and two creates", types)
 		}
 		events, types = getEvents(wire.SealsPath(wire.Cursor{}, 0, false))
 		if types != "policy create seal create seal " {
-			t.Fatalf("with seals: %s", types)
+			t.Fatalf("with seals: got %q, want a seal after each create", types)
 		}
 		entries, err := f.store.Journal(0, len(events))
 		if err != nil {
@@ -94,12 +94,12 @@ func TestPoliciesAndSealsAreEvents(t *testing.T) {
 				Root: wire.Subject(entries[i].Subject).String(), Epoch: f.store.Incarnations().Present().Number,
 			}
 			if events[i] != want {
-				t.Errorf("a seal is told as %+v: expected %+v", events[i], want)
+				t.Errorf("seal event: got %+v, want %+v", events[i], want)
 			}
 		}
 		sse := f.get(wire.SealsPath(events[3].Cursor, 0, false), "Accept", wire.TypeEventStream).want(t, http.StatusOK).body
 		if !strings.Contains(string(sse), "\nevent: seal\n") {
-			t.Errorf("a seal as a server-sent event: %s", sse)
+			t.Errorf("SSE: got %s, want an event of type seal", sse)
 		}
 	})
 }
@@ -132,7 +132,7 @@ func TestEventStreamSkipsSeals(t *testing.T) {
 		})
 		d.create(t)
 		if e := w.event(); e.Type != "create" || e.Position != f.store.NextPosition()-1 {
-			t.Errorf("after the seals: %+v", e)
+			t.Errorf("after the seals: got %+v, want the newest create", e)
 		}
 	})
 }
@@ -151,7 +151,7 @@ func TestSealsBeforeACompressedEvent(t *testing.T) {
 		uncompressed := f.get(path).want(t, http.StatusOK)
 		compressed := f.doUnchecked(http.MethodGet, path, nil, "Accept-Encoding", "gzip").want(t, http.StatusOK)
 		if compressed.Header.Get("Content-Encoding") != "gzip" || !bytes.Equal(compressed.decompressed(t), uncompressed.body) || len(uncompressed.body) < minCompressBytes {
-			t.Errorf("%v, %d bytes for %d", compressed.Header, len(compressed.body), len(uncompressed.body))
+			t.Errorf("got %v and %d bytes, want the %d bytes of the plain response in gzip", compressed.Header, len(compressed.body), len(uncompressed.body))
 		}
 	})
 }

@@ -17,7 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// noPrivateReads is a transport whose registry refuses private reads with this kind, unless it is empty.
+// noPrivateReads is a transport that answers private reads with an error of this kind. The empty kind lets them
+// pass.
 type noPrivateReads registry.Kind
 
 func (kind noPrivateReads) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -29,10 +30,13 @@ func (kind noPrivateReads) RoundTrip(r *http.Request) (*http.Response, error) {
 	return out.Result(), nil
 }
 
+// A wallet on a second device does not know the passport's granted strands. It needs private reads from the old
+// country (the donor) and the new one (the recipient), and must warn if strands may be lost. The steps build on
+// each other.
 func TestMoveFromSecondDeviceWarnsOfMissingStrands(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		b := newTwoCountries(t, -1)
+		b := newTwoCountries(t, noMissLimit)
 		var holders [2]*party
 		for i := range holders {
 			holder, _ := b.home.passportWithGrantedStrand()
@@ -46,11 +50,22 @@ func TestMoveFromSecondDeviceWarnsOfMissingStrands(t *testing.T) {
 			wantErr                        error
 			warning                        string
 		}{
-			{"the donor is busy", holders[0], registry.Unavailable, "", registry.Unavailable, ""},
-			{"the recipient shows no strands", holders[0], "", registry.Unavailable, nil, "it is not known whether"},
-			{"both show them", holders[0], "", "", nil, ""},
-			{"the donor is of an earlier release", holders[1], registry.NotFound, "", nil, "only those known to this wallet are moved (0)"},
-			{"the passport has arrived without its strand", holders[1], "", "", nil, "did not arrive in country xb"},
+			{name: "the donor is busy", holder: holders[0], donorRefusal: registry.Unavailable, wantErr: registry.Unavailable},
+			{
+				name:   "the recipient shows no strands",
+				holder: holders[0], recipientRefusal: registry.Unavailable, wantErr: nil,
+				warning: "it is not known whether",
+			},
+			{name: "both show them", holder: holders[0], wantErr: nil},
+			{
+				name:   "the donor is of an earlier release",
+				holder: holders[1], donorRefusal: registry.NotFound, wantErr: nil,
+				warning: "only those known to this wallet are moved (0)",
+			},
+			{
+				name:   "the passport has arrived without its strand",
+				holder: holders[1], wantErr: nil, warning: "did not arrive in country xb",
+			},
 		} {
 			clientOf := func(f *fixture, kind registry.Kind) *client.Client {
 				return rogue.Must(client.New(f.url,
@@ -65,7 +80,7 @@ func TestMoveFromSecondDeviceWarnsOfMissingStrands(t *testing.T) {
 			_, err := w.Move(t.Context(), wallet.Move{ID: step.holder.id, To: "xb", Key: step.holder.rotation[0], Wait: patience,
 				Overdue: patience, Donor: clientOf(b.home, step.donorRefusal), Recipient: clientOf(b.abroad, step.recipientRefusal)})
 			if !errors.Is(err, step.wantErr) || !strings.Contains(warnings, step.warning) || step.warning == "" && warnings != "" {
-				t.Errorf("%s: %v, with the warnings %q: expected %v and %q", step.name, err, warnings, step.wantErr, step.warning)
+				t.Errorf("%s: %v, with the warnings %q, want %v and %q", step.name, err, warnings, step.wantErr, step.warning)
 			}
 		}
 	})

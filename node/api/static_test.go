@@ -20,10 +20,10 @@ func TestTerms(t *testing.T) {
 		page := f.get(wire.PathTerms).want(t, http.StatusOK)
 		file := f.get(wire.PathContext).want(t, http.StatusOK)
 		if p, c := page.Header.Get("Content-Type"), file.Header.Get("Content-Type"); p != "text/html; charset=utf-8" || c != wire.TypeJSONLD {
-			t.Errorf("the page is %s, the context %s", p, c)
+			t.Errorf("got the content types %s for the page and %s for the context, want HTML and JSON-LD", p, c)
 		}
 		if origin := file.Header.Get("Access-Control-Allow-Origin"); origin != "*" {
-			t.Errorf("the context may be read by %q: expected any origin", origin)
+			t.Errorf("the context may be read by %q, want any origin", origin)
 		}
 		f.get(wire.PathContext, "If-None-Match", file.Header.Get("Etag")).want(t, http.StatusNotModified)
 
@@ -49,7 +49,7 @@ func TestTerms(t *testing.T) {
 			}
 		}
 		if n := strings.Count(string(page.body), "<h2"); n != len(served.Context) || n == 0 {
-			t.Errorf("%s explains %d terms: expected %d", wire.PathTerms, n, len(served.Context))
+			t.Errorf("%s explains %d terms, want %d", wire.PathTerms, n, len(served.Context))
 		}
 	})
 }

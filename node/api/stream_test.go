@@ -18,7 +18,7 @@ import (
 )
 
 // slowReader takes a while for each piece, like a connection whose buffers are full. Like a stream of HTTP/2,
-// it is lost once a deadline has passed, even if nothing was being written.
+// it fails for good once a deadline has passed, even if nothing was being written.
 type slowReader struct {
 	*httptest.ResponseRecorder
 	readTime time.Duration
@@ -27,7 +27,9 @@ type slowReader struct {
 }
 
 func (r *slowReader) SetWriteDeadline(t time.Time) error {
-	r.expired = r.expired || !r.deadline.IsZero() && !time.Now().Before(r.deadline)
+	if !r.deadline.IsZero() && !time.Now().Before(r.deadline) {
+		r.expired = true
+	}
 	r.deadline = t
 	return nil
 }
@@ -40,7 +42,7 @@ func (r *slowReader) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// newBusyServer returns a frame that can only compress answers and render batches. It rests after each piece of
+// newBusyServer returns just enough of a server to compress responses and render batches. It pauses after each piece of
 // this work.
 func newBusyServer(pause time.Duration) *sharedState {
 	return &sharedState{
@@ -48,7 +50,10 @@ func newBusyServer(pause time.Duration) *sharedState {
 		compressTokens: make(chan struct{}, 1),
 		workerTokens:   make(chan struct{}, 1),
 		limits:         newLimits(Config{MemoryBytes: DefaultMemoryBytes}, newMetrics(prometheus.NewRegistry())),
-		throttle:       throttle{inFlight: func() int64 { time.Sleep(pause); return 1 }},
+		throttle: throttle{inFlight: func() int64 {
+			time.Sleep(pause)
+			return 1
+		}},
 	}
 }
 
@@ -63,12 +68,12 @@ func TestSlowReaderIsCutOffBelowMinimumRate(t *testing.T) {
 		nodePause time.Duration // of the node, after it compressed a piece; 0: the answer is not compressed
 		cut       bool
 	}{
-		{"a line of 16 KiB a second", 1 << 20, 4 * time.Second, 0, false},
-		{"a short answer, slowly", 64 << 10, 29 * time.Second, 0, false},
-		{"a long answer, each piece just in time", 1 << 20, 29 * time.Second, 0, true},
-		{"compressed by a busy node", 1 << 20, 4 * time.Second, 2 * wire.WriteTimeout, false},
-		{"compressed, each piece just in time", 1 << 20, 29 * time.Second, time.Second, true},
-		{"nothing is read", 64 << 10, time.Hour, 0, true},
+		{name: "a line of 16 KiB a second", bytes: 1 << 20, readTime: 4 * time.Second, cut: false},
+		{name: "a short answer, slowly", bytes: 64 << 10, readTime: 29 * time.Second, cut: false},
+		{name: "a long answer, each piece just in time", bytes: 1 << 20, readTime: 29 * time.Second, cut: true},
+		{name: "compressed by a busy node", bytes: 1 << 20, readTime: 4 * time.Second, nodePause: 2 * wire.WriteTimeout, cut: false},
+		{name: "compressed, each piece just in time", bytes: 1 << 20, readTime: 29 * time.Second, nodePause: time.Second, cut: true},
+		{name: "nothing is read", bytes: 64 << 10, readTime: time.Hour, cut: true},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
@@ -87,10 +92,10 @@ func TestSlowReaderIsCutOffBelowMinimumRate(t *testing.T) {
 					err = w.end()
 				}
 				if coding := reader.Header().Get("Content-Encoding"); (coding == "gzip") != (test.nodePause > 0) {
-					t.Errorf("Content-Encoding %q", coding)
+					t.Errorf("got Content-Encoding %q, want gzip = %t", coding, test.nodePause > 0)
 				}
 				if cut := errors.Is(err, os.ErrDeadlineExceeded); cut != test.cut || !cut && err != nil {
-					t.Errorf("cut off %t, %v: expected %t", cut, err, test.cut)
+					t.Errorf("cut off %t, %v, want %t", cut, err, test.cut)
 				}
 			})
 		})
@@ -115,7 +120,7 @@ func TestBatchReaderIsNotCutOffWhileNodeIsBusy(t *testing.T) {
 		close(order)
 		err := (batchResolver{&resolveHandlers{sharedState: s}, asNDJSON}).writeInOrder(t.Context(), order, nil, newStream(c, wire.WriteTimeout), "")
 		if err != nil || reader.expired {
-			t.Errorf("%v, cut off %t", err, reader.expired)
+			t.Errorf("got %v, deadline expired = %t, want the whole batch written in time", err, reader.expired)
 		}
 	})
 }

@@ -31,13 +31,13 @@ func TestThrottlePauseGrowsWithSchedulerLag(t *testing.T) {
 	} {
 		s := throttle{inFlight: func() int64 { return c.inFlight }}
 		s.lag.Store(int64(c.lag))
-		if wantPause := s.pauseFor(c.work); wantPause != c.wantPause {
-			t.Errorf("others run %v late: %v after work of %v, expected %v", c.lag, wantPause, c.work, c.wantPause)
+		if got := s.pauseFor(c.work); got != c.wantPause {
+			t.Errorf("%d in flight, lag %v: pauseFor(%v) = %v, want %v", c.inFlight, c.lag, c.work, got, c.wantPause)
 		}
 	}
 }
 
-// TestThrottledPageKeepsItsToken checks that a page pauses before it gives up its turn. Otherwise the next page
+// TestThrottledPageKeepsItsToken checks that a page pauses before it gives up its token. Otherwise the next page
 // would begin at once, and the processors would stay as overloaded as before.
 func TestThrottledPageKeepsItsToken(t *testing.T) {
 	t.Parallel()
@@ -50,7 +50,10 @@ func TestThrottledPageKeepsItsToken(t *testing.T) {
 		var pages sync.WaitGroup
 		for range 2 {
 			pages.Go(func() {
-				err := s.renderPage(t.Context(), new(page), func(context.Context, *page) error { time.Sleep(work); return nil })
+				err := s.renderPage(t.Context(), new(page), func(context.Context, *page) error {
+					time.Sleep(work)
+					return nil
+				})
 				if err != nil {
 					t.Error(err)
 				}
@@ -58,18 +61,21 @@ func TestThrottledPageKeepsItsToken(t *testing.T) {
 		}
 		pages.Wait()
 		if took := time.Since(began); took != 2*3*work {
-			t.Errorf("two pages took %v: expected that each works for %v and rests for twice as long", took, work)
+			t.Errorf("two pages took %v, want each to work for %v and pause for twice as long", took, work)
 		}
 	})
 }
 
-// TestLongWorkIsThrottled checks that each kind of work that can wait asks the strain whether it must pause.
+// TestLongWorkIsThrottled checks that each kind of work that can wait asks the throttle whether it must pause.
 func TestLongWorkIsThrottled(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		var throttleCalls atomic.Int64
-		f.throttle.inFlight = func() int64 { throttleCalls.Add(1); return 1 }
+		f.throttle.inFlight = func() int64 {
+			throttleCalls.Add(1)
+			return 1
+		}
 		eventsPath := wire.EventsPath(wire.Cursor{}, 0, false)
 		for _, c := range []struct{ work, method, path, body string }{
 			{"a page of organisations", "GET", wire.PathOrganisations, ""},
@@ -79,14 +85,14 @@ func TestLongWorkIsThrottled(t *testing.T) {
 			before := throttleCalls.Load()
 			f.doUnchecked(c.method, c.path, []byte(c.body), "Content-Type", "application/json", "Accept-Encoding", "identity").want(t, http.StatusOK)
 			if throttleCalls.Load() == before {
-				t.Errorf("%s does not rest on a busy machine", c.work)
+				t.Errorf("rendering %s did not consult the throttle", c.work)
 			}
 		}
 		p := f.newChunkCompressor("gzip", limit.Source{})
 		defer p.memory.Release()
 		before := throttleCalls.Load()
 		if _, err := p.compress(func(to compressor) error { return to.Close() }); err != nil || throttleCalls.Load() == before {
-			t.Errorf("compression does not rest on a busy machine: %v", err)
+			t.Errorf("compression did not consult the throttle, or failed: %v", err)
 		}
 	})
 }

@@ -23,7 +23,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// takeAllTokens takes all turns of one kind. free gives them back.
+// takeAllTokens takes all tokens of a semaphore that limits one kind of work. free gives them back.
 func takeAllTokens(tokens chan struct{}) (free func()) {
 	for range cap(tokens) {
 		tokens <- struct{}{}
@@ -51,12 +51,20 @@ func TestHeavyWorkWaitsForToken(t *testing.T) {
 			body                      []byte
 			status                    int
 		}{
-			{f.pageTokens, http.MethodGet, wire.PathOrganisations, "", nil, http.StatusOK},
-			{f.pageTokens, http.MethodGet, wire.HistoryPath(p.id, nil, 0), "", nil, http.StatusOK},
-			{f.compressTokens, http.MethodGet, wire.HistoryPath(p.id, nil, 0), "", nil, http.StatusOK},
-			{f.Server.events.renderTokens, http.MethodGet, events, "", nil, http.StatusOK},
-			{f.parseTokens, http.MethodPost, wire.PathOperations, wire.TypeOperation, []byte("no operation"), http.StatusBadRequest},
-			{f.writes.lineTokens, http.MethodPost, wire.PathBatch, wire.TypeNDJSON, fmt.Appendf(nil, "%q\n", forged), http.StatusOK},
+			{tokens: f.pageTokens, method: http.MethodGet, path: wire.PathOrganisations, status: http.StatusOK},
+			{tokens: f.pageTokens, method: http.MethodGet, path: wire.HistoryPath(p.id, nil, 0), status: http.StatusOK},
+			{tokens: f.compressTokens, method: http.MethodGet, path: wire.HistoryPath(p.id, nil, 0), status: http.StatusOK},
+			{tokens: f.Server.events.renderTokens, method: http.MethodGet, path: events, status: http.StatusOK},
+			{
+				tokens: f.parseTokens,
+				method: http.MethodPost, path: wire.PathOperations, contentType: wire.TypeOperation,
+				body: []byte("no operation"), status: http.StatusBadRequest,
+			},
+			{
+				tokens: f.writes.lineTokens,
+				method: http.MethodPost, path: wire.PathBatch, contentType: wire.TypeNDJSON,
+				body: fmt.Appendf(nil, "%q\n", forged), status: http.StatusOK,
+			},
 		} {
 			free := takeAllTokens(c.tokens)
 			req, err := http.NewRequestWithContext(t.Context(), c.method, f.url+c.path, bytes.NewReader(c.body))
@@ -82,19 +90,19 @@ func TestHeavyWorkWaitsForToken(t *testing.T) {
 			}
 			select {
 			case status := <-answered:
-				t.Fatalf("%s %s: status %d out of turn", c.method, c.path, status)
+				t.Fatalf("%s %s: got status %d while all tokens were taken, want the request to wait", c.method, c.path, status)
 			default:
 			}
 			free()
 			if status := <-answered; status != c.status {
-				t.Errorf("%s %s: status %d, expected %d", c.method, c.path, status, c.status)
+				t.Errorf("%s %s: status %d, want %d", c.method, c.path, status, c.status)
 			}
 			testkit.Eventually(t, "the end of the request", func() bool { return f.limits.memory.Used() == 0 })
 		}
 	})
 }
 
-// newPageLimiter returns a server that can only wait for the turn of a page.
+// newPageLimiter returns just enough of a server to call renderPage, with one token.
 func newPageLimiter() *sharedState {
 	return &sharedState{pageTokens: make(chan struct{}, 1), limits: newLimits(Config{}, newMetrics(prometheus.NewRegistry()))}
 }
@@ -111,7 +119,7 @@ func TestCancelledPageStopsWaitingForToken(t *testing.T) {
 		synctest.Wait()
 		hangUp()
 		if err := <-ended; !errors.Is(err, context.Canceled) || s.limits.pages.Used() != 0 {
-			t.Errorf("%v, and %d pages wait: expected none", err, s.limits.pages.Used())
+			t.Errorf("got %v with %d pages waiting, want context.Canceled and 0", err, s.limits.pages.Used())
 		}
 	})
 }
@@ -125,7 +133,7 @@ func TestPageWaitsTenSecondsForToken(t *testing.T) {
 		began := time.Now()
 		err := s.renderPage(t.Context(), new(page), nil)
 		if took := time.Since(began); took != 10*time.Second || registry.KindOf(err) != registry.Unavailable {
-			t.Errorf("%v after %s: expected a refusal as unavailable after 10 s", err, took)
+			t.Errorf("%v after %s, want a refusal as unavailable after 10 s", err, took)
 		}
 	})
 }
@@ -159,11 +167,11 @@ func TestBatchLimitsLinesInFlight(t *testing.T) {
 		}()
 		synctest.Wait()
 		if n := len(s.lineTokens); n != maxLinesPerBatch {
-			t.Errorf("%d lines of one batch are under way: expected %d", n, maxLinesPerBatch)
+			t.Errorf("%d lines of one batch are under way, want %d", n, maxLinesPerBatch)
 		}
 		free()
 		if n := <-answered; n != all {
-			t.Errorf("%d lines have a result: expected %d", n, all)
+			t.Errorf("%d lines have a result, want %d", n, all)
 		}
 	})
 }
@@ -189,7 +197,11 @@ func TestWaitingPagesAreLimitedPerAddress(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")} }})
 		free := takeAllTokens(f.pageTokens)
-		const header, one, other = "X-Forwarded-For", "192.0.2.1", "192.0.2.2"
+		const (
+			header = "X-Forwarded-For"
+			one    = "192.0.2.1"
+			other  = "192.0.2.2"
+		)
 		answered := make(chan int)
 		ask := func(addr string) { answered <- f.get(wire.PathOrganisations, header, addr).StatusCode }
 		for range wire.MaxPagesPerAddress {
@@ -203,7 +215,7 @@ func TestWaitingPagesAreLimitedPerAddress(t *testing.T) {
 		free()
 		for range wire.MaxPagesPerAddress + 1 {
 			if status := <-answered; status != http.StatusOK {
-				t.Errorf("status %d for a page that waited", status)
+				t.Errorf("a page that waited got status %d, want 200", status)
 			}
 		}
 	})

@@ -10,6 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// An organisation's declared uses count as accredited only if they were in its record at its last accreditation,
+// and only while it keeps the name that it had then.
 func TestNodeAndResolverAgreeOnAccreditedUses(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -27,12 +29,13 @@ func TestNodeAndResolverAgreeOnAccreditedUses(t *testing.T) {
 				var r wire.Record
 				decode(t, a.want(t, http.StatusOK).body, &r)
 				if !reflect.DeepEqual(r.AccreditedUses, want) {
-					t.Errorf("the %s says %s: expected the accredited uses %+v", server, a.body, want)
+					t.Errorf("the %s says %s, want the accredited uses %+v", server, a.body, want)
 				}
 			}
 		}
 		shop.update(func(r *registry.Record) {
-			r.Roles, r.Uses = append(r.Roles, registry.RoleRecipient), []registry.Purpose{old}
+			r.Roles = append(r.Roles, registry.RoleRecipient)
+			r.Uses = []registry.Purpose{old}
 		})
 		expectUses()
 		shop.accredit(registry.OrgActive)
@@ -57,7 +60,7 @@ func TestLocalhostEndpointIsDereferenced(t *testing.T) {
 		alice, _, _ := f.passportWithProvider("http://localhost:8080/")
 		a := f.get(wire.PathIdentifiers+string(alice.id)+"?service=strand-1&relativeRef=2026.json", "Accept", "text/uri-list")
 		if got := a.Header.Get("Location"); got != "http://localhost:8080/s/a/2026.json" {
-			t.Errorf("%s to %q: %s", a.Status, got, a.body)
+			t.Errorf("got %s to %q with %s, want a redirect to the file on localhost", a.Status, got, a.body)
 		}
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -29,17 +30,17 @@ func TestSubmit(t *testing.T) {
 		var first, again wire.Submitted
 		decode(t, a.body, &first)
 		if first.ID != p.id || first.Op != op.Name || first.Seq != 1 || first.Position == 0 || a.Header.Get("Dcann-Index") == "" {
-			t.Errorf("submitted: %s %v", a.body, a.Header)
+			t.Errorf("got %s with %v, want operation %s with seq 1, a position and Dcann-Index", a.body, a.Header, op.Name)
 		}
 		a = f.post(wire.PathOperations, wire.TypeOperation, op.Bytes()).want(t, http.StatusOK)
 		decode(t, a.body, &again)
 		if again != first {
-			t.Errorf("again: %+v, expected %+v", again, first)
+			t.Errorf("again: got %+v, want %+v", again, first)
 		}
 		var h wire.History
 		decode(t, f.get(wire.HistoryPath(p.id, nil, 0)).want(t, 200).body, &h)
 		if len(h.Operations) != 2 || h.Operations[1].Op != op.Name || h.Operations[1].Seq != 1 || h.Operations[1].Operation != string(op.Bytes()) || h.Next != nil {
-			t.Errorf("history: %+v", h)
+			t.Errorf("got the history %+v, want one page with the create and the submitted operation", h)
 		}
 	})
 }
@@ -56,9 +57,11 @@ func TestWriteRefusals(t *testing.T) {
 		// signature never fits by chance.
 		withWrongSignature := func(op *registry.Operation) []byte {
 			raw := op.Bytes()
-			dot, tilde := bytes.LastIndexByte(raw, '.'), bytes.IndexByte(raw, '~')
+			dot := bytes.LastIndexByte(raw, '.')
+			tilde := bytes.IndexByte(raw, '~')
 			other := p.sign(func(c *registry.Content) { c.Seq += 100 }).Bytes()
-			return append(append(bytes.Clone(raw[:dot]), other[bytes.LastIndexByte(other, '.'):bytes.IndexByte(other, '~')]...), raw[tilde:]...)
+			signature := other[bytes.LastIndexByte(other, '.'):bytes.IndexByte(other, '~')]
+			return slices.Concat(raw[:dot], signature, raw[tilde:])
 		}
 		send := func(raw []byte) answer { return f.post(wire.PathOperations, wire.TypeOperation, raw) }
 		signedBy := func(k jws.PrivateKey, change func(*registry.Content)) []byte {
@@ -78,12 +81,12 @@ func TestWriteRefusals(t *testing.T) {
 		f.post(wire.PathOperations+"?dry=1", wire.TypeOperation, p.sign(nil).Bytes()).problem(t, registry.Invalid)
 		foreign := "did:dcann:de:" + string(p.id[13:])
 		if pr := send(p.sign(func(c *registry.Content) { c.ID = registry.ID(foreign) }).Bytes()).problem(t, registry.Misdirected); pr.Country != "de" {
-			t.Errorf("misdirected: %+v", pr)
+			t.Errorf("foreign identifier: got %+v, want the country de", pr)
 		}
 		send(p.sign(func(c *registry.Content) { c.ID = registry.NewID(country, p.sign(nil).Name) }).Bytes()).problem(t, registry.NotFound)
 		send(deactivated.sign(nil).Bytes()).problem(t, registry.Gone)
 		if pr := send(p.sign(func(c *registry.Content) { c.Prev = deactivated.head }).Bytes()).problem(t, registry.Conflict); pr.Head != p.head {
-			t.Errorf("conflict: %+v, expected head %s", pr, p.head)
+			t.Errorf("conflict: got %+v, want head %s", pr, p.head)
 		}
 		send(signedBy(stranger, func(c *registry.Content) { c.Prev = deactivated.head })).problem(t, registry.Conflict)
 		send(withWrongSignature(p.sign(func(c *registry.Content) { c.Prev = deactivated.head }))).problem(t, registry.Conflict)
@@ -95,7 +98,7 @@ func TestWriteRefusals(t *testing.T) {
 		p.update(nil)
 		a := send(p.sign(nil).Bytes())
 		if pr := a.problem(t, registry.Quota); pr.RetryAfter < 60 || a.Header.Get("Retry-After") == "" {
-			t.Errorf("quota: %+v %v", pr, a.Header)
+			t.Errorf("over the quota: got %+v with %v, want a Retry-After of at least 60", pr, a.Header)
 		}
 		if strings.Contains(f.log.String(), string(p.id)) {
 			t.Errorf("the log names an identifier: %s", f.log)
@@ -124,7 +127,7 @@ func TestStatements(t *testing.T) {
 		post(sign(nil, testkit.Key())).problem(t, registry.Forbidden)
 		other := f.organisation("Other", "https://o.example/")
 		if pr := post(sign(func(c *registry.StatusContent) { c.Head = other.head }, f.accreditation)).problem(t, registry.Conflict); pr.Head != head {
-			t.Errorf("a head of another: %+v", pr)
+			t.Errorf("status with a wrong head: got %+v, want the head %s", pr, head)
 		}
 		post([]byte("x.y.z")).problem(t, registry.Invalid)
 		post(make([]byte, wire.MaxStatement+1)).problem(t, registry.TooLarge)
@@ -134,18 +137,18 @@ func TestStatements(t *testing.T) {
 		decode(t, post(good).want(t, http.StatusCreated).body, &first)
 		decode(t, post(good).want(t, http.StatusOK).body, &again)
 		if first != again || first.ID != org.id {
-			t.Errorf("status: %+v then %+v", first, again)
+			t.Errorf("the same status twice: got %+v, then %+v, want equal results for %s", first, again, org.id)
 		}
 		var r wire.Record
 		decode(t, f.get(wire.RecordPath(org.id)).want(t, 200).body, &r)
 		if r.Organisation == nil || r.Organisation.Status != registry.OrgActive || r.Organisation.Epoch != 1 || r.Position != first.Position {
-			t.Errorf("record: %+v", r)
+			t.Errorf("got the record %+v, want it active in epoch 1 at position %d", r, first.Position)
 		}
 
 		holder, d := f.passport(org)
 		done := org.accept(holder, d[0], true)
 		if done.ID != holder.id {
-			t.Errorf("acceptance: %+v", done)
+			t.Errorf("acceptance: got %+v, want the ID %s", done, holder.id)
 		}
 		msg, err := registry.AcceptanceContent{Iss: org.id, Sub: holder.id, Strand: d[0].Digest, Accepted: new(bool), Iat: time.Now().Unix()}.Sign(testkit.Key(), "sign-1")
 		if err != nil {
@@ -160,7 +163,7 @@ func TestStatements(t *testing.T) {
 // faultyCluster is a cluster whose answers the test chooses.
 type faultyCluster struct {
 	Cluster
-	bounded, read, wait, ready error
+	bounded, read, wait, ready error                 // the results of Bounded, ReadIndex, WaitIndex and Ready
 	cutOff                     atomic.Bool           // Bounded refuses; may change while requests are served
 	fault                      error                 // the error of every write
 	onReadIndex                func()                // called during ReadIndex
@@ -176,6 +179,7 @@ func (c *faultyCluster) Bounded() error {
 	}
 	return c.bounded
 }
+
 func (c *faultyCluster) ReadIndex(ctx context.Context) error {
 	c.observe(ctx)
 	if c.onReadIndex != nil {
@@ -183,22 +187,27 @@ func (c *faultyCluster) ReadIndex(ctx context.Context) error {
 	}
 	return c.read
 }
+
 func (c *faultyCluster) WaitIndex(ctx context.Context, _ uint64) error {
 	c.observe(ctx)
 	return c.wait
 }
+
 func (c *faultyCluster) Ready() error { return c.ready }
+
 func (c *faultyCluster) Staleness() (time.Duration, bool) {
 	if c.staleness != nil {
 		return c.staleness()
 	}
 	return c.Cluster.Staleness()
 }
+
 func (c *faultyCluster) observe(ctx context.Context) {
 	if c.onWait != nil {
 		c.onWait(ctx)
 	}
 }
+
 func (c *faultyCluster) Submit(ctx context.Context, o registry.Signed) (state.Result, error) {
 	c.observe(ctx)
 	if c.fault != nil {
@@ -223,9 +232,15 @@ func TestConsistencyLevels(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		noLeader := &registry.Error{Kind: registry.Unavailable, Detail: "no leader", RetryAfter: 3 * time.Second}
 		cl := &faultyCluster{}
-		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
+			cl.Cluster = c
+			return cl
+		}})
 		p, _ := f.passport()
-		paths := []string{wire.RecordPath(p.id), wire.PathIdentifiers + string(p.id), wire.HistoryPath(p.id, nil, 5), wire.PathOrganisations, wire.PathEvents + "?follow=false"}
+		paths := []string{
+			wire.RecordPath(p.id), wire.PathIdentifiers + string(p.id), wire.HistoryPath(p.id, nil, 5),
+			wire.PathOrganisations, wire.PathEvents + "?follow=false",
+		}
 		withQuery := func(path, query string) string {
 			if strings.Contains(path, "?") {
 				return path + "&" + query
@@ -233,15 +248,17 @@ func TestConsistencyLevels(t *testing.T) {
 			return path + "?" + query
 		}
 		for _, path := range paths {
-			cl.bounded, cl.read, cl.wait = nil, noLeader, context.DeadlineExceeded
+			cl.bounded = nil
+			cl.read = noLeader
+			cl.wait = context.DeadlineExceeded
 			f.get(path).want(t, 200)
 			f.get(withQuery(path, "consistency=stale")).want(t, 200)
 			a := f.get(withQuery(path, "consistency=linearizable"))
 			if pr := a.problem(t, registry.Unavailable); pr.RetryAfter != 3 || a.Header.Get("Retry-After") != "3" {
-				t.Errorf("%s: %+v", path, pr)
+				t.Errorf("%s, linearizable: got %+v, want Retry-After 3", path, pr)
 			}
 			if pr := f.get(withQuery(path, "min_index=999999999")).problem(t, registry.Unavailable); pr.RetryAfter < 1 {
-				t.Errorf("%s: %+v", path, pr)
+				t.Errorf("%s, min_index ahead: got %+v, want a RetryAfter", path, pr)
 			}
 			f.get(withQuery(path, "min_index=1")).want(t, 200)
 			cl.bounded, cl.read, cl.wait = noLeader, nil, nil
@@ -257,11 +274,11 @@ func TestConsistencyLevels(t *testing.T) {
 
 		cl.ready = errors.New("catching up")
 		if pr := f.get(wire.PathReady).problem(t, registry.Unavailable); pr.Detail != "not ready: catching up" || pr.RetryAfter < 1 {
-			t.Errorf("readyz: %+v", pr)
+			t.Errorf("readyz while catching up: got %+v, want that cause and a RetryAfter", pr)
 		}
 		cl.ready = noLeader
 		if pr := f.get(wire.PathReady).problem(t, registry.Unavailable); !strings.Contains(pr.Detail, "no leader") || pr.RetryAfter != 3 {
-			t.Errorf("readyz: %+v", pr)
+			t.Errorf("readyz without a leader: got %+v, want that cause and RetryAfter 3", pr)
 		}
 		f.get(wire.PathLive).want(t, 200)
 	})
@@ -273,7 +290,10 @@ func TestInternalErrorIsHiddenFromClient(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		cl := &faultyCluster{}
-		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
+			cl.Cluster = c
+			return cl
+		}})
 		p, _ := f.passport()
 		for name, fail := range map[string]func() (state.Result, error){
 			"an error": func() (state.Result, error) { return state.Result{}, errors.New("secret of pebble") },
@@ -283,16 +303,16 @@ func TestInternalErrorIsHiddenFromClient(t *testing.T) {
 			a := f.post(wire.PathOperations, wire.TypeOperation, p.sign(nil).Bytes(), "X-Request-Id", "my-name.1")
 			pr := a.problem(t, registry.Internal)
 			if strings.Contains(string(a.body), "secret") || pr.Instance != "urn:request:my-name.1" || a.Header.Get("X-Request-Id") != "my-name.1" {
-				t.Errorf("%s: %s %v", name, a.body, a.Header)
+				t.Errorf("%s: got %s with %v, want the request ID and not the cause", name, a.body, a.Header)
 			}
 			if log := f.log.String(); !strings.Contains(log, "secret") || !strings.Contains(log, "my-name.1") {
-				t.Errorf("%s: log %q", name, log)
+				t.Errorf("%s: got the log %q, want the cause and the request ID", name, log)
 			}
 		}
 		cl.submit = func() (state.Result, error) { return state.Result{}, context.DeadlineExceeded }
 		f.post(wire.PathOperations, wire.TypeOperation, p.sign(nil).Bytes()).problem(t, registry.Unavailable)
 		if a := f.post(wire.PathOperations, wire.TypeOperation, p.sign(nil).Bytes(), "X-Request-Id", "a b"); a.Header.Get("X-Request-Id") == "a b" || a.Header.Get("X-Request-Id") == "" {
-			t.Errorf("a name of another form: %v", a.Header)
+			t.Errorf("malformed request ID: got %v, want a generated one", a.Header)
 		}
 	})
 }
@@ -303,22 +323,25 @@ func TestPanicInABatch(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		cl := &faultyCluster{}
-		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
+			cl.Cluster = c
+			return cl
+		}})
 		p, _ := f.passport()
 		check := func(what string, status int, problem *wire.Problem, name string) {
 			t.Helper()
 			if status != http.StatusInternalServerError || problem == nil || problem.Detail != "" || problem.Instance != "urn:request:"+name {
-				t.Errorf("%s: status %d, problem %+v", what, status, problem)
+				t.Errorf("%s: got status %d with %+v, want 500 with the request ID and no detail", what, status, problem)
 			}
 			if log := f.log.String(); !strings.Contains(log, "panic: ") || !strings.Contains(log, name) || !strings.Contains(log, "goroutine") {
-				t.Errorf("%s: log %q", what, log)
+				t.Errorf("%s: got the log %q, want the panic, its stack and the request ID", what, log)
 			}
 		}
 		cl.submit = func() (state.Result, error) { panic("secret of raft") }
 		a := f.post(wire.PathBatch, wire.TypeNDJSON, fmt.Appendf(nil, "%q\n%q\n", p.sign(nil).Bytes(), "hello"), "X-Request-Id", "writes").want(t, http.StatusOK)
 		lines := ndjson[wire.BatchLine](t, a.body)
 		if len(lines) != 2 || lines[1].Status != http.StatusBadRequest {
-			t.Fatalf("lines: %s", a.body)
+			t.Fatalf("got %s, want two lines, the second with status 400", a.body)
 		}
 		check("a batch of operations", lines[0].Status, lines[0].Problem, "writes")
 
@@ -326,7 +349,7 @@ func TestPanicInABatch(t *testing.T) {
 		a = f.post(wire.PathResolve, wire.TypeJSON, fmt.Appendf(nil, "[%q,%q]", p.id, "hello"), "X-Request-Id", "reads").want(t, http.StatusOK)
 		found := ndjson[wire.ResolveLine](t, a.body)
 		if len(found) != 2 || found[1].Status != http.StatusBadRequest || found[0].ID != string(p.id) {
-			t.Fatalf("lines: %s", a.body)
+			t.Fatalf("got %s, want two lines, the second with status 400", a.body)
 		}
 		check("a batch of identifiers", found[0].Status, found[0].Problem, "reads")
 	})
@@ -352,24 +375,27 @@ func TestResolutionFailureIsLogged(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		cl := &faultyCluster{}
-		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
+			cl.Cluster = c
+			return cl
+		}})
 		p, _ := f.passport()
 		cl.bounded = errors.New("secret of raft")
 		for name, q := range map[string]string{"first": "", "second": "?versionId=" + string(p.head)} {
 			a := f.get(wire.PathIdentifiers+string(p.id)+q, "X-Request-Id", name)
 			expectResolutionError(t, a, wire.InternalError)
 			if strings.Contains(string(a.body), "secret") {
-				t.Errorf("the client is told: %s", a.body)
+				t.Errorf("the response reveals the cause: %s", a.body)
 			}
 			if log := f.log.String(); !strings.Contains(log, "secret of raft") || !strings.Contains(log, name) {
-				t.Errorf("log: %q", log)
+				t.Errorf("got the log %q, want the cause and the request ID %s", log, name)
 			}
 		}
 		cl.bounded = nil
 		f.breakState()
 		expectResolutionError(t, f.get(wire.PathIdentifiers+string(p.id), "X-Request-Id", "third"), wire.InternalError)
 		if log := f.log.String(); !strings.Contains(log, "third") || !strings.Contains(log, "goroutine") {
-			t.Errorf("log of a panic: %q", log)
+			t.Errorf("after a panic: got the log %q, want the request ID and a stack", log)
 		}
 	})
 }
@@ -382,13 +408,18 @@ func TestUnknownRoutes(t *testing.T) {
 			method, path, allow string
 			status              int
 		}{
-			{"GET", "/nothing", "", 404}, {"GET", "/v2/records/x", "", 404}, {"GET", "/v1/records/", "", 404}, {"POST", "/nothing", "", 404},
-			{"DELETE", wire.RecordPath(testID), "GET", 405}, {"GET", wire.PathOperations, "POST", 405}, {"PUT", wire.PathIdentifiers + "x", "GET", 405},
+			{"GET", "/nothing", "", 404},
+			{"GET", "/v2/records/x", "", 404},
+			{"GET", "/v1/records/", "", 404},
+			{"POST", "/nothing", "", 404},
+			{"DELETE", wire.RecordPath(testID), "GET", 405},
+			{"GET", wire.PathOperations, "POST", 405},
+			{"PUT", wire.PathIdentifiers + "x", "GET", 405},
 			{"HEAD", wire.PathOperations, "POST", 405},
 		} {
 			a := f.do(c.method, c.path, nil).want(t, c.status)
 			if !strings.Contains(a.Header.Get("Allow"), c.allow) {
-				t.Errorf("%s %s: allow %q", c.method, c.path, a.Header.Get("Allow"))
+				t.Errorf("%s %s: got Allow %q, want %q in it", c.method, c.path, a.Header.Get("Allow"), c.allow)
 			}
 			if c.method == "HEAD" {
 				continue
@@ -396,12 +427,12 @@ func TestUnknownRoutes(t *testing.T) {
 			var p wire.Problem
 			decode(t, a.body, &p)
 			if p.Type != wire.TypeBlank || p.Status != c.status || a.Header.Get("Content-Type") != wire.TypeProblem {
-				t.Errorf("%s %s: %s", c.method, c.path, a.body)
+				t.Errorf("%s %s: got %s, want a problem document with status %d", c.method, c.path, a.body, c.status)
 			}
 		}
 		a := f.do("OPTIONS", wire.PathOperations, nil, "Origin", "https://wallet.example", "Access-Control-Request-Method", "POST").want(t, 204)
 		if a.Header.Get("Access-Control-Allow-Origin") != "*" || !strings.Contains(a.Header.Get("Access-Control-Allow-Methods"), "POST") {
-			t.Errorf("preflight: %v", a.Header)
+			t.Errorf("preflight: got %v, want POST allowed from any origin", a.Header)
 		}
 	})
 }

@@ -16,13 +16,14 @@ import (
 func TestOnlyRootZoneFilesAreServed(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		dir, content := federation.Dir(t.TempDir()), []byte(`{"a":"`+strings.Repeat("b", 200_000)+`"}`)
+		dir := federation.Dir(t.TempDir())
+		content := []byte(`{"a":"` + strings.Repeat("b", 200_000) + `"}`)
 		if err := dir.Write(federation.File{Name: "1.root.json", Text: content}, federation.File{Name: "key.pem", Text: content}); err != nil {
 			t.Fatal(err)
 		}
 		f := newFixture(t, fixtureOptions{api: func(c *Config) { c.ZoneFile = dir.Open }})
 		if a := f.get(wire.PathZone+"1.root.json").want(t, http.StatusOK); !bytes.Equal(a.body, content) {
-			t.Errorf("%d bytes of %d", len(a.body), len(content))
+			t.Errorf("got %d bytes, want the file's %d", len(a.body), len(content))
 		}
 		for _, name := range []string{"2.root.json", "key.pem", "..%2F" + filepath.Base(string(dir)) + "%2F1.root.json"} {
 			f.get(wire.PathZone+name).problem(t, registry.NotFound)
@@ -40,9 +41,9 @@ func TestRootZoneVersionAppearsInEvents(t *testing.T) {
 			t.Fatal(err)
 		}
 		d.apply(t, p)
-		if e := ndjson[wire.Event](t, f.get(wire.EventsPath(wire.Cursor{}, 0, false)).body)[1]; e.Type != "zone" ||
-			e.Zone.Targets != role {
-			t.Errorf("%+v", e)
+		events := ndjson[wire.Event](t, f.get(wire.EventsPath(wire.Cursor{}, 0, false)).body)
+		if e := events[1]; e.Type != "zone" || e.Zone.Targets != role {
+			t.Errorf("the event after the policy is %+v, want type zone with the targets %+v", e, role)
 		}
 	})
 }

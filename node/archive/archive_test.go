@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -27,6 +28,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
+// writeFiles creates dir with these files, given as name and content.
 func writeFiles(t testing.TB, fs vfs.FS, dir string, files map[string]string) {
 	t.Helper()
 	must(t, fs.MkdirAll(dir, 0o700))
@@ -38,6 +40,7 @@ func writeFiles(t testing.TB, fs vfs.FS, dir string, files map[string]string) {
 	}
 }
 
+// readFiles returns the content of each file in dir.
 func readFiles(t testing.TB, fs vfs.FS, dir string) map[string]string {
 	t.Helper()
 	names, err := fs.List(dir)
@@ -58,7 +61,7 @@ func mustNotExist(t testing.TB, fs vfs.FS, dir string) {
 	t.Helper()
 	for _, d := range []string{dir, dir + ".partial"} {
 		if _, err := fs.Stat(d); !errors.Is(err, os.ErrNotExist) {
-			t.Fatalf("%s is there: %v", d, err)
+			t.Fatalf("stat %s: got %v, want it not to exist", d, err)
 		}
 	}
 }
@@ -73,6 +76,7 @@ func sampleFiles() map[string]string {
 	return map[string]string{"000001.sst": "one", "MANIFEST-000002": "second file", "empty": ""}
 }
 
+// archiveOf returns an archive of these files.
 func archiveOf(t testing.TB, files map[string]string) []byte {
 	t.Helper()
 	fs := vfs.NewMem()
@@ -112,15 +116,15 @@ func TestRoundTrip(t *testing.T) {
 				want := testHeader()
 				want.Files = h.Files
 				if !reflect.DeepEqual(h, want) || len(h.Files) != len(files) {
-					t.Errorf("%s: header %+v", name, h)
+					t.Errorf("%s: got the header %+v, want %+v with %d files", name, h, want, len(files))
 				}
 				if done != int64(len(b)) || total != done {
-					t.Errorf("%s: progress ends at %d of %d: expected %d", name, done, total, len(b))
+					t.Errorf("%s: progress ends at %d of %d, want %d", name, done, total, len(b))
 				}
 				mustNotExist(t, fs, "to.partial")
 			}
 			if h, err := Verify(bytes.NewReader(b)); err != nil || h.Index != 7 || len(h.Files) != len(files) {
-				t.Errorf("Verify: %+v, %v", h, err)
+				t.Errorf("Verify: got %+v, %v, want index 7 and %d files", h, err, len(files))
 			}
 		})
 	}
@@ -140,7 +144,7 @@ func TestReader(t *testing.T) {
 	must(t, iotest.TestReader(src.Reader(), want))
 	must(t, half.Close())
 	if _, err := half.Read(make([]byte, 1)); err == nil {
-		t.Error("a closed reader reads")
+		t.Error("Read after Close: got nil, want an error")
 	}
 }
 
@@ -164,7 +168,7 @@ func TestPebbleCheckpoint(t *testing.T) {
 	value, closer, err := db.Get([]byte("key 999"))
 	must(t, err)
 	if len(value) != 100 {
-		t.Errorf("value of %d bytes", len(value))
+		t.Errorf("got a value of %d bytes, want 100", len(value))
 	}
 	must(t, errors.Join(closer.Close(), db.Close()))
 }
@@ -237,7 +241,7 @@ func TestNewRefuses(t *testing.T) {
 		})
 	}
 	if _, err := New(vfs.NewMem(), "nowhere", testHeader()); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("no directory: %v", err)
+		t.Errorf("missing directory: got %v, want ErrNotExist", err)
 	}
 }
 
@@ -251,22 +255,16 @@ func TestFileChangedWhileArchivingIsDetected(t *testing.T) {
 		must(t, err)
 		writeFiles(t, fs, "from", map[string]string{"000001.sst": text})
 		if _, err := src.WriteTo(io.Discard); err == nil || !strings.Contains(err.Error(), "000001.sst") {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("file became %s: got %v, want an error that names it", name, err)
 		}
 	}
-	names := slices.Sorted(func(yield func(string) bool) {
-		for n := range sampleFiles() {
-			if !yield(n) {
-				return
-			}
-		}
-	})
+	names := slices.Sorted(maps.Keys(sampleFiles()))
 	fs := vfs.NewMem()
 	writeFiles(t, fs, "from", sampleFiles())
 	src, err := New(fs, "from", testHeader())
 	must(t, err)
 	must(t, fs.Remove("from/"+names[2]))
 	if _, err := src.WriteTo(io.Discard); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("removed: %v", err)
+		t.Errorf("file removed: got %v, want ErrNotExist", err)
 	}
 }

@@ -44,7 +44,7 @@ func TestChangesRoundTrip(t *testing.T) {
 		return nil
 	})
 	if err != nil || h != sampleHeader || !reflect.DeepEqual(got, sampleEntries) {
-		t.Errorf("got %+v, %+v, %v: expected %+v, %+v", h, got, err, sampleHeader, sampleEntries)
+		t.Errorf("got %+v, %+v, %v, want %+v, %+v", h, got, err, sampleHeader, sampleEntries)
 	}
 }
 
@@ -64,7 +64,7 @@ func TestDamagedChangesAreRefused(t *testing.T) {
 	for _, file := range bad {
 		_, err := ReadChanges(bytes.NewReader(file), nil)
 		if _, damaged := errors.AsType[*DamagedError](err); !damaged {
-			t.Errorf("%q: got %v: expected a DamagedError", file, err)
+			t.Errorf("%q: got %v, want a DamagedError", file, err)
 		}
 	}
 }
@@ -72,7 +72,7 @@ func TestDamagedChangesAreRefused(t *testing.T) {
 func TestChangesOfANewerReleaseAreNotCalledDamaged(t *testing.T) {
 	_, err := ReadChanges(strings.NewReader("dcann changes 2\n"), nil)
 	if err == nil || !strings.Contains(err.Error(), "upgrade") || strings.HasPrefix(err.Error(), "damaged") {
-		t.Errorf("got %v: expected the advice to upgrade", err)
+		t.Errorf("got %v, want the advice to upgrade", err)
 	}
 }
 
@@ -81,7 +81,7 @@ func FuzzReadChanges(f *testing.F) {
 	f.Fuzz(func(t *testing.T, file []byte) {
 		_, err := ReadChanges(bytes.NewReader(file), nil)
 		if _, damaged := errors.AsType[*DamagedError](err); err != nil && !damaged {
-			t.Errorf("got %v: expected a DamagedError", err)
+			t.Errorf("got %v, want a DamagedError", err)
 		}
 	})
 }

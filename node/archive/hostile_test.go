@@ -93,12 +93,14 @@ func headerJSON(files string) string {
 func TestHostileHeaders(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
-	_, err := Receive(fs, bytes.NewReader(rawArchive(headerJSON(`{"name":"a","size":1},{"name":"b","size":0}`), "x", "")), "to", Limits{}, nil)
+	valid := headerJSON(`{"name":"a","size":1},{"name":"b","size":0}`)
+	_, err := Receive(fs, bytes.NewReader(rawArchive(valid, "x", "")), "to", Limits{}, nil)
 	must(t, err) // an archive like this is accepted, so the ones below are refused for their headers
-	h, err := Receive(fs, bytes.NewReader(rawArchive(strings.Replace(headerJSON(`{"name":"a","size":1},{"name":"b","size":0}`), `"files"`, `"asOf":"2026-01-01T00:00:00Z","files"`, 1), "x", "")), "stale", Limits{}, nil)
+	withAsOf := strings.Replace(valid, `"files"`, `"asOf":"2026-01-01T00:00:00Z","files"`, 1)
+	h, err := Receive(fs, bytes.NewReader(rawArchive(withAsOf, "x", "")), "stale", Limits{}, nil)
 	must(t, err)
 	if h.AsOf == nil || h.AsOf.Year() != 2026 {
-		t.Errorf("asOf is %v: expected the 1st of January 2026", h.AsOf)
+		t.Errorf("asOf is %v, want the 1st of January 2026", h.AsOf)
 	}
 	file := func(name string, size any) string {
 		return headerJSON(fmt.Sprintf(`{"name":%q,"size":%v}`, name, size))
@@ -143,7 +145,7 @@ func TestReceiveDoesNotTrustDeclaredSizes(t *testing.T) {
 	_, err := r.Write(b)
 	must(t, err)
 	if cap(r.field) > 1024 {
-		t.Errorf("%d bytes wait for a header of which nothing came", cap(r.field))
+		t.Errorf("%d bytes are allocated before the header has arrived, want at most 1024", cap(r.field))
 	}
 }
 
@@ -155,7 +157,10 @@ func TestReceiveChecksFreeSpace(t *testing.T) {
 		free  uint64
 		ok    bool
 	}{
-		"space": {Limits{}, 14, true}, "no space": {Limits{}, 13, false}, "reserve": {Limits{Reserve: 1}, 15, true}, "no reserve": {Limits{Reserve: 1}, 14, false},
+		"space":                 {Limits{}, 14, true},
+		"no space":              {Limits{}, 13, false},
+		"reserve":               {Limits{Reserve: 1}, 15, true},
+		"no reserve":            {Limits{Reserve: 1}, 14, false},
 		"less than the reserve": {Limits{Reserve: 20}, 14, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -164,7 +169,7 @@ func TestReceiveChecksFreeSpace(t *testing.T) {
 			fs.TestingSetDiskUsage(vfs.DiskUsage{AvailBytes: c.free, TotalBytes: 1000})
 			_, err := Receive(fs, bytes.NewReader(b), "to", c.limit, nil)
 			if (err == nil) != c.ok {
-				t.Fatalf("got %v", err)
+				t.Fatalf("got %v, want success = %t", err, c.ok)
 			}
 			if err != nil {
 				mustNotExist(t, fs, "to")
@@ -179,13 +184,13 @@ func TestDestination(t *testing.T) {
 	fs := vfs.NewMem()
 	writeFiles(t, fs, "to", map[string]string{"mine": "x"})
 	if _, err := Receive(fs, bytes.NewReader(b), "to", Limits{}, nil); !errors.Is(err, os.ErrExist) {
-		t.Errorf("over another: %v", err)
+		t.Errorf("existing destination: got %v, want ErrExist", err)
 	}
 	if got := readFiles(t, fs, "to"); len(got) != 1 {
-		t.Errorf("what was there is %v", got)
+		t.Errorf("the existing destination now has %v, want its one file", got)
 	}
 	if _, err := Receive(fs, bytes.NewReader(b), "no/where", Limits{}, nil); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("no parent: %v", err)
+		t.Errorf("missing parent: got %v, want ErrNotExist", err)
 	}
 	writeFiles(t, fs, "new.partial", map[string]string{"stale": "x"})
 	_, err := Receive(fs, bytes.NewReader(b), "new", Limits{}, nil)
@@ -206,10 +211,10 @@ func TestReceiver(t *testing.T) {
 	r.Abort()
 	mustNotExist(t, fs, "to")
 	if _, err := r.Write(b); err == nil {
-		t.Error("it writes after Abort")
+		t.Error("Write after Abort: got nil, want an error")
 	}
 	if _, err := r.Finish(); err == nil {
-		t.Error("it finishes after Abort")
+		t.Error("Finish after Abort: got nil, want an error")
 	}
 	r = NewReceiver(fs, "to", Limits{}, nil)
 	b[len(b)-1] ^= 1
@@ -217,7 +222,7 @@ func TestReceiver(t *testing.T) {
 	_, again := r.Write(b)
 	_, last := r.Finish()
 	if first == nil || !errors.Is(again, first) || !errors.Is(last, first) {
-		t.Errorf("errors %v, %v, %v", first, again, last)
+		t.Errorf("Write, Write and Finish returned %v, %v, %v, want the same error", first, again, last)
 	}
 	mustNotExist(t, fs, "to")
 }
@@ -230,7 +235,7 @@ func TestReadFails(t *testing.T) {
 	fs := vfs.NewMem()
 	_, err := Receive(fs, io.MultiReader(bytes.NewReader(b[:len(b)-40]), failingReader{broken}), "to", Limits{}, nil)
 	if !errors.Is(err, broken) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want %v", err, broken)
 	}
 	mustNotExist(t, fs, "to")
 }
@@ -259,12 +264,12 @@ func TestDiskFails(t *testing.T) {
 		if n <= fail { // all of them were tried
 			must(t, err)
 			if fail < 10 {
-				t.Errorf("only %d operations", fail)
+				t.Errorf("Receive made %d disk writes, want at least 10", fail)
 			}
 			return
 		}
 		if !errors.Is(err, syscall.ENOSPC) || h.Files != nil {
-			t.Fatalf("operation %d fails: %v", fail, err)
+			t.Fatalf("disk write %d fails: got %v, want ENOSPC and no header", fail, err)
 		}
 		mustNotExist(t, mem, "to")
 	}
@@ -288,13 +293,13 @@ func TestReceiveIsAtomicAcrossCrashes(t *testing.T) {
 			if _, err := fs.Stat("data/to"); err != nil {
 				absent++
 			} else if got := readFiles(t, fs, "data/to"); fmt.Sprint(got) != fmt.Sprint(sampleFiles()) {
-				t.Errorf("a crash leaves %v", got)
+				t.Errorf("a crash leaves %v, want all files or no directory", got)
 			} else {
 				whole++
 			}
 			_, err := Receive(fs, bytes.NewReader(b), "data/to", Limits{}, nil) // again, after the crash
 			if err != nil && !errors.Is(err, os.ErrExist) {
-				t.Errorf("after a crash: %v", err)
+				t.Errorf("Receive after a crash: got %v, want nil or ErrExist", err)
 			}
 		}
 		fs := errorfs.Wrap(mem, errorfs.InjectorFunc(func(op errorfs.Op) error {
@@ -312,7 +317,7 @@ func TestReceiveIsAtomicAcrossCrashes(t *testing.T) {
 		}
 	}
 	if whole == 0 || absent == 0 {
-		t.Errorf("%d crashes leave the directory and %d do not: expected some of both", whole, absent)
+		t.Errorf("%d crashes leave the directory and %d do not, want some of both", whole, absent)
 	}
 }
 
@@ -331,12 +336,12 @@ func FuzzReceive(f *testing.F) {
 			h, err := Receive(fs, bytes.NewReader(b), "to", Limits{}, nil)
 			if err != nil {
 				if names, err := fs.List(""); err != nil || len(names) != 0 {
-					t.Fatalf("it leaves %v, %v", names, err)
+					t.Fatalf("a refused archive leaves %v, %v, want nothing", names, err)
 				}
 				continue
 			}
 			if names, err := fs.List(""); err != nil || len(names) != 1 {
-				t.Fatalf("it leaves %v, %v", names, err)
+				t.Fatalf("an accepted archive leaves %v, %v, want one directory", names, err)
 			}
 			src, err := New(fs, "to", h)
 			must(t, err)

@@ -19,7 +19,7 @@ func TestVerify(t *testing.T) {
 	got, err := Verify(bytes.NewReader(whole))
 	must(t, err)
 	if !reflect.DeepEqual(got, want) {
-		t.Errorf("header %+v: expected %+v", got, want)
+		t.Errorf("header %+v, want %+v", got, want)
 	}
 	for i := 0; i < len(whole); i += 13 { // Verify is Receive, for which TestReceiveDetectsEveryAlteredByte tries each byte
 		altered := bytes.Clone(whole)
@@ -27,11 +27,11 @@ func TestVerify(t *testing.T) {
 		for what, damaged := range map[string][]byte{"cut": whole[:i], "altered": altered} {
 			var e *DamagedError
 			if _, err := Verify(bytes.NewReader(damaged)); !errors.As(err, &e) {
-				t.Fatalf("%s at byte %d: %v, expected a DamagedError", what, i, err)
+				t.Fatalf("%s at byte %d: got %v, want a DamagedError", what, i, err)
 			}
 		}
 	}
 	if _, err := Verify(bytes.NewReader(append(whole, 0))); err == nil {
-		t.Error("an archive with a byte behind it passes")
+		t.Error("archive with a trailing byte: got nil, want an error")
 	}
 }

@@ -36,7 +36,10 @@ func newFixture(t testing.TB) *fixture {
 		Data: t.TempDir(), Trust: rogue.Must(proof.ParseLogs([]byte("log " + f.Key()))), Now: time.Now,
 		Nodes: []*client.Client{clientOf(f.node)},
 	})
-	t.Cleanup(func() { f.restart(); f.node.Close() })
+	t.Cleanup(func() {
+		f.restart()
+		f.node.Close()
+	})
 	return f
 }
 
@@ -44,9 +47,17 @@ func clientOf(n *rogue.Node) *client.Client {
 	return rogue.Must(client.New(n.URL, client.Options{Timeout: 2 * time.Minute}))
 }
 
-func (f *fixture) restart() { f.Auditor = rogue.Must(New(f.config), f.Close()) }
+// restart replaces the auditor by a new one on the same data.
+func (f *fixture) restart() {
+	next := New(f.config)
+	if err := f.Close(); err != nil {
+		f.Fatal(err)
+	}
+	f.Auditor = next
+}
 
-// expectAudit shows something to the auditor, and expects an error of this kind, or nil.
+// expectAudit lets the node serve h, runs an audit, and expects an error of this kind that contains text. A nil kind
+// means success.
 func (f *fixture) expectAudit(h http.Handler, kind error, text string) error {
 	f.Helper()
 	f.node.Show(h)
@@ -57,6 +68,7 @@ func (f *fixture) expectAudit(h http.Handler, kind error, text string) error {
 	return err
 }
 
+// file returns the path of one of the auditor's files for the current log.
 func (f *fixture) file(name string) string {
 	return rogue.Must(witness.MakeDir(f.config.Data, f.Origin)).File(name)
 }
@@ -80,26 +92,42 @@ func TestAuditResumesAfterRestart(t *testing.T) {
 	rogue.Must(0, os.Truncate(f.file("leaves"), (batchLeaves+500)*merkle.LeafSize+3)) // what a crash may leave
 	f.expectAudit(withoutTile("0"), nil, "")
 	if p := f.Progress(); p.Audited != v.Size || p.Size != v.Size || p.Subjects != batchLeaves+1004 {
-		t.Errorf("%+v", p)
+		t.Errorf("got the progress %+v, want %d leaves audited and %d subjects", p, v.Size, batchLeaves+1004)
 	}
 	f.expectAudit(early, nil, "") // a node that is behind
 }
 
 func TestProvenMisbehaviourStopsAuditPermanently(t *testing.T) {
 	t.Parallel()
+	// Each key is a part of the expected finding. earlier is the registry before it grew by 600 entries.
 	for want, misbehave := range map[string]func(r, earlier *rogue.Registry) rogue.View{
-		"seals a wrong map":   func(r, earlier *rogue.Registry) rogue.View { r.TakeMap(earlier); return r.Seal() },
-		"was not deactivated": func(r, _ *rogue.Registry) rogue.View { r.Erase(); return r.Seal() },
+		"seals a wrong map": func(r, earlier *rogue.Registry) rogue.View {
+			r.TakeMap(earlier)
+			return r.Seal()
+		},
+		"was not deactivated": func(r, _ *rogue.Registry) rogue.View {
+			r.Erase()
+			return r.Seal()
+		},
 		"final only after 72h": func(r, _ *rogue.Registry) rogue.View {
 			r.Deactivate()
 			r.Skew = time.Minute
 			r.Erase()
 			return r.Seal()
 		},
-		"under its old origin":    func(r, _ *rogue.Registry) rogue.View { r.Epoch++; return r.Seal() },
-		"with the one of size 7":  func(_, earlier *rogue.Registry) rogue.View { return earlier.Seal() },
-		"it has signed the roots": func(_, earlier *rogue.Registry) rogue.View { earlier.Grow(600); return earlier.Seal() },
-		"size 907 does not begin": func(_, earlier *rogue.Registry) rogue.View { earlier.Grow(900); return earlier.Seal() },
+		"under its old origin": func(r, _ *rogue.Registry) rogue.View {
+			r.Epoch++
+			return r.Seal()
+		},
+		"with the one of size 7": func(_, earlier *rogue.Registry) rogue.View { return earlier.Seal() },
+		"it has signed the roots": func(_, earlier *rogue.Registry) rogue.View {
+			earlier.Grow(600)
+			return earlier.Seal()
+		},
+		"size 907 does not begin": func(_, earlier *rogue.Registry) rogue.View {
+			earlier.Grow(900)
+			return earlier.Seal()
+		},
 	} {
 		t.Run(want, func(t *testing.T) {
 			f := newFixture(t)
@@ -111,7 +139,7 @@ func TestProvenMisbehaviourStopsAuditPermanently(t *testing.T) {
 			found := f.expectAudit(misbehave(f.Registry, earlier), registry.Unverifiable, want).(*Finding)
 			proved, err := audit.Check(bytes.NewReader(rogue.Must(os.ReadFile(found.Evidence))), f.config.Trust)
 			if err != nil || proved.Detail != found.Detail || !found.Final {
-				t.Errorf("%+v: its evidence proves %v, %v", found, proved, err)
+				t.Errorf("got the finding %+v, whose evidence proves %v, %v, want a final finding with the same detail", found, proved, err)
 			}
 			f.expectAudit(honest, registry.Unverifiable, want)
 			f.restart()
@@ -154,7 +182,7 @@ func TestOneHonestNodeIsEnough(t *testing.T) {
 		v := f.Seal()
 		f.expectAudit(v, nil, "")
 		if f.Progress().Audited != v.Size {
-			t.Errorf("%+v: expected size %d", f.Progress(), v.Size)
+			t.Errorf("got %+v, want size %d", f.Progress(), v.Size)
 		}
 	}
 }
@@ -193,19 +221,26 @@ var subjects = flag.Int("subjects", 1_000_000, "of the log in BenchmarkAudit")
 // The server runs in the same process.
 func BenchmarkAudit(b *testing.B) {
 	f := newFixture(b)
-	now, whole := time.Now(), new(merkle.WholeMap[struct{}])
+	now := time.Now()
+	whole := new(merkle.WholeMap[struct{}])
 	var leaves []merkle.Leaf
 	for i := range *subjects {
 		l := rogue.Must(merkle.NewLeaf(merkle.TypeCreate, merkle.RecordKey(strconv.Itoa(i)), 0, now.UnixMilli(), [32]byte{}))
 		opening, _ := whole.Edit(l.Subject())
-		*opening, leaves = opening.Next(l), append(leaves, l)
+		*opening = opening.Next(l)
+		leaves = append(leaves, l)
 		if i%1024 == 1023 || i == *subjects-1 {
 			leaves = append(leaves, rogue.Must(merkle.NewSeal(whole.Root(), 1, now.UnixMilli())))
 		}
 	}
 	v := f.Seal().With(leaves)
-	f.config.Now, whole = func() time.Time { return now }, nil
-	heap := func() (m runtime.MemStats) { runtime.GC(); runtime.ReadMemStats(&m); return m }
+	f.config.Now = func() time.Time { return now }
+	whole = nil
+	heap := func() (m runtime.MemStats) {
+		runtime.GC()
+		runtime.ReadMemStats(&m)
+		return m
+	}
 	before := heap()
 	for b.Loop() {
 		f.config.Data = b.TempDir()

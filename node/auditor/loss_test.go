@@ -12,7 +12,7 @@ import (
 
 type counts = map[registry.EntryType]int64
 
-// restore goes on from a backup under a new log, and has the auditor approve that.
+// restore continues the registry from a backup under a new log origin, and audits the new log.
 func (f *fixture) restore(backup *rogue.Registry) {
 	f.Helper()
 	epoch := f.Epoch + 1
@@ -36,7 +36,7 @@ func TestLossCountsEntriesMissingAfterRestore(t *testing.T) {
 
 		got, err := f.Loss(t.Context(), f.Origin)
 		if err != nil || got.Former != former || !maps.Equal(got.Entries, want) {
-			t.Errorf("%s: got %+v, %v: expected %v of %s", name, got, err, want, former)
+			t.Errorf("%s: got %+v, %v, want %v of %s", name, got, err, want, former)
 		}
 	}
 
@@ -56,7 +56,7 @@ func TestLossCountsEntriesMissingAfterRestore(t *testing.T) {
 	f.restore(rogue.New())
 	got, err := f.Loss(t.Context(), f.Origin)
 	if err != nil || got.Entries[registry.EntryPolicy] != 1 || got.Entries[registry.EntryCreate] < 11 {
-		t.Errorf("a log that shares no leaf: got %+v, %v: expected the policy and all passports", got, err)
+		t.Errorf("a log that shares no leaf: got %+v, %v, want the policy and all passports", got, err)
 	}
 }
 
@@ -65,13 +65,13 @@ func TestLossIsUnknownWithoutTheFormerLog(t *testing.T) {
 	f := newFixture(t)
 	f.restore(f.Registry)
 	if got, err := f.Loss(t.Context(), f.Origin); err != nil || got.Former != "" {
-		t.Errorf("a new auditor: got %+v, %v: expected no former log", got, err)
+		t.Errorf("a new auditor: got %+v, %v, want no former log", got, err)
 	}
 
 	leaves := f.file(leavesFile)
 	f.restore(f.Registry)
 	rogue.Must(0, os.Truncate(leaves, 100))
 	if got, err := f.Loss(t.Context(), f.Origin); err == nil {
-		t.Errorf("the former log is cut off: got %+v: expected an error", got)
+		t.Errorf("the former log is cut off: got %+v, want an error", got)
 	}
 }

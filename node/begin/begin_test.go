@@ -18,10 +18,10 @@ func TestBootstrapWaitRestartsWhenFounderIsMissing(t *testing.T) {
 	var timer quietTimer
 	for i, tt := range []struct {
 		canBootstrap bool
-		wantSeconds  time.Duration // in seconds; the steps are one second apart
+		wantSeconds  time.Duration // the steps are one second apart
 	}{{false, 0}, {true, 0}, {true, 1}, {true, 2}, {false, 0}, {false, 0}, {true, 0}, {true, 1}} {
 		if got := timer.observe(tt.canBootstrap, began.Add(time.Duration(i)*time.Second)); got != tt.wantSeconds*time.Second {
-			t.Errorf("after %d s: %v, expected %d s", i, got, tt.wantSeconds)
+			t.Errorf("after %d s: got %v, want %d s", i, got, tt.wantSeconds)
 		}
 	}
 }
@@ -30,7 +30,8 @@ func TestBootstrapWaitRestartsWhenFounderIsMissing(t *testing.T) {
 // that got no further. It keeps the newest.
 func TestAdmissionKeepsNewestRecoveryRecord(t *testing.T) {
 	t.Parallel()
-	early, late := &RecoveryRecord{FormerMembers: []string{"n3"}, Index: 7, Term: 1 << 30}, &RecoveryRecord{FormerMembers: []string{"n1", "n4"}, Index: 9, Term: 1 << 31}
+	early := &RecoveryRecord{FormerMembers: []string{"n3"}, Index: 7, Term: 1 << 30}
+	late := &RecoveryRecord{FormerMembers: []string{"n1", "n4"}, Index: 9, Term: 1 << 31}
 	for _, tt := range []struct {
 		name                  string
 		before, learned, want *RecoveryRecord
@@ -38,7 +39,8 @@ func TestAdmissionKeepsNewestRecoveryRecord(t *testing.T) {
 		{name: "none"},
 		{name: "the first", learned: early, want: early},
 		{name: "a leader that was not told", before: early, want: early},
-		{name: "members were joined since", before: early, learned: &RecoveryRecord{Index: 7, Term: 1 << 30}, want: &RecoveryRecord{Index: 7, Term: 1 << 30}},
+		{name: "members were joined since", before: early, learned: &RecoveryRecord{Index: 7, Term: 1 << 30},
+			want: &RecoveryRecord{Index: 7, Term: 1 << 30}},
 		{name: "a second recovery", before: early, learned: late, want: late},
 		{name: "a leader of before the second", before: late, learned: early, want: late},
 	} {
@@ -50,13 +52,21 @@ func TestAdmissionKeepsNewestRecoveryRecord(t *testing.T) {
 			}
 		}
 		r, err := d.RecoveryRecord()
-		if err != nil || (r == nil) != (tt.want == nil) || r != nil && (r.Index != tt.want.Index || r.Term != tt.want.Term || !slices.Equal(r.FormerMembers, tt.want.FormerMembers)) {
-			t.Errorf("%s: %+v, %v: expected %+v", tt.name, r, err, tt.want)
+		if err != nil || !sameRecovery(r, tt.want) {
+			t.Errorf("%s: got %+v, %v, want %+v", tt.name, r, err, tt.want)
 		}
 		if term, err := d.Log.GetUint64(raftlog.KeyCurrentTerm); term != 6 {
-			t.Errorf("%s: term %d, %v: expected 6", tt.name, term, err)
+			t.Errorf("%s: term %d, %v, want 6", tt.name, term, err)
 		}
 	}
+}
+
+// sameRecovery reports whether two records describe the same recovery, or are both nil.
+func sameRecovery(x, y *RecoveryRecord) bool {
+	if x == nil || y == nil {
+		return x == y
+	}
+	return x.Index == y.Index && x.Term == y.Term && slices.Equal(x.FormerMembers, y.FormerMembers)
 }
 
 func openLog(t *testing.T) *raftlog.Log {

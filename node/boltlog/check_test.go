@@ -50,9 +50,12 @@ func TestDamagedLog(t *testing.T) {
 		{"cut off behind the first pages", func(b []byte) []byte { return b[:2*page] }},
 		{"cut off in the first page", func(b []byte) []byte { return b[:100] }},
 		{"both first pages overwritten", overwrite(0, 2*page)},
-		{"all but them overwritten", overwrite(2*page, len(whole))},
+		{"all but the first pages overwritten", overwrite(2*page, len(whole))},
 		{"the second half overwritten", overwrite(len(whole)/2, len(whole))},
-		{"zeros behind them", func(b []byte) []byte { clear(b[2*page:]); return b }},
+		{"zeros behind the first pages", func(b []byte) []byte {
+			clear(b[2*page:])
+			return b
+		}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -62,19 +65,19 @@ func TestDamagedLog(t *testing.T) {
 			}
 			db, err := Open(path, Options(1<<20))
 			if err == nil {
-				t.Fatal("opened", db.Close())
+				t.Fatalf("Open succeeded (Close: %v), want an error", db.Close())
 			}
 			if !strings.Contains(err.Error(), "is damaged") || !strings.Contains(err.Error(), Wipe) {
-				t.Errorf("got %v: expected to be told that it is damaged, and what to do", err)
+				t.Errorf("got %v, want an error that says that it is damaged, and what to do", err)
 			}
 		})
 	}
 	db, err = Open(path, Options(1<<20))
 	if err != nil {
-		t.Fatal("the whole log: ", err)
+		t.Fatalf("opening the undamaged log: %v", err)
 	}
 	if last, err := db.LastIndex(); err != nil || last != 300 {
-		t.Errorf("last index %d, %v", last, err)
+		t.Errorf("undamaged log: got the last index %d, %v, want 300", last, err)
 	}
 	if err := db.Close(); err != nil {
 		t.Error(err)

@@ -117,7 +117,7 @@ func newCorruptor(t *testing.T, path string) *corruptor {
 // used returns the part of the file that was ever written.
 func (c *corruptor) used() int { return len(bytes.TrimRight(c.whole, "\x00")) }
 
-// setByte changes one byte.
+// setByte reads a copy of the file in which one byte is changed.
 func (c *corruptor) setByte(at int, to byte) {
 	c.count++
 	corrupted := filepath.Join(c.dir, fmt.Sprint(c.count)) // a new file each time: Bolt may keep one open
@@ -129,9 +129,9 @@ func (c *corruptor) setByte(at int, to byte) {
 	var got logContents
 	switch err := got.read(corrupted); {
 	case err == nil && !reflect.DeepEqual(got, c.want):
-		c.t.Errorf("%s: it reads other than was written, with entries %d to %d and %.40q", what, got.First, got.Last, got.Values)
+		c.t.Errorf("%s: the damage is undetected, and the log reads as entries %d to %d with the values %.40q", what, got.First, got.Last, got.Values)
 	case err != nil && (!IsDamage(err) || !strings.Contains(err.Error(), Wipe)):
-		c.t.Errorf("%s: %v: expected to be told that the log is damaged, and what to do", what, err)
+		c.t.Errorf("%s: got %v, want an error that says that the log is damaged, and what to do", what, err)
 	case err != nil:
 		c.detected++
 	}
@@ -151,7 +151,8 @@ func flipBits(t *testing.T, oneIn int) {
 	for name, path := range map[string]string{"this release": sampleLog(t, 4), "2f6334b": releasedLog(t)} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c, rng := newCorruptor(t, path), rand.New(rand.NewPCG(1, 2))
+			c := newCorruptor(t, path)
+			rng := rand.New(rand.NewPCG(1, 2))
 			const heads = 48 // the header of a page, and the positions of its first elements
 			var written []int
 			for at := range c.used() {
@@ -165,7 +166,7 @@ func flipBits(t *testing.T, oneIn int) {
 				c.flip(written[rng.IntN(len(written))], rng.IntN(8))
 			}
 			if c.detected < c.count/5 {
-				t.Errorf("%d of %d flips were found: expected more", c.detected, c.count)
+				t.Errorf("%d of %d flips were found, want at least a fifth", c.detected, c.count)
 			}
 			t.Logf("%d of %d flips were found, the others hit what nobody reads", c.detected, c.count)
 		})
@@ -175,7 +176,8 @@ func flipBits(t *testing.T, oneIn int) {
 // A vote is in the record and in its copy, each under a key. No flip in any of them changes it.
 func TestBitFlipChangesNoVote(t *testing.T) {
 	t.Parallel()
-	c, rng := newCorruptor(t, sampleLog(t, 4)), rand.New(rand.NewPCG(1, 2))
+	c := newCorruptor(t, sampleLog(t, 4))
+	rng := rand.New(rand.NewPCG(1, 2))
 	root := int(c.head().root) * c.page // few values are inside the root page
 	page := bytes.TrimRight(c.whole[root:root+c.page], "\x00")
 	if bytes.Count(page, []byte("LastVoteCand")) != 2 {
@@ -204,10 +206,10 @@ func TestZeroedElementCountIsDetected(t *testing.T) {
 	t.Parallel()
 	c := newCorruptor(t, sampleLog(t, 4))
 	for at := 2 * c.page; at < c.used(); at += c.page {
-		c.setByte(at+10, 0)
+		c.setByte(at+10, 0) // the element count in the page header
 	}
 	if c.detected < 3 {
-		t.Errorf("%d were found: expected one for each page in use", c.detected)
+		t.Errorf("%d were found, want one for each page in use", c.detected)
 	}
 }
 
@@ -220,7 +222,8 @@ func TestReferenceToOlderPageIsDetected(t *testing.T) {
 	var follow func(number int)
 	follow = func(number int) {
 		page := number * c.page
-		kind, count := native.Uint16(c.whole[page+8:]), int(native.Uint16(c.whole[page+10:]))
+		kind := native.Uint16(c.whole[page+8:])
+		count := int(native.Uint16(c.whole[page+10:]))
 		for i := range count {
 			element := page + pageHeader + i*elementSize
 			at := element + 8
@@ -237,7 +240,7 @@ func TestReferenceToOlderPageIsDetected(t *testing.T) {
 	}
 	follow(int(head.root))
 	if c.detected < 100 {
-		t.Errorf("%d of %d wrong references were found: expected more", c.detected, c.count)
+		t.Errorf("%d of %d wrong references were found, want at least 100", c.detected, c.count)
 	}
 }
 
@@ -254,7 +257,7 @@ func TestFlippedFirstOrLastKeyIsDetected(t *testing.T) {
 		const entry = "\x86\xaaAppendedAt" // how each entry begins, right behind its key
 		replaceIn(t, db.Path(), string(bigEndian(tt.from))+entry, string(bigEndian(tt.to))+entry)
 		if _, err := Open(db.Path(), unsynced(0)); !IsDamage(err) {
-			t.Errorf("%+v: %v: expected damage", tt, err)
+			t.Errorf("%+v: got %v, want damage", tt, err)
 		}
 	}
 }
@@ -280,10 +283,10 @@ func TestLogThatLostLastEntryRefusesWrites(t *testing.T) {
 	defer db.Close()
 	must(t, db.store.DeleteRange(13, 13))
 	if err := db.GetLog(13, new(raft.Log)); !IsDamage(err) {
-		t.Errorf("reading the last entry: %v: expected damage", err)
+		t.Errorf("reading the last entry: got %v, want damage", err)
 	}
 	if err := db.StoreLog(&raft.Log{Index: 14, Term: 4}); !IsDamage(err) {
-		t.Errorf("an append: %v: expected damage", err)
+		t.Errorf("an append: got %v, want damage", err)
 	}
 }
 
@@ -308,7 +311,8 @@ func BenchmarkLogWrite(b *testing.B) {
 					b.Fatal(err)
 				}
 				defer db.Close()
-				data, index := bytes.Repeat([]byte("x"), size), uint64(0)
+				data := bytes.Repeat([]byte("x"), size)
+				index := uint64(0)
 				for b.Loop() {
 					index++
 					if err := db.StoreLogs([]*raft.Log{{Index: index, Term: 1, Data: data, AppendedAt: time.Now()}}); err != nil {

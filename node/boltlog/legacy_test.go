@@ -45,22 +45,22 @@ func TestLogWithLegacyChecksumsOpens(t *testing.T) {
 	t.Parallel()
 	path := releasedLog(t)
 	want := []string{"CurrentTerm 0000000000000004 <nil>", "LastVoteTerm 0000000000000004 <nil>", "LastVoteCand 6e32 <nil>"}
-	for range 2 { // before and after it was taken over
+	for range 2 { // before and after it was migrated
 		var h logContents
 		must(t, h.read(path))
 		if h.First != 3 || h.Last != 6 || string(h.Entries[3].Data) != "of an earlier release" || !slices.Equal(h.Values[:3], want) {
-			t.Errorf("it holds %+v", h)
+			t.Errorf("got %+v, want the entries 3 to 6 and the values %q", h, want)
 		}
 	}
 	replaceIn(t, path, "Extensions", "Extensionr")
 	if err := new(logContents).read(path); !IsDamage(err) {
-		t.Errorf("entries that have lost their checksums: %v: expected damage", err)
+		t.Errorf("entries that have lost their checksums: got %v, want damage", err)
 	}
 
 	path = releasedLog(t)
 	replaceIn(t, path, "LastVoteCandn2", "LastVoteCandn3")
 	if err := new(logContents).read(path); !IsDamage(err) {
-		t.Errorf("a vote that the account contradicts: %v: expected damage", err)
+		t.Errorf("a vote that the legacy checksums contradict: got %v, want damage", err)
 	}
 }
 
@@ -91,15 +91,16 @@ func TestLogWithoutChecksumsSurvivesUpgradeAndDowngrade(t *testing.T) {
 		t.Helper()
 		var h logContents
 		if err := h.read(path); err != nil || len(h.Entries) != last {
-			t.Fatalf("%d entries, %v: expected %d", len(h.Entries), err, last)
+			t.Fatalf("%d entries, %v, want %d", len(h.Entries), err, last)
 		}
+		checksums := 0
 		for _, l := range h.Entries {
 			if len(l.Extensions) > 0 {
-				wantChecksums--
+				checksums++
 			}
 		}
-		if wantChecksums != 0 {
-			t.Errorf("%d more entries than expected are without a checksum", wantChecksums)
+		if checksums != wantChecksums {
+			t.Errorf("%d entries have a checksum, want %d", checksums, wantChecksums)
 		}
 	}
 	appendAsOld(1, 4)
@@ -115,7 +116,7 @@ func TestLogWithoutChecksumsSurvivesUpgradeAndDowngrade(t *testing.T) {
 	replaceIn(t, path, "Extensions", "Extensionr")
 	withCurrentRelease(t, path, func(db *File) error {
 		if err := db.GetLog(10, new(raft.Log)); !IsDamage(err) {
-			t.Errorf("an entry that has lost its checksum: %v", err)
+			t.Errorf("an entry that has lost its checksum: got %v, want damage", err)
 		}
 		return nil
 	})
@@ -124,13 +125,14 @@ func TestLogWithoutChecksumsSurvivesUpgradeAndDowngrade(t *testing.T) {
 // A crash in Set leaves a copy that differs from the record. An earlier release must not take it for the vote.
 func TestTheCopyOfAVoteIsRepaired(t *testing.T) {
 	t.Parallel()
-	path, key := sampleLog(t, 4), []byte("LastVoteCand")
+	path := sampleLog(t, 4)
+	key := []byte("LastVoteCand")
 	withCurrentRelease(t, path, func(db *File) error { return db.store.Set(key, []byte("n3")) })
 	withCurrentRelease(t, path, func(*File) error { return nil })
 	withOldRelease(t, path, func(db *raftboltdb.BoltStore) error {
 		vote, err := db.Get(key)
 		if string(vote) != "n2" {
-			t.Errorf("the vote is for %q: expected n2", vote)
+			t.Errorf("the vote is for %q, want n2", vote)
 		}
 		return err
 	})
@@ -146,7 +148,7 @@ func TestLogOfNewerReleaseIsRefused(t *testing.T) {
 	before := contentOf(t, path)
 	_, err := Open(path, Options(0))
 	if err == nil || IsDamage(err) || !strings.Contains(err.Error(), path+": a newer release of dcann wrote the Raft log, in format 2") {
-		t.Errorf("got %v: expected the file, its format and the newer release, and no damage", err)
+		t.Errorf("got %v, want the file, its format and the newer release, and no damage", err)
 	}
 	if !slices.Equal(contentOf(t, path), before) {
 		t.Error("the file was changed")
@@ -161,10 +163,10 @@ func TestOpenWithNilOrReadOnlyOptions(t *testing.T) {
 		db, err := Open(path, o)
 		must(t, err)
 		if term, err := db.GetUint64([]byte("CurrentTerm")); term != 4 {
-			t.Errorf("the term is %d, %v: expected 4", term, err)
+			t.Errorf("the term is %d, %v, want 4", term, err)
 		}
 		if got := db.DB().Path(); got != path {
-			t.Errorf("DB is of %s: expected %s", got, path)
+			t.Errorf("DB is of %s, want %s", got, path)
 		}
 		must(t, db.Close())
 	}

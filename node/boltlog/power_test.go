@@ -28,9 +28,11 @@ func TestTornTransactionLeavesLogReadable(t *testing.T) {
 	failPower(t, 40)
 }
 
-// failPower makes so many transactions, and tears every second one.
+// failPower makes random transactions. For every second one, it reads the file that a power failure in the middle
+// would leave.
 func failPower(t *testing.T, steps int) {
-	path, tornPath := filepath.Join(t.TempDir(), "raft.db"), filepath.Join(t.TempDir(), "cut.db")
+	path := filepath.Join(t.TempDir(), "raft.db")
+	tornPath := filepath.Join(t.TempDir(), "cut.db")
 	db, err := Open(path, unsynced(0))
 	if err != nil {
 		t.Fatal(err)
@@ -49,7 +51,7 @@ func failPower(t *testing.T, steps int) {
 				t.Fatal(err)
 			}
 			if err := readAll(tornPath); err != nil {
-				t.Fatalf("step %d: %v", step, err)
+				t.Fatalf("step %d: reading the torn file: got %v, want nil", step, err)
 			}
 		}
 		before = after
@@ -88,7 +90,8 @@ func randomTransaction(db *File, rng *rand.Rand, first, next uint64) (uint64, ui
 		return first, from, db.DeleteRange(from, next-1)
 	}
 	// Set makes these two transactions.
-	key, value := []byte{byte('a' + rng.IntN(5))}, bytes.Repeat([]byte("v"), 1+rng.IntN(50))
+	key := []byte{byte('a' + rng.IntN(5))}
+	value := bytes.Repeat([]byte("v"), 1+rng.IntN(50))
 	if rng.IntN(2) == 0 {
 		return first, next, db.store.Set(key, value)
 	}

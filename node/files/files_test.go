@@ -30,7 +30,7 @@ func TestPowerFailure(t *testing.T) {
 		}
 		got, err := io.ReadAll(f)
 		if err != nil || string(got) != content {
-			t.Errorf("after a crash the file has %q, %v: expected %q", got, err, content)
+			t.Errorf("after a crash the file has %q, %v, want %q", got, err, content)
 		}
 	}
 }
@@ -45,7 +45,7 @@ func TestDirectoriesThatCannotBeRead(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = os.Chmod(dir, 0o700) })
 	if err := Create(filepath.Join(dir, "key"), []byte("secret"), 0o600); err != nil {
-		t.Errorf("the file is there, but the error is %v", err)
+		t.Errorf("Create in a write-only directory: got %v, want nil", err)
 	}
 }
 
@@ -56,7 +56,7 @@ func TestReplace(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := Create(path, []byte("other"), 0o600); !errors.Is(err, fs.ErrExist) {
-		t.Errorf("written over: %v", err)
+		t.Errorf("Create over an existing file: got %v, want ErrExist", err)
 	}
 	if err := Replace(path, []byte("new"), 0o600); err != nil {
 		t.Fatal(err)
@@ -69,11 +69,11 @@ func TestReplace(t *testing.T) {
 	}
 	info, err := os.Stat(path)
 	if err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("mode %v, %v: expected 0600", info.Mode(), err)
+		t.Errorf("mode %v, %v, want 0600", info.Mode(), err)
 	}
 	content, err := os.ReadFile(path)
 	left, _ := filepath.Glob(filepath.Join(filepath.Dir(path), "*"))
 	if err != nil || string(content) != "new" || len(left) != 1 {
-		t.Errorf("%q, %v, beside %s: expected new, alone", content, err, strings.Join(left, " "))
+		t.Errorf("got %q, %v, and the files %s, want one file with the new content", content, err, strings.Join(left, " "))
 	}
 }

@@ -13,7 +13,7 @@ func TestAppliedIndexWakesWaiters(t *testing.T) {
 	for want := range uint64(200) {
 		wg.Go(func() {
 			if err := a.wait(t.Context(), nil, want); err != nil || a.load() < want {
-				t.Errorf("wait(%d) returned %v at index %d", want, err, a.load())
+				t.Errorf("wait(%d) returned %v at index %d, want nil at that index or later", want, err, a.load())
 			}
 		})
 	}
@@ -27,6 +27,6 @@ func TestAppliedIndexWakesWaiters(t *testing.T) {
 		t.Error("wait for an index that never comes returned nil")
 	}
 	if len(a.waiters) != 0 || a.waiting.Load() != 0 {
-		t.Errorf("%d waiters left behind", len(a.waiters))
+		t.Errorf("%d waiters left behind, want 0", len(a.waiters))
 	}
 }

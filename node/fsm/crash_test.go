@@ -15,6 +15,6 @@ func TestStateDirectorySurvivesPowerFailure(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := disk.CrashClone(vfs.CrashCloneCfg{}).Stat("data"); err != nil {
-		t.Error(err)
+		t.Errorf("stat after the power failure: got %v, want the directory to exist", err)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/node/files"
 )
 
-// A crash can leave other states and checkpoints beside the state in force. The next start removes them,
+// A crash can leave other states and checkpoints beside the active state. The next start removes them,
 // because they take space: a checkpoint holds on to files that the state has long replaced.
 func TestOpenDirRemovesLeftoverStates(t *testing.T) {
 	t.Parallel()
@@ -29,7 +29,7 @@ func TestOpenDirRemovesLeftoverStates(t *testing.T) {
 				}
 			}
 			for _, name := range []string{
-				"raft", active, firstState, // the first state may have been in force before
+				"raft", active, firstState, // the first state may have been active before
 				path.Base(stateDir.snapshotPath()), path.Base(stateDir.snapshotPath()),
 				stateDir.newName(7, 1), stateDir.newName(8, 1) + partial, pointerFile + files.TemporarySuffix,
 			} {
@@ -48,7 +48,7 @@ func TestOpenDirRemovesLeftoverStates(t *testing.T) {
 			slices.Sort(left)
 			slices.Sort(want)
 			if err != nil || !slices.Equal(left, want) || stateDir.current != active {
-				t.Errorf("there are %q, and %s is in force, %v: expected %q", left, stateDir.current, err, want)
+				t.Errorf("got the files %q and the active state %s, %v, want %q and %s", left, stateDir.current, err, want, active)
 			}
 		})
 	}
@@ -70,6 +70,6 @@ func TestCleanupKeepsOperatorFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	if left, _ := vfs.Default.List(dir); len(left) != len(names) {
-		t.Errorf("%q are left of %q", left, names)
+		t.Errorf("got the files %q, want %q", left, names)
 	}
 }

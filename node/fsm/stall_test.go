@@ -74,7 +74,7 @@ func TestSlowReceiverDiskIsNotTakenForStalledSender(t *testing.T) {
 	expectStalled := func(when string, want bool) {
 		t.Helper()
 		if got := snaps.stalledAt(clock.Steady() + time.Hour); got != want {
-			t.Errorf("%s, an hour later: the sender is taken for silent: %t", when, got)
+			t.Errorf("%s: stalled an hour later = %t, want %t", when, got, want)
 		}
 	}
 	expectStalled("nothing is received", false)

@@ -20,7 +20,12 @@ import (
 func TestMLDSAWitnessCountsTowardsQuorum(t *testing.T) {
 	t.Parallel()
 	private, public, err := formats.GenerateMLDSAKey("witness.example")
-	signer, r, server := rogue.Must(formats.NewSignerForCosignatureV1(rogue.Must(private, err))), rogue.New(), rogue.NewNode()
+	if err != nil {
+		t.Fatal(err)
+	}
+	signer := rogue.Must(formats.NewSignerForCosignatureV1(private))
+	r := rogue.New()
+	server := rogue.NewNode()
 	defer server.Close()
 	server.Answer(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodPost {
@@ -28,11 +33,12 @@ func TestMLDSAWitnessCountsTowardsQuorum(t *testing.T) {
 			return
 		}
 		text := bytes.Split(rogue.Must(io.ReadAll(r.Body)), []byte("\n\n"))[1]
-		_, line, _ := bytes.Cut(rogue.Must(note.Sign(&note.Note{Text: string(text) + "\n"}, signer)), []byte("\n\n"))
+		signed := rogue.Must(note.Sign(&note.Note{Text: string(text) + "\n"}, signer))
+		_, line, _ := bytes.Cut(signed, []byte("\n\n"))
 		_, _ = w.Write(line)
 	})
 	trust := rogue.Must(proof.ParseTrust(fmt.Appendf(nil, "log %s\nwitness w %s %s\nquorum w", r.Key(), public, server.URL)))
-	ws := NewWitnesses(trust, nil, func(warning string) { t.Error(warning) })
+	ws := NewWitnesses(trust, nil, func(warning string) { t.Errorf("unexpected warning: %s", warning) })
 	defer ws.Close()
 	published, v := r.Seal(), r.Seal()
 	if err := ws.Consult(t.Context(), Consultation{Next: v.Checkpoint, Inherited: v.Size, Published: published.Note}); err != nil {
@@ -40,10 +46,10 @@ func TestMLDSAWitnessCountsTowardsQuorum(t *testing.T) {
 	}
 	cosigned, quorum := ws.Ask(t.Context(), v.Checkpoint, fakeLog{}).Wait(t.Context())
 	if !quorum || !strings.Contains(cosigned, "— witness.example ") {
-		t.Fatalf("no quorum: %.300s", cosigned)
+		t.Fatalf("got %.300s, want a quorum with the cosignature of witness.example", cosigned)
 	}
 	v.Note = cosigned
 	if a, err := proof.Verify(v.Bundle(r.Alice, proof.Query{}), trust, nil, time.Now()); err != nil || a.Quorum != "w" {
-		t.Errorf("a bundle under that checkpoint: %v", err)
+		t.Errorf("verifying a bundle under that checkpoint: got %v, want the quorum w", err)
 	}
 }

@@ -41,10 +41,12 @@ func (c *countingSigner) Sign(text []byte) ([]byte, error) {
 	return c.Signer.Sign(text)
 }
 
+// The guard file records the last checkpoint that was signed. In each case that is size 5 of epoch 7.
 func TestSignRequiresExtensionOfLastCheckpoint(t *testing.T) {
 	t.Parallel()
 	const origin = "registry.example/xa"
-	honest, forked := fakeLog{4: {4}, 5: {5}, 6: {6}}, fakeLog{5: {15}, 6: {16}}
+	honest := fakeLog{4: {4}, 5: {5}, 6: {6}}
+	forked := fakeLog{5: {15}, 6: {16}}
 	for name, tc := range map[string]struct {
 		epoch   uint64
 		size    int64
@@ -53,39 +55,50 @@ func TestSignRequiresExtensionOfLastCheckpoint(t *testing.T) {
 		damage  func(guard string) error
 		refusal string
 	}{
-		"longer":             {7, 6, 6, honest, nil, ""},
-		"the same again":     {7, 5, 5, honest, nil, ""},
-		"a new log":          {8, 4, 4, honest, nil, ""},
-		"shorter":            {7, 4, 4, honest, nil, "shorter now"},
-		"another root":       {7, 5, 15, forked, nil, "entries differ"},
-		"a longer fork":      {7, 6, 16, forked, nil, "entries differ"},
-		"an earlier log":     {6, 6, 6, honest, nil, "newer log, of restore epoch 7"},
-		"not what is stored": {7, 6, 16, honest, nil, "another root"},
-		"a damaged guard":    {7, 6, 6, honest, func(g string) error { return os.Truncate(g, 30) }, "cannot be read"},
-		"no disk":            {7, 6, 6, honest, func(g string) error { return os.RemoveAll(filepath.Dir(g)) }, "before signing"},
+		"longer":             {epoch: 7, size: 6, root: 6, log: honest},
+		"the same again":     {epoch: 7, size: 5, root: 5, log: honest},
+		"a new log":          {epoch: 8, size: 4, root: 4, log: honest},
+		"shorter":            {epoch: 7, size: 4, root: 4, log: honest, refusal: "shorter now"},
+		"another root":       {epoch: 7, size: 5, root: 15, log: forked, refusal: "entries differ"},
+		"a longer fork":      {epoch: 7, size: 6, root: 16, log: forked, refusal: "entries differ"},
+		"an earlier log":     {epoch: 6, size: 6, root: 6, log: honest, refusal: "newer log, of restore epoch 7"},
+		"not what is stored": {epoch: 7, size: 6, root: 16, log: honest, refusal: "another root"},
+		"a damaged guard": {
+			epoch: 7,
+			size:  6, root: 6, log: honest, damage: func(g string) error { return os.Truncate(g, 30) },
+			refusal: "cannot be read",
+		},
+		"no disk": {
+			epoch: 7,
+			size:  6, root: 6, log: honest, damage: func(g string) error { return os.RemoveAll(filepath.Dir(g)) },
+			refusal: "before signing",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			private := testkit.Key()
-			key, guard := &countingSigner{Signer: private}, filepath.Join(t.TempDir(), "guard")
-			_, err := (&Notary{Key: private, Guard: guard}).Sign(proof.Checkpoint{Origin: origin, Epoch: 7, Size: 5, Root: honest[5]}, honest)
+			key := &countingSigner{Signer: private}
+			guard := filepath.Join(t.TempDir(), "guard")
+			last := proof.Checkpoint{Origin: origin, Epoch: 7, Size: 5, Root: honest[5]}
+			_, err := (&Notary{Key: private, Guard: guard}).Sign(last, honest)
 			if err == nil && tc.damage != nil {
 				err = tc.damage(guard)
 			}
 			if err != nil {
 				t.Fatal(err)
 			}
-			signed, err := (&Notary{Key: key, Guard: guard}).Sign(proof.Checkpoint{Origin: origin, Epoch: tc.epoch, Size: tc.size, Root: merkle.Hash{tc.root}}, tc.log)
+			next := proof.Checkpoint{Origin: origin, Epoch: tc.epoch, Size: tc.size, Root: merkle.Hash{tc.root}}
+			signed, err := (&Notary{Key: key, Guard: guard}).Sign(next, tc.log)
 			if tc.refusal != "" {
 				if err == nil || !strings.Contains(err.Error(), tc.refusal) || key.signatures > 0 {
-					t.Fatalf("%d signatures, %v: expected none, and %q", key.signatures, err, tc.refusal)
+					t.Fatalf("%d signatures, %v, want none, and %q", key.signatures, err, tc.refusal)
 				}
 				return
 			}
 			text, _ := VerifierKey(origin, key.Public())
 			verifier, _ := note.NewVerifier(text)
 			if c, _, _, parseErr := formats.ParseCheckpoint([]byte(signed), origin, verifier); parseErr != nil || int64(c.Size) != tc.size {
-				t.Errorf("%q: %v, %v", signed, err, parseErr)
+				t.Errorf("Sign returned %q, %v (parse error %v), want a checkpoint of size %d", signed, err, parseErr, tc.size)
 			}
 		})
 	}

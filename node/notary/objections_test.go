@@ -15,6 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
+// An objection is a witness's claim that it has seen another history of the log. The operator can overrule a mere
+// claim, but not one with a proof. Each step opens the file anew, as after a restart.
 func TestObjectionsLastUntilTheyAreOverruled(t *testing.T) {
 	t.Parallel()
 	n := &Notary{Guard: filepath.Join(t.TempDir(), "guard")}
@@ -37,7 +39,7 @@ func TestObjectionsLastUntilTheyAreOverruled(t *testing.T) {
 	} {
 		err := step.do(n.OpenObjections())
 		if s := n.OpenObjections(); !errors.Is(err, step.wantErr) || len(s.Standing("log")) != step.wantStanding || len(s.Standing("other")) > 0 {
-			t.Errorf("%s: %v; after a restart: %v", step.name, err, s.Standing("log"))
+			t.Errorf("%s: got %v and the objections %v, want %v and %d, none of them for another log", step.name, err, s.Standing("log"), step.wantErr, step.wantStanding)
 		}
 	}
 }
@@ -52,23 +54,25 @@ func TestUnreadableObjectionsAreReportedAndKept(t *testing.T) {
 		}
 		err := n.OpenObjections().Add(Objection{Origin: "log"})
 		if after, _ := os.ReadFile(path); err == nil || !strings.Contains(err.Error(), want) || string(after) != text {
-			t.Errorf("%s: %v; the file is now %s", text, err, after)
+			t.Errorf("file %s: got %v and the content %s, want an error with %q and no change", text, err, after, want)
 		}
 	}
 }
 
 func TestObjectionMergeKeepsLaterState(t *testing.T) {
 	t.Parallel()
+	// The states of one objection, from the earliest to the latest.
 	steps := []Objection{{}, {Overruled: true}, {Overruled: true, Ended: true}, {Earlier: 1}, {Earlier: 1, Overruled: true}}
 	for i, a := range steps {
 		for j, b := range steps {
 			if got := merge(nil, a, b); len(got) != 1 || got[0] != steps[max(i, j)] {
-				t.Errorf("steps %d and %d make %#v", i, j, got)
+				t.Errorf("merge of the states %d and %d = %#v, want only the later one", i, j, got)
 			}
 		}
 	}
 }
 
+// The guard file records the last checkpoint that was signed. Its optional second line has a format version.
 func TestGuardFileVersions(t *testing.T) {
 	t.Parallel()
 	c := proof.Checkpoint{Origin: "registry.example/xa", Epoch: 1, Size: 5, Root: merkle.Hash{5}}
@@ -79,11 +83,11 @@ func TestGuardFileVersions(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := n.Last(); !reflect.DeepEqual(got, want) {
-			t.Errorf("%q: %v: expected %v", second, got, want)
+			t.Errorf("%q: got %v, want %v", second, got, want)
 		}
 		_, err := n.Sign(c, fakeLog{5: c.Root})
 		if message := fmt.Sprint(err); strings.Contains(message, "newer release") != (want == nil) || strings.Contains(message, "empty") {
-			t.Errorf("%q: signing: %v", second, err)
+			t.Errorf("second line %q: Sign returned %v, want a newer release named only for version 2, and no advice to empty anything", second, err)
 		}
 	}
 }

@@ -22,10 +22,14 @@ import (
 
 // oneWitness returns Witnesses whose quorum is one server.
 func oneWitness(t *testing.T, r *rogue.Registry) (*Witnesses, *witness.Cosigner, *rogue.Node) {
-	c, server := rogue.Must(witness.NewCosigner("witness.example", testkit.Key())), rogue.NewNode()
+	c := rogue.Must(witness.NewCosigner("witness.example", testkit.Key()))
+	server := rogue.NewNode()
 	ws := NewWitnesses(rogue.Must(proof.ParseTrust(fmt.Appendf(nil, "log %s\nwitness w %s %s\nquorum w",
 		r.Key(), c.Key(), server.URL))), nil, func(string) {})
-	t.Cleanup(func() { ws.Close(); server.Close() })
+	t.Cleanup(func() {
+		ws.Close()
+		server.Close()
+	})
 	return ws, c, server
 }
 
@@ -47,7 +51,7 @@ func TestOnlyValidCosignatureIsAccepted(t *testing.T) {
 		ws.states["w"].size = 0
 		if s, err := ws.cosign(t.Context(), ws.trust.Witnesses("")[0], v.Checkpoint, fakeLog{}); s.line != want ||
 			(err == nil) != (want != "") {
-			t.Errorf("of %.300q, %q is taken: %v", answer, s.line, err)
+			t.Errorf("response %.300q: got the cosignature %q, %v, want %q", answer, s.line, err, want)
 		}
 	}
 }
@@ -81,7 +85,7 @@ func TestConsultInterpretsWitnessResponses(t *testing.T) {
 			fmt.Fprint(w, c.body)
 		})
 		if err := ws.Consult(t.Context(), q); (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
-			t.Errorf("%s: %v: expected %q", name, err, c.want)
+			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
 	}
 }
@@ -93,18 +97,18 @@ func TestWitnessRefusalIsObjectionOnlyIfItContradictsLog(t *testing.T) {
 	r.Grow(20)
 	next := r.Seal()
 	for name, c := range map[string]struct {
-		size, status  int // what it tells, and its status for a request from there
-		page          string
+		size, status  int    // the size that the witness reports, and its status for a request from that size
+		page          string // the checkpoint on its monitoring page
 		wantObjection bool
 	}{
-		"it has more than the log":          {int(next.Size) + 1, 409, "", true},
-		"it refuses the proof":              {int(old.Size), 422, "", true},
-		"it has another root at this size":  {int(next.Size), 409, "", true},
-		"its page is older than its size":   {int(old.Size) + 1, 422, old.Note, true},
-		"it has this log, and audits":       {int(old.Size), 422, old.Note, false},
-		"it has nothing, and audits":        {0, 422, "", false},
-		"it does not know the key any more": {int(old.Size), 403, "", false},
-		"it is away":                        {int(old.Size), 503, "", false},
+		"it has more than the log":          {size: int(next.Size) + 1, status: 409, wantObjection: true},
+		"it refuses the proof":              {size: int(old.Size), status: 422, wantObjection: true},
+		"it has another root at this size":  {size: int(next.Size), status: 409, wantObjection: true},
+		"its page is older than its size":   {size: int(old.Size) + 1, status: 422, page: old.Note, wantObjection: true},
+		"it has this log, and audits":       {size: int(old.Size), status: 422, page: old.Note, wantObjection: false},
+		"it has nothing, and audits":        {size: 0, status: 422, wantObjection: false},
+		"it does not know the key any more": {size: int(old.Size), status: 403, wantObjection: false},
+		"it is away":                        {size: int(old.Size), status: 503, wantObjection: false},
 	} {
 		ws, _, server := oneWitness(t, r)
 		server.Answer(func(w http.ResponseWriter, r *http.Request) {
@@ -120,7 +124,7 @@ func TestWitnessRefusalIsObjectionOnlyIfItContradictsLog(t *testing.T) {
 		})
 		_, err := ws.cosign(t.Context(), ws.trust.Witnesses("")[0], next.Checkpoint, logWithEmptyProofs{fakeLog{old.Size: old.Root}})
 		if got := ws.Objections(); err == nil || (len(got) > 0) != c.wantObjection {
-			t.Errorf("%s: %v, with the objections %v", name, err, got)
+			t.Errorf("%s: got %v and the objections %v, want an error, and an objection: %t", name, err, got, c.wantObjection)
 		}
 	}
 }
@@ -167,15 +171,26 @@ func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { retur
 func TestExtraWitnessIsAwaitedForUpToOneSecond(t *testing.T) {
 	t.Parallel()
 	var delay atomic.Int64
-	far := func() *http.Response { time.Sleep(time.Duration(delay.Load())); return nil }
+	far := func() *http.Response {
+		time.Sleep(time.Duration(delay.Load()))
+		return nil
+	}
 	withTwoWitnesses(t, far, func(t *testing.T, publish func() string) {
 		for _, d := range []time.Duration{250 * time.Millisecond, 3 * time.Second, 900 * time.Millisecond} {
 			delay.Store(int64(d))
 			for i := range 8 { // one checkpoint follows the other at once, or after a rest
 				began := time.Now()
-				cosigned, took := strings.Contains(publish(), "far.example"), time.Since(began)
-				if took > time.Second || i > 0 && (cosigned != (d < time.Second) || !cosigned && took > 0) {
-					t.Errorf("at a distance of %s, checkpoint %d took %s; it has the cosignature: %t", d, i, took, cosigned)
+				cosigned := strings.Contains(publish(), "far.example")
+				took := time.Since(began)
+				if took > time.Second {
+					t.Errorf("delay %s: checkpoint %d took %s, want at most 1s", d, i, took)
+				}
+				// From the second checkpoint on, the delay is known.
+				if want := d < time.Second; i > 0 && cosigned != want {
+					t.Errorf("delay %s: checkpoint %d has the cosignature: got %t, want %t", d, i, cosigned, want)
+				}
+				if i > 0 && !cosigned && took > 0 {
+					t.Errorf("delay %s: checkpoint %d waited %s for a slow witness, want 0", d, i, took)
 				}
 				if i%4 == 0 {
 					time.Sleep(10 * time.Second)
@@ -202,7 +217,7 @@ func TestWitnessRetryAfterIsHonoured(t *testing.T) {
 				time.Sleep(time.Second)
 			}
 			if first, second := <-asked, <-asked; second.Sub(first) < want || second.Sub(first) > want+time.Second {
-				t.Errorf("Retry-After: %s: asked again after %s: expected %s", header, second.Sub(first), want)
+				t.Errorf("Retry-After: %s: asked again after %s, want %s", header, second.Sub(first), want)
 			}
 		})
 	}
@@ -230,20 +245,20 @@ func TestLocalReadErrorCausesNoObjection(t *testing.T) {
 	w := ws.trust.Witnesses("")[0]
 	q := Consultation{Next: next.Checkpoint, Inherited: old.Size, Published: old.Note, Keys: []string{r.Key()}, Log: unreadableLog{}}
 	if err := ws.checkLatest(t.Context(), w, q); err == nil || len(ws.Objections()) > 0 {
-		t.Errorf("its page: %v, with the objections %v", err, ws.Objections())
+		t.Errorf("checkLatest on an unreadable log: got %v and %v, want an error and no objection", err, ws.Objections())
 	}
 	if err := ws.Consult(t.Context(), q); !errors.Is(err, io.ErrUnexpectedEOF) {
-		t.Errorf("consulted: %v", err)
+		t.Errorf("Consult on an unreadable log: got %v, want the read error", err)
 	}
 	if ws.contradicts(t.Context(), w, next.Checkpoint, unreadableLog{}, old.Size, registry.Unverifiable) {
 		t.Error("an auditor's refusal is taken for an objection")
 	}
 	q.Log = fakeLog{old.Size: old.Root}
 	if err := ws.Consult(t.Context(), q); err != nil || len(ws.Objections()) > 0 {
-		t.Errorf("the disk works again: %v, with the objections %v", err, ws.Objections())
+		t.Errorf("Consult after the disk recovered: got %v and %v, want nil and no objection", err, ws.Objections())
 	}
 	q.Log = fakeLog{}
 	if err := ws.checkLatest(t.Context(), w, q); err == nil || len(ws.Objections()) != 1 || !ws.Objections()[0].Proved {
-		t.Errorf("another root: %v, with the objections %v", err, ws.Objections())
+		t.Errorf("another root: got %v and %v, want an error and one proved objection", err, ws.Objections())
 	}
 }

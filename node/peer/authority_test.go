@@ -87,12 +87,12 @@ func open(t *testing.T, c Config) *Mesh {
 // clientConfig returns the TLS configuration of a stranger that has these files.
 func clientConfig(t *testing.T, c Config) *tls.Config {
 	t.Helper()
-	ca, err := os.ReadFile(c.CA)
+	caPEM, err := os.ReadFile(c.CA)
 	if err != nil {
 		t.Fatal(err)
 	}
 	pool := x509.NewCertPool()
-	pool.AppendCertsFromPEM(ca)
+	pool.AppendCertsFromPEM(caPEM)
 	config := &tls.Config{RootCAs: pool, ServerName: "n1", MinVersion: tls.VersionTLS12}
 	if c.Cert != "" {
 		pair, err := tls.LoadX509KeyPair(c.Cert, c.Key)
@@ -126,12 +126,14 @@ func (l *logBuffer) String() string {
 
 func (l *logBuffer) logger() *slog.Logger { return slog.New(slog.NewTextHandler(l, nil)) }
 
+// connsOfKind returns the number of open connections of one kind.
 func (m *Mesh) connsOfKind(k kind) int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.count[k]
 }
 
+// connCount returns the number of all open connections.
 func (m *Mesh) connCount() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -156,14 +158,15 @@ func expectClosed(t *testing.T, conn net.Conn) {
 	}
 }
 
+// expectErrorWith requires an error whose text contains all parts.
 func expectErrorWith(t *testing.T, err error, parts ...string) {
 	t.Helper()
 	if err == nil {
-		t.Fatalf("no error, expected one with %q", parts)
+		t.Fatalf("no error, want one with %q", parts)
 	}
 	for _, part := range parts {
 		if !strings.Contains(err.Error(), part) {
-			t.Errorf("error %q, expected it to mention %q", err, part)
+			t.Errorf("error %q, want it to mention %q", err, part)
 		}
 	}
 }

@@ -49,21 +49,21 @@ func TestClose(t *testing.T) {
 				t.Error(err)
 			}
 			if n := m.connCount(); n != 0 {
-				t.Errorf("%s: %d connections on the list", m.config.Name, n)
+				t.Errorf("%s: %d connections after Close, want 0", m.config.Name, n)
 			}
 		}
 		expectClosed(t, stranger)
 		if _, err := raftConn.Read(make([]byte, 1)); err == nil || errors.Is(err, io.ErrNoProgress) {
-			t.Errorf("read from a closed mesh: %v", err)
+			t.Errorf("Read after Close: got %v, want a closed connection", err)
 		}
 		if err := <-waiting; err == nil {
 			t.Error("a call outlived the mesh")
 		}
 		if _, err := r2.Dial(raftTarget(m1), 0); err == nil {
-			t.Error("a closed mesh dials")
+			t.Error("Dial after Close: got nil, want an error")
 		}
 		if _, err := m2.Raft().Accept(); !errors.Is(err, net.ErrClosed) {
-			t.Errorf("a closed mesh accepts: %v", err)
+			t.Errorf("Accept after Close: got %v, want net.ErrClosed", err)
 		}
 		if _, err := memnet.Dial(t.Context(), "tcp", m1.Addr()); err == nil {
 			t.Error("the port is still open")
@@ -77,13 +77,14 @@ func TestDialAfterClose(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
-		m1, m2 := open(t, ca.issue(t, "n1")), open(t, ca.issue(t, "n2"))
+		m1 := open(t, ca.issue(t, "n1"))
+		m2 := open(t, ca.issue(t, "n2"))
 		echo(t, m1.Raft())
 		previous := m2.Raft()
 		previous.Close()
 		present := m2.Raft()
 		if _, err := previous.Dial(raftTarget(m1), 0); !errors.Is(err, net.ErrClosed) {
-			t.Errorf("a closed layer: %v", err)
+			t.Errorf("Dial on a closed layer: got %v, want net.ErrClosed", err)
 		}
 		conn, err := present.Dial(raftTarget(m1), 0)
 		if err != nil {
@@ -92,7 +93,7 @@ func TestDialAfterClose(t *testing.T) {
 		ping(t, conn)
 		m2.Close()
 		if _, err := m2.dial(t.Context(), "n1", m1.Addr(), kindRaft, nil); !errors.Is(err, net.ErrClosed) {
-			t.Errorf("a closed mesh: %v", err)
+			t.Errorf("dial on a closed mesh: got %v, want net.ErrClosed", err)
 		}
 	})
 }

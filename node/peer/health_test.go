@@ -19,12 +19,13 @@ func TestCertificateExpiryIsReportedOnBothSides(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
+		// Certificates last for a day, so that of n1 has an hour left.
 		n1 := open(t, ca.issueAt(t, "n1", ca.authority, time.Now().Add(-23*time.Hour), "n1"))
 		n2 := open(t, ca.issue(t, "n2"))
 		expect := func(got any, want string) {
 			t.Helper()
 			if text := fmt.Sprint(got); !strings.Contains(text, want) || strings.Contains(text, ca.dir) {
-				t.Errorf("%q: expected %q, and no path", text, want)
+				t.Errorf("got %q, want %q, and no path", text, want)
 			}
 		}
 		expect(n1.Warnings(), "(node-cert) expires on")
@@ -37,7 +38,7 @@ func TestCertificateExpiryIsReportedOnBothSides(t *testing.T) {
 
 		ca.issue(t, "n1")
 		if _, err := n1.Reload(); err != nil || n1.Warnings() != nil {
-			t.Errorf("after the renewal: %v, %q", err, n1.Warnings())
+			t.Errorf("after the renewal: got %v and the warnings %q, want neither", err, n1.Warnings())
 		}
 
 		time.Sleep(time.Until(ca.authority.Expires()) - time.Hour)
@@ -59,16 +60,16 @@ func TestLoopbackListenerIsAFaultOnlyIfItHidesTheNode(t *testing.T) {
 
 		_, _ = layer.Dial("n2=127.0.0.2:7500", 0)
 		if err := n1.Fault(); err != nil {
-			t.Errorf("with a peer on this machine: %v", err)
+			t.Errorf("Fault with a peer on this machine: got %v, want nil", err)
 		}
 		_, _ = layer.Dial("n2=192.0.2.2:7500", 0)
 		if err := n1.Fault(); !errors.Is(err, errLoopback) {
-			t.Errorf("with a peer on another machine: %v", err)
+			t.Errorf("Fault with a peer on another machine: got %v, want errLoopback", err)
 		}
 
 		_, err := open(t, ca.issue(t, "n2")).Raft().Dial(raftTarget(n1), 0)
 		if err != nil || n1.Fault() != nil {
-			t.Errorf("after a peer has come through a tunnel: %v, %v", err, n1.Fault())
+			t.Errorf("after a peer has connected, as through a tunnel: got %v and the fault %v, want neither", err, n1.Fault())
 		}
 	})
 }

@@ -65,9 +65,10 @@ func TestReload(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
-		m1, m2 := open(t, ca.issue(t, "n1")), open(t, ca.issue(t, "n2"))
+		m1 := open(t, ca.issue(t, "n1"))
+		m2 := open(t, ca.issue(t, "n2"))
 		if changed, err := m1.Reload(); changed || err != nil {
-			t.Fatalf("nothing changed: %v, %v", changed, err)
+			t.Fatalf("Reload of unchanged files: got %v, %v, want false, nil", changed, err)
 		}
 		raft1 := m1.Raft()
 		echo(t, raft1)
@@ -88,7 +89,7 @@ func TestReload(t *testing.T) {
 		}
 		expectErrorWith(t, err, "n1-cert.pem", "ca.pem")
 		if changed, err := m1.Reload(); changed || err != nil {
-			t.Errorf("the same bad set again: %v, %v, expected silence", changed, err)
+			t.Errorf("second Reload of the same bad files: got %v, %v, want false, nil", changed, err)
 		}
 		probe, err := raft2.Dial(raftTarget(m1), 0)
 		if err != nil {
@@ -99,7 +100,7 @@ func TestReload(t *testing.T) {
 		replaceFile(t, ca.path("ca"), append(oldCA, newCA...))
 		for _, m := range []*Mesh{m1, m2} {
 			if changed, err := m.Reload(); !changed || err != nil {
-				t.Fatalf("%s: %v, %v, expected the new set", m.config.Name, changed, err)
+				t.Fatalf("Reload of %s with both CAs: got %v, %v, want true, nil", m.config.Name, changed, err)
 			}
 		}
 		if probe, err = raft2.Dial(raftTarget(m1), 0); err != nil {
@@ -110,7 +111,7 @@ func TestReload(t *testing.T) {
 		// From here on, n1 trusts only the new CA. n2 still has a certificate of the old CA, so n1 refuses it.
 		replaceFile(t, ca.path("ca"), newCA)
 		if changed, err := m1.Reload(); !changed || err != nil {
-			t.Fatal(changed, err)
+			t.Fatalf("Reload with only the new CA: got %v, %v, want true, nil", changed, err)
 		}
 		if _, err := raft2.Dial(raftTarget(m1), 0); err == nil {
 			t.Error("a certificate of the former CA still opens connections")
@@ -133,7 +134,7 @@ func TestReloadAcceptsCertificateOnceItIsValid(t *testing.T) {
 		expectErrorWith(t, err, "valid only from")
 		time.Sleep(3 * time.Second)
 		if changed, err := m.Reload(); !changed || err != nil {
-			t.Errorf("%v, %v: expected the set to be taken when its time came", changed, err)
+			t.Errorf("Reload after the certificate became valid: got %v, %v, want true, nil", changed, err)
 		}
 	})
 }

@@ -32,7 +32,7 @@ func TestAuthority(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := pair.Leaf.DNSNames; !slices.Equal(got, []string{"n1", "n1.example"}) || len(pair.Leaf.IPAddresses) != 1 {
-		t.Errorf("names %q and %v", got, pair.Leaf.IPAddresses)
+		t.Errorf("got the names %q and addresses %v, want n1, n1.example and one address", got, pair.Leaf.IPAddresses)
 	}
 	if pair.Leaf.NotAfter.After(original.cert.NotAfter) {
 		t.Error("a certificate outlives the authority")
@@ -40,27 +40,27 @@ func TestAuthority(t *testing.T) {
 	pool := x509.NewCertPool()
 	pool.AddCert(original.cert)
 	if _, err := pair.Leaf.Verify(x509.VerifyOptions{Roots: pool, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}); err != nil {
-		t.Error(err)
+		t.Errorf("verifying the issued certificate: %v", err)
 	}
 
 	if _, err := LoadAuthority(nodeCert, nodeKey); err == nil {
-		t.Error("a node's certificate was taken for an authority's")
+		t.Error("LoadAuthority accepted a node's certificate")
 	}
 	if _, err := LoadAuthority(certPEM, nodeKey); err == nil {
-		t.Error("another key was taken for the authority's")
+		t.Error("LoadAuthority accepted a key that does not match")
 	}
 	if issued, err := a.Issued(nodeCert); !issued || err != nil {
-		t.Errorf("its own certificate is not its own: %v", err)
+		t.Errorf("Issued for its own certificate = %t, %v, want true", issued, err)
 	}
 	next, err := NewAuthority("next", now)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if issued, err := next.Issued(nodeCert); issued || err != nil {
-		t.Errorf("another's certificate is its own, or %v", err)
+		t.Errorf("Issued for another authority's certificate = %t, %v, want false", issued, err)
 	}
 	if _, err := next.Issued(keyPEM); err == nil {
-		t.Error("a key was taken for a certificate")
+		t.Error("Issued accepted a key in place of a certificate")
 	}
 	nextCert, nextKey, err := next.PEM()
 	if err != nil {
@@ -68,7 +68,7 @@ func TestAuthority(t *testing.T) {
 	}
 	for _, bundle := range []string{string(nextCert) + string(certPEM), string(certPEM) + string(nextCert)} {
 		if loaded, err := LoadAuthority([]byte(bundle), nextKey); err != nil || !loaded.cert.Equal(next.cert) {
-			t.Errorf("of two authorities the one of the key is not found: %v", err)
+			t.Errorf("LoadAuthority from a bundle of two: got %v, want the authority that matches the key", err)
 		}
 	}
 	for _, name := range []string{"", "a b", "*.x", "10.0.0.1", "n1="} {

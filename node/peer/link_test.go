@@ -38,6 +38,7 @@ func echo(t *testing.T, l net.Listener) {
 	}()
 }
 
+// ping requires that a connection to an echo server works.
 func ping(t *testing.T, conn net.Conn) {
 	t.Helper()
 	if err := conn.SetDeadline(time.Now().Add(20 * time.Second)); err != nil {
@@ -48,7 +49,7 @@ func ping(t *testing.T, conn net.Conn) {
 	}
 	var b [4]byte
 	if _, err := io.ReadFull(conn, b[:]); err != nil || string(b[:]) != "ping" {
-		t.Fatalf("got %q, %v", b, err)
+		t.Fatalf("got %q, %v, want the echo of ping", b, err)
 	}
 }
 
@@ -63,23 +64,24 @@ func TestRaft(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
-		m1, m2 := open(t, ca.issue(t, "n1")), open(t, ca.issue(t, "n2"))
+		m1 := open(t, ca.issue(t, "n1"))
+		m2 := open(t, ca.issue(t, "n2"))
 		t2 := transport(m2)
 		defer t2.Close()
 		for round := range 2 {
 			t1 := transport(m1)
 			if got := t1.LocalAddr(); got != raftTarget(m1) {
-				t.Errorf("local address %q, expected %q", got, raftTarget(m1))
+				t.Errorf("local address %q, want %q", got, raftTarget(m1))
 			}
 			grantVotes(t, t1, 7)
 			grantVotes(t, t2, 8)
 			var vote raft.RequestVoteResponse
 			if err := t1.RequestVote("n2", raftTarget(m2), &raft.RequestVoteRequest{Term: 3}, &vote); err != nil || vote.Term != 8 {
-				t.Fatalf("round %d: n2 said %d, %v", round, vote.Term, err)
+				t.Fatalf("round %d: n2 answered with term %d, %v, want 8", round, vote.Term, err)
 			}
 			t2.CloseStreams() // otherwise, t2 would notice only at its next request that n1 has closed the connection
 			if err := t2.RequestVote("n1", raftTarget(m1), &raft.RequestVoteRequest{Term: 3}, &vote); err != nil || vote.Term != 7 {
-				t.Fatalf("round %d: n1 said %d, %v", round, vote.Term, err)
+				t.Fatalf("round %d: n1 answered with term %d, %v, want 7", round, vote.Term, err)
 			}
 			t1.Close()
 			testkit.Eventually(t, "no connection of n1 after its Raft closed", func() bool {
@@ -99,7 +101,7 @@ func TestRaft(t *testing.T) {
 		testkit.Eventually(t, "a connection of n2 waits", func() bool { return m1.connsOfKind(kindNew) == 1 })
 		t1 := transport(m1)
 		if err := <-connected; err != nil {
-			t.Errorf("who came before Raft began anew was refused: %v", err)
+			t.Errorf("connection made between two transports: got %v, want it accepted", err)
 		}
 		t1.Close()
 
@@ -109,6 +111,7 @@ func TestRaft(t *testing.T) {
 	})
 }
 
+// grantVotes grants every vote request on tr with the given term, until the test ends.
 func grantVotes(t *testing.T, tr *raft.NetworkTransport, term uint64) {
 	t.Helper()
 	done := make(chan struct{})
@@ -151,6 +154,7 @@ func serveCalls(t *testing.T, m *Mesh) *http.Server {
 	return s
 }
 
+// caller returns an HTTP client with which m calls the other meshes by name.
 func caller(m *Mesh, others ...*Mesh) *http.Client {
 	return &http.Client{Transport: m.RoundTripper(func(name string) (string, bool) {
 		for _, other := range others {
@@ -180,28 +184,29 @@ func TestCalls(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
-		m1, m2 := open(t, ca.issue(t, "n1")), open(t, ca.issue(t, "N2.registry.example"))
+		m1 := open(t, ca.issue(t, "n1"))
+		m2 := open(t, ca.issue(t, "N2.registry.example"))
 		serveCalls(t, m1)
 		s2 := serveCalls(t, m2)
 		c1, c2 := caller(m1, m1, m2), caller(m2, m1)
 		for range 3 {
 			if got, err := call(t.Context(), c1, "http://N2.registry.example/"); err != nil || got != "N2.registry.example hears n1 by HTTP/1.1" {
-				t.Fatalf("got %q, %v", got, err)
+				t.Fatalf("call from n1: got %q, %v, want a reply that names both nodes", got, err)
 			}
 			if got, err := call(t.Context(), c2, "http://n1/"); err != nil || got != "n1 hears N2.registry.example by HTTP/1.1" {
-				t.Fatalf("got %q, %v", got, err)
+				t.Fatalf("call to n1: got %q, %v, want a reply that names both nodes", got, err)
 			}
 		}
 		if n := m2.connsOfKind(kindCalls); n != 1 {
-			t.Errorf("%d connections for calls one after the other, expected 1", n)
+			t.Errorf("%d connections for calls one after the other, want 1", n)
 		}
 		if got, err := call(t.Context(), c1, "http://n1/"); err != nil || got != "n1 hears n1 by HTTP/1.1" {
-			t.Errorf("a node that calls itself: %q, %v", got, err)
+			t.Errorf("call from n1 to itself: got %q, %v, want a reply that names n1 twice", got, err)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		defer cancel()
 		if _, err := call(ctx, c1, "http://N2.registry.example/wait"); !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("got %v, expected the deadline", err)
+			t.Errorf("got %v, want the deadline", err)
 		}
 		_, err := call(t.Context(), c2, "http://n3/")
 		expectErrorWith(t, err, "node n3", "not known")
@@ -214,7 +219,7 @@ func TestCalls(t *testing.T) {
 		expectErrorWith(t, err, "N2.registry.example", "not accepting connections for calls")
 		serveCalls(t, m2)
 		if _, err := call(t.Context(), c1, "http://N2.registry.example/"); err != nil {
-			t.Error(err)
+			t.Errorf("call to the second server: got %v, want nil", err)
 		}
 	})
 }
@@ -225,7 +230,8 @@ func TestAcceptedConnectionOutlivesListener(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
-		m1, m2 := open(t, ca.issue(t, "n1")), open(t, ca.issue(t, "n2"))
+		m1 := open(t, ca.issue(t, "n1"))
+		m2 := open(t, ca.issue(t, "n2"))
 		l := m1.Calls()
 		accepted := make(chan net.Conn, 1)
 		go func() {
@@ -241,7 +247,7 @@ func TestAcceptedConnectionOutlivesListener(t *testing.T) {
 		defer server.Close()
 		l.Close()
 		if _, err := l.Accept(); !errors.Is(err, net.ErrClosed) {
-			t.Errorf("accept after close: %v", err)
+			t.Errorf("Accept after Close: got %v, want net.ErrClosed", err)
 		}
 		go io.Copy(server, server)
 		ping(t, client)
@@ -254,10 +260,10 @@ func TestNameOfForeignConnectionIsEmpty(t *testing.T) {
 	defer a.Close()
 	defer b.Close()
 	if got := NameOf(a); got != "" {
-		t.Errorf("got %q for a pipe", got)
+		t.Errorf("NameOf(pipe) = %q, want no name", got)
 	}
 	if !strings.HasPrefix(kind(9).String(), "byte 0x") {
-		t.Error("no name for an unknown kind")
+		t.Errorf("unknown kind: got %q, want its byte in hex", kind(9).String())
 	}
 }
 
@@ -266,7 +272,8 @@ func TestHandshakeDeadlineIsCleared(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
-		m1, m2 := open(t, ca.issue(t, "n1")), open(t, ca.issue(t, "n2"))
+		m1 := open(t, ca.issue(t, "n1"))
+		m2 := open(t, ca.issue(t, "n2"))
 		echo(t, m1.Raft())
 		conn, err := m2.Raft().Dial(raftTarget(m1), 0)
 		if err != nil {

@@ -20,7 +20,10 @@ func flood(t *testing.T, addr string, count int, from ...string) {
 	t.Helper()
 	ctx, end := context.WithCancel(context.Background())
 	var running sync.WaitGroup
-	t.Cleanup(func() { end(); running.Wait() })
+	t.Cleanup(func() {
+		end()
+		running.Wait()
+	})
 	for i := range count {
 		running.Go(func() {
 			for ctx.Err() == nil {
@@ -39,8 +42,8 @@ func flood(t *testing.T, addr string, count int, from ...string) {
 	}
 }
 
-// Former bug: strangers that connected and stayed silent took all places for handshakes. When the leader was
-// lost, the other nodes could not reach each other to elect a new one.
+// Former bug: unauthenticated connections ("strangers") that sent nothing took all handshake slots. When the
+// leader was lost, the other nodes could not reach each other to elect a new one.
 func TestIdleConnectionsDoNotLockOutMembers(t *testing.T) {
 	t.Parallel()
 	few := []string{"127.0.0.1", "192.0.2.1", "192.0.2.2", "198.51.100.1"}
@@ -54,7 +57,10 @@ func TestIdleConnectionsDoNotLockOutMembers(t *testing.T) {
 				m1, m2 := open(t, c1), open(t, c2)
 				echo(t, m1.Raft())
 				flood(t, m1.Addr(), 3*m1.config.MaxHandshakes, from...)
-				testkit.Eventually(t, "strangers that give way", func() bool { _, evictions := m1.Strangers(); return evictions > 0 })
+				testkit.Eventually(t, "a stranger is evicted", func() bool {
+					_, evictions := m1.Strangers()
+					return evictions > 0
+				})
 				for range 10 {
 					time.Sleep(300 * time.Millisecond) // strangers come again meanwhile
 					synctest.Wait()                    // a whole wave in no time could displace the member before its first byte
@@ -78,6 +84,8 @@ type remote struct {
 
 func (r remote) RemoteAddr() net.Addr { return r.addr }
 
+// There are four slots for connections before their handshake. Each case adds connections in order, and lists
+// those that are not evicted.
 func TestPendingConnectionEvictionOrder(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
@@ -111,13 +119,13 @@ func TestPendingConnectionEvictionOrder(t *testing.T) {
 				remaining = append(remaining, labels[l])
 			}
 			if got := strings.Join(remaining, " "); got != tt.remaining {
-				t.Errorf("there stay %s: expected %s", got, tt.remaining)
+				t.Errorf("got the connections %s, want %s", got, tt.remaining)
 			}
 			for l := range labels {
 				s.remove(l)
 			}
 			if len(s.from) != 0 || s.members != 0 || s.others != 0 {
-				t.Errorf("after all have left: %+v", s)
+				t.Errorf("after all were removed: got %+v, want no counts", s)
 			}
 		})
 	}

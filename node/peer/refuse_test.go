@@ -47,7 +47,7 @@ func TestInvalidConnectionsAreClosedAndLogged(t *testing.T) {
 		{"unknown first byte", func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
 			return handshake(addr, clientConfig(t, ca.issue(t, "n2")), "X")
 		}, "first byte 0x58", "first byte 0x58"},
-		{"kind of the inside", func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
+		{"internal kind as first byte", func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
 			return handshake(addr, clientConfig(t, ca.issue(t, "n2")), "\x00")
 		}, "first byte 0x00", "first byte 0x00"},
 		{"no server for calls", func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
@@ -92,7 +92,7 @@ func TestInvalidConnectionsAreClosedAndLogged(t *testing.T) {
 					defer conn.Close()
 					if err == nil && tt.reply != "" {
 						if err = readAnswer(conn); err == nil || !strings.Contains(err.Error(), tt.reply) {
-							t.Errorf("heard %v, expected %q", err, tt.reply)
+							t.Errorf("got the reply %v, want %q", err, tt.reply)
 						}
 					}
 					expectClosed(t, conn)
@@ -118,6 +118,7 @@ func handshake(addr string, config *tls.Config, first string) (net.Conn, error) 
 	return conn, err
 }
 
+// send opens a connection without TLS, and writes text.
 func send(addr, text string) (net.Conn, error) {
 	conn, err := memnet.Dial(context.Background(), "tcp", addr)
 	if err != nil {
@@ -134,7 +135,9 @@ func TestDialRefuses(t *testing.T) {
 		ca := newTestAuthority(t)
 		c1 := ca.issue(t, "n1")
 		c1.Admit = func(name string) bool { return name != "n9" }
-		m1, m2, m9 := open(t, c1), open(t, ca.issue(t, "n2")), open(t, ca.issue(t, "n9"))
+		m1 := open(t, c1)
+		m2 := open(t, ca.issue(t, "n2"))
+		m9 := open(t, ca.issue(t, "n9"))
 		echo(t, m1.Raft())
 		r2 := m2.Raft()
 
@@ -191,7 +194,7 @@ func TestDialRefuses(t *testing.T) {
 		_, err = m2.dial(ctx, "n1", silent.Addr().String(), kindCalls, nil)
 		expectErrorWith(t, err, "node n1 at", gone.Error())
 		if n := m2.connCount(); n != 0 {
-			t.Errorf("%d connections stay on the list", n)
+			t.Errorf("%d connections remain after the failed dials, want 0", n)
 		}
 	})
 }
@@ -238,7 +241,7 @@ func TestMaxConns(t *testing.T) {
 		expectErrorWith(t, err, "too many connections", "node n1 has 2 connections for calls")
 		raft, err := dial(kindRaft)
 		if err != nil {
-			t.Fatalf("calls keep Raft out: %v", err)
+			t.Fatalf("dial for Raft while calls are at their limit: got %v, want nil", err)
 		}
 		ping(t, raft)
 		ping(t, calls[1])
@@ -272,11 +275,14 @@ func TestMaxHandshakes(t *testing.T) {
 			}
 			defer conn.Close()
 			strangers = append(strangers, conn)
-			testkit.Eventually(t, "the stranger to be counted", func() bool { n, gone := m.Strangers(); return n+int(gone) == i+1 })
+			testkit.Eventually(t, "the stranger to be counted", func() bool {
+				n, gone := m.Strangers()
+				return n+int(gone) == i+1
+			})
 		}
 		expectClosed(t, strangers[0])
 		if n, evictions := m.Strangers(); n != 2 || evictions != 1 || m.connCount() != 2 {
-			t.Errorf("%d strangers wait and %d gave way, %d connections are listed: expected 2, 1 and 2", n, evictions, m.connCount())
+			t.Errorf("%d strangers wait and %d gave way, %d connections are listed, want 2, 1 and 2", n, evictions, m.connCount())
 		}
 		testkit.Eventually(t, "a line that says so", func() bool { return strings.Contains(log.String(), errEvicted.Error()) })
 	})
@@ -309,20 +315,26 @@ func TestRefusalLogIsRateLimited(t *testing.T) {
 	now := time.Now()
 	for i, want := range []struct {
 		after  time.Duration
-		silent int
+		silent int // refusals that were not logged since the last line
 		ok     bool
-	}{{0, 0, true}, {time.Millisecond, 0, false}, {refusalEvery - 1, 0, false}, {refusalEvery, 2, true}, {2 * refusalEvery, 0, true}} {
+	}{
+		{after: 0, ok: true},
+		{after: time.Millisecond},
+		{after: refusalEvery - 1},
+		{after: refusalEvery, silent: 2, ok: true},
+		{after: 2 * refusalEvery, ok: true},
+	} {
 		if silent, ok := r.allow("10.0.0.1", now.Add(want.after)); silent != want.silent || ok != want.ok {
-			t.Errorf("%d: got %d, %v", i, silent, ok)
+			t.Errorf("step %d: allow = %d, %v, want %d, %v", i, silent, ok, want.silent, want.ok)
 		}
 	}
 	for i := range 3 * maxRefusals {
 		r.allow(fmt.Sprint(i), now)
 	}
 	if len(r.hosts) > maxRefusals {
-		t.Errorf("%d hosts are remembered", len(r.hosts))
+		t.Errorf("%d hosts are remembered, want at most %d", len(r.hosts), maxRefusals)
 	}
 	if _, ok := r.allow("new", now.Add(refusalEvery)); !ok {
-		t.Error("a host stays without a line when the former ones are forgotten")
+		t.Error("allow for a new host after the others have expired = false, want true")
 	}
 }

@@ -28,7 +28,9 @@ func TestCARotationClosesConnectionsOfOldKey(t *testing.T) {
 			*file = filepath.Join(t.TempDir(), filepath.Base(*file))
 			replaceFile(t, *file, text)
 		}
-		n1, n2, intruder := open(t, c1), open(t, c2), open(t, stolen)
+		n1 := open(t, c1)
+		n2 := open(t, c2)
+		intruder := open(t, stolen)
 		for _, m := range []*Mesh{n1, intruder} {
 			echo(t, m.Raft())
 			echo(t, m.Calls())
@@ -51,14 +53,17 @@ func TestCARotationClosesConnectionsOfOldKey(t *testing.T) {
 		if err := streaming.SetDeadline(time.Time{}); err != nil {
 			t.Fatal(err)
 		}
-		go func() { defer close(streamed); _, _ = io.Copy(streaming, endlessReader{}) }()
+		go func() {
+			defer close(streamed)
+			_, _ = io.Copy(streaming, endlessReader{})
+		}()
 		go io.Copy(io.Discard, streaming)
 
 		reload := func() {
 			t.Helper()
 			for _, m := range []*Mesh{n1, n2} {
 				if changed, err := m.Reload(); !changed || err != nil {
-					t.Fatalf("%s: %v, %v: expected new files to be taken", m.config.Name, changed, err)
+					t.Fatalf("%s: got %v, %v, want new files to be taken", m.config.Name, changed, err)
 				}
 			}
 		}
@@ -83,13 +88,13 @@ func TestCARotationClosesConnectionsOfOldKey(t *testing.T) {
 		for what, conn := range intruderConns {
 			_, _ = conn.Write([]byte("ping"))
 			if n, err := conn.Read(make([]byte, 4)); err == nil {
-				t.Errorf("%s: answered with %d bytes", what, n)
+				t.Errorf("%s: got a reply of %d bytes after the rotation, want a closed connection", what, n)
 			}
 		}
 		select {
 		case <-streamed:
 		case <-time.After(time.Minute):
-			t.Error("a stream goes on")
+			t.Error("the intruder's stream is still open a minute after the rotation")
 		}
 		ping(t, honest)
 	})
@@ -105,7 +110,8 @@ func TestConnectionClosesWhenCertificateExpires(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
-		m1, m2 := open(t, ca.issue(t, "n1")), open(t, ca.issue(t, "n2"))
+		m1 := open(t, ca.issue(t, "n1"))
+		m2 := open(t, ca.issue(t, "n2"))
 		echo(t, m1.Raft())
 		conn, err := m2.Raft().Dial(raftTarget(m1), 0)
 		if err != nil {

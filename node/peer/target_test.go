@@ -6,11 +6,11 @@ func TestTarget(t *testing.T) {
 	t.Parallel()
 	name, hostport, err := parseTarget(Target("n2", "[::1]:7500"))
 	if err != nil || name != "n2" || hostport != "[::1]:7500" {
-		t.Errorf("got %q, %q, %v", name, hostport, err)
+		t.Errorf("got %q, %q, %v, want n2 and [::1]:7500", name, hostport, err)
 	}
 	for _, bad := range []string{"", "n2", "127.0.0.1:7500", "=h:1", "n2=", "n2=h", "n2=:1", "n2=h:", "n 2=h:1", "-n=h:1", "n2=h:1:2", "10.0.0.1=h:1"} {
 		if _, _, err := parseTarget(bad); err == nil {
-			t.Errorf("%q was taken", bad)
+			t.Errorf("parseTarget(%q) succeeded, want an error", bad)
 		}
 	}
 }
@@ -25,7 +25,7 @@ func FuzzParseTarget(f *testing.F) {
 			return
 		}
 		if back := Target(name, hostport); back != target {
-			t.Errorf("%q became %q", target, back)
+			t.Errorf("%q became %q in a round trip", target, back)
 		}
 	})
 }

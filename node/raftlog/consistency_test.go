@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// logAfterInstall makes the log of a node right after another node's state was put in force. That state is as of
-// term. logs are the entries that the log still holds from before.
+// logAfterInstall returns the log of a node that has just installed a snapshot of the given term. logs are the entries
+// that it still holds from before.
 func logAfterInstall(t *testing.T, term uint64, logs ...*raft.Log) *Log {
 	t.Helper()
 	l := openLog(t, filepath.Join(t.TempDir(), FileName))
@@ -33,13 +33,13 @@ func TestFitToSkipsGapInOneTransaction(t *testing.T) {
 		t.Fatal(err)
 	}
 	if file.deletions != 1 {
-		t.Errorf("%d transactions to delete ten entries: expected 1", file.deletions)
+		t.Errorf("%d transactions to delete ten entries, want 1", file.deletions)
 	}
 	if first, last := bounds(t, l); first != index+1 || last != index+5 {
-		t.Errorf("the log holds %d to %d: expected what follows upon the state at %d", first, last, index)
+		t.Errorf("the log holds %d to %d, want what follows upon the state at %d", first, last, index)
 	}
 	if err := l.CheckFits(index, term); err != nil {
-		t.Error(err)
+		t.Errorf("CheckFits: got %v, want nil", err)
 	}
 }
 
@@ -61,17 +61,18 @@ func TestFitToSurvivesCrashes(t *testing.T) {
 	const index, term, last = 600, 2, 10_000
 	l := logAfterInstall(t, term, entries(1, last, 1)...)
 	crashes := 0
-	for ; !l.fitToAndCrash(t, index, term); crashes++ {
+	for !l.fitToAndCrash(t, index, term) {
+		crashes++
 		l = openLog(t, l.path)
 	}
 	if crashes == 0 {
-		t.Fatal("nothing was interrupted: the test shows nothing")
+		t.Fatal("precondition not met: nothing was interrupted")
 	}
 	if err := l.CheckFits(index, term); err != nil {
-		t.Errorf("after %d crashes: %v", crashes, err)
+		t.Errorf("CheckFits after %d crashes: got %v, want nil", crashes, err)
 	}
 	if first, last := bounds(t, l); first != 0 || last != 0 {
-		t.Errorf("the log holds %d to %d: expected nothing, all was overruled or is in the state", first, last)
+		t.Errorf("the log holds %d to %d, want nothing, all was overruled or is in the state", first, last)
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/node/files"
 )
 
-// fakeNode answers what the rules ask about a node.
+// fakeNode gives the guarded log the indexes of its node.
 type fakeNode struct{ durable, committed uint64 }
 
 func (n fakeNode) DurableIndex() (uint64, error) { return n.durable, nil }
@@ -90,7 +90,11 @@ func bounds(t *testing.T, s raft.LogStore) (first, last uint64) {
 
 func TestDeleteRange(t *testing.T) {
 	t.Parallel()
-	const last, applied, durable = 2000, 1300, 1200
+	const (
+		last    = 2000
+		applied = 1300
+		durable = 1200
+	)
 	for _, tt := range []struct {
 		name                string
 		from, to            uint64
@@ -118,20 +122,20 @@ func TestDeleteRange(t *testing.T) {
 				log = s.Log
 			}
 			if err := log.DeleteRange(tt.from, tt.to); (err != nil) != tt.stops || (fatalErr != nil) != tt.stops {
-				t.Fatalf("DeleteRange: %v, the node was told %v", err, fatalErr)
+				t.Fatalf("DeleteRange: got %v and the fatal error %v, want errors: %t", err, fatalErr, tt.stops)
 			}
 			if err := s.StoreLog(&raft.Log{Index: last + 1, Term: 2}); (err != nil) != tt.stops {
-				t.Errorf("StoreLog after that: %v", err)
+				t.Errorf("StoreLog afterwards: got %v, want an error: %t", err, tt.stops)
 			}
 			if err := s.file.DeleteRange(last+1, last+1); err != nil {
 				t.Fatal(err)
 			}
 			first, lastNow := bounds(t, s)
 			if first != tt.wantFirst || lastNow != tt.wantLast {
-				t.Errorf("the log is %d..%d: expected %d..%d", first, lastNow, tt.wantFirst, tt.wantLast)
+				t.Errorf("the log is %d..%d, want %d..%d", first, lastNow, tt.wantFirst, tt.wantLast)
 			}
 			if gap := first > durable+1; gap != tt.wantGap {
-				t.Errorf("F = %d, D = %d: rule broken is %v, expected %v", first, durable, gap, tt.wantGap)
+				t.Errorf("the log begins at %d, the state is durable up to %d: gap = %v, want %v", first, durable, gap, tt.wantGap)
 			}
 		})
 	}
@@ -153,10 +157,10 @@ func TestTailOfAFailedWriteIsCut(t *testing.T) {
 		}
 		store(t, log, 11, 11, 2)
 		if _, last := bounds(t, s); (last == 11) != guarded {
-			t.Errorf("guarded %v: the log ends at %d", guarded, last)
+			t.Errorf("guarded %v: the log ends at %d, want 11 only with the guard", guarded, last)
 		}
 		if guarded && s.lastStoreFailed {
-			t.Error("still suspect after a good write")
+			t.Error("lastStoreFailed is still set after a successful write")
 		}
 	}
 }
@@ -176,7 +180,7 @@ func TestIsFull(t *testing.T) {
 		{syscall.ENOSPC, false}, // from Bolt's fdatasync: nobody knows what was lost
 	} {
 		if got := isFull(tt.err); got != tt.want {
-			t.Errorf("isFull(%v) = %v", tt.err, got)
+			t.Errorf("isFull(%v) = %v, want %v", tt.err, got, tt.want)
 		}
 	}
 }
@@ -190,7 +194,7 @@ func TestPermanentWriteErrorStopsLog(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := s.StoreLog(&raft.Log{Index: 4}); !errors.Is(err, berrors.ErrDatabaseNotOpen) || fatalErr == nil {
-		t.Errorf("StoreLog: %v, reported %v", err, fatalErr)
+		t.Errorf("StoreLog: got %v and the fatal error %v, want ErrDatabaseNotOpen and a fatal error", err, fatalErr)
 	}
 	if err := s.DeleteRange(1, 2); err == nil {
 		t.Error("the log is still written after a failure")
@@ -210,7 +214,7 @@ func TestRewriteGivesFreePagesBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	if after := s.FreeBytes(); before < size || after > size/2 {
-		t.Errorf("%d bytes were free, and %d are: expected the deleted entry's %d, then few", before, after, size)
+		t.Errorf("%d bytes were free, and %d are, want the deleted entry's %d, then few", before, after, size)
 	}
 }
 
@@ -230,17 +234,17 @@ func TestRewriteKeepsEntriesAndValues(t *testing.T) {
 		t.Fatal(err)
 	}
 	if first, last := bounds(t, s); first != 101 || last != 300 {
-		t.Fatalf("the log is %d..%d: expected 101..300", first, last)
+		t.Fatalf("the log is %d..%d, want 101..300", first, last)
 	}
 	for i := uint64(101); i <= 300; i++ {
 		var l raft.Log
 		if err := s.GetLog(i, &l); err != nil || l.Index != i || string(l.Data) != "entry" || l.Term != 1 {
-			t.Fatalf("entry %d is %+v, %v", i, l, err)
+			t.Fatalf("entry %d is %+v, %v, want it unchanged", i, l, err)
 		}
 	}
 	for i, key := range keys {
 		if v, err := s.GetUint64([]byte(key)); err != nil || v != uint64(i+7) {
-			t.Errorf("%s is %d, %v", key, v, err)
+			t.Errorf("%s is %d, %v, want %d", key, v, err, i+7)
 		}
 	}
 	store(t, s, 301, 310, 2) // must go to the new file
@@ -253,7 +257,7 @@ func TestRewriteKeepsEntriesAndValues(t *testing.T) {
 	}
 	defer db.Close()
 	if first, last := bounds(t, db); first != 101 || last != 310 {
-		t.Errorf("the file holds %d..%d: expected 101..310", first, last)
+		t.Errorf("the file holds %d..%d, want 101..310", first, last)
 	}
 }
 
@@ -266,19 +270,19 @@ func TestRewriteStopsLogIfDirectorySyncFails(t *testing.T) {
 	s.fail = func(err error) { fatalErr = err }
 	s.syncDir = func(string) error { return syscall.EIO }
 	if err := s.Rewrite(); !errors.Is(err, syscall.EIO) {
-		t.Fatalf("rewrite: %v: expected that it could not sync", err)
+		t.Fatalf("rewrite: got %v: expected that it could not sync", err)
 	}
 	if err := s.StoreLog(&raft.Log{Index: 4}); err == nil {
-		t.Error("an entry was acknowledged")
+		t.Error("StoreLog after the failed sync: got nil, want an error")
 	}
 	if err := s.Set([]byte("LastVoteTerm"), bigEndian(7)); err == nil {
-		t.Error("a vote was acknowledged")
+		t.Error("Set after the failed sync: got nil, want an error")
 	}
 	if !errors.Is(fatalErr, syscall.EIO) {
-		t.Errorf("the node was told %v: expected to stop", fatalErr)
+		t.Errorf("got the fatal error %v, want EIO", fatalErr)
 	}
 	if first, last := bounds(t, s); first != 1 || last != 3 {
-		t.Errorf("the log reads %d..%d: expected 1..3", first, last)
+		t.Errorf("the log reads %d..%d, want 1..3", first, last)
 	}
 }
 
@@ -293,7 +297,7 @@ func TestFailedRenameLeavesLogIntact(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := s.Rewrite(); err == nil {
-		t.Fatal("a directory was replaced")
+		t.Fatal("Rewrite onto a directory: got nil, want an error")
 	}
 	if _, err := os.Stat(s.path + files.TemporarySuffix); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the new file is still there: %v", err)
@@ -304,7 +308,7 @@ func TestFailedRenameLeavesLogIntact(t *testing.T) {
 		t.Fatal(err)
 	}
 	if first, last := bounds(t, s); first != 1 || last != 5 {
-		t.Errorf("the log is %d..%d: expected 1..5", first, last)
+		t.Errorf("the log is %d..%d, want 1..5", first, last)
 	}
 }
 
@@ -331,7 +335,7 @@ func TestRaftNeverSeesADamagedEntry(t *testing.T) {
 	var fatalErr error
 	s.fail = func(err error) { fatalErr = err }
 	if err := s.GetLog(2, new(raft.Log)); err != raft.ErrLogNotFound || fatalErr != nil {
-		t.Errorf("an entry that is missing below an installed state: %v, %v: expected Raft's own error", err, fatalErr)
+		t.Errorf("an entry that is missing below an installed state: got %v, %v, want Raft's own error", err, fatalErr)
 	}
 	ended := make(chan bool)
 	go func() {
@@ -341,9 +345,9 @@ func TestRaftNeverSeesADamagedEntry(t *testing.T) {
 		returned = true
 	}()
 	if !<-ended || !boltlog.IsDamage(fatalErr) {
-		t.Errorf("a damaged entry was answered, and the node was told %v", fatalErr)
+		t.Errorf("GetLog of a damaged entry reported %v, want damage and the end of its goroutine", fatalErr)
 	}
 	if err := s.StoreLog(&raft.Log{Index: 6}); err == nil {
-		t.Error("the log is still written")
+		t.Error("StoreLog after the damage: got nil, want an error")
 	}
 }

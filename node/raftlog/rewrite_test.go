@@ -32,7 +32,7 @@ func termsOf(t *testing.T, s raft.LogStore) map[uint64]uint64 {
 func (l *Log) mustHaveTerms(t *testing.T, want map[uint64]uint64) {
 	t.Helper()
 	if got := termsOf(t, l); fmt.Sprint(got) != fmt.Sprint(want) {
-		t.Errorf("the log has entries of terms %v: expected %v", got, want)
+		t.Errorf("the log has entries of terms %v, want %v", got, want)
 	}
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
@@ -43,7 +43,7 @@ func (l *Log) mustHaveTerms(t *testing.T, want map[uint64]uint64) {
 	}
 	defer db.Close()
 	if got := termsOf(t, db); fmt.Sprint(got) != fmt.Sprint(want) {
-		t.Errorf("the file has entries of terms %v: expected %v", got, want)
+		t.Errorf("the file has entries of terms %v, want %v", got, want)
 	}
 }
 
@@ -55,16 +55,19 @@ func TestRewriteIncludesChangesMadeDuringCopy(t *testing.T) {
 		change func(t *testing.T, s *Guarded) error
 	}{
 		{"nothing", func(*testing.T, *Guarded) error { return nil }},
-		{"appended", func(t *testing.T, s *Guarded) error { store(t, s, 301, 350, 2); return nil }},
-		{"a prefix goes", func(t *testing.T, s *Guarded) error { return s.DeleteRange(1, 200) }},
-		{"all goes", func(t *testing.T, s *Guarded) error { return s.DeleteRange(1, 300) }},
-		{"the end goes", func(t *testing.T, s *Guarded) error { return s.DeleteRange(250, 300) }},
-		{"the end is overruled", func(t *testing.T, s *Guarded) error {
+		{"appended", func(t *testing.T, s *Guarded) error {
+			store(t, s, 301, 350, 2)
+			return nil
+		}},
+		{"prefix deleted", func(t *testing.T, s *Guarded) error { return s.DeleteRange(1, 200) }},
+		{"all deleted", func(t *testing.T, s *Guarded) error { return s.DeleteRange(1, 300) }},
+		{"tail deleted", func(t *testing.T, s *Guarded) error { return s.DeleteRange(250, 300) }},
+		{"tail overwritten", func(t *testing.T, s *Guarded) error {
 			err := s.DeleteRange(250, 300)
 			store(t, s, 250, 320, 2)
 			return err
 		}},
-		{"it is overruled twice", func(t *testing.T, s *Guarded) error {
+		{"tail overwritten twice", func(t *testing.T, s *Guarded) error {
 			err := s.DeleteRange(290, 300)
 			store(t, s, 290, 320, 2)
 			if err == nil {
@@ -78,7 +81,7 @@ func TestRewriteIncludesChangesMadeDuringCopy(t *testing.T) {
 			store(t, s, 280, 305, 2)
 			return nil
 		}},
-		{"a term is voted in", func(t *testing.T, s *Guarded) error { return s.Set(KeyCurrentTerm, bigEndian(9)) }},
+		{"term changed", func(t *testing.T, s *Guarded) error { return s.Set(KeyCurrentTerm, bigEndian(9)) }},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -95,7 +98,7 @@ func TestRewriteIncludesChangesMadeDuringCopy(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got, _ := db.LastIndex(); got != 300 {
-				t.Fatalf("copied up to %d ahead: expected all, 300", got)
+				t.Fatalf("copied up to %d ahead, want all, 300", got)
 			}
 			if err := tt.change(t, s); err != nil {
 				t.Fatal(err)
@@ -109,7 +112,7 @@ func TestRewriteIncludesChangesMadeDuringCopy(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got, err := s.GetUint64(KeyCurrentTerm); got != term {
-				t.Errorf("the term is %d, %v: expected %d", got, err, term)
+				t.Errorf("the term is %d, %v, want %d", got, err, term)
 			}
 			s.mustHaveTerms(t, want)
 		})
@@ -180,7 +183,7 @@ func TestRewriteCopiesUnderReadLock(t *testing.T) {
 	s.mu.RLock() // as a reader does
 	defer s.mu.RUnlock()
 	if _, left, err := s.copySome(db); err != nil || left != 0 {
-		t.Errorf("%d entries are left, %v", left, err)
+		t.Errorf("copySome: %d entries are left, %v, want 0", left, err)
 	}
 }
 
@@ -206,7 +209,7 @@ func TestStalledIncludesWaitForLock(t *testing.T) {
 				t.Error(err)
 			}
 			if d := s.Stalled(); d != 0 {
-				t.Errorf("%s after its end", d)
+				t.Errorf("Stalled = %s after the write, want 0", d)
 			}
 		})
 	}

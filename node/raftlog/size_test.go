@@ -16,20 +16,20 @@ func TestSizeCutsToTheLimit(t *testing.T) {
 		s.stored(i, entryBytes)
 	}
 	if got := s.retained(); got != 10_000*entryBytes {
-		t.Fatalf("retained %d: expected %d", got, 10_000*entryBytes)
+		t.Fatalf("retained %d, want %d", got, 10_000*entryBytes)
 	}
 	for _, limit := range []int64{entryBytes, 2_000_000, 5_000_000, 20_000_000} {
 		n := s.trailing(limit)
 		if n < 1 || int64(n)*entryBytes > max(limit, entryBytes) {
-			t.Errorf("trailing(%d) = %d entries of %d bytes", limit, n, entryBytes)
+			t.Errorf("trailing(%d) = %d entries of %d bytes, want at least one and no more than fit", limit, n, entryBytes)
 		}
 		if limit >= markEvery && limit < 10_000*entryBytes && int64(n)*entryBytes < limit-2*markEvery {
-			t.Errorf("trailing(%d) = %d entries: far too few", limit, n)
+			t.Errorf("trailing(%d) = %d entries, want nearly as many as fit", limit, n)
 		}
 	}
 	s.removed(8000)
 	if got := s.retained(); got < 2000*entryBytes || got > 2000*entryBytes+markEvery+entryBytes {
-		t.Errorf("after removing 8000, retained %d: expected about %d", got, 2000*entryBytes)
+		t.Errorf("after removing 8000, retained %d, want about %d", got, 2000*entryBytes)
 	}
 }
 
@@ -38,10 +38,10 @@ func TestSizeFoundAtStart(t *testing.T) {
 	var s sizeEstimate
 	s.start(1001, 2000, 10<<20)
 	if got := s.retained(); got < 9<<20 || got > 10<<20 {
-		t.Errorf("retained %d: expected about the file's size", got)
+		t.Errorf("retained %d, want about the file's size", got)
 	}
 	if n := s.trailing(5 << 20); n < 450 || n > 510 {
-		t.Errorf("trailing half the size is %d entries: expected about 500", n)
+		t.Errorf("trailing half the size is %d entries, want about 500", n)
 	}
 }
 
@@ -62,7 +62,7 @@ func TestSizeEstimateMatchesBoltUsage(t *testing.T) {
 		}
 		used := usedBytes(t, s.Log)
 		if got := s.Bytes(); got < used*3/4 || got > used*3/2 {
-			t.Errorf("%d entries of %d bytes: reckoned with %d bytes, the file uses %d", n, size, got, used)
+			t.Errorf("%d entries of %d bytes: the estimate is %d bytes, want 0.75 to 1.5 times the %d in use", n, size, got, used)
 		}
 	}
 }

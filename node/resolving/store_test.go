@@ -22,13 +22,16 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
+// setOne is an update that stores a value of one byte.
+func setOne([]byte) []byte { return []byte{1} }
+
 func TestSweepRemovesOnlyOldAnswersAndFullDiskRefusesWrites(t *testing.T) {
 	t.Parallel()
 	dir, now := t.TempDir(), time.Now()
 	open := func(reserve uint64) *store {
 		return rogue.Must(openStore(dir, reserve, func() time.Time { return now }, slog.New(slog.DiscardHandler)))
 	}
-	s, setOne := open(1), func([]byte) []byte { return []byte{1} }
+	s := open(1)
 	wantKept := map[resolver.Shelf]int{resolver.Answers: 1, resolver.Counts: 2, resolver.Homes: 2, resolver.Logs: 2}
 	for i := range byte(2) {
 		for shelf := range wantKept {
@@ -37,15 +40,15 @@ func TestSweepRemovesOnlyOldAnswersAndFullDiskRefusesWrites(t *testing.T) {
 		now = now.Add(time.Hour)
 	}
 	rogue.Must(0, errors.Join(s.sweep(t.Context(), 90*time.Minute), s.db.Close()))
-	s = open(math.MaxUint64)
+	s = open(math.MaxUint64) // with this reserve, every disk is full
 	defer s.db.Close()
 	for shelf, want := range wantKept {
 		if n := len(rogue.Must(s.Get(shelf, resolver.Key{0}))) + len(rogue.Must(s.Get(shelf, resolver.Key{1}))); n != want {
-			t.Errorf("%d %s: expected %d", n, shelf, want)
+			t.Errorf("the sweep kept %d %s, want %d", n, shelf, want)
 		}
 	}
 	if err := s.Update(resolver.Counts, resolver.Key{2}, setOne); err == nil || !strings.Contains(err.Error(), "MiB free") {
-		t.Errorf("on a full disk: %v", err)
+		t.Errorf("Update on a full disk: got %v, want an error that names the free space", err)
 	}
 }
 
@@ -54,10 +57,10 @@ func TestCorruptTableFailsReadAndHealthCheck(t *testing.T) {
 	dir := t.TempDir()
 	s := rogue.Must(openStore(dir, 1, time.Now, slog.New(slog.DiscardHandler)))
 	defer s.db.Close()
-	rogue.Must(0, errors.Join(s.Update(resolver.Counts, resolver.Key{}, func([]byte) []byte { return []byte{1} }), s.db.Flush()))
+	rogue.Must(0, errors.Join(s.Update(resolver.Counts, resolver.Key{}, setOne), s.db.Flush()))
 	overwrite(dir, "*.sst", 0)
 	if _, err := s.Get(resolver.Counts, resolver.Key{}); err == nil || s.check() == nil {
-		t.Errorf("%v; %v", err, s.check())
+		t.Errorf("Get = %v, check = %v, want errors from both", err, s.check())
 	}
 }
 
@@ -76,15 +79,16 @@ func (d fullDiskFS) Create(name string, category vfs.DiskWriteCategory) (vfs.Fil
 
 func TestFailedFlushIsReportedWithoutHanging(t *testing.T) {
 	t.Parallel()
-	disk, dir := fullDiskFS{vfs.NewMem(), new(atomic.Bool)}, t.TempDir()
+	disk := fullDiskFS{vfs.NewMem(), new(atomic.Bool)}
+	dir := t.TempDir()
 	defer disk.full.Store(false)
 	open := func() (*store, error) { return openStoreOn(disk, dir, 1, time.Now, slog.New(slog.DiscardHandler)) }
-	s, setOne := rogue.Must(open()), func([]byte) []byte { return []byte{1} }
+	s := rogue.Must(open())
 	rogue.Must(0, s.Update(resolver.Counts, resolver.Key{1}, setOne))
 	rogue.Must(0, s.db.Close())
 	disk.full.Store(true)
 	if _, err := open(); !errors.Is(err, syscall.ENOSPC) || strings.Contains(err.Error(), "damaged") {
-		t.Errorf("a start: %v", err)
+		t.Errorf("open on a full disk: got %v, want ENOSPC and no mention of damage", err)
 	}
 
 	running := fullDiskFS{vfs.NewMem(), new(atomic.Bool)}
@@ -94,7 +98,7 @@ func TestFailedFlushIsReportedWithoutHanging(t *testing.T) {
 	flushed := rogue.Must(s.db.AsyncFlush())
 	<-s.background.first
 	if s.check() == nil || s.Update(resolver.Counts, resolver.Key{2}, setOne) == nil {
-		t.Error("the store is ready, or takes a write")
+		t.Error("after a failed flush: check or Update succeeded, want errors from both")
 	}
 	running.full.Store(false)
 	<-flushed
@@ -114,7 +118,7 @@ func TestCountThatWasReadSurvivesCrash(t *testing.T) {
 	defer writing.Wait()
 	writing.Go(func() {
 		for i := range byte(8) {
-			rogue.Must(0, s.Update(resolver.Counts, resolver.Key{i}, func([]byte) []byte { return []byte{1} }))
+			rogue.Must(0, s.Update(resolver.Counts, resolver.Key{i}, setOne))
 		}
 	})
 	var crashes []vfs.FS
@@ -141,12 +145,12 @@ func TestHealthCheckFindsCorruptCheckpoint(t *testing.T) {
 	rogue.Must(0, s.Update(resolver.Logs, resolver.Key{}, func([]byte) []byte { return []byte(`{"sealed":`) }))
 	path := s.Path(resolver.Logs, resolver.Key{})
 	if err := s.check(); err == nil || !strings.Contains(err.Error(), filepath.Base(path)) {
-		t.Errorf("%v: expected the name of the file", err)
+		t.Errorf("got %v, want the name of the file", err)
 	}
 	rogue.Must(0, os.Remove(path))
 	now = now.Add(filesCheckedFor)
 	if err := s.check(); err != nil {
-		t.Errorf("after the file was moved away: %v", err)
+		t.Errorf("check after the file was removed: got %v, want nil", err)
 	}
 }
 
@@ -155,16 +159,17 @@ func TestSweepFindsCorruptCounts(t *testing.T) {
 	dir := t.TempDir()
 	s := rogue.Must(openStore(dir, 1, time.Now, slog.New(slog.DiscardHandler)))
 	defer s.db.Close()
-	rogue.Must(0, errors.Join(s.Update(resolver.Counts, resolver.Key{}, func([]byte) []byte { return []byte{1} }), s.db.Flush()))
+	rogue.Must(0, errors.Join(s.Update(resolver.Counts, resolver.Key{}, setOne), s.db.Flush()))
 	overwrite(dir, "*.sst", 0)
 	if err := s.sweep(t.Context(), time.Hour); err == nil || s.check() == nil {
-		t.Errorf("%v; %v", err, s.check())
+		t.Errorf("sweep = %v, check = %v, want errors from both", err, s.check())
 	}
 }
 
 // overwrite damages the newest file of the store that matches a pattern.
 func overwrite(dir, pattern string, at int64) {
-	f := rogue.Must(os.OpenFile(slices.Max(rogue.Must(filepath.Glob(filepath.Join(dir, "records", pattern)))), os.O_WRONLY, 0))
+	matches := rogue.Must(filepath.Glob(filepath.Join(dir, "records", pattern)))
+	f := rogue.Must(os.OpenFile(slices.Max(matches), os.O_WRONLY, 0))
 	defer f.Close()
 	rogue.Must(f.WriteAt([]byte("damage"), at))
 }
@@ -185,7 +190,7 @@ func TestCorruptWriteAheadLogFailsOpen(t *testing.T) {
 		defer s.db.Close()
 	}
 	if err == nil || !strings.Contains(err.Error(), "damaged") {
-		t.Errorf("%v: expected a refusal", err)
+		t.Errorf("got %v, want a refusal", err)
 	}
 }
 
@@ -194,13 +199,13 @@ func TestReadErrorIsReportedUntilDiskRecovers(t *testing.T) {
 	fault := &errorfs.Toggle{Injector: errorfs.ErrInjected.If(errorfs.Reads)}
 	s := rogue.Must(openStoreOn(errorfs.Wrap(vfs.NewMem(), fault), t.TempDir(), 1, time.Now, slog.New(slog.DiscardHandler)))
 	defer s.db.Close()
-	rogue.Must(0, errors.Join(s.Update(resolver.Counts, resolver.Key{}, func([]byte) []byte { return []byte{1} }), s.db.Flush()))
+	rogue.Must(0, errors.Join(s.Update(resolver.Counts, resolver.Key{}, setOne), s.db.Flush()))
 	fault.On()
 	if _, err := s.Get(resolver.Counts, resolver.Key{}); err == nil || s.checkReadable() == nil || s.check() == nil {
-		t.Errorf("%v; %v", err, s.check())
+		t.Errorf("while reads fail: Get = %v, check = %v, want errors from both and from checkReadable", err, s.check())
 	}
 	fault.Off()
 	if err := s.checkReadable(); err != nil { // no look-up comes to a resolver that is not ready
-		t.Errorf("after the fault: %v", err)
+		t.Errorf("checkReadable after the fault: got %v, want nil", err)
 	}
 }

@@ -29,6 +29,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// configFor returns the configuration of a new witness that trusts the log of r.
 func configFor(t testing.TB, r *rogue.Registry) Config {
 	return Config{
 		Data: t.TempDir(), Trust: rogue.Must(proof.ParseLogs([]byte("log " + r.Key()))), Now: time.Now,
@@ -42,15 +43,17 @@ func (w *Witness) do(method, path string, body []byte) *httptest.ResponseRecorde
 	return out
 }
 
+// post sends an add-checkpoint request, and requires the status.
 func (w *Witness) post(t *testing.T, body []byte, status int) *httptest.ResponseRecorder {
 	t.Helper()
 	out := w.do(http.MethodPost, wire.PathAddCheckpoint, body)
 	if out.Code != status {
-		t.Fatalf("status %d: expected %d: %s", out.Code, status, out.Body)
+		t.Fatalf("status %d, want %d: %s", out.Code, status, out.Body)
 	}
 	return out
 }
 
+// In each case, a witness that has cosigned the checkpoint first gets one more request.
 func TestAddCheckpointStatuses(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
@@ -59,14 +62,16 @@ func TestAddCheckpointStatuses(t *testing.T) {
 	r.Grow(2)
 	first := r.Seal()
 	fork.Grow(3)
-	sameSizeFork, longerFork, next := fork.Seal(), fork.Seal(), r.Seal()
+	sameSizeFork := fork.Seal()
+	longerFork := fork.Seal()
+	next := r.Seal()
 	good := string(next.Request(first.Size).Bytes())
 	changed := func(old, new string) []byte { return []byte(strings.Replace(good, old, new, 1)) }
 	hash := next.Root.String() + "\n"
 	for name, c := range map[string]struct {
 		body     []byte
 		status   int
-		evidence string
+		evidence string // the file that the witness stores beside its checkpoint
 	}{
 		"growth":                   {[]byte(good), 200, ""},
 		"the same again":           {first.Request(first.Size).Bytes(), 200, ""},
@@ -99,21 +104,27 @@ func TestAddCheckpointStatuses(t *testing.T) {
 			out := w.post(t, c.body, c.status)
 			if c.status == 409 && (out.Header().Get("Content-Type") != "text/x.tlog.size" ||
 				out.Body.String() != fmt.Sprintln(first.Size)) {
-				t.Errorf("409 with %v: %s", out.Header(), out.Body)
+				t.Errorf("got 409 with %v and %q, want the size %d as text/x.tlog.size", out.Header(), out.Body, first.Size)
 			}
 			if shown := w.do("GET", "/"+wire.OriginHash(r.Origin)+"/checkpoint", nil).Body.String(); c.status != 200 && shown != cosigned {
-				t.Errorf("after a refusal, the witness shows %s", shown)
+				t.Errorf("after a refusal the witness shows %q, want %q", shown, cosigned)
 			}
-			dir, evidence := rogue.Must(MakeDir(config.Data, r.Origin)), ""
-			for _, f := range rogue.Must(os.ReadDir(string(dir)))[1:] {
+			dir := rogue.Must(MakeDir(config.Data, r.Origin))
+			evidence := ""
+			for _, f := range rogue.Must(os.ReadDir(string(dir)))[1:] { // the first file is the checkpoint
 				evidence += f.Name()
 			}
-			if metrics := w.do("GET", "/metrics", nil).Body.String(); strings.Contains(metrics, `forked{origin="rogue.example/xz"} 1`) != (evidence == "fork.evidence") {
-				t.Error(metrics)
+			forked := evidence == "fork.evidence"
+			metrics := w.do("GET", "/metrics", nil).Body.String()
+			if strings.Contains(metrics, `forked{origin="rogue.example/xz"} 1`) != forked {
+				t.Errorf("want the metric forked to be set: %t, got:\n%s", forked, metrics)
 			}
 			file, _ := os.ReadFile(dir.File(evidence))
-			if _, err := audit.Check(bytes.NewReader(file), config.Trust); evidence != c.evidence || (err == nil) != (evidence == "fork.evidence") {
-				t.Errorf("kept %q, expected %q: %v", evidence, c.evidence, err)
+			if evidence != c.evidence {
+				t.Errorf("the witness stored %q, want %q", evidence, c.evidence)
+			}
+			if _, err := audit.Check(bytes.NewReader(file), config.Trust); (err == nil) != forked {
+				t.Errorf("checking the stored file: got %v, want valid evidence: %t", err, forked)
 			}
 		})
 	}
@@ -126,7 +137,7 @@ func TestWitnessCosignsGenericLog(t *testing.T) {
 	config := configFor(t, r)
 	w, v := rogue.Must(Open(config)), r.Seal()
 	if out := w.do("GET", "/"+wire.OriginHash(r.Origin)+"/checkpoint", nil); out.Code != 404 {
-		t.Errorf("before the first cosignature: %d", out.Code)
+		t.Errorf("before the first cosignature: got status %d, want 404", out.Code)
 	}
 	w.post(t, []byte("old 0\n\n"+r.Sign(proof.Checkpoint{Origin: r.Origin, Root: v.Root}.Text())), 422)
 	w.post(t, v.With(nil).Request(0).Bytes(), 200)
@@ -136,7 +147,7 @@ func TestWitnessCosignsGenericLog(t *testing.T) {
 
 	n, err := note.Open([]byte(signed+line), note.VerifierList(rogue.Must(formats.NewVerifierForCosignatureV1(config.Cosigner.Key()))))
 	if err != nil || rogue.Must(formats.CoSigV1Timestamp(n.Sigs[0])).Sub(v.Time).Abs() > proof.MaxSkew {
-		t.Errorf("transparency-dev/formats says of the cosignature: %+v, %v", n, err)
+		t.Errorf("verifying with transparency-dev/formats: got %+v, %v, want a valid cosignature of the current time", n, err)
 	}
 }
 
@@ -148,8 +159,13 @@ func TestOnlyOneOfManyBranchesIsCosigned(t *testing.T) {
 	config := configFor(t, r)
 	var checked, work sync.WaitGroup
 	checked.Add(branches)
-	config.Approve = func(context.Context, string) error { checked.Done(); checked.Wait(); return nil }
-	w, cosigned := rogue.Must(Open(config)), make(chan string, branches)
+	config.Approve = func(context.Context, string) error {
+		checked.Done()
+		checked.Wait()
+		return nil
+	}
+	w := rogue.Must(Open(config))
+	cosigned := make(chan string, branches)
 	for i := range branches {
 		f := r.Fork()
 		f.Grow(1 + i%2)
@@ -162,7 +178,7 @@ func TestOnlyOneOfManyBranchesIsCosigned(t *testing.T) {
 	}
 	work.Wait()
 	if stored := rogue.Must(Open(config)).log(r.Origin).last.Load(); len(cosigned) != 1 || <-cosigned != stored.Note {
-		t.Errorf("expected one cosignature, of the stored checkpoint; %d are left", len(cosigned))
+		t.Errorf("want exactly one cosignature, of the stored checkpoint; %d are unread", len(cosigned))
 	}
 }
 
@@ -170,17 +186,18 @@ func TestCosignatureRequiresStoredCheckpoint(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	config := configFor(t, r)
-	w, body := rogue.Must(Open(config)), r.Seal().Request(0).Bytes()
+	w := rogue.Must(Open(config))
+	body := r.Seal().Request(0).Bytes()
 	path := rogue.Must(MakeDir(config.Data, r.Origin)).File(checkpointFile)
 	rogue.Must(0, os.Mkdir(path, 0o700))
 	if out := w.post(t, body, 500); strings.Contains(out.Body.String(), "—") {
-		t.Error(out.Body)
+		t.Errorf("got %q, want no cosignature when the checkpoint cannot be stored", out.Body)
 	}
 	rogue.Must(0, os.Remove(path))
 	w.post(t, body, 200)
 	rogue.Must(0, os.WriteFile(path, bytes.Replace(rogue.Must(os.ReadFile(path)), []byte("\n7\n"), []byte("\n3\n"), 1), 0o600))
 	if _, err := Open(config); !errors.Is(err, registry.Invalid) {
-		t.Errorf("with a damaged checkpoint: %v", err)
+		t.Errorf("Open with a damaged checkpoint: got %v, want Invalid", err)
 	}
 }
 
@@ -191,11 +208,11 @@ func TestAuditorKeyIsRefusedAsWitnessKey(t *testing.T) {
 	text := "log " + r.Key() + "\nwitness auditor " + rogue.Must(NewCosigner("auditor.example", config.Cosigner.key)).Key() + "\n"
 	config.Trust = rogue.Must(proof.ParseLogs([]byte(text)))
 	if _, err := Open(config); err == nil || !strings.Contains(err.Error(), "knows this key as auditor.example") {
-		t.Errorf("a witness with that key: %v", err)
+		t.Errorf("Open with an auditor's key: got %v, want an error that names the auditor", err)
 	}
 	if _, err := proof.ParseLogs([]byte(text + "witness one " + config.Cosigner.Key())); err == nil ||
 		!strings.Contains(err.Error(), "a line above") {
-		t.Errorf("a trust file with both: %v", err)
+		t.Errorf("trust file with one key under two names: got %v, want an error about the earlier line", err)
 	}
 }
 
@@ -208,7 +225,7 @@ func FuzzAddCheckpoint(f *testing.F) {
 	f.Fuzz(func(t *testing.T, before []byte, after string) {
 		out := w.do("POST", wire.PathAddCheckpoint, append(before, next.Note+after...))
 		if _, accused := w.log(r.Origin).dir.Evidence(audit.Fork); accused || out.Code >= 500 {
-			t.Errorf("status %d; an honest log is accused: %t", out.Code, accused)
+			t.Errorf("got status %d, fork evidence %t, want no server error and no evidence", out.Code, accused)
 		}
 	})
 }
@@ -221,12 +238,16 @@ func BenchmarkCosign(b *testing.B) {
 	defer server.Close()
 	bare := rogue.Must(os.Create(filepath.Join(config.Data, "bare")))
 	defer bare.Close()
-	w, took := client.Witness{URL: server.URL, Transport: server.Client().Transport}, map[string][]time.Duration{}
+	w := client.Witness{URL: server.URL, Transport: server.Client().Transport}
+	took := map[string][]time.Duration{}
 	for old := int64(0); b.Loop(); {
 		v := r.Seal()
 		request, began := v.Request(old), time.Now()
 		line := rogue.Must(w.Add(b.Context(), request))
-		took["cosign"], began, old = append(took["cosign"], time.Since(began)), time.Now(), v.Size
+		took["cosign"] = append(took["cosign"], time.Since(began))
+		old = v.Size
+
+		began = time.Now()
 		rogue.Must(rogue.Must(bare.WriteString(v.Note+line)), bare.Sync())
 		took["fsync"] = append(took["fsync"], time.Since(began))
 	}
