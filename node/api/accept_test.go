@@ -54,6 +54,7 @@ func TestNegotiate(t *testing.T) {
 			t.Errorf("Accept %q: quickAccept = %d, negotiate = %d, want the same", header, quick, got)
 		}
 	}
+
 	if got, ok := negotiate([]string{"application/did;q=0.5", "application/did+json"}, asDID, asDIDJSON); !ok || got != asDIDJSON {
 		t.Errorf("two Accept lines: got representation %d (ok %v), want %d", got, ok, asDIDJSON)
 	}

@@ -49,6 +49,7 @@ func TestReadsReportStaleness(t *testing.T) {
 			cl.Cluster = c
 			return cl
 		}})
+
 		p, _ := f.passport()
 		expectStaleness := func(a answer, want string) {
 			t.Helper()
@@ -57,11 +58,13 @@ func TestReadsReportStaleness(t *testing.T) {
 				t.Errorf("%s %s: staleness %q, want %q; %v", a.Request.Method, a.Request.URL, got, want, a.Header)
 			}
 		}
+
 		did := string(p.id)
 		absent := registry.ID(did[:len(did)-2] + "aa") // an a as the last letter is always canonical
 		if absent == p.id {
 			absent = registry.ID(did[:len(did)-2] + "ba")
 		}
+
 		expectOnAllReads := func(query, want string) {
 			t.Helper()
 			for range 3 { // the later ones come from the cache
@@ -81,6 +84,7 @@ func TestReadsReportStaleness(t *testing.T) {
 		expectOnAllReads("?consistency=bounded", "4")
 		expectOnAllReads("?consistency=stale&min_index=1", "4")
 		expectOnAllReads("?consistency=linearizable", "0")
+
 		cl.staleness = func() (time.Duration, bool) { return 0, false }
 		expectOnAllReads("?consistency=stale", wire.StalenessUnknown)
 		expectStaleness(f.get(wire.PathRegistry), wire.StalenessUnknown)
@@ -88,10 +92,12 @@ func TestReadsReportStaleness(t *testing.T) {
 		etag := f.get(stale).Header.Get("Etag")
 		expectStaleness(f.get(stale, "If-None-Match", etag).want(t, 304), wire.StalenessUnknown)
 		expectStaleness(f.post(wire.PathOperations, wire.TypeOperation, p.sign(nil).Bytes()).want(t, 201), "")
+
 		exposed := f.get(wire.PathRegistry).Header.Get("Access-Control-Expose-Headers")
 		if !strings.Contains(exposed, "Dcann-Staleness") {
 			t.Errorf("exposed headers: got %s, want Dcann-Staleness among them", exposed)
 		}
+
 		for name := range strings.SplitSeq(exposed, ", ") {
 			if !strings.Contains(strings.ToLower(string(openAPI)), strings.ToLower(name)) {
 				t.Errorf("browsers may read %s, which openapi.yaml does not explain", name)
@@ -111,6 +117,7 @@ func TestBoundedReadIsRefusedBeyondMaxStaleness(t *testing.T) {
 			cl.Cluster = c
 			return cl
 		}})
+
 		p, _ := f.passport()
 		for _, path := range []string{wire.RecordPath(p.id), wire.RecordPath(p.id) + "?min_index=1", wire.PathIdentifiers + string(p.id)} {
 			cl.staleness = func() (time.Duration, bool) { return wire.MaxStaleness, true }
@@ -134,6 +141,7 @@ func TestStalenessIsMeasuredBeforeLookup(t *testing.T) {
 			cl.Cluster = c
 			return cl
 		}})
+
 		p, _ := f.passport()
 		for _, path := range []string{wire.RecordPath(p.id), wire.HistoryPath(p.id, nil, 0), wire.PathIdentifiers + string(p.id)} {
 			f.get(path)
@@ -168,6 +176,7 @@ func TestResponsesHaveContentLength(t *testing.T) {
 				headers = len(c.Response().Header())
 				return err
 			})
+
 			server := httptest.NewServer(e)
 			for _, method := range []string{http.MethodGet, http.MethodHead} {
 				if size == 0 && method == http.MethodHead {
@@ -177,14 +186,17 @@ func TestResponsesHaveContentLength(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
+
 				res, err := server.Client().Do(req)
 				if err != nil {
 					t.Fatal(err)
 				}
+
 				body, err := io.ReadAll(res.Body)
 				res.Body.Close()
 				if err != nil || method == http.MethodGet && len(body) != size || res.Header.Get("Content-Length") != strconv.Itoa(size) {
-					t.Errorf("%s of %d bytes, vary %v: got %d bytes with %v, %v, want the whole body and its Content-Length", method, size, vary, len(body), res.Header, err)
+					t.Errorf("%s of %d bytes, vary %v: got %d bytes with %v, %v, want the whole body and its Content-Length",
+						method, size, vary, len(body), res.Header, err)
 				}
 				if headers > 8 && size <= autoLengthBytes {
 					t.Errorf("%d bytes, vary %v: got %d headers, want at most 8", size, vary, headers)
@@ -205,6 +217,7 @@ func TestWriteResponseHasEntryIndex(t *testing.T) {
 			cl.Cluster = c
 			return cl
 		}})
+
 		p, _ := f.passport()
 		op := p.sign(nil)
 		index := func(a answer) uint64 {
@@ -215,28 +228,41 @@ func TestWriteResponseHasEntryIndex(t *testing.T) {
 			}
 			return c.Number()
 		}
+
 		batch := fmt.Appendf(nil, "%q\n%q\n", op.Bytes(), "hello")
 		for _, known := range []bool{false, true} {
 			status := http.StatusCreated
 			if known {
 				status = http.StatusOK
 			}
+
 			cl.submit = func() (state.Result, error) {
-				return state.Result{ID: op.ID, Op: op.Name, Seq: 1, Position: 1, Index: 1 << 40, Known: known, Incarnation: f.store.Incarnations().Present().Number}, nil
+				return state.Result{
+					ID:          op.ID,
+					Op:          op.Name,
+					Seq:         1,
+					Position:    1,
+					Index:       1 << 40,
+					Known:       known,
+					Incarnation: f.store.Incarnations().Present().Number,
+				}, nil
 			}
 			if n := index(f.post(wire.PathOperations, wire.TypeOperation, op.Bytes()).want(t, status)); n != 1<<40 {
 				t.Errorf("known %v: got index %d, want 1<<40", known, n)
 			}
+
 			a := f.post(wire.PathBatch, wire.TypeNDJSON, batch).want(t, 200)
 			lines := ndjson[wire.BatchLine](t, a.body)
 			if n := index(a); n != 1<<40 || len(lines) != 2 || lines[0].Index == nil || *lines[0].Index != 1<<40 || lines[1].Index != nil {
 				t.Errorf("batch, known %v: got index %d and %s, want 1<<40 in the header and on the first of two lines only", known, n, a.body)
 			}
 		}
+
 		cl.submit = func() (state.Result, error) { return state.Result{ID: op.ID, Op: op.Name, Index: 1, Known: true}, nil }
 		if n := index(f.post(wire.PathOperations, wire.TypeOperation, op.Bytes()).want(t, 200)); n != f.cluster.AppliedIndex() {
 			t.Errorf("old entry: got index %d, want the applied index %d", n, f.cluster.AppliedIndex())
 		}
+
 		cl.submit = nil
 		if n := index(f.post(wire.PathOperations, wire.TypeOperation, op.Bytes()).want(t, 201)); n < 3 || n > f.cluster.AppliedIndex() {
 			t.Errorf("real write: got index %d, want 3 to %d", n, f.cluster.AppliedIndex())
@@ -257,6 +283,7 @@ func TestCreationLimitUsesNewestStateOnLaggingNode(t *testing.T) {
 				return cl
 			},
 		})
+
 		f.passport() // uses up the limit
 		draft := func() *registry.Operation {
 			k := testkit.Key()
@@ -264,12 +291,14 @@ func TestCreationLimitUsesNewestStateOnLaggingNode(t *testing.T) {
 			p.record = registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{k.Public().Multikey()}, Strands: registry.PadStrands(nil)}
 			return p.sign(nil)
 		}
+
 		op := draft()
 		send := func() answer { return f.post(wire.PathOperations, wire.TypeOperation, op.Bytes()) }
 		cl.read = &registry.Error{Kind: registry.Unavailable, Detail: "no leader", RetryAfter: 3 * time.Second}
 		if p := send().problem(t, registry.Unavailable); p.RetryAfter != 3 {
 			t.Errorf("without a leader: got %+v, want RetryAfter 3", p)
 		}
+
 		cl.read = context.DeadlineExceeded
 		send().problem(t, registry.Unavailable)
 		cl.read = nil
@@ -293,20 +322,36 @@ func TestUnavailableHasRetryAfter(t *testing.T) {
 				t.Errorf("the cluster call has the deadline %v, want one within %v", deadline, wire.MaxWait)
 			}
 		}}
+
 		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
 			cl.Cluster = c
 			return cl
 		}})
+
 		p, _ := f.passport()
 		did := string(p.id)
-		status, err := registry.StatusContent{Sub: p.id, Head: p.head, Status: registry.OrgActive, Epoch: 1, Iat: time.Now().Unix()}.Sign(f.accreditation)
+		status, err := registry.StatusContent{
+			Sub:    p.id,
+			Head:   p.head,
+			Status: registry.OrgActive,
+			Epoch:  1,
+			Iat:    time.Now().Unix(),
+		}.Sign(f.accreditation)
 		if err != nil {
 			t.Fatal(err)
 		}
-		acceptance, err := registry.AcceptanceContent{Iss: p.id, Sub: p.id, Strand: registry.PadStrands(nil)[0], Accepted: new(bool), Iat: time.Now().Unix()}.Sign(testkit.Key(), "sign-1")
+
+		acceptance, err := registry.AcceptanceContent{
+			Iss:      p.id,
+			Sub:      p.id,
+			Strand:   registry.PadStrands(nil)[0],
+			Accepted: new(bool),
+			Iat:      time.Now().Unix(),
+		}.Sign(testkit.Key(), "sign-1")
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for name, fault := range map[string]error{
 			"a refusal":      registry.Errorf(registry.Unavailable, "no leader"),
 			"a time-out":     context.DeadlineExceeded,
@@ -317,6 +362,7 @@ func TestUnavailableHasRetryAfter(t *testing.T) {
 			if own, ok := errors.AsType[*registry.Error](fault); ok {
 				cl.bounded = own
 			}
+
 			cl.read = fault
 			cl.wait = fault
 			cl.ready = fault
@@ -337,11 +383,14 @@ func TestUnavailableHasRetryAfter(t *testing.T) {
 					f.post(wire.PathAcceptances, wire.TypeStatement, []byte(acceptance.Compact())),
 				} {
 					pr := a.problem(t, registry.Unavailable)
-					if seconds := a.Header.Get("Retry-After"); pr.RetryAfter < 1 || seconds != strconv.FormatInt(pr.RetryAfter, 10) || name == "with a time" && seconds != "2" {
-						t.Errorf("%s, %s %s: got Retry-After %q and %+v, want the same delay in both, rounded up to seconds", name, a.Request.Method, a.Request.URL, seconds, pr)
+					if seconds := a.Header.Get("Retry-After"); pr.RetryAfter < 1 ||
+						seconds != strconv.FormatInt(pr.RetryAfter, 10) || name == "with a time" && seconds != "2" {
+						t.Errorf("%s, %s %s: got Retry-After %q and %+v, want the same delay in both, rounded up to seconds",
+							name, a.Request.Method, a.Request.URL, seconds, pr)
 					}
 				}
 			}
+
 			a := f.post(wire.PathBatch, wire.TypeNDJSON, fmt.Appendf(nil, "%q\n", p.sign(nil).Bytes())).want(t, 200)
 			if got := ndjson[wire.BatchLine](t, a.body); len(got) != 1 || got[0].Status != 503 || got[0].Problem.RetryAfter < 1 {
 				t.Errorf("%s: got the batch result %s, want one line with 503 and a retry delay", name, a.body)
@@ -362,16 +411,19 @@ func TestJustStartedNodeAsksLeaderBeforeRefusingRead(t *testing.T) {
 			cl.Cluster = c
 			return cl
 		}})
+
 		p, _ := f.passport()
 		for _, path := range []string{wire.RecordPath(p.id), wire.RecordPath(p.id) + "?min_index=1", wire.PathIdentifiers + string(p.id), wire.PathEvents + "?follow=false"} {
 			asked, heard, cl.read = 0, false, nil
 			if a := f.get(path).want(t, http.StatusOK); a.Header.Get("Dcann-Staleness") != "0" || asked != 1 {
 				t.Errorf("%s: staleness %q after %d ReadIndex calls, want 0 after one", path, a.Header.Get("Dcann-Staleness"), asked)
 			}
+
 			cl.read = registry.Errorf(registry.Unavailable, "nobody leads")
 			if a := f.get(path).want(t, http.StatusServiceUnavailable); !strings.Contains(string(a.body), "too old") {
 				t.Errorf("%s without a leader: got %s, want the error of the bounded read", path, a.body)
 			}
+
 			asked, heard, cl.read = 0, true, nil
 			f.get(path).want(t, http.StatusServiceUnavailable)
 			if asked != 0 {

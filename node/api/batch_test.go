@@ -41,6 +41,7 @@ func TestResolveBatch(t *testing.T) {
 			p, _ := f.passport()
 			known = append(known, p.id)
 		}
+
 		deactivated, _ := f.passport()
 		deactivated.deactivate()
 		foreign := "did:dcann:de:" + string(known[0][13:])
@@ -61,18 +62,22 @@ func TestResolveBatch(t *testing.T) {
 				ids = append(ids, strings.Repeat("x", 300))
 			}
 		}
+
 		body, err := json.Marshal(ids)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		a := f.post(wire.PathResolve, wire.TypeJSON, body).want(t, http.StatusOK)
 		if a.Header.Get("Content-Type") != wire.TypeNDJSON || a.Header.Get("Dcann-Index") == "" {
 			t.Errorf("got the headers %v, want NDJSON and Dcann-Index", a.Header)
 		}
+
 		got := ndjson[wire.ResolveLine](t, a.body)
 		if len(got) != len(ids) {
 			t.Fatalf("got %d lines, want %d", len(got), len(ids))
 		}
+
 		for i, line := range got {
 			want := 200
 			switch {
@@ -83,9 +88,11 @@ func TestResolveBatch(t *testing.T) {
 			case ids[i] == unknown:
 				want = 404
 			}
-			if line.Status != want || !strings.HasPrefix(ids[i], line.ID) || (line.Record != nil) != (want == 200) || (line.Problem != nil) != (want != 200) {
+			if line.Status != want || !strings.HasPrefix(ids[i], line.ID) || (line.Record != nil) != (want == 200) ||
+				(line.Problem != nil) != (want != 200) {
 				t.Fatalf("line %d for %q: got %+v, want %d", i, ids[i], line, want)
 			}
+
 			if want == 421 && line.Problem.Country != "de" {
 				t.Errorf("foreign identifier: got %+v, want the country de", line.Problem)
 			}
@@ -96,6 +103,7 @@ func TestResolveBatch(t *testing.T) {
 				t.Fatalf("line %d is of %s, want %s", i, line.Record.ID, ids[i])
 			}
 		}
+
 		// The record has the same text as when it is read alone.
 		single := f.get(wire.RecordPath(known[0])).want(t, 200)
 		if first, _, _ := bytes.Cut(a.body, []byte("\n")); string(first) != `{"id":"`+string(known[0])+`","status":200,"record":`+string(single.body)+`}` {
@@ -126,14 +134,20 @@ func TestOperationBatch(t *testing.T) {
 		for i := range parties {
 			k, k2 := testkit.Key(), testkit.Key()
 			parties[i] = &party{f: f, rotation: []jws.PrivateKey{k, k2}}
-			parties[i].record = registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{k.Public().Multikey(), k2.Public().Multikey()}, Strands: registry.PadStrands(nil)}
+			parties[i].record = registry.Record{
+				Kind:     registry.Passport,
+				Rotation: []jws.Multikey{k.Public().Multikey(), k2.Public().Multikey()},
+				Strands:  registry.PadStrands(nil),
+			}
 		}
+
 		var (
 			body  bytes.Buffer
 			owner []int
 			names []registry.OpID
 			want  []int
 		)
+
 		add := func(i int, status int, op *registry.Operation) {
 			line, err := json.Marshal(string(op.Bytes()))
 			if err != nil {
@@ -144,12 +158,14 @@ func TestOperationBatch(t *testing.T) {
 			names = append(names, op.Name)
 			want = append(want, status)
 		}
+
 		next := func(i int, change func(*registry.Content)) *registry.Operation {
 			p := parties[i]
 			op := p.sign(change)
 			p.id, p.head, p.seq = op.ID, op.Name, op.Seq
 			return op
 		}
+
 		for round := range 4 {
 			for i := range parties {
 				switch {
@@ -168,12 +184,14 @@ func TestOperationBatch(t *testing.T) {
 				names = append(names, "", "", "")
 			}
 		}
+
 		text := bytes.TrimSuffix(body.Bytes(), []byte("\n")) // the last line may lack its line end
 		a := f.post(wire.PathBatch, wire.TypeNDJSON, text).want(t, http.StatusOK)
 		got := ndjson[wire.BatchLine](t, a.body)
 		if len(got) != len(want) {
 			t.Fatalf("got %d results, want %d", len(got), len(want))
 		}
+
 		for i, line := range got {
 			ok := want[i] < 400
 			rightFields := (line.Problem == nil) == ok && (line.Position != nil) == ok && (line.Index != nil) == ok
@@ -184,6 +202,7 @@ func TestOperationBatch(t *testing.T) {
 				t.Errorf("line %d of party %d fails for another's fault", i, owner[i])
 			}
 		}
+
 		// In the second batch, the operations that were accepted are known.
 		again := ndjson[wire.BatchLine](t, f.post(wire.PathBatch, wire.TypeNDJSON, text).want(t, 200).body)
 		for i, line := range again {
@@ -202,20 +221,25 @@ func TestOperationBatchLimits(t *testing.T) {
 		if a := post(nil).want(t, 200); len(a.body) != 0 {
 			t.Errorf("empty batch: got %q, want an empty body", a.body)
 		}
+
 		post([]byte(`"`+strings.Repeat("x", wire.MaxBatchLine)+`"`)).problem(t, registry.TooLarge)
 		post(bytes.Repeat([]byte("1\n"), wire.MaxBatch+1)).problem(t, registry.TooLarge)
-		if got := ndjson[wire.BatchLine](t, post(bytes.Repeat([]byte("1\n"), wire.MaxBatch)).want(t, 200).body); len(got) != wire.MaxBatch || got[0].Status != 400 {
+		if got := ndjson[wire.BatchLine](t, post(bytes.Repeat([]byte("1\n"), wire.MaxBatch)).want(t, 200).body); len(got) != wire.MaxBatch ||
+			got[0].Status != 400 {
 			t.Errorf("largest batch: got %d results, want %d with status 400", len(got), wire.MaxBatch)
 		}
+
 		line := `"` + strings.Repeat("x", wire.MaxOperation+1) + "\"\n"
 		if got := ndjson[wire.BatchLine](t, post([]byte(line)).want(t, 200).body); len(got) != 1 || got[0].Status != 413 {
 			t.Errorf("oversized operation: got %+v, want one line with status 413", got)
 		}
+
 		f.post(wire.PathBatch, wire.TypeJSON, nil).want(t, http.StatusUnsupportedMediaType)
 		req, err := http.NewRequestWithContext(t.Context(), "POST", f.url+wire.PathBatch, &endlessBody{unit: []byte(line)})
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		req.Header.Set("Content-Type", wire.TypeNDJSON)
 		if res, err := f.client.Do(req); err == nil { // otherwise the connection was cut, which is allowed, too
 			defer res.Body.Close()
@@ -251,6 +275,7 @@ func TestOrganisations(t *testing.T) {
 			}
 			all = append(all, org.id)
 		}
+
 		list := func(q wire.OrganisationQuery) (ids []registry.ID) {
 			for {
 				var page wire.OrganisationPage
@@ -261,6 +286,7 @@ func TestOrganisations(t *testing.T) {
 						t.Fatalf("got %+v, want an organisation with its status and record", r)
 					}
 				}
+
 				if page.Next == "" {
 					slices.Sort(ids)
 					return ids
@@ -268,6 +294,7 @@ func TestOrganisations(t *testing.T) {
 				q.After = page.Next
 			}
 		}
+
 		slices.Sort(all)
 		for name, c := range map[string]struct {
 			q    wire.OrganisationQuery
@@ -287,6 +314,7 @@ func TestOrganisations(t *testing.T) {
 				t.Errorf("%s: %d organisations, want %d", name, len(got), c.want)
 			}
 		}
+
 		for _, q := range []string{
 			"role=king", "status=good", "name=", "limit=0", "limit=1001", "limit=x",
 			"hello=1", "role=provider&role=provider", "%zz=1", "name=" + strings.Repeat("a", 201),
@@ -306,10 +334,12 @@ func TestHistoryPages(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		holder.update(func(r *registry.Record) { r.Strands = registry.PadStrands([]registry.Digest{granted.Digest}) }, granted)
 		for range 3 {
 			holder.update(nil)
 		}
+
 		var seqs []uint64
 		var after *uint64
 		for {
@@ -319,6 +349,7 @@ func TestHistoryPages(t *testing.T) {
 			if strings.Contains(string(a.body), granted.Text) {
 				t.Errorf("a granted strand is disclosed: %s", a.body)
 			}
+
 			for _, e := range h.Operations {
 				seqs = append(seqs, e.Seq)
 				op, err := registry.ParseOperation([]byte(e.Operation))
@@ -326,11 +357,13 @@ func TestHistoryPages(t *testing.T) {
 					t.Errorf("operation %d: parse error %v, want an operation named %s", e.Seq, err, e.Op)
 				}
 			}
+
 			after = h.Next
 			if after == nil {
 				break
 			}
 		}
+
 		if !slices.Equal(seqs, []uint64{0, 1, 2, 3, 4}) {
 			t.Errorf("the pages have the sequence numbers %v, want 0 to 4", seqs)
 		}
@@ -338,6 +371,7 @@ func TestHistoryPages(t *testing.T) {
 		if strings.Contains(string(a.body), "secret") {
 			t.Errorf("the record shows a granted strand: %s", a.body)
 		}
+
 		f.get(wire.RecordPath(holder.id)+"/operations?after=x").problem(t, registry.Invalid)
 		f.get(wire.RecordPath(holder.id)+"/operations?limit=1001").problem(t, registry.Invalid)
 		f.get(wire.RecordPath("hello")+"/operations").problem(t, registry.Invalid)

@@ -62,6 +62,7 @@ func (c *wireClient) do(request []byte) (int, error) {
 	if !bytes.HasPrefix(status, []byte("HTTP/1.1 20")) {
 		return 0, fmt.Errorf("answered %s", status)
 	}
+
 	length := -1
 	for {
 		line, err := c.in.ReadSlice('\n')
@@ -77,6 +78,7 @@ func (c *wireClient) do(request []byte) (int, error) {
 			}
 		}
 	}
+
 	if length >= 0 {
 		return c.in.Discard(length)
 	}
@@ -188,6 +190,7 @@ func bareHandler(sample answer) http.Handler {
 			values[name] = v
 		}
 	}
+
 	e.GET(wire.PathIdentifiers+"*", func(c echo.Context) error {
 		h := c.Response().Header()
 		for name, v := range values {
@@ -238,7 +241,13 @@ func signCreate(f *fixture, provider *party) *registry.Operation {
 	p := &party{f: f, rotation: []jws.PrivateKey{testkit.Key()}}
 	p.record = registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{p.rotation[0].Public().Multikey()},
 		Keys: []registry.Key{{ID: "grant-1", Key: testkit.Key().Public().Multikey(), Use: []registry.Use{registry.UseGrant}}}}
-	d, err := registry.NewDisclosure(registry.Strand{ID: "purchases", Provider: provider.id, Path: "s/8f3c", Visibility: registry.Public, Class: []string{dpvClass}})
+	d, err := registry.NewDisclosure(registry.Strand{
+		ID:         "purchases",
+		Provider:   provider.id,
+		Path:       "s/8f3c",
+		Visibility: registry.Public,
+		Class:      []string{dpvClass},
+	})
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -279,6 +288,7 @@ func BenchmarkHotResolve(b *testing.B) {
 	for i := range order {
 		order[i] = int(z.Uint64())
 	}
+
 	pick := func(r *rand.Rand) []byte { return all[order[r.IntN(len(order))]] }
 	warm(b, address, all)
 	warm(b, address, all)
@@ -306,10 +316,12 @@ func BenchmarkBatchResolve(b *testing.B) {
 			for i := range wire.MaxResolve {
 				fmt.Fprintf(&body, ",%q", ids[(i*7919)%len(ids)])
 			}
+
 			list := append([]byte("["), body.Bytes()[1:]...)
 			list = append(list, ']')
 			batch := append(fmt.Appendf(nil, "POST %s HTTP/1.1\r\nHost: localhost\r\nContent-Type: %s\r\nContent-Length: %d\r\n\r\n",
 				wire.PathResolve, wire.TypeJSON, len(list)), list...)
+
 			for range 2 {
 				warm(b, address, append(all, batch))
 			}
@@ -387,24 +399,28 @@ func BenchmarkRender(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
+
 	b.Run("state", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
 			_, _ = f.store.Record(holder.id)
 		}
 	})
+
 	b.Run("record", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
 			newRendered(200, valueJSON, nil, appendRecord(make([]byte, 0, sizeHint(v)), v, 1), v, 1)
 		}
 	})
+
 	b.Run("resolution", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
 			renderResolution(asResolution, v, 1)
 		}
 	})
+
 	b.Run("cached", func(b *testing.B) {
 		b.ReportAllocs()
 		a := renderResolution(asResolution, v, 1)

@@ -20,6 +20,7 @@ func TestBinding(t *testing.T) {
 		for _, d := range disclosures {
 			provider.accept(holder, d, true)
 		}
+
 		id := string(holder.id)
 		placeholders := strings.NewReplacer("DID", id, "NOBODY", id[:len(id)-52]+strings.Repeat("a", 52))
 		const firstServiceURL = "https://vault.example/s/a/"
@@ -132,6 +133,7 @@ func TestBinding(t *testing.T) {
 			if c.postType != "" && c.postType != "none" {
 				headers = append(headers, "Content-Type", c.postType)
 			}
+
 			a := f.do(method, wire.PathIdentifiers+placeholders.Replace(c.path), []byte(c.body), headers...).want(t, c.status)
 			if c.code != "" {
 				expectResolutionError(t, a, c.code)
@@ -142,11 +144,13 @@ func TestBinding(t *testing.T) {
 			if got := a.Header.Get("Location"); got != c.location || c.location != "" && len(a.body) > 0 {
 				t.Errorf("%s: got Location %q and %d bytes of body, want %q, and no body in a redirect", name, got, len(a.body), c.location)
 			}
+
 			for _, words := range c.has {
 				if !strings.Contains(string(a.body), placeholders.Replace(words)) {
 					t.Errorf("%s: the body lacks %s: %s", name, words, a.body)
 				}
 			}
+
 			for _, words := range c.lacks {
 				if strings.Contains(string(a.body), placeholders.Replace(words)) {
 					t.Errorf("%s: the body must not contain %s: %s", name, words, a.body)

@@ -24,6 +24,7 @@ func (f *fixture) startPost(path, contentType, from string) (*io.PipeWriter, <-c
 	if err != nil {
 		f.Fatal(err)
 	}
+
 	req.Header.Set("Content-Type", contentType)
 	req.Header.Set("X-Forwarded-For", from)
 	answered := make(chan answer, 1)
@@ -55,11 +56,13 @@ func (f *fixture) drip(path, contentType string, piece int) answer {
 			time.Sleep(10 * time.Millisecond)
 		}
 	}()
+
 	var a answer
 	select {
 	case a = <-answered:
 	case <-time.After(patience):
 	}
+
 	w.CloseWithError(io.ErrClosedPipe)
 	<-sent
 	return a
@@ -112,10 +115,12 @@ func TestSlowRequestBodyTimesOut(t *testing.T) {
 			trustLoopbackProxy(c)
 			c.BodySilence = 300 * time.Millisecond
 		}})
+
 		shortTimeout := newFixture(t, fixtureOptions{api: func(c *Config) {
 			trustLoopbackProxy(c)
 			c.BodyTimeout = 300 * time.Millisecond
 		}})
+
 		for _, c := range []struct {
 			what   string
 			server *fixture

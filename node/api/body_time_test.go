@@ -99,6 +99,7 @@ func serveInMemory(t *testing.T, version int, handler http.HandlerFunc) *http.Cl
 	dial := func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return memnet.Dial(ctx, network, l.Addr().String())
 	}
+
 	transport := &http.Transport{Protocols: protocols, DialContext: dial}
 	t.Cleanup(func() {
 		transport.CloseIdleConnections()

@@ -28,6 +28,7 @@ func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 			one    = "192.0.2.1"
 			other  = "192.0.2.2"
 		)
+
 		running := func(b *limit.Budget) int { return int(heldBy(b, one)) }
 		expectRefused := func(a answer) {
 			t.Helper()
@@ -41,11 +42,13 @@ func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 			last = f.followEvents(wire.PathEvents, header, one)
 		}
 		expectRefused(f.get(wire.PathEvents, header, one))
+
 		f.get(wire.EventsPath(wire.Cursor{}, 0, false), header, other).want(t, http.StatusOK)
 		last.cancel()
 		testkit.Eventually(t, "the place of a stream that ended", func() bool {
 			return running(f.limits.streams) < wire.MaxStreamsPerAddress
 		})
+
 		f.get(wire.EventsPath(wire.Cursor{}, 0, false), header, one).want(t, http.StatusOK)
 
 		for _, c := range []struct {
@@ -69,11 +72,13 @@ func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 			}
 			testkit.Eventually(t, "the places of "+c.path, func() bool { return running(c.budget) == c.maximum })
 			expectRefused(post(one))
+
 			post(other).want(t, http.StatusOK)
 			for _, w := range open {
 				_, _ = io.WriteString(w, c.body)
 				w.Close()
 			}
+
 			for _, answered := range answers {
 				if a := <-answered; a.Response == nil || a.StatusCode != http.StatusOK {
 					t.Errorf("%s: got %+v, want status 200", c.path, a)
@@ -82,12 +87,14 @@ func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 			testkit.Eventually(t, "the end of "+c.path, func() bool { return running(c.budget) == 0 })
 			post(one).want(t, http.StatusOK)
 		}
+
 		metrics := string(f.get(wire.PathMetrics).body)
 		for _, name := range []string{"streams", "batches", "resolves"} {
 			if !strings.Contains(metrics, fmt.Sprintf("dcann_http_limited_total{limit=%q} 1\n", name)) {
 				t.Errorf("the refusal of %s is not counted", name)
 			}
 		}
+
 		if !strings.Contains(metrics, fmt.Sprintf("dcann_http_in_use{budget=\"streams\"} %d\n", wire.MaxStreamsPerAddress-1)) {
 			t.Errorf("the metrics lack the number of streams in use:\n%s", metrics)
 		}
@@ -113,12 +120,14 @@ func TestBatchMayOutlastBodyDeadline(t *testing.T) {
 			},
 			server: func(s *http.Server) { s.WriteTimeout = time.Second },
 		})
+
 		p, _ := f.passport()
 		line := append(append([]byte{'"'}, p.sign(nil).Bytes()...), "\"\n"...)
 		cl.delay = 2 * time.Second
 		if got := ndjson[wire.BatchLine](t, f.post(wire.PathBatch, wire.TypeNDJSON, line).want(t, http.StatusOK).body); got[0].Status != http.StatusCreated {
 			t.Errorf("slow operation: got the problem %+v, want status 201", got[0].Problem)
 		}
+
 		// A sender whose batch is refused as a whole, and late, still gets the answer.
 		long := append(line, strings.Repeat("x", wire.MaxBatchLine+1)...)
 		f.post(wire.PathBatch, wire.TypeNDJSON, long).problem(t, registry.TooLarge)
@@ -157,6 +166,7 @@ func TestBudgetsTable(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		_, table, _ := strings.Cut(thousands.ReplaceAllString(string(text), "$1$2"), "\n| requests | ")
 		table, _, _ = strings.Cut(table, "\n\n")
 		rows := strings.Split("| requests | "+table, "\n")
@@ -185,11 +195,13 @@ func TestBudgetsTable(t *testing.T) {
 		if len(rows) != len(want) {
 			t.Fatalf("the table has %d rows from the requests on, want %d", len(rows), len(want))
 		}
+
 		for i, row := range rows {
 			if !strings.HasPrefix(row, "| "+want[i]) {
 				t.Errorf("the table in node/DESIGN.md says\n%s\nthe code says\n| %s", row, want[i])
 			}
 		}
+
 		f := newFixture(t, fixtureOptions{})
 		processors := usableProcessors()
 		for tokens, maximum := range map[chan struct{}]int{
@@ -202,6 +214,7 @@ func TestBudgetsTable(t *testing.T) {
 				t.Errorf("%d tokens on %d processors, want %d", cap(tokens), processors, maximum)
 			}
 		}
+
 		from := limit.SourceOf(netip.MustParseAddr("192.0.2.1"))
 		now := time.Now()
 		if r := f.limits.requests; r.Take(from, 2*DefaultRequestsPerSecond, now) != 0 || r.Take(from, 1, now) == 0 {

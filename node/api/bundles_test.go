@@ -31,6 +31,7 @@ func TestBundleBatchMatchesSingleBundles(t *testing.T) {
 		for range pageStep {
 			longHistory.update(func(*registry.Record) {})
 		}
+
 		deactivated.deactivate()
 		b.move(t, moved, d)
 		unknown := registry.NewID(country, registry.OpIDOf([32]byte{1}))
@@ -46,6 +47,7 @@ func TestBundleBatchMatchesSingleBundles(t *testing.T) {
 		if len(lines) != len(ids)+1 {
 			t.Fatalf("got %d lines for %d identifiers, want one more than identifiers", len(lines), len(ids))
 		}
+
 		for i, id := range ids {
 			got, err := head.WithPart(lines[i+1])
 			wantErr := id == longHistory.id || id == foreign
@@ -55,12 +57,14 @@ func TestBundleBatchMatchesSingleBundles(t *testing.T) {
 			if err != nil {
 				continue
 			}
+
 			want := rogue.Must(proof.ParseBundle(b.home.get(wire.BundlePath(id, proof.Query{}, false)).body))
 			want.Log, want.Seal.Time = got.Log, got.Seal.Time
 			if !bytes.Equal(got.JSON(), want.JSON()) { // an idle log seals again
 				t.Errorf("line %d: %s\nexpected %s", i+1, got.JSON(), want.JSON())
 			}
 		}
+
 		if a := postBatch("?policy_from=1", ids[:1]).want(t, http.StatusOK); bytes.Contains(a.body, []byte(`"entries"`)) {
 			t.Errorf("with policy_from=1: got %s, want no policy entries", a.body)
 		}
@@ -75,6 +79,7 @@ func TestBundleBatchMatchesSingleBundles(t *testing.T) {
 		for _, id := range ids {
 			singly = append(singly, b.askResolver(t, wire.PathResolve+"?consistency=linearizable", id).body...)
 		}
+
 		if !bytes.Equal(sealDependentFields.ReplaceAll(batched, nil), sealDependentFields.ReplaceAll(singly, nil)) {
 			t.Errorf("a resolver's batch:\n%s\nexpected\n%s", batched, singly)
 		}

@@ -28,6 +28,7 @@ func TestProviderChangeInvalidatesCache(t *testing.T) {
 			wire.PathIdentifiers + string(holder.id) + "?":           {"Accept", wire.TypeDIDJSON},
 			wire.PathIdentifiers + string(holder.id) + "%23strand-1": nil,
 		}
+
 		batch := []byte(`["` + string(holder.id) + `"]`)
 		for i := 1; i <= 20; i++ {
 			newURL := fmt.Sprintf("https://v%d.example/", i)
@@ -41,6 +42,7 @@ func TestProviderChangeInvalidatesCache(t *testing.T) {
 					}
 				})
 			}
+
 			provider.update(func(r *registry.Record) { r.Endpoints[0].URL = newURL })
 			readers.Wait()
 			for path, header := range paths {
@@ -48,10 +50,12 @@ func TestProviderChangeInvalidatesCache(t *testing.T) {
 					t.Fatalf("move %d: %s still shows %s", i, path, a.body)
 				}
 			}
+
 			if a := f.post(wire.PathResolve, wire.TypeJSON, batch); !bytes.Contains(a.body, []byte(newURL)) {
 				t.Fatalf("move %d: a batch still shows %s", i, a.body)
 			}
 		}
+
 		// The same holds for a change of the provider's status.
 		for _, c := range []struct {
 			status registry.OrgStatus
@@ -75,9 +79,11 @@ func TestConditionalReads(t *testing.T) {
 		for _, path := range []string{wire.RecordPath(holder.id), wire.PathIdentifiers + string(holder.id)} {
 			first := f.get(path).want(t, 200)
 			tag := first.Header.Get("Etag")
-			if tag == "" || !strings.Contains(first.Header.Get("Cache-Control"), "no-cache") || first.Header.Get("Dcann-Index") == "" || first.Header.Get("Access-Control-Allow-Origin") != "*" {
+			if tag == "" || !strings.Contains(first.Header.Get("Cache-Control"), "no-cache") ||
+				first.Header.Get("Dcann-Index") == "" || first.Header.Get("Access-Control-Allow-Origin") != "*" {
 				t.Errorf("got the headers %v, want ETag, no-cache, Dcann-Index and CORS for any origin", first.Header)
 			}
+
 			for _, match := range []string{tag, "W/" + tag, `"x", ` + tag, "*"} {
 				a := f.get(path, "If-None-Match", match).want(t, http.StatusNotModified)
 				if len(a.body) != 0 || a.Header.Get("Etag") != tag || a.Header.Get("Dcann-Index") == "" {
@@ -86,6 +92,7 @@ func TestConditionalReads(t *testing.T) {
 			}
 			f.get(path, "If-None-Match", `"x"`).want(t, 200)
 		}
+
 		tag := f.get(wire.RecordPath(holder.id)).Header.Get("Etag")
 		provider.accredit(registry.OrgSuspended)
 		if a := f.get(wire.RecordPath(holder.id), "If-None-Match", tag).want(t, 200); a.Header.Get("Etag") == tag {
@@ -109,11 +116,13 @@ func TestCachedFinalAtExpires(t *testing.T) {
 		if err != nil || v.Seq != done.Seq || v.FinalAt == 0 {
 			t.Fatalf("after the weaker key's update: got %+v, %v, want that update with a FinalAt", v, err)
 		}
+
 		for _, path := range paths {
 			if a := f.get(path); !bytes.Contains(a.body, []byte("finalAt")) {
 				t.Errorf("%s: %s says nothing of finalAt", path, a.body)
 			}
 		}
+
 		time.Sleep(time.Until(v.FinalAt.Time()) + time.Millisecond)
 		for _, path := range paths {
 			if a := f.get(path); bytes.Contains(a.body, []byte("finalAt")) {
@@ -139,19 +148,23 @@ func TestCacheIsUsed(t *testing.T) {
 				}
 			}
 		}
+
 		f.get(path).want(t, 200)
 		expectCounts(1, 0)
 		f.get(path).want(t, 200)
 		expectCounts(2, 0) // from here on, the answer is in the cache
+
 		f.get(path+"?noCache=true").want(t, 200)
 		expectCounts(2, 0)
 		f.get(path).want(t, 200)
 		expectCounts(2, 1)
+
 		p.update(nil)
 		f.get(path).want(t, 200)
 		expectCounts(3, 1)
 		f.get(path).want(t, 200)
 		expectCounts(3, 2)
+
 		uncached := newFixture(t, fixtureOptions{api: func(c *Config) { c.CacheBytes = -1 }})
 		q, _ := uncached.passport()
 		for range 2 {

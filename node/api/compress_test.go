@@ -34,6 +34,7 @@ func (a answer) decompressed(t testing.TB) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	body, err := io.ReadAll(in)
 	if err != nil {
 		t.Fatalf("%s: %v", a.Request.URL, err)
@@ -62,6 +63,7 @@ func TestLongAnswersAreCompressed(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		known := bytes.Repeat(fmt.Appendf(nil, "%q\n", holder.sign(nil).Bytes()), 20)
 		f.post(wire.PathBatch, wire.TypeNDJSON, known).want(t, http.StatusOK) // now they are known
 
@@ -84,7 +86,8 @@ func TestLongAnswersAreCompressed(t *testing.T) {
 			}
 			for coding, accept := range map[string]string{"gzip": "gzip, deflate", "zstd": "gzip, br, zstd"} {
 				a := f.doUnchecked(c.method, c.path, c.body, "Content-Type", c.mediaType, "Accept-Encoding", accept).want(t, http.StatusOK)
-				if a.Header.Get("Content-Encoding") != coding || !strings.Contains(a.Header.Get("Vary"), "Accept-Encoding") || len(a.body) >= len(uncompressed.body)*3/4 {
+				if a.Header.Get("Content-Encoding") != coding || !strings.Contains(a.Header.Get("Vary"), "Accept-Encoding") ||
+					len(a.body) >= len(uncompressed.body)*3/4 {
 					t.Errorf("%s: %d bytes of %d, %v, want %s", c.path, len(a.body), len(uncompressed.body), a.Header, coding)
 				}
 				if !bytes.Equal(index.ReplaceAll(a.decompressed(t), nil), index.ReplaceAll(uncompressed.body, nil)) {
@@ -103,6 +106,7 @@ func TestLongAnswersAreCompressed(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer c.Close()
+
 		lines := 0
 		err = c.Resolve(t.Context(), list, func(wire.ResolveLine) error {
 			lines++
@@ -150,6 +154,7 @@ func TestShortAndCachedResponsesAreNotCompressed(t *testing.T) {
 				t.Errorf("%s is compressed, %d bytes", path, len(a.body))
 			}
 		}
+
 		f.followEvents(wire.PathEvents, "Accept-Encoding", "gzip").event() // a line of JSON
 		if a := f.do("HEAD", wire.PathOrganisations, nil, "Accept-Encoding", "gzip").want(t, 200); a.Header.Get("Content-Length") != "" {
 			t.Errorf("HEAD with gzip: got %v, want no Content-Length", a.Header)

@@ -31,6 +31,7 @@ func signedParts(text []byte) (any, error) {
 	} else {
 		parts = parts[:2]
 	}
+
 	list := make([]any, len(parts))
 	for i, part := range parts {
 		plain, err := jws.DecodeBase64(part)
@@ -68,6 +69,7 @@ func instances(mediaType string, body []byte) (list []any, err error) {
 	case "text/plain", "text/html", wire.TypeYAML, wire.TypeTile, wire.TypeOperation, wire.TypeStatement:
 		return []any{string(body)}, nil
 	}
+
 	for _, text := range texts {
 		v, err := strictJSON(text)
 		if err != nil {
@@ -179,6 +181,7 @@ func (r response) checkBody(a answer) error {
 	if a.Request.Method == http.MethodHead {
 		return nil
 	}
+
 	list, err := instances(mediaType, a.body)
 	for _, v := range list {
 		err = errors.Join(err, schema.Validate(v))
@@ -196,6 +199,7 @@ func (c *contract) checkUnrouted(a answer) error {
 			methods = append(methods, method)
 		}
 	}
+
 	want := http.StatusNotFound
 	switch {
 	case len(methods) > 0 && a.Request.Method == http.MethodOptions:
@@ -206,12 +210,14 @@ func (c *contract) checkUnrouted(a answer) error {
 	if a.StatusCode != want {
 		return fmt.Errorf("status %d: expected %d, since the file has no such operation", a.StatusCode, want)
 	}
+
 	allowed := strings.Split(a.Header.Get("Allow"), ", ")
 	for _, method := range methods {
 		if !slices.Contains(allowed, method) {
 			return fmt.Errorf("Allow is %q: expected %s, too", allowed, method)
 		}
 	}
+
 	if want == http.StatusNoContent || a.Request.Method == http.MethodHead {
 		return nil
 	}

@@ -123,6 +123,7 @@ var loadContract = sync.OnceValues(func() (*contract, error) {
 	if err := yaml.Unmarshal(openAPI, &file); err != nil {
 		return nil, err
 	}
+
 	text, err := json.Marshal(file)
 	if err != nil {
 		return nil, err
@@ -130,10 +131,12 @@ var loadContract = sync.OnceValues(func() (*contract, error) {
 	if file, err = jsonschema.UnmarshalJSON(bytes.NewReader(text)); err != nil {
 		return nil, err
 	}
+
 	compiler := jsonschema.NewCompiler()
 	compiler.DefaultDraft(jsonschema.Draft2020)
 	compiler.AssertFormat()
 	compiler.AssertContent()
+
 	for _, name := range []string{wire.TypeOperation, wire.TypeStatement} {
 		compiler.RegisterContentMediaType(&jsonschema.MediaType{Name: name, UnmarshalJSON: signedParts,
 			Validate: func(text []byte) error {
@@ -141,6 +144,7 @@ var loadContract = sync.OnceValues(func() (*contract, error) {
 				return err
 			}})
 	}
+
 	if err := compiler.AddResource(contractURL, file); err != nil {
 		return nil, err
 	}
@@ -154,6 +158,7 @@ func readContract(file specNode, compiler *jsonschema.Compiler) (c *contract, er
 		err = errors.Join(err, compileErr)
 		return schema
 	}
+
 	schemas := file.at("components", "schemas")
 	c = &contract{file: file}
 	c.problem = compile(schemas.at("Problem"))
@@ -181,10 +186,12 @@ func readOperation(item specNode, method string, compile func(specNode) *jsonsch
 		}
 		return m
 	}
+
 	op := &operation{
 		id: from.at("operationId").text(), method: strings.ToUpper(method),
 		bodies: bodies(from.at("requestBody", "content")), bodyOptional: !from.at("requestBody", "required").isTrue(), responses: make(map[int]response),
 	}
+
 	for _, list := range []specNode{item.at("parameters"), from.at("parameters")} {
 		for _, i := range list.names() {
 			p := list.at(i)
@@ -194,6 +201,7 @@ func readOperation(item specNode, method string, compile func(specNode) *jsonsch
 			})
 		}
 	}
+
 	for _, status := range from.at("responses").names() {
 		code, _ := strconv.Atoi(status)
 		r := from.at("responses", status)

@@ -73,6 +73,7 @@ func TestEventCursorIsValidatedAcrossRestores(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			got, err := validateCursorIn(c.history, 7, after)
 			p := wire.ProblemOf(err)
 			switch {
@@ -131,10 +132,12 @@ func (d manualCluster) apply(t *testing.T, proposals ...state.Proposal) {
 		}
 		entries = append(entries, state.Entry{Index: d.AppliedIndex() + 1 + uint64(i), Term: 1, Data: data})
 	}
+
 	results, err := d.st.ApplyBatch(entries)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, r := range results {
 		if r[0].Err != nil {
 			t.Fatal(r[0].Err)
@@ -153,10 +156,12 @@ func (d manualCluster) installPolicy(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	parsed, err := registry.ParseSignedPolicy([]byte(signed.Compact()))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	p, _, err := d.st.Check(parsed, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -188,11 +193,13 @@ func TestEventStreamEndsIfNewIncarnationDropsItsEntries(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer st.Close()
+
 	d := manualCluster{st: st}
 	level, err := st.LevelProposal(2)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	d.installPolicy(t)
 	d.create(t)
 	d.create(t)
@@ -201,11 +208,13 @@ func TestEventStreamEndsIfNewIncarnationDropsItsEntries(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	server := httptest.NewServer(s.HTTPServer().Handler)
 	defer func() {
 		s.Close() // ends the streams, for which server.Close waits
 		server.Close()
 	}()
+
 	follow := func(after string) *bufio.Scanner {
 		t.Helper()
 		res, err := http.Get(server.URL + wire.PathEvents + "?after=" + after)
@@ -215,6 +224,7 @@ func TestEventStreamEndsIfNewIncarnationDropsItsEntries(t *testing.T) {
 		t.Cleanup(func() { _ = res.Body.Close() })
 		return bufio.NewScanner(res.Body)
 	}
+
 	event := func(in *bufio.Scanner) (e wire.Event) {
 		t.Helper()
 		for in.Scan() {
@@ -231,12 +241,14 @@ func TestEventStreamEndsIfNewIncarnationDropsItsEntries(t *testing.T) {
 	if e := event(old); e.Cursor != wire.CursorAt(0, 1) {
 		t.Errorf("at level 1 the cursor is %s, want a number alone", e.Cursor)
 	}
+
 	d.apply(t, level)
 	d.create(t)
 	firstIncarnation := st.Incarnations().Present().Number
 	if e := event(old); e.Cursor != wire.CursorAt(firstIncarnation, 2) {
 		t.Errorf("at level 2 the cursor is %s, want %d.2", e.Cursor, firstIncarnation)
 	}
+
 	ahead := follow("2")
 	d.create(t)
 	event(ahead) // position 3
@@ -248,24 +260,29 @@ func TestEventStreamEndsIfNewIncarnationDropsItsEntries(t *testing.T) {
 	if e := event(fresh); e.Cursor != wire.CursorAt(secondIncarnation, 3) {
 		t.Errorf("after the new incarnation the cursor is %s, want %d.3", e.Cursor, secondIncarnation)
 	}
+
 	d.apply(t, state.IncarnationProposal(st.NextPosition(), 0)) // the journal keeps all that fresh has seen
 	event(fresh)
 	d.create(t)
 	if e := event(fresh); e.Cursor != wire.CursorAt(st.Incarnations().Present().Number, 5) {
 		t.Errorf("an unaffected stream continues with %s, want position 5 of the current incarnation", e.Cursor)
 	}
+
 	for ahead.Scan() {
 		if len(ahead.Bytes()) > 0 {
 			t.Fatalf("a stream that sent the dropped position 3 continues with %s, want it to end", ahead.Bytes())
 		}
 	}
+
 	res, err := http.Get(server.URL + wire.PathEvents + "?follow=false&after=" + wire.CursorAt(firstIncarnation, 3).String())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer res.Body.Close()
+
 	body, _ := io.ReadAll(res.Body)
-	if res.StatusCode != http.StatusConflict || !strings.Contains(string(body), `"after":"`+wire.CursorAt(st.Incarnations().Present().Number, 2).String()+`"`) {
+	if res.StatusCode != http.StatusConflict ||
+		!strings.Contains(string(body), `"after":"`+wire.CursorAt(st.Incarnations().Present().Number, 2).String()+`"`) {
 		t.Errorf("reconnect with the old cursor: got %s %s, want 409 that suggests position 2", res.Status, body)
 	}
 }

@@ -87,6 +87,7 @@ func TestLocate(t *testing.T) {
 			t.Errorf("%q leads to %q %v, want %q", ref, got, err, want)
 		}
 	}
+
 	if got, err := locate(endpoint, "a", "frag"); err != nil || got != endpoint+"a#frag" {
 		t.Errorf("with a fragment: got %q, %v, want it appended", got, err)
 	}
@@ -135,6 +136,7 @@ func FuzzLocate(f *testing.F) {
 		if strings.ContainsAny(got, "\r\n\\ ") {
 			t.Fatalf("%q leads to %q, want no line break, backslash or space", ref, got)
 		}
+
 		path, _, _ := strings.Cut(strings.SplitN(got, "#", 2)[0], "?")
 		for range 20 {
 			u, err := url.Parse(strings.ReplaceAll(path, `\`, "/"))

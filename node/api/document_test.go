@@ -52,6 +52,7 @@ func TestDocumentLeavesOutStolenKeys(t *testing.T) {
 			r.Keys = append(r.Keys,
 				newKey("retired", registry.UseSign), newKey("stolen", registry.UseSign), newKey("removed", registry.UseSign))
 		})
+
 		path := wire.PathIdentifiers + string(vault.id)
 		before := path + "?versionId=" + string(vault.head)
 		for range 3 { // until the node has cached the document and the keyring
@@ -79,6 +80,7 @@ func TestDocumentLeavesOutStolenKeys(t *testing.T) {
 					t.Errorf("%s, %s: the keys are %q, want %q", server, path, got, want)
 				}
 			}
+
 			get(path+"%23retired").want(t, http.StatusOK)
 			get(path+"%23stolen").want(t, http.StatusNotFound)
 			if record := get(wire.RecordPath(vault.id)); !strings.Contains(string(record.body), `"id":"stolen"`) {

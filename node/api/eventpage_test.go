@@ -22,12 +22,14 @@ func TestEventPageCache(t *testing.T) {
 	if pages.get(journal, 10, &lastQuery) != lastPage || pages.get(journal, 10, &fullQuery) != fullPage {
 		t.Error("get does not return the pages that were just put")
 	}
+
 	if pages.get(journal, 11, &lastQuery) != nil {
 		t.Error("the last page is served from the cache although the journal has grown")
 	}
 	if pages.get(journal, 11, &fullQuery) != fullPage {
 		t.Error("a full page is lost when the journal grows")
 	}
+
 	for name, other := range map[string]eventQuery{
 		"another position":    {after: wire.CursorAt(1, 8), limit: math.MaxInt},
 		"another incarnation": {after: wire.CursorAt(2, 7), limit: math.MaxInt},
@@ -39,6 +41,7 @@ func TestEventPageCache(t *testing.T) {
 			t.Errorf("a query with %s hits the cache, want a miss", name)
 		}
 	}
+
 	for name, next := range map[string]journalState{
 		"an erasure": {erasure: 6, incarnation: 1},
 		"a restore":  {erasure: 5, incarnation: 2},
@@ -47,12 +50,14 @@ func TestEventPageCache(t *testing.T) {
 			t.Errorf("a page outlives %s", name)
 		}
 	}
+
 	erased := journalState{erasure: 6, incarnation: 1}
 	pages.put(erased, &fullQuery, lastPage)
 	pages.put(journal, &fullQuery, fullPage) // by a stream that was slow
 	if pages.get(erased, 10, &fullQuery) != lastPage {
 		t.Error("a page from before an erasure replaces a newer one")
 	}
+
 	for i := range uint64(3 * maxEventPages) {
 		pages.put(erased, &eventQuery{after: wire.CursorAt(1, i), limit: math.MaxInt}, fullPage)
 	}

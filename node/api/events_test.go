@@ -39,6 +39,7 @@ func (f *fixture) followEvents(path string, header ...string) *eventReader {
 	if err != nil {
 		f.Fatal(err)
 	}
+
 	for i := 0; i < len(header); i += 2 {
 		req.Header.Set(header[i], header[i+1])
 	}
@@ -48,6 +49,7 @@ func (f *fixture) followEvents(path string, header ...string) *eventReader {
 	if err != nil || res.StatusCode != 200 {
 		f.Fatalf("opening the stream: got %v, %v, want status 200", res, err)
 	}
+
 	w := &eventReader{t: f, lines: make(chan string), cancel: cancel, ended: make(chan struct{})}
 	go func() {
 		defer close(w.ended)
@@ -60,6 +62,7 @@ func (f *fixture) followEvents(path string, header ...string) *eventReader {
 			}
 		}
 	}()
+
 	f.Cleanup(func() {
 		cancel()
 		<-w.ended
@@ -130,6 +133,7 @@ func TestEvents(t *testing.T) {
 		if len(all) < len(want) {
 			t.Fatalf("got %d events %+v, want at least %d", len(all), all, len(want))
 		}
+
 		all = all[len(all)-len(want):]
 		for i, e := range all {
 			if e.Type != want[i].kind || registry.SubjectKey(e.Subject) != want[i].subject || (e.ID != "") != want[i].org || e.Time == 0 {
@@ -142,12 +146,14 @@ func TestEvents(t *testing.T) {
 				t.Errorf("event %d: got the operation %q and statement %q, want one only for an organisation", i, e.Operation, e.Statement)
 			}
 		}
+
 		if op, err := registry.ParseOperation([]byte(all[0].Operation)); err != nil || op.Name != all[0].Op || op.ID != provider.id {
 			t.Errorf("the first event does not carry the provider's create (parse error: %v)", err)
 		}
 		if st, err := registry.ParseStatus([]byte(all[2].Statement)); err != nil || st.Name != all[2].Op {
 			t.Errorf("the third event does not carry the provider's status (parse error: %v)", err)
 		}
+
 		raw := string(f.get(wire.EventsPath(wire.Cursor{}, 0, false)).body)
 		if strings.Contains(raw, string(holder.id)) || strings.Contains(raw, d.Text) || strings.Contains(raw, string(d.Digest)) {
 			t.Error("events name a passport, or disclose a strand")
@@ -164,6 +170,7 @@ func TestEvents(t *testing.T) {
 			}
 			after = page[1].Cursor
 		}
+
 		if len(paged) < len(want) || paged[len(paged)-1].Cursor != all[len(all)-1].Cursor {
 			t.Errorf("read in pages: got %d events, want at least %d, up to the last one", len(paged), len(want))
 		}
@@ -184,12 +191,14 @@ func TestEventsBeyondTheEnd(t *testing.T) {
 			cl.Cluster = c
 			return cl
 		}})
+
 		p, _ := f.passport()
 		const ahead = 5
 		beyond := wire.CursorAt(0, p.update(nil).Position+ahead)
 		if problem := f.get(wire.EventsPath(beyond, 0, false)).problem(t, registry.Conflict); problem.After != wire.CursorStart {
 			t.Errorf("cursor beyond the journal: got %+v, want the advice to begin at the start", problem)
 		}
+
 		cl.read = registry.Errorf(registry.Unavailable, "no leader")
 		f.get(wire.EventsPath(beyond, 0, false)).problem(t, registry.Unavailable) // it cannot know
 
@@ -198,6 +207,7 @@ func TestEventsBeyondTheEnd(t *testing.T) {
 		for range ahead {
 			ops = append(ops, f.newPassport())
 		}
+
 		cl.onReadIndex = func() { // this node lags; the read index makes it catch up
 			for i := 0; f.store.NextPosition() < beyond.Next; i++ {
 				if _, err := cl.Cluster.Submit(t.Context(), ops[i]); err != nil {
@@ -205,6 +215,7 @@ func TestEventsBeyondTheEnd(t *testing.T) {
 				}
 			}
 		}
+
 		for _, e := range ndjson[wire.Event](t, f.get(wire.EventsPath(beyond, 0, false)).want(t, 200).body) {
 			if e.Position < beyond.Next {
 				t.Errorf("got the event %+v, want none before position %d", e, beyond.Next)
@@ -228,6 +239,7 @@ func TestEventsLive(t *testing.T) {
 		if e := w.event(); e.Position != done.Position || e.Type != registry.EntryUpdate.String() {
 			t.Errorf("live: got %+v, want %+v", e, done)
 		}
+
 		starts := func(p string) func(string) bool { return func(line string) bool { return strings.HasPrefix(line, p) } }
 		if id := s.next(starts("id: ")); id != "id: "+wire.CursorAt(present, done.Position).String() {
 			t.Errorf("SSE: got %q, want the cursor of position %d", id, done.Position)
@@ -235,11 +247,13 @@ func TestEventsLive(t *testing.T) {
 		if kind := s.next(starts("event: ")); kind != "event: update" {
 			t.Errorf("SSE: got %q, want the event type update", kind)
 		}
+
 		var e wire.Event
 		decode(t, []byte(strings.TrimPrefix(s.next(starts("data: ")), "data: ")), &e)
 		if e.Position != done.Position {
 			t.Errorf("SSE: got %+v, want position %d", e, done.Position)
 		}
+
 		s.cancel()
 		<-s.ended
 
@@ -250,10 +264,12 @@ func TestEventsLive(t *testing.T) {
 		if id := s.next(starts("id: ")); id != "id: "+wire.CursorAt(present, third.Position).String() {
 			t.Errorf("resumed at %s, want %d", id, third.Position)
 		}
+
 		limited := f.followEvents(wire.EventsPath(start, 2, true))
 		for range 2 {
 			limited.event()
 		}
+
 		limited.drain()
 
 		// A server that shuts down ends its streams.
@@ -273,6 +289,7 @@ func TestEventStreamEndsWhenNodeLosesLeader(t *testing.T) {
 			cl.Cluster = c
 			return cl
 		}})
+
 		path := wire.PathEvents + "?follow=true"
 		bounded := f.followEvents(path)
 		linearizable := f.followEvents(path+"&consistency=linearizable", "Accept", wire.TypeEventStream)
@@ -282,6 +299,7 @@ func TestEventStreamEndsWhenNodeLosesLeader(t *testing.T) {
 			w.next(beat)
 			w.next(beat) // the stream must last beyond the first heartbeat
 		}
+
 		cl.cutOff.Store(true)
 		bounded.drain()
 		linearizable.drain()
@@ -303,6 +321,7 @@ func TestEventStreamEndsAfterMaxLifetime(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer c.Close()
+
 		holder, _ := f.passport()
 		const streamCount = 3
 		var ended int
@@ -392,6 +411,7 @@ func TestIdleStreamsHoldNoBuffers(t *testing.T) {
 			runtime.ReadMemStats(&m)
 			return int(m.HeapAlloc)
 		}
+
 		before := heap()
 		const streams = 200
 		var lines atomic.Int64
@@ -400,12 +420,14 @@ func TestIdleStreamsHoldNoBuffers(t *testing.T) {
 			f.Close()
 			running.Wait()
 		})
+
 		for range streams {
 			// With a limit, each stream has a page of its own (eventPages.get).
 			r := httptest.NewRequest(http.MethodGet, f.url+wire.EventsPath(wire.Cursor{}, 1000, true), nil)
 			r.RemoteAddr = "127.0.0.1:1" // a program on this machine may take all streams
 			running.Go(func() { f.Handler().ServeHTTP(lineCounter{http.Header{}, &lines}, r) })
 		}
+
 		all := streams * int64(eventCount)
 		testkit.Eventually(t, "all streams have sent all events", func() bool { return lines.Load() == all })
 		held := 0
@@ -429,11 +451,13 @@ func TestCloseEndsLaggingEventStream(t *testing.T) {
 		if a := f.get(wire.PathEvents).want(t, http.StatusOK); len(a.body) < eventBytes || len(a.body) > eventBytes+1024 {
 			t.Errorf("%d events after Close, of %d bytes, want one buffer", len(ndjson[wire.Event](t, a.body)), len(a.body))
 		}
+
 		for _, coding := range []string{"identity", "gzip"} {
 			r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, f.url+wire.EventsPath(wire.Cursor{}, 0, false), nil)
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			r.Header.Set("Accept-Encoding", coding)
 			res, err := f.client.Do(r)
 			if err != nil {
@@ -459,6 +483,7 @@ func TestStalledBatchReaderIsDisconnected(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		req.Header.Set("Content-Type", wire.TypeJSON)
 		res, err := f.client.Do(req)
 		if err != nil {

@@ -63,10 +63,12 @@ func newFixture(t testing.TB, options fixtureOptions) *fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	member := cluster.Config{Dir: filepath.Join(dir, "raft"), Name: "a", MinFree: 1, Clock: steadyClocks{}}
 	if options.signer != nil {
 		member.Notary = &notary.Notary{Host: "registry.example", Key: options.signer, Guard: filepath.Join(dir, "signed")}
 	}
+
 	cl, err := cluster.Open(t.Context(), member, store, nil, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(errors.Join(err, store.Close()))
@@ -76,6 +78,7 @@ func newFixture(t testing.TB, options fixtureOptions) *fixture {
 			t.Errorf("close: %v", err)
 		}
 	})
+
 	f := &fixture{TB: t, store: store, cluster: cl, accreditation: testkit.Key(), log: new(syncBuffer)}
 	f.installPolicy(options.policy)
 
@@ -89,6 +92,7 @@ func newFixture(t testing.TB, options fixtureOptions) *fixture {
 	if options.api != nil {
 		options.api(&config)
 	}
+
 	var raft Cluster = cl
 	if options.raft != nil {
 		raft = options.raft(cl)
@@ -115,6 +119,7 @@ func (f *fixture) installPolicy(change func(*registry.Policy)) {
 	if err := f.cluster.WaitReady(ctx); err != nil {
 		f.Fatal(err)
 	}
+
 	p := registry.DefaultPolicy(country)
 	p.Accreditation = []jws.Multikey{f.accreditation.Public().Multikey()}
 	p.PerHour = 1000
@@ -124,10 +129,12 @@ func (f *fixture) installPolicy(change func(*registry.Policy)) {
 	if change != nil {
 		change(&p)
 	}
+
 	msg, err := p.Sign(f.accreditation)
 	if err != nil {
 		f.Fatal(err)
 	}
+
 	signed, err := registry.ParseSignedPolicy([]byte(msg.Compact()))
 	if err != nil {
 		f.Fatal(err)
@@ -145,12 +152,14 @@ func (f *fixture) serve(change func(*http.Server)) {
 		l = rogue.Must(net.Listen("tcp", "127.0.0.1:0"))
 		transport = new(http.Transport)
 	}
+
 	transport.MaxIdleConnsPerHost = 64
 	transport.DisableCompression = true
 	server := f.HTTPServer()
 	if change != nil {
 		change(server)
 	}
+
 	var serving sync.WaitGroup
 	serving.Go(func() { _ = server.Serve(l) })
 	f.url = "http://" + l.Addr().String()
@@ -158,6 +167,7 @@ func (f *fixture) serve(change func(*http.Server)) {
 		Transport:     transport,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
+
 	f.Cleanup(func() {
 		f.Close()
 		f.client.CloseIdleConnections()
@@ -203,10 +213,12 @@ func (f *fixture) exchange(method, path string, body []byte, header http.Header)
 	if body != nil {
 		r = bytes.NewReader(body)
 	}
+
 	req, err := http.NewRequestWithContext(f.Context(), method, f.url+path, r)
 	if err != nil {
 		return answer{}, err
 	}
+
 	req.Header = header
 	res, err := f.client.Do(req)
 	if err != nil {
@@ -283,6 +295,7 @@ func (p *party) sign(change func(*registry.Content), disclosures ...registry.Dis
 	if c.Act == registry.Deactivate || c.Act == registry.Erase {
 		c.Record = nil
 	}
+
 	op, err := c.Sign(p.rotation[0], disclosures...)
 	if err != nil {
 		p.f.Fatal(err)
@@ -329,6 +342,7 @@ func (f *fixture) passport(providers ...*party) (*party, []registry.Disclosure) 
 			{ID: "auth-1", Key: auth.Public().Multikey(), Use: []registry.Use{registry.UseAuth}},
 		},
 	}
+
 	var disclosures []registry.Disclosure
 	var digests []registry.Digest
 	for i, provider := range providers {
@@ -342,6 +356,7 @@ func (f *fixture) passport(providers ...*party) (*party, []registry.Disclosure) 
 		disclosures = append(disclosures, d)
 		digests = append(digests, d.Digest)
 	}
+
 	p.record.Strands = registry.PadStrands(digests)
 	p.send(p.sign(nil, disclosures...))
 	return p, disclosures
@@ -387,10 +402,17 @@ func (p *party) accredit(status registry.OrgStatus) wire.Submitted {
 // accept makes the provider p accept a strand of holder, or withdraw its acceptance.
 func (p *party) accept(holder *party, d registry.Disclosure, accepted bool) wire.Submitted {
 	p.f.Helper()
-	msg, err := registry.AcceptanceContent{Iss: p.id, Sub: holder.id, Strand: d.Digest, Accepted: &accepted, Iat: time.Now().Unix()}.Sign(p.signer, "sign-1")
+	msg, err := registry.AcceptanceContent{
+		Iss:      p.id,
+		Sub:      holder.id,
+		Strand:   d.Digest,
+		Accepted: &accepted,
+		Iat:      time.Now().Unix(),
+	}.Sign(p.signer, "sign-1")
 	if err != nil {
 		p.f.Fatal(err)
 	}
+
 	a := p.f.post(wire.PathAcceptances, wire.TypeStatement, []byte(msg.Compact())).want(p.f, http.StatusCreated)
 	var done wire.Submitted
 	decode(p.f, a.body, &done)

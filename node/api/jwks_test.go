@@ -35,6 +35,7 @@ func wantKeys(t *testing.T, a answer, owner registry.ID, keys ...registry.Key) {
 			t.Errorf("the %T %s has the alg %q, want ES256 for P-256 alone", k.Key, k.KeyID, k.Algorithm)
 		}
 	}
+
 	for _, k := range keys {
 		want = append(want, string(owner)+"#"+k.ID+" "+string(k.Key))
 	}
@@ -54,6 +55,7 @@ func TestJWKSetHasTheKeysThatMaySign(t *testing.T) {
 			}
 			wantKeys(t, b.askResolver(t, jwksPath(p.id)+"?consistency=linearizable"), p.id, keys...)
 		}
+
 		retire := func(p *party, index int, ago int64) {
 			p.update(func(r *registry.Record) { r.Keys[index].Retired = new(time.Now().Unix() - ago) })
 		}
@@ -64,6 +66,7 @@ func TestJWKSetHasTheKeysThatMaySign(t *testing.T) {
 		p256.Key = rogue.Must(jws.NewPublicKey(rogue.Must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader)).Public())).Multikey()
 		alice.update(func(r *registry.Record) { r.Keys = append(r.Keys, p256) })
 		expect(alice, first, p256)
+
 		retire(alice, 0, 0)
 		expect(alice, p256)
 		alice.update(func(r *registry.Record) { r.Keys = r.Keys[:2] })
@@ -73,6 +76,7 @@ func TestJWKSetHasTheKeysThatMaySign(t *testing.T) {
 		next := newKey("sign-2", registry.UseSign)
 		vault.update(func(r *registry.Record) { r.Keys = append(r.Keys, next) })
 		expect(vault, vault.record.Keys...)
+
 		retire(vault, 0, 60) // a theft
 		expect(vault, next)
 		vault.deactivate()
@@ -108,11 +112,13 @@ func TestJWKSetHasTheHeadersAndErrorsOfTheRecord(t *testing.T) {
 				if set.StatusCode != record.StatusCode {
 					t.Errorf("%s, %v: got status %d, want %d as for the record", server, c, set.StatusCode, record.StatusCode)
 				}
+
 				for name := range record.Header {
 					if set.Header.Get(name) == "" {
 						t.Errorf("%s, %v: the header %s is missing", server, c, name)
 					}
 				}
+
 				if got, want := set.Header.Get("Cache-Control"), record.Header.Get("Cache-Control"); got != want {
 					t.Errorf("%s, %v: Cache-Control is %q, want %q", server, c, got, want)
 				}

@@ -37,11 +37,13 @@ func TestOrganisationScanIsBoundedPerPage(t *testing.T) {
 			}
 			body = fmt.Appendf(body, "%q\n", op.Bytes())
 		}
+
 		for _, line := range ndjson[wire.BatchLine](f, f.post(wire.PathBatch, wire.TypeNDJSON, body).want(f, http.StatusOK).body) {
 			if line.Status != http.StatusCreated {
 				t.Fatalf("creating the organisations: got %+v, want status 201", line)
 			}
 		}
+
 		q := wire.OrganisationQuery{Role: registry.RoleRecipient}
 		for pages := 1; ; pages++ {
 			var page wire.OrganisationPage

@@ -61,18 +61,22 @@ func TestRequestLimit(t *testing.T) {
 			c.RequestsPerSecond = 1
 			c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 		}})
+
 		from := func(addr string) answer { return f.get(wire.PathRegistry, "X-Forwarded-For", addr) }
 		for range 2 {
 			from("192.0.2.1").want(t, 200)
 		}
+
 		a := from("192.0.2.1")
 		if p := a.problem(t, registry.Quota); p.RetryAfter != 1 || a.Header.Get("Retry-After") != "1" {
 			t.Errorf("over the limit: got %+v with %v, want Retry-After 1 in both", p, a.Header)
 		}
+
 		from("192.0.2.2").want(t, 200)
 		for range 5 {
 			f.get(wire.PathLive, "X-Forwarded-For", "192.0.2.1").want(t, 200)
 		}
+
 		if !strings.Contains(string(f.get(wire.PathMetrics).body), `dcann_http_limited_total{limit="requests"} 1`) {
 			t.Error("the refusal is not counted")
 		}
@@ -116,22 +120,26 @@ func TestCreationLimit(t *testing.T) {
 			p.record = registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{k.Public().Multikey()}, Strands: registry.PadStrands(nil)}
 			return p.sign(change).Bytes()
 		}
+
 		backdate := func(c *registry.Content) { c.Iat -= 3600 }
 		send := func(raw []byte) answer { return f.post(wire.PathOperations, wire.TypeOperation, raw) }
 		for range 3 {
 			send(knownCreate).want(t, 200)
 			send(draft(backdate)).problem(t, registry.Invalid)
 		}
+
 		send(draft(nil)).want(t, 201)
 		a := send(draft(nil))
 		if p := a.problem(t, registry.Quota); p.RetryAfter < 60 || !strings.Contains(p.Detail, "creationsPerHour") {
 			t.Errorf("over the limit: got %+v, want creationsPerHour named, and a RetryAfter of at least 60", p)
 		}
+
 		send(knownCreate).want(t, 200)
 		send(draft(backdate)).problem(t, registry.Invalid)
 		first.update(nil) // only creations count
 		batch := fmt.Appendf(nil, "%q\n%q\n", knownCreate, draft(nil))
-		if got := ndjson[wire.BatchLine](t, f.post(wire.PathBatch, wire.TypeNDJSON, batch).want(t, 200).body); got[0].Status != 200 || got[1].Status != 429 {
+		if got := ndjson[wire.BatchLine](t, f.post(wire.PathBatch, wire.TypeNDJSON, batch).want(t, 200).body); got[0].Status != 200 ||
+			got[1].Status != 429 {
 			t.Errorf("batch of a known and a new create: got %+v, want 200 and 429", got)
 		}
 	})
@@ -151,6 +159,7 @@ func TestOverCreationLimitBorderlineDateGetsQuotaError(t *testing.T) {
 				return leader
 			},
 		})
+
 		f.passport()
 		skew := time.Duration(f.store.Policy().MaxClockSkew) * time.Second
 		for _, tt := range []struct {

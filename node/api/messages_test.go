@@ -31,6 +31,7 @@ func TestNodeWithoutPolicyNamesTheCause(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = st.Close() })
+
 	record := wire.RecordPath(registry.NewID(country, registry.OpIDOf([32]byte{1})))
 	unavailable := func(why string) error { return registry.Errorf(registry.Unavailable, "%s", why) }
 	for want, cl := range map[string]foundingCluster{
@@ -43,6 +44,7 @@ func TestNodeWithoutPolicyNamesTheCause(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for _, path := range []string{wire.PathRegistry, wire.PathReady, record} {
 			w := httptest.NewRecorder()
 			s.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, path, nil))
@@ -65,10 +67,12 @@ func TestWrongCursorsAreNamed(t *testing.T) {
 		if !strings.HasPrefix(p.Detail, wire.HeaderLastEventID) {
 			t.Errorf("malformed Last-Event-ID: got %q, want it to begin with the header's name", p.Detail)
 		}
+
 		p = f.get(wire.PathEvents+"?after=start", wire.HeaderLastEventID, "999").problem(t, registry.Conflict)
 		if !strings.HasPrefix(p.Detail, wire.HeaderLastEventID) || !strings.Contains(p.Detail, "Leave the header out") {
 			t.Errorf("Last-Event-ID beyond the end: got %q, want the header's name and the advice to leave it out", p.Detail)
 		}
+
 		for _, index := range []string{"start", "x", "-1"} {
 			p := f.get(wire.PathOrganisations+"?min_index="+index).problem(t, registry.Invalid)
 			if !strings.HasPrefix(p.Detail, "min_index") || strings.Contains(p.Detail, "or start") {
@@ -88,6 +92,7 @@ func TestEventSourceGetsRetryInsteadOf503(t *testing.T) {
 			cl.Cluster = c
 			return cl
 		}})
+
 		for accept, status := range map[string]int{wire.TypeEventStream: http.StatusOK, wire.TypeNDJSON: http.StatusServiceUnavailable} {
 			a := f.get(wire.PathEvents, "Accept", accept).want(t, status)
 			if status != http.StatusOK {

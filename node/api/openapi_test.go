@@ -44,6 +44,7 @@ func TestOpenAPIHasEveryRoute(t *testing.T) {
 				t.Errorf("%s %s, status 304: got %v, want it for GET alone", op.method, op.path, ok)
 			}
 		}
+
 		for _, r := range f.routes {
 			for _, m := range r.methods {
 				if m != http.MethodHead {
@@ -51,6 +52,7 @@ func TestOpenAPIHasEveryRoute(t *testing.T) {
 				}
 			}
 		}
+
 		slices.Sort(want)
 		slices.Sort(got)
 		got = slices.Compact(got)
@@ -73,6 +75,7 @@ func TestOpenAPILimits(t *testing.T) {
 	batch := file.at("paths", wire.PathResolve, "post", "requestBody")
 	bundles := file.at("paths", wire.PathBundles, "post")
 	did := file.at("paths", wire.PathIdentifiers+"{did}")
+
 	for _, c := range []struct {
 		in    specNode
 		name  string
@@ -104,12 +107,14 @@ func TestOpenAPILimits(t *testing.T) {
 			t.Errorf("%s: %s is %s, want %d", c.in.pointer, c.name, got, c.limit)
 		}
 	}
+
 	var kinds []string
 	for _, name := range schemas.at("Problem", "properties", "type", "enum").value.([]any) {
 		if kind, ours := strings.CutPrefix(name.(string), wire.ProblemBase); ours {
 			kinds = append(kinds, fmt.Sprintf("%s %d", kind, wire.StatusOf(registry.Kind(kind))))
 		}
 	}
+
 	// The file says in words what a schema cannot express. The expected words are made from the constants
 	// here.
 	minutes := func(d time.Duration) string { return fmt.Sprintf("%d min", int(d.Minutes())) }
@@ -181,6 +186,7 @@ func TestWellKnown(t *testing.T) {
 		if info.Limits.OperationBytes != wire.MaxOperation || info.Limits.RequestsPerSecond != DefaultRequestsPerSecond {
 			t.Errorf("got the limits %+v, want the defaults", info.Limits)
 		}
+
 		if p := f.get(wire.PathRegistry+"?x=1").problem(t, registry.Invalid); !strings.Contains(p.Detail, "takes no parameters") {
 			t.Errorf("unknown parameter: got %q, want it to say that the route takes no parameters", p.Detail)
 		}

@@ -40,6 +40,7 @@ func (f *fixture) longHistory() (id registry.ID, n int) {
 		disclosures = append(disclosures, d)
 		digests = append(digests, d.Digest)
 	}
+
 	p.record.Strands = registry.PadStrands(digests)
 	p.update(nil, disclosures[:32]...)
 	p.update(nil, disclosures[32:]...)
@@ -49,6 +50,7 @@ func (f *fixture) longHistory() (id registry.ID, n int) {
 		body = fmt.Appendf(body, "%q\n", op.Bytes())
 		p.head, p.seq = op.Name, op.Seq
 	}
+
 	for _, line := range ndjson[wire.BatchLine](f, f.post(wire.PathBatch, wire.TypeNDJSON, body).want(f, http.StatusOK).body) {
 		if line.Status != http.StatusCreated {
 			f.Fatalf("writing the history: got %+v, want status 201", line)
@@ -70,16 +72,19 @@ func TestHistoryPageIsLimitedByBytes(t *testing.T) {
 			if most := wire.MaxPageBytes + pageStep*(wire.MaxOperation+1024); len(a.body) > most {
 				t.Errorf("a page has %d bytes, want at most %d", len(a.body), most)
 			}
+
 			var h wire.History
 			decode(t, a.body, &h)
 			for _, e := range h.Operations {
 				seqs = append(seqs, e.Seq)
 			}
+
 			after = h.Next
 			if after == nil {
 				break
 			}
 		}
+
 		if len(seqs) != want || !slices.IsSorted(seqs) || pages < 2 {
 			t.Errorf("%d pages before the last, with %v, want %d operations on 3 or more", pages, seqs, want)
 		}
@@ -96,6 +101,7 @@ func TestOrganisationsInSteps(t *testing.T) {
 		for i := range n {
 			f.organisation(fmt.Sprintf("Organisation %d", i), "https://v.example/")
 		}
+
 		for limit, pages := range map[int]int{wire.MaxPage: 1, pageStep + 2: 2, 5: 7} {
 			seen := map[registry.ID]bool{}
 			q := wire.OrganisationQuery{Status: registry.OrgPending, Limit: limit}
@@ -153,6 +159,7 @@ func TestUnreadResponsesStayWithinMemoryBudget(t *testing.T) {
 			},
 			server: func(s *http.Server) { s.WriteTimeout = 0 },
 		})
+
 		id, _ := f.longHistory()
 		path := wire.HistoryPath(id, nil, wire.MaxPage)
 		b := f.limits.memory
@@ -165,6 +172,7 @@ func TestUnreadResponsesStayWithinMemoryBudget(t *testing.T) {
 		if held := heldBy(b, "192.0.2.1"); held == 0 || held > memory/4 {
 			t.Errorf("one address holds %d bytes of %d, want some, and at most a quarter", held, memory)
 		}
+
 		if p := f.get(path, "X-Forwarded-For", "192.0.2.1").problem(t, registry.Quota); p.RetryAfter != 2 {
 			t.Errorf("beyond the share: got %+v, want RetryAfter 2", p)
 		}
@@ -194,6 +202,7 @@ func TestUnreadStreamsOfOneConnection(t *testing.T) {
 			},
 			server: func(s *http.Server) { s.Protocols = protocols },
 		})
+
 		id, _ := f.longHistory()
 		http2Only := new(http.Protocols)
 		http2Only.SetUnencryptedHTTP2(true)
@@ -201,12 +210,14 @@ func TestUnreadStreamsOfOneConnection(t *testing.T) {
 			DialContext: memnet.Dial, Protocols: http2Only, DisableCompression: true, HTTP2: &http.HTTP2Config{MaxReceiveBufferPerStream: 64 << 10, MaxReceiveBufferPerConnection: 1 << 20},
 		}}
 		t.Cleanup(client.CloseIdleConnections)
+
 		refused := 0
 		for range 10 {
 			req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, f.url+wire.HistoryPath(id, nil, wire.MaxPage), nil)
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			req.Header.Set("X-Forwarded-For", "192.0.2.1")
 			res, err := client.Do(req)
 			if err != nil {
@@ -220,6 +231,7 @@ func TestUnreadStreamsOfOneConnection(t *testing.T) {
 				refused++
 			}
 		}
+
 		if held := heldBy(f.limits.memory, "192.0.2.1"); refused == 0 || held > memory/4 {
 			t.Errorf("%d of 10 were refused and %d bytes of %d are held, want a refusal and at most a quarter", refused, held, memory)
 		}

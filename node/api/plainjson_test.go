@@ -98,6 +98,7 @@ func TestPagesOfEventsAddUpToTheStream(t *testing.T) {
 				got = append(got, linesOf(page.Events...)...)
 				after = page.Next
 			}
+
 			if pages != wantPages || !bytes.Equal(got, stream) {
 				t.Errorf("%q: %d pages with %d bytes, want %d with %d", limit, pages, len(got), wantPages, len(stream))
 			}

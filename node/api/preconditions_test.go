@@ -35,6 +35,7 @@ func TestConditionalRequests(t *testing.T) {
 		record := wire.RecordPath(holder.id)
 		did := wire.PathIdentifiers + string(holder.id)
 		history := wire.HistoryPath(holder.id, nil, 0)
+
 		for _, c := range []struct {
 			method, path string
 			header       string // If-Match: …| If-None-Match: …
@@ -93,12 +94,14 @@ func TestConditionalRequests(t *testing.T) {
 					body = []byte("[]")
 				}
 			}
+
 			unconditional := f.doUnchecked(c.method, c.path, body, header...)
 			tag := unconditional.Header.Get("Etag")
 			for condition := range strings.SplitSeq(c.header, "| ") {
 				name, value, _ := strings.Cut(condition, ": ")
 				header = append(header, name, strings.ReplaceAll(value, "TAG", tag))
 			}
+
 			a := f.doUnchecked(c.method, c.path, body, header...)
 			if a.StatusCode != c.want {
 				t.Errorf("%s %s with %s: got %d, want %d: %.200s", c.method, c.path, c.header, a.StatusCode, c.want, a.body)
@@ -107,8 +110,10 @@ func TestConditionalRequests(t *testing.T) {
 				t.Errorf("%s %s with %s: 304 with %q %v, want no content", c.method, c.path, c.header, a.body, a.Header)
 			}
 			if strings.Join(a.Header["Vary"], ", ") != strings.Join(unconditional.Header["Vary"], ", ") {
-				t.Errorf("%s %s with %s: %d with Vary %q, want %q", c.method, c.path, c.header, a.StatusCode, a.Header["Vary"], unconditional.Header["Vary"])
+				t.Errorf("%s %s with %s: %d with Vary %q, want %q",
+					c.method, c.path, c.header, a.StatusCode, a.Header["Vary"], unconditional.Header["Vary"])
 			}
+
 			for _, name := range []string{"Etag", "Cache-Control"} { // section 15.4.5
 				if c.want == 304 && a.Header.Get(name) != unconditional.Header.Get(name) {
 					t.Errorf("%s %s with %s: 304 with %v, want %s as with 200: %v", c.method, c.path, c.header, a.Header, name, unconditional.Header)
@@ -127,6 +132,7 @@ func TestPreconditionFailedNamesHeader(t *testing.T) {
 		holder, _ := f.passport()
 		did := wire.PathIdentifiers + string(holder.id)
 		tag := f.get(did).Header.Get("Etag")
+
 		for _, c := range []struct{ path, header, value, want string }{
 			{did, "If-Match", `"x"`, "If-Match is not met: the ETag is " + tag + " now"},
 			{did, "If-None-Match", tag, "If-None-Match is not met: the ETag is still " + tag},
@@ -189,6 +195,7 @@ func TestUnsupportedMediaTypeNamesSupportedOne(t *testing.T) {
 				t.Errorf("%s %s: got %d %v, want %s: %s", c.typ, c.coding, a.StatusCode, a.Header, c.header, c.want)
 			}
 		}
+
 		a := f.post(wire.PathStatuses, wire.TypeOperation, nil)
 		if a.want(t, http.StatusUnsupportedMediaType).Header.Get("Accept") != wire.TypeStatement {
 			t.Errorf("wrong type for a statement: got %v, want Accept: %s", a.Header, wire.TypeStatement)

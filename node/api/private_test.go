@@ -42,6 +42,7 @@ func TestPrivateReadRequiresCurrentRotationKey(t *testing.T) {
 		signRequest := func(key jws.Signer, iss registry.ID, aud registry.Country, offset time.Duration) string {
 			return rogue.Must(registry.AskContent{Iss: iss, Aud: aud, Iat: time.Now().Add(offset).Unix()}.Sign(key)).Compact()
 		}
+
 		post := func(text string) answer {
 			return f.post(wire.RecordPath(alice.id)+wire.SuffixPrivate, wire.TypeStatement, []byte(text))
 		}
@@ -56,6 +57,7 @@ func TestPrivateReadRequiresCurrentRotationKey(t *testing.T) {
 			bytes.Contains(public, []byte("disclosure")) {
 			t.Errorf("public read: got %s, want no granted strand and no disclosure", public)
 		}
+
 		lastDot := func(text string) int { return strings.LastIndex(text, ".") }
 		for name, c := range map[string]struct {
 			text string
@@ -102,6 +104,7 @@ func TestTheClientReadsGrantedStrands(t *testing.T) {
 		alice.deactivate()
 		c := rogue.Must(client.New(f.url, client.Options{Transport: memnet.Transport()}))
 		defer c.Close()
+
 		r, err := c.Private(t.Context(), alice.id, country, alice.rotation[1])
 		if err != nil || r.Status != registry.Deactivated || len(r.Strands) != 2 ||
 			r.Strands[0].Disclosure != hidden.Text && r.Strands[1].Disclosure != hidden.Text {
@@ -116,6 +119,7 @@ func TestTheClientReadsGrantedStrands(t *testing.T) {
 			f.Handler().ServeHTTP(honest, r)
 			_, _ = w.Write(bytes.ReplaceAll(honest.Body.Bytes(), []byte(`"s/hidden"`), []byte(`"s/others"`)))
 		}))
+
 		c = rogue.Must(client.New(tamperingServer.URL, client.Options{Transport: memnet.Transport()}))
 		defer c.Close()
 		if _, err := c.Private(t.Context(), alice.id, country, alice.rotation[1]); err == nil ||

@@ -22,6 +22,7 @@ func (f *fixture) trust() *proof.Trust {
 		p := f.store.Log().Published()
 		return p != nil && uint64(p.Size) == f.store.NextPosition()
 	})
+
 	var info wire.Registry
 	decode(f, f.get(wire.PathRegistry).want(f, 200).body, &info)
 	text, _ := proof.TrustOnly(info.CheckpointKey)
@@ -72,9 +73,11 @@ func TestBundles(t *testing.T) {
 				t.Errorf("Dcann-Sealed is %d after a sealed write at position %d", size, result.Position)
 			}
 		}
+
 		next := f.verifyBundle(trust, wire.BundlePath(holder.id, proof.Query{From: 1, PolicyFrom: 1, Version: holder.id.Create()}, false), first.Subject)
 		if next.Record(holder.id).History().Lineage().Head != op.Name || next.Version.Operation.Seq != 0 {
-			t.Errorf("got the head %s and version %d, want %s and 0", next.Record(holder.id).History().Lineage().Head, next.Version.Operation.Seq, op.Name)
+			t.Errorf("got the head %s and version %d, want %s and 0",
+				next.Record(holder.id).History().Lineage().Head, next.Version.Operation.Seq, op.Name)
 		}
 
 		subject := strand.Subject(holder.id)
@@ -82,10 +85,12 @@ func TestBundles(t *testing.T) {
 		if s := f.verifyBundle(trust, strandPath, nil).Subject(merkle.Key(subject)); s.Opening.Count != 1 {
 			t.Errorf("the strand's subject: got %+v, want one entry", s.Opening)
 		}
+
 		unknown := registry.NewID(country, op.Name)
 		if s := f.verifyBundle(trust, wire.BundlePath(unknown, proof.Query{}, false), nil).Record(unknown); s.Status() != "" {
 			t.Errorf("unknown record: got status %q, want none", s.Status())
 		}
+
 		f.get(wire.BundlePath(registry.NewID("de", op.Name), proof.Query{}, false)).problem(t, registry.Misdirected)
 		f.get(wire.BundlePath(holder.id, proof.Query{From: 3}, false)).problem(t, registry.Conflict)
 		f.get(wire.PathSubjects+"abc"+wire.SuffixBundle).problem(t, registry.Invalid)
@@ -102,10 +107,12 @@ func TestOnlyLongBundlesWaitForPageToken(t *testing.T) {
 		for range pageStep {
 			long.update(func(*registry.Record) {})
 		}
+
 		trust := f.trust()
 		for range cap(f.pageTokens) {
 			f.pageTokens <- struct{}{}
 		}
+
 		f.verifyBundle(trust, wire.BundlePath(short.id, proof.Query{}, false), nil)
 		var asked sync.WaitGroup
 		asked.Go(func() { f.verifyBundle(trust, wire.BundlePath(long.id, proof.Query{}, false), nil) })
@@ -135,6 +142,7 @@ func TestTiles(t *testing.T) {
 			hashBytes  = 32
 			entryBytes = 84
 		)
+
 		for path, want := range map[string]struct {
 			size         int
 			cacheControl string
@@ -153,13 +161,16 @@ func TestTiles(t *testing.T) {
 				t.Errorf("%s: got %d bytes with %v, want %+v", path, len(a.body), a.Header, want)
 			}
 		}
+
 		for _, path := range []string{"0/001", "1/000.p/2", "entries/002.p/1", "0/0", "63/x999/x999/x999/x999/x999/999", "0/000?epoch=1"} {
 			f.get(wire.PathTiles+path).problem(t, registry.NotFound)
 		}
 		for _, path := range []string{"/de/checkpoint", "/zz/1/checkpoint", "/de/tile/0/000", "/zz/" + epoch + "/tile/0/000"} {
 			f.get(path).problem(t, registry.NotFound)
 		}
-		if a := f.get("/zz"+wire.PathCheckpoint).want(t, 200); a.Header.Get("Cache-Control") != "no-store" || !strings.HasPrefix(string(a.body), "registry.example/zz\n") {
+
+		if a := f.get("/zz"+wire.PathCheckpoint).want(t, 200); a.Header.Get("Cache-Control") != "no-store" ||
+			!strings.HasPrefix(string(a.body), "registry.example/zz\n") {
 			t.Errorf("checkpoint: got %v\n%s\nwant no-store and the origin registry.example/zz", a.Header, a.body)
 		}
 	})

@@ -48,6 +48,7 @@ func newGenerator(t *testing.T, c *contract) *generator {
 		api:    func(c *Config) { c.StreamLife, c.SealWait = time.Millisecond, time.Millisecond },
 		signer: testkit.Key(),
 	})
+
 	g := &generator{f: f, contract: c}
 	erased, _ := f.passport()
 	erased.deactivate()
@@ -68,11 +69,13 @@ func newGenerator(t *testing.T, c *contract) *generator {
 	testkit.Eventually(t, "the end of the time in which the deactivation can be undone", func() bool {
 		return f.post(wire.PathOperations, wire.TypeOperation, erase.Bytes()).StatusCode < 300
 	})
+
 	for _, p := range c.find(http.MethodGet, wire.RecordPath(holder.id)).parameters {
 		if p.name == "If-None-Match" {
 			g.tags = p.schema
 		}
 	}
+
 	g.parties = []*party{holder, provider, pending, suspended, withheld, deactivated, closed, erased}
 	f.trust()
 	g.collectKnownValues()
@@ -99,6 +102,7 @@ func (g *generator) collectKnownValues() {
 		"TilePath":    {"0/000.p/1", "entries/000.p/2", "0/999", "1/x001/000"},
 		"Hash":        {fmt.Sprintf("%x", g.holder.id.Subject())},
 	}
+
 	for _, p := range g.parties {
 		id := string(p.id)
 		g.known["DID"] = append(g.known["DID"], id)
@@ -108,6 +112,7 @@ func (g *generator) collectKnownValues() {
 		etag := g.f.get(wire.PathRecords + id).Header.Get("Etag")
 		g.known["ifNoneMatch"] = append(g.known["ifNoneMatch"], etag)
 	}
+
 	g.known["DID"] = append(g.known["DID"], "did:dcann:de:"+string(g.provider.id.Create()))
 	g.known["Asked"] = g.known["DID"]
 	g.accepts = []string{"", "*/*", "text/html", "application/*;q=0.1", "application/did;q=0.5, application/did+json"}
@@ -116,6 +121,7 @@ func (g *generator) collectKnownValues() {
 			g.accepts = append(g.accepts, sortedKeys(r.bodies)...)
 		}
 	}
+
 	slices.Sort(g.accepts)
 	g.accepts = slices.Compact(g.accepts)
 	for _, name := range g.accepts[1:] {
@@ -140,10 +146,12 @@ func (g *generator) signed(rng *rand.Rand, s *jsonschema.Schema) string {
 	if oneIn(rng, 3) {
 		content = g.mutate(rng, content)
 	}
+
 	msg, err := jws.Sign(key, kid, typ, encode(content))
 	if err != nil {
 		g.f.Fatal(err)
 	}
+
 	text := msg.Compact()
 	if typ == registry.TypOperation {
 		text += "~"
@@ -181,10 +189,12 @@ func (g *generator) validPayload(rng *rand.Rand, p *party, typ string, schema *j
 		}
 		return content, g.provider.signer, string(g.provider.id) + "#sign-1"
 	}
+
 	v, err := g.f.store.Record(p.id)
 	if err != nil {
 		g.f.Fatal(err)
 	}
+
 	p.head, p.seq = v.Head, v.Seq
 	parts, err := signedParts(p.sign(nil).Bytes())
 	if err != nil {

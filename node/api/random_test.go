@@ -37,6 +37,7 @@ func requestAtRandom(t *testing.T, atLeast uint64) {
 			unanswered[op.id] = true
 		}
 	}
+
 	failures := 0
 	for i := uint64(0); failures < 5; i++ {
 		if i >= atLeast && (len(unanswered) == 0 || i >= 50_000) {
@@ -53,6 +54,7 @@ func requestAtRandom(t *testing.T, atLeast uint64) {
 			delete(unanswered, r.op.id)
 		}
 	}
+
 	if len(unanswered) > 0 && !t.Failed() {
 		t.Errorf("-seed %d: no request for these succeeded: %s", seed, strings.Join(sortedKeys(unanswered), ", "))
 	}
@@ -107,6 +109,7 @@ func (r *request) checkStatus(c *contract, status int) error {
 	if _, refuses := r.op.responses[http.StatusBadRequest]; !refuses {
 		return nil // this operation ignores what it does not know
 	}
+
 	violation := r.violation(c)
 	refusals := []int{http.StatusBadRequest, http.StatusUnsupportedMediaType, http.StatusNotImplemented}
 	refused := slices.Contains(refusals, status)
@@ -143,6 +146,7 @@ func (r *request) violation(c *contract) error {
 			return err
 		}
 	}
+
 	for _, p := range r.op.parameters {
 		value, given := r.path, p.in == "path"
 		if p.in == "header" {
@@ -155,6 +159,7 @@ func (r *request) violation(c *contract) error {
 			}
 		}
 	}
+
 	if strings.HasPrefix(r.op.path, wire.PathIdentifiers) {
 		if err := c.options.Validate(options); err != nil {
 			return err
@@ -176,6 +181,7 @@ func (r *request) bodyViolation(options map[string]any) error {
 	if r.op.bodyOptional && mediaType == "" {
 		mediaType = wire.TypeJSON
 	}
+
 	schema := r.op.bodies[mediaType]
 	if schema == nil {
 		return fmt.Errorf("content-type %q", mediaType)
@@ -183,6 +189,7 @@ func (r *request) bodyViolation(options map[string]any) error {
 	if mediaType == wire.TypeNDJSON {
 		return nil // each line has its own answer
 	}
+
 	list, err := instances(mediaType, r.body)
 	for _, v := range list {
 		err = errors.Join(err, schema.Validate(v))
@@ -215,6 +222,7 @@ func (g *generator) request(rng *rand.Rand) *request {
 			r.header.Set(p.name, headerText(text))
 		}
 	}
+
 	if oneIn(rng, 2) {
 		r.header.Set("Accept", pick(rng, g.accepts))
 	}
@@ -228,6 +236,7 @@ func (g *generator) request(rng *rand.Rand) *request {
 			r.body = g.body(rng, mediaType, op.bodies[mediaType])
 		}
 	}
+
 	if oneIn(rng, 4) {
 		switch rng.IntN(4) {
 		case 0:

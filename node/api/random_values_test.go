@@ -53,6 +53,7 @@ func (g *generator) body(rng *rand.Rand, mediaType string, s *jsonschema.Schema)
 		}
 		return body
 	}
+
 	v := g.value(rng, s)
 	if oneIn(rng, 3) {
 		v = g.mutate(rng, v)
@@ -103,6 +104,7 @@ func (g *generator) value(rng *rand.Rand, s *jsonschema.Schema) any {
 		}
 		s = s.Ref
 	}
+
 	switch {
 	case s.Const != nil:
 		return *s.Const
@@ -111,6 +113,7 @@ func (g *generator) value(rng *rand.Rand, s *jsonschema.Schema) any {
 	case len(s.OneOf) > 0:
 		return g.value(rng, pick(rng, s.OneOf))
 	}
+
 	switch s.Types.ToStrings()[0] {
 	case "object":
 		return g.object(rng, s)

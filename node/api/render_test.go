@@ -45,6 +45,7 @@ func randomView(r *rand.Rand) *state.View {
 		Undone:      r.IntN(2) == 0,
 		RecordJSON:  []byte(`{"kind":"passport"}`),
 	}
+
 	for i := range r.IntN(4) {
 		uses := [][]registry.Use{{registry.UseGrant}, {registry.UseAuth}, {registry.UseGrant, registry.UseAuth}, {registry.UseSign}}
 		k := registry.Key{ID: "k" + string(rune('0'+i)), Key: jws.Multikey("z" + word()), Use: pick(r, uses)}
@@ -53,6 +54,7 @@ func randomView(r *rand.Rand) *state.View {
 		}
 		v.Keys = append(v.Keys, k)
 	}
+
 	for i := range r.IntN(5) {
 		s := state.StrandView{Disclosure: registry.Disclosure{Digest: registry.Digest(word()), Strand: registry.Strand{
 			ID: "s" + string(rune('0'+i)), Provider: testID, Path: "s/a", Visibility: registry.Public,
@@ -61,17 +63,20 @@ func randomView(r *rand.Rand) *state.View {
 			s.Strand.Class = append(s.Strand.Class, word())
 			s.Strand.Tags = append(s.Strand.Tags, word())
 		}
+
 		if r.IntN(2) == 0 {
 			s.Acceptance = &registry.AcceptanceState{Accepted: r.IntN(2) == 0}
 		}
 		if r.IntN(2) == 0 {
 			s.Withheld = registry.ProviderSuspended
 		}
+
 		for range r.IntN(3) + 1 {
 			s.Endpoints = append(s.Endpoints, registry.Endpoint{URL: "https://vault.example/x/"})
 		}
 		v.Strands = append(v.Strands, s)
 	}
+
 	if r.IntN(2) == 0 {
 		v.Kind = registry.Organisation
 		v.Organisation = &state.OrganisationView{
@@ -100,6 +105,7 @@ func recordOf(v *state.View) wire.Record {
 	if v.Status != registry.Active {
 		return r
 	}
+
 	r.Record = v.RecordJSON
 	for _, s := range v.Strands {
 		out := wire.Strand{ID: s.Strand.ID, Digest: s.Digest, Provider: s.Strand.Provider, Path: s.Strand.Path, Visibility: s.Strand.Visibility,
@@ -125,9 +131,15 @@ func documentOf(v *state.View, context string) wire.Document {
 	if context != "" {
 		d.Context = jsontext.Value(context)
 	}
+
 	for _, k := range v.Keys {
 		id := string(v.ID) + "#" + k.ID
-		d.VerificationMethod = append(d.VerificationMethod, wire.VerificationMethod{ID: id, Type: "Multikey", Controller: v.ID, PublicKeyMultibase: string(k.Key)})
+		d.VerificationMethod = append(d.VerificationMethod, wire.VerificationMethod{
+			ID:                 id,
+			Type:               "Multikey",
+			Controller:         v.ID,
+			PublicKeyMultibase: string(k.Key),
+		})
 		if k.Retired != nil {
 			d.VerificationMethod[len(d.VerificationMethod)-1].Revoked = "1970-01-01T00:00:05Z"
 			continue
@@ -135,18 +147,26 @@ func documentOf(v *state.View, context string) wire.Document {
 		if k.Has(registry.UseAuth) || k.Has(registry.UseSign) {
 			d.Authentication = append(d.Authentication, id)
 		}
+
 		if k.Has(registry.UseGrant) || k.Has(registry.UseSign) {
 			d.AssertionMethod = append(d.AssertionMethod, id)
 		}
 	}
+
 	for _, s := range v.Strands {
 		if s.Withheld == "" {
 			d.Service = append(d.Service, wire.Service{ID: string(v.ID) + "#" + s.Strand.ID, Type: "DataVault", Endpoint: endpointsOf(s)})
 		}
 	}
+
 	if o := v.Organisation; o != nil && o.Standing == registry.OrgActive {
 		for i, e := range o.Record.Endpoints {
-			d.Service = append(d.Service, wire.Service{ID: string(v.ID) + "#endpoint." + string(rune('1'+i)), Type: "VaultProvider", Endpoint: wire.Endpoints{e.URL}, Protocol: e.Protocol})
+			d.Service = append(d.Service, wire.Service{
+				ID:       string(v.ID) + "#endpoint." + string(rune('1'+i)),
+				Type:     "VaultProvider",
+				Endpoint: wire.Endpoints{e.URL},
+				Protocol: e.Protocol,
+			})
 		}
 	}
 	return d
@@ -166,6 +186,7 @@ func metadataOf(v *state.View) wire.DocumentMetadata {
 		m.NextVersionID = v.NextVersion
 		m.NextUpdate = second(v.NextUpdate)
 	}
+
 	if v.FinalAt >= testTime {
 		m.FinalAt = second(v.FinalAt)
 	}
@@ -210,7 +231,8 @@ func FuzzAppendString(f *testing.F) {
 			t.Fatalf("%q is written as %s, want valid JSON", s, got)
 		}
 		var back string
-		if err := stdjson.Unmarshal(got, &back); err != nil || back != strings.ToValidUTF8(s, "\ufffd") && back != s && !strings.Contains(back, "\ufffd") {
+		if err := stdjson.Unmarshal(got, &back); err != nil ||
+			back != strings.ToValidUTF8(s, "\ufffd") && back != s && !strings.Contains(back, "\ufffd") {
 			t.Fatalf("%q comes back as %q %v", s, back, err)
 		}
 		if want, err := json.Marshal(s); err == nil && !bytes.Equal(got, want) {
@@ -245,15 +267,18 @@ func TestParseIdentifiers(t *testing.T) {
 			t.Errorf("%s is %q %v, want %q", text, ids, err, want)
 		}
 	}
+
 	for _, text := range []string{``, `[`, `["a"`, `["a",]`, `[,]`, `["a" "b"]`, `["a"]]`, `["a"] x`, `{"a":1}`, `[1]`, `[null]`, `["a]`, `"a"`, "[\"\n\"]", "[\"\xff\"]"} {
 		if ids, err := parseIdentifiers([]byte(text)); registry.KindOf(err) != registry.Invalid {
 			t.Errorf("%q is %q %v, want invalid", text, ids, err)
 		}
 	}
+
 	if _, err := parseIdentifiers([]byte("[" + strings.Repeat(`"a",`, wire.MaxResolve) + `"a"]`)); registry.KindOf(err) != registry.TooLarge {
 		t.Errorf("one identifier too many: got %v, want TooLarge", err)
 	}
-	if ids, err := parseIdentifiers([]byte("[" + strings.Repeat(`"a",`, wire.MaxResolve-1) + `"a"]`)); err != nil || len(ids) != wire.MaxResolve {
+	if ids, err := parseIdentifiers([]byte("[" + strings.Repeat(`"a",`, wire.MaxResolve-1) + `"a"]`)); err != nil ||
+		len(ids) != wire.MaxResolve {
 		t.Errorf("largest batch: got %d identifiers, %v, want %d", len(ids), err, wire.MaxResolve)
 	}
 }

@@ -30,13 +30,16 @@ func expectResolutionError(t testing.TB, a answer, code wire.ResolutionCode) {
 	if a.Header.Get("Content-Type") == wire.TypeDereferenced {
 		var d wire.Dereferencing
 		decode(t, a.body, &d)
-		if d.Metadata.Error == nil || d.Metadata.Error.Type != wire.ResolutionBase+string(code) || string(d.Content) != "null" || !strings.Contains(string(a.body), `"contentMetadata":{}`) {
+		if d.Metadata.Error == nil || d.Metadata.Error.Type != wire.ResolutionBase+string(code) ||
+			string(d.Content) != "null" || !strings.Contains(string(a.body), `"contentMetadata":{}`) {
 			t.Fatalf("%s: got %s, want %s", a.Request.URL, a.body, code)
 		}
 		return
 	}
+
 	r := decodeResolution(t, a)
-	if r.Metadata.Error == nil || r.Metadata.Error.Type != wire.ResolutionBase+string(code) || string(r.Document) != "null" || !strings.Contains(string(a.body), `"didDocumentMetadata":{}`) {
+	if r.Metadata.Error == nil || r.Metadata.Error.Type != wire.ResolutionBase+string(code) ||
+		string(r.Document) != "null" || !strings.Contains(string(a.body), `"didDocumentMetadata":{}`) {
 		t.Fatalf("%s: got %s, want %s", a.Request.URL, a.body, code)
 	}
 }
@@ -56,6 +59,7 @@ func TestResolve(t *testing.T) {
 		if doc.ID != holder.id || string(doc.Context) != wire.ContextDID || len(doc.VerificationMethod) != 2 {
 			t.Fatalf("got the document %s, want the ID %s, the DID context and two keys", r.Document, id)
 		}
+
 		key := doc.VerificationMethod[0]
 		if key.ID != id+"#grant-1" || key.Type != "Multikey" || key.PublicKeyMultibase != string(holder.record.Keys[0].Key) {
 			t.Errorf("got the first key %+v, want the Multikey grant-1", key)
@@ -63,12 +67,14 @@ func TestResolve(t *testing.T) {
 		if strings.Join(doc.AssertionMethod, " ") != id+"#grant-1" || strings.Join(doc.Authentication, " ") != id+"#auth-1" {
 			t.Errorf("got assertion by %q and authentication by %q, want grant-1 and auth-1", doc.AssertionMethod, doc.Authentication)
 		}
-		if len(doc.Service) != 1 || doc.Service[0].ID != id+"#strand-1" || doc.Service[0].Type != "DataVault" || doc.Service[0].Endpoint[0] != "https://vault.example/s/a/" {
+		if len(doc.Service) != 1 || doc.Service[0].ID != id+"#strand-1" || doc.Service[0].Type != "DataVault" ||
+			doc.Service[0].Endpoint[0] != "https://vault.example/s/a/" {
 			t.Errorf("got the services %+v, want the DataVault strand-1 at the provider's endpoint", doc.Service)
 		}
 		if m := r.DocumentMetadata; m.VersionID != holder.head || m.Created == "" || m.Updated != "" || m.Deactivated || m.NextVersionID != "" {
 			t.Errorf("got the metadata %+v, want that of a first version %s", m, holder.head)
 		}
+
 		if r.Metadata.ContentType != wire.TypeDID {
 			t.Errorf("got the resolution metadata %+v, want the content type %s", r.Metadata, wire.TypeDID)
 		}
@@ -90,6 +96,7 @@ func TestRepresentations(t *testing.T) {
 		holder, _ := f.passport()
 		path := wire.PathIdentifiers + string(holder.id)
 		encoded := wire.PathIdentifiers + url.QueryEscape(string(holder.id))
+
 		for accept, want := range map[string]struct{ contentType, context string }{
 			"":                    {wire.TypeResolution, "did/v1.1"},
 			"*/*":                 {wire.TypeResolution, "did/v1.1"},
@@ -119,6 +126,7 @@ func TestRepresentations(t *testing.T) {
 				}
 			}
 		}
+
 		if a := f.get(path+"%23grant-1", "Accept", wire.TypeJSON).want(t, 200); a.Header.Get("Content-Type") != wire.TypeJSON {
 			t.Errorf("a key as plain JSON has the headers %v, want application/json", a.Header)
 		}
@@ -144,6 +152,7 @@ func TestResolutionErrors(t *testing.T) {
 		if _, err := registry.ParseID(unknown); err != nil {
 			t.Fatal(err)
 		}
+
 		for name, c := range map[string]struct {
 			path string
 			code wire.ResolutionCode
@@ -198,6 +207,7 @@ func TestResolutionErrors(t *testing.T) {
 			expectResolutionError(t, f.get(wire.PathIdentifiers+c.path), c.code)
 		}
 		expectResolutionError(t, f.get("/1.0/identifiers"), wire.InvalidDID)
+
 		// Another country answers for foreign identifiers.
 		if p := f.get(wire.PathIdentifiers+"did:dcann:de:"+id[13:]).problem(t, registry.Misdirected); p.Country != "de" {
 			t.Errorf("foreign DID: got %+v, want the country de", p)
@@ -220,6 +230,7 @@ func TestDeactivatedIsGone(t *testing.T) {
 				t.Errorf("got %s, want a null document that is marked deactivated, and no error", a.body)
 			}
 		}
+
 		f.get(path, "Accept", wire.TypeDIDJSON).want(t, http.StatusGone)
 		f.get(path+"%23grant-1").want(t, http.StatusGone)
 		f.get(path+"?service=strand-1").want(t, http.StatusGone)
@@ -247,6 +258,7 @@ func TestErasedIsGone(t *testing.T) {
 		testkit.Eventually(t, "the end of the time in which the deactivation can be undone", func() bool {
 			return f.post(wire.PathOperations, wire.TypeOperation, erase.Bytes()).StatusCode < 300
 		})
+
 		holder.head = erase.Name
 		later := time.Now().Add(time.Hour).UTC().Format(wire.SecondsLayout)
 		for _, q := range []string{"", "?versionId=" + string(first), "?versionId=" + string(holder.head), "?versionTime=" + later} {
@@ -272,21 +284,26 @@ func TestVersions(t *testing.T) {
 		holder.update(func(r *registry.Record) { r.Keys[0].Key = second.Public().Multikey() })
 
 		old := decodeResolution(t, f.get(path+"?versionId="+string(first)).want(t, 200))
-		if m := old.DocumentMetadata; m.VersionID != first || m.NextVersionID != holder.head || m.NextUpdate == "" || m.Updated != "" || m.Undone || strings.Contains(string(old.Document), string(second.Public().Multikey())) {
+		if m := old.DocumentMetadata; m.VersionID != first || m.NextVersionID != holder.head || m.NextUpdate == "" ||
+			m.Updated != "" || m.Undone || strings.Contains(string(old.Document), string(second.Public().Multikey())) {
 			t.Errorf("first version: got %+v %s, want the old key and a link to the next version", m, old.Document)
 		}
+
 		now := decodeResolution(t, f.get(path+"?versionId="+string(holder.head)).want(t, 200))
 		if m := now.DocumentMetadata; m.VersionID != holder.head || m.NextVersionID != "" || m.Updated == "" {
 			t.Errorf("last version: got %+v, want the head, with an update time and no next version", m)
 		}
+
 		// Both operations may fall into one second. The version at the end of that second is the newest.
 		future := time.Now().Add(time.Hour).UTC().Format(wire.SecondsLayout)
 		if m := decodeResolution(t, f.get(path+"?versionTime="+future).want(t, 200)).DocumentMetadata; m.VersionID != holder.head {
 			t.Errorf("version in an hour: got %+v, want the head", m)
 		}
-		if m := decodeResolution(t, f.get(path+"?versionTime="+created).want(t, 200)).DocumentMetadata; m.VersionID != first && m.VersionID != holder.head {
+		if m := decodeResolution(t, f.get(path+"?versionTime="+created).want(t, 200)).DocumentMetadata; m.VersionID != first &&
+			m.VersionID != holder.head {
 			t.Errorf("version at creation: got %+v, want the first one or the head", m)
 		}
+
 		// An undone version can still be read by its name, and is marked as undone.
 		beforeWeak := holder.head
 		holder.rotation[0], holder.rotation[1] = holder.rotation[1], holder.rotation[0]
@@ -297,6 +314,7 @@ func TestVersions(t *testing.T) {
 		if m := decodeResolution(t, f.get(path)).DocumentMetadata; m.FinalAt == "" {
 			t.Errorf("after the weaker key's update: got %+v, want a FinalAt", m)
 		}
+
 		holder.send(holder.sign(func(c *registry.Content) { c.Act, c.Undo = registry.Recover, weak }))
 		if m := decodeResolution(t, f.get(path+"?versionId="+string(weak)).want(t, 200)).DocumentMetadata; !m.Undone || m.VersionID != weak {
 			t.Errorf("undone version: got %+v, want it marked undone", m)
@@ -340,6 +358,7 @@ func TestOptions(t *testing.T) {
 		} {
 			f.get(path+q).want(t, http.StatusOK)
 		}
+
 		// A whole DID URL in the path, encoded.
 		f.get(wire.PathIdentifiers+url.QueryEscape(string(holder.id)+"?versionId="+string(holder.head))).want(t, 200)
 		expectResolutionError(t, f.get(wire.PathIdentifiers+url.QueryEscape(string(holder.id)+"?versionId=x")), wire.InvalidOptions)
@@ -414,6 +433,7 @@ func TestDereference(t *testing.T) {
 				}
 			}
 		}
+
 		if a := f.get(wire.PathIdentifiers+string(provider.id)+"?service=endpoint.2").want(t, 303); a.Header.Get("Location") != "https://second.example/" {
 			t.Errorf("the provider's second endpoint: got %v, want a redirect to second.example", a.Header)
 		}
@@ -426,6 +446,7 @@ func TestDereference(t *testing.T) {
 		if method.ID != string(holder.id)+"#grant-1" || d.ContentMetadata.VersionID != holder.head {
 			t.Errorf("fragment grant-1: got %s, want that key of the current version", a.body)
 		}
+
 		var service wire.Service
 		a = f.get(path+"%23strand-1", "Accept", wire.TypeDIDJSON).want(t, 200)
 		decode(t, a.body, &service)

@@ -41,6 +41,7 @@ func (b *twoCountries) Registry(_ context.Context, c registry.Country) (resolver
 	if c != country && b.homeSuspended.Load() {
 		b.firstSearched.CompareAndSwap(nil, &c)
 	}
+
 	switch kind, _ := b.failure.Load().(resolver.Kind); {
 	case c == "xb":
 		r.Nodes[0] = b.abroad.url
@@ -85,10 +86,12 @@ func newTwoCountries(t *testing.T, misses int) *twoCountries {
 				}
 			}})
 	}
+
 	b.trust.Store(rogue.Must(proof.ParseTrust([]byte(lines))))
 	r := resolver.New(b, resolver.Options{MaxStale: time.Hour, Transport: memnet.Transport(),
 		Now: func() time.Time { return time.Now().Add(time.Duration(b.ahead.Load())) }})
 	t.Cleanup(r.Close)
+
 	b.resolver = &fixture{TB: t, log: new(syncBuffer)}
 	b.resolver.Server = rogue.Must(NewResolver(Config{LimitLoopback: true},
 		ResolverConfig{Resolver: r, MissesPerSecond: misses},
@@ -104,11 +107,13 @@ func (b *twoCountries) askResolver(t *testing.T, path string, ids ...registry.ID
 	for _, f := range []*fixture{b.home, b.abroad} {
 		f.writes.awaitPublished(t.Context(), f.store.NextPosition())
 	}
+
 	method, body := http.MethodGet, []byte(nil)
 	if ids != nil {
 		method = http.MethodPost
 		body = rogue.Must(wire.Encode(ids))
 	}
+
 	a := rogue.Must(b.resolver.exchange(method, path, body, http.Header{"Content-Type": valueJSON}))
 	c := mustLoadContract(t)
 	// A resolver does not send the headers that only nodes have. Fill them in for the check.
@@ -118,6 +123,7 @@ func (b *twoCountries) askResolver(t *testing.T, path string, ids ...registry.ID
 			a.Header.Set(name, "0")
 		}
 	}
+
 	if err := c.check(a); err != nil {
 		t.Errorf("%s: the response violates openapi.yaml: %v\n%s", path, err, a.body)
 	}
@@ -136,6 +142,7 @@ func TestResolverResponsesMatchNode(t *testing.T) {
 		alice.update(func(r *registry.Record) { r.Keys = nil })
 		vault.update(func(r *registry.Record) { r.Endpoints[0].URL += "new/" })
 		bob.deactivate()
+
 		for _, id := range []registry.ID{alice.id, vault.id, bob.id, registry.NewID(country, registry.OpIDOf([32]byte{1}))} {
 			paths := []string{wire.RecordPath(id)}
 			for _, rest := range []string{"", "", "", "?noCache=true", "?versionId=" + string(id.Create()),
@@ -172,18 +179,21 @@ func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 				return cached
 			})
 		}
+
 		warm()
 		vault.update(func(r *registry.Record) { r.Endpoints[0].URL += "new/" })
 		b.askResolver(t, wire.RecordPath(vault.id))
 		if !bytes.Contains(b.askResolver(t, path).body, []byte("/new/")) {
 			t.Error("the resolver serves the old endpoint after it has seen the provider's new one")
 		}
+
 		for kind, want := range map[resolver.Kind]registry.Kind{resolver.Suspended: registry.Suspended,
 			resolver.Stale: registry.Stale} {
 			warm()
 			b.failure.Store(kind)
 			b.askResolver(t, path).problem(t, want)
 		}
+
 		warm()
 		b.failure.Store(resolver.Unreachable)
 		b.ahead.Store(int64(30 * time.Minute))
@@ -193,6 +203,7 @@ func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 				t.Errorf("%s: got %d %v, want a stale answer", path, a.StatusCode, a.Header)
 			}
 		}
+
 		b.askResolver(t, path+"?consistency=linearizable").problem(t, registry.Unavailable)
 		b.failure.Store(resolver.Unverifiable)
 		b.askResolver(t, path).problem(t, registry.Unverifiable)
@@ -218,6 +229,7 @@ func TestUnprovableServiceIsAnErrorInsteadOfNotFound(t *testing.T) {
 		b.move(t, alice, d)
 		path := wire.PathIdentifiers + string(alice.id)
 		b.askResolver(t, path).want(t, http.StatusOK)
+
 		for kind, want := range map[resolver.Kind]registry.Kind{resolver.Unreachable: registry.Unavailable,
 			resolver.Suspended: registry.Suspended, resolver.Unverifiable: registry.Unverifiable} {
 			b.failure.Store(kind)
@@ -245,6 +257,7 @@ func TestResolverReturns304ForUnchangedRecord(t *testing.T) {
 				b.askResolver(t, path)
 				return rogue.Must(b.resolver.exchange(http.MethodGet, path, nil, http.Header{"If-None-Match": first.Header["Etag"]}))
 			}
+
 			b.home.passportWithProvider("https://other.example/") // the log grows
 			if bytes.Equal(b.askResolver(t, path+linearizable).body, first.body) {
 				t.Fatal("the proof is still the same")
@@ -252,6 +265,7 @@ func TestResolverReturns304ForUnchangedRecord(t *testing.T) {
 			if a := conditionalGet(path+linearizable).want(t, http.StatusNotModified); a.Header.Get("Dcann-Staleness") == "" {
 				t.Errorf("got 304 with %v, want Dcann-Staleness", a.Header)
 			}
+
 			b.failure.Store(resolver.Unreachable)
 			b.ahead.Store(int64(2 * time.Minute))
 			conditionalGet(path).want(t, http.StatusOK) // it is stale now
@@ -320,14 +334,17 @@ func TestResolverServesMultiPageBundle(t *testing.T) {
 			batch = fmt.Appendf(batch, "%q\n", op.Bytes())
 			alice.head, alice.seq = op.Name, op.Seq
 		}
+
 		b.home.post(wire.PathBatch, wire.TypeNDJSON, batch).want(t, http.StatusOK)
 		b.askResolver(t, wire.RecordPath(alice.id)).want(t, http.StatusOK)
 		c := rogue.Must(client.New(b.resolver.url, client.Options{Transport: memnet.Transport()}))
 		defer c.Close()
+
 		bundle, pages, err := c.Bundle(t.Context(), alice.id, proof.Query{}, false)
 		if err != nil || bytes.Count(pages, []byte(`"more":true`)) != 1 {
 			t.Fatalf("got %v, want two pages", err)
 		}
+
 		a, err := proof.Verify(bundle, b.trust.Load(), nil, time.Now())
 		if err != nil || a.Record(alice.id).Opening.Count != alice.seq+1 {
 			t.Errorf("verifying the joined pages: got %v, want a record with %d entries", err, alice.seq+1)
@@ -360,6 +377,7 @@ func TestResolverBatchAcrossCountriesRespectsMissLimit(t *testing.T) {
 			unknown := registry.OpIDOf([32]byte{1, byte(i)})
 			ids = append(ids, alice.id, registry.NewID("xb", unknown), registry.NewID("xq", unknown), "nonsense")
 		}
+
 		counts, i := map[int]int{}, 0
 		for text := range bytes.Lines(b.askResolver(t, wire.PathResolve, ids...).body) {
 			var l wire.ResolveLine
@@ -369,6 +387,7 @@ func TestResolverBatchAcrossCountriesRespectsMissLimit(t *testing.T) {
 			counts[l.Status]++
 			i++
 		}
+
 		if n := len(ids) / 4; counts[200] != n || counts[421] != n || counts[400] != n || counts[404] < n/2-1 ||
 			counts[429] == 0 || i != 4*n {
 			t.Errorf("got the status counts %v, want %d each of 200, 400 and 421, and the rest split between 404 and 429", counts, n)
@@ -388,6 +407,7 @@ func TestMoveOverHTTP(t *testing.T) {
 		for grown := s.Grown(false); rogue.Must(s.Record(alice.id)).Status != registry.Moved; grown = s.Grown(false) {
 			<-grown
 		}
+
 		b.home.get(record).want(t, http.StatusOK)
 		b.askResolver(t, record).problem(t, registry.InTransit)
 		c := rogue.Must(client.New(b.home.url, client.Options{Transport: memnet.Transport(), Abroad: memnet.Transport()}))
@@ -400,6 +420,7 @@ func TestMoveOverHTTP(t *testing.T) {
 			http.StatusOK).body
 		arrival := rogue.Must(wallet.Closing{Bundle: rogue.Must(proof.ParseBundle(pages))}.Arrival(alice.rotation[0], country,
 			time.Now()))
+
 		b.abroad.post(wire.PathArrivals, wire.TypeJSON, proof.Attach(arrival, pages)).want(t, http.StatusCreated)
 		there := b.abroad.get(record + wire.SuffixBundle + "?sealed=true").body
 		b.home.post(wire.PathDepartures, wire.TypeJSON, proof.Attach(arrival, there)).want(t, http.StatusCreated)
@@ -408,6 +429,7 @@ func TestMoveOverHTTP(t *testing.T) {
 		if a := b.askResolver(t, record+fresh); !bytes.Contains(a.body, []byte("https://a.example/")) {
 			t.Errorf("after the move: got %s, want the strand's endpoint", a.body)
 		}
+
 		err := c.Resolve(t.Context(), []registry.ID{alice.id}, func(l wire.ResolveLine) error {
 			if l.Record == nil || len(l.Record.Strands) != 1 || l.Record.Strands[0].Provider != vault.id ||
 				l.Record.Strands[0].Withheld != registry.ProviderForeign {

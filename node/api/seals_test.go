@@ -28,11 +28,13 @@ func newManualFixture(t *testing.T) (*fixture, manualCluster) {
 			t.Error(err)
 		}
 	})
+
 	d := manualCluster{st: st}
 	level, err := st.LevelProposal(state.MaxLevel)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	d.apply(t, level)
 	d.installPolicy(t)
 	f := &fixture{TB: t, store: st}
@@ -66,10 +68,12 @@ func TestPoliciesAndSealsAreEvents(t *testing.T) {
 			}
 			return events, types
 		}
+
 		events, types := getEvents(wire.EventsPath(wire.Cursor{}, 0, false))
 		if types != "policy create create " || events[2].Position != 3 {
 			t.Fatalf("got the types %q in %+v, want a policy and two creates, the last at position 3", types, events)
 		}
+
 		policy, err := registry.ParseSignedPolicy([]byte(events[0].Statement))
 		if err != nil || policy.Name != events[0].Op || policy.Version != 1 || events[0].ID != "" {
 			t.Errorf("policy event: got %+v, %v, want the signed policy of version 1", events[0], err)
@@ -80,14 +84,17 @@ func TestPoliciesAndSealsAreEvents(t *testing.T) {
 		if _, types := getEvents(wire.PathEvents + "?seals=false&follow=false"); types != "policy create create " {
 			t.Errorf("seals=false: got %q, want a policy and two creates", types)
 		}
+
 		events, types = getEvents(wire.SealsPath(wire.Cursor{}, 0, false))
 		if types != "policy create seal create seal " {
 			t.Fatalf("with seals: got %q, want a seal after each create", types)
 		}
+
 		entries, err := f.store.Journal(0, len(events))
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		for _, i := range []int{2, 4} {
 			want := wire.Event{
 				Position: uint64(i), Cursor: wire.CursorAt(entries[i].Incarnation, uint64(i)), Type: "seal", Time: wire.Time(entries[i].Time),
@@ -97,6 +104,7 @@ func TestPoliciesAndSealsAreEvents(t *testing.T) {
 				t.Errorf("seal event: got %+v, want %+v", events[i], want)
 			}
 		}
+
 		sse := f.get(wire.SealsPath(events[3].Cursor, 0, false), "Accept", wire.TypeEventStream).want(t, http.StatusOK).body
 		if !strings.Contains(string(sse), "\nevent: seal\n") {
 			t.Errorf("SSE: got %s, want an event of type seal", sse)
@@ -120,6 +128,7 @@ func TestEventStreamSkipsSeals(t *testing.T) {
 		if f.Server.events.cachedPage(&eventQuery{after: last, limit: math.MaxInt}) == nil {
 			t.Error("the stream has not asked for what comes after the last seal")
 		}
+
 		beats := 0
 		testkit.Eventually(t, "heartbeats", func() bool {
 			d.seal(t, 1)
@@ -130,6 +139,7 @@ func TestEventStreamSkipsSeals(t *testing.T) {
 			}
 			return beats == 3
 		})
+
 		d.create(t)
 		if e := w.event(); e.Type != "create" || e.Position != f.store.NextPosition()-1 {
 			t.Errorf("after the seals: got %+v, want the newest create", e)
@@ -147,11 +157,14 @@ func TestSealsBeforeACompressedEvent(t *testing.T) {
 		for range 20 {
 			d.create(t)
 		}
+
 		path := wire.EventsPath(wire.CursorAt(0, 0), 0, false)
 		uncompressed := f.get(path).want(t, http.StatusOK)
 		compressed := f.doUnchecked(http.MethodGet, path, nil, "Accept-Encoding", "gzip").want(t, http.StatusOK)
-		if compressed.Header.Get("Content-Encoding") != "gzip" || !bytes.Equal(compressed.decompressed(t), uncompressed.body) || len(uncompressed.body) < minCompressBytes {
-			t.Errorf("got %v and %d bytes, want the %d bytes of the plain response in gzip", compressed.Header, len(compressed.body), len(uncompressed.body))
+		if compressed.Header.Get("Content-Encoding") != "gzip" ||
+			!bytes.Equal(compressed.decompressed(t), uncompressed.body) || len(uncompressed.body) < minCompressBytes {
+			t.Errorf("got %v and %d bytes, want the %d bytes of the plain response in gzip",
+				compressed.Header, len(compressed.body), len(uncompressed.body))
 		}
 	})
 }

@@ -43,6 +43,7 @@ func TestMoveFromSecondDeviceWarnsOfMissingStrands(t *testing.T) {
 			holder.send(holder.sign(func(c *registry.Content) { c.Act, c.To = registry.Transfer, "xb" }))
 			holders[i] = holder
 		}
+
 		for _, step := range []struct {
 			name                           string
 			holder                         *party
@@ -71,12 +72,14 @@ func TestMoveFromSecondDeviceWarnsOfMissingStrands(t *testing.T) {
 				return rogue.Must(client.New(f.url,
 					client.Options{Transport: noPrivateReads(kind), Consistency: wire.Linearizable}))
 			}
+
 			var warnings string
 			w := wallet.Wallet{Say: func(format string, args ...any) {
 				if strings.HasPrefix(format, "WARNING") {
 					warnings += fmt.Sprintf(format, args...)
 				}
 			}}
+
 			_, err := w.Move(t.Context(), wallet.Move{ID: step.holder.id, To: "xb", Key: step.holder.rotation[0], Wait: patience,
 				Overdue: patience, Donor: clientOf(b.home, step.donorRefusal), Recipient: clientOf(b.abroad, step.recipientRefusal)})
 			if !errors.Is(err, step.wantErr) || !strings.Contains(warnings, step.warning) || step.warning == "" && warnings != "" {

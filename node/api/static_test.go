@@ -25,12 +25,14 @@ func TestTerms(t *testing.T) {
 		if origin := file.Header.Get("Access-Control-Allow-Origin"); origin != "*" {
 			t.Errorf("the context may be read by %q, want any origin", origin)
 		}
+
 		f.get(wire.PathContext, "If-None-Match", file.Header.Get("Etag")).want(t, http.StatusNotModified)
 
 		var served struct {
 			Context map[string]any `json:"@context"`
 		}
 		decode(t, file.body, &served)
+
 		for name, context := range map[string]string{"application/did": wire.ContextDID, "application/did+ld+json": wire.ContextLD} {
 			var items []any
 			if err := json.Unmarshal([]byte(context), &items); err != nil {
@@ -43,11 +45,13 @@ func TestTerms(t *testing.T) {
 				}
 			}
 		}
+
 		for term := range served.Context {
 			if !strings.Contains(string(page.body), `<h2 id="`+term+`">`) || !strings.Contains(string(page.body), wire.Namespace+term) {
 				t.Errorf("%s does not explain %s", wire.PathTerms, term)
 			}
 		}
+
 		if n := strings.Count(string(page.body), "<h2"); n != len(served.Context) || n == 0 {
 			t.Errorf("%s explains %d terms, want %d", wire.PathTerms, n, len(served.Context))
 		}

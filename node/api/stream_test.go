@@ -83,6 +83,7 @@ func TestSlowReaderIsCutOffBelowMinimumRate(t *testing.T) {
 				if test.nodePause > 0 {
 					r.Header.Set("Accept-Encoding", "gzip")
 				}
+
 				w := newBusyServer(test.nodePause).newCompressedStream(echo.New().NewContext(r, reader))
 				defer w.close()
 				text := make([]byte, test.bytes)
@@ -117,6 +118,7 @@ func TestBatchReaderIsNotCutOffWhileNodeIsBusy(t *testing.T) {
 			time.AfterFunc(time.Duration(i)*10*wire.WriteTimeout, func() { close(part.done) })
 			order <- part
 		}
+
 		close(order)
 		err := (batchResolver{&resolveHandlers{sharedState: s}, asNDJSON}).writeInOrder(t.Context(), order, nil, newStream(c, wire.WriteTimeout), "")
 		if err != nil || reader.expired {

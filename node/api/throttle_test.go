@@ -76,6 +76,7 @@ func TestLongWorkIsThrottled(t *testing.T) {
 			throttleCalls.Add(1)
 			return 1
 		}
+
 		eventsPath := wire.EventsPath(wire.Cursor{}, 0, false)
 		for _, c := range []struct{ work, method, path, body string }{
 			{"a page of organisations", "GET", wire.PathOrganisations, ""},
@@ -88,6 +89,7 @@ func TestLongWorkIsThrottled(t *testing.T) {
 				t.Errorf("rendering %s did not consult the throttle", c.work)
 			}
 		}
+
 		p := f.newChunkCompressor("gzip", limit.Source{})
 		defer p.memory.Release()
 		before := throttleCalls.Load()

@@ -45,6 +45,7 @@ func TestHeavyWorkWaitsForToken(t *testing.T) {
 		events := wire.EventsPath(wire.Cursor{}, 0, false)
 		forged := p.sign(nil).Bytes() // refused at once when it gets its turn
 		copy(forged[bytes.LastIndexByte(forged, '.')+1:], "AAAA")
+
 		for _, c := range []struct {
 			tokens                    chan struct{}
 			method, path, contentType string
@@ -71,6 +72,7 @@ func TestHeavyWorkWaitsForToken(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			req.Header.Set("Content-Type", c.contentType)
 			req.Header.Set("Accept-Encoding", "gzip")
 			answered := make(chan int, 1)
@@ -85,6 +87,7 @@ func TestHeavyWorkWaitsForToken(t *testing.T) {
 				answered <- res.StatusCode
 			}()
 			testkit.Eventually(t, "the request", func() bool { return len(answered) > 0 || f.limits.memory.Used() >= requestBytes })
+
 			for range 10 { // long enough to be answered if it did not wait
 				f.get(wire.RecordPath(p.id)).want(t, http.StatusOK)
 			}
@@ -93,6 +96,7 @@ func TestHeavyWorkWaitsForToken(t *testing.T) {
 				t.Fatalf("%s %s: got status %d while all tokens were taken, want the request to wait", c.method, c.path, status)
 			default:
 			}
+
 			free()
 			if status := <-answered; status != c.status {
 				t.Errorf("%s %s: status %d, want %d", c.method, c.path, status, c.status)
@@ -148,6 +152,7 @@ func TestBatchLimitsLinesInFlight(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	const all = 2 * maxLinesPerBatch
 	body := bytes.Repeat(fmt.Appendf(nil, "%q\n", op.Bytes()), all)
 	synctest.Test(t, func(t *testing.T) {
@@ -155,6 +160,7 @@ func TestBatchLimitsLinesInFlight(t *testing.T) {
 			cluster:     &faultyCluster{fault: registry.Errorf(registry.Unavailable, "no leader")},
 			sharedState: &sharedState{limits: newLimits(Config{}.withDefaults(), newMetrics(prometheus.NewRegistry())), parseTokens: make(chan struct{}, 1)},
 		})
+
 		free := takeAllTokens(s.parseTokens)
 		c := echo.New().NewContext(httptest.NewRequest(http.MethodPost, wire.PathBatch, bytes.NewReader(body)), httptest.NewRecorder())
 		answered := make(chan int)
@@ -169,6 +175,7 @@ func TestBatchLimitsLinesInFlight(t *testing.T) {
 		if n := len(s.lineTokens); n != maxLinesPerBatch {
 			t.Errorf("%d lines of one batch are under way, want %d", n, maxLinesPerBatch)
 		}
+
 		free()
 		if n := <-answered; n != all {
 			t.Errorf("%d lines have a result, want %d", n, all)
@@ -202,16 +209,19 @@ func TestWaitingPagesAreLimitedPerAddress(t *testing.T) {
 			one    = "192.0.2.1"
 			other  = "192.0.2.2"
 		)
+
 		answered := make(chan int)
 		ask := func(addr string) { answered <- f.get(wire.PathOrganisations, header, addr).StatusCode }
 		for range wire.MaxPagesPerAddress {
 			go ask(one)
 		}
+
 		waiting := func(n int64) func() bool { return func() bool { return f.limits.pages.Used() == n } }
 		testkit.Eventually(t, "the pages of one", waiting(wire.MaxPagesPerAddress))
 		f.get(wire.PathOrganisations, header, one).problem(t, registry.Quota)
 		go ask(other)
 		testkit.Eventually(t, "the page of another", waiting(wire.MaxPagesPerAddress+1))
+
 		free()
 		for range wire.MaxPagesPerAddress + 1 {
 			if status := <-answered; status != http.StatusOK {

@@ -19,6 +19,7 @@ func TestNodeAndResolverAgreeOnAccreditedUses(t *testing.T) {
 		shop := b.home.organisation("Shop", "http://localhost:8080/")
 		old := registry.Purpose{Purpose: []string{"https://w3id.org/dpv#Marketing"}, Class: []string{dpvClass},
 			Max: &registry.Bounds{Life: 90, Frequency: registry.Frequency{N: 4, Per: 30}}}
+
 		added := registry.Purpose{Purpose: old.Purpose, Class: old.Class}
 		expectUses := func(want ...registry.Purpose) {
 			t.Helper()
@@ -33,19 +34,23 @@ func TestNodeAndResolverAgreeOnAccreditedUses(t *testing.T) {
 				}
 			}
 		}
+
 		shop.update(func(r *registry.Record) {
 			r.Roles = append(r.Roles, registry.RoleRecipient)
 			r.Uses = []registry.Purpose{old}
 		})
 		expectUses()
+
 		shop.accredit(registry.OrgActive)
 		expectUses(old)
 		shop.update(func(r *registry.Record) { r.Uses = []registry.Purpose{added, old} })
 		expectUses(old)
+
 		shop.accredit(registry.OrgActive)
 		expectUses(added, old)
 		shop.update(func(r *registry.Record) { r.Name = "Bank" })
 		expectUses()
+
 		shop.update(func(r *registry.Record) { r.Name = "Shop" })
 		expectUses(added, old)
 		shop.deactivate()

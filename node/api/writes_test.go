@@ -32,14 +32,17 @@ func TestSubmit(t *testing.T) {
 		if first.ID != p.id || first.Op != op.Name || first.Seq != 1 || first.Position == 0 || a.Header.Get("Dcann-Index") == "" {
 			t.Errorf("got %s with %v, want operation %s with seq 1, a position and Dcann-Index", a.body, a.Header, op.Name)
 		}
+
 		a = f.post(wire.PathOperations, wire.TypeOperation, op.Bytes()).want(t, http.StatusOK)
 		decode(t, a.body, &again)
 		if again != first {
 			t.Errorf("again: got %+v, want %+v", again, first)
 		}
+
 		var h wire.History
 		decode(t, f.get(wire.HistoryPath(p.id, nil, 0)).want(t, 200).body, &h)
-		if len(h.Operations) != 2 || h.Operations[1].Op != op.Name || h.Operations[1].Seq != 1 || h.Operations[1].Operation != string(op.Bytes()) || h.Next != nil {
+		if len(h.Operations) != 2 || h.Operations[1].Op != op.Name || h.Operations[1].Seq != 1 ||
+			h.Operations[1].Operation != string(op.Bytes()) || h.Next != nil {
 			t.Errorf("got the history %+v, want one page with the create and the submitted operation", h)
 		}
 	})
@@ -53,6 +56,7 @@ func TestWriteRefusals(t *testing.T) {
 		f := newFixture(t, fixtureOptions{policy: func(p *registry.Policy) { p.PerHour, p.PerDay = 3, 3 }})
 		p, _ := f.passport()
 		stranger := testkit.Key()
+
 		// withWrongSignature returns op with the signature of other content. That content has a seq that op never has, so the
 		// signature never fits by chance.
 		withWrongSignature := func(op *registry.Operation) []byte {
@@ -63,12 +67,14 @@ func TestWriteRefusals(t *testing.T) {
 			signature := other[bytes.LastIndexByte(other, '.'):bytes.IndexByte(other, '~')]
 			return slices.Concat(raw[:dot], signature, raw[tilde:])
 		}
+
 		send := func(raw []byte) answer { return f.post(wire.PathOperations, wire.TypeOperation, raw) }
 		signedBy := func(k jws.PrivateKey, change func(*registry.Content)) []byte {
 			other := *p
 			other.rotation = []jws.PrivateKey{k}
 			return other.sign(change).Bytes()
 		}
+
 		deactivated, _ := f.passport()
 		deactivated.deactivate()
 
@@ -83,11 +89,13 @@ func TestWriteRefusals(t *testing.T) {
 		if pr := send(p.sign(func(c *registry.Content) { c.ID = registry.ID(foreign) }).Bytes()).problem(t, registry.Misdirected); pr.Country != "de" {
 			t.Errorf("foreign identifier: got %+v, want the country de", pr)
 		}
+
 		send(p.sign(func(c *registry.Content) { c.ID = registry.NewID(country, p.sign(nil).Name) }).Bytes()).problem(t, registry.NotFound)
 		send(deactivated.sign(nil).Bytes()).problem(t, registry.Gone)
 		if pr := send(p.sign(func(c *registry.Content) { c.Prev = deactivated.head }).Bytes()).problem(t, registry.Conflict); pr.Head != p.head {
 			t.Errorf("conflict: got %+v, want head %s", pr, p.head)
 		}
+
 		send(signedBy(stranger, func(c *registry.Content) { c.Prev = deactivated.head })).problem(t, registry.Conflict)
 		send(withWrongSignature(p.sign(func(c *registry.Content) { c.Prev = deactivated.head }))).problem(t, registry.Conflict)
 		send(signedBy(stranger, func(c *registry.Content) { c.Seq = 7 })).problem(t, registry.Invalid)
@@ -100,6 +108,7 @@ func TestWriteRefusals(t *testing.T) {
 		if pr := a.problem(t, registry.Quota); pr.RetryAfter < 60 || a.Header.Get("Retry-After") == "" {
 			t.Errorf("over the quota: got %+v with %v, want a Retry-After of at least 60", pr, a.Header)
 		}
+
 		if strings.Contains(f.log.String(), string(p.id)) {
 			t.Errorf("the log names an identifier: %s", f.log)
 		}
@@ -123,12 +132,14 @@ func TestStatements(t *testing.T) {
 			}
 			return []byte(msg.Compact())
 		}
+
 		post := func(raw []byte) answer { return f.post(wire.PathStatuses, wire.TypeStatement, raw) }
 		post(sign(nil, testkit.Key())).problem(t, registry.Forbidden)
 		other := f.organisation("Other", "https://o.example/")
 		if pr := post(sign(func(c *registry.StatusContent) { c.Head = other.head }, f.accreditation)).problem(t, registry.Conflict); pr.Head != head {
 			t.Errorf("status with a wrong head: got %+v, want the head %s", pr, head)
 		}
+
 		post([]byte("x.y.z")).problem(t, registry.Invalid)
 		post(make([]byte, wire.MaxStatement+1)).problem(t, registry.TooLarge)
 		f.post(wire.PathStatuses, wire.TypeOperation, nil).want(t, http.StatusUnsupportedMediaType)
@@ -139,6 +150,7 @@ func TestStatements(t *testing.T) {
 		if first != again || first.ID != org.id {
 			t.Errorf("the same status twice: got %+v, then %+v, want equal results for %s", first, again, org.id)
 		}
+
 		var r wire.Record
 		decode(t, f.get(wire.RecordPath(org.id)).want(t, 200).body, &r)
 		if r.Organisation == nil || r.Organisation.Status != registry.OrgActive || r.Organisation.Epoch != 1 || r.Position != first.Position {
@@ -150,10 +162,18 @@ func TestStatements(t *testing.T) {
 		if done.ID != holder.id {
 			t.Errorf("acceptance: got %+v, want the ID %s", done, holder.id)
 		}
-		msg, err := registry.AcceptanceContent{Iss: org.id, Sub: holder.id, Strand: d[0].Digest, Accepted: new(bool), Iat: time.Now().Unix()}.Sign(testkit.Key(), "sign-1")
+
+		msg, err := registry.AcceptanceContent{
+			Iss:      org.id,
+			Sub:      holder.id,
+			Strand:   d[0].Digest,
+			Accepted: new(bool),
+			Iat:      time.Now().Unix(),
+		}.Sign(testkit.Key(), "sign-1")
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		f.post(wire.PathAcceptances, wire.TypeStatement, []byte(msg.Compact())).problem(t, registry.BadSignature)
 		f.post(wire.PathAcceptances, wire.TypeStatement, good).problem(t, registry.Invalid)
 		f.post(wire.PathAcceptances, wire.TypeStatement, make([]byte, wire.MaxStatement+1)).problem(t, registry.TooLarge)
@@ -236,17 +256,20 @@ func TestConsistencyLevels(t *testing.T) {
 			cl.Cluster = c
 			return cl
 		}})
+
 		p, _ := f.passport()
 		paths := []string{
 			wire.RecordPath(p.id), wire.PathIdentifiers + string(p.id), wire.HistoryPath(p.id, nil, 5),
 			wire.PathOrganisations, wire.PathEvents + "?follow=false",
 		}
+
 		withQuery := func(path, query string) string {
 			if strings.Contains(path, "?") {
 				return path + "&" + query
 			}
 			return path + "?" + query
 		}
+
 		for _, path := range paths {
 			cl.bounded = nil
 			cl.read = noLeader
@@ -260,6 +283,7 @@ func TestConsistencyLevels(t *testing.T) {
 			if pr := f.get(withQuery(path, "min_index=999999999")).problem(t, registry.Unavailable); pr.RetryAfter < 1 {
 				t.Errorf("%s, min_index ahead: got %+v, want a RetryAfter", path, pr)
 			}
+
 			f.get(withQuery(path, "min_index=1")).want(t, 200)
 			cl.bounded, cl.read, cl.wait = noLeader, nil, nil
 			f.get(path).problem(t, registry.Unavailable)
@@ -267,6 +291,7 @@ func TestConsistencyLevels(t *testing.T) {
 			f.get(withQuery(path, "consistency=linearizable")).want(t, 200)
 			f.get(withQuery(path, "consistency=stale&min_index=999999999")).want(t, 200)
 		}
+
 		f.get(withQuery(paths[0], "consistency=soon")).problem(t, registry.Invalid)
 		f.get(withQuery(paths[0], "consistency=stale&consistency=stale")).problem(t, registry.Invalid)
 		f.get(withQuery(paths[0], "min_index=x")).problem(t, registry.Invalid)
@@ -276,6 +301,7 @@ func TestConsistencyLevels(t *testing.T) {
 		if pr := f.get(wire.PathReady).problem(t, registry.Unavailable); pr.Detail != "not ready: catching up" || pr.RetryAfter < 1 {
 			t.Errorf("readyz while catching up: got %+v, want that cause and a RetryAfter", pr)
 		}
+
 		cl.ready = noLeader
 		if pr := f.get(wire.PathReady).problem(t, registry.Unavailable); !strings.Contains(pr.Detail, "no leader") || pr.RetryAfter != 3 {
 			t.Errorf("readyz without a leader: got %+v, want that cause and RetryAfter 3", pr)
@@ -294,6 +320,7 @@ func TestInternalErrorIsHiddenFromClient(t *testing.T) {
 			cl.Cluster = c
 			return cl
 		}})
+
 		p, _ := f.passport()
 		for name, fail := range map[string]func() (state.Result, error){
 			"an error": func() (state.Result, error) { return state.Result{}, errors.New("secret of pebble") },
@@ -309,9 +336,11 @@ func TestInternalErrorIsHiddenFromClient(t *testing.T) {
 				t.Errorf("%s: got the log %q, want the cause and the request ID", name, log)
 			}
 		}
+
 		cl.submit = func() (state.Result, error) { return state.Result{}, context.DeadlineExceeded }
 		f.post(wire.PathOperations, wire.TypeOperation, p.sign(nil).Bytes()).problem(t, registry.Unavailable)
-		if a := f.post(wire.PathOperations, wire.TypeOperation, p.sign(nil).Bytes(), "X-Request-Id", "a b"); a.Header.Get("X-Request-Id") == "a b" || a.Header.Get("X-Request-Id") == "" {
+		if a := f.post(wire.PathOperations, wire.TypeOperation, p.sign(nil).Bytes(), "X-Request-Id", "a b"); a.Header.Get("X-Request-Id") == "a b" ||
+			a.Header.Get("X-Request-Id") == "" {
 			t.Errorf("malformed request ID: got %v, want a generated one", a.Header)
 		}
 	})
@@ -327,6 +356,7 @@ func TestPanicInABatch(t *testing.T) {
 			cl.Cluster = c
 			return cl
 		}})
+
 		p, _ := f.passport()
 		check := func(what string, status int, problem *wire.Problem, name string) {
 			t.Helper()
@@ -337,12 +367,14 @@ func TestPanicInABatch(t *testing.T) {
 				t.Errorf("%s: got the log %q, want the panic, its stack and the request ID", what, log)
 			}
 		}
+
 		cl.submit = func() (state.Result, error) { panic("secret of raft") }
 		a := f.post(wire.PathBatch, wire.TypeNDJSON, fmt.Appendf(nil, "%q\n%q\n", p.sign(nil).Bytes(), "hello"), "X-Request-Id", "writes").want(t, http.StatusOK)
 		lines := ndjson[wire.BatchLine](t, a.body)
 		if len(lines) != 2 || lines[1].Status != http.StatusBadRequest {
 			t.Fatalf("got %s, want two lines, the second with status 400", a.body)
 		}
+
 		check("a batch of operations", lines[0].Status, lines[0].Problem, "writes")
 
 		f.breakState()
@@ -379,6 +411,7 @@ func TestResolutionFailureIsLogged(t *testing.T) {
 			cl.Cluster = c
 			return cl
 		}})
+
 		p, _ := f.passport()
 		cl.bounded = errors.New("secret of raft")
 		for name, q := range map[string]string{"first": "", "second": "?versionId=" + string(p.head)} {
@@ -391,6 +424,7 @@ func TestResolutionFailureIsLogged(t *testing.T) {
 				t.Errorf("got the log %q, want the cause and the request ID %s", log, name)
 			}
 		}
+
 		cl.bounded = nil
 		f.breakState()
 		expectResolutionError(t, f.get(wire.PathIdentifiers+string(p.id), "X-Request-Id", "third"), wire.InternalError)
@@ -430,6 +464,7 @@ func TestUnknownRoutes(t *testing.T) {
 				t.Errorf("%s %s: got %s, want a problem document with status %d", c.method, c.path, a.body, c.status)
 			}
 		}
+
 		a := f.do("OPTIONS", wire.PathOperations, nil, "Origin", "https://wallet.example", "Access-Control-Request-Method", "POST").want(t, 204)
 		if a.Header.Get("Access-Control-Allow-Origin") != "*" || !strings.Contains(a.Header.Get("Access-Control-Allow-Methods"), "POST") {
 			t.Errorf("preflight: got %v, want POST allowed from any origin", a.Header)

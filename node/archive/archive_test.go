@@ -113,6 +113,7 @@ func TestRoundTrip(t *testing.T) {
 				if got := readFiles(t, fs, "to"); !reflect.DeepEqual(got, files) {
 					t.Errorf("%s: the files differ", name)
 				}
+
 				want := testHeader()
 				want.Files = h.Files
 				if !reflect.DeepEqual(h, want) || len(h.Files) != len(files) {
@@ -123,6 +124,7 @@ func TestRoundTrip(t *testing.T) {
 				}
 				mustNotExist(t, fs, "to.partial")
 			}
+
 			if h, err := Verify(bytes.NewReader(b)); err != nil || h.Index != 7 || len(h.Files) != len(files) {
 				t.Errorf("Verify: got %+v, %v, want index 7 and %d files", h, err, len(files))
 			}
@@ -137,6 +139,7 @@ func TestReader(t *testing.T) {
 	writeFiles(t, fs, "from", sampleFiles())
 	src, err := New(fs, "from", testHeader())
 	must(t, err)
+
 	want := archiveOf(t, sampleFiles())
 	half := src.Reader()
 	_, err = io.CopyN(io.Discard, half, src.Size()-50)
@@ -154,15 +157,18 @@ func TestPebbleCheckpoint(t *testing.T) {
 	dir := t.TempDir()
 	db, err := pebble.Open(filepath.Join(dir, "db"), &pebble.Options{Logger: quietLogger{}})
 	must(t, err)
+
 	for i := range 1000 {
 		must(t, db.Set(fmt.Appendf(nil, "key %d", i), bytes.Repeat([]byte{byte(i)}, 100), pebble.NoSync))
 	}
 	must(t, errors.Join(db.Flush(), db.Checkpoint(filepath.Join(dir, "checkpoint")), db.Close()))
+
 	src, err := New(vfs.Default, filepath.Join(dir, "checkpoint"), testHeader())
 	must(t, err)
 	r := src.Reader()
 	_, err = Receive(vfs.Default, r, filepath.Join(dir, "to"), Limits{}, nil)
 	must(t, errors.Join(err, r.Close()))
+
 	db, err = pebble.Open(filepath.Join(dir, "to"), &pebble.Options{Logger: quietLogger{}, ErrorIfNotExists: true})
 	must(t, err)
 	value, closer, err := db.Get([]byte("key 999"))
@@ -187,11 +193,13 @@ func TestPackageCommentExample(t *testing.T) {
 	src, err := New(fs, "from", Header{Kind: "backup", Country: "qm", Node: "n1", Version: "0.1.0", Level: 1, Index: 9, Term: 2,
 		Position: 6, StateHash: "00ff", Configuration: []byte("cfg"), ConfigurationIndex: 1, Created: time.Unix(1790000000, 0)})
 	must(t, err)
+
 	var b bytes.Buffer
 	_, err = src.WriteTo(&b)
 	must(t, err)
 	doc, err := os.ReadFile("doc.go")
 	must(t, err)
+
 	var shown []byte
 	for line := range strings.Lines(string(doc)) {
 		if fields := strings.Split(strings.TrimSpace(line), "  "); strings.HasPrefix(line, "//\t0x") {
@@ -204,6 +212,7 @@ func TestPackageCommentExample(t *testing.T) {
 			shown = append(shown, part...)
 		}
 	}
+
 	if !bytes.Equal(shown, b.Bytes()) {
 		t.Errorf("doc.go shows %d bytes:\n%s\nthe archive has %d:\n%s", len(shown), hex.Dump(shown), b.Len(), hex.Dump(b.Bytes()))
 	}
@@ -231,6 +240,7 @@ func TestNewRefuses(t *testing.T) {
 			if c.sub {
 				must(t, fs.MkdirAll("from/sub", 0o700))
 			}
+
 			h := testHeader()
 			if c.header != nil {
 				c.header(&h)
@@ -258,6 +268,7 @@ func TestFileChangedWhileArchivingIsDetected(t *testing.T) {
 			t.Errorf("file became %s: got %v, want an error that names it", name, err)
 		}
 	}
+
 	names := slices.Sorted(maps.Keys(sampleFiles()))
 	fs := vfs.NewMem()
 	writeFiles(t, fs, "from", sampleFiles())

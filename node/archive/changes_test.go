@@ -55,6 +55,7 @@ func TestDamagedChangesAreRefused(t *testing.T) {
 		encodeChanges(t, sampleEntries[0]),
 		encodeChanges(t, sampleEntries[0], sampleEntries[0], sampleEntries[1]),
 	}
+
 	for i := range whole {
 		altered := slices.Clone(whole)
 		altered[i] ^= 1

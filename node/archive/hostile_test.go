@@ -96,12 +96,14 @@ func TestHostileHeaders(t *testing.T) {
 	valid := headerJSON(`{"name":"a","size":1},{"name":"b","size":0}`)
 	_, err := Receive(fs, bytes.NewReader(rawArchive(valid, "x", "")), "to", Limits{}, nil)
 	must(t, err) // an archive like this is accepted, so the ones below are refused for their headers
+
 	withAsOf := strings.Replace(valid, `"files"`, `"asOf":"2026-01-01T00:00:00Z","files"`, 1)
 	h, err := Receive(fs, bytes.NewReader(rawArchive(withAsOf, "x", "")), "stale", Limits{}, nil)
 	must(t, err)
 	if h.AsOf == nil || h.AsOf.Year() != 2026 {
 		t.Errorf("asOf is %v, want the 1st of January 2026", h.AsOf)
 	}
+
 	file := func(name string, size any) string {
 		return headerJSON(fmt.Sprintf(`{"name":%q,"size":%v}`, name, size))
 	}
@@ -192,6 +194,7 @@ func TestDestination(t *testing.T) {
 	if _, err := Receive(fs, bytes.NewReader(b), "no/where", Limits{}, nil); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("missing parent: got %v, want ErrNotExist", err)
 	}
+
 	writeFiles(t, fs, "new.partial", map[string]string{"stale": "x"})
 	_, err := Receive(fs, bytes.NewReader(b), "new", Limits{}, nil)
 	must(t, err)
@@ -207,6 +210,7 @@ func TestReceiver(t *testing.T) {
 	r := NewReceiver(fs, "to", Limits{}, nil)
 	_, err := r.Write(b[:len(b)-40])
 	must(t, err)
+
 	r.Abort()
 	r.Abort()
 	mustNotExist(t, fs, "to")
@@ -216,6 +220,7 @@ func TestReceiver(t *testing.T) {
 	if _, err := r.Finish(); err == nil {
 		t.Error("Finish after Abort: got nil, want an error")
 	}
+
 	r = NewReceiver(fs, "to", Limits{}, nil)
 	b[len(b)-1] ^= 1
 	_, first := r.Write(b)
@@ -260,6 +265,7 @@ func TestDiskFails(t *testing.T) {
 			}
 			return nil
 		}))
+
 		h, err := Receive(fs, bytes.NewReader(b), "to", Limits{}, nil)
 		if n <= fail { // all of them were tried
 			must(t, err)
@@ -287,6 +293,7 @@ func TestReceiveIsAtomicAcrossCrashes(t *testing.T) {
 			d, err := mem.OpenDir(dir)
 			must(t, errors.Join(err, d.Sync(), d.Close()))
 		}
+
 		rng := rand.New(rand.NewPCG(seed, 1))
 		checkCrashNow := func() {
 			fs := mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: int(seed) * 25, RNG: rng})
@@ -302,12 +309,14 @@ func TestReceiveIsAtomicAcrossCrashes(t *testing.T) {
 				t.Errorf("Receive after a crash: got %v, want nil or ErrExist", err)
 			}
 		}
+
 		fs := errorfs.Wrap(mem, errorfs.InjectorFunc(func(op errorfs.Op) error {
 			if op.Kind.ReadOrWrite() == errorfs.OpIsWrite {
 				checkCrashNow()
 			}
 			return nil
 		}))
+
 		_, err := Receive(fs, bytes.NewReader(b), "data/to", Limits{}, nil)
 		must(t, err)
 		before := absent
@@ -316,6 +325,7 @@ func TestReceiveIsAtomicAcrossCrashes(t *testing.T) {
 			t.Error("what was received is not durable")
 		}
 	}
+
 	if whole == 0 || absent == 0 {
 		t.Errorf("%d crashes leave the directory and %d do not, want some of both", whole, absent)
 	}
@@ -343,6 +353,7 @@ func FuzzReceive(f *testing.F) {
 			if names, err := fs.List(""); err != nil || len(names) != 1 {
 				t.Fatalf("an accepted archive leaves %v, %v, want one directory", names, err)
 			}
+
 			src, err := New(fs, "to", h)
 			must(t, err)
 			var again bytes.Buffer
@@ -378,6 +389,7 @@ func BenchmarkArchive(b *testing.B) {
 	writeFiles(b, fs, "from", map[string]string{"a": string(make([]byte, 8<<20)), "b": string(make([]byte, 8<<20))})
 	src, err := New(fs, "from", testHeader())
 	must(b, err)
+
 	b.Run("write", func(b *testing.B) {
 		b.SetBytes(src.Size())
 		for b.Loop() {
@@ -385,6 +397,7 @@ func BenchmarkArchive(b *testing.B) {
 			must(b, err)
 		}
 	})
+
 	b.Run("receive", func(b *testing.B) {
 		var stream bytes.Buffer
 		_, err := src.WriteTo(&stream)

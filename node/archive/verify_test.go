@@ -16,11 +16,13 @@ func TestVerify(t *testing.T) {
 	whole := archiveOf(t, sampleFiles())
 	want, err := Receive(vfs.NewMem(), bytes.NewReader(whole), "to", Limits{}, nil)
 	must(t, err)
+
 	got, err := Verify(bytes.NewReader(whole))
 	must(t, err)
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("header %+v, want %+v", got, want)
 	}
+
 	for i := 0; i < len(whole); i += 13 { // Verify is Receive, for which TestReceiveDetectsEveryAlteredByte tries each byte
 		altered := bytes.Clone(whole)
 		altered[i] ^= 1
@@ -31,6 +33,7 @@ func TestVerify(t *testing.T) {
 			}
 		}
 	}
+
 	if _, err := Verify(bytes.NewReader(append(whole, 0))); err == nil {
 		t.Error("archive with a trailing byte: got nil, want an error")
 	}

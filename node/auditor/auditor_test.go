@@ -78,6 +78,7 @@ func TestAuditResumesAfterRestart(t *testing.T) {
 	f := newFixture(t)
 	early := f.Seal()
 	f.expectAudit(early, nil, "")
+
 	f.Grow(batchLeaves + 1000)
 	v := f.Seal()
 	withoutTile := func(tile string) http.HandlerFunc {
@@ -88,6 +89,7 @@ func TestAuditResumesAfterRestart(t *testing.T) {
 		}
 	}
 	f.expectAudit(withoutTile("258"), registry.Unavailable, "does not serve")
+
 	f.restart()
 	rogue.Must(0, os.Truncate(f.file("leaves"), (batchLeaves+500)*merkle.LeafSize+3)) // what a crash may leave
 	f.expectAudit(withoutTile("0"), nil, "")
@@ -135,6 +137,7 @@ func TestProvenMisbehaviourStopsAuditPermanently(t *testing.T) {
 			f.Grow(600)
 			honest := f.Seal()
 			f.expectAudit(honest, nil, "")
+
 			f.restart()
 			found := f.expectAudit(misbehave(f.Registry, earlier), registry.Unverifiable, want).(*Finding)
 			proved, err := audit.Check(bytes.NewReader(rogue.Must(os.ReadFile(found.Evidence))), f.config.Trust)
@@ -233,6 +236,7 @@ func BenchmarkAudit(b *testing.B) {
 			leaves = append(leaves, rogue.Must(merkle.NewSeal(whole.Root(), 1, now.UnixMilli())))
 		}
 	}
+
 	v := f.Seal().With(leaves)
 	f.config.Now = func() time.Time { return now }
 	whole = nil
@@ -241,12 +245,14 @@ func BenchmarkAudit(b *testing.B) {
 		runtime.ReadMemStats(&m)
 		return m
 	}
+
 	before := heap()
 	for b.Loop() {
 		f.config.Data = b.TempDir()
 		f.restart()
 		f.expectAudit(v, nil, "")
 	}
+
 	b.ReportMetric(float64(b.N)*float64(v.Size)/b.Elapsed().Seconds(), "leaves/s")
 	b.ReportMetric(float64(heap().HeapAlloc-before.HeapAlloc)/(1<<20), "heap-MiB")
 	f.restart()

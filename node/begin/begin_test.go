@@ -51,6 +51,7 @@ func TestAdmissionKeepsNewestRecoveryRecord(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		r, err := d.RecoveryRecord()
 		if err != nil || !sameRecovery(r, tt.want) {
 			t.Errorf("%s: got %+v, %v, want %+v", tt.name, r, err, tt.want)

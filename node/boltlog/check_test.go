@@ -20,20 +20,24 @@ func TestDamagedLog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var logs []*raft.Log
 	for i := range uint64(300) {
 		logs = append(logs, &raft.Log{Index: i + 1, Term: 1, Data: bytes.Repeat([]byte{byte(i)}, 3000)})
 	}
+
 	if err := db.StoreLogs(logs); err != nil {
 		t.Fatal(err)
 	}
 	if err := db.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	whole, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	overwrite := func(from, to int) func([]byte) []byte {
 		return func(b []byte) []byte {
 			for i := from; i < min(to, len(b)); i++ {
@@ -42,6 +46,7 @@ func TestDamagedLog(t *testing.T) {
 			return b
 		}
 	}
+
 	for _, tt := range []struct {
 		name   string
 		damage func([]byte) []byte
@@ -72,6 +77,7 @@ func TestDamagedLog(t *testing.T) {
 			}
 		})
 	}
+
 	db, err = Open(path, Options(1<<20))
 	if err != nil {
 		t.Fatalf("opening the undamaged log: %v", err)

@@ -34,6 +34,7 @@ func (h *logContents) read(path string) error {
 	if h.First, h.Last, err = db.Bounds(); err != nil {
 		return err
 	}
+
 	for i := h.First; h.Last > 0 && i <= h.Last; i++ {
 		var l raft.Log
 		if err := db.GetLog(i, &l); err != nil {
@@ -45,6 +46,7 @@ func (h *logContents) read(path string) error {
 		}
 		h.Entries = append(h.Entries, l)
 	}
+
 	for _, key := range []string{"CurrentTerm", "LastVoteTerm", "LastVoteCand", "Restored"} {
 		value, err := db.Get([]byte(key))
 		if err != nil && !errors.Is(err, ErrNoValue) {
@@ -62,11 +64,13 @@ func sampleLog(t *testing.T, restored int) (path string) {
 	db, err := Open(filepath.Join(t.TempDir(), "raft.db"), unsynced(0))
 	must(t, err)
 	must(t, db.Set([]byte("Restored"), bytes.Repeat([]byte("r"), restored)))
+
 	vote := func(term uint64, candidate string) {
 		must(t, db.SetUint64([]byte("CurrentTerm"), term))
 		must(t, db.SetUint64([]byte("LastVoteTerm"), term))
 		must(t, db.Set([]byte("LastVoteCand"), []byte(candidate)))
 	}
+
 	store := func(index, term uint64, sizes ...int) {
 		for i, size := range sizes {
 			data := bytes.Repeat([]byte("signed "), size/7+1)[:size]
@@ -77,10 +81,12 @@ func sampleLog(t *testing.T, restored int) (path string) {
 			must(t, db.StoreLog(l))
 		}
 	}
+
 	vote(3, "n1")
 	store(1, 3, 90, 0, 700, 3, 5000, 1200, 80, 20_000, 400, 900, 600, 30)
 	must(t, db.DeleteRange(11, 12))
 	must(t, db.DeleteRange(1, 1))
+
 	vote(4, "n2")
 	store(11, 4, 600, 2500, 1)
 	must(t, db.Close())
@@ -125,11 +131,13 @@ func (c *corruptor) setByte(at int, to byte) {
 	b := bytes.Clone(c.whole)
 	b[at] = to
 	must(c.t, os.WriteFile(corrupted, b, 0o600))
+
 	what := fmt.Sprintf("byte %d of page %d is %#x instead of %#x", at%c.page, at/c.page, to, c.whole[at])
 	var got logContents
 	switch err := got.read(corrupted); {
 	case err == nil && !reflect.DeepEqual(got, c.want):
-		c.t.Errorf("%s: the damage is undetected, and the log reads as entries %d to %d with the values %.40q", what, got.First, got.Last, got.Values)
+		c.t.Errorf("%s: the damage is undetected, and the log reads as entries %d to %d with the values %.40q",
+			what, got.First, got.Last, got.Values)
 	case err != nil && (!IsDamage(err) || !strings.Contains(err.Error(), Wipe)):
 		c.t.Errorf("%s: got %v, want an error that says that the log is damaged, and what to do", what, err)
 	case err != nil:
@@ -162,6 +170,7 @@ func flipBits(t *testing.T, oneIn int) {
 					written = append(written, at)
 				}
 			}
+
 			for range 400 / oneIn {
 				c.flip(written[rng.IntN(len(written))], rng.IntN(8))
 			}
@@ -238,6 +247,7 @@ func TestReferenceToOlderPageIsDetected(t *testing.T) {
 			follow(int(native.Uint64(c.whole[at:])))
 		}
 	}
+
 	follow(int(head.root))
 	if c.detected < 100 {
 		t.Errorf("%d of %d wrong references were found, want at least 100", c.detected, c.count)
@@ -311,6 +321,7 @@ func BenchmarkLogWrite(b *testing.B) {
 					b.Fatal(err)
 				}
 				defer db.Close()
+
 				data := bytes.Repeat([]byte("x"), size)
 				index := uint64(0)
 				for b.Loop() {

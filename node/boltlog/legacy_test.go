@@ -52,6 +52,7 @@ func TestLogWithLegacyChecksumsOpens(t *testing.T) {
 			t.Errorf("got %+v, want the entries 3 to 6 and the values %q", h, want)
 		}
 	}
+
 	replaceIn(t, path, "Extensions", "Extensionr")
 	if err := new(logContents).read(path); !IsDamage(err) {
 		t.Errorf("entries that have lost their checksums: got %v, want damage", err)
@@ -73,6 +74,7 @@ func TestLogWithoutChecksumsSurvivesUpgradeAndDowngrade(t *testing.T) {
 		raft.LogStore
 		raft.StableStore
 	}
+
 	// add appends entries. The term is the index of the last one.
 	add := func(db store, from, to uint64) error {
 		if term, _ := db.GetUint64([]byte("CurrentTerm")); term != from-1 {
@@ -83,6 +85,7 @@ func TestLogWithoutChecksumsSurvivesUpgradeAndDowngrade(t *testing.T) {
 		}
 		return db.SetUint64([]byte("CurrentTerm"), to)
 	}
+
 	appendAsOld := func(from, to uint64) {
 		withOldRelease(t, path, func(db *raftboltdb.BoltStore) error { return add(db, from, to) })
 	}
@@ -93,20 +96,24 @@ func TestLogWithoutChecksumsSurvivesUpgradeAndDowngrade(t *testing.T) {
 		if err := h.read(path); err != nil || len(h.Entries) != last {
 			t.Fatalf("%d entries, %v, want %d", len(h.Entries), err, last)
 		}
+
 		checksums := 0
 		for _, l := range h.Entries {
 			if len(l.Extensions) > 0 {
 				checksums++
 			}
 		}
+
 		if checksums != wantChecksums {
 			t.Errorf("%d entries have a checksum, want %d", checksums, wantChecksums)
 		}
 	}
+
 	appendAsOld(1, 4)
 	expectEntries(4, 0)
 	appendAsCurrent(5, 7)
 	expectEntries(7, 3)
+
 	appendAsOld(8, 9)
 	expectEntries(9, 3)
 	appendAsCurrent(10, 10)
@@ -145,6 +152,7 @@ func TestLogOfNewerReleaseIsRefused(t *testing.T) {
 		b := append([]byte{version + 1}, "anything"...)
 		return db.store.Set([]byte(keyRecord), binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli)))
 	})
+
 	before := contentOf(t, path)
 	_, err := Open(path, Options(0))
 	if err == nil || IsDamage(err) || !strings.Contains(err.Error(), path+": a newer release of dcann wrote the Raft log, in format 2") {

@@ -38,6 +38,7 @@ func failPower(t *testing.T, steps int) {
 		t.Fatal(err)
 	}
 	defer db.Close()
+
 	rng := rand.New(rand.NewPCG(1, 2))
 	before := contentOf(t, path)
 	first, next := uint64(1), uint64(1)
@@ -89,6 +90,7 @@ func randomTransaction(db *File, rng *rand.Rand, first, next uint64) (uint64, ui
 		from := next - 1 - uint64(rng.IntN(4))
 		return first, from, db.DeleteRange(from, next-1)
 	}
+
 	// Set makes these two transactions.
 	key := []byte{byte('a' + rng.IntN(5))}
 	value := bytes.Repeat([]byte("v"), 1+rng.IntN(50))

@@ -20,6 +20,7 @@ func TestPowerFailure(t *testing.T) {
 	if err := MakeDir(disk, "a/b/c"); err != nil {
 		t.Fatal(err)
 	}
+
 	for _, content := range []string{"old", "new"} {
 		if err := ReplaceOn(disk, "a/b/c/file", []byte(content)); err != nil {
 			t.Fatal(err)
@@ -64,6 +65,7 @@ func TestReplace(t *testing.T) {
 	if err := os.WriteFile(path+TemporarySuffix, nil, 0o600); err != nil { // as a crash leaves it
 		t.Fatal(err)
 	}
+
 	if err := RemoveTemporary(filepath.Dir(path)); err != nil {
 		t.Fatal(err)
 	}
@@ -71,6 +73,7 @@ func TestReplace(t *testing.T) {
 	if err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("mode %v, %v, want 0600", info.Mode(), err)
 	}
+
 	content, err := os.ReadFile(path)
 	left, _ := filepath.Glob(filepath.Join(filepath.Dir(path), "*"))
 	if err != nil || string(content) != "new" || len(left) != 1 {

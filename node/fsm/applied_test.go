@@ -17,6 +17,7 @@ func TestAppliedIndexWakesWaiters(t *testing.T) {
 			}
 		})
 	}
+
 	for i := range uint64(200) {
 		a.advance(i)
 	}

@@ -28,6 +28,7 @@ func TestOpenDirRemovesLeftoverStates(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
+
 			for _, name := range []string{
 				"raft", active, firstState, // the first state may have been active before
 				path.Base(stateDir.snapshotPath()), path.Base(stateDir.snapshotPath()),
@@ -37,6 +38,7 @@ func TestOpenDirRemovesLeftoverStates(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
+
 			want := []string{"raft", active}
 			if active != firstState {
 				want = append(want, pointerFile)
@@ -44,6 +46,7 @@ func TestOpenDirRemovesLeftoverStates(t *testing.T) {
 			if stateDir, err = OpenDir(fs, "data"); err != nil {
 				t.Fatal(err)
 			}
+
 			left, err := fs.List("data")
 			slices.Sort(left)
 			slices.Sort(want)
@@ -65,6 +68,7 @@ func TestCleanupKeepsOperatorFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+
 	_, err := OpenDir(vfs.Default, dir)
 	if err := errors.Join(err, RemoveAll(dir)); err != nil {
 		t.Fatal(err)

@@ -47,28 +47,34 @@ func TestSlowReceiverDiskIsNotTakenForStalledSender(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	senderDir, err := OpenDir(vfs.NewMem(), "data")
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	st, err := senderDir.Open(state.Options{CacheBytes: 1 << 20})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer st.Close()
+
 	members := raft.EncodeConfiguration(raft.Configuration{Servers: []raft.Server{{ID: "n1", Address: "n1:1"}}})
 	if _, err := st.ApplyBatch([]state.Entry{{Index: 1, Term: 1, Data: members, Configuration: true}}); err != nil {
 		t.Fatal(err)
 	}
+
 	stream, err := OpenCheckpoint(st, senderDir, archive.Header{Kind: "checkpoint"}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer stream.Close()
+
 	snapshot, err := io.ReadAll(stream)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	h := stream.Header()
 	snaps := New(st, stateDir, fakeNode{term: h.Term}).Snapshots()
 	expectStalled := func(when string, want bool) {
@@ -78,16 +84,19 @@ func TestSlowReceiverDiskIsNotTakenForStalledSender(t *testing.T) {
 		}
 	}
 	expectStalled("nothing is received", false)
+
 	sink, err := snaps.Create(1, h.Index+1, h.Term, raft.DecodeConfiguration(h.Configuration), h.ConfigurationIndex, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	expectStalled("before the first byte", true)
+
 	written := make(chan error, 1)
 	go func() {
 		_, err := sink.Write(snapshot)
 		written <- err
 	}()
+
 	<-fs.reached
 	expectStalled("while the disk is busy", false)
 	close(fs.open)

@@ -23,6 +23,7 @@ func TestSnapshotStaysListedUntilItsRemovalWorks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	st, err := d.Open(state.Options{})
 	if err != nil {
 		t.Fatal(err)

@@ -23,10 +23,12 @@ func TestMLDSAWitnessCountsTowardsQuorum(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	signer := rogue.Must(formats.NewSignerForCosignatureV1(private))
 	r := rogue.New()
 	server := rogue.NewNode()
 	defer server.Close()
+
 	server.Answer(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodPost {
 			http.NotFound(w, r)
@@ -37,6 +39,7 @@ func TestMLDSAWitnessCountsTowardsQuorum(t *testing.T) {
 		_, line, _ := bytes.Cut(signed, []byte("\n\n"))
 		_, _ = w.Write(line)
 	})
+
 	trust := rogue.Must(proof.ParseTrust(fmt.Appendf(nil, "log %s\nwitness w %s %s\nquorum w", r.Key(), public, server.URL)))
 	ws := NewWitnesses(trust, nil, func(warning string) { t.Errorf("unexpected warning: %s", warning) })
 	defer ws.Close()
@@ -44,10 +47,12 @@ func TestMLDSAWitnessCountsTowardsQuorum(t *testing.T) {
 	if err := ws.Consult(t.Context(), Consultation{Next: v.Checkpoint, Inherited: v.Size, Published: published.Note}); err != nil {
 		t.Fatal(err)
 	}
+
 	cosigned, quorum := ws.Ask(t.Context(), v.Checkpoint, fakeLog{}).Wait(t.Context())
 	if !quorum || !strings.Contains(cosigned, "— witness.example ") {
 		t.Fatalf("got %.300s, want a quorum with the cosignature of witness.example", cosigned)
 	}
+
 	v.Note = cosigned
 	if a, err := proof.Verify(v.Bundle(r.Alice, proof.Query{}), trust, nil, time.Now()); err != nil || a.Quorum != "w" {
 		t.Errorf("verifying a bundle under that checkpoint: got %v, want the quorum w", err)

@@ -47,6 +47,7 @@ func TestSignRequiresExtensionOfLastCheckpoint(t *testing.T) {
 	const origin = "registry.example/xa"
 	honest := fakeLog{4: {4}, 5: {5}, 6: {6}}
 	forked := fakeLog{5: {15}, 6: {16}}
+
 	for name, tc := range map[string]struct {
 		epoch   uint64
 		size    int64
@@ -87,6 +88,7 @@ func TestSignRequiresExtensionOfLastCheckpoint(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			next := proof.Checkpoint{Origin: origin, Epoch: tc.epoch, Size: tc.size, Root: merkle.Hash{tc.root}}
 			signed, err := (&Notary{Key: key, Guard: guard}).Sign(next, tc.log)
 			if tc.refusal != "" {
@@ -95,6 +97,7 @@ func TestSignRequiresExtensionOfLastCheckpoint(t *testing.T) {
 				}
 				return
 			}
+
 			text, _ := VerifierKey(origin, key.Public())
 			verifier, _ := note.NewVerifier(text)
 			if c, _, _, parseErr := formats.ParseCheckpoint([]byte(signed), origin, verifier); parseErr != nil || int64(c.Size) != tc.size {

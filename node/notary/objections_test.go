@@ -23,6 +23,7 @@ func TestObjectionsLastUntilTheyAreOverruled(t *testing.T) {
 	claim := Objection{Origin: "log", Witness: "w", Key: "key", Size: 9}
 	proved := claim
 	proved.Proved = true
+
 	for _, step := range []struct {
 		name         string
 		do           func(*Objections) error
@@ -39,7 +40,8 @@ func TestObjectionsLastUntilTheyAreOverruled(t *testing.T) {
 	} {
 		err := step.do(n.OpenObjections())
 		if s := n.OpenObjections(); !errors.Is(err, step.wantErr) || len(s.Standing("log")) != step.wantStanding || len(s.Standing("other")) > 0 {
-			t.Errorf("%s: got %v and the objections %v, want %v and %d, none of them for another log", step.name, err, s.Standing("log"), step.wantErr, step.wantStanding)
+			t.Errorf("%s: got %v and the objections %v, want %v and %d, none of them for another log",
+				step.name, err, s.Standing("log"), step.wantErr, step.wantStanding)
 		}
 	}
 }

@@ -65,6 +65,7 @@ func TestConsultInterpretsWitnessResponses(t *testing.T) {
 	r.Grow(20)
 	q := Consultation{Next: r.Seal().Checkpoint, Inherited: 8, Published: published.Note, Keys: []string{r.Key()},
 		Log: fakeLog{7: published.Root}, Sealed: func(size int64) bool { return size != 6 }}
+
 	for name, c := range map[string]struct {
 		getStatus, postStatus int
 		body, want            string
@@ -96,6 +97,7 @@ func TestWitnessRefusalIsObjectionOnlyIfItContradictsLog(t *testing.T) {
 	old := r.Seal()
 	r.Grow(20)
 	next := r.Seal()
+
 	for name, c := range map[string]struct {
 		size, status  int    // the size that the witness reports, and its status for a request from that size
 		page          string // the checkpoint on its monitoring page
@@ -122,6 +124,7 @@ func TestWitnessRefusalIsObjectionOnlyIfItContradictsLog(t *testing.T) {
 				http.Error(w, fmt.Sprint(c.size), http.StatusConflict)
 			}
 		})
+
 		_, err := ws.cosign(t.Context(), ws.trust.Witnesses("")[0], next.Checkpoint, logWithEmptyProofs{fakeLog{old.Size: old.Root}})
 		if got := ws.Objections(); err == nil || (len(got) > 0) != c.wantObjection {
 			t.Errorf("%s: got %v and the objections %v, want an error, and an objection: %t", name, err, got, c.wantObjection)
@@ -145,6 +148,7 @@ func withTwoWitnesses(t *testing.T, far func() *http.Response, test func(*testin
 		trust := rogue.Must(proof.ParseTrust(fmt.Appendf(nil,
 			"log %s\nwitness near %s http://near\nwitness far %s http://far\ngroup g any near far\nquorum g",
 			rogue.Must(VerifierKey(origin, logKey.Public())), cosigners["near"].Key(), cosigners["far"].Key())))
+
 		signed := rogue.Must((&Notary{Key: logKey}).SignEmpty(origin))
 		ws := NewWitnesses(trust, roundTripper(func(r *http.Request) *http.Response {
 			if r.URL.Host == "far" {
@@ -156,6 +160,7 @@ func withTwoWitnesses(t *testing.T, far func() *http.Response, test func(*testin
 			return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(line))}
 		}), func(string) {})
 		defer ws.Close()
+
 		test(t, func() string {
 			c := proof.Checkpoint{Origin: origin, Note: signed, Time: time.Now()}
 			cosigned, _ := ws.Ask(t.Context(), c, fakeLog{}).Wait(t.Context())
@@ -175,6 +180,7 @@ func TestExtraWitnessIsAwaitedForUpToOneSecond(t *testing.T) {
 		time.Sleep(time.Duration(delay.Load()))
 		return nil
 	}
+
 	withTwoWitnesses(t, far, func(t *testing.T, publish func() string) {
 		for _, d := range []time.Duration{250 * time.Millisecond, 3 * time.Second, 900 * time.Millisecond} {
 			delay.Store(int64(d))
@@ -185,6 +191,7 @@ func TestExtraWitnessIsAwaitedForUpToOneSecond(t *testing.T) {
 				if took > time.Second {
 					t.Errorf("delay %s: checkpoint %d took %s, want at most 1s", d, i, took)
 				}
+
 				// From the second checkpoint on, the delay is known.
 				if want := d < time.Second; i > 0 && cosigned != want {
 					t.Errorf("delay %s: checkpoint %d has the cosignature: got %t, want %t", d, i, cosigned, want)
@@ -242,6 +249,7 @@ func TestLocalReadErrorCausesNoObjection(t *testing.T) {
 		}
 		http.Error(w, fmt.Sprint(old.Size), http.StatusConflict)
 	})
+
 	w := ws.trust.Witnesses("")[0]
 	q := Consultation{Next: next.Checkpoint, Inherited: old.Size, Published: old.Note, Keys: []string{r.Key()}, Log: unreadableLog{}}
 	if err := ws.checkLatest(t.Context(), w, q); err == nil || len(ws.Objections()) > 0 {
@@ -253,10 +261,12 @@ func TestLocalReadErrorCausesNoObjection(t *testing.T) {
 	if ws.contradicts(t.Context(), w, next.Checkpoint, unreadableLog{}, old.Size, registry.Unverifiable) {
 		t.Error("an auditor's refusal is taken for an objection")
 	}
+
 	q.Log = fakeLog{old.Size: old.Root}
 	if err := ws.Consult(t.Context(), q); err != nil || len(ws.Objections()) > 0 {
 		t.Errorf("Consult after the disk recovered: got %v and %v, want nil and no objection", err, ws.Objections())
 	}
+
 	q.Log = fakeLog{}
 	if err := ws.checkLatest(t.Context(), w, q); err == nil || len(ws.Objections()) != 1 || !ws.Objections()[0].Proved {
 		t.Errorf("another root: got %v and %v, want an error and one proved objection", err, ws.Objections())

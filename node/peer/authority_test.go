@@ -91,6 +91,7 @@ func clientConfig(t *testing.T, c Config) *tls.Config {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	pool := x509.NewCertPool()
 	pool.AppendCertsFromPEM(caPEM)
 	config := &tls.Config{RootCAs: pool, ServerName: "n1", MinVersion: tls.VersionTLS12}
@@ -146,6 +147,7 @@ func expectClosed(t *testing.T, conn net.Conn) {
 	if err := conn.SetReadDeadline(time.Now().Add(20 * time.Second)); err != nil {
 		t.Fatal(err)
 	}
+
 	b := make([]byte, 512)
 	for {
 		_, err := conn.Read(b)

@@ -26,6 +26,7 @@ func TestClose(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		ping(t, raftConn)
 		waiting := make(chan error, 1)
 		client := caller(m2, m1)
@@ -33,6 +34,7 @@ func TestClose(t *testing.T) {
 			_, err := call(context.WithoutCancel(t.Context()), client, "http://n1/wait")
 			waiting <- err
 		}()
+
 		stranger, err := send(m1.Addr(), "\x16")
 		if err != nil {
 			t.Fatal(err)
@@ -41,6 +43,7 @@ func TestClose(t *testing.T) {
 		testkit.Eventually(t, "three connections", func() bool {
 			return m1.connsOfKind(kindRaft) == 1 && m1.connsOfKind(kindCalls) == 1 && m1.connsOfKind(kindNew) == 1
 		})
+
 		for _, m := range []*Mesh{m1, m2} {
 			if err := m.Close(); err != nil {
 				t.Error(err)
@@ -56,6 +59,7 @@ func TestClose(t *testing.T) {
 		if _, err := raftConn.Read(make([]byte, 1)); err == nil || errors.Is(err, io.ErrNoProgress) {
 			t.Errorf("Read after Close: got %v, want a closed connection", err)
 		}
+
 		if err := <-waiting; err == nil {
 			t.Error("a call outlived the mesh")
 		}
@@ -86,10 +90,12 @@ func TestDialAfterClose(t *testing.T) {
 		if _, err := previous.Dial(raftTarget(m1), 0); !errors.Is(err, net.ErrClosed) {
 			t.Errorf("Dial on a closed layer: got %v, want net.ErrClosed", err)
 		}
+
 		conn, err := present.Dial(raftTarget(m1), 0)
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		ping(t, conn)
 		m2.Close()
 		if _, err := m2.dial(t.Context(), "n1", m1.Addr(), kindRaft, nil); !errors.Is(err, net.ErrClosed) {

@@ -56,12 +56,14 @@ func TestLoopbackListenerIsAFaultOnlyIfItHidesTheNode(t *testing.T) {
 		n1.network.dial = func(_ context.Context, _, address string) (net.Conn, error) {
 			return nil, &net.OpError{Op: "dial", Addr: net.TCPAddrFromAddrPort(netip.MustParseAddrPort(address)), Err: syscall.ECONNREFUSED}
 		}
+
 		layer := n1.Raft()
 
 		_, _ = layer.Dial("n2=127.0.0.2:7500", 0)
 		if err := n1.Fault(); err != nil {
 			t.Errorf("Fault with a peer on this machine: got %v, want nil", err)
 		}
+
 		_, _ = layer.Dial("n2=192.0.2.2:7500", 0)
 		if err := n1.Fault(); !errors.Is(err, errLoopback) {
 			t.Errorf("Fault with a peer on another machine: got %v, want errLoopback", err)

@@ -70,6 +70,7 @@ func TestReload(t *testing.T) {
 		if changed, err := m1.Reload(); changed || err != nil {
 			t.Fatalf("Reload of unchanged files: got %v, %v, want false, nil", changed, err)
 		}
+
 		raft1 := m1.Raft()
 		echo(t, raft1)
 		raft2 := m2.Raft()
@@ -77,6 +78,7 @@ func TestReload(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		ping(t, old)
 
 		next := newTestAuthority(t)
@@ -91,10 +93,12 @@ func TestReload(t *testing.T) {
 		if changed, err := m1.Reload(); changed || err != nil {
 			t.Errorf("second Reload of the same bad files: got %v, %v, want false, nil", changed, err)
 		}
+
 		probe, err := raft2.Dial(raftTarget(m1), 0)
 		if err != nil {
 			t.Fatalf("the old set no longer serves: %v", err)
 		}
+
 		ping(t, probe)
 
 		replaceFile(t, ca.path("ca"), append(oldCA, newCA...))
@@ -103,11 +107,13 @@ func TestReload(t *testing.T) {
 				t.Fatalf("Reload of %s with both CAs: got %v, %v, want true, nil", m.config.Name, changed, err)
 			}
 		}
+
 		if probe, err = raft2.Dial(raftTarget(m1), 0); err != nil {
 			t.Fatal(err)
 		}
 		ping(t, probe)
 		ping(t, old)
+
 		// From here on, n1 trusts only the new CA. n2 still has a certificate of the old CA, so n1 refuses it.
 		replaceFile(t, ca.path("ca"), newCA)
 		if changed, err := m1.Reload(); !changed || err != nil {

@@ -15,18 +15,22 @@ func TestAuthority(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	certPEM, keyPEM, err := original.PEM()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	a, err := LoadAuthority(certPEM, keyPEM)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	nodeCert, nodeKey, err := a.Issue("n1", []string{"n1.example", "10.0.0.1", "n1"}, now, 2*AuthorityValidity)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	pair, err := tls.X509KeyPair(nodeCert, nodeKey)
 	if err != nil {
 		t.Fatal(err)
@@ -37,6 +41,7 @@ func TestAuthority(t *testing.T) {
 	if pair.Leaf.NotAfter.After(original.cert.NotAfter) {
 		t.Error("a certificate outlives the authority")
 	}
+
 	pool := x509.NewCertPool()
 	pool.AddCert(original.cert)
 	if _, err := pair.Leaf.Verify(x509.VerifyOptions{Roots: pool, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}); err != nil {
@@ -52,6 +57,7 @@ func TestAuthority(t *testing.T) {
 	if issued, err := a.Issued(nodeCert); !issued || err != nil {
 		t.Errorf("Issued for its own certificate = %t, %v, want true", issued, err)
 	}
+
 	next, err := NewAuthority("next", now)
 	if err != nil {
 		t.Fatal(err)
@@ -62,20 +68,24 @@ func TestAuthority(t *testing.T) {
 	if _, err := next.Issued(keyPEM); err == nil {
 		t.Error("Issued accepted a key in place of a certificate")
 	}
+
 	nextCert, nextKey, err := next.PEM()
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	for _, bundle := range []string{string(nextCert) + string(certPEM), string(certPEM) + string(nextCert)} {
 		if loaded, err := LoadAuthority([]byte(bundle), nextKey); err != nil || !loaded.cert.Equal(next.cert) {
 			t.Errorf("LoadAuthority from a bundle of two: got %v, want the authority that matches the key", err)
 		}
 	}
+
 	for _, name := range []string{"", "a b", "*.x", "10.0.0.1", "n1="} {
 		if _, _, err := a.Issue(name, nil, now, time.Hour); err == nil {
 			t.Errorf("a certificate was issued for %q", name)
 		}
 	}
+
 	if _, _, err := a.Issue("n1", nil, now.Add(2*AuthorityValidity), time.Hour); err == nil {
 		t.Error("a certificate was issued after the authority's end")
 	}

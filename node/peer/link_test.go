@@ -68,17 +68,20 @@ func TestRaft(t *testing.T) {
 		m2 := open(t, ca.issue(t, "n2"))
 		t2 := transport(m2)
 		defer t2.Close()
+
 		for round := range 2 {
 			t1 := transport(m1)
 			if got := t1.LocalAddr(); got != raftTarget(m1) {
 				t.Errorf("local address %q, want %q", got, raftTarget(m1))
 			}
+
 			grantVotes(t, t1, 7)
 			grantVotes(t, t2, 8)
 			var vote raft.RequestVoteResponse
 			if err := t1.RequestVote("n2", raftTarget(m2), &raft.RequestVoteRequest{Term: 3}, &vote); err != nil || vote.Term != 8 {
 				t.Fatalf("round %d: n2 answered with term %d, %v, want 8", round, vote.Term, err)
 			}
+
 			t2.CloseStreams() // otherwise, t2 would notice only at its next request that n1 has closed the connection
 			if err := t2.RequestVote("n1", raftTarget(m1), &raft.RequestVoteRequest{Term: 3}, &vote); err != nil || vote.Term != 7 {
 				t.Fatalf("round %d: n1 answered with term %d, %v, want 7", round, vote.Term, err)
@@ -88,6 +91,7 @@ func TestRaft(t *testing.T) {
 				return m1.connCount() == 0 && m2.connsOfKind(kindRaft) == 0
 			})
 		}
+
 		// While n1 has no transport, a connection to its Raft waits for the next one.
 		t2.CloseStreams()
 		connected := make(chan error, 1)
@@ -99,6 +103,7 @@ func TestRaft(t *testing.T) {
 			connected <- err
 		}()
 		testkit.Eventually(t, "a connection of n2 waits", func() bool { return m1.connsOfKind(kindNew) == 1 })
+
 		t1 := transport(m1)
 		if err := <-connected; err != nil {
 			t.Errorf("connection made between two transports: got %v, want it accepted", err)
@@ -148,6 +153,7 @@ func serveCalls(t *testing.T, m *Mesh) *http.Server {
 			fmt.Fprintf(w, "%s hears %s by %s", m.config.Name, r.Context().Value(peerKey{}), r.Proto)
 		}),
 	}
+
 	l := m.Calls()
 	go s.Serve(l)
 	t.Cleanup(func() { s.Close() })
@@ -197,17 +203,20 @@ func TestCalls(t *testing.T) {
 				t.Fatalf("call to n1: got %q, %v, want a reply that names both nodes", got, err)
 			}
 		}
+
 		if n := m2.connsOfKind(kindCalls); n != 1 {
 			t.Errorf("%d connections for calls one after the other, want 1", n)
 		}
 		if got, err := call(t.Context(), c1, "http://n1/"); err != nil || got != "n1 hears n1 by HTTP/1.1" {
 			t.Errorf("call from n1 to itself: got %q, %v, want a reply that names n1 twice", got, err)
 		}
+
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		defer cancel()
 		if _, err := call(ctx, c1, "http://N2.registry.example/wait"); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("got %v, want the deadline", err)
 		}
+
 		_, err := call(t.Context(), c2, "http://n3/")
 		expectErrorWith(t, err, "node n3", "not known")
 		_, err = call(t.Context(), c2, "https://n1/")
@@ -238,11 +247,13 @@ func TestAcceptedConnectionOutlivesListener(t *testing.T) {
 			conn, _ := l.Accept()
 			accepted <- conn
 		}()
+
 		client, err := m2.dial(t.Context(), "n1", m1.Addr(), kindCalls, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer client.Close()
+
 		server := <-accepted
 		defer server.Close()
 		l.Close()
@@ -279,6 +290,7 @@ func TestHandshakeDeadlineIsCleared(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		time.Sleep(2 * max(DefaultHandshakeTimeout, DefaultDialTimeout))
 		if _, err := conn.Write([]byte("x")); err != nil {
 			t.Fatal(err)

@@ -24,6 +24,7 @@ func flood(t *testing.T, addr string, count int, from ...string) {
 		end()
 		running.Wait()
 	})
+
 	for i := range count {
 		running.Go(func() {
 			for ctx.Err() == nil {
@@ -61,6 +62,7 @@ func TestIdleConnectionsDoNotLockOutMembers(t *testing.T) {
 					_, evictions := m1.Strangers()
 					return evictions > 0
 				})
+
 				for range 10 {
 					time.Sleep(300 * time.Millisecond) // strangers come again meanwhile
 					synctest.Wait()                    // a whole wave in no time could displace the member before its first byte
@@ -114,16 +116,19 @@ func TestPendingConnectionEvictionOrder(t *testing.T) {
 					s.startedHandshake(l)
 				}
 			}
+
 			var remaining []string
 			for _, l := range s.waiting {
 				remaining = append(remaining, labels[l])
 			}
+
 			if got := strings.Join(remaining, " "); got != tt.remaining {
 				t.Errorf("got the connections %s, want %s", got, tt.remaining)
 			}
 			for l := range labels {
 				s.remove(l)
 			}
+
 			if len(s.from) != 0 || s.members != 0 || s.others != 0 {
 				t.Errorf("after all were removed: got %+v, want no counts", s)
 			}

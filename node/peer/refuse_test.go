@@ -87,6 +87,7 @@ func TestInvalidConnectionsAreClosedAndLogged(t *testing.T) {
 						conn.Close()
 					}
 				}()
+
 				conn, err := tt.connect(t, ca, m.Addr())
 				if conn != nil {
 					defer conn.Close()
@@ -167,15 +168,23 @@ func TestDialRefuses(t *testing.T) {
 		time.AfterFunc(50*time.Millisecond, func() { cancel(nil) })
 		_, err = m2.dial(ctx, "n1", silent.Addr().String(), kindCalls, nil)
 		expectErrorWith(t, err, "node n1 at", "context canceled")
+
 		mute := &Mesh{config: Config{Name: "n1"}, listener: silent}
 		_, err = r2.Dial(raftTarget(mute), 50*time.Millisecond)
 		expectErrorWith(t, err, "node n1 at")
+
 		// A server does the handshake, and then does not answer.
 		pair, err := tls.LoadX509KeyPair(c1.Cert, c1.Key)
 		if err != nil {
 			t.Fatal(err)
 		}
-		handshakeOnly := tls.NewListener(silent, &tls.Config{Certificates: []tls.Certificate{pair}, ClientAuth: tls.RequestClientCert, MinVersion: tls.VersionTLS13})
+
+		handshakeOnly := tls.NewListener(silent, &tls.Config{
+			Certificates: []tls.Certificate{pair},
+			ClientAuth:   tls.RequestClientCert,
+			MinVersion:   tls.VersionTLS13,
+		})
+
 		ctx, cancel = context.WithCancelCause(t.Context())
 		gone := errors.New("no longer wanted")
 		go func() {
@@ -191,6 +200,7 @@ func TestDialRefuses(t *testing.T) {
 				}()
 			}
 		}()
+
 		_, err = m2.dial(ctx, "n1", silent.Addr().String(), kindCalls, nil)
 		expectErrorWith(t, err, "node n1 at", gone.Error())
 		if n := m2.connCount(); n != 0 {
@@ -209,6 +219,7 @@ func TestWildcardCertificateIsRefused(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		c := Config{Name: "n1", Listen: "127.0.0.1:0", Cert: ca.path("w"), Key: ca.path("wk"), CA: ca.path("ca")}
 		replaceFile(t, c.Cert, cert)
 		replaceFile(t, c.Key, key)
@@ -237,12 +248,14 @@ func TestMaxConns(t *testing.T) {
 			}
 			calls = append(calls, conn)
 		}
+
 		_, err := dial(kindCalls)
 		expectErrorWith(t, err, "too many connections", "node n1 has 2 connections for calls")
 		raft, err := dial(kindRaft)
 		if err != nil {
 			t.Fatalf("dial for Raft while calls are at their limit: got %v, want nil", err)
 		}
+
 		ping(t, raft)
 		ping(t, calls[1])
 		calls[0].Close()
@@ -328,6 +341,7 @@ func TestRefusalLogIsRateLimited(t *testing.T) {
 			t.Errorf("step %d: allow = %d, %v, want %d, %v", i, silent, ok, want.silent, want.ok)
 		}
 	}
+
 	for i := range 3 * maxRefusals {
 		r.allow(fmt.Sprint(i), now)
 	}

@@ -28,6 +28,7 @@ func TestCARotationClosesConnectionsOfOldKey(t *testing.T) {
 			*file = filepath.Join(t.TempDir(), filepath.Base(*file))
 			replaceFile(t, *file, text)
 		}
+
 		n1 := open(t, c1)
 		n2 := open(t, c2)
 		intruder := open(t, stolen)
@@ -35,6 +36,7 @@ func TestCARotationClosesConnectionsOfOldKey(t *testing.T) {
 			echo(t, m.Raft())
 			echo(t, m.Calls())
 		}
+
 		dial := func(from, to *Mesh, k kind) net.Conn {
 			t.Helper()
 			conn, err := from.dial(t.Context(), to.config.Name, to.Addr(), k, nil)
@@ -44,19 +46,23 @@ func TestCARotationClosesConnectionsOfOldKey(t *testing.T) {
 			ping(t, conn)
 			return conn
 		}
+
 		intruderConns := map[string]net.Conn{
 			"a call":            dial(intruder, n1, kindCalls),
 			"a message of Raft": dial(intruder, n1, kindRaft),
 			"a call to it":      dial(n1, intruder, kindCalls), // an honest node calls the intruder
 		}
+
 		streaming, streamed := dial(intruder, n1, kindRaft), make(chan struct{}) // like a state that is being sent
 		if err := streaming.SetDeadline(time.Time{}); err != nil {
 			t.Fatal(err)
 		}
+
 		go func() {
 			defer close(streamed)
 			_, _ = io.Copy(streaming, endlessReader{})
 		}()
+
 		go io.Copy(io.Discard, streaming)
 
 		reload := func() {
@@ -67,10 +73,12 @@ func TestCARotationClosesConnectionsOfOldKey(t *testing.T) {
 				}
 			}
 		}
+
 		next, err := NewAuthority("next", time.Now())
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		previous, _, _ := ca.authority.PEM()
 		trusted, _, _ := next.PEM()
 		replaceFile(t, ca.path("ca"), append(trusted, previous...))
@@ -82,6 +90,7 @@ func TestCARotationClosesConnectionsOfOldKey(t *testing.T) {
 		for _, conn := range intruderConns {
 			ping(t, conn) // its certificate is still trusted
 		}
+
 		replaceFile(t, ca.path("ca"), trusted)
 		reload()
 
@@ -91,6 +100,7 @@ func TestCARotationClosesConnectionsOfOldKey(t *testing.T) {
 				t.Errorf("%s: got a reply of %d bytes after the rotation, want a closed connection", what, n)
 			}
 		}
+
 		select {
 		case <-streamed:
 		case <-time.After(time.Minute):
@@ -117,6 +127,7 @@ func TestConnectionClosesWhenCertificateExpires(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+
 		m1.closeUnverified(time.Now().Add(23 * time.Hour))
 		ping(t, conn)
 		m1.closeUnverified(time.Now().Add(25 * time.Hour))

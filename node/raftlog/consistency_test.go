@@ -38,6 +38,7 @@ func TestFitToSkipsGapInOneTransaction(t *testing.T) {
 	if first, last := bounds(t, l); first != index+1 || last != index+5 {
 		t.Errorf("the log holds %d to %d, want what follows upon the state at %d", first, last, index)
 	}
+
 	if err := l.CheckFits(index, term); err != nil {
 		t.Errorf("CheckFits: got %v, want nil", err)
 	}
@@ -65,6 +66,7 @@ func TestFitToSurvivesCrashes(t *testing.T) {
 		crashes++
 		l = openLog(t, l.path)
 	}
+
 	if crashes == 0 {
 		t.Fatal("precondition not met: nothing was interrupted")
 	}

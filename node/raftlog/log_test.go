@@ -124,12 +124,14 @@ func TestDeleteRange(t *testing.T) {
 			if err := log.DeleteRange(tt.from, tt.to); (err != nil) != tt.stops || (fatalErr != nil) != tt.stops {
 				t.Fatalf("DeleteRange: got %v and the fatal error %v, want errors: %t", err, fatalErr, tt.stops)
 			}
+
 			if err := s.StoreLog(&raft.Log{Index: last + 1, Term: 2}); (err != nil) != tt.stops {
 				t.Errorf("StoreLog afterwards: got %v, want an error: %t", err, tt.stops)
 			}
 			if err := s.file.DeleteRange(last+1, last+1); err != nil {
 				t.Fatal(err)
 			}
+
 			first, lastNow := bounds(t, s)
 			if first != tt.wantFirst || lastNow != tt.wantLast {
 				t.Errorf("the log is %d..%d, want %d..%d", first, lastNow, tt.wantFirst, tt.wantLast)
@@ -151,10 +153,12 @@ func TestTailOfAFailedWriteIsCut(t *testing.T) {
 		if err := s.StoreLogs(entries(11, 15, 1)); err == nil {
 			t.Fatal("a full disk was not reported")
 		}
+
 		log := raft.LogStore(s)
 		if !guarded {
 			log = s.Log
 		}
+
 		store(t, log, 11, 11, 2)
 		if _, last := bounds(t, s); (last == 11) != guarded {
 			t.Errorf("guarded %v: the log ends at %d, want 11 only with the guard", guarded, last)
@@ -209,6 +213,7 @@ func TestRewriteGivesFreePagesBack(t *testing.T) {
 	if err := errors.Join(err, s.DeleteRange(1, 1)); err != nil {
 		t.Fatal(err)
 	}
+
 	before := s.FreeBytes()
 	if err := s.Rewrite(); err != nil {
 		t.Fatal(err)
@@ -224,33 +229,39 @@ func TestRewriteKeepsEntriesAndValues(t *testing.T) {
 	if err := s.DeleteRange(1, 100); err != nil {
 		t.Fatal(err)
 	}
+
 	keys := []string{"CurrentTerm", "LastVoteTerm", "LastVoteCand", "a", "zz"}
 	for i, key := range keys {
 		if err := s.Set([]byte(key), bigEndian(uint64(i+7))); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	if err := s.Rewrite(); err != nil {
 		t.Fatal(err)
 	}
 	if first, last := bounds(t, s); first != 101 || last != 300 {
 		t.Fatalf("the log is %d..%d, want 101..300", first, last)
 	}
+
 	for i := uint64(101); i <= 300; i++ {
 		var l raft.Log
 		if err := s.GetLog(i, &l); err != nil || l.Index != i || string(l.Data) != "entry" || l.Term != 1 {
 			t.Fatalf("entry %d is %+v, %v, want it unchanged", i, l, err)
 		}
 	}
+
 	for i, key := range keys {
 		if v, err := s.GetUint64([]byte(key)); err != nil || v != uint64(i+7) {
 			t.Errorf("%s is %d, %v, want %d", key, v, err, i+7)
 		}
 	}
+
 	store(t, s, 301, 310, 2) // must go to the new file
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	db, err := boltlog.Open(s.path, boltlog.Options(0))
 	if err != nil {
 		t.Fatal(err)
@@ -278,6 +289,7 @@ func TestRewriteStopsLogIfDirectorySyncFails(t *testing.T) {
 	if err := s.Set([]byte("LastVoteTerm"), bigEndian(7)); err == nil {
 		t.Error("Set after the failed sync: got nil, want an error")
 	}
+
 	if !errors.Is(fatalErr, syscall.EIO) {
 		t.Errorf("got the fatal error %v, want EIO", fatalErr)
 	}
@@ -302,6 +314,7 @@ func TestFailedRenameLeavesLogIntact(t *testing.T) {
 	if _, err := os.Stat(s.path + files.TemporarySuffix); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the new file is still there: %v", err)
 	}
+
 	store(t, s, 4, 5, 1)
 	s.path = path
 	if err := s.Rewrite(); err != nil {
@@ -320,10 +333,12 @@ func TestRaftNeverSeesADamagedEntry(t *testing.T) {
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	db, err := bbolt.Open(l.path, 0o600, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	err = db.Update(func(tx *bbolt.Tx) error { // as a disk fault does
 		logs := tx.Bucket([]byte("logs"))
 		return errors.Join(logs.Put(bigEndian(3), []byte{0x80}), logs.Delete(bigEndian(2)))
@@ -331,12 +346,14 @@ func TestRaftNeverSeesADamagedEntry(t *testing.T) {
 	if err := errors.Join(err, db.Close()); err != nil {
 		t.Fatal(err)
 	}
+
 	s := openLog(t, l.path).Guard(fakeNode{committed: 2})
 	var fatalErr error
 	s.fail = func(err error) { fatalErr = err }
 	if err := s.GetLog(2, new(raft.Log)); err != raft.ErrLogNotFound || fatalErr != nil {
 		t.Errorf("an entry that is missing below an installed state: got %v, %v, want Raft's own error", err, fatalErr)
 	}
+
 	ended := make(chan bool)
 	go func() {
 		returned := false

@@ -37,6 +37,7 @@ func (l *Log) mustHaveTerms(t *testing.T, want map[uint64]uint64) {
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	db, err := boltlog.Open(l.path, boltlog.Options(0))
 	if err != nil {
 		t.Fatal(err)
@@ -89,6 +90,7 @@ func TestRewriteIncludesChangesMadeDuringCopy(t *testing.T) {
 			if err := s.Set(KeyCurrentTerm, bigEndian(7)); err != nil {
 				t.Fatal(err)
 			}
+
 			path := s.path + files.TemporarySuffix
 			db, err := boltlog.Open(path, boltlog.Options(1<<20))
 			if err != nil {
@@ -103,6 +105,7 @@ func TestRewriteIncludesChangesMadeDuringCopy(t *testing.T) {
 			if err := tt.change(t, s); err != nil {
 				t.Fatal(err)
 			}
+
 			want := termsOf(t, s)
 			term, err := s.GetUint64(KeyCurrentTerm)
 			if err != nil {
@@ -134,6 +137,7 @@ func TestRewriteWithConcurrentWriter(t *testing.T) {
 				return
 			default:
 			}
+
 			from := last - 5*(term%3)
 			if from < last {
 				if err := s.DeleteRange(from+1, last); err != nil {
@@ -141,12 +145,14 @@ func TestRewriteWithConcurrentWriter(t *testing.T) {
 					return
 				}
 			}
+
 			var logs []*raft.Log
 			for last = from; last < from+20; {
 				last++
 				logs = append(logs, &raft.Log{Index: last, Term: term, Data: make([]byte, 2000)})
 				want[last] = term
 			}
+
 			err := s.StoreLogs(logs)
 			if last-first > 600 && err == nil {
 				err = s.DeleteRange(first, first+99)
@@ -161,11 +167,13 @@ func TestRewriteWithConcurrentWriter(t *testing.T) {
 			}
 		}
 	})
+
 	for range 4 {
 		if err := s.Rewrite(); err != nil {
 			t.Error(err)
 		}
 	}
+
 	close(stop)
 	writer.Wait()
 	s.mustHaveTerms(t, want)
@@ -201,6 +209,7 @@ func TestStalledIncludesWaitForLock(t *testing.T) {
 			s.mu.Lock() // as if another writer held it
 			release := sync.OnceFunc(s.mu.Unlock)
 			t.Cleanup(release)
+
 			done := make(chan error, 1)
 			go func() { done <- write(s) }()
 			testkit.Eventually(t, "the write stalls", func() bool { return s.Stalled() != 0 })

@@ -15,6 +15,7 @@ func TestSizeCutsToTheLimit(t *testing.T) {
 	for i := uint64(1); i <= 10_000; i++ {
 		s.stored(i, entryBytes)
 	}
+
 	if got := s.retained(); got != 10_000*entryBytes {
 		t.Fatalf("retained %d, want %d", got, 10_000*entryBytes)
 	}
@@ -27,6 +28,7 @@ func TestSizeCutsToTheLimit(t *testing.T) {
 			t.Errorf("trailing(%d) = %d entries, want nearly as many as fit", limit, n)
 		}
 	}
+
 	s.removed(8000)
 	if got := s.retained(); got < 2000*entryBytes || got > 2000*entryBytes+markEvery+entryBytes {
 		t.Errorf("after removing 8000, retained %d, want about %d", got, 2000*entryBytes)
@@ -60,6 +62,7 @@ func TestSizeEstimateMatchesBoltUsage(t *testing.T) {
 				logs = nil
 			}
 		}
+
 		used := usedBytes(t, s.Log)
 		if got := s.Bytes(); got < used*3/4 || got > used*3/2 {
 			t.Errorf("%d entries of %d bytes: the estimate is %d bytes, want 0.75 to 1.5 times the %d in use", n, size, got, used)
@@ -73,11 +76,13 @@ func usedBytes(t *testing.T, l *Log) int64 {
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	db, err := bbolt.Open(l.path, 0o600, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer db.Close()
+
 	var used int
 	err = db.View(func(tx *bbolt.Tx) error {
 		st := tx.Bucket([]byte("logs")).Stats()

@@ -31,6 +31,7 @@ func TestSweepRemovesOnlyOldAnswersAndFullDiskRefusesWrites(t *testing.T) {
 	open := func(reserve uint64) *store {
 		return rogue.Must(openStore(dir, reserve, func() time.Time { return now }, slog.New(slog.DiscardHandler)))
 	}
+
 	s := open(1)
 	wantKept := map[resolver.Shelf]int{resolver.Answers: 1, resolver.Counts: 2, resolver.Homes: 2, resolver.Logs: 2}
 	for i := range byte(2) {
@@ -39,6 +40,7 @@ func TestSweepRemovesOnlyOldAnswersAndFullDiskRefusesWrites(t *testing.T) {
 		}
 		now = now.Add(time.Hour)
 	}
+
 	rogue.Must(0, errors.Join(s.sweep(t.Context(), 90*time.Minute), s.db.Close()))
 	s = open(math.MaxUint64) // with this reserve, every disk is full
 	defer s.db.Close()
@@ -47,6 +49,7 @@ func TestSweepRemovesOnlyOldAnswersAndFullDiskRefusesWrites(t *testing.T) {
 			t.Errorf("the sweep kept %d %s, want %d", n, shelf, want)
 		}
 	}
+
 	if err := s.Update(resolver.Counts, resolver.Key{2}, setOne); err == nil || !strings.Contains(err.Error(), "MiB free") {
 		t.Errorf("Update on a full disk: got %v, want an error that names the free space", err)
 	}
@@ -82,6 +85,7 @@ func TestFailedFlushIsReportedWithoutHanging(t *testing.T) {
 	disk := fullDiskFS{vfs.NewMem(), new(atomic.Bool)}
 	dir := t.TempDir()
 	defer disk.full.Store(false)
+
 	open := func() (*store, error) { return openStoreOn(disk, dir, 1, time.Now, slog.New(slog.DiscardHandler)) }
 	s := rogue.Must(open())
 	rogue.Must(0, s.Update(resolver.Counts, resolver.Key{1}, setOne))
@@ -100,6 +104,7 @@ func TestFailedFlushIsReportedWithoutHanging(t *testing.T) {
 	if s.check() == nil || s.Update(resolver.Counts, resolver.Key{2}, setOne) == nil {
 		t.Error("after a failed flush: check or Update succeeded, want errors from both")
 	}
+
 	running.full.Store(false)
 	<-flushed
 	rogue.Must(0, s.db.Close())
@@ -111,16 +116,19 @@ func TestCountThatWasReadSurvivesCrash(t *testing.T) {
 	open := func(on vfs.FS) *store {
 		return rogue.Must(openStoreOn(on, dir, 1, time.Now, slog.New(slog.DiscardHandler)))
 	}
+
 	s := open(disk)
 	defer s.db.Close()
 	s.syncing.Add(100) // as in a batch, whose syncs are apart
 	var writing sync.WaitGroup
 	defer writing.Wait()
+
 	writing.Go(func() {
 		for i := range byte(8) {
 			rogue.Must(0, s.Update(resolver.Counts, resolver.Key{i}, setOne))
 		}
 	})
+
 	var crashes []vfs.FS
 	for i := range byte(8) {
 		for rogue.Must(s.Get(resolver.Counts, resolver.Key{i})) == nil {
@@ -128,6 +136,7 @@ func TestCountThatWasReadSurvivesCrash(t *testing.T) {
 		}
 		crashes = append(crashes, disk.CrashClone(vfs.CrashCloneCfg{}))
 	}
+
 	for i, crashed := range crashes {
 		after := open(crashed)
 		if rogue.Must(after.Get(resolver.Counts, resolver.Key{byte(i)})) == nil {
@@ -142,11 +151,13 @@ func TestHealthCheckFindsCorruptCheckpoint(t *testing.T) {
 	now := time.Now()
 	s := rogue.Must(openStore(t.TempDir(), 1, func() time.Time { return now }, slog.New(slog.DiscardHandler)))
 	defer s.db.Close()
+
 	rogue.Must(0, s.Update(resolver.Logs, resolver.Key{}, func([]byte) []byte { return []byte(`{"sealed":`) }))
 	path := s.Path(resolver.Logs, resolver.Key{})
 	if err := s.check(); err == nil || !strings.Contains(err.Error(), filepath.Base(path)) {
 		t.Errorf("got %v, want the name of the file", err)
 	}
+
 	rogue.Must(0, os.Remove(path))
 	now = now.Add(filesCheckedFor)
 	if err := s.check(); err != nil {
@@ -183,6 +194,7 @@ func TestCorruptWriteAheadLogFailsOpen(t *testing.T) {
 	for i := range byte(8) {
 		rogue.Must(0, s.Update(resolver.Counts, resolver.Key{i}, func([]byte) []byte { return make([]byte, 16<<10) }))
 	}
+
 	rogue.Must(0, s.db.Close())
 	overwrite(dir, "*.log", 100)
 	s, err := open()
@@ -199,11 +211,13 @@ func TestReadErrorIsReportedUntilDiskRecovers(t *testing.T) {
 	fault := &errorfs.Toggle{Injector: errorfs.ErrInjected.If(errorfs.Reads)}
 	s := rogue.Must(openStoreOn(errorfs.Wrap(vfs.NewMem(), fault), t.TempDir(), 1, time.Now, slog.New(slog.DiscardHandler)))
 	defer s.db.Close()
+
 	rogue.Must(0, errors.Join(s.Update(resolver.Counts, resolver.Key{}, setOne), s.db.Flush()))
 	fault.On()
 	if _, err := s.Get(resolver.Counts, resolver.Key{}); err == nil || s.checkReadable() == nil || s.check() == nil {
 		t.Errorf("while reads fail: Get = %v, check = %v, want errors from both and from checkReadable", err, s.check())
 	}
+
 	fault.Off()
 	if err := s.checkReadable(); err != nil { // no look-up comes to a resolver that is not ready
 		t.Errorf("checkReadable after the fault: got %v, want nil", err)

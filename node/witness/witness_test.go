@@ -68,6 +68,7 @@ func TestAddCheckpointStatuses(t *testing.T) {
 	good := string(next.Request(first.Size).Bytes())
 	changed := func(old, new string) []byte { return []byte(strings.Replace(good, old, new, 1)) }
 	hash := next.Root.String() + "\n"
+
 	for name, c := range map[string]struct {
 		body     []byte
 		status   int
@@ -109,16 +110,19 @@ func TestAddCheckpointStatuses(t *testing.T) {
 			if shown := w.do("GET", "/"+wire.OriginHash(r.Origin)+"/checkpoint", nil).Body.String(); c.status != 200 && shown != cosigned {
 				t.Errorf("after a refusal the witness shows %q, want %q", shown, cosigned)
 			}
+
 			dir := rogue.Must(MakeDir(config.Data, r.Origin))
 			evidence := ""
 			for _, f := range rogue.Must(os.ReadDir(string(dir)))[1:] { // the first file is the checkpoint
 				evidence += f.Name()
 			}
+
 			forked := evidence == "fork.evidence"
 			metrics := w.do("GET", "/metrics", nil).Body.String()
 			if strings.Contains(metrics, `forked{origin="rogue.example/xz"} 1`) != forked {
 				t.Errorf("want the metric forked to be set: %t, got:\n%s", forked, metrics)
 			}
+
 			file, _ := os.ReadFile(dir.File(evidence))
 			if evidence != c.evidence {
 				t.Errorf("the witness stored %q, want %q", evidence, c.evidence)
@@ -139,6 +143,7 @@ func TestWitnessCosignsGenericLog(t *testing.T) {
 	if out := w.do("GET", "/"+wire.OriginHash(r.Origin)+"/checkpoint", nil); out.Code != 404 {
 		t.Errorf("before the first cosignature: got status %d, want 404", out.Code)
 	}
+
 	w.post(t, []byte("old 0\n\n"+r.Sign(proof.Checkpoint{Origin: r.Origin, Root: v.Root}.Text())), 422)
 	w.post(t, v.With(nil).Request(0).Bytes(), 200)
 	signed := r.Sign(v.Text() + "an extension line\n")
@@ -164,6 +169,7 @@ func TestOnlyOneOfManyBranchesIsCosigned(t *testing.T) {
 		checked.Wait()
 		return nil
 	}
+
 	w := rogue.Must(Open(config))
 	cosigned := make(chan string, branches)
 	for i := range branches {
@@ -193,6 +199,7 @@ func TestCosignatureRequiresStoredCheckpoint(t *testing.T) {
 	if out := w.post(t, body, 500); strings.Contains(out.Body.String(), "—") {
 		t.Errorf("got %q, want no cosignature when the checkpoint cannot be stored", out.Body)
 	}
+
 	rogue.Must(0, os.Remove(path))
 	w.post(t, body, 200)
 	rogue.Must(0, os.WriteFile(path, bytes.Replace(rogue.Must(os.ReadFile(path)), []byte("\n7\n"), []byte("\n3\n"), 1), 0o600))
@@ -236,6 +243,7 @@ func BenchmarkCosign(b *testing.B) {
 	config := configFor(b, r)
 	server := httptest.NewServer(rogue.Must(Open(config)).Handler())
 	defer server.Close()
+
 	bare := rogue.Must(os.Create(filepath.Join(config.Data, "bare")))
 	defer bare.Close()
 	w := client.Witness{URL: server.URL, Transport: server.Client().Transport}
@@ -251,6 +259,7 @@ func BenchmarkCosign(b *testing.B) {
 		rogue.Must(rogue.Must(bare.WriteString(v.Note+line)), bare.Sync())
 		took["fsync"] = append(took["fsync"], time.Since(began))
 	}
+
 	for name, all := range took {
 		slices.Sort(all)
 		b.ReportMetric(1000*all[len(all)*99/100].Seconds(), name+"-p99-ms")
