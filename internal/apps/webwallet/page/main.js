@@ -1,4 +1,5 @@
-// Starts the wallet. screens/ has what she sees, model/ what the wallet does, ui/ the parts that screens are made of.
+// Starts the wallet. screens/ has what the holder sees, model/ what the wallet does, ui/ the parts that screens are
+// made of.
 import { Host } from './model/host.js'
 import { Problem } from './model/problem.js'
 import { routes, tabs } from './routes.js'
@@ -8,6 +9,7 @@ import { failure, requestWaits, show, start } from './ui/router.js'
 import { t, useLanguage } from './ui/text.js'
 import { followUpgrade } from './ui/upgrade.js'
 
+/** Throws unless the browser has Ed25519 and Web Locks. */
 async function checkBrowser() {
   try {
     await crypto.subtle.generateKey('Ed25519', false, ['sign'])
@@ -17,6 +19,7 @@ async function checkBrowser() {
   if (!navigator.locks) throw new Problem('error.browser')
 }
 
+/** The route of the first tab. */
 const home = () => tabs.map(({ name }) => `#/${name}`).find((hash) => routes.some((route) => route.hash.test(hash))) ?? ''
 
 // The host lists the modules of a request's first screen in a template.
@@ -26,12 +29,15 @@ addEventListener('unhandledrejection', ({ reason }) => followUpgrade(reason))
 
 mountFrame()
 try {
-  const loading = Host.load(location.origin)
-  await Promise.all([useLanguage(undefined, forRequest), loading.catch(() => {})]) // a failure needs her language
+const loading = Host.load(location.origin)
+// If the host fails to load, the error is thrown below, once the language for its message is there.
+await Promise.all([useLanguage(undefined, forRequest), loading.catch(() => {})])
+
+const isIpAddress = /^[\d.]+$|^\[/.test(location.hostname)
   if (window.top !== window.self) {
     // The host forbids frames too, but a proxy may drop its header.
     show(page({ title: t('app') }, notice('danger', t('error.framed'))))
-  } else if (!isSecureContext || /^[\d.]+$|^\[/.test(location.hostname)) {
+} else if (!isSecureContext || isIpAddress) {
     throw new Problem('error.address')
   } else if (!window.PublicKeyCredential) {
     const { noPasskeys } = await import('./screens/no-passkeys.js')

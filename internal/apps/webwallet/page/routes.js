@@ -1,6 +1,12 @@
-// All screens. Each is loaded when it is first shown.
+// The table of routes: which screen each URL fragment shows. A screen's module is loaded when it is first shown.
 
-/** The navigation. The first tab is the home screen. @type {{ name: string, icon: import('./ui/icons.js').IconName }[]} */
+/** @import { IconName } from './ui/icons.js' */
+/** @import { Route } from './ui/router.js' */
+
+/**
+ * The navigation. The first tab is the home screen.
+ * @type {{ name: string, icon: IconName }[]}
+ */
 export const tabs = [
   { name: 'data', icon: 'folder' },
   { name: 'permissions', icon: 'key' },
@@ -9,9 +15,12 @@ export const tabs = [
   { name: 'safety', icon: 'shield' },
 ]
 
-/** A route without a tab has no navigation, so that nothing distracts from it. @type {import('./ui/router.js').Route[]} */
+/**
+ * A route without a tab has no navigation, so that nothing distracts from it.
+ * @type {Route[]}
+ */
 export const routes = [
-  // Her data and permissions.
+  // Data and permissions.
   { hash: /^#\/data$/, tab: 'data', load: () => import('./screens/data.js') },
   { hash: /^#\/add$/, tab: 'data', load: () => import('./screens/folder-form.js') },
   { hash: /^#\/data\/([^/]+)$/, tab: 'data', load: () => import('./screens/folder.js') },
@@ -33,7 +42,7 @@ export const routes = [
   },
   { hash: /^#\/looked$/, tab: 'looked', load: () => import('./screens/looked.js') },
 
-  // Her records.
+  // Records.
   { hash: /^#\/records\/(purchase|transaction|listening|viewing)$/, tab: 'data', load: () => import('./screens/records.js') },
   {
     hash: /^#\/records\/(purchase|transaction|listening|viewing)\/chart$/,
@@ -43,13 +52,13 @@ export const routes = [
   { hash: /^#\/details(?:\/(.+))?$/, tab: 'data', load: () => import('./screens/details.js') },
   { hash: /^#\/tags$/, tab: 'data', load: () => import('./screens/tags.js') },
 
-  // What her passport brings her.
+  // Benefits of the passport.
   { hash: /^#\/benefits$/, tab: 'benefits', load: () => import('./screens/benefits.js') },
   { hash: /^#\/offers(?:\/([\w:]+)\/([\w-]+))?$/, tab: 'benefits', load: () => import('./screens/offers.js') },
   { hash: /^#\/wishes$/, tab: 'benefits', load: () => import('./screens/wishes.js') },
   { hash: /^#\/owed$/, tab: 'benefits', load: () => import('./screens/statement.js') },
 
-  // Her identity links. An attestor's answer is a query in the fragment.
+  // Identity links. An attestor's answer is a query in the fragment.
   { hash: /^#\/identities$/, tab: 'benefits', load: () => import('./screens/identities.js') },
   { hash: /^#\/identity\/(.+)$/, tab: 'benefits', load: () => import('./screens/identity.js') },
   {
@@ -59,12 +68,12 @@ export const routes = [
   },
   { hash: /^#(?:\/identity-login$|(?:\w+=[^&]*&)*state=)/, tab: 'benefits', load: () => import('./screens/identity-login.js') },
 
-  // Her comparisons with peers.
+  // Comparisons with peers.
   { hash: /^#\/compare$/, tab: 'benefits', load: () => import('./screens/coalitions.js') },
   { hash: /^#\/compare\/(did:dcann:\w+:\w+)$/, tab: 'benefits', load: () => import('./screens/compare.js') },
   { hash: /^#\/compare\/(did:dcann:\w+:\w+)\/answer$/, tab: 'benefits', load: () => import('./screens/compare-answer.js') },
 
-  // Her passport.
+  // The passport itself.
   { hash: /^#\/welcome$/, access: 'public', load: () => import('./screens/welcome.js') },
   { hash: /^#\/begin$/, access: 'public', load: () => import('./screens/begin.js') },
   { hash: /^#\/add-sheet(?:\/(.+))?$/, tab: 'safety', load: () => import('./screens/add-sheet.js') },

@@ -1,5 +1,5 @@
-// A new passport: country, sheet, words typed back, passkey. first-vault.js is the last step.
-// new-passport.js is the way without a sheet.
+// Creates a passport step by step: choose a country, keep the recovery sheet, type some of it back, create a passkey.
+// first-vault.js is the last step. new-passport.js is the way without a sheet.
 import { Problem } from '../model/problem.js'
 import { createPassport, listDevice } from '../model/recovery.js'
 import { Store } from '../model/store.js'
@@ -13,67 +13,99 @@ import { keepSheet } from './sheet.js'
 import { localWarning, newPasskey, openSession } from './sign-in.js'
 
 /** @import { Host } from '../model/host.js' */
+/** @import { Device } from '../model/passkey.js' */
+/** @import { Say } from '../ui/actions.js' */
+/** @import { Context } from '../ui/router.js' */
 
-/** @typedef {Awaited<ReturnType<typeof createPassport>> & { device?: import('../model/passkey.js').Device }} Begun */
+/** @typedef {Awaited<ReturnType<typeof createPassport>> & { device?: Device }} Begun */
 
-/** @type {Begun | undefined} outlasts a change of screen or language. It has the recovery key, so it is never stored */
+/**
+ * The passport that is being created. It outlasts a change of screen or language. It contains the recovery key, so it
+ * is never stored.
+ * @type {Begun | undefined}
+ */
 let begun
 const settings = new Store('settings')
 const steps = 5
+const maxRadioButtons = 6
 
-/** @param {import('../ui/router.js').Context} context */
-export default (context) => (begun ? sheetStep(context.host, begun) : countryStep(context))
+/** @param {Context} context */
+export default function beginScreen(context) {
+return begun ? sheetStep(context.host, begun) : countryStep(context)
+}
 
-/** @param {import('../ui/router.js').Context} context */
-function countryStep({ host, signal }) {
+/**
+ * The countries that the host serves. The browser's region is preselected.
+ * @param {Host} host
+ */
+function countryChoice(host) {
   const options = host.countries
     .map(({ code, operator }) =>
       ({ value: code, label: countryName(code), detail: operator && t('begin.operator', { operator }) }))
     .sort((a, b) => a.label.localeCompare(b.label, locale()))
   if (options.length === 0) throw new Problem(host.testOnly ? 'error.noTestCountry' : 'error.noCountry')
+
   const region = navigator.language.split('-').at(-1)?.toLowerCase()
   const guess = options.length === 1 ? options[0].value : options.find((o) => o.value === region)?.value
   const legend = t('begin.country')
+if (options.length > maxRadioButtons) return field({ label: legend }, select([{ value: '', label: '' }, ...options], { name: 'country', value: guess }))
+return choices({ legend, name: 'country' }, options.map((o) => ({ ...o, checked: o.value === guess })))
+}
+
+/** @param {Context} context */
+function countryStep({ host, signal }) {
   const chosen = () => {
     const country = new FormData(screen.querySelector('form') ?? undefined).get('country')
     if (!country) throw new Problem('error.chooseCountry')
     return String(country)
   }
-  const skip = button(t('addSheet.skip'), async (say) => {
-    const { session } = await newPassport({ host, signal }, chosen(), say)
-    await enter(session, '#/first-vault')
-  }, { kind: 'quiet' })
-
-  const screen = page({ title: t('begin.title'), lead: t('begin.lead'), back: '#/welcome', step: [1, steps] },
-    settings.get('begun') &&
-      notice('warning', t('begin.earlier'), ' ', h('a', { href: '#/add-device' }, t('begin.earlier.link'))),
-    form({ text: t('continue'), beside: [skip] }, async (_, say) => {
+/**
+ * @param {FormData} _data
+ * @param {Say} say
+ */
+async function createWithSheet(_data, say) {
       say(t('begin.creating'))
       begun = await createPassport(host, chosen())
       settings.set('begun', begun.id)
       if (!signal.aborted || location.hash === '#/begin') show(sheetStep(host, begun))
-    },
-    options.length > 6
-      ? field({ label: legend }, select([{ value: '', label: '' }, ...options], { name: 'country', value: guess }))
-      : choices({ legend, name: 'country' }, options.map((o) => ({ ...o, checked: o.value === guess }))),
-    note(t('begin.country.note'))))
+}
+/** @param {Say} say */
+async function createWithoutSheet(say) {
+    const { session } = await newPassport({ host, signal }, chosen(), say)
+    await enter(session, '#/first-vault')
+}
+const skip = button(t('addSheet.skip'), createWithoutSheet, { kind: 'quiet' })
+  const screen = page({ title: t('begin.title'), lead: t('begin.lead'), back: '#/welcome', step: [1, steps] },
+    settings.get('begun') &&
+      notice('warning', t('begin.earlier'), ' ', h('a', { href: '#/add-device' }, t('begin.earlier.link'))),
+form({ text: t('continue'), beside: [skip] }, createWithSheet, countryChoice(host), note(t('begin.country.note'))))
   return screen
 }
 
-/** @type {(host: Host, made: Begun) => HTMLElement} */
+/**
+ * @param {Host} host
+ * @param {Begun} made
+ * @returns {HTMLElement}
+ */
 const sheetStep = (host, made) => keepSheet(host, made, () => show(passkeyStep(host, made)), { steps: [2, steps] })
 
-/** @type {(host: Host, made: Begun) => HTMLElement} */
-const passkeyStep = (host, made) =>
-  page({ title: t('passkey.title'), lead: t('passkey.lead'), step: [4, steps] },
-    card(points([['lock', t('passkey.how')], ['phone', t('passkey.stays')], ['key', t('passkey.asked')]])),
-    actions(button(t('passkey.create'), async (say) => {
+/**
+ * @param {Host} host
+ * @param {Begun} made
+ */
+function passkeyStep(host, made) {
+/** @param {Say} say */
+async function addPasskey(say) {
       made.device ??= await newPasskey(made.id)
       if (!made.device) return
+
       say(t('passkey.listing'))
       await listDevice(host, made.key, made.device, {})
       const session = await openSession(host, made.device)
       begun = undefined
       await enter(session, '#/first-vault')
-    }, { kind: 'primary' })),
-    localWarning(host))
+}
+return page({ title: t('passkey.title'), lead: t('passkey.lead'), step: [4, steps] },
+    card(points([['lock', t('passkey.how')], ['phone', t('passkey.stays')], ['key', t('passkey.asked')]])),
+actions(button(t('passkey.create'), addPasskey, { kind: 'primary' })), localWarning(host))
+}

@@ -1,4 +1,4 @@
-// What her passport brings her. Each row leads to a screen of its own.
+// The Benefits tab: a menu of what the passport can be used for.
 import { list, page, row } from '../ui/parts.js'
 import { t } from '../ui/text.js'
 

@@ -1,60 +1,103 @@
-// The changes of a passport, in words.
+// Describes the entries of a passport's change log. Evidence is what the wallet knows about their keys, folders and
+// vaults.
 import { effects, strandEffects } from '../model/history.js'
 import { isHandover } from '../model/passport.js'
 import { gatherEvidence } from '../model/recent.js'
+import { h } from '../ui/dom.js'
 import { badge } from '../ui/parts.js'
 import { countryName, date, dateTime, t } from '../ui/text.js'
 import { folderName, listOf } from '../ui/words.js'
 
 /** @import { Change } from '../../../../../registry/client/js/index.js' */
+/** @import { Effect } from '../model/history.js' */
 /** @import { Evidence } from '../model/recent.js' */
+/** @import { Session } from '../model/session.js' */
 
-/** @param {import('../model/session.js').Session} session */
+/** @param {Session} session */
 export const evidenceOf = ({ host, passport, device, known }) => gatherEvidence(host, passport, device.rotation, known)
 
-/** @type {(effect: import('../model/history.js').Effect, evidence: Evidence) => Record<string, unknown>} */
+/**
+ * @param {Effect} effect
+ * @param {Evidence} evidence
+ * @returns {Record<string, unknown>}
+ */
 function parameters({ count, names = [], vault, from }, { vaults }) {
   const nameOf = (provider = '') => vaults.get(provider) ?? t('change.unknownVault')
   return { count, names: listOf(names.map((name) => folderName(name))), vault: nameOf(vault), from: nameOf(from) }
 }
 
-/** @type {(change: Change, evidence: Evidence) => string[]} */
-export const effectsInWords = (change, evidence) =>
-  effects(change, evidence.known)
+/**
+ * @param {Change} change
+ * @param {Evidence} evidence
+ * @returns {string[]}
+ */
+export function effectsInWords(change, evidence) {
+  return effects(change, evidence.known)
     .map((e) => t(`change.${e.kind}`, { ...parameters(e, evidence), country: change.to && countryName(change.to) }))
+}
 
-/** @type {(change: Change, evidence: Evidence) => string} */
+/**
+ * @param {Change} change
+ * @param {Evidence} evidence
+ * @returns {string}
+ */
 export const whatChanged = (change, evidence) => effectsInWords(change, evidence).join(' · ')
 
 /**
- * When it was made, and with which key. A passkey may be on several devices, so its key does not tell the device.
+ * When a change was made, and with which key. A passkey may be on several devices, so its key does not identify the
+ * device.
  * @param {Change} change
  * @param {Evidence} evidence
  * @param {string} [passkey] the rotation key of this device
  */
-export function whenAndBy(change, { own, sheets }, passkey) {
+export function whenAndBy(change, { own: ownKeys, sheets: sheetKeys }, passkey) { 
   const { time, signer, act } = change
-  const listed = own.get(signer)
   if (act === 'create' || isHandover(change)) return dateTime(time)
-  const by = signer === passkey ? 'passkey' : !listed ? 'unknown' : sheets.has(signer) ? 'sheet' : 'device'
-  return t(`change.by.${by}`, { time: dateTime(time), added: listed && date(listed) })
+
+const addedAt = ownKeys.get(signer)
+const times = { time: dateTime(time), added: addedAt ? date(addedAt) : undefined }
+if (signer === passkey) return t('change.by.passkey', times)
+if (!addedAt) return t('change.by.unknown', times)
+return t(sheetKeys.has(signer) ? 'change.by.sheet' : 'change.by.device', times)
 }
 
-/** @type {(change: Change, evidence: Evidence) => HTMLElement | false} */
-export const whose = ({ name, signer }, { hers, own }) =>
-  hers.includes(name) ? badge(t('change.hers'), 'good') : !own.has(signer) && badge(t('change.foreign'), 'danger')
+/**
+ * Marks a change that is known to be the holder's, or that an unknown key has signed.
+ * @param {Change} change
+ * @param {Evidence} evidence
+ */
+export function whose(change, evidence) {
+if (evidence.hers.includes(change.name)) return badge(t('change.hers'), 'good')
+if (!evidence.own.has(change.signer)) return badge(t('change.foreign'), 'danger')
+return undefined
+}
 
 /**
- * What becomes of her passport and her folders when changes are undone.
+ * What becomes of the holder's passport and her folders when changes are undone.
  * @param {Change[]} undone oldest first, up to the newest change
  * @param {Evidence} evidence
  */
 export function costs(undone, evidence) {
-  const [first, last] = [undone[0], undone[undone.length - 1]]
+  const first = undone[0]
+const last = undone[undone.length - 1]
   const hers = undone.filter((change) => evidence.hers.includes(change.name)).length
-  return [
-    hers > 0 && t('undo.hers', { count: hers }),
-    ['transfer', 'deactivate'].includes(last.act) && t(`undo.${last.act}`),
-    ...strandEffects(first.base, last.record, evidence.known).map((e) => t(`undo.${e.kind}`, parameters(e, evidence))),
-  ].filter(Boolean)
+
+const lines = []
+if (hers > 0) lines.push(t('undo.hers', { count: hers }))
+if (['transfer', 'deactivate'].includes(last.act)) lines.push(t(`undo.${last.act}`))
+for (const e of strandEffects(first.base, last.record, evidence.known)) {
+lines.push(t(`undo.${e.kind}`, parameters(e, evidence)))
+}
+return lines
+}
+
+/**
+ * A list of changes, each with its time and signer.
+ * @param {Change[]} changes
+ * @param {Evidence} evidence
+ * @param {string} passkey the rotation key of this device
+ */
+export function changeList(changes, evidence, passkey) {
+const items = changes.map((change) => h('li', null, h('strong', null, whatChanged(change, evidence)), h('br'), whenAndBy(change, evidence, passkey)))
+return h('ul', null, items)
 }

@@ -1,30 +1,43 @@
-// The coalitions that she has answered, and those whose offers the host has found.
+// Lists coalitions, which pool their members' answers for comparison: those that the holder has answered, and those
+// with an open offer.
 import { isQuestions } from '../../../../../registry/client/js/coalition.js'
 import { answerStrands } from '../model/compare.js'
 import { checked, offersOf } from '../model/offers.js'
 import { nameOf } from '../model/parties.js'
 import { allGrants } from '../model/permissions.js'
-import { h } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
-import { badge, empty, list, notice, page, row } from '../ui/parts.js'
+import { badge, empty, list, notice, page, paragraph, row } from '../ui/parts.js'
 import { t } from '../ui/text.js'
 
-/** @param {import('../ui/router.js').Context} context */
-export default async function coalitions({ session }) {
-  /** @type {unknown} */
-  let failure
-  const [{ grants }, offers] = await Promise.all([allGrants(session), offersOf(session).catch((error) => void (failure = error))])
+/** @import { Context } from '../ui/router.js' */
+
+const maxOffers = 200
+
+/** @param {Context} context */
+export default async function coalitionsScreen({ session }) {
+/** @type {unknown} */
+let offersError
+const [{ grants }, offers] = await Promise.all([allGrants(session), offersOf(session).catch((error) => {
+offersError = error
+return undefined
+})])
+/** @param {string} id */
+const isAnswered = (id) => answerStrands(session, id).length > 0
+
   /** @type {Map<string, { title: string, detail?: string }>} */
-  const all = new Map()
-  for (const { content: { terms, grantee: { id } } } of grants)
-    if (isQuestions(terms?.uri) && answerStrands(session, id).length > 0) all.set(id, { title: await nameOf(session, id) })
-  for (const { offer } of offers?.ranked.filter(({ offer }) => isQuestions(offer.terms)).slice(0, 200) ?? [])
-    if (await checked(session, offer).catch(() => false))
-      all.set(offer.company.id, { title: offer.company.record?.name ?? '', detail: offer.title })
+const coalitions = new Map()
+for (const grant of grants) {
+const { terms, grantee } = grant.content
+if (isQuestions(terms?.uri) && isAnswered(grantee.id)) coalitions.set(grantee.id, { title: await nameOf(session, grantee.id) })
+}
+
+const coalitionOffers = offers?.ranked.filter(({ offer }) => isQuestions(offer.terms)) ?? []
+for (const { offer } of coalitionOffers.slice(0, maxOffers)) {
+const verified = await checked(session, offer).catch(() => undefined)
+if (verified) coalitions.set(offer.company.id, { title: offer.company.record?.name ?? '', detail: offer.title })
+}
+
+const rows = [...coalitions].map(([id, { title, detail }]) => row({ title, detail, icon: 'chart', href: `#/compare/${id}`, end: isAnswered(id) && badge(t('compare.answered'), 'good') }))
   return page({ title: t('compare.title'), lead: t('compare.lead'), back: '#/benefits' },
-    Boolean(failure) && notice('warning', explain(failure)),
-    all.size === 0 ? empty('chart', h('p', null, t('compare.none'))) : list([...all].map(([id, words]) => row({
-      ...words, icon: 'chart', href: `#/compare/${id}`,
-      end: answerStrands(session, id).length > 0 && badge(t('compare.answered'), 'good'),
-    }))))
+Boolean(offersError) && notice('warning', explain(offersError)), rows.length > 0 ? list(rows) : empty('chart', paragraph(t('compare.none'))))
 }

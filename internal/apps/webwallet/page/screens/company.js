@@ -1,4 +1,4 @@
-// One company: all that it may do, and how she ends one permission or all.
+// The screen of one company, with all its grants. It also has the actions that revoke one grant or all.
 import { Refusal } from '../../../../../registry/client/js/index.js'
 import { endAll, heldBy, withdrawals } from '../model/companies.js'
 import { Listing } from '../model/listing.js'
@@ -13,7 +13,7 @@ import { h } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
 import { allowed, allowedIn, grantRow, marksOf, summary } from '../ui/grants.js'
 import { missing, paged } from '../ui/lists.js'
-import { empty, notice, page, section } from '../ui/parts.js'
+import { empty, notice, page, paragraph, section } from '../ui/parts.js'
 import { redraw } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { companyName, granteeName, listOf } from '../ui/words.js'
@@ -23,45 +23,66 @@ import { unreadableSection } from './unreadable.js'
 
 /** @import { Permit } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
+/** @import { Context } from '../ui/router.js' */
 
-/** @param {import('../ui/router.js').Context} context */
-export default async function company({ session, params: [id], signal }) {
+/** @param {Context} context */
+export default async function companyScreen({ session, params: [id], signal }) {
   const [listing, name] = await Promise.all([Listing.open(session), id === 'anyone' ? id : nameOf(session, id)])
   const title = companyName(id, name)
   const grants = await listing.of(id)
   const open = grants.filter(({ ended }) => !ended)
-  const group = async (/** @type {string} */ key, /** @type {Permit[]} */ some) => some.length > 0 &&
-    section(t(key, { count: some.length }), await grantList(session, some, (grant) => allowed(session, grant)))
+const past = grants.filter(({ ended, successors }) => ended && successors.length === 0)
+const unreachable = [...listing.unreached, ...listing.former]
+const mayHaveAccess = open.length > 0 || listing.unreadable.length > 0 || unreachable.length > 0
   return page({ title, back: '#/permissions' },
     await unconfirmed(session, signal, id),
-    missing([...listing.unreached, ...listing.former], 'permissions.unreached'),
-    open.length + listing.unreadable.length + listing.unreached.length + listing.former.length === 0
-      ? empty('key', h('p', null, t('company.none', { company: title })))
-      : actions(button(t('company.revoke'), () => stopAll(session, id, title), { kind: 'danger' })),
+missing(unreachable, 'permissions.unreached'),
+mayHaveAccess ? actions(button(t('company.revoke'), () => stopAll(session, id, title), { kind: 'danger' })) : empty('key', paragraph(t('company.none', { company: title }))),
     await unreadableSection(session, listing.unreadable),
-    await group('permissions.open', open),
+await grantSection(session, 'permissions.open', open),
     owedCard(session, grants, signal),
-    await group('permissions.ended', grants.filter(({ ended, successors }) => ended && successors.length === 0)))
+await grantSection(session, 'permissions.ended', past))
 }
 
 /**
- * Notices that name the vaults which have not confirmed what she has taken back. The screen is drawn anew once they have.
- * @param {Session} session @param {AbortSignal} signal
- * @param {string} [only] one company
+ * @param {Session} session
+ * @param {string} titleKey
+ * @param {Permit[]} grants
+ */
+async function grantSection(session, titleKey, grants) {
+if (grants.length === 0) return undefined
+const rows = await grantList(session, grants, (grant) => allowed(session, grant))
+return section(t(titleKey, { count: grants.length }), rows)
+}
+
+/**
+ * Warns of revocations that a vault has not confirmed. The screen is redrawn when a retry succeeds.
+ * @param {Session} session
+ * @param {AbortSignal} signal
+ * @param {string} [only] limits the warnings to one company
  */
 export function unconfirmed(session, signal, only) {
-  const pending = () => [
-    ...Object.entries(withdrawals(session)).map(([id, { vaults }]) => ({ id, vaults, text: 'company.unconfirmed' })),
-    ...unconfirmedEnds(session).map(({ company, provider }) => ({ id: company, vaults: [provider], text: 'grant.unconfirmed' })),
-  ].filter(({ id }) => id === (only ?? id))
-  const waiting = pending()
-  session.retrying?.then(() => {
-    if (!signal.aborted && pending().length < waiting.length) redraw()
-  })
-  return Promise.all(waiting.map(async ({ id, vaults, text }) => notice('warning', t(text, {
-    company: companyName(id, id === 'anyone' ? id : await nameOf(session, id)),
-    vaults: listOf(await Promise.all(vaults.map((vault) => nameOf(session, vault)))),
-  }))))
+const pending = pendingRevocations(session, only)
+session.retrying?.then(() => {
+if (!signal.aborted && pendingRevocations(session, only).length < pending.length) redraw()
+})
+
+const notices = pending.map(async ({ id, vaults, textKey }) => {
+const name = id === 'anyone' ? id : await nameOf(session, id)
+const vaultNames = await Promise.all(vaults.map((vault) => nameOf(session, vault)))
+return notice('warning', t(textKey, { company: companyName(id, name), vaults: listOf(vaultNames) }))
+})
+return Promise.all(notices)
+}
+
+/**
+ * @param {Session} session
+ * @param {string} [only]
+ */
+function pendingRevocations(session, only) {
+const ofCompanies = Object.entries(withdrawals(session)).map(([id, { vaults }]) => ({ id, vaults, textKey: 'company.unconfirmed' }))
+const ofGrants = unconfirmedEnds(session).map(({ company, provider }) => ({ id: company, vaults: [provider], textKey: 'grant.unconfirmed' }))
+return [...ofCompanies, ...ofGrants].filter(({ id }) => only === undefined || id === only)
 }
 
 /**
@@ -70,35 +91,61 @@ export function unconfirmed(session, signal, only) {
  * @param {Permit[]} grants
  * @param {(grant: Permit) => string} [titleOf] by default, a row is named after its company
  */
-export const grantList = (session, grants, titleOf) =>
-  paged(grants, async (some) => (await describe(session, some)).map((grant) => oneGrant(session, grant, titleOf)))
+export function grantList(session, grants, titleOf) { 
+return paged(grants, async (batch) => {
+const described = await describe(session, batch)
+return described.map((grant) => oneGrant(session, grant, titleOf))
+})
+}
 
-/** @param {Session} session @param {Permit} grant @param {(grant: Permit) => string} [titleOf] */
+/**
+ * @param {Session} session
+ * @param {Permit} grant
+ * @param {(grant: Permit) => string} [titleOf]
+ */
 function oneGrant(session, grant, titleOf) {
-  const [title, detail] = titleOf ? [titleOf(grant)] : [granteeName(grant), allowed(session, grant)]
-  const end = !grant.ended && button(t('grant.revoke'), () => stop(session, grant), { label: `${t('grant.revoke')}: ${title}` })
+const title = titleOf ? titleOf(grant) : granteeName(grant)
+const detail = titleOf ? undefined : allowed(session, grant)
+const label = `${t('grant.revoke')}: ${title}`
+const end = grant.ended ? undefined : button(t('grant.revoke'), () => stop(session, grant), { label })
   return grantRow({ grant, title, href: `#/permissions/${grant.name}`, end },
     detail && h('div', { class: 'clamp' }, detail), marksOf(grant))
 }
 
-/** Offers to take the folders of grants out of her passport, if their vault is silent. Returns whether she did.
- * @param {Session} session @param {Permit[]} grants @param {unknown} error */
+/** @param {unknown} error */
+const isUnreachable = (error) => error instanceof Refusal && error.temporary
+
+/**
+ * If a vault is unreachable, offers to remove the grants' folders from the passport instead. Returns whether that was
+ * done.
+ * @param {Session} session
+ * @param {Permit[]} grants
+ * @param {unknown} error
+ */
 async function takenOut(session, grants, error) {
-  const places = session.strands.map((d) => d.strand).filter((strand) =>
-    grants.some(({ content }) => content.paths.some((path) => samePlace(strand, { provider: content.aud, path }))))
-  return error instanceof Refusal && error.temporary && places.length > 0 &&
-    offerTakeOut(session, places, t('takeOut.silent'))
+if (!isUnreachable(error)) return false
+
+const places = grants.flatMap(({ content }) => content.paths.map((path) => ({ provider: content.aud, path })))
+const folders = session.strands.map(({ strand }) => strand).filter((strand) => places.some((place) => samePlace(strand, place)))
+if (folders.length === 0) return false
+return offerTakeOut(session, folders, t('takeOut.silent'))
 }
 
-/** Revokes a grant, and says what its company still has. @param {Session} session @param {Permit} grant */
+/**
+ * Revokes a grant, and says what its company still has.
+ * @param {Session} session
+ * @param {Permit} grant
+ */
 export async function stop(session, grant) {
   try {
     await takeBack(session, grant)
   } catch (error) {
-    if (await takenOut(session, [grant], error)) return
-    throw error instanceof Refusal && error.temporary ? new Problem('error.grant.silent') : error
+const removed = await takenOut(session, [grant], error)
+if (removed) return
+throw isUnreachable(error) ? new Problem('error.grant.silent') : error
   }
-  const [id, company] = [grant.content.grantee.id, granteeName(grant)]
+  const id = grant.content.grantee.id
+const company = granteeName(grant)
   const [{ open, unreadable }] = await Promise.all([heldBy(session, id), redraw()])
   const unread = unreadable.filter((other) => other.company === id).length
   if (open.length + unread === 0) return toast(t('grant.revoked', { company }))
@@ -106,11 +153,16 @@ export async function stop(session, grant) {
   const title = t('company.remains', { company, count: open.length + unread })
   const body = [await summary(session, open), unread > 0 && notice('warning', t('unreadable.left', { count: unread }))]
   const question = { title, body, yes: t('company.revoke'), no: t('company.keep'), danger: true }
-  if (await confirm(question)) await stopAll(session, id, company)
+const confirmed = await confirm(question)
+if (confirmed) await stopAll(session, id, company)
 }
 
-/** Revokes all grants of a company. The error names each that is left.
- * @param {Session} session @param {string} id @param {string} company its name */
+/**
+ * Revokes all grants of a company. The error names each that is left.
+ * @param {Session} session
+ * @param {string} id
+ * @param {string} company its name
+ */
 export async function stopAll(session, id, company) {
   const { left, unreadable, count, error, unreached } = await endAll(session, id)
   if (count > 0 || !error) await redraw()
@@ -118,8 +170,13 @@ export async function stopAll(session, id, company) {
   if (!error) return toast(t('company.revoked', { company }))
 
   const onlyFolders = unreadable.length === 0 && left.every(({ content }) => content.paths.length > 0)
-  if (count === 0 && onlyFolders && (await takenOut(session, left, error))) return
-  const vaults = await Promise.all([...Map.groupBy(left, ({ content }) => content.aud)].map(async ([provider, grants]) =>
+if (count === 0 && onlyFolders) {
+const removed = await takenOut(session, left, error)
+if (removed) return
+}
+
+const byVault = Map.groupBy(left, ({ content }) => content.aud)
+  const vaults = await Promise.all([...byVault].map(async ([provider, grants]) =>
     t('company.left', { vault: await nameOf(session, provider), what: allowedIn(session, grants).join('; ') })))
   const unknown = unreached.map(({ name }) => t('company.unknown', { company, vault: name }))
   if (unreadable.length > 0) unknown.push(t('unreadable.left', { count: unreadable.length }))

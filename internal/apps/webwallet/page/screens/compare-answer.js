@@ -1,4 +1,4 @@
-// Her answer to a coalition's questions. The first one also needs her permission.
+// The form in which the holder answers a coalition's questions. The first answer also needs a grant to the coalition.
 import { coalitionOf, giveAnswer, membership } from '../model/compare.js'
 import { Decision } from '../model/decision.js'
 import { Problem } from '../model/problem.js'
@@ -10,27 +10,43 @@ import { go } from '../ui/router.js'
 import { terms } from '../ui/terms.js'
 import { t } from '../ui/text.js'
 import { days } from '../ui/words.js'
-import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
-import { linkChoices } from './link-choices.js'
 import { isFault, sheetLine } from './consent.js'
+import { linkChoices } from './link-choices.js'
+import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 
-/** @param {import('../ui/router.js').Context} context */
+/** @import { Questions } from '../../../../../registry/client/js/compare.js' */
+/** @import { Say } from '../ui/actions.js' */
+/** @import { Context } from '../ui/router.js' */
+
+/** @param {Context} context */
 export default async function answerQuestions({ session, host, params: [id] }) {
   const coalition = await coalitionOf(session, id)
-  const { offer, questions, company: { record: { name: company } } } = coalition
+const { offer, questions } = coalition
+const company = coalition.company.record.name
   const { strand, answer, grant } = await membership(session, coalition)
   const head = { title: t('compare.yours'), lead: t('compare.answer.lead', { company }), back: `#/compare/${id}` }
+
+// The choices of identity links are needed only for a new grant.
   const decision = new Decision(offer)
   const links = grant ? undefined : await linkChoices(session, decision)
   if (links?.missing) return page(head, links.element, actions(links.missing))
 
-  const save = async (/** @type {FormData} */ data, /** @type {(text: string) => void} */ say) => {
+  /**
+   * @param {FormData} data
+   * @param {Say} say
+   */
+const save = async (data, say) => {
     if (questions.names.some((name) => !data.get(`range-${name}`))) throw new Problem('error.compare.incomplete')
     const chosen = Object.fromEntries(questions.names.map((name) => [name, Number(data.get(`range-${name}`))]))
-    const consent = links && {
+
+let consent
+if (links) {
+consent = {
       provider: strand?.provider ?? chosenVault(data), invitation: invitationIn(data), links: links.chosen(),
       signer: await session.grantSigner(),
     }
+}
+
     say(t('request.sending'))
     await giveAnswer(session, coalition, chosen, consent).catch((error) => {
       throw isFault(error) ? new Problem(`error.request.${error.reason}`) : error
@@ -39,23 +55,38 @@ export default async function answerQuestions({ session, host, params: [id] }) {
     await go(head.back, { replace: true })
     toast(t('compare.saved'))
   }
-  const ranges = questions.names.map((name) => field({ label: textsOf(questions)[name] }, select([
-    { value: '', label: t('compare.choose') },
-    ...questions.edges[name].map((_, i, edges) => ({ value: String(i), label: rangeName(edges, i) })),
-  ], { name: `range-${name}`, value: String(answer?.[name] ?? '') })))
-  return page(head, form(t(grant ? 'compare.save' : 'compare.allow'), save,
-    card(ranges),
-    links && [
-      section(t('compare.privacy'), card(points([
+const ranges = questions.names.map((name) => rangeField(questions, name, answer?.[name]))
+let consentFields
+if (links) {
+const { classes } = await host.file('vocabulary.json')
+const howLong = t('request.long', { days: days(offer.days) })
+consentFields = [privacySection(company), links.element, terms(offer.permission, { company, classes, howLong }),
+      !strand && await vaultChoice(session, t('compare.vault')),
+      sheetLine(session),
+]
+}
+return page(head, form(t(grant ? 'compare.save' : 'compare.allow'), save, card(ranges), consentFields))
+}
+
+/**
+ * A question is answered by choosing one of its ranges.
+ * @param {Questions} questions
+ * @param {string} name of the question
+ * @param {number} [selected]
+ */
+function rangeField(questions, name, selected) {
+const edges = questions.edges[name]
+const ranges = edges.map((_, i) => ({ value: String(i), label: rangeName(edges, i) }))
+const options = [{ value: '', label: t('compare.choose') }, ...ranges]
+const control = select(options, { name: `range-${name}`, value: String(selected ?? '') })
+return field({ label: textsOf(questions)[name] }, control)
+}
+
+/** @param {string} company */
+function privacySection(company) {
+return section(t('compare.privacy'), card(points([
         ['eye', t('compare.privacy.coalition', { company })],
         ['shield', t('compare.privacy.others')],
         ['trash', t('compare.privacy.withdraw')],
-      ]))),
-      links.element,
-      terms(offer.permission, {
-        company, classes: (await host.file('vocabulary.json')).classes, howLong: t('request.long', { days: days(offer.days) }),
-      }),
-      !strand && await vaultChoice(session, t('compare.vault')),
-      sheetLine(session),
-    ]))
+])))
 }

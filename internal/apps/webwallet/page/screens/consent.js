@@ -1,76 +1,97 @@
-// The parts of a request's screens, for a locked and for an open wallet.
+// The pages and controls that ask for consent to a company's request, in a locked or an open wallet. consent-answer.js
+// sends the answer.
 import { Refusal } from '../../../../../registry/client/js/index.js'
-import { earlierYes, sayYes } from '../model/answer.js'
-import { signedIn } from '../model/company-login.js'
 import { party } from '../model/parties.js'
-import { usePasskey } from '../model/passkey.js'
-import { Problem } from '../model/problem.js'
-import { Store } from '../model/store.js'
-import { keyOf, noteNo, settle, takeBack } from '../model/unsettled.js'
 import { actions, button, form, link } from '../ui/actions.js'
 import { h, replace } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
-import { badge, field, list, note, notice, page, row, select } from '../ui/parts.js'
-import { leaveFor, redraw, show } from '../ui/router.js'
+import { alertBox, badge, field, list, note, notice, page, row, select } from '../ui/parts.js'
+import { leaveFor, redraw } from '../ui/router.js'
 import { furtherTerms, mainTerms, terms } from '../ui/terms.js'
 import { countryName, hasText, t } from '../ui/text.js'
 import { days, kindName, labelOf, linkName, listOf } from '../ui/words.js'
-import { openSession } from './sign-in.js'
 
 /** @import { Grant } from '../../../../../registry/client/js/grants.js' */
 /** @import { GrantRequest } from '../../../../../registry/client/js/index.js' */
 /** @import { Decision } from '../model/decision.js' */
+/** @import { Host } from '../model/host.js' */
 /** @import { Session } from '../model/session.js' */
+/** @import { Say } from '../ui/actions.js' */
 /** @import { Child } from '../ui/dom.js' */
 
 /** @typedef {Awaited<ReturnType<typeof import('../model/answer.js').checkRequest>>} Company */
 
-/** @param {string} id of a company */
-const accredited = (id) => badge(t('request.accredited', { country: countryName(id.split(':')[2]) }), 'good')
+/** The durations, in days, to which the holder can shorten a grant. */
+const shorterDurations = [365, 180, 90, 30, 7, 1]
 
-/** Who asks, as the registry has it. @param {Company} company */
-const companyRow = ({ id, record: { name, domain } }) =>
-  list(row({
+/** @param {string} id the company's DID */
+export function accredited(id) {
+const country = countryName(id.split(':')[2])
+return badge(t('request.accredited', { country }), 'good')
+}
+
+/**
+ * Who asks, as the registry has it.
+ * @param {Company} company
+ */
+function companyRow({ id, record: { name, domain } }) {
+  return list(row({
     icon: 'building',
     title: name,
     detail: [h('div', null, domain), h('span', { class: 'marks' }, accredited(id))],
   }))
-
-/**
- * A screen with nothing to choose.
- * @param {GrantRequest} request @param {Company} company
- * @param {{ lead: string, go: Parameters<typeof button>[1], no: () => unknown, below?: Child }} parts
- */
-export const shortScreen = (request, company, { lead, go, no, below }) =>
-  page({ title: t(request.signIn ? 'login.title' : 'request.title', { company: company.record.name }), lead },
-    companyRow(company),
-    request.signIn && note(t('login.same')),
-    actions(
-      button(t(request.signIn ? 'login.yes' : 'welcome.open'), go, { kind: 'primary' }),
-      // Only an open wallet can tell whether an earlier try has said yes to any other request.
-      request.signIn && button(t('cancel'), no, { kind: 'quiet' })),
-    below)
-
-/**
- * Why a request is not shown. Only an expired one names its company: its signature has been checked by then.
- * @param {Session} session @param {unknown} error of fromLink or checkRequest
- * @param {GrantRequest | undefined} request @param {Child} home leads into her wallet
- */
-export async function refusedScreen(session, error, request, home) {
-  const why = h('div', { role: 'alert' }, notice('danger', isFault(error) ? t(`error.request.${error.reason}`) : explain(error)))
-  if (!isFault(error)) return page({ title: t('failed') }, why, actions(button(t('again'), redraw, { kind: 'primary' }), home))
-  const sender = error.reason === 'expired' && request ? await party(session, request.company) : undefined
-  const { name: company, domain } = sender?.record ?? {}
-  if (!domain) return page({ title: t('request.refused') }, why, note(t('request.refused.note')), actions(home))
-  const site = `${domain.startsWith('localhost:') ? 'http' : 'https'}://${domain}/`
-  return page({ title: t('request.expired', { company }), lead: t('request.expired.lead', { domain }) },
-    actions(button(t('request.return', { company }), () => leaveFor(site), { kind: 'primary' }), home))
 }
 
 /**
- * Who asks for what. The main terms come first. The answer's element of the class decision stays in view, but never above their end.
- * @param {import('../model/host.js').Host} host @param {GrantRequest} request
- * @param {Company} company @param {Decision} decision
+ * The page for a request that leaves nothing to choose, such as a plain sign-in.
+ * @param {GrantRequest} request
+ * @param {Company} company
+ * @param {object} options
+ * @param {string} options.lead
+ * @param {(say: Say) => unknown} options.onContinue
+ * @param {() => unknown} options.onCancel
+ * @param {Child} [options.footer]
+ */
+export function shortScreen(request, company, { lead, onContinue, onCancel, footer }) {
+const title = t(request.signIn ? 'login.title' : 'request.title', { company: company.record.name })
+return page({ title, lead }, companyRow(company), request.signIn && note(t('login.same')),
+actions(button(t(request.signIn ? 'login.yes' : 'welcome.open'), onContinue, { kind: 'primary' }),
+// Other requests get no Cancel: only an open wallet can tell whether an earlier attempt approved them.
+request.signIn && button(t('cancel'), onCancel, { kind: 'quiet' })), footer)
+}
+
+/**
+ * Says why a request is not shown. Only an expired request names its company, because its signature has been checked.
+ * @param {Session} session
+ * @param {unknown} error from fromLink or checkRequest
+ * @param {GrantRequest | undefined} request
+ * @param {Child} homeLink
+ */
+export async function refusedScreen(session, error, request, homeLink) {
+if (!isFault(error)) {
+const retry = button(t('again'), redraw, { kind: 'primary' })
+return page({ title: t('failed') }, alertBox(explain(error)), actions(retry, homeLink))
+}
+
+const sender = error.reason === 'expired' && request ? await party(session, request.company) : undefined
+const { name: company, domain } = sender?.record ?? {}
+if (!domain) {
+const reason = alertBox(t(`error.request.${error.reason}`))
+return page({ title: t('request.refused') }, reason, note(t('request.refused.note')), actions(homeLink))
+}
+
+const scheme = domain.startsWith('localhost:') ? 'http' : 'https'
+const returnToCompany = () => leaveFor(`${scheme}://${domain}/`)
+return page({ title: t('request.expired', { company }), lead: t('request.expired.lead', { domain }) },
+actions(button(t('request.return', { company }), returnToCompany, { kind: 'primary' }), homeLink))
+}
+
+/**
+ * Shows who asks for what, with the main terms first. Yes and No stay in view, but never cover the main terms.
+ * @param {Host} host
+ * @param {GrantRequest} request
+ * @param {Company} company
+ * @param {Decision} decision
  * @param {(further: Child) => Child} answer gives the rest of the screen, which must have the further terms
  */
 export async function consentPage(host, request, company, decision, answer) {
@@ -97,8 +118,12 @@ export async function consentPage(host, request, company, decision, answer) {
 /** @param {Decision} decision */
 const howLong = (decision) => t('request.long', { days: days(decision.chosen.days) })
 
-/** The terms of a yes. What her vault enforces changes with her choices.
- * @param {Decision} decision @param {string} company @param {Parameters<typeof terms>[1]['classes']} classes */
+/**
+ * All terms of a request. The first section, which the vault enforces, is redrawn when the holder's choices change.
+ * @param {Decision} decision
+ * @param {string} company
+ * @param {Parameters<typeof terms>[1]['classes']} classes
+ */
 export function chosenTerms(decision, company, classes) {
   const draw = () => terms(decision.permission, { company, classes, howLong: howLong(decision) })
   const sections = draw()
@@ -106,84 +131,52 @@ export function chosenTerms(decision, company, classes) {
   return sections
 }
 
-/** What she risks without a sheet, with a link that leads to it and back. @param {Session} session */
-export const sheetLine = (session) => !session.hasSheet && (session.sheetTaken
-  ? notice('danger', t('addSheet.taken'), ' ', h('a', { href: '#/recover' }, t('recover.title')))
-  : note(t('addSheet.risk'), ' ', h('a', { href: `#/add-sheet/${encodeURIComponent(location.hash)}` }, t('addSheet.title'))))
+/**
+ * Warns a holder who has no recovery sheet. Its link leads to adding one, and then back to this screen.
+ * @param {Session} session
+ */
+export function sheetLine(session) {
+if (session.hasSheet) return undefined
+if (session.sheetTaken) return notice('danger', t('addSheet.taken'), ' ', h('a', { href: '#/recover' }, t('recover.title')))
 
-/** Throws the error again, as a Problem if the request is at fault. One that has expired on her screen gets its own screen.
- * @param {unknown} error @returns {never} */
-export function inWords(error) {
-  if (!isFault(error)) throw error
-  if (error.reason === 'expired' && !location.hash.startsWith('#/offers')) redraw()
-  throw new Problem(`error.request.${error.reason === 'too-large' ? 'tooMuch' : error.reason}`)
+const href = `#/add-sheet/${encodeURIComponent(location.hash)}`
+return note(t('addSheet.risk'), ' ', h('a', { href }, t('addSheet.title')))
 }
-
-/** A line that names the identity links that are asked for. @param {GrantRequest} request */
-export const linksAsked = ({ links }) =>
-  links.length > 0 && t('request.links', { kinds: listOf(links.map(({ kind }) => linkName(kind))) })
-
-/** Whether the request itself is at fault. @param {unknown} error @returns {error is Refusal} */
-export const isFault = (error) => error instanceof Refusal && !error.status && hasText(`error.request.${error.reason}`)
-
-/** Ends the grants of her tries whose answer was lost. For that, a locked wallet is opened.
- * @param {import('../model/host.js').Host} host @param {GrantRequest} request @param {Session} [session] */
-async function endTries(host, request, session) {
-  if (!noteNo(session?.store ?? new Store(new Store('settings').get('passport')), request)) return
-  try {
-    await settle(session ?? (await openSession(host, await usePasskey())), (note) => note.request === keyOf(request))
-  } catch (cause) {
-    throw new Problem('error.request.unsettled', { why: explain(cause) }, { cause })
-  }
-}
-
-/** Says no where the wallet is locked, or there is nothing to choose. @type {typeof endTries} */
-export async function cancel(host, request, session) {
-  await endTries(host, request, session)
-  return leaveFor(request.denied())
-}
-
-/** Says no. The grant of an earlier yes to this request is revoked first.
- * @param {Session} session @param {GrantRequest} request @param {Decision} decision */
-export async function decline(session, request, decision) {
-  await endTries(session.host, request, session)
-  const earlier = await earlierYes(session, request)
-  if (earlier) await takeBack(session, earlier, request)
-  decision.forget()
-  return leaveFor(request.denied())
-}
-
-/** The choices with which she has tried her yes. @type {WeakMap<Decision, Set<string>>} */
-const tries = new WeakMap()
 
 /**
- * Gives the grant, and sends her back to the company. If an earlier try has given it, perhaps with other choices, she is told.
- * @param {Session} session @param {GrantRequest} request @param {string} company @param {Decision} decision
- * @param {Parameters<typeof sayYes>[2]} choice is made from the decision as it was at her tap
+ * A sentence that names the identity links that a request asks for, if any.
+ * @param {GrantRequest} grantRequest
  */
-export async function answerYes(session, request, company, decision, choice) {
-  const tried = (tries.get(decision) ?? new Set()).add(JSON.stringify(decision.chosen))
-  tries.set(decision, tried)
-  const { grant, earlier } = request.signInAlone ? {} : await sayYes(session, request, choice).catch(inWords)
-  const address = request.signIn || !grant
-    ? await signedIn(session, request, choice.signer, grant).catch(inWords)
-    : request.approved(grant)
-  decision.forget()
-  if (earlier && (!request.signIn || tried.size > 1)) show(answered(request, company, earlier, address))
-  else leaveFor(address)
+export function linksAsked({ links }) {
+if (links.length === 0) return undefined
+return t('request.links', { kinds: listOf(links.map(({ kind }) => linkName(kind))) })
 }
 
-/** @param {Decision} decision */
+/**
+ * Whether an error means that the request itself is invalid, rather than that a server failed.
+ * @param {unknown} error
+ * @returns {error is Refusal}
+ */
+export const isFault = (error) => error instanceof Refusal && !error.status && hasText(`error.request.${error.reason}`)
+
+/**
+ * The field in which the holder shortens the grant.
+ * @param {Decision} decision
+ */
 export function daysChoice(decision) {
-  const asked = decision.request.days
-  const lives = [asked, ...[365, 180, 90, 30, 7, 1].filter((count) => count < asked)]
-  return field({ label: t('request.days') }, select(lives.map((count) => ({ value: String(count), label: days(count) })),
-    { value: String(decision.chosen.days), onchange: ({ target }) => decision.change({ days: Number(target.value) }) }))
+const requested = decision.request.days
+const durations = [requested, ...shorterDurations.filter((count) => count < requested)]
+const options = durations.map((count) => ({ value: String(count), label: days(count) }))
+const control = select(options, { value: String(decision.chosen.days), onchange: ({ target }) => decision.change({ days: Number(target.value) }) })
+return field({ label: t('request.days') }, control)
 }
 
 /**
  * A form that ends with Yes and No, which look alike. Progress and errors stand with them.
- * @param {string} text of Yes @param {Parameters<typeof form>[1]} yes @param {() => unknown} no @param {Child[]} children
+ * @param {string} text of Yes
+ * @param {Parameters<typeof form>[1]} yes
+ * @param {() => unknown} no
+ * @param {Child[]} children
  */
 export function decisionForm(text, yes, no, ...children) {
   const element = form({ text, beside: [button(t('request.no'), no, { kind: 'primary' })] }, yes, children)
@@ -192,12 +185,25 @@ export function decisionForm(text, yes, no, ...children) {
   return element
 }
 
-/** The id of a new folder for the first kind of data that a request names. @param {GrantRequest} request */
-export const folderFor = ({ permission }) => labelOf(kindName(permission.class[0])).slice(0, 29).replace(/^(?![a-z])/, 'data')
+/**
+ * The id of a new folder for the first kind of data that a request names. An id must begin with a letter.
+ * @param {GrantRequest} grantRequest
+ */
+export function folderFor({ permission }) {
+const label = labelOf(kindName(permission.class[0])).slice(0, 29)
+return /^[a-z]/.test(label) ? label : `data${label}`
+}
 
-/** @param {GrantRequest} request @param {string} company @param {Grant} grant @param {string} [address] the way back */
-export const answered = (request, company, grant, address) =>
-  page({ title: t('request.answered'), lead: t('request.answered.lead', { company }) },
+/**
+ * The page for a request that the holder has approved before.
+ * @param {GrantRequest} request
+ * @param {string} company
+ * @param {Grant} grant
+ * @param {string} [address] the way back
+ */
+export function answered(request, company, grant, address) {
+  return page({ title: t('request.answered'), lead: t('request.answered.lead', { company }) },
     actions(
       button(t('request.return', { company }), () => leaveFor(address ?? request.approved(grant)), { kind: 'primary' }),
       link(t('request.see'), `#/permissions/${grant.name}`)))
+}

@@ -1,51 +1,68 @@
-// Her copy on other screens: its download, and the grants that a move from it has not been able to end.
+// Downloads a backup copy of the holder's folders. Also warns of old grants that a move from such a copy could not
+// revoke.
 import { makeCopy } from '../model/copy.js'
 import { tryEndings } from '../model/endings.js'
 import { Problem } from '../model/problem.js'
 import { h } from '../ui/dom.js'
-import { download, notice } from '../ui/parts.js'
+import { download, notice, paragraph } from '../ui/parts.js'
 import { t } from '../ui/text.js'
 import { listOf } from '../ui/words.js'
 import { namesOf, someOf } from './move-parts.js'
 
+/** @import { Strand } from '../../../../../registry/client/js/index.js' */
+/** @import { Ending } from '../model/endings.js' */
 /** @import { Session } from '../model/session.js' */
+/** @import { Say } from '../ui/actions.js' */
 
 /**
- * Has the browser save a copy. Its error says what the copy lacks.
+ * Has the browser save a ZIP file of the folders. If it is incomplete, it is still saved, and an error says what it
+ * lacks.
  * @param {Session} session
- * @param {import('../../../../../registry/client/js/index.js').Strand[]} strands
+ * @param {Strand[]} strands
  * @param {string} name of the file
- * @param {import('../ui/actions.js').Say} say
+ * @param {Say} say
  */
 export async function saveCopy(session, strands, name, say) {
-  const { content, missing, omitted, unreadable, silent } =
-    await makeCopy(session, strands, (at, of) => say(t('file.progress', { at, of })))
-  const gaps = [
-    missing.length > 0 && t('copy.missing', { names: someOf(missing) }),
-    silent.length > 0 && t('copy.silent', { vaults: listOf(silent) }),
-    omitted > 0 && t('folder.omitted', { count: omitted }),
-    unreadable > 0 && t('unreadable.copy', { count: unreadable }),
-  ].filter(Boolean)
-  // Some browsers save over a file of the same name. Her older copy may have what this one lacks.
+const copy = await makeCopy(session, strands, (at, of) => say(t('file.progress', { at, of })))
+const { content, missing, omitted, unreadable, silent } = copy
+
+const gaps = []
+if (missing.length > 0) gaps.push(t('copy.missing', { names: someOf(missing) }))
+if (silent.length > 0) gaps.push(t('copy.silent', { vaults: listOf(silent) }))
+if (omitted > 0) gaps.push(t('folder.omitted', { count: omitted }))
+if (unreadable > 0) gaps.push(t('unreadable.copy', { count: unreadable }))
+
+  // Some browsers save over a file of the same name. The holder's older copy may have what this one lacks.
   const made = new Date(session.now() * 1000).toISOString().slice(0, 19).replaceAll(':', '')
-  download(`${gaps.length > 0 ? t('copy.partial', { name }) : name} ${made}Z.zip`, content)
+const baseName = gaps.length > 0 ? t('copy.partial', { name }) : name
+download(`${baseName} ${made}Z.zip`, content)
   if (gaps.length > 0) throw new Problem('error.copy.gaps', { gaps: gaps.join(' ') })
 }
 
-/** @param {Session} session @param {import('../model/endings.js').Ending} ending */
+/**
+ * Warns that the grants at the old vault are not revoked, and lists the companies that have not learned of the move.
+ * @param {Session} session
+ * @param {Ending} ending
+ */
 export async function endingNotice(session, ending) {
   const names = await namesOf(session, ending)
   const uninformed = ending.uninformed.filter(({ exp }) => exp > session.now())
-  return notice('warning', h('p', null, t('moveCopy.unended', names)),
+const companies = uninformed.map(({ company, successor }) => h('li', null, company, h('p', { class: 'code' }, successor)))
+  return notice('warning', paragraph(t('moveCopy.unended', names)),
     uninformed.length > 0 && [
-      h('p', null, t('moveCopy.uninformed', names)),
-      h('ul', null, uninformed.map(({ company, successor }) => h('li', null, company, h('p', { class: 'code' }, successor)))),
-      h('p', null, names.to),
+      paragraph(t('moveCopy.uninformed', names)),
+h('ul', null, companies),
+      paragraph(names.to),
       h('p', { class: 'code' }, ending.to),
     ])
 }
 
-/** Tries again to end the old grants, and tells of the companies that still cannot learn of a move. @param {Session} session */
-export const endingNotices = async (session) =>
-  Promise.all((await tryEndings(session)).filter(({ uninformed }) => uninformed.some(({ exp }) => exp > session.now()))
-    .map((ending) => endingNotice(session, ending)))
+/**
+ * Retries the revocations at old vaults, and warns of those that still leave a company uninformed.
+ * @param {Session} session
+ */
+export async function unrevokedNotices(session) {
+const endings = await tryEndings(session)
+const relevant = endings.filter(({ uninformed }) => uninformed.some(({ exp }) => exp > session.now()))
+return Promise.all(relevant.map((ending) => endingNotice(session, ending)))
+}

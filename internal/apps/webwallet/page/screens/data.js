@@ -1,12 +1,12 @@
-// My data: her folders.
+// The Data tab: the holder's folders (strands), and who may read each.
 import { isOpen } from '../../../../../registry/client/js/index.js'
 import { Listing } from '../model/listing.js'
 import { nameOf } from '../model/parties.js'
 import { isLinkStrand } from '../model/permissions.js'
 import { mayCover } from '../model/unreadable.js'
 import { actions, button, link } from '../ui/actions.js'
-import { h, replace } from '../ui/dom.js'
-import { badge, empty, list, notice, page, row, section } from '../ui/parts.js'
+import { h, replace, replaceOrHide } from '../ui/dom.js'
+import { badge, empty, list, notice, page, paragraph, row, section } from '../ui/parts.js'
 import { whenShown } from '../ui/router.js'
 import { dateTime, t } from '../ui/text.js'
 import { dotted, folderName, kindName, listOf, shapeOf } from '../ui/words.js'
@@ -15,65 +15,41 @@ import { askForSheet, noSheetNotice } from './add-sheet.js'
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Permit } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
+/** @import { Unreadable } from '../model/unreadable.js' */
+/** @import { Say } from '../ui/actions.js' */
+/** @import { IconName } from '../ui/icons.js' */
+/** @import { Context } from '../ui/router.js' */
 
-/** @param {import('../ui/router.js').Context} context */
-export default async function data({ session, signal }) {
-  const ask = askForSheet(session)
-  if (ask) return ask
-  const strands = session.strands.map((d) => d.strand)
+/** @param {Context} context */
+export default async function dataScreen({ session, signal }) {
+const reminder = askForSheet(session)
+if (reminder) return reminder
+
+  const strands = session.strands.map(({ strand }) => strand)
   const details = strands.filter(isDetail)
   // The three strands of name and addresses share one row.
-  const groups = [details, ...strands.filter((strand) => !isDetail(strand)).map((strand) => [strand])].filter(([some]) => some)
-  const vaults = await Promise.all(groups.map((group) => Promise.all(group.map((strand) => nameOf(session, strand.provider)))))
-  // Her vaults may be slow or silent, so who may read follows later.
-  const marks = groups.map((group) => h('span', { class: 'marks' }, audience(group)))
-  const titles = groups.map(([strand]) => h('span', null, entrance(strand).title))
-  const losses = h('div', { class: 'stack', role: 'status', hidden: true })
-  whenShown(signal, async () => {
-    const closing = session.steps.get('leave')
+const groups = strands.filter((strand) => !isDetail(strand)).map((strand) => [strand])
+if (details.length > 0) groups.unshift(details)
+const rows = await Promise.all(groups.map((group) => folderRow(session, group)))
+
+// Vaults may be slow or unreachable, so what depends on them is filled in later.
+const vaultStatus = statusRegion()
+whenShown(signal, async () => {
+const wasLeaving = Boolean(session.steps.get('leave'))
     const listing = await Listing.open(session)
-    replace(losses, await Promise.all(listing.lost.map(async ({ provider, from, to }) => notice('warning', t('data.lost',
-      { vault: await nameOf(session, provider), from: dateTime(Date.parse(from)), to: dateTime(Date.parse(to)) })))))
-    if (listing.moving && !session.steps.get('move-vault'))
-      losses.append(notice('info', t('unfinished.move-vault'), ' ', h('a', { href: '#/move-vault' }, t('continue'))))
-    if (!closing && session.steps.get('leave'))
-      losses.append(notice('info', t('unfinished.leave'), ' ', h('a', { href: '#/leave' }, t('continue'))))
-    losses.hidden = !losses.firstChild
+replaceOrHide(vaultStatus, await vaultNotices(session, listing, wasLeaving))
+
     const grants = await listing.all(signal)
-    if (!signal.aborted) groups.forEach((group, i) => {
-      const known = !listing.unreached.some(({ provider }) => group.some((strand) => strand.provider === provider))
-      replace(marks[i], audience(group, known ? grants : undefined, listing.unreadable))
-      replace(titles[i], entrance(group[0]).title) // a grant may have shown that this is her answer to a coalition
-    })
-  })
-  const warnings = h('div', { class: 'stack', role: 'status', hidden: true })
-  if (strands.some(isLinkStrand)) whenShown(signal, async () => {
-    const { endings } = await import('./identities.js')
-    replace(warnings, await endings(session).catch(() => [])) // other screens tell of a silent vault
-    warnings.hidden = !warnings.firstChild
-  })
-  const unended = h('div', { class: 'stack', role: 'status', hidden: true })
-  if (session.store.get('endings')) whenShown(signal, async () => {
-    replace(unended, await (await import('./copy.js')).endingNotices(session))
-    unended.hidden = !unended.firstChild
-  })
+if (signal.aborted) return
+for (const { update } of rows) update(listing, grants)
+})
   const add = link(t('data.add'), '#/add', { kind: 'primary', icon: 'plus' })
+const folders = strands.length === 0 ? empty('folder', paragraph(t('data.none')), add) : [list(rows.map(({ element }) => element)),
+      actions(add, downloadButton(session, strands, 'data.download', t('data.archive'))),
+]
   return page({ title: t('tab.data'), lead: strands.length > 0 && t('data.lead') },
     noSheetNotice(session),
-    losses,
-    warnings,
-    unended,
-    strands.length === 0 ? empty('folder', h('p', null, t('data.none')), add) : [
-      list(groups.map((group, i) => row({
-        ...entrance(group[0]),
-        title: titles[i],
-        detail: [
-          h('div', null, dotted(listOf(group.flatMap((s) => s.class ?? []).map(kindName)), listOf([...new Set(vaults[i])]))),
-          marks[i],
-        ],
-      }))),
-      actions(add, downloadButton(session, strands, 'data.download', t('data.archive'))),
-    ],
+vaultStatus, expiringLinksRegion(session, strands, signal), unrevokedGrantsRegion(session, signal), folders,
     section(t('data.records'), list(
       row({ icon: 'upload', href: '#/import', title: t('data.import'), detail: t('data.import.hint') }),
       details.length === 0 && row({ icon: 'sheet', href: '#/details', title: t('details.title'), detail: t('details.hint') }),
@@ -83,38 +59,143 @@ export default async function data({ session, signal }) {
       row({ icon: 'vault', href: '#/move-vault', title: t('moveVault.title'), detail: t('moveVault.hint') }))))
 }
 
-/** @param {Strand} strand */
-const isDetail = ({ id }) => ['name', 'email', 'address'].includes(shapeOf(id) ?? '')
+const statusRegion = () => h('div', { class: 'stack', role: 'status', hidden: true })
 
-/** How the row of a strand looks, and where it leads.
- * @param {Strand} strand @returns {{ icon: import('../ui/icons.js').IconName, href: string, title: string }} */
-function entrance(strand) {
-  const [title, shape] = [folderName(strand.id), shapeOf(strand.id)]
-  if (isLinkStrand(strand)) return { icon: 'passport', href: '#/identities', title }
-  if (isDetail(strand)) return { icon: 'sheet', href: '#/details', title: t('details.title') }
-  return shape ? { icon: 'chart', href: `#/records/${shape}`, title } : { icon: 'folder', href: `#/data/${strand.id}`, title }
+/**
+ * The row for a folder or a group of them, and a function that updates it once the grants are known.
+ * @param {Session} session
+ * @param {Strand[]} strands
+ */
+async function folderRow(session, strands) {
+const vaultNames = await Promise.all(strands.map((strand) => nameOf(session, strand.provider)))
+const kinds = strands.flatMap((strand) => strand.class ?? []).map(kindName)
+const description = h('div', null, dotted(listOf(kinds), listOf([...new Set(vaultNames)])))
+const badges = h('span', { class: 'marks' }, audience(strands))
+const title = h('span', null, entrance(strands[0]).title)
+/**
+ * @param {Listing} listing
+ * @param {Permit[]} grants
+ */
+function update(listing, grants) {
+const isUnreachable = listing.unreached.some(({ provider }) => strands.some((strand) => strand.provider === provider))
+replace(badges, audience(strands, isUnreachable ? undefined : grants, listing.unreadable))
+replace(title, entrance(strands[0]).title) // a grant may have shown that this is an answer to a coalition
+}
+return { element: row({ ...entrance(strands[0]), title, detail: [description, badges] }), update }
 }
 
-/** The grants that have not ended and name a strand. @param {Strand} strand @param {Permit[]} grants */
-export const grantsOf = ({ provider, path }, grants) =>
-  grants.filter(({ ended, content }) => !ended && content.aud === provider && content.paths.includes(path))
+/**
+ * What the vaults have reported: lost data, and an unfinished move or closing that this browser did not know of.
+ * @param {Session} session
+ * @param {Listing} listing
+ * @param {boolean} wasLeaving whether a closing was known before the vaults were asked
+ */
+async function vaultNotices(session, listing, wasLeaving) {
+const notices = await Promise.all(listing.lost.map(async ({ provider, from, to }) => {
+const vault = await nameOf(session, provider)
+return notice('warning', t('data.lost', { vault, from: dateTime(Date.parse(from)), to: dateTime(Date.parse(to)) }))
+}))
+    if (listing.moving && !session.steps.get('move-vault'))
+      notices.push(notice('info', t('unfinished.move-vault'), ' ', h('a', { href: '#/move-vault' }, t('continue'))))
+    if (!wasLeaving && session.steps.get('leave'))
+      notices.push(notice('info', t('unfinished.leave'), ' ', h('a', { href: '#/leave' }, t('continue'))))
+return notices
+}
 
-/** Badges that say who may read any of some strands, and their tags. Nothing is called private until her grants are known.
- * @param {Strand[]} strands @param {Permit[]} [all] @param {import('../model/unreadable.js').Unreadable[]} [unreadable] */
+/**
+ * @param {Session} session
+ * @param {Strand[]} strands
+ * @param {AbortSignal} signal
+ */
+function expiringLinksRegion(session, strands, signal) {
+const region = statusRegion()
+if (!strands.some(isLinkStrand)) return region
+
+whenShown(signal, async () => {
+const { expiryWarnings } = await import('./identities.js')
+const warnings = await expiryWarnings(session).catch(() => []) // other screens report an unreachable vault
+replaceOrHide(region, warnings)
+})
+return region
+}
+
+/**
+ * @param {Session} session
+ * @param {AbortSignal} signal
+ */
+function unrevokedGrantsRegion(session, signal) {
+const region = statusRegion()
+if (!session.store.get('endings')) return region
+
+whenShown(signal, async () => {
+const { unrevokedNotices } = await import('./copy.js')
+replaceOrHide(region, await unrevokedNotices(session))
+})
+return region
+}
+
+/**
+ * Whether a strand holds the name, the email address or the postal address.
+ * @param {Strand} strand
+ */
+const isDetail = ({ id }) => ['name', 'email', 'address'].includes(shapeOf(id) ?? '')
+
+/**
+ * How the row of a strand looks, and where it leads.
+ * @param {Strand} strand
+ * @returns {{ icon: IconName, href: string, title: string }}
+ */
+function entrance(strand) {
+  const title = folderName(strand.id)
+const shape = shapeOf(strand.id)
+  if (isLinkStrand(strand)) return { icon: 'passport', href: '#/identities', title }
+  if (isDetail(strand)) return { icon: 'sheet', href: '#/details', title: t('details.title') }
+if (shape) return { icon: 'chart', href: `#/records/${shape}`, title }
+return { icon: 'folder', href: `#/data/${strand.id}`, title }
+}
+
+/**
+ * The grants that have not ended and name a strand.
+ * @param {Strand} strand
+ * @param {Permit[]} grants
+ */
+export function grantsOf({ provider, path }, grants) {
+  return grants.filter(({ ended, content }) => !ended && content.aud === provider && content.paths.includes(path))
+}
+
+/**
+ * Badges that say who may read any of some strands, and their tags. Nothing is called private until the holder's grants
+ * are known.
+ * @param {Strand[]} strands
+ * @param {Permit[]} [all]
+ * @param {Unreadable[]} [unreadable]
+ */
 export function audience(strands, all, unreadable = []) {
   const unsure = unreadable.some((grant) => mayCover(grant, strands))
   const grants = strands.flatMap((strand) => grantsOf(strand, all ?? [])).filter((grant) => grant.status === 'live')
   const listed = strands.some((strand) => strand.visibility === 'public')
-  const companies = new Set(grants.filter((g) => !isOpen(g.content)).map((g) => g.content.grantee.id)).size
-  return [
-    grants.some((g) => isOpen(g.content)) ? badge(t('folder.open'), 'warning') : listed && badge(t('folder.public')),
+const isOpenToAll = grants.some(({ content }) => isOpen(content))
+const isPrivate = Boolean(all) && !listed && !unsure && grants.length === 0
+const companies = new Set(grants.filter(({ content }) => !isOpen(content)).map(({ content }) => content.grantee.id))
+const tags = new Set(strands.flatMap((strand) => strand.tags ?? []))
+return [isOpenToAll && badge(t('folder.open'), 'warning'), listed && !isOpenToAll && badge(t('folder.public')),
     unsure && badge(t('unreadable.badge'), 'warning'),
-    all && !listed && !unsure && grants.length === 0 && badge(t('folder.granted')),
-    companies > 0 && badge(t('folder.shared', { count: companies }), 'info'),
-    [...new Set(strands.flatMap((strand) => strand.tags ?? []))].map((tag) => h('span', { class: 'tag' }, `#${tag}`)),
+isPrivate && badge(t('folder.granted')), companies.size > 0 && badge(t('folder.shared', { count: companies.size }), 'info'),
+[...tags].map((tag) => h('span', { class: 'tag' }, `#${tag}`)),
   ]
 }
 
-/** @param {Session} session @param {Strand[]} strands @param {string} key of its text @param {string} name of the file */
-export const downloadButton = (session, strands, key, name) =>
-  button(t(key), async (say) => (await import('./copy.js')).saveCopy(session, strands, name, say), { icon: 'download' })
+/**
+ * @param {Session} session
+ * @param {Strand[]} strands
+ * @param {string} textKey
+ * @param {string} name of the file
+ */
+export function downloadButton(session, strands, textKey, name) {
+/** @param {Say} say */
+async function save(say) {
+const { saveCopy } = await import('./copy.js')
+await saveCopy(session, strands, name, say)
+}
+return button(t(textKey), save, { icon: 'download' })
+}

@@ -1,4 +1,4 @@
-// Her name, email address and postal address, in one form.
+// The holder's name, email address and postal address, in one form.
 import { fields, readDetails, saveDetails } from '../model/details.js'
 import { keepsDeleted, strandsOf } from '../model/records.js'
 import { form } from '../ui/actions.js'
@@ -8,39 +8,59 @@ import { card, field, note, notice, page } from '../ui/parts.js'
 import { folderRows, skipped } from '../ui/records.js'
 import { go } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
+import { chosenHome, vaultChoice } from './vault-choice.js'
 
-/** What a browser may fill in. @type {Record<string, string>} */
+/** @import { Say } from '../ui/actions.js' */
+/** @import { Context } from '../ui/router.js' */
+
+/**
+ * What a browser may fill in.
+ * @type {Record<string, string>}
+ */
 const autocomplete = {
   name: 'name', given_name: 'given-name', family_name: 'family-name', email: 'email', street_address: 'street-address',
   postal_code: 'postal-code', locality: 'address-level2', region: 'address-level1', country: 'country-name', formatted: 'off',
 }
 
-/** A text as typed or pasted, without control codes and surplus space. @param {unknown} text */
-export const tidy = (text) => String(text).normalize().replace(/\p{Bidi_Control}/gu, '').split(/[\r\n]+/)
+/**
+ * A text as typed or pasted, without control codes and surplus space.
+ * @param {unknown} text
+ */
+export function tidy(text) {
+  return String(text).normalize().replace(/\p{Bidi_Control}/gu, '').split(/[\r\n]+/)
   .map((line) => line.replace(/[\s\p{Cc}]+/gu, ' ').trim()).filter(Boolean).join('\n')
-
-/** @param {string} name of a member @param {string} [value] */
-export function detailField(name, value) {
-  const attributes = { name, autocomplete: autocomplete[name] }
-  return field({ label: t(`details.${name}`) }, ['street_address', 'formatted'].includes(name)
-    ? h('textarea', { ...attributes, rows: 2 }, value)
-    : h('input', { ...attributes, type: name === 'email' ? 'email' : 'text', value }))
 }
 
-/** @param {import('../ui/router.js').Context} context */
+/**
+ * @param {string} name of a member
+ * @param {string} [value]
+ */
+export function detailField(name, value) {
+  const attributes = { name, autocomplete: autocomplete[name] }
+const isMultiline = ['street_address', 'formatted'].includes(name)
+const type = name === 'email' ? 'email' : 'text'
+const control = isMultiline ? h('textarea', { ...attributes, rows: 2 }, value) : h('input', { ...attributes, type, value })
+return field({ label: t(`details.${name}`) }, control)
+}
+
+/** @param {Context} context */
 export default async function details({ session, params: [from] }) {
   const back = from.startsWith('#') ? from : '#/data'
   const strands = Object.keys(fields).flatMap((shape) => strandsOf(session, shape))
-  const [{ details: seen, bad }, kept] =
-    await Promise.all([readDetails(session), keepsDeleted(session, strands.map((strand) => ({ strand })))])
+const places = strands.map((strand) => ({ strand }))
+const [{ details: seen, bad }, kept] = await Promise.all([readDetails(session), keepsDeleted(session, places)])
+
   const asksVault = session.strands.length === 0
-  // Another program may have written the address as one text. She must be able to keep that true.
+// Another program may have stored the address as one text ("formatted"). Only then is that field shown.
   const names = Object.values(fields).flat().filter((name) => name !== 'formatted' || seen.formatted)
-  const save = async (/** @type {FormData} */ data, /** @type {(text: string) => void} */ say) => {
+  /**
+   * @param {FormData} data
+   * @param {Say} say
+   */
+const save = async (data, say) => {
     const typed = Object.fromEntries(names.map((name) => [name, tidy(data.get(name))]))
     say(t('details.saving'))
-    await saveDetails(session, seen, typed, asksVault ? { provider: chosenVault(data), invitation: invitationIn(data) } : {})
+    await saveDetails(session, seen, typed, asksVault ? chosenHome(data) : {})
     toast(t('form.saved'))
     await go(back, { replace: true })
   }

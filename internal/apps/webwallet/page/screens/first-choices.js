@@ -1,25 +1,30 @@
-// The parts of a first yes that she may leave as they are: her country and vault, and an export.
+// The optional parts of the sign-up form (first-yes.js): country and vault, and an export file to import.
 import { Problem } from '../model/problem.js'
 import { offerOf } from '../model/vaults.js'
 import { actions, button, run } from '../ui/actions.js'
 import { h, replace } from '../ui/dom.js'
-import { field, note, notice, select } from '../ui/parts.js'
+import { collapsible, field, note, notice, select, stack } from '../ui/parts.js'
 import { main, show } from '../ui/router.js'
 import { countryName, locale, t } from '../ui/text.js'
-import { listOf, monthName, shapeName } from '../ui/words.js'
-import { monthChoice } from './record-choices.js'
+import { listOf, shapeName } from '../ui/words.js'
+import { monthChoice, sharedCountLine } from './record-choices.js'
 import { invitationField, priceOf, vaultList } from './vault-choice.js'
 
 /** @import { Part } from '../../../../../registry/client/js/import/index.js' */
 /** @import { Decision } from '../model/decision.js' */
+/** @import { Host } from '../model/host.js' */
 /** @import { Session } from '../model/session.js' */
+/** @import { Vault, VaultOffer } from '../model/vaults.js' */
+/** @import { Say } from '../ui/actions.js' */
+/** @import { Child } from '../ui/dom.js' */
+/** @import { Context } from '../ui/router.js' */
 
 /**
  * One line with country and vault, which opens to the choices. The form's fields are registry, vault and invitation.
- * @param {import('../model/host.js').Host} host
- * @param {import('../model/vaults.js').Vault[]} vaults none if the request needs none
- * @param {Record<string, string>} saved her earlier entries
- * @param {import('../ui/dom.js').Child} more goes below the choices
+ * @param {Host} host
+ * @param {Vault[]} vaults none if the request needs none
+ * @param {Record<string, string>} saved the holder's earlier entries
+ * @param {Child} more goes below the choices
  */
 export function homeChoice(host, vaults, saved, more) {
   const options = host.countries.map(({ code }) => ({ value: code, label: countryName(code) }))
@@ -28,45 +33,50 @@ export function homeChoice(host, vaults, saved, more) {
   const guesses = [saved.registry, region, vaults.find((v) => v.suggested)?.country]
   const guess = guesses.find((code) => options.some(({ value }) => value === code))
   const country = select(options, { name: 'registry', value: guess })
+
   const line = h('span')
   const element = h('details', { class: 'home' },
     h('summary', null, line, ' ', h('span', { class: 'change' }, t('first.change'))),
-    h('div', { class: 'stack' },
-      field({ label: t('first.countries') }, country),
+    stack(field({ label: t('first.countries') }, country),
       vaults.length > 0 &&
         [vaultList(vaults, t('firstVault.legend'), [saved.vault]), note(t('firstVault.note')), invitationField(saved.invitation)],
       more))
-  const chosen = () => vaults.find(({ id }) => id === /** @type {any} */ (element.querySelector('[name=vault]:checked'))?.value)
-  /** @type {unknown} the vault whose offer the line shows */
-  let shown
-  const draw = async () => {
-    const vault = chosen()
-    const write = (/** @type {string | false} */ price) => replace(line,
-      t(!vault ? 'first.country' : vault.suggested ? 'first.suggested' : 'first.vault',
-        { country: countryName(country.value), vault: price ? `${vault?.name} (${price})` : vault?.name }))
-    write(false)
-    const offer = vault && (await offerOf(vault).catch(() => undefined))
-    if (vault !== chosen()) return
-    shown = offer && vault
-    if (offer?.price) write(priceOf(offer))
-    // She must look before she agrees to a price.
-    if (vaults.length > 0 && (!offer || offer.invitations || typeof offer.price === 'object')) element.open = true
-  }
+function selectedVault() {
+const radio = /** @type {HTMLInputElement | null} */ (element.querySelector('[name=vault]:checked'))
+return vaults.find(({ id }) => id === radio?.value)
+}
+/** @type {Vault | undefined} */
+let vaultWithShownPrice
+async function draw() {
+const vault = selectedVault()
+replace(line, homeText(country.value, vault))
+const offer = vault ? await offerOf(vault).catch(() => undefined) : undefined
+if (vault !== selectedVault()) return
+
+vaultWithShownPrice = offer ? vault : undefined
+if (offer?.price) replace(line, homeText(country.value, vault, priceOf(offer)))
+const needsAttention = !offer || offer.invitations || costsMoney(offer)
+if (vaults.length > 0 && needsAttention) element.open = true
+}
   element.addEventListener('change', draw)
   element.open = !guess && options.length > 1
   draw()
   return {
     element,
-    /** Runs a check of her choices, and shows them if it fails. So it does with a price that she has not seen yet.
-     * @param {() => Promise<void>} task */
-    async check(task) {
-      const unseen = chosen() !== shown && chosen()
-      try {
-        await task()
-        const offer = unseen && (await offerOf(unseen))
-        if (!offer || typeof offer.price !== 'object') return
-        await draw()
-        throw new Problem('error.first.price', { vault: unseen.name, price: priceOf(offer) })
+/**
+ * Runs a validation, and opens the choices if it fails or if the vault has a price that was not shown yet.
+ * @param {() => Promise<void>} validate
+ */
+async check(validate) {
+const vault = selectedVault()
+const priceWasShown = vault === vaultWithShownPrice
+try {
+await validate()
+if (!vault || priceWasShown) return
+const offer = await offerOf(vault)
+if (!offer || !costsMoney(offer)) return
+await draw()
+throw new Problem('error.first.price', { vault: vault.name, price: priceOf(offer) })
       } catch (error) {
         element.open = true
         element.scrollIntoView()
@@ -76,35 +86,55 @@ export function homeChoice(host, vaults, saved, more) {
   }
 }
 
+/** @param {VaultOffer} offer */
+const costsMoney = (offer) => typeof offer.price === 'object'
+
 /**
- * A field for an export. The browser reads it at once, and stores nothing. Questions about it come on a screen of their own.
- * @param {import('../ui/router.js').Context} context @param {Decision} decision
- * @param {string[]} wanted shapes. Records of others are left out
- * @param {boolean} lost she had picked one before a reload
+ * The sentence that names the chosen country and vault.
+ * @param {string} countryCode
+ * @param {Vault} [vault]
+ * @param {string} [price]
+ */
+function homeText(countryCode, vault, price) {
+const country = countryName(countryCode)
+if (!vault) return t('first.country', { country })
+const name = price ? `${vault.name} (${price})` : vault.name
+return t(vault.suggested ? 'first.suggested' : 'first.vault', { country, vault: name })
+}
+
+/**
+ * A field for an export. The browser reads it at once, and stores nothing. Questions about it come on a screen of their
+ * own.
+ * @param {Context} context
+ * @param {Decision} decision
+ * @param {string[]} wanted records of other shapes are left out
+ * @param {boolean} lost the holder had picked one before a reload
  */
 export function exportChoice({ host, signal }, decision, wanted, lost) {
   /** @type {Part[] | undefined} undefined while it is read */
   let parts = []
+// There is no session yet. Reading a file needs only its store.
   const visitor = /** @type {Session} */ (/** @type {unknown} */ ({ store: new Map() }))
   let remembered = {}
   const input = h('input', { type: 'file', multiple: true })
   const found = h('div', { class: 'stack', 'aria-live': 'polite' }, lost && notice('warning', t('first.export.again')))
   const what = listOf(wanted.map(shapeName))
-  const read = async (/** @type {import('../ui/actions.js').Say} */ say) => {
+  /** @param {Say} say */
+const read = async (say) => {
     const screen = /** @type {HTMLElement} */ (main.firstElementChild)
-    const { flowOf, readFirst } = await import('./import.js')
-    const flow = flowOf(visitor, [...(input.files ?? [])], '', signal)
+const { createFlow, readAndContinue } = await import('./import.js')
+const flow = createFlow(visitor, [...(input.files ?? [])], '', signal)
     flow.preview = async (all) => {
       parts = all.parts.filter(({ shape }) => wanted.includes(shape))
       remembered = flow.answers
-      const ask = () => flow.ask(all)
-      replace(found,
-        parts.length > 0 ? await summary(parts, decision, host.now(), ask) : notice('warning', t('first.export.none', { what })))
+if (parts.length > 0) replace(found, await summary(parts, decision, host.now(), () => flow.ask(all)))
+else replace(found, notice('warning', t('first.export.none', { what })))
       if (!screen.isConnected) show(screen)
     }
-    await readFirst(flow, signal, say)
-  }
-  input.addEventListener('change', () => run(input, async (say) => {
+await readAndContinue(flow, signal, say)
+}
+/** @param {Say} say */
+async function onFilesChosen(say) {
     replace(found)
     parts = undefined
     try {
@@ -115,38 +145,59 @@ export function exportChoice({ host, signal }, decision, wanted, lost) {
     } finally {
       parts ??= []
     }
-  }))
+}
+input.addEventListener('change', () => run(input, onFilesChosen))
   return {
     element: wanted.length > 0 && [field({ label: t('first.export', { what }), hint: t('first.export.hint') }, input), found],
     parts() {
       if (!parts) throw new Problem('error.first.reading')
       return parts
     },
-    /** A later import then reads her bank's files in the same way. @param {Session} session */
-    keep: (session) => session.store.set('import-answers', { ...session.store.get('import-answers'), ...remembered }),
+    /**
+     * Remembers how the file was read, so that a later import asks no questions again.
+     * @param {Session} session
+     */
+    saveAnswers: (session) => session.store.set('import-answers', { ...session.store.get('import-answers'), ...remembered }),
   }
 }
 
-/** @param {Part[]} parts @param {Decision} decision @param {number} now @param {() => void} ask shows the questions */
+/**
+ * @param {Part[]} parts
+ * @param {Decision} decision
+ * @param {number} now
+ * @param {() => void} ask shows the questions
+ */
 async function summary(parts, decision, now, ask) {
-  const [{ sample }, { assumptions, sums }] = await Promise.all([import('./import-preview.js'), import('./import-money.js')])
-  const counts = h('div')
-  const count = (/** @type {string} */ since) => replace(counts, parts.map(({ shape, months }) => {
-    const shared = [...months].reduce((n, [month, all]) => n + (month >= since ? all.length : 0), 0)
-    const counted = t(`count.${shape}`, { count: shared })
-    return h('p', { class: 'value' },
-      since ? t('request.goes.since', { counted, month: monthName(since) }) : t('request.goes.all', { counted }))
-  }))
-  decision.follow(() => count(decision.chosen.since))
+const [{ sampleRecords }, { assumptionWarnings, currencyTotals }] = await Promise.all([import('./import-preview.js'), import('./import-money.js')])
+const counts = h('div')
+decision.follow(() => {
+const lines = parts.map((part) => sharedCountLine(part.shape, countSince(part, decision.chosen.since), decision.chosen.since))
+replace(counts, lines)
+})
+
   const unread = parts.reduce((n, part) => n + part.unread.length, 0)
-  const months = decision.permission.shapes && monthChoice(decision, parts.flatMap((part) => [...part.months.keys()]), now)
-  const assumed = parts.flatMap(assumptions)
+const allMonths = parts.flatMap((part) => [...part.months.keys()])
+const months = decision.permission.shapes ? monthChoice(decision, allMonths, now) : undefined
+  const assumed = parts.flatMap(assumptionWarnings)
   return [
     h('div', null, note(t('request.goes')), counts),
-    parts.map(sums),
+    parts.map(currencyTotals),
     assumed.length > 0 && [assumed, actions(button(t('import.assumed.change'), ask))],
     unread > 0 && notice('warning', t('import.unread', { count: unread })),
-    h('details', null, h('summary', null, t('request.look')),
-      h('div', { class: 'stack' }, months, note(t('first.export.kept')), note(t('import.sample')), parts.map(sample))),
+    collapsible(t('request.look'),
+      stack(months, note(t('first.export.kept')), note(t('import.sample')), parts.map(sampleRecords))),
   ]
+}
+
+/**
+ * The number of records from a month on.
+ * @param {Part} part
+ * @param {string} since
+ */
+function countSince(part, since) {
+let count = 0
+for (const [month, records] of part.months) {
+if (month >= since) count += records.length
+}
+return count
 }

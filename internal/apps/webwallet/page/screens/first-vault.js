@@ -1,4 +1,4 @@
-// The last step of a new passport: the vault that is offered first when she adds data.
+// The last step of a new passport: the vault that is offered first when the holder adds data.
 import { Problem } from '../model/problem.js'
 import { activeVaults } from '../model/vaults.js'
 import { button, form } from '../ui/actions.js'
@@ -7,27 +7,33 @@ import { proceed } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { vaultList } from './vault-choice.js'
 
-/** @param {import('../ui/router.js').Context} context */
+/** @import { Context } from '../ui/router.js' */
+
+/** @param {Context} context */
 export default async function firstVault({ session, host }) {
   const providers = await activeVaults({ host }).catch(() => [])
-  const near = (/** @type {{ country: string }} */ vault) => Number(vault.country === session.passport.country)
+  /** @param {{ country: string }} vault */
+const near = (vault) => Number(vault.country === session.passport.country)
   const vaults = providers.toSorted((a, b) => near(b) - near(a))
+
   const head = { title: t('firstVault.title'), lead: t('firstVault.lead'), step: /** @type {[number, number]} */ ([5, 5]) }
   const ready = notice('good', t('firstVault.ready'))
   if (vaults.length === 0)
     return page(head, ready, note(t('firstVault.none')), button(t('continue'), proceed, { kind: 'primary' }))
 
   const choice = vaultList(vaults, t('firstVault.legend'), [])
-  // Her tick counts also if she leaves this screen without its buttons.
+// The choice counts even if the holder leaves this screen without pressing a button.
   choice.addEventListener('change', ({ target }) => session.store.set('vault', /** @type {HTMLInputElement} */ (target).value))
   const later = () => {
     session.store.remove('vault')
     return proceed()
   }
-  return page(head, ready,
-    form({ text: t('firstVault.done'), beside: [button(t('firstVault.later'), later, { kind: 'quiet' })] }, (data) => {
+/** @param {FormData} data */
+function submit(data) {
       if (!data.has('vault')) throw new Problem('error.firstVault')
       session.store.set('vault', data.get('vault'))
       return proceed()
-    }, choice, note(t('firstVault.note'))))
+}
+const laterButton = button(t('firstVault.later'), later, { kind: 'quiet' })
+return page(head, ready, form({ text: t('firstVault.done'), beside: [laterButton] }, submit, choice, note(t('firstVault.note'))))
 }

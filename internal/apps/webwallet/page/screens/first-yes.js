@@ -1,4 +1,5 @@
-// A request, for a person without a passport. Her one yes makes the passport, stores what she gives, and answers.
+// A company's request, for a person without a passport. One Yes creates the passport, stores the data that was entered,
+// and approves the request.
 import { shapes } from '../../../../../registry/client/js/shapes.js'
 import { checkRequest } from '../model/answer.js'
 import { Decision } from '../model/decision.js'
@@ -10,156 +11,248 @@ import { Store, tabDraft } from '../model/store.js'
 import { activeVaults } from '../model/vaults.js'
 import { actions, button, link } from '../ui/actions.js'
 import { h } from '../ui/dom.js'
-import { card, note, notice } from '../ui/parts.js'
+import { card, note, notice, stack } from '../ui/parts.js'
 import { enter } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { answerYes, cancel, consentPage, daysChoice, decisionForm, decline, folderFor, inWords } from './consent.js'
+import { answerYes, cancel, decline, inWords } from './consent-answer.js'
+import { consentPage, daysChoice, decisionForm, folderFor } from './consent.js'
 import { detailField, tidy } from './details.js'
 import { exportChoice, homeChoice } from './first-choices.js'
 import { newPassport } from './new-passport.js'
 import { localWarning, openSession } from './sign-in.js'
-import { chosenVault, invitationIn } from './vault-choice.js'
+import { chosenHome, chosenVault, invitationIn } from './vault-choice.js'
 
-/** @import { GrantRequest } from '../../../../../registry/client/js/index.js' */
+/** @import { Part } from '../../../../../registry/client/js/import/index.js' */
+/** @import { GrantRequest, Strand } from '../../../../../registry/client/js/index.js' */
+/** @import { Host } from '../model/host.js' */
 /** @import { Session } from '../model/session.js' */
+/** @import { Vault } from '../model/vaults.js' */
 /** @import { Say } from '../ui/actions.js' */
 /** @import { Child } from '../ui/dom.js' */
+/** @import { Context } from '../ui/router.js' */
 /** @import { Company } from './consent.js' */
 
-/** The members that she is asked for. */
-const asks = { name: ['name'], email: ['email'], address: ['street_address', 'postal_code', 'locality', 'country'] }
+/**
+ * @typedef {object} Entries what the form held when Yes was pressed
+ * @property {Record<string, string>} typed the values of the name and address fields
+ * @property {Part[]} parts the records of a chosen export file
+ * @property {string[]} filled the shapes (record types) for which there is data
+ * @property {number} days how long the grant lasts
+ * @property {string} since the first month that is shared
+ */
+
+/** The form's fields for each shape that can be typed in. */
+const fieldsByShape = { name: ['name'], email: ['email'], address: ['street_address', 'postal_code', 'locality', 'country'] }
 
 /**
- * @param {import('../ui/router.js').Context} context without a session
- * @param {GrantRequest} request is checked
+ * @param {Context} context has no session
+ * @param {GrantRequest} request already verified
  * @param {Company} company
- * @param {{ open: (say: Say) => unknown, ways: Child }} others for a person who has a passport
+ * @param {{ unlock: (say: Say) => unknown, otherWays: Child }} options for a person who does have a passport
  */
-export async function firstYes(context, request, company, { open, ways }) {
-  const { host } = context
-  const { permission, links, signInAlone } = request
-  const decision = new Decision(request)
-  const top = signInAlone
-    ? [actions(button(t('login.yes'), open, { kind: 'primary' })), h('h2', null, t('first.none'))]
-    : h('div', { class: 'returning' }, note(t('first.have')),
-      actions(button(t(request.signIn ? 'login.yes' : 'welcome.open'), open, { kind: 'quiet' })))
-  const vaults = signInAlone ? [] : await activeVaults({ host })
-  const impossible = host.countries.length === 0 ? t(host.testOnly ? 'error.noTestCountry' : 'error.noCountry')
-    : !signInAlone && vaults.length === 0 && t('error.form.noVault')
-  const no = () => {
-    tabDraft.clear()
-    decision.forget()
-    return cancel(host, request)
-  }
-  if (impossible || links.length > 0) {
-    return consentPage(host, request, company, decision, (further) => [
-      top,
-      impossible ? notice('warning', impossible) : notice('info', t('first.links')),
-      further,
-      ways,
-      h('div', { class: 'decision' }, actions(!impossible && link(t('welcome.begin'), '#/begin', { kind: 'primary' }),
-        button(t('request.no'), no, { kind: 'primary' }))),
-    ])
-  }
+export async function firstYes(context, request, company, { unlock, otherWays }) {
+const { host } = context
+const decision = new Decision(request)
+const signUp = new SignUp(context, request, company, decision)
+const prompt = unlockPrompt(request, unlock)
+const vaults = request.signInAlone ? [] : await activeVaults({ host })
 
-  const saved = tabDraft.get(company.id) ?? {}
-  const readable = permission.actions.includes('read') ? shapesAsked(request) : []
-  const names = Object.entries(asks).flatMap(([shape, members]) => (readable.includes(shape) ? members : []))
-  const picked = exportChoice(context, decision, readable.filter((shape) => shapes[shape].dated), Boolean(saved.picked))
-  const home = homeChoice(host, vaults, saved, [!signInAlone && daysChoice(decision), ways])
-  const steps = new FirstYes(context, request, company, decision)
-  const form = decisionForm(t(signInAlone ? 'first.create' : 'first.yes'), async (data, say) => {
-    const { days, since } = decision.chosen
-    const typed = Object.fromEntries(names.map((name) => [name, tidy(data.get(name))]))
-    const filled = Object.keys(fields).filter((shape) => withChanges(/** @type {any} */ (shape), undefined, typed))
-    if (names.length > 0 && filled.length === 0) {
-      if (given) given.querySelector('input')?.focus()
-      throw new Problem('error.first.empty')
-    }
-    const parts = picked.parts()
-    await home.check(async () => {
-      const vault = !signInAlone && vaults.find(({ id }) => id === chosenVault(data))
-      if (vault) await demandFit(vault, request, invitationIn(data))
-    })
-    const imported = new Set(parts.map(({ shape }) => shape))
-    await steps.run(data, say, { typed, parts, filled: [...filled, ...imported], days, since }, picked.keep)
-  }, () => (steps.session ? decline(steps.session, request, decision).finally(tabDraft.clear) : no()))
-  // For a sign-in alone, the main button asks for a passkey that she has.
-  if (signInAlone) for (const control of form.querySelectorAll('.decision .button')) control.className = 'button secondary'
-  form.addEventListener('input', ({ target }) => {
-    const { files, name, value } = /** @type {HTMLInputElement} */ (target)
-    steps.save(new FormData(form), files ? { picked: files.length > 0 } : {})
-    if (name === 'vault') decision.change({ vault: value })
-  })
-  const given = (names.length > 0 || picked.element) && card(
-    names.map((name) => detailField(name, saved[name])), picked.element,
-    !permission.shapes && note(t('first.whole')))
-  const more = [note(t('first.note')), note(t('login.same')), !host.testOnly && localWarning(host)]
-  return consentPage(host, request, company, decision, (further) => {
-    // What her yes makes comes first, so that it is in view with Yes.
-    form.prepend(h('div', { class: 'stack' }, home.element, given, further, more))
-    return [top, form]
-  })
+// Identity links cannot be had in one step: they need a passport first.
+const error = signUpError(host, request, vaults)
+if (error || request.links.length > 0) {
+const reason = error ? notice('warning', error) : notice('info', t('first.links'))
+const buttons = actions(!error && link(t('welcome.begin'), '#/begin', { kind: 'primary' }), button(t('request.no'), () => signUp.decline(), { kind: 'primary' }))
+return consentPage(host, request, company, decision, (furtherTerms) => [prompt, reason, furtherTerms, otherWays, h('div', { class: 'decision' }, buttons)])
 }
 
-/** The steps after her yes. A second run goes on where the first has failed, also after a reload. */
-class FirstYes {
-  /** @type {Awaited<ReturnType<typeof newPassport>> | undefined} */
-  #made
+const { form, inputs } = signUpForm(signUp, vaults, otherWays)
+const notes = [note(t('first.note')), note(t('login.same')), !host.testOnly && localWarning(host)]
+return consentPage(host, request, company, decision, (furtherTerms) => {
+// The inputs come first, so that they are in view together with Yes.
+form.prepend(stack(inputs, furtherTerms, notes))
+return [prompt, form]
+})
+}
 
-  /** @param {import('../ui/router.js').Context} context @param {GrantRequest} request @param {Company} company
-   * @param {Decision} decision */
-  constructor(context, request, company, decision) {
-    this.decision = decision
-    this.context = context
-    this.request = request
-    this.company = company
-  }
+/**
+ * Offers to use an existing passport.
+ * @param {GrantRequest} request
+ * @param {(say: Say) => unknown} unlock
+ */
+function unlockPrompt(request, unlock) {
+if (request.signInAlone) return [actions(button(t('login.yes'), unlock, { kind: 'primary' })), h('h2', null, t('first.none'))]
 
-  get session() {
-    return this.#made?.session
-  }
+const unlockButton = button(t(request.signIn ? 'login.yes' : 'welcome.open'), unlock, { kind: 'quiet' })
+return h('div', { class: 'returning' }, note(t('first.have')), actions(unlockButton))
+}
 
-  /** Keeps her entries for a reload. @param {FormData} data @param {object} [more] */
-  save(data, more) {
-    const entries = Object.fromEntries([...data].filter(([, value]) => typeof value === 'string'))
-    tabDraft.set(this.company.id, { ...tabDraft.get(this.company.id), ...entries, ...more })
-  }
+/**
+ * Why nobody can sign up on this host, or undefined if one can.
+ * @param {Host} host
+ * @param {GrantRequest} request
+ * @param {Vault[]} vaults
+ */
+function signUpError(host, request, vaults) {
+if (host.countries.length === 0) return t(host.testOnly ? 'error.noTestCountry' : 'error.noCountry')
+if (!request.signInAlone && vaults.length === 0) return t('error.form.noVault')
+return undefined
+}
 
-  /** @param {string} country @param {Say} say */
-  async #passport(country, say) {
-    if (!new Store('settings').get('passport')) return newPassport(this.context, country, say)
-    const device = await usePasskey()
-    const session = await openSession(this.context.host, device)
-    if (device.id === tabDraft.get(this.company.id)?.passport) return { session, device }
-    await enter(session) // she has another passport, whose data must not be overwritten
-    return undefined
-  }
+/**
+ * Builds the form with Yes and No, and the inputs that the caller places in it.
+ * @param {SignUp} signUp
+ * @param {Vault[]} vaults
+ * @param {Child} otherWays
+ */
+function signUpForm(signUp, vaults, otherWays) {
+const { context, request, company, decision } = signUp
+const { permission, signInAlone } = request
+const draft = tabDraft.get(company.id) ?? {}
+const readable = permission.actions.includes('read') ? shapesAsked(request) : []
+const importable = readable.filter((shape) => shapes[shape].dated)
+const fieldNames = Object.entries(fieldsByShape).flatMap(([shape, names]) => (readable.includes(shape) ? names : []))
 
-  /**
-   * @param {FormData} data @param {Say} say
-   * @param {Pick<Parameters<typeof storeFirst>[2], 'typed' | 'parts' | 'filled'> & { days: number, since: string }} given
-   * @param {(session: Session) => void} onStored
-   */
-  async run(data, say, { days, since, ...given }, onStored) {
-    const { request, context: { host, signal } } = this
-    const all = request.signInAlone ? ['passport', 'answer'] : ['passport', 'vault', 'data', 'answer']
-    const step = (/** @type {string} */ name, text = t(`first.step.${name}`)) => {
-      if (signal.aborted) throw new Problem('error.first.stopped')
-      say(`${t('step', { at: all.indexOf(name) + 1, of: all.length })}: ${text}`)
-    }
-    step('passport')
-    await checkRequest(host.visitor, request).catch(inWords)
-    this.#made ??= await this.#passport(String(data.get('registry')), (text) => step('passport', text))
-    if (!this.#made) return
-    const { session, device } = this.#made
-    this.save(data, { passport: session.id })
-    const strands = request.signInAlone ? [] : await storeFirst(session, request,
-      { ...given, home: { provider: chosenVault(data), invitation: invitationIn(data) }, folder: folderFor(request) }, step)
-    onStored(session)
-    tabDraft.clear() // from here on, a reload leads to the screens of a person who has a passport
-    step('answer')
-    await answerYes(session, request, this.company.record.name, this.decision,
-      { signer: await session.grantSigner(device), strands, days, since })
-  }
+const exportFile = exportChoice(context, decision, importable, Boolean(draft.picked))
+const home = homeChoice(context.host, vaults, draft, [!signInAlone && daysChoice(decision), otherWays])
+const asksForData = fieldNames.length > 0 || Boolean(exportFile.element)
+const detailFields = fieldNames.map((name) => detailField(name, draft[name]))
+const dataCard = card(detailFields, exportFile.element, !permission.shapes && note(t('first.whole')))
+/**
+ * @param {FormData} data
+ * @param {Say} say
+ */
+async function submit(data, say) {
+const { days, since } = decision.chosen
+const typed = Object.fromEntries(fieldNames.map((name) => [name, tidy(data.get(name))]))
+const typedShapes = Object.keys(fields).filter((shape) => withChanges(/** @type {any} */ (shape), undefined, typed))
+if (fieldNames.length > 0 && typedShapes.length === 0) {
+dataCard.querySelector('input')?.focus()
+throw new Problem('error.first.empty')
+}
+
+const parts = exportFile.parts()
+await home.check(() => checkVault(request, vaults, data))
+
+const importedShapes = new Set(parts.map(({ shape }) => shape))
+const filled = [...typedShapes, ...importedShapes]
+await signUp.run(data, say, { typed, parts, filled, days, since }, exportFile.saveAnswers)
+}
+const form = decisionForm(t(signInAlone ? 'first.create' : 'first.yes'), submit, () => signUp.decline())
+if (signInAlone) {
+// The primary button is then the one that asks for an existing passkey.
+for (const control of form.querySelectorAll('.decision .button')) control.className = 'button secondary'
+}
+form.addEventListener('input', ({ target }) => {
+const { files, name, value } = /** @type {HTMLInputElement} */ (target)
+signUp.saveDraft(new FormData(form), files ? { picked: files.length > 0 } : {})
+if (name === 'vault') decision.change({ vault: value })
+})
+return { form, inputs: [home.element, asksForData && dataCard] }
+}
+
+/**
+ * Throws if the chosen vault cannot serve the request.
+ * @param {GrantRequest} request
+ * @param {Vault[]} vaults
+ * @param {FormData} data
+ */
+async function checkVault(request, vaults, data) {
+if (request.signInAlone) return
+const vault = vaults.find(({ id }) => id === chosenVault(data))
+if (vault) await demandFit(vault, request, invitationIn(data))
+}
+
+/** The steps after Yes. A second run resumes where the first one failed, also after a reload. */
+class SignUp {
+/** @type {Awaited<ReturnType<typeof newPassport>> | undefined} */
+#passport
+
+/**
+ * @param {Context} context
+ * @param {GrantRequest} request
+ * @param {Company} company
+ * @param {Decision} decision
+ */
+constructor(context, request, company, decision) {
+this.context = context
+this.request = request
+this.company = company
+this.decision = decision
+}
+
+/**
+ * Saves the form's text fields, so that they survive a reload.
+ * @param {FormData} data
+ * @param {object} [extra]
+ */
+saveDraft(data, extra) {
+const entries = Object.fromEntries([...data].filter(([, value]) => typeof value === 'string'))
+tabDraft.set(this.company.id, { ...tabDraft.get(this.company.id), ...entries, ...extra })
+}
+
+/** Denies the request, and discards the draft. */
+decline() {
+const session = this.#passport?.session
+if (session) return decline(session, this.request, this.decision).finally(tabDraft.clear)
+
+tabDraft.clear()
+this.decision.forget()
+return cancel(this.context.host, this.request)
+}
+
+/**
+ * @param {FormData} data
+ * @param {Say} say
+ * @param {Entries} entries
+ * @param {(session: Session) => void} onStored
+ */
+async run(data, say, { days, since, ...records }, onStored) {
+const { request } = this
+const { host, signal } = this.context
+const steps = request.signInAlone ? ['passport', 'answer'] : ['passport', 'vault', 'data', 'answer']
+/**
+ * @param {string} name
+ * @param {string} [text]
+ */
+function beginStep(name, text = t(`first.step.${name}`)) {
+if (signal.aborted) throw new Problem('error.first.stopped')
+say(`${t('step', { at: steps.indexOf(name) + 1, of: steps.length })}: ${text}`)
+}
+beginStep('passport')
+await checkRequest(host.visitor, request).catch(inWords)
+const country = String(data.get('registry'))
+this.#passport ??= await this.#createOrResumePassport(country, (text) => beginStep('passport', text))
+if (!this.#passport) return
+const { session, device } = this.#passport
+this.saveDraft(data, { passport: session.id })
+
+/** @type {Strand[]} */
+let strands = []
+if (!request.signInAlone) {
+const firstData = { ...records, home: chosenHome(data), folder: folderFor(request) }
+strands = await storeFirst(session, request, firstData, beginStep)
+}
+onStored(session)
+tabDraft.clear() // from here on, a reload leads to the screens of a person who has a passport
+
+beginStep('answer')
+const signer = await session.grantSigner(device)
+await answerYes(session, request, this.company.record.name, this.decision, { signer, strands, days, since })
+}
+
+/**
+ * @param {string} country
+ * @param {Say} say
+ */
+async #createOrResumePassport(country, say) {
+if (!new Store('settings').get('passport')) return newPassport(this.context, country, say)
+
+const device = await usePasskey()
+const session = await openSession(this.context.host, device)
+if (device.id === tabDraft.get(this.company.id)?.passport) return { session, device }
+
+// The passkey belongs to another passport, whose data must not be overwritten.
+await enter(session)
+return undefined
+}
 }

@@ -1,4 +1,4 @@
-// A new folder, or a change of one.
+// The form that creates or edits a folder (a strand): its kinds of data, tags and visibility.
 import { covers, isOpen } from '../../../../../registry/client/js/index.js'
 import { grantsAt, linkStrandId } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
@@ -16,68 +16,105 @@ import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Session } from '../model/session.js' */
+/** @import { Say } from '../ui/actions.js' */
+/** @import { Context } from '../ui/router.js' */
 
 const common = ['PurchasesAndSpendingHabit', 'Interest', 'Contact', 'Financial', 'Health', 'Location', 'Picture',
   'PersonalDocuments', 'Professional', 'Education', 'TravelHistory', 'BrowsingBehaviour']
 
-/** @param {import('../ui/router.js').Context} context */
+const maxKinds = 16
+const maxTags = 16
+
+/** @param {Context} context */
 export default async function folderForm({ session, host, params: [id] }) {
   const old = id ? named(session, id) : undefined
-  const [{ classes }, vaults] = await Promise.all([host.file('vocabulary.json'), !old && vaultChoice(session, t('form.vault'))])
-  const submit = async (/** @type {FormData} */ data, /** @type {(text: string) => void} */ say) => {
+  const [{ classes }, vaults] = await Promise.all([host.file('vocabulary.json'), old ? undefined : vaultChoice(session, t('form.vault'))])
+  /**
+   * @param {FormData} data
+   * @param {Say} say
+   */
+const submit = async (data, say) => {
     const about = read(data, classes)
     const name = old?.id ?? labelOf(String(data.get('name')).trim() || kindName(about.class[0]))
     if (!/^[a-z]/.test(name)) throw new Problem('error.form.name')
     if (!old && name === linkStrandId) throw new Problem('error.folder.taken')
-    if (old && !(await agreesToStop(session, { ...old, ...about }))) return
+if (old) {
+const confirmed = await agreesToStop(session, { ...old, ...about })
+if (!confirmed) return
+}
+
     say(t('form.saving'))
     if (old) await editStrand(session, old, about)
     else await addStrand(session, { id: name, provider: chosenVault(data), ...about }, invitationIn(data))
     toast(t('form.saved'))
     await go(`#/data/${name}`, { replace: true })
   }
-  const kinds = old?.class ?? []
   const title = old ? t('form.edit', { folder: folderName(id) }) : t('data.add')
-  return page({ title, back: old ? `#/data/${id}` : '#/data' }, form(t(old ? 'form.save' : 'form.add'), submit,
+const back = old ? `#/data/${id}` : '#/data'
+return page({ title, back }, form(t(old ? 'form.save' : 'form.add'), submit, folderFields(Object.keys(classes), old), vaults))
+}
+
+/**
+ * @param {string[]} allKinds
+ * @param {Strand} [old]
+ */
+function folderFields(allKinds, old) {
+  const kinds = old?.class ?? []
+const visibility = old?.visibility ?? 'granted'
+const visibilities = ['granted', 'public'].map((value) => ({ value, label: t(`folder.${value}`), detail: t(`form.${value}`), checked: value === visibility }))
+return [
     kinds.length > 0 && choices({ legend: t('form.kind'), name: 'class', several: true },
       kinds.map((iri) => ({ value: iri, label: kindName(iri), checked: true }))),
     field({ label: t(kinds.length > 0 ? 'form.kind.more' : 'form.kind'), hint: t('form.kind.hint') },
-      kindSelect(Object.keys(classes).filter((iri) => !kinds.includes(iri)))),
+      kindSelect(allKinds.filter((iri) => !kinds.includes(iri)))),
     !old && field({ label: t('form.name'), hint: t('form.name.hint') },
       h('input', { name: 'name', maxlength: 32, autocomplete: 'off' })),
     field({ label: t('form.tags'), hint: t('form.tags.hint') },
       h('input', { name: 'tags', value: old?.tags?.join(', '), autocomplete: 'off', autocapitalize: 'none' })),
-    choices({ legend: t('form.visibility'), name: 'visibility' }, ['granted', 'public'].map((value) =>
-      ({ value, label: t(`folder.${value}`), detail: t(`form.${value}`), checked: value === (old?.visibility ?? 'granted') }))),
-    vaults))
+choices({ legend: t('form.visibility'), name: 'visibility' }, visibilities)]
 }
 
 /** @param {string[]} all */
 function kindSelect(all) {
-  const option = (/** @type {string} */ value) => h('option', { value }, kindName(value))
+  /** @param {string} value */
+const option = (value) => h('option', { value }, kindName(value))
   const collator = new Intl.Collator(locale())
+const frequent = common.flatMap((name) => all.filter((iri) => iri.endsWith(`#${name}`)))
+const alphabetical = all.toSorted((a, b) => collator.compare(kindName(a), kindName(b)))
   return h('select', { name: 'class' },
     h('option', { value: '' }, t('form.choose')),
     h('optgroup', { label: t('form.kind.common') },
-      common.flatMap((name) => all.filter((iri) => iri.endsWith(`#${name}`))).map(option)),
-    h('optgroup', { label: t('form.kind.all') }, all.toSorted((a, b) => collator.compare(kindName(a), kindName(b))).map(option)))
+frequent.map(option)), h('optgroup', { label: t('form.kind.all') }, alphabetical.map(option)))
 }
 
-/** @param {FormData} data @param {Record<string, { special?: boolean }>} classes */
+/**
+ * @param {FormData} data
+ * @param {Record<string, { special?: boolean }>} classes
+ */
 function read(data, classes) {
   const kinds = data.getAll('class').map(String).filter(Boolean)
   const typed = String(data.get('tags')).split(/[,;#\n]/).map((tag) => tag.trim()).filter(Boolean)
   const tags = [...new Set(typed.map(labelOf))]
   const visibility = /** @type {Strand['visibility']} */ (data.get('visibility'))
-  if (kinds.length === 0 || kinds.length > 16) throw new Problem('error.form.kind')
-  if (tags.length > 16 || tags.includes('')) throw new Problem('error.form.tags')
+
+  if (kinds.length === 0 || kinds.length > maxKinds) throw new Problem('error.form.kind')
+  if (tags.length > maxTags || tags.includes('')) throw new Problem('error.form.tags')
   if (visibility === 'public' && kinds.some((iri) => classes[iri]?.special)) throw new Problem('error.form.special')
   return { class: kinds, tags, visibility }
 }
 
-/** Asks first if a change would stop grants. @param {Session} session @param {Strand} strand as it is to be */
+/**
+ * Asks first if a change would stop grants.
+ * @param {Session} session
+ * @param {Strand} strand as it is to be
+ */
 async function agreesToStop(session, strand) {
-  const count = grantsOf(strand, await grantsAt(session, strand.provider)).filter(({ status, content }) =>
-    status === 'live' && (!covers(content, strand.class) || (isOpen(content) && strand.visibility !== 'public'))).length
-  return count === 0 || confirm({ title: t('form.stops.title'), body: t('form.stops', { count }), yes: t('form.save') })
+const grants = grantsOf(strand, await grantsAt(session, strand.provider))
+const affected = grants.filter(({ status, content }) => {
+if (status !== 'live') return false
+const losesPublicAccess = isOpen(content) && strand.visibility !== 'public'
+return !covers(content, strand.class) || losesPublicAccess
+})
+if (affected.length === 0) return true
+return confirm({ title: t('form.stops.title'), body: t('form.stops', { count: affected.length }), yes: t('form.save') })
 }

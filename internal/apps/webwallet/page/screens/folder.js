@@ -1,4 +1,4 @@
-// One folder: its files, who may read it, and its end.
+// The screen of one folder (a strand): its files, uploads, who may read it, and its deletion.
 import { isFileName, Refusal } from '../../../../../registry/client/js/index.js'
 import { parseName } from '../../../../../registry/client/js/shapes.js'
 import { nameOf } from '../model/parties.js'
@@ -12,34 +12,42 @@ import { confirm, toast } from '../ui/dialog.js'
 import { h, replace } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
 import { paged } from '../ui/lists.js'
-import { empty, list, notice, page, row, section } from '../ui/parts.js'
+import { alertBox, empty, list, notice, page, paragraph, row, section } from '../ui/parts.js'
 import { go, redraw } from '../ui/router.js'
 import { date, t } from '../ui/text.js'
 import { dotted, fileName, folderName, kindName, listOf, size } from '../ui/words.js'
-import { audience, downloadButton, grantsOf } from './data.js'
 import { grantList } from './company.js'
+import { audience, downloadButton, grantsOf } from './data.js'
 import { offerTakeOut } from './take-out.js'
 import { unreadableSection } from './unreadable.js'
 
 /** @import { Files, Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Session } from '../model/session.js' */
+/** @import { Say } from '../ui/actions.js' */
+/** @import { Context } from '../ui/router.js' */
 
-/** The strand that a route names. @param {Session} session @param {string} id */
+/**
+ * The strand that a route names.
+ * @param {Session} session
+ * @param {string} id
+ */
 export function named(session, id) {
   const strand = strandOf(session, id)
   if (!strand || isLinkStrand(strand)) throw new Problem('error.folder.missing')
   return strand
 }
 
-/** @param {import('../ui/router.js').Context} context */
+/** @param {Context} context */
 export default async function folder({ session, params: [id], signal }) {
   const strand = named(session, id)
-  const [marks, readers] = [h('div', { class: 'marks' }, audience([strand])), h('div', { class: 'stack', hidden: true })]
+  const marks = h('div', { class: 'marks' }, audience([strand]))
+const readers = h('div', { class: 'stack', hidden: true })
   const [vault, content] = await Promise.all([
     nameOf(session, strand.provider),
     contents(session, strand).catch((error) => trouble(session, strand, error)),
   ])
-  listedAt(session, strand.provider).then(async (all) => {
+/** @param {Awaited<ReturnType<typeof listedAt>>} all */
+async function showReaders(all) {
     const grants = grantsOf(strand, all.grants)
     const unreadable = all.unreadable.filter((grant) => mayCover(grant, [strand]))
     replace(marks, audience([strand], grants, unreadable))
@@ -48,33 +56,50 @@ export default async function folder({ session, params: [id], signal }) {
       grants.length > 0 && section(t('folder.readers'), await grantList(session, grants)),
       await unreadableSection(session, unreadable))
     readers.hidden = false
-  }, () => {}) // the list of files has told of that
+}
+listedAt(session, strand.provider).then(showReaders, () => {}) // the list of files shows the vault's error
+
   const lead = dotted(listOf((strand.class ?? []).map(kindName)), vault)
   return page({ title: folderName(id), lead, back: '#/data' }, marks, content, readers,
     section(t('data.more'), list(
       row({ icon: 'sheet', href: `#/data/${id}/edit`, title: t('folder.edit'), detail: t('folder.edit.hint') }),
       row({ icon: 'globe', href: `#/data/${id}/publish`, title: t('publish.title'), detail: t('publish.hint') }))),
-    actions(button(t('folder.delete'), async () => {
-      const title = t('folder.delete.title', { folder: folderName(id) })
-      const body = t((await finalVault(session, strand)) ? 'folder.delete.final' : 'folder.delete.body', { vault })
-      if (!(await confirm({ title, body, yes: t('folder.delete'), danger: true }))) return
+actions(button(t('folder.delete'), () => deleteFolder(session, strand, vault), { icon: 'trash' })))
+}
+
+/**
+ * @param {Session} session
+ * @param {Strand} strand
+ * @param {string} vault its name
+ */
+async function deleteFolder(session, strand, vault) {
+const title = t('folder.delete.title', { folder: folderName(strand.id) })
+const isPermanent = Boolean(await finalVault(session, strand))
+const body = t(isPermanent ? 'folder.delete.final' : 'folder.delete.body', { vault })
+      const confirmed = await confirm({ title, body, yes: t('folder.delete'), danger: true })
+if (!confirmed) return
+
       await deleteStrand(session, strand)
       toast(t('folder.deleted'))
       await go('#/data', { replace: true })
-    }, { icon: 'trash' })))
 }
 
-/** @param {Session} session @param {Strand} strand */
+/**
+ * @param {Session} session
+ * @param {Strand} strand
+ */
 async function contents(session, strand) {
   const place = await filesOf(session, strand)
   const { files, omitted } = await place.list()
   files.sort((a, b) => Date.parse(b.modified ?? '') - Date.parse(a.modified ?? '') || a.name.localeCompare(b.name))
-  const rows = (/** @type {typeof files} */ some) => some.map((file) => row({
+  /** @param {typeof files} some */
+const rows = (some) => some.map((file) => row({
     icon: 'file',
     href: `#/data/${strand.id}/file/${encodeURIComponent(file.name)}`,
     title: fileName(file.name),
     detail: dotted(size(file.size), file.modified && date(Date.parse(file.modified))),
   }))
+// The types of records in this folder that have a screen of their own.
   const shapes = ['purchase', 'transaction', 'listening', 'viewing'].filter((shape) =>
     strandsOf(session, shape).some(({ id }) => id === strand.id) && files.some((file) => parseName(file.name)?.shape === shape))
   return [
@@ -83,24 +108,34 @@ async function contents(session, strand) {
     actions(uploader(place, await finalVault(session, strand)),
       files.length > 0 && downloadButton(session, [strand], 'folder.download', strand.id)),
     omitted > 0 && notice('warning', t('folder.omitted', { count: omitted })),
-    files.length > 0 ? await paged(files, rows) : empty('file', h('p', null, t('folder.empty'))),
+    files.length > 0 ? await paged(files, rows) : empty('file', paragraph(t('folder.empty'))),
   ]
 }
 
-/** @param {Files} place @param {string} [vault] its name, if it keeps no deleted files */
+/**
+ * @param {Files} place
+ * @param {string} [vault] its name, if it keeps no deleted files
+ */
 function uploader(place, vault) {
   const input = h('input', { type: 'file', multiple: true, hidden: true })
   const control = button(t('folder.upload'), () => input.click(), { kind: 'primary', icon: 'upload' })
-  input.addEventListener('change', () => run(control, async (say) => {
+/** @param {Say} say */
+async function onFilesChosen(say) {
     const chosen = [...(input.files ?? [])]
     input.value = ''
     await storeAll(place, chosen, say, vault)
-  }))
+}
+input.addEventListener('change', () => run(control, onFilesChosen))
   return [control, input]
 }
 
-/** A file that this device cannot read stops no other. Any other failure stops the rest.
- * @param {Files} place @param {File[]} files @param {import('../ui/actions.js').Say} say @param {string} [vault] */
+/**
+ * Uploads files. One that this device cannot read is skipped. Any other failure stops the rest.
+ * @param {Files} place
+ * @param {File[]} files
+ * @param {Say} say
+ * @param {string} [vault]
+ */
 async function storeAll(place, files, say, vault) {
   const unread = []
   let count = 0
@@ -108,7 +143,8 @@ async function storeAll(place, files, say, vault) {
   for (const [at, file] of files.entries()) {
     say(t('file.progress', { at: at + 1, of: files.length }))
     try {
-      if (await store(place, file, vault)) count++
+const uploaded = await store(place, file, vault)
+if (uploaded) count++
     } catch (error) {
       if (!(error instanceof Refusal) || error.reason !== 'local-file') {
         stopped = t('error.upload', { name: fitName(file.name), why: explain(error) })
@@ -124,7 +160,12 @@ async function storeAll(place, files, say, vault) {
   if (local || stopped) throw new Problem('error.upload.both', { local, stopped })
 }
 
-/** Stores a file, and asks before it replaces another. @param {Files} place @param {File} file @param {string} [vault] */
+/**
+ * Stores a file, and asks before it replaces another.
+ * @param {Files} place
+ * @param {File} file
+ * @param {string} [vault]
+ */
 async function store(place, file, vault) {
   const name = fitName(file.name)
   try {
@@ -133,22 +174,36 @@ async function store(place, file, vault) {
     if (!(error instanceof Refusal) || error.reason !== 'precondition') throw error
     const body = [t('file.replace.body', { name }), vault && t('deleted.final', { vault })].filter(Boolean).join(' ')
     const question = { title: t('file.replace.title'), body, yes: t('file.replace') }
-    if (!(await confirm(question))) return false
+    const confirmed = await confirm(question)
+if (!confirmed) return false
+
     await place.put(name, file)
   }
   return true
 }
 
-/** A name that vaults take, as near as possible to the one on her device. @param {string} name */
+/**
+ * A name that vaults take, as near as possible to the one on the holder's device.
+ * @param {string} name
+ */
 function fitName(name) {
-  let fit = name.toWellFormed().normalize().replace(/[\p{Cc}\p{Bidi_Control}\\/]|%(?=2e(\.|%2e)*$)|^(?=[. ]*(;|$))/giu, '_')
-  while (!isFileName(fit)) fit = fit.replace(/.(\.\w{1,8})?$/su, '$1') // it is too long
+// Control characters, slashes, and what a server could read as "." or "..".
+const unsafe = /[\p{Cc}\p{Bidi_Control}\\/]|%(?=2e(\.|%2e)*$)|^(?=[. ]*(;|$))/giu
+let fit = name.toWellFormed().normalize().replace(unsafe, '_')
+// Only the length can be wrong now, so drop characters before the extension.
+while (!isFileName(fit)) fit = fit.replace(/.(\.\w{1,8})?$/su, '$1')
   return fit
 }
 
-/** What stands in for the files if the vault has not listed them.
- * @param {Session} session @param {Strand} strand @param {unknown} error */
-const trouble = (session, strand, error) => [
-  h('div', { role: 'alert' }, notice('danger', explain(error))),
+/**
+ * What stands in for the files if the vault has not listed them.
+ * @param {Session} session
+ * @param {Strand} strand
+ * @param {unknown} error
+ */
+function trouble(session, strand, error) {
+  return [
+  alertBox(explain(error)),
   actions(button(t('again'), redraw, { kind: 'primary' }), button(t('takeOut'), () => offerTakeOut(session, [strand]))),
 ]
+}

@@ -5,22 +5,25 @@ import { badge, list, note, page, row } from '../ui/parts.js'
 import { t } from '../ui/text.js'
 import { evidenceOf, whatChanged, whenAndBy } from './changes.js'
 
+/** @import { Context } from '../ui/router.js' */
+
 const atOnce = 50
 
-/** @param {import('../ui/router.js').Context} context */
+/** @param {Context} context */
 export default async function history({ session }) {
   await session.refresh()
   if (session.passport.changes.length === 0) throw new Problem('error.registry.unavailable')
+
   const evidence = await evidenceOf(session)
   const rest = session.passport.changes.toReversed()
   const rows = list()
   const more = actions(button(t('history.more'), add))
   function add() {
-    rows.append(...rest.splice(0, atOnce).map((change) => row({
-      title: whatChanged(change, evidence),
-      detail: whenAndBy(change, evidence, session.device.rotation.multikey),
-      end: change.undone && badge(t('history.undone')),
-    })))
+for (const change of rest.splice(0, atOnce)) {
+const title = whatChanged(change, evidence)
+const detail = whenAndBy(change, evidence, session.device.rotation.multikey)
+rows.append(row({ title, detail, end: change.undone && badge(t('history.undone')) }))
+}
     more.hidden = rest.length === 0
   }
   add()

@@ -1,4 +1,4 @@
-// A new identity link: through an attestor's login, or from the file of one that checks people at a desk.
+// Adds an identity link: by logging in at an attestor, or from a file that an attestor has issued in person.
 import { linkKinds } from '../../../../../registry/client/js/index.js'
 import { beginLogin } from '../model/link-login.js'
 import { keepLink, linkStrand, readSaved } from '../model/links.js'
@@ -10,27 +10,61 @@ import { card, choices, facts, field, list, note, notice, page, row } from '../u
 import { go } from '../ui/router.js'
 import { countryName, t } from '../ui/text.js'
 import { dotted, listOf } from '../ui/words.js'
-import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 import { routeOf } from './identities.js'
+import { chosenHome, vaultChoice } from './vault-choice.js'
 
 /** @import { LinkKind } from '../../../../../registry/client/js/claims.js' */
+/** @import { Home } from '../model/links.js' */
 /** @import { Session } from '../model/session.js' */
+/** @import { Say } from '../ui/actions.js' */
+/** @import { Child } from '../ui/dom.js' */
+/** @import { Context } from '../ui/router.js' */
 
-/** The route of this screen. next is the one at which she goes on. @param {'add' | 'file'} way */
-export const addRoute = (way, kind = '', next = '') =>
-  `#/identities/${way}${kind && `/${kind}`}${kind && next && `/${encodeURIComponent(next)}`}`
+/**
+ * @typedef {object} Options
+ * @property {string} kind of the link, or '' if it is still to be chosen
+ * @property {string} next the route to return to, or ''
+ * @property {Child} vault the fields that choose a vault, if no link is stored yet
+ * @property {(data: FormData) => Home | undefined} homeIn reads those fields
+ */
 
-/** @param {import('../ui/router.js').Context} context */
+/**
+ * The route of this screen.
+ * @param {'add' | 'file'} way
+ * @param {string} [kind]
+ * @param {string} [next] the route to return to
+ */
+export function addRoute(way, kind = '', next = '') {
+if (!kind) return `#/identities/${way}`
+if (!next) return `#/identities/${way}/${kind}`
+return `#/identities/${way}/${kind}/${encodeURIComponent(next)}`
+}
+
+/** @param {Context} context */
 export default async function identityAdd({ session, params: [way, kind, wanted] }) {
   const next = wanted.startsWith('#') ? wanted : ''
-  const vault = !linkStrand(session) && (await vaultChoice(session, t('linkAdd.vault')))
-  const homeIn = (/** @type {FormData} */ data) =>
-    vault ? { provider: chosenVault(data), invitation: invitationIn(data) } : undefined
-  if (way === 'file') return fromFile(session, { kind, next, vault, homeIn })
+const vault = linkStrand(session) ? undefined : await vaultChoice(session, t('linkAdd.vault'))
+  /** @param {FormData} data */
+const homeIn = (data) =>
+    vault ? chosenHome(data) : undefined
+
+const options = { kind, next, vault, homeIn }
+return way === 'file' ? fromFile(session, options) : loginPage(session, options)
+}
+
+/**
+ * @param {Session} session
+ * @param {Options} options
+ */
+async function loginPage(session, { kind, next, vault, homeIn }) {
   const { attestors, unreachable } = await session.host.attestors()
   const own = (/** @type {{ country: string }} */ { country }) => Number(country === session.passport.country)
-  const logIn = async (/** @type {FormData} */ data) => {
-    const [attestor, chosen] = [data.get('attestor'), /** @type {LinkKind} */ (kind || data.get('kind'))]
+const attestorOptions = attestors.toSorted((a, b) => own(b) - own(a)).map(({ id, name, country, domain }) => ({ value: id, label: name, detail: dotted(countryName(country), domain), checked: attestors.length === 1 }))
+const kindOptions = Object.keys(linkKinds).map((value) => ({ value, label: t(`link.kind.${value}`), detail: t(`link.from.${value}`) }))
+/** @param {FormData} data */
+async function logIn(data) {
+const attestor = data.get('attestor')
+const chosen = /** @type {LinkKind} */ (kind || data.get('kind'))
     if (!attestor || !chosen) throw new Problem('error.link.choose')
     const login = { attestor: String(attestor), kind: chosen, home: homeIn(data), next }
     location.assign(await beginLogin(session, login))
@@ -38,10 +72,7 @@ export default async function identityAdd({ session, params: [way, kind, wanted]
   return page({ title: t(kind ? `link.get.${kind}` : 'links.add'), lead: t('linkAdd.lead'), back: next || '#/identities' },
     unreachable.length > 0 && notice('warning', t('linkAdd.unreached', { countries: listOf(unreachable.map(countryName)) })),
     attestors.length === 0 ? notice('info', t('linkAdd.none')) : form(t('linkAdd.go'), logIn,
-      !kind && choices({ legend: t('linkAdd.kind'), name: 'kind' }, Object.keys(linkKinds).map((value) =>
-        ({ value, label: t(`link.kind.${value}`), detail: t(`link.from.${value}`) }))),
-      choices({ legend: t('linkAdd.attestor'), name: 'attestor' }, attestors.toSorted((a, b) => own(b) - own(a)).map((one) =>
-        ({ value: one.id, label: one.name, detail: dotted(countryName(one.country), one.domain), checked: !attestors[1] }))),
+!kind && choices({ legend: t('linkAdd.kind'), name: 'kind' }, kindOptions), choices({ legend: t('linkAdd.attestor'), name: 'attestor' }, attestorOptions),
       vault,
       note(t('linkAdd.note'))),
     list(row({ icon: 'upload', href: addRoute('file', kind, next), title: t('linkFile.title'), detail: t('linkFile.hint') })))
@@ -49,14 +80,20 @@ export default async function identityAdd({ session, params: [way, kind, wanted]
 
 /**
  * @param {Session} session
- * @param {{ kind: string, next: string, vault: import('../ui/dom.js').Child,
- *   homeIn: (data: FormData) => import('../model/links.js').Home | undefined }} context
+ * @param {Options} options
  */
 function fromFile(session, { kind, next, vault, homeIn }) {
-  const add = async (/** @type {FormData} */ data, /** @type {(text: string) => void} */ say) => {
-    const [pasted, chosen] = [String(data.get('text')).trim(), /** @type {File} */ (data.get('file'))]
-    if (!pasted === !chosen.name) throw new Problem('error.link.oneOf')
-    const attestation = await readSaved(pasted || chosen)
+  /**
+   * @param {FormData} data
+   * @param {Say} say
+   */
+const add = async (data, say) => {
+const pasted = String(data.get('text')).trim()
+const upload = /** @type {File} */ (data.get('file'))
+const hasExactlyOne = Boolean(pasted) !== Boolean(upload.name)
+if (!hasExactlyOne) throw new Problem('error.link.oneOf')
+
+const attestation = await readSaved(pasted || upload)
     say(t('form.saving'))
     const file = await keepLink(session, attestation, homeIn(data))
     toast(t('link.kept'))

@@ -6,7 +6,7 @@ import { Problem } from '../model/problem.js'
 import { actions, button } from '../ui/actions.js'
 import { claimFacts, linkBadge, linkTitle } from '../ui/claims.js'
 import { confirm, toast } from '../ui/dialog.js'
-import { h, replace } from '../ui/dom.js'
+import { h, replace, replaceOrHide } from '../ui/dom.js'
 import { missing } from '../ui/lists.js'
 import { card, list, note, notice, page, row, section } from '../ui/parts.js'
 import { go, redraw, whenShown } from '../ui/router.js'
@@ -16,23 +16,28 @@ import { grantList } from './company.js'
 /** @import { Link } from '../model/links.js' */
 /** @import { Permit } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
+/** @import { Context } from '../ui/router.js' */
 
-/** @param {import('../ui/router.js').Context} context */
+/** @param {Context} context */
 export default async function identity({ session, params: [file], signal }) {
   const links = await listLinks(session)
   const link = links.find((one) => one.file === file)
   if (!link) throw new Problem('error.link.missing')
   const { attestation, status } = link
-  const [offer, shownTo] = [h('div', { class: 'stack', role: 'status', hidden: true }), h('div')]
+
+  const offer = h('div', { class: 'stack', role: 'status', hidden: true })
+const shownTo = h('div')
   whenShown(signal, async () => {
     const { grants, unreached } = await grantsShowing(session, link)
-    replace(offer, offerUpdate(session, link, links, grants))
-    offer.hidden = !offer.firstChild
+replaceOrHide(offer, offerUpdate(session, link, links, grants))
     replace(shownTo, section(t('link.shownTo'), missing(unreached, 'permissions.unreached'),
-      grants.length > 0 ? await grantList(session, grants) : unreached.length === 0 && note(t('link.shownTo.none'))))
-  })
-  const renew = async () => attestation &&
-    location.assign(await beginLogin(session, { attestor: attestation.content.iss, kind: attestation.kind }))
+grants.length > 0 && await grantList(session, grants), grants.length === 0 && unreached.length === 0 && note(t('link.shownTo.none'))))
+})
+async function renew() {
+if (!attestation) return
+const loginUrl = await beginLogin(session, { attestor: attestation.content.iss, kind: attestation.kind })
+location.assign(loginUrl)
+}
   return page({ title: linkTitle(link), back: '#/identities' },
     h('div', { class: 'marks' }, linkBadge(link)),
     !isUsable(link) && notice('warning', t(`error.link.${status}`)),
@@ -40,44 +45,70 @@ export default async function identity({ session, params: [file], signal }) {
     attestation && card(claimFacts(attestation, link.attestor)),
     actions(
       attestation && button(t('link.renew'), renew, { kind: status === 'good' ? 'secondary' : 'primary' }),
-      button(t('link.remove'), async () => {
-        const question = { title: t('link.remove.title'), body: t('link.remove.body'), yes: t('link.remove'), danger: true }
-        if (!(await confirm(question))) return
-        await removeLink(session, link)
-        toast(t('link.removed'))
-        await go('#/identities', { replace: true })
-      }, { icon: 'trash' })),
+button(t('link.remove'), () => confirmAndRemove(session, link), { icon: 'trash' })),
     list(row({ icon: 'upload', href: '#/identities/file', title: t('link.renew.file'), detail: t('linkFile.hint') })),
     shownTo)
 }
 
-/** The grants that show a link. @param {Session} session @param {Link} link */
+/**
+ * @param {Session} session
+ * @param {Link} link
+ */
+async function confirmAndRemove(session, link) {
+        const question = { title: t('link.remove.title'), body: t('link.remove.body'), yes: t('link.remove'), danger: true }
+        const confirmed = await confirm(question)
+if (!confirmed) return
+
+        await removeLink(session, link)
+        toast(t('link.removed'))
+        await go('#/identities', { replace: true })
+}
+
+/**
+ * The grants that show a link.
+ * @param {Session} session
+ * @param {Link} link
+ */
 async function grantsShowing(session, { file }) {
   const { grants, unreached } = await allGrants(session)
   return { grants: grants.filter((grant) => !grant.ended && grant.shown?.some((a) => fileOf(a) === file)), unreached }
 }
 
-/** Whether a grant outlasts the links that it shows, and she has newer ones. @param {Permit} grant @param {Link[]} links */
+/**
+ * Whether a grant outlasts the links that it shows, and the holder has newer ones.
+ * @param {Permit} grant
+ * @param {Link[]} links
+ */
 function isBehind(grant, links) {
   const newer = presentLinks(grant, links)
-  return grant.status === 'live' && newer &&
-    grant.shown?.some((old, i) => old.content.exp < grant.content.exp && old.text !== newer[i])
+if (grant.status !== 'live' || !newer || !grant.shown) return false
+return grant.shown.some((old, i) => old.content.exp < grant.content.exp && old.text !== newer[i])
 }
 
-/** @param {Session} session @param {Link} link @param {Link[]} links @param {Permit[]} grants that show it */
+/**
+ * Offers to reissue the grants that still show an older attestation.
+ * @param {Session} session
+ * @param {Link} link
+ * @param {Link[]} links
+ * @param {Permit[]} grants that show it
+ */
 function offerUpdate(session, link, links, grants) {
   const behind = grants.filter((grant) => isBehind(grant, links))
+if (behind.length === 0) return undefined
   const update = async () => {
     const signer = await session.grantSigner()
     await session.exclusive('grant', async () => {
-      for (const grant of (await grantsShowing(session, link)).grants) // anew, so that a second attempt skips what is done
+// Listed again, so that a second attempt skips what is done.
+const current = await grantsShowing(session, link)
+for (const grant of current.grants) {
         if (behind.some(({ name }) => name === grant.name))
           await succeed(session, grant, signer, { links: presentLinks(grant, links) })
+}
     })
     toast(t('link.updated'))
     await redraw()
   }
-  return behind.length > 0 && [
+return [
     notice('info', t('link.behind', { count: behind.length })),
     actions(button(t('link.update'), update, { kind: 'primary' })),
   ]

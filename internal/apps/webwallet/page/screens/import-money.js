@@ -1,4 +1,5 @@
-// What she sees of her money before an import is stored: its sums, its guesses, and how it differs from what she has.
+// The parts of an import's preview that concern money: totals, the importer's assumptions, and overlap with stored
+// records.
 import { takeBack } from '../model/import.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
@@ -16,28 +17,43 @@ import { dotted } from '../ui/words.js'
 /** @param {string} text such as 2026-03-14 */
 const day = (text) => date(new Date(`${text}T12:00`))
 
-/** The sums of each currency, and what was guessed. @param {Part} part */
-export const sums = (part) => [
-  part.sums.map(({ currency, count, from, to, received, spent, confirmed }) => card(facts([
-    [currency, h('div', null, t('count.transaction', { count }),
-      h('div', null, t('import.span', { from: day(from), to: day(to) })))],
+/**
+ * A card with the totals of each currency, followed by the importer's notes.
+ * @param {Part} part
+ */
+export const sums = (part) => [part.sums.map(totalsCard), part.notes.map(importerNote)]
+
+/** @param {Part['sums'][number]} options */
+function totalsCard({ currency, count, from, to, received, spent, confirmed }) {
+const period = h('div', null, t('import.span', { from: day(from), to: day(to) }))
+return card(facts([[currency, h('div', null, t('count.transaction', { count }), period)],
     [t('import.fact.in'), money(received, currency)],
     [t('import.fact.out'), money(spent, currency)],
     [t('import.fact.balance'), t(confirmed ? 'import.confirmed' : 'import.unconfirmed')],
-  ]))),
-  part.notes.map(({ kind, file, row, text = '' }) => {
+]))
+}
+
+/** @param {Part['notes'][number]} options */
+function importerNote({ kind, file, row, text = '' }) {
     const words = t(`import.note.${kind}`, { at: row, file, text })
     return ['gap', 'encoding', 'sheets', 'currency'].includes(kind) ? notice('warning', words) : note(words)
-  }),
-]
+}
 
-/** Where a doubt arises, and what the row says. @param {Doubt} doubt */
-export const doubtedRow = ({ kind, file, row, text, count = 1 }) => dotted(
+/**
+ * Names the row that the importer is unsure about, and quotes it where that helps.
+ * @param {Doubt} doubt
+ */
+export function doubtedRow({ kind, file, row, text, count = 1 }) {
+  return dotted(
   t('import.row', { at: row, file }),
   ['row', 'balance', 'currency', 'undated'].includes(kind) && text,
   count > 1 && t('import.row.alike', { count: count - 1 }))
+}
 
-/** A warning for each row that counts or is left out on an assumption. @param {Part} part */
+/**
+ * A warning for each row that counts or is left out on an assumption.
+ * @param {Part} part
+ */
 export function assumptions({ questions }) {
   const unanswered = (questions?.doubts ?? []).filter(({ optional, answer }) => optional && !answer)
   return unanswered.map((doubt) => notice('warning', t(`import.assumed.${doubt.assumed}`), h('div', null, doubtedRow(doubt))))
@@ -46,11 +62,16 @@ export function assumptions({ questions }) {
 /** @param {Part} part */
 export function largest(part) {
   const payments = part.sums.flatMap((sum) => sum.largest)
-  return payments.length > 0 && [note(t('import.largest')), list(payments.map((record) => recordRow(part.shape, record)))]
+if (payments.length === 0) return undefined
+return [note(t('import.largest')), list(payments.map((record) => recordRow(part.shape, record)))]
 }
 
-/** @param {{ alike?: number, near?: number, lacking?: Record<string, any>[] }} counts */
-export const overlap = async ({ alike = 0, near = 0, lacking = [] }) => [
+/**
+ * Warns of payments that look like stored ones (alike, near), and of stored ones that the file does not have (lacking).
+ * @param {{ alike?: number, near?: number, lacking?: Record<string, any>[] }} counts
+ */
+export async function overlap({ alike = 0, near = 0, lacking = [] }) {
+  return [
   alike > 0 && notice('warning', t('import.alike', { count: alike }), ' ', t('import.alike.note')),
   near > 0 && notice('warning', t('import.near', { count: near })),
   lacking.length > 0 && [
@@ -58,12 +79,19 @@ export const overlap = async ({ alike = 0, near = 0, lacking = [] }) => [
     await paged(lacking, (some) => some.map((record) => recordRow('transaction', record))),
   ],
 ]
+}
 
-/** Takes an import back if she confirms it, and says whether she has.
- * @param {Session} session @param {Note} one @param {Say} say */
+/**
+ * Undoes an import after confirmation. Returns whether it was undone.
+ * @param {Session} session
+ * @param {Note} one
+ * @param {Say} say
+ */
 export async function undo(session, one, say) {
   const question = { title: t('import.undo.title'), body: t('import.undo.body'), yes: t('import.undo'), danger: true }
-  if (!(await confirm(question))) return false
+  const confirmed = await confirm(question)
+if (!confirmed) return false
+
   const count = await takeBack(session, one, { onProgress: (at, of) => say(t('file.progress', { at, of })) })
   toast(t('import.undone', { count }))
   return true

@@ -1,4 +1,4 @@
-// Ends the passport. The state of the passport says which page is shown.
+// Ends a passport in two stages: it is closed (deactivated), and once that can no longer be undone, it can be erased.
 import { closePassport, deleteData, erasePassport, keepPassport } from '../model/leaving.js'
 import { finalAt } from '../model/passport.js'
 import { Problem } from '../model/problem.js'
@@ -6,18 +6,24 @@ import { actions, button, link } from '../ui/actions.js'
 import { confirm } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
-import { card, notice, page, points } from '../ui/parts.js'
+import { card, notice, page, paragraph, points } from '../ui/parts.js'
 import { exit, redraw } from '../ui/router.js'
 import { span, t } from '../ui/text.js'
 import { folderName, listOf } from '../ui/words.js'
 
+/** @import { Agree } from '../model/leaving.js' */
 /** @import { Session } from '../model/session.js' */
+/** @import { Say } from '../ui/actions.js' */
+/** @import { Context } from '../ui/router.js' */
 
-/** @param {import('../ui/router.js').Context} context */
+const dayMs = 86_400_000
+
+/** @param {Context} context */
 export default async function leave({ session, signal }) {
   await session.refresh()
   if (session.state === 'deactivated') return closedPage(session, signal)
   if (session.state !== 'active') throw new Problem(`error.${session.state}`)
+
   const wait = span(session.passport.recoveryWindowSeconds * 1000)
   const begun = session.steps.get('leave')
   const stay = async () => {
@@ -38,39 +44,60 @@ export default async function leave({ session, signal }) {
       begun && button(t('leave.stay'), stay)))
 }
 
-/** @type {import('../model/leaving.js').Agree} */
-const confirmChanged = (strands) => confirm({
+/**
+ * Asks before deleting folders that have changed since the deletion began.
+ * @type {Agree}
+ */
+function confirmChanged(strands) {
+  return confirm({
   title: t('leave.changed'), body: t('leave.changed.body', { folders: listOf(strands.map((id) => folderName(id))) }),
   yes: t('leave.changed.yes'), danger: true,
 })
+}
 
-/** @type {(session: Session, say: import('../ui/actions.js').Say) => Promise<void>} */
+/**
+ * @param {Session} session
+ * @param {Say} say
+ * @returns {Promise<void>}
+ */
 async function close(session, say) {
-  if (!(await confirm({ title: t('leave.confirm'), body: t('leave.confirm.body'), yes: t('leave.close'), danger: true }))) return
+  const confirmed = await confirm({ title: t('leave.confirm'), body: t('leave.confirm.body'), yes: t('leave.close'), danger: true })
+if (!confirmed) return
+
   await session.askPasskey()
   say(t('leave.deleting'))
   try {
-    if (!(await deleteData(session, confirmChanged))) return redraw()
-  } catch (error) {
-    if (!session.steps.get('leave') || (error instanceof Problem && error.key === 'error.otherTab')) throw error
-    const body = [h('p', null, explain(error)), h('p', null, t('leave.anyway.body'))]
-    if (!(await confirm({ title: t('leave.anyway'), body, yes: t('leave.anyway.yes'), no: t('leave.later'), danger: true })))
-      return redraw()
+const deleted = await deleteData(session, confirmChanged)
+if (!deleted) return redraw()
+} catch (error) {
+const isRunningElsewhere = error instanceof Problem && error.key === 'error.otherTab'
+if (!session.steps.get('leave') || isRunningElsewhere) throw error
+
+    const body = [paragraph(explain(error)), paragraph(t('leave.anyway.body'))]
+    const confirmed = await confirm({ title: t('leave.anyway'), body, yes: t('leave.anyway.yes'), no: t('leave.later'), danger: true })
+if (!confirmed) return redraw()
+
   }
   say(t('leave.closing'))
   await closePassport(session)
   await redraw()
 }
 
-/** @type {(session: Session, signal: AbortSignal) => HTMLElement} */
+/**
+ * @param {Session} session
+ * @param {AbortSignal} signal
+ * @returns {HTMLElement}
+ */
 function closedPage(session, signal) {
   const closing = session.passport.changes.at(-1)
   if (!closing) throw new Problem('error.registry.unavailable')
   const final = finalAt(session.passport, closing)
   const left = final + 1000 - session.now() * 1000
   session.onChange(redraw, signal)
-  if (left > 0) {
-    const timer = setTimeout(redraw, Math.min(left + 500, 86400e3))
+if (left <= 0) return erasePage(session)
+
+// Redraw just after the closing becomes final. Very long delays would overflow the timer.
+    const timer = setTimeout(redraw, Math.min(left + 500, dayMs))
     signal.addEventListener('abort', () => clearTimeout(timer))
     return page({ title: t('leave.closed'), lead: t('leave.closed.lead') },
       card(points([
@@ -79,13 +106,19 @@ function closedPage(session, signal) {
       ])),
       session.hasSheet && actions(link(t('leave.closed.back'), '#/add-device')))
   }
-  return page({ title: t('leave.erase'), lead: t('leave.erase.lead') },
-    card(points([['trash', t('leave.erase.what')], ['info', t('leave.erase.stays')]])),
-    actions(button(t('leave.erase.button'), async () => {
+
+/** @param {Session} session */
+function erasePage(session) {
+async function erase() {
       const question = { title: t('leave.erase.confirm'), body: t('leave.erase.final'), yes: t('leave.erase.button') }
-      if (!(await confirm({ ...question, danger: true }))) return
+      const confirmed = await confirm({ ...question, danger: true })
+if (!confirmed) return
+
       await session.askPasskey()
       await erasePassport(session)
       exit(page({ title: t('leave.erased'), lead: t('leave.erased.lead') }, actions(link(t('leave.start'), '#/'))))
-    }, { kind: 'danger' })))
+}
+  return page({ title: t('leave.erase'), lead: t('leave.erase.lead') },
+    card(points([['trash', t('leave.erase.what')], ['info', t('leave.erase.stays')]])),
+actions(button(t('leave.erase.button'), erase, { kind: 'danger' })))
 }

@@ -1,4 +1,5 @@
-// Who looked: a timeline and a chart from the checked receipts, and their export.
+// The tab "Who looked": a timeline and a chart of accesses, from the vaults' signed receipts (the ledger), and their
+// export.
 import { isAccess } from '../../../../../registry/client/js/index.js'
 import { keptGrants } from '../model/endings.js'
 import { csvLine } from '../model/export.js'
@@ -11,7 +12,7 @@ import { samePlace, strandOf } from '../model/vaults.js'
 import { actions, button } from '../ui/actions.js'
 import { h, replace } from '../ui/dom.js'
 import { growing, missing } from '../ui/lists.js'
-import { card, download, empty, note, notice, page, row, section } from '../ui/parts.js'
+import { card, download, empty, note, notice, page, paragraph, row, section, stack } from '../ui/parts.js'
 import { whenShown } from '../ui/router.js'
 import { date, dateTime, t } from '../ui/text.js'
 import { folderAt, granteeName, sharedIn } from '../ui/words.js'
@@ -19,27 +20,33 @@ import { folderAt, granteeName, sharedIn } from '../ui/words.js'
 /** @import { Permit } from '../model/permissions.js' */
 /** @import { Entry } from '../model/receipts.js' */
 /** @import { Session } from '../model/session.js' */
+/** @import { Say } from '../ui/actions.js' */
 /** @import { IconName } from '../ui/icons.js' */
+/** @import { Context } from '../ui/router.js' */
 
 const chartDays = 30
 
 /** @type {Record<Entry['event'], IconName>} */
 const icons = { granted: 'check', read: 'eye', appended: 'plus', revoked: 'close', replaced: 'clock', restored: 'warning' }
 
-/** @param {import('../ui/router.js').Context} context */
+/** @param {Context} context */
 export default async function looked({ session, signal }) {
-  const listing = Listing.open(session)
+const listingPromise = Listing.open(session)
   const ledger = await Ledger.open(session)
   const head = { title: t('tab.looked') }
   if (ledger.entries.length + ledger.faults.length === 0)
     return page(head, missing(ledger.unreached, 'looked.unreached'),
-      !ledger.unreached[0] && empty('eye', h('p', null, t('looked.none'))))
+      ledger.unreached.length === 0 && empty('eye', paragraph(t('looked.none'))))
+
   /** @type {Permit[]} */
   let grants = []
-  const [warnings, chart, state] = [h('div', { class: 'stack' }), card(), h('p', { class: 'note' })]
+  const warnings = stack()
+const chart = card()
+const state = h('p', { class: 'note' })
   const rest = actions(button(t('looked.checkAll'), () => ledger.readTo(Infinity, signal, draw)))
   const draw = async () => {
-    const { entries: { length: count }, done } = ledger
+const { done } = ledger
+const count = ledger.entries.length
     replace(warnings, missing(ledger.unreached, 'looked.unreached'), await faults(session, ledger, grants))
     replace(chart, figure(ledger, session.now()))
     const time = new Date((ledger.entries.at(-1)?.iat ?? 0) * 1000)
@@ -47,17 +54,59 @@ export default async function looked({ session, signal }) {
     warnings.hidden = !warnings.firstChild
     rest.hidden = done || count < checkedUnasked
   }
-  const timeline = await growing(async (from, to) => {
+/**
+ * @param {number} from
+ * @param {number} to
+ */
+async function loadRows(from, to) {
     await ledger.readTo(to, signal)
     await draw()
-    const some = ledger.entries.slice(from, to)
-    const names = [...new Set(some.map((entry) => entry.grant))]
-    const kept = await keptGrants(session, [], names) // they spare the wait for a long listing
-    const byName = new Map((kept.length === names.length ? kept : await (await listing).named(names)).map((g) => [g.name, g]))
-    await describe(session, [...new Set(some.flatMap((entry) => byName.get(entry.grant) ?? []))])
-    return some.map((entry) => {
-      const grant = byName.get(entry.grant)
-      const [company, folders] = about(session, entry, grant)
+const entries = ledger.entries.slice(from, to)
+const grantsByName = await grantsOfEntries(session, entries, listingPromise)
+return entries.map((entry) => entryRow(session, entry, grantsByName.get(entry.grant)))
+}
+const timeline = await growing(loadRows, (shown) => shown < ledger.entries.length || !ledger.done)
+  whenShown(signal, async () => {
+    await ledger.readTo(checkedUnasked, signal, draw)
+const listing = await listingPromise
+grants = await listing.all(signal)
+    await draw()
+  })
+  return page({ ...head, lead: t('looked.lead') }, warnings, chart, state, rest,
+    section(t('looked.timeline'), timeline),
+    section(t('looked.export'), note(t('looked.export.note')), actions(
+exportButton(session, t('looked.table'), 'csv', signal), exportButton(session, t('looked.signed'), 'txt', signal))))
+}
+
+/**
+ * The grants that some entries refer to, by name. Stored ones spare the wait for a long listing.
+ * @param {Session} session
+ * @param {Entry[]} entries
+ * @param {Promise<Listing>} listingPromise
+ */
+async function grantsOfEntries(session, entries, listingPromise) {
+const names = [...new Set(entries.map((entry) => entry.grant))]
+/** @type {Permit[]} */
+let grants = await keptGrants(session, [], names)
+if (grants.length !== names.length) {
+const listing = await listingPromise
+grants = await listing.named(names)
+}
+
+const byName = new Map(grants.map((grant) => [grant.name, grant]))
+const referenced = names.flatMap((name) => byName.get(name) ?? [])
+await describe(session, referenced) // fills in the companies' names
+return byName
+}
+
+/**
+ * @param {Session} session
+ * @param {Entry} entry
+ * @param {Permit} [grant]
+ */
+function entryRow(session, entry, grant) {
+const company = companyText(grant)
+const folders = foldersText(session, entry, grant)
       const event = entry.event === 'granted' && grant?.content.replaces ? 'continued' : entry.event
       return row({
         icon: icons[entry.event],
@@ -65,65 +114,99 @@ export default async function looked({ session, signal }) {
         title: t(`event.${event}`, { company }),
         detail: [h('div', { class: 'clamp' }, folders), dateTime(entry.iat * 1000)],
       })
-    })
-  }, (shown) => shown < ledger.entries.length || !ledger.done)
-  whenShown(signal, async () => {
-    await ledger.readTo(checkedUnasked, signal, draw)
-    grants = await (await listing).all(signal)
-    await draw()
-  })
-  return page({ ...head, lead: t('looked.lead') }, warnings, chart, state, rest,
-    section(t('looked.timeline'), timeline),
-    section(t('looked.export'), note(t('looked.export.note')), actions(
-      button(t('looked.table'), (say) => exportAll(session, 'csv', signal, say), { icon: 'download' }),
-      button(t('looked.signed'), (say) => exportAll(session, 'txt', signal, say), { icon: 'download' }))))
 }
 
-/** The company and the folders of an entry. @param {Session} session @param {Entry} entry @param {Permit} [grant] */
-const about = (session, { iss, path }, grant) => [
-  grant ? granteeName(grant) : t('event.unlisted'),
-  path ? folderAt(session, iss, path) : grant ? sharedIn(session, grant) : '',
-]
+/** @param {Permit} [grant] */
+const companyText = (grant) => grant ? granteeName(grant) : t('event.unlisted')
 
-/** The route of the file that a company has added, while she has its folder. @param {Session} session @param {Entry} entry */
+/**
+ * @param {Session} session
+ * @param {Entry} entry
+ * @param {Permit} [grant]
+ */
+function foldersText(session, entry, grant) {
+if (entry.path) return folderAt(session, entry.iss, entry.path)
+return grant ? sharedIn(session, grant) : ''
+}
+
+/**
+ * The route of the file that a company has added, while the holder has its folder.
+ * @param {Session} session
+ * @param {Entry} entry
+ */
 function addedFile(session, { iss, path = '', file }) {
-  const id = file && session.known.find((d) => samePlace(d.strand, { provider: iss, path }))?.strand.id
+if (!file) return undefined
+const id = session.known.find(({ strand }) => samePlace(strand, { provider: iss, path }))?.strand.id
   return id && strandOf(session, id) ? `#/data/${id}/file/${encodeURIComponent(file)}` : undefined
 }
 
-/** One warning for each vault and kind of fault. @param {Session} session @param {Ledger} ledger @param {Permit[]} grants */
+/**
+ * One warning for each vault and kind of fault.
+ * @param {Session} session
+ * @param {Ledger} ledger
+ * @param {Permit[]} grants
+ */
 async function faults(session, ledger, grants) {
-  const seen = ledger.reaches(0) && new Set(ledger.entries.map((entry) => entry.grant))
-  const hidden = seen ? grants.filter((grant) => !seen.has(grant.name) && grant.content.iat < ledger.opened - 60) : []
-  const all = [...ledger.faults, ...hidden.map(({ content }) => ({ kind: 'missing', provider: content.aud }))]
+const missingReceipts = grantsWithoutReceipt(ledger, grants).map(({ content }) => ({ kind: 'missing', provider: content.aud }))
+const all = [...ledger.faults, ...missingReceipts]
   const kinds = new Map(all.map((fault) => [fault.kind + fault.provider, fault]))
   return Promise.all([...kinds.values()].map(async ({ kind, provider }) =>
     notice('danger', t(`fault.${kind}`, { vault: await nameOf(session, provider) }), ' ', t('fault.advice'))))
 }
 
-/** The accesses of each of the last days, as bars. @param {Ledger} ledger @param {number} now */
+/**
+ * Once the whole ledger is read, every grant that is older than a minute must have a receipt.
+ * @param {Ledger} ledger
+ * @param {Permit[]} grants
+ */
+function grantsWithoutReceipt(ledger, grants) {
+if (!ledger.reaches(0)) return []
+const withReceipt = new Set(ledger.entries.map((entry) => entry.grant))
+return grants.filter((grant) => !withReceipt.has(grant.name) && grant.content.iat < ledger.opened - 60)
+}
+
+/**
+ * The accesses of each of the last days, as bars.
+ * @param {Ledger} ledger
+ * @param {number} now
+ */
 function figure(ledger, now) {
   const today = new Date(now * 1000)
   const starts = Array.from({ length: chartDays }, (_, i) =>
     new Date(today.getFullYear(), today.getMonth(), today.getDate() - (chartDays - 1 - i)).getTime())
   const counts = starts.map(() => 0)
-  for (const { event, iat } of ledger.entries)
-    if (isAccess(event) && iat * 1000 >= starts[0]) counts[starts.findLastIndex((start) => start <= iat * 1000)]++
-  const [count, most] = [counts.reduce((a, b) => a + b), Math.max(...counts)]
+for (const { event, iat } of ledger.entries) {
+if (!isAccess(event) || iat * 1000 < starts[0]) continue
+const day = starts.findLastIndex((start) => start <= iat * 1000)
+counts[day]++
+}
+
+  const count = counts.reduce((a, b) => a + b)
+const most = Math.max(...counts)
   const bars = counts.map((n, i) => {
     const bar = h('i', { class: n > 0 && 'some', title: `${date(starts[i])}: ${n}` })
     bar.style.height = `${(100 * n) / (most || 1)}%`
     return bar
   })
+
   const busiest = t('looked.chart', { count: most, date: date(starts[counts.lastIndexOf(most)]) })
-  return [
-    h('div', null, note(t('looked.days', { count: chartDays })),
-      h('p', { class: 'figure' }, t(ledger.reaches(starts[0] / 1000) ? 'looked.count' : 'looked.count.partly', { count }))),
-    h('div', null,
+const isComplete = ledger.reaches(starts[0] / 1000)
+const total = h('p', { class: 'figure' }, t(isComplete ? 'looked.count' : 'looked.count.partly', { count }))
+const axisLabels = [h('span', null, date(starts[0])), h('span', null, t('looked.today'))]
+const axis = h('p', { class: 'note axis', 'aria-hidden': 'true' }, axisLabels)
+return [h('div', null, note(t('looked.days', { count: chartDays })), total), h('div', null,
       h('div', { class: 'bars', role: 'img', 'aria-label': busiest }, bars),
-      h('p', { class: 'note axis', 'aria-hidden': 'true' },
-        h('span', null, date(starts[0])), h('span', null, t('looked.today')))),
-  ]
+axis)]
+}
+
+/**
+ * @param {Session} session
+ * @param {string} text
+ * @param {'csv' | 'txt'} format
+ * @param {AbortSignal} signal
+ */
+function exportButton(session, text, format, signal) {
+return button(text, (say) => exportAll(session, format, signal, say), { icon: 'download' })
 }
 
 /**
@@ -131,22 +214,30 @@ function figure(ledger, now) {
  * @param {Session} session
  * @param {'csv' | 'txt'} format
  * @param {AbortSignal} signal
- * @param {(text: string) => void} say
+ * @param {Say} say
  */
 async function exportAll(session, format, signal, say) {
   const { grants } = await listGrants(session)
   const byName = new Map(grants.map((grant) => [grant.name, grant]))
   const columns = ['time', 'event', 'company', 'folders', 'file', 'companyId', 'grant'].map((name) => t(`column.${name}`))
   const lines = format === 'csv' ? ['\ufeff', csvLine(columns)] : grants.map((grant) => `${grant.text}\n`)
+
   const ledger = await Ledger.open(session, ({ text, content }) => {
-    if (format === 'txt') return lines.push(`${text}\n`)
-    const grant = byName.get(content.grant)
-    const time = new Date(content.iat * 1000).toISOString().replace('.000', '')
-    const [what, company] = [t(`column.${content.event}`), grant?.content.grantee.id ?? '']
-    return lines.push(csvLine([time, what, ...about(session, content, grant), content.file ?? '', company, content.grant]))
+lines.push(format === 'txt' ? `${text}\n` : entryCsv(session, content, byName.get(content.grant)))
   })
   await ledger.readTo(Infinity, signal, () => say(t('looked.progress', { count: ledger.entries.length })))
   if (signal.aborted) return
+
   download(`${t('looked.file')}.${format}`, new Blob(lines))
   if (ledger.unreached[0]) throw new Problem('looked.unreached', { vault: ledger.unreached[0].name })
+}
+
+/**
+ * @param {Session} session
+ * @param {Entry} entry
+ * @param {Permit} [grant]
+ */
+function entryCsv(session, entry, grant) {
+const time = new Date(entry.iat * 1000).toISOString().replace('.000', '')
+return csvLine([time, t(`column.${entry.event}`), companyText(grant), foldersText(session, entry, grant), entry.file ?? '', grant?.content.grantee.id ?? '', entry.grant])
 }

@@ -1,4 +1,5 @@
-// Moves her folders from her copy, away from a vault that does not answer: the file, where to, what follows, and the result.
+// Moves folders away from a vault that does not answer, using a copy that the holder downloaded earlier. The steps:
+// choose the file, the source vault and the destination, confirm, and see the result.
 import { readCopy } from '../model/copy-read.js'
 import { grantsIn, moveFromCopy, strandsIn } from '../model/move-copy.js'
 import { unfinished } from '../model/move-state.js'
@@ -14,80 +15,155 @@ import { span, t } from '../ui/text.js'
 import { folderName, listOf } from '../ui/words.js'
 import { needSheet } from './add-sheet.js'
 import { endingNotice } from './copy.js'
-import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
-import { amount, findingsNotices, fromChoice, grantChoice, namesOf, progressTo, someOf } from './move-parts.js'
+import { amount, destinationForm, findingsNotices, grantChoice, namesOf, progressTo, someOf, sourceForm } from './move-parts.js'
 
 /** @import { Copy } from '../model/copy-read.js' */
 /** @import { Note } from '../model/move-state.js' */
 /** @import { Session } from '../model/session.js' */
+/** @import { Say } from '../ui/actions.js' */
+/** @import { Context } from '../ui/router.js' */
 
-/** With again, it finishes a move whose old vault has fallen silent after the swap.
- * @param {import('../ui/router.js').Context} context */
-export default async function moveCopy({ session, params: [again], signal }) {
-  const head = { title: t('moveCopy.title'), back: '#/move-vault' }
-  return needSheet({ session }, 'move') ?? page({ ...head, lead: t('moveCopy.lead') }, form(t('continue'), async (data, say) => {
+/** @typedef {Omit<Note, 'keep'>} Move which folders move, from and to which vault */
+
+const pageHead = () => ({ title: t('moveCopy.title'), back: '#/move-vault' })
+
+/**
+ * With the parameter resume, it finishes a move whose old vault stopped answering after the passport was switched.
+ * @param {Context} context
+ */
+export default async function moveCopyScreen({ session, params: [resume], signal }) {
+const sheetPage = needSheet({ session }, 'move')
+if (sheetPage) return sheetPage
+/**
+ * @param {FormData} data
+ * @param {Say} say
+ */
+async function submit(data, say) {
     const file = data.get('copy')
     if (!(file instanceof File) || !file.name) throw new Problem('error.copy.none')
     const copy = await readCopy(file, session.id, (at, of) => say(t('moveCopy.checking', { at, of })))
-    const open = again && (await unfinished(session)).moves.find(({ stage, inferred }) => stage === 'after' && !inferred)
-    if (open) {
-      const strands = open.traces.map(({ strand, other }) => ({ ...strand, ...other }))
-      return show(await whatFollows(session, copy, { from: open.from, to: open.to, strands }, signal))
-    }
+
+const move = resume ? await interruptedMove(session) : undefined
+if (move) show(await confirmStep(session, copy, move, signal))
+else show(await sourceStep(session, copy, signal))
+}
+const input = h('input', { type: 'file', name: 'copy', accept: '.zip,application/zip' })
+return page({ ...pageHead(), lead: t('moveCopy.lead') }, form(t('continue'), submit, field({ label: t('moveCopy.file') }, input)))
+}
+
+/**
+ * The move that stopped after the passport was switched to the new vault, if there is one.
+ * @param {Session} session
+ */
+async function interruptedMove(session) {
+const { moves } = await unfinished(session)
+const move = moves.find(({ stage, inferred }) => stage === 'after' && !inferred)
+if (!move) return undefined
+
+const strands = move.traces.map(({ strand, other }) => ({ ...strand, ...other }))
+return { from: move.from, to: move.to, strands }
+}
+
+/**
+ * Asks which vault to leave, unless the copy has folders of only one.
+ * @param {Session} session
+ * @param {Copy} copy
+ * @param {AbortSignal} signal
+ */
+async function sourceStep(session, copy, signal) {
     await session.refresh()
     const strands = strandsIn(session, copy)
     if (strands.length === 0) throw new Problem('error.copy.empty')
-    const whereTo = async (/** @type {string} */ from) =>
-      page({ ...head, lead: t('moveVault.lead', { vault: await nameOf(session, from) }) },
-        form(t('continue'), async (data) => {
-          const wanted = { from, to: chosenVault(data), strands: strands.filter((strand) => strand.provider === from) }
-          show(await whatFollows(session, copy, { ...wanted, invitation: invitationIn(data) }, signal))
-        }, await vaultChoice(session, t('moveVault.to'), from)))
-    if (strands.every(({ provider }) => provider === strands[0].provider)) return show(await whereTo(strands[0].provider))
-    show(page(head, form(t('continue'), async (data) => show(await whereTo(String(data.get('from')))),
-      await fromChoice(session, strands))))
-  }, field({ label: t('moveCopy.file') }, h('input', { type: 'file', name: 'copy', accept: '.zip,application/zip' }))))
+/** @param {string} from */
+async function destinationStep(from) {
+const lead = t('moveVault.lead', { vault: await nameOf(session, from) })
+const choice = await destinationForm(session, strands, from, (move) => confirmStep(session, copy, move, signal))
+return page({ ...pageHead(), lead }, choice)
+}
+if (strands.every(({ provider }) => provider === strands[0].provider)) return destinationStep(strands[0].provider)
+return page(pageHead(), await sourceForm(session, strands, destinationStep))
 }
 
-/** @param {Session} session @param {Copy} copy @param {Omit<Note, 'keep'>} wanted @param {AbortSignal} signal */
-async function whatFollows(session, copy, wanted, signal) {
-  const [names, grants] = [await namesOf(session, wanted), await grantsIn(session, copy, wanted.strands, wanted.to)]
-  const copied = copy.strands.filter(({ id }) => wanted.strands.some((strand) => strand.id === id))
-  const room = roomFor((await Promise.all(copied.map(({ source }) => source.list()))).flat())
-  const missing = copied.flatMap(({ id, missing = [] }) => missing.map((name) => `${id}/${name}`))
-  const lacking = session.strands.map((d) => d.strand).filter(({ id, provider }) =>
-    provider === wanted.from && !copied.some((strand) => strand.id === id))
-  const out = wanted.strands.filter(({ id }) => !strandOf(session, id))
-  /** @type {(key: string, strands: { id: string }[]) => HTMLElement | false} */
-  const warning = (key, strands) =>
-    strands.length > 0 && notice('warning', t(key, { ...names, folders: listOf(strands.map(({ id }) => folderName(id))) }))
-  const begin = async (/** @type {FormData} */ data, /** @type {(text: string) => void} */ say) => {
-    const strands = wanted.strands.filter((strand) => !out.includes(strand) || data.getAll('back').includes(strand.id))
+/**
+ * Says what the move will do, and asks which grants to keep and which removed folders to restore.
+ * @param {Session} session
+ * @param {Copy} copy
+ * @param {Move} move
+ * @param {AbortSignal} signal
+ */
+async function confirmStep(session, copy, move, signal) {
+const names = await namesOf(session, move)
+const grants = await grantsIn(session, copy, move.strands, move.to)
+const copied = copy.strands.filter(({ id }) => move.strands.some((strand) => strand.id === id))
+const listings = await Promise.all(copied.map(({ source }) => source.list()))
+const removed = move.strands.filter(({ id }) => !strandOf(session, id))
+/**
+ * @param {FormData} data
+ * @param {Say} say
+ */
+async function submit(data, say) {
+const strands = move.strands.filter((strand) => !removed.includes(strand) || data.getAll('back').includes(strand.id))
     if (strands.length === 0) throw new Problem('error.copy.unticked')
-    const kept = grants.movable.filter(({ name }) => data.getAll('keep').includes(name))
-    const signer = kept.length > 0 ? await session.grantSigner() : undefined
-    const { dropped, findings, left } =
-      await moveFromCopy(session, copy, { ...wanted, strands, grants: kept }, { signer, progress: progressTo(say) })
-    if (signal.aborted) return
-    show(page({ title: t('moveVault.done', names) },
+
+const grantsToKeep = grants.movable.filter(({ name }) => data.getAll('keep').includes(name))
+const signer = grantsToKeep.length > 0 ? await session.grantSigner() : undefined
+const plan = { ...move, strands, grants: grantsToKeep }
+const result = await moveFromCopy(session, copy, plan, { signer, progress: progressTo(say) })
+if (!signal.aborted) show(await resultStep(session, names, result))
+}
+const restoreOptions = removed.map(({ id }) => ({ value: id, label: folderName(id) }))
+return page({ title: t('moveVault.confirm', names), lead: amount(copied.length, roomFor(listings.flat())) },
+card(points([['clock', ageText(session, copy)],
+      ['folder', t('moveVault.copies', names)],
+      ['vault', t('moveCopy.stays', names)],
+    ])),
+gapWarnings(session, copied, move.from, names),
+form({ text: t('moveVault.go'), beside: [link(t('cancel'), '#/data')] }, submit,
+removed.length > 0 && choices({ legend: t('moveCopy.back'), name: 'back', several: true }, restoreOptions),
+      grantChoice(session, grants, names, () => false, t('moveCopy.keep.note'))))
+}
+
+/**
+ * @param {Session} session
+ * @param {Copy} copy
+ */
+function ageText(session, copy) {
+if (!copy.made) return t('moveCopy.earlier')
+return t('moveCopy.age', { time: copy.made, age: span(session.now() * 1000 - copy.made.getTime()) })
+}
+
+/**
+ * Warns of files and folders that the copy lacks.
+ * @param {Session} session
+ * @param {Copy['strands']} copied
+ * @param {string} from the old vault
+ * @param {{ from: string, to: string }} names
+ */
+function gapWarnings(session, copied, from, names) {
+  const missing = copied.flatMap(({ id, missing = [] }) => missing.map((name) => `${id}/${name}`))
+const incomplete = copied.filter((strand) => strand.incomplete)
+const notCopied = session.strands.map(({ strand }) => strand).filter(({ id, provider }) => provider === from && !copied.some((strand) => strand.id === id))
+/**
+ * @param {string} key
+ * @param {{ id: string }[]} folders
+ */
+const warning = (key, folders) => notice('warning', t(key, { ...names, folders: listOf(folders.map(({ id }) => folderName(id))) }))
+return [
+    missing.length > 0 && notice('warning', t('copy.missing', { names: someOf(missing) })),
+incomplete.length > 0 && warning('moveCopy.incomplete', incomplete), notCopied.length > 0 && warning('moveCopy.lacking', notCopied)]
+}
+
+/**
+ * @param {Session} session
+ * @param {{ from: string, to: string }} names
+ * @param {Awaited<ReturnType<typeof moveFromCopy>>} result
+ */
+async function resultStep(session, names, result) {
+const { dropped, findings, left } = result
+return page({ title: t('moveVault.done', names) },
       notice('good', t('moveCopy.done', names)),
       left && await endingNotice(session, left),
       dropped > 0 && notice('warning', t('moveVault.dropped', { count: dropped })),
       findingsNotices(findings),
-      actions(link(t('request.home'), '#/data', { kind: 'primary' }))))
-  }
-  const age = copy.made && { time: copy.made, age: span(session.now() * 1000 - copy.made.getTime()) }
-  return page({ title: t('moveVault.confirm', names), lead: amount(copied.length, room) },
-    card(points([
-      ['clock', age ? t('moveCopy.age', age) : t('moveCopy.earlier')],
-      ['folder', t('moveVault.copies', names)],
-      ['vault', t('moveCopy.stays', names)],
-    ])),
-    missing.length > 0 && notice('warning', t('copy.missing', { names: someOf(missing) })),
-    warning('moveCopy.incomplete', copied.filter((strand) => strand.incomplete)),
-    warning('moveCopy.lacking', lacking),
-    form({ text: t('moveVault.go'), beside: [link(t('cancel'), '#/data')] }, begin,
-      out.length > 0 && choices({ legend: t('moveCopy.back'), name: 'back', several: true },
-        out.map(({ id }) => ({ value: id, label: folderName(id) }))),
-      grantChoice(session, grants, names, () => false, t('moveCopy.keep.note'))))
+actions(link(t('request.home'), '#/data', { kind: 'primary' })))
 }

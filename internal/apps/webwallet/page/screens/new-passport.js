@@ -1,4 +1,5 @@
-// Gets a passport within another screen, with a passkey alone if that is safe.
+// Creates a passport from within another screen. A passkey alone suffices if it is backed up; otherwise a recovery
+// sheet is made first.
 import { beginPassport, dropPasskey, endBegun, handOver } from '../model/handover.js'
 import { Problem } from '../model/problem.js'
 import { main, show } from '../ui/router.js'
@@ -10,8 +11,8 @@ import { acceptsKeysInBrowser, openSession, passkeyName } from './sign-in.js'
 /** @import { Context } from '../ui/router.js' */
 
 /**
- * Makes a passport and opens it. Call it right after her tap, and again after a failure or a reload. Once it has returned,
- * another call makes another passport. device signs her yes without a prompt: see Session.grantSigner.
+ * Creates a passport and opens a session. Call it right after a tap, and again after a failure or a reload, to resume.
+ * A call after it has succeeded creates another passport. The returned device can sign a grant without a second prompt.
  * @param {Pick<Context, 'host' | 'signal'>} context
  * @param {string} country
  * @param {Say} say
@@ -21,10 +22,12 @@ export async function newPassport({ host, signal }, country, say) {
   const { begun, device, given } = await beginPassport(host, country, passkeyName)
   if (given || device.backedUp) {
     await handOver(host, begun, device)
-  } else if (device.inBrowser && !(await acceptsKeysInBrowser())) {
+} else {
+const accepted = device.inBrowser ? await acceptsKeysInBrowser() : true
+if (!accepted) {
     await dropPasskey(begun)
     throw new Problem('error.begin.stopped')
-  } else {
+}
     await sheetAtOnce({ host, signal }, begun.id, (sheet) => handOver(host, begun, device, sheet))
   }
   const session = await openSession(host, device)
@@ -45,7 +48,11 @@ async function sheetAtOnce({ host, signal }, id, add) {
   await new Promise((resolve, reject) => {
     const left = () => reject(new Problem('error.begin.stopped'))
     signal.addEventListener('abort', left)
-    const adding = (/** @type {string} */ multikey, /** @type {Say} */ say) => {
+    /**
+     * @param {string} multikey
+     * @param {Say} say
+     */
+const adding = (multikey, say) => {
       say(t('addSheet.adding'))
       return add(multikey)
     }

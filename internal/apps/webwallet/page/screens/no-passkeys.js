@@ -6,7 +6,9 @@ import { h } from '../ui/dom.js'
 import { field, note, notice, page } from '../ui/parts.js'
 import { t } from '../ui/text.js'
 
-/** It offers the page's address too, since some apps have no "Open in browser". */
+/**
+ * Advises to open the page in a real browser. It offers the URL for copying, since some apps have no "Open in browser".
+ */
 export function noPasskeys() {
   const address = h('input', { readonly: true, value: location.href })
   const copy = async () => {

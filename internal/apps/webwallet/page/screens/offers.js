@@ -1,4 +1,5 @@
-// The offers, and one of them. Both are in one module: the request for another would tell the host that she has opened one.
+// The list of companies' offers, and the page of one offer. They share a module, because loading a second one would
+// tell the host that the holder has opened an offer.
 import { earlierYes, hasQuestions } from '../model/answer.js'
 import { Decision } from '../model/decision.js'
 import { checked, lastOffers, offersOf } from '../model/offers.js'
@@ -6,29 +7,36 @@ import { actions, button, link } from '../ui/actions.js'
 import { h, replace } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
 import { paged } from '../ui/lists.js'
-import { badge, empty, list, note, notice, page, row, section } from '../ui/parts.js'
-import { countryName, date, t } from '../ui/text.js'
+import { alertBox, badge, empty, list, note, notice, page, paragraph, row, section, stack } from '../ui/parts.js'
+import { date, t } from '../ui/text.js'
 import { dotted, kindName, linkName, listOf, recordsIn, reward } from '../ui/words.js'
-import { chosenTerms, isFault, linksAsked } from './consent.js'
+import { accredited, chosenTerms, isFault, linksAsked } from './consent.js'
 import { answerForm } from './request.js'
 
 /** @import { Ranked } from '../../../../../registry/client/js/matching.js' */
 /** @import { Offer } from '../../../../../registry/client/js/offer.js' */
 /** @import { Permit } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
+/** @import { Children } from '../ui/dom.js' */
+/** @import { Context } from '../ui/router.js' */
 
-/** @param {import('../ui/router.js').Context} context */
-export default ({ session, signal, params: [company, id] }) => (company ? one(session, company, id, signal) : all(session))
+/** @param {Context} context */
+export default function offersScreen({ session, signal, params: [company, id] }) {
+return company ? one(session, company, id, signal) : all(session)
+}
 
 /** @param {Session} session */
 async function all(session) {
   const { ranked, grantOf, wishError } = await offersOf(session)
-  const matches = (/** @type {Ranked} */ { wishes, tags }) => wishes.length + tags.length > 0
-  const [hers, others] = [ranked.filter(matches), ranked.filter((r) => !matches(r))]
-  const rows = (/** @type {Ranked[]} */ some) => Promise.all(some.map((r) => offerRow(session, r, grantOf(r.offer))))
+/** @param {Ranked} ranked */
+const matches = ({ wishes, tags }) => wishes.length + tags.length > 0
+  const hers = ranked.filter(matches)
+const others = ranked.filter((r) => !matches(r))
+  /** @param {Ranked[]} some */
+const rows = (some) => Promise.all(some.map((r) => offerRow(session, r, grantOf(r.offer))))
   return page({ title: t('offers.title'), lead: t('offers.lead'), back: '#/benefits' },
     Boolean(wishError) && notice('warning', h('strong', null, t('offers.noWishes')), ' ', explain(wishError)),
-    ranked.length === 0 && empty('tag', h('p', null, t('offers.none'))),
+    ranked.length === 0 && empty('tag', paragraph(t('offers.none'))),
     ranked.length > 0 && section(t('offers.hers', { count: hers.length }),
       hers.length > 0 ? await paged(hers, rows) : note(t('offers.noMatch'))),
     list(row({ icon: 'star', href: '#/wishes', title: t('wishes.title'), detail: t('wishes.hint') })),
@@ -36,39 +44,54 @@ async function all(session) {
     ranked.length > 0 && note(t('offers.order')))
 }
 
-/** The data that an offer asks for. @param {Offer} offer */
+/**
+ * The data that an offer asks for.
+ * @param {Offer} offer
+ */
 const dataIn = ({ permission }) => (permission.shapes ? [recordsIn(permission)] : permission.class.map(kindName))
 
-/** The identity links that an offer asks for. @param {Offer} offer */
+/**
+ * The identity links that an offer asks for.
+ * @param {Offer} offer
+ */
 const linksIn = (offer) => offer.links.map(({ kind }) => linkName(kind))
 
-/** Nothing of an offer is shown unless it has passed every check.
- * @param {Session} session @param {Ranked} ranked @param {Permit} [grant] */
+/**
+ * Nothing of an offer is shown unless it has passed every check.
+ * @param {Session} session
+ * @param {Ranked} ranked
+ * @param {Permit} [grant]
+ */
 async function offerRow(session, { offer: listed, wishes, tags }, grant) {
   const offer = await checked(session, listed).catch(() => undefined)
   if (!offer) return row({ icon: 'warning', title: t('offers.refused'), detail: t('offers.refused.note') })
-  return row({
-    href: hasQuestions(offer) ? `#/compare/${offer.company}` : `#/offers/${offer.company}/${offer.id}`,
-    title: offer.title,
-    detail: [
-      h('div', { class: 'clamp' },
-        dotted(listed.company.record?.name, listOf([...dataIn(offer), ...linksIn(offer)]))),
-      h('span', { class: 'marks' },
+
+const description = dotted(listed.company.record?.name, listOf([...dataIn(offer), ...linksIn(offer)]))
+const badges = [
         offer.permission.consideration && badge(reward(offer.permission), 'good'),
         grant && badge(t('offers.accepted'), 'info'),
         wishes.map((wish) => badge(t('offers.wish', { wish }))),
-        tags.map((tag) => badge(`#${tag}`))),
-    ],
-  })
+tags.map((tag) => badge(`#${tag}`))]
+  return row({
+    href: hasQuestions(offer) ? `#/compare/${offer.company}` : `#/offers/${offer.company}/${offer.id}`,
+    title: offer.title,
+detail: [h('div', { class: 'clamp' }, description), h('span', { class: 'marks' }, badges)] })
 }
 
-/** @param {Session} session @param {string} company @param {string} id @param {AbortSignal} signal */
+/**
+ * @param {Session} session
+ * @param {string} company
+ * @param {string} id
+ * @param {AbortSignal} signal
+ */
 async function one(session, company, id, signal) {
   const { ranked, grantOf, classes } = await lastOffers(session)
   const listed = ranked.find(({ offer }) => offer.company.id === company && offer.id === id)?.offer
-  const refused = (/** @type {string} */ key) =>
-    page({ title: t('offers.refused'), back: '#/offers' }, h('div', { role: 'alert' }, notice('danger', t(key))))
+  /** @param {string} key */
+const refused = (key) =>
+    page({ title: t('offers.refused'), back: '#/offers' }, alertBox(t(key)))
   if (!listed) return refused('offers.gone')
+
   let offer
   try {
     offer = await checked(session, listed)
@@ -85,41 +108,58 @@ async function one(session, company, id, signal) {
         icon: 'building',
         title: name,
         detail: [h('div', null, domain),
-          h('span', { class: 'marks' }, badge(t('request.accredited', { country: countryName(company.split(':')[2]) }), 'good'))],
+          h('span', { class: 'marks' }, accredited(company))],
       })),
     chosenTerms(decision, name, classes),
     answer(session, offer, name, decision, signal, grantOf(listed)))
 }
 
-/** Her vaults are asked only after a sign from her. The company is looked up only after her yes.
- * @param {Session} session @param {Offer} offer @param {string} company @param {Decision} decision
- * @param {AbortSignal} signal @param {Permit} [grant] as last seen */
+/**
+ * Where the holder accepts an offer. For privacy, her vaults are contacted only after she presses a button, and the
+ * company is looked up only after Yes.
+ * @param {Session} session
+ * @param {Offer} offer
+ * @param {string} company
+ * @param {Decision} decision
+ * @param {AbortSignal} signal
+ * @param {Permit} [grant] as last seen
+ */
 function answer(session, offer, company, decision, signal, grant) {
-  const place = h('div', { class: 'stack' })
+  const place = stack()
   const choose = async () => {
     const earlier = await earlierYes(session, offer)
+// Declining an offer leads back to the list, not to the company.
     const staying = Object.assign(offer, { denied: () => '#/offers' })
     replace(place, earlier ? accepted(earlier) : await answerForm(session, staying, company, decision, signal))
+
     const first = /** @type {HTMLElement | null} */ (place.querySelector('h2, .notice'))
     first?.setAttribute('tabindex', '-1')
     first?.focus()
   }
-  // The company hears of a yes only through her browser, which may not have got there.
+  // The company hears of a yes only through the holder's browser, which may not have got there.
   const tell = async () => {
     const earlier = await earlierYes(session, offer)
     if (earlier) location.assign(offer.approved(earlier))
     else await choose()
   }
   const compare = link(t('continue'), `#/compare/${offer.company}`, { kind: 'primary' })
-  /** @type {(grant: Permit) => import('../ui/dom.js').Children} */
+  /**
+   * @param {Permit} grant
+   * @returns {Children}
+   */
   const accepted = ({ name }) => [
     notice('good', t('offers.accepted.note')),
     actions(hasQuestions(offer) ? compare : button(t('offers.tell', { company }), tell, { kind: 'primary' }),
       link(t('request.see'), `#/permissions/${name}`)),
     !hasQuestions(offer) && note(t('offers.tell.note', { company })),
   ]
-  if (grant) replace(place, accepted(grant))
-  else if (hasQuestions(offer)) replace(place, actions(compare))
-  else replace(place, actions(button(t('offers.choose'), choose, { kind: 'primary' })), note(t('offers.private', { company })))
+if (grant) {
+replace(place, accepted(grant))
+} else if (hasQuestions(offer)) {
+replace(place, actions(compare))
+} else {
+const chooseButton = button(t('offers.choose'), choose, { kind: 'primary' })
+replace(place, actions(chooseButton), note(t('offers.private', { company })))
+}
   return place
 }

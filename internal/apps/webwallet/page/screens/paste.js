@@ -8,13 +8,17 @@ import { go } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { isFault } from './consent.js'
 
-export default () =>
-  page({ title: t('paste.title'), lead: t('paste.lead'), back: '#/permissions' },
-    form(t('paste.open'), (data) => {
-      try {
-        return go(`#request=${GrantRequest.fromLink(String(data.get('link'))).text}`)
+export default function pasteScreen() {
+const input = h('textarea', { name: 'link', rows: 5, spellcheck: 'false', autocapitalize: 'none' })
+return page({ title: t('paste.title'), lead: t('paste.lead'), back: '#/permissions' }, form(t('paste.open'), openRequest, field({ label: t('paste.link') }, input)))
+}
+
+/** @param {FormData} data */
+function openRequest(data) {
+try {
+const request = GrantRequest.fromLink(String(data.get('link')))
+return go(`#request=${request.text}`)
       } catch (error) {
         throw isFault(error) ? new Problem(`error.request.${error.reason}`) : error
       }
-    },
-    field({ label: t('paste.link') }, h('textarea', { name: 'link', rows: 5, spellcheck: 'false', autocapitalize: 'none' }))))
+}

@@ -10,26 +10,32 @@ import { t } from '../ui/text.js'
 import { days, folderName, licences } from '../ui/words.js'
 import { named } from './folder.js'
 
-/** @param {import('../ui/router.js').Context} context */
+/** @import { Say } from '../ui/actions.js' */
+/** @import { Context } from '../ui/router.js' */
+
+/** @param {Context} context */
 export default async function publishing({ session, host, params: [id] }) {
   const strand = named(session, id)
   const [{ classes }, provider] = await Promise.all([host.file('vocabulary.json'), party(session, strand.provider)])
   const head = { title: t('publish.title'), back: `#/data/${id}` }
   if (!strand.class?.length) return page(head, notice('warning', t('error.form.kind')))
   if (strand.class.some((iri) => classes[iri]?.special)) return page(head, notice('warning', t('error.form.special')))
-  const address = `${provider.record?.endpoints?.[0].url}${strand.path}/`
-  return page({ ...head, lead: t('publish.lead', { folder: folderName(id) }) },
-    notice('warning', t('publish.copies')),
-    form({ text: t('publish.yes'), icon: 'globe' }, async (data, say) => {
+/**
+ * @param {FormData} data
+ * @param {Say} say
+ */
+async function submit(data, say) {
       const signer = await session.grantSigner()
       say(t('form.saving'))
       await publish(session, named(session, id), { signer, licence: String(data.get('licence')), days: Number(data.get('days')) })
       toast(t('publish.done'))
       await go(head.back, { replace: true })
-    },
-    choices({ legend: t('publish.licence'), name: 'licence' }, Object.entries(licences).map(([name, value], i) =>
-      ({ value, label: t(`licence.${name}`), detail: t(`licence.${name}.name`), checked: i === 0 }))),
-    field({ label: t('terms.long') },
-      select([30, 90, 365].map((count) => ({ value: String(count), label: days(count) })), { name: 'days', value: '365' })),
+}
+const licenceOptions = Object.entries(licences).map(([name, value], i) => ({ value, label: t(`licence.${name}`), detail: t(`licence.${name}.name`), checked: i === 0 }))
+const durations = [30, 90, 365].map((count) => ({ value: String(count), label: days(count) }))
+  const address = `${provider.record?.endpoints?.[0].url}${strand.path}/`
+  return page({ ...head, lead: t('publish.lead', { folder: folderName(id) }) },
+    notice('warning', t('publish.copies')),
+form({ text: t('publish.yes'), icon: 'globe' }, submit, choices({ legend: t('publish.licence'), name: 'licence' }, licenceOptions), field({ label: t('terms.long') }, select(durations, { name: 'days', value: '365' })),
     card(facts([[t('publish.address'), h('code', null, address)]]))))
 }

@@ -1,4 +1,4 @@
-// The part of an answer that says which of her records go out.
+// The part of the consent form that shows which records would be shared. A shape is a type of record, such as purchase.
 import { parseName, shapes, shows } from '../../../../../registry/client/js/shapes.js'
 import { readFile, withoutRepeats } from '../model/records.js'
 import { timeOf } from '../model/search.js'
@@ -6,7 +6,7 @@ import { counter, firstMonth } from '../model/shared-records.js'
 import { actions, link } from '../ui/actions.js'
 import { h } from '../ui/dom.js'
 import { growing } from '../ui/lists.js'
-import { card, field, note, notice, section, select } from '../ui/parts.js'
+import { card, collapsible, field, note, notice, paragraph, section, select } from '../ui/parts.js'
 import { recordRow, slowPart } from '../ui/records.js'
 import { t } from '../ui/text.js'
 import { monthName, shapeName } from '../ui/words.js'
@@ -14,25 +14,38 @@ import { monthName, shapeName } from '../ui/words.js'
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Permission } from '../../../../../registry/client/js/permission.js' */
 /** @import { Decision } from '../model/decision.js' */
+/** @import { Entry } from '../model/records.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { ShapedFile } from '../model/shared-records.js' */
+/** @import { Child } from '../ui/dom.js' */
 
 /**
  * @typedef {object} RecordChoices
- * @property {import('../ui/dom.js').Child} element goes into a form
- * @property {(strands: Strand[], since: string) => void} update shows what her present choice gives
+ * @property {Child} element goes into a form
+ * @property {(strands: Strand[], since: string) => void} update shows what the holder's present choice gives
  */
 
-/** A link to where she gets records of a shape. It leads back to the present screen. @param {string} shape */
+/**
+ * A link to where the holder gets records of a shape. It leads back to the present screen.
+ * @param {string} shape
+ */
 function getLink(shape) {
-  const [route, text] = shapes[shape].dated ? ['import', t('data.import')] : ['details', t('request.fillIn')]
-  return actions(link(text, `#/${route}/${encodeURIComponent(location.hash)}`, { icon: 'plus' }))
+const returnTo = encodeURIComponent(location.hash)
+if (shapes[shape].dated) return actions(link(t('data.import'), `#/import/${returnTo}`, { icon: 'plus' }))
+return actions(link(t('request.fillIn'), `#/details/${returnTo}`, { icon: 'plus' }))
 }
 
-/** @param {Decision} decision @param {string[]} hers months with records @param {number} now */
+/**
+ * The field for the first month to share.
+ * @param {Decision} decision
+ * @param {string[]} hers
+ * @param {number} now
+ */
 export function monthChoice(decision, hers, now) {
-  const [earliest, { since }] = [decision.request.permission.since ?? '', decision.chosen]
-  const later = [...new Set([...hers, since, new Date(now * 1000).toISOString().slice(0, 7)])].filter((month) => month > earliest)
+  const earliest = decision.request.permission.since ?? ''
+const { since } = decision.chosen
+const currentMonth = new Date(now * 1000).toISOString().slice(0, 7)
+const later = [...new Set([...hers, since, currentMonth])].filter((month) => month > earliest)
   const months = [earliest, ...later.sort()].map((value) => ({ value, label: value ? monthName(value) : t('request.since.all') }))
   return field({ label: t('request.since'), hint: t('request.since.hint') },
     select(months, { name: 'since', value: since, onchange: ({ target }) => decision.change({ since: target.value }) }))
@@ -40,80 +53,137 @@ export function monthChoice(decision, hers, now) {
 
 /**
  * For a request with shapes.
- * @param {Session} session @param {Decision} decision @param {ShapedFile[]} files @param {AbortSignal} signal
+ * @param {Session} session
+ * @param {Decision} decision
+ * @param {ShapedFile[]} files
+ * @param {AbortSignal} signal
  * @returns {RecordChoices}
  */
 export function shapeChoices(session, decision, files, signal) {
   const { permission } = decision.request
   const { shapes: asked = [] } = permission
   if (!permission.actions.includes('read')) return { element: undefined, update() {} }
-  const count = counter(session)
-  const parts = asked.map(() => slowPart(signal))
-  return {
-    element: [
-      asked.some((shape) => shapes[shape]?.dated !== false) &&
-        monthChoice(decision, files.map((file) => file.month ?? ''), session.now()),
-      section(t('request.goes'),
-        asked.map((shape, i) => card(h('h3', null, shapeName(shape)), h('div', { 'aria-live': 'polite' }, parts[i].element)))),
-    ],
-    update(strands, since) {
-      asked.forEach((shape, i) => parts[i].load(async (running) => {
-        const hers = files.filter((file) => file.shape === shape)
-        const given = hers.filter(({ strand, name }) => strands.includes(strand) && shows({ shapes: asked, since }, name))
-        const { records, bad, other } = await count(given, running)
-        const lacks = shapes[shape] && !hers.some(({ name }) => shows(permission, name))
-        return [
-          records > 0 && await recordsGiven(session, shape, given, records, since),
-          records + other === 0 && h('p', null, none(lacks, since, shape)),
+const countRecords = counter(session)
+/**
+ * What the current choice would share of one shape.
+ * @param {string} shape
+ * @param {Strand[]} strands
+ * @param {string} since
+ * @param {AbortSignal} signal
+ */
+async function preview(shape, strands, since, signal) {
+const ofShape = files.filter((file) => file.shape === shape)
+const shared = ofShape.filter(({ strand, name }) => strands.includes(strand) && shows({ shapes: asked, since }, name))
+const { records, bad, other } = await countRecords(shared, signal)
+const hasNone = Boolean(shapes[shape]) && !ofShape.some(({ name }) => shows(permission, name))
+return [records > 0 && await recordsGiven(session, shape, shared, records, since),
+records + other === 0 && paragraph(hasNone ? noRecordsText(shape, since) : t('request.goes.nothing')),
           bad > 0 && note(t('request.goes.bad', { count: bad })),
-          other > 0 && h('p', null, t('request.goes.other', { count: other })),
-          lacks && getLink(shape),
-        ]
-      }))
-    },
-  }
+          other > 0 && paragraph(t('request.goes.other', { count: other })),
+hasNone && getLink(shape)]
+}
+const previews = asked.map(() => slowPart(signal))
+const cards = asked.map((shape, i) => card(h('h3', null, shapeName(shape)), h('div', { 'aria-live': 'polite' }, previews[i].element)))
+const hasDatedShape = asked.some((shape) => shapes[shape]?.dated !== false)
+const months = files.map((file) => file.month ?? '')
+return {
+element: [hasDatedShape && monthChoice(decision, months, session.now()), section(t('request.goes'), cards)],
+update(strands, since) {
+for (const [i, shape] of asked.entries()) {
+previews[i].load((loadSignal) => preview(shape, strands, since, loadSignal))
+}
+},
+}
 }
 
-/** @param {boolean} lacks she has none, whatever she chooses @param {string} since @param {string} shape */
-const none = (lacks, since, shape) => !lacks ? t('request.goes.nothing')
-  : since && shapes[shape].dated ? t('request.goes.noneSince', { month: monthName(since) }) : t('request.goes.none')
+/**
+ * @param {string} shape
+ * @param {string} since
+ */
+function noRecordsText(shape, since) {
+if (since && shapes[shape].dated) return t('request.goes.noneSince', { month: monthName(since) })
+return t('request.goes.none')
+}
 
-/** @param {Session} session @param {string} shape @param {ShapedFile[]} files @param {number} count @param {string} since */
-async function recordsGiven(session, shape, files, count, since) {
-  const rows = () => recordList(session, shape, files.filter(({ name }) => parseName(name)))
-  if (!shapes[shape].dated) return rows()
+/**
+ * A line such as "12 purchases since January 2026".
+ * @param {string} shape
+ * @param {number} count
+ * @param {string} since
+ */
+export function sharedCountLine(shape, count, since) {
   const counted = t(`count.${shape}`, { count })
-  const part = slowPart(new AbortController().signal)
-  const details = h('details', null, h('summary', null, t('request.look')), part.element)
-  details.addEventListener('toggle', () => details.open && part.load(rows))
-  return [
-    h('p', { class: 'value' },
-      since ? t('request.goes.since', { counted, month: monthName(since) }) : t('request.goes.all', { counted })),
-    details,
-  ]
+const text = since ? t('request.goes.since', { counted, month: monthName(since) }) : t('request.goes.all', { counted })
+return h('p', { class: 'value' }, text)
 }
 
-/** Reads a month only when its rows are shown. @param {Session} session @param {string} shape
- * @param {ShapedFile[]} files newest first */
+/**
+ * Shows a name or address at once. Dated records are counted, and listed when the holder opens the list.
+ * @param {Session} session
+ * @param {string} shape
+ * @param {ShapedFile[]} files
+ * @param {number} count
+ * @param {string} since
+ */
+async function recordsGiven(session, shape, files, count, since) {
+const recordFiles = files.filter(({ name }) => parseName(name))
+const rows = () => recordList(session, shape, recordFiles)
+  if (!shapes[shape].dated) return rows()
+
+  const part = slowPart(new AbortController().signal)
+  const details = collapsible(t('request.look'), part.element)
+details.addEventListener('toggle', () => {
+if (details.open) part.load(rows)
+})
+return [sharedCountLine(shape, count, since), details]
+}
+
+/**
+ * Reads a month only when its rows are shown.
+ * @param {Session} session
+ * @param {string} shape
+ * @param {ShapedFile[]} files newest first
+ */
 function recordList(session, shape, files) {
   const months = [...Map.groupBy(files, (file) => file.month).values()]
-  /** @type {import('../model/records.js').Entry[]} */
+  /** @type {Entry[]} */
   let records = []
-  return growing(async (from, to) => {
+/**
+ * @param {number} from
+ * @param {number} to
+ */
+async function loadRows(from, to) {
     while (records.length <= to && months.length > 0) {
-      const read = await Promise.all(months[0].map((file) => readFile(session, file))), once = withoutRepeats()
-      const more = months[0].flatMap(({ name }, i) => once({ source: parseName(name)?.source ?? '' }, read[i].records))
-      if (shapes[shape].dated) more.sort((a, b) => timeOf(shape, b).localeCompare(timeOf(shape, a)))
-      records = records.concat(more)
+const ofMonth = await readMonth(session, shape, months[0])
+records = records.concat(ofMonth)
       months.shift()
     }
     return records.slice(from, to).map((record) => recordRow(shape, record))
-  }, (shown) => shown < records.length, 10)
+}
+const pageSize = 10
+return growing(loadRows, (shown) => shown < records.length, pageSize)
+}
+
+/**
+ * The records in the files of one month, newest first and without duplicates.
+ * @param {Session} session
+ * @param {string} shape
+ * @param {ShapedFile[]} files
+ */
+async function readMonth(session, shape, files) {
+const contents = await Promise.all(files.map((file) => readFile(session, file)))
+const deduplicate = withoutRepeats()
+const records = files.flatMap(({ name }, i) => deduplicate({ source: parseName(name)?.source ?? '' }, contents[i].records))
+if (shapes[shape].dated) records.sort((a, b) => timeOf(shape, b).localeCompare(timeOf(shape, a)))
+return records
 }
 
 /**
  * For a request without shapes, which gives whole strands.
- * @param {Session} session @param {Permission} permission @param {boolean} hasStrands @param {AbortSignal} signal
+ * @param {Session} session
+ * @param {Permission} permission
+ * @param {boolean} hasStrands
+ * @param {AbortSignal} signal
  * @returns {RecordChoices}
  */
 export function wholeChoices(session, permission, hasStrands, signal) {

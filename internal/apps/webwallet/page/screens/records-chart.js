@@ -1,75 +1,132 @@
-// What her records of one shape add up to: her spending, or what she plays most.
+// Charts of the records of one type (shape): spending for purchases and transactions, and plays for music and films.
 import { eachFile, listFiles, readFile, withoutRepeats } from '../model/records.js'
 import { addPlays, addSpending, ranked, sumOf, yearUpTo } from '../model/sums.js'
 import { link } from '../ui/actions.js'
 import { barChart } from '../ui/chart.js'
 import { h } from '../ui/dom.js'
-import { card, empty, field, note, page, section, select } from '../ui/parts.js'
+import { card, empty, field, note, page, paragraph, section, select } from '../ui/parts.js'
 import { money, monthName, skipped, slowPart } from '../ui/records.js'
 import { locale, t } from '../ui/text.js'
 
+/** @import { RecordFile } from '../model/records.js' */
+/** @import { Session } from '../model/session.js' */
 /** @import { Plays, Spending, Totals } from '../model/sums.js' */
+/** @import { Say } from '../ui/actions.js' */
+/** @import { Context } from '../ui/router.js' */
 
 const mostBars = 10
 
-/** @param {import('../ui/router.js').Context} context */
+/** @param {string} shape */
+const isSpending = (shape) => ['purchase', 'transaction'].includes(shape)
+
+/** @param {Context} context */
 export default async function recordsChart({ session, params: [shape], signal }) {
   const files = await listFiles(session, shape)
-  const isMoney = ['purchase', 'transaction'].includes(shape)
+const isMoney = isSpending(shape)
   const head = { title: t(`${isMoney ? 'spending' : 'plays'}.${shape}`), back: `#/records/${shape}` }
   if (files.length === 0)
-    return page(head, empty('chart', h('p', null, t('records.none')), link(t('data.import'), '#/import', { kind: 'primary' })))
+    return page(head, empty('chart', paragraph(t('records.none')), link(t('data.import'), '#/import', { kind: 'primary' })))
 
-  const [first, last] = [yearUpTo(files[0].month), files[0].month]
-  const period = select([
-    { value: `${first} ${last}`, label: t('chart.lastYear', { month: monthName(last) }) },
-    ...[...new Set(files.map((file) => file.month.slice(0, 4)))].map((year) => ({ value: `${year}-01 ${year}-12`, label: year })),
-    { value: `0000-01 ${last}`, label: t('records.allMonths') },
-  ])
+const period = periodSelect(files.map((file) => file.month))
   const charts = slowPart(signal)
-  const draw = () => void charts.load(async (signal, say) => {
+function draw() {
     const [from, to] = period.value.split(' ')
-    /** @type {[Spending, Plays]} */
-    const [spending, plays] = [new Map(), { months: new Map(), titles: new Map(), artists: new Map() }]
-    const once = withoutRepeats()
-    let bad = 0
-    await eachFile(files.filter(({ month }) => month >= from && month <= to), async (file) => {
-      const read = await readFile(session, file)
-      bad += read.bad
-      if (isMoney) addSpending(spending, shape, once(file, read.records))
-      else addPlays(plays, shape, once(file, read.records))
-    }, { signal, onProgress: (at, of) => say(t('file.progress', { at, of })) })
-    if (spending.size + plays.months.size === 0) return [skipped(bad), empty('chart', h('p', null, t('chart.none')))]
-    return [skipped(bad), isMoney ? spendingCharts(spending) : playCharts(shape, plays)]
-  })
+const inPeriod = files.filter(({ month }) => month >= from && month <= to)
+charts.load((loadSignal, say) => loadCharts(session, shape, inPeriod, loadSignal, say))
+}
   period.addEventListener('change', draw)
   draw()
   return page(head, field({ label: t('chart.period') }, period), charts.element, isMoney && note(t(`spending.${shape}.note`)))
 }
 
-/** @param {Totals} months */
-const byMonth = (months) =>
-  [...months.values()].sort((a, b) => a.name.localeCompare(b.name)).map(({ name, value }) => ({ name: monthName(name), value }))
+/**
+ * Offers the last twelve months, each year, and all time. A value is the first and the last month, with a space
+ * between.
+ * @param {string[]} months newest first
+ */
+function periodSelect(months) {
+const last = months[0]
+const years = [...new Set(months.map((month) => month.slice(0, 4)))]
+return select([{ value: `${yearUpTo(last)} ${last}`, label: t('chart.lastYear', { month: monthName(last) }) },
+...years.map((year) => ({ value: `${year}-01 ${year}-12`, label: year })),
+    { value: `0000-01 ${last}`, label: t('records.allMonths') },
+  ])
+}
 
-/** Each currency has charts of its own. @param {Spending} spending */
-const spendingCharts = (spending) => [...spending.entries()]
-  .sort(([a, x], [b, y]) => y.months.size - x.months.size || a.localeCompare(b))
-  .map(([currency, { months, sellers }]) => {
-    const format = (/** @type {string} */ amount) => money(amount, currency)
+/**
+ * @param {Session} session
+ * @param {string} shape
+ * @param {RecordFile[]} files
+ * @param {AbortSignal} signal
+ * @param {Say} say
+ */
+async function loadCharts(session, shape, files, signal, say) {
+const isMoney = isSpending(shape)
+/** @type {Spending} */
+const spending = new Map()
+/** @type {Plays} */
+const plays = { months: new Map(), titles: new Map(), artists: new Map() }
+    const once = withoutRepeats()
+    let bad = 0
+/** @param {RecordFile} file */
+async function addFile(file) {
+      const read = await readFile(session, file)
+      bad += read.bad
+      if (isMoney) addSpending(spending, shape, once(file, read.records))
+      else addPlays(plays, shape, once(file, read.records))
+}
+await eachFile(files, addFile, { signal, onProgress: (at, of) => say(t('file.progress', { at, of })) })
+    if (spending.size + plays.months.size === 0) return [skipped(bad), empty('chart', paragraph(t('chart.none')))]
+    return [skipped(bad), isMoney ? spendingCharts(spending) : playCharts(shape, plays)]
+}
+
+/** @param {Totals} months */
+function byMonth(months) {
+  return [...months.values()].sort((a, b) => a.name.localeCompare(b.name)).map(({ name, value }) => ({ name: monthName(name), value }))
+}
+
+/**
+ * Each currency has charts of its own. The one that was used in the most months comes first.
+ * @param {Spending} spending
+ */
+function spendingCharts(spending) {
+const currencies = [...spending].map(([currency, totals]) => ({ currency, ...totals }))
+currencies.sort((a, b) => b.months.size - a.months.size || a.currency.localeCompare(b.currency))
+return currencies.map(({ currency, months, sellers }) => currencySection(currency, months, sellers))
+}
+
+/**
+ * @param {string} currency
+ * @param {Totals} months
+ * @param {Totals} sellers
+ */
+function currencySection(currency, months, sellers) {
+    /** @param {string} amount */
+const format = (amount) => money(amount, currency)
     const all = ranked(sellers).map(({ name, value }) => ({ name: name || t('records.unnamed'), value }))
-    const others = all.length > mostBars + 1 ? all.splice(mostBars) : []
-    if (others.length > 0) all.push({ name: t('spending.others', { count: others.length }), value: sumOf(others) })
+if (all.length > mostBars + 1) {
+const others = all.splice(mostBars)
+all.push({ name: t('spending.others', { count: others.length }), value: sumOf(others) })
+}
     return section(t('spending.in', { currency }),
       h('p', { class: 'figure' }, format(sumOf(months.values()))),
       card(barChart([t('records.month'), t('spending.spent')], byMonth(months), format)),
       card(barChart([t('spending.seller'), t('spending.spent')], all, format)))
-  })
+}
 
-/** @param {string} shape @param {Plays} plays */
+/**
+ * @param {string} shape
+ * @param {Plays} plays
+ */
 function playCharts(shape, { months, titles, artists }) {
-  const format = (/** @type {string} */ count) => Number(count).toLocaleString(locale())
-  const chart = (/** @type {string} */ key, /** @type {Parameters<typeof barChart>[1]} */ bars) =>
-    bars.length > 0 && card(barChart([t(key), t('plays.times')], bars, format))
+  /** @param {string} count */
+const format = (count) => Number(count).toLocaleString(locale())
+  /**
+   * @param {string} key
+   * @param {Parameters<typeof barChart>[1]} bars
+   */
+const chart = (key, bars) =>
+bars.length > 0 ? card(barChart([t(key), t('plays.times')], bars, format)) : undefined
   return [
     h('p', { class: 'figure' }, t(`count.${shape}`, { count: Number(sumOf(months.values())) })),
     chart('plays.artist', ranked(artists).slice(0, mostBars)),

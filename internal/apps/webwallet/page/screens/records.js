@@ -1,4 +1,4 @@
-// Her records of one shape: by month, with search. She deletes one, or all of a source.
+// Lists and searches the records of one type (shape). The holder can delete one record, or all from one source.
 import { forgetImports } from '../model/import.js'
 import { changeFile, deleteFile, eachFile, keepsDeleted, listFiles, readFile, strandsOf, without } from '../model/records.js'
 import { Search } from '../model/search.js'
@@ -7,7 +7,7 @@ import { button, form, link } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h, replace } from '../ui/dom.js'
 import { growing } from '../ui/lists.js'
-import { badge, empty, field, list, note, notice, page, row, section, select } from '../ui/parts.js'
+import { badge, empty, field, list, note, notice, page, paragraph, row, section, select } from '../ui/parts.js'
 import { describe, folderRows, monthName, recordRow, skipped, slowPart, sourceGroup, sourceName } from '../ui/records.js'
 import { redraw } from '../ui/router.js'
 import { t } from '../ui/text.js'
@@ -15,29 +15,37 @@ import { t } from '../ui/text.js'
 /** @import { RecordFile } from '../model/records.js' */
 /** @import { Found } from '../model/search.js' */
 /** @import { Session } from '../model/session.js' */
+/** @import { Say } from '../ui/actions.js' */
+/** @import { Context } from '../ui/router.js' */
 
-/** @param {import('../ui/router.js').Context} context */
+/** @param {Context} context */
 export default async function records({ session, params: [shape], signal }) {
   const files = await listFiles(session, shape)
   const head = { title: t(`shapes.${shape}`), back: '#/data' }
   const folders = folderRows(strandsOf(session, shape))
   if (files.length === 0) {
     const start = link(t('data.import'), '#/import', { kind: 'primary', icon: 'upload' })
-    return page(head, empty('file', h('p', null, t('records.none')), start), folders)
+    return page(head, empty('file', paragraph(t('records.none')), start), folders)
   }
 
   const months = [...new Set(files.map((file) => file.month))].map((value) => ({ value, label: monthName(value) }))
   const month = select([{ value: '', label: t('records.allMonths') }, ...months])
   const query = h('input', { type: 'search', autocomplete: 'off' })
   const results = slowPart(signal)
-  const search = () => void results.load((signal, say) =>
-    found(session, files.filter((file) => !month.value || file.month === month.value), query.value, signal, say))
+function search() {
+const selected = files.filter((file) => !month.value || file.month === month.value)
+results.load((loadSignal, say) => found(session, selected, query.value, loadSignal, say))
+}
   month.addEventListener('change', search)
-  query.addEventListener('input', () => query.value || search())
+query.addEventListener('input', () => {
+if (query.value === '') search()
+})
   search()
+
   const finder = form({ text: t('records.search'), kind: 'secondary' }, search,
     field({ label: t('records.month') }, month), field({ label: t('records.query') }, query))
   finder.className = 'finder'
+
   const chart = ['purchase', 'transaction'].includes(shape) ? 'spending' : 'plays'
   const sources = [...new Set(files.map((file) => sourceGroup(file.source)))].sort()
   return page(head,
@@ -50,8 +58,13 @@ export default async function records({ session, params: [shape], signal }) {
     folders)
 }
 
-/** @param {Session} session @param {RecordFile[]} files @param {string} query @param {AbortSignal} signal
- * @param {(text: string) => void} say */
+/**
+ * @param {Session} session
+ * @param {RecordFile[]} files
+ * @param {string} query
+ * @param {AbortSignal} signal
+ * @param {Say} say
+ */
 async function found(session, files, query, signal, say) {
   /** @type {Map<RecordFile, ReturnType<typeof signerOf>>} */
   const signers = new Map()
@@ -60,61 +73,93 @@ async function found(session, files, query, signal, say) {
     signers.set(file, signerOf(session, file.shape, read.content))
     return read
   })
-  /** @type {Map<RecordFile, HTMLElement[]>} the badges of a file go when its signature does */
+
+/**
+ * The signature badges of each file. They are removed when a deletion rewrites the file, which voids its signature.
+ * @type {Map<RecordFile, HTMLElement[]>}
+ */
   const badges = new Map()
-  const rowOf = async (/** @type {Found} */ item) => {
+  /** @param {Found} item */
+const rowOf = async (item) => {
     const signer = await signers.get(item.file)
-    const mark = signer && badge(t(`records.${signer.state}`, signer), signer.state === 'signed' ? 'good' : 'warning')
-    if (mark) badges.set(item.file, [...(badges.get(item.file) ?? []), mark])
+let mark
+if (signer) {
+mark = badge(t(`records.${signer.state}`, signer), signer.state === 'signed' ? 'good' : 'warning')
+badges.set(item.file, [...(badges.get(item.file) ?? []), mark])
+}
     return foundRow(session, item, mark, (file) => {
       signers.delete(file)
       for (const shown of badges.get(file) ?? []) shown.remove()
     })
   }
   const summary = h('div', { class: 'stack', role: 'status' })
-  const rows = await growing(async (from, to) => {
-    const onMonth = (/** @type {string} */ month) => say(t('records.reading', { month: monthName(month) }))
+/**
+ * @param {number} from
+ * @param {number} to
+ */
+async function loadRows(from, to) {
+    /** @param {string} month */
+const onMonth = (month) => say(t('records.reading', { month: monthName(month) }))
     await search.reach(to + 1, { signal, onMonth }).finally(() => say(''))
     const count = search.found.length
     const counted = t(`count.${files[0].shape}`, { count })
     replace(summary, count > 0 && note(search.complete ? counted : t('records.soFar', { counted })), skipped(search.bad))
     return Promise.all(search.found.slice(from, to).map(rowOf))
-  }, (shown) => shown < search.found.length)
-  return [summary, search.found.length > 0 ? rows : empty('file', h('p', null, t('records.noMatch')))]
+}
+const rows = await growing(loadRows, (shown) => shown < search.found.length)
+  return [summary, search.found.length > 0 ? rows : empty('file', paragraph(t('records.noMatch')))]
 }
 
-/** @param {Session} session @param {Found} item @param {HTMLElement | undefined} mark of its signature
- * @param {(file: RecordFile) => void} rewritten */
+/**
+ * @param {Session} session
+ * @param {Found} item
+ * @param {HTMLElement | undefined} mark
+ * @param {(file: RecordFile) => void} rewritten
+ */
 function foundRow(session, { record, file, repeats = [] }, mark, rewritten) {
   const { title, detail } = describe(file.shape, record)
   const remove = async () => {
-    const signature = Boolean(mark?.isConnected) && t('records.delete.signed')
-    if (!(await agrees(session, [file, ...repeats], t('records.delete.title', { name: title }), signature))) return
+const signature = mark?.isConnected ? t('records.delete.signed') : undefined
+    const confirmed = await agrees(session, [file, ...repeats], t('records.delete.title', { name: title }), signature)
+if (!confirmed) return
+
     for (const holding of [...repeats, file]) {
       await changeFile(session, holding, (all) => without(all, record))
       rewritten(holding)
     }
-    // The row stays, so that she keeps her place in the list.
+
+    // The row stays, so that the holder keeps her place in the list.
     const gone = h('div', { class: 'row note', tabindex: -1 }, t('records.deleted', { name: title }))
     replace(element, gone)
     gone.focus()
   }
   const end = button('', remove, { kind: 'quiet', icon: 'trash', label: `${t('records.delete')}: ${title}, ${detail}` })
   const source = sourceName(file.source)
-  const marks = (mark || source !== record.seller) && h('span', { class: 'marks' }, source, mark)
+const showsSource = Boolean(mark) || source !== record.seller
+const marks = showsSource ? h('span', { class: 'marks' }, source, mark) : undefined
   const element = recordRow(file.shape, record, { end, marks })
   return element
 }
 
-/** @param {Session} session @param {string} shape @param {string} source @param {RecordFile[]} all */
+/**
+ * @param {Session} session
+ * @param {string} shape
+ * @param {string} source
+ * @param {RecordFile[]} all
+ */
 function sourceRow(session, shape, source, all) {
-  const own = (/** @type {RecordFile[]} */ files) => files.filter((file) => sourceGroup(file.source) === source)
+  /** @param {RecordFile[]} files */
+const own = (files) => files.filter((file) => sourceGroup(file.source) === source)
   const months = [...new Set(own(all).map((file) => file.month))].map(monthName)
   const name = sourceName(source)
-  const remove = async (/** @type {(text: string) => void} */ say) => {
+  /** @param {Say} say */
+const remove = async (say) => {
     const files = own(await listFiles(session, shape))
     const title = t('records.deleteAll.title', { source: name, kind: t(`shapes.${shape}`) })
-    if (!(await agrees(session, files, title, source === 'added-' && t('records.deleteAll.signed')))) return
+const signature = source === 'added-' ? t('records.deleteAll.signed') : undefined
+const confirmed = await agrees(session, files, title, signature)
+if (!confirmed) return
+
     await eachFile(files, (file) => deleteFile(session, file), { onProgress: (at, of) => say(t('file.progress', { at, of })) })
     await forgetImports(session, shape, source)
     toast(t('records.deleted', { name }))
@@ -127,13 +172,18 @@ function sourceRow(session, shape, source, all) {
   })
 }
 
-/** Asks before a deletion, and says what it does. @param {Session} session @param {RecordFile[]} files
- * @param {string} title @param {string | false} signature what becomes of a company's signature */
+/**
+ * Asks before a deletion, and says what it does.
+ * @param {Session} session
+ * @param {RecordFile[]} files
+ * @param {string} title
+ * @param {string} [signature] what becomes of a company's signature
+ */
 async function agrees(session, files, title, signature) {
   const kept = await keepsDeleted(session, files)
   return confirm({ title, yes: t('records.delete'), danger: true, body: [
-    kept ? h('p', null, t('records.delete.kept')) : notice('warning', t('records.delete.final')),
-    signature && h('p', null, signature),
+    kept ? paragraph(t('records.delete.kept')) : notice('warning', t('records.delete.final')),
+    signature && paragraph(signature),
     note(t('records.delete.copies')),
   ] })
 }

@@ -1,20 +1,24 @@
-// What a restore of the registry has lost, and the offer to sign it again.
+// After the registry was restored from a backup: shows which changes of the passport were lost, and offers to sign them
+// again.
 import { gatherEvidence } from '../model/recent.js'
 import { canRepair, repair } from '../model/repair.js'
 import { actions, button, isBusy, link } from '../ui/actions.js'
 import { confirm } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
-import { list, note, notice, page, row, section } from '../ui/parts.js'
+import { list, note, notice, page, paragraph, row, section } from '../ui/parts.js'
 import { proceed, redraw } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { effectsInWords, whatChanged, whenAndBy } from './changes.js'
+import { changeList, effectsInWords } from './changes.js'
 
 /** @import { Change } from '../../../../../registry/client/js/index.js' */
 /** @import { Loss } from '../model/loss.js' */
 /** @import { Evidence } from '../model/recent.js' */
 /** @import { Session } from '../model/session.js' */
+/** @import { Say } from '../ui/actions.js' */
+/** @import { Child } from '../ui/dom.js' */
+/** @import { Context } from '../ui/router.js' */
 
-/** @param {import('../ui/router.js').Context} context */
+/** @param {Context} context */
 export default async function repairScreen({ session, host, signal }) {
   await session.refresh()
   const { loss, passport, device, known } = session
@@ -22,7 +26,9 @@ export default async function repairScreen({ session, host, signal }) {
     return page({ title: t('repair.done'), lead: t('repair.done.lead') },
       actions(button(t('continue'), proceed, { kind: 'primary' })))
   }
-  session.onChange(() => isBusy() || redraw(), signal)
+session.onChange(() => {
+if (!isBusy()) return redraw()
+}, signal)
 
   // All lost changes as one. It joins the history here, so that its folders get their names.
   /** @type {Change} */
@@ -37,18 +43,27 @@ export default async function repairScreen({ session, host, signal }) {
     note(t('repair.meanwhile')))
 }
 
-/** @type {(session: Session, evidence: Evidence) => HTMLElement | false} */
+/**
+ * Warns of changes that the holder has not acknowledged, which may be a thief's.
+ * @param {Session} session
+ * @param {Evidence} evidence
+ */
 function theftAlarm({ news, device, loss }, evidence) {
-  return news.length > 0 && notice('danger',
+if (news.length === 0) return undefined
+return notice('danger',
     h('h2', null, t('safety.news')),
-    h('ul', null, news.map((change) =>
-      h('li', null, h('strong', null, whatChanged(change, evidence)), h('br'),
-        whenAndBy(change, evidence, device.rotation.multikey)))),
-    h('p', null, t('repair.theft')),
-    loss?.kept && !loss.resumed && h('p', null, t('repair.replaces')))
+changeList(news, evidence, device.rotation.multikey),
+    paragraph(t('repair.theft')),
+    loss?.kept && !loss.resumed && paragraph(t('repair.replaces')))
 }
 
-/** @type {(session: Session, kept: NonNullable<Loss['kept']>, lines: string[]) => HTMLElement} */
+/**
+ * Lists what was lost, according to this browser's copy of the passport.
+ * @param {Session} session
+ * @param {NonNullable<Loss['kept']>} kept
+ * @param {string[]} lines
+ * @returns {HTMLElement}
+ */
 function lostChanges(session, kept, lines) {
   const unconfirmed = kept.hadNews && !session.store.get('hers')?.includes(kept.head)
   return section(t('repair.lost'),
@@ -56,12 +71,16 @@ function lostChanges(session, kept, lines) {
     unconfirmed && notice('warning', t('repair.unconfirmed')))
 }
 
-/** @type {(session: Session, loss: Loss) => import('../ui/dom.js').Child} */
+/**
+ * @param {Session} session
+ * @param {Loss} loss
+ * @returns {Child}
+ */
 function waysOn(session, loss) {
   const { head, refused } = session.passport
   const able = canRepair(session, loss)
 
-  /** @param {import('../ui/actions.js').Say} say */
+  /** @param {Say} say */
   async function sign(say) {
     await session.askPasskey()
     say(t('repair.signing'))
@@ -71,12 +90,14 @@ function waysOn(session, loss) {
 
   async function giveUp() {
     const question = { title: t('repair.giveUp'), body: t('repair.giveUp.body'), yes: t('repair.giveUp'), danger: true }
-    if (!(await confirm(question))) return
+    const confirmed = await confirm(question)
+if (!confirmed) return
+
     await session.giveUpLoss()
     await proceed()
   }
 
-  // Signing the passport as it is would confirm a thief's changes, so she first says whether they are hers.
+  // Signing the passport as it is would confirm a thief's changes, so the holder first says whether they are hers.
   const mustCheck = !loss.kept && session.news.length > 0
   const signButton = loss.kept ? button(t('repair.sign'), sign, { kind: 'primary' }) : button(t('repair.confirm'), sign)
 

@@ -1,4 +1,4 @@
-// After a device was taken out: she keeps or ends each grant that it has signed.
+// After a device was removed from the passport, its grants stop working. Here the holder reissues or revokes each.
 import { listGrants, revokeAll, succeed } from '../model/permissions.js'
 import { actions, button, form } from '../ui/actions.js'
 import { toast } from '../ui/dialog.js'
@@ -9,14 +9,19 @@ import { t } from '../ui/text.js'
 import { granteeName, reviewed, sharedIn } from '../ui/words.js'
 
 /** @import { Session } from '../model/session.js' */
+/** @import { Say } from '../ui/actions.js' */
+/** @import { Context } from '../ui/router.js' */
 
-/** @param {Session} session */
+/**
+ * The grants whose signing key is gone, and whether all vaults have answered.
+ * @param {Session} session
+ */
 async function stopped(session) {
   const { grants, unreached } = await listGrants(session) // signing in at a vault also locks a thief out of it
   return { grants: grants.filter((grant) => grant.status === 'key-gone'), complete: unreached.length === 0 }
 }
 
-/** @param {import('../ui/router.js').Context} context */
+/** @param {Context} context */
 export default async function review({ session }) {
   const { grants, complete } = await stopped(session)
   const hints = [
@@ -28,36 +33,46 @@ export default async function review({ session }) {
     return page({ title: t('review.none'), lead: complete && t('review.none.lead') },
       hints, actions(button(t('continue'), proceed, { kind: 'primary' })))
   }
+
   const shown = new Set(grants.map((grant) => grant.name))
-  return page({ title: t('review.title'), lead: t('review.lead') },
-    form({ text: t('review.apply'), beside: [button(t('review.later'), proceed)] }, async (data, say) => {
+/**
+ * @param {FormData} data
+ * @param {Say} say
+ */
+async function submit(data, say) {
       await session.exclusive('grant', () => decide(session, shown, data.getAll('keep'), say))
       toast(t('review.done'))
       await proceed()
-    },
-    choices({ legend: t('review.legend'), name: 'keep', several: true }, grants.map((grant) => ({
+}
+const options = grants.map((grant) => ({
       value: grant.name,
       label: granteeName(grant),
       detail: reviewed(grant, sharedIn(session, grant)),
-    }))),
+}))
+  return page({ title: t('review.title'), lead: t('review.lead') },
+form({ text: t('review.apply'), beside: [button(t('review.later'), proceed)] }, submit, choices({ legend: t('review.legend'), name: 'keep', several: true }, options),
     note(t('review.note'))),
     hints)
 }
 
 /**
- * It lists the grants again, so that a second attempt skips those that are done.
+ * Reissues the grants to keep, and revokes the others. It lists them again, so that a second attempt skips those that
+ * are done.
  * @param {Session} session
  * @param {Set<string>} shown
  * @param {unknown[]} kept
- * @param {import('../ui/actions.js').Say} say
+ * @param {Say} say
  */
 async function decide(session, shown, kept, say) {
-  const signer = kept.length > 0 && (await session.grantSigner())
+const signer = kept.length > 0 ? await session.grantSigner() : undefined
   const { grants, complete } = await stopped(session)
   const decided = grants.filter((grant) => shown.has(grant.name))
+
   for (const [i, grant] of decided.entries()) {
     say(t('review.progress', { at: i + 1, of: decided.length }))
-    await (signer && kept.includes(grant.name) ? succeed(session, grant, signer) : revokeAll(session, [grant]))
+if (signer && kept.includes(grant.name)) await succeed(session, grant, signer)
+else await revokeAll(session, [grant])
   }
+
   if (complete && decided.length === grants.length) session.steps.end('review')
 }

@@ -5,77 +5,116 @@ import { finalAt, sheetOf } from '../model/passport.js'
 import { actions, button, isBusy, link } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
-import { badge, card, facts, list, note, notice, page, row, section } from '../ui/parts.js'
+import { badge, card, collapsible, facts, list, note, notice, page, paragraph, row, section } from '../ui/parts.js'
 import { go, redraw } from '../ui/router.js'
 import { countryName, dateTime, span, t } from '../ui/text.js'
 import { dotted } from '../ui/words.js'
 import { noSheetNotice } from './add-sheet.js'
-import { evidenceOf, whatChanged, whenAndBy } from './changes.js'
+import { changeList, evidenceOf } from './changes.js'
 import { localWarning } from './sign-in.js'
 
 /** @import { Change } from '../../../../../registry/client/js/index.js' */
+/** @import { Host } from '../model/host.js' */
 /** @import { Session } from '../model/session.js' */
+/** @import { Say } from '../ui/actions.js' */
+/** @import { Context } from '../ui/router.js' */
 
-/** Whether she has a sheet to recover with. @param {Session} session */
+/**
+ * Whether the holder has a sheet to recover with.
+ * @param {Session} session
+ */
 const hadSheet = (session) => session.hasSheet || session.sheetTaken
 
-/** @param {import('../ui/router.js').Context} context */
+/** @param {Context} context */
 export default async function safety({ session, host, signal }) {
   await session.refresh()
-  const { news, state, passport } = session
-  session.onChange(() => isBusy() || redraw(), signal)
-  const own = session.device.rotation.multikey
-  const removal = passport.changes.findLast((c) => c.base.rotation.includes(own) && !c.record.rotation.includes(own))
-  const registry = host.countries.find(({ code }) => code === passport.country)?.registries.join() ?? 'URL'
-  const alarming = state === 'removed' && news.length === 0 && removal ? [removal] : news
+session.onChange(() => {
+if (!isBusy()) return redraw()
+}, signal)
 
-  return page({ title: t('tab.safety') },
-    state === 'removed' || news.length > 0 ? await alarm(session, alarming)
-      : noSheetNotice(session) || (!session.offline && !session.loss && notice('good', t('safety.fine'))),
-    state !== 'removed' && deviceList(session),
-    state !== 'removed' && session.strands.length > 0 && lastCopy(session),
-    section(t('safety.wrong'),
+const isRemoved = session.state === 'removed'
+return page({ title: t('tab.safety') }, await statusNotice(session), !isRemoved && deviceList(session), !isRemoved && session.strands.length > 0 && lastCopy(session), recoverySection(session, host), passportSection(session), localWarning(host))
+}
+
+/**
+ * The most urgent notice: unacknowledged changes, this device's removal, a missing sheet, or that all is well.
+ * @param {Session} session
+ */
+function statusNotice(session) {
+if (session.news.length > 0) return alarm(session, session.news)
+if (session.state === 'removed') {
+const ownKey = session.device.rotation.multikey
+const removal = session.passport.changes.findLast(({ base, record }) => base.rotation.includes(ownKey) && !record.rotation.includes(ownKey))
+return alarm(session, removal ? [removal] : [])
+}
+
+const sheetNotice = noSheetNotice(session)
+if (sheetNotice) return sheetNotice
+if (session.offline || session.loss) return undefined
+return notice('good', t('safety.fine'))
+}
+
+/**
+ * @param {Session} session
+ * @param {Host} host
+ */
+function recoverySection(session, host) {
+const country = host.countries.find(({ code }) => code === session.passport.country)
+const registry = country?.registries.join() ?? 'URL'
+return section(t('safety.wrong'),
       list(
         hadSheet(session) && row({ icon: 'sheet', title: t('welcome.lost'), detail: t('safety.lost.detail'), href: '#/recover' }),
         row({ icon: 'clock', title: t('history.title'), detail: t('safety.history.detail'), href: '#/history' })),
       note(t('safety.watch')),
-      h('details', null,
-        h('summary', null, t('safety.hook')),
+      collapsible(t('safety.hook'),
         note(t('safety.hook.how')),
-        h('p', { class: 'code' }, `dcann passport check --registry ${registry} --hook PROGRAM ${session.id}`))),
-    section(t('safety.passport'),
+h('p', { class: 'code' }, `dcann passport check --registry ${registry} --hook PROGRAM ${session.id}`)))
+}
+
+/** @param {Session} session */
+function passportSection(session) {
+const { passport, state } = session
+return section(t('safety.passport'),
       card(facts([
         [t('safety.country'), countryName(passport.country)],
         [t('sheet.number'), h('span', { class: 'code number' }, session.id)],
       ])),
       state !== 'removed' && list(
         row({ icon: 'globe', title: t('move.title'), href: '#/move-country' }),
-        row({ icon: 'leave', title: t('leave.title'), href: '#/leave' }))),
-    localWarning(host))
+row({ icon: 'leave', title: t('leave.title'), href: '#/leave' })))
 }
 
-/** @type {(session: Session, changes: Change[]) => Promise<HTMLElement>} */
+/**
+ * Shows changes that may be a thief's, and how long the recovery sheet can still undo them.
+ * @param {Session} session
+ * @param {Change[]} changes
+ * @returns {Promise<HTMLElement>}
+ */
 async function alarm(session, changes) {
   const evidence = await evidenceOf(session)
   const { passport } = session
   const now = session.now() * 1000
   const sheetThen = sheetOf(changes[0]?.base ?? passport.record)
   const sheet = sheetThen ?? sheetOf(passport.record) ?? ''
-  const first = undoable(passport, sheet, now - passport.recoveryWindowSeconds * 1000).find((c) => changes.includes(c))
+const windowStart = now - passport.recoveryWindowSeconds * 1000
+const first = undoable(passport, sheet, windowStart).find((c) => changes.includes(c))
+
+let deadlineText = t(sheetThen ? 'safety.final' : 'safety.final.noSheet')
+if (first) {
+const deadline = finalAt(passport, first)
+deadlineText = t('safety.left', { left: span(deadline - now), time: new Date(deadline) })
+}
   const removed = session.state === 'removed'
   const mine = async () => {
-    if (!(await confirm({ title: t('safety.mine.title'), body: t('safety.mine.body'), yes: t('safety.mine') }))) return
+    const confirmed = await confirm({ title: t('safety.mine.title'), body: t('safety.mine.body'), yes: t('safety.mine') })
+if (!confirmed) return
+
     session.acceptNews(changes[changes.length - 1])
     await redraw()
   }
   return notice('danger',
     h('h2', null, t(removed ? 'safety.removed' : 'safety.news')),
-    h('ul', null, changes.map((c) =>
-      h('li', null, h('strong', null, whatChanged(c, evidence)), h('br'),
-        whenAndBy(c, evidence, session.device.rotation.multikey)))),
-    h('p', null, first
-      ? t('safety.left', { left: span(finalAt(passport, first) - now), time: new Date(finalAt(passport, first)) })
-      : t(sheetThen ? 'safety.final' : 'safety.final.noSheet')),
+changeList(changes, evidence, session.device.rotation.multikey), paragraph(deadlineText),
     actions(
       link(t('safety.notMine'), hadSheet(session) || removed ? '#/recover' : '#/add-sheet', { kind: 'danger' }),
       removed ? link(t('safety.addAgain'), '#/add-device') : button(t('safety.mine'), mine)))
@@ -84,26 +123,36 @@ async function alarm(session, changes) {
 /** @param {Session} session */
 function lastCopy(session) {
   const made = session.store.get('lastCopy')
-  const save = async (/** @type {import('../ui/actions.js').Say} */ say) => {
-    await (await import('./copy.js')).saveCopy(session, session.strands.map((d) => d.strand), t('data.archive'), say)
+  /** @param {Say} say */
+const save = async (say) => {
+const { saveCopy } = await import('./copy.js')
+const strands = session.strands.map(({ strand }) => strand)
+await saveCopy(session, strands, t('data.archive'), say)
     await redraw()
   }
   return section(t('copy.title'),
-    h('p', null, made ? t('copy.age', { time: new Date(made), age: span(session.now() * 1000 - made) }) : t('copy.never')),
+    paragraph(made ? t('copy.age', { time: new Date(made), age: span(session.now() * 1000 - made) }) : t('copy.never')),
     note(t('copy.why')),
     actions(button(t('data.download'), save, { icon: 'download' })))
 }
 
-/** @param {Session} session */
-function deviceList(session) {
-  const rows = devices(session.passport).map((device) => {
+/**
+ * @param {Session} session
+ * @param {ReturnType<typeof devices>[number]} device
+ */
+function deviceRow(session, device) {
     const detail = device.time && t('safety.added', { time: new Date(device.time) })
     if (device.rotation === session.device.rotation.multikey)
       return row({ icon: 'phone', title: t('safety.thisDevice'), detail, end: badge(t('safety.inUse'), 'good') })
+
     const label = t('safety.remove.label', { time: device.time ? dateTime(device.time) : '' })
-    const end = session.state === 'active' && button(t('safety.remove'), (say) => remove(session, device, say), { label })
-    return row({ icon: 'phone', title: t('safety.otherDevice'), detail, end })
-  })
+const removeButton = button(t('safety.remove'), (say) => remove(session, device, say), { label })
+return row({ icon: 'phone', title: t('safety.otherDevice'), detail, end: session.state === 'active' && removeButton })
+}
+
+/** @param {Session} session */
+function deviceList(session) {
+const rows = devices(session.passport).map((device) => deviceRow(session, device))
   const listed = session.passport.changes.find((c) => c.record.rotation.includes(session.record.rotation[0]))
   const sheetAdded = listed && t('safety.added', { time: new Date(listed.time) })
   return section(t('safety.devices'),
@@ -115,17 +164,20 @@ function deviceList(session) {
     session.device.inBrowser && notice('warning', t('passkey.inBrowser.note')))
 }
 
-const explainAdding = () =>
-  confirm({ title: t('safety.add'), body: t('safety.add.how', { address: location.host }), yes: t('understood'), no: false })
+function explainAdding() {
+  return confirm({ title: t('safety.add'), body: t('safety.add.how', { address: location.host }), yes: t('understood'), no: false })
+}
 
 /**
  * @param {Session} session
  * @param {ReturnType<typeof devices>[number]} device
- * @param {import('../ui/actions.js').Say} say
+ * @param {Say} say
  */
 async function remove(session, device, say) {
   const question = { title: t('safety.remove.title'), body: t('safety.remove.body'), yes: t('safety.remove'), danger: true }
-  if (!(await confirm(question))) return
+  const confirmed = await confirm(question)
+if (!confirmed) return
+
   await session.askPasskey()
   say(t('safety.removing'))
   const own = [session.device.grant, session.device.grantEd25519, session.device.auth.multikey]
@@ -134,6 +186,7 @@ async function remove(session, device, say) {
     record.rotation = record.rotation.filter((key) => key !== device.rotation)
     record.keys = record.keys.filter((k) => own.includes(k.key) || !device.keys.includes(k.key))
   })
+
   toast(t('safety.remove.done'))
   await go('#/review')
 }

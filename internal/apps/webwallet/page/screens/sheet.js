@@ -11,22 +11,28 @@ import { t } from '../ui/text.js'
 /** @import { Host } from '../model/host.js' */
 /** @import { Say } from '../ui/actions.js' */
 
-const tail = 6 // characters of the number that she types back
+/** How many characters from the end of the passport's id are typed back. */
+const tail = 6
 
 /**
- * Two pages: she keeps a new sheet, and then types parts of it back.
+ * Shows a new sheet to print or save, and then a second page on which the holder types parts of it back.
  * @param {Host} host
  * @param {Sheet} sheet
  * @param {(say: Say) => unknown} done runs when her copy has passed the check. If it throws, she can try again
- * @param {{ steps?: [number, number], back?: string, lead?: string }} [options] steps numbers the first of the two pages
+ * @param {{ steps?: [number, number], back?: string, lead?: string }} [options] steps numbers the first of the two
+ *   pages
  * @returns {HTMLElement}
  */
 export function keepSheet(host, sheet, done, options = {}) {
   const { steps, back, lead = t('begin.sheet.lead') } = options
   const save = () => download('recovery-sheet.txt', sheetText(sheet, [t('sheet.title'), t('sheet.warning'), ...advice()]))
-  const again = button(t('begin.words.back'), () => show(keepSheet(host, sheet, done, options)), { kind: 'quiet' })
-  const check = () => show(page({ title: t('begin.words'), lead: t('begin.words.lead'), step: steps && [steps[0] + 1, steps[1]] },
-    checkForm(host, sheet, done, again)))
+const showAgain = () => show(keepSheet(host, sheet, done, options))
+const again = button(t('begin.words.back'), showAgain, { kind: 'quiet' })
+function check() {
+/** @type {[number, number] | undefined} */
+const step = steps ? [steps[0] + 1, steps[1]] : undefined
+show(page({ title: t('begin.words'), lead: t('begin.words.lead'), step }, checkForm(host, sheet, done, again)))
+}
   return page({ title: t('begin.sheet'), lead, back, step: steps },
     notice('warning', t('begin.sheet.note')),
     actions(button(t('begin.print'), () => print(), { icon: 'print' }), button(t('begin.save'), save, { icon: 'download' })),
@@ -34,17 +40,32 @@ export function keepSheet(host, sheet, done, options = {}) {
     actions(button(t('begin.sheet.done'), check, { kind: 'primary' })))
 }
 
-/** @type {(host: Host, sheet: Sheet, done: (say: Say) => unknown, again: HTMLElement) => HTMLElement} */
+/**
+ * @param {Host} host
+ * @param {Sheet} sheet
+ * @param {(say: Say) => unknown} done
+ * @param {HTMLElement} again
+ * @returns {HTMLElement}
+ */
 function checkForm(host, { id, words }, done, again) {
+// One random word from each third of the 24, counted from 1.
   const places = [...crypto.getRandomValues(new Uint8Array(3))].map((byte, third) => 8 * third + (byte % 8) + 1)
-  return form({ text: t('continue'), beside: [again] }, async (data, say) => {
+/**
+ * @param {FormData} data
+ * @param {Say} say
+ */
+async function submit(data, say) {
     const list = await host.words()
-    const typed = (/** @type {string} */ name) => String(data.get(name)).toLowerCase().replace(/[^a-z0-9]/g, '')
-    const place = places.find((p) => listedWord(typed(`w${p}`).replace(/\d/g, ''), list) !== words[p - 1])
-    if (place) throw new Problem('error.sheet.wrong', { place })
+    /** @param {string} name */
+const typed = (name) => String(data.get(name)).toLowerCase().replace(/[^a-z0-9]/g, '')
+for (const place of places) {
+const letters = typed(`w${place}`).replace(/\d/g, '')
+if (listedWord(letters, list) !== words[place - 1]) throw new Problem('error.sheet.wrong', { place })
+}
     if (!typed('tail').endsWith(id.slice(-tail))) throw new Problem('error.sheet.tail')
     await done(say)
-  },
+}
+return form({ text: t('continue'), beside: [again] }, submit,
   h('div', { class: 'word-fields' },
     places.map((place) => field({ label: t('begin.word', { place }) }, h('input', { name: `w${place}`, ...secretField })))),
   field({ label: t('begin.tail', { count: tail }) }, h('input', { name: 'tail', class: 'code', ...secretField })))
@@ -56,25 +77,29 @@ const advice = () => [t('sheet.use', { address: location.origin }), t('sheet.els
 /** @param {string} text */
 function picture(text) {
   const code = qrCode(text)
-  const size = code.length + 8
-  const d = code.flatMap((row, y) => row.map((dark, x) => (dark ? `M${x + 4} ${y + 4}h1v1h-1z` : ''))).join('')
+const margin = 4
+const size = code.length + 2 * margin
+const squares = code.flatMap((row, y) => row.map((dark, x) => (dark ? `M${x + margin} ${y + margin}h1v1h-1z` : '')))
   return svg('svg', { viewBox: `0 0 ${size} ${size}`, role: 'img', 'aria-label': t('sheet.code') },
     svg('rect', { width: size, height: size, fill: '#fff' }),
-    svg('path', { d, fill: '#000' }))
+    svg('path', { d: squares.join(''), fill: '#000' }))
 }
 
 /**
  * Translation is off: a browser would send the words to a service, and show other ones.
  * @param {Sheet} sheet
  */
-const sheetView = (sheet) =>
-  h('section', { class: 'sheet', translate: 'no' },
+function sheetView(sheet) {
+  return h('section', { class: 'sheet', translate: 'no' },
     h('h2', null, t('sheet.title')),
     h('div', null, note(t('sheet.number')), h('p', { class: 'code number' }, sheet.id)),
     h('ol', { lang: 'en' }, sheet.words.map((word, i) => h('li', null, h('span', null, i + 1), ' ', word))),
     picture(sheetLine(sheet)),
     note(t('sheet.warning')),
     advice().map((text) => note(text)))
+}
 
-/** For fields into which she types a sheet. Spelling aids send text to servers, and forms are remembered on disk. */
+/**
+ * For fields into which the holder types a sheet. Spelling aids send text to servers, and forms are remembered on disk.
+ */
 export const secretField = { autocomplete: 'off', autocapitalize: 'none', autocorrect: 'off', spellcheck: 'false' }

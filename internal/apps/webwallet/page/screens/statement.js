@@ -1,45 +1,58 @@
-// What each company owes her, as a page and as a table to save.
+// The statement of what each company owes the holder, with a download as CSV.
 import { csvOf, statementOf, totalOf } from '../model/statement.js'
 import { actions, button } from '../ui/actions.js'
 import { h, replace } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
 import { missing, paged } from '../ui/lists.js'
-import { badge, card, download, empty, note, notice, page, row, section } from '../ui/parts.js'
+import { alertBox, badge, card, download, empty, note, notice, page, paragraph, row, section, stack } from '../ui/parts.js'
 import { date, t } from '../ui/text.js'
 import { amounts, days, dotted, granteeName, reward } from '../ui/words.js'
 
 /** @import { Line } from '../model/statement.js' */
+/** @import { Context } from '../ui/router.js' */
 
-/** @param {import('../ui/router.js').Context} context */
+/** @param {Context} context */
 export default function statement({ session, signal }) {
   const progress = h('p', { class: 'loading', role: 'status' }, t('loading'))
-  const body = h('div', { class: 'stack' }, progress)
-  statementOf(session, signal, (count) => (progress.textContent = t('looked.progress', { count })))
-    .then(async ({ lines, unreached }) => replace(body, missing(unreached, 'permissions.unreached'),
-      lines.length > 0 ? await parts(lines, unreached.length > 0) : !unreached[0] && empty('sheet', h('p', null, t('statement.none')))))
-    .catch((error) => replace(body, h('div', { role: 'alert' }, notice('danger', explain(error)))))
+  const body = stack(progress)
+async function load() {
+const { lines, unreached } = await statementOf(session, signal, (count) => {
+progress.textContent = t('looked.progress', { count })
+})
+
+const warnings = missing(unreached, 'permissions.unreached')
+let content
+if (lines.length > 0) content = await parts(lines, unreached.length > 0)
+else if (unreached.length === 0) content = empty('sheet', paragraph(t('statement.none')))
+replace(body, warnings, content)
+}
+load().catch((error) => replace(body, alertBox(explain(error))))
   return page({ title: t('statement.title'), lead: t('statement.lead'), back: '#/benefits' }, body)
 }
 
-/** @param {Line[]} lines @param {boolean} lacking whether the lines of a vault are missing */
+/**
+ * @param {Line[]} lines
+ * @param {boolean} lacking whether the lines of a vault are missing
+ */
 async function parts(lines, lacking) {
   const total = totalOf(lines)
-  /** @type {Map<string, Line[]>} */
-  const companies = new Map()
-  for (const line of lines) companies.set(line.content.grantee.id, [...(companies.get(line.content.grantee.id) ?? []), line])
+const byCompany = Map.groupBy(lines, (line) => line.content.grantee.id)
+const figure = () => h('p', { class: 'figure' }, amounts({ ...total, partial: total.partial || lacking }))
   return [
     total.partial && notice('warning', t('statement.partial'), ' ', h('a', { href: '#/looked' }, t('tab.looked'))),
-    total.sums.size > 0 && card(
-      h('div', null, note(t('owed')), h('p', { class: 'figure' }, amounts({ ...total, partial: total.partial || lacking }))),
-      note(t('owed.note'))),
-    await Promise.all([...companies.values()].map(async (own) => {
-      const sum = totalOf(own)
-      const name = granteeName(/** @type {any} */ (own[0]))
-      return section(dotted(name, sum.sums.size > 0 && amounts(sum)), await paged(own, (some) => some.map(lineRow)))
-    })),
+total.sums.size > 0 && card(h('div', null, note(t('owed')), figure()), note(t('owed.note'))),
+await Promise.all([...byCompany.values()].map(companySection)),
     actions(button(t('looked.table'), () => download(`${t('statement.file')}.csv`, csvOf(lines)), { icon: 'download' })),
     note(t('statement.rules')),
   ]
+}
+
+/** @param {Line[]} lines of one company */
+async function companySection(lines) {
+const total = totalOf(lines)
+const name = granteeName(/** @type {any} */ (lines[0]))
+const title = dotted(name, total.sums.size > 0 && amounts(total))
+return section(title, await paged(lines, (batch) => batch.map(lineRow)))
 }
 
 /** @param {Line} line */

@@ -1,7 +1,7 @@
-// The way out while a vault is silent: she takes its folders out of her passport.
+// The last resort when a vault is unreachable: removing its folders from the passport, which ends access to them.
 import { takeOut } from '../model/vaults.js'
 import { confirm, toast } from '../ui/dialog.js'
-import { h } from '../ui/dom.js'
+import { paragraph } from '../ui/parts.js'
 import { go } from '../ui/router.js'
 import { t } from '../ui/text.js'
 
@@ -15,8 +15,10 @@ import { t } from '../ui/text.js'
  * @param {string} [title]
  */
 export async function offerTakeOut(session, places, title = t('takeOut.title')) {
-  const body = [h('p', null, t('takeOut.body', { count: places.length })), h('p', null, t('takeOut.back'))]
-  if (!(await confirm({ title, body, yes: t('takeOut'), danger: true }))) return false
+  const body = [paragraph(t('takeOut.body', { count: places.length })), paragraph(t('takeOut.back'))]
+  const confirmed = await confirm({ title, body, yes: t('takeOut'), danger: true })
+if (!confirmed) return false
+
   await takeOut(session, places)
   toast(t('takeOut.done'))
   await go('#/data', { replace: true })

@@ -15,7 +15,10 @@ import { companyName } from '../ui/words.js'
 /** @import { Session } from '../model/session.js' */
 /** @import { Unreadable } from '../model/unreadable.js' */
 
-/** @param {Session} session @param {Unreadable[]} grants */
+/**
+ * @param {Session} session
+ * @param {Unreadable[]} grants
+ */
 export async function unreadableSection(session, grants) {
   if (grants.length === 0) return undefined
   const sorted = grants.toSorted((a, b) => b.iat - a.iat || a.name.localeCompare(b.name))
@@ -24,10 +27,17 @@ export async function unreadableSection(session, grants) {
     await paged(sorted, (some) => Promise.all(some.map((grant) => unreadableRow(session, grant)))))
 }
 
-/** @param {Session} session @param {Unreadable} grant */
+/**
+ * @param {Session} session
+ * @param {Unreadable} grant
+ */
 async function unreadableRow(session, grant) {
   const { company: id, provider, name } = grant
-  const company = id ? companyName(id, id === 'anyone' ? id : await nameOf(session, id)) : t('unreadable.nobody')
+let company = t('unreadable.nobody')
+if (id) {
+const registeredName = id === 'anyone' ? id : await nameOf(session, id)
+company = companyName(id, registeredName)
+}
   const revoke = async () => {
     try {
       await revokeByName(session, grant)

@@ -1,22 +1,29 @@
-// The list of vaults to choose from, each with what its gate offers.
+// The list of vaults to choose from, each with the price and space that its gate (the vault's server) offers.
 import { Problem } from '../model/problem.js'
 import { activeVaults, offerOf } from '../model/vaults.js'
 import { h, replace } from '../ui/dom.js'
-import { choices, field, notice } from '../ui/parts.js'
+import { choices, collapsible, field, notice } from '../ui/parts.js'
 import { countryName, locale, t } from '../ui/text.js'
 import { dotted } from '../ui/words.js'
 
 /** @import { Session } from '../model/session.js' */
 /** @import { Vault, VaultOffer } from '../model/vaults.js' */
 
-/** "Free", "€2.50 a month". @param {VaultOffer} offer */
+/**
+ * "Free", "€2.50 a month".
+ * @param {VaultOffer} offer
+ */
 export function priceOf({ price }) {
-  if (!price || price === 'free') return t(price ? 'vaults.free' : 'vaults.noPrice')
+if (!price) return t('vaults.noPrice')
+if (price === 'free') return t('vaults.free')
   const amount = price.amount.toLocaleString(locale(), { style: 'currency', currency: price.currency })
   return t(`vaults.${price.per}`, { amount })
 }
 
-/** Gates count in powers of two, as their settings do. @param {number} bytes */
+/**
+ * Gates count in powers of two, as their settings do.
+ * @param {number} bytes
+ */
 function space(bytes) {
   const step = Math.min(4, Math.max(1, Math.floor(Math.log2(bytes) / 10)))
   const unit = ['', 'kilobyte', 'megabyte', 'gigabyte', 'terabyte'][step]
@@ -24,16 +31,22 @@ function space(bytes) {
   return t('vaults.space', { size: count.toLocaleString(locale(), { style: 'unit', unit }) })
 }
 
-/** @param {VaultOffer} offer */
-export const termsLink = ({ terms }) =>
-  terms && h('a', { href: terms, target: '_blank', rel: 'noopener noreferrer' }, t('terms.link', { site: new URL(terms).host }))
+/** @param {string} href */
+function termsLink(href) {
+return h('a', { href, target: '_blank', rel: 'noopener noreferrer' }, t('terms.link', { site: new URL(href).host }))
+}
 
-/** Asks a vault only when its row comes into view: there may be hundreds, and each learns her address. @param {Vault} vault */
+/**
+ * Fetches a vault's offer only when its row comes into view: there may be hundreds, and each sees the holder's IP
+ * address.
+ * @param {Vault} vault
+ */
 function offerLine(vault) {
   const line = h('span', { class: 'offer' }, '\u00a0')
-  const fill = (/** @type {VaultOffer} */ offer) => replace(line,
+  /** @param {VaultOffer} offer */
+const fill = (offer) => replace(line,
     dotted(offer.space && space(offer.space), priceOf(offer), offer.invitations && t('vaults.invitation')),
-    offer.terms && [h('br'), termsLink(offer)])
+    offer.terms && [h('br'), termsLink(offer.terms)])
   const watch = new IntersectionObserver((entries) => {
     if (!entries.some((entry) => entry.isIntersecting)) return
     watch.disconnect()
@@ -44,27 +57,33 @@ function offerLine(vault) {
 }
 
 /**
- * Radio buttons for vaults. The first of own is checked, or else the one that the host suggests, or the only one.
- * @param {Vault[]} vaults @param {string} legend
+ * Radio buttons for vaults. The first preferred vault is checked, or else the one that the host suggests, or the only
+ * one.
+ * @param {Vault[]} vaults
+ * @param {string} legend
  * @param {unknown[]} own the providers that come first
  */
 export function vaultList(vaults, legend, own) {
   const first = [...own, ...vaults.filter(({ suggested }) => suggested).map(({ id }) => id)]
-  const rank = (/** @type {Vault} */ { id }) => (first.includes(id) ? first.indexOf(id) : first.length)
-  return choices({ legend, name: 'vault' }, vaults.toSorted((a, b) => rank(a) - rank(b)).map((vault, i) => ({
+/** @param {Vault} vault */
+const rank = ({ id }) => (first.includes(id) ? first.indexOf(id) : first.length)
+const sorted = vaults.toSorted((a, b) => rank(a) - rank(b))
+const options = sorted.map((vault, i) => ({
     value: vault.id,
     label: vault.name,
     detail: [dotted(countryName(vault.country), vault.domain, vault.suggested && t('vaults.suggested')), offerLine(vault)],
     checked: i === 0 && (first.includes(vault.id) || vaults.length === 1),
-  })))
+}))
+return choices({ legend, name: 'vault' }, options)
 }
 
 /** @param {string} [value] */
-export const invitationField = (value) =>
-  field({ label: t('form.invitation') }, h('input', { name: 'invitation', value, autocomplete: 'off', autocapitalize: 'none' }))
+export function invitationField(value) {
+  return field({ label: t('form.invitation') }, h('input', { name: 'invitation', value, autocomplete: 'off', autocapitalize: 'none' }))
+}
 
 /**
- * The accredited vaults to choose from, and a field for an invitation. Her own comes first.
+ * The accredited vaults to choose from, and a field for an invitation. The holder's own comes first.
  * @param {Session} session
  * @param {string} legend
  * @param {string} [except]
@@ -73,9 +92,10 @@ export const invitationField = (value) =>
 export async function vaultChoice(session, legend, except, chosen) {
   const vaults = (await activeVaults(session)).filter(({ id }) => id !== except)
   if (vaults.length === 0) return notice('warning', t('error.form.noVault'))
-  return [
-    vaultList(vaults, legend, [chosen, session.store.get('vault'), ...session.strands.map((d) => d.strand.provider)]),
-    h('details', null, h('summary', null, t('form.invited')), invitationField()),
+
+const preferredVaults = [chosen, session.store.get('vault'), ...session.strands.map(({ strand }) => strand.provider)]
+return [vaultList(vaults, legend, preferredVaults),
+    collapsible(t('form.invited'), invitationField()),
   ]
 }
 
@@ -85,5 +105,14 @@ export function chosenVault(data) {
   return String(data.get('vault'))
 }
 
-/** @param {FormData} data of a form with vaultChoice */
+/**
+ * The invitation code, without the spaces and quotation marks that pasting may add.
+ * @param {FormData} data of a form with vaultChoice
+ */
 export const invitationIn = (data) => String(data.get('invitation') ?? '').replace(/[\s"'“”„]/g, '')
+
+/**
+ * Where new data is to be stored.
+ * @param {FormData} data of a form with vaultChoice
+ */
+export const chosenHome = (data) => ({ provider: chosenVault(data), invitation: invitationIn(data) })

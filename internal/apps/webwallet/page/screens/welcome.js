@@ -9,17 +9,23 @@ import { enter, loginWaits } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { localWarning, openSession, waysWithSheet } from './sign-in.js'
 
-/** @param {import('../ui/router.js').Context} context */
+/** @import { Say } from '../ui/actions.js' */
+/** @import { Context } from '../ui/router.js' */
+
+/** @param {Context} context */
 export default function welcome({ host }) {
-  const known = Boolean(new Store('settings').get('passport'))
-  const begin = link(t('welcome.begin'), '#/begin', { kind: known ? 'secondary' : 'primary' })
-  const open = button(t('welcome.open'), async (say) => {
+/** @param {Say} say */
+async function unlock(say) {
     const device = await usePasskey()
     say(t('welcome.opening'))
     await enter(await openSession(host, device))
-  }, { kind: known ? 'primary' : 'secondary' })
+}
+  const known = Boolean(new Store('settings').get('passport'))
+  const begin = link(t('welcome.begin'), '#/begin', { kind: known ? 'secondary' : 'primary' })
+const open = button(t('welcome.open'), unlock, { kind: known ? 'primary' : 'secondary' })
+const title = t(known ? 'welcome.back' : 'welcome.title')
+const lead = t(known ? 'welcome.back.lead' : 'welcome.lead')
 
-  const [title, lead] = known ? [t('welcome.back'), t('welcome.back.lead')] : [t('welcome.title'), t('welcome.lead')]
   const screen = page({ title, lead },
     loginWaits() && notice('info', t('welcome.login')),
     !known && card(points([['vault', t('welcome.keep')], ['key', t('welcome.decide')], ['eye', t('welcome.see')]])),

@@ -1,4 +1,4 @@
-// Buttons and forms. While an action runs they show that it does, and its error becomes a sentence beside them.
+// Buttons and forms. They show a busy state while their action runs, and its error beside them if it fails.
 import { h } from './dom.js'
 import { explain } from './errors.js'
 import { icon } from './icons.js'
@@ -31,19 +31,23 @@ export const isBusy = () => running > 0
 export async function run(control, action) {
   const group = control.closest('.actions, .row') ?? control
   if (group.matches('[aria-busy]') || group.querySelector('[aria-busy]')) return
-  const progress = h('p', { class: 'progress', role: 'status' })
+
+const progress = h('p', { class: 'progress', role: 'status' })
   errors.get(group)?.remove()
   group.after(progress)
   control.setAttribute('aria-busy', 'true')
-  running++
+running++
+
   try {
-    await action((text) => (progress.textContent = text))
+    await action((text) => {
+progress.textContent = text
+})
   } catch (error) {
     await followUpgrade(error)
     const shown = h('div', { role: 'alert', class: 'error' }, notice('danger', explain(error)))
     errors.set(group, shown)
     if (group.isConnected) group.before(shown)
-    else document.querySelector('.page-head')?.after(shown) // she has gone on to another screen
+    else document.querySelector('.page-head')?.after(shown) // the holder has gone on to another screen
     shown.scrollIntoView({ block: 'nearest' })
   } finally {
     running--
@@ -64,7 +68,8 @@ export function button(text, action, { kind = 'secondary', icon: name, label } =
 }
 
 /**
- * A button that is shown while run runs a task, and aborts the task's signal. run returns whether the task has finished.
+ * Returns a Stop button and a function run. The button is visible while run executes a task, and aborts the task's
+ * signal. run resolves to true if the task has finished, and to false if it was aborted.
  * @param {AbortSignal} signal of the screen, which aborts the task too
  * @param {string} text
  */
@@ -75,7 +80,8 @@ export function stoppable(signal, text) {
     button: control,
     /** @param {(signal: AbortSignal) => Promise<unknown>} task */
     async run(task) {
-      const both = AbortSignal.any([signal, (stop = new AbortController()).signal])
+      stop = new AbortController()
+const both = AbortSignal.any([signal, stop.signal])
       control.hidden = false
       try {
         await task(both)
@@ -97,14 +103,20 @@ export function stoppable(signal, text) {
  * @param {string} href
  * @param {Look} [look]
  */
-export const link = (text, href, { kind = 'secondary', icon: name, label } = {}) =>
-  h('a', { href, class: `button ${kind}`, 'aria-label': label }, name && icon(name), text)
+export function link(text, href, { kind = 'secondary', icon: name, label } = {}) {
+  return h('a', { href, class: `button ${kind}`, 'aria-label': label }, name && icon(name), text)
+}
 
-/** Buttons that belong together. Only one of them runs at a time. @type {(...buttons: Children) => HTMLElement} */
+/**
+ * Buttons that belong together. Only one of them runs at a time.
+ * @param {Children} buttons
+ * @returns {HTMLElement}
+ */
 export const actions = (...buttons) => h('div', { class: 'actions' }, buttons)
 
 /**
- * Fields with a button below. The action checks them, so that every complaint is in the wallet's own words.
+ * Fields with a submit button below. The browser's validation is off: the action validates, with the wallet's own
+ * messages.
  * @param {string | (Look & { text: string, beside?: Children })} submit
  * @param {(data: FormData, say: Say) => unknown} action
  * @param {Children} children

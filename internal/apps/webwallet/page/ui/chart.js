@@ -1,22 +1,37 @@
-// Charts: the distribution of a group with her place in it, and sums. Each is a table, so screen readers get its numbers.
+// Bar charts: how a peer group is distributed, and totals. Each is a table, so screen readers get its numbers.
 import { h, svg } from './dom.js'
 import { badge, note } from './parts.js'
 import { language, locale, t } from './text.js'
 
 /** @import { Distribution, Questions } from '../../../../../registry/client/js/compare.js' */
 
-/** The coalition's own words, in her language if it has them. @param {Questions} questions */
+/**
+ * The texts of a coalition's questions, in the current language if it has them.
+ * @param {Questions} questions
+ */
 export const textsOf = ({ texts }) => texts[language()] ?? texts.en
 
-/** One range in words. @param {number[]} edges @param {number} i */
-export const rangeName = (edges, i) =>
-  i + 1 < edges.length ? t('compare.range', { from: edges[i], to: edges[i + 1] }) : t('compare.range.last', { from: edges[i] })
+/**
+ * One range in words.
+ * @param {number[]} edges
+ * @param {number} i
+ */
+export function rangeName(edges, i) {
+  return i + 1 < edges.length ? t('compare.range', { from: edges[i], to: edges[i + 1] }) : t('compare.range.last', { from: edges[i] })
+}
 
-const percent = (/** @type {number} */ share) => `${(100 * Math.min(Math.max(share, 0), 1)).toFixed(2)}%`
+/**
+ * A share between 0 and 1 as a CSS length.
+ * @param {number} share
+ */
+const percent = (share) => `${(100 * Math.min(Math.max(share, 0), 1)).toFixed(2)}%`
 
-/** Her rank in words, and on a line from the least to the most. @param {{ percent: number, low: number, high: number }} rank */
-export const rankFigure = (rank) =>
-  h('div', { class: 'rank' },
+/**
+ * The holder's percentile, as a sentence and as a dot on a line. A band shows the margin of error.
+ * @param {{ percent: number, low: number, high: number }} rank
+ */
+export function rankFigure(rank) {
+  return h('div', { class: 'rank' },
     h('p', { class: 'rank-title' }, t('compare.rank', rank)),
     svg('svg', { height: 24, 'aria-hidden': 'true' },
       svg('rect', { class: 'track', y: 8, width: '100%', height: 8, rx: 4 }),
@@ -24,31 +39,44 @@ export const rankFigure = (rank) =>
       svg('circle', { cx: `${rank.percent}%`, cy: 12, r: 8 })),
     h('div', { class: 'axis note', 'aria-hidden': 'true' }, h('span', null, t('compare.least')), h('span', null, t('compare.most'))),
     note(t('compare.rank.error', rank)))
+}
 
 /**
- * A bar for each range, with the error of its count.
+ * A bar for each range of values, with the margin of error of its count.
  * @param {Questions} questions
  * @param {Distribution} distribution
- * @param {number} [own] her range
+ * @param {number} [ownRange] the index of the holder's range
  */
-export function distributionChart(questions, { counts, countError }, own) {
-  const end = Math.max(...counts) + countError
-  const bar = (/** @type {number} */ count) => {
-    const [from, to] = [percent((count - countError) / end), percent((count + countError) / end)]
+export function distributionChart(questions, { counts, countError }, ownRange) {
+const end = Math.max(...counts) + countError
+const rows = counts.map((count, i) => {
+const isOwn = i === ownRange
+const label = h('div', null, rangeName(questions.edges.value, i), isOwn && [' ', badge(t('compare.you'), 'good')])
+const people = Math.max(count, 0).toLocaleString(locale())
+return h('tr', { class: isOwn && 'own' }, h('th', { scope: 'row' }, label, barWithError(count, countError, end)), h('td', null, people, h('span', { class: 'note' }, ` ±${countError}`)))
+})
+const head = tableHead([textsOf(questions).value, t('compare.people')])
+return h('table', { class: 'distribution' }, head, h('tbody', null, rows))
+}
+
+/**
+ * @param {number} count
+ * @param {number} margin
+ * @param {number} end
+ */
+function barWithError(count, margin, end) {
+const from = percent((count - margin) / end)
+const to = percent((count + margin) / end)
     return svg('svg', { height: 18, 'aria-hidden': 'true' },
       svg('rect', { width: percent(count / end), height: 18, rx: 4 }),
       svg('line', { x1: from, x2: to, y1: 9, y2: 9 }),
       [from, to].map((x) => svg('line', { x1: x, x2: x, y1: 5, y2: 13 })))
-  }
-  return h('table', { class: 'distribution' },
-    h('thead', null, h('tr', null,
-      h('th', { scope: 'col' }, textsOf(questions).value), h('th', { scope: 'col' }, t('compare.people')))),
-    h('tbody', null, counts.map((count, i) =>
-      h('tr', { class: i === own && 'own' },
-        h('th', { scope: 'row' },
-          h('div', null, rangeName(questions.edges.value, i), i === own && [' ', badge(t('compare.you'), 'good')]), bar(count)),
-        h('td', null, Math.max(count, 0).toLocaleString(locale()),
-          h('span', { class: 'note' }, ` ±${countError}`))))))
+}
+
+/** @param {string[]} headings */
+function tableHead(headings) {
+const cells = headings.map((heading) => h('th', { scope: 'col' }, heading))
+return h('thead', null, h('tr', null, cells))
 }
 
 /**
@@ -59,12 +87,12 @@ export function distributionChart(questions, { counts, countError }, own) {
  */
 export function barChart(headings, bars, format) {
   const end = Math.max(...bars.map(({ value }) => Number(value)), Number.MIN_VALUE)
-  return h('table', { class: 'distribution totals' },
-    h('thead', null, h('tr', null, headings.map((heading) => h('th', { scope: 'col' }, heading)))),
-    h('tbody', null, bars.map(({ name, by, value }) => h('tr', null,
-      h('th', { scope: 'row' },
-        h('div', { class: 'clamp' }, h('bdi', null, name), by && h('span', { class: 'note' }, ' · ', h('bdi', null, by))),
-        svg('svg', { height: 12, 'aria-hidden': 'true' },
-          svg('rect', { width: percent(Number(value) / end), height: 12, rx: 4 }))),
-      h('td', null, format(value))))))
+const rows = bars.map(({ name, by, value }) => {
+const suffix = by && h('span', { class: 'note' }, ' · ', h('bdi', null, by))
+const label = h('div', { class: 'clamp' }, h('bdi', null, name), suffix)
+const width = percent(Number(value) / end)
+const bar = svg('svg', { height: 12, 'aria-hidden': 'true' }, svg('rect', { width, height: 12, rx: 4 }))
+return h('tr', null, h('th', { scope: 'row' }, label, bar), h('td', null, format(value)))
+})
+return h('table', { class: 'distribution totals' }, tableHead(headings), h('tbody', null, rows))
 }

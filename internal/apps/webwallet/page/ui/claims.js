@@ -1,4 +1,4 @@
-// Identity links in everyday words.
+// Display of identity links: attestations that tie a passport to an ID document, a phone line or a bank account.
 import { linkKinds } from '../../../../../registry/client/js/index.js'
 import { h } from './dom.js'
 import { badge, facts } from './parts.js'
@@ -12,7 +12,11 @@ import { dotted } from './words.js'
 /** @type {Record<string, IconName>} */
 export const linkIcons = { passport: 'passport', mobile: 'phone', broadband: 'globe', bank: 'building' }
 
-/** The value of a claim, with nothing left out. @param {Attestation} attestation @param {string} claim */
+/**
+ * The value of a claim, with nothing left out.
+ * @param {Attestation} attestation
+ * @param {string} claim
+ */
 export function claimText({ claims }, claim) {
   const value = claims[claim]
   if (typeof value === 'boolean') return t(value ? 'claim.true' : 'claim.false')
@@ -21,20 +25,28 @@ export function claimText({ claims }, claim) {
     return dotted(value.formatted, [value.street_address, town, value.region, value.country].filter(Boolean).join(', '))
   }
   if (claim === 'birthdate') return new Date(value).toLocaleDateString(locale(), { dateStyle: 'long', timeZone: 'UTC' })
-  return claim === 'iban' ? value.replace(/.{4}(?=.)/g, '$& ') : value
+if (claim === 'iban') return value.replace(/.{4}(?=.)/g, '$& ') // in groups of four
+return value
 }
 
-/** The claims that an attestation discloses, in the order of its kind. @param {Attestation} attestation */
+/**
+ * The claims that an attestation discloses, in the order of its kind.
+ * @param {Attestation} attestation
+ */
 export const claimsOf = ({ kind, claims }) => linkKinds[kind].filter((claim) => claim in claims)
 
-/** Some claims with their values, and who has confirmed them. @param {Attestation} a @param {string} attestor */
-export const claimFacts = (a, attestor, claims = claimsOf(a)) =>
-  facts([
-    ...claims.map((claim) => /** @type {[string, HTMLElement]} */ ([t(`claim.${claim}`), h('bdi', null, claimText(a, claim))])),
-    [t('link.by'), attestor],
-    [t('link.assurance'), t(`link.assurance.${a.content.assurance}`)],
-    [t('link.valid'), t('link.span', { from: date(a.content.iat * 1000), until: date(a.content.exp * 1000) })],
-  ])
+/**
+ * Some claims with their values, and who has confirmed them.
+ * @param {Attestation} attestation
+ * @param {string} attestor
+ * @param {string[]} [claims]
+ */
+export function claimFacts(attestation, attestor, claims = claimsOf(attestation)) {
+const { assurance, iat, exp } = attestation.content
+/** @type {[string, HTMLElement][]} */
+const values = claims.map((claim) => [t(`claim.${claim}`), h('bdi', null, claimText(attestation, claim))])
+return facts([...values, [t('link.by'), attestor], [t('link.assurance'), t(`link.assurance.${assurance}`)], [t('link.valid'), t('link.span', { from: date(iat * 1000), until: date(exp * 1000) })]])
+}
 
 /** @param {Link} link */
 export function linkTitle({ attestation, file }) {
@@ -45,5 +57,6 @@ export function linkTitle({ attestation, file }) {
 /** @param {Link} link */
 export function linkBadge({ status }) {
   if (status === 'good') return badge(t('link.good'), 'good')
-  return badge(t(['ending', 'link-expired', 'unproved'].includes(status) ? `link.${status}` : 'link.bad'), 'warning')
+if (['ending', 'link-expired', 'unproved'].includes(status)) return badge(t(`link.${status}`), 'warning')
+return badge(t('link.bad'), 'warning')
 }

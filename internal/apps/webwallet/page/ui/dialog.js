@@ -1,4 +1,4 @@
-// Questions and short messages above the screen.
+// Modal dialogs and toasts.
 import { h, newId, replace } from './dom.js'
 import { icon } from './icons.js'
 import { t } from './text.js'
@@ -6,20 +6,31 @@ import { t } from './text.js'
 /** @import { Child } from './dom.js' */
 
 /**
- * Asks a question. Escape, and a change of screen, mean no.
- * @param {{ title: string, body?: Child, yes: string, no?: string | false, danger?: boolean }} question without no, it
- *   only tells her something
+ * @typedef {object} Question
+ * @property {string} title
+ * @property {Child} [body]
+ * @property {string} yes the text of the confirming button
+ * @property {string | false} [no] the text of the other button; false leaves it out
+ * @property {boolean} [danger]
+ */
+
+/**
+ * Asks a question in a modal dialog. Escape and a change of screen both mean no.
+ * @param {Question} question
  * @returns {Promise<boolean>}
  */
 export function confirm({ title, body, yes, no = t('cancel'), danger }) {
+const onYes = () => dialog.close('yes')
+const onNo = () => dialog.close()
+const buttons = [h('button', { type: 'button', class: `button ${danger ? 'danger' : 'primary'}`, onclick: onYes }, yes),
+no && h('button', { type: 'button', class: 'button secondary', autofocus: true, onclick: onNo }, no)]
+
   const id = newId()
   /** @type {HTMLDialogElement} */
   const dialog = h('dialog', { 'aria-labelledby': id, 'aria-describedby': `${id}-body` },
     h('h2', { id }, title),
     h('div', { id: `${id}-body`, class: 'stack' }, typeof body === 'string' ? h('p', null, body) : body),
-    h('div', { class: 'actions' },
-      h('button', { type: 'button', class: `button ${danger ? 'danger' : 'primary'}`, onclick: () => dialog.close('yes') }, yes),
-      no && h('button', { type: 'button', class: 'button secondary', autofocus: true, onclick: () => dialog.close() }, no)))
+h('div', { class: 'actions' }, buttons))
   document.body.append(dialog)
   dialog.showModal()
   return new Promise((resolve) =>
@@ -30,7 +41,10 @@ export function confirm({ title, body, yes, no = t('cancel'), danger }) {
   )
 }
 
-/** Screen readers announce only what changes in a region that was there before, so the frame holds this one. */
+/**
+ * The live region for toasts. It is always in the page, since screen readers announce only changes to an existing
+ * region.
+ */
 export const toasts = h('div', { class: 'toasts', role: 'status' })
 
 /**

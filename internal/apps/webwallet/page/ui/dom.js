@@ -13,11 +13,12 @@ const schemes = ['https:', 'http:', 'blob:']
  * @param {Children} children
  * @returns {(Node | string)[]}
  */
-export const nodes = (children) =>
-  /** @type {unknown[]} */ (children)
+export function nodes(children) {
+  return /** @type {unknown[]} */ (children)
     .flat(Infinity)
     .filter((child) => child || child === 0)
     .map((child) => (child instanceof Node ? child : String(child)))
+}
 
 /**
  * @template {Element} E
@@ -28,8 +29,12 @@ export const nodes = (children) =>
 function fill(element, attributes, children) {
   for (const [name, value] of Object.entries(attributes ?? {})) {
     if (value === false || value === null || value === undefined) continue
-    if (typeof value === 'function') element.addEventListener(name.slice(2), value)
-    else if (!addresses.includes(name) || isSafe(String(value))) element.setAttribute(name, value === true ? '' : String(value))
+if (typeof value === 'function') {
+element.addEventListener(name.slice('on'.length), value)
+continue
+}
+if (addresses.includes(name) && !isSafe(String(value))) continue
+element.setAttribute(name, value === true ? '' : String(value))
   }
   element.append(...nodes(children))
   return element
@@ -65,17 +70,36 @@ export const svg = (tag, attributes, ...children) =>
 export const replace = (element, ...children) => element.replaceChildren(...nodes(children))
 
 /**
- * As replace, for a newer version of the same content. The focus goes to the same control of the same row.
+ * Like replace, and hides the element if that leaves it empty.
+ * @param {HTMLElement} element
+ * @param {Children} children
+ */
+export function replaceOrHide(element, ...children) {
+replace(element, children)
+element.hidden = !element.firstChild
+}
+
+/**
+ * Like replace, for a newer version of the same content. The focus goes to the same control of the same row.
  * @param {Element} element
  * @param {Children} children
  */
 export function renew(element, ...children) {
-  const nameOf = (/** @type {Element} */ control) => `${control.tagName} ${control.closest('li')?.querySelector('a')?.href}`
-  const focused = document.activeElement && element.contains(document.activeElement) && nameOf(document.activeElement)
-  replace(element, children)
-  const controls = /** @type {HTMLElement[]} */ ([...element.querySelectorAll('a, button')])
-  if (focused) (controls.find((control) => nameOf(control) === focused) ?? controls[0])?.focus({ preventScroll: true })
+const active = document.activeElement
+const focusedKey = active && element.contains(active) ? controlKey(active) : undefined
+replace(element, children)
+if (!focusedKey) return
+
+const controls = /** @type {HTMLElement[]} */ ([...element.querySelectorAll('a, button')])
+const target = controls.find((control) => controlKey(control) === focusedKey) ?? controls[0]
+target?.focus({ preventScroll: true })
 }
+
+/**
+ * Identifies a control by its tag and the link of its row.
+ * @param {Element} control
+ */
+const controlKey = (control) => `${control.tagName} ${control.closest('li')?.querySelector('a')?.href}`
 
 let ids = 0
 

@@ -1,10 +1,10 @@
 // Turns any error into words that say what happened and what to do.
 import { PassportFull, Refusal, RegistryError, SheetError } from '../../../../../registry/client/js/index.js'
-import { Problem, isOutage } from '../model/problem.js'
+import { isOutage, Problem } from '../model/problem.js'
 import { dateTime, hasText, span, t } from './text.js'
 
 /**
- * No text of a server is shown: it is in another language, and its author may be hostile.
+ * Returns the message for an error. A server's own text is never shown: it is in another language, and may be hostile.
  * @param {any} error
  * @returns {string}
  */
@@ -13,17 +13,22 @@ export function explain(error) {
   if (error instanceof Problem) return t(error.key, error.parameters)
   if (error instanceof SheetError) return t(`error.sheet.${error.fault}`, { place: error.place, next: (error.place ?? 0) + 1 })
   if (error instanceof PassportFull) return t(`error.full.${error.list}`)
+
   if (error?.reason === 'damaged' && error.file) return t('error.file.damaged', { name: error.file })
   if (error?.mayHaveNoGate) return t('error.gate.not-discovered')
   if (error?.reason === 'quota' && error.retryAfter > 0) {
     return t('error.gate.quota.versions', { time: dateTime(Date.now() + error.retryAfter * 1000) })
   }
-  const wait = span((error?.retryAfter || 60) * 1000)
+
+// Most refusals of a registry or a gate (a vault's server) have a text of their own.
+const wait = span((error?.retryAfter || 60) * 1000)
   const key = error instanceof RegistryError ? `error.registry.${error.kind}` : `error.gate.${error?.reason}`
   if (hasText(key)) return t(key, { wait })
+
   if (error instanceof Refusal) return t(error.temporary ? 'error.gate.unavailable' : 'error.gate.refused')
   if (isOutage(error)) return t('error.network')
   if (error instanceof RegistryError) return t('error.registry.refused')
+
   console.error(error)
   return t('error.unexpected')
 }

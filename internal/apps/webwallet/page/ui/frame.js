@@ -9,6 +9,8 @@ import { main, redraw } from './router.js'
 import { language, languages, t, useLanguage } from './text.js'
 
 /** @import { Session } from '../model/session.js' */
+/** @import { Children } from './dom.js' */
+/** @import { Tone } from './parts.js' */
 /** @import { Route } from './router.js' */
 
 const header = h('header', { class: 'top' })
@@ -27,24 +29,32 @@ function lockAll() {
   lock()
 }
 
-/** Puts the frame into the document, and locks the wallet when she has left it alone. */
+const isSignedIn = () => document.body.classList.contains('signed-in')
+
+/** Puts the frame into the document, and sets up automatic locking. */
 export function mountFrame() {
   replace(document.body, header, h('div', { class: 'content' }, banners, main, footer), toasts)
   otherTabs.addEventListener('message', lock)
-  // A page that comes back from the browser's history has heard no message meanwhile.
-  addEventListener('pageshow', ({ persisted }) => persisted && document.body.classList.contains('signed-in') && lock())
-  let used = Date.now()
-  const check = () => {
-    const working = isBusy() && !document.querySelector('dialog')
-    if (working || !document.body.classList.contains('signed-in')) used = Date.now()
-    if (Date.now() - used > idleLimit) lock()
-  }
+addEventListener('pageshow', ({ persisted }) => {
+// A page from the back/forward cache may have missed the message to lock.
+if (persisted && isSignedIn()) lock()
+})
+lockWhenIdle()
+}
+
+function lockWhenIdle() {
+let lastActivity = Date.now()
+function check() {
+const isWorking = isBusy() && !document.querySelector('dialog')
+if (isWorking || !isSignedIn()) lastActivity = Date.now()
+if (Date.now() - lastActivity > idleLimit) lock()
+}
   setInterval(check, 10_000)
   for (const type of ['pointerdown', 'keydown'])
     addEventListener(type, () => {
       check() // timers stand still while a phone sleeps
-      used = Date.now()
-    })
+lastActivity = Date.now()
+})
 }
 
 /**
@@ -55,22 +65,28 @@ export function drawFrame(route, session) {
   const inside = Boolean(session) && route?.access !== 'public'
   document.body.classList.toggle('signed-in', Boolean(session))
   document.body.classList.toggle('with-tabs', inside && Boolean(route?.tab))
+
   draw(header,
     h('a', { class: 'brand', href: '#/' }, icon('passport'), t('app')),
-    inside && route?.tab && h('nav', { 'aria-label': t('navigation') },
-      tabs.map(({ name, icon: picture }) =>
-        h('a', { href: `#/${name}`, 'aria-current': route.tab === name && 'page' }, icon(picture), t(`tab.${name}`)))),
+inside && route?.tab && navigation(route.tab),
     session && h('button', { type: 'button', class: 'button quiet lock', onclick: lockAll }, icon('lock'), t('lock')))
   draw(banners, inside && session && warnings(session))
+
   const options = Object.entries(languages).map(([value, label]) => ({ value, label }))
   draw(footer, h('a', { href: '#/help' }, t('help')),
     icon('globe'), select(options, { value: language(), 'aria-label': t('language'), onchange: switchLanguage }))
 }
 
+/** @param {string} currentTab */
+function navigation(currentTab) {
+const links = tabs.map(({ name, icon: picture }) => h('a', { href: `#/${name}`, 'aria-current': currentTab === name && 'page' }, icon(picture), t(`tab.${name}`)))
+return h('nav', { 'aria-label': t('navigation') }, links)
+}
+
 /**
  * Leaves an element alone if it would stay the same, so that it keeps the focus and is not announced again.
  * @param {HTMLElement} element
- * @param {import('./dom.js').Children} children
+ * @param {Children} children
  */
 function draw(element, ...children) {
   const next = /** @type {HTMLElement} */ (element.cloneNode())
@@ -84,19 +100,31 @@ async function switchLanguage({ target }) {
   await redraw()
 }
 
-/** @param {Session} session */
+/**
+ * A notice with a link. It is left out on the screen to which it would lead.
+ * @param {Tone} tone
+ * @param {string} text
+ * @param {string} href
+ * @param {string} label
+ */
+function banner(tone, text, href, label) {
+if (location.hash.startsWith(href)) return undefined
+return notice(tone, text, ' ', h('a', { href }, label))
+}
+
+/**
+ * The banners above every screen.
+ * @param {Session} session
+ */
 function warnings(session) {
-  /** @type {(tone: import('./parts.js').Tone, text: string, href: string, label: string) => HTMLElement | false} */
-  const banner = (tone, text, href, label) =>
-    !location.hash.startsWith(href) && notice(tone, text, ' ', h('a', { href }, label))
-  return [
-    session.loss && banner('warning', t('banner.lost'), '#/repair', t('banner.lost.link')),
-    session.news.length > 0 && !(session.loss && location.hash === '#/repair') &&
-      banner('danger', t('banner.news'), '#/safety', t('banner.news.link')),
-    session.offline && notice('warning', t('banner.offline')),
-    !session.offline && !session.strandsListed && session.state === 'active' && notice('warning', t('banner.unlisted')),
-    session.state === 'leaving' && banner('info', t('banner.leaving'), '#/move-country', t('banner.details')),
-    session.state === 'active' &&
-      session.steps.names().map((name) => banner('info', t(`unfinished.${name}`), `#/${name}`, t('continue'))),
-  ]
+const isActive = session.state === 'active'
+const isRepairing = Boolean(session.loss) && location.hash === '#/repair'
+const hasUnreviewedChanges = session.news.length > 0
+const unfinishedTasks = isActive ? session.steps.names() : []
+return [session.loss && banner('warning', t('banner.lost'), '#/repair', t('banner.lost.link')),
+hasUnreviewedChanges && !isRepairing && banner('danger', t('banner.news'), '#/safety', t('banner.news.link')),
+session.offline && notice('warning', t('banner.offline')),
+isActive && !session.offline && !session.strandsListed && notice('warning', t('banner.unlisted')),
+session.state === 'leaving' && banner('info', t('banner.leaving'), '#/move-country', t('banner.details')),
+unfinishedTasks.map((name) => banner('info', t(`unfinished.${name}`), `#/${name}`, t('continue')))]
 }

@@ -12,35 +12,61 @@ import { dotted, ending, reward, sharedIn, statusBadge } from './words.js'
 
 const mostLines = 6
 
-/** "Read and add to: Purchases". @param {Session} session @param {Permit} grant */
-export function allowed(session, { content, shown }) {
-  const actions = content.actions.filter((action) => action !== 'subscribe').toSorted().join('+')
-  return dotted(
-    actions && t(`may.${actions}`, { what: sharedIn(session, { content }) }),
-    content.actions.includes('subscribe') && t('may.subscribe'),
-    shown && t('may.see', { what: sharedIn(session, { content: { ...content, shapes: undefined, paths: [] }, shown }) }))
+/**
+ * What a grant allows, such as "Read and add to: Purchases".
+ * @param {Session} session
+ * @param {Permit} permit
+ */
+export function allowed(session, { content, shown: identityLinks }) {
+const actions = content.actions.filter((action) => action !== 'subscribe').toSorted().join('+')
+const parts = []
+if (actions) parts.push(t(`may.${actions}`, { what: sharedIn(session, { content }) }))
+if (content.actions.includes('subscribe')) parts.push(t('may.subscribe'))
+if (identityLinks) {
+const linksOnly = { content: { ...content, shapes: undefined, paths: [] }, shown: identityLinks }
+parts.push(t('may.see', { what: sharedIn(session, linksOnly) }))
+}
+return dotted(...parts)
 }
 
-/** The state of a grant, what it pays, and its end. @param {Permit} grant */
-export const marksOf = (grant) => h('span', { class: 'marks' }, statusBadge(grant),
+/**
+ * The state of a grant, what it pays, and its end.
+ * @param {Permit} grant
+ */
+export function marksOf(grant) {
+  return h('span', { class: 'marks' }, statusBadge(grant),
   grant.content.consideration && badge(t('grant.paid', { reward: reward(grant.content) }), 'info'), ending(grant))
+}
 
-/** Of grants that would read alike, the one that ends last. @param {Permit[]} grants */
-const distinct = (grants) =>
-  [...Map.groupBy(grants, ({ status, shown = [], content: c }) =>
-    JSON.stringify([status, c.aud, c.paths, c.actions, c.shapes, c.since, c.consideration, shown.map((s) => s.kind)])).values()]
-    .map((alike) => alike.reduce((a, b) => (b.content.exp > a.content.exp ? b : a)))
+/**
+ * Of grants that would be displayed alike, keeps the one that expires last.
+ * @param {Permit[]} grants
+ */
+function distinct(grants) {
+const groups = Map.groupBy(grants, ({ status, shown: identityLinks = [], content }) => {
+const { aud, paths, actions, shapes, since, consideration } = content
+return JSON.stringify([status, aud, paths, actions, shapes, since, consideration, identityLinks.map(({ kind }) => kind)])
+})
+return [...groups.values()].map((group) => group.reduce((a, b) => (b.content.exp > a.content.exp ? b : a)))
+}
 
-/** @param {Session} session @param {Permit[]} grants */
+/**
+ * @param {Session} session
+ * @param {Permit[]} grants
+ */
 export const allowedIn = (session, grants) => [...new Set(distinct(grants).map((grant) => allowed(session, grant)))]
 
-/** All that some grants of one company allow. @param {Session} session @param {Permit[]} grants */
+/**
+ * Lists what the grants of one company allow.
+ * @param {Session} session
+ * @param {Permit[]} grants
+ */
 export async function summary(session, grants) {
-  const lines = distinct(grants)
-  return h('div', { class: 'allowed' },
-    (await describe(session, lines.slice(0, mostLines))).map((grant) =>
-      h('div', null, h('div', { class: 'clamp' }, allowed(session, grant)), marksOf(grant))),
-    lines.length > mostLines && h('div', null, t('company.more', { count: lines.length - mostLines })))
+const all = distinct(grants)
+const visible = await describe(session, all.slice(0, mostLines))
+const lines = visible.map((grant) => h('div', null, h('div', { class: 'clamp' }, allowed(session, grant)), marksOf(grant)))
+if (all.length > mostLines) lines.push(h('div', null, t('company.more', { count: all.length - mostLines })))
+return h('div', { class: 'allowed' }, lines)
 }
 
 /**
@@ -51,7 +77,9 @@ export async function summary(session, grants) {
 export function grantRow({ grant, title, href, end }, ...detail) {
   const icon = isOpen(grant.content) ? 'globe' : 'building'
   if (!end) return row({ icon, href, title, detail })
-  const shown = row({ icon, title: h('a', { href }, title), detail, end })
+
+// A button cannot be inside a link, so only the title is linked.
+const shown = row({ icon, title: h('a', { href }, title), detail, end })
   shown.classList.add('grant')
   return shown
 }

@@ -9,63 +9,122 @@ import { t } from './text.js'
 /** @typedef {'info' | 'good' | 'warning' | 'danger'} Tone */
 
 /**
- * A screen. Its title becomes that of the window, and gets the focus.
- * @param {{ title: string, lead?: Child, back?: string, step?: [number, number] }} head back is a route
+ * A screen. Its title becomes that of the window, and gets the focus. back is a route, and step is [current, total].
+ * @param {{ title: string, lead?: Child, back?: string, step?: [number, number] }} options
  * @param {Children} children
  */
-export const page = ({ title, lead, back, step }, ...children) =>
-  h('div', { class: 'page' },
-    h('div', { class: 'page-head' },
-      back && h('a', { class: 'back', href: back }, icon('back'), t('back')),
-      step && h('p', { class: 'steps' },
-        Array.from({ length: step[1] }, (_, i) => h('i', { class: i < step[0] && 'done' })),
-        h('span', null, t('step', { at: step[0], of: step[1] }))),
-      h('h1', { tabindex: -1 }, title),
-      lead && h('p', { class: 'lead' }, lead)),
-    children)
+export function page({ title, lead, back, step }, ...children) {
+const head = h('div', { class: 'page-head' }, back && h('a', { class: 'back', href: back }, icon('back'), t('back')), step && stepIndicator(...step), h('h1', { tabindex: -1 }, title), lead && h('p', { class: 'lead' }, lead))
+return h('div', { class: 'page' }, head, children)
+}
 
-/** @type {(title: string, ...children: Children) => HTMLElement} */
+/**
+ * @param {number} current
+ * @param {number} total
+ */
+function stepIndicator(current, total) {
+const dots = Array.from({ length: total }, (_, i) => h('i', { class: i < current && 'done' }))
+return h('p', { class: 'steps' }, dots, h('span', null, t('step', { at: current, of: total })))
+}
+
+/** @param {Children} children */
+export const paragraph = (...children) => h('p', null, children)
+
+/**
+ * A column with space between its children.
+ * @param {Children} children
+ */
+export const stack = (...children) => h('div', { class: 'stack' }, children)
+
+/**
+ * @param {string} title
+ * @param {Children} children
+ */
+export const collapsible = (title, ...children) => h('details', null, h('summary', null, title), children)
+
+/**
+ * An error that screen readers announce.
+ * @param {string} text
+ */
+export const alertBox = (text) => h('div', { role: 'alert' }, notice('danger', text))
+
+/**
+ * @param {string} title
+ * @param {Children} children
+ * @returns {HTMLElement}
+ */
 export const section = (title, ...children) => h('section', { class: 'section' }, h('h2', null, title), children)
 
-/** @type {(...children: Children) => HTMLElement} */
+/**
+ * @param {Children} children
+ * @returns {HTMLElement}
+ */
 export const card = (...children) => h('div', { class: 'card' }, children)
 
-/** Small print. @type {(...children: Children) => HTMLElement} */
+/**
+ * Small print.
+ * @param {Children} children
+ * @returns {HTMLElement}
+ */
 export const note = (...children) => h('p', { class: 'note' }, children)
 
-/** A box that stands out. @type {(tone: Tone, ...children: Children) => HTMLElement} */
+/**
+ * A box that stands out.
+ * @param {Tone} tone
+ * @param {Children} children
+ * @returns {HTMLElement}
+ */
 export const notice = (tone, ...children) =>
   h('div', { class: `notice ${tone}` }, icon(tone === 'danger' ? 'warning' : tone), h('div', null, children))
 
-/** A state in a word or two. @type {(text: string, tone?: Tone | 'plain') => HTMLElement} */
+/**
+ * A state in a word or two.
+ * @param {string} text
+ * @param {Tone | 'plain'} [tone]
+ * @returns {HTMLElement}
+ */
 export const badge = (text, tone = 'plain') => h('span', { class: `badge ${tone}` }, text)
 
-/** Rows in a card. @type {(...rows: Children) => HTMLElement} */
+/**
+ * Rows in a card.
+ * @param {Children} rows
+ * @returns {HTMLElement}
+ */
 export const list = (...rows) => h('ul', { class: 'list' }, rows)
 
 /**
  * A row of a list. With href, all of it is a link. end stands at its right: a badge, or a button if there is no href.
- * @param {{ title: Child, detail?: Child, icon?: IconName, href?: string, end?: Child }} row
+ * @param {{ title: Child, detail?: Child, icon?: IconName, href?: string, end?: Child }} options
  */
-export const row = ({ title, detail, icon: name, href, end }) =>
-  h('li', null,
-    h(href ? 'a' : 'div', { class: 'row', href },
-      name && h('span', { class: 'row-icon' }, icon(name)),
-      h('div', { class: 'row-text' },
-        h('div', { class: 'row-title' }, title),
-        detail && h('div', { class: 'row-detail' }, detail)),
-      end,
-      href && icon('next')))
+export function row({ title, detail, icon: name, href, end }) {
+const text = [h('div', { class: 'row-title' }, title), detail && h('div', { class: 'row-detail' }, detail)]
+const content = [name && h('span', { class: 'row-icon' }, icon(name)), h('div', { class: 'row-text' }, text), end, href && icon('next')]
+return h('li', null, h(href ? 'a' : 'div', { class: 'row', href }, content))
+}
 
-/** Labels with their values. A pair without a value is left out. @param {[string, Child][]} pairs */
-export const facts = (pairs) =>
-  h('dl', { class: 'facts' }, pairs.map(([label, value]) => value && h('div', null, h('dt', null, label), h('dd', null, value))))
+/**
+ * Labels with their values. A pair without a value is left out.
+ * @param {[string, Child][]} pairs
+ */
+export function facts(pairs) {
+  return h('dl', { class: 'facts' }, pairs.map(([label, value]) => value && h('div', null, h('dt', null, label), h('dd', null, value))))
+}
 
-/** Sentences, each with an icon. @param {[IconName, Child][]} lines */
-export const points = (lines) =>
-  h('ul', { class: 'points' }, lines.map(([name, text]) => h('li', null, icon(name), h('div', null, text))))
+/**
+ * Sentences, each with an icon.
+ * @param {[IconName, Child][]} lines
+ */
+export function points(lines) {
+const items = lines.map(([name, text]) => h('li', null, icon(name), h('div', null, text)))
+return h('ul', { class: 'points' }, items)
+}
 
-/** What a screen shows in the place of an empty list. @type {(name: IconName, ...children: Children) => HTMLElement} */
+/**
+ * What a screen shows in the place of an empty list.
+ * @param {IconName} name
+ * @param {Children} children
+ * @returns {HTMLElement}
+ */
 export const empty = (name, ...children) => h('div', { class: 'empty' }, h('span', { class: 'row-icon' }, icon(name)), children)
 
 /**
@@ -87,23 +146,23 @@ export function field({ label, hint }, control) {
  * @param {{ value: string, label: string }[]} options
  * @param {Attributes & { value?: string }} [attributes] value is the option that is selected at first
  */
-export const select = (options, { value, ...attributes } = {}) =>
-  h('select', attributes, options.map((o) => h('option', { value: o.value, selected: o.value === value }, o.label)))
+export function select(options, { value, ...attributes } = {}) {
+  return h('select', attributes, options.map((o) => h('option', { value: o.value, selected: o.value === value }, o.label)))
+}
 
 /**
- * Radio buttons, or check boxes with several. Read them from the data of their form.
- * @param {{ legend: string, name: string, several?: boolean }} group
- * @param {{ value: string, label: Child, detail?: Child, checked?: boolean, disabled?: boolean }[]} options
+ * Radio buttons, or check boxes if several may be chosen. Read them from the data of their form.
+ * @param {{ legend: string, name: string, several?: boolean }} options
+ * @param {{ value: string, label: Child, detail?: Child, checked?: boolean, disabled?: boolean }[]} items
  */
-export const choices = ({ legend, name, several }, options) =>
-  h('fieldset', { class: 'choices' },
-    h('legend', null, legend),
-    options.map(({ value, label, detail, checked, disabled }) =>
-      h('label', { class: 'choice' },
-        h('input', { type: several ? 'checkbox' : 'radio', name, value, checked, disabled }),
-        h('span', { class: 'row-text' },
-          h('span', { class: 'row-title' }, label),
-          detail && h('span', { class: 'row-detail' }, detail)))))
+export function choices({ legend, name, several }, items) {
+const labels = items.map(({ value, label, detail, checked, disabled }) => {
+const input = h('input', { type: several ? 'checkbox' : 'radio', name, value, checked, disabled })
+const text = [h('span', { class: 'row-title' }, label), detail && h('span', { class: 'row-detail' }, detail)]
+return h('label', { class: 'choice' }, input, h('span', { class: 'row-text' }, text))
+})
+return h('fieldset', { class: 'choices' }, h('legend', null, legend), labels)
+}
 
 /**
  * Has the browser save a file. Its type keeps a stranger's content from being shown on this origin.

@@ -3,52 +3,73 @@ import { timeOf } from '../model/search.js'
 import { actions, button } from './actions.js'
 import { h, replace } from './dom.js'
 import { explain } from './errors.js'
-import { list, notice, row, section } from './parts.js'
+import { alertBox, list, notice, row, section, stack } from './parts.js'
 import { date, dateTime, hasText, locale, t } from './text.js'
 import { dotted, folderName } from './words.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Entry } from '../model/records.js' */
+/** @import { Say } from './actions.js' */
 /** @import { Child } from './dom.js' */
 
 export { monthName } from './words.js'
 
-/** All that companies have appended counts as one source. @param {string} source */
+/**
+ * All that companies have appended counts as one source.
+ * @param {string} source
+ */
 export const sourceGroup = (source) => (source.startsWith('added-') ? 'added-' : source)
 
 /** @param {string} source of a file */
 export function sourceName(source) {
   if (source.startsWith('added-')) return t('source.added')
-  if (source.startsWith('bank-')) return t('source.bank.named', { name: source.slice(5).replaceAll('-', ' ') })
+  if (source.startsWith('bank-')) return t('source.bank.named', { name: source.slice('bank-'.length).replaceAll('-', ' ') })
   return hasText(`source.${source}`) ? t(`source.${source}`) : source
 }
 
-/** An amount with all its digits. @param {string} amount a decimal number @param {string} currency */
-export const money = (amount, currency) =>
-  new Intl.NumberFormat(locale(), { style: 'currency', currency, maximumFractionDigits: 20 }).format(/** @type {any} */ (amount))
+/**
+ * An amount with all its digits.
+ * @param {string} amount a decimal number
+ * @param {string} currency
+ */
+export function money(amount, currency) {
+  return new Intl.NumberFormat(locale(), { style: 'currency', currency, maximumFractionDigits: 20 }).format(/** @type {any} */ (amount))
+}
 
-/** What a row shows of a record.
- * @param {string} shape @param {Entry} r @returns {{ title: string, detail?: string, amount?: string }} */
+/**
+ * What a row shows of a record.
+ * @param {string} shape
+ * @param {Entry} r
+ * @returns {{ title: string, detail?: string, amount?: string }}
+ */
 export function describe(shape, r) {
   if (shape === 'name' || shape === 'email') return { title: r[shape] }
   if (shape === 'address') {
     const { formatted, street_address: street, postal_code: code, locality, region, country } = r.address
-    return { title: formatted ?? [street, [code, locality].join(' ').trim(), region, country].filter(Boolean).join(', ') }
+const town = [code, locality].join(' ').trim()
+return { title: formatted ?? [street, town, region, country].filter(Boolean).join(', ') }
   }
-  const time = timeOf(shape, r)
+
+const time = timeOf(shape, r)
   const when = time.includes('T') ? dateTime(new Date(time)) : date(new Date(`${time}T12:00`))
   if (shape === 'purchase') {
     const title = r.orderQuantity > 1 ? `${r.orderQuantity} × ${r.name}` : r.name
     return { title, detail: dotted(when, r.seller), amount: money(r.price, r.priceCurrency) }
   }
   if (shape !== 'transaction') return { title: r.name, detail: dotted(when, shape === 'listening' && r.byArtist) }
-  const { amount, currency } = r.transactionAmount
+
+const { amount, currency } = r.transactionAmount
   const party = amount.startsWith('-') ? r.creditorName : r.debtorName
   const text = r.remittanceInformationUnstructured
   return { title: party || text || t('records.unnamed'), detail: dotted(when, party && text), amount: money(amount, currency) }
 }
 
-/** A row for a record of any shape. @param {string} shape @param {Entry} record @param {{ marks?: Child, end?: Child }} [more] */
+/**
+ * A row for a record of any shape.
+ * @param {string} shape
+ * @param {Entry} record
+ * @param {{ marks?: Child, end?: Child }} [more]
+ */
 export function recordRow(shape, record, { marks, end } = {}) {
   const { title, detail, amount } = describe(shape, record)
   return row({
@@ -58,33 +79,45 @@ export function recordRow(shape, record, { marks, end } = {}) {
   })
 }
 
-/** @param {number} count of bad lines */
-export const skipped = (count) => count > 0 && notice('warning', t('records.bad', { count }))
-
-/** Links to the strands behind a screen. @param {Strand[]} strands */
-export const folderRows = (strands) => strands.length > 0 && section(t('records.folders'), list(strands.map(({ id }) =>
-  row({ icon: 'folder', href: `#/data/${id}`, title: folderName(id), detail: t('records.folder.hint') }))))
+/** @param {number} count of lines that could not be parsed */
+export const skipped = (count) => count > 0 ? notice('warning', t('records.bad', { count })) : undefined
 
 /**
- * A part of a screen that takes a while. It shows progress, and then the content or an error. A new load ends the last.
- * @param {AbortSignal} shown of the screen
+ * Links to the folders (strands) that hold a screen's records.
+ * @param {Strand[]} strands
  */
-export function slowPart(shown) {
-  const [status, content] = [h('p', { class: 'progress', role: 'status' }), h('div', { class: 'stack' })]
-  let running = new AbortController()
-  /** @param {(signal: AbortSignal, say: (text: string) => void) => Promise<Child>} task */
-  async function load(task) {
-    running.abort()
-    const signal = AbortSignal.any([shown, (running = new AbortController()).signal])
-    const say = (/** @type {string} */ text) => void (signal.aborted || (status.textContent = text))
-    replace(content)
-    say(t('loading'))
-    const built = await task(signal, say).catch((error) => !signal.aborted && [
-      h('div', { role: 'alert' }, notice('danger', explain(error))),
-      actions(button(t('again'), () => load(task))),
-    ])
-    say('')
-    if (!signal.aborted) replace(content, built)
-  }
-  return { element: h('div', { class: 'stack' }, status, content), load }
+export function folderRows(strands) {
+if (strands.length === 0) return undefined
+const rows = strands.map(({ id }) => row({ icon: 'folder', href: `#/data/${id}`, title: folderName(id), detail: t('records.folder.hint') }))
+return section(t('records.folders'), list(rows))
+}
+
+/**
+ * A part of a screen that loads on its own. It shows progress, and then the content or an error. A new load aborts the
+ * previous one.
+ * @param {AbortSignal} screenSignal
+ */
+export function slowPart(screenSignal) {
+const status = h('p', { class: 'progress', role: 'status' })
+const content = stack()
+let controller = new AbortController()
+/** @param {(signal: AbortSignal, say: Say) => Promise<Child>} task */
+async function load(task) {
+controller.abort()
+controller = new AbortController()
+const signal = AbortSignal.any([screenSignal, controller.signal])
+/** @param {string} text */
+function say(text) {
+if (!signal.aborted) status.textContent = text
+}
+replace(content)
+say(t('loading'))
+const result = await task(signal, say).catch((error) => {
+if (signal.aborted) return undefined
+return [alertBox(explain(error)), actions(button(t('again'), () => load(task)))]
+})
+say('')
+if (!signal.aborted) replace(content, result)
+}
+return { element: stack(status, content), load }
 }

@@ -2,7 +2,7 @@
 import { actions, button } from './actions.js'
 import { h, replace } from './dom.js'
 import { explain } from './errors.js'
-import { notice, page } from './parts.js'
+import { alertBox, page } from './parts.js'
 import { loadMoreTexts, t } from './text.js'
 import { followUpgrade } from './upgrade.js'
 
@@ -21,7 +21,8 @@ import { followUpgrade } from './upgrade.js'
  * @typedef {object} Route
  * @property {RegExp} hash
  * @property {() => Promise<{ default: (context: Context) => HTMLElement | Promise<HTMLElement> }>} load
- * @property {Route['load']} [locked] is shown in its place, at the same address, until she has used her passkey
+ * @property {Route['load']} [locked] is shown in its place, at the same address, until the holder has used her
+ *   passkey
  * @property {string} [tab] the one that is marked in the navigation
  * @property {'public' | 'any-state'} [access] by default, a screen needs a passport that this device can use
  */
@@ -54,11 +55,13 @@ export function start(application) {
  * @param {{ replace?: boolean }} [options] with replace, the button Back skips the present screen
  */
 export function go(hash, { replace = false } = {}) {
-  history[replace || hash === location.hash ? 'replaceState' : 'pushState'](null, '', hash)
+if (replace || hash === location.hash) history.replaceState(null, '', hash)
+else history.pushState(null, '', hash)
   return redraw()
 }
 
-// Where she wanted to go before she signed in, such as a company's request. It outlasts a reload, in this tab only.
+// Where the holder wanted to go before she signed in, such as a company's request. It outlasts a reload, in this tab
+// only.
 const destination = {
   inMemory: '',
   get() {
@@ -79,28 +82,33 @@ const destination = {
   },
 }
 
-/** Whether a company's request waits for her to sign in. */
+/** Whether a company's request waits for the holder to sign in. */
 export const requestWaits = () => destination.get().startsWith('#request=')
 
 /** The link of that request, or an empty text. */
 export const waitingRequest = () => (requestWaits() ? destination.get() : '')
 
-/** Puts a waiting request back into the address, and leaves the screen as it is. An app's "Open in browser" passes on only
- * the address. */
+/**
+ * Puts a waiting request back into the address, and leaves the screen as it is. An app's "Open in browser" passes on
+ * only the address.
+ */
 export function restoreRequestAddress() {
   if (requestWaits()) history.replaceState(null, '', waitingRequest())
 }
 
-/** Takes her answer to a company. No request waits after that. @param {string} address */
+/**
+ * Leaves the wallet for a company's URL, which carries the answer. No request is pending after that.
+ * @param {string} address
+ */
 export function leaveFor(address) {
   destination.set('')
   location.replace(address)
 }
 
-/** Whether an attestor's answer waits. */
+/** Whether the response of an attestor's login waits for the wallet to be unlocked. */
 export const loginWaits = () => /^#(\w+=[^&]*&)*state=/.test(destination.get())
 
-/** Goes where she wanted to go before she signed in, or else home. */
+/** Goes where the holder wanted to go before she signed in, or else home. */
 export function proceed() {
   const hash = destination.get() || app.home()
   destination.set('')
@@ -108,9 +116,9 @@ export function proceed() {
 }
 
 /**
- * Makes a session that of the page.
+ * Makes a session the current one, and navigates on.
  * @param {Session} opened
- * @param {string} [first] a screen to show before she proceeds
+ * @param {string} [first] a screen to show before the holder proceeds
  */
 export function enter(opened, first) {
   session?.close()
@@ -136,48 +144,74 @@ export function exit(screen) {
 /** @param {string} hash */
 const routeOf = (hash) => app.routes.find((route) => route.hash.test(hash))
 
-/** The only screens that help in some states of a passport. @type {Record<string, string | undefined>} */
+/**
+ * The only screens that help in some states of a passport.
+ * @type {Record<string, string | undefined>}
+ */
 const screenOfState = { removed: '#/safety', deactivated: '#/leave', between: '#/move-country', lost: '#/repair' }
 
-/** @param {Route | undefined} route */
+/**
+ * The route to show instead of this one, if any. The original route is then remembered as the destination.
+ * @param {Route | undefined} route
+ */
 function detour(route) {
-  if (!route) return session ? app.home() : '#/welcome'
-  if (!session && location.hash === '#/welcome') return waitingRequest()
-  if (route.access === 'public') return undefined
-  if (session?.loss && route.tab === 'permissions') return undefined // she can still revoke
+if (!route) return session ? app.home() : '#/welcome'
+if (!session && location.hash === '#/welcome') return waitingRequest()
+if (route.access === 'public') return undefined
+if (session?.loss && route.tab === 'permissions') return undefined // revoking still works
+if (session && route.access === 'any-state') return undefined
 
-  const other = session ? route.access !== 'any-state' && screenOfState[session.state] : '#/welcome'
-  if (other && (!requestWaits() || location.hash.startsWith('#request='))) destination.set(location.hash)
-  return !session && route.locked ? undefined : other
+const redirect = session ? screenOfState[session.state] : '#/welcome'
+// Only another request displaces a pending one.
+const mayRemember = !requestWaits() || location.hash.startsWith('#request=')
+if (redirect && mayRemember) destination.set(location.hash)
+
+if (!session && route.locked) return undefined
+return redirect
 }
 
-/** Builds the present screen anew. @returns {Promise<void>} */
+/**
+ * Builds and shows the screen of the current route.
+ * @returns {Promise<void>}
+ */
 export async function redraw() {
-  const route = routeOf(location.hash)
-  const other = detour(route)
-  if (other || !route) return go(other || '#/welcome', { replace: true })
-  shown.abort()
-  const { signal } = (shown = new AbortController())
-  for (const dialog of document.querySelectorAll('dialog')) dialog.close()
-  app.frame(route, session)
-  main.inert = true // the old screen stays for a moment, so that a quick one does not flicker
-  const slow = setTimeout(() => signal.aborted || show(h('p', { class: 'loading', role: 'status' }, t('loading'))), 250)
-  let screen
-  try {
-    const params = (route.hash.exec(location.hash) ?? []).slice(1).map(decode)
-    const welcome = location.hash === '#/welcome'
-    const load = (!session && route.locked) || route.load
-    const [loaded] = await Promise.all([load(), (welcome && !loginWaits()) || loadMoreTexts()])
-    screen = await loaded.default({ session: /** @type {Session} */ (session), host: app.host, params, signal })
-  } catch (error) {
-    await followUpgrade(error)
-    if (!signal.aborted) screen = failure(error, redraw)
-  }
-  clearTimeout(slow)
-  if (screen && !signal.aborted) show(screen)
-  // The screen that she wants loads while she uses her passkey.
-  const next = !session && routeOf(destination.get())
-  if (next) Promise.allSettled([next.load(), loadMoreTexts()])
+const route = routeOf(location.hash)
+const redirect = detour(route)
+if (redirect || !route) return go(redirect || '#/welcome', { replace: true })
+
+shown.abort()
+shown = new AbortController()
+const { signal } = shown
+for (const dialog of document.querySelectorAll('dialog')) dialog.close()
+app.frame(route, session)
+
+// The old screen stays for a moment, so that a quick one does not flicker.
+main.inert = true
+const loadingTimer = setTimeout(() => {
+if (!signal.aborted) show(h('p', { class: 'loading', role: 'status' }, t('loading')))
+}, 250)
+
+let screen
+try {
+const params = (route.hash.exec(location.hash) ?? []).slice(1).map(decode)
+const load = !session && route.locked ? route.locked : route.load
+const needsMoreTexts = location.hash !== '#/welcome' || loginWaits()
+const [module] = await Promise.all([load(), needsMoreTexts ? loadMoreTexts() : undefined])
+screen = await module.default({ session: /** @type {Session} */ (session), host: app.host, params, signal })
+} catch (error) {
+await followUpgrade(error)
+if (!signal.aborted) screen = failure(error, redraw)
+}
+clearTimeout(loadingTimer)
+if (screen && !signal.aborted) show(screen)
+
+if (!session) preloadDestination()
+}
+
+/** Loads the next screen while the holder is busy with the passkey. */
+function preloadDestination() {
+const route = routeOf(destination.get())
+if (route) Promise.allSettled([route.load(), loadMoreTexts()])
 }
 
 /**
@@ -220,7 +254,8 @@ export function show(screen) {
  * @param {unknown} error
  * @param {() => unknown} again
  */
-export const failure = (error, again) =>
-  page({ title: t('failed') },
-    h('div', { role: 'alert' }, notice('danger', explain(error))),
+export function failure(error, again) {
+  return page({ title: t('failed') },
+    alertBox(explain(error)),
     actions(button(t('again'), again, { kind: 'primary' })))
+}

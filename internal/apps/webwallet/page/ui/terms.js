@@ -9,35 +9,63 @@ import { days, kindName, purposeName, recordsIn, reward } from './words.js'
 
 /** @import { Permission } from '../../../../../registry/client/js/permission.js' */
 /** @import { Child } from './dom.js' */
+/** @import { IconName } from './icons.js' */
 
 /**
- * @typedef {{ company: string, howLong: Child, classes: Record<string, { special?: boolean }> }} Context
- * @typedef {{ icon: import('./icons.js').IconName, label: string, value: Child, main?: boolean }} Term
- *   The main terms are those that the holder must see before she can say yes.
+ * @typedef {object} Context
+ * @property {string} company its name
+ * @property {Child} howLong the duration, as it is displayed
+ * @property {Record<string, { special?: boolean }>} classes the vocabulary's classes of data
  */
 
-/** A link to a stranger's page. It says where it leads. @param {string} key @param {string} href */
+/**
+ * @typedef {object} Term
+ * @property {IconName} icon
+ * @property {string} label
+ * @property {Child} value
+ * @property {boolean} [main] whether the holder must see it before approving
+ */
+
+/**
+ * A link to another site, whose text names that site.
+ * @param {string} key
+ * @param {string} href
+ */
 const outside = (key, href) =>
   h('a', { href, target: '_blank', rel: 'noopener noreferrer' }, t(key, { site: new URL(href).host }))
 
-/** Which data a permission gives. @param {Permission} p @param {Context['classes']} classes */
-function dataOf(p, classes) {
-  const kinds = (/** @type {string[]} */ iris) => iris.map((iri, i) =>
-    [i > 0 && ', ', kindName(iri), classes[iri]?.special && [' ', badge(t('kind.special'), 'warning')]])
-  const later = p.actions.includes('read') && t('terms.later')
-  if (!p.shapes) return [kinds(p.class), later && note(later)]
+/**
+ * The names of classes of data. Especially sensitive ones get a badge.
+ * @param {string[]} iris
+ * @param {Context['classes']} classes
+ */
+function classNames(iris, classes) {
+return iris.map((iri, i) => [i > 0 && ', ', kindName(iri), classes[iri]?.special && [' ', badge(t('kind.special'), 'warning')]])
+}
 
-  // With shapes, the classes say in which folders the records may lie. Those of the shapes themselves tell her nothing new.
+/**
+ * Which data a permission covers: whole classes of data, or only records of some shapes (types).
+ * @param {Permission} p
+ * @param {Context['classes']} classes
+ */
+function dataOf(p, classes) {
+const canRead = p.actions.includes('read')
+if (!p.shapes) return [classNames(p.class, classes), canRead && note(t('terms.later'))]
+
+// With shapes, the classes say in which folders the records may lie. A shape's own class is not worth listing.
   const implied = p.shapes.map((name) => shapes[name]?.class).filter((iri) => !classes[iri]?.special)
   const beyond = p.class.filter((iri) => !implied.includes(iri))
   return [
     h('div', null, recordsIn(p)),
-    note(later && [later, ' '], t('terms.shapes.only')),
-    beyond.length > 0 && [note(t('terms.shapes.in')), kinds(beyond)],
-  ]
+note(canRead && [t('terms.later'), ' '], t('terms.shapes.only')),
+beyond.length > 0 && [note(t('terms.shapes.in')), classNames(beyond, classes)]]
 }
 
-/** @param {Permission} p @param {Context} context @returns {Term[]} */
+/**
+ * @param {Permission} p
+ * @param {Context} context
+ * @returns {Term[]}
+ */
 function enforced(p, { howLong, classes }) {
   /** @type {Term} */
   const long = { icon: 'clock', label: t('terms.long'), value: howLong, main: true }
@@ -56,10 +84,13 @@ function enforced(p, { howLong, classes }) {
   ]
 }
 
-/** Stands where a company promises nothing, and must not pass for a promise. */
+/** A warning in the place of a promise that the company has not made. */
 const unsaid = () => h('span', { class: 'unsaid warning' }, icon('warning'), t('terms.unsaid'))
 
-/** @param {Permission} p @returns {Term[]} */
+/**
+ * @param {Permission} p
+ * @returns {Term[]}
+ */
 function promised(p) {
   const keep = p.retention ? t('terms.keep.days', { days: days(daysOf(p.retention)) }) : unsaid()
   return [
@@ -71,23 +102,40 @@ function promised(p) {
 }
 
 /** @param {Term[]} some */
-const withIcons = (some) => points(some.map(({ icon: name, label, value }) =>
+function withIcons(some) {
+  return points(some.map(({ icon: name, label, value }) =>
   [name, [h('div', { class: 'note' }, label), h('div', { class: 'value' }, value)]]))
+}
 
-/** @param {Permission} p @param {Term[]} some */
+/**
+ * @param {Permission} p
+ * @param {Term[]} some
+ */
 const promisesCard = (p, some) =>
   card(withIcons(some), p.terms && h('p', null, outside('terms.link', p.terms.uri)), note(t('terms.promised.note')))
 
-/** All terms. @param {Permission} p @param {Context} context */
+/**
+ * All terms.
+ * @param {Permission} p
+ * @param {Context} context
+ */
 export function terms(p, context) {
   const first = section(t('terms.enforced'), card(withIcons(enforced(p, context))))
   if (!p.purpose) return [first, note(t('publish.copies'), ' ', p.terms && outside('terms.licence', p.terms.uri))]
   return [first, section(t('terms.promised', { company: context.company }), promisesCard(p, promised(p)))]
 }
 
-/** Which data, for how long, for what, and who else gets it, in little room. @param {Permission} p @param {Context} context */
+/**
+ * Which data, for how long, for what, and who else gets it, in little room.
+ * @param {Permission} p
+ * @param {Context} context
+ */
 export function mainTerms(p, context) {
-  /** @type {(title: string, all: Term[]) => HTMLElement} */
+  /**
+   * @param {string} title
+   * @param {Term[]} all
+   * @returns {HTMLElement}
+   */
   const group = (title, all) => section(title, facts(all.filter(({ main }) => main).map(({ label, value }) => [label, value])))
   return [
     group(t('terms.enforced'), enforced(p, context)),
@@ -95,7 +143,11 @@ export function mainTerms(p, context) {
   ]
 }
 
-/** What mainTerms leaves out. @param {Permission} p @param {Context} context */
+/**
+ * What mainTerms leaves out.
+ * @param {Permission} p
+ * @param {Context} context
+ */
 export function furtherTerms(p, context) {
   const limits = enforced(p, context).filter(({ main }) => !main)
   const promises = promised(p).filter(({ main }) => !main)

@@ -31,19 +31,22 @@ export async function useLanguage(chosen, whole = false) {
   if (chosen) settings.set('language', chosen)
   const wanted = [settings.get('language') ?? '', ...navigator.languages].map((tag) => tag.split('-')[0])
   const next = wanted.find((tag) => Object.hasOwn(languages, tag)) ?? 'en'
-  const [first, more] = await Promise.all([
+
+const [first, more] = await Promise.all([
     next === 'en' ? { default: english } : import(`../texts/${next}.js`),
     needsMore ? import(`../texts/more/${next}.js`) : undefined,
   ])
   texts = { ...first.default, ...more?.default }
-  document.documentElement.lang = code = next
+code = next
+document.documentElement.lang = next
   formats = navigator.languages.find((tag) => /^[a-z]+-[A-Z]{2}$/.test(tag) && tag.startsWith(code + '-')) ?? code
 }
 
 /** Adds the texts of texts/more/, which the first load leaves out. */
 export async function loadMoreTexts() {
   needsMore = true
-  const [wanted, more] = [code, await import(`../texts/more/${code}.js`)]
+  const wanted = code
+const more = await import(`../texts/more/${code}.js`)
   if (wanted === code) texts = { ...texts, ...more.default }
 }
 
@@ -51,19 +54,31 @@ export async function loadMoreTexts() {
 export const hasText = (key) => Object.hasOwn(texts, key)
 
 /**
- * The text of a key, with each {name} filled in. A text with the forms one and other goes by the parameter count.
- * A Date is written with its time of day.
+ * The text of a key, with each {name} filled in. A text with the forms one and other goes by the parameter count. A
+ * Date is written with its time of day.
  * @param {string} key
  * @param {Record<string, unknown>} [parameters]
  */
 export function t(key, parameters = {}) {
   if (!hasText(key)) throw new Error(`there is no text ${key}`)
-  const entry = texts[key]
-  const one = typeof entry !== 'string' && new Intl.PluralRules(formats).select(Number(parameters.count)) === 'one'
-  return (typeof entry === 'string' ? entry : one ? entry.one : entry.other).replace(/\{(\w+)\}/g, (_, name) => {
-    const value = parameters[name]
-    return value instanceof Date ? dateTime(value) : typeof value === 'number' ? value.toLocaleString(formats) : String(value)
-  })
+  const template = pluralForm(texts[key], parameters.count)
+return template.replace(/\{(\w+)\}/g, (_, name) => formatParameter(parameters[name]))
+}
+
+/**
+ * @param {Texts[string]} entry
+ * @param {unknown} count
+ */
+function pluralForm(entry, count) {
+if (typeof entry === 'string') return entry
+return new Intl.PluralRules(formats).select(Number(count)) === 'one' ? entry.one : entry.other
+}
+
+/** @param {unknown} value */
+function formatParameter(value) {
+if (value instanceof Date) return dateTime(value)
+if (typeof value === 'number') return value.toLocaleString(formats)
+return String(value)
 }
 
 /** @param {Date | number} time a number is in ms */
@@ -72,18 +87,22 @@ export const date = (time) => new Date(time).toLocaleDateString(formats, { dateS
 /** @param {Date | number} time a number is in ms */
 export const dateTime = (time) => new Date(time).toLocaleString(formats, { dateStyle: 'medium', timeStyle: 'short' })
 
+const seconds = { unit: 'second', unitMs: 1000 }
+const timeUnits = [{ unit: 'day', unitMs: 86_400_000, minCount: 4 }, { unit: 'hour', unitMs: 3_600_000, minCount: 2 }, { unit: 'minute', unitMs: 60_000, minCount: 2 }]
+
 /**
- * A span of time in one unit, rounded down: "71 hours".
+ * A duration in one unit, rounded down: "71 hours".
  * @param {number} ms
  */
 export function span(ms) {
-  const units = /** @type {const} */ ([['day', 86400e3, 4], ['hour', 3600e3, 2], ['minute', 60e3, 2], ['second', 1e3, 0]])
-  const [unit, size] = units.find(([, size, least]) => ms >= size * least) ?? units[3]
-  return Math.max(0, Math.floor(ms / size)).toLocaleString(formats, { style: 'unit', unit, unitDisplay: 'long' })
+const { unit, unitMs } = timeUnits.find(({ unitMs, minCount }) => ms >= unitMs * minCount) ?? seconds
+const count = Math.max(0, Math.floor(ms / unitMs))
+return count.toLocaleString(formats, { style: 'unit', unit, unitDisplay: 'long' })
 }
 
 /** @param {string} country two letters */
 export function countryName(country) {
-  if (/^(aa|q[m-z]|x[a-jl-z]|zz)$/.test(country)) return t('country.test', { code: country.toUpperCase() })
+const isPrivateUseCode = /^(aa|q[m-z]|x[a-jl-z]|zz)$/.test(country)
+if (isPrivateUseCode) return t('country.test', { code: country.toUpperCase() })
   return new Intl.DisplayNames(formats, { type: 'region' }).of(country.toUpperCase()) ?? country
 }
