@@ -5,7 +5,7 @@ import { Problem } from './model/problem.js'
 import { routes, tabs } from './routes.js'
 import { drawFrame, mountFrame } from './ui/frame.js'
 import { notice, page } from './ui/parts.js'
-import { failure, requestWaits, show, start } from './ui/router.js'
+import { errorPage, hasPendingRequest, show, start } from './ui/router.js'
 import { t, useLanguage } from './ui/text.js'
 import { followUpgrade } from './ui/upgrade.js'
 
@@ -23,15 +23,15 @@ async function checkBrowser() {
 const home = () => tabs.map(({ name }) => `#/${name}`).find((hash) => routes.some((route) => route.hash.test(hash))) ?? ''
 
 // The host lists the modules of a request's first screen in a template.
-const forRequest = location.hash.startsWith('#request=') || requestWaits()
-if (forRequest) document.head.append(document.querySelector('template')?.content ?? '')
+const opensRequest = location.hash.startsWith('#request=') || hasPendingRequest()
+if (opensRequest) document.head.append(document.querySelector('template')?.content ?? '')
 addEventListener('unhandledrejection', ({ reason }) => followUpgrade(reason))
 
 mountFrame()
 try {
-const loading = Host.load(location.origin)
+const hostLoading = Host.load(location.origin)
 // If the host fails to load, the error is thrown below, once the language for its message is there.
-await Promise.all([useLanguage(undefined, forRequest), loading.catch(() => {})])
+await Promise.all([useLanguage(undefined, opensRequest), hostLoading.catch(() => {})])
 
 const isIpAddress = /^[\d.]+$|^\[/.test(location.hostname)
   if (window.top !== window.self) {
@@ -43,9 +43,9 @@ const isIpAddress = /^[\d.]+$|^\[/.test(location.hostname)
     const { noPasskeys } = await import('./screens/no-passkeys.js')
     show(noPasskeys())
   } else {
-    const [host] = await Promise.all([loading, checkBrowser()])
+    const [host] = await Promise.all([hostLoading, checkBrowser()])
     start({ routes, host, home, frame: drawFrame })
   }
 } catch (error) {
-  show(failure(error, () => location.reload()))
+  show(errorPage(error, () => location.reload()))
 }

@@ -9,7 +9,7 @@ import { eachFile, rewrite, without, withoutRepeats } from '../page/model/record
 import { matcher, Search } from '../page/model/search.js'
 import { add, addPlays, addSpending, ranked, sumOf, yearUpTo } from '../page/model/sums.js'
 import { countMatches, rules, suggestions } from '../page/model/tag-rules.js'
-import { describe, money } from '../page/ui/records.js'
+import { money, recordSummary } from '../page/ui/records.js'
 import { hasText, loadMoreTexts } from '../page/ui/text.js'
 import { folderName } from '../page/ui/words.js'
 
@@ -112,7 +112,7 @@ same(withChanges('address', address, { locality: '', region: '' }), undefined)
 same(withChanges('name', undefined, { name: 'Ada', given_name: '' }), { id: 'name', name: 'Ada' })
 throws(() => withChanges('name', undefined, { given_name: 'Ada' }), { key: 'error.details.name' })
 throws(() => withChanges('email', undefined, { email: 'ada' }), { key: 'error.details.email' })
-same(describe('address', { address: { postal_code: '53111', locality: 'Bonn', country: 'DE' } }).title, '53111 Bonn, DE')
+same(recordSummary('address', { address: { postal_code: '53111', locality: 'Bonn', country: 'DE' } }).title, '53111 Bonn, DE')
 same(['records-purchase', 'records-email-2', 'records-old'].map(folderName), ['Purchases', 'Email address 2', 'Records old'])
 
 // Search.

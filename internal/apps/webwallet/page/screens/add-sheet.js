@@ -6,13 +6,13 @@ import { actions, button } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
 import { card, notice, page, points } from '../ui/parts.js'
-import { go, redraw, show } from '../ui/router.js'
+import { navigate, redraw, show } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { keepSheet } from './sheet.js'
+import { recoverySheetPage } from './sheet.js'
 
 /** @import { Host } from '../model/host.js' */
 /** @import { Session } from '../model/session.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
 
 /**
@@ -20,28 +20,28 @@ import { keepSheet } from './sheet.js'
  * stays valid. It contains the recovery key, so it is never stored.
  * @type {{ id: string, words: string[], multikey: string, replacesEarlier: boolean } | undefined}
  */
-let shown
+let pendingSheet
 
 /**
  * The pages that show and check a new sheet.
  * @param {Host} host
  * @param {string} id the passport
- * @param {(multikey: string, say: Say) => Promise<unknown>} add puts the sheet's key into the passport
- * @param {() => unknown} done
+ * @param {(multikey: string, showProgress: ShowProgress) => Promise<unknown>} addKey puts the sheet's key into the passport
+ * @param {() => unknown} onDone
  * @param {string} [lead]
  */
-export async function newSheet(host, id, add, done, lead) {
+export async function newSheetPage(host, id, addKey, onDone, lead) {
   const store = new Store(id)
-  if (shown?.id !== id) {
+  if (pendingSheet?.id !== id) {
     const { key, words } = await newRecoveryKey(await host.words())
-    shown = { id, words, multikey: key.multikey, replacesEarlier: Boolean(store.get('sheetShown')) }
+    pendingSheet = { id, words, multikey: key.multikey, replacesEarlier: Boolean(store.get('sheetShown')) }
     store.set('sheetShown', true)
   }
-  const sheet = shown
-/** @param {Say} say */
-async function onVerified(say) {
-    await add(sheet.multikey, say)
-    shown = undefined
+  const sheet = pendingSheet
+/** @param {ShowProgress} showProgress */
+async function onVerified(showProgress) {
+    await addKey(sheet.multikey, showProgress)
+    pendingSheet = undefined
     store.remove('sheetShown')
 
     const title = t('addSheet.done')
@@ -51,9 +51,9 @@ await confirm({ title, body: t('addSheet.done.earlier'), yes: t('understood'), n
 } else {
 toast(title)
 }
-    await done()
+    await onDone()
 }
-return keepSheet(host, sheet, onVerified, { lead })
+return recoverySheetPage(host, sheet, onVerified, { lead })
 }
 
 /**
@@ -61,39 +61,39 @@ return keepSheet(host, sheet, onVerified, { lead })
  * redrawn.
  * @param {{ session: Session }} context
  * @param {'visit' | 'import' | 'move'} reason
- * @param {() => unknown} [later] what "Not now" does
+ * @param {() => unknown} [onLater] what "Not now" does
  */
-export function needSheet({ session }, reason, later = () => go('#/data')) {
+export function sheetRequiredPage({ session }, reason, onLater = () => navigate('#/data')) {
   if (session.hasSheet) return undefined
   /**
    * @param {string} multikey
-   * @param {Say} say
+   * @param {ShowProgress} showProgress
    */
-const add = async (multikey, say) => {
+const addKey = async (multikey, showProgress) => {
 await session.askPasskey() // a sheet controls the passport for good, so an unlocked wallet is not enough
-    say(t('addSheet.adding'))
+    showProgress(t('addSheet.adding'))
     await addSheet(session, multikey)
   }
-const start = async () => show(await newSheet(session.host, session.id, add, redraw))
+const start = async () => show(await newSheetPage(session.host, session.id, addKey, redraw))
 
   if (session.sheetTaken) session.store.remove('sheetShown') // the holder must not be told to destroy that sheet
-  const unused = session.store.get('sheetShown') && shown?.id !== session.id && !session.store.get('outbox')
+  const hasUnusedSheet = session.store.get('sheetShown') && pendingSheet?.id !== session.id && !session.store.get('outbox')
   return page({ title: t('addSheet.title'), lead: t(`addSheet.lead.${reason}`) },
 session.sheetTaken && takenNotice(),
-    unused && notice('warning', t('addSheet.unused')),
+    hasUnusedSheet && notice('warning', t('addSheet.unused')),
     card(points([['phone', t('addSheet.lose')], ['warning', t('addSheet.theft')], ['check', t('addSheet.stays')]])),
     actions(
 button(t('addSheet.go'), start, { kind: 'primary' }),
-      button(t('addSheet.later'), later, { kind: 'quiet' })))
+      button(t('addSheet.later'), onLater, { kind: 'quiet' })))
 }
 
 /**
  * Asks for a sheet once in each browser, and not during the visit in which the passport was created.
  * @param {Session} session
  */
-export function askForSheet(session) {
+export function sheetReminderPage(session) {
   if (session.isNew || session.offline || session.sheetTaken || session.store.get('sheetAsked')) return undefined
-  return needSheet({ session }, 'visit', () => {
+  return sheetRequiredPage({ session }, 'visit', () => {
     session.store.set('sheetAsked', true)
     return redraw()
   })
@@ -111,9 +111,9 @@ return notice('warning', t('addSheet.notice'), ' ', h('a', { href: '#/add-sheet'
 
 /** @param {Context} context */
 export default async function addSheetScreen(context) {
-  const [from] = context.params
-  const back = () => go(from.startsWith('#') ? from : '#/safety', { replace: true })
-const sheetPage = needSheet(context, 'visit', back)
+  const [returnTo] = context.params
+  const back = () => navigate(returnTo.startsWith('#') ? returnTo : '#/safety', { replace: true })
+const sheetPage = sheetRequiredPage(context, 'visit', back)
 if (sheetPage) return sheetPage
 
 await back()

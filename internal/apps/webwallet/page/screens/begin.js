@@ -6,32 +6,32 @@ import { Store } from '../model/store.js'
 import { actions, button, form } from '../ui/actions.js'
 import { h } from '../ui/dom.js'
 import { card, choices, field, note, notice, page, points, select } from '../ui/parts.js'
-import { enter, show } from '../ui/router.js'
+import { enterSession, show } from '../ui/router.js'
 import { countryName, locale, t } from '../ui/text.js'
 import { newPassport } from './new-passport.js'
-import { keepSheet } from './sheet.js'
-import { localWarning, newPasskey, openSession } from './sign-in.js'
+import { recoverySheetPage } from './sheet.js'
+import { localhostWarning, newPasskey, openSession } from './sign-in.js'
 
 /** @import { Host } from '../model/host.js' */
 /** @import { Device } from '../model/passkey.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
 
-/** @typedef {Awaited<ReturnType<typeof createPassport>> & { device?: Device }} Begun */
+/** @typedef {Awaited<ReturnType<typeof createPassport>> & { device?: Device }} PendingPassport */
 
 /**
  * The passport that is being created. It outlasts a change of screen or language. It contains the recovery key, so it
  * is never stored.
- * @type {Begun | undefined}
+ * @type {PendingPassport | undefined}
  */
-let begun
+let pending
 const settings = new Store('settings')
-const steps = 5
+const stepCount = 5
 const maxRadioButtons = 6
 
 /** @param {Context} context */
 export default function beginScreen(context) {
-return begun ? sheetStep(context.host, begun) : countryStep(context)
+return pending ? sheetStep(context.host, pending) : countryStep(context)
 }
 
 /**
@@ -46,36 +46,36 @@ function countryChoice(host) {
   if (options.length === 0) throw new Problem(host.testOnly ? 'error.noTestCountry' : 'error.noCountry')
 
   const region = navigator.language.split('-').at(-1)?.toLowerCase()
-  const guess = options.length === 1 ? options[0].value : options.find((o) => o.value === region)?.value
+  const guess = options.length === 1 ? options[0].value : options.find((option) => option.value === region)?.value
   const legend = t('begin.country')
 if (options.length > maxRadioButtons) return field({ label: legend }, select([{ value: '', label: '' }, ...options], { name: 'country', value: guess }))
-return choices({ legend, name: 'country' }, options.map((o) => ({ ...o, checked: o.value === guess })))
+return choices({ legend, name: 'country' }, options.map((option) => ({ ...option, checked: option.value === guess })))
 }
 
 /** @param {Context} context */
 function countryStep({ host, signal }) {
-  const chosen = () => {
+  const chosenCountry = () => {
     const country = new FormData(screen.querySelector('form') ?? undefined).get('country')
     if (!country) throw new Problem('error.chooseCountry')
     return String(country)
   }
 /**
  * @param {FormData} _data
- * @param {Say} say
+ * @param {ShowProgress} showProgress
  */
-async function createWithSheet(_data, say) {
-      say(t('begin.creating'))
-      begun = await createPassport(host, chosen())
-      settings.set('begun', begun.id)
-      if (!signal.aborted || location.hash === '#/begin') show(sheetStep(host, begun))
+async function createWithSheet(_data, showProgress) {
+      showProgress(t('begin.creating'))
+      pending = await createPassport(host, chosenCountry())
+      settings.set('begun', pending.id)
+      if (!signal.aborted || location.hash === '#/begin') show(sheetStep(host, pending))
 }
-/** @param {Say} say */
-async function createWithoutSheet(say) {
-    const { session } = await newPassport({ host, signal }, chosen(), say)
-    await enter(session, '#/first-vault')
+/** @param {ShowProgress} showProgress */
+async function createWithoutSheet(showProgress) {
+    const { session } = await newPassport({ host, signal }, chosenCountry(), showProgress)
+    await enterSession(session, '#/first-vault')
 }
 const skip = button(t('addSheet.skip'), createWithoutSheet, { kind: 'quiet' })
-  const screen = page({ title: t('begin.title'), lead: t('begin.lead'), back: '#/welcome', step: [1, steps] },
+  const screen = page({ title: t('begin.title'), lead: t('begin.lead'), back: '#/welcome', step: [1, stepCount] },
     settings.get('begun') &&
       notice('warning', t('begin.earlier'), ' ', h('a', { href: '#/add-device' }, t('begin.earlier.link'))),
 form({ text: t('continue'), beside: [skip] }, createWithSheet, countryChoice(host), note(t('begin.country.note'))))
@@ -84,28 +84,28 @@ form({ text: t('continue'), beside: [skip] }, createWithSheet, countryChoice(hos
 
 /**
  * @param {Host} host
- * @param {Begun} made
+ * @param {PendingPassport} passport
  * @returns {HTMLElement}
  */
-const sheetStep = (host, made) => keepSheet(host, made, () => show(passkeyStep(host, made)), { steps: [2, steps] })
+const sheetStep = (host, passport) => recoverySheetPage(host, passport, () => show(passkeyStep(host, passport)), { steps: [2, stepCount] })
 
 /**
  * @param {Host} host
- * @param {Begun} made
+ * @param {PendingPassport} passport
  */
-function passkeyStep(host, made) {
-/** @param {Say} say */
-async function addPasskey(say) {
-      made.device ??= await newPasskey(made.id)
-      if (!made.device) return
+function passkeyStep(host, passport) {
+/** @param {ShowProgress} showProgress */
+async function addPasskey(showProgress) {
+      passport.device ??= await newPasskey(passport.id)
+      if (!passport.device) return
 
-      say(t('passkey.listing'))
-      await listDevice(host, made.key, made.device, {})
-      const session = await openSession(host, made.device)
-      begun = undefined
-      await enter(session, '#/first-vault')
+      showProgress(t('passkey.listing'))
+      await listDevice(host, passport.key, passport.device, {})
+      const session = await openSession(host, passport.device)
+      pending = undefined
+      await enterSession(session, '#/first-vault')
 }
-return page({ title: t('passkey.title'), lead: t('passkey.lead'), step: [4, steps] },
+return page({ title: t('passkey.title'), lead: t('passkey.lead'), step: [4, stepCount] },
     card(points([['lock', t('passkey.how')], ['phone', t('passkey.stays')], ['key', t('passkey.asked')]])),
-actions(button(t('passkey.create'), addPasskey, { kind: 'primary' })), localWarning(host))
+actions(button(t('passkey.create'), addPasskey, { kind: 'primary' })), localhostWarning(host))
 }

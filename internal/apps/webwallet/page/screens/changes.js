@@ -21,7 +21,7 @@ export const evidenceOf = ({ host, passport, device, known }) => gatherEvidence(
  * @param {Evidence} evidence
  * @returns {Record<string, unknown>}
  */
-function parameters({ count, names = [], vault, from }, { vaults }) {
+function textParameters({ count, names = [], vault, from }, { vaults }) {
   const nameOf = (provider = '') => vaults.get(provider) ?? t('change.unknownVault')
   return { count, names: listOf(names.map((name) => folderName(name))), vault: nameOf(vault), from: nameOf(from) }
 }
@@ -31,9 +31,9 @@ function parameters({ count, names = [], vault, from }, { vaults }) {
  * @param {Evidence} evidence
  * @returns {string[]}
  */
-export function effectsInWords(change, evidence) {
+export function effectTexts(change, evidence) {
   return effects(change, evidence.known)
-    .map((e) => t(`change.${e.kind}`, { ...parameters(e, evidence), country: change.to && countryName(change.to) }))
+    .map((effect) => t(`change.${effect.kind}`, { ...textParameters(effect, evidence), country: change.to && countryName(change.to) }))
 }
 
 /**
@@ -41,7 +41,7 @@ export function effectsInWords(change, evidence) {
  * @param {Evidence} evidence
  * @returns {string}
  */
-export const whatChanged = (change, evidence) => effectsInWords(change, evidence).join(' · ')
+export const changeSummary = (change, evidence) => effectTexts(change, evidence).join(' · ')
 
 /**
  * When a change was made, and with which key. A passkey may be on several devices, so its key does not identify the
@@ -50,7 +50,7 @@ export const whatChanged = (change, evidence) => effectsInWords(change, evidence
  * @param {Evidence} evidence
  * @param {string} [passkey] the rotation key of this device
  */
-export function whenAndBy(change, { own: ownKeys, sheets: sheetKeys }, passkey) { 
+export function timeAndSigner(change, { own: ownKeys, sheets: sheetKeys }, passkey) { 
   const { time, signer, act } = change
   if (act === 'create' || isHandover(change)) return dateTime(time)
 
@@ -66,7 +66,7 @@ return t(sheetKeys.has(signer) ? 'change.by.sheet' : 'change.by.device', times)
  * @param {Change} change
  * @param {Evidence} evidence
  */
-export function whose(change, evidence) {
+export function authorBadge(change, evidence) {
 if (evidence.hers.includes(change.name)) return badge(t('change.hers'), 'good')
 if (!evidence.own.has(change.signer)) return badge(t('change.foreign'), 'danger')
 return undefined
@@ -77,16 +77,16 @@ return undefined
  * @param {Change[]} undone oldest first, up to the newest change
  * @param {Evidence} evidence
  */
-export function costs(undone, evidence) {
+export function undoConsequences(undone, evidence) {
   const first = undone[0]
 const last = undone[undone.length - 1]
-  const hers = undone.filter((change) => evidence.hers.includes(change.name)).length
+  const ownCount = undone.filter((change) => evidence.hers.includes(change.name)).length
 
 const lines = []
-if (hers > 0) lines.push(t('undo.hers', { count: hers }))
+if (ownCount > 0) lines.push(t('undo.hers', { count: ownCount }))
 if (['transfer', 'deactivate'].includes(last.act)) lines.push(t(`undo.${last.act}`))
-for (const e of strandEffects(first.base, last.record, evidence.known)) {
-lines.push(t(`undo.${e.kind}`, parameters(e, evidence)))
+for (const effect of strandEffects(first.base, last.record, evidence.known)) {
+lines.push(t(`undo.${effect.kind}`, textParameters(effect, evidence)))
 }
 return lines
 }
@@ -98,6 +98,6 @@ return lines
  * @param {string} passkey the rotation key of this device
  */
 export function changeList(changes, evidence, passkey) {
-const items = changes.map((change) => h('li', null, h('strong', null, whatChanged(change, evidence)), h('br'), whenAndBy(change, evidence, passkey)))
+const items = changes.map((change) => h('li', null, h('strong', null, changeSummary(change, evidence)), h('br'), timeAndSigner(change, evidence, passkey)))
 return h('ul', null, items)
 }

@@ -6,7 +6,7 @@ import { checked, offersOf } from '../model/offers.js'
 import { nameOf } from '../model/parties.js'
 import { allGrants } from '../model/permissions.js'
 import { explain } from '../ui/errors.js'
-import { badge, empty, list, notice, page, paragraph, row } from '../ui/parts.js'
+import { badge, emptyState, list, notice, page, paragraph, row } from '../ui/parts.js'
 import { t } from '../ui/text.js'
 
 /** @import { Context } from '../ui/router.js' */
@@ -39,5 +39,5 @@ if (verified) coalitions.set(offer.company.id, { title: offer.company.record?.na
 
 const rows = [...coalitions].map(([id, { title, detail }]) => row({ title, detail, icon: 'chart', href: `#/compare/${id}`, end: isAnswered(id) && badge(t('compare.answered'), 'good') }))
   return page({ title: t('compare.title'), lead: t('compare.lead'), back: '#/benefits' },
-Boolean(offersError) && notice('warning', explain(offersError)), rows.length > 0 ? list(rows) : empty('chart', paragraph(t('compare.none'))))
+Boolean(offersError) && notice('warning', explain(offersError)), rows.length > 0 ? list(rows) : emptyState('chart', paragraph(t('compare.none'))))
 }

@@ -11,9 +11,9 @@ import { actions, button } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
-import { allowed, allowedIn, grantRow, marksOf, summary } from '../ui/grants.js'
-import { missing, paged } from '../ui/lists.js'
-import { empty, notice, page, paragraph, section } from '../ui/parts.js'
+import { grantBadges, grantRow, grantSummary, scopeText, scopeTexts } from '../ui/grants.js'
+import { pagedList, unreachableNotices } from '../ui/lists.js'
+import { emptyState, notice, page, paragraph, section } from '../ui/parts.js'
 import { redraw } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { companyName, granteeName, listOf } from '../ui/words.js'
@@ -30,16 +30,16 @@ export default async function companyScreen({ session, params: [id], signal }) {
   const [listing, name] = await Promise.all([Listing.open(session), id === 'anyone' ? id : nameOf(session, id)])
   const title = companyName(id, name)
   const grants = await listing.of(id)
-  const open = grants.filter(({ ended }) => !ended)
+  const active = grants.filter(({ ended }) => !ended)
 const past = grants.filter(({ ended, successors }) => ended && successors.length === 0)
 const unreachable = [...listing.unreached, ...listing.former]
-const mayHaveAccess = open.length > 0 || listing.unreadable.length > 0 || unreachable.length > 0
+const mayHaveAccess = active.length > 0 || listing.unreadable.length > 0 || unreachable.length > 0
   return page({ title, back: '#/permissions' },
-    await unconfirmed(session, signal, id),
-missing(unreachable, 'permissions.unreached'),
-mayHaveAccess ? actions(button(t('company.revoke'), () => stopAll(session, id, title), { kind: 'danger' })) : empty('key', paragraph(t('company.none', { company: title }))),
+    await unconfirmedNotices(session, signal, id),
+unreachableNotices(unreachable, 'permissions.unreached'),
+mayHaveAccess ? actions(button(t('company.revoke'), () => revokeCompany(session, id, title), { kind: 'danger' })) : emptyState('key', paragraph(t('company.none', { company: title }))),
     await unreadableSection(session, listing.unreadable),
-await grantSection(session, 'permissions.open', open),
+await grantSection(session, 'permissions.open', active),
     owedCard(session, grants, signal),
 await grantSection(session, 'permissions.ended', past))
 }
@@ -51,7 +51,7 @@ await grantSection(session, 'permissions.ended', past))
  */
 async function grantSection(session, titleKey, grants) {
 if (grants.length === 0) return undefined
-const rows = await grantList(session, grants, (grant) => allowed(session, grant))
+const rows = await grantList(session, grants, (grant) => scopeText(session, grant))
 return section(t(titleKey, { count: grants.length }), rows)
 }
 
@@ -59,12 +59,12 @@ return section(t(titleKey, { count: grants.length }), rows)
  * Warns of revocations that a vault has not confirmed. The screen is redrawn when a retry succeeds.
  * @param {Session} session
  * @param {AbortSignal} signal
- * @param {string} [only] limits the warnings to one company
+ * @param {string} [companyId] limits the warnings to one company
  */
-export function unconfirmed(session, signal, only) {
-const pending = pendingRevocations(session, only)
+export function unconfirmedNotices(session, signal, companyId) {
+const pending = pendingRevocations(session, companyId)
 session.retrying?.then(() => {
-if (!signal.aborted && pendingRevocations(session, only).length < pending.length) redraw()
+if (!signal.aborted && pendingRevocations(session, companyId).length < pending.length) redraw()
 })
 
 const notices = pending.map(async ({ id, vaults, textKey }) => {
@@ -77,12 +77,12 @@ return Promise.all(notices)
 
 /**
  * @param {Session} session
- * @param {string} [only]
+ * @param {string} [companyId]
  */
-function pendingRevocations(session, only) {
+function pendingRevocations(session, companyId) {
 const ofCompanies = Object.entries(withdrawals(session)).map(([id, { vaults }]) => ({ id, vaults, textKey: 'company.unconfirmed' }))
 const ofGrants = unconfirmedEnds(session).map(({ company, provider }) => ({ id: company, vaults: [provider], textKey: 'grant.unconfirmed' }))
-return [...ofCompanies, ...ofGrants].filter(({ id }) => only === undefined || id === only)
+return [...ofCompanies, ...ofGrants].filter(({ id }) => companyId === undefined || id === companyId)
 }
 
 /**
@@ -92,9 +92,9 @@ return [...ofCompanies, ...ofGrants].filter(({ id }) => only === undefined || id
  * @param {(grant: Permit) => string} [titleOf] by default, a row is named after its company
  */
 export function grantList(session, grants, titleOf) { 
-return paged(grants, async (batch) => {
+return pagedList(grants, async (batch) => {
 const described = await describe(session, batch)
-return described.map((grant) => oneGrant(session, grant, titleOf))
+return described.map((grant) => revocableRow(session, grant, titleOf))
 })
 }
 
@@ -103,13 +103,13 @@ return described.map((grant) => oneGrant(session, grant, titleOf))
  * @param {Permit} grant
  * @param {(grant: Permit) => string} [titleOf]
  */
-function oneGrant(session, grant, titleOf) {
+function revocableRow(session, grant, titleOf) {
 const title = titleOf ? titleOf(grant) : granteeName(grant)
-const detail = titleOf ? undefined : allowed(session, grant)
+const detail = titleOf ? undefined : scopeText(session, grant)
 const label = `${t('grant.revoke')}: ${title}`
-const end = grant.ended ? undefined : button(t('grant.revoke'), () => stop(session, grant), { label })
+const end = grant.ended ? undefined : button(t('grant.revoke'), () => revokeGrant(session, grant), { label })
   return grantRow({ grant, title, href: `#/permissions/${grant.name}`, end },
-    detail && h('div', { class: 'clamp' }, detail), marksOf(grant))
+    detail && h('div', { class: 'clamp' }, detail), grantBadges(grant))
 }
 
 /** @param {unknown} error */
@@ -122,7 +122,7 @@ const isUnreachable = (error) => error instanceof Refusal && error.temporary
  * @param {Permit[]} grants
  * @param {unknown} error
  */
-async function takenOut(session, grants, error) {
+async function offerTakeOutIfUnreachable(session, grants, error) {
 if (!isUnreachable(error)) return false
 
 const places = grants.flatMap(({ content }) => content.paths.map((path) => ({ provider: content.aud, path })))
@@ -136,25 +136,25 @@ return offerTakeOut(session, folders, t('takeOut.silent'))
  * @param {Session} session
  * @param {Permit} grant
  */
-export async function stop(session, grant) {
+export async function revokeGrant(session, grant) {
   try {
     await takeBack(session, grant)
   } catch (error) {
-const removed = await takenOut(session, [grant], error)
+const removed = await offerTakeOutIfUnreachable(session, [grant], error)
 if (removed) return
 throw isUnreachable(error) ? new Problem('error.grant.silent') : error
   }
   const id = grant.content.grantee.id
 const company = granteeName(grant)
-  const [{ open, unreadable }] = await Promise.all([heldBy(session, id), redraw()])
-  const unread = unreadable.filter((other) => other.company === id).length
-  if (open.length + unread === 0) return toast(t('grant.revoked', { company }))
+  const [{ open: active, unreadable }] = await Promise.all([heldBy(session, id), redraw()])
+  const unreadableCount = unreadable.filter((other) => other.company === id).length
+  if (active.length + unreadableCount === 0) return toast(t('grant.revoked', { company }))
 
-  const title = t('company.remains', { company, count: open.length + unread })
-  const body = [await summary(session, open), unread > 0 && notice('warning', t('unreadable.left', { count: unread }))]
+  const title = t('company.remains', { company, count: active.length + unreadableCount })
+  const body = [await grantSummary(session, active), unreadableCount > 0 && notice('warning', t('unreadable.left', { count: unreadableCount }))]
   const question = { title, body, yes: t('company.revoke'), no: t('company.keep'), danger: true }
 const confirmed = await confirm(question)
-if (confirmed) await stopAll(session, id, company)
+if (confirmed) await revokeCompany(session, id, company)
 }
 
 /**
@@ -163,21 +163,21 @@ if (confirmed) await stopAll(session, id, company)
  * @param {string} id
  * @param {string} company its name
  */
-export async function stopAll(session, id, company) {
-  const { left, unreadable, count, error, unreached } = await endAll(session, id)
+export async function revokeCompany(session, id, company) {
+  const { left: remaining, unreadable, count, error, unreached } = await endAll(session, id)
   if (count > 0 || !error) await redraw()
   if (!error && unreadable.length > 0) throw new Problem('error.company.unreadable', { company })
   if (!error) return toast(t('company.revoked', { company }))
 
-  const onlyFolders = unreadable.length === 0 && left.every(({ content }) => content.paths.length > 0)
+  const onlyFolders = unreadable.length === 0 && remaining.every(({ content }) => content.paths.length > 0)
 if (count === 0 && onlyFolders) {
-const removed = await takenOut(session, left, error)
+const removed = await offerTakeOutIfUnreachable(session, remaining, error)
 if (removed) return
 }
 
-const byVault = Map.groupBy(left, ({ content }) => content.aud)
+const byVault = Map.groupBy(remaining, ({ content }) => content.aud)
   const vaults = await Promise.all([...byVault].map(async ([provider, grants]) =>
-    t('company.left', { vault: await nameOf(session, provider), what: allowedIn(session, grants).join('; ') })))
+    t('company.left', { vault: await nameOf(session, provider), what: scopeTexts(session, grants).join('; ') })))
   const unknown = unreached.map(({ name }) => t('company.unknown', { company, vault: name }))
   if (unreadable.length > 0) unknown.push(t('unreadable.left', { count: unreadable.length }))
   throw new Problem('error.company.left', { what: [...vaults, ...unknown, t('company.again')].join(' '), why: explain(error) })

@@ -6,16 +6,16 @@ import { actions, form } from '../ui/actions.js'
 import { rangeName, textsOf } from '../ui/chart.js'
 import { toast } from '../ui/dialog.js'
 import { card, field, page, points, section, select } from '../ui/parts.js'
-import { go } from '../ui/router.js'
+import { navigate } from '../ui/router.js'
 import { terms } from '../ui/terms.js'
 import { t } from '../ui/text.js'
 import { days } from '../ui/words.js'
-import { isFault, sheetLine } from './consent.js'
+import { isInvalidRequest, noSheetWarning } from './consent.js'
 import { linkChoices } from './link-choices.js'
 import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 
 /** @import { Questions } from '../../../../../registry/client/js/compare.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
 
 /** @param {Context} context */
@@ -33,9 +33,9 @@ const company = coalition.company.record.name
 
   /**
    * @param {FormData} data
-   * @param {Say} say
+   * @param {ShowProgress} showProgress
    */
-const save = async (data, say) => {
+const save = async (data, showProgress) => {
     if (questions.names.some((name) => !data.get(`range-${name}`))) throw new Problem('error.compare.incomplete')
     const chosen = Object.fromEntries(questions.names.map((name) => [name, Number(data.get(`range-${name}`))]))
 
@@ -47,12 +47,12 @@ consent = {
     }
 }
 
-    say(t('request.sending'))
+    showProgress(t('request.sending'))
     await giveAnswer(session, coalition, chosen, consent).catch((error) => {
-      throw isFault(error) ? new Problem(`error.request.${error.reason}`) : error
+      throw isInvalidRequest(error) ? new Problem(`error.request.${error.reason}`) : error
     })
     decision.forget()
-    await go(head.back, { replace: true })
+    await navigate(head.back, { replace: true })
     toast(t('compare.saved'))
   }
 const ranges = questions.names.map((name) => rangeField(questions, name, answer?.[name]))
@@ -62,7 +62,7 @@ const { classes } = await host.file('vocabulary.json')
 const howLong = t('request.long', { days: days(offer.days) })
 consentFields = [privacySection(company), links.element, terms(offer.permission, { company, classes, howLong }),
       !strand && await vaultChoice(session, t('compare.vault')),
-      sheetLine(session),
+      noSheetWarning(session),
 ]
 }
 return page(head, form(t(grant ? 'compare.save' : 'compare.allow'), save, card(ranges), consentFields))

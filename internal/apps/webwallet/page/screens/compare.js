@@ -8,36 +8,36 @@ import { distributionChart, rangeName, rankFigure, textsOf } from '../ui/chart.j
 import { confirm, toast } from '../ui/dialog.js'
 import { h, replace } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
-import { alertBox, card, empty, facts, field, note, notice, page, paragraph, section, select, stack } from '../ui/parts.js'
-import { go, redraw } from '../ui/router.js'
+import { alertBox, card, emptyState, facts, field, note, notice, page, paragraph, section, select, stack } from '../ui/parts.js'
+import { navigate, redraw } from '../ui/router.js'
 import { locale, t } from '../ui/text.js'
-import { dotted } from '../ui/words.js'
+import { joinWithDots } from '../ui/words.js'
 
 /** @import { Answer, Group, Table } from '../../../../../registry/client/js/compare.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { Context } from '../ui/router.js' */
 
 /** @param {Context} context */
-export default async function compare({ session, params: [id] }) {
+export default async function compareScreen({ session, params: [id] }) {
   const name = await nameOf(session, id)
 const back = '#/compare'
   /** @param {unknown} error */
-const failed = (error) => alertBox(explain(error))
+const errorBox = (error) => alertBox(explain(error))
 
   let coalition
   try {
     coalition = await coalitionOf(session, id)
   } catch (error) {
-    return page({ title: name, back }, failed(error),
+    return page({ title: name, back }, errorBox(error),
       actions(button(t('again'), redraw, { kind: 'primary' }), withdrawButton(session, id, name)))
   }
   const { questions } = coalition
   const texts = textsOf(questions)
   const { answer, grant } = await membership(session, coalition)
 const results = await coalition.table().then((table) => {
-if (!table) return empty('chart', paragraph(t(`compare.waiting.${questions.every}`)))
+if (!table) return emptyState('chart', paragraph(t(`compare.waiting.${questions.every}`)))
 return groupSection(table, answer)
-}, failed)
+}, errorBox)
 
 const isCounted = Boolean(answer && grant)
 let status
@@ -47,7 +47,7 @@ else status = notice('info', t(answer ? 'compare.again' : 'compare.unanswered'))
 const answerRoute = `#/compare/${id}/answer`
 const answerLink = isCounted ? link(t('compare.change'), answerRoute) : link(t('compare.answer'), answerRoute, { kind: 'primary' })
 const ownAnswer = section(t('compare.yours'), answer && card(facts(questions.names.map((key) => [texts[key], rangeName(questions.edges[key], answer[key])]))), status, actions(answerLink, withdrawButton(session, id, name)))
-  return page({ title: texts.title, lead: dotted(name, coalition.company.record.domain), back },
+  return page({ title: texts.title, lead: joinWithDots(name, coalition.company.record.domain), back },
 answer ? [results, ownAnswer] : [ownAnswer, results])
 }
 
@@ -64,7 +64,7 @@ async function confirmAndWithdraw() {
 if (!confirmed) return
 
     await withdraw(session, id)
-    await go('#/compare', { replace: true })
+    await navigate('#/compare', { replace: true })
     toast(t('compare.withdrawn'))
 }
 return button(t('compare.withdraw'), confirmAndWithdraw, { kind: 'danger' })
@@ -91,11 +91,11 @@ const chart = stack()
   function draw() {
     const distribution = distributionOf(table, group)
     const rank = answer && rankIn(distribution, answer.value)
-    const enough = distribution.size >= minGroup
-    replace(summary, rank && rankFigure(rank), enough
+    const isLargeEnough = distribution.size >= minGroup
+    replace(summary, rank && rankFigure(rank), isLargeEnough
       ? paragraph(t('compare.size', { ...distribution, period: periodName(table.period) }))
       : notice('warning', t('compare.small', { least: minGroup })))
-    replace(chart, enough && [distributionChart(questions, distribution, answer?.value), note(t('compare.noise'))])
+    replace(chart, isLargeEnough && [distributionChart(questions, distribution, answer?.value), note(t('compare.noise'))])
   }
 // The last question is the value that is compared. The others select the group.
   const spans = questions.names.slice(0, -1).map((name) =>
@@ -111,13 +111,13 @@ const chart = stack()
  * Two drop-downs for the first and the last range of a question. If one passes the other, the other follows.
  * @param {string} legend
  * @param {number[]} edges
- * @param {(span: [number, number]) => void} changed
+ * @param {(span: [number, number]) => void} onChange
  */
-function spanFields(legend, edges, changed) {
+function spanFields(legend, edges, onChange) {
   /** @param {number} n */
-const number = (n) => n.toLocaleString(locale())
-  const from = select(edges.map((edge, i) => ({ value: String(i), label: number(edge) })))
-  const ends = [...edges.slice(1).map(number), t('compare.noLimit')]
+const formatNumber = (n) => n.toLocaleString(locale())
+  const from = select(edges.map((edge, i) => ({ value: String(i), label: formatNumber(edge) })))
+  const ends = [...edges.slice(1).map(formatNumber), t('compare.noLimit')]
 const endOptions = ends.map((label, i) => ({ value: String(i), label }))
 const to = select(endOptions, { value: String(edges.length - 1) })
 
@@ -127,7 +127,7 @@ const to = select(endOptions, { value: String(edges.length - 1) })
  */
 function update(moved, other) {
       if (from.selectedIndex > to.selectedIndex) other.selectedIndex = moved.selectedIndex
-      changed([from.selectedIndex, to.selectedIndex])
+      onChange([from.selectedIndex, to.selectedIndex])
 }
 from.addEventListener('change', () => update(from, to))
 to.addEventListener('change', () => update(to, from))

@@ -7,7 +7,7 @@ import { Store } from '../model/store.js'
 import { keyOf, noteNo, settle, takeBack } from '../model/unsettled.js'
 import { explain } from '../ui/errors.js'
 import { leaveFor, redraw, show } from '../ui/router.js'
-import { answered, isFault } from './consent.js'
+import { alreadyAnsweredPage, isInvalidRequest } from './consent.js'
 import { openSession } from './sign-in.js'
 
 /** @import { GrantRequest } from '../../../../../registry/client/js/index.js' */
@@ -30,22 +30,22 @@ const attempts = new WeakMap()
  * @param {Decision} decision
  * @param {Parameters<typeof sayYes>[2]} choice the decision as it was when Yes was pressed
  */
-export async function answerYes(session, request, companyName, decision, choice) {
+export async function approveRequest(session, request, companyName, decision, choice) {
 const attemptedChoices = attempts.get(decision) ?? new Set()
 attemptedChoices.add(JSON.stringify(decision.chosen))
 attempts.set(decision, attemptedChoices)
 
-const { grant, earlier } = request.signInAlone ? {} : await sayYes(session, request, choice).catch(inWords)
+const { grant, earlier } = request.signInAlone ? {} : await sayYes(session, request, choice).catch(rethrowAsProblem)
 let returnUrl
 if (request.signIn || !grant) {
-returnUrl = await signedIn(session, request, choice.signer, grant).catch(inWords)
+returnUrl = await signedIn(session, request, choice.signer, grant).catch(rethrowAsProblem)
 } else {
 returnUrl = request.approved(grant)
 }
 decision.forget()
 
 const choicesMayDiffer = !request.signIn || attemptedChoices.size > 1
-if (earlier && choicesMayDiffer) show(answered(request, companyName, earlier, returnUrl))
+if (earlier && choicesMayDiffer) show(alreadyAnsweredPage(request, companyName, earlier, returnUrl))
 else leaveFor(returnUrl)
 }
 
@@ -55,7 +55,7 @@ else leaveFor(returnUrl)
  * @param {GrantRequest} request
  * @param {Decision} decision
  */
-export async function decline(session, request, decision) {
+export async function declineRequest(session, request, decision) {
 await revokeUnconfirmedGrants(session.host, request, session)
 const earlierGrant = await earlierYes(session, request)
 if (earlierGrant) await takeBack(session, earlierGrant, request)
@@ -70,7 +70,7 @@ return leaveFor(request.denied())
  * @param {GrantRequest} request
  * @param {Session} [session]
  */
-export async function cancel(host, request, session) {
+export async function cancelRequest(host, request, session) {
 await revokeUnconfirmedGrants(host, request, session)
 return leaveFor(request.denied())
 }
@@ -100,8 +100,8 @@ throw new Problem('error.request.unsettled', { why: explain(cause) }, { cause })
  * @param {unknown} error
  * @returns {never}
  */
-export function inWords(error) {
-if (!isFault(error)) throw error
+export function rethrowAsProblem(error) {
+if (!isInvalidRequest(error)) throw error
 if (error.reason === 'expired' && !location.hash.startsWith('#/offers')) redraw()
 
 const reason = error.reason === 'too-large' ? 'tooMuch' : error.reason

@@ -9,14 +9,14 @@ import { alertBox, badge, field, list, note, notice, page, row, select } from '.
 import { leaveFor, redraw } from '../ui/router.js'
 import { furtherTerms, mainTerms, terms } from '../ui/terms.js'
 import { countryName, hasText, t } from '../ui/text.js'
-import { days, kindName, labelOf, linkName, listOf } from '../ui/words.js'
+import { days, kindName, linkName, listOf, slugOf } from '../ui/words.js'
 
 /** @import { Grant } from '../../../../../registry/client/js/grants.js' */
 /** @import { GrantRequest } from '../../../../../registry/client/js/index.js' */
 /** @import { Decision } from '../model/decision.js' */
 /** @import { Host } from '../model/host.js' */
 /** @import { Session } from '../model/session.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Child } from '../ui/dom.js' */
 
 /** @typedef {Awaited<ReturnType<typeof import('../model/answer.js').checkRequest>>} Company */
@@ -25,7 +25,7 @@ import { days, kindName, labelOf, linkName, listOf } from '../ui/words.js'
 const shorterDurations = [365, 180, 90, 30, 7, 1]
 
 /** @param {string} id the company's DID */
-export function accredited(id) {
+export function accreditedBadge(id) {
 const country = countryName(id.split(':')[2])
 return badge(t('request.accredited', { country }), 'good')
 }
@@ -38,7 +38,7 @@ function companyRow({ id, record: { name, domain } }) {
   return list(row({
     icon: 'building',
     title: name,
-    detail: [h('div', null, domain), h('span', { class: 'marks' }, accredited(id))],
+    detail: [h('div', null, domain), h('span', { class: 'marks' }, accreditedBadge(id))],
   }))
 }
 
@@ -48,11 +48,11 @@ function companyRow({ id, record: { name, domain } }) {
  * @param {Company} company
  * @param {object} options
  * @param {string} options.lead
- * @param {(say: Say) => unknown} options.onContinue
+ * @param {(showProgress: ShowProgress) => unknown} options.onContinue
  * @param {() => unknown} options.onCancel
  * @param {Child} [options.footer]
  */
-export function shortScreen(request, company, { lead, onContinue, onCancel, footer }) {
+export function confirmationPage(request, company, { lead, onContinue, onCancel, footer }) {
 const title = t(request.signIn ? 'login.title' : 'request.title', { company: company.record.name })
 return page({ title, lead }, companyRow(company), request.signIn && note(t('login.same')),
 actions(button(t(request.signIn ? 'login.yes' : 'welcome.open'), onContinue, { kind: 'primary' }),
@@ -67,8 +67,8 @@ request.signIn && button(t('cancel'), onCancel, { kind: 'quiet' })), footer)
  * @param {GrantRequest | undefined} request
  * @param {Child} homeLink
  */
-export async function refusedScreen(session, error, request, homeLink) {
-if (!isFault(error)) {
+export async function refusedPage(session, error, request, homeLink) {
+if (!isInvalidRequest(error)) {
 const retry = button(t('again'), redraw, { kind: 'primary' })
 return page({ title: t('failed') }, alertBox(explain(error)), actions(retry, homeLink))
 }
@@ -92,31 +92,31 @@ actions(button(t('request.return', { company }), returnToCompany, { kind: 'prima
  * @param {GrantRequest} request
  * @param {Company} company
  * @param {Decision} decision
- * @param {(further: Child) => Child} answer gives the rest of the screen, which must have the further terms
+ * @param {(further: Child) => Child} renderAnswer gives the rest of the screen, which must have the further terms
  */
-export async function consentPage(host, request, company, decision, answer) {
+export async function consentPage(host, request, company, decision, renderAnswer) {
   const { name } = company.record
   if (request.signInAlone) {
-    const rest = h('div', { class: 'asking' }, answer(undefined))
+    const rest = h('div', { class: 'asking' }, renderAnswer(undefined))
     return page({ title: t('login.title', { company: name }) }, companyRow(company), rest)
   }
 
   const { classes } = await host.file('vocabulary.json')
-  const context = () => ({ company: name, classes, howLong: howLong(decision) })
-  const main = h('div', { class: 'card main-terms' })
-  decision.follow(() => replace(main, mainTerms(decision.permission, context())))
+  const termsContext = () => ({ company: name, classes, howLong: chosenDuration(decision) })
+  const mainTermsCard = h('div', { class: 'card main-terms' })
+  decision.follow(() => replace(mainTermsCard, mainTerms(decision.permission, termsContext())))
 
   const screen = page({ title: t('request.title', { company: name }) },
-    h('div', { class: 'marks' }, h('strong', null, company.record.domain), accredited(company.id)),
+    h('div', { class: 'marks' }, h('strong', null, company.record.domain), accreditedBadge(company.id)),
     request.links.length > 0 && h('p', { class: 'value' }, linksAsked(request)),
-    main,
-    h('div', { class: 'asking' }, answer(furtherTerms(decision.permission, context()))))
+    mainTermsCard,
+    h('div', { class: 'asking' }, renderAnswer(furtherTerms(decision.permission, termsContext()))))
   screen.classList.add('consent')
   return screen
 }
 
 /** @param {Decision} decision */
-const howLong = (decision) => t('request.long', { days: days(decision.chosen.days) })
+const chosenDuration = (decision) => t('request.long', { days: days(decision.chosen.days) })
 
 /**
  * All terms of a request. The first section, which the vault enforces, is redrawn when the holder's choices change.
@@ -125,7 +125,7 @@ const howLong = (decision) => t('request.long', { days: days(decision.chosen.day
  * @param {Parameters<typeof terms>[1]['classes']} classes
  */
 export function chosenTerms(decision, company, classes) {
-  const draw = () => terms(decision.permission, { company, classes, howLong: howLong(decision) })
+  const draw = () => terms(decision.permission, { company, classes, howLong: chosenDuration(decision) })
   const sections = draw()
   decision.follow(() => replace(sections[0], [...draw()[0].children]))
   return sections
@@ -135,7 +135,7 @@ export function chosenTerms(decision, company, classes) {
  * Warns a holder who has no recovery sheet. Its link leads to adding one, and then back to this screen.
  * @param {Session} session
  */
-export function sheetLine(session) {
+export function noSheetWarning(session) {
 if (session.hasSheet) return undefined
 if (session.sheetTaken) return notice('danger', t('addSheet.taken'), ' ', h('a', { href: '#/recover' }, t('recover.title')))
 
@@ -157,7 +157,7 @@ return t('request.links', { kinds: listOf(links.map(({ kind }) => linkName(kind)
  * @param {unknown} error
  * @returns {error is Refusal}
  */
-export const isFault = (error) => error instanceof Refusal && !error.status && hasText(`error.request.${error.reason}`)
+export const isInvalidRequest = (error) => error instanceof Refusal && !error.status && hasText(`error.request.${error.reason}`)
 
 /**
  * The field in which the holder shortens the grant.
@@ -174,12 +174,12 @@ return field({ label: t('request.days') }, control)
 /**
  * A form that ends with Yes and No, which look alike. Progress and errors stand with them.
  * @param {string} text of Yes
- * @param {Parameters<typeof form>[1]} yes
- * @param {() => unknown} no
+ * @param {Parameters<typeof form>[1]} onYes
+ * @param {() => unknown} onNo
  * @param {Child[]} children
  */
-export function decisionForm(text, yes, no, ...children) {
-  const element = form({ text, beside: [button(t('request.no'), no, { kind: 'primary' })] }, yes, children)
+export function decisionForm(text, onYes, onNo, ...children) {
+  const element = form({ text, beside: [button(t('request.no'), onNo, { kind: 'primary' })] }, onYes, children)
   element.classList.add('answer')
   element.append(h('div', { class: 'decision' }, element.lastElementChild))
   return element
@@ -190,7 +190,7 @@ export function decisionForm(text, yes, no, ...children) {
  * @param {GrantRequest} grantRequest
  */
 export function folderFor({ permission }) {
-const label = labelOf(kindName(permission.class[0])).slice(0, 29)
+const label = slugOf(kindName(permission.class[0])).slice(0, 29)
 return /^[a-z]/.test(label) ? label : `data${label}`
 }
 
@@ -201,7 +201,7 @@ return /^[a-z]/.test(label) ? label : `data${label}`
  * @param {Grant} grant
  * @param {string} [address] the way back
  */
-export function answered(request, company, grant, address) {
+export function alreadyAnsweredPage(request, company, grant, address) {
   return page({ title: t('request.answered'), lead: t('request.answered.lead', { company }) },
     actions(
       button(t('request.return', { company }), () => leaveFor(address ?? request.approved(grant)), { kind: 'primary' }),

@@ -7,12 +7,12 @@ import { h } from '../ui/dom.js'
 import { download, notice, paragraph } from '../ui/parts.js'
 import { t } from '../ui/text.js'
 import { listOf } from '../ui/words.js'
-import { namesOf, someOf } from './move-parts.js'
+import { shortFileList, vaultNames } from './move-parts.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Ending } from '../model/endings.js' */
 /** @import { Session } from '../model/session.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 
 /**
  * Has the browser save a ZIP file of the folders. If it is incomplete, it is still saved, and an error says what it
@@ -20,22 +20,22 @@ import { namesOf, someOf } from './move-parts.js'
  * @param {Session} session
  * @param {Strand[]} strands
  * @param {string} name of the file
- * @param {Say} say
+ * @param {ShowProgress} showProgress
  */
-export async function saveCopy(session, strands, name, say) {
-const copy = await makeCopy(session, strands, (at, of) => say(t('file.progress', { at, of })))
-const { content, missing, omitted, unreadable, silent } = copy
+export async function saveCopy(session, strands, name, showProgress) {
+const copy = await makeCopy(session, strands, (at, of) => showProgress(t('file.progress', { at, of })))
+const { content, missing, omitted, unreadable, silent: unreachable } = copy
 
 const gaps = []
-if (missing.length > 0) gaps.push(t('copy.missing', { names: someOf(missing) }))
-if (silent.length > 0) gaps.push(t('copy.silent', { vaults: listOf(silent) }))
+if (missing.length > 0) gaps.push(t('copy.missing', { names: shortFileList(missing) }))
+if (unreachable.length > 0) gaps.push(t('copy.silent', { vaults: listOf(unreachable) }))
 if (omitted > 0) gaps.push(t('folder.omitted', { count: omitted }))
 if (unreadable > 0) gaps.push(t('unreadable.copy', { count: unreadable }))
 
   // Some browsers save over a file of the same name. The holder's older copy may have what this one lacks.
-  const made = new Date(session.now() * 1000).toISOString().slice(0, 19).replaceAll(':', '')
+  const timestamp = new Date(session.now() * 1000).toISOString().slice(0, 19).replaceAll(':', '')
 const baseName = gaps.length > 0 ? t('copy.partial', { name }) : name
-download(`${baseName} ${made}Z.zip`, content)
+download(`${baseName} ${timestamp}Z.zip`, content)
   if (gaps.length > 0) throw new Problem('error.copy.gaps', { gaps: gaps.join(' ') })
 }
 
@@ -44,8 +44,8 @@ download(`${baseName} ${made}Z.zip`, content)
  * @param {Session} session
  * @param {Ending} ending
  */
-export async function endingNotice(session, ending) {
-  const names = await namesOf(session, ending)
+export async function unrevokedNotice(session, ending) {
+  const names = await vaultNames(session, ending)
   const uninformed = ending.uninformed.filter(({ exp }) => exp > session.now())
 const companies = uninformed.map(({ company, successor }) => h('li', null, company, h('p', { class: 'code' }, successor)))
   return notice('warning', paragraph(t('moveCopy.unended', names)),
@@ -64,5 +64,5 @@ h('ul', null, companies),
 export async function unrevokedNotices(session) {
 const endings = await tryEndings(session)
 const relevant = endings.filter(({ uninformed }) => uninformed.some(({ exp }) => exp > session.now()))
-return Promise.all(relevant.map((ending) => endingNotice(session, ending)))
+return Promise.all(relevant.map((ending) => unrevokedNotice(session, ending)))
 }

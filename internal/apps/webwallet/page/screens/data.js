@@ -6,23 +6,23 @@ import { isLinkStrand } from '../model/permissions.js'
 import { mayCover } from '../model/unreadable.js'
 import { actions, button, link } from '../ui/actions.js'
 import { h, replace, replaceOrHide } from '../ui/dom.js'
-import { badge, empty, list, notice, page, paragraph, row, section } from '../ui/parts.js'
+import { badge, emptyState, list, notice, page, paragraph, row, section } from '../ui/parts.js'
 import { whenShown } from '../ui/router.js'
 import { dateTime, t } from '../ui/text.js'
-import { dotted, folderName, kindName, listOf, shapeOf } from '../ui/words.js'
-import { askForSheet, noSheetNotice } from './add-sheet.js'
+import { folderName, joinWithDots, kindName, listOf, shapeOf } from '../ui/words.js'
+import { noSheetNotice, sheetReminderPage } from './add-sheet.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Permit } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { Unreadable } from '../model/unreadable.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { IconName } from '../ui/icons.js' */
 /** @import { Context } from '../ui/router.js' */
 
 /** @param {Context} context */
 export default async function dataScreen({ session, signal }) {
-const reminder = askForSheet(session)
+const reminder = sheetReminderPage(session)
 if (reminder) return reminder
 
   const strands = session.strands.map(({ strand }) => strand)
@@ -44,7 +44,7 @@ if (signal.aborted) return
 for (const { update } of rows) update(listing, grants)
 })
   const add = link(t('data.add'), '#/add', { kind: 'primary', icon: 'plus' })
-const folders = strands.length === 0 ? empty('folder', paragraph(t('data.none')), add) : [list(rows.map(({ element }) => element)),
+const folders = strands.length === 0 ? emptyState('folder', paragraph(t('data.none')), add) : [list(rows.map(({ element }) => element)),
       actions(add, downloadButton(session, strands, 'data.download', t('data.archive'))),
 ]
   return page({ title: t('tab.data'), lead: strands.length > 0 && t('data.lead') },
@@ -69,19 +69,19 @@ const statusRegion = () => h('div', { class: 'stack', role: 'status', hidden: tr
 async function folderRow(session, strands) {
 const vaultNames = await Promise.all(strands.map((strand) => nameOf(session, strand.provider)))
 const kinds = strands.flatMap((strand) => strand.class ?? []).map(kindName)
-const description = h('div', null, dotted(listOf(kinds), listOf([...new Set(vaultNames)])))
-const badges = h('span', { class: 'marks' }, audience(strands))
-const title = h('span', null, entrance(strands[0]).title)
+const description = h('div', null, joinWithDots(listOf(kinds), listOf([...new Set(vaultNames)])))
+const badges = h('span', { class: 'marks' }, audienceBadges(strands))
+const title = h('span', null, folderLink(strands[0]).title)
 /**
  * @param {Listing} listing
  * @param {Permit[]} grants
  */
 function update(listing, grants) {
 const isUnreachable = listing.unreached.some(({ provider }) => strands.some((strand) => strand.provider === provider))
-replace(badges, audience(strands, isUnreachable ? undefined : grants, listing.unreadable))
-replace(title, entrance(strands[0]).title) // a grant may have shown that this is an answer to a coalition
+replace(badges, audienceBadges(strands, isUnreachable ? undefined : grants, listing.unreadable))
+replace(title, folderLink(strands[0]).title) // a grant may have shown that this is an answer to a coalition
 }
-return { element: row({ ...entrance(strands[0]), title, detail: [description, badges] }), update }
+return { element: row({ ...folderLink(strands[0]), title, detail: [description, badges] }), update }
 }
 
 /**
@@ -145,7 +145,7 @@ const isDetail = ({ id }) => ['name', 'email', 'address'].includes(shapeOf(id) ?
  * @param {Strand} strand
  * @returns {{ icon: IconName, href: string, title: string }}
  */
-function entrance(strand) {
+function folderLink(strand) {
   const title = folderName(strand.id)
 const shape = shapeOf(strand.id)
   if (isLinkStrand(strand)) return { icon: 'passport', href: '#/identities', title }
@@ -167,19 +167,19 @@ export function grantsOf({ provider, path }, grants) {
  * Badges that say who may read any of some strands, and their tags. Nothing is called private until the holder's grants
  * are known.
  * @param {Strand[]} strands
- * @param {Permit[]} [all]
+ * @param {Permit[]} [allGrants]
  * @param {Unreadable[]} [unreadable]
  */
-export function audience(strands, all, unreadable = []) {
-  const unsure = unreadable.some((grant) => mayCover(grant, strands))
-  const grants = strands.flatMap((strand) => grantsOf(strand, all ?? [])).filter((grant) => grant.status === 'live')
-  const listed = strands.some((strand) => strand.visibility === 'public')
+export function audienceBadges(strands, allGrants, unreadable = []) {
+  const isUncertain = unreadable.some((grant) => mayCover(grant, strands))
+  const grants = strands.flatMap((strand) => grantsOf(strand, allGrants ?? [])).filter((grant) => grant.status === 'live')
+  const isPublic = strands.some((strand) => strand.visibility === 'public')
 const isOpenToAll = grants.some(({ content }) => isOpen(content))
-const isPrivate = Boolean(all) && !listed && !unsure && grants.length === 0
+const isPrivate = Boolean(allGrants) && !isPublic && !isUncertain && grants.length === 0
 const companies = new Set(grants.filter(({ content }) => !isOpen(content)).map(({ content }) => content.grantee.id))
 const tags = new Set(strands.flatMap((strand) => strand.tags ?? []))
-return [isOpenToAll && badge(t('folder.open'), 'warning'), listed && !isOpenToAll && badge(t('folder.public')),
-    unsure && badge(t('unreadable.badge'), 'warning'),
+return [isOpenToAll && badge(t('folder.open'), 'warning'), isPublic && !isOpenToAll && badge(t('folder.public')),
+    isUncertain && badge(t('unreadable.badge'), 'warning'),
 isPrivate && badge(t('folder.granted')), companies.size > 0 && badge(t('folder.shared', { count: companies.size }), 'info'),
 [...tags].map((tag) => h('span', { class: 'tag' }, `#${tag}`)),
   ]
@@ -192,10 +192,10 @@ isPrivate && badge(t('folder.granted')), companies.size > 0 && badge(t('folder.s
  * @param {string} name of the file
  */
 export function downloadButton(session, strands, textKey, name) {
-/** @param {Say} say */
-async function save(say) {
+/** @param {ShowProgress} showProgress */
+async function save(showProgress) {
 const { saveCopy } = await import('./copy.js')
-await saveCopy(session, strands, name, say)
+await saveCopy(session, strands, name, showProgress)
 }
 return button(t(textKey), save, { icon: 'download' })
 }

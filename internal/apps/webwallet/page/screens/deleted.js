@@ -7,32 +7,32 @@ import { button, form } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
-import { missing, paged } from '../ui/lists.js'
-import { collapsible, empty, field, note, notice, page, paragraph, row, select } from '../ui/parts.js'
+import { pagedList, unreachableNotices } from '../ui/lists.js'
+import { collapsible, emptyState, field, note, notice, page, paragraph, row, select } from '../ui/parts.js'
 import { redraw } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { dotted, fileName, folderName } from '../ui/words.js'
-import { someOf } from './move-parts.js'
+import { fileName, folderName, joinWithDots } from '../ui/words.js'
+import { shortFileList } from './move-parts.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Session } from '../model/session.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
 
 /** @param {Context} context */
-export default async function deleted({ session }) {
-  const { gone, unreached, former, final } = await listGone(session)
-  const back = await cameBack(session, gone)
+export default async function deletedScreen({ session }) {
+  const { gone: items, unreached, former: formerVaults, final: vaultsWithoutTrash } = await listGone(session)
+  const reappeared = await cameBack(session, items)
   const folders = session.strands.map(({ strand }) => strand).filter((strand) =>
-    !isLinkStrand(strand) && gone.some(({ name, place }) => name && place === strand.id))
+    !isLinkStrand(strand) && items.some(({ name, place }) => name && place === strand.id))
   return page({ title: t('deleted.title'), lead: t('deleted.lead'), back: '#/data' },
-    missing(unreached, 'deleted.unreached'),
-    back && notice('info', t('deleted.cameBack', { name: fileName(String(back.name)) })),
-    final.map((vault) => notice('warning', t('deleted.final', { vault }))),
+    unreachableNotices(unreached, 'deleted.unreached'),
+    reappeared && notice('info', t('deleted.cameBack', { name: fileName(String(reappeared.name)) })),
+    vaultsWithoutTrash.map((vault) => notice('warning', t('deleted.final', { vault }))),
 folders.length > 0 && pointInTimeForm(session, folders),
-gone.length > 0 && await paged(gone, (batch) => batch.map((item) => deletedRow(session, item))),
-gone.length === 0 && unreached.length === 0 && empty('trash', paragraph(t('deleted.none'))),
-    former.map(({ name }) => note(t('deleted.unreached', { vault: name }))))
+items.length > 0 && await pagedList(items, (batch) => batch.map((item) => deletedRow(session, item))),
+items.length === 0 && unreached.length === 0 && emptyState('trash', paragraph(t('deleted.none'))),
+    formerVaults.map(({ name }) => note(t('deleted.unreached', { vault: name }))))
 }
 
 /**
@@ -43,13 +43,13 @@ function deletedRow(session, item) {
     const title = item.name ? fileName(String(item.name)) : folderName(item.place)
     const until = Date.parse(item.until ?? '')
 const isAtOtherVault = strandOf(session, item.place)?.provider !== item.provider
-const origin = item.name ? dotted(folderName(item.place), isAtOtherVault && item.vault) : t('deleted.folder', { vault: item.vault })
+const origin = item.name ? joinWithDots(folderName(item.place), isAtOtherVault && item.vault) : t('deleted.folder', { vault: item.vault })
 async function restore() {
         await bringBack(session, item)
         toast(t('deleted.done', { name: title }))
         await redraw()
 }
-return row({ title, detail: dotted(origin, until && t('deleted.until', { time: new Date(until) })), end: button(t('deleted.back'), restore, { label: `${t('deleted.back')}: ${title}` }) })
+return row({ title, detail: joinWithDots(origin, until && t('deleted.until', { time: new Date(until) })), end: button(t('deleted.back'), restore, { label: `${t('deleted.back')}: ${title}` }) })
 }
 
 /**
@@ -60,7 +60,7 @@ return row({ title, detail: dotted(origin, until && t('deleted.until', { time: n
 function pointInTimeForm(session, folders) {
 const options = folders.map(({ id }) => ({ value: id, label: folderName(id) }))
 return collapsible(t('deleted.at'), note(t('deleted.at.note')),
-      form({ text: t('deleted.at.look'), kind: 'secondary' }, (data, say) => backToTime(session, data, say),
+      form({ text: t('deleted.at.look'), kind: 'secondary' }, (data, showProgress) => restoreToTime(session, data, showProgress),
         field({ label: t('deleted.at.folder') },
 select(options, { name: 'folder' })),
 field({ label: t('deleted.at.time') }, h('input', { type: 'datetime-local', name: 'at', step: 1 }))))
@@ -70,9 +70,9 @@ field({ label: t('deleted.at.time') }, h('input', { type: 'datetime-local', name
  * Restores a folder's files to their versions at a past time, after showing what would change.
  * @param {Session} session
  * @param {FormData} data
- * @param {Say} say
+ * @param {ShowProgress} showProgress
  */
-async function backToTime(session, data, say) {
+async function restoreToTime(session, data, showProgress) {
   const strand = strandOf(session, String(data.get('folder')))
 const time = new Date(String(data.get('at')))
   if (!strand) throw new Problem('error.folder.missing')
@@ -83,8 +83,8 @@ if (!isInPast) throw new Problem('error.deleted.time')
   const { chosen, newer, moved } = await versionsAt(session, strand, time.getTime())
   const body = [
     paragraph(t(chosen.length > 0 ? 'deleted.at.chosen' : 'deleted.at.none',
-      { names: someOf(chosen.map((d) => String(d.name))) })),
-    newer.length > 0 && paragraph(t('deleted.at.newer', { names: someOf(newer) })),
+      { names: shortFileList(chosen.map((version) => String(version.name))) })),
+    newer.length > 0 && paragraph(t('deleted.at.newer', { names: shortFileList(newer) })),
     moved && notice('warning', t('deleted.at.moved')),
   ]
   const title = t('deleted.at.title', { folder: folderName(strand.id), time })
@@ -98,7 +98,7 @@ if (!confirmed) return
   const failed = []
   let why = ''
   for (const [at, version] of chosen.entries()) {
-    say(t('file.progress', { at: at + 1, of: chosen.length }))
+    showProgress(t('file.progress', { at: at + 1, of: chosen.length }))
     try {
       await bringBack(session, version)
     } catch (error) {
@@ -108,6 +108,6 @@ if (!confirmed) return
     }
   }
   await redraw()
-  if (failed.length > 0) throw new Problem('error.deleted.some', { names: someOf(failed), why })
+  if (failed.length > 0) throw new Problem('error.deleted.some', { names: shortFileList(failed), why })
   toast(t('deleted.at.done', { count: chosen.length }))
 }

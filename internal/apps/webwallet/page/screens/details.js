@@ -5,12 +5,12 @@ import { form } from '../ui/actions.js'
 import { toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
 import { card, field, note, notice, page } from '../ui/parts.js'
-import { folderRows, skipped } from '../ui/records.js'
-import { go } from '../ui/router.js'
+import { folderSection, skippedLinesNotice } from '../ui/records.js'
+import { navigate } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { chosenHome, vaultChoice } from './vault-choice.js'
 
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
 
 /**
@@ -26,7 +26,7 @@ const autocomplete = {
  * A text as typed or pasted, without control codes and surplus space.
  * @param {unknown} text
  */
-export function tidy(text) {
+export function cleanText(text) {
   return String(text).normalize().replace(/\p{Bidi_Control}/gu, '').split(/[\r\n]+/)
   .map((line) => line.replace(/[\s\p{Cc}]+/gu, ' ').trim()).filter(Boolean).join('\n')
 }
@@ -44,30 +44,30 @@ return field({ label: t(`details.${name}`) }, control)
 }
 
 /** @param {Context} context */
-export default async function details({ session, params: [from] }) {
-  const back = from.startsWith('#') ? from : '#/data'
+export default async function detailsScreen({ session, params: [returnTo] }) {
+  const back = returnTo.startsWith('#') ? returnTo : '#/data'
   const strands = Object.keys(fields).flatMap((shape) => strandsOf(session, shape))
 const places = strands.map((strand) => ({ strand }))
-const [{ details: seen, bad }, kept] = await Promise.all([readDetails(session), keepsDeleted(session, places)])
+const [{ details: stored, bad: badLines }, hasTrash] = await Promise.all([readDetails(session), keepsDeleted(session, places)])
 
-  const asksVault = session.strands.length === 0
+  const needsVault = session.strands.length === 0
 // Another program may have stored the address as one text ("formatted"). Only then is that field shown.
-  const names = Object.values(fields).flat().filter((name) => name !== 'formatted' || seen.formatted)
+  const fieldNames = Object.values(fields).flat().filter((name) => name !== 'formatted' || stored.formatted)
   /**
    * @param {FormData} data
-   * @param {Say} say
+   * @param {ShowProgress} showProgress
    */
-const save = async (data, say) => {
-    const typed = Object.fromEntries(names.map((name) => [name, tidy(data.get(name))]))
-    say(t('details.saving'))
-    await saveDetails(session, seen, typed, asksVault ? chosenHome(data) : {})
+const save = async (data, showProgress) => {
+    const typed = Object.fromEntries(fieldNames.map((name) => [name, cleanText(data.get(name))]))
+    showProgress(t('details.saving'))
+    await saveDetails(session, stored, typed, needsVault ? chosenHome(data) : {})
     toast(t('form.saved'))
-    await go(back, { replace: true })
+    await navigate(back, { replace: true })
   }
   return page({ title: t('details.title'), lead: t('details.lead'), back },
-    skipped(bad),
-    !kept && notice('warning', t('details.final')),
-    form(t('form.save'), save, card(names.map((name) => detailField(name, seen[name]))), asksVault && (await vaultChoice(session, t('form.vault')))),
+    skippedLinesNotice(badLines),
+    !hasTrash && notice('warning', t('details.final')),
+    form(t('form.save'), save, card(fieldNames.map((name) => detailField(name, stored[name]))), needsVault && (await vaultChoice(session, t('form.vault')))),
     note(t('details.note')),
-    folderRows(strands))
+    folderSection(strands))
 }

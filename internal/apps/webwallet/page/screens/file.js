@@ -4,78 +4,78 @@ import { filesOf, finalVault } from '../model/vaults.js'
 import { actions, button } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
-import { download, empty, note, notice, page, paragraph } from '../ui/parts.js'
-import { go } from '../ui/router.js'
+import { download, emptyState, note, notice, page, paragraph } from '../ui/parts.js'
+import { navigate } from '../ui/router.js'
 import { dateTime, t } from '../ui/text.js'
-import { dotted, fileName, size } from '../ui/words.js'
-import { named } from './folder.js'
+import { fileName, joinWithDots, sizeText } from '../ui/words.js'
+import { requireFolder } from './folder.js'
 
 /** @import { Files } from '../../../../../registry/client/js/index.js' */
 /** @import { Context } from '../ui/router.js' */
 
-const mostText = 100_000
-const mostPicture = 25e6
+const maxTextBytes = 100_000
+const maxPictureBytes = 25e6
 
 // SVG is missing: it is a document, which could run on this origin if the holder opened it in a tab.
-const pictures = /^image\/(png|jpeg|gif|webp|avif)$/
+const pictureTypes = /^image\/(png|jpeg|gif|webp|avif)$/
 
 /** @param {Context} context */
 export default async function fileScreen({ session, params: [id, name], signal }) {
-  const strand = named(session, id)
-  const place = await filesOf(session, strand)
-const vault = await finalVault(session, strand)
+  const strand = requireFolder(session, id)
+  const files = await filesOf(session, strand)
+const vaultWithoutTrash = await finalVault(session, strand)
 const directory = name.slice(0, name.lastIndexOf('/') + 1)
-const listing = await place.list(directory)
+const listing = await files.list(directory)
 const item = listing.files.find((file) => file.name === name)
   if (!item) throw new Problem('error.gate.not-found')
   const back = `#/data/${id}`
 async function save() {
-const { content } = await place.get(name)
+const { content } = await files.get(name)
 download(name.slice(directory.length), content)
 }
 async function remove() {
-if (vault) {
-const body = t('deleted.final', { vault })
+if (vaultWithoutTrash) {
+const body = t('deleted.final', { vault: vaultWithoutTrash })
 const confirmed = await confirm({ title: t('file.delete.title'), body, yes: t('file.delete'), danger: true })
 if (!confirmed) return
 }
-        await place.delete(name)
+        await files.delete(name)
         toast(t('file.deleted'))
-        await go(back, { replace: true })
+        await navigate(back, { replace: true })
 }
-  const lead = dotted(size(item.size), item.modified && dateTime(Date.parse(item.modified)))
+  const lead = joinWithDots(sizeText(item.size), item.modified && dateTime(Date.parse(item.modified)))
   return page({ title: fileName(name), back, lead },
-await preview(place, item, signal), actions(button(t('file.download'), save, { kind: 'primary', icon: 'download' }), button(t('file.delete'), remove, { icon: 'trash' })),
-    note(vault ? t('deleted.final', { vault }) : t('file.delete.note')))
+await preview(files, item, signal), actions(button(t('file.download'), save, { kind: 'primary', icon: 'download' }), button(t('file.delete'), remove, { icon: 'trash' })),
+    note(vaultWithoutTrash ? t('deleted.final', { vault: vaultWithoutTrash }) : t('file.delete.note')))
 }
 
 /**
  * Fetches the beginning of a file, and the rest only if it turns out to be a picture.
- * @param {Files} place
+ * @param {Files} files
  * @param {{ name: string, size: number }} item
  * @param {AbortSignal} signal
  */
-async function preview(place, item, signal) {
+async function preview(files, item, signal) {
 const { name } = item
-const isTruncated = item.size > mostText
+const isTruncated = item.size > maxTextBytes
 let content
 try {
-const response = await place.get(name, { most: isTruncated ? mostText : undefined })
+const response = await files.get(name, { most: isTruncated ? maxTextBytes : undefined })
 content = response.content
 } catch (error) {
 if (/** @type {any} */ (error).reason !== 'damaged') throw error
 return notice('danger', t('error.file.damaged', { name: fileName(name) })) // it can still be deleted
 }
-if (!pictures.test(content.type)) return textPreview(content, isTruncated)
-if (item.size > mostPicture) return noView(t('file.large', { most: size(mostPicture) }))
+if (!pictureTypes.test(content.type)) return textPreview(content, isTruncated)
+if (item.size > maxPictureBytes) return noPreview(t('file.large', { most: sizeText(maxPictureBytes) }))
 
 if (isTruncated) {
-const whole = await place.get(name)
+const whole = await files.get(name)
 content = whole.content.slice(0, undefined, content.type) // keeps the type that was checked
 }
     const src = URL.createObjectURL(content)
     signal.addEventListener('abort', () => URL.revokeObjectURL(src))
-return h('img', { class: 'preview', src, alt: name, onerror: ({ target }) => target.replaceWith(noView(t('file.format'))) })
+return h('img', { class: 'preview', src, alt: name, onerror: ({ target }) => target.replaceWith(noPreview(t('file.format'))) })
 }
 
 /**
@@ -83,27 +83,27 @@ return h('img', { class: 'preview', src, alt: name, onerror: ({ target }) => tar
  * @param {boolean} isTruncated
  */
 async function textPreview(content, isTruncated) {
-    const text = textIn(new Uint8Array(await content.arrayBuffer()))
-if (!text) return noView(t(content.type.startsWith('image/') ? 'file.format' : 'file.noView'))
+    const text = decodeText(new Uint8Array(await content.arrayBuffer()))
+if (!text) return noPreview(t(content.type.startsWith('image/') ? 'file.format' : 'file.noView'))
 return [
       h('pre', { class: 'preview code', tabindex: 0, role: 'region', 'aria-label': t('file.content') }, text),
 isTruncated && note(t('file.cut'))]
 }
 
 /** @param {string} why */
-const noView = (why) => empty('file', paragraph(why))
+const noPreview = (why) => emptyState('file', paragraph(why))
 
 /**
  * The text at the beginning of a file, as programs save it: UTF-8, UTF-16 or Windows-1252.
  * @param {Uint8Array} bytes
  */
-function textIn(bytes) {
+function decodeText(bytes) {
 /** @type {Record<string, string | undefined>} */
 const byteOrderMarks = { '255,254': 'utf-16le', '254,255': 'utf-16be' }
-const marked = byteOrderMarks[bytes.slice(0, 2).join()]
+const encoding = byteOrderMarks[bytes.slice(0, 2).join()]
   let text
   try {
-    text = new TextDecoder(marked ?? 'utf-8', { fatal: true }).decode(bytes, { stream: bytes.length === mostText })
+    text = new TextDecoder(encoding ?? 'utf-8', { fatal: true }).decode(bytes, { stream: bytes.length === maxTextBytes })
   } catch {
     text = new TextDecoder('windows-1252').decode(bytes)
   }

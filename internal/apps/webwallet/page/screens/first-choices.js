@@ -1,7 +1,7 @@
 // The optional parts of the sign-up form (first-yes.js): country and vault, and an export file to import.
 import { Problem } from '../model/problem.js'
 import { offerOf } from '../model/vaults.js'
-import { actions, button, run } from '../ui/actions.js'
+import { actions, button, runAction } from '../ui/actions.js'
 import { h, replace } from '../ui/dom.js'
 import { collapsible, field, note, notice, select, stack } from '../ui/parts.js'
 import { main, show } from '../ui/router.js'
@@ -15,7 +15,7 @@ import { invitationField, priceOf, vaultList } from './vault-choice.js'
 /** @import { Host } from '../model/host.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { Vault, VaultOffer } from '../model/vaults.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Child } from '../ui/dom.js' */
 /** @import { Context } from '../ui/router.js' */
 
@@ -23,24 +23,24 @@ import { invitationField, priceOf, vaultList } from './vault-choice.js'
  * One line with country and vault, which opens to the choices. The form's fields are registry, vault and invitation.
  * @param {Host} host
  * @param {Vault[]} vaults none if the request needs none
- * @param {Record<string, string>} saved the holder's earlier entries
- * @param {Child} more goes below the choices
+ * @param {Record<string, string>} draft the holder's earlier entries
+ * @param {Child} footer goes below the choices
  */
-export function homeChoice(host, vaults, saved, more) {
+export function homeChoice(host, vaults, draft, footer) {
   const options = host.countries.map(({ code }) => ({ value: code, label: countryName(code) }))
     .sort((a, b) => a.label.localeCompare(b.label, locale()))
   const region = new Intl.Locale(navigator.language).region?.toLowerCase()
-  const guesses = [saved.registry, region, vaults.find((v) => v.suggested)?.country]
+  const guesses = [draft.registry, region, vaults.find((vault) => vault.suggested)?.country]
   const guess = guesses.find((code) => options.some(({ value }) => value === code))
   const country = select(options, { name: 'registry', value: guess })
 
-  const line = h('span')
+  const summaryLine = h('span')
   const element = h('details', { class: 'home' },
-    h('summary', null, line, ' ', h('span', { class: 'change' }, t('first.change'))),
+    h('summary', null, summaryLine, ' ', h('span', { class: 'change' }, t('first.change'))),
     stack(field({ label: t('first.countries') }, country),
       vaults.length > 0 &&
-        [vaultList(vaults, t('firstVault.legend'), [saved.vault]), note(t('firstVault.note')), invitationField(saved.invitation)],
-      more))
+        [vaultList(vaults, t('firstVault.legend'), [draft.vault]), note(t('firstVault.note')), invitationField(draft.invitation)],
+      footer))
 function selectedVault() {
 const radio = /** @type {HTMLInputElement | null} */ (element.querySelector('[name=vault]:checked'))
 return vaults.find(({ id }) => id === radio?.value)
@@ -49,12 +49,12 @@ return vaults.find(({ id }) => id === radio?.value)
 let vaultWithShownPrice
 async function draw() {
 const vault = selectedVault()
-replace(line, homeText(country.value, vault))
+replace(summaryLine, homeText(country.value, vault))
 const offer = vault ? await offerOf(vault).catch(() => undefined) : undefined
 if (vault !== selectedVault()) return
 
 vaultWithShownPrice = offer ? vault : undefined
-if (offer?.price) replace(line, homeText(country.value, vault, priceOf(offer)))
+if (offer?.price) replace(summaryLine, homeText(country.value, vault, priceOf(offer)))
 const needsAttention = !offer || offer.invitations || costsMoney(offer)
 if (vaults.length > 0 && needsAttention) element.open = true
 }
@@ -107,38 +107,38 @@ return t(vault.suggested ? 'first.suggested' : 'first.vault', { country, vault: 
  * own.
  * @param {Context} context
  * @param {Decision} decision
- * @param {string[]} wanted records of other shapes are left out
- * @param {boolean} lost the holder had picked one before a reload
+ * @param {string[]} wantedShapes records of other shapes are left out
+ * @param {boolean} hadFile the holder had picked one before a reload
  */
-export function exportChoice({ host, signal }, decision, wanted, lost) {
+export function exportChoice({ host, signal }, decision, wantedShapes, hadFile) {
   /** @type {Part[] | undefined} undefined while it is read */
   let parts = []
 // There is no session yet. Reading a file needs only its store.
   const visitor = /** @type {Session} */ (/** @type {unknown} */ ({ store: new Map() }))
-  let remembered = {}
+  let answers = {}
   const input = h('input', { type: 'file', multiple: true })
-  const found = h('div', { class: 'stack', 'aria-live': 'polite' }, lost && notice('warning', t('first.export.again')))
-  const what = listOf(wanted.map(shapeName))
-  /** @param {Say} say */
-const read = async (say) => {
+  const preview = h('div', { class: 'stack', 'aria-live': 'polite' }, hadFile && notice('warning', t('first.export.again')))
+  const what = listOf(wantedShapes.map(shapeName))
+  /** @param {ShowProgress} showProgress */
+const read = async (showProgress) => {
     const screen = /** @type {HTMLElement} */ (main.firstElementChild)
 const { createFlow, readAndContinue } = await import('./import.js')
 const flow = createFlow(visitor, [...(input.files ?? [])], '', signal)
     flow.preview = async (all) => {
-      parts = all.parts.filter(({ shape }) => wanted.includes(shape))
-      remembered = flow.answers
-if (parts.length > 0) replace(found, await summary(parts, decision, host.now(), () => flow.ask(all)))
-else replace(found, notice('warning', t('first.export.none', { what })))
+      parts = all.parts.filter(({ shape }) => wantedShapes.includes(shape))
+      answers = flow.answers
+if (parts.length > 0) replace(preview, await exportSummary(parts, decision, host.now(), () => flow.ask(all)))
+else replace(preview, notice('warning', t('first.export.none', { what })))
       if (!screen.isConnected) show(screen)
     }
-await readAndContinue(flow, signal, say)
+await readAndContinue(flow, signal, showProgress)
 }
-/** @param {Say} say */
-async function onFilesChosen(say) {
-    replace(found)
+/** @param {ShowProgress} showProgress */
+async function onFilesChosen(showProgress) {
+    replace(preview)
     parts = undefined
     try {
-      if (input.files?.length) await read(say)
+      if (input.files?.length) await read(showProgress)
     } catch (error) {
       input.value = ''
       throw error
@@ -146,9 +146,9 @@ async function onFilesChosen(say) {
       parts ??= []
     }
 }
-input.addEventListener('change', () => run(input, onFilesChosen))
+input.addEventListener('change', () => runAction(input, onFilesChosen))
   return {
-    element: wanted.length > 0 && [field({ label: t('first.export', { what }), hint: t('first.export.hint') }, input), found],
+    element: wantedShapes.length > 0 && [field({ label: t('first.export', { what }), hint: t('first.export.hint') }, input), preview],
     parts() {
       if (!parts) throw new Problem('error.first.reading')
       return parts
@@ -157,7 +157,7 @@ input.addEventListener('change', () => run(input, onFilesChosen))
      * Remembers how the file was read, so that a later import asks no questions again.
      * @param {Session} session
      */
-    saveAnswers: (session) => session.store.set('import-answers', { ...session.store.get('import-answers'), ...remembered }),
+    saveAnswers: (session) => session.store.set('import-answers', { ...session.store.get('import-answers'), ...answers }),
   }
 }
 
@@ -167,7 +167,7 @@ input.addEventListener('change', () => run(input, onFilesChosen))
  * @param {number} now
  * @param {() => void} ask shows the questions
  */
-async function summary(parts, decision, now, ask) {
+async function exportSummary(parts, decision, now, ask) {
 const [{ sampleRecords }, { assumptionWarnings, currencyTotals }] = await Promise.all([import('./import-preview.js'), import('./import-money.js')])
 const counts = h('div')
 decision.follow(() => {
@@ -175,7 +175,7 @@ const lines = parts.map((part) => sharedCountLine(part.shape, countSince(part, d
 replace(counts, lines)
 })
 
-  const unread = parts.reduce((n, part) => n + part.unread.length, 0)
+  const unread = parts.reduce((sum, part) => sum + part.unread.length, 0)
 const allMonths = parts.flatMap((part) => [...part.months.keys()])
 const months = decision.permission.shapes ? monthChoice(decision, allMonths, now) : undefined
   const assumed = parts.flatMap(assumptionWarnings)

@@ -13,8 +13,8 @@ import { vaultList } from './vault-choice.js'
 export default async function firstVault({ session, host }) {
   const providers = await activeVaults({ host }).catch(() => [])
   /** @param {{ country: string }} vault */
-const near = (vault) => Number(vault.country === session.passport.country)
-  const vaults = providers.toSorted((a, b) => near(b) - near(a))
+const inOwnCountry = (vault) => Number(vault.country === session.passport.country)
+  const vaults = providers.toSorted((a, b) => inOwnCountry(b) - inOwnCountry(a))
 
   const head = { title: t('firstVault.title'), lead: t('firstVault.lead'), step: /** @type {[number, number]} */ ([5, 5]) }
   const ready = notice('good', t('firstVault.ready'))
@@ -24,7 +24,7 @@ const near = (vault) => Number(vault.country === session.passport.country)
   const choice = vaultList(vaults, t('firstVault.legend'), [])
 // The choice counts even if the holder leaves this screen without pressing a button.
   choice.addEventListener('change', ({ target }) => session.store.set('vault', /** @type {HTMLInputElement} */ (target).value))
-  const later = () => {
+  const chooseLater = () => {
     session.store.remove('vault')
     return proceed()
   }
@@ -34,6 +34,6 @@ function submit(data) {
       session.store.set('vault', data.get('vault'))
       return proceed()
 }
-const laterButton = button(t('firstVault.later'), later, { kind: 'quiet' })
+const laterButton = button(t('firstVault.later'), chooseLater, { kind: 'quiet' })
 return page(head, ready, form({ text: t('firstVault.done'), beside: [laterButton] }, submit, choice, note(t('firstVault.note'))))
 }

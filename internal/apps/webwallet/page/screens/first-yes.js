@@ -12,14 +12,14 @@ import { activeVaults } from '../model/vaults.js'
 import { actions, button, link } from '../ui/actions.js'
 import { h } from '../ui/dom.js'
 import { card, note, notice, stack } from '../ui/parts.js'
-import { enter } from '../ui/router.js'
+import { enterSession } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { answerYes, cancel, decline, inWords } from './consent-answer.js'
+import { approveRequest, cancelRequest, declineRequest, rethrowAsProblem } from './consent-answer.js'
 import { consentPage, daysChoice, decisionForm, folderFor } from './consent.js'
-import { detailField, tidy } from './details.js'
+import { cleanText, detailField } from './details.js'
 import { exportChoice, homeChoice } from './first-choices.js'
 import { newPassport } from './new-passport.js'
-import { localWarning, openSession } from './sign-in.js'
+import { localhostWarning, openSession } from './sign-in.js'
 import { chosenHome, chosenVault, invitationIn } from './vault-choice.js'
 
 /** @import { Part } from '../../../../../registry/client/js/import/index.js' */
@@ -27,7 +27,7 @@ import { chosenHome, chosenVault, invitationIn } from './vault-choice.js'
 /** @import { Host } from '../model/host.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { Vault } from '../model/vaults.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Child } from '../ui/dom.js' */
 /** @import { Context } from '../ui/router.js' */
 /** @import { Company } from './consent.js' */
@@ -48,7 +48,7 @@ const fieldsByShape = { name: ['name'], email: ['email'], address: ['street_addr
  * @param {Context} context has no session
  * @param {GrantRequest} request already verified
  * @param {Company} company
- * @param {{ unlock: (say: Say) => unknown, otherWays: Child }} options for a person who does have a passport
+ * @param {{ unlock: (showProgress: ShowProgress) => unknown, otherWays: Child }} options for a person who does have a passport
  */
 export async function firstYes(context, request, company, { unlock, otherWays }) {
 const { host } = context
@@ -66,7 +66,7 @@ return consentPage(host, request, company, decision, (furtherTerms) => [prompt, 
 }
 
 const { form, inputs } = signUpForm(signUp, vaults, otherWays)
-const notes = [note(t('first.note')), note(t('login.same')), !host.testOnly && localWarning(host)]
+const notes = [note(t('first.note')), note(t('login.same')), !host.testOnly && localhostWarning(host)]
 return consentPage(host, request, company, decision, (furtherTerms) => {
 // The inputs come first, so that they are in view together with Yes.
 form.prepend(stack(inputs, furtherTerms, notes))
@@ -77,7 +77,7 @@ return [prompt, form]
 /**
  * Offers to use an existing passport.
  * @param {GrantRequest} request
- * @param {(say: Say) => unknown} unlock
+ * @param {(showProgress: ShowProgress) => unknown} unlock
  */
 function unlockPrompt(request, unlock) {
 if (request.signInAlone) return [actions(button(t('login.yes'), unlock, { kind: 'primary' })), h('h2', null, t('first.none'))]
@@ -119,11 +119,11 @@ const detailFields = fieldNames.map((name) => detailField(name, draft[name]))
 const dataCard = card(detailFields, exportFile.element, !permission.shapes && note(t('first.whole')))
 /**
  * @param {FormData} data
- * @param {Say} say
+ * @param {ShowProgress} showProgress
  */
-async function submit(data, say) {
+async function submit(data, showProgress) {
 const { days, since } = decision.chosen
-const typed = Object.fromEntries(fieldNames.map((name) => [name, tidy(data.get(name))]))
+const typed = Object.fromEntries(fieldNames.map((name) => [name, cleanText(data.get(name))]))
 const typedShapes = Object.keys(fields).filter((shape) => withChanges(/** @type {any} */ (shape), undefined, typed))
 if (fieldNames.length > 0 && typedShapes.length === 0) {
 dataCard.querySelector('input')?.focus()
@@ -135,7 +135,7 @@ await home.check(() => checkVault(request, vaults, data))
 
 const importedShapes = new Set(parts.map(({ shape }) => shape))
 const filled = [...typedShapes, ...importedShapes]
-await signUp.run(data, say, { typed, parts, filled, days, since }, exportFile.saveAnswers)
+await signUp.run(data, showProgress, { typed, parts, filled, days, since }, exportFile.saveAnswers)
 }
 const form = decisionForm(t(signInAlone ? 'first.create' : 'first.yes'), submit, () => signUp.decline())
 if (signInAlone) {
@@ -193,20 +193,20 @@ tabDraft.set(this.company.id, { ...tabDraft.get(this.company.id), ...entries, ..
 /** Denies the request, and discards the draft. */
 decline() {
 const session = this.#passport?.session
-if (session) return decline(session, this.request, this.decision).finally(tabDraft.clear)
+if (session) return declineRequest(session, this.request, this.decision).finally(tabDraft.clear)
 
 tabDraft.clear()
 this.decision.forget()
-return cancel(this.context.host, this.request)
+return cancelRequest(this.context.host, this.request)
 }
 
 /**
  * @param {FormData} data
- * @param {Say} say
+ * @param {ShowProgress} showProgress
  * @param {Entries} entries
  * @param {(session: Session) => void} onStored
  */
-async run(data, say, { days, since, ...records }, onStored) {
+async run(data, showProgress, { days, since, ...records }, onStored) {
 const { request } = this
 const { host, signal } = this.context
 const steps = request.signInAlone ? ['passport', 'answer'] : ['passport', 'vault', 'data', 'answer']
@@ -216,10 +216,10 @@ const steps = request.signInAlone ? ['passport', 'answer'] : ['passport', 'vault
  */
 function beginStep(name, text = t(`first.step.${name}`)) {
 if (signal.aborted) throw new Problem('error.first.stopped')
-say(`${t('step', { at: steps.indexOf(name) + 1, of: steps.length })}: ${text}`)
+showProgress(`${t('step', { at: steps.indexOf(name) + 1, of: steps.length })}: ${text}`)
 }
 beginStep('passport')
-await checkRequest(host.visitor, request).catch(inWords)
+await checkRequest(host.visitor, request).catch(rethrowAsProblem)
 const country = String(data.get('registry'))
 this.#passport ??= await this.#createOrResumePassport(country, (text) => beginStep('passport', text))
 if (!this.#passport) return
@@ -237,22 +237,22 @@ tabDraft.clear() // from here on, a reload leads to the screens of a person who 
 
 beginStep('answer')
 const signer = await session.grantSigner(device)
-await answerYes(session, request, this.company.record.name, this.decision, { signer, strands, days, since })
+await approveRequest(session, request, this.company.record.name, this.decision, { signer, strands, days, since })
 }
 
 /**
  * @param {string} country
- * @param {Say} say
+ * @param {ShowProgress} showProgress
  */
-async #createOrResumePassport(country, say) {
-if (!new Store('settings').get('passport')) return newPassport(this.context, country, say)
+async #createOrResumePassport(country, showProgress) {
+if (!new Store('settings').get('passport')) return newPassport(this.context, country, showProgress)
 
 const device = await usePasskey()
 const session = await openSession(this.context.host, device)
 if (device.id === tabDraft.get(this.company.id)?.passport) return { session, device }
 
 // The passkey belongs to another passport, whose data must not be overwritten.
-await enter(session)
+await enterSession(session)
 return undefined
 }
 }

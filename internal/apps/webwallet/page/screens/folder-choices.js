@@ -8,9 +8,9 @@ import { demandShapes, demandSubscribe, holdings } from '../model/shared-records
 import { explain } from '../ui/errors.js'
 import { choices, notice, stack } from '../ui/parts.js'
 import { t } from '../ui/text.js'
-import { dotted, folderName, kindName, listOf } from '../ui/words.js'
+import { folderName, joinWithDots, kindName, listOf } from '../ui/words.js'
 import { folderFor } from './consent.js'
-import { shapeChoices, wholeChoices } from './record-choices.js'
+import { shapeChoices, wholeFolderChoices } from './record-choices.js'
 import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 
 /** @import { GrantRequest, Strand } from '../../../../../registry/client/js/index.js' */
@@ -54,7 +54,7 @@ const strands = stored?.strands ?? fitting(session, request)
 const shapesWithoutFolder = stored?.homeless ?? []
 const warnings = [...new Set(stored?.errors.map(explain))].map((text) => notice('warning', text))
 const hasFolders = strands.length > 0
-const records = stored ? shapeChoices(session, decision, stored.files, signal) : wholeChoices(session, permission, hasFolders, signal)
+const records = stored ? shapeChoices(session, decision, stored.files, signal) : wholeFolderChoices(session, permission, hasFolders, signal)
 
 selectDefaults(decision, strands, Boolean(stored))
 const folders = stack(hasFolders ? await folderCheckboxes(session, decision, strands) : await newFolderChoice(session, decision))
@@ -132,7 +132,7 @@ decision.change({ folders })
  */
 async function folderCheckboxes(session, decision, strands) {
 const vaultNames = await Promise.all(strands.map((strand) => nameOf(session, strand.provider)))
-const options = strands.map((strand, i) => ({ value: strand.id, label: folderName(strand.id), checked: decision.chosen.folders[strand.id], detail: dotted(listOf((strand.class ?? []).map(kindName)), vaultNames[i]) }))
+const options = strands.map((strand, i) => ({ value: strand.id, label: folderName(strand.id), checked: decision.chosen.folders[strand.id], detail: joinWithDots(listOf((strand.class ?? []).map(kindName)), vaultNames[i]) }))
 return choices({ legend: t('request.folders'), name: 'folder', several: true }, options)
 }
 

@@ -7,19 +7,19 @@ import { form } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
 import { choices, field, page } from '../ui/parts.js'
-import { go } from '../ui/router.js'
+import { navigate } from '../ui/router.js'
 import { locale, t } from '../ui/text.js'
-import { folderName, kindName, labelOf } from '../ui/words.js'
+import { folderName, kindName, slugOf } from '../ui/words.js'
 import { grantsOf } from './data.js'
-import { named } from './folder.js'
+import { requireFolder } from './folder.js'
 import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Session } from '../model/session.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
 
-const common = ['PurchasesAndSpendingHabit', 'Interest', 'Contact', 'Financial', 'Health', 'Location', 'Picture',
+const commonKinds = ['PurchasesAndSpendingHabit', 'Interest', 'Contact', 'Financial', 'Health', 'Location', 'Picture',
   'PersonalDocuments', 'Professional', 'Education', 'TravelHistory', 'BrowsingBehaviour']
 
 const maxKinds = 16
@@ -27,60 +27,60 @@ const maxTags = 16
 
 /** @param {Context} context */
 export default async function folderForm({ session, host, params: [id] }) {
-  const old = id ? named(session, id) : undefined
-  const [{ classes }, vaults] = await Promise.all([host.file('vocabulary.json'), old ? undefined : vaultChoice(session, t('form.vault'))])
+  const existing = id ? requireFolder(session, id) : undefined
+  const [{ classes }, vaultFields] = await Promise.all([host.file('vocabulary.json'), existing ? undefined : vaultChoice(session, t('form.vault'))])
   /**
    * @param {FormData} data
-   * @param {Say} say
+   * @param {ShowProgress} showProgress
    */
-const submit = async (data, say) => {
-    const about = read(data, classes)
-    const name = old?.id ?? labelOf(String(data.get('name')).trim() || kindName(about.class[0]))
+const submit = async (data, showProgress) => {
+    const settings = readSettings(data, classes)
+    const name = existing?.id ?? slugOf(String(data.get('name')).trim() || kindName(settings.class[0]))
     if (!/^[a-z]/.test(name)) throw new Problem('error.form.name')
-    if (!old && name === linkStrandId) throw new Problem('error.folder.taken')
-if (old) {
-const confirmed = await agreesToStop(session, { ...old, ...about })
+    if (!existing && name === linkStrandId) throw new Problem('error.folder.taken')
+if (existing) {
+const confirmed = await confirmIfGrantsStop(session, { ...existing, ...settings })
 if (!confirmed) return
 }
 
-    say(t('form.saving'))
-    if (old) await editStrand(session, old, about)
-    else await addStrand(session, { id: name, provider: chosenVault(data), ...about }, invitationIn(data))
+    showProgress(t('form.saving'))
+    if (existing) await editStrand(session, existing, settings)
+    else await addStrand(session, { id: name, provider: chosenVault(data), ...settings }, invitationIn(data))
     toast(t('form.saved'))
-    await go(`#/data/${name}`, { replace: true })
+    await navigate(`#/data/${name}`, { replace: true })
   }
-  const title = old ? t('form.edit', { folder: folderName(id) }) : t('data.add')
-const back = old ? `#/data/${id}` : '#/data'
-return page({ title, back }, form(t(old ? 'form.save' : 'form.add'), submit, folderFields(Object.keys(classes), old), vaults))
+  const title = existing ? t('form.edit', { folder: folderName(id) }) : t('data.add')
+const back = existing ? `#/data/${id}` : '#/data'
+return page({ title, back }, form(t(existing ? 'form.save' : 'form.add'), submit, folderFields(Object.keys(classes), existing), vaultFields))
 }
 
 /**
  * @param {string[]} allKinds
- * @param {Strand} [old]
+ * @param {Strand} [existing]
  */
-function folderFields(allKinds, old) {
-  const kinds = old?.class ?? []
-const visibility = old?.visibility ?? 'granted'
+function folderFields(allKinds, existing) {
+  const kinds = existing?.class ?? []
+const visibility = existing?.visibility ?? 'granted'
 const visibilities = ['granted', 'public'].map((value) => ({ value, label: t(`folder.${value}`), detail: t(`form.${value}`), checked: value === visibility }))
 return [
     kinds.length > 0 && choices({ legend: t('form.kind'), name: 'class', several: true },
       kinds.map((iri) => ({ value: iri, label: kindName(iri), checked: true }))),
     field({ label: t(kinds.length > 0 ? 'form.kind.more' : 'form.kind'), hint: t('form.kind.hint') },
       kindSelect(allKinds.filter((iri) => !kinds.includes(iri)))),
-    !old && field({ label: t('form.name'), hint: t('form.name.hint') },
+    !existing && field({ label: t('form.name'), hint: t('form.name.hint') },
       h('input', { name: 'name', maxlength: 32, autocomplete: 'off' })),
     field({ label: t('form.tags'), hint: t('form.tags.hint') },
-      h('input', { name: 'tags', value: old?.tags?.join(', '), autocomplete: 'off', autocapitalize: 'none' })),
+      h('input', { name: 'tags', value: existing?.tags?.join(', '), autocomplete: 'off', autocapitalize: 'none' })),
 choices({ legend: t('form.visibility'), name: 'visibility' }, visibilities)]
 }
 
-/** @param {string[]} all */
-function kindSelect(all) {
+/** @param {string[]} kinds */
+function kindSelect(kinds) {
   /** @param {string} value */
 const option = (value) => h('option', { value }, kindName(value))
   const collator = new Intl.Collator(locale())
-const frequent = common.flatMap((name) => all.filter((iri) => iri.endsWith(`#${name}`)))
-const alphabetical = all.toSorted((a, b) => collator.compare(kindName(a), kindName(b)))
+const frequent = commonKinds.flatMap((name) => kinds.filter((iri) => iri.endsWith(`#${name}`)))
+const alphabetical = kinds.toSorted((a, b) => collator.compare(kindName(a), kindName(b)))
   return h('select', { name: 'class' },
     h('option', { value: '' }, t('form.choose')),
     h('optgroup', { label: t('form.kind.common') },
@@ -91,10 +91,10 @@ frequent.map(option)), h('optgroup', { label: t('form.kind.all') }, alphabetical
  * @param {FormData} data
  * @param {Record<string, { special?: boolean }>} classes
  */
-function read(data, classes) {
+function readSettings(data, classes) {
   const kinds = data.getAll('class').map(String).filter(Boolean)
   const typed = String(data.get('tags')).split(/[,;#\n]/).map((tag) => tag.trim()).filter(Boolean)
-  const tags = [...new Set(typed.map(labelOf))]
+  const tags = [...new Set(typed.map(slugOf))]
   const visibility = /** @type {Strand['visibility']} */ (data.get('visibility'))
 
   if (kinds.length === 0 || kinds.length > maxKinds) throw new Problem('error.form.kind')
@@ -108,7 +108,7 @@ function read(data, classes) {
  * @param {Session} session
  * @param {Strand} strand as it is to be
  */
-async function agreesToStop(session, strand) {
+async function confirmIfGrantsStop(session, strand) {
 const grants = grantsOf(strand, await grantsAt(session, strand.provider))
 const affected = grants.filter(({ status, content }) => {
 if (status !== 'live') return false

@@ -7,23 +7,23 @@ import { Problem } from '../model/problem.js'
 import { strandsOf } from '../model/records.js'
 import { mayCover } from '../model/unreadable.js'
 import { deleteStrand, filesOf, finalVault, strandOf } from '../model/vaults.js'
-import { actions, button, run } from '../ui/actions.js'
+import { actions, button, runAction } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h, replace } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
-import { paged } from '../ui/lists.js'
-import { alertBox, empty, list, notice, page, paragraph, row, section } from '../ui/parts.js'
-import { go, redraw } from '../ui/router.js'
+import { pagedList } from '../ui/lists.js'
+import { alertBox, emptyState, list, notice, page, paragraph, row, section } from '../ui/parts.js'
+import { navigate, redraw } from '../ui/router.js'
 import { date, t } from '../ui/text.js'
-import { dotted, fileName, folderName, kindName, listOf, size } from '../ui/words.js'
+import { fileName, folderName, joinWithDots, kindName, listOf, sizeText } from '../ui/words.js'
 import { grantList } from './company.js'
-import { audience, downloadButton, grantsOf } from './data.js'
+import { audienceBadges, downloadButton, grantsOf } from './data.js'
 import { offerTakeOut } from './take-out.js'
 import { unreadableSection } from './unreadable.js'
 
 /** @import { Files, Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Session } from '../model/session.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
 
 /**
@@ -31,26 +31,26 @@ import { unreadableSection } from './unreadable.js'
  * @param {Session} session
  * @param {string} id
  */
-export function named(session, id) {
+export function requireFolder(session, id) {
   const strand = strandOf(session, id)
   if (!strand || isLinkStrand(strand)) throw new Problem('error.folder.missing')
   return strand
 }
 
 /** @param {Context} context */
-export default async function folder({ session, params: [id], signal }) {
-  const strand = named(session, id)
-  const marks = h('div', { class: 'marks' }, audience([strand]))
+export default async function folderScreen({ session, params: [id], signal }) {
+  const strand = requireFolder(session, id)
+  const badges = h('div', { class: 'marks' }, audienceBadges([strand]))
 const readers = h('div', { class: 'stack', hidden: true })
   const [vault, content] = await Promise.all([
     nameOf(session, strand.provider),
-    contents(session, strand).catch((error) => trouble(session, strand, error)),
+    fileList(session, strand).catch((error) => listingError(session, strand, error)),
   ])
-/** @param {Awaited<ReturnType<typeof listedAt>>} all */
-async function showReaders(all) {
-    const grants = grantsOf(strand, all.grants)
-    const unreadable = all.unreadable.filter((grant) => mayCover(grant, [strand]))
-    replace(marks, audience([strand], grants, unreadable))
+/** @param {Awaited<ReturnType<typeof listedAt>>} listing */
+async function showReaders(listing) {
+    const grants = grantsOf(strand, listing.grants)
+    const unreadable = listing.unreadable.filter((grant) => mayCover(grant, [strand]))
+    replace(badges, audienceBadges([strand], grants, unreadable))
     if (signal.aborted || grants.length + unreadable.length === 0) return
     replace(readers,
       grants.length > 0 && section(t('folder.readers'), await grantList(session, grants)),
@@ -59,8 +59,8 @@ async function showReaders(all) {
 }
 listedAt(session, strand.provider).then(showReaders, () => {}) // the list of files shows the vault's error
 
-  const lead = dotted(listOf((strand.class ?? []).map(kindName)), vault)
-  return page({ title: folderName(id), lead, back: '#/data' }, marks, content, readers,
+  const lead = joinWithDots(listOf((strand.class ?? []).map(kindName)), vault)
+  return page({ title: folderName(id), lead, back: '#/data' }, badges, content, readers,
     section(t('data.more'), list(
       row({ icon: 'sheet', href: `#/data/${id}/edit`, title: t('folder.edit'), detail: t('folder.edit.hint') }),
       row({ icon: 'globe', href: `#/data/${id}/publish`, title: t('publish.title'), detail: t('publish.hint') }))),
@@ -81,23 +81,23 @@ if (!confirmed) return
 
       await deleteStrand(session, strand)
       toast(t('folder.deleted'))
-      await go('#/data', { replace: true })
+      await navigate('#/data', { replace: true })
 }
 
 /**
  * @param {Session} session
  * @param {Strand} strand
  */
-async function contents(session, strand) {
+async function fileList(session, strand) {
   const place = await filesOf(session, strand)
   const { files, omitted } = await place.list()
   files.sort((a, b) => Date.parse(b.modified ?? '') - Date.parse(a.modified ?? '') || a.name.localeCompare(b.name))
-  /** @param {typeof files} some */
-const rows = (some) => some.map((file) => row({
+  /** @param {typeof files} batch */
+const rows = (batch) => batch.map((file) => row({
     icon: 'file',
     href: `#/data/${strand.id}/file/${encodeURIComponent(file.name)}`,
     title: fileName(file.name),
-    detail: dotted(size(file.size), file.modified && date(Date.parse(file.modified))),
+    detail: joinWithDots(sizeText(file.size), file.modified && date(Date.parse(file.modified))),
   }))
 // The types of records in this folder that have a screen of their own.
   const shapes = ['purchase', 'transaction', 'listening', 'viewing'].filter((shape) =>
@@ -105,10 +105,10 @@ const rows = (some) => some.map((file) => row({
   return [
     shapes.length > 0 && list(shapes.map((shape) =>
       row({ icon: 'chart', href: `#/records/${shape}`, title: t(`shapes.${shape}`), detail: t('records.open.hint') }))),
-    actions(uploader(place, await finalVault(session, strand)),
+    actions(uploadButton(place, await finalVault(session, strand)),
       files.length > 0 && downloadButton(session, [strand], 'folder.download', strand.id)),
     omitted > 0 && notice('warning', t('folder.omitted', { count: omitted })),
-    files.length > 0 ? await paged(files, rows) : empty('file', paragraph(t('folder.empty'))),
+    files.length > 0 ? await pagedList(files, rows) : emptyState('file', paragraph(t('folder.empty'))),
   ]
 }
 
@@ -116,16 +116,16 @@ const rows = (some) => some.map((file) => row({
  * @param {Files} place
  * @param {string} [vault] its name, if it keeps no deleted files
  */
-function uploader(place, vault) {
+function uploadButton(place, vault) {
   const input = h('input', { type: 'file', multiple: true, hidden: true })
   const control = button(t('folder.upload'), () => input.click(), { kind: 'primary', icon: 'upload' })
-/** @param {Say} say */
-async function onFilesChosen(say) {
+/** @param {ShowProgress} showProgress */
+async function onFilesChosen(showProgress) {
     const chosen = [...(input.files ?? [])]
     input.value = ''
-    await storeAll(place, chosen, say, vault)
+    await uploadAll(place, chosen, showProgress, vault)
 }
-input.addEventListener('change', () => run(control, onFilesChosen))
+input.addEventListener('change', () => runAction(control, onFilesChosen))
   return [control, input]
 }
 
@@ -133,31 +133,31 @@ input.addEventListener('change', () => run(control, onFilesChosen))
  * Uploads files. One that this device cannot read is skipped. Any other failure stops the rest.
  * @param {Files} place
  * @param {File[]} files
- * @param {Say} say
+ * @param {ShowProgress} showProgress
  * @param {string} [vault]
  */
-async function storeAll(place, files, say, vault) {
-  const unread = []
+async function uploadAll(place, files, showProgress, vault) {
+  const unreadableNames = []
   let count = 0
-  let stopped = ''
+  let stopMessage = ''
   for (const [at, file] of files.entries()) {
-    say(t('file.progress', { at: at + 1, of: files.length }))
+    showProgress(t('file.progress', { at: at + 1, of: files.length }))
     try {
-const uploaded = await store(place, file, vault)
+const uploaded = await upload(place, file, vault)
 if (uploaded) count++
     } catch (error) {
       if (!(error instanceof Refusal) || error.reason !== 'local-file') {
-        stopped = t('error.upload', { name: fitName(file.name), why: explain(error) })
+        stopMessage = t('error.upload', { name: safeFileName(file.name), why: explain(error) })
         break
       }
-      unread.push(fitName(file.name))
+      unreadableNames.push(safeFileName(file.name))
     }
   }
 
   if (count > 0) toast(t('folder.uploaded', { count }))
-  if (count > 0 || !stopped) await redraw()
-  const local = unread.length > 0 ? t('error.upload.local', { names: listOf(unread) }) : ''
-  if (local || stopped) throw new Problem('error.upload.both', { local, stopped })
+  if (count > 0 || !stopMessage) await redraw()
+  const unreadableMessage = unreadableNames.length > 0 ? t('error.upload.local', { names: listOf(unreadableNames) }) : ''
+  if (unreadableMessage || stopMessage) throw new Problem('error.upload.both', { local: unreadableMessage, stopped: stopMessage })
 }
 
 /**
@@ -166,8 +166,8 @@ if (uploaded) count++
  * @param {File} file
  * @param {string} [vault]
  */
-async function store(place, file, vault) {
-  const name = fitName(file.name)
+async function upload(place, file, vault) {
+  const name = safeFileName(file.name)
   try {
     await place.put(name, file, { isNew: true })
   } catch (error) {
@@ -186,13 +186,13 @@ if (!confirmed) return false
  * A name that vaults take, as near as possible to the one on the holder's device.
  * @param {string} name
  */
-function fitName(name) {
+function safeFileName(name) {
 // Control characters, slashes, and what a server could read as "." or "..".
 const unsafe = /[\p{Cc}\p{Bidi_Control}\\/]|%(?=2e(\.|%2e)*$)|^(?=[. ]*(;|$))/giu
-let fit = name.toWellFormed().normalize().replace(unsafe, '_')
+let safeName = name.toWellFormed().normalize().replace(unsafe, '_')
 // Only the length can be wrong now, so drop characters before the extension.
-while (!isFileName(fit)) fit = fit.replace(/.(\.\w{1,8})?$/su, '$1')
-  return fit
+while (!isFileName(safeName)) safeName = safeName.replace(/.(\.\w{1,8})?$/su, '$1')
+  return safeName
 }
 
 /**
@@ -201,7 +201,7 @@ while (!isFileName(fit)) fit = fit.replace(/.(\.\w{1,8})?$/su, '$1')
  * @param {Strand} strand
  * @param {unknown} error
  */
-function trouble(session, strand, error) {
+function listingError(session, strand, error) {
   return [
   alertBox(explain(error)),
   actions(button(t('again'), redraw, { kind: 'primary' }), button(t('takeOut'), () => offerTakeOut(session, [strand]))),

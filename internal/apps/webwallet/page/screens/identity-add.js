@@ -7,16 +7,16 @@ import { form } from '../ui/actions.js'
 import { toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
 import { card, choices, facts, field, list, note, notice, page, row } from '../ui/parts.js'
-import { go } from '../ui/router.js'
+import { navigate } from '../ui/router.js'
 import { countryName, t } from '../ui/text.js'
-import { dotted, listOf } from '../ui/words.js'
-import { routeOf } from './identities.js'
+import { joinWithDots, listOf } from '../ui/words.js'
+import { identityRoute } from './identities.js'
 import { chosenHome, vaultChoice } from './vault-choice.js'
 
 /** @import { LinkKind } from '../../../../../registry/client/js/claims.js' */
 /** @import { Home } from '../model/links.js' */
 /** @import { Session } from '../model/session.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Child } from '../ui/dom.js' */
 /** @import { Context } from '../ui/router.js' */
 
@@ -30,36 +30,36 @@ import { chosenHome, vaultChoice } from './vault-choice.js'
 
 /**
  * The route of this screen.
- * @param {'add' | 'file'} way
+ * @param {'add' | 'file'} method
  * @param {string} [kind]
  * @param {string} [next] the route to return to
  */
-export function addRoute(way, kind = '', next = '') {
-if (!kind) return `#/identities/${way}`
-if (!next) return `#/identities/${way}/${kind}`
-return `#/identities/${way}/${kind}/${encodeURIComponent(next)}`
+export function addIdentityRoute(method, kind = '', next = '') {
+if (!kind) return `#/identities/${method}`
+if (!next) return `#/identities/${method}/${kind}`
+return `#/identities/${method}/${kind}/${encodeURIComponent(next)}`
 }
 
 /** @param {Context} context */
-export default async function identityAdd({ session, params: [way, kind, wanted] }) {
-  const next = wanted.startsWith('#') ? wanted : ''
-const vault = linkStrand(session) ? undefined : await vaultChoice(session, t('linkAdd.vault'))
+export default async function addIdentityScreen({ session, params: [method, kind, returnTo] }) {
+  const next = returnTo.startsWith('#') ? returnTo : ''
+const vaultFields = linkStrand(session) ? undefined : await vaultChoice(session, t('linkAdd.vault'))
   /** @param {FormData} data */
 const homeIn = (data) =>
-    vault ? chosenHome(data) : undefined
+    vaultFields ? chosenHome(data) : undefined
 
-const options = { kind, next, vault, homeIn }
-return way === 'file' ? fromFile(session, options) : loginPage(session, options)
+const options = { kind, next, vault: vaultFields, homeIn }
+return method === 'file' ? filePage(session, options) : loginPage(session, options)
 }
 
 /**
  * @param {Session} session
  * @param {Options} options
  */
-async function loginPage(session, { kind, next, vault, homeIn }) {
+async function loginPage(session, { kind, next, vault: vaultFields, homeIn }) {
   const { attestors, unreachable } = await session.host.attestors()
-  const own = (/** @type {{ country: string }} */ { country }) => Number(country === session.passport.country)
-const attestorOptions = attestors.toSorted((a, b) => own(b) - own(a)).map(({ id, name, country, domain }) => ({ value: id, label: name, detail: dotted(countryName(country), domain), checked: attestors.length === 1 }))
+  const inOwnCountry = (/** @type {{ country: string }} */ { country }) => Number(country === session.passport.country)
+const attestorOptions = attestors.toSorted((a, b) => inOwnCountry(b) - inOwnCountry(a)).map(({ id, name, country, domain }) => ({ value: id, label: name, detail: joinWithDots(countryName(country), domain), checked: attestors.length === 1 }))
 const kindOptions = Object.keys(linkKinds).map((value) => ({ value, label: t(`link.kind.${value}`), detail: t(`link.from.${value}`) }))
 /** @param {FormData} data */
 async function logIn(data) {
@@ -73,36 +73,36 @@ const chosen = /** @type {LinkKind} */ (kind || data.get('kind'))
     unreachable.length > 0 && notice('warning', t('linkAdd.unreached', { countries: listOf(unreachable.map(countryName)) })),
     attestors.length === 0 ? notice('info', t('linkAdd.none')) : form(t('linkAdd.go'), logIn,
 !kind && choices({ legend: t('linkAdd.kind'), name: 'kind' }, kindOptions), choices({ legend: t('linkAdd.attestor'), name: 'attestor' }, attestorOptions),
-      vault,
+      vaultFields,
       note(t('linkAdd.note'))),
-    list(row({ icon: 'upload', href: addRoute('file', kind, next), title: t('linkFile.title'), detail: t('linkFile.hint') })))
+    list(row({ icon: 'upload', href: addIdentityRoute('file', kind, next), title: t('linkFile.title'), detail: t('linkFile.hint') })))
 }
 
 /**
  * @param {Session} session
  * @param {Options} options
  */
-function fromFile(session, { kind, next, vault, homeIn }) {
+function filePage(session, { kind, next, vault: vaultFields, homeIn }) {
   /**
    * @param {FormData} data
-   * @param {Say} say
+   * @param {ShowProgress} showProgress
    */
-const add = async (data, say) => {
+const add = async (data, showProgress) => {
 const pasted = String(data.get('text')).trim()
 const upload = /** @type {File} */ (data.get('file'))
 const hasExactlyOne = Boolean(pasted) !== Boolean(upload.name)
 if (!hasExactlyOne) throw new Problem('error.link.oneOf')
 
 const attestation = await readSaved(pasted || upload)
-    say(t('form.saving'))
+    showProgress(t('form.saving'))
     const file = await keepLink(session, attestation, homeIn(data))
     toast(t('link.kept'))
-    await go(next || routeOf({ file }), { replace: true })
+    await navigate(next || identityRoute({ file }), { replace: true })
   }
-  return page({ title: t('linkFile.title'), lead: t('linkFile.lead'), back: addRoute('add', kind, next) },
+  return page({ title: t('linkFile.title'), lead: t('linkFile.lead'), back: addIdentityRoute('add', kind, next) },
     card(facts([[t('linkFile.number'), h('span', { class: 'code number' }, session.id)]])),
     form(t('linkFile.add'), add,
       field({ label: t('linkFile.file') }, h('input', { type: 'file', name: 'file' })),
       field({ label: t('linkFile.text') }, h('textarea', { name: 'text', rows: 4, spellcheck: 'false', autocapitalize: 'none' })),
-      vault))
+      vaultFields))
 }

@@ -6,32 +6,32 @@ import { toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
 import { alertBox, page } from '../ui/parts.js'
-import { go, redraw } from '../ui/router.js'
+import { navigate, redraw } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { routeOf } from './identities.js'
-import { addRoute } from './identity-add.js'
+import { identityRoute } from './identities.js'
+import { addIdentityRoute } from './identity-add.js'
 
 /** @import { Context } from '../ui/router.js' */
 
 /** @param {Context} context */
 export default async function identityLogin({ session, signal }) {
-  const answer = new URLSearchParams(location.hash.slice(1))
-  const { next, login } = begunFor(session, answer) ?? {}
+  const response = new URLSearchParams(location.hash.slice(1))
+  const { next, login } = begunFor(session, response) ?? {}
 
   try {
-    const file = await finishLogin(session, answer)
+    const file = await finishLogin(session, response)
     toast(t('link.kept'))
-    if (!signal.aborted) await go(next || routeOf({ file }), { replace: true })
+    if (!signal.aborted) await navigate(next || identityRoute({ file }), { replace: true })
     return h('div') // the other screen is shown by now
   } catch (error) {
-    const begun = begunFor(session, answer)
+    const pending = begunFor(session, response)
     const giveUp = () => {
-      if (begun) forgetAttestation(session, begun)
-      return go(next || '#/identities', { replace: true })
+      if (pending) forgetAttestation(session, pending)
+      return navigate(next || '#/identities', { replace: true })
     }
-const isOnlyUnsaved = Boolean(begun?.attestation)
+const isOnlyUnsaved = Boolean(pending?.attestation)
 const canRetry = isOnlyUnsaved || /** @type {any} */ (error).key === 'error.link.unreachable'
-const retry = canRetry ? button(t('again'), redraw, { kind: 'primary' }) : link(t('linkLogin.anew'), addRoute('add', login?.kind, next), { kind: 'primary' })
+const retry = canRetry ? button(t('again'), redraw, { kind: 'primary' }) : link(t('linkLogin.anew'), addIdentityRoute('add', login?.kind, next), { kind: 'primary' })
 return page({ title: t(isOnlyUnsaved ? 'linkLogin.unsaved' : 'linkLogin.failed') },
       alertBox(explain(error)),
 actions(retry, button(t('linkLogin.giveUp'), giveUp)))

@@ -7,9 +7,9 @@ import { actions, button } from '../ui/actions.js'
 import { claimFacts, linkBadge, linkTitle } from '../ui/claims.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h, replace, replaceOrHide } from '../ui/dom.js'
-import { missing } from '../ui/lists.js'
+import { unreachableNotices } from '../ui/lists.js'
 import { card, list, note, notice, page, row, section } from '../ui/parts.js'
-import { go, redraw, whenShown } from '../ui/router.js'
+import { navigate, redraw, whenShown } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { grantList } from './company.js'
 
@@ -19,18 +19,18 @@ import { grantList } from './company.js'
 /** @import { Context } from '../ui/router.js' */
 
 /** @param {Context} context */
-export default async function identity({ session, params: [file], signal }) {
+export default async function identityScreen({ session, params: [file], signal }) {
   const links = await listLinks(session)
-  const link = links.find((one) => one.file === file)
+  const link = links.find((candidate) => candidate.file === file)
   if (!link) throw new Problem('error.link.missing')
   const { attestation, status } = link
 
-  const offer = h('div', { class: 'stack', role: 'status', hidden: true })
-const shownTo = h('div')
+  const updatePrompt = h('div', { class: 'stack', role: 'status', hidden: true })
+const grantsRegion = h('div')
   whenShown(signal, async () => {
     const { grants, unreached } = await grantsShowing(session, link)
-replaceOrHide(offer, offerUpdate(session, link, links, grants))
-    replace(shownTo, section(t('link.shownTo'), missing(unreached, 'permissions.unreached'),
+replaceOrHide(updatePrompt, offerUpdate(session, link, links, grants))
+    replace(grantsRegion, section(t('link.shownTo'), unreachableNotices(unreached, 'permissions.unreached'),
 grants.length > 0 && await grantList(session, grants), grants.length === 0 && unreached.length === 0 && note(t('link.shownTo.none'))))
 })
 async function renew() {
@@ -41,13 +41,13 @@ location.assign(loginUrl)
   return page({ title: linkTitle(link), back: '#/identities' },
     h('div', { class: 'marks' }, linkBadge(link)),
     !isUsable(link) && notice('warning', t(`error.link.${status}`)),
-    offer,
+    updatePrompt,
     attestation && card(claimFacts(attestation, link.attestor)),
     actions(
       attestation && button(t('link.renew'), renew, { kind: status === 'good' ? 'secondary' : 'primary' }),
 button(t('link.remove'), () => confirmAndRemove(session, link), { icon: 'trash' })),
     list(row({ icon: 'upload', href: '#/identities/file', title: t('link.renew.file'), detail: t('linkFile.hint') })),
-    shownTo)
+    grantsRegion)
 }
 
 /**
@@ -61,7 +61,7 @@ if (!confirmed) return
 
         await removeLink(session, link)
         toast(t('link.removed'))
-        await go('#/identities', { replace: true })
+        await navigate('#/identities', { replace: true })
 }
 
 /**
@@ -71,7 +71,7 @@ if (!confirmed) return
  */
 async function grantsShowing(session, { file }) {
   const { grants, unreached } = await allGrants(session)
-  return { grants: grants.filter((grant) => !grant.ended && grant.shown?.some((a) => fileOf(a) === file)), unreached }
+  return { grants: grants.filter((grant) => !grant.ended && grant.shown?.some((attestation) => fileOf(attestation) === file)), unreached }
 }
 
 /**
@@ -79,7 +79,7 @@ async function grantsShowing(session, { file }) {
  * @param {Permit} grant
  * @param {Link[]} links
  */
-function isBehind(grant, links) {
+function needsNewerLinks(grant, links) {
   const newer = presentLinks(grant, links)
 if (grant.status !== 'live' || !newer || !grant.shown) return false
 return grant.shown.some((old, i) => old.content.exp < grant.content.exp && old.text !== newer[i])
@@ -93,15 +93,15 @@ return grant.shown.some((old, i) => old.content.exp < grant.content.exp && old.t
  * @param {Permit[]} grants that show it
  */
 function offerUpdate(session, link, links, grants) {
-  const behind = grants.filter((grant) => isBehind(grant, links))
-if (behind.length === 0) return undefined
+  const outdated = grants.filter((grant) => needsNewerLinks(grant, links))
+if (outdated.length === 0) return undefined
   const update = async () => {
     const signer = await session.grantSigner()
     await session.exclusive('grant', async () => {
 // Listed again, so that a second attempt skips what is done.
 const current = await grantsShowing(session, link)
 for (const grant of current.grants) {
-        if (behind.some(({ name }) => name === grant.name))
+        if (outdated.some(({ name }) => name === grant.name))
           await succeed(session, grant, signer, { links: presentLinks(grant, links) })
 }
     })
@@ -109,7 +109,7 @@ for (const grant of current.grants) {
     await redraw()
   }
 return [
-    notice('info', t('link.behind', { count: behind.length })),
+    notice('info', t('link.behind', { count: outdated.length })),
     actions(button(t('link.update'), update, { kind: 'primary' })),
   ]
 }

@@ -3,29 +3,29 @@
 import { takeBack } from '../model/import.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
-import { paged } from '../ui/lists.js'
+import { pagedList } from '../ui/lists.js'
 import { card, facts, list, note, notice } from '../ui/parts.js'
 import { money, recordRow } from '../ui/records.js'
 import { date, t } from '../ui/text.js'
-import { dotted } from '../ui/words.js'
+import { joinWithDots } from '../ui/words.js'
 
 /** @import { Doubt, Part } from '../../../../../registry/client/js/import/index.js' */
 /** @import { Note } from '../model/import.js' */
 /** @import { Session } from '../model/session.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 
 /** @param {string} text such as 2026-03-14 */
-const day = (text) => date(new Date(`${text}T12:00`))
+const dayText = (text) => date(new Date(`${text}T12:00`))
 
 /**
  * A card with the totals of each currency, followed by the importer's notes.
  * @param {Part} part
  */
-export const sums = (part) => [part.sums.map(totalsCard), part.notes.map(importerNote)]
+export const currencyTotals = (part) => [part.sums.map(totalsCard), part.notes.map(importerNote)]
 
 /** @param {Part['sums'][number]} options */
 function totalsCard({ currency, count, from, to, received, spent, confirmed }) {
-const period = h('div', null, t('import.span', { from: day(from), to: day(to) }))
+const period = h('div', null, t('import.span', { from: dayText(from), to: dayText(to) }))
 return card(facts([[currency, h('div', null, t('count.transaction', { count }), period)],
     [t('import.fact.in'), money(received, currency)],
     [t('import.fact.out'), money(spent, currency)],
@@ -35,16 +35,16 @@ return card(facts([[currency, h('div', null, t('count.transaction', { count }), 
 
 /** @param {Part['notes'][number]} options */
 function importerNote({ kind, file, row, text = '' }) {
-    const words = t(`import.note.${kind}`, { at: row, file, text })
-    return ['gap', 'encoding', 'sheets', 'currency'].includes(kind) ? notice('warning', words) : note(words)
+    const message = t(`import.note.${kind}`, { at: row, file, text })
+    return ['gap', 'encoding', 'sheets', 'currency'].includes(kind) ? notice('warning', message) : note(message)
 }
 
 /**
  * Names the row that the importer is unsure about, and quotes it where that helps.
  * @param {Doubt} doubt
  */
-export function doubtedRow({ kind, file, row, text, count = 1 }) {
-  return dotted(
+export function doubtLocation({ kind, file, row, text, count = 1 }) {
+  return joinWithDots(
   t('import.row', { at: row, file }),
   ['row', 'balance', 'currency', 'undated'].includes(kind) && text,
   count > 1 && t('import.row.alike', { count: count - 1 }))
@@ -54,13 +54,13 @@ export function doubtedRow({ kind, file, row, text, count = 1 }) {
  * A warning for each row that counts or is left out on an assumption.
  * @param {Part} part
  */
-export function assumptions({ questions }) {
+export function assumptionWarnings({ questions }) {
   const unanswered = (questions?.doubts ?? []).filter(({ optional, answer }) => optional && !answer)
-  return unanswered.map((doubt) => notice('warning', t(`import.assumed.${doubt.assumed}`), h('div', null, doubtedRow(doubt))))
+  return unanswered.map((doubt) => notice('warning', t(`import.assumed.${doubt.assumed}`), h('div', null, doubtLocation(doubt))))
 }
 
 /** @param {Part} part */
-export function largest(part) {
+export function largestPayments(part) {
   const payments = part.sums.flatMap((sum) => sum.largest)
 if (payments.length === 0) return undefined
 return [note(t('import.largest')), list(payments.map((record) => recordRow(part.shape, record)))]
@@ -70,13 +70,13 @@ return [note(t('import.largest')), list(payments.map((record) => recordRow(part.
  * Warns of payments that look like stored ones (alike, near), and of stored ones that the file does not have (lacking).
  * @param {{ alike?: number, near?: number, lacking?: Record<string, any>[] }} counts
  */
-export async function overlap({ alike = 0, near = 0, lacking = [] }) {
+export async function overlapWarnings({ alike = 0, near = 0, lacking = [] }) {
   return [
   alike > 0 && notice('warning', t('import.alike', { count: alike }), ' ', t('import.alike.note')),
   near > 0 && notice('warning', t('import.near', { count: near })),
   lacking.length > 0 && [
     notice('warning', t('import.lacking', { count: lacking.length }), ' ', t('import.lacking.note')),
-    await paged(lacking, (some) => some.map((record) => recordRow('transaction', record))),
+    await pagedList(lacking, (batch) => batch.map((record) => recordRow('transaction', record))),
   ],
 ]
 }
@@ -84,15 +84,15 @@ export async function overlap({ alike = 0, near = 0, lacking = [] }) {
 /**
  * Undoes an import after confirmation. Returns whether it was undone.
  * @param {Session} session
- * @param {Note} one
- * @param {Say} say
+ * @param {Note} entry
+ * @param {ShowProgress} showProgress
  */
-export async function undo(session, one, say) {
+export async function undoImport(session, entry, showProgress) {
   const question = { title: t('import.undo.title'), body: t('import.undo.body'), yes: t('import.undo'), danger: true }
   const confirmed = await confirm(question)
 if (!confirmed) return false
 
-  const count = await takeBack(session, one, { onProgress: (at, of) => say(t('file.progress', { at, of })) })
+  const count = await takeBack(session, entry, { onProgress: (at, of) => showProgress(t('file.progress', { at, of })) })
   toast(t('import.undone', { count }))
   return true
 }

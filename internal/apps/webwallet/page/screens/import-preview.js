@@ -4,29 +4,29 @@ import { Problem } from '../model/problem.js'
 import { actions, button, form, link, stoppable } from '../ui/actions.js'
 import { h, replace } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
-import { paged } from '../ui/lists.js'
+import { pagedList } from '../ui/lists.js'
 import { card, collapsible, facts, list, note, notice, page, row, section, stack } from '../ui/parts.js'
 import { monthName, recordRow, sourceName } from '../ui/records.js'
 import { redraw, show } from '../ui/router.js'
 import { dateTime, hasText, t } from '../ui/text.js'
-import { dotted, listOf } from '../ui/words.js'
-import { assumptions, largest, overlap, sums, undo } from './import-money.js'
+import { joinWithDots, listOf } from '../ui/words.js'
+import { assumptionWarnings, currencyTotals, largestPayments, overlapWarnings, undoImport } from './import-money.js'
 import { chosenHome, vaultChoice } from './vault-choice.js'
 
 /** @import { Answers, Part } from '../../../../../registry/client/js/import/index.js' */
 /** @import { Import } from '../model/import.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Flow, Found } from './import.js' */
 
 const sampleSize = 3
 
-export const startOver = () => button(t('import.other'), redraw, { kind: 'quiet' })
+export const startOverButton = () => button(t('import.other'), redraw, { kind: 'quiet' })
 
 /**
  * The first records of a part.
  * @param {Part} part
  */
-export function sample({ shape, months }) {
+export function sampleRecords({ shape, months }) {
   const first = [...months.values()].slice(0, sampleSize).flatMap((records) => records.slice(0, sampleSize)).slice(0, sampleSize)
   return first.length > 0 ? list(first.map((record) => recordRow(shape, record))) : note(t('import.nothing'))
 }
@@ -40,29 +40,29 @@ export async function previewScreen(flow, found, plan) {
   const { session, next } = flow
   const { parts, ignored } = found
 const hasQuestions = parts.some((part) => part.questions)
-const change = hasQuestions ? actions(button(t('import.change'), () => flow.ask(found))) : undefined
-  const mends = await Promise.all(parts.map((part) => mending(flow, found, part, plan)))
-  const summary = await Promise.all(parts.map((part, i) => partSummary(part, mends[i], plan.counts.get(part))))
-const others = await ignoredFileList(ignored)
+const changeButton = hasQuestions ? actions(button(t('import.change'), () => flow.ask(found))) : undefined
+  const corrections = await Promise.all(parts.map((part) => correctionButtons(flow, found, part, plan)))
+  const summaries = await Promise.all(parts.map((part, i) => partSummary(part, corrections[i], plan.counts.get(part))))
+const ignoredFiles = await ignoredFileList(ignored)
 
   const head = { title: t('import.found'), lead: t('import.found.lead') }
   if (plan.count === 0) {
-    return page(head, summary, others, change, notice('info', t('import.noneNew')),
-      actions(next && link(t('import.return'), next, { kind: 'primary' }), startOver()))
+    return page(head, summaries, ignoredFiles, changeButton, notice('info', t('import.noneNew')),
+      actions(next && link(t('import.return'), next, { kind: 'primary' }), startOverButton()))
   }
 
   const readers = await plan.readers()
 const needsVault = session.strands.length === 0
-const vault = needsVault ? stack(await vaultChoice(session, t('import.vault'))) : undefined
-  return page(head, summary, others,
+const vaultFields = needsVault ? stack(await vaultChoice(session, t('import.vault'))) : undefined
+  return page(head, summaries, ignoredFiles,
     readers.length > 0 && notice('warning', t('import.readers', { companies: listOf(readers), count: readers.length })),
-    storeForm(flow, parts, plan, vault, change, mends.flatMap(Object.values)))
+    storeForm(flow, parts, plan, vaultFields, changeButton, corrections.flatMap(Object.values)))
 }
 
 /** @param {string[]} names */
 async function ignoredFileList(names) {
 if (names.length === 0) return undefined
-const rows = await paged(names, (batch) => batch.map((title) => row({ title })))
+const rows = await pagedList(names, (batch) => batch.map((title) => row({ title })))
 return collapsible(t('import.ignored', { count: names.length }), rows)
 }
 
@@ -73,25 +73,25 @@ return collapsible(t('import.ignored', { count: names.length }), rows)
  * @param {Part} part
  * @param {Import} plan
  */
-async function mending(flow, found, part, plan) {
+async function correctionButtons(flow, found, part, plan) {
 const key = part.questions?.key ?? ''
 const sign = part.questions?.answers.sign
 const earlierImports = await plan.earlier(part)
-/** @param {Say} say */
-async function refresh(say) {
-const reread = await flow.read(flow.signal, say)
-await flow.preview(reread, flow.signal, say)
+/** @param {ShowProgress} showProgress */
+async function refresh(showProgress) {
+const reread = await flow.read(flow.signal, showProgress)
+await flow.preview(reread, flow.signal, showProgress)
 }
-/** @param {Say} say */
-function flipSign(say) {
+/** @param {ShowProgress} showProgress */
+function flipSign(showProgress) {
     flow.answers[key] = { ...flow.answers[key], sign: sign === 'spent' ? 'received' : 'spent' }
-return refresh(say)
+return refresh(showProgress)
 }
-const undoButtons = earlierImports.map((entry) => button(t('import.undo.dated', { time: dateTime(entry.time) }), async (say) => {
-const undone = await undo(flow.session, entry, say)
-if (undone) await refresh(say)
+const undoButtons = earlierImports.map((entry) => button(t('import.undo.dated', { time: dateTime(entry.time) }), async (showProgress) => {
+const undone = await undoImport(flow.session, entry, showProgress)
+if (undone) await refresh(showProgress)
 }))
-const hasAssumptions = assumptions(part).length > 0
+const hasAssumptions = assumptionWarnings(part).length > 0
 return {
 flipSign: sign === undefined ? undefined : actions(button(t('import.turn'), flipSign)),
 review: hasAssumptions ? actions(button(t('import.assumed.change'), () => flow.ask(found))) : undefined,
@@ -103,28 +103,28 @@ undoEarlier: undoButtons.length > 0 ? actions(undoButtons) : undefined,
  * Says how the file was read. The holder may have given these answers long ago, for another file.
  * @param {Answers} answers
  */
-function readAs({ profile, dateOrder, decimal, sign, currency }) {
-  return dotted(
+function formatText({ profile, dateOrder, decimal, sign, currency }) {
+  return joinWithDots(
   profile && t('import.as.profile', { profile }), dateOrder && t(`import.q.dateOrder.${dateOrder}`),
   decimal && (decimal === '.' ? '1,234.56' : '1.234,56'), sign && t(`import.as.${sign}`), currency)
 }
 
 /**
  * @param {Part} part
- * @param {Awaited<ReturnType<typeof mending>>} buttons
- * @param {{ fresh?: number } & Parameters<typeof overlap>[0]} [counts]
+ * @param {Awaited<ReturnType<typeof correctionButtons>>} buttons
+ * @param {{ fresh?: number } & Parameters<typeof overlapWarnings>[0]} [counts]
  */
 async function partSummary(part, buttons, { fresh = 0, ...counts } = {}) { 
 const { shape, source, count, unread } = part
-let examples = largest(part)
-if (!examples && count > 0) examples = [note(t('import.sample')), sample(part)]
+let examples = largestPayments(part)
+if (!examples && count > 0) examples = [note(t('import.sample')), sampleRecords(part)]
 
-  return section(dotted(t(`shapes.${shape}`), sourceName(source), shape === 'transaction' && listOf(part.files)),
+  return section(joinWithDots(t(`shapes.${shape}`), sourceName(source), shape === 'transaction' && listOf(part.files)),
 card(partFacts(part, fresh), note(t(`import.never.${shape}`)), await monthList(part)),
-sums(part), buttons.flipSign, assumptions(part), buttons.review, examples, await overlap(counts), buttons.undoEarlier,
+currencyTotals(part), buttons.flipSign, assumptionWarnings(part), buttons.review, examples, await overlapWarnings(counts), buttons.undoEarlier,
     unread.length > 0 && [
       notice('warning', t('import.unread', { count: unread.length }), ' ', t('import.unread.note')),
-await paged(unread, (batch) => batch.map(unreadRow))])
+await pagedList(unread, (batch) => batch.map(unreadRow))])
 }
 
 /**
@@ -140,7 +140,7 @@ return h('div', null, t(key, { count }))
 })
 return facts([[t('import.fact.found'), t(`count.${shape}`, { count })], [t('import.fact.months'), periodText([...months.keys()])],
         [t('import.fact.new'), t(fresh < count ? 'import.new.some' : 'import.new.all', { fresh, old: count - fresh })],
-        [t('import.fact.readAs'), readAs(part.questions?.answers ?? {})],
+        [t('import.fact.readAs'), formatText(part.questions?.answers ?? {})],
 [t('import.fact.leftOut'), leftOutLines.length > 0 && leftOutLines]])
 }
 
@@ -159,7 +159,7 @@ return t('import.span', { from: monthName(first), to: monthName(last) })
  */
 async function monthList({ shape, months }) {
 if (months.size <= 1) return undefined
-const rows = await paged([...months], (batch) => batch.map(([month, records]) => row({ title: monthName(month), detail: t(`count.${shape}`, { count: records.length }) })))
+const rows = await pagedList([...months], (batch) => batch.map(([month, records]) => row({ title: monthName(month), detail: t(`count.${shape}`, { count: records.length }) })))
 return collapsible(t('import.months'), rows)
 }
 
@@ -169,7 +169,7 @@ return collapsible(t('import.months'), rows)
  */
 function unreadRow({ file, row: rowNumber, reason, value, amount }) {
 const key = hasText(`import.unread.${reason}`) ? `import.unread.${reason}` : 'import.unread.syntax'
-return row({ title: t('import.row', { at: rowNumber, file }), detail: dotted(t(key), value, amount !== value && amount) })
+return row({ title: t('import.row', { at: rowNumber, file }), detail: joinWithDots(t(key), value, amount !== value && amount) })
 }
 
 /**
@@ -177,44 +177,44 @@ return row({ title: t('import.row', { at: rowNumber, file }), detail: dotted(t(k
  * @param {Flow} flow
  * @param {Part[]} parts
  * @param {Import} plan
- * @param {HTMLElement | undefined} vault choose a vault, if there is none yet
- * @param {HTMLElement | undefined} change leads back to the questions, until a record is stored
- * @param {(HTMLElement | undefined)[]} mends are hidden from then on too
+ * @param {HTMLElement | undefined} vaultFields choose a vault, if there is none yet
+ * @param {HTMLElement | undefined} changeButton leads back to the questions, until a record is stored
+ * @param {(HTMLElement | undefined)[]} corrections are hidden from then on too
  */
-function storeForm({ session, signal, next }, parts, plan, vault, change, mends) {
+function storeForm({ session, signal, next }, parts, plan, vaultFields, changeButton, corrections) {
   const stop = stoppable(signal, t('import.stop'))
-  const state = h('div', { role: 'status', hidden: true })
+  const status = h('div', { role: 'status', hidden: true })
   const bar = h('progress', { max: plan.count, value: 0, hidden: true, 'aria-label': t('import.title') })
   /**
    * @param {FormData} data
-   * @param {Say} say
+   * @param {ShowProgress} showProgress
    */
-const store = async (data, say) => {
-    const home = vault ? chosenHome(data) : undefined
-    const sofar = () => ({ at: plan.stored, of: plan.count })
+const store = async (data, showProgress) => {
+    const home = vaultFields ? chosenHome(data) : undefined
+    const progress = () => ({ at: plan.stored, of: plan.count })
     const onProgress = () => {
       bar.value = plan.stored
-      say(t('import.storing', sofar()))
+      showProgress(t('import.storing', progress()))
     }
 
-    for (const element of [state, change, ...mends]) if (element) element.hidden = true
+    for (const element of [status, changeButton, ...corrections]) if (element) element.hidden = true
     bar.hidden = false
     onProgress()
 
     try {
-      const finished = await stop.run((running) => plan.store(home, { signal: running, onProgress }))
-      if (finished && !signal.aborted) return show(done(parts, plan, next))
-      replace(state, notice('info', t('import.stopped', sofar())))
-      state.hidden = false
+      const finished = await stop.run((storeSignal) => plan.store(home, { signal: storeSignal, onProgress }))
+      if (finished && !signal.aborted) return show(donePage(parts, plan, next))
+      replace(status, notice('info', t('import.stopped', progress())))
+      status.hidden = false
     } catch (cause) {
-      throw new Problem('error.import.failed', { ...sofar(), why: explain(cause) }, { cause })
+      throw new Problem('error.import.failed', { ...progress(), why: explain(cause) }, { cause })
     } finally {
       bar.hidden = true
-      if (vault) vault.hidden = session.strands.length > 0
+      if (vaultFields) vaultFields.hidden = session.strands.length > 0
     }
   }
-  return form({ text: t('import.store', { count: plan.count }), beside: [stop.button, startOver()] }, store,
-    change, vault, state, bar)
+  return form({ text: t('import.store', { count: plan.count }), beside: [stop.button, startOverButton()] }, store,
+    changeButton, vaultFields, status, bar)
 }
 
 /**
@@ -222,7 +222,7 @@ const store = async (data, say) => {
  * @param {Import} plan
  * @param {string} next the route to return to, or ''
  */
-function done(parts, plan, next) {
+function donePage(parts, plan, next) {
 const firstNewPart = parts.find((part) => plan.counts.get(part)?.fresh)
 const onward = next ? link(t('import.return'), next, { kind: 'primary' }) : link(t('import.see'), `#/records/${firstNewPart?.shape}`, { kind: 'primary' })
 return page({ title: t('import.done', { count: plan.count }), lead: t('import.done.lead') }, actions(onward, button(t('import.more'), redraw)))

@@ -6,15 +6,15 @@ import { h, replace } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
 import { collapsible, field, note, notice, page, section, select, stack } from '../ui/parts.js'
 import { locale, t } from '../ui/text.js'
-import { dotted, labelOf, listOf } from '../ui/words.js'
-import { doubtedRow, sums } from './import-money.js'
-import { sample, startOver } from './import-preview.js'
+import { joinWithDots, listOf, slugOf } from '../ui/words.js'
+import { currencyTotals, doubtLocation } from './import-money.js'
+import { sampleRecords, startOverButton } from './import-preview.js'
 
 /** @import { Answers, Columns, Doubt, Part, Questions } from '../../../../../registry/client/js/import/index.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Flow, Found } from './import.js' */
 
-/** @typedef {(changes: Answers) => void} Change */
+/** @typedef {(changes: Answers) => void} OnChange */
 
 /**
  * What a column of a bank's CSV file can hold.
@@ -27,7 +27,7 @@ const roles = ['date', 'amount', 'debit', 'credit', 'direction', 'name', 'payer'
  * @param {Part} part
  * @returns {string[]}
  */
-function openOf({ questions, notes }) {
+function openQuestions({ questions, notes }) {
 const open = questions?.open ?? []
 const isCardStatement = notes.some(({ kind }) => kind === 'card')
 return isCardStatement ? [...open, 'sign'] : open
@@ -37,9 +37,9 @@ return isCardStatement ? [...open, 'sign'] : open
  * Whether the holder must answer something before the part can be stored.
  * @param {Part} part
  */
-export function isOpen(part) {
+export function needsAnswers(part) {
 const doubts = part.questions?.doubts ?? []
-return openOf(part).length > 0 || doubts.some(({ answer, optional }) => !answer && !optional)
+return openQuestions(part).length > 0 || doubts.some(({ answer, optional }) => !answer && !optional)
 }
 
 /**
@@ -56,7 +56,7 @@ let lastRead = Promise.resolve(true) // resolves to whether `found` reflects the
    * @param {string} key
    * @param {Answers} changes
    */
-  const change = (key, changes) => {
+  const onChange = (key, changes) => {
     const all = { ...flow.remembered[key]?.settled, ...flow.answers[key]?.settled, ...changes.settled }
     flow.answers[key] = { ...flow.answers[key], ...changes, settled: all }
     body.parentElement?.querySelector('.error')?.remove()
@@ -85,44 +85,44 @@ return true
 }
 /** Redraws the questions, and keeps the focus and what is expanded. */
   const draw = () => {
-    const focused = document.activeElement?.id
-    const opened = [...body.querySelectorAll('details')].map((details) => details.open)
+    const focusedId = document.activeElement?.id
+    const wasOpen = [...body.querySelectorAll('details')].map((details) => details.open)
 
 const sections = found.parts.map((part, i) => {
       const { questions } = part
 if (!questions) return undefined
-const fields = controls(part, questions, `import-${i}`, (changes) => change(questions.key, changes))
-return section(listOf(part.files), fields, result(part, questions))
+const fields = questionFields(part, questions, `import-${i}`, (changes) => onChange(questions.key, changes))
+return section(listOf(part.files), fields, resultPreview(part, questions))
 })
 replace(body, sections)
 
-for (const [i, details] of body.querySelectorAll('details').entries()) details.open = opened[i]
-    if (focused) document.getElementById(focused)?.focus({ preventScroll: true })
+for (const [i, details] of body.querySelectorAll('details').entries()) details.open = wasOpen[i]
+    if (focusedId) document.getElementById(focusedId)?.focus({ preventScroll: true })
   }
   /**
    * @param {FormData} _
-   * @param {Say} say
+   * @param {ShowProgress} showProgress
    */
-const submit = async (_, say) => {
+const submit = async (_, showProgress) => {
 const isCurrent = await lastRead
 if (!isCurrent) return
-    if (found.parts.some(isOpen)) throw new Problem('error.import.open')
-    await flow.preview(found, flow.signal, say)
+    if (found.parts.some(needsAnswers)) throw new Problem('error.import.open')
+    await flow.preview(found, flow.signal, showProgress)
   }
 draw()
   return page({ title: t('import.ask'), lead: t('import.ask.lead') },
-    form({ text: t('continue'), beside: [startOver()] }, submit, body, failure))
+    form({ text: t('continue'), beside: [startOverButton()] }, submit, body, failure))
 }
 
 /**
  * @param {Part} part
  * @param {Questions} questions
- * @param {string} prefix
- * @param {Change} change
+ * @param {string} idPrefix
+ * @param {OnChange} onChange
  */
-function controls(part, questions, prefix, change) {
+function questionFields(part, questions, idPrefix, onChange) {
 const { answers, profiles = [], doubts = [], date, amount } = questions
-const open = openOf(part)
+const open = openQuestions(part)
 /**
  * The field for a question, if it is open or has been answered.
  * @param {Exclude<keyof Answers, 'columns' | 'settled'>} name
@@ -135,8 +135,8 @@ if (!isUnanswered && answers[name] === undefined) return undefined
 
 const options = makeOptions()
 if (isUnanswered) options.unshift({ value: '', label: t('form.choose') })
-const input = select(options, { id: `${prefix}-${name}`, value: isUnanswered ? '' : answers[name],
-        onchange: ({ target }) => change({ [name]: target.value || undefined }),
+const input = select(options, { id: `${idPrefix}-${name}`, value: isUnanswered ? '' : answers[name],
+        onchange: ({ target }) => onChange({ [name]: target.value || undefined }),
 })
 return field({ label: t(`import.q.${name}`), hint: example && t('import.q.example', { example }) }, input)
 }
@@ -148,15 +148,15 @@ const translated = (name, choices) => choices.map((value) => ({ value, label: t(
 const decimalOptions = () => [{ value: '.', label: '1,234.56' }, { value: ',', label: '1.234,56' }]
 const isNegative = /[-−–(]/.test(amount ?? '')
   return [
-    columns(questions, prefix, change),
+    columnFields(questions, idPrefix, onChange),
     question('profile', () => profiles.map((value) => ({ value, label: value }))),
 question('dateOrder', () => translated('dateOrder', ['dmy', 'mdy', 'ymd']), date), question('decimal', decimalOptions, amount),
 question('sign', () => translated('sign', ['received', 'spent']), isNegative ? undefined : amount),
-    question('currency', () => currencies(answers.currency)),
-    doubts.map((doubt, i) => doubtField(doubt, `${prefix}-doubt-${i}`, change)),
+    question('currency', () => currencyOptions(answers.currency)),
+    doubts.map((doubt, i) => doubtField(doubt, `${idPrefix}-doubt-${i}`, onChange)),
     part.shape === 'transaction' && field({ label: t('import.q.account'), hint: t('import.q.account.hint') }, h('input', {
-      id: `${prefix}-account`, value: answers.account, maxlength: 24, autocomplete: 'off',
-      onchange: ({ target }) => change({ account: labelOf(target.value) || undefined }),
+      id: `${idPrefix}-account`, value: answers.account, maxlength: 24, autocomplete: 'off',
+      onchange: ({ target }) => onChange({ account: slugOf(target.value) || undefined }),
     })),
   ]
 }
@@ -165,60 +165,60 @@ question('sign', () => translated('sign', ['received', 'spent']), isNegative ? u
  * Asks what to do with a row that the importer is unsure about.
  * @param {Doubt} doubt
  * @param {string} id of the control
- * @param {Change} change
+ * @param {OnChange} onChange
  */
-function doubtField(doubt, id, change) {
+function doubtField(doubt, id, onChange) {
   const { kind, text, currency, choices, optional, assumed, answer } = doubt
   const options = choices.map((value) => ({ value, label: t(`import.choice.${value}`, { currency }) }))
   if (!optional) options.unshift({ value: '', label: t('form.choose') })
 
   const value = answer ?? (optional ? assumed : '')
-  return field({ label: t(`import.doubt.${kind}`, { text, currency }), hint: doubtedRow(doubt) },
-    select(options, { id, value, onchange: ({ target }) => change({ settled: { [doubt.id]: target.value } }) }))
+  return field({ label: t(`import.doubt.${kind}`, { text, currency }), hint: doubtLocation(doubt) },
+    select(options, { id, value, onchange: ({ target }) => onChange({ settled: { [doubt.id]: target.value } }) }))
 }
 
 /** @param {string} [chosen] */
-function currencies(chosen) {
+function currencyOptions(chosen) {
   const names = new Intl.DisplayNames(locale(), { type: 'currency' })
 const codes = new Set(Intl.supportedValuesOf('currency'))
 if (chosen) codes.add(chosen)
 return [...codes].sort()
-    .map((value) => ({ value, label: dotted(value, names.of(value)) }))
+    .map((value) => ({ value, label: joinWithDots(value, names.of(value)) }))
 }
 
 /**
  * Which column of a bank's CSV holds what. Roles that the file seems to lack are folded away.
  * @param {Questions} questions
- * @param {string} prefix
- * @param {Change} change
+ * @param {string} idPrefix
+ * @param {OnChange} onChange
  */
-function columns(questions, prefix, change) { 
-const { header, rows = [], words = {}, open } = questions
+function columnFields(questions, idPrefix, onChange) { 
+const { header, rows = [], words: wordColumns = {}, open } = questions
 const chosen = questions.answers.columns ?? {}
   if (!header) return undefined
-  /** @param {number} at */
-const values = (at) => rows.map((row) => row[at]?.trim().slice(0, 40)).filter(Boolean).slice(0, 3)
-  /** @param {number} at */
-const nameOf = (at) => header[at].slice(0, 40) || t('import.column.number', { at: at + 1 })
-  const options = [{ value: '', label: t('import.column.none') }, ...header.map((_, at) =>
-    ({ value: String(at), label: dotted(nameOf(at), values(at)[0]) }))]
+  /** @param {number} index */
+const samples = (index) => rows.map((row) => row[index]?.trim().slice(0, 40)).filter(Boolean).slice(0, 3)
+  /** @param {number} index */
+const nameOf = (index) => header[index].slice(0, 40) || t('import.column.number', { at: index + 1 })
+  const options = [{ value: '', label: t('import.column.none') }, ...header.map((_, index) =>
+    ({ value: String(index), label: joinWithDots(nameOf(index), samples(index)[0]) }))]
   /** @param {keyof Columns} role */
-const control = (role) => {
-    const at = chosen[role]
+const roleField = (role) => {
+    const index = chosen[role]
 // A text can be joined from several columns. The hint names the others.
-    const others = (words[/** @type {keyof typeof words} */ (role)] ?? []).filter((column) => column !== at)
-    const hint = dotted(...values(at ?? -1), ...others.map((column) => t('import.column.also', { name: nameOf(column) })))
+    const others = (wordColumns[/** @type {keyof typeof wordColumns} */ (role)] ?? []).filter((column) => column !== index)
+    const hint = joinWithDots(...samples(index ?? -1), ...others.map((column) => t('import.column.also', { name: nameOf(column) })))
     return field({ label: t(`import.column.${role}`), hint: hint || undefined },
-select(options, { id: `${prefix}-column-${role}`, value: String(at ?? ''), onchange: ({ target }) => change({ columns: withColumn(chosen, role, target.value) }) }))
+select(options, { id: `${idPrefix}-column-${role}`, value: String(index ?? ''), onchange: ({ target }) => onChange({ columns: withColumn(chosen, role, target.value) }) }))
   }
-  const split = chosen.debit !== undefined || chosen.credit !== undefined
-  const usual = ['date', 'name', 'text', ...(split ? ['debit', 'credit'] : ['amount'])]
-  const shown = roles.filter((role) => usual.includes(role) || chosen[role] !== undefined || (role === 'payer' && words.payer))
+  const hasSplitAmounts = chosen.debit !== undefined || chosen.credit !== undefined
+  const usual = ['date', 'name', 'text', ...(hasSplitAmounts ? ['debit', 'credit'] : ['amount'])]
+  const visibleRoles = roles.filter((role) => usual.includes(role) || chosen[role] !== undefined || (role === 'payer' && wordColumns.payer))
   return [
     open.includes('columns') && notice('warning', t('import.column.missing')),
-    shown.map(control),
+    visibleRoles.map(roleField),
     collapsible(t('import.column.more'),
-      stack(roles.filter((role) => !shown.includes(role)).map(control))),
+      stack(roles.filter((role) => !visibleRoles.includes(role)).map(roleField))),
   ]
 }
 
@@ -245,11 +245,11 @@ return JSON.parse(JSON.stringify(next)) // drops the undefined members
  * @param {Part} part
  * @param {Questions} questions
  */
-function result(part, { open }) {
+function resultPreview(part, { open }) {
   return [
   h('h3', null, t('import.result')),
   h('div', { role: 'status', class: 'stack' },
-    open.length > 0 ? note(t('import.result.open')) : [sample(part), sums(part)],
+    open.length > 0 ? note(t('import.result.open')) : [sampleRecords(part), currencyTotals(part)],
     part.unread.length > 0 && notice('warning', t('import.unread', { count: part.unread.length }))),
 ]
 }

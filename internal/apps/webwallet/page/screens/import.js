@@ -6,21 +6,21 @@ import { Problem } from '../model/problem.js'
 import { button, form, stoppable } from '../ui/actions.js'
 import { h, replaceOrHide } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
-import { paged } from '../ui/lists.js'
+import { pagedList } from '../ui/lists.js'
 import { card, facts, field, note, notice, page, row, section } from '../ui/parts.js'
 import { sourceName } from '../ui/records.js'
-import { go, redraw, show, whenShown } from '../ui/router.js'
+import { navigate, redraw, show, whenShown } from '../ui/router.js'
 import { dateTime, hasText, t } from '../ui/text.js'
-import { dotted, shapeOf } from '../ui/words.js'
-import { needSheet } from './add-sheet.js'
-import { undo } from './import-money.js'
+import { joinWithDots, shapeOf } from '../ui/words.js'
+import { sheetRequiredPage } from './add-sheet.js'
+import { undoImport } from './import-money.js'
 import { previewScreen } from './import-preview.js'
-import { isOpen, questionScreen } from './import-questions.js'
+import { needsAnswers, questionScreen } from './import-questions.js'
 
 /** @import { Answers, Part } from '../../../../../registry/client/js/import/index.js' */
 /** @import { Note } from '../model/import.js' */
 /** @import { Session } from '../model/session.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
 
 /**
@@ -35,26 +35,26 @@ import { isOpen, questionScreen } from './import-questions.js'
  * @property {string} next the route to go on at, or ''
  * @property {Record<string, Answers>} answers for these files
  * @property {Record<string, Answers>} remembered from earlier imports
- * @property {(signal: AbortSignal, say?: Say) => Promise<Found>} read reads her files with the present answers
+ * @property {(signal: AbortSignal, showProgress?: ShowProgress) => Promise<Found>} read reads her files with the present answers
  * @property {(found: Found) => void} ask shows the questions
- * @property {(found: Found, signal: AbortSignal, say: Say) => Promise<void>} preview remembers the answers, and shows
+ * @property {(found: Found, signal: AbortSignal, showProgress: ShowProgress) => Promise<void>} preview remembers the answers, and shows
  *   the preview
  */
 
 /** @param {Context} context */
-export default function importScreen({ session, signal, params: [wanted] }) {
-  const next = wanted.startsWith('#') ? wanted : ''
+export default function importScreen({ session, signal, params: [returnTo] }) {
+  const next = returnTo.startsWith('#') ? returnTo : ''
   const unfinished = session.steps.get('import')
   const stop = stoppable(signal, t('import.stop'))
   /**
    * @param {FormData} data
-   * @param {Say} say
+   * @param {ShowProgress} showProgress
    */
-const begin = async (data, say) => {
+const submit = async (data, showProgress) => {
     const files = /** @type {File[]} */ (data.getAll('files')).filter((file) => file.name)
     if (files.length === 0) throw new Problem('error.import.noFile')
-    const flow = flowOf(session, files, next, signal)
-    await stop.run((running) => readFirst(flow, running, say))
+    const flow = createFlow(session, files, next, signal)
+    await stop.run((readSignal) => readAndContinue(flow, readSignal, showProgress))
   }
   const earlier = h('div', { class: 'stack', hidden: true })
   whenShown(signal, async () => {
@@ -64,7 +64,7 @@ replaceOrHide(earlier, content)
 
 // From the second import on, a recovery sheet is required.
 const hasImported = session.strands.some(({ strand }) => !['name', 'email', 'address', undefined].includes(shapeOf(strand.id)))
-const sheetPage = hasImported && !unfinished ? needSheet({ session }, 'import', () => go(next || '#/data')) : undefined
+const sheetPage = hasImported && !unfinished ? sheetRequiredPage({ session }, 'import', () => navigate(next || '#/data')) : undefined
 if (sheetPage) {
 sheetPage.append(earlier) // undoing an import needs no sheet
 return sheetPage
@@ -73,7 +73,7 @@ const directions = facts(['bank', 'amazon', 'spotify', 'netflix'].map((source) =
 const fileInput = h('input', { type: 'file', name: 'files', multiple: true })
   return page({ title: t('import.title'), lead: t('import.lead'), back: next || '#/data' },
     unfinished && notice('info', t('import.unfinished')),
-    form({ text: t('import.read'), beside: [stop.button] }, begin,
+    form({ text: t('import.read'), beside: [stop.button] }, submit,
       field({ label: t('import.files'), hint: t('import.files.hint') },
 fileInput)), section(t('import.where'), card(directions),
       note(t('import.where.note'))),
@@ -83,19 +83,19 @@ fileInput)), section(t('import.where'), card(directions),
 /**
  * Reads the holder's files, and goes on to the questions or the preview.
  * @param {Flow} flow
- * @param {AbortSignal} running
- * @param {Say} say
+ * @param {AbortSignal} readSignal
+ * @param {ShowProgress} showProgress
  */
-export async function readFirst(flow, running, say) {
-  const found = await flow.read(running, say)
+export async function readAndContinue(flow, readSignal, showProgress) {
+  const found = await flow.read(readSignal, showProgress)
   const all = found.parts.flatMap(({ questions }) => questions ?? [])
   const guessed = all.filter(({ key, answers, bank }) => answers.columns && !bank && !flow.remembered[key]?.columns)
   // A guess of the columns counts as the holder's answer while she looks at it. It is remembered only when she goes on.
 for (const { key, answers } of guessed) flow.answers[key] = { columns: answers.columns }
 
-  if (guessed.some(({ open }) => open.includes('columns'))) flow.ask(await flow.read(running, say))
-  else if (guessed.length > 0 || found.parts.some(isOpen)) flow.ask(found)
-  else await flow.preview(found, running, say)
+  if (guessed.some(({ open }) => open.includes('columns'))) flow.ask(await flow.read(readSignal, showProgress))
+  else if (guessed.length > 0 || found.parts.some(needsAnswers)) flow.ask(found)
+  else await flow.preview(found, readSignal, showProgress)
 }
 
 /**
@@ -104,25 +104,25 @@ for (const { key, answers } of guessed) flow.answers[key] = { columns: answers.c
  * @param {string} next
  * @param {AbortSignal} signal
  */
-export function flowOf(session, files, next, signal) {
+export function createFlow(session, files, next, signal) {
   /** @type {Flow} */
   const flow = {
     session, signal, next,
     answers: {},
     remembered: session.store.get('import-answers') ?? {},
-    async read(running, say) {
+    async read(readSignal, showProgress) {
       const { readExport } = await import('../../../../../registry/client/js/import/index.js')
       /**
        * @param {number} done
        * @param {number} total
        */
 const onProgress = (done, total) =>
-        say?.(t('import.reading', { percent: Math.floor((100 * done) / (total || 1)) }))
+        showProgress?.(t('import.reading', { percent: Math.floor((100 * done) / (total || 1)) }))
       const { answers, remembered } = flow
-      return readExport(files, { answers, remembered, signal: running, onProgress }).catch(inWords)
+      return readExport(files, { answers, remembered, signal: readSignal, onProgress }).catch(rethrowAsProblem)
     },
     ask: (found) => show(questionScreen(flow, found)),
-    async preview(found, running, say) {
+    async preview(found, readSignal, showProgress) {
       for (const key in flow.answers) flow.remembered[key] = { ...flow.remembered[key], ...flow.answers[key] }
       session.store.set('import-answers', flow.remembered)
 
@@ -130,10 +130,10 @@ const onProgress = (done, total) =>
        * @param {number} at
        * @param {number} of
        */
-const onProgress = (at, of) => say(t('import.comparing', { at, of }))
-const plan = await Import.plan(session, found.parts, { signal: running, onProgress })
+const onProgress = (at, of) => showProgress(t('import.comparing', { at, of }))
+const plan = await Import.plan(session, found.parts, { signal: readSignal, onProgress })
 const screen = await previewScreen(flow, found, plan)
-      running.throwIfAborted()
+      readSignal.throwIfAborted()
       show(screen)
     },
   }
@@ -145,7 +145,7 @@ const screen = await previewScreen(flow, found, plan)
  * @param {any} error
  * @returns {never}
  */
-function inWords(error) {
+function rethrowAsProblem(error) {
   if (['NotReadableError', 'NotFoundError'].includes(error?.name)) throw new Problem('error.import.unreadable')
   if (!(error instanceof Refusal)) throw error
 
@@ -158,27 +158,27 @@ function inWords(error) {
 
 /** @param {Session} session */
 async function earlierImports(session) {
-  const notes = await listImports(session)
-const unfinished = await unfinishedImports(session, notes)
-if (notes.length === 0) return undefined
+  const imports = await listImports(session)
+const unfinished = await unfinishedImports(session, imports)
+if (imports.length === 0) return undefined
 
-const rows = await paged(notes, (batch) => batch.map((one) => importRow(session, one, unfinished.has(one.name))))
+const rows = await pagedList(imports, (batch) => batch.map((entry) => importRow(session, entry, unfinished.has(entry.name))))
 return section(t('import.earlier'), rows)
 }
 
 /**
  * @param {Session} session
- * @param {Note} one
+ * @param {Note} entry
  * @param {boolean} isPartial
  */
-function importRow(session, one, isPartial) {
-/** @param {Say} say */
-async function undoAndRedraw(say) {
-const undone = await undo(session, one, say)
+function importRow(session, entry, isPartial) {
+/** @param {ShowProgress} showProgress */
+async function undoAndRedraw(showProgress) {
+const undone = await undoImport(session, entry, showProgress)
 if (undone) await redraw()
 }
-    const title = dotted(t(`shapes.${one.shape}`), sourceName(one.source))
-    const label = `${t('import.undo')}: ${dotted(title, dateTime(one.time))}`
-const detail = dotted(dateTime(one.time), isPartial && t('import.partial'))
+    const title = joinWithDots(t(`shapes.${entry.shape}`), sourceName(entry.source))
+    const label = `${t('import.undo')}: ${joinWithDots(title, dateTime(entry.time))}`
+const detail = joinWithDots(dateTime(entry.time), isPartial && t('import.partial'))
 return row({ title, detail, end: button(t('import.undo'), undoAndRedraw, { label }) })
 }

@@ -7,31 +7,31 @@ import { confirm } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
 import { card, notice, page, paragraph, points } from '../ui/parts.js'
-import { exit, redraw } from '../ui/router.js'
-import { span, t } from '../ui/text.js'
+import { exitSession, redraw } from '../ui/router.js'
+import { durationText, t } from '../ui/text.js'
 import { folderName, listOf } from '../ui/words.js'
 
 /** @import { Agree } from '../model/leaving.js' */
 /** @import { Session } from '../model/session.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
 
 const dayMs = 86_400_000
 
 /** @param {Context} context */
-export default async function leave({ session, signal }) {
+export default async function leaveScreen({ session, signal }) {
   await session.refresh()
   if (session.state === 'deactivated') return closedPage(session, signal)
   if (session.state !== 'active') throw new Problem(`error.${session.state}`)
 
-  const wait = span(session.passport.recoveryWindowSeconds * 1000)
-  const begun = session.steps.get('leave')
+  const wait = durationText(session.passport.recoveryWindowSeconds * 1000)
+  const inProgress = session.steps.get('leave')
   const stay = async () => {
     await keepPassport(session)
     return redraw()
   }
   return page({ title: t('leave.title'), lead: t('leave.lead'), back: '#/safety' },
-    begun && notice('warning', t('leave.begun')),
+    inProgress && notice('warning', t('leave.begun')),
     card(points([
       ['trash', t('leave.deletes')],
       ['lock', t(session.hasSheet ? 'leave.closes' : 'leave.closes.noSheet', { wait })],
@@ -40,8 +40,8 @@ export default async function leave({ session, signal }) {
     ])),
     notice('info', t('leave.download'), ' ', h('a', { href: '#/data' }, t('tab.data'))),
     actions(
-      button(t('leave.close'), (say) => close(session, say), { kind: 'danger' }),
-      begun && button(t('leave.stay'), stay)))
+      button(t('leave.close'), (showProgress) => deleteAndClose(session, showProgress), { kind: 'danger' }),
+      inProgress && button(t('leave.stay'), stay)))
 }
 
 /**
@@ -57,15 +57,15 @@ function confirmChanged(strands) {
 
 /**
  * @param {Session} session
- * @param {Say} say
+ * @param {ShowProgress} showProgress
  * @returns {Promise<void>}
  */
-async function close(session, say) {
+async function deleteAndClose(session, showProgress) {
   const confirmed = await confirm({ title: t('leave.confirm'), body: t('leave.confirm.body'), yes: t('leave.close'), danger: true })
 if (!confirmed) return
 
   await session.askPasskey()
-  say(t('leave.deleting'))
+  showProgress(t('leave.deleting'))
   try {
 const deleted = await deleteData(session, confirmChanged)
 if (!deleted) return redraw()
@@ -78,7 +78,7 @@ if (!session.steps.get('leave') || isRunningElsewhere) throw error
 if (!confirmed) return redraw()
 
   }
-  say(t('leave.closing'))
+  showProgress(t('leave.closing'))
   await closePassport(session)
   await redraw()
 }
@@ -91,17 +91,17 @@ if (!confirmed) return redraw()
 function closedPage(session, signal) {
   const closing = session.passport.changes.at(-1)
   if (!closing) throw new Problem('error.registry.unavailable')
-  const final = finalAt(session.passport, closing)
-  const left = final + 1000 - session.now() * 1000
+  const finalTime = finalAt(session.passport, closing)
+  const remainingMs = finalTime + 1000 - session.now() * 1000
   session.onChange(redraw, signal)
-if (left <= 0) return erasePage(session)
+if (remainingMs <= 0) return erasePage(session)
 
 // Redraw just after the closing becomes final. Very long delays would overflow the timer.
-    const timer = setTimeout(redraw, Math.min(left + 500, dayMs))
+    const timer = setTimeout(redraw, Math.min(remainingMs + 500, dayMs))
     signal.addEventListener('abort', () => clearTimeout(timer))
     return page({ title: t('leave.closed'), lead: t('leave.closed.lead') },
       card(points([
-        ['sheet', t(session.hasSheet ? 'leave.closed.undo' : 'leave.closed.noSheet', { time: new Date(final) })],
+        ['sheet', t(session.hasSheet ? 'leave.closed.undo' : 'leave.closed.noSheet', { time: new Date(finalTime) })],
         ['clock', t('leave.closed.later')],
       ])),
       session.hasSheet && actions(link(t('leave.closed.back'), '#/add-device')))
@@ -116,7 +116,7 @@ if (!confirmed) return
 
       await session.askPasskey()
       await erasePassport(session)
-      exit(page({ title: t('leave.erased'), lead: t('leave.erased.lead') }, actions(link(t('leave.start'), '#/'))))
+      exitSession(page({ title: t('leave.erased'), lead: t('leave.erased.lead') }, actions(link(t('leave.start'), '#/'))))
 }
   return page({ title: t('leave.erase'), lead: t('leave.erase.lead') },
     card(points([['trash', t('leave.erase.what')], ['info', t('leave.erase.stays')]])),

@@ -7,7 +7,7 @@ import { h, replace } from '../ui/dom.js'
 import { card, choices, note, notice, paragraph, stack } from '../ui/parts.js'
 import { t } from '../ui/text.js'
 import { listOf } from '../ui/words.js'
-import { addRoute } from './identity-add.js'
+import { addIdentityRoute } from './identity-add.js'
 
 /** @import { LinkAsk } from '../../../../../registry/client/js/claims.js' */
 /** @import { Decision } from '../model/decision.js' */
@@ -21,19 +21,19 @@ import { addRoute } from './identity-add.js'
  * @param {Decision} decision
  */
 export async function linkChoices(session, decision) {
-  const asks = decision.request.links
-  const all = asks.length > 0 ? await listLinks(session) : []
-  const fitting = asks.map((ask) => all.filter(isUsable).filter(({ attestation }) => fitsAsk(attestation, ask)))
-  const lacking = asks.find((_, i) => fitting[i].length === 0)
+  const requirements = decision.request.links
+  const allLinks = requirements.length > 0 ? await listLinks(session) : []
+  const candidates = requirements.map((requirement) => allLinks.filter(isUsable).filter(({ attestation }) => fitsAsk(attestation, requirement)))
+  const unmet = requirements.find((_, i) => candidates[i].length === 0)
 
-const cards = asks.map((ask, i) => {
-const content = fitting[i].length > 0 ? chooser(decision, ask, fitting[i]) : lack(ask, all)
-return card(h('h3', null, t(`link.asked.${ask.kind}`)), content)
+const cards = requirements.map((requirement, i) => {
+const content = candidates[i].length > 0 ? chooser(decision, requirement, candidates[i]) : missingLinkNotice(requirement, allLinks)
+return card(h('h3', null, t(`link.asked.${requirement.kind}`)), content)
 })
 let missing
-if (lacking) missing = link(t('linkAsk.get'), addRoute('add', lacking.kind, location.hash), { kind: 'primary' })
+if (unmet) missing = link(t('linkAsk.get'), addIdentityRoute('add', unmet.kind, location.hash), { kind: 'primary' })
 function chosen() {
-return asks.map(({ kind }, i) => ({ attestation: chosenLink(decision, kind, fitting[i]).attestation, agreed: decision.chosen.claims[kind] }))
+return requirements.map(({ kind }, i) => ({ attestation: chosenLink(decision, kind, candidates[i]).attestation, agreed: decision.chosen.claims[kind] }))
 }
 return { element: cards, missing, chosen }
 }
@@ -48,71 +48,71 @@ const chosenLink = (decision, kind, links) => links.find(({ file }) => file === 
 /**
  * Chooses among the links that meet one requirement, and among their optional claims.
  * @param {Decision} decision
- * @param {LinkAsk} ask
+ * @param {LinkAsk} requirement
  * @param {Usable[]} links
  */
-function chooser(decision, ask, links) {
-  const { kind } = ask
+function chooser(decision, requirement, links) {
+  const { kind } = requirement
   const details = stack()
   /** @param {string[]} claims */
-const agree = (claims) => decision.change({ claims: { ...decision.chosen.claims, [kind]: claims } })
+const setOptionalClaims = (claims) => decision.change({ claims: { ...decision.chosen.claims, [kind]: claims } })
   /** @param {Usable} link */
 const choose = (link) => {
-if (link.file !== decision.chosen.links[kind]) agree([]) // consent was for the values of another link
+if (link.file !== decision.chosen.links[kind]) setOptionalClaims([]) // consent was for the values of another link
     decision.change({ links: { ...decision.chosen.links, [kind]: link.file } })
-    replace(details, whatGoesOut(ask, link, decision.chosen.claims[kind]))
+    replace(details, disclosurePreview(requirement, link, decision.chosen.claims[kind]))
   }
-  const first = chosenLink(decision, kind, links)
-  choose(first)
+  const initial = chosenLink(decision, kind, links)
+  choose(initial)
 details.addEventListener('change', () => {
 const checkedBoxes = [...details.querySelectorAll('input')].filter(({ checked }) => checked)
-agree(checkedBoxes.map(({ value }) => value))
+setOptionalClaims(checkedBoxes.map(({ value }) => value))
 })
   if (links.length === 1) return details
 
-  const which = choices({ legend: t('linkAsk.which'), name: `link-${kind}` },
-    links.map((link, i) => ({ value: String(i), label: link.attestor, checked: link === first })))
-  which.addEventListener('change', ({ target }) => choose(links[Number(/** @type {HTMLInputElement} */ (target).value)]))
-  return [which, details]
+  const radios = choices({ legend: t('linkAsk.which'), name: `link-${kind}` },
+    links.map((link, i) => ({ value: String(i), label: link.attestor, checked: link === initial })))
+  radios.addEventListener('change', ({ target }) => choose(links[Number(/** @type {HTMLInputElement} */ (target).value)]))
+  return [radios, details]
 }
 
 /**
- * @param {LinkAsk} ask
+ * @param {LinkAsk} requirement
  * @param {Usable} link
  * @param {string[]} agreed
  */
-function whatGoesOut(ask, { attestation, attestor }, agreed) {
+function disclosurePreview(requirement, { attestation, attestor }, agreed) {
   /** @param {string[]} claims */
-const among = (claims) => claimsOf(attestation).filter((claim) => claims.includes(claim))
-  const optional = among(ask.optional)
-const requested = [...ask.claims, ...optional]
+const availableOf = (claims) => claimsOf(attestation).filter((claim) => claims.includes(claim))
+  const optional = availableOf(requirement.optional)
+const requested = [...requirement.claims, ...optional]
 const withheld = claimsOf(attestation).filter((claim) => !requested.includes(claim))
   return [
     note(t('linkAsk.sees')),
-    claimFacts(attestation, attestor, among(ask.claims)),
-    optional.length > 0 && choices({ legend: t('linkAsk.optional'), name: `claim-${ask.kind}`, several: true },
+    claimFacts(attestation, attestor, availableOf(requirement.claims)),
+    optional.length > 0 && choices({ legend: t('linkAsk.optional'), name: `claim-${requirement.kind}`, several: true },
       optional.map((claim) =>
         ({ value: claim, label: t(`claim.${claim}`), detail: claimText(attestation, claim), checked: agreed.includes(claim) }))),
-    note(withheld.length > 0 && `${t('linkAsk.withheld', { claims: names(withheld) })} `, t('linkAsk.vault')),
+    note(withheld.length > 0 && `${t('linkAsk.withheld', { claims: claimNames(withheld) })} `, t('linkAsk.vault')),
   ]
 }
 
 /** @param {string[]} claims */
-const names = (claims) => listOf(claims.map((claim) => t(`claim.${claim}`)))
+const claimNames = (claims) => listOf(claims.map((claim) => t(`claim.${claim}`)))
 
 /**
  * Says what is asked, and why none of the holder's links will do.
- * @param {LinkAsk} ask
- * @param {Link[]} all
+ * @param {LinkAsk} requirement
+ * @param {Link[]} allLinks
  */
-function lack(ask, all) {
-  const same = all.filter(({ file }) => file.startsWith(`${ask.kind}-`))
+function missingLinkNotice(requirement, allLinks) {
+  const sameKind = allLinks.filter(({ file }) => file.startsWith(`${requirement.kind}-`))
 let why = 'none'
-if (same.some(isUsable)) why = 'weak'
-else if (same.length > 0) why = 'ended'
+if (sameKind.some(isUsable)) why = 'weak'
+else if (sameKind.length > 0) why = 'ended'
   return [
-    paragraph(ask.claims.length > 0 ? t('linkAsk.wants', { claims: names(ask.claims) }) : t('linkAsk.wants.none'),
-      ask.assurance !== 'low' && ` ${t('linkAsk.level', { level: t(`link.assurance.${ask.assurance}`) })}`),
+    paragraph(requirement.claims.length > 0 ? t('linkAsk.wants', { claims: claimNames(requirement.claims) }) : t('linkAsk.wants.none'),
+      requirement.assurance !== 'low' && ` ${t('linkAsk.level', { level: t(`link.assurance.${requirement.assurance}`) })}`),
     notice('info', t(`linkAsk.${why}`)),
   ]
 }

@@ -11,8 +11,8 @@ import { checkedUnasked, Ledger } from '../model/receipts.js'
 import { samePlace, strandOf } from '../model/vaults.js'
 import { actions, button } from '../ui/actions.js'
 import { h, replace } from '../ui/dom.js'
-import { growing, missing } from '../ui/lists.js'
-import { card, download, empty, note, notice, page, paragraph, row, section, stack } from '../ui/parts.js'
+import { lazyList, unreachableNotices } from '../ui/lists.js'
+import { card, download, emptyState, note, notice, page, paragraph, row, section, stack } from '../ui/parts.js'
 import { whenShown } from '../ui/router.js'
 import { date, dateTime, t } from '../ui/text.js'
 import { folderAt, granteeName, sharedIn } from '../ui/words.js'
@@ -20,7 +20,7 @@ import { folderAt, granteeName, sharedIn } from '../ui/words.js'
 /** @import { Permit } from '../model/permissions.js' */
 /** @import { Entry } from '../model/receipts.js' */
 /** @import { Session } from '../model/session.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { IconName } from '../ui/icons.js' */
 /** @import { Context } from '../ui/router.js' */
 
@@ -30,29 +30,29 @@ const chartDays = 30
 const icons = { granted: 'check', read: 'eye', appended: 'plus', revoked: 'close', replaced: 'clock', restored: 'warning' }
 
 /** @param {Context} context */
-export default async function looked({ session, signal }) {
+export default async function accessLogScreen({ session, signal }) {
 const listingPromise = Listing.open(session)
   const ledger = await Ledger.open(session)
   const head = { title: t('tab.looked') }
   if (ledger.entries.length + ledger.faults.length === 0)
-    return page(head, missing(ledger.unreached, 'looked.unreached'),
-      ledger.unreached.length === 0 && empty('eye', paragraph(t('looked.none'))))
+    return page(head, unreachableNotices(ledger.unreached, 'looked.unreached'),
+      ledger.unreached.length === 0 && emptyState('eye', paragraph(t('looked.none'))))
 
   /** @type {Permit[]} */
   let grants = []
   const warnings = stack()
 const chart = card()
-const state = h('p', { class: 'note' })
-  const rest = actions(button(t('looked.checkAll'), () => ledger.readTo(Infinity, signal, draw)))
+const status = h('p', { class: 'note' })
+  const checkAllButton = actions(button(t('looked.checkAll'), () => ledger.readTo(Infinity, signal, draw)))
   const draw = async () => {
 const { done } = ledger
 const count = ledger.entries.length
-    replace(warnings, missing(ledger.unreached, 'looked.unreached'), await faults(session, ledger, grants))
-    replace(chart, figure(ledger, session.now()))
+    replace(warnings, unreachableNotices(ledger.unreached, 'looked.unreached'), await faultWarnings(session, ledger, grants))
+    replace(chart, accessChart(ledger, session.now()))
     const time = new Date((ledger.entries.at(-1)?.iat ?? 0) * 1000)
-    replace(state, t(done ? 'looked.checked' : 'looked.partly', { count, time }))
+    replace(status, t(done ? 'looked.checked' : 'looked.partly', { count, time }))
     warnings.hidden = !warnings.firstChild
-    rest.hidden = done || count < checkedUnasked
+    checkAllButton.hidden = done || count < checkedUnasked
   }
 /**
  * @param {number} from
@@ -65,14 +65,14 @@ const entries = ledger.entries.slice(from, to)
 const grantsByName = await grantsOfEntries(session, entries, listingPromise)
 return entries.map((entry) => entryRow(session, entry, grantsByName.get(entry.grant)))
 }
-const timeline = await growing(loadRows, (shown) => shown < ledger.entries.length || !ledger.done)
+const timeline = await lazyList(loadRows, (shown) => shown < ledger.entries.length || !ledger.done)
   whenShown(signal, async () => {
     await ledger.readTo(checkedUnasked, signal, draw)
 const listing = await listingPromise
 grants = await listing.all(signal)
     await draw()
   })
-  return page({ ...head, lead: t('looked.lead') }, warnings, chart, state, rest,
+  return page({ ...head, lead: t('looked.lead') }, warnings, chart, status, checkAllButton,
     section(t('looked.timeline'), timeline),
     section(t('looked.export'), note(t('looked.export.note')), actions(
 exportButton(session, t('looked.table'), 'csv', signal), exportButton(session, t('looked.signed'), 'txt', signal))))
@@ -110,7 +110,7 @@ const folders = foldersText(session, entry, grant)
       const event = entry.event === 'granted' && grant?.content.replaces ? 'continued' : entry.event
       return row({
         icon: icons[entry.event],
-        href: addedFile(session, entry) ?? (grant && `#/permissions/${grant.name}`),
+        href: addedFileRoute(session, entry) ?? (grant && `#/permissions/${grant.name}`),
         title: t(`event.${event}`, { company }),
         detail: [h('div', { class: 'clamp' }, folders), dateTime(entry.iat * 1000)],
       })
@@ -134,7 +134,7 @@ return grant ? sharedIn(session, grant) : ''
  * @param {Session} session
  * @param {Entry} entry
  */
-function addedFile(session, { iss, path = '', file }) {
+function addedFileRoute(session, { iss, path = '', file }) {
 if (!file) return undefined
 const id = session.known.find(({ strand }) => samePlace(strand, { provider: iss, path }))?.strand.id
   return id && strandOf(session, id) ? `#/data/${id}/file/${encodeURIComponent(file)}` : undefined
@@ -146,7 +146,7 @@ const id = session.known.find(({ strand }) => samePlace(strand, { provider: iss,
  * @param {Ledger} ledger
  * @param {Permit[]} grants
  */
-async function faults(session, ledger, grants) {
+async function faultWarnings(session, ledger, grants) {
 const missingReceipts = grantsWithoutReceipt(ledger, grants).map(({ content }) => ({ kind: 'missing', provider: content.aud }))
 const all = [...ledger.faults, ...missingReceipts]
   const kinds = new Map(all.map((fault) => [fault.kind + fault.provider, fault]))
@@ -170,29 +170,29 @@ return grants.filter((grant) => !withReceipt.has(grant.name) && grant.content.ia
  * @param {Ledger} ledger
  * @param {number} now
  */
-function figure(ledger, now) {
+function accessChart(ledger, now) {
   const today = new Date(now * 1000)
-  const starts = Array.from({ length: chartDays }, (_, i) =>
+  const dayStarts = Array.from({ length: chartDays }, (_, i) =>
     new Date(today.getFullYear(), today.getMonth(), today.getDate() - (chartDays - 1 - i)).getTime())
-  const counts = starts.map(() => 0)
+  const counts = dayStarts.map(() => 0)
 for (const { event, iat } of ledger.entries) {
-if (!isAccess(event) || iat * 1000 < starts[0]) continue
-const day = starts.findLastIndex((start) => start <= iat * 1000)
+if (!isAccess(event) || iat * 1000 < dayStarts[0]) continue
+const day = dayStarts.findLastIndex((start) => start <= iat * 1000)
 counts[day]++
 }
 
   const count = counts.reduce((a, b) => a + b)
-const most = Math.max(...counts)
-  const bars = counts.map((n, i) => {
-    const bar = h('i', { class: n > 0 && 'some', title: `${date(starts[i])}: ${n}` })
-    bar.style.height = `${(100 * n) / (most || 1)}%`
+const maxCount = Math.max(...counts)
+  const bars = counts.map((accesses, i) => {
+    const bar = h('i', { class: accesses > 0 && 'some', title: `${date(dayStarts[i])}: ${accesses}` })
+    bar.style.height = `${(100 * accesses) / (maxCount || 1)}%`
     return bar
   })
 
-  const busiest = t('looked.chart', { count: most, date: date(starts[counts.lastIndexOf(most)]) })
-const isComplete = ledger.reaches(starts[0] / 1000)
+  const busiest = t('looked.chart', { count: maxCount, date: date(dayStarts[counts.lastIndexOf(maxCount)]) })
+const isComplete = ledger.reaches(dayStarts[0] / 1000)
 const total = h('p', { class: 'figure' }, t(isComplete ? 'looked.count' : 'looked.count.partly', { count }))
-const axisLabels = [h('span', null, date(starts[0])), h('span', null, t('looked.today'))]
+const axisLabels = [h('span', null, date(dayStarts[0])), h('span', null, t('looked.today'))]
 const axis = h('p', { class: 'note axis', 'aria-hidden': 'true' }, axisLabels)
 return [h('div', null, note(t('looked.days', { count: chartDays })), total), h('div', null,
       h('div', { class: 'bars', role: 'img', 'aria-label': busiest }, bars),
@@ -206,7 +206,7 @@ axis)]
  * @param {AbortSignal} signal
  */
 function exportButton(session, text, format, signal) {
-return button(text, (say) => exportAll(session, format, signal, say), { icon: 'download' })
+return button(text, (showProgress) => exportAll(session, format, signal, showProgress), { icon: 'download' })
 }
 
 /**
@@ -214,9 +214,9 @@ return button(text, (say) => exportAll(session, format, signal, say), { icon: 'd
  * @param {Session} session
  * @param {'csv' | 'txt'} format
  * @param {AbortSignal} signal
- * @param {Say} say
+ * @param {ShowProgress} showProgress
  */
-async function exportAll(session, format, signal, say) {
+async function exportAll(session, format, signal, showProgress) {
   const { grants } = await listGrants(session)
   const byName = new Map(grants.map((grant) => [grant.name, grant]))
   const columns = ['time', 'event', 'company', 'folders', 'file', 'companyId', 'grant'].map((name) => t(`column.${name}`))
@@ -225,7 +225,7 @@ async function exportAll(session, format, signal, say) {
   const ledger = await Ledger.open(session, ({ text, content }) => {
 lines.push(format === 'txt' ? `${text}\n` : entryCsv(session, content, byName.get(content.grant)))
   })
-  await ledger.readTo(Infinity, signal, () => say(t('looked.progress', { count: ledger.entries.length })))
+  await ledger.readTo(Infinity, signal, () => showProgress(t('looked.progress', { count: ledger.entries.length })))
   if (signal.aborted) return
 
   download(`${t('looked.file')}.${format}`, new Blob(lines))

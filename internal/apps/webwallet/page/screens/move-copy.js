@@ -11,16 +11,16 @@ import { actions, form, link } from '../ui/actions.js'
 import { h } from '../ui/dom.js'
 import { card, choices, field, notice, page, points } from '../ui/parts.js'
 import { show } from '../ui/router.js'
-import { span, t } from '../ui/text.js'
+import { durationText, t } from '../ui/text.js'
 import { folderName, listOf } from '../ui/words.js'
-import { needSheet } from './add-sheet.js'
-import { endingNotice } from './copy.js'
-import { amount, destinationForm, findingsNotices, grantChoice, namesOf, progressTo, someOf, sourceForm } from './move-parts.js'
+import { sheetRequiredPage } from './add-sheet.js'
+import { unrevokedNotice } from './copy.js'
+import { destinationForm, findingsNotices, grantChoice, moveProgress, shortFileList, sizeSummary, sourceForm, vaultNames } from './move-parts.js'
 
 /** @import { Copy } from '../model/copy-read.js' */
 /** @import { Note } from '../model/move-state.js' */
 /** @import { Session } from '../model/session.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
 
 /** @typedef {Omit<Note, 'keep'>} Move which folders move, from and to which vault */
@@ -32,16 +32,16 @@ const pageHead = () => ({ title: t('moveCopy.title'), back: '#/move-vault' })
  * @param {Context} context
  */
 export default async function moveCopyScreen({ session, params: [resume], signal }) {
-const sheetPage = needSheet({ session }, 'move')
+const sheetPage = sheetRequiredPage({ session }, 'move')
 if (sheetPage) return sheetPage
 /**
  * @param {FormData} data
- * @param {Say} say
+ * @param {ShowProgress} showProgress
  */
-async function submit(data, say) {
+async function submit(data, showProgress) {
     const file = data.get('copy')
     if (!(file instanceof File) || !file.name) throw new Problem('error.copy.none')
-    const copy = await readCopy(file, session.id, (at, of) => say(t('moveCopy.checking', { at, of })))
+    const copy = await readCopy(file, session.id, (at, of) => showProgress(t('moveCopy.checking', { at, of })))
 
 const move = resume ? await interruptedMove(session) : undefined
 if (move) show(await confirmStep(session, copy, move, signal))
@@ -92,27 +92,27 @@ return page(pageHead(), await sourceForm(session, strands, destinationStep))
  * @param {AbortSignal} signal
  */
 async function confirmStep(session, copy, move, signal) {
-const names = await namesOf(session, move)
+const names = await vaultNames(session, move)
 const grants = await grantsIn(session, copy, move.strands, move.to)
 const copied = copy.strands.filter(({ id }) => move.strands.some((strand) => strand.id === id))
 const listings = await Promise.all(copied.map(({ source }) => source.list()))
 const removed = move.strands.filter(({ id }) => !strandOf(session, id))
 /**
  * @param {FormData} data
- * @param {Say} say
+ * @param {ShowProgress} showProgress
  */
-async function submit(data, say) {
+async function submit(data, showProgress) {
 const strands = move.strands.filter((strand) => !removed.includes(strand) || data.getAll('back').includes(strand.id))
     if (strands.length === 0) throw new Problem('error.copy.unticked')
 
 const grantsToKeep = grants.movable.filter(({ name }) => data.getAll('keep').includes(name))
 const signer = grantsToKeep.length > 0 ? await session.grantSigner() : undefined
 const plan = { ...move, strands, grants: grantsToKeep }
-const result = await moveFromCopy(session, copy, plan, { signer, progress: progressTo(say) })
+const result = await moveFromCopy(session, copy, plan, { signer, progress: moveProgress(showProgress) })
 if (!signal.aborted) show(await resultStep(session, names, result))
 }
 const restoreOptions = removed.map(({ id }) => ({ value: id, label: folderName(id) }))
-return page({ title: t('moveVault.confirm', names), lead: amount(copied.length, roomFor(listings.flat())) },
+return page({ title: t('moveVault.confirm', names), lead: sizeSummary(copied.length, roomFor(listings.flat())) },
 card(points([['clock', ageText(session, copy)],
       ['folder', t('moveVault.copies', names)],
       ['vault', t('moveCopy.stays', names)],
@@ -129,7 +129,7 @@ removed.length > 0 && choices({ legend: t('moveCopy.back'), name: 'back', severa
  */
 function ageText(session, copy) {
 if (!copy.made) return t('moveCopy.earlier')
-return t('moveCopy.age', { time: copy.made, age: span(session.now() * 1000 - copy.made.getTime()) })
+return t('moveCopy.age', { time: copy.made, age: durationText(session.now() * 1000 - copy.made.getTime()) })
 }
 
 /**
@@ -149,7 +149,7 @@ const notCopied = session.strands.map(({ strand }) => strand).filter(({ id, prov
  */
 const warning = (key, folders) => notice('warning', t(key, { ...names, folders: listOf(folders.map(({ id }) => folderName(id))) }))
 return [
-    missing.length > 0 && notice('warning', t('copy.missing', { names: someOf(missing) })),
+    missing.length > 0 && notice('warning', t('copy.missing', { names: shortFileList(missing) })),
 incomplete.length > 0 && warning('moveCopy.incomplete', incomplete), notCopied.length > 0 && warning('moveCopy.lacking', notCopied)]
 }
 
@@ -159,10 +159,10 @@ incomplete.length > 0 && warning('moveCopy.incomplete', incomplete), notCopied.l
  * @param {Awaited<ReturnType<typeof moveFromCopy>>} result
  */
 async function resultStep(session, names, result) {
-const { dropped, findings, left } = result
+const { dropped, findings, left: unrevoked } = result
 return page({ title: t('moveVault.done', names) },
       notice('good', t('moveCopy.done', names)),
-      left && await endingNotice(session, left),
+      unrevoked && await unrevokedNotice(session, unrevoked),
       dropped > 0 && notice('warning', t('moveVault.dropped', { count: dropped })),
       findingsNotices(findings),
 actions(link(t('request.home'), '#/data', { kind: 'primary' })))

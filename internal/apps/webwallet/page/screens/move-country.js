@@ -5,22 +5,22 @@ import { beginMove, endMove, movesLeft, moveToEnd } from '../model/relocation.js
 import { actions, button, form, link } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { card, choices, notice, page, points } from '../ui/parts.js'
-import { go, proceed, redraw, requestWaits } from '../ui/router.js'
-import { countryName, span, t } from '../ui/text.js'
-import { needSheet } from './add-sheet.js'
+import { hasPendingRequest, navigate, proceed, redraw } from '../ui/router.js'
+import { countryName, durationText, t } from '../ui/text.js'
+import { sheetRequiredPage } from './add-sheet.js'
 
 /** @import { Session } from '../model/session.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
 
 /** @param {Context} context */
-export default async function moveCountry({ session, signal }) {
+export default async function moveCountryScreen({ session, signal }) {
   await session.refresh()
   const { state, passport } = session
   if (state === 'removed' || state === 'deactivated') throw new Problem(`error.${state}`)
 
   const move = moveToEnd(session)
-  if (move) return endPage(session, move)
+  if (move) return finishPage(session, move)
   if (!passport.to) return beginPage(session)
 return waitingPage(session, passport.to, signal)
 }
@@ -35,10 +35,10 @@ function waitingPage(session, destination, signal) {
 const { passport } = session
   const transfer = passport.changes.at(-1)
   if (!transfer) throw new Problem('error.registry.unavailable')
-  const final = finalAt(passport, transfer)
+  const finalTime = finalAt(passport, transfer)
   session.onChange(redraw, signal)
 function poll() {
-if (session.now() * 1000 < final) return
+if (session.now() * 1000 < finalTime) return
 session.refresh().catch(() => {
 if (!signal.aborted) return redraw()
 })
@@ -46,7 +46,7 @@ if (!signal.aborted) return redraw()
 const timer = setInterval(poll, 2000)
   signal.addEventListener('abort', () => clearInterval(timer))
   return page({ title: t('move.waiting', { country: countryName(destination) }), back: '#/safety' },
-    notice('warning', t('move.comeBack', { time: new Date(final) })),
+    notice('warning', t('move.comeBack', { time: new Date(finalTime) })),
     card(points([['check', t('move.works')], ['sheet', t('move.callOff')]])),
     actions(link(t('move.callOff.link'), '#/add-device')))
 }
@@ -54,30 +54,30 @@ const timer = setInterval(poll, 2000)
 /** @param {Session} session */
 function beginPage(session) {
   const { passport, host } = session
-  const wait = span(passport.recoveryWindowSeconds * 1000)
-  const others = host.countries.filter(({ code }) => code !== passport.country)
+  const wait = durationText(passport.recoveryWindowSeconds * 1000)
+  const otherCountries = host.countries.filter(({ code }) => code !== passport.country)
   const head = { title: t('move.title'), lead: t('move.lead', { country: countryName(passport.country) }), back: '#/safety' }
-if (others.length === 0) return page(head, notice('info', t('move.nowhere')))
+if (otherCountries.length === 0) return page(head, notice('info', t('move.nowhere')))
 if (movesLeft(session) === 0) return page(head, notice('info', t('move.noMore')))
 
-const sheetPage = needSheet({ session }, 'move', () => go('#/safety'))
+const sheetPage = sheetRequiredPage({ session }, 'move', () => navigate('#/safety'))
 if (sheetPage) return sheetPage
 /**
  * @param {FormData} data
- * @param {Say} say
+ * @param {ShowProgress} showProgress
  */
-async function submit(data, say) {
+async function submit(data, showProgress) {
       const to = String(data.get('to') ?? '')
       if (!to) throw new Problem('error.chooseCountry')
       const title = t('move.confirm', { country: countryName(to) })
       const confirmed = await confirm({ title, body: t('move.confirm.body', { wait }), yes: t('move.begin') })
 if (!confirmed) return
 
-      say(t('move.beginning'))
+      showProgress(t('move.beginning'))
       await beginMove(session, to)
       await redraw()
 }
-const options = others.map(({ code, operator }) => ({ value: code, label: countryName(code), detail: operator && t('begin.operator', { operator }) }))
+const options = otherCountries.map(({ code, operator }) => ({ value: code, label: countryName(code), detail: operator && t('begin.operator', { operator }) }))
 return page(head,
     card(points([
       ['check', t('move.keeps')],
@@ -93,16 +93,16 @@ form(t('move.begin'), submit, choices({ legend: t('move.to'), name: 'to' }, opti
  * @param {{ from: string, to: string }} move
  * @returns {HTMLElement}
  */
-function endPage(session, move) {
+function finishPage(session, move) {
   const names = { from: countryName(move.from), to: countryName(move.to) }
   const between = session.state === 'between'
-/** @param {Say} say */
-async function finish(say) {
-      say(t('move.ending'))
+/** @param {ShowProgress} showProgress */
+async function finish(showProgress) {
+      showProgress(t('move.ending'))
       await endMove(session, move)
       toast(t('move.done', names))
-if (requestWaits()) await proceed()
-else await go('#/safety', { replace: true })
+if (hasPendingRequest()) await proceed()
+else await navigate('#/safety', { replace: true })
 }
   return page({ title: t('move.end'), lead: t(between ? 'move.end.lead' : 'move.end.tell', names) },
     between && notice('warning', t('move.end.paused')),

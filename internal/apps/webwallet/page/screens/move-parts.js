@@ -4,7 +4,7 @@ import { form } from '../ui/actions.js'
 import { choices, note, notice } from '../ui/parts.js'
 import { show } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { dotted, ending, fileName, folderName, granteeName, listOf, sharedIn, size } from '../ui/words.js'
+import { expiryText, fileName, folderName, granteeName, joinWithDots, listOf, sharedIn, sizeText } from '../ui/words.js'
 import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
@@ -12,17 +12,17 @@ import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 /** @import { Note } from '../model/move-state.js' */
 /** @import { Permit } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 
-const mostNames = 20
+const maxNames = 20
 
 /**
  * Lists the first file names, and says how many more there are.
  * @param {string[]} names
  */
-export function someOf(names) {
-const items = names.slice(0, mostNames).map(fileName)
-if (names.length > mostNames) items.push(t('moveVault.more', { count: names.length - mostNames }))
+export function shortFileList(names) {
+const items = names.slice(0, maxNames).map(fileName)
+if (names.length > maxNames) items.push(t('moveVault.more', { count: names.length - maxNames }))
 return listOf(items)
 }
 
@@ -30,25 +30,25 @@ return listOf(items)
  * @param {Session} session
  * @param {{ from: string, to: string }} plan
  */
-export const namesOf = async (session, { from, to }) => ({ from: await nameOf(session, from), to: await nameOf(session, to) })
+export const vaultNames = async (session, { from, to }) => ({ from: await nameOf(session, from), to: await nameOf(session, to) })
 
 /**
  * A line such as "2 folders · 14 files · 3 MB".
  * @param {number} folders
  * @param {{ files: number, bytes: number }} room
  */
-export function amount(folders, { files, bytes }) {
-  return dotted(t('moveVault.folders', { count: folders }), t('moveVault.files', { count: files }), size(bytes))
+export function sizeSummary(folders, { files, bytes }) {
+  return joinWithDots(t('moveVault.folders', { count: folders }), t('moveVault.files', { count: files }), sizeText(bytes))
 }
 
 /**
  * Turns the steps of a move into progress messages.
- * @param {Say} say
+ * @param {ShowProgress} showProgress
  * @returns {Progress}
  */
-export function progressTo(say) {
+export function moveProgress(showProgress) {
   return (step, { folder = '', ...more } = {}) =>
-  say(t(`moveVault.step.${step}`, { ...more, folder: folderName(String(folder)) }))
+  showProgress(t(`moveVault.step.${step}`, { ...more, folder: folderName(String(folder)) }))
 }
 
 /**
@@ -86,19 +86,19 @@ return form(t('continue'), submit, await vaultChoice(session, t('moveVault.to'),
  * @param {Session} session
  * @param {{ movable: Permit[], shaped: Permit[], ending: number, unreadable?: number }} grants
  * @param {{ from: string, to: string }} names
- * @param {(grant: Permit) => boolean} ticked
+ * @param {(grant: Permit) => boolean} isChecked
  * @param {string} hint
  */
-export function grantChoice(session, { movable, shaped, ending: count, unreadable = 0 }, names, ticked, hint) {
+export function grantChoice(session, { movable, shaped: unsupported, ending: endingCount, unreadable = 0 }, names, isChecked, hint) {
   return [
-  count > 0 && notice('warning', t('moveVault.ending', { count })),
+  endingCount > 0 && notice('warning', t('moveVault.ending', { count: endingCount })),
   unreadable > 0 && notice('warning', t('unreadable.move', { count: unreadable })),
-  shaped.length > 0 &&
-    notice('warning', t('moveVault.shaped', { ...names, companies: listOf([...new Set(shaped.map(granteeName))]) })),
+  unsupported.length > 0 &&
+    notice('warning', t('moveVault.shaped', { ...names, companies: listOf([...new Set(unsupported.map(granteeName))]) })),
   movable.length > 0 && [
     choices({ legend: t('moveVault.keep'), name: 'keep', several: true }, movable.map((grant) => ({
-      value: grant.name, label: granteeName(grant), checked: ticked(grant),
-      detail: dotted(sharedIn(session, grant), ending(grant)),
+      value: grant.name, label: granteeName(grant), checked: isChecked(grant),
+      detail: joinWithDots(sharedIn(session, grant), expiryText(grant)),
     }))),
     note(hint),
   ],
@@ -111,5 +111,5 @@ export function grantChoice(session, { movable, shaped, ending: count, unreadabl
  */
 export function findingsNotices(findings) {
   return Object.entries(findings).map(([kind, names]) =>
-    names.size > 0 && notice('warning', t(`moveVault.found.${kind}`, { names: someOf([...names]) })))
+    names.size > 0 && notice('warning', t(`moveVault.found.${kind}`, { names: shortFileList([...names]) })))
 }

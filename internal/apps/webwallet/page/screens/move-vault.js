@@ -8,39 +8,39 @@ import { nameOf } from '../model/parties.js'
 import { actions, button, form, link } from '../ui/actions.js'
 import { confirm } from '../ui/dialog.js'
 import { explain } from '../ui/errors.js'
-import { alertBox, card, choices, empty, list, note, notice, page, paragraph, points, row } from '../ui/parts.js'
-import { go, redraw, show } from '../ui/router.js'
+import { alertBox, card, choices, emptyState, list, note, notice, page, paragraph, points, row } from '../ui/parts.js'
+import { navigate, redraw, show } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { folderName } from '../ui/words.js'
-import { needSheet } from './add-sheet.js'
-import { amount, destinationForm, findingsNotices, grantChoice, namesOf, progressTo, someOf, sourceForm } from './move-parts.js'
+import { sheetRequiredPage } from './add-sheet.js'
+import { destinationForm, findingsNotices, grantChoice, moveProgress, shortFileList, sizeSummary, sourceForm, vaultNames } from './move-parts.js'
 
 /** @import { Note, Unfinished } from '../model/move-state.js' */
 /** @import { Agree, Offer } from '../model/move-vault.js' */
 /** @import { Permit } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
 
 /** @param {Context} context */
-export default async function moveVault({ session, signal }) {
-  const { moves, silent } = await unfinished(session)
-  const open = moves.find(({ inferred }) => !inferred)
-  if (open) return interrupted(session, open, signal)
+export default async function moveVaultScreen({ session, signal }) {
+  const { moves, silent: unreachable } = await unfinished(session)
+  const pending = moves.find(({ inferred }) => !inferred)
+  if (pending) return resumeStep(session, pending, signal)
 
   const head = { title: t('moveVault.title'), back: '#/data' }
   const strands = session.strands.map(({ strand }) => strand)
 const providers = [...new Set(strands.map((strand) => strand.provider))]
-const notices = await Promise.all([...[...silent].map((provider) => unreachableNotice(session, provider)), ...moves.map((leftover) => leftoverNotice(session, leftover, signal))])
+const notices = await Promise.all([...[...unreachable].map((provider) => unreachableNotice(session, provider)), ...moves.map((leftover) => leftoverNotice(session, leftover, signal))])
 const fromCopyLink = list(row({ icon: 'download', href: '#/move-vault/copy', title: t('moveCopy.title'), detail: t('moveCopy.hint') }))
-if (providers.length === 0) return page(head, empty('vault', paragraph(t('moveVault.none'))), fromCopyLink)
+if (providers.length === 0) return page(head, emptyState('vault', paragraph(t('moveVault.none'))), fromCopyLink)
 
-const sheetPage = needSheet({ session }, 'move')
+const sheetPage = sheetRequiredPage({ session }, 'move')
 if (sheetPage) return sheetPage
 /** @param {string} from */
 async function destinationStep(from) {
 const lead = t('moveVault.lead', { vault: await nameOf(session, from) })
-const choice = await destinationForm(session, strands, from, (wanted) => whatFollows(session, wanted, signal))
+const choice = await destinationForm(session, strands, from, (intent) => confirmStep(session, intent, signal))
 return page({ ...head, lead }, notices, choice, fromCopyLink)
 }
 if (providers.length === 1) return destinationStep(providers[0])
@@ -62,55 +62,55 @@ return notice('warning', t('moveVault.silent', { vault: await nameOf(session, pr
  * @param {AbortSignal} signal
  */
 async function leftoverNotice(session, leftover, signal) {
-const names = await namesOf(session, leftover)
-const inspect = async () => show(await interrupted(session, leftover, signal))
+const names = await vaultNames(session, leftover)
+const inspect = async () => show(await resumeStep(session, leftover, signal))
 return notice('info', paragraph(t(`moveVault.left.${leftover.stage}`, names)), actions(button(t('moveVault.look'), inspect)))
 }
 
 /**
  * Says what the move will do, and asks which grants to keep.
  * @param {Session} session
- * @param {Omit<Note, 'keep'>} wanted
+ * @param {Omit<Note, 'keep'>} intent
  * @param {AbortSignal} signal
  */
-async function whatFollows(session, wanted, signal) {
-  const found = await survey(session, wanted)
-const names = await namesOf(session, wanted)
-  return page({ title: t('moveVault.confirm', names), lead: amount(found.strands.length, found.room) },
+async function confirmStep(session, intent, signal) {
+  const inventory = await survey(session, intent)
+const names = await vaultNames(session, intent)
+  return page({ title: t('moveVault.confirm', names), lead: sizeSummary(inventory.strands.length, inventory.room) },
     card(points([
       ['folder', t('moveVault.copies', names)],
       ['key', t('moveVault.carries')],
       ['trash', t('moveVault.deletes', names)],
       ['clock', t('moveVault.resumes')],
     ])),
-    found.final && notice('warning', t('moveVault.final', names)),
-    found.earlier && notice('info', t('moveVault.earlier', names)),
+    inventory.final && notice('warning', t('moveVault.final', names)),
+    inventory.earlier && notice('info', t('moveVault.earlier', names)),
     form({ text: t('moveVault.go'), beside: [link(t('cancel'), '#/data')] },
-      (data, say) => run(session, { ...wanted, strands: found.strands }, data, say, signal),
-      grantChoice(session, found, names, () => true, t('moveVault.keep.note'))))
+      (data, showProgress) => runMove(session, { ...intent, strands: inventory.strands }, data, showProgress, signal),
+      grantChoice(session, inventory, names, () => true, t('moveVault.keep.note'))))
 }
 
 /**
  * Carries out the move, and shows its result.
  * @param {Session} session
- * @param {Omit<Note, 'keep'>} wanted
+ * @param {Omit<Note, 'keep'>} intent
  * @param {FormData} data of a form with grantChoice
- * @param {Say} say
+ * @param {ShowProgress} showProgress
  * @param {AbortSignal} signal
  */
-async function run(session, wanted, data, say, signal) {
-  const plan = { ...wanted, keep: data.getAll('keep').map(String), asked: session.now() }
+async function runMove(session, intent, data, showProgress, signal) {
+  const plan = { ...intent, keep: data.getAll('keep').map(String), asked: session.now() }
   const signer = plan.keep.length > 0 ? await session.grantSigner() : undefined
-  const { dropped, findings, stay } = await move(session, plan, { signer, progress: progressTo(say), agree, offer })
-  const names = await namesOf(session, plan)
+  const { dropped, findings, stay: leftBehind } = await move(session, plan, { signer, progress: moveProgress(showProgress), agree: confirmDeletion, offer: offerToFetch })
+  const names = await vaultNames(session, plan)
   if (signal.aborted) return // the holder has gone on to another screen
 
-const remainingFolders = stay.map(({ folder, damaged }) => {
-const words = { ...names, folder: folderName(folder), names: someOf(damaged) }
-return notice('warning', t(damaged.length > 0 ? 'moveVault.stays.damaged' : 'moveVault.stays', words))
+const remainingFolders = leftBehind.map(({ folder, damaged }) => {
+const parameters = { ...names, folder: folderName(folder), names: shortFileList(damaged) }
+return notice('warning', t(damaged.length > 0 ? 'moveVault.stays.damaged' : 'moveVault.stays', parameters))
 })
   show(page({ title: t('moveVault.done', names) },
-    stay.length === 0 && notice('good', t('moveVault.done.body', names)),
+    leftBehind.length === 0 && notice('good', t('moveVault.done.body', names)),
 remainingFolders,
     dropped > 0 && notice('warning', t('moveVault.dropped', { count: dropped })),
     findingsNotices(findings),
@@ -118,44 +118,44 @@ remainingFolders,
 }
 
 /** @type {Agree} */
-function agree({ vault, folder, damaged }) {
-  const words = { vault, folder: folderName(folder), names: someOf(damaged) }
-  const body = t(damaged.length > 0 ? 'moveVault.agree.damaged' : 'moveVault.agree.final', words)
+function confirmDeletion({ vault, folder, damaged }) {
+  const parameters = { vault, folder: folderName(folder), names: shortFileList(damaged) }
+  const body = t(damaged.length > 0 ? 'moveVault.agree.damaged' : 'moveVault.agree.final', parameters)
   const yes = t('moveVault.agree.yes')
 const no = t('moveVault.agree.no')
-  return confirm({ title: t('moveVault.agree', words), body, yes, no, danger: true })
+  return confirm({ title: t('moveVault.agree', parameters), body, yes, no, danger: true })
 }
 
 /**
  * Offers to resume or cancel an interrupted move.
  * @param {Session} session
- * @param {Unfinished} open
+ * @param {Unfinished} pending
  * @param {AbortSignal} signal
  */
-async function interrupted(session, open, signal) {
-  const { from, to, stage, traces, inferred } = open
-  const names = await namesOf(session, open)
+async function resumeStep(session, pending, signal) {
+  const { from, to, stage, traces, inferred } = pending
+  const names = await vaultNames(session, pending)
   const title = t(stage === 'undone' ? 'moveVault.resume.undone' : 'moveVault.resume.title')
   const head = { title, lead: t(`moveVault.${stage}`, names), back: '#/data' }
-const onGiveUp = () => end(session, open, signal)
+const onGiveUp = () => cancelMove(session, pending, signal)
 
 const lastPlan = noteOf(session)
 const savedPlan = lastPlan?.from === from && lastPlan.to === to ? lastPlan : undefined
   const strands = traces.map(({ strand, other }) => (stage === 'after' ? { ...strand, ...other } : strand))
 const notStarted = (savedPlan?.strands ?? []).filter(({ id }) => !strands.some((strand) => strand.id === id))
-const wanted = { from, to, strands: [...strands, ...notStarted], invitation: savedPlan?.invitation }
+const intent = { from, to, strands: [...strands, ...notStarted], invitation: savedPlan?.invitation }
 
   if (stage === 'undone') {
-    const afterAll = button(t('moveVault.afterAll', names), async () => show(await whatFollows(session, wanted, signal)))
+    const moveAnyway = button(t('moveVault.afterAll', names), async () => show(await confirmStep(session, intent, signal)))
 const fetchBack = button(t('moveVault.fetch'), onGiveUp, { kind: 'primary' })
-return page(head, note(t('moveVault.undone.note', names)), actions(fetchBack, !inferred && afterAll))
+return page(head, note(t('moveVault.undone.note', names)), actions(fetchBack, !inferred && moveAnyway))
 }
 
 const giveUp = button(t('moveVault.abandon'), onGiveUp)
-  let found
+  let inventory
   try {
     for (const { unreached } of traces) if (unreached) throw unreached
-    found = await survey(session, wanted)
+    inventory = await survey(session, intent)
   } catch (error) {
     return page(head, alertBox(explain(error)),
       actions(button(t('again'), redraw, { kind: 'primary' }),
@@ -165,34 +165,34 @@ const giveUp = button(t('moveVault.abandon'), onGiveUp)
  * Checks the grants that the holder chose to keep, and those issued since.
  * @param {Permit} permit
  */
-const ticked = ({ name, content }) => !savedPlan || savedPlan.keep.includes(name) || content.iat > (savedPlan.asked ?? Infinity)
+const isChecked = ({ name, content }) => !savedPlan || savedPlan.keep.includes(name) || content.iat > (savedPlan.asked ?? Infinity)
   return page(head,
-    found.final && notice('warning', t('moveVault.final', names)),
+    inventory.final && notice('warning', t('moveVault.final', names)),
     form({ text: t('moveVault.goOn'), beside: [!inferred && giveUp] },
-      (data, say) => run(session, { ...wanted, strands: found.strands }, data, say, signal),
-      grantChoice(session, found, names, ticked, t('moveVault.keep.note'))))
+      (data, showProgress) => runMove(session, { ...intent, strands: inventory.strands }, data, showProgress, signal),
+      grantChoice(session, inventory, names, isChecked, t('moveVault.keep.note'))))
 }
 
 /**
  * Gives a move up, or ends one that was undone.
  * @param {Session} session
- * @param {Unfinished} open
+ * @param {Unfinished} pending
  * @param {AbortSignal} signal
  */
-async function end(session, open, signal) {
-  const names = await namesOf(session, open)
+async function cancelMove(session, pending, signal) {
+  const names = await vaultNames(session, pending)
   const question = { title: t('moveVault.abandon.title'), yes: t('moveVault.abandon'), danger: true }
-if (open.stage !== 'undone') {
-const confirmed = await confirm({ ...question, body: t(`moveVault.abandon.${open.stage}`, names) })
+if (pending.stage !== 'undone') {
+const confirmed = await confirm({ ...question, body: t(`moveVault.abandon.${pending.stage}`, names) })
 if (!confirmed) return
 }
-if (open.stage === 'after') {
-await abandon(session, open)
-return go('#/data', { replace: true })
+if (pending.stage === 'after') {
+await abandon(session, pending)
+return navigate('#/data', { replace: true })
 }
 
   const leave = () => confirm({ ...question, body: t('moveVault.abandon.silent', names) })
-  const { done, findings } = await cancel(session, open, { offer, leave, agree })
+  const { done, findings } = await cancel(session, pending, { offer: offerToFetch, leave, agree: confirmDeletion })
   if (signal.aborted) return
   if (!done) return redraw()
   show(page({ title: t('moveVault.cancelled', names) }, findingsNotices(findings),
@@ -203,13 +203,13 @@ return go('#/data', { replace: true })
  * Asks whether to fetch or drop files that exist only at the vault that is being left.
  * @type {Offer}
  */
-async function offer({ vault, folder, names, final, late }) {
-  const words = { vault, folder: folderName(folder), names: someOf(names) }
+async function offerToFetch({ vault, folder, names, final, late }) {
+  const parameters = { vault, folder: folderName(folder), names: shortFileList(names) }
   const choice = choices({ legend: t('moveVault.offer.choice'), name: 'fetch' }, ['fetch', 'drop'].map((value) =>
     ({ value, label: t(`moveVault.offer.${value}`), checked: value === 'fetch' })))
-  const body = [paragraph(t(late ? 'moveVault.offer.late' : 'moveVault.offer.body', words)), choice,
-    note(t('moveVault.offer.then', words)), final && notice('warning', t('deleted.final', words))]
-  const confirmed = await confirm({ title: t('moveVault.offer', words), body, yes: t('continue') })
+  const body = [paragraph(t(late ? 'moveVault.offer.late' : 'moveVault.offer.body', parameters)), choice,
+    note(t('moveVault.offer.then', parameters)), final && notice('warning', t('deleted.final', parameters))]
+  const confirmed = await confirm({ title: t('moveVault.offer', parameters), body, yes: t('continue') })
 if (!confirmed) return undefined
 
   return choice.querySelector('[value=fetch]:checked') ? 'fetch' : 'drop'

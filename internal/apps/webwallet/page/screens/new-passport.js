@@ -4,10 +4,10 @@ import { beginPassport, dropPasskey, endBegun, handOver } from '../model/handove
 import { Problem } from '../model/problem.js'
 import { main, show } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { newSheet } from './add-sheet.js'
-import { acceptsKeysInBrowser, openSession, passkeyName } from './sign-in.js'
+import { newSheetPage } from './add-sheet.js'
+import { confirmKeysInBrowser, openSession, passkeyName } from './sign-in.js'
 
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
 
 /**
@@ -15,20 +15,20 @@ import { acceptsKeysInBrowser, openSession, passkeyName } from './sign-in.js'
  * A call after it has succeeded creates another passport. The returned device can sign a grant without a second prompt.
  * @param {Pick<Context, 'host' | 'signal'>} context
  * @param {string} country
- * @param {Say} say
+ * @param {ShowProgress} showProgress
  */
-export async function newPassport({ host, signal }, country, say) {
-  say(t('begin.creating'))
-  const { begun, device, given } = await beginPassport(host, country, passkeyName)
-  if (given || device.backedUp) {
-    await handOver(host, begun, device)
+export async function newPassport({ host, signal }, country, showProgress) {
+  showProgress(t('begin.creating'))
+  const { begun: pending, device, given: handedOver } = await beginPassport(host, country, passkeyName)
+  if (handedOver || device.backedUp) {
+    await handOver(host, pending, device)
 } else {
-const accepted = device.inBrowser ? await acceptsKeysInBrowser() : true
+const accepted = device.inBrowser ? await confirmKeysInBrowser() : true
 if (!accepted) {
-    await dropPasskey(begun)
+    await dropPasskey(pending)
     throw new Problem('error.begin.stopped')
 }
-    await sheetAtOnce({ host, signal }, begun.id, (sheet) => handOver(host, begun, device, sheet))
+    await showSheetPages({ host, signal }, pending.id, (sheet) => handOver(host, pending, device, sheet))
   }
   const session = await openSession(host, device)
   session.isNew = true
@@ -40,24 +40,24 @@ if (!accepted) {
  * Shows the sheet's pages in the place of the present screen, and then puts that back.
  * @param {Pick<Context, 'host' | 'signal'>} context
  * @param {string} id the passport
- * @param {(multikey: string) => Promise<void>} add
+ * @param {(multikey: string) => Promise<void>} addKey
  * @returns {Promise<void>}
  */
-async function sheetAtOnce({ host, signal }, id, add) {
-  const before = /** @type {HTMLElement} */ (main.firstElementChild)
+async function showSheetPages({ host, signal }, id, addKey) {
+  const previousScreen = /** @type {HTMLElement} */ (main.firstElementChild)
   await new Promise((resolve, reject) => {
-    const left = () => reject(new Problem('error.begin.stopped'))
-    signal.addEventListener('abort', left)
+    const onAbort = () => reject(new Problem('error.begin.stopped'))
+    signal.addEventListener('abort', onAbort)
     /**
      * @param {string} multikey
-     * @param {Say} say
+     * @param {ShowProgress} showProgress
      */
-const adding = (multikey, say) => {
-      say(t('addSheet.adding'))
-      return add(multikey)
+const addWithProgress = (multikey, showProgress) => {
+      showProgress(t('addSheet.adding'))
+      return addKey(multikey)
     }
-    newSheet(host, id, adding, () => resolve(undefined), t('addSheet.now'))
-      .then((screen) => (signal.aborted ? left() : show(screen)), reject)
+    newSheetPage(host, id, addWithProgress, () => resolve(undefined), t('addSheet.now'))
+      .then((screen) => (signal.aborted ? onAbort() : show(screen)), reject)
   })
-  show(before)
+  show(previousScreen)
 }

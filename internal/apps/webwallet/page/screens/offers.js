@@ -6,11 +6,11 @@ import { checked, lastOffers, offersOf } from '../model/offers.js'
 import { actions, button, link } from '../ui/actions.js'
 import { h, replace } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
-import { paged } from '../ui/lists.js'
-import { alertBox, badge, empty, list, note, notice, page, paragraph, row, section, stack } from '../ui/parts.js'
+import { pagedList } from '../ui/lists.js'
+import { alertBox, badge, emptyState, list, note, notice, page, paragraph, row, section, stack } from '../ui/parts.js'
 import { date, t } from '../ui/text.js'
-import { dotted, kindName, linkName, listOf, recordsIn, reward } from '../ui/words.js'
-import { accredited, chosenTerms, isFault, linksAsked } from './consent.js'
+import { joinWithDots, kindName, linkName, listOf, recordsIn, rewardText } from '../ui/words.js'
+import { accreditedBadge, chosenTerms, isInvalidRequest, linksAsked } from './consent.js'
 import { answerForm } from './request.js'
 
 /** @import { Ranked } from '../../../../../registry/client/js/matching.js' */
@@ -22,25 +22,25 @@ import { answerForm } from './request.js'
 
 /** @param {Context} context */
 export default function offersScreen({ session, signal, params: [company, id] }) {
-return company ? one(session, company, id, signal) : all(session)
+return company ? offerPage(session, company, id, signal) : offerList(session)
 }
 
 /** @param {Session} session */
-async function all(session) {
+async function offerList(session) {
   const { ranked, grantOf, wishError } = await offersOf(session)
 /** @param {Ranked} ranked */
 const matches = ({ wishes, tags }) => wishes.length + tags.length > 0
-  const hers = ranked.filter(matches)
-const others = ranked.filter((r) => !matches(r))
-  /** @param {Ranked[]} some */
-const rows = (some) => Promise.all(some.map((r) => offerRow(session, r, grantOf(r.offer))))
+  const matching = ranked.filter(matches)
+const others = ranked.filter((entry) => !matches(entry))
+  /** @param {Ranked[]} batch */
+const rows = (batch) => Promise.all(batch.map((entry) => offerRow(session, entry, grantOf(entry.offer))))
   return page({ title: t('offers.title'), lead: t('offers.lead'), back: '#/benefits' },
     Boolean(wishError) && notice('warning', h('strong', null, t('offers.noWishes')), ' ', explain(wishError)),
-    ranked.length === 0 && empty('tag', paragraph(t('offers.none'))),
-    ranked.length > 0 && section(t('offers.hers', { count: hers.length }),
-      hers.length > 0 ? await paged(hers, rows) : note(t('offers.noMatch'))),
+    ranked.length === 0 && emptyState('tag', paragraph(t('offers.none'))),
+    ranked.length > 0 && section(t('offers.hers', { count: matching.length }),
+      matching.length > 0 ? await pagedList(matching, rows) : note(t('offers.noMatch'))),
     list(row({ icon: 'star', href: '#/wishes', title: t('wishes.title'), detail: t('wishes.hint') })),
-    others.length > 0 && section(t('offers.others', { count: others.length }), await paged(others, rows)),
+    others.length > 0 && section(t('offers.others', { count: others.length }), await pagedList(others, rows)),
     ranked.length > 0 && note(t('offers.order')))
 }
 
@@ -66,9 +66,9 @@ async function offerRow(session, { offer: listed, wishes, tags }, grant) {
   const offer = await checked(session, listed).catch(() => undefined)
   if (!offer) return row({ icon: 'warning', title: t('offers.refused'), detail: t('offers.refused.note') })
 
-const description = dotted(listed.company.record?.name, listOf([...dataIn(offer), ...linksIn(offer)]))
+const description = joinWithDots(listed.company.record?.name, listOf([...dataIn(offer), ...linksIn(offer)]))
 const badges = [
-        offer.permission.consideration && badge(reward(offer.permission), 'good'),
+        offer.permission.consideration && badge(rewardText(offer.permission), 'good'),
         grant && badge(t('offers.accepted'), 'info'),
         wishes.map((wish) => badge(t('offers.wish', { wish }))),
 tags.map((tag) => badge(`#${tag}`))]
@@ -84,20 +84,20 @@ detail: [h('div', { class: 'clamp' }, description), h('span', { class: 'marks' }
  * @param {string} id
  * @param {AbortSignal} signal
  */
-async function one(session, company, id, signal) {
+async function offerPage(session, company, id, signal) {
   const { ranked, grantOf, classes } = await lastOffers(session)
   const listed = ranked.find(({ offer }) => offer.company.id === company && offer.id === id)?.offer
   /** @param {string} key */
-const refused = (key) =>
+const errorPage = (key) =>
     page({ title: t('offers.refused'), back: '#/offers' }, alertBox(t(key)))
-  if (!listed) return refused('offers.gone')
+  if (!listed) return errorPage('offers.gone')
 
   let offer
   try {
     offer = await checked(session, listed)
   } catch (error) {
-    if (!isFault(error)) throw error
-    return refused(error.reason === 'expired' ? 'offers.gone' : 'offers.refused.note')
+    if (!isInvalidRequest(error)) throw error
+    return errorPage(error.reason === 'expired' ? 'offers.gone' : 'offers.refused.note')
   }
   const { name = company, domain } = listed.company.record ?? {}
   const decision = new Decision(offer)
@@ -108,10 +108,10 @@ const refused = (key) =>
         icon: 'building',
         title: name,
         detail: [h('div', null, domain),
-          h('span', { class: 'marks' }, accredited(company))],
+          h('span', { class: 'marks' }, accreditedBadge(company))],
       })),
     chosenTerms(decision, name, classes),
-    answer(session, offer, name, decision, signal, grantOf(listed)))
+    answerArea(session, offer, name, decision, signal, grantOf(listed)))
 }
 
 /**
@@ -124,42 +124,42 @@ const refused = (key) =>
  * @param {AbortSignal} signal
  * @param {Permit} [grant] as last seen
  */
-function answer(session, offer, company, decision, signal, grant) {
-  const place = stack()
-  const choose = async () => {
+function answerArea(session, offer, company, decision, signal, grant) {
+  const area = stack()
+  const showForm = async () => {
     const earlier = await earlierYes(session, offer)
 // Declining an offer leads back to the list, not to the company.
-    const staying = Object.assign(offer, { denied: () => '#/offers' })
-    replace(place, earlier ? accepted(earlier) : await answerForm(session, staying, company, decision, signal))
+    const request = Object.assign(offer, { denied: () => '#/offers' })
+    replace(area, earlier ? acceptedView(earlier) : await answerForm(session, request, company, decision, signal))
 
-    const first = /** @type {HTMLElement | null} */ (place.querySelector('h2, .notice'))
-    first?.setAttribute('tabindex', '-1')
-    first?.focus()
+    const heading = /** @type {HTMLElement | null} */ (area.querySelector('h2, .notice'))
+    heading?.setAttribute('tabindex', '-1')
+    heading?.focus()
   }
   // The company hears of a yes only through the holder's browser, which may not have got there.
-  const tell = async () => {
+  const notifyCompany = async () => {
     const earlier = await earlierYes(session, offer)
     if (earlier) location.assign(offer.approved(earlier))
-    else await choose()
+    else await showForm()
   }
-  const compare = link(t('continue'), `#/compare/${offer.company}`, { kind: 'primary' })
+  const compareLink = link(t('continue'), `#/compare/${offer.company}`, { kind: 'primary' })
   /**
    * @param {Permit} grant
    * @returns {Children}
    */
-  const accepted = ({ name }) => [
+  const acceptedView = ({ name }) => [
     notice('good', t('offers.accepted.note')),
-    actions(hasQuestions(offer) ? compare : button(t('offers.tell', { company }), tell, { kind: 'primary' }),
+    actions(hasQuestions(offer) ? compareLink : button(t('offers.tell', { company }), notifyCompany, { kind: 'primary' }),
       link(t('request.see'), `#/permissions/${name}`)),
     !hasQuestions(offer) && note(t('offers.tell.note', { company })),
   ]
 if (grant) {
-replace(place, accepted(grant))
+replace(area, acceptedView(grant))
 } else if (hasQuestions(offer)) {
-replace(place, actions(compare))
+replace(area, actions(compareLink))
 } else {
-const chooseButton = button(t('offers.choose'), choose, { kind: 'primary' })
-replace(place, actions(chooseButton), note(t('offers.private', { company })))
+const chooseButton = button(t('offers.choose'), showForm, { kind: 'primary' })
+replace(area, actions(chooseButton), note(t('offers.private', { company })))
 }
-  return place
+  return area
 }

@@ -4,9 +4,9 @@ import { Problem } from '../model/problem.js'
 import { form } from '../ui/actions.js'
 import { h } from '../ui/dom.js'
 import { field, page } from '../ui/parts.js'
-import { go } from '../ui/router.js'
+import { navigate } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { isFault } from './consent.js'
+import { isInvalidRequest } from './consent.js'
 
 export default function pasteScreen() {
 const input = h('textarea', { name: 'link', rows: 5, spellcheck: 'false', autocapitalize: 'none' })
@@ -17,8 +17,8 @@ return page({ title: t('paste.title'), lead: t('paste.lead'), back: '#/permissio
 function openRequest(data) {
 try {
 const request = GrantRequest.fromLink(String(data.get('link')))
-return go(`#request=${request.text}`)
+return navigate(`#request=${request.text}`)
       } catch (error) {
-        throw isFault(error) ? new Problem(`error.request.${error.reason}`) : error
+        throw isInvalidRequest(error) ? new Problem(`error.request.${error.reason}`) : error
       }
 }

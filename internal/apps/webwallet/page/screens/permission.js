@@ -9,11 +9,11 @@ import { claimFacts } from '../ui/claims.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
 import { card, facts, notice, page, section } from '../ui/parts.js'
-import { go, redraw } from '../ui/router.js'
+import { navigate, redraw } from '../ui/router.js'
 import { terms } from '../ui/terms.js'
 import { date, dateTime, t } from '../ui/text.js'
-import { days, ending, folderAt, granteeName, linkName, listOf, statusBadge } from '../ui/words.js'
-import { stop } from './company.js'
+import { days, expiryText, folderAt, granteeName, linkName, listOf, statusBadge } from '../ui/words.js'
+import { revokeGrant } from './company.js'
 import { owedCard } from './owed-card.js'
 import { unreadableSection } from './unreadable.js'
 
@@ -22,7 +22,7 @@ import { unreadableSection } from './unreadable.js'
 /** @import { Context } from '../ui/router.js' */
 
 /** @param {Context} context */
-export default async function permission({ session, host, params: [name], signal }) {
+export default async function permissionScreen({ session, host, params: [name], signal }) {
   const [listing, { classes }] = await Promise.all([Listing.open(session), host.file('vocabulary.json')])
 const related = await listing.named([name])
 const grant = related.find((candidate) => candidate.name === name)
@@ -38,7 +38,7 @@ const chain = withPredecessors(grant)
 const original = chain[chain.length - 1]
 const readsWholeFolders = !content.shapes && content.paths.length > 0 && content.actions.includes('read')
   return page({ title: company, back: '#/permissions' },
-    h('div', { class: 'marks' }, statusBadge(grant), ending(grant)),
+    h('div', { class: 'marks' }, statusBadge(grant), expiryText(grant)),
     status !== 'live' && notice(ended ? 'info' : 'warning', t(`why.${status}`, { company, vault })),
 grantActions(session, grant),
     unreadable,
@@ -67,8 +67,8 @@ return chain
  */
 function grantActions(session, grant) {
 const { status, ended } = grant
-const [next] = grant.successors
-const isRenewable = ['live', 'expired', 'key-gone'].includes(status) && !next
+const [successor] = grant.successors
+const isRenewable = ['live', 'expired', 'key-gone'].includes(status) && !successor
 async function resume() {
         await session.askPasskey()
         await confirmGrant(session, grant)
@@ -76,9 +76,9 @@ async function resume() {
         await redraw()
 }
 return actions(
-      !ended && button(t('grant.revoke.long'), () => stop(session, grant), { kind: 'danger' }),
-status === 'paused' && button(t('grant.confirm'), resume), isRenewable && button(t('grant.renew'), () => prolong(session, grant)),
-next && link(t('grant.next'), `#/permissions/${next.name}`))
+      !ended && button(t('grant.revoke.long'), () => revokeGrant(session, grant), { kind: 'danger' }),
+status === 'paused' && button(t('grant.confirm'), resume), isRenewable && button(t('grant.renew'), () => confirmAndRenew(session, grant)),
+successor && link(t('grant.next'), `#/permissions/${successor.name}`))
 }
 
 /**
@@ -101,17 +101,17 @@ return Promise.all(sections)
  * @param {Session} session
  * @param {Permit} grant
  */
-async function prolong(session, grant) {
+async function confirmAndRenew(session, grant) {
   const links = grant.shown ? presentLinks(grant, await listLinks(session)) : undefined
   if (grant.shown && !links) throw new Problem('error.grant.link')
 
-  const life = firstLife(grant)
+  const lifetime = firstLife(grant)
   const body = t('grant.renew.body',
-    { company: granteeName(grant), days: days(life / day), date: date((session.now() + life) * 1000) })
+    { company: granteeName(grant), days: days(lifetime / day), date: date((session.now() + lifetime) * 1000) })
   const confirmed = await confirm({ title: t('grant.renew.title'), body, yes: t('grant.renew') })
 if (!confirmed) return
 
-  const next = await renew(session, grant, await session.grantSigner(), links)
+  const successor = await renew(session, grant, await session.grantSigner(), links)
   toast(t('grant.renewed'))
-  await go(`#/permissions/${next.name}`, { replace: true })
+  await navigate(`#/permissions/${successor.name}`, { replace: true })
 }

@@ -4,14 +4,14 @@ import { Listing } from '../model/listing.js'
 import { describe } from '../model/permissions.js'
 import { earned } from '../model/receipts.js'
 import { button } from '../ui/actions.js'
-import { h, renew, replace } from '../ui/dom.js'
-import { grantRow, summary } from '../ui/grants.js'
-import { firstRows, missing, paged } from '../ui/lists.js'
-import { empty, list, note, page, paragraph, row, section, stack } from '../ui/parts.js'
+import { h, replace, replaceKeepingFocus } from '../ui/dom.js'
+import { grantRow, grantSummary } from '../ui/grants.js'
+import { firstPageSize, pagedList, unreachableNotices } from '../ui/lists.js'
+import { emptyState, list, note, page, paragraph, row, section, stack } from '../ui/parts.js'
 import { whenShown } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { granteeName } from '../ui/words.js'
-import { stopAll, unconfirmed } from './company.js'
+import { revokeCompany, unconfirmedNotices } from './company.js'
 import { owedCard, owedFrame } from './owed-card.js'
 import { offerTakeOut } from './take-out.js'
 import { unreadableSection } from './unreadable.js'
@@ -22,10 +22,10 @@ import { unreadableSection } from './unreadable.js'
 /** @import { Context } from '../ui/router.js' */
 
 /** @param {Context} context */
-export default async function permissions({ session, signal }) {
+export default async function permissionsScreen({ session, signal }) {
 const partial = /** @type {PromiseWithResolvers<Listing>} */ (Promise.withResolvers())
 const complete = Listing.open(session, partial.resolve)
-  const waiting = unconfirmed(session, signal)
+  const notices = unconfirmedNotices(session, signal)
 const listing = await Promise.race([complete, partial.promise])
 
 const body = stack()
@@ -33,17 +33,17 @@ if (listing.short) {
 replace(body, await completeView(session, complete, signal))
 } else {
 // Show the newest grants at once, and all of them when they have loaded.
-const newest = await listing.newest(firstRows)
+const newest = await listing.newest(firstPageSize)
 replace(body, await overview(session, newest, false, signal))
 whenShown(signal, async () => {
 const parts = await completeView(session, complete, signal)
 // Wait for a running action, whose row must stay to show its error.
     while (body.querySelector('[aria-busy]') && !signal.aborted) await new Promise(requestAnimationFrame)
-    if (!signal.aborted) renew(body, parts)
+    if (!signal.aborted) replaceKeepingFocus(body, parts)
   })
 }
   return page({ title: t('tab.permissions'), lead: !body.querySelector('.empty') && t('permissions.lead') },
-    await waiting,
+    await notices,
     body,
     list(row({ icon: 'plus', href: '#/request', title: t('paste.title'), detail: t('paste.hint') })))
 }
@@ -57,16 +57,16 @@ const parts = await completeView(session, complete, signal)
 async function completeView(session, listingPromise, signal) {
 const listing = await listingPromise
 const grants = await listing.all(signal)
-const { unreached, former, unreadable } = listing
-    const kept = await keptAt(session, unreached)
-    const unsure = [...kept.map(({ content }) => content.grantee.id), ...unreadable.flatMap(({ company }) => company ?? [])]
+const { unreached, former: formerVaults, unreadable } = listing
+    const storedGrants = await keptAt(session, unreached)
+    const uncertain = [...storedGrants.map(({ content }) => content.grantee.id), ...unreadable.flatMap(({ company }) => company ?? [])]
 if (signal.aborted) return undefined
 return [
-      silentVaults(session, unreached),
+      unreachableVaults(session, unreached),
       await unreadableSection(session, unreadable),
-      await overview(session, grants, true, signal, unsure),
-      grants.length + unreadable.length + unreached.length === 0 && empty('key', paragraph(t('permissions.none'))),
-      former.map(({ name }) => note(t('permissions.unreached', { vault: name }))),
+      await overview(session, grants, true, signal, uncertain),
+      grants.length + unreadable.length + unreached.length === 0 && emptyState('key', paragraph(t('permissions.none'))),
+      formerVaults.map(({ name }) => note(t('permissions.unreached', { vault: name }))),
     ]
   }
 
@@ -75,13 +75,13 @@ return [
  * @param {Session} session
  * @param {Unreached[]} unreached
  */
-function silentVaults(session, unreached) {
-  const silent = session.strands.map(({ strand }) => strand).filter((s) => unreached.some((u) => u.provider === s.provider))
+function unreachableVaults(session, unreached) {
+  const folders = session.strands.map(({ strand }) => strand).filter((strand) => unreached.some((vault) => vault.provider === strand.provider))
   return [
-    missing(unreached, 'permissions.unreached'),
-    silent.length > 0 && list(row({
+    unreachableNotices(unreached, 'permissions.unreached'),
+    folders.length > 0 && list(row({
       title: t('takeOut.need'),
-      end: button(t('takeOut.how'), () => offerTakeOut(session, silent)),
+      end: button(t('takeOut.how'), () => offerTakeOut(session, folders)),
     })),
   ]
 }
@@ -91,26 +91,26 @@ function silentVaults(session, unreached) {
  * no company counts as ended.
  * @param {Session} session
  * @param {Permit[]} grants
- * @param {boolean} whole
+ * @param {boolean} isComplete
  * @param {AbortSignal} signal
- * @param {string[]} [unsure] companies with an unreadable grant, or one at a silent vault. They do not count as ended
+ * @param {string[]} [uncertain] companies with an unreadable grant, or one at a silent vault. They do not count as ended
  *   either
  */
-async function overview(session, grants, whole, signal, unsure = []) {
+async function overview(session, grants, isComplete, signal, uncertain = []) {
   const latest = grants.filter(({ ended, successors }) => !ended || successors.length === 0)
 const byCompany = Map.groupBy(latest, ({ content }) => content.grantee.id)
-const byStatus = Map.groupBy(byCompany.values(), (ofCompany) => companyStatus(ofCompany, unsure))
+const byStatus = Map.groupBy(byCompany.values(), (ofCompany) => companyStatus(ofCompany, uncertain))
 /** @param {string} status */
 async function statusSection(status) {
 const companies = byStatus.get(status)
 if (!companies) return undefined
-const title = t(`permissions.${status}`, { count: whole ? companies.length : t('counting') })
-const rows = await paged(companies, (batch) => Promise.all(batch.map((ofCompany) => companyRow(session, ofCompany, whole))))
+const title = t(`permissions.${status}`, { count: isComplete ? companies.length : t('counting') })
+const rows = await pagedList(companies, (batch) => Promise.all(batch.map((ofCompany) => companyRow(session, ofCompany, isComplete))))
 return section(title, rows)
 }
-const statuses = whole ? ['urgent', 'open', 'ended'] : ['urgent', 'open']
+const statuses = isComplete ? ['urgent', 'open', 'ended'] : ['urgent', 'open']
 const groups = await Promise.all(statuses.map(statusSection))
-  if (whole) return [owedCard(session, grants, signal), groups]
+  if (isComplete) return [owedCard(session, grants, signal), groups]
 
 const hasEarnings = earned(grants, 0).sums.size > 0
 return [hasEarnings && owedFrame(h('p', { class: 'figure' }, t('owed.counting'))), groups]
@@ -118,29 +118,29 @@ return [hasEarnings && owedFrame(h('p', { class: 'figure' }, t('owed.counting'))
 
 /**
  * @param {Permit[]} grants of one company
- * @param {string[]} unsure
+ * @param {string[]} uncertain
  * @returns {string}
  */
-function companyStatus(grants, unsure) {
-  const open = grants.filter(({ ended }) => !ended)
-if (open.length === 0) return unsure.includes(grants[0].content.grantee.id) ? 'unknown' : 'ended'
-    return open.some(({ status }) => ['paused', 'disputed', 'unconfirmed'].includes(status)) ? 'urgent' : 'open'
+function companyStatus(grants, uncertain) {
+  const active = grants.filter(({ ended }) => !ended)
+if (active.length === 0) return uncertain.includes(grants[0].content.grantee.id) ? 'unknown' : 'ended'
+    return active.some(({ status }) => ['paused', 'disputed', 'unconfirmed'].includes(status)) ? 'urgent' : 'open'
 }
 
 /**
  * @param {Session} session
  * @param {Permit[]} grants of one company, newest first
- * @param {boolean} whole
+ * @param {boolean} isComplete
  */
-async function companyRow(session, grants, whole) {
-  const open = grants.filter(({ ended }) => !ended)
+async function companyRow(session, grants, isComplete) {
+  const active = grants.filter(({ ended }) => !ended)
 const newest = grants[0]
-const [[grant], detail] = await Promise.all([describe(session, [newest]), summary(session, open.length > 0 ? open : [newest])])
+const [[grant], detail] = await Promise.all([describe(session, [newest]), grantSummary(session, active.length > 0 ? active : [newest])])
 
   const id = grant.content.grantee.id
 const title = granteeName(grant)
-  const href = whole && grants.length === 1 ? `#/permissions/${grant.name}` : `#/company/${id}`
-  const text = t(open.length > 1 || !whole ? 'company.revoke' : 'grant.revoke')
-const revoke = button(text, () => stopAll(session, id, title), { label: `${text}: ${title}` })
-return grantRow({ grant, title, href, end: open.length > 0 && revoke }, detail)
+  const href = isComplete && grants.length === 1 ? `#/permissions/${grant.name}` : `#/company/${id}`
+  const text = t(active.length > 1 || !isComplete ? 'company.revoke' : 'grant.revoke')
+const revoke = button(text, () => revokeCompany(session, id, title), { label: `${text}: ${title}` })
+return grantRow({ grant, title, href, end: active.length > 0 && revoke }, detail)
 }

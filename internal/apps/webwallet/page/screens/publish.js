@@ -5,31 +5,31 @@ import { form } from '../ui/actions.js'
 import { toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
 import { card, choices, facts, field, notice, page, select } from '../ui/parts.js'
-import { go } from '../ui/router.js'
+import { navigate } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { days, folderName, licences } from '../ui/words.js'
-import { named } from './folder.js'
+import { requireFolder } from './folder.js'
 
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
 
 /** @param {Context} context */
-export default async function publishing({ session, host, params: [id] }) {
-  const strand = named(session, id)
+export default async function publishScreen({ session, host, params: [id] }) {
+  const strand = requireFolder(session, id)
   const [{ classes }, provider] = await Promise.all([host.file('vocabulary.json'), party(session, strand.provider)])
   const head = { title: t('publish.title'), back: `#/data/${id}` }
   if (!strand.class?.length) return page(head, notice('warning', t('error.form.kind')))
   if (strand.class.some((iri) => classes[iri]?.special)) return page(head, notice('warning', t('error.form.special')))
 /**
  * @param {FormData} data
- * @param {Say} say
+ * @param {ShowProgress} showProgress
  */
-async function submit(data, say) {
+async function submit(data, showProgress) {
       const signer = await session.grantSigner()
-      say(t('form.saving'))
-      await publish(session, named(session, id), { signer, licence: String(data.get('licence')), days: Number(data.get('days')) })
+      showProgress(t('form.saving'))
+      await publish(session, requireFolder(session, id), { signer, licence: String(data.get('licence')), days: Number(data.get('days')) })
       toast(t('publish.done'))
-      await go(head.back, { replace: true })
+      await navigate(head.back, { replace: true })
 }
 const licenceOptions = Object.entries(licences).map(([name, value], i) => ({ value, label: t(`licence.${name}`), detail: t(`licence.${name}.name`), checked: i === 0 }))
 const durations = [30, 90, 365].map((count) => ({ value: String(count), label: days(count) }))

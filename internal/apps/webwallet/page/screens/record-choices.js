@@ -5,9 +5,9 @@ import { timeOf } from '../model/search.js'
 import { counter, firstMonth } from '../model/shared-records.js'
 import { actions, link } from '../ui/actions.js'
 import { h } from '../ui/dom.js'
-import { growing } from '../ui/lists.js'
+import { lazyList } from '../ui/lists.js'
 import { card, collapsible, field, note, notice, paragraph, section, select } from '../ui/parts.js'
-import { recordRow, slowPart } from '../ui/records.js'
+import { asyncRegion, recordRow } from '../ui/records.js'
 import { t } from '../ui/text.js'
 import { monthName, shapeName } from '../ui/words.js'
 
@@ -29,7 +29,7 @@ import { monthName, shapeName } from '../ui/words.js'
  * A link to where the holder gets records of a shape. It leads back to the present screen.
  * @param {string} shape
  */
-function getLink(shape) {
+function addRecordsLink(shape) {
 const returnTo = encodeURIComponent(location.hash)
 if (shapes[shape].dated) return actions(link(t('data.import'), `#/import/${returnTo}`, { icon: 'plus' }))
 return actions(link(t('request.fillIn'), `#/details/${returnTo}`, { icon: 'plus' }))
@@ -38,14 +38,14 @@ return actions(link(t('request.fillIn'), `#/details/${returnTo}`, { icon: 'plus'
 /**
  * The field for the first month to share.
  * @param {Decision} decision
- * @param {string[]} hers
+ * @param {string[]} monthsWithRecords
  * @param {number} now
  */
-export function monthChoice(decision, hers, now) {
+export function monthChoice(decision, monthsWithRecords, now) {
   const earliest = decision.request.permission.since ?? ''
 const { since } = decision.chosen
 const currentMonth = new Date(now * 1000).toISOString().slice(0, 7)
-const later = [...new Set([...hers, since, currentMonth])].filter((month) => month > earliest)
+const later = [...new Set([...monthsWithRecords, since, currentMonth])].filter((month) => month > earliest)
   const months = [earliest, ...later.sort()].map((value) => ({ value, label: value ? monthName(value) : t('request.since.all') }))
   return field({ label: t('request.since'), hint: t('request.since.hint') },
     select(months, { name: 'since', value: since, onchange: ({ target }) => decision.change({ since: target.value }) }))
@@ -61,7 +61,7 @@ const later = [...new Set([...hers, since, currentMonth])].filter((month) => mon
  */
 export function shapeChoices(session, decision, files, signal) {
   const { permission } = decision.request
-  const { shapes: asked = [] } = permission
+  const { shapes: requestedShapes = [] } = permission
   if (!permission.actions.includes('read')) return { element: undefined, update() {} }
 const countRecords = counter(session)
 /**
@@ -73,23 +73,23 @@ const countRecords = counter(session)
  */
 async function preview(shape, strands, since, signal) {
 const ofShape = files.filter((file) => file.shape === shape)
-const shared = ofShape.filter(({ strand, name }) => strands.includes(strand) && shows({ shapes: asked, since }, name))
-const { records, bad, other } = await countRecords(shared, signal)
+const shared = ofShape.filter(({ strand, name }) => strands.includes(strand) && shows({ shapes: requestedShapes, since }, name))
+const { records, bad: badLines, other: otherFiles } = await countRecords(shared, signal)
 const hasNone = Boolean(shapes[shape]) && !ofShape.some(({ name }) => shows(permission, name))
-return [records > 0 && await recordsGiven(session, shape, shared, records, since),
-records + other === 0 && paragraph(hasNone ? noRecordsText(shape, since) : t('request.goes.nothing')),
-          bad > 0 && note(t('request.goes.bad', { count: bad })),
-          other > 0 && paragraph(t('request.goes.other', { count: other })),
-hasNone && getLink(shape)]
+return [records > 0 && await sharedRecords(session, shape, shared, records, since),
+records + otherFiles === 0 && paragraph(hasNone ? noRecordsText(shape, since) : t('request.goes.nothing')),
+          badLines > 0 && note(t('request.goes.bad', { count: badLines })),
+          otherFiles > 0 && paragraph(t('request.goes.other', { count: otherFiles })),
+hasNone && addRecordsLink(shape)]
 }
-const previews = asked.map(() => slowPart(signal))
-const cards = asked.map((shape, i) => card(h('h3', null, shapeName(shape)), h('div', { 'aria-live': 'polite' }, previews[i].element)))
-const hasDatedShape = asked.some((shape) => shapes[shape]?.dated !== false)
+const previews = requestedShapes.map(() => asyncRegion(signal))
+const cards = requestedShapes.map((shape, i) => card(h('h3', null, shapeName(shape)), h('div', { 'aria-live': 'polite' }, previews[i].element)))
+const hasDatedShape = requestedShapes.some((shape) => shapes[shape]?.dated !== false)
 const months = files.map((file) => file.month ?? '')
 return {
 element: [hasDatedShape && monthChoice(decision, months, session.now()), section(t('request.goes'), cards)],
 update(strands, since) {
-for (const [i, shape] of asked.entries()) {
+for (const [i, shape] of requestedShapes.entries()) {
 previews[i].load((loadSignal) => preview(shape, strands, since, loadSignal))
 }
 },
@@ -125,15 +125,15 @@ return h('p', { class: 'value' }, text)
  * @param {number} count
  * @param {string} since
  */
-async function recordsGiven(session, shape, files, count, since) {
+async function sharedRecords(session, shape, files, count, since) {
 const recordFiles = files.filter(({ name }) => parseName(name))
 const rows = () => recordList(session, shape, recordFiles)
   if (!shapes[shape].dated) return rows()
 
-  const part = slowPart(new AbortController().signal)
-  const details = collapsible(t('request.look'), part.element)
+  const region = asyncRegion(new AbortController().signal)
+  const details = collapsible(t('request.look'), region.element)
 details.addEventListener('toggle', () => {
-if (details.open) part.load(rows)
+if (details.open) region.load(rows)
 })
 return [sharedCountLine(shape, count, since), details]
 }
@@ -161,7 +161,7 @@ records = records.concat(ofMonth)
     return records.slice(from, to).map((record) => recordRow(shape, record))
 }
 const pageSize = 10
-return growing(loadRows, (shown) => shown < records.length, pageSize)
+return lazyList(loadRows, (shown) => shown < records.length, pageSize)
 }
 
 /**
@@ -186,14 +186,14 @@ return records
  * @param {AbortSignal} signal
  * @returns {RecordChoices}
  */
-export function wholeChoices(session, permission, hasStrands, signal) {
+export function wholeFolderChoices(session, permission, hasStrands, signal) {
   if (!permission.actions.includes('read')) return { element: undefined, update() {} }
   const shape = Object.keys(shapes).find((name) => permission.class.includes(shapes[name].class))
-  if (!hasStrands) return { element: shape && getLink(shape), update() {} }
-  const part = slowPart(signal)
+  if (!hasStrands) return { element: shape && addRecordsLink(shape), update() {} }
+  const region = asyncRegion(signal)
   return {
-    element: [note(t('request.whole')), h('div', { 'aria-live': 'polite' }, part.element)],
-    update: (strands) => part.load(async () => {
+    element: [note(t('request.whole')), h('div', { 'aria-live': 'polite' }, region.element)],
+    update: (strands) => region.load(async () => {
       const month = await firstMonth(session, strands).catch(() => undefined) // the note holds without it
       return month && notice('warning', t('request.allYears', { month: monthName(month) }))
     }),

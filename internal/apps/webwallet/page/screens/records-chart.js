@@ -4,17 +4,17 @@ import { addPlays, addSpending, ranked, sumOf, yearUpTo } from '../model/sums.js
 import { link } from '../ui/actions.js'
 import { barChart } from '../ui/chart.js'
 import { h } from '../ui/dom.js'
-import { card, empty, field, note, page, paragraph, section, select } from '../ui/parts.js'
-import { money, monthName, skipped, slowPart } from '../ui/records.js'
+import { card, emptyState, field, note, page, paragraph, section, select } from '../ui/parts.js'
+import { asyncRegion, money, monthName, skippedLinesNotice } from '../ui/records.js'
 import { locale, t } from '../ui/text.js'
 
 /** @import { RecordFile } from '../model/records.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { Plays, Spending, Totals } from '../model/sums.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
 
-const mostBars = 10
+const maxBars = 10
 
 /** @param {string} shape */
 const isSpending = (shape) => ['purchase', 'transaction'].includes(shape)
@@ -25,14 +25,14 @@ export default async function recordsChart({ session, params: [shape], signal })
 const isMoney = isSpending(shape)
   const head = { title: t(`${isMoney ? 'spending' : 'plays'}.${shape}`), back: `#/records/${shape}` }
   if (files.length === 0)
-    return page(head, empty('chart', paragraph(t('records.none')), link(t('data.import'), '#/import', { kind: 'primary' })))
+    return page(head, emptyState('chart', paragraph(t('records.none')), link(t('data.import'), '#/import', { kind: 'primary' })))
 
 const period = periodSelect(files.map((file) => file.month))
-  const charts = slowPart(signal)
+  const charts = asyncRegion(signal)
 function draw() {
     const [from, to] = period.value.split(' ')
 const inPeriod = files.filter(({ month }) => month >= from && month <= to)
-charts.load((loadSignal, say) => loadCharts(session, shape, inPeriod, loadSignal, say))
+charts.load((loadSignal, showProgress) => loadCharts(session, shape, inPeriod, loadSignal, showProgress))
 }
   period.addEventListener('change', draw)
   draw()
@@ -58,26 +58,26 @@ return select([{ value: `${yearUpTo(last)} ${last}`, label: t('chart.lastYear', 
  * @param {string} shape
  * @param {RecordFile[]} files
  * @param {AbortSignal} signal
- * @param {Say} say
+ * @param {ShowProgress} showProgress
  */
-async function loadCharts(session, shape, files, signal, say) {
+async function loadCharts(session, shape, files, signal, showProgress) {
 const isMoney = isSpending(shape)
 /** @type {Spending} */
 const spending = new Map()
 /** @type {Plays} */
 const plays = { months: new Map(), titles: new Map(), artists: new Map() }
-    const once = withoutRepeats()
-    let bad = 0
+    const deduplicate = withoutRepeats()
+    let badLines = 0
 /** @param {RecordFile} file */
 async function addFile(file) {
       const read = await readFile(session, file)
-      bad += read.bad
-      if (isMoney) addSpending(spending, shape, once(file, read.records))
-      else addPlays(plays, shape, once(file, read.records))
+      badLines += read.bad
+      if (isMoney) addSpending(spending, shape, deduplicate(file, read.records))
+      else addPlays(plays, shape, deduplicate(file, read.records))
 }
-await eachFile(files, addFile, { signal, onProgress: (at, of) => say(t('file.progress', { at, of })) })
-    if (spending.size + plays.months.size === 0) return [skipped(bad), empty('chart', paragraph(t('chart.none')))]
-    return [skipped(bad), isMoney ? spendingCharts(spending) : playCharts(shape, plays)]
+await eachFile(files, addFile, { signal, onProgress: (at, of) => showProgress(t('file.progress', { at, of })) })
+    if (spending.size + plays.months.size === 0) return [skippedLinesNotice(badLines), emptyState('chart', paragraph(t('chart.none')))]
+    return [skippedLinesNotice(badLines), isMoney ? spendingCharts(spending) : playCharts(shape, plays)]
 }
 
 /** @param {Totals} months */
@@ -103,15 +103,15 @@ return currencies.map(({ currency, months, sellers }) => currencySection(currenc
 function currencySection(currency, months, sellers) {
     /** @param {string} amount */
 const format = (amount) => money(amount, currency)
-    const all = ranked(sellers).map(({ name, value }) => ({ name: name || t('records.unnamed'), value }))
-if (all.length > mostBars + 1) {
-const others = all.splice(mostBars)
-all.push({ name: t('spending.others', { count: others.length }), value: sumOf(others) })
+    const bars = ranked(sellers).map(({ name, value }) => ({ name: name || t('records.unnamed'), value }))
+if (bars.length > maxBars + 1) {
+const others = bars.splice(maxBars)
+bars.push({ name: t('spending.others', { count: others.length }), value: sumOf(others) })
 }
     return section(t('spending.in', { currency }),
       h('p', { class: 'figure' }, format(sumOf(months.values()))),
       card(barChart([t('records.month'), t('spending.spent')], byMonth(months), format)),
-      card(barChart([t('spending.seller'), t('spending.spent')], all, format)))
+      card(barChart([t('spending.seller'), t('spending.spent')], bars, format)))
 }
 
 /**
@@ -129,8 +129,8 @@ const chart = (key, bars) =>
 bars.length > 0 ? card(barChart([t(key), t('plays.times')], bars, format)) : undefined
   return [
     h('p', { class: 'figure' }, t(`count.${shape}`, { count: Number(sumOf(months.values())) })),
-    chart('plays.artist', ranked(artists).slice(0, mostBars)),
-    chart(`plays.title.${shape}`, ranked(titles).slice(0, mostBars)),
+    chart('plays.artist', ranked(artists).slice(0, maxBars)),
+    chart(`plays.title.${shape}`, ranked(titles).slice(0, maxBars)),
     chart('records.month', byMonth(months)),
   ]
 }

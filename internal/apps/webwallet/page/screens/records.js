@@ -6,35 +6,35 @@ import { signerOf } from '../model/signers.js'
 import { button, form, link } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h, replace } from '../ui/dom.js'
-import { growing } from '../ui/lists.js'
-import { badge, empty, field, list, note, notice, page, paragraph, row, section, select } from '../ui/parts.js'
-import { describe, folderRows, monthName, recordRow, skipped, slowPart, sourceGroup, sourceName } from '../ui/records.js'
+import { lazyList } from '../ui/lists.js'
+import { badge, emptyState, field, list, note, notice, page, paragraph, row, section, select } from '../ui/parts.js'
+import { asyncRegion, folderSection, monthName, recordRow, recordSummary, skippedLinesNotice, sourceGroup, sourceName } from '../ui/records.js'
 import { redraw } from '../ui/router.js'
 import { t } from '../ui/text.js'
 
 /** @import { RecordFile } from '../model/records.js' */
 /** @import { Found } from '../model/search.js' */
 /** @import { Session } from '../model/session.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
 
 /** @param {Context} context */
-export default async function records({ session, params: [shape], signal }) {
+export default async function recordsScreen({ session, params: [shape], signal }) {
   const files = await listFiles(session, shape)
   const head = { title: t(`shapes.${shape}`), back: '#/data' }
-  const folders = folderRows(strandsOf(session, shape))
+  const folders = folderSection(strandsOf(session, shape))
   if (files.length === 0) {
     const start = link(t('data.import'), '#/import', { kind: 'primary', icon: 'upload' })
-    return page(head, empty('file', paragraph(t('records.none')), start), folders)
+    return page(head, emptyState('file', paragraph(t('records.none')), start), folders)
   }
 
   const months = [...new Set(files.map((file) => file.month))].map((value) => ({ value, label: monthName(value) }))
   const month = select([{ value: '', label: t('records.allMonths') }, ...months])
   const query = h('input', { type: 'search', autocomplete: 'off' })
-  const results = slowPart(signal)
+  const results = asyncRegion(signal)
 function search() {
 const selected = files.filter((file) => !month.value || file.month === month.value)
-results.load((loadSignal, say) => found(session, selected, query.value, loadSignal, say))
+results.load((loadSignal, showProgress) => searchResults(session, selected, query.value, loadSignal, showProgress))
 }
   month.addEventListener('change', search)
 query.addEventListener('input', () => {
@@ -42,15 +42,15 @@ if (query.value === '') search()
 })
   search()
 
-  const finder = form({ text: t('records.search'), kind: 'secondary' }, search,
+  const searchForm = form({ text: t('records.search'), kind: 'secondary' }, search,
     field({ label: t('records.month') }, month), field({ label: t('records.query') }, query))
-  finder.className = 'finder'
+  searchForm.className = 'finder'
 
   const chart = ['purchase', 'transaction'].includes(shape) ? 'spending' : 'plays'
   const sources = [...new Set(files.map((file) => sourceGroup(file.source)))].sort()
   return page(head,
     list(row({ icon: 'chart', href: `#/records/${shape}/chart`, title: t(`${chart}.${shape}`), detail: t(`${chart}.hint`) })),
-    finder,
+    searchForm,
     results.element,
     section(t('records.sources'), list(
       sources.map((source) => sourceRow(session, shape, source, files)),
@@ -63,9 +63,9 @@ if (query.value === '') search()
  * @param {RecordFile[]} files
  * @param {string} query
  * @param {AbortSignal} signal
- * @param {Say} say
+ * @param {ShowProgress} showProgress
  */
-async function found(session, files, query, signal, say) {
+async function searchResults(session, files, query, signal, showProgress) {
   /** @type {Map<RecordFile, ReturnType<typeof signerOf>>} */
   const signers = new Map()
   const search = new Search(files, query, async (file) => {
@@ -82,12 +82,12 @@ async function found(session, files, query, signal, say) {
   /** @param {Found} item */
 const rowOf = async (item) => {
     const signer = await signers.get(item.file)
-let mark
+let signatureBadge
 if (signer) {
-mark = badge(t(`records.${signer.state}`, signer), signer.state === 'signed' ? 'good' : 'warning')
-badges.set(item.file, [...(badges.get(item.file) ?? []), mark])
+signatureBadge = badge(t(`records.${signer.state}`, signer), signer.state === 'signed' ? 'good' : 'warning')
+badges.set(item.file, [...(badges.get(item.file) ?? []), signatureBadge])
 }
-    return foundRow(session, item, mark, (file) => {
+    return resultRow(session, item, signatureBadge, (file) => {
       signers.delete(file)
       for (const shown of badges.get(file) ?? []) shown.remove()
     })
@@ -99,44 +99,44 @@ badges.set(item.file, [...(badges.get(item.file) ?? []), mark])
  */
 async function loadRows(from, to) {
     /** @param {string} month */
-const onMonth = (month) => say(t('records.reading', { month: monthName(month) }))
-    await search.reach(to + 1, { signal, onMonth }).finally(() => say(''))
+const onMonth = (month) => showProgress(t('records.reading', { month: monthName(month) }))
+    await search.reach(to + 1, { signal, onMonth }).finally(() => showProgress(''))
     const count = search.found.length
     const counted = t(`count.${files[0].shape}`, { count })
-    replace(summary, count > 0 && note(search.complete ? counted : t('records.soFar', { counted })), skipped(search.bad))
+    replace(summary, count > 0 && note(search.complete ? counted : t('records.soFar', { counted })), skippedLinesNotice(search.bad))
     return Promise.all(search.found.slice(from, to).map(rowOf))
 }
-const rows = await growing(loadRows, (shown) => shown < search.found.length)
-  return [summary, search.found.length > 0 ? rows : empty('file', paragraph(t('records.noMatch')))]
+const rows = await lazyList(loadRows, (shown) => shown < search.found.length)
+  return [summary, search.found.length > 0 ? rows : emptyState('file', paragraph(t('records.noMatch')))]
 }
 
 /**
  * @param {Session} session
  * @param {Found} item
- * @param {HTMLElement | undefined} mark
- * @param {(file: RecordFile) => void} rewritten
+ * @param {HTMLElement | undefined} signatureBadge
+ * @param {(file: RecordFile) => void} onRewritten
  */
-function foundRow(session, { record, file, repeats = [] }, mark, rewritten) {
-  const { title, detail } = describe(file.shape, record)
+function resultRow(session, { record, file, repeats = [] }, signatureBadge, onRewritten) {
+  const { title, detail } = recordSummary(file.shape, record)
   const remove = async () => {
-const signature = mark?.isConnected ? t('records.delete.signed') : undefined
-    const confirmed = await agrees(session, [file, ...repeats], t('records.delete.title', { name: title }), signature)
+const signatureWarning = signatureBadge?.isConnected ? t('records.delete.signed') : undefined
+    const confirmed = await confirmDeletion(session, [file, ...repeats], t('records.delete.title', { name: title }), signatureWarning)
 if (!confirmed) return
 
-    for (const holding of [...repeats, file]) {
-      await changeFile(session, holding, (all) => without(all, record))
-      rewritten(holding)
+    for (const containingFile of [...repeats, file]) {
+      await changeFile(session, containingFile, (all) => without(all, record))
+      onRewritten(containingFile)
     }
 
     // The row stays, so that the holder keeps her place in the list.
-    const gone = h('div', { class: 'row note', tabindex: -1 }, t('records.deleted', { name: title }))
-    replace(element, gone)
-    gone.focus()
+    const placeholder = h('div', { class: 'row note', tabindex: -1 }, t('records.deleted', { name: title }))
+    replace(element, placeholder)
+    placeholder.focus()
   }
   const end = button('', remove, { kind: 'quiet', icon: 'trash', label: `${t('records.delete')}: ${title}, ${detail}` })
   const source = sourceName(file.source)
-const showsSource = Boolean(mark) || source !== record.seller
-const marks = showsSource ? h('span', { class: 'marks' }, source, mark) : undefined
+const showsSource = Boolean(signatureBadge) || source !== record.seller
+const marks = showsSource ? h('span', { class: 'marks' }, source, signatureBadge) : undefined
   const element = recordRow(file.shape, record, { end, marks })
   return element
 }
@@ -149,18 +149,18 @@ const marks = showsSource ? h('span', { class: 'marks' }, source, mark) : undefi
  */
 function sourceRow(session, shape, source, all) {
   /** @param {RecordFile[]} files */
-const own = (files) => files.filter((file) => sourceGroup(file.source) === source)
-  const months = [...new Set(own(all).map((file) => file.month))].map(monthName)
+const ofSource = (files) => files.filter((file) => sourceGroup(file.source) === source)
+  const months = [...new Set(ofSource(all).map((file) => file.month))].map(monthName)
   const name = sourceName(source)
-  /** @param {Say} say */
-const remove = async (say) => {
-    const files = own(await listFiles(session, shape))
+  /** @param {ShowProgress} showProgress */
+const remove = async (showProgress) => {
+    const files = ofSource(await listFiles(session, shape))
     const title = t('records.deleteAll.title', { source: name, kind: t(`shapes.${shape}`) })
-const signature = source === 'added-' ? t('records.deleteAll.signed') : undefined
-const confirmed = await agrees(session, files, title, signature)
+const signatureWarning = source === 'added-' ? t('records.deleteAll.signed') : undefined
+const confirmed = await confirmDeletion(session, files, title, signatureWarning)
 if (!confirmed) return
 
-    await eachFile(files, (file) => deleteFile(session, file), { onProgress: (at, of) => say(t('file.progress', { at, of })) })
+    await eachFile(files, (file) => deleteFile(session, file), { onProgress: (at, of) => showProgress(t('file.progress', { at, of })) })
     await forgetImports(session, shape, source)
     toast(t('records.deleted', { name }))
     await redraw()
@@ -177,13 +177,13 @@ if (!confirmed) return
  * @param {Session} session
  * @param {RecordFile[]} files
  * @param {string} title
- * @param {string} [signature] what becomes of a company's signature
+ * @param {string} [signatureWarning] what becomes of a company's signature
  */
-async function agrees(session, files, title, signature) {
-  const kept = await keepsDeleted(session, files)
+async function confirmDeletion(session, files, title, signatureWarning) {
+  const hasTrash = await keepsDeleted(session, files)
   return confirm({ title, yes: t('records.delete'), danger: true, body: [
-    kept ? paragraph(t('records.delete.kept')) : notice('warning', t('records.delete.final')),
-    signature && paragraph(signature),
+    hasTrash ? paragraph(t('records.delete.kept')) : notice('warning', t('records.delete.final')),
+    signatureWarning && paragraph(signatureWarning),
     note(t('records.delete.copies')),
   ] })
 }

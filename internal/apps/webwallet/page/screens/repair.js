@@ -8,13 +8,13 @@ import { h } from '../ui/dom.js'
 import { list, note, notice, page, paragraph, row, section } from '../ui/parts.js'
 import { proceed, redraw } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { changeList, effectsInWords } from './changes.js'
+import { changeList, effectTexts } from './changes.js'
 
 /** @import { Change } from '../../../../../registry/client/js/index.js' */
 /** @import { Loss } from '../model/loss.js' */
 /** @import { Evidence } from '../model/recent.js' */
 /** @import { Session } from '../model/session.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Child } from '../ui/dom.js' */
 /** @import { Context } from '../ui/router.js' */
 
@@ -38,8 +38,8 @@ if (!isBusy()) return redraw()
 
   return page({ title: t('repair.title'), lead: t('repair.lead') },
     theftAlarm(session, evidence),
-    loss.kept ? lostChanges(session, loss.kept, effectsInWords(lost, evidence)) : notice('info', t('repair.elsewhere')),
-    waysOn(session, loss),
+    loss.kept ? lostChanges(session, loss.kept, effectTexts(lost, evidence)) : notice('info', t('repair.elsewhere')),
+    repairActions(session, loss),
     note(t('repair.meanwhile')))
 }
 
@@ -60,12 +60,12 @@ changeList(news, evidence, device.rotation.multikey),
 /**
  * Lists what was lost, according to this browser's copy of the passport.
  * @param {Session} session
- * @param {NonNullable<Loss['kept']>} kept
+ * @param {NonNullable<Loss['kept']>} localCopy
  * @param {string[]} lines
  * @returns {HTMLElement}
  */
-function lostChanges(session, kept, lines) {
-  const unconfirmed = kept.hadNews && !session.store.get('hers')?.includes(kept.head)
+function lostChanges(session, localCopy, lines) {
+  const unconfirmed = localCopy.hadNews && !session.store.get('hers')?.includes(localCopy.head)
   return section(t('repair.lost'),
     list(lines.map((title) => row({ icon: 'clock', title }))),
     unconfirmed && notice('warning', t('repair.unconfirmed')))
@@ -76,14 +76,14 @@ function lostChanges(session, kept, lines) {
  * @param {Loss} loss
  * @returns {Child}
  */
-function waysOn(session, loss) {
+function repairActions(session, loss) {
   const { head, refused } = session.passport
-  const able = canRepair(session, loss)
+  const canSign = canRepair(session, loss)
 
-  /** @param {Say} say */
-  async function sign(say) {
+  /** @param {ShowProgress} showProgress */
+  async function sign(showProgress) {
     await session.askPasskey()
-    say(t('repair.signing'))
+    showProgress(t('repair.signing'))
     await repair(session, head)
     await redraw()
   }
@@ -102,10 +102,10 @@ if (!confirmed) return
   const signButton = loss.kept ? button(t('repair.sign'), sign, { kind: 'primary' }) : button(t('repair.confirm'), sign)
 
   return [
-    !able && notice('warning', t('repair.needsSheet')),
+    !canSign && notice('warning', t('repair.needsSheet')),
     actions(
-      able && (mustCheck ? link(t('banner.news.link'), '#/safety') : signButton),
-      (session.hasSheet || !able) && link(t('repair.sheet'), '#/recover', { kind: able ? 'secondary' : 'primary' }),
+      canSign && (mustCheck ? link(t('banner.news.link'), '#/safety') : signButton),
+      (session.hasSheet || !canSign) && link(t('repair.sheet'), '#/recover', { kind: canSign ? 'secondary' : 'primary' }),
       !refused && button(t('repair.giveUp'), giveUp, { kind: 'quiet' })),
   ]
 }

@@ -6,17 +6,17 @@ import { usePasskey } from '../model/passkey.js'
 import { Store, tabDraft } from '../model/store.js'
 import { actions, button, link } from '../ui/actions.js'
 import { collapsible, stack } from '../ui/parts.js'
-import { enter, leaveFor, waitingRequest } from '../ui/router.js'
+import { enterSession, leaveFor, pendingRequest } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { cancel } from './consent-answer.js'
-import { refusedScreen, shortScreen } from './consent.js'
+import { cancelRequest } from './consent-answer.js'
+import { confirmationPage, refusedPage } from './consent.js'
 import { firstYes } from './first-yes.js'
-import { localWarning, openSession, waysWithSheet } from './sign-in.js'
+import { localhostWarning, openSession, recoveryLinks } from './sign-in.js'
 
 /** @import { Host } from '../model/host.js' */
 /** @import { Device } from '../model/passkey.js' */
 /** @import { Session } from '../model/session.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
 
 /**
@@ -27,24 +27,24 @@ import { localWarning, openSession, waysWithSheet } from './sign-in.js'
  */
 export default async function lockedScreen(context) {
   const { host } = context
-  const known = new Store('settings').get('passport') || waitingRequest().endsWith('&returning=1')
+  const hasPassport = new Store('settings').get('passport') || pendingRequest().endsWith('&returning=1')
   host.prefetch('vocabulary.json')
-  if (!known) host.prefetch('providers.json')
+  if (!hasPassport) host.prefetch('providers.json')
 
   let request, company
   try {
-    request = GrantRequest.fromLink(waitingRequest())
+    request = GrantRequest.fromLink(pendingRequest())
     company = await checkRequest(host.visitor, request)
   } catch (error) {
     const home = button(t('request.home'), () => leaveFor('/'))
-    return refusedScreen(host.visitor, error, request, home)
+    return refusedPage(host.visitor, error, request, home)
   }
-/** @param {Say} say */
-const unlock = (say) => unlockAndAnswer(host, request, say)
-const otherWays = collapsible(t('login.other'), stack(waysWithSheet(), actions(link(t('first.sheet'), '#/begin'))))
-const needsSignUp = !known || Boolean(tabDraft.get(company.id)?.passport)
+/** @param {ShowProgress} showProgress */
+const unlock = (showProgress) => unlockAndAnswer(host, request, showProgress)
+const otherWays = collapsible(t('login.other'), stack(recoveryLinks(), actions(link(t('first.sheet'), '#/begin'))))
+const needsSignUp = !hasPassport || Boolean(tabDraft.get(company.id)?.passport)
 if (needsSignUp) return firstYes(context, request, company, { unlock, otherWays })
-return shortScreen(request, company, { lead: leadText(request), onContinue: unlock, onCancel: () => cancel(host, request), footer: [otherWays, !host.testOnly && localWarning(host)] })
+return confirmationPage(request, company, { lead: leadText(request), onContinue: unlock, onCancel: () => cancelRequest(host, request), footer: [otherWays, !host.testOnly && localhostWarning(host)] })
 }
 
 /** @param {GrantRequest} request */
@@ -57,11 +57,11 @@ return t(request.signIn ? 'login.maybe' : 'welcome.request')
  * Unlocks the wallet. Returns to the company if no consent is needed, and otherwise shows the consent screen.
  * @param {Host} host
  * @param {GrantRequest} request
- * @param {Say} say
+ * @param {ShowProgress} showProgress
  */
-async function unlockAndAnswer(host, request, say) {
+async function unlockAndAnswer(host, request, showProgress) {
     const device = await usePasskey()
-    say(t('welcome.opening'))
+    showProgress(t('welcome.opening'))
     const session = await openSession(host, device)
     tabDraft.clear()
 
@@ -69,7 +69,7 @@ const returnUrl = await signInWithoutConsent(session, request, device).catch(() 
 if (returnUrl) return leaveFor(returnUrl)
 
     keepKey(session, request, device)
-    return enter(session)
+    return enterSession(session)
   }
 
 /**

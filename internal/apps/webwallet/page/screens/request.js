@@ -9,24 +9,24 @@ import { tabDraft } from '../model/store.js'
 import { actions, button, link } from '../ui/actions.js'
 import { confirm } from '../ui/dialog.js'
 import { h, replace } from '../ui/dom.js'
-import { summary } from '../ui/grants.js'
+import { grantSummary } from '../ui/grants.js'
 import { note, notice, paragraph, stack } from '../ui/parts.js'
 import { leaveFor, redraw, whenShown } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { answerYes, cancel, decline, inWords } from './consent-answer.js'
-import { answered, consentPage, daysChoice, decisionForm, refusedScreen, sheetLine, shortScreen } from './consent.js'
+import { approveRequest, cancelRequest, declineRequest, rethrowAsProblem } from './consent-answer.js'
+import { alreadyAnsweredPage, confirmationPage, consentPage, daysChoice, decisionForm, noSheetWarning, refusedPage } from './consent.js'
 import { folderChoices } from './folder-choices.js'
 import { linkChoices } from './link-choices.js'
 
 /** @import { Grant } from '../../../../../registry/client/js/grants.js' */
 /** @import { Permit } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Child } from '../ui/dom.js' */
 /** @import { Context } from '../ui/router.js' */
 
 /** @param {Context} context */
-export default async function question({ session, host, signal }) {
+export default async function requestScreen({ session, host, signal }) {
   tabDraft.clear()
   host.prefetch('vocabulary.json')
 
@@ -35,20 +35,20 @@ export default async function question({ session, host, signal }) {
     request = GrantRequest.fromLink(location.hash)
     company = await checkRequest(session, request)
   } catch (error) {
-    return refusedScreen(session, error, request, link(t('request.home'), '#/data'))
+    return refusedPage(session, error, request, link(t('request.home'), '#/data'))
   }
 
   const { name } = company.record
-  const found = await withoutConsent(session, request)
-  if (found) {
-return shortScreen(request, company, { lead: t(found.grant ? 'login.covered' : 'login.alone'), onContinue: () => signIn(session, request, found.grant), onCancel: () => cancel(host, request, session) })
+  const covered = await withoutConsent(session, request)
+  if (covered) {
+return confirmationPage(request, company, { lead: t(covered.grant ? 'login.covered' : 'login.alone'), onContinue: () => signIn(session, request, covered.grant), onCancel: () => cancelRequest(host, request, session) })
 }
 const earlier = request.signIn ? undefined : await earlierYes(session, request)
-  if (earlier) return answered(request, name, earlier)
+  if (earlier) return alreadyAnsweredPage(request, name, earlier)
 
   const decision = new Decision(request)
   const answer = await answerForm(session, request, name, decision, signal)
-  return consentPage(host, request, company, decision, (further) => [hasAlready(session, request, name, signal), further, answer])
+  return consentPage(host, request, company, decision, (further) => [existingGrantsNotice(session, request, name, signal), further, answer])
 }
 
 /**
@@ -59,13 +59,13 @@ const earlier = request.signIn ? undefined : await earlierYes(session, request)
  * @param {string} company its name
  * @param {AbortSignal} signal
  */
-function hasAlready(session, request, company, signal) {
+function existingGrantsNotice(session, request, company, signal) {
   const element = h('div', { role: 'status', hidden: true })
 async function load() {
 const { open } = await heldBy(session, request.company)
     if (open.length === 0) return
 const heading = paragraph(h('strong', null, t('company.has', { company })))
-replace(element, notice('info', heading, await summary(session, open)))
+replace(element, notice('info', heading, await grantSummary(session, open)))
     element.hidden = false
 }
 whenShown(signal, () => load().catch(() => {})) // a failing vault is reported when the request is answered
@@ -79,7 +79,7 @@ whenShown(signal, () => load().catch(() => {})) // a failing vault is reported w
  */
 async function signIn(session, request, grant) {
   const signer = await signerFor(session, request)
-  leaveFor(await signedIn(session, request, signer, grant).catch(inWords))
+  leaveFor(await signedIn(session, request, signer, grant).catch(rethrowAsProblem))
 }
 
 /**
@@ -95,22 +95,22 @@ export async function answerForm(session, request, company, decision, signal) {
     linkChoices(session, decision),
     request.permission.class.length > 0 ? folderChoices(session, request, decision, signal) : undefined,
   ])
-  const no = () => decline(session, request, decision)
+  const onNo = () => declineRequest(session, request, decision)
 
   /**
    * @param {Child} why
    * @param {Child} remedy
    * @returns {HTMLElement}
    */
-  const onlyNo = (why, remedy) => h('div', { class: 'answer stack' }, h('h2', null, t('request.answer')), why,
-    h('div', { class: 'decision' }, actions(remedy, button(t('request.no'), no, { kind: 'primary' }))))
-  if (links.missing) return onlyNo(links.element, links.missing)
-if (folders?.unavailable) return onlyNo(folders.unavailable, button(t('again'), redraw))
+  const declineOnlyForm = (why, remedy) => h('div', { class: 'answer stack' }, h('h2', null, t('request.answer')), why,
+    h('div', { class: 'decision' }, actions(remedy, button(t('request.no'), onNo, { kind: 'primary' }))))
+  if (links.missing) return declineOnlyForm(links.element, links.missing)
+if (folders?.unavailable) return declineOnlyForm(folders.unavailable, button(t('again'), redraw))
   /**
    * @param {FormData} data
-   * @param {Say} say
+   * @param {ShowProgress} showProgress
    */
-const yes = async (data, say) => {
+const onYes = async (data, showProgress) => {
     const { days, since, claims } = decision.chosen
     const choice = { days, since, links: links.chosen() }
 const selection = await folders?.chosen(data)
@@ -119,22 +119,22 @@ const { provider = linkStrand(session)?.provider, paths = [], makeStrands } = se
 // The new grant replaces any that give the company more.
     const wider = provider ? await widerThan(session, request, provider, { paths, since, days, claims }) : []
 if (wider.length > 0) {
-const confirmed = await confirmEnd(session, company, wider)
+const confirmed = await confirmNarrowing(session, company, wider)
 if (!confirmed) return
 }
 
     const signer = await signerFor(session, request)
-    say(t('request.sending'))
+    showProgress(t('request.sending'))
     const strands = (await makeStrands?.()) ?? []
-    await answerYes(session, request, company, decision, { ...choice, signer, strands, wider })
+    await approveRequest(session, request, company, decision, { ...choice, signer, strands, wider })
   }
-  const isLess = decision.chosen.days < request.days || Object.values(decision.chosen.folders).includes(false)
-const limits = folders?.collapsed ? h('details', { open: isLess }, h('summary', null, t('request.less')), stack(folders.collapsed, daysChoice(decision))) : daysChoice(decision)
+  const isNarrowed = decision.chosen.days < request.days || Object.values(decision.chosen.folders).includes(false)
+const limits = folders?.collapsed ? h('details', { open: isNarrowed }, h('summary', null, t('request.less')), stack(folders.collapsed, daysChoice(decision))) : daysChoice(decision)
 // The screen that unlocked the wallet for a sign-in has shown the note already.
 const noteWasShown = request.signIn && hasKey(session, request)
-return decisionForm(t('request.yes'), yes, no, !folders?.collapsed && h('h2', null, t('request.answer')), links.element, folders?.element, limits,
+return decisionForm(t('request.yes'), onYes, onNo, !folders?.collapsed && h('h2', null, t('request.answer')), links.element, folders?.element, limits,
 !noteWasShown && note(t(request.signIn ? 'login.note' : 'request.note')),
-    sheetLine(session))
+    noSheetWarning(session))
 }
 
 /**
@@ -143,10 +143,10 @@ return decisionForm(t('request.yes'), yes, no, !folders?.collapsed && h('h2', nu
  * @param {string} company
  * @param {Permit[]} wider
  */
-async function confirmEnd(session, company, wider) {
+async function confirmNarrowing(session, company, wider) {
   return confirm({
   title: t('company.narrower'),
-  body: [paragraph(t('company.narrower.body', { company })), await summary(session, wider)],
+  body: [paragraph(t('company.narrower.body', { company })), await grantSummary(session, wider)],
   yes: t('company.narrower.yes'),
 })
 }

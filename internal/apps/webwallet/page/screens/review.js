@@ -9,21 +9,21 @@ import { t } from '../ui/text.js'
 import { granteeName, reviewed, sharedIn } from '../ui/words.js'
 
 /** @import { Session } from '../model/session.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
 
 /**
  * The grants whose signing key is gone, and whether all vaults have answered.
  * @param {Session} session
  */
-async function stopped(session) {
+async function orphanedGrants(session) {
   const { grants, unreached } = await listGrants(session) // signing in at a vault also locks a thief out of it
   return { grants: grants.filter((grant) => grant.status === 'key-gone'), complete: unreached.length === 0 }
 }
 
 /** @param {Context} context */
-export default async function review({ session }) {
-  const { grants, complete } = await stopped(session)
+export default async function reviewScreen({ session }) {
+  const { grants, complete } = await orphanedGrants(session)
   const hints = [
     !complete && notice('warning', t('review.unreached')),
     notice('info', t('review.deleted'), ' ', h('a', { href: '#/deleted' }, t('review.deleted.link'))),
@@ -34,13 +34,13 @@ export default async function review({ session }) {
       hints, actions(button(t('continue'), proceed, { kind: 'primary' })))
   }
 
-  const shown = new Set(grants.map((grant) => grant.name))
+  const shownNames = new Set(grants.map((grant) => grant.name))
 /**
  * @param {FormData} data
- * @param {Say} say
+ * @param {ShowProgress} showProgress
  */
-async function submit(data, say) {
-      await session.exclusive('grant', () => decide(session, shown, data.getAll('keep'), say))
+async function submit(data, showProgress) {
+      await session.exclusive('grant', () => applyChoices(session, shownNames, data.getAll('keep'), showProgress))
       toast(t('review.done'))
       await proceed()
 }
@@ -59,18 +59,18 @@ form({ text: t('review.apply'), beside: [button(t('review.later'), proceed)] }, 
  * Reissues the grants to keep, and revokes the others. It lists them again, so that a second attempt skips those that
  * are done.
  * @param {Session} session
- * @param {Set<string>} shown
- * @param {unknown[]} kept
- * @param {Say} say
+ * @param {Set<string>} shownNames
+ * @param {unknown[]} namesToKeep
+ * @param {ShowProgress} showProgress
  */
-async function decide(session, shown, kept, say) {
-const signer = kept.length > 0 ? await session.grantSigner() : undefined
-  const { grants, complete } = await stopped(session)
-  const decided = grants.filter((grant) => shown.has(grant.name))
+async function applyChoices(session, shownNames, namesToKeep, showProgress) {
+const signer = namesToKeep.length > 0 ? await session.grantSigner() : undefined
+  const { grants, complete } = await orphanedGrants(session)
+  const decided = grants.filter((grant) => shownNames.has(grant.name))
 
   for (const [i, grant] of decided.entries()) {
-    say(t('review.progress', { at: i + 1, of: decided.length }))
-if (signer && kept.includes(grant.name)) await succeed(session, grant, signer)
+    showProgress(t('review.progress', { at: i + 1, of: decided.length }))
+if (signer && namesToKeep.includes(grant.name)) await succeed(session, grant, signer)
 else await revokeAll(session, [grant])
   }
 

@@ -6,17 +6,17 @@ import { actions, button, isBusy, link } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
 import { badge, card, collapsible, facts, list, note, notice, page, paragraph, row, section } from '../ui/parts.js'
-import { go, redraw } from '../ui/router.js'
-import { countryName, dateTime, span, t } from '../ui/text.js'
-import { dotted } from '../ui/words.js'
+import { navigate, redraw } from '../ui/router.js'
+import { countryName, dateTime, durationText, t } from '../ui/text.js'
+import { joinWithDots } from '../ui/words.js'
 import { noSheetNotice } from './add-sheet.js'
 import { changeList, evidenceOf } from './changes.js'
-import { localWarning } from './sign-in.js'
+import { localhostWarning } from './sign-in.js'
 
 /** @import { Change } from '../../../../../registry/client/js/index.js' */
 /** @import { Host } from '../model/host.js' */
 /** @import { Session } from '../model/session.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
 
 /**
@@ -26,14 +26,14 @@ import { localWarning } from './sign-in.js'
 const hadSheet = (session) => session.hasSheet || session.sheetTaken
 
 /** @param {Context} context */
-export default async function safety({ session, host, signal }) {
+export default async function safetyScreen({ session, host, signal }) {
   await session.refresh()
 session.onChange(() => {
 if (!isBusy()) return redraw()
 }, signal)
 
 const isRemoved = session.state === 'removed'
-return page({ title: t('tab.safety') }, await statusNotice(session), !isRemoved && deviceList(session), !isRemoved && session.strands.length > 0 && lastCopy(session), recoverySection(session, host), passportSection(session), localWarning(host))
+return page({ title: t('tab.safety') }, await statusNotice(session), !isRemoved && deviceList(session), !isRemoved && session.strands.length > 0 && backupSection(session), recoverySection(session, host), passportSection(session), localhostWarning(host))
 }
 
 /**
@@ -94,18 +94,18 @@ async function alarm(session, changes) {
   const evidence = await evidenceOf(session)
   const { passport } = session
   const now = session.now() * 1000
-  const sheetThen = sheetOf(changes[0]?.base ?? passport.record)
-  const sheet = sheetThen ?? sheetOf(passport.record) ?? ''
+  const sheetBefore = sheetOf(changes[0]?.base ?? passport.record)
+  const sheet = sheetBefore ?? sheetOf(passport.record) ?? ''
 const windowStart = now - passport.recoveryWindowSeconds * 1000
-const first = undoable(passport, sheet, windowStart).find((c) => changes.includes(c))
+const firstUndoable = undoable(passport, sheet, windowStart).find((change) => changes.includes(change))
 
-let deadlineText = t(sheetThen ? 'safety.final' : 'safety.final.noSheet')
-if (first) {
-const deadline = finalAt(passport, first)
-deadlineText = t('safety.left', { left: span(deadline - now), time: new Date(deadline) })
+let deadlineText = t(sheetBefore ? 'safety.final' : 'safety.final.noSheet')
+if (firstUndoable) {
+const deadline = finalAt(passport, firstUndoable)
+deadlineText = t('safety.left', { left: durationText(deadline - now), time: new Date(deadline) })
 }
   const removed = session.state === 'removed'
-  const mine = async () => {
+  const acknowledge = async () => {
     const confirmed = await confirm({ title: t('safety.mine.title'), body: t('safety.mine.body'), yes: t('safety.mine') })
 if (!confirmed) return
 
@@ -117,21 +117,21 @@ if (!confirmed) return
 changeList(changes, evidence, session.device.rotation.multikey), paragraph(deadlineText),
     actions(
       link(t('safety.notMine'), hadSheet(session) || removed ? '#/recover' : '#/add-sheet', { kind: 'danger' }),
-      removed ? link(t('safety.addAgain'), '#/add-device') : button(t('safety.mine'), mine)))
+      removed ? link(t('safety.addAgain'), '#/add-device') : button(t('safety.mine'), acknowledge)))
 }
 
 /** @param {Session} session */
-function lastCopy(session) {
-  const made = session.store.get('lastCopy')
-  /** @param {Say} say */
-const save = async (say) => {
+function backupSection(session) {
+  const savedAt = session.store.get('lastCopy')
+  /** @param {ShowProgress} showProgress */
+const save = async (showProgress) => {
 const { saveCopy } = await import('./copy.js')
 const strands = session.strands.map(({ strand }) => strand)
-await saveCopy(session, strands, t('data.archive'), say)
+await saveCopy(session, strands, t('data.archive'), showProgress)
     await redraw()
   }
   return section(t('copy.title'),
-    paragraph(made ? t('copy.age', { time: new Date(made), age: span(session.now() * 1000 - made) }) : t('copy.never')),
+    paragraph(savedAt ? t('copy.age', { time: new Date(savedAt), age: durationText(session.now() * 1000 - savedAt) }) : t('copy.never')),
     note(t('copy.why')),
     actions(button(t('data.download'), save, { icon: 'download' })))
 }
@@ -146,19 +146,19 @@ function deviceRow(session, device) {
       return row({ icon: 'phone', title: t('safety.thisDevice'), detail, end: badge(t('safety.inUse'), 'good') })
 
     const label = t('safety.remove.label', { time: device.time ? dateTime(device.time) : '' })
-const removeButton = button(t('safety.remove'), (say) => remove(session, device, say), { label })
+const removeButton = button(t('safety.remove'), (showProgress) => removeDevice(session, device, showProgress), { label })
 return row({ icon: 'phone', title: t('safety.otherDevice'), detail, end: session.state === 'active' && removeButton })
 }
 
 /** @param {Session} session */
 function deviceList(session) {
 const rows = devices(session.passport).map((device) => deviceRow(session, device))
-  const listed = session.passport.changes.find((c) => c.record.rotation.includes(session.record.rotation[0]))
-  const sheetAdded = listed && t('safety.added', { time: new Date(listed.time) })
+  const sheetChange = session.passport.changes.find((change) => change.record.rotation.includes(session.record.rotation[0]))
+  const sheetAdded = sheetChange && t('safety.added', { time: new Date(sheetChange.time) })
   return section(t('safety.devices'),
     list(rows,
       session.hasSheet
-        ? row({ icon: 'sheet', title: t('safety.sheet'), detail: dotted(t('safety.sheet.detail'), sheetAdded) })
+        ? row({ icon: 'sheet', title: t('safety.sheet'), detail: joinWithDots(t('safety.sheet.detail'), sheetAdded) })
         : row({ icon: 'sheet', title: t('safety.sheet'), detail: t('safety.sheet.none'), href: '#/add-sheet' }),
       h('li', null, h('div', { class: 'row' }, button(t('safety.add'), explainAdding, { kind: 'quiet', icon: 'plus' })))),
     session.device.inBrowser && notice('warning', t('passkey.inBrowser.note')))
@@ -171,22 +171,22 @@ function explainAdding() {
 /**
  * @param {Session} session
  * @param {ReturnType<typeof devices>[number]} device
- * @param {Say} say
+ * @param {ShowProgress} showProgress
  */
-async function remove(session, device, say) {
+async function removeDevice(session, device, showProgress) {
   const question = { title: t('safety.remove.title'), body: t('safety.remove.body'), yes: t('safety.remove'), danger: true }
   const confirmed = await confirm(question)
 if (!confirmed) return
 
   await session.askPasskey()
-  say(t('safety.removing'))
-  const own = [session.device.grant, session.device.grantEd25519, session.device.auth.multikey]
+  showProgress(t('safety.removing'))
+  const ownKeys = [session.device.grant, session.device.grantEd25519, session.device.auth.multikey]
   session.steps.begin('review')
   await session.change(({ record }) => {
     record.rotation = record.rotation.filter((key) => key !== device.rotation)
-    record.keys = record.keys.filter((k) => own.includes(k.key) || !device.keys.includes(k.key))
+    record.keys = record.keys.filter((entry) => ownKeys.includes(entry.key) || !device.keys.includes(entry.key))
   })
 
   toast(t('safety.remove.done'))
-  await go('#/review')
+  await navigate('#/review')
 }

@@ -9,73 +9,73 @@ import { t } from '../ui/text.js'
 
 /** @import { Sheet } from '../../../../../registry/client/js/index.js' */
 /** @import { Host } from '../model/host.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 
 /** How many characters from the end of the passport's id are typed back. */
-const tail = 6
+const idSuffixLength = 6
 
 /**
  * Shows a new sheet to print or save, and then a second page on which the holder types parts of it back.
  * @param {Host} host
  * @param {Sheet} sheet
- * @param {(say: Say) => unknown} done runs when her copy has passed the check. If it throws, she can try again
+ * @param {(showProgress: ShowProgress) => unknown} onVerified runs when her copy has passed the check. If it throws, she can try again
  * @param {{ steps?: [number, number], back?: string, lead?: string }} [options] steps numbers the first of the two
  *   pages
  * @returns {HTMLElement}
  */
-export function keepSheet(host, sheet, done, options = {}) {
+export function recoverySheetPage(host, sheet, onVerified, options = {}) {
   const { steps, back, lead = t('begin.sheet.lead') } = options
   const save = () => download('recovery-sheet.txt', sheetText(sheet, [t('sheet.title'), t('sheet.warning'), ...advice()]))
-const showAgain = () => show(keepSheet(host, sheet, done, options))
-const again = button(t('begin.words.back'), showAgain, { kind: 'quiet' })
-function check() {
+const showAgain = () => show(recoverySheetPage(host, sheet, onVerified, options))
+const backButton = button(t('begin.words.back'), showAgain, { kind: 'quiet' })
+function showCheck() {
 /** @type {[number, number] | undefined} */
 const step = steps ? [steps[0] + 1, steps[1]] : undefined
-show(page({ title: t('begin.words'), lead: t('begin.words.lead'), step }, checkForm(host, sheet, done, again)))
+show(page({ title: t('begin.words'), lead: t('begin.words.lead'), step }, checkForm(host, sheet, onVerified, backButton)))
 }
   return page({ title: t('begin.sheet'), lead, back, step: steps },
     notice('warning', t('begin.sheet.note')),
     actions(button(t('begin.print'), () => print(), { icon: 'print' }), button(t('begin.save'), save, { icon: 'download' })),
     sheetView(sheet),
-    actions(button(t('begin.sheet.done'), check, { kind: 'primary' })))
+    actions(button(t('begin.sheet.done'), showCheck, { kind: 'primary' })))
 }
 
 /**
  * @param {Host} host
  * @param {Sheet} sheet
- * @param {(say: Say) => unknown} done
- * @param {HTMLElement} again
+ * @param {(showProgress: ShowProgress) => unknown} onVerified
+ * @param {HTMLElement} backButton
  * @returns {HTMLElement}
  */
-function checkForm(host, { id, words }, done, again) {
+function checkForm(host, { id, words }, onVerified, backButton) {
 // One random word from each third of the 24, counted from 1.
-  const places = [...crypto.getRandomValues(new Uint8Array(3))].map((byte, third) => 8 * third + (byte % 8) + 1)
+  const positions = [...crypto.getRandomValues(new Uint8Array(3))].map((byte, third) => 8 * third + (byte % 8) + 1)
 /**
  * @param {FormData} data
- * @param {Say} say
+ * @param {ShowProgress} showProgress
  */
-async function submit(data, say) {
-    const list = await host.words()
+async function submit(data, showProgress) {
+    const wordList = await host.words()
     /** @param {string} name */
 const typed = (name) => String(data.get(name)).toLowerCase().replace(/[^a-z0-9]/g, '')
-for (const place of places) {
-const letters = typed(`w${place}`).replace(/\d/g, '')
-if (listedWord(letters, list) !== words[place - 1]) throw new Problem('error.sheet.wrong', { place })
+for (const position of positions) {
+const letters = typed(`w${position}`).replace(/\d/g, '')
+if (listedWord(letters, wordList) !== words[position - 1]) throw new Problem('error.sheet.wrong', { place: position })
 }
-    if (!typed('tail').endsWith(id.slice(-tail))) throw new Problem('error.sheet.tail')
-    await done(say)
+    if (!typed('tail').endsWith(id.slice(-idSuffixLength))) throw new Problem('error.sheet.tail')
+    await onVerified(showProgress)
 }
-return form({ text: t('continue'), beside: [again] }, submit,
+return form({ text: t('continue'), beside: [backButton] }, submit,
   h('div', { class: 'word-fields' },
-    places.map((place) => field({ label: t('begin.word', { place }) }, h('input', { name: `w${place}`, ...secretField })))),
-  field({ label: t('begin.tail', { count: tail }) }, h('input', { name: 'tail', class: 'code', ...secretField })))
+    positions.map((position) => field({ label: t('begin.word', { place: position }) }, h('input', { name: `w${position}`, ...secretField })))),
+  field({ label: t('begin.tail', { count: idSuffixLength }) }, h('input', { name: 'tail', class: 'code', ...secretField })))
 }
 
 /** What a person without a terminal does with the sheet. */
 const advice = () => [t('sheet.use', { address: location.origin }), t('sheet.elsewhere')]
 
 /** @param {string} text */
-function picture(text) {
+function qrImage(text) {
   const code = qrCode(text)
 const margin = 4
 const size = code.length + 2 * margin
@@ -94,7 +94,7 @@ function sheetView(sheet) {
     h('h2', null, t('sheet.title')),
     h('div', null, note(t('sheet.number')), h('p', { class: 'code number' }, sheet.id)),
     h('ol', { lang: 'en' }, sheet.words.map((word, i) => h('li', null, h('span', null, i + 1), ' ', word))),
-    picture(sheetLine(sheet)),
+    qrImage(sheetLine(sheet)),
     note(t('sheet.warning')),
     advice().map((text) => note(text)))
 }

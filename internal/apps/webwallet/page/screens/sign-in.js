@@ -20,7 +20,7 @@ function askComplete(strands) {
     title: t('complete.title'),
     body: [
       paragraph(t('complete.body')),
-      list(strands.map((d) => row({ icon: 'folder', title: folderName(d.strand.id) })),
+      list(strands.map((disclosure) => row({ icon: 'folder', title: folderName(disclosure.strand.id) })),
         strands.length === 0 && row({ title: t('complete.none') })),
     ],
     yes: t('complete.yes'),
@@ -53,7 +53,7 @@ whenTapNeeded(() => confirm({ title: t('passkey.tap'), body: t('passkey.tap.body
 export const passkeyName = (id) => t('passkey.name', { end: id.slice(-4), date: date(Date.now()) })
 
 /** For a passkey that cannot derive keys: asks whether they may be stored in the browser instead. */
-export const acceptsKeysInBrowser = () =>
+export const confirmKeysInBrowser = () =>
   confirm({ title: t('passkey.inBrowser'), body: t('passkey.inBrowser.note'), yes: t('passkey.inBrowser.yes') })
 
 /**
@@ -64,14 +64,14 @@ export async function newPasskey(id) {
   const device = await createPasskey(id, passkeyName(id))
 if (!device.inBrowser) return device
 
-const accepted = await acceptsKeysInBrowser()
+const accepted = await confirmKeysInBrowser()
 if (accepted) return device
   await forgetPasskey(device)
   return undefined
 }
 
 /** The ways into a passport for a device without its passkey. */
-export function waysWithSheet() {
+export function recoveryLinks() {
   return list(
   row({ icon: 'phone', title: t('welcome.add'), detail: t('welcome.sheet'), href: '#/add-device' }),
   row({ icon: 'sheet', title: t('welcome.lost'), detail: t('welcome.sheet'), href: '#/recover' }))
@@ -81,4 +81,4 @@ export function waysWithSheet() {
  * A warning for a wallet on localhost. Passkeys ignore ports, so any server on this machine could ask for its passkey.
  * @param {Host} host
  */
-export const localWarning = (host) => host.local ? note(t('welcome.local')) : undefined
+export const localhostWarning = (host) => host.local ? note(t('welcome.local')) : undefined

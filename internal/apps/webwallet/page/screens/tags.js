@@ -5,33 +5,33 @@ import { confirmTag, removeTag, suggestTags, taggedWith } from '../model/tags.js
 import { actions, button, link } from '../ui/actions.js'
 import { toast } from '../ui/dialog.js'
 import { h, replace } from '../ui/dom.js'
-import { badge, collapsible, empty, list, note, notice, page, paragraph, row, section, stack } from '../ui/parts.js'
-import { slowPart } from '../ui/records.js'
+import { badge, collapsible, emptyState, list, note, notice, page, paragraph, row, section, stack } from '../ui/parts.js'
+import { asyncRegion } from '../ui/records.js'
 import { locale, t } from '../ui/text.js'
 import { folderName, listOf } from '../ui/words.js'
 
 /** @import { Session } from '../model/session.js' */
 /** @import { Rule } from '../model/tag-rules.js' */
-/** @import { Say } from '../ui/actions.js' */
+/** @import { ShowProgress } from '../ui/actions.js' */
 /** @import { Context } from '../ui/router.js' */
 
 /** @param {Context} context */
-export default function tags({ session, signal }) {
-  const suggested = slowPart(signal)
-const hers = h('div', { class: 'stack', tabindex: -1 })
+export default function tagsScreen({ session, signal }) {
+  const suggestionRegion = asyncRegion(signal)
+const ownRegion = h('div', { class: 'stack', tabindex: -1 })
 /**
  * Cached, so that confirming a tag does not read the records again.
  * @type {Awaited<ReturnType<typeof suggestTags>> | undefined}
  */
-let found
+let suggestions
 /**
  * @param {AbortSignal} signal
- * @param {Say} say
+ * @param {ShowProgress} showProgress
  */
-async function loadSuggestions(signal, say) {
-      found ??= await suggestTags(session, { signal, onProgress: (at, of) => say(t('file.progress', { at, of })) })
-      const open = found.filter(({ rule }) => taggedWith(session, rule.tag).length === 0)
-      if (open.length === 0) return empty('tag', paragraph(t('tags.none')), link(t('data.import'), '#/import'))
+async function loadSuggestions(signal, showProgress) {
+      suggestions ??= await suggestTags(session, { signal, onProgress: (at, of) => showProgress(t('file.progress', { at, of })) })
+      const open = suggestions.filter(({ rule }) => taggedWith(session, rule.tag).length === 0)
+      if (open.length === 0) return emptyState('tag', paragraph(t('tags.none')), link(t('data.import'), '#/import'))
 return list(open.map(({ rule, count }) => suggestionRow(rule, count, () => accept(rule))))
 }
 /** @param {Rule} rule */
@@ -41,24 +41,24 @@ announce(t('tags.confirmed', { tag: rule.tag }))
 }
 /** @param {string} tag */
 function onTagRemoved(tag) {
-found = undefined
+suggestions = undefined
 announce(t('tags.removed', { tag }))
 }
 /** @param {string} message */
 function announce(message) {
 toast(message)
 draw()
-hers.focus()
+ownRegion.focus()
 }
 function draw() {
-replace(hers, ownTags(session, onTagRemoved))
-suggested.load(loadSuggestions)
+replace(ownRegion, ownTags(session, onTagRemoved))
+suggestionRegion.load(loadSuggestions)
 }
 draw()
   return page({ title: t('tags.title'), lead: t('tags.lead'), back: '#/data' },
     notice('info', t('tags.seen')),
-    section(t('tags.suggested'), suggested.element),
-    section(t('tags.hers'), hers),
+    section(t('tags.suggested'), suggestionRegion.element),
+    section(t('tags.hers'), ownRegion),
     collapsible(t('tags.rules'),
       stack(note(t('tags.rules.note')), list(rules.map(ruleRow)))))
 }
@@ -77,12 +77,12 @@ end: button(t('tags.confirm'), onAccept, { label: `${t('tags.confirm')}: ${rule.
 
 /**
  * @param {Session} session
- * @param {(tag: string) => void} removed
+ * @param {(tag: string) => void} onRemoved
  */
-function ownTags(session, removed) {
+function ownTags(session, onRemoved) {
   const all = [...new Set(session.strands.flatMap(({ strand }) => strand.tags ?? []))].sort()
   if (all.length === 0) return note(t('tags.hers.none'))
-const rows = all.map((tag) => tagRow(session, tag, removed))
+const rows = all.map((tag) => tagRow(session, tag, onRemoved))
 return [list(rows),
     actions(link(t('wishes.offers'), '#/offers', { icon: 'tag' })),
   ]
@@ -91,12 +91,12 @@ return [list(rows),
 /**
  * @param {Session} session
  * @param {string} tag
- * @param {(tag: string) => void} removed
+ * @param {(tag: string) => void} onRemoved
  */
-function tagRow(session, tag, removed) {
+function tagRow(session, tag, onRemoved) {
 async function remove() {
           await removeTag(session, tag)
-          removed(tag)
+          onRemoved(tag)
 }
       const strands = taggedWith(session, tag)
       return row({
@@ -107,9 +107,9 @@ end: button(t('tags.remove'), remove, { label: `${t('tags.remove')}: ${tag}` }) 
 }
 
 /** @param {Rule} rule */
-function ruleRow({ tag, shape, least, words }) {
+function ruleRow({ tag, shape, least: minCount, words }) {
   return row({
   title: `#${tag}`,
-  detail: t(`tags.rule.${shape}`, { count: least, words: new Intl.ListFormat(locale(), { type: 'disjunction' }).format(words) }),
+  detail: t(`tags.rule.${shape}`, { count: minCount, words: new Intl.ListFormat(locale(), { type: 'disjunction' }).format(words) }),
 })
 }

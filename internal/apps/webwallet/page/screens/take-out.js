@@ -2,7 +2,7 @@
 import { takeOut } from '../model/vaults.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { paragraph } from '../ui/parts.js'
-import { go } from '../ui/router.js'
+import { navigate } from '../ui/router.js'
 import { t } from '../ui/text.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
@@ -21,6 +21,6 @@ if (!confirmed) return false
 
   await takeOut(session, places)
   toast(t('takeOut.done'))
-  await go('#/data', { replace: true })
+  await navigate('#/data', { replace: true })
   return true
 }

@@ -6,7 +6,7 @@ import { revokeByName } from '../model/unreadable.js'
 import { actions, button } from '../ui/actions.js'
 import { toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
-import { paged } from '../ui/lists.js'
+import { pagedList } from '../ui/lists.js'
 import { notice, row, section } from '../ui/parts.js'
 import { redraw } from '../ui/router.js'
 import { t } from '../ui/text.js'
@@ -24,7 +24,7 @@ export async function unreadableSection(session, grants) {
   const sorted = grants.toSorted((a, b) => b.iat - a.iat || a.name.localeCompare(b.name))
   return section(t('unreadable.title', { count: grants.length }),
     notice('warning', t('unreadable.why', { count: grants.length })),
-    await paged(sorted, (some) => Promise.all(some.map((grant) => unreadableRow(session, grant)))))
+    await pagedList(sorted, (batch) => Promise.all(batch.map((grant) => unreadableRow(session, grant)))))
 }
 
 /**

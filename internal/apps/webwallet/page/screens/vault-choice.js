@@ -4,7 +4,7 @@ import { activeVaults, offerOf } from '../model/vaults.js'
 import { h, replace } from '../ui/dom.js'
 import { choices, collapsible, field, notice } from '../ui/parts.js'
 import { countryName, locale, t } from '../ui/text.js'
-import { dotted } from '../ui/words.js'
+import { joinWithDots } from '../ui/words.js'
 
 /** @import { Session } from '../model/session.js' */
 /** @import { Vault, VaultOffer } from '../model/vaults.js' */
@@ -24,10 +24,10 @@ if (price === 'free') return t('vaults.free')
  * Gates count in powers of two, as their settings do.
  * @param {number} bytes
  */
-function space(bytes) {
-  const step = Math.min(4, Math.max(1, Math.floor(Math.log2(bytes) / 10)))
-  const unit = ['', 'kilobyte', 'megabyte', 'gigabyte', 'terabyte'][step]
-  const count = Math.floor((10 * bytes) / 1024 ** step) / 10
+function spaceText(bytes) {
+  const exponent = Math.min(4, Math.max(1, Math.floor(Math.log2(bytes) / 10)))
+  const unit = ['', 'kilobyte', 'megabyte', 'gigabyte', 'terabyte'][exponent]
+  const count = Math.floor((10 * bytes) / 1024 ** exponent) / 10
   return t('vaults.space', { size: count.toLocaleString(locale(), { style: 'unit', unit }) })
 }
 
@@ -45,14 +45,14 @@ function offerLine(vault) {
   const line = h('span', { class: 'offer' }, '\u00a0')
   /** @param {VaultOffer} offer */
 const fill = (offer) => replace(line,
-    dotted(offer.space && space(offer.space), priceOf(offer), offer.invitations && t('vaults.invitation')),
+    joinWithDots(offer.space && spaceText(offer.space), priceOf(offer), offer.invitations && t('vaults.invitation')),
     offer.terms && [h('br'), termsLink(offer.terms)])
-  const watch = new IntersectionObserver((entries) => {
+  const observer = new IntersectionObserver((entries) => {
     if (!entries.some((entry) => entry.isIntersecting)) return
-    watch.disconnect()
+    observer.disconnect()
     offerOf(vault).then(fill, () => replace(line, t('vaults.silent')))
   })
-  watch.observe(line)
+  observer.observe(line)
   return line
 }
 
@@ -61,18 +61,18 @@ const fill = (offer) => replace(line,
  * one.
  * @param {Vault[]} vaults
  * @param {string} legend
- * @param {unknown[]} own the providers that come first
+ * @param {unknown[]} preferred the providers that come first
  */
-export function vaultList(vaults, legend, own) {
-  const first = [...own, ...vaults.filter(({ suggested }) => suggested).map(({ id }) => id)]
+export function vaultList(vaults, legend, preferred) {
+  const order = [...preferred, ...vaults.filter(({ suggested }) => suggested).map(({ id }) => id)]
 /** @param {Vault} vault */
-const rank = ({ id }) => (first.includes(id) ? first.indexOf(id) : first.length)
+const rank = ({ id }) => (order.includes(id) ? order.indexOf(id) : order.length)
 const sorted = vaults.toSorted((a, b) => rank(a) - rank(b))
 const options = sorted.map((vault, i) => ({
     value: vault.id,
     label: vault.name,
-    detail: [dotted(countryName(vault.country), vault.domain, vault.suggested && t('vaults.suggested')), offerLine(vault)],
-    checked: i === 0 && (first.includes(vault.id) || vaults.length === 1),
+    detail: [joinWithDots(countryName(vault.country), vault.domain, vault.suggested && t('vaults.suggested')), offerLine(vault)],
+    checked: i === 0 && (order.includes(vault.id) || vaults.length === 1),
 }))
 return choices({ legend, name: 'vault' }, options)
 }

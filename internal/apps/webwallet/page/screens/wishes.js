@@ -5,7 +5,7 @@ import { changeWishes, dayOf, maxWish, readWishes, wishVault } from '../model/wi
 import { actions, button, form, link } from '../ui/actions.js'
 import { toast } from '../ui/dialog.js'
 import { h } from '../ui/dom.js'
-import { empty, field, list, note, page, paragraph, row, section, select } from '../ui/parts.js'
+import { emptyState, field, list, note, page, paragraph, row, section, select } from '../ui/parts.js'
 import { redraw } from '../ui/router.js'
 import { date, locale, t } from '../ui/text.js'
 import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
@@ -15,12 +15,12 @@ import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 /** @import { Context } from '../ui/router.js' */
 
 /** @param {Context} context */
-export default async function wishes({ session }) {
-  const all = await readWishes(session)
+export default async function wishesScreen({ session }) {
+  const wishes = await readWishes(session)
   const now = new Date(session.now() * 1000)
   return page({ title: t('wishes.title'), lead: t('wishes.lead'), back: '#/benefits' },
-    all.length === 0 ? empty('star', paragraph(t('wishes.none'))) : [
-      list(all.map((wish) => wishRow(session, wish, dayOf(now)))),
+    wishes.length === 0 ? emptyState('star', paragraph(t('wishes.none'))) : [
+      list(wishes.map((wish) => wishRow(session, wish, dayOf(now)))),
       actions(link(t('wishes.offers'), '#/offers', { icon: 'tag' }))],
     section(t('wishes.new'), await wishForm(session, now)),
     note(t('wishes.note')))
@@ -33,7 +33,7 @@ export default async function wishes({ session }) {
  */
 function wishRow(session, { text, until }, today) {
   const remove = async () => {
-    await changeWishes(session, (all) => all.filter((wish) => wish.text !== text), { provider: wishVault(session) })
+    await changeWishes(session, (wishes) => wishes.filter((wish) => wish.text !== text), { provider: wishVault(session) })
     toast(t('wishes.removed'))
     await redraw()
   }
@@ -61,7 +61,7 @@ const add = async (data) => {
 const home = { provider: provider ?? chosenVault(data), invitation: invitationIn(data) }
 /** @param {Wish} other */
 const isDifferent = (other) => other.text.toLowerCase() !== text.toLowerCase()
-await changeWishes(session, (all) => [...all.filter(isDifferent), wish], home)
+await changeWishes(session, (wishes) => [...wishes.filter(isDifferent), wish], home)
     toast(t('wishes.added'))
     await redraw()
   }

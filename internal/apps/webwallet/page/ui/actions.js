@@ -8,35 +8,35 @@ import { followUpgrade } from './upgrade.js'
 /** @import { Children } from './dom.js' */
 /** @import { IconName } from './icons.js' */
 
-/** @typedef {(progress: string) => void} Say tells what a long action is doing */
+/** @typedef {(progress: string) => void} ShowProgress tells what a long action is doing */
 /**
- * @typedef {object} Look
+ * @typedef {object} ButtonOptions
  * @property {'primary' | 'secondary' | 'danger' | 'quiet'} [kind]
  * @property {IconName} [icon]
  * @property {string} [label] for screen readers, if the text alone is unclear
  */
 
 /** @type {WeakMap<Element, Element>} the last error at a group of buttons */
-const errors = new WeakMap()
-let running = 0
+const lastErrors = new WeakMap()
+let runningActions = 0
 
 /** Whether an action is under way. */
-export const isBusy = () => running > 0
+export const isBusy = () => runningActions > 0
 
 /**
  * Runs the action of a control, unless one of its group is running.
  * @param {HTMLElement} control
- * @param {(say: Say) => unknown} action
+ * @param {(showProgress: ShowProgress) => unknown} action
  */
-export async function run(control, action) {
+export async function runAction(control, action) {
   const group = control.closest('.actions, .row') ?? control
   if (group.matches('[aria-busy]') || group.querySelector('[aria-busy]')) return
 
 const progress = h('p', { class: 'progress', role: 'status' })
-  errors.get(group)?.remove()
+  lastErrors.get(group)?.remove()
   group.after(progress)
   control.setAttribute('aria-busy', 'true')
-running++
+runningActions++
 
   try {
     await action((text) => {
@@ -44,13 +44,13 @@ progress.textContent = text
 })
   } catch (error) {
     await followUpgrade(error)
-    const shown = h('div', { role: 'alert', class: 'error' }, notice('danger', explain(error)))
-    errors.set(group, shown)
-    if (group.isConnected) group.before(shown)
-    else document.querySelector('.page-head')?.after(shown) // the holder has gone on to another screen
-    shown.scrollIntoView({ block: 'nearest' })
+    const message = h('div', { role: 'alert', class: 'error' }, notice('danger', explain(error)))
+    lastErrors.set(group, message)
+    if (group.isConnected) group.before(message)
+    else document.querySelector('.page-head')?.after(message) // the holder has gone on to another screen
+    message.scrollIntoView({ block: 'nearest' })
   } finally {
-    running--
+    runningActions--
     control.removeAttribute('aria-busy')
     progress.remove()
   }
@@ -58,12 +58,12 @@ progress.textContent = text
 
 /**
  * @param {string} text
- * @param {(say: Say) => unknown} action
- * @param {Look} [look]
+ * @param {(showProgress: ShowProgress) => unknown} action
+ * @param {ButtonOptions} [options]
  */
 export function button(text, action, { kind = 'secondary', icon: name, label } = {}) {
   const control = h('button', { type: 'button', class: `button ${kind}`, 'aria-label': label }, name && icon(name), text)
-  control.addEventListener('click', () => run(control, action))
+  control.addEventListener('click', () => runAction(control, action))
   return control
 }
 
@@ -74,20 +74,20 @@ export function button(text, action, { kind = 'secondary', icon: name, label } =
  * @param {string} text
  */
 export function stoppable(signal, text) {
-  let stop = new AbortController()
-  const control = h('button', { type: 'button', class: 'button secondary', hidden: true, onclick: () => stop.abort() }, text)
+  let controller = new AbortController()
+  const control = h('button', { type: 'button', class: 'button secondary', hidden: true, onclick: () => controller.abort() }, text)
   return {
     button: control,
     /** @param {(signal: AbortSignal) => Promise<unknown>} task */
     async run(task) {
-      stop = new AbortController()
-const both = AbortSignal.any([signal, stop.signal])
+      controller = new AbortController()
+const taskSignal = AbortSignal.any([signal, controller.signal])
       control.hidden = false
       try {
-        await task(both)
+        await task(taskSignal)
         return true
       } catch (error) {
-        if (both.aborted) return false
+        if (taskSignal.aborted) return false
         throw error
       } finally {
         if (document.activeElement === control) control.parentElement?.querySelector('button')?.focus()
@@ -101,7 +101,7 @@ const both = AbortSignal.any([signal, stop.signal])
  * A link that looks like a button.
  * @param {string} text
  * @param {string} href
- * @param {Look} [look]
+ * @param {ButtonOptions} [options]
  */
 export function link(text, href, { kind = 'secondary', icon: name, label } = {}) {
   return h('a', { href, class: `button ${kind}`, 'aria-label': label }, name && icon(name), text)
@@ -117,8 +117,8 @@ export const actions = (...buttons) => h('div', { class: 'actions' }, buttons)
 /**
  * Fields with a submit button below. The browser's validation is off: the action validates, with the wallet's own
  * messages.
- * @param {string | (Look & { text: string, beside?: Children })} submit
- * @param {(data: FormData, say: Say) => unknown} action
+ * @param {string | (ButtonOptions & { text: string, beside?: Children })} submit
+ * @param {(data: FormData, showProgress: ShowProgress) => unknown} action
  * @param {Children} children
  */
 export function form(submit, action, ...children) {
@@ -127,7 +127,7 @@ export function form(submit, action, ...children) {
   const element = h('form', { novalidate: true }, children, actions(control, beside))
   element.addEventListener('submit', (event) => {
     event.preventDefault()
-    run(control, (say) => action(new FormData(element), say))
+    runAction(control, (showProgress) => action(new FormData(element), showProgress))
   })
   return element
 }

@@ -24,7 +24,7 @@ export function rangeName(edges, i) {
  * A share between 0 and 1 as a CSS length.
  * @param {number} share
  */
-const percent = (share) => `${(100 * Math.min(Math.max(share, 0), 1)).toFixed(2)}%`
+const cssPercent = (share) => `${(100 * Math.min(Math.max(share, 0), 1)).toFixed(2)}%`
 
 /**
  * The holder's percentile, as a sentence and as a dot on a line. A band shows the margin of error.
@@ -48,12 +48,12 @@ export function rankFigure(rank) {
  * @param {number} [ownRange] the index of the holder's range
  */
 export function distributionChart(questions, { counts, countError }, ownRange) {
-const end = Math.max(...counts) + countError
+const axisMax = Math.max(...counts) + countError
 const rows = counts.map((count, i) => {
 const isOwn = i === ownRange
 const label = h('div', null, rangeName(questions.edges.value, i), isOwn && [' ', badge(t('compare.you'), 'good')])
 const people = Math.max(count, 0).toLocaleString(locale())
-return h('tr', { class: isOwn && 'own' }, h('th', { scope: 'row' }, label, barWithError(count, countError, end)), h('td', null, people, h('span', { class: 'note' }, ` ±${countError}`)))
+return h('tr', { class: isOwn && 'own' }, h('th', { scope: 'row' }, label, barWithError(count, countError, axisMax)), h('td', null, people, h('span', { class: 'note' }, ` ±${countError}`)))
 })
 const head = tableHead([textsOf(questions).value, t('compare.people')])
 return h('table', { class: 'distribution' }, head, h('tbody', null, rows))
@@ -62,13 +62,13 @@ return h('table', { class: 'distribution' }, head, h('tbody', null, rows))
 /**
  * @param {number} count
  * @param {number} margin
- * @param {number} end
+ * @param {number} axisMax
  */
-function barWithError(count, margin, end) {
-const from = percent((count - margin) / end)
-const to = percent((count + margin) / end)
+function barWithError(count, margin, axisMax) {
+const from = cssPercent((count - margin) / axisMax)
+const to = cssPercent((count + margin) / axisMax)
     return svg('svg', { height: 18, 'aria-hidden': 'true' },
-      svg('rect', { width: percent(count / end), height: 18, rx: 4 }),
+      svg('rect', { width: cssPercent(count / axisMax), height: 18, rx: 4 }),
       svg('line', { x1: from, x2: to, y1: 9, y2: 9 }),
       [from, to].map((x) => svg('line', { x1: x, x2: x, y1: 5, y2: 13 })))
 }
@@ -86,11 +86,11 @@ return h('thead', null, h('tr', null, cells))
  * @param {(value: string) => string} format
  */
 export function barChart(headings, bars, format) {
-  const end = Math.max(...bars.map(({ value }) => Number(value)), Number.MIN_VALUE)
+  const axisMax = Math.max(...bars.map(({ value }) => Number(value)), Number.MIN_VALUE)
 const rows = bars.map(({ name, by, value }) => {
 const suffix = by && h('span', { class: 'note' }, ' · ', h('bdi', null, by))
 const label = h('div', { class: 'clamp' }, h('bdi', null, name), suffix)
-const width = percent(Number(value) / end)
+const width = cssPercent(Number(value) / axisMax)
 const bar = svg('svg', { height: 12, 'aria-hidden': 'true' }, svg('rect', { width, height: 12, rx: 4 }))
 return h('tr', null, h('th', { scope: 'row' }, label, bar), h('td', null, format(value)))
 })

@@ -3,7 +3,7 @@ import { linkKinds } from '../../../../../registry/client/js/index.js'
 import { h } from './dom.js'
 import { badge, facts } from './parts.js'
 import { date, locale, t } from './text.js'
-import { dotted } from './words.js'
+import { joinWithDots } from './words.js'
 
 /** @import { Attestation } from '../../../../../registry/client/js/attestation.js' */
 /** @import { Link } from '../model/links.js' */
@@ -22,7 +22,7 @@ export function claimText({ claims }, claim) {
   if (typeof value === 'boolean') return t(value ? 'claim.true' : 'claim.false')
   if (typeof value === 'object') {
     const town = [value.postal_code, value.locality].filter(Boolean).join(' ')
-    return dotted(value.formatted, [value.street_address, town, value.region, value.country].filter(Boolean).join(', '))
+    return joinWithDots(value.formatted, [value.street_address, town, value.region, value.country].filter(Boolean).join(', '))
   }
   if (claim === 'birthdate') return new Date(value).toLocaleDateString(locale(), { dateStyle: 'long', timeZone: 'UTC' })
 if (claim === 'iban') return value.replace(/.{4}(?=.)/g, '$& ') // in groups of four

@@ -52,7 +52,7 @@ export const toasts = h('div', { class: 'toasts', role: 'status' })
  * @param {string} text
  */
 export function toast(text) {
-  const shown = h('p', { class: 'toast' }, icon('check'), text)
-  replace(toasts, shown)
-  setTimeout(() => shown.remove(), 5000)
+  const element = h('p', { class: 'toast' }, icon('check'), text)
+  replace(toasts, element)
+  setTimeout(() => element.remove(), 5000)
 }

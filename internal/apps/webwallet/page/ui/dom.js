@@ -5,8 +5,8 @@
 /** @typedef {Child[]} Children */
 /** @typedef {Record<string, string | number | boolean | null | undefined | ((event: any) => unknown)>} Attributes */
 
-const addresses = ['href', 'src']
-const schemes = ['https:', 'http:', 'blob:']
+const urlAttributes = ['href', 'src']
+const safeSchemes = ['https:', 'http:', 'blob:']
 
 /**
  * The nodes of children. Arrays are flattened; false, null, undefined and '' are left out.
@@ -33,7 +33,7 @@ if (typeof value === 'function') {
 element.addEventListener(name.slice('on'.length), value)
 continue
 }
-if (addresses.includes(name) && !isSafe(String(value))) continue
+if (urlAttributes.includes(name) && !isSafeUrl(String(value))) continue
 element.setAttribute(name, value === true ? '' : String(value))
   }
   element.append(...nodes(children))
@@ -41,7 +41,7 @@ element.setAttribute(name, value === true ? '' : String(value))
 }
 
 /** @param {string} address */
-const isSafe = (address) => URL.canParse(address, location.href) && schemes.includes(new URL(address, location.href).protocol)
+const isSafeUrl = (address) => URL.canParse(address, location.href) && safeSchemes.includes(new URL(address, location.href).protocol)
 
 /**
  * An element. A function under `onclick` listens to clicks. An `href` or `src` that is no web address is left out.
@@ -84,7 +84,7 @@ element.hidden = !element.firstChild
  * @param {Element} element
  * @param {Children} children
  */
-export function renew(element, ...children) {
+export function replaceKeepingFocus(element, ...children) {
 const active = document.activeElement
 const focusedKey = active && element.contains(active) ? controlKey(active) : undefined
 replace(element, children)
@@ -101,7 +101,7 @@ target?.focus({ preventScroll: true })
  */
 const controlKey = (control) => `${control.tagName} ${control.closest('li')?.querySelector('a')?.href}`
 
-let ids = 0
+let lastId = 0
 
 /** An id that no other element has. */
-export const newId = () => `e${++ids}`
+export const newId = () => `e${++lastId}`

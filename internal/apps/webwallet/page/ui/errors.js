@@ -1,7 +1,7 @@
 // Turns any error into words that say what happened and what to do.
 import { PassportFull, Refusal, RegistryError, SheetError } from '../../../../../registry/client/js/index.js'
 import { isOutage, Problem } from '../model/problem.js'
-import { dateTime, hasText, span, t } from './text.js'
+import { dateTime, durationText, hasText, t } from './text.js'
 
 /**
  * Returns the message for an error. A server's own text is never shown: it is in another language, and may be hostile.
@@ -21,7 +21,7 @@ export function explain(error) {
   }
 
 // Most refusals of a registry or a gate (a vault's server) have a text of their own.
-const wait = span((error?.retryAfter || 60) * 1000)
+const wait = durationText((error?.retryAfter || 60) * 1000)
   const key = error instanceof RegistryError ? `error.registry.${error.kind}` : `error.gate.${error?.reason}`
   if (hasText(key)) return t(key, { wait })
 

@@ -17,7 +17,7 @@ const header = h('header', { class: 'top' })
 const banners = h('aside', { class: 'banners', 'aria-live': 'polite' })
 const footer = h('footer')
 
-const idleLimit = 15 * 60_000
+const idleLimitMs = 15 * 60_000
 
 const otherTabs = new BroadcastChannel('lock')
 
@@ -47,7 +47,7 @@ let lastActivity = Date.now()
 function check() {
 const isWorking = isBusy() && !document.querySelector('dialog')
 if (isWorking || !isSignedIn()) lastActivity = Date.now()
-if (Date.now() - lastActivity > idleLimit) lock()
+if (Date.now() - lastActivity > idleLimitMs) lock()
 }
   setInterval(check, 10_000)
   for (const type of ['pointerdown', 'keydown'])
@@ -62,24 +62,24 @@ lastActivity = Date.now()
  * @param {Session | undefined} session
  */
 export function drawFrame(route, session) {
-  const inside = Boolean(session) && route?.access !== 'public'
+  const isInWallet = Boolean(session) && route?.access !== 'public'
   document.body.classList.toggle('signed-in', Boolean(session))
-  document.body.classList.toggle('with-tabs', inside && Boolean(route?.tab))
+  document.body.classList.toggle('with-tabs', isInWallet && Boolean(route?.tab))
 
-  draw(header,
+  drawIfChanged(header,
     h('a', { class: 'brand', href: '#/' }, icon('passport'), t('app')),
-inside && route?.tab && navigation(route.tab),
+isInWallet && route?.tab && navigation(route.tab),
     session && h('button', { type: 'button', class: 'button quiet lock', onclick: lockAll }, icon('lock'), t('lock')))
-  draw(banners, inside && session && warnings(session))
+  drawIfChanged(banners, isInWallet && session && warnings(session))
 
   const options = Object.entries(languages).map(([value, label]) => ({ value, label }))
-  draw(footer, h('a', { href: '#/help' }, t('help')),
+  drawIfChanged(footer, h('a', { href: '#/help' }, t('help')),
     icon('globe'), select(options, { value: language(), 'aria-label': t('language'), onchange: switchLanguage }))
 }
 
 /** @param {string} currentTab */
 function navigation(currentTab) {
-const links = tabs.map(({ name, icon: picture }) => h('a', { href: `#/${name}`, 'aria-current': currentTab === name && 'page' }, icon(picture), t(`tab.${name}`)))
+const links = tabs.map(({ name, icon: iconName }) => h('a', { href: `#/${name}`, 'aria-current': currentTab === name && 'page' }, icon(iconName), t(`tab.${name}`)))
 return h('nav', { 'aria-label': t('navigation') }, links)
 }
 
@@ -88,7 +88,7 @@ return h('nav', { 'aria-label': t('navigation') }, links)
  * @param {HTMLElement} element
  * @param {Children} children
  */
-function draw(element, ...children) {
+function drawIfChanged(element, ...children) {
   const next = /** @type {HTMLElement} */ (element.cloneNode())
   replace(next, children)
   if (!next.isEqualNode(element)) element.replaceChildren(...next.childNodes)

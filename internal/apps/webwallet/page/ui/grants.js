@@ -4,20 +4,20 @@ import { describe } from '../model/permissions.js'
 import { h } from './dom.js'
 import { badge, row } from './parts.js'
 import { t } from './text.js'
-import { dotted, ending, reward, sharedIn, statusBadge } from './words.js'
+import { expiryText, joinWithDots, rewardText, sharedIn, statusBadge } from './words.js'
 
 /** @import { Permit } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { Child, Children } from './dom.js' */
 
-const mostLines = 6
+const maxLines = 6
 
 /**
  * What a grant allows, such as "Read and add to: Purchases".
  * @param {Session} session
  * @param {Permit} permit
  */
-export function allowed(session, { content, shown: identityLinks }) {
+export function scopeText(session, { content, shown: identityLinks }) {
 const actions = content.actions.filter((action) => action !== 'subscribe').toSorted().join('+')
 const parts = []
 if (actions) parts.push(t(`may.${actions}`, { what: sharedIn(session, { content }) }))
@@ -26,16 +26,16 @@ if (identityLinks) {
 const linksOnly = { content: { ...content, shapes: undefined, paths: [] }, shown: identityLinks }
 parts.push(t('may.see', { what: sharedIn(session, linksOnly) }))
 }
-return dotted(...parts)
+return joinWithDots(...parts)
 }
 
 /**
  * The state of a grant, what it pays, and its end.
  * @param {Permit} grant
  */
-export function marksOf(grant) {
+export function grantBadges(grant) {
   return h('span', { class: 'marks' }, statusBadge(grant),
-  grant.content.consideration && badge(t('grant.paid', { reward: reward(grant.content) }), 'info'), ending(grant))
+  grant.content.consideration && badge(t('grant.paid', { reward: rewardText(grant.content) }), 'info'), expiryText(grant))
 }
 
 /**
@@ -54,18 +54,18 @@ return [...groups.values()].map((group) => group.reduce((a, b) => (b.content.exp
  * @param {Session} session
  * @param {Permit[]} grants
  */
-export const allowedIn = (session, grants) => [...new Set(distinct(grants).map((grant) => allowed(session, grant)))]
+export const scopeTexts = (session, grants) => [...new Set(distinct(grants).map((grant) => scopeText(session, grant)))]
 
 /**
  * Lists what the grants of one company allow.
  * @param {Session} session
  * @param {Permit[]} grants
  */
-export async function summary(session, grants) {
+export async function grantSummary(session, grants) {
 const all = distinct(grants)
-const visible = await describe(session, all.slice(0, mostLines))
-const lines = visible.map((grant) => h('div', null, h('div', { class: 'clamp' }, allowed(session, grant)), marksOf(grant)))
-if (all.length > mostLines) lines.push(h('div', null, t('company.more', { count: all.length - mostLines })))
+const visible = await describe(session, all.slice(0, maxLines))
+const lines = visible.map((grant) => h('div', null, h('div', { class: 'clamp' }, scopeText(session, grant)), grantBadges(grant)))
+if (all.length > maxLines) lines.push(h('div', null, t('company.more', { count: all.length - maxLines })))
 return h('div', { class: 'allowed' }, lines)
 }
 
@@ -79,7 +79,7 @@ export function grantRow({ grant, title, href, end }, ...detail) {
   if (!end) return row({ icon, href, title, detail })
 
 // A button cannot be inside a link, so only the title is linked.
-const shown = row({ icon, title: h('a', { href }, title), detail, end })
-  shown.classList.add('grant')
-  return shown
+const element = row({ icon, title: h('a', { href }, title), detail, end })
+  element.classList.add('grant')
+  return element
 }

@@ -125,7 +125,7 @@ return h('ul', { class: 'points' }, items)
  * @param {Children} children
  * @returns {HTMLElement}
  */
-export const empty = (name, ...children) => h('div', { class: 'empty' }, h('span', { class: 'row-icon' }, icon(name)), children)
+export const emptyState = (name, ...children) => h('div', { class: 'empty' }, h('span', { class: 'row-icon' }, icon(name)), children)
 
 /**
  * A control with its label and hint. Read the value from the control, or from the data of its form.
@@ -147,7 +147,7 @@ export function field({ label, hint }, control) {
  * @param {Attributes & { value?: string }} [attributes] value is the option that is selected at first
  */
 export function select(options, { value, ...attributes } = {}) {
-  return h('select', attributes, options.map((o) => h('option', { value: o.value, selected: o.value === value }, o.label)))
+  return h('select', attributes, options.map((option) => h('option', { value: option.value, selected: option.value === value }, option.label)))
 }
 
 /**

@@ -5,11 +5,11 @@ import { h, replace } from './dom.js'
 import { explain } from './errors.js'
 import { alertBox, list, notice, row, section, stack } from './parts.js'
 import { date, dateTime, hasText, locale, t } from './text.js'
-import { dotted, folderName } from './words.js'
+import { folderName, joinWithDots } from './words.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Entry } from '../model/records.js' */
-/** @import { Say } from './actions.js' */
+/** @import { ShowProgress } from './actions.js' */
 /** @import { Child } from './dom.js' */
 
 export { monthName } from './words.js'
@@ -39,29 +39,29 @@ export function money(amount, currency) {
 /**
  * What a row shows of a record.
  * @param {string} shape
- * @param {Entry} r
+ * @param {Entry} record
  * @returns {{ title: string, detail?: string, amount?: string }}
  */
-export function describe(shape, r) {
-  if (shape === 'name' || shape === 'email') return { title: r[shape] }
+export function recordSummary(shape, record) {
+  if (shape === 'name' || shape === 'email') return { title: record[shape] }
   if (shape === 'address') {
-    const { formatted, street_address: street, postal_code: code, locality, region, country } = r.address
+    const { formatted, street_address: street, postal_code: code, locality, region, country } = record.address
 const town = [code, locality].join(' ').trim()
 return { title: formatted ?? [street, town, region, country].filter(Boolean).join(', ') }
   }
 
-const time = timeOf(shape, r)
+const time = timeOf(shape, record)
   const when = time.includes('T') ? dateTime(new Date(time)) : date(new Date(`${time}T12:00`))
   if (shape === 'purchase') {
-    const title = r.orderQuantity > 1 ? `${r.orderQuantity} × ${r.name}` : r.name
-    return { title, detail: dotted(when, r.seller), amount: money(r.price, r.priceCurrency) }
+    const title = record.orderQuantity > 1 ? `${record.orderQuantity} × ${record.name}` : record.name
+    return { title, detail: joinWithDots(when, record.seller), amount: money(record.price, record.priceCurrency) }
   }
-  if (shape !== 'transaction') return { title: r.name, detail: dotted(when, shape === 'listening' && r.byArtist) }
+  if (shape !== 'transaction') return { title: record.name, detail: joinWithDots(when, shape === 'listening' && record.byArtist) }
 
-const { amount, currency } = r.transactionAmount
-  const party = amount.startsWith('-') ? r.creditorName : r.debtorName
-  const text = r.remittanceInformationUnstructured
-  return { title: party || text || t('records.unnamed'), detail: dotted(when, party && text), amount: money(amount, currency) }
+const { amount, currency } = record.transactionAmount
+  const party = amount.startsWith('-') ? record.creditorName : record.debtorName
+  const text = record.remittanceInformationUnstructured
+  return { title: party || text || t('records.unnamed'), detail: joinWithDots(when, party && text), amount: money(amount, currency) }
 }
 
 /**
@@ -71,7 +71,7 @@ const { amount, currency } = r.transactionAmount
  * @param {{ marks?: Child, end?: Child }} [more]
  */
 export function recordRow(shape, record, { marks, end } = {}) {
-  const { title, detail, amount } = describe(shape, record)
+  const { title, detail, amount } = recordSummary(shape, record)
   return row({
     title: h('div', { class: 'with-amount' }, h('bdi', { class: 'clamp' }, title), amount && h('span', null, amount)),
     detail: detail && [h('div', { class: 'clamp' }, detail), marks],
@@ -80,13 +80,13 @@ export function recordRow(shape, record, { marks, end } = {}) {
 }
 
 /** @param {number} count of lines that could not be parsed */
-export const skipped = (count) => count > 0 ? notice('warning', t('records.bad', { count })) : undefined
+export const skippedLinesNotice = (count) => count > 0 ? notice('warning', t('records.bad', { count })) : undefined
 
 /**
  * Links to the folders (strands) that hold a screen's records.
  * @param {Strand[]} strands
  */
-export function folderRows(strands) {
+export function folderSection(strands) {
 if (strands.length === 0) return undefined
 const rows = strands.map(({ id }) => row({ icon: 'folder', href: `#/data/${id}`, title: folderName(id), detail: t('records.folder.hint') }))
 return section(t('records.folders'), list(rows))
@@ -97,26 +97,26 @@ return section(t('records.folders'), list(rows))
  * previous one.
  * @param {AbortSignal} screenSignal
  */
-export function slowPart(screenSignal) {
+export function asyncRegion(screenSignal) {
 const status = h('p', { class: 'progress', role: 'status' })
 const content = stack()
 let controller = new AbortController()
-/** @param {(signal: AbortSignal, say: Say) => Promise<Child>} task */
+/** @param {(signal: AbortSignal, showProgress: ShowProgress) => Promise<Child>} task */
 async function load(task) {
 controller.abort()
 controller = new AbortController()
 const signal = AbortSignal.any([screenSignal, controller.signal])
 /** @param {string} text */
-function say(text) {
+function showProgress(text) {
 if (!signal.aborted) status.textContent = text
 }
 replace(content)
-say(t('loading'))
-const result = await task(signal, say).catch((error) => {
+showProgress(t('loading'))
+const result = await task(signal, showProgress).catch((error) => {
 if (signal.aborted) return undefined
 return [alertBox(explain(error)), actions(button(t('again'), () => load(task)))]
 })
-say('')
+showProgress('')
 if (!signal.aborted) replace(content, result)
 }
 return { element: stack(status, content), load }

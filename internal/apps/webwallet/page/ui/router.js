@@ -41,7 +41,7 @@ export const main = h('main')
 let app
 /** @type {Session | undefined} */
 let session
-let shown = new AbortController()
+let screenController = new AbortController()
 
 /** @param {App} application */
 export function start(application) {
@@ -54,7 +54,7 @@ export function start(application) {
  * @param {string} hash
  * @param {{ replace?: boolean }} [options] with replace, the button Back skips the present screen
  */
-export function go(hash, { replace = false } = {}) {
+export function navigate(hash, { replace = false } = {}) {
 if (replace || hash === location.hash) history.replaceState(null, '', hash)
 else history.pushState(null, '', hash)
   return redraw()
@@ -83,17 +83,17 @@ const destination = {
 }
 
 /** Whether a company's request waits for the holder to sign in. */
-export const requestWaits = () => destination.get().startsWith('#request=')
+export const hasPendingRequest = () => destination.get().startsWith('#request=')
 
 /** The link of that request, or an empty text. */
-export const waitingRequest = () => (requestWaits() ? destination.get() : '')
+export const pendingRequest = () => (hasPendingRequest() ? destination.get() : '')
 
 /**
  * Puts a waiting request back into the address, and leaves the screen as it is. An app's "Open in browser" passes on
  * only the address.
  */
 export function restoreRequestAddress() {
-  if (requestWaits()) history.replaceState(null, '', waitingRequest())
+  if (hasPendingRequest()) history.replaceState(null, '', pendingRequest())
 }
 
 /**
@@ -106,34 +106,34 @@ export function leaveFor(address) {
 }
 
 /** Whether the response of an attestor's login waits for the wallet to be unlocked. */
-export const loginWaits = () => /^#(\w+=[^&]*&)*state=/.test(destination.get())
+export const hasPendingLogin = () => /^#(\w+=[^&]*&)*state=/.test(destination.get())
 
 /** Goes where the holder wanted to go before she signed in, or else home. */
 export function proceed() {
   const hash = destination.get() || app.home()
   destination.set('')
-  return go(hash, { replace: true })
+  return navigate(hash, { replace: true })
 }
 
 /**
  * Makes a session the current one, and navigates on.
- * @param {Session} opened
- * @param {string} [first] a screen to show before the holder proceeds
+ * @param {Session} newSession
+ * @param {string} [firstRoute] a screen to show before the holder proceeds
  */
-export function enter(opened, first) {
+export function enterSession(newSession, firstRoute) {
   session?.close()
-  session = opened
+  session = newSession
   session.watch(() => app.frame(routeOf(location.hash), session))
-  if (first && !requestWaits()) destination.set('') // it was a screen of an earlier session
-  return first ? go(first, { replace: true }) : proceed()
+  if (firstRoute && !hasPendingRequest()) destination.set('') // it was a screen of an earlier session
+  return firstRoute ? navigate(firstRoute, { replace: true }) : proceed()
 }
 
 /**
  * Ends the session with a last page.
  * @param {HTMLElement} screen
  */
-export function exit(screen) {
-  shown.abort()
+export function exitSession(screen) {
+  screenController.abort()
   session?.close()
   session = undefined
   history.replaceState(null, '', '#/welcome')
@@ -154,16 +154,16 @@ const screenOfState = { removed: '#/safety', deactivated: '#/leave', between: '#
  * The route to show instead of this one, if any. The original route is then remembered as the destination.
  * @param {Route | undefined} route
  */
-function detour(route) {
+function redirectFor(route) {
 if (!route) return session ? app.home() : '#/welcome'
-if (!session && location.hash === '#/welcome') return waitingRequest()
+if (!session && location.hash === '#/welcome') return pendingRequest()
 if (route.access === 'public') return undefined
 if (session?.loss && route.tab === 'permissions') return undefined // revoking still works
 if (session && route.access === 'any-state') return undefined
 
 const redirect = session ? screenOfState[session.state] : '#/welcome'
 // Only another request displaces a pending one.
-const mayRemember = !requestWaits() || location.hash.startsWith('#request=')
+const mayRemember = !hasPendingRequest() || location.hash.startsWith('#request=')
 if (redirect && mayRemember) destination.set(location.hash)
 
 if (!session && route.locked) return undefined
@@ -176,12 +176,12 @@ return redirect
  */
 export async function redraw() {
 const route = routeOf(location.hash)
-const redirect = detour(route)
-if (redirect || !route) return go(redirect || '#/welcome', { replace: true })
+const redirect = redirectFor(route)
+if (redirect || !route) return navigate(redirect || '#/welcome', { replace: true })
 
-shown.abort()
-shown = new AbortController()
-const { signal } = shown
+screenController.abort()
+screenController = new AbortController()
+const { signal } = screenController
 for (const dialog of document.querySelectorAll('dialog')) dialog.close()
 app.frame(route, session)
 
@@ -195,12 +195,12 @@ let screen
 try {
 const params = (route.hash.exec(location.hash) ?? []).slice(1).map(decode)
 const load = !session && route.locked ? route.locked : route.load
-const needsMoreTexts = location.hash !== '#/welcome' || loginWaits()
+const needsMoreTexts = location.hash !== '#/welcome' || hasPendingLogin()
 const [module] = await Promise.all([load(), needsMoreTexts ? loadMoreTexts() : undefined])
 screen = await module.default({ session: /** @type {Session} */ (session), host: app.host, params, signal })
 } catch (error) {
 await followUpgrade(error)
-if (!signal.aborted) screen = failure(error, redraw)
+if (!signal.aborted) screen = errorPage(error, redraw)
 }
 clearTimeout(loadingTimer)
 if (screen && !signal.aborted) show(screen)
@@ -252,10 +252,10 @@ export function show(screen) {
 /**
  * The page for a screen that could not be built.
  * @param {unknown} error
- * @param {() => unknown} again
+ * @param {() => unknown} retry
  */
-export function failure(error, again) {
+export function errorPage(error, retry) {
   return page({ title: t('failed') },
     alertBox(explain(error)),
-    actions(button(t('again'), again, { kind: 'primary' })))
+    actions(button(t('again'), retry, { kind: 'primary' })))
 }

@@ -5,7 +5,7 @@ import { h } from './dom.js'
 import { icon } from './icons.js'
 import { badge, card, facts, note, points, section } from './parts.js'
 import { t } from './text.js'
-import { days, kindName, purposeName, recordsIn, reward } from './words.js'
+import { days, kindName, purposeName, recordsIn, rewardText } from './words.js'
 
 /** @import { Permission } from '../../../../../registry/client/js/permission.js' */
 /** @import { Child } from './dom.js' */
@@ -31,7 +31,7 @@ import { days, kindName, purposeName, recordsIn, reward } from './words.js'
  * @param {string} key
  * @param {string} href
  */
-const outside = (key, href) =>
+const externalLink = (key, href) =>
   h('a', { href, target: '_blank', rel: 'noopener noreferrer' }, t(key, { site: new URL(href).host }))
 
 /**
@@ -45,92 +45,92 @@ return iris.map((iri, i) => [i > 0 && ', ', kindName(iri), classes[iri]?.special
 
 /**
  * Which data a permission covers: whole classes of data, or only records of some shapes (types).
- * @param {Permission} p
+ * @param {Permission} permission
  * @param {Context['classes']} classes
  */
-function dataOf(p, classes) {
-const canRead = p.actions.includes('read')
-if (!p.shapes) return [classNames(p.class, classes), canRead && note(t('terms.later'))]
+function dataOf(permission, classes) {
+const canRead = permission.actions.includes('read')
+if (!permission.shapes) return [classNames(permission.class, classes), canRead && note(t('terms.later'))]
 
 // With shapes, the classes say in which folders the records may lie. A shape's own class is not worth listing.
-  const implied = p.shapes.map((name) => shapes[name]?.class).filter((iri) => !classes[iri]?.special)
-  const beyond = p.class.filter((iri) => !implied.includes(iri))
+  const implied = permission.shapes.map((name) => shapes[name]?.class).filter((iri) => !classes[iri]?.special)
+  const otherClasses = permission.class.filter((iri) => !implied.includes(iri))
   return [
-    h('div', null, recordsIn(p)),
+    h('div', null, recordsIn(permission)),
 note(canRead && [t('terms.later'), ' '], t('terms.shapes.only')),
-beyond.length > 0 && [note(t('terms.shapes.in')), classNames(beyond, classes)]]
+otherClasses.length > 0 && [note(t('terms.shapes.in')), classNames(otherClasses, classes)]]
 }
 
 /**
- * @param {Permission} p
+ * @param {Permission} permission
  * @param {Context} context
  * @returns {Term[]}
  */
-function enforced(p, { howLong, classes }) {
+function enforcedTerms(permission, { howLong, classes }) {
   /** @type {Term} */
-  const long = { icon: 'clock', label: t('terms.long'), value: howLong, main: true }
-  if (p.actions.length === 0) return [long]
+  const duration = { icon: 'clock', label: t('terms.long'), value: howLong, main: true }
+  if (permission.actions.length === 0) return [duration]
 
-  const actions = p.actions.filter((action) => action !== 'subscribe').toSorted().join('+')
-  const limit = frequencyOf(p.frequency)
-  const often = [
+  const actions = permission.actions.filter((action) => action !== 'subscribe').toSorted().join('+')
+  const limit = frequencyOf(permission.frequency)
+  const frequency = [
     limit ? t('terms.often.limit', { count: limit.times, days: days(limit.days) }) : t('terms.often.any'),
-    p.actions.includes('subscribe') && h('div', null, t('terms.subscribe')),
+    permission.actions.includes('subscribe') && h('div', null, t('terms.subscribe')),
   ]
   return [
-    { icon: 'folder', label: t(`terms.${actions}`), value: dataOf(p, classes), main: true },
-    long,
-    { icon: 'eye', label: t('terms.often'), value: often },
+    { icon: 'folder', label: t(`terms.${actions}`), value: dataOf(permission, classes), main: true },
+    duration,
+    { icon: 'eye', label: t('terms.often'), value: frequency },
   ]
 }
 
 /** A warning in the place of a promise that the company has not made. */
-const unsaid = () => h('span', { class: 'unsaid warning' }, icon('warning'), t('terms.unsaid'))
+const noPromise = () => h('span', { class: 'unsaid warning' }, icon('warning'), t('terms.unsaid'))
 
 /**
- * @param {Permission} p
+ * @param {Permission} permission
  * @returns {Term[]}
  */
-function promised(p) {
-  const keep = p.retention ? t('terms.keep.days', { days: days(daysOf(p.retention)) }) : unsaid()
+function promisedTerms(permission) {
+  const retention = permission.retention ? t('terms.keep.days', { days: days(daysOf(permission.retention)) }) : noPromise()
   return [
-    { icon: 'info', label: t('terms.purpose'), value: purposeName(p.purpose), main: true },
-    { icon: 'good', label: t('terms.reward'), value: reward(p) },
-    { icon: 'trash', label: t('terms.keep'), value: keep },
-    { icon: 'leave', label: t('terms.onward'), value: p.onward ? t(`terms.onward.${p.onward}`) : unsaid(), main: true },
+    { icon: 'info', label: t('terms.purpose'), value: purposeName(permission.purpose), main: true },
+    { icon: 'good', label: t('terms.reward'), value: rewardText(permission) },
+    { icon: 'trash', label: t('terms.keep'), value: retention },
+    { icon: 'leave', label: t('terms.onward'), value: permission.onward ? t(`terms.onward.${permission.onward}`) : noPromise(), main: true },
   ]
 }
 
-/** @param {Term[]} some */
-function withIcons(some) {
-  return points(some.map(({ icon: name, label, value }) =>
+/** @param {Term[]} items */
+function withIcons(items) {
+  return points(items.map(({ icon: name, label, value }) =>
   [name, [h('div', { class: 'note' }, label), h('div', { class: 'value' }, value)]]))
 }
 
 /**
- * @param {Permission} p
- * @param {Term[]} some
+ * @param {Permission} permission
+ * @param {Term[]} items
  */
-const promisesCard = (p, some) =>
-  card(withIcons(some), p.terms && h('p', null, outside('terms.link', p.terms.uri)), note(t('terms.promised.note')))
+const promisesCard = (permission, items) =>
+  card(withIcons(items), permission.terms && h('p', null, externalLink('terms.link', permission.terms.uri)), note(t('terms.promised.note')))
 
 /**
  * All terms.
- * @param {Permission} p
+ * @param {Permission} permission
  * @param {Context} context
  */
-export function terms(p, context) {
-  const first = section(t('terms.enforced'), card(withIcons(enforced(p, context))))
-  if (!p.purpose) return [first, note(t('publish.copies'), ' ', p.terms && outside('terms.licence', p.terms.uri))]
-  return [first, section(t('terms.promised', { company: context.company }), promisesCard(p, promised(p)))]
+export function terms(permission, context) {
+  const enforcedSection = section(t('terms.enforced'), card(withIcons(enforcedTerms(permission, context))))
+  if (!permission.purpose) return [enforcedSection, note(t('publish.copies'), ' ', permission.terms && externalLink('terms.licence', permission.terms.uri))]
+  return [enforcedSection, section(t('terms.promised', { company: context.company }), promisesCard(permission, promisedTerms(permission)))]
 }
 
 /**
  * Which data, for how long, for what, and who else gets it, in little room.
- * @param {Permission} p
+ * @param {Permission} permission
  * @param {Context} context
  */
-export function mainTerms(p, context) {
+export function mainTerms(permission, context) {
   /**
    * @param {string} title
    * @param {Term[]} all
@@ -138,21 +138,21 @@ export function mainTerms(p, context) {
    */
   const group = (title, all) => section(title, facts(all.filter(({ main }) => main).map(({ label, value }) => [label, value])))
   return [
-    group(t('terms.enforced'), enforced(p, context)),
-    group(t('terms.promised', { company: context.company }), promised(p)),
+    group(t('terms.enforced'), enforcedTerms(permission, context)),
+    group(t('terms.promised', { company: context.company }), promisedTerms(permission)),
   ]
 }
 
 /**
  * What mainTerms leaves out.
- * @param {Permission} p
+ * @param {Permission} permission
  * @param {Context} context
  */
-export function furtherTerms(p, context) {
-  const limits = enforced(p, context).filter(({ main }) => !main)
-  const promises = promised(p).filter(({ main }) => !main)
+export function furtherTerms(permission, context) {
+  const limits = enforcedTerms(permission, context).filter(({ main }) => !main)
+  const promises = promisedTerms(permission).filter(({ main }) => !main)
   return [
     limits.length > 0 && section(t('terms.enforced.more'), card(withIcons(limits))),
-    section(t('terms.promised.more'), promisesCard(p, promises)),
+    section(t('terms.promised.more'), promisesCard(permission, promises)),
   ]
 }

@@ -11,43 +11,43 @@ const settings = new Store('settings')
 
 /** @type {Texts} */
 let texts = english
-let code = 'en'
-let formats = 'en'
+let currentLanguage = 'en'
+let currentLocale = 'en'
 let needsMore = false
 
 /** The code of the language in use. */
-export const language = () => code
+export const language = () => currentLanguage
 
 /** The language with the reader's region, for Intl. */
-export const locale = () => formats
+export const locale = () => currentLocale
 
 /**
  * Loads a language and remembers it. Without one, it loads the remembered one, or the browser's.
  * @param {string} [chosen]
- * @param {boolean} [whole] also loads what loadMoreTexts would
+ * @param {boolean} [withMoreTexts] also loads what loadMoreTexts would
  */
-export async function useLanguage(chosen, whole = false) {
-  needsMore ||= whole
+export async function useLanguage(chosen, withMoreTexts = false) {
+  needsMore ||= withMoreTexts
   if (chosen) settings.set('language', chosen)
   const wanted = [settings.get('language') ?? '', ...navigator.languages].map((tag) => tag.split('-')[0])
   const next = wanted.find((tag) => Object.hasOwn(languages, tag)) ?? 'en'
 
-const [first, more] = await Promise.all([
+const [basic, more] = await Promise.all([
     next === 'en' ? { default: english } : import(`../texts/${next}.js`),
     needsMore ? import(`../texts/more/${next}.js`) : undefined,
   ])
-  texts = { ...first.default, ...more?.default }
-code = next
+  texts = { ...basic.default, ...more?.default }
+currentLanguage = next
 document.documentElement.lang = next
-  formats = navigator.languages.find((tag) => /^[a-z]+-[A-Z]{2}$/.test(tag) && tag.startsWith(code + '-')) ?? code
+  currentLocale = navigator.languages.find((tag) => /^[a-z]+-[A-Z]{2}$/.test(tag) && tag.startsWith(currentLanguage + '-')) ?? currentLanguage
 }
 
 /** Adds the texts of texts/more/, which the first load leaves out. */
 export async function loadMoreTexts() {
   needsMore = true
-  const wanted = code
-const more = await import(`../texts/more/${code}.js`)
-  if (wanted === code) texts = { ...texts, ...more.default }
+  const wanted = currentLanguage
+const more = await import(`../texts/more/${currentLanguage}.js`)
+  if (wanted === currentLanguage) texts = { ...texts, ...more.default }
 }
 
 /** @param {string} key */
@@ -71,21 +71,21 @@ return template.replace(/\{(\w+)\}/g, (_, name) => formatParameter(parameters[na
  */
 function pluralForm(entry, count) {
 if (typeof entry === 'string') return entry
-return new Intl.PluralRules(formats).select(Number(count)) === 'one' ? entry.one : entry.other
+return new Intl.PluralRules(currentLocale).select(Number(count)) === 'one' ? entry.one : entry.other
 }
 
 /** @param {unknown} value */
 function formatParameter(value) {
 if (value instanceof Date) return dateTime(value)
-if (typeof value === 'number') return value.toLocaleString(formats)
+if (typeof value === 'number') return value.toLocaleString(currentLocale)
 return String(value)
 }
 
 /** @param {Date | number} time a number is in ms */
-export const date = (time) => new Date(time).toLocaleDateString(formats, { dateStyle: 'medium' })
+export const date = (time) => new Date(time).toLocaleDateString(currentLocale, { dateStyle: 'medium' })
 
 /** @param {Date | number} time a number is in ms */
-export const dateTime = (time) => new Date(time).toLocaleString(formats, { dateStyle: 'medium', timeStyle: 'short' })
+export const dateTime = (time) => new Date(time).toLocaleString(currentLocale, { dateStyle: 'medium', timeStyle: 'short' })
 
 const seconds = { unit: 'second', unitMs: 1000 }
 const timeUnits = [{ unit: 'day', unitMs: 86_400_000, minCount: 4 }, { unit: 'hour', unitMs: 3_600_000, minCount: 2 }, { unit: 'minute', unitMs: 60_000, minCount: 2 }]
@@ -94,15 +94,15 @@ const timeUnits = [{ unit: 'day', unitMs: 86_400_000, minCount: 4 }, { unit: 'ho
  * A duration in one unit, rounded down: "71 hours".
  * @param {number} ms
  */
-export function span(ms) {
+export function durationText(ms) {
 const { unit, unitMs } = timeUnits.find(({ unitMs, minCount }) => ms >= unitMs * minCount) ?? seconds
 const count = Math.max(0, Math.floor(ms / unitMs))
-return count.toLocaleString(formats, { style: 'unit', unit, unitDisplay: 'long' })
+return count.toLocaleString(currentLocale, { style: 'unit', unit, unitDisplay: 'long' })
 }
 
 /** @param {string} country two letters */
 export function countryName(country) {
 const isPrivateUseCode = /^(aa|q[m-z]|x[a-jl-z]|zz)$/.test(country)
 if (isPrivateUseCode) return t('country.test', { code: country.toUpperCase() })
-  return new Intl.DisplayNames(formats, { type: 'region' }).of(country.toUpperCase()) ?? country
+  return new Intl.DisplayNames(currentLocale, { type: 'region' }).of(country.toUpperCase()) ?? country
 }

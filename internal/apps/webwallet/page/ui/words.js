@@ -14,16 +14,16 @@ import { date, dateTime, hasText, locale, t } from './text.js'
  * @param {string} kind
  * @param {string} iri
  */
-function term(kind, iri) {
+function vocabularyName(kind, iri) {
   const name = iri.slice(iri.indexOf('#') + 1)
   return hasText(`${kind}.${name}`) ? t(`${kind}.${name}`) : name.replace(/(?<=[a-z])(?=[A-Z])/g, ' ')
 }
 
 /** @param {string} iri */
-export const kindName = (iri) => term('kind', iri)
+export const kindName = (iri) => vocabularyName('kind', iri)
 
 /** @param {string} [iri] */
-export const purposeName = (iri = '') => term('purpose', iri)
+export const purposeName = (iri = '') => vocabularyName('purpose', iri)
 
 /** @param {string[]} names */
 export const listOf = (names) => new Intl.ListFormat(locale()).format(names)
@@ -32,7 +32,7 @@ export const listOf = (names) => new Intl.ListFormat(locale()).format(names)
  * Joins the parts of a line, and leaves out empty ones.
  * @param {unknown[]} parts
  */
-export const dotted = (...parts) => parts.filter(Boolean).join(' · ')
+export const joinWithDots = (...parts) => parts.filter(Boolean).join(' · ')
 
 /**
  * The shape for which the wallet has made a strand, if it has.
@@ -73,7 +73,7 @@ return time ? t('file.added', { time: new Date(time) }) : name
  * Turns typed text into a folder id or a tag: up to 32 lower-case letters, digits and hyphens.
  * @param {string} text
  */
-export function labelOf(text) {
+export function slugOf(text) {
   return text.normalize('NFKD').toLowerCase().replaceAll('ß', 'ss').replace(/\p{M}|['’]/gu, '').replace(/[^a-z0-9]+/g, '-')
     .replace(/^-/, '').slice(0, 32).replace(/-$/, '')
 }
@@ -134,10 +134,10 @@ export function sharedIn(session, { content, shown = [] }) {
 }
 
 /** @param {number} bytes */
-export function size(bytes) {
-  const step = Math.min(3, Math.max(1, Math.floor(Math.log10(bytes || 1) / 3)))
-  const unit = ['', 'kilobyte', 'megabyte', 'gigabyte'][step]
-const roundedUp = Math.ceil((10 * bytes) / 1000 ** step) / 10
+export function sizeText(bytes) {
+  const exponent = Math.min(3, Math.max(1, Math.floor(Math.log10(bytes || 1) / 3)))
+  const unit = ['', 'kilobyte', 'megabyte', 'gigabyte'][exponent]
+const roundedUp = Math.ceil((10 * bytes) / 1000 ** exponent) / 10
 return roundedUp.toLocaleString(locale(), { style: 'unit', unit })
 }
 
@@ -157,7 +157,7 @@ function money(amount, currency) {
  * cent.
  * @param {{ sums: Map<string, bigint>, partial: boolean }} earnings
  */
-export function amounts({ sums, partial }) {
+export function earningsText({ sums, partial }) {
 const cent = 100n
 const parts = [...sums].map(([currency, sum]) => {
 const rounded = sum < cent ? sum : sum - (sum % cent)
@@ -171,10 +171,10 @@ const text = parts.join(' + ')
  * What the holder gets for a permission.
  * @param {Permission} permission
  */
-export function reward({ consideration: c }) {
-  if (!c) return t('reward.none')
-  if (c.kind === 'discount') return t('reward.discount', { percent: c.percent })
-  return t(daysOf(c.per) ? 'reward.days' : `reward.${c.per}`, { amount: money(c.amount, c.currency), count: daysOf(c.per) })
+export function rewardText({ consideration }) {
+  if (!consideration) return t('reward.none')
+  if (consideration.kind === 'discount') return t('reward.discount', { percent: consideration.percent })
+  return t(daysOf(consideration.per) ? 'reward.days' : `reward.${consideration.per}`, { amount: money(consideration.amount, consideration.currency), count: daysOf(consideration.per) })
 }
 
 /** The licences that the holder can choose, by the names of their texts. */
@@ -213,14 +213,14 @@ return badge(t(needsCheck ? 'status.check' : 'status.blocked'), 'warning')
  */
 export function reviewed(grant, data) {
   return t(grant.content.replaces ? 'review.renewed' : 'review.detail',
-  { data, given: dateTime(grant.content.iat * 1000), until: ending(grant) })
+  { data, given: dateTime(grant.content.iat * 1000), until: expiryText(grant) })
 }
 
 /**
  * When a grant ends, or has ended.
  * @param {Permit} permit
  */
-export function ending({ content, end, ended }) {
+export function expiryText({ content, end, ended }) {
 const seconds = ended && end?.iat ? Math.min(end.iat, content.exp) : content.exp
 return t(ended ? 'grant.ended' : 'grant.until', { date: date(seconds * 1000) })
 }
