@@ -16,11 +16,13 @@ async function checkBrowser() {
   } catch {
     throw new Problem('error.browser')
   }
+
   if (!navigator.locks) throw new Problem('error.browser')
 }
 
 /** The route of the first tab. */
-const home = () => tabs.map(({ name }) => `#/${name}`).find((hash) => routes.some((route) => route.hash.test(hash))) ?? ''
+const home = () =>
+  tabs.map(({ name }) => `#/${name}`).find((hash) => routes.some((route) => route.hash.test(hash))) ?? ''
 
 // The host lists the modules of a request's first screen in a template.
 const opensRequest = location.hash.startsWith('#request=') || hasPendingRequest()
@@ -29,15 +31,15 @@ addEventListener('unhandledrejection', ({ reason }) => followUpgrade(reason))
 
 mountFrame()
 try {
-const hostLoading = Host.load(location.origin)
-// If the host fails to load, the error is thrown below, once the language for its message is there.
-await Promise.all([useLanguage(undefined, opensRequest), hostLoading.catch(() => {})])
+  const hostLoading = Host.load(location.origin)
+  // If the host fails to load, the error is thrown below, once the language for its message is there.
+  await Promise.all([useLanguage(undefined, opensRequest), hostLoading.catch(() => {})])
 
-const isIpAddress = /^[\d.]+$|^\[/.test(location.hostname)
+  const isIpAddress = /^[\d.]+$|^\[/.test(location.hostname)
   if (window.top !== window.self) {
     // The host forbids frames too, but a proxy may drop its header.
     show(page({ title: t('app') }, notice('danger', t('error.framed'))))
-} else if (!isSecureContext || isIpAddress) {
+  } else if (!isSecureContext || isIpAddress) {
     throw new Problem('error.address')
   } else if (!window.PublicKeyCredential) {
     const { noPasskeys } = await import('./screens/no-passkeys.js')

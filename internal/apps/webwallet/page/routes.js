@@ -31,7 +31,11 @@ export const routes = [
   { hash: /^#\/move-vault$/, tab: 'data', load: () => import('./screens/move-vault.js') },
   { hash: /^#\/import(?:\/(.+))?$/, tab: 'data', load: () => import('./screens/import.js') },
   { hash: /^#\/move-vault\/copy(\/again)?$/, tab: 'data', load: () => import('./screens/move-copy.js') },
-  { hash: /^#request=/, load: () => import('./screens/request.js'), locked: () => import('./screens/request-locked.js') },
+  {
+    hash: /^#request=/,
+    load: () => import('./screens/request.js'),
+    locked: () => import('./screens/request-locked.js'),
+  },
   { hash: /^#\/request$/, tab: 'permissions', load: () => import('./screens/paste.js') },
   { hash: /^#\/permissions$/, tab: 'permissions', load: () => import('./screens/permissions.js') },
   { hash: /^#\/permissions\/(\w+)$/, tab: 'permissions', load: () => import('./screens/permission.js') },
@@ -43,7 +47,11 @@ export const routes = [
   { hash: /^#\/looked$/, tab: 'looked', load: () => import('./screens/looked.js') },
 
   // Records.
-  { hash: /^#\/records\/(purchase|transaction|listening|viewing)$/, tab: 'data', load: () => import('./screens/records.js') },
+  {
+    hash: /^#\/records\/(purchase|transaction|listening|viewing)$/,
+    tab: 'data',
+    load: () => import('./screens/records.js'),
+  },
   {
     hash: /^#\/records\/(purchase|transaction|listening|viewing)\/chart$/,
     tab: 'data',
@@ -66,12 +74,20 @@ export const routes = [
     tab: 'benefits',
     load: () => import('./screens/identity-add.js'),
   },
-  { hash: /^#(?:\/identity-login$|(?:\w+=[^&]*&)*state=)/, tab: 'benefits', load: () => import('./screens/identity-login.js') },
+  {
+    hash: /^#(?:\/identity-login$|(?:\w+=[^&]*&)*state=)/,
+    tab: 'benefits',
+    load: () => import('./screens/identity-login.js'),
+  },
 
   // Comparisons with peers.
   { hash: /^#\/compare$/, tab: 'benefits', load: () => import('./screens/coalitions.js') },
   { hash: /^#\/compare\/(did:dcann:\w+:\w+)$/, tab: 'benefits', load: () => import('./screens/compare.js') },
-  { hash: /^#\/compare\/(did:dcann:\w+:\w+)\/answer$/, tab: 'benefits', load: () => import('./screens/compare-answer.js') },
+  {
+    hash: /^#\/compare\/(did:dcann:\w+:\w+)\/answer$/,
+    tab: 'benefits',
+    load: () => import('./screens/compare-answer.js'),
+  },
 
   // The passport itself.
   { hash: /^#\/welcome$/, access: 'public', load: () => import('./screens/welcome.js') },

@@ -26,7 +26,8 @@ let pendingSheet
  * The pages that show and check a new sheet.
  * @param {Host} host
  * @param {string} id the passport
- * @param {(multikey: string, showProgress: ShowProgress) => Promise<unknown>} addKey puts the sheet's key into the passport
+ * @param {(multikey: string, showProgress: ShowProgress) => Promise<unknown>} addKey puts the sheet's key into the
+ *   passport
  * @param {() => unknown} onDone
  * @param {string} [lead]
  */
@@ -37,23 +38,27 @@ export async function newSheetPage(host, id, addKey, onDone, lead) {
     pendingSheet = { id, words, multikey: key.multikey, replacesEarlier: Boolean(store.get('sheetShown')) }
     store.set('sheetShown', true)
   }
+
   const sheet = pendingSheet
-/** @param {ShowProgress} showProgress */
-async function onVerified(showProgress) {
+
+  /** @param {ShowProgress} showProgress */
+  async function onVerified(showProgress) {
     await addKey(sheet.multikey, showProgress)
     pendingSheet = undefined
     store.remove('sheetShown')
 
     const title = t('addSheet.done')
     // Only now is it certain that the earlier sheet has not got into the passport.
-if (sheet.replacesEarlier) {
-await confirm({ title, body: t('addSheet.done.earlier'), yes: t('understood'), no: false })
-} else {
-toast(title)
-}
+    if (sheet.replacesEarlier) {
+      await confirm({ title, body: t('addSheet.done.earlier'), yes: t('understood'), no: false })
+    } else {
+      toast(title)
+    }
+
     await onDone()
-}
-return recoverySheetPage(host, sheet, onVerified, { lead })
+  }
+
+  return recoverySheetPage(host, sheet, onVerified, { lead })
 }
 
 /**
@@ -65,26 +70,39 @@ return recoverySheetPage(host, sheet, onVerified, { lead })
  */
 export function sheetRequiredPage({ session }, reason, onLater = () => navigate('#/data')) {
   if (session.hasSheet) return undefined
+
   /**
    * @param {string} multikey
    * @param {ShowProgress} showProgress
    */
-const addKey = async (multikey, showProgress) => {
-await session.askPasskey() // a sheet controls the passport for good, so an unlocked wallet is not enough
+  const addKey = async (multikey, showProgress) => {
+    await session.askPasskey() // a sheet controls the passport for good, so an unlocked wallet is not enough
     showProgress(t('addSheet.adding'))
     await addSheet(session, multikey)
   }
-const start = async () => show(await newSheetPage(session.host, session.id, addKey, redraw))
+
+  const start = async () => show(await newSheetPage(session.host, session.id, addKey, redraw))
 
   if (session.sheetTaken) session.store.remove('sheetShown') // the holder must not be told to destroy that sheet
-  const hasUnusedSheet = session.store.get('sheetShown') && pendingSheet?.id !== session.id && !session.store.get('outbox')
-  return page({ title: t('addSheet.title'), lead: t(`addSheet.lead.${reason}`) },
-session.sheetTaken && takenNotice(),
+  const hasUnusedSheet =
+    session.store.get('sheetShown') && pendingSheet?.id !== session.id && !session.store.get('outbox')
+
+  return page(
+    { title: t('addSheet.title'), lead: t(`addSheet.lead.${reason}`) },
+    session.sheetTaken && takenNotice(),
     hasUnusedSheet && notice('warning', t('addSheet.unused')),
-    card(points([['phone', t('addSheet.lose')], ['warning', t('addSheet.theft')], ['check', t('addSheet.stays')]])),
+    card(
+      points([
+        ['phone', t('addSheet.lose')],
+        ['warning', t('addSheet.theft')],
+        ['check', t('addSheet.stays')],
+      ]),
+    ),
     actions(
-button(t('addSheet.go'), start, { kind: 'primary' }),
-      button(t('addSheet.later'), onLater, { kind: 'quiet' })))
+      button(t('addSheet.go'), start, { kind: 'primary' }),
+      button(t('addSheet.later'), onLater, { kind: 'quiet' }),
+    ),
+  )
 }
 
 /**
@@ -104,18 +122,18 @@ const takenNotice = () => notice('danger', t('addSheet.taken'), ' ', h('a', { hr
 
 /** @param {Session} session */
 export function noSheetNotice(session) {
-if (session.sheetTaken) return takenNotice()
-if (session.hasSheet) return undefined
-return notice('warning', t('addSheet.notice'), ' ', h('a', { href: '#/add-sheet' }, t('addSheet.title')))
+  if (session.sheetTaken) return takenNotice()
+  if (session.hasSheet) return undefined
+  return notice('warning', t('addSheet.notice'), ' ', h('a', { href: '#/add-sheet' }, t('addSheet.title')))
 }
 
 /** @param {Context} context */
 export default async function addSheetScreen(context) {
   const [returnTo] = context.params
   const back = () => navigate(returnTo.startsWith('#') ? returnTo : '#/safety', { replace: true })
-const sheetPage = sheetRequiredPage(context, 'visit', back)
-if (sheetPage) return sheetPage
+  const sheetPage = sheetRequiredPage(context, 'visit', back)
+  if (sheetPage) return sheetPage
 
-await back()
-return h('div') // never shown: another screen has taken its place
+  await back()
+  return h('div') // never shown: another screen has taken its place
 }

@@ -31,7 +31,7 @@ const maxRadioButtons = 6
 
 /** @param {Context} context */
 export default function beginScreen(context) {
-return pending ? sheetStep(context.host, pending) : countryStep(context)
+  return pending ? sheetStep(context.host, pending) : countryStep(context)
 }
 
 /**
@@ -40,16 +40,24 @@ return pending ? sheetStep(context.host, pending) : countryStep(context)
  */
 function countryChoice(host) {
   const options = host.countries
-    .map(({ code, operator }) =>
-      ({ value: code, label: countryName(code), detail: operator && t('begin.operator', { operator }) }))
+    .map(({ code, operator }) => ({
+      value: code,
+      label: countryName(code),
+      detail: operator && t('begin.operator', { operator }),
+    }))
     .sort((a, b) => a.label.localeCompare(b.label, locale()))
   if (options.length === 0) throw new Problem(host.testOnly ? 'error.noTestCountry' : 'error.noCountry')
 
   const region = navigator.language.split('-').at(-1)?.toLowerCase()
   const guess = options.length === 1 ? options[0].value : options.find((option) => option.value === region)?.value
   const legend = t('begin.country')
-if (options.length > maxRadioButtons) return field({ label: legend }, select([{ value: '', label: '' }, ...options], { name: 'country', value: guess }))
-return choices({ legend, name: 'country' }, options.map((option) => ({ ...option, checked: option.value === guess })))
+  if (options.length > maxRadioButtons) {
+    return field({ label: legend }, select([{ value: '', label: '' }, ...options], { name: 'country', value: guess }))
+  }
+  return choices(
+    { legend, name: 'country' },
+    options.map((option) => ({ ...option, checked: option.value === guess })),
+  )
 }
 
 /** @param {Context} context */
@@ -59,26 +67,31 @@ function countryStep({ host, signal }) {
     if (!country) throw new Problem('error.chooseCountry')
     return String(country)
   }
-/**
- * @param {FormData} _data
- * @param {ShowProgress} showProgress
- */
-async function createWithSheet(_data, showProgress) {
-      showProgress(t('begin.creating'))
-      pending = await createPassport(host, chosenCountry())
-      settings.set('begun', pending.id)
-      if (!signal.aborted || location.hash === '#/begin') show(sheetStep(host, pending))
-}
-/** @param {ShowProgress} showProgress */
-async function createWithoutSheet(showProgress) {
+
+  /**
+   * @param {FormData} _data
+   * @param {ShowProgress} showProgress
+   */
+  async function createWithSheet(_data, showProgress) {
+    showProgress(t('begin.creating'))
+    pending = await createPassport(host, chosenCountry())
+    settings.set('begun', pending.id)
+    if (!signal.aborted || location.hash === '#/begin') show(sheetStep(host, pending))
+  }
+
+  /** @param {ShowProgress} showProgress */
+  async function createWithoutSheet(showProgress) {
     const { session } = await newPassport({ host, signal }, chosenCountry(), showProgress)
     await enterSession(session, '#/first-vault')
-}
-const skip = button(t('addSheet.skip'), createWithoutSheet, { kind: 'quiet' })
-  const screen = page({ title: t('begin.title'), lead: t('begin.lead'), back: '#/welcome', step: [1, stepCount] },
+  }
+
+  const skip = button(t('addSheet.skip'), createWithoutSheet, { kind: 'quiet' })
+  const screen = page(
+    { title: t('begin.title'), lead: t('begin.lead'), back: '#/welcome', step: [1, stepCount] },
     settings.get('begun') &&
       notice('warning', t('begin.earlier'), ' ', h('a', { href: '#/add-device' }, t('begin.earlier.link'))),
-form({ text: t('continue'), beside: [skip] }, createWithSheet, countryChoice(host), note(t('begin.country.note'))))
+    form({ text: t('continue'), beside: [skip] }, createWithSheet, countryChoice(host), note(t('begin.country.note'))),
+  )
   return screen
 }
 
@@ -87,25 +100,36 @@ form({ text: t('continue'), beside: [skip] }, createWithSheet, countryChoice(hos
  * @param {PendingPassport} passport
  * @returns {HTMLElement}
  */
-const sheetStep = (host, passport) => recoverySheetPage(host, passport, () => show(passkeyStep(host, passport)), { steps: [2, stepCount] })
+const sheetStep = (host, passport) =>
+  recoverySheetPage(host, passport, () => show(passkeyStep(host, passport)), { steps: [2, stepCount] })
 
 /**
  * @param {Host} host
  * @param {PendingPassport} passport
  */
 function passkeyStep(host, passport) {
-/** @param {ShowProgress} showProgress */
-async function addPasskey(showProgress) {
-      passport.device ??= await newPasskey(passport.id)
-      if (!passport.device) return
+  /** @param {ShowProgress} showProgress */
+  async function addPasskey(showProgress) {
+    passport.device ??= await newPasskey(passport.id)
+    if (!passport.device) return
 
-      showProgress(t('passkey.listing'))
-      await listDevice(host, passport.key, passport.device, {})
-      const session = await openSession(host, passport.device)
-      pending = undefined
-      await enterSession(session, '#/first-vault')
-}
-return page({ title: t('passkey.title'), lead: t('passkey.lead'), step: [4, stepCount] },
-    card(points([['lock', t('passkey.how')], ['phone', t('passkey.stays')], ['key', t('passkey.asked')]])),
-actions(button(t('passkey.create'), addPasskey, { kind: 'primary' })), localhostWarning(host))
+    showProgress(t('passkey.listing'))
+    await listDevice(host, passport.key, passport.device, {})
+    const session = await openSession(host, passport.device)
+    pending = undefined
+    await enterSession(session, '#/first-vault')
+  }
+
+  return page(
+    { title: t('passkey.title'), lead: t('passkey.lead'), step: [4, stepCount] },
+    card(
+      points([
+        ['lock', t('passkey.how')],
+        ['phone', t('passkey.stays')],
+        ['key', t('passkey.asked')],
+      ]),
+    ),
+    actions(button(t('passkey.create'), addPasskey, { kind: 'primary' })),
+    localhostWarning(host),
+  )
 }

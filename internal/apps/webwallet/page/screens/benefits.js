@@ -3,7 +3,8 @@ import { list, page, row } from '../ui/parts.js'
 import { t } from '../ui/text.js'
 
 export default function benefits() {
-  return page({ title: t('tab.benefits'), lead: t('benefits.lead') },
+  return page(
+    { title: t('tab.benefits'), lead: t('benefits.lead') },
     list(
       row({ icon: 'tag', href: '#/offers', title: t('offers.title'), detail: t('offers.hint') }),
       row({ icon: 'star', href: '#/wishes', title: t('wishes.title'), detail: t('wishes.hint') }),
@@ -12,5 +13,6 @@ export default function benefits() {
     list(
       row({ icon: 'chart', href: '#/compare', title: t('compare.title'), detail: t('compare.hint') }),
       row({ icon: 'passport', href: '#/identities', title: t('links.title'), detail: t('links.hint') }),
-    ))
+    ),
+  )
 }

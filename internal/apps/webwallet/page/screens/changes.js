@@ -32,8 +32,9 @@ function textParameters({ count, names = [], vault, from }, { vaults }) {
  * @returns {string[]}
  */
 export function effectTexts(change, evidence) {
-  return effects(change, evidence.known)
-    .map((effect) => t(`change.${effect.kind}`, { ...textParameters(effect, evidence), country: change.to && countryName(change.to) }))
+  return effects(change, evidence.known).map((effect) =>
+    t(`change.${effect.kind}`, { ...textParameters(effect, evidence), country: change.to && countryName(change.to) }),
+  )
 }
 
 /**
@@ -50,15 +51,15 @@ export const changeSummary = (change, evidence) => effectTexts(change, evidence)
  * @param {Evidence} evidence
  * @param {string} [passkey] the rotation key of this device
  */
-export function timeAndSigner(change, { own: ownKeys, sheets: sheetKeys }, passkey) { 
+export function timeAndSigner(change, { own: ownKeys, sheets: sheetKeys }, passkey) {
   const { time, signer, act } = change
   if (act === 'create' || isHandover(change)) return dateTime(time)
 
-const addedAt = ownKeys.get(signer)
-const times = { time: dateTime(time), added: addedAt ? date(addedAt) : undefined }
-if (signer === passkey) return t('change.by.passkey', times)
-if (!addedAt) return t('change.by.unknown', times)
-return t(sheetKeys.has(signer) ? 'change.by.sheet' : 'change.by.device', times)
+  const addedAt = ownKeys.get(signer)
+  const times = { time: dateTime(time), added: addedAt ? date(addedAt) : undefined }
+  if (signer === passkey) return t('change.by.passkey', times)
+  if (!addedAt) return t('change.by.unknown', times)
+  return t(sheetKeys.has(signer) ? 'change.by.sheet' : 'change.by.device', times)
 }
 
 /**
@@ -67,9 +68,9 @@ return t(sheetKeys.has(signer) ? 'change.by.sheet' : 'change.by.device', times)
  * @param {Evidence} evidence
  */
 export function authorBadge(change, evidence) {
-if (evidence.hers.includes(change.name)) return badge(t('change.hers'), 'good')
-if (!evidence.own.has(change.signer)) return badge(t('change.foreign'), 'danger')
-return undefined
+  if (evidence.hers.includes(change.name)) return badge(t('change.hers'), 'good')
+  if (!evidence.own.has(change.signer)) return badge(t('change.foreign'), 'danger')
+  return undefined
 }
 
 /**
@@ -79,16 +80,16 @@ return undefined
  */
 export function undoConsequences(undone, evidence) {
   const first = undone[0]
-const last = undone[undone.length - 1]
+  const last = undone[undone.length - 1]
   const ownCount = undone.filter((change) => evidence.hers.includes(change.name)).length
 
-const lines = []
-if (ownCount > 0) lines.push(t('undo.hers', { count: ownCount }))
-if (['transfer', 'deactivate'].includes(last.act)) lines.push(t(`undo.${last.act}`))
-for (const effect of strandEffects(first.base, last.record, evidence.known)) {
-lines.push(t(`undo.${effect.kind}`, textParameters(effect, evidence)))
-}
-return lines
+  const lines = []
+  if (ownCount > 0) lines.push(t('undo.hers', { count: ownCount }))
+  if (['transfer', 'deactivate'].includes(last.act)) lines.push(t(`undo.${last.act}`))
+  for (const effect of strandEffects(first.base, last.record, evidence.known)) {
+    lines.push(t(`undo.${effect.kind}`, textParameters(effect, evidence)))
+  }
+  return lines
 }
 
 /**
@@ -98,6 +99,14 @@ return lines
  * @param {string} passkey the rotation key of this device
  */
 export function changeList(changes, evidence, passkey) {
-const items = changes.map((change) => h('li', null, h('strong', null, changeSummary(change, evidence)), h('br'), timeAndSigner(change, evidence, passkey)))
-return h('ul', null, items)
+  const items = changes.map((change) =>
+    h(
+      'li',
+      null,
+      h('strong', null, changeSummary(change, evidence)),
+      h('br'),
+      timeAndSigner(change, evidence, passkey),
+    ),
+  )
+  return h('ul', null, items)
 }

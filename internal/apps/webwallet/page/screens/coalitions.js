@@ -15,29 +15,47 @@ const maxOffers = 200
 
 /** @param {Context} context */
 export default async function coalitionsScreen({ session }) {
-/** @type {unknown} */
-let offersError
-const [{ grants }, offers] = await Promise.all([allGrants(session), offersOf(session).catch((error) => {
-offersError = error
-return undefined
-})])
-/** @param {string} id */
-const isAnswered = (id) => answerStrands(session, id).length > 0
+  /** @type {unknown} */
+  let offersError
+  const [{ grants }, offers] = await Promise.all([
+    allGrants(session),
+    offersOf(session).catch((error) => {
+      offersError = error
+      return undefined
+    }),
+  ])
+
+  /** @param {string} id */
+  const isAnswered = (id) => answerStrands(session, id).length > 0
 
   /** @type {Map<string, { title: string, detail?: string }>} */
-const coalitions = new Map()
-for (const grant of grants) {
-const { terms, grantee } = grant.content
-if (isQuestions(terms?.uri) && isAnswered(grantee.id)) coalitions.set(grantee.id, { title: await nameOf(session, grantee.id) })
-}
+  const coalitions = new Map()
+  for (const grant of grants) {
+    const { terms, grantee } = grant.content
+    if (isQuestions(terms?.uri) && isAnswered(grantee.id)) {
+      coalitions.set(grantee.id, { title: await nameOf(session, grantee.id) })
+    }
+  }
 
-const coalitionOffers = offers?.ranked.filter(({ offer }) => isQuestions(offer.terms)) ?? []
-for (const { offer } of coalitionOffers.slice(0, maxOffers)) {
-const verified = await checked(session, offer).catch(() => undefined)
-if (verified) coalitions.set(offer.company.id, { title: offer.company.record?.name ?? '', detail: offer.title })
-}
+  const coalitionOffers = offers?.ranked.filter(({ offer }) => isQuestions(offer.terms)) ?? []
+  for (const { offer } of coalitionOffers.slice(0, maxOffers)) {
+    const verified = await checked(session, offer).catch(() => undefined)
+    if (verified) coalitions.set(offer.company.id, { title: offer.company.record?.name ?? '', detail: offer.title })
+  }
 
-const rows = [...coalitions].map(([id, { title, detail }]) => row({ title, detail, icon: 'chart', href: `#/compare/${id}`, end: isAnswered(id) && badge(t('compare.answered'), 'good') }))
-  return page({ title: t('compare.title'), lead: t('compare.lead'), back: '#/benefits' },
-Boolean(offersError) && notice('warning', explain(offersError)), rows.length > 0 ? list(rows) : emptyState('chart', paragraph(t('compare.none'))))
+  const rows = [...coalitions].map(([id, { title, detail }]) =>
+    row({
+      title,
+      detail,
+      icon: 'chart',
+      href: `#/compare/${id}`,
+      end: isAnswered(id) && badge(t('compare.answered'), 'good'),
+    }),
+  )
+
+  return page(
+    { title: t('compare.title'), lead: t('compare.lead'), back: '#/benefits' },
+    Boolean(offersError) && notice('warning', explain(offersError)),
+    rows.length > 0 ? list(rows) : emptyState('chart', paragraph(t('compare.none'))),
+  )
 }

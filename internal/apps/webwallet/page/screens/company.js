@@ -31,17 +31,22 @@ export default async function companyScreen({ session, params: [id], signal }) {
   const title = companyName(id, name)
   const grants = await listing.of(id)
   const active = grants.filter(({ ended }) => !ended)
-const past = grants.filter(({ ended, successors }) => ended && successors.length === 0)
-const unreachable = [...listing.unreached, ...listing.former]
-const mayHaveAccess = active.length > 0 || listing.unreadable.length > 0 || unreachable.length > 0
-  return page({ title, back: '#/permissions' },
+  const past = grants.filter(({ ended, successors }) => ended && successors.length === 0)
+  const unreachable = [...listing.unreached, ...listing.former]
+  const mayHaveAccess = active.length > 0 || listing.unreadable.length > 0 || unreachable.length > 0
+
+  return page(
+    { title, back: '#/permissions' },
     await unconfirmedNotices(session, signal, id),
-unreachableNotices(unreachable, 'permissions.unreached'),
-mayHaveAccess ? actions(button(t('company.revoke'), () => revokeCompany(session, id, title), { kind: 'danger' })) : emptyState('key', paragraph(t('company.none', { company: title }))),
+    unreachableNotices(unreachable, 'permissions.unreached'),
+    mayHaveAccess
+      ? actions(button(t('company.revoke'), () => revokeCompany(session, id, title), { kind: 'danger' }))
+      : emptyState('key', paragraph(t('company.none', { company: title }))),
     await unreadableSection(session, listing.unreadable),
-await grantSection(session, 'permissions.open', active),
+    await grantSection(session, 'permissions.open', active),
     owedCard(session, grants, signal),
-await grantSection(session, 'permissions.ended', past))
+    await grantSection(session, 'permissions.ended', past),
+  )
 }
 
 /**
@@ -50,9 +55,9 @@ await grantSection(session, 'permissions.ended', past))
  * @param {Permit[]} grants
  */
 async function grantSection(session, titleKey, grants) {
-if (grants.length === 0) return undefined
-const rows = await grantList(session, grants, (grant) => scopeText(session, grant))
-return section(t(titleKey, { count: grants.length }), rows)
+  if (grants.length === 0) return undefined
+  const rows = await grantList(session, grants, (grant) => scopeText(session, grant))
+  return section(t(titleKey, { count: grants.length }), rows)
 }
 
 /**
@@ -62,17 +67,17 @@ return section(t(titleKey, { count: grants.length }), rows)
  * @param {string} [companyId] limits the warnings to one company
  */
 export function unconfirmedNotices(session, signal, companyId) {
-const pending = pendingRevocations(session, companyId)
-session.retrying?.then(() => {
-if (!signal.aborted && pendingRevocations(session, companyId).length < pending.length) redraw()
-})
+  const pending = pendingRevocations(session, companyId)
+  session.retrying?.then(() => {
+    if (!signal.aborted && pendingRevocations(session, companyId).length < pending.length) redraw()
+  })
 
-const notices = pending.map(async ({ id, vaults, textKey }) => {
-const name = id === 'anyone' ? id : await nameOf(session, id)
-const vaultNames = await Promise.all(vaults.map((vault) => nameOf(session, vault)))
-return notice('warning', t(textKey, { company: companyName(id, name), vaults: listOf(vaultNames) }))
-})
-return Promise.all(notices)
+  const notices = pending.map(async ({ id, vaults, textKey }) => {
+    const name = id === 'anyone' ? id : await nameOf(session, id)
+    const vaultNames = await Promise.all(vaults.map((vault) => nameOf(session, vault)))
+    return notice('warning', t(textKey, { company: companyName(id, name), vaults: listOf(vaultNames) }))
+  })
+  return Promise.all(notices)
 }
 
 /**
@@ -80,9 +85,17 @@ return Promise.all(notices)
  * @param {string} [companyId]
  */
 function pendingRevocations(session, companyId) {
-const ofCompanies = Object.entries(withdrawals(session)).map(([id, { vaults }]) => ({ id, vaults, textKey: 'company.unconfirmed' }))
-const ofGrants = unconfirmedEnds(session).map(({ company, provider }) => ({ id: company, vaults: [provider], textKey: 'grant.unconfirmed' }))
-return [...ofCompanies, ...ofGrants].filter(({ id }) => companyId === undefined || id === companyId)
+  const ofCompanies = Object.entries(withdrawals(session)).map(([id, { vaults }]) => ({
+    id,
+    vaults,
+    textKey: 'company.unconfirmed',
+  }))
+  const ofGrants = unconfirmedEnds(session).map(({ company, provider }) => ({
+    id: company,
+    vaults: [provider],
+    textKey: 'grant.unconfirmed',
+  }))
+  return [...ofCompanies, ...ofGrants].filter(({ id }) => companyId === undefined || id === companyId)
 }
 
 /**
@@ -91,11 +104,11 @@ return [...ofCompanies, ...ofGrants].filter(({ id }) => companyId === undefined 
  * @param {Permit[]} grants
  * @param {(grant: Permit) => string} [titleOf] by default, a row is named after its company
  */
-export function grantList(session, grants, titleOf) { 
-return pagedList(grants, async (batch) => {
-const described = await describe(session, batch)
-return described.map((grant) => revocableRow(session, grant, titleOf))
-})
+export function grantList(session, grants, titleOf) {
+  return pagedList(grants, async (batch) => {
+    const described = await describe(session, batch)
+    return described.map((grant) => revocableRow(session, grant, titleOf))
+  })
 }
 
 /**
@@ -104,12 +117,16 @@ return described.map((grant) => revocableRow(session, grant, titleOf))
  * @param {(grant: Permit) => string} [titleOf]
  */
 function revocableRow(session, grant, titleOf) {
-const title = titleOf ? titleOf(grant) : granteeName(grant)
-const detail = titleOf ? undefined : scopeText(session, grant)
-const label = `${t('grant.revoke')}: ${title}`
-const end = grant.ended ? undefined : button(t('grant.revoke'), () => revokeGrant(session, grant), { label })
-  return grantRow({ grant, title, href: `#/permissions/${grant.name}`, end },
-    detail && h('div', { class: 'clamp' }, detail), grantBadges(grant))
+  const title = titleOf ? titleOf(grant) : granteeName(grant)
+  const detail = titleOf ? undefined : scopeText(session, grant)
+  const label = `${t('grant.revoke')}: ${title}`
+  const end = grant.ended ? undefined : button(t('grant.revoke'), () => revokeGrant(session, grant), { label })
+
+  return grantRow(
+    { grant, title, href: `#/permissions/${grant.name}`, end },
+    detail && h('div', { class: 'clamp' }, detail),
+    grantBadges(grant),
+  )
 }
 
 /** @param {unknown} error */
@@ -123,12 +140,14 @@ const isUnreachable = (error) => error instanceof Refusal && error.temporary
  * @param {unknown} error
  */
 async function offerTakeOutIfUnreachable(session, grants, error) {
-if (!isUnreachable(error)) return false
+  if (!isUnreachable(error)) return false
 
-const places = grants.flatMap(({ content }) => content.paths.map((path) => ({ provider: content.aud, path })))
-const folders = session.strands.map(({ strand }) => strand).filter((strand) => places.some((place) => samePlace(strand, place)))
-if (folders.length === 0) return false
-return offerTakeOut(session, folders, t('takeOut.silent'))
+  const places = grants.flatMap(({ content }) => content.paths.map((path) => ({ provider: content.aud, path })))
+  const folders = session.strands
+    .map(({ strand }) => strand)
+    .filter((strand) => places.some((place) => samePlace(strand, place)))
+  if (folders.length === 0) return false
+  return offerTakeOut(session, folders, t('takeOut.silent'))
 }
 
 /**
@@ -140,21 +159,25 @@ export async function revokeGrant(session, grant) {
   try {
     await takeBack(session, grant)
   } catch (error) {
-const removed = await offerTakeOutIfUnreachable(session, [grant], error)
-if (removed) return
-throw isUnreachable(error) ? new Problem('error.grant.silent') : error
+    const removed = await offerTakeOutIfUnreachable(session, [grant], error)
+    if (removed) return
+    throw isUnreachable(error) ? new Problem('error.grant.silent') : error
   }
+
   const id = grant.content.grantee.id
-const company = granteeName(grant)
+  const company = granteeName(grant)
   const [{ open: active, unreadable }] = await Promise.all([heldBy(session, id), redraw()])
   const unreadableCount = unreadable.filter((other) => other.company === id).length
   if (active.length + unreadableCount === 0) return toast(t('grant.revoked', { company }))
 
   const title = t('company.remains', { company, count: active.length + unreadableCount })
-  const body = [await grantSummary(session, active), unreadableCount > 0 && notice('warning', t('unreadable.left', { count: unreadableCount }))]
+  const body = [
+    await grantSummary(session, active),
+    unreadableCount > 0 && notice('warning', t('unreadable.left', { count: unreadableCount })),
+  ]
   const question = { title, body, yes: t('company.revoke'), no: t('company.keep'), danger: true }
-const confirmed = await confirm(question)
-if (confirmed) await revokeCompany(session, id, company)
+  const confirmed = await confirm(question)
+  if (confirmed) await revokeCompany(session, id, company)
 }
 
 /**
@@ -170,15 +193,21 @@ export async function revokeCompany(session, id, company) {
   if (!error) return toast(t('company.revoked', { company }))
 
   const onlyFolders = unreadable.length === 0 && remaining.every(({ content }) => content.paths.length > 0)
-if (count === 0 && onlyFolders) {
-const removed = await offerTakeOutIfUnreachable(session, remaining, error)
-if (removed) return
-}
+  if (count === 0 && onlyFolders) {
+    const removed = await offerTakeOutIfUnreachable(session, remaining, error)
+    if (removed) return
+  }
 
-const byVault = Map.groupBy(remaining, ({ content }) => content.aud)
-  const vaults = await Promise.all([...byVault].map(async ([provider, grants]) =>
-    t('company.left', { vault: await nameOf(session, provider), what: scopeTexts(session, grants).join('; ') })))
+  const byVault = Map.groupBy(remaining, ({ content }) => content.aud)
+  const vaults = await Promise.all(
+    [...byVault].map(async ([provider, grants]) =>
+      t('company.left', { vault: await nameOf(session, provider), what: scopeTexts(session, grants).join('; ') }),
+    ),
+  )
   const unknown = unreached.map(({ name }) => t('company.unknown', { company, vault: name }))
   if (unreadable.length > 0) unknown.push(t('unreadable.left', { count: unreadable.length }))
-  throw new Problem('error.company.left', { what: [...vaults, ...unknown, t('company.again')].join(' '), why: explain(error) })
+  throw new Problem('error.company.left', {
+    what: [...vaults, ...unknown, t('company.again')].join(' '),
+    why: explain(error),
+  })
 }

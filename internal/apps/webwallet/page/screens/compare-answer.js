@@ -21,12 +21,12 @@ import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 /** @param {Context} context */
 export default async function answerQuestions({ session, host, params: [id] }) {
   const coalition = await coalitionOf(session, id)
-const { offer, questions } = coalition
-const company = coalition.company.record.name
+  const { offer, questions } = coalition
+  const company = coalition.company.record.name
   const { strand, answer, grant } = await membership(session, coalition)
   const head = { title: t('compare.yours'), lead: t('compare.answer.lead', { company }), back: `#/compare/${id}` }
 
-// The choices of identity links are needed only for a new grant.
+  // The choices of identity links are needed only for a new grant.
   const decision = new Decision(offer)
   const links = grant ? undefined : await linkChoices(session, decision)
   if (links?.missing) return page(head, links.element, actions(links.missing))
@@ -35,17 +35,19 @@ const company = coalition.company.record.name
    * @param {FormData} data
    * @param {ShowProgress} showProgress
    */
-const save = async (data, showProgress) => {
+  const save = async (data, showProgress) => {
     if (questions.names.some((name) => !data.get(`range-${name}`))) throw new Problem('error.compare.incomplete')
     const chosen = Object.fromEntries(questions.names.map((name) => [name, Number(data.get(`range-${name}`))]))
 
-let consent
-if (links) {
-consent = {
-      provider: strand?.provider ?? chosenVault(data), invitation: invitationIn(data), links: links.chosen(),
-      signer: await session.grantSigner(),
+    let consent
+    if (links) {
+      consent = {
+        provider: strand?.provider ?? chosenVault(data),
+        invitation: invitationIn(data),
+        links: links.chosen(),
+        signer: await session.grantSigner(),
+      }
     }
-}
 
     showProgress(t('request.sending'))
     await giveAnswer(session, coalition, chosen, consent).catch((error) => {
@@ -55,17 +57,22 @@ consent = {
     await navigate(head.back, { replace: true })
     toast(t('compare.saved'))
   }
-const ranges = questions.names.map((name) => rangeField(questions, name, answer?.[name]))
-let consentFields
-if (links) {
-const { classes } = await host.file('vocabulary.json')
-const howLong = t('request.long', { days: days(offer.days) })
-consentFields = [privacySection(company), links.element, terms(offer.permission, { company, classes, howLong }),
-      !strand && await vaultChoice(session, t('compare.vault')),
+
+  const ranges = questions.names.map((name) => rangeField(questions, name, answer?.[name]))
+  let consentFields
+  if (links) {
+    const { classes } = await host.file('vocabulary.json')
+    const howLong = t('request.long', { days: days(offer.days) })
+    consentFields = [
+      privacySection(company),
+      links.element,
+      terms(offer.permission, { company, classes, howLong }),
+      !strand && (await vaultChoice(session, t('compare.vault'))),
       noSheetWarning(session),
-]
-}
-return page(head, form(t(grant ? 'compare.save' : 'compare.allow'), save, card(ranges), consentFields))
+    ]
+  }
+
+  return page(head, form(t(grant ? 'compare.save' : 'compare.allow'), save, card(ranges), consentFields))
 }
 
 /**
@@ -75,18 +82,23 @@ return page(head, form(t(grant ? 'compare.save' : 'compare.allow'), save, card(r
  * @param {number} [selected]
  */
 function rangeField(questions, name, selected) {
-const edges = questions.edges[name]
-const ranges = edges.map((_, i) => ({ value: String(i), label: rangeName(edges, i) }))
-const options = [{ value: '', label: t('compare.choose') }, ...ranges]
-const control = select(options, { name: `range-${name}`, value: String(selected ?? '') })
-return field({ label: textsOf(questions)[name] }, control)
+  const edges = questions.edges[name]
+  const ranges = edges.map((_, i) => ({ value: String(i), label: rangeName(edges, i) }))
+  const options = [{ value: '', label: t('compare.choose') }, ...ranges]
+  const control = select(options, { name: `range-${name}`, value: String(selected ?? '') })
+  return field({ label: textsOf(questions)[name] }, control)
 }
 
 /** @param {string} company */
 function privacySection(company) {
-return section(t('compare.privacy'), card(points([
+  return section(
+    t('compare.privacy'),
+    card(
+      points([
         ['eye', t('compare.privacy.coalition', { company })],
         ['shield', t('compare.privacy.others')],
         ['trash', t('compare.privacy.withdraw')],
-])))
+      ]),
+    ),
+  )
 }

@@ -31,22 +31,23 @@ const attempts = new WeakMap()
  * @param {Parameters<typeof sayYes>[2]} choice the decision as it was when Yes was pressed
  */
 export async function approveRequest(session, request, companyName, decision, choice) {
-const attemptedChoices = attempts.get(decision) ?? new Set()
-attemptedChoices.add(JSON.stringify(decision.chosen))
-attempts.set(decision, attemptedChoices)
+  const attemptedChoices = attempts.get(decision) ?? new Set()
+  attemptedChoices.add(JSON.stringify(decision.chosen))
+  attempts.set(decision, attemptedChoices)
 
-const { grant, earlier } = request.signInAlone ? {} : await sayYes(session, request, choice).catch(rethrowAsProblem)
-let returnUrl
-if (request.signIn || !grant) {
-returnUrl = await signedIn(session, request, choice.signer, grant).catch(rethrowAsProblem)
-} else {
-returnUrl = request.approved(grant)
-}
-decision.forget()
+  const { grant, earlier } = request.signInAlone ? {} : await sayYes(session, request, choice).catch(rethrowAsProblem)
+  let returnUrl
+  if (request.signIn || !grant) {
+    returnUrl = await signedIn(session, request, choice.signer, grant).catch(rethrowAsProblem)
+  } else {
+    returnUrl = request.approved(grant)
+  }
 
-const choicesMayDiffer = !request.signIn || attemptedChoices.size > 1
-if (earlier && choicesMayDiffer) show(alreadyAnsweredPage(request, companyName, earlier, returnUrl))
-else leaveFor(returnUrl)
+  decision.forget()
+
+  const choicesMayDiffer = !request.signIn || attemptedChoices.size > 1
+  if (earlier && choicesMayDiffer) show(alreadyAnsweredPage(request, companyName, earlier, returnUrl))
+  else leaveFor(returnUrl)
 }
 
 /**
@@ -56,12 +57,12 @@ else leaveFor(returnUrl)
  * @param {Decision} decision
  */
 export async function declineRequest(session, request, decision) {
-await revokeUnconfirmedGrants(session.host, request, session)
-const earlierGrant = await earlierYes(session, request)
-if (earlierGrant) await takeBack(session, earlierGrant, request)
+  await revokeUnconfirmedGrants(session.host, request, session)
+  const earlierGrant = await earlierYes(session, request)
+  if (earlierGrant) await takeBack(session, earlierGrant, request)
 
-decision.forget()
-return leaveFor(request.denied())
+  decision.forget()
+  return leaveFor(request.denied())
 }
 
 /**
@@ -71,8 +72,8 @@ return leaveFor(request.denied())
  * @param {Session} [session]
  */
 export async function cancelRequest(host, request, session) {
-await revokeUnconfirmedGrants(host, request, session)
-return leaveFor(request.denied())
+  await revokeUnconfirmedGrants(host, request, session)
+  return leaveFor(request.denied())
 }
 
 /**
@@ -82,16 +83,16 @@ return leaveFor(request.denied())
  * @param {Session} [session]
  */
 async function revokeUnconfirmedGrants(host, request, session) {
-const store = session?.store ?? new Store(new Store('settings').get('passport'))
-const hasUnconfirmed = noteNo(store, request)
-if (!hasUnconfirmed) return
+  const store = session?.store ?? new Store(new Store('settings').get('passport'))
+  const hasUnconfirmed = noteNo(store, request)
+  if (!hasUnconfirmed) return
 
-try {
-session ??= await openSession(host, await usePasskey())
-await settle(session, (attempt) => attempt.request === keyOf(request))
-} catch (cause) {
-throw new Problem('error.request.unsettled', { why: explain(cause) }, { cause })
-}
+  try {
+    session ??= await openSession(host, await usePasskey())
+    await settle(session, (attempt) => attempt.request === keyOf(request))
+  } catch (cause) {
+    throw new Problem('error.request.unsettled', { why: explain(cause) }, { cause })
+  }
 }
 
 /**
@@ -101,9 +102,9 @@ throw new Problem('error.request.unsettled', { why: explain(cause) }, { cause })
  * @returns {never}
  */
 export function rethrowAsProblem(error) {
-if (!isInvalidRequest(error)) throw error
-if (error.reason === 'expired' && !location.hash.startsWith('#/offers')) redraw()
+  if (!isInvalidRequest(error)) throw error
+  if (error.reason === 'expired' && !location.hash.startsWith('#/offers')) redraw()
 
-const reason = error.reason === 'too-large' ? 'tooMuch' : error.reason
-throw new Problem(`error.request.${reason}`)
+  const reason = error.reason === 'too-large' ? 'tooMuch' : error.reason
+  throw new Problem(`error.request.${reason}`)
 }

@@ -26,8 +26,8 @@ const shorterDurations = [365, 180, 90, 30, 7, 1]
 
 /** @param {string} id the company's DID */
 export function accreditedBadge(id) {
-const country = countryName(id.split(':')[2])
-return badge(t('request.accredited', { country }), 'good')
+  const country = countryName(id.split(':')[2])
+  return badge(t('request.accredited', { country }), 'good')
 }
 
 /**
@@ -35,11 +35,13 @@ return badge(t('request.accredited', { country }), 'good')
  * @param {Company} company
  */
 function companyRow({ id, record: { name, domain } }) {
-  return list(row({
-    icon: 'building',
-    title: name,
-    detail: [h('div', null, domain), h('span', { class: 'marks' }, accreditedBadge(id))],
-  }))
+  return list(
+    row({
+      icon: 'building',
+      title: name,
+      detail: [h('div', null, domain), h('span', { class: 'marks' }, accreditedBadge(id))],
+    }),
+  )
 }
 
 /**
@@ -53,11 +55,18 @@ function companyRow({ id, record: { name, domain } }) {
  * @param {Child} [options.footer]
  */
 export function confirmationPage(request, company, { lead, onContinue, onCancel, footer }) {
-const title = t(request.signIn ? 'login.title' : 'request.title', { company: company.record.name })
-return page({ title, lead }, companyRow(company), request.signIn && note(t('login.same')),
-actions(button(t(request.signIn ? 'login.yes' : 'welcome.open'), onContinue, { kind: 'primary' }),
-// Other requests get no Cancel: only an open wallet can tell whether an earlier attempt approved them.
-request.signIn && button(t('cancel'), onCancel, { kind: 'quiet' })), footer)
+  const title = t(request.signIn ? 'login.title' : 'request.title', { company: company.record.name })
+  return page(
+    { title, lead },
+    companyRow(company),
+    request.signIn && note(t('login.same')),
+    actions(
+      button(t(request.signIn ? 'login.yes' : 'welcome.open'), onContinue, { kind: 'primary' }),
+      // Other requests get no Cancel: only an open wallet can tell whether an earlier attempt approved them.
+      request.signIn && button(t('cancel'), onCancel, { kind: 'quiet' }),
+    ),
+    footer,
+  )
 }
 
 /**
@@ -68,22 +77,24 @@ request.signIn && button(t('cancel'), onCancel, { kind: 'quiet' })), footer)
  * @param {Child} homeLink
  */
 export async function refusedPage(session, error, request, homeLink) {
-if (!isInvalidRequest(error)) {
-const retry = button(t('again'), redraw, { kind: 'primary' })
-return page({ title: t('failed') }, alertBox(explain(error)), actions(retry, homeLink))
-}
+  if (!isInvalidRequest(error)) {
+    const retry = button(t('again'), redraw, { kind: 'primary' })
+    return page({ title: t('failed') }, alertBox(explain(error)), actions(retry, homeLink))
+  }
 
-const sender = error.reason === 'expired' && request ? await party(session, request.company) : undefined
-const { name: company, domain } = sender?.record ?? {}
-if (!domain) {
-const reason = alertBox(t(`error.request.${error.reason}`))
-return page({ title: t('request.refused') }, reason, note(t('request.refused.note')), actions(homeLink))
-}
+  const sender = error.reason === 'expired' && request ? await party(session, request.company) : undefined
+  const { name: company, domain } = sender?.record ?? {}
+  if (!domain) {
+    const reason = alertBox(t(`error.request.${error.reason}`))
+    return page({ title: t('request.refused') }, reason, note(t('request.refused.note')), actions(homeLink))
+  }
 
-const scheme = domain.startsWith('localhost:') ? 'http' : 'https'
-const returnToCompany = () => leaveFor(`${scheme}://${domain}/`)
-return page({ title: t('request.expired', { company }), lead: t('request.expired.lead', { domain }) },
-actions(button(t('request.return', { company }), returnToCompany, { kind: 'primary' }), homeLink))
+  const scheme = domain.startsWith('localhost:') ? 'http' : 'https'
+  const returnToCompany = () => leaveFor(`${scheme}://${domain}/`)
+  return page(
+    { title: t('request.expired', { company }), lead: t('request.expired.lead', { domain }) },
+    actions(button(t('request.return', { company }), returnToCompany, { kind: 'primary' }), homeLink),
+  )
 }
 
 /**
@@ -106,11 +117,14 @@ export async function consentPage(host, request, company, decision, renderAnswer
   const mainTermsCard = h('div', { class: 'card main-terms' })
   decision.follow(() => replace(mainTermsCard, mainTerms(decision.permission, termsContext())))
 
-  const screen = page({ title: t('request.title', { company: name }) },
+  const screen = page(
+    { title: t('request.title', { company: name }) },
     h('div', { class: 'marks' }, h('strong', null, company.record.domain), accreditedBadge(company.id)),
     request.links.length > 0 && h('p', { class: 'value' }, linksAsked(request)),
     mainTermsCard,
-    h('div', { class: 'asking' }, renderAnswer(furtherTerms(decision.permission, termsContext()))))
+    h('div', { class: 'asking' }, renderAnswer(furtherTerms(decision.permission, termsContext()))),
+  )
+
   screen.classList.add('consent')
   return screen
 }
@@ -136,11 +150,13 @@ export function chosenTerms(decision, company, classes) {
  * @param {Session} session
  */
 export function noSheetWarning(session) {
-if (session.hasSheet) return undefined
-if (session.sheetTaken) return notice('danger', t('addSheet.taken'), ' ', h('a', { href: '#/recover' }, t('recover.title')))
+  if (session.hasSheet) return undefined
+  if (session.sheetTaken) {
+    return notice('danger', t('addSheet.taken'), ' ', h('a', { href: '#/recover' }, t('recover.title')))
+  }
 
-const href = `#/add-sheet/${encodeURIComponent(location.hash)}`
-return note(t('addSheet.risk'), ' ', h('a', { href }, t('addSheet.title')))
+  const href = `#/add-sheet/${encodeURIComponent(location.hash)}`
+  return note(t('addSheet.risk'), ' ', h('a', { href }, t('addSheet.title')))
 }
 
 /**
@@ -148,8 +164,8 @@ return note(t('addSheet.risk'), ' ', h('a', { href }, t('addSheet.title')))
  * @param {GrantRequest} grantRequest
  */
 export function linksAsked({ links }) {
-if (links.length === 0) return undefined
-return t('request.links', { kinds: listOf(links.map(({ kind }) => linkName(kind))) })
+  if (links.length === 0) return undefined
+  return t('request.links', { kinds: listOf(links.map(({ kind }) => linkName(kind))) })
 }
 
 /**
@@ -157,18 +173,22 @@ return t('request.links', { kinds: listOf(links.map(({ kind }) => linkName(kind)
  * @param {unknown} error
  * @returns {error is Refusal}
  */
-export const isInvalidRequest = (error) => error instanceof Refusal && !error.status && hasText(`error.request.${error.reason}`)
+export const isInvalidRequest = (error) =>
+  error instanceof Refusal && !error.status && hasText(`error.request.${error.reason}`)
 
 /**
  * The field in which the holder shortens the grant.
  * @param {Decision} decision
  */
 export function daysChoice(decision) {
-const requested = decision.request.days
-const durations = [requested, ...shorterDurations.filter((count) => count < requested)]
-const options = durations.map((count) => ({ value: String(count), label: days(count) }))
-const control = select(options, { value: String(decision.chosen.days), onchange: ({ target }) => decision.change({ days: Number(target.value) }) })
-return field({ label: t('request.days') }, control)
+  const requested = decision.request.days
+  const durations = [requested, ...shorterDurations.filter((count) => count < requested)]
+  const options = durations.map((count) => ({ value: String(count), label: days(count) }))
+  const control = select(options, {
+    value: String(decision.chosen.days),
+    onchange: ({ target }) => decision.change({ days: Number(target.value) }),
+  })
+  return field({ label: t('request.days') }, control)
 }
 
 /**
@@ -190,8 +210,8 @@ export function decisionForm(text, onYes, onNo, ...children) {
  * @param {GrantRequest} grantRequest
  */
 export function folderFor({ permission }) {
-const label = slugOf(kindName(permission.class[0])).slice(0, 29)
-return /^[a-z]/.test(label) ? label : `data${label}`
+  const label = slugOf(kindName(permission.class[0])).slice(0, 29)
+  return /^[a-z]/.test(label) ? label : `data${label}`
 }
 
 /**
@@ -202,8 +222,11 @@ return /^[a-z]/.test(label) ? label : `data${label}`
  * @param {string} [address] the way back
  */
 export function alreadyAnsweredPage(request, company, grant, address) {
-  return page({ title: t('request.answered'), lead: t('request.answered.lead', { company }) },
+  return page(
+    { title: t('request.answered'), lead: t('request.answered.lead', { company }) },
     actions(
       button(t('request.return', { company }), () => leaveFor(address ?? request.approved(grant)), { kind: 'primary' }),
-      link(t('request.see'), `#/permissions/${grant.name}`)))
+      link(t('request.see'), `#/permissions/${grant.name}`),
+    ),
+  )
 }

@@ -23,19 +23,19 @@ import { shortFileList, vaultNames } from './move-parts.js'
  * @param {ShowProgress} showProgress
  */
 export async function saveCopy(session, strands, name, showProgress) {
-const copy = await makeCopy(session, strands, (at, of) => showProgress(t('file.progress', { at, of })))
-const { content, missing, omitted, unreadable, silent: unreachable } = copy
+  const copy = await makeCopy(session, strands, (at, of) => showProgress(t('file.progress', { at, of })))
+  const { content, missing, omitted, unreadable, silent: unreachable } = copy
 
-const gaps = []
-if (missing.length > 0) gaps.push(t('copy.missing', { names: shortFileList(missing) }))
-if (unreachable.length > 0) gaps.push(t('copy.silent', { vaults: listOf(unreachable) }))
-if (omitted > 0) gaps.push(t('folder.omitted', { count: omitted }))
-if (unreadable > 0) gaps.push(t('unreadable.copy', { count: unreadable }))
+  const gaps = []
+  if (missing.length > 0) gaps.push(t('copy.missing', { names: shortFileList(missing) }))
+  if (unreachable.length > 0) gaps.push(t('copy.silent', { vaults: listOf(unreachable) }))
+  if (omitted > 0) gaps.push(t('folder.omitted', { count: omitted }))
+  if (unreadable > 0) gaps.push(t('unreadable.copy', { count: unreadable }))
 
   // Some browsers save over a file of the same name. The holder's older copy may have what this one lacks.
   const timestamp = new Date(session.now() * 1000).toISOString().slice(0, 19).replaceAll(':', '')
-const baseName = gaps.length > 0 ? t('copy.partial', { name }) : name
-download(`${baseName} ${timestamp}Z.zip`, content)
+  const baseName = gaps.length > 0 ? t('copy.partial', { name }) : name
+  download(`${baseName} ${timestamp}Z.zip`, content)
   if (gaps.length > 0) throw new Problem('error.copy.gaps', { gaps: gaps.join(' ') })
 }
 
@@ -47,14 +47,20 @@ download(`${baseName} ${timestamp}Z.zip`, content)
 export async function unrevokedNotice(session, ending) {
   const names = await vaultNames(session, ending)
   const uninformed = ending.uninformed.filter(({ exp }) => exp > session.now())
-const companies = uninformed.map(({ company, successor }) => h('li', null, company, h('p', { class: 'code' }, successor)))
-  return notice('warning', paragraph(t('moveCopy.unended', names)),
+  const companies = uninformed.map(({ company, successor }) =>
+    h('li', null, company, h('p', { class: 'code' }, successor)),
+  )
+
+  return notice(
+    'warning',
+    paragraph(t('moveCopy.unended', names)),
     uninformed.length > 0 && [
       paragraph(t('moveCopy.uninformed', names)),
-h('ul', null, companies),
+      h('ul', null, companies),
       paragraph(names.to),
       h('p', { class: 'code' }, ending.to),
-    ])
+    ],
+  )
 }
 
 /**
@@ -62,7 +68,7 @@ h('ul', null, companies),
  * @param {Session} session
  */
 export async function unrevokedNotices(session) {
-const endings = await tryEndings(session)
-const relevant = endings.filter(({ uninformed }) => uninformed.some(({ exp }) => exp > session.now()))
-return Promise.all(relevant.map((ending) => unrevokedNotice(session, ending)))
+  const endings = await tryEndings(session)
+  const relevant = endings.filter(({ uninformed }) => uninformed.some(({ exp }) => exp > session.now()))
+  return Promise.all(relevant.map((ending) => unrevokedNotice(session, ending)))
 }

@@ -23,16 +23,20 @@ import { shortFileList } from './move-parts.js'
 export default async function deletedScreen({ session }) {
   const { gone: items, unreached, former: formerVaults, final: vaultsWithoutTrash } = await listGone(session)
   const reappeared = await cameBack(session, items)
-  const folders = session.strands.map(({ strand }) => strand).filter((strand) =>
-    !isLinkStrand(strand) && items.some(({ name, place }) => name && place === strand.id))
-  return page({ title: t('deleted.title'), lead: t('deleted.lead'), back: '#/data' },
+  const folders = session.strands
+    .map(({ strand }) => strand)
+    .filter((strand) => !isLinkStrand(strand) && items.some(({ name, place }) => name && place === strand.id))
+
+  return page(
+    { title: t('deleted.title'), lead: t('deleted.lead'), back: '#/data' },
     unreachableNotices(unreached, 'deleted.unreached'),
     reappeared && notice('info', t('deleted.cameBack', { name: fileName(String(reappeared.name)) })),
     vaultsWithoutTrash.map((vault) => notice('warning', t('deleted.final', { vault }))),
-folders.length > 0 && pointInTimeForm(session, folders),
-items.length > 0 && await pagedList(items, (batch) => batch.map((item) => deletedRow(session, item))),
-items.length === 0 && unreached.length === 0 && emptyState('trash', paragraph(t('deleted.none'))),
-    formerVaults.map(({ name }) => note(t('deleted.unreached', { vault: name }))))
+    folders.length > 0 && pointInTimeForm(session, folders),
+    items.length > 0 && (await pagedList(items, (batch) => batch.map((item) => deletedRow(session, item)))),
+    items.length === 0 && unreached.length === 0 && emptyState('trash', paragraph(t('deleted.none'))),
+    formerVaults.map(({ name }) => note(t('deleted.unreached', { vault: name }))),
+  )
 }
 
 /**
@@ -40,16 +44,24 @@ items.length === 0 && unreached.length === 0 && emptyState('trash', paragraph(t(
  * @param {Awaited<ReturnType<typeof listGone>>['gone'][number]} item a file, or a whole folder if it has no name
  */
 function deletedRow(session, item) {
-    const title = item.name ? fileName(String(item.name)) : folderName(item.place)
-    const until = Date.parse(item.until ?? '')
-const isAtOtherVault = strandOf(session, item.place)?.provider !== item.provider
-const origin = item.name ? joinWithDots(folderName(item.place), isAtOtherVault && item.vault) : t('deleted.folder', { vault: item.vault })
-async function restore() {
-        await bringBack(session, item)
-        toast(t('deleted.done', { name: title }))
-        await redraw()
-}
-return row({ title, detail: joinWithDots(origin, until && t('deleted.until', { time: new Date(until) })), end: button(t('deleted.back'), restore, { label: `${t('deleted.back')}: ${title}` }) })
+  const title = item.name ? fileName(String(item.name)) : folderName(item.place)
+  const until = Date.parse(item.until ?? '')
+  const isAtOtherVault = strandOf(session, item.place)?.provider !== item.provider
+  const origin = item.name
+    ? joinWithDots(folderName(item.place), isAtOtherVault && item.vault)
+    : t('deleted.folder', { vault: item.vault })
+
+  async function restore() {
+    await bringBack(session, item)
+    toast(t('deleted.done', { name: title }))
+    await redraw()
+  }
+
+  return row({
+    title,
+    detail: joinWithDots(origin, until && t('deleted.until', { time: new Date(until) })),
+    end: button(t('deleted.back'), restore, { label: `${t('deleted.back')}: ${title}` }),
+  })
 }
 
 /**
@@ -58,12 +70,17 @@ return row({ title, detail: joinWithDots(origin, until && t('deleted.until', { t
  * @param {Strand[]} folders
  */
 function pointInTimeForm(session, folders) {
-const options = folders.map(({ id }) => ({ value: id, label: folderName(id) }))
-return collapsible(t('deleted.at'), note(t('deleted.at.note')),
-      form({ text: t('deleted.at.look'), kind: 'secondary' }, (data, showProgress) => restoreToTime(session, data, showProgress),
-        field({ label: t('deleted.at.folder') },
-select(options, { name: 'folder' })),
-field({ label: t('deleted.at.time') }, h('input', { type: 'datetime-local', name: 'at', step: 1 }))))
+  const options = folders.map(({ id }) => ({ value: id, label: folderName(id) }))
+  return collapsible(
+    t('deleted.at'),
+    note(t('deleted.at.note')),
+    form(
+      { text: t('deleted.at.look'), kind: 'secondary' },
+      (data, showProgress) => restoreToTime(session, data, showProgress),
+      field({ label: t('deleted.at.folder') }, select(options, { name: 'folder' })),
+      field({ label: t('deleted.at.time') }, h('input', { type: 'datetime-local', name: 'at', step: 1 })),
+    ),
+  )
 }
 
 /**
@@ -74,26 +91,31 @@ field({ label: t('deleted.at.time') }, h('input', { type: 'datetime-local', name
  */
 async function restoreToTime(session, data, showProgress) {
   const strand = strandOf(session, String(data.get('folder')))
-const time = new Date(String(data.get('at')))
+  const time = new Date(String(data.get('at')))
   if (!strand) throw new Problem('error.folder.missing')
-const latest = Math.max(Date.now(), session.now() * 1000) // the device's clock may be slow
-const isInPast = time.getTime() <= latest // false for an invalid date too
-if (!isInPast) throw new Problem('error.deleted.time')
+  const latest = Math.max(Date.now(), session.now() * 1000) // the device's clock may be slow
+  const isInPast = time.getTime() <= latest // false for an invalid date too
+  if (!isInPast) throw new Problem('error.deleted.time')
 
   const { chosen, newer, moved } = await versionsAt(session, strand, time.getTime())
   const body = [
-    paragraph(t(chosen.length > 0 ? 'deleted.at.chosen' : 'deleted.at.none',
-      { names: shortFileList(chosen.map((version) => String(version.name))) })),
+    paragraph(
+      t(chosen.length > 0 ? 'deleted.at.chosen' : 'deleted.at.none', {
+        names: shortFileList(chosen.map((version) => String(version.name))),
+      }),
+    ),
     newer.length > 0 && paragraph(t('deleted.at.newer', { names: shortFileList(newer) })),
     moved && notice('warning', t('deleted.at.moved')),
   ]
+
   const title = t('deleted.at.title', { folder: folderName(strand.id), time })
-if (chosen.length === 0) {
-await confirm({ title, body, yes: t('understood'), no: false })
-return
-}
+  if (chosen.length === 0) {
+    await confirm({ title, body, yes: t('understood'), no: false })
+    return
+  }
+
   const confirmed = await confirm({ title, body, yes: t('deleted.back') })
-if (!confirmed) return
+  if (!confirmed) return
 
   const failed = []
   let why = ''
@@ -107,6 +129,7 @@ if (!confirmed) return
       why = explain(error)
     }
   }
+
   await redraw()
   if (failed.length > 0) throw new Problem('error.deleted.some', { names: shortFileList(failed), why })
   toast(t('deleted.at.done', { count: chosen.length }))

@@ -18,8 +18,16 @@ import { chosenHome, vaultChoice } from './vault-choice.js'
  * @type {Record<string, string>}
  */
 const autocomplete = {
-  name: 'name', given_name: 'given-name', family_name: 'family-name', email: 'email', street_address: 'street-address',
-  postal_code: 'postal-code', locality: 'address-level2', region: 'address-level1', country: 'country-name', formatted: 'off',
+  name: 'name',
+  given_name: 'given-name',
+  family_name: 'family-name',
+  email: 'email',
+  street_address: 'street-address',
+  postal_code: 'postal-code',
+  locality: 'address-level2',
+  region: 'address-level1',
+  country: 'country-name',
+  formatted: 'off',
 }
 
 /**
@@ -27,8 +35,13 @@ const autocomplete = {
  * @param {unknown} text
  */
 export function cleanText(text) {
-  return String(text).normalize().replace(/\p{Bidi_Control}/gu, '').split(/[\r\n]+/)
-  .map((line) => line.replace(/[\s\p{Cc}]+/gu, ' ').trim()).filter(Boolean).join('\n')
+  return String(text)
+    .normalize()
+    .replace(/\p{Bidi_Control}/gu, '')
+    .split(/[\r\n]+/)
+    .map((line) => line.replace(/[\s\p{Cc}]+/gu, ' ').trim())
+    .filter(Boolean)
+    .join('\n')
 }
 
 /**
@@ -37,37 +50,53 @@ export function cleanText(text) {
  */
 export function detailField(name, value) {
   const attributes = { name, autocomplete: autocomplete[name] }
-const isMultiline = ['street_address', 'formatted'].includes(name)
-const type = name === 'email' ? 'email' : 'text'
-const control = isMultiline ? h('textarea', { ...attributes, rows: 2 }, value) : h('input', { ...attributes, type, value })
-return field({ label: t(`details.${name}`) }, control)
+  const isMultiline = ['street_address', 'formatted'].includes(name)
+  const type = name === 'email' ? 'email' : 'text'
+  const control = isMultiline
+    ? h('textarea', { ...attributes, rows: 2 }, value)
+    : h('input', { ...attributes, type, value })
+  return field({ label: t(`details.${name}`) }, control)
 }
 
 /** @param {Context} context */
 export default async function detailsScreen({ session, params: [returnTo] }) {
   const back = returnTo.startsWith('#') ? returnTo : '#/data'
   const strands = Object.keys(fields).flatMap((shape) => strandsOf(session, shape))
-const places = strands.map((strand) => ({ strand }))
-const [{ details: stored, bad: badLines }, hasTrash] = await Promise.all([readDetails(session), keepsDeleted(session, places)])
+  const places = strands.map((strand) => ({ strand }))
+  const [{ details: stored, bad: badLines }, hasTrash] = await Promise.all([
+    readDetails(session),
+    keepsDeleted(session, places),
+  ])
 
   const needsVault = session.strands.length === 0
-// Another program may have stored the address as one text ("formatted"). Only then is that field shown.
-  const fieldNames = Object.values(fields).flat().filter((name) => name !== 'formatted' || stored.formatted)
+  // Another program may have stored the address as one text ("formatted"). Only then is that field shown.
+  const fieldNames = Object.values(fields)
+    .flat()
+    .filter((name) => name !== 'formatted' || stored.formatted)
+
   /**
    * @param {FormData} data
    * @param {ShowProgress} showProgress
    */
-const save = async (data, showProgress) => {
+  const save = async (data, showProgress) => {
     const typed = Object.fromEntries(fieldNames.map((name) => [name, cleanText(data.get(name))]))
     showProgress(t('details.saving'))
     await saveDetails(session, stored, typed, needsVault ? chosenHome(data) : {})
     toast(t('form.saved'))
     await navigate(back, { replace: true })
   }
-  return page({ title: t('details.title'), lead: t('details.lead'), back },
+
+  return page(
+    { title: t('details.title'), lead: t('details.lead'), back },
     skippedLinesNotice(badLines),
     !hasTrash && notice('warning', t('details.final')),
-    form(t('form.save'), save, card(fieldNames.map((name) => detailField(name, stored[name]))), needsVault && (await vaultChoice(session, t('form.vault')))),
+    form(
+      t('form.save'),
+      save,
+      card(fieldNames.map((name) => detailField(name, stored[name]))),
+      needsVault && (await vaultChoice(session, t('form.vault'))),
+    ),
     note(t('details.note')),
-    folderSection(strands))
+    folderSection(strands),
+  )
 }

@@ -23,30 +23,41 @@ const pictureTypes = /^image\/(png|jpeg|gif|webp|avif)$/
 export default async function fileScreen({ session, params: [id, name], signal }) {
   const strand = requireFolder(session, id)
   const files = await filesOf(session, strand)
-const vaultWithoutTrash = await finalVault(session, strand)
-const directory = name.slice(0, name.lastIndexOf('/') + 1)
-const listing = await files.list(directory)
-const item = listing.files.find((file) => file.name === name)
+  const vaultWithoutTrash = await finalVault(session, strand)
+  const directory = name.slice(0, name.lastIndexOf('/') + 1)
+  const listing = await files.list(directory)
+  const item = listing.files.find((file) => file.name === name)
   if (!item) throw new Problem('error.gate.not-found')
   const back = `#/data/${id}`
-async function save() {
-const { content } = await files.get(name)
-download(name.slice(directory.length), content)
-}
-async function remove() {
-if (vaultWithoutTrash) {
-const body = t('deleted.final', { vault: vaultWithoutTrash })
-const confirmed = await confirm({ title: t('file.delete.title'), body, yes: t('file.delete'), danger: true })
-if (!confirmed) return
-}
-        await files.delete(name)
-        toast(t('file.deleted'))
-        await navigate(back, { replace: true })
-}
+
+  async function save() {
+    const { content } = await files.get(name)
+    download(name.slice(directory.length), content)
+  }
+
+  async function remove() {
+    if (vaultWithoutTrash) {
+      const body = t('deleted.final', { vault: vaultWithoutTrash })
+      const confirmed = await confirm({ title: t('file.delete.title'), body, yes: t('file.delete'), danger: true })
+      if (!confirmed) return
+    }
+
+    await files.delete(name)
+    toast(t('file.deleted'))
+    await navigate(back, { replace: true })
+  }
+
   const lead = joinWithDots(sizeText(item.size), item.modified && dateTime(Date.parse(item.modified)))
-  return page({ title: fileName(name), back, lead },
-await preview(files, item, signal), actions(button(t('file.download'), save, { kind: 'primary', icon: 'download' }), button(t('file.delete'), remove, { icon: 'trash' })),
-    note(vaultWithoutTrash ? t('deleted.final', { vault: vaultWithoutTrash }) : t('file.delete.note')))
+
+  return page(
+    { title: fileName(name), back, lead },
+    await preview(files, item, signal),
+    actions(
+      button(t('file.download'), save, { kind: 'primary', icon: 'download' }),
+      button(t('file.delete'), remove, { icon: 'trash' }),
+    ),
+    note(vaultWithoutTrash ? t('deleted.final', { vault: vaultWithoutTrash }) : t('file.delete.note')),
+  )
 }
 
 /**
@@ -56,26 +67,34 @@ await preview(files, item, signal), actions(button(t('file.download'), save, { k
  * @param {AbortSignal} signal
  */
 async function preview(files, item, signal) {
-const { name } = item
-const isTruncated = item.size > maxTextBytes
-let content
-try {
-const response = await files.get(name, { most: isTruncated ? maxTextBytes : undefined })
-content = response.content
-} catch (error) {
-if (/** @type {any} */ (error).reason !== 'damaged') throw error
-return notice('danger', t('error.file.damaged', { name: fileName(name) })) // it can still be deleted
-}
-if (!pictureTypes.test(content.type)) return textPreview(content, isTruncated)
-if (item.size > maxPictureBytes) return noPreview(t('file.large', { most: sizeText(maxPictureBytes) }))
+  const { name } = item
+  const isTruncated = item.size > maxTextBytes
+  let content
+  try {
+    const response = await files.get(name, { most: isTruncated ? maxTextBytes : undefined })
+    content = response.content
+  } catch (error) {
+    if (/** @type {any} */ (error).reason !== 'damaged') throw error
+    return notice('danger', t('error.file.damaged', { name: fileName(name) })) // it can still be deleted
+  }
 
-if (isTruncated) {
-const whole = await files.get(name)
-content = whole.content.slice(0, undefined, content.type) // keeps the type that was checked
-}
-    const src = URL.createObjectURL(content)
-    signal.addEventListener('abort', () => URL.revokeObjectURL(src))
-return h('img', { class: 'preview', src, alt: name, onerror: ({ target }) => target.replaceWith(noPreview(t('file.format'))) })
+  if (!pictureTypes.test(content.type)) return textPreview(content, isTruncated)
+  if (item.size > maxPictureBytes) return noPreview(t('file.large', { most: sizeText(maxPictureBytes) }))
+
+  if (isTruncated) {
+    const whole = await files.get(name)
+    content = whole.content.slice(0, undefined, content.type) // keeps the type that was checked
+  }
+
+  const src = URL.createObjectURL(content)
+  signal.addEventListener('abort', () => URL.revokeObjectURL(src))
+
+  return h('img', {
+    class: 'preview',
+    src,
+    alt: name,
+    onerror: ({ target }) => target.replaceWith(noPreview(t('file.format'))),
+  })
 }
 
 /**
@@ -83,11 +102,12 @@ return h('img', { class: 'preview', src, alt: name, onerror: ({ target }) => tar
  * @param {boolean} isTruncated
  */
 async function textPreview(content, isTruncated) {
-    const text = decodeText(new Uint8Array(await content.arrayBuffer()))
-if (!text) return noPreview(t(content.type.startsWith('image/') ? 'file.format' : 'file.noView'))
-return [
-      h('pre', { class: 'preview code', tabindex: 0, role: 'region', 'aria-label': t('file.content') }, text),
-isTruncated && note(t('file.cut'))]
+  const text = decodeText(new Uint8Array(await content.arrayBuffer()))
+  if (!text) return noPreview(t(content.type.startsWith('image/') ? 'file.format' : 'file.noView'))
+  return [
+    h('pre', { class: 'preview code', tabindex: 0, role: 'region', 'aria-label': t('file.content') }, text),
+    isTruncated && note(t('file.cut')),
+  ]
 }
 
 /** @param {string} why */
@@ -98,16 +118,18 @@ const noPreview = (why) => emptyState('file', paragraph(why))
  * @param {Uint8Array} bytes
  */
 function decodeText(bytes) {
-/** @type {Record<string, string | undefined>} */
-const byteOrderMarks = { '255,254': 'utf-16le', '254,255': 'utf-16be' }
-const encoding = byteOrderMarks[bytes.slice(0, 2).join()]
+  /** @type {Record<string, string | undefined>} */
+  const byteOrderMarks = { '255,254': 'utf-16le', '254,255': 'utf-16be' }
+  const encoding = byteOrderMarks[bytes.slice(0, 2).join()]
   let text
   try {
-    text = new TextDecoder(encoding ?? 'utf-8', { fatal: true }).decode(bytes, { stream: bytes.length === maxTextBytes })
+    text = new TextDecoder(encoding ?? 'utf-8', { fatal: true }).decode(bytes, {
+      stream: bytes.length === maxTextBytes,
+    })
   } catch {
     text = new TextDecoder('windows-1252').decode(bytes)
   }
 
-const isBinary = /(?![\t\n\r\f])\p{Cc}|^%PDF-/u.test(text)
-return isBinary ? undefined : text
+  const isBinary = /(?![\t\n\r\f])\p{Cc}|^%PDF-/u.test(text)
+  return isBinary ? undefined : text
 }

@@ -27,7 +27,8 @@ import { invitationField, priceOf, vaultList } from './vault-choice.js'
  * @param {Child} footer goes below the choices
  */
 export function homeChoice(host, vaults, draft, footer) {
-  const options = host.countries.map(({ code }) => ({ value: code, label: countryName(code) }))
+  const options = host.countries
+    .map(({ code }) => ({ value: code, label: countryName(code) }))
     .sort((a, b) => a.label.localeCompare(b.label, locale()))
   const region = new Intl.Locale(navigator.language).region?.toLowerCase()
   const guesses = [draft.registry, region, vaults.find((vault) => vault.suggested)?.country]
@@ -35,48 +36,61 @@ export function homeChoice(host, vaults, draft, footer) {
   const country = select(options, { name: 'registry', value: guess })
 
   const summaryLine = h('span')
-  const element = h('details', { class: 'home' },
+  const element = h(
+    'details',
+    { class: 'home' },
     h('summary', null, summaryLine, ' ', h('span', { class: 'change' }, t('first.change'))),
-    stack(field({ label: t('first.countries') }, country),
-      vaults.length > 0 &&
-        [vaultList(vaults, t('firstVault.legend'), [draft.vault]), note(t('firstVault.note')), invitationField(draft.invitation)],
-      footer))
-function selectedVault() {
-const radio = /** @type {HTMLInputElement | null} */ (element.querySelector('[name=vault]:checked'))
-return vaults.find(({ id }) => id === radio?.value)
-}
-/** @type {Vault | undefined} */
-let vaultWithShownPrice
-async function draw() {
-const vault = selectedVault()
-replace(summaryLine, homeText(country.value, vault))
-const offer = vault ? await offerOf(vault).catch(() => undefined) : undefined
-if (vault !== selectedVault()) return
+    stack(
+      field({ label: t('first.countries') }, country),
+      vaults.length > 0 && [
+        vaultList(vaults, t('firstVault.legend'), [draft.vault]),
+        note(t('firstVault.note')),
+        invitationField(draft.invitation),
+      ],
+      footer,
+    ),
+  )
 
-vaultWithShownPrice = offer ? vault : undefined
-if (offer?.price) replace(summaryLine, homeText(country.value, vault, priceOf(offer)))
-const needsAttention = !offer || offer.invitations || costsMoney(offer)
-if (vaults.length > 0 && needsAttention) element.open = true
-}
+  function selectedVault() {
+    const radio = /** @type {HTMLInputElement | null} */ (element.querySelector('[name=vault]:checked'))
+    return vaults.find(({ id }) => id === radio?.value)
+  }
+
+  /** @type {Vault | undefined} */
+  let vaultWithShownPrice
+
+  async function draw() {
+    const vault = selectedVault()
+    replace(summaryLine, homeText(country.value, vault))
+    const offer = vault ? await offerOf(vault).catch(() => undefined) : undefined
+    if (vault !== selectedVault()) return
+
+    vaultWithShownPrice = offer ? vault : undefined
+    if (offer?.price) replace(summaryLine, homeText(country.value, vault, priceOf(offer)))
+    const needsAttention = !offer || offer.invitations || costsMoney(offer)
+    if (vaults.length > 0 && needsAttention) element.open = true
+  }
+
   element.addEventListener('change', draw)
   element.open = !guess && options.length > 1
   draw()
+
   return {
     element,
-/**
- * Runs a validation, and opens the choices if it fails or if the vault has a price that was not shown yet.
- * @param {() => Promise<void>} validate
- */
-async check(validate) {
-const vault = selectedVault()
-const priceWasShown = vault === vaultWithShownPrice
-try {
-await validate()
-if (!vault || priceWasShown) return
-const offer = await offerOf(vault)
-if (!offer || !costsMoney(offer)) return
-await draw()
-throw new Problem('error.first.price', { vault: vault.name, price: priceOf(offer) })
+    /**
+     * Runs a validation, and opens the choices if it fails or if the vault has a price that was not shown yet.
+     * @param {() => Promise<void>} validate
+     */
+    async check(validate) {
+      const vault = selectedVault()
+      const priceWasShown = vault === vaultWithShownPrice
+      try {
+        await validate()
+        if (!vault || priceWasShown) return
+        const offer = await offerOf(vault)
+        if (!offer || !costsMoney(offer)) return
+        await draw()
+        throw new Problem('error.first.price', { vault: vault.name, price: priceOf(offer) })
       } catch (error) {
         element.open = true
         element.scrollIntoView()
@@ -96,10 +110,10 @@ const costsMoney = (offer) => typeof offer.price === 'object'
  * @param {string} [price]
  */
 function homeText(countryCode, vault, price) {
-const country = countryName(countryCode)
-if (!vault) return t('first.country', { country })
-const name = price ? `${vault.name} (${price})` : vault.name
-return t(vault.suggested ? 'first.suggested' : 'first.vault', { country, vault: name })
+  const country = countryName(countryCode)
+  if (!vault) return t('first.country', { country })
+  const name = price ? `${vault.name} (${price})` : vault.name
+  return t(vault.suggested ? 'first.suggested' : 'first.vault', { country, vault: name })
 }
 
 /**
@@ -113,28 +127,35 @@ return t(vault.suggested ? 'first.suggested' : 'first.vault', { country, vault: 
 export function exportChoice({ host, signal }, decision, wantedShapes, hadFile) {
   /** @type {Part[] | undefined} undefined while it is read */
   let parts = []
-// There is no session yet. Reading a file needs only its store.
+  // There is no session yet. Reading a file needs only its store.
   const visitor = /** @type {Session} */ (/** @type {unknown} */ ({ store: new Map() }))
   let answers = {}
   const input = h('input', { type: 'file', multiple: true })
-  const preview = h('div', { class: 'stack', 'aria-live': 'polite' }, hadFile && notice('warning', t('first.export.again')))
+  const preview = h(
+    'div',
+    { class: 'stack', 'aria-live': 'polite' },
+    hadFile && notice('warning', t('first.export.again')),
+  )
   const what = listOf(wantedShapes.map(shapeName))
+
   /** @param {ShowProgress} showProgress */
-const read = async (showProgress) => {
+  const read = async (showProgress) => {
     const screen = /** @type {HTMLElement} */ (main.firstElementChild)
-const { createFlow, readAndContinue } = await import('./import.js')
-const flow = createFlow(visitor, [...(input.files ?? [])], '', signal)
+    const { createFlow, readAndContinue } = await import('./import.js')
+    const flow = createFlow(visitor, [...(input.files ?? [])], '', signal)
     flow.preview = async (all) => {
       parts = all.parts.filter(({ shape }) => wantedShapes.includes(shape))
       answers = flow.answers
-if (parts.length > 0) replace(preview, await exportSummary(parts, decision, host.now(), () => flow.ask(all)))
-else replace(preview, notice('warning', t('first.export.none', { what })))
+      if (parts.length > 0) replace(preview, await exportSummary(parts, decision, host.now(), () => flow.ask(all)))
+      else replace(preview, notice('warning', t('first.export.none', { what })))
       if (!screen.isConnected) show(screen)
     }
-await readAndContinue(flow, signal, showProgress)
-}
-/** @param {ShowProgress} showProgress */
-async function onFilesChosen(showProgress) {
+
+    await readAndContinue(flow, signal, showProgress)
+  }
+
+  /** @param {ShowProgress} showProgress */
+  async function onFilesChosen(showProgress) {
     replace(preview)
     parts = undefined
     try {
@@ -145,10 +166,15 @@ async function onFilesChosen(showProgress) {
     } finally {
       parts ??= []
     }
-}
-input.addEventListener('change', () => runAction(input, onFilesChosen))
+  }
+
+  input.addEventListener('change', () => runAction(input, onFilesChosen))
+
   return {
-    element: wantedShapes.length > 0 && [field({ label: t('first.export', { what }), hint: t('first.export.hint') }, input), preview],
+    element: wantedShapes.length > 0 && [
+      field({ label: t('first.export', { what }), hint: t('first.export.hint') }, input),
+      preview,
+    ],
     parts() {
       if (!parts) throw new Problem('error.first.reading')
       return parts
@@ -157,7 +183,8 @@ input.addEventListener('change', () => runAction(input, onFilesChosen))
      * Remembers how the file was read, so that a later import asks no questions again.
      * @param {Session} session
      */
-    saveAnswers: (session) => session.store.set('import-answers', { ...session.store.get('import-answers'), ...answers }),
+    saveAnswers: (session) =>
+      session.store.set('import-answers', { ...session.store.get('import-answers'), ...answers }),
   }
 }
 
@@ -168,24 +195,32 @@ input.addEventListener('change', () => runAction(input, onFilesChosen))
  * @param {() => void} ask shows the questions
  */
 async function exportSummary(parts, decision, now, ask) {
-const [{ sampleRecords }, { assumptionWarnings, currencyTotals }] = await Promise.all([import('./import-preview.js'), import('./import-money.js')])
-const counts = h('div')
-decision.follow(() => {
-const lines = parts.map((part) => sharedCountLine(part.shape, countSince(part, decision.chosen.since), decision.chosen.since))
-replace(counts, lines)
-})
+  const [{ sampleRecords }, { assumptionWarnings, currencyTotals }] = await Promise.all([
+    import('./import-preview.js'),
+    import('./import-money.js'),
+  ])
+  const counts = h('div')
+  decision.follow(() => {
+    const lines = parts.map((part) =>
+      sharedCountLine(part.shape, countSince(part, decision.chosen.since), decision.chosen.since),
+    )
+    replace(counts, lines)
+  })
 
   const unread = parts.reduce((sum, part) => sum + part.unread.length, 0)
-const allMonths = parts.flatMap((part) => [...part.months.keys()])
-const months = decision.permission.shapes ? monthChoice(decision, allMonths, now) : undefined
+  const allMonths = parts.flatMap((part) => [...part.months.keys()])
+  const months = decision.permission.shapes ? monthChoice(decision, allMonths, now) : undefined
   const assumed = parts.flatMap(assumptionWarnings)
+
   return [
     h('div', null, note(t('request.goes')), counts),
     parts.map(currencyTotals),
     assumed.length > 0 && [assumed, actions(button(t('import.assumed.change'), ask))],
     unread > 0 && notice('warning', t('import.unread', { count: unread })),
-    collapsible(t('request.look'),
-      stack(months, note(t('first.export.kept')), note(t('import.sample')), parts.map(sampleRecords))),
+    collapsible(
+      t('request.look'),
+      stack(months, note(t('first.export.kept')), note(t('import.sample')), parts.map(sampleRecords)),
+    ),
   ]
 }
 
@@ -195,9 +230,9 @@ const months = decision.permission.shapes ? monthChoice(decision, allMonths, now
  * @param {string} since
  */
 function countSince(part, since) {
-let count = 0
-for (const [month, records] of part.months) {
-if (month >= since) count += records.length
-}
-return count
+  let count = 0
+  for (const [month, records] of part.months) {
+    if (month >= since) count += records.length
+  }
+  return count
 }

@@ -13,27 +13,42 @@ import { vaultList } from './vault-choice.js'
 export default async function firstVault({ session, host }) {
   const providers = await activeVaults({ host }).catch(() => [])
   /** @param {{ country: string }} vault */
-const inOwnCountry = (vault) => Number(vault.country === session.passport.country)
+  const inOwnCountry = (vault) => Number(vault.country === session.passport.country)
   const vaults = providers.toSorted((a, b) => inOwnCountry(b) - inOwnCountry(a))
 
-  const head = { title: t('firstVault.title'), lead: t('firstVault.lead'), step: /** @type {[number, number]} */ ([5, 5]) }
+  const head = {
+    title: t('firstVault.title'),
+    lead: t('firstVault.lead'),
+    step: /** @type {[number, number]} */ ([5, 5]),
+  }
   const ready = notice('good', t('firstVault.ready'))
-  if (vaults.length === 0)
+  if (vaults.length === 0) {
     return page(head, ready, note(t('firstVault.none')), button(t('continue'), proceed, { kind: 'primary' }))
+  }
 
   const choice = vaultList(vaults, t('firstVault.legend'), [])
-// The choice counts even if the holder leaves this screen without pressing a button.
-  choice.addEventListener('change', ({ target }) => session.store.set('vault', /** @type {HTMLInputElement} */ (target).value))
+  // The choice counts even if the holder leaves this screen without pressing a button.
+  choice.addEventListener('change', ({ target }) =>
+    session.store.set('vault', /** @type {HTMLInputElement} */ (target).value),
+  )
+
   const chooseLater = () => {
     session.store.remove('vault')
     return proceed()
   }
-/** @param {FormData} data */
-function submit(data) {
-      if (!data.has('vault')) throw new Problem('error.firstVault')
-      session.store.set('vault', data.get('vault'))
-      return proceed()
-}
-const laterButton = button(t('firstVault.later'), chooseLater, { kind: 'quiet' })
-return page(head, ready, form({ text: t('firstVault.done'), beside: [laterButton] }, submit, choice, note(t('firstVault.note'))))
+
+  /** @param {FormData} data */
+  function submit(data) {
+    if (!data.has('vault')) throw new Problem('error.firstVault')
+    session.store.set('vault', data.get('vault'))
+    return proceed()
+  }
+
+  const laterButton = button(t('firstVault.later'), chooseLater, { kind: 'quiet' })
+
+  return page(
+    head,
+    ready,
+    form({ text: t('firstVault.done'), beside: [laterButton] }, submit, choice, note(t('firstVault.note'))),
+  )
 }

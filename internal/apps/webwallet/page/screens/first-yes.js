@@ -42,36 +42,51 @@ import { chosenHome, chosenVault, invitationIn } from './vault-choice.js'
  */
 
 /** The form's fields for each shape that can be typed in. */
-const fieldsByShape = { name: ['name'], email: ['email'], address: ['street_address', 'postal_code', 'locality', 'country'] }
+const fieldsByShape = {
+  name: ['name'],
+  email: ['email'],
+  address: ['street_address', 'postal_code', 'locality', 'country'],
+}
 
 /**
  * @param {Context} context has no session
  * @param {GrantRequest} request already verified
  * @param {Company} company
- * @param {{ unlock: (showProgress: ShowProgress) => unknown, otherWays: Child }} options for a person who does have a passport
+ * @param {{ unlock: (showProgress: ShowProgress) => unknown, otherWays: Child }} options for a person who does have a
+ *   passport
  */
 export async function firstYes(context, request, company, { unlock, otherWays }) {
-const { host } = context
-const decision = new Decision(request)
-const signUp = new SignUp(context, request, company, decision)
-const prompt = unlockPrompt(request, unlock)
-const vaults = request.signInAlone ? [] : await activeVaults({ host })
+  const { host } = context
+  const decision = new Decision(request)
+  const signUp = new SignUp(context, request, company, decision)
+  const prompt = unlockPrompt(request, unlock)
+  const vaults = request.signInAlone ? [] : await activeVaults({ host })
 
-// Identity links cannot be had in one step: they need a passport first.
-const error = signUpError(host, request, vaults)
-if (error || request.links.length > 0) {
-const reason = error ? notice('warning', error) : notice('info', t('first.links'))
-const buttons = actions(!error && link(t('welcome.begin'), '#/begin', { kind: 'primary' }), button(t('request.no'), () => signUp.decline(), { kind: 'primary' }))
-return consentPage(host, request, company, decision, (furtherTerms) => [prompt, reason, furtherTerms, otherWays, h('div', { class: 'decision' }, buttons)])
-}
+  // Identity links cannot be had in one step: they need a passport first.
+  const error = signUpError(host, request, vaults)
+  if (error || request.links.length > 0) {
+    const reason = error ? notice('warning', error) : notice('info', t('first.links'))
+    const buttons = actions(
+      !error && link(t('welcome.begin'), '#/begin', { kind: 'primary' }),
+      button(t('request.no'), () => signUp.decline(), { kind: 'primary' }),
+    )
+    return consentPage(host, request, company, decision, (furtherTerms) => [
+      prompt,
+      reason,
+      furtherTerms,
+      otherWays,
+      h('div', { class: 'decision' }, buttons),
+    ])
+  }
 
-const { form, inputs } = signUpForm(signUp, vaults, otherWays)
-const notes = [note(t('first.note')), note(t('login.same')), !host.testOnly && localhostWarning(host)]
-return consentPage(host, request, company, decision, (furtherTerms) => {
-// The inputs come first, so that they are in view together with Yes.
-form.prepend(stack(inputs, furtherTerms, notes))
-return [prompt, form]
-})
+  const { form, inputs } = signUpForm(signUp, vaults, otherWays)
+  const notes = [note(t('first.note')), note(t('login.same')), !host.testOnly && localhostWarning(host)]
+
+  return consentPage(host, request, company, decision, (furtherTerms) => {
+    // The inputs come first, so that they are in view together with Yes.
+    form.prepend(stack(inputs, furtherTerms, notes))
+    return [prompt, form]
+  })
 }
 
 /**
@@ -80,10 +95,12 @@ return [prompt, form]
  * @param {(showProgress: ShowProgress) => unknown} unlock
  */
 function unlockPrompt(request, unlock) {
-if (request.signInAlone) return [actions(button(t('login.yes'), unlock, { kind: 'primary' })), h('h2', null, t('first.none'))]
+  if (request.signInAlone) {
+    return [actions(button(t('login.yes'), unlock, { kind: 'primary' })), h('h2', null, t('first.none'))]
+  }
 
-const unlockButton = button(t(request.signIn ? 'login.yes' : 'welcome.open'), unlock, { kind: 'quiet' })
-return h('div', { class: 'returning' }, note(t('first.have')), actions(unlockButton))
+  const unlockButton = button(t(request.signIn ? 'login.yes' : 'welcome.open'), unlock, { kind: 'quiet' })
+  return h('div', { class: 'returning' }, note(t('first.have')), actions(unlockButton))
 }
 
 /**
@@ -93,9 +110,9 @@ return h('div', { class: 'returning' }, note(t('first.have')), actions(unlockBut
  * @param {Vault[]} vaults
  */
 function signUpError(host, request, vaults) {
-if (host.countries.length === 0) return t(host.testOnly ? 'error.noTestCountry' : 'error.noCountry')
-if (!request.signInAlone && vaults.length === 0) return t('error.form.noVault')
-return undefined
+  if (host.countries.length === 0) return t(host.testOnly ? 'error.noTestCountry' : 'error.noCountry')
+  if (!request.signInAlone && vaults.length === 0) return t('error.form.noVault')
+  return undefined
 }
 
 /**
@@ -105,49 +122,52 @@ return undefined
  * @param {Child} otherWays
  */
 function signUpForm(signUp, vaults, otherWays) {
-const { context, request, company, decision } = signUp
-const { permission, signInAlone } = request
-const draft = tabDraft.get(company.id) ?? {}
-const readable = permission.actions.includes('read') ? shapesAsked(request) : []
-const importable = readable.filter((shape) => shapes[shape].dated)
-const fieldNames = Object.entries(fieldsByShape).flatMap(([shape, names]) => (readable.includes(shape) ? names : []))
+  const { context, request, company, decision } = signUp
+  const { permission, signInAlone } = request
+  const draft = tabDraft.get(company.id) ?? {}
+  const readable = permission.actions.includes('read') ? shapesAsked(request) : []
+  const importable = readable.filter((shape) => shapes[shape].dated)
+  const fieldNames = Object.entries(fieldsByShape).flatMap(([shape, names]) => (readable.includes(shape) ? names : []))
 
-const exportFile = exportChoice(context, decision, importable, Boolean(draft.picked))
-const home = homeChoice(context.host, vaults, draft, [!signInAlone && daysChoice(decision), otherWays])
-const asksForData = fieldNames.length > 0 || Boolean(exportFile.element)
-const detailFields = fieldNames.map((name) => detailField(name, draft[name]))
-const dataCard = card(detailFields, exportFile.element, !permission.shapes && note(t('first.whole')))
-/**
- * @param {FormData} data
- * @param {ShowProgress} showProgress
- */
-async function submit(data, showProgress) {
-const { days, since } = decision.chosen
-const typed = Object.fromEntries(fieldNames.map((name) => [name, cleanText(data.get(name))]))
-const typedShapes = Object.keys(fields).filter((shape) => withChanges(/** @type {any} */ (shape), undefined, typed))
-if (fieldNames.length > 0 && typedShapes.length === 0) {
-dataCard.querySelector('input')?.focus()
-throw new Problem('error.first.empty')
-}
+  const exportFile = exportChoice(context, decision, importable, Boolean(draft.picked))
+  const home = homeChoice(context.host, vaults, draft, [!signInAlone && daysChoice(decision), otherWays])
+  const asksForData = fieldNames.length > 0 || Boolean(exportFile.element)
+  const detailFields = fieldNames.map((name) => detailField(name, draft[name]))
+  const dataCard = card(detailFields, exportFile.element, !permission.shapes && note(t('first.whole')))
 
-const parts = exportFile.parts()
-await home.check(() => checkVault(request, vaults, data))
+  /**
+   * @param {FormData} data
+   * @param {ShowProgress} showProgress
+   */
+  async function submit(data, showProgress) {
+    const { days, since } = decision.chosen
+    const typed = Object.fromEntries(fieldNames.map((name) => [name, cleanText(data.get(name))]))
+    const typedShapes = Object.keys(fields).filter((shape) => withChanges(/** @type {any} */ (shape), undefined, typed))
+    if (fieldNames.length > 0 && typedShapes.length === 0) {
+      dataCard.querySelector('input')?.focus()
+      throw new Problem('error.first.empty')
+    }
 
-const importedShapes = new Set(parts.map(({ shape }) => shape))
-const filled = [...typedShapes, ...importedShapes]
-await signUp.run(data, showProgress, { typed, parts, filled, days, since }, exportFile.saveAnswers)
-}
-const form = decisionForm(t(signInAlone ? 'first.create' : 'first.yes'), submit, () => signUp.decline())
-if (signInAlone) {
-// The primary button is then the one that asks for an existing passkey.
-for (const control of form.querySelectorAll('.decision .button')) control.className = 'button secondary'
-}
-form.addEventListener('input', ({ target }) => {
-const { files, name, value } = /** @type {HTMLInputElement} */ (target)
-signUp.saveDraft(new FormData(form), files ? { picked: files.length > 0 } : {})
-if (name === 'vault') decision.change({ vault: value })
-})
-return { form, inputs: [home.element, asksForData && dataCard] }
+    const parts = exportFile.parts()
+    await home.check(() => checkVault(request, vaults, data))
+
+    const importedShapes = new Set(parts.map(({ shape }) => shape))
+    const filled = [...typedShapes, ...importedShapes]
+    await signUp.run(data, showProgress, { typed, parts, filled, days, since }, exportFile.saveAnswers)
+  }
+
+  const form = decisionForm(t(signInAlone ? 'first.create' : 'first.yes'), submit, () => signUp.decline())
+  if (signInAlone) {
+    // The primary button is then the one that asks for an existing passkey.
+    for (const control of form.querySelectorAll('.decision .button')) control.className = 'button secondary'
+  }
+
+  form.addEventListener('input', ({ target }) => {
+    const { files, name, value } = /** @type {HTMLInputElement} */ (target)
+    signUp.saveDraft(new FormData(form), files ? { picked: files.length > 0 } : {})
+    if (name === 'vault') decision.change({ vault: value })
+  })
+  return { form, inputs: [home.element, asksForData && dataCard] }
 }
 
 /**
@@ -157,102 +177,105 @@ return { form, inputs: [home.element, asksForData && dataCard] }
  * @param {FormData} data
  */
 async function checkVault(request, vaults, data) {
-if (request.signInAlone) return
-const vault = vaults.find(({ id }) => id === chosenVault(data))
-if (vault) await demandFit(vault, request, invitationIn(data))
+  if (request.signInAlone) return
+  const vault = vaults.find(({ id }) => id === chosenVault(data))
+  if (vault) await demandFit(vault, request, invitationIn(data))
 }
 
 /** The steps after Yes. A second run resumes where the first one failed, also after a reload. */
 class SignUp {
-/** @type {Awaited<ReturnType<typeof newPassport>> | undefined} */
-#passport
+  /** @type {Awaited<ReturnType<typeof newPassport>> | undefined} */
+  #passport
 
-/**
- * @param {Context} context
- * @param {GrantRequest} request
- * @param {Company} company
- * @param {Decision} decision
- */
-constructor(context, request, company, decision) {
-this.context = context
-this.request = request
-this.company = company
-this.decision = decision
-}
+  /**
+   * @param {Context} context
+   * @param {GrantRequest} request
+   * @param {Company} company
+   * @param {Decision} decision
+   */
+  constructor(context, request, company, decision) {
+    this.context = context
+    this.request = request
+    this.company = company
+    this.decision = decision
+  }
 
-/**
- * Saves the form's text fields, so that they survive a reload.
- * @param {FormData} data
- * @param {object} [extra]
- */
-saveDraft(data, extra) {
-const entries = Object.fromEntries([...data].filter(([, value]) => typeof value === 'string'))
-tabDraft.set(this.company.id, { ...tabDraft.get(this.company.id), ...entries, ...extra })
-}
+  /**
+   * Saves the form's text fields, so that they survive a reload.
+   * @param {FormData} data
+   * @param {object} [extra]
+   */
+  saveDraft(data, extra) {
+    const entries = Object.fromEntries([...data].filter(([, value]) => typeof value === 'string'))
+    tabDraft.set(this.company.id, { ...tabDraft.get(this.company.id), ...entries, ...extra })
+  }
 
-/** Denies the request, and discards the draft. */
-decline() {
-const session = this.#passport?.session
-if (session) return declineRequest(session, this.request, this.decision).finally(tabDraft.clear)
+  /** Denies the request, and discards the draft. */
+  decline() {
+    const session = this.#passport?.session
+    if (session) return declineRequest(session, this.request, this.decision).finally(tabDraft.clear)
 
-tabDraft.clear()
-this.decision.forget()
-return cancelRequest(this.context.host, this.request)
-}
+    tabDraft.clear()
+    this.decision.forget()
+    return cancelRequest(this.context.host, this.request)
+  }
 
-/**
- * @param {FormData} data
- * @param {ShowProgress} showProgress
- * @param {Entries} entries
- * @param {(session: Session) => void} onStored
- */
-async run(data, showProgress, { days, since, ...records }, onStored) {
-const { request } = this
-const { host, signal } = this.context
-const steps = request.signInAlone ? ['passport', 'answer'] : ['passport', 'vault', 'data', 'answer']
-/**
- * @param {string} name
- * @param {string} [text]
- */
-function beginStep(name, text = t(`first.step.${name}`)) {
-if (signal.aborted) throw new Problem('error.first.stopped')
-showProgress(`${t('step', { at: steps.indexOf(name) + 1, of: steps.length })}: ${text}`)
-}
-beginStep('passport')
-await checkRequest(host.visitor, request).catch(rethrowAsProblem)
-const country = String(data.get('registry'))
-this.#passport ??= await this.#createOrResumePassport(country, (text) => beginStep('passport', text))
-if (!this.#passport) return
-const { session, device } = this.#passport
-this.saveDraft(data, { passport: session.id })
+  /**
+   * @param {FormData} data
+   * @param {ShowProgress} showProgress
+   * @param {Entries} entries
+   * @param {(session: Session) => void} onStored
+   */
+  async run(data, showProgress, { days, since, ...records }, onStored) {
+    const { request } = this
+    const { host, signal } = this.context
+    const steps = request.signInAlone ? ['passport', 'answer'] : ['passport', 'vault', 'data', 'answer']
 
-/** @type {Strand[]} */
-let strands = []
-if (!request.signInAlone) {
-const firstData = { ...records, home: chosenHome(data), folder: folderFor(request) }
-strands = await storeFirst(session, request, firstData, beginStep)
-}
-onStored(session)
-tabDraft.clear() // from here on, a reload leads to the screens of a person who has a passport
+    /**
+     * @param {string} name
+     * @param {string} [text]
+     */
+    function beginStep(name, text = t(`first.step.${name}`)) {
+      if (signal.aborted) throw new Problem('error.first.stopped')
+      showProgress(`${t('step', { at: steps.indexOf(name) + 1, of: steps.length })}: ${text}`)
+    }
 
-beginStep('answer')
-const signer = await session.grantSigner(device)
-await approveRequest(session, request, this.company.record.name, this.decision, { signer, strands, days, since })
-}
+    beginStep('passport')
+    await checkRequest(host.visitor, request).catch(rethrowAsProblem)
+    const country = String(data.get('registry'))
+    this.#passport ??= await this.#createOrResumePassport(country, (text) => beginStep('passport', text))
+    if (!this.#passport) return
+    const { session, device } = this.#passport
+    this.saveDraft(data, { passport: session.id })
 
-/**
- * @param {string} country
- * @param {ShowProgress} showProgress
- */
-async #createOrResumePassport(country, showProgress) {
-if (!new Store('settings').get('passport')) return newPassport(this.context, country, showProgress)
+    /** @type {Strand[]} */
+    let strands = []
+    if (!request.signInAlone) {
+      const firstData = { ...records, home: chosenHome(data), folder: folderFor(request) }
+      strands = await storeFirst(session, request, firstData, beginStep)
+    }
 
-const device = await usePasskey()
-const session = await openSession(this.context.host, device)
-if (device.id === tabDraft.get(this.company.id)?.passport) return { session, device }
+    onStored(session)
+    tabDraft.clear() // from here on, a reload leads to the screens of a person who has a passport
 
-// The passkey belongs to another passport, whose data must not be overwritten.
-await enterSession(session)
-return undefined
-}
+    beginStep('answer')
+    const signer = await session.grantSigner(device)
+    await approveRequest(session, request, this.company.record.name, this.decision, { signer, strands, days, since })
+  }
+
+  /**
+   * @param {string} country
+   * @param {ShowProgress} showProgress
+   */
+  async #createOrResumePassport(country, showProgress) {
+    if (!new Store('settings').get('passport')) return newPassport(this.context, country, showProgress)
+
+    const device = await usePasskey()
+    const session = await openSession(this.context.host, device)
+    if (device.id === tabDraft.get(this.company.id)?.passport) return { session, device }
+
+    // The passkey belongs to another passport, whose data must not be overwritten.
+    await enterSession(session)
+    return undefined
+  }
 }

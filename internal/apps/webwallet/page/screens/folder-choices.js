@@ -41,55 +41,65 @@ import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
  * @returns {Promise<FolderChoices>}
  */
 export async function folderChoices(session, request, decision, signal) {
-const { permission } = request
-const isFreshSignIn = request.signIn && Object.keys(decision.chosen.folders).length === 0
-const [stored, withheld] = await Promise.all([permission.shapes ? holdings(session, request) : undefined, isFreshSignIn ? leftOut(session, request) : undefined])
-if (withheld) {
-// What the holder withheld from this company last time stays withheld by default.
-const since = stored && withheld.since > decision.chosen.since ? withheld.since : decision.chosen.since
-decision.change({ since, folders: Object.fromEntries(withheld.folders.map((id) => [id, false])) })
-}
+  const { permission } = request
+  const isFreshSignIn = request.signIn && Object.keys(decision.chosen.folders).length === 0
+  const [stored, withheld] = await Promise.all([
+    permission.shapes ? holdings(session, request) : undefined,
+    isFreshSignIn ? leftOut(session, request) : undefined,
+  ])
+  if (withheld) {
+    // What the holder withheld from this company last time stays withheld by default.
+    const since = stored && withheld.since > decision.chosen.since ? withheld.since : decision.chosen.since
+    decision.change({ since, folders: Object.fromEntries(withheld.folders.map((id) => [id, false])) })
+  }
 
-const strands = stored?.strands ?? fitting(session, request)
-const shapesWithoutFolder = stored?.homeless ?? []
-const warnings = [...new Set(stored?.errors.map(explain))].map((text) => notice('warning', text))
-const hasFolders = strands.length > 0
-const records = stored ? shapeChoices(session, decision, stored.files, signal) : wholeFolderChoices(session, permission, hasFolders, signal)
+  const strands = stored?.strands ?? fitting(session, request)
+  const shapesWithoutFolder = stored?.homeless ?? []
+  const warnings = [...new Set(stored?.errors.map(explain))].map((text) => notice('warning', text))
+  const hasFolders = strands.length > 0
+  const records = stored
+    ? shapeChoices(session, decision, stored.files, signal)
+    : wholeFolderChoices(session, permission, hasFolders, signal)
 
-selectDefaults(decision, strands, Boolean(stored))
-const folders = stack(hasFolders ? await folderCheckboxes(session, decision, strands) : await newFolderChoice(session, decision))
-folders.addEventListener('change', ({ target }) => {
-const { name, value, checked } = /** @type {HTMLInputElement} */ (target)
-if (name === 'folder') decision.change({ folders: { ...decision.chosen.folders, [value]: checked } })
-if (name === 'vault') decision.change({ vault: value })
-})
-decision.follow(() => records.update(selectedStrands(decision, strands), decision.chosen.since))
+  selectDefaults(decision, strands, Boolean(stored))
+  const folders = stack(
+    hasFolders ? await folderCheckboxes(session, decision, strands) : await newFolderChoice(session, decision),
+  )
+  folders.addEventListener('change', ({ target }) => {
+    const { name, value, checked } = /** @type {HTMLInputElement} */ (target)
+    if (name === 'folder') decision.change({ folders: { ...decision.chosen.folders, [value]: checked } })
+    if (name === 'vault') decision.change({ vault: value })
+  })
+  decision.follow(() => records.update(selectedStrands(decision, strands), decision.chosen.since))
 
-const isCollapsed = Boolean(stored) && hasFolders && allAt(strands, strands[0].provider)
-const isUnavailable = !hasFolders && shapesWithoutFolder.length === 0 && warnings.length > 0
-return {
-element: [warnings, hasFolders ? [!isCollapsed && folders, records.element] : [records.element, folders]],
-collapsed: isCollapsed ? folders : undefined,
-unavailable: isUnavailable ? warnings : undefined,
-async chosen(data) {
-const selected = selectedStrands(decision, strands)
-const provider = hasFolders ? selected[0]?.provider : chosenVault(data)
-if (!provider) throw new Problem('error.request.noFolder')
-if (!allAt(selected, provider)) throw new Problem('error.request.twoVaults')
-if (stored) await demandShapes(session, provider)
-if (permission.actions.includes('subscribe')) await demandSubscribe(session, provider)
+  const isCollapsed = Boolean(stored) && hasFolders && allAt(strands, strands[0].provider)
+  const isUnavailable = !hasFolders && shapesWithoutFolder.length === 0 && warnings.length > 0
 
-const home = { provider, invitation: invitationIn(data) }
-const makeStrands = async () => {
-const created = await ensureStrands(session, shapesWithoutFolder, home)
-selected.push(...created)
-if (!allAt(selected, provider)) throw new Problem('error.folder.changed')
-if (selected.length > 0) return [...new Set(selected)]
-return [await emptyStrand(session, request, folderFor(request), home)]
-}
-return { provider, paths: selected.map(({ path }) => path), makeStrands }
-},
-}
+  return {
+    element: [warnings, hasFolders ? [!isCollapsed && folders, records.element] : [records.element, folders]],
+    collapsed: isCollapsed ? folders : undefined,
+    unavailable: isUnavailable ? warnings : undefined,
+    async chosen(data) {
+      const selected = selectedStrands(decision, strands)
+      const provider = hasFolders ? selected[0]?.provider : chosenVault(data)
+      if (!provider) throw new Problem('error.request.noFolder')
+      if (!allAt(selected, provider)) throw new Problem('error.request.twoVaults')
+      if (stored) await demandShapes(session, provider)
+      if (permission.actions.includes('subscribe')) await demandSubscribe(session, provider)
+
+      const home = { provider, invitation: invitationIn(data) }
+
+      const makeStrands = async () => {
+        const created = await ensureStrands(session, shapesWithoutFolder, home)
+        selected.push(...created)
+        if (!allAt(selected, provider)) throw new Problem('error.folder.changed')
+        if (selected.length > 0) return [...new Set(selected)]
+        return [await emptyStrand(session, request, folderFor(request), home)]
+      }
+
+      return { provider, paths: selected.map(({ path }) => path), makeStrands }
+    },
+  }
 }
 
 /**
@@ -112,17 +122,17 @@ const selectedStrands = (decision, strands) => strands.filter(({ id }) => decisi
  * @param {boolean} asksForShapes false if the request asks for whole folders
  */
 function selectDefaults(decision, strands, asksForShapes) {
-const candidates = strands.filter(({ id }) => decision.chosen.folders[id] !== false)
-const byVault = Map.groupBy(candidates, ({ provider }) => provider)
-const [largestGroup] = [...byVault.values()].sort((a, b) => b.length - a.length)
-const firstChoice = selectedStrands(decision, strands)[0] ?? largestGroup?.[0]
+  const candidates = strands.filter(({ id }) => decision.chosen.folders[id] !== false)
+  const byVault = Map.groupBy(candidates, ({ provider }) => provider)
+  const [largestGroup] = [...byVault.values()].sort((a, b) => b.length - a.length)
+  const firstChoice = selectedStrands(decision, strands)[0] ?? largestGroup?.[0]
 
-const folders = { ...decision.chosen.folders }
-for (const { id, provider } of strands) {
-const byDefault = asksForShapes ? provider === firstChoice?.provider : strands.length === 1
-folders[id] = decision.chosen.folders[id] ?? byDefault
-}
-decision.change({ folders })
+  const folders = { ...decision.chosen.folders }
+  for (const { id, provider } of strands) {
+    const byDefault = asksForShapes ? provider === firstChoice?.provider : strands.length === 1
+    folders[id] = decision.chosen.folders[id] ?? byDefault
+  }
+  decision.change({ folders })
 }
 
 /**
@@ -131,9 +141,14 @@ decision.change({ folders })
  * @param {Strand[]} strands
  */
 async function folderCheckboxes(session, decision, strands) {
-const vaultNames = await Promise.all(strands.map((strand) => nameOf(session, strand.provider)))
-const options = strands.map((strand, i) => ({ value: strand.id, label: folderName(strand.id), checked: decision.chosen.folders[strand.id], detail: joinWithDots(listOf((strand.class ?? []).map(kindName)), vaultNames[i]) }))
-return choices({ legend: t('request.folders'), name: 'folder', several: true }, options)
+  const vaultNames = await Promise.all(strands.map((strand) => nameOf(session, strand.provider)))
+  const options = strands.map((strand, i) => ({
+    value: strand.id,
+    label: folderName(strand.id),
+    checked: decision.chosen.folders[strand.id],
+    detail: joinWithDots(listOf((strand.class ?? []).map(kindName)), vaultNames[i]),
+  }))
+  return choices({ legend: t('request.folders'), name: 'folder', several: true }, options)
 }
 
 /**
@@ -142,5 +157,8 @@ return choices({ legend: t('request.folders'), name: 'folder', several: true }, 
  * @param {Decision} decision
  */
 async function newFolderChoice(session, decision) {
-return [notice('info', t('request.newFolder')), await vaultChoice(session, t('request.vault'), undefined, decision.chosen.vault)]
+  return [
+    notice('info', t('request.newFolder')),
+    await vaultChoice(session, t('request.vault'), undefined, decision.chosen.vault),
+  ]
 }

@@ -41,30 +41,44 @@ export function requireFolder(session, id) {
 export default async function folderScreen({ session, params: [id], signal }) {
   const strand = requireFolder(session, id)
   const badges = h('div', { class: 'marks' }, audienceBadges([strand]))
-const readers = h('div', { class: 'stack', hidden: true })
+  const readers = h('div', { class: 'stack', hidden: true })
   const [vault, content] = await Promise.all([
     nameOf(session, strand.provider),
     fileList(session, strand).catch((error) => listingError(session, strand, error)),
   ])
-/** @param {Awaited<ReturnType<typeof listedAt>>} listing */
-async function showReaders(listing) {
+
+  /** @param {Awaited<ReturnType<typeof listedAt>>} listing */
+  async function showReaders(listing) {
     const grants = grantsOf(strand, listing.grants)
     const unreadable = listing.unreadable.filter((grant) => mayCover(grant, [strand]))
     replace(badges, audienceBadges([strand], grants, unreadable))
     if (signal.aborted || grants.length + unreadable.length === 0) return
-    replace(readers,
+    replace(
+      readers,
       grants.length > 0 && section(t('folder.readers'), await grantList(session, grants)),
-      await unreadableSection(session, unreadable))
+      await unreadableSection(session, unreadable),
+    )
     readers.hidden = false
-}
-listedAt(session, strand.provider).then(showReaders, () => {}) // the list of files shows the vault's error
+  }
+
+  listedAt(session, strand.provider).then(showReaders, () => {}) // the list of files shows the vault's error
 
   const lead = joinWithDots(listOf((strand.class ?? []).map(kindName)), vault)
-  return page({ title: folderName(id), lead, back: '#/data' }, badges, content, readers,
-    section(t('data.more'), list(
-      row({ icon: 'sheet', href: `#/data/${id}/edit`, title: t('folder.edit'), detail: t('folder.edit.hint') }),
-      row({ icon: 'globe', href: `#/data/${id}/publish`, title: t('publish.title'), detail: t('publish.hint') }))),
-actions(button(t('folder.delete'), () => deleteFolder(session, strand, vault), { icon: 'trash' })))
+
+  return page(
+    { title: folderName(id), lead, back: '#/data' },
+    badges,
+    content,
+    readers,
+    section(
+      t('data.more'),
+      list(
+        row({ icon: 'sheet', href: `#/data/${id}/edit`, title: t('folder.edit'), detail: t('folder.edit.hint') }),
+        row({ icon: 'globe', href: `#/data/${id}/publish`, title: t('publish.title'), detail: t('publish.hint') }),
+      ),
+    ),
+    actions(button(t('folder.delete'), () => deleteFolder(session, strand, vault), { icon: 'trash' })),
+  )
 }
 
 /**
@@ -73,15 +87,15 @@ actions(button(t('folder.delete'), () => deleteFolder(session, strand, vault), {
  * @param {string} vault its name
  */
 async function deleteFolder(session, strand, vault) {
-const title = t('folder.delete.title', { folder: folderName(strand.id) })
-const isPermanent = Boolean(await finalVault(session, strand))
-const body = t(isPermanent ? 'folder.delete.final' : 'folder.delete.body', { vault })
-      const confirmed = await confirm({ title, body, yes: t('folder.delete'), danger: true })
-if (!confirmed) return
+  const title = t('folder.delete.title', { folder: folderName(strand.id) })
+  const isPermanent = Boolean(await finalVault(session, strand))
+  const body = t(isPermanent ? 'folder.delete.final' : 'folder.delete.body', { vault })
+  const confirmed = await confirm({ title, body, yes: t('folder.delete'), danger: true })
+  if (!confirmed) return
 
-      await deleteStrand(session, strand)
-      toast(t('folder.deleted'))
-      await navigate('#/data', { replace: true })
+  await deleteStrand(session, strand)
+  toast(t('folder.deleted'))
+  await navigate('#/data', { replace: true })
 }
 
 /**
@@ -92,21 +106,41 @@ async function fileList(session, strand) {
   const place = await filesOf(session, strand)
   const { files, omitted } = await place.list()
   files.sort((a, b) => Date.parse(b.modified ?? '') - Date.parse(a.modified ?? '') || a.name.localeCompare(b.name))
+
   /** @param {typeof files} batch */
-const rows = (batch) => batch.map((file) => row({
-    icon: 'file',
-    href: `#/data/${strand.id}/file/${encodeURIComponent(file.name)}`,
-    title: fileName(file.name),
-    detail: joinWithDots(sizeText(file.size), file.modified && date(Date.parse(file.modified))),
-  }))
-// The types of records in this folder that have a screen of their own.
-  const shapes = ['purchase', 'transaction', 'listening', 'viewing'].filter((shape) =>
-    strandsOf(session, shape).some(({ id }) => id === strand.id) && files.some((file) => parseName(file.name)?.shape === shape))
+  const rows = (batch) =>
+    batch.map((file) =>
+      row({
+        icon: 'file',
+        href: `#/data/${strand.id}/file/${encodeURIComponent(file.name)}`,
+        title: fileName(file.name),
+        detail: joinWithDots(sizeText(file.size), file.modified && date(Date.parse(file.modified))),
+      }),
+    )
+
+  // The types of records in this folder that have a screen of their own.
+  const shapes = ['purchase', 'transaction', 'listening', 'viewing'].filter(
+    (shape) =>
+      strandsOf(session, shape).some(({ id }) => id === strand.id) &&
+      files.some((file) => parseName(file.name)?.shape === shape),
+  )
+
   return [
-    shapes.length > 0 && list(shapes.map((shape) =>
-      row({ icon: 'chart', href: `#/records/${shape}`, title: t(`shapes.${shape}`), detail: t('records.open.hint') }))),
-    actions(uploadButton(place, await finalVault(session, strand)),
-      files.length > 0 && downloadButton(session, [strand], 'folder.download', strand.id)),
+    shapes.length > 0 &&
+      list(
+        shapes.map((shape) =>
+          row({
+            icon: 'chart',
+            href: `#/records/${shape}`,
+            title: t(`shapes.${shape}`),
+            detail: t('records.open.hint'),
+          }),
+        ),
+      ),
+    actions(
+      uploadButton(place, await finalVault(session, strand)),
+      files.length > 0 && downloadButton(session, [strand], 'folder.download', strand.id),
+    ),
     omitted > 0 && notice('warning', t('folder.omitted', { count: omitted })),
     files.length > 0 ? await pagedList(files, rows) : emptyState('file', paragraph(t('folder.empty'))),
   ]
@@ -119,13 +153,15 @@ const rows = (batch) => batch.map((file) => row({
 function uploadButton(place, vault) {
   const input = h('input', { type: 'file', multiple: true, hidden: true })
   const control = button(t('folder.upload'), () => input.click(), { kind: 'primary', icon: 'upload' })
-/** @param {ShowProgress} showProgress */
-async function onFilesChosen(showProgress) {
+
+  /** @param {ShowProgress} showProgress */
+  async function onFilesChosen(showProgress) {
     const chosen = [...(input.files ?? [])]
     input.value = ''
     await uploadAll(place, chosen, showProgress, vault)
-}
-input.addEventListener('change', () => runAction(control, onFilesChosen))
+  }
+
+  input.addEventListener('change', () => runAction(control, onFilesChosen))
   return [control, input]
 }
 
@@ -143,21 +179,25 @@ async function uploadAll(place, files, showProgress, vault) {
   for (const [at, file] of files.entries()) {
     showProgress(t('file.progress', { at: at + 1, of: files.length }))
     try {
-const uploaded = await upload(place, file, vault)
-if (uploaded) count++
+      const uploaded = await upload(place, file, vault)
+      if (uploaded) count++
     } catch (error) {
       if (!(error instanceof Refusal) || error.reason !== 'local-file') {
         stopMessage = t('error.upload', { name: safeFileName(file.name), why: explain(error) })
         break
       }
+
       unreadableNames.push(safeFileName(file.name))
     }
   }
 
   if (count > 0) toast(t('folder.uploaded', { count }))
   if (count > 0 || !stopMessage) await redraw()
-  const unreadableMessage = unreadableNames.length > 0 ? t('error.upload.local', { names: listOf(unreadableNames) }) : ''
-  if (unreadableMessage || stopMessage) throw new Problem('error.upload.both', { local: unreadableMessage, stopped: stopMessage })
+  const unreadableMessage =
+    unreadableNames.length > 0 ? t('error.upload.local', { names: listOf(unreadableNames) }) : ''
+  if (unreadableMessage || stopMessage) {
+    throw new Problem('error.upload.both', { local: unreadableMessage, stopped: stopMessage })
+  }
 }
 
 /**
@@ -175,10 +215,11 @@ async function upload(place, file, vault) {
     const body = [t('file.replace.body', { name }), vault && t('deleted.final', { vault })].filter(Boolean).join(' ')
     const question = { title: t('file.replace.title'), body, yes: t('file.replace') }
     const confirmed = await confirm(question)
-if (!confirmed) return false
+    if (!confirmed) return false
 
     await place.put(name, file)
   }
+
   return true
 }
 
@@ -187,11 +228,11 @@ if (!confirmed) return false
  * @param {string} name
  */
 function safeFileName(name) {
-// Control characters, slashes, and what a server could read as "." or "..".
-const unsafe = /[\p{Cc}\p{Bidi_Control}\\/]|%(?=2e(\.|%2e)*$)|^(?=[. ]*(;|$))/giu
-let safeName = name.toWellFormed().normalize().replace(unsafe, '_')
-// Only the length can be wrong now, so drop characters before the extension.
-while (!isFileName(safeName)) safeName = safeName.replace(/.(\.\w{1,8})?$/su, '$1')
+  // Control characters, slashes, and what a server could read as "." or "..".
+  const unsafe = /[\p{Cc}\p{Bidi_Control}\\/]|%(?=2e(\.|%2e)*$)|^(?=[. ]*(;|$))/giu
+  let safeName = name.toWellFormed().normalize().replace(unsafe, '_')
+  // Only the length can be wrong now, so drop characters before the extension.
+  while (!isFileName(safeName)) safeName = safeName.replace(/.(\.\w{1,8})?$/su, '$1')
   return safeName
 }
 
@@ -203,7 +244,10 @@ while (!isFileName(safeName)) safeName = safeName.replace(/.(\.\w{1,8})?$/su, '$
  */
 function listingError(session, strand, error) {
   return [
-  alertBox(explain(error)),
-  actions(button(t('again'), redraw, { kind: 'primary' }), button(t('takeOut'), () => offerTakeOut(session, [strand]))),
-]
+    alertBox(explain(error)),
+    actions(
+      button(t('again'), redraw, { kind: 'primary' }),
+      button(t('takeOut'), () => offerTakeOut(session, [strand])),
+    ),
+  ]
 }

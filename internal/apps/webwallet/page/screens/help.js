@@ -5,15 +5,31 @@ import { card, page, paragraph } from '../ui/parts.js'
 import { t } from '../ui/text.js'
 
 /** Each question by the name of its texts. Some answers end with a link. */
-const questions = [{ name: 'what' }, { name: 'travel' }, { name: 'cost' }, { name: 'who' }, { name: 'back' }, { name: 'lost', href: '#/recover', linkText: 'welcome.lost' }, { name: 'sheet' }, { name: 'device', href: '#/add-device', linkText: 'welcome.add' }, { name: 'leave' }, { name: 'ask' }]
+const questions = [
+  { name: 'what' },
+  { name: 'travel' },
+  { name: 'cost' },
+  { name: 'who' },
+  { name: 'back' },
+  { name: 'lost', href: '#/recover', linkText: 'welcome.lost' },
+  { name: 'sheet' },
+  { name: 'device', href: '#/add-device', linkText: 'welcome.add' },
+  { name: 'leave' },
+  { name: 'ask' },
+]
 
 export default function helpScreen() {
-const entries = questions.map(({ name, href, linkText }) =>
-      h('details', { class: 'question', open: name === 'what' },
-        h('summary', null, t(`help.${name}`)),
-        paragraph(t(`help.${name}.answer`, { address: location.host })),
-href && link(t(linkText), href)))
-const screen = page({ title: t('help'), back: '#/' }, card(entries))
+  const entries = questions.map(({ name, href, linkText }) =>
+    h(
+      'details',
+      { class: 'question', open: name === 'what' },
+      h('summary', null, t(`help.${name}`)),
+      paragraph(t(`help.${name}.answer`, { address: location.host })),
+      href && link(t(linkText), href),
+    ),
+  )
+
+  const screen = page({ title: t('help'), back: '#/' }, card(entries))
   screen.querySelector('.back')?.addEventListener('click', (event) => {
     if (history.length < 2) return
     event.preventDefault()

@@ -18,14 +18,16 @@ export default async function historyScreen({ session }) {
   const remaining = session.passport.changes.toReversed()
   const rows = list()
   const moreButton = actions(button(t('history.more'), showMore))
+
   function showMore() {
-for (const change of remaining.splice(0, pageSize)) {
-const title = changeSummary(change, evidence)
-const detail = timeAndSigner(change, evidence, session.device.rotation.multikey)
-rows.append(row({ title, detail, end: change.undone && badge(t('history.undone')) }))
-}
+    for (const change of remaining.splice(0, pageSize)) {
+      const title = changeSummary(change, evidence)
+      const detail = timeAndSigner(change, evidence, session.device.rotation.multikey)
+      rows.append(row({ title, detail, end: change.undone && badge(t('history.undone')) }))
+    }
     moreButton.hidden = remaining.length === 0
   }
+
   showMore()
   return page({ title: t('history.title'), back: '#/safety' }, rows, moreButton, note(t('history.note')))
 }

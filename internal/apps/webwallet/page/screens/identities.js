@@ -18,22 +18,34 @@ export const identityRoute = ({ file }) => `#/identity/${encodeURIComponent(file
 export default async function identitiesScreen({ session }) {
   const links = await listLinks(session)
   const add = link(t('links.add'), '#/identities/add', { kind: 'primary', icon: 'plus' })
-  return page({ title: t('links.title'), lead: t('links.lead'), back: '#/benefits' },
-    links.length === 0 ? emptyState('passport', paragraph(t('links.none')), add) : [list(links.map(linkRow)), actions(add)],
-    note(t('links.note')))
+  return page(
+    { title: t('links.title'), lead: t('links.lead'), back: '#/benefits' },
+    links.length === 0
+      ? emptyState('passport', paragraph(t('links.none')), add)
+      : [list(links.map(linkRow)), actions(add)],
+    note(t('links.note')),
+  )
 }
 
 /** @param {Link} identity */
 function linkRow(identity) {
   const { attestation, attestor } = identity
-const untilKey = identity.status === 'link-expired' ? 'grant.ended' : 'grant.until'
-const until = attestation ? t(untilKey, { date: date(attestation.content.exp * 1000) }) : undefined
-  const values = attestation ? claimsOf(attestation).filter((claim) => claim !== 'age_over_18').map((claim) => claimText(attestation, claim)) : []
+  const untilKey = identity.status === 'link-expired' ? 'grant.ended' : 'grant.until'
+  const until = attestation ? t(untilKey, { date: date(attestation.content.exp * 1000) }) : undefined
+  const values = attestation
+    ? claimsOf(attestation)
+        .filter((claim) => claim !== 'age_over_18')
+        .map((claim) => claimText(attestation, claim))
+    : []
+
   return row({
     icon: attestation ? linkIcons[attestation.kind] : 'warning',
     href: identityRoute(identity),
     title: linkTitle(identity),
-    detail: [h('div', { class: 'clamp' }, joinWithDots(attestor, ...values)), h('span', { class: 'marks' }, linkBadge(identity), until)],
+    detail: [
+      h('div', { class: 'clamp' }, joinWithDots(attestor, ...values)),
+      h('span', { class: 'marks' }, linkBadge(identity), until),
+    ],
   })
 }
 
@@ -42,12 +54,16 @@ const until = attestation ? t(untilKey, { date: date(attestation.content.exp * 1
  * @param {Session} session
  */
 export async function expiryWarnings(session) {
-const links = await listLinks(session)
-const expiring = links.filter(({ status }) => status === 'ending' || status === 'link-expired')
-return expiring.map((identity) => {
-const kind = linkTitle(identity)
-const expiry = date((identity.attestation?.content.exp ?? 0) * 1000)
-const renewLink = h('a', { href: identityRoute(identity), 'aria-label': `${t('link.renew')}: ${kind}` }, t('link.renew'))
-return notice('warning', t(`links.${identity.status}`, { kind, date: expiry }), ' ', renewLink)
-})
+  const links = await listLinks(session)
+  const expiring = links.filter(({ status }) => status === 'ending' || status === 'link-expired')
+  return expiring.map((identity) => {
+    const kind = linkTitle(identity)
+    const expiry = date((identity.attestation?.content.exp ?? 0) * 1000)
+    const renewLink = h(
+      'a',
+      { href: identityRoute(identity), 'aria-label': `${t('link.renew')}: ${kind}` },
+      t('link.renew'),
+    )
+    return notice('warning', t(`links.${identity.status}`, { kind, date: expiry }), ' ', renewLink)
+  })
 }

@@ -25,15 +25,22 @@ export default async function identityLogin({ session, signal }) {
     return h('div') // the other screen is shown by now
   } catch (error) {
     const pending = begunFor(session, response)
+
     const giveUp = () => {
       if (pending) forgetAttestation(session, pending)
       return navigate(next || '#/identities', { replace: true })
     }
-const isOnlyUnsaved = Boolean(pending?.attestation)
-const canRetry = isOnlyUnsaved || /** @type {any} */ (error).key === 'error.link.unreachable'
-const retry = canRetry ? button(t('again'), redraw, { kind: 'primary' }) : link(t('linkLogin.anew'), addIdentityRoute('add', login?.kind, next), { kind: 'primary' })
-return page({ title: t(isOnlyUnsaved ? 'linkLogin.unsaved' : 'linkLogin.failed') },
+
+    const isOnlyUnsaved = Boolean(pending?.attestation)
+    const canRetry = isOnlyUnsaved || /** @type {any} */ (error).key === 'error.link.unreachable'
+    const retry = canRetry
+      ? button(t('again'), redraw, { kind: 'primary' })
+      : link(t('linkLogin.anew'), addIdentityRoute('add', login?.kind, next), { kind: 'primary' })
+
+    return page(
+      { title: t(isOnlyUnsaved ? 'linkLogin.unsaved' : 'linkLogin.failed') },
       alertBox(explain(error)),
-actions(retry, button(t('linkLogin.giveUp'), giveUp)))
+      actions(retry, button(t('linkLogin.giveUp'), giveUp)),
+    )
   }
 }

@@ -26,28 +26,40 @@ export default async function identityScreen({ session, params: [file], signal }
   const { attestation, status } = link
 
   const updatePrompt = h('div', { class: 'stack', role: 'status', hidden: true })
-const grantsRegion = h('div')
+  const grantsRegion = h('div')
   whenShown(signal, async () => {
     const { grants, unreached } = await grantsShowing(session, link)
-replaceOrHide(updatePrompt, offerUpdate(session, link, links, grants))
-    replace(grantsRegion, section(t('link.shownTo'), unreachableNotices(unreached, 'permissions.unreached'),
-grants.length > 0 && await grantList(session, grants), grants.length === 0 && unreached.length === 0 && note(t('link.shownTo.none'))))
-})
-async function renew() {
-if (!attestation) return
-const loginUrl = await beginLogin(session, { attestor: attestation.content.iss, kind: attestation.kind })
-location.assign(loginUrl)
-}
-  return page({ title: linkTitle(link), back: '#/identities' },
+    replaceOrHide(updatePrompt, offerUpdate(session, link, links, grants))
+    replace(
+      grantsRegion,
+      section(
+        t('link.shownTo'),
+        unreachableNotices(unreached, 'permissions.unreached'),
+        grants.length > 0 && (await grantList(session, grants)),
+        grants.length === 0 && unreached.length === 0 && note(t('link.shownTo.none')),
+      ),
+    )
+  })
+
+  async function renew() {
+    if (!attestation) return
+    const loginUrl = await beginLogin(session, { attestor: attestation.content.iss, kind: attestation.kind })
+    location.assign(loginUrl)
+  }
+
+  return page(
+    { title: linkTitle(link), back: '#/identities' },
     h('div', { class: 'marks' }, linkBadge(link)),
     !isUsable(link) && notice('warning', t(`error.link.${status}`)),
     updatePrompt,
     attestation && card(claimFacts(attestation, link.attestor)),
     actions(
       attestation && button(t('link.renew'), renew, { kind: status === 'good' ? 'secondary' : 'primary' }),
-button(t('link.remove'), () => confirmAndRemove(session, link), { icon: 'trash' })),
+      button(t('link.remove'), () => confirmAndRemove(session, link), { icon: 'trash' }),
+    ),
     list(row({ icon: 'upload', href: '#/identities/file', title: t('link.renew.file'), detail: t('linkFile.hint') })),
-    grantsRegion)
+    grantsRegion,
+  )
 }
 
 /**
@@ -55,13 +67,13 @@ button(t('link.remove'), () => confirmAndRemove(session, link), { icon: 'trash' 
  * @param {Link} link
  */
 async function confirmAndRemove(session, link) {
-        const question = { title: t('link.remove.title'), body: t('link.remove.body'), yes: t('link.remove'), danger: true }
-        const confirmed = await confirm(question)
-if (!confirmed) return
+  const question = { title: t('link.remove.title'), body: t('link.remove.body'), yes: t('link.remove'), danger: true }
+  const confirmed = await confirm(question)
+  if (!confirmed) return
 
-        await removeLink(session, link)
-        toast(t('link.removed'))
-        await navigate('#/identities', { replace: true })
+  await removeLink(session, link)
+  toast(t('link.removed'))
+  await navigate('#/identities', { replace: true })
 }
 
 /**
@@ -71,7 +83,10 @@ if (!confirmed) return
  */
 async function grantsShowing(session, { file }) {
   const { grants, unreached } = await allGrants(session)
-  return { grants: grants.filter((grant) => !grant.ended && grant.shown?.some((attestation) => fileOf(attestation) === file)), unreached }
+  return {
+    grants: grants.filter((grant) => !grant.ended && grant.shown?.some((attestation) => fileOf(attestation) === file)),
+    unreached,
+  }
 }
 
 /**
@@ -81,8 +96,8 @@ async function grantsShowing(session, { file }) {
  */
 function needsNewerLinks(grant, links) {
   const newer = presentLinks(grant, links)
-if (grant.status !== 'live' || !newer || !grant.shown) return false
-return grant.shown.some((old, i) => old.content.exp < grant.content.exp && old.text !== newer[i])
+  if (grant.status !== 'live' || !newer || !grant.shown) return false
+  return grant.shown.some((old, i) => old.content.exp < grant.content.exp && old.text !== newer[i])
 }
 
 /**
@@ -94,21 +109,25 @@ return grant.shown.some((old, i) => old.content.exp < grant.content.exp && old.t
  */
 function offerUpdate(session, link, links, grants) {
   const outdated = grants.filter((grant) => needsNewerLinks(grant, links))
-if (outdated.length === 0) return undefined
+  if (outdated.length === 0) return undefined
+
   const update = async () => {
     const signer = await session.grantSigner()
     await session.exclusive('grant', async () => {
-// Listed again, so that a second attempt skips what is done.
-const current = await grantsShowing(session, link)
-for (const grant of current.grants) {
-        if (outdated.some(({ name }) => name === grant.name))
+      // Listed again, so that a second attempt skips what is done.
+      const current = await grantsShowing(session, link)
+      for (const grant of current.grants) {
+        if (outdated.some(({ name }) => name === grant.name)) {
           await succeed(session, grant, signer, { links: presentLinks(grant, links) })
-}
+        }
+      }
     })
+
     toast(t('link.updated'))
     await redraw()
   }
-return [
+
+  return [
     notice('info', t('link.behind', { count: outdated.length })),
     actions(button(t('link.update'), update, { kind: 'primary' })),
   ]

@@ -25,18 +25,21 @@ export const currencyTotals = (part) => [part.sums.map(totalsCard), part.notes.m
 
 /** @param {Part['sums'][number]} options */
 function totalsCard({ currency, count, from, to, received, spent, confirmed }) {
-const period = h('div', null, t('import.span', { from: dayText(from), to: dayText(to) }))
-return card(facts([[currency, h('div', null, t('count.transaction', { count }), period)],
-    [t('import.fact.in'), money(received, currency)],
-    [t('import.fact.out'), money(spent, currency)],
-    [t('import.fact.balance'), t(confirmed ? 'import.confirmed' : 'import.unconfirmed')],
-]))
+  const period = h('div', null, t('import.span', { from: dayText(from), to: dayText(to) }))
+  return card(
+    facts([
+      [currency, h('div', null, t('count.transaction', { count }), period)],
+      [t('import.fact.in'), money(received, currency)],
+      [t('import.fact.out'), money(spent, currency)],
+      [t('import.fact.balance'), t(confirmed ? 'import.confirmed' : 'import.unconfirmed')],
+    ]),
+  )
 }
 
 /** @param {Part['notes'][number]} options */
 function importerNote({ kind, file, row, text = '' }) {
-    const message = t(`import.note.${kind}`, { at: row, file, text })
-    return ['gap', 'encoding', 'sheets', 'currency'].includes(kind) ? notice('warning', message) : note(message)
+  const message = t(`import.note.${kind}`, { at: row, file, text })
+  return ['gap', 'encoding', 'sheets', 'currency'].includes(kind) ? notice('warning', message) : note(message)
 }
 
 /**
@@ -45,9 +48,10 @@ function importerNote({ kind, file, row, text = '' }) {
  */
 export function doubtLocation({ kind, file, row, text, count = 1 }) {
   return joinWithDots(
-  t('import.row', { at: row, file }),
-  ['row', 'balance', 'currency', 'undated'].includes(kind) && text,
-  count > 1 && t('import.row.alike', { count: count - 1 }))
+    t('import.row', { at: row, file }),
+    ['row', 'balance', 'currency', 'undated'].includes(kind) && text,
+    count > 1 && t('import.row.alike', { count: count - 1 }),
+  )
 }
 
 /**
@@ -56,14 +60,16 @@ export function doubtLocation({ kind, file, row, text, count = 1 }) {
  */
 export function assumptionWarnings({ questions }) {
   const unanswered = (questions?.doubts ?? []).filter(({ optional, answer }) => optional && !answer)
-  return unanswered.map((doubt) => notice('warning', t(`import.assumed.${doubt.assumed}`), h('div', null, doubtLocation(doubt))))
+  return unanswered.map((doubt) =>
+    notice('warning', t(`import.assumed.${doubt.assumed}`), h('div', null, doubtLocation(doubt))),
+  )
 }
 
 /** @param {Part} part */
 export function largestPayments(part) {
   const payments = part.sums.flatMap((sum) => sum.largest)
-if (payments.length === 0) return undefined
-return [note(t('import.largest')), list(payments.map((record) => recordRow(part.shape, record)))]
+  if (payments.length === 0) return undefined
+  return [note(t('import.largest')), list(payments.map((record) => recordRow(part.shape, record)))]
 }
 
 /**
@@ -72,13 +78,13 @@ return [note(t('import.largest')), list(payments.map((record) => recordRow(part.
  */
 export async function overlapWarnings({ alike = 0, near = 0, lacking = [] }) {
   return [
-  alike > 0 && notice('warning', t('import.alike', { count: alike }), ' ', t('import.alike.note')),
-  near > 0 && notice('warning', t('import.near', { count: near })),
-  lacking.length > 0 && [
-    notice('warning', t('import.lacking', { count: lacking.length }), ' ', t('import.lacking.note')),
-    await pagedList(lacking, (batch) => batch.map((record) => recordRow('transaction', record))),
-  ],
-]
+    alike > 0 && notice('warning', t('import.alike', { count: alike }), ' ', t('import.alike.note')),
+    near > 0 && notice('warning', t('import.near', { count: near })),
+    lacking.length > 0 && [
+      notice('warning', t('import.lacking', { count: lacking.length }), ' ', t('import.lacking.note')),
+      await pagedList(lacking, (batch) => batch.map((record) => recordRow('transaction', record))),
+    ],
+  ]
 }
 
 /**
@@ -90,7 +96,7 @@ export async function overlapWarnings({ alike = 0, near = 0, lacking = [] }) {
 export async function undoImport(session, entry, showProgress) {
   const question = { title: t('import.undo.title'), body: t('import.undo.body'), yes: t('import.undo'), danger: true }
   const confirmed = await confirm(question)
-if (!confirmed) return false
+  if (!confirmed) return false
 
   const count = await takeBack(session, entry, { onProgress: (at, of) => showProgress(t('file.progress', { at, of })) })
   toast(t('import.undone', { count }))

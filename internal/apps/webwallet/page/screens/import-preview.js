@@ -27,7 +27,10 @@ export const startOverButton = () => button(t('import.other'), redraw, { kind: '
  * @param {Part} part
  */
 export function sampleRecords({ shape, months }) {
-  const first = [...months.values()].slice(0, sampleSize).flatMap((records) => records.slice(0, sampleSize)).slice(0, sampleSize)
+  const first = [...months.values()]
+    .slice(0, sampleSize)
+    .flatMap((records) => records.slice(0, sampleSize))
+    .slice(0, sampleSize)
   return first.length > 0 ? list(first.map((record) => recordRow(shape, record))) : note(t('import.nothing'))
 }
 
@@ -39,31 +42,42 @@ export function sampleRecords({ shape, months }) {
 export async function previewScreen(flow, found, plan) {
   const { session, next } = flow
   const { parts, ignored } = found
-const hasQuestions = parts.some((part) => part.questions)
-const changeButton = hasQuestions ? actions(button(t('import.change'), () => flow.ask(found))) : undefined
+  const hasQuestions = parts.some((part) => part.questions)
+  const changeButton = hasQuestions ? actions(button(t('import.change'), () => flow.ask(found))) : undefined
   const corrections = await Promise.all(parts.map((part) => correctionButtons(flow, found, part, plan)))
   const summaries = await Promise.all(parts.map((part, i) => partSummary(part, corrections[i], plan.counts.get(part))))
-const ignoredFiles = await ignoredFileList(ignored)
+  const ignoredFiles = await ignoredFileList(ignored)
 
   const head = { title: t('import.found'), lead: t('import.found.lead') }
   if (plan.count === 0) {
-    return page(head, summaries, ignoredFiles, changeButton, notice('info', t('import.noneNew')),
-      actions(next && link(t('import.return'), next, { kind: 'primary' }), startOverButton()))
+    return page(
+      head,
+      summaries,
+      ignoredFiles,
+      changeButton,
+      notice('info', t('import.noneNew')),
+      actions(next && link(t('import.return'), next, { kind: 'primary' }), startOverButton()),
+    )
   }
 
   const readers = await plan.readers()
-const needsVault = session.strands.length === 0
-const vaultFields = needsVault ? stack(await vaultChoice(session, t('import.vault'))) : undefined
-  return page(head, summaries, ignoredFiles,
+  const needsVault = session.strands.length === 0
+  const vaultFields = needsVault ? stack(await vaultChoice(session, t('import.vault'))) : undefined
+
+  return page(
+    head,
+    summaries,
+    ignoredFiles,
     readers.length > 0 && notice('warning', t('import.readers', { companies: listOf(readers), count: readers.length })),
-    storeForm(flow, parts, plan, vaultFields, changeButton, corrections.flatMap(Object.values)))
+    storeForm(flow, parts, plan, vaultFields, changeButton, corrections.flatMap(Object.values)),
+  )
 }
 
 /** @param {string[]} names */
 async function ignoredFileList(names) {
-if (names.length === 0) return undefined
-const rows = await pagedList(names, (batch) => batch.map((title) => row({ title })))
-return collapsible(t('import.ignored', { count: names.length }), rows)
+  if (names.length === 0) return undefined
+  const rows = await pagedList(names, (batch) => batch.map((title) => row({ title })))
+  return collapsible(t('import.ignored', { count: names.length }), rows)
 }
 
 /**
@@ -74,29 +88,35 @@ return collapsible(t('import.ignored', { count: names.length }), rows)
  * @param {Import} plan
  */
 async function correctionButtons(flow, found, part, plan) {
-const key = part.questions?.key ?? ''
-const sign = part.questions?.answers.sign
-const earlierImports = await plan.earlier(part)
-/** @param {ShowProgress} showProgress */
-async function refresh(showProgress) {
-const reread = await flow.read(flow.signal, showProgress)
-await flow.preview(reread, flow.signal, showProgress)
-}
-/** @param {ShowProgress} showProgress */
-function flipSign(showProgress) {
+  const key = part.questions?.key ?? ''
+  const sign = part.questions?.answers.sign
+  const earlierImports = await plan.earlier(part)
+
+  /** @param {ShowProgress} showProgress */
+  async function refresh(showProgress) {
+    const reread = await flow.read(flow.signal, showProgress)
+    await flow.preview(reread, flow.signal, showProgress)
+  }
+
+  /** @param {ShowProgress} showProgress */
+  function flipSign(showProgress) {
     flow.answers[key] = { ...flow.answers[key], sign: sign === 'spent' ? 'received' : 'spent' }
-return refresh(showProgress)
-}
-const undoButtons = earlierImports.map((entry) => button(t('import.undo.dated', { time: dateTime(entry.time) }), async (showProgress) => {
-const undone = await undoImport(flow.session, entry, showProgress)
-if (undone) await refresh(showProgress)
-}))
-const hasAssumptions = assumptionWarnings(part).length > 0
-return {
-flipSign: sign === undefined ? undefined : actions(button(t('import.turn'), flipSign)),
-review: hasAssumptions ? actions(button(t('import.assumed.change'), () => flow.ask(found))) : undefined,
-undoEarlier: undoButtons.length > 0 ? actions(undoButtons) : undefined,
-}
+    return refresh(showProgress)
+  }
+
+  const undoButtons = earlierImports.map((entry) =>
+    button(t('import.undo.dated', { time: dateTime(entry.time) }), async (showProgress) => {
+      const undone = await undoImport(flow.session, entry, showProgress)
+      if (undone) await refresh(showProgress)
+    }),
+  )
+  const hasAssumptions = assumptionWarnings(part).length > 0
+
+  return {
+    flipSign: sign === undefined ? undefined : actions(button(t('import.turn'), flipSign)),
+    review: hasAssumptions ? actions(button(t('import.assumed.change'), () => flow.ask(found))) : undefined,
+    undoEarlier: undoButtons.length > 0 ? actions(undoButtons) : undefined,
+  }
 }
 
 /**
@@ -105,8 +125,12 @@ undoEarlier: undoButtons.length > 0 ? actions(undoButtons) : undefined,
  */
 function formatText({ profile, dateOrder, decimal, sign, currency }) {
   return joinWithDots(
-  profile && t('import.as.profile', { profile }), dateOrder && t(`import.q.dateOrder.${dateOrder}`),
-  decimal && (decimal === '.' ? '1,234.56' : '1.234,56'), sign && t(`import.as.${sign}`), currency)
+    profile && t('import.as.profile', { profile }),
+    dateOrder && t(`import.q.dateOrder.${dateOrder}`),
+    decimal && (decimal === '.' ? '1,234.56' : '1.234,56'),
+    sign && t(`import.as.${sign}`),
+    currency,
+  )
 }
 
 /**
@@ -114,17 +138,26 @@ function formatText({ profile, dateOrder, decimal, sign, currency }) {
  * @param {Awaited<ReturnType<typeof correctionButtons>>} buttons
  * @param {{ fresh?: number } & Parameters<typeof overlapWarnings>[0]} [counts]
  */
-async function partSummary(part, buttons, { fresh = 0, ...counts } = {}) { 
-const { shape, source, count, unread } = part
-let examples = largestPayments(part)
-if (!examples && count > 0) examples = [note(t('import.sample')), sampleRecords(part)]
+async function partSummary(part, buttons, { fresh = 0, ...counts } = {}) {
+  const { shape, source, count, unread } = part
+  let examples = largestPayments(part)
+  if (!examples && count > 0) examples = [note(t('import.sample')), sampleRecords(part)]
 
-  return section(joinWithDots(t(`shapes.${shape}`), sourceName(source), shape === 'transaction' && listOf(part.files)),
-card(partFacts(part, fresh), note(t(`import.never.${shape}`)), await monthList(part)),
-currencyTotals(part), buttons.flipSign, assumptionWarnings(part), buttons.review, examples, await overlapWarnings(counts), buttons.undoEarlier,
+  return section(
+    joinWithDots(t(`shapes.${shape}`), sourceName(source), shape === 'transaction' && listOf(part.files)),
+    card(partFacts(part, fresh), note(t(`import.never.${shape}`)), await monthList(part)),
+    currencyTotals(part),
+    buttons.flipSign,
+    assumptionWarnings(part),
+    buttons.review,
+    examples,
+    await overlapWarnings(counts),
+    buttons.undoEarlier,
     unread.length > 0 && [
       notice('warning', t('import.unread', { count: unread.length }), ' ', t('import.unread.note')),
-await pagedList(unread, (batch) => batch.map(unreadRow))])
+      await pagedList(unread, (batch) => batch.map(unreadRow)),
+    ],
+  )
 }
 
 /**
@@ -132,25 +165,28 @@ await pagedList(unread, (batch) => batch.map(unreadRow))])
  * @param {number} fresh how many of its records are not stored yet
  */
 function partFacts(part, fresh) {
-const { shape, count, months, leftOut } = part
-const leftOutLines = leftOut.map(({ reason, count }) => {
-          const why = shape === 'transaction' && reason === 'cancelled' ? 'unbooked' : reason
-const key = hasText(`import.left.${why}`) ? `import.left.${why}` : 'import.left.other'
-return h('div', null, t(key, { count }))
-})
-return facts([[t('import.fact.found'), t(`count.${shape}`, { count })], [t('import.fact.months'), periodText([...months.keys()])],
-        [t('import.fact.new'), t(fresh < count ? 'import.new.some' : 'import.new.all', { fresh, old: count - fresh })],
-        [t('import.fact.readAs'), formatText(part.questions?.answers ?? {})],
-[t('import.fact.leftOut'), leftOutLines.length > 0 && leftOutLines]])
+  const { shape, count, months, leftOut } = part
+  const leftOutLines = leftOut.map(({ reason, count }) => {
+    const why = shape === 'transaction' && reason === 'cancelled' ? 'unbooked' : reason
+    const key = hasText(`import.left.${why}`) ? `import.left.${why}` : 'import.left.other'
+    return h('div', null, t(key, { count }))
+  })
+  return facts([
+    [t('import.fact.found'), t(`count.${shape}`, { count })],
+    [t('import.fact.months'), periodText([...months.keys()])],
+    [t('import.fact.new'), t(fresh < count ? 'import.new.some' : 'import.new.all', { fresh, old: count - fresh })],
+    [t('import.fact.readAs'), formatText(part.questions?.answers ?? {})],
+    [t('import.fact.leftOut'), leftOutLines.length > 0 && leftOutLines],
+  ])
 }
 
 /** @param {string[]} months */
 function periodText(months) {
-const first = months[0]
-const last = months.at(-1)
-if (!first || !last) return undefined
-if (first === last) return monthName(first)
-return t('import.span', { from: monthName(first), to: monthName(last) })
+  const first = months[0]
+  const last = months.at(-1)
+  if (!first || !last) return undefined
+  if (first === last) return monthName(first)
+  return t('import.span', { from: monthName(first), to: monthName(last) })
 }
 
 /**
@@ -158,9 +194,13 @@ return t('import.span', { from: monthName(first), to: monthName(last) })
  * @param {Part} part
  */
 async function monthList({ shape, months }) {
-if (months.size <= 1) return undefined
-const rows = await pagedList([...months], (batch) => batch.map(([month, records]) => row({ title: monthName(month), detail: t(`count.${shape}`, { count: records.length }) })))
-return collapsible(t('import.months'), rows)
+  if (months.size <= 1) return undefined
+  const rows = await pagedList([...months], (batch) =>
+    batch.map(([month, records]) =>
+      row({ title: monthName(month), detail: t(`count.${shape}`, { count: records.length }) }),
+    ),
+  )
+  return collapsible(t('import.months'), rows)
 }
 
 /**
@@ -168,8 +208,11 @@ return collapsible(t('import.months'), rows)
  * @param {Part['unread'][number]} options
  */
 function unreadRow({ file, row: rowNumber, reason, value, amount }) {
-const key = hasText(`import.unread.${reason}`) ? `import.unread.${reason}` : 'import.unread.syntax'
-return row({ title: t('import.row', { at: rowNumber, file }), detail: joinWithDots(t(key), value, amount !== value && amount) })
+  const key = hasText(`import.unread.${reason}`) ? `import.unread.${reason}` : 'import.unread.syntax'
+  return row({
+    title: t('import.row', { at: rowNumber, file }),
+    detail: joinWithDots(t(key), value, amount !== value && amount),
+  })
 }
 
 /**
@@ -185,13 +228,15 @@ function storeForm({ session, signal, next }, parts, plan, vaultFields, changeBu
   const stop = stoppable(signal, t('import.stop'))
   const status = h('div', { role: 'status', hidden: true })
   const bar = h('progress', { max: plan.count, value: 0, hidden: true, 'aria-label': t('import.title') })
+
   /**
    * @param {FormData} data
    * @param {ShowProgress} showProgress
    */
-const store = async (data, showProgress) => {
+  const store = async (data, showProgress) => {
     const home = vaultFields ? chosenHome(data) : undefined
     const progress = () => ({ at: plan.stored, of: plan.count })
+
     const onProgress = () => {
       bar.value = plan.stored
       showProgress(t('import.storing', progress()))
@@ -213,8 +258,15 @@ const store = async (data, showProgress) => {
       if (vaultFields) vaultFields.hidden = session.strands.length > 0
     }
   }
-  return form({ text: t('import.store', { count: plan.count }), beside: [stop.button, startOverButton()] }, store,
-    changeButton, vaultFields, status, bar)
+
+  return form(
+    { text: t('import.store', { count: plan.count }), beside: [stop.button, startOverButton()] },
+    store,
+    changeButton,
+    vaultFields,
+    status,
+    bar,
+  )
 }
 
 /**
@@ -223,7 +275,12 @@ const store = async (data, showProgress) => {
  * @param {string} next the route to return to, or ''
  */
 function donePage(parts, plan, next) {
-const firstNewPart = parts.find((part) => plan.counts.get(part)?.fresh)
-const onward = next ? link(t('import.return'), next, { kind: 'primary' }) : link(t('import.see'), `#/records/${firstNewPart?.shape}`, { kind: 'primary' })
-return page({ title: t('import.done', { count: plan.count }), lead: t('import.done.lead') }, actions(onward, button(t('import.more'), redraw)))
+  const firstNewPart = parts.find((part) => plan.counts.get(part)?.fresh)
+  const onward = next
+    ? link(t('import.return'), next, { kind: 'primary' })
+    : link(t('import.see'), `#/records/${firstNewPart?.shape}`, { kind: 'primary' })
+  return page(
+    { title: t('import.done', { count: plan.count }), lead: t('import.done.lead') },
+    actions(onward, button(t('import.more'), redraw)),
+  )
 }

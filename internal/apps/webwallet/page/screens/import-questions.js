@@ -20,7 +20,20 @@ import { sampleRecords, startOverButton } from './import-preview.js'
  * What a column of a bank's CSV file can hold.
  * @type {(keyof Columns)[]}
  */
-const roles = ['date', 'amount', 'debit', 'credit', 'direction', 'name', 'payer', 'text', 'currency', 'valueDate', 'status', 'fee']
+const roles = [
+  'date',
+  'amount',
+  'debit',
+  'credit',
+  'direction',
+  'name',
+  'payer',
+  'text',
+  'currency',
+  'valueDate',
+  'status',
+  'fee',
+]
 
 /**
  * The unanswered questions. For a card statement the sign of amounts is asked, although the importer has a guess.
@@ -28,9 +41,9 @@ const roles = ['date', 'amount', 'debit', 'credit', 'direction', 'name', 'payer'
  * @returns {string[]}
  */
 function openQuestions({ questions, notes }) {
-const open = questions?.open ?? []
-const isCardStatement = notes.some(({ kind }) => kind === 'card')
-return isCardStatement ? [...open, 'sign'] : open
+  const open = questions?.open ?? []
+  const isCardStatement = notes.some(({ kind }) => kind === 'card')
+  return isCardStatement ? [...open, 'sign'] : open
 }
 
 /**
@@ -38,8 +51,8 @@ return isCardStatement ? [...open, 'sign'] : open
  * @param {Part} part
  */
 export function needsAnswers(part) {
-const doubts = part.questions?.doubts ?? []
-return openQuestions(part).length > 0 || doubts.some(({ answer, optional }) => !answer && !optional)
+  const doubts = part.questions?.doubts ?? []
+  return openQuestions(part).length > 0 || doubts.some(({ answer, optional }) => !answer && !optional)
 }
 
 /**
@@ -50,7 +63,7 @@ export function questionScreen(flow, found) {
   const body = stack()
   const failure = h('div', { role: 'alert', hidden: true })
   let reading = new AbortController()
-let lastRead = Promise.resolve(true) // resolves to whether `found` reflects the latest answers
+  let lastRead = Promise.resolve(true) // resolves to whether `found` reflects the latest answers
 
   /**
    * @param {string} key
@@ -62,56 +75,63 @@ let lastRead = Promise.resolve(true) // resolves to whether `found` reflects the
     body.parentElement?.querySelector('.error')?.remove()
 
     reading.abort()
-reading = new AbortController()
-lastRead = reread(AbortSignal.any([flow.signal, reading.signal]))
-}
-/** @param {AbortSignal} signal */
-async function reread(signal) {
-let latest
-try {
-latest = await flow.read(signal)
-} catch (error) {
+    reading = new AbortController()
+    lastRead = reread(AbortSignal.any([flow.signal, reading.signal]))
+  }
+
+  /** @param {AbortSignal} signal */
+  async function reread(signal) {
+    let latest
+    try {
+      latest = await flow.read(signal)
+    } catch (error) {
       if (signal.aborted) return false
       replace(failure, notice('danger', explain(error)))
-failure.hidden = false
-return false
-}
-      if (signal.aborted) return false
+      failure.hidden = false
+      return false
+    }
 
-found = latest
-draw()
-failure.hidden = true
-return true
-}
-/** Redraws the questions, and keeps the focus and what is expanded. */
+    if (signal.aborted) return false
+
+    found = latest
+    draw()
+    failure.hidden = true
+    return true
+  }
+
+  /** Redraws the questions, and keeps the focus and what is expanded. */
   const draw = () => {
     const focusedId = document.activeElement?.id
     const wasOpen = [...body.querySelectorAll('details')].map((details) => details.open)
 
-const sections = found.parts.map((part, i) => {
+    const sections = found.parts.map((part, i) => {
       const { questions } = part
-if (!questions) return undefined
-const fields = questionFields(part, questions, `import-${i}`, (changes) => onChange(questions.key, changes))
-return section(listOf(part.files), fields, resultPreview(part, questions))
-})
-replace(body, sections)
+      if (!questions) return undefined
+      const fields = questionFields(part, questions, `import-${i}`, (changes) => onChange(questions.key, changes))
+      return section(listOf(part.files), fields, resultPreview(part, questions))
+    })
+    replace(body, sections)
 
-for (const [i, details] of body.querySelectorAll('details').entries()) details.open = wasOpen[i]
+    for (const [i, details] of body.querySelectorAll('details').entries()) details.open = wasOpen[i]
     if (focusedId) document.getElementById(focusedId)?.focus({ preventScroll: true })
   }
+
   /**
    * @param {FormData} _
    * @param {ShowProgress} showProgress
    */
-const submit = async (_, showProgress) => {
-const isCurrent = await lastRead
-if (!isCurrent) return
+  const submit = async (_, showProgress) => {
+    const isCurrent = await lastRead
+    if (!isCurrent) return
     if (found.parts.some(needsAnswers)) throw new Problem('error.import.open')
     await flow.preview(found, flow.signal, showProgress)
   }
-draw()
-  return page({ title: t('import.ask'), lead: t('import.ask.lead') },
-    form({ text: t('continue'), beside: [startOverButton()] }, submit, body, failure))
+
+  draw()
+  return page(
+    { title: t('import.ask'), lead: t('import.ask.lead') },
+    form({ text: t('continue'), beside: [startOverButton()] }, submit, body, failure),
+  )
 }
 
 /**
@@ -121,43 +141,61 @@ draw()
  * @param {OnChange} onChange
  */
 function questionFields(part, questions, idPrefix, onChange) {
-const { answers, profiles = [], doubts = [], date, amount } = questions
-const open = openQuestions(part)
-/**
- * The field for a question, if it is open or has been answered.
- * @param {Exclude<keyof Answers, 'columns' | 'settled'>} name
- * @param {() => { value: string, label: string }[]} makeOptions
- * @param {string} [example]
- */
-function question(name, makeOptions, example) {
-const isUnanswered = open.includes(name)
-if (!isUnanswered && answers[name] === undefined) return undefined
+  const { answers, profiles = [], doubts = [], date, amount } = questions
+  const open = openQuestions(part)
 
-const options = makeOptions()
-if (isUnanswered) options.unshift({ value: '', label: t('form.choose') })
-const input = select(options, { id: `${idPrefix}-${name}`, value: isUnanswered ? '' : answers[name],
-        onchange: ({ target }) => onChange({ [name]: target.value || undefined }),
-})
-return field({ label: t(`import.q.${name}`), hint: example && t('import.q.example', { example }) }, input)
-}
-/**
- * @param {string} name
- * @param {string[]} choices
- */
-const translated = (name, choices) => choices.map((value) => ({ value, label: t(`import.q.${name}.${value}`) }))
-const decimalOptions = () => [{ value: '.', label: '1,234.56' }, { value: ',', label: '1.234,56' }]
-const isNegative = /[-−–(]/.test(amount ?? '')
+  /**
+   * The field for a question, if it is open or has been answered.
+   * @param {Exclude<keyof Answers, 'columns' | 'settled'>} name
+   * @param {() => { value: string, label: string }[]} makeOptions
+   * @param {string} [example]
+   */
+  function question(name, makeOptions, example) {
+    const isUnanswered = open.includes(name)
+    if (!isUnanswered && answers[name] === undefined) return undefined
+
+    const options = makeOptions()
+    if (isUnanswered) options.unshift({ value: '', label: t('form.choose') })
+    const input = select(options, {
+      id: `${idPrefix}-${name}`,
+      value: isUnanswered ? '' : answers[name],
+      onchange: ({ target }) => onChange({ [name]: target.value || undefined }),
+    })
+    return field({ label: t(`import.q.${name}`), hint: example && t('import.q.example', { example }) }, input)
+  }
+
+  /**
+   * @param {string} name
+   * @param {string[]} choices
+   */
+  const translated = (name, choices) => choices.map((value) => ({ value, label: t(`import.q.${name}.${value}`) }))
+
+  const decimalOptions = () => [
+    { value: '.', label: '1,234.56' },
+    { value: ',', label: '1.234,56' },
+  ]
+
+  const isNegative = /[-−–(]/.test(amount ?? '')
+
   return [
     columnFields(questions, idPrefix, onChange),
     question('profile', () => profiles.map((value) => ({ value, label: value }))),
-question('dateOrder', () => translated('dateOrder', ['dmy', 'mdy', 'ymd']), date), question('decimal', decimalOptions, amount),
-question('sign', () => translated('sign', ['received', 'spent']), isNegative ? undefined : amount),
+    question('dateOrder', () => translated('dateOrder', ['dmy', 'mdy', 'ymd']), date),
+    question('decimal', decimalOptions, amount),
+    question('sign', () => translated('sign', ['received', 'spent']), isNegative ? undefined : amount),
     question('currency', () => currencyOptions(answers.currency)),
     doubts.map((doubt, i) => doubtField(doubt, `${idPrefix}-doubt-${i}`, onChange)),
-    part.shape === 'transaction' && field({ label: t('import.q.account'), hint: t('import.q.account.hint') }, h('input', {
-      id: `${idPrefix}-account`, value: answers.account, maxlength: 24, autocomplete: 'off',
-      onchange: ({ target }) => onChange({ account: slugOf(target.value) || undefined }),
-    })),
+    part.shape === 'transaction' &&
+      field(
+        { label: t('import.q.account'), hint: t('import.q.account.hint') },
+        h('input', {
+          id: `${idPrefix}-account`,
+          value: answers.account,
+          maxlength: 24,
+          autocomplete: 'off',
+          onchange: ({ target }) => onChange({ account: slugOf(target.value) || undefined }),
+        }),
+      ),
   ]
 }
 
@@ -173,17 +211,18 @@ function doubtField(doubt, id, onChange) {
   if (!optional) options.unshift({ value: '', label: t('form.choose') })
 
   const value = answer ?? (optional ? assumed : '')
-  return field({ label: t(`import.doubt.${kind}`, { text, currency }), hint: doubtLocation(doubt) },
-    select(options, { id, value, onchange: ({ target }) => onChange({ settled: { [doubt.id]: target.value } }) }))
+  return field(
+    { label: t(`import.doubt.${kind}`, { text, currency }), hint: doubtLocation(doubt) },
+    select(options, { id, value, onchange: ({ target }) => onChange({ settled: { [doubt.id]: target.value } }) }),
+  )
 }
 
 /** @param {string} [chosen] */
 function currencyOptions(chosen) {
   const names = new Intl.DisplayNames(locale(), { type: 'currency' })
-const codes = new Set(Intl.supportedValuesOf('currency'))
-if (chosen) codes.add(chosen)
-return [...codes].sort()
-    .map((value) => ({ value, label: joinWithDots(value, names.of(value)) }))
+  const codes = new Set(Intl.supportedValuesOf('currency'))
+  if (chosen) codes.add(chosen)
+  return [...codes].sort().map((value) => ({ value, label: joinWithDots(value, names.of(value)) }))
 }
 
 /**
@@ -192,33 +231,57 @@ return [...codes].sort()
  * @param {string} idPrefix
  * @param {OnChange} onChange
  */
-function columnFields(questions, idPrefix, onChange) { 
-const { header, rows = [], words: wordColumns = {}, open } = questions
-const chosen = questions.answers.columns ?? {}
+function columnFields(questions, idPrefix, onChange) {
+  const { header, rows = [], words: wordColumns = {}, open } = questions
+  const chosen = questions.answers.columns ?? {}
   if (!header) return undefined
+
   /** @param {number} index */
-const samples = (index) => rows.map((row) => row[index]?.trim().slice(0, 40)).filter(Boolean).slice(0, 3)
+  const samples = (index) =>
+    rows
+      .map((row) => row[index]?.trim().slice(0, 40))
+      .filter(Boolean)
+      .slice(0, 3)
+
   /** @param {number} index */
-const nameOf = (index) => header[index].slice(0, 40) || t('import.column.number', { at: index + 1 })
-  const options = [{ value: '', label: t('import.column.none') }, ...header.map((_, index) =>
-    ({ value: String(index), label: joinWithDots(nameOf(index), samples(index)[0]) }))]
+  const nameOf = (index) => header[index].slice(0, 40) || t('import.column.number', { at: index + 1 })
+  const options = [
+    { value: '', label: t('import.column.none') },
+    ...header.map((_, index) => ({ value: String(index), label: joinWithDots(nameOf(index), samples(index)[0]) })),
+  ]
+
   /** @param {keyof Columns} role */
-const roleField = (role) => {
+  const roleField = (role) => {
     const index = chosen[role]
-// A text can be joined from several columns. The hint names the others.
-    const others = (wordColumns[/** @type {keyof typeof wordColumns} */ (role)] ?? []).filter((column) => column !== index)
-    const hint = joinWithDots(...samples(index ?? -1), ...others.map((column) => t('import.column.also', { name: nameOf(column) })))
-    return field({ label: t(`import.column.${role}`), hint: hint || undefined },
-select(options, { id: `${idPrefix}-column-${role}`, value: String(index ?? ''), onchange: ({ target }) => onChange({ columns: withColumn(chosen, role, target.value) }) }))
+    // A text can be joined from several columns. The hint names the others.
+    const others = (wordColumns[/** @type {keyof typeof wordColumns} */ (role)] ?? []).filter(
+      (column) => column !== index,
+    )
+    const hint = joinWithDots(
+      ...samples(index ?? -1),
+      ...others.map((column) => t('import.column.also', { name: nameOf(column) })),
+    )
+
+    return field(
+      { label: t(`import.column.${role}`), hint: hint || undefined },
+      select(options, {
+        id: `${idPrefix}-column-${role}`,
+        value: String(index ?? ''),
+        onchange: ({ target }) => onChange({ columns: withColumn(chosen, role, target.value) }),
+      }),
+    )
   }
+
   const hasSplitAmounts = chosen.debit !== undefined || chosen.credit !== undefined
   const usual = ['date', 'name', 'text', ...(hasSplitAmounts ? ['debit', 'credit'] : ['amount'])]
-  const visibleRoles = roles.filter((role) => usual.includes(role) || chosen[role] !== undefined || (role === 'payer' && wordColumns.payer))
+  const visibleRoles = roles.filter(
+    (role) => usual.includes(role) || chosen[role] !== undefined || (role === 'payer' && wordColumns.payer),
+  )
+
   return [
     open.includes('columns') && notice('warning', t('import.column.missing')),
     visibleRoles.map(roleField),
-    collapsible(t('import.column.more'),
-      stack(roles.filter((role) => !visibleRoles.includes(role)).map(roleField))),
+    collapsible(t('import.column.more'), stack(roles.filter((role) => !visibleRoles.includes(role)).map(roleField))),
   ]
 }
 
@@ -230,14 +293,15 @@ select(options, { id: `${idPrefix}-column-${role}`, value: String(index ?? ''), 
  * @returns {Columns}
  */
 function withColumn(chosen, role, value) {
-      const next = { ...chosen, [role]: value ? Number(value) : undefined }
-      // A file has one column of amounts, or one for each direction.
-if (value && role === 'amount') {
-next.debit = undefined
-next.credit = undefined
-}
-      if (value && ['debit', 'credit'].includes(role)) next.amount = undefined
-return JSON.parse(JSON.stringify(next)) // drops the undefined members
+  const next = { ...chosen, [role]: value ? Number(value) : undefined }
+  // A file has one column of amounts, or one for each direction.
+  if (value && role === 'amount') {
+    next.debit = undefined
+    next.credit = undefined
+  }
+
+  if (value && ['debit', 'credit'].includes(role)) next.amount = undefined
+  return JSON.parse(JSON.stringify(next)) // drops the undefined members
 }
 
 /**
@@ -247,9 +311,12 @@ return JSON.parse(JSON.stringify(next)) // drops the undefined members
  */
 function resultPreview(part, { open }) {
   return [
-  h('h3', null, t('import.result')),
-  h('div', { role: 'status', class: 'stack' },
-    open.length > 0 ? note(t('import.result.open')) : [sampleRecords(part), currencyTotals(part)],
-    part.unread.length > 0 && notice('warning', t('import.unread', { count: part.unread.length }))),
-]
+    h('h3', null, t('import.result')),
+    h(
+      'div',
+      { role: 'status', class: 'stack' },
+      open.length > 0 ? note(t('import.result.open')) : [sampleRecords(part), currencyTotals(part)],
+      part.unread.length > 0 && notice('warning', t('import.unread', { count: part.unread.length })),
+    ),
+  ]
 }

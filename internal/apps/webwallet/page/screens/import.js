@@ -35,10 +35,11 @@ import { needsAnswers, questionScreen } from './import-questions.js'
  * @property {string} next the route to go on at, or ''
  * @property {Record<string, Answers>} answers for these files
  * @property {Record<string, Answers>} remembered from earlier imports
- * @property {(signal: AbortSignal, showProgress?: ShowProgress) => Promise<Found>} read reads her files with the present answers
+ * @property {(signal: AbortSignal, showProgress?: ShowProgress) => Promise<Found>} read reads her files with the
+ *   present answers
  * @property {(found: Found) => void} ask shows the questions
- * @property {(found: Found, signal: AbortSignal, showProgress: ShowProgress) => Promise<void>} preview remembers the answers, and shows
- *   the preview
+ * @property {(found: Found, signal: AbortSignal, showProgress: ShowProgress) => Promise<void>} preview remembers the
+ *   answers, and shows the preview
  */
 
 /** @param {Context} context */
@@ -46,38 +47,56 @@ export default function importScreen({ session, signal, params: [returnTo] }) {
   const next = returnTo.startsWith('#') ? returnTo : ''
   const unfinished = session.steps.get('import')
   const stop = stoppable(signal, t('import.stop'))
+
   /**
    * @param {FormData} data
    * @param {ShowProgress} showProgress
    */
-const submit = async (data, showProgress) => {
+  const submit = async (data, showProgress) => {
     const files = /** @type {File[]} */ (data.getAll('files')).filter((file) => file.name)
     if (files.length === 0) throw new Problem('error.import.noFile')
     const flow = createFlow(session, files, next, signal)
     await stop.run((readSignal) => readAndContinue(flow, readSignal, showProgress))
   }
+
   const earlier = h('div', { class: 'stack', hidden: true })
   whenShown(signal, async () => {
-const content = await earlierImports(session).catch((error) => notice('warning', t('import.unlisted'), ' ', explain(error)))
-replaceOrHide(earlier, content)
-})
+    const content = await earlierImports(session).catch((error) =>
+      notice('warning', t('import.unlisted'), ' ', explain(error)),
+    )
+    replaceOrHide(earlier, content)
+  })
 
-// From the second import on, a recovery sheet is required.
-const hasImported = session.strands.some(({ strand }) => !['name', 'email', 'address', undefined].includes(shapeOf(strand.id)))
-const sheetPage = hasImported && !unfinished ? sheetRequiredPage({ session }, 'import', () => navigate(next || '#/data')) : undefined
-if (sheetPage) {
-sheetPage.append(earlier) // undoing an import needs no sheet
-return sheetPage
-}
-const directions = facts(['bank', 'amazon', 'spotify', 'netflix'].map((source) => [sourceName(source), h('span', { class: 'directions' }, t(`import.where.${source}`))]))
-const fileInput = h('input', { type: 'file', name: 'files', multiple: true })
-  return page({ title: t('import.title'), lead: t('import.lead'), back: next || '#/data' },
+  // From the second import on, a recovery sheet is required.
+  const hasImported = session.strands.some(
+    ({ strand }) => !['name', 'email', 'address', undefined].includes(shapeOf(strand.id)),
+  )
+  const sheetPage =
+    hasImported && !unfinished ? sheetRequiredPage({ session }, 'import', () => navigate(next || '#/data')) : undefined
+  if (sheetPage) {
+    sheetPage.append(earlier) // undoing an import needs no sheet
+    return sheetPage
+  }
+
+  const directions = facts(
+    ['bank', 'amazon', 'spotify', 'netflix'].map((source) => [
+      sourceName(source),
+      h('span', { class: 'directions' }, t(`import.where.${source}`)),
+    ]),
+  )
+  const fileInput = h('input', { type: 'file', name: 'files', multiple: true })
+
+  return page(
+    { title: t('import.title'), lead: t('import.lead'), back: next || '#/data' },
     unfinished && notice('info', t('import.unfinished')),
-    form({ text: t('import.read'), beside: [stop.button] }, submit,
-      field({ label: t('import.files'), hint: t('import.files.hint') },
-fileInput)), section(t('import.where'), card(directions),
-      note(t('import.where.note'))),
-    earlier)
+    form(
+      { text: t('import.read'), beside: [stop.button] },
+      submit,
+      field({ label: t('import.files'), hint: t('import.files.hint') }, fileInput),
+    ),
+    section(t('import.where'), card(directions), note(t('import.where.note'))),
+    earlier,
+  )
 }
 
 /**
@@ -91,7 +110,7 @@ export async function readAndContinue(flow, readSignal, showProgress) {
   const all = found.parts.flatMap(({ questions }) => questions ?? [])
   const guessed = all.filter(({ key, answers, bank }) => answers.columns && !bank && !flow.remembered[key]?.columns)
   // A guess of the columns counts as the holder's answer while she looks at it. It is remembered only when she goes on.
-for (const { key, answers } of guessed) flow.answers[key] = { columns: answers.columns }
+  for (const { key, answers } of guessed) flow.answers[key] = { columns: answers.columns }
 
   if (guessed.some(({ open }) => open.includes('columns'))) flow.ask(await flow.read(readSignal, showProgress))
   else if (guessed.length > 0 || found.parts.some(needsAnswers)) flow.ask(found)
@@ -107,7 +126,9 @@ for (const { key, answers } of guessed) flow.answers[key] = { columns: answers.c
 export function createFlow(session, files, next, signal) {
   /** @type {Flow} */
   const flow = {
-    session, signal, next,
+    session,
+    signal,
+    next,
     answers: {},
     remembered: session.store.get('import-answers') ?? {},
     async read(readSignal, showProgress) {
@@ -116,7 +137,7 @@ export function createFlow(session, files, next, signal) {
        * @param {number} done
        * @param {number} total
        */
-const onProgress = (done, total) =>
+      const onProgress = (done, total) =>
         showProgress?.(t('import.reading', { percent: Math.floor((100 * done) / (total || 1)) }))
       const { answers, remembered } = flow
       return readExport(files, { answers, remembered, signal: readSignal, onProgress }).catch(rethrowAsProblem)
@@ -130,9 +151,9 @@ const onProgress = (done, total) =>
        * @param {number} at
        * @param {number} of
        */
-const onProgress = (at, of) => showProgress(t('import.comparing', { at, of }))
-const plan = await Import.plan(session, found.parts, { signal: readSignal, onProgress })
-const screen = await previewScreen(flow, found, plan)
+      const onProgress = (at, of) => showProgress(t('import.comparing', { at, of }))
+      const plan = await Import.plan(session, found.parts, { signal: readSignal, onProgress })
+      const screen = await previewScreen(flow, found, plan)
       readSignal.throwIfAborted()
       show(screen)
     },
@@ -159,11 +180,13 @@ function rethrowAsProblem(error) {
 /** @param {Session} session */
 async function earlierImports(session) {
   const imports = await listImports(session)
-const unfinished = await unfinishedImports(session, imports)
-if (imports.length === 0) return undefined
+  const unfinished = await unfinishedImports(session, imports)
+  if (imports.length === 0) return undefined
 
-const rows = await pagedList(imports, (batch) => batch.map((entry) => importRow(session, entry, unfinished.has(entry.name))))
-return section(t('import.earlier'), rows)
+  const rows = await pagedList(imports, (batch) =>
+    batch.map((entry) => importRow(session, entry, unfinished.has(entry.name))),
+  )
+  return section(t('import.earlier'), rows)
 }
 
 /**
@@ -172,13 +195,14 @@ return section(t('import.earlier'), rows)
  * @param {boolean} isPartial
  */
 function importRow(session, entry, isPartial) {
-/** @param {ShowProgress} showProgress */
-async function undoAndRedraw(showProgress) {
-const undone = await undoImport(session, entry, showProgress)
-if (undone) await redraw()
-}
-    const title = joinWithDots(t(`shapes.${entry.shape}`), sourceName(entry.source))
-    const label = `${t('import.undo')}: ${joinWithDots(title, dateTime(entry.time))}`
-const detail = joinWithDots(dateTime(entry.time), isPartial && t('import.partial'))
-return row({ title, detail, end: button(t('import.undo'), undoAndRedraw, { label }) })
+  /** @param {ShowProgress} showProgress */
+  async function undoAndRedraw(showProgress) {
+    const undone = await undoImport(session, entry, showProgress)
+    if (undone) await redraw()
+  }
+
+  const title = joinWithDots(t(`shapes.${entry.shape}`), sourceName(entry.source))
+  const label = `${t('import.undo')}: ${joinWithDots(title, dateTime(entry.time))}`
+  const detail = joinWithDots(dateTime(entry.time), isPartial && t('import.partial'))
+  return row({ title, detail, end: button(t('import.undo'), undoAndRedraw, { label }) })
 }

@@ -26,22 +26,29 @@ export default async function leaveScreen({ session, signal }) {
 
   const wait = durationText(session.passport.recoveryWindowSeconds * 1000)
   const inProgress = session.steps.get('leave')
+
   const stay = async () => {
     await keepPassport(session)
     return redraw()
   }
-  return page({ title: t('leave.title'), lead: t('leave.lead'), back: '#/safety' },
+
+  return page(
+    { title: t('leave.title'), lead: t('leave.lead'), back: '#/safety' },
     inProgress && notice('warning', t('leave.begun')),
-    card(points([
-      ['trash', t('leave.deletes')],
-      ['lock', t(session.hasSheet ? 'leave.closes' : 'leave.closes.noSheet', { wait })],
-      ['clock', t('leave.erases')],
-      ['building', t('leave.copies')],
-    ])),
+    card(
+      points([
+        ['trash', t('leave.deletes')],
+        ['lock', t(session.hasSheet ? 'leave.closes' : 'leave.closes.noSheet', { wait })],
+        ['clock', t('leave.erases')],
+        ['building', t('leave.copies')],
+      ]),
+    ),
     notice('info', t('leave.download'), ' ', h('a', { href: '#/data' }, t('tab.data'))),
     actions(
       button(t('leave.close'), (showProgress) => deleteAndClose(session, showProgress), { kind: 'danger' }),
-      inProgress && button(t('leave.stay'), stay)))
+      inProgress && button(t('leave.stay'), stay),
+    ),
+  )
 }
 
 /**
@@ -50,9 +57,11 @@ export default async function leaveScreen({ session, signal }) {
  */
 function confirmChanged(strands) {
   return confirm({
-  title: t('leave.changed'), body: t('leave.changed.body', { folders: listOf(strands.map((id) => folderName(id))) }),
-  yes: t('leave.changed.yes'), danger: true,
-})
+    title: t('leave.changed'),
+    body: t('leave.changed.body', { folders: listOf(strands.map((id) => folderName(id))) }),
+    yes: t('leave.changed.yes'),
+    danger: true,
+  })
 }
 
 /**
@@ -61,23 +70,34 @@ function confirmChanged(strands) {
  * @returns {Promise<void>}
  */
 async function deleteAndClose(session, showProgress) {
-  const confirmed = await confirm({ title: t('leave.confirm'), body: t('leave.confirm.body'), yes: t('leave.close'), danger: true })
-if (!confirmed) return
+  const confirmed = await confirm({
+    title: t('leave.confirm'),
+    body: t('leave.confirm.body'),
+    yes: t('leave.close'),
+    danger: true,
+  })
+  if (!confirmed) return
 
   await session.askPasskey()
   showProgress(t('leave.deleting'))
   try {
-const deleted = await deleteData(session, confirmChanged)
-if (!deleted) return redraw()
-} catch (error) {
-const isRunningElsewhere = error instanceof Problem && error.key === 'error.otherTab'
-if (!session.steps.get('leave') || isRunningElsewhere) throw error
+    const deleted = await deleteData(session, confirmChanged)
+    if (!deleted) return redraw()
+  } catch (error) {
+    const isRunningElsewhere = error instanceof Problem && error.key === 'error.otherTab'
+    if (!session.steps.get('leave') || isRunningElsewhere) throw error
 
     const body = [paragraph(explain(error)), paragraph(t('leave.anyway.body'))]
-    const confirmed = await confirm({ title: t('leave.anyway'), body, yes: t('leave.anyway.yes'), no: t('leave.later'), danger: true })
-if (!confirmed) return redraw()
-
+    const confirmed = await confirm({
+      title: t('leave.anyway'),
+      body,
+      yes: t('leave.anyway.yes'),
+      no: t('leave.later'),
+      danger: true,
+    })
+    if (!confirmed) return redraw()
   }
+
   showProgress(t('leave.closing'))
   await closePassport(session)
   await redraw()
@@ -94,31 +114,44 @@ function closedPage(session, signal) {
   const finalTime = finalAt(session.passport, closing)
   const remainingMs = finalTime + 1000 - session.now() * 1000
   session.onChange(redraw, signal)
-if (remainingMs <= 0) return erasePage(session)
+  if (remainingMs <= 0) return erasePage(session)
 
-// Redraw just after the closing becomes final. Very long delays would overflow the timer.
-    const timer = setTimeout(redraw, Math.min(remainingMs + 500, dayMs))
-    signal.addEventListener('abort', () => clearTimeout(timer))
-    return page({ title: t('leave.closed'), lead: t('leave.closed.lead') },
-      card(points([
+  // Redraw just after the closing becomes final. Very long delays would overflow the timer.
+  const timer = setTimeout(redraw, Math.min(remainingMs + 500, dayMs))
+  signal.addEventListener('abort', () => clearTimeout(timer))
+
+  return page(
+    { title: t('leave.closed'), lead: t('leave.closed.lead') },
+    card(
+      points([
         ['sheet', t(session.hasSheet ? 'leave.closed.undo' : 'leave.closed.noSheet', { time: new Date(finalTime) })],
         ['clock', t('leave.closed.later')],
-      ])),
-      session.hasSheet && actions(link(t('leave.closed.back'), '#/add-device')))
-  }
+      ]),
+    ),
+    session.hasSheet && actions(link(t('leave.closed.back'), '#/add-device')),
+  )
+}
 
 /** @param {Session} session */
 function erasePage(session) {
-async function erase() {
-      const question = { title: t('leave.erase.confirm'), body: t('leave.erase.final'), yes: t('leave.erase.button') }
-      const confirmed = await confirm({ ...question, danger: true })
-if (!confirmed) return
+  async function erase() {
+    const question = { title: t('leave.erase.confirm'), body: t('leave.erase.final'), yes: t('leave.erase.button') }
+    const confirmed = await confirm({ ...question, danger: true })
+    if (!confirmed) return
 
-      await session.askPasskey()
-      await erasePassport(session)
-      exitSession(page({ title: t('leave.erased'), lead: t('leave.erased.lead') }, actions(link(t('leave.start'), '#/'))))
-}
-  return page({ title: t('leave.erase'), lead: t('leave.erase.lead') },
-    card(points([['trash', t('leave.erase.what')], ['info', t('leave.erase.stays')]])),
-actions(button(t('leave.erase.button'), erase, { kind: 'danger' })))
+    await session.askPasskey()
+    await erasePassport(session)
+    exitSession(page({ title: t('leave.erased'), lead: t('leave.erased.lead') }, actions(link(t('leave.start'), '#/'))))
+  }
+
+  return page(
+    { title: t('leave.erase'), lead: t('leave.erase.lead') },
+    card(
+      points([
+        ['trash', t('leave.erase.what')],
+        ['info', t('leave.erase.stays')],
+      ]),
+    ),
+    actions(button(t('leave.erase.button'), erase, { kind: 'danger' })),
+  )
 }

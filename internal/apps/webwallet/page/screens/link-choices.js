@@ -23,19 +23,30 @@ import { addIdentityRoute } from './identity-add.js'
 export async function linkChoices(session, decision) {
   const requirements = decision.request.links
   const allLinks = requirements.length > 0 ? await listLinks(session) : []
-  const candidates = requirements.map((requirement) => allLinks.filter(isUsable).filter(({ attestation }) => fitsAsk(attestation, requirement)))
+  const candidates = requirements.map((requirement) =>
+    allLinks.filter(isUsable).filter(({ attestation }) => fitsAsk(attestation, requirement)),
+  )
   const unmet = requirements.find((_, i) => candidates[i].length === 0)
 
-const cards = requirements.map((requirement, i) => {
-const content = candidates[i].length > 0 ? chooser(decision, requirement, candidates[i]) : missingLinkNotice(requirement, allLinks)
-return card(h('h3', null, t(`link.asked.${requirement.kind}`)), content)
-})
-let missing
-if (unmet) missing = link(t('linkAsk.get'), addIdentityRoute('add', unmet.kind, location.hash), { kind: 'primary' })
-function chosen() {
-return requirements.map(({ kind }, i) => ({ attestation: chosenLink(decision, kind, candidates[i]).attestation, agreed: decision.chosen.claims[kind] }))
-}
-return { element: cards, missing, chosen }
+  const cards = requirements.map((requirement, i) => {
+    const content =
+      candidates[i].length > 0
+        ? chooser(decision, requirement, candidates[i])
+        : missingLinkNotice(requirement, allLinks)
+    return card(h('h3', null, t(`link.asked.${requirement.kind}`)), content)
+  })
+
+  let missing
+  if (unmet) missing = link(t('linkAsk.get'), addIdentityRoute('add', unmet.kind, location.hash), { kind: 'primary' })
+
+  function chosen() {
+    return requirements.map(({ kind }, i) => ({
+      attestation: chosenLink(decision, kind, candidates[i]).attestation,
+      agreed: decision.chosen.claims[kind],
+    }))
+  }
+
+  return { element: cards, missing, chosen }
 }
 
 /**
@@ -55,24 +66,30 @@ function chooser(decision, requirement, links) {
   const { kind } = requirement
   const details = stack()
   /** @param {string[]} claims */
-const setOptionalClaims = (claims) => decision.change({ claims: { ...decision.chosen.claims, [kind]: claims } })
+  const setOptionalClaims = (claims) => decision.change({ claims: { ...decision.chosen.claims, [kind]: claims } })
+
   /** @param {Usable} link */
-const choose = (link) => {
-if (link.file !== decision.chosen.links[kind]) setOptionalClaims([]) // consent was for the values of another link
+  const choose = (link) => {
+    if (link.file !== decision.chosen.links[kind]) setOptionalClaims([]) // consent was for the values of another link
     decision.change({ links: { ...decision.chosen.links, [kind]: link.file } })
     replace(details, disclosurePreview(requirement, link, decision.chosen.claims[kind]))
   }
+
   const initial = chosenLink(decision, kind, links)
   choose(initial)
-details.addEventListener('change', () => {
-const checkedBoxes = [...details.querySelectorAll('input')].filter(({ checked }) => checked)
-setOptionalClaims(checkedBoxes.map(({ value }) => value))
-})
+  details.addEventListener('change', () => {
+    const checkedBoxes = [...details.querySelectorAll('input')].filter(({ checked }) => checked)
+    setOptionalClaims(checkedBoxes.map(({ value }) => value))
+  })
   if (links.length === 1) return details
 
-  const radios = choices({ legend: t('linkAsk.which'), name: `link-${kind}` },
-    links.map((link, i) => ({ value: String(i), label: link.attestor, checked: link === initial })))
-  radios.addEventListener('change', ({ target }) => choose(links[Number(/** @type {HTMLInputElement} */ (target).value)]))
+  const radios = choices(
+    { legend: t('linkAsk.which'), name: `link-${kind}` },
+    links.map((link, i) => ({ value: String(i), label: link.attestor, checked: link === initial })),
+  )
+  radios.addEventListener('change', ({ target }) =>
+    choose(links[Number(/** @type {HTMLInputElement} */ (target).value)]),
+  )
   return [radios, details]
 }
 
@@ -83,16 +100,24 @@ setOptionalClaims(checkedBoxes.map(({ value }) => value))
  */
 function disclosurePreview(requirement, { attestation, attestor }, agreed) {
   /** @param {string[]} claims */
-const availableOf = (claims) => claimsOf(attestation).filter((claim) => claims.includes(claim))
+  const availableOf = (claims) => claimsOf(attestation).filter((claim) => claims.includes(claim))
   const optional = availableOf(requirement.optional)
-const requested = [...requirement.claims, ...optional]
-const withheld = claimsOf(attestation).filter((claim) => !requested.includes(claim))
+  const requested = [...requirement.claims, ...optional]
+  const withheld = claimsOf(attestation).filter((claim) => !requested.includes(claim))
+
   return [
     note(t('linkAsk.sees')),
     claimFacts(attestation, attestor, availableOf(requirement.claims)),
-    optional.length > 0 && choices({ legend: t('linkAsk.optional'), name: `claim-${requirement.kind}`, several: true },
-      optional.map((claim) =>
-        ({ value: claim, label: t(`claim.${claim}`), detail: claimText(attestation, claim), checked: agreed.includes(claim) }))),
+    optional.length > 0 &&
+      choices(
+        { legend: t('linkAsk.optional'), name: `claim-${requirement.kind}`, several: true },
+        optional.map((claim) => ({
+          value: claim,
+          label: t(`claim.${claim}`),
+          detail: claimText(attestation, claim),
+          checked: agreed.includes(claim),
+        })),
+      ),
     note(withheld.length > 0 && `${t('linkAsk.withheld', { claims: claimNames(withheld) })} `, t('linkAsk.vault')),
   ]
 }
@@ -107,12 +132,18 @@ const claimNames = (claims) => listOf(claims.map((claim) => t(`claim.${claim}`))
  */
 function missingLinkNotice(requirement, allLinks) {
   const sameKind = allLinks.filter(({ file }) => file.startsWith(`${requirement.kind}-`))
-let why = 'none'
-if (sameKind.some(isUsable)) why = 'weak'
-else if (sameKind.length > 0) why = 'ended'
+  let why = 'none'
+  if (sameKind.some(isUsable)) why = 'weak'
+  else if (sameKind.length > 0) why = 'ended'
+
   return [
-    paragraph(requirement.claims.length > 0 ? t('linkAsk.wants', { claims: claimNames(requirement.claims) }) : t('linkAsk.wants.none'),
-      requirement.assurance !== 'low' && ` ${t('linkAsk.level', { level: t(`link.assurance.${requirement.assurance}`) })}`),
+    paragraph(
+      requirement.claims.length > 0
+        ? t('linkAsk.wants', { claims: claimNames(requirement.claims) })
+        : t('linkAsk.wants.none'),
+      requirement.assurance !== 'low' &&
+        ` ${t('linkAsk.level', { level: t(`link.assurance.${requirement.assurance}`) })}`,
+    ),
     notice('info', t(`linkAsk.${why}`)),
   ]
 }

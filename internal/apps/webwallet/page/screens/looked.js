@@ -27,55 +27,86 @@ import { folderAt, granteeName, sharedIn } from '../ui/words.js'
 const chartDays = 30
 
 /** @type {Record<Entry['event'], IconName>} */
-const icons = { granted: 'check', read: 'eye', appended: 'plus', revoked: 'close', replaced: 'clock', restored: 'warning' }
+const icons = {
+  granted: 'check',
+  read: 'eye',
+  appended: 'plus',
+  revoked: 'close',
+  replaced: 'clock',
+  restored: 'warning',
+}
 
 /** @param {Context} context */
 export default async function accessLogScreen({ session, signal }) {
-const listingPromise = Listing.open(session)
+  const listingPromise = Listing.open(session)
   const ledger = await Ledger.open(session)
   const head = { title: t('tab.looked') }
-  if (ledger.entries.length + ledger.faults.length === 0)
-    return page(head, unreachableNotices(ledger.unreached, 'looked.unreached'),
-      ledger.unreached.length === 0 && emptyState('eye', paragraph(t('looked.none'))))
+  if (ledger.entries.length + ledger.faults.length === 0) {
+    return page(
+      head,
+      unreachableNotices(ledger.unreached, 'looked.unreached'),
+      ledger.unreached.length === 0 && emptyState('eye', paragraph(t('looked.none'))),
+    )
+  }
 
   /** @type {Permit[]} */
   let grants = []
   const warnings = stack()
-const chart = card()
-const status = h('p', { class: 'note' })
+  const chart = card()
+  const status = h('p', { class: 'note' })
   const checkAllButton = actions(button(t('looked.checkAll'), () => ledger.readTo(Infinity, signal, draw)))
+
   const draw = async () => {
-const { done } = ledger
-const count = ledger.entries.length
-    replace(warnings, unreachableNotices(ledger.unreached, 'looked.unreached'), await faultWarnings(session, ledger, grants))
+    const { done } = ledger
+    const count = ledger.entries.length
+    replace(
+      warnings,
+      unreachableNotices(ledger.unreached, 'looked.unreached'),
+      await faultWarnings(session, ledger, grants),
+    )
     replace(chart, accessChart(ledger, session.now()))
     const time = new Date((ledger.entries.at(-1)?.iat ?? 0) * 1000)
     replace(status, t(done ? 'looked.checked' : 'looked.partly', { count, time }))
     warnings.hidden = !warnings.firstChild
     checkAllButton.hidden = done || count < checkedUnasked
   }
-/**
- * @param {number} from
- * @param {number} to
- */
-async function loadRows(from, to) {
+
+  /**
+   * @param {number} from
+   * @param {number} to
+   */
+  async function loadRows(from, to) {
     await ledger.readTo(to, signal)
     await draw()
-const entries = ledger.entries.slice(from, to)
-const grantsByName = await grantsOfEntries(session, entries, listingPromise)
-return entries.map((entry) => entryRow(session, entry, grantsByName.get(entry.grant)))
-}
-const timeline = await lazyList(loadRows, (shown) => shown < ledger.entries.length || !ledger.done)
+    const entries = ledger.entries.slice(from, to)
+    const grantsByName = await grantsOfEntries(session, entries, listingPromise)
+    return entries.map((entry) => entryRow(session, entry, grantsByName.get(entry.grant)))
+  }
+
+  const timeline = await lazyList(loadRows, (shown) => shown < ledger.entries.length || !ledger.done)
   whenShown(signal, async () => {
     await ledger.readTo(checkedUnasked, signal, draw)
-const listing = await listingPromise
-grants = await listing.all(signal)
+    const listing = await listingPromise
+    grants = await listing.all(signal)
     await draw()
   })
-  return page({ ...head, lead: t('looked.lead') }, warnings, chart, status, checkAllButton,
+
+  return page(
+    { ...head, lead: t('looked.lead') },
+    warnings,
+    chart,
+    status,
+    checkAllButton,
     section(t('looked.timeline'), timeline),
-    section(t('looked.export'), note(t('looked.export.note')), actions(
-exportButton(session, t('looked.table'), 'csv', signal), exportButton(session, t('looked.signed'), 'txt', signal))))
+    section(
+      t('looked.export'),
+      note(t('looked.export.note')),
+      actions(
+        exportButton(session, t('looked.table'), 'csv', signal),
+        exportButton(session, t('looked.signed'), 'txt', signal),
+      ),
+    ),
+  )
 }
 
 /**
@@ -85,18 +116,18 @@ exportButton(session, t('looked.table'), 'csv', signal), exportButton(session, t
  * @param {Promise<Listing>} listingPromise
  */
 async function grantsOfEntries(session, entries, listingPromise) {
-const names = [...new Set(entries.map((entry) => entry.grant))]
-/** @type {Permit[]} */
-let grants = await keptGrants(session, [], names)
-if (grants.length !== names.length) {
-const listing = await listingPromise
-grants = await listing.named(names)
-}
+  const names = [...new Set(entries.map((entry) => entry.grant))]
+  /** @type {Permit[]} */
+  let grants = await keptGrants(session, [], names)
+  if (grants.length !== names.length) {
+    const listing = await listingPromise
+    grants = await listing.named(names)
+  }
 
-const byName = new Map(grants.map((grant) => [grant.name, grant]))
-const referenced = names.flatMap((name) => byName.get(name) ?? [])
-await describe(session, referenced) // fills in the companies' names
-return byName
+  const byName = new Map(grants.map((grant) => [grant.name, grant]))
+  const referenced = names.flatMap((name) => byName.get(name) ?? [])
+  await describe(session, referenced) // fills in the companies' names
+  return byName
 }
 
 /**
@@ -105,19 +136,20 @@ return byName
  * @param {Permit} [grant]
  */
 function entryRow(session, entry, grant) {
-const company = companyText(grant)
-const folders = foldersText(session, entry, grant)
-      const event = entry.event === 'granted' && grant?.content.replaces ? 'continued' : entry.event
-      return row({
-        icon: icons[entry.event],
-        href: addedFileRoute(session, entry) ?? (grant && `#/permissions/${grant.name}`),
-        title: t(`event.${event}`, { company }),
-        detail: [h('div', { class: 'clamp' }, folders), dateTime(entry.iat * 1000)],
-      })
+  const company = companyText(grant)
+  const folders = foldersText(session, entry, grant)
+  const event = entry.event === 'granted' && grant?.content.replaces ? 'continued' : entry.event
+
+  return row({
+    icon: icons[entry.event],
+    href: addedFileRoute(session, entry) ?? (grant && `#/permissions/${grant.name}`),
+    title: t(`event.${event}`, { company }),
+    detail: [h('div', { class: 'clamp' }, folders), dateTime(entry.iat * 1000)],
+  })
 }
 
 /** @param {Permit} [grant] */
-const companyText = (grant) => grant ? granteeName(grant) : t('event.unlisted')
+const companyText = (grant) => (grant ? granteeName(grant) : t('event.unlisted'))
 
 /**
  * @param {Session} session
@@ -125,8 +157,8 @@ const companyText = (grant) => grant ? granteeName(grant) : t('event.unlisted')
  * @param {Permit} [grant]
  */
 function foldersText(session, entry, grant) {
-if (entry.path) return folderAt(session, entry.iss, entry.path)
-return grant ? sharedIn(session, grant) : ''
+  if (entry.path) return folderAt(session, entry.iss, entry.path)
+  return grant ? sharedIn(session, grant) : ''
 }
 
 /**
@@ -135,8 +167,8 @@ return grant ? sharedIn(session, grant) : ''
  * @param {Entry} entry
  */
 function addedFileRoute(session, { iss, path = '', file }) {
-if (!file) return undefined
-const id = session.known.find(({ strand }) => samePlace(strand, { provider: iss, path }))?.strand.id
+  if (!file) return undefined
+  const id = session.known.find(({ strand }) => samePlace(strand, { provider: iss, path }))?.strand.id
   return id && strandOf(session, id) ? `#/data/${id}/file/${encodeURIComponent(file)}` : undefined
 }
 
@@ -147,11 +179,18 @@ const id = session.known.find(({ strand }) => samePlace(strand, { provider: iss,
  * @param {Permit[]} grants
  */
 async function faultWarnings(session, ledger, grants) {
-const missingReceipts = grantsWithoutReceipt(ledger, grants).map(({ content }) => ({ kind: 'missing', provider: content.aud }))
-const all = [...ledger.faults, ...missingReceipts]
+  const missingReceipts = grantsWithoutReceipt(ledger, grants).map(({ content }) => ({
+    kind: 'missing',
+    provider: content.aud,
+  }))
+  const all = [...ledger.faults, ...missingReceipts]
   const kinds = new Map(all.map((fault) => [fault.kind + fault.provider, fault]))
-  return Promise.all([...kinds.values()].map(async ({ kind, provider }) =>
-    notice('danger', t(`fault.${kind}`, { vault: await nameOf(session, provider) }), ' ', t('fault.advice'))))
+
+  return Promise.all(
+    [...kinds.values()].map(async ({ kind, provider }) =>
+      notice('danger', t(`fault.${kind}`, { vault: await nameOf(session, provider) }), ' ', t('fault.advice')),
+    ),
+  )
 }
 
 /**
@@ -160,9 +199,9 @@ const all = [...ledger.faults, ...missingReceipts]
  * @param {Permit[]} grants
  */
 function grantsWithoutReceipt(ledger, grants) {
-if (!ledger.reaches(0)) return []
-const withReceipt = new Set(ledger.entries.map((entry) => entry.grant))
-return grants.filter((grant) => !withReceipt.has(grant.name) && grant.content.iat < ledger.opened - 60)
+  if (!ledger.reaches(0)) return []
+  const withReceipt = new Set(ledger.entries.map((entry) => entry.grant))
+  return grants.filter((grant) => !withReceipt.has(grant.name) && grant.content.iat < ledger.opened - 60)
 }
 
 /**
@@ -173,16 +212,17 @@ return grants.filter((grant) => !withReceipt.has(grant.name) && grant.content.ia
 function accessChart(ledger, now) {
   const today = new Date(now * 1000)
   const dayStarts = Array.from({ length: chartDays }, (_, i) =>
-    new Date(today.getFullYear(), today.getMonth(), today.getDate() - (chartDays - 1 - i)).getTime())
+    new Date(today.getFullYear(), today.getMonth(), today.getDate() - (chartDays - 1 - i)).getTime(),
+  )
   const counts = dayStarts.map(() => 0)
-for (const { event, iat } of ledger.entries) {
-if (!isAccess(event) || iat * 1000 < dayStarts[0]) continue
-const day = dayStarts.findLastIndex((start) => start <= iat * 1000)
-counts[day]++
-}
+  for (const { event, iat } of ledger.entries) {
+    if (!isAccess(event) || iat * 1000 < dayStarts[0]) continue
+    const day = dayStarts.findLastIndex((start) => start <= iat * 1000)
+    counts[day]++
+  }
 
   const count = counts.reduce((a, b) => a + b)
-const maxCount = Math.max(...counts)
+  const maxCount = Math.max(...counts)
   const bars = counts.map((accesses, i) => {
     const bar = h('i', { class: accesses > 0 && 'some', title: `${date(dayStarts[i])}: ${accesses}` })
     bar.style.height = `${(100 * accesses) / (maxCount || 1)}%`
@@ -190,13 +230,14 @@ const maxCount = Math.max(...counts)
   })
 
   const busiest = t('looked.chart', { count: maxCount, date: date(dayStarts[counts.lastIndexOf(maxCount)]) })
-const isComplete = ledger.reaches(dayStarts[0] / 1000)
-const total = h('p', { class: 'figure' }, t(isComplete ? 'looked.count' : 'looked.count.partly', { count }))
-const axisLabels = [h('span', null, date(dayStarts[0])), h('span', null, t('looked.today'))]
-const axis = h('p', { class: 'note axis', 'aria-hidden': 'true' }, axisLabels)
-return [h('div', null, note(t('looked.days', { count: chartDays })), total), h('div', null,
-      h('div', { class: 'bars', role: 'img', 'aria-label': busiest }, bars),
-axis)]
+  const isComplete = ledger.reaches(dayStarts[0] / 1000)
+  const total = h('p', { class: 'figure' }, t(isComplete ? 'looked.count' : 'looked.count.partly', { count }))
+  const axisLabels = [h('span', null, date(dayStarts[0])), h('span', null, t('looked.today'))]
+  const axis = h('p', { class: 'note axis', 'aria-hidden': 'true' }, axisLabels)
+  return [
+    h('div', null, note(t('looked.days', { count: chartDays })), total),
+    h('div', null, h('div', { class: 'bars', role: 'img', 'aria-label': busiest }, bars), axis),
+  ]
 }
 
 /**
@@ -206,7 +247,7 @@ axis)]
  * @param {AbortSignal} signal
  */
 function exportButton(session, text, format, signal) {
-return button(text, (showProgress) => exportAll(session, format, signal, showProgress), { icon: 'download' })
+  return button(text, (showProgress) => exportAll(session, format, signal, showProgress), { icon: 'download' })
 }
 
 /**
@@ -219,11 +260,13 @@ return button(text, (showProgress) => exportAll(session, format, signal, showPro
 async function exportAll(session, format, signal, showProgress) {
   const { grants } = await listGrants(session)
   const byName = new Map(grants.map((grant) => [grant.name, grant]))
-  const columns = ['time', 'event', 'company', 'folders', 'file', 'companyId', 'grant'].map((name) => t(`column.${name}`))
+  const columns = ['time', 'event', 'company', 'folders', 'file', 'companyId', 'grant'].map((name) =>
+    t(`column.${name}`),
+  )
   const lines = format === 'csv' ? ['\ufeff', csvLine(columns)] : grants.map((grant) => `${grant.text}\n`)
 
   const ledger = await Ledger.open(session, ({ text, content }) => {
-lines.push(format === 'txt' ? `${text}\n` : entryCsv(session, content, byName.get(content.grant)))
+    lines.push(format === 'txt' ? `${text}\n` : entryCsv(session, content, byName.get(content.grant)))
   })
   await ledger.readTo(Infinity, signal, () => showProgress(t('looked.progress', { count: ledger.entries.length })))
   if (signal.aborted) return
@@ -238,6 +281,14 @@ lines.push(format === 'txt' ? `${text}\n` : entryCsv(session, content, byName.ge
  * @param {Permit} [grant]
  */
 function entryCsv(session, entry, grant) {
-const time = new Date(entry.iat * 1000).toISOString().replace('.000', '')
-return csvLine([time, t(`column.${entry.event}`), companyText(grant), foldersText(session, entry, grant), entry.file ?? '', grant?.content.grantee.id ?? '', entry.grant])
+  const time = new Date(entry.iat * 1000).toISOString().replace('.000', '')
+  return csvLine([
+    time,
+    t(`column.${entry.event}`),
+    companyText(grant),
+    foldersText(session, entry, grant),
+    entry.file ?? '',
+    grant?.content.grantee.id ?? '',
+    entry.grant,
+  ])
 }

@@ -15,7 +15,16 @@ import { durationText, t } from '../ui/text.js'
 import { folderName, listOf } from '../ui/words.js'
 import { sheetRequiredPage } from './add-sheet.js'
 import { unrevokedNotice } from './copy.js'
-import { destinationForm, findingsNotices, grantChoice, moveProgress, shortFileList, sizeSummary, sourceForm, vaultNames } from './move-parts.js'
+import {
+  destinationForm,
+  findingsNotices,
+  grantChoice,
+  moveProgress,
+  shortFileList,
+  sizeSummary,
+  sourceForm,
+  vaultNames,
+} from './move-parts.js'
 
 /** @import { Copy } from '../model/copy-read.js' */
 /** @import { Note } from '../model/move-state.js' */
@@ -32,23 +41,28 @@ const pageHead = () => ({ title: t('moveCopy.title'), back: '#/move-vault' })
  * @param {Context} context
  */
 export default async function moveCopyScreen({ session, params: [resume], signal }) {
-const sheetPage = sheetRequiredPage({ session }, 'move')
-if (sheetPage) return sheetPage
-/**
- * @param {FormData} data
- * @param {ShowProgress} showProgress
- */
-async function submit(data, showProgress) {
+  const sheetPage = sheetRequiredPage({ session }, 'move')
+  if (sheetPage) return sheetPage
+
+  /**
+   * @param {FormData} data
+   * @param {ShowProgress} showProgress
+   */
+  async function submit(data, showProgress) {
     const file = data.get('copy')
     if (!(file instanceof File) || !file.name) throw new Problem('error.copy.none')
     const copy = await readCopy(file, session.id, (at, of) => showProgress(t('moveCopy.checking', { at, of })))
 
-const move = resume ? await interruptedMove(session) : undefined
-if (move) show(await confirmStep(session, copy, move, signal))
-else show(await sourceStep(session, copy, signal))
-}
-const input = h('input', { type: 'file', name: 'copy', accept: '.zip,application/zip' })
-return page({ ...pageHead(), lead: t('moveCopy.lead') }, form(t('continue'), submit, field({ label: t('moveCopy.file') }, input)))
+    const move = resume ? await interruptedMove(session) : undefined
+    if (move) show(await confirmStep(session, copy, move, signal))
+    else show(await sourceStep(session, copy, signal))
+  }
+
+  const input = h('input', { type: 'file', name: 'copy', accept: '.zip,application/zip' })
+  return page(
+    { ...pageHead(), lead: t('moveCopy.lead') },
+    form(t('continue'), submit, field({ label: t('moveCopy.file') }, input)),
+  )
 }
 
 /**
@@ -56,12 +70,12 @@ return page({ ...pageHead(), lead: t('moveCopy.lead') }, form(t('continue'), sub
  * @param {Session} session
  */
 async function interruptedMove(session) {
-const { moves } = await unfinished(session)
-const move = moves.find(({ stage, inferred }) => stage === 'after' && !inferred)
-if (!move) return undefined
+  const { moves } = await unfinished(session)
+  const move = moves.find(({ stage, inferred }) => stage === 'after' && !inferred)
+  if (!move) return undefined
 
-const strands = move.traces.map(({ strand, other }) => ({ ...strand, ...other }))
-return { from: move.from, to: move.to, strands }
+  const strands = move.traces.map(({ strand, other }) => ({ ...strand, ...other }))
+  return { from: move.from, to: move.to, strands }
 }
 
 /**
@@ -71,17 +85,19 @@ return { from: move.from, to: move.to, strands }
  * @param {AbortSignal} signal
  */
 async function sourceStep(session, copy, signal) {
-    await session.refresh()
-    const strands = strandsIn(session, copy)
-    if (strands.length === 0) throw new Problem('error.copy.empty')
-/** @param {string} from */
-async function destinationStep(from) {
-const lead = t('moveVault.lead', { vault: await nameOf(session, from) })
-const choice = await destinationForm(session, strands, from, (move) => confirmStep(session, copy, move, signal))
-return page({ ...pageHead(), lead }, choice)
-}
-if (strands.every(({ provider }) => provider === strands[0].provider)) return destinationStep(strands[0].provider)
-return page(pageHead(), await sourceForm(session, strands, destinationStep))
+  await session.refresh()
+  const strands = strandsIn(session, copy)
+  if (strands.length === 0) throw new Problem('error.copy.empty')
+
+  /** @param {string} from */
+  async function destinationStep(from) {
+    const lead = t('moveVault.lead', { vault: await nameOf(session, from) })
+    const choice = await destinationForm(session, strands, from, (move) => confirmStep(session, copy, move, signal))
+    return page({ ...pageHead(), lead }, choice)
+  }
+
+  if (strands.every(({ provider }) => provider === strands[0].provider)) return destinationStep(strands[0].provider)
+  return page(pageHead(), await sourceForm(session, strands, destinationStep))
 }
 
 /**
@@ -92,35 +108,48 @@ return page(pageHead(), await sourceForm(session, strands, destinationStep))
  * @param {AbortSignal} signal
  */
 async function confirmStep(session, copy, move, signal) {
-const names = await vaultNames(session, move)
-const grants = await grantsIn(session, copy, move.strands, move.to)
-const copied = copy.strands.filter(({ id }) => move.strands.some((strand) => strand.id === id))
-const listings = await Promise.all(copied.map(({ source }) => source.list()))
-const removed = move.strands.filter(({ id }) => !strandOf(session, id))
-/**
- * @param {FormData} data
- * @param {ShowProgress} showProgress
- */
-async function submit(data, showProgress) {
-const strands = move.strands.filter((strand) => !removed.includes(strand) || data.getAll('back').includes(strand.id))
+  const names = await vaultNames(session, move)
+  const grants = await grantsIn(session, copy, move.strands, move.to)
+  const copied = copy.strands.filter(({ id }) => move.strands.some((strand) => strand.id === id))
+  const listings = await Promise.all(copied.map(({ source }) => source.list()))
+  const removed = move.strands.filter(({ id }) => !strandOf(session, id))
+
+  /**
+   * @param {FormData} data
+   * @param {ShowProgress} showProgress
+   */
+  async function submit(data, showProgress) {
+    const strands = move.strands.filter(
+      (strand) => !removed.includes(strand) || data.getAll('back').includes(strand.id),
+    )
     if (strands.length === 0) throw new Problem('error.copy.unticked')
 
-const grantsToKeep = grants.movable.filter(({ name }) => data.getAll('keep').includes(name))
-const signer = grantsToKeep.length > 0 ? await session.grantSigner() : undefined
-const plan = { ...move, strands, grants: grantsToKeep }
-const result = await moveFromCopy(session, copy, plan, { signer, progress: moveProgress(showProgress) })
-if (!signal.aborted) show(await resultStep(session, names, result))
-}
-const restoreOptions = removed.map(({ id }) => ({ value: id, label: folderName(id) }))
-return page({ title: t('moveVault.confirm', names), lead: sizeSummary(copied.length, roomFor(listings.flat())) },
-card(points([['clock', ageText(session, copy)],
-      ['folder', t('moveVault.copies', names)],
-      ['vault', t('moveCopy.stays', names)],
-    ])),
-gapWarnings(session, copied, move.from, names),
-form({ text: t('moveVault.go'), beside: [link(t('cancel'), '#/data')] }, submit,
-removed.length > 0 && choices({ legend: t('moveCopy.back'), name: 'back', several: true }, restoreOptions),
-      grantChoice(session, grants, names, () => false, t('moveCopy.keep.note'))))
+    const grantsToKeep = grants.movable.filter(({ name }) => data.getAll('keep').includes(name))
+    const signer = grantsToKeep.length > 0 ? await session.grantSigner() : undefined
+    const plan = { ...move, strands, grants: grantsToKeep }
+    const result = await moveFromCopy(session, copy, plan, { signer, progress: moveProgress(showProgress) })
+    if (!signal.aborted) show(await resultStep(session, names, result))
+  }
+
+  const restoreOptions = removed.map(({ id }) => ({ value: id, label: folderName(id) }))
+
+  return page(
+    { title: t('moveVault.confirm', names), lead: sizeSummary(copied.length, roomFor(listings.flat())) },
+    card(
+      points([
+        ['clock', ageText(session, copy)],
+        ['folder', t('moveVault.copies', names)],
+        ['vault', t('moveCopy.stays', names)],
+      ]),
+    ),
+    gapWarnings(session, copied, move.from, names),
+    form(
+      { text: t('moveVault.go'), beside: [link(t('cancel'), '#/data')] },
+      submit,
+      removed.length > 0 && choices({ legend: t('moveCopy.back'), name: 'back', several: true }, restoreOptions),
+      grantChoice(session, grants, names, () => false, t('moveCopy.keep.note')),
+    ),
+  )
 }
 
 /**
@@ -128,8 +157,8 @@ removed.length > 0 && choices({ legend: t('moveCopy.back'), name: 'back', severa
  * @param {Copy} copy
  */
 function ageText(session, copy) {
-if (!copy.made) return t('moveCopy.earlier')
-return t('moveCopy.age', { time: copy.made, age: durationText(session.now() * 1000 - copy.made.getTime()) })
+  if (!copy.made) return t('moveCopy.earlier')
+  return t('moveCopy.age', { time: copy.made, age: durationText(session.now() * 1000 - copy.made.getTime()) })
 }
 
 /**
@@ -141,16 +170,22 @@ return t('moveCopy.age', { time: copy.made, age: durationText(session.now() * 10
  */
 function gapWarnings(session, copied, from, names) {
   const missing = copied.flatMap(({ id, missing = [] }) => missing.map((name) => `${id}/${name}`))
-const incomplete = copied.filter((strand) => strand.incomplete)
-const notCopied = session.strands.map(({ strand }) => strand).filter(({ id, provider }) => provider === from && !copied.some((strand) => strand.id === id))
-/**
- * @param {string} key
- * @param {{ id: string }[]} folders
- */
-const warning = (key, folders) => notice('warning', t(key, { ...names, folders: listOf(folders.map(({ id }) => folderName(id))) }))
-return [
+  const incomplete = copied.filter((strand) => strand.incomplete)
+  const notCopied = session.strands
+    .map(({ strand }) => strand)
+    .filter(({ id, provider }) => provider === from && !copied.some((strand) => strand.id === id))
+  /**
+   * @param {string} key
+   * @param {{ id: string }[]} folders
+   */
+  const warning = (key, folders) =>
+    notice('warning', t(key, { ...names, folders: listOf(folders.map(({ id }) => folderName(id))) }))
+
+  return [
     missing.length > 0 && notice('warning', t('copy.missing', { names: shortFileList(missing) })),
-incomplete.length > 0 && warning('moveCopy.incomplete', incomplete), notCopied.length > 0 && warning('moveCopy.lacking', notCopied)]
+    incomplete.length > 0 && warning('moveCopy.incomplete', incomplete),
+    notCopied.length > 0 && warning('moveCopy.lacking', notCopied),
+  ]
 }
 
 /**
@@ -159,11 +194,13 @@ incomplete.length > 0 && warning('moveCopy.incomplete', incomplete), notCopied.l
  * @param {Awaited<ReturnType<typeof moveFromCopy>>} result
  */
 async function resultStep(session, names, result) {
-const { dropped, findings, left: unrevoked } = result
-return page({ title: t('moveVault.done', names) },
-      notice('good', t('moveCopy.done', names)),
-      unrevoked && await unrevokedNotice(session, unrevoked),
-      dropped > 0 && notice('warning', t('moveVault.dropped', { count: dropped })),
-      findingsNotices(findings),
-actions(link(t('request.home'), '#/data', { kind: 'primary' })))
+  const { dropped, findings, left: unrevoked } = result
+  return page(
+    { title: t('moveVault.done', names) },
+    notice('good', t('moveCopy.done', names)),
+    unrevoked && (await unrevokedNotice(session, unrevoked)),
+    dropped > 0 && notice('warning', t('moveVault.dropped', { count: dropped })),
+    findingsNotices(findings),
+    actions(link(t('request.home'), '#/data', { kind: 'primary' })),
+  )
 }

@@ -22,7 +22,7 @@ export default async function moveCountryScreen({ session, signal }) {
   const move = moveToEnd(session)
   if (move) return finishPage(session, move)
   if (!passport.to) return beginPage(session)
-return waitingPage(session, passport.to, signal)
+  return waitingPage(session, passport.to, signal)
 }
 
 /**
@@ -32,23 +32,33 @@ return waitingPage(session, passport.to, signal)
  * @param {AbortSignal} signal
  */
 function waitingPage(session, destination, signal) {
-const { passport } = session
+  const { passport } = session
   const transfer = passport.changes.at(-1)
   if (!transfer) throw new Problem('error.registry.unavailable')
   const finalTime = finalAt(passport, transfer)
   session.onChange(redraw, signal)
-function poll() {
-if (session.now() * 1000 < finalTime) return
-session.refresh().catch(() => {
-if (!signal.aborted) return redraw()
-})
-}
-const timer = setInterval(poll, 2000)
+
+  function poll() {
+    if (session.now() * 1000 < finalTime) return
+    session.refresh().catch(() => {
+      if (!signal.aborted) return redraw()
+    })
+  }
+
+  const timer = setInterval(poll, 2000)
   signal.addEventListener('abort', () => clearInterval(timer))
-  return page({ title: t('move.waiting', { country: countryName(destination) }), back: '#/safety' },
+
+  return page(
+    { title: t('move.waiting', { country: countryName(destination) }), back: '#/safety' },
     notice('warning', t('move.comeBack', { time: new Date(finalTime) })),
-    card(points([['check', t('move.works')], ['sheet', t('move.callOff')]])),
-    actions(link(t('move.callOff.link'), '#/add-device')))
+    card(
+      points([
+        ['check', t('move.works')],
+        ['sheet', t('move.callOff')],
+      ]),
+    ),
+    actions(link(t('move.callOff.link'), '#/add-device')),
+  )
 }
 
 /** @param {Session} session */
@@ -56,36 +66,51 @@ function beginPage(session) {
   const { passport, host } = session
   const wait = durationText(passport.recoveryWindowSeconds * 1000)
   const otherCountries = host.countries.filter(({ code }) => code !== passport.country)
-  const head = { title: t('move.title'), lead: t('move.lead', { country: countryName(passport.country) }), back: '#/safety' }
-if (otherCountries.length === 0) return page(head, notice('info', t('move.nowhere')))
-if (movesLeft(session) === 0) return page(head, notice('info', t('move.noMore')))
+  const head = {
+    title: t('move.title'),
+    lead: t('move.lead', { country: countryName(passport.country) }),
+    back: '#/safety',
+  }
+  if (otherCountries.length === 0) return page(head, notice('info', t('move.nowhere')))
+  if (movesLeft(session) === 0) return page(head, notice('info', t('move.noMore')))
 
-const sheetPage = sheetRequiredPage({ session }, 'move', () => navigate('#/safety'))
-if (sheetPage) return sheetPage
-/**
- * @param {FormData} data
- * @param {ShowProgress} showProgress
- */
-async function submit(data, showProgress) {
-      const to = String(data.get('to') ?? '')
-      if (!to) throw new Problem('error.chooseCountry')
-      const title = t('move.confirm', { country: countryName(to) })
-      const confirmed = await confirm({ title, body: t('move.confirm.body', { wait }), yes: t('move.begin') })
-if (!confirmed) return
+  const sheetPage = sheetRequiredPage({ session }, 'move', () => navigate('#/safety'))
+  if (sheetPage) return sheetPage
 
-      showProgress(t('move.beginning'))
-      await beginMove(session, to)
-      await redraw()
-}
-const options = otherCountries.map(({ code, operator }) => ({ value: code, label: countryName(code), detail: operator && t('begin.operator', { operator }) }))
-return page(head,
-    card(points([
-      ['check', t('move.keeps')],
-      ['clock', t('move.wait', { wait })],
-      ['warning', t('move.finish')],
-      ['globe', t('move.left', { count: movesLeft(session) })],
-    ])),
-form(t('move.begin'), submit, choices({ legend: t('move.to'), name: 'to' }, options)))
+  /**
+   * @param {FormData} data
+   * @param {ShowProgress} showProgress
+   */
+  async function submit(data, showProgress) {
+    const to = String(data.get('to') ?? '')
+    if (!to) throw new Problem('error.chooseCountry')
+    const title = t('move.confirm', { country: countryName(to) })
+    const confirmed = await confirm({ title, body: t('move.confirm.body', { wait }), yes: t('move.begin') })
+    if (!confirmed) return
+
+    showProgress(t('move.beginning'))
+    await beginMove(session, to)
+    await redraw()
+  }
+
+  const options = otherCountries.map(({ code, operator }) => ({
+    value: code,
+    label: countryName(code),
+    detail: operator && t('begin.operator', { operator }),
+  }))
+
+  return page(
+    head,
+    card(
+      points([
+        ['check', t('move.keeps')],
+        ['clock', t('move.wait', { wait })],
+        ['warning', t('move.finish')],
+        ['globe', t('move.left', { count: movesLeft(session) })],
+      ]),
+    ),
+    form(t('move.begin'), submit, choices({ legend: t('move.to'), name: 'to' }, options)),
+  )
 }
 
 /**
@@ -96,15 +121,19 @@ form(t('move.begin'), submit, choices({ legend: t('move.to'), name: 'to' }, opti
 function finishPage(session, move) {
   const names = { from: countryName(move.from), to: countryName(move.to) }
   const between = session.state === 'between'
-/** @param {ShowProgress} showProgress */
-async function finish(showProgress) {
-      showProgress(t('move.ending'))
-      await endMove(session, move)
-      toast(t('move.done', names))
-if (hasPendingRequest()) await proceed()
-else await navigate('#/safety', { replace: true })
-}
-  return page({ title: t('move.end'), lead: t(between ? 'move.end.lead' : 'move.end.tell', names) },
+
+  /** @param {ShowProgress} showProgress */
+  async function finish(showProgress) {
+    showProgress(t('move.ending'))
+    await endMove(session, move)
+    toast(t('move.done', names))
+    if (hasPendingRequest()) await proceed()
+    else await navigate('#/safety', { replace: true })
+  }
+
+  return page(
+    { title: t('move.end'), lead: t(between ? 'move.end.lead' : 'move.end.tell', names) },
     between && notice('warning', t('move.end.paused')),
-actions(button(t('move.end'), finish, { kind: 'primary' })))
+    actions(button(t('move.end'), finish, { kind: 'primary' })),
+  )
 }

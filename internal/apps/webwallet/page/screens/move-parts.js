@@ -21,16 +21,19 @@ const maxNames = 20
  * @param {string[]} names
  */
 export function shortFileList(names) {
-const items = names.slice(0, maxNames).map(fileName)
-if (names.length > maxNames) items.push(t('moveVault.more', { count: names.length - maxNames }))
-return listOf(items)
+  const items = names.slice(0, maxNames).map(fileName)
+  if (names.length > maxNames) items.push(t('moveVault.more', { count: names.length - maxNames }))
+  return listOf(items)
 }
 
 /**
  * @param {Session} session
  * @param {{ from: string, to: string }} plan
  */
-export const vaultNames = async (session, { from, to }) => ({ from: await nameOf(session, from), to: await nameOf(session, to) })
+export const vaultNames = async (session, { from, to }) => ({
+  from: await nameOf(session, from),
+  to: await nameOf(session, to),
+})
 
 /**
  * A line such as "2 folders · 14 files · 3 MB".
@@ -38,7 +41,11 @@ export const vaultNames = async (session, { from, to }) => ({ from: await nameOf
  * @param {{ files: number, bytes: number }} room
  */
 export function sizeSummary(folders, { files, bytes }) {
-  return joinWithDots(t('moveVault.folders', { count: folders }), t('moveVault.files', { count: files }), sizeText(bytes))
+  return joinWithDots(
+    t('moveVault.folders', { count: folders }),
+    t('moveVault.files', { count: files }),
+    sizeText(bytes),
+  )
 }
 
 /**
@@ -48,7 +55,7 @@ export function sizeSummary(folders, { files, bytes }) {
  */
 export function moveProgress(showProgress) {
   return (step, { folder = '', ...more } = {}) =>
-  showProgress(t(`moveVault.step.${step}`, { ...more, folder: folderName(String(folder)) }))
+    showProgress(t(`moveVault.step.${step}`, { ...more, folder: folderName(String(folder)) }))
 }
 
 /**
@@ -58,11 +65,19 @@ export function moveProgress(showProgress) {
  * @param {(from: string) => Promise<HTMLElement>} nextStep
  */
 export async function sourceForm(session, strands, nextStep) {
-const byVault = Map.groupBy(strands, (strand) => strand.provider)
-const options = await Promise.all([...byVault].map(async ([provider, folders], i) => ({ value: provider, label: await nameOf(session, provider), checked: i === 0, detail: listOf(folders.map(({ id }) => folderName(id))) })))
-/** @param {FormData} data */
-const submit = async (data) => show(await nextStep(String(data.get('from'))))
-return form(t('continue'), submit, choices({ legend: t('moveVault.from'), name: 'from' }, options))
+  const byVault = Map.groupBy(strands, (strand) => strand.provider)
+  const options = await Promise.all(
+    [...byVault].map(async ([provider, folders], i) => ({
+      value: provider,
+      label: await nameOf(session, provider),
+      checked: i === 0,
+      detail: listOf(folders.map(({ id }) => folderName(id))),
+    })),
+  )
+
+  /** @param {FormData} data */
+  const submit = async (data) => show(await nextStep(String(data.get('from'))))
+  return form(t('continue'), submit, choices({ legend: t('moveVault.from'), name: 'from' }, options))
 }
 
 /**
@@ -73,12 +88,18 @@ return form(t('continue'), submit, choices({ legend: t('moveVault.from'), name: 
  * @param {(move: Omit<Note, 'keep'>) => Promise<HTMLElement>} nextStep
  */
 export async function destinationForm(session, strands, from, nextStep) {
-/** @param {FormData} data */
-async function submit(data) {
-const move = { from, to: chosenVault(data), strands: strands.filter((strand) => strand.provider === from), invitation: invitationIn(data) }
-show(await nextStep(move))
-}
-return form(t('continue'), submit, await vaultChoice(session, t('moveVault.to'), from))
+  /** @param {FormData} data */
+  async function submit(data) {
+    const move = {
+      from,
+      to: chosenVault(data),
+      strands: strands.filter((strand) => strand.provider === from),
+      invitation: invitationIn(data),
+    }
+    show(await nextStep(move))
+  }
+
+  return form(t('continue'), submit, await vaultChoice(session, t('moveVault.to'), from))
 }
 
 /**
@@ -89,20 +110,34 @@ return form(t('continue'), submit, await vaultChoice(session, t('moveVault.to'),
  * @param {(grant: Permit) => boolean} isChecked
  * @param {string} hint
  */
-export function grantChoice(session, { movable, shaped: unsupported, ending: endingCount, unreadable = 0 }, names, isChecked, hint) {
+export function grantChoice(
+  session,
+  { movable, shaped: unsupported, ending: endingCount, unreadable = 0 },
+  names,
+  isChecked,
+  hint,
+) {
   return [
-  endingCount > 0 && notice('warning', t('moveVault.ending', { count: endingCount })),
-  unreadable > 0 && notice('warning', t('unreadable.move', { count: unreadable })),
-  unsupported.length > 0 &&
-    notice('warning', t('moveVault.shaped', { ...names, companies: listOf([...new Set(unsupported.map(granteeName))]) })),
-  movable.length > 0 && [
-    choices({ legend: t('moveVault.keep'), name: 'keep', several: true }, movable.map((grant) => ({
-      value: grant.name, label: granteeName(grant), checked: isChecked(grant),
-      detail: joinWithDots(sharedIn(session, grant), expiryText(grant)),
-    }))),
-    note(hint),
-  ],
-]
+    endingCount > 0 && notice('warning', t('moveVault.ending', { count: endingCount })),
+    unreadable > 0 && notice('warning', t('unreadable.move', { count: unreadable })),
+    unsupported.length > 0 &&
+      notice(
+        'warning',
+        t('moveVault.shaped', { ...names, companies: listOf([...new Set(unsupported.map(granteeName))]) }),
+      ),
+    movable.length > 0 && [
+      choices(
+        { legend: t('moveVault.keep'), name: 'keep', several: true },
+        movable.map((grant) => ({
+          value: grant.name,
+          label: granteeName(grant),
+          checked: isChecked(grant),
+          detail: joinWithDots(sharedIn(session, grant), expiryText(grant)),
+        })),
+      ),
+      note(hint),
+    ],
+  ]
 }
 
 /**
@@ -110,6 +145,8 @@ export function grantChoice(session, { movable, shaped: unsupported, ending: end
  * @param {Findings} findings
  */
 export function findingsNotices(findings) {
-  return Object.entries(findings).map(([kind, names]) =>
-    names.size > 0 && notice('warning', t(`moveVault.found.${kind}`, { names: shortFileList([...names]) })))
+  return Object.entries(findings).map(
+    ([kind, names]) =>
+      names.size > 0 && notice('warning', t(`moveVault.found.${kind}`, { names: shortFileList([...names]) })),
+  )
 }

@@ -13,7 +13,16 @@ import { navigate, redraw, show } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { folderName } from '../ui/words.js'
 import { sheetRequiredPage } from './add-sheet.js'
-import { destinationForm, findingsNotices, grantChoice, moveProgress, shortFileList, sizeSummary, sourceForm, vaultNames } from './move-parts.js'
+import {
+  destinationForm,
+  findingsNotices,
+  grantChoice,
+  moveProgress,
+  shortFileList,
+  sizeSummary,
+  sourceForm,
+  vaultNames,
+} from './move-parts.js'
 
 /** @import { Note, Unfinished } from '../model/move-state.js' */
 /** @import { Agree, Offer } from '../model/move-vault.js' */
@@ -30,21 +39,28 @@ export default async function moveVaultScreen({ session, signal }) {
 
   const head = { title: t('moveVault.title'), back: '#/data' }
   const strands = session.strands.map(({ strand }) => strand)
-const providers = [...new Set(strands.map((strand) => strand.provider))]
-const notices = await Promise.all([...[...unreachable].map((provider) => unreachableNotice(session, provider)), ...moves.map((leftover) => leftoverNotice(session, leftover, signal))])
-const fromCopyLink = list(row({ icon: 'download', href: '#/move-vault/copy', title: t('moveCopy.title'), detail: t('moveCopy.hint') }))
-if (providers.length === 0) return page(head, emptyState('vault', paragraph(t('moveVault.none'))), fromCopyLink)
+  const providers = [...new Set(strands.map((strand) => strand.provider))]
+  const notices = await Promise.all([
+    ...[...unreachable].map((provider) => unreachableNotice(session, provider)),
+    ...moves.map((leftover) => leftoverNotice(session, leftover, signal)),
+  ])
+  const fromCopyLink = list(
+    row({ icon: 'download', href: '#/move-vault/copy', title: t('moveCopy.title'), detail: t('moveCopy.hint') }),
+  )
+  if (providers.length === 0) return page(head, emptyState('vault', paragraph(t('moveVault.none'))), fromCopyLink)
 
-const sheetPage = sheetRequiredPage({ session }, 'move')
-if (sheetPage) return sheetPage
-/** @param {string} from */
-async function destinationStep(from) {
-const lead = t('moveVault.lead', { vault: await nameOf(session, from) })
-const choice = await destinationForm(session, strands, from, (intent) => confirmStep(session, intent, signal))
-return page({ ...head, lead }, notices, choice, fromCopyLink)
-}
-if (providers.length === 1) return destinationStep(providers[0])
-return page(head, notices, await sourceForm(session, strands, destinationStep), fromCopyLink)
+  const sheetPage = sheetRequiredPage({ session }, 'move')
+  if (sheetPage) return sheetPage
+
+  /** @param {string} from */
+  async function destinationStep(from) {
+    const lead = t('moveVault.lead', { vault: await nameOf(session, from) })
+    const choice = await destinationForm(session, strands, from, (intent) => confirmStep(session, intent, signal))
+    return page({ ...head, lead }, notices, choice, fromCopyLink)
+  }
+
+  if (providers.length === 1) return destinationStep(providers[0])
+  return page(head, notices, await sourceForm(session, strands, destinationStep), fromCopyLink)
 }
 
 /**
@@ -52,7 +68,7 @@ return page(head, notices, await sourceForm(session, strands, destinationStep), 
  * @param {string} provider
  */
 async function unreachableNotice(session, provider) {
-return notice('warning', t('moveVault.silent', { vault: await nameOf(session, provider) }))
+  return notice('warning', t('moveVault.silent', { vault: await nameOf(session, provider) }))
 }
 
 /**
@@ -62,9 +78,13 @@ return notice('warning', t('moveVault.silent', { vault: await nameOf(session, pr
  * @param {AbortSignal} signal
  */
 async function leftoverNotice(session, leftover, signal) {
-const names = await vaultNames(session, leftover)
-const inspect = async () => show(await resumeStep(session, leftover, signal))
-return notice('info', paragraph(t(`moveVault.left.${leftover.stage}`, names)), actions(button(t('moveVault.look'), inspect)))
+  const names = await vaultNames(session, leftover)
+  const inspect = async () => show(await resumeStep(session, leftover, signal))
+  return notice(
+    'info',
+    paragraph(t(`moveVault.left.${leftover.stage}`, names)),
+    actions(button(t('moveVault.look'), inspect)),
+  )
 }
 
 /**
@@ -75,19 +95,25 @@ return notice('info', paragraph(t(`moveVault.left.${leftover.stage}`, names)), a
  */
 async function confirmStep(session, intent, signal) {
   const inventory = await survey(session, intent)
-const names = await vaultNames(session, intent)
-  return page({ title: t('moveVault.confirm', names), lead: sizeSummary(inventory.strands.length, inventory.room) },
-    card(points([
-      ['folder', t('moveVault.copies', names)],
-      ['key', t('moveVault.carries')],
-      ['trash', t('moveVault.deletes', names)],
-      ['clock', t('moveVault.resumes')],
-    ])),
+  const names = await vaultNames(session, intent)
+  return page(
+    { title: t('moveVault.confirm', names), lead: sizeSummary(inventory.strands.length, inventory.room) },
+    card(
+      points([
+        ['folder', t('moveVault.copies', names)],
+        ['key', t('moveVault.carries')],
+        ['trash', t('moveVault.deletes', names)],
+        ['clock', t('moveVault.resumes')],
+      ]),
+    ),
     inventory.final && notice('warning', t('moveVault.final', names)),
     inventory.earlier && notice('info', t('moveVault.earlier', names)),
-    form({ text: t('moveVault.go'), beside: [link(t('cancel'), '#/data')] },
+    form(
+      { text: t('moveVault.go'), beside: [link(t('cancel'), '#/data')] },
       (data, showProgress) => runMove(session, { ...intent, strands: inventory.strands }, data, showProgress, signal),
-      grantChoice(session, inventory, names, () => true, t('moveVault.keep.note'))))
+      grantChoice(session, inventory, names, () => true, t('moveVault.keep.note')),
+    ),
+  )
 }
 
 /**
@@ -101,20 +127,34 @@ const names = await vaultNames(session, intent)
 async function runMove(session, intent, data, showProgress, signal) {
   const plan = { ...intent, keep: data.getAll('keep').map(String), asked: session.now() }
   const signer = plan.keep.length > 0 ? await session.grantSigner() : undefined
-  const { dropped, findings, stay: leftBehind } = await move(session, plan, { signer, progress: moveProgress(showProgress), agree: confirmDeletion, offer: offerToFetch })
+  const {
+    dropped,
+    findings,
+    stay: leftBehind,
+  } = await move(session, plan, {
+    signer,
+    progress: moveProgress(showProgress),
+    agree: confirmDeletion,
+    offer: offerToFetch,
+  })
+
   const names = await vaultNames(session, plan)
   if (signal.aborted) return // the holder has gone on to another screen
 
-const remainingFolders = leftBehind.map(({ folder, damaged }) => {
-const parameters = { ...names, folder: folderName(folder), names: shortFileList(damaged) }
-return notice('warning', t(damaged.length > 0 ? 'moveVault.stays.damaged' : 'moveVault.stays', parameters))
-})
-  show(page({ title: t('moveVault.done', names) },
-    leftBehind.length === 0 && notice('good', t('moveVault.done.body', names)),
-remainingFolders,
-    dropped > 0 && notice('warning', t('moveVault.dropped', { count: dropped })),
-    findingsNotices(findings),
-    actions(link(t('request.home'), '#/data', { kind: 'primary' }))))
+  const remainingFolders = leftBehind.map(({ folder, damaged }) => {
+    const parameters = { ...names, folder: folderName(folder), names: shortFileList(damaged) }
+    return notice('warning', t(damaged.length > 0 ? 'moveVault.stays.damaged' : 'moveVault.stays', parameters))
+  })
+  show(
+    page(
+      { title: t('moveVault.done', names) },
+      leftBehind.length === 0 && notice('good', t('moveVault.done.body', names)),
+      remainingFolders,
+      dropped > 0 && notice('warning', t('moveVault.dropped', { count: dropped })),
+      findingsNotices(findings),
+      actions(link(t('request.home'), '#/data', { kind: 'primary' })),
+    ),
+  )
 }
 
 /** @type {Agree} */
@@ -122,7 +162,7 @@ function confirmDeletion({ vault, folder, damaged }) {
   const parameters = { vault, folder: folderName(folder), names: shortFileList(damaged) }
   const body = t(damaged.length > 0 ? 'moveVault.agree.damaged' : 'moveVault.agree.final', parameters)
   const yes = t('moveVault.agree.yes')
-const no = t('moveVault.agree.no')
+  const no = t('moveVault.agree.no')
   return confirm({ title: t('moveVault.agree', parameters), body, yes, no, danger: true })
 }
 
@@ -137,40 +177,55 @@ async function resumeStep(session, pending, signal) {
   const names = await vaultNames(session, pending)
   const title = t(stage === 'undone' ? 'moveVault.resume.undone' : 'moveVault.resume.title')
   const head = { title, lead: t(`moveVault.${stage}`, names), back: '#/data' }
-const onGiveUp = () => cancelMove(session, pending, signal)
+  const onGiveUp = () => cancelMove(session, pending, signal)
 
-const lastPlan = noteOf(session)
-const savedPlan = lastPlan?.from === from && lastPlan.to === to ? lastPlan : undefined
+  const lastPlan = noteOf(session)
+  const savedPlan = lastPlan?.from === from && lastPlan.to === to ? lastPlan : undefined
   const strands = traces.map(({ strand, other }) => (stage === 'after' ? { ...strand, ...other } : strand))
-const notStarted = (savedPlan?.strands ?? []).filter(({ id }) => !strands.some((strand) => strand.id === id))
-const intent = { from, to, strands: [...strands, ...notStarted], invitation: savedPlan?.invitation }
+  const notStarted = (savedPlan?.strands ?? []).filter(({ id }) => !strands.some((strand) => strand.id === id))
+  const intent = { from, to, strands: [...strands, ...notStarted], invitation: savedPlan?.invitation }
 
   if (stage === 'undone') {
-    const moveAnyway = button(t('moveVault.afterAll', names), async () => show(await confirmStep(session, intent, signal)))
-const fetchBack = button(t('moveVault.fetch'), onGiveUp, { kind: 'primary' })
-return page(head, note(t('moveVault.undone.note', names)), actions(fetchBack, !inferred && moveAnyway))
-}
+    const moveAnyway = button(t('moveVault.afterAll', names), async () =>
+      show(await confirmStep(session, intent, signal)),
+    )
+    const fetchBack = button(t('moveVault.fetch'), onGiveUp, { kind: 'primary' })
+    return page(head, note(t('moveVault.undone.note', names)), actions(fetchBack, !inferred && moveAnyway))
+  }
 
-const giveUp = button(t('moveVault.abandon'), onGiveUp)
+  const giveUp = button(t('moveVault.abandon'), onGiveUp)
   let inventory
   try {
     for (const { unreached } of traces) if (unreached) throw unreached
     inventory = await survey(session, intent)
   } catch (error) {
-    return page(head, alertBox(explain(error)),
-      actions(button(t('again'), redraw, { kind: 'primary' }),
-        stage === 'after' && link(t('moveCopy.title'), '#/move-vault/copy/again'), giveUp))
+    return page(
+      head,
+      alertBox(explain(error)),
+      actions(
+        button(t('again'), redraw, { kind: 'primary' }),
+        stage === 'after' && link(t('moveCopy.title'), '#/move-vault/copy/again'),
+        giveUp,
+      ),
+    )
   }
-/**
- * Checks the grants that the holder chose to keep, and those issued since.
- * @param {Permit} permit
- */
-const isChecked = ({ name, content }) => !savedPlan || savedPlan.keep.includes(name) || content.iat > (savedPlan.asked ?? Infinity)
-  return page(head,
+
+  /**
+   * Checks the grants that the holder chose to keep, and those issued since.
+   * @param {Permit} permit
+   */
+  const isChecked = ({ name, content }) =>
+    !savedPlan || savedPlan.keep.includes(name) || content.iat > (savedPlan.asked ?? Infinity)
+
+  return page(
+    head,
     inventory.final && notice('warning', t('moveVault.final', names)),
-    form({ text: t('moveVault.goOn'), beside: [!inferred && giveUp] },
+    form(
+      { text: t('moveVault.goOn'), beside: [!inferred && giveUp] },
       (data, showProgress) => runMove(session, { ...intent, strands: inventory.strands }, data, showProgress, signal),
-      grantChoice(session, inventory, names, isChecked, t('moveVault.keep.note'))))
+      grantChoice(session, inventory, names, isChecked, t('moveVault.keep.note')),
+    ),
+  )
 }
 
 /**
@@ -182,21 +237,27 @@ const isChecked = ({ name, content }) => !savedPlan || savedPlan.keep.includes(n
 async function cancelMove(session, pending, signal) {
   const names = await vaultNames(session, pending)
   const question = { title: t('moveVault.abandon.title'), yes: t('moveVault.abandon'), danger: true }
-if (pending.stage !== 'undone') {
-const confirmed = await confirm({ ...question, body: t(`moveVault.abandon.${pending.stage}`, names) })
-if (!confirmed) return
-}
-if (pending.stage === 'after') {
-await abandon(session, pending)
-return navigate('#/data', { replace: true })
-}
+  if (pending.stage !== 'undone') {
+    const confirmed = await confirm({ ...question, body: t(`moveVault.abandon.${pending.stage}`, names) })
+    if (!confirmed) return
+  }
+
+  if (pending.stage === 'after') {
+    await abandon(session, pending)
+    return navigate('#/data', { replace: true })
+  }
 
   const leave = () => confirm({ ...question, body: t('moveVault.abandon.silent', names) })
   const { done, findings } = await cancel(session, pending, { offer: offerToFetch, leave, agree: confirmDeletion })
   if (signal.aborted) return
   if (!done) return redraw()
-  show(page({ title: t('moveVault.cancelled', names) }, findingsNotices(findings),
-    actions(link(t('request.home'), '#/data', { kind: 'primary' }))))
+  show(
+    page(
+      { title: t('moveVault.cancelled', names) },
+      findingsNotices(findings),
+      actions(link(t('request.home'), '#/data', { kind: 'primary' })),
+    ),
+  )
 }
 
 /**
@@ -205,12 +266,18 @@ return navigate('#/data', { replace: true })
  */
 async function offerToFetch({ vault, folder, names, final, late }) {
   const parameters = { vault, folder: folderName(folder), names: shortFileList(names) }
-  const choice = choices({ legend: t('moveVault.offer.choice'), name: 'fetch' }, ['fetch', 'drop'].map((value) =>
-    ({ value, label: t(`moveVault.offer.${value}`), checked: value === 'fetch' })))
-  const body = [paragraph(t(late ? 'moveVault.offer.late' : 'moveVault.offer.body', parameters)), choice,
-    note(t('moveVault.offer.then', parameters)), final && notice('warning', t('deleted.final', parameters))]
+  const choice = choices(
+    { legend: t('moveVault.offer.choice'), name: 'fetch' },
+    ['fetch', 'drop'].map((value) => ({ value, label: t(`moveVault.offer.${value}`), checked: value === 'fetch' })),
+  )
+  const body = [
+    paragraph(t(late ? 'moveVault.offer.late' : 'moveVault.offer.body', parameters)),
+    choice,
+    note(t('moveVault.offer.then', parameters)),
+    final && notice('warning', t('deleted.final', parameters)),
+  ]
   const confirmed = await confirm({ title: t('moveVault.offer', parameters), body, yes: t('continue') })
-if (!confirmed) return undefined
+  if (!confirmed) return undefined
 
   return choice.querySelector('[value=fetch]:checked') ? 'fetch' : 'drop'
 }

@@ -22,14 +22,16 @@ export async function newPassport({ host, signal }, country, showProgress) {
   const { begun: pending, device, given: handedOver } = await beginPassport(host, country, passkeyName)
   if (handedOver || device.backedUp) {
     await handOver(host, pending, device)
-} else {
-const accepted = device.inBrowser ? await confirmKeysInBrowser() : true
-if (!accepted) {
-    await dropPasskey(pending)
-    throw new Problem('error.begin.stopped')
-}
+  } else {
+    const accepted = device.inBrowser ? await confirmKeysInBrowser() : true
+    if (!accepted) {
+      await dropPasskey(pending)
+      throw new Problem('error.begin.stopped')
+    }
+
     await showSheetPages({ host, signal }, pending.id, (sheet) => handOver(host, pending, device, sheet))
   }
+
   const session = await openSession(host, device)
   session.isNew = true
   await endBegun()
@@ -48,16 +50,21 @@ async function showSheetPages({ host, signal }, id, addKey) {
   await new Promise((resolve, reject) => {
     const onAbort = () => reject(new Problem('error.begin.stopped'))
     signal.addEventListener('abort', onAbort)
+
     /**
      * @param {string} multikey
      * @param {ShowProgress} showProgress
      */
-const addWithProgress = (multikey, showProgress) => {
+    const addWithProgress = (multikey, showProgress) => {
       showProgress(t('addSheet.adding'))
       return addKey(multikey)
     }
-    newSheetPage(host, id, addWithProgress, () => resolve(undefined), t('addSheet.now'))
-      .then((screen) => (signal.aborted ? onAbort() : show(screen)), reject)
+
+    newSheetPage(host, id, addWithProgress, () => resolve(undefined), t('addSheet.now')).then(
+      (screen) => (signal.aborted ? onAbort() : show(screen)),
+      reject,
+    )
   })
+
   show(previousScreen)
 }

@@ -11,6 +11,7 @@ import { t } from '../ui/text.js'
  */
 export function noPasskeys() {
   const address = h('input', { readonly: true, value: location.href })
+
   const copy = async () => {
     address.select()
     try {
@@ -18,12 +19,15 @@ export function noPasskeys() {
     } catch (cause) {
       throw new Problem('error.clipboard', {}, { cause })
     }
+
     toast(t('embedded.copied'))
   }
 
-  return page({ title: t('embedded.title') },
+  return page(
+    { title: t('embedded.title') },
     notice('info', t('embedded.advice')),
     field({ label: t('embedded.link') }, address),
     actions(button(t('embedded.copy'), copy, { kind: 'primary' })),
-    note(t('embedded.old')))
+    note(t('embedded.old')),
+  )
 }

@@ -22,26 +22,32 @@ import { answerForm } from './request.js'
 
 /** @param {Context} context */
 export default function offersScreen({ session, signal, params: [company, id] }) {
-return company ? offerPage(session, company, id, signal) : offerList(session)
+  return company ? offerPage(session, company, id, signal) : offerList(session)
 }
 
 /** @param {Session} session */
 async function offerList(session) {
   const { ranked, grantOf, wishError } = await offersOf(session)
-/** @param {Ranked} ranked */
-const matches = ({ wishes, tags }) => wishes.length + tags.length > 0
+  /** @param {Ranked} ranked */
+  const matches = ({ wishes, tags }) => wishes.length + tags.length > 0
   const matching = ranked.filter(matches)
-const others = ranked.filter((entry) => !matches(entry))
+  const others = ranked.filter((entry) => !matches(entry))
   /** @param {Ranked[]} batch */
-const rows = (batch) => Promise.all(batch.map((entry) => offerRow(session, entry, grantOf(entry.offer))))
-  return page({ title: t('offers.title'), lead: t('offers.lead'), back: '#/benefits' },
+  const rows = (batch) => Promise.all(batch.map((entry) => offerRow(session, entry, grantOf(entry.offer))))
+
+  return page(
+    { title: t('offers.title'), lead: t('offers.lead'), back: '#/benefits' },
     Boolean(wishError) && notice('warning', h('strong', null, t('offers.noWishes')), ' ', explain(wishError)),
     ranked.length === 0 && emptyState('tag', paragraph(t('offers.none'))),
-    ranked.length > 0 && section(t('offers.hers', { count: matching.length }),
-      matching.length > 0 ? await pagedList(matching, rows) : note(t('offers.noMatch'))),
+    ranked.length > 0 &&
+      section(
+        t('offers.hers', { count: matching.length }),
+        matching.length > 0 ? await pagedList(matching, rows) : note(t('offers.noMatch')),
+      ),
     list(row({ icon: 'star', href: '#/wishes', title: t('wishes.title'), detail: t('wishes.hint') })),
     others.length > 0 && section(t('offers.others', { count: others.length }), await pagedList(others, rows)),
-    ranked.length > 0 && note(t('offers.order')))
+    ranked.length > 0 && note(t('offers.order')),
+  )
 }
 
 /**
@@ -66,16 +72,19 @@ async function offerRow(session, { offer: listed, wishes, tags }, grant) {
   const offer = await checked(session, listed).catch(() => undefined)
   if (!offer) return row({ icon: 'warning', title: t('offers.refused'), detail: t('offers.refused.note') })
 
-const description = joinWithDots(listed.company.record?.name, listOf([...dataIn(offer), ...linksIn(offer)]))
-const badges = [
-        offer.permission.consideration && badge(rewardText(offer.permission), 'good'),
-        grant && badge(t('offers.accepted'), 'info'),
-        wishes.map((wish) => badge(t('offers.wish', { wish }))),
-tags.map((tag) => badge(`#${tag}`))]
+  const description = joinWithDots(listed.company.record?.name, listOf([...dataIn(offer), ...linksIn(offer)]))
+  const badges = [
+    offer.permission.consideration && badge(rewardText(offer.permission), 'good'),
+    grant && badge(t('offers.accepted'), 'info'),
+    wishes.map((wish) => badge(t('offers.wish', { wish }))),
+    tags.map((tag) => badge(`#${tag}`)),
+  ]
+
   return row({
     href: hasQuestions(offer) ? `#/compare/${offer.company}` : `#/offers/${offer.company}/${offer.id}`,
     title: offer.title,
-detail: [h('div', { class: 'clamp' }, description), h('span', { class: 'marks' }, badges)] })
+    detail: [h('div', { class: 'clamp' }, description), h('span', { class: 'marks' }, badges)],
+  })
 }
 
 /**
@@ -88,8 +97,7 @@ async function offerPage(session, company, id, signal) {
   const { ranked, grantOf, classes } = await lastOffers(session)
   const listed = ranked.find(({ offer }) => offer.company.id === company && offer.id === id)?.offer
   /** @param {string} key */
-const errorPage = (key) =>
-    page({ title: t('offers.refused'), back: '#/offers' }, alertBox(t(key)))
+  const errorPage = (key) => page({ title: t('offers.refused'), back: '#/offers' }, alertBox(t(key)))
   if (!listed) return errorPage('offers.gone')
 
   let offer
@@ -99,19 +107,23 @@ const errorPage = (key) =>
     if (!isInvalidRequest(error)) throw error
     return errorPage(error.reason === 'expired' ? 'offers.gone' : 'offers.refused.note')
   }
+
   const { name = company, domain } = listed.company.record ?? {}
   const decision = new Decision(offer)
-  return page({ title: t('offers.of', { company: name }), lead: linksAsked(offer), back: '#/offers' },
+
+  return page(
+    { title: t('offers.of', { company: name }), lead: linksAsked(offer), back: '#/offers' },
     list(
       row({ icon: 'tag', title: offer.title, detail: t('offers.until', { date: date(offer.expires * 1000) }) }),
       row({
         icon: 'building',
         title: name,
-        detail: [h('div', null, domain),
-          h('span', { class: 'marks' }, accreditedBadge(company))],
-      })),
+        detail: [h('div', null, domain), h('span', { class: 'marks' }, accreditedBadge(company))],
+      }),
+    ),
     chosenTerms(decision, name, classes),
-    answerArea(session, offer, name, decision, signal, grantOf(listed)))
+    answerArea(session, offer, name, decision, signal, grantOf(listed)),
+  )
 }
 
 /**
@@ -126,9 +138,10 @@ const errorPage = (key) =>
  */
 function answerArea(session, offer, company, decision, signal, grant) {
   const area = stack()
+
   const showForm = async () => {
     const earlier = await earlierYes(session, offer)
-// Declining an offer leads back to the list, not to the company.
+    // Declining an offer leads back to the list, not to the company.
     const request = Object.assign(offer, { denied: () => '#/offers' })
     replace(area, earlier ? acceptedView(earlier) : await answerForm(session, request, company, decision, signal))
 
@@ -136,30 +149,37 @@ function answerArea(session, offer, company, decision, signal, grant) {
     heading?.setAttribute('tabindex', '-1')
     heading?.focus()
   }
+
   // The company hears of a yes only through the holder's browser, which may not have got there.
   const notifyCompany = async () => {
     const earlier = await earlierYes(session, offer)
     if (earlier) location.assign(offer.approved(earlier))
     else await showForm()
   }
+
   const compareLink = link(t('continue'), `#/compare/${offer.company}`, { kind: 'primary' })
+
   /**
    * @param {Permit} grant
    * @returns {Children}
    */
   const acceptedView = ({ name }) => [
     notice('good', t('offers.accepted.note')),
-    actions(hasQuestions(offer) ? compareLink : button(t('offers.tell', { company }), notifyCompany, { kind: 'primary' }),
-      link(t('request.see'), `#/permissions/${name}`)),
+    actions(
+      hasQuestions(offer) ? compareLink : button(t('offers.tell', { company }), notifyCompany, { kind: 'primary' }),
+      link(t('request.see'), `#/permissions/${name}`),
+    ),
     !hasQuestions(offer) && note(t('offers.tell.note', { company })),
   ]
-if (grant) {
-replace(area, acceptedView(grant))
-} else if (hasQuestions(offer)) {
-replace(area, actions(compareLink))
-} else {
-const chooseButton = button(t('offers.choose'), showForm, { kind: 'primary' })
-replace(area, actions(chooseButton), note(t('offers.private', { company })))
-}
+
+  if (grant) {
+    replace(area, acceptedView(grant))
+  } else if (hasQuestions(offer)) {
+    replace(area, actions(compareLink))
+  } else {
+    const chooseButton = button(t('offers.choose'), showForm, { kind: 'primary' })
+    replace(area, actions(chooseButton), note(t('offers.private', { company })))
+  }
+
   return area
 }

@@ -26,13 +26,14 @@ export function owedCard(session, grants, signal) {
   if (earned(grants, session.now()).sums.size === 0) return undefined
 
   const figure = h('p', { class: 'figure' })
-const footer = h('div', { hidden: true })
+  const footer = h('div', { hidden: true })
   /** @type {Ledger | undefined} */
   let ledger
   const draw = () => replace(figure, earningsText(earned(grants, session.now(), ledger)))
-const isIncomplete = () => earned(grants, 0, ledger).partial
+  const isIncomplete = () => earned(grants, 0, ledger).partial
+
   /** @param {number} maxReceipts */
-const countReceipts = async (maxReceipts) => {
+  const countReceipts = async (maxReceipts) => {
     ledger ??= await Ledger.open(session)
     while (isIncomplete() && !ledger.done && ledger.entries.length < maxReceipts && !signal.aborted) {
       await ledger.more()
@@ -41,6 +42,7 @@ const countReceipts = async (maxReceipts) => {
     draw()
     footer.hidden = ledger.done || !isIncomplete()
   }
+
   draw()
   footer.append(button(t('owed.count'), () => countReceipts(Infinity)))
   if (grants.some(paysForAccess)) countReceipts(checkedUnasked)

@@ -24,31 +24,38 @@ import { unreadableSection } from './unreadable.js'
 /** @param {Context} context */
 export default async function permissionScreen({ session, host, params: [name], signal }) {
   const [listing, { classes }] = await Promise.all([Listing.open(session), host.file('vocabulary.json')])
-const related = await listing.named([name])
-const grant = related.find((candidate) => candidate.name === name)
+  const related = await listing.named([name])
+  const grant = related.find((candidate) => candidate.name === name)
   const unreadable = await unreadableSection(session, listing.unreadable)
   if (!grant && unreadable) return page({ title: t('tab.permissions'), back: '#/permissions' }, unreadable)
   if (!grant) throw listing.unreached[0]?.error ?? new Problem('error.grant.missing')
 
   const { content } = grant
   const [vault] = await Promise.all([nameOf(session, content.aud), describe(session, [grant])])
-const { status, ended } = grant
+  const { status, ended } = grant
   const company = granteeName(grant)
-const chain = withPredecessors(grant)
-const original = chain[chain.length - 1]
-const readsWholeFolders = !content.shapes && content.paths.length > 0 && content.actions.includes('read')
-  return page({ title: company, back: '#/permissions' },
+  const chain = withPredecessors(grant)
+  const original = chain[chain.length - 1]
+  const readsWholeFolders = !content.shapes && content.paths.length > 0 && content.actions.includes('read')
+
+  return page(
+    { title: company, back: '#/permissions' },
     h('div', { class: 'marks' }, statusBadge(grant), expiryText(grant)),
     status !== 'live' && notice(ended ? 'info' : 'warning', t(`why.${status}`, { company, vault })),
-grantActions(session, grant),
+    grantActions(session, grant),
     unreadable,
-    card(facts([
-      [t('grant.folders'), listOf(content.paths.map((path) => folderAt(session, content.aud, path)))],
-[t('grant.part'), readsWholeFolders && t('grant.part.all')],
-      [t('grant.vault'), vault],
-[t('grant.given'), dateTime(original.content.iat * 1000)]])),
-await identityLinkSections(session, grant), owedCard(session, chain, signal),
-    terms(content, { company, classes, howLong: t('grant.until', { date: date(content.exp * 1000) }) }))
+    card(
+      facts([
+        [t('grant.folders'), listOf(content.paths.map((path) => folderAt(session, content.aud, path)))],
+        [t('grant.part'), readsWholeFolders && t('grant.part.all')],
+        [t('grant.vault'), vault],
+        [t('grant.given'), dateTime(original.content.iat * 1000)],
+      ]),
+    ),
+    await identityLinkSections(session, grant),
+    owedCard(session, chain, signal),
+    terms(content, { company, classes, howLong: t('grant.until', { date: date(content.exp * 1000) }) }),
+  )
 }
 
 /**
@@ -56,9 +63,9 @@ await identityLinkSections(session, grant), owedCard(session, chain, signal),
  * @param {Permit} grant
  */
 function withPredecessors(grant) {
-const chain = [grant]
-for (let earlier = grant.replaced; earlier; earlier = earlier.replaced) chain.push(earlier)
-return chain
+  const chain = [grant]
+  for (let earlier = grant.replaced; earlier; earlier = earlier.replaced) chain.push(earlier)
+  return chain
 }
 
 /**
@@ -66,19 +73,23 @@ return chain
  * @param {Permit} grant
  */
 function grantActions(session, grant) {
-const { status, ended } = grant
-const [successor] = grant.successors
-const isRenewable = ['live', 'expired', 'key-gone'].includes(status) && !successor
-async function resume() {
-        await session.askPasskey()
-        await confirmGrant(session, grant)
-        toast(t('grant.confirmed'))
-        await redraw()
-}
-return actions(
-      !ended && button(t('grant.revoke.long'), () => revokeGrant(session, grant), { kind: 'danger' }),
-status === 'paused' && button(t('grant.confirm'), resume), isRenewable && button(t('grant.renew'), () => confirmAndRenew(session, grant)),
-successor && link(t('grant.next'), `#/permissions/${successor.name}`))
+  const { status, ended } = grant
+  const [successor] = grant.successors
+  const isRenewable = ['live', 'expired', 'key-gone'].includes(status) && !successor
+
+  async function resume() {
+    await session.askPasskey()
+    await confirmGrant(session, grant)
+    toast(t('grant.confirmed'))
+    await redraw()
+  }
+
+  return actions(
+    !ended && button(t('grant.revoke.long'), () => revokeGrant(session, grant), { kind: 'danger' }),
+    status === 'paused' && button(t('grant.confirm'), resume),
+    isRenewable && button(t('grant.renew'), () => confirmAndRenew(session, grant)),
+    successor && link(t('grant.next'), `#/permissions/${successor.name}`),
+  )
 }
 
 /**
@@ -87,14 +98,16 @@ successor && link(t('grant.next'), `#/permissions/${successor.name}`))
  * @param {Permit} grant
  */
 function identityLinkSections(session, grant) {
-const sections = (grant.shown ?? []).map(async (attestation) => {
-const needsRenewal = !grant.ended && attestation.content.exp <= session.now()
-const attestor = await nameOf(session, attestation.content.iss)
-return section(linkName(attestation.kind), needsRenewal &&
-        notice('warning', t('grant.link.ended'), ' ', h('a', { href: '#/identities' }, t('links.title'))),
-card(claimFacts(attestation, attestor)))
-})
-return Promise.all(sections)
+  const sections = (grant.shown ?? []).map(async (attestation) => {
+    const needsRenewal = !grant.ended && attestation.content.exp <= session.now()
+    const attestor = await nameOf(session, attestation.content.iss)
+    return section(
+      linkName(attestation.kind),
+      needsRenewal && notice('warning', t('grant.link.ended'), ' ', h('a', { href: '#/identities' }, t('links.title'))),
+      card(claimFacts(attestation, attestor)),
+    )
+  })
+  return Promise.all(sections)
 }
 
 /**
@@ -106,10 +119,13 @@ async function confirmAndRenew(session, grant) {
   if (grant.shown && !links) throw new Problem('error.grant.link')
 
   const lifetime = firstLife(grant)
-  const body = t('grant.renew.body',
-    { company: granteeName(grant), days: days(lifetime / day), date: date((session.now() + lifetime) * 1000) })
+  const body = t('grant.renew.body', {
+    company: granteeName(grant),
+    days: days(lifetime / day),
+    date: date((session.now() + lifetime) * 1000),
+  })
   const confirmed = await confirm({ title: t('grant.renew.title'), body, yes: t('grant.renew') })
-if (!confirmed) return
+  if (!confirmed) return
 
   const successor = await renew(session, grant, await session.grantSigner(), links)
   toast(t('grant.renewed'))

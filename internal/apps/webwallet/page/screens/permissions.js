@@ -23,29 +23,32 @@ import { unreadableSection } from './unreadable.js'
 
 /** @param {Context} context */
 export default async function permissionsScreen({ session, signal }) {
-const partial = /** @type {PromiseWithResolvers<Listing>} */ (Promise.withResolvers())
-const complete = Listing.open(session, partial.resolve)
+  const partial = /** @type {PromiseWithResolvers<Listing>} */ (Promise.withResolvers())
+  const complete = Listing.open(session, partial.resolve)
   const notices = unconfirmedNotices(session, signal)
-const listing = await Promise.race([complete, partial.promise])
+  const listing = await Promise.race([complete, partial.promise])
 
-const body = stack()
-if (listing.short) {
-replace(body, await completeView(session, complete, signal))
-} else {
-// Show the newest grants at once, and all of them when they have loaded.
-const newest = await listing.newest(firstPageSize)
-replace(body, await overview(session, newest, false, signal))
-whenShown(signal, async () => {
-const parts = await completeView(session, complete, signal)
-// Wait for a running action, whose row must stay to show its error.
-    while (body.querySelector('[aria-busy]') && !signal.aborted) await new Promise(requestAnimationFrame)
-    if (!signal.aborted) replaceKeepingFocus(body, parts)
-  })
-}
-  return page({ title: t('tab.permissions'), lead: !body.querySelector('.empty') && t('permissions.lead') },
+  const body = stack()
+  if (listing.short) {
+    replace(body, await completeView(session, complete, signal))
+  } else {
+    // Show the newest grants at once, and all of them when they have loaded.
+    const newest = await listing.newest(firstPageSize)
+    replace(body, await overview(session, newest, false, signal))
+    whenShown(signal, async () => {
+      const parts = await completeView(session, complete, signal)
+      // Wait for a running action, whose row must stay to show its error.
+      while (body.querySelector('[aria-busy]') && !signal.aborted) await new Promise(requestAnimationFrame)
+      if (!signal.aborted) replaceKeepingFocus(body, parts)
+    })
+  }
+
+  return page(
+    { title: t('tab.permissions'), lead: !body.querySelector('.empty') && t('permissions.lead') },
     await notices,
     body,
-    list(row({ icon: 'plus', href: '#/request', title: t('paste.title'), detail: t('paste.hint') })))
+    list(row({ icon: 'plus', href: '#/request', title: t('paste.title'), detail: t('paste.hint') })),
+  )
 }
 
 /**
@@ -55,20 +58,24 @@ const parts = await completeView(session, complete, signal)
  * @param {AbortSignal} signal
  */
 async function completeView(session, listingPromise, signal) {
-const listing = await listingPromise
-const grants = await listing.all(signal)
-const { unreached, former: formerVaults, unreadable } = listing
-    const storedGrants = await keptAt(session, unreached)
-    const uncertain = [...storedGrants.map(({ content }) => content.grantee.id), ...unreadable.flatMap(({ company }) => company ?? [])]
-if (signal.aborted) return undefined
-return [
-      unreachableVaults(session, unreached),
-      await unreadableSection(session, unreadable),
-      await overview(session, grants, true, signal, uncertain),
-      grants.length + unreadable.length + unreached.length === 0 && emptyState('key', paragraph(t('permissions.none'))),
-      formerVaults.map(({ name }) => note(t('permissions.unreached', { vault: name }))),
-    ]
-  }
+  const listing = await listingPromise
+  const grants = await listing.all(signal)
+  const { unreached, former: formerVaults, unreadable } = listing
+  const storedGrants = await keptAt(session, unreached)
+  const uncertain = [
+    ...storedGrants.map(({ content }) => content.grantee.id),
+    ...unreadable.flatMap(({ company }) => company ?? []),
+  ]
+  if (signal.aborted) return undefined
+
+  return [
+    unreachableVaults(session, unreached),
+    await unreadableSection(session, unreadable),
+    await overview(session, grants, true, signal, uncertain),
+    grants.length + unreadable.length + unreached.length === 0 && emptyState('key', paragraph(t('permissions.none'))),
+    formerVaults.map(({ name }) => note(t('permissions.unreached', { vault: name }))),
+  ]
+}
 
 /**
  * Warns of unreachable vaults, and offers to remove their folders from the passport.
@@ -76,13 +83,18 @@ return [
  * @param {Unreached[]} unreached
  */
 function unreachableVaults(session, unreached) {
-  const folders = session.strands.map(({ strand }) => strand).filter((strand) => unreached.some((vault) => vault.provider === strand.provider))
+  const folders = session.strands
+    .map(({ strand }) => strand)
+    .filter((strand) => unreached.some((vault) => vault.provider === strand.provider))
   return [
     unreachableNotices(unreached, 'permissions.unreached'),
-    folders.length > 0 && list(row({
-      title: t('takeOut.need'),
-      end: button(t('takeOut.how'), () => offerTakeOut(session, folders)),
-    })),
+    folders.length > 0 &&
+      list(
+        row({
+          title: t('takeOut.need'),
+          end: button(t('takeOut.how'), () => offerTakeOut(session, folders)),
+        }),
+      ),
   ]
 }
 
@@ -93,27 +105,31 @@ function unreachableVaults(session, unreached) {
  * @param {Permit[]} grants
  * @param {boolean} isComplete
  * @param {AbortSignal} signal
- * @param {string[]} [uncertain] companies with an unreadable grant, or one at a silent vault. They do not count as ended
- *   either
+ * @param {string[]} [uncertain] companies with an unreadable grant, or one at a silent vault. They do not count as
+ *   ended either
  */
 async function overview(session, grants, isComplete, signal, uncertain = []) {
   const latest = grants.filter(({ ended, successors }) => !ended || successors.length === 0)
-const byCompany = Map.groupBy(latest, ({ content }) => content.grantee.id)
-const byStatus = Map.groupBy(byCompany.values(), (ofCompany) => companyStatus(ofCompany, uncertain))
-/** @param {string} status */
-async function statusSection(status) {
-const companies = byStatus.get(status)
-if (!companies) return undefined
-const title = t(`permissions.${status}`, { count: isComplete ? companies.length : t('counting') })
-const rows = await pagedList(companies, (batch) => Promise.all(batch.map((ofCompany) => companyRow(session, ofCompany, isComplete))))
-return section(title, rows)
-}
-const statuses = isComplete ? ['urgent', 'open', 'ended'] : ['urgent', 'open']
-const groups = await Promise.all(statuses.map(statusSection))
+  const byCompany = Map.groupBy(latest, ({ content }) => content.grantee.id)
+  const byStatus = Map.groupBy(byCompany.values(), (ofCompany) => companyStatus(ofCompany, uncertain))
+
+  /** @param {string} status */
+  async function statusSection(status) {
+    const companies = byStatus.get(status)
+    if (!companies) return undefined
+    const title = t(`permissions.${status}`, { count: isComplete ? companies.length : t('counting') })
+    const rows = await pagedList(companies, (batch) =>
+      Promise.all(batch.map((ofCompany) => companyRow(session, ofCompany, isComplete))),
+    )
+    return section(title, rows)
+  }
+
+  const statuses = isComplete ? ['urgent', 'open', 'ended'] : ['urgent', 'open']
+  const groups = await Promise.all(statuses.map(statusSection))
   if (isComplete) return [owedCard(session, grants, signal), groups]
 
-const hasEarnings = earned(grants, 0).sums.size > 0
-return [hasEarnings && owedFrame(h('p', { class: 'figure' }, t('owed.counting'))), groups]
+  const hasEarnings = earned(grants, 0).sums.size > 0
+  return [hasEarnings && owedFrame(h('p', { class: 'figure' }, t('owed.counting'))), groups]
 }
 
 /**
@@ -123,8 +139,8 @@ return [hasEarnings && owedFrame(h('p', { class: 'figure' }, t('owed.counting'))
  */
 function companyStatus(grants, uncertain) {
   const active = grants.filter(({ ended }) => !ended)
-if (active.length === 0) return uncertain.includes(grants[0].content.grantee.id) ? 'unknown' : 'ended'
-    return active.some(({ status }) => ['paused', 'disputed', 'unconfirmed'].includes(status)) ? 'urgent' : 'open'
+  if (active.length === 0) return uncertain.includes(grants[0].content.grantee.id) ? 'unknown' : 'ended'
+  return active.some(({ status }) => ['paused', 'disputed', 'unconfirmed'].includes(status)) ? 'urgent' : 'open'
 }
 
 /**
@@ -134,13 +150,16 @@ if (active.length === 0) return uncertain.includes(grants[0].content.grantee.id)
  */
 async function companyRow(session, grants, isComplete) {
   const active = grants.filter(({ ended }) => !ended)
-const newest = grants[0]
-const [[grant], detail] = await Promise.all([describe(session, [newest]), grantSummary(session, active.length > 0 ? active : [newest])])
+  const newest = grants[0]
+  const [[grant], detail] = await Promise.all([
+    describe(session, [newest]),
+    grantSummary(session, active.length > 0 ? active : [newest]),
+  ])
 
   const id = grant.content.grantee.id
-const title = granteeName(grant)
+  const title = granteeName(grant)
   const href = isComplete && grants.length === 1 ? `#/permissions/${grant.name}` : `#/company/${id}`
   const text = t(active.length > 1 || !isComplete ? 'company.revoke' : 'grant.revoke')
-const revoke = button(text, () => revokeCompany(session, id, title), { label: `${text}: ${title}` })
-return grantRow({ grant, title, href, end: active.length > 0 && revoke }, detail)
+  const revoke = button(text, () => revokeCompany(session, id, title), { label: `${text}: ${title}` })
+  return grantRow({ grant, title, href, end: active.length > 0 && revoke }, detail)
 }

@@ -20,22 +20,41 @@ export default async function publishScreen({ session, host, params: [id] }) {
   const head = { title: t('publish.title'), back: `#/data/${id}` }
   if (!strand.class?.length) return page(head, notice('warning', t('error.form.kind')))
   if (strand.class.some((iri) => classes[iri]?.special)) return page(head, notice('warning', t('error.form.special')))
-/**
- * @param {FormData} data
- * @param {ShowProgress} showProgress
- */
-async function submit(data, showProgress) {
-      const signer = await session.grantSigner()
-      showProgress(t('form.saving'))
-      await publish(session, requireFolder(session, id), { signer, licence: String(data.get('licence')), days: Number(data.get('days')) })
-      toast(t('publish.done'))
-      await navigate(head.back, { replace: true })
-}
-const licenceOptions = Object.entries(licences).map(([name, value], i) => ({ value, label: t(`licence.${name}`), detail: t(`licence.${name}.name`), checked: i === 0 }))
-const durations = [30, 90, 365].map((count) => ({ value: String(count), label: days(count) }))
+
+  /**
+   * @param {FormData} data
+   * @param {ShowProgress} showProgress
+   */
+  async function submit(data, showProgress) {
+    const signer = await session.grantSigner()
+    showProgress(t('form.saving'))
+    await publish(session, requireFolder(session, id), {
+      signer,
+      licence: String(data.get('licence')),
+      days: Number(data.get('days')),
+    })
+    toast(t('publish.done'))
+    await navigate(head.back, { replace: true })
+  }
+
+  const licenceOptions = Object.entries(licences).map(([name, value], i) => ({
+    value,
+    label: t(`licence.${name}`),
+    detail: t(`licence.${name}.name`),
+    checked: i === 0,
+  }))
+  const durations = [30, 90, 365].map((count) => ({ value: String(count), label: days(count) }))
   const address = `${provider.record?.endpoints?.[0].url}${strand.path}/`
-  return page({ ...head, lead: t('publish.lead', { folder: folderName(id) }) },
+
+  return page(
+    { ...head, lead: t('publish.lead', { folder: folderName(id) }) },
     notice('warning', t('publish.copies')),
-form({ text: t('publish.yes'), icon: 'globe' }, submit, choices({ legend: t('publish.licence'), name: 'licence' }, licenceOptions), field({ label: t('terms.long') }, select(durations, { name: 'days', value: '365' })),
-    card(facts([[t('publish.address'), h('code', null, address)]]))))
+    form(
+      { text: t('publish.yes'), icon: 'globe' },
+      submit,
+      choices({ legend: t('publish.licence'), name: 'licence' }, licenceOptions),
+      field({ label: t('terms.long') }, select(durations, { name: 'days', value: '365' })),
+      card(facts([[t('publish.address'), h('code', null, address)]])),
+    ),
+  )
 }

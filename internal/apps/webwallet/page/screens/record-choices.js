@@ -30,9 +30,9 @@ import { monthName, shapeName } from '../ui/words.js'
  * @param {string} shape
  */
 function addRecordsLink(shape) {
-const returnTo = encodeURIComponent(location.hash)
-if (shapes[shape].dated) return actions(link(t('data.import'), `#/import/${returnTo}`, { icon: 'plus' }))
-return actions(link(t('request.fillIn'), `#/details/${returnTo}`, { icon: 'plus' }))
+  const returnTo = encodeURIComponent(location.hash)
+  if (shapes[shape].dated) return actions(link(t('data.import'), `#/import/${returnTo}`, { icon: 'plus' }))
+  return actions(link(t('request.fillIn'), `#/details/${returnTo}`, { icon: 'plus' }))
 }
 
 /**
@@ -43,12 +43,17 @@ return actions(link(t('request.fillIn'), `#/details/${returnTo}`, { icon: 'plus'
  */
 export function monthChoice(decision, monthsWithRecords, now) {
   const earliest = decision.request.permission.since ?? ''
-const { since } = decision.chosen
-const currentMonth = new Date(now * 1000).toISOString().slice(0, 7)
-const later = [...new Set([...monthsWithRecords, since, currentMonth])].filter((month) => month > earliest)
-  const months = [earliest, ...later.sort()].map((value) => ({ value, label: value ? monthName(value) : t('request.since.all') }))
-  return field({ label: t('request.since'), hint: t('request.since.hint') },
-    select(months, { name: 'since', value: since, onchange: ({ target }) => decision.change({ since: target.value }) }))
+  const { since } = decision.chosen
+  const currentMonth = new Date(now * 1000).toISOString().slice(0, 7)
+  const later = [...new Set([...monthsWithRecords, since, currentMonth])].filter((month) => month > earliest)
+  const months = [earliest, ...later.sort()].map((value) => ({
+    value,
+    label: value ? monthName(value) : t('request.since.all'),
+  }))
+  return field(
+    { label: t('request.since'), hint: t('request.since.hint') },
+    select(months, { name: 'since', value: since, onchange: ({ target }) => decision.change({ since: target.value }) }),
+  )
 }
 
 /**
@@ -63,37 +68,47 @@ export function shapeChoices(session, decision, files, signal) {
   const { permission } = decision.request
   const { shapes: requestedShapes = [] } = permission
   if (!permission.actions.includes('read')) return { element: undefined, update() {} }
-const countRecords = counter(session)
-/**
- * What the current choice would share of one shape.
- * @param {string} shape
- * @param {Strand[]} strands
- * @param {string} since
- * @param {AbortSignal} signal
- */
-async function preview(shape, strands, since, signal) {
-const ofShape = files.filter((file) => file.shape === shape)
-const shared = ofShape.filter(({ strand, name }) => strands.includes(strand) && shows({ shapes: requestedShapes, since }, name))
-const { records, bad: badLines, other: otherFiles } = await countRecords(shared, signal)
-const hasNone = Boolean(shapes[shape]) && !ofShape.some(({ name }) => shows(permission, name))
-return [records > 0 && await sharedRecords(session, shape, shared, records, since),
-records + otherFiles === 0 && paragraph(hasNone ? noRecordsText(shape, since) : t('request.goes.nothing')),
-          badLines > 0 && note(t('request.goes.bad', { count: badLines })),
-          otherFiles > 0 && paragraph(t('request.goes.other', { count: otherFiles })),
-hasNone && addRecordsLink(shape)]
-}
-const previews = requestedShapes.map(() => asyncRegion(signal))
-const cards = requestedShapes.map((shape, i) => card(h('h3', null, shapeName(shape)), h('div', { 'aria-live': 'polite' }, previews[i].element)))
-const hasDatedShape = requestedShapes.some((shape) => shapes[shape]?.dated !== false)
-const months = files.map((file) => file.month ?? '')
-return {
-element: [hasDatedShape && monthChoice(decision, months, session.now()), section(t('request.goes'), cards)],
-update(strands, since) {
-for (const [i, shape] of requestedShapes.entries()) {
-previews[i].load((loadSignal) => preview(shape, strands, since, loadSignal))
-}
-},
-}
+  const countRecords = counter(session)
+
+  /**
+   * What the current choice would share of one shape.
+   * @param {string} shape
+   * @param {Strand[]} strands
+   * @param {string} since
+   * @param {AbortSignal} signal
+   */
+  async function preview(shape, strands, since, signal) {
+    const ofShape = files.filter((file) => file.shape === shape)
+    const shared = ofShape.filter(
+      ({ strand, name }) => strands.includes(strand) && shows({ shapes: requestedShapes, since }, name),
+    )
+    const { records, bad: badLines, other: otherFiles } = await countRecords(shared, signal)
+    const hasNone = Boolean(shapes[shape]) && !ofShape.some(({ name }) => shows(permission, name))
+
+    return [
+      records > 0 && (await sharedRecords(session, shape, shared, records, since)),
+      records + otherFiles === 0 && paragraph(hasNone ? noRecordsText(shape, since) : t('request.goes.nothing')),
+      badLines > 0 && note(t('request.goes.bad', { count: badLines })),
+      otherFiles > 0 && paragraph(t('request.goes.other', { count: otherFiles })),
+      hasNone && addRecordsLink(shape),
+    ]
+  }
+
+  const previews = requestedShapes.map(() => asyncRegion(signal))
+  const cards = requestedShapes.map((shape, i) =>
+    card(h('h3', null, shapeName(shape)), h('div', { 'aria-live': 'polite' }, previews[i].element)),
+  )
+  const hasDatedShape = requestedShapes.some((shape) => shapes[shape]?.dated !== false)
+  const months = files.map((file) => file.month ?? '')
+
+  return {
+    element: [hasDatedShape && monthChoice(decision, months, session.now()), section(t('request.goes'), cards)],
+    update(strands, since) {
+      for (const [i, shape] of requestedShapes.entries()) {
+        previews[i].load((loadSignal) => preview(shape, strands, since, loadSignal))
+      }
+    },
+  }
 }
 
 /**
@@ -101,8 +116,8 @@ previews[i].load((loadSignal) => preview(shape, strands, since, loadSignal))
  * @param {string} since
  */
 function noRecordsText(shape, since) {
-if (since && shapes[shape].dated) return t('request.goes.noneSince', { month: monthName(since) })
-return t('request.goes.none')
+  if (since && shapes[shape].dated) return t('request.goes.noneSince', { month: monthName(since) })
+  return t('request.goes.none')
 }
 
 /**
@@ -113,8 +128,10 @@ return t('request.goes.none')
  */
 export function sharedCountLine(shape, count, since) {
   const counted = t(`count.${shape}`, { count })
-const text = since ? t('request.goes.since', { counted, month: monthName(since) }) : t('request.goes.all', { counted })
-return h('p', { class: 'value' }, text)
+  const text = since
+    ? t('request.goes.since', { counted, month: monthName(since) })
+    : t('request.goes.all', { counted })
+  return h('p', { class: 'value' }, text)
 }
 
 /**
@@ -126,16 +143,16 @@ return h('p', { class: 'value' }, text)
  * @param {string} since
  */
 async function sharedRecords(session, shape, files, count, since) {
-const recordFiles = files.filter(({ name }) => parseName(name))
-const rows = () => recordList(session, shape, recordFiles)
+  const recordFiles = files.filter(({ name }) => parseName(name))
+  const rows = () => recordList(session, shape, recordFiles)
   if (!shapes[shape].dated) return rows()
 
   const region = asyncRegion(new AbortController().signal)
   const details = collapsible(t('request.look'), region.element)
-details.addEventListener('toggle', () => {
-if (details.open) region.load(rows)
-})
-return [sharedCountLine(shape, count, since), details]
+  details.addEventListener('toggle', () => {
+    if (details.open) region.load(rows)
+  })
+  return [sharedCountLine(shape, count, since), details]
 }
 
 /**
@@ -148,20 +165,22 @@ function recordList(session, shape, files) {
   const months = [...Map.groupBy(files, (file) => file.month).values()]
   /** @type {Entry[]} */
   let records = []
-/**
- * @param {number} from
- * @param {number} to
- */
-async function loadRows(from, to) {
+
+  /**
+   * @param {number} from
+   * @param {number} to
+   */
+  async function loadRows(from, to) {
     while (records.length <= to && months.length > 0) {
-const ofMonth = await readMonth(session, shape, months[0])
-records = records.concat(ofMonth)
+      const ofMonth = await readMonth(session, shape, months[0])
+      records = records.concat(ofMonth)
       months.shift()
     }
     return records.slice(from, to).map((record) => recordRow(shape, record))
-}
-const pageSize = 10
-return lazyList(loadRows, (shown) => shown < records.length, pageSize)
+  }
+
+  const pageSize = 10
+  return lazyList(loadRows, (shown) => shown < records.length, pageSize)
 }
 
 /**
@@ -171,11 +190,13 @@ return lazyList(loadRows, (shown) => shown < records.length, pageSize)
  * @param {ShapedFile[]} files
  */
 async function readMonth(session, shape, files) {
-const contents = await Promise.all(files.map((file) => readFile(session, file)))
-const deduplicate = withoutRepeats()
-const records = files.flatMap(({ name }, i) => deduplicate({ source: parseName(name)?.source ?? '' }, contents[i].records))
-if (shapes[shape].dated) records.sort((a, b) => timeOf(shape, b).localeCompare(timeOf(shape, a)))
-return records
+  const contents = await Promise.all(files.map((file) => readFile(session, file)))
+  const deduplicate = withoutRepeats()
+  const records = files.flatMap(({ name }, i) =>
+    deduplicate({ source: parseName(name)?.source ?? '' }, contents[i].records),
+  )
+  if (shapes[shape].dated) records.sort((a, b) => timeOf(shape, b).localeCompare(timeOf(shape, a)))
+  return records
 }
 
 /**
@@ -191,11 +212,13 @@ export function wholeFolderChoices(session, permission, hasStrands, signal) {
   const shape = Object.keys(shapes).find((name) => permission.class.includes(shapes[name].class))
   if (!hasStrands) return { element: shape && addRecordsLink(shape), update() {} }
   const region = asyncRegion(signal)
+
   return {
     element: [note(t('request.whole')), h('div', { 'aria-live': 'polite' }, region.element)],
-    update: (strands) => region.load(async () => {
-      const month = await firstMonth(session, strands).catch(() => undefined) // the note holds without it
-      return month && notice('warning', t('request.allYears', { month: monthName(month) }))
-    }),
+    update: (strands) =>
+      region.load(async () => {
+        const month = await firstMonth(session, strands).catch(() => undefined) // the note holds without it
+        return month && notice('warning', t('request.allYears', { month: monthName(month) }))
+      }),
   }
 }

@@ -22,21 +22,33 @@ const isSpending = (shape) => ['purchase', 'transaction'].includes(shape)
 /** @param {Context} context */
 export default async function recordsChart({ session, params: [shape], signal }) {
   const files = await listFiles(session, shape)
-const isMoney = isSpending(shape)
+  const isMoney = isSpending(shape)
   const head = { title: t(`${isMoney ? 'spending' : 'plays'}.${shape}`), back: `#/records/${shape}` }
-  if (files.length === 0)
-    return page(head, emptyState('chart', paragraph(t('records.none')), link(t('data.import'), '#/import', { kind: 'primary' })))
+  if (files.length === 0) {
+    return page(
+      head,
+      emptyState('chart', paragraph(t('records.none')), link(t('data.import'), '#/import', { kind: 'primary' })),
+    )
+  }
 
-const period = periodSelect(files.map((file) => file.month))
+  const period = periodSelect(files.map((file) => file.month))
   const charts = asyncRegion(signal)
-function draw() {
+
+  function draw() {
     const [from, to] = period.value.split(' ')
-const inPeriod = files.filter(({ month }) => month >= from && month <= to)
-charts.load((loadSignal, showProgress) => loadCharts(session, shape, inPeriod, loadSignal, showProgress))
-}
+    const inPeriod = files.filter(({ month }) => month >= from && month <= to)
+    charts.load((loadSignal, showProgress) => loadCharts(session, shape, inPeriod, loadSignal, showProgress))
+  }
+
   period.addEventListener('change', draw)
   draw()
-  return page(head, field({ label: t('chart.period') }, period), charts.element, isMoney && note(t(`spending.${shape}.note`)))
+
+  return page(
+    head,
+    field({ label: t('chart.period') }, period),
+    charts.element,
+    isMoney && note(t(`spending.${shape}.note`)),
+  )
 }
 
 /**
@@ -45,10 +57,11 @@ charts.load((loadSignal, showProgress) => loadCharts(session, shape, inPeriod, l
  * @param {string[]} months newest first
  */
 function periodSelect(months) {
-const last = months[0]
-const years = [...new Set(months.map((month) => month.slice(0, 4)))]
-return select([{ value: `${yearUpTo(last)} ${last}`, label: t('chart.lastYear', { month: monthName(last) }) },
-...years.map((year) => ({ value: `${year}-01 ${year}-12`, label: year })),
+  const last = months[0]
+  const years = [...new Set(months.map((month) => month.slice(0, 4)))]
+  return select([
+    { value: `${yearUpTo(last)} ${last}`, label: t('chart.lastYear', { month: monthName(last) }) },
+    ...years.map((year) => ({ value: `${year}-01 ${year}-12`, label: year })),
     { value: `0000-01 ${last}`, label: t('records.allMonths') },
   ])
 }
@@ -61,28 +74,34 @@ return select([{ value: `${yearUpTo(last)} ${last}`, label: t('chart.lastYear', 
  * @param {ShowProgress} showProgress
  */
 async function loadCharts(session, shape, files, signal, showProgress) {
-const isMoney = isSpending(shape)
-/** @type {Spending} */
-const spending = new Map()
-/** @type {Plays} */
-const plays = { months: new Map(), titles: new Map(), artists: new Map() }
-    const deduplicate = withoutRepeats()
-    let badLines = 0
-/** @param {RecordFile} file */
-async function addFile(file) {
-      const read = await readFile(session, file)
-      badLines += read.bad
-      if (isMoney) addSpending(spending, shape, deduplicate(file, read.records))
-      else addPlays(plays, shape, deduplicate(file, read.records))
-}
-await eachFile(files, addFile, { signal, onProgress: (at, of) => showProgress(t('file.progress', { at, of })) })
-    if (spending.size + plays.months.size === 0) return [skippedLinesNotice(badLines), emptyState('chart', paragraph(t('chart.none')))]
-    return [skippedLinesNotice(badLines), isMoney ? spendingCharts(spending) : playCharts(shape, plays)]
+  const isMoney = isSpending(shape)
+  /** @type {Spending} */
+  const spending = new Map()
+  /** @type {Plays} */
+  const plays = { months: new Map(), titles: new Map(), artists: new Map() }
+  const deduplicate = withoutRepeats()
+  let badLines = 0
+
+  /** @param {RecordFile} file */
+  async function addFile(file) {
+    const read = await readFile(session, file)
+    badLines += read.bad
+    if (isMoney) addSpending(spending, shape, deduplicate(file, read.records))
+    else addPlays(plays, shape, deduplicate(file, read.records))
+  }
+
+  await eachFile(files, addFile, { signal, onProgress: (at, of) => showProgress(t('file.progress', { at, of })) })
+  if (spending.size + plays.months.size === 0) {
+    return [skippedLinesNotice(badLines), emptyState('chart', paragraph(t('chart.none')))]
+  }
+  return [skippedLinesNotice(badLines), isMoney ? spendingCharts(spending) : playCharts(shape, plays)]
 }
 
 /** @param {Totals} months */
 function byMonth(months) {
-  return [...months.values()].sort((a, b) => a.name.localeCompare(b.name)).map(({ name, value }) => ({ name: monthName(name), value }))
+  return [...months.values()]
+    .sort((a, b) => a.name.localeCompare(b.name))
+    .map(({ name, value }) => ({ name: monthName(name), value }))
 }
 
 /**
@@ -90,9 +109,9 @@ function byMonth(months) {
  * @param {Spending} spending
  */
 function spendingCharts(spending) {
-const currencies = [...spending].map(([currency, totals]) => ({ currency, ...totals }))
-currencies.sort((a, b) => b.months.size - a.months.size || a.currency.localeCompare(b.currency))
-return currencies.map(({ currency, months, sellers }) => currencySection(currency, months, sellers))
+  const currencies = [...spending].map(([currency, totals]) => ({ currency, ...totals }))
+  currencies.sort((a, b) => b.months.size - a.months.size || a.currency.localeCompare(b.currency))
+  return currencies.map(({ currency, months, sellers }) => currencySection(currency, months, sellers))
 }
 
 /**
@@ -101,17 +120,20 @@ return currencies.map(({ currency, months, sellers }) => currencySection(currenc
  * @param {Totals} sellers
  */
 function currencySection(currency, months, sellers) {
-    /** @param {string} amount */
-const format = (amount) => money(amount, currency)
-    const bars = ranked(sellers).map(({ name, value }) => ({ name: name || t('records.unnamed'), value }))
-if (bars.length > maxBars + 1) {
-const others = bars.splice(maxBars)
-bars.push({ name: t('spending.others', { count: others.length }), value: sumOf(others) })
-}
-    return section(t('spending.in', { currency }),
-      h('p', { class: 'figure' }, format(sumOf(months.values()))),
-      card(barChart([t('records.month'), t('spending.spent')], byMonth(months), format)),
-      card(barChart([t('spending.seller'), t('spending.spent')], bars, format)))
+  /** @param {string} amount */
+  const format = (amount) => money(amount, currency)
+  const bars = ranked(sellers).map(({ name, value }) => ({ name: name || t('records.unnamed'), value }))
+  if (bars.length > maxBars + 1) {
+    const others = bars.splice(maxBars)
+    bars.push({ name: t('spending.others', { count: others.length }), value: sumOf(others) })
+  }
+
+  return section(
+    t('spending.in', { currency }),
+    h('p', { class: 'figure' }, format(sumOf(months.values()))),
+    card(barChart([t('records.month'), t('spending.spent')], byMonth(months), format)),
+    card(barChart([t('spending.seller'), t('spending.spent')], bars, format)),
+  )
 }
 
 /**
@@ -120,13 +142,12 @@ bars.push({ name: t('spending.others', { count: others.length }), value: sumOf(o
  */
 function playCharts(shape, { months, titles, artists }) {
   /** @param {string} count */
-const format = (count) => Number(count).toLocaleString(locale())
+  const format = (count) => Number(count).toLocaleString(locale())
   /**
    * @param {string} key
    * @param {Parameters<typeof barChart>[1]} bars
    */
-const chart = (key, bars) =>
-bars.length > 0 ? card(barChart([t(key), t('plays.times')], bars, format)) : undefined
+  const chart = (key, bars) => (bars.length > 0 ? card(barChart([t(key), t('plays.times')], bars, format)) : undefined)
   return [
     h('p', { class: 'figure' }, t(`count.${shape}`, { count: Number(sumOf(months.values())) })),
     chart('plays.artist', ranked(artists).slice(0, maxBars)),

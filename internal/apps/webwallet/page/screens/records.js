@@ -1,6 +1,15 @@
 // Lists and searches the records of one type (shape). The holder can delete one record, or all from one source.
 import { forgetImports } from '../model/import.js'
-import { changeFile, deleteFile, eachFile, keepsDeleted, listFiles, readFile, strandsOf, without } from '../model/records.js'
+import {
+  changeFile,
+  deleteFile,
+  eachFile,
+  keepsDeleted,
+  listFiles,
+  readFile,
+  strandsOf,
+  without,
+} from '../model/records.js'
 import { Search } from '../model/search.js'
 import { signerOf } from '../model/signers.js'
 import { button, form, link } from '../ui/actions.js'
@@ -8,7 +17,16 @@ import { confirm, toast } from '../ui/dialog.js'
 import { h, replace } from '../ui/dom.js'
 import { lazyList } from '../ui/lists.js'
 import { badge, emptyState, field, list, note, notice, page, paragraph, row, section, select } from '../ui/parts.js'
-import { asyncRegion, folderSection, monthName, recordRow, recordSummary, skippedLinesNotice, sourceGroup, sourceName } from '../ui/records.js'
+import {
+  asyncRegion,
+  folderSection,
+  monthName,
+  recordRow,
+  recordSummary,
+  skippedLinesNotice,
+  sourceGroup,
+  sourceName,
+} from '../ui/records.js'
 import { redraw } from '../ui/router.js'
 import { t } from '../ui/text.js'
 
@@ -32,30 +50,50 @@ export default async function recordsScreen({ session, params: [shape], signal }
   const month = select([{ value: '', label: t('records.allMonths') }, ...months])
   const query = h('input', { type: 'search', autocomplete: 'off' })
   const results = asyncRegion(signal)
-function search() {
-const selected = files.filter((file) => !month.value || file.month === month.value)
-results.load((loadSignal, showProgress) => searchResults(session, selected, query.value, loadSignal, showProgress))
-}
+
+  function search() {
+    const selected = files.filter((file) => !month.value || file.month === month.value)
+    results.load((loadSignal, showProgress) => searchResults(session, selected, query.value, loadSignal, showProgress))
+  }
+
   month.addEventListener('change', search)
-query.addEventListener('input', () => {
-if (query.value === '') search()
-})
+  query.addEventListener('input', () => {
+    if (query.value === '') search()
+  })
   search()
 
-  const searchForm = form({ text: t('records.search'), kind: 'secondary' }, search,
-    field({ label: t('records.month') }, month), field({ label: t('records.query') }, query))
+  const searchForm = form(
+    { text: t('records.search'), kind: 'secondary' },
+    search,
+    field({ label: t('records.month') }, month),
+    field({ label: t('records.query') }, query),
+  )
   searchForm.className = 'finder'
 
   const chart = ['purchase', 'transaction'].includes(shape) ? 'spending' : 'plays'
   const sources = [...new Set(files.map((file) => sourceGroup(file.source)))].sort()
-  return page(head,
-    list(row({ icon: 'chart', href: `#/records/${shape}/chart`, title: t(`${chart}.${shape}`), detail: t(`${chart}.hint`) })),
+
+  return page(
+    head,
+    list(
+      row({
+        icon: 'chart',
+        href: `#/records/${shape}/chart`,
+        title: t(`${chart}.${shape}`),
+        detail: t(`${chart}.hint`),
+      }),
+    ),
     searchForm,
     results.element,
-    section(t('records.sources'), list(
-      sources.map((source) => sourceRow(session, shape, source, files)),
-      row({ icon: 'upload', href: '#/import', title: t('data.import'), detail: t('data.import.hint') }))),
-    folders)
+    section(
+      t('records.sources'),
+      list(
+        sources.map((source) => sourceRow(session, shape, source, files)),
+        row({ icon: 'upload', href: '#/import', title: t('data.import'), detail: t('data.import.hint') }),
+      ),
+    ),
+    folders,
+  )
 }
 
 /**
@@ -74,39 +112,48 @@ async function searchResults(session, files, query, signal, showProgress) {
     return read
   })
 
-/**
- * The signature badges of each file. They are removed when a deletion rewrites the file, which voids its signature.
- * @type {Map<RecordFile, HTMLElement[]>}
- */
+  /**
+   * The signature badges of each file. They are removed when a deletion rewrites the file, which voids its signature.
+   * @type {Map<RecordFile, HTMLElement[]>}
+   */
   const badges = new Map()
+
   /** @param {Found} item */
-const rowOf = async (item) => {
+  const rowOf = async (item) => {
     const signer = await signers.get(item.file)
-let signatureBadge
-if (signer) {
-signatureBadge = badge(t(`records.${signer.state}`, signer), signer.state === 'signed' ? 'good' : 'warning')
-badges.set(item.file, [...(badges.get(item.file) ?? []), signatureBadge])
-}
+    let signatureBadge
+    if (signer) {
+      signatureBadge = badge(t(`records.${signer.state}`, signer), signer.state === 'signed' ? 'good' : 'warning')
+      badges.set(item.file, [...(badges.get(item.file) ?? []), signatureBadge])
+    }
+
     return resultRow(session, item, signatureBadge, (file) => {
       signers.delete(file)
       for (const shown of badges.get(file) ?? []) shown.remove()
     })
   }
+
   const summary = h('div', { class: 'stack', role: 'status' })
-/**
- * @param {number} from
- * @param {number} to
- */
-async function loadRows(from, to) {
+
+  /**
+   * @param {number} from
+   * @param {number} to
+   */
+  async function loadRows(from, to) {
     /** @param {string} month */
-const onMonth = (month) => showProgress(t('records.reading', { month: monthName(month) }))
+    const onMonth = (month) => showProgress(t('records.reading', { month: monthName(month) }))
     await search.reach(to + 1, { signal, onMonth }).finally(() => showProgress(''))
     const count = search.found.length
     const counted = t(`count.${files[0].shape}`, { count })
-    replace(summary, count > 0 && note(search.complete ? counted : t('records.soFar', { counted })), skippedLinesNotice(search.bad))
+    replace(
+      summary,
+      count > 0 && note(search.complete ? counted : t('records.soFar', { counted })),
+      skippedLinesNotice(search.bad),
+    )
     return Promise.all(search.found.slice(from, to).map(rowOf))
-}
-const rows = await lazyList(loadRows, (shown) => shown < search.found.length)
+  }
+
+  const rows = await lazyList(loadRows, (shown) => shown < search.found.length)
   return [summary, search.found.length > 0 ? rows : emptyState('file', paragraph(t('records.noMatch')))]
 }
 
@@ -118,10 +165,16 @@ const rows = await lazyList(loadRows, (shown) => shown < search.found.length)
  */
 function resultRow(session, { record, file, repeats = [] }, signatureBadge, onRewritten) {
   const { title, detail } = recordSummary(file.shape, record)
+
   const remove = async () => {
-const signatureWarning = signatureBadge?.isConnected ? t('records.delete.signed') : undefined
-    const confirmed = await confirmDeletion(session, [file, ...repeats], t('records.delete.title', { name: title }), signatureWarning)
-if (!confirmed) return
+    const signatureWarning = signatureBadge?.isConnected ? t('records.delete.signed') : undefined
+    const confirmed = await confirmDeletion(
+      session,
+      [file, ...repeats],
+      t('records.delete.title', { name: title }),
+      signatureWarning,
+    )
+    if (!confirmed) return
 
     for (const containingFile of [...repeats, file]) {
       await changeFile(session, containingFile, (all) => without(all, record))
@@ -133,10 +186,11 @@ if (!confirmed) return
     replace(element, placeholder)
     placeholder.focus()
   }
+
   const end = button('', remove, { kind: 'quiet', icon: 'trash', label: `${t('records.delete')}: ${title}, ${detail}` })
   const source = sourceName(file.source)
-const showsSource = Boolean(signatureBadge) || source !== record.seller
-const marks = showsSource ? h('span', { class: 'marks' }, source, signatureBadge) : undefined
+  const showsSource = Boolean(signatureBadge) || source !== record.seller
+  const marks = showsSource ? h('span', { class: 'marks' }, source, signatureBadge) : undefined
   const element = recordRow(file.shape, record, { end, marks })
   return element
 }
@@ -149,22 +203,26 @@ const marks = showsSource ? h('span', { class: 'marks' }, source, signatureBadge
  */
 function sourceRow(session, shape, source, all) {
   /** @param {RecordFile[]} files */
-const ofSource = (files) => files.filter((file) => sourceGroup(file.source) === source)
+  const ofSource = (files) => files.filter((file) => sourceGroup(file.source) === source)
   const months = [...new Set(ofSource(all).map((file) => file.month))].map(monthName)
   const name = sourceName(source)
+
   /** @param {ShowProgress} showProgress */
-const remove = async (showProgress) => {
+  const remove = async (showProgress) => {
     const files = ofSource(await listFiles(session, shape))
     const title = t('records.deleteAll.title', { source: name, kind: t(`shapes.${shape}`) })
-const signatureWarning = source === 'added-' ? t('records.deleteAll.signed') : undefined
-const confirmed = await confirmDeletion(session, files, title, signatureWarning)
-if (!confirmed) return
+    const signatureWarning = source === 'added-' ? t('records.deleteAll.signed') : undefined
+    const confirmed = await confirmDeletion(session, files, title, signatureWarning)
+    if (!confirmed) return
 
-    await eachFile(files, (file) => deleteFile(session, file), { onProgress: (at, of) => showProgress(t('file.progress', { at, of })) })
+    await eachFile(files, (file) => deleteFile(session, file), {
+      onProgress: (at, of) => showProgress(t('file.progress', { at, of })),
+    })
     await forgetImports(session, shape, source)
     toast(t('records.deleted', { name }))
     await redraw()
   }
+
   return row({
     title: name,
     detail: months.length > 1 ? `${months.at(-1)} – ${months[0]}` : months[0],
@@ -181,9 +239,14 @@ if (!confirmed) return
  */
 async function confirmDeletion(session, files, title, signatureWarning) {
   const hasTrash = await keepsDeleted(session, files)
-  return confirm({ title, yes: t('records.delete'), danger: true, body: [
-    hasTrash ? paragraph(t('records.delete.kept')) : notice('warning', t('records.delete.final')),
-    signatureWarning && paragraph(signatureWarning),
-    note(t('records.delete.copies')),
-  ] })
+  return confirm({
+    title,
+    yes: t('records.delete'),
+    danger: true,
+    body: [
+      hasTrash ? paragraph(t('records.delete.kept')) : notice('warning', t('records.delete.final')),
+      signatureWarning && paragraph(signatureWarning),
+      note(t('records.delete.copies')),
+    ],
+  })
 }

@@ -29,48 +29,67 @@ import { localhostWarning, newPasskey, openSession } from './sign-in.js'
 
 /** @param {Context} context */
 export default function sheetStep(context) {
-const { host, session, signal } = context
-const [mode] = context.params
+  const { host, session, signal } = context
+  const [mode] = context.params
   const settings = new Store('settings')
   const knownId = session?.id ?? settings.get('begun') ?? settings.get('passport')
 
   const file = h('input', { type: 'file' })
   const words = h('textarea', { name: 'words', rows: 5, lang: 'en', ...secretField })
-// Whichever was given last counts, the file or the words.
-words.addEventListener('input', () => {
-file.value = ''
-})
+  // Whichever was given last counts, the file or the words.
+  words.addEventListener('input', () => {
+    file.value = ''
+  })
   file.addEventListener('change', () => file.form?.querySelector('.error')?.remove())
 
-/**
- * @param {FormData} data
- * @param {ShowProgress} showProgress
- */
-async function submit(data, showProgress) {
-      showProgress(t('recover.checking'))
-      const saved = file.files?.[0]
-const sheet = saved ? await savedSheet(saved) : typedSheet(String(data.get('id')), words.value)
-const found = await openSheet(host, sheet)
-      if (found.passport.refused && mode !== 'recover') throw new Problem('error.repair.first') // before a passkey is made
+  /**
+   * @param {FormData} data
+   * @param {ShowProgress} showProgress
+   */
+  async function submit(data, showProgress) {
+    showProgress(t('recover.checking'))
+    const saved = file.files?.[0]
+    const sheet = saved ? await savedSheet(saved) : typedSheet(String(data.get('id')), words.value)
+    const found = await openSheet(host, sheet)
+    if (found.passport.refused && mode !== 'recover') throw new Problem('error.repair.first') // before a passkey is made
 
-const storedStrands = new Store(found.passport.id).get('strands') ?? []
-const disclosures = await Promise.all(storedStrands.map(readDisclosure))
-const opened = { ...found, evidence: await gatherEvidence(host, found.passport, found.key, disclosures) }
-if (signal.aborted) return
+    const storedStrands = new Store(found.passport.id).get('strands') ?? []
+    const disclosures = await Promise.all(storedStrands.map(readDisclosure))
+    const opened = { ...found, evidence: await gatherEvidence(host, found.passport, found.key, disclosures) }
+    if (signal.aborted) return
 
-const hasDoubtfulChanges = opened.open.some((change) => mode === 'recover' || !isFamiliar(change, opened.evidence))
-if (hasDoubtfulChanges || blockingChange(opened)) show(changesStep(context, opened))
-else show(passkeyStep(context, opened))
-}
-  return page({ title: t(`${mode}.title`), lead: t(`${mode}.lead`), back: session ? '#/safety' : '#/welcome' },
-    card(points(mode === 'recover'
-      ? [['phone', t('recover.devices')], ['clock', t('recover.undo')], ['key', t('recover.grants')]]
-      : [['phone', t('add-device.devices')], ['lock', t('add-device.passkey')]])),
-form(t('continue'), submit,
-    field({ label: t('recover.file'), hint: t('recover.file.hint') }, file),
-    field({ label: t('sheet.number'), hint: t('recover.number.hint') },
-      h('textarea', { name: 'id', rows: 3, class: 'code', ...secretField }, knownId)),
-    field({ label: t('recover.words'), hint: t('recover.words.hint') }, words)))
+    const hasDoubtfulChanges = opened.open.some((change) => mode === 'recover' || !isFamiliar(change, opened.evidence))
+    if (hasDoubtfulChanges || blockingChange(opened)) show(changesStep(context, opened))
+    else show(passkeyStep(context, opened))
+  }
+
+  return page(
+    { title: t(`${mode}.title`), lead: t(`${mode}.lead`), back: session ? '#/safety' : '#/welcome' },
+    card(
+      points(
+        mode === 'recover'
+          ? [
+              ['phone', t('recover.devices')],
+              ['clock', t('recover.undo')],
+              ['key', t('recover.grants')],
+            ]
+          : [
+              ['phone', t('add-device.devices')],
+              ['lock', t('add-device.passkey')],
+            ],
+      ),
+    ),
+    form(
+      t('continue'),
+      submit,
+      field({ label: t('recover.file'), hint: t('recover.file.hint') }, file),
+      field(
+        { label: t('sheet.number'), hint: t('recover.number.hint') },
+        h('textarea', { name: 'id', rows: 3, class: 'code', ...secretField }, knownId),
+      ),
+      field({ label: t('recover.words'), hint: t('recover.words.hint') }, words),
+    ),
+  )
 }
 
 /**
@@ -78,7 +97,9 @@ form(t('continue'), submit,
  * @param {OpenedSheet} opened
  */
 function blockingChange({ open: undoable, key }) {
-  return undoable.find(({ act, record }) => ['transfer', 'deactivate'].includes(act) || !record.rotation.includes(key.multikey))
+  return undoable.find(
+    ({ act, record }) => ['transfer', 'deactivate'].includes(act) || !record.rotation.includes(key.multikey),
+  )
 }
 
 /**
@@ -86,8 +107,8 @@ function blockingChange({ open: undoable, key }) {
  * @param {OpenedSheet} opened
  */
 function correctedIdNotice({ mended, passport }) {
-if (!mended) return undefined
-return notice('warning', t('recover.mended'), h('span', { class: 'code number', translate: 'no' }, passport.id))
+  if (!mended) return undefined
+  return notice('warning', t('recover.mended'), h('span', { class: 'code number', translate: 'no' }, passport.id))
 }
 
 /**
@@ -96,13 +117,13 @@ return notice('warning', t('recover.mended'), h('span', { class: 'code number', 
  * @param {OpenedSheet} opened
  */
 function suggestedUndo(context, opened) {
-const { open: undoable, evidence } = opened
+  const { open: undoable, evidence } = opened
   const blocking = blockingChange(opened)
-// The Safety screen has shown these changes, and the holder has not acknowledged them.
-const unacknowledged = context.session?.news.map((change) => change.name)
-const suspect = firstSuspect(undoable, evidence) ?? undoable.find((change) => unacknowledged?.includes(change.name))
-if (!blocking) return suspect
-return suspect && suspect.seq < blocking.seq ? suspect : blocking
+  // The Safety screen has shown these changes, and the holder has not acknowledged them.
+  const unacknowledged = context.session?.news.map((change) => change.name)
+  const suspect = firstSuspect(undoable, evidence) ?? undoable.find((change) => unacknowledged?.includes(change.name))
+  if (!blocking) return suspect
+  return suspect && suspect.seq < blocking.seq ? suspect : blocking
 }
 
 /**
@@ -114,8 +135,8 @@ return suspect && suspect.seq < blocking.seq ? suspect : blocking
  */
 function changesStep(context, opened, chosen) {
   const { passport, open: undoable, key, evidence } = opened
-const suggested = suggestedUndo(context, opened)
-const selected = chosen ?? suggested?.name ?? ''
+  const suggested = suggestedUndo(context, opened)
+  const selected = chosen ?? suggested?.name ?? ''
   const options = [
     ...undoable.map((change) => ({
       value: change.name,
@@ -124,22 +145,34 @@ const selected = chosen ?? suggested?.name ?? ''
     })),
     { value: '', label: t('recover.changes.none'), detail: t('recover.changes.final') },
   ]
-  const hasUnnamedFolders = undoable.some((change) => effects(change, evidence.known).some(({ kind }) => kind === 'strands'))
-let advice = t(hasUnnamedFolders ? 'recover.suggest.unnamed' : 'recover.suggest.none')
-if (suggested) advice = t('recover.suggest', { change: changeSummary(suggested, evidence) })
-/** @param {FormData} data */
-function submit(data) {
-      const undo = undoable.find((change) => change.name === data.get('undo'))
-baseFor(passport, key, undo) // throws if the sheet cannot continue from there
-      show(passkeyStep(context, opened, undo))
-}
-  return page({ title: t('recover.changes'), lead: t('recover.changes.lead') },
+
+  const hasUnnamedFolders = undoable.some((change) =>
+    effects(change, evidence.known).some(({ kind }) => kind === 'strands'),
+  )
+  let advice = t(hasUnnamedFolders ? 'recover.suggest.unnamed' : 'recover.suggest.none')
+  if (suggested) advice = t('recover.suggest', { change: changeSummary(suggested, evidence) })
+
+  /** @param {FormData} data */
+  function submit(data) {
+    const undo = undoable.find((change) => change.name === data.get('undo'))
+    baseFor(passport, key, undo) // throws if the sheet cannot continue from there
+    show(passkeyStep(context, opened, undo))
+  }
+
+  return page(
+    { title: t('recover.changes'), lead: t('recover.changes.lead') },
     correctedIdNotice(opened),
     notice('info', h('strong', null, advice), ' ', t('recover.suggest.time')),
-form(t('continue'), submit,
-    choices({ legend: t('recover.changes.first'), name: 'undo' },
-      options.map((option) => ({ ...option, checked: option.value === selected }))),
-    note(t('recover.changes.note', { time: new Date(finalAt(passport, suggested ?? undoable[0])) }))))
+    form(
+      t('continue'),
+      submit,
+      choices(
+        { legend: t('recover.changes.first'), name: 'undo' },
+        options.map((option) => ({ ...option, checked: option.value === selected })),
+      ),
+      note(t('recover.changes.note', { time: new Date(finalAt(passport, suggested ?? undoable[0])) })),
+    ),
+  )
 }
 
 /**
@@ -150,12 +183,14 @@ form(t('continue'), submit,
  * @returns {HTMLElement}
  */
 function passkeyStep(context, opened, undo) {
-const { host, session } = context
-const [mode] = context.params
+  const { host, session } = context
+  const [mode] = context.params
   const { passport, key, open: undoable, evidence } = opened
   const replacesDevices = mode === 'recover'
   // To call off a move or a closing, the passkey that the holder has is enough.
-  const reusesPasskey = !replacesDevices && session?.id === passport.id &&
+  const reusesPasskey =
+    !replacesDevices &&
+    session?.id === passport.id &&
     baseFor(passport, key, undo).rotation.includes(session.device.rotation.multikey)
 
   /** @type {Device | undefined} */
@@ -172,29 +207,34 @@ const [mode] = context.params
     const needsReview = replacesDevices || undone.length > 0
     const store = new Store(passport.id)
     if (needsReview) new Steps(store).begin('review')
-if (undo) {
-    // The registry forgets an undone strand, and the holder needs it to find the files that stay at its vault.
-const strands = new Set([...(store.get('strands') ?? []), ...evidence.known.map((disclosure) => disclosure.text)])
-store.set('strands', [...strands])
-}
+    if (undo) {
+      // The registry forgets an undone strand, and the holder needs it to find the files that stay at its vault.
+      const strands = new Set([...(store.get('strands') ?? []), ...evidence.known.map((disclosure) => disclosure.text)])
+      store.set('strands', [...strands])
+    }
 
     await listDevice(host, key, device, { seen: passport.head, undo, alone: replacesDevices })
     await enterSession(await openSession(host, device), needsReview ? '#/review' : undefined)
     toast(t(needsReview ? 'recover.done' : 'add-device.done'))
   }
 
-/** @type {[IconName, string][]} */
-const outcomes = [['lock', t(reusesPasskey ? 'recover.listed' : 'passkey.how')]]
-if (replacesDevices) outcomes.push(['phone', t('recover.devices')], ['key', t('recover.grants')])
-else outcomes.push(['phone', t(undo ? 'undo.devices' : 'add-device.devices')])
-if (keptCount > 0) outcomes.push(['clock', t('recover.kept', { count: keptCount })])
-  return page({ title: t(reusesPasskey ? 'recover.confirm' : 'passkey.title'), lead: t('recover.fits') },
+  /** @type {[IconName, string][]} */
+  const outcomes = [['lock', t(reusesPasskey ? 'recover.listed' : 'passkey.how')]]
+  if (replacesDevices) outcomes.push(['phone', t('recover.devices')], ['key', t('recover.grants')])
+  else outcomes.push(['phone', t(undo ? 'undo.devices' : 'add-device.devices')])
+  if (keptCount > 0) outcomes.push(['clock', t('recover.kept', { count: keptCount })])
+
+  return page(
+    { title: t(reusesPasskey ? 'recover.confirm' : 'passkey.title'), lead: t('recover.fits') },
     correctedIdNotice(opened),
-undo && undoWarning(undone, evidence), card(points(outcomes)),
+    undo && undoWarning(undone, evidence),
+    card(points(outcomes)),
     actions(
       button(t(reusesPasskey ? 'recover.confirm' : 'passkey.create'), sign, { kind: 'primary' }),
-      undoable.length > 0 && button(t('recover.look'), reviewChanges, { kind: 'quiet' })),
-    localhostWarning(host))
+      undoable.length > 0 && button(t('recover.look'), reviewChanges, { kind: 'quiet' }),
+    ),
+    localhostWarning(host),
+  )
 }
 
 /**
@@ -202,6 +242,6 @@ undo && undoWarning(undone, evidence), card(points(outcomes)),
  * @param {Evidence} evidence
  */
 function undoWarning(undone, evidence) {
-const items = [...undoConsequences(undone, evidence), t('undo.final')].map((text) => h('li', null, text))
-return section(t('recover.undone', { count: undone.length }), notice('warning', h('ul', null, items)))
+  const items = [...undoConsequences(undone, evidence), t('undo.final')].map((text) => h('li', null, text))
+  return section(t('recover.undone', { count: undone.length }), notice('warning', h('ul', null, items)))
 }

@@ -23,24 +23,42 @@ export default async function repairScreen({ session, host, signal }) {
   await session.refresh()
   const { loss, passport, device, known } = session
   if (!loss) {
-    return page({ title: t('repair.done'), lead: t('repair.done.lead') },
-      actions(button(t('continue'), proceed, { kind: 'primary' })))
+    return page(
+      { title: t('repair.done'), lead: t('repair.done.lead') },
+      actions(button(t('continue'), proceed, { kind: 'primary' })),
+    )
   }
-session.onChange(() => {
-if (!isBusy()) return redraw()
-}, signal)
+
+  session.onChange(() => {
+    if (!isBusy()) return redraw()
+  }, signal)
 
   // All lost changes as one. It joins the history here, so that its folders get their names.
   /** @type {Change} */
-  const lost = { ...passport.changes[passport.seq], seq: -1, signer: '', act: loss.end ?? 'update', to: loss.kept?.to,
-    base: loss.resumed ? passport.record : loss.backup, record: loss.wanted }
-  const evidence = await gatherEvidence(host, { ...passport, changes: [...passport.changes, lost] }, device.rotation, known)
+  const lost = {
+    ...passport.changes[passport.seq],
+    seq: -1,
+    signer: '',
+    act: loss.end ?? 'update',
+    to: loss.kept?.to,
+    base: loss.resumed ? passport.record : loss.backup,
+    record: loss.wanted,
+  }
 
-  return page({ title: t('repair.title'), lead: t('repair.lead') },
+  const evidence = await gatherEvidence(
+    host,
+    { ...passport, changes: [...passport.changes, lost] },
+    device.rotation,
+    known,
+  )
+
+  return page(
+    { title: t('repair.title'), lead: t('repair.lead') },
     theftAlarm(session, evidence),
     loss.kept ? lostChanges(session, loss.kept, effectTexts(lost, evidence)) : notice('info', t('repair.elsewhere')),
     repairActions(session, loss),
-    note(t('repair.meanwhile')))
+    note(t('repair.meanwhile')),
+  )
 }
 
 /**
@@ -49,12 +67,14 @@ if (!isBusy()) return redraw()
  * @param {Evidence} evidence
  */
 function theftAlarm({ news, device, loss }, evidence) {
-if (news.length === 0) return undefined
-return notice('danger',
+  if (news.length === 0) return undefined
+  return notice(
+    'danger',
     h('h2', null, t('safety.news')),
-changeList(news, evidence, device.rotation.multikey),
+    changeList(news, evidence, device.rotation.multikey),
     paragraph(t('repair.theft')),
-    loss?.kept && !loss.resumed && paragraph(t('repair.replaces')))
+    loss?.kept && !loss.resumed && paragraph(t('repair.replaces')),
+  )
 }
 
 /**
@@ -66,9 +86,11 @@ changeList(news, evidence, device.rotation.multikey),
  */
 function lostChanges(session, localCopy, lines) {
   const unconfirmed = localCopy.hadNews && !session.store.get('hers')?.includes(localCopy.head)
-  return section(t('repair.lost'),
+  return section(
+    t('repair.lost'),
     list(lines.map((title) => row({ icon: 'clock', title }))),
-    unconfirmed && notice('warning', t('repair.unconfirmed')))
+    unconfirmed && notice('warning', t('repair.unconfirmed')),
+  )
 }
 
 /**
@@ -91,7 +113,7 @@ function repairActions(session, loss) {
   async function giveUp() {
     const question = { title: t('repair.giveUp'), body: t('repair.giveUp.body'), yes: t('repair.giveUp'), danger: true }
     const confirmed = await confirm(question)
-if (!confirmed) return
+    if (!confirmed) return
 
     await session.giveUpLoss()
     await proceed()
@@ -105,7 +127,9 @@ if (!confirmed) return
     !canSign && notice('warning', t('repair.needsSheet')),
     actions(
       canSign && (mustCheck ? link(t('banner.news.link'), '#/safety') : signButton),
-      (session.hasSheet || !canSign) && link(t('repair.sheet'), '#/recover', { kind: canSign ? 'secondary' : 'primary' }),
-      !refused && button(t('repair.giveUp'), giveUp, { kind: 'quiet' })),
+      (session.hasSheet || !canSign) &&
+        link(t('repair.sheet'), '#/recover', { kind: canSign ? 'secondary' : 'primary' }),
+      !refused && button(t('repair.giveUp'), giveUp, { kind: 'quiet' }),
+    ),
   ]
 }

@@ -39,18 +39,25 @@ export default async function lockedScreen(context) {
     const home = button(t('request.home'), () => leaveFor('/'))
     return refusedPage(host.visitor, error, request, home)
   }
-/** @param {ShowProgress} showProgress */
-const unlock = (showProgress) => unlockAndAnswer(host, request, showProgress)
-const otherWays = collapsible(t('login.other'), stack(recoveryLinks(), actions(link(t('first.sheet'), '#/begin'))))
-const needsSignUp = !hasPassport || Boolean(tabDraft.get(company.id)?.passport)
-if (needsSignUp) return firstYes(context, request, company, { unlock, otherWays })
-return confirmationPage(request, company, { lead: leadText(request), onContinue: unlock, onCancel: () => cancelRequest(host, request), footer: [otherWays, !host.testOnly && localhostWarning(host)] })
+
+  /** @param {ShowProgress} showProgress */
+  const unlock = (showProgress) => unlockAndAnswer(host, request, showProgress)
+  const otherWays = collapsible(t('login.other'), stack(recoveryLinks(), actions(link(t('first.sheet'), '#/begin'))))
+  const needsSignUp = !hasPassport || Boolean(tabDraft.get(company.id)?.passport)
+  if (needsSignUp) return firstYes(context, request, company, { unlock, otherWays })
+
+  return confirmationPage(request, company, {
+    lead: leadText(request),
+    onContinue: unlock,
+    onCancel: () => cancelRequest(host, request),
+    footer: [otherWays, !host.testOnly && localhostWarning(host)],
+  })
 }
 
 /** @param {GrantRequest} request */
 function leadText(request) {
-if (request.signInAlone) return t('login.alone')
-return t(request.signIn ? 'login.maybe' : 'welcome.request')
+  if (request.signInAlone) return t('login.alone')
+  return t(request.signIn ? 'login.maybe' : 'welcome.request')
 }
 
 /**
@@ -60,17 +67,17 @@ return t(request.signIn ? 'login.maybe' : 'welcome.request')
  * @param {ShowProgress} showProgress
  */
 async function unlockAndAnswer(host, request, showProgress) {
-    const device = await usePasskey()
-    showProgress(t('welcome.opening'))
-    const session = await openSession(host, device)
-    tabDraft.clear()
+  const device = await usePasskey()
+  showProgress(t('welcome.opening'))
+  const session = await openSession(host, device)
+  tabDraft.clear()
 
-const returnUrl = await signInWithoutConsent(session, request, device).catch(() => undefined)
-if (returnUrl) return leaveFor(returnUrl)
+  const returnUrl = await signInWithoutConsent(session, request, device).catch(() => undefined)
+  if (returnUrl) return leaveFor(returnUrl)
 
-    keepKey(session, request, device)
-    return enterSession(session)
-  }
+  keepKey(session, request, device)
+  return enterSession(session)
+}
 
 /**
  * Returns the URL that completes the sign-in, or undefined if the holder has to look at something first.
@@ -79,10 +86,10 @@ if (returnUrl) return leaveFor(returnUrl)
  * @param {Device} device
  */
 async function signInWithoutConsent(session, request, device) {
-if (session.state !== 'active' || session.news.length > 0) return undefined
-const covered = await withoutConsent(session, request)
-if (!covered) return undefined
+  if (session.state !== 'active' || session.news.length > 0) return undefined
+  const covered = await withoutConsent(session, request)
+  if (!covered) return undefined
 
-const signer = await session.grantSigner(device)
-return signedIn(session, request, signer, covered.grant)
+  const signer = await session.grantSigner(device)
+  return signedIn(session, request, signer, covered.grant)
 }

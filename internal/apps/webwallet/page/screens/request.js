@@ -14,7 +14,15 @@ import { note, notice, paragraph, stack } from '../ui/parts.js'
 import { leaveFor, redraw, whenShown } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { approveRequest, cancelRequest, declineRequest, rethrowAsProblem } from './consent-answer.js'
-import { alreadyAnsweredPage, confirmationPage, consentPage, daysChoice, decisionForm, noSheetWarning, refusedPage } from './consent.js'
+import {
+  alreadyAnsweredPage,
+  confirmationPage,
+  consentPage,
+  daysChoice,
+  decisionForm,
+  noSheetWarning,
+  refusedPage,
+} from './consent.js'
 import { folderChoices } from './folder-choices.js'
 import { linkChoices } from './link-choices.js'
 
@@ -41,14 +49,24 @@ export default async function requestScreen({ session, host, signal }) {
   const { name } = company.record
   const covered = await withoutConsent(session, request)
   if (covered) {
-return confirmationPage(request, company, { lead: t(covered.grant ? 'login.covered' : 'login.alone'), onContinue: () => signIn(session, request, covered.grant), onCancel: () => cancelRequest(host, request, session) })
-}
-const earlier = request.signIn ? undefined : await earlierYes(session, request)
+    return confirmationPage(request, company, {
+      lead: t(covered.grant ? 'login.covered' : 'login.alone'),
+      onContinue: () => signIn(session, request, covered.grant),
+      onCancel: () => cancelRequest(host, request, session),
+    })
+  }
+
+  const earlier = request.signIn ? undefined : await earlierYes(session, request)
   if (earlier) return alreadyAnsweredPage(request, name, earlier)
 
   const decision = new Decision(request)
   const answer = await answerForm(session, request, name, decision, signal)
-  return consentPage(host, request, company, decision, (further) => [existingGrantsNotice(session, request, name, signal), further, answer])
+
+  return consentPage(host, request, company, decision, (further) => [
+    existingGrantsNotice(session, request, name, signal),
+    further,
+    answer,
+  ])
 }
 
 /**
@@ -61,14 +79,16 @@ const earlier = request.signIn ? undefined : await earlierYes(session, request)
  */
 function existingGrantsNotice(session, request, company, signal) {
   const element = h('div', { role: 'status', hidden: true })
-async function load() {
-const { open } = await heldBy(session, request.company)
+
+  async function load() {
+    const { open } = await heldBy(session, request.company)
     if (open.length === 0) return
-const heading = paragraph(h('strong', null, t('company.has', { company })))
-replace(element, notice('info', heading, await grantSummary(session, open)))
+    const heading = paragraph(h('strong', null, t('company.has', { company })))
+    replace(element, notice('info', heading, await grantSummary(session, open)))
     element.hidden = false
-}
-whenShown(signal, () => load().catch(() => {})) // a failing vault is reported when the request is answered
+  }
+
+  whenShown(signal, () => load().catch(() => {})) // a failing vault is reported when the request is answered
   return element
 }
 
@@ -102,39 +122,65 @@ export async function answerForm(session, request, company, decision, signal) {
    * @param {Child} remedy
    * @returns {HTMLElement}
    */
-  const declineOnlyForm = (why, remedy) => h('div', { class: 'answer stack' }, h('h2', null, t('request.answer')), why,
-    h('div', { class: 'decision' }, actions(remedy, button(t('request.no'), onNo, { kind: 'primary' }))))
+  const declineOnlyForm = (why, remedy) =>
+    h(
+      'div',
+      { class: 'answer stack' },
+      h('h2', null, t('request.answer')),
+      why,
+      h('div', { class: 'decision' }, actions(remedy, button(t('request.no'), onNo, { kind: 'primary' }))),
+    )
+
   if (links.missing) return declineOnlyForm(links.element, links.missing)
-if (folders?.unavailable) return declineOnlyForm(folders.unavailable, button(t('again'), redraw))
+  if (folders?.unavailable) return declineOnlyForm(folders.unavailable, button(t('again'), redraw))
+
   /**
    * @param {FormData} data
    * @param {ShowProgress} showProgress
    */
-const onYes = async (data, showProgress) => {
+  const onYes = async (data, showProgress) => {
     const { days, since, claims } = decision.chosen
     const choice = { days, since, links: links.chosen() }
-const selection = await folders?.chosen(data)
-const { provider = linkStrand(session)?.provider, paths = [], makeStrands } = selection ?? {}
+    const selection = await folders?.chosen(data)
+    const { provider = linkStrand(session)?.provider, paths = [], makeStrands } = selection ?? {}
 
-// The new grant replaces any that give the company more.
+    // The new grant replaces any that give the company more.
     const wider = provider ? await widerThan(session, request, provider, { paths, since, days, claims }) : []
-if (wider.length > 0) {
-const confirmed = await confirmNarrowing(session, company, wider)
-if (!confirmed) return
-}
+    if (wider.length > 0) {
+      const confirmed = await confirmNarrowing(session, company, wider)
+      if (!confirmed) return
+    }
 
     const signer = await signerFor(session, request)
     showProgress(t('request.sending'))
     const strands = (await makeStrands?.()) ?? []
     await approveRequest(session, request, company, decision, { ...choice, signer, strands, wider })
   }
+
   const isNarrowed = decision.chosen.days < request.days || Object.values(decision.chosen.folders).includes(false)
-const limits = folders?.collapsed ? h('details', { open: isNarrowed }, h('summary', null, t('request.less')), stack(folders.collapsed, daysChoice(decision))) : daysChoice(decision)
-// The screen that unlocked the wallet for a sign-in has shown the note already.
-const noteWasShown = request.signIn && hasKey(session, request)
-return decisionForm(t('request.yes'), onYes, onNo, !folders?.collapsed && h('h2', null, t('request.answer')), links.element, folders?.element, limits,
-!noteWasShown && note(t(request.signIn ? 'login.note' : 'request.note')),
-    noSheetWarning(session))
+  const limits = folders?.collapsed
+    ? h(
+        'details',
+        { open: isNarrowed },
+        h('summary', null, t('request.less')),
+        stack(folders.collapsed, daysChoice(decision)),
+      )
+    : daysChoice(decision)
+
+  // The screen that unlocked the wallet for a sign-in has shown the note already.
+  const noteWasShown = request.signIn && hasKey(session, request)
+
+  return decisionForm(
+    t('request.yes'),
+    onYes,
+    onNo,
+    !folders?.collapsed && h('h2', null, t('request.answer')),
+    links.element,
+    folders?.element,
+    limits,
+    !noteWasShown && note(t(request.signIn ? 'login.note' : 'request.note')),
+    noSheetWarning(session),
+  )
 }
 
 /**
@@ -145,9 +191,8 @@ return decisionForm(t('request.yes'), onYes, onNo, !folders?.collapsed && h('h2'
  */
 async function confirmNarrowing(session, company, wider) {
   return confirm({
-  title: t('company.narrower'),
-  body: [paragraph(t('company.narrower.body', { company })), await grantSummary(session, wider)],
-  yes: t('company.narrower.yes'),
-})
+    title: t('company.narrower'),
+    body: [paragraph(t('company.narrower.body', { company })), await grantSummary(session, wider)],
+    yes: t('company.narrower.yes'),
+  })
 }
-

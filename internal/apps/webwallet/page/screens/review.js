@@ -30,29 +30,41 @@ export default async function reviewScreen({ session }) {
   ]
   if (grants.length === 0) {
     if (complete) session.steps.end('review')
-    return page({ title: t('review.none'), lead: complete && t('review.none.lead') },
-      hints, actions(button(t('continue'), proceed, { kind: 'primary' })))
+    return page(
+      { title: t('review.none'), lead: complete && t('review.none.lead') },
+      hints,
+      actions(button(t('continue'), proceed, { kind: 'primary' })),
+    )
   }
 
   const shownNames = new Set(grants.map((grant) => grant.name))
-/**
- * @param {FormData} data
- * @param {ShowProgress} showProgress
- */
-async function submit(data, showProgress) {
-      await session.exclusive('grant', () => applyChoices(session, shownNames, data.getAll('keep'), showProgress))
-      toast(t('review.done'))
-      await proceed()
-}
-const options = grants.map((grant) => ({
-      value: grant.name,
-      label: granteeName(grant),
-      detail: reviewed(grant, sharedIn(session, grant)),
-}))
-  return page({ title: t('review.title'), lead: t('review.lead') },
-form({ text: t('review.apply'), beside: [button(t('review.later'), proceed)] }, submit, choices({ legend: t('review.legend'), name: 'keep', several: true }, options),
-    note(t('review.note'))),
-    hints)
+
+  /**
+   * @param {FormData} data
+   * @param {ShowProgress} showProgress
+   */
+  async function submit(data, showProgress) {
+    await session.exclusive('grant', () => applyChoices(session, shownNames, data.getAll('keep'), showProgress))
+    toast(t('review.done'))
+    await proceed()
+  }
+
+  const options = grants.map((grant) => ({
+    value: grant.name,
+    label: granteeName(grant),
+    detail: reviewed(grant, sharedIn(session, grant)),
+  }))
+
+  return page(
+    { title: t('review.title'), lead: t('review.lead') },
+    form(
+      { text: t('review.apply'), beside: [button(t('review.later'), proceed)] },
+      submit,
+      choices({ legend: t('review.legend'), name: 'keep', several: true }, options),
+      note(t('review.note')),
+    ),
+    hints,
+  )
 }
 
 /**
@@ -64,14 +76,14 @@ form({ text: t('review.apply'), beside: [button(t('review.later'), proceed)] }, 
  * @param {ShowProgress} showProgress
  */
 async function applyChoices(session, shownNames, namesToKeep, showProgress) {
-const signer = namesToKeep.length > 0 ? await session.grantSigner() : undefined
+  const signer = namesToKeep.length > 0 ? await session.grantSigner() : undefined
   const { grants, complete } = await orphanedGrants(session)
   const decided = grants.filter((grant) => shownNames.has(grant.name))
 
   for (const [i, grant] of decided.entries()) {
     showProgress(t('review.progress', { at: i + 1, of: decided.length }))
-if (signer && namesToKeep.includes(grant.name)) await succeed(session, grant, signer)
-else await revokeAll(session, [grant])
+    if (signer && namesToKeep.includes(grant.name)) await succeed(session, grant, signer)
+    else await revokeAll(session, [grant])
   }
 
   if (complete && decided.length === grants.length) session.steps.end('review')

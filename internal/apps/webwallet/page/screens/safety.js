@@ -28,12 +28,21 @@ const hadSheet = (session) => session.hasSheet || session.sheetTaken
 /** @param {Context} context */
 export default async function safetyScreen({ session, host, signal }) {
   await session.refresh()
-session.onChange(() => {
-if (!isBusy()) return redraw()
-}, signal)
+  session.onChange(() => {
+    if (!isBusy()) return redraw()
+  }, signal)
 
-const isRemoved = session.state === 'removed'
-return page({ title: t('tab.safety') }, await statusNotice(session), !isRemoved && deviceList(session), !isRemoved && session.strands.length > 0 && backupSection(session), recoverySection(session, host), passportSection(session), localhostWarning(host))
+  const isRemoved = session.state === 'removed'
+
+  return page(
+    { title: t('tab.safety') },
+    await statusNotice(session),
+    !isRemoved && deviceList(session),
+    !isRemoved && session.strands.length > 0 && backupSection(session),
+    recoverySection(session, host),
+    passportSection(session),
+    localhostWarning(host),
+  )
 }
 
 /**
@@ -41,17 +50,19 @@ return page({ title: t('tab.safety') }, await statusNotice(session), !isRemoved 
  * @param {Session} session
  */
 function statusNotice(session) {
-if (session.news.length > 0) return alarm(session, session.news)
-if (session.state === 'removed') {
-const ownKey = session.device.rotation.multikey
-const removal = session.passport.changes.findLast(({ base, record }) => base.rotation.includes(ownKey) && !record.rotation.includes(ownKey))
-return alarm(session, removal ? [removal] : [])
-}
+  if (session.news.length > 0) return alarm(session, session.news)
+  if (session.state === 'removed') {
+    const ownKey = session.device.rotation.multikey
+    const removal = session.passport.changes.findLast(
+      ({ base, record }) => base.rotation.includes(ownKey) && !record.rotation.includes(ownKey),
+    )
+    return alarm(session, removal ? [removal] : [])
+  }
 
-const sheetNotice = noSheetNotice(session)
-if (sheetNotice) return sheetNotice
-if (session.offline || session.loss) return undefined
-return notice('good', t('safety.fine'))
+  const sheetNotice = noSheetNotice(session)
+  if (sheetNotice) return sheetNotice
+  if (session.offline || session.loss) return undefined
+  return notice('good', t('safety.fine'))
 }
 
 /**
@@ -59,29 +70,41 @@ return notice('good', t('safety.fine'))
  * @param {Host} host
  */
 function recoverySection(session, host) {
-const country = host.countries.find(({ code }) => code === session.passport.country)
-const registry = country?.registries.join() ?? 'URL'
-return section(t('safety.wrong'),
-      list(
-        hadSheet(session) && row({ icon: 'sheet', title: t('welcome.lost'), detail: t('safety.lost.detail'), href: '#/recover' }),
-        row({ icon: 'clock', title: t('history.title'), detail: t('safety.history.detail'), href: '#/history' })),
-      note(t('safety.watch')),
-      collapsible(t('safety.hook'),
-        note(t('safety.hook.how')),
-h('p', { class: 'code' }, `dcann passport check --registry ${registry} --hook PROGRAM ${session.id}`)))
+  const country = host.countries.find(({ code }) => code === session.passport.country)
+  const registry = country?.registries.join() ?? 'URL'
+  return section(
+    t('safety.wrong'),
+    list(
+      hadSheet(session) &&
+        row({ icon: 'sheet', title: t('welcome.lost'), detail: t('safety.lost.detail'), href: '#/recover' }),
+      row({ icon: 'clock', title: t('history.title'), detail: t('safety.history.detail'), href: '#/history' }),
+    ),
+    note(t('safety.watch')),
+    collapsible(
+      t('safety.hook'),
+      note(t('safety.hook.how')),
+      h('p', { class: 'code' }, `dcann passport check --registry ${registry} --hook PROGRAM ${session.id}`),
+    ),
+  )
 }
 
 /** @param {Session} session */
 function passportSection(session) {
-const { passport, state } = session
-return section(t('safety.passport'),
-      card(facts([
+  const { passport, state } = session
+  return section(
+    t('safety.passport'),
+    card(
+      facts([
         [t('safety.country'), countryName(passport.country)],
         [t('sheet.number'), h('span', { class: 'code number' }, session.id)],
-      ])),
-      state !== 'removed' && list(
+      ]),
+    ),
+    state !== 'removed' &&
+      list(
         row({ icon: 'globe', title: t('move.title'), href: '#/move-country' }),
-row({ icon: 'leave', title: t('leave.title'), href: '#/leave' })))
+        row({ icon: 'leave', title: t('leave.title'), href: '#/leave' }),
+      ),
+  )
 }
 
 /**
@@ -96,44 +119,63 @@ async function alarm(session, changes) {
   const now = session.now() * 1000
   const sheetBefore = sheetOf(changes[0]?.base ?? passport.record)
   const sheet = sheetBefore ?? sheetOf(passport.record) ?? ''
-const windowStart = now - passport.recoveryWindowSeconds * 1000
-const firstUndoable = undoable(passport, sheet, windowStart).find((change) => changes.includes(change))
+  const windowStart = now - passport.recoveryWindowSeconds * 1000
+  const firstUndoable = undoable(passport, sheet, windowStart).find((change) => changes.includes(change))
 
-let deadlineText = t(sheetBefore ? 'safety.final' : 'safety.final.noSheet')
-if (firstUndoable) {
-const deadline = finalAt(passport, firstUndoable)
-deadlineText = t('safety.left', { left: durationText(deadline - now), time: new Date(deadline) })
-}
+  let deadlineText = t(sheetBefore ? 'safety.final' : 'safety.final.noSheet')
+  if (firstUndoable) {
+    const deadline = finalAt(passport, firstUndoable)
+    deadlineText = t('safety.left', { left: durationText(deadline - now), time: new Date(deadline) })
+  }
+
   const removed = session.state === 'removed'
+
   const acknowledge = async () => {
-    const confirmed = await confirm({ title: t('safety.mine.title'), body: t('safety.mine.body'), yes: t('safety.mine') })
-if (!confirmed) return
+    const confirmed = await confirm({
+      title: t('safety.mine.title'),
+      body: t('safety.mine.body'),
+      yes: t('safety.mine'),
+    })
+    if (!confirmed) return
 
     session.acceptNews(changes[changes.length - 1])
     await redraw()
   }
-  return notice('danger',
+
+  return notice(
+    'danger',
     h('h2', null, t(removed ? 'safety.removed' : 'safety.news')),
-changeList(changes, evidence, session.device.rotation.multikey), paragraph(deadlineText),
+    changeList(changes, evidence, session.device.rotation.multikey),
+    paragraph(deadlineText),
     actions(
       link(t('safety.notMine'), hadSheet(session) || removed ? '#/recover' : '#/add-sheet', { kind: 'danger' }),
-      removed ? link(t('safety.addAgain'), '#/add-device') : button(t('safety.mine'), acknowledge)))
+      removed ? link(t('safety.addAgain'), '#/add-device') : button(t('safety.mine'), acknowledge),
+    ),
+  )
 }
 
 /** @param {Session} session */
 function backupSection(session) {
   const savedAt = session.store.get('lastCopy')
+
   /** @param {ShowProgress} showProgress */
-const save = async (showProgress) => {
-const { saveCopy } = await import('./copy.js')
-const strands = session.strands.map(({ strand }) => strand)
-await saveCopy(session, strands, t('data.archive'), showProgress)
+  const save = async (showProgress) => {
+    const { saveCopy } = await import('./copy.js')
+    const strands = session.strands.map(({ strand }) => strand)
+    await saveCopy(session, strands, t('data.archive'), showProgress)
     await redraw()
   }
-  return section(t('copy.title'),
-    paragraph(savedAt ? t('copy.age', { time: new Date(savedAt), age: durationText(session.now() * 1000 - savedAt) }) : t('copy.never')),
+
+  return section(
+    t('copy.title'),
+    paragraph(
+      savedAt
+        ? t('copy.age', { time: new Date(savedAt), age: durationText(session.now() * 1000 - savedAt) })
+        : t('copy.never'),
+    ),
     note(t('copy.why')),
-    actions(button(t('data.download'), save, { icon: 'download' })))
+    actions(button(t('data.download'), save, { icon: 'download' })),
+  )
 }
 
 /**
@@ -141,31 +183,50 @@ await saveCopy(session, strands, t('data.archive'), showProgress)
  * @param {ReturnType<typeof devices>[number]} device
  */
 function deviceRow(session, device) {
-    const detail = device.time && t('safety.added', { time: new Date(device.time) })
-    if (device.rotation === session.device.rotation.multikey)
-      return row({ icon: 'phone', title: t('safety.thisDevice'), detail, end: badge(t('safety.inUse'), 'good') })
+  const detail = device.time && t('safety.added', { time: new Date(device.time) })
+  if (device.rotation === session.device.rotation.multikey) {
+    return row({ icon: 'phone', title: t('safety.thisDevice'), detail, end: badge(t('safety.inUse'), 'good') })
+  }
 
-    const label = t('safety.remove.label', { time: device.time ? dateTime(device.time) : '' })
-const removeButton = button(t('safety.remove'), (showProgress) => removeDevice(session, device, showProgress), { label })
-return row({ icon: 'phone', title: t('safety.otherDevice'), detail, end: session.state === 'active' && removeButton })
+  const label = t('safety.remove.label', { time: device.time ? dateTime(device.time) : '' })
+  const removeButton = button(t('safety.remove'), (showProgress) => removeDevice(session, device, showProgress), {
+    label,
+  })
+  return row({ icon: 'phone', title: t('safety.otherDevice'), detail, end: session.state === 'active' && removeButton })
 }
 
 /** @param {Session} session */
 function deviceList(session) {
-const rows = devices(session.passport).map((device) => deviceRow(session, device))
-  const sheetChange = session.passport.changes.find((change) => change.record.rotation.includes(session.record.rotation[0]))
+  const rows = devices(session.passport).map((device) => deviceRow(session, device))
+  const sheetChange = session.passport.changes.find((change) =>
+    change.record.rotation.includes(session.record.rotation[0]),
+  )
   const sheetAdded = sheetChange && t('safety.added', { time: new Date(sheetChange.time) })
-  return section(t('safety.devices'),
-    list(rows,
+
+  return section(
+    t('safety.devices'),
+    list(
+      rows,
       session.hasSheet
         ? row({ icon: 'sheet', title: t('safety.sheet'), detail: joinWithDots(t('safety.sheet.detail'), sheetAdded) })
         : row({ icon: 'sheet', title: t('safety.sheet'), detail: t('safety.sheet.none'), href: '#/add-sheet' }),
-      h('li', null, h('div', { class: 'row' }, button(t('safety.add'), explainAdding, { kind: 'quiet', icon: 'plus' })))),
-    session.device.inBrowser && notice('warning', t('passkey.inBrowser.note')))
+      h(
+        'li',
+        null,
+        h('div', { class: 'row' }, button(t('safety.add'), explainAdding, { kind: 'quiet', icon: 'plus' })),
+      ),
+    ),
+    session.device.inBrowser && notice('warning', t('passkey.inBrowser.note')),
+  )
 }
 
 function explainAdding() {
-  return confirm({ title: t('safety.add'), body: t('safety.add.how', { address: location.host }), yes: t('understood'), no: false })
+  return confirm({
+    title: t('safety.add'),
+    body: t('safety.add.how', { address: location.host }),
+    yes: t('understood'),
+    no: false,
+  })
 }
 
 /**
@@ -174,9 +235,14 @@ function explainAdding() {
  * @param {ShowProgress} showProgress
  */
 async function removeDevice(session, device, showProgress) {
-  const question = { title: t('safety.remove.title'), body: t('safety.remove.body'), yes: t('safety.remove'), danger: true }
+  const question = {
+    title: t('safety.remove.title'),
+    body: t('safety.remove.body'),
+    yes: t('safety.remove'),
+    danger: true,
+  }
   const confirmed = await confirm(question)
-if (!confirmed) return
+  if (!confirmed) return
 
   await session.askPasskey()
   showProgress(t('safety.removing'))

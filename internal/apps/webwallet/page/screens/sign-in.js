@@ -20,8 +20,10 @@ function askComplete(strands) {
     title: t('complete.title'),
     body: [
       paragraph(t('complete.body')),
-      list(strands.map((disclosure) => row({ icon: 'folder', title: folderName(disclosure.strand.id) })),
-        strands.length === 0 && row({ title: t('complete.none') })),
+      list(
+        strands.map((disclosure) => row({ icon: 'folder', title: folderName(disclosure.strand.id) })),
+        strands.length === 0 && row({ title: t('complete.none') }),
+      ),
     ],
     yes: t('complete.yes'),
     no: t('complete.no'),
@@ -35,10 +37,11 @@ function askComplete(strands) {
 export async function openSession(host, device) {
   const session = await Session.open(host, device, askComplete)
 
-// Unconfirmed revocations are retried in the background, so that no screen waits for an unreachable vault.
-const hasWithdrawals = Object.keys(session.store.get('withdrawals') ?? {}).length > 0
-if (session.store.get('unsettled') || hasWithdrawals)
+  // Unconfirmed revocations are retried in the background, so that no screen waits for an unreachable vault.
+  const hasWithdrawals = Object.keys(session.store.get('withdrawals') ?? {}).length > 0
+  if (session.store.get('unsettled') || hasWithdrawals) {
     session.retrying = import('../model/companies.js').then(({ retryWithdrawals }) => retryWithdrawals(session))
+  }
   return session
 }
 
@@ -62,10 +65,10 @@ export const confirmKeysInBrowser = () =>
  */
 export async function newPasskey(id) {
   const device = await createPasskey(id, passkeyName(id))
-if (!device.inBrowser) return device
+  if (!device.inBrowser) return device
 
-const accepted = await confirmKeysInBrowser()
-if (accepted) return device
+  const accepted = await confirmKeysInBrowser()
+  if (accepted) return device
   await forgetPasskey(device)
   return undefined
 }
@@ -73,12 +76,13 @@ if (accepted) return device
 /** The ways into a passport for a device without its passkey. */
 export function recoveryLinks() {
   return list(
-  row({ icon: 'phone', title: t('welcome.add'), detail: t('welcome.sheet'), href: '#/add-device' }),
-  row({ icon: 'sheet', title: t('welcome.lost'), detail: t('welcome.sheet'), href: '#/recover' }))
+    row({ icon: 'phone', title: t('welcome.add'), detail: t('welcome.sheet'), href: '#/add-device' }),
+    row({ icon: 'sheet', title: t('welcome.lost'), detail: t('welcome.sheet'), href: '#/recover' }),
+  )
 }
 
 /**
  * A warning for a wallet on localhost. Passkeys ignore ports, so any server on this machine could ask for its passkey.
  * @param {Host} host
  */
-export const localhostWarning = (host) => host.local ? note(t('welcome.local')) : undefined
+export const localhostWarning = (host) => (host.local ? note(t('welcome.local')) : undefined)

@@ -17,7 +17,7 @@ import { t } from '../ui/text.js'
 export async function offerTakeOut(session, places, title = t('takeOut.title')) {
   const body = [paragraph(t('takeOut.body', { count: places.length })), paragraph(t('takeOut.back'))]
   const confirmed = await confirm({ title, body, yes: t('takeOut'), danger: true })
-if (!confirmed) return false
+  if (!confirmed) return false
 
   await takeOut(session, places)
   toast(t('takeOut.done'))

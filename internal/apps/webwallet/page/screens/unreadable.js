@@ -22,9 +22,11 @@ import { companyName } from '../ui/words.js'
 export async function unreadableSection(session, grants) {
   if (grants.length === 0) return undefined
   const sorted = grants.toSorted((a, b) => b.iat - a.iat || a.name.localeCompare(b.name))
-  return section(t('unreadable.title', { count: grants.length }),
+  return section(
+    t('unreadable.title', { count: grants.length }),
     notice('warning', t('unreadable.why', { count: grants.length })),
-    await pagedList(sorted, (batch) => Promise.all(batch.map((grant) => unreadableRow(session, grant)))))
+    await pagedList(sorted, (batch) => Promise.all(batch.map((grant) => unreadableRow(session, grant)))),
+  )
 }
 
 /**
@@ -33,25 +35,30 @@ export async function unreadableSection(session, grants) {
  */
 async function unreadableRow(session, grant) {
   const { company: id, provider, name } = grant
-let company = t('unreadable.nobody')
-if (id) {
-const registeredName = id === 'anyone' ? id : await nameOf(session, id)
-company = companyName(id, registeredName)
-}
+  let company = t('unreadable.nobody')
+  if (id) {
+    const registeredName = id === 'anyone' ? id : await nameOf(session, id)
+    company = companyName(id, registeredName)
+  }
+
   const revoke = async () => {
     try {
       await revokeByName(session, grant)
     } catch (error) {
       throw error instanceof Refusal && error.temporary ? new Problem('error.grant.silent') : error
     }
+
     await redraw()
     toast(t('grant.revoked', { company }))
   }
 
   return row({
     title: company,
-    detail: h('div', { class: 'allowed' },
+    detail: h(
+      'div',
+      { class: 'allowed' },
       h('div', null, await nameOf(session, provider), h('p', { class: 'code' }, name)),
-      actions(button(t('grant.revoke'), revoke, { label: `${t('grant.revoke')}: ${company}, …${name.slice(-6)}` }))),
+      actions(button(t('grant.revoke'), revoke, { label: `${t('grant.revoke')}: ${company}, …${name.slice(-6)}` })),
+    ),
   })
 }

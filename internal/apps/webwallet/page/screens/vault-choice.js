@@ -14,8 +14,8 @@ import { joinWithDots } from '../ui/words.js'
  * @param {VaultOffer} offer
  */
 export function priceOf({ price }) {
-if (!price) return t('vaults.noPrice')
-if (price === 'free') return t('vaults.free')
+  if (!price) return t('vaults.noPrice')
+  if (price === 'free') return t('vaults.free')
   const amount = price.amount.toLocaleString(locale(), { style: 'currency', currency: price.currency })
   return t(`vaults.${price.per}`, { amount })
 }
@@ -33,7 +33,7 @@ function spaceText(bytes) {
 
 /** @param {string} href */
 function termsLink(href) {
-return h('a', { href, target: '_blank', rel: 'noopener noreferrer' }, t('terms.link', { site: new URL(href).host }))
+  return h('a', { href, target: '_blank', rel: 'noopener noreferrer' }, t('terms.link', { site: new URL(href).host }))
 }
 
 /**
@@ -43,10 +43,15 @@ return h('a', { href, target: '_blank', rel: 'noopener noreferrer' }, t('terms.l
  */
 function offerLine(vault) {
   const line = h('span', { class: 'offer' }, '\u00a0')
+
   /** @param {VaultOffer} offer */
-const fill = (offer) => replace(line,
-    joinWithDots(offer.space && spaceText(offer.space), priceOf(offer), offer.invitations && t('vaults.invitation')),
-    offer.terms && [h('br'), termsLink(offer.terms)])
+  const fill = (offer) =>
+    replace(
+      line,
+      joinWithDots(offer.space && spaceText(offer.space), priceOf(offer), offer.invitations && t('vaults.invitation')),
+      offer.terms && [h('br'), termsLink(offer.terms)],
+    )
+
   const observer = new IntersectionObserver((entries) => {
     if (!entries.some((entry) => entry.isIntersecting)) return
     observer.disconnect()
@@ -65,21 +70,27 @@ const fill = (offer) => replace(line,
  */
 export function vaultList(vaults, legend, preferred) {
   const order = [...preferred, ...vaults.filter(({ suggested }) => suggested).map(({ id }) => id)]
-/** @param {Vault} vault */
-const rank = ({ id }) => (order.includes(id) ? order.indexOf(id) : order.length)
-const sorted = vaults.toSorted((a, b) => rank(a) - rank(b))
-const options = sorted.map((vault, i) => ({
+  /** @param {Vault} vault */
+  const rank = ({ id }) => (order.includes(id) ? order.indexOf(id) : order.length)
+  const sorted = vaults.toSorted((a, b) => rank(a) - rank(b))
+  const options = sorted.map((vault, i) => ({
     value: vault.id,
     label: vault.name,
-    detail: [joinWithDots(countryName(vault.country), vault.domain, vault.suggested && t('vaults.suggested')), offerLine(vault)],
+    detail: [
+      joinWithDots(countryName(vault.country), vault.domain, vault.suggested && t('vaults.suggested')),
+      offerLine(vault),
+    ],
     checked: i === 0 && (order.includes(vault.id) || vaults.length === 1),
-}))
-return choices({ legend, name: 'vault' }, options)
+  }))
+  return choices({ legend, name: 'vault' }, options)
 }
 
 /** @param {string} [value] */
 export function invitationField(value) {
-  return field({ label: t('form.invitation') }, h('input', { name: 'invitation', value, autocomplete: 'off', autocapitalize: 'none' }))
+  return field(
+    { label: t('form.invitation') },
+    h('input', { name: 'invitation', value, autocomplete: 'off', autocapitalize: 'none' }),
+  )
 }
 
 /**
@@ -93,10 +104,8 @@ export async function vaultChoice(session, legend, except, chosen) {
   const vaults = (await activeVaults(session)).filter(({ id }) => id !== except)
   if (vaults.length === 0) return notice('warning', t('error.form.noVault'))
 
-const preferredVaults = [chosen, session.store.get('vault'), ...session.strands.map(({ strand }) => strand.provider)]
-return [vaultList(vaults, legend, preferredVaults),
-    collapsible(t('form.invited'), invitationField()),
-  ]
+  const preferredVaults = [chosen, session.store.get('vault'), ...session.strands.map(({ strand }) => strand.provider)]
+  return [vaultList(vaults, legend, preferredVaults), collapsible(t('form.invited'), invitationField())]
 }
 
 /** @param {FormData} data of a form with vaultChoice */

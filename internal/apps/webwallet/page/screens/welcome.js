@@ -14,24 +14,35 @@ import { localhostWarning, openSession, recoveryLinks } from './sign-in.js'
 
 /** @param {Context} context */
 export default function welcomeScreen({ host }) {
-/** @param {ShowProgress} showProgress */
-async function unlock(showProgress) {
+  /** @param {ShowProgress} showProgress */
+  async function unlock(showProgress) {
     const device = await usePasskey()
     showProgress(t('welcome.opening'))
     await enterSession(await openSession(host, device))
-}
+  }
+
   const hasPassport = Boolean(new Store('settings').get('passport'))
   const createLink = link(t('welcome.begin'), '#/begin', { kind: hasPassport ? 'secondary' : 'primary' })
-const unlockButton = button(t('welcome.open'), unlock, { kind: hasPassport ? 'primary' : 'secondary' })
-const title = t(hasPassport ? 'welcome.back' : 'welcome.title')
-const lead = t(hasPassport ? 'welcome.back.lead' : 'welcome.lead')
+  const unlockButton = button(t('welcome.open'), unlock, { kind: hasPassport ? 'primary' : 'secondary' })
+  const title = t(hasPassport ? 'welcome.back' : 'welcome.title')
+  const lead = t(hasPassport ? 'welcome.back.lead' : 'welcome.lead')
 
-  const screen = page({ title, lead },
+  const screen = page(
+    { title, lead },
     hasPendingLogin() && notice('info', t('welcome.login')),
-    !hasPassport && card(points([['vault', t('welcome.keep')], ['key', t('welcome.decide')], ['eye', t('welcome.see')]])),
+    !hasPassport &&
+      card(
+        points([
+          ['vault', t('welcome.keep')],
+          ['key', t('welcome.decide')],
+          ['eye', t('welcome.see')],
+        ]),
+      ),
     actions(hasPassport ? [unlockButton, createLink] : [createLink, unlockButton]),
     recoveryLinks(),
-    localhostWarning(host))
+    localhostWarning(host),
+  )
+
   screen.classList.add('welcome')
   screen.prepend(h('div', { class: 'cover' }, icon('globe')))
   return screen

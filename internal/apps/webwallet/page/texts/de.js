@@ -67,7 +67,8 @@ export default {
   'begin.lead': 'Das dauert etwa zwei Minuten. Sie brauchen keinen Namen, keine E-Mail-Adresse und kein Passwort.',
   'begin.country': 'Welches Land soll ihn führen?',
   'begin.operator': 'Betrieben von {operator}',
-  'begin.country.note': 'Das Land verzeichnet, wo Ihre Daten liegen, und sieht die Daten selbst nie. Sie können später umziehen.',
+  'begin.country.note':
+    'Das Land verzeichnet, wo Ihre Daten liegen, und sieht die Daten selbst nie. Sie können später umziehen.',
   'begin.creating': 'Ihr Pass wird angelegt …',
   'begin.earlier':
     'Sie haben schon einmal begonnen und nicht abgeschlossen. Beginnen Sie hier neu und vernichten Sie das alte Notfallblatt. ' +
@@ -84,7 +85,8 @@ export default {
     'einen USB-Stick, und löschen Sie sie hier: Ein Dieb, der sie findet, hat Ihren Pass für immer.',
   'begin.sheet.done': 'Ich habe mein Blatt',
   'begin.words': 'Prüfen Sie Ihr Blatt',
-  'begin.words.lead': 'Tippen Sie drei Wörter und das Ende der Nummer von Ihrem Blatt ab, damit Sie wissen, dass es stimmt.',
+  'begin.words.lead':
+    'Tippen Sie drei Wörter und das Ende der Nummer von Ihrem Blatt ab, damit Sie wissen, dass es stimmt.',
   'begin.word': 'Wort {place}',
   'begin.tail': 'Letzte {count} Zeichen der Nummer',
   'begin.words.back': 'Blatt noch einmal zeigen',
@@ -187,7 +189,8 @@ export default {
   'move.to': 'Umziehen nach',
   'move.begin': 'Umzug beginnen',
   'move.confirm': 'Nach {country} umziehen?',
-  'move.confirm.body': '{wait} lang kann Ihr Notfallblatt den Umzug absagen. Danach führt nur ein weiterer Umzug zurück.',
+  'move.confirm.body':
+    '{wait} lang kann Ihr Notfallblatt den Umzug absagen. Danach führt nur ein weiterer Umzug zurück.',
   'move.beginning': 'Ihr Land wird benachrichtigt …',
   'move.waiting': 'Umzug nach {country}',
   'move.comeBack':
@@ -242,7 +245,8 @@ export default {
   'leave.erase.confirm': 'Ihren Pass endgültig löschen?',
   'leave.erase.final': 'Niemand kann das rückgängig machen.',
   'leave.erased': 'Ihr Pass ist gelöscht',
-  'leave.erased.lead': 'Sie können das Notfallblatt vernichten und den Passkey in den Einstellungen Ihres Geräts löschen.',
+  'leave.erased.lead':
+    'Sie können das Notfallblatt vernichten und den Passkey in den Einstellungen Ihres Geräts löschen.',
   'leave.start': 'Zum Anfang',
   'unfinished.leave': 'Sie haben begonnen, Ihren Pass stillzulegen, und nicht abgeschlossen.',
 
@@ -273,7 +277,8 @@ export default {
   'review.later': 'Später entscheiden',
   'review.progress': 'Freigabe {at} von {of} …',
   'review.done': 'Ihre Freigaben sind auf dem neuesten Stand',
-  'review.unreached': 'Ein Tresor antwortet nicht; seine Freigaben fehlen hier. Sie ruhen weiter; kommen Sie später wieder.',
+  'review.unreached':
+    'Ein Tresor antwortet nicht; seine Freigaben fehlen hier. Sie ruhen weiter; kommen Sie später wieder.',
   'unfinished.review': 'Einige Freigaben ruhen womöglich und warten auf Ihre Entscheidung.',
 
   // Errors of the wallet and of registries
@@ -281,7 +286,8 @@ export default {
     'In der Wallet ist etwas schiefgegangen. Laden Sie die Seite neu; wenn es wieder passiert, sagen Sie es dem Betreiber ' +
     'dieser Seite.',
   'error.network': 'Es kam keine Antwort. Prüfen Sie Ihre Verbindung und versuchen Sie es gleich noch einmal.',
-  'error.host': 'Die Website dieser Wallet antwortet nicht. Prüfen Sie Ihre Verbindung und versuchen Sie es noch einmal.',
+  'error.host':
+    'Die Website dieser Wallet antwortet nicht. Prüfen Sie Ihre Verbindung und versuchen Sie es noch einmal.',
   'error.framed':
     'Eine andere Website zeigt die Wallet innerhalb ihrer eigenen Seite und könnte Sie so täuschen. Schließen Sie diese Seite ' +
     'und öffnen Sie die Wallet in einem eigenen Fenster.',
@@ -295,7 +301,8 @@ export default {
   'embedded.link': 'Oder fügen Sie diesen Link im Browser ein',
   'embedded.copy': 'Link kopieren',
   'embedded.copied': 'Der Link ist kopiert',
-  'embedded.old': 'Schon im Browser? Aktualisieren Sie ihn oder nutzen Sie einen aktuellen Chrome, Edge, Firefox oder Safari.',
+  'embedded.old':
+    'Schon im Browser? Aktualisieren Sie ihn oder nutzen Sie einen aktuellen Chrome, Edge, Firefox oder Safari.',
   'error.clipboard': 'Diese Seite darf hier nicht kopieren. Halten Sie den Link gedrückt und kopieren Sie ihn ganz.',
   'error.browser':
     'Dieser Browser ist zu alt für die Wallet. Aktualisieren Sie ihn oder nutzen Sie einen aktuellen Chrome, Edge, Firefox ' +
@@ -325,7 +332,8 @@ export default {
   'error.erased': 'Dieser Pass wurde gelöscht; das ist endgültig. Sie können einen neuen anlegen.',
   'error.removed':
     'Dieses Gerät wurde aus Ihrem Pass entfernt. Wenn Sie das nicht waren, nutzen Sie sofort Ihr Notfallblatt: siehe Sicherheit.',
-  'error.leaving': 'Ihr Pass zieht um und lässt sich bis zur Ankunft nicht ändern. Versuchen Sie es nach dem Umzug noch einmal.',
+  'error.leaving':
+    'Ihr Pass zieht um und lässt sich bis zur Ankunft nicht ändern. Versuchen Sie es nach dem Umzug noch einmal.',
   'error.between':
     'Ihr Pass ist zwischen zwei Ländern. Öffnen Sie ihn auf einem Ihrer Geräte und schließen Sie zuerst den Umzug ab.',
   'error.deactivated': 'Ihr Pass ist stillgelegt. In den ersten Tagen danach kann Ihr Notfallblatt ihn zurückholen.',
@@ -366,7 +374,8 @@ export default {
   'error.registry.quota': 'Das war zu viel in kurzer Zeit. Warten Sie {wait} und versuchen Sie es dann noch einmal.',
   'error.registry.conflict':
     'Ihr Pass wurde im selben Moment geändert. Sehen Sie unter Sicherheit nach und versuchen Sie es dann noch einmal.',
-  'error.registry.not-found': 'Das Register kennt diese Kennung nicht. Prüfen Sie sie und versuchen Sie es noch einmal.',
+  'error.registry.not-found':
+    'Das Register kennt diese Kennung nicht. Prüfen Sie sie und versuchen Sie es noch einmal.',
   'error.registry.suspended':
     'Das Register dieses Landes ist gesperrt; seine Antworten zählen vorerst nicht. Versuchen Sie es später noch einmal.',
   'error.registry.unverifiable':
@@ -399,7 +408,8 @@ export default {
   'folder.download': 'Ordner herunterladen',
   'folder.omitted': {
     one: '1 Eintrag fehlt, weil Ihr Tresor seinen Namen nicht weitergeben kann. Bitten Sie den Tresor, ihn umzubenennen.',
-    other: '{count} Einträge fehlen, weil Ihr Tresor ihre Namen nicht weitergeben kann. Bitten Sie den Tresor, sie ' +
+    other:
+      '{count} Einträge fehlen, weil Ihr Tresor ihre Namen nicht weitergeben kann. Bitten Sie den Tresor, sie ' +
       'umzubenennen.',
   },
   'folder.edit': 'Bearbeiten',
@@ -417,14 +427,16 @@ export default {
   'file.content': 'Inhalt der Datei',
   'file.cut': 'Das ist der Anfang. Laden Sie die Datei herunter, um alles zu sehen.',
   'file.added': 'Hinzugefügt am {time}',
-  'file.large': 'Dieses Bild ist zu groß für die Vorschau: Die Grenze liegt bei {most}. Laden Sie es herunter, um es zu öffnen.',
+  'file.large':
+    'Dieses Bild ist zu groß für die Vorschau: Die Grenze liegt bei {most}. Laden Sie es herunter, um es zu öffnen.',
   'file.format': 'Die Wallet kann Bilder in diesem Format nicht zeigen. Laden Sie es herunter, um es zu öffnen.',
   'folder.answer': 'Vergleich: {topic}',
   'file.noView': 'Die Wallet zeigt nur Text und Bilder. Laden Sie diese Datei herunter, um sie zu öffnen.',
   'file.download': 'Herunterladen',
   'file.delete': 'Datei löschen',
   'file.delete.title': 'Datei endgültig löschen?',
-  'file.delete.note': 'Die meisten Tresore behalten eine gelöschte Datei vier Tage. Sie finden sie unter Kürzlich gelöscht.',
+  'file.delete.note':
+    'Die meisten Tresore behalten eine gelöschte Datei vier Tage. Sie finden sie unter Kürzlich gelöscht.',
   'file.deleted': 'Die Datei ist gelöscht',
   'file.replace': 'Ersetzen',
   'file.replace.title': 'Datei ersetzen?',
@@ -476,7 +488,8 @@ export default {
   'deleted.folder': 'Ordner bei {vault}',
   'deleted.until': 'aufbewahrt bis {time}',
   'deleted.back': 'Zurückholen',
-  'deleted.cameBack': 'Ihr letzter Versuch hat geklappt: „{name}“ ist zurück. Diese Liste zeigt nur noch die anderen Fassungen.',
+  'deleted.cameBack':
+    'Ihr letzter Versuch hat geklappt: „{name}“ ist zurück. Diese Liste zeigt nur noch die anderen Fassungen.',
   'deleted.done': '„{name}“ ist zurück',
   'deleted.unreached': 'Was Sie bei {vault} gelöscht haben, fehlt hier.',
   'deleted.final':
@@ -489,7 +502,8 @@ export default {
   'deleted.at.title': '„{folder}“ am {time}',
   'deleted.at.chosen': 'Diese Dateien erhalten ihre Fassung von damals: {names}',
   'deleted.at.none': 'Keine Datei hatte damals eine andere Fassung, die Ihr Tresor noch aufbewahrt.',
-  'deleted.at.newer': 'Diese wurden später gespeichert und haben keine Fassung von damals. Sie bleiben; prüfen Sie sie: {names}',
+  'deleted.at.newer':
+    'Diese wurden später gespeichert und haben keine Fassung von damals. Sie bleiben; prüfen Sie sie: {names}',
   'deleted.at.moved':
     'Dieser Ordner hat seitdem vielleicht den Tresor gewechselt. Eine Datei ohne Fassung von damals erhält darum ihre ' +
     'älteste, auch wenn diese neuer ist.',
@@ -500,12 +514,15 @@ export default {
   'takeOut.need': 'Soll alles Lesen sofort enden?',
   'takeOut.how': 'So geht es',
   'takeOut.body': {
-    one: 'Sie können stattdessen den Ordner aus Ihrem Pass nehmen. Ein ehrlicher Tresor lässt ihn dann kein Unternehmen ' +
+    one:
+      'Sie können stattdessen den Ordner aus Ihrem Pass nehmen. Ein ehrlicher Tresor lässt ihn dann kein Unternehmen ' +
       'mehr lesen, meist binnen einer Minute.',
-    other: 'Sie können stattdessen die {count} Ordner aus Ihrem Pass nehmen. Ein ehrlicher Tresor lässt sie dann kein ' +
+    other:
+      'Sie können stattdessen die {count} Ordner aus Ihrem Pass nehmen. Ein ehrlicher Tresor lässt sie dann kein ' +
       'Unternehmen mehr lesen, meist binnen einer Minute.',
   },
-  'takeOut.back': 'Ihre Dateien bleiben im Tresor. Wenn er wieder antwortet, können Sie sie unter Kürzlich gelöscht zurückholen.',
+  'takeOut.back':
+    'Ihre Dateien bleiben im Tresor. Wenn er wieder antwortet, können Sie sie unter Kürzlich gelöscht zurückholen.',
   'takeOut.done': 'Aus Ihrem Pass genommen',
 
   // A request, and the terms of a permission
@@ -514,7 +531,8 @@ export default {
   'request.long': '{days}, oder bis Sie widerrufen',
   'request.answer': 'Ihre Antwort',
   'request.folders': 'Ordner, die Sie freigeben',
-  'request.newFolder': 'Sie haben noch keinen Ordner mit solchen Daten. Wenn Sie ja sagen, legt die Wallet einen leeren an.',
+  'request.newFolder':
+    'Sie haben noch keinen Ordner mit solchen Daten. Wenn Sie ja sagen, legt die Wallet einen leeren an.',
   'request.vault': 'Tresor für den neuen Ordner',
   'request.days': 'Erlauben für',
   'request.note':
@@ -535,10 +553,12 @@ export default {
   'login.maybe': 'Alles Neue braucht Ihr Ja.',
   'login.same': 'Das Unternehmen erfährt Ihre Datenpass-Nummer. Alle Unternehmen sehen dieselbe.',
   'login.yes': 'Anmelden',
-  'login.note': 'Ein Ja meldet Sie auch an, und das Unternehmen erfährt Ihre Datenpass-Nummer. Alle Unternehmen sehen dieselbe.',
+  'login.note':
+    'Ein Ja meldet Sie auch an, und das Unternehmen erfährt Ihre Datenpass-Nummer. Alle Unternehmen sehen dieselbe.',
   'paste.title': 'Anfrage öffnen',
   'paste.hint': 'Den Link eines Unternehmens einfügen',
-  'paste.lead': 'Führt der Link eines Unternehmens zu einer anderen Wallet, kopieren Sie ihn und fügen Sie ihn hier ein.',
+  'paste.lead':
+    'Führt der Link eines Unternehmens zu einer anderen Wallet, kopieren Sie ihn und fügen Sie ihn hier ein.',
   'paste.link': 'Der Link',
   'paste.open': 'Anfrage anzeigen',
   'terms.enforced': 'Ihr Tresor setzt durch',
@@ -553,7 +573,8 @@ export default {
   'terms.promised': '{company} verspricht',
   'terms.enforced.more': 'Außerdem durchgesetzt',
   'terms.promised.more': 'Außerdem versprochen',
-  'terms.promised.note': 'Das Unternehmen hat das unterschrieben. Kein Tresor kann es durchsetzen, sobald Daten gelesen sind.',
+  'terms.promised.note':
+    'Das Unternehmen hat das unterschrieben. Kein Tresor kann es durchsetzen, sobald Daten gelesen sind.',
   'terms.purpose': 'Einziger Zweck',
   'terms.reward': 'Was Sie bekommen',
   'terms.keep': 'Aufbewahrung',
@@ -615,7 +636,8 @@ export default {
 
   // Errors of folders, requests and vaults
   'error.folder.missing': 'Ihr Pass hat keinen solchen Ordner. Sehen Sie unter Meine Daten nach.',
-  'error.folder.taken': 'Dieser Name ist vergeben. Wählen Sie einen anderen oder löschen Sie den Ordner, der ihn trägt.',
+  'error.folder.taken':
+    'Dieser Name ist vergeben. Wählen Sie einen anderen oder löschen Sie den Ordner, der ihn trägt.',
   'error.folder.changed':
     'Ihre Ordner wurden in einem anderen Tab oder auf einem anderen Gerät geändert. Laden Sie die Seite neu und versuchen Sie ' +
     'es noch einmal.',
@@ -670,7 +692,8 @@ export default {
   'error.vault.undeleted': '{vault} hat das Löschen Ihrer Daten nicht bestätigt. Versuchen Sie es später noch einmal.',
   'error.request.noFolder': 'Wählen Sie mindestens einen Ordner aus.',
   'error.request.twoVaults': 'Eine Freigabe gilt für einen Tresor. Wählen Sie nur Ordner im selben Tresor.',
-  'error.request.no-request': 'Dieser Link enthält keine Anfrage. Kopieren Sie den ganzen Link des Unternehmens noch einmal.',
+  'error.request.no-request':
+    'Dieser Link enthält keine Anfrage. Kopieren Sie den ganzen Link des Unternehmens noch einmal.',
   'error.request.cut-off': 'Dieser Link ist abgeschnitten. Kopieren Sie ihn noch einmal ganz.',
   'error.request.too-large': 'Dieser Link ist zu lang für eine Anfrage. Bitten Sie das Unternehmen um einen neuen.',
   'error.request.invalid':
@@ -692,13 +715,15 @@ export default {
     'Diese Anfrage würde Sie auf eine Seite führen, die nicht dem Unternehmen gehört. Beginnen Sie auf seiner eigenen Seite ' +
     'neu.',
   'error.grant.missing': 'Keiner Ihrer Tresore führt diese Freigabe. Sehen Sie unter Freigaben nach.',
-  'error.grant.changed': 'Diese Freigabe wurde inzwischen anderswo beendet oder verlängert. Sehen Sie unter Freigaben nach.',
+  'error.grant.changed':
+    'Diese Freigabe wurde inzwischen anderswo beendet oder verlängert. Sehen Sie unter Freigaben nach.',
   'error.grant.silent':
     'Der Tresor antwortet nicht; die Freigabe ist daher noch nicht widerrufen. Versuchen Sie es gleich noch einmal.',
   'error.grant.unsigned':
     'Der Tresor nennt die Freigabe beendet, aber sein Beleg hat keine gültige Signatur. Löschen Sie zur Sicherheit den ' +
     'Ordner.',
-  'error.gate.unreachable': 'Der Tresor antwortet nicht. Prüfen Sie Ihre Verbindung und versuchen Sie es gleich noch einmal.',
+  'error.gate.unreachable':
+    'Der Tresor antwortet nicht. Prüfen Sie Ihre Verbindung und versuchen Sie es gleich noch einmal.',
   'error.gate.not-discovered':
     'Der Tresor antwortet nicht. Prüfen Sie Ihre Verbindung und versuchen Sie es gleich noch einmal. Bleibt es so, fragen Sie ' +
     'den Tresor, ob er ein „Gate“ betreibt: Ohne dieses kann ihn keine Wallet nutzen.',
@@ -722,7 +747,8 @@ export default {
   'error.file.damaged':
     'Die Datei „{name}“ ist in Ihrem Tresor beschädigt. Fügen Sie sie neu hinzu, oder bitten Sie den Tresor um eine Kopie aus ' +
     'seiner Sicherung.',
-  'error.gate.local-file': 'Eine Datei auf diesem Gerät wurde geändert oder ist nicht lesbar. Wählen Sie sie erneut aus.',
+  'error.gate.local-file':
+    'Eine Datei auf diesem Gerät wurde geändert oder ist nicht lesbar. Wählen Sie sie erneut aus.',
   'error.gate.damaged':
     'Die Datei wurde unterwegs beschädigt, daher hat der Tresor sie nicht gespeichert. Versuchen Sie es erneut.',
   'error.gate.conflict': 'Der Tresor hat unter diesem Namen etwas anderes. Wählen Sie einen anderen Namen.',
@@ -744,7 +770,8 @@ export default {
     'Dieser Tresor ist derzeit nicht zugelassen und nimmt nichts Neues an. Wählen Sie einen anderen oder wechseln Sie unter ' +
     'Meine Daten.',
   'error.gate.grantee-inactive': 'Das Unternehmen ist derzeit nicht zugelassen und kann keine Freigabe erhalten.',
-  'error.gate.use-not-accredited': 'Das Unternehmen ist für diese Nutzung nicht mehr zugelassen. Es muss Sie neu fragen.',
+  'error.gate.use-not-accredited':
+    'Das Unternehmen ist für diese Nutzung nicht mehr zugelassen. Es muss Sie neu fragen.',
   'error.gate.epoch-changed': 'Das Unternehmen wurde verkauft oder hat fusioniert. Es muss Sie neu fragen.',
   'error.gate.class-changed':
     'Der Ordner hat eine Art von Daten, die diese Freigabe nicht umfasst. Bearbeiten Sie ihn oder lassen Sie das Unternehmen ' +

@@ -23,10 +23,12 @@ export default {
   'country.test': 'Test country {code}',
   'banner.news': 'Your passport was changed, and not from this browser.',
   'banner.news.link': 'Check it now',
-  'banner.unlisted': 'Your country’s registry has not listed your folders. Those from your other devices may be missing here.',
+  'banner.unlisted':
+    'Your country’s registry has not listed your folders. Those from your other devices may be missing here.',
   'banner.lost': 'Your country’s registry has lost changes to your passport.',
   'banner.lost.link': 'Repair it',
-  'banner.offline': 'Your country’s registry does not answer. You can still take back permissions; other changes have to wait.',
+  'banner.offline':
+    'Your country’s registry does not answer. You can still take back permissions; other changes have to wait.',
   'banner.leaving': 'Your passport is moving to another country.',
   'unfinished.import': 'Your import is not finished.',
   'unfinished.identity-login': 'A new confirmation is not in your vault yet.',
@@ -170,15 +172,18 @@ export default {
   'move.title': 'Move to another country',
   'move.lead': 'Your passport is kept by {country} now.',
   'move.keeps': 'Your data passport number, data and permissions stay as they are.',
-  'move.wait': 'First there is a wait of {wait}. In that time your passport works, but you cannot add or remove data or devices.',
-  'move.finish': 'Then you come back here, and finish the move. Until you do, neither you nor a company can reach your data.',
+  'move.wait':
+    'First there is a wait of {wait}. In that time your passport works, but you cannot add or remove data or devices.',
+  'move.finish':
+    'Then you come back here, and finish the move. Until you do, neither you nor a company can reach your data.',
   'move.left': { one: 'Your passport can move once more.', other: 'Your passport can move {count} more times.' },
   'move.nowhere': 'This wallet knows no other country.',
   'move.noMore': 'Your passport has moved four times, and cannot move again.',
   'move.to': 'Move to',
   'move.begin': 'Begin the move',
   'move.confirm': 'Move to {country}?',
-  'move.confirm.body': 'For {wait}, your recovery sheet can call it off. After that there is no way back but another move.',
+  'move.confirm.body':
+    'For {wait}, your recovery sheet can call it off. After that there is no way back but another move.',
   'move.beginning': 'Telling your country…',
   'move.waiting': 'Moving to {country}',
   'move.comeBack':
@@ -194,7 +199,8 @@ export default {
   'move.ending': 'Bringing your passport over…',
   'move.done': 'Your passport has arrived in {to}',
   'unfinished.move-country': 'The move of your passport is not finished.',
-  'error.move.recipient': 'That country does not answer, or takes no passports right now, so nothing was done. Try again later.',
+  'error.move.recipient':
+    'That country does not answer, or takes no passports right now, so nothing was done. Try again later.',
 
   // Leaving
   'leave.title': 'Close my passport',
@@ -213,12 +219,14 @@ export default {
     'You began this before, and some of your data may be deleted already. Go on, or keep your passport with what is left.',
   'leave.stay': 'Keep my passport',
   'leave.anyway': 'Not all of your data was deleted',
-  'leave.anyway.body': 'If you close your passport now, no company can read the rest, but you can no longer delete it yourself.',
+  'leave.anyway.body':
+    'If you close your passport now, no company can read the rest, but you can no longer delete it yourself.',
   'leave.anyway.yes': 'Close anyway',
   'leave.later': 'Try later',
   'leave.closed': 'Your passport is closed',
   'leave.closed.lead': 'No company can read anything through it.',
-  'leave.closed.undo': 'Until {time}, your recovery sheet can bring it back. If you did not close it yourself, do that now.',
+  'leave.closed.undo':
+    'Until {time}, your recovery sheet can bring it back. If you did not close it yourself, do that now.',
   'leave.closed.later': 'After that, open the wallet once more to erase it for good.',
   'leave.closed.back': 'Bring it back',
   'leave.erase': 'Erase your passport',
@@ -238,7 +246,8 @@ export default {
   'firstVault.lead': 'A vault stores your data, and lets in only those to whom you say yes.',
   'firstVault.ready': 'Your passport is ready.',
   'firstVault.legend': 'Accredited vaults',
-  'firstVault.note': 'A vault can read what it keeps, so choose one that you trust. You can move to another at any time.',
+  'firstVault.note':
+    'A vault can read what it keeps, so choose one that you trust. You can move to another at any time.',
   'firstVault.none': 'No vault can be found right now. You can choose one when you add data.',
   'firstVault.done': 'Use this vault',
   'firstVault.later': 'Choose later',
@@ -258,7 +267,8 @@ export default {
   'review.later': 'Decide later',
   'review.progress': 'Permission {at} of {of}…',
   'review.done': 'Your permissions are up to date',
-  'review.unreached': 'A vault does not answer, so its permissions are missing here. They stay stopped; come back later.',
+  'review.unreached':
+    'A vault does not answer, so its permissions are missing here. They stay stopped; come back later.',
   'unfinished.review': 'Some permissions may have stopped, and wait for your decision.',
 
   // Errors of the wallet and of registries
@@ -269,7 +279,8 @@ export default {
   'error.framed':
     'Another site is showing the wallet inside its own page, where it could trick you. Close that page, and open the wallet ' +
     'in a window of its own.',
-  'error.address': 'Passkeys do not work at this address. Open the wallet by its name, with https or at dcann-wallet.localhost.',
+  'error.address':
+    'Passkeys do not work at this address. Open the wallet by its name, with https or at dcann-wallet.localhost.',
   'embedded.title': 'Passkeys do not work here',
   'embedded.advice':
     'If you are inside another app, such as your mail, open this page in your browser: look for “Open in browser” in the ' +
@@ -279,7 +290,8 @@ export default {
   'embedded.copied': 'The link is copied',
   'embedded.old': 'Already in your browser? Update it, or use a current Chrome, Edge, Firefox or Safari.',
   'error.clipboard': 'This page may not copy here. Press and hold the link, and copy all of it.',
-  'error.browser': 'This browser is too old for the wallet. Update it, or use a current Chrome, Edge, Firefox or Safari.',
+  'error.browser':
+    'This browser is too old for the wallet. Update it, or use a current Chrome, Edge, Firefox or Safari.',
   'error.newer': 'A newer version of the wallet has stored data in this browser. Use that version.',
   'error.country': 'This wallet does not serve the country {code}. Use a wallet that does.',
   'error.testOnly':
@@ -304,7 +316,8 @@ export default {
   'error.between': 'Your passport is between two countries. Open it on one of your devices, and finish the move first.',
   'error.deactivated': 'Your passport is closed. For a few days after that, your recovery sheet can bring it back.',
   'error.passkey.declined': 'Your passkey was not confirmed, so nothing was done. You can try again.',
-  'error.passkey.failed': 'This device could not use a passkey. Switch on its screen lock and try again, or use another device.',
+  'error.passkey.failed':
+    'This device could not use a passkey. Switch on its screen lock and try again, or use another device.',
   'error.passkey.foreign': 'That passkey does not belong to a data passport. Try again and choose another.',
   'error.passkey.noKeys':
     'Your passkey does not give its keys here, and this browser has none stored. Your passport is safe: add this device with ' +
@@ -332,7 +345,8 @@ export default {
   'error.registry.quota': 'That was too much in a short time. Try again in {wait}.',
   'error.registry.conflict': 'Your passport was changed at the same moment. Look at Safety, and then try again.',
   'error.registry.not-found': 'The registry does not know this identifier. Check it, and try again.',
-  'error.registry.suspended': 'This country’s registry is suspended, so its answers do not count for now. Try again later.',
+  'error.registry.suspended':
+    'This country’s registry is suspended, so its answers do not count for now. Try again later.',
   'error.registry.unverifiable':
     'A registry gave an answer that does not match its proofs, so the wallet has stopped. Try again later.',
 
@@ -460,12 +474,15 @@ export default {
   'takeOut.need': 'Must all reading stop now?',
   'takeOut.how': 'See how',
   'takeOut.body': {
-    one: 'You can take the folder out of your passport instead. An honest vault then lets no company read it, normally ' +
+    one:
+      'You can take the folder out of your passport instead. An honest vault then lets no company read it, normally ' +
       'within a minute.',
-    other: 'You can take the {count} folders out of your passport instead. An honest vault then lets no company read them, ' +
+    other:
+      'You can take the {count} folders out of your passport instead. An honest vault then lets no company read them, ' +
       'normally within a minute.',
   },
-  'takeOut.back': 'Your files stay at the vault. When it answers again, you can bring them back under Recently deleted.',
+  'takeOut.back':
+    'Your files stay at the vault. When it answers again, you can bring them back under Recently deleted.',
   'takeOut.done': 'Taken out of your passport',
 
   // A request, and the terms of a permission
@@ -477,7 +494,8 @@ export default {
   'request.newFolder': 'You have no folder with such data yet. If you say yes, the wallet starts an empty one.',
   'request.vault': 'Vault for the new folder',
   'request.days': 'Allow it for',
-  'request.note': 'A yes also tells the company your data passport number. You can take your yes back under Permissions.',
+  'request.note':
+    'A yes also tells the company your data passport number. You can take your yes back under Permissions.',
   'request.yes': 'Yes, allow',
   'request.no': 'No, decline',
   'request.sending': 'Telling your vault…',
@@ -494,7 +512,8 @@ export default {
   'login.maybe': 'Anything new needs your yes.',
   'login.same': 'They learn your data passport number, the same for all companies.',
   'login.yes': 'Sign in',
-  'login.note': 'A yes also signs you in, and tells the company your data passport number. All companies see the same one.',
+  'login.note':
+    'A yes also signs you in, and tells the company your data passport number. All companies see the same one.',
   'paste.title': 'Open a request',
   'paste.hint': 'Paste a link that a company gave you',
   'paste.lead': 'If a company’s link leads to another wallet, copy it and paste it here.',
@@ -599,7 +618,8 @@ export default {
     'choose another vault.',
   'error.copy.gaps': 'Your copy is saved, but it is not whole. {gaps}',
   'error.copy.none': 'Choose a file.',
-  'error.copy.unreadable': 'This file is not a copy of your data, or it is incomplete. Choose the ZIP file as it was saved.',
+  'error.copy.unreadable':
+    'This file is not a copy of your data, or it is incomplete. Choose the ZIP file as it was saved.',
   'error.copy.encrypted': 'This ZIP file has a password. Unpack it, and pack it again without one.',
   'error.copy.damaged': '“{name}” is damaged or missing in this copy. Nothing was changed. Choose another copy.',
   'error.copy.dangerous':
@@ -626,8 +646,10 @@ export default {
   'error.request.expired': 'This request has expired. Go back to the company, and start again.',
   'error.request.not-yet-valid':
     'This request is dated in the future. The company’s clock may be wrong: try again later, or tell the company.',
-  'error.request.grantee-inactive': 'The sender is not accredited to ask for data. Do not give it your data in any other way.',
-  'error.request.use-not-accredited': 'The company asks for more than it is accredited for. Tell it so, and ask for a new link.',
+  'error.request.grantee-inactive':
+    'The sender is not accredited to ask for data. Do not give it your data in any other way.',
+  'error.request.use-not-accredited':
+    'The company asks for more than it is accredited for. Tell it so, and ask for a new link.',
   'error.request.foreign-redirect':
     'This request would send you to a site that is not the company’s. Go to the company’s own site and start again.',
   'error.grant.missing': 'None of your vaults lists this permission. Look under Permissions.',
@@ -642,14 +664,18 @@ export default {
   'error.gate.unavailable': 'The vault cannot answer right now. Try again in a moment.',
   'error.gate.wrong-gate':
     'The vault gave an answer that cannot be right, so the wallet has stopped. Try again later, or tell the vault.',
-  'error.gate.refused': 'The vault has refused this. Load the page again and try once more; if it stays so, tell the vault.',
+  'error.gate.refused':
+    'The vault has refused this. Load the page again and try once more; if it stays so, tell the vault.',
   'error.gate.unauthorised':
     'The vault does not know this device yet, or no longer. Try again in a minute, and then look at Safety.',
   'error.gate.key-gone': 'The vault does not find this device in your passport. Look at Safety.',
-  'error.gate.not-found': 'The vault does not have this, or no longer. Load the list again, or look under Recently deleted.',
-  'error.gate.not-yours': 'The vault does not have this folder ready. Try again in a minute, or look under Recently deleted.',
+  'error.gate.not-found':
+    'The vault does not have this, or no longer. Load the list again, or look under Recently deleted.',
+  'error.gate.not-yours':
+    'The vault does not have this folder ready. Try again in a minute, or look under Recently deleted.',
   'error.gate.file-name': 'No file can have that name. Go back to the folder.',
-  'error.file.damaged': 'The file “{name}” is damaged at your vault. Add it again, or ask the vault for a copy from its backup.',
+  'error.file.damaged':
+    'The file “{name}” is damaged at your vault. Add it again, or ask the vault for a copy from its backup.',
   'error.gate.local-file': 'A file on this device has changed or cannot be read. Choose it again.',
   'error.gate.damaged': 'The file was damaged on its way, so the vault has not stored it. Try again.',
   'error.gate.conflict': 'The vault has something else under that name. Choose another name.',
@@ -673,7 +699,8 @@ export default {
   'error.gate.epoch-changed': 'The company was sold or has merged. It has to ask you again.',
   'error.gate.class-changed':
     'The folder has a kind of data that this permission does not cover. Edit the folder, or let the company ask again.',
-  'error.gate.country-unreachable': 'A country’s registry does not answer, so this cannot be checked now. Try again later.',
+  'error.gate.country-unreachable':
+    'A country’s registry does not answer, so this cannot be checked now. Try again later.',
   'error.gate.country-suspended': 'A country’s registry is suspended, so this cannot be checked now. Try again later.',
   'error.gate.moving':
     'This folder cannot be changed while it moves to another vault, or while your passport is being closed. Finish or cancel ' +

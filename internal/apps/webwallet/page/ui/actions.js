@@ -32,16 +32,16 @@ export async function runAction(control, action) {
   const group = control.closest('.actions, .row') ?? control
   if (group.matches('[aria-busy]') || group.querySelector('[aria-busy]')) return
 
-const progress = h('p', { class: 'progress', role: 'status' })
+  const progress = h('p', { class: 'progress', role: 'status' })
   lastErrors.get(group)?.remove()
   group.after(progress)
   control.setAttribute('aria-busy', 'true')
-runningActions++
+  runningActions++
 
   try {
     await action((text) => {
-progress.textContent = text
-})
+      progress.textContent = text
+    })
   } catch (error) {
     await followUpgrade(error)
     const message = h('div', { role: 'alert', class: 'error' }, notice('danger', explain(error)))
@@ -62,7 +62,12 @@ progress.textContent = text
  * @param {ButtonOptions} [options]
  */
 export function button(text, action, { kind = 'secondary', icon: name, label } = {}) {
-  const control = h('button', { type: 'button', class: `button ${kind}`, 'aria-label': label }, name && icon(name), text)
+  const control = h(
+    'button',
+    { type: 'button', class: `button ${kind}`, 'aria-label': label },
+    name && icon(name),
+    text,
+  )
   control.addEventListener('click', () => runAction(control, action))
   return control
 }
@@ -75,13 +80,17 @@ export function button(text, action, { kind = 'secondary', icon: name, label } =
  */
 export function stoppable(signal, text) {
   let controller = new AbortController()
-  const control = h('button', { type: 'button', class: 'button secondary', hidden: true, onclick: () => controller.abort() }, text)
+  const control = h(
+    'button',
+    { type: 'button', class: 'button secondary', hidden: true, onclick: () => controller.abort() },
+    text,
+  )
   return {
     button: control,
     /** @param {(signal: AbortSignal) => Promise<unknown>} task */
     async run(task) {
       controller = new AbortController()
-const taskSignal = AbortSignal.any([signal, controller.signal])
+      const taskSignal = AbortSignal.any([signal, controller.signal])
       control.hidden = false
       try {
         await task(taskSignal)

@@ -22,11 +22,15 @@ export function claimText({ claims }, claim) {
   if (typeof value === 'boolean') return t(value ? 'claim.true' : 'claim.false')
   if (typeof value === 'object') {
     const town = [value.postal_code, value.locality].filter(Boolean).join(' ')
-    return joinWithDots(value.formatted, [value.street_address, town, value.region, value.country].filter(Boolean).join(', '))
+    return joinWithDots(
+      value.formatted,
+      [value.street_address, town, value.region, value.country].filter(Boolean).join(', '),
+    )
   }
+
   if (claim === 'birthdate') return new Date(value).toLocaleDateString(locale(), { dateStyle: 'long', timeZone: 'UTC' })
-if (claim === 'iban') return value.replace(/.{4}(?=.)/g, '$& ') // in groups of four
-return value
+  if (claim === 'iban') return value.replace(/.{4}(?=.)/g, '$& ') // in groups of four
+  return value
 }
 
 /**
@@ -42,10 +46,15 @@ export const claimsOf = ({ kind, claims }) => linkKinds[kind].filter((claim) => 
  * @param {string[]} [claims]
  */
 export function claimFacts(attestation, attestor, claims = claimsOf(attestation)) {
-const { assurance, iat, exp } = attestation.content
-/** @type {[string, HTMLElement][]} */
-const values = claims.map((claim) => [t(`claim.${claim}`), h('bdi', null, claimText(attestation, claim))])
-return facts([...values, [t('link.by'), attestor], [t('link.assurance'), t(`link.assurance.${assurance}`)], [t('link.valid'), t('link.span', { from: date(iat * 1000), until: date(exp * 1000) })]])
+  const { assurance, iat, exp } = attestation.content
+  /** @type {[string, HTMLElement][]} */
+  const values = claims.map((claim) => [t(`claim.${claim}`), h('bdi', null, claimText(attestation, claim))])
+  return facts([
+    ...values,
+    [t('link.by'), attestor],
+    [t('link.assurance'), t(`link.assurance.${assurance}`)],
+    [t('link.valid'), t('link.span', { from: date(iat * 1000), until: date(exp * 1000) })],
+  ])
 }
 
 /** @param {Link} link */
@@ -57,6 +66,6 @@ export function linkTitle({ attestation, file }) {
 /** @param {Link} link */
 export function linkBadge({ status }) {
   if (status === 'good') return badge(t('link.good'), 'good')
-if (['ending', 'link-expired', 'unproved'].includes(status)) return badge(t(`link.${status}`), 'warning')
-return badge(t('link.bad'), 'warning')
+  if (['ending', 'link-expired', 'unproved'].includes(status)) return badge(t(`link.${status}`), 'warning')
+  return badge(t('link.bad'), 'warning')
 }

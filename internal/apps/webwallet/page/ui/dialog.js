@@ -20,19 +20,26 @@ import { t } from './text.js'
  * @returns {Promise<boolean>}
  */
 export function confirm({ title, body, yes, no = t('cancel'), danger }) {
-const onYes = () => dialog.close('yes')
-const onNo = () => dialog.close()
-const buttons = [h('button', { type: 'button', class: `button ${danger ? 'danger' : 'primary'}`, onclick: onYes }, yes),
-no && h('button', { type: 'button', class: 'button secondary', autofocus: true, onclick: onNo }, no)]
+  const onYes = () => dialog.close('yes')
+  const onNo = () => dialog.close()
+  const buttons = [
+    h('button', { type: 'button', class: `button ${danger ? 'danger' : 'primary'}`, onclick: onYes }, yes),
+    no && h('button', { type: 'button', class: 'button secondary', autofocus: true, onclick: onNo }, no),
+  ]
 
   const id = newId()
   /** @type {HTMLDialogElement} */
-  const dialog = h('dialog', { 'aria-labelledby': id, 'aria-describedby': `${id}-body` },
+  const dialog = h(
+    'dialog',
+    { 'aria-labelledby': id, 'aria-describedby': `${id}-body` },
     h('h2', { id }, title),
     h('div', { id: `${id}-body`, class: 'stack' }, typeof body === 'string' ? h('p', null, body) : body),
-h('div', { class: 'actions' }, buttons))
+    h('div', { class: 'actions' }, buttons),
+  )
+
   document.body.append(dialog)
   dialog.showModal()
+
   return new Promise((resolve) =>
     dialog.addEventListener('close', () => {
       dialog.remove()

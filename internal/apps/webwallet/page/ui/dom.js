@@ -29,19 +29,22 @@ export function nodes(children) {
 function fill(element, attributes, children) {
   for (const [name, value] of Object.entries(attributes ?? {})) {
     if (value === false || value === null || value === undefined) continue
-if (typeof value === 'function') {
-element.addEventListener(name.slice('on'.length), value)
-continue
-}
-if (urlAttributes.includes(name) && !isSafeUrl(String(value))) continue
-element.setAttribute(name, value === true ? '' : String(value))
+    if (typeof value === 'function') {
+      element.addEventListener(name.slice('on'.length), value)
+      continue
+    }
+
+    if (urlAttributes.includes(name) && !isSafeUrl(String(value))) continue
+    element.setAttribute(name, value === true ? '' : String(value))
   }
+
   element.append(...nodes(children))
   return element
 }
 
 /** @param {string} address */
-const isSafeUrl = (address) => URL.canParse(address, location.href) && safeSchemes.includes(new URL(address, location.href).protocol)
+const isSafeUrl = (address) =>
+  URL.canParse(address, location.href) && safeSchemes.includes(new URL(address, location.href).protocol)
 
 /**
  * An element. A function under `onclick` listens to clicks. An `href` or `src` that is no web address is left out.
@@ -75,8 +78,8 @@ export const replace = (element, ...children) => element.replaceChildren(...node
  * @param {Children} children
  */
 export function replaceOrHide(element, ...children) {
-replace(element, children)
-element.hidden = !element.firstChild
+  replace(element, children)
+  element.hidden = !element.firstChild
 }
 
 /**
@@ -85,14 +88,14 @@ element.hidden = !element.firstChild
  * @param {Children} children
  */
 export function replaceKeepingFocus(element, ...children) {
-const active = document.activeElement
-const focusedKey = active && element.contains(active) ? controlKey(active) : undefined
-replace(element, children)
-if (!focusedKey) return
+  const active = document.activeElement
+  const focusedKey = active && element.contains(active) ? controlKey(active) : undefined
+  replace(element, children)
+  if (!focusedKey) return
 
-const controls = /** @type {HTMLElement[]} */ ([...element.querySelectorAll('a, button')])
-const target = controls.find((control) => controlKey(control) === focusedKey) ?? controls[0]
-target?.focus({ preventScroll: true })
+  const controls = /** @type {HTMLElement[]} */ ([...element.querySelectorAll('a, button')])
+  const target = controls.find((control) => controlKey(control) === focusedKey) ?? controls[0]
+  target?.focus({ preventScroll: true })
 }
 
 /**

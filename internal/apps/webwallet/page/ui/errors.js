@@ -11,7 +11,9 @@ import { dateTime, durationText, hasText, t } from './text.js'
 export function explain(error) {
   if (error?.mayBeEmbedded) return `${t(error.key)} ${t('embedded.advice')}`
   if (error instanceof Problem) return t(error.key, error.parameters)
-  if (error instanceof SheetError) return t(`error.sheet.${error.fault}`, { place: error.place, next: (error.place ?? 0) + 1 })
+  if (error instanceof SheetError) {
+    return t(`error.sheet.${error.fault}`, { place: error.place, next: (error.place ?? 0) + 1 })
+  }
   if (error instanceof PassportFull) return t(`error.full.${error.list}`)
 
   if (error?.reason === 'damaged' && error.file) return t('error.file.damaged', { name: error.file })
@@ -20,8 +22,8 @@ export function explain(error) {
     return t('error.gate.quota.versions', { time: dateTime(Date.now() + error.retryAfter * 1000) })
   }
 
-// Most refusals of a registry or a gate (a vault's server) have a text of their own.
-const wait = durationText((error?.retryAfter || 60) * 1000)
+  // Most refusals of a registry or a gate (a vault's server) have a text of their own.
+  const wait = durationText((error?.retryAfter || 60) * 1000)
   const key = error instanceof RegistryError ? `error.registry.${error.kind}` : `error.gate.${error?.reason}`
   if (hasText(key)) return t(key, { wait })
 

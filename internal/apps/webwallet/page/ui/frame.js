@@ -35,26 +35,29 @@ const isSignedIn = () => document.body.classList.contains('signed-in')
 export function mountFrame() {
   replace(document.body, header, h('div', { class: 'content' }, banners, main, footer), toasts)
   otherTabs.addEventListener('message', lock)
-addEventListener('pageshow', ({ persisted }) => {
-// A page from the back/forward cache may have missed the message to lock.
-if (persisted && isSignedIn()) lock()
-})
-lockWhenIdle()
+  addEventListener('pageshow', ({ persisted }) => {
+    // A page from the back/forward cache may have missed the message to lock.
+    if (persisted && isSignedIn()) lock()
+  })
+  lockWhenIdle()
 }
 
 function lockWhenIdle() {
-let lastActivity = Date.now()
-function check() {
-const isWorking = isBusy() && !document.querySelector('dialog')
-if (isWorking || !isSignedIn()) lastActivity = Date.now()
-if (Date.now() - lastActivity > idleLimitMs) lock()
-}
+  let lastActivity = Date.now()
+
+  function check() {
+    const isWorking = isBusy() && !document.querySelector('dialog')
+    if (isWorking || !isSignedIn()) lastActivity = Date.now()
+    if (Date.now() - lastActivity > idleLimitMs) lock()
+  }
+
   setInterval(check, 10_000)
-  for (const type of ['pointerdown', 'keydown'])
+  for (const type of ['pointerdown', 'keydown']) {
     addEventListener(type, () => {
       check() // timers stand still while a phone sleeps
-lastActivity = Date.now()
-})
+      lastActivity = Date.now()
+    })
+  }
 }
 
 /**
@@ -66,21 +69,29 @@ export function drawFrame(route, session) {
   document.body.classList.toggle('signed-in', Boolean(session))
   document.body.classList.toggle('with-tabs', isInWallet && Boolean(route?.tab))
 
-  drawIfChanged(header,
+  drawIfChanged(
+    header,
     h('a', { class: 'brand', href: '#/' }, icon('passport'), t('app')),
-isInWallet && route?.tab && navigation(route.tab),
-    session && h('button', { type: 'button', class: 'button quiet lock', onclick: lockAll }, icon('lock'), t('lock')))
+    isInWallet && route?.tab && navigation(route.tab),
+    session && h('button', { type: 'button', class: 'button quiet lock', onclick: lockAll }, icon('lock'), t('lock')),
+  )
   drawIfChanged(banners, isInWallet && session && warnings(session))
 
   const options = Object.entries(languages).map(([value, label]) => ({ value, label }))
-  drawIfChanged(footer, h('a', { href: '#/help' }, t('help')),
-    icon('globe'), select(options, { value: language(), 'aria-label': t('language'), onchange: switchLanguage }))
+  drawIfChanged(
+    footer,
+    h('a', { href: '#/help' }, t('help')),
+    icon('globe'),
+    select(options, { value: language(), 'aria-label': t('language'), onchange: switchLanguage }),
+  )
 }
 
 /** @param {string} currentTab */
 function navigation(currentTab) {
-const links = tabs.map(({ name, icon: iconName }) => h('a', { href: `#/${name}`, 'aria-current': currentTab === name && 'page' }, icon(iconName), t(`tab.${name}`)))
-return h('nav', { 'aria-label': t('navigation') }, links)
+  const links = tabs.map(({ name, icon: iconName }) =>
+    h('a', { href: `#/${name}`, 'aria-current': currentTab === name && 'page' }, icon(iconName), t(`tab.${name}`)),
+  )
+  return h('nav', { 'aria-label': t('navigation') }, links)
 }
 
 /**
@@ -108,8 +119,8 @@ async function switchLanguage({ target }) {
  * @param {string} label
  */
 function banner(tone, text, href, label) {
-if (location.hash.startsWith(href)) return undefined
-return notice(tone, text, ' ', h('a', { href }, label))
+  if (location.hash.startsWith(href)) return undefined
+  return notice(tone, text, ' ', h('a', { href }, label))
 }
 
 /**
@@ -117,14 +128,17 @@ return notice(tone, text, ' ', h('a', { href }, label))
  * @param {Session} session
  */
 function warnings(session) {
-const isActive = session.state === 'active'
-const isRepairing = Boolean(session.loss) && location.hash === '#/repair'
-const hasUnreviewedChanges = session.news.length > 0
-const unfinishedTasks = isActive ? session.steps.names() : []
-return [session.loss && banner('warning', t('banner.lost'), '#/repair', t('banner.lost.link')),
-hasUnreviewedChanges && !isRepairing && banner('danger', t('banner.news'), '#/safety', t('banner.news.link')),
-session.offline && notice('warning', t('banner.offline')),
-isActive && !session.offline && !session.strandsListed && notice('warning', t('banner.unlisted')),
-session.state === 'leaving' && banner('info', t('banner.leaving'), '#/move-country', t('banner.details')),
-unfinishedTasks.map((name) => banner('info', t(`unfinished.${name}`), `#/${name}`, t('continue')))]
+  const isActive = session.state === 'active'
+  const isRepairing = Boolean(session.loss) && location.hash === '#/repair'
+  const hasUnreviewedChanges = session.news.length > 0
+  const unfinishedTasks = isActive ? session.steps.names() : []
+
+  return [
+    session.loss && banner('warning', t('banner.lost'), '#/repair', t('banner.lost.link')),
+    hasUnreviewedChanges && !isRepairing && banner('danger', t('banner.news'), '#/safety', t('banner.news.link')),
+    session.offline && notice('warning', t('banner.offline')),
+    isActive && !session.offline && !session.strandsListed && notice('warning', t('banner.unlisted')),
+    session.state === 'leaving' && banner('info', t('banner.leaving'), '#/move-country', t('banner.details')),
+    unfinishedTasks.map((name) => banner('info', t(`unfinished.${name}`), `#/${name}`, t('continue'))),
+  ]
 }

@@ -18,15 +18,19 @@ const maxLines = 6
  * @param {Permit} permit
  */
 export function scopeText(session, { content, shown: identityLinks }) {
-const actions = content.actions.filter((action) => action !== 'subscribe').toSorted().join('+')
-const parts = []
-if (actions) parts.push(t(`may.${actions}`, { what: sharedIn(session, { content }) }))
-if (content.actions.includes('subscribe')) parts.push(t('may.subscribe'))
-if (identityLinks) {
-const linksOnly = { content: { ...content, shapes: undefined, paths: [] }, shown: identityLinks }
-parts.push(t('may.see', { what: sharedIn(session, linksOnly) }))
-}
-return joinWithDots(...parts)
+  const actions = content.actions
+    .filter((action) => action !== 'subscribe')
+    .toSorted()
+    .join('+')
+  const parts = []
+  if (actions) parts.push(t(`may.${actions}`, { what: sharedIn(session, { content }) }))
+  if (content.actions.includes('subscribe')) parts.push(t('may.subscribe'))
+  if (identityLinks) {
+    const linksOnly = { content: { ...content, shapes: undefined, paths: [] }, shown: identityLinks }
+    parts.push(t('may.see', { what: sharedIn(session, linksOnly) }))
+  }
+
+  return joinWithDots(...parts)
 }
 
 /**
@@ -34,8 +38,13 @@ return joinWithDots(...parts)
  * @param {Permit} grant
  */
 export function grantBadges(grant) {
-  return h('span', { class: 'marks' }, statusBadge(grant),
-  grant.content.consideration && badge(t('grant.paid', { reward: rewardText(grant.content) }), 'info'), expiryText(grant))
+  return h(
+    'span',
+    { class: 'marks' },
+    statusBadge(grant),
+    grant.content.consideration && badge(t('grant.paid', { reward: rewardText(grant.content) }), 'info'),
+    expiryText(grant),
+  )
 }
 
 /**
@@ -43,11 +52,20 @@ export function grantBadges(grant) {
  * @param {Permit[]} grants
  */
 function distinct(grants) {
-const groups = Map.groupBy(grants, ({ status, shown: identityLinks = [], content }) => {
-const { aud, paths, actions, shapes, since, consideration } = content
-return JSON.stringify([status, aud, paths, actions, shapes, since, consideration, identityLinks.map(({ kind }) => kind)])
-})
-return [...groups.values()].map((group) => group.reduce((a, b) => (b.content.exp > a.content.exp ? b : a)))
+  const groups = Map.groupBy(grants, ({ status, shown: identityLinks = [], content }) => {
+    const { aud, paths, actions, shapes, since, consideration } = content
+    return JSON.stringify([
+      status,
+      aud,
+      paths,
+      actions,
+      shapes,
+      since,
+      consideration,
+      identityLinks.map(({ kind }) => kind),
+    ])
+  })
+  return [...groups.values()].map((group) => group.reduce((a, b) => (b.content.exp > a.content.exp ? b : a)))
 }
 
 /**
@@ -62,11 +80,13 @@ export const scopeTexts = (session, grants) => [...new Set(distinct(grants).map(
  * @param {Permit[]} grants
  */
 export async function grantSummary(session, grants) {
-const all = distinct(grants)
-const visible = await describe(session, all.slice(0, maxLines))
-const lines = visible.map((grant) => h('div', null, h('div', { class: 'clamp' }, scopeText(session, grant)), grantBadges(grant)))
-if (all.length > maxLines) lines.push(h('div', null, t('company.more', { count: all.length - maxLines })))
-return h('div', { class: 'allowed' }, lines)
+  const all = distinct(grants)
+  const visible = await describe(session, all.slice(0, maxLines))
+  const lines = visible.map((grant) =>
+    h('div', null, h('div', { class: 'clamp' }, scopeText(session, grant)), grantBadges(grant)),
+  )
+  if (all.length > maxLines) lines.push(h('div', null, t('company.more', { count: all.length - maxLines })))
+  return h('div', { class: 'allowed' }, lines)
 }
 
 /**
@@ -78,8 +98,8 @@ export function grantRow({ grant, title, href, end }, ...detail) {
   const icon = isOpen(grant.content) ? 'globe' : 'building'
   if (!end) return row({ icon, href, title, detail })
 
-// A button cannot be inside a link, so only the title is linked.
-const element = row({ icon, title: h('a', { href }, title), detail, end })
+  // A button cannot be inside a link, so only the title is linked.
+  const element = row({ icon, title: h('a', { href }, title), detail, end })
   element.classList.add('grant')
   return element
 }

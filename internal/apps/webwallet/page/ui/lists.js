@@ -16,14 +16,16 @@ export const firstPageSize = 25
  */
 export async function lazyList(renderRows, hasMore, pageSize = firstPageSize) {
   const rows = list(await renderRows(0, pageSize))
-async function showMore() {
+
+  async function showMore() {
     const added = await renderRows(rows.children.length, rows.children.length + 2 * pageSize)
     rows.append(...added)
     added[0]?.setAttribute('tabindex', '-1')
     added[0]?.focus()
     moreButton.hidden = !hasMore(rows.children.length)
-}
-const moreButton = actions(button(t('more'), showMore, { kind: 'quiet' }))
+  }
+
+  const moreButton = actions(button(t('more'), showMore, { kind: 'quiet' }))
   moreButton.hidden = !hasMore(rows.children.length)
   return stack(rows, moreButton)
 }
@@ -34,7 +36,11 @@ const moreButton = actions(button(t('more'), showMore, { kind: 'quiet' }))
  * @param {T[]} items
  * @param {(batch: T[]) => HTMLElement[] | Promise<HTMLElement[]>} renderRows
  */
-export const pagedList = (items, renderRows) => lazyList((from, to) => renderRows(items.slice(from, to)), (shown) => shown < items.length)
+export const pagedList = (items, renderRows) =>
+  lazyList(
+    (from, to) => renderRows(items.slice(from, to)),
+    (shown) => shown < items.length,
+  )
 
 /**
  * A warning for each vault that has not answered.
@@ -42,5 +48,7 @@ export const pagedList = (items, renderRows) => lazyList((from, to) => renderRow
  * @param {string} key of the text that says what is missing
  */
 export function unreachableNotices(unreached, key) {
-  return unreached.map(({ name, error }) => notice('warning', h('strong', null, t(key, { vault: name })), ' ', explain(error)))
+  return unreached.map(({ name, error }) =>
+    notice('warning', h('strong', null, t(key, { vault: name })), ' ', explain(error)),
+  )
 }

@@ -14,8 +14,15 @@ import { t } from './text.js'
  * @param {Children} children
  */
 export function page({ title, lead, back, step }, ...children) {
-const head = h('div', { class: 'page-head' }, back && h('a', { class: 'back', href: back }, icon('back'), t('back')), step && stepIndicator(...step), h('h1', { tabindex: -1 }, title), lead && h('p', { class: 'lead' }, lead))
-return h('div', { class: 'page' }, head, children)
+  const head = h(
+    'div',
+    { class: 'page-head' },
+    back && h('a', { class: 'back', href: back }, icon('back'), t('back')),
+    step && stepIndicator(...step),
+    h('h1', { tabindex: -1 }, title),
+    lead && h('p', { class: 'lead' }, lead),
+  )
+  return h('div', { class: 'page' }, head, children)
 }
 
 /**
@@ -23,8 +30,8 @@ return h('div', { class: 'page' }, head, children)
  * @param {number} total
  */
 function stepIndicator(current, total) {
-const dots = Array.from({ length: total }, (_, i) => h('i', { class: i < current && 'done' }))
-return h('p', { class: 'steps' }, dots, h('span', null, t('step', { at: current, of: total })))
+  const dots = Array.from({ length: total }, (_, i) => h('i', { class: i < current && 'done' }))
+  return h('p', { class: 'steps' }, dots, h('span', null, t('step', { at: current, of: total })))
 }
 
 /** @param {Children} children */
@@ -97,9 +104,14 @@ export const list = (...rows) => h('ul', { class: 'list' }, rows)
  * @param {{ title: Child, detail?: Child, icon?: IconName, href?: string, end?: Child }} options
  */
 export function row({ title, detail, icon: name, href, end }) {
-const text = [h('div', { class: 'row-title' }, title), detail && h('div', { class: 'row-detail' }, detail)]
-const content = [name && h('span', { class: 'row-icon' }, icon(name)), h('div', { class: 'row-text' }, text), end, href && icon('next')]
-return h('li', null, h(href ? 'a' : 'div', { class: 'row', href }, content))
+  const text = [h('div', { class: 'row-title' }, title), detail && h('div', { class: 'row-detail' }, detail)]
+  const content = [
+    name && h('span', { class: 'row-icon' }, icon(name)),
+    h('div', { class: 'row-text' }, text),
+    end,
+    href && icon('next'),
+  ]
+  return h('li', null, h(href ? 'a' : 'div', { class: 'row', href }, content))
 }
 
 /**
@@ -107,7 +119,11 @@ return h('li', null, h(href ? 'a' : 'div', { class: 'row', href }, content))
  * @param {[string, Child][]} pairs
  */
 export function facts(pairs) {
-  return h('dl', { class: 'facts' }, pairs.map(([label, value]) => value && h('div', null, h('dt', null, label), h('dd', null, value))))
+  return h(
+    'dl',
+    { class: 'facts' },
+    pairs.map(([label, value]) => value && h('div', null, h('dt', null, label), h('dd', null, value))),
+  )
 }
 
 /**
@@ -115,8 +131,8 @@ export function facts(pairs) {
  * @param {[IconName, Child][]} lines
  */
 export function points(lines) {
-const items = lines.map(([name, text]) => h('li', null, icon(name), h('div', null, text)))
-return h('ul', { class: 'points' }, items)
+  const items = lines.map(([name, text]) => h('li', null, icon(name), h('div', null, text)))
+  return h('ul', { class: 'points' }, items)
 }
 
 /**
@@ -125,7 +141,8 @@ return h('ul', { class: 'points' }, items)
  * @param {Children} children
  * @returns {HTMLElement}
  */
-export const emptyState = (name, ...children) => h('div', { class: 'empty' }, h('span', { class: 'row-icon' }, icon(name)), children)
+export const emptyState = (name, ...children) =>
+  h('div', { class: 'empty' }, h('span', { class: 'row-icon' }, icon(name)), children)
 
 /**
  * A control with its label and hint. Read the value from the control, or from the data of its form.
@@ -135,10 +152,13 @@ export const emptyState = (name, ...children) => h('div', { class: 'empty' }, h(
 export function field({ label, hint }, control) {
   control.id ||= newId()
   if (hint) control.setAttribute('aria-describedby', `${control.id}-hint`)
-  return h('div', { class: 'field' },
+  return h(
+    'div',
+    { class: 'field' },
     h('label', { for: control.id }, label),
     hint && h('p', { class: 'note', id: `${control.id}-hint` }, hint),
-    control)
+    control,
+  )
 }
 
 /**
@@ -147,7 +167,11 @@ export function field({ label, hint }, control) {
  * @param {Attributes & { value?: string }} [attributes] value is the option that is selected at first
  */
 export function select(options, { value, ...attributes } = {}) {
-  return h('select', attributes, options.map((option) => h('option', { value: option.value, selected: option.value === value }, option.label)))
+  return h(
+    'select',
+    attributes,
+    options.map((option) => h('option', { value: option.value, selected: option.value === value }, option.label)),
+  )
 }
 
 /**
@@ -156,12 +180,12 @@ export function select(options, { value, ...attributes } = {}) {
  * @param {{ value: string, label: Child, detail?: Child, checked?: boolean, disabled?: boolean }[]} items
  */
 export function choices({ legend, name, several }, items) {
-const labels = items.map(({ value, label, detail, checked, disabled }) => {
-const input = h('input', { type: several ? 'checkbox' : 'radio', name, value, checked, disabled })
-const text = [h('span', { class: 'row-title' }, label), detail && h('span', { class: 'row-detail' }, detail)]
-return h('label', { class: 'choice' }, input, h('span', { class: 'row-text' }, text))
-})
-return h('fieldset', { class: 'choices' }, h('legend', null, legend), labels)
+  const labels = items.map(({ value, label, detail, checked, disabled }) => {
+    const input = h('input', { type: several ? 'checkbox' : 'radio', name, value, checked, disabled })
+    const text = [h('span', { class: 'row-title' }, label), detail && h('span', { class: 'row-detail' }, detail)]
+    return h('label', { class: 'choice' }, input, h('span', { class: 'row-text' }, text))
+  })
+  return h('fieldset', { class: 'choices' }, h('legend', null, legend), labels)
 }
 
 /**

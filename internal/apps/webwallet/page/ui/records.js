@@ -23,7 +23,9 @@ export const sourceGroup = (source) => (source.startsWith('added-') ? 'added-' :
 /** @param {string} source of a file */
 export function sourceName(source) {
   if (source.startsWith('added-')) return t('source.added')
-  if (source.startsWith('bank-')) return t('source.bank.named', { name: source.slice('bank-'.length).replaceAll('-', ' ') })
+  if (source.startsWith('bank-')) {
+    return t('source.bank.named', { name: source.slice('bank-'.length).replaceAll('-', ' ') })
+  }
   return hasText(`source.${source}`) ? t(`source.${source}`) : source
 }
 
@@ -33,7 +35,9 @@ export function sourceName(source) {
  * @param {string} currency
  */
 export function money(amount, currency) {
-  return new Intl.NumberFormat(locale(), { style: 'currency', currency, maximumFractionDigits: 20 }).format(/** @type {any} */ (amount))
+  return new Intl.NumberFormat(locale(), { style: 'currency', currency, maximumFractionDigits: 20 }).format(
+    /** @type {any} */ (amount),
+  )
 }
 
 /**
@@ -46,22 +50,30 @@ export function recordSummary(shape, record) {
   if (shape === 'name' || shape === 'email') return { title: record[shape] }
   if (shape === 'address') {
     const { formatted, street_address: street, postal_code: code, locality, region, country } = record.address
-const town = [code, locality].join(' ').trim()
-return { title: formatted ?? [street, town, region, country].filter(Boolean).join(', ') }
+    const town = [code, locality].join(' ').trim()
+    return { title: formatted ?? [street, town, region, country].filter(Boolean).join(', ') }
   }
 
-const time = timeOf(shape, record)
+  const time = timeOf(shape, record)
   const when = time.includes('T') ? dateTime(new Date(time)) : date(new Date(`${time}T12:00`))
   if (shape === 'purchase') {
     const title = record.orderQuantity > 1 ? `${record.orderQuantity} × ${record.name}` : record.name
     return { title, detail: joinWithDots(when, record.seller), amount: money(record.price, record.priceCurrency) }
   }
-  if (shape !== 'transaction') return { title: record.name, detail: joinWithDots(when, shape === 'listening' && record.byArtist) }
 
-const { amount, currency } = record.transactionAmount
+  if (shape !== 'transaction') {
+    return { title: record.name, detail: joinWithDots(when, shape === 'listening' && record.byArtist) }
+  }
+
+  const { amount, currency } = record.transactionAmount
   const party = amount.startsWith('-') ? record.creditorName : record.debtorName
   const text = record.remittanceInformationUnstructured
-  return { title: party || text || t('records.unnamed'), detail: joinWithDots(when, party && text), amount: money(amount, currency) }
+
+  return {
+    title: party || text || t('records.unnamed'),
+    detail: joinWithDots(when, party && text),
+    amount: money(amount, currency),
+  }
 }
 
 /**
@@ -80,16 +92,18 @@ export function recordRow(shape, record, { marks, end } = {}) {
 }
 
 /** @param {number} count of lines that could not be parsed */
-export const skippedLinesNotice = (count) => count > 0 ? notice('warning', t('records.bad', { count })) : undefined
+export const skippedLinesNotice = (count) => (count > 0 ? notice('warning', t('records.bad', { count })) : undefined)
 
 /**
  * Links to the folders (strands) that hold a screen's records.
  * @param {Strand[]} strands
  */
 export function folderSection(strands) {
-if (strands.length === 0) return undefined
-const rows = strands.map(({ id }) => row({ icon: 'folder', href: `#/data/${id}`, title: folderName(id), detail: t('records.folder.hint') }))
-return section(t('records.folders'), list(rows))
+  if (strands.length === 0) return undefined
+  const rows = strands.map(({ id }) =>
+    row({ icon: 'folder', href: `#/data/${id}`, title: folderName(id), detail: t('records.folder.hint') }),
+  )
+  return section(t('records.folders'), list(rows))
 }
 
 /**
@@ -98,26 +112,30 @@ return section(t('records.folders'), list(rows))
  * @param {AbortSignal} screenSignal
  */
 export function asyncRegion(screenSignal) {
-const status = h('p', { class: 'progress', role: 'status' })
-const content = stack()
-let controller = new AbortController()
-/** @param {(signal: AbortSignal, showProgress: ShowProgress) => Promise<Child>} task */
-async function load(task) {
-controller.abort()
-controller = new AbortController()
-const signal = AbortSignal.any([screenSignal, controller.signal])
-/** @param {string} text */
-function showProgress(text) {
-if (!signal.aborted) status.textContent = text
-}
-replace(content)
-showProgress(t('loading'))
-const result = await task(signal, showProgress).catch((error) => {
-if (signal.aborted) return undefined
-return [alertBox(explain(error)), actions(button(t('again'), () => load(task)))]
-})
-showProgress('')
-if (!signal.aborted) replace(content, result)
-}
-return { element: stack(status, content), load }
+  const status = h('p', { class: 'progress', role: 'status' })
+  const content = stack()
+  let controller = new AbortController()
+
+  /** @param {(signal: AbortSignal, showProgress: ShowProgress) => Promise<Child>} task */
+  async function load(task) {
+    controller.abort()
+    controller = new AbortController()
+    const signal = AbortSignal.any([screenSignal, controller.signal])
+
+    /** @param {string} text */
+    function showProgress(text) {
+      if (!signal.aborted) status.textContent = text
+    }
+
+    replace(content)
+    showProgress(t('loading'))
+    const result = await task(signal, showProgress).catch((error) => {
+      if (signal.aborted) return undefined
+      return [alertBox(explain(error)), actions(button(t('again'), () => load(task)))]
+    })
+    showProgress('')
+    if (!signal.aborted) replace(content, result)
+  }
+
+  return { element: stack(status, content), load }
 }

@@ -55,8 +55,8 @@ export function start(application) {
  * @param {{ replace?: boolean }} [options] with replace, the button Back skips the present screen
  */
 export function navigate(hash, { replace = false } = {}) {
-if (replace || hash === location.hash) history.replaceState(null, '', hash)
-else history.pushState(null, '', hash)
+  if (replace || hash === location.hash) history.replaceState(null, '', hash)
+  else history.pushState(null, '', hash)
   return redraw()
 }
 
@@ -155,19 +155,19 @@ const screenOfState = { removed: '#/safety', deactivated: '#/leave', between: '#
  * @param {Route | undefined} route
  */
 function redirectFor(route) {
-if (!route) return session ? app.home() : '#/welcome'
-if (!session && location.hash === '#/welcome') return pendingRequest()
-if (route.access === 'public') return undefined
-if (session?.loss && route.tab === 'permissions') return undefined // revoking still works
-if (session && route.access === 'any-state') return undefined
+  if (!route) return session ? app.home() : '#/welcome'
+  if (!session && location.hash === '#/welcome') return pendingRequest()
+  if (route.access === 'public') return undefined
+  if (session?.loss && route.tab === 'permissions') return undefined // revoking still works
+  if (session && route.access === 'any-state') return undefined
 
-const redirect = session ? screenOfState[session.state] : '#/welcome'
-// Only another request displaces a pending one.
-const mayRemember = !hasPendingRequest() || location.hash.startsWith('#request=')
-if (redirect && mayRemember) destination.set(location.hash)
+  const redirect = session ? screenOfState[session.state] : '#/welcome'
+  // Only another request displaces a pending one.
+  const mayRemember = !hasPendingRequest() || location.hash.startsWith('#request=')
+  if (redirect && mayRemember) destination.set(location.hash)
 
-if (!session && route.locked) return undefined
-return redirect
+  if (!session && route.locked) return undefined
+  return redirect
 }
 
 /**
@@ -175,43 +175,44 @@ return redirect
  * @returns {Promise<void>}
  */
 export async function redraw() {
-const route = routeOf(location.hash)
-const redirect = redirectFor(route)
-if (redirect || !route) return navigate(redirect || '#/welcome', { replace: true })
+  const route = routeOf(location.hash)
+  const redirect = redirectFor(route)
+  if (redirect || !route) return navigate(redirect || '#/welcome', { replace: true })
 
-screenController.abort()
-screenController = new AbortController()
-const { signal } = screenController
-for (const dialog of document.querySelectorAll('dialog')) dialog.close()
-app.frame(route, session)
+  screenController.abort()
+  screenController = new AbortController()
+  const { signal } = screenController
+  for (const dialog of document.querySelectorAll('dialog')) dialog.close()
+  app.frame(route, session)
 
-// The old screen stays for a moment, so that a quick one does not flicker.
-main.inert = true
-const loadingTimer = setTimeout(() => {
-if (!signal.aborted) show(h('p', { class: 'loading', role: 'status' }, t('loading')))
-}, 250)
+  // The old screen stays for a moment, so that a quick one does not flicker.
+  main.inert = true
+  const loadingTimer = setTimeout(() => {
+    if (!signal.aborted) show(h('p', { class: 'loading', role: 'status' }, t('loading')))
+  }, 250)
 
-let screen
-try {
-const params = (route.hash.exec(location.hash) ?? []).slice(1).map(decode)
-const load = !session && route.locked ? route.locked : route.load
-const needsMoreTexts = location.hash !== '#/welcome' || hasPendingLogin()
-const [module] = await Promise.all([load(), needsMoreTexts ? loadMoreTexts() : undefined])
-screen = await module.default({ session: /** @type {Session} */ (session), host: app.host, params, signal })
-} catch (error) {
-await followUpgrade(error)
-if (!signal.aborted) screen = errorPage(error, redraw)
-}
-clearTimeout(loadingTimer)
-if (screen && !signal.aborted) show(screen)
+  let screen
+  try {
+    const params = (route.hash.exec(location.hash) ?? []).slice(1).map(decode)
+    const load = !session && route.locked ? route.locked : route.load
+    const needsMoreTexts = location.hash !== '#/welcome' || hasPendingLogin()
+    const [module] = await Promise.all([load(), needsMoreTexts ? loadMoreTexts() : undefined])
+    screen = await module.default({ session: /** @type {Session} */ (session), host: app.host, params, signal })
+  } catch (error) {
+    await followUpgrade(error)
+    if (!signal.aborted) screen = errorPage(error, redraw)
+  }
 
-if (!session) preloadDestination()
+  clearTimeout(loadingTimer)
+  if (screen && !signal.aborted) show(screen)
+
+  if (!session) preloadDestination()
 }
 
 /** Loads the next screen while the holder is busy with the passkey. */
 function preloadDestination() {
-const route = routeOf(destination.get())
-if (route) Promise.allSettled([route.load(), loadMoreTexts()])
+  const route = routeOf(destination.get())
+  if (route) Promise.allSettled([route.load(), loadMoreTexts()])
 }
 
 /**
@@ -255,7 +256,5 @@ export function show(screen) {
  * @param {() => unknown} retry
  */
 export function errorPage(error, retry) {
-  return page({ title: t('failed') },
-    alertBox(explain(error)),
-    actions(button(t('again'), retry, { kind: 'primary' })))
+  return page({ title: t('failed') }, alertBox(explain(error)), actions(button(t('again'), retry, { kind: 'primary' })))
 }

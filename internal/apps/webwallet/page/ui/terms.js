@@ -40,7 +40,11 @@ const externalLink = (key, href) =>
  * @param {Context['classes']} classes
  */
 function classNames(iris, classes) {
-return iris.map((iri, i) => [i > 0 && ', ', kindName(iri), classes[iri]?.special && [' ', badge(t('kind.special'), 'warning')]])
+  return iris.map((iri, i) => [
+    i > 0 && ', ',
+    kindName(iri),
+    classes[iri]?.special && [' ', badge(t('kind.special'), 'warning')],
+  ])
 }
 
 /**
@@ -49,16 +53,18 @@ return iris.map((iri, i) => [i > 0 && ', ', kindName(iri), classes[iri]?.special
  * @param {Context['classes']} classes
  */
 function dataOf(permission, classes) {
-const canRead = permission.actions.includes('read')
-if (!permission.shapes) return [classNames(permission.class, classes), canRead && note(t('terms.later'))]
+  const canRead = permission.actions.includes('read')
+  if (!permission.shapes) return [classNames(permission.class, classes), canRead && note(t('terms.later'))]
 
-// With shapes, the classes say in which folders the records may lie. A shape's own class is not worth listing.
+  // With shapes, the classes say in which folders the records may lie. A shape's own class is not worth listing.
   const implied = permission.shapes.map((name) => shapes[name]?.class).filter((iri) => !classes[iri]?.special)
   const otherClasses = permission.class.filter((iri) => !implied.includes(iri))
+
   return [
     h('div', null, recordsIn(permission)),
-note(canRead && [t('terms.later'), ' '], t('terms.shapes.only')),
-otherClasses.length > 0 && [note(t('terms.shapes.in')), classNames(otherClasses, classes)]]
+    note(canRead && [t('terms.later'), ' '], t('terms.shapes.only')),
+    otherClasses.length > 0 && [note(t('terms.shapes.in')), classNames(otherClasses, classes)],
+  ]
 }
 
 /**
@@ -71,12 +77,16 @@ function enforcedTerms(permission, { howLong, classes }) {
   const duration = { icon: 'clock', label: t('terms.long'), value: howLong, main: true }
   if (permission.actions.length === 0) return [duration]
 
-  const actions = permission.actions.filter((action) => action !== 'subscribe').toSorted().join('+')
+  const actions = permission.actions
+    .filter((action) => action !== 'subscribe')
+    .toSorted()
+    .join('+')
   const limit = frequencyOf(permission.frequency)
   const frequency = [
     limit ? t('terms.often.limit', { count: limit.times, days: days(limit.days) }) : t('terms.often.any'),
     permission.actions.includes('subscribe') && h('div', null, t('terms.subscribe')),
   ]
+
   return [
     { icon: 'folder', label: t(`terms.${actions}`), value: dataOf(permission, classes), main: true },
     duration,
@@ -92,19 +102,30 @@ const noPromise = () => h('span', { class: 'unsaid warning' }, icon('warning'), 
  * @returns {Term[]}
  */
 function promisedTerms(permission) {
-  const retention = permission.retention ? t('terms.keep.days', { days: days(daysOf(permission.retention)) }) : noPromise()
+  const retention = permission.retention
+    ? t('terms.keep.days', { days: days(daysOf(permission.retention)) })
+    : noPromise()
   return [
     { icon: 'info', label: t('terms.purpose'), value: purposeName(permission.purpose), main: true },
     { icon: 'good', label: t('terms.reward'), value: rewardText(permission) },
     { icon: 'trash', label: t('terms.keep'), value: retention },
-    { icon: 'leave', label: t('terms.onward'), value: permission.onward ? t(`terms.onward.${permission.onward}`) : noPromise(), main: true },
+    {
+      icon: 'leave',
+      label: t('terms.onward'),
+      value: permission.onward ? t(`terms.onward.${permission.onward}`) : noPromise(),
+      main: true,
+    },
   ]
 }
 
 /** @param {Term[]} items */
 function withIcons(items) {
-  return points(items.map(({ icon: name, label, value }) =>
-  [name, [h('div', { class: 'note' }, label), h('div', { class: 'value' }, value)]]))
+  return points(
+    items.map(({ icon: name, label, value }) => [
+      name,
+      [h('div', { class: 'note' }, label), h('div', { class: 'value' }, value)],
+    ]),
+  )
 }
 
 /**
@@ -112,7 +133,11 @@ function withIcons(items) {
  * @param {Term[]} items
  */
 const promisesCard = (permission, items) =>
-  card(withIcons(items), permission.terms && h('p', null, externalLink('terms.link', permission.terms.uri)), note(t('terms.promised.note')))
+  card(
+    withIcons(items),
+    permission.terms && h('p', null, externalLink('terms.link', permission.terms.uri)),
+    note(t('terms.promised.note')),
+  )
 
 /**
  * All terms.
@@ -121,8 +146,17 @@ const promisesCard = (permission, items) =>
  */
 export function terms(permission, context) {
   const enforcedSection = section(t('terms.enforced'), card(withIcons(enforcedTerms(permission, context))))
-  if (!permission.purpose) return [enforcedSection, note(t('publish.copies'), ' ', permission.terms && externalLink('terms.licence', permission.terms.uri))]
-  return [enforcedSection, section(t('terms.promised', { company: context.company }), promisesCard(permission, promisedTerms(permission)))]
+  if (!permission.purpose) {
+    return [
+      enforcedSection,
+      note(t('publish.copies'), ' ', permission.terms && externalLink('terms.licence', permission.terms.uri)),
+    ]
+  }
+
+  return [
+    enforcedSection,
+    section(t('terms.promised', { company: context.company }), promisesCard(permission, promisedTerms(permission))),
+  ]
 }
 
 /**
@@ -136,7 +170,8 @@ export function mainTerms(permission, context) {
    * @param {Term[]} all
    * @returns {HTMLElement}
    */
-  const group = (title, all) => section(title, facts(all.filter(({ main }) => main).map(({ label, value }) => [label, value])))
+  const group = (title, all) =>
+    section(title, facts(all.filter(({ main }) => main).map(({ label, value }) => [label, value])))
   return [
     group(t('terms.enforced'), enforcedTerms(permission, context)),
     group(t('terms.promised', { company: context.company }), promisedTerms(permission)),

@@ -32,21 +32,23 @@ export async function useLanguage(chosen, withMoreTexts = false) {
   const wanted = [settings.get('language') ?? '', ...navigator.languages].map((tag) => tag.split('-')[0])
   const next = wanted.find((tag) => Object.hasOwn(languages, tag)) ?? 'en'
 
-const [basic, more] = await Promise.all([
+  const [basic, more] = await Promise.all([
     next === 'en' ? { default: english } : import(`../texts/${next}.js`),
     needsMore ? import(`../texts/more/${next}.js`) : undefined,
   ])
   texts = { ...basic.default, ...more?.default }
-currentLanguage = next
-document.documentElement.lang = next
-  currentLocale = navigator.languages.find((tag) => /^[a-z]+-[A-Z]{2}$/.test(tag) && tag.startsWith(currentLanguage + '-')) ?? currentLanguage
+  currentLanguage = next
+  document.documentElement.lang = next
+  currentLocale =
+    navigator.languages.find((tag) => /^[a-z]+-[A-Z]{2}$/.test(tag) && tag.startsWith(currentLanguage + '-')) ??
+    currentLanguage
 }
 
 /** Adds the texts of texts/more/, which the first load leaves out. */
 export async function loadMoreTexts() {
   needsMore = true
   const wanted = currentLanguage
-const more = await import(`../texts/more/${currentLanguage}.js`)
+  const more = await import(`../texts/more/${currentLanguage}.js`)
   if (wanted === currentLanguage) texts = { ...texts, ...more.default }
 }
 
@@ -62,7 +64,7 @@ export const hasText = (key) => Object.hasOwn(texts, key)
 export function t(key, parameters = {}) {
   if (!hasText(key)) throw new Error(`there is no text ${key}`)
   const template = pluralForm(texts[key], parameters.count)
-return template.replace(/\{(\w+)\}/g, (_, name) => formatParameter(parameters[name]))
+  return template.replace(/\{(\w+)\}/g, (_, name) => formatParameter(parameters[name]))
 }
 
 /**
@@ -70,39 +72,44 @@ return template.replace(/\{(\w+)\}/g, (_, name) => formatParameter(parameters[na
  * @param {unknown} count
  */
 function pluralForm(entry, count) {
-if (typeof entry === 'string') return entry
-return new Intl.PluralRules(currentLocale).select(Number(count)) === 'one' ? entry.one : entry.other
+  if (typeof entry === 'string') return entry
+  return new Intl.PluralRules(currentLocale).select(Number(count)) === 'one' ? entry.one : entry.other
 }
 
 /** @param {unknown} value */
 function formatParameter(value) {
-if (value instanceof Date) return dateTime(value)
-if (typeof value === 'number') return value.toLocaleString(currentLocale)
-return String(value)
+  if (value instanceof Date) return dateTime(value)
+  if (typeof value === 'number') return value.toLocaleString(currentLocale)
+  return String(value)
 }
 
 /** @param {Date | number} time a number is in ms */
 export const date = (time) => new Date(time).toLocaleDateString(currentLocale, { dateStyle: 'medium' })
 
 /** @param {Date | number} time a number is in ms */
-export const dateTime = (time) => new Date(time).toLocaleString(currentLocale, { dateStyle: 'medium', timeStyle: 'short' })
+export const dateTime = (time) =>
+  new Date(time).toLocaleString(currentLocale, { dateStyle: 'medium', timeStyle: 'short' })
 
 const seconds = { unit: 'second', unitMs: 1000 }
-const timeUnits = [{ unit: 'day', unitMs: 86_400_000, minCount: 4 }, { unit: 'hour', unitMs: 3_600_000, minCount: 2 }, { unit: 'minute', unitMs: 60_000, minCount: 2 }]
+const timeUnits = [
+  { unit: 'day', unitMs: 86_400_000, minCount: 4 },
+  { unit: 'hour', unitMs: 3_600_000, minCount: 2 },
+  { unit: 'minute', unitMs: 60_000, minCount: 2 },
+]
 
 /**
  * A duration in one unit, rounded down: "71 hours".
  * @param {number} ms
  */
 export function durationText(ms) {
-const { unit, unitMs } = timeUnits.find(({ unitMs, minCount }) => ms >= unitMs * minCount) ?? seconds
-const count = Math.max(0, Math.floor(ms / unitMs))
-return count.toLocaleString(currentLocale, { style: 'unit', unit, unitDisplay: 'long' })
+  const { unit, unitMs } = timeUnits.find(({ unitMs, minCount }) => ms >= unitMs * minCount) ?? seconds
+  const count = Math.max(0, Math.floor(ms / unitMs))
+  return count.toLocaleString(currentLocale, { style: 'unit', unit, unitDisplay: 'long' })
 }
 
 /** @param {string} country two letters */
 export function countryName(country) {
-const isPrivateUseCode = /^(aa|q[m-z]|x[a-jl-z]|zz)$/.test(country)
-if (isPrivateUseCode) return t('country.test', { code: country.toUpperCase() })
+  const isPrivateUseCode = /^(aa|q[m-z]|x[a-jl-z]|zz)$/.test(country)
+  if (isPrivateUseCode) return t('country.test', { code: country.toUpperCase() })
   return new Intl.DisplayNames(currentLocale, { type: 'region' }).of(country.toUpperCase()) ?? country
 }

@@ -5,10 +5,12 @@
  * @param {unknown} error
  */
 export async function followUpgrade(error) {
-const isFailedImport = error instanceof TypeError && /module/i.test(error.message) // browsers tell no more than this
-if (!isFailedImport) return
+  const isFailedImport = error instanceof TypeError && /module/i.test(error.message) // browsers tell no more than this
+  if (!isFailedImport) return
 
-  const response = await fetch(import.meta.url, { cache: 'no-store', signal: AbortSignal.timeout(15_000) }).catch(() => undefined)
+  const response = await fetch(import.meta.url, { cache: 'no-store', signal: AbortSignal.timeout(15_000) }).catch(
+    () => undefined,
+  )
   if (response?.status !== 404) return
 
   location.reload()

@@ -38,22 +38,25 @@ export const joinWithDots = (...parts) => parts.filter(Boolean).join(' · ')
  * The shape for which the wallet has made a strand, if it has.
  * @param {string} id of the strand
  */
-export const shapeOf = (id) => /^records-(name|email|address|purchase|transaction|listening|viewing)(-\d+)?$/.exec(id)?.[1]
+export const shapeOf = (id) =>
+  /^records-(name|email|address|purchase|transaction|listening|viewing)(-\d+)?$/.exec(id)?.[1]
 
 /** @param {string} id of a strand, which the wallet calls a folder */
 export function folderName(id) {
-if (id === linkStrandId) return t('links.title')
+  if (id === linkStrandId) return t('links.title')
 
-const shape = shapeOf(id)
-if (shape) {
-const number = /\d+$/.exec(id)?.[0]
-return number ? `${t(`shapes.${shape}`)} ${number}` : t(`shapes.${shape}`)
-}
+  const shape = shapeOf(id)
+  if (shape) {
+    const number = /\d+$/.exec(id)?.[0]
+    return number ? `${t(`shapes.${shape}`)} ${number}` : t(`shapes.${shape}`)
+  }
 
-const name = String(id).replace(/^./, (letter) => letter.toUpperCase()).replaceAll('-', ' ')
-// The folder for an answer to a coalition ends with the last characters of the coalition's id.
-const [, topic, suffix] = /^(.+) ([a-z2-7]{6})$/.exec(name) ?? []
-return suffix && isCoalitionEnd(suffix) ? t('folder.answer', { topic }) : name
+  const name = String(id)
+    .replace(/^./, (letter) => letter.toUpperCase())
+    .replaceAll('-', ' ')
+  // The folder for an answer to a coalition ends with the last characters of the coalition's id.
+  const [, topic, suffix] = /^(.+) ([a-z2-7]{6})$/.exec(name) ?? []
+  return suffix && isCoalitionEnd(suffix) ? t('folder.answer', { topic }) : name
 }
 
 /** A vault names a file that a company adds by the time and ten random characters: 20260314T120000Z-abcdefghij.json. */
@@ -64,9 +67,9 @@ const addedFileName = /^(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\dZ)-[a-z2-7]{10}(\.\w+
  * @param {string} name
  */
 export function fileName(name) {
-if (!addedFileName.test(name)) return name
-const time = Date.parse(name.replace(addedFileName, '$1-$2-$3:$4:$5'))
-return time ? t('file.added', { time: new Date(time) }) : name
+  if (!addedFileName.test(name)) return name
+  const time = Date.parse(name.replace(addedFileName, '$1-$2-$3:$4:$5'))
+  return time ? t('file.added', { time: new Date(time) }) : name
 }
 
 /**
@@ -74,8 +77,15 @@ return time ? t('file.added', { time: new Date(time) }) : name
  * @param {string} text
  */
 export function slugOf(text) {
-  return text.normalize('NFKD').toLowerCase().replaceAll('ß', 'ss').replace(/\p{M}|['’]/gu, '').replace(/[^a-z0-9]+/g, '-')
-    .replace(/^-/, '').slice(0, 32).replace(/-$/, '')
+  return text
+    .normalize('NFKD')
+    .toLowerCase()
+    .replaceAll('ß', 'ss')
+    .replace(/\p{M}|['’]/gu, '')
+    .replace(/[^a-z0-9]+/g, '-')
+    .replace(/^-/, '')
+    .slice(0, 32)
+    .replace(/-$/, '')
 }
 
 /**
@@ -103,22 +113,26 @@ export const monthName = (month) =>
  * A request may name a shape of a later release.
  * @param {string} shape
  */
-export const shapeName = (shape) => (hasText(`shapes.${shape}`) ? t(`shapes.${shape}`) : t('terms.shape.unknown', { shape }))
+export const shapeName = (shape) =>
+  hasText(`shapes.${shape}`) ? t(`shapes.${shape}`) : t('terms.shape.unknown', { shape })
 
 /**
  * The records that a permission with shapes covers: "Purchases since January 2026".
  * @param {Pick<Permission, 'shapes' | 'since'>} options
  */
 export function recordsIn({ shapes: names = [], since }) {
-/** @param {string} name */
-const isDated = (name) => shapes[name]?.dated ?? true
-const dated = names.filter(isDated)
-const items = names.filter((name) => !isDated(name)).map(shapeName)
-if (dated.length > 0) {
-const records = listOf(dated.map(shapeName))
-items.push(since ? t('terms.shapes.since', { records, month: monthName(since) }) : t('terms.shapes.all', { records }))
-}
-return listOf(items)
+  /** @param {string} name */
+  const isDated = (name) => shapes[name]?.dated ?? true
+  const dated = names.filter(isDated)
+  const items = names.filter((name) => !isDated(name)).map(shapeName)
+  if (dated.length > 0) {
+    const records = listOf(dated.map(shapeName))
+    items.push(
+      since ? t('terms.shapes.since', { records, month: monthName(since) }) : t('terms.shapes.all', { records }),
+    )
+  }
+
+  return listOf(items)
 }
 
 /**
@@ -128,17 +142,17 @@ return listOf(items)
  */
 export function sharedIn(session, { content, shown = [] }) {
   return listOf([
-  ...(content.shapes ? [recordsIn(content)] : content.paths.map((path) => folderAt(session, content.aud, path))),
-  ...shown.map(({ kind }) => linkName(kind)),
-])
+    ...(content.shapes ? [recordsIn(content)] : content.paths.map((path) => folderAt(session, content.aud, path))),
+    ...shown.map(({ kind }) => linkName(kind)),
+  ])
 }
 
 /** @param {number} bytes */
 export function sizeText(bytes) {
   const exponent = Math.min(3, Math.max(1, Math.floor(Math.log10(bytes || 1) / 3)))
   const unit = ['', 'kilobyte', 'megabyte', 'gigabyte'][exponent]
-const roundedUp = Math.ceil((10 * bytes) / 1000 ** exponent) / 10
-return roundedUp.toLocaleString(locale(), { style: 'unit', unit })
+  const roundedUp = Math.ceil((10 * bytes) / 1000 ** exponent) / 10
+  return roundedUp.toLocaleString(locale(), { style: 'unit', unit })
 }
 
 /** @param {number} count */
@@ -149,7 +163,9 @@ export const days = (count) => t('days', { count })
  * @param {string} currency
  */
 function money(amount, currency) {
-  return new Intl.NumberFormat(locale(), { style: 'currency', currency, maximumFractionDigits: 4 }).format(Number(amount))
+  return new Intl.NumberFormat(locale(), { style: 'currency', currency, maximumFractionDigits: 4 }).format(
+    Number(amount),
+  )
 }
 
 /**
@@ -158,12 +174,12 @@ function money(amount, currency) {
  * @param {{ sums: Map<string, bigint>, partial: boolean }} earnings
  */
 export function earningsText({ sums, partial }) {
-const cent = 100n
-const parts = [...sums].map(([currency, sum]) => {
-const rounded = sum < cent ? sum : sum - (sum % cent)
-return money(`${rounded}e-4`, currency)
-})
-const text = parts.join(' + ')
+  const cent = 100n
+  const parts = [...sums].map(([currency, sum]) => {
+    const rounded = sum < cent ? sum : sum - (sum % cent)
+    return money(`${rounded}e-4`, currency)
+  })
+  const text = parts.join(' + ')
   return partial ? t('owed.atLeast', { amount: text }) : text
 }
 
@@ -174,7 +190,10 @@ const text = parts.join(' + ')
 export function rewardText({ consideration }) {
   if (!consideration) return t('reward.none')
   if (consideration.kind === 'discount') return t('reward.discount', { percent: consideration.percent })
-  return t(daysOf(consideration.per) ? 'reward.days' : `reward.${consideration.per}`, { amount: money(consideration.amount, consideration.currency), count: daysOf(consideration.per) })
+  return t(daysOf(consideration.per) ? 'reward.days' : `reward.${consideration.per}`, {
+    amount: money(consideration.amount, consideration.currency),
+    count: daysOf(consideration.per),
+  })
 }
 
 /** The licences that the holder can choose, by the names of their texts. */
@@ -189,9 +208,9 @@ export const licences = {
  * @param {string} name from the registry, or the DID if it has none
  */
 export function companyName(id, name) {
-if (id === 'anyone') return t('grant.anyone')
-if (name.startsWith('did:')) return t('grant.nameless', { id: name.slice(-6) })
-return name
+  if (id === 'anyone') return t('grant.anyone')
+  if (name.startsWith('did:')) return t('grant.nameless', { id: name.slice(-6) })
+  return name
 }
 
 /** @param {Permit} grant */
@@ -200,10 +219,10 @@ export const granteeName = ({ content, company }) => companyName(content.grantee
 /** @param {Permit} grant */
 export function statusBadge({ status, ended, superseded }) {
   if (ended && superseded) return badge(t('status.superseded'), 'plain')
-if (ended) return badge(t(`status.${status}`), 'plain')
-if (status === 'live') return badge(t('status.live'), 'good')
-const needsCheck = ['paused', 'disputed', 'unconfirmed'].includes(status)
-return badge(t(needsCheck ? 'status.check' : 'status.blocked'), 'warning')
+  if (ended) return badge(t(`status.${status}`), 'plain')
+  if (status === 'live') return badge(t('status.live'), 'good')
+  const needsCheck = ['paused', 'disputed', 'unconfirmed'].includes(status)
+  return badge(t(needsCheck ? 'status.check' : 'status.blocked'), 'warning')
 }
 
 /**
@@ -212,8 +231,11 @@ return badge(t(needsCheck ? 'status.check' : 'status.blocked'), 'warning')
  * @param {string} data
  */
 export function reviewed(grant, data) {
-  return t(grant.content.replaces ? 'review.renewed' : 'review.detail',
-  { data, given: dateTime(grant.content.iat * 1000), until: expiryText(grant) })
+  return t(grant.content.replaces ? 'review.renewed' : 'review.detail', {
+    data,
+    given: dateTime(grant.content.iat * 1000),
+    until: expiryText(grant),
+  })
 }
 
 /**
@@ -221,6 +243,6 @@ export function reviewed(grant, data) {
  * @param {Permit} permit
  */
 export function expiryText({ content, end, ended }) {
-const seconds = ended && end?.iat ? Math.min(end.iat, content.exp) : content.exp
-return t(ended ? 'grant.ended' : 'grant.until', { date: date(seconds * 1000) })
+  const seconds = ended && end?.iat ? Math.min(end.iat, content.exp) : content.exp
+  return t(ended ? 'grant.ended' : 'grant.until', { date: date(seconds * 1000) })
 }
