@@ -72,6 +72,48 @@ whole_race() {
   CGO_ENABLED=1 go build -o /dev/null ./registry/state # a plain go build has Pebble's zstd in C
 }
 
+# A statement counts as covered if a test of any package runs it. A failed test fails the suite, but only after the report.
+whole_cover() {
+  local product failed=0
+  product=$(go list ./... | grep -vE '/(docs|scripts|internal/(e2e|repocheck|testkit))(/|$)' | paste -sd ,)
+  in_memory go_test -covermode set -coverpkg "$product" -coverprofile "$work/cover.out" ./... || failed=1
+
+  merge_profile "$work/cover.out" >cover.out
+  report_coverage cover.out
+  [ $failed = 0 ] || fail 'a test has failed, so the figures may be too low'
+}
+
+# merge_profile FILE prints a profile with each block once: go test repeats a block for each test binary.
+# A line of a profile is FILE:RANGE STATEMENTS COVERED.
+merge_profile() {
+  echo 'mode: set'
+  awk 'NR > 1 { runs[$1 " " $2] += $3 } END { for (block in runs) print block, (runs[block] > 0) }' "$1" | sort -V
+}
+
+# report_coverage FILE prints the unreached functions of a merged profile, and the covered statements of each package.
+report_coverage() {
+  local module
+  module=$(go list -m)
+
+  printf '\nFunctions of which no statement is covered:\n'
+  go tool cover -func "$1" | awk '$1 != "total:" && $3 == "0.0%" { print $1, $2 }' | sed "s,^$module/,,"
+
+  printf '\nCovered statements:\n'
+  sed -E "1d; s,^$module/,,; s,/[^/]+\.go:\S+,," "$1" | awk '
+    $2 > 0 {
+      statements[$1] += $2
+      covered[$1] += $2 * $3
+      statements["total"] += $2
+      covered["total"] += $2 * $3
+    }
+    END {
+      for (name in statements)
+        printf "%-40s %5.1f%% %6d of %d\n", name, 100 * covered[name] / statements[name], covered[name], statements[name]
+    }' | LC_ALL=C sort
+
+  printf '\nTo see the lines: go tool cover -html %s\n' "$1"
+}
+
 # The tests with the tag e2e that stand beside the product's code.
 
 # tagged_tests PATTERN PATH... runs the tests with that tag in these paths whose names match. The tag adds tests to those
