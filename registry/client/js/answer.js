@@ -1,9 +1,10 @@
-// Decides whether an answer is a gate's own, or that of a proxy before it. registry/vault/answer.go has the same in Go.
+// Decides whether an HTTP response comes from a gate, or from a proxy in front of it.
+// registry/vault/answer.go has the same rules in Go.
 import { isLabel, plain, Refusal } from './form.js'
 
 /** @typedef {{status: number, headers: Headers, body: Blob}} Answer */
 
-/** @type {Record<number, string>} What a status means at any web server. */
+/** The reason of a Refusal for each HTTP status. @type {Record<number, string>} */
 const reasons = {
   400: 'invalid',
   401: 'unauthorised',
@@ -15,25 +16,30 @@ const reasons = {
   507: 'full',
 }
 
-/** @type {(headers: Headers, name: string, member: string) => boolean} */
-const lists = (headers, name, member) => (headers.get(name) ?? '').split(',').some((part) => part.trim() === member)
+/** @param {Headers} headers @param {string} name @param {string} value */
+function headerIncludes(headers, name, value) {
+const values = (headers.get(name) ?? '').split(',')
+return values.some((part) => part.trim() === value)
+}
 
 /** @param {Headers} headers */
 const typeOf = (headers) => headers.get('content-type')?.split(';')[0].trim().toLowerCase()
 
-/** Whether an answer has the mark, or the headers that earlier gates always send. @param {{headers: Headers}} answer */
-export const hasGateHeaders = ({ headers }) =>
-  headers.has('dcann-gate') ||
-  (lists(headers, 'content-security-policy', 'sandbox') && lists(headers, 'access-control-expose-headers', '*'))
+/** Whether an answer has the DCANN-Gate header, or the headers that older gates always send. @param {{headers: Headers}} answer */
+export function hasGateHeaders({ headers }) {
+if (headers.has('dcann-gate')) return true
+return headerIncludes(headers, 'content-security-policy', 'sandbox') && headerIncludes(headers, 'access-control-expose-headers', '*')
+}
 
-/** How any gate reports a success that is not JSON. @satisfies {Record<string, (answer: Answer) => boolean>} */
+/** Recognises each kind of successful answer that is not JSON. @satisfies {Record<string, (answer: Answer) => boolean>} */
 export const forms = {
   done: ({ status }) => status === 201 || status === 204,
   lines: ({ headers }) => typeOf(headers) === 'application/x-ndjson',
-  file: ({ status, headers }) =>
-    (status === 200 || status === 206) &&
-    (headers.has('repr-digest') || headers.get('cache-control') === 'private, no-cache' ||
-      (headers.has('etag') && typeOf(headers) !== 'text/html')),
+file: ({ status, headers }) => {
+if (status !== 200 && status !== 206) return false
+if (headers.has('repr-digest') || headers.get('cache-control') === 'private, no-cache') return true
+return headers.has('etag') && typeOf(headers) !== 'text/html'
+},
 }
 
 /**
@@ -43,32 +49,39 @@ export const forms = {
  */
 export async function isFromGate(answer, { method, form }, strict) {
   if (answer.headers.has('dcann-gate')) return true
-  if (answer.status < 300) return (!strict || hasGateHeaders(answer)) && (!form || form(answer))
+if (answer.status < 300) {
+if (strict && !hasGateHeaders(answer)) return false
+return !form || form(answer)
+}
   if (method === 'HEAD') return hasGateHeaders(answer)
+
+// A gate's error is a problem document or an OAuth error.
   const { reason, type, error } = (await objectIn(answer.body)) ?? {}
   if (isLabel(reason)) return String(type).endsWith(reason) || typeof error === 'string'
   return error === 'invalid_client' && answer.status === 401
 }
 
-/** The error for a proxy's answer. It has no status that a caller could take for the gate's no, such as 404.
+/** The error for a proxy's answer. It omits any status that a caller could mistake for the gate's, such as 404.
  * @param {Answer} answer @param {string} issuer */
 export function proxyRefusal({ status, headers }, issuer) {
   const isLimit = status === 413 || status === 429
   const message = `the vault at ${issuer} does not answer: something else there has answered with status ${status}`
-  const more = { status: isLimit || status > 500 ? status : undefined, retryAfter: retryAfterIn(headers) }
-  return new Refusal(isLimit ? reasons[status] : 'unreachable', message, more)
+
+return new Refusal(isLimit ? reasons[status] : 'unreachable', message, {
+status: isLimit || status > 500 ? status : undefined, retryAfter: retryAfterIn(headers) })
 }
 
-/** The error in a server's own refusal. @param {Answer} answer @param {string} noun */
+/** The Refusal for a server's own error response. @param {Answer} answer @param {string} noun vault or attestor */
 export async function refusalIn({ status, headers, body }, noun) {
   const problem = (await objectIn(body)) ?? {}
   const said = [problem.detail, problem.error_description].find((text) => typeof text === 'string')
   const reason = isLabel(problem.reason) ? problem.reason : (reasons[status] ?? 'unreachable')
   const retryAfter = Number.isSafeInteger(problem.retryAfter) ? problem.retryAfter : retryAfterIn(headers)
-  return new Refusal(reason, plain(said?.slice(0, 600) ?? `the ${noun} answered with status ${status}`), { status, retryAfter })
+const message = said?.slice(0, 600) ?? `the ${noun} answered with status ${status}`
+return new Refusal(reason, plain(message), { status, retryAfter })
 }
 
-/** @param {Blob} body */
+/** The JSON object in a body, or undefined. @param {Blob} body */
 export async function objectIn(body) {
   try {
     const value = JSON.parse(await body.text())
@@ -82,6 +95,8 @@ export async function objectIn(body) {
 function retryAfterIn(headers) {
   const text = headers.get('retry-after') ?? ''
   if (/^\d{1,9}$/.test(text)) return Number(text)
-  const seconds = Math.ceil((Date.parse(text) - (Date.parse(headers.get('date') ?? '') || Date.now())) / 1000)
+
+const now = Date.parse(headers.get('date') ?? '') || Date.now()
+const seconds = Math.ceil((Date.parse(text) - now) / 1000)
   return seconds > 0 ? seconds : undefined
 }

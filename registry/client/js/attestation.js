@@ -1,4 +1,5 @@
-// An attestor's word that a passport belongs to its customer, as an SD-JWT VC (FORMAT.md, "Attestation").
+// Reads and verifies attestations. In one, an attestor such as a bank states that a passport belongs to its customer.
+// The format is SD-JWT VC (FORMAT.md, "Attestation").
 import { fromBase64, sha256, toBase64, utf8 } from './bytes.js'
 import { checkClaim, kindOf, levels, linkKinds } from './claims.js'
 import { day, demand, demandOnly, isDigest, isID, isSet, isTime, matches, quote, readSigned, Refusal } from './form.js'
@@ -11,12 +12,14 @@ import { isSignedInTime } from './receipts.js'
  *
  * @typedef {{iss: string, sub: string, vct: string, assurance: Assurance, iat: number, exp: number}} Attested
  * @typedef {SignedText & {content: Attested, kind: LinkKind, claims: Claims, disclosures: Record<string, string>}} Attestation
- *   Of the right form, with the claims that are disclosed. It may still be forged.
+ *   A parsed attestation with its disclosed claims. Its signature is not verified yet.
  */
 
 const maxText = 4096
 const maxLifeDays = 90
 const skew = 60
+
+const isSalt = matches(/^[\w-]{21}[AQgw]$/) // 16 bytes in base64url
 
 /** Checks the size and form of an attestation. The reason of an error is invalid, too-large, or false-link for a disclosure
  * that the attestor has not signed. @param {string} text @returns {Promise<Attestation>} */
@@ -24,15 +27,20 @@ export async function readAttestation(text) {
   demand(typeof text === 'string', 'expected an attestation')
   if (text.length > maxText)
     throw new Refusal('too-large', `the attestation has ${text.length} bytes: expected at most ${maxText}`)
+
   const [jws, ...parts] = text.split('~')
-  demand(parts.pop() === '', 'the text does not end in ~: expected a whole attestation, without key binding')
+const keyBinding = parts.pop()
+demand(keyBinding === '', 'the text does not end in ~: expected a whole attestation, without key binding')
   const signed = await readSigned(jws, 'dc+sd-jwt')
   const kind = checkContent(signed.content)
+
   /** @type {Attestation} */
   const attestation = { ...signed, text, kind, claims: {}, disclosures: {} }
   for (const part of parts) {
-    if (!signed.content._sd.includes(toBase64(await sha256(utf8(part)))))
+const digest = toBase64(await sha256(utf8(part)))
+if (!signed.content._sd.includes(digest))
       throw new Refusal('false-link', 'a disclosure is altered, or belongs to another attestation')
+
     const [claim, value] = claimIn(part)
     checkClaim(kind, claim, value)
     demand(!attestation.disclosures[claim], `the claim ${claim} is disclosed twice`)
@@ -42,7 +50,7 @@ export async function readAttestation(text) {
   return attestation
 }
 
-/** @param {Record<string, any>} c */
+/** Validates the payload, and returns the kind of link. @param {Record<string, any>} c */
 function checkContent(c) {
   demandOnly(c, 'the attestation', ['iss', 'sub', 'vct', 'assurance', 'iat', 'exp', '_sd_alg', '_sd'])
   demand(isID(c.sub), `sub ${quote(c.sub)}: expected the identifier of a passport`)
@@ -60,19 +68,21 @@ function checkContent(c) {
 function claimIn(disclosure) {
   let parts
   try {
-    parts = JSON.parse(new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(fromBase64(disclosure)))
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+parts = JSON.parse(decoder.decode(fromBase64(disclosure)))
   } catch {
     // refused below
   }
+
   demand(
-    Array.isArray(parts) && parts.length === 3 && matches(/^[\w-]{21}[AQgw]$/)(parts[0]),
+Array.isArray(parts) && parts.length === 3 && isSalt(parts[0]),
     'a disclosure: expected [salt, claim, value] in base64url, with a salt of 16 bytes',
   )
   return [parts[1], parts[2]]
 }
 
 /**
- * Throws a Refusal unless the attestation counts now. Its reason is not-yours, attestor-inactive, false-link, not-yet-valid or
+ * Throws a Refusal unless the attestation is valid now. Its reason is not-yours, attestor-inactive, false-link, not-yet-valid or
  * link-expired.
  * @param {Attestation} attestation
  * @param {{passport: string, attestor: import('./permission.js').Party, keyring: import('./receipts.js').KeySpan[],
@@ -81,12 +91,17 @@ function claimIn(disclosure) {
 export async function verifyAttestation(attestation, { passport, attestor, keyring, now = Date.now() / 1000 }) {
   const { iss, sub, iat, exp } = attestation.content
   const date = (/** @type {number} */ time) => new Date(time * 1000).toISOString()
+
   if (sub !== passport) throw new Refusal('not-yours', `the attestation is about ${sub}, and not about ${passport}`)
   if (attestor.id !== iss || !isActive(attestor, 'attestor'))
     throw new Refusal('attestor-inactive', `${iss} is not an active, accredited attestor`)
-  const safe = keyring.filter(({ key }) => !keyring.some((k) => k.key === key && k.stolen)) // a thief can choose iat
+
+// A thief can backdate iat, so a stolen key is not valid for any time.
+const stolenKeys = keyring.filter((span) => span.stolen).map((span) => span.key)
+const safe = keyring.filter((span) => !stolenKeys.includes(span.key))
   if (!(await isSignedInTime(attestation, safe)))
     throw new Refusal('false-link', `the attestation is not signed with a valid key of ${iss}`)
+
   if (iat > now + skew) throw new Refusal('not-yet-valid', `the attestation is valid from ${date(iat)}, and it is ${date(now)}`)
   if (now >= exp) throw new Refusal('link-expired', `the attestation expired at ${date(exp)}: get a new one`)
 }
@@ -94,11 +109,13 @@ export async function verifyAttestation(attestation, { passport, attestor, keyri
 /** The text of an attestation with the disclosures of these claims alone.
  * @param {Attestation} attestation @param {string[]} claims */
 export function showClaims({ text, kind, disclosures }, claims) {
-  const shown = linkKinds[kind].filter((claim) => claims.includes(claim)).flatMap((claim) => disclosures[claim] ?? [])
-  return [text.split('~')[0], ...shown, ''].join('~')
+const [jws] = text.split('~')
+const chosen = linkKinds[kind].filter((claim) => claims.includes(claim))
+const shown = chosen.flatMap((claim) => disclosures[claim] ?? [])
+return [jws, ...shown, ''].join('~')
 }
 
-/** Whether an attestation has the kind, the level and the claims that are demanded.
+/** Whether an attestation has the kind, the level and the claims that a company requires.
  * @param {Attestation} attestation @param {LinkAsk} ask */
 export const fitsAsk = ({ kind, content, claims }, ask) =>
   kind === ask.kind &&

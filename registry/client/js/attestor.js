@@ -1,4 +1,5 @@
-// The login by which a holder gets an attestation (FORMAT.md, "The attestor's routes").
+// The OAuth login (authorization code with PKCE) by which a holder gets an attestation from an attestor such as a
+// bank (FORMAT.md, "The attestor's routes").
 import { readAttestation } from './attestation.js'
 import { sha256, toBase64, utf8 } from './bytes.js'
 import { linkKinds, vctOf } from './claims.js'
@@ -25,23 +26,27 @@ export class Attestor {
     this.#server = server
     this.#wallets = listIn(metadata.dcann_wallets)
     this.id = server.provider
-    /** What it attests. */
-    this.kinds = /** @type {LinkKind[]} */ (Object.keys(linkKinds))
-      .filter((kind) => listIn(metadata.scopes_supported).includes(vctOf(kind)))
+
+const scopes = listIn(metadata.scopes_supported)
+const allKinds = /** @type {LinkKind[]} */ (Object.keys(linkKinds))
+/** The kinds of identity link that it attests. */
+this.kinds = allKinds.filter((kind) => scopes.includes(vctOf(kind)))
   }
 
   /**
-   * All addresses come from the domain in the attestor's proved record. The reason of an error is attestor-inactive, no-login or
+   * Fetches the attestor's metadata from the domain in its proved record. The reason of an error is attestor-inactive, no-login or
    * unreachable.
    * @param {import('./permission.js').Party} attestor @param {import('./gate.js').GateOptions} [options]
    */
   static async discover(attestor, options = {}) {
     const { id, record } = attestor
     if (!isActive(attestor, 'attestor')) throw new Refusal('attestor-inactive', `${id} is not an active, accredited attestor`)
+
     const none = new Refusal('no-login', `${id} has no login under its domain`)
     if (!record?.domain) throw none
-    const origin = `${record.domain.startsWith('localhost:') ? 'http' : 'https'}://${record.domain}`
-    const server = new Gate(id, `${origin}/dcann/attestor/`, options, 'attestor')
+
+const scheme = record.domain.startsWith('localhost:') ? 'http' : 'https'
+const server = new Gate(id, `${scheme}://${record.domain}/dcann/attestor/`, options, 'attestor')
     const metadata = await server.metadata().catch((error) => {
       throw error.reason === 'not-found' ? none : error
     })
@@ -50,17 +55,19 @@ export class Attestor {
   }
 
   /**
-   * Keep login, and send the browser to url. It comes back to redirect, with the answer in the fragment. The reason of an
+   * Starts a login. Store `login`, and send the browser to `url`. It returns to `redirect`, with the answer in the fragment. The reason of an
    * error is other-kind or foreign-redirect.
    * @param {{passport: string, kind: LinkKind, redirect: string}} wanted
    * @returns {Promise<{login: Login, url: string}>}
    */
   async begin({ passport, kind, redirect }) {
     if (!this.kinds.includes(kind)) throw new Refusal('other-kind', `${this.id} attests no link of the kind ${kind}`)
+
     const { protocol, hostname } = new URL(redirect)
     const loopback = protocol === 'http:' && /^(127\.0\.0\.1|\[::1\]|(.+\.)?localhost)$/.test(hostname)
     if (!loopback && !this.#wallets.includes(redirect))
       throw new Refusal('foreign-redirect', `${this.id} does not list the wallet ${redirect}`)
+
     const login = { attestor: this.id, kind, redirect, state: random(16), verifier: random(32) }
     const query = new URLSearchParams({
       response_type: 'code',
@@ -82,26 +89,33 @@ export class Attestor {
    */
   async finish(login, answer, by) {
     const server = this.#server
-    if (login.attestor !== this.id || answer.get('state') !== login.state || answer.get('iss') !== server.issuer)
+const isOurLogin = login.attestor === this.id && answer.get('state') === login.state && answer.get('iss') === server.issuer
+if (!isOurLogin)
       throw new Refusal('foreign-login', 'the answer belongs to another login, or comes from another attestor')
+
     const code = answer.get('code')
     if (!code) {
       const said = plain(answer.get('error_description') ?? 'no code').slice(0, 600)
       const reason = answer.get('error') === 'access_denied' ? 'login-denied' : 'login-failed'
       throw new Refusal(reason, `the login has failed: ${said}`)
     }
+
+const assertion = await clientAssertion(by, server.issuer, Math.floor(server.now()))
     const form = new URLSearchParams({
       grant_type: 'authorization_code',
       code,
       redirect_uri: login.redirect,
       code_verifier: login.verifier,
-      ...(await clientAssertion(by, server.issuer, Math.floor(server.now()))),
+...assertion,
     })
     const call = { method: 'POST', headers: { 'content-type': 'application/x-www-form-urlencoded' }, body: String(form) }
     const sent = await server.send(`${server.issuer}token`, call).catch((error) => {
-      throw error.temporary || error.reason === 'account-linked' ? error : new Refusal('login-failed', error.message, error)
+if (error.temporary || error.reason === 'account-linked') throw error
+throw new Refusal('login-failed', error.message, error)
     })
-    const attestation = await readAttestation((await server.json(sent)).attestation)
+
+const body = await server.json(sent)
+const attestation = await readAttestation(body.attestation)
     if (attestation.content.iss !== this.id || attestation.kind !== login.kind)
       throw new Refusal('login-failed', `${this.id} gave another attestation than was asked for`)
     return attestation

@@ -7,7 +7,7 @@ import { demand, demandOnly, isSet, matches, quote } from './form.js'
  * @typedef {'low' | 'substantial' | 'high'} Assurance
  * @typedef {Record<string, string | boolean | Record<string, string>>} Claims
  * @typedef {{kind: LinkKind, claims: string[], optional: string[], assurance: Assurance}} LinkAsk
- *   She must show claims, and may withhold optional. assurance is the lowest that the company takes.
+ *   The holder must show `claims`, and may withhold `optional`. `assurance` is the lowest level that is accepted.
  */
 
 /** The claims of each kind. @type {Readonly<Record<LinkKind, string[]>>} */
@@ -19,7 +19,9 @@ export const linkKinds = {
 }
 
 export const levels = ['low', 'substantial', 'high']
-export const vctOf = (/** @type {string} */ kind) => `urn:dcann:link:${kind}`
+
+/** The credential type (vct in SD-JWT VC) of a kind of link. @param {string} kind */
+export const vctOf = (kind) => `urn:dcann:link:${kind}`
 
 /** @param {unknown} vct */
 export function kindOf(vct) {
@@ -28,64 +30,82 @@ export function kindOf(vct) {
   return /** @type {LinkKind} */ (kind)
 }
 
-const isText = (/** @type {any} */ value) =>
-  matches(/^[^\p{Cc}\p{Cs}\u202a-\u202e\u2066-\u2069]+$/u)(value) && utf8(value).length <= 200
+const isPrintable = matches(/^[^\p{Cc}\p{Cs}\u202a-\u202e\u2066-\u2069]+$/u)
 
-const isDate = (/** @type {any} */ value) =>
-  matches(/^\d{4}-\d\d-\d\d$/)(value) && Boolean(new Date(value).toJSON()?.startsWith(value))
+/** @param {any} value */
+const isText = (value) => isPrintable(value) && utf8(value).length <= 200
+
+/** @param {any} value */
+function isDate(value) {
+if (!matches(/^\d{4}-\d\d-\d\d$/)(value)) return false
+const normalised = new Date(value).toJSON() ?? '' // 30 February becomes a day in March
+return normalised.startsWith(value)
+}
 
 /** @param {any} value */
 function isIBAN(value) {
   if (!matches(/^[A-Z]{2}\d\d[A-Z\d]{11,30}$/)(value)) return false
-  return BigInt([...value.slice(4), ...value.slice(0, 4)].map((c) => parseInt(c, 36)).join('')) % 97n === 1n
+
+// The checksum of ISO 13616, with A = 10 to Z = 35.
+const rotated = value.slice(4) + value.slice(0, 4)
+const digits = [...rotated].map((character) => parseInt(character, 36)).join('')
+return BigInt(digits) % 97n === 1n
 }
 
 const addressParts = ['street_address', 'postal_code', 'locality', 'region', 'country', 'formatted']
 
-const isAddress = (/** @type {any} */ value) =>
-  isSet(Object.keys(value ?? {}), addressParts.length, (part) => addressParts.includes(part) && isText(value[part]))
-
-/** The class of each claim, and the form of its value. @type {Record<string, [string, (value: unknown) => boolean]>} */
-const claims = {
-  given_name: ['Name', isText],
-  family_name: ['Name', isText],
-  name: ['Name', isText],
-  birthdate: ['BirthDate', isDate],
-  age_over_18: ['AgeRange', (value) => typeof value === 'boolean'],
-  phone_number: ['TelephoneNumber', matches(/^\+[1-9]\d{6,14}$/)],
-  address: ['PhysicalAddress', isAddress],
-  iban: ['BankAccount', isIBAN],
+/** @param {any} value */
+function isAddress(value) {
+const parts = Object.keys(value ?? {})
+return isSet(parts, addressParts.length, (part) => addressParts.includes(part) && isText(value[part]))
 }
 
-/** The message names no value, since it may be logged. @param {LinkKind} kind @param {any} claim @param {unknown} value */
+/** @type {Record<string, {dataClass: string, isValid: (value: unknown) => boolean}>} */
+const claimRules = {
+given_name: {dataClass: 'Name', isValid: isText},
+family_name: {dataClass: 'Name', isValid: isText},
+name: {dataClass: 'Name', isValid: isText},
+birthdate: {dataClass: 'BirthDate', isValid: isDate},
+age_over_18: {dataClass: 'AgeRange', isValid: (value) => typeof value === 'boolean'},
+phone_number: {dataClass: 'TelephoneNumber', isValid: matches(/^\+[1-9]\d{6,14}$/)},
+address: {dataClass: 'PhysicalAddress', isValid: isAddress},
+iban: {dataClass: 'BankAccount', isValid: isIBAN},
+}
+
+/** Validates a claim. The error omits the value, since it may be logged. @param {LinkKind} kind @param {any} claim @param {unknown} value */
 export function checkClaim(kind, claim, value) {
-  demand(linkKinds[kind].includes(claim), `a link of the kind ${kind} has no claim ${quote(claim)}`)
-  demand(claims[claim][1](value), `the claim ${claim} has a value of the wrong form`)
+demand(linkKinds[kind].includes(claim), `a link of the kind ${kind} has no claim ${quote(claim)}`)
+demand(claimRules[claim].isValid(value), `the claim ${claim} has a value of the wrong form`)
 }
 
-/** The permission that an accredited use must cover, if these claims are shown too.
+/** Adds the data classes of the named claims to a permission.
  * @template {{class: string[]}} P @param {P} permission @param {string[]} names @returns {P} */
-export const withClaims = (permission, names) => ({
-  ...permission,
-  class: [...permission.class, ...names.map((name) => `https://w3id.org/dpv/pd#${claims[name][0]}`)],
-})
+export function withClaims(permission, names) {
+const classes = names.map((name) => `https://w3id.org/dpv/pd#${claimRules[name].dataClass}`)
+return { ...permission, class: [...permission.class, ...classes] }
+}
 
 /** Reads the entries of authorization_details after the first. @param {any[]} details @returns {LinkAsk[]} */
 export function readLinkAsks(details) {
-  const asks = details.map((detail) => {
-    demandOnly(detail, 'an entry that asks for a link', ['type', 'vct', 'claims', 'optional', 'assurance'])
-    const { type, vct, claims = [], optional = [], assurance = 'low' } = detail
-    demand(type === 'urn:dcann:link', `type ${quote(type)}: expected urn:dcann:link after the first entry`)
-    const kind = kindOf(vct)
-    const known = (/** @type {string} */ claim) => linkKinds[kind].includes(claim)
-    demand(
-      [detail.claims, detail.optional].every((list) => list === undefined || isSet(list, 16, known)) &&
-        !claims.some((/** @type {string} */ claim) => optional.includes(claim)),
-      `claims and optional: expected some of ${linkKinds[kind].join(', ')}, none twice`,
-    )
-    demand(levels.includes(assurance), `assurance ${quote(assurance)}: expected low, substantial or high`)
-    return { kind, claims, optional, assurance }
-  })
-  demand(new Set(asks.map((ask) => ask.kind)).size === asks.length, 'authorization_details: expected each kind of link once')
-  return asks
+const asks = details.map(readLinkAsk)
+const kinds = new Set(asks.map((ask) => ask.kind))
+demand(kinds.size === asks.length, 'authorization_details: expected each kind of link once')
+return asks
+}
+
+/** @param {any} detail @returns {LinkAsk} */
+function readLinkAsk(detail) {
+demandOnly(detail, 'an entry that asks for a link', ['type', 'vct', 'claims', 'optional', 'assurance'])
+const { type, vct, claims = [], optional = [], assurance = 'low' } = detail
+demand(type === 'urn:dcann:link', `type ${quote(type)}: expected urn:dcann:link after the first entry`)
+const kind = kindOf(vct)
+
+const message = `claims and optional: expected some of ${linkKinds[kind].join(', ')}, none twice`
+for (const list of [detail.claims, detail.optional]) {
+demand(list === undefined || isSet(list, 16, (claim) => linkKinds[kind].includes(claim)), message)
+}
+for (const claim of claims) demand(!optional.includes(claim), message)
+
+demand(levels.includes(assurance), `assurance ${quote(assurance)}: expected low, substantial or high`)
+return { kind, claims, optional, assurance }
 }

@@ -1,7 +1,8 @@
-// A comparison with peers (FORMAT.md, "Comparison"): a coalition's questions, her answer, the table, and her rank. Nothing here
-// makes a request.
+// Lets a holder compare a figure, such as a salary, with peers (FORMAT.md, "Comparison"). A coalition publishes
+// questions, each member answers with ranges, and the coalition publishes a table of counts with added noise.
+// This module reads all three, and computes the holder's rank. It does no I/O.
 import { sha256, toBase64 } from './bytes.js'
-import { demand, demandOnly, isLabel, isTime, matches, quote, readStrictly, Refusal } from './form.js'
+import { demand, demandOnly, isLabel, isObject, isTime, matches, quote, readStrictly, Refusal } from './form.js'
 
 /**
  * @typedef {object} Questions
@@ -24,11 +25,17 @@ export const minGroup = 200
 /** The name of an answer in its strand. */
 export const answerFile = 'answer.json'
 
-const isObject = (/** @type {unknown} */ value) => Boolean(value) && typeof value === 'object' && !Array.isArray(value)
+const reservedNames = ['value', 'questions', 'title']
+
 const isWords = matches(/^(?!\s)(?:[^\p{C}\p{Zl}\p{Zp}]|\u200c|\u200d){1,100}(?<!\s)$/u)
 const isPeriod = matches(/^\d{4}(-(Q[1-4]|0[1-9]|1[0-2]))?$/)
-const isEdges = (/** @type {any} */ list) => Array.isArray(list) && list.length >= 2 && list.length <= 32 &&
-  list.every((n, i) => Number.isInteger(n) && Math.abs(n) <= 1e15 && (i === 0 || n > list[i - 1]))
+
+/** @param {any} list */
+function isEdges(list) {
+if (!Array.isArray(list) || list.length < 2 || list.length > 32) return false
+if (!list.every((edge) => Number.isInteger(edge) && Math.abs(edge) <= 1e15)) return false
+return list.every((edge, i) => i === 0 || edge > list[i - 1])
+}
 
 /** @param {string} text */
 function parse(text) {
@@ -46,18 +53,24 @@ export async function readQuestions(bytes) {
   demandOnly(q, 'the questions', ['v', 'id', 'every', 'by', 'edges', 'texts'])
   demand(isLabel(q.id) && q.id.length <= 24, `id ${quote(q.id)}: expected a label of at most 24 characters`)
   demand(['month', 'quarter', 'year'].includes(q.every), `every ${quote(q.every)}: expected month, quarter or year`)
+
   const by = isObject(q.by) ? Object.keys(q.by).sort() : []
-  demand(by.length >= 1 && by.length <= 4 && by.every((name) => isLabel(name) && !['value', 'questions', 'title'].includes(name)),
-    'by: expected 1 to 4 questions, each with a label as its name')
-  const [names, edges] = [[...by, 'value'], { ...q.by, value: q.edges }]
+const validNames = by.every((name) => isLabel(name) && !reservedNames.includes(name))
+demand(by.length >= 1 && by.length <= 4 && validNames, 'by: expected 1 to 4 questions, each with a label as its name')
+
+const names = [...by, 'value']
+const edges = { ...q.by, value: q.edges }
   demand(names.every((name) => isEdges(edges[name])), 'expected 2 to 32 ascending whole numbers for each question')
-  demand(names.reduce((cells, name) => cells * edges[name].length, 1) <= 2048, 'expected at most 2048 cells')
+const cells = names.reduce((product, name) => product * edges[name].length, 1)
+demand(cells <= 2048, 'expected at most 2048 cells')
+
   demand(isObject(q.texts) && q.texts.en, 'texts: expected those for en')
   for (const [language, texts] of Object.entries(q.texts)) {
     demandOnly(texts, `texts ${quote(language)}`, [...names, 'title'])
     demand(/^[a-z]{2,3}$/.test(language) && [...names, 'title'].every((name) => isWords(texts[name])),
       `texts ${quote(language)}: expected a title and a text for each question, of 1 to 100 characters that can be seen`)
   }
+
   return { id: q.id, every: q.every, names, edges, texts: q.texts, digest: toBase64(await sha256(bytes)) }
 }
 
@@ -67,7 +80,8 @@ export const answerStrandId = ({ id }, coalition) => `${id}-${coalition.slice(-6
 /** The content of answerFile. @param {Questions} questions @param {Answer} answer */
 export function writeAnswer(questions, answer) {
   const { digest, names } = questions
-  const text = JSON.stringify({ questions: digest, ...Object.fromEntries(names.map((n) => [n, answer[n]])) })
+const ranges = Object.fromEntries(names.map((name) => [name, answer[name]]))
+const text = JSON.stringify({ questions: digest, ...ranges })
   demand(readAnswer(questions, text), 'expected the index of a range for each question')
   return text
 }
@@ -76,8 +90,10 @@ export function writeAnswer(questions, answer) {
  * @returns {Answer | undefined} */
 export function readAnswer({ digest, names, edges }, text) {
   const { questions, ...answer } = parse(text) ?? {}
-  const fits = (/** @type {string} */ name) => Number.isInteger(answer[name]) && answer[name] in edges[name]
-  return questions === digest && Object.keys(answer).length === names.length && names.every(fits) ? answer : undefined
+if (questions !== digest || Object.keys(answer).length !== names.length) return undefined
+
+const inRange = names.every((name) => Number.isInteger(answer[name]) && answer[name] in edges[name])
+return inRange ? answer : undefined
 }
 
 /**
@@ -92,18 +108,26 @@ export async function verifyTable(text, questions, coalition) {
   const { iss, id, period, iat, by, epsilon, counts } = content
   const { names, edges, digest } = questions
   demand(epsilon === 'ln2' && isTime(iat) && isPeriod(period), 'expected a table with epsilon ln2, iat and a period')
+
   demandOnly(by, 'by', names.slice(0, -1))
-  demand(iss === coalition.id && id === questions.id && content.questions === digest &&
-    names.every((name) => JSON.stringify(name === 'value' ? content.edges : by[name]) === JSON.stringify(edges[name])),
-  'the table is of another coalition, or for other questions')
-  /** @type {(part: any, depth: number) => boolean} */
-  const fits = (part, depth) => depth === names.length
-    ? Number.isInteger(part) && Math.abs(part) <= 1e9
-    : Array.isArray(part) && part.length === edges[names[depth]].length && part.every((p) => fits(p, depth + 1))
-  demand(fits(counts, 0), 'counts: expected a whole number for each cell')
+const tableEdges = { ...by, value: content.edges }
+const sameEdges = names.every((name) => JSON.stringify(tableEdges[name]) === JSON.stringify(edges[name]))
+const sameQuestions = id === questions.id && content.questions === digest && sameEdges
+demand(iss === coalition.id && sameQuestions, 'the table is of another coalition, or for other questions')
+
+const dimensions = names.map((name) => edges[name].length)
+demand(hasDimensions(counts, dimensions), 'counts: expected a whole number for each cell')
+
   const key = coalition.record?.keys.find((k) => k.id === keyId && k.use.includes('sign') && (k.retired ?? Infinity) > iat)
   if (!key || !(await signedBy(key.key))) throw new Refusal('bad-signature', `${coalition.id} has not signed the table`)
   return { questions, period, iat, counts }
+}
+
+/** Whether counts is a nested array of whole numbers with these lengths. @param {any} counts @param {number[]} dimensions @returns {boolean} */
+function hasDimensions(counts, dimensions) {
+if (dimensions.length === 0) return Number.isInteger(counts) && Math.abs(counts) <= 1e9
+if (!Array.isArray(counts) || counts.length !== dimensions[0]) return false
+return counts.every((part) => hasDimensions(part, dimensions.slice(1)))
 }
 
 /** Adds the cells of a group. The errors are two standard deviations of the noise. A count may be negative.
@@ -114,6 +138,7 @@ export function distributionOf({ questions: { names, edges }, counts: all }, gro
     const [first, last] = Object.hasOwn(group, name) ? group[name] : [0, Infinity]
     rows = rows.flatMap((part) => part.slice(first, last + 1))
   }
+
   const counts = edges.value.map((_, v) => sum(rows.map((row) => row[v])))
   const errorOf = (/** @type {number} */ cells) => Math.ceil(4 * Math.sqrt(cells))
   return { size: sum(counts), sizeError: errorOf(rows.length * counts.length), counts, countError: errorOf(rows.length),
@@ -124,19 +149,27 @@ const sum = (/** @type {number[]} */ numbers) => numbers.reduce((a, b) => a + b,
 
 /**
  * The share of a group that has less than somebody in this range, in whole percent. low and high allow for the noise, and
- * for her place within the range. A group below minGroup has no rank.
- * @param {Distribution} distribution @param {number} value
+ * for the holder's place within the range. A group below minGroup has no rank.
+ * @param {Distribution} distribution @param {number} value the index of the holder's range
  */
 export function rankIn({ size, counts, rows }, value) {
   if (size < minGroup) return undefined
-  const [[low, lowError], [high, highError]] = [value, value + 1].map((k) => {
-    const less = sum(counts.slice(0, k))
-    const spread = k * (size - less) * (size - less) + (counts.length - k) * less * less
-    return [(100 * less) / size, (400 * Math.sqrt(rows * spread)) / size / size]
-  })
-  const cut = (/** @type {number} */ p) => Math.min(Math.max(p, 0), 100)
-  const percent = cut(Math.floor((low + high) / 2 + 0.5))
-  return {
-    percent, low: Math.min(cut(Math.floor(low - lowError)), percent), high: Math.max(cut(Math.ceil(high + highError)), percent),
-  }
+
+/** The percentage of the group below a range, and its error. @param {number} range */
+function shareBelow(range) {
+const below = sum(counts.slice(0, range))
+const rest = size - below
+const spread = range * rest * rest + (counts.length - range) * below * below
+return { percent: (100 * below) / size, error: (400 * Math.sqrt(rows * spread)) / size / size }
 }
+
+const start = shareBelow(value)
+const end = shareBelow(value + 1)
+const percent = clampPercent(Math.floor((start.percent + end.percent) / 2 + 0.5))
+const low = clampPercent(Math.floor(start.percent - start.error))
+const high = clampPercent(Math.ceil(end.percent + end.error))
+return { percent, low: Math.min(low, percent), high: Math.max(high, percent) }
+}
+
+/** @param {number} percent */
+const clampPercent = (percent) => Math.min(Math.max(percent, 0), 100)

@@ -3,13 +3,18 @@ import { concat, fromBase32, sha256, toBase32, utf8 } from './bytes.js'
 import { pairOf, pkcs8 } from './seed.js'
 
 /**
- * No secret in it can be exported, and IndexedDB can store it. fromCryptoKeys makes a Key of each pair.
+ * The secrets are not extractable, and IndexedDB can store them. fromCryptoKeys makes a Key of each pair.
  * @typedef {object} DeviceKeys
  * @property {CryptoKeyPair} rotation
  * @property {CryptoKeyPair} grant
  * @property {CryptoKeyPair} auth
- * @property {CryptoKey} decoys marks the random digests among her strands: see Draft
+ * @property {CryptoKey} decoys the HMAC key that identifies the decoys among the holder's strands: see Draft
  */
+
+// A user handle has a version (1 byte), the passport's country (2) and digest (32), and random bytes (16).
+const handleVersion = 1
+const handleLength = 51
+const multihashPrefix = [0x12, 0x20] // SHA-256, 32 bytes
 
 /** What a wallet gives to the PRF of a passkey, as `eval.first`. */
 export const prfInput = () => utf8('dcann-wallet-v1')
@@ -26,8 +31,12 @@ export async function deriveDeviceKeys(secret) {
       return new Uint8Array(await crypto.subtle.deriveBits(hkdf, material, 256))
     }),
   )
-  const pem = `-----BEGIN PRIVATE KEY-----\n${btoa(String.fromCharCode(...pkcs8(rotation)))}\n-----END PRIVATE KEY-----\n`
+
+// The decoy key is derived from the rotation key in PEM.
+const base64 = btoa(String.fromCharCode(...pkcs8(rotation)))
+const pem = `-----BEGIN PRIVATE KEY-----\n${base64}\n-----END PRIVATE KEY-----\n`
   const marks = await sha256(utf8('dcann-decoy-v1\n' + pem))
+
   return {
     rotation: await pairOf(rotation),
     grant: await pairOf(grant),
@@ -37,7 +46,7 @@ export async function deriveDeviceKeys(secret) {
 }
 
 /**
- * Whether a text is the identifier of a record, in its one spelling.
+ * Whether a text is the canonical identifier of a record.
  * @param {string} text
  */
 export const isIdentifier = (text) => /^did:dcann:[a-z]{2}:bciq[a-p][a-z2-7]{50}[aiqy]$/.test(text)
@@ -49,8 +58,10 @@ export const isIdentifier = (text) => /^did:dcann:[a-z]{2}:bciq[a-p][a-z2-7]{50}
  */
 export function userHandle(id, random = crypto.getRandomValues(new Uint8Array(16))) {
   if (!isIdentifier(id)) throw new Error(`${id.slice(0, 80)} is not an identifier: expected did:dcann:…`)
+
   const [, , country, name] = id.split(':')
-  return concat([1], utf8(country), fromBase32(name.slice(1)).subarray(2), random)
+const digest = fromBase32(name.slice(1)).subarray(multihashPrefix.length)
+return concat([handleVersion], utf8(country), digest, random)
 }
 
 /**
@@ -58,7 +69,10 @@ export function userHandle(id, random = crypto.getRandomValues(new Uint8Array(16
  * @param {Uint8Array} handle
  */
 export function passportOfHandle(handle) {
-  if (handle.length !== 51 || handle[0] !== 1) return undefined
-  const id = `did:dcann:${String.fromCharCode(handle[1], handle[2])}:b${toBase32(concat([0x12, 0x20], handle.subarray(3, 35)))}`
+if (handle.length !== handleLength || handle[0] !== handleVersion) return undefined
+
+const country = String.fromCharCode(handle[1], handle[2])
+const digest = handle.subarray(3, 35)
+const id = `did:dcann:${country}:b${toBase32(concat(multihashPrefix, digest))}`
   return isIdentifier(id) ? id : undefined
 }

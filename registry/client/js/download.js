@@ -1,8 +1,8 @@
-// Downloads a file, and goes on where the line has broken (RFC 9110, 13.1.5 and 14).
+// Downloads a file, and resumes if the connection breaks (RFC 9110, 13.1.5 and 14).
 import { forms } from './answer.js'
 import { Refusal } from './form.js'
 
-/** The ms to wait before each further request while none brings the download forward. */
+/** The backoff in ms between requests that make no progress. */
 const pauses = [0, 250, 1000, 2000, 4000, 8000]
 const mostRestarts = 3
 
@@ -12,9 +12,12 @@ export const strongTag = (headers) => headers.get('etag')?.match(/^".*"$/)?.[0]
 /** The SHA-256 of the whole file, in base64 (RFC 9530). @param {Headers} headers */
 export const digestIn = (headers) => headers.get('repr-digest')?.match(/(?:^|,)\s*sha-256=:([^:]*):/)?.[1]
 
-/** What tells one content of a file from another. fetch decodes a compressed body, so its ETag is not that of our bytes.
- * @param {Headers} headers */
-const versionIn = (headers) => digestIn(headers) ?? (headers.has('content-encoding') ? undefined : strongTag(headers))
+/** Identifies the version of a file. @param {Headers} headers */
+function versionIn(headers) {
+// fetch decodes a compressed body, so its ETag is not that of our bytes.
+if (headers.has('content-encoding')) return digestIn(headers)
+return digestIn(headers) ?? strongTag(headers)
+}
 
 /**
  * Returns one version of a file, whole. It begins again if the file changes, or if the server ignores ranges. The caller checks
@@ -47,25 +50,33 @@ async function resume(get, first) {
   let size = first.body.size
   let failure = first.broken
 
-  for (let tries = 0; tries < pauses.length;) {
+let tries = 0
+while (tries < pauses.length) {
     if (tries > 0) await new Promise((resolve) => setTimeout(resolve, pauses[tries]))
     tries++
 
-    let next
-    try {
-      next = await get({ range: `bytes=${size}-`, ...(tag && { 'if-range': tag }) })
-    } catch (error) {
-      if (!(error instanceof Refusal) || !(error.status === 416 || error.reason === 'unreachable')) throw error
-      if (error.status === 416) return get({})
+/** @type {Record<string, string>} */
+const headers = { range: `bytes=${size}-` }
+if (tag) headers['if-range'] = tag
+
+let next
+try {
+next = await get(headers)
+} catch (error) {
+if (!(error instanceof Refusal)) throw error
+if (error.status === 416) return get({})
+if (error.reason !== 'unreachable') throw error
       failure = error
       continue
     }
 
     if (next.status === 200) return next
+
     const range = next.headers.get('content-range') ?? ''
     const [, from, total] = (/^bytes (\d+)-\d+\/(\d+)$/.exec(range) ?? []).map(Number)
-    const fits = from === size && size + next.body.size <= total && versionIn(next.headers) === versionIn(first.headers)
-    if (!fits) return get({})
+const isNextPart = from === size && size + next.body.size <= total
+const sameVersion = versionIn(next.headers) === versionIn(first.headers)
+if (!isNextPart || !sameVersion) return get({})
 
     parts.push(next.body)
     size += next.body.size

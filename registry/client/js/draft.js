@@ -18,6 +18,7 @@ export class PassportFull extends Error {
 /**
  * Edits a copy of a record. Give record and disclosures to update or recover.
  *
+ * A record lists the digests of its strands (data sets), padded with decoys that hide their number.
  * A decoy is 16 random bytes and 16 bytes of their HMAC. A draft replaces only decoys that it recognises, or those that
  * its caller names: any other digest may be a strand that the registry does not show.
  */
@@ -44,10 +45,21 @@ export class Draft {
   }
 
   async #decoy(random = crypto.getRandomValues(new Uint8Array(16))) {
-    return toBase64(concat(random, new Uint8Array(await crypto.subtle.sign('HMAC', this.#decoys, random), 0, 16)))
+const mac = await crypto.subtle.sign('HMAC', this.#decoys, random)
+return toBase64(concat(random, new Uint8Array(mac, 0, 16)))
   }
 
-  /** @param {string[]} digests */
+/** The index of a decoy that a new strand can replace, or -1. @param {string[]} digests */
+async #findDecoy(digests) {
+const recomputed = await Promise.all(digests.map((digest) => this.#decoy(fromBase64(digest).slice(0, 16))))
+const index = digests.findIndex((digest, i) => digest === recomputed[i])
+if (index >= 0) return index
+
+const spare = await this.#spare?.(digests)
+return digests.indexOf(spare ?? '')
+}
+
+/** Stores the digests, padded with decoys to a power of two. @param {string[]} digests */
   async #pad(digests) {
     let size = 8
     while (size < digests.length) size *= 2
@@ -67,10 +79,12 @@ export class Draft {
   async addStrand(disclosure) {
     const digests = this.#digests
     if (digests.includes(disclosure.digest)) return
-    const marked = await Promise.all(digests.map((digest) => this.#decoy(fromBase64(digest).slice(0, 16))))
-    const spare = digests.indexOf(digests.find((digest, i) => digest === marked[i]) ?? (await this.#spare?.(digests)) ?? '')
-    if (spare < 0 && digests.length >= limits.strands) throw new PassportFull('strands')
-    digests[spare < 0 ? digests.length : spare] = disclosure.digest
+
+const index = await this.#findDecoy(digests)
+if (index >= 0) digests[index] = disclosure.digest
+else if (digests.length < limits.strands) digests.push(disclosure.digest)
+else throw new PassportFull('strands')
+
     await this.#pad(digests)
     this.disclosures.push(disclosure)
   }
@@ -81,13 +95,15 @@ export class Draft {
    */
   async removeStrand(digest) {
     if (!this.#digests.includes(digest)) return
-    await this.#pad([...this.#digests.filter((d) => d !== digest), await this.#decoy()])
+
+const others = this.#digests.filter((other) => other !== digest)
+await this.#pad([...others, await this.#decoy()])
     this.disclosures = this.disclosures.filter((d) => d.digest !== digest)
   }
 
   /**
-   * Lists the Multikeys of a device, unless the record has them. Its rotation key becomes the weakest. With after,
-   * all other listed keys go, and all rotation keys that are weaker than after. The error is PassportFull.
+   * Adds the Multikeys of a device, unless the record has them. Its rotation key becomes the weakest. With `after`,
+   * it removes all other listed keys, and all rotation keys that are weaker than `after`. The error is PassportFull.
    * @param {{ rotation: string, grant: string, auth: string }} device
    * @param {{ after?: string, taken?: string[] }} [options] taken are ids that earlier keys had
    */
@@ -98,19 +114,22 @@ export class Draft {
       record.rotation = record.rotation.slice(0, record.rotation.indexOf(after) + 1)
       record.keys = record.keys.filter((k) => k.key === device.grant || k.key === device.auth)
     }
+
     if (!record.rotation.includes(device.rotation)) record.rotation.push(device.rotation)
     for (const use of /** @type {const} */ (['grant', 'auth'])) {
-      let n = 1
-      while (ids.has(`${use}-${n}`)) n++
-      if (!record.keys.some((k) => k.key === device[use])) record.keys.push({ id: `${use}-${n}`, key: device[use], use: [use] })
+if (record.keys.some(({ key }) => key === device[use])) continue
+let n = 1
+while (ids.has(`${use}-${n}`)) n++
+record.keys.push({ id: `${use}-${n}`, key: device[use], use: [use] })
     }
+
     for (const list of /** @type {const} */ (['rotation', 'keys']))
       if (record[list].length > limits[list]) throw new PassportFull(list)
   }
 }
 
 /**
- * One of the digests without a disclosure, at random among those that came with the operation that brought the most.
+ * Guesses a decoy: a random undisclosed digest from the operation that added the most digests.
  * Replace it only when the holder has confirmed that she sees all her strands.
  * @param {Pick<Proved, 'changes'>} history
  * @param {string[]} undisclosed
@@ -119,12 +138,18 @@ export class Draft {
 export function likelyDecoy({ changes }, undisclosed) {
   const seen = new Set()
   const groups = changes.map(({ record }) => {
-    const fresh = /** @type {Passport} */ (record).strands.map((s) => s['...']).filter((digest) => !seen.has(digest))
+const { strands } = /** @type {Passport} */ (record)
+const fresh = strands.map((strand) => strand['...']).filter((digest) => !seen.has(digest))
     for (const digest of fresh) seen.add(digest)
-    return { size: fresh.length, left: fresh.filter((digest) => undisclosed.includes(digest)) }
+return { size: fresh.length, candidates: fresh.filter((digest) => undisclosed.includes(digest)) }
   })
-  const left = groups.sort((a, b) => b.size - a.size).find((group) => group.left.length > 0)?.left
-  return left?.[crypto.getRandomValues(new Uint32Array(1))[0] % left.length]
+
+groups.sort((a, b) => b.size - a.size)
+const largest = groups.find((group) => group.candidates.length > 0)
+if (!largest) return undefined
+
+const [random] = crypto.getRandomValues(new Uint32Array(1))
+return largest.candidates[random % largest.candidates.length]
 }
 
 /**
@@ -137,7 +162,11 @@ export function likelyDecoy({ changes }, undisclosed) {
 export function undoable({ changes }, multikey, since) {
   const open = changes.filter((c) => c.open)
   return open.filter(({ time, base: { rotation } }, at) => {
-    const notWeaker = rotation.slice(0, rotation.indexOf(multikey) + 1)
-    return time >= since && notWeaker.length > 0 && !open.slice(at).some((c) => notWeaker.includes(c.signer))
+const rank = rotation.indexOf(multikey) // 0 is the strongest
+if (rank < 0) return false
+
+const atLeastAsStrong = rotation.slice(0, rank + 1)
+const onlyWeakerSigners = open.slice(at).every(({ signer }) => !atLeastAsStrong.includes(signer))
+return time >= since && onlyWeakerSigners
   })
 }

@@ -1,4 +1,4 @@
-// The files of one place at a gate.
+// Lists, reads and writes the files of one place (the folder of a strand) at a provider's gate.
 import { forms } from './answer.js'
 import { toHex, utf8 } from './bytes.js'
 import { hashedAtOnce, sha256Of } from './digest.js'
@@ -11,7 +11,9 @@ import { demand, isPath, plain, quote, Refusal } from './form.js'
  *   this version; unlike modified, no client can set it.
  */
 
-const encodedDots = /(^|\/)\.*%2e(\.|%2e)*(\/|$)/i
+const encodedDots = /(^|\/)\.*%2e(\.|%2e)*(\/|$)/i // a segment such as %2e%2e
+const forbiddenInName = /\\|%[0-9a-f]{2}|\p{Cs}/iu // a backslash, a percent escape or a lone surrogate
+const dotSegment = /^[. ]*(;|$)/
 
 /** A name as it stands in URLs and listings: U+2052 replaces a % that a server could decode again. @param {string} name */
 const storedName = (name) => name.replace(/%(?=[0-9a-f]{2})/gi, '\u2052')
@@ -30,11 +32,28 @@ export function isFileName(name) {
 
 /** @param {string} name */
 function isStoredName(name) {
-  if (utf8(name).length > 1024 || plain(name) !== name || /\\|%[0-9a-f]{2}|\p{Cs}/iu.test(name)) return false
-  return name.split('/').every((segment) => utf8(segment).length <= 255 && !/^[. ]*(;|$)/.test(segment))
+if (utf8(name).length > 1024 || plain(name) !== name || forbiddenInName.test(name)) return false
+return name.split('/').every((segment) => utf8(segment).length <= 255 && !dotSegment.test(segment))
 }
 
-/** The files of a place, for its holder or under a grant. They are a stranger's content: never show one as a page. */
+/** Whether a listed name is one segment, with a final slash for a folder. @param {unknown} name */
+function isEntryName(name) {
+if (typeof name !== 'string') return false
+const segment = name.replace(/\/$/, '')
+return isStoredName(segment) && !segment.includes('/')
+}
+
+/** Copies the valid members of a listed file. @param {string} name @param {Record<string, any>} entry */
+function toItem(name, { size, modified, stored, sha256, damaged }) {
+/** @type {Item} */
+const item = { name, size: Number(size) || 0, modified: Date.parse(modified) ? modified : undefined }
+if (/^[0-9a-f]{64}$/.test(sha256)) item.sha256 = sha256
+if (damaged === true) item.damaged = true
+if (Date.parse(stored)) item.stored = stored
+return item
+}
+
+/** The files of a place, for its holder or under a grant. Their content is untrusted: never show one as a page. */
 export class Files {
   #session
   #path
@@ -53,40 +72,38 @@ export class Files {
     return `${this.#path}/${storedName(name).split('/').map(encodeURIComponent).join('/')}`
   }
 
-  /** All files, also those in folders. omitted counts what a vault behind the gate has under names that the gate cannot pass
-   * on. Unless that is 0, a copy of the files is not whole.
+/** Lists all files recursively. `omitted` counts the files whose names the gate cannot serve. Unless that is 0, the list is incomplete.
    * @param {string} [prefix] of the names: a folder such as 2026/, or more, such as purchase/2026-03. */
   async list(prefix = '') {
     const within = prefix.slice(0, prefix.lastIndexOf('/') + 1)
     const begin = storedName(prefix.slice(within.length))
+
     /** @type {Item[]} */
     const files = []
     const folders = [within]
     let omitted = 0
+
     for (const folder of folders) {
       const route = `${folder ? this.#route(folder.slice(0, -1)) : this.#path}/`
       const query = begin && folder === within ? `?${new URLSearchParams({ prefix: begin })}` : ''
       for (const page of await this.#session.pages(route + query, 'items')) {
         omitted += Number(page.omitted) || 0
-        for (const { name, size, modified, stored, sha256, damaged } of page.items) {
-          if (typeof name !== 'string' || !isStoredName(name.replace(/\/$/, '')) || /\/./su.test(name))
-            throw this.#session.gate.wrong(`lists ${quote(name)}, which is no name of a file`)
-          if (query && !name.startsWith(begin)) continue // an earlier gate lists the whole folder
-          const whole = folder + shownName(name)
-          const time = Date.parse(modified) ? modified : undefined
-          const known = { ...(/^[0-9a-f]{64}$/.test(sha256) && { sha256 }), ...(damaged === true && { damaged }) }
-          const since = Date.parse(stored) ? { stored } : {}
-          if (name.endsWith('/')) folders.push(whole)
-          else files.push({ name: whole, size: Number(size) || 0, modified: time, ...known, ...since })
+for (const entry of page.items) {
+const { name } = entry
+if (!isEntryName(name)) throw this.#session.gate.wrong(`lists ${quote(name)}, which is no name of a file`)
+if (query && !name.startsWith(begin)) continue // an older gate lists the whole folder
+
+const fullName = folder + shownName(name)
+if (name.endsWith('/')) folders.push(fullName)
+else files.push(toItem(fullName, entry))
         }
       }
     }
     return { files, omitted }
   }
 
-  /** A file's content, with the media type that it was stored with. With most, only its first bytes. A damaged file is
-   * refused with the reason damaged, and the refusal's member file has its name. version is for ifMatch of put and delete.
-   * The download of a whole file goes on where the line has broken.
+/** Downloads a file, and resumes if the connection breaks. With `most`, it gets only so many bytes. A damaged file is
+ * refused with the reason damaged, and its name in `file`. `version` is for `ifMatch` of put and delete.
    * @param {string} name @param {{most?: number}} [options] */
   async get(name, { most } = {}) {
     const route = this.#route(name)
@@ -98,7 +115,8 @@ export class Files {
       const version = headers.get('etag')?.replace(/^W\//, '') // Apache calls an ETag weak for a second after a write
       return { content: body.slice(0, most, headers.get('content-type') ?? ''), etag: strongTag(headers), version }
     } catch (error) {
-      throw error instanceof Refusal && error.reason === 'damaged' ? Object.assign(error, { file: name }) : error
+if (error instanceof Refusal && error.reason === 'damaged') Object.assign(error, { file: name })
+throw error
     }
   }
 
@@ -113,21 +131,22 @@ export class Files {
 
   /** A file's ETag, if that changes with its content. @param {string} name */
   async etag(name) {
-    return strongTag((await this.#session.send(this.#route(name), { method: 'HEAD', form: forms.file })).headers)
+const { headers } = await this.#session.send(this.#route(name), { method: 'HEAD', form: forms.file })
+return strongTag(headers)
   }
 
-  /** Stores a file, whole or not at all. With isNew, a file that exists is refused with the reason precondition.
-   * So is, with ifMatch, a file that no longer has that version.
-   * It replaces a file whose name differs only in Unicode normalisation, unless exact is set, as a copy of a place needs.
-   * modified becomes the file's time in listings, at a gate with the feature times.
-   * The reason local-file says that content is a file on this device which has changed or cannot be read.
-   * @param {string} name @param {Blob} content
-   * @param {{isNew?: boolean, ifMatch?: string, exact?: boolean, modified?: Date}} [options] */
+/** Stores a file atomically. The reason local-file says that content is a local file which has changed or cannot be read.
+ * @param {string} name @param {Blob} content
+ * @param {object} [options]
+ * @param {boolean} [options.isNew] refuse with the reason precondition if the file exists
+ * @param {string} [options.ifMatch] refuse with the reason precondition if the file has another version
+ * @param {boolean} [options.exact] do not replace a file whose name differs only in Unicode normalisation
+ * @param {Date} [options.modified] the file's time in listings, at a gate with the feature times */
   async put(name, content, options = {}) {
     try {
       await this.#put(name, content, options)
     } catch (error) {
-      // fetch reports a body that it cannot read as it does a dead line.
+// fetch reports an unreadable body as a network error.
       if (!(error instanceof Refusal) || error.reason === 'unreachable') await demandReadable(name, content)
       throw error
     }
@@ -135,27 +154,42 @@ export class Files {
 
   /** @param {string} name @param {Blob} content @param {Parameters<Files['put']>[2]} options */
   async #put(name, content, { isNew = false, ifMatch, exact = false, modified } = {}) {
-    const headers = {
-      'content-type': content.type || 'application/octet-stream',
-      ...(content.size <= hashedAtOnce && { 'repr-digest': `sha-256=:${await digestText(content)}:` }),
-      ...(isNew && { 'if-none-match': '*' }),
-      ...(ifMatch && { 'if-match': ifMatch }),
-      ...(!exact && anySpelling),
-      ...(modified && { 'dcann-modified': modified.toISOString() }),
-    }
-    await this.#session.act(this.#route(name), { method: 'PUT', headers, body: content }, async () => {
-      const file = await this.#find(name, exact)
-      if (file?.size !== content.size) return false
-      return (file.sha256 ?? toHex(await sha256Of((await this.get(file.name)).content))) === toHex(await sha256Of(content))
-    })
-  }
+/** @type {Record<string, string>} */
+const headers = { 'content-type': content.type || 'application/octet-stream' }
+if (content.size <= hashedAtOnce) headers['repr-digest'] = `sha-256=:${await digestText(content)}:`
+if (isNew) headers['if-none-match'] = '*'
+if (ifMatch) headers['if-match'] = ifMatch
+if (!exact) headers['dcann-spelling'] = 'any'
+if (modified) headers['dcann-modified'] = modified.toISOString()
 
-  /** The listed file that a write to a name means. @param {string} name @param {boolean} exact as for put */
-  async #find(name, exact) {
-    const prefix = name.replace(/.?[^ -~].*/su, '') // of all its spellings
-    const { files } = await this.list(prefix)
-      .catch((error) => (error.reason === 'not-found' ? { files: [] } : Promise.reject(error)))
-    return files.find((file) => file.name === name) ?? files.find((file) => !exact && file.name.normalize() === name.normalize())
+const isDone = () => this.#hasContent(name, content, exact)
+await this.#session.act(this.#route(name), { method: 'PUT', headers, body: content }, isDone)
+}
+
+/** @param {string} name @param {Blob} content @param {boolean} exact as for put */
+async #hasContent(name, content, exact) {
+const file = await this.#find(name, exact)
+if (file?.size !== content.size) return false
+
+let digest = file.sha256
+if (!digest) {
+const stored = await this.get(file.name)
+digest = toHex(await sha256Of(stored.content))
+}
+return digest === toHex(await sha256Of(content))
+}
+
+/** The file that a write to this name would replace. @param {string} name @param {boolean} exact as for put */
+async #find(name, exact) {
+const prefix = name.replace(/.?[^ -~].*/su, '') // the start that all its Unicode normalisations share
+const { files } = await this.list(prefix).catch((error) => {
+if (error.reason !== 'not-found') throw error
+return { files: [] }
+})
+
+const match = files.find((file) => file.name === name)
+if (match || exact) return match
+return files.find((file) => file.name.normalize() === name.normalize())
   }
 
   /** Adds a file under a grant. The gate chooses its name. A grant with shapes needs the shape and month of the records.
@@ -168,12 +202,14 @@ export class Files {
 
   /** @param {string} name @param {{ifMatch?: string}} [options] as for put */
   async delete(name, { ifMatch } = {}) {
-    const headers = { ...anySpelling, ...(ifMatch && { 'if-match': ifMatch }) }
-    await this.#session.act(this.#route(name), { method: 'DELETE', headers }, async () => !(await this.#find(name, false)))
+/** @type {Record<string, string>} */
+const headers = { 'dcann-spelling': 'any' }
+if (ifMatch) headers['if-match'] = ifMatch
+
+const isDone = async () => !(await this.#find(name, false))
+await this.#session.act(this.#route(name), { method: 'DELETE', headers }, isDone)
   }
 }
-
-const anySpelling = { 'dcann-spelling': 'any' }
 
 /** A SHA-256 as Repr-Digest has it (RFC 9530). @param {Blob} content */
 const digestText = async (content) => btoa(String.fromCharCode(...(await sha256Of(content))))
@@ -183,11 +219,14 @@ const digestText = async (content) => btoa(String.fromCharCode(...(await sha256O
 async function checkDigest(name, headers, body) {
   const digest = digestIn(headers)
   const range = headers.get('content-range')
-  if (digest !== undefined && (!range || range.endsWith(`/${body.size}`)) && digest !== (await digestText(body)))
+const isWhole = !range || range.endsWith(`/${body.size}`)
+if (digest === undefined || !isWhole) return
+
+if (digest !== (await digestText(body)))
     throw new Refusal('damaged', `the file ${quote(name)} is damaged: it does not have the digest with which it was stored`)
 }
 
-/** Throws unless all of a Blob can be read. One that stands for a file on disk cannot, once that has changed.
+/** Throws unless all of a Blob can be read. A File cannot be read after it has changed on disk.
  * @param {string} name @param {Blob} content */
 async function demandReadable(name, content) {
   const step = 4 << 20

@@ -1,4 +1,5 @@
-// What requests, grants and receipts share: the refusal, the forms of their members, and the signed text (FORMAT.md, "Grants").
+// Validation that requests, grants and receipts share: the error type, checks of single values, and strict parsing of
+// a JWS (FORMAT.md, "Grants").
 import { fromBase64, nameOf, utf8 } from './bytes.js'
 import { verify } from './keys.js'
 
@@ -27,7 +28,7 @@ export class Refusal extends Error {
   }
 }
 
-/** @type {(holds: unknown, message: string) => asserts holds} */
+/** Throws a Refusal with the reason invalid unless the condition is true. @type {(condition: unknown, message: string) => asserts condition} */
 export const demand = (holds, message) => {
   if (!holds) throw new Refusal('invalid', message)
 }
@@ -35,53 +36,67 @@ export const demand = (holds, message) => {
 /** @param {RegExp} pattern @returns {(value: unknown) => boolean} */
 export const matches = (pattern) => (value) => typeof value === 'string' && pattern.test(value)
 
-export const isName = matches(/^bciq[a-z2-7]{52}$/)
+export const isName = matches(/^bciq[a-z2-7]{52}$/) // a signed text is named by its hash
 export const isID = matches(/^did:dcann:[a-z]{2}:bciq[a-z2-7]{52}$/)
 export const isLabel = matches(/^[a-z][a-z0-9-]{0,31}$/)
 export const isDigest = matches(/^[\w-]{43}$/)
 export const isNonce = matches(/^[ -~]{1,256}$/)
+
+/** One to four segments, none of them "." or "..". */
 export const isPath = matches(/^(?!(.*\/)?\.\.?(\/|$))[\w.~-]{1,64}(\/[\w.~-]{1,64}){0,3}$/)
+
+/** @param {unknown} value */
+export const isObject = (value) => typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /** @param {any} value */
 export const isTime = (value) => Number.isSafeInteger(value) && value > 0 && value < 2 ** 36
 
-/** Whether list has 1 to most members, each of them good and there once.
- * @param {unknown} list @param {number} most @param {(value: any) => boolean} good */
-export const isSet = (list, most, good) =>
-  Array.isArray(list) && list.length > 0 && list.length <= most && list.every(good) && new Set(list).size === list.length
+/** Whether a value is a non-empty array of valid items without duplicates.
+ * @param {unknown} list @param {number} maxLength @param {(value: any) => boolean} isValid */
+export function isSet(list, maxLength, isValid) {
+if (!Array.isArray(list) || list.length === 0 || list.length > maxLength) return false
+return list.every(isValid) && new Set(list).size === list.length
+}
 
-/** Refuses all but an object with no other members than these. @param {any} value @param {string} what @param {string[]} names */
+/** Throws unless the value is an object without unknown members. @param {any} value @param {string} what @param {string[]} names */
 export function demandOnly(value, what, names) {
-  demand(value && typeof value === 'object' && !Array.isArray(value), `${what}: expected an object`)
+demand(isObject(value), `${what}: expected an object`)
   for (const name of Object.keys(value)) demand(names.includes(name), `${what} has the unknown member ${quote(name)}`)
 }
 
-/** A stranger's value, fit for a message. @param {unknown} value */
+/** Formats an untrusted value for an error message. @param {unknown} value */
 export const quote = (value) => plain(JSON.stringify(value) ?? 'nothing').slice(0, 80)
 
-/** A stranger's text without the characters that control a terminal or the direction of text. @param {string} text */
+/** Blanks out the characters that control a terminal or the direction of text. @param {string} text */
 export const plain = (text) => text.replace(/[\p{Cc}\p{Bidi_Control}]/gu, ' ')
 
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-/** Reads a JSON object in base64url. Two readers could differ on a member that stands twice, so that is refused.
+/** Counts the strings that are followed by a colon. @param {string} json */
+function countMembers(json) {
+const strings = [...json.matchAll(/"(?:[^"\\]|\\.)*"\s*(:)?/g)]
+return strings.filter(([, colon]) => colon).length
+}
+
+/** Reads a JSON object in base64url. It refuses duplicate members, which parsers read differently.
  * @param {string} part @returns {Record<string, any>} */
 function readObject(part) {
   const text = decoder.decode(fromBase64(part))
   const value = JSON.parse(text)
-  demand(value && typeof value === 'object' && !Array.isArray(value), 'expected a JSON object')
-  const members = (/** @type {string} */ json) => [...json.matchAll(/"(?:[^"\\]|\\.)*"\s*(:)?/g)].filter((m) => m[1]).length
-  const again = JSON.stringify(value)
-  demand(again === text || members(again) === members(text), 'a JSON member appears twice')
+demand(isObject(value), 'expected a JSON object')
+
+const encoded = JSON.stringify(value)
+demand(encoded === text || countMembers(encoded) === countMembers(text), 'a JSON member appears twice')
   return value
 }
 
-/** Takes a compact JWS apart. @param {unknown} text @param {number} [most] bytes */
+/** Parses a compact JWS. @param {unknown} text @param {number} [most] */
 export function split(text, most = maxText) {
   demand(typeof text === 'string', 'expected a signed text')
   if (text.length > most) throw new Refusal('too-large', `the text has ${text.length} bytes: expected at most ${most}`)
   const parts = text.split('.')
   demand(parts.length === 3, `the text has ${parts.length} parts: expected header.payload.signature`)
+
   try {
     const [header, payload] = parts.slice(0, 2).map(readObject)
     return { header, payload, signature: fromBase64(parts[2]), input: `${parts[0]}.${parts[1]}` }
@@ -98,8 +113,8 @@ export function keyIdIn(kid, iss) {
   return id
 }
 
-/** Reads a grant or a receipt by the strict rules. Its signature may still be wrong.
- * @param {string} text @param {string} typ @param {number} [most] bytes @returns {Promise<SignedText & {content: any}>} */
+/** Parses a signed text of version 1, such as a grant or a receipt. It does not verify the signature.
+ * @param {string} text @param {string} typ @param {number} [most] @returns {Promise<SignedText & {content: any}>} */
 export async function readStrictly(text, typ, most) {
   const signed = await readSigned(text, typ, most)
   demand(signed.content.v === 1, `unknown version ${quote(signed.content.v)}: expected v 1; upgrade this library`)
@@ -107,12 +122,13 @@ export async function readStrictly(text, typ, most) {
 }
 
 /** As readStrictly, for a text without the member v.
- * @param {string} text @param {string} typ @param {number} [most] bytes @returns {Promise<SignedText & {content: any}>} */
+ * @param {string} text @param {string} typ @param {number} [most] @returns {Promise<SignedText & {content: any}>} */
 export async function readSigned(text, typ, most) {
   const { header, payload, signature, input } = split(text, most)
   demandOnly(header, 'the header', ['alg', 'kid', 'typ'])
   demand(header.typ === typ, `header.typ ${quote(header.typ)}: expected ${typ}`)
   demand(header.alg === 'Ed25519' || header.alg === 'ES256', `header.alg ${quote(header.alg)}: expected Ed25519 or ES256`)
+
   return {
     text,
     content: payload,

@@ -1,4 +1,5 @@
-// A provider's gate: where it is, its clock, its tokens, and one request to it (the gate's openapi.yaml).
+// The HTTP client for a gate, the server that guards a provider's vaults: discovery, clock offset, access tokens, and
+// requests with timeouts and retries. The gate's openapi.yaml describes the API.
 import { hasGateHeaders, isFromGate, objectIn, proxyRefusal, refusalIn } from './answer.js'
 import { toBase64 } from './bytes.js'
 import { day, isPath, matches, quote, Refusal } from './form.js'
@@ -14,10 +15,14 @@ import { signText } from './jws.js'
  * @property {number} [retryFor] for how many ms a request is repeated as Retry-After says; default 0. After a 503, patience
  *   bounds that too.
  *
- * @typedef {{method?: string, headers?: Record<string, string>, body?: string | Blob, most?: number, partial?: boolean,
- *   form?: (answer: import('./answer.js').Answer) => boolean}} Call
- *   most is the largest answer in bytes; default 8 MiB. form tells the success of a gate without the mark from a proxy's.
- *   With partial, a success whose body breaks off is returned as far as it has come, and its member broken is the error
+ * @typedef {object} Call
+ * @property {string} [method]
+ * @property {Record<string, string>} [headers]
+ * @property {string | Blob} [body]
+ * @property {number} [most] the largest answer in bytes; default 8 MiB
+ * @property {boolean} [partial] if the body of a success breaks off, return what has come, with the error in `broken`
+ * @property {(answer: import('./answer.js').Answer) => boolean} [form] tells an older gate's success from a proxy's
+ *
  * @typedef {{access_token: string, expires_in: number, grant?: string,
  *   authorization_details?: {actions: string[], locations: string[]}[]}} Token
  */
@@ -53,6 +58,7 @@ export class Gate {
   static async discover({ id, record }, options = {}) {
     const issuer = record?.endpoints?.[0]?.url
     if (!issuer) throw new Refusal('provider-inactive', `${id} is not a provider with an endpoint`)
+
     const gate = new Gate(id, issuer, options)
     const said = await gate.metadata()
     if (said.dcann_provider !== id || said.issuer !== issuer)
@@ -60,18 +66,19 @@ export class Gate {
     return gate
   }
 
-  /** Fetches what the server says of itself (RFC 8414), and notes its clock. */
+/** Fetches the server's metadata (RFC 8414), and notes its clock. */
   async metadata() {
     const { origin, pathname } = new URL(this.issuer)
     const answer = await this.send(`${origin}/.well-known/oauth-authorization-server${pathname.slice(0, -1)}`)
     const said = await this.json(answer, 'issuer')
+
     this.#strict ||= hasGateHeaders(answer)
     this.#noteClock(Date.parse(answer.headers.get('date') ?? '') / 1000)
     this.#features = Array.isArray(said.dcann_features) ? said.dcann_features : []
     return said
   }
 
-  /** @param {number} time the gate's, in seconds; NaN if it has not told it */
+/** @param {number} time the gate's, in seconds; NaN if unknown */
   #noteClock(time) {
     const ahead = time - this.#options.now()
     if (Math.abs(ahead - this.#ahead) > clockSlack) this.#ahead = ahead
@@ -122,10 +129,13 @@ export class Gate {
     const form = new URLSearchParams({ grant_type: 'client_credentials', scope, ...assertion })
     const headers = { 'content-type': 'application/x-www-form-urlencoded' }
     const answer = await this.send(`${this.issuer}dcann/token`, { method: 'POST', headers, body: String(form) })
+
     /** @type {Token} */
     const token = await this.json(answer, 'access_token')
     if (!matches(/^[\w.~+/=-]+$/)(token.access_token)) throw this.wrong('gave no bearer token')
-    const stray = token.authorization_details?.flatMap((detail) => detail.locations).find((location) => !this.pathOf(location))
+
+const locations = token.authorization_details?.flatMap((detail) => detail.locations)
+const stray = locations?.find((location) => !this.pathOf(location))
     if (stray !== undefined) throw this.wrong(`names the location ${quote(stray)}, which is not below it`)
     return token
   }
@@ -140,32 +150,33 @@ export class Gate {
    * unreachable if the answer is not the gate's: the request may then have taken effect or not.
    * @param {string} address @param {Call} [call] @returns {Promise<{headers: Headers, body: Blob, broken?: Refusal}>} */
   async send(address, call = {}) {
-    const { retryFor, patience } = this.#options
-    for (const began = Date.now(); ;) {
+const began = Date.now()
+while (true) {
       try {
         return await this.#sendOnce(address, call)
       } catch (error) {
         const { status, retryAfter = 0 } = /** @type {Refusal} */ (error)
-        const limit = status === 429 ? retryFor : status === 503 ? Math.min(retryFor, patience) : 0
-        if (retryAfter <= 0 || Date.now() - began + retryAfter * 1000 > limit) throw error
-        await new Promise((resolve) => setTimeout(resolve, retryAfter * 1000))
+const delay = retryAfter * 1000
+const elapsed = Date.now() - began
+if (delay <= 0 || elapsed + delay > this.#retryLimit(status)) throw error
+await new Promise((resolve) => setTimeout(resolve, delay))
       }
     }
   }
 
-  /** @param {string} address @param {Call} call */
-  async #sendOnce(address, { most = 8 << 20, form, partial, ...init }) {
-    const { fetch, patience } = this.#options
-    const stop = new AbortController()
-    let timer = setTimeout(() => stop.abort(), patience + (init.body instanceof Blob ? init.body.size / slowestUpload : 0))
-    const watched = new TransformStream({
-      transform(chunk, to) {
-        clearTimeout(timer)
-        timer = setTimeout(() => stop.abort(), patience)
-        if ((most -= chunk.length) < 0) throw new Error('the answer is too large')
-        to.enqueue(chunk)
-      },
-    })
+/** For how many ms a request is repeated. @param {number} [status] */
+#retryLimit(status) {
+const { retryFor, patience } = this.#options
+if (status === 429) return retryFor
+if (status === 503) return Math.min(retryFor, patience)
+return 0
+}
+
+/** @param {string} address @param {Call} call */
+async #sendOnce(address, { most = 8 << 20, form, partial, ...init }) {
+const { fetch, patience } = this.#options
+const uploadTime = init.body instanceof Blob ? init.body.size / slowestUpload : 0
+const watchdog = startWatchdog(patience, uploadTime, most)
     const silence = (/** @type {any} */ error) =>
       new Refusal('unreachable', `the ${this.#noun} at ${this.issuer} does not answer: ${error?.message}`)
 
@@ -175,22 +186,26 @@ export class Gate {
     try {
       response = await fetch(address, {
         ...init,
-        signal: stop.signal,
+signal: watchdog.signal,
         redirect: 'error',
         credentials: 'omit',
         referrerPolicy: 'no-referrer',
       })
-      let stream = response.body?.pipeThrough(watched)
-      if (stream && partial && response.ok) stream = untilBreak(stream, (error) => (broken = silence(error)))
+let stream = response.body?.pipeThrough(watchdog.stream)
+if (stream && partial && response.ok) stream = untilBreak(stream, (error) => { broken = silence(error) })
       body = await new Response(stream).blob()
     } catch (error) {
       throw silence(error)
     } finally {
-      clearTimeout(timer)
+watchdog.stop()
     }
 
-    const answer = { status: response.status, headers: response.headers, body, ...(broken && { broken }) }
-    if (this.#noun === 'vault' && !(await isFromGate(answer, { ...init, form }, this.#strict))) // an attestor has no mark
+/** @type {import('./answer.js').Answer & {broken?: Refusal}} */
+const answer = { status: response.status, headers: response.headers, body }
+if (broken) answer.broken = broken
+
+const isVault = this.#noun === 'vault' // an attestor lacks the gate's headers
+if (isVault && !(await isFromGate(answer, { ...init, form }, this.#strict)))
       throw proxyRefusal(answer, this.issuer)
     if (response.status === 401) this.#refusedAt = Date.parse(response.headers.get('date') ?? '') / 1000
     if (!response.ok) throw await refusalIn(answer, this.#noun)
@@ -212,12 +227,31 @@ export class Gate {
   }
 }
 
+/** Limits a request. The signal aborts when no data passes the stream, and the stream fails after maxBytes.
+ * @param {number} timeout in ms @param {number} uploadTime further ms for the first chunk @param {number} maxBytes */
+function startWatchdog(timeout, uploadTime, maxBytes) {
+const request = new AbortController()
+let timer = setTimeout(() => request.abort(), timeout + uploadTime)
+let size = 0
+
+const stream = new TransformStream({
+transform(chunk, controller) {
+clearTimeout(timer)
+timer = setTimeout(() => request.abort(), timeout)
+size += chunk.length
+if (size > maxBytes) throw new Error('the answer is too large')
+controller.enqueue(chunk)
+},
+})
+return { signal: request.signal, stream, stop: () => clearTimeout(timer) }
+}
+
 /** A stream that ends where another fails. @param {ReadableStream} stream @param {(error: unknown) => void} onBreak */
 function untilBreak(stream, onBreak) {
   const reader = stream.getReader()
   return new ReadableStream({
     async pull(to) {
-      const next = await reader.read().catch((error) => void onBreak(error))
+const next = await reader.read().catch((error) => { onBreak(error) })
       if (!next || next.done) to.close()
       else to.enqueue(next.value)
     },
@@ -226,10 +260,12 @@ function untilBreak(stream, onBreak) {
 
 /** The parameters by which a client signs in (RFC 7523). @param {Signer} by @param {string} aud @param {number} iat */
 export async function clientAssertion(by, aud, iat) {
-  const claims = { iss: by.id, sub: by.id, aud, jti: toBase64(crypto.getRandomValues(new Uint8Array(16))), iat, exp: iat + 60 }
+const jti = toBase64(crypto.getRandomValues(new Uint8Array(16)))
+const claims = { iss: by.id, sub: by.id, aud, jti, iat, exp: iat + 60 }
+const { jws } = await signText(by.key, 'JWT', claims, `${by.id}#${by.keyId}`)
   return {
     client_id: by.id,
     client_assertion_type: 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer',
-    client_assertion: (await signText(by.key, 'JWT', claims, `${by.id}#${by.keyId}`)).jws,
+client_assertion: jws,
   }
 }

@@ -1,4 +1,4 @@
-// Grants (FORMAT.md, "Grant").
+// Signs, reads and verifies grants: a holder's signed permission for a company to use data (FORMAT.md, "Grant").
 import { readAttestation } from './attestation.js'
 import { toBase64 } from './bytes.js'
 import {
@@ -23,11 +23,21 @@ import { checkPermission, maxLifeDays, permissionMembers } from './permission.js
  * @import { SignedText, Signer } from './form.js'
  * @import { Permission } from './permission.js'
  *
- * @typedef {Permission & {aud: string, grantee: {id: string, epoch?: number}, nonce?: string, jti?: string, iat: number,
- *   exp: number, replaces?: string, paths: string[], links?: string[]}} Draft What a grant is to say. Times are seconds since
- *   1970. For links alone, paths, actions and class are empty here, and absent from the signed text.
+ * @typedef {Permission & {
+ *   aud: string,
+ *   grantee: {id: string, epoch?: number},
+ *   nonce?: string,
+ *   jti?: string,
+ *   iat: number,
+ *   exp: number,
+ *   replaces?: string,
+ *   paths: string[],
+ *   links?: string[],
+ * }} Draft The content of a grant. Times are seconds since 1970. If it shares only identity links, then paths,
+ *   actions and class are empty here, and absent from the signed text.
+ *
  * @typedef {SignedText & {content: Draft & {v: 1, iss: string}, shown?: import('./attestation.js').Attestation[]}} Grant
- *   Of the right form. Its signature may still be wrong. shown has its links.
+ *   A parsed grant, with its parsed links in `shown`. Its signature is not verified yet.
  */
 
 const typ = 'dcann-grant+jwt'
@@ -40,7 +50,9 @@ export const isOpen = (content) => content.grantee.id === 'anyone'
 export async function signGrant(by, draft) {
   const { aud, grantee, nonce, jti = toBase64(crypto.getRandomValues(new Uint8Array(16))), ...rest } = draft
   if (rest.links && rest.paths?.length === 0) Object.assign(rest, { paths: undefined, actions: undefined, class: undefined })
-  const { jws } = await signText(by.key, typ, { v: 1, iss: by.id, aud, grantee, nonce, jti, ...rest }, `${by.id}#${by.keyId}`)
+
+const content = { v: 1, iss: by.id, aud, grantee, nonce, jti, ...rest }
+const { jws } = await signText(by.key, typ, content, `${by.id}#${by.keyId}`)
   return readGrant(jws)
 }
 
@@ -52,18 +64,21 @@ export async function readGrant(text) {
   demandOnly(c, 'the grant', members)
   demandOnly(c.grantee, 'grantee', ['id', 'epoch'])
   demand(isID(c.aud), `aud ${quote(c.aud)}: expected the provider's identifier`)
+
   if (isOpen(c)) demand(c.grantee.epoch === undefined && c.nonce === undefined, 'an open grant has no epoch and no nonce')
   else
     demand(
       isID(c.grantee.id) && isTime(c.grantee.epoch) && isNonce(c.nonce),
       'expected the id and epoch of a grantee, and a nonce',
     )
+
   demand(matches(/^[\w-]{22}$/)(c.jti), 'jti: expected 128 random bits in base64url')
   demand(
     isTime(c.iat) && isTime(c.exp) && c.exp > c.iat && c.exp - c.iat <= maxLifeDays * day,
     `iat and exp: expected seconds since 1970, and a life of at most ${maxLifeDays} days`,
   )
   demand(c.replaces === undefined || isName(c.replaces), 'replaces: expected the name of a grant')
+
   const alone = c.links !== undefined && c.paths === undefined
   demand(alone || isSet(c.paths, 64, isPath), 'paths: expected 1 to 64 paths of strands, none twice')
   checkPermission(c, isOpen(c), alone)
@@ -77,18 +92,21 @@ async function readLinks(c) {
   const shown = await Promise.all(c.links.map((text, i) => readAttestation(text).catch((error) => {
     throw new Refusal('invalid', `links[${i}]: ${error.message}`)
   })))
+
   demand(shown.every(({ content }) => content.sub === c.iss), `links: expected attestations about ${c.iss}`)
-  demand(new Set(shown.map(({ kind }) => kind)).size === shown.length, 'links: expected each kind once')
+const kinds = new Set(shown.map(({ kind }) => kind))
+demand(kinds.size === shown.length, 'links: expected each kind once')
   return shown
 }
 
 /**
  * Returns the key that has signed a grant, or throws a Refusal with the reason bad-signature. A company passes the keys of
- * the passport's proved record. Its holder passes all that her history has listed. The key may be retired.
+ * the passport's proved record. The holder passes all keys in the passport's history. The key may be retired.
  * @param {Grant} grant @param {import('./index.js').ListedKey[]} keys
  */
 export async function verifyGrant(grant, keys) {
-  for (const key of keys) if (key.id === grant.keyId && key.use.includes('grant') && (await grant.signedBy(key.key))) return key
+const candidates = keys.filter(({ id, use }) => id === grant.keyId && use.includes('grant'))
+for (const candidate of candidates) { if (await grant.signedBy(candidate.key)) return candidate }
   throw new Refusal('bad-signature', `no grant key ${grant.keyId} of ${grant.content.iss} has signed grant ${grant.name}`)
 }
 

@@ -1,4 +1,5 @@
-// A passport that moves between countries (FORMAT.md, "Arrival").
+// Finds a passport that has moved between countries, and finishes a move (FORMAT.md, "Arrival"). In a move, the old
+// country (the donor) closes the passport, and the holder takes the proof of that to the new one (the recipient).
 import { fromBase64 } from './bytes.js'
 import { verifyHistory } from './history.js'
 import { signText } from './jws.js'
@@ -37,7 +38,8 @@ async function locate(id, registries, country, options) {
       country = to
     } catch (error) {
       if (donor && refused(error, 'misdirected', 'not-found')) return donor
-      const elsewhere = refused(error, 'misdirected') && /** @type {{ country?: string }} */ (error).country
+if (!refused(error, 'misdirected')) throw error
+const elsewhere = /** @type {{ country?: string }} */ (error).country
       if (!elsewhere) throw error
       country = elsewhere
     }
@@ -52,18 +54,23 @@ async function locate(id, registries, country, options) {
 function historyIn(pages) {
   /** @type {{ time: string, operation: string, closed?: string, arrival?: string }[]} */
   const history = []
-  for (const { jws, time } of pages.flatMap((page) => JSON.parse(page).record.entries ?? [])) {
-    const { typ } = JSON.parse(new TextDecoder().decode(fromBase64(jws.split('.')[0])))
-    const [at, last] = [new Date(time).toISOString(), history.at(-1)]
-    if (last?.operation === jws + '~') last.closed = at // a closing repeats its transfer
-    else if (last && typ === 'dcann-arrival+jwt') last.arrival = jws
-    else history.push({ time: at, operation: jws + '~' })
+const entries = pages.flatMap((page) => JSON.parse(page).record.entries ?? [])
+for (const { jws, time } of entries) {
+const header = fromBase64(jws.split('.')[0])
+const { typ } = JSON.parse(new TextDecoder().decode(header))
+const at = new Date(time).toISOString()
+const last = history.at(-1)
+
+if (last?.operation === jws + '~') {
+last.closed = at // a closing repeats its transfer
+} else if (last && typ === 'dcann-arrival+jwt') { last.arrival = jws
+} else { history.push({ time: at, operation: jws + '~' }) }
   }
   return history
 }
 
 /**
- * Follows a passport to its country, and verifies its history. With closed, that country has let it go, and
+ * Follows a passport to its country, and verifies its history. If `closed` is true, a move is under way, and
  * finishMove is next. The error is a RegistryError of kind gone if the passport was erased.
  * @param {string} id
  * @param {Registries} registries
@@ -74,12 +81,14 @@ export async function findPassport(id, registries, { country: first = id.split('
   const options = { ...newest, signal }
   const { country, status } = await locate(id, registries, first, options)
   if (status === 'erased') throw new RegistryError(410, { type: 'https://dcann.org/problems/gone', detail: `${id} was erased` })
+
   const registry = registries(country)
   const closed = status === 'moved'
   const [{ policy }, history] = await Promise.all([
     registry.info(options),
     closed ? registry.bundle(id, options).then(historyIn) : registry.history(id, options),
   ])
+
   const proved = await verifyHistory(id, history, policy)
   if (proved.country !== country || (closed && !proved.to))
     throw new Error(`${id}: country ${country} reports the passport as ${status}, but its holder has signed no such move`)
@@ -88,19 +97,25 @@ export async function findPassport(id, registries, { country: first = id.split('
 
 /**
  * Brings a passport that its country has closed to the next one, with all its strands, and shows the old country
- * that it has arrived. To call it again is safe: it goes on where it was interrupted.
+ * that it has arrived. It is idempotent, and resumes after an interruption.
  * @param {Key} key in the rotation of the transfer
  * @param {{ id: string, from: string, to: string, disclosures?: import('./index.js').Disclosure[] }} move
  *   disclosures are those of strands in the transfer's record, in case the old country withholds one
  * @param {Registries} registries
  */
 export async function finishMove(key, { id, from, to, disclosures = [] }, registries) {
-  const [donor, recipient] = [registries(from), registries(to)]
+const donor = registries(from)
+const recipient = registries(to)
   await Promise.all([donor.info(), recipient.info()]) // sets their clocks
-  const arrived = async () => (await locate(id, registries, from, newest)).country !== from
-  let closing = await donor.bundle(id, newest)
+let closing = await donor.bundle(id, newest)
 
-  /**
+async function arrived() {
+const { country } = await locate(id, registries, from, newest)
+return country !== from
+}
+
+/**
+ * Submits the pages of a proof, with a signed statement of arrival.
    * @param {Registry} registry
    * @param {string} path
    * @param {string[]} pages
@@ -112,20 +127,23 @@ export async function finishMove(key, { id, from, to, disclosures = [] }, regist
   }
 
   if (!(await arrived())) {
-    // What does not travel now never reaches the recipient, so a failure of this read ends the attempt.
-    const all = [...disclosures, ...(await donor.privateStrands(id, from, key, newest))]
-    const signed = /** @type {import('./index.js').Passport} */ (
-      (await verifyHistory(id, historyIn(closing), { recoveryWindowSeconds: Infinity })).record
-    )
-    const granted = signed.strands.flatMap(
-      (s) => all.find((d) => d.digest === s['...'] && d.strand.visibility === 'granted') ?? [],
-    )
+// A strand that is left out now never reaches the recipient, so a failure of this read ends the attempt.
+const privateStrands = await donor.privateStrands(id, from, key, newest)
+const candidates = [...disclosures, ...privateStrands].filter(({ strand }) => strand?.visibility === 'granted')
+const { record } = await verifyHistory(id, historyIn(closing), { recoveryWindowSeconds: Infinity })
+const { strands } = /** @type {import('./index.js').Passport} */ (record)
+const granted = strands.flatMap((strand) => candidates.find(({ digest }) => digest === strand['...']) ?? [])
+
     closing = await donor.bundle(id, { ...newest, disclosures: granted })
     try {
       await show(recipient, '/v1/arrivals', closing)
     } catch (error) {
-      if (!refused(error, 'conflict', 'gone') || !(await arrived())) throw error // another device may have been faster
+if (!refused(error, 'conflict', 'gone')) throw error
+// Another device may have been faster.
+if (!(await arrived())) throw error
     }
   }
-  await show(donor, '/v1/departures', [await recipient.published(id, newest)])
+
+const arrivalProof = await recipient.published(id, newest)
+await show(donor, '/v1/departures', [arrivalProof])
 }

@@ -7,20 +7,22 @@ import { GrantRequest } from './request.js'
 
 const members = ['v', 'iss', 'id', 'iat', 'exp', 'title', 'tags', 'redirect_uri', 'authorization_details']
 
-// Two joiners and the variation selectors are needed by some scripts. All else that cannot be seen is refused.
+// Some scripts need two joiners and the variation selectors. All other invisible characters are refused.
 const isTitle = matches(/^(?!\s)(?:[^\p{C}\p{Zl}\p{Zp}]|\u200c|\u200d){1,100}(?<!\s)$/u)
 
 /**
- * An offer of the right form. It may still be forged: call check before she can accept it. Then go on as with a request:
- * approve, signGrant, approved. Each Offer has a nonce of its own. For a no, send her nowhere.
+ * A parsed offer. It may still be forged: call check before the holder can accept it. Then go on as with a request:
+ * approve, signGrant, approved. Each Offer has a nonce of its own. If the holder declines, do not redirect.
  */
 export class Offer extends GrantRequest {
   /** The reason of an error is invalid or too-large. @param {string} text a compact JWS */
   constructor(text) {
     super(text, checkEnvelope)
     demand(!this.signIn, 'an offer is for anybody, so it cannot ask for a sign-in')
+
     const { header, payload, signature } = split(text)
-    demand(header.alg !== 'ES256' || String(lowS(signature)) === String(signature), 'the ES256 signature needs a low s')
+if (header.alg === 'ES256') demand(String(lowS(signature)) === String(signature), 'the ES256 signature needs a low s')
+
     /** The company's name for it, which a renewal keeps. */
     this.id = /** @type {string} */ (payload.id)
     /** The company's own text: never show it as markup, or as the company's name. */
@@ -44,16 +46,19 @@ export const offerIdOf = ({ nonce = '' }) => /^offer:([a-z][a-z0-9-]{0,31}):[^:]
 /** @param {Record<string, any>} header @param {Record<string, any>} claims */
 function checkEnvelope(header, claims) {
   const { v, iss, id, iat, exp, title, tags, redirect_uri: address, authorization_details: details } = claims
+
   demandOnly(header, 'the header', ['alg', 'kid', 'typ'])
   demand(header.typ === 'dcann-offer+jwt', `header.typ ${quote(header.typ)}: expected dcann-offer+jwt`)
   demand(header.alg === 'Ed25519' || header.alg === 'ES256', `header.alg ${quote(header.alg)}: expected Ed25519 or ES256`)
   keyIdIn(header.kid, iss)
+
   demand(v === 1, `unknown version ${quote(v)}: expected v 1; upgrade this library`)
   demandOnly(claims, 'the offer', members)
   demand(isLabel(id), `id ${quote(id)}: expected a letter, and up to 31 more of a-z, 0-9 and -`)
   demand(isTime(iat) && isTime(exp) && exp > iat && exp - iat <= 30 * day, 'iat and exp: expected times, at most 30 days apart')
   demand(isTitle(title), `title ${quote(title)}: expected 1 to 100 characters that can be seen`)
   demand(isSet(tags, 16, matches(/^[a-z0-9-]{1,32}$/)), 'tags: expected 1 to 16 different ones, of a-z, 0-9 and -')
+
   webURL(address, 'redirect_uri')
   demand(!address.includes('#'), 'redirect_uri: expected no fragment')
   demand(Array.isArray(details) && details.length > 0, 'authorization_details: expected an entry')

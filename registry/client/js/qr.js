@@ -15,14 +15,24 @@ export function qrCode(text) {
   for (let version = 1; version <= blocks.length; version++) {
     const grid = patterns(version)
     const free = [...zigzag(grid.length)].filter(([x, y]) => grid[y][x] === undefined)
-    const data = encode(bytes, version, (free.length >> 3) - blocks[version - 1] * checks[version - 1])
-    if (!data) continue
-    const all = interleave(data, blocks[version - 1], checks[version - 1])
-    free.forEach(([x, y], i) => (grid[y][x] = Boolean((all[i >> 3] >> (7 - (i & 7))) & 1) !== ((x + y) % 2 === 0)))
+const blockCount = blocks[version - 1]
+const checkBytes = checks[version - 1]
+const data = encode(bytes, version, Math.floor(free.length / 8) - blockCount * checkBytes)
+if (!data) continue
+
+const codewords = interleave(data, blockCount, checkBytes)
+for (const [i, [x, y]] of free.entries()) {
+const bit = isBitSet(codewords[Math.floor(i / 8)] ?? 0, 7 - (i % 8))
+const masked = (x + y) % 2 === 0
+grid[y][x] = bit !== masked
+}
     return grid
   }
   throw new Error(`a text of ${bytes.length} bytes: expected at most 362 for a QR code`)
 }
+
+/** @type {(value: number, bit: number) => boolean} */
+const isBitSet = (value, bit) => Boolean((value >> bit) & 1)
 
 /**
  * Mode, length, bytes and padding, or undefined if they need more room.
@@ -32,25 +42,42 @@ export function qrCode(text) {
  */
 function encode(bytes, version, room) {
   const binary = (/** @type {number} */ n, width = 8) => n.toString(2).padStart(width, '0')
-  const bits = '0100' + binary(bytes.length, version < 10 ? 8 : 16) + [...bytes].map((b) => binary(b)).join('') + '0000'
-  if (bits.length > room * 8) return undefined
-  const used = bits.length / 8
-  return Array.from({ length: room }, (_, i) =>
-    i < used ? parseInt(bits.slice(i * 8, i * 8 + 8), 2) : [0xec, 0x11][(i - used) % 2],
-  )
+const byteMode = '0100'
+const length = binary(bytes.length, version < 10 ? 8 : 16)
+const content = Array.from(bytes, (byte) => binary(byte)).join('')
+const terminator = '0000'
+const bits = byteMode + length + content + terminator
+if (bits.length > room * 8) return undefined
+
+const data = []
+for (let i = 0; i < bits.length; i += 8) data.push(parseInt(bits.slice(i, i + 8), 2))
+const padding = [0xec, 0x11]
+for (let i = 0; data.length < room; i++) data.push(padding[i % 2])
+return data
 }
 
 /**
- * Splits the data into blocks, the short ones first, and takes turns among them: first the data, then the checks.
+ * Splits the data into blocks, the short ones first, and interleaves them: first the data, then the check bytes.
  * @param {number[]} data
  * @param {number} count
  * @param {number} checkBytes
  */
 function interleave(data, count, checkBytes) {
   const rest = [...data]
-  const parts = Array.from({ length: count }, (_, i) => rest.splice(0, Math.floor(rest.length / (count - i))))
-  const turns = (/** @type {number[][]} */ rows) => rows[count - 1].flatMap((_, i) => rows.flatMap((row) => row[i] ?? []))
-  return [...turns(parts), ...turns(parts.map((part) => reedSolomon(part, checkBytes)))]
+const dataBlocks = []
+for (let left = count; left > 0; left--) {
+const length = Math.floor(rest.length / left)
+dataBlocks.push(rest.splice(0, length))
+}
+
+const checkBlocks = dataBlocks.map((block) => reedSolomon(block, checkBytes))
+return [...byColumn(dataBlocks), ...byColumn(checkBlocks)]
+}
+
+/** @param {number[][]} rows */
+function byColumn(rows) {
+const longest = rows[rows.length - 1]
+return longest.flatMap((_, column) => rows.flatMap((row) => row[column] ?? []))
 }
 
 /**
@@ -60,7 +87,12 @@ function interleave(data, count, checkBytes) {
  */
 function times(a, b) {
   let product = 0
-  for (; b > 0; b >>= 1, a = (a << 1) ^ (a & 0x80 ? 0x11d : 0)) if (b & 1) product ^= a
+while (b > 0) {
+if (b & 1) product ^= a
+b >>= 1
+a <<= 1
+if (a & 0x100) a ^= 0x11d
+}
   return product
 }
 
@@ -72,6 +104,7 @@ function reedSolomon(data, length) {
   let generator = [1]
   for (let root = 1; generator.length <= length; root = times(root, 2))
     generator = [...generator, 0].map((c, i, all) => c ^ times(all[i - 1] ?? 0, root))
+
   let remainder = Array(length).fill(0)
   for (const byte of data) {
     const factor = byte ^ remainder[0]
@@ -85,8 +118,16 @@ function reedSolomon(data, length) {
  * @param {number} size
  */
 function* zigzag(size) {
-  for (let right = size - 1, up = true; right > 0; right -= right === 8 ? 3 : 2, up = !up)
-    for (let i = 0; i < 2 * size; i++) yield [right - (i & 1), up ? size - 1 - (i >> 1) : i >> 1]
+let upwards = true
+for (let right = size - 1; right > 0; right -= 2) {
+if (right === 6) right-- // skip the timing pattern
+for (let i = 0; i < size; i++) {
+const y = upwards ? size - 1 - i : i
+yield [right, y]
+yield [right - 1, y]
+}
+upwards = !upwards
+}
 }
 
 /**
@@ -97,34 +138,69 @@ function patterns(version) {
   const size = 17 + 4 * version
   /** @type {boolean[][]} */
   const grid = Array.from({ length: size }, () => Array(size))
-  /** @type {(cx: number, cy: number, rings: string) => void} */
-  const square = (cx, cy, rings) => {
-    const r = rings.length - 1
-    for (let y = Math.max(0, cy - r); y <= Math.min(size - 1, cy + r); y++)
-      for (let x = Math.max(0, cx - r); x <= Math.min(size - 1, cx + r); x++)
-        grid[y][x] = rings[Math.max(Math.abs(x - cx), Math.abs(y - cy))] === '#'
-  }
-  for (const [x, y] of [[3, 3], [size - 4, 3], [3, size - 4]]) square(x, y, '## # ')
 
-  const last = size - 7
-  const centres = version === 1 ? [] : version < 7 ? [6, last] : version < 14 ? [6, (6 + last) / 2, last] : [6, 26, 46, last]
-  for (const y of centres) for (const x of centres) if (grid[y][x] === undefined) square(x, y, '# #')
+const finder = '## # '
+drawSquare(grid, 3, 3, finder)
+drawSquare(grid, size - 4, 3, finder)
+drawSquare(grid, 3, size - 4, finder)
 
-  for (let i = 8; i < size - 8; i++) grid[6][i] = grid[i][6] = i % 2 === 0
+const centres = alignmentCentres(version, size - 7)
+for (const y of centres) for (const x of centres) if (grid[y][x] === undefined) drawSquare(grid, x, y, '# #')
 
-  const format = 0x5412 // level M and mask 0, with their check bits, masked
-  for (let i = 0; i < 15; i++) {
-    const dark = Boolean((format >> i) & 1)
-    grid[i < 6 ? i : i < 8 ? i + 1 : size - 15 + i][8] = dark
-    grid[8][i < 8 ? size - 1 - i : i === 8 ? 7 : 14 - i] = dark
-  }
-  grid[size - 8][8] = true
+// The timing patterns.
+for (let i = 8; i < size - 8; i++) {
+grid[6][i] = i % 2 === 0
+grid[i][6] = i % 2 === 0
+}
 
-  let check = version
-  for (let i = 0; i < 12; i++) check = (check << 1) ^ (check & 0x800 ? 0x1f25 : 0)
-  for (let i = 0; version >= 7 && i < 18; i++) {
-    const [a, b] = [Math.floor(i / 3), size - 11 + (i % 3)]
-    grid[a][b] = grid[b][a] = Boolean((((version << 12) | check) >> i) & 1)
-  }
-  return grid
+drawFormat(grid)
+if (version >= 7) drawVersion(grid, version)
+return grid
+}
+
+/** @param {number} version @param {number} last */
+function alignmentCentres(version, last) {
+if (version === 1) return []
+if (version < 7) return [6, last]
+if (version < 14) return [6, (6 + last) / 2, last]
+return [6, 26, 46, last]
+}
+
+/** @param {boolean[][]} grid @param {number} centreX @param {number} centreY @param {string} rings from the centre outwards; # is dark */
+function drawSquare(grid, centreX, centreY, rings) {
+for (let y = 0; y < grid.length; y++) for (let x = 0; x < grid.length; x++) {
+const ring = Math.max(Math.abs(x - centreX), Math.abs(y - centreY))
+if (ring < rings.length) grid[y][x] = rings[ring] === '#'
+}
+}
+
+/** Draws the format in column 8 and in row 8, beside the finder patterns. @param {boolean[][]} grid */
+function drawFormat(grid) {
+const size = grid.length
+const format = 0x5412 // level M and mask 0, with their check bits, masked
+for (let i = 0; i < 15; i++) {
+const dark = isBitSet(format, i)
+if (i < 8) {
+grid[i < 6 ? i : i + 1][8] = dark
+grid[8][size - 1 - i] = dark
+} else {
+grid[size - 15 + i][8] = dark
+grid[8][i === 8 ? 7 : 14 - i] = dark
+}
+}
+grid[size - 8][8] = true
+}
+
+/** Draws the version with its 12 check bits, in two blocks of 6 by 3. @param {boolean[][]} grid @param {number} version */
+function drawVersion(grid, version) {
+let check = version
+for (let i = 0; i < 12; i++) check = (check << 1) ^ (check & 0x800 ? 0x1f25 : 0)
+const bits = (version << 12) | check
+
+for (let i = 0; i < 18; i++) {
+const y = Math.floor(i / 3)
+const x = grid.length - 11 + (i % 3)
+grid[y][x] = isBitSet(bits, i)
+grid[x][y] = isBitSet(bits, i)
+}
 }

@@ -1,4 +1,5 @@
-// Receipts, the keys that count for them, and their chains (FORMAT.md, "Receipt" and "Which keys count").
+// Reads and verifies receipts. A provider signs one for each event of a grant, and each names the one before it
+// (FORMAT.md, "Receipt" and "Which keys count").
 import { day, demand, demandOnly, isDigest, isID, isName, isPath, isTime, quote, readStrictly, Refusal } from './form.js'
 import { daysOf } from './permission.js'
 
@@ -18,7 +19,7 @@ import { daysOf } from './permission.js'
  * @property {string} [successor]
  * @property {number} iat
  *
- * @typedef {SignedText & {content: ReceiptContent}} Receipt Of the right form. Its signature may still be wrong.
+ * @typedef {SignedText & {content: ReceiptContent}} Receipt A parsed receipt. Its signature is not verified yet.
  * @typedef {{id: string, key: string, from?: number, until?: number, stolen?: boolean, retired?: number}} KeySpan
  *   A key of a resolver's keyring, with from and until in ms; or a key of a record, with retired in seconds.
  */
@@ -44,13 +45,17 @@ export const isAccess = (event) => event === 'read' || event === 'appended'
 export async function readReceipt(text) {
   const receipt = await readStrictly(text, 'dcann-receipt+jwt')
   const c = receipt.content
-  const own = typeof c.event === 'string' && Object.hasOwn(events, c.event) && events[c.event]
-  demand(own, `the receipt has the unknown event ${quote(c.event)}: upgrade this library`)
+const isKnownEvent = typeof c.event === 'string' && Object.hasOwn(events, c.event)
+demand(isKnownEvent, `the receipt has the unknown event ${quote(c.event)}: upgrade this library`)
+
+const own = events[c.event]
   demandOnly(c, `a receipt of the event ${c.event}`, ['v', 'iss', 'grant', 'seq', 'prev', 'event', 'iat', ...Object.keys(own)])
   for (const [member, good] of Object.entries(own)) demand(good(c[member]), `${member} ${quote(c[member])} has the wrong form`)
   demand(isName(c.grant) && isTime(c.iat), 'expected the name of a grant, and a time')
-  demand(
-    c.event === 'granted' ? c.seq === 0 && c.prev === undefined : Number.isSafeInteger(c.seq) && c.seq > 0 && isName(c.prev),
+
+const isFirst = c.seq === 0 && c.prev === undefined
+const hasPrevious = Number.isSafeInteger(c.seq) && c.seq > 0 && isName(c.prev)
+demand(c.event === 'granted' ? isFirst : hasPrevious,
     'expected seq 0 and no prev for the event granted, and the name of a receipt in prev for any other',
   )
   return receipt
@@ -58,7 +63,7 @@ export async function readReceipt(text) {
 
 const lag = 600_000 // how long news of a retirement may take to reach a gate
 
-/** Throws a Refusal with the reason bad-signature, unless the provider has signed with a key that counts at the receipt's time.
+/** Throws a Refusal with the reason bad-signature, unless the provider has signed with a key that was valid then.
  * A record lacks the keys that were dropped, so pass the keyring for a receipt that may be older than a rotation.
  * @param {Receipt} receipt @param {string} provider @param {KeySpan[]} keyring */
 export async function verifyReceipt(receipt, provider, keyring) {
@@ -67,16 +72,23 @@ export async function verifyReceipt(receipt, provider, keyring) {
   throw new Refusal('bad-signature', `receipt ${seq} of grant ${grant} is not signed with a key that ${provider} had in use then`)
 }
 
-/** Whether a text is signed with a key that counts at its iat.
+/** Whether a text is signed with a key that was valid at its iat.
  * @param {SignedText & {content: {iat: number}}} text @param {KeySpan[]} keyring */
 export async function isSignedInTime(text, keyring) {
-  const { iat } = text.content
-  const at = iat * 1000
-  for (const { id, key, from = 0, until = 0, stolen, retired = iat } of keyring) {
-    const counts = iat <= retired && at + lag >= from && (stolen ? at < until : !until || at - lag <= until)
-    if (id === text.keyId && counts && (await text.signedBy(key))) return true
-  }
-  return false
+for (const span of keyring) {
+if (span.id !== text.keyId || !isValidAt(span, text.content.iat)) continue
+if (await text.signedBy(span.key)) return true
+}
+return false
+}
+
+/** @param {KeySpan} span @param {number} iat in seconds */
+function isValidAt({ from = 0, until = 0, stolen, retired = Infinity }, iat) {
+const time = iat * 1000
+const inUse = iat <= retired && time + lag >= from
+if (!inUse) return false
+if (stolen) return time < until
+return !until || time - lag <= until
 }
 
 /**
@@ -97,12 +109,17 @@ export class Chains {
   add({ name, content: { grant, seq, prev, event } }) {
     const later = this.#oldest.get(grant)
     if (later?.name === name) return undefined
-    // A restored gate says an end again. Anything else after an end is a use of the grant.
-    this.#oldest.set(grant, { seq, prev, name, event, used: !ends(event) && (event !== 'restored' || Boolean(later?.used)) })
+
+// A restored gate repeats the receipt of an end. Anything else after an end is a use of the grant.
+const used = event === 'restored' ? Boolean(later?.used) : !ends(event)
+this.#oldest.set(grant, { seq, prev, name, event, used })
+
     if (!later) return undefined
     if (ends(event) && later.used) return { kind: 'after-end', grant }
     if (later.seq === 0) return undefined // the gate has lost the grant, and got it again
-    if (later.prev === name && (later.event === 'restored' ? later.seq > seq : later.seq === seq + 1)) return undefined
+
+const inSequence = later.event === 'restored' ? later.seq > seq : later.seq === seq + 1
+if (later.prev === name && inSequence) return undefined
     return { kind: later.seq > seq + 1 ? 'missing' : 'forked', grant }
   }
 
@@ -120,9 +137,13 @@ export class Chains {
  */
 export function owed({ consideration, iat, exp, replaces }, { until, accesses }) {
   if (consideration?.kind !== 'money') return 0n
+
   const [whole, fraction = ''] = consideration.amount.split('.')
   const amount = BigInt(whole + fraction.padEnd(4, '0'))
   if (consideration.per === 'access') return amount * BigInt(accesses)
   if (consideration.per === 'once') return replaces ? 0n : amount
-  return (amount * BigInt(Math.floor(Math.max(0, Math.min(until, exp) - iat) / day))) / BigInt(daysOf(consideration.per))
+
+const seconds = Math.max(0, Math.min(until, exp) - iat)
+const days = Math.floor(seconds / day)
+return (amount * BigInt(days)) / BigInt(daysOf(consideration.per))
 }

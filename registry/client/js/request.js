@@ -1,5 +1,5 @@
-// A company's request, and the answer to it (FORMAT.md, "Request"). Other people's libraries make requests, so they are
-// read leniently.
+// A company's request for a grant or a sign-in, and the wallet's answer (FORMAT.md, "Request"). Third-party libraries
+// make requests, so they are read leniently.
 import { fitsAsk, showClaims } from './attestation.js'
 import { utf8 } from './bytes.js'
 import { readLinkAsks, withClaims } from './claims.js'
@@ -14,24 +14,33 @@ import { checkAccredited, checkPermission, daysOf, isActive, maxLifeDays, permis
 
 const skew = 60
 const maxRequestLife = 30 * day
+const signatureLength = 86 // 64 bytes in base64url
 
-/** A request of the right form. It may still be forged: show nothing of it, and send nobody to its address, before check. */
+// What mail and chat programs add to a link.
+const invisible = /[\s\u200b-\u200d\u00ad]/g
+const outerPunctuation = /^["'<>“”„‘’().,]+|["'<>“”„‘’().,]+$/g
+
+/** A parsed request. It may still be forged: call check before you show any of it, or redirect to its address. */
 export class GrantRequest {
   #signed
 
-  /** The reason of an error is invalid or too-large. @param {string} text a compact JWS @param envelope is for Offer */
+/** The reason of an error is invalid or too-large. @param {string} text a compact JWS @param envelope validates header and payload; Offer has its own */
   constructor(text, envelope = checkEnvelope) {
-    const { header, payload } = (this.#signed = split(text))
+this.#signed = split(text)
+const { header, payload } = this.#signed
     envelope(header, payload)
+
     const details = /** @type {any[]} */ (payload.authorization_details)
     const signIns = details.filter((detail) => detail?.type === 'urn:dcann:signin')
     demand(signIns.length < 2, 'authorization_details: expected urn:dcann:signin once')
     for (const detail of signIns) demandOnly(detail, 'the entry urn:dcann:signin', ['type'])
+
     const others = details.filter((detail) => !signIns.includes(detail))
     const { permission, days } = others.length > 0 ? readDetail(others[0], others.length > 1) : nothing()
+const kid = String(header.kid).includes('#') ? header.kid : `${payload.iss}#${header.kid}`
 
     this.text = text
-    this.keyId = keyIdIn(String(header.kid).includes('#') ? header.kid : `${payload.iss}#${header.kid}`, payload.iss)
+this.keyId = keyIdIn(kid, payload.iss)
     this.company = /** @type {string} */ (payload.iss)
     this.nonce = /** @type {string} */ (payload.nonce)
     this.permission = permission
@@ -39,7 +48,7 @@ export class GrantRequest {
     this.links = readLinkAsks(others.slice(1))
     /** For how long the company asks. */
     this.days = days
-    /** The company asks her to sign in: answer with signedIn, not with approved. */
+/** The company asks the holder to sign in: answer with signedIn, not with approved. */
     this.signIn = signIns.length > 0
     /** It asks for nothing else. The permission is empty then. */
     this.signInAlone = others.length === 0
@@ -50,30 +59,39 @@ export class GrantRequest {
   static fromLink(link) {
     if (link.length > 2 * maxText)
       throw new Refusal('too-large', `the link has ${link.length} bytes: expected at most ${2 * maxText}`)
-    let text = link.replace(/[\s\u200b-\u200d\u00ad]/g, '').replace(/^["'<>“”„‘’().,]+|["'<>“”„‘’().,]+$/g, '')
-    if (text.includes('#')) text = new URLSearchParams(text.slice(text.indexOf('#') + 1)).get('request') ?? ''
-    if (!text.startsWith('e') || text.includes('/')) throw new Refusal('no-request', 'the link has no request after #request=')
-    if ((text.split('.')[2] ?? '').length < 86) throw new Refusal('cut-off', 'the link is cut off: copy all of it again')
+
+let text = link.replace(invisible, '').replace(outerPunctuation, '')
+if (text.includes('#')) {
+const fragment = text.slice(text.indexOf('#') + 1)
+text = new URLSearchParams(fragment).get('request') ?? ''
+}
+
+const looksLikeJWS = text.startsWith('e') && !text.includes('/')
+if (!looksLikeJWS) throw new Refusal('no-request', 'the link has no request after #request=')
+const signature = text.split('.')[2] ?? ''
+if (signature.length < signatureLength) throw new Refusal('cut-off', 'the link is cut off: copy all of it again')
     return new GrantRequest(text)
   }
 
   /**
-   * What a wallet does before it shows a request. It throws a Refusal with the reason grantee-inactive, key-gone,
+ * Verifies the request. It throws a Refusal with the reason grantee-inactive, key-gone,
    * bad-signature, expired, not-yet-valid, use-not-accredited or foreign-redirect.
    * @param {Party} company its proved record @param {number} now in seconds
    */
   async check(company, now = Date.now() / 1000) {
-    const { header, payload, signature, input } = this.#signed
+const { payload } = this.#signed
     if (company.id !== this.company || !isActive(company, 'recipient'))
       throw new Refusal('grantee-inactive', `${this.company} is not an active, accredited recipient`)
+
     const key = company.record?.keys.find((k) => k.id === this.keyId && k.use.includes('sign') && k.retired === undefined)
     if (!key) throw new Refusal('key-gone', `${this.company} has no sign key ${this.keyId} in use`)
-    const alg = header.alg === 'EdDSA' ? 'Ed25519' : header.alg
-    if (signature.length !== 64 || !(await verify(key.key, alg, alg === 'ES256' ? lowS(signature) : signature, utf8(input))))
+if (!(await isSignedBy(this.#signed, key.key)))
       throw new Refusal('bad-signature', `${this.company} has not signed this request`)
+
     checkTime(payload, now)
     const claims = this.links.flatMap((ask) => [...ask.claims, ...ask.optional])
     if (!this.signInAlone) checkAccredited(withClaims(this.permission, claims), this.days * day, company)
+
     const domain = company.record?.domain
     if (!onDomain(new URL(payload.redirect_uri), domain))
       throw new Refusal(
@@ -82,11 +100,15 @@ export class GrantRequest {
       )
   }
 
-  /** What signGrant needs for a yes. epoch is the company's. More days than were asked for mean those that were. Of the links,
-   * only the claims go out that are demanded, or optional and agreed to. The reason link-missing says that none fits an ask.
-   * With shapes, since is her first month. An earlier one than was asked for means the one that was.
-   * @param {{provider: string, paths: string[], epoch: number, days?: number, since?: string, now: number,
-   *   links?: LinkChoice[]}} choice
+/** Returns the draft for signGrant. The reason link-missing says that no link fits what the company asks for.
+ * @param {object} choice
+ * @param {string} choice.provider
+ * @param {string[]} choice.paths
+ * @param {number} choice.epoch the company's
+ * @param {number} [choice.days] limited to what was asked for
+ * @param {string} [choice.since] with shapes: the first month, limited to what was asked for
+ * @param {number} choice.now in seconds
+ * @param {LinkChoice[]} [choice.links] only the claims are shown that are required, or optional and agreed to
    * @returns {Draft} */
   approve({ provider, paths, epoch, days = this.days, since, now, links = [] }) {
     const iat = Math.floor(now)
@@ -101,9 +123,10 @@ export class GrantRequest {
     return this.#back({ provider: grant.content.aud, grant: grant.name })
   }
 
-  /** The address that signs her in. @param {import('./signin.js').SignIn} signIn */
+/** The address that signs the holder in. @param {import('./signin.js').SignIn} signIn */
   signedIn({ text, content: { provider, grant } }) {
-    return this.#back({ ...(provider && grant && { provider, grant }), signin: text })
+if (provider && grant) return this.#back({ provider, grant, signin: text })
+return this.#back({ signin: text })
   }
 
   /** The address that tells the company that the answer is no. */
@@ -114,8 +137,18 @@ export class GrantRequest {
   /** @param {Record<string, string>} answer */
   #back(answer) {
     const { redirect_uri: address, state } = this.#signed.payload
-    return `${address}${address.includes('?') ? '&' : '?'}${new URLSearchParams({ ...(state && { state }), ...answer })}`
+const query = new URLSearchParams(state ? { state, ...answer } : answer)
+const separator = address.includes('?') ? '&' : '?'
+return `${address}${separator}${query}`
   }
+}
+
+/** Also accepts the name EdDSA, and a high s. @param {ReturnType<typeof split>} signed @param {string} multikey */
+async function isSignedBy({ header, signature, input }, multikey) {
+if (signature.length !== 64) return false
+const alg = header.alg === 'EdDSA' ? 'Ed25519' : header.alg
+const canonical = alg === 'ES256' ? lowS(signature) : signature
+return verify(multikey, alg, canonical, utf8(input))
 }
 
 /** @returns {{permission: Permission, days: number}} */
@@ -126,11 +159,15 @@ function readDetail(detail, hasLinks) {
   // A misspelt member must not drop a promise.
   demandOnly(detail, 'authorization_details[0]', ['type', 'life', ...permissionMembers])
   const { type, life, ...permission } = detail
+
   const alone = type === 'urn:dcann:purpose' && hasLinks
   demand(alone || type === 'urn:dcann:strand', `authorization_details[0].type ${quote(type)}: expected urn:dcann:strand`)
-  demand(daysOf(life) && daysOf(life) <= maxLifeDays, `life ${quote(life)}: expected P1D to P${maxLifeDays}D`)
+const days = daysOf(life)
+demand(days > 0 && days <= maxLifeDays, `life ${quote(life)}: expected P1D to P${maxLifeDays}D`)
   checkPermission(permission, false, alone)
-  return { permission: alone ? { actions: [], class: [], ...permission } : permission, days: daysOf(life) }
+
+if (alone) return { permission: { actions: [], class: [], ...permission }, days }
+return { permission, days }
 }
 
 /** @param {Record<string, any>} header @param {Record<string, any>} claims */
@@ -143,16 +180,18 @@ function checkEnvelope({ typ = 'JWT', alg, kid, crit }, claims) {
   demand(['Ed25519', 'EdDSA', 'ES256'].includes(alg), `header.alg ${quote(alg)}: expected Ed25519, EdDSA or ES256`)
   demand(typeof kid === 'string', 'header.kid: expected the id of a key')
   demand(crit === undefined, 'header.crit: expected none, as no extension is understood')
+
   demand(
     [iat, nbf, exp].every((time) => typeof time === 'number' && time >= 0 && time <= 2 ** 36) && exp > 0,
     'exp, iat and nbf: expected seconds since 1970; exp is required',
   )
   demand(claims.client_id === claims.iss, `client_id ${quote(claims.client_id)}: expected the same as iss`)
-  demand(
-    (Array.isArray(aud) && aud.length === 1 ? aud[0] : aud) === 'urn:dcann:wallet',
+const audience = Array.isArray(aud) && aud.length === 1 ? aud[0] : aud
+demand(audience === 'urn:dcann:wallet',
     `aud ${quote(aud)}: expected urn:dcann:wallet`,
   )
   demand(claims.response_type === 'none', `response_type ${quote(claims.response_type)}: expected none`)
+
   demand(Array.isArray(details) && details.length > 0, 'authorization_details: expected an entry')
   webURL(claims.redirect_uri, 'redirect_uri')
   demand(!claims.redirect_uri.includes('#'), 'redirect_uri: expected no fragment')
@@ -163,17 +202,22 @@ function checkEnvelope({ typ = 'JWT', alg, kid, crit }, claims) {
 function answerAsk(ask, choices) {
   const choice = choices.find(({ attestation }) => fitsAsk(attestation, ask))
   if (!choice) throw new Refusal('link-missing', `the request asks for a link of the kind ${ask.kind}, and none fits`)
-  return showClaims(choice.attestation, [...ask.claims, ...ask.optional.filter((claim) => choice.agreed?.includes(claim))])
+
+const agreed = ask.optional.filter((claim) => choice.agreed?.includes(claim))
+return showClaims(choice.attestation, [...ask.claims, ...agreed])
 }
 
 /** @param {Record<string, any>} claims @param {number} now */
 function checkTime({ iat = 0, nbf = 0, exp }, now) {
   const date = (/** @type {number} */ time) => new Date(time * 1000).toISOString()
   if (now >= exp + skew) throw new Refusal('expired', `the request expired at ${date(exp)}, and the time here is ${date(now)}`)
+
   const from = Math.max(iat, nbf)
   if (from > now + skew)
     throw new Refusal('not-yet-valid', `the request is valid from ${date(from)}, and the time here is ${date(now)}`)
-  demand((!iat || exp - iat <= maxRequestLife) && exp <= now + skew + maxRequestLife, 'the request lives longer than 30 days')
+
+const isShortLived = !iat || exp - iat <= maxRequestLife
+demand(isShortLived && exp <= now + skew + maxRequestLife, 'the request lives longer than 30 days')
 }
 
 /** @param {URL} url @param {string} [domain] */

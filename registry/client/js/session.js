@@ -1,4 +1,5 @@
-// The calls of one client in one scope at a gate: places, grants and receipts. files.js has those for files.
+// An authenticated session at a gate, with the calls for places (the folders of strands), grants and receipts.
+// files.js has the calls for files.
 import { forms, hasGateHeaders } from './answer.js'
 import { shownName } from './files.js'
 import { isPath, quote, Refusal } from './form.js'
@@ -22,7 +23,7 @@ import { ends, readReceipt } from './receipts.js'
  * @typedef {{cursor: string, receipt: string}} ReceiptLine
  */
 
-/** It gets and renews its token by itself. The signatures of the receipts that it returns are not verified. */
+/** A session gets and renews its own access token. It does not verify the signatures of receipts. */
 export class GateSession {
   #by
   #scope
@@ -37,14 +38,15 @@ export class GateSession {
     this.#scope = scope
   }
 
-  /** A token that is good for a while. */
+/** The cached access token. It is renewed after 80% of its life. */
   token() {
     if (this.#token && Date.now() < this.#until) return this.#token
+
     this.#until = Infinity
     this.#token = this.gate.token(this.#by, this.#scope)
     this.#token.then(
-      (token) => (this.#until = Date.now() + token.expires_in * 800),
-      () => (this.#until = 0),
+(token) => { this.#until = Date.now() + token.expires_in * 1000 * 0.8 },
+() => { this.#until = 0 },
     )
     return this.#token
   }
@@ -52,12 +54,14 @@ export class GateSession {
   /** Makes a request to a route below the issuer. If the gate no longer knows the token, as after a restore, it gets another.
    * @param {string} route @param {Call} [call] */
   async send(route, call = {}) {
-    for (let again = true; ; again = false) {
-      const headers = { ...call.headers, authorization: `Bearer ${(await this.token()).access_token}` }
+for (let attempt = 1; ; attempt++) {
+const token = await this.token()
+const headers = { ...call.headers, authorization: `Bearer ${token.access_token}` }
       try {
         return await this.gate.send(this.gate.issuer + route, { ...call, headers })
       } catch (error) {
-        if (!again || !(error instanceof Refusal) || error.reason !== 'unauthorised') throw error
+const tokenRejected = error instanceof Refusal && error.reason === 'unauthorised'
+if (!tokenRejected || attempt > 1) throw error
         this.#until = 0
       }
     }
@@ -70,9 +74,12 @@ export class GateSession {
   }
 
   /** Makes a request whose answer has no body. If a proxy strips the gate's headers, nothing tells who has answered.
-   * @param {string} route @param {Call} call @param {() => Promise<boolean>} holds then reads back whether it was done */
+ * @param {string} route @param {Call} call @param {() => Promise<boolean>} holds reads the change back in that case */
   async act(route, call, holds) {
-    if (!hasGateHeaders(await this.send(route, { ...call, form: forms.done })) && !(await holds()))
+const answer = await this.send(route, { ...call, form: forms.done })
+if (hasGateHeaders(answer)) return
+
+if (!(await holds()))
       throw new Refusal('unreachable', `the vault at ${this.gate.issuer} does not show the change that its address has confirmed`)
   }
 
@@ -80,11 +87,14 @@ export class GateSession {
    * @param {(items: any[]) => void} [onPart] gets the items of the first page at once, if more pages follow */
   async pages(route, member, onPart) {
     const pages = []
-    for (let after = ''; ;) {
-      const page = await this.json(`${route}${route.includes('?') ? '&' : '?'}${new URLSearchParams({ after })}`, {}, member)
+const separator = route.includes('?') ? '&' : '?'
+let after = ''
+while (true) {
+const page = await this.json(`${route}${separator}${new URLSearchParams({ after })}`, {}, member)
       if (!Array.isArray(page[member]) || page[member].includes(null)) throw this.gate.wrong(`sends a page without ${member}`)
       pages.push(page)
       if (!page.next) return pages
+
       if (pages.length === 1) onPart?.(page[member])
       if (pages.some((earlier) => earlier !== page && earlier.next === page.next))
         throw this.gate.wrong('sends pages in a circle')
@@ -93,8 +103,8 @@ export class GateSession {
   }
 
   /**
-   * The holder's place for the strand with this id, made if there is none. With a disclosure, it shows that to the gate: do
-   * so before the update that has the strand, and again after it, until the place is ready.
+ * Gets or creates the holder's place for a strand. Send the strand's disclosure before the update that adds the strand
+ * to the passport, and again after it, until the place is ready.
    * @param {string} id @param {PlaceRequest} [shown] @returns {Promise<Place>}
    */
   async place(id, shown = {}) {
@@ -107,8 +117,11 @@ export class GateSession {
   /** Revokes the grants of a place, and deletes it with its files. It can be repeated.
    * @param {{id: string, path: string}} place */
   async deletePlace({ id, path }) {
-    await this.act(`dcann/places/${encodeURIComponent(id)}?${new URLSearchParams({ path })}`, { method: 'DELETE' },
-      async () => !(await this.places()).some((place) => place.path === path))
+const route = `dcann/places/${encodeURIComponent(id)}?${new URLSearchParams({ path })}`
+await this.act(route, { method: 'DELETE' }, async () => {
+const places = await this.places()
+return !places.some((place) => place.path === path)
+})
   }
 
   /** The holder's places and all her grants. Nothing in it is verified. lost has the spans of time whose files may be lost.
@@ -117,7 +130,9 @@ export class GateSession {
   async holder(onPart) {
     const pages = await this.pages('dcann/holder', 'grants', onPart)
     const lost = pages.find((page) => Array.isArray(page.lost))?.lost
-    return { places: pages[0].places ?? [], grants: pages.flatMap((page) => page.grants), ...(lost && { lost }) }
+const places = pages[0].places ?? []
+const grants = pages.flatMap((page) => page.grants)
+return lost ? { places, grants, lost } : { places, grants }
   }
 
   /** The holder's places, without her grants. @returns {Promise<Place[]>} */
@@ -128,7 +143,8 @@ export class GateSession {
 
   /** What the holder can bring back, oldest first. @returns {Promise<Deleted[]>} */
   async deleted() {
-    const all = (await this.pages('dcann/deleted', 'items')).flatMap((page) => page.items)
+const pages = await this.pages('dcann/deleted', 'items')
+const all = pages.flatMap((page) => page.items)
     return all.map((item) => (typeof item.name === 'string' ? { ...item, name: shownName(item.name) } : item))
   }
 
@@ -136,7 +152,10 @@ export class GateSession {
    * if that is back already, the reason is not-found. @param {string} id of a Deleted */
   async undelete(id) {
     await this.act(`dcann/deleted/${encodeURIComponent(id)}`, { method: 'POST' },
-      async () => !(await this.deleted()).some((item) => item.id === id))
+async () => {
+const items = await this.deleted()
+return !items.some((item) => item.id === id)
+})
   }
 
   /** Hands a grant to the gate, and returns the receipt. It can be repeated, and that confirms a paused grant.
@@ -144,6 +163,7 @@ export class GateSession {
   async deposit({ name, text, content }) {
     if (content?.shapes) await this.gate.requireShapes()
     if (content?.actions?.includes('subscribe')) await this.gate.requireSubscribe()
+
     const call = { method: 'POST', headers: { 'content-type': 'application/jwt' }, body: text }
     return this.#receipted('dcann/grants', call, name, (event) => event === 'granted')
   }
@@ -167,15 +187,19 @@ export class GateSession {
   /** The receipts of a holder or a grantee in pages, newest first. The first page is short, so that it comes at once.
    * @returns {AsyncGenerator<ReceiptLine[], void>} */
   async *receipts() {
-    for (let before = '', limit = '50'; ; limit = '500') {
-      const lines = await this.#lines({ before, limit })
+let before = ''
+while (true) {
+const lines = await this.#lines({ before, limit: before ? '500' : '50' })
       if (!lines.length) return
-      if (!lines.every((line, i) => (i ? line.cursor < lines[i - 1].cursor : !before || line.cursor < before))) {
-        // A gate of an earlier release knows only the other order.
-        const all = (await this.#oldestFirst()).filter((line) => !before || line.cursor < before).reverse()
+
+if (!isNewestFirst(lines, before)) {
+// A gate of an earlier release knows only the other order.
+const oldestFirst = await this.#oldestFirst()
+const all = oldestFirst.filter((line) => !before || line.cursor < before).reverse()
         while (all.length) yield all.splice(0, 500)
         return
       }
+
       yield lines
       before = lines[lines.length - 1].cursor
     }
@@ -184,17 +208,24 @@ export class GateSession {
   async #oldestFirst() {
     /** @type {ReceiptLine[]} */
     const all = []
-    for (let lines; (lines = await this.#lines({ after: all.at(-1)?.cursor ?? '' })).length;)
-      for (const line of lines) {
-        if (line.cursor <= (all.at(-1)?.cursor ?? '')) throw this.gate.wrong('lists receipts out of their order')
-        all.push(line)
-      }
-    return all
+let after = ''
+while (true) {
+const lines = await this.#lines({ after })
+if (!lines.length) return all
+
+for (const line of lines) {
+if (line.cursor <= after) throw this.gate.wrong('lists receipts out of their order')
+all.push(line)
+after = line.cursor
+}
+}
   }
 
   /** @param {Record<string, string>} query @returns {Promise<ReceiptLine[]>} */
   async #lines(query) {
-    const text = await (await this.send(`dcann/receipts?${new URLSearchParams(query)}`, { form: forms.lines })).body.text()
+const { body } = await this.send(`dcann/receipts?${new URLSearchParams(query)}`, { form: forms.lines })
+const text = await body.text()
+
     try {
       const lines = text
         .split('\n')
@@ -206,4 +237,10 @@ export class GateSession {
     }
     throw new Refusal('unreachable', `the answer from ${this.gate.issuer} is not a whole list of receipts`)
   }
+}
+
+/** @param {ReceiptLine[]} lines @param {string} before the last cursor of the page before, or empty */
+function isNewestFirst(lines, before) {
+if (before && lines[0].cursor >= before) return false
+return lines.every((line, i) => i === 0 || line.cursor < lines[i - 1].cursor)
 }

@@ -1,6 +1,7 @@
-// Shapes, and the files that hold their records (FORMAT.md, "Records"). The JSON Schemas in registry/shape say the same.
+// Shapes are the standard kinds of record, such as a purchase. This module validates records, and reads and names
+// their files (FORMAT.md, "Records"). The JSON Schemas in registry/shape have the same rules.
 import { utf8 } from './bytes.js'
-import { matches } from './form.js'
+import { isObject, matches } from './form.js'
 import { isMonth, readFileName } from './permission.js'
 
 export { isMonth, shows } from './permission.js'
@@ -16,11 +17,11 @@ export { isMonth, shows } from './permission.js'
 export const maxLine = 64 << 10
 
 const leapDay = '(\\d\\d(0[48]|[2468][048]|[13579][26])|([02468][048]|[13579][26])00)-02-29'
-const day = `(\\d{4}-((0[1-9]|1[0-2])-(0[1-9]|1\\d|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31)|${leapDay})`
+const days1To28 = '(0[1-9]|1[0-2])-(0[1-9]|1\\d|2[0-8])'
+const days29And30 = '(0[13-9]|1[0-2])-(29|30)'
+const day31 = '(0[13578]|1[02])-31'
+const day = `(\\d{4}-(${days1To28}|${days29And30}|${day31})|${leapDay})`
 const clock = 'T([01]\\d|2[0-3]):[0-5]\\d:[0-5]\\dZ'
-
-/** @param {any} value */
-const isObject = (value) => typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /** @param {string} source @param {string} expected @returns {Rule} */
 const pattern = (source, expected) => ({ good: matches(new RegExp(`^${source}$`, 'u')), expected })
@@ -108,17 +109,21 @@ export function checkRecord(shape, record) {
   return isObject(record) ? checkMembers(rules[shape], /** @type {ShapedRecord} */ (record), '') : 'expected a JSON object'
 }
 
-/** @param {{required?: Rules, optional?: Rules}} of @param {ShapedRecord} object @param {string} path
+/** @param {{required?: Rules, optional?: Rules}} rules @param {ShapedRecord} object @param {string} path
  * @returns {string | undefined} */
 function checkMembers({ required, optional }, object, path) {
   for (const group of [required, optional]) {
     for (const member in group) {
-      const [rule, value] = [group[member], object[member]]
+const rule = group[member]
+const value = object[member]
       if (value === undefined && group === optional) continue
       if (value === undefined) return `${path}${member} is missing`
       if (!rule.good(value)) return `${path}${member}: expected ${rule.expected}`
-      const inner = typeof value === 'object' && checkMembers(rule, value, `${member}.`)
-      if (inner) return inner
+
+if (typeof value === 'object') {
+const problem = checkMembers(rule, value, `${member}.`)
+if (problem) return problem
+}
     }
   }
 }
@@ -127,7 +132,7 @@ function checkMembers({ required, optional }, object, path) {
  * @param {string} shape @param {ShapedRecord} record @returns {string | undefined} */
 export function monthOf(shape, record) {
   const member = rules[shape]?.date
-  return member && record[member].slice(0, 7)
+return member ? record[member].slice(0, 7) : undefined
 }
 
 /** The name of a file of records. Without a month it is SHAPE/current.ndjson. It throws a RangeError for other parts than
@@ -142,7 +147,9 @@ export function fileName(shape, month, source = '') {
  * source. @param {string} name */
 export function parseName(name) {
   const parts = readFileName(name)
-  return parts && shapes[parts.shape]?.dated === Boolean(parts.month) ? parts : undefined
+if (!parts) return undefined
+const hasMonth = Boolean(parts.month)
+return shapes[parts.shape]?.dated === hasMonth ? parts : undefined
 }
 
 /**
@@ -157,8 +164,11 @@ export function parseRecords(shape, content, month) {
   for (const line of content.replace(/^\ufeff/, '').split(/\r?\n/)) {
     if (/^[ \t\r]*$/.test(line)) continue
     const record = parseLine(line)
-    if (isObject(record) && typeof record.dcann_signature === 'string' && Object.keys(record).length === 1) continue
-    if (checkRecord(shape, record) || (month && monthOf(shape, record) !== month)) bad++
+const isSignature = isObject(record) && typeof record.dcann_signature === 'string' && Object.keys(record).length === 1
+if (isSignature) continue
+
+const problem = checkRecord(shape, record)
+if (problem || (month && monthOf(shape, record) !== month)) bad++
     else if (!shapes[shape].dated && records.length > 0) bad++
     else records.push(record)
   }
@@ -167,8 +177,11 @@ export function parseRecords(shape, content, month) {
 
 /** @param {string} line */
 function parseLine(line) {
-  try {
-    return line.length > maxLine / 3 && utf8(line).length > maxLine ? undefined : JSON.parse(line)
+// A UTF-16 unit takes at most 3 bytes, so a short line need not be encoded.
+if (line.length > maxLine / 3 && utf8(line).length > maxLine) return undefined
+
+try {
+return JSON.parse(line)
   } catch {
     return undefined
   }

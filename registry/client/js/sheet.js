@@ -1,4 +1,5 @@
-// The recovery sheet (FORMAT.md, "The recovery sheet"). The caller brings the English word list of BIP-39.
+// Writes and reads the recovery sheet: a passport's identifier, and its recovery key as 24 words (FORMAT.md, "The
+// recovery sheet"). The caller passes the English word list of BIP-39.
 import { sha256, toBytes, toNumber } from './bytes.js'
 import { isIdentifier } from './device.js'
 import { fromCryptoKeys } from './keys.js'
@@ -11,6 +12,10 @@ import { pairOf } from './seed.js'
 
 const mark = 'dcann-recovery-'
 const length = 24
+const binarySignatures = ['%PDF', 'PK\x03\x04', '{\\rtf', '\x89PNG', '\xff\xd8\xff']
+
+// The version line, an identifier, a label, a word, or the number of a word.
+const tokenPattern = /dcann-recovery-\w*|did:[a-z0-9:]*|[a-z]+:|[a-z]+|[0-9]+/g
 
 /** The longest sheet that is read, in bytes. */
 export const maxSheet = 64 << 10
@@ -53,8 +58,15 @@ const keyOf = async (seed) => /** @type {Key} */ (await fromCryptoKeys(await pai
  * @param {Uint8Array} [seed]
  */
 export async function newRecoveryKey(list, seed = crypto.getRandomValues(new Uint8Array(32))) {
-  const bits = (toNumber(seed) << 8n) | BigInt((await sha256(seed))[0])
-  const words = Array.from({ length }, (_, i) => list[Number((bits >> BigInt(11 * (length - 1 - i))) & 2047n)])
+const [checksum] = await sha256(seed)
+let bits = (toNumber(seed) << 8n) | BigInt(checksum)
+
+// Each word stands for 11 bits.
+const words = []
+while (words.length < length) {
+words.unshift(list[Number(bits & 2047n)])
+bits >>= 11n
+}
   return { key: await keyOf(seed), words }
 }
 
@@ -76,15 +88,32 @@ const terminalNotes = [
  * @param {string[]} [notes] paragraphs for its holder, which programs skip. By default, those of the command line
  */
 export function sheetText(sheet, notes = terminalNotes) {
-  const lines = notes.flatMap((note) => note.match(/\S.{0,76}(?=\s|$)|\S+/g) ?? [])
-  let text = `${mark}1\n${lines.map((line) => `# ${line}\n`).join('')}\n${sheet.id}\n\n`
-  sheet.words.forEach((word, i) => (text += `${String(i + 1).padStart(2)} ${i % 4 === 3 ? word + '\n' : word.padEnd(12)}`))
-  const code = qrCode(sheetLine(sheet))
-  for (let y = -4; y < code.length + 4; y += 2) {
-    const row = code.map((_, x) => ' ▀▄█'[(code[y]?.[x] ? 1 : 0) + (code[y + 1]?.[x] ? 2 : 0)])
-    text += ('    ' + row.join('')).trimEnd() + '\n'
-  }
-  return text
+const wrapped = notes.flatMap((note) => note.match(/\S.{0,76}(?=\s|$)|\S+/g) ?? [])
+const comments = wrapped.map((line) => `# ${line}\n`).join('')
+let text = `${mark}1\n${comments}\n${sheet.id}\n\n`
+
+for (const [i, word] of sheet.words.entries()) {
+const number = String(i + 1).padStart(2)
+const endsRow = i % 4 === 3
+text += endsRow ? `${number} ${word}\n` : `${number} ${word.padEnd(12)}`
+}
+return text + drawCode(qrCode(sheetLine(sheet)))
+}
+
+/** A QR code as text, with two rows in each line. @param {boolean[][]} code */
+function drawCode(code) {
+const margin = 4
+let text = ''
+for (let y = -margin; y < code.length + margin; y += 2) {
+let line = ' '.repeat(margin)
+for (let x = 0; x < code.length; x++) {
+const upper = code[y]?.[x] ? 1 : 0
+const lower = code[y + 1]?.[x] ? 2 : 0
+line += ' ▀▄█'[upper + lower]
+}
+text += line.trimEnd() + '\n'
+}
+return text
 }
 
 /**
@@ -97,13 +126,16 @@ export function sheetText(sheet, notes = terminalNotes) {
 export function parseSheet(source, list, { mistyped } = {}) {
   if (source.length > maxSheet) throw new SheetError('too-large')
   const text = typeof source === 'string' ? source : Array.from(source, (byte) => String.fromCharCode(byte)).join('')
-  if (['%PDF', 'PK\x03\x04', '{\\rtf', '\x89PNG', '\xff\xd8\xff'].some((start) => text.startsWith(start)))
+if (binarySignatures.some((start) => text.startsWith(start)))
     throw new SheetError('not-text')
-  const plain = text.replaceAll('\0', '').replace(/[\x80-\uffff]/g, ' ').replace(/#[^\r\n]*/g, '').toLowerCase()
+
+const ascii = text.replaceAll('\0', '').replace(/[\x80-\uffff]/g, ' ') // also from UTF-16
+const plain = ascii.replace(/#[^\r\n]*/g, '').toLowerCase()
+
   const words = Array(length).fill('')
   let id = ''
   let next = 1
-  for (const [token] of plain.matchAll(/dcann-recovery-\w*|did:[a-z0-9:]*|[a-z]+:|[a-z]+|[0-9]+/g)) {
+for (const [token] of plain.matchAll(tokenPattern)) {
     if (token.startsWith(mark)) {
       if (token !== mark + '1') throw new SheetError('version')
     } else if (token.startsWith('did:')) {
@@ -117,6 +149,7 @@ export function parseSheet(source, list, { mistyped } = {}) {
       next++
     }
   }
+
   if (!id) throw new SheetError('no-identifier')
   if (words.includes('')) throw new SheetError('missing', words.indexOf('') + 1)
   return { id, words }
@@ -130,12 +163,20 @@ export function parseSheet(source, list, { mistyped } = {}) {
 export function nearIdentifiers(typed) {
   if (typed.length > 70) return []
   const text = typed.replaceAll('0', 'o').replaceAll('1', 'l').replaceAll('8', 'b')
-  const near = [...text, ''].flatMap((here, i) => {
-    const [before, after] = [text.slice(0, i), text.slice(i + 1)]
-    const others = [...'abcdefghijklmnopqrstuvwxyz234567:'].flatMap((c) => [c + after, c + here + after])
-    return [after, after.slice(0, 1) + here + after.slice(1), ...others].map((rest) => before + rest)
-  })
-  return [...new Set(near)].filter((id) => id !== typed && isIdentifier(id))
+
+/** @type {Set<string>} */
+const near = new Set()
+for (const [i, current] of [...text, ''].entries()) {
+const before = text.slice(0, i)
+const after = text.slice(i + 1)
+near.add(before + after) // surplus
+near.add(before + after.slice(0, 1) + current + after.slice(1)) // swapped
+for (const other of 'abcdefghijklmnopqrstuvwxyz234567:') {
+near.add(before + other + after) // wrong
+near.add(before + other + current + after) // missing
+}
+}
+return [...near].filter((id) => id !== typed && isIdentifier(id))
 }
 
 /**
@@ -145,6 +186,15 @@ export function nearIdentifiers(typed) {
  */
 export const listedWord = (typed, list) => list.find((word) => word === typed || (typed.length >= 4 && word.startsWith(typed)))
 
+/** The key of some words, if their checksum fits. @param {number[]} indexes in the word list */
+async function keyOfWords(indexes) {
+const bits = indexes.reduce((bits, index) => (bits << 11n) | BigInt(index), 0n)
+const bytes = toBytes(bits, 33)
+const seed = bytes.slice(0, 32)
+const [checksum] = await sha256(seed)
+return checksum === bytes[32] ? keyOf(seed) : undefined
+}
+
 /**
  * The key of a sheet, which must be among the passport's. If it is not, all other words are tried in each place, to
  * name the wrong one.
@@ -153,20 +203,23 @@ export const listedWord = (typed, list) => list.find((word) => word === typed ||
  * @param {string[]} list
  */
 export async function sheetKey({ words }, among, list) {
-  /** The key of these words, if their checksum fits. @param {number[]} numbers */
-  async function read(numbers) {
-    const bytes = toBytes(numbers.reduce((bits, n) => (bits << 11n) | BigInt(n), 0n), 33)
-    const seed = bytes.slice(0, 32)
-    return (await sha256(seed))[0] === bytes[32] ? keyOf(seed) : undefined
-  }
-  const fits = async (/** @type {number[]} */ numbers) => among.includes((await read(numbers))?.multikey ?? '')
+/** @param {number[]} indexes */
+async function fits(indexes) {
+const key = await keyOfWords(indexes)
+return among.includes(key?.multikey ?? '')
+}
 
   const typed = words.map((word) => list.indexOf(word))
-  const key = await read(typed)
+const key = await keyOfWords(typed)
   if (key && among.includes(key.multikey)) return key
-  for (let i = 1; i < length; i++)
-    if (await fits(typed.with(i - 1, typed[i]).with(i, typed[i - 1]))) throw new SheetError('swapped', i)
-  for (let i = 0; i < length; i++)
-    if ((await Promise.all(list.map((_, n) => fits(typed.with(i, n))))).includes(true)) throw new SheetError('wrong', i + 1)
+
+for (let i = 1; i < length; i++) {
+const swapped = typed.with(i - 1, typed[i]).with(i, typed[i - 1])
+if (await fits(swapped)) throw new SheetError('swapped', i)
+}
+for (let i = 0; i < length; i++) {
+const results = await Promise.all(list.map((_, index) => fits(typed.with(i, index))))
+if (results.includes(true)) throw new SheetError('wrong', i + 1)
+}
   throw new SheetError(key ? 'other' : 'several')
 }

@@ -1,4 +1,5 @@
-// The signature under a file of records (FORMAT.md, "Signed records").
+// Reads and verifies the signature that a company puts in the last line of a file of records (FORMAT.md, "Signed
+// records").
 import { sha256, toBase64 } from './bytes.js'
 import { demand, demandOnly, isDigest, isID, isTime, readStrictly, Refusal } from './form.js'
 import { isActive } from './permission.js'
@@ -10,29 +11,35 @@ import { isSignedInTime } from './receipts.js'
  */
 
 const signatureLine = /^[ \t]*\{[ \t]*"dcann_signature"[ \t]*:[ \t]*"([^"]*)"[ \t]*\}$/
-const [tab, lineFeed, carriageReturn, space] = [9, 10, 13, 32]
+const lineFeed = 10
+const whitespace = [9, lineFeed, 13, 32] // with tab, carriage return and space
 
 /**
  * Returns the signature in the last line of a file, or undefined if there is none. Throws a Refusal with the reason
  * false-signature if it is malformed, or was made for other lines, another passport or another shape.
  * @param {Uint8Array} file its bytes as they are stored
- * @param {{passport: string, shape: string}} found whose vault has the file, and the shape in its name
+ * @param {{passport: string, shape: string}} expected the passport whose vault has the file, and the shape in its name
  * @returns {Promise<Signature | undefined>}
  */
 export async function readSignature(file, { passport, shape }) {
-  const end = file.findLastIndex((byte) => ![tab, lineFeed, carriageReturn, space].includes(byte)) + 1
+const end = file.findLastIndex((byte) => !whitespace.includes(byte)) + 1
   const start = file.subarray(0, end).lastIndexOf(lineFeed) + 1
-  const text = signatureLine.exec(new TextDecoder('utf-8', { ignoreBOM: true }).decode(file.subarray(start, end)))?.[1]
+const lastLine = new TextDecoder('utf-8', { ignoreBOM: true }).decode(file.subarray(start, end))
+const text = signatureLine.exec(lastLine)?.[1]
   if (text === undefined) return undefined
+
   try {
     const signature = await readStrictly(text, 'dcann-records+jwt')
     const c = signature.content
     demandOnly(c, 'the signature', ['v', 'iss', 'epoch', 'sub', 'shape', 's256', 'iat'])
-    demand(Number.isSafeInteger(c.epoch) && c.epoch > 0 && isTime(c.iat) && isID(c.sub) && isDigest(c.s256),
+const hasEpoch = Number.isSafeInteger(c.epoch) && c.epoch > 0
+demand(hasEpoch && isTime(c.iat) && isID(c.sub) && isDigest(c.s256),
       'expected an epoch, a time, a passport and a digest')
+
     demand(c.sub === passport, 'it was made for another passport')
     demand(c.shape === shape, 'it was made for another shape')
-    demand(c.s256 === toBase64(await sha256(file.subarray(0, start))), 'the lines were changed after it was made')
+const digest = toBase64(await sha256(file.subarray(0, start)))
+demand(c.s256 === digest, 'the lines were changed after it was made')
     return signature
   } catch (error) {
     if (!(error instanceof Refusal)) throw error
@@ -52,6 +59,7 @@ export async function verifySignature(signature, { company, keyring }) {
   const safe = keyring.filter((key) => !key.stolen) // a thief can choose iat
   if (company.id !== iss || !(await isSignedInTime(signature, safe)))
     throw new Refusal('false-signature', `the records are not signed with a valid key of ${iss}`)
+
   if (!isActive(company, 'recipient'))
     throw new Refusal('signer-inactive', `${iss} has signed, and is not an active, accredited recipient now`)
   if (company.organisation?.epoch !== epoch)

@@ -1,4 +1,5 @@
-// A sign-in, and when an earlier grant covers a request for one (FORMAT.md, "Sign-in").
+// Signs and reads sign-ins, by which a holder logs in at a company, and decides whether an earlier grant covers the
+// company's request (FORMAT.md, "Sign-in").
 import { fitsAsk } from './attestation.js'
 import { demand, demandOnly, isID, isName, isNonce, isTime, quote, readStrictly } from './form.js'
 import { signText } from './jws.js'
@@ -10,36 +11,35 @@ import { promises } from './permission.js'
  * @import { GrantRequest } from './request.js'
  *
  * @typedef {SignedText & {content: {v: 1, iss: string, aud: string, nonce: string, iat: number, exp: number,
- *   provider?: string, grant?: string}}} SignIn Of the right form. Its signature may still be wrong.
+ *   provider?: string, grant?: string}}} SignIn A parsed sign-in. Its signature is not verified yet.
  */
 
 const typ = 'dcann-signin+jwt'
 const maxLife = 300
 
-/** Signs her in with a grant key of her passport. Pass the result to request.signedIn.
+/** Signs the holder in with a grant key of the passport. Pass the result to request.signedIn.
  * @param {Signer} by @param {Pick<GrantRequest, 'company' | 'nonce'>} request
  * @param {{grant?: Grant, now: number}} answer grant covers the request, and is absent for a sign-in alone; now is in seconds */
 export async function signSignIn(by, { company, nonce }, { grant, now }) {
   const iat = Math.floor(now)
-  const named = grant && { provider: grant.content.aud, grant: grant.name }
+const named = grant ? { provider: grant.content.aud, grant: grant.name } : {}
   const content = { v: 1, iss: by.id, aud: company, nonce, iat, exp: iat + maxLife, ...named }
-  return readSignIn((await signText(by.key, typ, content, `${by.id}#${by.keyId}`)).jws)
+const { jws } = await signText(by.key, typ, content, `${by.id}#${by.keyId}`)
+return readSignIn(jws)
 }
 
 /** Checks the size and form of a sign-in. The reason of an error is invalid or too-large.
  * @param {string} text @returns {Promise<SignIn>} */
 export async function readSignIn(text) {
   const signIn = await readStrictly(text, typ)
-  const c = signIn.content
-  demandOnly(c, 'the sign-in', ['v', 'iss', 'aud', 'nonce', 'iat', 'exp', 'provider', 'grant'])
-  demand(isID(c.aud), `aud ${quote(c.aud)}: expected the company's identifier`)
-  demand(isNonce(c.nonce), 'nonce: expected 1 to 256 printable ASCII characters')
-  demand(
-    isTime(c.iat) && isTime(c.exp) && c.exp > c.iat && c.exp - c.iat <= maxLife && c.exp <= 2 ** 36,
-    'iat and exp: expected seconds since 1970, at most 5 minutes apart',
-  )
-  demand(
-    (c.provider === undefined && c.grant === undefined) || (isID(c.provider) && isName(c.grant)),
+demandOnly(signIn.content, 'the sign-in', ['v', 'iss', 'aud', 'nonce', 'iat', 'exp', 'provider', 'grant'])
+
+const { aud, nonce, iat, exp, provider, grant } = signIn.content
+demand(isID(aud), `aud ${quote(aud)}: expected the company's identifier`)
+demand(isNonce(nonce), 'nonce: expected 1 to 256 printable ASCII characters')
+demand(isTime(iat) && isTime(exp) && exp > iat && exp - iat <= maxLife,
+'iat and exp: expected seconds since 1970, at most 5 minutes apart')
+if (provider !== undefined || grant !== undefined) demand(isID(provider) && isName(grant),
     "provider and grant: expected a provider's identifier and the name of a grant, or neither",
   )
   return signIn
@@ -55,13 +55,18 @@ const canonical = (value) => JSON.stringify(value instanceof Object ? Object.ent
  * @param {Pick<GrantRequest, 'permission' | 'links'>} request @param {Pick<Grant, 'content' | 'shown'>} grant
  */
 export function coveredBy({ permission, links }, { content, shown = [] }) {
-  const [asked, given] = /** @type {Record<string, any>[]} */ ([permission, content])
-  const hasAll = (/** @type {string} */ member) =>
-    (asked[member] ?? []).every((/** @type {string} */ item) => given[member]?.includes(item))
-  return ['actions', 'class', 'shapes'].every(hasAll) &&
-    Boolean(asked.shapes || !given.shapes) &&
-    ['terms', ...promises].every((member) => canonical(asked[member]) === canonical(given[member])) &&
-    links.every((ask) => shown.some((attestation) => fitsAsk(attestation, ask)))
+const asked = /** @type {Record<string, any>} */ (permission)
+const given = /** @type {Record<string, any>} */ (content)
+
+for (const member of ['actions', 'class', 'shapes']) {
+for (const item of asked[member] ?? []) { if (!given[member]?.includes(item)) return false }
+}
+if (given.shapes && !asked.shapes) return false // a request without shapes is for all files
+
+for (const member of ['terms', ...promises]) {
+if (canonical(asked[member]) !== canonical(given[member])) return false
+}
+return links.every((ask) => shown.some((attestation) => fitsAsk(attestation, ask)))
 }
 
 /** Whether a grant is in the last tenth of its life, or in its last hour. A wallet then asks for a new one at a sign-in.

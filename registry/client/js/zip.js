@@ -17,15 +17,34 @@ import { Refusal } from './form.js'
  * @property {number} [ratio] of that size to the size of the ZIP; the first MiB is free
  */
 
-const endMark = 0x06054b50, end64Mark = 0x06064b50, locatorMark = 0x07064b50, entryMark = 0x02014b50, headerMark = 0x04034b50
-const stored = 0, deflated = 8
+const endMark = 0x06054b50
+const end64Mark = 0x06064b50
+const locatorMark = 0x07064b50
+const entryMark = 0x02014b50
+const headerMark = 0x04034b50
+
+// The sizes of the records, without their parts of variable length.
+const endSize = 22
+const end64Size = 56
+const locatorSize = 20
+const entrySize = 46
+const headerSize = 30
+
+// Compression methods.
+const stored = 0
+const deflated = 8
+
 const inZip64 = 0xffffffff
 const maxBytesPerEntry = 4096 // of the directory, on average
 
 const damaged = () => new Refusal('zip_damaged', 'the ZIP is incomplete or damaged: download it again')
 
 /** Whether a file that begins with these bytes is a ZIP. @param {Uint8Array} head */
-export const isZip = (head) => head[0] === 0x50 && head[1] === 0x4b && [0x0304, 0x0506, 0x0708].includes((head[2] << 8) | head[3])
+export function isZip(head) {
+const startsWithPK = head[0] === 0x50 && head[1] === 0x4b
+const recordType = (head[2] << 8) | head[3]
+return startsWithPK && [0x0304, 0x0506, 0x0708].includes(recordType)
+}
 
 /**
  * Lists the files of a ZIP, without its folders. It throws a Refusal whose reason is zip_damaged (also for another kind of
@@ -44,6 +63,7 @@ export async function readZip(blob, { entries = 100_000, size = Infinity, ratio 
   } catch (err) {
     throw err instanceof RangeError ? damaged() : err
   }
+
   // The ratio is that of the whole, so that entries gain nothing by sharing their data.
   const total = all.reduce((sum, entry) => sum + entry.size, 0)
   if (total > size) throw new Refusal('zip_size', `the ZIP unpacks to more than ${size / 2 ** 20} MiB: unpack it first`)
@@ -65,21 +85,30 @@ const u32 = (v, at) => v.getUint32(at, true)
 /** @param {DataView} v @param {number} at */
 const u64 = (v, at) => Number(v.getBigUint64(at, true))
 
-/** @param {Blob} blob */
+/** Locates the central directory from the end record (APPNOTE 4.3.14 to 4.3.16). @param {Blob} blob */
 async function findDirectory(blob) {
-  const length = Math.min(blob.size, 20 + 22 + 0xffff) // ZIP64's locator, the end record, its longest comment
+const maxComment = 0xffff
+const length = Math.min(blob.size, locatorSize + endSize + maxComment)
   const tail = await view(blob, blob.size - length, length)
-  let at = length - 22
-  while (at >= 0 && (u32(tail, at) !== endMark || at + 22 + u16(tail, at + 20) > length)) at--
-  if (at < 0) throw damaged()
-  if (at < 20 || u32(tail, at - 20) !== locatorMark)
-    return { count: u16(tail, at + 10), length: u32(tail, at + 12), start: u32(tail, at + 16) }
-  const end = await view(blob, u64(tail, at - 12), 56)
+
+let at = length - endSize
+while (at >= 0) {
+const commentLength = u16(tail, at + 20)
+if (u32(tail, at) === endMark && at + endSize + commentLength <= length) break
+at--
+}
+if (at < 0) throw damaged()
+
+const locator = at - locatorSize
+const isZip64 = locator >= 0 && u32(tail, locator) === locatorMark
+if (!isZip64) return { count: u16(tail, at + 10), length: u32(tail, at + 12), start: u32(tail, at + 16) }
+
+const end = await view(blob, u64(tail, locator + 8), end64Size)
   if (u32(end, 0) !== end64Mark) throw damaged()
   return { count: u64(end, 32), length: u64(end, 40), start: u64(end, 48) }
 }
 
-/** @param {Blob} blob @param {DataView} directory @param {number} count */
+/** Reads the entries of the central directory (APPNOTE 4.3.12). @param {Blob} blob @param {DataView} directory @param {number} count */
 function readDirectory(blob, directory, count) {
   /** @type {Entry[]} */
   const all = []
@@ -87,19 +116,32 @@ function readDirectory(blob, directory, count) {
   let at = 0
   for (let i = 0; i < count; i++) {
     if (u32(directory, at) !== entryMark) throw damaged()
-    const flags = u16(directory, at + 8), method = u16(directory, at + 10), crc = u32(directory, at + 16)
-    const name = decoder.decode(new Uint8Array(directory.buffer, at + 46, u16(directory, at + 28)))
-    const extra = new DataView(directory.buffer, at + 46 + u16(directory, at + 28), u16(directory, at + 30))
-    const [size, packedSize, offset] = widen([24, 20, 42].map((field) => u32(directory, at + field)), extra)
-    const begin = at
-    at = extra.byteOffset + extra.byteLength + u16(directory, at + 32)
+const flags = u16(directory, at + 8)
+const method = u16(directory, at + 10)
+const time = u32(directory, at + 12)
+const crc = u32(directory, at + 16)
+const packedSize32 = u32(directory, at + 20)
+const size32 = u32(directory, at + 24)
+const nameLength = u16(directory, at + 28)
+const extraLength = u16(directory, at + 30)
+const commentLength = u16(directory, at + 32)
+const mode = u16(directory, at + 40)
+const offset32 = u32(directory, at + 42)
+
+const name = decoder.decode(new Uint8Array(directory.buffer, at + entrySize, nameLength))
+const extra = new DataView(directory.buffer, at + entrySize + nameLength, extraLength)
+const [size, packedSize, offset] = widen([size32, packedSize32, offset32], extra)
+at += entrySize + nameLength + extraLength + commentLength
+
     if (name.endsWith('/')) continue
     if (flags & 1) throw new Refusal('zip_encrypted', 'the ZIP is encrypted: unpack it with its password first')
     if (method !== stored && method !== deflated)
       throw new Refusal('zip_method', 'the ZIP is compressed with another method than deflate: unpack it first')
-    const header = { offset, flags, method, time: u32(directory, begin + 12), mode: u16(directory, begin + 40) }
+
+const header = { offset, flags, method, time, mode }
     all.push({ name, size, packedSize, header, stream: () => content(blob, { offset, method, size, packedSize, crc }) })
   }
+
   if (at < directory.byteLength) throw damaged() // a count that is too low would hide files
   return all
 }
@@ -111,10 +153,18 @@ function readDirectory(blob, directory, count) {
  */
 function widen(numbers, extra) {
   if (!numbers.includes(inZip64)) return numbers
-  let at = 0
-  while (u16(extra, at) !== 1) at += 4 + u16(extra, at + 2)
-  let next = 0
-  return numbers.map((n) => (n === inZip64 ? u64(extra, at + 4 + 8 * next++) : n))
+
+// Each field begins with its type and its length, in 4 bytes. ZIP64 has type 1.
+let at = 0
+while (u16(extra, at) !== 1) at += 4 + u16(extra, at + 2)
+at += 4
+
+return numbers.map((number) => {
+if (number !== inZip64) return number
+const wide = u64(extra, at)
+at += 8
+return wide
+})
 }
 
 /**
@@ -125,21 +175,28 @@ function widen(numbers, extra) {
 function content(blob, { offset, method, size, packedSize, crc }) {
   /** @type {ReadableStreamDefaultReader<Uint8Array<ArrayBuffer>> | undefined} */
   let reader
-  let seen = 0, sum = 0
+let seen = 0
+let sum = 0
+
   return new ReadableStream({
     async start() {
-      const header = await view(blob, offset, 30)
-      const start = offset + 30 + u16(header, 26) + u16(header, 28)
+const header = await view(blob, offset, headerSize)
+const nameLength = u16(header, 26)
+const extraLength = u16(header, 28)
+const start = offset + headerSize + nameLength + extraLength
       if (u32(header, 0) !== headerMark || start + packedSize > blob.size) throw damaged()
       const packed = blob.slice(start, start + packedSize)
-      reader = (method === stored ? packed.stream() : inflate(packed, crc, size)).getReader()
+const stream = method === stored ? packed.stream() : inflate(packed, crc, size)
+reader = stream.getReader()
     },
     async pull(controller) {
-      const value = (await reader?.read().catch(() => Promise.reject(damaged())))?.value
+const result = await reader?.read().catch(() => Promise.reject(damaged()))
+const value = result?.value
       if (!value) {
         if (seen !== size || (method === stored && sum !== crc)) throw damaged()
         return controller.close()
       }
+
       seen += value.length
       if (seen > size) {
         await reader?.cancel().catch(() => {})
@@ -160,14 +217,18 @@ function inflate(packed, crc, size) {
   const trailer = new DataView(new ArrayBuffer(8))
   trailer.setUint32(0, crc, true)
   trailer.setUint32(4, size, true)
-  const piece = 1 << 14, batch = 1 << 19 // a browser inflates each piece at once, up to a thousandfold
+
+const piece = 16 * 1024 // a browser inflates each piece at once, up to a thousandfold
+const batch = 512 * 1024
   let at = 0
   return new ReadableStream({
     start: (controller) => controller.enqueue(Uint8Array.of(0x1f, 0x8b, deflated, 0, 0, 0, 0, 0, 0, 0xff)),
     async pull(controller) {
       const bytes = new Uint8Array(await packed.slice(at, at + batch).arrayBuffer())
       for (let i = 0; i < bytes.length; i += piece) controller.enqueue(bytes.subarray(i, i + piece))
-      if ((at += batch) < packed.size) return
+at += batch
+if (at < packed.size) return
+
       controller.enqueue(new Uint8Array(trailer.buffer))
       controller.close()
     },
@@ -182,11 +243,12 @@ for (let i = 0; i < 256; i++) {
 }
 for (let i = 256; i < 1024; i++) table[i] = (table[i - 256] >>> 8) ^ table[table[i - 256] & 255]
 
-/** The CRC-32 of bytes, or of what gave the CRC before and then bytes. @param {Uint8Array} bytes */
+/** The CRC-32 of bytes. @param {Uint8Array} bytes @param {number} [before] the CRC of the bytes before these */
 export function crc32(bytes, before = 0) {
   const words = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
-  let c = ~before, i = 0
-  for (const last = bytes.length - 4; i <= last; i += 4) {
+let c = ~before
+let i = 0
+for (; i + 4 <= bytes.length; i += 4) {
     c ^= words.getInt32(i, true)
     c = table[768 + (c & 255)] ^ table[512 + ((c >>> 8) & 255)] ^ table[256 + ((c >>> 16) & 255)] ^ table[c >>> 24]
   }
