@@ -12,7 +12,7 @@ import { Resolver } from 'did-resolver';
 const [grant, passport, company] = process.argv.slice(2);
 const records = `${process.env.RESOLVER}/v1/records`;
 
-// A key that the resolver has not cached may be that of her new device.
+// The holder may have a new device, whose key the resolver has not cached.
 const cached = new Resolver(getResolver({ url: process.env.RESOLVER }));
 const fresh = new Resolver(getResolver({ url: process.env.RESOLVER, fresh: true }));
 
@@ -33,7 +33,7 @@ if (status !== 'active' || organisation?.status !== 'active' || !record.roles.in
   throw new Error('her vault is not an accredited provider');
 }
 
-// She writes the paths herself, and none may lead out of the endpoint.
+// The holder writes the paths, and none may lead out of the endpoint.
 const paths = payload.paths ?? [];
 const isSegment = (text) => /^[\w.~-]+$/.test(text) && text !== '.' && text !== '..';
 if (!paths.every((path) => path.split('/').every(isSegment))) throw new Error('the grant has an invalid path');

@@ -8,7 +8,7 @@ import jwksClient from 'jwks-rsa';
 const [grant, passport, company] = process.argv.slice(2);
 const records = `${process.env.RESOLVER}/v1/records`;
 
-// A key that the resolver has not cached may be that of her new device.
+// The holder may have a new device, whose key the resolver has not cached.
 const jwks = `${records}/${passport}/jwks`;
 const cached = jwksClient({ jwksUri: jwks, cacheMaxAge: 60_000 });
 const fresh = jwksClient({ jwksUri: `${jwks}?consistency=linearizable`, cache: false });
@@ -29,7 +29,7 @@ if (status !== 'active' || organisation?.status !== 'active' || !record.roles.in
   throw new Error('her vault is not an accredited provider');
 }
 
-// She writes the paths herself, and none may lead out of the endpoint.
+// The holder writes the paths, and none may lead out of the endpoint.
 const paths = payload.paths ?? [];
 const isSegment = (text) => /^[\w.~-]+$/.test(text) && text !== '.' && text !== '..';
 if (!paths.every((path) => path.split('/').every(isSegment))) throw new Error('the grant has an invalid path');

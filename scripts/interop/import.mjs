@@ -1,4 +1,7 @@
-// Holds the import's readers against papaparse, saxes and zip.js, and its records against ajv. Run: node import.mjs SCHEMAS.
+// Compares the importers' CSV, XML and ZIP readers with papaparse, saxes and zip.js on seeded random input, and
+// validates the imported records with ajv.
+//
+//   node import.mjs SCHEMAS
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
@@ -13,52 +16,100 @@ import { samples, seeded, zip } from './client/test/exports.js'
 import { readZip } from './client/zip.js'
 
 configure({ useWebWorkers: false })
+
 const below = seeded(1)
-const pick = (all) => all[below(all.length)]
-const some = (most, make) => Array.from({ length: below(most + 1) }, (_, i) => make(i))
-const cut = (text) => text.match(new RegExp(`[^]{1,${1 + below(20)}}`, 'g')) ?? []
+const pick = (choices) => choices[below(choices.length)]
+
+/** Calls make a random number of times, and returns the results. */
+const some = (max, make) => Array.from({ length: below(max + 1) }, (_, i) => make(i))
+
+/** Splits a text into chunks of a random size, as a stream would. */
+function cut(text) {
+const size = 1 + below(20)
+return text.match(new RegExp(`[^]{1,${size}}`, 'g')) ?? []
+}
+
+const cellPieces = [...'ab ä,;\t|"\'\r\n', '\r\n', '😀']
+const randomCell = () => some(5, () => pick(cellPieces)).join('')
+const randomRow = () => [randomCell(), randomCell(), ...some(3, randomCell)]
 
 test('papaparse reads the same rows', () => {
-  for (let i = 0; i < 2000; i++) {
-    const format = { delimiter: pick([...',;\t|']), newline: pick(['\n', '\r\n', '\r']) }
-    const cell = () => some(5, () => pick([...'ab ä,;\t|"\'\r\n', '\r\n', '😀'])).join('')
-    const text = Papa.unparse([['a', 'b'], ...some(5, () => [cell(), cell(), ...some(3, cell)])],
-      { ...format, quotes: below(2) === 0 })
-    const reader = new CsvReader(format.delimiter)
-    const rows = [...cut(text).flatMap((piece) => reader.push(piece)), ...reader.end()]
-    assert.deepEqual(rows.map(({ cells }) => cells), Papa.parse(text, format).data, text)
-  }
+for (let i = 0; i < 2000; i++) {
+const format = { delimiter: pick([...',;\t|']), newline: pick(['\n', '\r\n', '\r']) }
+const table = [['a', 'b'], ...some(5, randomRow)]
+const text = Papa.unparse(table, { ...format, quotes: below(2) === 0 })
+
+const reader = new CsvReader(format.delimiter)
+const rows = cut(text).flatMap((chunk) => reader.push(chunk))
+rows.push(...reader.end())
+
+const ours = rows.map(({ cells }) => cells)
+assert.deepEqual(ours, Papa.parse(text, format).data, text)
+}
 })
 
-/** Tokens as one list, with neighbouring texts joined. */
-const joined = (tokens) => tokens.reduce((all, token) => {
-  if (token.text !== undefined && all.at(-1)?.text !== undefined) all.at(-1).text += token.text
-  else if (token.text !== '') all.push(token)
-  return all
-}, [])
+const textPieces = [...'a ä>=/', '&amp;', '&lt;', '&quot;', '&apos;', '&#228;', '&#x1F600;', '&amp;lt;']
+const randomText = () => some(4, () => pick(textPieces)).join('')
+
+function randomAttribute(index) {
+const equals = pick(['=', ' = '])
+const value = pick([`"${randomText()}'"`, `'${randomText()}"'`])
+return ` x${index}${equals}${value}`
+}
+
+function randomNode(depth) {
+const make = pick([randomText, () => randomElement(depth), () => `<![CDATA[<b>${randomText()}]]>`, () => '<!-- <a> -->', () => '<?pi <a> ?>'])
+return make()
+}
+
+function randomElement(depth) {
+const name = pick(['a', 'Ntry', 'ns:Amt', 'INTU.BID', '_é-1'])
+const attributes = some(2, randomAttribute).join('')
+const start = name + attributes + pick(['', '\n'])
+if (depth > 3 || below(5) === 0) return `<${start}/>`
+
+const children = some(4, () => randomNode(depth + 1)).join('')
+const end = name + pick(['', ' '])
+return `<${start}>${children}</${end}>`
+}
+
+/** Joins adjacent text tokens, and drops empty ones. */
+function mergeTexts(tokens) {
+const merged = []
+for (const token of tokens) {
+const last = merged.at(-1)
+if (token.text !== undefined && last?.text !== undefined) last.text += token.text
+else if (token.text !== '') merged.push(token)
+}
+return merged
+}
+
+function theirTokens(xml) {
+const tokens = []
+const parser = new SaxesParser()
+parser.on('opentag', ({ name, attributes }) => tokens.push({ open: name, attributes: { ...attributes } }))
+parser.on('closetag', ({ name }) => tokens.push({ close: name }))
+parser.on('text', (text) => tokens.push({ text }))
+parser.on('cdata', (text) => tokens.push({ text }))
+parser.write(xml).close()
+return mergeTexts(tokens)
+}
+
+function ourTokens(xml) {
+const tokenizer = new Tokenizer()
+const tokens = cut(xml).flatMap((chunk) => tokenizer.push(chunk))
+tokens.push(...tokenizer.push('', true))
+return mergeTexts(tokens)
+}
 
 test('saxes reads the same tokens', () => {
-  const words = () => some(4, () =>
-    pick([...'a ä>=/', '&amp;', '&lt;', '&quot;', '&apos;', '&#228;', '&#x1F600;', '&amp;lt;'])).join('')
-  const element = (depth) => {
-    const name = pick(['a', 'Ntry', 'ns:Amt', 'INTU.BID', '_é-1'])
-    const start = name + some(2, (i) =>
-      ` x${i}${pick(['=', ' = '])}${pick([`"${words()}'"`, `'${words()}"'`])}`).join('') + pick(['', '\n'])
-    const part = () => pick([words, () => element(depth + 1), () => `<![CDATA[<b>${words()}]]>`, () => '<!-- <a> -->', () =>
-      '<?pi <a> ?>'])()
-    return depth > 3 || below(5) === 0 ? `<${start}/>` : `<${start}>${some(4, part).join('')}</${name}${pick(['', ' '])}>`
-  }
-  for (const text of [samples.camt2.trim(), samples.camt8.trim(), ...Array.from({ length: 2000 }, () => element(0))]) {
-    const theirs = [], parser = new SaxesParser(), tokenizer = new Tokenizer()
-    parser.on('opentag', ({ name, attributes }) => theirs.push({ open: name, attributes: { ...attributes } }))
-    parser.on('closetag', ({ name }) => theirs.push({ close: name }))
-    for (const event of ['text', 'cdata']) parser.on(event, (text) => theirs.push({ text }))
-    parser.write(text).close()
-    assert.deepEqual(joined([...cut(text).flatMap((piece) => tokenizer.push(piece)), ...tokenizer.push('', true)]),
-      joined(theirs), text)
-  }
+const randomDocuments = Array.from({ length: 2000 }, () => randomElement(0))
+for (const xml of [samples.camt2.trim(), samples.camt8.trim(), ...randomDocuments]) assert.deepEqual(ourTokens(xml), theirTokens(xml), xml)
 })
 
+const randomBytes = (length) => Uint8Array.from({ length }, () => below(200))
+
+/** Writes an archive with zip.js. Each file is a pair of a name and bytes. */
 async function theirZip(files, options) {
   const writer = new ZipWriter(new BlobWriter(), options)
   await writer.add('folder/', undefined, { directory: true })
@@ -69,41 +120,50 @@ async function theirZip(files, options) {
 test('zip.js reads the same files', async () => {
   const archives = [new Blob([await zip(samples)])]
   for (const level of [0, 6]) for (const zip64 of [false, true]) for (const dataDescriptor of [false, true]) {
-    const files = [0, 1, 1001, 700_001].map((length) => [`folder/Größe ${length}`, Uint8Array.from({ length }, () => below(200))])
+const files = [0, 1, 1001, 700_001].map((length) => [`folder/Größe ${length}`, randomBytes(length)])
     archives.push(await theirZip(files, { level, zip64, dataDescriptor }))
   }
-  for (const blob of archives) {
-    const theirs = (await new ZipReader(new BlobReader(blob)).getEntries()).filter(({ directory }) => !directory),
-      ours = await readZip(blob)
-    assert.deepEqual(ours.map((e) => [e.name, e.size, e.packedSize]),
-      theirs.map((e) => [e.filename, e.uncompressedSize, e.compressedSize]))
+
+for (const blob of archives) {
+const entries = await new ZipReader(new BlobReader(blob)).getEntries()
+const theirs = entries.filter(({ directory }) => !directory)
+const ours = await readZip(blob)
+assert.deepEqual(ours.map((entry) => [entry.name, entry.size, entry.packedSize]),
+theirs.map((entry) => [entry.filename, entry.uncompressedSize, entry.compressedSize]))
+
     for (const [i, entry] of ours.entries()) {
-      const bytes = await theirs[i].getData(new Uint8ArrayWriter(), { checkSignature: true })
-      assert.ok(Buffer.from(await new Response(entry.stream()).arrayBuffer()).equals(bytes), entry.name)
+const want = await theirs[i].getData(new Uint8ArrayWriter(), { checkSignature: true })
+const got = await new Response(entry.stream()).arrayBuffer()
+assert.ok(Buffer.from(got).equals(want), entry.name)
     }
   }
 })
 
 test('a changed byte of a stored file is found', async () => {
-  const bytes = Buffer.from(await (await theirZip([['a', new TextEncoder().encode('1234 EUR')]], { level: 0 })).arrayBuffer())
+const archive = await theirZip([['a', new TextEncoder().encode('1234 EUR')]], { level: 0 })
+const bytes = Buffer.from(await archive.arrayBuffer())
   bytes[bytes.indexOf('1234 EUR')]++
+
   const [entry] = await readZip(new Blob([bytes]))
   await assert.rejects(entry.stream().pipeTo(new WritableStream()), { reason: 'zip_damaged' })
 })
 
 test('what zip.js encrypts is refused', async () => {
-  for (const zipCrypto of [false, true])
-    await assert.rejects(readZip(await theirZip([['a', new Uint8Array(9)]], { password: 'secret', zipCrypto })),
-      { reason: 'zip_encrypted' })
+for (const zipCrypto of [false, true]) {
+const archive = await theirZip([['a', new Uint8Array(9)]], { password: 'secret', zipCrypto })
+await assert.rejects(readZip(archive), { reason: 'zip_encrypted' })
+}
 })
 
 test('ajv takes all records', async () => {
   for (const [name, text] of Object.entries(samples)) {
-    const { parts: [{ shape, months, count }] } = await readExport([new Blob([text])],
-      { answers: { netflix: { profile: 'Ana' } } })
-    const valid = new Ajv({ validateFormats: false }).compile(JSON.parse(readFileSync(`${process.argv[2]}/${shape}.json`,
-      'utf8')))
-    assert.ok(count > 0 && !valid({ id: 'a' }), name)
+const { parts } = await readExport([new Blob([text])], { answers: { netflix: { profile: 'Ana' } } })
+const { shape, months, count } = parts[0]
+assert.ok(count > 0, `${name} has no records`)
+
+const schema = JSON.parse(readFileSync(`${process.argv[2]}/${shape}.json`, 'utf8'))
+const valid = new Ajv({ validateFormats: false }).compile(schema)
+assert.ok(!valid({ id: 'a' }), `the schema of ${shape} accepts an incomplete record`)
     for (const record of [...months.values()].flat()) assert.ok(valid(record), JSON.stringify([record, valid.errors]))
   }
 })

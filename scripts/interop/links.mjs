@@ -1,5 +1,5 @@
-// Identity links with other people's programs. oidc-provider is the login before dcann attestor, and @sd-jwt/sd-jwt-vc
-// verifies what the holder keeps and what she shows. The holder has the wallet that the environment names.
+// Tests identity links against third-party programs. oidc-provider is the OpenID provider behind dcann attestor, and
+// @sd-jwt/sd-jwt-vc verifies the attestations that the holder stores and presents. The environment names the wallet.
 //
 //   node links.mjs DCANN NODE ATTESTOR DOMAIN KEY-FILE COMPANY KEY-FILE
 import { deepStrictEqual, match, ok, rejects, strictEqual } from 'node:assert'
@@ -18,19 +18,27 @@ import { publicKey } from './jose.mjs'
 
 const [program, node, attestor, domain, attestorKey, company, companyKey] = process.argv.slice(2)
 const run = promisify(execFile)
-const dcann = async (/** @type {string[]} */ ...args) => (await run(program, args)).stdout.trim()
+
+/** Runs the dcann command, and returns its output. @param {string[]} args */
+async function dcann(...args) {
+const { stdout } = await run(program, args)
+return stdout.trim()
+}
 
 const alice = {
   given_name: 'Zoë', family_name: 'Martin', name: 'Zoë Martin', birthdate: '1990-12-31', phone_number: '+33 6 39 98 01 23',
   phone_number_verified: true, address: { street_address: '1 Rue Neuve\nBâtiment A', locality: 'Lyon' },
   account_iban: 'GB82 WEST 1234 5698 7654 32',
 }
-/** @type {Record<string, object>} */
+
+/** The accounts at the OpenID provider. @type {Record<string, object>} */
 const accounts = {
   alice,
   unverified: { ...alice, phone_number_verified: false },
   unflagged: { ...alice, phone_number_verified: undefined },
 }
+
+/** The claims that the attestor must derive from Alice's account, for each kind of link. */
 const attested = {
   passport: { given_name: 'Zoë', family_name: 'Martin', birthdate: '1990-12-31', age_over_18: true },
   mobile: { phone_number: '+33639980123' },
@@ -41,15 +49,17 @@ const attested = {
 const secret = { client_secret: 'a secret/+' }
 
 /**
+ * Starts an OpenID provider that requires PKCE, and has its own pages for login and consent.
  * @param {object} client how the attestor is registered
  * @param {object} features
- * @returns {Promise<string>} the issuer of a provider with its own pages for login and consent, which demands PKCE
+ * @returns {Promise<string>} its issuer
  */
 async function startProvider(client, features = {}) {
   const server = createServer().listen(0, '127.0.0.1').unref()
   await once(server, 'listening')
   const issuer = `http://127.0.0.1:${/** @type {any} */ (server.address()).port}`
-  server.on('request', new Provider(issuer, {
+
+const provider = new Provider(issuer, {
     clients: [{ client_id: 'dcann', redirect_uris: [`http://${domain}/dcann/attestor/callback`], ...client }],
     features,
     pkce: { required: () => true },
@@ -58,34 +68,45 @@ async function startProvider(client, features = {}) {
       phone: ['phone_number', 'phone_number_verified'],
     },
     findAccount: (_, sub) => ({ accountId: sub, claims: () => ({ sub, ...accounts[sub] }) }),
-  }).callback())
+})
+server.on('request', provider.callback())
   return issuer
 }
 
 /**
- * Does what a browser does, from an address to the last page. It sends each form of the provider.
+ * Acts as a browser: follows redirects, keeps cookies, and submits each form of the provider.
  * @param {string} address
  * @param {string} account
  */
 async function logIn(address, account) {
   const cookies = new Map()
-  for (let body, steps = 0; ; steps++) {
-    ok(steps < 20, `the login ends, and is not still at ${address}`)
+let body
+for (let steps = 0; ; steps++) {
+ok(steps < 20, `the login is still at ${address} after 20 steps`)
     const cookie = [...cookies].map(pair => pair.join('=')).join('; ')
     const answer = await fetch(address, { method: body ? 'POST' : 'GET', body, redirect: 'manual', headers: { cookie } })
     for (const line of answer.headers.getSetCookie()) {
       const [, name, value] = /^([^=]+)=([^;]*)/.exec(line) ?? []
       cookies.set(name, value)
     }
-    const page = await answer.text(), next = answer.headers.get('location')
+
+const page = await answer.text()
+const next = answer.headers.get('location')
     const prompt = /name="prompt" value="(\w+)"/.exec(page)?.[1]
-    if (!next && !prompt) return match(page, /You can close this page/)
-    body = next ? undefined : new URLSearchParams({ prompt: String(prompt), login: account, password: 'any' })
-    address = new URL(next ?? address, address).href
+if (next) {
+address = new URL(next, address).href
+body = undefined
+} else if (prompt) {
+body = new URLSearchParams({ prompt, login: account, password: 'any' })
+} else {
+match(page, /You can close this page/)
+return
+}
   }
 }
 
 /**
+ * Runs "dcann link get", and logs in at the address that it prints.
  * @param {string} kind
  * @param {string} account
  */
@@ -105,13 +126,16 @@ async function getLink(kind, account) {
  * @returns {Promise<any>} its payload, with the disclosed claims
  */
 async function verified(text) {
-  const document = await (await fetch(`${node}/1.0/identifiers/${attestor}`, { headers: { accept: 'application/did' } })).json()
-  const method = document.verificationMethod.find((/** @type {any} */ m) => m.id === `${attestor}#sign-1`)
+const response = await fetch(`${node}/1.0/identifiers/${attestor}`, { headers: { accept: 'application/did' } })
+const document = await response.json()
+const method = document.verificationMethod.find(({ id }) => id === `${attestor}#sign-1`)
   const key = publicKey(method.publicKeyMultibase, 'Ed25519')
+
   const library = new SDJwtVcInstance({
     hasher: data => createHash('sha256').update(Buffer.from(/** @type {any} */ (data))).digest(),
     verifier: (data, signature) => verify(null, Buffer.from(data), key, Buffer.from(signature, 'base64url')),
   })
+
   const { header, payload } = await library.verify(text)
   deepStrictEqual([header?.typ, header?.kid, payload.iss], ['dc+sd-jwt', method.id, attestor])
   return payload
@@ -121,8 +145,10 @@ async function verified(text) {
  * @param {any} payload
  * @returns {object} its claims about the person
  */
-const claimsOf = payload => Object.fromEntries(Object.entries(payload)
-  .filter(([name]) => !['iss', 'sub', 'vct', 'assurance', 'iat', 'exp', '_sd_alg'].includes(name)))
+function claimsOf(payload) {
+const envelope = ['iss', 'sub', 'vct', 'assurance', 'iat', 'exp', '_sd_alg']
+return Object.fromEntries(Object.entries(payload).filter(([name]) => !envelope.includes(name)))
+}
 
 /**
  * Runs dcann attestor during work.
@@ -131,15 +157,20 @@ const claimsOf = payload => Object.fromEntries(Object.entries(payload)
  */
 async function withAttestor(flags, work) {
   rmSync('attestor.ready', { force: true })
-  const server = spawn(program, ['attestor', '--attestor', attestor, '--sign-key', attestorKey, '--data', 'attestor', '--admin', 'off',
-    '--http', domain, '--ready-file', 'attestor.ready', '--kind', Object.keys(attested).join(), '--oidc-client-id', 'dcann',
-    '--oidc-claim', 'iban=account_iban', ...flags], { stdio: ['ignore', 'inherit', 'pipe'] })
+const commonFlags = [['--attestor', attestor], ['--sign-key', attestorKey], ['--data', 'attestor'], ['--admin', 'off'],
+['--http', domain], ['--ready-file', 'attestor.ready'], ['--kind', Object.keys(attested).join()], ['--oidc-client-id', 'dcann'],
+['--oidc-claim', 'iban=account_iban']]
+const server = spawn(program, ['attestor', ...commonFlags.flat(), ...flags], { stdio: ['ignore', 'inherit', 'pipe'] })
   const ended = once(server, 'close')
   let log = ''
   server.stderr.on('data', text => { log += text })
+
   try {
-    for (const end = Date.now() + 120_000; !existsSync('attestor.ready'); await pause(50)) {
-      ok(server.exitCode === null && Date.now() < end, 'the attestor gets ready')
+const deadline = Date.now() + 120_000
+while (!existsSync('attestor.ready')) {
+ok(server.exitCode === null, 'the attestor has exited before it was ready')
+ok(Date.now() < deadline, 'the attestor is not ready in time')
+await pause(50)
     }
     await work()
   } finally {
@@ -147,61 +178,92 @@ async function withAttestor(flags, work) {
     await ended
     console.error(log)
   }
-  strictEqual(log.includes('set --oidc-require-verified'), !flags.includes('--oidc-require-verified'), 'it warns without the setting')
+
+const warned = log.includes('set --oidc-require-verified')
+strictEqual(warned, !flags.includes('--oidc-require-verified'), 'it warns without the setting')
 }
 
-/** Logs in at providers that demand private_key_jwt or pushed requests. */
-async function asBanksDemand() {
-  const gets = () => getLink('mobile', 'alice')
-  const byKey = (/** @type {string} */ alg, /** @type {object} */ keys) =>
-    ({ token_endpoint_auth_method: 'private_key_jwt', token_endpoint_auth_signing_alg: alg, ...keys })
+const gets = () => getLink('mobile', 'alice')
 
-  // All clients must push, and assertions follow FAPI 2.0. The operator registers the key that the attestor publishes.
+/** The registration of a client that authenticates with private_key_jwt. */
+function privateKeyClient(alg, jwks) { return { token_endpoint_auth_method: 'private_key_jwt', token_endpoint_auth_signing_alg: alg, jwks } }
+
+/** All clients must push their requests, as in FAPI 2.0. The operator registers the key that the attestor publishes. */
+async function testFAPIProvider() {
   await dcann('key', 'new', '--alg', 'ES256', '--out', 'client.pem')
-  let jwks
-  await withAttestor(['--oidc-issuer', await startProvider(secret), '--oidc-client-key', 'client.pem', '--oidc-push'], async () => {
-    jwks = await (await fetch(`http://${domain}/dcann/attestor/jwks`)).json()
+const unregistered = await startProvider(secret)
+let jwks
+await withAttestor(['--oidc-issuer', unregistered, '--oidc-client-key', 'client.pem', '--oidc-push'], async () => {
+const response = await fetch(`http://${domain}/dcann/attestor/jwks`)
+jwks = await response.json()
     deepStrictEqual(Object.keys(jwks.keys[0]).sort(), ['crv', 'kid', 'kty', 'use', 'x', 'y'])
     await rejects(gets(), /could not begin your login/) // this provider does not know the key
   })
-  const strict = await startProvider(byKey('ES256', { jwks }),
+
+const strict = await startProvider(privateKeyClient('ES256', jwks),
     { pushedAuthorizationRequests: { requirePushedAuthorizationRequests: true }, fapi: { enabled: true, profile: '2.0' } })
-  await withAttestor(['--oidc-issuer', strict, '--oidc-client-key', 'client.pem', '--oidc-require-verified'], async () => {
+const flags = ['--oidc-issuer', strict, '--oidc-client-key', 'client.pem', '--oidc-require-verified']
+await withAttestor(flags, async () => {
     await rejects(getLink('mobile', 'unflagged'), /nothing to confirm/)
     await gets()
   })
-
-  // An RSA key with the operator's kid, at a provider without pushed requests.
-  const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 })
-  writeFileSync('rsa.pem', rsa.privateKey.export({ type: 'pkcs1', format: 'pem' }), { mode: 0o600 })
-  const plain = await startProvider(byKey('PS256', { jwks: { keys: [{ ...rsa.publicKey.export({ format: 'jwk' }), kid: 'bank-1' }] } }),
-    { pushedAuthorizationRequests: { enabled: false } })
-  await withAttestor(['--oidc-issuer', plain, '--oidc-client-key', 'rsa.pem', '--oidc-client-key-id', 'bank-1'], gets)
-
-  // Only this client must push, with its secret.
-  const pushing = await startProvider({ ...secret, require_pushed_authorization_requests: true })
-  await withAttestor(['--oidc-issuer', pushing, '--oidc-client-secret-file', 'secret.txt', '--oidc-push'], gets)
 }
 
-writeFileSync('secret.txt', 'a secret/+\r\n')
-await asBanksDemand()
-await withAttestor(['--oidc-issuer', await startProvider(secret), '--oidc-client-secret-file', 'secret.txt'], async () => {
+/** An RSA key with the operator's kid, at a provider without pushed requests. */
+async function testRSAClientKey() {
+  const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 })
+  writeFileSync('rsa.pem', rsa.privateKey.export({ type: 'pkcs1', format: 'pem' }), { mode: 0o600 })
+const jwk = { ...rsa.publicKey.export({ format: 'jwk' }), kid: 'bank-1' }
+
+const client = privateKeyClient('PS256', { keys: [jwk] })
+const issuer = await startProvider(client, { pushedAuthorizationRequests: { enabled: false } })
+const flags = ['--oidc-issuer', issuer, '--oidc-client-key', 'rsa.pem', '--oidc-client-key-id', 'bank-1']
+await withAttestor(flags, gets)
+}
+
+/** Only this client must push its requests, and it authenticates with its secret. */
+async function testPushWithSecret() {
+const issuer = await startProvider({ ...secret, require_pushed_authorization_requests: true })
+await withAttestor(['--oidc-issuer', issuer, '--oidc-client-secret-file', 'secret.txt', '--oidc-push'], gets)
+}
+
+/** Gets a link of each kind, and verifies the attestation in the holder's vault. */
+async function testStoredAttestations() {
   await rejects(getLink('mobile', 'unverified'), /nothing to confirm/)
   for (const [kind, claims] of Object.entries(attested)) {
     await getLink(kind, 'alice')
-    const payload = await verified(await dcann('vault', 'get', `identity-links/${kind}-${attestor.slice(-16)}.sd-jwt`))
+const stored = await dcann('vault', 'get', `identity-links/${kind}-${attestor.slice(-16)}.sd-jwt`)
+const payload = await verified(stored)
     strictEqual(payload.vct, `urn:dcann:link:${kind}`)
     deepStrictEqual(claimsOf(payload), claims)
   }
+}
 
-  const request = await dcann('request', '--key', companyKey, '--purpose', 'Verification', '--life', 'P1D', '--redirect-uri',
-    'https://shop.example/', '--link', 'passport:age_over_18,given_name?', '--link', 'mobile', '--link', 'broadband:name,address',
-    '--link', 'bank:name,iban', company)
+/** Approves a request for those links, and verifies what the company receives. */
+async function testPresentations() {
+const flags = [['--key', companyKey], ['--purpose', 'Verification'], ['--life', 'P1D'], ['--redirect-uri', 'https://shop.example/'],
+['--link', 'passport:age_over_18,given_name?'], ['--link', 'mobile'], ['--link', 'broadband:name,address'], ['--link', 'bank:name,iban']]
+const request = await dcann('request', ...flags.flat(), company)
   const answer = await dcann('grant', 'approve', '--yes', request)
-  const grant = /** @type {any} */ (decodeJwt(await dcann('fetch', 'grant', '--key', companyKey, request, answer)))
+const grantText = await dcann('fetch', 'grant', '--key', companyKey, request, answer)
+const grant = /** @type {any} */ (decodeJwt(grantText))
+
   const shown = await Promise.all(grant.links.map(verified))
   deepStrictEqual(shown.map(claimsOf), [{ age_over_18: true }, {}, attested.broadband, attested.bank])
   ok(shown.every(payload => payload.sub === grant.iss))
-  await rejects(verified(grant.links[0].replace(/\.[\w-]+~/, `.${'A'.repeat(86)}~`)), /signature/i)
-  console.log('oidc-provider logged her in for four kinds; @sd-jwt/sd-jwt-vc verified four attestations and four presentations')
+
+const wrongSignature = grant.links[0].replace(/\.[\w-]+~/, `.${'A'.repeat(86)}~`)
+await rejects(verified(wrongSignature), /signature/i)
+}
+
+writeFileSync('secret.txt', 'a secret/+\r\n')
+await testFAPIProvider()
+await testRSAClientKey()
+await testPushWithSecret()
+
+const issuer = await startProvider(secret)
+await withAttestor(['--oidc-issuer', issuer, '--oidc-client-secret-file', 'secret.txt'], async () => {
+await testStoredAttestations()
+await testPresentations()
 })
+console.log('oidc-provider logged her in for four kinds; @sd-jwt/sd-jwt-vc verified four attestations and four presentations')

@@ -1,6 +1,6 @@
-// A company without our code. oauth4webapi gets tokens and reads; jose signs the request, and verifies grants and
-// receipts with nothing but records. The holder answers with the wallet that the environment names. During the last grant
-// she retires the key that has signed it.
+// Tests that a company needs none of our code. oauth4webapi gets tokens and reads files. jose signs the request, and
+// verifies grants and receipts with the keys in the registry. The holder answers with the wallet that the environment
+// names, and retires the signing key during the last grant.
 //
 //   node oauth.mjs DCANN NODE COMPANY KEY-ID=ALGORITHM=FILE…
 import { deepStrictEqual, ok, rejects, strictEqual } from 'node:assert'
@@ -18,7 +18,7 @@ const client = { client_id: company }
 const onLocalhost = { [oauth.allowInsecureRequests]: true }
 
 /**
- * A DID document would not do: it leaves out retired keys, and what they have signed in time stands.
+ * Fetches a record. A DID document would not do: it omits retired keys, whose earlier signatures remain valid.
  * @param {string} did
  * @returns {Promise<any>} what the registry has of it, if it is active
  */
@@ -38,28 +38,36 @@ async function resolve(did) {
  * @returns {Promise<any>} the payload
  */
 async function verify(text, use, expected) {
-  const { kid, alg = '' } = decodeProtectedHeader(text), { iss, iat } = decodeJwt(text)
+const { kid, alg = '' } = decodeProtectedHeader(text)
+const { iss, iat } = decodeJwt(text)
   const { record } = await resolve(String(iss))
-  const listed = record.keys.find((/** @type {any} */ k) => `${iss}#${k.id}` === kid && k.use.includes(use))
+const listed = record.keys.find((key) => `${iss}#${key.id}` === kid && key.use.includes(use))
   ok(listed, `${kid} is listed for ${use}`)
-  ok(Number(iat) - (use === 'grant' ? 60 : 600) <= (listed.retired ?? Infinity), `${kid} was not retired before it signed`)
+
+const toleranceSeconds = use === 'grant' ? 60 : 600
+ok(Number(iat) - toleranceSeconds <= (listed.retired ?? Infinity), `${kid} was not retired before it signed`)
+
   const options = { ...expected, algorithms: ['Ed25519', 'ES256'] }
-  return (await jwtVerify(text, publicKey(listed.key, alg), options)).payload
+const { payload } = await jwtVerify(text, publicKey(listed.key, alg), options)
+return payload
 }
 
 /**
  * @param {string} text a signed text
- * @returns {string} its name, as FORMAT.md says
+ * @returns {string} its name: the multihash of its signing input, in base32 (FORMAT.md)
  */
 function nameOf(text) {
-  const digest = createHash('sha256').update(text.slice(0, text.lastIndexOf('.'))).digest()
-  const bits = [0x12, 0x20, ...digest].map((byte) => byte.toString(2).padStart(8, '0')).join('')
-  const groups = bits.match(/.{1,5}/g) ?? []
-  return 'b' + groups.map((five) => 'abcdefghijklmnopqrstuvwxyz234567'[parseInt(five.padEnd(5, '0'), 2)]).join('')
+const signingInput = text.slice(0, text.lastIndexOf('.'))
+const multihash = [0x12, 0x20, ...createHash('sha256').update(signingInput).digest()]
+
+const alphabet = 'abcdefghijklmnopqrstuvwxyz234567'
+const bits = multihash.map((byte) => byte.toString(2).padStart(8, '0')).join('')
+const groups = bits.match(/.{1,5}/g) ?? []
+return 'b' + groups.map((group) => alphabet[parseInt(group.padEnd(5, '0'), 2)]).join('')
 }
 
 /**
- * Asks the holder, who says yes.
+ * Signs a request, and has the holder approve it.
  * @param {Key} signer
  * @param {string} nonce
  * @returns {Promise<URLSearchParams>} her answer
@@ -81,8 +89,10 @@ async function ask({ kid, alg, key }, nonce) {
     }],
   }).setProtectedHeader({ alg, kid, typ: 'oauth-authz-req+jwt' })
     .setIssuer(company).setAudience('urn:dcann:wallet').setIssuedAt().setExpirationTime('1h').sign(key)
+
   const link = `https://wallet.example/#request=${request}`
-  const answer = new URL(execFileSync(dcann, ['grant', 'approve', '--yes', link], { encoding: 'utf8' })).searchParams
+const redirect = execFileSync(dcann, ['grant', 'approve', '--yes', link], { encoding: 'utf8' })
+const answer = new URL(redirect).searchParams
   strictEqual(answer.get('state'), state)
   return answer
 }
@@ -94,6 +104,7 @@ async function ask({ kid, alg, key }, nonce) {
 async function discover(provider) {
   const { record, organisation } = await resolve(provider)
   ok(organisation?.status === 'active' && record.roles.includes('provider'), `${provider} is an accredited provider`)
+
   const issuer = new URL(record.endpoints[0].url)
   const answer = await oauth.discoveryRequest(issuer, { algorithm: 'oauth2', ...onLocalhost })
   const gate = await oauth.processDiscoveryResponse(issuer, answer)
@@ -127,64 +138,96 @@ const send = (bearer, method, url) =>
 async function retireKey(kid) {
   const [passport, id] = kid.split('#')
   execFileSync(dcann, ['passport', 'update', '--retire', id])
+
   const answer = await fetch(`${node}/1.0/identifiers/${passport}`, { headers: { accept: 'application/did' } })
-  ok(answer.ok && !(/** @type {any} */ (await answer.json())).assertionMethod?.includes(kid))
+ok(answer.ok, `status ${answer.status}`)
+const document = /** @type {any} */ (await answer.json())
+ok(!document.assertionMethod?.includes(kid), `${kid} is still in assertionMethod`)
+}
+
+/** Verifies a grant, checks that an altered copy fails, and returns the payload. @param {string} text @param {string} provider */
+async function checkGrant(text, provider) {
+const expected = { typ: 'dcann-grant+jwt', audience: provider }
+const grant = await verify(text, 'grant', expected)
+
+const [header, , signature] = text.split('.')
+const altered = Buffer.from(JSON.stringify({ ...grant, exp: grant.exp + 1 })).toString('base64url')
+await rejects(verify(`${header}.${altered}.${signature}`, 'grant', expected), { name: 'JWSSignatureVerificationFailed' })
+return grant
+}
+
+/** Lists and reads the holder's one file. @param {string} bearer @param {string} location */
+async function checkFiles(bearer, location) {
+const names = []
+let after = ''
+while (after !== undefined) {
+const response = await send(bearer, 'GET', `${location}?after=${encodeURIComponent(after)}`)
+const page = /** @type {any} */ (await response.json())
+names.push(...page.items.map((item) => item.name))
+after = page.next
+}
+deepStrictEqual(names, ['likes.txt'])
+
+const file = await send(bearer, 'GET', location + 'likes.txt')
+strictEqual(await file.text(), 'sailing')
+await rejects(send('expired', 'GET', location + 'likes.txt'), oauth.WWWAuthenticateChallengeError)
+}
+
+/** Verifies all receipts, and the chain of one grant. @param {string} lines NDJSON @param {string} provider @param {string} grantName */
+async function checkReceipts(lines, provider, grantName) {
+const events = []
+let previous
+for (const line of lines.trim().split('\n')) {
+const { receipt } = JSON.parse(line)
+const payload = await verify(receipt, 'sign', { typ: 'dcann-receipt+jwt', issuer: provider })
+if (payload.grant !== grantName) continue
+
+strictEqual(payload.seq, events.length)
+strictEqual(payload.prev, previous)
+events.push(payload.event)
+previous = nameOf(receipt)
+}
+deepStrictEqual(events, ['granted', 'read', 'revoked'])
 }
 
 /**
  * Takes one grant through its life.
  * @param {Key} signer
- * @param {boolean} retire whether she retires her key while the grant lives
+ * @param {boolean} retire whether the holder retires her key while the grant is valid
  */
 async function story(signer, retire) {
   const nonce = randomUUID()
   const answer = await ask(signer, nonce)
-  const provider = String(answer.get('provider')), name = String(answer.get('grant'))
+const provider = String(answer.get('provider'))
+const name = String(answer.get('grant'))
   const gate = await discover(provider)
 
-  // Half of all ES256 signatures have a high s, and all of them must do.
+// Half of all ES256 signatures have a high s, and the gate must accept those too.
   const tokens = await Promise.all(Array.from({ length: 12 }, () => token(gate, signer, `grant:${name}`)))
-  const { access_token: bearer, grant: text, authorization_details: [{ locations: [location] }] } = tokens[0]
+const { access_token: bearer, grant: text, authorization_details: details } = tokens[0]
+const [location] = details[0].locations
   if (retire) await retireKey(String(decodeProtectedHeader(text).kid))
-  const expected = { typ: 'dcann-grant+jwt', audience: provider }
-  const grant = await verify(text, 'grant', expected)
+
+const grant = await checkGrant(text, provider)
   deepStrictEqual([nameOf(text), grant.grantee.id, grant.nonce], [name, company, nonce])
   strictEqual(location, `${gate.issuer}${grant.paths[0]}/`)
-  const [header, , signature] = text.split('.')
-  const longer = Buffer.from(JSON.stringify({ ...grant, exp: grant.exp + 1 })).toString('base64url')
-  await rejects(verify(`${header}.${longer}.${signature}`, 'grant', expected),
-    { name: 'JWSSignatureVerificationFailed' })
+await checkFiles(bearer, location)
 
-  const names = []
-  for (let after = ''; after !== undefined;) {
-    const page = /** @type {any} */ (await (await send(bearer, 'GET', `${location}?after=${encodeURIComponent(after)}`)).json())
-    names.push(...page.items.map((/** @type {any} */ item) => item.name))
-    after = page.next
-  }
-  deepStrictEqual(names, ['likes.txt'])
-  strictEqual(await (await send(bearer, 'GET', location + 'likes.txt')).text(), 'sailing')
-  await rejects(send('expired', 'GET', location + 'likes.txt'), oauth.WWWAuthenticateChallengeError)
-
+// The company gives the grant up.
   const { access_token: own } = await token(gate, signer, 'grantee')
-  strictEqual((await send(own, 'DELETE', `${gate.issuer}dcann/grants/${name}`)).status, 200)
+const revocation = await send(own, 'DELETE', `${gate.issuer}dcann/grants/${name}`)
+strictEqual(revocation.status, 200)
   await rejects(token(gate, signer, `grant:${name}`),
-    (/** @type {any} */ e) => e.error === 'invalid_scope' && e.cause.reason === 'revoked')
+({ error, cause }) => error === 'invalid_scope' && cause.reason === 'revoked')
 
-  const events = []
-  let prev
-  for (const line of (await (await send(own, 'GET', `${gate.issuer}dcann/receipts`)).text()).trim().split('\n')) {
-    const { receipt } = JSON.parse(line)
-    const said = await verify(receipt, 'sign', { typ: 'dcann-receipt+jwt', issuer: provider })
-    if (said.grant !== name) continue
-    deepStrictEqual([said.seq, said.prev], [events.length, prev])
-    events.push(said.event)
-    prev = nameOf(receipt)
-  }
-  deepStrictEqual(events, ['granted', 'read', 'revoked'])
+const receipts = await send(own, 'GET', `${gate.issuer}dcann/receipts`)
+await checkReceipts(await receipts.text(), provider, name)
 }
 
-for (const key of keys) {
-  const [kid, alg, file] = key.split('=')
-  await story({ kid, alg, key: await importPKCS8(readFileSync(file, 'utf8'), alg) }, key === keys.at(-1))
+for (const argument of keys) {
+const [kid, alg, file] = argument.split('=')
+const key = await importPKCS8(readFileSync(file, 'utf8'), alg)
+const isLast = argument === keys.at(-1)
+await story({ kid, alg, key }, isLast)
   console.log(`${alg}: asked, got tokens, read, gave up, and verified the grant and its receipts`)
 }

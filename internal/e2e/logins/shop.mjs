@@ -1,4 +1,5 @@
-// A shop that signs in with the library that its argument names. /login begins, and / shows who is signed in.
+// A shop that signs users in with the OpenID Connect library that its argument names. /login starts the sign-in, and
+// the last page shows the user's identifier and email address.
 import express from 'express';
 
 const { ISSUER: issuer, SECRET: secret, SHOP: url } = process.env;
@@ -9,11 +10,15 @@ const libraries = {
     const { default: session } = await import('express-session');
     const { default: passport } = await import('passport');
     const { default: Strategy } = await import('passport-openidconnect');
-    passport.use(new Strategy({
+
+const options = {
       issuer, authorizationURL: `${issuer}/authorize`, tokenURL: `${issuer}/token`, clientID: 'app', clientSecret: secret,
       callbackURL: `${url}/callback`,
       scope: 'profile email', nonce: true,
-    }, (_, profile, done) => done(null, `${profile.id} ${profile.emails[0].value}`)));
+}
+const verify = (_, profile, done) => done(null, `${profile.id} ${profile.emails[0].value}`)
+passport.use(new Strategy(options, verify))
+
     app.use(session({ secret, resave: false, saveUninitialized: false }));
     app.get('/login', passport.authenticate('openidconnect'));
     app.get('/callback', passport.authenticate('openidconnect', { session: false }), (request, response) => response.send(request.user));
@@ -21,16 +26,18 @@ const libraries = {
 
   async 'Auth.js'() {
     const { ExpressAuth, getSession } = await import('@auth/express');
+
     const config = {
       secret, trustHost: true, basePath: '/auth',
       providers: [{ id: 'dcann', name: 'Passport', type: 'oidc', issuer, clientId: 'app', clientSecret: secret }],
       callbacks: { jwt: ({ token, profile }) => ({ ...token, name: profile?.sub ?? token.name }) },
     };
+
     app.use('/auth', ExpressAuth(config));
     app.get('/login', (_, response) => response.redirect('/auth/signin'));
     app.get('/', async (request, response) => {
-      const user = (await getSession(request, config))?.user;
-      response.send(`${user?.name} ${user?.email}`);
+const session = await getSession(request, config)
+response.send(`${session?.user?.name} ${session?.user?.email}`)
     });
   },
 
@@ -38,22 +45,22 @@ const libraries = {
     const { betterAuth } = await import('better-auth');
     const { fromNodeHeaders, toNodeHandler } = await import('better-auth/node');
     const { genericOAuth } = await import('better-auth/plugins/generic-oauth');
-    const auth = betterAuth({
-      baseURL: url, secret, telemetry: { enabled: false },
-      plugins: [genericOAuth({ config: [{
+
+const provider = {
         providerId: 'dcann', discoveryUrl: `${issuer}/.well-known/openid-configuration`, clientId: 'app', clientSecret: secret,
         scopes: ['openid', 'profile', 'email'],
         mapProfileToUser: (profile) => ({ name: profile.sub }),
-      }] })],
-    });
+}
+const auth = betterAuth({ baseURL: url, secret, telemetry: { enabled: false }, plugins: [genericOAuth({ config: [provider] })] })
+
     app.all('/api/auth/*rest', toNodeHandler(auth));
     app.get('/login', async (_, response) => {
       const begun = await auth.api.signInSocial({ body: { provider: 'dcann', callbackURL: '/' }, returnHeaders: true });
       response.append('Set-Cookie', begun.headers.getSetCookie()).redirect(begun.response.url);
     });
     app.get('/', async (request, response) => {
-      const user = (await auth.api.getSession({ headers: fromNodeHeaders(request.headers) }))?.user;
-      response.send(`${user?.name} ${user?.email}`);
+const session = await auth.api.getSession({ headers: fromNodeHeaders(request.headers) })
+response.send(`${session?.user?.name} ${session?.user?.email}`)
     });
   },
 
@@ -68,5 +75,6 @@ const libraries = {
   },
 };
 
-await libraries[process.argv[2]]();
+const setUp = libraries[process.argv[2]]
+await setUp()
 app.listen(Number(new URL(url).port), '127.0.0.1');

@@ -1,4 +1,4 @@
-// @dcann/client/resolver with npm's did-resolver and did-jwt.
+// Tests @dcann/client/resolver with npm's did-resolver and did-jwt.
 //
 //   RESOLVER=URL node did-resolver.mjs REGISTRY
 import assert from 'node:assert/strict'
@@ -15,13 +15,34 @@ const registry = new Registry(process.argv[2])
 const { country } = await registry.info()
 const resolver = new Resolver(getResolver({ url: process.env.RESOLVER }))
 
-// An attestor declares one of its two keys stolen.
-const [rotation, stolen, kept] = await Promise.all([generateKey(), generateKey(), generateKey()])
+/** Resolves a DID at a server that always gives this response. */
+async function resolveAtStub(did, { status, headers, body }) {
+const server = createServer((_, response) => {
+response.writeHead(status, { 'content-type': 'application/did-resolution', connection: 'close', ...headers })
+response.end(JSON.stringify(body))
+})
+server.listen(0, '127.0.0.1')
+await once(server, 'listening')
+
+try {
+const driver = getResolver({ url: `http://127.0.0.1:${server.address().port}` })
+return await driver.dcann(did)
+} finally { server.close() }
+}
+
+// An attestor registers two keys.
+const rotation = await generateKey()
+const stolen = await generateKey()
+const kept = await generateKey()
 const keys = [{ id: 'sign-1', key: stolen.multikey, use: ['sign'] }, { id: 'sign-2', key: kept.multikey, use: ['sign'] }]
 const record = { kind: 'organisation', name: 'Robbed', jurisdiction: 'fr', roles: ['attestor'], rotation: [rotation.multikey], keys }
 const made = await create(rotation, country, record)
 await registry.submit(made)
-await registry.submit(await update(rotation, made, { ...record, keys: [{ ...keys[0], retired: registry.now() - 60 }, keys[1]] }))
+
+// It declares the first one stolen.
+const retiredKey = { ...keys[0], retired: registry.now() - 60 }
+const retirement = await update(rotation, made, { ...record, keys: [retiredKey, keys[1]] })
+await registry.submit(retirement)
 await registry.published(made.id)
 
 // did-jwt, with its defaults, takes only the other key.
@@ -34,36 +55,30 @@ const first = await resolver.resolve(`${made.id}?service=none&versionId=${made.h
 assert.equal(first.didDocumentMetadata.versionId, made.head)
 
 // Errors have did-resolver's names.
-const absent = (await create(rotation, country, { ...record, name: 'Never sent' })).id
-assert.equal((await resolver.resolve(absent)).didResolutionMetadata.error, 'notFound')
-assert.equal((await resolver.resolve('did:dcann:nonsense')).didResolutionMetadata.error, 'invalidDid')
+const unsent = await create(rotation, country, { ...record, name: 'Never sent' })
+const absent = await resolver.resolve(unsent.id)
+assert.equal(absent.didResolutionMetadata.error, 'notFound')
+const malformed = await resolver.resolve('did:dcann:nonsense')
+assert.equal(malformed.didResolutionMetadata.error, 'invalidDid')
 
-// An outage is no result that a cache could keep.
-const failing = createServer((_, response) => {
-  const error = { type: 'https://www.w3.org/ns/did#INTERNAL_ERROR', title: 'no leader' }
-  response.writeHead(503, { 'content-type': 'application/did-resolution', connection: 'close' })
-  response.end(JSON.stringify({ didDocument: null, didResolutionMetadata: { error }, didDocumentMetadata: {} }))
-}).listen(0, '127.0.0.1')
-await once(failing, 'listening')
-await assert.rejects(getResolver({ url: `http://127.0.0.1:${failing.address().port}` }).dcann(made.id), /no leader/)
-failing.close()
+// An outage rejects the promise, so that did-resolver cannot cache it.
+const error = { type: 'https://www.w3.org/ns/did#INTERNAL_ERROR', title: 'no leader' }
+const outage = { status: 503, body: { didDocument: null, didResolutionMetadata: { error }, didDocumentMetadata: {} } }
+await assert.rejects(resolveAtStub(made.id, outage), /no leader/)
 
-// Nor is the last answer that a resolver gives during an outage.
+// So does the stale result that a resolver serves during an outage.
 const last = await resolver.resolve(made.id)
 assert.ok(last.didDocumentMetadata.proved.asOf)
 last.didDocumentMetadata.proved.stale = true
-const cutOff = createServer((_, response) => {
-  response.writeHead(200, { 'content-type': 'application/did-resolution', 'dcann-stale': 'true', connection: 'close' })
-  response.end(JSON.stringify(last))
-}).listen(0, '127.0.0.1')
-await once(cutOff, 'listening')
-await assert.rejects(getResolver({ url: `http://127.0.0.1:${cutOff.address().port}` }).dcann(made.id), /cannot reach the registry/)
-cutOff.close()
+const stale = { status: 200, headers: { 'dcann-stale': 'true' }, body: last }
+await assert.rejects(resolveAtStub(made.id, stale), /cannot reach the registry/)
 
 // The entry loads the HTTP client and what that needs, and nothing else.
 const loaded = new Set([import.meta.resolve('@dcann/client/resolver')])
 for (const file of loaded) {
-  for (const [, path] of readFileSync(new URL(file), 'utf8').matchAll(/from '(\.[^']+)'/g)) loaded.add(new URL(path, file).href)
+const source = readFileSync(new URL(file), 'utf8')
+for (const [, path] of source.matchAll(/from '(\.[^']+)'/g)) loaded.add(new URL(path, file).href)
 }
-assert.deepEqual([...loaded].map((file) => file.split('/').at(-1)).sort(),
+const names = [...loaded].map((file) => file.split('/').at(-1)).sort()
+assert.deepEqual(names,
   ['bytes.js', 'history.js', 'jws.js', 'keys.js', 'registry.js', 'resolver.js', 'strands.js'])

@@ -18,7 +18,9 @@ const draft = {
 /** Makes a passport whose keys have these ids. An id begins with its key's use. */
 async function newPassport(ids, alg = 'ES256') {
   const rotation = await generateKey()
-  const keys = Object.fromEntries(await Promise.all(ids.map(async (id) => [id, await generateKey(alg)])))
+const keys = {}
+for (const id of ids) keys[id] = await generateKey(alg)
+
   const listed = ids.map((id) => ({ id, key: keys[id].multikey, use: [id.split('-')[0]] }))
   const made = await create(rotation, country, { kind: 'passport', rotation: [rotation.multikey], keys: listed, strands: [] })
   await registry.submit(made)
@@ -28,11 +30,20 @@ async function newPassport(ids, alg = 'ES256') {
   return {
     id,
     signer,
-    grant: async (keyId) => (await signGrant(signer(keyId), draft)).text,
-    token: (changes, typ = 'dcann-grant+jwt') =>
-      signToken(keys['grant-1'], { kid: `${id}#grant-1`, typ }, { v: 1, iss: id, ...draft, ...changes }),
-    setKeys: async (change) => registry.submit(await update(rotation, made, { ...made.record, keys: change(listed) }, [], { iat: now })),
-    deactivate: async () => registry.submit(await deactivate(rotation, made)),
+/** A well-formed grant, signed with this key. */
+async grant(keyId) {
+const { text } = await signGrant(signer(keyId), draft)
+return text
+},
+/** A grant with changed claims, which the client might refuse to sign. */
+token(changes, typ = 'dcann-grant+jwt') {
+return signToken(keys['grant-1'], { kid: `${id}#grant-1`, typ }, { v: 1, iss: id, ...draft, ...changes })
+},
+async setKeys(change) {
+const record = { ...made.record, keys: change(listed) }
+await registry.submit(await update(rotation, made, record, [], { iat: now }))
+},
+async deactivate() { await registry.submit(await deactivate(rotation, made)) },
   }
 }
 
@@ -48,9 +59,10 @@ const closed = await newPassport(['grant-1'])
 await closed.deactivate()
 
 const owner = await generateKey()
+const vaultKey = await generateKey()
 const pending = await create(owner, country, {
   kind: 'organisation', name: 'Pending Vault', jurisdiction: 'fr', roles: ['provider'], rotation: [owner.multikey],
-  keys: [{ id: 'sign-1', key: (await generateKey()).multikey, use: ['sign'] }],
+keys: [{ id: 'sign-1', key: vaultKey.multikey, use: ['sign'] }],
   endpoints: [{ protocol: 'urn:ietf:rfc:9110', url: 'https://pending.example/' }],
 })
 await registry.submit(pending)
@@ -64,6 +76,7 @@ const signIn = await signSignIn(alice.signer('grant-1'), { company, nonce: 'nonc
 const kid = `${alice.id}#grant-1`
 const forged = await signToken(await generateKey('ES256'), { kid, typ: 'dcann-grant+jwt' }, { v: 1, iss: alice.id, ...draft })
 
+// Each case has a name, the passport that the verifier expects, and the token.
 const good = [
   ['a grant', alice, await alice.grant('grant-1')],
   ['a grant with Ed25519', older, await older.grant('grant-1')],
@@ -89,5 +102,6 @@ const bad = [
   ['a grant of a deactivated passport', closed, await closed.grant('grant-1')],
 ]
 
-const describe = (isGood) => ([name, passport, text]) => ({ name, text, passport: passport.id, good: isGood })
-console.log(JSON.stringify([...good.map(describe(true)), ...bad.map(describe(false))]))
+const describe = ([name, passport, text], isGood) => ({ name, text, passport: passport.id, good: isGood })
+const cases = [...good.map((row) => describe(row, true)), ...bad.map((row) => describe(row, false))]
+console.log(JSON.stringify(cases))

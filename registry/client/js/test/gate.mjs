@@ -1,132 +1,217 @@
-// A holder and a company at a real gate. client_gate_e2e_test.go sets the scene, and passes it as JSON.
+// Tests the client as a holder and as a company at a real gate. The tests run in order, and share one place.
+//
+// internal/e2e/javascript/gate_test.go starts the servers. It passes, as JSON, the records of the vault and the shop,
+// the keys, a link with the shop's request, and the URL of a faulty server. The place has one file, a.txt.
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
+import { test } from 'node:test'
 import { sha256Of } from '../digest.js'
 import * as client from '../index.js'
 
 const { Chains, Files, Gate, GateSession, GrantRequest, readReceipt, signGrant, successorOf, verifyReceipt } = client
 const scene = JSON.parse(process.argv[2])
 const [auth, grantKey, shopKey] = await Promise.all(
-  scene.signers.map(async (s) => ({ ...s, key: await client.importKey(s.key) })),
+scene.signers.map(async (signer) => ({ ...signer, key: await client.importKey(signer.key) })),
 )
-const refused = (reason, promise) => assert.rejects(promise, { name: 'Refusal', reason })
 
-// Her clock is an hour slow.
+// The holder's clock is an hour slow.
 const gate = await Gate.discover(scene.vault, { now: () => Date.now() / 1000 - 3600 })
 const holder = new GateSession(gate, auth)
-await refused('wrong-gate', Gate.discover({ ...scene.vault, id: scene.shop.id }))
-
-// Her clock is set while the client runs.
-let offset = 0
-const stepped = await Gate.discover(scene.vault, { now: () => Date.now() / 1000 + offset })
-for (offset of [90, -90, 420, -420, 7200, -7200, 0]) await stepped.token(auth, 'holder')
-
 const place = await holder.place('purchases')
 assert.equal(place.state, 'ready')
 const files = new Files(holder, place.path)
-const odd = '2026/ä ?#&+%.txt'
-await files.put(odd, new Blob(['odd'], { type: 'text/csv' }), { isNew: true })
-await refused('precondition', files.put(odd, new Blob([]), { isNew: true }))
-for (const name of ['../x', 'a//b', 'a\\b', '%2e', 'a\u202eb', '. ;x']) await refused('file-name', files.get(name))
-assert.deepEqual(
-  (await files.list()).files.map((f) => [f.name, f.size]),
-  [
-    ['a.txt', 5],
-    [odd, 3],
-  ],
-)
-await files.delete(odd)
-await refused('not-found', files.get(odd))
-await holder.undelete((await holder.deleted())[0].id)
-const { content, etag } = await files.get(odd, { most: 2 })
-assert.deepEqual([await content.text(), content.type, etag], ['od', 'text/csv', await files.etag(odd)])
-
-// Names, times and digests.
-const [typed, mac, modified] = ['caf\u00e9%20.txt', 'cafe\u0301%20.txt', '2020-02-02T02:02:02Z']
-await files.put(mac, new Blob(['first']))
-await files.put(typed, new Blob(['second']), { modified: new Date(modified) })
-assert.deepEqual(
-  (await files.list()).files.filter((f) => f.name.startsWith('caf')).map((f) => ({ ...f, stored: f.stored > modified })),
-  [{ name: mac, size: 6, modified, stored: true, sha256: createHash('sha256').update('second').digest('hex') }],
-)
-await files.put(typed, new Blob(['twin']), { exact: true })
-assert.equal(await (await files.get(mac)).content.text(), 'second')
-await files.delete(mac)
-assert.equal((await holder.deleted()).at(-1).name, mac)
-const changing = async (url, init) => {
-  if (init.method === 'PUT') return fetch(url, { ...init, body: 'other' })
-  const answer = await fetch(url, init)
-  return url.endsWith('a.txt') ? new Response('hallo', answer) : answer
-}
-const far = new Files(new GateSession(await Gate.discover(scene.vault, { fetch: changing }), auth), place.path)
-await refused('damaged', far.put('b.txt', new Blob(['sent'])))
-for (const options of [{}, { most: 100 }]) await assert.rejects(far.get('a.txt', options), { reason: 'damaged', file: 'a.txt' })
-for (let size = 60; size < 270; size++) {
-  const bytes = Uint8Array.from({ length: size }, (_, i) => i * size)
-  assert.deepEqual(Buffer.from(await sha256Of(new Blob([bytes]), 64)), createHash('sha256').update(bytes).digest())
-}
 
 const request = GrantRequest.fromLink(scene.link)
 await request.check(scene.shop)
-const grant = await signGrant(
-  grantKey,
-  request.approve({ provider: gate.provider, paths: [place.path], epoch: 1, now: gate.now() }),
-)
-await holder.deposit(grant)
-const under = (g) => new Files(new GateSession(gate, shopKey, `grant:${g.name}`), place.path)
-assert.equal(await (await under(grant).get('a.txt')).content.text(), 'hello')
-for (let i = 0; i < 55; i++) await under(grant).append(new Blob(['x'])) // more than the first page of receipts
 
-const next = await signGrant(grantKey, successorOf(grant, gate.now()))
-await holder.deposit(next)
-await holder.revoke(grant.name, next)
-await refused('replaced', under(grant).list())
-await under(next).list()
-const ended = await holder.revoke(next.name)
-await refused('revoked', under(next).list())
-assert.equal((await holder.holder()).grants.find((held) => held.name === next.name).receipt, ended.text)
+const refused = (reason, promise) => assert.rejects(promise, { name: 'Refusal', reason })
 
-// An earlier gate ignores before and limit.
-const earlier = await Gate.discover(scene.vault, { fetch: (url, init) => fetch(url.replace(/before=.*/, ''), init) })
-for (const session of [holder, new GateSession(earlier, auth), new GateSession(gate, shopKey, 'grantee')]) {
-  const [chains, events] = [new Chains(), []]
-  for await (const page of session.receipts())
-    for (const line of page) {
-      const receipt = await readReceipt(line.receipt)
-      await verifyReceipt(receipt, gate.provider, scene.vault.keyring)
-      assert.equal(chains.add(receipt), undefined)
-      events.push(receipt.content.event)
-    }
-  assert.deepEqual(chains.finish(), [])
-  assert.equal(events.join(' '), `revoked read replaced granted ${'appended '.repeat(55)}read granted`)
+/** The draft of a grant for the shop's request. */
+function approve(choice) {
+return request.approve({ provider: gate.provider, paths: [place.path], epoch: 1, now: gate.now(), ...choice })
 }
 
-// Shapes, with a later month than was asked for.
-const choice = { provider: gate.provider, paths: [place.path], epoch: 1, now: gate.now() }
+/** The files as the shop sees them under a grant. */
+function shopFiles(grant) {
+const session = new GateSession(gate, shopKey, `grant:${grant.name}`)
+return new Files(session, place.path)
+}
+
+/** A session of the holder whose requests go through another fetch. */
+async function holderThrough(fetch) {
+const wrapped = await Gate.discover(scene.vault, { fetch })
+return new GateSession(wrapped, auth)
+}
+
+/** Simulates an older gate, whose metadata lists no features. */
+async function fetchWithoutFeatures(url, init) {
+const response = await fetch(url, init)
+const body = await response.json()
+return Response.json({ ...body, dcann_features: undefined })
+}
+
+async function readText(files, name) {
+const { content } = await files.get(name)
+return content.text()
+}
+
+await test("another provider's gate is refused", async () => {
+await refused('wrong-gate', Gate.discover({ ...scene.vault, id: scene.shop.id }))
+})
+
+await test('tokens are issued although the clock jumps while the client runs', async () => {
+let offset = 0
+const skewed = await Gate.discover(scene.vault, { now: () => Date.now() / 1000 + offset })
+for (const seconds of [90, -90, 420, -420, 7200, -7200, 0]) {
+offset = seconds
+await skewed.token(auth, 'holder')
+}
+})
+
+await test('unsafe file names are refused', async () => {
+for (const name of ['../x', 'a//b', 'a\\b', '%2e', 'a\u202eb', '. ;x']) await refused('file-name', files.get(name))
+})
+
+await test('a file with URL syntax in its name is stored, listed, deleted and restored', async () => {
+const name = '2026/ä ?#&+%.txt'
+await files.put(name, new Blob(['odd'], { type: 'text/csv' }), { isNew: true })
+await refused('precondition', files.put(name, new Blob([]), { isNew: true }))
+
+const listing = await files.list()
+const sizes = listing.files.map((file) => [file.name, file.size])
+assert.deepEqual(sizes, [['a.txt', 5], [name, 3]])
+
+await files.delete(name)
+await refused('not-found', files.get(name))
+
+const [deleted] = await holder.deleted()
+await holder.undelete(deleted.id)
+const { content, etag } = await files.get(name, { most: 2 })
+assert.equal(await content.text(), 'od')
+assert.equal(content.type, 'text/csv')
+assert.equal(etag, await files.etag(name))
+})
+
+await test('put replaces another Unicode normalisation of the name, unless exact is set', async () => {
+const composed = 'caf\u00e9%20.txt'
+const decomposed = 'cafe\u0301%20.txt'
+const modified = '2020-02-02T02:02:02Z'
+await files.put(decomposed, new Blob(['first']))
+await files.put(composed, new Blob(['second']), { modified: new Date(modified) })
+
+const listing = await files.list()
+const found = listing.files.filter((file) => file.name.startsWith('caf'))
+const { stored } = found[0]
+const sha256 = createHash('sha256').update('second').digest('hex')
+assert.deepEqual(found, [{ name: decomposed, size: 6, modified, stored, sha256 }])
+assert.ok(stored > modified, `stored is ${stored}, want a time after ${modified}`)
+
+await files.put(composed, new Blob(['twin']), { exact: true })
+assert.equal(await readText(files, decomposed), 'second')
+
+await files.delete(decomposed)
+const deleted = await holder.deleted()
+assert.equal(deleted.at(-1).name, decomposed)
+})
+
+await test('content that is altered in transit is refused', async () => {
+const session = await holderThrough(async (url, init) => {
+if (init.method === 'PUT') return fetch(url, { ...init, body: 'other' })
+const response = await fetch(url, init)
+return url.endsWith('a.txt') ? new Response('hallo', response) : response
+})
+const altered = new Files(session, place.path)
+
+await refused('damaged', altered.put('b.txt', new Blob(['sent'])))
+for (const options of [{}, { most: 100 }]) await assert.rejects(altered.get('a.txt', options), { reason: 'damaged', file: 'a.txt' })
+})
+
+await test('SHA-256 in parts agrees with Node.js for every length of padding', async () => {
+for (let size = 60; size < 270; size++) {
+const bytes = Uint8Array.from({ length: size }, (_, i) => i * size)
+const digest = await sha256Of(new Blob([bytes]), 64)
+assert.deepEqual(Buffer.from(digest), createHash('sha256').update(bytes).digest())
+}
+})
+
+const appends = 55 // more than the first page of receipts
+
+await test('a grant gives access until it is replaced, and its successor until it is revoked', async () => {
+const grant = await signGrant(grantKey, approve())
+await holder.deposit(grant)
+assert.equal(await readText(shopFiles(grant), 'a.txt'), 'hello')
+for (let i = 0; i < appends; i++) await shopFiles(grant).append(new Blob(['x']))
+
+const successor = await signGrant(grantKey, successorOf(grant, gate.now()))
+await holder.deposit(successor)
+await holder.revoke(grant.name, successor)
+await refused('replaced', shopFiles(grant).list())
+await shopFiles(successor).list()
+
+const receipt = await holder.revoke(successor.name)
+await refused('revoked', shopFiles(successor).list())
+const { grants } = await holder.holder()
+assert.equal(grants.find(({ name }) => name === successor.name).receipt, receipt.text)
+})
+
+await test('holder and shop get all receipts of those two grants, newest first', async () => {
+// An older gate ignores the parameters before and limit.
+const atOlderGate = await holderThrough((url, init) => fetch(url.replace(/before=.*/, ''), init))
+const shop = new GateSession(gate, shopKey, 'grantee')
+
+for (const session of [holder, atOlderGate, shop]) {
+const chains = new Chains()
+const events = []
+for await (const page of session.receipts()) for (const line of page) {
+const receipt = await readReceipt(line.receipt)
+await verifyReceipt(receipt, gate.provider, scene.vault.keyring)
+assert.equal(chains.add(receipt), undefined)
+events.push(receipt.content.event)
+}
+
+assert.deepEqual(chains.finish(), [])
+assert.equal(events.join(' '), `revoked read replaced granted ${'appended '.repeat(appends)}read granted`)
+}
+})
+
+await test('a grant with shapes shows only the months that the holder has chosen', async () => {
 Object.assign(request.permission, { shapes: ['purchase'], since: '2026-01' })
-assert.equal(request.approve({ ...choice, since: '2025-01' }).since, '2026-01')
-const shaped = await signGrant(grantKey, request.approve({ ...choice, since: '2026-03' }))
-const featureless = async (url, init) => Response.json({ ...(await (await fetch(url, init)).json()), dcann_features: undefined })
-await refused('no-shapes', new GateSession(await Gate.discover(scene.vault, { fetch: featureless }), auth).deposit(shaped))
-await holder.deposit(shaped)
+assert.equal(approve({ since: '2025-01' }).since, '2026-01')
+
+const grant = await signGrant(grantKey, approve({ since: '2026-03' }))
+const atOlderGate = await holderThrough(fetchWithoutFeatures)
+await refused('no-shapes', atOlderGate.deposit(grant))
+await holder.deposit(grant)
+
 for (const month of ['02', '04']) await files.put(`purchase/2026-${month}.a.ndjson`, new Blob(['{}']))
-const added = await under(shaped).append(new Blob(['{}']), { shape: 'purchase', month: '2026-03' })
-const listed = async (prefix) => (await under(shaped).list(prefix)).files.map((f) => f.name)
-assert.deepEqual(await listed(), [added.name, 'purchase/2026-04.a.ndjson'])
-assert.deepEqual(await listed('purchase/2026-03.'), [added.name])
+const added = await shopFiles(grant).append(new Blob(['{}']), { shape: 'purchase', month: '2026-03' })
 
-// The action subscribe.
-const withActions = (...actions) =>
-  signGrant(grantKey, { ...request.approve(choice), shapes: undefined, since: undefined, actions })
-await assert.rejects(withActions('append', 'subscribe'), /expected read too/)
-const subscribed = await withActions('read', 'append', 'subscribe')
-await refused('no-subscribe', new GateSession(await Gate.discover(scene.vault, { fetch: featureless }), auth).deposit(subscribed))
-await holder.deposit(subscribed)
+async function listNames(prefix) {
+const listing = await shopFiles(grant).list(prefix)
+return listing.files.map((file) => file.name)
+}
+assert.deepEqual(await listNames(), [added.name, 'purchase/2026-04.a.ndjson'])
+assert.deepEqual(await listNames('purchase/2026-03.'), [added.name])
+})
 
-// Gates that are silent, or send their client elsewhere.
-const at = (path) => ({ ...scene.vault, record: { endpoints: [{ url: `${scene.faulty}/${path}/` }] } })
-await refused('unreachable', Gate.discover(at('silent'), { patience: 50 }))
-await refused('unreachable', Gate.discover(at('redirect')))
+await test('the action subscribe needs the action read, and a gate with that feature', async () => {
+const draft = { ...approve(), shapes: undefined, since: undefined }
+await assert.rejects(signGrant(grantKey, { ...draft, actions: ['append', 'subscribe'] }), /expected read too/)
 
+const grant = await signGrant(grantKey, { ...draft, actions: ['read', 'append', 'subscribe'] })
+const atOlderGate = await holderThrough(fetchWithoutFeatures)
+await refused('no-subscribe', atOlderGate.deposit(grant))
+await holder.deposit(grant)
+})
+
+await test('a gate that is silent or redirects is unreachable', async () => {
+const vaultAt = (path) => ({ ...scene.vault, record: { endpoints: [{ url: `${scene.faulty}/${path}/` }] } })
+await refused('unreachable', Gate.discover(vaultAt('silent'), { patience: 50 }))
+await refused('unreachable', Gate.discover(vaultAt('redirect')))
+})
+
+await test('a deleted place is no longer listed', async () => {
 await holder.deletePlace(place)
-assert.deepEqual((await holder.holder()).places, [])
+const { places } = await holder.holder()
+assert.deepEqual(places, [])
+})

@@ -1,27 +1,48 @@
-// Requests, grants and receipts against the vectors of FORMAT.md, and with each member spoilt. It needs no server.
+// Tests requests, grants and receipts with the examples in FORMAT.md, and with invalid variants. It needs no server.
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
+import { test } from 'node:test'
 import { concat, toBytes, toNumber } from '../bytes.js'
 import * as client from '../index.js'
 import { signText } from '../jws.js'
 
 const { Chains, generateKey, GrantRequest, importKey, owed, readGrant, readReceipt, signGrant, verifyGrant, verifyReceipt } =
   client
+
+// FORMAT.md labels each example, as in "The grant's header:", and indents its text.
 const format = readFileSync(new URL('../../../FORMAT.md', import.meta.url), 'utf8')
-const told = Object.fromEntries([...format.matchAll(/^The ([a-z' ]+):\n\n {4}(.+)$/gm)].map((m) => m.slice(1)))
+const told = {}
+for (const [, label, text] of format.matchAll(/^The ([a-z' ]+):\n\n {4}(.+)$/gm)) told[label] = text
+
 const base64 = (text) => Buffer.from(text).toString('base64url')
-const vector = (name, header = name) =>
-  `${base64(told[`${header}'s header`])}.${base64(told[`${name}'s payload`])}.${told[`${name}'s signature`]}`
-const pkcs8 = (byte) => Buffer.from('302e020100300506032b657004220420' + byte.repeat(32), 'hex').toString('base64')
-const [alice, shop, vault] = await Promise.all(
-  ['06', '09', '0a'].map((byte) => importKey(`-----BEGIN PRIVATE KEY-----${pkcs8(byte)}-----END PRIVATE KEY-----`)),
-)
+
+/** Assembles the JWS of an example. */
+function vector(name, headerName = name) {
+const header = told[`${headerName}'s header`]
+const payload = told[`${name}'s payload`]
+const signature = told[`${name}'s signature`]
+return `${base64(header)}.${base64(payload)}.${signature}`
+}
+
+/** The Ed25519 key of an example. Its seed repeats one byte. */
+function exampleKey(hexByte) {
+const pkcs8 = Buffer.from('302e020100300506032b657004220420' + hexByte.repeat(32), 'hex').toString('base64')
+return importKey(`-----BEGIN PRIVATE KEY-----${pkcs8}-----END PRIVATE KEY-----`)
+}
+
 const refused = (reason, action, what) => assert.rejects(async () => action(), { name: 'Refusal', reason }, what)
 
-const now = 1795000000
-const [claims, given] = ['request', 'grant'].map((name) => JSON.parse(told[`${name}'s payload`]))
-const [detail] = claims.authorization_details
+const alice = await exampleKey('06')
+const shop = await exampleKey('09')
+const vault = await exampleKey('0a')
 const es = await generateKey('ES256')
+
+const now = 1795000000
+const day = 86400
+const claims = JSON.parse(told["request's payload"])
+const given = JSON.parse(told["grant's payload"])
+const grantName = told["grant's name"]
+const [detail] = claims.authorization_details
 const company = {
   id: claims.iss,
   organisation: { status: 'active', epoch: 4 },
@@ -39,135 +60,176 @@ const company = {
   },
 }
 
-// The vectors.
-const request = GrantRequest.fromLink(
-  `\ufeff "<https://wallet.example/#request=${vector('request').replace(/.{70}/g, '$&\r\n ')}>".`,
-)
+await test('approving the example request gives the example grant', async () => {
+// The link is wrapped and quoted, as in an email.
+const wrapped = vector('request').replace(/.{70}/g, '$&\r\n ')
+const request = GrantRequest.fromLink(`\ufeff "<https://wallet.example/#request=${wrapped}>".`)
+
 await request.check(company, now)
 const draft = request.approve({ provider: given.aud, paths: given.paths, epoch: 4, days: 1000, now })
 const grant = await signGrant({ id: given.iss, keyId: 'grant-1', key: alice }, { ...draft, jti: given.jti })
+
 assert.equal(grant.text, vector('grant'))
-assert.equal(grant.name, told["grant's name"])
+assert.equal(grant.name, grantName)
 assert.equal(request.approved(grant), told.answer)
 assert.equal(request.denied(), 'https://shop.example/back?state=state-1&error=access_denied')
+
 const listed = { id: 'grant-1', key: alice.multikey, use: ['grant'] }
-assert.equal(await verifyGrant(grant, [{ ...listed, key: shop.multikey }, listed]), listed)
-await refused('bad-signature', () =>
-  verifyGrant(grant, [
-    { ...listed, use: ['auth'] },
-    { ...listed, key: shop.multikey },
-  ]),
-)
+const otherKey = { ...listed, key: shop.multikey }
+const otherUse = { ...listed, use: ['auth'] }
+assert.equal(await verifyGrant(grant, [otherKey, listed]), listed)
+await refused('bad-signature', () => verifyGrant(grant, [otherUse, otherKey]))
+})
 
-// Requests.
-async function check({ key = shop, header, more, text = (json) => json, signature = (s) => s, party, ...changed }) {
-  const payload = JSON.stringify({ ...claims, authorization_details: [{ ...detail, ...more }], ...changed })
-  const input = `${base64(JSON.stringify({ alg: key.alg, kid: 'sign-1', ...header }))}.${base64(text(payload))}`
-  await new GrantRequest(`${input}.${base64(signature(await key.sign(Buffer.from(input))))}`).check({ ...company, ...party }, now)
+const unchanged = (value) => value
+
+/**
+ * Signs a variant of the example request, and checks it. header, permission and party override members of the header,
+ * the permission and the company. All other unknown members override claims.
+ */
+async function checkVariant(variant) {
+const { key = shop, header, permission, party, editJSON = unchanged, editSignature = unchanged, ...rest } = variant
+const headerJSON = JSON.stringify({ alg: key.alg, kid: 'sign-1', ...header })
+const payloadJSON = JSON.stringify({ ...claims, authorization_details: [{ ...detail, ...permission }], ...rest })
+const input = `${base64(headerJSON)}.${base64(editJSON(payloadJSON))}`
+const signature = editSignature(await key.sign(Buffer.from(input)))
+
+const request = new GrantRequest(`${input}.${base64(signature)}`)
+await request.check({ ...company, ...party }, now)
 }
-const order = 0xffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551n
-const highS = (s) => concat(s.subarray(0, 32), toBytes(order - toNumber(s.subarray(32)), 32))
-for (const good of [
-  { header: { alg: 'EdDSA', typ: 'JWT', x5t: 'a' }, aud: [claims.aud], exp: now + 0.5, other: 1 },
-  { key: es, header: { kid: 'es' }, signature: highS },
-  { redirect_uri: 'https://a.Shop.example:8443/b?c=d', text: (json) => json.replaceAll('":', '" : ') },
-  { redirect_uri: 'http://localhost:81/b', party: { record: { ...company.record, domain: 'localhost:81' } } },
-  { more: { frequency: '1/P8D' }, iat: now - 600, exp: now - 59 },
-])
-  await check(good)
-const terms = (uri) => ({ more: { terms: { uri, s256: 'a'.repeat(43) } } })
-const bad = {
-  'bad-signature': [{ key: alice }, { header: { alg: 'ES256' } }, { signature: (s) => s.subarray(1) }],
-  'key-gone': [{ key: vault, header: { kid: 'old' } }, { header: { kid: 'other' } }],
-  expired: [{ exp: now - 60 }],
-  'not-yet-valid': [{ nbf: now + 61 }, { iat: now + 61 }],
-  'grantee-inactive': [
-    { party: { organisation: { status: 'pending' } } },
-    { party: { record: undefined } },
-    { party: { id: given.aud } },
-  ],
-  'use-not-accredited': [
-    ...[{ life: 'P91D' }, { frequency: '1/P7D' }, { frequency: '48/P360D' }, { frequency: undefined }, { retention: undefined }],
-    ...[{ class: [...detail.class, 'https://w3id.org/dpv/pd#Health'] }, { purpose: 'https://w3id.org/dpv#Marketing' }],
-  ].map((more) => ({ more })),
-  'foreign-redirect': ['https://evilshop.example/', 'https://shop.example.evil.example/', 'http://localhost:81/'].map((uri) => ({
-    redirect_uri: uri,
-  })),
-  'too-large': [{ other: 'x'.repeat(8192) }],
-  invalid: [
-    ...['javascript:alert(1)', 'https://shop.example@evil.example/', 'https://evil.example\\.shop.example/'].map(terms),
-    ...['http://shop.example/', 'https://shop.example/#a', 'https:shop.example', 'https://shop.example/"'].map((uri) => ({
-      redirect_uri: uri,
-    })),
-    ...[{ alg: 'none' }, { crit: [] }, { typ: 'dcann-grant+jwt' }, { kid: `${given.aud}#sign-1` }].map((header) => ({ header })),
-    ...[{ aud: [claims.aud, 'x'] }, { client_id: given.aud }, { exp: now * 1000 }, { exp: now + 31 * 86400 }, { state: 'é' }],
-    ...[{ retension: 'P1D' }, { life: 'P398D' }, { onward: null }, { consideration: { kind: 'discount', percent: 101 } }].map(
-      (more) => ({ more }),
-    ),
-    ...Object.keys(detail).map((member) => ({ more: { [member]: '<img src=x>' } })),
-    ...Object.keys(claims).map((member) => ({ [member]: { toString: 1 } })),
-    { text: (json) => json.replace('{', '{"redirect_uri":"https://evil.example/",') },
-  ],
+
+/** The other valid form of an ES256 signature. */
+function toHighS(signature) {
+const curveOrder = 0xffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551n
+const r = signature.subarray(0, 32)
+const s = toNumber(signature.subarray(32))
+return concat(r, toBytes(curveOrder - s, 32))
 }
-for (const [reason, cases] of Object.entries(bad)) for (const c of cases) await refused(reason, () => check(c), JSON.stringify(c))
-await refused('cut-off', () => GrantRequest.fromLink(`https://wallet.example/#request=${vector('request').slice(0, -1)}`))
+
+await test('requests are accepted as other libraries write them', async () => {
+const variants = [
+{ header: { alg: 'EdDSA', typ: 'JWT', x5t: 'a' }, aud: [claims.aud], exp: now + 0.5, other: 1 },
+{ key: es, header: { kid: 'es' }, editSignature: toHighS },
+{ redirect_uri: 'https://a.Shop.example:8443/b?c=d', editJSON: (json) => json.replaceAll('":', '" : ') },
+{ redirect_uri: 'http://localhost:81/b', party: { record: { ...company.record, domain: 'localhost:81' } } },
+{ permission: { frequency: '1/P8D' }, iat: now - 600, exp: now - 59 },
+]
+for (const variant of variants) await checkVariant(variant)
+})
+
+const withTermsAt = (uri) => ({ permission: { terms: { uri, s256: 'a'.repeat(43) } } })
+
+const badVariantsByReason = {
+'bad-signature': [{ key: alice }, { header: { alg: 'ES256' } }, { editSignature: (bytes) => bytes.subarray(1) }],
+'key-gone': [{ key: vault, header: { kid: 'old' } }, { header: { kid: 'other' } }],
+expired: [{ exp: now - 60 }],
+'not-yet-valid': [{ nbf: now + 61 }, { iat: now + 61 }],
+'grantee-inactive': [{ party: { organisation: { status: 'pending' } } }, { party: { record: undefined } }, { party: { id: given.aud } }],
+'use-not-accredited': [{permission:{ life: 'P91D' }}, {permission:{ frequency: '1/P7D' }}, {permission:{ frequency: '48/P360D' }}, {permission:{ frequency: undefined }}, {permission:{ retention: undefined }},
+{permission:{ class: [...detail.class, 'https://w3id.org/dpv/pd#Health'] }}, {permission:{ purpose: 'https://w3id.org/dpv#Marketing' }}],
+'foreign-redirect': [{redirect_uri:'https://evilshop.example/'}, {redirect_uri:'https://shop.example.evil.example/'}, {redirect_uri:'http://localhost:81/'}],
+'too-large': [{ other: 'x'.repeat(8192) }],
+invalid: [
+withTermsAt('javascript:alert(1)'), withTermsAt('https://shop.example@evil.example/'), withTermsAt('https://evil.example\\.shop.example/'),
+{redirect_uri:'http://shop.example/'}, {redirect_uri:'https://shop.example/#a'}, {redirect_uri:'https:shop.example'}, {redirect_uri:'https://shop.example/"'},
+{header:{ alg: 'none' }}, {header:{ crit: [] }}, {header:{ typ: 'dcann-grant+jwt' }}, {header:{ kid: `${given.aud}#sign-1` }},
+{ aud: [claims.aud, 'x'] }, { client_id: given.aud }, { exp: now * 1000 }, { exp: now + 31 * day }, { state: 'é' },
+{permission:{ retension: 'P1D' }}, // misspelt
+{permission:{ life: 'P398D' }}, {permission:{ onward: null }}, {permission:{ consideration: { kind: 'discount', percent: 101 } }},
+...Object.keys(detail).map((member) => ({ permission: { [member]: '<img src=x>' } })),
+...Object.keys(claims).map((member) => ({ [member]: { toString: 1 } })),
+{ editJSON: (json) => json.replace('{', '{"redirect_uri":"https://evil.example/",') }, // a duplicate member
+],
+}
+
+await test('bad requests are refused with the right reason', async () => {
+for (const [reason, variants] of Object.entries(badVariantsByReason)) for (const variant of variants) await refused(reason, () => checkVariant(variant), JSON.stringify(variant))
+})
+
+await test('an incomplete link is refused', async () => {
+const truncated = vector('request').slice(0, -1)
+await refused('cut-off', () => GrantRequest.fromLink(`https://wallet.example/#request=${truncated}`))
 await refused('no-request', () => GrantRequest.fromLink('https://wallet.example/'))
+})
 
-// Grants.
-for (const changed of [
-  { v: 2 },
-  { exp: now + 398 * 86400 },
-  { paths: ['s/../x'] },
-  { other: 1 },
-  { grantee: { id: 'anyone' } },
-]) {
-  const { jws } = await signText(alice, 'dcann-grant+jwt', { ...given, ...changed }, `${given.iss}#grant-1`)
-  await refused('invalid', () => readGrant(jws), JSON.stringify(changed))
+await test('malformed grants are refused', async () => {
+const cases = [{ v: 2 }, { exp: now + 398 * day }, { paths: ['s/../x'] }, { other: 1 }, { grantee: { id: 'anyone' } }]
+for (const changes of cases) {
+const { jws } = await signText(alice, 'dcann-grant+jwt', { ...given, ...changes }, `${given.iss}#grant-1`)
+await refused('invalid', () => readGrant(jws), JSON.stringify(changes))
 }
+})
 
-// Receipts.
-const [first, second] = await Promise.all([vector('first receipt'), vector('second receipt', 'first receipt')].map(readReceipt))
-const signed = second.content.iat * 1000
-const verify = (span) => verifyReceipt(second, given.aud, [{ id: 'sign-1', key: vault.multikey, ...span }])
-for (const span of [{}, { until: signed - 600_000 }, { until: signed + 1, stolen: true }, { retired: signed / 1000 }])
-  await verify(span)
-for (const span of [
-  ...[{ until: signed - 600_001 }, { until: signed, stolen: true }, { stolen: true }, { from: signed + 600_001 }],
-  ...[{ retired: now }, { key: shop.multikey }, { id: 'sign-2' }],
-])
-  await refused('bad-signature', () => verify(span), JSON.stringify(span))
-await refused('bad-signature', () => verifyReceipt(second, claims.iss, [{ id: 'sign-1', key: vault.multikey }]))
+const first = await readReceipt(vector('first receipt'))
+const second = await readReceipt(vector('second receipt', 'first receipt'))
 
-/** The faults of a chain. A step is an event, or an event and how far its seq jumps. A step "lost" is not listed. */
+await test("a receipt needs its provider's key, valid at the time of signing", async () => {
+const signedAt = second.content.iat * 1000
+const tolerance = 600_000
+const key = { id: 'sign-1', key: vault.multikey }
+const verify = (span) => verifyReceipt(second, given.aud, [{ ...key, ...span }])
+
+const valid = [{}, { until: signedAt - tolerance }, { until: signedAt + 1, stolen: true }, { retired: signedAt / 1000 }]
+for (const span of valid) await verify(span)
+
+const invalid = [{ until: signedAt - tolerance - 1 }, { until: signedAt, stolen: true }, { stolen: true }, { from: signedAt + tolerance + 1 },
+{ retired: now }, { key: shop.multikey }, { id: 'sign-2' }]
+for (const span of invalid) await refused('bad-signature', () => verify(span), JSON.stringify(span))
+
+await refused('bad-signature', () => verifyReceipt(second, company.id, [key]))
+})
+
+/**
+ * Signs a chain of receipts, and returns the kinds of its faults. A step is an event, optionally with how far its seq
+ * jumps. The step "lost" is a read that is left out of the chain.
+ */
 async function faultsOf(...steps) {
-  const all = [first]
-  for (const step of steps) {
-    const [event, jump = 1] = step.split(' ')
-    const content = { ...first.content, seq: all[0].content.seq + Number(jump), prev: all[0].name, event }
-    if (event === 'read' || event === 'lost') Object.assign(content, { event: 'read', path: 's/a' })
-    const receipt = await readReceipt((await signText(vault, 'dcann-receipt+jwt', content, `${given.aud}#sign-1`)).jws)
-    all.unshift({ ...receipt, lost: event === 'lost' })
-  }
-  const chains = new Chains()
-  return [...all.flatMap((r) => (!r.lost && chains.add(r)) || []), ...chains.finish()].map((fault) => fault.kind).join()
-}
-assert.equal(await faultsOf('read', 'restored 5000', 'read', 'revoked', 'restored 5000', 'revoked'), '')
-assert.equal(await faultsOf('read', 'lost', 'read'), 'missing')
-assert.equal(await faultsOf('read', 'read 0'), 'forked')
-assert.equal(await faultsOf('revoked', 'read'), 'after-end')
-assert.equal(await faultsOf('revoked', 'restored 5000', 'read'), 'after-end')
-const headless = new Chains()
-assert.deepEqual([headless.add(second), ...headless.finish()], [undefined, { kind: 'missing', grant: grant.name }])
+const newestFirst = [first]
+let previous = first
+for (const step of steps) {
+const [event, jump = 1] = step.split(' ')
+const content = { ...first.content, seq: previous.content.seq + Number(jump), prev: previous.name, event }
+if (event === 'read' || event === 'lost') Object.assign(content, { event: 'read', path: 's/a' })
 
-// What she is owed.
-for (const [amount, per, days, want, replaces] of [
-  ['2.5', 'once', 10, 25000n],
-  ['2.5', 'once', 10, 0n, grant.name],
-  ['0.0011', 'access', 10, 33n],
-  ['3', 'P30D', 45.9, 45000n],
-  ['3', 'P30D', 500, 90000n],
-])
-  assert.equal(
-    owed({ ...given, replaces, consideration: { kind: 'money', amount, per } }, { until: now + days * 86400, accesses: 3 }),
-    want,
-  )
+const { jws } = await signText(vault, 'dcann-receipt+jwt', content, `${given.aud}#sign-1`)
+previous = await readReceipt(jws)
+if (event !== 'lost') newestFirst.unshift(previous)
+}
+
+const chains = new Chains()
+const faults = []
+for (const receipt of newestFirst) {
+const fault = chains.add(receipt)
+if (fault) faults.push(fault)
+}
+faults.push(...chains.finish())
+return faults.map((fault) => fault.kind)
+}
+
+await test('Chains allows restores, and finds gaps, forks and access after the end', async () => {
+assert.deepEqual(await faultsOf('read', 'restored 5000', 'read', 'revoked', 'restored 5000', 'revoked'), [])
+assert.deepEqual(await faultsOf('read', 'lost', 'read'), ['missing'])
+assert.deepEqual(await faultsOf('read', 'read 0'), ['forked'])
+assert.deepEqual(await faultsOf('revoked', 'read'), ['after-end'])
+assert.deepEqual(await faultsOf('revoked', 'restored 5000', 'read'), ['after-end'])
+})
+
+await test('Chains finds a missing first receipt', () => {
+const chains = new Chains()
+assert.equal(chains.add(second), undefined)
+assert.deepEqual(chains.finish(), [{ kind: 'missing', grant: grantName }])
+})
+
+await test('owed gives what the holder has earned, in ten-thousandths', () => {
+const cases = [
+{amount:'2.5', per:'once', days:10, want:25000n},
+{amount:'2.5', per:'once', days:10, replaces: grantName, want:0n},
+{amount:'0.0011', per:'access', days:10, want:33n},
+{amount:'3', per:'P30D', days:45.9, want:45000n},
+{amount:'3', per:'P30D', days:500, want:90000n}, // the grant ends after 90 days
+]
+for (const { amount, per, days, replaces, want } of cases) {
+const grant = { ...given, replaces, consideration: { kind: 'money', amount, per } }
+assert.equal(owed(grant, { until: now + days * day, accesses: 3 }), want)
+}
+})

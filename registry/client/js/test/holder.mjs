@@ -1,8 +1,10 @@
-// What a wallet needs, against what Go has made and against a real registry.
+// Tests what a wallet needs: device keys, recovery sheets, drafts and recovery. internal/e2e/javascript/holder_test.go
+// starts a registry, and writes the file with the word list, a passport's sheet, QR codes and a passkey's test vector.
 //
 //   node holder.mjs http://127.0.0.1:7400 made.json
 import { deepStrictEqual as same, ok, rejects, strictEqual as is, throws } from 'node:assert'
 import { readFileSync } from 'node:fs'
+import { test } from 'node:test'
 import * as client from '../index.js'
 import { signText } from '../jws.js'
 
@@ -11,135 +13,198 @@ const { list, sheet: saved, codes, vector } = JSON.parse(readFileSync(file, 'utf
 const registry = new client.Registry(address)
 const { country, policy } = await registry.info()
 
+const sheet = client.parseSheet(saved, list)
+const { id, words } = sheet
+const original = await registry.verified(id)
+const keyOfWords = (typed) => client.sheetKey({ id, words: typed }, original.record.rotation, list)
+const recoveryKey = await keyOfWords(words)
+
+/** Derives a device's keys. key is its rotation key, which must not be extractable. */
 async function deviceOf(secret) {
-  const { rotation, grant, auth, decoys } = await client.deriveDeviceKeys(secret)
-  const keys = await Promise.all([rotation, grant, auth].map(client.fromCryptoKeys))
-  await rejects(keys[0].export())
-  return { key: keys[0], decoys, listed: { rotation: keys[0].multikey, grant: keys[1].multikey, auth: keys[2].multikey } }
+const derived = await client.deriveDeviceKeys(secret)
+const rotation = await client.fromCryptoKeys(derived.rotation)
+const grant = await client.fromCryptoKeys(derived.grant)
+const auth = await client.fromCryptoKeys(derived.auth)
+await rejects(rotation.export())
+
+const multikeys = { rotation: rotation.multikey, grant: grant.multikey, auth: auth.multikey }
+return { key: rotation, decoys: derived.decoys, multikeys }
 }
 
-async function passkeyVector() {
-  same((await deviceOf(new Uint8Array(32).fill(7))).listed, { rotation: vector.rotation, grant: vector.grant, auth: vector.auth })
-  const handle = client.userHandle(vector.id, new Uint8Array(16).fill(0xee))
-  is(Buffer.from(handle).toString('hex'), vector.handle)
-  is(client.passportOfHandle(handle), vector.id)
-  is(client.passportOfHandle(handle.with(0, 2)), undefined)
-  is(client.passportOfHandle(handle.slice(1)), undefined)
+await test('device keys and the user handle match the vector', async () => {
+const device = await deviceOf(new Uint8Array(32).fill(7))
+same(device.multikeys, { rotation: vector.rotation, grant: vector.grant, auth: vector.auth })
+
+const handle = client.userHandle(vector.id, new Uint8Array(16).fill(0xee))
+is(Buffer.from(handle).toString('hex'), vector.handle)
+is(client.passportOfHandle(handle), vector.id)
+is(client.passportOfHandle(handle.with(0, 2)), undefined, 'a later version')
+is(client.passportOfHandle(handle.slice(1)), undefined, 'a short handle')
+})
+
+await test('QR codes match those of Go', () => {
+for (const [text, want] of Object.entries(codes)) {
+const rows = client.qrCode(text).map((row) => row.map(Number).join(''))
+same(rows, want, `the code of ${text.length} bytes`)
+}
+throws(() => client.qrCode('a'.repeat(363)), /at most 362/)
+})
+
+await test('recovery words follow BIP-39, and the sheet matches that of Go', async () => {
+const generated = await client.newRecoveryKey(list, new Uint8Array(32).fill(0x7f))
+is(generated.words.slice(-4).join(' '), 'wave sausage worth title')
+is(client.sheetText(sheet), saved)
+})
+
+await test('a sheet is read as people scan, save or type it', () => {
+const abbreviated = words.map((word) => word.slice(0, 4))
+const numbered = words.map((word, i) => `${i + 1}. ${word}`)
+const inputs = [
+client.sheetLine(sheet),
+Buffer.from('\ufeff' + saved.replaceAll('\n', '\r\n'), 'utf16le'),
+`Passport: “${id.toUpperCase()}”\u00a0${abbreviated.join(', ')}`,
+`${id} ${numbered.toReversed().join('\n')}`,
+]
+for (const input of inputs) same(client.parseSheet(input, list), sheet)
+})
+
+await test('parseSheet names the fault of a malformed sheet', () => {
+const line = words.join(' ')
+const cases = [
+{input:'%PDF-1.7', fault:'not-text'},
+{input:' '.repeat(client.maxSheet + 1), fault:'too-large'},
+{input:`dcann-recovery-2 ${id} ${line}`, fault:'version'},
+{input:`${id.slice(0, -1)} ${line}`, fault:'identifier'},
+{input:line, fault:'no-identifier'},
+{input:`${id} ${line} zoo`, fault:'surplus', place:25},
+{input:`${id} ${words.with(4, 'xyzzy').join(' ')}`, fault:'unknown', place:5},
+{input:`${id} ${words.slice(0, 23).join(' ')}`, fault:'missing', place:24},
+]
+for (const { input, fault, place } of cases) throws(() => client.parseSheet(input, list), { name: 'SheetError', fault, place })
+})
+
+await test('sheetKey gives the strongest key, or names the wrong or swapped word', async () => {
+is(recoveryKey.multikey, original.record.rotation[0])
+
+const wrongWord = words[0] === 'zoo' ? 'able' : 'zoo'
+await rejects(keyOfWords(words.with(0, wrongWord)), { fault: 'wrong', place: 1 })
+
+const at = words.findIndex((word, i) => word !== words[i + 1])
+const swapped = words.with(at, words[at + 1]).with(at + 1, words[at])
+await rejects(keyOfWords(swapped), { fault: 'swapped', place: at + 1 })
+})
+
+// The next four tests build on each other: a phone joins the passport, adds strands, and is stolen.
+const phone = await deviceOf(crypto.getRandomValues(new Uint8Array(32)))
+const provider = vector.id.replace(':xz:', ':xy:')
+const strands = await Promise.all(['a', 'b', 'c'].map((name) => client.disclose({ id: name, provider, path: name, visibility: 'granted' })))
+
+const digestsOf = (record) => record.strands.map((strand) => strand['...'])
+const keyIdsOf = (record) => record.keys.map((key) => key.id)
+const fetchPassport = () => client.findPassport(id, () => registry)
+
+/** Edits and submits the passport. It returns the new record, and the digests that were removed. */
+async function updatePassport(key, edit, chooseDecoy) {
+const before = await fetchPassport()
+const draft = new client.Draft(before.record, phone.decoys, chooseDecoy)
+await edit(draft)
+const operation = await client.update(key, before, draft.record, draft.disclosures, { iat: registry.now() })
+await registry.submit(operation)
+
+const removed = digestsOf(before.record).filter((digest) => !digestsOf(draft.record).includes(digest))
+return { record: draft.record, removed }
 }
 
-function qrCodes() {
-  for (const [text, rows] of Object.entries(codes))
-    same(client.qrCode(text).map((row) => row.map(Number).join('')), rows, `the code of ${text.length} bytes`)
-  throws(() => client.qrCode('a'.repeat(363)), /at most 362/)
+await test('a second device gets new key ids', async () => {
+const { record } = await updatePassport(recoveryKey, (draft) => draft.addDevice(phone.multikeys))
+same(keyIdsOf(record), ['grant-1', 'auth-1', 'grant-2', 'auth-2'])
+})
+
+await test("a new strand replaces only a decoy that the caller names, or one of the device's own", async () => {
+const history = await fetchPassport()
+const chooseDecoy = async (digests) => client.likelyDecoy(history, digests)
+const first = await updatePassport(phone.key, (draft) => draft.addStrand(strands[0]), chooseDecoy)
+is(first.record.strands.length, 8)
+is(first.removed.length, 1)
+
+// The phone recognises no decoy, so it doubles the list with its own.
+const second = await updatePassport(phone.key, (draft) => draft.addStrand(strands[1]))
+is(second.record.strands.length, 16)
+same(second.removed, [])
+
+const third = await updatePassport(phone.key, (draft) => draft.addStrand(strands[2]))
+is(third.removed.length, 1)
+ok(!digestsOf(first.record).includes(third.removed[0]), "the replaced digest is not one of the phone's decoys")
+})
+
+await test('privateStrands works with a slow clock, but not with another key or country', async () => {
+const realNow = Date.now
+Date.now = () => realNow() - 3_600_000
+try {
+const shown = await registry.privateStrands(id, country, phone.key)
+const textsOf = (disclosures) => disclosures.map(({ text }) => text).sort()
+same(textsOf(shown), textsOf(strands))
+} finally { Date.now = realNow }
+
+await rejects(registry.privateStrands(id, country, await client.generateKey()), { kind: 'forbidden' })
+await rejects(registry.privateStrands(id, 'qq', phone.key), /expected that of qq/)
+})
+
+await test('the recovery key undoes a takeover by the stolen phone', async () => {
+await updatePassport(phone.key, (draft) => { draft.record.rotation = [phone.key.multikey] })
+const stolen = await fetchPassport()
+
+const windowStart = Date.now() - policy.recoveryWindowSeconds * 1000
+const undoableSeqs = (key, since) => client.undoable(stolen, key.multikey, since).map((change) => change.seq)
+same(undoableSeqs(recoveryKey, windowStart), [2, 3, 4, 5])
+same(undoableSeqs(phone.key, windowStart), [])
+same(undoableSeqs(recoveryKey, Date.now() + 60_000), [])
+
+const takeover = stolen.changes[5]
+const draft = new client.Draft(takeover.base, phone.decoys)
+const newPhone = await deviceOf(new Uint8Array(32).fill(9))
+draft.addDevice(newPhone.multikeys, { after: recoveryKey.multikey })
+await registry.submit(await client.recover(recoveryKey, stolen, takeover.name, draft.record))
+
+const { record, undone } = await fetchPassport()
+same(record.rotation, [recoveryKey.multikey, newPhone.key.multikey])
+same(keyIdsOf(record), ['grant-3', 'auth-3'])
+same(undone, [5])
+})
+
+// The browser tests move a real passport. This one also has histories that no honest registry gives.
+await test('verifyHistory follows a move from xz to xy, and refuses forged ones', async () => {
+const strongKey = await client.generateKey()
+const weakKey = await client.generateKey()
+const strangerKey = await client.generateKey()
+const record = { kind: 'passport', rotation: [strongKey.multikey, weakKey.multikey], keys: [], strands: [] }
+const creation = await client.create(strongKey, 'xz', record)
+const transfer = await client.transfer(weakKey, creation, 'xy', record)
+const update = await client.update(weakKey, transfer, record)
+const recovery = await client.recover(strongKey, transfer, transfer.head, record)
+
+/** The members that a registry adds to a transfer once the passport has arrived. */
+async function arrival(key, from) {
+const { jws } = await signText(key, 'dcann-arrival+jwt', { v: 1, sub: creation.id, from })
+return { closed: '2027-01-05T00:00:00Z', arrival: jws }
 }
 
-async function sheets() {
-  const { words: known } = await client.newRecoveryKey(list, new Uint8Array(32).fill(0x7f))
-  is(known.slice(-4).join(' '), 'wave sausage worth title')
-
-  const sheet = client.parseSheet(saved, list)
-  const { id, words } = sheet
-  is(client.sheetText(sheet), saved)
-  for (const typed of [
-    client.sheetLine(sheet),
-    Buffer.from('\ufeff' + saved.replaceAll('\n', '\r\n'), 'utf16le'),
-    `Passport: “${id.toUpperCase()}”\u00a0${words.map((word) => word.slice(0, 4)).join(', ')}`,
-    `${id} ${words.map((word, i) => `${i + 1}. ${word}`).reverse().join('\n')}`,
-  ]) same(client.parseSheet(typed, list), sheet)
-
-  const line = words.join(' ')
-  for (const [typed, fault, place] of [
-    ['%PDF-1.7', 'not-text'],
-    [' '.repeat(client.maxSheet + 1), 'too-large'],
-    [`dcann-recovery-2 ${id} ${line}`, 'version'],
-    [`${id.slice(0, -1)} ${line}`, 'identifier'],
-    [line, 'no-identifier'],
-    [`${id} ${line} zoo`, 'surplus', 25],
-    [`${id} ${words.with(4, 'xyzzy').join(' ')}`, 'unknown', 5],
-    [`${id} ${words.slice(0, 23).join(' ')}`, 'missing', 24],
-  ]) throws(() => client.parseSheet(typed, list), { name: 'SheetError', fault, place })
-
-  const { rotation } = (await registry.verified(id)).record
-  const keyOf = (typed) => client.sheetKey({ id, words: typed }, rotation, list)
-  is((await keyOf(words)).multikey, rotation[0])
-  await rejects(keyOf(words.with(0, words[0] === 'zoo' ? 'able' : 'zoo')), { fault: 'wrong', place: 1 })
-  const at = words.findIndex((word, i) => word !== words[i + 1])
-  await rejects(keyOf(words.with(at, words[at + 1]).with(at + 1, words[at])), { fault: 'swapped', place: at + 1 })
-  return { id, paper: await keyOf(words) }
+/** Verifies the creation, the transfer and later operations, and returns where the passport is. */
+async function locate(moveState, ...later) {
+const entryOf = (operation) => ({ time: '2027-01-01T00:00:00Z', operation: operation.text })
+const history = [entryOf(creation), { ...entryOf(transfer), ...moveState }, ...later.map(entryOf)]
+const { country, to } = await client.verifyHistory(creation.id, history)
+return { country, to }
 }
 
-const digests = (record) => record.strands.map((s) => s['...'])
-const find = (id) => client.findPassport(id, () => registry)
+const pending = {}
+const arrived = await arrival(weakKey, 'xz')
+same(await locate(pending), { country: 'xz', to: 'xy' })
+same(await locate(pending, recovery), { country: 'xz', to: undefined })
+same(await locate(arrived, update), { country: 'xy', to: undefined })
 
-/** A second device joins the passport that the command line has made, and is stolen. */
-async function secondDevice({ id, paper }) {
-  const phone = await deviceOf(crypto.getRandomValues(new Uint8Array(32)))
-  async function change(key, edit, spare) {
-    const before = await find(id)
-    const draft = new client.Draft(before.record, phone.decoys, spare)
-    await edit(draft)
-    await registry.submit(await client.update(key, before, draft.record, draft.disclosures, { iat: registry.now() }))
-    return { record: draft.record, gone: digests(before.record).filter((d) => !digests(draft.record).includes(d)) }
-  }
-  const joined = await change(paper, (draft) => draft.addDevice(phone.listed))
-  same(joined.record.keys.map((k) => k.id), ['grant-1', 'auth-1', 'grant-2', 'auth-2'])
-
-  const [a, b, c] = await Promise.all(['a', 'b', 'c'].map((name) =>
-    client.disclose({ id: name, provider: vector.id.replace(':xz:', ':xy:'), path: name, visibility: 'granted' })))
-  const history = await find(id)
-  const named = await change(phone.key, (draft) => draft.addStrand(a), async (all) => client.likelyDecoy(history, all))
-  same([named.record.strands.length, named.gone.length], [8, 1], 'the decoy that the caller names makes room')
-  const grown = await change(phone.key, (draft) => draft.addStrand(b))
-  same([grown.record.strands.length, grown.gone], [16, []], 'no digest of another key is replaced')
-  const own = await change(phone.key, (draft) => draft.addStrand(c))
-  ok(own.gone.length === 1 && !digests(named.record).includes(own.gone[0]), 'a decoy of its own makes room')
-
-  const now = Date.now
-  Date.now = () => now() - 3600e3
-  const shown = await registry.privateStrands(id, country, phone.key).finally(() => (Date.now = now))
-  same(shown.map((d) => d.text).sort(), [a, b, c].map((d) => d.text).sort())
-  await rejects(registry.privateStrands(id, country, await client.generateKey()), { kind: 'forbidden' })
-  await rejects(registry.privateStrands(id, 'qq', phone.key), /expected that of qq/)
-
-  await change(phone.key, (draft) => (draft.record.rotation = [phone.key.multikey]))
-  const stolen = await find(id)
-  const since = Date.now() - policy.recoveryWindowSeconds * 1000
-  const seqs = (key, from) => client.undoable(stolen, key.multikey, from).map((change) => change.seq)
-  same([seqs(paper, since), seqs(phone.key, since), seqs(paper, Date.now() + 60e3)], [[2, 3, 4, 5], [], []])
-  const { name, base } = stolen.changes[5]
-  const draft = new client.Draft(base, phone.decoys)
-  const next = await deviceOf(new Uint8Array(32).fill(9))
-  draft.addDevice(next.listed, { after: paper.multikey })
-  await registry.submit(await client.recover(paper, stolen, name, draft.record))
-  const { record, undone } = await find(id)
-  same([record.rotation, record.keys.map((k) => k.id), undone], [[paper.multikey, next.key.multikey], ['grant-3', 'auth-3'], [5]])
-}
-
-/** The journeys in a browser move a real passport. These are the histories that no honest registry gives. */
-async function forgedMoves() {
-  const [paper, phone, stranger] = await Promise.all([1, 2, 3].map(() => client.generateKey()))
-  const record = { kind: 'passport', rotation: [paper.multikey, phone.multikey], keys: [], strands: [] }
-  const made = await client.create(paper, 'xz', record)
-  const left = await client.transfer(phone, made, 'xy', record)
-  const [edited, undone] = [await client.update(phone, left, record), await client.recover(paper, left, left.head, record)]
-  const entry = (op, more) => ({ time: '2027-01-01T00:00:00Z', operation: op.text, ...more })
-  const arrival = async (key, from) => ({
-    closed: '2027-01-05T00:00:00Z',
-    arrival: (await signText(key, 'dcann-arrival+jwt', { v: 1, sub: made.id, from })).jws,
-  })
-  const verify = (move, ...later) => client.verifyHistory(made.id, [entry(made), entry(left, move), ...later.map((op) => entry(op))])
-  const place = ({ country, to }) => [country, to]
-  const arrived = await arrival(phone, 'xz')
-  same(place(await verify({})), ['xz', 'xy'])
-  same(place(await verify({}, undone)), ['xz', undefined])
-  same(place(await verify(arrived, edited)), ['xy', undefined])
-  await rejects(verify({}, edited), /is moving to xy/)
-  await rejects(verify(arrived, undone), /cannot be undone/)
-  await rejects(verify(await arrival(stranger, 'xz')), /no key of the rotation/)
-  await rejects(verify(await arrival(phone, 'qq')), /does not follow this transfer/)
-}
-
-await forgedMoves()
-await passkeyVector()
-qrCodes()
-await secondDevice(await sheets())
+await rejects(locate(pending, update), /is moving to xy/)
+await rejects(locate(arrived, recovery), /cannot be undone/)
+await rejects(locate(await arrival(strangerKey, 'xz')), /no key of the rotation/)
+await rejects(locate(await arrival(weakKey, 'qq')), /does not follow this transfer/)
+})

@@ -1,161 +1,254 @@
-// No method takes a proxy's answer for that of the gate or the registry. client_gate_e2e_test.go sets the scene.
-// A success must be true, a failure must be an outage, and a repeat must end in what was meant.
+// Tests that no method of the client mistakes a proxy's response for that of the gate or the registry.
+//
+// internal/e2e/javascript/gate_test.go starts the servers behind a proxy that injects faults, and passes their
+// addresses as JSON. Each fault is injected into each request of each method. The method must either really succeed,
+// or report an outage and then succeed when it is retried.
 import assert from 'node:assert/strict'
 import * as client from '../index.js'
 
 const { Files, Gate, GateSession, GrantRequest, Registry, signGrant } = client
 const scene = JSON.parse(process.argv[2])
-const [auth, grantKey, shopKey] = await Promise.all(scene.signers.map(async (s) => ({ ...s, key: await client.importKey(s.key) })))
-const proxy = async (command) => (await fetch(`${scene.faulty}/proxy/${command}`)).json()
+const [auth, grantKey, shopKey] = await Promise.all(scene.signers.map(async (signer) => ({ ...signer, key: await client.importKey(signer.key) })))
+
+/**
+ * @typedef {object} Case How one method is tested.
+ * @property {Function} [prepare] makes a new argument for each run; by default a unique name
+ * @property {Function} call calls the method with that argument
+ * @property {Function} verify gets the argument and the result, and throws unless the call has taken effect
+ * @property {string} [retryReason] the reason with which the gate may refuse a retry of what it has already done
+ */
+
+/** Stands for the Case of a method that makes no request, or that only the other methods use. */
+const none = null
+
 const faults = await proxy('faults')
 let count = 0
 
+/** Sends a command to the proxy. */
+async function proxy(command) {
+const response = await fetch(`${scene.faulty}/proxy/${command}`)
+return response.json()
+}
+
 async function all(items) {
-  const list = []
-  for await (const item of items) list.push(item)
-  return list
+const list = []
+for await (const item of items) list.push(item)
+return list
 }
 
-// A case has call, and holds to judge its result. prepare makes the argument of both anew for each fault.
-// repeated is the reason with which the gate may refuse to do the act a second time.
-
-/** The case of a method that changes nothing: it must give what it gives without a fault. */
-function reads(call) {
-  let truth
-  return { call, prepare: async () => (truth ??= [await call()]), holds: (want, got) => assert.deepEqual([got], want) ?? true }
+/** The Case of a read-only method. The selected part of its result must be the same as without a fault. */
+function reads(read, select = (result) => result) {
+const call = async () => select(await read())
+let expected
+return {
+prepare() {
+expected ??= call()
+return expected
+},
+call,
+verify: (want, got) => assert.deepEqual(got, want),
+}
 }
 
-/** A method that makes no request, or through which only the other methods make theirs. */
-const none = null
+/** Runs a Case with a fault after so many requests. It returns whether the method got as far as the fault. */
+async function runWithFault({ prepare = () => `name-${count}`, call, verify, retryReason }, fault, skip, isOutage) {
+count++
+const argument = await prepare()
+await proxy(`set/${fault.name}/${skip}`)
+const [attempt] = await Promise.allSettled([call(argument)])
+const injected = await proxy('clear')
 
-async function check(what, { prepare = () => `name-${count}`, call, holds, repeated }, isOutage) {
-  for (let skip = 0; ; skip++) {
-    for (const fault of faults) {
-      count++
-      const [where, argument] = [`${what}, ${fault.name} at request ${skip + 1}`, await prepare()]
-      await proxy(`set/${fault.name}/${skip}`)
-      const [{ value: first, reason: error }] = await Promise.allSettled([call(argument)])
-      const hit = await proxy('clear')
-      try {
-        if (error && !(hit && isOutage(error))) throw error
-        const value = error ? await call(argument).catch((again) => assert.equal(again.reason, repeated ?? 'no error')) : first
-        assert.ok(await holds(argument, value), 'it does not hold')
-      } catch (cause) {
-        throw new Error(where, { cause })
-      }
-      if (!hit) return assert.ok(skip > 0, `${what} makes no request`)
-    }
-  }
+let result = attempt.value
+if (attempt.status === 'rejected') {
+if (!injected || !isOutage(attempt.reason)) throw attempt.reason
+try { result = await call(argument) } catch (error) {
+if (!retryReason || error.reason !== retryReason) throw error
+}
 }
 
-async function checkAll(label, type, cases, isOutage) {
-  const methods = [type, type.prototype].flatMap((on) =>
-    Object.getOwnPropertyNames(on).filter((name) => name !== 'constructor' && typeof on[name] === 'function'))
-  assert.deepEqual(Object.keys(cases).sort(), methods.sort(), `each method of ${type.name} needs a case`)
-  for (const [name, one] of Object.entries(cases)) if (one) await check(`${label}: ${type.name}.${name}`, one, isOutage)
+await verify(argument, result)
+return injected
 }
 
-// The judge asks the gate while the proxy has no fault.
+/** Injects each fault into the first request of a method, then into the second, and so on. */
+async function checkMethod(label, testCase, isOutage) {
+for (let skip = 0; ; skip++) for (const fault of faults) {
+const injected = await runWithFault(testCase, fault, skip, isOutage).catch((cause) => {
+throw new Error(`${label}, ${fault.name} at request ${skip + 1}`, { cause })
+})
+if (!injected) {
+assert.ok(skip > 0, `${label} makes no request`)
+return
+}
+}
+}
+
+function methodNames(object) {
+const names = Object.getOwnPropertyNames(object)
+return names.filter((name) => name !== 'constructor' && typeof object[name] === 'function')
+}
+
+/** Checks every method of a class, and fails if one has no Case. */
+async function checkClass(label, type, isOutage, cases) {
+const methods = [...methodNames(type), ...methodNames(type.prototype)]
+assert.deepEqual(Object.keys(cases).sort(), methods.sort(), `each method of ${type.name} needs a case`)
+
+for (const [name, testCase] of Object.entries(cases)) { if (testCase) await checkMethod(`${label}: ${type.name}.${name}`, testCase, isOutage) }
+}
+
+// This session prepares and inspects the gate's state while the proxy has no fault.
 const judge = new GateSession(await Gate.discover(scene.vault), auth)
 const { path } = await judge.place('purchases')
 const stored = new Files(judge, path)
-const textOf = async (file) => (await file).content.text()
-const has = (name) => textOf(stored.get(name)).catch((error) => assert.equal(error.reason, 'not-found'))
-const hasPlace = async (id) => (await judge.places()).some((place) => place.id === id)
-const statusOf = ({ name }) => judge.gate.token(shopKey, `grant:${name}`).then(() => 'live', (error) => error.reason)
 const request = GrantRequest.fromLink(scene.link)
 await request.check(scene.shop)
-const draft = () => request.approve({ provider: scene.vault.id, paths: [path], epoch: 1, now: judge.gate.now() })
-const signed = () => signGrant(grantKey, { ...draft(), nonce: `nonce-${count}` })
-const deposited = () => signed().then((grant) => judge.deposit(grant).then(() => grant))
-const oldFile = (name = `caf\u00e9-${count}`) => stored.put(name, new Blob(['old'])).then(() => name)
 
-/** A version that a later one has replaced. */
-async function replaced() {
-  const name = await oldFile()
-  await stored.put(name, new Blob(['rubbish']))
-  return (await judge.deleted()).find((item) => item.name === name)
+const textOf = (file) => file.content.text()
+const grantToken = (grant) => judge.gate.token(shopKey, `grant:${grant.name}`)
+
+async function assertContent(name, want) {
+const file = await stored.get(name)
+assert.equal(await textOf(file), want)
 }
 
-const [lasting, gone] = [await deposited(), await replaced(), await oldFile('folder/file')]
-
-async function checkGate(label, hidden) {
-  const options = {
-    async fetch(address, init) {
-      const answer = await fetch(address, init)
-      return new Response(answer.body, { status: answer.status, headers: [...answer.headers].filter(([name]) => !hidden.includes(name)) })
-    },
-  }
-  const gate = await Gate.discover(scene.vault, options)
-  const [session, company] = [new GateSession(gate, auth), new GateSession(gate, shopKey, `grant:${lasting.name}`)]
-  const files = new Files(session, path)
-  await Promise.all([session.token(), company.token()])
-  const isOutage = ({ reason, status = 503 }) => reason === 'unreachable' && status > 500
-  const isToken = async (_, { access_token: token }) =>
-    judge.gate.send(`${gate.issuer}${path}/a.txt`, { headers: { authorization: `Bearer ${token}` } })
-  await checkAll(label, Gate, {
-    has: none, now: none, pathOf: none, wrong: none, json: none, send: none,
-    discover: reads(async () => (await Gate.discover(scene.vault, options)).has('moves')),
-    metadata: reads(() => gate.metadata()),
-    requireShapes: reads(() => gate.requireShapes()),
-    requireSubscribe: reads(() => gate.requireSubscribe()),
-    token: { call: () => gate.token(auth, 'holder'), holds: isToken },
-  }, isOutage)
-  await checkAll(label, GateSession, {
-    send: none, json: none, act: none, pages: none,
-    token: { prepare: () => new GateSession(gate, auth), call: (fresh) => fresh.token(), holds: isToken },
-    holder: reads(() => session.holder()),
-    places: reads(() => session.places()),
-    deleted: reads(() => session.deleted()),
-    receipts: reads(() => all(session.receipts())),
-    place: { call: (id) => session.place(id), holds: async (id, place) => await hasPlace(id) && !(await judge.deletePlace(place)) },
-    deletePlace: {
-      prepare: () => judge.place(`place-${count}`), call: (place) => session.deletePlace(place),
-      holds: async ({ id }) => !(await hasPlace(id)),
-    },
-    undelete: {
-      prepare: replaced, call: ({ id }) => session.undelete(id), repeated: 'not-found',
-      holds: async ({ name }) => await has(name) === 'old',
-    },
-    deposit: { prepare: signed, call: (grant) => session.deposit(grant), holds: async (grant) => await statusOf(grant) === 'live' },
-    revoke: { prepare: deposited, call: ({ name }) => session.revoke(name), holds: async (grant) => await statusOf(grant) === 'revoked' },
-  }, isOutage)
-  await checkAll(label, Files, {
-    list: reads(() => files.list()),
-    get: reads(() => textOf(files.get('a.txt'))),
-    getDeleted: reads(() => textOf(files.getDeleted(gone))),
-    etag: reads(() => files.etag('a.txt')),
-    put: { prepare: oldFile, call: (name) => files.put(name, new Blob(['new'])), holds: async (name) => await has(name) === 'new' },
-    append: { call: (text) => new Files(company, path).append(new Blob([text])), holds: async (text, { name }) => await has(name) === text },
-    delete: { prepare: oldFile, call: (name) => files.delete(name), repeated: 'not-found', holds: async (name) => !(await has(name)) },
-  }, isOutage)
-  await assert.rejects(files.get('absent'), { reason: 'not-found', status: 404 })
+async function assertTokenWorks(_, token) {
+const headers = { authorization: `Bearer ${token.access_token}` }
+await judge.gate.send(`${judge.gate.issuer}${path}/a.txt`, { headers })
 }
 
-await checkGate('with the mark', [])
-await checkGate('as an earlier gate', ['dcann-gate'])
-await checkGate('with stripped headers', ['dcann-gate', 'content-security-policy', 'access-control-expose-headers', 'cache-control'])
+async function hasPlace(id) {
+const places = await judge.places()
+return places.some((place) => place.id === id)
+}
 
+function signNewGrant() {
+const draft = request.approve({ provider: scene.vault.id, paths: [path], epoch: 1, now: judge.gate.now() })
+return signGrant(grantKey, { ...draft, nonce: `nonce-${count}` })
+}
+
+async function depositNewGrant() {
+const grant = await signNewGrant()
+await judge.deposit(grant)
+return grant
+}
+
+async function putOldFile(name = `caf\u00e9-${count}`) {
+await stored.put(name, new Blob(['old']))
+return name
+}
+
+/** Overwrites a new file, and returns its deleted version. */
+async function makeDeletedVersion() {
+const name = await putOldFile()
+await stored.put(name, new Blob(['rubbish']))
+const deleted = await judge.deleted()
+return deleted.find((item) => item.name === name)
+}
+
+const liveGrant = await depositNewGrant()
+const deletedVersion = await makeDeletedVersion()
+await putOldFile('folder/file') // so that a listing takes several requests
+
+function gateCases(gate, options) { return {
+has: none, now: none, pathOf: none, wrong: none, json: none, send: none,
+discover: reads(() => Gate.discover(scene.vault, options), (discovered) => discovered.has('moves')),
+metadata: reads(() => gate.metadata()),
+requireShapes: reads(() => gate.requireShapes()),
+requireSubscribe: reads(() => gate.requireSubscribe()),
+token: { call: () => gate.token(auth, 'holder'), verify: assertTokenWorks },
+} }
+
+function sessionCases(session) { return {
+send: none, json: none, act: none, pages: none,
+token: {
+prepare: () => new GateSession(session.gate, auth), call: (fresh) => fresh.token(), verify: assertTokenWorks },
+holder: reads(() => session.holder()),
+places: reads(() => session.places()),
+deleted: reads(() => session.deleted()),
+receipts: reads(() => all(session.receipts())),
+place: { call: (id) => session.place(id), async verify(id, place) {
+assert.equal(await hasPlace(id), true)
+await judge.deletePlace(place)
+} },
+deletePlace: { prepare: () => judge.place(`place-${count}`), call: (place) => session.deletePlace(place),
+verify: async ({ id }) => assert.equal(await hasPlace(id), false) },
+undelete: { prepare: makeDeletedVersion, call: ({ id }) => session.undelete(id), retryReason: 'not-found', verify: ({ name }) => assertContent(name, 'old') },
+deposit: { prepare: signNewGrant, call: (grant) => session.deposit(grant), verify: (grant) => assert.doesNotReject(grantToken(grant)) },
+revoke: { prepare: depositNewGrant, call: ({ name }) => session.revoke(name), verify: (grant) => assert.rejects(grantToken(grant), { reason: 'revoked' }) },
+} }
+
+function filesCases(files, shopFiles) { return {
+list: reads(() => files.list()),
+get: reads(() => files.get('a.txt'), textOf),
+getDeleted: reads(() => files.getDeleted(deletedVersion), textOf),
+etag: reads(() => files.etag('a.txt')),
+put: { prepare: putOldFile, call: (name) => files.put(name, new Blob(['new'])), verify: (name) => assertContent(name, 'new') },
+append: {
+call: (text) => shopFiles.append(new Blob([text])), verify: (text, { name }) => assertContent(name, text) },
+delete: { prepare: putOldFile, call: (name) => files.delete(name), retryReason: 'not-found', verify: (name) => assert.rejects(stored.get(name), { reason: 'not-found' }) },
+} }
+
+/** Checks all calls to the gate, with some headers removed from its responses. */
+async function checkGate(label, strippedHeaders) {
+const options = {
+async fetch(address, init) {
+const response = await fetch(address, init)
+const headers = [...response.headers].filter(([name]) => !strippedHeaders.includes(name))
+return new Response(response.body, { status: response.status, headers })
+},
+}
+const gate = await Gate.discover(scene.vault, options)
+const holder = new GateSession(gate, auth)
+const shop = new GateSession(gate, shopKey, `grant:${liveGrant.name}`)
+const files = new Files(holder, path)
+await Promise.all([holder.token(), shop.token()])
+
+const isOutage = ({ reason, status = 503 }) => reason === 'unreachable' && status > 500
+await checkClass(label, Gate, isOutage, gateCases(gate, options))
+await checkClass(label, GateSession, isOutage, sessionCases(holder))
+await checkClass(label, Files, isOutage, filesCases(files, new Files(shop, path)))
+
+// The gate's own 404 is still recognised.
+await assert.rejects(files.get('absent'), { reason: 'not-found', status: 404 })
+}
+
+async function checkRegistry() {
 const registry = new Registry(scene.faulty)
 const { country } = await registry.info()
 const key = await client.generateKey()
-const created = () => client.create(key, country, { kind: 'passport', rotation: [key.multikey], keys: [], strands: client.padStrands([]) })
-const exists = async (made) => (await registry.record(made.id)).head === made.head
-const { id } = await registry.submit(await created())
-await checkAll('at a node', Registry, {
-  now: none,
-  info: reads(async () => (await registry.info()).policy),
-  record: reads(async () => (await registry.record(id)).head),
-  records: reads(async () => (await registry.records([id])).map((line) => line.status)),
-  history: reads(() => registry.history(id)),
-  verified: reads(async () => (await registry.verified(id)).record),
-  resolve: reads(async () => (await registry.resolve(id)).didDocument),
-  bundle: reads(async () => JSON.parse((await registry.bundle(id))[0]).record.entries.length),
-  published: reads(async () => 'seal' in JSON.parse(await registry.published(id))),
-  privateStrands: reads(() => registry.privateStrands(id, country, key)),
-  organisations: reads(() => all(registry.organisations())),
-  events: reads(async () => (await all(registry.events({ follow: false })))[0].cursor),
-  submit: { prepare: created, call: (made) => registry.submit(made), holds: exists },
-  submitAll: { prepare: created, call: (made) => registry.submitAll([made]), holds: exists },
-}, (error) => error.kind === 'unavailable' || error.message === 'fetch failed')
+
+function signCreation() {
+const record = { kind: 'passport', rotation: [key.multikey], keys: [], strands: client.padStrands([]) }
+return client.create(key, country, record)
+}
+
+async function assertApplied(operation) {
+const record = await registry.record(operation.id)
+assert.equal(record.head, operation.head)
+}
+
+const { id } = await registry.submit(await signCreation())
+const isOutage = (error) => error.kind === 'unavailable' || error.message === 'fetch failed'
+await checkClass('at a node', Registry, isOutage, {
+now: none,
+info: reads(() => registry.info(), (info) => info.policy),
+record: reads(() => registry.record(id), (record) => record.head),
+records: reads(() => registry.records([id]), (lines) => lines.map((line) => line.status)),
+history: reads(() => registry.history(id)),
+verified: reads(() => registry.verified(id), (result) => result.record),
+resolve: reads(() => registry.resolve(id), (result) => result.didDocument),
+bundle: reads(() => registry.bundle(id), (pages) => JSON.parse(pages[0]).record.entries.length),
+published: reads(() => registry.published(id), (page) => 'seal' in JSON.parse(page)),
+privateStrands: reads(() => registry.privateStrands(id, country, key)),
+organisations: reads(() => all(registry.organisations())),
+events: reads(() => all(registry.events({ follow: false })), (events) => events[0].cursor),
+submit: { prepare: signCreation, call: (operation) => registry.submit(operation), verify: assertApplied },
+submitAll: { prepare: signCreation, call: (operation) => registry.submitAll([operation]), verify: assertApplied },
+})
+}
+
+await checkGate('with all headers', [])
+await checkGate('as an earlier gate', ['dcann-gate'])
+await checkGate('with stripped headers', ['dcann-gate', 'content-security-policy', 'access-control-expose-headers', 'cache-control'])
+await checkRegistry()
 console.log(`${count} cases`)

@@ -1,10 +1,15 @@
-// Verifies a token with a library that is taught nothing.
+// Verifies a token with a third-party JWT library, without custom algorithms. It fails if the library refuses the token.
 //
 //   node stock.mjs LIBRARY JWKS-URL TOKEN
 import { createPublicKey } from 'node:crypto'
 
 const [library, url, token] = process.argv.slice(2)
-const fetchSet = async () => (await fetch(url)).json()
+
+async function fetchSet() {
+const response = await fetch(url)
+return response.json()
+}
+
 const withJose = (jose) => jose.jwtVerify(token, jose.createRemoteJWKSet(new URL(url)))
 
 const libraries = {
@@ -14,7 +19,9 @@ const libraries = {
   async 'jsonwebtoken 9'() {
     const { default: jwt } = await import('jsonwebtoken')
     const { default: jwksClient } = await import('jwks-rsa')
-    const key = await jwksClient({ jwksUri: url }).getSigningKey(jwt.decode(token, { complete: true }).header.kid)
+
+const { header } = jwt.decode(token, { complete: true })
+const key = await jwksClient({ jwksUri: url }).getSigningKey(header.kid)
     jwt.verify(token, key.getPublicKey())
   },
 
@@ -22,6 +29,7 @@ const libraries = {
     const { verifyJWT } = await import('did-jwt')
     const { Resolver } = await import('did-resolver')
     const { getResolver } = await import('@dcann/client/resolver')
+
     const resolver = new Resolver(getResolver({ url: new URL(url).origin }))
     await verifyJWT(token, { resolver, proofPurpose: 'assertionMethod', policies: { aud: false } })
   },
@@ -29,16 +37,19 @@ const libraries = {
   async 'fast-jwt 6'() {
     const { createVerifier } = await import('fast-jwt')
     const key = async ({ header }) => {
-      const jwk = (await fetchSet()).keys.find(({ kid }) => kid === header.kid)
+const { keys } = await fetchSet()
+const jwk = keys.find(({ kid }) => kid === header.kid)
       return createPublicKey({ key: jwk, format: 'jwk' }).export({ type: 'spki', format: 'pem' })
     }
-    await createVerifier({ key })(token)
+const verify = createVerifier({ key })
+await verify(token)
   },
 
   // Its own fetcher speaks only HTTPS.
   async 'aws-jwt-verify 5'() {
     const { JwtVerifier } = await import('aws-jwt-verify')
-    const verifier = JwtVerifier.create({ issuer: url.split('/').at(-2), audience: null, jwksUri: url })
+const issuer = url.split('/').at(-2) // the URL ends in /PASSPORT/jwks
+const verifier = JwtVerifier.create({ issuer, audience: null, jwksUri: url })
     verifier.cacheJwks(await fetchSet())
     verifier.verifySync(token)
   },
