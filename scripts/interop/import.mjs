@@ -17,30 +17,30 @@ import { readZip } from './client/zip.js'
 
 configure({ useWebWorkers: false })
 
-const below = seeded(1)
-const pick = (choices) => choices[below(choices.length)]
+const randomBelow = seeded(1)
+const pick = (choices) => choices[randomBelow(choices.length)]
 
 /** Calls make a random number of times, and returns the results. */
-const some = (max, make) => Array.from({ length: below(max + 1) }, (_, i) => make(i))
+const repeatUpTo = (max, make) => Array.from({ length: randomBelow(max + 1) }, (_, i) => make(i))
 
 /** Splits a text into chunks of a random size, as a stream would. */
-function cut(text) {
-const size = 1 + below(20)
+function randomChunks(text) {
+const size = 1 + randomBelow(20)
 return text.match(new RegExp(`[^]{1,${size}}`, 'g')) ?? []
 }
 
 const cellPieces = [...'ab ä,;\t|"\'\r\n', '\r\n', '😀']
-const randomCell = () => some(5, () => pick(cellPieces)).join('')
-const randomRow = () => [randomCell(), randomCell(), ...some(3, randomCell)]
+const randomCell = () => repeatUpTo(5, () => pick(cellPieces)).join('')
+const randomRow = () => [randomCell(), randomCell(), ...repeatUpTo(3, randomCell)]
 
 test('papaparse reads the same rows', () => {
 for (let i = 0; i < 2000; i++) {
 const format = { delimiter: pick([...',;\t|']), newline: pick(['\n', '\r\n', '\r']) }
-const table = [['a', 'b'], ...some(5, randomRow)]
-const text = Papa.unparse(table, { ...format, quotes: below(2) === 0 })
+const table = [['a', 'b'], ...repeatUpTo(5, randomRow)]
+const text = Papa.unparse(table, { ...format, quotes: randomBelow(2) === 0 })
 
 const reader = new CsvReader(format.delimiter)
-const rows = cut(text).flatMap((chunk) => reader.push(chunk))
+const rows = randomChunks(text).flatMap((chunk) => reader.push(chunk))
 rows.push(...reader.end())
 
 const ours = rows.map(({ cells }) => cells)
@@ -49,7 +49,7 @@ assert.deepEqual(ours, Papa.parse(text, format).data, text)
 })
 
 const textPieces = [...'a ä>=/', '&amp;', '&lt;', '&quot;', '&apos;', '&#228;', '&#x1F600;', '&amp;lt;']
-const randomText = () => some(4, () => pick(textPieces)).join('')
+const randomText = () => repeatUpTo(4, () => pick(textPieces)).join('')
 
 function randomAttribute(index) {
 const equals = pick(['=', ' = '])
@@ -64,11 +64,11 @@ return make()
 
 function randomElement(depth) {
 const name = pick(['a', 'Ntry', 'ns:Amt', 'INTU.BID', '_é-1'])
-const attributes = some(2, randomAttribute).join('')
+const attributes = repeatUpTo(2, randomAttribute).join('')
 const start = name + attributes + pick(['', '\n'])
-if (depth > 3 || below(5) === 0) return `<${start}/>`
+if (depth > 3 || randomBelow(5) === 0) return `<${start}/>`
 
-const children = some(4, () => randomNode(depth + 1)).join('')
+const children = repeatUpTo(4, () => randomNode(depth + 1)).join('')
 const end = name + pick(['', ' '])
 return `<${start}>${children}</${end}>`
 }
@@ -97,7 +97,7 @@ return mergeTexts(tokens)
 
 function ourTokens(xml) {
 const tokenizer = new Tokenizer()
-const tokens = cut(xml).flatMap((chunk) => tokenizer.push(chunk))
+const tokens = randomChunks(xml).flatMap((chunk) => tokenizer.push(chunk))
 tokens.push(...tokenizer.push('', true))
 return mergeTexts(tokens)
 }
@@ -107,7 +107,7 @@ const randomDocuments = Array.from({ length: 2000 }, () => randomElement(0))
 for (const xml of [samples.camt2.trim(), samples.camt8.trim(), ...randomDocuments]) assert.deepEqual(ourTokens(xml), theirTokens(xml), xml)
 })
 
-const randomBytes = (length) => Uint8Array.from({ length }, () => below(200))
+const randomBytes = (length) => Uint8Array.from({ length }, () => randomBelow(200))
 
 /** Writes an archive with zip.js. Each file is a pair of a name and bytes. */
 async function theirZip(files, options) {
@@ -162,8 +162,8 @@ const { shape, months, count } = parts[0]
 assert.ok(count > 0, `${name} has no records`)
 
 const schema = JSON.parse(readFileSync(`${process.argv[2]}/${shape}.json`, 'utf8'))
-const valid = new Ajv({ validateFormats: false }).compile(schema)
-assert.ok(!valid({ id: 'a' }), `the schema of ${shape} accepts an incomplete record`)
-    for (const record of [...months.values()].flat()) assert.ok(valid(record), JSON.stringify([record, valid.errors]))
+const validate = new Ajv({ validateFormats: false }).compile(schema)
+assert.ok(!validate({ id: 'a' }), `the schema of ${shape} accepts an incomplete record`)
+    for (const record of [...months.values()].flat()) assert.ok(validate(record), JSON.stringify([record, validate.errors]))
   }
 })

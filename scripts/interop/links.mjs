@@ -39,14 +39,14 @@ const accounts = {
 }
 
 /** The claims that the attestor must derive from Alice's account, for each kind of link. */
-const attested = {
+const expectedClaims = {
   passport: { given_name: 'Zoë', family_name: 'Martin', birthdate: '1990-12-31', age_over_18: true },
   mobile: { phone_number: '+33639980123' },
   broadband: { name: 'Zoë Martin', address: { street_address: '1 Rue Neuve, Bâtiment A', locality: 'Lyon' } },
   bank: { name: 'Zoë Martin', iban: 'GB82WEST12345698765432' },
 }
 
-const secret = { client_secret: 'a secret/+' }
+const secretClient = { client_secret: 'a secret/+' }
 
 /**
  * Starts an OpenID provider that requires PKCE, and has its own pages for login and consent.
@@ -84,14 +84,14 @@ let body
 for (let steps = 0; ; steps++) {
 ok(steps < 20, `the login is still at ${address} after 20 steps`)
     const cookie = [...cookies].map(pair => pair.join('=')).join('; ')
-    const answer = await fetch(address, { method: body ? 'POST' : 'GET', body, redirect: 'manual', headers: { cookie } })
-    for (const line of answer.headers.getSetCookie()) {
+    const response = await fetch(address, { method: body ? 'POST' : 'GET', body, redirect: 'manual', headers: { cookie } })
+    for (const line of response.headers.getSetCookie()) {
       const [, name, value] = /^([^=]+)=([^;]*)/.exec(line) ?? []
       cookies.set(name, value)
     }
 
-const page = await answer.text()
-const next = answer.headers.get('location')
+const page = await response.text()
+const next = response.headers.get('location')
     const prompt = /name="prompt" value="(\w+)"/.exec(page)?.[1]
 if (next) {
 address = new URL(next, address).href
@@ -125,7 +125,7 @@ async function getLink(kind, account) {
  * @param {string} text
  * @returns {Promise<any>} its payload, with the disclosed claims
  */
-async function verified(text) {
+async function verifyAttestation(text) {
 const response = await fetch(`${node}/1.0/identifiers/${attestor}`, { headers: { accept: 'application/did' } })
 const document = await response.json()
 const method = document.verificationMethod.find(({ id }) => id === `${attestor}#sign-1`)
@@ -158,7 +158,7 @@ return Object.fromEntries(Object.entries(payload).filter(([name]) => !envelope.i
 async function withAttestor(flags, work) {
   rmSync('attestor.ready', { force: true })
 const commonFlags = [['--attestor', attestor], ['--sign-key', attestorKey], ['--data', 'attestor'], ['--admin', 'off'],
-['--http', domain], ['--ready-file', 'attestor.ready'], ['--kind', Object.keys(attested).join()], ['--oidc-client-id', 'dcann'],
+['--http', domain], ['--ready-file', 'attestor.ready'], ['--kind', Object.keys(expectedClaims).join()], ['--oidc-client-id', 'dcann'],
 ['--oidc-claim', 'iban=account_iban']]
 const server = spawn(program, ['attestor', ...commonFlags.flat(), ...flags], { stdio: ['ignore', 'inherit', 'pipe'] })
   const ended = once(server, 'close')
@@ -183,7 +183,7 @@ const warned = log.includes('set --oidc-require-verified')
 strictEqual(warned, !flags.includes('--oidc-require-verified'), 'it warns without the setting')
 }
 
-const gets = () => getLink('mobile', 'alice')
+const getMobileLink = () => getLink('mobile', 'alice')
 
 /** The registration of a client that authenticates with private_key_jwt. */
 function privateKeyClient(alg, jwks) { return { token_endpoint_auth_method: 'private_key_jwt', token_endpoint_auth_signing_alg: alg, jwks } }
@@ -191,21 +191,21 @@ function privateKeyClient(alg, jwks) { return { token_endpoint_auth_method: 'pri
 /** All clients must push their requests, as in FAPI 2.0. The operator registers the key that the attestor publishes. */
 async function testFAPIProvider() {
   await dcann('key', 'new', '--alg', 'ES256', '--out', 'client.pem')
-const unregistered = await startProvider(secret)
+const unregistered = await startProvider(secretClient)
 let jwks
 await withAttestor(['--oidc-issuer', unregistered, '--oidc-client-key', 'client.pem', '--oidc-push'], async () => {
 const response = await fetch(`http://${domain}/dcann/attestor/jwks`)
 jwks = await response.json()
     deepStrictEqual(Object.keys(jwks.keys[0]).sort(), ['crv', 'kid', 'kty', 'use', 'x', 'y'])
-    await rejects(gets(), /could not begin your login/) // this provider does not know the key
+    await rejects(getMobileLink(), /could not begin your login/) // this provider does not know the key
   })
 
-const strict = await startProvider(privateKeyClient('ES256', jwks),
+const fapiIssuer = await startProvider(privateKeyClient('ES256', jwks),
     { pushedAuthorizationRequests: { requirePushedAuthorizationRequests: true }, fapi: { enabled: true, profile: '2.0' } })
-const flags = ['--oidc-issuer', strict, '--oidc-client-key', 'client.pem', '--oidc-require-verified']
+const flags = ['--oidc-issuer', fapiIssuer, '--oidc-client-key', 'client.pem', '--oidc-require-verified']
 await withAttestor(flags, async () => {
     await rejects(getLink('mobile', 'unflagged'), /nothing to confirm/)
-    await gets()
+    await getMobileLink()
   })
 }
 
@@ -218,22 +218,22 @@ const jwk = { ...rsa.publicKey.export({ format: 'jwk' }), kid: 'bank-1' }
 const client = privateKeyClient('PS256', { keys: [jwk] })
 const issuer = await startProvider(client, { pushedAuthorizationRequests: { enabled: false } })
 const flags = ['--oidc-issuer', issuer, '--oidc-client-key', 'rsa.pem', '--oidc-client-key-id', 'bank-1']
-await withAttestor(flags, gets)
+await withAttestor(flags, getMobileLink)
 }
 
 /** Only this client must push its requests, and it authenticates with its secret. */
 async function testPushWithSecret() {
-const issuer = await startProvider({ ...secret, require_pushed_authorization_requests: true })
-await withAttestor(['--oidc-issuer', issuer, '--oidc-client-secret-file', 'secret.txt', '--oidc-push'], gets)
+const issuer = await startProvider({ ...secretClient, require_pushed_authorization_requests: true })
+await withAttestor(['--oidc-issuer', issuer, '--oidc-client-secret-file', 'secret.txt', '--oidc-push'], getMobileLink)
 }
 
 /** Gets a link of each kind, and verifies the attestation in the holder's vault. */
 async function testStoredAttestations() {
   await rejects(getLink('mobile', 'unverified'), /nothing to confirm/)
-  for (const [kind, claims] of Object.entries(attested)) {
+  for (const [kind, claims] of Object.entries(expectedClaims)) {
     await getLink(kind, 'alice')
 const stored = await dcann('vault', 'get', `identity-links/${kind}-${attestor.slice(-16)}.sd-jwt`)
-const payload = await verified(stored)
+const payload = await verifyAttestation(stored)
     strictEqual(payload.vct, `urn:dcann:link:${kind}`)
     deepStrictEqual(claimsOf(payload), claims)
   }
@@ -244,16 +244,16 @@ async function testPresentations() {
 const flags = [['--key', companyKey], ['--purpose', 'Verification'], ['--life', 'P1D'], ['--redirect-uri', 'https://shop.example/'],
 ['--link', 'passport:age_over_18,given_name?'], ['--link', 'mobile'], ['--link', 'broadband:name,address'], ['--link', 'bank:name,iban']]
 const request = await dcann('request', ...flags.flat(), company)
-  const answer = await dcann('grant', 'approve', '--yes', request)
-const grantText = await dcann('fetch', 'grant', '--key', companyKey, request, answer)
+  const response = await dcann('grant', 'approve', '--yes', request)
+const grantText = await dcann('fetch', 'grant', '--key', companyKey, request, response)
 const grant = /** @type {any} */ (decodeJwt(grantText))
 
-  const shown = await Promise.all(grant.links.map(verified))
-  deepStrictEqual(shown.map(claimsOf), [{ age_over_18: true }, {}, attested.broadband, attested.bank])
+  const shown = await Promise.all(grant.links.map(verifyAttestation))
+  deepStrictEqual(shown.map(claimsOf), [{ age_over_18: true }, {}, expectedClaims.broadband, expectedClaims.bank])
   ok(shown.every(payload => payload.sub === grant.iss))
 
 const wrongSignature = grant.links[0].replace(/\.[\w-]+~/, `.${'A'.repeat(86)}~`)
-await rejects(verified(wrongSignature), /signature/i)
+await rejects(verifyAttestation(wrongSignature), /signature/i)
 }
 
 writeFileSync('secret.txt', 'a secret/+\r\n')
@@ -261,7 +261,7 @@ await testFAPIProvider()
 await testRSAClientKey()
 await testPushWithSecret()
 
-const issuer = await startProvider(secret)
+const issuer = await startProvider(secretClient)
 await withAttestor(['--oidc-issuer', issuer, '--oidc-client-secret-file', 'secret.txt'], async () => {
 await testStoredAttestations()
 await testPresentations()

@@ -72,7 +72,7 @@ return 'b' + groups.map((group) => alphabet[parseInt(group.padEnd(5, '0'), 2)]).
  * @param {string} nonce
  * @returns {Promise<URLSearchParams>} her answer
  */
-async function ask({ kid, alg, key }, nonce) {
+async function requestGrant({ kid, alg, key }, nonce) {
   const state = oauth.generateRandomState()
   const request = await new SignJWT({
     client_id: company,
@@ -118,7 +118,7 @@ async function discover(provider) {
  * @param {string} scope
  * @returns {Promise<any>} the answer of the token endpoint
  */
-async function token(gate, signer, scope) {
+async function fetchToken(gate, signer, scope) {
   const answer = await oauth.clientCredentialsGrantRequest(gate, client, oauth.PrivateKeyJwt(signer), { scope }, onLocalhost)
   return oauth.processClientCredentialsResponse(gate, client, answer)
 }
@@ -195,15 +195,15 @@ deepStrictEqual(events, ['granted', 'read', 'revoked'])
  * @param {Key} signer
  * @param {boolean} retire whether the holder retires her key while the grant is valid
  */
-async function story(signer, retire) {
+async function testGrantLifecycle(signer, retire) {
   const nonce = randomUUID()
-  const answer = await ask(signer, nonce)
+  const answer = await requestGrant(signer, nonce)
 const provider = String(answer.get('provider'))
 const name = String(answer.get('grant'))
   const gate = await discover(provider)
 
 // Half of all ES256 signatures have a high s, and the gate must accept those too.
-  const tokens = await Promise.all(Array.from({ length: 12 }, () => token(gate, signer, `grant:${name}`)))
+  const tokens = await Promise.all(Array.from({ length: 12 }, () => fetchToken(gate, signer, `grant:${name}`)))
 const { access_token: bearer, grant: text, authorization_details: details } = tokens[0]
 const [location] = details[0].locations
   if (retire) await retireKey(String(decodeProtectedHeader(text).kid))
@@ -214,13 +214,13 @@ const grant = await checkGrant(text, provider)
 await checkFiles(bearer, location)
 
 // The company gives the grant up.
-  const { access_token: own } = await token(gate, signer, 'grantee')
-const revocation = await send(own, 'DELETE', `${gate.issuer}dcann/grants/${name}`)
+  const { access_token: granteeToken } = await fetchToken(gate, signer, 'grantee')
+const revocation = await send(granteeToken, 'DELETE', `${gate.issuer}dcann/grants/${name}`)
 strictEqual(revocation.status, 200)
-  await rejects(token(gate, signer, `grant:${name}`),
+  await rejects(fetchToken(gate, signer, `grant:${name}`),
 ({ error, cause }) => error === 'invalid_scope' && cause.reason === 'revoked')
 
-const receipts = await send(own, 'GET', `${gate.issuer}dcann/receipts`)
+const receipts = await send(granteeToken, 'GET', `${gate.issuer}dcann/receipts`)
 await checkReceipts(await receipts.text(), provider, name)
 }
 
@@ -228,6 +228,6 @@ for (const argument of keys) {
 const [kid, alg, file] = argument.split('=')
 const key = await importPKCS8(readFileSync(file, 'utf8'), alg)
 const isLast = argument === keys.at(-1)
-await story({ kid, alg, key }, isLast)
+await testGrantLifecycle({ kid, alg, key }, isLast)
   console.log(`${alg}: asked, got tokens, read, gave up, and verified the grant and its receipts`)
 }

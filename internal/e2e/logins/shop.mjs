@@ -55,8 +55,8 @@ const auth = betterAuth({ baseURL: url, secret, telemetry: { enabled: false }, p
 
     app.all('/api/auth/*rest', toNodeHandler(auth));
     app.get('/login', async (_, response) => {
-      const begun = await auth.api.signInSocial({ body: { provider: 'dcann', callbackURL: '/' }, returnHeaders: true });
-      response.append('Set-Cookie', begun.headers.getSetCookie()).redirect(begun.response.url);
+      const signIn = await auth.api.signInSocial({ body: { provider: 'dcann', callbackURL: '/' }, returnHeaders: true });
+      response.append('Set-Cookie', signIn.headers.getSetCookie()).redirect(signIn.response.url);
     });
     app.get('/', async (request, response) => {
 const session = await auth.api.getSession({ headers: fromNodeHeaders(request.headers) })

@@ -23,7 +23,7 @@ return values.some((part) => part.trim() === value)
 }
 
 /** @param {Headers} headers */
-const typeOf = (headers) => headers.get('content-type')?.split(';')[0].trim().toLowerCase()
+const mediaTypeOf = (headers) => headers.get('content-type')?.split(';')[0].trim().toLowerCase()
 
 /** Whether an answer has the DCANN-Gate header, or the headers that older gates always send. @param {{headers: Headers}} answer */
 export function hasGateHeaders({ headers }) {
@@ -34,11 +34,11 @@ return headerIncludes(headers, 'content-security-policy', 'sandbox') && headerIn
 /** Recognises each kind of successful answer that is not JSON. @satisfies {Record<string, (answer: Answer) => boolean>} */
 export const forms = {
   done: ({ status }) => status === 201 || status === 204,
-  lines: ({ headers }) => typeOf(headers) === 'application/x-ndjson',
+  lines: ({ headers }) => mediaTypeOf(headers) === 'application/x-ndjson',
 file: ({ status, headers }) => {
 if (status !== 200 && status !== 206) return false
 if (headers.has('repr-digest') || headers.get('cache-control') === 'private, no-cache') return true
-return headers.has('etag') && typeOf(headers) !== 'text/html'
+return headers.has('etag') && mediaTypeOf(headers) !== 'text/html'
 },
 }
 
@@ -56,7 +56,7 @@ return !form || form(answer)
   if (method === 'HEAD') return hasGateHeaders(answer)
 
 // A gate's error is a problem document or an OAuth error.
-  const { reason, type, error } = (await objectIn(answer.body)) ?? {}
+  const { reason, type, error } = (await parseObject(answer.body)) ?? {}
   if (isLabel(reason)) return String(type).endsWith(reason) || typeof error === 'string'
   return error === 'invalid_client' && answer.status === 401
 }
@@ -68,21 +68,21 @@ export function proxyRefusal({ status, headers }, issuer) {
   const message = `the vault at ${issuer} does not answer: something else there has answered with status ${status}`
 
 return new Refusal(isLimit ? reasons[status] : 'unreachable', message, {
-status: isLimit || status > 500 ? status : undefined, retryAfter: retryAfterIn(headers) })
+status: isLimit || status > 500 ? status : undefined, retryAfter: parseRetryAfter(headers) })
 }
 
 /** The Refusal for a server's own error response. @param {Answer} answer @param {string} noun vault or attestor */
-export async function refusalIn({ status, headers, body }, noun) {
-  const problem = (await objectIn(body)) ?? {}
-  const said = [problem.detail, problem.error_description].find((text) => typeof text === 'string')
+export async function parseRefusal({ status, headers, body }, noun) {
+  const problem = (await parseObject(body)) ?? {}
+  const detail = [problem.detail, problem.error_description].find((text) => typeof text === 'string')
   const reason = isLabel(problem.reason) ? problem.reason : (reasons[status] ?? 'unreachable')
-  const retryAfter = Number.isSafeInteger(problem.retryAfter) ? problem.retryAfter : retryAfterIn(headers)
-const message = said?.slice(0, 600) ?? `the ${noun} answered with status ${status}`
+  const retryAfter = Number.isSafeInteger(problem.retryAfter) ? problem.retryAfter : parseRetryAfter(headers)
+const message = detail?.slice(0, 600) ?? `the ${noun} answered with status ${status}`
 return new Refusal(reason, plain(message), { status, retryAfter })
 }
 
 /** The JSON object in a body, or undefined. @param {Blob} body */
-export async function objectIn(body) {
+export async function parseObject(body) {
   try {
     const value = JSON.parse(await body.text())
     return typeof value === 'object' ? value : undefined
@@ -92,7 +92,7 @@ export async function objectIn(body) {
 }
 
 /** The seconds that Retry-After names, as a number or as a date (RFC 9110, 10.2.3). @param {Headers} headers */
-function retryAfterIn(headers) {
+function parseRetryAfter(headers) {
   const text = headers.get('retry-after') ?? ''
   if (/^\d{1,9}$/.test(text)) return Number(text)
 

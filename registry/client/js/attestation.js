@@ -2,7 +2,7 @@
 // The format is SD-JWT VC (FORMAT.md, "Attestation").
 import { fromBase64, sha256, toBase64, utf8 } from './bytes.js'
 import { checkClaim, kindOf, levels, linkKinds } from './claims.js'
-import { day, demand, demandOnly, isDigest, isID, isSet, isTime, matches, quote, readSigned, Refusal } from './form.js'
+import { day, ensure, ensureKnownMembers, isDigest, isID, isUniqueList, isTime, matches, quote, readSigned, Refusal } from './form.js'
 import { isActive } from './permission.js'
 import { isSignedInTime } from './receipts.js'
 
@@ -17,20 +17,20 @@ import { isSignedInTime } from './receipts.js'
 
 const maxText = 4096
 const maxLifeDays = 90
-const skew = 60
+const clockSkew = 60
 
 const isSalt = matches(/^[\w-]{21}[AQgw]$/) // 16 bytes in base64url
 
 /** Checks the size and form of an attestation. The reason of an error is invalid, too-large, or false-link for a disclosure
  * that the attestor has not signed. @param {string} text @returns {Promise<Attestation>} */
 export async function readAttestation(text) {
-  demand(typeof text === 'string', 'expected an attestation')
+  ensure(typeof text === 'string', 'expected an attestation')
   if (text.length > maxText)
     throw new Refusal('too-large', `the attestation has ${text.length} bytes: expected at most ${maxText}`)
 
   const [jws, ...parts] = text.split('~')
 const keyBinding = parts.pop()
-demand(keyBinding === '', 'the text does not end in ~: expected a whole attestation, without key binding')
+ensure(keyBinding === '', 'the text does not end in ~: expected a whole attestation, without key binding')
   const signed = await readSigned(jws, 'dc+sd-jwt')
   const kind = checkContent(signed.content)
 
@@ -41,31 +41,31 @@ const digest = toBase64(await sha256(utf8(part)))
 if (!signed.content._sd.includes(digest))
       throw new Refusal('false-link', 'a disclosure is altered, or belongs to another attestation')
 
-    const [claim, value] = claimIn(part)
+    const [claim, value] = parseDisclosure(part)
     checkClaim(kind, claim, value)
-    demand(!attestation.disclosures[claim], `the claim ${claim} is disclosed twice`)
+    ensure(!attestation.disclosures[claim], `the claim ${claim} is disclosed twice`)
     attestation.claims[claim] = value
     attestation.disclosures[claim] = part
   }
   return attestation
 }
 
-/** Validates the payload, and returns the kind of link. @param {Record<string, any>} c */
-function checkContent(c) {
-  demandOnly(c, 'the attestation', ['iss', 'sub', 'vct', 'assurance', 'iat', 'exp', '_sd_alg', '_sd'])
-  demand(isID(c.sub), `sub ${quote(c.sub)}: expected the identifier of a passport`)
-  demand(levels.includes(c.assurance), `assurance ${quote(c.assurance)}: expected low, substantial or high`)
-  demand(
-    isTime(c.iat) && isTime(c.exp) && c.exp > c.iat && c.exp - c.iat <= maxLifeDays * day,
+/** Validates the payload, and returns the kind of link. @param {Record<string, any>} payload */
+function checkContent(payload) {
+  ensureKnownMembers(payload, 'the attestation', ['iss', 'sub', 'vct', 'assurance', 'iat', 'exp', '_sd_alg', '_sd'])
+  ensure(isID(payload.sub), `sub ${quote(payload.sub)}: expected the identifier of a passport`)
+  ensure(levels.includes(payload.assurance), `assurance ${quote(payload.assurance)}: expected low, substantial or high`)
+  ensure(
+    isTime(payload.iat) && isTime(payload.exp) && payload.exp > payload.iat && payload.exp - payload.iat <= maxLifeDays * day,
     `iat and exp: expected seconds since 1970, and a life of at most ${maxLifeDays} days`,
   )
-  demand(c._sd_alg === 'sha-256', `_sd_alg ${quote(c._sd_alg)}: expected sha-256`)
-  demand(isSet(c._sd, 16, isDigest) && c._sd.join() === c._sd.toSorted().join(), '_sd: expected 1 to 16 digests in ascending order')
-  return kindOf(c.vct)
+  ensure(payload._sd_alg === 'sha-256', `_sd_alg ${quote(payload._sd_alg)}: expected sha-256`)
+  ensure(isUniqueList(payload._sd, 16, isDigest) && payload._sd.join() === payload._sd.toSorted().join(), '_sd: expected 1 to 16 digests in ascending order')
+  return kindOf(payload.vct)
 }
 
 /** @param {string} disclosure @returns {[string, any]} */
-function claimIn(disclosure) {
+function parseDisclosure(disclosure) {
   let parts
   try {
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
@@ -74,7 +74,7 @@ parts = JSON.parse(decoder.decode(fromBase64(disclosure)))
     // refused below
   }
 
-  demand(
+  ensure(
 Array.isArray(parts) && parts.length === 3 && isSalt(parts[0]),
     'a disclosure: expected [salt, claim, value] in base64url, with a salt of 16 bytes',
   )
@@ -98,11 +98,11 @@ export async function verifyAttestation(attestation, { passport, attestor, keyri
 
 // A thief can backdate iat, so a stolen key is not valid for any time.
 const stolenKeys = keyring.filter((span) => span.stolen).map((span) => span.key)
-const safe = keyring.filter((span) => !stolenKeys.includes(span.key))
-  if (!(await isSignedInTime(attestation, safe)))
+const trustedKeys = keyring.filter((span) => !stolenKeys.includes(span.key))
+  if (!(await isSignedInTime(attestation, trustedKeys)))
     throw new Refusal('false-link', `the attestation is not signed with a valid key of ${iss}`)
 
-  if (iat > now + skew) throw new Refusal('not-yet-valid', `the attestation is valid from ${date(iat)}, and it is ${date(now)}`)
+  if (iat > now + clockSkew) throw new Refusal('not-yet-valid', `the attestation is valid from ${date(iat)}, and it is ${date(now)}`)
   if (now >= exp) throw new Refusal('link-expired', `the attestation expired at ${date(exp)}: get a new one`)
 }
 

@@ -13,8 +13,8 @@ import { isActive } from './permission.js'
  *   What a wallet keeps until the browser comes back. It is JSON.
  */
 
-const random = (/** @type {number} */ length) => toBase64(crypto.getRandomValues(new Uint8Array(length)))
-const listIn = (/** @type {unknown} */ value) => (Array.isArray(value) ? value : [])
+const randomText = (/** @type {number} */ length) => toBase64(crypto.getRandomValues(new Uint8Array(length)))
+const asArray = (/** @type {unknown} */ value) => (Array.isArray(value) ? value : [])
 
 /** An attestor that has a login. Get it from Attestor.discover. */
 export class Attestor {
@@ -24,10 +24,10 @@ export class Attestor {
   /** @param {Gate} server @param {Record<string, any>} metadata */
   constructor(server, metadata) {
     this.#server = server
-    this.#wallets = listIn(metadata.dcann_wallets)
+    this.#wallets = asArray(metadata.dcann_wallets)
     this.id = server.provider
 
-const scopes = listIn(metadata.scopes_supported)
+const scopes = asArray(metadata.scopes_supported)
 const allKinds = /** @type {LinkKind[]} */ (Object.keys(linkKinds))
 /** The kinds of identity link that it attests. */
 this.kinds = allKinds.filter((kind) => scopes.includes(vctOf(kind)))
@@ -42,15 +42,15 @@ this.kinds = allKinds.filter((kind) => scopes.includes(vctOf(kind)))
     const { id, record } = attestor
     if (!isActive(attestor, 'attestor')) throw new Refusal('attestor-inactive', `${id} is not an active, accredited attestor`)
 
-    const none = new Refusal('no-login', `${id} has no login under its domain`)
-    if (!record?.domain) throw none
+    const noLogin = new Refusal('no-login', `${id} has no login under its domain`)
+    if (!record?.domain) throw noLogin
 
 const scheme = record.domain.startsWith('localhost:') ? 'http' : 'https'
 const server = new Gate(id, `${scheme}://${record.domain}/dcann/attestor/`, options, 'attestor')
     const metadata = await server.metadata().catch((error) => {
-      throw error.reason === 'not-found' ? none : error
+      throw error.reason === 'not-found' ? noLogin : error
     })
-    if (metadata.dcann_attestor !== id || metadata.issuer !== server.issuer) throw none
+    if (metadata.dcann_attestor !== id || metadata.issuer !== server.issuer) throw noLogin
     return new Attestor(server, metadata)
   }
 
@@ -64,11 +64,11 @@ const server = new Gate(id, `${scheme}://${record.domain}/dcann/attestor/`, opti
     if (!this.kinds.includes(kind)) throw new Refusal('other-kind', `${this.id} attests no link of the kind ${kind}`)
 
     const { protocol, hostname } = new URL(redirect)
-    const loopback = protocol === 'http:' && /^(127\.0\.0\.1|\[::1\]|(.+\.)?localhost)$/.test(hostname)
-    if (!loopback && !this.#wallets.includes(redirect))
+    const isLoopback = protocol === 'http:' && /^(127\.0\.0\.1|\[::1\]|(.+\.)?localhost)$/.test(hostname)
+    if (!isLoopback && !this.#wallets.includes(redirect))
       throw new Refusal('foreign-redirect', `${this.id} does not list the wallet ${redirect}`)
 
-    const login = { attestor: this.id, kind, redirect, state: random(16), verifier: random(32) }
+    const login = { attestor: this.id, kind, redirect, state: randomText(16), verifier: randomText(32) }
     const query = new URLSearchParams({
       response_type: 'code',
       response_mode: 'fragment',
@@ -85,9 +85,9 @@ const server = new Gate(id, `${scheme}://${record.domain}/dcann/attestor/`, opti
   /**
    * Exchanges the answer for an attestation, which is still to be verified. That works once. The reason of an error is
    * foreign-login, login-denied, login-failed, account-linked, unreachable, or one of readAttestation.
-   * @param {Login} login @param {URLSearchParams} answer @param {import('./form.js').Signer} by an auth key of the passport
+   * @param {Login} login @param {URLSearchParams} answer @param {import('./form.js').Signer} signer an auth key of the passport
    */
-  async finish(login, answer, by) {
+  async finish(login, answer, signer) {
     const server = this.#server
 const isOurLogin = login.attestor === this.id && answer.get('state') === login.state && answer.get('iss') === server.issuer
 if (!isOurLogin)
@@ -95,12 +95,12 @@ if (!isOurLogin)
 
     const code = answer.get('code')
     if (!code) {
-      const said = plain(answer.get('error_description') ?? 'no code').slice(0, 600)
+      const description = plain(answer.get('error_description') ?? 'no code').slice(0, 600)
       const reason = answer.get('error') === 'access_denied' ? 'login-denied' : 'login-failed'
-      throw new Refusal(reason, `the login has failed: ${said}`)
+      throw new Refusal(reason, `the login has failed: ${description}`)
     }
 
-const assertion = await clientAssertion(by, server.issuer, Math.floor(server.now()))
+const assertion = await clientAssertion(signer, server.issuer, Math.floor(server.now()))
     const form = new URLSearchParams({
       grant_type: 'authorization_code',
       code,
@@ -109,12 +109,12 @@ const assertion = await clientAssertion(by, server.issuer, Math.floor(server.now
 ...assertion,
     })
     const call = { method: 'POST', headers: { 'content-type': 'application/x-www-form-urlencoded' }, body: String(form) }
-    const sent = await server.send(`${server.issuer}token`, call).catch((error) => {
+    const response = await server.send(`${server.issuer}token`, call).catch((error) => {
 if (error.temporary || error.reason === 'account-linked') throw error
 throw new Refusal('login-failed', error.message, error)
     })
 
-const body = await server.json(sent)
+const body = await server.json(response)
 const attestation = await readAttestation(body.attestation)
     if (attestation.content.iss !== this.id || attestation.kind !== login.kind)
       throw new Refusal('login-failed', `${this.id} gave another attestation than was asked for`)

@@ -1,6 +1,6 @@
 // The kinds of identity links, their claims, and how a company asks for them (FORMAT.md, "Identity links").
 import { utf8 } from './bytes.js'
-import { demand, demandOnly, isSet, matches, quote } from './form.js'
+import { ensure, ensureKnownMembers, isUniqueList, matches, quote } from './form.js'
 
 /**
  * @typedef {'passport' | 'mobile' | 'broadband' | 'bank'} LinkKind
@@ -26,7 +26,7 @@ export const vctOf = (kind) => `urn:dcann:link:${kind}`
 /** @param {unknown} vct */
 export function kindOf(vct) {
   const kind = Object.keys(linkKinds).find((kind) => vctOf(kind) === vct)
-  demand(kind, `vct ${quote(vct)}: expected urn:dcann:link: and passport, mobile, broadband or bank`)
+  ensure(kind, `vct ${quote(vct)}: expected urn:dcann:link: and passport, mobile, broadband or bank`)
   return /** @type {LinkKind} */ (kind)
 }
 
@@ -57,7 +57,7 @@ const addressParts = ['street_address', 'postal_code', 'locality', 'region', 'co
 /** @param {any} value */
 function isAddress(value) {
 const parts = Object.keys(value ?? {})
-return isSet(parts, addressParts.length, (part) => addressParts.includes(part) && isText(value[part]))
+return isUniqueList(parts, addressParts.length, (part) => addressParts.includes(part) && isText(value[part]))
 }
 
 /** @type {Record<string, {dataClass: string, isValid: (value: unknown) => boolean}>} */
@@ -74,8 +74,8 @@ iban: {dataClass: 'BankAccount', isValid: isIBAN},
 
 /** Validates a claim. The error omits the value, since it may be logged. @param {LinkKind} kind @param {any} claim @param {unknown} value */
 export function checkClaim(kind, claim, value) {
-demand(linkKinds[kind].includes(claim), `a link of the kind ${kind} has no claim ${quote(claim)}`)
-demand(claimRules[claim].isValid(value), `the claim ${claim} has a value of the wrong form`)
+ensure(linkKinds[kind].includes(claim), `a link of the kind ${kind} has no claim ${quote(claim)}`)
+ensure(claimRules[claim].isValid(value), `the claim ${claim} has a value of the wrong form`)
 }
 
 /** Adds the data classes of the named claims to a permission.
@@ -89,23 +89,23 @@ return { ...permission, class: [...permission.class, ...classes] }
 export function readLinkAsks(details) {
 const asks = details.map(readLinkAsk)
 const kinds = new Set(asks.map((ask) => ask.kind))
-demand(kinds.size === asks.length, 'authorization_details: expected each kind of link once')
+ensure(kinds.size === asks.length, 'authorization_details: expected each kind of link once')
 return asks
 }
 
 /** @param {any} detail @returns {LinkAsk} */
 function readLinkAsk(detail) {
-demandOnly(detail, 'an entry that asks for a link', ['type', 'vct', 'claims', 'optional', 'assurance'])
+ensureKnownMembers(detail, 'an entry that asks for a link', ['type', 'vct', 'claims', 'optional', 'assurance'])
 const { type, vct, claims = [], optional = [], assurance = 'low' } = detail
-demand(type === 'urn:dcann:link', `type ${quote(type)}: expected urn:dcann:link after the first entry`)
+ensure(type === 'urn:dcann:link', `type ${quote(type)}: expected urn:dcann:link after the first entry`)
 const kind = kindOf(vct)
 
 const message = `claims and optional: expected some of ${linkKinds[kind].join(', ')}, none twice`
 for (const list of [detail.claims, detail.optional]) {
-demand(list === undefined || isSet(list, 16, (claim) => linkKinds[kind].includes(claim)), message)
+ensure(list === undefined || isUniqueList(list, 16, (claim) => linkKinds[kind].includes(claim)), message)
 }
-for (const claim of claims) demand(!optional.includes(claim), message)
+for (const claim of claims) ensure(!optional.includes(claim), message)
 
-demand(levels.includes(assurance), `assurance ${quote(assurance)}: expected low, substantial or high`)
+ensure(levels.includes(assurance), `assurance ${quote(assurance)}: expected low, substantial or high`)
 return { kind, claims, optional, assurance }
 }

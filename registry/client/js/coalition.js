@@ -20,8 +20,8 @@ const scheme = record.domain.startsWith('localhost:') ? 'http' : 'https'
 return `${scheme}://${record.domain}${path}`
 }
 
-/** @param {string} address @param {number} most */
-async function get(address, most) {
+/** @param {string} address @param {number} maxBytes */
+async function fetchFile(address, maxBytes) {
   const parts = []
   try {
     const response = await fetch(address,
@@ -34,9 +34,9 @@ while (true) {
 const { value } = await reader.read()
 if (!value) break
 size += value.length
-if (size > most) {
+if (size > maxBytes) {
         await reader.cancel()
-        throw new Refusal('too-large', `${address} has more than ${most} bytes`)
+        throw new Refusal('too-large', `${address} has more than ${maxBytes} bytes`)
 }
 parts.push(value)
 }
@@ -67,19 +67,19 @@ return offers
  */
 export async function fetchCoalition(company, now) {
   const uri = addressOf(company, questionsPath)
-const offersFile = await get(addressOf(company, '/.well-known/dcann-offers'), 256 * KiB)
+const offersFile = await fetchFile(addressOf(company, '/.well-known/dcann-offers'), 256 * KiB)
 const offers = parseOffers(await offersFile.text())
 const offer = offers.find(({ permission }) => permission.terms?.uri === uri)
   if (!offer) throw new Refusal('no-coalition', `${company.id} has no offer to compare its members`)
   await offer.check(company, now)
 
-const questionsFile = await get(uri, 16 * KiB)
+const questionsFile = await fetchFile(uri, 16 * KiB)
 const questions = await readQuestions(new Uint8Array(await questionsFile.arrayBuffer()))
   if (questions.digest !== offer.permission.terms?.s256)
     throw new Refusal('invalid', `${company.id} serves other questions than its offer names`)
 
   async function table() {
-const tableFile = await get(addressOf(company, '/.well-known/dcann-benchmarks'), 64 * KiB)
+const tableFile = await fetchFile(addressOf(company, '/.well-known/dcann-benchmarks'), 64 * KiB)
 const text = await tableFile.text()
     return text ? verifyTable(text, questions, company) : undefined
   }

@@ -2,7 +2,7 @@
 // questions, each member answers with ranges, and the coalition publishes a table of counts with added noise.
 // This module reads all three, and computes the holder's rank. It does no I/O.
 import { sha256, toBase64 } from './bytes.js'
-import { demand, demandOnly, isLabel, isObject, isTime, matches, quote, readStrictly, Refusal } from './form.js'
+import { ensure, ensureKnownMembers, isLabel, isObject, isTime, matches, quote, readStrictly, Refusal } from './form.js'
 
 /**
  * @typedef {object} Questions
@@ -27,7 +27,7 @@ export const answerFile = 'answer.json'
 
 const reservedNames = ['value', 'questions', 'title']
 
-const isWords = matches(/^(?!\s)(?:[^\p{C}\p{Zl}\p{Zp}]|\u200c|\u200d){1,100}(?<!\s)$/u)
+const isVisibleText = matches(/^(?!\s)(?:[^\p{C}\p{Zl}\p{Zp}]|\u200c|\u200d){1,100}(?<!\s)$/u)
 const isPeriod = matches(/^\d{4}(-(Q[1-4]|0[1-9]|1[0-2]))?$/)
 
 /** @param {any} list */
@@ -38,7 +38,7 @@ return list.every((edge, i) => i === 0 || edge > list[i - 1])
 }
 
 /** @param {string} text */
-function parse(text) {
+function parseOrUndefined(text) {
   try {
     return JSON.parse(text)
   } catch {
@@ -48,30 +48,30 @@ function parse(text) {
 
 /** Checks the form of questions. The reason of an error is invalid. @param {Uint8Array} bytes @returns {Promise<Questions>} */
 export async function readQuestions(bytes) {
-  const q = parse(new TextDecoder().decode(bytes))
-  demand(q?.v === 1, `the questions have the version ${quote(q?.v)}: expected 1; upgrade this library`)
-  demandOnly(q, 'the questions', ['v', 'id', 'every', 'by', 'edges', 'texts'])
-  demand(isLabel(q.id) && q.id.length <= 24, `id ${quote(q.id)}: expected a label of at most 24 characters`)
-  demand(['month', 'quarter', 'year'].includes(q.every), `every ${quote(q.every)}: expected month, quarter or year`)
+  const json = parseOrUndefined(new TextDecoder().decode(bytes))
+  ensure(json?.v === 1, `the questions have the version ${quote(json?.v)}: expected 1; upgrade this library`)
+  ensureKnownMembers(json, 'the questions', ['v', 'id', 'every', 'by', 'edges', 'texts'])
+  ensure(isLabel(json.id) && json.id.length <= 24, `id ${quote(json.id)}: expected a label of at most 24 characters`)
+  ensure(['month', 'quarter', 'year'].includes(json.every), `every ${quote(json.every)}: expected month, quarter or year`)
 
-  const by = isObject(q.by) ? Object.keys(q.by).sort() : []
+  const by = isObject(json.by) ? Object.keys(json.by).sort() : []
 const validNames = by.every((name) => isLabel(name) && !reservedNames.includes(name))
-demand(by.length >= 1 && by.length <= 4 && validNames, 'by: expected 1 to 4 questions, each with a label as its name')
+ensure(by.length >= 1 && by.length <= 4 && validNames, 'by: expected 1 to 4 questions, each with a label as its name')
 
 const names = [...by, 'value']
-const edges = { ...q.by, value: q.edges }
-  demand(names.every((name) => isEdges(edges[name])), 'expected 2 to 32 ascending whole numbers for each question')
+const edges = { ...json.by, value: json.edges }
+  ensure(names.every((name) => isEdges(edges[name])), 'expected 2 to 32 ascending whole numbers for each question')
 const cells = names.reduce((product, name) => product * edges[name].length, 1)
-demand(cells <= 2048, 'expected at most 2048 cells')
+ensure(cells <= 2048, 'expected at most 2048 cells')
 
-  demand(isObject(q.texts) && q.texts.en, 'texts: expected those for en')
-  for (const [language, texts] of Object.entries(q.texts)) {
-    demandOnly(texts, `texts ${quote(language)}`, [...names, 'title'])
-    demand(/^[a-z]{2,3}$/.test(language) && [...names, 'title'].every((name) => isWords(texts[name])),
+  ensure(isObject(json.texts) && json.texts.en, 'texts: expected those for en')
+  for (const [language, texts] of Object.entries(json.texts)) {
+    ensureKnownMembers(texts, `texts ${quote(language)}`, [...names, 'title'])
+    ensure(/^[a-z]{2,3}$/.test(language) && [...names, 'title'].every((name) => isVisibleText(texts[name])),
       `texts ${quote(language)}: expected a title and a text for each question, of 1 to 100 characters that can be seen`)
   }
 
-  return { id: q.id, every: q.every, names, edges, texts: q.texts, digest: toBase64(await sha256(bytes)) }
+  return { id: json.id, every: json.every, names, edges, texts: json.texts, digest: toBase64(await sha256(bytes)) }
 }
 
 /** The id of the strand for an answer. @param {{id: string}} questions @param {string} coalition its identifier */
@@ -82,14 +82,14 @@ export function writeAnswer(questions, answer) {
   const { digest, names } = questions
 const ranges = Object.fromEntries(names.map((name) => [name, answer[name]]))
 const text = JSON.stringify({ questions: digest, ...ranges })
-  demand(readAnswer(questions, text), 'expected the index of a range for each question')
+  ensure(readAnswer(questions, text), 'expected the index of a range for each question')
   return text
 }
 
 /** The answer in a file, if it is one to these questions. @param {Questions} questions @param {string} text
  * @returns {Answer | undefined} */
 export function readAnswer({ digest, names, edges }, text) {
-  const { questions, ...answer } = parse(text) ?? {}
+  const { questions, ...answer } = parseOrUndefined(text) ?? {}
 if (questions !== digest || Object.keys(answer).length !== names.length) return undefined
 
 const inRange = names.every((name) => Number.isInteger(answer[name]) && answer[name] in edges[name])
@@ -104,21 +104,21 @@ return inRange ? answer : undefined
  */
 export async function verifyTable(text, questions, coalition) {
   const { content, keyId, signedBy } = await readStrictly(text.trim(), 'dcann-benchmark+jwt', 64 << 10)
-  demandOnly(content, 'the table', ['v', 'iss', 'id', 'period', 'iat', 'questions', 'by', 'edges', 'epsilon', 'counts'])
+  ensureKnownMembers(content, 'the table', ['v', 'iss', 'id', 'period', 'iat', 'questions', 'by', 'edges', 'epsilon', 'counts'])
   const { iss, id, period, iat, by, epsilon, counts } = content
   const { names, edges, digest } = questions
-  demand(epsilon === 'ln2' && isTime(iat) && isPeriod(period), 'expected a table with epsilon ln2, iat and a period')
+  ensure(epsilon === 'ln2' && isTime(iat) && isPeriod(period), 'expected a table with epsilon ln2, iat and a period')
 
-  demandOnly(by, 'by', names.slice(0, -1))
+  ensureKnownMembers(by, 'by', names.slice(0, -1))
 const tableEdges = { ...by, value: content.edges }
 const sameEdges = names.every((name) => JSON.stringify(tableEdges[name]) === JSON.stringify(edges[name]))
 const sameQuestions = id === questions.id && content.questions === digest && sameEdges
-demand(iss === coalition.id && sameQuestions, 'the table is of another coalition, or for other questions')
+ensure(iss === coalition.id && sameQuestions, 'the table is of another coalition, or for other questions')
 
 const dimensions = names.map((name) => edges[name].length)
-demand(hasDimensions(counts, dimensions), 'counts: expected a whole number for each cell')
+ensure(hasDimensions(counts, dimensions), 'counts: expected a whole number for each cell')
 
-  const key = coalition.record?.keys.find((k) => k.id === keyId && k.use.includes('sign') && (k.retired ?? Infinity) > iat)
+  const key = coalition.record?.keys.find((listed) => listed.id === keyId && listed.use.includes('sign') && (listed.retired ?? Infinity) > iat)
   if (!key || !(await signedBy(key.key))) throw new Refusal('bad-signature', `${coalition.id} has not signed the table`)
   return { questions, period, iat, counts }
 }
@@ -139,7 +139,7 @@ export function distributionOf({ questions: { names, edges }, counts: all }, gro
     rows = rows.flatMap((part) => part.slice(first, last + 1))
   }
 
-  const counts = edges.value.map((_, v) => sum(rows.map((row) => row[v])))
+  const counts = edges.value.map((_, range) => sum(rows.map((row) => row[range])))
   const errorOf = (/** @type {number} */ cells) => Math.ceil(4 * Math.sqrt(cells))
   return { size: sum(counts), sizeError: errorOf(rows.length * counts.length), counts, countError: errorOf(rows.length),
     rows: rows.length }

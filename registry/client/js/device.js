@@ -35,13 +35,13 @@ export async function deriveDeviceKeys(secret) {
 // The decoy key is derived from the rotation key in PEM.
 const base64 = btoa(String.fromCharCode(...pkcs8(rotation)))
 const pem = `-----BEGIN PRIVATE KEY-----\n${base64}\n-----END PRIVATE KEY-----\n`
-  const marks = await sha256(utf8('dcann-decoy-v1\n' + pem))
+  const decoySecret = await sha256(utf8('dcann-decoy-v1\n' + pem))
 
   return {
     rotation: await pairOf(rotation),
     grant: await pairOf(grant),
     auth: await pairOf(auth),
-    decoys: await crypto.subtle.importKey('raw', marks, { name: 'HMAC', hash: 'SHA-256' }, false, ['sign']),
+    decoys: await crypto.subtle.importKey('raw', decoySecret, { name: 'HMAC', hash: 'SHA-256' }, false, ['sign']),
   }
 }
 

@@ -3,8 +3,8 @@ import { forms } from './answer.js'
 import { Refusal } from './form.js'
 
 /** The backoff in ms between requests that make no progress. */
-const pauses = [0, 250, 1000, 2000, 4000, 8000]
-const mostRestarts = 3
+const backoff = [0, 250, 1000, 2000, 4000, 8000]
+const maxRestarts = 3
 
 /** @param {Headers} headers */
 export const strongTag = (headers) => headers.get('etag')?.match(/^".*"$/)?.[0]
@@ -31,7 +31,7 @@ export async function download(session, route) {
 
   let answer = await get({})
   for (let restarts = 0; answer.broken; restarts++) {
-    if (restarts > mostRestarts) throw answer.broken
+    if (restarts > maxRestarts) throw answer.broken
     answer = versionIn(answer.headers) ? await resume(get, answer) : await get({})
   }
   return answer
@@ -51,8 +51,8 @@ async function resume(get, first) {
   let failure = first.broken
 
 let tries = 0
-while (tries < pauses.length) {
-    if (tries > 0) await new Promise((resolve) => setTimeout(resolve, pauses[tries]))
+while (tries < backoff.length) {
+    if (tries > 0) await new Promise((resolve) => setTimeout(resolve, backoff[tries]))
     tries++
 
 /** @type {Record<string, string>} */

@@ -25,8 +25,8 @@ export class PassportFull extends Error {
 export class Draft {
   /** @type {Disclosure[]} of the strands that were added */
   disclosures = []
-  #decoys
-  #spare
+  #decoyKey
+  #chooseDecoy
 
   /**
    * @param {Passport} record
@@ -36,26 +36,26 @@ export class Draft {
    */
   constructor(record, decoys, spare) {
     this.record = structuredClone(record)
-    this.#decoys = decoys
-    this.#spare = spare
+    this.#decoyKey = decoys
+    this.#chooseDecoy = spare
   }
 
   get #digests() {
-    return this.record.strands.map((s) => s['...'])
+    return this.record.strands.map((strand) => strand['...'])
   }
 
-  async #decoy(random = crypto.getRandomValues(new Uint8Array(16))) {
-const mac = await crypto.subtle.sign('HMAC', this.#decoys, random)
+  async #makeDecoy(random = crypto.getRandomValues(new Uint8Array(16))) {
+const mac = await crypto.subtle.sign('HMAC', this.#decoyKey, random)
 return toBase64(concat(random, new Uint8Array(mac, 0, 16)))
   }
 
 /** The index of a decoy that a new strand can replace, or -1. @param {string[]} digests */
 async #findDecoy(digests) {
-const recomputed = await Promise.all(digests.map((digest) => this.#decoy(fromBase64(digest).slice(0, 16))))
+const recomputed = await Promise.all(digests.map((digest) => this.#makeDecoy(fromBase64(digest).slice(0, 16))))
 const index = digests.findIndex((digest, i) => digest === recomputed[i])
 if (index >= 0) return index
 
-const spare = await this.#spare?.(digests)
+const spare = await this.#chooseDecoy?.(digests)
 return digests.indexOf(spare ?? '')
 }
 
@@ -63,7 +63,7 @@ return digests.indexOf(spare ?? '')
   async #pad(digests) {
     let size = 8
     while (size < digests.length) size *= 2
-    while (digests.length < size) digests.push(await this.#decoy())
+    while (digests.length < size) digests.push(await this.#makeDecoy())
     this.record.strands = digests.sort().map((digest) => ({ '...': digest }))
   }
 
@@ -97,8 +97,8 @@ else throw new PassportFull('strands')
     if (!this.#digests.includes(digest)) return
 
 const others = this.#digests.filter((other) => other !== digest)
-await this.#pad([...others, await this.#decoy()])
-    this.disclosures = this.disclosures.filter((d) => d.digest !== digest)
+await this.#pad([...others, await this.#makeDecoy()])
+    this.disclosures = this.disclosures.filter((disclosure) => disclosure.digest !== digest)
   }
 
   /**
@@ -109,17 +109,17 @@ await this.#pad([...others, await this.#decoy()])
    */
   addDevice(device, { after, taken = [] } = {}) {
     const { record } = this
-    const ids = new Set([...taken, ...record.keys.map((k) => k.id)])
+    const usedIds = new Set([...taken, ...record.keys.map((listed) => listed.id)])
     if (after) {
       record.rotation = record.rotation.slice(0, record.rotation.indexOf(after) + 1)
-      record.keys = record.keys.filter((k) => k.key === device.grant || k.key === device.auth)
+      record.keys = record.keys.filter((listed) => listed.key === device.grant || listed.key === device.auth)
     }
 
     if (!record.rotation.includes(device.rotation)) record.rotation.push(device.rotation)
     for (const use of /** @type {const} */ (['grant', 'auth'])) {
 if (record.keys.some(({ key }) => key === device[use])) continue
 let n = 1
-while (ids.has(`${use}-${n}`)) n++
+while (usedIds.has(`${use}-${n}`)) n++
 record.keys.push({ id: `${use}-${n}`, key: device[use], use: [use] })
     }
 
@@ -160,7 +160,7 @@ return largest.candidates[random % largest.candidates.length]
  * @returns {Change[]}
  */
 export function undoable({ changes }, multikey, since) {
-  const open = changes.filter((c) => c.open)
+  const open = changes.filter((change) => change.open)
   return open.filter(({ time, base: { rotation } }, at) => {
 const rank = rotation.indexOf(multikey) // 0 is the strongest
 if (rank < 0) return false

@@ -3,7 +3,7 @@ import { forms } from './answer.js'
 import { toHex, utf8 } from './bytes.js'
 import { hashedAtOnce, sha256Of } from './digest.js'
 import { digestIn, download, strongTag } from './download.js'
-import { demand, isPath, plain, quote, Refusal } from './form.js'
+import { ensure, isPath, plain, quote, Refusal } from './form.js'
 
 /**
  * @typedef {{name: string, size: number, modified?: string, stored?: string, sha256?: string, damaged?: boolean}} Item
@@ -60,7 +60,7 @@ export class Files {
 
   /** @param {import('./session.js').GateSession} session @param {string} path of the place */
   constructor(session, path) {
-    demand(isPath(path), `path ${quote(path)}: expected the path of a strand`)
+    ensure(isPath(path), `path ${quote(path)}: expected the path of a strand`)
     this.#session = session
     this.#path = path
   }
@@ -75,23 +75,23 @@ export class Files {
 /** Lists all files recursively. `omitted` counts the files whose names the gate cannot serve. Unless that is 0, the list is incomplete.
    * @param {string} [prefix] of the names: a folder such as 2026/, or more, such as purchase/2026-03. */
   async list(prefix = '') {
-    const within = prefix.slice(0, prefix.lastIndexOf('/') + 1)
-    const begin = storedName(prefix.slice(within.length))
+    const startFolder = prefix.slice(0, prefix.lastIndexOf('/') + 1)
+    const namePrefix = storedName(prefix.slice(startFolder.length))
 
     /** @type {Item[]} */
     const files = []
-    const folders = [within]
+    const folders = [startFolder]
     let omitted = 0
 
     for (const folder of folders) {
       const route = `${folder ? this.#route(folder.slice(0, -1)) : this.#path}/`
-      const query = begin && folder === within ? `?${new URLSearchParams({ prefix: begin })}` : ''
+      const query = namePrefix && folder === startFolder ? `?${new URLSearchParams({ prefix: namePrefix })}` : ''
       for (const page of await this.#session.pages(route + query, 'items')) {
         omitted += Number(page.omitted) || 0
 for (const entry of page.items) {
 const { name } = entry
 if (!isEntryName(name)) throw this.#session.gate.wrong(`lists ${quote(name)}, which is no name of a file`)
-if (query && !name.startsWith(begin)) continue // an older gate lists the whole folder
+if (query && !name.startsWith(namePrefix)) continue // an older gate lists the whole folder
 
 const fullName = folder + shownName(name)
 if (name.endsWith('/')) folders.push(fullName)
@@ -147,7 +147,7 @@ return strongTag(headers)
       await this.#put(name, content, options)
     } catch (error) {
 // fetch reports an unreadable body as a network error.
-      if (!(error instanceof Refusal) || error.reason === 'unreachable') await demandReadable(name, content)
+      if (!(error instanceof Refusal) || error.reason === 'unreachable') await ensureReadable(name, content)
       throw error
     }
   }
@@ -228,7 +228,7 @@ if (digest !== (await digestText(body)))
 
 /** Throws unless all of a Blob can be read. A File cannot be read after it has changed on disk.
  * @param {string} name @param {Blob} content */
-async function demandReadable(name, content) {
+async function ensureReadable(name, content) {
   const step = 4 << 20
   try {
     if (content.size === 0) await content.arrayBuffer() // a deleted file has no size

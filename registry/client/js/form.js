@@ -29,8 +29,8 @@ export class Refusal extends Error {
 }
 
 /** Throws a Refusal with the reason invalid unless the condition is true. @type {(condition: unknown, message: string) => asserts condition} */
-export const demand = (holds, message) => {
-  if (!holds) throw new Refusal('invalid', message)
+export const ensure = (condition, message) => {
+  if (!condition) throw new Refusal('invalid', message)
 }
 
 /** @param {RegExp} pattern @returns {(value: unknown) => boolean} */
@@ -53,15 +53,15 @@ export const isTime = (value) => Number.isSafeInteger(value) && value > 0 && val
 
 /** Whether a value is a non-empty array of valid items without duplicates.
  * @param {unknown} list @param {number} maxLength @param {(value: any) => boolean} isValid */
-export function isSet(list, maxLength, isValid) {
+export function isUniqueList(list, maxLength, isValid) {
 if (!Array.isArray(list) || list.length === 0 || list.length > maxLength) return false
 return list.every(isValid) && new Set(list).size === list.length
 }
 
 /** Throws unless the value is an object without unknown members. @param {any} value @param {string} what @param {string[]} names */
-export function demandOnly(value, what, names) {
-demand(isObject(value), `${what}: expected an object`)
-  for (const name of Object.keys(value)) demand(names.includes(name), `${what} has the unknown member ${quote(name)}`)
+export function ensureKnownMembers(value, what, names) {
+ensure(isObject(value), `${what}: expected an object`)
+  for (const name of Object.keys(value)) ensure(names.includes(name), `${what} has the unknown member ${quote(name)}`)
 }
 
 /** Formats an untrusted value for an error message. @param {unknown} value */
@@ -83,19 +83,19 @@ return strings.filter(([, colon]) => colon).length
 function readObject(part) {
   const text = decoder.decode(fromBase64(part))
   const value = JSON.parse(text)
-demand(isObject(value), 'expected a JSON object')
+ensure(isObject(value), 'expected a JSON object')
 
 const encoded = JSON.stringify(value)
-demand(encoded === text || countMembers(encoded) === countMembers(text), 'a JSON member appears twice')
+ensure(encoded === text || countMembers(encoded) === countMembers(text), 'a JSON member appears twice')
   return value
 }
 
-/** Parses a compact JWS. @param {unknown} text @param {number} [most] */
-export function split(text, most = maxText) {
-  demand(typeof text === 'string', 'expected a signed text')
-  if (text.length > most) throw new Refusal('too-large', `the text has ${text.length} bytes: expected at most ${most}`)
+/** Parses a compact JWS. @param {unknown} text @param {number} [maxBytes] */
+export function split(text, maxBytes = maxText) {
+  ensure(typeof text === 'string', 'expected a signed text')
+  if (text.length > maxBytes) throw new Refusal('too-large', `the text has ${text.length} bytes: expected at most ${maxBytes}`)
   const parts = text.split('.')
-  demand(parts.length === 3, `the text has ${parts.length} parts: expected header.payload.signature`)
+  ensure(parts.length === 3, `the text has ${parts.length} parts: expected header.payload.signature`)
 
   try {
     const [header, payload] = parts.slice(0, 2).map(readObject)
@@ -107,27 +107,27 @@ export function split(text, most = maxText) {
 
 /** The key's id in a kid of the form <iss>#<key id>. @param {unknown} kid @param {unknown} iss */
 export function keyIdIn(kid, iss) {
-  demand(isID(iss), `iss ${quote(iss)}: expected an identifier`)
+  ensure(isID(iss), `iss ${quote(iss)}: expected an identifier`)
   const id = typeof kid === 'string' && kid.startsWith(`${iss}#`) ? kid.slice(kid.indexOf('#') + 1) : ''
-  demand(isLabel(id), `header.kid ${quote(kid)}: expected ${iss}#<key id>`)
+  ensure(isLabel(id), `header.kid ${quote(kid)}: expected ${iss}#<key id>`)
   return id
 }
 
 /** Parses a signed text of version 1, such as a grant or a receipt. It does not verify the signature.
- * @param {string} text @param {string} typ @param {number} [most] @returns {Promise<SignedText & {content: any}>} */
-export async function readStrictly(text, typ, most) {
-  const signed = await readSigned(text, typ, most)
-  demand(signed.content.v === 1, `unknown version ${quote(signed.content.v)}: expected v 1; upgrade this library`)
+ * @param {string} text @param {string} typ @param {number} [maxBytes] @returns {Promise<SignedText & {content: any}>} */
+export async function readStrictly(text, typ, maxBytes) {
+  const signed = await readSigned(text, typ, maxBytes)
+  ensure(signed.content.v === 1, `unknown version ${quote(signed.content.v)}: expected v 1; upgrade this library`)
   return signed
 }
 
 /** As readStrictly, for a text without the member v.
- * @param {string} text @param {string} typ @param {number} [most] @returns {Promise<SignedText & {content: any}>} */
-export async function readSigned(text, typ, most) {
-  const { header, payload, signature, input } = split(text, most)
-  demandOnly(header, 'the header', ['alg', 'kid', 'typ'])
-  demand(header.typ === typ, `header.typ ${quote(header.typ)}: expected ${typ}`)
-  demand(header.alg === 'Ed25519' || header.alg === 'ES256', `header.alg ${quote(header.alg)}: expected Ed25519 or ES256`)
+ * @param {string} text @param {string} typ @param {number} [maxBytes] @returns {Promise<SignedText & {content: any}>} */
+export async function readSigned(text, typ, maxBytes) {
+  const { header, payload, signature, input } = split(text, maxBytes)
+  ensureKnownMembers(header, 'the header', ['alg', 'kid', 'typ'])
+  ensure(header.typ === typ, `header.typ ${quote(header.typ)}: expected ${typ}`)
+  ensure(header.alg === 'Ed25519' || header.alg === 'ES256', `header.alg ${quote(header.alg)}: expected Ed25519 or ES256`)
 
   return {
     text,

@@ -1,6 +1,6 @@
 // The HTTP client for a gate, the server that guards a provider's vaults: discovery, clock offset, access tokens, and
 // requests with timeouts and retries. The gate's openapi.yaml describes the API.
-import { hasGateHeaders, isFromGate, objectIn, proxyRefusal, refusalIn } from './answer.js'
+import { hasGateHeaders, isFromGate, parseObject, proxyRefusal, parseRefusal } from './answer.js'
 import { toBase64 } from './bytes.js'
 import { day, isPath, matches, quote, Refusal } from './form.js'
 import { signText } from './jws.js'
@@ -36,9 +36,9 @@ export class Gate {
   #noun
   /** @type {unknown[]} */
   #features = []
-  #strict = false // the gate's headers reach this client, so an answer without them is not the gate's
+  #expectGateHeaders = false // the gate's headers reach this client, so an answer without them is not the gate's
   #refusedAt = 0 // the gate's time at its last 401
-  #ahead = 0 // how far the gate's clock is ahead of ours, in seconds
+  #clockOffset = 0 // how far the gate's clock is ahead of ours, in seconds
 
   /** An attestor is called in the same way. noun names the server in errors.
    * @param {string} provider @param {string} issuer @param {GateOptions} options */
@@ -60,9 +60,9 @@ export class Gate {
     if (!issuer) throw new Refusal('provider-inactive', `${id} is not a provider with an endpoint`)
 
     const gate = new Gate(id, issuer, options)
-    const said = await gate.metadata()
-    if (said.dcann_provider !== id || said.issuer !== issuer)
-      throw gate.wrong(`is that of ${quote(said.dcann_provider)}, not of ${id}`)
+    const metadata = await gate.metadata()
+    if (metadata.dcann_provider !== id || metadata.issuer !== issuer)
+      throw gate.wrong(`is that of ${quote(metadata.dcann_provider)}, not of ${id}`)
     return gate
   }
 
@@ -70,18 +70,18 @@ export class Gate {
   async metadata() {
     const { origin, pathname } = new URL(this.issuer)
     const answer = await this.send(`${origin}/.well-known/oauth-authorization-server${pathname.slice(0, -1)}`)
-    const said = await this.json(answer, 'issuer')
+    const metadata = await this.json(answer, 'issuer')
 
-    this.#strict ||= hasGateHeaders(answer)
+    this.#expectGateHeaders ||= hasGateHeaders(answer)
     this.#noteClock(Date.parse(answer.headers.get('date') ?? '') / 1000)
-    this.#features = Array.isArray(said.dcann_features) ? said.dcann_features : []
-    return said
+    this.#features = Array.isArray(metadata.dcann_features) ? metadata.dcann_features : []
+    return metadata
   }
 
 /** @param {number} time the gate's, in seconds; NaN if unknown */
   #noteClock(time) {
-    const ahead = time - this.#options.now()
-    if (Math.abs(ahead - this.#ahead) > clockSlack) this.#ahead = ahead
+    const offset = time - this.#options.now()
+    if (Math.abs(offset - this.#clockOffset) > clockSlack) this.#clockOffset = offset
   }
 
   /** Whether the gate lists a feature in its metadata, such as moves. An earlier gate lists none. @param {string} feature */
@@ -105,27 +105,27 @@ export class Gate {
   /** The time at the gate, in seconds. Sign grants with it, since people's clocks are often wrong. It is at most a day from
    * ours: otherwise a gate could have a grant signed that lasts for years. */
   now() {
-    return this.#options.now() + Math.min(Math.max(this.#ahead, -day), day)
+    return this.#options.now() + Math.min(Math.max(this.#clockOffset, -day), day)
   }
 
   /** Asks for an access token. Its locations lie under the issuer. Its grant is not verified.
-   * @param {Signer} by an auth key for the scope holder, else a sign key @param {string} scope @returns {Promise<Token>} */
-  async token(by, scope) {
-    const iat = Math.floor(this.#options.now() + this.#ahead)
-    return this.#token(by, scope, iat).catch((error) => {
+   * @param {Signer} signer an auth key for the scope holder, else a sign key @param {string} scope @returns {Promise<Token>} */
+  async token(signer, scope) {
+    const iat = Math.floor(this.#options.now() + this.#clockOffset)
+    return this.#requestToken(signer, scope, iat).catch((error) => {
       // A gate that was just restored refuses an assertion of an earlier second, and our clock may lag.
       // Our clock may also have been set since the gate last told its time.
       const misdated = this.#refusedAt > iat || this.#refusedAt < iat - clockSlack
       if (error?.status !== 401 || !misdated) throw error
 
       this.#noteClock(this.#refusedAt)
-      return this.#token(by, scope, this.#refusedAt)
+      return this.#requestToken(signer, scope, this.#refusedAt)
     })
   }
 
-  /** @param {Signer} by @param {string} scope @param {number} iat @returns {Promise<Token>} */
-  async #token(by, scope, iat) {
-    const assertion = await clientAssertion(by, this.issuer, iat)
+  /** @param {Signer} signer @param {string} scope @param {number} iat @returns {Promise<Token>} */
+  async #requestToken(signer, scope, iat) {
+    const assertion = await clientAssertion(signer, this.issuer, iat)
     const form = new URLSearchParams({ grant_type: 'client_credentials', scope, ...assertion })
     const headers = { 'content-type': 'application/x-www-form-urlencoded' }
     const answer = await this.send(`${this.issuer}dcann/token`, { method: 'POST', headers, body: String(form) })
@@ -135,8 +135,8 @@ export class Gate {
     if (!matches(/^[\w.~+/=-]+$/)(token.access_token)) throw this.wrong('gave no bearer token')
 
 const locations = token.authorization_details?.flatMap((detail) => detail.locations)
-const stray = locations?.find((location) => !this.pathOf(location))
-    if (stray !== undefined) throw this.wrong(`names the location ${quote(stray)}, which is not below it`)
+const foreign = locations?.find((location) => !this.pathOf(location))
+    if (foreign !== undefined) throw this.wrong(`names the location ${quote(foreign)}, which is not below it`)
     return token
   }
 
@@ -150,14 +150,14 @@ const stray = locations?.find((location) => !this.pathOf(location))
    * unreachable if the answer is not the gate's: the request may then have taken effect or not.
    * @param {string} address @param {Call} [call] @returns {Promise<{headers: Headers, body: Blob, broken?: Refusal}>} */
   async send(address, call = {}) {
-const began = Date.now()
+const startedAt = Date.now()
 while (true) {
       try {
         return await this.#sendOnce(address, call)
       } catch (error) {
         const { status, retryAfter = 0 } = /** @type {Refusal} */ (error)
 const delay = retryAfter * 1000
-const elapsed = Date.now() - began
+const elapsed = Date.now() - startedAt
 if (delay <= 0 || elapsed + delay > this.#retryLimit(status)) throw error
 await new Promise((resolve) => setTimeout(resolve, delay))
       }
@@ -177,7 +177,7 @@ async #sendOnce(address, { most = 8 << 20, form, partial, ...init }) {
 const { fetch, patience } = this.#options
 const uploadTime = init.body instanceof Blob ? init.body.size / slowestUpload : 0
 const watchdog = startWatchdog(patience, uploadTime, most)
-    const silence = (/** @type {any} */ error) =>
+    const unreachable = (/** @type {any} */ error) =>
       new Refusal('unreachable', `the ${this.#noun} at ${this.issuer} does not answer: ${error?.message}`)
 
     /** @type {Refusal | undefined} */
@@ -192,10 +192,10 @@ signal: watchdog.signal,
         referrerPolicy: 'no-referrer',
       })
 let stream = response.body?.pipeThrough(watchdog.stream)
-if (stream && partial && response.ok) stream = untilBreak(stream, (error) => { broken = silence(error) })
+if (stream && partial && response.ok) stream = untilBreak(stream, (error) => { broken = unreachable(error) })
       body = await new Response(stream).blob()
     } catch (error) {
-      throw silence(error)
+      throw unreachable(error)
     } finally {
 watchdog.stop()
     }
@@ -205,17 +205,17 @@ const answer = { status: response.status, headers: response.headers, body }
 if (broken) answer.broken = broken
 
 const isVault = this.#noun === 'vault' // an attestor lacks the gate's headers
-if (isVault && !(await isFromGate(answer, { ...init, form }, this.#strict)))
+if (isVault && !(await isFromGate(answer, { ...init, form }, this.#expectGateHeaders)))
       throw proxyRefusal(answer, this.issuer)
     if (response.status === 401) this.#refusedAt = Date.parse(response.headers.get('date') ?? '') / 1000
-    if (!response.ok) throw await refusalIn(answer, this.#noun)
+    if (!response.ok) throw await parseRefusal(answer, this.#noun)
     return answer
   }
 
   /** The JSON object in an answer. @param {{body: Blob}} answer @param {string} [member] one that the gate always sends
    * @returns {Promise<any>} */
   async json({ body }, member) {
-    const value = await objectIn(body)
+    const value = await parseObject(body)
     if (!value || (member && !(member in value)))
       throw new Refusal('unreachable', `the answer from ${this.issuer} is not that of a gate`)
     return value
@@ -250,21 +250,21 @@ return { signal: request.signal, stream, stop: () => clearTimeout(timer) }
 function untilBreak(stream, onBreak) {
   const reader = stream.getReader()
   return new ReadableStream({
-    async pull(to) {
+    async pull(controller) {
 const next = await reader.read().catch((error) => { onBreak(error) })
-      if (!next || next.done) to.close()
-      else to.enqueue(next.value)
+      if (!next || next.done) controller.close()
+      else controller.enqueue(next.value)
     },
   })
 }
 
-/** The parameters by which a client signs in (RFC 7523). @param {Signer} by @param {string} aud @param {number} iat */
-export async function clientAssertion(by, aud, iat) {
+/** The parameters by which a client signs in (RFC 7523). @param {Signer} signer @param {string} aud @param {number} iat */
+export async function clientAssertion(signer, aud, iat) {
 const jti = toBase64(crypto.getRandomValues(new Uint8Array(16)))
-const claims = { iss: by.id, sub: by.id, aud, jti, iat, exp: iat + 60 }
-const { jws } = await signText(by.key, 'JWT', claims, `${by.id}#${by.keyId}`)
+const claims = { iss: signer.id, sub: signer.id, aud, jti, iat, exp: iat + 60 }
+const { jws } = await signText(signer.key, 'JWT', claims, `${signer.id}#${signer.keyId}`)
   return {
-    client_id: by.id,
+    client_id: signer.id,
     client_assertion_type: 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer',
 client_assertion: jws,
   }

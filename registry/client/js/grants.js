@@ -3,13 +3,13 @@ import { readAttestation } from './attestation.js'
 import { toBase64 } from './bytes.js'
 import {
   day,
-  demand,
-  demandOnly,
+  ensure,
+  ensureKnownMembers,
   isID,
   isName,
   isNonce,
   isPath,
-  isSet,
+  isUniqueList,
   isTime,
   matches,
   quote,
@@ -46,13 +46,13 @@ const members = ['v', 'iss', 'aud', 'grantee', 'nonce', 'jti', 'iat', 'exp', 're
 /** Whether anyone may read under a grant. @param {Draft} content */
 export const isOpen = (content) => content.grantee.id === 'anyone'
 
-/** Signs a grant with a grant key of the passport. @param {Signer} by @param {Draft} draft */
-export async function signGrant(by, draft) {
+/** Signs a grant with a grant key of the passport. @param {Signer} signer @param {Draft} draft */
+export async function signGrant(signer, draft) {
   const { aud, grantee, nonce, jti = toBase64(crypto.getRandomValues(new Uint8Array(16))), ...rest } = draft
   if (rest.links && rest.paths?.length === 0) Object.assign(rest, { paths: undefined, actions: undefined, class: undefined })
 
-const content = { v: 1, iss: by.id, aud, grantee, nonce, jti, ...rest }
-const { jws } = await signText(by.key, typ, content, `${by.id}#${by.keyId}`)
+const content = { v: 1, iss: signer.id, aud, grantee, nonce, jti, ...rest }
+const { jws } = await signText(signer.key, typ, content, `${signer.id}#${signer.keyId}`)
   return readGrant(jws)
 }
 
@@ -60,42 +60,42 @@ const { jws } = await signText(by.key, typ, content, `${by.id}#${by.keyId}`)
  * @param {string} text @returns {Promise<Grant>} */
 export async function readGrant(text) {
   const grant = await readStrictly(text, typ)
-  const c = grant.content
-  demandOnly(c, 'the grant', members)
-  demandOnly(c.grantee, 'grantee', ['id', 'epoch'])
-  demand(isID(c.aud), `aud ${quote(c.aud)}: expected the provider's identifier`)
+  const content = grant.content
+  ensureKnownMembers(content, 'the grant', members)
+  ensureKnownMembers(content.grantee, 'grantee', ['id', 'epoch'])
+  ensure(isID(content.aud), `aud ${quote(content.aud)}: expected the provider's identifier`)
 
-  if (isOpen(c)) demand(c.grantee.epoch === undefined && c.nonce === undefined, 'an open grant has no epoch and no nonce')
+  if (isOpen(content)) ensure(content.grantee.epoch === undefined && content.nonce === undefined, 'an open grant has no epoch and no nonce')
   else
-    demand(
-      isID(c.grantee.id) && isTime(c.grantee.epoch) && isNonce(c.nonce),
+    ensure(
+      isID(content.grantee.id) && isTime(content.grantee.epoch) && isNonce(content.nonce),
       'expected the id and epoch of a grantee, and a nonce',
     )
 
-  demand(matches(/^[\w-]{22}$/)(c.jti), 'jti: expected 128 random bits in base64url')
-  demand(
-    isTime(c.iat) && isTime(c.exp) && c.exp > c.iat && c.exp - c.iat <= maxLifeDays * day,
+  ensure(matches(/^[\w-]{22}$/)(content.jti), 'jti: expected 128 random bits in base64url')
+  ensure(
+    isTime(content.iat) && isTime(content.exp) && content.exp > content.iat && content.exp - content.iat <= maxLifeDays * day,
     `iat and exp: expected seconds since 1970, and a life of at most ${maxLifeDays} days`,
   )
-  demand(c.replaces === undefined || isName(c.replaces), 'replaces: expected the name of a grant')
+  ensure(content.replaces === undefined || isName(content.replaces), 'replaces: expected the name of a grant')
 
-  const alone = c.links !== undefined && c.paths === undefined
-  demand(alone || isSet(c.paths, 64, isPath), 'paths: expected 1 to 64 paths of strands, none twice')
-  checkPermission(c, isOpen(c), alone)
-  if (c.links === undefined) return grant
-  return { ...grant, content: { paths: [], actions: [], class: [], ...c }, shown: await readLinks(c) }
+  const linksAlone = content.links !== undefined && content.paths === undefined
+  ensure(linksAlone || isUniqueList(content.paths, 64, isPath), 'paths: expected 1 to 64 paths of strands, none twice')
+  checkPermission(content, isOpen(content), linksAlone)
+  if (content.links === undefined) return grant
+  return { ...grant, content: { paths: [], actions: [], class: [], ...content }, shown: await readLinks(content) }
 }
 
-/** @param {Grant['content']} c */
+/** @param {Grant['content']} content */
 async function readLinks(c) {
-  demand(!isOpen(c) && Array.isArray(c.links) && c.links.length > 0, 'links: expected attestations, and none in an open grant')
+  ensure(!isOpen(c) && Array.isArray(c.links) && c.links.length > 0, 'links: expected attestations, and none in an open grant')
   const shown = await Promise.all(c.links.map((text, i) => readAttestation(text).catch((error) => {
     throw new Refusal('invalid', `links[${i}]: ${error.message}`)
   })))
 
-  demand(shown.every(({ content }) => content.sub === c.iss), `links: expected attestations about ${c.iss}`)
+  ensure(shown.every(({ content }) => content.sub === c.iss), `links: expected attestations about ${c.iss}`)
 const kinds = new Set(shown.map(({ kind }) => kind))
-demand(kinds.size === shown.length, 'links: expected each kind once')
+ensure(kinds.size === shown.length, 'links: expected each kind once')
   return shown
 }
 

@@ -1,6 +1,6 @@
 // Ranks the offers that a wallet's host lists, by the holder's tags and wishes, on the holder's device (docs/offers.md).
 // Nothing here checks a signature: do that with Offer, for those that are shown.
-import { demand, Refusal } from './form.js'
+import { ensure, Refusal } from './form.js'
 import { daysOf } from './permission.js'
 
 /**
@@ -26,12 +26,12 @@ const isText = (/** @type {unknown} */ value) => typeof value === 'string'
 const decoder = new TextDecoder()
 
 const maxOffers = 20 // of one company
-const bytes = new Uint8Array(maxOffers * 8192)
+const buffer = new Uint8Array(maxOffers * 8192)
 const comma = 0x2c
 
 /** Decodes base64url into the buffer, and returns the length. @param {string} text @param {number} offset */
 function decodeAt(text, offset) {
-const target = /** @type {any} */ (bytes.subarray(offset))
+const target = /** @type {any} */ (buffer.subarray(offset))
 if (target.setFromBase64) return target.setFromBase64(text, { alphabet: 'base64url' }).written
 
 // Older browsers have only this slower way.
@@ -51,10 +51,10 @@ function payloadsOf(texts) {
     for (const text of texts) {
       const part = text.slice(text.indexOf('.') + 1, text.lastIndexOf('.'))
 end += decodeAt(part, end)
-bytes[end++] = comma
+buffer[end++] = comma
 }
 
-const json = decoder.decode(bytes.subarray(0, end))
+const json = decoder.decode(buffer.subarray(0, end))
 const payloads = JSON.parse(`[${json}0]`) // the 0 follows the last comma
     if (payloads.length === texts.length + 1) return payloads
   } catch {
@@ -70,7 +70,7 @@ const payloads = JSON.parse(`[${json}0]`) // the 0 follows the last comma
  */
 export function readOffers(list, now = Date.now() / 1000) {
   if (list?.v > 1) throw new Refusal('newer', `the list of offers has version ${Number(list.v)}: a later release can read it`)
-  demand(list?.v === 1 && Array.isArray(list.companies), 'expected a list of offers')
+  ensure(list?.v === 1 && Array.isArray(list.companies), 'expected a list of offers')
 
   /** @type {Listed[]} */
   const all = []
@@ -84,8 +84,8 @@ const texts = Array.isArray(offers) ? offers.slice(0, maxOffers) : []
       const worth = worthOf(consideration, days)
 const currency = worth > 0 && consideration.currency ? consideration.currency : ''
 
-      const good = isText(id) && isText(title) && isText(currency) && Array.isArray(tags) && tags.every(isText)
-      if (good && iss === company.id && now < exp && worth >= 0)
+      const isWellFormed = isText(id) && isText(title) && isText(currency) && Array.isArray(tags) && tags.every(isText)
+      if (isWellFormed && iss === company.id && now < exp && worth >= 0)
         all.push({ text: texts[i], company, id, title, tags, days, worth, currency, terms: terms?.uri })
     }
   }
@@ -93,12 +93,12 @@ const currency = worth > 0 && consideration.currency ? consideration.currency : 
 }
 
 /** The `worth` of an offer. A payment for each access counts once, since the company need not come back.
- * @param {Consideration | undefined} c @param {number} days */
-function worthOf(c, days) {
-  if (c?.kind !== 'money') return c?.percent ?? 0
+ * @param {Consideration | undefined} consideration @param {number} days */
+function worthOf(consideration, days) {
+  if (consideration?.kind !== 'money') return consideration?.percent ?? 0
 
-const amount = Math.round(Number(c.amount) * 10000)
-const period = daysOf(c.per)
+const amount = Math.round(Number(consideration.amount) * 10000)
+const period = daysOf(consideration.per)
 if (!period) return amount
 
 const total = amount * days
@@ -106,7 +106,7 @@ return (total - (total % period)) / period // integer division
 }
 
 /** The words of English and German that say nothing about what is wanted. */
-const fillers = new Set(`a an and for i in like my need new of on or some the to want with would
+const stopWords = new Set(`a an and for i in like my need new of on or some the to want with would
   brauche das dem den der die ein eine einen einem fur ich im mein meine meinen mit mochte neue neuen neuer neues oder
   suche und von zu`.split(/\s+/))
 
@@ -124,7 +124,7 @@ return folded.match(/[\p{L}\p{N}]+/gu)
 /** The words of a text that count for a match: in lower case, without accents and without a plural s. @param {string} text */
 export function wordsOf(text) {
 const words = splitWords(text) ?? []
-return words.filter((word) => !fillers.has(word)).map(stem)
+return words.filter((word) => !stopWords.has(word)).map(stem)
 }
 
 /** @template T @param {T[]} values @param {(value: T) => string[]} keysOf */

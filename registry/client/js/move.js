@@ -10,7 +10,7 @@ import { RegistryError } from './registry.js'
 /** @typedef {(country: string) => Registry} Registries gives the registry of a country, from a source that you trust */
 
 /** @type {ReadOptions} */
-const newest = { consistency: 'linearizable' }
+const linearizable = { consistency: 'linearizable' }
 
 const maxMoves = 4
 
@@ -18,7 +18,7 @@ const maxMoves = 4
  * @param {unknown} error
  * @param {string[]} kinds
  */
-const refused = (error, ...kinds) => error instanceof RegistryError && kinds.includes(error.kind ?? '')
+const isRefusal = (error, ...kinds) => error instanceof RegistryError && kinds.includes(error.kind ?? '')
 
 /**
  * Finds the country in which a passport lives, or the one that has closed it if it has not arrived yet.
@@ -37,8 +37,8 @@ async function locate(id, registries, country, options) {
       donor = { country, status, seq }
       country = to
     } catch (error) {
-      if (donor && refused(error, 'misdirected', 'not-found')) return donor
-if (!refused(error, 'misdirected')) throw error
+      if (donor && isRefusal(error, 'misdirected', 'not-found')) return donor
+if (!isRefusal(error, 'misdirected')) throw error
 const elsewhere = /** @type {{ country?: string }} */ (error).country
       if (!elsewhere) throw error
       country = elsewhere
@@ -78,7 +78,7 @@ last.closed = at // a closing repeats its transfer
  * @returns {Promise<Proved & { closed: boolean, recoveryWindowSeconds: number }>}
  */
 export async function findPassport(id, registries, { country: first = id.split(':')[2], signal } = {}) {
-  const options = { ...newest, signal }
+  const options = { ...linearizable, signal }
   const { country, status } = await locate(id, registries, first, options)
   if (status === 'erased') throw new RegistryError(410, { type: 'https://dcann.org/problems/gone', detail: `${id} was erased` })
 
@@ -107,10 +107,10 @@ export async function finishMove(key, { id, from, to, disclosures = [] }, regist
 const donor = registries(from)
 const recipient = registries(to)
   await Promise.all([donor.info(), recipient.info()]) // sets their clocks
-let closing = await donor.bundle(id, newest)
+let closingProof = await donor.bundle(id, linearizable)
 
-async function arrived() {
-const { country } = await locate(id, registries, from, newest)
+async function hasArrived() {
+const { country } = await locate(id, registries, from, linearizable)
 return country !== from
 }
 
@@ -120,30 +120,30 @@ return country !== from
    * @param {string} path
    * @param {string[]} pages
    */
-  async function show(registry, path, pages) {
-    const seal = JSON.parse(closing[closing.length - 1]).seal.root
+  async function submitProof(registry, path, pages) {
+    const seal = JSON.parse(closingProof[closingProof.length - 1]).seal.root
     const { jws } = await signText(key, 'dcann-arrival+jwt', { v: 1, sub: id, from, seal, iat: registry.now() })
     await registry.submit({ id, path, type: 'application/json', text: `{"statement":"${jws}","bundle":[${pages.join()}]}` })
   }
 
-  if (!(await arrived())) {
+  if (!(await hasArrived())) {
 // A strand that is left out now never reaches the recipient, so a failure of this read ends the attempt.
-const privateStrands = await donor.privateStrands(id, from, key, newest)
+const privateStrands = await donor.privateStrands(id, from, key, linearizable)
 const candidates = [...disclosures, ...privateStrands].filter(({ strand }) => strand?.visibility === 'granted')
-const { record } = await verifyHistory(id, historyIn(closing), { recoveryWindowSeconds: Infinity })
+const { record } = await verifyHistory(id, historyIn(closingProof), { recoveryWindowSeconds: Infinity })
 const { strands } = /** @type {import('./index.js').Passport} */ (record)
 const granted = strands.flatMap((strand) => candidates.find(({ digest }) => digest === strand['...']) ?? [])
 
-    closing = await donor.bundle(id, { ...newest, disclosures: granted })
+    closingProof = await donor.bundle(id, { ...linearizable, disclosures: granted })
     try {
-      await show(recipient, '/v1/arrivals', closing)
+      await submitProof(recipient, '/v1/arrivals', closingProof)
     } catch (error) {
-if (!refused(error, 'conflict', 'gone')) throw error
+if (!isRefusal(error, 'conflict', 'gone')) throw error
 // Another device may have been faster.
-if (!(await arrived())) throw error
+if (!(await hasArrived())) throw error
     }
   }
 
-const arrivalProof = await recipient.published(id, newest)
-await show(donor, '/v1/departures', [arrivalProof])
+const arrivalProof = await recipient.published(id, linearizable)
+await submitProof(donor, '/v1/departures', [arrivalProof])
 }

@@ -1,6 +1,6 @@
 // An offer: a request that anybody may accept (FORMAT.md, "Offers").
 import { toBase64 } from './bytes.js'
-import { day, demand, demandOnly, isLabel, isSet, isTime, keyIdIn, matches, quote, Refusal, split } from './form.js'
+import { day, ensure, ensureKnownMembers, isLabel, isUniqueList, isTime, keyIdIn, matches, quote, Refusal, split } from './form.js'
 import { lowS } from './keys.js'
 import { webURL } from './permission.js'
 import { GrantRequest } from './request.js'
@@ -18,10 +18,10 @@ export class Offer extends GrantRequest {
   /** The reason of an error is invalid or too-large. @param {string} text a compact JWS */
   constructor(text) {
     super(text, checkEnvelope)
-    demand(!this.signIn, 'an offer is for anybody, so it cannot ask for a sign-in')
+    ensure(!this.signIn, 'an offer is for anybody, so it cannot ask for a sign-in')
 
     const { header, payload, signature } = split(text)
-if (header.alg === 'ES256') demand(String(lowS(signature)) === String(signature), 'the ES256 signature needs a low s')
+if (header.alg === 'ES256') ensure(String(lowS(signature)) === String(signature), 'the ES256 signature needs a low s')
 
     /** The company's name for it, which a renewal keeps. */
     this.id = /** @type {string} */ (payload.id)
@@ -47,19 +47,19 @@ export const offerIdOf = ({ nonce = '' }) => /^offer:([a-z][a-z0-9-]{0,31}):[^:]
 function checkEnvelope(header, claims) {
   const { v, iss, id, iat, exp, title, tags, redirect_uri: address, authorization_details: details } = claims
 
-  demandOnly(header, 'the header', ['alg', 'kid', 'typ'])
-  demand(header.typ === 'dcann-offer+jwt', `header.typ ${quote(header.typ)}: expected dcann-offer+jwt`)
-  demand(header.alg === 'Ed25519' || header.alg === 'ES256', `header.alg ${quote(header.alg)}: expected Ed25519 or ES256`)
+  ensureKnownMembers(header, 'the header', ['alg', 'kid', 'typ'])
+  ensure(header.typ === 'dcann-offer+jwt', `header.typ ${quote(header.typ)}: expected dcann-offer+jwt`)
+  ensure(header.alg === 'Ed25519' || header.alg === 'ES256', `header.alg ${quote(header.alg)}: expected Ed25519 or ES256`)
   keyIdIn(header.kid, iss)
 
-  demand(v === 1, `unknown version ${quote(v)}: expected v 1; upgrade this library`)
-  demandOnly(claims, 'the offer', members)
-  demand(isLabel(id), `id ${quote(id)}: expected a letter, and up to 31 more of a-z, 0-9 and -`)
-  demand(isTime(iat) && isTime(exp) && exp > iat && exp - iat <= 30 * day, 'iat and exp: expected times, at most 30 days apart')
-  demand(isTitle(title), `title ${quote(title)}: expected 1 to 100 characters that can be seen`)
-  demand(isSet(tags, 16, matches(/^[a-z0-9-]{1,32}$/)), 'tags: expected 1 to 16 different ones, of a-z, 0-9 and -')
+  ensure(v === 1, `unknown version ${quote(v)}: expected v 1; upgrade this library`)
+  ensureKnownMembers(claims, 'the offer', members)
+  ensure(isLabel(id), `id ${quote(id)}: expected a letter, and up to 31 more of a-z, 0-9 and -`)
+  ensure(isTime(iat) && isTime(exp) && exp > iat && exp - iat <= 30 * day, 'iat and exp: expected times, at most 30 days apart')
+  ensure(isTitle(title), `title ${quote(title)}: expected 1 to 100 characters that can be seen`)
+  ensure(isUniqueList(tags, 16, matches(/^[a-z0-9-]{1,32}$/)), 'tags: expected 1 to 16 different ones, of a-z, 0-9 and -')
 
   webURL(address, 'redirect_uri')
-  demand(!address.includes('#'), 'redirect_uri: expected no fragment')
-  demand(Array.isArray(details) && details.length > 0, 'authorization_details: expected an entry')
+  ensure(!address.includes('#'), 'redirect_uri: expected no fragment')
+  ensure(Array.isArray(details) && details.length > 0, 'authorization_details: expected an entry')
 }

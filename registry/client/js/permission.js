@@ -1,6 +1,6 @@
 // Validates a permission, which a request asks for and a grant gives, and checks it against the company's accredited
 // uses (FORMAT.md, "The permission").
-import { day, demand, demandOnly, isDigest, isLabel, isSet, matches, quote, Refusal } from './form.js'
+import { day, ensure, ensureKnownMembers, isDigest, isLabel, isUniqueList, matches, quote, Refusal } from './form.js'
 
 /**
  * @typedef {{kind: 'money', amount: string, currency: string, per: string} | {kind: 'discount', percent: number}} Consideration
@@ -75,7 +75,7 @@ export const covers = (permission, classes = []) => classes.length > 0 && classe
 /** Parses an address that a person may be sent to. It refuses what browsers and other parsers read differently.
  * @param {unknown} text @param {string} what */
 export function webURL(text, what) {
-  demand(
+  ensure(
 typeof text === 'string' && text.length <= 512 && isPlainURL(text) && URL.canParse(text),
     `${what} ${quote(text)}: expected https://host/… in at most 512 ASCII characters, without a user name, spaces or quotes`,
   )
@@ -83,62 +83,62 @@ typeof text === 'string' && text.length <= 512 && isPlainURL(text) && URL.canPar
 }
 
 /** Checks the form of a permission. The accreditation and the gate check its vocabulary.
- * @param {Record<string, any>} p @param {boolean} open whether it is for anyone @param {boolean} [linksAlone] whether only identity links are shared */
-export function checkPermission(p, open, linksAlone = false) {
-checkAccess(p, linksAlone)
+ * @param {Record<string, any>} permission @param {boolean} open whether it is for anyone @param {boolean} [linksAlone] whether only identity links are shared */
+export function checkPermission(permission, open, linksAlone = false) {
+checkAccess(permission, linksAlone)
 
-const { terms } = p
+const { terms } = permission
 if (terms !== undefined) {
-demandOnly(terms, 'terms', ['uri', 's256'])
+ensureKnownMembers(terms, 'terms', ['uri', 's256'])
 webURL(terms.uri, 'terms.uri')
-demand(isDigest(terms.s256) || (open && terms.s256 === undefined), 'terms.s256: expected a SHA-256 in base64url')
+ensure(isDigest(terms.s256) || (open && terms.s256 === undefined), 'terms.s256: expected a SHA-256 in base64url')
 }
 
 if (open) {
-const readOnly = p.actions.join() === 'read'
-const noPromises = promises.every((member) => p[member] === undefined)
-demand(terms && readOnly && noPromises, 'an open grant has the action read, classes, and a licence in terms, and promises nothing else')
-} else { checkPromises(p) }
+const readOnly = permission.actions.join() === 'read'
+const noPromises = promises.every((member) => permission[member] === undefined)
+ensure(terms && readOnly && noPromises, 'an open grant has the action read, classes, and a licence in terms, and promises nothing else')
+} else { checkPromises(permission) }
 }
 
 /** @param {Record<string, any>} permission @param {boolean} linksAlone */
 function checkAccess({ actions, class: classes, frequency, shapes, since }, linksAlone) {
   if (linksAlone) {
-demand(actions === undefined && classes === undefined && frequency === undefined, 'links alone have no actions, class or frequency')
+ensure(actions === undefined && classes === undefined && frequency === undefined, 'links alone have no actions, class or frequency')
 } else {
-demand(isSet(actions, 3, isAction), `actions ${quote(actions)}: expected read, append or subscribe`)
-if (actions.includes('subscribe')) demand(actions.includes('read'), 'actions has subscribe: expected read too')
-demand(isSet(classes, 16, isClass), 'class: expected 1 to 16 classes, none twice')
+ensure(isUniqueList(actions, 3, isAction), `actions ${quote(actions)}: expected read, append or subscribe`)
+if (actions.includes('subscribe')) ensure(actions.includes('read'), 'actions has subscribe: expected read too')
+ensure(isUniqueList(classes, 16, isClass), 'class: expected 1 to 16 classes, none twice')
 }
 
-if (shapes !== undefined) demand(!linksAlone && isSet(shapes, 16, isLabel), 'shapes: expected 1 to 16 names, none twice')
-if (since !== undefined && since !== '') demand(shapes && isMonth(since), `since ${quote(since)}: expected YYYY-MM, only with shapes`)
+if (shapes !== undefined) ensure(!linksAlone && isUniqueList(shapes, 16, isLabel), 'shapes: expected 1 to 16 names, none twice')
+if (since !== undefined && since !== '') ensure(shapes && isMonth(since), `since ${quote(since)}: expected YYYY-MM, only with shapes`)
 }
 
 /** @param {Record<string, any>} permission */
 function checkPromises({ purpose, frequency, retention, onward, consideration }) {
-demand(isPurpose(purpose), `purpose ${quote(purpose)}: expected one of the vocabulary`)
-demand(frequency === undefined || frequencyOf(frequency), `frequency ${quote(frequency)}: expected one such as 4/P30D`)
-demand(retention === undefined || daysOf(retention), `retention ${quote(retention)}: expected days such as P90D`)
-demand([undefined, 'none', 'processors'].includes(onward), `onward ${quote(onward)}: expected none or processors`)
+ensure(isPurpose(purpose), `purpose ${quote(purpose)}: expected one of the vocabulary`)
+ensure(frequency === undefined || frequencyOf(frequency), `frequency ${quote(frequency)}: expected one such as 4/P30D`)
+ensure(retention === undefined || daysOf(retention), `retention ${quote(retention)}: expected days such as P90D`)
+ensure([undefined, 'none', 'processors'].includes(onward), `onward ${quote(onward)}: expected none or processors`)
 if (consideration !== undefined) checkConsideration(consideration)
 }
 
-/** @param {Record<string, any>} c */
-function checkConsideration(c) {
-if (c?.kind === 'discount') {
-demandOnly(c, 'a discount', ['kind', 'percent'])
-const { percent } = c
-demand(Number.isInteger(percent) && percent >= 1 && percent <= 100, 'consideration.percent: expected 1 to 100')
+/** @param {Record<string, any>} consideration */
+function checkConsideration(consideration) {
+if (consideration?.kind === 'discount') {
+ensureKnownMembers(consideration, 'a discount', ['kind', 'percent'])
+const { percent } = consideration
+ensure(Number.isInteger(percent) && percent >= 1 && percent <= 100, 'consideration.percent: expected 1 to 100')
 return
 }
 
-demandOnly(c, 'consideration', ['kind', 'amount', 'currency', 'per'])
-const { kind, amount, currency, per } = c
-demand(kind === 'money', `consideration.kind ${quote(kind)}: expected money or discount`)
-demand(isAmount(amount), `consideration.amount ${quote(amount)}: expected one such as "2.50"`)
-demand(isCurrency(currency), `consideration.currency ${quote(currency)}: expected one such as "EUR"`)
-demand(per === 'once' || per === 'access' || daysOf(per), `consideration.per ${quote(per)}: expected once, access or days`)
+ensureKnownMembers(consideration, 'consideration', ['kind', 'amount', 'currency', 'per'])
+const { kind, amount, currency, per } = consideration
+ensure(kind === 'money', `consideration.kind ${quote(kind)}: expected money or discount`)
+ensure(isAmount(amount), `consideration.amount ${quote(amount)}: expected one such as "2.50"`)
+ensure(isCurrency(currency), `consideration.currency ${quote(currency)}: expected one such as "EUR"`)
+ensure(per === 'once' || per === 'access' || daysOf(per), `consideration.per ${quote(per)}: expected once, access or days`)
 }
 
 /** Whether an organisation is accredited now, with this role.
@@ -146,14 +146,14 @@ demand(per === 'once' || per === 'access' || daysOf(per), `consideration.per ${q
 export const isActive = (party, role) => party.organisation?.status === 'active' && Boolean(party.record?.roles.includes(role))
 
 /** Refuses a permission unless it lies within one accredited use of an active recipient.
- * @param {Permission} p @param {number} life in seconds @param {Party} company */
-export function checkAccredited(p, life, company) {
+ * @param {Permission} permission @param {number} life in seconds @param {Party} company */
+export function checkAccredited(permission, life, company) {
   if (!isActive(company, 'recipient'))
     throw new Refusal('grantee-inactive', `${company.id} is not an active, accredited recipient`)
 
   const uses = (company.accreditedUses ?? []).filter((use) =>
-use.purpose.includes(p.purpose ?? '') && p.class.every((name) => use.class.includes(name)))
-  const exceeded = uses.map((use) => beyond(p, life, use.max))
+use.purpose.includes(permission.purpose ?? '') && permission.class.every((name) => use.class.includes(name)))
+  const exceeded = uses.map((use) => exceededBound(permission, life, use.max))
 if (exceeded.includes(undefined)) return
 
   const why = uses.length
@@ -163,17 +163,17 @@ if (exceeded.includes(undefined)) return
 }
 
 /** Names the first bound that a permission exceeds, if any.
- * @param {Permission} p @param {number} life @param {import('./index.js').Use['max']} max */
-function beyond(p, life, max = {}) {
+ * @param {Permission} permission @param {number} life @param {import('./index.js').Use['max']} max */
+function exceededBound(permission, life, max = {}) {
   if (max.life && life > daysOf(max.life) * day) return `a life of at most ${max.life}`
-  if (max.retention && (!p.retention || daysOf(p.retention) > daysOf(max.retention)))
+  if (max.retention && (!permission.retention || daysOf(permission.retention) > daysOf(max.retention)))
     return `a retention of at most ${max.retention}`
 
 const bound = frequencyOf(max.frequency)
-if (!bound || p.actions.length === 0) return undefined
+if (!bound || permission.actions.length === 0) return undefined
 
 // An average would not do: 48/P360D allows 48 accesses on one day, and 4/P30D does not.
-const asked = frequencyOf(p.frequency)
+const asked = frequencyOf(permission.frequency)
 const peak = asked ? asked.times * Math.ceil(bound.days / asked.days) : Infinity
 return peak > bound.times ? `a frequency of at most ${max.frequency}` : undefined
 }

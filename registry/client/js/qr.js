@@ -2,8 +2,8 @@
 import { utf8 } from './bytes.js'
 
 // For each version: the number of blocks, and the check bytes of each.
-const blocks = [1, 1, 1, 2, 2, 4, 4, 4, 5, 5, 5, 8, 9, 9]
-const checks = [10, 16, 26, 18, 24, 16, 18, 22, 22, 26, 30, 22, 22, 24]
+const blocksByVersion = [1, 1, 1, 2, 2, 4, 4, 4, 5, 5, 5, 8, 9, 9]
+const checkBytesByVersion = [10, 16, 26, 18, 24, 16, 18, 22, 22, 26, 30, 22, 22, 24]
 
 /**
  * The modules of a text's code, row by row; true is dark. Show it with a light margin of four modules.
@@ -12,11 +12,11 @@ const checks = [10, 16, 26, 18, 24, 16, 18, 22, 22, 26, 30, 22, 22, 24]
  */
 export function qrCode(text) {
   const bytes = utf8(text)
-  for (let version = 1; version <= blocks.length; version++) {
-    const grid = patterns(version)
+  for (let version = 1; version <= blocksByVersion.length; version++) {
+    const grid = fixedPatterns(version)
     const free = [...zigzag(grid.length)].filter(([x, y]) => grid[y][x] === undefined)
-const blockCount = blocks[version - 1]
-const checkBytes = checks[version - 1]
+const blockCount = blocksByVersion[version - 1]
+const checkBytes = checkBytesByVersion[version - 1]
 const data = encode(bytes, version, Math.floor(free.length / 8) - blockCount * checkBytes)
 if (!data) continue
 
@@ -85,7 +85,7 @@ return longest.flatMap((_, column) => rows.flatMap((row) => row[column] ?? []))
  * @param {number} a
  * @param {number} b
  */
-function times(a, b) {
+function multiply(a, b) {
   let product = 0
 while (b > 0) {
 if (b & 1) product ^= a
@@ -102,13 +102,13 @@ if (a & 0x100) a ^= 0x11d
  */
 function reedSolomon(data, length) {
   let generator = [1]
-  for (let root = 1; generator.length <= length; root = times(root, 2))
-    generator = [...generator, 0].map((c, i, all) => c ^ times(all[i - 1] ?? 0, root))
+  for (let root = 1; generator.length <= length; root = multiply(root, 2))
+    generator = [...generator, 0].map((c, i, all) => c ^ multiply(all[i - 1] ?? 0, root))
 
   let remainder = Array(length).fill(0)
   for (const byte of data) {
     const factor = byte ^ remainder[0]
-    remainder = [...remainder.slice(1), 0].map((c, i) => c ^ times(generator[i + 1], factor))
+    remainder = [...remainder.slice(1), 0].map((c, i) => c ^ multiply(generator[i + 1], factor))
   }
   return remainder
 }
@@ -134,7 +134,7 @@ upwards = !upwards
  * A grid with all modules that carry no data. The others are undefined.
  * @param {number} version
  */
-function patterns(version) {
+function fixedPatterns(version) {
   const size = 17 + 4 * version
   /** @type {boolean[][]} */
   const grid = Array.from({ length: size }, () => Array(size))

@@ -1,6 +1,6 @@
 // Reads and verifies receipts. A provider signs one for each event of a grant, and each names the one before it
 // (FORMAT.md, "Receipt" and "Which keys count").
-import { day, demand, demandOnly, isDigest, isID, isName, isPath, isTime, quote, readStrictly, Refusal } from './form.js'
+import { day, ensure, ensureKnownMembers, isDigest, isID, isName, isPath, isTime, quote, readStrictly, Refusal } from './form.js'
 import { daysOf } from './permission.js'
 
 /**
@@ -44,24 +44,24 @@ export const isAccess = (event) => event === 'read' || event === 'appended'
  * @param {string} text @returns {Promise<Receipt>} */
 export async function readReceipt(text) {
   const receipt = await readStrictly(text, 'dcann-receipt+jwt')
-  const c = receipt.content
-const isKnownEvent = typeof c.event === 'string' && Object.hasOwn(events, c.event)
-demand(isKnownEvent, `the receipt has the unknown event ${quote(c.event)}: upgrade this library`)
+  const content = receipt.content
+const isKnownEvent = typeof content.event === 'string' && Object.hasOwn(events, content.event)
+ensure(isKnownEvent, `the receipt has the unknown event ${quote(content.event)}: upgrade this library`)
 
-const own = events[c.event]
-  demandOnly(c, `a receipt of the event ${c.event}`, ['v', 'iss', 'grant', 'seq', 'prev', 'event', 'iat', ...Object.keys(own)])
-  for (const [member, good] of Object.entries(own)) demand(good(c[member]), `${member} ${quote(c[member])} has the wrong form`)
-  demand(isName(c.grant) && isTime(c.iat), 'expected the name of a grant, and a time')
+const eventMembers = events[content.event]
+  ensureKnownMembers(content, `a receipt of the event ${content.event}`, ['v', 'iss', 'grant', 'seq', 'prev', 'event', 'iat', ...Object.keys(eventMembers)])
+  for (const [member, isValid] of Object.entries(eventMembers)) ensure(isValid(content[member]), `${member} ${quote(content[member])} has the wrong form`)
+  ensure(isName(content.grant) && isTime(content.iat), 'expected the name of a grant, and a time')
 
-const isFirst = c.seq === 0 && c.prev === undefined
-const hasPrevious = Number.isSafeInteger(c.seq) && c.seq > 0 && isName(c.prev)
-demand(c.event === 'granted' ? isFirst : hasPrevious,
+const isFirst = content.seq === 0 && content.prev === undefined
+const hasPrevious = Number.isSafeInteger(content.seq) && content.seq > 0 && isName(content.prev)
+ensure(content.event === 'granted' ? isFirst : hasPrevious,
     'expected seq 0 and no prev for the event granted, and the name of a receipt in prev for any other',
   )
   return receipt
 }
 
-const lag = 600_000 // how long news of a retirement may take to reach a gate
+const propagationDelay = 600_000 // how long news of a retirement may take to reach a gate
 
 /** Throws a Refusal with the reason bad-signature, unless the provider has signed with a key that was valid then.
  * A record lacks the keys that were dropped, so pass the keyring for a receipt that may be older than a rotation.
@@ -85,10 +85,10 @@ return false
 /** @param {KeySpan} span @param {number} iat in seconds */
 function isValidAt({ from = 0, until = 0, stolen, retired = Infinity }, iat) {
 const time = iat * 1000
-const inUse = iat <= retired && time + lag >= from
+const inUse = iat <= retired && time + propagationDelay >= from
 if (!inUse) return false
 if (stolen) return time < until
-return !until || time - lag <= until
+return !until || time - propagationDelay <= until
 }
 
 /**

@@ -3,7 +3,7 @@
 import { fitsAsk, showClaims } from './attestation.js'
 import { utf8 } from './bytes.js'
 import { readLinkAsks, withClaims } from './claims.js'
-import { day, demand, demandOnly, isNonce, keyIdIn, maxText, quote, Refusal, split } from './form.js'
+import { day, ensure, ensureKnownMembers, isNonce, keyIdIn, maxText, quote, Refusal, split } from './form.js'
 import { lowS, verify } from './keys.js'
 import { checkAccredited, checkPermission, daysOf, isActive, maxLifeDays, permissionMembers, webURL } from './permission.js'
 
@@ -12,7 +12,7 @@ import { checkAccredited, checkPermission, daysOf, isActive, maxLifeDays, permis
 
 /** @typedef {{attestation: import('./attestation.js').Attestation, agreed?: string[]}} LinkChoice agreed has optional claims */
 
-const skew = 60
+const clockSkew = 60
 const maxRequestLife = 30 * day
 const signatureLength = 86 // 64 bytes in base64url
 
@@ -32,11 +32,11 @@ const { header, payload } = this.#signed
 
     const details = /** @type {any[]} */ (payload.authorization_details)
     const signIns = details.filter((detail) => detail?.type === 'urn:dcann:signin')
-    demand(signIns.length < 2, 'authorization_details: expected urn:dcann:signin once')
-    for (const detail of signIns) demandOnly(detail, 'the entry urn:dcann:signin', ['type'])
+    ensure(signIns.length < 2, 'authorization_details: expected urn:dcann:signin once')
+    for (const detail of signIns) ensureKnownMembers(detail, 'the entry urn:dcann:signin', ['type'])
 
     const others = details.filter((detail) => !signIns.includes(detail))
-    const { permission, days } = others.length > 0 ? readDetail(others[0], others.length > 1) : nothing()
+    const { permission, days } = others.length > 0 ? readDetail(others[0], others.length > 1) : emptyDetail()
 const kid = String(header.kid).includes('#') ? header.kid : `${payload.iss}#${header.kid}`
 
     this.text = text
@@ -83,7 +83,7 @@ const { payload } = this.#signed
     if (company.id !== this.company || !isActive(company, 'recipient'))
       throw new Refusal('grantee-inactive', `${this.company} is not an active, accredited recipient`)
 
-    const key = company.record?.keys.find((k) => k.id === this.keyId && k.use.includes('sign') && k.retired === undefined)
+    const key = company.record?.keys.find((listed) => listed.id === this.keyId && listed.use.includes('sign') && listed.retired === undefined)
     if (!key) throw new Refusal('key-gone', `${this.company} has no sign key ${this.keyId} in use`)
 if (!(await isSignedBy(this.#signed, key.key)))
       throw new Refusal('bad-signature', `${this.company} has not signed this request`)
@@ -120,22 +120,22 @@ if (!(await isSignedBy(this.#signed, key.key)))
 
   /** The address that tells the company where its grant is. @param {Grant} grant */
   approved(grant) {
-    return this.#back({ provider: grant.content.aud, grant: grant.name })
+    return this.#redirectWith({ provider: grant.content.aud, grant: grant.name })
   }
 
 /** The address that signs the holder in. @param {import('./signin.js').SignIn} signIn */
   signedIn({ text, content: { provider, grant } }) {
-if (provider && grant) return this.#back({ provider, grant, signin: text })
-return this.#back({ signin: text })
+if (provider && grant) return this.#redirectWith({ provider, grant, signin: text })
+return this.#redirectWith({ signin: text })
   }
 
   /** The address that tells the company that the answer is no. */
   denied() {
-    return this.#back({ error: 'access_denied' })
+    return this.#redirectWith({ error: 'access_denied' })
   }
 
   /** @param {Record<string, string>} answer */
-  #back(answer) {
+  #redirectWith(answer) {
     const { redirect_uri: address, state } = this.#signed.payload
 const query = new URLSearchParams(state ? { state, ...answer } : answer)
 const separator = address.includes('?') ? '&' : '?'
@@ -152,50 +152,50 @@ return verify(multikey, alg, canonical, utf8(input))
 }
 
 /** @returns {{permission: Permission, days: number}} */
-const nothing = () => ({ permission: { actions: [], class: [] }, days: 0 })
+const emptyDetail = () => ({ permission: { actions: [], class: [] }, days: 0 })
 
 /** @param {any} detail @param {boolean} hasLinks @returns {{permission: Permission, days: number}} */
 function readDetail(detail, hasLinks) {
   // A misspelt member must not drop a promise.
-  demandOnly(detail, 'authorization_details[0]', ['type', 'life', ...permissionMembers])
+  ensureKnownMembers(detail, 'authorization_details[0]', ['type', 'life', ...permissionMembers])
   const { type, life, ...permission } = detail
 
-  const alone = type === 'urn:dcann:purpose' && hasLinks
-  demand(alone || type === 'urn:dcann:strand', `authorization_details[0].type ${quote(type)}: expected urn:dcann:strand`)
+  const linksAlone = type === 'urn:dcann:purpose' && hasLinks
+  ensure(linksAlone || type === 'urn:dcann:strand', `authorization_details[0].type ${quote(type)}: expected urn:dcann:strand`)
 const days = daysOf(life)
-demand(days > 0 && days <= maxLifeDays, `life ${quote(life)}: expected P1D to P${maxLifeDays}D`)
-  checkPermission(permission, false, alone)
+ensure(days > 0 && days <= maxLifeDays, `life ${quote(life)}: expected P1D to P${maxLifeDays}D`)
+  checkPermission(permission, false, linksAlone)
 
-if (alone) return { permission: { actions: [], class: [], ...permission }, days }
+if (linksAlone) return { permission: { actions: [], class: [], ...permission }, days }
 return { permission, days }
 }
 
 /** @param {Record<string, any>} header @param {Record<string, any>} claims */
 function checkEnvelope({ typ = 'JWT', alg, kid, crit }, claims) {
   const { aud, iat = 0, nbf = 0, exp, authorization_details: details } = claims
-  demand(
+  ensure(
     typeof typ === 'string' && /^(application\/)?(oauth-authz-req\+)?jwt$/i.test(typ),
     `header.typ ${quote(typ)}: expected oauth-authz-req+jwt`,
   )
-  demand(['Ed25519', 'EdDSA', 'ES256'].includes(alg), `header.alg ${quote(alg)}: expected Ed25519, EdDSA or ES256`)
-  demand(typeof kid === 'string', 'header.kid: expected the id of a key')
-  demand(crit === undefined, 'header.crit: expected none, as no extension is understood')
+  ensure(['Ed25519', 'EdDSA', 'ES256'].includes(alg), `header.alg ${quote(alg)}: expected Ed25519, EdDSA or ES256`)
+  ensure(typeof kid === 'string', 'header.kid: expected the id of a key')
+  ensure(crit === undefined, 'header.crit: expected none, as no extension is understood')
 
-  demand(
+  ensure(
     [iat, nbf, exp].every((time) => typeof time === 'number' && time >= 0 && time <= 2 ** 36) && exp > 0,
     'exp, iat and nbf: expected seconds since 1970; exp is required',
   )
-  demand(claims.client_id === claims.iss, `client_id ${quote(claims.client_id)}: expected the same as iss`)
+  ensure(claims.client_id === claims.iss, `client_id ${quote(claims.client_id)}: expected the same as iss`)
 const audience = Array.isArray(aud) && aud.length === 1 ? aud[0] : aud
-demand(audience === 'urn:dcann:wallet',
+ensure(audience === 'urn:dcann:wallet',
     `aud ${quote(aud)}: expected urn:dcann:wallet`,
   )
-  demand(claims.response_type === 'none', `response_type ${quote(claims.response_type)}: expected none`)
+  ensure(claims.response_type === 'none', `response_type ${quote(claims.response_type)}: expected none`)
 
-  demand(Array.isArray(details) && details.length > 0, 'authorization_details: expected an entry')
+  ensure(Array.isArray(details) && details.length > 0, 'authorization_details: expected an entry')
   webURL(claims.redirect_uri, 'redirect_uri')
-  demand(!claims.redirect_uri.includes('#'), 'redirect_uri: expected no fragment')
-  demand(isNonce(claims.state) && isNonce(claims.nonce), 'state and nonce: expected 1 to 256 printable ASCII characters each')
+  ensure(!claims.redirect_uri.includes('#'), 'redirect_uri: expected no fragment')
+  ensure(isNonce(claims.state) && isNonce(claims.nonce), 'state and nonce: expected 1 to 256 printable ASCII characters each')
 }
 
 /** @param {import('./claims.js').LinkAsk} ask @param {LinkChoice[]} choices */
@@ -210,14 +210,14 @@ return showClaims(choice.attestation, [...ask.claims, ...agreed])
 /** @param {Record<string, any>} claims @param {number} now */
 function checkTime({ iat = 0, nbf = 0, exp }, now) {
   const date = (/** @type {number} */ time) => new Date(time * 1000).toISOString()
-  if (now >= exp + skew) throw new Refusal('expired', `the request expired at ${date(exp)}, and the time here is ${date(now)}`)
+  if (now >= exp + clockSkew) throw new Refusal('expired', `the request expired at ${date(exp)}, and the time here is ${date(now)}`)
 
   const from = Math.max(iat, nbf)
-  if (from > now + skew)
+  if (from > now + clockSkew)
     throw new Refusal('not-yet-valid', `the request is valid from ${date(from)}, and the time here is ${date(now)}`)
 
 const isShortLived = !iat || exp - iat <= maxRequestLife
-demand(isShortLived && exp <= now + skew + maxRequestLife, 'the request lives longer than 30 days')
+ensure(isShortLived && exp <= now + clockSkew + maxRequestLife, 'the request lives longer than 30 days')
 }
 
 /** @param {URL} url @param {string} [domain] */

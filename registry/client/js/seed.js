@@ -13,8 +13,8 @@ export const pkcs8 = (seed) => concat(pkcs8Prefix, seed)
  */
 export async function pairOf(seed) {
 // Only an export reveals the public key.
-  const open = await crypto.subtle.importKey('pkcs8', pkcs8(seed), 'Ed25519', true, ['sign'])
-  const { kty, crv, x } = await crypto.subtle.exportKey('jwk', open)
+  const extractable = await crypto.subtle.importKey('pkcs8', pkcs8(seed), 'Ed25519', true, ['sign'])
+  const { kty, crv, x } = await crypto.subtle.exportKey('jwk', extractable)
   return {
     privateKey: await crypto.subtle.importKey('pkcs8', pkcs8(seed), 'Ed25519', false, ['sign']),
     publicKey: await crypto.subtle.importKey('jwk', { kty, crv, x }, 'Ed25519', true, ['verify']),

@@ -25,28 +25,28 @@ import { ends, readReceipt } from './receipts.js'
 
 /** A session gets and renews its own access token. It does not verify the signatures of receipts. */
 export class GateSession {
-  #by
+  #signer
   #scope
   /** @type {Promise<Token> | undefined} shared by all callers */
   #token
-  #until = Infinity
+  #renewAt = Infinity
 
-  /** It does no I/O. @param {Gate} gate @param {Signer} by @param {string} scope holder, grantee or grant:<name> */
-  constructor(gate, by, scope = 'holder') {
+  /** It does no I/O. @param {Gate} gate @param {Signer} signer @param {string} scope holder, grantee or grant:<name> */
+  constructor(gate, signer, scope = 'holder') {
     this.gate = gate
-    this.#by = by
+    this.#signer = signer
     this.#scope = scope
   }
 
 /** The cached access token. It is renewed after 80% of its life. */
   token() {
-    if (this.#token && Date.now() < this.#until) return this.#token
+    if (this.#token && Date.now() < this.#renewAt) return this.#token
 
-    this.#until = Infinity
-    this.#token = this.gate.token(this.#by, this.#scope)
+    this.#renewAt = Infinity
+    this.#token = this.gate.token(this.#signer, this.#scope)
     this.#token.then(
-(token) => { this.#until = Date.now() + token.expires_in * 1000 * 0.8 },
-() => { this.#until = 0 },
+(token) => { this.#renewAt = Date.now() + token.expires_in * 1000 * 0.8 },
+() => { this.#renewAt = 0 },
     )
     return this.#token
   }
@@ -62,7 +62,7 @@ const headers = { ...call.headers, authorization: `Bearer ${token.access_token}`
       } catch (error) {
 const tokenRejected = error instanceof Refusal && error.reason === 'unauthorised'
 if (!tokenRejected || attempt > 1) throw error
-        this.#until = 0
+        this.#renewAt = 0
       }
     }
   }
@@ -74,12 +74,12 @@ if (!tokenRejected || attempt > 1) throw error
   }
 
   /** Makes a request whose answer has no body. If a proxy strips the gate's headers, nothing tells who has answered.
- * @param {string} route @param {Call} call @param {() => Promise<boolean>} holds reads the change back in that case */
-  async act(route, call, holds) {
+ * @param {string} route @param {Call} call @param {() => Promise<boolean>} isDone reads the change back in that case */
+  async act(route, call, isDone) {
 const answer = await this.send(route, { ...call, form: forms.done })
 if (hasGateHeaders(answer)) return
 
-if (!(await holds()))
+if (!(await isDone()))
       throw new Refusal('unreachable', `the vault at ${this.gate.issuer} does not show the change that its address has confirmed`)
   }
 
@@ -105,10 +105,10 @@ const page = await this.json(`${route}${separator}${new URLSearchParams({ after 
   /**
  * Gets or creates the holder's place for a strand. Send the strand's disclosure before the update that adds the strand
  * to the passport, and again after it, until the place is ready.
-   * @param {string} id @param {PlaceRequest} [shown] @returns {Promise<Place>}
+   * @param {string} id @param {PlaceRequest} [request] @returns {Promise<Place>}
    */
-  async place(id, shown = {}) {
-    const call = { method: 'PUT', headers: { 'content-type': 'application/json' }, body: JSON.stringify(shown) }
+  async place(id, request = {}) {
+    const call = { method: 'PUT', headers: { 'content-type': 'application/json' }, body: JSON.stringify(request) }
     const place = await this.json(`dcann/places/${encodeURIComponent(id)}`, call, 'path')
     if (!isPath(place.path)) throw this.gate.wrong(`gave the path ${quote(place.path)}, which no strand can have`)
     return place
@@ -165,7 +165,7 @@ return !items.some((item) => item.id === id)
     if (content?.actions?.includes('subscribe')) await this.gate.requireSubscribe()
 
     const call = { method: 'POST', headers: { 'content-type': 'application/jwt' }, body: text }
-    return this.#receipted('dcann/grants', call, name, (event) => event === 'granted')
+    return this.#callForReceipt('dcann/grants', call, name, (event) => event === 'granted')
   }
 
   /** Ends a grant for good, and returns the receipt. It can be repeated. With a successor that the holder has deposited, the
@@ -173,14 +173,14 @@ return !items.some((item) => item.id === id)
    * @param {string} name @param {{name: string, content: {aud: string}}} [successor] */
   async revoke(name, successor) {
     const query = successor ? `?${new URLSearchParams({ provider: successor.content.aud, successor: successor.name })}` : ''
-    return this.#receipted(`dcann/grants/${encodeURIComponent(name)}${query}`, { method: 'DELETE' }, name, ends)
+    return this.#callForReceipt(`dcann/grants/${encodeURIComponent(name)}${query}`, { method: 'DELETE' }, name, ends)
   }
 
-  /** @param {string} route @param {Call} call @param {string} grant @param {(event: string) => boolean} expected */
-  async #receipted(route, call, grant, expected) {
+  /** @param {string} route @param {Call} call @param {string} grant @param {(event: string) => boolean} isExpected */
+  async #callForReceipt(route, call, grant, isExpected) {
     const answer = await this.json(route, call, 'receipt')
     const receipt = await readReceipt(answer.receipt).catch(() => undefined)
-    if (receipt?.content.grant === grant && expected(receipt.content.event)) return receipt
+    if (receipt?.content.grant === grant && isExpected(receipt.content.event)) return receipt
     throw this.gate.wrong('answered without a receipt for what it was asked')
   }
 
@@ -189,7 +189,7 @@ return !items.some((item) => item.id === id)
   async *receipts() {
 let before = ''
 while (true) {
-const lines = await this.#lines({ before, limit: before ? '500' : '50' })
+const lines = await this.#fetchReceipts({ before, limit: before ? '500' : '50' })
       if (!lines.length) return
 
 if (!isNewestFirst(lines, before)) {
@@ -210,7 +210,7 @@ const all = oldestFirst.filter((line) => !before || line.cursor < before).revers
     const all = []
 let after = ''
 while (true) {
-const lines = await this.#lines({ after })
+const lines = await this.#fetchReceipts({ after })
 if (!lines.length) return all
 
 for (const line of lines) {
@@ -222,7 +222,7 @@ after = line.cursor
   }
 
   /** @param {Record<string, string>} query @returns {Promise<ReceiptLine[]>} */
-  async #lines(query) {
+  async #fetchReceipts(query) {
 const { body } = await this.send(`dcann/receipts?${new URLSearchParams(query)}`, { form: forms.lines })
 const text = await body.text()
 

@@ -9,7 +9,7 @@ export { isMonth, shows } from './permission.js'
 /**
  * @typedef {Record<string, any>} ShapedRecord
  * @typedef {{class: string, dated: boolean, members: string[]}} Shape members has the names of a record's members, id first.
- * @typedef {{good: (value: any) => boolean, expected: string, required?: Rules, optional?: Rules}} Rule
+ * @typedef {{isValid: (value: any) => boolean, expected: string, required?: Rules, optional?: Rules}} Rule
  * @typedef {Record<string, Rule>} Rules
  */
 
@@ -24,11 +24,11 @@ const day = `(\\d{4}-(${days1To28}|${days29And30}|${day31})|${leapDay})`
 const clock = 'T([01]\\d|2[0-3]):[0-5]\\d:[0-5]\\dZ'
 
 /** @param {string} source @param {string} expected @returns {Rule} */
-const pattern = (source, expected) => ({ good: matches(new RegExp(`^${source}$`, 'u')), expected })
+const pattern = (source, expected) => ({ isValid: matches(new RegExp(`^${source}$`, 'u')), expected })
 
 /** @type {Rule} */
 const text = {
-  good: (value) => typeof value === 'string' && value !== '' && (value.length <= 1000 || [...value].length <= 1000),
+  isValid: (value) => typeof value === 'string' && value !== '' && (value.length <= 1000 || [...value].length <= 1000),
   expected: 'a text of 1 to 1000 characters',
 }
 const id = pattern('[A-Za-z0-9_-]{1,64}', '1 to 64 of A-Z, a-z, 0-9, _ and -')
@@ -50,7 +50,7 @@ const rules = {
     required: {
       id,
       address: {
-        good: (value) => isObject(value) && Object.keys(postal).some((member) => value[member] !== undefined),
+        isValid: (value) => isObject(value) && Object.keys(postal).some((member) => value[member] !== undefined),
         expected: 'an object with at least one of street_address, locality, region, postal_code, country and formatted',
         optional: postal,
       },
@@ -64,7 +64,7 @@ const rules = {
       orderDate: date,
       seller: text,
       name: text,
-      orderQuantity: { good: (n) => Number.isInteger(n) && n >= 1 && n <= 1e9, expected: 'a whole number from 1 to 1000000000' },
+      orderQuantity: { isValid: (n) => Number.isInteger(n) && n >= 1 && n <= 1e9, expected: 'a whole number from 1 to 1000000000' },
       price: amount,
       priceCurrency: currency,
     },
@@ -76,7 +76,7 @@ const rules = {
     required: {
       id,
       bookingDate: date,
-      transactionAmount: { good: isObject, expected: 'an object with amount and currency', required: { amount, currency } },
+      transactionAmount: { isValid: isObject, expected: 'an object with amount and currency', required: { amount, currency } },
     },
     optional: { valueDate: date, creditorName: text, debtorName: text, remittanceInformationUnstructured: text },
   },
@@ -118,7 +118,7 @@ const rule = group[member]
 const value = object[member]
       if (value === undefined && group === optional) continue
       if (value === undefined) return `${path}${member} is missing`
-      if (!rule.good(value)) return `${path}${member}: expected ${rule.expected}`
+      if (!rule.isValid(value)) return `${path}${member}: expected ${rule.expected}`
 
 if (typeof value === 'object') {
 const problem = checkMembers(rule, value, `${member}.`)

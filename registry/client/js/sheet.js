@@ -10,8 +10,8 @@ import { pairOf } from './seed.js'
 
 /** @typedef {{ id: string, words: string[] }} Sheet */
 
-const mark = 'dcann-recovery-'
-const length = 24
+const versionPrefix = 'dcann-recovery-'
+const wordCount = 24
 const binarySignatures = ['%PDF', 'PK\x03\x04', '{\\rtf', '\x89PNG', '\xff\xd8\xff']
 
 // The version line, an identifier, a label, a word, or the number of a word.
@@ -54,17 +54,17 @@ const keyOf = async (seed) => /** @type {Key} */ (await fromCryptoKeys(await pai
 
 /**
  * A recovery key and its words.
- * @param {string[]} list
+ * @param {string[]} wordList
  * @param {Uint8Array} [seed]
  */
-export async function newRecoveryKey(list, seed = crypto.getRandomValues(new Uint8Array(32))) {
+export async function newRecoveryKey(wordList, seed = crypto.getRandomValues(new Uint8Array(32))) {
 const [checksum] = await sha256(seed)
 let bits = (toNumber(seed) << 8n) | BigInt(checksum)
 
 // Each word stands for 11 bits.
 const words = []
-while (words.length < length) {
-words.unshift(list[Number(bits & 2047n)])
+while (words.length < wordCount) {
+words.unshift(wordList[Number(bits & 2047n)])
 bits >>= 11n
 }
   return { key: await keyOf(seed), words }
@@ -74,7 +74,7 @@ bits >>= 11n
  * The sheet in one line, as its QR code has it.
  * @param {Sheet} sheet
  */
-export const sheetLine = ({ id, words }) => `${mark}1 ${id} ${words.join(' ')}`
+export const sheetLine = ({ id, words }) => `${versionPrefix}1 ${id} ${words.join(' ')}`
 
 const terminalNotes = [
   'The recovery sheet of your data passport. Keep it on paper, in a safe place.',
@@ -90,7 +90,7 @@ const terminalNotes = [
 export function sheetText(sheet, notes = terminalNotes) {
 const wrapped = notes.flatMap((note) => note.match(/\S.{0,76}(?=\s|$)|\S+/g) ?? [])
 const comments = wrapped.map((line) => `# ${line}\n`).join('')
-let text = `${mark}1\n${comments}\n${sheet.id}\n\n`
+let text = `${versionPrefix}1\n${comments}\n${sheet.id}\n\n`
 
 for (const [i, word] of sheet.words.entries()) {
 const number = String(i + 1).padStart(2)
@@ -119,11 +119,11 @@ return text
 /**
  * Reads a sheet as it was saved, typed or scanned. sheetKey checks that the words belong together.
  * @param {string | Uint8Array} source
- * @param {string[]} list
+ * @param {string[]} wordList
  * @param {{ mistyped?: boolean }} [options] with mistyped, the identifier may be malformed: see nearIdentifiers
  * @returns {Sheet}
  */
-export function parseSheet(source, list, { mistyped } = {}) {
+export function parseSheet(source, wordList, { mistyped } = {}) {
   if (source.length > maxSheet) throw new SheetError('too-large')
   const text = typeof source === 'string' ? source : Array.from(source, (byte) => String.fromCharCode(byte)).join('')
 if (binarySignatures.some((start) => text.startsWith(start)))
@@ -132,19 +132,19 @@ if (binarySignatures.some((start) => text.startsWith(start)))
 const ascii = text.replaceAll('\0', '').replace(/[\x80-\uffff]/g, ' ') // also from UTF-16
 const plain = ascii.replace(/#[^\r\n]*/g, '').toLowerCase()
 
-  const words = Array(length).fill('')
+  const words = Array(wordCount).fill('')
   let id = ''
   let next = 1
 for (const [token] of plain.matchAll(tokenPattern)) {
-    if (token.startsWith(mark)) {
-      if (token !== mark + '1') throw new SheetError('version')
+    if (token.startsWith(versionPrefix)) {
+      if (token !== versionPrefix + '1') throw new SheetError('version')
     } else if (token.startsWith('did:')) {
       if (!mistyped && !isIdentifier(token)) throw new SheetError('identifier')
       id = token
     } else if (/^\d/.test(token)) next = Number(token)
     else if (!token.endsWith(':')) {
       if (words[next - 1] !== '') throw new SheetError('surplus', next)
-      words[next - 1] = listedWord(token, list)
+      words[next - 1] = listedWord(token, wordList)
       if (!words[next - 1]) throw new SheetError('unknown', next)
       next++
     }
@@ -182,9 +182,9 @@ return [...near].filter((id) => id !== typed && isIdentifier(id))
 /**
  * The word of the list that was typed, or undefined. Its first four letters are enough.
  * @param {string} typed in lower case
- * @param {string[]} list
+ * @param {string[]} wordList
  */
-export const listedWord = (typed, list) => list.find((word) => word === typed || (typed.length >= 4 && word.startsWith(typed)))
+export const listedWord = (typed, wordList) => wordList.find((word) => word === typed || (typed.length >= 4 && word.startsWith(typed)))
 
 /** The key of some words, if their checksum fits. @param {number[]} indexes in the word list */
 async function keyOfWords(indexes) {
@@ -199,26 +199,26 @@ return checksum === bytes[32] ? keyOf(seed) : undefined
  * The key of a sheet, which must be among the passport's. If it is not, all other words are tried in each place, to
  * name the wrong one.
  * @param {Sheet} sheet
- * @param {string[]} among the rotation keys of the passport's verified history
- * @param {string[]} list
+ * @param {string[]} rotationKeys the rotation keys of the passport's verified history
+ * @param {string[]} wordList
  */
-export async function sheetKey({ words }, among, list) {
+export async function sheetKey({ words }, rotationKeys, wordList) {
 /** @param {number[]} indexes */
 async function fits(indexes) {
 const key = await keyOfWords(indexes)
-return among.includes(key?.multikey ?? '')
+return rotationKeys.includes(key?.multikey ?? '')
 }
 
-  const typed = words.map((word) => list.indexOf(word))
+  const typed = words.map((word) => wordList.indexOf(word))
 const key = await keyOfWords(typed)
-  if (key && among.includes(key.multikey)) return key
+  if (key && rotationKeys.includes(key.multikey)) return key
 
-for (let i = 1; i < length; i++) {
+for (let i = 1; i < wordCount; i++) {
 const swapped = typed.with(i - 1, typed[i]).with(i, typed[i - 1])
 if (await fits(swapped)) throw new SheetError('swapped', i)
 }
-for (let i = 0; i < length; i++) {
-const results = await Promise.all(list.map((_, index) => fits(typed.with(i, index))))
+for (let i = 0; i < wordCount; i++) {
+const results = await Promise.all(wordList.map((_, index) => fits(typed.with(i, index))))
 if (results.includes(true)) throw new SheetError('wrong', i + 1)
 }
   throw new SheetError(key ? 'other' : 'several')

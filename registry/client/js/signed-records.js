@@ -1,7 +1,7 @@
 // Reads and verifies the signature that a company puts in the last line of a file of records (FORMAT.md, "Signed
 // records").
 import { sha256, toBase64 } from './bytes.js'
-import { demand, demandOnly, isDigest, isID, isTime, readStrictly, Refusal } from './form.js'
+import { ensure, ensureKnownMembers, isDigest, isID, isTime, readStrictly, Refusal } from './form.js'
 import { isActive } from './permission.js'
 import { isSignedInTime } from './receipts.js'
 
@@ -30,16 +30,16 @@ const text = signatureLine.exec(lastLine)?.[1]
 
   try {
     const signature = await readStrictly(text, 'dcann-records+jwt')
-    const c = signature.content
-    demandOnly(c, 'the signature', ['v', 'iss', 'epoch', 'sub', 'shape', 's256', 'iat'])
-const hasEpoch = Number.isSafeInteger(c.epoch) && c.epoch > 0
-demand(hasEpoch && isTime(c.iat) && isID(c.sub) && isDigest(c.s256),
+    const content = signature.content
+    ensureKnownMembers(content, 'the signature', ['v', 'iss', 'epoch', 'sub', 'shape', 's256', 'iat'])
+const hasEpoch = Number.isSafeInteger(content.epoch) && content.epoch > 0
+ensure(hasEpoch && isTime(content.iat) && isID(content.sub) && isDigest(content.s256),
       'expected an epoch, a time, a passport and a digest')
 
-    demand(c.sub === passport, 'it was made for another passport')
-    demand(c.shape === shape, 'it was made for another shape')
+    ensure(content.sub === passport, 'it was made for another passport')
+    ensure(content.shape === shape, 'it was made for another shape')
 const digest = toBase64(await sha256(file.subarray(0, start)))
-demand(c.s256 === digest, 'the lines were changed after it was made')
+ensure(content.s256 === digest, 'the lines were changed after it was made')
     return signature
   } catch (error) {
     if (!(error instanceof Refusal)) throw error
@@ -56,8 +56,8 @@ demand(c.s256 === digest, 'the lines were changed after it was made')
  */
 export async function verifySignature(signature, { company, keyring }) {
   const { iss, epoch } = signature.content
-  const safe = keyring.filter((key) => !key.stolen) // a thief can choose iat
-  if (company.id !== iss || !(await isSignedInTime(signature, safe)))
+  const trustedKeys = keyring.filter((key) => !key.stolen) // a thief can choose iat
+  if (company.id !== iss || !(await isSignedInTime(signature, trustedKeys)))
     throw new Refusal('false-signature', `the records are not signed with a valid key of ${iss}`)
 
   if (!isActive(company, 'recipient'))

@@ -1,7 +1,7 @@
 // Signs and reads sign-ins, by which a holder logs in at a company, and decides whether an earlier grant covers the
 // company's request (FORMAT.md, "Sign-in").
 import { fitsAsk } from './attestation.js'
-import { demand, demandOnly, isID, isName, isNonce, isTime, quote, readStrictly } from './form.js'
+import { ensure, ensureKnownMembers, isID, isName, isNonce, isTime, quote, readStrictly } from './form.js'
 import { signText } from './jws.js'
 import { promises } from './permission.js'
 
@@ -18,13 +18,13 @@ const typ = 'dcann-signin+jwt'
 const maxLife = 300
 
 /** Signs the holder in with a grant key of the passport. Pass the result to request.signedIn.
- * @param {Signer} by @param {Pick<GrantRequest, 'company' | 'nonce'>} request
+ * @param {Signer} signer @param {Pick<GrantRequest, 'company' | 'nonce'>} request
  * @param {{grant?: Grant, now: number}} answer grant covers the request, and is absent for a sign-in alone; now is in seconds */
-export async function signSignIn(by, { company, nonce }, { grant, now }) {
+export async function signSignIn(signer, { company, nonce }, { grant, now }) {
   const iat = Math.floor(now)
-const named = grant ? { provider: grant.content.aud, grant: grant.name } : {}
-  const content = { v: 1, iss: by.id, aud: company, nonce, iat, exp: iat + maxLife, ...named }
-const { jws } = await signText(by.key, typ, content, `${by.id}#${by.keyId}`)
+const grantReference = grant ? { provider: grant.content.aud, grant: grant.name } : {}
+  const content = { v: 1, iss: signer.id, aud: company, nonce, iat, exp: iat + maxLife, ...grantReference }
+const { jws } = await signText(signer.key, typ, content, `${signer.id}#${signer.keyId}`)
 return readSignIn(jws)
 }
 
@@ -32,14 +32,14 @@ return readSignIn(jws)
  * @param {string} text @returns {Promise<SignIn>} */
 export async function readSignIn(text) {
   const signIn = await readStrictly(text, typ)
-demandOnly(signIn.content, 'the sign-in', ['v', 'iss', 'aud', 'nonce', 'iat', 'exp', 'provider', 'grant'])
+ensureKnownMembers(signIn.content, 'the sign-in', ['v', 'iss', 'aud', 'nonce', 'iat', 'exp', 'provider', 'grant'])
 
 const { aud, nonce, iat, exp, provider, grant } = signIn.content
-demand(isID(aud), `aud ${quote(aud)}: expected the company's identifier`)
-demand(isNonce(nonce), 'nonce: expected 1 to 256 printable ASCII characters')
-demand(isTime(iat) && isTime(exp) && exp > iat && exp - iat <= maxLife,
+ensure(isID(aud), `aud ${quote(aud)}: expected the company's identifier`)
+ensure(isNonce(nonce), 'nonce: expected 1 to 256 printable ASCII characters')
+ensure(isTime(iat) && isTime(exp) && exp > iat && exp - iat <= maxLife,
 'iat and exp: expected seconds since 1970, at most 5 minutes apart')
-if (provider !== undefined || grant !== undefined) demand(isID(provider) && isName(grant),
+if (provider !== undefined || grant !== undefined) ensure(isID(provider) && isName(grant),
     "provider and grant: expected a provider's identifier and the name of a grant, or neither",
   )
   return signIn
@@ -55,16 +55,16 @@ const canonical = (value) => JSON.stringify(value instanceof Object ? Object.ent
  * @param {Pick<GrantRequest, 'permission' | 'links'>} request @param {Pick<Grant, 'content' | 'shown'>} grant
  */
 export function coveredBy({ permission, links }, { content, shown = [] }) {
-const asked = /** @type {Record<string, any>} */ (permission)
-const given = /** @type {Record<string, any>} */ (content)
+const requested = /** @type {Record<string, any>} */ (permission)
+const granted = /** @type {Record<string, any>} */ (content)
 
 for (const member of ['actions', 'class', 'shapes']) {
-for (const item of asked[member] ?? []) { if (!given[member]?.includes(item)) return false }
+for (const item of requested[member] ?? []) { if (!granted[member]?.includes(item)) return false }
 }
-if (given.shapes && !asked.shapes) return false // a request without shapes is for all files
+if (granted.shapes && !requested.shapes) return false // a request without shapes is for all files
 
 for (const member of ['terms', ...promises]) {
-if (canonical(asked[member]) !== canonical(given[member])) return false
+if (canonical(requested[member]) !== canonical(granted[member])) return false
 }
 return links.every((ask) => shown.some((attestation) => fitsAsk(attestation, ask)))
 }

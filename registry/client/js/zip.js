@@ -59,13 +59,13 @@ export async function readZip(blob, { entries = 100_000, size = Infinity, ratio 
     const { count, start, length } = await findDirectory(blob)
     if (count > entries) throw new Refusal('zip_entries', `the ZIP has more than ${entries} entries: unpack it first`)
     if (length > count * maxBytesPerEntry) throw damaged()
-    all = readDirectory(blob, await view(blob, start, length), count)
-  } catch (err) {
-    throw err instanceof RangeError ? damaged() : err
+    all = readDirectory(blob, await readView(blob, start, length), count)
+  } catch (error) {
+    throw error instanceof RangeError ? damaged() : error
   }
 
   // The ratio is that of the whole, so that entries gain nothing by sharing their data.
-  const total = all.reduce((sum, entry) => sum + entry.size, 0)
+  const total = all.reduce((actualCRC, entry) => actualCRC + entry.size, 0)
   if (total > size) throw new Refusal('zip_size', `the ZIP unpacks to more than ${size / 2 ** 20} MiB: unpack it first`)
   if (total > 2 ** 20 + ratio * blob.size)
     throw new Refusal('zip_ratio', `the ZIP unpacks to more than ${ratio} times its size: unpack it first, if you trust it`)
@@ -73,23 +73,23 @@ export async function readZip(blob, { entries = 100_000, size = Infinity, ratio 
 }
 
 /** @param {Blob} blob @param {number} start @param {number} length */
-async function view(blob, start, length) {
+async function readView(blob, start, length) {
   if (start < 0 || start + length > blob.size) throw damaged()
   return new DataView(await blob.slice(start, start + length).arrayBuffer())
 }
 
-/** @param {DataView} v @param {number} at */
-const u16 = (v, at) => v.getUint16(at, true)
-/** @param {DataView} v @param {number} at */
-const u32 = (v, at) => v.getUint32(at, true)
-/** @param {DataView} v @param {number} at */
-const u64 = (v, at) => Number(v.getBigUint64(at, true))
+/** @param {DataView} view @param {number} at */
+const u16 = (view, at) => view.getUint16(at, true)
+/** @param {DataView} view @param {number} at */
+const u32 = (view, at) => view.getUint32(at, true)
+/** @param {DataView} view @param {number} at */
+const u64 = (view, at) => Number(view.getBigUint64(at, true))
 
 /** Locates the central directory from the end record (APPNOTE 4.3.14 to 4.3.16). @param {Blob} blob */
 async function findDirectory(blob) {
 const maxComment = 0xffff
 const length = Math.min(blob.size, locatorSize + endSize + maxComment)
-  const tail = await view(blob, blob.size - length, length)
+  const tail = await readView(blob, blob.size - length, length)
 
 let at = length - endSize
 while (at >= 0) {
@@ -103,7 +103,7 @@ const locator = at - locatorSize
 const isZip64 = locator >= 0 && u32(tail, locator) === locatorMark
 if (!isZip64) return { count: u16(tail, at + 10), length: u32(tail, at + 12), start: u32(tail, at + 16) }
 
-const end = await view(blob, u64(tail, locator + 8), end64Size)
+const end = await readView(blob, u64(tail, locator + 8), end64Size)
   if (u32(end, 0) !== end64Mark) throw damaged()
   return { count: u64(end, 32), length: u64(end, 40), start: u64(end, 48) }
 }
@@ -139,7 +139,7 @@ at += entrySize + nameLength + extraLength + commentLength
       throw new Refusal('zip_method', 'the ZIP is compressed with another method than deflate: unpack it first')
 
 const header = { offset, flags, method, time, mode }
-    all.push({ name, size, packedSize, header, stream: () => content(blob, { offset, method, size, packedSize, crc }) })
+    all.push({ name, size, packedSize, header, stream: () => streamEntry(blob, { offset, method, size, packedSize, crc }) })
   }
 
   if (at < directory.byteLength) throw damaged() // a count that is too low would hide files
@@ -172,15 +172,15 @@ return wide
  * @param {{offset: number, method: number, size: number, packedSize: number, crc: number}} entry
  * @returns {ReadableStream<Uint8Array<ArrayBuffer>>}
  */
-function content(blob, { offset, method, size, packedSize, crc }) {
+function streamEntry(blob, { offset, method, size, packedSize, crc }) {
   /** @type {ReadableStreamDefaultReader<Uint8Array<ArrayBuffer>> | undefined} */
   let reader
-let seen = 0
-let sum = 0
+let bytesRead = 0
+let actualCRC = 0
 
   return new ReadableStream({
     async start() {
-const header = await view(blob, offset, headerSize)
+const header = await readView(blob, offset, headerSize)
 const nameLength = u16(header, 26)
 const extraLength = u16(header, 28)
 const start = offset + headerSize + nameLength + extraLength
@@ -193,16 +193,16 @@ reader = stream.getReader()
 const result = await reader?.read().catch(() => Promise.reject(damaged()))
 const value = result?.value
       if (!value) {
-        if (seen !== size || (method === stored && sum !== crc)) throw damaged()
+        if (bytesRead !== size || (method === stored && actualCRC !== crc)) throw damaged()
         return controller.close()
       }
 
-      seen += value.length
-      if (seen > size) {
+      bytesRead += value.length
+      if (bytesRead > size) {
         await reader?.cancel().catch(() => {})
         throw damaged()
       }
-      if (method === stored) sum = crc32(value, sum)
+      if (method === stored) actualCRC = crc32(value, actualCRC)
       controller.enqueue(value)
     },
     cancel: () => reader?.cancel().catch(() => {}),
@@ -236,22 +236,22 @@ if (at < packed.size) return
 }
 
 /** Four tables of 256 entries, to take four bytes in a step. */
-const table = new Int32Array(1024)
+const crcTable = new Int32Array(1024)
 for (let i = 0; i < 256; i++) {
-  table[i] = i
-  for (let bit = 0; bit < 8; bit++) table[i] = (table[i] >>> 1) ^ (table[i] & 1 ? 0xedb88320 : 0)
+  crcTable[i] = i
+  for (let bit = 0; bit < 8; bit++) crcTable[i] = (crcTable[i] >>> 1) ^ (crcTable[i] & 1 ? 0xedb88320 : 0)
 }
-for (let i = 256; i < 1024; i++) table[i] = (table[i - 256] >>> 8) ^ table[table[i - 256] & 255]
+for (let i = 256; i < 1024; i++) crcTable[i] = (crcTable[i - 256] >>> 8) ^ crcTable[crcTable[i - 256] & 255]
 
 /** The CRC-32 of bytes. @param {Uint8Array} bytes @param {number} [before] the CRC of the bytes before these */
 export function crc32(bytes, before = 0) {
   const words = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
-let c = ~before
+let crc = ~before
 let i = 0
 for (; i + 4 <= bytes.length; i += 4) {
-    c ^= words.getInt32(i, true)
-    c = table[768 + (c & 255)] ^ table[512 + ((c >>> 8) & 255)] ^ table[256 + ((c >>> 16) & 255)] ^ table[c >>> 24]
+    crc ^= words.getInt32(i, true)
+    crc = crcTable[768 + (crc & 255)] ^ crcTable[512 + ((crc >>> 8) & 255)] ^ crcTable[256 + ((crc >>> 16) & 255)] ^ crcTable[crc >>> 24]
   }
-  for (; i < bytes.length; i++) c = (c >>> 8) ^ table[(c ^ bytes[i]) & 255]
-  return ~c >>> 0
+  for (; i < bytes.length; i++) crc = (crc >>> 8) ^ crcTable[(crc ^ bytes[i]) & 255]
+  return ~crc >>> 0
 }

@@ -32,27 +32,27 @@ return await driver.dcann(did)
 
 // An attestor registers two keys.
 const rotation = await generateKey()
-const stolen = await generateKey()
-const kept = await generateKey()
-const keys = [{ id: 'sign-1', key: stolen.multikey, use: ['sign'] }, { id: 'sign-2', key: kept.multikey, use: ['sign'] }]
+const stolenKey = await generateKey()
+const safeKey = await generateKey()
+const keys = [{ id: 'sign-1', key: stolenKey.multikey, use: ['sign'] }, { id: 'sign-2', key: safeKey.multikey, use: ['sign'] }]
 const record = { kind: 'organisation', name: 'Robbed', jurisdiction: 'fr', roles: ['attestor'], rotation: [rotation.multikey], keys }
-const made = await create(rotation, country, record)
-await registry.submit(made)
+const attestor = await create(rotation, country, record)
+await registry.submit(attestor)
 
 // It declares the first one stolen.
 const retiredKey = { ...keys[0], retired: registry.now() - 60 }
-const retirement = await update(rotation, made, { ...record, keys: [retiredKey, keys[1]] })
+const retirement = await update(rotation, attestor, { ...record, keys: [retiredKey, keys[1]] })
 await registry.submit(retirement)
-await registry.published(made.id)
+await registry.published(attestor.id)
 
 // did-jwt, with its defaults, takes only the other key.
-const token = (key, id) => signToken(key, { kid: `${made.id}#${id}`, typ: 'JWT' }, { iss: made.id, iat: registry.now() })
-await verifyJWT(await token(kept, 'sign-2'), { resolver })
-await assert.rejects(verifyJWT(await token(stolen, 'sign-1'), { resolver }), /invalid_signature/)
+const token = (key, id) => signToken(key, { kid: `${attestor.id}#${id}`, typ: 'JWT' }, { iss: attestor.id, iat: registry.now() })
+await verifyJWT(await token(safeKey, 'sign-2'), { resolver })
+await assert.rejects(verifyJWT(await token(stolenKey, 'sign-1'), { resolver }), /invalid_signature/)
 
 // A DID URL can select a version, and its other parts do not matter.
-const first = await resolver.resolve(`${made.id}?service=none&versionId=${made.head}#sign-2`)
-assert.equal(first.didDocumentMetadata.versionId, made.head)
+const first = await resolver.resolve(`${attestor.id}?service=none&versionId=${attestor.head}#sign-2`)
+assert.equal(first.didDocumentMetadata.versionId, attestor.head)
 
 // Errors have did-resolver's names.
 const unsent = await create(rotation, country, { ...record, name: 'Never sent' })
@@ -64,14 +64,14 @@ assert.equal(malformed.didResolutionMetadata.error, 'invalidDid')
 // An outage rejects the promise, so that did-resolver cannot cache it.
 const error = { type: 'https://www.w3.org/ns/did#INTERNAL_ERROR', title: 'no leader' }
 const outage = { status: 503, body: { didDocument: null, didResolutionMetadata: { error }, didDocumentMetadata: {} } }
-await assert.rejects(resolveAtStub(made.id, outage), /no leader/)
+await assert.rejects(resolveAtStub(attestor.id, outage), /no leader/)
 
 // So does the stale result that a resolver serves during an outage.
-const last = await resolver.resolve(made.id)
+const last = await resolver.resolve(attestor.id)
 assert.ok(last.didDocumentMetadata.proved.asOf)
 last.didDocumentMetadata.proved.stale = true
 const stale = { status: 200, headers: { 'dcann-stale': 'true' }, body: last }
-await assert.rejects(resolveAtStub(made.id, stale), /cannot reach the registry/)
+await assert.rejects(resolveAtStub(attestor.id, stale), /cannot reach the registry/)
 
 // The entry loads the HTTP client and what that needs, and nothing else.
 const loaded = new Set([import.meta.resolve('@dcann/client/resolver')])

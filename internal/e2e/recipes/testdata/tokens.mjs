@@ -22,10 +22,10 @@ const keys = {}
 for (const id of ids) keys[id] = await generateKey(alg)
 
   const listed = ids.map((id) => ({ id, key: keys[id].multikey, use: [id.split('-')[0]] }))
-  const made = await create(rotation, country, { kind: 'passport', rotation: [rotation.multikey], keys: listed, strands: [] })
-  await registry.submit(made)
+  const creation = await create(rotation, country, { kind: 'passport', rotation: [rotation.multikey], keys: listed, strands: [] })
+  await registry.submit(creation)
 
-  const { id } = made
+  const { id } = creation
   const signer = (keyId) => ({ id, keyId, key: keys[keyId] })
   return {
     id,
@@ -40,10 +40,10 @@ token(changes, typ = 'dcann-grant+jwt') {
 return signToken(keys['grant-1'], { kid: `${id}#grant-1`, typ }, { v: 1, iss: id, ...draft, ...changes })
 },
 async setKeys(change) {
-const record = { ...made.record, keys: change(listed) }
-await registry.submit(await update(rotation, made, record, [], { iat: now }))
+const record = { ...creation.record, keys: change(listed) }
+await registry.submit(await update(rotation, creation, record, [], { iat: now }))
 },
-async deactivate() { await registry.submit(await deactivate(rotation, made)) },
+async deactivate() { await registry.submit(await deactivate(rotation, creation)) },
   }
 }
 
@@ -55,19 +55,19 @@ await alice.setKeys((keys) => keys
 const onlyAuth = await newPassport(['grant-1', 'auth-1'])
 await onlyAuth.setKeys((keys) => keys.filter(({ id }) => id === 'auth-1'))
 
-const closed = await newPassport(['grant-1'])
-await closed.deactivate()
+const deactivated = await newPassport(['grant-1'])
+await deactivated.deactivate()
 
 const owner = await generateKey()
 const vaultKey = await generateKey()
-const pending = await create(owner, country, {
+const pendingVault = await create(owner, country, {
   kind: 'organisation', name: 'Pending Vault', jurisdiction: 'fr', roles: ['provider'], rotation: [owner.multikey],
 keys: [{ id: 'sign-1', key: vaultKey.multikey, use: ['sign'] }],
   endpoints: [{ protocol: 'urn:ietf:rfc:9110', url: 'https://pending.example/' }],
 })
-await registry.submit(pending)
+await registry.submit(pendingVault)
 
-const older = await newPassport(['grant-1'], 'Ed25519')
+const withEd25519 = await newPassport(['grant-1'], 'Ed25519')
 
 const stranger = await newPassport(['grant-1'])
 await registry.published(stranger.id)
@@ -79,7 +79,7 @@ const forged = await signToken(await generateKey('ES256'), { kid, typ: 'dcann-gr
 // Each case has a name, the passport that the verifier expects, and the token.
 const good = [
   ['a grant', alice, await alice.grant('grant-1')],
-  ['a grant with Ed25519', older, await older.grant('grant-1')],
+  ['a grant with Ed25519', withEd25519, await withEd25519.grant('grant-1')],
   ['a grant that is signed like the bad tokens', alice, await alice.token({})],
 ]
 const bad = [
@@ -91,7 +91,7 @@ const bad = [
   ['an expired grant', alice, await alice.token({ exp: now - 61, iat: now - 600 })],
   ['a grant without an end', alice, await alice.token({ exp: undefined })],
   ['a grant at a vault that is no provider', alice, await alice.token({ aud: company })],
-  ['a grant at a vault that is not accredited', alice, await alice.token({ aud: pending.id })],
+  ['a grant at a vault that is not accredited', alice, await alice.token({ aud: pendingVault.id })],
   ['a path with a line break', alice, await alice.token({ paths: ['s/1', 's/2\nhttps://other.example'] })],
   ['a path that leaves the endpoint', alice, await alice.token({ paths: ['s/1', 's/../../2'] })],
   ['a forged grant', alice, forged],
@@ -99,7 +99,7 @@ const bad = [
   ['a token of an auth key, with no grant key left', onlyAuth, await onlyAuth.grant('auth-1')],
   ['a grant of a removed key', alice, await alice.grant('grant-removed')],
   ['a grant of a retired key', alice, await alice.grant('grant-retired')],
-  ['a grant of a deactivated passport', closed, await closed.grant('grant-1')],
+  ['a grant of a deactivated passport', deactivated, await deactivated.grant('grant-1')],
 ]
 
 const describe = ([name, passport, text], isGood) => ({ name, text, passport: passport.id, good: isGood })

@@ -8,15 +8,15 @@ import { oneLine } from '../import/words.js'
 import { shapes } from '../shapes.js'
 import { InputError, parseCommandLine, takeBackCommand, usage } from './flags.js'
 import { appendRecords, codeOf, deleteTransactions, findOverlap } from './folder.js'
-import { openQuestions, reportOverlap, reportPart, say } from './report.js'
+import { openQuestions, reportOverlap, reportPart, printLine } from './report.js'
 
 /** @import { Part } from '../import/index.js' */
 
 const exitCodes = { done: 0, failed: 1, refused: 2 }
 
 /** @param {string} path */
-async function open(path) {
-  const info = await stat(path).catch((err) => Promise.reject(new InputError(err.message)))
+async function openFile(path) {
+  const info = await stat(path).catch((error) => Promise.reject(new InputError(error.message)))
   if (!info.isFile()) throw new InputError(`${path} is no file: name the files in it, or the ZIP`)
   return Object.assign(await openAsBlob(path), { name: path })
 }
@@ -51,8 +51,8 @@ const total = await appendRecords(part, out)
 
 const folder = join(out, part.shape)
 const term = shapes[part.shape].class.split('#').at(-1)
-say(`added ${total} to ${folder}`)
-if (total > 0) say(`store them in a strand of the class ${term}: dcann vault put STRAND ${folder}`)
+printLine(`added ${total} to ${folder}`)
+if (total > 0) printLine(`store them in a strand of the class ${term}: dcann vault put STRAND ${folder}`)
 }
 
 /** @param {import('./folder.js').IdsByFile} ids @param {string} out */
@@ -60,7 +60,7 @@ async function takeBack(ids, out) {
 const total = await deleteTransactions(ids, out)
 
   const folder = join(out, 'transaction')
-  say(`Took back ${total} from ${folder}. If your vault has them, replace its files: dcann vault put STRAND ${folder}`, '')
+  printLine(`Took back ${total} from ${folder}. If your vault has them, replace its files: dcann vault put STRAND ${folder}`, '')
 }
 
 /** @param {string[]} args @returns {Promise<number>} the exit code */
@@ -71,7 +71,7 @@ return exitCodes.done
 }
 
 const flags = parseCommandLine(args)
-const files = await Promise.all(flags.paths.map(open))
+const files = await Promise.all(flags.paths.map(openFile))
 // readExport looks up the answers for each part. The flags apply to all parts.
 const answers = new Proxy({}, { get: () => flags.answers })
 const { parts, ignored } = await readExport(files, { answers })
@@ -91,9 +91,9 @@ if (offersTakeBack) {
 const command = takeBackCommand(args, codeOf(lacking))
 console.log(`To delete the listed transactions and keep this export's, run:\n  ${command}`)
 }
-  if (ignored.length > 0) say(`Other files, which were not imported: ${ignored.length}`, '')
-  for (const name of ignored.slice(0, 10)) say(name)
-if (!writes) say(`Nothing was written: ${obstacle ?? 'add --out FOLDER'}.`, '')
+  if (ignored.length > 0) printLine(`Other files, which were not imported: ${ignored.length}`, '')
+  for (const name of ignored.slice(0, 10)) printLine(name)
+if (!writes) printLine(`Nothing was written: ${obstacle ?? 'add --out FOLDER'}.`, '')
 
 if (obstacle) return exitCodes.refused
 const hasUnreadRows = parts.some(({ unread }) => unread.length > 0)

@@ -81,14 +81,14 @@ return Buffer.from(hash.slice(-4)).toString('hex')
 }
 
 /** Replaces a file in the folder atomically. @param {string} out @param {string} path @param {string} text */
-async function replace(out, path, text) {
+async function replaceFile(out, path, text) {
   await mkdir(dirname(path), { recursive: true, mode: 0o700 })
-  const draft = join(out, `.import-${process.pid}`)
+  const temporary = join(out, `.import-${process.pid}`)
   try {
-    await writeFile(draft, text, { mode: 0o600, flush: true })
-    await rename(draft, path)
+    await writeFile(temporary, text, { mode: 0o600, flush: true })
+    await rename(temporary, path)
   } finally {
-    await rm(draft, { force: true })
+    await rm(temporary, { force: true })
   }
 }
 
@@ -105,7 +105,7 @@ const { records } = parseRecords('transaction', line)
 return !records.some(({ id }) => ids.has(id))
 })
 
-await replace(out, path, remaining.join(''))
+await replaceFile(out, path, remaining.join(''))
 total += lines.length - remaining.length
 }
 return total
@@ -122,7 +122,7 @@ const { records: all, added } = merge(existing, records)
     if (added === 0) continue
 
     const lineEnd = text && !text.endsWith('\n') ? '\n' : ''
-    await replace(out, path, text + lineEnd + formatRecords(all.slice(existing.length)))
+    await replaceFile(out, path, text + lineEnd + formatRecords(all.slice(existing.length)))
     total += added
   }
 return total

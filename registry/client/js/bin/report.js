@@ -7,21 +7,21 @@ import { fileOf } from './folder.js'
 /** @import { Answers, Columns, Doubt, LeftOutReason, Note, Part, Questions, UnreadReason } from '../import/index.js' */
 
 /** @type {Record<LeftOutReason, string>} */
-const leftOutWords = {
+const leftOutMessages = {
   pending: 'pending', cancelled: 'cancelled', no_transaction: 'titles, balances or totals',
   private_session: 'in private sessions', podcast: 'podcasts or audiobooks', trailer: 'trailers',
   other_profile: 'of other profiles', duplicate: 'also in another file', free: 'with neither a quantity nor a price',
 }
 
 /** @type {Record<UnreadReason, string>} */
-const unreadWords = {
+const unreadMessages = {
   date: 'cannot read the date', amount: 'cannot read the amount', currency: 'unknown currency', name: 'it has no name',
   direction: 'cannot tell whether money leaves or arrives', quantity: 'cannot read the quantity',
   duration: 'cannot read the duration', columns: 'it has more columns than the header', syntax: 'it is no JSON object',
 }
 
 /** @type {Record<Doubt['kind'], (text: string, doubt: Doubt) => string>} */
-const doubtWords = {
+const doubtMessages = {
   status: (text) => `Does the status "${text}" mean that a payment is booked?`,
   direction: (text) => `Does "${text}" mark money that you spent or received?`,
   column: (text) => `The column "${text}" also holds money. Is it a fee on top of the amount, or the amount in your account?`,
@@ -34,7 +34,7 @@ const doubtWords = {
 }
 
 /** @type {Record<Note['kind'], (where: string, note: Note) => string>} */
-const noteWords = {
+const noteMessages = {
   sign: () => 'guessed: a minus marks money that you spent, since most amounts have one. If not, add --sign spent',
   card: () => "WARNING: this may be a card's statement, whose sign is guessed. If in and out are swapped, add --sign spent",
   minus: (where) => `guessed: a credit with a minus, as in ${where}, is money that you received`,
@@ -50,14 +50,14 @@ const noteWords = {
   gap: (where) => `WARNING: ${where}: the balance differs here, and agrees elsewhere. Rows may be missing`,
 }
 
-/** @param {Questions} q @returns {Partial<Record<keyof Answers, string>>} */
-const questionWords = (q) => ({
-columns: `Which columns have the date and the amount? Correct or confirm: --columns ${formatColumns(q.answers.columns)}`,
-  dateOrder: `In which order is the date ${q.date}? Add --date-order dmy, mdy or ymd`,
-  decimal: `Which is the decimal mark, as in ${q.amount}? Add --decimal . or --decimal ,`,
+/** @param {Questions} questions @returns {Partial<Record<keyof Answers, string>>} */
+const questionMessages = (questions) => ({
+columns: `Which columns have the date and the amount? Correct or confirm: --columns ${formatColumns(questions.answers.columns)}`,
+  dateOrder: `In which order is the date ${questions.date}? Add --date-order dmy, mdy or ymd`,
+  decimal: `Which is the decimal mark, as in ${questions.amount}? Add --decimal . or --decimal ,`,
   sign: `Is an amount without a sign money that you received or spent? Add --sign received or --sign spent`,
   currency: 'In which currency are the amounts? Add --currency CODE',
-  profile: `Which profile is yours: ${q.profiles?.join(', ')}? Add --profile NAME`,
+  profile: `Which profile is yours: ${questions.profiles?.join(', ')}? Add --profile NAME`,
   settled: 'Answer each QUESTION above with --answer',
 })
 
@@ -73,28 +73,28 @@ return [...open]
 }
 
 /** Prints a line that may have untrusted text from a file. @param {string} line */
-export function say(line, indent = '  ') { console.log(indent + oneLine(line, 2000)) }
+export function printLine(line, indent = '  ') { console.log(indent + oneLine(line, 2000)) }
 
 /** @param {Part} part */
 export function reportPart(part) {
 const { kind, files, notes, leftOut, unread, questions } = part
 const open = openQuestions(part)
 const summary = open.length > 0 ? 'needs answers' : describeRecords(part)
-say(`${files.join(', ')} (${kind}): ${summary}`, '')
+printLine(`${files.join(', ')} (${kind}): ${summary}`, '')
 
 if (questions) reportLayout(questions, open.includes('columns'))
 reportSums(part)
-  for (const note of notes) say(noteWords[note.kind](`${note.file}:${note.row}`, note))
-for (const doubt of questions?.doubts ?? []) say(describeDoubt(doubt))
+  for (const note of notes) printLine(noteMessages[note.kind](`${note.file}:${note.row}`, note))
+for (const doubt of questions?.doubts ?? []) printLine(describeDoubt(doubt))
 reportUnreadAmounts(part)
 
-  for (const { reason, count } of leftOut) say(`left out: ${count} ${leftOutWords[reason]}`)
+  for (const { reason, count } of leftOut) printLine(`left out: ${count} ${leftOutMessages[reason]}`)
 for (const { file, row, reason, value } of unread) {
 const quoted = value ? ` "${value}"` : ''
-say(`${file}:${row}: ${unreadWords[reason]}${quoted}`)
+printLine(`${file}:${row}: ${unreadMessages[reason]}${quoted}`)
 }
 
-if (questions) { for (const question of open) say(`${questionWords(questions)[question]}`) }
+if (questions) { for (const question of open) printLine(`${questionMessages(questions)[question]}`) }
 }
 
 /** @param {Part} part */
@@ -109,7 +109,7 @@ return `${text}, ${names[0]} to ${names.at(-1)}`
 /** Prints how the file was read. @param {Questions} questions @param {boolean} allColumns whether to list unused columns too */
 function reportLayout(questions, allColumns) {
 const { columns = {}, ...otherAnswers } = questions.answers
-if (questions.bank) say(`layout: ${questions.bank}`)
+if (questions.bank) printLine(`layout: ${questions.bank}`)
 
 questions.header?.forEach((name, index) => {
 const roles = Object.entries(columns).filter(([, column]) => column === index).map(([role]) => role)
@@ -117,7 +117,7 @@ const roles = Object.entries(columns).filter(([, column]) => column === index).m
 if (roles.length === 0 && !allColumns) return
 
 const quoted = name ? ` "${name}"` : ''
-say(`column ${index + 1}${quoted}: ${roles.join(' and ') || 'not used'}`)
+printLine(`column ${index + 1}${quoted}: ${roles.join(' and ') || 'not used'}`)
 })
 
 for (const [role, indexes = []] of Object.entries(questions.words ?? {})) {
@@ -125,14 +125,14 @@ const listedColumn = columns[/** @type {keyof Columns} */ (role)]
 if (indexes.every((index) => index === listedColumn)) continue
 
 const numbers = indexes.map((index) => index + 1)
-say(`the records take their ${role} from column ${numbers.join(', or else ')}`)
+printLine(`the records take their ${role} from column ${numbers.join(', or else ')}`)
 }
 
-for (const [name, answer] of Object.entries(otherAnswers)) { say(`${name.replace('dateOrder', 'date-order')}: ${answer}`) }
+for (const [name, answer] of Object.entries(otherAnswers)) { printLine(`${name.replace('dateOrder', 'date-order')}: ${answer}`) }
 }
 
 /** @param {Record<string, any>} record */
-function inWords(record) {
+function describeTransaction(record) {
 const { amount, currency } = record.transactionAmount
 const label = record.creditorName ?? record.debtorName ?? record.remittanceInformationUnstructured
 return `${record.bookingDate} ${amount} ${currency} ${oneLine(label, 60)}`
@@ -142,8 +142,8 @@ return `${record.bookingDate} ${amount} ${currency} ${oneLine(label, 60)}`
 function reportSums({ sums }) {
   for (const { currency, count, from, to, received, spent, largest, confirmed } of sums) {
 const status = confirmed ? 'confirmed by the balance' : 'not confirmed by a balance'
-say(`${currency}: ${count} from ${from} to ${to}, money in ${received}, money out ${spent}, ${status}`)
-    for (const record of largest) say(inWords(record), '    among the largest payments: ')
+printLine(`${currency}: ${count} from ${from} to ${to}, money in ${received}, money out ${spent}, ${status}`)
+    for (const record of largest) printLine(describeTransaction(record), '    among the largest payments: ')
   }
 }
 
@@ -152,7 +152,7 @@ function describeDoubt(doubt) {
     const { id, kind, file, row, text, choices, firm, assumed, answer, count = 1 } = doubt
 if (answer) return `answer: ${id}=${answer}`
 
-const sentences = [doubtWords[kind](text, doubt)]
+const sentences = [doubtMessages[kind](text, doubt)]
 if (count > 1) sentences.push(`The answer holds for ${count} such rows.`)
 if (assumed) sentences.push(`Assumed: ${assumed}.`)
 sentences.push(`Add --answer ${id}=${choices.join(' or ')}`)
@@ -166,20 +166,20 @@ if (!hasMoney || unread.length === 0) return
 
 const amounts = unread.slice(0, maxUnreadAmounts).map(({ row, amount }) => `${amount ?? 'an unknown amount'} in row ${row}`)
 if (unread.length > maxUnreadAmounts) amounts.push('and more')
-say(`WARNING: the sums lack the rows that were not read: ${amounts.join('; ')}`)
+printLine(`WARNING: the sums lack the rows that were not read: ${amounts.join('; ')}`)
 }
 
 /** Warns of possible duplicates, and of stored transactions that the part lacks. @param {Part} part @param {{alike?: number, near?: number, lacking?: Record<string, any>[]}} overlap */
 export function reportOverlap(part, { alike, near, lacking = [] } = {}) {
   if (alike) {
-    say(`WARNING: ${alike} of the new transactions may count twice: others have their day and amount, ` +
+    printLine(`WARNING: ${alike} of the new transactions may count twice: others have their day and amount, ` +
       'perhaps with the sign reversed, or day and month swapped, or have their day and words')
   }
-  if (near) say(`WARNING: ${near} of the new transactions may count twice: others have their amount on a day nearby`)
+  if (near) printLine(`WARNING: ${near} of the new transactions may count twice: others have their amount on a day nearby`)
 
   if (lacking.length === 0) return
-  say(`WARNING: this export covers the days of ${lacking.length} earlier transactions, and lacks them. If they were pending or ` +
+  printLine(`WARNING: this export covers the days of ${lacking.length} earlier transactions, and lacks them. If they were pending or ` +
     'read wrongly, as in a wrong currency, take them back. ' +
     'Keep them if the export is filtered, or of another account, which --account names')
-  for (const record of lacking) say(`${fileOf(part, record)}: ${inWords(record)}`, '    ')
+  for (const record of lacking) printLine(`${fileOf(part, record)}: ${describeTransaction(record)}`, '    ')
 }

@@ -1,7 +1,7 @@
 // Tests that Registry.records retries the identifiers that got status 429. The clock and the server are simulated.
-import { deepStrictEqual as same, rejects } from 'node:assert'
+import { deepStrictEqual, rejects } from 'node:assert'
 import { mock, test } from 'node:test'
-import { setImmediate as turn } from 'node:timers/promises'
+import { setImmediate as nextTick } from 'node:timers/promises'
 import { Registry } from '../index.js'
 
 mock.timers.enable({ apis: ['setTimeout', 'Date'] })
@@ -20,12 +20,12 @@ return { id, status: id === 'x' ? 404 : 200 }
  * 'refused' for a 429 to the whole request. It returns a log of the requests: '5s ab' asked for a and b after 5 s.
  */
 function serve(...budgets) {
-  const began = Date.now()
+  const startedAt = Date.now()
   const requests = []
   globalThis.fetch = async (_, { body }) => {
     const ids = JSON.parse(body)
     const budget = budgets[requests.length]
-    requests.push(`${(Date.now() - began) / 1000}s ${ids.join('')}`)
+    requests.push(`${(Date.now() - startedAt) / 1000}s ${ids.join('')}`)
     if (budget === 'refused') return Response.json(quota, { status: 429, headers: { 'content-type': 'application/problem+json' } })
 
 const lines = ids.map((id, i) => JSON.stringify(lineFor(id, i < budget)))
@@ -40,10 +40,10 @@ async function lookUp(letters, options) {
 const answers = registry.records([...letters], options).finally(() => { settled = true })
   answers.catch(() => {}) // awaited below
 
-await turn()
+await nextTick()
 while (!settled) {
 mock.timers.runAll()
-await turn()
+await nextTick()
 }
 
 const lines = await answers
@@ -52,22 +52,22 @@ return lines.map(({ id, status }) => `${id}${status}`).join(' ')
 
 await test('only status 429 is retried, and the results keep their order and duplicates', async () => {
 const requests = serve(2, 'refused', 1, 2)
-same(await lookUp('axbac', { retryFor: 60_000 }), 'a200 x404 b200 a200 c200')
-same(requests, ['0s axbac', '5s bac', '10s bac', '15s ac'])
+deepStrictEqual(await lookUp('axbac', { retryFor: 60_000 }), 'a200 x404 b200 a200 c200')
+deepStrictEqual(requests, ['0s axbac', '5s bac', '10s bac', '15s ac'])
 })
 
 await test('the results so far are returned when retryFor runs out', async () => {
 for (const second of [0, 'refused']) {
 const requests = serve(1, second)
-  same(await lookUp('ab', { retryFor: 9000 }), 'a200 b429')
-  same(requests, ['0s ab', '5s b'])
+  deepStrictEqual(await lookUp('ab', { retryFor: 9000 }), 'a200 b429')
+  deepStrictEqual(requests, ['0s ab', '5s b'])
 }
 })
 
 await test('nothing is retried without retryFor', async () => {
 const requests = serve(1)
-same(await lookUp('ab'), 'a200 b429')
-same(requests, ['0s ab'])
+deepStrictEqual(await lookUp('ab'), 'a200 b429')
+deepStrictEqual(requests, ['0s ab'])
 
 serve('refused')
 await rejects(lookUp('ab'), { kind: 'quota' })
@@ -77,9 +77,9 @@ await test('an abort signal ends the wait', async () => {
 const stop = new AbortController()
 const requests = serve(0)
 const stopped = registry.records(['a'], { retryFor: 60_000, signal: stop.signal })
-await turn()
+await nextTick()
 stop.abort()
 
 await rejects(stopped, { name: 'AbortError' })
-same(requests, ['0s a'])
+deepStrictEqual(requests, ['0s a'])
 })

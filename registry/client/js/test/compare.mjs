@@ -1,7 +1,7 @@
 // Tests compare.js and coalition.js, with the vectors that the Go code is tested with too.
 //
 //   node compare.mjs internal/protocols/compare/testdata/vectors.json
-import { deepStrictEqual as same, rejects, throws } from 'node:assert'
+import { deepStrictEqual, rejects, throws } from 'node:assert'
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { once } from 'node:events'
@@ -17,13 +17,13 @@ const questions = await readQuestions(utf8(vectors.questions))
 
 const key = await generateKey()
 const id = `did:dcann:xz:bciq${'a'.repeat(52)}`
-const listed = { id: 'sign-1', key: key.multikey, use: ['sign'] }
+const listedKey = { id: 'sign-1', key: key.multikey, use: ['sign'] }
 const { by, edges } = JSON.parse(vectors.questions)
 const content = { v: 1, iss: id, id: 'savings', period: '2027-Q1', iat: 18e8, questions: questions.digest, by, edges,
   epsilon: 'ln2', counts: vectors.counts }
 
 /** Signs the table of the vectors with some members changed, and verifies it against the coalition's keys. */
-async function verify(changes, signer = key, keys = [listed]) {
+async function verify(changes, signer = key, keys = [listedKey]) {
 const { jws } = await signText(signer, 'dcann-benchmark+jwt', { ...content, ...changes }, `${id}#sign-1`)
 return verifyTable(jws, questions, { id, record: { keys } })
 }
@@ -38,13 +38,13 @@ await rejects(readQuestions(utf8(edited)), { reason: 'invalid' }, replacement)
 await test('malformed answers are ignored', () => {
 for (const template of vectors.badAnswers) {
 const text = template.replace('DIGEST', questions.digest)
-same(readAnswer(questions, text), undefined, template)
+deepStrictEqual(readAnswer(questions, text), undefined, template)
 }
 })
 
 await test('writeAnswer orders the members, and refuses a range that does not exist', () => {
 const text = writeAnswer(questions, { value: 4, income: 1, age: 2 })
-same(text, `{"questions":"${questions.digest}","age":2,"income":1,"value":4}`)
+deepStrictEqual(text, `{"questions":"${questions.digest}","age":2,"income":1,"value":4}`)
 throws(() => writeAnswer(questions, { value: 5, income: 1, age: 2 }), { reason: 'invalid' })
 })
 
@@ -52,10 +52,10 @@ await test('distributions and ranks match the vectors', async () => {
 const table = await verify({})
 for (const { group, distribution, ranks } of vectors.groups) {
 const got = distributionOf(table, group)
-same(got, { ...distribution, rows: got.rows })
+deepStrictEqual(got, { ...distribution, rows: got.rows })
 
 const gotRanks = ranks.map((_, value) => rankIn(got, value) ?? null)
-same(gotRanks, ranks)
+deepStrictEqual(gotRanks, ranks)
 }
 })
 
@@ -68,7 +68,7 @@ for (const changes of cases) await rejects(verify(changes), { reason: 'invalid' 
 
 await test('a table that is signed with an unlisted or retired key is refused', async () => {
 await rejects(verify({}, await generateKey()), { reason: 'bad-signature' })
-await rejects(verify({}, key, [{ ...listed, retired: 17e8 }]), { reason: 'bad-signature' })
+await rejects(verify({}, key, [{ ...listedKey, retired: 17e8 }]), { reason: 'bad-signature' })
 })
 
 await test('fetchCoalition refuses a file without offers, an oversized file and a redirect', async (t) => {

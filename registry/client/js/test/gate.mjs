@@ -9,22 +9,22 @@ import { sha256Of } from '../digest.js'
 import * as client from '../index.js'
 
 const { Chains, Files, Gate, GateSession, GrantRequest, readReceipt, signGrant, successorOf, verifyReceipt } = client
-const scene = JSON.parse(process.argv[2])
-const [auth, grantKey, shopKey] = await Promise.all(
-scene.signers.map(async (signer) => ({ ...signer, key: await client.importKey(signer.key) })),
+const fixture = JSON.parse(process.argv[2])
+const [authKey, grantKey, shopKey] = await Promise.all(
+fixture.signers.map(async (signer) => ({ ...signer, key: await client.importKey(signer.key) })),
 )
 
 // The holder's clock is an hour slow.
-const gate = await Gate.discover(scene.vault, { now: () => Date.now() / 1000 - 3600 })
-const holder = new GateSession(gate, auth)
+const gate = await Gate.discover(fixture.vault, { now: () => Date.now() / 1000 - 3600 })
+const holder = new GateSession(gate, authKey)
 const place = await holder.place('purchases')
 assert.equal(place.state, 'ready')
 const files = new Files(holder, place.path)
 
-const request = GrantRequest.fromLink(scene.link)
-await request.check(scene.shop)
+const request = GrantRequest.fromLink(fixture.link)
+await request.check(fixture.shop)
 
-const refused = (reason, promise) => assert.rejects(promise, { name: 'Refusal', reason })
+const assertRefused = (reason, promise) => assert.rejects(promise, { name: 'Refusal', reason })
 
 /** The draft of a grant for the shop's request. */
 function approve(choice) {
@@ -39,8 +39,8 @@ return new Files(session, place.path)
 
 /** A session of the holder whose requests go through another fetch. */
 async function holderThrough(fetch) {
-const wrapped = await Gate.discover(scene.vault, { fetch })
-return new GateSession(wrapped, auth)
+const wrapped = await Gate.discover(fixture.vault, { fetch })
+return new GateSession(wrapped, authKey)
 }
 
 /** Simulates an older gate, whose metadata lists no features. */
@@ -56,33 +56,33 @@ return content.text()
 }
 
 await test("another provider's gate is refused", async () => {
-await refused('wrong-gate', Gate.discover({ ...scene.vault, id: scene.shop.id }))
+await assertRefused('wrong-gate', Gate.discover({ ...fixture.vault, id: fixture.shop.id }))
 })
 
 await test('tokens are issued although the clock jumps while the client runs', async () => {
 let offset = 0
-const skewed = await Gate.discover(scene.vault, { now: () => Date.now() / 1000 + offset })
+const skewed = await Gate.discover(fixture.vault, { now: () => Date.now() / 1000 + offset })
 for (const seconds of [90, -90, 420, -420, 7200, -7200, 0]) {
 offset = seconds
-await skewed.token(auth, 'holder')
+await skewed.token(authKey, 'holder')
 }
 })
 
 await test('unsafe file names are refused', async () => {
-for (const name of ['../x', 'a//b', 'a\\b', '%2e', 'a\u202eb', '. ;x']) await refused('file-name', files.get(name))
+for (const name of ['../x', 'a//b', 'a\\b', '%2e', 'a\u202eb', '. ;x']) await assertRefused('file-name', files.get(name))
 })
 
 await test('a file with URL syntax in its name is stored, listed, deleted and restored', async () => {
 const name = '2026/ä ?#&+%.txt'
 await files.put(name, new Blob(['odd'], { type: 'text/csv' }), { isNew: true })
-await refused('precondition', files.put(name, new Blob([]), { isNew: true }))
+await assertRefused('precondition', files.put(name, new Blob([]), { isNew: true }))
 
 const listing = await files.list()
 const sizes = listing.files.map((file) => [file.name, file.size])
 assert.deepEqual(sizes, [['a.txt', 5], [name, 3]])
 
 await files.delete(name)
-await refused('not-found', files.get(name))
+await assertRefused('not-found', files.get(name))
 
 const [deleted] = await holder.deleted()
 await holder.undelete(deleted.id)
@@ -122,7 +122,7 @@ return url.endsWith('a.txt') ? new Response('hallo', response) : response
 })
 const altered = new Files(session, place.path)
 
-await refused('damaged', altered.put('b.txt', new Blob(['sent'])))
+await assertRefused('damaged', altered.put('b.txt', new Blob(['sent'])))
 for (const options of [{}, { most: 100 }]) await assert.rejects(altered.get('a.txt', options), { reason: 'damaged', file: 'a.txt' })
 })
 
@@ -145,11 +145,11 @@ for (let i = 0; i < appends; i++) await shopFiles(grant).append(new Blob(['x']))
 const successor = await signGrant(grantKey, successorOf(grant, gate.now()))
 await holder.deposit(successor)
 await holder.revoke(grant.name, successor)
-await refused('replaced', shopFiles(grant).list())
+await assertRefused('replaced', shopFiles(grant).list())
 await shopFiles(successor).list()
 
 const receipt = await holder.revoke(successor.name)
-await refused('revoked', shopFiles(successor).list())
+await assertRefused('revoked', shopFiles(successor).list())
 const { grants } = await holder.holder()
 assert.equal(grants.find(({ name }) => name === successor.name).receipt, receipt.text)
 })
@@ -164,7 +164,7 @@ const chains = new Chains()
 const events = []
 for await (const page of session.receipts()) for (const line of page) {
 const receipt = await readReceipt(line.receipt)
-await verifyReceipt(receipt, gate.provider, scene.vault.keyring)
+await verifyReceipt(receipt, gate.provider, fixture.vault.keyring)
 assert.equal(chains.add(receipt), undefined)
 events.push(receipt.content.event)
 }
@@ -180,7 +180,7 @@ assert.equal(approve({ since: '2025-01' }).since, '2026-01')
 
 const grant = await signGrant(grantKey, approve({ since: '2026-03' }))
 const atOlderGate = await holderThrough(fetchWithoutFeatures)
-await refused('no-shapes', atOlderGate.deposit(grant))
+await assertRefused('no-shapes', atOlderGate.deposit(grant))
 await holder.deposit(grant)
 
 for (const month of ['02', '04']) await files.put(`purchase/2026-${month}.a.ndjson`, new Blob(['{}']))
@@ -200,14 +200,14 @@ await assert.rejects(signGrant(grantKey, { ...draft, actions: ['append', 'subscr
 
 const grant = await signGrant(grantKey, { ...draft, actions: ['read', 'append', 'subscribe'] })
 const atOlderGate = await holderThrough(fetchWithoutFeatures)
-await refused('no-subscribe', atOlderGate.deposit(grant))
+await assertRefused('no-subscribe', atOlderGate.deposit(grant))
 await holder.deposit(grant)
 })
 
 await test('a gate that is silent or redirects is unreachable', async () => {
-const vaultAt = (path) => ({ ...scene.vault, record: { endpoints: [{ url: `${scene.faulty}/${path}/` }] } })
-await refused('unreachable', Gate.discover(vaultAt('silent'), { patience: 50 }))
-await refused('unreachable', Gate.discover(vaultAt('redirect')))
+const vaultAt = (path) => ({ ...fixture.vault, record: { endpoints: [{ url: `${fixture.faulty}/${path}/` }] } })
+await assertRefused('unreachable', Gate.discover(vaultAt('silent'), { patience: 50 }))
+await assertRefused('unreachable', Gate.discover(vaultAt('redirect')))
 })
 
 await test('a deleted place is no longer listed', async () => {

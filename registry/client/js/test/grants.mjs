@@ -11,16 +11,16 @@ const { Chains, generateKey, GrantRequest, importKey, owed, readGrant, readRecei
 
 // FORMAT.md labels each example, as in "The grant's header:", and indents its text.
 const format = readFileSync(new URL('../../../FORMAT.md', import.meta.url), 'utf8')
-const told = {}
-for (const [, label, text] of format.matchAll(/^The ([a-z' ]+):\n\n {4}(.+)$/gm)) told[label] = text
+const examples = {}
+for (const [, label, text] of format.matchAll(/^The ([a-z' ]+):\n\n {4}(.+)$/gm)) examples[label] = text
 
 const base64 = (text) => Buffer.from(text).toString('base64url')
 
 /** Assembles the JWS of an example. */
-function vector(name, headerName = name) {
-const header = told[`${headerName}'s header`]
-const payload = told[`${name}'s payload`]
-const signature = told[`${name}'s signature`]
+function exampleJWS(name, headerName = name) {
+const header = examples[`${headerName}'s header`]
+const payload = examples[`${name}'s payload`]
+const signature = examples[`${name}'s signature`]
 return `${base64(header)}.${base64(payload)}.${signature}`
 }
 
@@ -30,21 +30,21 @@ const pkcs8 = Buffer.from('302e020100300506032b657004220420' + hexByte.repeat(32
 return importKey(`-----BEGIN PRIVATE KEY-----${pkcs8}-----END PRIVATE KEY-----`)
 }
 
-const refused = (reason, action, what) => assert.rejects(async () => action(), { name: 'Refusal', reason }, what)
+const assertRefused = (reason, action, what) => assert.rejects(async () => action(), { name: 'Refusal', reason }, what)
 
-const alice = await exampleKey('06')
-const shop = await exampleKey('09')
-const vault = await exampleKey('0a')
-const es = await generateKey('ES256')
+const holderKey = await exampleKey('06')
+const shopKey = await exampleKey('09')
+const vaultKey = await exampleKey('0a')
+const es256Key = await generateKey('ES256')
 
 const now = 1795000000
 const day = 86400
-const claims = JSON.parse(told["request's payload"])
-const given = JSON.parse(told["grant's payload"])
-const grantName = told["grant's name"]
-const [detail] = claims.authorization_details
+const requestClaims = JSON.parse(examples["request's payload"])
+const grantClaims = JSON.parse(examples["grant's payload"])
+const grantName = examples["grant's name"]
+const [detail] = requestClaims.authorization_details
 const company = {
-  id: claims.iss,
+  id: requestClaims.iss,
   organisation: { status: 'active', epoch: 4 },
   accreditedUses: [
     { purpose: [detail.purpose], class: detail.class, max: { life: 'P90D', frequency: '4/P30D', retention: 'P90D' } },
@@ -53,32 +53,32 @@ const company = {
     roles: ['recipient'],
     domain: 'shop.example',
     keys: [
-      { id: 'sign-1', key: shop.multikey, use: ['sign'] },
-      { id: 'es', key: es.multikey, use: ['sign'] },
-      { id: 'old', key: vault.multikey, use: ['sign'], retired: now + 1 },
+      { id: 'sign-1', key: shopKey.multikey, use: ['sign'] },
+      { id: 'es', key: es256Key.multikey, use: ['sign'] },
+      { id: 'old', key: vaultKey.multikey, use: ['sign'], retired: now + 1 },
     ],
   },
 }
 
 await test('approving the example request gives the example grant', async () => {
 // The link is wrapped and quoted, as in an email.
-const wrapped = vector('request').replace(/.{70}/g, '$&\r\n ')
+const wrapped = exampleJWS('request').replace(/.{70}/g, '$&\r\n ')
 const request = GrantRequest.fromLink(`\ufeff "<https://wallet.example/#request=${wrapped}>".`)
 
 await request.check(company, now)
-const draft = request.approve({ provider: given.aud, paths: given.paths, epoch: 4, days: 1000, now })
-const grant = await signGrant({ id: given.iss, keyId: 'grant-1', key: alice }, { ...draft, jti: given.jti })
+const draft = request.approve({ provider: grantClaims.aud, paths: grantClaims.paths, epoch: 4, days: 1000, now })
+const grant = await signGrant({ id: grantClaims.iss, keyId: 'grant-1', key: holderKey }, { ...draft, jti: grantClaims.jti })
 
-assert.equal(grant.text, vector('grant'))
+assert.equal(grant.text, exampleJWS('grant'))
 assert.equal(grant.name, grantName)
-assert.equal(request.approved(grant), told.answer)
+assert.equal(request.approved(grant), examples.answer)
 assert.equal(request.denied(), 'https://shop.example/back?state=state-1&error=access_denied')
 
-const listed = { id: 'grant-1', key: alice.multikey, use: ['grant'] }
-const otherKey = { ...listed, key: shop.multikey }
+const listed = { id: 'grant-1', key: holderKey.multikey, use: ['grant'] }
+const otherKey = { ...listed, key: shopKey.multikey }
 const otherUse = { ...listed, use: ['auth'] }
 assert.equal(await verifyGrant(grant, [otherKey, listed]), listed)
-await refused('bad-signature', () => verifyGrant(grant, [otherUse, otherKey]))
+await assertRefused('bad-signature', () => verifyGrant(grant, [otherUse, otherKey]))
 })
 
 const unchanged = (value) => value
@@ -88,9 +88,9 @@ const unchanged = (value) => value
  * the permission and the company. All other unknown members override claims.
  */
 async function checkVariant(variant) {
-const { key = shop, header, permission, party, editJSON = unchanged, editSignature = unchanged, ...rest } = variant
+const { key = shopKey, header, permission, party, editJSON = unchanged, editSignature = unchanged, ...rest } = variant
 const headerJSON = JSON.stringify({ alg: key.alg, kid: 'sign-1', ...header })
-const payloadJSON = JSON.stringify({ ...claims, authorization_details: [{ ...detail, ...permission }], ...rest })
+const payloadJSON = JSON.stringify({ ...requestClaims, authorization_details: [{ ...detail, ...permission }], ...rest })
 const input = `${base64(headerJSON)}.${base64(editJSON(payloadJSON))}`
 const signature = editSignature(await key.sign(Buffer.from(input)))
 
@@ -108,8 +108,8 @@ return concat(r, toBytes(curveOrder - s, 32))
 
 await test('requests are accepted as other libraries write them', async () => {
 const variants = [
-{ header: { alg: 'EdDSA', typ: 'JWT', x5t: 'a' }, aud: [claims.aud], exp: now + 0.5, other: 1 },
-{ key: es, header: { kid: 'es' }, editSignature: toHighS },
+{ header: { alg: 'EdDSA', typ: 'JWT', x5t: 'a' }, aud: [requestClaims.aud], exp: now + 0.5, other: 1 },
+{ key: es256Key, header: { kid: 'es' }, editSignature: toHighS },
 { redirect_uri: 'https://a.Shop.example:8443/b?c=d', editJSON: (json) => json.replaceAll('":', '" : ') },
 { redirect_uri: 'http://localhost:81/b', party: { record: { ...company.record, domain: 'localhost:81' } } },
 { permission: { frequency: '1/P8D' }, iat: now - 600, exp: now - 59 },
@@ -120,11 +120,11 @@ for (const variant of variants) await checkVariant(variant)
 const withTermsAt = (uri) => ({ permission: { terms: { uri, s256: 'a'.repeat(43) } } })
 
 const badVariantsByReason = {
-'bad-signature': [{ key: alice }, { header: { alg: 'ES256' } }, { editSignature: (bytes) => bytes.subarray(1) }],
-'key-gone': [{ key: vault, header: { kid: 'old' } }, { header: { kid: 'other' } }],
+'bad-signature': [{ key: holderKey }, { header: { alg: 'ES256' } }, { editSignature: (bytes) => bytes.subarray(1) }],
+'key-gone': [{ key: vaultKey, header: { kid: 'old' } }, { header: { kid: 'other' } }],
 expired: [{ exp: now - 60 }],
 'not-yet-valid': [{ nbf: now + 61 }, { iat: now + 61 }],
-'grantee-inactive': [{ party: { organisation: { status: 'pending' } } }, { party: { record: undefined } }, { party: { id: given.aud } }],
+'grantee-inactive': [{ party: { organisation: { status: 'pending' } } }, { party: { record: undefined } }, { party: { id: grantClaims.aud } }],
 'use-not-accredited': [{permission:{ life: 'P91D' }}, {permission:{ frequency: '1/P7D' }}, {permission:{ frequency: '48/P360D' }}, {permission:{ frequency: undefined }}, {permission:{ retention: undefined }},
 {permission:{ class: [...detail.class, 'https://w3id.org/dpv/pd#Health'] }}, {permission:{ purpose: 'https://w3id.org/dpv#Marketing' }}],
 'foreign-redirect': [{redirect_uri:'https://evilshop.example/'}, {redirect_uri:'https://shop.example.evil.example/'}, {redirect_uri:'http://localhost:81/'}],
@@ -132,51 +132,51 @@ expired: [{ exp: now - 60 }],
 invalid: [
 withTermsAt('javascript:alert(1)'), withTermsAt('https://shop.example@evil.example/'), withTermsAt('https://evil.example\\.shop.example/'),
 {redirect_uri:'http://shop.example/'}, {redirect_uri:'https://shop.example/#a'}, {redirect_uri:'https:shop.example'}, {redirect_uri:'https://shop.example/"'},
-{header:{ alg: 'none' }}, {header:{ crit: [] }}, {header:{ typ: 'dcann-grant+jwt' }}, {header:{ kid: `${given.aud}#sign-1` }},
-{ aud: [claims.aud, 'x'] }, { client_id: given.aud }, { exp: now * 1000 }, { exp: now + 31 * day }, { state: 'é' },
+{header:{ alg: 'none' }}, {header:{ crit: [] }}, {header:{ typ: 'dcann-grant+jwt' }}, {header:{ kid: `${grantClaims.aud}#sign-1` }},
+{ aud: [requestClaims.aud, 'x'] }, { client_id: grantClaims.aud }, { exp: now * 1000 }, { exp: now + 31 * day }, { state: 'é' },
 {permission:{ retension: 'P1D' }}, // misspelt
 {permission:{ life: 'P398D' }}, {permission:{ onward: null }}, {permission:{ consideration: { kind: 'discount', percent: 101 } }},
 ...Object.keys(detail).map((member) => ({ permission: { [member]: '<img src=x>' } })),
-...Object.keys(claims).map((member) => ({ [member]: { toString: 1 } })),
+...Object.keys(requestClaims).map((member) => ({ [member]: { toString: 1 } })),
 { editJSON: (json) => json.replace('{', '{"redirect_uri":"https://evil.example/",') }, // a duplicate member
 ],
 }
 
 await test('bad requests are refused with the right reason', async () => {
-for (const [reason, variants] of Object.entries(badVariantsByReason)) for (const variant of variants) await refused(reason, () => checkVariant(variant), JSON.stringify(variant))
+for (const [reason, variants] of Object.entries(badVariantsByReason)) for (const variant of variants) await assertRefused(reason, () => checkVariant(variant), JSON.stringify(variant))
 })
 
 await test('an incomplete link is refused', async () => {
-const truncated = vector('request').slice(0, -1)
-await refused('cut-off', () => GrantRequest.fromLink(`https://wallet.example/#request=${truncated}`))
-await refused('no-request', () => GrantRequest.fromLink('https://wallet.example/'))
+const truncated = exampleJWS('request').slice(0, -1)
+await assertRefused('cut-off', () => GrantRequest.fromLink(`https://wallet.example/#request=${truncated}`))
+await assertRefused('no-request', () => GrantRequest.fromLink('https://wallet.example/'))
 })
 
 await test('malformed grants are refused', async () => {
 const cases = [{ v: 2 }, { exp: now + 398 * day }, { paths: ['s/../x'] }, { other: 1 }, { grantee: { id: 'anyone' } }]
 for (const changes of cases) {
-const { jws } = await signText(alice, 'dcann-grant+jwt', { ...given, ...changes }, `${given.iss}#grant-1`)
-await refused('invalid', () => readGrant(jws), JSON.stringify(changes))
+const { jws } = await signText(holderKey, 'dcann-grant+jwt', { ...grantClaims, ...changes }, `${grantClaims.iss}#grant-1`)
+await assertRefused('invalid', () => readGrant(jws), JSON.stringify(changes))
 }
 })
 
-const first = await readReceipt(vector('first receipt'))
-const second = await readReceipt(vector('second receipt', 'first receipt'))
+const firstReceipt = await readReceipt(exampleJWS('first receipt'))
+const secondReceipt = await readReceipt(exampleJWS('second receipt', 'first receipt'))
 
 await test("a receipt needs its provider's key, valid at the time of signing", async () => {
-const signedAt = second.content.iat * 1000
+const signedAt = secondReceipt.content.iat * 1000
 const tolerance = 600_000
-const key = { id: 'sign-1', key: vault.multikey }
-const verify = (span) => verifyReceipt(second, given.aud, [{ ...key, ...span }])
+const key = { id: 'sign-1', key: vaultKey.multikey }
+const verify = (span) => verifyReceipt(secondReceipt, grantClaims.aud, [{ ...key, ...span }])
 
 const valid = [{}, { until: signedAt - tolerance }, { until: signedAt + 1, stolen: true }, { retired: signedAt / 1000 }]
 for (const span of valid) await verify(span)
 
 const invalid = [{ until: signedAt - tolerance - 1 }, { until: signedAt, stolen: true }, { stolen: true }, { from: signedAt + tolerance + 1 },
-{ retired: now }, { key: shop.multikey }, { id: 'sign-2' }]
-for (const span of invalid) await refused('bad-signature', () => verify(span), JSON.stringify(span))
+{ retired: now }, { key: shopKey.multikey }, { id: 'sign-2' }]
+for (const span of invalid) await assertRefused('bad-signature', () => verify(span), JSON.stringify(span))
 
-await refused('bad-signature', () => verifyReceipt(second, company.id, [key]))
+await assertRefused('bad-signature', () => verifyReceipt(secondReceipt, company.id, [key]))
 })
 
 /**
@@ -184,14 +184,14 @@ await refused('bad-signature', () => verifyReceipt(second, company.id, [key]))
  * jumps. The step "lost" is a read that is left out of the chain.
  */
 async function faultsOf(...steps) {
-const newestFirst = [first]
-let previous = first
+const newestFirst = [firstReceipt]
+let previous = firstReceipt
 for (const step of steps) {
 const [event, jump = 1] = step.split(' ')
-const content = { ...first.content, seq: previous.content.seq + Number(jump), prev: previous.name, event }
+const content = { ...firstReceipt.content, seq: previous.content.seq + Number(jump), prev: previous.name, event }
 if (event === 'read' || event === 'lost') Object.assign(content, { event: 'read', path: 's/a' })
 
-const { jws } = await signText(vault, 'dcann-receipt+jwt', content, `${given.aud}#sign-1`)
+const { jws } = await signText(vaultKey, 'dcann-receipt+jwt', content, `${grantClaims.aud}#sign-1`)
 previous = await readReceipt(jws)
 if (event !== 'lost') newestFirst.unshift(previous)
 }
@@ -216,7 +216,7 @@ assert.deepEqual(await faultsOf('revoked', 'restored 5000', 'read'), ['after-end
 
 await test('Chains finds a missing first receipt', () => {
 const chains = new Chains()
-assert.equal(chains.add(second), undefined)
+assert.equal(chains.add(secondReceipt), undefined)
 assert.deepEqual(chains.finish(), [{ kind: 'missing', grant: grantName }])
 })
 
@@ -229,7 +229,7 @@ const cases = [
 {amount:'3', per:'P30D', days:500, want:90000n}, // the grant ends after 90 days
 ]
 for (const { amount, per, days, replaces, want } of cases) {
-const grant = { ...given, replaces, consideration: { kind: 'money', amount, per } }
+const grant = { ...grantClaims, replaces, consideration: { kind: 'money', amount, per } }
 assert.equal(owed(grant, { until: now + days * day, accesses: 3 }), want)
 }
 })

@@ -2,21 +2,21 @@
 // starts a registry, and writes the file with the word list, a passport's sheet, QR codes and a passkey's test vector.
 //
 //   node holder.mjs http://127.0.0.1:7400 made.json
-import { deepStrictEqual as same, ok, rejects, strictEqual as is, throws } from 'node:assert'
+import { deepStrictEqual, ok, rejects, strictEqual, throws } from 'node:assert'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import * as client from '../index.js'
 import { signText } from '../jws.js'
 
 const [address, file] = process.argv.slice(2)
-const { list, sheet: saved, codes, vector } = JSON.parse(readFileSync(file, 'utf8'))
+const { list: wordList, sheet: savedSheet, codes, vector } = JSON.parse(readFileSync(file, 'utf8'))
 const registry = new client.Registry(address)
 const { country, policy } = await registry.info()
 
-const sheet = client.parseSheet(saved, list)
+const sheet = client.parseSheet(savedSheet, wordList)
 const { id, words } = sheet
 const original = await registry.verified(id)
-const keyOfWords = (typed) => client.sheetKey({ id, words: typed }, original.record.rotation, list)
+const keyOfWords = (typed) => client.sheetKey({ id, words: typed }, original.record.rotation, wordList)
 const recoveryKey = await keyOfWords(words)
 
 /** Derives a device's keys. key is its rotation key, which must not be extractable. */
@@ -33,27 +33,27 @@ return { key: rotation, decoys: derived.decoys, multikeys }
 
 await test('device keys and the user handle match the vector', async () => {
 const device = await deviceOf(new Uint8Array(32).fill(7))
-same(device.multikeys, { rotation: vector.rotation, grant: vector.grant, auth: vector.auth })
+deepStrictEqual(device.multikeys, { rotation: vector.rotation, grant: vector.grant, auth: vector.auth })
 
 const handle = client.userHandle(vector.id, new Uint8Array(16).fill(0xee))
-is(Buffer.from(handle).toString('hex'), vector.handle)
-is(client.passportOfHandle(handle), vector.id)
-is(client.passportOfHandle(handle.with(0, 2)), undefined, 'a later version')
-is(client.passportOfHandle(handle.slice(1)), undefined, 'a short handle')
+strictEqual(Buffer.from(handle).toString('hex'), vector.handle)
+strictEqual(client.passportOfHandle(handle), vector.id)
+strictEqual(client.passportOfHandle(handle.with(0, 2)), undefined, 'a later version')
+strictEqual(client.passportOfHandle(handle.slice(1)), undefined, 'a short handle')
 })
 
 await test('QR codes match those of Go', () => {
 for (const [text, want] of Object.entries(codes)) {
 const rows = client.qrCode(text).map((row) => row.map(Number).join(''))
-same(rows, want, `the code of ${text.length} bytes`)
+deepStrictEqual(rows, want, `the code of ${text.length} bytes`)
 }
 throws(() => client.qrCode('a'.repeat(363)), /at most 362/)
 })
 
 await test('recovery words follow BIP-39, and the sheet matches that of Go', async () => {
-const generated = await client.newRecoveryKey(list, new Uint8Array(32).fill(0x7f))
-is(generated.words.slice(-4).join(' '), 'wave sausage worth title')
-is(client.sheetText(sheet), saved)
+const generated = await client.newRecoveryKey(wordList, new Uint8Array(32).fill(0x7f))
+strictEqual(generated.words.slice(-4).join(' '), 'wave sausage worth title')
+strictEqual(client.sheetText(sheet), savedSheet)
 })
 
 await test('a sheet is read as people scan, save or type it', () => {
@@ -61,11 +61,11 @@ const abbreviated = words.map((word) => word.slice(0, 4))
 const numbered = words.map((word, i) => `${i + 1}. ${word}`)
 const inputs = [
 client.sheetLine(sheet),
-Buffer.from('\ufeff' + saved.replaceAll('\n', '\r\n'), 'utf16le'),
+Buffer.from('\ufeff' + savedSheet.replaceAll('\n', '\r\n'), 'utf16le'),
 `Passport: “${id.toUpperCase()}”\u00a0${abbreviated.join(', ')}`,
 `${id} ${numbered.toReversed().join('\n')}`,
 ]
-for (const input of inputs) same(client.parseSheet(input, list), sheet)
+for (const input of inputs) deepStrictEqual(client.parseSheet(input, wordList), sheet)
 })
 
 await test('parseSheet names the fault of a malformed sheet', () => {
@@ -80,11 +80,11 @@ const cases = [
 {input:`${id} ${words.with(4, 'xyzzy').join(' ')}`, fault:'unknown', place:5},
 {input:`${id} ${words.slice(0, 23).join(' ')}`, fault:'missing', place:24},
 ]
-for (const { input, fault, place } of cases) throws(() => client.parseSheet(input, list), { name: 'SheetError', fault, place })
+for (const { input, fault, place } of cases) throws(() => client.parseSheet(input, wordList), { name: 'SheetError', fault, place })
 })
 
 await test('sheetKey gives the strongest key, or names the wrong or swapped word', async () => {
-is(recoveryKey.multikey, original.record.rotation[0])
+strictEqual(recoveryKey.multikey, original.record.rotation[0])
 
 const wrongWord = words[0] === 'zoo' ? 'able' : 'zoo'
 await rejects(keyOfWords(words.with(0, wrongWord)), { fault: 'wrong', place: 1 })
@@ -117,23 +117,23 @@ return { record: draft.record, removed }
 
 await test('a second device gets new key ids', async () => {
 const { record } = await updatePassport(recoveryKey, (draft) => draft.addDevice(phone.multikeys))
-same(keyIdsOf(record), ['grant-1', 'auth-1', 'grant-2', 'auth-2'])
+deepStrictEqual(keyIdsOf(record), ['grant-1', 'auth-1', 'grant-2', 'auth-2'])
 })
 
 await test("a new strand replaces only a decoy that the caller names, or one of the device's own", async () => {
 const history = await fetchPassport()
 const chooseDecoy = async (digests) => client.likelyDecoy(history, digests)
 const first = await updatePassport(phone.key, (draft) => draft.addStrand(strands[0]), chooseDecoy)
-is(first.record.strands.length, 8)
-is(first.removed.length, 1)
+strictEqual(first.record.strands.length, 8)
+strictEqual(first.removed.length, 1)
 
 // The phone recognises no decoy, so it doubles the list with its own.
 const second = await updatePassport(phone.key, (draft) => draft.addStrand(strands[1]))
-is(second.record.strands.length, 16)
-same(second.removed, [])
+strictEqual(second.record.strands.length, 16)
+deepStrictEqual(second.removed, [])
 
 const third = await updatePassport(phone.key, (draft) => draft.addStrand(strands[2]))
-is(third.removed.length, 1)
+strictEqual(third.removed.length, 1)
 ok(!digestsOf(first.record).includes(third.removed[0]), "the replaced digest is not one of the phone's decoys")
 })
 
@@ -143,7 +143,7 @@ Date.now = () => realNow() - 3_600_000
 try {
 const shown = await registry.privateStrands(id, country, phone.key)
 const textsOf = (disclosures) => disclosures.map(({ text }) => text).sort()
-same(textsOf(shown), textsOf(strands))
+deepStrictEqual(textsOf(shown), textsOf(strands))
 } finally { Date.now = realNow }
 
 await rejects(registry.privateStrands(id, country, await client.generateKey()), { kind: 'forbidden' })
@@ -156,9 +156,9 @@ const stolen = await fetchPassport()
 
 const windowStart = Date.now() - policy.recoveryWindowSeconds * 1000
 const undoableSeqs = (key, since) => client.undoable(stolen, key.multikey, since).map((change) => change.seq)
-same(undoableSeqs(recoveryKey, windowStart), [2, 3, 4, 5])
-same(undoableSeqs(phone.key, windowStart), [])
-same(undoableSeqs(recoveryKey, Date.now() + 60_000), [])
+deepStrictEqual(undoableSeqs(recoveryKey, windowStart), [2, 3, 4, 5])
+deepStrictEqual(undoableSeqs(phone.key, windowStart), [])
+deepStrictEqual(undoableSeqs(recoveryKey, Date.now() + 60_000), [])
 
 const takeover = stolen.changes[5]
 const draft = new client.Draft(takeover.base, phone.decoys)
@@ -167,9 +167,9 @@ draft.addDevice(newPhone.multikeys, { after: recoveryKey.multikey })
 await registry.submit(await client.recover(recoveryKey, stolen, takeover.name, draft.record))
 
 const { record, undone } = await fetchPassport()
-same(record.rotation, [recoveryKey.multikey, newPhone.key.multikey])
-same(keyIdsOf(record), ['grant-3', 'auth-3'])
-same(undone, [5])
+deepStrictEqual(record.rotation, [recoveryKey.multikey, newPhone.key.multikey])
+deepStrictEqual(keyIdsOf(record), ['grant-3', 'auth-3'])
+deepStrictEqual(undone, [5])
 })
 
 // The browser tests move a real passport. This one also has histories that no honest registry gives.
@@ -199,9 +199,9 @@ return { country, to }
 
 const pending = {}
 const arrived = await arrival(weakKey, 'xz')
-same(await locate(pending), { country: 'xz', to: 'xy' })
-same(await locate(pending, recovery), { country: 'xz', to: undefined })
-same(await locate(arrived, update), { country: 'xy', to: undefined })
+deepStrictEqual(await locate(pending), { country: 'xz', to: 'xy' })
+deepStrictEqual(await locate(pending, recovery), { country: 'xz', to: undefined })
+deepStrictEqual(await locate(arrived, update), { country: 'xy', to: undefined })
 
 await rejects(locate(pending, update), /is moving to xy/)
 await rejects(locate(arrived, recovery), /cannot be undone/)

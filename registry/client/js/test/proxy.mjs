@@ -7,8 +7,8 @@ import assert from 'node:assert/strict'
 import * as client from '../index.js'
 
 const { Files, Gate, GateSession, GrantRequest, Registry, signGrant } = client
-const scene = JSON.parse(process.argv[2])
-const [auth, grantKey, shopKey] = await Promise.all(scene.signers.map(async (signer) => ({ ...signer, key: await client.importKey(signer.key) })))
+const fixture = JSON.parse(process.argv[2])
+const [authKey, grantKey, shopKey] = await Promise.all(fixture.signers.map(async (signer) => ({ ...signer, key: await client.importKey(signer.key) })))
 
 /**
  * @typedef {object} Case How one method is tested.
@@ -19,25 +19,25 @@ const [auth, grantKey, shopKey] = await Promise.all(scene.signers.map(async (sig
  */
 
 /** Stands for the Case of a method that makes no request, or that only the other methods use. */
-const none = null
+const notTested = null
 
-const faults = await proxy('faults')
-let count = 0
+const faults = await controlProxy('faults')
+let runCount = 0
 
 /** Sends a command to the proxy. */
-async function proxy(command) {
-const response = await fetch(`${scene.faulty}/proxy/${command}`)
+async function controlProxy(command) {
+const response = await fetch(`${fixture.faulty}/proxy/${command}`)
 return response.json()
 }
 
-async function all(items) {
+async function collect(items) {
 const list = []
 for await (const item of items) list.push(item)
 return list
 }
 
 /** The Case of a read-only method. The selected part of its result must be the same as without a fault. */
-function reads(read, select = (result) => result) {
+function readCase(read, select = (result) => result) {
 const call = async () => select(await read())
 let expected
 return {
@@ -51,12 +51,12 @@ verify: (want, got) => assert.deepEqual(got, want),
 }
 
 /** Runs a Case with a fault after so many requests. It returns whether the method got as far as the fault. */
-async function runWithFault({ prepare = () => `name-${count}`, call, verify, retryReason }, fault, skip, isOutage) {
-count++
+async function runWithFault({ prepare = () => `name-${runCount}`, call, verify, retryReason }, fault, skip, isOutage) {
+runCount++
 const argument = await prepare()
-await proxy(`set/${fault.name}/${skip}`)
+await controlProxy(`set/${fault.name}/${skip}`)
 const [attempt] = await Promise.allSettled([call(argument)])
-const injected = await proxy('clear')
+const injected = await controlProxy('clear')
 
 let result = attempt.value
 if (attempt.status === 'rejected') {
@@ -97,51 +97,51 @@ for (const [name, testCase] of Object.entries(cases)) { if (testCase) await chec
 }
 
 // This session prepares and inspects the gate's state while the proxy has no fault.
-const judge = new GateSession(await Gate.discover(scene.vault), auth)
-const { path } = await judge.place('purchases')
-const stored = new Files(judge, path)
-const request = GrantRequest.fromLink(scene.link)
-await request.check(scene.shop)
+const inspector = new GateSession(await Gate.discover(fixture.vault), authKey)
+const { path } = await inspector.place('purchases')
+const storedFiles = new Files(inspector, path)
+const request = GrantRequest.fromLink(fixture.link)
+await request.check(fixture.shop)
 
 const textOf = (file) => file.content.text()
-const grantToken = (grant) => judge.gate.token(shopKey, `grant:${grant.name}`)
+const grantToken = (grant) => inspector.gate.token(shopKey, `grant:${grant.name}`)
 
 async function assertContent(name, want) {
-const file = await stored.get(name)
+const file = await storedFiles.get(name)
 assert.equal(await textOf(file), want)
 }
 
 async function assertTokenWorks(_, token) {
 const headers = { authorization: `Bearer ${token.access_token}` }
-await judge.gate.send(`${judge.gate.issuer}${path}/a.txt`, { headers })
+await inspector.gate.send(`${inspector.gate.issuer}${path}/a.txt`, { headers })
 }
 
 async function hasPlace(id) {
-const places = await judge.places()
+const places = await inspector.places()
 return places.some((place) => place.id === id)
 }
 
 function signNewGrant() {
-const draft = request.approve({ provider: scene.vault.id, paths: [path], epoch: 1, now: judge.gate.now() })
-return signGrant(grantKey, { ...draft, nonce: `nonce-${count}` })
+const draft = request.approve({ provider: fixture.vault.id, paths: [path], epoch: 1, now: inspector.gate.now() })
+return signGrant(grantKey, { ...draft, nonce: `nonce-${runCount}` })
 }
 
 async function depositNewGrant() {
 const grant = await signNewGrant()
-await judge.deposit(grant)
+await inspector.deposit(grant)
 return grant
 }
 
-async function putOldFile(name = `caf\u00e9-${count}`) {
-await stored.put(name, new Blob(['old']))
+async function putOldFile(name = `caf\u00e9-${runCount}`) {
+await storedFiles.put(name, new Blob(['old']))
 return name
 }
 
 /** Overwrites a new file, and returns its deleted version. */
 async function makeDeletedVersion() {
 const name = await putOldFile()
-await stored.put(name, new Blob(['rubbish']))
-const deleted = await judge.deleted()
+await storedFiles.put(name, new Blob(['rubbish']))
+const deleted = await inspector.deleted()
 return deleted.find((item) => item.name === name)
 }
 
@@ -150,27 +150,27 @@ const deletedVersion = await makeDeletedVersion()
 await putOldFile('folder/file') // so that a listing takes several requests
 
 function gateCases(gate, options) { return {
-has: none, now: none, pathOf: none, wrong: none, json: none, send: none,
-discover: reads(() => Gate.discover(scene.vault, options), (discovered) => discovered.has('moves')),
-metadata: reads(() => gate.metadata()),
-requireShapes: reads(() => gate.requireShapes()),
-requireSubscribe: reads(() => gate.requireSubscribe()),
-token: { call: () => gate.token(auth, 'holder'), verify: assertTokenWorks },
+has: notTested, now: notTested, pathOf: notTested, wrong: notTested, json: notTested, send: notTested,
+discover: readCase(() => Gate.discover(fixture.vault, options), (discovered) => discovered.has('moves')),
+metadata: readCase(() => gate.metadata()),
+requireShapes: readCase(() => gate.requireShapes()),
+requireSubscribe: readCase(() => gate.requireSubscribe()),
+token: { call: () => gate.token(authKey, 'holder'), verify: assertTokenWorks },
 } }
 
 function sessionCases(session) { return {
-send: none, json: none, act: none, pages: none,
+send: notTested, json: notTested, act: notTested, pages: notTested,
 token: {
-prepare: () => new GateSession(session.gate, auth), call: (fresh) => fresh.token(), verify: assertTokenWorks },
-holder: reads(() => session.holder()),
-places: reads(() => session.places()),
-deleted: reads(() => session.deleted()),
-receipts: reads(() => all(session.receipts())),
+prepare: () => new GateSession(session.gate, authKey), call: (fresh) => fresh.token(), verify: assertTokenWorks },
+holder: readCase(() => session.holder()),
+places: readCase(() => session.places()),
+deleted: readCase(() => session.deleted()),
+receipts: readCase(() => collect(session.receipts())),
 place: { call: (id) => session.place(id), async verify(id, place) {
 assert.equal(await hasPlace(id), true)
-await judge.deletePlace(place)
+await inspector.deletePlace(place)
 } },
-deletePlace: { prepare: () => judge.place(`place-${count}`), call: (place) => session.deletePlace(place),
+deletePlace: { prepare: () => inspector.place(`place-${runCount}`), call: (place) => session.deletePlace(place),
 verify: async ({ id }) => assert.equal(await hasPlace(id), false) },
 undelete: { prepare: makeDeletedVersion, call: ({ id }) => session.undelete(id), retryReason: 'not-found', verify: ({ name }) => assertContent(name, 'old') },
 deposit: { prepare: signNewGrant, call: (grant) => session.deposit(grant), verify: (grant) => assert.doesNotReject(grantToken(grant)) },
@@ -178,14 +178,14 @@ revoke: { prepare: depositNewGrant, call: ({ name }) => session.revoke(name), ve
 } }
 
 function filesCases(files, shopFiles) { return {
-list: reads(() => files.list()),
-get: reads(() => files.get('a.txt'), textOf),
-getDeleted: reads(() => files.getDeleted(deletedVersion), textOf),
-etag: reads(() => files.etag('a.txt')),
+list: readCase(() => files.list()),
+get: readCase(() => files.get('a.txt'), textOf),
+getDeleted: readCase(() => files.getDeleted(deletedVersion), textOf),
+etag: readCase(() => files.etag('a.txt')),
 put: { prepare: putOldFile, call: (name) => files.put(name, new Blob(['new'])), verify: (name) => assertContent(name, 'new') },
 append: {
 call: (text) => shopFiles.append(new Blob([text])), verify: (text, { name }) => assertContent(name, text) },
-delete: { prepare: putOldFile, call: (name) => files.delete(name), retryReason: 'not-found', verify: (name) => assert.rejects(stored.get(name), { reason: 'not-found' }) },
+delete: { prepare: putOldFile, call: (name) => files.delete(name), retryReason: 'not-found', verify: (name) => assert.rejects(storedFiles.get(name), { reason: 'not-found' }) },
 } }
 
 /** Checks all calls to the gate, with some headers removed from its responses. */
@@ -197,8 +197,8 @@ const headers = [...response.headers].filter(([name]) => !strippedHeaders.includ
 return new Response(response.body, { status: response.status, headers })
 },
 }
-const gate = await Gate.discover(scene.vault, options)
-const holder = new GateSession(gate, auth)
+const gate = await Gate.discover(fixture.vault, options)
+const holder = new GateSession(gate, authKey)
 const shop = new GateSession(gate, shopKey, `grant:${liveGrant.name}`)
 const files = new Files(holder, path)
 await Promise.all([holder.token(), shop.token()])
@@ -213,7 +213,7 @@ await assert.rejects(files.get('absent'), { reason: 'not-found', status: 404 })
 }
 
 async function checkRegistry() {
-const registry = new Registry(scene.faulty)
+const registry = new Registry(fixture.faulty)
 const { country } = await registry.info()
 const key = await client.generateKey()
 
@@ -230,18 +230,18 @@ assert.equal(record.head, operation.head)
 const { id } = await registry.submit(await signCreation())
 const isOutage = (error) => error.kind === 'unavailable' || error.message === 'fetch failed'
 await checkClass('at a node', Registry, isOutage, {
-now: none,
-info: reads(() => registry.info(), (info) => info.policy),
-record: reads(() => registry.record(id), (record) => record.head),
-records: reads(() => registry.records([id]), (lines) => lines.map((line) => line.status)),
-history: reads(() => registry.history(id)),
-verified: reads(() => registry.verified(id), (result) => result.record),
-resolve: reads(() => registry.resolve(id), (result) => result.didDocument),
-bundle: reads(() => registry.bundle(id), (pages) => JSON.parse(pages[0]).record.entries.length),
-published: reads(() => registry.published(id), (page) => 'seal' in JSON.parse(page)),
-privateStrands: reads(() => registry.privateStrands(id, country, key)),
-organisations: reads(() => all(registry.organisations())),
-events: reads(() => all(registry.events({ follow: false })), (events) => events[0].cursor),
+now: notTested,
+info: readCase(() => registry.info(), (info) => info.policy),
+record: readCase(() => registry.record(id), (record) => record.head),
+records: readCase(() => registry.records([id]), (lines) => lines.map((line) => line.status)),
+history: readCase(() => registry.history(id)),
+verified: readCase(() => registry.verified(id), (result) => result.record),
+resolve: readCase(() => registry.resolve(id), (result) => result.didDocument),
+bundle: readCase(() => registry.bundle(id), (pages) => JSON.parse(pages[0]).record.entries.length),
+published: readCase(() => registry.published(id), (page) => 'seal' in JSON.parse(page)),
+privateStrands: readCase(() => registry.privateStrands(id, country, key)),
+organisations: readCase(() => collect(registry.organisations())),
+events: readCase(() => collect(registry.events({ follow: false })), (events) => events[0].cursor),
 submit: { prepare: signCreation, call: (operation) => registry.submit(operation), verify: assertApplied },
 submitAll: { prepare: signCreation, call: (operation) => registry.submitAll([operation]), verify: assertApplied },
 })
@@ -251,4 +251,4 @@ await checkGate('with all headers', [])
 await checkGate('as an earlier gate', ['dcann-gate'])
 await checkGate('with stripped headers', ['dcann-gate', 'content-security-policy', 'access-control-expose-headers', 'cache-control'])
 await checkRegistry()
-console.log(`${count} cases`)
+console.log(`${runCount} cases`)

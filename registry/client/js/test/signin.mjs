@@ -10,7 +10,7 @@ const key = await generateKey()
 const iss = vectors.text.aud
 
 /** Applies the changes of a vector, in which null removes a member. */
-function merged(base, changes) {
+function withChanges(base, changes) {
 const entries = Object.entries({ ...base, ...changes })
 return Object.fromEntries(entries.filter(([, value]) => value !== null))
 }
@@ -44,7 +44,7 @@ else assert.equal(classify(new GrantRequest(text)), asks, about)
 
 test('readSignIn accepts only well-formed sign-ins', async () => {
 for (const { about, members, valid } of vectors.texts) {
-const text = await sign('dcann-signin+jwt', merged(vectors.text, members))
+const text = await sign('dcann-signin+jwt', withChanges(vectors.text, members))
 if (valid) await readSignIn(text)
 else await assert.rejects(readSignIn(text), { reason: 'invalid' }, about)
 }
@@ -53,11 +53,11 @@ else await assert.rejects(readSignIn(text), { reason: 'invalid' }, about)
 test('coveredBy decides whether an earlier grant covers a request', () => {
 for (const { about, covers, ask, grant, link, shown } of vectors.covers) {
   const links = link ? [{ kind: 'bank', claims: [], ...link }] : []
-const request = { permission: merged(vectors.permission, ask), links }
+const request = { permission: withChanges(vectors.permission, ask), links }
 
   const claims = Object.fromEntries((shown ?? []).map((claim) => [claim, '']))
   const attestation = { kind: 'bank', content: { assurance: 'substantial' }, claims }
-const earlierGrant = { content: merged(vectors.permission, grant), shown: shown ? [attestation] : undefined }
+const earlierGrant = { content: withChanges(vectors.permission, grant), shown: shown ? [attestation] : undefined }
 
 assert.equal(coveredBy(request, earlierGrant), covers, about)
 }

@@ -5,7 +5,7 @@ import { createPublicKey } from 'node:crypto'
 
 const [library, url, token] = process.argv.slice(2)
 
-async function fetchSet() {
+async function fetchJWKS() {
 const response = await fetch(url)
 return response.json()
 }
@@ -37,7 +37,7 @@ const key = await jwksClient({ jwksUri: url }).getSigningKey(header.kid)
   async 'fast-jwt 6'() {
     const { createVerifier } = await import('fast-jwt')
     const key = async ({ header }) => {
-const { keys } = await fetchSet()
+const { keys } = await fetchJWKS()
 const jwk = keys.find(({ kid }) => kid === header.kid)
       return createPublicKey({ key: jwk, format: 'jwk' }).export({ type: 'spki', format: 'pem' })
     }
@@ -50,7 +50,7 @@ await verify(token)
     const { JwtVerifier } = await import('aws-jwt-verify')
 const issuer = url.split('/').at(-2) // the URL ends in /PASSPORT/jwks
 const verifier = JwtVerifier.create({ issuer, audience: null, jwksUri: url })
-    verifier.cacheJwks(await fetchSet())
+    verifier.cacheJwks(await fetchJWKS())
     verifier.verifySync(token)
   },
 }
