@@ -1,16 +1,22 @@
-import js from '@eslint/js';
-import globals from 'globals';
+import js from '@eslint/js'
+import globals from 'globals'
 
 export default [
   js.configs.recommended,
   {
     languageOptions: { globals: globals.browser },
     linterOptions: { reportUnusedDisableDirectives: 'error' },
-    rules: { eqeqeq: 'error', 'no-eval': 'error', 'no-implied-eval': 'error', 'no-var': 'error', 'prefer-const': 'error' },
+    rules: {
+      eqeqeq: 'error',
+      'no-eval': 'error',
+      'no-implied-eval': 'error',
+      'no-var': 'error',
+      'prefer-const': 'error',
+    },
   },
   {
     // The client and the wallet's page have only what browsers have.
     ignores: ['registry/client/js/*.js', 'registry/client/js/import/*.js', 'internal/apps/webwallet/page/**'],
     languageOptions: { globals: globals.nodeBuiltin },
   },
-];
+]

@@ -1,14 +1,14 @@
 // verify.mjs
-import { createRemoteJWKSet, jwtVerify } from 'jose';
+import { createRemoteJWKSet, jwtVerify } from 'jose'
 
-const [grant, passport, company] = process.argv.slice(2);
-const records = `${process.env.RESOLVER}/v1/records`;
+const [grant, passport, company] = process.argv.slice(2)
+const records = `${process.env.RESOLVER}/v1/records`
 
 // The holder may have a new device, whose key the resolver has not cached.
-const jwks = `${records}/${passport}/jwks`;
-const cached = createRemoteJWKSet(new URL(jwks), { cacheMaxAge: 60_000 });
-const fresh = createRemoteJWKSet(new URL(`${jwks}?consistency=linearizable`), { cacheMaxAge: 1000 });
-const keyOf = (header) => cached(header).catch(() => fresh(header));
+const jwks = `${records}/${passport}/jwks`
+const cached = createRemoteJWKSet(new URL(jwks), { cacheMaxAge: 60_000 })
+const fresh = createRemoteJWKSet(new URL(`${jwks}?consistency=linearizable`), { cacheMaxAge: 1000 })
+const keyOf = (header) => cached(header).catch(() => fresh(header))
 
 const { payload } = await jwtVerify(grant, keyOf, {
   algorithms: ['ES256', 'Ed25519'],
@@ -16,18 +16,18 @@ const { payload } = await jwtVerify(grant, keyOf, {
   issuer: passport,
   requiredClaims: ['exp'],
   clockTolerance: 60,
-});
-if (payload.grantee?.id !== company) throw new Error('the grant is for another company');
+})
+if (payload.grantee?.id !== company) throw new Error('the grant is for another company')
 
-const answer = await fetch(`${records}/${encodeURIComponent(payload.aud)}`);
-if (!answer.ok) throw new Error(`cannot resolve her vault: ${await answer.text()}`);
-const { status, organisation, record } = await answer.json();
+const answer = await fetch(`${records}/${encodeURIComponent(payload.aud)}`)
+if (!answer.ok) throw new Error(`cannot resolve her vault: ${await answer.text()}`)
+const { status, organisation, record } = await answer.json()
 if (status !== 'active' || organisation?.status !== 'active' || !record.roles.includes('provider')) {
-  throw new Error('her vault is not an accredited provider');
+  throw new Error('her vault is not an accredited provider')
 }
 
 // The holder writes the paths, and none may lead out of the endpoint.
-const paths = payload.paths ?? [];
-const isSegment = (text) => /^[\w.~-]+$/.test(text) && text !== '.' && text !== '..';
-if (!paths.every((path) => path.split('/').every(isSegment))) throw new Error('the grant has an invalid path');
-for (const path of paths) console.log(`${record.endpoints[0].url}${path}/`);
+const paths = payload.paths ?? []
+const isSegment = (text) => /^[\w.~-]+$/.test(text) && text !== '.' && text !== '..'
+if (!paths.every((path) => path.split('/').every(isSegment))) throw new Error('the grant has an invalid path')
+for (const path of paths) console.log(`${record.endpoints[0].url}${path}/`)

@@ -38,18 +38,18 @@ async function resolve(did) {
  * @returns {Promise<any>} the payload
  */
 async function verify(text, use, expected) {
-const { kid, alg = '' } = decodeProtectedHeader(text)
-const { iss, iat } = decodeJwt(text)
+  const { kid, alg = '' } = decodeProtectedHeader(text)
+  const { iss, iat } = decodeJwt(text)
   const { record } = await resolve(String(iss))
-const listed = record.keys.find((key) => `${iss}#${key.id}` === kid && key.use.includes(use))
+  const listed = record.keys.find((key) => `${iss}#${key.id}` === kid && key.use.includes(use))
   ok(listed, `${kid} is listed for ${use}`)
 
-const toleranceSeconds = use === 'grant' ? 60 : 600
-ok(Number(iat) - toleranceSeconds <= (listed.retired ?? Infinity), `${kid} was not retired before it signed`)
+  const toleranceSeconds = use === 'grant' ? 60 : 600
+  ok(Number(iat) - toleranceSeconds <= (listed.retired ?? Infinity), `${kid} was not retired before it signed`)
 
   const options = { ...expected, algorithms: ['Ed25519', 'ES256'] }
-const { payload } = await jwtVerify(text, publicKey(listed.key, alg), options)
-return payload
+  const { payload } = await jwtVerify(text, publicKey(listed.key, alg), options)
+  return payload
 }
 
 /**
@@ -57,13 +57,13 @@ return payload
  * @returns {string} its name: the multihash of its signing input, in base32 (FORMAT.md)
  */
 function nameOf(text) {
-const signingInput = text.slice(0, text.lastIndexOf('.'))
-const multihash = [0x12, 0x20, ...createHash('sha256').update(signingInput).digest()]
+  const signingInput = text.slice(0, text.lastIndexOf('.'))
+  const multihash = [0x12, 0x20, ...createHash('sha256').update(signingInput).digest()]
 
-const alphabet = 'abcdefghijklmnopqrstuvwxyz234567'
-const bits = multihash.map((byte) => byte.toString(2).padStart(8, '0')).join('')
-const groups = bits.match(/.{1,5}/g) ?? []
-return 'b' + groups.map((group) => alphabet[parseInt(group.padEnd(5, '0'), 2)]).join('')
+  const alphabet = 'abcdefghijklmnopqrstuvwxyz234567'
+  const bits = multihash.map((byte) => byte.toString(2).padStart(8, '0')).join('')
+  const groups = bits.match(/.{1,5}/g) ?? []
+  return 'b' + groups.map((group) => alphabet[parseInt(group.padEnd(5, '0'), 2)]).join('')
 }
 
 /**
@@ -80,19 +80,26 @@ async function requestGrant({ kid, alg, key }, nonce) {
     redirect_uri: 'https://shop.example/back',
     state,
     nonce,
-    authorization_details: [{
-      type: 'urn:dcann:strand',
-      actions: ['read'],
-      class: ['https://w3id.org/dpv/pd#Interest'],
-      purpose: 'https://w3id.org/dpv#Marketing',
-      life: 'P90D',
-    }],
-  }).setProtectedHeader({ alg, kid, typ: 'oauth-authz-req+jwt' })
-    .setIssuer(company).setAudience('urn:dcann:wallet').setIssuedAt().setExpirationTime('1h').sign(key)
+    authorization_details: [
+      {
+        type: 'urn:dcann:strand',
+        actions: ['read'],
+        class: ['https://w3id.org/dpv/pd#Interest'],
+        purpose: 'https://w3id.org/dpv#Marketing',
+        life: 'P90D',
+      },
+    ],
+  })
+    .setProtectedHeader({ alg, kid, typ: 'oauth-authz-req+jwt' })
+    .setIssuer(company)
+    .setAudience('urn:dcann:wallet')
+    .setIssuedAt()
+    .setExpirationTime('1h')
+    .sign(key)
 
   const link = `https://wallet.example/#request=${request}`
-const redirect = execFileSync(dcann, ['grant', 'approve', '--yes', link], { encoding: 'utf8' })
-const answer = new URL(redirect).searchParams
+  const redirect = execFileSync(dcann, ['grant', 'approve', '--yes', link], { encoding: 'utf8' })
+  const answer = new URL(redirect).searchParams
   strictEqual(answer.get('state'), state)
   return answer
 }
@@ -119,7 +126,13 @@ async function discover(provider) {
  * @returns {Promise<any>} the answer of the token endpoint
  */
 async function fetchToken(gate, signer, scope) {
-  const answer = await oauth.clientCredentialsGrantRequest(gate, client, oauth.PrivateKeyJwt(signer), { scope }, onLocalhost)
+  const answer = await oauth.clientCredentialsGrantRequest(
+    gate,
+    client,
+    oauth.PrivateKeyJwt(signer),
+    { scope },
+    onLocalhost,
+  )
   return oauth.processClientCredentialsResponse(gate, client, answer)
 }
 
@@ -140,54 +153,69 @@ async function retireKey(kid) {
   execFileSync(dcann, ['passport', 'update', '--retire', id])
 
   const answer = await fetch(`${node}/1.0/identifiers/${passport}`, { headers: { accept: 'application/did' } })
-ok(answer.ok, `status ${answer.status}`)
-const document = /** @type {any} */ (await answer.json())
-ok(!document.assertionMethod?.includes(kid), `${kid} is still in assertionMethod`)
+  ok(answer.ok, `status ${answer.status}`)
+  const document = /** @type {any} */ (await answer.json())
+  ok(!document.assertionMethod?.includes(kid), `${kid} is still in assertionMethod`)
 }
 
-/** Verifies a grant, checks that an altered copy fails, and returns the payload. @param {string} text @param {string} provider */
+/**
+ * Verifies a grant, checks that an altered copy fails, and returns the payload.
+ * @param {string} text
+ * @param {string} provider
+ */
 async function checkGrant(text, provider) {
-const expected = { typ: 'dcann-grant+jwt', audience: provider }
-const grant = await verify(text, 'grant', expected)
+  const expected = { typ: 'dcann-grant+jwt', audience: provider }
+  const grant = await verify(text, 'grant', expected)
 
-const [header, , signature] = text.split('.')
-const altered = Buffer.from(JSON.stringify({ ...grant, exp: grant.exp + 1 })).toString('base64url')
-await rejects(verify(`${header}.${altered}.${signature}`, 'grant', expected), { name: 'JWSSignatureVerificationFailed' })
-return grant
+  const [header, , signature] = text.split('.')
+  const altered = Buffer.from(JSON.stringify({ ...grant, exp: grant.exp + 1 })).toString('base64url')
+  await rejects(verify(`${header}.${altered}.${signature}`, 'grant', expected), {
+    name: 'JWSSignatureVerificationFailed',
+  })
+  return grant
 }
 
-/** Lists and reads the holder's one file. @param {string} bearer @param {string} location */
+/**
+ * Lists and reads the holder's one file.
+ * @param {string} bearer
+ * @param {string} location
+ */
 async function checkFiles(bearer, location) {
-const names = []
-let after = ''
-while (after !== undefined) {
-const response = await send(bearer, 'GET', `${location}?after=${encodeURIComponent(after)}`)
-const page = /** @type {any} */ (await response.json())
-names.push(...page.items.map((item) => item.name))
-after = page.next
-}
-deepStrictEqual(names, ['likes.txt'])
+  const names = []
+  let after = ''
+  while (after !== undefined) {
+    const response = await send(bearer, 'GET', `${location}?after=${encodeURIComponent(after)}`)
+    const page = /** @type {any} */ (await response.json())
+    names.push(...page.items.map((item) => item.name))
+    after = page.next
+  }
+  deepStrictEqual(names, ['likes.txt'])
 
-const file = await send(bearer, 'GET', location + 'likes.txt')
-strictEqual(await file.text(), 'sailing')
-await rejects(send('expired', 'GET', location + 'likes.txt'), oauth.WWWAuthenticateChallengeError)
+  const file = await send(bearer, 'GET', location + 'likes.txt')
+  strictEqual(await file.text(), 'sailing')
+  await rejects(send('expired', 'GET', location + 'likes.txt'), oauth.WWWAuthenticateChallengeError)
 }
 
-/** Verifies all receipts, and the chain of one grant. @param {string} lines NDJSON @param {string} provider @param {string} grantName */
+/**
+ * Verifies all receipts, and the chain of one grant.
+ * @param {string} lines NDJSON
+ * @param {string} provider
+ * @param {string} grantName
+ */
 async function checkReceipts(lines, provider, grantName) {
-const events = []
-let previous
-for (const line of lines.trim().split('\n')) {
-const { receipt } = JSON.parse(line)
-const payload = await verify(receipt, 'sign', { typ: 'dcann-receipt+jwt', issuer: provider })
-if (payload.grant !== grantName) continue
+  const events = []
+  let previous
+  for (const line of lines.trim().split('\n')) {
+    const { receipt } = JSON.parse(line)
+    const payload = await verify(receipt, 'sign', { typ: 'dcann-receipt+jwt', issuer: provider })
+    if (payload.grant !== grantName) continue
 
-strictEqual(payload.seq, events.length)
-strictEqual(payload.prev, previous)
-events.push(payload.event)
-previous = nameOf(receipt)
-}
-deepStrictEqual(events, ['granted', 'read', 'revoked'])
+    strictEqual(payload.seq, events.length)
+    strictEqual(payload.prev, previous)
+    events.push(payload.event)
+    previous = nameOf(receipt)
+  }
+  deepStrictEqual(events, ['granted', 'read', 'revoked'])
 }
 
 /**
@@ -198,36 +226,38 @@ deepStrictEqual(events, ['granted', 'read', 'revoked'])
 async function testGrantLifecycle(signer, retire) {
   const nonce = randomUUID()
   const answer = await requestGrant(signer, nonce)
-const provider = String(answer.get('provider'))
-const name = String(answer.get('grant'))
+  const provider = String(answer.get('provider'))
+  const name = String(answer.get('grant'))
   const gate = await discover(provider)
 
-// Half of all ES256 signatures have a high s, and the gate must accept those too.
+  // Half of all ES256 signatures have a high s, and the gate must accept those too.
   const tokens = await Promise.all(Array.from({ length: 12 }, () => fetchToken(gate, signer, `grant:${name}`)))
-const { access_token: bearer, grant: text, authorization_details: details } = tokens[0]
-const [location] = details[0].locations
+  const { access_token: bearer, grant: text, authorization_details: details } = tokens[0]
+  const [location] = details[0].locations
   if (retire) await retireKey(String(decodeProtectedHeader(text).kid))
 
-const grant = await checkGrant(text, provider)
+  const grant = await checkGrant(text, provider)
   deepStrictEqual([nameOf(text), grant.grantee.id, grant.nonce], [name, company, nonce])
   strictEqual(location, `${gate.issuer}${grant.paths[0]}/`)
-await checkFiles(bearer, location)
+  await checkFiles(bearer, location)
 
-// The company gives the grant up.
+  // The company gives the grant up.
   const { access_token: granteeToken } = await fetchToken(gate, signer, 'grantee')
-const revocation = await send(granteeToken, 'DELETE', `${gate.issuer}dcann/grants/${name}`)
-strictEqual(revocation.status, 200)
-  await rejects(fetchToken(gate, signer, `grant:${name}`),
-({ error, cause }) => error === 'invalid_scope' && cause.reason === 'revoked')
+  const revocation = await send(granteeToken, 'DELETE', `${gate.issuer}dcann/grants/${name}`)
+  strictEqual(revocation.status, 200)
+  await rejects(
+    fetchToken(gate, signer, `grant:${name}`),
+    ({ error, cause }) => error === 'invalid_scope' && cause.reason === 'revoked',
+  )
 
-const receipts = await send(granteeToken, 'GET', `${gate.issuer}dcann/receipts`)
-await checkReceipts(await receipts.text(), provider, name)
+  const receipts = await send(granteeToken, 'GET', `${gate.issuer}dcann/receipts`)
+  await checkReceipts(await receipts.text(), provider, name)
 }
 
 for (const argument of keys) {
-const [kid, alg, file] = argument.split('=')
-const key = await importPKCS8(readFileSync(file, 'utf8'), alg)
-const isLast = argument === keys.at(-1)
-await testGrantLifecycle({ kid, alg, key }, isLast)
+  const [kid, alg, file] = argument.split('=')
+  const key = await importPKCS8(readFileSync(file, 'utf8'), alg)
+  const isLast = argument === keys.at(-1)
+  await testGrantLifecycle({ kid, alg, key }, isLast)
   console.log(`${alg}: asked, got tokens, read, gave up, and verified the grant and its receipts`)
 }

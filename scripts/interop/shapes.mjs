@@ -13,11 +13,11 @@ for (const { shape, record, reason } of records) {
   const id = `urn:dcann:shape:${shape}`
   if (!ajv.getSchema(id)) {
     const schema = read(`schemas/${shape}.json`)
-ajv.addSchema(schema)
-assert.ok(ajv.validate(id, schema.examples[0]), `the example of ${shape}: ${ajv.errorsText()}`)
+    ajv.addSchema(schema)
+    assert.ok(ajv.validate(id, schema.examples[0]), `the example of ${shape}: ${ajv.errorsText()}`)
   }
 
-// Only the vector of an invalid record has a reason.
+  // Only the vector of an invalid record has a reason.
   assert.equal(ajv.validate(id, record), !reason, `${JSON.stringify(record)}: ${ajv.errorsText()}`)
 }
 console.log(`ajv agrees on ${records.length} records`)

@@ -21,32 +21,38 @@ export class Attestor {
   #server
   #wallets
 
-  /** @param {Gate} server @param {Record<string, any>} metadata */
+  /**
+   * @param {Gate} server
+   * @param {Record<string, any>} metadata
+   */
   constructor(server, metadata) {
     this.#server = server
     this.#wallets = asArray(metadata.dcann_wallets)
     this.id = server.provider
 
-const scopes = asArray(metadata.scopes_supported)
-const allKinds = /** @type {LinkKind[]} */ (Object.keys(linkKinds))
-/** The kinds of identity link that it attests. */
-this.kinds = allKinds.filter((kind) => scopes.includes(vctOf(kind)))
+    const scopes = asArray(metadata.scopes_supported)
+    const allKinds = /** @type {LinkKind[]} */ (Object.keys(linkKinds))
+    /** The kinds of identity link that it attests. */
+    this.kinds = allKinds.filter((kind) => scopes.includes(vctOf(kind)))
   }
 
   /**
-   * Fetches the attestor's metadata from the domain in its proved record. The reason of an error is attestor-inactive, no-login or
-   * unreachable.
-   * @param {import('./permission.js').Party} attestor @param {import('./gate.js').GateOptions} [options]
+   * Fetches the attestor's metadata from the domain in its proved record. The reason of an error is attestor-inactive,
+   * no-login or unreachable.
+   * @param {import('./permission.js').Party} attestor
+   * @param {import('./gate.js').GateOptions} [options]
    */
   static async discover(attestor, options = {}) {
     const { id, record } = attestor
-    if (!isActive(attestor, 'attestor')) throw new Refusal('attestor-inactive', `${id} is not an active, accredited attestor`)
+    if (!isActive(attestor, 'attestor')) {
+      throw new Refusal('attestor-inactive', `${id} is not an active, accredited attestor`)
+    }
 
     const noLogin = new Refusal('no-login', `${id} has no login under its domain`)
     if (!record?.domain) throw noLogin
 
-const scheme = record.domain.startsWith('localhost:') ? 'http' : 'https'
-const server = new Gate(id, `${scheme}://${record.domain}/dcann/attestor/`, options, 'attestor')
+    const scheme = record.domain.startsWith('localhost:') ? 'http' : 'https'
+    const server = new Gate(id, `${scheme}://${record.domain}/dcann/attestor/`, options, 'attestor')
     const metadata = await server.metadata().catch((error) => {
       throw error.reason === 'not-found' ? noLogin : error
     })
@@ -55,8 +61,8 @@ const server = new Gate(id, `${scheme}://${record.domain}/dcann/attestor/`, opti
   }
 
   /**
-   * Starts a login. Store `login`, and send the browser to `url`. It returns to `redirect`, with the answer in the fragment. The reason of an
-   * error is other-kind or foreign-redirect.
+   * Starts a login. Store `login`, and send the browser to `url`. It returns to `redirect`, with the answer in the
+   * fragment. The reason of an error is other-kind or foreign-redirect.
    * @param {{passport: string, kind: LinkKind, redirect: string}} wanted
    * @returns {Promise<{login: Login, url: string}>}
    */
@@ -65,8 +71,9 @@ const server = new Gate(id, `${scheme}://${record.domain}/dcann/attestor/`, opti
 
     const { protocol, hostname } = new URL(redirect)
     const isLoopback = protocol === 'http:' && /^(127\.0\.0\.1|\[::1\]|(.+\.)?localhost)$/.test(hostname)
-    if (!isLoopback && !this.#wallets.includes(redirect))
+    if (!isLoopback && !this.#wallets.includes(redirect)) {
       throw new Refusal('foreign-redirect', `${this.id} does not list the wallet ${redirect}`)
+    }
 
     const login = { attestor: this.id, kind, redirect, state: randomText(16), verifier: randomText(32) }
     const query = new URLSearchParams({
@@ -85,13 +92,17 @@ const server = new Gate(id, `${scheme}://${record.domain}/dcann/attestor/`, opti
   /**
    * Exchanges the answer for an attestation, which is still to be verified. That works once. The reason of an error is
    * foreign-login, login-denied, login-failed, account-linked, unreachable, or one of readAttestation.
-   * @param {Login} login @param {URLSearchParams} answer @param {import('./form.js').Signer} signer an auth key of the passport
+   * @param {Login} login
+   * @param {URLSearchParams} answer
+   * @param {import('./form.js').Signer} signer an auth key of the passport
    */
   async finish(login, answer, signer) {
     const server = this.#server
-const isOurLogin = login.attestor === this.id && answer.get('state') === login.state && answer.get('iss') === server.issuer
-if (!isOurLogin)
+    const isOurLogin =
+      login.attestor === this.id && answer.get('state') === login.state && answer.get('iss') === server.issuer
+    if (!isOurLogin) {
       throw new Refusal('foreign-login', 'the answer belongs to another login, or comes from another attestor')
+    }
 
     const code = answer.get('code')
     if (!code) {
@@ -100,24 +111,29 @@ if (!isOurLogin)
       throw new Refusal(reason, `the login has failed: ${description}`)
     }
 
-const assertion = await clientAssertion(signer, server.issuer, Math.floor(server.now()))
+    const assertion = await clientAssertion(signer, server.issuer, Math.floor(server.now()))
     const form = new URLSearchParams({
       grant_type: 'authorization_code',
       code,
       redirect_uri: login.redirect,
       code_verifier: login.verifier,
-...assertion,
+      ...assertion,
     })
-    const call = { method: 'POST', headers: { 'content-type': 'application/x-www-form-urlencoded' }, body: String(form) }
+    const call = {
+      method: 'POST',
+      headers: { 'content-type': 'application/x-www-form-urlencoded' },
+      body: String(form),
+    }
     const response = await server.send(`${server.issuer}token`, call).catch((error) => {
-if (error.temporary || error.reason === 'account-linked') throw error
-throw new Refusal('login-failed', error.message, error)
+      if (error.temporary || error.reason === 'account-linked') throw error
+      throw new Refusal('login-failed', error.message, error)
     })
 
-const body = await server.json(response)
-const attestation = await readAttestation(body.attestation)
-    if (attestation.content.iss !== this.id || attestation.kind !== login.kind)
+    const body = await server.json(response)
+    const attestation = await readAttestation(body.attestation)
+    if (attestation.content.iss !== this.id || attestation.kind !== login.kind) {
       throw new Refusal('login-failed', `${this.id} gave another attestation than was asked for`)
+    }
     return attestation
   }
 }

@@ -32,9 +32,9 @@ export async function deriveDeviceKeys(secret) {
     }),
   )
 
-// The decoy key is derived from the rotation key in PEM.
-const base64 = btoa(String.fromCharCode(...pkcs8(rotation)))
-const pem = `-----BEGIN PRIVATE KEY-----\n${base64}\n-----END PRIVATE KEY-----\n`
+  // The decoy key is derived from the rotation key in PEM.
+  const base64 = btoa(String.fromCharCode(...pkcs8(rotation)))
+  const pem = `-----BEGIN PRIVATE KEY-----\n${base64}\n-----END PRIVATE KEY-----\n`
   const decoySecret = await sha256(utf8('dcann-decoy-v1\n' + pem))
 
   return {
@@ -60,8 +60,8 @@ export function userHandle(id, random = crypto.getRandomValues(new Uint8Array(16
   if (!isIdentifier(id)) throw new Error(`${id.slice(0, 80)} is not an identifier: expected did:dcann:…`)
 
   const [, , country, name] = id.split(':')
-const digest = fromBase32(name.slice(1)).subarray(multihashPrefix.length)
-return concat([handleVersion], utf8(country), digest, random)
+  const digest = fromBase32(name.slice(1)).subarray(multihashPrefix.length)
+  return concat([handleVersion], utf8(country), digest, random)
 }
 
 /**
@@ -69,10 +69,10 @@ return concat([handleVersion], utf8(country), digest, random)
  * @param {Uint8Array} handle
  */
 export function passportOfHandle(handle) {
-if (handle.length !== handleLength || handle[0] !== handleVersion) return undefined
+  if (handle.length !== handleLength || handle[0] !== handleVersion) return undefined
 
-const country = String.fromCharCode(handle[1], handle[2])
-const digest = handle.subarray(3, 35)
-const id = `did:dcann:${country}:b${toBase32(concat(multihashPrefix, digest))}`
+  const country = String.fromCharCode(handle[1], handle[2])
+  const digest = handle.subarray(3, 35)
+  const id = `did:dcann:${country}:b${toBase32(concat(multihashPrefix, digest))}`
   return isIdentifier(id) ? id : undefined
 }

@@ -9,20 +9,27 @@ const maxRestarts = 3
 /** @param {Headers} headers */
 export const strongTag = (headers) => headers.get('etag')?.match(/^".*"$/)?.[0]
 
-/** The SHA-256 of the whole file, in base64 (RFC 9530). @param {Headers} headers */
+/**
+ * The SHA-256 of the whole file, in base64 (RFC 9530).
+ * @param {Headers} headers
+ */
 export const digestIn = (headers) => headers.get('repr-digest')?.match(/(?:^|,)\s*sha-256=:([^:]*):/)?.[1]
 
-/** Identifies the version of a file. @param {Headers} headers */
+/**
+ * Identifies the version of a file.
+ * @param {Headers} headers
+ */
 function versionIn(headers) {
-// fetch decodes a compressed body, so its ETag is not that of our bytes.
-if (headers.has('content-encoding')) return digestIn(headers)
-return digestIn(headers) ?? strongTag(headers)
+  // fetch decodes a compressed body, so its ETag is not that of our bytes.
+  if (headers.has('content-encoding')) return digestIn(headers)
+  return digestIn(headers) ?? strongTag(headers)
 }
 
 /**
- * Returns one version of a file, whole. It begins again if the file changes, or if the server ignores ranges. The caller checks
- * the digest.
- * @param {import('./session.js').GateSession} session @param {string} route
+ * Returns one version of a file, whole. It begins again if the file changes, or if the server ignores ranges. The
+ * caller checks the digest.
+ * @param {import('./session.js').GateSession} session
+ * @param {string} route
  * @returns {Promise<{headers: Headers, body: Blob}>}
  */
 export async function download(session, route) {
@@ -42,30 +49,34 @@ export async function download(session, route) {
  * @typedef {(headers: Record<string, string>) => Promise<Received>} Get
  */
 
-/** Fetches the rest of a broken answer. It returns the whole file, or else a new answer that begins at the first byte.
- * @param {Get} get @param {Received} first @returns {Promise<Received>} */
+/**
+ * Fetches the rest of a broken answer. It returns the whole file, or else a new answer that begins at the first byte.
+ * @param {Get} get
+ * @param {Received} first
+ * @returns {Promise<Received>}
+ */
 async function resume(get, first) {
   const tag = strongTag(first.headers)
   const parts = [first.body]
   let size = first.body.size
   let failure = first.broken
 
-let tries = 0
-while (tries < backoff.length) {
+  let tries = 0
+  while (tries < backoff.length) {
     if (tries > 0) await new Promise((resolve) => setTimeout(resolve, backoff[tries]))
     tries++
 
-/** @type {Record<string, string>} */
-const headers = { range: `bytes=${size}-` }
-if (tag) headers['if-range'] = tag
+    /** @type {Record<string, string>} */
+    const headers = { range: `bytes=${size}-` }
+    if (tag) headers['if-range'] = tag
 
-let next
-try {
-next = await get(headers)
-} catch (error) {
-if (!(error instanceof Refusal)) throw error
-if (error.status === 416) return get({})
-if (error.reason !== 'unreachable') throw error
+    let next
+    try {
+      next = await get(headers)
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error
+      if (error.status === 416) return get({})
+      if (error.reason !== 'unreachable') throw error
       failure = error
       continue
     }
@@ -74,9 +85,9 @@ if (error.reason !== 'unreachable') throw error
 
     const range = next.headers.get('content-range') ?? ''
     const [, from, total] = (/^bytes (\d+)-\d+\/(\d+)$/.exec(range) ?? []).map(Number)
-const isNextPart = from === size && size + next.body.size <= total
-const sameVersion = versionIn(next.headers) === versionIn(first.headers)
-if (!isNextPart || !sameVersion) return get({})
+    const isNextPart = from === size && size + next.body.size <= total
+    const sameVersion = versionIn(next.headers) === versionIn(first.headers)
+    if (!isNextPart || !sameVersion) return get({})
 
     parts.push(next.body)
     size += next.body.size

@@ -45,21 +45,27 @@ export class Draft {
   }
 
   async #makeDecoy(random = crypto.getRandomValues(new Uint8Array(16))) {
-const mac = await crypto.subtle.sign('HMAC', this.#decoyKey, random)
-return toBase64(concat(random, new Uint8Array(mac, 0, 16)))
+    const mac = await crypto.subtle.sign('HMAC', this.#decoyKey, random)
+    return toBase64(concat(random, new Uint8Array(mac, 0, 16)))
   }
 
-/** The index of a decoy that a new strand can replace, or -1. @param {string[]} digests */
-async #findDecoy(digests) {
-const recomputed = await Promise.all(digests.map((digest) => this.#makeDecoy(fromBase64(digest).slice(0, 16))))
-const index = digests.findIndex((digest, i) => digest === recomputed[i])
-if (index >= 0) return index
+  /**
+   * The index of a decoy that a new strand can replace, or -1.
+   * @param {string[]} digests
+   */
+  async #findDecoy(digests) {
+    const recomputed = await Promise.all(digests.map((digest) => this.#makeDecoy(fromBase64(digest).slice(0, 16))))
+    const index = digests.findIndex((digest, i) => digest === recomputed[i])
+    if (index >= 0) return index
 
-const spare = await this.#chooseDecoy?.(digests)
-return digests.indexOf(spare ?? '')
-}
+    const spare = await this.#chooseDecoy?.(digests)
+    return digests.indexOf(spare ?? '')
+  }
 
-/** Stores the digests, padded with decoys to a power of two. @param {string[]} digests */
+  /**
+   * Stores the digests, padded with decoys to a power of two.
+   * @param {string[]} digests
+   */
   async #pad(digests) {
     let size = 8
     while (size < digests.length) size *= 2
@@ -80,10 +86,10 @@ return digests.indexOf(spare ?? '')
     const digests = this.#digests
     if (digests.includes(disclosure.digest)) return
 
-const index = await this.#findDecoy(digests)
-if (index >= 0) digests[index] = disclosure.digest
-else if (digests.length < limits.strands) digests.push(disclosure.digest)
-else throw new PassportFull('strands')
+    const index = await this.#findDecoy(digests)
+    if (index >= 0) digests[index] = disclosure.digest
+    else if (digests.length < limits.strands) digests.push(disclosure.digest)
+    else throw new PassportFull('strands')
 
     await this.#pad(digests)
     this.disclosures.push(disclosure)
@@ -96,8 +102,8 @@ else throw new PassportFull('strands')
   async removeStrand(digest) {
     if (!this.#digests.includes(digest)) return
 
-const others = this.#digests.filter((other) => other !== digest)
-await this.#pad([...others, await this.#makeDecoy()])
+    const others = this.#digests.filter((other) => other !== digest)
+    await this.#pad([...others, await this.#makeDecoy()])
     this.disclosures = this.disclosures.filter((disclosure) => disclosure.digest !== digest)
   }
 
@@ -117,14 +123,15 @@ await this.#pad([...others, await this.#makeDecoy()])
 
     if (!record.rotation.includes(device.rotation)) record.rotation.push(device.rotation)
     for (const use of /** @type {const} */ (['grant', 'auth'])) {
-if (record.keys.some(({ key }) => key === device[use])) continue
-let n = 1
-while (usedIds.has(`${use}-${n}`)) n++
-record.keys.push({ id: `${use}-${n}`, key: device[use], use: [use] })
+      if (record.keys.some(({ key }) => key === device[use])) continue
+      let n = 1
+      while (usedIds.has(`${use}-${n}`)) n++
+      record.keys.push({ id: `${use}-${n}`, key: device[use], use: [use] })
     }
 
-    for (const list of /** @type {const} */ (['rotation', 'keys']))
+    for (const list of /** @type {const} */ (['rotation', 'keys'])) {
       if (record[list].length > limits[list]) throw new PassportFull(list)
+    }
   }
 }
 
@@ -138,18 +145,18 @@ record.keys.push({ id: `${use}-${n}`, key: device[use], use: [use] })
 export function likelyDecoy({ changes }, undisclosed) {
   const seen = new Set()
   const groups = changes.map(({ record }) => {
-const { strands } = /** @type {Passport} */ (record)
-const fresh = strands.map((strand) => strand['...']).filter((digest) => !seen.has(digest))
+    const { strands } = /** @type {Passport} */ (record)
+    const fresh = strands.map((strand) => strand['...']).filter((digest) => !seen.has(digest))
     for (const digest of fresh) seen.add(digest)
-return { size: fresh.length, candidates: fresh.filter((digest) => undisclosed.includes(digest)) }
+    return { size: fresh.length, candidates: fresh.filter((digest) => undisclosed.includes(digest)) }
   })
 
-groups.sort((a, b) => b.size - a.size)
-const largest = groups.find((group) => group.candidates.length > 0)
-if (!largest) return undefined
+  groups.sort((a, b) => b.size - a.size)
+  const largest = groups.find((group) => group.candidates.length > 0)
+  if (!largest) return undefined
 
-const [random] = crypto.getRandomValues(new Uint32Array(1))
-return largest.candidates[random % largest.candidates.length]
+  const [random] = crypto.getRandomValues(new Uint32Array(1))
+  return largest.candidates[random % largest.candidates.length]
 }
 
 /**
@@ -162,11 +169,11 @@ return largest.candidates[random % largest.candidates.length]
 export function undoable({ changes }, multikey, since) {
   const open = changes.filter((change) => change.open)
   return open.filter(({ time, base: { rotation } }, at) => {
-const rank = rotation.indexOf(multikey) // 0 is the strongest
-if (rank < 0) return false
+    const rank = rotation.indexOf(multikey) // 0 is the strongest
+    if (rank < 0) return false
 
-const atLeastAsStrong = rotation.slice(0, rank + 1)
-const onlyWeakerSigners = open.slice(at).every(({ signer }) => !atLeastAsStrong.includes(signer))
-return time >= since && onlyWeakerSigners
+    const atLeastAsStrong = rotation.slice(0, rank + 1)
+    const onlyWeakerSigners = open.slice(at).every(({ signer }) => !atLeastAsStrong.includes(signer))
+    return time >= since && onlyWeakerSigners
   })
 }

@@ -4,7 +4,8 @@ import { fromBase64, nameOf, utf8 } from './bytes.js'
 import { verify } from './keys.js'
 
 /**
- * @typedef {{id: string, keyId: string, key: import('./index.js').Key}} Signer A key, the record that lists it, and its id there.
+ * @typedef {{id: string, keyId: string, key: import('./index.js').Key}} Signer A key, the record that lists it, and its
+ *   id there.
  * @typedef {{keyId: string, name: string, text: string, signedBy: (multikey: string) => Promise<boolean>}} SignedText
  */
 
@@ -13,7 +14,11 @@ export const maxText = 8192
 
 /** A refusal by a gate or by a check. reason is one of the gate's openapi.yaml, or one that README.md lists. */
 export class Refusal extends Error {
-  /** @param {string} reason @param {string} message @param {{status?: number, retryAfter?: number}} [more] */
+  /**
+   * @param {string} reason
+   * @param {string} message
+   * @param {{status?: number, retryAfter?: number}} [more]
+   */
   constructor(reason, message, { status, retryAfter } = {}) {
     super(message)
     this.name = 'Refusal'
@@ -28,12 +33,18 @@ export class Refusal extends Error {
   }
 }
 
-/** Throws a Refusal with the reason invalid unless the condition is true. @type {(condition: unknown, message: string) => asserts condition} */
+/**
+ * Throws a Refusal with the reason invalid unless the condition is true.
+ * @type {(condition: unknown, message: string) => asserts condition}
+ */
 export const ensure = (condition, message) => {
   if (!condition) throw new Refusal('invalid', message)
 }
 
-/** @param {RegExp} pattern @returns {(value: unknown) => boolean} */
+/**
+ * @param {RegExp} pattern
+ * @returns {(value: unknown) => boolean}
+ */
 export const matches = (pattern) => (value) => typeof value === 'string' && pattern.test(value)
 
 export const isName = matches(/^bciq[a-z2-7]{52}$/) // a signed text is named by its hash
@@ -51,49 +62,76 @@ export const isObject = (value) => typeof value === 'object' && value !== null &
 /** @param {any} value */
 export const isTime = (value) => Number.isSafeInteger(value) && value > 0 && value < 2 ** 36
 
-/** Whether a value is a non-empty array of valid items without duplicates.
- * @param {unknown} list @param {number} maxLength @param {(value: any) => boolean} isValid */
+/**
+ * Whether a value is a non-empty array of valid items without duplicates.
+ * @param {unknown} list
+ * @param {number} maxLength
+ * @param {(value: any) => boolean} isValid
+ */
 export function isUniqueList(list, maxLength, isValid) {
-if (!Array.isArray(list) || list.length === 0 || list.length > maxLength) return false
-return list.every(isValid) && new Set(list).size === list.length
+  if (!Array.isArray(list) || list.length === 0 || list.length > maxLength) return false
+  return list.every(isValid) && new Set(list).size === list.length
 }
 
-/** Throws unless the value is an object without unknown members. @param {any} value @param {string} what @param {string[]} names */
+/**
+ * Throws unless the value is an object without unknown members.
+ * @param {any} value
+ * @param {string} what
+ * @param {string[]} names
+ */
 export function ensureKnownMembers(value, what, names) {
-ensure(isObject(value), `${what}: expected an object`)
+  ensure(isObject(value), `${what}: expected an object`)
   for (const name of Object.keys(value)) ensure(names.includes(name), `${what} has the unknown member ${quote(name)}`)
 }
 
-/** Formats an untrusted value for an error message. @param {unknown} value */
+/**
+ * Formats an untrusted value for an error message.
+ * @param {unknown} value
+ */
 export const quote = (value) => plain(JSON.stringify(value) ?? 'nothing').slice(0, 80)
 
-/** Blanks out the characters that control a terminal or the direction of text. @param {string} text */
+/**
+ * Blanks out the characters that control a terminal or the direction of text.
+ * @param {string} text
+ */
 export const plain = (text) => text.replace(/[\p{Cc}\p{Bidi_Control}]/gu, ' ')
 
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-/** Counts the strings that are followed by a colon. @param {string} json */
+/**
+ * Counts the strings that are followed by a colon.
+ * @param {string} json
+ */
 function countMembers(json) {
-const strings = [...json.matchAll(/"(?:[^"\\]|\\.)*"\s*(:)?/g)]
-return strings.filter(([, colon]) => colon).length
+  const strings = [...json.matchAll(/"(?:[^"\\]|\\.)*"\s*(:)?/g)]
+  return strings.filter(([, colon]) => colon).length
 }
 
-/** Reads a JSON object in base64url. It refuses duplicate members, which parsers read differently.
- * @param {string} part @returns {Record<string, any>} */
+/**
+ * Reads a JSON object in base64url. It refuses duplicate members, which parsers read differently.
+ * @param {string} part
+ * @returns {Record<string, any>}
+ */
 function readObject(part) {
   const text = decoder.decode(fromBase64(part))
   const value = JSON.parse(text)
-ensure(isObject(value), 'expected a JSON object')
+  ensure(isObject(value), 'expected a JSON object')
 
-const encoded = JSON.stringify(value)
-ensure(encoded === text || countMembers(encoded) === countMembers(text), 'a JSON member appears twice')
+  const encoded = JSON.stringify(value)
+  ensure(encoded === text || countMembers(encoded) === countMembers(text), 'a JSON member appears twice')
   return value
 }
 
-/** Parses a compact JWS. @param {unknown} text @param {number} [maxBytes] */
+/**
+ * Parses a compact JWS.
+ * @param {unknown} text
+ * @param {number} [maxBytes]
+ */
 export function split(text, maxBytes = maxText) {
   ensure(typeof text === 'string', 'expected a signed text')
-  if (text.length > maxBytes) throw new Refusal('too-large', `the text has ${text.length} bytes: expected at most ${maxBytes}`)
+  if (text.length > maxBytes) {
+    throw new Refusal('too-large', `the text has ${text.length} bytes: expected at most ${maxBytes}`)
+  }
   const parts = text.split('.')
   ensure(parts.length === 3, `the text has ${parts.length} parts: expected header.payload.signature`)
 
@@ -105,7 +143,11 @@ export function split(text, maxBytes = maxText) {
   }
 }
 
-/** The key's id in a kid of the form <iss>#<key id>. @param {unknown} kid @param {unknown} iss */
+/**
+ * The key's id in a kid of the form <iss>#<key id>.
+ * @param {unknown} kid
+ * @param {unknown} iss
+ */
 export function keyIdIn(kid, iss) {
   ensure(isID(iss), `iss ${quote(iss)}: expected an identifier`)
   const id = typeof kid === 'string' && kid.startsWith(`${iss}#`) ? kid.slice(kid.indexOf('#') + 1) : ''
@@ -113,21 +155,34 @@ export function keyIdIn(kid, iss) {
   return id
 }
 
-/** Parses a signed text of version 1, such as a grant or a receipt. It does not verify the signature.
- * @param {string} text @param {string} typ @param {number} [maxBytes] @returns {Promise<SignedText & {content: any}>} */
+/**
+ * Parses a signed text of version 1, such as a grant or a receipt. It does not verify the signature.
+ * @param {string} text
+ * @param {string} typ
+ * @param {number} [maxBytes]
+ * @returns {Promise<SignedText & {content: any}>}
+ */
 export async function readStrictly(text, typ, maxBytes) {
   const signed = await readSigned(text, typ, maxBytes)
   ensure(signed.content.v === 1, `unknown version ${quote(signed.content.v)}: expected v 1; upgrade this library`)
   return signed
 }
 
-/** As readStrictly, for a text without the member v.
- * @param {string} text @param {string} typ @param {number} [maxBytes] @returns {Promise<SignedText & {content: any}>} */
+/**
+ * As readStrictly, for a text without the member v.
+ * @param {string} text
+ * @param {string} typ
+ * @param {number} [maxBytes]
+ * @returns {Promise<SignedText & {content: any}>}
+ */
 export async function readSigned(text, typ, maxBytes) {
   const { header, payload, signature, input } = split(text, maxBytes)
   ensureKnownMembers(header, 'the header', ['alg', 'kid', 'typ'])
   ensure(header.typ === typ, `header.typ ${quote(header.typ)}: expected ${typ}`)
-  ensure(header.alg === 'Ed25519' || header.alg === 'ES256', `header.alg ${quote(header.alg)}: expected Ed25519 or ES256`)
+  ensure(
+    header.alg === 'Ed25519' || header.alg === 'ES256',
+    `header.alg ${quote(header.alg)}: expected Ed25519 or ES256`,
+  )
 
   return {
     text,

@@ -10,10 +10,11 @@ import { signText } from './jws.js'
  *
  * @typedef {object} GateOptions
  * @property {() => number} [now] the time in seconds; by default this machine's
- * @property {typeof fetch} [fetch] The provider chooses the address, so a server passes one that refuses private networks.
+ * @property {typeof fetch} [fetch] The provider chooses the address, so a server passes one that refuses private
+ *   networks.
  * @property {number} [patience] for how many ms the gate may be silent; default 30 s
- * @property {number} [retryFor] for how many ms a request is repeated as Retry-After says; default 0. After a 503, patience
- *   bounds that too.
+ * @property {number} [retryFor] for how many ms a request is repeated as Retry-After says; default 0. After a 503,
+ *   patience bounds that too.
  *
  * @typedef {object} Call
  * @property {string} [method]
@@ -23,8 +24,11 @@ import { signText } from './jws.js'
  * @property {boolean} [partial] if the body of a success breaks off, return what has come, with the error in `broken`
  * @property {(answer: import('./answer.js').Answer) => boolean} [form] tells an older gate's success from a proxy's
  *
- * @typedef {{access_token: string, expires_in: number, grant?: string,
- *   authorization_details?: {actions: string[], locations: string[]}[]}} Token
+ * @typedef {object} Token
+ * @property {string} access_token
+ * @property {number} expires_in
+ * @property {string} [grant]
+ * @property {{actions: string[], locations: string[]}[]} [authorization_details]
  */
 
 const clockSlack = 15 // seconds by which a gate's Date may differ from our time without a correction
@@ -40,8 +44,12 @@ export class Gate {
   #refusedAt = 0 // the gate's time at its last 401
   #clockOffset = 0 // how far the gate's clock is ahead of ours, in seconds
 
-  /** An attestor is called in the same way. noun names the server in errors.
-   * @param {string} provider @param {string} issuer @param {GateOptions} options */
+  /**
+   * An attestor is called in the same way. noun names the server in errors.
+   * @param {string} provider
+   * @param {string} issuer
+   * @param {GateOptions} options
+   */
   constructor(provider, issuer, options, noun = 'vault') {
     this.#noun = noun
     this.provider = provider
@@ -51,9 +59,10 @@ export class Gate {
   }
 
   /**
-   * Issuer and token URL come from the provider's proved record alone. Anybody can register another's URL, so the gate must
-   * also say that it is this provider's. No redirect is ever followed.
-   * @param {import('./permission.js').Party} provider @param {GateOptions} [options]
+   * Issuer and token URL come from the provider's proved record alone. Anybody can register another's URL, so the gate
+   * must also say that it is this provider's. No redirect is ever followed.
+   * @param {import('./permission.js').Party} provider
+   * @param {GateOptions} [options]
    */
   static async discover({ id, record }, options = {}) {
     const issuer = record?.endpoints?.[0]?.url
@@ -61,12 +70,13 @@ export class Gate {
 
     const gate = new Gate(id, issuer, options)
     const metadata = await gate.metadata()
-    if (metadata.dcann_provider !== id || metadata.issuer !== issuer)
+    if (metadata.dcann_provider !== id || metadata.issuer !== issuer) {
       throw gate.wrong(`is that of ${quote(metadata.dcann_provider)}, not of ${id}`)
+    }
     return gate
   }
 
-/** Fetches the server's metadata (RFC 8414), and notes its clock. */
+  /** Fetches the server's metadata (RFC 8414), and notes its clock. */
   async metadata() {
     const { origin, pathname } = new URL(this.issuer)
     const answer = await this.send(`${origin}/.well-known/oauth-authorization-server${pathname.slice(0, -1)}`)
@@ -78,13 +88,16 @@ export class Gate {
     return metadata
   }
 
-/** @param {number} time the gate's, in seconds; NaN if unknown */
+  /** @param {number} time the gate's, in seconds; NaN if unknown */
   #noteClock(time) {
     const offset = time - this.#options.now()
     if (Math.abs(offset - this.#clockOffset) > clockSlack) this.#clockOffset = offset
   }
 
-  /** Whether the gate lists a feature in its metadata, such as moves. An earlier gate lists none. @param {string} feature */
+  /**
+   * Whether the gate lists a feature in its metadata, such as moves. An earlier gate lists none.
+   * @param {string} feature
+   */
   has(feature) {
     return this.#features.includes(feature)
   }
@@ -92,24 +105,33 @@ export class Gate {
   /** Throws a Refusal with the reason no-shapes unless the gate enforces shapes and since. */
   async requireShapes() {
     const { dcann_features: features } = await this.metadata()
-    if (!Array.isArray(features) || !features.includes('shapes'))
+    if (!Array.isArray(features) || !features.includes('shapes')) {
       throw new Refusal('no-shapes', `the vault at ${this.issuer} cannot limit a grant to certain records and months`)
+    }
   }
 
   /** Throws a Refusal with the reason no-subscribe unless the gate takes grants with that action. */
   async requireSubscribe() {
     await this.metadata()
-    if (!this.has('subscribe')) throw new Refusal('no-subscribe', `the vault at ${this.issuer} cannot tell a company of changes`)
+    if (!this.has('subscribe')) {
+      throw new Refusal('no-subscribe', `the vault at ${this.issuer} cannot tell a company of changes`)
+    }
   }
 
-  /** The time at the gate, in seconds. Sign grants with it, since people's clocks are often wrong. It is at most a day from
-   * ours: otherwise a gate could have a grant signed that lasts for years. */
+  /**
+   * The time at the gate, in seconds. Sign grants with it, since people's clocks are often wrong. It is at most a day
+   * from ours: otherwise a gate could have a grant signed that lasts for years.
+   */
   now() {
     return this.#options.now() + Math.min(Math.max(this.#clockOffset, -day), day)
   }
 
-  /** Asks for an access token. Its locations lie under the issuer. Its grant is not verified.
-   * @param {Signer} signer an auth key for the scope holder, else a sign key @param {string} scope @returns {Promise<Token>} */
+  /**
+   * Asks for an access token. Its locations lie under the issuer. Its grant is not verified.
+   * @param {Signer} signer an auth key for the scope holder, else a sign key
+   * @param {string} scope
+   * @returns {Promise<Token>}
+   */
   async token(signer, scope) {
     const iat = Math.floor(this.#options.now() + this.#clockOffset)
     return this.#requestToken(signer, scope, iat).catch((error) => {
@@ -123,7 +145,12 @@ export class Gate {
     })
   }
 
-  /** @param {Signer} signer @param {string} scope @param {number} iat @returns {Promise<Token>} */
+  /**
+   * @param {Signer} signer
+   * @param {string} scope
+   * @param {number} iat
+   * @returns {Promise<Token>}
+   */
   async #requestToken(signer, scope, iat) {
     const assertion = await clientAssertion(signer, this.issuer, iat)
     const form = new URLSearchParams({ grant_type: 'client_credentials', scope, ...assertion })
@@ -134,49 +161,62 @@ export class Gate {
     const token = await this.json(answer, 'access_token')
     if (!matches(/^[\w.~+/=-]+$/)(token.access_token)) throw this.wrong('gave no bearer token')
 
-const locations = token.authorization_details?.flatMap((detail) => detail.locations)
-const foreign = locations?.find((location) => !this.pathOf(location))
+    const locations = token.authorization_details?.flatMap((detail) => detail.locations)
+    const foreign = locations?.find((location) => !this.pathOf(location))
     if (foreign !== undefined) throw this.wrong(`names the location ${quote(foreign)}, which is not below it`)
     return token
   }
 
-  /** The path of the strand at a location, if that is one of this gate. @param {string} location */
+  /**
+   * The path of the strand at a location, if that is one of this gate.
+   * @param {string} location
+   */
   pathOf(location) {
     const path = location.slice(this.issuer.length, -1)
     return location === `${this.issuer}${path}/` && isPath(path) ? path : undefined
   }
 
-  /** Makes one request, and reads all of the answer. Unless the status is 2xx, it throws a Refusal. Its reason is
+  /**
+   * Makes one request, and reads all of the answer. Unless the status is 2xx, it throws a Refusal. Its reason is
    * unreachable if the answer is not the gate's: the request may then have taken effect or not.
-   * @param {string} address @param {Call} [call] @returns {Promise<{headers: Headers, body: Blob, broken?: Refusal}>} */
+   * @param {string} address
+   * @param {Call} [call]
+   * @returns {Promise<{headers: Headers, body: Blob, broken?: Refusal}>}
+   */
   async send(address, call = {}) {
-const startedAt = Date.now()
-while (true) {
+    const startedAt = Date.now()
+    while (true) {
       try {
         return await this.#sendOnce(address, call)
       } catch (error) {
         const { status, retryAfter = 0 } = /** @type {Refusal} */ (error)
-const delay = retryAfter * 1000
-const elapsed = Date.now() - startedAt
-if (delay <= 0 || elapsed + delay > this.#retryLimit(status)) throw error
-await new Promise((resolve) => setTimeout(resolve, delay))
+        const delay = retryAfter * 1000
+        const elapsed = Date.now() - startedAt
+        if (delay <= 0 || elapsed + delay > this.#retryLimit(status)) throw error
+        await new Promise((resolve) => setTimeout(resolve, delay))
       }
     }
   }
 
-/** For how many ms a request is repeated. @param {number} [status] */
-#retryLimit(status) {
-const { retryFor, patience } = this.#options
-if (status === 429) return retryFor
-if (status === 503) return Math.min(retryFor, patience)
-return 0
-}
+  /**
+   * For how many ms a request is repeated.
+   * @param {number} [status]
+   */
+  #retryLimit(status) {
+    const { retryFor, patience } = this.#options
+    if (status === 429) return retryFor
+    if (status === 503) return Math.min(retryFor, patience)
+    return 0
+  }
 
-/** @param {string} address @param {Call} call */
-async #sendOnce(address, { most = 8 << 20, form, partial, ...init }) {
-const { fetch, patience } = this.#options
-const uploadTime = init.body instanceof Blob ? init.body.size / slowestUpload : 0
-const watchdog = startWatchdog(patience, uploadTime, most)
+  /**
+   * @param {string} address
+   * @param {Call} call
+   */
+  async #sendOnce(address, { most = 8 << 20, form, partial, ...init }) {
+    const { fetch, patience } = this.#options
+    const uploadTime = init.body instanceof Blob ? init.body.size / slowestUpload : 0
+    const watchdog = startWatchdog(patience, uploadTime, most)
     const unreachable = (/** @type {any} */ error) =>
       new Refusal('unreachable', `the ${this.#noun} at ${this.issuer} does not answer: ${error?.message}`)
 
@@ -186,86 +226,114 @@ const watchdog = startWatchdog(patience, uploadTime, most)
     try {
       response = await fetch(address, {
         ...init,
-signal: watchdog.signal,
+        signal: watchdog.signal,
         redirect: 'error',
         credentials: 'omit',
         referrerPolicy: 'no-referrer',
       })
-let stream = response.body?.pipeThrough(watchdog.stream)
-if (stream && partial && response.ok) stream = untilBreak(stream, (error) => { broken = unreachable(error) })
+      let stream = response.body?.pipeThrough(watchdog.stream)
+      if (stream && partial && response.ok) {
+        stream = untilBreak(stream, (error) => {
+          broken = unreachable(error)
+        })
+      }
       body = await new Response(stream).blob()
     } catch (error) {
       throw unreachable(error)
     } finally {
-watchdog.stop()
+      watchdog.stop()
     }
 
-/** @type {import('./answer.js').Answer & {broken?: Refusal}} */
-const answer = { status: response.status, headers: response.headers, body }
-if (broken) answer.broken = broken
+    /** @type {import('./answer.js').Answer & {broken?: Refusal}} */
+    const answer = { status: response.status, headers: response.headers, body }
+    if (broken) answer.broken = broken
 
-const isVault = this.#noun === 'vault' // an attestor lacks the gate's headers
-if (isVault && !(await isFromGate(answer, { ...init, form }, this.#expectGateHeaders)))
+    const isVault = this.#noun === 'vault' // an attestor lacks the gate's headers
+    if (isVault && !(await isFromGate(answer, { ...init, form }, this.#expectGateHeaders))) {
       throw proxyRefusal(answer, this.issuer)
+    }
     if (response.status === 401) this.#refusedAt = Date.parse(response.headers.get('date') ?? '') / 1000
     if (!response.ok) throw await parseRefusal(answer, this.#noun)
     return answer
   }
 
-  /** The JSON object in an answer. @param {{body: Blob}} answer @param {string} [member] one that the gate always sends
-   * @returns {Promise<any>} */
+  /**
+   * The JSON object in an answer.
+   * @param {{body: Blob}} answer
+   * @param {string} [member] one that the gate always sends
+   * @returns {Promise<any>}
+   */
   async json({ body }, member) {
     const value = await parseObject(body)
-    if (!value || (member && !(member in value)))
+    if (!value || (member && !(member in value))) {
       throw new Refusal('unreachable', `the answer from ${this.issuer} is not that of a gate`)
+    }
     return value
   }
 
-  /** The error for a false answer. @param {string} what */
+  /**
+   * The error for a false answer.
+   * @param {string} what
+   */
   wrong(what) {
     return new Refusal('wrong-gate', `the gate at ${this.issuer} ${what}`)
   }
 }
 
-/** Limits a request. The signal aborts when no data passes the stream, and the stream fails after maxBytes.
- * @param {number} timeout in ms @param {number} uploadTime further ms for the first chunk @param {number} maxBytes */
+/**
+ * Limits a request. The signal aborts when no data passes the stream, and the stream fails after maxBytes.
+ * @param {number} timeout in ms
+ * @param {number} uploadTime further ms for the first chunk
+ * @param {number} maxBytes
+ */
 function startWatchdog(timeout, uploadTime, maxBytes) {
-const request = new AbortController()
-let timer = setTimeout(() => request.abort(), timeout + uploadTime)
-let size = 0
+  const request = new AbortController()
+  let timer = setTimeout(() => request.abort(), timeout + uploadTime)
+  let size = 0
 
-const stream = new TransformStream({
-transform(chunk, controller) {
-clearTimeout(timer)
-timer = setTimeout(() => request.abort(), timeout)
-size += chunk.length
-if (size > maxBytes) throw new Error('the answer is too large')
-controller.enqueue(chunk)
-},
-})
-return { signal: request.signal, stream, stop: () => clearTimeout(timer) }
+  const stream = new TransformStream({
+    transform(chunk, controller) {
+      clearTimeout(timer)
+      timer = setTimeout(() => request.abort(), timeout)
+      size += chunk.length
+      if (size > maxBytes) throw new Error('the answer is too large')
+      controller.enqueue(chunk)
+    },
+  })
+  return { signal: request.signal, stream, stop: () => clearTimeout(timer) }
 }
 
-/** A stream that ends where another fails. @param {ReadableStream} stream @param {(error: unknown) => void} onBreak */
+/**
+ * A stream that ends where another fails.
+ * @param {ReadableStream} stream
+ * @param {(error: unknown) => void} onBreak
+ */
 function untilBreak(stream, onBreak) {
   const reader = stream.getReader()
   return new ReadableStream({
     async pull(controller) {
-const next = await reader.read().catch((error) => { onBreak(error) })
+      const next = await reader.read().catch((error) => {
+        onBreak(error)
+      })
       if (!next || next.done) controller.close()
       else controller.enqueue(next.value)
     },
   })
 }
 
-/** The parameters by which a client signs in (RFC 7523). @param {Signer} signer @param {string} aud @param {number} iat */
+/**
+ * The parameters by which a client signs in (RFC 7523).
+ * @param {Signer} signer
+ * @param {string} aud
+ * @param {number} iat
+ */
 export async function clientAssertion(signer, aud, iat) {
-const jti = toBase64(crypto.getRandomValues(new Uint8Array(16)))
-const claims = { iss: signer.id, sub: signer.id, aud, jti, iat, exp: iat + 60 }
-const { jws } = await signText(signer.key, 'JWT', claims, `${signer.id}#${signer.keyId}`)
+  const jti = toBase64(crypto.getRandomValues(new Uint8Array(16)))
+  const claims = { iss: signer.id, sub: signer.id, aud, jti, iat, exp: iat + 60 }
+  const { jws } = await signText(signer.key, 'JWT', claims, `${signer.id}#${signer.keyId}`)
   return {
     client_id: signer.id,
     client_assertion_type: 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer',
-client_assertion: jws,
+    client_assertion: jws,
   }
 }

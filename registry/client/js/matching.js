@@ -1,5 +1,5 @@
-// Ranks the offers that a wallet's host lists, by the holder's tags and wishes, on the holder's device (docs/offers.md).
-// Nothing here checks a signature: do that with Offer, for those that are shown.
+// Ranks the offers that a wallet's host lists, by the holder's tags and wishes, on the holder's device
+// (docs/offers.md). Nothing here checks a signature: do that with Offer, for those that are shown.
 import { ensure, Refusal } from './form.js'
 import { daysOf } from './permission.js'
 
@@ -18,7 +18,8 @@ import { daysOf } from './permission.js'
  * @property {unknown} [terms] the address of its terms
  *
  * @typedef {{text: string, until?: string}} Wish until is its last day, such as 2027-03-31
- * @typedef {{offer: Listed, wishes: string[], tags: string[]}} Ranked An offer with the wishes and tags that it matches.
+ * @typedef {{offer: Listed, wishes: string[], tags: string[]}} Ranked An offer with the wishes and tags that it
+ *   matches.
  */
 
 const isASCII = (/** @type {string} */ text) => !/[^ -~]/.test(text)
@@ -29,36 +30,41 @@ const maxOffers = 20 // of one company
 const buffer = new Uint8Array(maxOffers * 8192)
 const comma = 0x2c
 
-/** Decodes base64url into the buffer, and returns the length. @param {string} text @param {number} offset */
+/**
+ * Decodes base64url into the buffer, and returns the length.
+ * @param {string} text
+ * @param {number} offset
+ */
 function decodeAt(text, offset) {
-const target = /** @type {any} */ (buffer.subarray(offset))
-if (target.setFromBase64) return target.setFromBase64(text, { alphabet: 'base64url' }).written
+  const target = /** @type {any} */ (buffer.subarray(offset))
+  if (target.setFromBase64) return target.setFromBase64(text, { alphabet: 'base64url' }).written
 
-// Older browsers have only this slower way.
-const binary = atob(text.replaceAll('-', '+').replaceAll('_', '/'))
-for (let i = 0; i < binary.length; i++) target[i] = binary.charCodeAt(i)
-return binary.length
+  // Older browsers have only this slower way.
+  const binary = atob(text.replaceAll('-', '+').replaceAll('_', '/'))
+  for (let i = 0; i < binary.length; i++) target[i] = binary.charCodeAt(i)
+  return binary.length
 }
 
 /**
- * The payloads of a company's offers; undefined for one that cannot be read. They are decoded as one JSON array, which is much
- * faster.
- * @param {any[]} texts @returns {any[]}
+ * The payloads of a company's offers; undefined for one that cannot be read. They are decoded as one JSON array, which
+ * is much faster.
+ * @param {any[]} texts
+ * @returns {any[]}
  */
 function payloadsOf(texts) {
   try {
     let end = 0
     for (const text of texts) {
       const part = text.slice(text.indexOf('.') + 1, text.lastIndexOf('.'))
-end += decodeAt(part, end)
-buffer[end++] = comma
-}
+      end += decodeAt(part, end)
+      buffer[end++] = comma
+    }
 
-const json = decoder.decode(buffer.subarray(0, end))
-const payloads = JSON.parse(`[${json}0]`) // the 0 follows the last comma
+    const json = decoder.decode(buffer.subarray(0, end))
+    const payloads = JSON.parse(`[${json}0]`) // the 0 follows the last comma
     if (payloads.length === texts.length + 1) return payloads
   } catch {
-// One of them is malformed, so read them one by one.
+    // One of them is malformed, so read them one by one.
   }
   return texts.length > 1 ? texts.map((text) => payloadsOf([text])[0]) : []
 }
@@ -66,81 +72,106 @@ const payloads = JSON.parse(`[${json}0]`) // the 0 follows the last comma
 /**
  * The offers in the answer of GET /v1/offers that have not expired. One that cannot be read is left out, since a later
  * release may know it.
- * @param {any} list parsed JSON @param {number} now in seconds @returns {Listed[]}
+ * @param {any} list parsed JSON
+ * @param {number} now in seconds
+ * @returns {Listed[]}
  */
 export function readOffers(list, now = Date.now() / 1000) {
-  if (list?.v > 1) throw new Refusal('newer', `the list of offers has version ${Number(list.v)}: a later release can read it`)
+  if (list?.v > 1) {
+    throw new Refusal('newer', `the list of offers has version ${Number(list.v)}: a later release can read it`)
+  }
   ensure(list?.v === 1 && Array.isArray(list.companies), 'expected a list of offers')
 
   /** @type {Listed[]} */
   const all = []
   for (const { offers, ...company } of list.companies) {
-const texts = Array.isArray(offers) ? offers.slice(0, maxOffers) : []
+    const texts = Array.isArray(offers) ? offers.slice(0, maxOffers) : []
     const payloads = payloadsOf(texts)
     for (let i = 0; i < texts.length; i++) {
       const { iss, id, exp, title, tags, authorization_details: details } = payloads[i] ?? {}
       const { life, consideration, terms } = details?.[0] ?? {}
       const days = daysOf(life)
       const worth = worthOf(consideration, days)
-const currency = worth > 0 && consideration.currency ? consideration.currency : ''
+      const currency = worth > 0 && consideration.currency ? consideration.currency : ''
 
       const isWellFormed = isText(id) && isText(title) && isText(currency) && Array.isArray(tags) && tags.every(isText)
-      if (isWellFormed && iss === company.id && now < exp && worth >= 0)
+      if (isWellFormed && iss === company.id && now < exp && worth >= 0) {
         all.push({ text: texts[i], company, id, title, tags, days, worth, currency, terms: terms?.uri })
+      }
     }
   }
   return all
 }
 
-/** The `worth` of an offer. A payment for each access counts once, since the company need not come back.
- * @param {Consideration | undefined} consideration @param {number} days */
+/**
+ * The `worth` of an offer. A payment for each access counts once, since the company need not come back.
+ * @param {Consideration | undefined} consideration
+ * @param {number} days
+ */
 function worthOf(consideration, days) {
   if (consideration?.kind !== 'money') return consideration?.percent ?? 0
 
-const amount = Math.round(Number(consideration.amount) * 10000)
-const period = daysOf(consideration.per)
-if (!period) return amount
+  const amount = Math.round(Number(consideration.amount) * 10000)
+  const period = daysOf(consideration.per)
+  if (!period) return amount
 
-const total = amount * days
-return (total - (total % period)) / period // integer division
+  const total = amount * days
+  return (total - (total % period)) / period // integer division
 }
 
 /** The words of English and German that say nothing about what is wanted. */
-const stopWords = new Set(`a an and for i in like my need new of on or some the to want with would
+const stopWords = new Set(
+  `a an and for i in like my need new of on or some the to want with would
   brauche das dem den der die ein eine einen einem fur ich im mein meine meinen mit mochte neue neuen neuer neues oder
-  suche und von zu`.split(/\s+/))
+  suche und von zu`.split(/\s+/),
+)
 
 const stem = (/** @type {string} */ word) => (word.length > 3 && word.endsWith('s') ? word.slice(0, -1) : word)
 
 /** @param {string} text */
 function splitWords(text) {
-if (isASCII(text)) return text.toLowerCase().replaceAll("'", '').match(/[a-z0-9]+/g)
+  if (isASCII(text)) {
+    return text
+      .toLowerCase()
+      .replaceAll("'", '')
+      .match(/[a-z0-9]+/g)
+  }
 
-const unaccented = text.normalize('NFKD').replace(/[\p{M}'’]/gu, '')
-const folded = unaccented.toLowerCase().replaceAll('ß', 'ss').replaceAll('ς', 'σ')
-return folded.match(/[\p{L}\p{N}]+/gu)
+  const unaccented = text.normalize('NFKD').replace(/[\p{M}'’]/gu, '')
+  const folded = unaccented.toLowerCase().replaceAll('ß', 'ss').replaceAll('ς', 'σ')
+  return folded.match(/[\p{L}\p{N}]+/gu)
 }
 
-/** The words of a text that count for a match: in lower case, without accents and without a plural s. @param {string} text */
+/**
+ * The words of a text that count for a match: in lower case, without accents and without a plural s.
+ * @param {string} text
+ */
 export function wordsOf(text) {
-const words = splitWords(text) ?? []
-return words.filter((word) => !stopWords.has(word)).map(stem)
+  const words = splitWords(text) ?? []
+  return words.filter((word) => !stopWords.has(word)).map(stem)
 }
 
-/** @template T @param {T[]} values @param {(value: T) => string[]} keysOf */
+/**
+ * @template T
+ * @param {T[]} values
+ * @param {(value: T) => string[]} keysOf
+ */
 function indexBy(values, keysOf) {
-/** @type {Map<string, T[]>} */
-const map = new Map()
-for (const value of values) {
-for (const key of keysOf(value)) map.set(key, [...(map.get(key) ?? []), value])
-}
-return map
+  /** @type {Map<string, T[]>} */
+  const map = new Map()
+  for (const value of values) {
+    for (const key of keysOf(value)) map.set(key, [...(map.get(key) ?? []), value])
+  }
+  return map
 }
 
-/** @param {string} a @param {string} b */
+/**
+ * @param {string} a
+ * @param {string} b
+ */
 function compare(a, b) {
-if (a === b) return 0
-return a < b ? -1 : 1
+  if (a === b) return 0
+  return a < b ? -1 : 1
 }
 
 /**
@@ -150,45 +181,63 @@ return a < b ? -1 : 1
  * @returns {Ranked[]}
  */
 export function rankOffers(offers, { tags = [], wishes = [], today = new Date().toISOString().slice(0, 10) } = {}) {
-const currentWishes = wishes.filter(({ until }) => !until || until >= today).map(({ text }, position) => ({ text, position, words: wordsOf(text) }))
-const wishesByWord = indexBy(currentWishes, (wish) => wish.words)
-const tagsByStem = indexBy([...new Set(tags)], (tag) => [stem(tag)])
+  const currentWishes = wishes
+    .filter(({ until }) => !until || until >= today)
+    .map(({ text }, position) => ({ text, position, words: wordsOf(text) }))
+  const wishesByWord = indexBy(currentWishes, (wish) => wish.words)
+  const tagsByStem = indexBy([...new Set(tags)], (tag) => [stem(tag)])
 
-const ranked = offers.map((offer) => {
-const stems = offer.tags.map(stem)
-const words = currentWishes.length > 0 ? wordsOf(`${offer.title} ${offer.tags.join(' ')}`) : []
-const candidates = lookUp(wishesByWord, words)
-const matchingTags = lookUp(tagsByStem, stems)
-if (matchingTags[1]) matchingTags.sort()
-return { offer, wishes: matchingWishes(candidates, stems, words), tags: matchingTags }
-})
-return sortByWorth(ranked)
+  const ranked = offers.map((offer) => {
+    const stems = offer.tags.map(stem)
+    const words = currentWishes.length > 0 ? wordsOf(`${offer.title} ${offer.tags.join(' ')}`) : []
+    const candidates = lookUp(wishesByWord, words)
+    const matchingTags = lookUp(tagsByStem, stems)
+    if (matchingTags[1]) matchingTags.sort()
+    return { offer, wishes: matchingWishes(candidates, stems, words), tags: matchingTags }
+  })
+  return sortByWorth(ranked)
 }
 
-/** A wish matches if one of its words is a tag of the offer, or if the offer has all of its words.
- * @param {{text: string, position: number, words: string[]}[]} wishes @param {string[]} offerTags @param {string[]} offerWords */
+/**
+ * A wish matches if one of its words is a tag of the offer, or if the offer has all of its words.
+ * @param {{text: string, position: number, words: string[]}[]} wishes
+ * @param {string[]} offerTags
+ * @param {string[]} offerWords
+ */
 function matchingWishes(wishes, offerTags, offerWords) {
-if (wishes.length === 0) return []
-return wishes.filter(({ words }) => words.some((word) => offerTags.includes(word)) || words.every((word) => offerWords.includes(word)))
-.sort((a, b) => a.position - b.position).map((wish) => wish.text)
+  if (wishes.length === 0) return []
+  return wishes
+    .filter(
+      ({ words }) => words.some((word) => offerTags.includes(word)) || words.every((word) => offerWords.includes(word)),
+    )
+    .sort((a, b) => a.position - b.position)
+    .map((wish) => wish.text)
 }
 
-/** Sorts by currency, the most common first, and then by worth. @param {Ranked[]} ranked */
+/**
+ * Sorts by currency, the most common first, and then by worth.
+ * @param {Ranked[]} ranked
+ */
 function sortByWorth(ranked) {
-/** @type {Map<string, number>} */
-const counts = new Map()
-const countOf = (/** @type {string} */ currency) => counts.get(currency) ?? 0
-for (const { offer } of ranked) {
-if (offer.currency) counts.set(offer.currency, countOf(offer.currency) + 1)
+  /** @type {Map<string, number>} */
+  const counts = new Map()
+  const countOf = (/** @type {string} */ currency) => counts.get(currency) ?? 0
+  for (const { offer } of ranked) {
+    if (offer.currency) counts.set(offer.currency, countOf(offer.currency) + 1)
+  }
+
+  return ranked.sort(({ offer: a }, { offer: b }) => {
+    if (a.currency !== b.currency) return countOf(b.currency) - countOf(a.currency) || compare(a.currency, b.currency)
+    return b.worth - a.worth || a.days - b.days || compare(a.company.id, b.company.id) || compare(a.id, b.id)
+  })
 }
 
-return ranked.sort(({ offer: a }, { offer: b }) => {
-if (a.currency !== b.currency) return countOf(b.currency) - countOf(a.currency) || compare(a.currency, b.currency)
-return b.worth - a.worth || a.days - b.days || compare(a.company.id, b.company.id) || compare(a.id, b.id)
-})
-}
-
-/** The values of some keys, each once. @template T @param {Map<string, T[]>} map @param {string[]} keys */
+/**
+ * The values of some keys, each once.
+ * @template T
+ * @param {Map<string, T[]>} map
+ * @param {string[]} keys
+ */
 function lookUp(map, keys) {
   /** @type {T[]} */
   const found = []

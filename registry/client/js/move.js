@@ -38,8 +38,8 @@ async function locate(id, registries, country, options) {
       country = to
     } catch (error) {
       if (donor && isRefusal(error, 'misdirected', 'not-found')) return donor
-if (!isRefusal(error, 'misdirected')) throw error
-const elsewhere = /** @type {{ country?: string }} */ (error).country
+      if (!isRefusal(error, 'misdirected')) throw error
+      const elsewhere = /** @type {{ country?: string }} */ (error).country
       if (!elsewhere) throw error
       country = elsewhere
     }
@@ -54,17 +54,20 @@ const elsewhere = /** @type {{ country?: string }} */ (error).country
 function historyIn(pages) {
   /** @type {{ time: string, operation: string, closed?: string, arrival?: string }[]} */
   const history = []
-const entries = pages.flatMap((page) => JSON.parse(page).record.entries ?? [])
-for (const { jws, time } of entries) {
-const header = fromBase64(jws.split('.')[0])
-const { typ } = JSON.parse(new TextDecoder().decode(header))
-const at = new Date(time).toISOString()
-const last = history.at(-1)
+  const entries = pages.flatMap((page) => JSON.parse(page).record.entries ?? [])
+  for (const { jws, time } of entries) {
+    const header = fromBase64(jws.split('.')[0])
+    const { typ } = JSON.parse(new TextDecoder().decode(header))
+    const at = new Date(time).toISOString()
+    const last = history.at(-1)
 
-if (last?.operation === jws + '~') {
-last.closed = at // a closing repeats its transfer
-} else if (last && typ === 'dcann-arrival+jwt') { last.arrival = jws
-} else { history.push({ time: at, operation: jws + '~' }) }
+    if (last?.operation === jws + '~') {
+      last.closed = at // a closing repeats its transfer
+    } else if (last && typ === 'dcann-arrival+jwt') {
+      last.arrival = jws
+    } else {
+      history.push({ time: at, operation: jws + '~' })
+    }
   }
   return history
 }
@@ -80,7 +83,9 @@ last.closed = at // a closing repeats its transfer
 export async function findPassport(id, registries, { country: first = id.split(':')[2], signal } = {}) {
   const options = { ...linearizable, signal }
   const { country, status } = await locate(id, registries, first, options)
-  if (status === 'erased') throw new RegistryError(410, { type: 'https://dcann.org/problems/gone', detail: `${id} was erased` })
+  if (status === 'erased') {
+    throw new RegistryError(410, { type: 'https://dcann.org/problems/gone', detail: `${id} was erased` })
+  }
 
   const registry = registries(country)
   const closed = status === 'moved'
@@ -90,8 +95,11 @@ export async function findPassport(id, registries, { country: first = id.split('
   ])
 
   const proved = await verifyHistory(id, history, policy)
-  if (proved.country !== country || (closed && !proved.to))
-    throw new Error(`${id}: country ${country} reports the passport as ${status}, but its holder has signed no such move`)
+  if (proved.country !== country || (closed && !proved.to)) {
+    throw new Error(
+      `${id}: country ${country} reports the passport as ${status}, but its holder has signed no such move`,
+    )
+  }
   return { ...proved, closed, recoveryWindowSeconds: policy.recoveryWindowSeconds }
 }
 
@@ -104,18 +112,18 @@ export async function findPassport(id, registries, { country: first = id.split('
  * @param {Registries} registries
  */
 export async function finishMove(key, { id, from, to, disclosures = [] }, registries) {
-const donor = registries(from)
-const recipient = registries(to)
+  const donor = registries(from)
+  const recipient = registries(to)
   await Promise.all([donor.info(), recipient.info()]) // sets their clocks
-let closingProof = await donor.bundle(id, linearizable)
+  let closingProof = await donor.bundle(id, linearizable)
 
-async function hasArrived() {
-const { country } = await locate(id, registries, from, linearizable)
-return country !== from
-}
+  async function hasArrived() {
+    const { country } = await locate(id, registries, from, linearizable)
+    return country !== from
+  }
 
-/**
- * Submits the pages of a proof, with a signed statement of arrival.
+  /**
+   * Submits the pages of a proof, with a signed statement of arrival.
    * @param {Registry} registry
    * @param {string} path
    * @param {string[]} pages
@@ -123,27 +131,32 @@ return country !== from
   async function submitProof(registry, path, pages) {
     const seal = JSON.parse(closingProof[closingProof.length - 1]).seal.root
     const { jws } = await signText(key, 'dcann-arrival+jwt', { v: 1, sub: id, from, seal, iat: registry.now() })
-    await registry.submit({ id, path, type: 'application/json', text: `{"statement":"${jws}","bundle":[${pages.join()}]}` })
+    await registry.submit({
+      id,
+      path,
+      type: 'application/json',
+      text: `{"statement":"${jws}","bundle":[${pages.join()}]}`,
+    })
   }
 
   if (!(await hasArrived())) {
-// A strand that is left out now never reaches the recipient, so a failure of this read ends the attempt.
-const privateStrands = await donor.privateStrands(id, from, key, linearizable)
-const candidates = [...disclosures, ...privateStrands].filter(({ strand }) => strand?.visibility === 'granted')
-const { record } = await verifyHistory(id, historyIn(closingProof), { recoveryWindowSeconds: Infinity })
-const { strands } = /** @type {import('./index.js').Passport} */ (record)
-const granted = strands.flatMap((strand) => candidates.find(({ digest }) => digest === strand['...']) ?? [])
+    // A strand that is left out now never reaches the recipient, so a failure of this read ends the attempt.
+    const privateStrands = await donor.privateStrands(id, from, key, linearizable)
+    const candidates = [...disclosures, ...privateStrands].filter(({ strand }) => strand?.visibility === 'granted')
+    const { record } = await verifyHistory(id, historyIn(closingProof), { recoveryWindowSeconds: Infinity })
+    const { strands } = /** @type {import('./index.js').Passport} */ (record)
+    const granted = strands.flatMap((strand) => candidates.find(({ digest }) => digest === strand['...']) ?? [])
 
     closingProof = await donor.bundle(id, { ...linearizable, disclosures: granted })
     try {
       await submitProof(recipient, '/v1/arrivals', closingProof)
     } catch (error) {
-if (!isRefusal(error, 'conflict', 'gone')) throw error
-// Another device may have been faster.
-if (!(await hasArrived())) throw error
+      if (!isRefusal(error, 'conflict', 'gone')) throw error
+      // Another device may have been faster.
+      if (!(await hasArrived())) throw error
     }
   }
 
-const arrivalProof = await recipient.published(id, linearizable)
-await submitProof(donor, '/v1/departures', [arrivalProof])
+  const arrivalProof = await recipient.published(id, linearizable)
+  await submitProof(donor, '/v1/departures', [arrivalProof])
 }

@@ -1,11 +1,18 @@
-// The method did:dcann for npm's did-resolver. It imports only the HTTP client, so a program loads nothing of the wallet.
+// The method did:dcann for npm's did-resolver. It imports only the HTTP client, so a program loads nothing of the
+// wallet.
 import { Registry } from './registry.js'
 
 /**
- * @typedef {{id: string, type: string, controller: string, publicKeyMultibase: string, revoked?: string}} VerificationMethod
+ * @typedef {{id: string, type: string, controller: string, publicKeyMultibase: string, revoked?: string}}
+ *   VerificationMethod
  * @typedef {{id: string, type: string, serviceEndpoint: string | string[]}} Service
- * @typedef {{id: string, verificationMethod?: VerificationMethod[], authentication?: string[], assertionMethod: string[],
- *   service?: Service[]}} DIDDocument
+ *
+ * @typedef {object} DIDDocument
+ * @property {string} id
+ * @property {VerificationMethod[]} [verificationMethod]
+ * @property {string[]} [authentication]
+ * @property {string[]} assertionMethod
+ * @property {Service[]} [service]
  *
  * @typedef {object} ResolutionResult
  * @property {DIDDocument | null} didDocument null after an error, and for a deactivated record
@@ -14,7 +21,9 @@ import { Registry } from './registry.js'
  *   proved?: {asOf: string, stale?: boolean}}} didDocumentMetadata
  */
 
-/** @type {Record<string, string | undefined>} did-resolver's names for the errors of W3C DID Resolution that are final. */
+/**
+ * @type {Record<string, string | undefined>} did-resolver's names for the errors of W3C DID Resolution that are final.
+ */
 const finalErrors = {
   'https://www.w3.org/ns/did#NOT_FOUND': 'notFound',
   'https://www.w3.org/ns/did#INVALID_DID': 'invalidDid',
@@ -23,10 +32,11 @@ const finalErrors = {
 }
 
 /**
- * The argument of did-resolver's `new Resolver`. It trusts the server at url, which should be your own `dcann resolver`.
+ * The argument of did-resolver's `new Resolver`. It trusts the server at url, which should be your own `dcann
+ * resolver`.
  *
- * An outage or a failed proof rejects the promise. It is no result, because did-resolver's cache would keep that for ever.
- * A resolver's stale answer counts as an outage, since it may list a key that was removed up to --max-stale ago.
+ * An outage or a failed proof rejects the promise. It is no result, because did-resolver's cache would keep that for
+ * ever. A resolver's stale answer counts as an outage, since it may list a key that was removed up to --max-stale ago.
  * @param {{url: string | URL, fresh?: boolean}} options with fresh, a resolver bypasses its cache and asks the registry
  * @returns {{dcann: (did: string, parsed?: {query?: string}) => Promise<ResolutionResult>}}
  */
@@ -48,7 +58,9 @@ export function getResolver({ url, fresh = false }) {
       }
 
       const { proved } = result.didDocumentMetadata
-      if (proved?.stale) throw new Error(`${url} cannot reach the registry of ${did}: its last answer is as of ${proved.asOf}`)
+      if (proved?.stale) {
+        throw new Error(`${url} cannot reach the registry of ${did}: its last answer is as of ${proved.asOf}`)
+      }
 
       // In a document without this member, did-jwt would take every key for assertions, even an auth key.
       if (result.didDocument) result.didDocument.assertionMethod ??= []
@@ -57,7 +69,10 @@ export function getResolver({ url, fresh = false }) {
   }
 }
 
-/** The part of a DID URL's query that selects a version of the document. @param {string} [query] */
+/**
+ * The part of a DID URL's query that selects a version of the document.
+ * @param {string} [query]
+ */
 function versionIn(query) {
   const version = (query ?? '').split('&').filter((parameter) => /^version(Id|Time)=/.test(parameter))
   return version.length > 0 ? `?${version.join('&')}` : ''

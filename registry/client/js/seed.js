@@ -12,7 +12,7 @@ export const pkcs8 = (seed) => concat(pkcs8Prefix, seed)
  * @returns {Promise<CryptoKeyPair>}
  */
 export async function pairOf(seed) {
-// Only an export reveals the public key.
+  // Only an export reveals the public key.
   const extractable = await crypto.subtle.importKey('pkcs8', pkcs8(seed), 'Ed25519', true, ['sign'])
   const { kty, crv, x } = await crypto.subtle.exportKey('jwk', extractable)
   return {

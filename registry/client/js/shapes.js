@@ -8,7 +8,8 @@ export { isMonth, shows } from './permission.js'
 
 /**
  * @typedef {Record<string, any>} ShapedRecord
- * @typedef {{class: string, dated: boolean, members: string[]}} Shape members has the names of a record's members, id first.
+ * @typedef {{class: string, dated: boolean, members: string[]}} Shape members has the names of a record's members, id
+ *   first.
  * @typedef {{isValid: (value: any) => boolean, expected: string, required?: Rules, optional?: Rules}} Rule
  * @typedef {Record<string, Rule>} Rules
  */
@@ -23,7 +24,11 @@ const day31 = '(0[13578]|1[02])-31'
 const day = `(\\d{4}-(${days1To28}|${days29And30}|${day31})|${leapDay})`
 const clock = 'T([01]\\d|2[0-3]):[0-5]\\d:[0-5]\\dZ'
 
-/** @param {string} source @param {string} expected @returns {Rule} */
+/**
+ * @param {string} source
+ * @param {string} expected
+ * @returns {Rule}
+ */
 const pattern = (source, expected) => ({ isValid: matches(new RegExp(`^${source}$`, 'u')), expected })
 
 /** @type {Rule} */
@@ -43,7 +48,10 @@ const rules = {
   name: { term: 'Name', required: { id, name: text }, optional: { given_name: text, family_name: text } },
   email: {
     term: 'EmailAddress',
-    required: { id, email: pattern('[^@\\x00-\\x20]{1,64}@[^@\\x00-\\x20]{1,255}', 'an address such as "ana@example.org"') },
+    required: {
+      id,
+      email: pattern('[^@\\x00-\\x20]{1,64}@[^@\\x00-\\x20]{1,255}', 'an address such as "ana@example.org"'),
+    },
   },
   address: {
     term: 'PhysicalAddress',
@@ -64,7 +72,10 @@ const rules = {
       orderDate: date,
       seller: text,
       name: text,
-      orderQuantity: { isValid: (n) => Number.isInteger(n) && n >= 1 && n <= 1e9, expected: 'a whole number from 1 to 1000000000' },
+      orderQuantity: {
+        isValid: (n) => Number.isInteger(n) && n >= 1 && n <= 1e9,
+        expected: 'a whole number from 1 to 1000000000',
+      },
       price: amount,
       priceCurrency: currency,
     },
@@ -76,7 +87,11 @@ const rules = {
     required: {
       id,
       bookingDate: date,
-      transactionAmount: { isValid: isObject, expected: 'an object with amount and currency', required: { amount, currency } },
+      transactionAmount: {
+        isValid: isObject,
+        expected: 'an object with amount and currency',
+        required: { amount, currency },
+      },
     },
     optional: { valueDate: date, creditorName: text, debtorName: text, remittanceInformationUnstructured: text },
   },
@@ -98,64 +113,98 @@ const rules = {
   },
 }
 
-/** The shapes by name. Any other name gives undefined. @type {Record<string, Shape>} */
+/**
+ * The shapes by name. Any other name gives undefined.
+ * @type {Record<string, Shape>}
+ */
 export const shapes = Object.create(null)
-for (const [name, { term, date, required, optional }] of Object.entries(rules))
-  shapes[name] = { class: `https://w3id.org/dpv/pd#${term}`, dated: !!date, members: Object.keys({ ...required, ...optional }) }
-
-/** Returns undefined for a valid record, or else the reason in English. @param {string} shape @param {unknown} record */
-export function checkRecord(shape, record) {
-  if (!shapes[shape]) return 'the shape is unknown'
-  return isObject(record) ? checkMembers(rules[shape], /** @type {ShapedRecord} */ (record), '') : 'expected a JSON object'
+for (const [name, { term, date, required, optional }] of Object.entries(rules)) {
+  shapes[name] = {
+    class: `https://w3id.org/dpv/pd#${term}`,
+    dated: !!date,
+    members: Object.keys({ ...required, ...optional }),
+  }
 }
 
-/** @param {{required?: Rules, optional?: Rules}} rules @param {ShapedRecord} object @param {string} path
- * @returns {string | undefined} */
+/**
+ * Returns undefined for a valid record, or else the reason in English.
+ * @param {string} shape
+ * @param {unknown} record
+ */
+export function checkRecord(shape, record) {
+  if (!shapes[shape]) return 'the shape is unknown'
+  return isObject(record)
+    ? checkMembers(rules[shape], /** @type {ShapedRecord} */ (record), '')
+    : 'expected a JSON object'
+}
+
+/**
+ * @param {{required?: Rules, optional?: Rules}} rules
+ * @param {ShapedRecord} object
+ * @param {string} path
+ * @returns {string | undefined}
+ */
 function checkMembers({ required, optional }, object, path) {
   for (const group of [required, optional]) {
     for (const member in group) {
-const rule = group[member]
-const value = object[member]
+      const rule = group[member]
+      const value = object[member]
       if (value === undefined && group === optional) continue
       if (value === undefined) return `${path}${member} is missing`
       if (!rule.isValid(value)) return `${path}${member}: expected ${rule.expected}`
 
-if (typeof value === 'object') {
-const problem = checkMembers(rule, value, `${member}.`)
-if (problem) return problem
-}
+      if (typeof value === 'object') {
+        const problem = checkMembers(rule, value, `${member}.`)
+        if (problem) return problem
+      }
     }
   }
 }
 
-/** The month of a valid record, such as 2026-03, or undefined if its shape has no date.
- * @param {string} shape @param {ShapedRecord} record @returns {string | undefined} */
+/**
+ * The month of a valid record, such as 2026-03, or undefined if its shape has no date.
+ * @param {string} shape
+ * @param {ShapedRecord} record
+ * @returns {string | undefined}
+ */
 export function monthOf(shape, record) {
   const member = rules[shape]?.date
-return member ? record[member].slice(0, 7) : undefined
-}
-
-/** The name of a file of records. Without a month it is SHAPE/current.ndjson. It throws a RangeError for other parts than
- * FORMAT.md allows. @param {string} shape @param {string} [month] @param {string} [source] */
-export function fileName(shape, month, source = '') {
-  const name = month ? `${shape}/${month}.${source}.ndjson` : `${shape}/current.ndjson`
-  if (!readFileName(name) || (month && !isMonth(month))) throw new RangeError(`${JSON.stringify(name)} cannot name records`)
-  return name
-}
-
-/** The parts of a file's name, or undefined if it names no records of a known shape. A current file has no month and no
- * source. @param {string} name */
-export function parseName(name) {
-  const parts = readFileName(name)
-if (!parts) return undefined
-const hasMonth = Boolean(parts.month)
-return shapes[parts.shape]?.dated === hasMonth ? parts : undefined
+  return member ? record[member].slice(0, 7) : undefined
 }
 
 /**
- * The valid records of a file, and the number of its bad lines. Blank lines and a signature are neither. With a month, a
- * record of another month is bad. A shape without a date has one record, and further ones are bad.
- * @param {string} shape @param {string} content @param {string} [month]
+ * The name of a file of records. Without a month it is SHAPE/current.ndjson. It throws a RangeError for other parts
+ * than FORMAT.md allows.
+ * @param {string} shape
+ * @param {string} [month]
+ * @param {string} [source]
+ */
+export function fileName(shape, month, source = '') {
+  const name = month ? `${shape}/${month}.${source}.ndjson` : `${shape}/current.ndjson`
+  if (!readFileName(name) || (month && !isMonth(month))) {
+    throw new RangeError(`${JSON.stringify(name)} cannot name records`)
+  }
+  return name
+}
+
+/**
+ * The parts of a file's name, or undefined if it names no records of a known shape. A current file has no month and no
+ * source.
+ * @param {string} name
+ */
+export function parseName(name) {
+  const parts = readFileName(name)
+  if (!parts) return undefined
+  const hasMonth = Boolean(parts.month)
+  return shapes[parts.shape]?.dated === hasMonth ? parts : undefined
+}
+
+/**
+ * The valid records of a file, and the number of its bad lines. Blank lines and a signature are neither. With a month,
+ * a record of another month is bad. A shape without a date has one record, and further ones are bad.
+ * @param {string} shape
+ * @param {string} content
+ * @param {string} [month]
  */
 export function parseRecords(shape, content, month) {
   /** @type {ShapedRecord[]} */
@@ -164,11 +213,12 @@ export function parseRecords(shape, content, month) {
   for (const line of content.replace(/^\ufeff/, '').split(/\r?\n/)) {
     if (/^[ \t\r]*$/.test(line)) continue
     const record = parseLine(line)
-const isSignature = isObject(record) && typeof record.dcann_signature === 'string' && Object.keys(record).length === 1
-if (isSignature) continue
+    const isSignature =
+      isObject(record) && typeof record.dcann_signature === 'string' && Object.keys(record).length === 1
+    if (isSignature) continue
 
-const problem = checkRecord(shape, record)
-if (problem || (month && monthOf(shape, record) !== month)) bad++
+    const problem = checkRecord(shape, record)
+    if (problem || (month && monthOf(shape, record) !== month)) bad++
     else if (!shapes[shape].dated && records.length > 0) bad++
     else records.push(record)
   }
@@ -177,15 +227,18 @@ if (problem || (month && monthOf(shape, record) !== month)) bad++
 
 /** @param {string} line */
 function parseLine(line) {
-// A UTF-16 unit takes at most 3 bytes, so a short line need not be encoded.
-if (line.length > maxLine / 3 && utf8(line).length > maxLine) return undefined
+  // A UTF-16 unit takes at most 3 bytes, so a short line need not be encoded.
+  if (line.length > maxLine / 3 && utf8(line).length > maxLine) return undefined
 
-try {
-return JSON.parse(line)
+  try {
+    return JSON.parse(line)
   } catch {
     return undefined
   }
 }
 
-/** The content of a file with these records. @param {ShapedRecord[]} records */
+/**
+ * The content of a file with these records.
+ * @param {ShapedRecord[]} records
+ */
 export const formatRecords = (records) => records.map((record) => `${JSON.stringify(record)}\n`).join('')

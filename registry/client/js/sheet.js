@@ -58,15 +58,15 @@ const keyOf = async (seed) => /** @type {Key} */ (await fromCryptoKeys(await pai
  * @param {Uint8Array} [seed]
  */
 export async function newRecoveryKey(wordList, seed = crypto.getRandomValues(new Uint8Array(32))) {
-const [checksum] = await sha256(seed)
-let bits = (toNumber(seed) << 8n) | BigInt(checksum)
+  const [checksum] = await sha256(seed)
+  let bits = (toNumber(seed) << 8n) | BigInt(checksum)
 
-// Each word stands for 11 bits.
-const words = []
-while (words.length < wordCount) {
-words.unshift(wordList[Number(bits & 2047n)])
-bits >>= 11n
-}
+  // Each word stands for 11 bits.
+  const words = []
+  while (words.length < wordCount) {
+    words.unshift(wordList[Number(bits & 2047n)])
+    bits >>= 11n
+  }
   return { key: await keyOf(seed), words }
 }
 
@@ -88,32 +88,35 @@ const terminalNotes = [
  * @param {string[]} [notes] paragraphs for its holder, which programs skip. By default, those of the command line
  */
 export function sheetText(sheet, notes = terminalNotes) {
-const wrapped = notes.flatMap((note) => note.match(/\S.{0,76}(?=\s|$)|\S+/g) ?? [])
-const comments = wrapped.map((line) => `# ${line}\n`).join('')
-let text = `${versionPrefix}1\n${comments}\n${sheet.id}\n\n`
+  const wrapped = notes.flatMap((note) => note.match(/\S.{0,76}(?=\s|$)|\S+/g) ?? [])
+  const comments = wrapped.map((line) => `# ${line}\n`).join('')
+  let text = `${versionPrefix}1\n${comments}\n${sheet.id}\n\n`
 
-for (const [i, word] of sheet.words.entries()) {
-const number = String(i + 1).padStart(2)
-const endsRow = i % 4 === 3
-text += endsRow ? `${number} ${word}\n` : `${number} ${word.padEnd(12)}`
-}
-return text + drawCode(qrCode(sheetLine(sheet)))
+  for (const [i, word] of sheet.words.entries()) {
+    const number = String(i + 1).padStart(2)
+    const endsRow = i % 4 === 3
+    text += endsRow ? `${number} ${word}\n` : `${number} ${word.padEnd(12)}`
+  }
+  return text + drawCode(qrCode(sheetLine(sheet)))
 }
 
-/** A QR code as text, with two rows in each line. @param {boolean[][]} code */
+/**
+ * A QR code as text, with two rows in each line.
+ * @param {boolean[][]} code
+ */
 function drawCode(code) {
-const margin = 4
-let text = ''
-for (let y = -margin; y < code.length + margin; y += 2) {
-let line = ' '.repeat(margin)
-for (let x = 0; x < code.length; x++) {
-const upper = code[y]?.[x] ? 1 : 0
-const lower = code[y + 1]?.[x] ? 2 : 0
-line += ' ▀▄█'[upper + lower]
-}
-text += line.trimEnd() + '\n'
-}
-return text
+  const margin = 4
+  let text = ''
+  for (let y = -margin; y < code.length + margin; y += 2) {
+    let line = ' '.repeat(margin)
+    for (let x = 0; x < code.length; x++) {
+      const upper = code[y]?.[x] ? 1 : 0
+      const lower = code[y + 1]?.[x] ? 2 : 0
+      line += ' ▀▄█'[upper + lower]
+    }
+    text += line.trimEnd() + '\n'
+  }
+  return text
 }
 
 /**
@@ -126,23 +129,23 @@ return text
 export function parseSheet(source, wordList, { mistyped } = {}) {
   if (source.length > maxSheet) throw new SheetError('too-large')
   const text = typeof source === 'string' ? source : Array.from(source, (byte) => String.fromCharCode(byte)).join('')
-if (binarySignatures.some((start) => text.startsWith(start)))
-    throw new SheetError('not-text')
+  if (binarySignatures.some((start) => text.startsWith(start))) throw new SheetError('not-text')
 
-const ascii = text.replaceAll('\0', '').replace(/[\x80-\uffff]/g, ' ') // also from UTF-16
-const plain = ascii.replace(/#[^\r\n]*/g, '').toLowerCase()
+  const ascii = text.replaceAll('\0', '').replace(/[\x80-\uffff]/g, ' ') // also from UTF-16
+  const plain = ascii.replace(/#[^\r\n]*/g, '').toLowerCase()
 
   const words = Array(wordCount).fill('')
   let id = ''
   let next = 1
-for (const [token] of plain.matchAll(tokenPattern)) {
+  for (const [token] of plain.matchAll(tokenPattern)) {
     if (token.startsWith(versionPrefix)) {
       if (token !== versionPrefix + '1') throw new SheetError('version')
     } else if (token.startsWith('did:')) {
       if (!mistyped && !isIdentifier(token)) throw new SheetError('identifier')
       id = token
-    } else if (/^\d/.test(token)) next = Number(token)
-    else if (!token.endsWith(':')) {
+    } else if (/^\d/.test(token)) {
+      next = Number(token)
+    } else if (!token.endsWith(':')) {
       if (words[next - 1] !== '') throw new SheetError('surplus', next)
       words[next - 1] = listedWord(token, wordList)
       if (!words[next - 1]) throw new SheetError('unknown', next)
@@ -164,19 +167,19 @@ export function nearIdentifiers(typed) {
   if (typed.length > 70) return []
   const text = typed.replaceAll('0', 'o').replaceAll('1', 'l').replaceAll('8', 'b')
 
-/** @type {Set<string>} */
-const near = new Set()
-for (const [i, current] of [...text, ''].entries()) {
-const before = text.slice(0, i)
-const after = text.slice(i + 1)
-near.add(before + after) // surplus
-near.add(before + after.slice(0, 1) + current + after.slice(1)) // swapped
-for (const other of 'abcdefghijklmnopqrstuvwxyz234567:') {
-near.add(before + other + after) // wrong
-near.add(before + other + current + after) // missing
-}
-}
-return [...near].filter((id) => id !== typed && isIdentifier(id))
+  /** @type {Set<string>} */
+  const near = new Set()
+  for (const [i, current] of [...text, ''].entries()) {
+    const before = text.slice(0, i)
+    const after = text.slice(i + 1)
+    near.add(before + after) // surplus
+    near.add(before + after.slice(0, 1) + current + after.slice(1)) // swapped
+    for (const other of 'abcdefghijklmnopqrstuvwxyz234567:') {
+      near.add(before + other + after) // wrong
+      near.add(before + other + current + after) // missing
+    }
+  }
+  return [...near].filter((id) => id !== typed && isIdentifier(id))
 }
 
 /**
@@ -184,15 +187,19 @@ return [...near].filter((id) => id !== typed && isIdentifier(id))
  * @param {string} typed in lower case
  * @param {string[]} wordList
  */
-export const listedWord = (typed, wordList) => wordList.find((word) => word === typed || (typed.length >= 4 && word.startsWith(typed)))
+export const listedWord = (typed, wordList) =>
+  wordList.find((word) => word === typed || (typed.length >= 4 && word.startsWith(typed)))
 
-/** The key of some words, if their checksum fits. @param {number[]} indexes in the word list */
+/**
+ * The key of some words, if their checksum fits.
+ * @param {number[]} indexes in the word list
+ */
 async function keyOfWords(indexes) {
-const bits = indexes.reduce((bits, index) => (bits << 11n) | BigInt(index), 0n)
-const bytes = toBytes(bits, 33)
-const seed = bytes.slice(0, 32)
-const [checksum] = await sha256(seed)
-return checksum === bytes[32] ? keyOf(seed) : undefined
+  const bits = indexes.reduce((bits, index) => (bits << 11n) | BigInt(index), 0n)
+  const bytes = toBytes(bits, 33)
+  const seed = bytes.slice(0, 32)
+  const [checksum] = await sha256(seed)
+  return checksum === bytes[32] ? keyOf(seed) : undefined
 }
 
 /**
@@ -203,23 +210,23 @@ return checksum === bytes[32] ? keyOf(seed) : undefined
  * @param {string[]} wordList
  */
 export async function sheetKey({ words }, rotationKeys, wordList) {
-/** @param {number[]} indexes */
-async function fits(indexes) {
-const key = await keyOfWords(indexes)
-return rotationKeys.includes(key?.multikey ?? '')
-}
+  /** @param {number[]} indexes */
+  async function fits(indexes) {
+    const key = await keyOfWords(indexes)
+    return rotationKeys.includes(key?.multikey ?? '')
+  }
 
   const typed = words.map((word) => wordList.indexOf(word))
-const key = await keyOfWords(typed)
+  const key = await keyOfWords(typed)
   if (key && rotationKeys.includes(key.multikey)) return key
 
-for (let i = 1; i < wordCount; i++) {
-const swapped = typed.with(i - 1, typed[i]).with(i, typed[i - 1])
-if (await fits(swapped)) throw new SheetError('swapped', i)
-}
-for (let i = 0; i < wordCount; i++) {
-const results = await Promise.all(wordList.map((_, index) => fits(typed.with(i, index))))
-if (results.includes(true)) throw new SheetError('wrong', i + 1)
-}
+  for (let i = 1; i < wordCount; i++) {
+    const swapped = typed.with(i - 1, typed[i]).with(i, typed[i - 1])
+    if (await fits(swapped)) throw new SheetError('swapped', i)
+  }
+  for (let i = 0; i < wordCount; i++) {
+    const results = await Promise.all(wordList.map((_, index) => fits(typed.with(i, index))))
+    if (results.includes(true)) throw new SheetError('wrong', i + 1)
+  }
   throw new SheetError(key ? 'other' : 'several')
 }

@@ -22,24 +22,26 @@ const whitespace = [9, lineFeed, 13, 32] // with tab, carriage return and space
  * @returns {Promise<Signature | undefined>}
  */
 export async function readSignature(file, { passport, shape }) {
-const end = file.findLastIndex((byte) => !whitespace.includes(byte)) + 1
+  const end = file.findLastIndex((byte) => !whitespace.includes(byte)) + 1
   const start = file.subarray(0, end).lastIndexOf(lineFeed) + 1
-const lastLine = new TextDecoder('utf-8', { ignoreBOM: true }).decode(file.subarray(start, end))
-const text = signatureLine.exec(lastLine)?.[1]
+  const lastLine = new TextDecoder('utf-8', { ignoreBOM: true }).decode(file.subarray(start, end))
+  const text = signatureLine.exec(lastLine)?.[1]
   if (text === undefined) return undefined
 
   try {
     const signature = await readStrictly(text, 'dcann-records+jwt')
     const content = signature.content
     ensureKnownMembers(content, 'the signature', ['v', 'iss', 'epoch', 'sub', 'shape', 's256', 'iat'])
-const hasEpoch = Number.isSafeInteger(content.epoch) && content.epoch > 0
-ensure(hasEpoch && isTime(content.iat) && isID(content.sub) && isDigest(content.s256),
-      'expected an epoch, a time, a passport and a digest')
+    const hasEpoch = Number.isSafeInteger(content.epoch) && content.epoch > 0
+    ensure(
+      hasEpoch && isTime(content.iat) && isID(content.sub) && isDigest(content.s256),
+      'expected an epoch, a time, a passport and a digest',
+    )
 
     ensure(content.sub === passport, 'it was made for another passport')
     ensure(content.shape === shape, 'it was made for another shape')
-const digest = toBase64(await sha256(file.subarray(0, start)))
-ensure(content.s256 === digest, 'the lines were changed after it was made')
+    const digest = toBase64(await sha256(file.subarray(0, start)))
+    ensure(content.s256 === digest, 'the lines were changed after it was made')
     return signature
   } catch (error) {
     if (!(error instanceof Refusal)) throw error
@@ -51,17 +53,20 @@ ensure(content.s256 === digest, 'the lines were changed after it was made')
  * Throws a Refusal unless the company content.iss vouches for the records now. Its reason is false-signature,
  * signer-inactive or epoch-changed. If the company cannot be resolved, say so: the file is not unsigned.
  * @param {Signature} signature
- * @param {{company: import('./permission.js').Party, keyring: import('./receipts.js').KeySpan[]}} facts of its iss, from a
- *   verifying resolver
+ * @param {{company: import('./permission.js').Party, keyring: import('./receipts.js').KeySpan[]}} facts of its iss,
+ *   from a verifying resolver
  */
 export async function verifySignature(signature, { company, keyring }) {
   const { iss, epoch } = signature.content
   const trustedKeys = keyring.filter((key) => !key.stolen) // a thief can choose iat
-  if (company.id !== iss || !(await isSignedInTime(signature, trustedKeys)))
+  if (company.id !== iss || !(await isSignedInTime(signature, trustedKeys))) {
     throw new Refusal('false-signature', `the records are not signed with a valid key of ${iss}`)
+  }
 
-  if (!isActive(company, 'recipient'))
+  if (!isActive(company, 'recipient')) {
     throw new Refusal('signer-inactive', `${iss} has signed, and is not an active, accredited recipient now`)
-  if (company.organisation?.epoch !== epoch)
+  }
+  if (company.organisation?.epoch !== epoch) {
     throw new Refusal('epoch-changed', `the legal identity of ${iss} has changed since it signed in epoch ${epoch}`)
+  }
 }

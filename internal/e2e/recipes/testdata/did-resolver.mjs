@@ -17,25 +17,37 @@ const resolver = new Resolver(getResolver({ url: process.env.RESOLVER }))
 
 /** Resolves a DID at a server that always gives this response. */
 async function resolveAtStub(did, { status, headers, body }) {
-const server = createServer((_, response) => {
-response.writeHead(status, { 'content-type': 'application/did-resolution', connection: 'close', ...headers })
-response.end(JSON.stringify(body))
-})
-server.listen(0, '127.0.0.1')
-await once(server, 'listening')
+  const server = createServer((_, response) => {
+    response.writeHead(status, { 'content-type': 'application/did-resolution', connection: 'close', ...headers })
+    response.end(JSON.stringify(body))
+  })
+  server.listen(0, '127.0.0.1')
+  await once(server, 'listening')
 
-try {
-const driver = getResolver({ url: `http://127.0.0.1:${server.address().port}` })
-return await driver.dcann(did)
-} finally { server.close() }
+  try {
+    const driver = getResolver({ url: `http://127.0.0.1:${server.address().port}` })
+    return await driver.dcann(did)
+  } finally {
+    server.close()
+  }
 }
 
 // An attestor registers two keys.
 const rotation = await generateKey()
 const stolenKey = await generateKey()
 const safeKey = await generateKey()
-const keys = [{ id: 'sign-1', key: stolenKey.multikey, use: ['sign'] }, { id: 'sign-2', key: safeKey.multikey, use: ['sign'] }]
-const record = { kind: 'organisation', name: 'Robbed', jurisdiction: 'fr', roles: ['attestor'], rotation: [rotation.multikey], keys }
+const keys = [
+  { id: 'sign-1', key: stolenKey.multikey, use: ['sign'] },
+  { id: 'sign-2', key: safeKey.multikey, use: ['sign'] },
+]
+const record = {
+  kind: 'organisation',
+  name: 'Robbed',
+  jurisdiction: 'fr',
+  roles: ['attestor'],
+  rotation: [rotation.multikey],
+  keys,
+}
 const attestor = await create(rotation, country, record)
 await registry.submit(attestor)
 
@@ -46,7 +58,8 @@ await registry.submit(retirement)
 await registry.published(attestor.id)
 
 // did-jwt, with its defaults, takes only the other key.
-const token = (key, id) => signToken(key, { kid: `${attestor.id}#${id}`, typ: 'JWT' }, { iss: attestor.id, iat: registry.now() })
+const token = (key, id) =>
+  signToken(key, { kid: `${attestor.id}#${id}`, typ: 'JWT' }, { iss: attestor.id, iat: registry.now() })
 await verifyJWT(await token(safeKey, 'sign-2'), { resolver })
 await assert.rejects(verifyJWT(await token(stolenKey, 'sign-1'), { resolver }), /invalid_signature/)
 
@@ -76,9 +89,8 @@ await assert.rejects(resolveAtStub(attestor.id, stale), /cannot reach the regist
 // The entry loads the HTTP client and what that needs, and nothing else.
 const loaded = new Set([import.meta.resolve('@dcann/client/resolver')])
 for (const file of loaded) {
-const source = readFileSync(new URL(file), 'utf8')
-for (const [, path] of source.matchAll(/from '(\.[^']+)'/g)) loaded.add(new URL(path, file).href)
+  const source = readFileSync(new URL(file), 'utf8')
+  for (const [, path] of source.matchAll(/from '(\.[^']+)'/g)) loaded.add(new URL(path, file).href)
 }
 const names = [...loaded].map((file) => file.split('/').at(-1)).sort()
-assert.deepEqual(names,
-  ['bytes.js', 'history.js', 'jws.js', 'keys.js', 'registry.js', 'resolver.js', 'strands.js'])
+assert.deepEqual(names, ['bytes.js', 'history.js', 'jws.js', 'keys.js', 'registry.js', 'resolver.js', 'strands.js'])

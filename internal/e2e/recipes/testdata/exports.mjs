@@ -7,8 +7,8 @@ const { name, exports } = JSON.parse(readFileSync('node_modules/@dcann/client/pa
 console.log('declare function typed<T>(value: T, ...isAny: 0 extends 1 & T ? [never] : []): void')
 
 for (const [i, path] of Object.keys(exports).entries()) {
-const entry = name + path.slice(1) // "./resolver" becomes "@dcann/client/resolver"
-const module = await import(entry)
+  const entry = name + path.slice(1) // "./resolver" becomes "@dcann/client/resolver"
+  const module = await import(entry)
   console.log(`import * as entry${i} from '${entry}'`)
-for (const member of Object.keys(module)) console.log(`typed(entry${i}.${member})`)
+  for (const member of Object.keys(module)) console.log(`typed(entry${i}.${member})`)
 }

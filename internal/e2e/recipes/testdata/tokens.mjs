@@ -10,19 +10,30 @@ const { country } = await registry.info()
 const now = registry.now()
 
 const draft = {
-  aud: vault, grantee: { id: company, epoch: 1 }, nonce: 'nonce', iat: now - 60, exp: now + 86_400, actions: ['read'],
+  aud: vault,
+  grantee: { id: company, epoch: 1 },
+  nonce: 'nonce',
+  iat: now - 60,
+  exp: now + 86_400,
+  actions: ['read'],
   paths: ['s/1', 's/2'],
-  class: ['https://w3id.org/dpv/pd#PurchasesAndSpendingHabit'], purpose: 'https://w3id.org/dpv#ServicePersonalisation',
+  class: ['https://w3id.org/dpv/pd#PurchasesAndSpendingHabit'],
+  purpose: 'https://w3id.org/dpv#ServicePersonalisation',
 }
 
 /** Makes a passport whose keys have these ids. An id begins with its key's use. */
 async function newPassport(ids, alg = 'ES256') {
   const rotation = await generateKey()
-const keys = {}
-for (const id of ids) keys[id] = await generateKey(alg)
+  const keys = {}
+  for (const id of ids) keys[id] = await generateKey(alg)
 
   const listed = ids.map((id) => ({ id, key: keys[id].multikey, use: [id.split('-')[0]] }))
-  const creation = await create(rotation, country, { kind: 'passport', rotation: [rotation.multikey], keys: listed, strands: [] })
+  const creation = await create(rotation, country, {
+    kind: 'passport',
+    rotation: [rotation.multikey],
+    keys: listed,
+    strands: [],
+  })
   await registry.submit(creation)
 
   const { id } = creation
@@ -30,27 +41,31 @@ for (const id of ids) keys[id] = await generateKey(alg)
   return {
     id,
     signer,
-/** A well-formed grant, signed with this key. */
-async grant(keyId) {
-const { text } = await signGrant(signer(keyId), draft)
-return text
-},
-/** A grant with changed claims, which the client might refuse to sign. */
-token(changes, typ = 'dcann-grant+jwt') {
-return signToken(keys['grant-1'], { kid: `${id}#grant-1`, typ }, { v: 1, iss: id, ...draft, ...changes })
-},
-async setKeys(change) {
-const record = { ...creation.record, keys: change(listed) }
-await registry.submit(await update(rotation, creation, record, [], { iat: now }))
-},
-async deactivate() { await registry.submit(await deactivate(rotation, creation)) },
+    /** A well-formed grant, signed with this key. */
+    async grant(keyId) {
+      const { text } = await signGrant(signer(keyId), draft)
+      return text
+    },
+    /** A grant with changed claims, which the client might refuse to sign. */
+    token(changes, typ = 'dcann-grant+jwt') {
+      return signToken(keys['grant-1'], { kid: `${id}#grant-1`, typ }, { v: 1, iss: id, ...draft, ...changes })
+    },
+    async setKeys(change) {
+      const record = { ...creation.record, keys: change(listed) }
+      await registry.submit(await update(rotation, creation, record, [], { iat: now }))
+    },
+    async deactivate() {
+      await registry.submit(await deactivate(rotation, creation))
+    },
   }
 }
 
 const alice = await newPassport(['grant-1', 'grant-removed', 'grant-retired', 'auth-1'])
-await alice.setKeys((keys) => keys
-  .filter(({ id }) => id !== 'grant-removed')
-  .map((key) => (key.id === 'grant-retired' ? { ...key, retired: now } : key)))
+await alice.setKeys((keys) =>
+  keys
+    .filter(({ id }) => id !== 'grant-removed')
+    .map((key) => (key.id === 'grant-retired' ? { ...key, retired: now } : key)),
+)
 
 const onlyAuth = await newPassport(['grant-1', 'auth-1'])
 await onlyAuth.setKeys((keys) => keys.filter(({ id }) => id === 'auth-1'))
@@ -61,8 +76,12 @@ await deactivated.deactivate()
 const owner = await generateKey()
 const vaultKey = await generateKey()
 const pendingVault = await create(owner, country, {
-  kind: 'organisation', name: 'Pending Vault', jurisdiction: 'fr', roles: ['provider'], rotation: [owner.multikey],
-keys: [{ id: 'sign-1', key: vaultKey.multikey, use: ['sign'] }],
+  kind: 'organisation',
+  name: 'Pending Vault',
+  jurisdiction: 'fr',
+  roles: ['provider'],
+  rotation: [owner.multikey],
+  keys: [{ id: 'sign-1', key: vaultKey.multikey, use: ['sign'] }],
   endpoints: [{ protocol: 'urn:ietf:rfc:9110', url: 'https://pending.example/' }],
 })
 await registry.submit(pendingVault)
@@ -74,7 +93,11 @@ await registry.published(stranger.id)
 
 const signIn = await signSignIn(alice.signer('grant-1'), { company, nonce: 'nonce' }, { now })
 const kid = `${alice.id}#grant-1`
-const forged = await signToken(await generateKey('ES256'), { kid, typ: 'dcann-grant+jwt' }, { v: 1, iss: alice.id, ...draft })
+const forged = await signToken(
+  await generateKey('ES256'),
+  { kid, typ: 'dcann-grant+jwt' },
+  { v: 1, iss: alice.id, ...draft },
+)
 
 // Each case has a name, the passport that the verifier expects, and the token.
 const good = [

@@ -11,8 +11,8 @@ const quota = { type: 'https://dcann.org/problems/quota', retryAfter: 5 }
 
 /** The line of a response for one identifier. The identifier x does not exist. */
 function lineFor(id, withinBudget) {
-if (!withinBudget) return { id, status: 429, problem: quota }
-return { id, status: id === 'x' ? 404 : 200 }
+  if (!withinBudget) return { id, status: 429, problem: quota }
+  return { id, status: id === 'x' ? 404 : 200 }
 }
 
 /**
@@ -26,10 +26,12 @@ function serve(...budgets) {
     const ids = JSON.parse(body)
     const budget = budgets[requests.length]
     requests.push(`${(Date.now() - startedAt) / 1000}s ${ids.join('')}`)
-    if (budget === 'refused') return Response.json(quota, { status: 429, headers: { 'content-type': 'application/problem+json' } })
+    if (budget === 'refused') {
+      return Response.json(quota, { status: 429, headers: { 'content-type': 'application/problem+json' } })
+    }
 
-const lines = ids.map((id, i) => JSON.stringify(lineFor(id, i < budget)))
-return new Response(lines.join('\n'), { headers: { 'content-type': 'application/x-ndjson' } })
+    const lines = ids.map((id, i) => JSON.stringify(lineFor(id, i < budget)))
+    return new Response(lines.join('\n'), { headers: { 'content-type': 'application/x-ndjson' } })
   }
   return requests
 }
@@ -37,49 +39,51 @@ return new Response(lines.join('\n'), { headers: { 'content-type': 'application/
 /** Looks up one identifier for each letter, and returns their statuses. Time passes only while the client waits. */
 async function lookUp(letters, options) {
   let settled = false
-const answers = registry.records([...letters], options).finally(() => { settled = true })
+  const answers = registry.records([...letters], options).finally(() => {
+    settled = true
+  })
   answers.catch(() => {}) // awaited below
 
-await nextTick()
-while (!settled) {
-mock.timers.runAll()
-await nextTick()
-}
+  await nextTick()
+  while (!settled) {
+    mock.timers.runAll()
+    await nextTick()
+  }
 
-const lines = await answers
-return lines.map(({ id, status }) => `${id}${status}`).join(' ')
+  const lines = await answers
+  return lines.map(({ id, status }) => `${id}${status}`).join(' ')
 }
 
 await test('only status 429 is retried, and the results keep their order and duplicates', async () => {
-const requests = serve(2, 'refused', 1, 2)
-deepStrictEqual(await lookUp('axbac', { retryFor: 60_000 }), 'a200 x404 b200 a200 c200')
-deepStrictEqual(requests, ['0s axbac', '5s bac', '10s bac', '15s ac'])
+  const requests = serve(2, 'refused', 1, 2)
+  deepStrictEqual(await lookUp('axbac', { retryFor: 60_000 }), 'a200 x404 b200 a200 c200')
+  deepStrictEqual(requests, ['0s axbac', '5s bac', '10s bac', '15s ac'])
 })
 
 await test('the results so far are returned when retryFor runs out', async () => {
-for (const second of [0, 'refused']) {
-const requests = serve(1, second)
-  deepStrictEqual(await lookUp('ab', { retryFor: 9000 }), 'a200 b429')
-  deepStrictEqual(requests, ['0s ab', '5s b'])
-}
+  for (const second of [0, 'refused']) {
+    const requests = serve(1, second)
+    deepStrictEqual(await lookUp('ab', { retryFor: 9000 }), 'a200 b429')
+    deepStrictEqual(requests, ['0s ab', '5s b'])
+  }
 })
 
 await test('nothing is retried without retryFor', async () => {
-const requests = serve(1)
-deepStrictEqual(await lookUp('ab'), 'a200 b429')
-deepStrictEqual(requests, ['0s ab'])
+  const requests = serve(1)
+  deepStrictEqual(await lookUp('ab'), 'a200 b429')
+  deepStrictEqual(requests, ['0s ab'])
 
-serve('refused')
-await rejects(lookUp('ab'), { kind: 'quota' })
+  serve('refused')
+  await rejects(lookUp('ab'), { kind: 'quota' })
 })
 
 await test('an abort signal ends the wait', async () => {
-const stop = new AbortController()
-const requests = serve(0)
-const stopped = registry.records(['a'], { retryFor: 60_000, signal: stop.signal })
-await nextTick()
-stop.abort()
+  const stop = new AbortController()
+  const requests = serve(0)
+  const stopped = registry.records(['a'], { retryFor: 60_000, signal: stop.signal })
+  await nextTick()
+  stop.abort()
 
-await rejects(stopped, { name: 'AbortError' })
-deepStrictEqual(requests, ['0s a'])
+  await rejects(stopped, { name: 'AbortError' })
+  deepStrictEqual(requests, ['0s a'])
 })

@@ -15,9 +15,16 @@ const pkcs8 = Buffer.from('302e020100300506032b657004220420' + '09'.repeat(32), 
 const shopKey = await importKey(`-----BEGIN PRIVATE KEY-----${pkcs8}-----END PRIVATE KEY-----`)
 
 /** Verifies the example with the changes of one case. It returns "none" or "valid", or throws. */
-async function verifyCase({ replace = ['', ''], passport = sub, shape = 'purchase', status = 'active', epoch = 1, key }) {
-const file = Buffer.from((recordLine + signatureLine).replaceAll(...replace))
-const signature = await readSignature(file, { passport, shape })
+async function verifyCase({
+  replace = ['', ''],
+  passport = sub,
+  shape = 'purchase',
+  status = 'active',
+  epoch = 1,
+  key,
+}) {
+  const file = Buffer.from((recordLine + signatureLine).replaceAll(...replace))
+  const signature = await readSignature(file, { passport, shape })
   if (!signature) return 'none'
 
   const company = { id: iss, organisation: { status, epoch }, record: { roles: ['recipient'] } }
@@ -27,6 +34,6 @@ const signature = await readSignature(file, { passport, shape })
 
 const cases = JSON.parse(read('shape/testdata/signatures.json'))
 for (const testCase of cases) {
-const got = await verifyCase(testCase).catch((error) => error.reason ?? error)
-assert.equal(got, testCase.want, `${testCase.name}: got ${got}, want ${testCase.want}`)
+  const got = await verifyCase(testCase).catch((error) => error.reason ?? error)
+  assert.equal(got, testCase.want, `${testCase.name}: got ${got}, want ${testCase.want}`)
 }

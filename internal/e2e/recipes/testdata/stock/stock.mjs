@@ -1,4 +1,5 @@
-// Verifies a token with a third-party JWT library, without custom algorithms. It fails if the library refuses the token.
+// Verifies a token with a third-party JWT library, without custom algorithms. It fails if the library refuses the
+// token.
 //
 //   node stock.mjs LIBRARY JWKS-URL TOKEN
 import { createPublicKey } from 'node:crypto'
@@ -6,8 +7,8 @@ import { createPublicKey } from 'node:crypto'
 const [library, url, token] = process.argv.slice(2)
 
 async function fetchJWKS() {
-const response = await fetch(url)
-return response.json()
+  const response = await fetch(url)
+  return response.json()
 }
 
 const withJose = (jose) => jose.jwtVerify(token, jose.createRemoteJWKSet(new URL(url)))
@@ -20,8 +21,8 @@ const libraries = {
     const { default: jwt } = await import('jsonwebtoken')
     const { default: jwksClient } = await import('jwks-rsa')
 
-const { header } = jwt.decode(token, { complete: true })
-const key = await jwksClient({ jwksUri: url }).getSigningKey(header.kid)
+    const { header } = jwt.decode(token, { complete: true })
+    const key = await jwksClient({ jwksUri: url }).getSigningKey(header.kid)
     jwt.verify(token, key.getPublicKey())
   },
 
@@ -37,19 +38,19 @@ const key = await jwksClient({ jwksUri: url }).getSigningKey(header.kid)
   async 'fast-jwt 6'() {
     const { createVerifier } = await import('fast-jwt')
     const key = async ({ header }) => {
-const { keys } = await fetchJWKS()
-const jwk = keys.find(({ kid }) => kid === header.kid)
+      const { keys } = await fetchJWKS()
+      const jwk = keys.find(({ kid }) => kid === header.kid)
       return createPublicKey({ key: jwk, format: 'jwk' }).export({ type: 'spki', format: 'pem' })
     }
-const verify = createVerifier({ key })
-await verify(token)
+    const verify = createVerifier({ key })
+    await verify(token)
   },
 
   // Its own fetcher speaks only HTTPS.
   async 'aws-jwt-verify 5'() {
     const { JwtVerifier } = await import('aws-jwt-verify')
-const issuer = url.split('/').at(-2) // the URL ends in /PASSPORT/jwks
-const verifier = JwtVerifier.create({ issuer, audience: null, jwksUri: url })
+    const issuer = url.split('/').at(-2) // the URL ends in /PASSPORT/jwks
+    const verifier = JwtVerifier.create({ issuer, audience: null, jwksUri: url })
     verifier.cacheJwks(await fetchJWKS())
     verifier.verifySync(token)
   },
