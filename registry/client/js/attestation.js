@@ -1,4 +1,4 @@
-// Reads and verifies attestations. In one, an attestor such as a bank states that a passport belongs to its customer.
+// In an attestation, an attestor such as a bank states that a passport belongs to its customer.
 // The format is SD-JWT VC (FORMAT.md, "Attestation").
 import { fromBase64, sha256, toBase64, utf8 } from './bytes.js'
 import { checkClaim, kindOf, levels, linkKinds } from './claims.js'
@@ -6,10 +6,11 @@ import {
   day,
   ensure,
   ensureKnownMembers,
+  formatTime,
   isDigest,
   isID,
+  isLifetime,
   isUniqueList,
-  isTime,
   matches,
   quote,
   readSigned,
@@ -77,10 +78,7 @@ function checkContent(payload) {
   ensure(isID(payload.sub), `sub ${quote(payload.sub)}: expected the identifier of a passport`)
   ensure(levels.includes(payload.assurance), `assurance ${quote(payload.assurance)}: expected low, substantial or high`)
   ensure(
-    isTime(payload.iat) &&
-      isTime(payload.exp) &&
-      payload.exp > payload.iat &&
-      payload.exp - payload.iat <= maxLifeDays * day,
+    isLifetime(payload.iat, payload.exp, maxLifeDays * day),
     `iat and exp: expected seconds since 1970, and a life of at most ${maxLifeDays} days`,
   )
   ensure(payload._sd_alg === 'sha-256', `_sd_alg ${quote(payload._sd_alg)}: expected sha-256`)
@@ -120,7 +118,6 @@ function parseDisclosure(disclosure) {
  */
 export async function verifyAttestation(attestation, { passport, attestor, keyring, now = Date.now() / 1000 }) {
   const { iss, sub, iat, exp } = attestation.content
-  const date = (/** @type {number} */ time) => new Date(time * 1000).toISOString()
 
   if (sub !== passport) throw new Refusal('not-yours', `the attestation is about ${sub}, and not about ${passport}`)
   if (attestor.id !== iss || !isActive(attestor, 'attestor')) {
@@ -135,9 +132,9 @@ export async function verifyAttestation(attestation, { passport, attestor, keyri
   }
 
   if (iat > now + clockSkew) {
-    throw new Refusal('not-yet-valid', `the attestation is valid from ${date(iat)}, and it is ${date(now)}`)
+    throw new Refusal('not-yet-valid', `the attestation is valid from ${formatTime(iat)}, and it is ${formatTime(now)}`)
   }
-  if (now >= exp) throw new Refusal('link-expired', `the attestation expired at ${date(exp)}: get a new one`)
+  if (now >= exp) throw new Refusal('link-expired', `the attestation expired at ${formatTime(exp)}: get a new one`)
 }
 
 /**

@@ -3,7 +3,7 @@
 import { readAttestation } from './attestation.js'
 import { sha256, toBase64, utf8 } from './bytes.js'
 import { linkKinds, vctOf } from './claims.js'
-import { plain, Refusal } from './form.js'
+import { plain, randomText, Refusal } from './form.js'
 import { clientAssertion, Gate } from './gate.js'
 import { isActive } from './permission.js'
 
@@ -13,7 +13,6 @@ import { isActive } from './permission.js'
  *   What a wallet keeps until the browser comes back. It is JSON.
  */
 
-const randomText = (/** @type {number} */ length) => toBase64(crypto.getRandomValues(new Uint8Array(length)))
 const asArray = (/** @type {unknown} */ value) => (Array.isArray(value) ? value : [])
 
 /** An attestor that has a login. Get it from Attestor.discover. */

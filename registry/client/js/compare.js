@@ -1,8 +1,18 @@
 // Lets a holder compare a figure, such as a salary, with peers (FORMAT.md, "Comparison"). A coalition publishes
 // questions, each member answers with ranges, and the coalition publishes a table of counts with added noise.
-// This module reads all three, and computes the holder's rank. It does no I/O.
 import { sha256, toBase64 } from './bytes.js'
-import { ensure, ensureKnownMembers, isLabel, isObject, isTime, matches, quote, readStrictly, Refusal } from './form.js'
+import {
+  ensure,
+  ensureKnownMembers,
+  isLabel,
+  isObject,
+  isTime,
+  isTitle,
+  matches,
+  quote,
+  readStrictly,
+  Refusal,
+} from './form.js'
 
 /**
  * @typedef {object} Questions
@@ -10,8 +20,7 @@ import { ensure, ensureKnownMembers, isLabel, isObject, isTime, matches, quote, 
  * @property {'month' | 'quarter' | 'year'} every
  * @property {string[]} names of the questions, in the order of a table. The last is value
  * @property {Record<string, number[]>} edges by name: where each range begins
- * @property {Record<string, Record<string, string>>} texts by language: title, and each name. They are the coalition's
- *   own
+ * @property {Record<string, Record<string, string>>} texts by language: title, and each name. Untrusted
  * @property {string} digest as in terms.s256 of the offer
  *
  * @typedef {Record<string, number>} Answer by name: the index of a range
@@ -26,9 +35,9 @@ export const minGroup = 200
 /** The name of an answer in its strand. */
 export const answerFile = 'answer.json'
 
+const tableMembers = ['v', 'iss', 'id', 'period', 'iat', 'questions', 'by', 'edges', 'epsilon', 'counts']
 const reservedNames = ['value', 'questions', 'title']
 
-const isVisibleText = matches(/^(?!\s)(?:[^\p{C}\p{Zl}\p{Zp}]|\u200c|\u200d){1,100}(?<!\s)$/u)
 const isPeriod = matches(/^\d{4}(-(Q[1-4]|0[1-9]|1[0-2]))?$/)
 
 /** @param {any} list */
@@ -79,7 +88,7 @@ export async function readQuestions(bytes) {
   for (const [language, texts] of Object.entries(json.texts)) {
     ensureKnownMembers(texts, `texts ${quote(language)}`, [...names, 'title'])
     ensure(
-      /^[a-z]{2,3}$/.test(language) && [...names, 'title'].every((name) => isVisibleText(texts[name])),
+      /^[a-z]{2,3}$/.test(language) && [...names, 'title'].every((name) => isTitle(texts[name])),
       `texts ${quote(language)}: expected a title and a text for each question, of 1 to 100 characters that can be seen`,
     )
   }
@@ -131,18 +140,7 @@ export function readAnswer({ digest, names, edges }, text) {
  */
 export async function verifyTable(text, questions, coalition) {
   const { content, keyId, signedBy } = await readStrictly(text.trim(), 'dcann-benchmark+jwt', 64 << 10)
-  ensureKnownMembers(content, 'the table', [
-    'v',
-    'iss',
-    'id',
-    'period',
-    'iat',
-    'questions',
-    'by',
-    'edges',
-    'epsilon',
-    'counts',
-  ])
+  ensureKnownMembers(content, 'the table', tableMembers)
   const { iss, id, period, iat, by, epsilon, counts } = content
   const { names, edges, digest } = questions
   ensure(epsilon === 'ln2' && isTime(iat) && isPeriod(period), 'expected a table with epsilon ln2, iat and a period')

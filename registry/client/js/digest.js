@@ -52,7 +52,7 @@ const roundConstants = Int32Array.from([
 const rotateRight = (x, by) => (x >>> by) | (x << (32 - by))
 
 /**
- * Updates the state with each block. The letters are those of FIPS 180-4, 6.2.2.
+ * The letters are those of FIPS 180-4, 6.2.2.
  * @param {Int32Array} state
  * @param {DataView} blocks
  */

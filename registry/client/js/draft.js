@@ -50,7 +50,7 @@ export class Draft {
   }
 
   /**
-   * The index of a decoy that a new strand can replace, or -1.
+   * The index of a decoy, or -1.
    * @param {string[]} digests
    */
   async #findDecoy(digests) {

@@ -181,8 +181,7 @@ export class Files {
   }
 
   /**
-   * Stores a file atomically. The reason local-file says that content is a local file which has changed or cannot be
-   * read.
+   * Stores a file atomically. The reason local-file says that content has changed on disk or cannot be read.
    * @param {string} name
    * @param {Blob} content
    * @param {object} [options]

@@ -1,6 +1,6 @@
 // Validation that requests, grants and receipts share: the error type, checks of single values, and strict parsing of
 // a JWS (FORMAT.md, "Grants").
-import { fromBase64, nameOf, utf8 } from './bytes.js'
+import { fromBase64, nameOf, toBase64, utf8 } from './bytes.js'
 import { verify } from './keys.js'
 
 /**
@@ -53,7 +53,10 @@ export const isLabel = matches(/^[a-z][a-z0-9-]{0,31}$/)
 export const isDigest = matches(/^[\w-]{43}$/)
 export const isNonce = matches(/^[ -~]{1,256}$/)
 
-/** One to four segments, none of them "." or "..". */
+/** No invisible characters but the two joiners, which some scripts need. */
+export const isTitle = matches(/^(?!\s)(?:[^\p{C}\p{Zl}\p{Zp}]|\u200c|\u200d){1,100}(?<!\s)$/u)
+
+/** 1 to 4 segments, none "." or "..". */
 export const isPath = matches(/^(?!(.*\/)?\.\.?(\/|$))[\w.~-]{1,64}(\/[\w.~-]{1,64}){0,3}$/)
 
 /** @param {unknown} value */
@@ -61,6 +64,15 @@ export const isObject = (value) => typeof value === 'object' && value !== null &
 
 /** @param {any} value */
 export const isTime = (value) => Number.isSafeInteger(value) && value > 0 && value < 2 ** 36
+
+/** @type {(iat: any, exp: any, maxSeconds: number) => boolean} */
+export const isLifetime = (iat, exp, maxSeconds) => isTime(iat) && isTime(exp) && exp > iat && exp - iat <= maxSeconds
+
+/** @param {number} seconds */
+export const formatTime = (seconds) => new Date(seconds * 1000).toISOString()
+
+/** @param {number} length in bytes */
+export const randomText = (length) => toBase64(crypto.getRandomValues(new Uint8Array(length)))
 
 /**
  * Whether a value is a non-empty array of valid items without duplicates.
@@ -177,12 +189,7 @@ export async function readStrictly(text, typ, maxBytes) {
  */
 export async function readSigned(text, typ, maxBytes) {
   const { header, payload, signature, input } = split(text, maxBytes)
-  ensureKnownMembers(header, 'the header', ['alg', 'kid', 'typ'])
-  ensure(header.typ === typ, `header.typ ${quote(header.typ)}: expected ${typ}`)
-  ensure(
-    header.alg === 'Ed25519' || header.alg === 'ES256',
-    `header.alg ${quote(header.alg)}: expected Ed25519 or ES256`,
-  )
+  checkHeader(header, typ)
 
   return {
     text,
@@ -191,4 +198,14 @@ export async function readSigned(text, typ, maxBytes) {
     name: await nameOf(input),
     signedBy: (multikey) => verify(multikey, header.alg, signature, utf8(input)),
   }
+}
+
+/**
+ * @param {Record<string, any>} header
+ * @param {string} typ
+ */
+export function checkHeader(header, typ) {
+  ensureKnownMembers(header, 'the header', ['alg', 'kid', 'typ'])
+  ensure(header.typ === typ, `header.typ ${quote(header.typ)}: expected ${typ}`)
+  ensure(['Ed25519', 'ES256'].includes(header.alg), `header.alg ${quote(header.alg)}: expected Ed25519 or ES256`)
 }

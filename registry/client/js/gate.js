@@ -1,8 +1,6 @@
-// The HTTP client for a gate, the server that guards a provider's vaults: discovery, clock offset, access tokens, and
-// requests with timeouts and retries. The gate's openapi.yaml describes the API.
+// The HTTP client for a gate, the server that guards a provider's vaults (see its openapi.yaml).
 import { hasGateHeaders, isFromGate, parseObject, proxyRefusal, parseRefusal } from './answer.js'
-import { toBase64 } from './bytes.js'
-import { day, isPath, matches, quote, Refusal } from './form.js'
+import { day, isPath, matches, quote, randomText, Refusal } from './form.js'
 import { signText } from './jws.js'
 
 /**
@@ -10,8 +8,7 @@ import { signText } from './jws.js'
  *
  * @typedef {object} GateOptions
  * @property {() => number} [now] the time in seconds; by default this machine's
- * @property {typeof fetch} [fetch] The provider chooses the address, so a server passes one that refuses private
- *   networks.
+ * @property {typeof fetch} [fetch] The provider chooses the address, so a server's must refuse private networks.
  * @property {number} [patience] for how many ms the gate may be silent; default 30 s
  * @property {number} [retryFor] for how many ms a request is repeated as Retry-After says; default 0. After a 503,
  *   patience bounds that too.
@@ -328,7 +325,7 @@ function untilBreak(stream, onBreak) {
  * @param {number} iat
  */
 export async function clientAssertion(signer, aud, iat) {
-  const jti = toBase64(crypto.getRandomValues(new Uint8Array(16)))
+  const jti = randomText(16)
   const claims = { iss: signer.id, sub: signer.id, aud, jti, iat, exp: iat + 60 }
   const { jws } = await signText(signer.key, 'JWT', claims, `${signer.id}#${signer.keyId}`)
   return {

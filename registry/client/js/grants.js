@@ -1,18 +1,19 @@
 // Signs, reads and verifies grants: a holder's signed permission for a company to use data (FORMAT.md, "Grant").
 import { readAttestation } from './attestation.js'
-import { toBase64 } from './bytes.js'
 import {
   day,
   ensure,
   ensureKnownMembers,
   isID,
+  isLifetime,
   isName,
   isNonce,
   isPath,
-  isUniqueList,
   isTime,
+  isUniqueList,
   matches,
   quote,
+  randomText,
   readStrictly,
   Refusal,
 } from './form.js'
@@ -68,7 +69,7 @@ export const isOpen = (content) => content.grantee.id === 'anyone'
  * @param {Draft} draft
  */
 export async function signGrant(signer, draft) {
-  const { aud, grantee, nonce, jti = toBase64(crypto.getRandomValues(new Uint8Array(16))), ...rest } = draft
+  const { aud, grantee, nonce, jti = randomText(16), ...rest } = draft
   if (rest.links && rest.paths?.length === 0) {
     Object.assign(rest, { paths: undefined, actions: undefined, class: undefined })
   }
@@ -104,10 +105,7 @@ export async function readGrant(text) {
 
   ensure(matches(/^[\w-]{22}$/)(content.jti), 'jti: expected 128 random bits in base64url')
   ensure(
-    isTime(content.iat) &&
-      isTime(content.exp) &&
-      content.exp > content.iat &&
-      content.exp - content.iat <= maxLifeDays * day,
+    isLifetime(content.iat, content.exp, maxLifeDays * day),
     `iat and exp: expected seconds since 1970, and a life of at most ${maxLifeDays} days`,
   )
   ensure(content.replaces === undefined || isName(content.replaces), 'replaces: expected the name of a grant')
@@ -120,26 +118,28 @@ export async function readGrant(text) {
 }
 
 /** @param {Grant['content']} content */
-async function readLinks(c) {
+async function readLinks(content) {
+  const { iss, links } = content
   ensure(
-    !isOpen(c) && Array.isArray(c.links) && c.links.length > 0,
+    !isOpen(content) && Array.isArray(links) && links.length > 0,
     'links: expected attestations, and none in an open grant',
   )
-  const shown = await Promise.all(
-    c.links.map((text, i) =>
-      readAttestation(text).catch((error) => {
-        throw new Refusal('invalid', `links[${i}]: ${error.message}`)
-      }),
-    ),
-  )
 
-  ensure(
-    shown.every(({ content }) => content.sub === c.iss),
-    `links: expected attestations about ${c.iss}`,
-  )
+  const shown = await Promise.all(links.map(readLink))
+  for (const link of shown) ensure(link.content.sub === iss, `links: expected attestations about ${iss}`)
   const kinds = new Set(shown.map(({ kind }) => kind))
   ensure(kinds.size === shown.length, 'links: expected each kind once')
   return shown
+}
+
+/**
+ * @param {string} text
+ * @param {number} i
+ */
+function readLink(text, i) {
+  return readAttestation(text).catch((error) => {
+    throw new Refusal('invalid', `links[${i}]: ${error.message}`)
+  })
 }
 
 /**

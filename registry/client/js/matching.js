@@ -18,8 +18,7 @@ import { daysOf } from './permission.js'
  * @property {unknown} [terms] the address of its terms
  *
  * @typedef {{text: string, until?: string}} Wish until is its last day, such as 2027-03-31
- * @typedef {{offer: Listed, wishes: string[], tags: string[]}} Ranked An offer with the wishes and tags that it
- *   matches.
+ * @typedef {{offer: Listed, wishes: string[], tags: string[]}} Ranked With the wishes and tags that it matches.
  */
 
 const isASCII = (/** @type {string} */ text) => !/[^ -~]/.test(text)
@@ -104,7 +103,7 @@ export function readOffers(list, now = Date.now() / 1000) {
 }
 
 /**
- * The `worth` of an offer. A payment for each access counts once, since the company need not come back.
+ * A payment for each access counts once, since the company need not come back.
  * @param {Consideration | undefined} consideration
  * @param {number} days
  */

@@ -1,15 +1,18 @@
 // An offer: a request that anybody may accept (FORMAT.md, "Offers").
-import { toBase64 } from './bytes.js'
 import {
+  checkHeader,
   day,
   ensure,
   ensureKnownMembers,
+  formatTime,
   isLabel,
+  isLifetime,
+  isTitle,
   isUniqueList,
-  isTime,
   keyIdIn,
   matches,
   quote,
+  randomText,
   Refusal,
   split,
 } from './form.js'
@@ -18,9 +21,6 @@ import { webURL } from './permission.js'
 import { GrantRequest } from './request.js'
 
 const members = ['v', 'iss', 'id', 'iat', 'exp', 'title', 'tags', 'redirect_uri', 'authorization_details']
-
-// Some scripts need two joiners and the variation selectors. All other invisible characters are refused.
-const isTitle = matches(/^(?!\s)(?:[^\p{C}\p{Zl}\p{Zp}]|\u200c|\u200d){1,100}(?<!\s)$/u)
 
 /**
  * A parsed offer. It may still be forged: call check before the holder can accept it. Then go on as with a request:
@@ -47,7 +47,7 @@ export class Offer extends GrantRequest {
     this.tags = /** @type {string[]} */ (payload.tags)
     /** In seconds. */
     this.expires = /** @type {number} */ (payload.exp)
-    this.nonce = `offer:${this.id}:${toBase64(crypto.getRandomValues(new Uint8Array(16)))}`
+    this.nonce = `offer:${this.id}:${randomText(16)}`
   }
 
   /**
@@ -57,7 +57,7 @@ export class Offer extends GrantRequest {
    */
   async check(company, now = Date.now() / 1000) {
     if (now >= this.expires) {
-      throw new Refusal('expired', `the offer expired at ${new Date(this.expires * 1000).toISOString()}`)
+      throw new Refusal('expired', `the offer expired at ${formatTime(this.expires)}`)
     }
     await super.check(company, now)
   }
@@ -76,21 +76,13 @@ export const offerIdOf = ({ nonce = '' }) => /^offer:([a-z][a-z0-9-]{0,31}):[^:]
 function checkEnvelope(header, claims) {
   const { v, iss, id, iat, exp, title, tags, redirect_uri: address, authorization_details: details } = claims
 
-  ensureKnownMembers(header, 'the header', ['alg', 'kid', 'typ'])
-  ensure(header.typ === 'dcann-offer+jwt', `header.typ ${quote(header.typ)}: expected dcann-offer+jwt`)
-  ensure(
-    header.alg === 'Ed25519' || header.alg === 'ES256',
-    `header.alg ${quote(header.alg)}: expected Ed25519 or ES256`,
-  )
+  checkHeader(header, 'dcann-offer+jwt')
   keyIdIn(header.kid, iss)
 
   ensure(v === 1, `unknown version ${quote(v)}: expected v 1; upgrade this library`)
   ensureKnownMembers(claims, 'the offer', members)
   ensure(isLabel(id), `id ${quote(id)}: expected a letter, and up to 31 more of a-z, 0-9 and -`)
-  ensure(
-    isTime(iat) && isTime(exp) && exp > iat && exp - iat <= 30 * day,
-    'iat and exp: expected times, at most 30 days apart',
-  )
+  ensure(isLifetime(iat, exp, 30 * day), 'iat and exp: expected times, at most 30 days apart')
   ensure(isTitle(title), `title ${quote(title)}: expected 1 to 100 characters that can be seen`)
   ensure(
     isUniqueList(tags, 16, matches(/^[a-z0-9-]{1,32}$/)),

@@ -186,7 +186,7 @@ function drawSquare(grid, centreX, centreY, rings) {
 }
 
 /**
- * Draws the format in column 8 and in row 8, beside the finder patterns.
+ * Draws the format beside the finder patterns.
  * @param {boolean[][]} grid
  */
 function drawFormat(grid) {
@@ -206,7 +206,7 @@ function drawFormat(grid) {
 }
 
 /**
- * Draws the version with its 12 check bits, in two blocks of 6 by 3.
+ * Draws the version with its 12 check bits.
  * @param {boolean[][]} grid
  * @param {number} version
  */

@@ -1,4 +1,4 @@
-// Reads and verifies receipts. A provider signs one for each event of a grant, and each names the one before it
+// A provider signs a receipt for each event of a grant, and each names the one before it
 // (FORMAT.md, "Receipt" and "Which keys count").
 import {
   day,

@@ -3,7 +3,18 @@
 import { fitsAsk, showClaims } from './attestation.js'
 import { utf8 } from './bytes.js'
 import { readLinkAsks, withClaims } from './claims.js'
-import { day, ensure, ensureKnownMembers, isNonce, keyIdIn, maxText, quote, Refusal, split } from './form.js'
+import {
+  day,
+  ensure,
+  ensureKnownMembers,
+  formatTime,
+  isNonce,
+  keyIdIn,
+  maxText,
+  quote,
+  Refusal,
+  split,
+} from './form.js'
 import { lowS, verify } from './keys.js'
 import {
   checkAccredited,
@@ -19,8 +30,8 @@ import {
 /** @import { Grant, Draft } from './grants.js' */
 
 /**
- * @typedef {{attestation: import('./attestation.js').Attestation, agreed?: string[]}} LinkChoice agreed has optional
- *   claims
+ * @typedef {{attestation: import('./attestation.js').Attestation, agreed?: string[]}} LinkChoice
+ *   agreed has optional claims
  */
 
 const clockSkew = 60
@@ -271,14 +282,16 @@ function answerAsk(ask, choices) {
  * @param {number} now
  */
 function checkTime({ iat = 0, nbf = 0, exp }, now) {
-  const date = (/** @type {number} */ time) => new Date(time * 1000).toISOString()
   if (now >= exp + clockSkew) {
-    throw new Refusal('expired', `the request expired at ${date(exp)}, and the time here is ${date(now)}`)
+    throw new Refusal('expired', `the request expired at ${formatTime(exp)}, and the time here is ${formatTime(now)}`)
   }
 
   const from = Math.max(iat, nbf)
   if (from > now + clockSkew) {
-    throw new Refusal('not-yet-valid', `the request is valid from ${date(from)}, and the time here is ${date(now)}`)
+    throw new Refusal(
+      'not-yet-valid',
+      `the request is valid from ${formatTime(from)}, and the time here is ${formatTime(now)}`,
+    )
   }
 
   const isShortLived = !iat || exp - iat <= maxRequestLife

@@ -1,10 +1,14 @@
-// The method did:dcann for npm's did-resolver. It imports only the HTTP client, so a program loads nothing of the
-// wallet.
+// The method did:dcann for npm's did-resolver. It imports only the HTTP client, and nothing of the wallet.
 import { Registry } from './registry.js'
 
 /**
- * @typedef {{id: string, type: string, controller: string, publicKeyMultibase: string, revoked?: string}}
- *   VerificationMethod
+ * @typedef {object} VerificationMethod
+ * @property {string} id
+ * @property {string} type
+ * @property {string} controller
+ * @property {string} publicKeyMultibase
+ * @property {string} [revoked]
+ *
  * @typedef {{id: string, type: string, serviceEndpoint: string | string[]}} Service
  *
  * @typedef {object} DIDDocument
@@ -32,8 +36,8 @@ const finalErrors = {
 }
 
 /**
- * The argument of did-resolver's `new Resolver`. It trusts the server at url, which should be your own `dcann
- * resolver`.
+ * The argument of did-resolver's `new Resolver`. It trusts the server at url, which should be your own
+ * `dcann resolver`.
  *
  * An outage or a failed proof rejects the promise. It is no result, because did-resolver's cache would keep that for
  * ever. A resolver's stale answer counts as an outage, since it may list a key that was removed up to --max-stale ago.

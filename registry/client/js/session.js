@@ -34,8 +34,8 @@ import { ends, readReceipt } from './receipts.js'
  * @property {boolean} [cancel]
  * @property {boolean} [arrived]
  *
- * @typedef {{name: string, grant: string, status: string, receipt?: string}} Held Only the receipt of its end proves
- *   status.
+ * @typedef {{name: string, grant: string, status: string, receipt?: string}} Held
+ *   Only the receipt of its end proves status.
  *
  * @typedef {object} Deleted A file, or without a name a whole place, that can be brought back.
  * @property {string} id
@@ -89,8 +89,7 @@ export class GateSession {
   }
 
   /**
-   * Makes a request to a route below the issuer. If the gate no longer knows the token, as after a restore, it gets
-   * another.
+   * Makes a request to a route below the issuer. If the gate rejects the token, as after a restore, it gets another.
    * @param {string} route
    * @param {Call} [call]
    */
@@ -189,8 +188,7 @@ export class GateSession {
   }
 
   /**
-   * The holder's places and all her grants. Nothing in it is verified. lost has the spans of time whose files may be
-   * lost.
+   * The holder's places and all her grants. Nothing is verified. `lost` has the periods whose files may be lost.
    * @param {(grants: Held[]) => void} [onPart] as for pages
    * @returns {Promise<{places: Place[], grants: Held[], lost?: {from: string, to: string}[]}>}
    */

@@ -1,5 +1,5 @@
-// Shapes are the standard kinds of record, such as a purchase. This module validates records, and reads and names
-// their files (FORMAT.md, "Records"). The JSON Schemas in registry/shape have the same rules.
+// Shapes are the standard kinds of record, such as a purchase. See FORMAT.md, "Records".
+// The JSON Schemas in registry/shape have the same rules.
 import { utf8 } from './bytes.js'
 import { isObject, matches } from './form.js'
 import { isMonth, readFileName } from './permission.js'
@@ -8,8 +8,7 @@ export { isMonth, shows } from './permission.js'
 
 /**
  * @typedef {Record<string, any>} ShapedRecord
- * @typedef {{class: string, dated: boolean, members: string[]}} Shape members has the names of a record's members, id
- *   first.
+ * @typedef {{class: string, dated: boolean, members: string[]}} Shape Its first member is id.
  * @typedef {{isValid: (value: any) => boolean, expected: string, required?: Rules, optional?: Rules}} Rule
  * @typedef {Record<string, Rule>} Rules
  */
@@ -188,8 +187,7 @@ export function fileName(shape, month, source = '') {
 }
 
 /**
- * The parts of a file's name, or undefined if it names no records of a known shape. A current file has no month and no
- * source.
+ * The parts of a file's name, or undefined if it names no records of a known shape. A current file has only a shape.
  * @param {string} name
  */
 export function parseName(name) {

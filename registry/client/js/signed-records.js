@@ -1,5 +1,4 @@
-// Reads and verifies the signature that a company puts in the last line of a file of records (FORMAT.md, "Signed
-// records").
+// Verifies a company's signature in the last line of a file of records (FORMAT.md, "Signed records").
 import { sha256, toBase64 } from './bytes.js'
 import { ensure, ensureKnownMembers, isDigest, isID, isTime, readStrictly, Refusal } from './form.js'
 import { isActive } from './permission.js'

@@ -1,7 +1,6 @@
-// Signs and reads sign-ins, by which a holder logs in at a company, and decides whether an earlier grant covers the
-// company's request (FORMAT.md, "Sign-in").
+// A holder's sign-in at a company, and whether an earlier grant covers its request (FORMAT.md, "Sign-in").
 import { fitsAsk } from './attestation.js'
-import { ensure, ensureKnownMembers, isID, isName, isNonce, isTime, quote, readStrictly } from './form.js'
+import { ensure, ensureKnownMembers, isID, isLifetime, isName, isNonce, quote, readStrictly } from './form.js'
 import { signText } from './jws.js'
 import { promises } from './permission.js'
 
@@ -44,10 +43,7 @@ export async function readSignIn(text) {
   const { aud, nonce, iat, exp, provider, grant } = signIn.content
   ensure(isID(aud), `aud ${quote(aud)}: expected the company's identifier`)
   ensure(isNonce(nonce), 'nonce: expected 1 to 256 printable ASCII characters')
-  ensure(
-    isTime(iat) && isTime(exp) && exp > iat && exp - iat <= maxLife,
-    'iat and exp: expected seconds since 1970, at most 5 minutes apart',
-  )
+  ensure(isLifetime(iat, exp, maxLife), 'iat and exp: expected seconds since 1970, at most 5 minutes apart')
   if (provider !== undefined || grant !== undefined) {
     ensure(
       isID(provider) && isName(grant),

@@ -1,5 +1,5 @@
-// Reads ZIP files (PKWARE's APPNOTE 6.3): stored and deflated entries, also in ZIP64. It keeps only the directory in
-// memory.
+// Reads ZIP files (PKWARE's APPNOTE 6.3): stored and deflated entries, also in ZIP64.
+// It keeps only the directory in memory.
 import { Refusal } from './form.js'
 
 /**
@@ -246,8 +246,7 @@ function streamEntry(blob, { offset, method, size, packedSize, crc }) {
 }
 
 /**
- * Frames deflated data as gzip (RFC 1952), which has the same CRC. The platform checks it several times faster than
- * JavaScript.
+ * Frames deflated data as gzip (RFC 1952), which has the same CRC. The platform checks it several times faster.
  * @param {Blob} packed
  * @param {number} crc
  * @param {number} size

@@ -1,5 +1,4 @@
-// Verifies a token with a third-party JWT library, without custom algorithms. It fails if the library refuses the
-// token.
+// Verifies a token with a third-party JWT library, without custom algorithms. It fails if the library refuses.
 //
 //   node stock.mjs LIBRARY JWKS-URL TOKEN
 import { createPublicKey } from 'node:crypto'
