@@ -73,9 +73,9 @@ func (rows packageRows) check(t *testing.T, packages house) {
 	}
 }
 
-// TestDependencies compares the table of dependencies with what go.mod requires for this module's own imports,
+// TestDependencyTableMatchesGoMod compares the table of dependencies with what go.mod requires for this module's own imports,
 // including the imports of tests.
-func TestDependencies(t *testing.T) {
+func TestDependencyTableMatchesGoMod(t *testing.T) {
 	t.Parallel()
 	var required []string
 	for _, line := range regexp.MustCompile(`(?m)^\t(\S+) v\S+$`).FindAllStringSubmatch(e2e.ReadFile(t, "go.mod"), -1) {

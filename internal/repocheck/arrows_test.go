@@ -39,9 +39,9 @@ type pkg struct {
 	imports []string // paths below the root for packages of this module, full import paths for others
 }
 
-// TestArrows compares the table of packages with the code: each package has a row, each row has a package, and
+// TestImportsFollowPackageTable compares the table of packages with the code: each package has a row, each row has a package, and
 // imports go only to rows above.
-func TestArrows(t *testing.T) {
+func TestImportsFollowPackageTable(t *testing.T) {
 	t.Parallel()
 	packages, table := readHouse(t, e2e.Root()), readPackageTable(t)
 	if len(packages) < 10 {
@@ -60,8 +60,8 @@ func TestArrows(t *testing.T) {
 	}
 }
 
-// TestArrowsOfTests keeps the test kit out of the product, and the suites and scripts/ out of the product's tests.
-func TestArrowsOfTests(t *testing.T) {
+// TestProductDoesNotImportTestCode keeps the test kit out of the product, and the suites and scripts/ out of the product's tests.
+func TestProductDoesNotImportTestCode(t *testing.T) {
 	t.Parallel()
 	const kit = "internal/testkit"
 	below := func(name, dir string) bool { return strings.HasPrefix(name+"/", dir+"/") }

@@ -17,9 +17,9 @@ var (
 	citation      = regexp.MustCompile(`DESIGN ([0-9]+)(?:,\s+(?://\s+)?rules? ([0-9]+))?`)
 )
 
-// TestCitations checks that registry/DESIGN.md has every section and rule that a comment cites, as in
+// TestCitedDesignSectionsExist checks that registry/DESIGN.md has every section and rule that a comment cites, as in
 // (DESIGN 6, rule 3).
-func TestCitations(t *testing.T) {
+func TestCitedDesignSectionsExist(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile(filepath.Join(e2e.Root(), "registry", "DESIGN.md"))
 	if err != nil {

@@ -18,9 +18,9 @@ var (
 	notAnchors = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
 )
 
-// TestLinks checks that every link from one document of this repository to another leads to a file, and to a
+// TestMarkdownLinksResolve checks that every link from one document of this repository to another leads to a file, and to a
 // heading in it if it names one.
-func TestLinks(t *testing.T) {
+func TestMarkdownLinksResolve(t *testing.T) {
 	t.Parallel()
 	documents := map[string]document{} // by path
 	err := filepath.WalkDir(e2e.Root(), func(file string, entry fs.DirEntry, err error) error {

@@ -69,8 +69,8 @@ func TestReadmeListsPages(t *testing.T) {
 	}
 }
 
-// TestRoutesPage checks that the table of routes has every path of openapi.yaml.
-func TestRoutesPage(t *testing.T) {
+// TestRoutesPageListsEveryPath checks that the table of routes has every path of openapi.yaml.
+func TestRoutesPageListsEveryPath(t *testing.T) {
 	t.Parallel()
 	page := e2e.ReadFile(t, "docs/http.md")
 	paths := regexp.MustCompile(`(?m)^  (/\S+):$`).FindAllStringSubmatch(e2e.ReadFile(t, "node/api/openapi.yaml"), -1)

@@ -8,9 +8,9 @@ import (
 	"github.com/dcann/dcann/internal/e2e"
 )
 
-// TestGuideIsTyped: the shell blocks of the guide hold only dcann, systemctl on a named machine, and tools
+// TestRunbookUsesOnlyStandardCommands: the shell blocks of the guide hold only dcann, systemctl on a named machine, and tools
 // that every machine has. So they can be typed as they stand.
-func TestGuideIsTyped(t *testing.T) {
+func TestRunbookUsesOnlyStandardCommands(t *testing.T) {
 	t.Parallel()
 	may := []string{"dcann", "systemctl", "until", "install", "rm", "mv", "sed", "printf", "curl"}
 	for title, lines := range e2e.Procedures(t) {

@@ -9,7 +9,7 @@ import (
 )
 
 // A real sync refuses the descriptor -1.
-func TestTheFirstTierSkipsSyncs(t *testing.T) {
+func TestFsyncIsSkippedWithoutE2ETag(t *testing.T) {
 	refusal := errors.Join(syscall.Fsync(-1), syscall.Fdatasync(-1))
 	if benchmarking() {
 		if refusal == nil {

@@ -14,7 +14,7 @@ import (
 	"testing/fstest"
 )
 
-func TestVersions(t *testing.T) {
+func TestVersionIsDerivedFromGitTags(t *testing.T) {
 	dir := t.TempDir()
 	for _, step := range []struct{ git, want, inPackage string }{
 		{"init", "", ""},
@@ -88,7 +88,7 @@ func TestTarballGetsFixedModesAndOrder(t *testing.T) {
 	}
 }
 
-func TestLinksOfTheManualLeadToItOrToTheRepository(t *testing.T) {
+func TestLinksOutsideManualPointToRepository(t *testing.T) {
 	r := release{work: t.TempDir(), commit: "abc"}
 	if err := os.CopyFS(r.source(), fstest.MapFS{
 		"README.md":              {},
@@ -122,7 +122,7 @@ func TestModuleWithoutLicenceIsRefused(t *testing.T) {
 	}
 }
 
-func TestHelpStaysTextInManualPages(t *testing.T) {
+func TestRoffEscapesHelpText(t *testing.T) {
 	if got, want := roff(".so /etc/x\n'a' --b \\n…"), `\&.so /etc/x`+"\n"+`\(aqa\(aq \-\-b \en\[u2026]`; got != want {
 		t.Errorf("%s: expected %s", got, want)
 	}

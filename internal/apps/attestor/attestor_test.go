@@ -28,7 +28,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-func TestALoginOnLoopback(t *testing.T) {
+func TestLoopbackLoginYieldsValidAttestation(t *testing.T) {
 	s := newScene(t)
 	a, err := s.client.LogIn(t.Context(), s.alice.Auth, grant.LinkMobile, func(address string) {
 		back := s.open(address)
@@ -62,7 +62,7 @@ func TestALoginOnLoopback(t *testing.T) {
 	}
 }
 
-func TestWrongRequestsOfAWallet(t *testing.T) {
+func TestAuthorizeValidatesWalletRequest(t *testing.T) {
 	s := newScene(t)
 	for change, want := range map[string]string{
 		"redirect_uri=https://evil.example/":                           "",
@@ -94,7 +94,7 @@ func TestWrongRequestsOfAWallet(t *testing.T) {
 	}
 }
 
-func TestWrongAnswersOfTheProvider(t *testing.T) {
+func TestCallbackRejectsBadProviderResponses(t *testing.T) {
 	s := newScene(t)
 	begin := func() string { return s.client.Begin(s.alice.ID, grant.LinkMobile, wallet).URL }
 	for _, c := range []struct {
@@ -157,7 +157,7 @@ func TestWrongAnswersOfTheProvider(t *testing.T) {
 	}
 }
 
-func TestWrongCallsForTheAttestation(t *testing.T) {
+func TestTokenEndpointRejectsBadRequests(t *testing.T) {
 	s := newScene(t)
 	bob, verifier, issuer := s.Passport(), oauth2.GenerateVerifier(), s.origin+attest.PathIssuer
 	assertion := func(by grant.Signer, aud string) string { return rogue.Must(grant.Assert(by, aud, s.Now())) }
@@ -207,7 +207,7 @@ func TestWrongCallsForTheAttestation(t *testing.T) {
 	expect(late, used)
 }
 
-func TestACodeOutlastsAnOutage(t *testing.T) {
+func TestCodeStaysValidAcrossRegistryOutage(t *testing.T) {
 	s := newScene(t)
 	l := s.client.Begin(s.alice.ID, grant.LinkMobile, wallet)
 	answer := query(s.open(l.URL))
@@ -227,7 +227,7 @@ func TestACodeOutlastsAnOutage(t *testing.T) {
 	expect("after its use", registry.Forbidden)
 }
 
-func TestOneLivePassportForEachAccount(t *testing.T) {
+func TestAccountLinksToOneActivePassport(t *testing.T) {
 	s := newScene(t)
 	expect := func(p gatetest.Passport, want error) {
 		t.Helper()
@@ -276,7 +276,7 @@ func TestOneLivePassportForEachAccount(t *testing.T) {
 	expect(third, nil)
 }
 
-func TestTheFileOfANewerRelease(t *testing.T) {
+func TestOpenAccountsRejectsNewerFormat(t *testing.T) {
 	path := t.TempDir() + "/accounts.db"
 	rogue.Must(attestor.OpenAccounts(path)).Close()
 	db := rogue.Must(bolt.Open(path, 0o600, nil))
@@ -289,7 +289,7 @@ func TestTheFileOfANewerRelease(t *testing.T) {
 	}
 }
 
-func TestALinkThatCannotBeStoredCountsAsTheServersError(t *testing.T) {
+func TestStoreFailureCountsAsServerError(t *testing.T) {
 	s := newScene(t)
 	s.server.Accounts.Close()
 	if _, err := s.link(s.alice); err == nil || s.result.Load() != "server_error" {

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-func TestWhichNumberIsAttested(t *testing.T) {
+func TestOnlyVerifiedPhoneNumberIsAttested(t *testing.T) {
 	type claims = map[string]any
 	const number, other, nothing, failed = "+33612345678", "+33639980123", "nothing to confirm", "could not verify"
 	var log strings.Builder // written before a login is answered
@@ -58,7 +58,7 @@ func TestWhichNumberIsAttested(t *testing.T) {
 	}
 }
 
-func TestSettingsThatTheProviderCannotServe(t *testing.T) {
+func TestNotReadyIfProviderLacksConfiguredFeature(t *testing.T) {
 	s := newScene(t)
 	for want, change := range map[string]func(*attestor.Provider){
 		"no pushed_authorization_request_endpoint":         func(p *attestor.Provider) { p.Push = true },

@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-func TestOnlyGoodAnswersCountAndEachPassportOnce(t *testing.T) {
+func TestCountTakesOneValidAnswerPerPassport(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		s.member(s.vault, answer(1, 2))
@@ -101,7 +101,7 @@ func TestRevokedAnswerIsNotInTheNextPeriod(t *testing.T) {
 	})
 }
 
-func TestMembersAtVaultsThatNoListNames(t *testing.T) {
+func TestMembersAtUnlistedVaultsAreCounted(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		second, third := s.world.Vault(nil), s.world.Vault(nil)
@@ -132,7 +132,7 @@ func TestMembersAtVaultsThatNoListNames(t *testing.T) {
 	})
 }
 
-func TestDemandedLink(t *testing.T) {
+func TestMemberWithoutRequiredLinkIsNotCounted(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, grant.LinkAsk{Kind: grant.LinkMobile})
 		good, suspended := s.world.Attestor("good.example"), s.world.Attestor("bad.example")
@@ -150,7 +150,7 @@ func TestDemandedLink(t *testing.T) {
 	})
 }
 
-func TestGateThatIsAway(t *testing.T) {
+func TestPublishWaitsForUnreachableGate(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		away := s.world.Vault(nil)
@@ -184,7 +184,7 @@ func TestGateThatIsAway(t *testing.T) {
 	})
 }
 
-func TestBusyGateIsAskedAgain(t *testing.T) {
+func TestReadIsRetriedAtBusyGate(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		s.member(s.vault, answer(0, 0))
@@ -201,7 +201,7 @@ func TestBusyGateIsAskedAgain(t *testing.T) {
 	})
 }
 
-func TestSuspendedCoalitionSpendsNoPeriod(t *testing.T) {
+func TestSuspendedCoalitionPublishesNothing(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		s.self.Accredit(registry.OrgSuspended, 1)
@@ -304,7 +304,7 @@ func TestCrashNeverShowsTwoTables(t *testing.T) {
 	})
 }
 
-func TestCrowdedGate(t *testing.T) {
+func TestStatusReportsGateOverMemberLimit(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		s.MaxMembers = 1

@@ -55,7 +55,7 @@ func TestRestoredStoreGivesNoSecondTable(t *testing.T) {
 	})
 }
 
-func TestAProxysAnswerLeavesAMemberUnread(t *testing.T) {
+func TestProxyFaultLeavesMemberUnread(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		_, g := s.member(s.vault, answer(0, 1))
@@ -106,7 +106,7 @@ func (s *scene) list(err error, more ...registry.ID) {
 	}
 }
 
-func TestUnknownMembersHoldUpATableAlsoAfterDowntime(t *testing.T) {
+func TestIncompleteMemberListDelaysOverdueTable(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		s.member(s.vault, answer(0, 0))
@@ -127,7 +127,7 @@ func TestUnknownMembersHoldUpATableAlsoAfterDowntime(t *testing.T) {
 	})
 }
 
-func TestOneMemberWhoCannotBeRead(t *testing.T) {
+func TestUnreadableMemberDelaysTableWithoutRereadingOthers(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		other, reason := s.world.Vault(nil), atomic.Value{}
@@ -158,7 +158,7 @@ func TestOneMemberWhoCannotBeRead(t *testing.T) {
 
 // With room for one, Anna's answer keeps Ben's out. A table of the first to come would then differ in two counts from
 // the table without her.
-func TestNoTableWhileAMemberDisplacesAnother(t *testing.T) {
+func TestNoTableWhileMemberLimitIsExceeded(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		s.MaxMembers = 1
@@ -181,7 +181,7 @@ func TestNoTableWhileAMemberDisplacesAnother(t *testing.T) {
 	})
 }
 
-func TestPartialTableLacksAllOfAFullVault(t *testing.T) {
+func TestPartialTableOmitsVaultOverMemberLimit(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		s.MaxMembers = 1
@@ -198,7 +198,7 @@ func TestPartialTableLacksAllOfAFullVault(t *testing.T) {
 	})
 }
 
-func TestGrantThatFoundNoRoomIsTakenLater(t *testing.T) {
+func TestGrantOverMemberLimitIsCountedOnceThereIsRoom(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		s.MaxMembers = 1
@@ -220,7 +220,7 @@ func TestGrantThatFoundNoRoomIsTakenLater(t *testing.T) {
 	})
 }
 
-func TestMoveToAFullGateLosesNobody(t *testing.T) {
+func TestMoveToFullGateKeepsMember(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		s.MaxMembers = 1
@@ -239,7 +239,7 @@ func TestMoveToAFullGateLosesNobody(t *testing.T) {
 	})
 }
 
-func TestPeriodThatOutlastsLinksIsWarnedOf(t *testing.T) {
+func TestWarnsIfPeriodIsLongerThanLinkLifetime(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, grant.LinkAsk{Kind: grant.LinkMobile})
 		for every, want := range map[string]bool{"month": false, "quarter": true, "year": true} {

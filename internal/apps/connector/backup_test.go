@@ -56,7 +56,7 @@ func backupOf(t *testing.T, customers int) ([]byte, map[string]string) {
 	return backup.Bytes(), content
 }
 
-func TestEachDamageOfABackupIsFound(t *testing.T) {
+func TestVerifyBackupDetectsTruncationAndBitFlips(t *testing.T) {
 	backup, content := backupOf(t, 2)
 	if got, err := VerifyBackup(bytes.NewReader(backup)); err != nil || got.Rows != len(content) || got.Customers != 2 {
 		t.Fatalf("%+v, %v: expected %d rows and 2 customers", got, err, len(content))
@@ -72,7 +72,7 @@ func TestEachDamageOfABackupIsFound(t *testing.T) {
 	}
 }
 
-func TestAFailedRestoreIsRepeated(t *testing.T) {
+func TestFailedRestoreCanBeRetried(t *testing.T) {
 	large, _ := backupOf(t, 2*batch+1)
 	to := newRows(t, nil)
 	if _, err := Restore(t.Context(), bytes.NewReader(large[:len(large)-1]), to); err == nil || len(contentOf(t, to)) <= batch {
@@ -93,7 +93,7 @@ func TestAFailedRestoreIsRepeated(t *testing.T) {
 	}
 }
 
-func TestEachStoreHasItsOwnHistory(t *testing.T) {
+func TestRestoredStoreGetsNewHistoryID(t *testing.T) {
 	historyOf := func(rows storage.Rows) string {
 		history, err := History(t.Context(), rows)
 		if err != nil {

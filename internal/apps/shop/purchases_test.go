@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-func TestTheShopReadsAYearAndAddsAPurchase(t *testing.T) {
+func TestShopReadsAndAppendsPurchases(t *testing.T) {
 	w := gatetest.New(t)
 	v, org, alice, r := w.Vault(nil), w.Company(nil), w.Passport(), w.Resolver()
 	path := alice.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
@@ -63,7 +63,7 @@ func TestTheShopReadsAYearAndAddsAPurchase(t *testing.T) {
 	visit("GET", "/", "€62.00", "4 purchases.")
 }
 
-func TestAYearIsTwelveMonths(t *testing.T) {
+func TestSinceCoversTwelveMonths(t *testing.T) {
 	if got := Since(time.Date(2027, 3, 31, 12, 0, 0, 0, time.UTC)); got != "2026-04" {
 		t.Errorf("got %s", got)
 	}

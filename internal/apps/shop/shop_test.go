@@ -40,7 +40,7 @@ func TestShopRefusesAnotherBrowsersAnswer(t *testing.T) {
 	}
 }
 
-func TestPageAddsUpAndKeepsTextAsText(t *testing.T) {
+func TestPageSumsPurchasesAndEscapesHTML(t *testing.T) {
 	answer := httptest.NewRecorder()
 	ShowHTML(answer, nil, Page{Vault: "<i>Vault", Files: []File{
 		{"a", []byte(`{"<script>tea":2.5,"shoes":38}`)}, {"b", []byte("\ufeff{\"shoes\":2}\r\n")}, {"c", []byte("no JSON")},
@@ -53,7 +53,7 @@ func TestPageAddsUpAndKeepsTextAsText(t *testing.T) {
 	}
 }
 
-func TestManualShowsThisCode(t *testing.T) {
+func TestReadmeSnippetsMatchSource(t *testing.T) {
 	manual, first := os.ReadFile("README.md")
 	source, second := os.ReadFile("shop.go")
 	if err := errors.Join(first, second); err != nil {

@@ -64,7 +64,7 @@ func get(h *Host, url string, header ...string) *httptest.ResponseRecorder {
 	return answer
 }
 
-func TestNamesAndPaths(t *testing.T) {
+func TestHostServesOnlyItsNamesAndPaths(t *testing.T) {
 	test, mixed, public := newHost(t, LocalName, "xz"), newHost(t, LocalName, "xz", "fr"), newHost(t, "wallet.example", "fr")
 	for _, c := range []struct {
 		host   *Host
@@ -96,7 +96,7 @@ func TestNamesAndPaths(t *testing.T) {
 }
 
 // The subtests share a host, since it compresses all files at its start.
-func TestFiles(t *testing.T) {
+func TestStaticFiles(t *testing.T) {
 	h := newHost(t, LocalName, "xz")
 	t.Run("are served as listed", func(t *testing.T) { servedAsListed(t, h) })
 	t.Run("have their types", func(t *testing.T) { haveTheirTypes(t, h) })

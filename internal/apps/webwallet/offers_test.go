@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-func TestTheListOfOffersIsTheSameForAll(t *testing.T) {
+func TestOfferListIsCacheableAndRejectsQueries(t *testing.T) {
 	h := newHost(t, LocalName, "xz")
 	empty := get(h, LocalName+offers.Path)
 	if empty.Body.String() != `{"v":1,"companies":[]}` || get(h, LocalName+offers.Path+"?tag=bicycle").Code != 400 {
@@ -33,7 +33,7 @@ func TestTheListOfOffersIsTheSameForAll(t *testing.T) {
 }
 
 // The private address is that of the test's own server, which counts connections.
-func TestADomainAtAPrivateAddressIsNotDialled(t *testing.T) {
+func TestOfferFetchDoesNotDialPrivateAddress(t *testing.T) {
 	var dialled atomic.Int32
 	private := httptest.NewUnstartedServer(http.NotFoundHandler())
 	private.Config.ConnState = func(net.Conn, http.ConnState) { dialled.Add(1) }

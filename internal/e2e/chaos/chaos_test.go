@@ -52,8 +52,8 @@ func TestSeededBug(t *testing.T) {
 	}
 }
 
-// TestVerdict: a run fails if it finds a violation, and also if it did too little to prove anything.
-func TestVerdict(t *testing.T) {
+// TestRunFailsOnViolationOrTooLittleWork: a run fails if it finds a violation, and also if it did too little to prove anything.
+func TestRunFailsOnViolationOrTooLittleWork(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {
 		args                                          string

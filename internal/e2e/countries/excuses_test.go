@@ -29,7 +29,7 @@ func after(e ...excuse) situation {
 	return situation{e, []signed{op("xa", ""), op("xa", "xb")}, now}
 }
 
-func TestOnlyItsOwnCauseExcusesTheRefusalOfAPassport(t *testing.T) {
+func TestFailedLookupIsExcusedOnlyByMatchingFault(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name   string
@@ -65,7 +65,7 @@ func TestOnlyItsOwnCauseExcusesTheRefusalOfAPassport(t *testing.T) {
 	}
 }
 
-func TestOnlyItsProvidersCountryExcusesAWithheldStrand(t *testing.T) {
+func TestWithheldStrandIsExcusedOnlyByFaultInProviderCountry(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		is   situation
@@ -89,7 +89,7 @@ func TestOnlyItsProvidersCountryExcusesAWithheldStrand(t *testing.T) {
 	}
 }
 
-func TestOnlyAChangeOrAnArrivalExcusesAHalfProvedAnswer(t *testing.T) {
+func TestPartlyProvedAnswerIsExcusedOnlyAfterUpdateOrMove(t *testing.T) {
 	t.Parallel()
 	strands := []wire.Strand{{Provider: registry.NewID("xb", registry.OpIDOf([32]byte{})), Withheld: registry.CountryUnreachable}}
 	from := func(origin string, seq uint64, stale bool) answer {
@@ -111,7 +111,7 @@ func TestOnlyAChangeOrAnArrivalExcusesAHalfProvedAnswer(t *testing.T) {
 	}
 }
 
-func TestOnlyTheDesignsReasonsExcuseARefusedRead(t *testing.T) {
+func TestRefusedReadIsExcusedOnlyByMatchingFault(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		is     situation
@@ -142,7 +142,7 @@ func TestOnlyTheDesignsReasonsExcuseARefusedRead(t *testing.T) {
 	}
 }
 
-func TestTheJudgeFindsWhatMustNotBeGiven(t *testing.T) {
+func TestJudgeDetectsForbiddenReadsAndAnswers(t *testing.T) {
 	t.Parallel()
 	left := after(excuse{cause: suspended, country: "xb", from: ago(100)})
 	if err := errors.Join(judgeRead("a", "a", false), left.judgeCountry("xa")); err != nil {
@@ -159,7 +159,7 @@ func TestTheJudgeFindsWhatMustNotBeGiven(t *testing.T) {
 	}
 }
 
-func TestAnExcuseEnds(t *testing.T) {
+func TestExcuseExpiresAfterFaultEnds(t *testing.T) {
 	t.Parallel()
 	var x excuses
 	end := x.begin(excuse{cause: resolverDown})

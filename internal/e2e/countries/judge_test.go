@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestTheJudgeFindsEachSortOfWrongAnswer(t *testing.T) {
+func TestJudgeDetectsEachKindOfWrongAnswer(t *testing.T) {
 	t.Parallel()
 	p, now := newPerson(&country{code: "xa"}, vault{id: rogue.New().Vault, sign: testkit.Key()}), time.Now()
 	head := p.signed[0]

@@ -110,7 +110,7 @@ func (f *file) last() *write {
 	return f.writes[len(f.writes)-1]
 }
 
-func TestTheJudge(t *testing.T) {
+func TestJudgeClassifiesFileContent(t *testing.T) {
 	at := func(second int64) span { return span{time.Unix(second, 0), time.Unix(second+1, 0)} }
 	for name, c := range map[string]struct {
 		last  write // follows an acknowledged "old"
@@ -141,7 +141,7 @@ func TestTheJudge(t *testing.T) {
 	}
 }
 
-func TestTheJudgeAllowsOnlyTheLastVersionOfAFileDeletedInAMove(t *testing.T) {
+func TestJudgeAllowsOnlyLastVersionOfFileDeletedInMove(t *testing.T) {
 	f := &file{[]*write{{content: "old", acked: true}, {content: "new", acked: true, inMove: true},
 		{content: absent, acked: true, inMove: true}}}
 	for found, allowed := range map[digest]bool{absent: true, "new": true, "old": false} {

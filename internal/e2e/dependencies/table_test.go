@@ -46,7 +46,7 @@ type fault struct {
 }
 
 // The rows run one after the other, since some change the environment or the machine's resolver.
-func TestDependencies(t *testing.T) {
+func TestServersReportBrokenDependencyAndRecover(t *testing.T) {
 	testkit.NeedRoot(t)
 	for _, row := range table {
 		t.Run(row.name, func(t *testing.T) { row.start(t).check(t) })

@@ -72,7 +72,7 @@ func TestNodeFitsItsLimit(t *testing.T) {
 	}
 }
 
-func TestNodeWithTooLittleWarnsAndServes(t *testing.T) {
+func TestNodeWithTooLittleMemoryWarnsAndServes(t *testing.T) {
 	node := serve(t, t.TempDir(), 160<<20, nil, "--limit-loopback")
 	e2e.AwaitLog(t, node.Process, tooLittle+`.*needs_memory\W+3\d\dMiB`)
 
@@ -90,7 +90,7 @@ func TestNodeWithTooLittleWarnsAndServes(t *testing.T) {
 	}
 }
 
-func TestGOMEMLIMITWins(t *testing.T) {
+func TestGOMEMLIMITOverridesCgroupLimit(t *testing.T) {
 	node := serve(t, t.TempDir(), 1<<30, []string{"GOMEMLIMIT=100MiB"})
 	e2e.AwaitLog(t, node.Process, tooLittle+`.*\Wgomemlimit\W+100MiB`)
 }
@@ -102,7 +102,7 @@ func TestGOMEMLIMITAboveTheCgroupsLimitWarns(t *testing.T) {
 	}
 }
 
-func TestOtherServersReadTheirLimit(t *testing.T) {
+func TestResolverReadsCgroupLimit(t *testing.T) {
 	dir := t.TempDir()
 	node := serve(t, dir, 1<<30, nil)
 	trust := e2e.Run(t, dir, nil, proc.Binary(t), "--registry", node.url, "--retry", "1m", "trust")

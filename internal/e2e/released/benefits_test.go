@@ -55,7 +55,7 @@ func (s *site) getLink(account, flags string) error {
 
 var loginAddress = regexp.MustCompile(`(?m)^http://\S+\n`)
 
-func TestAttestorAndLinksOpen(t *testing.T) {
+func TestUpgradeKeepsAttestorAccountsAndLinks(t *testing.T) {
 	withLast(t, func(t *testing.T, s *site) {
 		g := s.startGate()
 		address, login := s.addressOn("127.0.0.1"), s.addressOn("127.0.0.1")
@@ -91,7 +91,7 @@ func TestAttestorAndLinksOpen(t *testing.T) {
 	})
 }
 
-func TestOffersAndWishesOpen(t *testing.T) {
+func TestUpgradeKeepsOffersAndWishes(t *testing.T) {
 	withLast(t, func(t *testing.T, s *site) {
 		s.startGate()
 		domain := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -144,7 +144,7 @@ func (s *site) awaitMember() {
 	})
 }
 
-func TestCoalitionOpens(t *testing.T) {
+func TestUpgradeKeepsCoalitionMembersAndTable(t *testing.T) {
 	withLast(t, func(t *testing.T, s *site) {
 		testkit.AvoidMonthEnd(5 * patience) // a new quarter would allow a second table
 		s.startGate()

@@ -52,7 +52,7 @@ func TestMoveFromAndToAReleasedGate(t *testing.T) {
 }
 
 // The store goes back, and the journal of the release does not. Today's gate must replay that journal.
-func TestJournalAndDigestsOpen(t *testing.T) {
+func TestUpgradedGateReplaysJournalAndChecksDigests(t *testing.T) {
 	withLast(t, func(t *testing.T, s *site) {
 		g := s.startGate()
 		for _, name := range []string{"a%20b", "damaged", "late"} {
@@ -89,7 +89,7 @@ func TestJournalAndDigestsOpen(t *testing.T) {
 }
 
 // The release's move stops after the freeze, since its registry is down. Today's programs finish it on another device.
-func TestUnfinishedMoveOpens(t *testing.T) {
+func TestUnfinishedMoveResumesAfterUpgrade(t *testing.T) {
 	withLast(t, func(t *testing.T, s *site) {
 		g := s.startGate()
 		next := s.secondVault()

@@ -60,7 +60,7 @@ func (s *site) startNetwork() network {
 
 // Today's servers start while the registries and the keeper of the zone are down. So whatever they answer then
 // comes from the files of the release.
-func TestZoneResolverWitnessAndAuditorOpen(t *testing.T) {
+func TestUpgradeKeepsZoneResolverAndCosignerState(t *testing.T) {
 	withLast(t, func(t *testing.T, s *site) {
 		n := s.startNetwork()
 		vault, shop := s.newVault(), s.newShop()

@@ -72,7 +72,7 @@ func (s *site) goesOnGranting() {
 	s.prints("revoked", "receipts")
 }
 
-func TestGateOpensAfterKill(t *testing.T) {
+func TestUpgradeKeepsDataOfKilledGate(t *testing.T) {
 	withLast(t, func(_ *testing.T, s *site) {
 		g := s.startGate()
 		s.run("grant revoke %s", g.revocable)
@@ -93,7 +93,7 @@ func TestGateOpensAfterKill(t *testing.T) {
 	})
 }
 
-func TestGatesBackupRestores(t *testing.T) {
+func TestReleasedGateBackupRestores(t *testing.T) {
 	withLast(t, func(_ *testing.T, s *site) {
 		g := s.startGate()
 		s.run("gate backup --data gate --to gate.backup")

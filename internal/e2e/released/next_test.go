@@ -99,10 +99,10 @@ func (s *site) submit(url string, op []byte) error {
 	return err
 }
 
-// TestTwoReleasesThatDifferInAMember runs both releases in one registry. Former bug: a node of the old
+// TestOldNodeStopsAtUnknownRecordField runs both releases in one registry. Former bug: a node of the old
 // release treated an operation that it could not read as refused, while the other nodes applied it. Their
 // states then differed, and nothing said so.
-func TestTwoReleasesThatDifferInAMember(t *testing.T) {
+func TestOldNodeStopsAtUnknownRecordField(t *testing.T) {
 	t.Parallel()
 	next := nextRelease(t) // takes long, so no nodes wait for it
 	s := newSite(t)

@@ -23,7 +23,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestReleasedProgramIsAClient(t *testing.T) {
+func TestReleasedClientWorksWithCurrentNode(t *testing.T) {
 	with(t, func(t *testing.T, s *site) {
 		s.dcann = s.today
 		url := s.oneNode()

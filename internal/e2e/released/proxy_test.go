@@ -12,7 +12,7 @@ import (
 )
 
 // Today's commands must tell the last gate without a mark from the nginx in front of it.
-func TestAnUnmarkedGateBehindNginx(t *testing.T) {
+func TestClientDistinguishesReleasedGateFromNginx(t *testing.T) {
 	t.Parallel()
 	program, err := released.Release("895a4e1f1952f79a5cad9d76f064d2d49ef038ad").Binary(t.Context())
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 )
 
 // A wallet's proofs and its resolver's counts are there to notice a registry that takes something back.
-func TestWalletStillNoticesARollback(t *testing.T) {
+func TestUpgradedWalletDetectsRollback(t *testing.T) {
 	withLast(t, func(t *testing.T, s *site) {
 		node := s.oneNode()
 		s.env = append(s.env, "DCANN_PROOF_WAIT="+patience.String())
@@ -39,7 +39,7 @@ func TestWalletStillNoticesARollback(t *testing.T) {
 }
 
 // The registry takes a create, and its answer is lost. Today's program must send the same bytes again.
-func TestUnansweredWriteIsFinished(t *testing.T) {
+func TestUpgradedWalletResendsUnansweredWrite(t *testing.T) {
 	withLast(t, func(t *testing.T, s *site) {
 		node, err := url.Parse(s.oneNode())
 		s.must(err)

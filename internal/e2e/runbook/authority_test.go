@@ -137,10 +137,10 @@ node-key: key.pem
 node-ca: ../root.pem
 `
 
-// TestOwnAuthority: an operator who has a certificate authority writes by hand what dcann cluster init would
+// TestClusterRunsWithOperatorsOwnCA: an operator who has a certificate authority writes by hand what dcann cluster init would
 // write. The nodes are told only the root. Their certificates come from authorities below it, and their keys
 // are of different kinds.
-func TestOwnAuthority(t *testing.T) {
+func TestClusterRunsWithOperatorsOwnCA(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)
 	root := newRoot(t)

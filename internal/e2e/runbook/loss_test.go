@@ -135,7 +135,7 @@ func procedureDeadDisk(t *testing.T) {
 }
 
 // Former bug: the single founder of a grown registry got an empty disk while the others were away, and founded a second registry.
-func TestTheFoundersDiskIsReplaced(t *testing.T) {
+func TestWipedFounderRejoinsInsteadOfBootstrapping(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)
 	d.growTo(1, 2)

@@ -116,11 +116,11 @@ func holdsAll(ctx context.Context, n *fleet.Node, ids []registry.ID) error {
 	return nil
 }
 
-// TestStalledDisk: the leader's disk takes no more writes, and the node cannot even shut down normally. It
+// TestLeaderWithStalledDiskExitsAndRecovers: the leader's disk takes no more writes, and the node cannot even shut down normally. It
 // must not disturb the others. Another node leads, and the stalled node does not say that it is ready. Its
 // process ends, so that it is started again. When the disk works again, the node comes back with everything
 // that was acknowledged.
-func TestStalledDisk(t *testing.T) {
+func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 	t.Parallel()
 	testkit.NeedRoot(t)
 	ctx := inTime(t)

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/text/encoding/unicode/utf32"
 )
 
-func TestEveryWayToSaveGivesTheSameText(t *testing.T) {
+func TestReaderNormalisesEncodingsAndLineEndings(t *testing.T) {
 	t.Parallel()
 	want := strings.Repeat("name;price\n\nRené’s café;3 €\n", 300) // longer than the buffers
 	for name, saved := range map[string]encoding.Encoding{
@@ -43,7 +43,7 @@ func TestEveryWayToSaveGivesTheSameText(t *testing.T) {
 	}
 }
 
-func TestText(t *testing.T) {
+func TestTextDecodesTextAndRejectsBinaryFormats(t *testing.T) {
 	t.Parallel()
 	for saved, want := range map[string]string{
 		"": "", "a": "a", "\xef\xbb\xbf": "", "\xef\xbb\xbfa\r\n\xef\xbb\xbfb": "a\nb", "a\xe9": "aé",
@@ -71,7 +71,7 @@ func TestEndlessTextIsRefused(t *testing.T) {
 	}
 }
 
-func TestALineOfAPipeArrivesAtOnce(t *testing.T) {
+func TestReaderReturnsPipedLineWithoutWaiting(t *testing.T) {
 	t.Parallel()
 	r, w := io.Pipe()
 	defer w.Close()

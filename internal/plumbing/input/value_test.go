@@ -27,7 +27,7 @@ func always(clean func(string) string) func(string) (string, error) {
 	return func(typed string) (string, error) { return clean(typed), nil }
 }
 
-func TestIdentifiers(t *testing.T) {
+func TestIDCleansPastedIdentifiers(t *testing.T) {
 	t.Parallel()
 	expect(t, ID, map[string]string{
 		" " + alice + "\u00a0": alice, "“" + alice + "”.": alice, "(<" + alice + ">),": alice, strings.ToUpper(alice): alice,
@@ -40,7 +40,7 @@ func TestIdentifiers(t *testing.T) {
 	})
 }
 
-func TestQuantities(t *testing.T) {
+func TestQuantitiesParseAsPeopleTypeThem(t *testing.T) {
 	t.Parallel()
 	expect(t, Duration, map[string]string{
 		"0": "0s", "-1s": "-1s", "3d": "72h0m0s", "1d12h": "36h0m0s", "1.5 Days": "36h0m0s", "2w": "336h0m0s", " 5\u00a0min ": "5m0s",
@@ -58,7 +58,7 @@ func TestQuantities(t *testing.T) {
 	expect(t, Bool, map[string]string{"Yes": "true", "off": "false", "perhaps": "!true or false"})
 }
 
-func TestCountries(t *testing.T) {
+func TestCountryCodesParseAndWarnIfUnassigned(t *testing.T) {
 	t.Parallel()
 	expect(t, Country, map[string]string{"DE": "de", " deu.": "de", "uk": "uk", "Germany": "!two", "276": "!two", "xxx": "!two"})
 	expect(t, always(func(code string) string { return Doubt(registry.Country(code)) }), map[string]string{
@@ -77,7 +77,7 @@ func TestCountries(t *testing.T) {
 	}
 }
 
-func TestTerms(t *testing.T) {
+func TestVocabularyTermsParseOrGetSuggestions(t *testing.T) {
 	t.Parallel()
 	expect(t, Classes.Term, map[string]string{
 		"health": "Health", "pd:Health": "Health", "age range": "AgeRange", "helth": "!did you mean Health?",
@@ -95,7 +95,7 @@ func TestTerms(t *testing.T) {
 	}
 }
 
-func TestNearest(t *testing.T) {
+func TestNearestSuggestsSimilarNames(t *testing.T) {
 	t.Parallel()
 	valid := []string{"resolve", "resolver", "restore", "log-level", "ca", "key", "sign-key"}
 	expect(t, always(func(typed string) string { return strings.Join(Nearest(typed, valid), " ") }), map[string]string{

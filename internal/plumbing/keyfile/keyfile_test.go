@@ -84,7 +84,7 @@ func TestAllFormatsGiveTheSameKey(t *testing.T) {
 	}
 }
 
-func TestRefusalsNameTheCause(t *testing.T) {
+func TestParseErrorsNameTheCause(t *testing.T) {
 	t.Parallel()
 	one, other := formats(newKeys()[0]), formats(newKeys()[0])
 	var mixed, public map[string]any

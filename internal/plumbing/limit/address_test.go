@@ -50,9 +50,9 @@ func TestClientAddress(t *testing.T) {
 	}
 }
 
-// TestOnlyProgramsOfThisMachineAreExempt checks that the limits apply to a web page in a browser on this
+// TestOnlyLocalProgramsAreExemptFromLimits checks that the limits apply to a web page in a browser on this
 // machine, and to clients behind a proxy that trusted-proxies does not name.
-func TestOnlyProgramsOfThisMachineAreExempt(t *testing.T) {
+func TestOnlyLocalProgramsAreExemptFromLimits(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		host, header string

@@ -9,9 +9,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestBudgetLeavesRoom checks that a later client finds room, however many clients take all that they can
+// TestBudgetLeavesRoomForLaterClients checks that a later client finds room, however many clients take all that they can
 // get. At the end, everything must have been given back.
-func TestBudgetLeavesRoom(t *testing.T) {
+func TestBudgetLeavesRoomForLaterClients(t *testing.T) {
 	t.Parallel()
 	const total = 1000
 	fill := func(b *Budget, from Source) (got int64) {

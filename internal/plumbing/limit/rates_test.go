@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestBuckets(t *testing.T) {
+func TestBucketsEnforceRateAndBurst(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1e9, 0)
 	b := NewBuckets[netip.Addr](10, 20)
@@ -42,7 +42,7 @@ func TestBuckets(t *testing.T) {
 }
 
 // Former bug: if less than a nanosecond's tokens were lacking, the wait was rounded to 0 and nothing was taken.
-func TestAlmostATokenIsNoToken(t *testing.T) {
+func TestBucketsDoNotRoundWaitDownToZero(t *testing.T) {
 	t.Parallel()
 	now, b := time.Unix(1e9, 0), NewBuckets[int](3, 1)
 	b.Take(0, 1, now)
@@ -52,9 +52,9 @@ func TestAlmostATokenIsNoToken(t *testing.T) {
 	}
 }
 
-// TestBucketsForgetTheInnocent checks that the table stays small, however many addresses come, and that it
+// TestBucketsEvictOnlyAddressesUnderLimit checks that the table stays small, however many addresses come, and that it
 // does not forget the one address over its limit.
-func TestBucketsForgetTheInnocent(t *testing.T) {
+func TestBucketsEvictOnlyAddressesUnderLimit(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1e9, 0)
 	b := NewBuckets[netip.Addr](1, 2)
@@ -79,9 +79,9 @@ func TestBucketsForgetTheInnocent(t *testing.T) {
 	}
 }
 
-// TestLimitsOfANetwork checks that a customer with a /48 gets only a few times the limit of one address. A
+// TestRatesLimitWholeIPv6Site checks that a customer with a /48 gets only a few times the limit of one address. A
 // /48 has 65,536 networks of the size that counts as one address.
-func TestLimitsOfANetwork(t *testing.T) {
+func TestRatesLimitWholeIPv6Site(t *testing.T) {
 	t.Parallel()
 	r, now := NewRates(1, 2), time.Unix(1e9, 0)
 	from := func(site, network int) Source {

@@ -6,7 +6,7 @@ import (
 	"testing/fstest"
 )
 
-func TestMemoryHigh(t *testing.T) {
+func TestThrottleLimitIsLowestMemoryHigh(t *testing.T) {
 	const unit = "/system.slice/dcann.service"
 	for _, tc := range []struct {
 		name   string

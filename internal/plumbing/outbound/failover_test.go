@@ -132,7 +132,7 @@ func TestFailoverFindsTheReadyAddress(t *testing.T) {
 	}
 }
 
-func TestFailoverPassesSwitchedOffAddresses(t *testing.T) {
+func TestFailoverSkipsUnresponsiveAddresses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all, config := startReplicas(t, false)
 		transport := withoutProxy(config)
@@ -194,7 +194,7 @@ func TestFailoverKeepsTheDialersGuard(t *testing.T) {
 	})
 }
 
-func TestReloadingFollowsTheAuthorities(t *testing.T) {
+func TestReloadingUsesChangedRootCAs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, trusting := startReplicas(t, true)
 		config := trusting

@@ -27,7 +27,7 @@ func (c forgotten) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-func TestASilentConnectionIsReplaced(t *testing.T) {
+func TestDeadConnectionIsReplacedAfterPingTimeout(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		server := &httptest.Server{Listener: memnet.Listen(), Config: &http.Server{Handler: http.NotFoundHandler()}, EnableHTTP2: true}

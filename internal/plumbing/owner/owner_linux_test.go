@@ -60,7 +60,7 @@ func publish(dir, text string) error {
 	return federation.Dir(dir).Write(federation.File{Name: federation.TimestampFile, Text: []byte(text)})
 }
 
-func TestKeeperWritesAfterRoot(t *testing.T) {
+func TestServiceUserCanPublishZoneAfterRoot(t *testing.T) {
 	for name, left := range map[string]string{"publish": "", "the lock of an earlier release": ".lock", "a crash": ".new"} {
 		t.Run(name, func(t *testing.T) {
 			dir := serviceDir(t)
@@ -77,7 +77,7 @@ func TestKeeperWritesAfterRoot(t *testing.T) {
 	}
 }
 
-func TestLockThatCannotBeReadNamesTheCure(t *testing.T) {
+func TestUnreadableLockErrorSuggestsChown(t *testing.T) {
 	dir := serviceDir(t)
 	must(t, os.WriteFile(filepath.Join(dir, ".lock"), nil, 0o600))
 	err := asService(func() error { return publish(dir, "the keeper's") })
@@ -86,7 +86,7 @@ func TestLockThatCannotBeReadNamesTheCure(t *testing.T) {
 	}
 }
 
-func TestServiceStartsAfterRoot(t *testing.T) {
+func TestServiceUserCanStartAfterRootUsedDirectory(t *testing.T) {
 	dir, elsewhere := serviceDir(t), filepath.Join(t.TempDir(), "secret")
 	old, made := filepath.Join(dir, "old.pem"), filepath.Join(dir, "state", "file")
 	start := func() error {

@@ -9,7 +9,7 @@ import (
 
 // Former bug: a changed file was not noticed if it had the modification time of the old one. This happens
 // when a file is copied with its time, or when a symbolic link is changed.
-func TestStampsSeeContents(t *testing.T) {
+func TestStampsDetectChangeWithSameModTime(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	at := time.Unix(1_700_000_000, 0)

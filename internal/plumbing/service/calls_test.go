@@ -77,7 +77,7 @@ func TestCallsAreLogged(t *testing.T) {
 	}
 }
 
-func TestCallsNameTheCaller(t *testing.T) {
+func TestCallLogNamesTheCaller(t *testing.T) {
 	t.Parallel()
 	short, err := os.MkdirTemp("", "dcann-") // the path of a socket must be short
 	if err != nil {
@@ -113,7 +113,7 @@ func TestCallsNameTheCaller(t *testing.T) {
 	}
 }
 
-func TestStrangersDoNotFloodTheLog(t *testing.T) {
+func TestUnauthenticatedCallsDoNotFloodTheLog(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s, lines := loggedCalls()

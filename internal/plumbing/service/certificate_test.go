@@ -27,7 +27,7 @@ func selfSigned(t *testing.T) (c *Certificate, certFile, keyFile string) {
 	return c, certFile, keyFile
 }
 
-func TestCertificateFollowsItsFiles(t *testing.T) {
+func TestCertificateReloadsChangedFiles(t *testing.T) {
 	t.Parallel()
 	c, certFile, keyFile := selfSigned(t)
 	serial := func() int64 {
@@ -59,16 +59,16 @@ func TestCertificateFollowsItsFiles(t *testing.T) {
 	}
 }
 
-func TestCertificateThatIsNotThere(t *testing.T) {
+func TestOpenCertificateFailsForMissingFiles(t *testing.T) {
 	t.Parallel()
 	if _, err := OpenCertificate("none.pem", "none.key"); err == nil {
 		t.Error("expected an error")
 	}
 }
 
-// TestKeyThatAllCanRead checks that a key which every user can read is refused, since somebody may have
+// TestOpenCertificateRejectsWorldReadableKey checks that a key which every user can read is refused, since somebody may have
 // copied it. If there is no key, the error's kind is Invalid.
-func TestKeyThatAllCanRead(t *testing.T) {
+func TestOpenCertificateRejectsWorldReadableKey(t *testing.T) {
 	t.Parallel()
 	_, certFile, keyFile := selfSigned(t)
 	for mode, want := range map[os.FileMode]bool{0o600: true, 0o640: true, 0o644: false, 0o604: false} {
@@ -84,8 +84,8 @@ func TestKeyThatAllCanRead(t *testing.T) {
 	}
 }
 
-// TestAFileThatCannotBeReadIsLoggedOnce checks that the log does not repeat an error every 2 s.
-func TestAFileThatCannotBeReadIsLoggedOnce(t *testing.T) {
+// TestRepeatedReloadErrorIsLoggedOnce checks that the log does not repeat an error every 2 s.
+func TestRepeatedReloadErrorIsLoggedOnce(t *testing.T) {
 	t.Parallel()
 	var text bytes.Buffer
 	log := slog.New(slog.NewTextHandler(&text, nil))

@@ -9,7 +9,7 @@ import (
 )
 
 // The system takes only a little of an answer that nobody reads.
-func TestLittleIsKeptForWhoReadsNothing(t *testing.T) {
+func TestSendBufferIsBoundedForStalledReader(t *testing.T) {
 	t.Parallel()
 	l, err := ListenHTTP(Config{HTTP: "127.0.0.1:0"}, 10)
 	if err != nil {
@@ -48,9 +48,9 @@ func TestLittleIsKeptForWhoReadsNothing(t *testing.T) {
 	}
 }
 
-// TestShareOfAnAddress checks that an address which has used up its share takes no connection away from other
+// TestConnectionsAreLimitedPerAddress checks that an address which has used up its share takes no connection away from other
 // addresses. Only Linux has several loopback addresses.
-func TestShareOfAnAddress(t *testing.T) {
+func TestConnectionsAreLimitedPerAddress(t *testing.T) {
 	t.Parallel()
 	c, gate := crowded(t, 16, false) // 4 for each
 	defer close(gate)

@@ -95,7 +95,7 @@ func (v visitor) ask(t *testing.T, path string) bool {
 
 // Former bug: clients that connected and sent no request took all file descriptors of a node. Then the node
 // could not open its own files, and refused all writes.
-func TestIdleConnectionsGiveWay(t *testing.T) {
+func TestIdleConnectionsAreEvictedAtLimit(t *testing.T) {
 	t.Parallel()
 	c, gate := crowded(t, 8, true)
 	defer close(gate)
@@ -127,9 +127,9 @@ func TestIdleConnectionsGiveWay(t *testing.T) {
 	busy.Close()
 }
 
-// TestWhoMayTakeMore checks which addresses may have any number of connections: those of this machine and of
+// TestLoopbackAndProxiesAreExemptFromAddressLimit checks which addresses may have any number of connections: those of this machine and of
 // trusted proxies, since many clients may be behind them.
-func TestWhoMayTakeMore(t *testing.T) {
+func TestLoopbackAndProxiesAreExemptFromAddressLimit(t *testing.T) {
 	t.Parallel()
 	proxies := []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}
 	for _, tt := range []struct {
@@ -154,8 +154,8 @@ func TestWhoMayTakeMore(t *testing.T) {
 	}
 }
 
-// TestRequestsOfOneConnection checks how many requests one connection of HTTP/2 can carry at a time.
-func TestRequestsOfOneConnection(t *testing.T) {
+// TestHTTP2StreamsAreLimitedPerConnection checks how many requests one connection of HTTP/2 can carry at a time.
+func TestHTTP2StreamsAreLimitedPerConnection(t *testing.T) {
 	t.Parallel()
 	cert, _, _ := selfSigned(t)
 	c, gate := crowdedBy(t, 8, true, func(l net.Listener) net.Listener { return tls.NewListener(l, cert.TLSConfig()) })
@@ -190,9 +190,9 @@ func TestRequestsOfOneConnection(t *testing.T) {
 	}
 }
 
-// TestFramesAreShort checks that the node reads short frames only. A connection keeps a buffer as long as the
+// TestHTTP2FrameSizeIsLimited checks that the node reads short frames only. A connection keeps a buffer as long as the
 // longest frame, which Go allows to be 1 MiB.
-func TestFramesAreShort(t *testing.T) {
+func TestHTTP2FrameSizeIsLimited(t *testing.T) {
 	t.Parallel()
 	cert, _, _ := selfSigned(t)
 	c, gate := crowdedBy(t, 8, true, func(l net.Listener) net.Listener { return tls.NewListener(l, cert.TLSConfig()) })
@@ -229,7 +229,7 @@ func TestFramesAreShort(t *testing.T) {
 }
 
 // When a node opens another state, it does not wait for clients that stand still.
-func TestConnectionsInUseAreCut(t *testing.T) {
+func TestCutClosesOnlyBusyConnections(t *testing.T) {
 	t.Parallel()
 	c, gate := crowded(t, 100, true)
 	defer close(gate)
@@ -244,9 +244,9 @@ func TestConnectionsInUseAreCut(t *testing.T) {
 	}
 }
 
-// TestShareOfASite checks that a whole IPv6 /48, which has 65,536 networks to connect from, does not get all
+// TestConnectionsAreLimitedPerIPv6Site checks that a whole IPv6 /48, which has 65,536 networks to connect from, does not get all
 // places.
-func TestShareOfASite(t *testing.T) {
+func TestConnectionsAreLimitedPerIPv6Site(t *testing.T) {
 	t.Parallel()
 	for most, share := range map[int]int{8192: MaxConnectionsAddress * wire.SiteShares, 512: 256} {
 		c := limitConnections(nil, most, nil)

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// TestDeadlines sets several deadlines one after the other, a second apart, and checks when the last one
+// TestLastDeadlineSetApplies sets several deadlines one after the other, a second apart, and checks when the last one
 // passes.
-func TestDeadlines(t *testing.T) {
+func TestLastDeadlineSetApplies(t *testing.T) {
 	t.Parallel()
 	const never = time.Duration(0)
 	for name, c := range map[string]struct {
@@ -59,8 +59,8 @@ func TestDeadlines(t *testing.T) {
 	}
 }
 
-// TestInterruptedReads checks that a deadline long ago applies at once, and ends with the next one.
-func TestInterruptedReads(t *testing.T) {
+// TestPastDeadlineAppliesAtOnce checks that a deadline long ago applies at once, and ends with the next one.
+func TestPastDeadlineAppliesAtOnce(t *testing.T) {
 	t.Parallel()
 	var applied []time.Time
 	d := &deadline{apply: func(at time.Time) error { applied = append(applied, at); return nil }}

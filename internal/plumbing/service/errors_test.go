@@ -10,7 +10,7 @@ import (
 )
 
 // systemd restarts a server that ends as unavailable, and never one whose configuration is invalid.
-func TestAnAddressThatComesLateIsNoWrongConfiguration(t *testing.T) {
+func TestTemporaryListenErrorIsUnavailableNotInvalid(t *testing.T) {
 	t.Parallel()
 	for cause, want := range map[error]error{
 		syscall.EADDRNOTAVAIL:            registry.Unavailable,

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestHandlersEnd checks that end waits for running handlers, and that no handler begins afterwards.
-func TestHandlersEnd(t *testing.T) {
+// TestEndWaitsForRunningHandlers checks that end waits for running handlers, and that no handler begins afterwards.
+func TestEndWaitsForRunningHandlers(t *testing.T) {
 	t.Parallel()
 	var h Handlers
 	entered, leave := make(chan struct{}), make(chan struct{})

@@ -12,7 +12,7 @@ import (
 )
 
 // The owner of a directory can put a link in the place of any file that root is about to write there.
-func TestNoWriteFollowsALink(t *testing.T) {
+func TestWritesDoNotFollowSymlinks(t *testing.T) {
 	for name, write := range map[string]func(dir string) error{
 		"LOCK":  func(dir string) error { _, err := LockDir(dir, slog.New(slog.DiscardHandler)); return err },
 		".lock": func(dir string) error { _, err := federation.Dir(dir).Lock(0o755); return err },

@@ -17,10 +17,10 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// TestDataDirectoryOfAnother checks which directories of other users a node accepts as its data directory. It
+// TestLockDirChecksDirectoryOwner checks which directories of other users a node accepts as its data directory. It
 // accepts a directory of root that the node's group may write to. A node that runs as root accepts any
 // directory.
-func TestDataDirectoryOfAnother(t *testing.T) {
+func TestLockDirChecksDirectoryOwner(t *testing.T) {
 	t.Parallel()
 	testkit.NeedRoot(t)
 	const node, other = 54321, 54322
@@ -65,7 +65,7 @@ func TestDataDirectoryOfAnother(t *testing.T) {
 	}
 }
 
-func TestADirectoryWithFilesOfOthersStaysAsItIs(t *testing.T) {
+func TestLockDirRejectsDirectoryWithOtherUsersFiles(t *testing.T) {
 	t.Parallel()
 	testkit.NeedRoot(t)
 	dir := t.TempDir()

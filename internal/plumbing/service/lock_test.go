@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-func TestLockDir(t *testing.T) {
+func TestLockDirIsExclusive(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir() + "/new"
 	first, err := LockDir(dir, slog.New(slog.DiscardHandler))
@@ -36,9 +36,9 @@ func TestLockDir(t *testing.T) {
 	}
 }
 
-// TestOthersMayNotChangeTheData checks that a node takes the write permission for its data directory away
+// TestLockDirRemovesWritePermissionOfOthers checks that a node takes the write permission for its data directory away
 // from other users. With umask 002, for example, the group has this permission.
-func TestOthersMayNotChangeTheData(t *testing.T) {
+func TestLockDirRemovesWritePermissionOfOthers(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for mode, want := range map[os.FileMode]os.FileMode{
@@ -63,7 +63,7 @@ func TestOthersMayNotChangeTheData(t *testing.T) {
 }
 
 // Former bug: a node that was started on /tmp took the permission to write there away from everybody.
-func TestASharedDirectoryStaysAsItIs(t *testing.T) {
+func TestLockDirRejectsStickyDirectory(t *testing.T) {
 	t.Parallel()
 	refusesShared(t, t.TempDir(), os.ModeSticky|0o777)
 }
@@ -82,9 +82,9 @@ func refusesShared(t *testing.T, dir string, mode os.FileMode) {
 	}
 }
 
-// TestSocketDirectory checks who may write to the directory of the operator's socket: a group may, and all
+// TestListenAdminRejectsWorldWritableDirectory checks who may write to the directory of the operator's socket: a group may, and all
 // users may not.
-func TestSocketDirectory(t *testing.T) {
+func TestListenAdminRejectsWorldWritableDirectory(t *testing.T) {
 	t.Parallel()
 	dir, err := os.MkdirTemp("", "dcann") // the path of a socket is short
 	if err != nil {
@@ -107,9 +107,9 @@ func TestSocketDirectory(t *testing.T) {
 	l.Close()
 }
 
-// TestTheSocketOfAnotherNodeIsKept checks that a second node does not take the operator's socket of the first. A
+// TestListenAdminReplacesOnlyStaleSocket checks that a second node does not take the operator's socket of the first. A
 // socket whose process has ended is replaced.
-func TestTheSocketOfAnotherNodeIsKept(t *testing.T) {
+func TestListenAdminReplacesOnlyStaleSocket(t *testing.T) {
 	t.Parallel()
 	dir, err := os.MkdirTemp("", "dcann") // the path of a socket is short
 	if err != nil {

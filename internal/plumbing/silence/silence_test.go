@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/memnet"
 )
 
-func TestACallLastsWhileItsServerLives(t *testing.T) {
+func TestSlowCallFailsOnlyIfServerFreezes(t *testing.T) {
 	t.Parallel()
 	const limit, step = 30 * time.Second, 5 * time.Minute // the server takes a step before each of two bytes
 	for _, freezes := range []time.Duration{0, step / 2, 3 * step / 2, time.Hour} {
@@ -42,7 +42,7 @@ func TestACallLastsWhileItsServerLives(t *testing.T) {
 	}
 }
 
-func TestThePanicOfALaterTryReachesTheCaller(t *testing.T) {
+func TestHedgePropagatesPanicToCaller(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		defer func() {

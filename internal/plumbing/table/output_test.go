@@ -46,7 +46,7 @@ func interrupted(t *testing.T) (path string) {
 	return path
 }
 
-func TestOutputGoesOn(t *testing.T) {
+func TestOutputResumesAfterInterruption(t *testing.T) {
 	path, next := interrupted(t), rowsOf("a", "b")
 	o := must(Create(path, "task", time.Now(), next))
 	if row := must(next()); o.Rows != 1 || o.Counts["failed"] != 1 || row.Cell(0) != "b" {
@@ -59,7 +59,7 @@ func TestOutputGoesOn(t *testing.T) {
 	}
 }
 
-func TestOutputOfAnotherRun(t *testing.T) {
+func TestOutputRefusesToResumeDifferentRun(t *testing.T) {
 	for name, tt := range map[string]struct{ task, first, progress, want string }{
 		"another list":    {"task", "x", "", "another list"},
 		"other flags":     {"other", "a", "", "other flags"},

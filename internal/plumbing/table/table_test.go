@@ -35,7 +35,7 @@ func keys(text, told string) (string, error) {
 	return strings.Join(all, " "), err
 }
 
-func TestLayouts(t *testing.T) {
+func TestOpenFindsKeyColumnInEachLayout(t *testing.T) {
 	for name, tt := range map[string]struct{ text, told, want string }{
 		"empty":                       {"", "", ""},
 		"blank":                       {"\ufeff\r\n \r\n", "", ""},
@@ -76,7 +76,7 @@ func TestLayouts(t *testing.T) {
 	}
 }
 
-func TestRefusals(t *testing.T) {
+func TestBadTableErrorsNameTheCause(t *testing.T) {
 	for name, tt := range map[string]struct{ text, told, want string }{
 		"a workbook":       {"PK\x03\x04\x14\x00", "", "it is a workbook"},
 		"two columns":      {"buyer,seller\n$A,$B\n", "", "the candidates are 1 (buyer), 2 (seller). Choose one with --column"},
@@ -96,7 +96,7 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-func TestRowsBeyondTheBeginning(t *testing.T) {
+func TestRowsAfterSampleAreRead(t *testing.T) {
 	const rows = sampleBytes/4000 + 5
 	got, err := keys("a,b\n"+strings.Repeat(`"`+strings.Repeat("x", 4000)+"\n\",$A\n", rows), "")
 	if strings.Count(got, filled("$A")) != rows || !strings.HasSuffix(got, filled(fmt.Sprintf(" %d:$A", 2*rows))) || err != nil {
@@ -104,7 +104,7 @@ func TestRowsBeyondTheBeginning(t *testing.T) {
 	}
 }
 
-func TestTheColumnOfStrands(t *testing.T) {
+func TestFindLocatesStrandColumn(t *testing.T) {
 	for _, tt := range []struct {
 		text, told string
 		want       int
@@ -125,7 +125,7 @@ func TestTheColumnOfStrands(t *testing.T) {
 	}
 }
 
-func TestWriter(t *testing.T) {
+func TestWriterEscapesFormulas(t *testing.T) {
 	var out bytes.Buffer
 	w := NewWriter(&out, ";", []string{"=a", "status", "b"}, []string{"status"})
 	_ = w.WriteHeader()

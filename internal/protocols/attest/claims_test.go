@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-func TestClaimsAsOthersWriteThem(t *testing.T) {
+func TestClaimsAreNormalised(t *testing.T) {
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	for _, c := range []struct {
 		kind        grant.LinkKind
@@ -44,7 +44,7 @@ func TestClaimsAsOthersWriteThem(t *testing.T) {
 	}
 }
 
-func TestWrongClaimsSayWhy(t *testing.T) {
+func TestInvalidClaimErrorsNameTheCause(t *testing.T) {
 	for _, c := range []struct {
 		kind              grant.LinkKind
 		name, value, says string

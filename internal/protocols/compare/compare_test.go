@@ -84,7 +84,7 @@ func TestVectors(t *testing.T) {
 	}
 }
 
-func TestPeriods(t *testing.T) {
+func TestPeriodAtUsesUTC(t *testing.T) {
 	at := time.Date(2028, 1, 1, 0, 30, 0, 0, time.FixedZone("", 3600)) // still December in UTC
 	for every, want := range map[string]string{"month": "2027-12 12-01", "quarter": "2027-Q4 10-01", "year": "2027 01-01"} {
 		p := (&Questions{Every: every}).PeriodAt(at)
@@ -94,7 +94,7 @@ func TestPeriods(t *testing.T) {
 	}
 }
 
-func TestSignedTable(t *testing.T) {
+func TestVerifyTableRejectsAlteredAndForgedTables(t *testing.T) {
 	_, table := load(t)
 	key, id := testkit.Key(), registry.NewID("xz", registry.OpIDOf([32]byte{1}))
 	record := &registry.Record{Keys: []registry.Key{{ID: "sign-1", Key: key.Public().Multikey(), Use: []registry.Use{registry.UseSign}}}}
@@ -175,7 +175,7 @@ func TestNoiseHasItsExactDistribution(t *testing.T) {
 	}
 }
 
-func TestRunsOfFlipsHaveNoEnd(t *testing.T) {
+func TestNoiseIsUnbounded(t *testing.T) {
 	counts := []int64{5}
 	if err := AddNoise(counts, bytes.NewReader(append(make([]byte, 100), 0b100, 0b10))); err != nil || counts[0] != 5+802-1 {
 		t.Errorf("got %d, %v", counts[0], err)
@@ -185,8 +185,8 @@ func TestRunsOfFlipsHaveNoEnd(t *testing.T) {
 	}
 }
 
-// TestRankCoversTheTruth checks the promise of Low and High: they hold for all of a range, 19 times in 20.
-func TestRankCoversTheTruth(t *testing.T) {
+// TestRankIntervalContainsTrueRank checks the promise of Low and High: they hold for all of a range, 19 times in 20.
+func TestRankIntervalContainsTrueRank(t *testing.T) {
 	_, table := load(t)
 	flips, misses := coins(2), 0
 	const rounds = 4000

@@ -155,7 +155,7 @@ func collecting(t *testing.T, w *world) (expect func(after time.Duration, ids st
 	}
 }
 
-func TestBadDomainsHoldUpNoOther(t *testing.T) {
+func TestBadDomainsDoNotDelayCollector(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{sites: map[string]site{}}
 		for i := range 100 {
@@ -192,7 +192,7 @@ func TestBadDomainsHoldUpNoOther(t *testing.T) {
 	})
 }
 
-func TestOffersComeAndGo(t *testing.T) {
+func TestCollectorTracksExpiryOutagesAndSuspension(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const day, round = 24 * time.Hour, time.Minute + time.Second
 		w := &world{sites: map[string]site{}}
@@ -228,7 +228,7 @@ func TestOffersComeAndGo(t *testing.T) {
 	})
 }
 
-func TestThoseWithManyOffersLoseFirst(t *testing.T) {
+func TestListLimitTrimsLargestCompanyFirst(t *testing.T) {
 	offer := strings.Repeat("x", 1000)
 	all := []Company{{ID: "many", Record: []byte("{}"), Offers: slices.Repeat([]string{offer}, 20)},
 		{ID: "one", Record: []byte("{}"), Offers: []string{offer}}}

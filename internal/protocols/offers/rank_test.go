@@ -55,7 +55,7 @@ func TestMatchingVectors(t *testing.T) {
 	}
 }
 
-func TestWishesAsTheyAreTyped(t *testing.T) {
+func TestNewWishParsesTextAndDate(t *testing.T) {
 	today := time.Date(2027, 11, 20, 12, 0, 0, 0, time.UTC)
 	for typed, want := range map[[2]string]string{
 		{" a  bicycle, until March", ""}: "2028-03-31", {"a bicycle", "nov"}: "2027-11-30", {"a bicycle", "2028-2"}: "2028-02-29",

@@ -18,7 +18,7 @@ const posing = `{"id":"1","orderDate":"2026-03-14","seller":"=1+1","name":"a;@b\
 
 var posingFile = &company.RecordFile{Name: "purchase/2026-03.amazon.ndjson", Source: "amazon", Records: [][]byte{[]byte(posing)}}
 
-func TestARecordCannotPoseAsItsSignerOrSteerATerminal(t *testing.T) {
+func TestNDJSONNestsRecordAndEscapesControlCharacters(t *testing.T) {
 	var out strings.Builder
 	if err := NDJSON(&out)(posingFile); err != nil {
 		t.Fatal(err)
@@ -31,7 +31,7 @@ func TestARecordCannotPoseAsItsSignerOrSteerATerminal(t *testing.T) {
 	}
 }
 
-func TestInCSVNamesStayTextAndAmountsNumbers(t *testing.T) {
+func TestCSVEscapesFormulasButNotAmounts(t *testing.T) {
 	var out strings.Builder
 	purchase, _ := shape.Find("purchase")
 	if err := CSV(&out, purchase, false)(posingFile); err != nil {

@@ -57,7 +57,7 @@ func with(e Event, change func(*Event)) Event {
 
 const lin, bounded, stale = wire.Linearizable, wire.Bounded, wire.Stale
 
-func TestJudge(t *testing.T) {
+func TestJudgeClassifiesHistories(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {
 		name   string
@@ -122,9 +122,9 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-// TestManyUnknown: after a partition, the outcome of many writes is unknown. A search that tried all of them
+// TestJudgeDecidesDespiteManyUnknownWrites: after a partition, the outcome of many writes is unknown. A search that tried all of them
 // would not end.
-func TestManyUnknown(t *testing.T) {
+func TestJudgeDecidesDespiteManyUnknownWrites(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {
 		name string
@@ -159,9 +159,9 @@ func TestManyUnknown(t *testing.T) {
 	}
 }
 
-// TestLedger: an operation has one position and a position has one operation, whichever passports report
+// TestLedgerDetectsConflictingPositions: an operation has one position and a position has one operation, whichever passports report
 // them.
-func TestLedger(t *testing.T) {
+func TestLedgerDetectsConflictingPositions(t *testing.T) {
 	t.Parallel()
 	one := &Subject{ID: "one", Events: []Event{wrote(1, 0, 1, 1), lost(1, 2, 2), saw(1, 3, 4, 1, stale), saw(2, 5, 6, 0, stale)}}
 	for _, tc := range []struct {
@@ -187,9 +187,9 @@ func TestLedger(t *testing.T) {
 	}
 }
 
-// TestTimely: registry time comes from a clock that is at most 5 s off, at some moment between the first call
+// TestTimelyBoundsRegistryTime: registry time comes from a clock that is at most 5 s off, at some moment between the first call
 // and the first acknowledgement. Other calls about the same operation do not matter.
-func TestTimely(t *testing.T) {
+func TestTimelyBoundsRegistryTime(t *testing.T) {
 	t.Parallel()
 	start := time.UnixMilli(1_800_000_000_000)
 	s := &Subject{ID: "did:dcann:xa:b", Events: []Event{

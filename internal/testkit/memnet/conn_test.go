@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestAWriterLearnsOfTheCloseLater(t *testing.T) {
+func TestWriteToClosedPeerFailsAfterDelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := Listen()
 		defer l.Close()
@@ -34,7 +34,7 @@ func TestAWriterLearnsOfTheCloseLater(t *testing.T) {
 	})
 }
 
-func TestAWriteThatFillsTheBufferAfterTheCloseFails(t *testing.T) {
+func TestWriteToClosedPeerFailsWhenBufferIsFull(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &conn{out: newPipe()}
 		c.out.close(&c.out.reader)

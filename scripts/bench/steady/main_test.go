@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/scripts/bench/internal/measure"
 )
 
-func TestOnlyTheSeriesAfterTheRiseCounts(t *testing.T) {
+func TestUntilSteadyRepeatsWhileProcessorTimeRises(t *testing.T) {
 	for _, costs := range [][]time.Duration{
 		{100, 105},
 		{100, 90},
@@ -25,7 +25,7 @@ func TestOnlyTheSeriesAfterTheRiseCounts(t *testing.T) {
 	}
 }
 
-func TestRisingBytesAreNoSteadyState(t *testing.T) {
+func TestUntilSteadyRepeatsWhileWrittenBytesRise(t *testing.T) {
 	written := []int64{100, 200, 210}
 	ran := 0
 	got, err := untilSteady(func() (measure.Cost, error) {

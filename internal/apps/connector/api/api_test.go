@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// TestContract gets every successful answer that the OpenAPI file has. The scene holds all answers against that file.
-func TestContract(t *testing.T) {
+// TestResponsesMatchOpenAPI gets every successful answer that the OpenAPI file has. The scene holds all answers against that file.
+func TestResponsesMatchOpenAPI(t *testing.T) {
 	s := newScene(t)
 	s.accreditForPhones()
 	alice, attestor := s.buyer(s.vault), s.Attestor("telecom.example")
@@ -71,7 +71,7 @@ func (s *scene) accreditForPhones() {
 	s.shop.Accredit(registry.OrgActive, 1)
 }
 
-func TestRefusals(t *testing.T) {
+func TestBadRequestsAreRejected(t *testing.T) {
 	s := newScene(t)
 	h := s.buyer(s.vault)
 	for _, request := range []string{"GET ", "DELETE ", "GET /records/purchase", "POST /records/purchase", "GET /files",
@@ -95,7 +95,7 @@ func TestRefusals(t *testing.T) {
 	s.get(h.at+"/records/purchase?permission=x").is(403, final("no-permission"))
 }
 
-func TestAnApplicationGetsItsScopesAndNotTheWholeGrant(t *testing.T) {
+func TestApplicationIsLimitedToItsScopes(t *testing.T) {
 	s := newScene(t)
 	h := s.buyer(s.vault)
 	s.admit(h, "blog", "recent")
@@ -124,7 +124,7 @@ func TestAnApplicationGetsItsScopesAndNotTheWholeGrant(t *testing.T) {
 		is(403, final("no-permission"))
 }
 
-func TestItFollowsHerToAnotherVaultUntilSheRevokes(t *testing.T) {
+func TestReadsFollowMovedGrantUntilRevoked(t *testing.T) {
 	s := newScene(t)
 	h, to := s.buyer(s.vault), s.Vault(unlimited)
 	s.get(h.at+"/records/purchase").is(200, `"id":"a"`)
@@ -141,7 +141,7 @@ func TestItFollowsHerToAnotherVaultUntilSheRevokes(t *testing.T) {
 	s.get(h.at+"/files/purchase/2020-01.own.ndjson").is(403, final("revoked"))
 }
 
-func TestItWaitsAsAGateAsksButNotForLong(t *testing.T) {
+func TestShortRetryAfterIsAwaitedAndLongOnePassedOn(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := sceneIn(gatetest.Public(t))
 		h := s.buyer(s.vault)
@@ -166,7 +166,7 @@ func TestItWaitsAsAGateAsksButNotForLong(t *testing.T) {
 	})
 }
 
-func TestAFailureNeverLooksLikeTheEnd(t *testing.T) {
+func TestTruncatedResponseIsReportedAsError(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := sceneIn(gatetest.Public(t))
 		h := s.buyer(s.vault)

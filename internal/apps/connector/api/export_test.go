@@ -26,7 +26,7 @@ func (s *scene) exportTo(name string) export.Config {
 		File: filepath.Join(s.TempDir(), name), CSV: strings.HasSuffix(name, ".csv")}
 }
 
-func TestAnExportGoesOnWithoutDoublesOrGaps(t *testing.T) {
+func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 	s := newScene(t)
 	other := s.Vault(unlimited)
 	alice, bob, revoked, late := s.buyer(s.vault), s.buyer(s.vault), s.buyer(s.vault), s.buyer(other)
@@ -96,7 +96,7 @@ func TestAnExportGoesOnWithoutDoublesOrGaps(t *testing.T) {
 	}
 }
 
-func TestAnExportDestroysNoOtherFile(t *testing.T) {
+func TestExportRefusesToOverwriteOtherFile(t *testing.T) {
 	s := newScene(t)
 	s.buyer(s.vault)
 	down := s.Vault(unlimited)
@@ -125,7 +125,7 @@ func TestAnExportDestroysNoOtherFile(t *testing.T) {
 	refused(config, "exists")
 }
 
-func TestAnExportStopsAskingADeadVault(t *testing.T) {
+func TestExportStopsCallingDeadVault(t *testing.T) {
 	s := newScene(t)
 	for range 2 * export.Workers {
 		s.admit(s.holder(s.vault, withShapes), "shop", "purchases")

@@ -24,7 +24,7 @@ func (s *scene) hasFiles(h *holder, n int) {
 	}
 }
 
-func TestAKeyAppendsOnce(t *testing.T) {
+func TestIdempotencyKeyAppendsOnce(t *testing.T) {
 	s := newScene(t)
 	h := s.buyer(s.vault)
 	to, body := h.at+"/records/purchase", "\ufeff"+purchase("c", "2021-02")+"\r\n"+purchase("d", "2021-01")
@@ -52,7 +52,7 @@ func TestAKeyAppendsOnce(t *testing.T) {
 	s.post(to, "k", "[\n"+purchase("f", "2021-03")+"]").is(201, "2021-03.")
 }
 
-func TestAKeyInProgressWaitsAtASibling(t *testing.T) {
+func TestIdempotencyKeyInProgressBlocksSecondConnector(t *testing.T) {
 	s := newScene(t)
 	h := s.holder(s.vault, nil)
 	s.admit(h, "shop", "files")
@@ -78,7 +78,7 @@ func TestAKeyInProgressWaitsAtASibling(t *testing.T) {
 	s.hasFiles(h, 2)
 }
 
-func TestALostAnswerDoublesNothing(t *testing.T) {
+func TestRetryAfterLostResponseAddsNoDuplicate(t *testing.T) {
 	s := newScene(t)
 	files, records := s.holder(s.vault, nil), s.buyer(s.vault)
 	blind := s.holder(s.vault, func(_ *holder, c *grant.Content) { c.Actions = []grant.Action{grant.Append} })

@@ -19,9 +19,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// TestNoProxySpeaksForTheGate lets each request of each route to the gate meet each fault of a proxy. A success must be
+// TestProxyFaultsAreReportedAsTemporary lets each request of each route to the gate meet each fault of a proxy. A success must be
 // true, a failure temporary, and a repeat must end in what was meant. No permission is ever suspended.
-func TestNoProxySpeaksForTheGate(t *testing.T) {
+func TestProxyFaultsAreReportedAsTemporary(t *testing.T) {
 	for _, route := range api.Routes() {
 		t.Run(route, func(t *testing.T) {
 			gatetest.Bubble(t, func(t *testing.T) {
@@ -145,7 +145,7 @@ func (p *proxied) endsAtGate() {
 	}
 }
 
-func TestAnExportTakesNoProxysAnswerForRecords(t *testing.T) {
+func TestExportFailsOnProxyFaultAndResumes(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := sceneIn(gatetest.Public(t))
 		s.buyer(s.vault)

@@ -12,7 +12,7 @@ import (
 // Routes lists the patterns of the API for the tests outside this package.
 func Routes() []string { return slices.Sorted(maps.Keys(routes)) }
 
-func TestTheOpenAPIFileHasEveryRoute(t *testing.T) {
+func TestOpenAPIListsEveryRoute(t *testing.T) {
 	file := contract.Read(t, "openapi.yaml", nil)
 	for pattern := range routes {
 		method, path, _ := strings.Cut(strings.ReplaceAll(pattern, "...", ""), " ")

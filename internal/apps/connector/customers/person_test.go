@@ -76,7 +76,7 @@ func (h *holder) permissions(application string) []customers.Permission {
 	return rogue.Must(h.Customer(h.Context(), application, did(1))).Permissions
 }
 
-func TestASuccessorMayBeginWithALaterMonth(t *testing.T) {
+func TestSuccessorGrantMayStartInLaterMonth(t *testing.T) {
 	h := newHolder(t)
 	g := h.give()
 	rogue.Must(h.login("shop", "purchases", g))
@@ -87,7 +87,7 @@ func TestASuccessorMayBeginWithALaterMonth(t *testing.T) {
 	h.expect("shop", "granted replaced revoked")
 }
 
-func TestTheSuccessorOfALoginReachesAllApplications(t *testing.T) {
+func TestLoginWithSuccessorGrantUpdatesAllApplications(t *testing.T) {
 	h := newHolder(t)
 	g := h.give()
 	rogue.Must(h.login("shop", "purchases", g))
@@ -98,7 +98,7 @@ func TestTheSuccessorOfALoginReachesAllApplications(t *testing.T) {
 	h.expect("club", "granted revoked")
 }
 
-func TestOnlyAnApplicationThatHasSubscribedIsToldOfChanges(t *testing.T) {
+func TestOnlySubscribedApplicationGetsChangeEvents(t *testing.T) {
 	h := newHolder(t)
 	g := h.give()
 	rogue.Must(h.login("shop", "news", g))
@@ -109,7 +109,7 @@ func TestOnlyAnApplicationThatHasSubscribedIsToldOfChanges(t *testing.T) {
 	h.expect("club", "granted")
 }
 
-func TestWhatWasGivenUpDoesNotComeBackWithALoginForLess(t *testing.T) {
+func TestNarrowerLoginDoesNotRestoreGivenUpScopes(t *testing.T) {
 	h := newHolder(t)
 	g := h.give()
 	rogue.Must(h.login("club", "purchases", g)) // keeps the grant alive
@@ -124,7 +124,7 @@ func TestWhatWasGivenUpDoesNotComeBackWithALoginForLess(t *testing.T) {
 	}
 }
 
-func TestOnePassportCannotFillTheStore(t *testing.T) {
+func TestPermissionsPerPassportAreLimited(t *testing.T) {
 	h := newHolder(t)
 	var last *grant.Grant
 	for range 50 {

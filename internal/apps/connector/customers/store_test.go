@@ -55,7 +55,7 @@ func TestOpenRefusesOtherStores(t *testing.T) {
 	}
 }
 
-func TestPagesAreOfOneApplication(t *testing.T) {
+func TestApplicationSeesOnlyItsOwnCustomers(t *testing.T) {
 	s, _ := newStore(t)
 	if got := rogue.Must(s.List(t.Context(), "shop", did(1), 1)); len(got) != 1 || got[0].Passport != did(2) {
 		t.Errorf("the second page is %v", got)
@@ -68,7 +68,7 @@ func TestPagesAreOfOneApplication(t *testing.T) {
 	}
 }
 
-func TestACursorBeforeRemovedEventsIsRefused(t *testing.T) {
+func TestCursorBeforePrunedEventsIsRejected(t *testing.T) {
 	s, now := newStore(t)
 	all := rogue.Must(s.Events(t.Context(), "shop", "", 9))
 	*now = now.Add(customers.DefaultKeep - 90*time.Minute)
@@ -82,7 +82,7 @@ func TestACursorBeforeRemovedEventsIsRefused(t *testing.T) {
 	}
 }
 
-func TestNewsCountOnceAndOnlyForTheirVault(t *testing.T) {
+func TestNewsPageAppliesOnceAndOnlyToItsVault(t *testing.T) {
 	s, now := newStore(t)
 	late := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: "1", Event: grant.EventRevoked, Iat: now.Unix() + 1e9}}
 	page := customers.News{Next: "a", Receipts: []*grant.Receipt{late}, Changed: []grant.Name{"1", "2"}}
@@ -99,7 +99,7 @@ func TestNewsCountOnceAndOnlyForTheirVault(t *testing.T) {
 	}
 }
 
-func TestAConnectorThatLacksAnApplicationLosesNoneOfItsEvents(t *testing.T) {
+func TestEventsAreQueuedForApplicationOfOtherConnector(t *testing.T) {
 	rows := newRows(t)
 	open := func(a customers.Application) *customers.Store {
 		return rogue.Must(customers.Open(t.Context(), rows, nil, customers.Options{Applications: []customers.Application{a}}))

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-func TestFalseAnswersSignNobodyIn(t *testing.T) {
+func TestInvalidWalletAnswersAreRejected(t *testing.T) {
 	s := newScene(t)
 	b, bob := s.browser(), s.Passport()
 	bobs := s.give(bob, b.begin("openid email"))
@@ -58,7 +58,7 @@ func TestFalseAnswersSignNobodyIn(t *testing.T) {
 	}
 }
 
-func TestALoginEndsOnceInTheBrowserThatBeganIt(t *testing.T) {
+func TestLoginCompletesOnceAndOnlyInOriginalBrowser(t *testing.T) {
 	s := newScene(t)
 	const elsewhere = "began in another browser"
 	his, hers := s.browser(), s.browser()
@@ -98,11 +98,11 @@ func (s *scene) signsNobodyIn(status registry.OrgStatus, epoch uint64, refusal s
 	s.turnedBack(b.authorize(), "unauthorized_client", refusal)
 }
 
-func TestASuspendedCompanySignsNobodyIn(t *testing.T) {
+func TestLoginFailsForSuspendedCompany(t *testing.T) {
 	newScene(t).signsNobodyIn(registry.OrgSuspended, 1, "is suspended")
 }
 
-func TestASoldCompanySignsNobodyIn(t *testing.T) {
+func TestLoginFailsAfterOwnershipChange(t *testing.T) {
 	s := newScene(t)
 	b := s.browser()
 	old := s.give(s.alice, b.begin("openid email"))
@@ -165,7 +165,7 @@ func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
 	}
 }
 
-func TestALoginSubscribesOnlyIfItsScopeDoes(t *testing.T) {
+func TestLoginSubscribesOnlyWithSubscribeScope(t *testing.T) {
 	s := newScene(t)
 	told := scope()
 	told.Actions = []grant.Action{grant.Read, grant.Subscribe}

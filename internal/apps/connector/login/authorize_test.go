@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-func TestWrongRequestsAreRefused(t *testing.T) {
+func TestAuthorizeRejectsBadRequests(t *testing.T) {
 	s := newScene(t)
 	b := s.browser()
 	for _, unlisted := range []string{"", callback + "&x", "https://app.shop.example/back", "https://forum.shop.example/back"} {
@@ -48,7 +48,7 @@ func TestWrongRequestsAreRefused(t *testing.T) {
 	}
 }
 
-func TestThePageTakesOnlyHTTPSWalletsAndRemembersTheLast(t *testing.T) {
+func TestChooserAcceptsOnlyHTTPSWalletsAndRemembersLast(t *testing.T) {
 	s := newScene(t)
 	b := s.browser()
 	page := b.authorize()
@@ -87,7 +87,7 @@ func TestThePageTakesOnlyHTTPSWalletsAndRemembersTheLast(t *testing.T) {
 	s.says(b.choose(page, "http://localhost:8"), 400, `role="alert"`)
 }
 
-func TestSettingsAreChecked(t *testing.T) {
+func TestNewRejectsInvalidConfig(t *testing.T) {
 	s := newScene(t)
 	good := s.config
 	for want, edit := range map[string]func(*login.Config){
@@ -109,7 +109,7 @@ func TestSettingsAreChecked(t *testing.T) {
 	}
 }
 
-func TestScopesMakeOnePermission(t *testing.T) {
+func TestScopesMergeIntoOnePermission(t *testing.T) {
 	with := func(s login.Scope, edit func(*login.Scope)) login.Scope {
 		edit(&s)
 		return s
@@ -144,7 +144,7 @@ func TestScopesMakeOnePermission(t *testing.T) {
 	}
 }
 
-func TestAReturningCustomerSkipsThePage(t *testing.T) {
+func TestReturningCustomerSkipsChooser(t *testing.T) {
 	s := newScene(t)
 	b, her := s.browser(), s.Passport()
 	signIn := func() { s.atApplication(b.send(yes(her, b.begin("openid"), nil), nil)) }

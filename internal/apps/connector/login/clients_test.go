@@ -18,7 +18,7 @@ func (b *browser) finish(page reply) reply {
 	return b.send(yes(b.alice, rogue.Must(grant.ParseLink(b.choose(page, wallet).Header.Get("Location"))), nil), nil)
 }
 
-func TestALoginSendsWhatItsApplicationRequires(t *testing.T) {
+func TestLoginEnforcesRequiredPKCENonceOrState(t *testing.T) {
 	s := newScene(t)
 	nonce := []string{"code_challenge", "", "code_challenge_method", ""}
 	state := append([]string{"nonce", ""}, nonce...)
@@ -59,7 +59,7 @@ func TestUnknownScopesAreIgnoredAndLogged(t *testing.T) {
 	}
 }
 
-func TestFormPost(t *testing.T) {
+func TestFormPostReturnsCodeAndErrors(t *testing.T) {
 	s := newScene(t)
 	const state = `"><b>&`
 	posted := func(page reply) url.Values {
@@ -81,7 +81,7 @@ func TestFormPost(t *testing.T) {
 	}
 }
 
-func TestASecretInTheURLWorksWithAWarning(t *testing.T) {
+func TestClientSecretInURLWorksWithWarning(t *testing.T) {
 	s := newScene(t)
 	s.says(s.browser().send(issuer+"/token?client_id=shop&client_secret="+url.QueryEscape(secret), url.Values{
 		"grant_type": {"authorization_code"}, "code": {s.signIn()}, "redirect_uri": {callback}, "code_verifier": {verifier}}), 200, "id_token")
@@ -90,7 +90,7 @@ func TestASecretInTheURLWorksWithAWarning(t *testing.T) {
 	}
 }
 
-func TestBothSecretsCount(t *testing.T) {
+func TestBothClientSecretsAreAccepted(t *testing.T) {
 	s := newScene(t)
 	s.list(customers.Application{ID: "shop", Secret: "new", SecondSecret: secret, RedirectURIs: []string{callback}})
 	s.restart()

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-func TestBackgroundRequestsBeginAndEndNoLogin(t *testing.T) {
+func TestBackgroundRequestsCannotStartOrFinishLogin(t *testing.T) {
 	s := newScene(t)
 	b := s.browser()
 	as := func(request [3]string) {

@@ -43,7 +43,7 @@ func (s *scene) idToken(tokens map[string]any) (claims map[string]any) {
 	return claims
 }
 
-func TestClaimsComeFromHerVaultAndStayOutOfTheStore(t *testing.T) {
+func TestClaimsAreReadFromVaultAndNotStored(t *testing.T) {
 	s := newScene(t)
 	b := s.browser()
 	request := b.begin("openid profile email address offline_access")
@@ -85,7 +85,7 @@ func TestClaimsComeFromHerVaultAndStayOutOfTheStore(t *testing.T) {
 	s.says(s.userinfo(tokens["access_token"]), 401, "invalid_token")
 }
 
-func TestACodeIsForOneApplicationAndOneUse(t *testing.T) {
+func TestCodeIsSingleUseAndBoundToApplication(t *testing.T) {
 	s := newScene(t)
 	code := s.signIn()
 	s.says(s.redeem(code, "client_id", "forum", "client_secret", "another"), 400, "not issued to this application")

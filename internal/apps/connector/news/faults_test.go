@@ -23,7 +23,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-func TestNoticesOfStrangers(t *testing.T) {
+func TestNoticesFromNonProvidersAreIgnored(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		long := fmt.Sprintf(`%2000s{"provider":%q}`, "", s.vault.ID)
@@ -46,7 +46,7 @@ func TestNoticesOfStrangers(t *testing.T) {
 	})
 }
 
-func TestANoticeLeadsToNoPrivateAddress(t *testing.T) {
+func TestNoticeDoesNotDialPrivateAddress(t *testing.T) {
 	t.Parallel()
 	s := sceneIn(gatetest.New(t))
 	s.start()
@@ -62,7 +62,7 @@ func TestANoticeLeadsToNoPrivateAddress(t *testing.T) {
 	}
 }
 
-func TestAFloodOfNotices(t *testing.T) {
+func TestNoticeFloodIsRateLimited(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		h, stranger := s.customer(s.vault), s.Passport().ID
@@ -106,7 +106,7 @@ func TestPollingCostsOneRequestAndCatchesLostNotices(t *testing.T) {
 	})
 }
 
-func TestAHangingVaultDelaysNoOther(t *testing.T) {
+func TestHangingVaultDoesNotDelayOthers(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		slow, other := s.Vault(nil), s.Vault(nil)
@@ -139,7 +139,7 @@ func TestAHangingVaultDelaysNoOther(t *testing.T) {
 	})
 }
 
-func TestARestoredGate(t *testing.T) {
+func TestGateRestoreSuspendsPausedAndLostGrants(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		paused, revoked := s.customer(s.vault, subscribe), s.customer(s.vault)
@@ -201,7 +201,7 @@ type spyTx struct {
 func (s *spyTx) Put(key string, value []byte) error { s.wrote = true; return s.Tx.Put(key, value) }
 func (s *spyTx) Delete(key string) error            { s.wrote = true; return s.Tx.Delete(key) }
 
-func TestACrashAfterEveryCommitLosesNothing(t *testing.T) {
+func TestCrashAfterEachCommitLosesNoEvent(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		revoked, moved := s.customer(s.vault), s.customer(s.vault)

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestARestoredRegistryHidesNoSignOut(t *testing.T) {
+func TestSignOutIsDetectedAfterRegistryRestore(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		gone, stays := s.customer(s.vault), s.customer(s.vault)
@@ -28,7 +28,7 @@ func TestARestoredRegistryHidesNoSignOut(t *testing.T) {
 	})
 }
 
-func TestTheEndOfHerPassportHasADateToDeleteUntilSheUndoesIt(t *testing.T) {
+func TestDeactivationSetsDeleteByAndRecoveryClearsIt(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		h := s.customer(s.vault)

@@ -18,7 +18,7 @@ import (
 
 const day = 24 * time.Hour
 
-func TestARevocationSaysByWhenToDelete(t *testing.T) {
+func TestRevocationSetsDeleteByAndEndsAccess(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		h := s.customer(s.vault)
@@ -39,7 +39,7 @@ func TestARevocationSaysByWhenToDelete(t *testing.T) {
 	})
 }
 
-func TestAGateTellsOfAChangeAndOfARevocation(t *testing.T) {
+func TestGateNoticesRaiseChangedAndRevokedEvents(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := stoppedScene(t)
 		s.shop = s.CompanyAt("shop.home.arpa", nil) // gates send no notice to a name under .example
@@ -54,7 +54,7 @@ func TestAGateTellsOfAChangeAndOfARevocation(t *testing.T) {
 	})
 }
 
-func TestALoginRacesWithItsReceipts(t *testing.T) {
+func TestLoginAndReceiptsMayArriveInAnyOrder(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		loginFirst := s.admit("shop", s.give(s.vault))
@@ -74,7 +74,7 @@ func TestALoginRacesWithItsReceipts(t *testing.T) {
 	})
 }
 
-func TestSuccessors(t *testing.T) {
+func TestSuccessorGrantKeepsPermission(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		second, third := s.Vault(nil), s.Vault(nil)
@@ -94,7 +94,7 @@ func TestSuccessors(t *testing.T) {
 	})
 }
 
-func TestAMoveFromADeadVault(t *testing.T) {
+func TestMoveFromDeadVaultReplacesOnlyValidGrants(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		dead, unknown := s.Vault(nil), s.Vault(nil)
@@ -120,7 +120,7 @@ func TestAMoveFromADeadVault(t *testing.T) {
 	})
 }
 
-func TestASuccessorThatWasRevokedUnseen(t *testing.T) {
+func TestRevocationOfUnseenSuccessorEndsPermission(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		dead, next := s.Vault(nil), s.Vault(nil)
@@ -153,7 +153,7 @@ func TestASuccessorThatWasRevokedUnseen(t *testing.T) {
 	})
 }
 
-func TestALoginWithTheSuccessorOfARevokedGrantIsANewPermission(t *testing.T) {
+func TestLoginWithSuccessorOfRevokedGrantCreatesNewPermission(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		old := s.customer(s.vault)
@@ -168,7 +168,7 @@ func TestALoginWithTheSuccessorOfARevokedGrantIsANewPermission(t *testing.T) {
 	})
 }
 
-func TestAcceptedOffers(t *testing.T) {
+func TestAcceptedOfferCreatesPermissionOnlyOnItsTerms(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		cheat := s.accept(s.vault, func(c *grant.Content) { c.Consideration = &grant.Consideration{Kind: "discount", Percent: 100} })
@@ -188,7 +188,7 @@ func TestAcceptedOffers(t *testing.T) {
 	})
 }
 
-func TestExpiry(t *testing.T) {
+func TestGrantExpiryRaisesEventsAndIsPruned(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		h, short := s.customer(s.vault), s.customer(s.vault, func(c *grant.Content) { c.Exp = c.Iat + 2*86400 })
@@ -210,7 +210,7 @@ func TestExpiry(t *testing.T) {
 	})
 }
 
-func TestSuspendedAndResumed(t *testing.T) {
+func TestPermissionIsSuspendedWhileStrandIsRemoved(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		h := s.customer(s.vault)
@@ -229,7 +229,7 @@ func TestSuspendedAndResumed(t *testing.T) {
 	})
 }
 
-func TestASoldCompanyIsTold(t *testing.T) {
+func TestOwnershipChangeSuspendsPermissions(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := stoppedScene(t)
 		s.poll = 50 * time.Millisecond
@@ -245,7 +245,7 @@ func TestASoldCompanyIsTold(t *testing.T) {
 	})
 }
 
-func TestApplicationsShareAGrant(t *testing.T) {
+func TestSharedGrantEndsWhenLastApplicationGivesUp(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		h := s.admit("club", s.customer(s.vault))
@@ -271,7 +271,7 @@ func (s *scene) token(h *holder) error {
 	return err
 }
 
-func TestForgettingLeavesNothingAndOutlastsAnOutage(t *testing.T) {
+func TestForgetDeletesCustomerAndRevokesAfterOutage(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)
 		h := s.customer(s.vault)
@@ -287,7 +287,7 @@ func TestForgettingLeavesNothingAndOutlastsAnOutage(t *testing.T) {
 	})
 }
 
-func TestStoreAndLogHaveNoDataOfHers(t *testing.T) {
+func TestStoreAndLogContainNoPersonalData(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := stoppedScene(t)
 		s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, strings.Replace(gatetest.Interest, "Interest", "TelephoneNumber", 1))

@@ -29,7 +29,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage/postgres"
 )
 
-func TestTwoConnectorsOnPostgres(t *testing.T) {
+func TestTwoConnectorsOnPostgresSendEachWebhookOnce(t *testing.T) {
 	t.Parallel()
 	database := storagetest.Postgres(t)(t)
 	s := sceneIn(gatetest.New(t))
@@ -71,7 +71,7 @@ func TestTwoConnectorsOnPostgres(t *testing.T) {
 }
 
 // The registry is a real node here, because the connector takes a position in its events from the size of a proof.
-func TestSignedOutWhenTheKeyLeavesHerRecord(t *testing.T) {
+func TestKeyRemovalSignsOutThatDevice(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	n := rogue.Must(node.Open(ctx, node.Config{Data: t.TempDir(), Dev: true, HTTP: "127.0.0.1:0", Admin: node.AdminOff}, "test",

@@ -115,7 +115,7 @@ func (s *scene) recover() {
 	s.status = func(registry.ID) int { return http.StatusNoContent }
 }
 
-func TestAnApplicationThatWasDownForADayGetsAllInOrder(t *testing.T) {
+func TestWebhooksArriveInOrderAfterDayLongOutage(t *testing.T) {
 	play(t, func(registry.ID) int { return http.StatusBadGateway }, func(s *scene) {
 		for i := range 20 {
 			s.raise(i % 4)
@@ -140,7 +140,7 @@ func TestAnApplicationThatWasDownForADayGetsAllInOrder(t *testing.T) {
 	})
 }
 
-func TestFailingCustomersBlockNoOther(t *testing.T) {
+func TestFailingWebhooksDoNotBlockOtherCustomers(t *testing.T) {
 	for _, failure := range []int{hang, http.StatusFound, http.StatusGone} {
 		status := func(id registry.ID) int { return map[bool]int{true: http.StatusOK, false: failure}[id == passport(0)] }
 		play(t, status, func(s *scene) {
@@ -156,7 +156,7 @@ func TestFailingCustomersBlockNoOther(t *testing.T) {
 	}
 }
 
-func TestRetryAfterCountsUpToAnHour(t *testing.T) {
+func TestRetryAfterIsHonouredUpToOneHour(t *testing.T) {
 	for header, want := range map[string]time.Duration{"600": 10 * time.Minute, "99999999999999999999": time.Hour, "-5": time.Second,
 		"Sat, 01 Jan 2000 00:20:00 GMT": 20 * time.Minute, "soon": time.Second} {
 		play(t, func(registry.ID) int { return http.StatusTooManyRequests }, func(s *scene) {
@@ -176,7 +176,7 @@ func TestRetryAfterCountsUpToAnHour(t *testing.T) {
 	}
 }
 
-func TestBadSettings(t *testing.T) {
+func TestNewRejectsBadURLOrSecret(t *testing.T) {
 	for _, c := range []struct{ url, secret, says string }{
 		{"application.test/hook?key=hidden", webhooks.NewSecret(), "must begin with"},
 		{"http://application.test/", "", "whsec_"},

@@ -10,9 +10,9 @@ import (
 	"testing"
 )
 
-// TestRollBack: RollBack restores the data as KeepData found them. The socket of a killed process does not
+// TestRollBackRestoresSavedData: RollBack restores the data as KeepData found them. The socket of a killed process does not
 // get in the way.
-func TestRollBack(t *testing.T) {
+func TestRollBackRestoresSavedData(t *testing.T) {
 	t.Parallel()
 	dir, err := os.MkdirTemp("", "dcann-data.") // a short path: it holds a socket
 	if err != nil {
@@ -64,8 +64,8 @@ func TestRollBack(t *testing.T) {
 	}
 }
 
-// TestVerdict: the last error that a process prints is its verdict. A process that was killed has none.
-func TestVerdict(t *testing.T) {
+// TestVerdictIsLastPrintedError: the last error that a process prints is its verdict. A process that was killed has none.
+func TestVerdictIsLastPrintedError(t *testing.T) {
 	t.Parallel()
 	const said = "dcann: DCANN_X in the environment matches no setting\ntime=1 msg=\"node n9\"\ndcann: usage: the data of node n1\nsecond line\n"
 	if got, want := (End{ExitUsage, said}).Verdict(), "dcann: usage: the data of node n1\nsecond line"; got != want {

@@ -46,8 +46,8 @@ func listenIn(t *testing.T, n *namespaces, node int) (socket net.PacketConn) {
 	return socket
 }
 
-// TestCut: a cut cable loses what one node sends to another, and nothing else.
-func TestCut(t *testing.T) {
+// TestCutDropsOnlyTrafficBetweenTwoNodes: a cut cable loses what one node sends to another, and nothing else.
+func TestCutDropsOnlyTrafficBetweenTwoNodes(t *testing.T) {
 	t.Parallel()
 	testkit.NeedRoot(t)
 	n, err := newNamespaces(2)
@@ -109,8 +109,8 @@ func testDisk(t *testing.T) *disk {
 	return d
 }
 
-// TestPowerCut: after a power cut, synced data are there and data that were not synced are gone.
-func TestPowerCut(t *testing.T) {
+// TestPowerCutDropsUnsyncedData: after a power cut, synced data are there and data that were not synced are gone.
+func TestPowerCutDropsUnsyncedData(t *testing.T) {
 	t.Parallel()
 	d := testDisk(t)
 	for name, sync := range map[string]bool{"kept": true, "gone": false} {
@@ -139,10 +139,10 @@ func TestPowerCut(t *testing.T) {
 	}
 }
 
-// TestPowerCutWhileHeld checks that the file system can be written after a power cut, even if something kept
+// TestDiskIsWritableAfterPowerCutWithSecondMount checks that the file system can be written after a power cut, even if something kept
 // it mounted for a moment longer. Until then, the kernel mounts the same broken instance again, in which
 // every call fails.
-func TestPowerCutWhileHeld(t *testing.T) {
+func TestDiskIsWritableAfterPowerCutWithSecondMount(t *testing.T) {
 	t.Parallel()
 	d := testDisk(t)
 	held := filepath.Join(t.TempDir(), "held")
@@ -166,8 +166,8 @@ func TestPowerCutWhileHeld(t *testing.T) {
 	}
 }
 
-// TestFreezeAndFill: writes to a frozen disk wait, and writes to a full disk fail.
-func TestFreezeAndFill(t *testing.T) {
+// TestFrozenDiskBlocksAndFullDiskFailsWrites: writes to a frozen disk wait, and writes to a full disk fail.
+func TestFrozenDiskBlocksAndFullDiskFailsWrites(t *testing.T) {
 	t.Parallel()
 	d := testDisk(t)
 	written := make(chan error, 1)

@@ -11,9 +11,9 @@ import (
 	"github.com/dcann/dcann/internal/e2e/chaos/fleet"
 )
 
-// TestClaims: however many lanes there are, at most one voter is claimed at a time, unless one lane has all
+// TestAtMostOneVoterIsClaimed: however many lanes there are, at most one voter is claimed at a time, unless one lane has all
 // nodes. Replicas do not count.
-func TestClaims(t *testing.T) {
+func TestAtMostOneVoterIsClaimed(t *testing.T) {
 	t.Parallel()
 	nodes := []*fleet.Node{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}, {Name: "n4", Replica: true}}
 	c := newClaims()
