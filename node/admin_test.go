@@ -246,7 +246,7 @@ func TestBackupEndsWhenItsReaderStalls(t *testing.T) {
 		select {
 		case err := <-ended:
 			if !strings.Contains(err.Error(), "has read nothing") {
-				t.Errorf("the backup ends with %v: expected that its client has read nothing", err)
+				t.Errorf("the backup ends with %v, want an error that its client has read nothing", err)
 			}
 		case <-time.After(backupStallLimit + time.Second):
 			t.Error("the backup still waits for its reader")

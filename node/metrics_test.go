@@ -286,7 +286,8 @@ func TestForwardMetrics(t *testing.T) {
 			m.of(scrape{Status: cluster.Status{Forwarded: 7, ForwardErrors: 2}}, func(value float64, _ ...string) { got[m.name] = value })
 		}
 	}
-	if want := map[string]float64{"dcann_forwards_total": 7, "dcann_forward_errors_total": 2}; !maps.Equal(got, want) {
+	want := map[string]float64{"dcann_forwards_total": 7, "dcann_forward_errors_total": 2}
+	if !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -164,7 +164,7 @@ func TestClientAndNode(t *testing.T) {
 	var got []registry.ID
 	if err := c.SubmitBatch(t.Context(), slices.Values(ops), func(l wire.BatchLine) error {
 		if l.Status != http.StatusCreated {
-			t.Errorf("line %d: status %d: %v", len(got), l.Status, l.Problem)
+			t.Errorf("line %d: got status %d (%v), want 201", len(got), l.Status, l.Problem)
 		}
 		got = append(got, l.ID)
 		return nil

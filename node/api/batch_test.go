@@ -199,7 +199,7 @@ func TestOperationBatch(t *testing.T) {
 				t.Errorf("line %d: got %+v %+v, want %d of %s", i, line, line.Problem, want[i], names[i])
 			}
 			if line.Problem != nil && line.Problem.Type == wire.ProblemBase+"conflict" && owner[i]%10 != 3 {
-				t.Errorf("line %d of party %d fails for another's fault", i, owner[i])
+				t.Errorf("line %d of passport %d has a conflict, want conflicts only after its own failed line", i, owner[i])
 			}
 		}
 

@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestConcurrentRequestsAreLimitedPerAddress checks that an address can have only its share under way, and that other addresses
+// TestConcurrentRequestsAreLimitedPerAddress checks that an address can have only its share in flight, and that other addresses
 // keep theirs. When a request ends, its place is free again.
 func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 	t.Parallel()
@@ -124,7 +124,8 @@ func TestBatchMayOutlastBodyDeadline(t *testing.T) {
 		p, _ := f.passport()
 		line := append(append([]byte{'"'}, p.sign(nil).Bytes()...), "\"\n"...)
 		cl.delay = 2 * time.Second
-		if got := ndjson[wire.BatchLine](t, f.post(wire.PathBatch, wire.TypeNDJSON, line).want(t, http.StatusOK).body); got[0].Status != http.StatusCreated {
+		got := ndjson[wire.BatchLine](t, f.post(wire.PathBatch, wire.TypeNDJSON, line).want(t, http.StatusOK).body)
+		if got[0].Status != http.StatusCreated {
 			t.Errorf("slow operation: got the problem %+v, want status 201", got[0].Problem)
 		}
 

@@ -65,7 +65,8 @@ func TestBundleBatchMatchesSingleBundles(t *testing.T) {
 			}
 		}
 
-		if a := postBatch("?policy_from=1", ids[:1]).want(t, http.StatusOK); bytes.Contains(a.body, []byte(`"entries"`)) {
+		a := postBatch("?policy_from=1", ids[:1]).want(t, http.StatusOK)
+		if bytes.Contains(a.body, []byte(`"entries"`)) {
 			t.Errorf("with policy_from=1: got %s, want no policy entries", a.body)
 		}
 		postBatch("?policy_from=2", ids).problem(t, registry.Conflict)

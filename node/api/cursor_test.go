@@ -33,7 +33,7 @@ func TestEventCursorIsValidatedAcrossRestores(t *testing.T) {
 	for name, c := range map[string]struct {
 		history   state.Incarnations
 		after     string
-		accepted  string // the cursor after which events go on; empty: it is refused
+		accepted  string // the cursor after which events continue; empty: it is refused
 		suggested string // the cursor that a refusal suggests
 		detail    string
 	}{
@@ -184,7 +184,7 @@ func (d manualCluster) create(t *testing.T) {
 	d.apply(t, p)
 }
 
-// If a new incarnation begins while a stream is open, the stream goes on only if the journal still holds
+// If a new incarnation begins while a stream is open, the stream continues only if the journal still holds
 // everything that it has told. A node that was recovered may have to take back entries that it has shown.
 func TestEventStreamEndsIfNewIncarnationDropsItsEntries(t *testing.T) {
 	t.Parallel()

@@ -42,7 +42,7 @@ func newKey(id string, uses ...registry.Use) registry.Key {
 	return registry.Key{ID: id, Key: testkit.Key().Public().Multikey(), Use: uses}
 }
 
-// A key counts as stolen if its retirement is dated before the operation that retires it.
+// A key counts as stolen if its retirement is backdated, or if it is removed without being retired.
 func TestDocumentLeavesOutStolenKeys(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -138,7 +138,8 @@ func TestCreationLimit(t *testing.T) {
 		send(draft(backdate)).problem(t, registry.Invalid)
 		first.update(nil) // only creations count
 		batch := fmt.Appendf(nil, "%q\n%q\n", knownCreate, draft(nil))
-		if got := ndjson[wire.BatchLine](t, f.post(wire.PathBatch, wire.TypeNDJSON, batch).want(t, 200).body); got[0].Status != 200 ||
+		got := ndjson[wire.BatchLine](t, f.post(wire.PathBatch, wire.TypeNDJSON, batch).want(t, 200).body)
+		if got[0].Status != 200 ||
 			got[1].Status != 429 {
 			t.Errorf("batch of a known and a new create: got %+v, want 200 and 429", got)
 		}

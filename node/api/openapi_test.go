@@ -187,7 +187,8 @@ func TestWellKnown(t *testing.T) {
 			t.Errorf("got the limits %+v, want the defaults", info.Limits)
 		}
 
-		if p := f.get(wire.PathRegistry+"?x=1").problem(t, registry.Invalid); !strings.Contains(p.Detail, "takes no parameters") {
+		p := f.get(wire.PathRegistry+"?x=1").problem(t, registry.Invalid)
+		if !strings.Contains(p.Detail, "takes no parameters") {
 			t.Errorf("unknown parameter: got %q, want it to say that the route takes no parameters", p.Detail)
 		}
 		if a := f.get(wire.PathLive).want(t, 200); string(a.body) != "ok\n" {

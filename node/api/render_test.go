@@ -233,7 +233,7 @@ func FuzzAppendString(f *testing.F) {
 		var back string
 		if err := stdjson.Unmarshal(got, &back); err != nil ||
 			back != strings.ToValidUTF8(s, "\ufffd") && back != s && !strings.Contains(back, "\ufffd") {
-			t.Fatalf("%q comes back as %q %v", s, back, err)
+			t.Fatalf("%q decodes as %q, %v, want the same text", s, back, err)
 		}
 		if want, err := json.Marshal(s); err == nil && !bytes.Equal(got, want) {
 			t.Fatalf("%q is written as %s, want %s", s, got, want)

@@ -121,7 +121,8 @@ func TestRepresentations(t *testing.T) {
 				}
 			}
 			if accept != "" && !strings.Contains(accept, ",") {
-				if a := f.get(encoded+"?accept="+url.QueryEscape(accept), "Accept", "text/html").want(t, 200); a.Header.Get("Content-Type") != want.contentType {
+				a := f.get(encoded+"?accept="+url.QueryEscape(accept), "Accept", "text/html").want(t, 200)
+				if a.Header.Get("Content-Type") != want.contentType {
 					t.Errorf("accept=%s: got Content-Type %s, want %s", accept, a.Header.Get("Content-Type"), want.contentType)
 				}
 			}
@@ -209,7 +210,8 @@ func TestResolutionErrors(t *testing.T) {
 		expectResolutionError(t, f.get("/1.0/identifiers"), wire.InvalidDID)
 
 		// Another country answers for foreign identifiers.
-		if p := f.get(wire.PathIdentifiers+"did:dcann:de:"+id[13:]).problem(t, registry.Misdirected); p.Country != "de" {
+		p := f.get(wire.PathIdentifiers+"did:dcann:de:"+id[13:]).problem(t, registry.Misdirected)
+		if p.Country != "de" {
 			t.Errorf("foreign DID: got %+v, want the country de", p)
 		}
 	})
@@ -237,7 +239,8 @@ func TestDeactivatedIsGone(t *testing.T) {
 		f.get(path+"?versionId="+string(first)).want(t, http.StatusOK)
 		later := time.Now().Add(time.Hour).UTC().Format(wire.SecondsLayout)
 		for _, q := range []string{"?versionId=" + string(holder.head), "?versionTime=" + later} {
-			if r := decodeResolution(t, f.get(path+q).want(t, http.StatusGone)); string(r.Document) != "null" || !r.DocumentMetadata.Deactivated {
+			r := decodeResolution(t, f.get(path+q).want(t, http.StatusGone))
+			if string(r.Document) != "null" || !r.DocumentMetadata.Deactivated {
 				t.Errorf("query %s: got %+v, want a null document that is marked deactivated", q, r)
 			}
 		}

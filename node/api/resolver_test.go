@@ -260,9 +260,10 @@ func TestResolverReturns304ForUnchangedRecord(t *testing.T) {
 
 			b.home.passportWithProvider("https://other.example/") // the log grows
 			if bytes.Equal(b.askResolver(t, path+linearizable).body, first.body) {
-				t.Fatal("the proof is still the same")
+				t.Fatal("precondition not met: the proof is still the same")
 			}
-			if a := conditionalGet(path+linearizable).want(t, http.StatusNotModified); a.Header.Get("Dcann-Staleness") == "" {
+			a := conditionalGet(path+linearizable).want(t, http.StatusNotModified)
+			if a.Header.Get("Dcann-Staleness") == "" {
 				t.Errorf("got 304 with %v, want Dcann-Staleness", a.Header)
 			}
 
@@ -317,7 +318,7 @@ func TestResolverBatchFollowsCountryHint(t *testing.T) {
 			unknown := registry.NewID(country, registry.OpIDOf([32]byte{1}))
 			b.askResolver(t, wire.PathResolve+"?hint="+string(hint), unknown).want(t, http.StatusOK)
 			if first := b.firstSearched.Load(); first == nil || *first != hint {
-				t.Errorf("the search has not begun in %s", hint)
+				t.Errorf("with the hint %s, the resolver did not search that country first", hint)
 			}
 		}
 	})

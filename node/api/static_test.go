@@ -19,7 +19,8 @@ func TestTerms(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
 		page := f.get(wire.PathTerms).want(t, http.StatusOK)
 		file := f.get(wire.PathContext).want(t, http.StatusOK)
-		if p, c := page.Header.Get("Content-Type"), file.Header.Get("Content-Type"); p != "text/html; charset=utf-8" || c != wire.TypeJSONLD {
+		p, c := page.Header.Get("Content-Type"), file.Header.Get("Content-Type")
+		if p != "text/html; charset=utf-8" || c != wire.TypeJSONLD {
 			t.Errorf("got the content types %s for the page and %s for the context, want HTML and JSON-LD", p, c)
 		}
 		if origin := file.Header.Get("Access-Control-Allow-Origin"); origin != "*" {

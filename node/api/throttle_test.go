@@ -93,7 +93,8 @@ func TestLongWorkIsThrottled(t *testing.T) {
 		p := f.newChunkCompressor("gzip", limit.Source{})
 		defer p.memory.Release()
 		before := throttleCalls.Load()
-		if _, err := p.compress(func(to compressor) error { return to.Close() }); err != nil || throttleCalls.Load() == before {
+		_, err := p.compress(func(to compressor) error { return to.Close() })
+		if err != nil || throttleCalls.Load() == before {
 			t.Errorf("compression did not consult the throttle, or failed: %v", err)
 		}
 	})

@@ -142,7 +142,7 @@ func TestPageWaitsTenSecondsForToken(t *testing.T) {
 	})
 }
 
-// TestBatchLimitsLinesInFlight checks that a long batch has at most maxLinesPerBatch lines under way, so that it leaves
+// TestBatchLimitsLinesInFlight checks that a long batch has at most maxLinesPerBatch lines in flight, so that it leaves
 // places to other batches.
 func TestBatchLimitsLinesInFlight(t *testing.T) {
 	t.Parallel()
@@ -173,7 +173,7 @@ func TestBatchLimitsLinesInFlight(t *testing.T) {
 		}()
 		synctest.Wait()
 		if n := len(s.lineTokens); n != maxLinesPerBatch {
-			t.Errorf("%d lines of one batch are under way, want %d", n, maxLinesPerBatch)
+			t.Errorf("%d lines of one batch are in flight, want %d", n, maxLinesPerBatch)
 		}
 
 		free()

@@ -136,7 +136,8 @@ func TestStatements(t *testing.T) {
 		post := func(raw []byte) answer { return f.post(wire.PathStatuses, wire.TypeStatement, raw) }
 		post(sign(nil, testkit.Key())).problem(t, registry.Forbidden)
 		other := f.organisation("Other", "https://o.example/")
-		if pr := post(sign(func(c *registry.StatusContent) { c.Head = other.head }, f.accreditation)).problem(t, registry.Conflict); pr.Head != head {
+		pr := post(sign(func(c *registry.StatusContent) { c.Head = other.head }, f.accreditation)).problem(t, registry.Conflict)
+		if pr.Head != head {
 			t.Errorf("status with a wrong head: got %+v, want the head %s", pr, head)
 		}
 

@@ -35,7 +35,7 @@ func TestChangesRoundTrip(t *testing.T) {
 		`"after":4,"index":7,"term":3,"stateHash":"ff","created":"0001-01-01T00:00:00Z"}` +
 		"\x00\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x00\x02\x00\x00\x00\x00\x05batch"
 	if !bytes.HasPrefix(file, []byte(stored)) {
-		t.Errorf("the file is %q: expected that it begins with %q", file, stored)
+		t.Errorf("the file is %q, want the prefix %q", file, stored)
 	}
 
 	var got []state.Entry

@@ -199,7 +199,7 @@ func TestDestination(t *testing.T) {
 	_, err := Receive(fs, bytes.NewReader(b), "new", Limits{}, nil)
 	must(t, err)
 	if got := readFiles(t, fs, "new"); len(got) != 3 {
-		t.Errorf("a stale file came along: %v", got)
+		t.Errorf("got the files %v, want the archive's three without the stale one", got)
 	}
 }
 
@@ -322,7 +322,7 @@ func TestReceiveIsAtomicAcrossCrashes(t *testing.T) {
 		before := absent
 		checkCrashNow()
 		if absent != before {
-			t.Error("what was received is not durable")
+			t.Error("a crash after Receive returned loses the directory")
 		}
 	}
 

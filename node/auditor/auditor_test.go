@@ -22,6 +22,13 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// mustSucceed panics if a step of the set-up fails. rogue.Must does the same for a step with a result.
+func mustSucceed(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
 // fixture is a registry that may cheat, its node, and an auditor.
 type fixture struct {
 	testing.TB
@@ -63,7 +70,7 @@ func (f *fixture) expectAudit(h http.Handler, kind error, text string) error {
 	f.node.Show(h)
 	err := f.AuditPublished(f.Context())
 	if !errors.Is(err, kind) || err != nil && !strings.Contains(err.Error(), text) {
-		f.Fatalf("%v: expected %v with %q", err, kind, text)
+		f.Fatalf("audit: got %v, want %v with %q", err, kind, text)
 	}
 	return err
 }
@@ -91,7 +98,7 @@ func TestAuditResumesAfterRestart(t *testing.T) {
 	f.expectAudit(withoutTile("258"), registry.Unavailable, "does not serve")
 
 	f.restart()
-	rogue.Must(0, os.Truncate(f.file("leaves"), (batchLeaves+500)*merkle.LeafSize+3)) // what a crash may leave
+	mustSucceed(os.Truncate(f.file("leaves"), (batchLeaves+500)*merkle.LeafSize+3)) // what a crash may leave
 	f.expectAudit(withoutTile("0"), nil, "")
 	if p := f.Progress(); p.Audited != v.Size || p.Size != v.Size || p.Subjects != batchLeaves+1004 {
 		t.Errorf("got the progress %+v, want %d leaves audited and %d subjects", p, v.Size, batchLeaves+1004)
@@ -168,9 +175,9 @@ func TestUnsignedDamageIsNotBlamedOnLog(t *testing.T) {
 	f.restart()
 	leaves := rogue.Must(os.ReadFile(f.file("leaves")))
 	leaves[merkle.LeafSize-1]++
-	rogue.Must(0, os.WriteFile(f.file("leaves"), leaves, 0o600))
+	mustSucceed(os.WriteFile(f.file("leaves"), leaves, 0o600))
 	f.expectAudit(f.Seal(), registry.Invalid, "damaged")
-	rogue.Must(0, os.Remove(f.file(auditedFile)))
+	mustSucceed(os.Remove(f.file(auditedFile)))
 	f.expectAudit(f.Seal(), nil, "")
 }
 

@@ -70,7 +70,7 @@ func TestLossIsUnknownWithoutTheFormerLog(t *testing.T) {
 
 	leaves := f.file(leavesFile)
 	f.restore(f.Registry)
-	rogue.Must(0, os.Truncate(leaves, 100))
+	mustSucceed(os.Truncate(leaves, 100))
 	if got, err := f.Loss(t.Context(), f.Origin); err == nil {
 		t.Errorf("the former log is cut off: got %+v, want an error", got)
 	}

@@ -20,7 +20,8 @@ func TestBootstrapWaitRestartsWhenFounderIsMissing(t *testing.T) {
 		canBootstrap bool
 		wantSeconds  time.Duration // the steps are one second apart
 	}{{false, 0}, {true, 0}, {true, 1}, {true, 2}, {false, 0}, {false, 0}, {true, 0}, {true, 1}} {
-		if got := timer.observe(tt.canBootstrap, began.Add(time.Duration(i)*time.Second)); got != tt.wantSeconds*time.Second {
+		got := timer.observe(tt.canBootstrap, began.Add(time.Duration(i)*time.Second))
+		if got != tt.wantSeconds*time.Second {
 			t.Errorf("after %d s: got %v, want %d s", i, got, tt.wantSeconds)
 		}
 	}

@@ -154,7 +154,7 @@ func TestBitFlipIsDetectedOrHarmless(t *testing.T) {
 	flipBits(t, 5)
 }
 
-// flipBits flips bits in the heads of all pages, and in other bytes that were written. It tries one in so many.
+// flipBits flips bits in the heads of all pages, and in other bytes that were written. It tries one byte in oneIn.
 func flipBits(t *testing.T, oneIn int) {
 	for name, path := range map[string]string{"this release": sampleLog(t, 4), "2f6334b": releasedLog(t)} {
 		t.Run(name, func(t *testing.T) {

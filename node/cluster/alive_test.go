@@ -141,7 +141,7 @@ func (f *fleet) mustBeAlive() {
 	}
 }
 
-// A node is alive if its clock differs from the majority's, or is doubted, because a restart would not set
+// A node is alive if its clock differs from the majority's, or is distrusted, because a restart would not set
 // the clock. A replica is alive although it never votes or leads.
 func TestNodesWithWrongClocksAndReplicasAreAlive(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
@@ -161,7 +161,7 @@ func TestNodesWithWrongClocksAndReplicasAreAlive(t *testing.T) {
 		for _, machine := range clocks {
 			machine.ahead.Store(int64(day))
 		}
-		testkit.Eventually(t, "the clocks of all voters are doubted", func() bool {
+		testkit.Eventually(t, "the clocks of all voters are distrusted", func() bool {
 			return !slices.ContainsFunc(f.servers, func(s *server) bool { return !s.replica && s.node().Clock().Doubt == "" })
 		})
 		f.mustBeAlive()

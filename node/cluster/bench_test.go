@@ -14,7 +14,7 @@ import (
 )
 
 // BenchmarkSubmit measures 256 wallets that create passports. The operations are signed before, and each
-// wallet has one of them under way. Compare it with BenchmarkBareRaft.
+// wallet has one of them in flight. Compare it with BenchmarkBareRaft.
 func BenchmarkSubmit(b *testing.B) {
 	const wallets = 256
 	for _, pipeline := range []int{1, 2, DefaultPipeline, 16} {

@@ -50,7 +50,7 @@ func withAndWithoutGuard(t *testing.T, test func(t *testing.T, guardOff bool)) {
 	runInBubble(t, "unguarded", func(t *testing.T) { test(t, true) })
 }
 
-// gate lets goroutines pass while it is open. Unlike a mutex, it lets virtual time go on while they wait.
+// gate lets goroutines pass while it is open. Unlike a mutex, it lets virtual time continue while they wait.
 type gate struct{ opened atomic.Pointer[chan struct{}] }
 
 // shut makes pass block, until open is called or the test ends.

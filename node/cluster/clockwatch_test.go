@@ -85,7 +85,7 @@ func TestClockStepStopsWritesOnSingleNode(t *testing.T) {
 			}
 
 			machine.ahead.Store(0)
-			testkit.Eventually(t, "it goes on by itself with a clock that is right again", func() bool {
+			testkit.Eventually(t, "it continues by itself with a clock that is right again", func() bool {
 				return n.canWrite(t, 0) && n.Ready() == nil
 			})
 		})
@@ -161,7 +161,7 @@ func TestClockConfirmationAcrossRestartsAndReboots(t *testing.T) {
 				t.Fatal(err)
 			}
 			*n = *fresh
-			testkit.Eventually(t, "it leads", func() bool { return n.leader() == "a" })
+			testkit.Eventually(t, "the node leads", func() bool { return n.leader() == "a" })
 		}
 
 		expectWritable := func(writable bool, when string) {
@@ -274,7 +274,7 @@ func TestClockStepOnAllNodesStopsWritesUntilConfirmed(t *testing.T) {
 				t.Errorf("%s has a registry time made by a wrong clock", s.name)
 			}
 		}
-		testkit.Eventually(t, "leadership does not go round among nodes whose clocks are all doubted", func() bool {
+		testkit.Eventually(t, "leadership does not go round among nodes whose clocks are all distrusted", func() bool {
 			term := leader.raft.CurrentTerm()
 			time.Sleep(5 * leader.cfg.HeartbeatTimeout)
 			return leader.raft.CurrentTerm() <= term+1
@@ -329,7 +329,7 @@ func TestClockCorrectionAfterPauseIsAccepted(t *testing.T) {
 	})
 }
 
-// An operator confirmed a wrong clock, or an earlier release wrote by one. The registry goes on and says that
+// An operator confirmed a wrong clock, or an earlier release wrote by one. The registry continues and says that
 // registry time is ahead. It also says when the clock has caught up.
 func TestRegistryTimeAheadOfClockIsReported(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
@@ -345,23 +345,23 @@ func TestRegistryTimeAheadOfClockIsReported(t *testing.T) {
 
 		machine.ahead.Store(int64(time.Hour))
 		confirm()
-		testkit.Eventually(t, "it writes by a wrong clock that was confirmed", func() bool { return n.canWrite(t, time.Hour) })
+		testkit.Eventually(t, "the node writes by a wrong clock that was confirmed", func() bool { return n.canWrite(t, time.Hour) })
 		machine.ahead.Store(0)
 		if r := n.Clock(); r.Doubt == "" || time.Duration(r.Ahead)*time.Millisecond < time.Hour-time.Minute {
 			t.Errorf("got %+v, want a doubt, and registry time an hour ahead", r)
 		}
 
 		confirm()
-		testkit.Eventually(t, "it writes by the right clock", func() bool { return n.canWrite(t, 0) })
+		testkit.Eventually(t, "the node writes by the right clock", func() bool { return n.canWrite(t, 0) })
 		if n.TimeAhead() == 0 || n.Ready() != nil {
 			t.Errorf("registry time is %s ahead, ready: got %v, want an hour, and ready", n.TimeAhead(), n.Ready())
 		}
-		testkit.Eventually(t, "it says that registry time is ahead", func() bool {
+		testkit.Eventually(t, "the node says that registry time is ahead", func() bool {
 			return operator.count(" ahead of the clock") == 1
 		})
 
 		machine.asleep.Store(int64(time.Hour))
-		testkit.Eventually(t, "it says that the clock has caught up", func() bool { return operator.count("not ahead") == 1 })
+		testkit.Eventually(t, "the node says that the clock has caught up", func() bool { return operator.count("not ahead") == 1 })
 		if n.TimeAhead() != 0 || n.Ready() != nil || !n.canWrite(t, time.Hour) {
 			t.Errorf("after the clock caught up: %v ahead, Ready = %v, want 0, nil and a successful write", n.TimeAhead(), n.Ready())
 		}
@@ -372,7 +372,7 @@ func TestRegistryTimeAheadOfClockIsReported(t *testing.T) {
 }
 
 // Former bug: machines were paused one after the other, and their clocks were set right when they resumed. In
-// the end all nodes doubted their clocks, and no write was possible.
+// the end all nodes distrusted their clocks, and no write was possible.
 func TestWritesContinueAfterRollingMachinePauses(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		machines := map[string]*fakeClock{"n1": {}, "n2": {}, "n3": {}}
@@ -391,7 +391,7 @@ func TestWritesContinueAfterRollingMachinePauses(t *testing.T) {
 			m := machines[s.name]
 			m.ahead.Store(int64(30 * time.Second))   // the wall clock is right ...
 			m.asleep.Store(-int64(30 * time.Second)) // ... and the time since boot lacks the pause
-			testkit.Eventually(t, s.name+" goes on", func() bool { return s.node().Ready() == nil })
+			testkit.Eventually(t, s.name+" continues", func() bool { return s.node().Ready() == nil })
 		}
 		_, op := newPassport()
 		f.write("n1", op)
@@ -399,7 +399,7 @@ func TestWritesContinueAfterRollingMachinePauses(t *testing.T) {
 }
 
 // Former bug: a registry that wrote more than a thousand entries a second let registry time run ahead of the
-// clock. Then it doubted the clock.
+// clock. Then it distrusted the clock.
 func TestManyEntriesDoNotOutrunTheClock(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), func(c *Config) {

@@ -20,7 +20,7 @@ import (
 )
 
 // Former bug: a follower with a wrong state served it for as long as nobody ran a check. Now the leader
-// compares the states. The follower ends and does not start on these data again, while the others go on.
+// compares the states. The follower exits and does not start on these data again, while the others continue.
 func TestDivergedFollowerIsDetectedAndExits(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var messages operatorMessages
@@ -32,7 +32,7 @@ func TestDivergedFollowerIsDetectedAndExits(t *testing.T) {
 		s.applyForeignEntry(leader)
 		f.createPassports(leader.cfg.Name, 3) // s has another entry at the first of these indexes
 		s.start()
-		testkit.Eventually(t, s.name+" ends", func() bool { return s.err() != nil })
+		testkit.Eventually(t, s.name+" exits", func() bool { return s.err() != nil })
 		if err := s.err().Error(); !strings.Contains(err, "differs from that of the majority") || !strings.Contains(err, s.name) {
 			t.Errorf("%s exited with %q, want an error that names it as differing from the majority", s.name, err)
 		}
@@ -73,7 +73,7 @@ func TestDivergedLeaderExits(t *testing.T) {
 		s.applyForeignEntry(leader)
 		all := f.createPassports(leader.cfg.Name, 3)
 		s.start()
-		testkit.Eventually(t, s.name+" ends", func() bool { // a comparison needs all answers in time
+		testkit.Eventually(t, s.name+" exits", func() bool { // a comparison needs all answers in time
 			if n := f.leader(); n.cfg.Name == s.name { // not makeLeader: the node may be ending already
 				n.comparer.CompareOnce(t.Context())
 			} else {
@@ -93,7 +93,7 @@ func TestDivergedLeaderExits(t *testing.T) {
 	})
 }
 
-// When the states of two nodes differ, nobody can tell which is right. Both go on, and the operator is told.
+// When the states of two nodes differ, nobody can tell which is right. Both continue, and the operator is told.
 func TestDivergenceWithoutMajorityOnlyWarns(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var messages operatorMessages
@@ -111,7 +111,7 @@ func TestDivergenceWithoutMajorityOnlyWarns(t *testing.T) {
 
 		for _, name := range []string{leader.cfg.Name, s.name} {
 			if n := f.server(name).node(); n == nil || n.Err() != nil {
-				t.Errorf("%s ended: %v", name, f.server(name).err())
+				t.Errorf("%s exited with %v, want it to keep running", name, f.server(name).err())
 			}
 		}
 	})
@@ -157,16 +157,16 @@ func TestFullCheckFindsCorruptLogEntry(t *testing.T) {
 		n.corruptEntry(t, n.mustSubmit(t, op).Index)
 		report, err := n.Check(timeoutContext(t), true)
 		if err != nil || report.Equal || !strings.Contains(report.Nodes[0].Problem, "the Raft log") || n.Err() != nil {
-			t.Errorf("got %+v, %v, want a damaged log, and a node that goes on", report, err)
+			t.Errorf("got %+v, %v, want a damaged log, and a node that continues", report, err)
 		}
 		if report, err := n.Check(timeoutContext(t), true); err != nil || !report.Equal {
-			t.Errorf("got %+v, %v: expected that the damaged entry was cut off", report, err)
+			t.Errorf("second check: got %+v, %v, want no problem, since the damaged entry was truncated", report, err)
 		}
 	})
 }
 
 // An entry that the leader's state applied long ago is damaged in its log. A follower that catches up needs
-// this entry. The leader ends instead of sending it.
+// this entry. The leader exits instead of sending it.
 func TestLeaderExitsInsteadOfSendingCorruptEntry(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, leader, s := startWithStoppedFollower(t, nil)
@@ -181,7 +181,7 @@ func TestLeaderExitsInsteadOfSendingCorruptEntry(t *testing.T) {
 
 		leader.corruptEntry(t, index)
 		s.start()
-		testkit.Eventually(t, leader.cfg.Name+" ends", func() bool { return leader.Err() != nil })
+		testkit.Eventually(t, leader.cfg.Name+" exits", func() bool { return leader.Err() != nil })
 		if err := leader.Err(); !boltlog.IsDamage(err) || !strings.Contains(err.Error(), "entry ") {
 			t.Errorf("%s exited with %v, want a damage error that names the entry", leader.cfg.Name, err)
 		}
@@ -246,7 +246,7 @@ func (n *node) corruptTables(t *testing.T) {
 	}
 }
 
-// A follower that reads a damaged file of its state ends, and names the file. The others go on.
+// A follower that reads a damaged file of its state ends, and names the file. The others continue.
 func TestFollowerWithCorruptStateFileExits(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, func(_ string, c *Config) { noAutoFlush(c) })
@@ -254,7 +254,7 @@ func TestFollowerWithCorruptStateFileExits(t *testing.T) {
 		s := f.server(f.followers(leader)[0])
 		n := s.node()
 		n.readDamage(t, func(op *registry.Operation) { f.write(leader.cfg.Name, op) })
-		testkit.Eventually(t, s.name+" ends", func() bool { return n.Err() != nil })
+		testkit.Eventually(t, s.name+" exits", func() bool { return n.Err() != nil })
 		if err := n.Err().Error(); !strings.Contains(err, ".sst is damaged") || !strings.Contains(err, boltlog.Wipe) {
 			t.Errorf("the follower exited with %q, want the damaged file and the advice to wipe", err)
 		}
@@ -297,7 +297,7 @@ func TestSoleVoterWithCorruptStateFileKeepsRunning(t *testing.T) {
 		if n.Err() != nil {
 			t.Errorf("the sole voter exited at a seal with %v, want it to keep running", n.Err())
 		}
-		n.Fail(errPower) // a damaged state cannot be closed in good order
+		n.Fail(errPower) // a damaged state cannot be closed cleanly
 	})
 }
 

@@ -113,7 +113,7 @@ func TestReadIndexSharesAndNeverCancelsConfirmCalls(t *testing.T) {
 				t.Errorf("%d confirm calls were cancelled, want 0: %v were sent for %d reads", w.cancelled, w.asked, reads)
 			}
 			if w.maxOpen > 1 {
-				t.Errorf("%d questions to one voter were under way at once, want one, which the reads share", w.maxOpen)
+				t.Errorf("%d questions to one voter were in flight at once, want one, which the reads share", w.maxOpen)
 			}
 			return true
 		})

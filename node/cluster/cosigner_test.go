@@ -91,7 +91,7 @@ func (s *witnessServer) accept(drop func()) http.Handler {
 	return s.handler
 }
 
-// dropRequests ends the requests under way, like a broken connection.
+// dropRequests ends the requests in flight, like a broken connection.
 func (s *witnessServer) dropRequests() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

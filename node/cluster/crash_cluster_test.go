@@ -106,7 +106,7 @@ func (w *simulation) configure(_ string, c *Config) {
 	}
 }
 
-// onNodeExit judges why a node has ended by itself, and reports whether it is opened again.
+// onNodeExit judges why a node has exited by itself, and reports whether it is opened again.
 func (w *simulation) onNodeExit(s *server, why error) bool {
 	switch {
 	case errors.Is(why, fsm.ErrReplaced):

@@ -58,7 +58,7 @@ func (w *simulation) injectFaults(d time.Duration) {
 	w.net.clearFaults()
 }
 
-// pause waits for a random time of up to so many milliseconds. A server that calls hintCrash meanwhile loses its
+// pause waits for a random time of up to the given number of milliseconds. A server that calls hintCrash meanwhile loses its
 // power in two of three cases.
 func (w *simulation) pause(milliseconds int) {
 	after := time.After(time.Duration(w.rng.IntN(1000*milliseconds)) * time.Microsecond)
@@ -85,7 +85,7 @@ func (w *simulation) hintCrash(name string) {
 	}
 }
 
-// onRPC causes faults when a node sends its state or hands over leadership. It does nothing after injectFaults,
+// onRPC causes faults when a node sends its snapshot or hands over leadership. It does nothing after injectFaults,
 // when nodes that are stopped hand over too.
 func (w *simulation) onRPC(from, to, rpc string) error {
 	if !w.injecting.Load() {
@@ -200,7 +200,7 @@ func (w *simulation) disturbLinks() {
 	}
 }
 
-// cutSomeLogs makes some nodes flush their state, or take a snapshot and cut the log to a few entries.
+// cutSomeLogs makes some nodes flush their state, or take a snapshot and truncate the log to a few entries.
 func (w *simulation) cutSomeLogs() {
 	for _, h := range w.servers {
 		n := h.node()

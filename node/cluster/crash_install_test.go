@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/node/fsm"
 )
 
-// A deposed leader has since received entries of a newer term. Its replication may still send its state, in
+// A deposed leader has since received entries of a newer term. Its replication may still send its snapshot, in
 // its own old term. A node that installed this state would never have stored the newer term, and would refuse
 // to start again.
 func TestSnapshotOfNewerTermIsRefused(t *testing.T) {
@@ -41,7 +41,7 @@ func TestSnapshotOfNewerTermIsRefused(t *testing.T) {
 	})
 }
 
-// Former bug: a node ended as soon as a received state was in force, and never answered the sender. So the
+// Former bug: a node exited as soon as a received state was in force, and never answered the sender. So the
 // sender sent the state again, for ever.
 func TestSnapshotIsInstalledOnlyOnce(t *testing.T) {
 	inBubble(t, func(t *testing.T) {

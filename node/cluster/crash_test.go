@@ -87,7 +87,7 @@ func (n *node) writeUntilPowerFails(t *testing.T, fail func()) (acknowledged []*
 		})
 	}
 
-	wg.Go(func() { // flushes the state and cuts the log all the time
+	wg.Go(func() { // flushes the state and truncates the log all the time
 		for {
 			select {
 			case <-stop:
@@ -95,7 +95,7 @@ func (n *node) writeUntilPowerFails(t *testing.T, fail func()) (acknowledged []*
 			case <-time.After(2 * time.Millisecond):
 			}
 			if err := n.cutLog(5); err != nil {
-				t.Errorf("cut the log: %v", err)
+				t.Errorf("truncate the log: %v", err)
 			}
 		}
 	})

@@ -14,7 +14,8 @@ func TestStateWriteErrorNamesItsCause(t *testing.T) {
 		syscall.EMFILE: "too many files", syscall.ENFILE: "too many files",
 		syscall.ENOSPC: "disk is full", syscall.EIO: "disk is full or fails",
 	} {
-		if got := stateWriteError(&fs.PathError{Op: "create", Path: "000012.sst", Err: errno}); !strings.Contains(got.Error(), want) {
+		got := stateWriteError(&fs.PathError{Op: "create", Path: "000012.sst", Err: errno})
+		if !strings.Contains(got.Error(), want) {
 			t.Errorf("%v: a client is told %q, want %q", errno, got, want)
 		}
 	}

@@ -66,7 +66,7 @@ func (s *server) supervise(ctx context.Context, stopped chan struct{}, dir strin
 	}
 }
 
-// runOnce runs one node. It returns why the node ended, or could not be opened.
+// runOnce runs one node. It returns why the node exited, or could not be opened.
 func (s *server) runOnce(ctx context.Context, dir string, fs vfs.FS) error {
 	n, err := s.open(ctx, dir, fs)
 	if err != nil {
@@ -180,14 +180,14 @@ func (s *server) describe() string {
 		s.name, n.raft.State(), n.raft.CurrentTerm(), n.leader(), n.AppliedIndex(), n.raft.LastIndex(), n.participation.HasStarted(), n.members().Servers, n.Ready())
 }
 
-// err returns why the last node ended or could not be opened; nil while one runs.
+// err returns why the last node exited or could not be opened; nil while one runs.
 func (s *server) err() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.last
 }
 
-// halt stops the node in good order, and waits for its end.
+// halt stops the node cleanly, and waits for its end.
 func (s *server) halt() { s.end(errors.New("is stopped")) }
 
 // crash ends the node like a power failure. If the state is in memory (vfs.MemFS), the next start finds
@@ -226,7 +226,7 @@ func (powerFailure) Error() string { return "loses its power" }
 // errPower is the error with which crash ends a node.
 var errPower = errors.New("the test took its power")
 
-// afterPowerFailure returns what the disks would hold if the power failed now. n goes on with the old ones.
+// afterPowerFailure returns what the disks would hold if the power failed now. n continues with the old ones.
 func (n *node) afterPowerFailure(t testing.TB, disk *vfs.MemFS, unsynced vfs.CrashCloneCfg) (dir string, left *vfs.MemFS) {
 	dir = t.TempDir()
 	// Both copies are of one moment, between two appends. To survive a crash within an append is Bolt's task,

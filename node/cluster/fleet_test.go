@@ -30,7 +30,7 @@ type fleet struct {
 	servers  []*server
 	log      fleetLog
 
-	// reopens is told why a node ended by itself, and says whether its server opens another.
+	// reopens is told why a node exited by itself, and says whether its server opens another.
 	reopens func(s *server, why error) bool
 }
 

@@ -57,7 +57,7 @@ func TestNodeJoinedAfterRecoveryIgnoresFormerMembers(t *testing.T) {
 			q, op := newPassport()
 			f.write("n1", op) // needs n2's help
 			if n2.err() != nil {
-				t.Fatalf("n2 ended: %v", n2.err())
+				t.Fatalf("n2 exited: %v", n2.err())
 			}
 			f.mustHavePassports("n2", p, q)
 		}

@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// recover makes a stopped node go on without the others, and starts it.
+// recover makes a stopped node continue without the others, and starts it.
 func (s *server) recover() {
 	s.f.t.Helper()
 	stateDir, err := s.stateDir(s.dir, s.fs)
@@ -151,7 +151,7 @@ func TestNodeStopsWhenAppliedEntriesAreOverwritten(t *testing.T) {
 		if !guardOff {
 			testkit.Eventually(t, "n1 stops", func() bool { return n1.err() != nil && n1.node() == nil })
 			if err := n1.err(); errors.Is(err, fsm.ErrReplaced) || !strings.Contains(err.Error(), "tried to overwrite entry") {
-				t.Errorf("n1 ended with %v, expected that it was overruled", err)
+				t.Errorf("n1 exited with %v, want an error that a leader tried to overwrite an entry", err)
 			}
 			return
 		}
@@ -193,7 +193,7 @@ func TestRecoveredNodeIgnoresFormerMajority(t *testing.T) {
 
 		n := n1.node()
 		if n == nil || n.leadership.Leading() == nil || !n.hasPassport(p) {
-			t.Fatalf("n1 is %v: expected that it leads, and shows what it acknowledged", n1.err())
+			t.Fatalf("n1 (exit error %v) does not lead, or lacks the write that it acknowledged", n1.err())
 		}
 
 		for _, name := range []string{"n2", "n3"} {
@@ -261,7 +261,8 @@ func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 			}
 
 			answer := make(chan raft.RPCResponse, 1)
-			if refused := filter.Refuse(raft.RPC{Command: q, RespChan: answer}); refused == tt.sameHistory || refused != (len(answer) == 1) {
+			refused := filter.Refuse(raft.RPC{Command: q, RespChan: answer})
+			if refused == tt.sameHistory || refused != (len(answer) == 1) {
 				t.Errorf("%s: refused = %t with %d responses, want %t, and one response for a refusal", tt.name, refused, len(answer), !tt.sameHistory)
 			}
 		}
@@ -282,7 +283,8 @@ func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 
 				stream := strings.NewReader("a state")
 				answer := make(chan raft.RPCResponse, 1)
-				if refused := filter.Refuse(raft.RPC{Command: q, Reader: stream, RespChan: answer}); refused != (name == "n2") {
+				refused := filter.Refuse(raft.RPC{Command: q, Reader: stream, RespChan: answer})
+				if refused != (name == "n2") {
 					t.Errorf("%T from %s: refused = %t, want only n2 refused", q, name, refused)
 					continue
 				} else if !refused {
@@ -365,7 +367,7 @@ func TestWipedNodeIgnoresFormerMembersWhileJoining(t *testing.T) {
 		go func() {
 			joined <- n1.node().Join(timeoutContext(t), calls.Peer{Name: "n2", Address: addressOf("n2")}, false)
 		}()
-		testkit.Eventually(t, "n2 is let in", func() bool { return n2.node() != nil })
+		testkit.Eventually(t, "n2 is admitted", func() bool { return n2.node() != nil })
 
 		entered := n2.node().raft.CurrentTerm()
 		before := asked.Load()

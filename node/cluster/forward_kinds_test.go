@@ -46,7 +46,7 @@ func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 			forwarded()
 			first, err := follower.Submit(timeoutContext(t), tt.object)
 			if err != nil || first.Known {
-				t.Fatalf("%s: got %+v, %v: expected that it is written", tt.what, first, err)
+				t.Fatalf("%s: got %+v, %v, want a new write", tt.what, first, err)
 			}
 
 			got := forwarded()

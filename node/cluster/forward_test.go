@@ -202,7 +202,7 @@ func TestIsolatedFollowerReportsStaleness(t *testing.T) {
 		leader := f.waitSettled()
 		name := f.followers(leader)[0]
 		follower := f.server(name).node()
-		testkit.Eventually(t, "it is fresh", func() bool {
+		testkit.Eventually(t, "the node is fresh", func() bool {
 			age, known := follower.Staleness()
 			return known && age < time.Second
 		})
@@ -211,7 +211,7 @@ func TestIsolatedFollowerReportsStaleness(t *testing.T) {
 		p, op := newPassport()
 		f.write(leader.cfg.Name, op)
 		acknowledged := time.Now()
-		testkit.Eventually(t, "it is stale", func() bool {
+		testkit.Eventually(t, "the node is stale", func() bool {
 			began := time.Now()
 			age, known := follower.Staleness()
 			if !known || age < began.Sub(acknowledged) {
@@ -225,7 +225,7 @@ func TestIsolatedFollowerReportsStaleness(t *testing.T) {
 
 		f.net.clearFaults()
 		f.mustHavePassports(name, p)
-		testkit.Eventually(t, "it is fresh again", func() bool {
+		testkit.Eventually(t, "the node is fresh again", func() bool {
 			age, _ := follower.Staleness()
 			return age < time.Second
 		})
@@ -233,7 +233,7 @@ func TestIsolatedFollowerReportsStaleness(t *testing.T) {
 }
 
 // While messages are lost and nodes restart, a client that retries gets through. No operation of a passport
-// is refused, because each follows upon one that was acknowledged.
+// is refused, because each follows one that was acknowledged.
 func TestChainedWritesSurviveMessageLossAndRestarts(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -283,7 +283,7 @@ func TestForwardedWriteIsVisibleOnFollower(t *testing.T) {
 	})
 }
 
-// The settings of a member do not name the other nodes any more. The member ends and says so, instead of
+// The settings of a member do not name the other nodes any more. The member exits and says so, instead of
 // standing for election for ever.
 func TestMemberWithoutPeerConfigDoesNotStart(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
@@ -293,7 +293,7 @@ func TestMemberWithoutPeerConfigDoesNotStart(t *testing.T) {
 		n1.halt()
 		f.change = func(_ string, c *Config) { c.Net, c.Nodes = nil, nil }
 		n1.start()
-		testkit.Eventually(t, "n1 ends", func() bool { return n1.err() != nil })
+		testkit.Eventually(t, "n1 exits", func() bool { return n1.err() != nil })
 		if err := n1.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "n1, n2, n3") {
 			t.Errorf("n1 exited with %v, want Invalid with the names of the members", err)
 		}

@@ -138,7 +138,7 @@ func TestReplacedFoundersDoNotBootstrapAgain(t *testing.T) {
 		wipeFounders()
 		if guardOff {
 			if !f.startsRaftSoon("n2") {
-				t.Error("precondition not met: n2 has founded nothing without the guard")
+				t.Error("n2 has founded nothing without the guard, so this test cannot detect the bug")
 			}
 			return
 		}
@@ -248,11 +248,11 @@ func TestReplicaWithDataFromBeforeRestoreExits(t *testing.T) {
 
 		f.createPassports("n1", 40)
 		r1.start()
-		// This fails if r1 has ended already.
+		// This fails if r1 has exited already.
 		_ = f.leader().Join(timeoutContext(t), calls.Peer{Name: "r1", Address: addressOf("r1")}, true)
-		testkit.Eventually(t, "r1 ends", func() bool { return r1.err() != nil })
+		testkit.Eventually(t, "r1 exits", func() bool { return r1.err() != nil })
 		if err := r1.err(); !strings.Contains(err.Error(), "different histories of this registry") {
-			t.Errorf("r1 ended with %q, want it to say that the leader is of another history", err)
+			t.Errorf("r1 exited with %q, want it to say that the leader is of another history", err)
 		}
 		if n := r1.node(); n != nil {
 			t.Error("r1 still runs, want it to have exited")

@@ -103,7 +103,7 @@ func TestLowDiskStopsGrowthButNotProofs(t *testing.T) {
 			setFree(20)
 			leader := f.leader()
 			if err := leader.writes.CheckWritable(leader.leadership.Leading()); err == nil {
-				t.Error("seals go on below a quarter of the reserve")
+				t.Error("seals continue below a quarter of the reserve")
 			}
 			setFree(200)
 			f.write("n1", newcomer)

@@ -9,6 +9,9 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
+// A guard is a safety check that this package adds to Raft. withAndWithoutGuard also runs a test with the guard
+// disabled (guardOff). That run expects the failure which the guard prevents.
+
 // A leader is cut off with entries that no other node has. The next leader takes long to write its first
 // entry. Meanwhile it prepares a message for the deposed leader. The message does not reach as far as that
 // entry. But it is sent later, with a commit index that includes the entry. The deposed leader must not take
@@ -16,12 +19,12 @@ import (
 func TestDeposedLeaderDoesNotCommitItsOwnTail(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		if overrulesTail(t, guardOff) != guardOff {
-			t.Error("precondition not met: nothing went wrong without the guard")
+			t.Error("without the guard n1 did not commit its own tail, so this test cannot detect the bug")
 		}
 	})
 }
 
-// x makes the next leader overrule entries that only n1 has. It reports whether n1 took them for
+// overrulesTail makes the next leader overrule entries that only n1 has. It reports whether n1 took them for
 // committed, which may happen only with the guard off.
 func overrulesTail(t *testing.T, guardOff bool) (committedTail bool) {
 	t.Helper()
@@ -96,7 +99,7 @@ func overrulesTail(t *testing.T, guardOff bool) (committedTail bool) {
 		return false
 	}
 	if guardOff {
-		testkit.Eventually(t, "n1 has ended, or caught up", func() bool { return appliedTail() || f.server("n1").node().hasPassport(p) })
+		testkit.Eventually(t, "n1 has exited, or caught up", func() bool { return appliedTail() || f.server("n1").node().hasPassport(p) })
 		return appliedTail()
 	}
 	f.mustHavePassports("n1", p)

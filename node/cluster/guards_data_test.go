@@ -13,6 +13,9 @@ import (
 	"github.com/dcann/dcann/node/calls"
 )
 
+// A guard is a safety check that this package adds to Raft. withAndWithoutGuard also runs a test with the guard
+// disabled (guardOff). That run expects the failure which the guard prevents.
+
 // One of three voters is dead. A fourth node joins that cannot be reached. If it voted at once, only two of
 // four voters would be left, which is no majority.
 func TestJoinOfUnreachableNodeKeepsQuorum(t *testing.T) {
@@ -26,7 +29,7 @@ func TestJoinOfUnreachableNodeKeepsQuorum(t *testing.T) {
 		if guardOff {
 			leader.raft.AddVoter("n4", raft.ServerAddress(addressOf("n4")), 0, 0)
 			if err := f.tryWrite(name, op, stuckFor); err == nil {
-				t.Error("precondition not met: a write succeeded without the guard")
+				t.Error("a write succeeded without the guard, so this test cannot detect the bug")
 			}
 			return
 		}
@@ -84,7 +87,7 @@ func TestWipedVoterCannotElectStaleLeader(t *testing.T) {
 			_, op := newPassport()
 			f.write("n3", op)
 			if f.server("n3").node().hasPassport(p) {
-				t.Error("precondition not met: nothing was lost without the guard")
+				t.Error("nothing was lost without the guard, so this test cannot detect the bug")
 			}
 			return
 		}
@@ -108,7 +111,7 @@ func TestWipedVoterCannotElectStaleLeader(t *testing.T) {
 	})
 }
 
-// The log is cut, and then the power fails. Each acknowledged write must be in the durable state or in the
+// The log is truncated, and then the power fails. Each acknowledged write must be in the durable state or in the
 // log. It is not enough that a snapshot flushes the state: Raft's index of the snapshot counts barriers,
 // which the state never sees. So the log also refuses to be cut past the durable state.
 func TestLogIsNotTruncatedPastDurableState(t *testing.T) {
@@ -147,7 +150,7 @@ func TestLogIsNotTruncatedPastDurableState(t *testing.T) {
 			f.server("n1").crash(vfs.CrashCloneCfg{})
 			f.server("n1").start()
 			if !tt.restarts {
-				testkit.Eventually(t, "it refuses to start", func() bool { return f.server("n1").err() != nil })
+				testkit.Eventually(t, "the node refuses to start", func() bool { return f.server("n1").err() != nil })
 				t.Log(f.server("n1").err())
 				return
 			}

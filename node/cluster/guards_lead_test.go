@@ -10,6 +10,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// A guard is a safety check that this package adds to Raft. withAndWithoutGuard also runs a test with the guard
+// disabled (guardOff). That run expects the failure which the guard prevents.
+
 // applyIf returns change if on is set, and otherwise a change that does nothing.
 func applyIf(on bool, change func(*Config)) func(*Config) {
 	if on {
@@ -27,7 +30,7 @@ const stuckFor = 3 * time.Second
 func (f *fleet) mustMakeNoProgress(name string) {
 	f.t.Helper()
 	if why := f.progress(name); why != "" {
-		f.t.Errorf("precondition not met: %s without the guard", why)
+		f.t.Errorf("%s without the guard, so this test cannot detect the bug", why)
 	}
 }
 
@@ -51,7 +54,7 @@ func (f *fleet) progress(name string) (why string) {
 	return ""
 }
 
-// A leader whose disk hangs still sends heartbeats, so no other node is elected. It must end itself.
+// A leader whose disk hangs still sends heartbeats, so no other node is elected. It must exit.
 func TestLeaderWithHungDiskExits(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 3, func(_ string, c *Config) {
@@ -97,17 +100,17 @@ func TestLeaderWithHungScrubExits(t *testing.T) {
 	})
 }
 
-// mustExitAndBeReplaced requires that the leader ends itself and that the others go on without it.
+// mustExitAndBeReplaced requires that the leader exits and that the others continue without it.
 func (f *fleet) mustExitAndBeReplaced(leader *node) {
 	f.t.Helper()
-	testkit.Eventually(f.t, "the leader ends", func() bool { return leader.Err() != nil })
+	testkit.Eventually(f.t, "the leader exits", func() bool { return leader.Err() != nil })
 	other := f.leader(leader.cfg.Name).cfg.Name
 	p, op := newPassport()
 	f.write(other, op)
 	f.mustHavePassports(other, p)
 }
 
-// When two messages to a follower may be under way and the first is rejected, Raft's sender can wait for
+// When two messages to a follower may be in flight and the first is rejected, Raft's sender can wait for
 // ever. It does if it sends a third before it notices the rejection. When both are due, it chooses at random.
 func TestRejectedAppendDoesNotStallReplication(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
@@ -164,13 +167,13 @@ func TestRejectedAppendDoesNotStallReplication(t *testing.T) {
 		}
 
 		if guardOff {
-			t.Errorf("precondition not met: %d rejections stopped nothing without the guard", rounds)
+			t.Errorf("%d rejections stopped nothing without the guard, so this test cannot detect the bug", rounds)
 		}
 	})
 }
 
 // The leader has told another node to take over, and gets no answer. Raft refuses writes for as long as that
-// lasts. The leader must notice it even when no client writes, and end itself.
+// lasts. The leader must notice it even when no client writes, and exit.
 func TestLeaderExitsWhenTransferHangs(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		network := newNet()

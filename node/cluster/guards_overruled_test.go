@@ -9,6 +9,9 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
+// A guard is a safety check that this package adds to Raft. withAndWithoutGuard also runs a test with the guard
+// disabled (guardOff). That run expects the failure which the guard prevents.
+
 // A deposed leader deletes its own entries, because the next leader has others in their place. At that moment
 // its disk is full: the deletion succeeds, and the write of the new entries fails.
 func TestNodeRecoversFromFullDiskDuringLogOverwrite(t *testing.T) {
@@ -57,12 +60,12 @@ func TestNodeRecoversFromFullDiskDuringLogOverwrite(t *testing.T) {
 					began = time.Now()
 				}
 				if n := s.node(); n == nil || n.hasPassport(p) {
-					t.Fatalf("n1 goes on without the guard: the test shows nothing; it ended with %v", s.err())
+					t.Fatalf("without the guard n1 caught up or exited (%v), want it stuck", s.err())
 				}
 			}
 			return
 		}
-		testkit.Eventually(t, "n1 ends", func() bool { return s.node() == nil && s.err() != nil })
+		testkit.Eventually(t, "n1 exits", func() bool { return s.node() == nil && s.err() != nil })
 		if !strings.Contains(s.err().Error(), "cannot write their replacements") {
 			t.Errorf("n1 exited with %v, want an error that it cannot write the replacement entries", s.err())
 		}

@@ -14,6 +14,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// A guard is a safety check that this package adds to Raft. withAndWithoutGuard also runs a test with the guard
+// disabled (guardOff). That run expects the failure which the guard prevents.
+
 // startDeposedLeader makes n1 believe for ten seconds that it leads, while another node leads in fact. That node has
 // acknowledged an update of p which n1 does not know. Raft's messages to n1 are held back; calls between
 // nodes pass.
@@ -112,7 +115,7 @@ func TestOldHeartbeatRepliesDoNotConfirmLeadership(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f, n1, p := startDeposedLeader(t, applyIf(guardOff, confirmedByRaft), func(f *fleet, n1 *node) {
 			n1.raft.VerifyLeader() // makes Raft send heartbeats now
-			testkit.Eventually(t, "answers to heartbeats are under way", func() bool {
+			testkit.Eventually(t, "answers to heartbeats are in flight", func() bool {
 				return f.net.answersHeld("n2", "n1") > 1 && f.net.answersHeld("n3", "n1") > 1
 			})
 			f.net.holdRaft("n1", "*") // the answer to a new heartbeat would tell n1 of the new term
@@ -180,7 +183,7 @@ func TestPausedLeaderReportsTrueStaleness(t *testing.T) {
 		f.net.holdRaft("*", "n1")
 		f.net.reconnect("n1", "*")
 		resumeRest()
-		testkit.Eventually(t, "n1 goes on", func() bool { return n1.follower.pauses.Load() > 0 })
+		testkit.Eventually(t, "n1 continues", func() bool { return n1.follower.pauses.Load() > 0 })
 
 		understated := false
 		for range 40 {

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 )
 
-// Former bug: transfers that failed one after the other looked like one that hangs, and the leader ended.
+// Former bug: transfers that failed one after the other looked like one that hangs, and the leader exited.
 func TestFailedTransfersDoNotStopLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
@@ -32,7 +32,7 @@ func TestFailedTransfersDoNotStopLeader(t *testing.T) {
 			return time.Since(began) > 2*leader.cfg.TransferStall
 		})
 		if err := leader.Err(); err != nil {
-			t.Errorf("the leader ended: %v", err)
+			t.Errorf("the leader exited: %v", err)
 		}
 	})
 }

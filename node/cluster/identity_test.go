@@ -146,7 +146,7 @@ func TestTwoRolledBackNodesElectNoLeader(t *testing.T) {
 		f.net.holdRaft("n3", "*") // n3 cannot be elected
 		f.net.holdRaft("*", "n3")
 		n3.start()
-		testkit.Eventually(t, "n3 answers", func() bool { // without n3, the older copies could go on
+		testkit.Eventually(t, "n3 answers", func() bool { // without n3, the older copies could continue
 			f.net.mu.Lock()
 			defer f.net.mu.Unlock()
 			return f.net.nodes["n3"] != nil
@@ -163,7 +163,7 @@ func TestTwoRolledBackNodesElectNoLeader(t *testing.T) {
 		}
 
 		// This is what the operator does: the node that holds most is recovered alone. The other two have
-		// forgotten entries, so they are no majority with which it could go on.
+		// forgotten entries, so they are no majority with which it could continue.
 		n3.halt()
 		n3.recover()
 		f.mustHavePassports("n3", all...)

@@ -45,7 +45,7 @@ func TestRestoreBeginsNewIncarnation(t *testing.T) {
 					position, restored, original)
 			}
 			if slices.ContainsFunc(seen, func(i state.Incarnation) bool { return i.Number == last.Number || i.Name == last.Name }) {
-				t.Errorf("%+v: number and name are those of another incarnation, of %+v", last, seen)
+				t.Errorf("got the incarnation %+v, want a number and name that are not in %+v", last, seen)
 			}
 
 			seen = append(seen[:len(seen):len(seen)], last)

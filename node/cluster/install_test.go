@@ -19,14 +19,14 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// cutLogs makes the states of all running nodes durable, and cuts their logs.
+// cutLogs makes the states of all running nodes durable, and truncates their logs.
 func (f *fleet) cutLogs() {
 	f.t.Helper()
 	for _, s := range f.servers {
 		if n := s.node(); n != nil {
 			err := n.cutLog(1)
 			if err != nil {
-				f.t.Fatalf("%s: cut the log: %v", s.name, err)
+				f.t.Fatalf("%s: truncate the log: %v", s.name, err)
 			}
 		}
 	}
@@ -147,10 +147,10 @@ func TestSnapshotInstallSurvivesFailedFirstAttempt(t *testing.T) {
 				t.Error("precondition not met: nothing was installed")
 			}
 
-			// Until the receiver ends, Raft may ask it for entries that only the installed state covers. The
+			// Until the receiver exits, Raft may ask it for entries that only the installed state covers. The
 			// node must not take them for lost.
 			if held, _ := (storageHooks{receiver.Load().Cluster}).HeldByState(); held < installed {
-				t.Errorf("the node that received the state up to %d would take an entry after %d for lost", installed, held)
+				t.Errorf("after the install, HeldByState = %d, want at least %d", held, installed)
 			}
 			n3.mustHaveNoLogGap(t)
 
@@ -253,7 +253,7 @@ func TestSnapshotInstallTruncatesUncommittedTail(t *testing.T) {
 	})
 }
 
-// A deposed leader has cut its log where its state ends. Behind that come two entries of its own, which were
+// A deposed leader has truncated its log where its state ends. Behind that come two entries of its own, which were
 // never committed. The next leader overrules them, but its state ends where that of the deposed leader does,
 // so it does not help to send it. Nothing is committed without the deposed leader, because the third node is
 // down.

@@ -118,6 +118,6 @@ func TestBackupOfCorruptStateIsRefused(t *testing.T) {
 			}
 			return strings.Contains(err.Error(), "no backup was made")
 		})
-		n1.crash(vfs.CrashCloneCfg{}) // a damaged state cannot be closed in good order
+		n1.crash(vfs.CrashCloneCfg{}) // a damaged state cannot be closed cleanly
 	})
 }

@@ -39,7 +39,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// child writes without end. It flushes, cuts the log, erases and scrubs as often as it can, so that a kill
+// child writes without end. It flushes, truncates the log, erases and scrubs as often as it can, so that a kill
 // may interrupt any of these. It prints "have ID HEAD INDEX" for each acknowledged write, and
 // "gone ID - INDEX" for each acknowledged erasure.
 func child(dir string) error {

@@ -59,7 +59,7 @@ func TestStateIsFlushedPeriodically(t *testing.T) {
 	})
 }
 
-// While a state is sent to another node, and until that node asks for the entries after it, the log keeps
+// While a snapshot is sent to another node, and until that node asks for the entries after it, the log keeps
 // these entries, even beyond its size limit. A larger limit still holds.
 func TestLogIsKeptWhileSnapshotIsSent(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
@@ -83,7 +83,7 @@ func TestLogIsKeptWhileSnapshotIsSent(t *testing.T) {
 
 		mustCut := func(when string) {
 			t.Helper()
-			testkit.Eventually(t, when+" the log is cut", func() bool { return n.data.Log.Bytes() <= limit })
+			testkit.Eventually(t, when+" the log is truncated", func() bool { return n.data.Log.Bytes() <= limit })
 			n.mustHaveNoLogGap(t)
 		}
 		mustKeep("while a snapshot is open")

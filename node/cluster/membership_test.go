@@ -94,7 +94,7 @@ func TestVoterDoesNotStartAsReplica(t *testing.T) {
 		testkit.Eventually(t, "n2 does not start", func() bool { return s.err() != nil })
 		if err := s.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "node n2 is a voter") ||
 			!strings.Contains(err.Error(), "dcann cluster remove --config FILE n2") {
-			t.Errorf("n2 ended with %v: expected that it is told what to do", err)
+			t.Errorf("n2 exited with %v, want Invalid that says how to remove the voter", err)
 		}
 
 		s.replica = false
@@ -227,7 +227,7 @@ func TestDeadVoterIsRemovedOnlyIfThreeRemain(t *testing.T) {
 		r.crash(vfs.CrashCloneCfg{})
 		first := f.followers(f.leader())[0]
 		f.server(first).crash(vfs.CrashCloneCfg{})
-		testkit.Eventually(t, "the dead voter is taken out", func() bool { return len(f.leader().voters()) == 3 })
+		testkit.Eventually(t, "the dead voter is removed", func() bool { return len(f.leader().voters()) == 3 })
 
 		leader := f.leader()
 		if slices.Contains(leader.voters(), first) {
@@ -245,7 +245,7 @@ func TestDeadVoterIsRemovedOnlyIfThreeRemain(t *testing.T) {
 		}
 
 		if !begin.IsMember(leader.members(), "r1") {
-			t.Error("a dead replica was taken out")
+			t.Error("a dead replica was removed")
 		}
 		f.server(second).start()
 		r.start()
@@ -333,7 +333,8 @@ func TestStaleMembershipChangeIsRejected(t *testing.T) {
 		})
 
 		leader := f.waitSettled()
-		if err := leader.changer.Handle(timeoutContext(t), membership.Request{Change: membership.ChangeRemove, Name: "r", Seen: before}); !errors.Is(err, calls.ErrNoLeader) {
+		err := leader.changer.Handle(timeoutContext(t), membership.Request{Change: membership.ChangeRemove, Name: "r", Seen: before})
+		if !errors.Is(err, calls.ErrNoLeader) {
 			t.Errorf("request from before r joined: got %v, want ErrNoLeader", err)
 		}
 		if !begin.IsMember(leader.members(), "r") {

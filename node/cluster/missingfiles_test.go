@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Former bug: a node whose state directory was removed went on as if it were there. When the node ended, what
+// Former bug: a node whose state directory was removed went on as if it were there. When the node exited, what
 // it had acknowledged was lost.
 func TestNodeExitsWhenItsFilesAreDeleted(t *testing.T) {
 	t.Parallel()

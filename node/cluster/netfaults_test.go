@@ -87,7 +87,7 @@ func confirmedByRaft(c *Config) {
 	}}
 }
 
-// confirmedEarly makes a voter's answer count also for the callers that came while it was under way. It
+// confirmedEarly makes a voter's answer count also for the callers that came while it was in flight. It
 // begins when the test has stored the asking node in reader.
 func confirmedEarly(reader *atomic.Pointer[node]) func(*Config) {
 	var early sync.Map // by voter, the answer that serves for the next question too

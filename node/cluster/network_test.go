@@ -25,7 +25,7 @@ import (
 // link is mended, unless one side has given up the connection. All names are names of nodes. All methods are
 // safe for concurrent use.
 type memNet struct {
-	maxInFlight int           // limit of Raft messages under way to one node
+	maxInFlight int           // limit of Raft messages in flight to one node
 	timeout     time.Duration // limit of a dial, a call, and one Raft message
 	latency     time.Duration // of every message, beside the delay of its link
 	log         *fleetLog     // is told of each change of a link
@@ -412,20 +412,52 @@ func TestMemNetInjectsFaults(t *testing.T) {
 			do   func()
 			ok   bool
 		}{
-			{"calm", func() {}, true},
-			{"cut there", func() { n.cutOneWay("a", "b") }, false},
-			{"cut back", func() {
-				n.clearFaults()
-				n.cutOneWay("b", "a")
-			}, false},
-			{"isolated", func() {
-				n.clearFaults()
-				n.isolate("b")
-			}, false},
-			{"mended", func() { n.reconnect("b", "*") }, true},
-			{"lossy", func() { n.lose("*", "*", 1) }, false},
-			{"calm again", n.clearFaults, true},
-			{"crashed", func() { n.crash("b") }, false},
+			{
+				what: "calm",
+				do:   func() {},
+				ok:   true,
+			},
+			{
+				what: "cut there",
+				do:   func() { n.cutOneWay("a", "b") },
+				ok:   false,
+			},
+			{
+				what: "cut back",
+				do: func() {
+					n.clearFaults()
+					n.cutOneWay("b", "a")
+				},
+				ok: false,
+			},
+			{
+				what: "isolated",
+				do: func() {
+					n.clearFaults()
+					n.isolate("b")
+				},
+				ok: false,
+			},
+			{
+				what: "mended",
+				do:   func() { n.reconnect("b", "*") },
+				ok:   true,
+			},
+			{
+				what: "lossy",
+				do:   func() { n.lose("*", "*", 1) },
+				ok:   false,
+			},
+			{
+				what: "calm again",
+				do:   n.clearFaults,
+				ok:   true,
+			},
+			{
+				what: "crashed",
+				do:   func() { n.crash("b") },
+				ok:   false,
+			},
 		} {
 			tt.do()
 			if err := call(); (err == nil) != tt.ok {

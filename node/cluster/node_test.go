@@ -53,7 +53,7 @@ func (n *node) leader() string { return n.raft.LeaderName() }
 // members returns the latest configuration that the node knows.
 func (n *node) members() raft.Configuration { return n.raft.Members() }
 
-// cutLog makes the state durable, and cuts the log to so many entries.
+// cutLog makes the state durable, and truncates the log to the given number of entries.
 func (n *node) cutLog(keep uint64) error {
 	n.compactor.Compacting.Lock()
 	defer n.compactor.Compacting.Unlock()
@@ -210,7 +210,7 @@ func (p *passport) record(keyID string) *registry.Record {
 
 func (p *passport) spare() jws.Multikey { return testkit.Key().Public().Multikey() }
 
-// next signs an operation that follows upon the head. It does not change the head; setHead does.
+// next signs an operation that follows the head. It does not change the head; setHead does.
 func (p *passport) next(act registry.Act) *registry.Operation {
 	c := registry.Content{Act: act, ID: p.id, Prev: p.head, Seq: p.seq + 1}
 	if act == registry.Update {

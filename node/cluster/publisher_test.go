@@ -159,11 +159,11 @@ func TestNodeWithWrongRootHashExits(t *testing.T) {
 			f.makeLeader(leader)
 			f.createPassports("n3", 1)
 			n1 := f.server("n1")
-			testkit.Eventually(t, "n1 ends", func() bool { return n1.err() != nil })
+			testkit.Eventually(t, "n1 exits", func() bool { return n1.err() != nil })
 
 			root := regexp.MustCompile(`has the root hash (\S+) at size .*` + state.IfRootDiffers).FindStringSubmatch(n1.err().Error())
 			if root == nil || m.signed.count(root[1]) > 0 {
-				t.Errorf("n1 ended with %q, want a root that was never signed, and what to do", n1.err())
+				t.Errorf("n1 exited with %q, want a root that was never signed, and what to do", n1.err())
 			}
 			n1.halt()
 			f.mustPublish()

@@ -35,7 +35,7 @@ func TestLinearizableReadSeesAcknowledgedWrites(t *testing.T) {
 	})
 }
 
-// A request that comes while a confirmation is under way must not share it, because the confirmation may have
+// A request that comes while a confirmation is in flight must not share it, because the confirmation may have
 // begun before the request.
 func TestReadRoundsAreJoinedOnlyBeforeTheyBegin(t *testing.T) {
 	t.Parallel()
@@ -105,7 +105,7 @@ func TestCloseEndsTheWaitForAnIndex(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := <-done; !errors.Is(err, lifecycle.ErrClosing) {
-			t.Errorf("got %v: expected that the node is shutting down", err)
+			t.Errorf("WaitIndex: got %v, want ErrClosing", err)
 		}
 	})
 }

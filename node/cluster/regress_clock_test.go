@@ -41,8 +41,8 @@ func TestLeaderWithWrongClockRetriesTransfer(t *testing.T) {
 		name := leader.cfg.Name
 		transfersLost.Store(true)
 		clocks[name].ahead.Store(int64(time.Hour))
-		testkit.Eventually(t, "it tries to hand over", func() bool { return tried.Load() > 0 })
-		testkit.Eventually(t, "it may not propose", func() bool { return leader.leadership.Leading() == nil })
+		testkit.Eventually(t, "the node tries to hand over", func() bool { return tried.Load() > 0 })
+		testkit.Eventually(t, "the node may not propose", func() bool { return leader.leadership.Leading() == nil })
 
 		clocks[name].ahead.Store(0)
 		transfersLost.Store(false)

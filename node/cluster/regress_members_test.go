@@ -75,7 +75,7 @@ func TestWipedMemberWaitsForCommittedDemotion(t *testing.T) {
 		demoted := false
 		testkit.Eventually(t, "the leader alone knows that the node does not vote", func() bool {
 			if err := leader.admits(t, wiped, 500*time.Millisecond); err == nil {
-				t.Fatal("a member without data was let in before its demotion was committed")
+				t.Fatal("a member without data was admitted before its demotion was committed")
 			}
 			known := demoted
 			demoted = !leader.votes(wiped) // the next round asks once more
@@ -83,11 +83,11 @@ func TestWipedMemberWaitsForCommittedDemotion(t *testing.T) {
 		})
 
 		release()
-		testkit.Eventually(t, "the node is let in", func() bool { return leader.admits(t, wiped, time.Second) == nil })
+		testkit.Eventually(t, "the node is admitted", func() bool { return leader.admits(t, wiped, time.Second) == nil })
 		data, _ := leader.st.Configuration()
 		for _, s := range raft.DecodeConfiguration(data).Servers {
 			if s.ID == raft.ServerID(wiped) && s.Suffrage == raft.Voter {
-				t.Error("a member without data was let in before its demotion was committed")
+				t.Error("a member without data was admitted before its demotion was committed")
 			}
 		}
 	})
@@ -103,7 +103,7 @@ func TestWipedMemberIsNotPromotedOnOldReports(t *testing.T) {
 
 		f.server(wiped).crash(vfs.CrashCloneCfg{})
 		gone := time.Now()
-		testkit.Eventually(t, "the node is let in", func() bool { return leader.admits(t, wiped, time.Second) == nil })
+		testkit.Eventually(t, "the node is admitted", func() bool { return leader.admits(t, wiped, time.Second) == nil })
 		testkit.Eventually(t, "its last report is too old to count", func() bool {
 			if leader.votes(wiped) {
 				t.Fatal("a member that has lost its data votes, and nothing was heard from it since")
@@ -191,7 +191,7 @@ func TestLatePromotionDoesNotUndoRemoval(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := promotion.Error(); err == nil {
-			t.Errorf("%s was promoted by a decision upon members that are not these any more", name)
+			t.Errorf("the promotion of %s succeeded, want an error because the configuration has changed", name)
 		}
 		if begin.IsMember(leader.members(), name) {
 			t.Errorf("%s was removed and is a member", name)
@@ -235,7 +235,7 @@ func TestCallsFromRemovedNodeAreRefused(t *testing.T) {
 
 		for _, method := range []string{calls.MethodHello, calls.MethodConfirm} {
 			if err := leader.callAs(timeoutContext(t), gone, method, calls.None{}); err != nil {
-				t.Errorf("%s by a node that was removed: %v", method, err)
+				t.Errorf("%s by a removed node: got %v, want nil", method, err)
 			}
 		}
 
@@ -267,7 +267,7 @@ func TestCancelledMembershipChangeIsNotApplied(t *testing.T) {
 			{calls.MethodMembership, membership.Request{Change: membership.ChangeTransfer, Name: others[1]}},
 			{calls.MethodAdmit, calls.None{}},
 		} {
-			leader.changer.Changing.Lock() // another change is under way
+			leader.changer.Changing.Lock() // another change is in flight
 			ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 			answered := make(chan error, 1)
 			go func() { answered <- leader.callAs(ctx, others[0], tt.method, tt.request) }()
@@ -311,7 +311,7 @@ func TestAdmitFailsAfterLeaderChangedTerm(t *testing.T) {
 		n3 := f.server("n3")
 		n3.halt()
 		n3.wipe()
-		n1.changer.Changing.Lock() // another change is under way
+		n1.changer.Changing.Lock() // another change is in flight
 		type outcome struct {
 			in  begin.AdmitReply
 			err error

@@ -96,7 +96,7 @@ func startSuspendable(t *testing.T, freezeWallClock bool) (*fleet, map[string]*f
 // stalenessAfterSuspend returns the staleness that n reports right after its machine was suspended, before anything
 // else in n runs.
 func stalenessAfterSuspend(t *testing.T, n *node, machine *fakeClock) time.Duration {
-	testkit.Eventually(t, "it is fresh", func() bool {
+	testkit.Eventually(t, "the node is fresh", func() bool {
 		age, known := n.Staleness()
 		return known && age < suspension/2
 	})

@@ -42,7 +42,7 @@ func (t *stallTransport) Read([]byte) (int, error) {
 	return 0, errors.New("the sender stood still")
 }
 
-// startWithStalledSender starts three nodes. The first state that one of them sends stops after so many
+// startWithStalledSender starts three nodes. The first state that one of them sends stops after the given number of
 // bytes.
 func startWithStalledSender(t *testing.T, after int64) (*fleet, *stalledSender) {
 	t.Helper()
@@ -148,7 +148,7 @@ var largeCreates = sync.OnceValue(func() (ops []*registry.Operation) {
 	return ops
 })
 
-// makeLaggingFollower makes a follower fall so far behind that it needs the leader's state. The state has at least so many
+// makeLaggingFollower makes a follower fall so far behind that it needs the leader's state. The state has at least the given number of
 // bytes.
 func (f *fleet) makeLaggingFollower(leader *node, bytes int) *server {
 	f.t.Helper()
@@ -199,11 +199,11 @@ func (s *server) mustHalt(doing string) {
 	}
 }
 
-// partialSnapshotBytes is a number of bytes after which a sender has a part of its state under way. Raft writes 256 KiB at
+// partialSnapshotBytes is a number of bytes after which a sender has a part of its state in flight. Raft writes 256 KiB at
 // once.
 const partialSnapshotBytes = 257 << 10
 
-// Raft receives a state in its main loop. Former bug: when the leader that sent it stood still, the receiver
+// Raft receives a snapshot in its main loop. Former bug: when the leader that sent it stood still, the receiver
 // could not vote for another leader for as long as the connection stayed open. A receiver that stood for
 // election when the state came refused its vote for ever.
 func TestLeaderStalledInSnapshotSendIsReplaced(t *testing.T) {
@@ -287,7 +287,7 @@ func TestNodeStopsWhileSendingSnapshot(t *testing.T) {
 		leader := f.waitAllUp()
 		name := leader.cfg.Name
 		receiver := f.makeLaggingFollower(leader, 0).name
-		testkit.Eventually(t, "the state is being sent", func() bool { return network.hasUnreadRequest(name, receiver) })
+		testkit.Eventually(t, "the snapshot is being sent", func() bool { return network.hasUnreadRequest(name, receiver) })
 		f.server(name).mustHalt("sends its state")
 	})
 }

@@ -241,7 +241,7 @@ func TestMemtableFlushPostponesPeriodicFlush(t *testing.T) {
 	})
 }
 
-// After a state was sent, the log may have been far longer than its bound. The file is then mostly free pages.
+// After a snapshot was sent, the log may have been far longer than its bound. The file is then mostly free pages.
 func TestMostlyFreeLogFileIsRewritten(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -278,30 +278,46 @@ func TestMismatchedLogAndStateAreRefused(t *testing.T) {
 		corrupt func(t *testing.T, index uint64, log *boltlog.File) // index: what the state has applied
 		want    string
 	}{
-		{"the log begins past the state", func(t *testing.T, index uint64, log *boltlog.File) {
-			store(t, log, index+1, index+5, 9)
-			if err := log.DeleteRange(1, index+1); err != nil {
-				t.Fatal(err)
-			}
-		}, "the entries between are lost"},
-		{"a log of another history", func(t *testing.T, index uint64, log *boltlog.File) {
-			store(t, log, index, index, 1000)
-		}, "different histories"},
-		{"a new log beside an old state", func(t *testing.T, _ uint64, log *boltlog.File) {
-			if err := os.Remove(log.Path()); err != nil {
-				t.Fatal(err)
-			}
-			fresh, err := boltlog.Open(log.Path(), boltlog.Options(0))
-			if err == nil {
-				err = fresh.Close()
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
-		}, "older copy"},
-		{"the first entry needed is missing", func(t *testing.T, index uint64, log *boltlog.File) {
-			store(t, log, index+2, index+3, 9)
-		}, "it is missing"},
+		{
+			name: "the log begins past the state",
+			corrupt: func(t *testing.T, index uint64, log *boltlog.File) {
+				store(t, log, index+1, index+5, 9)
+				if err := log.DeleteRange(1, index+1); err != nil {
+					t.Fatal(err)
+				}
+			},
+			want: "the entries between are lost",
+		},
+		{
+			name: "a log of another history",
+			corrupt: func(t *testing.T, index uint64, log *boltlog.File) {
+				store(t, log, index, index, 1000)
+			},
+			want: "different histories",
+		},
+		{
+			name: "a new log beside an old state",
+			corrupt: func(t *testing.T, _ uint64, log *boltlog.File) {
+				if err := os.Remove(log.Path()); err != nil {
+					t.Fatal(err)
+				}
+				fresh, err := boltlog.Open(log.Path(), boltlog.Options(0))
+				if err == nil {
+					err = fresh.Close()
+				}
+				if err != nil {
+					t.Fatal(err)
+				}
+			},
+			want: "older copy",
+		},
+		{
+			name: "the first entry needed is missing",
+			corrupt: func(t *testing.T, index uint64, log *boltlog.File) {
+				store(t, log, index+2, index+3, 9)
+			},
+			want: "it is missing",
+		},
 	} {
 		runInBubble(t, tt.name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -384,7 +400,8 @@ func TestSecondNodeOnSameDirectoryIsRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := t.TempDir()
 		n := start(t, dir, nil)
-		if _, err := Open(context.Background(), Config{Dir: filepath.Join(dir, "raft"), Name: "a"}, n.st, nil, slog.New(slog.DiscardHandler)); err == nil ||
+		_, err := Open(context.Background(), Config{Dir: filepath.Join(dir, "raft"), Name: "a"}, n.st, nil, slog.New(slog.DiscardHandler))
+		if err == nil ||
 			!strings.Contains(err.Error(), "another node") {
 			t.Errorf("second node on the same log: got %v, want an error about another node", err)
 		}

@@ -121,7 +121,7 @@ func TestMemberRestoredAloneDoesNotStart(t *testing.T) {
 		n3.start()
 		testkit.Eventually(t, "n3 gives up", func() bool { return n3.err() != nil })
 		if err := n3.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "empty its data directory") {
-			t.Fatalf("n3 ended with %v, want an error of kind invalid that says what to do", err)
+			t.Fatalf("n3 exited with %v, want an error of kind invalid that says what to do", err)
 		}
 
 		n3.halt()
@@ -189,7 +189,7 @@ func TestRestoredClusterWaitsForAllNodes(t *testing.T) {
 }
 
 // Former bug: two nodes that were restored from different backups waited for each other. Each was told that
-// the other goes on without the backup.
+// the other continues without the backup.
 func TestRestoreFromDifferentBackupsIsRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
@@ -256,13 +256,13 @@ func TestRestoredNodeMayStartLate(t *testing.T) {
 		late.Store(false)
 		testkit.Eventually(t, "n5 begins", func() bool { return n5.node() != nil || n5.err() != nil })
 		if err := n5.err(); err != nil {
-			t.Fatalf("n5 ended with %v, although the others count on it", err)
+			t.Fatalf("n5 exited with %v, although the others count on it", err)
 		}
 		restored.mustHavePassports("n5", append(all, p)...)
 	})
 }
 
-// A backup may be older than the time after which a clock is doubted.
+// A backup may be older than the time after which a clock is distrusted.
 func TestRestoreOfOldBackupCausesNoClockWarning(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
@@ -281,14 +281,14 @@ func TestRestoreOfOldBackupCausesNoClockWarning(t *testing.T) {
 			}
 
 			s.start()
-			testkit.Eventually(t, "it begins", func() bool { return s.node() != nil })
+			testkit.Eventually(t, "the node begins", func() bool { return s.node() != nil })
 			if !tt.trusted {
-				testkit.Eventually(t, "a clock that is behind the backup is doubted", func() bool {
+				testkit.Eventually(t, "a clock that is behind the backup is distrusted", func() bool {
 					return s.node().Clock().Doubt != ""
 				})
 				continue
 			}
-			testkit.Eventually(t, "it writes", func() bool { return s.node().canWrite(t, tt.later) })
+			testkit.Eventually(t, "the node writes", func() bool { return s.node().canWrite(t, tt.later) })
 		}
 	})
 }

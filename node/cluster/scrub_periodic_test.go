@@ -40,7 +40,7 @@ func (f *fleet) erase(p *passport) {
 	}
 }
 
-// keepErasing erases one passport after another for about so long.
+// keepErasing erases one passport after another for about the duration d.
 func (f *fleet) keepErasing(d time.Duration) {
 	for began := time.Now(); time.Since(began) < d-time.Second; {
 		f.erase(f.closedPassport())

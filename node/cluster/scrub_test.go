@@ -82,7 +82,7 @@ func TestScrubRemovesErasedBytesFromEveryFile(t *testing.T) {
 		before := n.Status().LogFirst
 		scrub(t, n) // nothing was erased since, which the node remembers across the restart
 		if got := n.Status().LogFirst; got != before {
-			t.Errorf("a second scrub cut the log from %d to %d", before, got)
+			t.Errorf("a second scrub truncated the log from %d to %d", before, got)
 		}
 	})
 }

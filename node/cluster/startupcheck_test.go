@@ -69,7 +69,7 @@ func TestStartupCheckAsksCurrentVoters(t *testing.T) {
 	})
 }
 
-// Former bug: a node ended by a panic when other nodes greeted it during its recovery.
+// Former bug: a node panicked when other nodes greeted it during its recovery.
 func TestRecoverSurvivesGreetingFromPeer(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
@@ -106,7 +106,7 @@ func TestStartupCheckIgnoresAReplicaOfAnotherRegistry(t *testing.T) {
 			t.Fatalf("the check failed: %v", n.Err())
 		}
 		if len(logged) != 1 || !strings.Contains(logged[0], "those of r1 are of another") {
-			t.Errorf("logged %q: expected that r1 alone does not count", logged)
+			t.Errorf("logged %q, want one line that names only r1", logged)
 		}
 	})
 }

@@ -34,7 +34,7 @@ func TestSubmitIsIdempotent(t *testing.T) {
 	})
 }
 
-// Each operation of a chain follows upon the one before, which was acknowledged a moment ago.
+// Each operation of a chain follows the one before, which was acknowledged a moment ago.
 func TestChainedOperationsAreAccepted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)

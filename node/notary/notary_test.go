@@ -100,7 +100,8 @@ func TestSignRequiresExtensionOfLastCheckpoint(t *testing.T) {
 
 			text, _ := VerifierKey(origin, key.Public())
 			verifier, _ := note.NewVerifier(text)
-			if c, _, _, parseErr := formats.ParseCheckpoint([]byte(signed), origin, verifier); parseErr != nil || int64(c.Size) != tc.size {
+			c, _, _, parseErr := formats.ParseCheckpoint([]byte(signed), origin, verifier)
+			if parseErr != nil || int64(c.Size) != tc.size {
 				t.Errorf("Sign returned %q, %v (parse error %v), want a checkpoint of size %d", signed, err, parseErr, tc.size)
 			}
 		})

@@ -17,33 +17,85 @@ func TestOpenRefuses(t *testing.T) {
 		edit func(t *testing.T, ca *testAuthority, c *Config)
 		want []string
 	}{
-		{"wrong name", func(t *testing.T, ca *testAuthority, c *Config) {
-			ca.issueAt(t, "n1", ca.authority, time.Now(), "n2")
-		}, []string{"n1-cert.pem", `is for "n2", "localhost", expected "n1"`}},
-		{"name not first", func(_ *testing.T, _ *testAuthority, c *Config) { c.Name = "localhost" }, []string{"n1-cert.pem", `"n1"`, `expected "localhost" as the first`}},
-		{"expired", func(t *testing.T, ca *testAuthority, _ *Config) {
-			ca.issueAt(t, "n1", ca.authority, time.Now().Add(-48*time.Hour), "n1")
-		}, []string{"n1-cert.pem", "expired on"}},
-		{"of the future", func(t *testing.T, ca *testAuthority, _ *Config) {
-			ca.issueAt(t, "n1", ca.authority, time.Now().Add(48*time.Hour), "n1")
-		}, []string{"n1-cert.pem", "valid only from"}},
-		{"another CA", func(t *testing.T, ca *testAuthority, _ *Config) {
-			ca.issueAt(t, "n1", newTestAuthority(t).authority, time.Now(), "n1")
-		}, []string{"n1-cert.pem", "ca.pem", "unknown authority"}},
-		{"CA without certificate", func(t *testing.T, ca *testAuthority, c *Config) { replaceFile(t, c.CA, []byte("none")) }, []string{"ca.pem", "at least one certificate"}},
-		{"huge CA", func(t *testing.T, ca *testAuthority, c *Config) {
-			replaceFile(t, c.CA, bytes.Repeat([]byte("\n"), pemfile.MaxBytes+1))
-		}, []string{"ca.pem", "at most"}},
-		{"another key", func(t *testing.T, ca *testAuthority, c *Config) { c.Key = ca.issue(t, "n2").Key }, []string{"n1-cert.pem", "n2-key.pem", "does not match"}},
-		{"key for everybody", func(t *testing.T, ca *testAuthority, c *Config) {
-			if err := os.Chmod(c.Key, 0o604); err != nil {
-				t.Fatal(err)
-			}
-		}, []string{"node-key", "n1-key.pem", "0604", "0600"}},
-		{"no file", func(_ *testing.T, ca *testAuthority, c *Config) { c.Cert = ca.path("none") }, []string{"node-cert", "none.pem", "no such file"}},
-		{"bad name", func(_ *testing.T, _ *testAuthority, c *Config) { c.Name = "n 1" }, []string{`"n 1"`}},
-		{"bad limit", func(_ *testing.T, _ *testAuthority, c *Config) { c.MaxConns = -1 }, []string{"-1"}},
-		{"bad port", func(_ *testing.T, _ *testAuthority, c *Config) { c.Listen = "127.0.0.1:x" }, []string{"node-listen"}},
+		{
+			name: "wrong name",
+			edit: func(t *testing.T, ca *testAuthority, c *Config) {
+				ca.issueAt(t, "n1", ca.authority, time.Now(), "n2")
+			},
+			want: []string{"n1-cert.pem", `is for "n2", "localhost", expected "n1"`},
+		},
+		{
+			name: "name not first",
+			edit: func(_ *testing.T, _ *testAuthority, c *Config) { c.Name = "localhost" },
+			want: []string{"n1-cert.pem", `"n1"`, `expected "localhost" as the first`},
+		},
+		{
+			name: "expired",
+			edit: func(t *testing.T, ca *testAuthority, _ *Config) {
+				ca.issueAt(t, "n1", ca.authority, time.Now().Add(-48*time.Hour), "n1")
+			},
+			want: []string{"n1-cert.pem", "expired on"},
+		},
+		{
+			name: "of the future",
+			edit: func(t *testing.T, ca *testAuthority, _ *Config) {
+				ca.issueAt(t, "n1", ca.authority, time.Now().Add(48*time.Hour), "n1")
+			},
+			want: []string{"n1-cert.pem", "valid only from"},
+		},
+		{
+			name: "another CA",
+			edit: func(t *testing.T, ca *testAuthority, _ *Config) {
+				ca.issueAt(t, "n1", newTestAuthority(t).authority, time.Now(), "n1")
+			},
+			want: []string{"n1-cert.pem", "ca.pem", "unknown authority"},
+		},
+		{
+			name: "CA without certificate",
+			edit: func(t *testing.T, ca *testAuthority, c *Config) { replaceFile(t, c.CA, []byte("none")) },
+			want: []string{"ca.pem", "at least one certificate"},
+		},
+		{
+			name: "huge CA",
+			edit: func(t *testing.T, ca *testAuthority, c *Config) {
+				replaceFile(t, c.CA, bytes.Repeat([]byte("\n"), pemfile.MaxBytes+1))
+			},
+			want: []string{"ca.pem", "at most"},
+		},
+		{
+			name: "another key",
+			edit: func(t *testing.T, ca *testAuthority, c *Config) { c.Key = ca.issue(t, "n2").Key },
+			want: []string{"n1-cert.pem", "n2-key.pem", "does not match"},
+		},
+		{
+			name: "key for everybody",
+			edit: func(t *testing.T, ca *testAuthority, c *Config) {
+				if err := os.Chmod(c.Key, 0o604); err != nil {
+					t.Fatal(err)
+				}
+			},
+			want: []string{"node-key", "n1-key.pem", "0604", "0600"},
+		},
+		{
+			name: "no file",
+			edit: func(_ *testing.T, ca *testAuthority, c *Config) { c.Cert = ca.path("none") },
+			want: []string{"node-cert", "none.pem", "no such file"},
+		},
+		{
+			name: "bad name",
+			edit: func(_ *testing.T, _ *testAuthority, c *Config) { c.Name = "n 1" },
+			want: []string{`"n 1"`},
+		},
+		{
+			name: "bad limit",
+			edit: func(_ *testing.T, _ *testAuthority, c *Config) { c.MaxConns = -1 },
+			want: []string{"-1"},
+		},
+		{
+			name: "bad port",
+			edit: func(_ *testing.T, _ *testAuthority, c *Config) { c.Listen = "127.0.0.1:x" },
+			want: []string{"node-listen"},
+		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()

@@ -25,51 +25,107 @@ func TestInvalidConnectionsAreClosedAndLogged(t *testing.T) {
 		log     string
 		reply   string // the reason that a node of this registry gets
 	}{
-		{"no client certificate", func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
-			return handshake(addr, clientConfig(t, Config{CA: ca.path("ca")}), "R")
-		}, "client didn't provide a certificate", ""},
-		{"wrong CA", func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
-			c := ca.issueAt(t, "n2", newTestAuthority(t).authority, time.Now(), "n2")
-			return handshake(addr, clientConfig(t, c), "R")
-		}, "unknown authority", ""},
-		{"expired", func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
-			c := ca.issueAt(t, "n2", ca.authority, time.Now().Add(-48*time.Hour), "n2")
-			return handshake(addr, clientConfig(t, c), "R")
-		}, "expired", ""},
-		{"TLS 1.2", func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
-			config := clientConfig(t, ca.issue(t, "n2"))
-			config.MaxVersion = tls.VersionTLS12
-			return handshake(addr, config, "R")
-		}, "unsupported versions", ""},
-		{"not admitted", func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
-			return handshake(addr, clientConfig(t, ca.issue(t, "n9")), "R")
-		}, `knows no member named \"n9\"`, "run dcann cluster join n9=HOST:PORT"},
-		{"unknown first byte", func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
-			return handshake(addr, clientConfig(t, ca.issue(t, "n2")), "X")
-		}, "first byte 0x58", "first byte 0x58"},
-		{"internal kind as first byte", func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
-			return handshake(addr, clientConfig(t, ca.issue(t, "n2")), "\x00")
-		}, "first byte 0x00", "first byte 0x00"},
-		{"no server for calls", func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
-			return handshake(addr, clientConfig(t, ca.issue(t, "n2")), "C")
-		}, "not accepting connections for calls", "not accepting connections for calls"},
-		{"garbage", func(_ *testing.T, _ *testAuthority, addr string) (net.Conn, error) {
-			return send(addr, strings.Repeat("\xff\x00\x16\x03", 50))
-		}, "TLS", ""},
-		{"plain HTTP", func(_ *testing.T, _ *testAuthority, addr string) (net.Conn, error) {
-			return send(addr, "GET / HTTP/1.1\r\nHost: n1\r\n\r\n")
-		}, "first record does not look like a TLS handshake", ""},
-		{"silent", func(_ *testing.T, _ *testAuthority, addr string) (net.Conn, error) { return send(addr, "") }, "i/o timeout", ""},
-		{"silent after the handshake", func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
-			return handshake(addr, clientConfig(t, ca.issue(t, "n2")), "")
-		}, "the peer sent no data within", ""},
-		{"gone", func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
-			conn, err := send(addr, "\x16")
-			if err == nil {
-				conn.Close()
-			}
-			return nil, err
-		}, "EOF", ""},
+		{
+			name: "no client certificate",
+			connect: func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
+				return handshake(addr, clientConfig(t, Config{CA: ca.path("ca")}), "R")
+			},
+			log: "client didn't provide a certificate",
+		},
+		{
+			name: "wrong CA",
+			connect: func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
+				c := ca.issueAt(t, "n2", newTestAuthority(t).authority, time.Now(), "n2")
+				return handshake(addr, clientConfig(t, c), "R")
+			},
+			log: "unknown authority",
+		},
+		{
+			name: "expired",
+			connect: func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
+				c := ca.issueAt(t, "n2", ca.authority, time.Now().Add(-48*time.Hour), "n2")
+				return handshake(addr, clientConfig(t, c), "R")
+			},
+			log: "expired",
+		},
+		{
+			name: "TLS 1.2",
+			connect: func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
+				config := clientConfig(t, ca.issue(t, "n2"))
+				config.MaxVersion = tls.VersionTLS12
+				return handshake(addr, config, "R")
+			},
+			log: "unsupported versions",
+		},
+		{
+			name: "not admitted",
+			connect: func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
+				return handshake(addr, clientConfig(t, ca.issue(t, "n9")), "R")
+			},
+			log:   `knows no member named \"n9\"`,
+			reply: "run dcann cluster join n9=HOST:PORT",
+		},
+		{
+			name: "unknown first byte",
+			connect: func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
+				return handshake(addr, clientConfig(t, ca.issue(t, "n2")), "X")
+			},
+			log:   "first byte 0x58",
+			reply: "first byte 0x58",
+		},
+		{
+			name: "internal kind as first byte",
+			connect: func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
+				return handshake(addr, clientConfig(t, ca.issue(t, "n2")), "\x00")
+			},
+			log:   "first byte 0x00",
+			reply: "first byte 0x00",
+		},
+		{
+			name: "no server for calls",
+			connect: func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
+				return handshake(addr, clientConfig(t, ca.issue(t, "n2")), "C")
+			},
+			log:   "not accepting connections for calls",
+			reply: "not accepting connections for calls",
+		},
+		{
+			name: "garbage",
+			connect: func(_ *testing.T, _ *testAuthority, addr string) (net.Conn, error) {
+				return send(addr, strings.Repeat("\xff\x00\x16\x03", 50))
+			},
+			log: "TLS",
+		},
+		{
+			name: "plain HTTP",
+			connect: func(_ *testing.T, _ *testAuthority, addr string) (net.Conn, error) {
+				return send(addr, "GET / HTTP/1.1\r\nHost: n1\r\n\r\n")
+			},
+			log: "first record does not look like a TLS handshake",
+		},
+		{
+			name:    "silent",
+			connect: func(_ *testing.T, _ *testAuthority, addr string) (net.Conn, error) { return send(addr, "") },
+			log:     "i/o timeout",
+		},
+		{
+			name: "silent after the handshake",
+			connect: func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
+				return handshake(addr, clientConfig(t, ca.issue(t, "n2")), "")
+			},
+			log: "the peer sent no data within",
+		},
+		{
+			name: "gone",
+			connect: func(t *testing.T, ca *testAuthority, addr string) (net.Conn, error) {
+				conn, err := send(addr, "\x16")
+				if err == nil {
+					conn.Close()
+				}
+				return nil, err
+			},
+			log: "EOF",
+		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()

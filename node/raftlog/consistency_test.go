@@ -36,7 +36,7 @@ func TestFitToSkipsGapInOneTransaction(t *testing.T) {
 		t.Errorf("%d transactions to delete ten entries, want 1", file.deletions)
 	}
 	if first, last := bounds(t, l); first != index+1 || last != index+5 {
-		t.Errorf("the log holds %d to %d, want what follows upon the state at %d", first, last, index)
+		t.Errorf("the log holds %d to %d, want what follows the state at %d", first, last, index)
 	}
 
 	if err := l.CheckFits(index, term); err != nil {

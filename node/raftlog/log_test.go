@@ -281,7 +281,7 @@ func TestRewriteStopsLogIfDirectorySyncFails(t *testing.T) {
 	s.fail = func(err error) { fatalErr = err }
 	s.syncDir = func(string) error { return syscall.EIO }
 	if err := s.Rewrite(); !errors.Is(err, syscall.EIO) {
-		t.Fatalf("rewrite: got %v: expected that it could not sync", err)
+		t.Fatalf("Rewrite: got %v, want EIO", err)
 	}
 	if err := s.StoreLog(&raft.Log{Index: 4}); err == nil {
 		t.Error("StoreLog after the failed sync: got nil, want an error")

@@ -22,6 +22,13 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
+// mustSucceed panics if a step of the set-up fails. rogue.Must does the same for a step with a result.
+func mustSucceed(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
 // setOne is an update that stores a value of one byte.
 func setOne([]byte) []byte { return []byte{1} }
 
@@ -36,16 +43,17 @@ func TestSweepRemovesOnlyOldAnswersAndFullDiskRefusesWrites(t *testing.T) {
 	wantKept := map[resolver.Shelf]int{resolver.Answers: 1, resolver.Counts: 2, resolver.Homes: 2, resolver.Logs: 2}
 	for i := range byte(2) {
 		for shelf := range wantKept {
-			rogue.Must(0, s.Update(shelf, resolver.Key{i}, setOne))
+			mustSucceed(s.Update(shelf, resolver.Key{i}, setOne))
 		}
 		now = now.Add(time.Hour)
 	}
 
-	rogue.Must(0, errors.Join(s.sweep(t.Context(), 90*time.Minute), s.db.Close()))
+	mustSucceed(errors.Join(s.sweep(t.Context(), 90*time.Minute), s.db.Close()))
 	s = open(math.MaxUint64) // with this reserve, every disk is full
 	defer s.db.Close()
 	for shelf, want := range wantKept {
-		if n := len(rogue.Must(s.Get(shelf, resolver.Key{0}))) + len(rogue.Must(s.Get(shelf, resolver.Key{1}))); n != want {
+		n := len(rogue.Must(s.Get(shelf, resolver.Key{0}))) + len(rogue.Must(s.Get(shelf, resolver.Key{1})))
+		if n != want {
 			t.Errorf("the sweep kept %d %s, want %d", n, shelf, want)
 		}
 	}
@@ -60,7 +68,7 @@ func TestCorruptTableFailsReadAndHealthCheck(t *testing.T) {
 	dir := t.TempDir()
 	s := rogue.Must(openStore(dir, 1, time.Now, slog.New(slog.DiscardHandler)))
 	defer s.db.Close()
-	rogue.Must(0, errors.Join(s.Update(resolver.Counts, resolver.Key{}, setOne), s.db.Flush()))
+	mustSucceed(errors.Join(s.Update(resolver.Counts, resolver.Key{}, setOne), s.db.Flush()))
 	overwrite(dir, "*.sst", 0)
 	if _, err := s.Get(resolver.Counts, resolver.Key{}); err == nil || s.check() == nil {
 		t.Errorf("Get = %v, check = %v, want errors from both", err, s.check())
@@ -88,8 +96,8 @@ func TestFailedFlushIsReportedWithoutHanging(t *testing.T) {
 
 	open := func() (*store, error) { return openStoreOn(disk, dir, 1, time.Now, slog.New(slog.DiscardHandler)) }
 	s := rogue.Must(open())
-	rogue.Must(0, s.Update(resolver.Counts, resolver.Key{1}, setOne))
-	rogue.Must(0, s.db.Close())
+	mustSucceed(s.Update(resolver.Counts, resolver.Key{1}, setOne))
+	mustSucceed(s.db.Close())
 	disk.full.Store(true)
 	if _, err := open(); !errors.Is(err, syscall.ENOSPC) || strings.Contains(err.Error(), "damaged") {
 		t.Errorf("open on a full disk: got %v, want ENOSPC and no mention of damage", err)
@@ -97,7 +105,7 @@ func TestFailedFlushIsReportedWithoutHanging(t *testing.T) {
 
 	running := fullDiskFS{vfs.NewMem(), new(atomic.Bool)}
 	s = rogue.Must(openStoreOn(running, dir, 1, time.Now, slog.New(slog.DiscardHandler)))
-	rogue.Must(0, s.Update(resolver.Counts, resolver.Key{1}, setOne))
+	mustSucceed(s.Update(resolver.Counts, resolver.Key{1}, setOne))
 	running.full.Store(true)
 	flushed := rogue.Must(s.db.AsyncFlush())
 	<-s.background.first
@@ -107,7 +115,7 @@ func TestFailedFlushIsReportedWithoutHanging(t *testing.T) {
 
 	running.full.Store(false)
 	<-flushed
-	rogue.Must(0, s.db.Close())
+	mustSucceed(s.db.Close())
 }
 
 func TestCountThatWasReadSurvivesCrash(t *testing.T) {
@@ -125,7 +133,7 @@ func TestCountThatWasReadSurvivesCrash(t *testing.T) {
 
 	writing.Go(func() {
 		for i := range byte(8) {
-			rogue.Must(0, s.Update(resolver.Counts, resolver.Key{i}, setOne))
+			mustSucceed(s.Update(resolver.Counts, resolver.Key{i}, setOne))
 		}
 	})
 
@@ -142,7 +150,7 @@ func TestCountThatWasReadSurvivesCrash(t *testing.T) {
 		if rogue.Must(after.Get(resolver.Counts, resolver.Key{byte(i)})) == nil {
 			t.Errorf("count %d was read, and then lost", i)
 		}
-		rogue.Must(0, after.db.Close())
+		mustSucceed(after.db.Close())
 	}
 }
 
@@ -152,13 +160,13 @@ func TestHealthCheckFindsCorruptCheckpoint(t *testing.T) {
 	s := rogue.Must(openStore(t.TempDir(), 1, func() time.Time { return now }, slog.New(slog.DiscardHandler)))
 	defer s.db.Close()
 
-	rogue.Must(0, s.Update(resolver.Logs, resolver.Key{}, func([]byte) []byte { return []byte(`{"sealed":`) }))
+	mustSucceed(s.Update(resolver.Logs, resolver.Key{}, func([]byte) []byte { return []byte(`{"sealed":`) }))
 	path := s.Path(resolver.Logs, resolver.Key{})
 	if err := s.check(); err == nil || !strings.Contains(err.Error(), filepath.Base(path)) {
 		t.Errorf("got %v, want the name of the file", err)
 	}
 
-	rogue.Must(0, os.Remove(path))
+	mustSucceed(os.Remove(path))
 	now = now.Add(filesCheckedFor)
 	if err := s.check(); err != nil {
 		t.Errorf("check after the file was removed: got %v, want nil", err)
@@ -170,7 +178,7 @@ func TestSweepFindsCorruptCounts(t *testing.T) {
 	dir := t.TempDir()
 	s := rogue.Must(openStore(dir, 1, time.Now, slog.New(slog.DiscardHandler)))
 	defer s.db.Close()
-	rogue.Must(0, errors.Join(s.Update(resolver.Counts, resolver.Key{}, setOne), s.db.Flush()))
+	mustSucceed(errors.Join(s.Update(resolver.Counts, resolver.Key{}, setOne), s.db.Flush()))
 	overwrite(dir, "*.sst", 0)
 	if err := s.sweep(t.Context(), time.Hour); err == nil || s.check() == nil {
 		t.Errorf("sweep = %v, check = %v, want errors from both", err, s.check())
@@ -192,10 +200,10 @@ func TestCorruptWriteAheadLogFailsOpen(t *testing.T) {
 	open := func() (*store, error) { return openStore(dir, 1, time.Now, slog.New(slog.DiscardHandler)) }
 	s := rogue.Must(open())
 	for i := range byte(8) {
-		rogue.Must(0, s.Update(resolver.Counts, resolver.Key{i}, func([]byte) []byte { return make([]byte, 16<<10) }))
+		mustSucceed(s.Update(resolver.Counts, resolver.Key{i}, func([]byte) []byte { return make([]byte, 16<<10) }))
 	}
 
-	rogue.Must(0, s.db.Close())
+	mustSucceed(s.db.Close())
 	overwrite(dir, "*.log", 100)
 	s, err := open()
 	if err == nil {
@@ -212,7 +220,7 @@ func TestReadErrorIsReportedUntilDiskRecovers(t *testing.T) {
 	s := rogue.Must(openStoreOn(errorfs.Wrap(vfs.NewMem(), fault), t.TempDir(), 1, time.Now, slog.New(slog.DiscardHandler)))
 	defer s.db.Close()
 
-	rogue.Must(0, errors.Join(s.Update(resolver.Counts, resolver.Key{}, setOne), s.db.Flush()))
+	mustSucceed(errors.Join(s.Update(resolver.Counts, resolver.Key{}, setOne), s.db.Flush()))
 	fault.On()
 	if _, err := s.Get(resolver.Counts, resolver.Key{}); err == nil || s.checkReadable() == nil || s.check() == nil {
 		t.Errorf("while reads fail: Get = %v, check = %v, want errors from both and from checkReadable", err, s.check())

@@ -29,6 +29,13 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// mustSucceed panics if a step of the set-up fails. rogue.Must does the same for a step with a result.
+func mustSucceed(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
 // configFor returns the configuration of a new witness that trusts the log of r.
 func configFor(t testing.TB, r *rogue.Registry) Config {
 	return Config{
@@ -107,7 +114,8 @@ func TestAddCheckpointStatuses(t *testing.T) {
 				out.Body.String() != fmt.Sprintln(first.Size)) {
 				t.Errorf("got 409 with %v and %q, want the size %d as text/x.tlog.size", out.Header(), out.Body, first.Size)
 			}
-			if shown := w.do("GET", "/"+wire.OriginHash(r.Origin)+"/checkpoint", nil).Body.String(); c.status != 200 && shown != cosigned {
+			shown := w.do("GET", "/"+wire.OriginHash(r.Origin)+"/checkpoint", nil).Body.String()
+			if c.status != 200 && shown != cosigned {
 				t.Errorf("after a refusal the witness shows %q, want %q", shown, cosigned)
 			}
 
@@ -183,7 +191,8 @@ func TestOnlyOneOfManyBranchesIsCosigned(t *testing.T) {
 		})
 	}
 	work.Wait()
-	if stored := rogue.Must(Open(config)).log(r.Origin).last.Load(); len(cosigned) != 1 || <-cosigned != stored.Note {
+	stored := rogue.Must(Open(config)).log(r.Origin).last.Load()
+	if len(cosigned) != 1 || <-cosigned != stored.Note {
 		t.Errorf("want exactly one cosignature, of the stored checkpoint; %d are unread", len(cosigned))
 	}
 }
@@ -195,14 +204,14 @@ func TestCosignatureRequiresStoredCheckpoint(t *testing.T) {
 	w := rogue.Must(Open(config))
 	body := r.Seal().Request(0).Bytes()
 	path := rogue.Must(MakeDir(config.Data, r.Origin)).File(checkpointFile)
-	rogue.Must(0, os.Mkdir(path, 0o700))
+	mustSucceed(os.Mkdir(path, 0o700))
 	if out := w.post(t, body, 500); strings.Contains(out.Body.String(), "—") {
 		t.Errorf("got %q, want no cosignature when the checkpoint cannot be stored", out.Body)
 	}
 
-	rogue.Must(0, os.Remove(path))
+	mustSucceed(os.Remove(path))
 	w.post(t, body, 200)
-	rogue.Must(0, os.WriteFile(path, bytes.Replace(rogue.Must(os.ReadFile(path)), []byte("\n7\n"), []byte("\n3\n"), 1), 0o600))
+	mustSucceed(os.WriteFile(path, bytes.Replace(rogue.Must(os.ReadFile(path)), []byte("\n7\n"), []byte("\n3\n"), 1), 0o600))
 	if _, err := Open(config); !errors.Is(err, registry.Invalid) {
 		t.Errorf("Open with a damaged checkpoint: got %v, want Invalid", err)
 	}

@@ -97,7 +97,8 @@ func TestPollMajorities(t *testing.T) {
 		},
 		{name: "one of four others", poll: pollResult{voters: 5, answered: []candidate{healthy}}, healthy: false},
 	} {
-		if answered, healthy := tt.poll.majorityAnswered(), tt.poll.healthyMajority(); answered != tt.answered || healthy != tt.healthy {
+		answered, healthy := tt.poll.majorityAnswered(), tt.poll.healthyMajority()
+		if answered != tt.answered || healthy != tt.healthy {
 			t.Errorf("%s: majorityAnswered = %t, healthyMajority = %t, want %t, %t", tt.name, answered, healthy, tt.answered, tt.healthy)
 		}
 	}

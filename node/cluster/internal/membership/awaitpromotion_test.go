@@ -24,7 +24,7 @@ func TestCheckBlocker(t *testing.T) {
 	} {
 		blocker := wire.Sickness{Ability: tt.ability, Reason: "a reason"}
 		if err := checkBlocker("n4", blocker, tt.timeout-1); err != nil {
-			t.Errorf("%s, just before %s: got %v: expected to keep waiting", tt.ability, tt.timeout, err)
+			t.Errorf("%s, just before %s: got %v, want nil", tt.ability, tt.timeout, err)
 		}
 		if err := checkBlocker("n4", blocker, tt.timeout); !errors.Is(err, tt.want) {
 			t.Errorf("%s, after %s: got %v, want %v", tt.ability, tt.timeout, err, tt.want)

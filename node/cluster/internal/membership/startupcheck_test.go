@@ -19,7 +19,8 @@ func TestReplicasOfAnotherRegistryDoNotCount(t *testing.T) {
 	}
 
 	check := StartupCheck{Settings: Settings{Name: "n1", OnChange: func(string) {}}}
-	if left, err := check.dropForeign(replies, own, []string{"n1"}); err != nil || len(left) != 1 || left[0].Peer.Name != "r2" {
+	left, err := check.dropForeign(replies, own, []string{"n1"})
+	if err != nil || len(left) != 1 || left[0].Peer.Name != "r2" {
 		t.Errorf("got %+v, %v, want r2 alone", left, err)
 	}
 }
