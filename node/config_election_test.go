@@ -48,7 +48,7 @@ func TestElectionTimeoutOutOfRangeIsRefused(t *testing.T) {
 	}
 }
 
-func TestTheLongestElectionTimeoutHasTheLongestLease(t *testing.T) {
+func TestMaxElectionTimeoutGivesMaxLease(t *testing.T) {
 	t.Parallel()
 	c := Config{ElectionTimeout: maxElectionTimeout}
 	if lease := c.cluster(nil).LeaseTimeout; lease != cluster.MaxLeaseTimeout {

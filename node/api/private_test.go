@@ -96,7 +96,7 @@ func TestPrivateReadShowsRecoverableStrandsOnRequest(t *testing.T) {
 	})
 }
 
-func TestTheClientReadsGrantedStrands(t *testing.T) {
+func TestClientReadsGrantedStrands(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})

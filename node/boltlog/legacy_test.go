@@ -130,7 +130,7 @@ func TestLogWithoutChecksumsSurvivesUpgradeAndDowngrade(t *testing.T) {
 }
 
 // A crash in Set leaves a copy that differs from the record. An earlier release must not take it for the vote.
-func TestTheCopyOfAVoteIsRepaired(t *testing.T) {
+func TestOpenRepairsLegacyCopyOfVote(t *testing.T) {
 	t.Parallel()
 	path := sampleLog(t, 4)
 	key := []byte("LastVoteCand")

@@ -140,10 +140,10 @@ func (b *passportPool) close() []*subject {
 }
 
 // clients starts the clients. They work until stop is closed.
-func (w *simulation) clients(round int, stop <-chan struct{}) *sync.WaitGroup {
+func (sim *simulation) clients(round int, stop <-chan struct{}) *sync.WaitGroup {
 	var working sync.WaitGroup
 	for id := range clientCount {
-		rng := rand.New(rand.NewPCG(w.seed, uint64(id+(round+1)<<8)))
+		rng := rand.New(rand.NewPCG(sim.seed, uint64(id+(round+1)<<8)))
 		working.Go(func() {
 			for {
 				select {
@@ -152,7 +152,7 @@ func (w *simulation) clients(round int, stop <-chan struct{}) *sync.WaitGroup {
 				case <-time.After(time.Duration(rng.Int64N(int64(clientPause)))):
 				}
 				const writePercent = 45
-				w.act(id, rng, w.servers[rng.IntN(len(w.servers))], w.passportPool.pick(rng), writePercent)
+				sim.act(id, rng, sim.servers[rng.IntN(len(sim.servers))], sim.passportPool.pick(rng), writePercent)
 			}
 		})
 	}
@@ -160,7 +160,7 @@ func (w *simulation) clients(round int, stop <-chan struct{}) *sync.WaitGroup {
 }
 
 // act makes client id send one request through srv: a write with a probability of writePercent, or else a read.
-func (w *simulation) act(id int, rng *rand.Rand, srv *server, s *subject, writePercent int) {
+func (sim *simulation) act(id int, rng *rand.Rand, srv *server, s *subject, writePercent int) {
 	target := srv.node()
 	if target == nil {
 		return
@@ -171,32 +171,32 @@ func (w *simulation) act(id int, rng *rand.Rand, srv *server, s *subject, writeP
 	e := history.Event{Client: id, Node: srv.name}
 	target.use(func() {
 		if rng.IntN(100) < writePercent {
-			w.submit(ctx, target, s, s.next(rng), e)
+			sim.submit(ctx, target, s, s.next(rng), e)
 		} else {
-			w.read(ctx, target, s, rng, e)
+			sim.read(ctx, target, s, rng, e)
 		}
 	})
 }
 
 // submit sends op through n, and records the outcome.
-func (w *simulation) submit(ctx context.Context, target *node, s *subject, op *registry.Operation, e history.Event) {
+func (sim *simulation) submit(ctx context.Context, target *node, s *subject, op *registry.Operation, e history.Event) {
 	e.Action = history.Submit
 	e.Op = op.Name
 	e.Prev = op.Prev
-	e.Call = w.now()
+	e.Call = sim.now()
 	r, err := target.Submit(ctx, op)
-	e.Return = w.now()
+	e.Return = sim.now()
 	kind := registry.KindOf(err)
 	switch {
 	case errors.Is(target.Err(), errPower), err != nil && kind == registry.Unavailable && !errors.Is(err, calls.ErrNoLeader):
 		e.Outcome, e.Return = history.Unknown, history.Open
-		w.counts.unknown.Add(1)
+		sim.counts.unknown.Add(1)
 	case err == nil:
 		e.Outcome = history.OK
 		e.Seq = r.Seq
 		e.Position = r.Position
 		e.Index = r.Index
-		w.counts.acked.Add(1)
+		sim.counts.acked.Add(1)
 	case kind == registry.Unavailable:
 		// The error says that nothing was written, so no event is noted. If something was written after all,
 		// the judge finds an operation that no client submitted.
@@ -206,13 +206,13 @@ func (w *simulation) submit(ctx context.Context, target *node, s *subject, op *r
 		if own, ok := errors.AsType[*registry.Error](err); ok {
 			e.Head = own.Head
 		}
-		w.counts.refused.Add(1)
+		sim.counts.refused.Add(1)
 	}
 	s.note(e)
 }
 
 // read does a linearizable or a bounded read on n, and records the outcome.
-func (w *simulation) read(ctx context.Context, target *node, s *subject, rng *rand.Rand, e history.Event) {
+func (sim *simulation) read(ctx context.Context, target *node, s *subject, rng *rand.Rand, e history.Event) {
 	s.mu.Lock()
 	id, indexes := s.trace.ID, s.indexes
 	s.mu.Unlock()
@@ -222,7 +222,7 @@ func (w *simulation) read(ctx context.Context, target *node, s *subject, rng *ra
 
 	e.Action = history.Read
 	e.Level = wire.Linearizable
-	e.Call = w.now()
+	e.Call = sim.now()
 	var err error
 	if rng.IntN(2) == 0 {
 		err = target.ReadIndex(ctx)
@@ -240,7 +240,7 @@ func (w *simulation) read(ctx context.Context, target *node, s *subject, rng *ra
 	}
 
 	v, err := target.st.Record(id)
-	e.Return = w.now()
+	e.Return = sim.now()
 	switch {
 	case errors.Is(target.Err(), errPower):
 		return
@@ -253,6 +253,6 @@ func (w *simulation) read(ctx context.Context, target *node, s *subject, rng *ra
 		e.Outcome = history.Refused
 		e.Refusal = registry.KindOf(err)
 	}
-	w.counts.reads.Add(1)
+	sim.counts.reads.Add(1)
 	s.note(e)
 }

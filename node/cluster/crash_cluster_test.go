@@ -73,7 +73,7 @@ type bug struct {
 // runSimulation runs one simulation in virtual time. It returns the violations and the fleet's log.
 func runSimulation(t *testing.T, seed uint64, b bug, total *counts) (detected []history.Violation, log string) {
 	bubble(t, func(t *testing.T) {
-		w := &simulation{
+		sim := &simulation{
 			seed: seed, rng: rand.New(rand.NewPCG(seed, 0)), bug: b, begun: time.Now(), counts: total,
 			crashHints: make(chan string, 16), powered: make(chan *server, 1024),
 		}
@@ -81,19 +81,19 @@ func runSimulation(t *testing.T, seed uint64, b bug, total *counts) (detected []
 		network := newNet()
 		network.timeout = 250 * time.Millisecond
 		network.latency = 300 * time.Microsecond
-		network.onRPC = w.onRPC
-		w.fleet = newFleet(t, 3, network, w.configure)
-		w.add("r1", true)
-		w.reopens = w.onNodeExit
-		w.run(4)
-		detected = w.violations()
-		log = w.log.String() + w.describe()
+		network.onRPC = sim.onRPC
+		sim.fleet = newFleet(t, 3, network, sim.configure)
+		sim.add("r1", true)
+		sim.reopens = sim.onNodeExit
+		sim.run(4)
+		detected = sim.violations()
+		log = sim.log.String() + sim.describe()
 	})
 	return detected, log
 }
 
 // configure makes elections quick, so that many fit between the faults.
-func (w *simulation) configure(_ string, c *Config) {
+func (sim *simulation) configure(_ string, c *Config) {
 	c.HeartbeatTimeout = 100 * time.Millisecond
 	c.ProposeTimeout = 1500 * time.Millisecond
 	c.LeaderWait = 200 * time.Millisecond
@@ -101,64 +101,64 @@ func (w *simulation) configure(_ string, c *Config) {
 	c.TrailingBytes = 128 << 10
 	c.RemoveDeadAfter = -1
 	c.FoundingWait = 0
-	if w.bug.change != nil {
-		w.bug.change(c)
+	if sim.bug.change != nil {
+		sim.bug.change(c)
 	}
 }
 
 // onNodeExit judges why a node has exited by itself, and reports whether it is opened again.
-func (w *simulation) onNodeExit(s *server, why error) bool {
+func (sim *simulation) onNodeExit(s *server, why error) bool {
 	switch {
 	case errors.Is(why, fsm.ErrReplaced):
-		w.counts.installs.Add(1)
-		w.hintCrash(s.name)
+		sim.counts.installs.Add(1)
+		sim.hintCrash(s.name)
 	case strings.Contains(why.Error(), "leadership transfer"):
-		w.counts.gaveUp.Add(1)
+		sim.counts.gaveUp.Add(1)
 	default:
-		w.violated(history.Crashed, "%s has ended: %v", s.name, why)
+		sim.violated(history.Crashed, "%s has ended: %v", s.name, why)
 		return false
 	}
 	return true
 }
 
-func (w *simulation) now() time.Duration { return time.Since(w.begun) }
+func (sim *simulation) now() time.Duration { return time.Since(sim.begun) }
 
-func (w *simulation) violated(kind history.Fault, format string, args ...any) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.detected = append(w.detected, history.Violation{Kind: kind, Detail: fmt.Sprintf(format, args...)})
+func (sim *simulation) violated(kind history.Fault, format string, args ...any) {
+	sim.mu.Lock()
+	defer sim.mu.Unlock()
+	sim.detected = append(sim.detected, history.Violation{Kind: kind, Detail: fmt.Sprintf(format, args...)})
 }
 
-func (w *simulation) violations() []history.Violation {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return slices.Clone(w.detected)
+func (sim *simulation) violations() []history.Violation {
+	sim.mu.Lock()
+	defer sim.mu.Unlock()
+	return slices.Clone(sim.detected)
 }
 
 // run runs rounds of faults. After each round the faults stop, and the cluster must recover completely. live
 // ends with the first violation.
-func (w *simulation) run(rounds int) {
-	w.bootstrap()
+func (sim *simulation) run(rounds int) {
+	sim.bootstrap()
 	for round := range rounds {
-		if len(w.violations()) > 0 {
+		if len(sim.violations()) > 0 {
 			return
 		}
-		w.counts.rounds.Add(1)
+		sim.counts.rounds.Add(1)
 		stop := make(chan struct{})
-		working := w.clients(round, stop)
-		w.injectFaults(time.Duration(500+w.rng.IntN(1000)) * time.Millisecond)
-		w.heal()
+		working := sim.clients(round, stop)
+		sim.injectFaults(time.Duration(500+sim.rng.IntN(1000)) * time.Millisecond)
+		sim.heal()
 		close(stop)
 		working.Wait()
-		w.waitForEqualStates(w.servers[round%len(w.servers)])
-		w.checkHistories()
+		sim.waitForEqualStates(sim.servers[round%len(sim.servers)])
+		sim.checkHistories()
 	}
 
-	w.inspect(w.verified)
-	for _, srv := range w.servers {
+	sim.inspect(sim.verified)
+	for _, srv := range sim.servers {
 		if l := srv.node(); l != nil {
 			if err := l.st.VerifyContent(context.Background()); err != nil {
-				w.violated(history.Differ, "%s: %v", srv.name, err)
+				sim.violated(history.Differ, "%s: %v", srv.name, err)
 			}
 		}
 	}
@@ -166,18 +166,18 @@ func (w *simulation) run(rounds int) {
 
 // within calls do until it returns nil. If that takes longer than d, it records that the cluster does not
 // recover.
-func (w *simulation) within(d time.Duration, what string, do func() error) bool {
+func (sim *simulation) within(d time.Duration, what string, do func() error) bool {
 	deadline := time.Now().Add(d)
 	for {
 		err := do()
 		if err == nil {
 			return true
 		}
-		if len(w.violations()) > 0 {
+		if len(sim.violations()) > 0 {
 			return false
 		}
 		if time.Now().After(deadline) {
-			w.violated(history.NoRecovery, "%s: for %v: %v", what, d, err)
+			sim.violated(history.NoRecovery, "%s: for %v: %v", what, d, err)
 			return false
 		}
 		time.Sleep(10 * time.Millisecond)
@@ -188,32 +188,32 @@ func (w *simulation) within(d time.Duration, what string, do func() error) bool 
 const recoveryTimeout = 45 * time.Second
 
 // bootstrap founds the cluster, sometimes with power failures meanwhile.
-func (w *simulation) bootstrap() {
-	for _, srv := range w.servers {
+func (sim *simulation) bootstrap() {
+	for _, srv := range sim.servers {
 		srv.start()
 	}
-	for range w.rng.IntN(3) {
-		time.Sleep(time.Duration(w.rng.IntN(300)) * time.Millisecond)
-		srv := w.servers[w.rng.IntN(len(w.servers))]
-		w.crash(srv)
+	for range sim.rng.IntN(3) {
+		time.Sleep(time.Duration(sim.rng.IntN(300)) * time.Millisecond)
+		srv := sim.servers[sim.rng.IntN(len(sim.servers))]
+		sim.crash(srv)
 		srv.start()
 	}
 
-	w.within(recoveryTimeout, "a policy", func() error {
+	sim.within(recoveryTimeout, "a policy", func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
-		l := w.anyLeader()
+		l := sim.anyLeader()
 		if l == nil {
 			return calls.ErrNoLeader
 		}
 		return l.prepare(ctx)
 	})
-	w.within(recoveryTimeout, "all nodes are members", w.joinAll)
+	sim.within(recoveryTimeout, "all nodes are members", sim.joinAll)
 }
 
 // anyLeader returns a node that believes that it leads; nil if there is none.
-func (w *simulation) anyLeader() *node {
-	for _, srv := range w.servers {
+func (sim *simulation) anyLeader() *node {
+	for _, srv := range sim.servers {
 		if l := srv.node(); l != nil && l.leadership.Leading() != nil {
 			return l
 		}
@@ -222,13 +222,13 @@ func (w *simulation) anyLeader() *node {
 }
 
 // joinAll makes all servers members.
-func (w *simulation) joinAll() error {
-	l := w.anyLeader()
+func (sim *simulation) joinAll() error {
+	l := sim.anyLeader()
 	if l == nil {
 		return calls.ErrNoLeader
 	}
 
-	for _, srv := range w.servers {
+	for _, srv := range sim.servers {
 		if begin.IsMember(l.members(), srv.name) {
 			continue
 		}
@@ -250,15 +250,15 @@ func (w *simulation) joinAll() error {
 
 // heal gives all servers power and waits until all nodes are members. Sometimes it also waits until all
 // founders vote.
-func (w *simulation) heal() {
-	for _, srv := range w.servers {
+func (sim *simulation) heal() {
+	for _, srv := range sim.servers {
 		srv.start()
 	}
-	w.background.Wait()
-	w.within(recoveryTimeout, "all nodes are members", w.joinAll)
-	if w.rng.IntN(3) == 0 {
-		w.within(recoveryTimeout, "all founders vote", func() error {
-			if !w.hasThreeVoters() {
+	sim.background.Wait()
+	sim.within(recoveryTimeout, "all nodes are members", sim.joinAll)
+	if sim.rng.IntN(3) == 0 {
+		sim.within(recoveryTimeout, "all founders vote", func() error {
+			if !sim.hasThreeVoters() {
 				return errors.New("a founder is down or has no vote")
 			}
 			return nil
@@ -267,8 +267,8 @@ func (w *simulation) heal() {
 }
 
 // waitForEqualStates waits until all nodes have the same state at one index, which comes after all acknowledged writes.
-func (w *simulation) waitForEqualStates(asked *server) {
-	w.within(recoveryTimeout, "all states are equal", func() error {
+func (sim *simulation) waitForEqualStates(asked *server) {
+	sim.within(recoveryTimeout, "all states are equal", func() error {
 		l := asked.node()
 		if l == nil {
 			return errors.New("a node is not up")
@@ -283,12 +283,12 @@ func (w *simulation) waitForEqualStates(asked *server) {
 
 		for _, n := range report.Nodes {
 			if strings.Contains(n.Problem, "differs") {
-				w.violated(history.Differ, "at index %d: %+v", report.Index, report.Nodes)
+				sim.violated(history.Differ, "at index %d: %+v", report.Index, report.Nodes)
 			}
 		}
 
-		if !report.Equal || len(report.Nodes) != len(w.servers) {
-			_ = w.joinAll() // a removal whose outcome was unknown may have happened since
+		if !report.Equal || len(report.Nodes) != len(sim.servers) {
+			_ = sim.joinAll() // a removal whose outcome was unknown may have happened since
 			return fmt.Errorf("%+v", report)
 		}
 		return nil
@@ -296,27 +296,27 @@ func (w *simulation) waitForEqualStates(asked *server) {
 }
 
 // checkHistories compares what clients were told in this round with the model, and with the state of every node.
-func (w *simulation) checkHistories() {
-	if len(w.violations()) > 0 {
+func (sim *simulation) checkHistories() {
+	if len(sim.violations()) > 0 {
 		return
 	}
-	all := w.passportPool.close()
-	w.inspect(all)
+	all := sim.passportPool.close()
+	sim.inspect(all)
 
 	for _, s := range all {
 		if len(s.trace.Events) == 0 {
 			continue
 		}
-		w.counts.subjects.Add(1)
+		sim.counts.subjects.Add(1)
 		verdict := history.Judge(&s.trace, 10*time.Second)
 		if verdict.Undecided {
-			w.counts.undecided.Add(1)
+			sim.counts.undecided.Add(1)
 		}
-		for _, v := range append(verdict.Violations, w.ledger.Enter(&s.trace)...) {
-			w.violated(v.Kind, "%s: %s%s", v.ID, v.Detail, formatEvents(&s.trace))
+		for _, v := range append(verdict.Violations, sim.ledger.Enter(&s.trace)...) {
+			sim.violated(v.Kind, "%s: %s%s", v.ID, v.Detail, formatEvents(&s.trace))
 		}
 	}
-	w.verified = append(w.verified, all...)
+	sim.verified = append(sim.verified, all...)
 }
 
 // formatEvents lists the events of a passport in the order of their calls.
@@ -332,16 +332,16 @@ func formatEvents(s *history.Subject) string {
 
 // inspect looks for every acknowledged operation on every node. For the judge, it notes what each node shows,
 // as if a client had read it.
-func (w *simulation) inspect(all []*subject) {
-	for _, srv := range w.servers {
+func (sim *simulation) inspect(all []*subject) {
+	for _, srv := range sim.servers {
 		l := srv.node()
 		if l == nil {
-			w.violated(history.NoRecovery, "%s is not up", srv.name)
+			sim.violated(history.NoRecovery, "%s is not up", srv.name)
 			return
 		}
 
-		call := w.now()
-		if !w.within(recoveryTimeout, "a read index", func() error { return l.ReadIndex(context.Background()) }) {
+		call := sim.now()
+		if !sim.within(recoveryTimeout, "a read index", func() error { return l.ReadIndex(context.Background()) }) {
 			return
 		}
 
@@ -358,12 +358,12 @@ func (w *simulation) inspect(all []*subject) {
 
 			for op, ack := range s.trace.Acked() {
 				if !standing[op] {
-					w.violated(history.Lost, "%s: operation %s of %s, acknowledged by %s, is not there (%v)%s", srv.name, op, s.trace.ID, ack.Node, err, formatEvents(&s.trace))
+					sim.violated(history.Lost, "%s: operation %s of %s, acknowledged by %s, is not there (%v)%s", srv.name, op, s.trace.ID, ack.Node, err, formatEvents(&s.trace))
 				}
 			}
 
 			v, err := l.st.Record(s.trace.ID)
-			e.Return = w.now()
+			e.Return = sim.now()
 			if err == nil {
 				e.Outcome = history.OK
 				e.Head = v.Head

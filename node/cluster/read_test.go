@@ -136,7 +136,7 @@ func TestLeadershipOfEarlierTermAllowsNoReadOrWrite(t *testing.T) {
 }
 
 // With a longer lease, no node ever answers a bounded read.
-func TestTheLongestLeaseLetsNodesAnswerBoundedReads(t *testing.T) {
+func TestMaxLeaseAllowsBoundedReads(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(_ string, c *Config) {
 			c.HeartbeatTimeout = MaxLeaseTimeout

@@ -101,7 +101,7 @@ func TestSyntheticSnapshotDescribesState(t *testing.T) {
 
 // raft.RecoverCluster passes a new configuration to the snapshot that it creates, and deletes the log. So
 // closing the snapshot must store the configuration.
-func TestTheConfigurationOfARecoveryIsPersisted(t *testing.T) {
+func TestRecoveredConfigurationIsPersisted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := t.TempDir()
 		n := start(t, dir, nil)
@@ -170,7 +170,7 @@ func TestSnapshotLeavesNoLogGap(t *testing.T) {
 	})
 }
 
-func TestTheLogIsTrimmedByBytes(t *testing.T) {
+func TestLogIsTrimmedByBytes(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const limit = 1 << 20
 		n := start(t, t.TempDir(), func(c *Config) { c.TrailingBytes = limit })

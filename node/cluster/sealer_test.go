@@ -64,7 +64,7 @@ func (f *fleet) mustSeal() {
 
 // What is written is sealed soon, whichever node leads. A journal that does not grow is not sealed again at
 // once.
-func TestTheJournalIsSealed(t *testing.T) {
+func TestJournalIsSealedAfterWrites(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		for _, name := range []string{"n1", "n2"} {
