@@ -33,7 +33,12 @@ func TestAdminLevel(t *testing.T) {
 		says       string
 	}{
 		{"the one in force", fmt.Sprintln(state.MaxLevel), registry.Conflict, fmt.Sprintf("the level is %d already", state.MaxLevel)},
-		{"one that this release does not know", fmt.Sprint(state.MaxLevel + 1), registry.Invalid, fmt.Sprintf("supports levels up to %d", state.MaxLevel)},
+		{
+			"one that this release does not know",
+			fmt.Sprint(state.MaxLevel + 1),
+			registry.Invalid,
+			fmt.Sprintf("supports levels up to %d", state.MaxLevel),
+		},
 		{"no number", "newest", registry.Invalid, "expected a number"},
 		{"nothing", "", registry.Invalid, "expected a number"},
 		{"larger than any level", "4294967297", registry.Invalid, "expected a number"},

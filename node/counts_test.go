@@ -31,8 +31,12 @@ func TestCountMetrics(t *testing.T) {
 			Applications: 3, OldestApplication: registry.Millis(time.Now().Add(-time.Hour).UnixMilli()),
 		})
 
-		want := map[string]float64{"dcann_passports active": 7, "dcann_organisations pending": 2,
-			"dcann_applications_waiting": 3, "dcann_application_oldest_age_seconds": 3600}
+		want := map[string]float64{
+			"dcann_passports active":               7,
+			"dcann_organisations pending":          2,
+			"dcann_applications_waiting":           3,
+			"dcann_application_oldest_age_seconds": 3600,
+		}
 		if !maps.Equal(got, want) {
 			t.Errorf("got %v, want %v", got, want)
 		}

@@ -29,8 +29,8 @@ func openNode(t *testing.T, c Config) (*Node, error) {
 	return n, err
 }
 
-// TestDataFilesAreUnreadableByOtherUsers checks that other users cannot read a node's files, because these contain granted
-// strands. The node also corrects the permissions of files and directories that it finds.
+// TestDataFilesAreUnreadableByOtherUsers checks that other users cannot read a node's files, because these contain
+// granted strands. The node also corrects the permissions of files and directories that it finds.
 func TestDataFilesAreUnreadableByOtherUsers(t *testing.T) {
 	t.Parallel()
 	data := t.TempDir()

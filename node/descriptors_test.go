@@ -6,8 +6,8 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/service"
 )
 
-// TestFileDescriptorBudgetsLeaveReserve checks that clients and unauthenticated peers cannot take all file descriptors, whatever the
-// limit of the process is.
+// TestFileDescriptorBudgetsLeaveReserve checks that clients and unauthenticated peers cannot take all file
+// descriptors, whatever the limit of the process is.
 func TestFileDescriptorBudgetsLeaveReserve(t *testing.T) {
 	t.Parallel()
 	for _, d := range []descriptors{service.MinDescriptors, 1024, 4096, 65536, 1 << 30} {

@@ -31,8 +31,12 @@ func TestRaftMessageDeadlineFollowsProgress(t *testing.T) {
 	}{
 		"a slow link":                  {deadline: raftTimeout, chunksRead: chunks, answers: true, wantDuration: chunks * time.Second},
 		"a receiver that stands still": {deadline: 24 * time.Hour, chunksRead: 2, wantDuration: 2*time.Second + maxWriteTimeout},
-		"entries in a line's buffers":  {deadline: raftTimeout, chunksRead: chunks, wantDuration: chunks*(time.Second+chunkTransit) + raftTimeout},
-		"no answer":                    {deadline: 24 * time.Hour, chunksRead: chunks, wantDuration: chunks*time.Second + maxReplyTimeout},
+		"entries in a line's buffers": {
+			deadline:     raftTimeout,
+			chunksRead:   chunks,
+			wantDuration: chunks*(time.Second+chunkTransit) + raftTimeout,
+		},
+		"no answer": {deadline: 24 * time.Hour, chunksRead: chunks, wantDuration: chunks*time.Second + maxReplyTimeout},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			sender, receiver := net.Pipe()

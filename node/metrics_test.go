@@ -207,9 +207,18 @@ func TestMetricsOfSingleNode(t *testing.T) {
 	})
 
 	for name, want := range map[string]float64{
-		"dcann_node_ready": 1, "dcann_raft_leader": 1, "dcann_raft_leader_known": 1, "dcann_raft_voters": 1, "dcann_raft_nonvoters": 0,
-		"dcann_staleness_seconds": 0, "dcann_raft_apply_lag_entries": 0, "dcann_member_healthy": 1, "dcann_disk_low": 0, "dcann_state_level": state.MaxLevel,
-		"dcann_clock_offset_seconds": 0, "dcann_application_oldest_age_seconds": 0,
+		"dcann_node_ready":                     1,
+		"dcann_raft_leader":                    1,
+		"dcann_raft_leader_known":              1,
+		"dcann_raft_voters":                    1,
+		"dcann_raft_nonvoters":                 0,
+		"dcann_staleness_seconds":              0,
+		"dcann_raft_apply_lag_entries":         0,
+		"dcann_member_healthy":                 1,
+		"dcann_disk_low":                       0,
+		"dcann_state_level":                    state.MaxLevel,
+		"dcann_clock_offset_seconds":           0,
+		"dcann_application_oldest_age_seconds": 0,
 	} {
 		if value, ok := got[name]; !ok || value != want {
 			t.Errorf("%s is %v (present: %t), want %v", name, value, ok, want)
@@ -269,7 +278,10 @@ func TestRegistryTimeAheadIsReported(t *testing.T) {
 	var by string
 	_, err := fmt.Sscanf(ready, "ok, but registry time is %s ahead of this node's clock\n", &by)
 	ahead, _ := time.ParseDuration(by)
-	for where, ahead := range map[string]time.Duration{wire.PathReady: ahead, "the metric": time.Duration(metric * float64(time.Second))} {
+	for where, ahead := range map[string]time.Duration{
+		wire.PathReady: ahead,
+		"the metric":   time.Duration(metric * float64(time.Second)),
+	} {
 		if ahead > time.Hour || ahead < time.Hour-patience {
 			t.Errorf("%s says that registry time is %s ahead, want nearly an hour (%q, %v)", where, ahead, ready, err)
 		}

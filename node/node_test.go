@@ -121,7 +121,11 @@ func newPassport(t *testing.T) *registry.Operation {
 	key := testkit.Key()
 	op, err := registry.Content{
 		Act: registry.Create, Country: DefaultDevCountry, Iat: time.Now().Unix(),
-		Record: &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{key.Public().Multikey()}, Strands: registry.PadStrands(nil)},
+		Record: &registry.Record{
+			Kind:     registry.Passport,
+			Rotation: []jws.Multikey{key.Public().Multikey()},
+			Strands:  registry.PadStrands(nil),
+		},
 	}.Sign(key)
 	if err != nil {
 		t.Fatal(err)

@@ -58,7 +58,12 @@ func TestConfigIsCheckedAgainstStoredPolicy(t *testing.T) {
 		{"the first policy, after it was followed by another", Config{Policy: file}, &later, nil},
 		{"another country", Config{Country: "de"}, inForce, []string{"de", "fr"}},
 		{"a policy of another country", Config{Policy: foreign}, &later, []string{"country de", "country fr"}},
-		{"another policy", Config{Policy: other}, inForce, []string{string(inForce.Accreditation[0]), "stored policy", "to another registry"}},
+		{
+			"another policy",
+			Config{Policy: other},
+			inForce,
+			[]string{string(inForce.Accreditation[0]), "stored policy", "to another registry"},
+		},
 		{"another window", Config{Dev: true, RecoveryWindow: time.Hour}, &dev, []string{"1h0m0s", "72h0m0s"}},
 		{"dev on a real registry", Config{Dev: true}, inForce, []string{"dev", "fr"}},
 		{"dev whose key is gone", Config{Dev: true}, &dev, nil},

@@ -162,8 +162,8 @@ func TestStalenessIsMeasuredBeforeLookup(t *testing.T) {
 	})
 }
 
-// TestResponsesHaveContentLength checks that every answer has a Content-Length, from resolveHandlers.send or from net/http, and no
-// more headers than fit into a small map: see resolveHandlers.send.
+// TestResponsesHaveContentLength checks that every answer has a Content-Length, from resolveHandlers.send or from
+// net/http, and no more headers than fit into a small map: see resolveHandlers.send.
 func TestResponsesHaveContentLength(t *testing.T) {
 	t.Parallel()
 	for _, vary := range [][]string{nil, valueVaryAccept} {
@@ -207,8 +207,8 @@ func TestResponsesHaveContentLength(t *testing.T) {
 	}
 }
 
-// TestWriteResponseHasEntryIndex checks that the answer to a write has the index of its entry, even on a node that has not
-// applied it yet.
+// TestWriteResponseHasEntryIndex checks that the answer to a write has the index of its entry, even on a node that
+// has not applied it yet.
 func TestWriteResponseHasEntryIndex(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -270,8 +270,8 @@ func TestWriteResponseHasEntryIndex(t *testing.T) {
 	})
 }
 
-// TestCreationLimitUsesNewestStateOnLaggingNode checks a creation from an address over its limit. The node must judge it by
-// the newest state, not by its own old one. If it cannot get the newest state, it must not judge at all.
+// TestCreationLimitUsesNewestStateOnLaggingNode checks a creation from an address over its limit. The node must
+// judge it by the newest state, not by its own old one. If it cannot get the newest state, it must not judge at all.
 func TestCreationLimitUsesNewestStateOnLaggingNode(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -288,7 +288,11 @@ func TestCreationLimitUsesNewestStateOnLaggingNode(t *testing.T) {
 		draft := func() *registry.Operation {
 			k := testkit.Key()
 			p := &party{f: f, rotation: []jws.PrivateKey{k}}
-			p.record = registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{k.Public().Multikey()}, Strands: registry.PadStrands(nil)}
+			p.record = registry.Record{
+				Kind:     registry.Passport,
+				Rotation: []jws.Multikey{k.Public().Multikey()},
+				Strands:  registry.PadStrands(nil),
+			}
 			return p.sign(nil)
 		}
 
@@ -406,14 +410,23 @@ func TestJustStartedNodeAsksLeaderBeforeRefusingRead(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		late := registry.Errorf(registry.Unavailable, "too old")
 		asked, heard := 0, false
-		cl := &faultyCluster{bounded: late, onReadIndex: func() { asked++ }, staleness: func() (time.Duration, bool) { return time.Hour, heard }}
+		cl := &faultyCluster{
+			bounded:     late,
+			onReadIndex: func() { asked++ },
+			staleness:   func() (time.Duration, bool) { return time.Hour, heard },
+		}
 		f := newFixture(t, fixtureOptions{raft: func(c Cluster) Cluster {
 			cl.Cluster = c
 			return cl
 		}})
 
 		p, _ := f.passport()
-		for _, path := range []string{wire.RecordPath(p.id), wire.RecordPath(p.id) + "?min_index=1", wire.PathIdentifiers + string(p.id), wire.PathEvents + "?follow=false"} {
+		for _, path := range []string{
+			wire.RecordPath(p.id),
+			wire.RecordPath(p.id) + "?min_index=1",
+			wire.PathIdentifiers + string(p.id),
+			wire.PathEvents + "?follow=false",
+		} {
 			asked, heard, cl.read = 0, false, nil
 			if a := f.get(path).want(t, http.StatusOK); a.Header.Get("Dcann-Staleness") != "0" || asked != 1 {
 				t.Errorf("%s: staleness %q after %d ReadIndex calls, want 0 after one", path, a.Header.Get("Dcann-Staleness"), asked)

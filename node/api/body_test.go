@@ -129,7 +129,9 @@ func TestSlowRequestBodyTimesOut(t *testing.T) {
 			{"silence", f, 0}, {"dripping", f, 1}, {"no end", shortTimeout, 100},
 		} {
 			for path, contentType := range map[string]string{
-				wire.PathBatch: wire.TypeNDJSON, wire.PathResolve: wire.TypeJSON, wire.PathOperations: wire.TypeOperation,
+				wire.PathBatch:      wire.TypeNDJSON,
+				wire.PathResolve:    wire.TypeJSON,
+				wire.PathOperations: wire.TypeOperation,
 			} {
 				if c.piece > 1 && path != wire.PathBatch {
 					continue // the other bodies are too small for this

@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestSteadyUploadMayOutlastTimeouts checks that a body may take longer than an answer, in both versions of HTTP. It may even
-// take longer than wire.BodyTimeout if the node is what is slow.
+// TestSteadyUploadMayOutlastTimeouts checks that a body may take longer than an answer, in both versions of HTTP. It
+// may even take longer than wire.BodyTimeout if the node is what is slow.
 func TestSteadyUploadMayOutlastTimeouts(t *testing.T) {
 	t.Parallel()
 	const piece, pieces = 16 << 10, 20

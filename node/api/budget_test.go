@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestConcurrentRequestsAreLimitedPerAddress checks that an address can have only its share in flight, and that other addresses
-// keep theirs. When a request ends, its place is free again.
+// TestConcurrentRequestsAreLimitedPerAddress checks that an address can have only its share in flight, and that
+// other addresses keep theirs. When a request ends, its place is free again.
 func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -135,8 +135,8 @@ func TestBatchMayOutlastBodyDeadline(t *testing.T) {
 	})
 }
 
-// TestPendingBodyReservesLittleMemory checks that clients which announce bodies but send none leave memory for the requests
-// of others.
+// TestPendingBodyReservesLittleMemory checks that clients which announce bodies but send none leave memory for the
+// requests of others.
 func TestPendingBodyReservesLittleMemory(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

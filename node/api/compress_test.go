@@ -42,8 +42,8 @@ func (a answer) decompressed(t testing.TB) []byte {
 	return body
 }
 
-// newCompressibleFixture returns a registry with answers that are worth compressing: a passport with some operations, and some
-// organisations.
+// newCompressibleFixture returns a registry with answers that are worth compressing: a passport with some
+// operations, and some organisations.
 func newCompressibleFixture(t testing.TB, with fixtureOptions) (*fixture, *party) {
 	f := newFixture(t, with)
 	holder, _ := f.passport()
@@ -139,8 +139,8 @@ func TestCompressedTagsMatch(t *testing.T) {
 	})
 }
 
-// TestShortAndCachedResponsesAreNotCompressed checks the answers that are never compressed: records and documents, which the
-// cache holds as they are sent, short answers, refusals and live events.
+// TestShortAndCachedResponsesAreNotCompressed checks the answers that are never compressed: records and documents,
+// which the cache holds as they are sent, short answers, refusals and live events.
 func TestShortAndCachedResponsesAreNotCompressed(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

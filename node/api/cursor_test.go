@@ -58,7 +58,12 @@ func TestEventCursorIsValidatedAcrossRestores(t *testing.T) {
 		},
 		"of the first restore, and before it": {history: restoredTwice, after: "200.2", accepted: "200.2"},
 		"of the first restore":                {history: restoredTwice, after: "200.5", suggested: "300.2", detail: "go on with after=300.2"},
-		"of another registry":                 {history: restoredTwice, after: "150.1", suggested: "start", detail: "no incarnation 150. Check the cursor"},
+		"of another registry": {
+			history:   restoredTwice,
+			after:     "150.1",
+			suggested: "start",
+			detail:    "no incarnation 150. Check the cursor",
+		},
 		"nothing is shared": {
 			history: founded,
 			after:   "500.0", suggested: "start",
@@ -89,8 +94,14 @@ func TestEventCursorIsValidatedAcrossRestores(t *testing.T) {
 func TestMinIndexIsValidatedAcrossRestores(t *testing.T) {
 	t.Parallel()
 	for index, suggested := range map[string]string{
-		"300.99": "", "99": "", "200.20": "", "100.20": "", "100.1": "",
-		"200.21": "300.20", "100.21": "300.20", "150.1": "0",
+		"300.99": "",
+		"99":     "",
+		"200.20": "",
+		"100.20": "",
+		"100.1":  "",
+		"200.21": "300.20",
+		"100.21": "300.20",
+		"150.1":  "0",
 	} {
 		c, err := wire.ParseCursor(index)
 		if err != nil {

@@ -157,7 +157,14 @@ func FuzzLocate(f *testing.F) {
 
 // FuzzParseResolution checks that the parser never panics, and that what it accepts is what was asked for.
 func FuzzParseResolution(f *testing.F) {
-	for _, s := range []string{"", "did:x:y", string(testID), string(testID) + "?service=a&relativeRef=b%2fc", string(testID) + "#k", string(testID) + "/p?versionId=x"} {
+	for _, s := range []string{
+		"",
+		"did:x:y",
+		string(testID),
+		string(testID) + "?service=a&relativeRef=b%2fc",
+		string(testID) + "#k",
+		string(testID) + "/p?versionId=x",
+	} {
 		f.Add(s, "noCache=true", `{"accept":"application/did"}`, "application/did")
 	}
 	f.Fuzz(func(t *testing.T, target, query, body, accept string) {

@@ -379,7 +379,11 @@ func (f *fixture) newPassport() *registry.Operation {
 	f.Helper()
 	k := testkit.Key()
 	p := &party{f: f, rotation: []jws.PrivateKey{k}}
-	p.record = registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{k.Public().Multikey()}, Strands: registry.PadStrands(nil)}
+	p.record = registry.Record{
+		Kind:     registry.Passport,
+		Rotation: []jws.Multikey{k.Public().Multikey()},
+		Strands:  registry.PadStrands(nil),
+	}
 	return p.sign(nil)
 }
 
@@ -471,8 +475,8 @@ func TestCloseEndsLaggingEventStream(t *testing.T) {
 	})
 }
 
-// TestStalledBatchReaderIsDisconnected checks that a reader that stops reading is cut off, however much is left to read, and that
-// the goroutines of a batch then end.
+// TestStalledBatchReaderIsDisconnected checks that a reader that stops reading is cut off, however much is left to
+// read, and that the goroutines of a batch then end.
 func TestStalledBatchReaderIsDisconnected(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -19,8 +19,8 @@ func TestManyRandomRequests(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) { requestAtRandom(t, 4000) })
 }
 
-// TestOrganisationScanIsBoundedPerPage checks that a page which finds nothing ends after maxExamined organisations, and says where to go
-// on.
+// TestOrganisationScanIsBoundedPerPage checks that a page which finds nothing ends after maxExamined organisations,
+// and says where to go on.
 func TestOrganisationScanIsBoundedPerPage(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

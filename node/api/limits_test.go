@@ -117,7 +117,11 @@ func TestCreationLimit(t *testing.T) {
 		draft := func(change func(*registry.Content)) []byte {
 			k := testkit.Key()
 			p := &party{f: f, rotation: []jws.PrivateKey{k}}
-			p.record = registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{k.Public().Multikey()}, Strands: registry.PadStrands(nil)}
+			p.record = registry.Record{
+				Kind:     registry.Passport,
+				Rotation: []jws.Multikey{k.Public().Multikey()},
+				Strands:  registry.PadStrands(nil),
+			}
 			return p.sign(change).Bytes()
 		}
 
@@ -176,7 +180,11 @@ func TestOverCreationLimitBorderlineDateGetsQuotaError(t *testing.T) {
 		} {
 			k := testkit.Key()
 			p := &party{f: f, rotation: []jws.PrivateKey{k}}
-			p.record = registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{k.Public().Multikey()}, Strands: registry.PadStrands(nil)}
+			p.record = registry.Record{
+				Kind:     registry.Passport,
+				Rotation: []jws.Multikey{k.Public().Multikey()},
+				Strands:  registry.PadStrands(nil),
+			}
 			raw := p.sign(func(c *registry.Content) { c.Iat += int64(tt.offset / time.Second) }).Bytes()
 			before := leader.asked.Load()
 			f.post(wire.PathOperations, wire.TypeOperation, raw).problem(t, tt.kind)

@@ -145,8 +145,8 @@ func (f *fixture) requestWithoutReading(path, from string) net.Conn {
 	return c
 }
 
-// TestUnreadResponsesStayWithinMemoryBudget checks answers that nobody reads. They take no more memory than their budget, leave the
-// others their share, and are given up after a time without progress.
+// TestUnreadResponsesStayWithinMemoryBudget checks answers that nobody reads. They take no more memory than their
+// budget, leave the others their share, and are given up after a time without progress.
 func TestUnreadResponsesStayWithinMemoryBudget(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -207,7 +207,10 @@ func TestUnreadStreamsOfOneConnection(t *testing.T) {
 		http2Only := new(http.Protocols)
 		http2Only.SetUnencryptedHTTP2(true)
 		client := &http.Client{Transport: &http.Transport{
-			DialContext: memnet.Dial, Protocols: http2Only, DisableCompression: true, HTTP2: &http.HTTP2Config{MaxReceiveBufferPerStream: 64 << 10, MaxReceiveBufferPerConnection: 1 << 20},
+			DialContext:        memnet.Dial,
+			Protocols:          http2Only,
+			DisableCompression: true,
+			HTTP2:              &http.HTTP2Config{MaxReceiveBufferPerStream: 64 << 10, MaxReceiveBufferPerConnection: 1 << 20},
 		}}
 		t.Cleanup(client.CloseIdleConnections)
 

@@ -19,8 +19,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// passportWithGrantedStrand creates a passport with a public strand and a granted one, which the public record does not show. It
-// returns the disclosure of the granted strand.
+// passportWithGrantedStrand creates a passport with a public strand and a granted one, which the public record does
+// not show. It returns the disclosure of the granted strand.
 func (f *fixture) passportWithGrantedStrand() (*party, registry.Disclosure) {
 	alice, vault, public := f.passportWithProvider("http://localhost:8080/")
 	hidden := rogue.Must(registry.NewDisclosure(registry.Strand{ID: "health", Provider: vault.id, Path: "s/hidden",

@@ -185,7 +185,11 @@ func TestProofsAreUnavailableWithoutCheckpointKey(t *testing.T) {
 		if p := f.post(wire.PathOperations+"?sealed=true", wire.TypeOperation, op.Bytes()).problem(t, registry.Unavailable); !strings.Contains(p.Detail, "was accepted") {
 			t.Errorf("sealed write: got %q, want it to say that the write was accepted", p.Detail)
 		}
-		for _, path := range []string{wire.PathCheckpoint, wire.BundlePath(holder.id, proof.Query{}, false), wire.BundlePath(holder.id, proof.Query{}, true)} {
+		for _, path := range []string{
+			wire.PathCheckpoint,
+			wire.BundlePath(holder.id, proof.Query{}, false),
+			wire.BundlePath(holder.id, proof.Query{}, true),
+		} {
 			if p := f.get(path).problem(t, registry.Unavailable); !strings.Contains(p.Detail, "checkpoint-key") {
 				t.Errorf("%s: got %q, want it to name checkpoint-key", path, p.Detail)
 			}

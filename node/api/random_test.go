@@ -122,9 +122,9 @@ func (r *request) checkStatus(c *contract, status int) error {
 	return nil
 }
 
-// mayBreakUnstatedRule reports whether the request may break a rule that openapi.yaml cannot express. There are such rules
-// for signed objects, for the parts of a DID URL after the DID, for relative references, and for the
-// parameter after of a next page.
+// mayBreakUnstatedRule reports whether the request may break a rule that openapi.yaml cannot express. There are such
+// rules for signed objects, for the parts of a DID URL after the DID, for relative references, and for the parameter
+// after of a next page.
 func (r *request) mayBreakUnstatedRule() bool {
 	signed := r.op.bodies[wire.TypeOperation] != nil || r.op.bodies[wire.TypeStatement] != nil ||
 		slices.Contains(moveOperations, r.op.id)

@@ -175,7 +175,12 @@ func documentOf(v *state.View, context string) wire.Document {
 // metadataOf returns the document metadata that the renderer must produce for v.
 func metadataOf(v *state.View) wire.DocumentMetadata {
 	second := func(m registry.Millis) string { return m.Time().Format(wire.SecondsLayout) }
-	m := wire.DocumentMetadata{Created: second(v.Created), Deactivated: v.Status != registry.Active, VersionID: v.Version, Undone: v.Undone}
+	m := wire.DocumentMetadata{
+		Created:     second(v.Created),
+		Deactivated: v.Status != registry.Active,
+		VersionID:   v.Version,
+		Undone:      v.Undone,
+	}
 	switch {
 	case v.Status == registry.Erased && v.Seq > 0:
 		m.Updated = second(v.Updated)
@@ -207,7 +212,10 @@ func TestRenderingEqualsEncoding(t *testing.T) {
 			"document":      {appendDocument(nil, v, wire.ContextLD, ""), documentOf(v, wire.ContextLD)},
 			"bare document": {appendDocument(nil, v, "", ""), documentOf(v, "")},
 			"metadata":      {appendDocumentMetadata(nil, v, testTime), metadataOf(v)},
-			"submitted":     {appendSubmitted(nil, state.Result{ID: v.ID, Op: v.Head, Seq: v.Seq, Position: v.Position}), wire.Submitted{ID: v.ID, Op: v.Head, Seq: v.Seq, Position: v.Position}},
+			"submitted": {
+				appendSubmitted(nil, state.Result{ID: v.ID, Op: v.Head, Seq: v.Seq, Position: v.Position}),
+				wire.Submitted{ID: v.ID, Op: v.Head, Seq: v.Seq, Position: v.Position},
+			},
 		} {
 			want, err := wire.Encode(c.want)
 			if err != nil {
@@ -260,7 +268,13 @@ func TestSignedRecordStaysOnOneLine(t *testing.T) {
 func TestParseIdentifiers(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		`[]`: "", ` [ ] `: "", `["a"]`: "a", "[ \"a\" ,\n\"b\" ]\n": "a b", `["\u0061"]`: "a", `["é"]`: "é", `[""]`: "",
+		`[]`:                   "",
+		` [ ] `:                "",
+		`["a"]`:                "a",
+		"[ \"a\" ,\n\"b\" ]\n": "a b",
+		`["\u0061"]`:           "a",
+		`["é"]`:                "é",
+		`[""]`:                 "",
 	} {
 		ids, err := parseIdentifiers([]byte(text))
 		if err != nil || strings.Join(ids, " ") != want {

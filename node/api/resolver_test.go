@@ -187,8 +187,10 @@ func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 			t.Error("the resolver serves the old endpoint after it has seen the provider's new one")
 		}
 
-		for kind, want := range map[resolver.Kind]registry.Kind{resolver.Suspended: registry.Suspended,
-			resolver.Stale: registry.Stale} {
+		for kind, want := range map[resolver.Kind]registry.Kind{
+			resolver.Suspended: registry.Suspended,
+			resolver.Stale:     registry.Stale,
+		} {
 			warm()
 			b.failure.Store(kind)
 			b.askResolver(t, path).problem(t, want)
@@ -230,8 +232,11 @@ func TestUnprovableServiceIsAnErrorInsteadOfNotFound(t *testing.T) {
 		path := wire.PathIdentifiers + string(alice.id)
 		b.askResolver(t, path).want(t, http.StatusOK)
 
-		for kind, want := range map[resolver.Kind]registry.Kind{resolver.Unreachable: registry.Unavailable,
-			resolver.Suspended: registry.Suspended, resolver.Unverifiable: registry.Unverifiable} {
+		for kind, want := range map[resolver.Kind]registry.Kind{
+			resolver.Unreachable:  registry.Unavailable,
+			resolver.Suspended:    registry.Suspended,
+			resolver.Unverifiable: registry.Unverifiable,
+		} {
 			b.failure.Store(kind)
 			b.askResolver(t, path+"?noCache=true&service="+d.Strand.ID+"&relativeRef=x").problem(t, want)
 			b.askResolver(t, path+"%23"+d.Strand.ID+"?noCache=true").problem(t, want)

@@ -57,8 +57,8 @@ func newBusyServer(pause time.Duration) *sharedState {
 	}
 }
 
-// TestSlowReaderIsCutOffBelowMinimumRate checks that a reader which takes each piece just in time cannot keep a long answer in
-// memory for many minutes. The time that the node takes to compress does not count against the reader.
+// TestSlowReaderIsCutOffBelowMinimumRate checks that a reader which takes each piece just in time cannot keep a long
+// answer in memory for many minutes. The time that the node takes to compress does not count against the reader.
 func TestSlowReaderIsCutOffBelowMinimumRate(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {

@@ -157,8 +157,11 @@ func TestBatchLimitsLinesInFlight(t *testing.T) {
 	body := bytes.Repeat(fmt.Appendf(nil, "%q\n", op.Bytes()), all)
 	synctest.Test(t, func(t *testing.T) {
 		s := newWriteHandlers(&localState{
-			cluster:     &faultyCluster{fault: registry.Errorf(registry.Unavailable, "no leader")},
-			sharedState: &sharedState{limits: newLimits(Config{}.withDefaults(), newMetrics(prometheus.NewRegistry())), parseTokens: make(chan struct{}, 1)},
+			cluster: &faultyCluster{fault: registry.Errorf(registry.Unavailable, "no leader")},
+			sharedState: &sharedState{
+				limits:      newLimits(Config{}.withDefaults(), newMetrics(prometheus.NewRegistry())),
+				parseTokens: make(chan struct{}, 1),
+			},
 		})
 
 		free := takeAllTokens(s.parseTokens)
@@ -183,8 +186,8 @@ func TestBatchLimitsLinesInFlight(t *testing.T) {
 	})
 }
 
-// TestEventStreamSendsHeartbeatsWhileWaitingForToken checks that a stream gets heartbeats while it waits for its turn, and ends
-// when the server closes.
+// TestEventStreamSendsHeartbeatsWhileWaitingForToken checks that a stream gets heartbeats while it waits for its
+// turn, and ends when the server closes.
 func TestEventStreamSendsHeartbeatsWhileWaitingForToken(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -25,7 +25,9 @@ func TestNodeAndResolverAgreeOnAccreditedUses(t *testing.T) {
 			t.Helper()
 			path := wire.RecordPath(shop.id)
 			for server, a := range map[string]answer{
-				"node": b.home.get(path), "resolver": b.askResolver(t, path+"?consistency=linearizable"), "resolver's cache": b.askResolver(t, path),
+				"node":             b.home.get(path),
+				"resolver":         b.askResolver(t, path+"?consistency=linearizable"),
+				"resolver's cache": b.askResolver(t, path),
 			} {
 				var r wire.Record
 				decode(t, a.want(t, http.StatusOK).body, &r)

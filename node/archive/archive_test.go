@@ -97,14 +97,19 @@ func TestRoundTrip(t *testing.T) {
 	long := make([]byte, 3*chunk+17)
 	_, _ = rand.NewChaCha8([32]byte{1}).Read(long)
 	for name, files := range map[string]map[string]string{
-		"none": {}, "one": {"a": "hello\n"}, "small": sampleFiles(), "empty": {"a": "", "b": ""},
-		"long": {"0": "x", "1": string(long), "2": string(long[:chunk])},
+		"none":  {},
+		"one":   {"a": "hello\n"},
+		"small": sampleFiles(),
+		"empty": {"a": "", "b": ""},
+		"long":  {"0": "x", "1": string(long), "2": string(long[:chunk])},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := archiveOf(t, files)
 			for name, r := range map[string]io.Reader{
-				"whole": bytes.NewReader(b), "halves": iotest.HalfReader(bytes.NewReader(b)), "bytes": iotest.OneByteReader(bytes.NewReader(b)),
+				"whole":  bytes.NewReader(b),
+				"halves": iotest.HalfReader(bytes.NewReader(b)),
+				"bytes":  iotest.OneByteReader(bytes.NewReader(b)),
 			} {
 				fs := vfs.NewMem()
 				var done, total int64

@@ -108,8 +108,14 @@ func TestHostileHeaders(t *testing.T) {
 		return headerJSON(fmt.Sprintf(`{"name":%q,"size":%v}`, name, size))
 	}
 	for name, header := range map[string]string{
-		"parent": file("..", 1), "here": file(".", 1), "empty name": file("", 1), "path": file("../x", 1), "absolute": file("/x", 1),
-		"backslash": file(`..\\x`, 1), "nul": headerJSON(`{"name":"a\u0000","size":1}`), "unicode": file("ä", 1),
+		"parent":               file("..", 1),
+		"here":                 file(".", 1),
+		"empty name":           file("", 1),
+		"path":                 file("../x", 1),
+		"absolute":             file("/x", 1),
+		"backslash":            file(`..\\x`, 1),
+		"nul":                  headerJSON(`{"name":"a\u0000","size":1}`),
+		"unicode":              file("ä", 1),
 		"long name":            file(strings.Repeat("a", 129), 1),
 		"twice":                headerJSON(`{"name":"a","size":1},{"name":"a","size":1}`),
 		"order":                headerJSON(`{"name":"b","size":1},{"name":"a","size":1}`),

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// startWithStoppedFollower starts a cluster whose states are equal. It stops one follower, so that the test can change its
-// data.
+// startWithStoppedFollower starts a cluster whose states are equal. It stops one follower, so that the test can
+// change its data.
 func startWithStoppedFollower(t *testing.T, change func(name string, c *Config)) (f *fleet, leader *node, stopped *server) {
 	t.Helper()
 	f = startCluster(t, 3, change)

@@ -58,8 +58,8 @@ func (sim *simulation) injectFaults(d time.Duration) {
 	sim.net.clearFaults()
 }
 
-// pause waits for a random time of up to the given number of milliseconds. A server that calls hintCrash meanwhile loses its
-// power in two of three cases.
+// pause waits for a random time of up to the given number of milliseconds. A server that calls hintCrash meanwhile
+// loses its power in two of three cases.
 func (sim *simulation) pause(milliseconds int) {
 	after := time.After(time.Duration(sim.rng.IntN(1000*milliseconds)) * time.Microsecond)
 	for {
@@ -268,8 +268,8 @@ func (sim *simulation) transfer() {
 	sim.pause(200)
 }
 
-// raceOldAndNewLeader adds two clients for a moment. One writes through the next leader, the other reads the same passport
-// through the old one.
+// raceOldAndNewLeader adds two clients for a moment. One writes through the next leader, the other reads the same
+// passport through the old one.
 func (sim *simulation) raceOldAndNewLeader(old, next *server) {
 	s := sim.passportPool.pick(sim.rng)
 	for id, srv := range []*server{old, next} {

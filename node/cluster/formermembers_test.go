@@ -267,7 +267,12 @@ func TestFormerMemberIsAcceptedOnlyWithSameHistory(t *testing.T) {
 			}
 		}
 
-		for _, q := range []any{&raft.RequestVoteRequest{}, &raft.RequestPreVoteRequest{}, &raft.TimeoutNowRequest{}, &raft.InstallSnapshotRequest{}} {
+		for _, q := range []any{
+			&raft.RequestVoteRequest{},
+			&raft.RequestPreVoteRequest{},
+			&raft.TimeoutNowRequest{},
+			&raft.InstallSnapshotRequest{},
+		} {
 			for _, name := range []string{"n2", "n3"} {
 				header := raft.RPCHeader{ID: []byte(name)}
 				switch q := q.(type) {

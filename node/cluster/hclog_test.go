@@ -17,7 +17,10 @@ func TestRaftLogsGoToSlog(t *testing.T) {
 	l.With("peer", "b").Warn("failed to contact", "servers", hclog.Fmt("%d of %d", 1, 3))
 	l.Error("failed to commit logs", "error", "disk")
 	got := out.String()
-	for _, want := range []string{`level=INFO msg="failed to contact" component=raft peer=b servers="1 of 3"`, `level=WARN msg="failed to commit logs"`} {
+	for _, want := range []string{
+		`level=INFO msg="failed to contact" component=raft peer=b servers="1 of 3"`,
+		`level=WARN msg="failed to commit logs"`,
+	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("log is\n%s\nexpected it to contain %s", got, want)
 		}

@@ -70,7 +70,10 @@ func TestReleaseBelowClusterVersionDoesNotStart(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(name string, c *Config) {
 			if name == "n4" {
-				c.Net = otherRelease{c.Net, begin.HelloReply{Begun: true, Level: state.MaxLevel + 1, MaxLevel: state.MaxLevel + 1, Version: "to come"}}
+				c.Net = otherRelease{
+					c.Net,
+					begin.HelloReply{Begun: true, Level: state.MaxLevel + 1, MaxLevel: state.MaxLevel + 1, Version: "to come"},
+				}
 			}
 		})
 

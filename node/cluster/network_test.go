@@ -276,8 +276,13 @@ func (l *memLinks) Close() error {
 // Transport implements Links.
 func (l *memLinks) Transport() (raft.Transport, error) {
 	return &memTransport{links: l, NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		ServerAddressProvider: l, Stream: &memListener{memLinks: l, ended: make(chan struct{})}, MaxPool: 3, MaxRPCsInFlight: l.net.maxInFlight,
-		Timeout: l.net.timeout, Logger: RaftLogger(slog.New(slog.DiscardHandler)), MsgpackUseNewTimeFormat: true,
+		ServerAddressProvider:   l,
+		Stream:                  &memListener{memLinks: l, ended: make(chan struct{})},
+		MaxPool:                 3,
+		MaxRPCsInFlight:         l.net.maxInFlight,
+		Timeout:                 l.net.timeout,
+		Logger:                  RaftLogger(slog.New(slog.DiscardHandler)),
+		MsgpackUseNewTimeFormat: true,
 	})}, nil
 }
 

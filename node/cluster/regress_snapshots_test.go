@@ -148,8 +148,8 @@ var largeCreates = sync.OnceValue(func() (ops []*registry.Operation) {
 	return ops
 })
 
-// makeLaggingFollower makes a follower fall so far behind that it needs the leader's state. The state has at least the given number of
-// bytes.
+// makeLaggingFollower makes a follower fall so far behind that it needs the leader's state. The state has at least
+// the given number of bytes.
 func (f *fleet) makeLaggingFollower(leader *node, bytes int) *server {
 	f.t.Helper()
 	s := f.server(f.followers(leader)[0])
@@ -199,8 +199,8 @@ func (s *server) mustHalt(doing string) {
 	}
 }
 
-// partialSnapshotBytes is a number of bytes after which a sender has a part of its state in flight. Raft writes 256 KiB at
-// once.
+// partialSnapshotBytes is a number of bytes after which a sender has a part of its state in flight. Raft writes 256
+// KiB at once.
 const partialSnapshotBytes = 257 << 10
 
 // Raft receives a snapshot in its main loop. Former bug: when the leader that sent it stood still, the receiver

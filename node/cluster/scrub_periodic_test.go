@@ -47,7 +47,8 @@ func (f *fleet) keepErasing(d time.Duration) {
 	}
 }
 
-// filesWithKey returns the files of a node that have a passport's key: as the state stores it, or in the header of an operation.
+// filesWithKey returns the files of a node that have a passport's key: as the state stores it, or in the header of
+// an operation.
 func (s *server) filesWithKey(t *testing.T, p *passport) []string {
 	header, _, _ := strings.Cut(p.next(registry.Erase).Message().Compact(), ".")
 	return append(filesWith(t, s.dir, []byte(header)), filesWith(t, s.dir, []byte(p.key.Public().Multikey())[8:])...)

@@ -128,7 +128,10 @@ func runFaultScenarios(t *testing.T, scenarios []faultScenario) {
 
 	for _, h := range scenarios {
 		runInBubble(t, h.String(), func(t *testing.T) {
-			run := &scenarioRun{faultyFleet: startFaultyFleet(t, h.voters, h.seed, slices.Contains(h.faults, noWitnesses), nil), faultScenario: h}
+			run := &scenarioRun{
+				faultyFleet:   startFaultyFleet(t, h.voters, h.seed, slices.Contains(h.faults, noWitnesses), nil),
+				faultScenario: h,
+			}
 			if h.role == "all" {
 				run.playShared()
 				return

@@ -142,8 +142,10 @@ func (logWithEmptyProofs) Growth(int64, proof.Checkpoint) ([]merkle.Hash, error)
 func withTwoWitnesses(t *testing.T, far func() *http.Response, test func(*testing.T, func() (cosigned string))) {
 	synctest.Test(t, func(t *testing.T) {
 		key, logKey := testkit.Key(), testkit.Key()
-		cosigners := map[string]*witness.Cosigner{"near": rogue.Must(witness.NewCosigner("near.example", key)),
-			"far": rogue.Must(witness.NewCosigner("far.example", testkit.Key()))}
+		cosigners := map[string]*witness.Cosigner{
+			"near": rogue.Must(witness.NewCosigner("near.example", key)),
+			"far":  rogue.Must(witness.NewCosigner("far.example", testkit.Key())),
+		}
 		const origin = "registry.example/xa"
 		trust := rogue.Must(proof.ParseTrust(fmt.Appendf(nil,
 			"log %s\nwitness near %s http://near\nwitness far %s http://far\ngroup g any near far\nquorum g",
@@ -211,7 +213,10 @@ func TestExtraWitnessIsAwaitedForUpToOneSecond(t *testing.T) {
 func TestWitnessRetryAfterIsHonoured(t *testing.T) {
 	t.Parallel()
 	for header, want := range map[string]time.Duration{
-		"20": 20 * time.Second, "Sat, 01 Jan 2000 00:01:00 GMT": time.Minute, "86400": maxPause, "soon": retryPause,
+		"20":                            20 * time.Second,
+		"Sat, 01 Jan 2000 00:01:00 GMT": time.Minute,
+		"86400":                         maxPause,
+		"soon":                          retryPause,
 	} {
 		asked := make(chan time.Time, 1000)
 		far := func() *http.Response {

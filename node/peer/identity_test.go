@@ -179,8 +179,8 @@ func TestReload(t *testing.T) {
 	})
 }
 
-// TestReloadAcceptsCertificateOnceItIsValid checks that files which were refused because their certificate was not valid yet are taken
-// later, without another change.
+// TestReloadAcceptsCertificateOnceItIsValid checks that files which were refused because their certificate was not
+// valid yet are taken later, without another change.
 func TestReloadAcceptsCertificateOnceItIsValid(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -233,8 +233,8 @@ func TestCalls(t *testing.T) {
 	})
 }
 
-// TestAcceptedConnectionOutlivesListener checks that accepted connections stay usable after the listener was closed. A server that
-// shuts down closes its listener first, and then answers the last requests.
+// TestAcceptedConnectionOutlivesListener checks that accepted connections stay usable after the listener was closed.
+// A server that shuts down closes its listener first, and then answers the last requests.
 func TestAcceptedConnectionOutlivesListener(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/memnet"
 )
 
-// TestInvalidConnectionsAreClosedAndLogged connects strangers to n1, one after the other. n1 must close each connection, and log the
-// reason for the operator.
+// TestInvalidConnectionsAreClosedAndLogged connects strangers to n1, one after the other. n1 must close each
+// connection, and log the reason for the operator.
 func TestInvalidConnectionsAreClosedAndLogged(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

@@ -109,7 +109,14 @@ func TestDeleteRange(t *testing.T) {
 		{name: "a suffix passes", from: applied + 1, to: last, wantFirst: 1, wantLast: applied},
 		{name: "a suffix of what is applied stops the node", from: applied, to: last, wantFirst: 1, wantLast: last, stops: true},
 		{name: "everything stops the node", from: 1, to: last, wantFirst: 1, wantLast: last, stops: true},
-		{name: "without the guard the state keeps what is overruled", from: applied, to: last, unguarded: true, wantFirst: 1, wantLast: applied - 1},
+		{
+			name:      "without the guard the state keeps what is overruled",
+			from:      applied,
+			to:        last,
+			unguarded: true,
+			wantFirst: 1,
+			wantLast:  applied - 1,
+		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()

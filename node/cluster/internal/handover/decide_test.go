@@ -12,7 +12,8 @@ func faultOf(ability wire.Ability, grade wire.Fitness) health.Faults {
 	return health.Faults{health.NewFault(ability, grade, "a fault")}
 }
 
-// pollOf returns the poll of a cluster with this many voters. Each further argument is the faults of a voter that answers.
+// pollOf returns the poll of a cluster with this many voters. Each further argument is the faults of a voter that
+// answers.
 func pollOf(voters int, answers ...health.Faults) pollResult {
 	poll := pollResult{voters: voters}
 	for _, faults := range answers {

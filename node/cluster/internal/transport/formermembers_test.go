@@ -24,7 +24,14 @@ func TestFormerMemberWarningIsLoggedOnce(t *testing.T) {
 		t.Fatalf("logged %q, want one line", messages)
 	}
 
-	for _, part := range []string{"n1", "n2", "one must go", "--until-now --after 7 lists", "if both have", "empty their data directories, start them, and join them"} {
+	for _, part := range []string{
+		"n1",
+		"n2",
+		"one must go",
+		"--until-now --after 7 lists",
+		"if both have",
+		"empty their data directories, start them, and join them",
+	} {
 		if !strings.Contains(messages[0], part) {
 			t.Errorf("got %q, want it to say %q", messages[0], part)
 		}
