@@ -15,6 +15,7 @@ const codes = new Set([...Intl.supportedValuesOf('currency'), ...withdrawn.split
 /** What banks write in place of a currency's present code. */
 const symbols = new Map(Object.entries({ '€': 'EUR', EURO: 'EUR', '£': 'GBP', US$: 'USD', R$: 'BRL', ZŁ: 'PLN', KČ: 'CZK',
   '₹': 'INR', RUR: 'RUB', РУБ: 'RUB', 'РУБ.': 'RUB', NIS: 'ILS', RMB: 'CNY', YTL: 'TRY' }))
+/** Symbols that several currencies use. */
 const sharedSymbol = /^([A-Z]{0,2}\$|¥|KR\.?|FR\.?|FT|\p{Sc})$/u
 
 /** The ISO 4217 code of a code or of a symbol that only one currency has. @param {string} text */
@@ -23,13 +24,16 @@ export function readCurrency(text) {
   return symbols.get(upper) ?? (codes.has(upper) ? upper : undefined)
 }
 
-/** @param {string} text @returns {Amount['direction']} */
+/** Reads a marker such as DR, CR, S or H. @param {string} text @returns {Amount['direction']} */
 export function readDirection(text) {
   if (/^(-|d|dr|db|dbit|d[eé]bit|debet|s|soll|af|out|withdrawal)\.?$/i.test(text)) return 'debit'
   if (/^(\+|c|cr|crdt|cr[eé]dit|kredit|h|haben|bij|in|deposit)\.?$/i.test(text)) return 'credit'
 }
 
-/** Most amounts have this form, and skip the slow way. */
+/** Whether a text has a digit other than 0. @param {string} text */
+export const isNonZero = (text) => /[1-9]/.test(text)
+
+/** The form of most amounts, such as -12.50, which takes a fast path. */
 const usual = /^-?(?:0|[1-9]\d{0,11})[.,]\d\d$/
 
 /**
@@ -39,25 +43,28 @@ const usual = /^-?(?:0|[1-9]\d{0,11})[.,]\d\d$/
  */
 export function splitAmount(text) {
   if (usual.test(text)) return text[0] === '-' ? { digits: text.slice(1), sign: '-' } : { digits: text, sign: '' }
-  const found = text.length <= 60 &&
-    /^([^\d.,]*)([.,]?\d(?:[\d.,'’\s]*\d)?)(?:[.,](?!\S))?(\D*)$/.exec(text.replace(/[−–]/g, '-'))
+  if (text.length > 60) return
+  const found = /^([^\d.,]*)([.,]?\d(?:[\d.,'’\s]*\d)?)(?:[.,](?!\S))?(\D*)$/.exec(text.replace(/[−–]/g, '-'))
   if (!found) return
   const [, before, digits, after] = found
   /** @type {Amount} */
   const amount = { digits, sign: '' }
-  const around = `${before} ${after}`.replace(/\(([^()]*)\)/, '-$1')
+  // Parentheses mean a minus.
+const around = `${before} ${after}`.replace(/\(([^()]*)\)/, '-$1')
   for (const word of around.match(/[+-]|[^\s'+-]+/g) ?? []) {
     if (word === '-' || word === '+') {
       if (amount.sign) return
       amount.sign = word
-    } else if (readDirection(word)) amount.direction = readDirection(word)
-    else if (readCurrency(word)) amount.currency = readCurrency(word)
-    else if (!sharedSymbol.test(word.toUpperCase())) return
+    } else if (readDirection(word)) { amount.direction = readDirection(word) }
+    else if (readCurrency(word)) { amount.currency = readCurrency(word) }
+    else if (!sharedSymbol.test(word.toUpperCase())) { return }
   }
-  return readNumber(digits, '.') ?? readNumber(digits, ',') ? amount : undefined
+  const number = readNumber(digits, '.') ?? readNumber(digits, ',')
+  return number ? amount : undefined
 }
 
-const grouped = (/** @type {string} */ group, /** @type {string} */ mark) =>
+/** Builds a pattern that captures the whole part and the fraction of a number with this thousands separator and decimal mark. @param {string} group @param {string} mark */
+const grouped = (group, mark) =>
   new RegExp(`^(\\d*|[1-9]\\d{0,2}(?:[${group}'’\\s]\\d{2,3})*[${group}'’\\s]\\d{3})(?:[${mark}](\\d+))?$`)
 const numbers = { '.': grouped(',', '.'), ',': grouped('.', ',') }
 
@@ -65,19 +72,23 @@ const numbers = { '.': grouped(',', '.'), ',': grouped('.', ',') }
 function readNumber(digits, mark) {
   const found = numbers[mark].exec(digits)
   if (!found) return
-  const whole = found[1].replace(/\D/g, '').replace(/^0+/, '') || '0', fraction = (found[2] ?? '').replace(/0+$/, '')
+  const whole = found[1].replace(/\D/g, '').replace(/^0+/, '') || '0'
+  const fraction = (found[2] ?? '').replace(/0+$/, '')
   if (whole.length <= 12 && fraction.length <= 4) return fraction ? `${whole}.${fraction}` : whole
 }
 
 /** The value without its sign. Only a number such as 1,234 needs the mark. @param {Amount} amount @param {'.' | ','} [mark] */
 export function valueOf({ digits }, mark) {
   if (usual.test(digits)) return String(Number(digits.replace(',', '.')))
-  const point = readNumber(digits, '.'), comma = readNumber(digits, ',')
-  return point && comma && point !== comma ? mark && readNumber(digits, mark) : point ?? comma
+  const point = readNumber(digits, '.')
+  const comma = readNumber(digits, ',')
+  const isAmbiguous = point && comma && point !== comma
+  if (!isAmbiguous) return point ?? comma
+  return mark ? readNumber(digits, mark) : undefined
 }
 
 /**
- * What the amounts of a file say about their decimal mark. Returns nothing if none needs it, and no mark if they leave it open.
+ * Infers a file's decimal mark. Returns undefined if no amount is ambiguous, as 1,234 is. Otherwise it returns an ambiguous example, with the mark if the other amounts reveal it.
  * @param {(Amount | undefined)[]} amounts
  * @returns {{example: string, mark?: '.' | ','} | undefined}
  */
@@ -90,7 +101,7 @@ export function markOf(amounts) {
 }
 
 /**
- * A value as records have it: with two decimals at least, unless the currency has none.
+ * Formats a value for a record: with two decimals at least, unless the currency has none.
  * @param {string} value
  * @param {string} currency
  */

@@ -1,14 +1,28 @@
-// Holds a list of payments against the balances of their file. Amounts are whole numbers here, in ten-thousandths.
+// Checks a list of payments against the balances of their file. Amounts are whole numbers here, in ten-thousandths.
 
 /**
  * @typedef {object} Payment
- * @property {number} at its place among the rows
+ * @property {number} at the index of its row
  * @property {number} value
- * @property {number} balance the running one, or NaN
+ * @property {number} balance the running balance, or NaN
  * @property {string} day
  * @property {string} currency
  * @property {string} shopCurrency what may be the currency of the shop
  * @property {string} account
+ */
+
+/**
+ * @typedef {object} BalanceCheck A step is the change from one running balance to the next.
+ * @property {number} agree how many steps equal the sum of their payments
+ * @property {number} differ how many steps do not
+ * @property {number} turned how many of the differing steps would agree with the opposite sign
+ * @property {number} firstDiffering the lowest row index of a differing step, or Infinity
+ * @property {number} between how many payments without a balance are older than the last balance
+ * @property {Set<string>} currencies of the steps that agree
+ * @property {Set<string>} shopCurrencies of the payments in the steps that agree
+ * @property {Payment[]} before the payments that are older than the first balance
+ * @property {Payment[]} after the payments that are newer than the last balance
+ * @property {Payment[]} unchecked the payments without a balance that are part of no step
  */
 
 /**
@@ -21,44 +35,50 @@ export function followBalance(payments) {
   if (best.agree === payments.length - 1) return best
   const reversed = payments.toReversed()
   for (const way of [follow(payments, -1), follow(reversed, 1), follow(reversed, -1)])
-    if (way.agree - way.differ > best.agree - best.differ) best = way
+    { if (way.agree - way.differ > best.agree - best.differ) best = way }
   return best
 }
 
-/**
- * first is the topmost row that differs. turned counts the steps that only the other sign explains.
- * after has the payments that are newer than the last balance, and between counts the other rows without one.
- * before has those that are older than the first balance, and unchecked all that have no balance and stand between no two.
- * @param {Payment[]} payments the oldest first @param {number} sign
- */
+/** Checks the running balance for one order and sign. @param {Payment[]} payments the oldest first @param {number} sign 1, or -1 if the balance counts debt @returns {BalanceCheck} */
 function follow(payments, sign) {
-  const result = { agree: 0, differ: 0, turned: 0, first: Infinity, between: 0, currencies: new Set(), shopCurrencies: new Set() }
-  /** @type {Map<string, {balance: number, sum: number, since: Payment[]}>} */
+  const result = { agree: 0, differ: 0, turned: 0, firstDiffering: Infinity, between: 0, currencies: new Set(), shopCurrencies: new Set() }
+  /** Each account's last balance, with the payments since then and their sum. @type {Map<string, {balance: number, sum: number, since: Payment[]}>} */
   const accounts = new Map()
   /** @type {Payment[]} */
   const before = []
+
   payments.forEach((payment, i) => {
-    const { at, value, balance, day, currency } = payment, key = currency + payment.account, next = payments[i + 1]
+    const { at, value, balance, day, currency } = payment
+    const key = currency + payment.account
     let account = accounts.get(key)
-    if (!account) accounts.set(key, account = { balance: NaN, sum: 0, since: [] })
+    if (!account) {
+      account = { balance: NaN, sum: 0, since: [] }
+      accounts.set(key, account)
+    }
     account.sum += sign * value
-    if (Number.isNaN(balance)) return account.since.push(payment)
-    if (next?.balance === balance && next.day === day && next.value !== 0) return // each row has the balance of the day's end
+    if (Number.isNaN(balance)) {
+      account.since.push(payment)
+      return
+    }
+    // Some banks repeat the end-of-day balance on each row. The step then ends at the day's last row.
+    const next = payments[i + 1]
+    if (next?.balance === balance && next.day === day && next.value !== 0) return
     const step = balance - account.balance
     if (step === account.sum) {
-      result.agree += Number(step !== 0)
+      if (step !== 0) result.agree++
       result.currencies.add(currency)
       for (const explained of [...account.since, payment]) result.shopCurrencies.add(explained.shopCurrency)
     } else if (!Number.isNaN(step)) {
       result.differ++
-      result.turned += Number(step === -account.sum)
-      result.first = Math.min(result.first, at)
+      if (step === -account.sum) result.turned++
+      result.firstDiffering = Math.min(result.firstDiffering, at)
     } else {
       for (const older of account.since) before.push(older)
     }
     result.between += account.since.length
     account.balance = balance
-    account.sum = account.since.length = 0
+    account.sum = 0
+    account.since.length = 0
   })
 
   const after = [...accounts.values()].flatMap(({ balance, since }) => (Number.isNaN(balance) ? [] : since))
@@ -69,10 +89,16 @@ function follow(payments, sign) {
 /** @param {Payment[]} payments */
 export const sumOf = (payments) => payments.reduce((sum, { value }) => sum + value, 0)
 
-/** Whether the sum leads from one of the stated amounts to another. Their signs may stand elsewhere, and do not count.
- * @param {number[]} stated @param {number} sum */
-export const bridges = (stated, sum) => stated.some((a, i) => stated.slice(i + 1).some((b) =>
-  [Math.abs(a - b), Math.abs(a + b)].includes(Math.abs(sum))))
+/** Whether the sum leads from one stated amount to another, as from an opening to a closing balance. Signs are ignored, because a file may print them in another cell. @param {number[]} stated @param {number} sum */
+export function bridges(stated, sum) {
+  const size = Math.abs(sum)
+  for (const [i, a] of stated.entries()) {
+    for (const b of stated.slice(i + 1)) {
+      if ([Math.abs(a - b), Math.abs(a + b)].includes(size)) return true
+    }
+  }
+  return false
+}
 
 /** Whether the stated amounts have the sum of the debits and that of the credits. @param {number[]} stated @param {Payment[]} payments */
 export function matchesTurnovers(stated, payments) {
@@ -87,25 +113,49 @@ export function matchesTurnovers(stated, payments) {
 const moves = ({ balance, value }) => Math.abs(Math.abs(balance) - Math.abs(value)) > 0
 
 /**
- * Finds rows at the two ends that only sum up the others: last has the turnovers or a closing balance, and first is the
- * opening one. They are sure if the last ones share a day, and chance can hardly explain the match.
- * Without turnovers, first may also be a payment, and last the total.
- * @param {Payment[]} payments
- * @returns {{first?: Payment, last: Payment[], sure: boolean} | undefined}
+ * @typedef {object} SummaryRows Rows at the ends of a table that only sum up the others.
+ * @property {Payment} [first] the opening balance. Without turnovers it may also be a payment, and `last` the total
+ * @property {Payment[]} last the closing balance, the turnovers (total debits and total credits), or both
+ * @property {boolean} sure the last rows share a day, and a coincidence is unlikely
  */
+
+const summaryLayouts = [
+  { hasBalances: false, footerRows: 2 }, // two turnovers
+  { hasBalances: true, footerRows: 3 }, // the closing balance and two turnovers
+  { hasBalances: true, footerRows: 2 }, // the closing balance and one turnover
+  { hasBalances: true, footerRows: 1 }, // the closing balance alone
+]
+
+/** Finds summary rows by arithmetic alone. @param {Payment[]} payments */
 export function summingRows(payments) {
   const orders = [payments, payments.toReversed()]
-  for (const [head, tail] of [[0, 2], [1, 3], [1, 2], [1, 1]]) {
+  for (const layout of summaryLayouts) {
     for (const ordered of orders) {
-      const inner = ordered.slice(head, -tail), last = ordered.slice(-tail), sum = sumOf(inner)
-      const leaving = inner.reduce((all, { value }) => all - Math.min(value, 0), 0), turnovers = [leaving, sum + leaving]
-      const closing = head ? last.find(({ value }) => value === ordered[0].value + sum) : undefined
-      const others = last.filter((row) => row !== closing).map(({ value }) => Math.abs(value))
-      if (sum === 0 || (head ? !closing || moves(closing) : inner.length < 2) || new Set(others).size < others.length) continue
-      if (!others.every((value) => turnovers.includes(value))) continue
-      const distinct = new Set(inner.slice(0, 50).map(({ value }) => Math.abs(value))).size
-      const sure = distinct >= (sum % 10_000 === 0 ? 6 : 3) && last.every(({ day }) => day === last[0].day)
-      return { first: head && !moves(ordered[0]) ? ordered[0] : undefined, last, sure }
+      const summary = matchSummary(ordered, layout)
+      if (summary) return summary
     }
   }
+}
+
+/** @param {Payment[]} payments the oldest first @param {{hasBalances: boolean, footerRows: number}} layout @returns {SummaryRows | undefined} */
+function matchSummary(payments, { hasBalances, footerRows }) {
+  const body = payments.slice(hasBalances ? 1 : 0, -footerRows)
+  const footer = payments.slice(-footerRows)
+  const sum = sumOf(body)
+  if (sum === 0) return
+  const opening = payments[0]
+  const closing = hasBalances ? footer.find(({ value }) => value === opening.value + sum) : undefined
+  if (hasBalances && (!closing || moves(closing))) return
+  if (!hasBalances && body.length < 2) return
+  // Each other row of the footer must be a different turnover.
+  const debits = body.reduce((total, { value }) => total - Math.min(value, 0), 0)
+  const turnovers = [debits, sum + debits]
+  const others = footer.filter((row) => row !== closing).map(({ value }) => Math.abs(value))
+  if (new Set(others).size < others.length) return
+  if (!others.every((value) => turnovers.includes(value))) return
+  // A sum without cents matches by chance more easily, so it needs more distinct amounts.
+  const distinct = new Set(body.slice(0, 50).map(({ value }) => Math.abs(value))).size
+  const required = sum % 10_000 === 0 ? 6 : 3
+  const sure = distinct >= required && footer.every(({ day }) => day === footer[0].day)
+  return { first: hasBalances && !moves(opening) ? opening : undefined, last: footer, sure }
 }

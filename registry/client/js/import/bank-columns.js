@@ -4,6 +4,7 @@ import { columnNames, directionOf, readStatus } from './bank-words.js'
 import { bankOf } from './banks.js'
 import { plainName } from './csv.js'
 import { isDate } from './dates.js'
+import { most } from './lists.js'
 
 /** @import { Table } from './bank-rows.js' */
 /** @import { Row } from './csv.js' */
@@ -51,11 +52,20 @@ export const namesRate = (name) => columnNames.rate.test(name) && !namesRole('am
 export const namesWords = (name) => namesRole('name', name) || namesRole('text', name) ||
   [columnNames.payer, columnNames.payee, columnNames.party, columnNames.holder, columnNames.text].some((words) => words.test(name))
 
-/** @param {string[]} header @param {(role: string, column: number) => boolean} [fits] @returns {Columns} */
+/** How many rows a guess looks at. */
+export const sampleSize = 200
+
+/** A column with more distinct values is no debit/credit marker. */
+export const maxDirectionWords = 12
+
+/** Assigns roles to columns by their headings. @param {string[]} header @param {(role: string, column: number) => boolean} [fits] can reject a match @returns {Columns} */
 export function byName(header, fits = () => true) {
   /** @type {Record<string, number>} */
   const columns = {}
-  const plain = header.map(plainName).map((name) => (unwanted.test(name) && !/^amount|^account amount$|^details/.test(name) ? '' : name))
+  const plain = header.map(plainName).map((name) => {
+    const isExcluded = unwanted.test(name) && !/^amount|^account amount$|^details/.test(name)
+    return isExcluded ? '' : name
+  })
   for (const [role, patterns] of Object.entries(names)) {
     for (const pattern of patterns) {
       const column = plain.findIndex((name, i) => pattern.test(name) && fits(role, i))
@@ -74,13 +84,14 @@ export const complete = (c) => c.date !== undefined && (c.amount ?? c.debit ?? c
 /** @param {string} cell */
 export const isAmount = (cell) => !isDate(cell) && splitAmount(cell) !== undefined
 
-/** @param {Row} row */
+/** Whether a row contains both a date and an amount. @param {Row} row */
 export const hasValues = ({ cells }) => cells.some(isDate) && cells.some(isAmount)
 
 /** Whether a row names a date and an amount, or is the header of a known bank. @param {Pick<Row, 'cells'>} row */
 export function isHeader({ cells }) {
   const columns = byName(cells)
-  return (complete({ date: columns.valueDate, ...columns }) || bankOf(cells) !== undefined) && !cells.some(isDate)
+  const isRecognised = complete({ date: columns.valueDate, ...columns }) || bankOf(cells) !== undefined
+  return isRecognised && !cells.some(isDate)
 }
 
 /**
@@ -88,90 +99,131 @@ export function isHeader({ cells }) {
  * @param {Row[]} rows @param {number[]} numbers the columns that may have it @returns {Columns}
  */
 function moneyByValues(rows, numbers) {
-  const count = (/** @type {number} */ i, /** @type {RegExp} */ form) => rows.filter(({ cells }) => form.test(cells[i] ?? '')).length
-  const amount = numbers.find((i) => count(i, /^-|[.,]\d\d?(\D|$)/) > 0) ?? numbers[0]
-  const isFull = count(amount, /[1-9]/) === rows.length
+  /** @param {number} i @param {RegExp} pattern */
+  const count = (i, pattern) => rows.filter(({ cells }) => pattern.test(cells[i] ?? '')).length
+  const nonZero = /[1-9]/
+  const negative = /^-/
+  const signedOrDecimal = /^-|[.,]\d\d?(\D|$)/
 
-  const partial = numbers.filter((i) => count(i, /[1-9]/) > 0 && count(i, /[1-9]/) < rows.length)
-  const left = partial.find((i, at) => at + 1 < partial.length &&
-    rows.every(({ cells }) => /[1-9]/.test(cells[i] ?? '') !== /[1-9]/.test(cells[partial[at + 1]] ?? '')))
-  if (left === undefined || (isFull && count(amount, /^-/) > 0)) return { amount }
-
-  const pair = [left, partial[partial.indexOf(left) + 1]]
-  const [debit, credit] = pair.sort((a, b) => count(b, /^-/) - count(a, /^-/) || count(b, /[1-9]/) - count(a, /[1-9]/))
-  return { debit, credit }
+  const amount = numbers.find((i) => count(i, signedOrDecimal) > 0) ?? numbers[0]
+  if (count(amount, nonZero) === rows.length && count(amount, negative) > 0) return { amount }
+  const partlyFilled = numbers.filter((i) => count(i, nonZero) > 0 && count(i, nonZero) < rows.length)
+  for (let i = 0; i + 1 < partlyFilled.length; i++) {
+    const pair = partlyFilled.slice(i, i + 2)
+    const eachRowFillsOne = rows.every(({ cells }) => nonZero.test(cells[pair[0]] ?? '') !== nonZero.test(cells[pair[1]] ?? ''))
+    if (!eachRowFillsOne) continue
+    // The debit column has more minus signs, or else more amounts.
+    const [debit, credit] = pair.sort((a, b) => count(b, negative) - count(a, negative) || count(b, nonZero) - count(a, nonZero))
+    return { debit, credit }
+  }
+  return { amount }
 }
 
-/**
- * @param {Table} table
- * @returns {{columns: Columns, sure: boolean}} sure says that the header has named the date and the amount
- */
-export function guessColumns({ header, rows, bank }) {
-  const sample = header.map((_, i) => rows.slice(0, 200).map(({ cells }) => cells[i]).filter(Boolean))
-  /** @param {number} i @param {(cell: string) => unknown} test */
-  const mostly = (i, test) => sample[i].filter(test).length * 2 > sample[i].length
+/** @typedef {string[][]} Samples The non-empty cells of each column, in the first rows. */
+
+/** Guesses the role of each column. The order of the steps must not change: stored ids depend on which column becomes the text.
+ * @param {Table} table @returns {{columns: Columns, sure: boolean}} `sure` says that the header names the date and the amount */
+export function guessColumns(table) {
+  const { header, rows } = table
+  const firstRows = rows.slice(0, sampleSize)
+  const samples = header.map((_, i) => firstRows.map(({ cells }) => cells[i]).filter(Boolean))
+
+  const columns = columnsFromHeader(table, samples)
+  const hasOnlyOneSide = (columns.debit === undefined) !== (columns.credit === undefined)
+  const sure = complete(columns) && !hasOnlyOneSide
+  addDateAndMoney(table, columns)
+  const { amount = -1 } = columns
+  /** @param {Row} row */
+  const isNegative = (row) => /[-−–(]/.test(row.cells[amount] ?? '')
+  if (amount >= 0 && !most(rows, isNegative)) { columns.direction ??= unusedColumns(header, columns).find((i) => isDirection(rows, i)) }
+  if ((columns.name ?? columns.payer ?? columns.text) === undefined) { columns.text = columnWithMostLetters(unusedColumns(header, columns), samples) }
+  if (amount >= 0 && !rows.some(isNegative)) columns.direction ??= guessDirection(table, columns, samples)
+  columns.status ??= guessStatus(header, columns, samples)
+
+  // A column that is called "Currency" may have the shop's amount.
+  if (columns.currency !== undefined && most(samples[columns.currency], isAmount)) delete columns.currency
+  const assigned = Object.entries(columns).filter(([, i]) => i !== undefined)
+  return { columns: Object.fromEntries(assigned), sure }
+}
+
+/** @param {string[]} header @param {Columns} columns */
+function unusedColumns(header, columns) {
+  const used = Object.values(columns)
+  return [...header.keys()].filter((i) => !used.includes(i) && !unwanted.test(plainName(header[i])))
+}
+
+/** Returns the roles that follow from the headings, and from the entry of a known bank. @param {Table} table @param {Samples} samples */
+function columnsFromHeader({ header, bank }, samples) {
   // "Valuta" is a date in German, and a currency in Italian.
-  const columns = byName(header, (role, i) => role !== 'valueDate' || sample[i].length === 0 || mostly(i, isDate))
-  // The bank's fee is left to chooseReading, which holds it against the balance.
+  const columns = byName(header, (role, i) => role !== 'valueDate' || samples[i].length === 0 || most(samples[i], isDate))
+  // The bank's fee is left to chooseReading, which checks it against the balance.
   for (const [role, name] of Object.entries(bank?.columns ?? {})) {
     const column = header.map(plainName).indexOf(name)
     if (column >= 0 && role !== 'fee') columns[/** @type {keyof Columns} */ (role)] = column
   }
   if (columns.date === undefined && columns.valueDate !== undefined) columns.date = columns.valueDate
-  if (columns.debit !== undefined && columns.credit !== undefined) delete columns.amount
-  else if (columns.amount !== undefined) for (const role of /** @type {const} */ (['debit', 'credit'])) delete columns[role]
-  const sure = complete(columns) && (columns.debit === undefined) === (columns.credit === undefined)
+  if (columns.debit !== undefined && columns.credit !== undefined) { delete columns.amount }
+  else if (columns.amount !== undefined) {
+    delete columns.debit
+    delete columns.credit
+  }
+  return columns
+}
 
-  const free = () => [...header.keys()].filter((i) => !Object.values(columns).includes(i) && !unwanted.test(plainName(header[i])))
-
+/** Adds a missing date or amount to `columns`, guessed from the values. @param {Table} table @param {Columns} columns */
+function addDateAndMoney({ header, rows }, columns) {
   // A footer may have more rows than the table.
-  const body = rows.slice(0, 200).filter(hasValues)
-  const holds = (/** @type {number} */ i, /** @type {(cell: string) => boolean} */ test) =>
-    filledCells(body, i).filter(test).length * 2 > filledCells(body, i).length
-  columns.date ??= free().find((i) => holds(i, isDate))
-  if (!complete(columns)) {
-    const payments = body.filter(({ cells }) => isDate(cells[columns.date ?? -1] ?? ''))
-    Object.assign(columns, moneyByValues(payments, free().filter((i) => holds(i, isAmount) && !namesRate(plainName(header[i])))))
-  }
-  const { amount = -1 } = columns
-  if (amount >= 0) {
-    const signed = rows.filter(({ cells }) => /[-−–(]/.test(cells[amount] ?? '')).length * 2 > rows.length
-    columns.direction ??= signed ? undefined : free().find((i) => isDirection(rows, i))
-  }
-  if ((columns.name ?? columns.payer ?? columns.text) === undefined) {
-    const letters = sample.map((cells) => cells.join('').replace(/\P{L}/gu, '').length)
-    columns.text = free().filter((i) => letters[i] > 0).sort((a, b) => letters[b] - letters[a])[0]
-  }
-  // These come after the text, on which stored ids depend.
-  if (amount >= 0 && !rows.some(({ cells }) => /[-−–(]/.test(cells[amount] ?? ''))) {
-    const named = header.findIndex((name) => columnNames.direction.test(plainName(name)))
-    const hasMarks = (/** @type {number} */ i) =>
-      sample[i].length * 2 > Math.min(rows.length, 200) && sample[i].every((cell) => cell !== '-' && directionOf(cell))
-    const marks = new Set(rows.filter(({ cells }) => cells[amount] && cells[named]).map(({ cells }) => cells[named]))
-    columns.direction ??= marks.size > 1 && marks.size <= 12 ? named : free().find(hasMarks)
-  }
+  const body = rows.slice(0, sampleSize).filter(hasValues)
+  columns.date ??= unusedColumns(header, columns).find((i) => most(filledCells(body, i), isDate))
+  if (complete(columns)) return
+  const payments = body.filter(({ cells }) => isDate(cells[columns.date ?? -1] ?? ''))
+  const numeric = unusedColumns(header, columns).filter((i) => most(filledCells(body, i), isAmount) && !namesRate(plainName(header[i])))
+  Object.assign(columns, moneyByValues(payments, numeric))
+}
 
-  // The column with the most letters may be the status.
-  const candidates = columns.text === undefined || namesWords(plainName(header[columns.text])) ? free() : [...free(), columns.text]
-  const statusOf = (/** @type {string} */ cell) => /\p{L}/u.test(cell) && readStatus(cell)
-  columns.status ??= candidates.find((i) => columnNames.status.test(plainName(header[i]))) ??
-    candidates.find((i) => mostly(i, statusOf) && sample[i].some((cell) => statusOf(cell) === 'booked'))
+/** @param {number[]} candidates @param {Samples} samples */
+function columnWithMostLetters(candidates, samples) {
+  const letters = samples.map((cells) => cells.join('').replace(/\P{L}/gu, '').length)
+  return candidates.filter((i) => letters[i] > 0).sort((a, b) => letters[b] - letters[a])[0]
+}
 
-  // A column that is called "Currency" may have the shop's amount.
-  if (columns.currency !== undefined && mostly(columns.currency, isAmount)) delete columns.currency
+/** Finds the debit/credit column of a table without signs, by its heading or its words. @param {Table} table @param {Columns} columns @param {Samples} samples */
+function guessDirection({ header, rows }, columns, samples) {
+  const named = header.findIndex((name) => columnNames.direction.test(plainName(name)))
+  const markedRows = rows.filter(({ cells }) => cells[columns.amount ?? -1] && cells[named])
+  const words = new Set(markedRows.map(({ cells }) => cells[named]))
+  if (words.size > 1 && words.size <= maxDirectionWords) return named
+  return unusedColumns(header, columns).find((i) => {
+    const isMostlyFilled = samples[i].length * 2 > Math.min(rows.length, sampleSize)
+    return isMostlyFilled && samples[i].every((cell) => cell !== '-' && directionOf(cell))
+  })
+}
 
-  return { columns: Object.fromEntries(Object.entries(columns).filter(([, i]) => i !== undefined)), sure }
+/** @param {string[]} header @param {Columns} columns @param {Samples} samples */
+function guessStatus(header, columns, samples) {
+  // A column that became the text only for having the most letters may be the status.
+  const candidates = unusedColumns(header, columns)
+  if (columns.text !== undefined && !namesWords(plainName(header[columns.text]))) candidates.push(columns.text)
+  const named = candidates.find((i) => columnNames.status.test(plainName(header[i])))
+  if (named !== undefined) return named
+  /** @param {string} cell */
+  const statusOf = (cell) => /\p{L}/u.test(cell) ? readStatus(cell) : undefined
+  return candidates.find((i) => most(samples[i], statusOf) && samples[i].some((cell) => statusOf(cell) === 'booked'))
 }
 
 /** The first cells of a column that are not empty. @param {Row[]} rows @param {number} column */
 export function filledCells(rows, column) {
   const filled = []
-  for (const { cells } of rows) if (cells[column] && filled.push(cells[column]) === 200) break
+  for (const { cells } of rows) {
+    if (cells[column]) filled.push(cells[column])
+    if (filled.length === sampleSize) break
+  }
   return filled
 }
 
-/** Some banks mark only credits, which may be rare, so all rows count. @param {Row[]} rows @param {number} column */
+/** Whether a column holds debit/credit markers. Some banks mark only credits, which may be rare, so all rows count. @param {Row[]} rows @param {number} column */
 function isDirection(rows, column) {
-  const filled = filledCells(rows, column), marks = filled.filter(readDirection)
+  const filled = filledCells(rows, column)
+  const marks = filled.filter(readDirection)
   return marks.length * 2 > filled.length && marks.some((mark) => mark !== '-') // a dash alone means an empty cell
 }

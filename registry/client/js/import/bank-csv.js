@@ -1,6 +1,6 @@
-// A bank's CSV, for which there is no standard.
-import { readCurrency, splitAmount } from './amounts.js'
-import { complete, guessColumns, isHeader } from './bank-columns.js'
+// Reads a bank's CSV, for which there is no standard: it finds the tables, chooses their columns, and turns rows into entries.
+import { isNonZero, readCurrency, splitAmount } from './amounts.js'
+import { complete, guessColumns, isHeader, maxDirectionWords, sampleSize } from './bank-columns.js'
 import { namedStart, unnamedStart } from './bank-header.js'
 import { chooseReading } from './bank-reading.js'
 import { accountColumn, amountOf, cellOf, headerCurrency, herSides, isBlank, leftOutTest, shiftedTest, wordId } from './bank-rows.js'
@@ -11,6 +11,7 @@ import { addTransactions } from './bank.js'
 import { bankOf } from './banks.js'
 import { plainName, readTable } from './csv.js'
 import { isDate } from './dates.js'
+import { most } from './lists.js'
 import { digest } from './tally.js'
 import { oneLine } from './words.js'
 
@@ -27,16 +28,16 @@ const wordRoles = /** @type {const} */ (['name', 'payer', 'text'])
 /** Amazon's other tables, such as Digital Items.csv, also have a date and an amount. @param {string[]} header */
 const isAmazons = (header) => header.includes('ASIN')
 
-/** A file whose header names a date and an amount. @param {Row[]} rows @param {string} delimiter */
+/** Returns a reader for a file whose header names a date and an amount. @param {Row[]} rows @param {string} delimiter */
 export function bankCSV(rows, delimiter) {
   const start = namedStart(rows)
   return start && !isAmazons(start.header) ? reader(delimiter, start) : undefined
 }
 
-/** A file most of whose rows have a date and an amount. @param {Row[]} rows @param {string} delimiter */
+/** Returns a reader for a file most of whose rows have a date and an amount. @param {Row[]} rows @param {string} delimiter */
 export const unnamedBankCSV = (rows, delimiter) => (unnamedStart(rows)?.isDense ? sparseBankCSV(rows, delimiter) : undefined)
 
-/** A file with any row that has a date and an amount. @param {Row[]} rows @param {string} delimiter */
+/** Returns a reader for a file with any row that has a date and an amount. @param {Row[]} rows @param {string} delimiter */
 export function sparseBankCSV(rows, delimiter) {
   const start = unnamedStart(rows)
   return start && !isAmazons(rows[0].cells) ? reader(delimiter, start) : undefined
@@ -48,58 +49,97 @@ function reader(delimiter, { header, key, top, firstLine }) {
     kind: 'bank-csv',
     key: `csv-${digest(key.map(plainName).join('|'))}`,
     async read(texts, tally) {
-      const all = await readTable(texts, delimiter), rows = all.filter(({ line }) => line >= firstLine)
-      const titles = all.filter(({ line }) => line < top)
+      const allRows = await readTable(texts, delimiter)
+      const rows = allRows.filter(({ line }) => line >= firstLine)
+      const titles = allRows.filter(({ line }) => line < top)
       titles.forEach(() => tally.leave('no_transaction'))
-      const [first, ...later] = await tablesOf({ header, key, titles, rows }, tally)
-      const { bank } = first
-      const { questions, given } = tally
-      const guess = guessColumns(first), columns = tally.answered.columns ?? recalled(given.columns, guess.columns, first)
-      // She may have chosen other columns to keep some words out.
-      if (wordRoles.every((role) => columns[role] === guess.columns[role])) first.words = wordColumns(first, guess.columns, tally)
-      questions.words ??= first.words
-      const usable = complete(columns) && Object.values(columns).every((i) => i === undefined || i in header)
-      tally.ask('columns', usable ? columns : undefined, null)
-      if (!guess.sure && !given.columns) questions.unsure = true
-      if (bank) questions.bank = bank.name
-      questions.answers.columns = columns
-      questions.header ??= header.map((name) => oneLine(name))
-      const whyLeftOut = leftOutTest(first, columns), booked = first.rows.slice(0, 200).filter((row) => !whyLeftOut(row))
-      questions.rows ??= (booked.length > 0 ? booked : rows).slice(0, 5)
-        .map(({ cells }) => header.map((_, i) => oneLine(cells[i])))
-      if (!usable) return
-      const origin = columns.amount === guess.columns.amount ? 'guessed' : tally.answered.columns ? 'chosen' : 'remembered'
-      const read = await entriesOf(first, columns, origin, tally)
-      questions.answers.columns = JSON.parse(JSON.stringify(read.columns))
-      // The wallet takes these columns for her answer, so they must not settle an open question.
-      if (tally.waiting && questions.doubts?.some(({ kind, answer }) => kind === 'currency' && !answer)) questions.answers.columns = columns
 
-      const currency = headerCurrency(header, read.columns) ?? bank?.currency ?? read.home
-      let { entries } = read
-      for (const table of later) entries = entries.concat(await laterEntries(table, first, columns, currency, tally))
-      const isCard = card.header.test(plainName([...header, ...titles.flatMap(({ cells }) => cells)].join(' '))) ||
-        entries.some(({ amount, text = '', payee }) => amount?.sign === '-' && card.text.test(text + payee))
-      await addTransactions(entries, tally, { currency, bank, isCard, omitted: read.omitted })
+      await importTables({ header, key, titles, rows }, tally)
     },
   }
 }
 
-/** Her columns for an earlier file may be a wrong guess that she has confirmed. A known bank's facts about money replace them.
- * @param {Columns | undefined} earlier @param {Columns} guess @param {Table} table */
-function recalled(earlier, guess, { bank }) {
-  const known = /** @type {const} */ (['amount', 'currency', 'direction']).filter((role) => bank?.columns?.[role])
-  return earlier ? { ...earlier, ...Object.fromEntries(known.map((role) => [role, guess[role]])) } : guess
+/** @param {Table} file all rows of the file, under its first header @param {Tally} tally */
+async function importTables(file, tally) {
+  const { questions } = tally
+  const [first, ...later] = await tablesOf(file, tally)
+  const { columns, origin, usable } = chooseColumns(first, tally)
+  questions.header ??= file.header.map((name) => oneLine(name))
+  questions.rows ??= previewRows(first, columns, file.rows)
+  if (!usable) return
+  const result = await entriesOf(first, columns, origin, tally)
+  // The wallet takes these columns as the holder's answer, so they must not settle an open question.
+  // The trip through JSON drops undefined roles.
+  const isCurrencyOpen = tally.waiting && questions.doubts?.some(({ kind, answer }) => kind === 'currency' && !answer)
+  questions.answers.columns = isCurrencyOpen ? columns : JSON.parse(JSON.stringify(result.columns))
+  const { bank } = first
+  const currency = headerCurrency(file.header, result.columns) ?? bank?.currency ?? result.home
+  let { entries } = result
+  for (const table of later) {
+    const more = await laterEntries(table, first, columns, currency, tally)
+    entries = entries.concat(more)
+  }
+  const isCard = isCardStatement(file, entries)
+  await addTransactions(entries, tally, { currency, bank, isCard, omitted: result.omitted })
 }
 
-/** Cuts the rows at each further header. One that only repeats itself on a new page cuts nothing.
+/** Takes the holder's columns, or else the guessed ones, and records them in the questions. @param {Table} table @param {Tally} tally @returns {{columns: Columns, origin: Origin, usable: boolean}} */
+function chooseColumns(table, tally) {
+  const { questions } = tally
+  const guess = guessColumns(table)
+  const columns = tally.answered.columns ?? rememberedColumns(tally.given.columns, guess.columns, table)
+  // The holder may have chosen other columns to keep some words out.
+  const usesGuessedWords = wordRoles.every((role) => columns[role] === guess.columns[role])
+  if (usesGuessedWords) table.words = wordColumns(table, guess.columns, tally)
+  questions.words ??= table.words
+  const usable = complete(columns) && Object.values(columns).every((i) => i === undefined || i in table.header)
+  tally.ask('columns', usable ? columns : undefined, null)
+  if (!guess.sure && !tally.given.columns) questions.unsure = true
+  if (table.bank) questions.bank = table.bank.name
+  questions.answers.columns = columns
+
+  if (columns.amount === guess.columns.amount) return { columns, origin: 'guessed', usable }
+  return { columns, origin: tally.answered.columns ? 'chosen' : 'remembered', usable }
+}
+
+/** Returns the first rows that count, for the holder to check the columns. @param {Table} table @param {Columns} columns @param {Row[]} fallback shown if no row counts */
+function previewRows(table, columns, fallback) {
+  const whyLeftOut = leftOutTest(table, columns)
+  const booked = table.rows.slice(0, sampleSize).filter((row) => !whyLeftOut(row))
+  const rows = booked.length > 0 ? booked : fallback
+  return rows.slice(0, 5).map(({ cells }) => table.header.map((_, i) => oneLine(cells[i])))
+}
+
+/** @param {Table} table @param {Entry[]} entries */
+function isCardStatement({ header, titles }, entries) {
+  const headings = [...header, ...titles.flatMap(({ cells }) => cells)]
+  if (card.header.test(plainName(headings.join(' ')))) return true
+  return entries.some(({ amount, text = '', payee }) => amount?.sign === '-' && card.text.test(text + payee))
+}
+
+/** Returns the columns of an earlier import, or else the guess. The holder may have confirmed a wrong guess then, so a known bank's money columns take precedence.
+ * @param {Columns | undefined} earlier @param {Columns} guess @param {Table} table */
+function rememberedColumns(earlier, guess, { bank }) {
+  if (!earlier) return guess
+  const columns = { ...earlier }
+  for (const role of /** @type {const} */ (['amount', 'currency', 'direction'])) {
+    if (bank?.columns?.[role]) columns[role] = guess[role]
+  }
+  return columns
+}
+
+/** Splits a file into tables at each further header. A header that is only repeated on a new page starts no table.
  * @param {Table} whole @param {Tally} tally */
 async function tablesOf({ header, key, titles, rows }, tally) {
   /** @type {Table[]} */
   const tables = [{ header, key, titles, rows: [], bank: bankOf(header) }]
   await tally.run.each(rows, (row) => {
     const table = tables[tables.length - 1]
-    if (!row.cells.some((cell) => /^\W*\d/.test(cell)) && isHeader(row)) {
-      const above = table.rows.slice(-20), titles = above.slice(above.findLastIndex(({ cells }) => cells.some(isDate)) + 1)
+    const hasNumber = row.cells.some((cell) => /^\W*\d/.test(cell))
+    if (!hasNumber && isHeader(row)) {
+      const above = table.rows.slice(-20)
+      const lastDated = above.findLastIndex(({ cells }) => cells.some(isDate))
+      const titles = above.slice(lastDated + 1)
       const own = String(row.cells) === String(key) ? header : row.cells
       if (titles.length > 0 || String(own) !== String(table.header)) {
         tables.push({ header: own, key: row.cells, titles, rows: [], bank: bankOf(row.cells) })
@@ -121,29 +161,42 @@ async function tablesOf({ header, key, titles, rows }, tally) {
  * @param {Table} table @param {Table} first @param {Columns} columns @param {string | undefined} currency @param {Tally} tally
  */
 async function laterEntries(table, first, columns, currency, tally) {
-  const same = String(table.header) === String(first.header), own = same ? columns : guessColumns(table).columns
-  const fits = /** @type {const} */ (['date', 'amount', 'debit', 'credit']).every((role) => own[role] === columns[role])
-  const { currency: code = columns.currency, direction = columns.direction, status = columns.status } = own
-  const kept = fits ? { ...columns, currency: code, direction, status } : columns
-  const chosen = fits || !complete(own) ? kept : own
-  if (first.words) table.words = same ? first.words : wordColumns(table, chosen, tally)
-
-  const read = await entriesOf(table, chosen, 'guessed', tally), { entries } = read
-  const named = headerCurrency(table.header, read.columns) ?? read.home
-  if (named !== currency) for (const entry of entries) entry.currency ||= entry.amount?.currency ?? named
-  // It may be a card's, whose payments have no minus.
-  const signed = entries.filter(({ amount, out }) => amount && !amount.direction && out === undefined)
-  const known = same || (table.bank && table.bank.name === first.bank?.name)
-  if (!known && signed.length > 0 && signed.filter(({ amount }) => amount?.sign === '-').length * 2 <= signed.length) {
-    const id = `table:${digest(String(table.header)).slice(-3)}`, choices = ['received', 'spent']
-    const { row, written: text } = signed.find(({ amount }) => amount?.sign !== '-') ?? signed[0]
-    const sign = tally.doubt({ id, kind: 'table', row, text, choices }, tally.given.sign ?? 'received')
-    if (sign) for (const entry of signed) entry.out = (entry.amount?.sign === '-') !== (sign === 'spent')
-  }
+  const hasSameHeader = String(table.header) === String(first.header)
+  const guess = hasSameHeader ? columns : guessColumns(table).columns
+  const chosen = laterColumns(columns, guess)
+  if (first.words) table.words = hasSameHeader ? first.words : wordColumns(table, chosen, tally)
+  const result = await entriesOf(table, chosen, 'guessed', tally)
+  const { entries } = result
+  const tableCurrency = headerCurrency(table.header, result.columns) ?? result.home
+  if (tableCurrency !== currency) { for (const entry of entries) { entry.currency ||= entry.amount?.currency ?? tableCurrency } }
+  const isSameBank = table.bank !== undefined && table.bank.name === first.bank?.name
+  if (!hasSameHeader && !isSameBank) askTableSign(table, entries, tally)
   return entries
 }
 
-/** @param {Table} table @param {Columns} guess @param {Origin} origin @param {Tally} tally */
+/** @param {Columns} first of the first table @param {Columns} guess for a further table @returns {Columns} */
+function laterColumns(first, guess) {
+  const essentialRoles = /** @type {const} */ (['date', 'amount', 'debit', 'credit'])
+  if (essentialRoles.some((role) => guess[role] !== first[role])) return complete(guess) ? guess : first
+  return { ...first, currency: guess.currency ?? first.currency, direction: guess.direction ?? first.direction, status: guess.status ?? first.status }
+}
+
+/** Asks for the sign of a further table, which may be a card's, whose payments have no minus. @param {Table} table @param {Entry[]} entries @param {Tally} tally */
+function askTableSign(table, entries, tally) {
+  const undirected = entries.filter(({ amount, out }) => amount && !amount.direction && out === undefined)
+  if (undirected.length === 0 || most(undirected, hasMinus)) return
+  const id = `table:${digest(String(table.header)).slice(-3)}`
+  const choices = ['received', 'spent']
+  const { row, written: text } = undirected.find((entry) => !hasMinus(entry)) ?? undirected[0]
+  const sign = tally.doubt({ id, kind: 'table', row, text, choices }, tally.given.sign ?? 'received')
+  if (!sign) return
+  for (const entry of undirected) entry.out = sign === 'spent' ? !hasMinus(entry) : hasMinus(entry)
+}
+
+/** @param {Entry} entry */
+const hasMinus = ({ amount }) => amount?.sign === '-'
+
+/** Turns the rows of a table into entries, and reports those that are left out or unreadable. @param {Table} table @param {Columns} guess @param {Origin} origin @param {Tally} tally */
 async function entriesOf(table, guess, origin, tally) {
   const { header, key = header, rows } = table
   const { columns, left, kept, confirms, unused, abroad } = await chooseReading(table, guess, origin, tally)
@@ -154,25 +207,29 @@ async function entriesOf(table, guess, origin, tally) {
   const fees = []
   /** @type {Entry[]} */
   const omitted = []
-  const account = accountColumn(key), settled = tally.given.settled ?? {}
+  const account = accountColumn(key)
+  const settled = tally.given.settled ?? {}
   const wordsOf = wordReader(table, columns)
   const isShifted = shiftedTest(header, columns)
-  /** The first row of each word for a direction that she must explain, or has explained. @type {Map<string, Row>} */
+  /** The first row of each word for a direction that the holder must explain, or has explained. @type {Map<string, Row>} */
   const marks = new Map()
   await tally.run.each(rows, (row) => {
     /** @param {keyof Columns} role */
     const cell = (role) => cellOf(row, columns[role])
     const reason = left.get(row)
-    const { written, amount, unclear } = amountOf(row, columns, settled), mark = cell('direction')
+    const { written, amount, unclear } = amountOf(row, columns, settled)
+    const mark = cell('direction')
     if (reason && amount) omitted.push({ row: row.line, date: cell('date'), written, amount })
     if (reason) return tally.leave(reason === 'named' ? 'no_transaction' : reason)
     for (const column of unused) {
       const other = cellOf(row, column)
-      if (/[1-9]/.test(other)) omitted.push({ row: row.line, date: cell('date'), written: other, amount: splitAmount(other) })
+      if (isNonZero(other)) { omitted.push({ row: row.line, date: cell('date'), written: other, amount: splitAmount(other) }) }
     }
     if (isShifted(row)) return tally.fail(row.line, 'columns')
-    if (mark && !marks.has(mark) && (unclear === mark || (tally.given.settled && settled[wordId('direction', mark)])))
-      marks.set(mark, row)
+    if (mark && !marks.has(mark)) {
+      const answer = tally.given.settled?.[wordId('direction', mark)]
+      if (unclear === mark || answer) marks.set(mark, row)
+    }
     if (unclear) return tally.fail(row.line, 'direction', unclear, written)
 
     const date = isBlank(cell('date')) || kept.has(row) ? borrowed.get(row) ?? cell('date') : cell('date')
@@ -186,13 +243,13 @@ async function entriesOf(table, guess, origin, tally) {
     if (shopCurrency && shopCurrency === abroad?.home) entry.currency ||= cellOf(row, guess.currency)
     entries.push(entry)
 
-    if (/[1-9]/.test(cell('fee'))) fees.push(feeOf(entry, cell('fee'), table, columns))
+    if (isNonZero(cell('fee'))) fees.push(feeOf(entry, cell('fee'), table, columns))
   })
-  for (const [text, { line }] of marks.size > 12 ? [] : marks)
-    tally.doubt({ id: wordId('direction', text), kind: 'direction', row: line, text, choices: ['spent', 'received'], firm: true })
+  if (marks.size <= maxDirectionWords) { for (const [text, { line }] of marks)
+    { tally.doubt({ id: wordId('direction', text), kind: 'direction', row: line, text, choices: ['spent', 'received'], firm: true }) } }
   // A fee whose sign differs from most others is refunded.
-  const minus = fees.filter(({ amount }) => amount?.sign === '-').length * 2 > fees.length
-  for (const fee of fees) fee.out = (fee.amount?.sign === '-') === minus
+  const feesHaveMinus = most(fees, hasMinus)
+  for (const fee of fees) fee.out = hasMinus(fee) === feesHaveMinus
   return { entries: entries.concat(fees), columns, omitted, home: abroad?.home }
 }
 

@@ -1,11 +1,12 @@
 // Pairs a table's amount with its currency. A purchase abroad has two amounts, the shop's and the account's, and a column of
 // currencies belongs to only one of them.
-import { readCurrency, splitAmount, valueOf } from './amounts.js'
+import { isNonZero, readCurrency, splitAmount, valueOf } from './amounts.js'
 import { filledCells, isAmount, namesRate, namesRole } from './bank-columns.js'
 import { rowText, takenColumns } from './bank-doubts.js'
 import { amountOf, cellOf, headerCurrency } from './bank-rows.js'
 import { columnNames } from './bank-words.js'
 import { plainName } from './csv.js'
+import { most } from './lists.js'
 
 /** @import { Amount } from './amounts.js' */
 /** @import { Row } from './csv.js' */
@@ -13,15 +14,15 @@ import { plainName } from './csv.js'
 
 /**
  * @typedef {object} Pairing A column of currencies that may be the shop's, and whether the amount is in them.
- * @property {number} shop
- * @property {number} [other] the column of the amount's currency if it is not
+ * @property {number} shop the index of that column
+ * @property {number} [other] the column with the amount's currency, if the amount is not in the shop's
  * @property {Row} example a row in which that matters
  * @property {number} [rival] the column with the example's second amount, or with its rate
  * @property {string} [home] the currency of the rows that were not converted
  * @property {boolean} [hasPlainRows] some rows were not converted. Otherwise the rival may be a balance
  * @property {boolean} [isSteady] each currency has one rate. Otherwise the account itself may have several currencies
  * @property {boolean} varies the column has several currencies
- * @property {boolean} [applies] undefined if neither she nor the headings say
+ * @property {boolean} [applies] whether the amount is in the shop's currency; undefined if that is unknown
  * @property {Doubt} doubt
  */
 
@@ -44,7 +45,7 @@ const areSteady = (rates) => Math.max(...rates) < Math.min(...rates) * 1.25
 const qualifier = (name = '') =>
   name.split(' ').filter((word) => word.length > 2 && !namesRole('amount', word) && !namesRole('currency', word)).join(' ')
 
-/** The columns of a table that have currencies, and those that have numbers. */
+/** Finds the currency columns of a table, and decides which amount each belongs to. */
 export class Currencies {
   #header
   #names
@@ -82,9 +83,10 @@ export class Currencies {
     if (!found) return undefined
 
     const { example } = found
+    const amountColumn = columns.amount ?? columns.debit ?? columns.credit ?? 0
     /** @type {Doubt} */
     const doubt = {
-      id: `currency:${shop + 1}-${(columns.amount ?? columns.debit ?? columns.credit ?? 0) + 1}`, kind: 'currency', row: example.line,
+      id: `currency:${shop + 1}-${amountColumn + 1}`, kind: 'currency', row: example.line,
       text: rowText(example, columns), currency: readCurrency(cellOf(example, shop)), choices: ['yes', 'no'],
       firm: isAssigned || !this.#given.columns,
     }
@@ -108,13 +110,15 @@ export class Currencies {
     if (isAside || namesRate(name) || !this.#isFilled(rival, pairing.shop)) return undefined
     if (columnNames.billed.test(name)) return rival
 
-    const hasOneCurrency = other === undefined ? headerCurrency(this.#header, { amount: rival }) : this.#variety(other) === 1
-    return varies && hasOneCurrency && namesRole('amount', name) && this.#names.some(namesRate) ? rival : undefined
+    if (!varies || !namesRole('amount', name) || !this.#names.some(namesRate)) return undefined
+    const hasOneCurrency = other === undefined ? Boolean(headerCurrency(this.#header, { amount: rival })) : this.#variety(other) === 1
+    return hasOneCurrency ? rival : undefined
   }
 
   /** Whether a column has amounts in the rows of each currency. @param {number} column @param {number} shop */
   #isFilled(column, shop) {
-    return [...this.#groups.get(shop)?.values() ?? []].every((rows) => rows.some((row) => /[1-9]/.test(cellOf(row, column))))
+    const groups = [...this.#groups.get(shop)?.values() ?? []]
+    return groups.every((rows) => rows.some((row) => isNonZero(cellOf(row, column))))
   }
 
   /** @param {number} column */
@@ -124,7 +128,8 @@ export class Currencies {
 
   /** The columns of currencies, the likeliest for the shop's first. @param {Columns} columns */
   #codeColumns({ currency }) {
-    const isForeign = (/** @type {number} */ i) => Number(columnNames.foreign.test(this.#names[i]))
+    /** @param {number} i */
+    const isForeign = (i) => Number(columnNames.foreign.test(this.#names[i]))
 
     return [...this.#groups.keys()]
       .filter((i) => i === currency || !columnNames.fee.test(qualifier(this.#names[i])))
@@ -136,13 +141,20 @@ export class Currencies {
    * @returns {Pick<Pairing, 'example' | 'rival' | 'home' | 'isSteady' | 'hasPlainRows'> | undefined} */
   #conversion(shop, other, columns, balance) {
     const groups = [...this.#groups.get(shop) ?? []]
-    const isUnusual = (/** @type {Row} */ row) => readCurrency(cellOf(row, shop)) !== readCurrency(cellOf(row, other))
+    /** @param {Row} row */
+    const isUnusual = (row) => readCurrency(cellOf(row, shop)) !== readCurrency(cellOf(row, other))
 
-    for (const rival of this.#rivals(groups.flatMap(([, rows]) => rows), columns, balance)) {
+    const sampleRows = groups.flatMap(([, rows]) => rows)
+    for (const rival of this.#rivals(sampleRows, columns, balance)) {
       const name = this.#names[rival]
       const isRate = namesRate(name)
-      const rateOf = (/** @type {Row} */ row) => (isRate ? readRate(cellOf(row, rival))
-        : sizeOf(splitAmount(cellOf(row, rival))) / sizeOf(amountOf(row, columns, {}).amount))
+      /** @param {Row} row */
+      const rateOf = (row) => {
+        const cell = cellOf(row, rival)
+        if (isRate) return readRate(cell)
+        const { amount } = amountOf(row, columns, {})
+        return sizeOf(splitAmount(cell)) / sizeOf(amount)
+      }
       const isNamed = isRate || columnNames.foreign.test(name) || columnNames.billed.test(name)
 
       const converted = groups.filter(([code, rows]) => code && isConverted(rows.map(rateOf), groups.length > 1, isNamed))
@@ -169,10 +181,10 @@ export class Currencies {
 
     return [...this.#names.keys()].filter((i) => {
       const name = this.#names[i]
-      if (taken.includes(i) || columnNames.balance.test(name) || columnNames.fee.test(name) || columnNames.part.test(name)) return false
+      if (taken.includes(i) || columnNames.balance.test(name) || columnNames.fee.test(name) || columnNames.part.test(name)) { return false }
 
       const cells = filledCells(rows, i).filter((cell) => cell !== '-')
-      return namesRate(name) || cells.filter(isAmount).length * 2 > cells.length
+      return namesRate(name) || most(cells, isAmount)
     }).sort((a, b) => ranks[a] - ranks[b])
   }
 
@@ -184,17 +196,22 @@ export class Currencies {
     const groups = [...this.#groups.get(shop) ?? []].sort(([, a], [, b]) => b.length - a.length)
     const hers = columns.currency === undefined ? this.#given.currency : undefined
     const expected = headerCurrency(this.#header, columns) ?? hers ?? groups[0][0]
-    const example = groups.find(([code]) => code && code !== expected)?.[1][0]
-    return example && { example }
+    for (const [code, rows] of groups) {
+      if (code && code !== expected) return { example: rows[0] }
+    }
   }
 
   /** Whether the amount is in the shop's currency, if the headings say so.
    * @param {Pairing} pairing @param {Columns} columns @param {boolean} isAccount */
-  #byHeadings({ shop, other, example, rival, varies, isSteady, hasPlainRows, doubt }, columns, isAccount) {
+  #byHeadings(pairing, columns, isAccount) {
+const { shop, other, example, rival, varies, isSteady, hasPlainRows, doubt } = pairing
     const { amount = -1 } = columns
-    const name = (/** @type {number} */ i = -1) => this.#names[i] ?? ''
-    const isForeign = (/** @type {number | undefined} */ i) => columnNames.foreign.test(name(i)) && !namesRate(name(i))
-    const isBilled = (/** @type {number | undefined} */ i) => columnNames.billed.test(name(i))
+    /** @param {number} i */
+    const name = (i = -1) => this.#names[i] ?? ''
+    /** @param {number | undefined} i */
+    const isForeign = (i) => columnNames.foreign.test(name(i)) && !namesRate(name(i))
+    /** @param {number | undefined} i */
+    const isBilled = (i) => columnNames.billed.test(name(i))
 
     const stated = headerCurrency(this.#header, columns)
     if (stated) return stated === doubt.currency && !varies
@@ -209,26 +226,42 @@ export class Currencies {
     // One currency in all rows may be the account's. So may several, if the second column has several too.
     const hers = this.#given.currency
     if (!varies && other === undefined && hers === doubt.currency) return true
-    const isShops = !isBilled(shop) && (other === undefined ? varies || hers !== undefined : varies && this.#variety(other) === 1)
-    if (isShops && (isForeign(amount) || isBilled(rival))) return true
-    if (isShops && isSteady && ((isAccount && hasPlainRows) || isBilled(amount) || isForeign(rival))) return false
 
-    // Two columns of one name each stand on the same side of their amount.
+    const looksLikeShopCurrency = other === undefined ? varies || hers !== undefined : varies && this.#variety(other) === 1
+    if (looksLikeShopCurrency && !isBilled(shop)) {
+      if (isForeign(amount) || isBilled(rival)) return true
+      const isAccountAmount = (isAccount && hasPlainRows) || isBilled(amount) || isForeign(rival)
+      if (isSteady && isAccountAmount) return false
+    }
+    return this.#byMatchingHeadings(pairing, amount, rival)
+  }
+
+  /** Whether the shop's currency column belongs to the amount rather than to the second amount, by its position or wording.
+   * @param {Pairing} pairing @param {number} amount @param {number} rival */
+  #byMatchingHeadings({ shop, other }, amount, rival) {
+    /** @param {number} i */
+    const name = (i) => this.#names[i] ?? ''
+    // Two currency columns with the same heading each stand on the same side of their amount.
     if (other !== undefined && name(shop) === name(other)) {
       if (shop - amount === other - rival) return true
       return other - amount === shop - rival ? false : undefined
     }
 
     // "Billing currency" goes with "Billing amount". A bare "Currency" goes with "Amount" only if there is a second one.
-    const matches = (/** @type {number | undefined} */ code, /** @type {number} */ money) => code !== undefined &&
-      qualifier(name(code)) === qualifier(name(money)) && (other !== undefined || qualifier(name(code)) !== '')
+    /** @param {number | undefined} currencyColumn @param {number} moneyColumn */
+    const matches = (currencyColumn, moneyColumn) => {
+      if (currencyColumn === undefined) return false
+      const words = qualifier(name(currencyColumn))
+      if (words === '' && other === undefined) return false
+      return words === qualifier(name(moneyColumn))
+    }
     const speaksFor = matches(shop, amount) || matches(other, rival)
     const speaksAgainst = matches(shop, rival) || matches(other, amount)
     return speaksFor === speaksAgainst ? undefined : speaksFor
   }
 }
 
-/** @param {Row[]} rows @param {number} column */
+/** Returns the first rows of each currency in a column. The key '' has those without one. @param {Row[]} rows @param {number} column */
 function groupsOf(rows, column) {
   /** @type {Map<string, Row[]>} */
   const groups = new Map()

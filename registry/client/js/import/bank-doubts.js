@@ -1,9 +1,10 @@
-// Lists what the header and the words of a bank's table leave open.
-import { readCurrency } from './amounts.js'
+// Helps to build doubts: the questions to the holder about a column or a row of a bank's table (see Doubt in index.js).
+import { isNonZero, readCurrency } from './amounts.js'
 import { filledCells, isAmount, namesRate } from './bank-columns.js'
 import { amountOf, cellOf, hasWords, headerCurrency } from './bank-rows.js'
 import { columnNames } from './bank-words.js'
 import { plainName } from './csv.js'
+import { most } from './lists.js'
 import { digest } from './tally.js'
 import { shortened } from './words.js'
 
@@ -11,26 +12,33 @@ import { shortened } from './words.js'
 /** @import { Row } from './csv.js' */
 /** @import { Columns, Doubt } from './index.js' */
 
-/** The text is not among them: a long footer can make a column of money the one with the most letters. @param {Columns} columns */
+/** Returns the columns that have a role, except the text: a long footer can make a money column be guessed as the text. @param {Columns} columns */
 export const takenColumns = (columns) => Object.values({ ...columns, text: undefined })
 
 /** The columns with money that have no role yet. @param {string[]} header @param {Row[]} rows @param {Columns} columns */
 export function moneyColumns(header, rows, columns) {
   return [...header.keys()].filter((i) => {
-    if (takenColumns(columns).includes(i) || namesRate(plainName(header[i]))) return false
-    const cells = filledCells(rows, i), name = plainName(header[i])
-    const named = columnNames.balance.test(name) || columnNames.fee.test(name)
-    return cells.filter(isAmount).length * 2 > cells.length && (named || cells.some((cell) => /\d[.,]\d\d?(\D*)$/.test(cell))) &&
-      rows.some((row) => /[1-9]/.test(cellOf(row, i)))
+    const name = plainName(header[i])
+    if (takenColumns(columns).includes(i) || namesRate(name)) return false
+    const cells = filledCells(rows, i)
+    if (!most(cells, isAmount)) return false
+    const hasMoneyHeading = columnNames.balance.test(name) || columnNames.fee.test(name)
+    const looksLikeMoney = hasMoneyHeading || cells.some((cell) => /\d[.,]\d\d?(\D*)$/.test(cell))
+    return looksLikeMoney && rows.some((row) => isNonZero(cellOf(row, i)))
   })
 }
 
-/** The columns with the amount taken from another one. @param {Table} table @param {Row[]} rows @param {Columns} columns
+/** Returns a copy of `columns` with another amount column. The currency comes from its heading or from an adjacent column. @param {Table} table @param {Row[]} rows @param {Columns} columns
  * @param {number} amount @returns {Columns} */
 export function withAmount({ header }, rows, columns, amount) {
-  const hasCodes = (/** @type {number} */ i) => filledCells(rows, i).length > 0 && filledCells(rows, i).every(readCurrency)
-  const currency = headerCurrency(header, { amount }) ? undefined
-    : [amount + 1, amount - 1].find((i) => hasCodes(i) && (i > amount || i !== columns.currency))
+  /** @param {number} i */
+  const hasCodes = (i) => filledCells(rows, i).length > 0 && filledCells(rows, i).every(readCurrency)
+
+  let currency
+  if (!headerCurrency(header, { amount })) {
+    if (hasCodes(amount + 1)) { currency = amount + 1 }
+    else if (hasCodes(amount - 1) && amount - 1 !== columns.currency) { currency = amount - 1 }
+  }
   return { ...columns, amount, currency, debit: undefined, credit: undefined }
 }
 
@@ -46,10 +54,12 @@ export function rowText(row, columns) {
   const date = cellOf(row, columns.date)
   const words = cellOf(row, columns.name) || cellOf(row, columns.text) || row.cells.find((cell) => cell !== date && hasWords(cell))
 
-  return [date, words, amountOf(row, columns, {}).written].filter(Boolean).map((cell = '') => shortened(cell, 22)).join(' · ')
+  const { written } = amountOf(row, columns, {})
+  const parts = [date, words, written].filter(Boolean)
+  return parts.map((part = '') => shortened(part, 22)).join(' · ')
 }
 
-/** An answer about a row holds for that row alone, so its id has the row's digest.
+/** Builds a doubt about one row. Its id includes the row's digest, so that the answer applies to no other row.
  * @param {Doubt['kind']} kind @param {Row} row @param {Columns} columns @param {string[]} choices @returns {Doubt} */
 export const rowDoubt = (kind, row, columns, choices) =>
   ({ id: `${kind}:${row.line}-${digest(row.cells.join('|')).slice(-3)}`, kind, row: row.line, choices, text: rowText(row, columns) })

@@ -5,26 +5,32 @@ import { columnNames, pendingTitle } from './bank-words.js'
 import { bankOf } from './banks.js'
 import { plainName } from './csv.js'
 import { isDate } from './dates.js'
+import { most } from './lists.js'
 
 /** @import { Row } from './csv.js' */
 
 /**
  * @typedef {object} Start
  * @property {string[]} header '' for a column without a heading
- * @property {string[]} key one row of the header. Her remembered answers and stored ids depend on it
+ * @property {string[]} key one row of the header. Remembered answers and stored ids depend on it
  * @property {number} top the first line that is no title
- * @property {number} firstLine of the rows
+ * @property {number} firstLine the first line below the header
  */
 
 const maxSentences = 10
 
+/** A title has at most this many rows with a date and an amount. */
+const maxTitleValues = 10
+/** A header is always looked for in this many rows. */
+const minSearchedRows = 50
+
 /** @param {Row} row */
 const filled = ({ cells }) => cells.filter(Boolean).length
 
-/** @param {Row} [row] */
+/** Whether a row could be headings: several cells, and no date or amount. @param {Row} [row] */
 const hasHeadings = (row) => row !== undefined && filled(row) > 1 && !row.cells.some((cell) => isDate(cell) || isAmount(cell))
 
-/** One heading of two cells above each other. @param {string} [upper] @param {string} [lower] */
+/** Merges the two cells of a two-row header into one heading. @param {string} [upper] @param {string} [lower] */
 function heading(upper = '', lower = '') {
   if (!upper || !lower || upper === lower) return upper || lower
 
@@ -43,7 +49,7 @@ function twoRows(upper, lower, key) {
   return { header, key, top: upper.line, firstLine: lower.line + 1 }
 }
 
-/** Stored ids depend on the date and the words. So a second row may change those columns only if the money was wrong without it.
+/** Whether the two-row header is better than the single row. Stored ids depend on the date and the words, so a second row may change those columns only if the money was wrong without it.
  * @param {string[]} single @param {string[]} double */
 function improves(single, double) {
   const before = byName(single)
@@ -61,14 +67,17 @@ function startAt(rows, at) {
   const continues = hasHeadings(rows[at + 1]) && !isHeader(rows[at + 1])
   if (!isHeader(row)) {
     const endsAtValues = continues && hasHeadings(row) && !hasHeadings(rows[at + 2])
-    const start = endsAtValues ? twoRows(row, rows[at + 1], rows[at + 1].cells) : undefined
-    return start && isHeader({ cells: start.header }) ? start : undefined
+    if (!endsAtValues) return undefined
+    const start = twoRows(row, rows[at + 1], rows[at + 1].cells)
+    return isHeader({ cells: start.header }) ? start : undefined
   }
 
-  const doubles = []
+  // The row is a header by itself, but the row below or above may complete it.
+const doubles = []
   if (continues) doubles.push(twoRows(row, rows[at + 1], cells))
 
-  const isVague = (/** @type {number} */ i) => !cells[i] || cells.indexOf(cells[i]) !== cells.lastIndexOf(cells[i])
+  /** @param {number} i */
+  const isVague = (i) => !cells[i] || cells.indexOf(cells[i]) !== cells.lastIndexOf(cells[i])
   const above = rows[at - 1]
   if (hasHeadings(above) && above.cells.some((cell, i) => cell && isVague(i))) doubles.push(twoRows(above, row, cells))
 
@@ -92,7 +101,8 @@ function isSummary({ header, firstLine }, rows) {
 /** Whether a row that names a date and an amount is a sentence of the title, cut at its commas. @param {Row[]} rows @param {number} at */
 function isSentence(rows, at) {
   const { cells } = rows[at]
-  const isPhrase = (/** @type {string} */ cell) => cell.split(' ').length > 2
+  /** @param {string} cell */
+  const isPhrase = (cell) => cell.split(' ').length > 2
   if (!cells.some(isPhrase) || bankOf(cells)) return false
 
   const below = rows.slice(at + 1)
@@ -102,17 +112,25 @@ function isSentence(rows, at) {
   // A real header has rows with numbers in these columns, even if they cannot be read.
   const columns = byName(cells)
   const date = columns.date ?? columns.valueDate
-  const isOwn = (/** @type {Row} */ row) => /\d/.test(cellOf(row, date)) && /\d/.test(amountOf(row, columns, {}).written)
-  const fits = (/** @type {Row} */ row) => isDate(cellOf(row, date)) && amountOf(row, columns, {}).amount
-  const between = below.slice(0, below.findIndex((row) => isOwn(row) || hasValues(row)))
+  /** @param {Row} row */
+  const isOwn = (row) => /\d/.test(cellOf(row, date)) && /\d/.test(amountOf(row, columns, {}).written)
+  /** @param {Row} row */
+  const fits = (row) => isDate(cellOf(row, date)) && amountOf(row, columns, {}).amount
+  const firstData = below.findIndex((row) => isOwn(row) || hasValues(row))
+  const between = below.slice(0, firstData)
   if (between.some((row) => pendingTitle.test(plainName(row.cells.join(' '))))) return false
 
-  const width = cells.findLastIndex(Boolean) + 1
-  const isWider = (/** @type {Row} */ row) => row.cells.slice(width).some(Boolean)
+  // A wider row of headings, or wider data, shows that the real table begins further down.
+const width = cells.findLastIndex(Boolean) + 1
+  /** @param {Row} row */
+  const isWider = (row) => row.cells.slice(width).some(Boolean)
   const headings = between.filter(hasHeadings)
-  if (values.some(fits)) return headings.some((row) => isWider(row) && filled(row) > width) || (headings.length > 1 && headings.some(isWider))
+  if (values.some(fits)) {
+    const wider = headings.filter(isWider)
+    return wider.some((row) => filled(row) > width) || (headings.length > 1 && wider.length > 0)
+  }
 
-  return headings.some((row) => filled(row) >= width) || values.filter(isWider).length * 2 > values.length
+  return headings.some((row) => filled(row) >= width) || most(values, isWider)
 }
 
 /** The rows with each sentence of the title in one cell. @param {Row[]} rows */
@@ -137,29 +155,35 @@ export function namedStart(head) {
     const start = row.cells.some(isDate) ? undefined : startAt(rows, at)
     if (start && !isSummary(start, rows)) return start
 
-    // So many are no title, but a table without a known header.
+    // Many rows with values mean that a table without a known header has already begun.
     if (hasValues(row)) valuesAbove++
-    if (at >= 50 && valuesAbove > 10) return undefined
+    if (at >= minSearchedRows && valuesAbove > maxTitleValues) return undefined
   }
 }
 
 /** The place of the table's first row, or -1. A title may have dates and amounts too. @param {Row[]} rows */
 function firstRow(rows) {
   const places = [...rows.keys()].filter((at) => hasValues(rows[at]))
-  const dateColumn = (/** @type {number} */ at) => rows[at].cells.findIndex(isDate)
-  const headings = (/** @type {number} */ at) => (hasHeadings(rows[at - 1]) ? filled(rows[at - 1]) : 0)
+  /** @param {number} at */
+  const dateColumn = (at) => rows[at].cells.findIndex(isDate)
+  /** @param {number} at */
+  const headings = (at) => (hasHeadings(rows[at - 1]) ? filled(rows[at - 1]) : 0)
 
-  const belowTitle = places.slice(0, 10).findLast((at, before) => {
-    const isTitle = (/** @type {number} */ other) => !rows[other].cells.some(hasWords) ||
-      (headings(at) > headings(places[0]) && (dateColumn(other) !== dateColumn(at) || filled(rows[other]) < filled(rows[at])))
-
-    const isLarger = before <= places.length - before
-    return isLarger && headings(at) > 0 && rows[at].cells.some(hasWords) && places.slice(0, before).every(isTitle)
+  const belowTitle = places.slice(0, maxTitleValues).findLast((at, countAbove) => {
+    /** @param {number} other */
+    const isTitle = (other) => {
+      if (!rows[other].cells.some(hasWords)) return true
+      const hasOtherLayout = dateColumn(other) !== dateColumn(at) || filled(rows[other]) < filled(rows[at])
+      return hasOtherLayout && headings(at) > headings(places[0])
+    }
+    const isInUpperHalf = countAbove <= places.length - countAbove
+    const canBeFirstRow = isInUpperHalf && headings(at) > 0 && rows[at].cells.some(hasWords)
+    return canBeFirstRow && places.slice(0, countAbove).every(isTitle)
   })
   return belowTitle ?? places[0] ?? -1
 }
 
-/** The table of a file that only has the values of one. isDense says that most rows from there on have a date and an amount.
+/** Finds a table without known headings by its values. `isDense` says that most rows from there on have a date and an amount.
  * @param {Row[]} head the first rows of the file @returns {(Start & {isDense: boolean}) | undefined} */
 export function unnamedStart(head) {
   const rows = joinSentences(head)
@@ -171,9 +195,10 @@ export function unnamedStart(head) {
   const isDense = values.length * 2 >= rows.length - at
 
   // Rows without a date may stand between the header and the first one with a date.
-  const below = rows.slice(0, at).findLastIndex(({ cells }) => cells[first.cells.findIndex(isDate)] || !cells.some(isAmount)) + 1
-  const upper = rows[below - 2]
-  const lower = rows[below - 1]
+  const dateColumn = first.cells.findIndex(isDate)
+  const headerIndex = rows.slice(0, at).findLastIndex(({ cells }) => cells[dateColumn] || !cells.some(isAmount))
+  const upper = rows[headerIndex - 1]
+  const lower = rows[headerIndex]
   const isNamed = hasHeadings(lower) && filled(lower) >= filled(first)
   const key = isNamed ? lower.cells : first.cells.map(() => '')
 
@@ -183,6 +208,7 @@ export function unnamedStart(head) {
 
   // The first row may lack its last cells.
   const widths = values.map(({ cells }) => cells.length).sort((a, b) => a - b)
-  const header = Array(Math.max(key.length, widths[widths.length >> 1])).fill('')
+  const medianWidth = widths[Math.floor(widths.length / 2)]
+  const header = Array(Math.max(key.length, medianWidth)).fill('')
   return { header, key, top: first.line, firstLine: first.line, isDense }
 }

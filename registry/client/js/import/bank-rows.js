@@ -28,34 +28,40 @@ const accountName = /^(iban )?(auftrags)?konto(nummer)?$|^(account|card)( number
 /** @param {Row} row @param {number} [column] */
 export const cellOf = ({ cells }, column = -1) => (column < 0 ? '' : cells[column] ?? '')
 
-/** @param {Row} row */
+/** Whether a row is labelled as a total. @param {Row} row */
 export const namesTotal = ({ cells }) =>
   cells.some((cell) => namesTurnover(cell) || /^((grand |sub)?total[est]?|summ[ae]|gesamt\w*|turnover)\W*$/i.test(cell))
 
 /** @param {string} cell */
 export const isBlank = (cell) => /^[-–—]*$/.test(cell)
 
-/** @param {string} cell */
+/** Whether a cell is free text, and not a date, currency, direction, reference or amount. @param {string} cell */
 export const hasWords = (cell) => /\p{L}{2}/u.test(cell) && !isDate(cell) && !readCurrency(cell) && !directionOf(cell) &&
   !/^\S*\d{4}\S*$/.test(cell.slice(0, 60)) && !splitAmount(cell)
 
-/** The column with her account's number, or -1. @param {string[]} header */
+/** The column with the holder's account's number, or -1. @param {string[]} header */
 export const accountColumn = (header) => header.findIndex((name) => accountName.test(plainName(name)))
 
 /** The currency in the name of the amount's column. @param {string[]} header @param {Columns} columns */
-export const headerCurrency = (header, { amount, debit, credit }) =>
-  header[amount ?? debit ?? credit ?? 0].match(/\b[A-Z]{3}\b|[€£]/g)?.map(readCurrency).find(Boolean)
+export function headerCurrency(header, { amount, debit, credit }) {
+  const heading = header[amount ?? debit ?? credit ?? 0]
+  const candidates = heading.match(/\b[A-Z]{3}\b|[€£]/g) ?? []
+  return candidates.map(readCurrency).find(Boolean)
+}
 
 /**
- * The rows as her account has them, if each has both sides of a transfer. A change of currency leaves and arrives.
+ * Some services, such as Wise, list the source and the target of a transfer in each row. This returns the rows with the holder's side in the source columns. A currency exchange (NEUTRAL) becomes two rows, one out and one in.
  * @param {Table} table
  */
 export function herSides({ header, rows, bank }) {
   if (!bank?.sides) return rows
-  const { sides, columns } = bank, names = header.map(plainName), direction = names.indexOf(columns?.direction ?? '|')
+  const { sides, columns } = bank
+  const names = header.map(plainName)
+  const direction = columns?.direction ? names.indexOf(columns.direction) : -1
   const from = names.map((name, i) => (Object.hasOwn(sides, name) ? names.indexOf(sides[name]) : i))
   return rows.flatMap((row) => {
-    const { line, cells } = row, mark = cells[direction]
+    const { line, cells } = row
+    const mark = cells[direction]
     if (mark !== 'IN' && mark !== 'NEUTRAL') return row
     const arriving = { line, cells: cells.map((_, i) => (i === direction ? 'IN' : cellOf(row, from[i] ?? i))) }
     return mark === 'IN' ? arriving : [{ line, cells: cells.with(direction, 'OUT') }, arriving]
@@ -75,14 +81,16 @@ export function shiftedTest(header, columns) {
   const firstAmount = Math.min(...[amount, debit, credit].filter((column) => column >= 0))
   const lastValue = Math.max(lastNumber, currency, direction, status)
   const marksCanFollow = lastValue > lastNumber || lastValue === header.length - 1
-  const isMark = (/** @type {string} */ cell) => readCurrency(cell) ?? readDirection(cell) ?? readStatus(cell)
+  /** @param {string} cell */
+  const isMark = (cell) => readCurrency(cell) ?? readDirection(cell) ?? readStatus(cell)
 
   return (row) => {
     if (!overflows(row, header.length)) return false
     if (!amountOf(row, columns, {}).amount) return true
 
     const surplus = row.cells.length - header.length
-    const after = (/** @type {number} */ column) => row.cells.slice(column + 1, column + 1 + surplus).filter(Boolean)
+    /** @param {number} column */
+    const after = (column) => row.cells.slice(column + 1, column + 1 + surplus).filter(Boolean)
     if (marksCanFollow && after(lastValue).some(isMark)) return true
     if (after(header.length - 1).some(isUnbooked)) return true
 
@@ -102,17 +110,20 @@ export function shiftedTest(header, columns) {
 export const wordId = (kind, text) => `${kind}:${plainName(text).slice(0, 40).replaceAll(' ', '-') || text.codePointAt(0)}`
 
 /**
- * The amount of a row, with its direction. unclear has the cells that leave the direction open.
- * @param {Row} row @param {Columns} columns @param {Record<string, string>} settled
+ * The amount of a row, with its direction. `unclear` has the cells that leave the direction open.
+ * @param {Row} row @param {Columns} columns @param {Record<string, string>} settled the holder's answers, by the id of the doubt
  */
 export function amountOf(row, columns, settled) {
   /** @param {keyof Columns} role */
   const cell = (role) => cellOf(row, columns[role])
   const filled = moneyRoles.filter(cell)
   const notZero = filled.length < 2 ? filled : filled.filter((role) => /[\p{L}1-9]/u.test(cell(role)))
-  const role = notZero[0] ?? filled[0], written = role ? cell(role) : '', amount = splitAmount(written), mark = cell('direction')
+  const role = notZero[0] ?? filled[0]
+  const written = role ? cell(role) : ''
+  const amount = splitAmount(written)
+  const mark = cell('direction')
   if (notZero.length > 1) return { written, amount, unclear: notZero.map(cell).join(', ') }
-  if (amount && role !== 'amount') amount.direction = role
+  if (amount && role !== 'amount') { amount.direction = role }
   else if (amount && mark) {
     amount.direction = directionOf(mark) ?? directions.get(settled[wordId('direction', mark)])
     if (!amount.direction) return { written, amount, unclear: mark }
@@ -122,26 +133,29 @@ export function amountOf(row, columns, settled) {
 
 /** Returns a test for rows that a known bank marks as not counting. @param {Table} table */
 export function markedTest({ header, bank }) {
-  const [name = '|', values, reason] = bank?.leave ?? []
-  const column = header.map(plainName).indexOf(name)
+  const rule = bank?.exclude
+  const column = rule ? header.map(plainName).indexOf(rule.column) : -1
 
-  return (/** @type {Row} */ row) => (column >= 0 && values?.test(cellOf(row, column)) ? reason : undefined)
+  return (/** @type {Row} */ row) => (column >= 0 && rule?.pattern.test(cellOf(row, column)) ? rule.reason : undefined)
 }
 
 /**
- * Returns a test for rows that their words leave out. A row is 'named' if it has a date and an amount, and calls itself a balance.
+ * Returns a function that gives the reason to leave a row out, judged by its text alone. The reason is 'named' if the row has a date and an amount, but is labelled as a balance: the sums may still show it to be a payment.
  * @param {Table} table @param {Columns} columns
  * @returns {(row: Row) => LeftOutReason | 'named' | undefined}
  */
 export function leftOutTest(table, columns) {
   const whyMarked = markedTest(table)
   return (row) => {
-    const { cells } = row, date = cellOf(row, columns.date), status = readStatus(cellOf(row, columns.status))
+    const { cells } = row
+    const date = cellOf(row, columns.date)
+    const status = readStatus(cellOf(row, columns.status))
     if (status === 'pending' || pending.test(date)) return 'pending'
     if (status === 'cancelled') return 'cancelled'
     if (whyMarked(row)) return whyMarked(row)
     if (cells.some(namesTurnover)) return 'no_transaction'
-    const dated = isDate(date), named = cells.some(namesBalance)
+    const dated = isDate(date)
+    const named = cells.some(namesBalance)
     if (dated && table.isPending) return 'pending'
     if (dated && !named) return
     const hasAmount = amountOf(row, columns, {}).amount !== undefined

@@ -1,12 +1,13 @@
-// The rows of a bank's table as numbers: the doubts about them, and how well each way to read them agrees with the balances.
-import { readCurrency, splitAmount } from './amounts.js'
+// Lists the doubts about a bank's table, and scores each scenario (one choice for every doubt) against the table's balances.
+// bank-reading.js picks the winner. Amounts are integers here, in ten-thousandths.
+import { isNonZero, readCurrency, splitAmount } from './amounts.js'
 import { bridges, followBalance, matchesTurnovers, summingRows, sumOf } from './balance.js'
-import { filledCells, namesRole } from './bank-columns.js'
+import { filledCells, namesRole, sampleSize } from './bank-columns.js'
 import { Currencies, pairedColumns } from './bank-currency.js'
 import { columnText, moneyColumns, rowDoubt, withAmount } from './bank-doubts.js'
 import { accountColumn, amountOf, cellOf } from './bank-rows.js'
 import { suspectedStatuses, unknownStatuses } from './bank-status.js'
-import { writtenValue } from './bank-totals.js'
+import { statedAmounts, writtenValue } from './bank-totals.js'
 import { undatedDoubts } from './bank-undated.js'
 import { closing, columnNames, namesTurnover, opening } from './bank-words.js'
 import { leavingTest } from './bank.js'
@@ -15,16 +16,43 @@ import { isDate } from './dates.js'
 import { maxSuspects } from './statement.js'
 
 /** @import { Amount } from './amounts.js' */
-/** @import { Payment } from './balance.js' */
+/** @import { BalanceCheck, Payment } from './balance.js' */
 /** @import { Pairing } from './bank-currency.js' */
 /** @import { Table } from './bank-rows.js' */
 /** @import { Row } from './csv.js' */
 /** @import { Columns, Doubt, LeftOutReason } from './index.js' */
 /** @import { Tally } from './tally.js' */
 
-/** @typedef {Record<string, string>} Choices by the id of the doubt */
-/** @typedef {'guessed' | 'chosen' | 'remembered'} Origin of the amount's column: the guess, or her choice for this file
- *   or for an earlier one */
+/** @typedef {Record<string, string>} Choices One choice for each doubt, by its id. */
+/** @typedef {'guessed' | 'chosen' | 'remembered'} Origin Where the amount column comes from: the guess, the holder's choice for this file, or that for an earlier one. */
+
+/**
+ * @typedef {object} Layout
+ * @property {Columns} columns
+ * @property {number} [balance] the column of the running balance
+ * @property {Pairing} [pairing]
+ * @property {boolean} isGuess false for the less likely of two currency columns
+ *
+ * @typedef {object} Score
+ * @property {number} rank higher is better
+ * @property {boolean} bridged the payments lead from an opening to a closing balance, or match the stated totals
+ * @property {boolean} fits they do so, or agree with most running balances
+ * @property {boolean} unsigned the balances show that the amounts lack their direction
+ * @property {string} outcome equal for readings with the same sum and number of payments
+ * @property {[number, LeftOutReason][]} dropped the index of each row that is left out, and why
+ * @property {Doubt} [ends] asks whether the rows at the table's ends are balances
+ *
+ * @typedef {BalanceCheck & Score & Layout & {way: Choices}} Reading
+ */
+
+const maxOtherMoneyColumns = 8
+const maxBalanceColumns = 2
+
+/** @param {number} column */
+const columnDoubtId = (column) => `column:${column + 1}`
+
+/** @param {Payment} payment */
+const hasBalance = ({ balance }) => !Number.isNaN(balance)
 
 /** The rows of a table that may be payments, as numbers. */
 export class Sheet {
@@ -60,31 +88,25 @@ export class Sheet {
     this.#columns = columns
     this.#left = left
     this.#tally = tally
-    const { header, titles } = table
+    const { header } = table
     this.rows = table.rows.filter((row) => (left.get(row) ?? 'named') === 'named')
 
     // A balance often lacks the currency that each payment has.
-    this.#currencies = new Currencies(header, this.rows.filter((row) => !left.has(row) || row.cells.some(readCurrency)), tally.given)
+const currencyRows = this.rows.filter((row) => !left.has(row) || row.cells.some(readCurrency))
+this.#currencies = new Currencies(header, currencyRows, tally.given)
 
     const money = moneyColumns(header, this.rows, columns)
     const named = money.filter((i) => columnNames.balance.test(plainName(header[i])))
-    this.others = money.filter((i) => !named.includes(i)).slice(0, 8)
+    this.others = money.filter((i) => !named.includes(i)).slice(0, maxOtherMoneyColumns)
 
     const isGuess = origin === 'guessed' && !tally.answered.columns && columns.amount !== undefined
     this.#billed = isGuess ? this.#currencies.accountAmount(this.#pairing(columns)) : undefined
     if (this.#billed !== undefined && !this.others.includes(this.#billed)) this.others.push(this.#billed)
 
     // A column with one value in all rows has the balance of the day of the export.
-    this.balances = named.filter((i) => new Set(filledCells(this.rows, i)).size > 1).slice(0, 2)
-    const stated = [...titles, ...[...left].filter(([, why]) => why === 'named' || why === 'no_transaction').map(([row]) => row)]
+    this.balances = named.filter((i) => new Set(filledCells(this.rows, i)).size > 1).slice(0, maxBalanceColumns)
     /** The amounts in titles and footers. */
-    this.stated = (stated.length > 40 ? [...stated.slice(0, 20), ...stated.slice(-20)] : stated).flatMap((row) => {
-      const words = plainName(row.cells.filter((cell) => /\p{L}{4}/u.test(cell)).join(' '))
-      return /total|summe|turnover/.test(words) ? [] : row.cells.slice(0, 50).flatMap((cell, i) => {
-        const label = `${words} ${titles.includes(row) ? '' : plainName(header[i] ?? '')}`, value = this.#value(splitAmount(cell))
-        return /[.,]\d\d?\D*$/.test(cell) && !isDate(cell) && !Number.isNaN(value) ? [{ row, label, value }] : []
-      }).slice(0, 4)
-    })
+    this.stated = statedAmounts(table, left, mark)
     this.#turnovers = [...left.keys()].filter((row) => row.cells.some(namesTurnover) && isDate(cellOf(row, columns.date)))
     const opens = this.stated.some(({ label }) => opening.test(label))
     /** The row with the closing balance, if there is an opening one too. */
@@ -123,43 +145,68 @@ export class Sheet {
       const amounts = await this.#map((row) => amountOf(row, columns, settled).amount)
       const marksCredits = amounts.some((amount) => amount?.direction === 'credit')
       const leaves = leavingTest(amounts, sign ?? (marksCredits ? 'spent' : 'received'))
-      return amounts.map((amount) => (amount && Math.abs(this.#value(amount)) * (leaves(amount) ? -1 : 1)) || 0)
+      return amounts.map((amount) => {
+        const size = Math.abs(this.#value(amount))
+        if (!amount || !size) return 0
+        return leaves(amount) ? -size : size
+      })
     })
   }
 
-  /** Each doubt's first choice holds unless a balance or she says otherwise. @returns {Doubt[]} */
+  /** Lists all doubts. The first choice of each is its default. @returns {Doubt[]} */
   doubts() {
-    const origin = this.#origin
-    const { header, bank } = this.#table, { rows } = this, chosen = origin === 'chosen'
-    /** @type {Doubt[]} */
-    const doubts = this.others.map((i) => {
-      const id = `column:${i + 1}`, row = rows.find((row) => /[1-9]/.test(cellOf(row, i)))?.line ?? 0
-      if ((bank && origin === 'guessed') || chosen || i === this.#billed || this.#isAside(i)) this.quiet.add(id)
-      const text = columnText(header, i)
-      if (i === this.#billed) return { id, kind: 'column', row, text, choices: ['amount', 'ignore', 'fee'] }
+    const moving = this.#rowsWithOwnBalance()
+    return [...this.others.map((column) => this.#columnDoubt(column)), ...this.#balanceRowDoubts(), ...this.#undatedDoubts(moving), ...this.#statusDoubts(moving)]
+  }
 
-      const isFee = bank?.columns?.fee === plainName(header[i])
-      const choices = [...isFee ? ['fee', 'ignore'] : ['ignore', ...this.#columns.fee === undefined ? ['fee'] : []],
-        ...chosen ? [] : ['amount']]
-      return { id, kind: 'column', row, text, choices }
-    })
-    const named = rows.filter((row) => this.#left.has(row))
-    const [first, last] = [rows.findIndex((row) => !this.#left.has(row)), rows.findLastIndex((row) => !this.#left.has(row))]
-    for (const row of named.length > maxSuspects ? [] : named) {
-      const doubt = rowDoubt('row', row, this.#columns, ['balance', 'payment']), at = rows.indexOf(row)
+  /** Asks what a further money column is. @param {number} column @returns {Doubt} */
+  #columnDoubt(column) {
+    const { header, bank } = this.#table
+    const id = columnDoubtId(column)
+    const isKnownLayout = bank !== undefined && this.#origin === 'guessed'
+    if (isKnownLayout || this.#origin === 'chosen' || column === this.#billed || this.#isAside(column)) { this.quiet.add(id) }
+    const example = this.rows.find((row) => isNonZero(cellOf(row, column)))
+    return { id, kind: 'column', row: example?.line ?? 0, text: columnText(header, column), choices: this.#columnChoices(column) }
+  }
+
+  /** @param {number} column */
+  #columnChoices(column) {
+    if (column === this.#billed) return ['amount', 'ignore', 'fee']
+    const { header, bank } = this.#table
+    const choices = ['ignore']
+    if (bank?.columns?.fee === plainName(header[column])) { choices.unshift('fee') }
+    else if (this.#columns.fee === undefined) { choices.push('fee') }
+    if (this.#origin !== 'chosen') choices.push('amount')
+    return choices
+  }
+
+  /** Asks of each row that is labelled as a balance whether it is a payment. */
+  #balanceRowDoubts() {
+    const labelled = this.rows.filter((row) => this.#left.has(row))
+    if (labelled.length > maxSuspects) return []
+    const firstPayment = this.rows.findIndex((row) => !this.#left.has(row))
+    const lastPayment = this.rows.findLastIndex((row) => !this.#left.has(row))
+    const doubts = []
+    for (const row of labelled) {
+      const doubt = rowDoubt('row', row, this.#columns, ['balance', 'payment'])
+      const at = this.rows.indexOf(row)
       this.named.set(row, doubt.id)
-      if (at < first || at > last) this.quiet.add(doubt.id)
+      if (at < firstPayment || at > lastPayment) this.quiet.add(doubt.id)
       doubts.push(doubt)
     }
+    return doubts
+  }
 
-    const moving = this.#rowsWithOwnBalance()
-    const payments = rows.filter((row) => !this.#left.has(row))
-    for (const { doubt, rows: undated, isPlain } of undatedDoubts(this.#table, payments, this.#columns, moving)) {
-      this.#marked.set(doubt.id, undated)
+  /** @param {Set<Row>} moving */
+  #undatedDoubts(moving) {
+    const payments = this.rows.filter((row) => !this.#left.has(row))
+    const doubts = []
+    for (const { doubt, rows, isPlain } of undatedDoubts(this.#table, payments, this.#columns, moving)) {
+      this.#marked.set(doubt.id, rows)
       if (isPlain) this.quiet.add(doubt.id)
       doubts.push(doubt)
     }
-    return [...doubts, ...this.#statusDoubts(moving)]
+    return doubts
   }
 
   /** Whether a column's money plainly does not change the account. @param {number} column */
@@ -168,7 +215,7 @@ export class Sheet {
     if (columnNames.aside.test(name) || columnNames.foreign.test(name) || namesRole('currency', name)) return true
 
     // Beside debits and credits, it may repeat them.
-    const rows = this.#columns.amount === undefined ? this.rows.slice(0, 200) : []
+    const rows = this.#columns.amount === undefined ? this.rows.slice(0, sampleSize) : []
     const repeats = rows.filter((row) => splitAmount(cellOf(row, column))?.digits === amountOf(row, this.#columns, {}).amount?.digits)
     return repeats.length * 2 > rows.length
   }
@@ -190,25 +237,29 @@ export class Sheet {
   /** A row whose running balance differs from that of both neighbours is booked. */
   #rowsWithOwnBalance() {
     const balances = this.rows.map((row) => cellOf(row, this.balances[0]))
-    const isOwn = (/** @type {number} */ at) => balances[at] !== balances[at - 1] && balances[at] !== balances[at + 1]
+    /** @param {number} at */
+    const isOwn = (at) => balances[at] !== balances[at - 1] && balances[at] !== balances[at + 1]
 
-    return new Set(this.rows.filter((_, at) => /[1-9]/.test(balances[at]) && isOwn(at)))
+    return new Set(this.rows.filter((_, at) => isNonZero(balances[at]) && isOwn(at)))
   }
 
   /** The rows that count under these choices, and those that they leave out as not booked. @param {Choices} way */
   #counted(way) {
     /** @type {Map<Row, LeftOutReason>} */
     const unbooked = new Map()
-    for (const [id, rows] of this.#marked)
-      for (const row of way[id] === 'unbooked' ? rows : []) unbooked.set(row, id.startsWith('undated') ? 'pending' : 'cancelled')
+    for (const [id, rows] of this.#marked) {
+      if (way[id] !== 'unbooked') continue
+      const reason = id.startsWith('undated') ? 'pending' : 'cancelled'
+      for (const row of rows) unbooked.set(row, reason)
+    }
 
     /** @type {[number, LeftOutReason][]} */
     const dropped = []
     const counted = []
     for (const [at, row] of this.rows.entries()) {
       const reason = unbooked.get(row)
-      if (reason) dropped.push([at, reason])
-      else if (!this.#left.has(row) || way[this.named.get(row) ?? ''] === 'payment') counted.push(at)
+      if (reason) { dropped.push([at, reason]) }
+      else if (!this.#left.has(row) || way[this.named.get(row) ?? ''] === 'payment') { counted.push(at) }
     }
     return { counted, dropped }
   }
@@ -245,34 +296,46 @@ export class Sheet {
     })
   }
 
-  /** The readings that these choices allow. isGuess is false for the second of two currencies. @param {Choices} way */
-  async readings(way) {
-    const [amount, fee = this.#columns.fee] = ['amount', 'fee']
-      .map((role) => this.others.find((i) => way[`column:${i + 1}`] === role))
-    const money = { ...amount === undefined ? this.#columns : withAmount(this.#table, this.rows, this.#columns, amount), fee }
-    const unnamed = [undefined, ...this.others.filter((i) => i !== amount && i !== fee)]
-    const layouts = (this.balances.length > 0 ? this.balances : unnamed).flatMap((balance) => {
-      const pairing = this.#pairing(money, balance)
-      return pairedColumns(money, pairing).map((columns, i) => ({ columns, balance, pairing, isGuess: i === 0 }))
+  /** Returns the assignments of columns that a scenario allows. @param {Choices} way @returns {Layout[]} */
+  #layouts(way) {
+    const amount = this.others.find((i) => way[columnDoubtId(i)] === 'amount')
+    const fee = this.others.find((i) => way[columnDoubtId(i)] === 'fee') ?? this.#columns.fee
+    const base = amount === undefined ? this.#columns : withAmount(this.#table, this.rows, this.#columns, amount)
+    const withFee = { ...base, fee }
+    // If no heading names the balance, it may be missing, or be any unused money column.
+    const unused = this.others.filter((i) => i !== amount && i !== fee)
+    const candidates = this.balances.length > 0 ? this.balances : [undefined, ...unused]
+    return candidates.flatMap((balance) => {
+      const pairing = this.#pairing(withFee, balance)
+      return pairedColumns(withFee, pairing).map((columns, i) => ({ columns, balance, pairing, isGuess: i === 0 }))
     })
+  }
 
+  /** Returns the scored readings that a scenario allows. @param {Choices} way @returns {Promise<Reading[]>} */
+  async readings(way) {
     const { counted, dropped } = this.#counted(way)
     const stated = this.stated.filter(({ row }) => way[this.named.get(row) ?? ''] !== 'payment').map(({ value }) => value)
-    const renamed = Object.values(way).filter((choice) => choice === 'payment').length
+    const overruledLabels = Object.values(way).filter((choice) => choice === 'payment').length
+
     const readings = []
-    for (const layout of layouts) {
+    for (const layout of this.#layouts(way)) {
       const payments = await this.payments(counted, layout)
       const turnovers = this.#turnovers.map((row) => this.#value(amountOf(row, layout.columns, {}).amount))
-      const balanced = payments.filter(({ balance }) => !Number.isNaN(balance))
-      for (const some of balanced.length > 1 && balanced.length < payments.length ? [payments, balanced] : [payments]) {
-        const result = this.#judge(some, stated, turnovers)
+      // Rows without a balance may be pending, so also try without them.
+      const subsets = [payments]
+      const withBalance = payments.filter(hasBalance)
+      if (withBalance.length > 1 && withBalance.length < payments.length) subsets.push(withBalance)
+      for (const subset of subsets) {
+        const score = this.#judge(subset, stated, turnovers)
         // Chance can explain one step in a column that is not called a balance.
-        if (layout.balance !== undefined && this.balances.length === 0 && !(result.fits && result.agree > 1)) continue
-
-        const blank = some === payments ? [] : payments.filter(({ balance }) => Number.isNaN(balance))
-        // Among readings of one rank, the one wins that keeps rows without a balance, and leaves out those called a balance.
-        readings.push({ ...result, ...layout, way, agree: result.agree - Number(blank.length > 0) / 2 - 2 * renamed,
-          dropped: [...dropped, ...result.dropped, ...dropping(blank, 'pending')] })
+        const isBalanceGuessed = layout.balance !== undefined && this.balances.length === 0
+        const isConvincing = score.fits && score.agree > 1
+        if (isBalanceGuessed && !isConvincing) continue
+        // To break ties, prefer to keep rows without a balance, and to leave out rows that are labelled as one.
+        const pending = subset === payments ? [] : payments.filter((payment) => !hasBalance(payment))
+        const penalty = (pending.length > 0 ? 0.5 : 0) + 2 * overruledLabels
+        readings.push({ ...score, ...layout, way, agree: score.agree - penalty,
+          dropped: [...dropped, ...score.dropped, ...dropping(pending, 'pending')] })
       }
     }
     return readings
@@ -281,31 +344,44 @@ export class Sheet {
   /** The rows that only sum up the others, and the doubt that is left about them. @param {Payment[]} payments
    * @returns {{sums: Payment[], ends?: Doubt}} */
   #summing(payments) {
-    const { first, last = [], sure } = summingRows(payments) ?? {}, sums = first ? [first, ...last] : last
-    const labelled = sums.some(({ at }) => this.rows[at].cells.some((cell) => /saldo|solde|balance/i.test(cell)))
-    if (sums.length === 0 || labelled || (sure && (!first || last.length > 1 || !Number.isNaN(first.balance)))) return { sums }
+    const summary = summingRows(payments)
+    if (!summary) return { sums: [] }
+    const { first, last, sure } = summary
+    const sums = first ? [first, ...last] : last
+    const isLabelled = sums.some(({ at }) => this.rows[at].cells.some((cell) => /saldo|solde|balance/i.test(cell)))
+    const firstMayBePayment = first !== undefined && last.length === 1 && !hasBalance(first)
+    if (isLabelled || (sure && !firstMayBePayment)) return { sums }
     const ends = rowDoubt('row', this.rows[sums[0].at], this.#columns, ['payment', 'balance'])
-    return { sums: this.#tally.given.settled?.[ends.id] === 'balance' ? sums : sure ? last : [], ends }
+    if (this.#tally.given.settled?.[ends.id] === 'balance') return { sums, ends }
+    return { sums: sure ? last : [], ends }
   }
 
   /** How well the payments agree with the balances; a higher rank is better.
-   * @param {Payment[]} payments @param {number[]} stated @param {number[]} turnovers */
+   * @param {Payment[]} payments @param {number[]} stated @param {number[]} turnovers @returns {BalanceCheck & Score} */
   #judge(payments, stated, turnovers) {
     const oneCurrency = payments.every(({ currency }) => currency === payments[0].currency)
     const { sums, ends } = oneCurrency && !bridges(stated, sumOf(payments)) ? this.#summing(payments) : { sums: [] }
     let kept = payments.filter((payment) => !sums.includes(payment))
-    const running = followBalance(kept), mostAgree = running.agree > 0 && running.agree >= running.differ
+    const running = followBalance(kept)
+    const mostAgree = running.agree > 0 && running.agree >= running.differ
     // Where all older rows have a balance, the newest ones without it are pending.
     const isPending = mostAgree && running.between === 0 && !bridges(stated, sumOf(kept))
     const pending = new Set(isPending ? running.after : [])
     kept = kept.filter((payment) => !pending.has(payment))
     const sum = sumOf(kept)
-    const bridged = kept.length > 0 && oneCurrency &&
-      (sums.length > 0 || matchesTurnovers(turnovers, kept) || (bridges(stated, sum) && (sum !== 0 || !!this.closing)))
-    const differ = running.differ + Number(!bridged && oneCurrency && this.closing !== undefined), fits = bridged || mostAgree
-    return { ...running, differ, fits, bridged, ends, outcome: `${sum} ${kept.filter(({ value }) => value).length} ${oneCurrency}`,
-      unsigned: differ > 0 && running.turned === differ && new Set(kept.map(({ value }) => value < 0)).size === 1,
-      rank: fits ? Number(bridged) / 2 - differ : -Infinity,
+    const matchesBalances = bridges(stated, sum) && (sum !== 0 || this.closing !== undefined)
+    const matchesSummary = sums.length > 0 || matchesTurnovers(turnovers, kept) || matchesBalances
+    const bridged = kept.length > 0 && oneCurrency && matchesSummary
+
+    const missesClosing = !bridged && oneCurrency && this.closing !== undefined
+    const differ = running.differ + (missesClosing ? 1 : 0)
+    const fits = bridged || mostAgree
+    const bonus = bridged ? 0.5 : 0
+    const onlySignsDiffer = differ > 0 && running.turned === differ
+    const nonZeroCount = kept.filter(({ value }) => value).length
+    return { ...running, differ, fits, bridged, ends, outcome: `${sum} ${nonZeroCount} ${oneCurrency}`,
+      unsigned: onlySignsDiffer && new Set(kept.map(({ value }) => value < 0)).size === 1,
+      rank: fits ? bonus - differ : -Infinity,
       dropped: [...dropping(sums, 'no_transaction'), ...dropping([...pending], 'pending')] }
   }
 }

@@ -5,6 +5,7 @@ import { cellOf, isBlank, wordId } from './bank-rows.js'
 import { columnNames, directionOf, isUnbooked, paymentType, readStatus } from './bank-words.js'
 import { plainName } from './csv.js'
 import { isDate } from './dates.js'
+import { most } from './lists.js'
 
 /** @import { Table } from './bank-rows.js' */
 /** @import { Row } from './csv.js' */
@@ -15,7 +16,7 @@ import { isDate } from './dates.js'
 const maxWords = 12
 const maxUnknownWords = 5
 
-/** Empty if the column has too many different texts for a status. @param {Row[]} rows @param {number} column */
+/** Groups the rows by their text in a column. The result is empty if the column has too many different texts for a status. @param {Row[]} rows @param {number} column */
 function groupsOf(rows, column) {
   /** @type {Groups} */
   const groups = new Map()
@@ -51,11 +52,12 @@ export function looksLikeStatus(rows, column) {
   // Some banks mark only the rows that are not booked.
   if (words.length <= 2 && words.length < groups.size) return rows.length > groups.size
 
-  const filled = words.reduce((sum, word) => sum + (groups.get(word)?.length ?? 0), 0)
+  // At least a quarter of the filled cells must repeat an earlier word.
+const filled = words.reduce((sum, word) => sum + (groups.get(word)?.length ?? 0), 0)
   return words.length * 4 <= filled * 3
 }
 
-/** @param {string} word @param {Row[]} rows @param {string[]} choices @returns {{doubt: Doubt, rows: Row[]}} */
+/** Builds the question whether the rows with this word are booked. The first choice is the default. @param {string} word @param {Row[]} rows @param {string[]} choices @returns {{doubt: Doubt, rows: Row[]}} */
 const question = (word, rows, choices = ['booked', 'unbooked']) =>
   ({ doubt: { id: wordId('status', word), kind: 'status', row: rows[0].line, text: word, choices }, rows })
 
@@ -65,10 +67,12 @@ export function unknownStatuses({ header }, rows, { status }) {
 
   // "Info" and "State" may also hold free text or a part of an address.
   const groups = [...groupsOf(rows, status)]
-  const isStatus = columnNames.status.test(plainName(header[status] ?? '')) || groups.some(([word]) => word && readStatus(word)) ||
-    (groups.some(([word]) => word.length > 3) && looksLikeStatus(rows, status))
-
-  return groups.filter(([word]) => isStatus && !readStatus(word)).map(([word, own]) => question(word, own))
+  const hasStatusHeading = columnNames.status.test(plainName(header[status] ?? ''))
+  const hasKnownWord = groups.some(([word]) => word && readStatus(word))
+  const hasLongWord = groups.some(([word]) => word.length > 3)
+  const isStatus = hasStatusHeading || hasKnownWord || (hasLongWord && looksLikeStatus(rows, status))
+  if (!isStatus) return []
+  return groups.filter(([word]) => !readStatus(word)).map(([word, own]) => question(word, own))
 }
 
 /** The words in unused columns that may be a status. @param {Table} table @param {Row[]} rows @param {Columns} columns */
@@ -87,10 +91,10 @@ export function suspectedStatuses({ header, bank, words }, rows, columns) {
     const groups = [...groupsOf(rows, column)].filter(([word]) => isFilled(word))
     const fits = looksLikeStatus(rows, column) || (isNamed && !groups.some(([word]) => isDate(word)))
     if (isOther || hasStatus || !fits)
-      return groups.filter(([word]) => isUnbooked(word)).map(([word, own]) => question(word, own))
+      { return groups.filter(([word]) => isUnbooked(word)).map(([word, own]) => question(word, own)) }
 
     // One known word among unknown ones may be a category, such as "Reservations".
-    const hasKnownWords = groups.filter(([word]) => readStatus(word)).length * 2 > groups.length
+    const hasKnownWords = most(groups, ([word]) => readStatus(word))
     return groups.filter(([word]) => readStatus(word) !== 'booked')
       .map(([word, own]) => question(word, own, isUnbooked(word) && hasKnownWords ? ['unbooked', 'booked'] : undefined))
   })

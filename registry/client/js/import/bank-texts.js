@@ -1,6 +1,6 @@
 // Chooses the columns for the names and the text of a record. Stored ids depend on the columns of guessColumns, so those
 // stay as they are, and the choice here changes only a record's words.
-import { filledCells, isUnwanted, namesRole } from './bank-columns.js'
+import { filledCells, isUnwanted, namesRole, sampleSize } from './bank-columns.js'
 import { amountOf, cellOf, hasWords } from './bank-rows.js'
 import { looksLikeStatus } from './bank-status.js'
 import { columnNames, kindWord } from './bank-words.js'
@@ -17,27 +17,32 @@ import { withoutNumbers } from './words.js'
 const namesText = (name = '') => !isUnwanted(name) && (namesRole('text', name) || columnNames.text.test(name))
 
 /**
- * The columns that are better than the guessed ones.
+ * Returns the columns that give better names and texts than the guessed ones. A role that is absent keeps its guess.
  * @param {Table} table @param {Columns} columns @param {Tally} tally @returns {WordColumns}
  */
 export function wordColumns(table, columns, tally) {
   const names = table.header.map(plainName)
   if (table.bank) {
     const { name, payer = name, text } = table.bank.words ?? {}
-    const find = (/** @type {string | undefined} */ list) => list?.split('|').map((one) => names.indexOf(one)).filter((i) => i >= 0)
+    /** @param {string | undefined} list */
+    const find = (list) => list?.split('|').map((one) => names.indexOf(one)).filter((i) => i >= 0)
     return { name: find(name), payer: find(payer), text: find(text) }
   }
 
   const rows = table.rows.filter((row) => /\d/.test(cellOf(row, columns.date)))
   const samples = names.map((_, i) => filledCells(rows, i))
   const variety = samples.map((cells) => new Set(cells).size)
-  const free = [...names.keys()].filter((i) => !Object.values(columns).includes(i) && !isUnwanted(names[i]) &&
-    !columnNames.holder.test(names[i]) && !columnNames.contact.test(names[i]) &&
-    samples[i].filter(hasWords).length * 2 >= samples[i].length)
+  const free = [...names.keys()].filter((i) => {
+    const isUsed = Object.values(columns).includes(i)
+    const isPrivate = isUnwanted(names[i]) || columnNames.holder.test(names[i]) || columnNames.contact.test(names[i])
+    if (isUsed || isPrivate) return false
+    return samples[i].filter(hasWords).length * 2 >= samples[i].length
+  })
 
   const parties = partyColumns({ names, rows, variety, free }, columns, table, tally)
   const taken = Object.values(parties).flat()
-  const hasParty = (parties.name ?? [columns.name ?? columns.payer ?? -1]).some((i) => variety[i] > 0)
+  const nameColumns = parties.name ?? [columns.name ?? columns.payer ?? -1]
+  const hasParty = nameColumns.some((i) => variety[i] > 0)
   const rest = free.filter((i) => variety[i] > 0 && !taken.includes(i))
   return { ...parties, text: textColumns({ names, rows, variety, free: rest }, columns, hasParty) }
 }
@@ -50,11 +55,13 @@ export function wordColumns(table, columns, tally) {
  * @property {number[]} free the unused columns that may be copied
  */
 
-/** @param {Survey} survey @param {Columns} columns @param {Table} table @param {Tally} tally @returns {WordColumns} */
+/** Chooses the columns that name the other party of a payment. @param {Survey} survey @param {Columns} columns @param {Table} table @param {Tally} tally @returns {WordColumns} */
 function partyColumns({ names, rows, variety, free }, columns, table, tally) {
   const parties = free.filter((i) => !namesText(names[i]) && !columnNames.partyDetail.test(names[i]))
-  const isPayer = (/** @type {number} */ i) => columnNames.payer.test(names[i]) && !columnNames.payee.test(names[i])
-  const isPayee = (/** @type {number} */ i) => columnNames.payee.test(names[i]) && !columnNames.payer.test(names[i])
+  /** @param {number} i */
+  const isPayer = (i) => columnNames.payer.test(names[i]) && !columnNames.payee.test(names[i])
+  /** @param {number} i */
+  const isPayee = (i) => columnNames.payee.test(names[i]) && !columnNames.payer.test(names[i])
 
   // Where each side has a column, one of the two names the holder.
   const sides = [columns.name ?? [], columns.text ?? [], parties].flat().filter((i) => !namesText(names[i]))
@@ -62,16 +69,18 @@ function partyColumns({ names, rows, variety, free }, columns, table, tally) {
   const payee = sides.find(isPayee)
   const guessed = columns.name ?? columns.payer
   const hasOwnColumn = guessed !== payer && guessed !== payee && variety[guessed ?? -1] > 1
-  if (payer !== undefined && payee !== undefined && variety[payer] + variety[payee] > 0 && !hasOwnColumn) {
+const hasBothSides = payer !== undefined && payee !== undefined && variety[payer] + variety[payee] > 0
+if (hasBothSides && !hasOwnColumn) {
     // With several names in each direction, the payee's column has the other party of all rows.
     const hasBoth = variety[payer] === 0 && namesByDirection(rows, columns, payee).every(({ size }) => size > 1)
     return { name: [payee], payer: [hasBoth ? payee : payer] }
   }
 
   if (guessed === undefined || variety[guessed] > 1) return {}
-  if (variety[guessed] === 1 && (names[guessed].includes('merchant') || columnNames.party.test(names[guessed]))) return {}
+  if (variety[guessed] === 1 && (names[guessed].includes('merchant') || columnNames.party.test(names[guessed]))) { return {} }
 
-  const better = parties.find((i) => variety[i] > variety[guessed] && (namesRole('name', names[i]) || columnNames.party.test(names[i])))
+  // The guessed column is empty or constant, so prefer one with more names.
+const better = parties.find((i) => variety[i] > variety[guessed] && (namesRole('name', names[i]) || columnNames.party.test(names[i])))
   if (better !== undefined) return { name: [better], payer: [better] }
 
   // One name on all rows, whatever their text and direction, is the holder's, or that of a merchant who gave a refund.
@@ -99,16 +108,18 @@ function holderReader({ header, titles }) {
 /** The different names in a column, for each direction that occurs. @param {Row[]} rows @param {Columns} columns
  * @param {number} column */
 function namesByDirection(rows, columns, column) {
-  const names = [new Set(), new Set()]
-  for (const row of rows.slice(0, 200)) {
+  const onCredits = new Set()
+  const onDebits = new Set()
+  for (const row of rows.slice(0, sampleSize)) {
     const { direction, sign } = amountOf(row, columns, {}).amount ?? {}
     const isDebit = direction ? direction === 'debit' : sign === '-'
-    if (cellOf(row, column)) names[Number(isDebit)].add(plainName(cellOf(row, column)))
+    const names = isDebit ? onDebits : onCredits
+    if (cellOf(row, column)) names.add(plainName(cellOf(row, column)))
   }
-  return names.filter(({ size }) => size > 0)
+  return [onCredits, onDebits].filter(({ size }) => size > 0)
 }
 
-/** @param {Survey} survey @param {Columns} columns @param {boolean} hasParty */
+/** Returns the text columns in order of preference, or undefined to keep the guess. @param {Survey} survey @param {Columns} columns @param {boolean} hasParty */
 function textColumns({ names, rows, variety, free }, { text }, hasParty) {
   const named = free.filter((i) => namesText(names[i])).sort((a, b) => variety[b] - variety[a])
   const unnamed = free.filter((i) => !hasParty && !columnNames.category.test(names[i]) && !looksLikeStatus(rows, i))
@@ -119,26 +130,29 @@ function textColumns({ names, rows, variety, free }, { text }, hasParty) {
   // Without a known name, the guess is the column with the most letters. That can be a status, or one of the parties.
   const isParty = hasParty && (columnNames.payer.test(names[text]) || columnNames.payee.test(names[text]))
   if (!namesText(names[text]) && isParty) return named
-  if (!namesText(names[text]) && looksLikeStatus(rows, text) && variety[candidates[0]] >= variety[text]) return [candidates[0]]
+  if (!namesText(names[text]) && looksLikeStatus(rows, text) && variety[candidates[0]] >= variety[text]) { return [candidates[0]] }
 
   const filled = filledCells(rows, text).length
-  const isConstant = variety[text] === 1 && filled > 1 && filled * 2 > Math.min(rows.length, 200)
+const isMostlyFilled = filled * 2 > Math.min(rows.length, sampleSize)
+const isConstant = variety[text] === 1 && filled > 1 && isMostlyFilled
   const better = isConstant || filled === 0 ? candidates.find((i) => variety[i] > variety[text]) : undefined
   if (better !== undefined) return [better, text]
 
   // Where rows run on beyond the header, wordReader joins the columns.
-  const mayBeKind = filled * 2 > Math.min(rows.length, 200) && !rows.some((row) => overflows(row, names.length))
+  const mayBeKind = isMostlyFilled && !rows.some((row) => overflows(row, names.length))
   const telling = mayBeKind ? candidates.find((i) => tellsMore({ names, rows, variety, free }, i, text)) : undefined
   if (telling !== undefined) return [telling, text]
 
   return rows.every((row) => cellOf(row, text)) ? undefined : [text, ...named]
 }
 
-/** Whether a column tells payments apart, where the guessed text has only their kind.
+/** Whether a column tells payments apart, where the guessed text has only their kind, such as "Card payment".
  * @param {Survey} survey @param {number} column @param {number} text */
 function tellsMore({ names, rows, variety }, column, text) {
-  const wordsIn = (/** @type {number} */ i) => filledCells(rows, i).flatMap((cell) => plainName(cell).match(/\p{L}{2,}/gu) ?? [])
-  const areKinds = (/** @type {string[]} */ words) => words.filter((word) => kindWord.test(word)).length * 3 >= words.length * 2
+  /** @param {number} i */
+  const wordsIn = (i) => filledCells(rows, i).flatMap((cell) => plainName(cell).match(/\p{L}{2,}/gu) ?? [])
+  /** @param {string[]} words */
+  const areKinds = (words) => words.filter((word) => kindWord.test(word)).length * 3 >= words.length * 2
   const guessed = wordsIn(text)
   const own = wordsIn(column)
   if (guessed.length === 0 && !namesText(names[text])) return true
@@ -166,16 +180,24 @@ export function wordReader(table, columns) {
   const continuesText = last === columns.text || (words && last >= 0 && namesText(names[last]))
 
   /** @param {Row} row @param {number[]} [list] */
-  const firstFilled = (row, list) => list && (list.map((i) => cellOf(row, i)).find(Boolean) ?? '')
+  const firstFilled = (row, list) => {
+    if (!list) return undefined
+    return list.map((i) => cellOf(row, i)).find(Boolean) ?? ''
+  }
 
   return (row) => {
     let payer = firstFilled(row, words?.payer)
     const holder = holderOf(row)
-    if (words && holder && plainName(payer ?? cellOf(row, columns.payer ?? columns.name)) === plainName(holder)) payer = ''
+    if (words && holder) {
+      const payerName = payer ?? cellOf(row, columns.payer ?? columns.name)
+      if (plainName(payerName) === plainName(holder)) payer = ''
+    }
 
     let text = firstFilled(row, words?.text)
-    if (continuesText && overflows(row, header.length))
-      text = [...new Set([text ?? cellOf(row, columns.text), ...row.cells.slice(last)])].join(' ')
+    if (continuesText && overflows(row, header.length)) {
+      const pieces = new Set([text ?? cellOf(row, columns.text), ...row.cells.slice(last)])
+      text = [...pieces].join(' ')
+    }
 
     return { payee: firstFilled(row, words?.name), payer, text }
   }

@@ -53,21 +53,46 @@ const none = { count: 0, received: 0, spent: 0 }
 const plus = ({ count, received, spent }, value) =>
   ({ count: count + 1, received: received + Math.max(value, 0), spent: spent + Math.min(value, 0) })
 
-/** The sum of the payments between two places, and its two parts. @param {Turnover} a @param {Turnover} b */
+/** Returns the net, received and spent sums of the payments between two rows. @param {Turnover} a @param {Turnover} b */
 const sumsBetween = (a, b) => [a.received + a.spent - b.received - b.spent, a.received - b.received, a.spent - b.spent]
 
-/** Corrects what the words of single rows have left out, by their place and their balance.
+/** Limits on the search for amounts in titles and footers. */
+const statedLimits = { rowsAtEachEnd: 20, cellsPerRow: 50, amountsPerRow: 4 }
+
+/** Returns the amounts in titles and footers that may be balances, each with the words that label it. @param {Table} table @param {Map<Row, string>} left @param {'.' | ','} mark */
+export function statedAmounts({ header, titles }, left, mark) {
+  const { rowsAtEachEnd, cellsPerRow, amountsPerRow } = statedLimits
+  const summaryRows = [...left.keys()].filter((row) => isSum(left.get(row)))
+  let rows = [...titles, ...summaryRows]
+  if (rows.length > 2 * rowsAtEachEnd) rows = [...rows.slice(0, rowsAtEachEnd), ...rows.slice(-rowsAtEachEnd)]
+  return rows.flatMap((row) => {
+    const words = plainName(row.cells.filter((cell) => /\p{L}{4}/u.test(cell)).join(' '))
+    if (/total|summe|turnover/.test(words)) return []
+    const amounts = []
+    for (const [i, cell] of row.cells.slice(0, cellsPerRow).entries()) {
+      const value = writtenValue(splitAmount(cell), mark)
+      const hasDecimals = /[.,]\d\d?\D*$/.test(cell)
+      if (!hasDecimals || isDate(cell) || Number.isNaN(value)) continue
+      const heading = titles.includes(row) ? '' : plainName(header[i] ?? '')
+      amounts.push({ row, label: `${words} ${heading}`, value })
+    }
+    return amounts.slice(0, amountsPerRow)
+  })
+}
+
+/** Corrects `leftOut`, which so far rests on each row's text alone. It adds carried-forward balances and the footer, and removes rows that change the running balance.
  * @param {Table} table @param {Columns} columns @param {'.' | ','} mark @param {Left} left */
 export function placeTotals(table, columns, mark, left) {
   const rows = table.rows.filter((row) => !left.has(row))
-  const isPayment = (/** @type {Row} */ row) => isDate(cellOf(row, columns.date)) && !Number.isNaN(valueIn(row, columns, mark))
+  /** @param {Row} row */
+  const isPayment = (row) => isDate(cellOf(row, columns.date)) && !Number.isNaN(valueIn(row, columns, mark))
   const last = rows.findLastIndex(isPayment)
   if (last < 0) return
 
   // A balance may stand in another column of money than the guessed one.
   const valued = [rows.find(hasValues), rows.findLast(hasValues)].filter((row) => row && isDate(cellOf(row, columns.date)))
   for (const row of [rows.find(isPayment), rows[last], ...valued])
-    if (row?.cells.some(namesCarried)) left.set(row, 'named')
+    { if (row?.cells.some(namesCarried)) left.set(row, 'named') }
   for (const row of footerRows(rows, last, columns, mark)) left.set(row, 'no_transaction')
   for (const row of movingRows(table, columns, mark, left)) left.delete(row)
 }
@@ -110,7 +135,8 @@ function footerRows(rows, last, columns, mark) {
 function movingRows(table, columns, mark, left) {
   const column = table.header.findIndex((name) => columnNames.balance.test(plainName(name)))
   const rows = left.size > 0 ? table.rows.filter((row) => cellOf(row, column)) : []
-  const balanceOf = (/** @type {Row | undefined} */ row) => writtenValue(row && splitAmount(cellOf(row, column)), mark)
+  /** @param {Row | undefined} row */
+  const balanceOf = (row) => writtenValue(row && splitAmount(cellOf(row, column)), mark)
   const isMarked = markedTest(table)
 
   return rows.filter((row, at) => {
@@ -119,7 +145,9 @@ function movingRows(table, columns, mark, left) {
 
     const value = valueIn(row, columns, mark)
     const balance = balanceOf(row)
-    return value !== 0 && !sameSize(value, balance) && [rows[at - 1], rows[at + 1]].some((other) => sameSize(balance - balanceOf(other), value))
+    if (value === 0 || sameSize(value, balance)) return false
+    const neighbours = [rows[at - 1], rows[at + 1]]
+    return neighbours.some((other) => sameSize(balance - balanceOf(other), value))
   })
 }
 
@@ -132,27 +160,35 @@ function unproved(rows, { columns, mark, payments, stated, confirmed }) {
     return { row, value: valueIn(row, columns, mark), above: passed }
   })
 
-  return sums.filter(({ row, value, above }, at) => {
+  const unexplained = sums.filter(({ row, value, above }, at) => {
     const others = stated.filter((other) => other.row !== row).map((other) => other.value)
     const isInside = above.count > 0 && above.count < all.count
     if (value === 0 || (confirmed && (isInside || bridges(others, all.received + all.spent)))) return false
 
+    // It may repeat the running balance before or after an adjacent payment.
     const neighbours = payments.slice(Math.max(above.count - 1, 0), above.count + 1)
-    const isRunning = neighbours.some((payment) => [-1, 0, 1].some((n) => sameSize(payment.balance + n * payment.value, value)))
+    const running = neighbours.flatMap((payment) => [payment.balance - payment.value, payment.balance, payment.balance + payment.value])
+    if (running.some((balance) => sameSize(balance, value))) return false
 
+    // The payments may lead from it to a nearby balance, or to one in the title or footer.
     const near = sums.slice(Math.max(at - 3, 0), at + 4)
-    const ends = others.flatMap((other) => [{ value: other, above: none }, { value: other, above: all }])
+    const atEnds = others.flatMap((other) => [{ value: other, above: none }, { value: other, above: all }])
     const balances = near.filter((other) => !other.row.cells.some(namesTurnover))
-    const isBalance = [...balances, ...ends].some((other) => other.value !== value && sameSize(other.value - value, sumsBetween(above, other.above)[0]))
+    for (const other of [...balances, ...atEnds]) {
+      const [net] = sumsBetween(above, other.above)
+      if (other.value !== value && sameSize(other.value - value, net)) return false
+    }
 
-    // A payment that empties an account is the sum of the others too.
+    // It may be a total. A dated row needs a label for that: a payment that empties an account is such a sum too.
     const mayBeTotal = !isDate(cellOf(row, columns.date)) || namesTotal(row)
     const totals = [none, all, ...near.map((other) => other.above)].flatMap((other) => sumsBetween(above, other))
-    return !isRunning && !isBalance && !(mayBeTotal && totals.some((total) => sameSize(total, value)))
-  }).map(({ row }) => row)
+    const isTotal = mayBeTotal && totals.some((total) => sameSize(total, value))
+    return !isTotal
+  })
+  return unexplained.map(({ row }) => row)
 }
 
-/** Shows the rows that only their words have left out, and returns those that she keeps.
+/** Warns of the rows that are left out only because of their label, and returns those that the holder keeps.
  * @param {Left} left @param {Ledger} ledger @param {Tally} tally */
 export function keptTotals(left, ledger, tally) {
   const { table, columns } = ledger
@@ -170,7 +206,8 @@ export function balanceSuspects({ table, columns, payments, stated, bridged }) {
   const ends = [payments[0], payments[payments.length - 1]]
   const dates = ends.map(({ row }) => cellOf(row, columns.date))
   const [top = '', bottom = ''] = dates.map((date) => readDate(date, orderOf(dates)?.order ?? 'dmy'))
-  const oldest = top === bottom ? ends : [ends[Number(top > bottom)]]
+  const olderEnd = top > bottom ? ends[1] : ends[0]
+  const oldest = top === bottom ? ends : [olderEnd]
 
   return ends.filter((end) => {
     const { row, value, balance } = end

@@ -11,20 +11,20 @@ import { isDate } from './dates.js'
 /** @import { Row } from './csv.js' */
 /** @import { Columns, Doubt } from './index.js' */
 
-/** The date of each row that has none in its column, in case it counts. @param {Row[]} rows @param {Columns} columns */
+/** Returns a fallback date for each undated row: another date in that row, or else the date above it. @param {Row[]} rows @param {Columns} columns */
 export function borrowedDates(rows, { date }) {
   /** @type {Map<Row, string>} */
   const dates = new Map()
   let above = filledCells(rows, date ?? -1).find(isDate)
   for (const row of rows) {
     const cell = cellOf(row, date)
-    if (/\d/.test(cell) && isDate(cell)) above = cell
-    else if (above) dates.set(row, row.cells.find(isDate) ?? above)
+    if (/\d/.test(cell) && isDate(cell)) { above = cell }
+    else if (above) { dates.set(row, row.cells.find(isDate) ?? above) }
   }
   return dates
 }
 
-/** The records may have the day of the purchase, while another column has that of the booking.
+/** Finds the column of the booking date. It may differ from `columns.date`, which can be the day of the purchase.
  * @param {string[]} header @param {Row[]} rows @param {Columns} columns */
 function bookingColumn(header, rows, { date }) {
   const named = [...header.keys()].filter((i) => columnNames.booking.test(plainName(header[i])) && filledCells(rows, i).some(isDate))
@@ -32,28 +32,33 @@ function bookingColumn(header, rows, { date }) {
 }
 
 /**
- * One doubt each for the undated rows with a balance, and for the others above, between and below the dated ones.
- * A plain one is not worth a warning.
+ * Groups the undated rows, and returns for each group the question whether it is booked. The groups are the rows that change the balance, and the others above, between and below the dated rows. `isPlain` means that the default needs no warning.
  * @param {Table} table @param {Row[]} rows those that may be payments @param {Columns} columns
  * @param {Set<Row>} moving the rows that change the running balance
  * @returns {{doubt: Doubt, rows: Row[], isPlain: boolean}[]}
  */
 export function undatedDoubts({ header }, rows, columns, moving) {
   const booking = bookingColumn(header, rows, columns)
-  const isDated = (/** @type {Row} */ row) => !isBlank(cellOf(row, booking))
+  /** @param {Row} row */
+  const isDated = (row) => !isBlank(cellOf(row, booking))
   const dated = rows.filter(isDated)
   if (dated.length === 0 || dated.length === rows.length) return []
 
-  const saysBooked = (/** @type {Row} */ row) => !isBlank(cellOf(row, columns.status)) && readStatus(cellOf(row, columns.status)) === 'booked'
+  /** @param {Row} row */
+  const saysBooked = (row) => !isBlank(cellOf(row, columns.status)) && readStatus(cellOf(row, columns.status)) === 'booked'
   const undated = rows.filter((row) => !isDated(row) && amountOf(row, columns, {}).amount)
   const bare = undated.filter((row) => !moving.has(row))
-  const isAbove = (/** @type {Row} */ row) => row.line < dated[0].line
-  const isBelow = (/** @type {Row} */ row) => row.line > dated[dated.length - 1].line
+  /** @param {Row} row */
+  const isAbove = (row) => row.line < dated[0].line
+  /** @param {Row} row */
+  const isBelow = (row) => row.line > dated[dated.length - 1].line
   const between = undated.filter((row) => !isAbove(row) && !isBelow(row))
 
-  const noDateRepeats = booking === columns.date && dated.every((row, i) => i === 0 || cellOf(row, booking) !== cellOf(dated[i - 1], booking))
+  // Some banks print the date only on the first row of each day.
+const noDateRepeats = booking === columns.date && dated.every((row, i) => i === 0 || cellOf(row, booking) !== cellOf(dated[i - 1], booking))
   const days = new Set(dated.map((row) => cellOf(row, booking)))
-  const hasOtherDay = (/** @type {Row} */ row) => row.cells.some((cell) => isDate(cell) && !days.has(cell))
+  /** @param {Row} row */
+  const hasOtherDay = (row) => row.cells.some((cell) => isDate(cell) && !days.has(cell))
   const onceADay = noDateRepeats && between.filter(hasOtherDay).length * 2 < between.length
 
   const groups = [

@@ -1,8 +1,9 @@
-// The words of banks for a row's status, its direction, and for balances. All patterns take plain names.
+// The words of banks for a row's status, its direction, and for balances. 
+// The patterns match the output of plainName: lower case, without accents and punctuation.
 import { readDirection } from './amounts.js'
 import { plainName } from './csv.js'
 
-/** @param {...string} words */
+/** Builds a pattern that matches a whole text against any of the alternatives. @param {...string} words */
 const oneOf = (...words) => new RegExp(`^(${words.join('|')})$`)
 
 const statuses = /** @type {const} */ ([
@@ -37,11 +38,17 @@ export const isUnbooked = (word) => readStatus(word) === 'pending' || readStatus
 const debit = oneOf('belastung|ausgang|ausgabe|lastschrift|addebito|uscita|debito|cargo|obciazenie|outflow|expense|outgoing')
 const credit = oneOf('k|gutschrift|eingang|einnahme|accredito|entrata|credito|abono|uznanie|inflow|income|incoming')
 
-/** A cell of the direction column. It takes more words than may stand beside an amount. @param {string} text */
+/** Reads a cell of the debit/credit column. It knows more words than readDirection. @param {string} text */
 export function directionOf(text) {
-  return readDirection(text) ?? (debit.test(plainName(text)) ? 'debit' : credit.test(plainName(text)) ? 'credit' : undefined)
+  const direction = readDirection(text)
+  if (direction) return direction
+  const word = plainName(text)
+  if (debit.test(word)) return 'debit'
+  if (credit.test(word)) return 'credit'
+  return undefined
 }
 
+/** Patterns of headings, by what the column holds. */
 export const columnNames = {
   status: /^((transaction|payment) )?(status|statut|estado|stato|etat|stan|statetype|статус)( transakcji| operacji| операции)?$/,
   statusPart: /status|statut|estado|статус/,
@@ -93,8 +100,12 @@ const whole = oneOf(opening.source, closing.source, 's ?a ?l ?d ?o|turnover',
 export const isBalanceLabel = (text) => namesBalance(text) && whole.test(plainName(text))
 
 /** Whether a cell calls its row a balance or a turnover. @param {string} text as written */
-export const namesBalance = (text) =>
-  english.test(text) || (/s ?[ao] ?l ?d|balance|turnover/i.test(text) && whole.test(plainName(text)))
+export function namesBalance(text) {
+  if (english.test(text)) return true
+  // This cheap test spares most cells the call of plainName.
+  const mayMatch = /s ?[ao] ?l ?d|balance|turnover/i.test(text)
+  return mayMatch && whole.test(plainName(text))
+}
 
 const turnover = oneOf('totals? (of )?(debits?|credits?|withdrawals|deposits|(money |paid )?(in|out))', '(debits?|credits?) total',
   'summe (der )?(soll|haben|belastungen|gutschriften|ausgange|eingange)', 'total (des? )?(debito?s|credito?s|cargos|abonos)',
@@ -110,7 +121,7 @@ const carried = {
   payment: /pay|paid|interest|fee|zahlung|ausgleich|zins|betal|rente|ranta|paiement|reglement|pag[oa]|interes|juros/,
 }
 
-/** Whether a text speaks of what an earlier statement has left. @param {string} text as written */
+/** Whether a text names a balance carried forward from an earlier statement. @param {string} text as written */
 export function namesCarried(text) {
   const words = plainName(text)
   return carried.sum.test(words) && carried.earlier.test(words) && !carried.payment.test(words)

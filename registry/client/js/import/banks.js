@@ -14,109 +14,110 @@ import { plainName } from './csv.js'
  *   of a|b the first that is filled
  * @property {Record<string, string>} [sides] if each row has both sides of a transfer: the column that replaces each of these
  *   where money arrives
- * @property {[string, RegExp, LeftOutReason]} [leave] rows with such a value in this column do not count
+ * @property {{column: string, pattern: RegExp, reason: LeftOutReason}} [exclude] rows that match in this column do not count
  *
  * @typedef {Facts & {name: string}} Bank
  */
 
-const [us, uk, euro, swiss, polish] = ['USD', 'GBP', 'EUR', 'CHF', 'PLN']
-  .map((currency) => /** @type {Facts} */ ({ currency, dateOrder: currency === 'USD' ? 'mdy' : 'dmy' }))
+/** @type {Facts} */
+const us = { currency: 'USD', dateOrder: 'mdy' }
+/** @type {Facts} */
+const uk = { currency: 'GBP', dateOrder: 'dmy' }
+/** @type {Facts} */
+const euro = { currency: 'EUR', dateOrder: 'dmy' }
+/** @type {Facts} */
+const swiss = { currency: 'CHF', dateOrder: 'dmy' }
+/** @type {Facts} */
+const polish = { currency: 'PLN', dateOrder: 'dmy' }
 /** @type {Facts} */
 const dmy = { dateOrder: 'dmy' }
 
-/** The name, the plain names that the header must have, and the facts. @type {[string, string, Facts][]} */
+/** Matches no heading, so the cell is empty. */
+const noColumn = '|'
+
+/** `headings` lists the plain names that the header must all have, separated by |. The first bank that matches wins. @type {(Bank & {headings: string})[]} */
 export const banks = [
-  ['PayPal', 'time|currency|gross|fee|net|transaction id',
-    { columns: { amount: 'net' }, leave: ['balance impact', /^memo$/i, 'no_transaction'] }],
-  ['PayPal (de)', 'zeitzone|brutto|gebuhr|netto',
-    { ...dmy, columns: { amount: 'netto' }, leave: ['auswirkung auf guthaben', /^memo$/i, 'no_transaction'] }],
-  ['PayPal (fr)', 'heure|fuseau horaire|devise|net', { ...dmy, columns: { amount: 'net', name: 'nom' } }],
-  ['PayPal (es)', 'zona horaria|bruto|neto', { ...dmy, columns: { amount: 'neto', name: 'nombre' } }],
-  ['PayPal (it)', 'fuso orario|lordo|netto', { ...dmy, columns: { amount: 'netto' }, words: { name: 'nome' } }],
-  ['Revolut', 'product|started date|completed date|amount|fee', { columns: { fee: 'fee' } }],
-  ['Revolut (de)', 'produkt|datum des abschlusses|betrag|gebuhr', { ...dmy, columns: { fee: 'gebuhr' } }],
-  ['Revolut (fr)', 'produit|date de debut|date de fin|montant|frais', { ...dmy, columns: { fee: 'frais' } }],
-  ['Revolut (es)', 'producto|fecha de finalizacion|importe|comision', { ...dmy, columns: { fee: 'comision' } }],
-  ['Revolut (it)', 'prodotto|data di completamento|importo|costo', { ...dmy, columns: { fee: 'costo' } }],
-  ['Revolut (pl)', 'produkt|data zrealizowania|kwota|opłata', { ...dmy, columns: { fee: 'opłata' } }],
-  ['Wise', 'transferwise id|amount|currency',
-    { ...dmy, words: { name: 'merchant|payee name', payer: 'merchant|payer name', text: 'payment reference|description' } }],
-  ['Wise (history)', 'direction|finished on|source amount after fees|target amount after fees', {
+  { name: 'PayPal', headings: 'time|currency|gross|fee|net|transaction id',  columns: { amount: 'net' }, exclude: { column: 'balance impact', pattern: /^memo$/i, reason: 'no_transaction' }  },
+  { name: 'PayPal (de)', headings: 'zeitzone|brutto|gebuhr|netto',  ...dmy, columns: { amount: 'netto' }, exclude: { column: 'auswirkung auf guthaben', pattern: /^memo$/i, reason: 'no_transaction' }  },
+  { name: 'PayPal (fr)', headings: 'heure|fuseau horaire|devise|net',  ...dmy, columns: { amount: 'net', name: 'nom' }  },
+  { name: 'PayPal (es)', headings: 'zona horaria|bruto|neto',  ...dmy, columns: { amount: 'neto', name: 'nombre' }  },
+  { name: 'PayPal (it)', headings: 'fuso orario|lordo|netto',  ...dmy, columns: { amount: 'netto' }, words: { name: 'nome' }  },
+  { name: 'Revolut', headings: 'product|started date|completed date|amount|fee',  columns: { fee: 'fee' }  },
+  { name: 'Revolut (de)', headings: 'produkt|datum des abschlusses|betrag|gebuhr',  ...dmy, columns: { fee: 'gebuhr' }  },
+  { name: 'Revolut (fr)', headings: 'produit|date de debut|date de fin|montant|frais',  ...dmy, columns: { fee: 'frais' }  },
+  { name: 'Revolut (es)', headings: 'producto|fecha de finalizacion|importe|comision',  ...dmy, columns: { fee: 'comision' }  },
+  { name: 'Revolut (it)', headings: 'prodotto|data di completamento|importo|costo',  ...dmy, columns: { fee: 'costo' }  },
+  { name: 'Revolut (pl)', headings: 'produkt|data zrealizowania|kwota|opłata',  ...dmy, columns: { fee: 'opłata' }  },
+  { name: 'Wise', headings: 'transferwise id|amount|currency',  ...dmy, words: { name: 'merchant|payee name', payer: 'merchant|payer name', text: 'payment reference|description' }  },
+  { name: 'Wise (history)', headings: 'direction|finished on|source amount after fees|target amount after fees', 
     columns: { date: 'finished on', amount: 'source amount after fees', currency: 'source currency', direction: 'direction',
       fee: 'source fee amount', name: 'target name', payer: 'source name' },
-    sides: { 'source amount after fees': 'target amount after fees', 'source currency': 'target currency', 'source fee amount': '|' },
-  }],
-  ['Venmo', 'datetime|amount total|funding source',
-    { ...us, columns: { date: 'datetime', amount: 'amount total', name: 'to', payer: 'from', text: 'note' } }],
-  ['Payoneer', 'time zone|credit amount|debit amount|transfer amount currency', {}],
+    sides: { 'source amount after fees': 'target amount after fees', 'source currency': 'target currency', 'source fee amount': noColumn },
+   },
+  { name: 'Venmo', headings: 'datetime|amount total|funding source',  ...us, columns: { date: 'datetime', amount: 'amount total', name: 'to', payer: 'from', text: 'note' }  },
+  { name: 'Payoneer', headings: 'time zone|credit amount|debit amount|transfer amount currency',  },
 
-  ['American Express', 'card member|account|amount', { sign: 'spent' }],
-  ['American Express (details)', 'appears on your statement as|amount', { sign: 'spent' }],
-  ['Apple Card', 'clearing date|merchant|amount usd', { ...us, sign: 'spent' }],
-  ['Bank of America', 'date|amount|running bal', us],
-  ['Bank of America (card)', 'posted date|reference number|payee|address|amount', us],
-  ['Capital One', 'posted date|card no|debit|credit', { dateOrder: 'mdy' }],
-  ['Chase', 'details|posting date|amount|check or slip', us],
-  ['Chase (card)', 'transaction date|post date|description|category|type|amount|memo', us],
-  ['Citi', 'status|date|description|debit|credit|member name', us],
-  ['Discover', 'trans date|post date|description|amount|category', { ...us, sign: 'spent' }],
-  ['Schwab', 'checknumber|withdrawal|deposit|runningbalance', us],
-  ['USAA', 'description|original description|category|amount|status', us],
+  { name: 'American Express', headings: 'card member|account|amount',  sign: 'spent'  },
+  { name: 'American Express (details)', headings: 'appears on your statement as|amount',  sign: 'spent'  },
+  { name: 'Apple Card', headings: 'clearing date|merchant|amount usd',  ...us, sign: 'spent'  },
+  { name: 'Bank of America', headings: 'date|amount|running bal', ...us },
+  { name: 'Bank of America (card)', headings: 'posted date|reference number|payee|address|amount', ...us },
+  { name: 'Capital One', headings: 'posted date|card no|debit|credit',  dateOrder: 'mdy'  },
+  { name: 'Chase', headings: 'details|posting date|amount|check or slip', ...us },
+  { name: 'Chase (card)', headings: 'transaction date|post date|description|category|type|amount|memo', ...us },
+  { name: 'Citi', headings: 'status|date|description|debit|credit|member name', ...us },
+  { name: 'Discover', headings: 'trans date|post date|description|amount|category',  ...us, sign: 'spent'  },
+  { name: 'Schwab', headings: 'checknumber|withdrawal|deposit|runningbalance', ...us },
+  { name: 'USAA', headings: 'description|original description|category|amount|status', ...us },
 
-  ['Barclays', 'number|account|amount|subcategory|memo', uk],
-  ['Lloyds', 'sort code|transaction description|debit amount|credit amount', uk],
-  ['Monzo', 'emoji|amount|local amount|notes and tags', {}],
-  ['Nationwide', 'transaction type|description|paid out|paid in|balance', dmy],
-  ['NatWest', 'type|description|value|balance|account name|account number', dmy],
-  ['Starling', 'counter party|reference|amount gbp|balance gbp', uk],
+  { name: 'Barclays', headings: 'number|account|amount|subcategory|memo', ...uk },
+  { name: 'Lloyds', headings: 'sort code|transaction description|debit amount|credit amount', ...uk },
+  { name: 'Monzo', headings: 'emoji|amount|local amount|notes and tags',  },
+  { name: 'Nationwide', headings: 'transaction type|description|paid out|paid in|balance', ...dmy },
+  { name: 'NatWest', headings: 'type|description|value|balance|account name|account number', ...dmy },
+  { name: 'Starling', headings: 'counter party|reference|amount gbp|balance gbp', ...uk },
 
-  ['BNP Paribas Fortis', 'volgnummer|uitvoeringsdatum|bedrag|valuta rekening',
-    { ...dmy, columns: { currency: 'valuta rekening' } }],
-  ['BoursoBank', 'dateop|dateval|label|amount', { ...euro, columns: { date: 'dateop', valueDate: 'dateval', text: 'label' } }],
-  ['bunq', 'datum|bedrag|rekening|tegenrekening|naam|omschrijving', dmy],
-  ['comdirect', 'buchungstag|vorgang|buchungstext|umsatz in eur', euro],
-  ['Commerzbank', 'buchungstag|wertstellung|umsatzart|buchungstext|betrag|wahrung', dmy],
-  ['DKB', 'buchungsdatum|zahlungspflichtige r|zahlungsempfanger in|umsatztyp', euro],
-  ['ING Germany', 'buchung|auftraggeber empfanger|verwendungszweck|betrag', euro],
-  ['ING Netherlands', 'naam omschrijving|af bij|bedrag eur', euro],
-  ['KBC', 'rubrieknaam|afschriftnummer|bedrag|munt', { ...dmy, words: { name: 'naam tegenpartij' } }],
-  ['Keytrade', 'uittreksel|valutadatum|bedrag|valuta', dmy],
-  ['Knab', 'transactiedatum|valutacode|creditdebet|bedrag',
-    { ...dmy, columns: { currency: 'valutacode' }, words: { name: 'tegenrekeninghouder' } }],
-  ['N26', 'booking date|partner name|partner iban|amount eur', euro],
-  ['Rabobank', 'iban bban|volgnr|bedrag|saldo na trn', dmy],
-  ['Sparkasse', 'auftragskonto|buchungstag|beguenstigter zahlungspflichtiger|betrag', dmy],
-  ['Swedbank', 'client account|row type|amount|debit credit',
-    { ...dmy, columns: { direction: 'debit credit' }, leave: ['row type', /^(?!20$)/, 'no_transaction'] }],
-  ['Volksbank', 'bezeichnung auftragskonto|betrag|saldo nach buchung', dmy],
+  { name: 'BNP Paribas Fortis', headings: 'volgnummer|uitvoeringsdatum|bedrag|valuta rekening',  ...dmy, columns: { currency: 'valuta rekening' }  },
+  { name: 'BoursoBank', headings: 'dateop|dateval|label|amount',  ...euro, columns: { date: 'dateop', valueDate: 'dateval', text: 'label' }  },
+  { name: 'bunq', headings: 'datum|bedrag|rekening|tegenrekening|naam|omschrijving', ...dmy },
+  { name: 'comdirect', headings: 'buchungstag|vorgang|buchungstext|umsatz in eur', ...euro },
+  { name: 'Commerzbank', headings: 'buchungstag|wertstellung|umsatzart|buchungstext|betrag|wahrung', ...dmy },
+  { name: 'DKB', headings: 'buchungsdatum|zahlungspflichtige r|zahlungsempfanger in|umsatztyp', ...euro },
+  { name: 'ING Germany', headings: 'buchung|auftraggeber empfanger|verwendungszweck|betrag', ...euro },
+  { name: 'ING Netherlands', headings: 'naam omschrijving|af bij|bedrag eur', ...euro },
+  { name: 'KBC', headings: 'rubrieknaam|afschriftnummer|bedrag|munt',  ...dmy, words: { name: 'naam tegenpartij' }  },
+  { name: 'Keytrade', headings: 'uittreksel|valutadatum|bedrag|valuta', ...dmy },
+  { name: 'Knab', headings: 'transactiedatum|valutacode|creditdebet|bedrag',  ...dmy, columns: { currency: 'valutacode' }, words: { name: 'tegenrekeninghouder' }  },
+  { name: 'N26', headings: 'booking date|partner name|partner iban|amount eur', ...euro },
+  { name: 'Rabobank', headings: 'iban bban|volgnr|bedrag|saldo na trn', ...dmy },
+  { name: 'Sparkasse', headings: 'auftragskonto|buchungstag|beguenstigter zahlungspflichtiger|betrag', ...dmy },
+  { name: 'Swedbank', headings: 'client account|row type|amount|debit credit',  ...dmy, columns: { direction: 'debit credit' }, exclude: { column: 'row type', pattern: /^(?!20$)/, reason: 'no_transaction' }  },
+  { name: 'Volksbank', headings: 'bezeichnung auftragskonto|betrag|saldo nach buchung', ...dmy },
 
-  ['neon', 'amount|original amount|subject|wise|spaces', swiss],
-  ['PostFinance', 'notification text|credit in chf|debit in chf', swiss],
-  ['PostFinance (de)', 'avisierungstext|gutschrift in chf|lastschrift in chf', { ...swiss, columns: { debit: 'lastschrift in chf' } }],
-  ['PostFinance (fr)', 'texte de notification|credit en chf|debit en chf',
-    { ...swiss, columns: { debit: 'debit en chf', credit: 'credit en chf', text: 'texte de notification' } }],
-  ['PostFinance (it)', 'testo di avviso|accredito in chf|addebito in chf', { ...swiss, words: { text: 'testo di avviso' } }],
-  ['Raiffeisen Switzerland', 'iban|booked at|credit debit amount', {}],
-  ['Swisscard', 'transaction date|card number|amount|debit credit|status', { ...dmy, sign: 'spent' }],
-  ['Swisscard (de)', 'transaktionsdatum|kartennummer|betrag|debit kredit|status', { ...dmy, sign: 'spent' }],
-  ['UBS', 'abschlussdatum|belastung|gutschrift|einzelbetrag', dmy],
-  ['Viseca', 'cardid|amount|merchantname|statetype', { sign: 'spent' }],
-  ['ZKB', 'zkb referenz|belastung chf|gutschrift chf', swiss],
+  { name: 'neon', headings: 'amount|original amount|subject|wise|spaces', ...swiss },
+  { name: 'PostFinance', headings: 'notification text|credit in chf|debit in chf', ...swiss },
+  { name: 'PostFinance (de)', headings: 'avisierungstext|gutschrift in chf|lastschrift in chf',  ...swiss, columns: { debit: 'lastschrift in chf' }  },
+  { name: 'PostFinance (fr)', headings: 'texte de notification|credit en chf|debit en chf',  ...swiss, columns: { debit: 'debit en chf', credit: 'credit en chf', text: 'texte de notification' }  },
+  { name: 'PostFinance (it)', headings: 'testo di avviso|accredito in chf|addebito in chf',  ...swiss, words: { text: 'testo di avviso' }  },
+  { name: 'Raiffeisen Switzerland', headings: 'iban|booked at|credit debit amount',  },
+  { name: 'Swisscard', headings: 'transaction date|card number|amount|debit credit|status',  ...dmy, sign: 'spent'  },
+  { name: 'Swisscard (de)', headings: 'transaktionsdatum|kartennummer|betrag|debit kredit|status',  ...dmy, sign: 'spent'  },
+  { name: 'UBS', headings: 'abschlussdatum|belastung|gutschrift|einzelbetrag', ...dmy },
+  { name: 'Viseca', headings: 'cardid|amount|merchantname|statetype',  sign: 'spent'  },
+  { name: 'ZKB', headings: 'zkb referenz|belastung chf|gutschrift chf', ...swiss },
 
-  ['Alior', 'kwota operacji|kwota w walucie rachunku|waluta rachunku',
-    { ...dmy, columns: { amount: 'kwota w walucie rachunku', currency: 'waluta rachunku' },
-      words: { name: 'nazwa odbiorcy', payer: 'nazwa nadawcy', text: 'szczegoły transakcji' } }],
-  ['ING Poland', 'dane kontrahenta|kwota transakcji waluta rachunku',
-    { ...dmy, words: { name: 'dane kontrahenta' }, leave: ['kwota blokady zwolnienie blokady', /[1-9]/, 'pending'] }],
-  ['mBank', 'data operacji|opis operacji|rachunek|kategoria|kwota', polish],
-  ['PKO BP', 'data operacji|data waluty|typ transakcji|kwota|waluta', dmy],
+  { name: 'Alior', headings: 'kwota operacji|kwota w walucie rachunku|waluta rachunku',  ...dmy, columns: { amount: 'kwota w walucie rachunku', currency: 'waluta rachunku' },
+      words: { name: 'nazwa odbiorcy', payer: 'nazwa nadawcy', text: 'szczegoły transakcji' }  },
+  { name: 'ING Poland', headings: 'dane kontrahenta|kwota transakcji waluta rachunku',  ...dmy, words: { name: 'dane kontrahenta' }, exclude: { column: 'kwota blokady zwolnienie blokady', pattern: /[1-9]/, reason: 'pending' }  },
+  { name: 'mBank', headings: 'data operacji|opis operacji|rachunek|kategoria|kwota', ...polish },
+  { name: 'PKO BP', headings: 'data operacji|data waluty|typ transakcji|kwota|waluta', ...dmy },
 ]
 
-const needs = banks.map(([, names]) => names.split('|'))
+const needs = banks.map(({ headings }) => headings.split('|'))
 
 /** @param {string[]} header @returns {Bank | undefined} */
 export function bankOf(header) {
   const names = new Set(header.map(plainName))
   const found = banks.find((_, i) => needs[i].every((name) => names.has(name)))
-  return found && { name: found[0], sign: 'received', ...found[2] }
+  return found ? { sign: 'received', ...found } : undefined
 }

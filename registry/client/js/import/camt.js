@@ -13,9 +13,10 @@ import { reconcile, reportBalances, signedValue } from './statement.js'
 /** @import { Statement } from './statement.js' */
 /** @import { Tally } from './tally.js' */
 
-/** @typedef {Record<string, string[]>} Values of an entry or a balance */
+/** @typedef {Record<string, string[]>} Values The texts in an entry or a balance, by their name in `paths`. */
 
 const details = 'NtryDtls/TxDtls'
+/** The elements whose values are collected: statement, report, entry and balance. */
 const roots = new Set(['Stmt', 'Rpt', 'Ntry', 'Bal'])
 
 /** The paths below Ntry and Bal that are read, and the name under which each is kept. */
@@ -28,9 +29,11 @@ const paths = new Map(Object.entries({
   'TxDtls/RltdPties/Cdtr/Nm': 'creditor', 'TxDtls/RltdPties/Dbtr/Nm': 'debtor', 'TxDtls/RmtInf/Ustrd': 'text', // version 1
 }))
 
-/** @param {string} head @returns {Reader | undefined} */
-export const camt = (head) =>
-  (/^\s*</.test(head) && /[<:]BkToCstmr(Stmt|AcctRpt)(V01)?[\s>]/.test(head) ? { kind: 'camt', key: 'camt', read } : undefined)
+/** Returns a reader if the start of a file is CAMT. @param {string} head @returns {Reader | undefined} */
+export function camt(head) {
+  const isCamt = /^\s*</.test(head) && /[<:]BkToCstmr(Stmt|AcctRpt)(V01)?[\s>]/.test(head)
+  return isCamt ? { kind: 'camt', key: 'camt', read } : undefined
+}
 
 /** The value, unless the payments of a batch differ in it. @param {string[]} [values] */
 const one = (values = []) => (new Set(values).size === 1 ? values[0] : '')
@@ -51,11 +54,15 @@ async function read(texts, tally) {
       balances.push(values)
     } else if (name === 'Ntry') {
       row++
-      if (!isBooked(values, row, tally)) tally.leave('pending')
-      else if (!readDirection(one(values.direction))) tally.fail(row, 'direction', one(values.direction))
-      else entries.push(entryOf(values, row))
+      if (!isBooked(values, row, tally)) { tally.leave('pending') }
+      else if (!readDirection(one(values.direction))) { tally.fail(row, 'direction', one(values.direction)) }
+      else { entries.push(entryOf(values, row)) }
     } else {
-      if (entries.length > start) results.push(reconcile(statementOf(entries.slice(start), balances)))
+      // A statement or report has ended.
+      if (entries.length > start) {
+        const statement = statementOf(entries.slice(start), balances)
+        results.push(reconcile(statement))
+      }
       start = entries.length
       balances = []
     }
@@ -91,12 +98,12 @@ function entryOf(values, row) {
   // Banks differ in that, so the name of the account's owner decides.
   const owner = plainName(one(values.owner))
   const others = [payee, payer].filter((name) => plainName(name) !== owner)
-  const namesOther = owner && others.length === 1 && (others[0] || isReversal)
+  const namesOther = owner !== '' && others.length === 1 && (others[0] !== '' || isReversal)
 
   return {
     row, date: one(values.date ?? values.valueDate).slice(0, 10), valueDate: one(values.valueDate).slice(0, 10),
     written: one(values.amount),
-    amount: amount && { ...amount, direction: readDirection(one(values.direction)) }, currency: one(values.currency),
+    amount: amount ? { ...amount, direction: readDirection(one(values.direction)) } : undefined, currency: one(values.currency),
     payee, payer, words: namesOther ? { payee: others[0], payer: others[0] } : undefined,
     text: values.text?.join(' ') ?? one(values.note), account: one(values.account), reference: one(values.reference),
   }
@@ -150,7 +157,8 @@ async function eachRoot(texts, visit) {
       if (token.open !== undefined) {
         const { path: above, values } = stack.at(-1) ?? {}
         const path = above ? `${above}/${local}` : local
-        stack.push(roots.has(local) ? { name, path: '', values: { account: [account], owner: [owner] } } : { name, path, values })
+        if (roots.has(local)) { stack.push({ name, path: '', values: { account: [account], owner: [owner] } }) }
+        else { stack.push({ name, path, values }) }
         if (stack.length > limits.depth) throw refusal('too_deep')
 
         if (values && path === 'Amt') values.currency = [token.attributes.Ccy ?? '']
@@ -163,7 +171,10 @@ async function eachRoot(texts, visit) {
 
       const { path, values } = element
       const member = paths.get(path)
-      if (values && member && content) (values[member] ??= []).push(content)
+      if (values && member && content) {
+values[member] ??= []
+values[member].push(content)
+}
       if (path === 'Acct/Id/IBAN' || path === 'Acct/Id/Othr/Id') account = content
       if (path === 'Acct/Ownr/Nm') owner = content
       if (values && roots.has(local)) visit(local, values)

@@ -3,7 +3,7 @@ import { limits, refusal } from './refusals.js'
 
 /** @typedef {{line: number, cells: string[]}} Row line is where the row begins, from 1 */
 
-/** A quote within a cell is text, and so is what follows a closing quote. So a stray quote never swallows the next rows. */
+/** A streaming CSV parser. A quote within a cell is text, and so is what follows a closing quote. So a stray quote never swallows the next rows. */
 export class CsvReader {
   #delimiter
   /** @type {'plain' | 'quoted' | 'closed'} closed is right after a quote that may end the cell */
@@ -28,16 +28,21 @@ export class CsvReader {
     const rows = []
     let from = 0
     for (let i = 0; i < text.length; i++) {
-      const c = text[i], secondHalf = c === '\n' && this.#afterCR, lineEnd = c === '\n' || c === '\r'
+      const c = text[i]
+      const secondHalf = c === '\n' && this.#afterCR
+      const lineEnd = c === '\n' || c === '\r'
       this.#afterCR = c === '\r'
       if (lineEnd && !secondHalf) this.#line++
-      if (++this.#length > limits.length) throw refusal('too_long')
+      this.#length++
+      if (this.#length > limits.length) throw refusal('too_long')
+
       if (this.#state === 'quoted') {
         if (c !== '"') continue
         this.#cell += text.slice(from, i)
         this.#state = 'closed'
       } else if (c === '"' && (this.#state === 'closed' || this.#blank)) {
-        this.#cell = this.#state === 'closed' ? this.#cell + '"' : ''
+// This is the second half of an escaped quote (""), or an opening quote.
+this.#cell = this.#state === 'closed' ? this.#cell + '"' : ''
         this.#state = 'quoted'
         this.#blank = false
       } else if (c === this.#delimiter || lineEnd) {
@@ -64,7 +69,8 @@ export class CsvReader {
   }
 
   #endCell() {
-    if (this.#cells.push(this.#cell) > limits.columns) throw refusal('too_long')
+    this.#cells.push(this.#cell)
+    if (this.#cells.length > limits.columns) throw refusal('too_long')
     this.#cell = ''
     this.#blank = true
     this.#state = 'plain'
@@ -82,7 +88,7 @@ export class CsvReader {
 /** Trims the cells, unwraps ="0012" of spreadsheets, and drops empty rows. @param {Row[]} rows */
 function tidy(rows) {
   for (const row of rows)
-    row.cells = row.cells.map((cell) => (cell.includes('=') ? cell.trim().replace(/^="([^"]*)"$/, '$1') : cell.trim()))
+    { row.cells = row.cells.map((cell) => (cell.includes('=') ? cell.trim().replace(/^="([^"]*)"$/, '$1') : cell.trim())) }
   return rows.filter(({ cells }) => cells.some(Boolean))
 }
 
@@ -101,7 +107,8 @@ export async function readTable(texts, delimiter) {
 /** The first rows of a file as each delimiter splits them, the likeliest first. @param {string} head */
 export function previews(head) {
   const lines = `${head}\n`.split(/(?<=[\r\n])/, 1000)
-  return ['\t', ';', '|', ','].filter((delimiter) => head.includes(delimiter)).map((delimiter) => {
+  const delimiters = ['\t', ';', '|', ','].filter((delimiter) => head.includes(delimiter))
+  const candidates = delimiters.map((delimiter) => {
     /** @type {Row[]} */
     const rows = []
     const reader = new CsvReader(delimiter)
@@ -110,27 +117,46 @@ export function previews(head) {
     } catch {
       // If the delimiter is right, reading the whole file names the limit.
     }
-    return { delimiter, rows, fit: rows.reduce((sum, { cells }) => sum + Math.min(cells.length - 1, 2), 0) }
-  }).filter(({ fit }) => fit > 0).sort((a, b) => b.fit - a.fit)
+    // Each row scores a point for a delimiter, and at most two.
+    const fit = rows.reduce((sum, { cells }) => sum + Math.min(cells.length - 1, 2), 0)
+    return { delimiter, rows, fit }
+  })
+  return candidates.filter(({ fit }) => fit > 0).sort((a, b) => b.fit - a.fit)
 }
 
 /** A column's name in lower case, without accents and punctuation. @param {string} name */
-export const plainName = (name) => (/^[a-z]{0,200}$/i.test(name) ? name.toLowerCase()
-  : name.slice(0, 200).normalize('NFD').replace(/\p{M}/gu, '').toLowerCase().replace(/[^\p{L}\p{N}]+/gu, ' ').trim())
+export function plainName(name) {
+  if (/^[a-z]{0,200}$/i.test(name)) return name.toLowerCase() // fast path
+  const unaccented = name.slice(0, 200).normalize('NFD').replace(/\p{M}/gu, '')
+  return unaccented.toLowerCase().replace(/[^\p{L}\p{N}]+/gu, ' ').trim()
+}
+
+/**
+ * @typedef {object} Header
+ * @property {number} line
+ * @property {number} width the number of columns
+ * @property {(row: Row, name: string) => string} cell returns a row's cell by the name of its column
+ */
 
 /**
  * Finds the row that has all the columns of a layout.
  * @param {Row[]} rows
  * @param {string[]} needed plain names; a|b takes either
- * @returns {{line: number, width: number, cell: (row: Row, name: string) => string} | undefined}
+ * @returns {Header | undefined}
  */
 export function findHeader(rows, needed) {
   for (const { line, cells } of rows.slice(0, 20)) {
     const columns = new Map(cells.map((name, i) => [plainName(name), i]))
     /** @param {string} names */
-    const find = (names) => columns.get(names.split('|').find((name) => columns.has(name)) ?? '|') ?? -1
+    const find = (names) => {
+      for (const name of names.split('|')) {
+        const column = columns.get(name)
+        if (column !== undefined) return column
+      }
+      return -1
+    }
     if (needed.every((names) => find(names) >= 0))
-      return { line, width: cells.length, cell: (row, name) => row.cells[find(name)] ?? '' }
+      { return { line, width: cells.length, cell: (row, name) => row.cells[find(name)] ?? '' } }
   }
 }
 

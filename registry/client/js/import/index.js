@@ -4,6 +4,7 @@ import { monthOf } from '../shapes.js'
 import { readCurrency } from './amounts.js'
 import { bankSource } from './bank.js'
 import { inputsOf, services } from './inputs.js'
+import { addToGroup } from './lists.js'
 import { limits, refusal } from './refusals.js'
 import { sumsOf } from './sums.js'
 import { Run, Tally } from './tally.js'
@@ -38,34 +39,42 @@ export { limits }
  * @property {'.' | ','} [decimal]
  * @property {'received' | 'spent'} [sign] what an amount without a sign is
  * @property {string} [currency] ISO 4217, for rows that name none
- * @property {string} [profile] hers, of a Netflix household
- * @property {string} [account] her name for a bank account, which makes the source bank-NAME; never asked for
- * @property {Record<string, string>} [settled] her choice for each Doubt, by its id
+ * @property {string} [profile] the holder's profile in a Netflix household
+ * @property {string} [account] the holder's name for a bank account, which makes the source bank-NAME; never asked for
+ * @property {Record<string, string>} [settled] the holder's choice for each Doubt, by its id
  *
- * @typedef {object} Doubt What a bank's file leaves open, and no balance decides. Ask her, or at least show it.
+ * @typedef {object} Doubt What a bank's file leaves open, and no balance decides. Ask the holder, or at least show it.
  * @property {string} id
  * @property {'status' | 'direction' | 'column' | 'row' | 'table' | 'balance' | 'currency' | 'undated'} kind
- *   an unknown word for a status or a direction;
- *   an unused column with money; a row that may be a balance; the sign in a further table; balances that no reading agrees with;
- *   whether a column of currencies is that of the amount; rows without a booking date
+ *   - status, direction: an unknown word in that column
+ *   - column: an unused column with money
+ *   - row: a row that may be a balance
+ *   - table: the sign in a further table
+ *   - balance: balances that no reading agrees with
+ *   - currency: whether a column of currencies is that of the amount
+ *   - undated: rows without a booking date
  * @property {string} [file]
  * @property {number} row the first that it concerns
  * @property {string} text the word, the column's name, an amount, or what the row says
  * @property {string[]} choices
- * @property {boolean} [firm] nothing can be assumed, so settled is open until she answers
- * @property {boolean} [optional] show it, but she need not answer
+ * @property {boolean} [firm] nothing can be assumed, so settled is open until the holder answers
+ * @property {boolean} [optional] show it, but the holder need not answer
  * @property {number} [count] of the rows that it concerns, for row and undated
  * @property {string} [currency] the one that the row's amount may be in
  * @property {string} [assumed] the choice that the records go by
- * @property {string} [answer] hers
+ * @property {string} [answer] the holder's choice
  *
  * @typedef {object} Note A guess or a finding that she must be shown.
  * @property {'sign' | 'card' | 'minus' | 'types' | 'gap' | 'encoding' | 'sheets' | 'name' | 'currency'} kind
- *   sign is guessed from most rows; card is the same in
- *   what looks like a card's statement; minus takes credits with a minus for money that arrives; types takes the directions of an
- *   OFX file from its types; gap is a balance that differs, among others that agree; encoding says that letters may be wrong;
- *   sheets is a payment that an earlier sheet has too, and both count; name is one name on all rows, which may be her own;
- *   currency is a row that names another currency than her answer
+ *   - sign: the sign is guessed from most rows
+ *   - card: the same, in what looks like a card's statement
+ *   - minus: credits with a minus are taken as money that arrives
+ *   - types: the directions of an OFX file are taken from its types
+ *   - gap: one balance differs, among others that agree
+ *   - encoding: letters may be wrong
+ *   - sheets: an earlier sheet has the same payment, and both count
+ *   - name: all rows have one name, which may be the holder's own
+ *   - currency: a row names another currency than the holder's answer
  * @property {string} file
  * @property {number} row 1 if it concerns the whole file
  * @property {string} [text] for encoding, a word that looks wrong; for name, the name; for currency, the row's
@@ -77,15 +86,15 @@ export { limits }
  * @property {string} to
  * @property {string} received
  * @property {string} spent without a sign
- * @property {DataRecord[]} largest her three largest payments
+ * @property {DataRecord[]} largest the holder's three largest payments
  * @property {boolean} confirmed by the balances in the files
  *
  * @typedef {object} Questions What one screen shows and asks. After each change, call readExport again.
  * @property {string} key names the layout of the file: the answers go under it, and may be remembered under it
- * @property {(keyof Answers)[]} open what she must answer; until then the part has no records
- * @property {Answers} answers all that applies and is not open: as she has answered, or else as the file suggests.
+ * @property {(keyof Answers)[]} open what the holder must answer; until then the part has no records
+ * @property {Answers} answers all that applies and is not open: as the holder has answered, or else as the file suggests.
  *   columns is there also while it is open, which it is if it lacks the date or the amount
- * @property {boolean} [unsure] a bank's CSV: the columns are guessed from values alone, so she must confirm them
+ * @property {boolean} [unsure] a bank's CSV: the columns are guessed from values alone, so the holder must confirm them
  * @property {string} [bank] a bank's CSV: the name of the bank, if its header is known
  * @property {Doubt[]} [doubts]
  * @property {string[]} [header] a bank's CSV: the name of each column, or '' where it has none
@@ -121,7 +130,7 @@ export { limits }
  *
  * @typedef {object} Options
  * @property {Record<string, Answers>} [answers] by Questions.key
- * @property {Record<string, Answers>} [remembered] her answers for earlier files; one that a file speaks against is open again
+ * @property {Record<string, Answers>} [remembered] the holder's answers for earlier files; one that a file speaks against is open again
  * @property {AbortSignal} [signal]
  * @property {(done: number, total: number) => void} [onProgress] in unpacked bytes
  *
@@ -148,50 +157,67 @@ export { limits }
  */
 export async function readExport(files, { answers = {}, remembered = {}, signal, onProgress } = {}) {
   const run = new Run(signal)
+  const { inputs, ignored } = await findInputs(files, run)
+
+  const totalBytes = inputs.reduce((sum, { size }) => sum + size, 0)
+  let bytesRead = 0
+  /** @param {number} bytes */
+  const onRead = (bytes) => {
+    bytesRead += bytes
+    onProgress?.(bytesRead, totalBytes)
+  }
+  /** Files with the same layout share a tally, and become one part. @type {Map<string, {kind: Kind, tally: Tally}>} */
+  const groups = new Map()
+  for (const input of inputs) {
+    const { kind, key } = input
+    const given = valid({ ...remembered[key], ...answers[key] })
+    const group = groups.get(key) ?? { kind, tally: new Tally(run, key, given, valid(answers[key])) }
+    groups.set(key, group)
+    const { tally } = group
+    tally.begin(input)
+    await naming(input.name, () => input.read(textsOf(input, tally, onRead), tally))
+  }
+  const parts = []
+  for (const { kind, tally } of groups.values()) parts.push(await partOf(kind, tally))
+  return { parts, ignored }
+}
+
+/** Finds the exports in the files, and checks their sizes. @param {Iterable<Blob & {name?: string}>} files @param {Run} run */
+async function findInputs(files, run) {
   /** @type {(Input & Reader)[]} */
   const inputs = []
   /** @type {string[]} */
   const ignored = []
-  let total = 0, done = 0
   for (const file of files) {
     await naming(file.name ?? '', async () => {
       for (const input of await inputsOf(file, ignored, run)) {
         const isTable = ['bank-csv', 'amazon', 'netflix'].includes(input.kind)
         if (isTable && input.size > limits.table) throw refusal('too_large')
         run.countBytes(input.size)
-
-        total += input.size
         inputs.push(input)
       }
     })
   }
-  /** @param {Input} input @param {Tally} tally */
-  async function* textsOf(input, tally) {
-    async function* counted() {
-      for await (const chunk of chunksOf(input.stream())) {
-        yield chunk
-        onProgress?.(done += chunk.length, total)
-      }
-    }
-    const warn = (/** @type {string | undefined} */ word) => word && tally.note('encoding', 1, word)
-    for await (const text of decode(counted(), warn)) {
-      warn(damagedWord(text))
-      await run.rest()
-      yield text
+  return { inputs, ignored }
+}
+
+/** Yields the text of an input in pieces, and notes words that look wrongly decoded. @param {Input} input @param {Tally} tally @param {(bytes: number) => void} onRead */
+async function* textsOf(input, tally, onRead) {
+  async function* countedChunks() {
+    for await (const chunk of chunksOf(input.stream())) {
+      yield chunk
+      onRead(chunk.length)
     }
   }
-  /** @type {Map<string, {kind: Kind, tally: Tally}>} */
-  const groups = new Map()
-  for (const input of inputs) {
-    const { kind, key } = input, given = valid({ ...remembered[key], ...answers[key] })
-    const group = groups.get(key) ?? { kind, tally: new Tally(run, key, given, valid(answers[key])) }
-    groups.set(key, group)
-    group.tally.begin(input)
-    await naming(input.name, () => input.read(textsOf(input, group.tally), group.tally))
+  /** @param {string | undefined} word */
+  const warn = (word) => {
+    if (word) tally.note('encoding', 1, word)
   }
-  const parts = []
-  for (const { kind, tally } of groups.values()) parts.push(await partOf(kind, tally))
-  return { parts, ignored }
+  for await (const text of decode(countedChunks(), warn)) {
+    warn(damagedWord(text))
+    await tally.run.rest()
+    yield text
+  }
 }
 
 /** Adds the file's name to a refusal. @param {string} file @param {() => Promise<void>} work */
@@ -203,7 +229,7 @@ async function naming(file, work) {
   }
 }
 
-/** Drops answers that are none, so that their questions are open again. @param {Answers} [answers] @returns {Answers} */
+/** Drops invalid answers, so that their questions are open again. @param {Answers} [answers] @returns {Answers} */
 function valid({ dateOrder, decimal, sign, currency, ...rest } = {}) {
   /** @template T @param {T} answer @param {string[]} allowed */
   const among = (answer, ...allowed) => (allowed.includes(String(answer)) ? answer : undefined)
@@ -221,7 +247,7 @@ async function partOf(kind, tally) {
   await run.each(waiting ? [] : records.values(), (record) => {
     if (!record) return
     const month = String(monthOf(shape, record))
-    if (!months.get(month)?.push(record)) months.set(month, [record])
+    addToGroup(months, month, record)
     count++
   })
   const asks = waiting || Object.keys(questions.answers).length > 0 || (kind !== 'amazon' && kind !== 'spotify')
@@ -230,9 +256,15 @@ async function partOf(kind, tally) {
     sums: services[kind] ? [] : await sumsOf(months, tally), spans: spans.filter(Boolean), omitted,
     months: new Map([...months].sort(([a], [b]) => (a < b ? -1 : 1))),
     leftOut: Array.from(leftOut, ([reason, count]) => ({ reason, count })),
-    unread: unread.sort((a, b) => (a.file === b.file ? a.row - b.row : a.file < b.file ? -1 : 1)),
-    ...asks && { questions },
+    unread: unread.sort(byFileAndRow),
+    ...(asks ? { questions } : {}),
   }
+}
+
+/** @param {Unread} a @param {Unread} b */
+function byFileAndRow(a, b) {
+  if (a.file === b.file) return a.row - b.row
+  return a.file < b.file ? -1 : 1
 }
 
 /**
@@ -244,6 +276,11 @@ async function partOf(kind, tally) {
  */
 export function merge(existing, records) {
   const ids = new Set(existing.map((record) => record.id))
-  const added = records.filter(({ id }) => !ids.has(id) && ids.add(id))
+  const added = []
+  for (const record of records) {
+    if (ids.has(record.id)) continue
+    ids.add(record.id)
+    added.push(record)
+  }
   return { records: existing.concat(added), added: added.length }
 }

@@ -20,7 +20,7 @@ import { isWorkbook, readWorkbook } from './xlsx.js'
 /** The shapes of the services. All other kinds are a bank's. @type {Partial<Record<Kind, string>>} */
 export const services = { amazon: 'purchase', spotify: 'listening', netflix: 'viewing' }
 
-/** The layouts of tables, by how surely a file is one. Only a file that she has chosen herself may lack a known header. */
+/** The recognisers of tables, the most reliable first. A file inside a ZIP must have a known header. */
 const named = [amazon, netflix, bankCSV]
 const layoutsByRank = [named, [unnamedBankCSV], [sparseBankCSV]]
 
@@ -49,7 +49,8 @@ export async function inputsOf(file, ignored, run) {
 
   // Many banks give a web page the name of an Excel file.
   if (/\.xls$/i.test(name) && /^\s*</.test(head.text)) throw formatRefusal('XLS')
-  throw refusal(/^(\[\s*\])?$/.test(head.text.trim()) ? 'empty' : 'unknown_kind')
+  const isEmpty = /^(\[\s*\])?$/.test(head.text.trim()) // nothing, or an empty JSON array
+  throw refusal(isEmpty ? 'empty' : 'unknown_kind')
 }
 
 /** The container of XLS, and of XLSX with a password. @param {Uint8Array} bytes */
@@ -68,11 +69,14 @@ function unsupportedFormat({ bytes, text }) {
   if (/[<:]BkToCstmrDbtCdtNtfctn/.test(start)) return 'CAMT.054'
 }
 
-/** @param {string} head @param {typeof named} layouts @returns {Reader | undefined} */
+/** Picks a reader by the start of a file. @param {string} head @param {typeof named} layouts @returns {Reader | undefined} */
 function recognise(head, layouts) {
-  if (head.slice(0, 1024).split('\0').length > 2 || head.startsWith('%PDF')) return
+  const isBinary = head.slice(0, 1024).split('\0').length > 2 || head.startsWith('%PDF')
+  if (isBinary) return
   const reader = ofx(head) ?? camt(head) ?? spotify(head)
-  if (reader || /^\s*[<{]|^\s*\[\s*[[{]/.test(head)) return reader
+  if (reader) return reader
+  const isMarkupOrJSON = /^\s*[<{]|^\s*\[\s*[[{]/.test(head)
+  if (isMarkupOrJSON) return
   const tables = previews(head)
   for (const layout of layouts) {
     for (const { rows, delimiter } of tables) {
@@ -82,7 +86,7 @@ function recognise(head, layouts) {
   }
 }
 
-/** @param {Entry[]} entries @param {string[]} ignored @param {Run} run */
+/** Returns one input for each export in a ZIP. @param {Entry[]} entries @param {string[]} ignored @param {Run} run */
 async function zipInputs(entries, ignored, run) {
   if (entries.some(({ name }) => name === '[Content_Types].xml' || name === 'mimetype')) throw refusal('spreadsheet')
 
@@ -96,8 +100,8 @@ async function zipInputs(entries, ignored, run) {
     format ??= unsupportedFormat(head)
 
     const reader = recognise(head.text, named)
-    if (reader) inputs.push({ ...entry, ...reader })
-    else ignored.push(entry.name)
+    if (reader) { inputs.push({ ...entry, ...reader }) }
+    else { ignored.push(entry.name) }
   }
 
   // The services also send tables of refunds and bills, which would pass for a bank's.

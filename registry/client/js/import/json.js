@@ -1,7 +1,12 @@
 // Reads a JSON array piece by piece, so that a long history neither fills the memory nor blocks the page.
 import { limits, refusal } from './refusals.js'
 
-/** @typedef {{elements: unknown[], rest: string, inArray: boolean}} Taken rest begins between two elements */
+/**
+ * @typedef {object} Taken
+ * @property {unknown[]} elements those that are complete
+ * @property {string} rest the unparsed text, which begins between two elements
+ * @property {boolean} inArray whether that text is inside the array
+ */
 
 /** @param {string} text @returns {any} undefined if it is no JSON */
 function parse(text) {
@@ -13,11 +18,13 @@ function parse(text) {
 }
 
 /**
- * The quick way: all up to the last "}," in one call. If that is within an element or a string, the text before it is no JSON.
+ * The fast path: parses everything up to the last "}," in one call. If that cut is inside an element or a string, parsing fails, and the result is undefined.
  * @param {string} rest @param {string} text @returns {Taken | undefined}
  */
 function takeAtOnce(rest, text) {
-  const cut = text.lastIndexOf('},'), elements = cut >= 0 && parse(`[${rest}${text.slice(0, cut + 1)}]`)
+  const cut = text.lastIndexOf('},')
+  if (cut < 0) return undefined
+  const elements = parse(`[${rest}${text.slice(0, cut + 1)}]`)
   return elements ? { elements, rest: text.slice(cut + 2), inArray: true } : undefined
 }
 
@@ -29,19 +36,24 @@ function takeAtOnce(rest, text) {
  */
 function takeOneByOne(text, inArray) {
   const elements = []
-  let depth = Number(inArray), inString = false, from = 0
+  let depth = inArray ? 1 : 0
+  let inString = false
+  let from = 0
   for (let i = 0; i < text.length; i++) {
     const c = text[i]
     if (inString) {
-      if (c === '"') inString = false
-      else if (c === '\\') i++
+      if (c === '"') { inString = false }
+      else if (c === '\\') { i++ }
     } else if (depth === 0) {
-      if (c === '[') depth = 1
-      else if (c > ' ') throw refusal('damaged')
+      if (c === '[') { depth = 1 }
+      else if (c > ' ') { throw refusal('damaged') }
       from = i + 1
-    } else if (c === '"') inString = true
-    else if (c === '[' || c === '{') depth++
-    else if (c === ']' || c === '}' ? --depth === 0 : c === ',' && depth === 1) {
+    } else if (c === '"') { inString = true }
+    else if (c === '[' || c === '{') { depth++ }
+    else if (c === ']' || c === '}' || c === ',') {
+      const endsElement = depth === 1
+      if (c !== ',') depth--
+      if (!endsElement) continue
       const element = text.slice(from, i)
       if (/\S/.test(element)) elements.push(parse(element))
       from = i + 1
@@ -58,7 +70,8 @@ export async function* elementsOf(texts) {
   /** @type {Taken} */
   let taken = { elements: [], rest: '', inArray: false }
   for await (const text of texts) {
-    taken = (taken.inArray && takeAtOnce(taken.rest, text)) || takeOneByOne(taken.rest + text, taken.inArray)
+    const fast = taken.inArray ? takeAtOnce(taken.rest, text) : undefined
+    taken = fast ?? takeOneByOne(taken.rest + text, taken.inArray)
     if (taken.rest.length > limits.length) throw refusal('too_long')
     yield taken.elements
   }

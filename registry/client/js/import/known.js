@@ -1,168 +1,228 @@
-// What an export has in common with the records that she has. These functions do no I/O.
+// Compares an export with the holder's stored records, to find what is new, duplicated or missing. It does no I/O.
+import { addToGroup } from './lists.js'
 
 /** @import { DataRecord, Part } from './index.js' */
 
 /** @typedef {{ shape: string, month: string, source: string }} Where the parts of a file's name */
-/** @typedef {{ shape: string, source: string, months: Map<string, DataRecord[]>, had: Map<string, string[]> }} Batch
- *   months has the new records, and had the ids of those that she has already */
+/** @typedef {Record<string, any>} AnyRecord */
 
 /**
- * What a transaction keeps if it is imported again under another id. From another format, with other columns or under another
- * name of the account, it keeps its day and amount. With its sign reversed, or day and month swapped, it keeps its words too.
- * @param {Record<string, any>} record
+ * @typedef {object} Batch What an export adds to one shape and source.
+ * @property {string} shape
+ * @property {string} source
+ * @property {Map<string, DataRecord[]>} months the new records, by month
+ * @property {Map<string, string[]>} had the ids of the records that are already stored, by month
+ *
+ * @typedef {object} Counts
+ * @property {number} fresh how many records are new
+ * @property {number} alike how many new transactions may be stored under another id
+ * @property {number} near how many new transactions have the amount of a stored one on a nearby day
+ * @property {AnyRecord[]} lacking the stored transactions of this source that the export lacks, although it covers their day
  */
-function likenesses({ bookingDate, transactionAmount, creditorName, debtorName, remittanceInformationUnstructured: text }) {
-  const [year, ...rest] = bookingDate.split('-'), amount = Number(transactionAmount.amount), { currency } = transactionAmount
-  return [`${bookingDate} ${amount} ${currency}`,
-    `${year} ${rest.sort()} ${Math.abs(amount)} ${currency} ${text ?? creditorName ?? debtorName ?? ''}`]
+
+/** A key that survives an import from another format, with other columns or under another account name. @param {AnyRecord} record */
+const dayAndAmount = (record) => amountOn(record, record.bookingDate)
+
+/** A key that survives a reversed sign, and swapped day and month. @param {AnyRecord} record */
+function misreadKey(record) {
+  const [year, ...monthAndDay] = record.bookingDate.split('-')
+  const { amount, currency } = record.transactionAmount
+  const words = record.remittanceInformationUnstructured ?? record.creditorName ?? record.debtorName ?? ''
+  return `${year} ${monthAndDay.sort()} ${Math.abs(amount)} ${currency} ${words}`
 }
 
 /** @param {string} date @param {number} days */
 const shifted = (date, days) => new Date(Date.parse(date) + days * 86_400_000).toISOString().slice(0, 10)
 
-/** Whether the export leaves this amount out, with its row or its column. @param {Part} part @param {Record<string, any>} record */
-const omits = ({ omitted }, { bookingDate, transactionAmount: { amount } }) => omitted?.has(`${bookingDate} ${Math.abs(amount)}`)
+/** Whether the export leaves this amount out, with its row or its column. @param {Part} part @param {AnyRecord} record */
+const omits = ({ omitted }, record) => omitted?.has(dayAndSize(record))
 
-/** @param {Record<string, any>} record */
+/** @param {AnyRecord} record */
 const dayAndSize = ({ bookingDate, transactionAmount }) => `${bookingDate} ${Math.abs(transactionAmount.amount)}`
 
 /** Whether a record has the account's amount of one of the export's rows, with the shop's currency.
- * @param {Part} part @param {Record<string, any>} record */
+ * @param {Part} part @param {AnyRecord} record */
 const hasShopCurrency = ({ omitted }, record) => omitted?.has(`${dayAndSize(record)} ${record.transactionAmount.currency}`)
 
 /** Whether the export would have this record. A row that it leaves out may lie beyond its transactions.
- * @param {Part} part @param {Record<string, any>} record */
+ * @param {Part} part @param {AnyRecord} record */
 const covers = (part, record) =>
   part.spans?.some(([from, to]) => from <= record.bookingDate && record.bookingDate <= to) || omits(part, record)
 
 /** Returns a test for records whose absence says nothing: the export has another currency, or they may be among its unread rows.
- * @param {Part} part @param {Record<string, any>[]} all its records */
+ * @param {Part} part @param {AnyRecord[]} all its records */
 function unseenTest({ unread = [] }, all) {
   const digits = (amount = '') => amount.replace(/\D/g, '').replace(/^0+|0+$/g, '')
   const currencies = new Set(all.map(({ transactionAmount }) => transactionAmount.currency))
   const missed = new Set(unread.map(({ amount }) => digits(amount)))
-  return (/** @type {Record<string, any>} */ { transactionAmount: { amount, currency } }) =>
+  return (/** @type {AnyRecord} */ { transactionAmount: { amount, currency } }) =>
     !currencies.has(currency) || missed.has('') || missed.has(digits(amount))
 }
 
-/** @param {Record<string, any>} record */
+/** @param {AnyRecord} record */
 const dayAndWords = ({ bookingDate, creditorName, debtorName, remittanceInformationUnstructured: text }) =>
   `${bookingDate} ${creditorName ?? debtorName} ${text}`
 
-/** @param {Record<string, any>} record */
+/** @param {AnyRecord} record */
 const hasWords = (record) => record.creditorName ?? record.debtorName ?? record.remittanceInformationUnstructured
 
-/** @param {Record<string, any>} record @param {string} day */
+/** @param {AnyRecord} record @param {string} day */
 const amountOn = ({ transactionAmount: { amount, currency } }, day) => `${day} ${Number(amount)} ${currency}`
 
-/** Returns a function that takes one record with a key, each at most once.
- * @param {Record<string, any>[]} records @param {(record: Record<string, any>) => string} keyOf */
-function taker(records, keyOf) {
-  /** @type {Map<string, Record<string, any>[]>} */
-  const byKey = new Map()
-  for (const record of records) if (!byKey.get(keyOf(record))?.push(record)) byKey.set(keyOf(record), [record])
-  return (/** @type {string} */ key) => byKey.get(key)?.pop()
+/** Returns a function that gives a record's amount on each of the nearby days. @param {number[]} offsets in days @returns {(record: AnyRecord) => string[]} */
+function amountOnNearbyDays(offsets) {
+  return (record) => offsets.map((days) => amountOn(record, shifted(record.bookingDate, days)))
 }
+
+/** Pairs new transactions with stored ones, each at most once. Its two members hold those that are still unpaired. */
+class Matcher {
+  /** @param {DataRecord[]} fresh @param {Set<AnyRecord>} stored */
+  constructor(fresh, stored) {
+    this.fresh = fresh
+    this.stored = stored
+  }
+
+  /** Pairs transactions with equal keys, and returns the number of pairs. @param {Iterable<AnyRecord>} candidates stored transactions @param {(record: AnyRecord) => string} keyOf @param {(record: AnyRecord) => string[]} [keysToTry] for a new transaction */
+  match(candidates, keyOf, keysToTry = (record) => [keyOf(record)]) {
+    const byKey = new Map()
+    for (const record of candidates) { if (this.stored.has(record)) addToGroup(byKey, keyOf(record), record) }
+    const unpaired = []
+    for (const record of this.fresh) {
+      const key = keysToTry(record).find((candidate) => byKey.get(candidate)?.length > 0)
+      if (key === undefined) {
+        unpaired.push(record)
+        continue
+      }
+      const partner = byKey.get(key).pop()
+      this.stored.delete(partner)
+    }
+    const pairs = this.fresh.length - unpaired.length
+    this.fresh = unpaired
+    return pairs
+  }
+}
+
+/** @param {string} date such as 2026-03-14 */
+const monthOf = (date) => date.slice(0, 7)
+
+/** @param {Part} part */
+const transactionsOf = ({ shape, months }) => (shape === 'transaction' ? [...months.values()].flat() : [])
 
 /** The months in and around a part, and those that its transactions would have with day and month swapped. @param {Part} part */
-function monthsNear({ shape, months, spans = [], omitted }) {
-  const near = new Set([...months.keys(), ...[...omitted ?? []].map((row) => row.slice(0, 7))])
-  for (const [from, to] of spans) {
-    for (let day = shifted(from, -1); day <= to; day = shifted(day, 28)) near.add(day.slice(0, 7))
-    near.add(to.slice(0, 7)).add(shifted(to, 1).slice(0, 7))
+function monthsNear(part) {
+  const months = new Set(part.months.keys())
+  for (const dayAndSize of part.omitted ?? []) months.add(monthOf(dayAndSize))
+  for (const [from, to] of part.spans ?? []) {
+    // Steps of 28 days skip no month.
+    for (let day = shifted(from, -1); day <= to; day = shifted(day, 28)) months.add(monthOf(day))
+    months.add(monthOf(to))
+    months.add(monthOf(shifted(to, 1)))
   }
-  for (const { bookingDate: date } of shape === 'transaction' ? [...months.values()].flat() : [])
-    if (date.slice(8) <= '12') near.add(date.slice(0, 5) + date.slice(8))
-  return near
+  for (const { bookingDate } of transactionsOf(part)) {
+    const year = bookingDate.slice(0, 4)
+    const day = bookingDate.slice(8)
+    if (day <= '12') months.add(`${year}-${day}`)
+  }
+  return months
 }
 
-/** A test for the files of hers that a comparison with these parts needs. @param {Part[]} parts */
+/** Returns a test for the stored files that a comparison with these parts needs. @param {Part[]} parts */
 export function neededFor(parts) {
   const near = parts.map(monthsNear)
   return (/** @type {Where} */ file) => parts.some(({ shape, source }, i) =>
     shape === file.shape && near[i].has(file.month) && (source === file.source || shape === 'transaction'))
 }
 
-/** Her records in the months of an export. It keeps only what a comparison needs. */
+/** The stored records in the months of an export. It keeps only what a comparison needs. */
 export class Known {
-  /** The ids by source, by shape and month. Only a transaction is kept with its id.
-   * @type {Map<string, Map<string, Map<string, Record<string, any> | undefined>>>} */
+  /** Maps "shape/month", then source, then id to a record. Of other shapes than transactions, only the id is kept.
+   * @type {Map<string, Map<string, Map<string, AnyRecord | undefined>>>} */
   #months = new Map()
 
-  /** @param {Where} file @param {Record<string, any>[]} records */
+  /** @param {Where} file @param {AnyRecord[]} records */
   add({ shape, month, source }, records) {
-    const sources = this.#months.get(`${shape}/${month}`) ?? new Map(), ids = sources.get(source) ?? new Map()
+    const sources = this.#months.get(`${shape}/${month}`) ?? new Map()
+    const ids = sources.get(source) ?? new Map()
     for (const record of records) ids.set(record.id, shape === 'transaction' ? record : undefined)
-    this.#months.set(`${shape}/${month}`, sources.set(source, ids))
+    sources.set(source, ids)
+    this.#months.set(`${shape}/${month}`, sources)
   }
 
-  /**
-   * Returns the new records of an export, by shape and source, and counts them for each part. alike counts the new transactions
-   * that she may have under another id, and near those whose amount she has on a day nearby. lacking has her transactions of that
-   * source which the export lacks, although it covers their day.
-   * @param {Part[]} parts
-   */
+  /** Returns the new records of an export, by shape and source, and the counts for each part. @param {Part[]} parts */
   compare(parts) {
     /** @type {Map<string, Batch>} */
     const batches = new Map()
-    const counts = new Map(parts.map((part) => {
-      const { shape, source } = part, count = { fresh: 0, ...this.#overlap(part) }
+    /** @type {Map<Part, Counts>} */
+    const counts = new Map()
+    for (const part of parts) {
+      const { shape, source } = part
+      const count = { fresh: 0, ...this.#overlap(part) }
       const batch = batches.get(`${shape}.${source}`) ?? { shape, source, months: new Map(), had: new Map() }
       batches.set(`${shape}.${source}`, batch)
       for (const [month, records] of part.months) {
         const ids = this.#months.get(`${shape}/${month}`)?.get(source)
-        const added = records.filter(({ id }) => !ids?.has(id)), had = records.map(({ id }) => id).filter((id) => ids?.has(id))
+        const added = records.filter(({ id }) => !ids?.has(id))
+        const had = records.map(({ id }) => id).filter((id) => ids?.has(id))
         if (added.length > 0) batch.months.set(month, added.concat(batch.months.get(month) ?? []))
         if (had.length > 0) batch.had.set(month, had.concat(batch.had.get(month) ?? []))
         count.fresh += added.length
         this.add({ shape, month, source }, added)
       }
-      return [part, count]
-    }))
+      counts.set(part, count)
+    }
     return { counts, batches: [...batches.values()].filter(({ months }) => months.size > 0) }
   }
 
-  /** Each record of hers matches one new one, and none if the part has it too. @param {Part} part */
-  #overlap(part) {
-    const all = part.shape === 'transaction' ? [...part.months.values()].flat() : [], ids = new Set(all.map(({ id }) => id))
-    /** @type {Set<Record<string, any>>} */
+  /** Sorts the stored transactions around a part. `sharedIds` has those that the part has too, and `others` the rest. `expected` has those of the rest that the part should have, by their source and day.
+   * @param {Part} part @param {DataRecord[]} transactions of the part */
+  #storedNear(part, transactions) {
+    const ids = new Set(transactions.map(({ id }) => id))
+    const sharedIds = new Set()
     const others = new Set()
-    const own = [], shared = new Set()
-    for (const month of all.length > 0 ? monthsNear(part) : []) {
+    const expected = []
+    for (const month of monthsNear(part)) {
       for (const [source, records] of this.#months.get(`transaction/${month}`) ?? []) {
         for (const [id, record = {}] of records) {
-          if (source === part.source && ids.has(id)) shared.add(id)
-          else if (others.add(record) && source === part.source && covers(part, record)) own.push(record)
+          if (source === part.source && ids.has(id)) {
+            sharedIds.add(id)
+            continue
+          }
+          others.add(record)
+          if (source === part.source && covers(part, record)) expected.push(record)
         }
       }
     }
-    let fresh = others.size > 0 ? all.filter(({ id }) => !shared.has(id)) : []
-    /** Takes the new records that match one of hers out, and counts them.
-     * @param {Iterable<Record<string, any>>} hers @param {(record: Record<string, any>) => string} keyOf */
-    const match = (hers, keyOf, keysOf = (/** @type {DataRecord} */ record) => [keyOf(record)]) => {
-      const take = taker([...hers].filter((record) => others.has(record)), keyOf), before = fresh.length
-      fresh = fresh.filter((record) => !keysOf(record).some((key) => others.delete(take(key) ?? {})))
-      return before - fresh.length
-    }
-    let alike = match(others, (record) => likenesses(record)[0]) + match(others, (record) => likenesses(record)[1])
-    const mispaired = own.filter((record) => hasShopCurrency(part, record))
-    alike += match(mispaired, dayAndSize)
-    // With its day and words but another amount, it was pending, or read from another column. Two accounts may share such a pair.
-    alike += match(shared.size > 0 ? own : own.filter((record) => omits(part, record)), dayAndWords)
-    const worded = new Set(fresh.filter(hasWords).map(dayAndWords))
-    const reread = new Set(own.filter((record) => others.has(record) && worded.has(dayAndWords(record))))
-    const onDay = (/** @type {Record<string, any>} */ record) => amountOn(record, record.bookingDate)
-    const around = (/** @type {number[]} */ days) => (/** @type {DataRecord} */ record) =>
-      days.map((n) => amountOn(record, shifted(record.bookingDate, n)))
-    const near = match(others, onDay, around([-1, 1])) + match(own, onDay, around([-2, 2, -3, 3, -4, 4]))
-    // Several accounts can share the source "bank", and a transfer between two of them is alike. So it takes a common record,
-    // or a match for half of hers, to know that this is the same one.
-    const matched = new Set(own.filter((record) => !others.has(record) || reread.has(record)))
-    const sameAccount = shared.size > 0 || part.source !== 'bank' ||
-      ((alike > 0 || reread.size > 1) && matched.size * 2 >= own.length)
-    if (!sameAccount || own.length === 0) return { alike, near, lacking: mispaired }
-    const unseen = unseenTest(part, all)
-    const lacking = own.filter((record) => matched.has(record) || omits(part, record) || hasShopCurrency(part, record) || !unseen(record))
+    return { sharedIds, others, expected }
+  }
+
+  /** Finds a part's likely duplicates, and the stored transactions that it lacks. @param {Part} part @returns {Omit<Counts, 'fresh'>} */
+  #overlap(part) {
+    const transactions = transactionsOf(part)
+    if (transactions.length === 0) return { alike: 0, near: 0, lacking: [] }
+    const { sharedIds, others, expected } = this.#storedNear(part, transactions)
+    if (others.size === 0) return { alike: 0, near: 0, lacking: [] }
+    const fresh = transactions.filter(({ id }) => !sharedIds.has(id))
+    const matcher = new Matcher(fresh, others)
+    const inWrongCurrency = expected.filter((record) => hasShopCurrency(part, record))
+    let alike = matcher.match(others, dayAndAmount)
+    alike += matcher.match(others, misreadKey)
+    alike += matcher.match(inWrongCurrency, dayAndSize)
+    // A record with the same day and words but another amount was pending, or was read from another column.
+    // Two accounts may also have such a pair, so it takes a shared record or an omitted amount as evidence.
+    const mayHaveChanged = sharedIds.size > 0 ? expected : expected.filter((record) => omits(part, record))
+    alike += matcher.match(mayHaveChanged, dayAndWords)
+    const freshWords = new Set(matcher.fresh.filter(hasWords).map(dayAndWords))
+    const sameWords = new Set(expected.filter((record) => matcher.stored.has(record) && freshWords.has(dayAndWords(record))))
+
+    let near = matcher.match(others, dayAndAmount, amountOnNearbyDays([-1, 1]))
+    near += matcher.match(expected, dayAndAmount, amountOnNearbyDays([-2, 2, -3, 3, -4, 4]))
+    // Several accounts can share the source "bank", and a transfer between two of them looks like a duplicate. So it takes a shared record, or a match for half of the expected ones, to know that this is the same account.
+    const matched = new Set(expected.filter((record) => !matcher.stored.has(record) || sameWords.has(record)))
+    const halfMatch = (alike > 0 || sameWords.size > 1) && matched.size * 2 >= expected.length
+    const isSameAccount = sharedIds.size > 0 || part.source !== 'bank' || halfMatch
+    if (!isSameAccount || expected.length === 0) return { alike, near, lacking: inWrongCurrency }
+    const isAbsenceExplained = unseenTest(part, transactions)
+    const lacking = expected.filter((record) => matched.has(record) || omits(part, record) || hasShopCurrency(part, record) || !isAbsenceExplained(record))
     return { alike, near, lacking }
   }
 }

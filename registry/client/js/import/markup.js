@@ -12,12 +12,12 @@ const predefined = new Map(Object.entries({ amp: '&', lt: '<', gt: '>', quot: '"
 /** Resolves the five escapes of XML and numbers of characters. Any other entity stays as it is written. @param {string} text */
 const unescape = (text) => text.replace(/&(?:([a-z]{2,4})|#(\d{1,7}|x[\da-fA-F]{1,6}));/g, (all, name, number) => {
   if (name) return predefined.get(name) ?? all
-  const code = Number(`0${number}`)
+  const code = Number(`0${number}`) // "x41" becomes the hexadecimal 0x41
   return code <= 0x10ffff ? String.fromCodePoint(code) : all
 })
 
 /** What begins and ends the parts that are not tags. */
-const sections = [['<!--', '-->'], ['<![CDATA[', ']]>'], ['<?', '?>']]
+const sections = [{ start: '<!--', end: '-->', isText: false }, { start: '<![CDATA[', end: ']]>', isText: true }, { start: '<?', end: '?>', isText: false }]
 
 // Neither pattern passes a "<", so no character is scanned for two tags.
 const tag = /<(\/?)([\p{L}_][\p{L}\p{N}_.:-]*)((?:\s+[^\s<>="'/]+\s*=\s*(?:"[^"<]*"|'[^'<]*'))*)\s*(\/?)>/uy
@@ -32,7 +32,11 @@ export class Tokenizer {
     /** @type {Token[]} */
     const tokens = []
     let at = 0
-    for (let next; at < all.length && (next = step(all, at, last, tokens)) > at;) at = next
+    while (at < all.length) {
+      const next = step(all, at, last, tokens)
+      if (next <= at) break
+      at = next
+    }
     this.#rest = all.slice(at)
     if (this.#rest.length > limits.length) throw refusal('too_long')
     if (last && this.#rest) throw refusal('damaged')
@@ -41,16 +45,18 @@ export class Tokenizer {
 }
 
 /**
- * Reads one part, and returns where it ends, or at if it is incomplete.
+ * Reads one tag, section or text into `tokens`. Returns the index after it, or the same index if it is incomplete.
  * @param {string} all @param {number} at @param {boolean} last @param {Token[]} tokens
  */
 function step(all, at, last, tokens) {
   if (all[at + 1] === '!' || all[at + 1] === '?') {
-    const section = sections.find(([start]) => all.startsWith(start, at))
+    const section = sections.find(({ start }) => all.startsWith(start, at))
     if (section) {
-      const from = at + section[0].length, end = all.indexOf(section[1], from)
-      if (end >= 0 && section[1] === ']]>') tokens.push({ text: all.slice(from, end) })
-      return end < 0 ? at : end + section[1].length
+      const from = at + section.start.length
+      const end = all.indexOf(section.end, from)
+      if (end < 0) return at
+      if (section.isText) tokens.push({ text: all.slice(from, end) })
+      return end + section.end.length
     }
     if (/^<!(DOCTYPE|ENTITY)/i.test(all.slice(at, at + 9))) throw refusal('doctype')
   }
@@ -58,8 +64,7 @@ function step(all, at, last, tokens) {
   const found = tag.exec(all)
   if (found) {
     const [whole, closing, name, list, empty] = found
-    const pairs = list ? [...list.matchAll(attribute)].map((a) => [a[1], unescape(a[2] ?? a[3])]) : []
-    if (!closing) tokens.push({ open: name, attributes: Object.fromEntries(pairs) })
+    if (!closing) tokens.push({ open: name, attributes: list ? parseAttributes(list) : {} })
     if (closing || empty) tokens.push({ close: name })
     return at + whole.length
   }
@@ -68,6 +73,13 @@ function step(all, at, last, tokens) {
   if (end < 0) end = last ? all.length : at
   if (end > at) tokens.push({ text: unescape(all.slice(at, end)) })
   return end
+}
+
+/** @param {string} text such as ` a="1" b='2'` @returns {Record<string, string>} */
+function parseAttributes(text) {
+  const pairs = []
+  for (const [, name, doubleQuoted, singleQuoted] of text.matchAll(attribute)) { pairs.push([name, unescape(doubleQuoted ?? singleQuoted)]) }
+  return Object.fromEntries(pairs)
 }
 
 /** Yields the tokens of a file, some at a time. @param {AsyncIterable<string>} texts */

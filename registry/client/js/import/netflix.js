@@ -4,30 +4,34 @@ import { orderOf, readDate, readTime, timeText } from './dates.js'
 import { refusal } from './refusals.js'
 import { oneLine } from './words.js'
 
-/** @import { Row } from './csv.js' */
+/** @import { Header, Row } from './csv.js' */
 /** @import { Reader } from './index.js' */
 /** @import { Tally } from './tally.js' */
-/** @typedef {NonNullable<ReturnType<typeof findHeader>>} Header */
 
 const maxProfiles = 100 // an account has five at a time
 
-/** @param {Row[]} head @param {string} delimiter @returns {Reader | undefined} */
+/** Returns a reader if the first rows of a file have one of Netflix's headers. @param {Row[]} head @param {string} delimiter @returns {Reader | undefined} */
 export function netflix(head, delimiter) {
   const long = findHeader(head, ['profile name', 'start time', 'duration', 'title'])
   const header = long ?? findHeader(head, ['title', 'date'])
-  if (!header || (!long && head.find(({ line }) => line === header.line)?.cells.filter(Boolean).length !== 2)) return
+  if (!header) return
+  // Many tables have a title and a date, but Netflix's short list has nothing else.
+  const headings = head.find(({ line }) => line === header.line)?.cells.filter(Boolean)
+  if (!long && headings?.length !== 2) return
   return {
     kind: 'netflix',
     key: 'netflix',
     async read(texts, tally) {
-      const rows = (await readTable(texts, delimiter)).filter(({ line }) => line > header.line)
-      await (long ? addActivity : addList)(rows, header, tally)
+      const table = await readTable(texts, delimiter)
+      const rows = table.filter(({ line }) => line > header.line)
+      if (long) { await addActivity(rows, header, tally) }
+      else { await addList(rows, header, tally) }
     },
   }
 }
 
 /**
- * The day and the title make a viewing the same in both layouts.
+ * Builds a viewing's id from its day and title, so that it is the same in both layouts.
  * @param {Tally} tally
  * @param {string} date
  * @param {string} name
@@ -39,44 +43,56 @@ async function addList(rows, { cell, width }, tally) {
   const order = tally.askOrder(orderOf(rows.map((row) => cell(row, 'date'))))
   if (tally.waiting) return
   await tally.run.each(rows, (row) => {
-    const endTime = readDate(cell(row, 'date'), order), name = oneLine(cell(row, 'title'))
-    if (overflows(row, width)) tally.fail(row.line, 'columns')
-    else if (!endTime) tally.fail(row.line, 'date', cell(row, 'date'))
-    else if (!name) tally.fail(row.line, 'name')
-    else tally.add({ id: idOf(tally, endTime, name), endTime, name })
+    const endTime = readDate(cell(row, 'date'), order)
+    const name = oneLine(cell(row, 'title'))
+    if (overflows(row, width)) { tally.fail(row.line, 'columns') }
+    else if (!endTime) { tally.fail(row.line, 'date', cell(row, 'date')) }
+    else if (!name) { tally.fail(row.line, 'name') }
+    else { tally.add({ id: idOf(tally, endTime, name), endTime, name }) }
   })
+}
+
+/** Returns the holder's profile, or asks for it and returns undefined. @param {string[]} names the profile of each row @param {Tally} tally */
+function chooseProfile(names, tally) {
+  const profiles = [...new Set([...tally.questions.profiles ?? [], ...names])]
+  tally.questions.profiles = profiles
+  if (profiles.length > maxProfiles) throw refusal('damaged')
+  // A remembered profile that this file lacks is asked for again, even if the file has only one: it is someone else's.
+  const answer = tally.given.profile
+  let profile = profiles.find((name) => name === answer)
+  if (answer === undefined && profiles.length === 1) profile = profiles[0]
+  if (profiles.length > 0) tally.ask('profile', profile, null)
+  return profile
 }
 
 /** @param {Row[]} rows @param {Header} header @param {Tally} tally */
 async function addActivity(rows, { cell, width }, tally) {
   /** @param {Row} row */
   const profileOf = (row) => oneLine(cell(row, 'profile name'))
-  const { questions, given } = tally
-  const named = rows.filter((row) => /^\d/.test(cell(row, 'start time'))).map(profileOf)
-  const profiles = questions.profiles = [...new Set([...questions.profiles ?? [], ...named])]
-  if (profiles.length > maxProfiles) throw refusal('damaged')
-  // A remembered profile that this file lacks is asked for again, even if the file has only one: it is someone else's.
-  const hers = given.profile === undefined ? profiles.length === 1 && profiles[0]
-    : profiles.includes(given.profile) && given.profile
-  if (profiles.length > 0) tally.ask('profile', hers === false ? undefined : hers, null)
+  /** @param {Row} row */
+  const hasStartTime = (row) => /^\d/.test(cell(row, 'start time'))
+
+  const hers = chooseProfile(rows.filter(hasStartTime).map(profileOf), tally)
   const order = tally.askOrder(orderOf(rows.map((row) => cell(row, 'start time'))))
   if (tally.waiting) return
 
   /** @type {{start: number, seconds: number, name: string}[]} */
   const viewings = []
   await tally.run.each(rows, (row) => {
-    if (profileOf(row) !== hers && /^\d/.test(cell(row, 'start time'))) return tally.leave('other_profile')
+    if (profileOf(row) !== hers && hasStartTime(row)) return tally.leave('other_profile')
     if (overflows(row, width)) return tally.fail(row.line, 'columns')
     if (cell(row, 'supplemental video type')) return tally.leave('trailer')
-    const start = readTime(cell(row, 'start time'), order), name = oneLine(cell(row, 'title'))
+    const start = readTime(cell(row, 'start time'), order)
+    const name = oneLine(cell(row, 'title'))
     const duration = /^(\d\d?):([0-5]\d):([0-5]\d)$/.exec(cell(row, 'duration'))
-    if (start === undefined || profileOf(row) !== hers) tally.fail(row.line, 'date', cell(row, 'start time'))
-    else if (!duration) tally.fail(row.line, 'duration', cell(row, 'duration'))
-    else if (!name) tally.fail(row.line, 'name')
-    else viewings.push({ start, seconds: duration.slice(1).reduce((sum, part) => sum * 60 + Number(part), 0), name })
+    if (start === undefined || profileOf(row) !== hers) { tally.fail(row.line, 'date', cell(row, 'start time')) }
+    else if (!duration) { tally.fail(row.line, 'duration', cell(row, 'duration')) }
+    else if (!name) { tally.fail(row.line, 'name') }
+    else { viewings.push({ start, seconds: duration.slice(1).reduce((sum, part) => sum * 60 + Number(part), 0), name }) }
   })
   // Netflix lists the newest first. Numbered from the oldest, a viewing keeps its id when a later one of that day is added.
-  await tally.run.each(viewings.sort((a, b) => a.start - b.start), ({ start, seconds, name }) => tally.add({
+viewings.sort((a, b) => a.start - b.start)
+await tally.run.each(viewings, ({ start, seconds, name }) => tally.add({
     id: idOf(tally, timeText(start).slice(0, 10), name), endTime: timeText(start + seconds * 1000), name,
     duration: `PT${seconds}S`,
   }))

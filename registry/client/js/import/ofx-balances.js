@@ -31,13 +31,14 @@ export function balanceLines(statement, tally) {
     // Chance can explain one step, and two equal amounts in a row prove nothing.
     const repeats = statement.lines.filter((line, at, lines) => balances.has(line) && balances.has(lines[at - 1]))
     const assumed = agree - repeats.length > 1 ? 'balance' : 'payment'
-    if (ask(unnamed, assumed, tally) === 'balance') return balances
+    const answer = ask(unnamed, assumed, tally)
+    if (answer === 'balance') return balances
   }
 
   return withoutPayments(named, statement, tally)
 }
 
-/** Within one day, only the balances show the order. @param {Line[]} lines not empty */
+/** Returns the lines with the oldest first. Within one day, only the balances show the order. @param {Line[]} lines not empty */
 export function oldestFirst(lines) {
   const reversed = lines.toReversed()
   const first = lines[0].entry.date
@@ -47,13 +48,13 @@ export function oldestFirst(lines) {
   return isNewestFirst ? reversed : lines
 }
 
-/** The lines that are balances if the first and the last are. @param {Line[]} lines */
+/** Assumes that the first line is a balance, and returns the lines that equal the running sum from there. Returns none unless the last line is among them. @param {Line[]} lines */
 function runningBalances(lines) {
   const balances = lines.slice(0, 1)
   let expected = lines[0]?.value
   for (const line of lines.slice(1)) {
-    if (line.value === expected) balances.push(line)
-    else expected += line.value
+    if (line.value === expected) { balances.push(line) }
+    else { expected += line.value }
   }
 
   // Equal payments, such as those of a savings plan, look like a balance that does not change.
@@ -67,27 +68,33 @@ function withoutReference(lines) {
   return bare.length < lines.length ? bare : []
 }
 
-/** Takes out real payments, such as "Closing balance of loan". @param {Set<Line>} named @param {Statement} statement
+/** Returns the lines that are labelled as balances, except real payments such as "Closing balance of loan". @param {Set<Line>} named @param {Statement} statement
  * @param {Tally} tally */
 function withoutPayments(named, statement, tally) {
   const balances = new Set(named)
   let best = reconcile(statement, balances)
   const unexplained = () => [...balances].filter((line) => !best.explained.has(line))
 
-  for (const line of unexplained().slice(0, maxSuspects)) {
+// A line is a payment if counting it as one makes more balances agree.
+for (const line of unexplained().slice(0, maxSuspects)) {
     balances.delete(line)
     const trial = reconcile(statement, balances)
-    if (trial.agree > best.agree) best = trial
-    else balances.add(line)
+    if (trial.agree > best.agree) { best = trial }
+    else { balances.add(line) }
   }
 
   const suspects = unexplained()
   const isLikely = (/** @type {Line} */ { entry }) => isLabelled(entry) && (!entry.reference || suspects.length > maxSuspects)
-  for (const line of suspects.filter((line) => !isLikely(line)))
-    if (ask(line, isLabelled(line.entry) ? 'balance' : 'payment', tally) === 'payment') balances.delete(line)
+  for (const line of suspects) {
+    if (isLikely(line)) continue
+    const assumed = isLabelled(line.entry) ? 'balance' : 'payment'
+    const answer = ask(line, assumed, tally)
+    if (answer === 'payment') balances.delete(line)
+  }
 
   const likely = suspects.filter((line) => isLikely(line) && line.value !== 0)
-  for (const line of warnOfBalances(likely, ({ entry }) => wordsOf(entry).join(), doubtOf, tally)) balances.delete(line)
+  const payments = warnOfBalances(likely, ({ entry }) => wordsOf(entry).join(), doubtOf, tally)
+  for (const line of payments) balances.delete(line)
   return balances
 }
 

@@ -1,4 +1,5 @@
 // Decides whether money leaves or arrives in OFX. The standard wants signed amounts, but some banks give only the type.
+import { isNonZero } from './amounts.js'
 import { leavingTest } from './bank.js'
 import { isLabelled } from './ofx-balances.js'
 import { entryDoubt } from './statement.js'
@@ -26,22 +27,23 @@ const isCredit = ({ type }) => creditTypes.has(type)
 const hasMinus = ({ amount }) => amount?.sign === '-'
 
 /**
- * Sets out in each entry, and returns whether the signs are those of the standard.
+ * Sets `out` (whether money leaves) on each entry, and returns whether the signs are those of the standard.
  * @param {TypedEntry[]} entries
  * @param {Tally} tally
  */
 export function setDirections(entries, tally) {
-  const payments = entries.filter((entry) => /[1-9]/.test(entry.amount?.digits ?? '') && !isLabelled(entry))
+  const payments = entries.filter((entry) => isNonZero(entry.amount?.digits ?? '') && !isLabelled(entry))
   const debits = payments.filter(isDebit)
   const anyMinus = payments.some(hasMinus)
   const debitsLackMinus = debits.filter(hasMinus).length * 2 < debits.length
   const sign = debitsLackMinus ? askSign(debits, anyMinus, tally) : standardSign(payments, tally)
 
-  const leaves = leavingTest(entries.map(({ amount }) => amount), sign)
+const amounts = entries.map(({ amount }) => amount)
+const leaves = leavingTest(amounts, sign)
   for (const entry of entries) {
-    if (debitsLackMinus && isCredit(entry) && !hasMinus(entry)) entry.out = false
-    else if (isLabelled(entry) && !anyMinus) entry.out = hasMinus(entry) || (sign === 'spent' && isDebit(entry))
-    else entry.out = entry.amount && leaves(entry.amount)
+    if (debitsLackMinus && isCredit(entry) && !hasMinus(entry)) { entry.out = false }
+    else if (isLabelled(entry) && !anyMinus) { entry.out = hasMinus(entry) || (sign === 'spent' && isDebit(entry)) }
+    else { entry.out = entry.amount ? leaves(entry.amount) : undefined }
   }
 
   const plain = payments.filter(({ amount }) => amount?.sign === '' && !amount.direction)
@@ -50,13 +52,14 @@ export function setDirections(entries, tally) {
     askDirections(open, (entry) => likelyDirection(entry) ?? tally.answered.sign, tally)
   } else if (!anyMinus && debits.length === 0) {
     // Nothing shows whether this bank writes signs.
-    askDirections(open.filter((entry) => likelyDirection(entry) !== 'received'), () => 'received', tally)
+const maybeSpent = open.filter((entry) => likelyDirection(entry) !== 'received')
+askDirections(maybeSpent, () => 'received', tally)
   }
 
   return sign === 'received'
 }
 
-/** Without any minus, the types decide. With some, the signs may be reversed.
+/** Decides what an unsigned amount means when most debits lack a minus. If the file has no signs, the types decide. Otherwise the signs may be reversed, and the holder is asked.
  * @param {Entry[]} debits @param {boolean} anyMinus @param {Tally} tally */
 function askSign(debits, anyMinus, tally) {
   const example = debits.find((entry) => !hasMinus(entry)) ?? debits[0]
@@ -68,7 +71,7 @@ function askSign(debits, anyMinus, tally) {
   return sign
 }
 
-/** The standard's sign is only a guess if all entries are credits with a minus. @param {TypedEntry[]} payments @param {Tally} tally */
+/** In the standard, an unsigned amount is received. If all entries are credits with a minus, the holder can overrule that. @param {TypedEntry[]} payments @param {Tally} tally */
 function standardSign(payments, tally) {
   const mayBeReversed = payments.length > 0 && payments.every((entry) => isCredit(entry) && hasMinus(entry))
   if (!mayBeReversed) return 'received'

@@ -1,6 +1,7 @@
 // OFX 1 (SGML, where values have no end tags) and OFX 2 (XML), for accounts and cards.
 import { markOf, splitAmount } from './amounts.js'
 import { addTransactions } from './bank.js'
+import { addToGroup } from './lists.js'
 import { tokensOf } from './markup.js'
 import { balanceLines, oldestFirst } from './ofx-balances.js'
 import { setDirections } from './ofx-directions.js'
@@ -21,9 +22,11 @@ const transactionMembers = new Set(['TRNTYPE', 'DTPOSTED', 'DTAVAIL', 'TRNAMT', 
 const statementMembers = new Set(['CURDEF', 'ACCTID', 'DTEND'])
 const ledgerMembers = new Set(['BALAMT', 'DTASOF'])
 
-/** @param {string} head @returns {Reader | undefined} */
-export const ofx = (head) =>
-  (/^\s*(<|OFXHEADER)/i.test(head) && /<OFX[\s>]/i.test(head) ? { kind: 'ofx', key: 'ofx', read } : undefined)
+/** Returns a reader if the start of a file is OFX. @param {string} head @returns {Reader | undefined} */
+export function ofx(head) {
+  const isOFX = /^\s*(<|OFXHEADER)/i.test(head) && /<OFX[\s>]/i.test(head)
+  return isOFX ? { kind: 'ofx', key: 'ofx', read } : undefined
+}
 
 /** @param {AsyncIterable<string>} texts @param {Tally} tally */
 async function read(texts, tally) {
@@ -37,8 +40,7 @@ async function read(texts, tally) {
     const entry = entryOf(values, at + 1, account.isCard)
     if (entry.type === 'HOLD') return tally.leave('pending')
 
-    if (!accounts.has(account)) accounts.set(account, [])
-    accounts.get(account)?.push(entry)
+    addToGroup(accounts, account, entry)
   })
 
   const entries = [...accounts.values()].flat()
@@ -61,7 +63,8 @@ async function read(texts, tally) {
   })
   reportBalances(results, tally)
 
-  await addTransactions(entries.filter((entry) => !omitted.has(entry)), tally, { sign: 'received', omitted: [...omitted] })
+const payments = entries.filter((entry) => !omitted.has(entry))
+await addTransactions(payments, tally, { sign: 'received', omitted: [...omitted] })
 }
 
 /** @param {string} [time] such as 20260314233000.000[-5:EST] */
@@ -71,13 +74,14 @@ const dayOf = (time = '') => time.trim().slice(0, 8)
 function entryOf(values, row, isCard) {
   /** @param {string} name */
   const value = (name) => values[name]?.trim() ?? ''
+  // Under ORIGCURRENCY the amount has been converted to the statement's currency. Under CURRENCY it has not.
+  const ownCurrency = values.ORIGCURRENCY === undefined ? value('CURSYM') : ''
 
   return {
     row, isCard, type: value('TRNTYPE').toUpperCase(), date: dayOf(values.DTPOSTED), valueDate: dayOf(values.DTAVAIL),
     written: value('TRNAMT'), amount: splitAmount(value('TRNAMT')), payee: values.NAME, payer: values.NAME, text: values.MEMO,
     account: value('ACCTID'), reference: value('FITID'),
-    // Under ORIGCURRENCY the amount has been converted to the statement's currency. Under CURRENCY it has not.
-    currency: (values.ORIGCURRENCY === undefined && value('CURSYM')) || value('CURDEF'),
+    currency: ownCurrency || value('CURDEF'),
   }
 }
 
@@ -106,7 +110,7 @@ async function transactionsOf(texts) {
   let account = { values: {}, isCard: false }
   let into = account.values
   let members = statementMembers
-  let name = ''
+  let name = '' // of the element whose text is being collected
   let pending = 0
   let ended = false
 

@@ -6,16 +6,19 @@ import { oneLine } from './words.js'
 /** @import { Reader } from './index.js' */
 /** @import { Tally } from './tally.js' */
 
-/** @param {string} head @returns {Reader | undefined} */
+/** Returns a reader if the start of a file is a JSON array of plays. @param {string} head @returns {Reader | undefined} */
 export function spotify(head) {
-  if (/^\s*\[/.test(head) && /"(msPlayed|ms_played)"\s*:/.test(head) && /"(endTime|ts)"\s*:/.test(head))
-    return { kind: 'spotify', key: 'spotify', read }
+  const isHistory = /^\s*\[/.test(head) && /"(msPlayed|ms_played)"\s*:/.test(head) && /"(endTime|ts)"\s*:/.test(head)
+  return isHistory ? { kind: 'spotify', key: 'spotify', read } : undefined
 }
 
 /** @param {AsyncIterable<string>} texts @param {Tally} tally */
 async function read(texts, tally) {
   let row = 0
-  for await (const plays of elementsOf(texts)) for (const play of plays) addPlay(play, ++row, tally)
+  for await (const plays of elementsOf(texts)) { for (const play of plays) {
+row++
+addPlay(play, row, tally)
+} }
 }
 
 /** @param {any} play @param {number} row @param {Tally} tally */
@@ -23,13 +26,15 @@ function addPlay(play, row, tally) {
   if (typeof play !== 'object' || !play) return tally.fail(row, 'syntax')
   const name = oneLine(play.master_metadata_track_name ?? play.trackName)
   const byArtist = oneLine(play.master_metadata_album_artist_name ?? play.artistName)
-  const written = play.ts ?? play.endTime, endTime = typeof written === 'string' ? inUTC(written) : undefined
-  const ms = play.ms_played ?? play.msPlayed, known = Number.isInteger(ms) && ms >= 0 && ms < 1e9
-  // The short layout has no seconds, so the minute makes a play the same in both.
+  const written = play.ts ?? play.endTime
+  const endTime = typeof written === 'string' ? inUTC(written) : undefined
+  const ms = play.ms_played ?? play.msPlayed
+  const known = Number.isInteger(ms) && ms >= 0 && ms < 1e9
+  // The short layout has no seconds, so the id uses the minute, and is the same in both layouts.
   const id = endTime && known ? tally.id(`${endTime.slice(0, 16)}|${ms}|${byArtist}|${name}`) : undefined
   if (play.incognito_mode) return tally.leave('private_session', id)
   if (!name && (play.episode_name || play.episodeName || play.podcastName || play.audiobook_title || play.audiobookName))
-    return tally.leave('podcast')
+    { return tally.leave('podcast') }
   if (!endTime) return tally.fail(row, 'date', written)
   if (!id) return tally.fail(row, 'duration', ms)
   if (!name) return tally.fail(row, 'name')

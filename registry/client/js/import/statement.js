@@ -1,6 +1,7 @@
 // Checks the entries of OFX and CAMT statements against their balances. Amounts are whole numbers here, in ten-thousandths.
 import { valueOf } from './amounts.js'
 import { readDate } from './dates.js'
+import { addToGroup } from './lists.js'
 import { digest } from './tally.js'
 
 /** @import { Amount } from './amounts.js' */
@@ -18,15 +19,16 @@ import { digest } from './tally.js'
  * @property {boolean} [mayDiffer] the closing balance can only confirm, since it may be of another day or have another sign
  */
 
-/** NaN if the amount is unreadable. @param {Amount | undefined} amount @param {boolean} negative @param {'.' | ','} [mark] */
+/** Returns an amount in ten-thousandths, or NaN if it is unreadable. @param {Amount | undefined} amount @param {boolean} negative @param {'.' | ','} [mark] */
 export function signedValue(amount, negative, mark = '.') {
-  const size = Math.round(Number(amount && valueOf(amount, mark)) * 10_000)
+  if (!amount) return NaN
+  const size = Math.round(Number(valueOf(amount, mark)) * 10_000)
   return negative ? -size : size
 }
 
 /**
- * Counts the steps from one balance to the next that the payments explain. differing has a line for each other step,
- * and explained has the payments and balances of the steps that agree.
+ * Counts the steps from one balance to the next that the payments explain. `differing` has a line for each other step,
+ * and `explained` has the payments and balances of the steps that agree.
  * @param {Statement} statement
  * @param {Set<Line>} [balances] the lines that are balances
  */
@@ -50,8 +52,8 @@ export function reconcile({ lines, opening, closing, mayDiffer }, balances = new
   }
 
   for (const [at, line] of lines.entries()) {
-    if (balances.has(line)) endStep(line.value, at)
-    else expected += line.value
+    if (balances.has(line)) { endStep(line.value, at) }
+    else { expected += line.value }
   }
   if (lines.length > 0 && (!mayDiffer || closing === expected)) endStep(closing, lines.length - 1)
 
@@ -71,24 +73,28 @@ export function reportBalances(results, tally) {
   }
 
   const agree = results.reduce((sum, result) => sum + result.agree, 0)
-  if (agree > differing.length) tally.note('gap', differing[0].entry.row)
-  else tally.doubt(entryDoubt('balance', differing[0].entry, ['ignore']))
+  if (agree > differing.length) { tally.note('gap', differing[0].entry.row) }
+  else { tally.doubt(entryDoubt('balance', differing[0].entry, ['ignore'])) }
 }
 
 /**
- * An answer holds for that entry alone, so the id has the entry's digest.
+ * Builds a doubt about one entry. Its id includes the entry's digest, so that the answer applies to no other entry.
  * @param {Doubt['kind']} kind @param {Entry} entry @param {string[]} choices @returns {Doubt}
  */
 export function entryDoubt(kind, { row, date, payee, text, written }, choices) {
-  const summary = [readDate(date), (payee?.trim() || text?.trim())?.slice(0, 22), written].filter(Boolean).join(' · ')
+  const label = payee?.trim() || text?.trim()
+  const summary = [readDate(date), label?.slice(0, 22), written].filter(Boolean).join(' · ')
   return { id: `${kind}:${row}-${digest(summary).slice(-3)}`, kind, row, text: summary, choices }
 }
 
-/** More rows than this that call themselves a balance are the balances of days or pages. */
+/** The most rows that are asked about one by one. More rows with a balance label are probably the balances of days or pages. */
 export const maxSuspects = 6
 
+/** Groups rows for questions: a few rows get one each, and many rows share one. @template T @param {T[]} rows */
+export const questionGroups = (rows) => (rows.length > maxSuspects ? [rows] : rows.map((row) => [row]))
+
 /**
- * Warns of rows that are left out as balances without proof, and returns those that she keeps. Many rows with the same words
+ * Warns of rows that are left out as balances without proof, and returns those that the holder keeps. Many rows with the same words
  * share one doubt.
  * @template T
  * @param {T[]} rows @param {(row: T) => string} wordsOf @param {(row: T) => Doubt} doubtOf @param {Tally} tally
@@ -98,13 +104,12 @@ export function warnOfBalances(rows, wordsOf, doubtOf, tally) {
   const byWords = new Map()
   for (const row of rows) {
     const words = wordsOf(row).replace(/\d/g, '')
-    if (!byWords.has(words)) byWords.set(words, [])
-    byWords.get(words)?.push(row)
+    addToGroup(byWords, words, row)
   }
 
   const kept = []
   for (const alike of byWords.values()) {
-    for (const group of alike.length > maxSuspects ? [alike] : alike.map((row) => [row])) {
+    for (const group of questionGroups(alike)) {
       const answer = tally.doubt({ ...doubtOf(group[0]), count: group.length, optional: true }, 'balance')
       if (answer === 'payment') kept.push(group)
     }

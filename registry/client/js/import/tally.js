@@ -5,17 +5,18 @@ import { oneLine, shortened, withoutNumbers } from './words.js'
 
 /** @import { Answers, DataRecord, Doubt, Input, LeftOutReason, Note, Questions, Unread, UnreadReason } from './index.js' */
 
-/** @param {number} bits @param {number} shift */
+/** Returns the character code of the base64url digit for six bits. @param {number} bits @param {number} shift */
 const letter = (bits, shift) =>
   'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_'.charCodeAt((bits >>> shift) & 63)
 
 /**
- * 64 bits of a text, as 12 characters of base64url. Stored ids depend on this function and on the importers' keys.
+ * A non-cryptographic 64-bit hash of a text, as 12 characters of base64url. Stored ids depend on this function and on the importers' keys.
  * After a change, the next import would add every record again.
  * @param {string} text
  */
 export function digest(text) {
-  let a = 0x811c9dc5, b = 0x9e3779b9
+  let a = 0x811c9dc5
+  let b = 0x9e3779b9
   for (let i = 0; i < text.length; i++) {
     a = Math.imul(a ^ text.charCodeAt(i), 0x85ebca6b)
     a ^= a >>> 13
@@ -26,12 +27,12 @@ export function digest(text) {
     letter(b, 30), letter(b, 24), letter(b, 18), letter(b, 12), letter(b, 6), letter(b, 0))
 }
 
-/** @param {DataRecord} record */
+/** Drops empty members. To save time, the record is copied only if it has one. @param {DataRecord} record */
 function withoutEmpty(record) {
   for (const member in record) {
     if (record[member]) continue
     const kept = /** @type {DataRecord} */ ({})
-    for (const other in record) if (record[other]) kept[other] = record[other]
+    for (const other in record) { if (record[other]) kept[other] = record[other] }
     return kept
   }
   return record
@@ -50,7 +51,8 @@ export class Run {
   }
 
   count() {
-    if (++this.#rows > limits.rows) throw refusal('too_many_rows')
+this.#rows++
+if (this.#rows > limits.rows) throw refusal('too_many_rows')
   }
 
   /** @param {number} size unpacked */
@@ -73,12 +75,13 @@ export class Run {
     this.#signal?.throwIfAborted()
   }
 
-  /** Calls visit for each item, with rests. @template T @param {Iterable<T>} items @param {(item: T) => unknown} visit */
+  /** Calls visit for each item, and yields to the event loop now and then. @template T @param {Iterable<T>} items @param {(item: T) => unknown} visit */
   async each(items, visit) {
     let n = 0
     for (const item of items) {
       visit(item)
-      if (++n % 256 === 0) await this.rest()
+n++
+if (n % 256 === 0) await this.rest()
     }
   }
 }
@@ -110,8 +113,8 @@ export class Tally {
   /** @type {Set<string>} */
   #doubtIds = new Set()
 
-  /** @param {Run} run @param {string} key @param {Answers} given
-   * @param {Answers} answered those of them that she has given for these very files */
+  /** @param {Run} run @param {string} key @param {Answers} given the holder's answers, including those remembered from earlier imports
+   * @param {Answers} answered only the answers for this import */
   constructor(run, key, given, answered) {
     this.run = run
     this.given = given
@@ -127,12 +130,13 @@ export class Tally {
   }
 
   /**
-   * Rows of one file that have the same key are numbered, so two equal payments stay two, in every export.
+   * Returns the id for a record's key. Rows of one file that have the same key are numbered, so two equal payments stay two, in every export.
    * The numbers run on through the sheets of a workbook. One sheet may only repeat another, so that gets a note.
    * @param {string} key @param {number} [row]
    */
   id(key, row = 1) {
-    const id = digest(key), n = (this.#seen.get(id) ?? 0) + 1
+    const id = digest(key)
+    const n = (this.#seen.get(id) ?? 0) + 1
     this.#seen.set(id, n)
 
     const counts = this.#input?.counts
@@ -143,18 +147,18 @@ export class Tally {
     return number === 1 ? id : `${id}-${number}`
   }
 
-  /** Of two records with one id, the one with more members stays. @param {DataRecord} record Empty members are dropped. */
+  /** Adds a record. Of two records with one id, the one with more members stays. @param {DataRecord} record Empty members are dropped. */
   add(record) {
     record = withoutEmpty(record)
     if (this.records.has(record.id)) {
       this.leave('duplicate')
       const earlier = this.records.get(record.id)
       if (!earlier || Object.keys(earlier).length >= Object.keys(record).length) return
-    } else this.run.count()
+    } else { this.run.count() }
     this.records.set(record.id, record)
   }
 
-  /** @param {LeftOutReason} reason @param {string} [id] to keep the record out even if another file has it */
+  /** Counts a row that is left out on purpose. @param {LeftOutReason} reason @param {string} [id] to keep the record out even if another file has it */
   leave(reason, id) {
     this.run.count()
     this.leftOut.set(reason, (this.leftOut.get(reason) ?? 0) + 1)
@@ -163,17 +167,19 @@ export class Tally {
     this.records.set(id, undefined)
   }
 
-  /** @param {number} row @param {UnreadReason} reason @param {unknown} [value] @param {string} [amount] as written */
+  /** Reports a row that cannot be read. @param {number} row @param {UnreadReason} reason @param {unknown} [value] @param {string} [amount] as written */
   fail(row, reason, value = '', amount = '') {
     this.run.count()
     const shown = withoutNumbers(typeof value === 'number' ? String(value) : value).slice(0, 60)
-    this.unread.push({ file: this.files[this.files.length - 1], row, reason, value: shown,
-      ...amount && { amount: oneLine(amount, 30) } })
+    this.unread.push({ file: this.#currentFile, row, reason, value: shown,
+      ...(amount ? { amount: oneLine(amount, 30) } : {}) })
   }
 
   /** Adds a day to the span of this file. @param {string} day */
   cover(day) {
-    const span = (this.spans[this.files.length - 1] ??= [day, day])
+    const fileIndex = this.files.length - 1
+    this.spans[fileIndex] ??= [day, day]
+    const span = this.spans[fileIndex]
     if (day < span[0]) span[0] = day
     if (day > span[1]) span[1] = day
   }
@@ -182,33 +188,35 @@ export class Tally {
   note(kind, row, text) {
     if (this.notes.some((note) => note.kind === kind)) return
 
-    this.notes.push({ kind, file: this.files[this.files.length - 1], row, ...text && { text: oneLine(text, 30) } })
+    this.notes.push({ kind, file: this.#currentFile, row, ...(text ? { text: oneLine(text, 30) } : {}) })
   }
 
-  /** Lists a doubt, and returns her answer if she has given one. @param {Doubt} doubt @param {string} [assumed] */
+  /** Lists a doubt, and returns the holder's answer if she has given one. @param {Doubt} doubt @param {string} [assumed] */
   doubt(doubt, assumed) {
-    const { id, choices, firm, text } = doubt, { questions } = this, doubts = (questions.doubts ??= [])
+    const { id, choices, firm, text } = doubt
+    const { questions } = this
+questions.doubts ??= []
     const answer = choices.find((choice) => choice === this.given.settled?.[id])
     if (!this.#doubtIds.has(id))
-      doubts.push({ ...doubt, text: shortened(withoutNumbers(text), 72), file: this.files[this.files.length - 1], assumed, answer })
+      { questions.doubts.push({ ...doubt, text: shortened(withoutNumbers(text), 72), file: this.#currentFile, assumed, answer }) }
     this.#doubtIds.add(id)
     if (firm && !answer && !questions.open.includes('settled')) questions.open.push('settled')
     return answer
   }
 
   /**
-   * Returns her answer, or else what the file suggests. With neither, the question is open. So it is if the file
-   * suggests something else than she has answered for an earlier one: two banks can have the same layout.
+   * Returns the holder's answer, or else what the file suggests. With neither, the question becomes open. It also does if the file contradicts a remembered answer, since two banks can have the same layout.
    * @template {keyof Answers} Q
    * @param {Q} question @param {Answers[Q]} [suggested]
-   * @param {Answers[Q] | null} [given] null if the caller has weighed her answer
+   * @param {Answers[Q] | null} [given] null if the caller has weighed the holder's answer
    */
   ask(question, suggested, given = this.given[question]) {
-    const { open, answers } = this.questions, answer = given ?? suggested
+    const { open, answers } = this.questions
+    const answer = given ?? suggested
     const outdated = suggested !== undefined && answer !== suggested && this.answered[question] === undefined
     if ((answer === undefined || outdated) && !open.includes(question)) open.push(question)
-    if (open.includes(question)) delete answers[question]
-    else answers[question] = answer
+    if (open.includes(question)) { delete answers[question] }
+    else { answers[question] = answer }
     return answer
   }
 
@@ -227,6 +235,11 @@ export class Tally {
     return this.ask('decimal', found.mark)
   }
 
+  get #currentFile() {
+    return this.files[this.files.length - 1]
+  }
+
+  /** Whether a question is open. No records are made until it is answered. */
   get waiting() {
     return this.questions.open.length > 0
   }

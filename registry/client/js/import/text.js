@@ -5,6 +5,7 @@ import { concat } from '../bytes.js'
 
 const sampleSize = 1 << 16
 
+/** The non-ASCII letters of Western and Central European languages, one string for each language. */
 const western = ['äöüß', 'àâçéèêëîïôùûüœ', 'áéíóúñü¿¡ºª', 'áàâãçéêíóôõúºª', 'àèéìòù', 'åäöæøé', 'áðéíóúýþæö']
 const central = ['áčďéěíňóřšťúůýž', 'áäčďéíĺľňóôŕšťúýž', 'ąćęłńóśźż', 'áéíóöőúüű', 'ăâîşţ', 'čćđšž']
 /** Encodings of one byte, with the letters of their languages. On a tie the first wins. */
@@ -29,14 +30,16 @@ function likeliest(sample) {
   const beyondASCII = (encoding) => new TextDecoder(encoding).decode(sample, stream).replace(/[\0-\x7f]+/g, '').toLowerCase()
   const utf8 = beyondASCII('utf-8')
   if (utf8.replaceAll('\ufffd', '').length * 2 > utf8.length) return 'utf-8' // some banks cut a field within a letter
-  const high = sample.filter((byte) => byte >= 0xc0).length
+// Only Cyrillic text has whole words of high bytes.
+const high = sample.filter((byte) => byte >= 0xc0).length
   const inWords = sample.filter((byte, i) => byte >= 0xc0 && sample[i - 1] >= 0xc0 && sample[i + 1] >= 0xc0).length
   if (inWords * 3 > high) return 'windows-1251'
   let best = { encoding: '', fit: -1 }
   for (const [encoding, languages] of Object.entries(alphabets)) {
     const letters = [...beyondASCII(encoding)]
-    const fit = Math.max(...languages.map((known) =>
-      letters.filter((c) => known.includes(c) || '€£–’“”„°\xa0'.includes(c)).length))
+    /** @param {string} alphabet */
+    const countKnown = (alphabet) => letters.filter((c) => alphabet.includes(c) || '€£–’“”„°\xa0'.includes(c)).length
+    const fit = Math.max(...languages.map(countKnown))
     if (fit > best.fit) best = { encoding, fit }
   }
   return best.encoding
@@ -52,7 +55,8 @@ const misspelt = {
 
 /** Whether some language that is written in this encoding could have the word. @param {string} word @param {string} encoding */
 function isPlausible(word, encoding) {
-  if (/\p{Ll}(?![A-Z])\p{Lu}|\p{L}[„”™£¥¢§³]\p{L}/u.test(word)) return false
+// A capital with an accent, or a symbol, in the middle of a word.
+if (/\p{Ll}(?![A-Z])\p{Lu}|\p{L}[„”™£¥¢§³]\p{L}/u.test(word)) return false
 
   const letters = word.replace(symbols, '').toLowerCase()
   const special = [...letters.replace(/[a-z]/g, '')]
@@ -64,7 +68,7 @@ function isPlausible(word, encoding) {
   return languages.some((known) => special.every((letter) => known.includes(letter)))
 }
 
-/** An example, if many words of a sample look wrong in an encoding of one byte. @param {string} sample @param {string} encoding */
+/** Returns an example if more than a fifth of the non-ASCII words of a sample look wrong in an encoding of one byte. @param {string} sample @param {string} encoding */
 function misfit(sample, encoding) {
   const words = [...new Set(sample.match(/[a-zA-Z\x80-\uffff]+/g))].filter((word) => /[^a-zA-Z]/.test(word))
   const wrong = words.filter((word) => !isPlausible(word, encoding))
@@ -82,7 +86,7 @@ export function damagedWord(text) {
 }
 
 /**
- * Yields the text of a file in pieces of about 64 KiB. ASCII leaves the encoding open; the bytes from the first other on decide.
+ * Yields the text of a file in pieces of about 64 KiB. Unless the file states its encoding, that is guessed from a sample that begins at the first non-ASCII byte.
  * @param {Chunks} chunks
  * @param {(word: string) => void} [onMisfit] gets an example if even the likeliest encoding fits badly
  */
@@ -90,30 +94,41 @@ export async function* decode(chunks, onMisfit) {
   const ascii = new TextDecoder()
   /** @type {TextDecoder | undefined} */
   let decoder
-  let held = new Uint8Array(0), first = true
-  /** @param {boolean} last */
+  let held = new Uint8Array(0)
+  let first = true
+
+  /** Fixes the encoding, and decodes the buffer. @param {string} encoding */
+  const startDecoding = (encoding) => {
+    decoder = new TextDecoder(encoding)
+    return decoder.decode(held, stream)
+  }
+  /** Decodes the buffer's leading ASCII, and also the rest if that is enough to choose the encoding. @param {boolean} last */
   const decide = (last) => {
     const encoding = first ? stated(held) : undefined
     first = false
     const end = encoding ? 0 : held.findIndex((byte) => byte > 0x7f)
     const text = ascii.decode(end < 0 ? held : held.subarray(0, end))
     held = held.subarray(text.length)
-    if (held.length < (last ? 1 : sampleSize)) return text + (encoding ? start(encoding) : '')
+
+    const hasSample = held.length >= (last ? 1 : sampleSize)
+    if (!hasSample) return encoding ? text + startDecoding(encoding) : text
 
     const chosen = encoding ?? likeliest(held)
-    const sample = text + start(chosen)
-    const word = onMisfit && !chosen.startsWith('utf') && misfit(sample, chosen)
-    if (word) onMisfit(word)
-
+    const sample = text + startDecoding(chosen)
+    if (onMisfit && !chosen.startsWith('utf')) {
+      const word = misfit(sample, chosen)
+      if (word) onMisfit(word)
+    }
     return sample
   }
-  /** @param {string} encoding */
-  const start = (encoding) => (decoder = new TextDecoder(encoding)).decode(held, stream)
   for await (const chunk of chunks) {
     for (let at = 0; at < chunk.length; at += sampleSize) {
       const piece = chunk.subarray(at, at + sampleSize)
-      if (decoder) yield decoder.decode(piece, stream)
-      else if ((held = concat(held, piece)).length >= sampleSize) yield decide(false)
+      if (decoder) { yield decoder.decode(piece, stream) }
+      else {
+        held = concat(held, piece)
+        if (held.length >= sampleSize) yield decide(false)
+      }
     }
   }
   yield decoder ? decoder.decode() : decide(true)
@@ -123,7 +138,11 @@ export async function* decode(chunks, onMisfit) {
 export async function* chunksOf(source) {
   const reader = source.getReader()
   try {
-    for (let next = await reader.read(); !next.done; next = await reader.read()) yield next.value
+    while (true) {
+      const { done, value } = await reader.read()
+      if (done) return
+      yield value
+    }
   } finally {
     await reader.cancel().catch(() => {})
   }
@@ -131,7 +150,8 @@ export async function* chunksOf(source) {
 
 /** The first 64 KiB of a file. @param {ReadableStream<Uint8Array>} source */
 export async function headOf(source) {
-  let bytes = new Uint8Array(0), text = ''
+  let bytes = new Uint8Array(0)
+  let text = ''
   for await (const chunk of chunksOf(source)) {
     bytes = concat(bytes, chunk.subarray(0, sampleSize - bytes.length))
     if (bytes.length === sampleSize) break

@@ -1,6 +1,7 @@
 // Prepares free text for a record.
 
 const maxLength = 500
+/** White space, control characters, lone surrogates, and marks that change the direction of text. */
 const untidy = /[\p{Cc}\p{Cs}\u202a-\u202e\u2066-\u2069\ufeff\s]+/gu
 const plainASCII = /^[!-~]+(?: [!-~]+)*$/
 
@@ -8,20 +9,26 @@ const plainASCII = /^[!-~]+(?: [!-~]+)*$/
 export function oneLine(text, length = maxLength) {
   if (typeof text !== 'string' || text === '') return ''
   if (text.length <= length && plainASCII.test(text)) return text
-  return text.slice(0, 8 * length).replace(untidy, ' ').normalize().trim().slice(0, length).replace(/[ \ud800-\udbff]+$/, '')
+  // The first cut bounds the work. The second may leave a space or half of a surrogate pair at the end.
+  const bounded = text.slice(0, 8 * length)
+  const cleaned = bounded.replace(untidy, ' ').normalize().trim()
+  return cleaned.slice(0, length).replace(/[ \ud800-\udbff]+$/, '')
 }
 
 /** Marks the place where a text is cut. @param {string} text @param {number} length */
 export const shortened = (text, length) => (text.length > length ? `${oneLine(text, length - 1)}…` : text)
 
 const iban = /[A-Z]{2}\d\d(?:[A-Z\d]{10,29}\d|[ -][A-Z\d]{4}(?:[ -](?=[A-Z]{0,3}\d)[A-Z\d]{1,4}){2,7})/gi
+/** A masked card number, such as 4111 **** 1234. */
 const starred = /(?:\d[\d -]{0,8})?(?:[*•#X][ -]?){2,16}\d{2,}/gi
+/** A number after a label such as "account no.". It captures the label. */
 const named =
   /(\b(?:acc(?:oun)?t|a\/c|card|ending(?: in)?|chk|sav|konto|kto|karte|carte)(?:[ .:#*x-]|n[or]|number|nummer){0,8})\d{3,}/gi
+/** Digits with separators between them. It captures a date, so that dates can be kept. */
 const digitGroups = /(?<!\d)(?:(\d\d[./-]\d\d[./-](?:19|20)\d\d|(?:19|20)\d\d-[01]\d-[0-3]\d)(?![\d-])|\d+(?:[ ./-]\d+)*)/g
 
 /**
- * oneLine, with … for whatever may be the number of a card or an account. Such numbers have no common form, so this also takes
+ * Like oneLine, but puts … in place of whatever may be the number of a card or an account. Such numbers have no common form, so this also takes
  * other long numbers: six digits in a row, or eight in groups that are no date.
  * @param {unknown} text
  */
@@ -30,9 +37,14 @@ export function withoutNumbers(text) {
   if (!/\d/.test(line)) return oneLine(line)
   /** @param {string} found */
   const digits = (found) => found.replace(/\D/g, '').length
-  return oneLine(line
+  const redacted = line
     .replace(iban, (found) => (digits(found) >= 8 ? '…' : found))
     .replace(starred, '…')
-    .replace(digitGroups, (found, date) => (!date && (digits(found) >= 8 || /\d{6}/.test(found)) ? '…' : found))
-    .replace(named, '$1…'))
+    .replace(digitGroups, (found, date) => {
+      if (date) return found
+      const isLong = digits(found) >= 8 || /\d{6}/.test(found)
+      return isLong ? '…' : found
+    })
+    .replace(named, '$1…')
+  return oneLine(redacted)
 }

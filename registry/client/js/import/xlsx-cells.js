@@ -1,4 +1,4 @@
-// Writes the value of an XLSX cell as text that leaves neither the order of a date nor the decimal mark open.
+// Writes the value of an XLSX cell as text, with an unambiguous date order and decimal mark.
 import { readCurrency } from './amounts.js'
 import { refusal } from './refusals.js'
 
@@ -11,19 +11,21 @@ import { refusal } from './refusals.js'
  * @property {boolean} date1904 days count from 1904, not from 1900
  */
 
-/** Ranges of built-in formats (ECMA-376, part 1, 18.8.30), with a code of their kind. @type {[number, number, string][]} */
+/** Ranges of built-in formats (ECMA-376, part 1, 18.8.30), by id, with a representative format code. */
 const builtIn = [
-  [2, 2, '0.00'], [4, 4, '0.00'], [7, 8, '0.00'], [14, 17, 'ymd'], [18, 21, 'h'], [22, 22, 'ymd h'], [27, 31, 'ymd'],
-  [32, 33, 'h'], [34, 36, 'ymd'], [39, 40, '0.00'], [43, 44, '0.00'], [45, 47, 'h'], [50, 58, 'ymd'],
+  { first: 2, last: 2, code: '0.00' }, { first: 4, last: 4, code: '0.00' }, { first: 7, last: 8, code: '0.00' }, { first: 14, last: 17, code: 'ymd' }, { first: 18, last: 21, code: 'h' }, { first: 22, last: 22, code: 'ymd h' }, { first: 27, last: 31, code: 'ymd' },
+  { first: 32, last: 33, code: 'h' }, { first: 34, last: 36, code: 'ymd' }, { first: 39, last: 40, code: '0.00' }, { first: 43, last: 44, code: '0.00' }, { first: 45, last: 47, code: 'h' }, { first: 50, last: 58, code: 'ymd' },
 ]
 
 const maxCodeLength = 255
 const lastDay = 2_957_000 // in the year 9999
+/** The parts of a format code that are no placeholders: quoted text, brackets and escaped characters. */
 const literals = /"[^"]*"|\[[^\]]*\]|[\\_*]./g
 
-/** @param {number} id @param {string} [ownCode] if the workbook defines the format @returns {NumberFormat} */
+/** Describes what a number format shows. @param {number} id @param {string} [ownCode] if the workbook defines the format @returns {NumberFormat} */
 export function numberFormat(id, ownCode) {
-  const code = ownCode?.slice(0, maxCodeLength) ?? builtIn.find(([first, last]) => first <= id && id <= last)?.[2] ?? ''
+  const range = builtIn.find(({ first, last }) => first <= id && id <= last)
+  const code = ownCode?.slice(0, maxCodeLength) ?? range?.code ?? ''
   const bare = code.replace(literals, '').replace(/general|standard|(?<=s)\.0+/gi, '')
   if (!/[0#]/.test(bare)) return { hasDate: /[dy]/i.test(bare), hasTime: /[hs]/i.test(bare) }
 
@@ -45,7 +47,9 @@ function fixedSign(code) {
  * @param {Cell} cell @param {Record<string, string>} attributes @param {Lookups} lookups
  * @param {Set<string>} numerals gets the digits of a number that is written with a decimal point
  */
-export function cellText({ value, hasFormula }, { t: type = 'n', s: style = '0' }, { strings, formats, date1904 }, numerals) {
+export function cellText({ value, hasFormula }, attributes, { strings, formats, date1904 }, numerals) {
+  // The type is n for a number, b for a boolean, and s for an index into the shared strings.
+  const { t: type = 'n', s: style = '0' } = attributes
   // A formula whose result was not saved must not pass for an empty cell.
   if (value.trim() === '') return hasFormula && type === 'n' ? '#FORMULA' : ''
   if (type === 'b') return value === '1' ? 'TRUE' : 'FALSE'
@@ -60,7 +64,8 @@ export function cellText({ value, hasFormula }, { t: type = 'n', s: style = '0' 
   const text = type === 's' ? strings[number] : value
   if (text === undefined) throw refusal('damaged')
 
-  return text.replace(/_x([\da-fA-F]{4})_/g, (_, hex) => String.fromCharCode(parseInt(hex, 16))).replace(/[\0\r\n]/g, ' ')
+  const unescaped = text.replace(/_x([\da-fA-F]{4})_/g, (_, hex) => String.fromCharCode(parseInt(hex, 16)))
+  return unescaped.replace(/[\0\r\n]/g, ' ')
 }
 
 /** @param {number} days @param {NumberFormat} format @param {boolean} date1904 */

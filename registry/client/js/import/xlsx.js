@@ -21,7 +21,7 @@ const canonical = (name) => name.replaceAll('\\', '/').replace(/^\//, '').toLowe
 export const isWorkbook = (entries) => entries.some(({ name }) => canonical(name) === workbookPath)
 
 /**
- * Returns the sheets that are not empty. A line of csv has the number of its row. A hidden sheet has no csv.
+ * Returns the sheets that are not empty. Line numbers in `csv` equal the sheet's row numbers. A hidden sheet has no `csv`.
  * @param {Entry[]} entries
  * @param {Run} run
  * @returns {Promise<{name: string, csv?: Blob, numerals?: Set<string>}[]>} numerals as in Input
@@ -117,7 +117,7 @@ class Workbook {
     })
   }
 
-  /** @param {string} path @param {Set<string>} numerals */
+  /** Reads the non-empty rows of one sheet. @param {string} path @param {Set<string>} numerals */
   async #readRows(path, numerals) {
     /** @type {Row[]} */
     const rows = []
@@ -130,7 +130,8 @@ class Workbook {
 
     await this.#eachElement(path, (element) => {
       const { name, attributes, text, parent } = element
-      if (name === 'v' || isText(element)) cell.value += text
+// A cell (c) holds a value (v) or inline text, and perhaps a formula (f). Its reference, such as B7, is in r.
+if (name === 'v' || isText(element)) cell.value += text
       if (name === 'f') cell.hasFormula = true
 
       if (name === 'c') {
@@ -160,7 +161,7 @@ class Workbook {
     cells[column] = text
   }
 
-  /** Shared strings and skipped cells let a small file stand for a huge table. @param {number} characters */
+  /** Enforces the size limit. Shared strings and skipped cells let a small file stand for a huge table. @param {number} characters */
   #count(characters) {
     this.#characters += characters
     if (this.#characters > limits.table) throw refusal('too_large')

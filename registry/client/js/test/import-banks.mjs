@@ -9,11 +9,11 @@ const folder = new URL('banks/', import.meta.url)
 const fileOf = (name) => `${name.toLowerCase().match(/[a-z0-9]+/g).join('-')}.csv`
 
 test('at least 40 banks are known, and each file has its row', () => {
-  assert.ok(new Set(banks.map(([name]) => name.replace(/ \(.*/, ''))).size >= 40)
-  assert.deepEqual(readdirSync(folder).sort(), banks.map(([name]) => fileOf(name)).sort())
+  assert.ok(new Set(banks.map(({ name }) => name.replace(/ \(.*/, ''))).size >= 40)
+  assert.deepEqual(readdirSync(folder).sort(), banks.map(({ name }) => fileOf(name)).sort())
 })
 
-for (const [name, , facts] of banks) {
+for (const { name, ...facts } of banks) {
   test(`${name} needs no question about columns or signs`, async () => {
     const text = readFileSync(new URL(fileOf(name), folder), 'utf8')
     // Where several countries share a header, she is asked what only her country tells.
