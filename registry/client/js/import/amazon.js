@@ -1,7 +1,7 @@
 // Amazon's order history, which has a row for each item: Retail.OrderHistory.N.csv, and the newer Order History.csv.
 import { isNonZero, moneyText, readCurrency, splitAmount, valueOf } from './amounts.js'
 import { findHeader, overflows, readTable } from './csv.js'
-import { inUTC, orderOf, readDate } from './dates.js'
+import { inferDateOrder, inUTC, readDate } from './dates.js'
 import { oneLine } from './words.js'
 
 /** @import { Header, Row } from './csv.js' */
@@ -25,9 +25,9 @@ export function amazon(head, delimiter) {
       const rows = table.filter(({ line }) => line > header.line)
       // Amazon's own formats are unambiguous, but a spreadsheet may have changed them.
       const dates = rows.map((row) => readCell(header, row, 'order date'))
-      const dateOrder = tally.askOrder(orderOf(dates))
+      const dateOrder = tally.askDateOrder(inferDateOrder(dates))
       const totals = rows.map((row) => splitAmount(readCell(header, row, totalColumn)))
-      const mark = tally.askMark(totals)
+      const mark = tally.askDecimalMark(totals)
       if (tally.waiting) return
       await tally.run.each(rows, (row) => addPurchase(row, { header, dateOrder, mark }, tally))
     },
@@ -41,22 +41,22 @@ const readCell = (header, row, column) => header.cell(row, column).replace(/^Not
 function addPurchase(row, { header, dateOrder, mark }, tally) {
   /** @param {string} column */
   const cell = (column) => readCell(header, row, column)
-  if (overflows(row, header.width)) return tally.fail(row.line, 'columns')
-  if (/^cancell?ed$/i.test(cell('order status'))) return tally.leave('cancelled')
+  if (overflows(row, header.width)) return tally.addUnread(row.line, 'columns')
+  if (/^cancell?ed$/i.test(cell('order status'))) return tally.leaveOut('cancelled')
   const price = cell(totalColumn)
-  if (cell(quantityColumn) === '0' && !isNonZero(price)) return tally.leave('free')
+  if (cell(quantityColumn) === '0' && !isNonZero(price)) return tally.leaveOut('free')
   const dateText = cell('order date')
   const orderDate = inUTC(dateText, dateOrder)?.slice(0, 10) ?? readDate(dateText, dateOrder)
-  if (!orderDate) return tally.fail(row.line, 'date', dateText, price)
+  if (!orderDate) return tally.addUnread(row.line, 'date', dateText, price)
   const name = oneLine(cell('product name'))
-  if (!name) return tally.fail(row.line, 'name', '', price)
+  if (!name) return tally.addUnread(row.line, 'name', '', price)
   const total = splitAmount(price)
   const value = total?.sign === '' ? valueOf(total, mark) : undefined
-  if (!value) return tally.fail(row.line, 'amount', header.cell(row, totalColumn))
+  if (!value) return tally.addUnread(row.line, 'amount', header.cell(row, totalColumn))
   const priceCurrency = readCurrency(cell('currency'))
-  if (!priceCurrency) return tally.fail(row.line, 'currency', cell('currency'), price)
+  if (!priceCurrency) return tally.addUnread(row.line, 'currency', cell('currency'), price)
   const quantity = /^([1-9]\d{0,5})([.,]00?)?$/.exec(cell(quantityColumn))
-  if (!quantity) return tally.fail(row.line, 'quantity', cell(quantityColumn), price)
+  if (!quantity) return tally.addUnread(row.line, 'quantity', cell(quantityColumn), price)
   const orderNumber = oneLine(cell('order id'), 64)
   const site = oneLine(cell('website'), 64)
   // Spreadsheets drop the leading zeros of an ISBN.

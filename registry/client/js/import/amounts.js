@@ -9,9 +9,9 @@
  */
 
 /** Old statements have withdrawn codes, which not every platform lists. */
-const withdrawn = 'ANG ATS AZM BEF BGL BGN BYR CSD CSK CUC CYP DEM EEK ESP FIM FRF GHC GRD HRK IEP ITL LTL LUF LVL MGF MRO MTL MXP ' +
+const withdrawnCodes = 'ANG ATS AZM BEF BGL BGN BYR CSD CSK CUC CYP DEM EEK ESP FIM FRF GHC GRD HRK IEP ITL LTL LUF LVL MGF MRO MTL MXP ' +
   'MZM NLG PLZ PTE ROL SDD SIT SKK SLL SRG STD TMM TRL VEB VEF XEU YUM ZMK ZWD ZWL'
-const codes = new Set([...Intl.supportedValuesOf('currency'), ...withdrawn.split(' ')])
+const codes = new Set([...Intl.supportedValuesOf('currency'), ...withdrawnCodes.split(' ')])
 /** What banks write in place of a currency's present code. */
 const symbols = new Map(Object.entries({ '€': 'EUR', EURO: 'EUR', '£': 'GBP', US$: 'USD', R$: 'BRL', ZŁ: 'PLN', KČ: 'CZK',
   '₹': 'INR', RUR: 'RUB', РУБ: 'RUB', 'РУБ.': 'RUB', NIS: 'ILS', RMB: 'CNY', YTL: 'TRY' }))
@@ -34,7 +34,7 @@ export function readDirection(text) {
 export const isNonZero = (text) => /[1-9]/.test(text)
 
 /** The form of most amounts, such as -12.50, which takes a fast path. */
-const usual = /^-?(?:0|[1-9]\d{0,11})[.,]\d\d$/
+const commonAmount = /^-?(?:0|[1-9]\d{0,11})[.,]\d\d$/
 
 /**
  * Splits an amount from its sign and currency: -£1,183.23, (12.50), 1 025,53 EUR, 12.50 CR.
@@ -42,16 +42,16 @@ const usual = /^-?(?:0|[1-9]\d{0,11})[.,]\d\d$/
  * @returns {Amount | undefined}
  */
 export function splitAmount(text) {
-  if (usual.test(text)) return text[0] === '-' ? { digits: text.slice(1), sign: '-' } : { digits: text, sign: '' }
+  if (commonAmount.test(text)) return text[0] === '-' ? { digits: text.slice(1), sign: '-' } : { digits: text, sign: '' }
   if (text.length > 60) return
-  const found = /^([^\d.,]*)([.,]?\d(?:[\d.,'’\s]*\d)?)(?:[.,](?!\S))?(\D*)$/.exec(text.replace(/[−–]/g, '-'))
-  if (!found) return
-  const [, before, digits, after] = found
+  const match = /^([^\d.,]*)([.,]?\d(?:[\d.,'’\s]*\d)?)(?:[.,](?!\S))?(\D*)$/.exec(text.replace(/[−–]/g, '-'))
+  if (!match) return
+  const [, before, digits, after] = match
   /** @type {Amount} */
   const amount = { digits, sign: '' }
   // Parentheses mean a minus.
-const around = `${before} ${after}`.replace(/\(([^()]*)\)/, '-$1')
-  for (const word of around.match(/[+-]|[^\s'+-]+/g) ?? []) {
+const affixes = `${before} ${after}`.replace(/\(([^()]*)\)/, '-$1')
+  for (const word of affixes.match(/[+-]|[^\s'+-]+/g) ?? []) {
     if (word === '-' || word === '+') {
       if (amount.sign) return
       amount.sign = word
@@ -63,27 +63,27 @@ const around = `${before} ${after}`.replace(/\(([^()]*)\)/, '-$1')
   return number ? amount : undefined
 }
 
-/** Builds a pattern that captures the whole part and the fraction of a number with this thousands separator and decimal mark. @param {string} group @param {string} mark */
-const grouped = (group, mark) =>
-  new RegExp(`^(\\d*|[1-9]\\d{0,2}(?:[${group}'’\\s]\\d{2,3})*[${group}'’\\s]\\d{3})(?:[${mark}](\\d+))?$`)
-const numbers = { '.': grouped(',', '.'), ',': grouped('.', ',') }
+/** Builds a pattern that captures the whole part and the fraction of a number with this thousands separator and decimal mark. @param {string} separator @param {string} mark */
+const numberPattern = (separator, mark) =>
+  new RegExp(`^(\\d*|[1-9]\\d{0,2}(?:[${separator}'’\\s]\\d{2,3})*[${separator}'’\\s]\\d{3})(?:[${mark}](\\d+))?$`)
+const numberPatterns = { '.': numberPattern(',', '.'), ',': numberPattern('.', ',') }
 
 /** The number as 1183.23, with no needless zero. @param {string} digits @param {'.' | ','} mark */
 function readNumber(digits, mark) {
-  const found = numbers[mark].exec(digits)
-  if (!found) return
-  const whole = found[1].replace(/\D/g, '').replace(/^0+/, '') || '0'
-  const fraction = (found[2] ?? '').replace(/0+$/, '')
+  const match = numberPatterns[mark].exec(digits)
+  if (!match) return
+  const whole = match[1].replace(/\D/g, '').replace(/^0+/, '') || '0'
+  const fraction = (match[2] ?? '').replace(/0+$/, '')
   if (whole.length <= 12 && fraction.length <= 4) return fraction ? `${whole}.${fraction}` : whole
 }
 
 /** The value without its sign. Only a number such as 1,234 needs the mark. @param {Amount} amount @param {'.' | ','} [mark] */
 export function valueOf({ digits }, mark) {
-  if (usual.test(digits)) return String(Number(digits.replace(',', '.')))
-  const point = readNumber(digits, '.')
-  const comma = readNumber(digits, ',')
-  const isAmbiguous = point && comma && point !== comma
-  if (!isAmbiguous) return point ?? comma
+  if (commonAmount.test(digits)) return String(Number(digits.replace(',', '.')))
+  const withPoint = readNumber(digits, '.')
+  const withComma = readNumber(digits, ',')
+  const isAmbiguous = withPoint && withComma && withPoint !== withComma
+  if (!isAmbiguous) return withPoint ?? withComma
   return mark ? readNumber(digits, mark) : undefined
 }
 
@@ -92,11 +92,11 @@ export function valueOf({ digits }, mark) {
  * @param {(Amount | undefined)[]} amounts
  * @returns {{example: string, mark?: '.' | ','} | undefined}
  */
-export function markOf(amounts) {
+export function inferDecimalMark(amounts) {
   const example = amounts.find((amount) => amount && /^[1-9]\d{0,2}[.,]\d{3}$/.test(amount.digits))?.digits
   if (!example) return
   const marks = /** @type {const} */ (['.', ',']).filter((mark) =>
-    amounts.every((amount) => !amount || numbers[mark].test(amount.digits)))
+    amounts.every((amount) => !amount || numberPatterns[mark].test(amount.digits)))
   return { example, mark: marks.length === 1 ? marks[0] : undefined }
 }
 

@@ -15,7 +15,7 @@
  * @typedef {object} BalanceCheck A step is the change from one running balance to the next.
  * @property {number} agree how many steps equal the sum of their payments
  * @property {number} differ how many steps do not
- * @property {number} turned how many of the differing steps would agree with the opposite sign
+ * @property {number} reversed how many of the differing steps would agree with the opposite sign
  * @property {number} firstDiffering the lowest row index of a differing step, or Infinity
  * @property {number} between how many payments without a balance are older than the last balance
  * @property {Set<string>} currencies of the steps that agree
@@ -34,14 +34,14 @@ export function followBalance(payments) {
   let best = follow(payments, 1)
   if (best.agree === payments.length - 1) return best
   const reversed = payments.toReversed()
-  for (const way of [follow(payments, -1), follow(reversed, 1), follow(reversed, -1)])
-    { if (way.agree - way.differ > best.agree - best.differ) best = way }
+  for (const check of [follow(payments, -1), follow(reversed, 1), follow(reversed, -1)])
+    { if (check.agree - check.differ > best.agree - best.differ) best = check }
   return best
 }
 
 /** Checks the running balance for one order and sign. @param {Payment[]} payments the oldest first @param {number} sign 1, or -1 if the balance counts debt @returns {BalanceCheck} */
 function follow(payments, sign) {
-  const result = { agree: 0, differ: 0, turned: 0, firstDiffering: Infinity, between: 0, currencies: new Set(), shopCurrencies: new Set() }
+  const result = { agree: 0, differ: 0, reversed: 0, firstDiffering: Infinity, between: 0, currencies: new Set(), shopCurrencies: new Set() }
   /** Each account's last balance, with the payments since then and their sum. @type {Map<string, {balance: number, sum: number, since: Payment[]}>} */
   const accounts = new Map()
   /** @type {Payment[]} */
@@ -70,7 +70,7 @@ function follow(payments, sign) {
       for (const explained of [...account.since, payment]) result.shopCurrencies.add(explained.shopCurrency)
     } else if (!Number.isNaN(step)) {
       result.differ++
-      if (step === -account.sum) result.turned++
+      if (step === -account.sum) result.reversed++
       result.firstDiffering = Math.min(result.firstDiffering, at)
     } else {
       for (const older of account.since) before.push(older)
@@ -90,7 +90,7 @@ function follow(payments, sign) {
 export const sumOf = (payments) => payments.reduce((sum, { value }) => sum + value, 0)
 
 /** Whether the sum leads from one stated amount to another, as from an opening to a closing balance. Signs are ignored, because a file may print them in another cell. @param {number[]} stated @param {number} sum */
-export function bridges(stated, sum) {
+export function linksBalances(stated, sum) {
   const size = Math.abs(sum)
   for (const [i, a] of stated.entries()) {
     for (const b of stated.slice(i + 1)) {
@@ -104,13 +104,13 @@ export function bridges(stated, sum) {
 export function matchesTurnovers(stated, payments) {
   if (stated.length < 2) return false
 
-  const leaving = sumOf(payments.filter(({ value }) => value < 0))
+  const debits = sumOf(payments.filter(({ value }) => value < 0))
   const sizes = stated.map(Math.abs)
-  return sizes.includes(-leaving) && sizes.includes(sumOf(payments) - leaving)
+  return sizes.includes(-debits) && sizes.includes(sumOf(payments) - debits)
 }
 
 /** Whether a row has a running balance that is not its amount. @param {Payment} payment */
-const moves = ({ balance, value }) => Math.abs(Math.abs(balance) - Math.abs(value)) > 0
+const hasOwnBalance = ({ balance, value }) => Math.abs(Math.abs(balance) - Math.abs(value)) > 0
 
 /**
  * @typedef {object} SummaryRows Rows at the ends of a table that only sum up the others.
@@ -127,7 +127,7 @@ const summaryLayouts = [
 ]
 
 /** Finds summary rows by arithmetic alone. @param {Payment[]} payments */
-export function summingRows(payments) {
+export function findSummaryRows(payments) {
   const orders = [payments, payments.toReversed()]
   for (const layout of summaryLayouts) {
     for (const ordered of orders) {
@@ -145,7 +145,7 @@ function matchSummary(payments, { hasBalances, footerRows }) {
   if (sum === 0) return
   const opening = payments[0]
   const closing = hasBalances ? footer.find(({ value }) => value === opening.value + sum) : undefined
-  if (hasBalances && (!closing || moves(closing))) return
+  if (hasBalances && (!closing || hasOwnBalance(closing))) return
   if (!hasBalances && body.length < 2) return
   // Each other row of the footer must be a different turnover.
   const debits = body.reduce((total, { value }) => total - Math.min(value, 0), 0)
@@ -157,5 +157,5 @@ function matchSummary(payments, { hasBalances, footerRows }) {
   const distinct = new Set(body.slice(0, 50).map(({ value }) => Math.abs(value))).size
   const required = sum % 10_000 === 0 ? 6 : 3
   const sure = distinct >= required && footer.every(({ day }) => day === footer[0].day)
-  return { first: hasBalances && !moves(opening) ? opening : undefined, last: footer, sure }
+  return { first: hasBalances && !hasOwnBalance(opening) ? opening : undefined, last: footer, sure }
 }

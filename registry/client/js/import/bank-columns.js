@@ -11,17 +11,17 @@ import { most } from './lists.js'
 /** @import { Columns } from './index.js' */
 
 /** One of these words, perhaps in the plural or with a currency. @param {string} words */
-const money = (words) => new RegExp(`^(${words})(s|o|i|en)?( amount)?( in)?( [a-z]{3}| euros?)?$`)
+const moneyHeading = (words) => new RegExp(`^(${words})(s|o|i|en)?( amount)?( in)?( [a-z]{3}| euros?)?$`)
 
 /** Patterns of plain names, the best first. A column takes the first role that wants it. */
-const names = {
+const headingsByRole = {
   valueDate: [/^(value date|valuta(datum)?$|wertstellung|wert$|date (de )?valeur|fecha valor|data valuta|rentedatum)/],
   date: [/^(book(ing|ed) date|post(ing|ed)? date|date (posted|processed)|completed date)/,
     /^(buchung(stag|sdatum)?$|boekdatum|datum zauct)/,
     /^(transaction )?(date|datum|data|fecha|dato)$/, /\b(date|data|fecha|dato)\b|datum|bokforingsdag|paiva|^дата/],
-  debit: [money('debit|debet|withdrawal|(paid|money) out|outflow|soll|belastung|ausgang|addebit|uscite|cargo')],
-  credit: [money('credit|deposit|(paid|money) in|inflow|haben|gutschrift|eingang|accredit|entrate|abono')],
-  amount: [money('amount|betrag|umsatz|montant|importe?|bedrag|belopp|bel.b|bel.p|kwota|castka|valor|maara|сумма'),
+  debit: [moneyHeading('debit|debet|withdrawal|(paid|money) out|outflow|soll|belastung|ausgang|addebit|uscite|cargo')],
+  credit: [moneyHeading('credit|deposit|(paid|money) in|inflow|haben|gutschrift|eingang|accredit|entrate|abono')],
+  amount: [moneyHeading('amount|betrag|umsatz|montant|importe?|bedrag|belopp|bel.b|bel.p|kwota|castka|valor|maara|сумма'),
     /^(billing|transaction|net) amount|zauctovana castka|^value$/,
     /amount|betrag|montant|import[eo]|bedrag|kwota|castka|osszeg|сумма/],
   currency: [/^(currency|ccy|wa(e)?hrung|devise|divisa|moneda|moeda|munt|valuta|waluta|mena|валюта)( code| uctu)?$/],
@@ -36,20 +36,20 @@ const names = {
 }
 
 /** Columns that would fit a pattern, and are something else or must not be copied. */
-const unwanted =
+const unwantedHeading =
   /balance|saldo|solde|original|ursprung|foreign|puvodni|iban|\bbic\b|account|konto|card|add?ress|street|city|zip|\bid\b/
 
-/** @param {string} name plain */
-export const isUnwanted = (name) => unwanted.test(name)
+/** @param {string} name a heading, as plainName gives it */
+export const isUnwanted = (name) => unwantedHeading.test(name)
 
-/** @param {keyof typeof names} role @param {string} name plain */
-export const namesRole = (role, name) => names[role].some((pattern) => pattern.test(name))
+/** @param {keyof typeof headingsByRole} role @param {string} name a heading, as plainName gives it */
+export const isHeadingOf = (role, name) => headingsByRole[role].some((pattern) => pattern.test(name))
 
-/** Whether a column has rates of exchange, which are no money. @param {string} name plain */
-export const namesRate = (name) => columnNames.rate.test(name) && !namesRole('amount', name)
+/** Whether a column has rates of exchange, which are no money. @param {string} name a heading, as plainName gives it */
+export const isRateHeading = (name) => columnNames.rate.test(name) && !isHeadingOf('amount', name)
 
-/** Whether a column is named as a party or a text. @param {string} name plain */
-export const namesWords = (name) => namesRole('name', name) || namesRole('text', name) ||
+/** Whether a column is named as a party or a text. @param {string} name a heading, as plainName gives it */
+export const isPartyOrTextHeading = (name) => isHeadingOf('name', name) || isHeadingOf('text', name) ||
   [columnNames.payer, columnNames.payee, columnNames.party, columnNames.holder, columnNames.text].some((words) => words.test(name))
 
 /** How many rows a guess looks at. */
@@ -59,38 +59,38 @@ export const sampleSize = 200
 export const maxDirectionWords = 12
 
 /** Assigns roles to columns by their headings. @param {string[]} header @param {(role: string, column: number) => boolean} [fits] can reject a match @returns {Columns} */
-export function byName(header, fits = () => true) {
+export function columnsByHeading(header, fits = () => true) {
   /** @type {Record<string, number>} */
   const columns = {}
-  const plain = header.map(plainName).map((name) => {
-    const isExcluded = unwanted.test(name) && !/^amount|^account amount$|^details/.test(name)
+  const headings = header.map(plainName).map((name) => {
+    const isExcluded = unwantedHeading.test(name) && !/^amount|^account amount$|^details/.test(name)
     return isExcluded ? '' : name
   })
-  for (const [role, patterns] of Object.entries(names)) {
+  for (const [role, patterns] of Object.entries(headingsByRole)) {
     for (const pattern of patterns) {
-      const column = plain.findIndex((name, i) => pattern.test(name) && fits(role, i))
+      const column = headings.findIndex((name, i) => pattern.test(name) && fits(role, i))
       if (column < 0) continue
       columns[role] = column
-      plain[column] = ''
+      headings[column] = ''
       break
     }
   }
   return columns
 }
 
-/** Whether the columns are enough for a transaction. @param {Columns} c */
-export const complete = (c) => c.date !== undefined && (c.amount ?? c.debit ?? c.credit) !== undefined
+/** Whether the columns are enough for a transaction. @param {Columns} columns */
+export const hasRequiredColumns = (columns) => columns.date !== undefined && (columns.amount ?? columns.debit ?? columns.credit) !== undefined
 
 /** @param {string} cell */
 export const isAmount = (cell) => !isDate(cell) && splitAmount(cell) !== undefined
 
 /** Whether a row contains both a date and an amount. @param {Row} row */
-export const hasValues = ({ cells }) => cells.some(isDate) && cells.some(isAmount)
+export const hasDateAndAmount = ({ cells }) => cells.some(isDate) && cells.some(isAmount)
 
 /** Whether a row names a date and an amount, or is the header of a known bank. @param {Pick<Row, 'cells'>} row */
 export function isHeader({ cells }) {
-  const columns = byName(cells)
-  const isRecognised = complete({ date: columns.valueDate, ...columns }) || bankOf(cells) !== undefined
+  const columns = columnsByHeading(cells)
+  const isRecognised = hasRequiredColumns({ date: columns.valueDate, ...columns }) || bankOf(cells) !== undefined
   return isRecognised && !cells.some(isDate)
 }
 
@@ -130,7 +130,7 @@ export function guessColumns(table) {
 
   const columns = columnsFromHeader(table, samples)
   const hasOnlyOneSide = (columns.debit === undefined) !== (columns.credit === undefined)
-  const sure = complete(columns) && !hasOnlyOneSide
+  const sure = hasRequiredColumns(columns) && !hasOnlyOneSide
   addDateAndMoney(table, columns)
   const { amount = -1 } = columns
   /** @param {Row} row */
@@ -149,13 +149,13 @@ export function guessColumns(table) {
 /** @param {string[]} header @param {Columns} columns */
 function unusedColumns(header, columns) {
   const used = Object.values(columns)
-  return [...header.keys()].filter((i) => !used.includes(i) && !unwanted.test(plainName(header[i])))
+  return [...header.keys()].filter((i) => !used.includes(i) && !unwantedHeading.test(plainName(header[i])))
 }
 
 /** Returns the roles that follow from the headings, and from the entry of a known bank. @param {Table} table @param {Samples} samples */
 function columnsFromHeader({ header, bank }, samples) {
   // "Valuta" is a date in German, and a currency in Italian.
-  const columns = byName(header, (role, i) => role !== 'valueDate' || samples[i].length === 0 || most(samples[i], isDate))
+  const columns = columnsByHeading(header, (role, i) => role !== 'valueDate' || samples[i].length === 0 || most(samples[i], isDate))
   // The bank's fee is left to chooseReading, which checks it against the balance.
   for (const [role, name] of Object.entries(bank?.columns ?? {})) {
     const column = header.map(plainName).indexOf(name)
@@ -173,11 +173,11 @@ function columnsFromHeader({ header, bank }, samples) {
 /** Adds a missing date or amount to `columns`, guessed from the values. @param {Table} table @param {Columns} columns */
 function addDateAndMoney({ header, rows }, columns) {
   // A footer may have more rows than the table.
-  const body = rows.slice(0, sampleSize).filter(hasValues)
+  const body = rows.slice(0, sampleSize).filter(hasDateAndAmount)
   columns.date ??= unusedColumns(header, columns).find((i) => most(filledCells(body, i), isDate))
-  if (complete(columns)) return
+  if (hasRequiredColumns(columns)) return
   const payments = body.filter(({ cells }) => isDate(cells[columns.date ?? -1] ?? ''))
-  const numeric = unusedColumns(header, columns).filter((i) => most(filledCells(body, i), isAmount) && !namesRate(plainName(header[i])))
+  const numeric = unusedColumns(header, columns).filter((i) => most(filledCells(body, i), isAmount) && !isRateHeading(plainName(header[i])))
   Object.assign(columns, moneyByValues(payments, numeric))
 }
 
@@ -203,7 +203,7 @@ function guessDirection({ header, rows }, columns, samples) {
 function guessStatus(header, columns, samples) {
   // A column that became the text only for having the most letters may be the status.
   const candidates = unusedColumns(header, columns)
-  if (columns.text !== undefined && !namesWords(plainName(header[columns.text]))) candidates.push(columns.text)
+  if (columns.text !== undefined && !isPartyOrTextHeading(plainName(header[columns.text]))) candidates.push(columns.text)
   const named = candidates.find((i) => columnNames.status.test(plainName(header[i])))
   if (named !== undefined) return named
   /** @param {string} cell */

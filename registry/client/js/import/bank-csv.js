@@ -1,12 +1,12 @@
 // Reads a bank's CSV, for which there is no standard: it finds the tables, chooses their columns, and turns rows into entries.
 import { isNonZero, readCurrency, splitAmount } from './amounts.js'
-import { complete, guessColumns, isHeader, maxDirectionWords, sampleSize } from './bank-columns.js'
-import { namedStart, unnamedStart } from './bank-header.js'
+import { guessColumns, hasRequiredColumns, isHeader, maxDirectionWords, sampleSize } from './bank-columns.js'
+import { findTableByHeader, findTableByValues } from './bank-header.js'
 import { chooseReading } from './bank-reading.js'
-import { accountColumn, amountOf, cellOf, headerCurrency, herSides, isBlank, leftOutTest, shiftedTest, wordId } from './bank-rows.js'
+import { accountColumn, amountOf, cellOf, headerCurrency, holderSideRows, isBlank, leftOutTest, shiftedTest, wordId } from './bank-rows.js'
 import { wordColumns, wordReader } from './bank-texts.js'
-import { borrowedDates } from './bank-undated.js'
-import { card, pendingTitle } from './bank-words.js'
+import { fallbackDates } from './bank-undated.js'
+import { cardWords, pendingTitle } from './bank-words.js'
 import { addTransactions } from './bank.js'
 import { bankOf } from './banks.js'
 import { plainName, readTable } from './csv.js'
@@ -16,8 +16,8 @@ import { digest } from './tally.js'
 import { oneLine } from './words.js'
 
 /** @import { Entry } from './bank.js' */
-/** @import { Start } from './bank-header.js' */
-/** @import { Origin } from './bank-sheet.js' */
+/** @import { TableStart } from './bank-header.js' */
+/** @import { Origin } from './bank-scorer.js' */
 /** @import { Table } from './bank-rows.js' */
 /** @import { Row } from './csv.js' */
 /** @import { Columns, Reader } from './index.js' */
@@ -30,20 +30,20 @@ const isAmazons = (header) => header.includes('ASIN')
 
 /** Returns a reader for a file whose header names a date and an amount. @param {Row[]} rows @param {string} delimiter */
 export function bankCSV(rows, delimiter) {
-  const start = namedStart(rows)
+  const start = findTableByHeader(rows)
   return start && !isAmazons(start.header) ? reader(delimiter, start) : undefined
 }
 
 /** Returns a reader for a file most of whose rows have a date and an amount. @param {Row[]} rows @param {string} delimiter */
-export const unnamedBankCSV = (rows, delimiter) => (unnamedStart(rows)?.isDense ? sparseBankCSV(rows, delimiter) : undefined)
+export const unnamedBankCSV = (rows, delimiter) => (findTableByValues(rows)?.isDense ? sparseBankCSV(rows, delimiter) : undefined)
 
 /** Returns a reader for a file with any row that has a date and an amount. @param {Row[]} rows @param {string} delimiter */
 export function sparseBankCSV(rows, delimiter) {
-  const start = unnamedStart(rows)
+  const start = findTableByValues(rows)
   return start && !isAmazons(rows[0].cells) ? reader(delimiter, start) : undefined
 }
 
-/** @param {string} delimiter @param {Start} start @returns {Reader} */
+/** @param {string} delimiter @param {TableStart} start @returns {Reader} */
 function reader(delimiter, { header, key, top, firstLine }) {
   return {
     kind: 'bank-csv',
@@ -52,7 +52,7 @@ function reader(delimiter, { header, key, top, firstLine }) {
       const allRows = await readTable(texts, delimiter)
       const rows = allRows.filter(({ line }) => line >= firstLine)
       const titles = allRows.filter(({ line }) => line < top)
-      titles.forEach(() => tally.leave('no_transaction'))
+      titles.forEach(() => tally.leaveOut('no_transaction'))
 
       await importTables({ header, key, titles, rows }, tally)
     },
@@ -73,7 +73,7 @@ async function importTables(file, tally) {
   const isCurrencyOpen = tally.waiting && questions.doubts?.some(({ kind, answer }) => kind === 'currency' && !answer)
   questions.answers.columns = isCurrencyOpen ? columns : JSON.parse(JSON.stringify(result.columns))
   const { bank } = first
-  const currency = headerCurrency(file.header, result.columns) ?? bank?.currency ?? result.home
+  const currency = headerCurrency(file.header, result.columns) ?? bank?.currency ?? result.homeCurrency
   let { entries } = result
   for (const table of later) {
     const more = await laterEntries(table, first, columns, currency, tally)
@@ -87,19 +87,19 @@ async function importTables(file, tally) {
 function chooseColumns(table, tally) {
   const { questions } = tally
   const guess = guessColumns(table)
-  const columns = tally.answered.columns ?? rememberedColumns(tally.given.columns, guess.columns, table)
+  const columns = tally.currentAnswers.columns ?? rememberedColumns(tally.allAnswers.columns, guess.columns, table)
   // The holder may have chosen other columns to keep some words out.
   const usesGuessedWords = wordRoles.every((role) => columns[role] === guess.columns[role])
   if (usesGuessedWords) table.words = wordColumns(table, guess.columns, tally)
   questions.words ??= table.words
-  const usable = complete(columns) && Object.values(columns).every((i) => i === undefined || i in table.header)
+  const usable = hasRequiredColumns(columns) && Object.values(columns).every((i) => i === undefined || i in table.header)
   tally.ask('columns', usable ? columns : undefined, null)
-  if (!guess.sure && !tally.given.columns) questions.unsure = true
+  if (!guess.sure && !tally.allAnswers.columns) questions.unsure = true
   if (table.bank) questions.bank = table.bank.name
   questions.answers.columns = columns
 
   if (columns.amount === guess.columns.amount) return { columns, origin: 'guessed', usable }
-  return { columns, origin: tally.answered.columns ? 'chosen' : 'remembered', usable }
+  return { columns, origin: tally.currentAnswers.columns ? 'chosen' : 'remembered', usable }
 }
 
 /** Returns the first rows that count, for the holder to check the columns. @param {Table} table @param {Columns} columns @param {Row[]} fallback shown if no row counts */
@@ -113,8 +113,8 @@ function previewRows(table, columns, fallback) {
 /** @param {Table} table @param {Entry[]} entries */
 function isCardStatement({ header, titles }, entries) {
   const headings = [...header, ...titles.flatMap(({ cells }) => cells)]
-  if (card.header.test(plainName(headings.join(' ')))) return true
-  return entries.some(({ amount, text = '', payee }) => amount?.sign === '-' && card.text.test(text + payee))
+  if (cardWords.header.test(plainName(headings.join(' ')))) return true
+  return entries.some(({ amount, text = '', payee }) => amount?.sign === '-' && cardWords.text.test(text + payee))
 }
 
 /** Returns the columns of an earlier import, or else the guess. The holder may have confirmed a wrong guess then, so a known bank's money columns take precedence.
@@ -140,16 +140,16 @@ async function tablesOf({ header, key, titles, rows }, tally) {
       const above = table.rows.slice(-20)
       const lastDated = above.findLastIndex(({ cells }) => cells.some(isDate))
       const titles = above.slice(lastDated + 1)
-      const own = String(row.cells) === String(key) ? header : row.cells
-      if (titles.length > 0 || String(own) !== String(table.header)) {
-        tables.push({ header: own, key: row.cells, titles, rows: [], bank: bankOf(row.cells) })
-        return tally.leave('no_transaction')
+      const tableHeader = String(row.cells) === String(key) ? header : row.cells
+      if (titles.length > 0 || String(tableHeader) !== String(table.header)) {
+        tables.push({ header: tableHeader, key: row.cells, titles, rows: [], bank: bankOf(row.cells) })
+        return tally.leaveOut('no_transaction')
       }
     }
     table.rows.push(row)
   })
   for (const table of tables) {
-    table.rows = herSides(table)
+    table.rows = holderSideRows(table)
     table.isPending = tables.length > 1 && pendingTitle.test(plainName(table.titles.at(-1)?.cells.join(' ') ?? ''))
   }
   return tables
@@ -167,7 +167,7 @@ async function laterEntries(table, first, columns, currency, tally) {
   if (first.words) table.words = hasSameHeader ? first.words : wordColumns(table, chosen, tally)
   const result = await entriesOf(table, chosen, 'guessed', tally)
   const { entries } = result
-  const tableCurrency = headerCurrency(table.header, result.columns) ?? result.home
+  const tableCurrency = headerCurrency(table.header, result.columns) ?? result.homeCurrency
   if (tableCurrency !== currency) { for (const entry of entries) { entry.currency ||= entry.amount?.currency ?? tableCurrency } }
   const isSameBank = table.bank !== undefined && table.bank.name === first.bank?.name
   if (!hasSameHeader && !isSameBank) askTableSign(table, entries, tally)
@@ -177,7 +177,7 @@ async function laterEntries(table, first, columns, currency, tally) {
 /** @param {Columns} first of the first table @param {Columns} guess for a further table @returns {Columns} */
 function laterColumns(first, guess) {
   const essentialRoles = /** @type {const} */ (['date', 'amount', 'debit', 'credit'])
-  if (essentialRoles.some((role) => guess[role] !== first[role])) return complete(guess) ? guess : first
+  if (essentialRoles.some((role) => guess[role] !== first[role])) return hasRequiredColumns(guess) ? guess : first
   return { ...first, currency: guess.currency ?? first.currency, direction: guess.direction ?? first.direction, status: guess.status ?? first.status }
 }
 
@@ -188,7 +188,7 @@ function askTableSign(table, entries, tally) {
   const id = `table:${digest(String(table.header)).slice(-3)}`
   const choices = ['received', 'spent']
   const { row, written: text } = undirected.find((entry) => !hasMinus(entry)) ?? undirected[0]
-  const sign = tally.doubt({ id, kind: 'table', row, text, choices }, tally.given.sign ?? 'received')
+  const sign = tally.addDoubt({ id, kind: 'table', row, text, choices }, tally.allAnswers.sign ?? 'received')
   if (!sign) return
   for (const entry of undirected) entry.out = sign === 'spent' ? !hasMinus(entry) : hasMinus(entry)
 }
@@ -199,8 +199,8 @@ const hasMinus = ({ amount }) => amount?.sign === '-'
 /** Turns the rows of a table into entries, and reports those that are left out or unreadable. @param {Table} table @param {Columns} guess @param {Origin} origin @param {Tally} tally */
 async function entriesOf(table, guess, origin, tally) {
   const { header, key = header, rows } = table
-  const { columns, left, kept, confirms, unused, abroad } = await chooseReading(table, guess, origin, tally)
-  const borrowed = borrowedDates(rows, columns)
+  const { columns, leftOut, kept, confirms, unused, shopPairing } = await chooseReading(table, guess, origin, tally)
+  const borrowed = fallbackDates(rows, columns)
   /** @type {Entry[]} */
   const entries = []
   /** @type {Entry[]} */
@@ -208,49 +208,49 @@ async function entriesOf(table, guess, origin, tally) {
   /** @type {Entry[]} */
   const omitted = []
   const account = accountColumn(key)
-  const settled = tally.given.settled ?? {}
+  const settled = tally.allAnswers.settled ?? {}
   const wordsOf = wordReader(table, columns)
   const isShifted = shiftedTest(header, columns)
   /** The first row of each word for a direction that the holder must explain, or has explained. @type {Map<string, Row>} */
-  const marks = new Map()
+  const directionWords = new Map()
   await tally.run.each(rows, (row) => {
     /** @param {keyof Columns} role */
     const cell = (role) => cellOf(row, columns[role])
-    const reason = left.get(row)
+    const reason = leftOut.get(row)
     const { written, amount, unclear } = amountOf(row, columns, settled)
-    const mark = cell('direction')
+    const directionWord = cell('direction')
     if (reason && amount) omitted.push({ row: row.line, date: cell('date'), written, amount })
-    if (reason) return tally.leave(reason === 'named' ? 'no_transaction' : reason)
+    if (reason) return tally.leaveOut(reason === 'balance_label' ? 'no_transaction' : reason)
     for (const column of unused) {
       const other = cellOf(row, column)
       if (isNonZero(other)) { omitted.push({ row: row.line, date: cell('date'), written: other, amount: splitAmount(other) }) }
     }
-    if (isShifted(row)) return tally.fail(row.line, 'columns')
-    if (mark && !marks.has(mark)) {
-      const answer = tally.given.settled?.[wordId('direction', mark)]
-      if (unclear === mark || answer) marks.set(mark, row)
+    if (isShifted(row)) return tally.addUnread(row.line, 'columns')
+    if (directionWord && !directionWords.has(directionWord)) {
+      const answer = tally.allAnswers.settled?.[wordId('direction', directionWord)]
+      if (unclear === directionWord || answer) directionWords.set(directionWord, row)
     }
-    if (unclear) return tally.fail(row.line, 'direction', unclear, written)
+    if (unclear) return tally.addUnread(row.line, 'direction', unclear, written)
 
     const date = isBlank(cell('date')) || kept.has(row) ? borrowed.get(row) ?? cell('date') : cell('date')
-    const shopCurrency = readCurrency(cellOf(row, abroad?.shop))
+    const shopCurrency = readCurrency(cellOf(row, shopPairing?.shop))
     const entry = {
       row: row.line, date, valueDate: cell('valueDate'), written, amount, currency: cell('currency'), shopCurrency,
       payee: cell(columns.name === undefined ? 'payer' : 'name'), payer: cell(columns.payer === undefined ? 'name' : 'payer'),
       text: cell('text'), account: cellOf(row, account), confirmed: confirms(row), words: wordsOf(row),
     }
     // Stored ids have the currency as the guessed column writes it.
-    if (shopCurrency && shopCurrency === abroad?.home) entry.currency ||= cellOf(row, guess.currency)
+    if (shopCurrency && shopCurrency === shopPairing?.homeCurrency) entry.currency ||= cellOf(row, guess.currency)
     entries.push(entry)
 
     if (isNonZero(cell('fee'))) fees.push(feeOf(entry, cell('fee'), table, columns))
   })
-  if (marks.size <= maxDirectionWords) { for (const [text, { line }] of marks)
-    { tally.doubt({ id: wordId('direction', text), kind: 'direction', row: line, text, choices: ['spent', 'received'], firm: true }) } }
+  if (directionWords.size <= maxDirectionWords) { for (const [text, { line }] of directionWords)
+    { tally.addDoubt({ id: wordId('direction', text), kind: 'direction', row: line, text, choices: ['spent', 'received'], firm: true }) } }
   // A fee whose sign differs from most others is refunded.
   const feesHaveMinus = most(fees, hasMinus)
   for (const fee of fees) fee.out = hasMinus(fee) === feesHaveMinus
-  return { entries: entries.concat(fees), columns, omitted, home: abroad?.home }
+  return { entries: entries.concat(fees), columns, omitted, homeCurrency: shopPairing?.homeCurrency }
 }
 
 /** A fee is a record of its own, so its payment has the same id with and without it.

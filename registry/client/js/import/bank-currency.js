@@ -1,7 +1,7 @@
 // Pairs a table's amount with its currency. A purchase abroad has two amounts, the shop's and the account's, and a column of
 // currencies belongs to only one of them.
 import { isNonZero, readCurrency, splitAmount, valueOf } from './amounts.js'
-import { filledCells, isAmount, namesRate, namesRole } from './bank-columns.js'
+import { filledCells, isAmount, isHeadingOf, isRateHeading } from './bank-columns.js'
 import { rowText, takenColumns } from './bank-doubts.js'
 import { amountOf, cellOf, headerCurrency } from './bank-rows.js'
 import { columnNames } from './bank-words.js'
@@ -17,16 +17,16 @@ import { most } from './lists.js'
  * @property {number} shop the index of that column
  * @property {number} [other] the column with the amount's currency, if the amount is not in the shop's
  * @property {Row} example a row in which that matters
- * @property {number} [rival] the column with the example's second amount, or with its rate
- * @property {string} [home] the currency of the rows that were not converted
- * @property {boolean} [hasPlainRows] some rows were not converted. Otherwise the rival may be a balance
+ * @property {number} [secondAmount] the column with the example's second amount, or with its rate
+ * @property {string} [homeCurrency] the currency of the rows that were not converted
+ * @property {boolean} [hasPlainRows] some rows were not converted. Otherwise the second amount may be a balance
  * @property {boolean} [isSteady] each currency has one rate. Otherwise the account itself may have several currencies
  * @property {boolean} varies the column has several currencies
- * @property {boolean} [applies] whether the amount is in the shop's currency; undefined if that is unknown
+ * @property {boolean} [isInShopCurrency] whether the amount is in the shop's currency; undefined if that is unknown
  * @property {Doubt} doubt
  */
 
-const samplesOfEach = 50
+const samplesPerCurrency = 50
 const maxCodeColumns = 6
 
 /** @param {Amount} [amount] */
@@ -41,28 +41,28 @@ function readRate(cell) {
 /** Whether all rows have about the same rate. @param {number[]} rates */
 const areSteady = (rates) => Math.max(...rates) < Math.min(...rates) * 1.25
 
-/** What a heading says beside "amount" or "currency". @param {string} [name] plain */
+/** What a heading says beside "amount" or "currency". @param {string} [name] a heading, as plainName gives it */
 const qualifier = (name = '') =>
-  name.split(' ').filter((word) => word.length > 2 && !namesRole('amount', word) && !namesRole('currency', word)).join(' ')
+  name.split(' ').filter((word) => word.length > 2 && !isHeadingOf('amount', word) && !isHeadingOf('currency', word)).join(' ')
 
 /** Finds the currency columns of a table, and decides which amount each belongs to. */
 export class Currencies {
   #header
   #names
-  #given
+  #allAnswers
   /** The first rows of each currency, for each column of them. @type {Map<number, Map<string, Row[]>>} */
-  #groups = new Map()
+  #samples = new Map()
 
-  /** @param {string[]} header @param {Row[]} rows @param {Answers} given */
-  constructor(header, rows, given) {
+  /** @param {string[]} header @param {Row[]} rows @param {Answers} allAnswers */
+  constructor(header, rows, allAnswers) {
     this.#header = header
     this.#names = header.map(plainName)
-    this.#given = given
+    this.#allAnswers = allAnswers
 
     for (const column of header.keys()) {
       const cells = filledCells(rows, column).filter((cell) => cell !== '-')
       const hasCodes = cells.filter(readCurrency).length > cells.length * 0.9
-      if (hasCodes && this.#groups.size < maxCodeColumns) this.#groups.set(column, groupsOf(rows, column))
+      if (hasCodes && this.#samples.size < maxCodeColumns) this.#samples.set(column, groupByCurrency(rows, column))
     }
   }
 
@@ -74,83 +74,83 @@ export class Currencies {
    * @returns {Pairing | undefined}
    */
   pair(columns, { balance, isAccount, isChosen }) {
-    const [shop, ...rest] = this.#codeColumns(columns)
+    const [shop, ...rest] = this.#currencyColumns(columns)
     if (shop === undefined) return undefined
 
     const isAssigned = shop === columns.currency
-    const other = rest.find((i) => i === columns.currency) ?? rest.find((i) => !this.#groups.get(i)?.has(''))
-    const found = this.#conversion(shop, other, columns, balance) ?? this.#oddRow(shop, columns)
-    if (!found) return undefined
+    const other = rest.find((i) => i === columns.currency) ?? rest.find((i) => !this.#samples.get(i)?.has(''))
+    const evidence = this.#findConversion(shop, other, columns, balance) ?? this.#unexpectedCurrency(shop, columns)
+    if (!evidence) return undefined
 
-    const { example } = found
+    const { example } = evidence
     const amountColumn = columns.amount ?? columns.debit ?? columns.credit ?? 0
     /** @type {Doubt} */
     const doubt = {
       id: `currency:${shop + 1}-${amountColumn + 1}`, kind: 'currency', row: example.line,
       text: rowText(example, columns), currency: readCurrency(cellOf(example, shop)), choices: ['yes', 'no'],
-      firm: isAssigned || !this.#given.columns,
+      firm: isAssigned || !this.#allAnswers.columns,
     }
-    const pairing = { ...found, shop, other, doubt, varies: this.#variety(shop) > 1 }
+    const pairing = { ...evidence, shop, other, doubt, varies: this.#currencyCount(shop) > 1 }
 
-    const answer = this.#given.settled?.[doubt.id] ?? ''
-    if (doubt.choices.includes(answer)) return { ...pairing, applies: answer === 'yes' }
+    const answer = this.#allAnswers.settled?.[doubt.id] ?? ''
+    if (doubt.choices.includes(answer)) return { ...pairing, isInShopCurrency: answer === 'yes' }
 
-    const isRemoved = columns.currency === undefined && namesRole('currency', this.#names[shop])
-    const isDeclined = this.#given.columns && !isAssigned && (isChosen || isRemoved)
-    return { ...pairing, applies: isDeclined ? false : this.#byHeadings(pairing, columns, isAccount) }
+    const isRemoved = columns.currency === undefined && isHeadingOf('currency', this.#names[shop])
+    const isDeclined = this.#allAnswers.columns && !isAssigned && (isChosen || isRemoved)
+    return { ...pairing, isInShopCurrency: isDeclined ? false : this.#byHeadings(pairing, columns, isAccount) }
   }
 
   /** The column with the account's amount, if the paired amount is plainly the shop's. @param {Pairing} [pairing] */
   accountAmount(pairing) {
-    if (!pairing?.applies || pairing.rival === undefined || !pairing.isSteady) return undefined
+    if (!pairing?.isInShopCurrency || pairing.secondAmount === undefined || !pairing.isSteady) return undefined
 
-    const { rival, other, varies } = pairing
-    const name = this.#names[rival]
+    const { secondAmount, other, varies } = pairing
+    const name = this.#names[secondAmount]
     const isAside = [columnNames.aside, columnNames.foreign].some((words) => words.test(name))
-    if (isAside || namesRate(name) || !this.#isFilled(rival, pairing.shop)) return undefined
-    if (columnNames.billed.test(name)) return rival
+    if (isAside || isRateHeading(name) || !this.#isFilled(secondAmount, pairing.shop)) return undefined
+    if (columnNames.billed.test(name)) return secondAmount
 
-    if (!varies || !namesRole('amount', name) || !this.#names.some(namesRate)) return undefined
-    const hasOneCurrency = other === undefined ? Boolean(headerCurrency(this.#header, { amount: rival })) : this.#variety(other) === 1
-    return hasOneCurrency ? rival : undefined
+    if (!varies || !isHeadingOf('amount', name) || !this.#names.some(isRateHeading)) return undefined
+    const hasOneCurrency = other === undefined ? Boolean(headerCurrency(this.#header, { amount: secondAmount })) : this.#currencyCount(other) === 1
+    return hasOneCurrency ? secondAmount : undefined
   }
 
   /** Whether a column has amounts in the rows of each currency. @param {number} column @param {number} shop */
   #isFilled(column, shop) {
-    const groups = [...this.#groups.get(shop)?.values() ?? []]
+    const groups = [...this.#samples.get(shop)?.values() ?? []]
     return groups.every((rows) => rows.some((row) => isNonZero(cellOf(row, column))))
   }
 
   /** @param {number} column */
-  #variety(column) {
-    return this.#groups.get(column)?.size ?? 0
+  #currencyCount(column) {
+    return this.#samples.get(column)?.size ?? 0
   }
 
   /** The columns of currencies, the likeliest for the shop's first. @param {Columns} columns */
-  #codeColumns({ currency }) {
+  #currencyColumns({ currency }) {
     /** @param {number} i */
     const isForeign = (i) => Number(columnNames.foreign.test(this.#names[i]))
 
-    return [...this.#groups.keys()]
+    return [...this.#samples.keys()]
       .filter((i) => i === currency || !columnNames.fee.test(qualifier(this.#names[i])))
-      .sort((a, b) => isForeign(b) - isForeign(a) || this.#variety(b) - this.#variety(a) || Number(a === currency) - Number(b === currency))
+      .sort((a, b) => isForeign(b) - isForeign(a) || this.#currencyCount(b) - this.#currencyCount(a) || Number(a === currency) - Number(b === currency))
   }
 
   /** Finds a currency whose rows have a second, different amount, or a rate.
    * @param {number} shop @param {number | undefined} other @param {Columns} columns @param {number} [balance]
-   * @returns {Pick<Pairing, 'example' | 'rival' | 'home' | 'isSteady' | 'hasPlainRows'> | undefined} */
-  #conversion(shop, other, columns, balance) {
-    const groups = [...this.#groups.get(shop) ?? []]
+   * @returns {Pick<Pairing, 'example' | 'secondAmount' | 'homeCurrency' | 'isSteady' | 'hasPlainRows'> | undefined} */
+  #findConversion(shop, other, columns, balance) {
+    const groups = [...this.#samples.get(shop) ?? []]
     /** @param {Row} row */
     const isUnusual = (row) => readCurrency(cellOf(row, shop)) !== readCurrency(cellOf(row, other))
 
     const sampleRows = groups.flatMap(([, rows]) => rows)
-    for (const rival of this.#rivals(sampleRows, columns, balance)) {
-      const name = this.#names[rival]
-      const isRate = namesRate(name)
+    for (const secondAmount of this.#secondAmountColumns(sampleRows, columns, balance)) {
+      const name = this.#names[secondAmount]
+      const isRate = isRateHeading(name)
       /** @param {Row} row */
       const rateOf = (row) => {
-        const cell = cellOf(row, rival)
+        const cell = cellOf(row, secondAmount)
         if (isRate) return readRate(cell)
         const { amount } = amountOf(row, columns, {})
         return sizeOf(splitAmount(cell)) / sizeOf(amount)
@@ -158,25 +158,25 @@ export class Currencies {
       const isNamed = isRate || columnNames.foreign.test(name) || columnNames.billed.test(name)
 
       const converted = groups.filter(([code, rows]) => code && isConverted(rows.map(rateOf), groups.length > 1, isNamed))
-      const plain = groups.filter((group) => !converted.includes(group))
-      const rows = converted.flatMap(([, own]) => own)
+      const unconverted = groups.filter((group) => !converted.includes(group))
+      const rows = converted.flatMap(([, groupRows]) => groupRows)
       const example = rows.find((row) => isUnusual(row) && rateOf(row) > 0 && rateOf(row) !== 1)
 
       // Whole numbers in every row may be references.
-      const isMoney = isNamed || namesRole('amount', name) || plain.length > 0 || rows.some((row) => /[.,]/.test(cellOf(row, rival)))
-      const home = plain.length === 1 ? readCurrency(plain[0][0]) : undefined
-      const isSteady = converted.every(([, own]) => areSteady(own.map(rateOf)))
-      if (example && isMoney) return { example, rival, home, isSteady, hasPlainRows: plain.length > 0 }
+      const isMoney = isNamed || isHeadingOf('amount', name) || unconverted.length > 0 || rows.some((row) => /[.,]/.test(cellOf(row, secondAmount)))
+      const homeCurrency = unconverted.length === 1 ? readCurrency(unconverted[0][0]) : undefined
+      const isSteady = converted.every(([, groupRows]) => areSteady(groupRows.map(rateOf)))
+      if (example && isMoney) return { example, secondAmount, homeCurrency, isSteady, hasPlainRows: unconverted.length > 0 }
     }
   }
 
   /** The columns that may have a second amount or a rate, the likeliest first.
    * @param {Row[]} rows @param {Columns} columns @param {number} [balance] */
-  #rivals(rows, columns, balance) {
+  #secondAmountColumns(rows, columns, balance) {
     const taken = [...takenColumns(columns), balance]
     const ranks = this.#names.map((name) => {
-      if (namesRate(name)) return 2
-      return namesRole('amount', name) || columnNames.foreign.test(name) || columnNames.billed.test(name) ? 0 : 1
+      if (isRateHeading(name)) return 2
+      return isHeadingOf('amount', name) || columnNames.foreign.test(name) || columnNames.billed.test(name) ? 0 : 1
     })
 
     return [...this.#names.keys()].filter((i) => {
@@ -184,18 +184,18 @@ export class Currencies {
       if (taken.includes(i) || columnNames.balance.test(name) || columnNames.fee.test(name) || columnNames.part.test(name)) { return false }
 
       const cells = filledCells(rows, i).filter((cell) => cell !== '-')
-      return namesRate(name) || most(cells, isAmount)
+      return isRateHeading(name) || most(cells, isAmount)
     }).sort((a, b) => ranks[a] - ranks[b])
   }
 
   /** Without a conversion, a row whose currency is not the expected one. @param {number} shop @param {Columns} columns
    * @returns {Pick<Pairing, 'example'> | undefined} */
-  #oddRow(shop, columns) {
+  #unexpectedCurrency(shop, columns) {
     if ((columns.currency ?? shop) !== shop) return undefined
 
-    const groups = [...this.#groups.get(shop) ?? []].sort(([, a], [, b]) => b.length - a.length)
-    const hers = columns.currency === undefined ? this.#given.currency : undefined
-    const expected = headerCurrency(this.#header, columns) ?? hers ?? groups[0][0]
+    const groups = [...this.#samples.get(shop) ?? []].sort(([, a], [, b]) => b.length - a.length)
+    const answeredCurrency = columns.currency === undefined ? this.#allAnswers.currency : undefined
+    const expected = headerCurrency(this.#header, columns) ?? answeredCurrency ?? groups[0][0]
     for (const [code, rows] of groups) {
       if (code && code !== expected) return { example: rows[0] }
     }
@@ -204,47 +204,47 @@ export class Currencies {
   /** Whether the amount is in the shop's currency, if the headings say so.
    * @param {Pairing} pairing @param {Columns} columns @param {boolean} isAccount */
   #byHeadings(pairing, columns, isAccount) {
-const { shop, other, example, rival, varies, isSteady, hasPlainRows, doubt } = pairing
+const { shop, other, example, secondAmount, varies, isSteady, hasPlainRows, doubt } = pairing
     const { amount = -1 } = columns
     /** @param {number} i */
     const name = (i = -1) => this.#names[i] ?? ''
     /** @param {number | undefined} i */
-    const isForeign = (i) => columnNames.foreign.test(name(i)) && !namesRate(name(i))
+    const isForeign = (i) => columnNames.foreign.test(name(i)) && !isRateHeading(name(i))
     /** @param {number | undefined} i */
     const isBilled = (i) => columnNames.billed.test(name(i))
 
-    const stated = headerCurrency(this.#header, columns)
-    if (stated) return stated === doubt.currency && !varies
+    const headingCurrency = headerCurrency(this.#header, columns)
+    if (headingCurrency) return headingCurrency === doubt.currency && !varies
     if (isForeign(shop)) return isForeign(amount)
-    if (rival === undefined) return undefined
+    if (secondAmount === undefined) return undefined
 
-    const written = amountOf(example, columns, {}).amount?.currency
-    const rivals = headerCurrency(this.#header, { amount: rival }) ?? splitAmount(cellOf(example, rival))?.currency
-    if (written && written !== rivals) return written === doubt.currency
-    if (rivals && !written && !namesRate(name(rival))) return rivals !== doubt.currency
+    const amountCurrency = amountOf(example, columns, {}).amount?.currency
+    const secondCurrency = headerCurrency(this.#header, { amount: secondAmount }) ?? splitAmount(cellOf(example, secondAmount))?.currency
+    if (amountCurrency && amountCurrency !== secondCurrency) return amountCurrency === doubt.currency
+    if (secondCurrency && !amountCurrency && !isRateHeading(name(secondAmount))) return secondCurrency !== doubt.currency
 
     // One currency in all rows may be the account's. So may several, if the second column has several too.
-    const hers = this.#given.currency
-    if (!varies && other === undefined && hers === doubt.currency) return true
+    const answeredCurrency = this.#allAnswers.currency
+    if (!varies && other === undefined && answeredCurrency === doubt.currency) return true
 
-    const looksLikeShopCurrency = other === undefined ? varies || hers !== undefined : varies && this.#variety(other) === 1
+    const looksLikeShopCurrency = other === undefined ? varies || answeredCurrency !== undefined : varies && this.#currencyCount(other) === 1
     if (looksLikeShopCurrency && !isBilled(shop)) {
-      if (isForeign(amount) || isBilled(rival)) return true
-      const isAccountAmount = (isAccount && hasPlainRows) || isBilled(amount) || isForeign(rival)
+      if (isForeign(amount) || isBilled(secondAmount)) return true
+      const isAccountAmount = (isAccount && hasPlainRows) || isBilled(amount) || isForeign(secondAmount)
       if (isSteady && isAccountAmount) return false
     }
-    return this.#byMatchingHeadings(pairing, amount, rival)
+    return this.#byMatchingHeadings(pairing, amount, secondAmount)
   }
 
   /** Whether the shop's currency column belongs to the amount rather than to the second amount, by its position or wording.
-   * @param {Pairing} pairing @param {number} amount @param {number} rival */
-  #byMatchingHeadings({ shop, other }, amount, rival) {
+   * @param {Pairing} pairing @param {number} amount @param {number} secondAmount */
+  #byMatchingHeadings({ shop, other }, amount, secondAmount) {
     /** @param {number} i */
     const name = (i) => this.#names[i] ?? ''
     // Two currency columns with the same heading each stand on the same side of their amount.
     if (other !== undefined && name(shop) === name(other)) {
-      if (shop - amount === other - rival) return true
-      return other - amount === shop - rival ? false : undefined
+      if (shop - amount === other - secondAmount) return true
+      return other - amount === shop - secondAmount ? false : undefined
     }
 
     // "Billing currency" goes with "Billing amount". A bare "Currency" goes with "Amount" only if there is a second one.
@@ -255,20 +255,20 @@ const { shop, other, example, rival, varies, isSteady, hasPlainRows, doubt } = p
       if (words === '' && other === undefined) return false
       return words === qualifier(name(moneyColumn))
     }
-    const speaksFor = matches(shop, amount) || matches(other, rival)
-    const speaksAgainst = matches(shop, rival) || matches(other, amount)
-    return speaksFor === speaksAgainst ? undefined : speaksFor
+    const suggestsShop = matches(shop, amount) || matches(other, secondAmount)
+    const suggestsAccount = matches(shop, secondAmount) || matches(other, amount)
+    return suggestsShop === suggestsAccount ? undefined : suggestsShop
   }
 }
 
 /** Returns the first rows of each currency in a column. The key '' has those without one. @param {Row[]} rows @param {number} column */
-function groupsOf(rows, column) {
+function groupByCurrency(rows, column) {
   /** @type {Map<string, Row[]>} */
   const groups = new Map()
   for (const row of rows) {
     const code = readCurrency(cellOf(row, column)) ?? ''
     const group = groups.get(code) ?? []
-    if (group.length < samplesOfEach) group.push(row)
+    if (group.length < samplesPerCurrency) group.push(row)
     groups.set(code, group)
   }
   return groups
@@ -281,11 +281,11 @@ function groupsOf(rows, column) {
  * @param {boolean} isNamed the heading speaks of a conversion
  */
 function isConverted(rates, amongOthers, isNamed) {
-  const real = rates.filter((rate) => rate > 0 && rate !== 1 && Number.isFinite(rate))
-  if (amongOthers) return real.length * 2 >= rates.length
+  const validRates = rates.filter((rate) => rate > 0 && rate !== 1 && Number.isFinite(rate))
+  if (amongOthers) return validRates.length * 2 >= rates.length
 
-  const isSteady = real.length > 1 && Math.max(...real) < Math.min(...real) * 1.1
-  return real.length === rates.length && (isNamed || isSteady)
+  const isSteady = validRates.length > 1 && Math.max(...validRates) < Math.min(...validRates) * 1.1
+  return validRates.length === rates.length && (isNamed || isSteady)
 }
 
 /** The columns with each currency that the pairing allows, the guessed one first.
@@ -295,6 +295,6 @@ export function pairedColumns(columns, pairing) {
 
   const inShops = { ...columns, currency: pairing.shop }
   const inAccounts = { ...columns, currency: pairing.other }
-  if (pairing.applies !== undefined) return [pairing.applies ? inShops : inAccounts]
+  if (pairing.isInShopCurrency !== undefined) return [pairing.isInShopCurrency ? inShops : inAccounts]
   return columns.currency === pairing.shop ? [inShops, inAccounts] : [inAccounts, inShops]
 }

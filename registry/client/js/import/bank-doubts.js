@@ -1,6 +1,6 @@
 // Helps to build doubts: the questions to the holder about a column or a row of a bank's table (see Doubt in index.js).
 import { isNonZero, readCurrency } from './amounts.js'
-import { filledCells, isAmount, namesRate } from './bank-columns.js'
+import { filledCells, isAmount, isRateHeading } from './bank-columns.js'
 import { amountOf, cellOf, hasWords, headerCurrency } from './bank-rows.js'
 import { columnNames } from './bank-words.js'
 import { plainName } from './csv.js'
@@ -19,7 +19,7 @@ export const takenColumns = (columns) => Object.values({ ...columns, text: undef
 export function moneyColumns(header, rows, columns) {
   return [...header.keys()].filter((i) => {
     const name = plainName(header[i])
-    if (takenColumns(columns).includes(i) || namesRate(name)) return false
+    if (takenColumns(columns).includes(i) || isRateHeading(name)) return false
     const cells = filledCells(rows, i)
     if (!most(cells, isAmount)) return false
     const hasMoneyHeading = columnNames.balance.test(name) || columnNames.fee.test(name)

@@ -1,5 +1,5 @@
 // Finds where a bank's table begins: below its title, and below one or two rows of headings.
-import { byName, hasValues, isAmount, isHeader, isUnwanted, namesRole, namesWords } from './bank-columns.js'
+import { columnsByHeading, hasDateAndAmount, isAmount, isHeader, isHeadingOf, isPartyOrTextHeading, isUnwanted } from './bank-columns.js'
 import { amountOf, cellOf, hasWords } from './bank-rows.js'
 import { columnNames, pendingTitle } from './bank-words.js'
 import { bankOf } from './banks.js'
@@ -10,7 +10,7 @@ import { most } from './lists.js'
 /** @import { Row } from './csv.js' */
 
 /**
- * @typedef {object} Start
+ * @typedef {object} TableStart
  * @property {string[]} header '' for a column without a heading
  * @property {string[]} key one row of the header. Remembered answers and stored ids depend on it
  * @property {number} top the first line that is no title
@@ -25,77 +25,77 @@ const maxTitleValues = 10
 const minSearchedRows = 50
 
 /** @param {Row} row */
-const filled = ({ cells }) => cells.filter(Boolean).length
+const filledCount = ({ cells }) => cells.filter(Boolean).length
 
 /** Whether a row could be headings: several cells, and no date or amount. @param {Row} [row] */
-const hasHeadings = (row) => row !== undefined && filled(row) > 1 && !row.cells.some((cell) => isDate(cell) || isAmount(cell))
+const hasHeadings = (row) => row !== undefined && filledCount(row) > 1 && !row.cells.some((cell) => isDate(cell) || isAmount(cell))
 
 /** Merges the two cells of a two-row header into one heading. @param {string} [upper] @param {string} [lower] */
-function heading(upper = '', lower = '') {
+function mergeHeading(upper = '', lower = '') {
   if (!upper || !lower || upper === lower) return upper || lower
 
   const both = `${upper} ${lower}`
   if (isUnwanted(plainName(both)) || columnNames.foreign.test(plainName(both))) return both
 
   // "Amount" may span "Debit" and "Credit".
-  if (namesRole('debit', plainName(lower)) || namesRole('credit', plainName(lower))) return lower
-  return [both, lower, upper].find((name) => Object.keys(byName([name])).length > 0) ?? both
+  if (isHeadingOf('debit', plainName(lower)) || isHeadingOf('credit', plainName(lower))) return lower
+  return [both, lower, upper].find((name) => Object.keys(columnsByHeading([name])).length > 0) ?? both
 }
 
-/** @param {Row} upper @param {Row} lower @param {string[]} key @returns {Start} */
-function twoRows(upper, lower, key) {
+/** @param {Row} upper @param {Row} lower @param {string[]} key @returns {TableStart} */
+function twoRowStart(upper, lower, key) {
   const length = Math.max(upper.cells.length, lower.cells.length)
-  const header = Array.from({ length }, (_, i) => heading(upper.cells[i], lower.cells[i]))
+  const header = Array.from({ length }, (_, i) => mergeHeading(upper.cells[i], lower.cells[i]))
   return { header, key, top: upper.line, firstLine: lower.line + 1 }
 }
 
 /** Whether the two-row header is better than the single row. Stored ids depend on the date and the words, so a second row may change those columns only if the money was wrong without it.
  * @param {string[]} single @param {string[]} double */
 function improves(single, double) {
-  const before = byName(single)
-  const after = byName(double)
+  const before = columnsByHeading(single)
+  const after = columnsByHeading(double)
   const same = (/** @type {(keyof typeof before)[]} */ ...roles) => roles.every((role) => before[role] === after[role])
 
   return isHeader({ cells: double }) && (same('date', 'name', 'payer', 'text') || !same('amount', 'debit', 'credit'))
 }
 
 /** The start of a table whose header has this row, and names a date and an amount.
- * @param {Row[]} rows @param {number} at @returns {Start | undefined} */
+ * @param {Row[]} rows @param {number} at @returns {TableStart | undefined} */
 function startAt(rows, at) {
   const row = rows[at]
   const { cells, line } = row
-  const continues = hasHeadings(rows[at + 1]) && !isHeader(rows[at + 1])
+  const continuesBelow = hasHeadings(rows[at + 1]) && !isHeader(rows[at + 1])
   if (!isHeader(row)) {
-    const endsAtValues = continues && hasHeadings(row) && !hasHeadings(rows[at + 2])
+    const endsAtValues = continuesBelow && hasHeadings(row) && !hasHeadings(rows[at + 2])
     if (!endsAtValues) return undefined
-    const start = twoRows(row, rows[at + 1], rows[at + 1].cells)
+    const start = twoRowStart(row, rows[at + 1], rows[at + 1].cells)
     return isHeader({ cells: start.header }) ? start : undefined
   }
 
   // The row is a header by itself, but the row below or above may complete it.
-const doubles = []
-  if (continues) doubles.push(twoRows(row, rows[at + 1], cells))
+const twoRowStarts = []
+  if (continuesBelow) twoRowStarts.push(twoRowStart(row, rows[at + 1], cells))
 
   /** @param {number} i */
-  const isVague = (i) => !cells[i] || cells.indexOf(cells[i]) !== cells.lastIndexOf(cells[i])
+  const isEmptyOrRepeated = (i) => !cells[i] || cells.indexOf(cells[i]) !== cells.lastIndexOf(cells[i])
   const above = rows[at - 1]
-  if (hasHeadings(above) && above.cells.some((cell, i) => cell && isVague(i))) doubles.push(twoRows(above, row, cells))
+  if (hasHeadings(above) && above.cells.some((cell, i) => cell && isEmptyOrRepeated(i))) twoRowStarts.push(twoRowStart(above, row, cells))
 
-  const double = bankOf(cells) ? undefined : doubles.find(({ header }) => improves(cells, header))
+  const double = bankOf(cells) ? undefined : twoRowStarts.find(({ header }) => improves(cells, header))
   return double ?? { header: cells, key: cells, top: line, firstLine: line + 1 }
 }
 
 /** Whether these are the headings of a box in a title or a footer, such as "Due date" and "Amount due", beside a wider table.
- * @param {Start} start @param {Row[]} rows */
+ * @param {TableStart} start @param {Row[]} rows */
 function isSummary({ header, firstLine }, rows) {
-  if (bankOf(header) || header.map(plainName).some(namesWords)) return false
+  if (bankOf(header) || header.map(plainName).some(isPartyOrTextHeading)) return false
 
   const below = rows.filter(({ line }) => line >= firstLine)
   const end = below.findIndex(hasHeadings)
-  const own = (end < 0 ? below : below.slice(0, end)).filter(hasValues)
-  if (own.length > 1 || own.some(({ cells }) => cells.some(hasWords))) return false
+  const boxRows = (end < 0 ? below : below.slice(0, end)).filter(hasDateAndAmount)
+  if (boxRows.length > 1 || boxRows.some(({ cells }) => cells.some(hasWords))) return false
 
-  return rows.filter((row) => hasValues(row) && row.cells.some(hasWords)).length > 1
+  return rows.filter((row) => hasDateAndAmount(row) && row.cells.some(hasWords)).length > 1
 }
 
 /** Whether a row that names a date and an amount is a sentence of the title, cut at its commas. @param {Row[]} rows @param {number} at */
@@ -106,17 +106,17 @@ function isSentence(rows, at) {
   if (!cells.some(isPhrase) || bankOf(cells)) return false
 
   const below = rows.slice(at + 1)
-  const values = below.filter(hasValues)
-  if (values.length === 0) return false
+  const dataRows = below.filter(hasDateAndAmount)
+  if (dataRows.length === 0) return false
 
   // A real header has rows with numbers in these columns, even if they cannot be read.
-  const columns = byName(cells)
+  const columns = columnsByHeading(cells)
   const date = columns.date ?? columns.valueDate
   /** @param {Row} row */
-  const isOwn = (row) => /\d/.test(cellOf(row, date)) && /\d/.test(amountOf(row, columns, {}).written)
+  const hasNumbers = (row) => /\d/.test(cellOf(row, date)) && /\d/.test(amountOf(row, columns, {}).written)
   /** @param {Row} row */
-  const fits = (row) => isDate(cellOf(row, date)) && amountOf(row, columns, {}).amount
-  const firstData = below.findIndex((row) => isOwn(row) || hasValues(row))
+  const isReadable = (row) => isDate(cellOf(row, date)) && amountOf(row, columns, {}).amount
+  const firstData = below.findIndex((row) => hasNumbers(row) || hasDateAndAmount(row))
   const between = below.slice(0, firstData)
   if (between.some((row) => pendingTitle.test(plainName(row.cells.join(' '))))) return false
 
@@ -125,12 +125,12 @@ const width = cells.findLastIndex(Boolean) + 1
   /** @param {Row} row */
   const isWider = (row) => row.cells.slice(width).some(Boolean)
   const headings = between.filter(hasHeadings)
-  if (values.some(fits)) {
+  if (dataRows.some(isReadable)) {
     const wider = headings.filter(isWider)
-    return wider.some((row) => filled(row) > width) || (headings.length > 1 && wider.length > 0)
+    return wider.some((row) => filledCount(row) > width) || (headings.length > 1 && wider.length > 0)
   }
 
-  return headings.some((row) => filled(row) >= width) || most(values, isWider)
+  return headings.some((row) => filledCount(row) >= width) || most(dataRows, isWider)
 }
 
 /** The rows with each sentence of the title in one cell. @param {Row[]} rows */
@@ -138,7 +138,7 @@ function joinSentences(rows) {
   const joined = [...rows]
   let sentences = 0
   for (const [at, row] of rows.entries()) {
-    if (filled(row) < 2 || !isHeader(row)) continue
+    if (filledCount(row) < 2 || !isHeader(row)) continue
     if (sentences === maxSentences || !isSentence(rows, at)) break
 
     joined[at] = { ...row, cells: [row.cells.join(', ')] }
@@ -148,7 +148,7 @@ function joinSentences(rows) {
 }
 
 /** The first table whose headings name a date and an amount. @param {Row[]} head the first rows of the file */
-export function namedStart(head) {
+export function findTableByHeader(head) {
   const rows = joinSentences(head)
   let valuesAbove = 0
   for (const [at, row] of rows.entries()) {
@@ -156,58 +156,58 @@ export function namedStart(head) {
     if (start && !isSummary(start, rows)) return start
 
     // Many rows with values mean that a table without a known header has already begun.
-    if (hasValues(row)) valuesAbove++
+    if (hasDateAndAmount(row)) valuesAbove++
     if (at >= minSearchedRows && valuesAbove > maxTitleValues) return undefined
   }
 }
 
 /** The place of the table's first row, or -1. A title may have dates and amounts too. @param {Row[]} rows */
 function firstRow(rows) {
-  const places = [...rows.keys()].filter((at) => hasValues(rows[at]))
+  const valueRows = [...rows.keys()].filter((at) => hasDateAndAmount(rows[at]))
   /** @param {number} at */
   const dateColumn = (at) => rows[at].cells.findIndex(isDate)
   /** @param {number} at */
-  const headings = (at) => (hasHeadings(rows[at - 1]) ? filled(rows[at - 1]) : 0)
+  const headingsAbove = (at) => (hasHeadings(rows[at - 1]) ? filledCount(rows[at - 1]) : 0)
 
-  const belowTitle = places.slice(0, maxTitleValues).findLast((at, countAbove) => {
+  const belowTitle = valueRows.slice(0, maxTitleValues).findLast((at, countAbove) => {
     /** @param {number} other */
     const isTitle = (other) => {
       if (!rows[other].cells.some(hasWords)) return true
-      const hasOtherLayout = dateColumn(other) !== dateColumn(at) || filled(rows[other]) < filled(rows[at])
-      return hasOtherLayout && headings(at) > headings(places[0])
+      const hasOtherLayout = dateColumn(other) !== dateColumn(at) || filledCount(rows[other]) < filledCount(rows[at])
+      return hasOtherLayout && headingsAbove(at) > headingsAbove(valueRows[0])
     }
-    const isInUpperHalf = countAbove <= places.length - countAbove
-    const canBeFirstRow = isInUpperHalf && headings(at) > 0 && rows[at].cells.some(hasWords)
-    return canBeFirstRow && places.slice(0, countAbove).every(isTitle)
+    const isInUpperHalf = countAbove <= valueRows.length - countAbove
+    const canBeFirstRow = isInUpperHalf && headingsAbove(at) > 0 && rows[at].cells.some(hasWords)
+    return canBeFirstRow && valueRows.slice(0, countAbove).every(isTitle)
   })
-  return belowTitle ?? places[0] ?? -1
+  return belowTitle ?? valueRows[0] ?? -1
 }
 
 /** Finds a table without known headings by its values. `isDense` says that most rows from there on have a date and an amount.
- * @param {Row[]} head the first rows of the file @returns {(Start & {isDense: boolean}) | undefined} */
-export function unnamedStart(head) {
+ * @param {Row[]} head the first rows of the file @returns {(TableStart & {isDense: boolean}) | undefined} */
+export function findTableByValues(head) {
   const rows = joinSentences(head)
   const at = firstRow(rows)
   if (at < 0) return undefined
 
   const first = rows[at]
-  const values = rows.slice(at).filter(hasValues)
-  const isDense = values.length * 2 >= rows.length - at
+  const dataRows = rows.slice(at).filter(hasDateAndAmount)
+  const isDense = dataRows.length * 2 >= rows.length - at
 
   // Rows without a date may stand between the header and the first one with a date.
   const dateColumn = first.cells.findIndex(isDate)
   const headerIndex = rows.slice(0, at).findLastIndex(({ cells }) => cells[dateColumn] || !cells.some(isAmount))
   const upper = rows[headerIndex - 1]
   const lower = rows[headerIndex]
-  const isNamed = hasHeadings(lower) && filled(lower) >= filled(first)
+  const isNamed = hasHeadings(lower) && filledCount(lower) >= filledCount(first)
   const key = isNamed ? lower.cells : first.cells.map(() => '')
 
   const fillsGap = hasHeadings(lower) && hasHeadings(upper) && first.cells.some((cell, i) => cell && upper.cells[i] && !lower.cells[i])
-  if (fillsGap) return { ...twoRows(upper, lower, key), isDense }
+  if (fillsGap) return { ...twoRowStart(upper, lower, key), isDense }
   if (isNamed) return { header: key, key, top: lower.line, firstLine: lower.line + 1, isDense }
 
   // The first row may lack its last cells.
-  const widths = values.map(({ cells }) => cells.length).sort((a, b) => a - b)
+  const widths = dataRows.map(({ cells }) => cells.length).sort((a, b) => a - b)
   const medianWidth = widths[Math.floor(widths.length / 2)]
   const header = Array(Math.max(key.length, medianWidth)).fill('')
   return { header, key, top: first.line, firstLine: first.line, isDense }

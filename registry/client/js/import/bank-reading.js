@@ -4,14 +4,14 @@
 import { filledCells } from './bank-columns.js'
 import { rowDoubt } from './bank-doubts.js'
 import { cellOf, leftOutTest } from './bank-rows.js'
-import { Sheet } from './bank-sheet.js'
-import { balanceSuspects, keptTotals, placeTotals } from './bank-totals.js'
+import { TableScorer } from './bank-scorer.js'
+import { askAboutTotals, balanceSuspects, classifyTotals } from './bank-totals.js'
 import { questionGroups } from './statement.js'
 
 /** @import { Pairing } from './bank-currency.js' */
 /** @import { Table } from './bank-rows.js' */
-/** @import { Choices, Origin, Reading } from './bank-sheet.js' */
-/** @import { Left } from './bank-totals.js' */
+/** @import { Origin, Reading, Scenario } from './bank-scorer.js' */
+/** @import { LeftOutRows } from './bank-totals.js' */
 /** @import { Row } from './csv.js' */
 /** @import { Columns, Doubt } from './index.js' */
 /** @import { Tally } from './tally.js' */
@@ -24,11 +24,11 @@ const minWorkPerScenario = 2000
 /**
  * @typedef {object} ChosenReading
  * @property {Columns} columns
- * @property {Left} left the rows that do not count
+ * @property {LeftOutRows} leftOut the rows that do not count
  * @property {Set<Row>} kept the rows that count only because the holder says so
  * @property {number[]} unused the money columns that are not the amount
  * @property {(row: Row) => boolean} confirms whether a balance has confirmed a row
- * @property {Pairing} [abroad] set if a currency column is the shop's, and not that of the amount
+ * @property {Pairing} [shopPairing] set if a currency column is the shop's, and not that of the amount
  */
 
 /**
@@ -39,51 +39,51 @@ const minWorkPerScenario = 2000
  * @returns {Promise<ChosenReading>}
  */
 export async function chooseReading(table, columns, origin, tally) {
-  /** @type {Left} */
-  const left = new Map()
+  /** @type {LeftOutRows} */
+  const leftOut = new Map()
   const whyLeftOut = leftOutTest(table, columns)
   await tally.run.each(table.rows, (row) => {
     const reason = whyLeftOut(row)
-    if (reason) left.set(row, reason)
+    if (reason) leftOut.set(row, reason)
   })
 
-  const body = table.rows.filter((row) => (left.get(row) ?? 'named') === 'named')
+  const body = table.rows.filter((row) => (leftOut.get(row) ?? 'balance_label') === 'balance_label')
   const written = filledCells(body, columns.amount ?? columns.debit ?? columns.credit ?? 0).join('\n')
-  const mark = tally.given.decimal ?? (/,\d\d?(\D|$)/.test(written) ? ',' : '.')
-  placeTotals(table, columns, mark, left)
+  const mark = tally.allAnswers.decimal ?? (/,\d\d?(\D|$)/.test(written) ? ',' : '.')
+  classifyTotals(table, columns, mark, leftOut)
 
-  const sheet = new Sheet(table, { columns, origin, mark }, left, tally)
-  const best = await bestReading(sheet, tally)
+  const scorer = new TableScorer(table, { columns, origin, mark }, leftOut, tally)
+  const best = await bestReading(scorer, tally)
   askCurrency(best, tally)
-  const kept = await leaveOut(left, table, sheet, best, tally)
-  showOutside(left, sheet, best, tally)
+  const kept = await applyReading(leftOut, table, scorer, best, tally)
+  warnOfUncheckedRows(leftOut, scorer, best, tally)
 
-  const differing = sheet.rows[best.firstDiffering] ?? sheet.closing
+  const differing = scorer.rows[best.firstDiffering] ?? scorer.closing
   // Amounts that lack their direction are wrong under each answer about the sign, so nothing can be assumed.
   if (best.unsigned || (best.differ > 0 && !best.fits))
-    { tally.doubt({ ...rowDoubt('balance', differing, best.columns, ['ignore']), firm: best.unsigned }) }
-  else if (best.differ > 0) { tally.note('gap', differing.line) }
+    { tally.addDoubt({ ...rowDoubt('balance', differing, best.columns, ['ignore']), firm: best.unsigned }) }
+  else if (best.differ > 0) { tally.addNote('gap', differing.line) }
 
-  const unchecked = new Set(best.unchecked.filter(({ value }) => value !== 0).map(({ at }) => sheet.rows[at]))
+  const unchecked = new Set(best.unchecked.filter(({ value }) => value !== 0).map(({ at }) => scorer.rows[at]))
   /** @param {Row} row */
   const isFollowed = (row) => !unchecked.has(row) && best.currencies.has(cellOf(row, best.columns.currency))
   /** @param {Row} row */
-  const confirms = (row) => isConfirmed(best) && !kept.has(row) && (best.bridged || isFollowed(row))
-  const unused = [columns.amount ?? -1, ...sheet.others].filter((i) => i >= 0 && i !== best.columns.amount)
-  const abroad = best.pairing?.shop === best.columns.currency ? undefined : best.pairing
-  return { columns: best.columns, left, kept, unused, confirms, abroad }
+  const confirms = (row) => isConfirmed(best) && !kept.has(row) && (best.matchesTotals || isFollowed(row))
+  const unused = [columns.amount ?? -1, ...scorer.otherMoneyColumns].filter((i) => i >= 0 && i !== best.columns.amount)
+  const shopPairing = best.pairing?.shop === best.columns.currency ? undefined : best.pairing
+  return { columns: best.columns, leftOut, kept, unused, confirms, shopPairing }
 }
 
 /** @param {Reading} reading */
 const isConfirmed = ({ fits, differ }) => fits && differ === 0
 
-/** All combinations of choices that are worth the work. @param {Doubt[]} doubts @param {Choices} settled @param {number} rows */
-function waysOf(doubts, settled, rows) {
-  /** @type {Choices[]} */
-  let ways = [{}]
+/** All combinations of choices that are worth the work. @param {Doubt[]} doubts @param {Scenario} settled @param {number} rows */
+function scenariosOf(doubts, settled, rows) {
+  /** @type {Scenario[]} */
+  let scenarios = [{}]
   const untried = new Set()
   for (const { id, choices } of doubts) {
-    const work = ways.length * choices.length * Math.max(rows, minWorkPerScenario)
+    const work = scenarios.length * choices.length * Math.max(rows, minWorkPerScenario)
     let candidates = choices
     if (choices.includes(settled[id])) {
       candidates = [settled[id]]
@@ -91,16 +91,16 @@ function waysOf(doubts, settled, rows) {
       untried.add(id)
       candidates = choices.slice(0, 1)
     }
-    ways = ways.flatMap((way) => {
-      const possible = candidates.filter((choice) => candidates.length === 1 || !isRoleTaken(way, choice))
-      return possible.map((choice) => ({ ...way, [id]: choice }))
+    scenarios = scenarios.flatMap((scenario) => {
+      const possible = candidates.filter((choice) => candidates.length === 1 || !isRoleTaken(scenario, choice))
+      return possible.map((choice) => ({ ...scenario, [id]: choice }))
     })
   }
-  return { ways, untried }
+  return { ways: scenarios, untried }
 }
 
-/** Only one column can be the fee, and only one the amount. @param {Choices} way @param {string} choice */
-const isRoleTaken = (way, choice) => (choice === 'fee' || choice === 'amount') && Object.values(way).includes(choice)
+/** Only one column can be the fee, and only one the amount. @param {Scenario} scenario @param {string} choice */
+const isRoleTaken = (scenario, choice) => (choice === 'fee' || choice === 'amount') && Object.values(scenario).includes(choice)
 
 /** @param {Reading} reading @param {Reading} other */
 function isBetter(reading, other) {
@@ -108,36 +108,36 @@ function isBetter(reading, other) {
   return reading.fits && reading.agree > other.agree
 }
 
-/** Returns the best reading, and reports the doubts that the balances leave open. @param {Sheet} sheet @param {Tally} tally */
-async function bestReading(sheet, tally) {
-  const doubts = sheet.doubts()
-  const settled = tally.given.settled ?? {}
-  const { ways, untried } = waysOf(doubts, settled, sheet.rows.length)
+/** Returns the best reading, and reports the doubts that the balances leave open. @param {TableScorer} scorer @param {Tally} tally */
+async function bestReading(scorer, tally) {
+  const doubts = scorer.doubts()
+  const settled = tally.allAnswers.settled ?? {}
+  const { ways: scenarios, untried } = scenariosOf(doubts, settled, scorer.rows.length)
 
   const readings = []
-  for (const way of ways) {
-    for (const reading of await sheet.readings(way)) readings.push(reading)
-    await tally.run.rest()
+  for (const scenario of scenarios) {
+    for (const reading of await scorer.readings(scenario)) readings.push(reading)
+    await tally.run.yieldIfDue()
   }
 
   const best = readings.reduce((leader, reading) => (isBetter(reading, leader) ? reading : leader))
   // A doubt stays open if an equally good reading chooses otherwise, and gives another result.
-  const rivals = readings.filter(({ rank, outcome, isGuess }) =>
+  const ties = readings.filter(({ rank, outcome, isGuess }) =>
     rank === best.rank && outcome !== best.outcome && (isGuess || !best.isGuess))
   /** @param {string} id */
-  const isOpen = (id) => untried.has(id) || rivals.some(({ way }) => way[id] !== best.way[id])
+  const isOpen = (id) => untried.has(id) || ties.some(({ scenario }) => scenario[id] !== best.scenario[id])
 
   // The sums may need one of several rows that are called a balance to be a payment, and not say which.
-  const named = [...sheet.named.values()]
-  const ambiguous = named.some((id) => best.way[id] === 'payment' && isOpen(id)) ? named.filter(isOpen) : []
+  const labelledIds = [...scorer.labelledRows.values()]
+  const ambiguous = labelledIds.some((id) => best.scenario[id] === 'payment' && isOpen(id)) ? labelledIds.filter(isOpen) : []
   for (const doubt of doubts) {
     const { id } = doubt
-    const dropsOnSuspicion = sheet.suspected.has(id) && best.way[id] === 'unbooked'
-const needsAnswer = isOpen(id) && !sheet.quiet.has(id)
-if (settled[id] || dropsOnSuspicion || needsAnswer) { tally.doubt(doubt, best.way[id]) }
-    else if (ambiguous.includes(id)) { tally.doubt({ ...doubt, optional: true }, best.way[id]) }
+    const dropsOnSuspicion = scorer.suspectedStatus.has(id) && best.scenario[id] === 'unbooked'
+const needsAnswer = isOpen(id) && !scorer.silentDoubts.has(id)
+if (settled[id] || dropsOnSuspicion || needsAnswer) { tally.addDoubt(doubt, best.scenario[id]) }
+    else if (ambiguous.includes(id)) { tally.addDoubt({ ...doubt, optional: true }, best.scenario[id]) }
   }
-  if (best.ends) tally.doubt(best.ends, settled[best.ends.id] ?? 'payment')
+  if (best.endRowsDoubt) tally.addDoubt(best.endRowsDoubt, settled[best.endRowsDoubt.id] ?? 'payment')
   return best
 }
 
@@ -147,55 +147,55 @@ function askCurrency(best, tally) {
   if (!pairing) return
 
   const { shop, example, doubt } = pairing
-  const applies = columns.currency === shop
-  const isProved = pairing.varies && best.fits && (best.bridged || best.shopCurrencies.has(cellOf(example, shop)))
-  const isOnlyAmount = pairing.rival === undefined && applies && best.isGuess
-  const isOpen = pairing.applies === undefined && !isProved && !isOnlyAmount
+  const isInShopCurrency = columns.currency === shop
+  const isProved = pairing.varies && best.fits && (best.matchesTotals || best.shopCurrencies.has(cellOf(example, shop)))
+  const isOnlyAmount = pairing.secondAmount === undefined && isInShopCurrency && best.isGuess
+  const isOpen = pairing.isInShopCurrency === undefined && !isProved && !isOnlyAmount
 
-  const assumed = applies ? 'yes' : 'no'
-  if (isOpen || tally.given.settled?.[doubt.id]) tally.doubt(doubt, doubt.firm ? undefined : assumed)
+  const assumed = isInShopCurrency ? 'yes' : 'no'
+  if (isOpen || tally.allAnswers.settled?.[doubt.id]) tally.addDoubt(doubt, doubt.firm ? undefined : assumed)
 }
 
 /** Shows the dated rows that count although the running balance does not reach them. Those that the holder rejects are added to `leftOut`.
- * @param {Left} left @param {Sheet} sheet @param {Reading} best @param {Tally} tally */
-function showOutside(left, sheet, { bridged, before, after, between, balance, columns }, tally) {
-  if (bridged || before.length + after.length === 0) return
+ * @param {LeftOutRows} leftOut @param {TableScorer} scorer @param {Reading} best @param {Tally} tally */
+function warnOfUncheckedRows(leftOut, scorer, { matchesTotals, before, after, between, balance, columns }, tally) {
+  if (matchesTotals || before.length + after.length === 0) return
 
   // A bank that prints one balance a day has included the other rows of the first day.
-  const daily = between > before.length ? sheet.rows.filter((row) => cellOf(row, balance)) : []
+  const daily = between > before.length ? scorer.rows.filter((row) => cellOf(row, balance)) : []
   const days = new Set(daily.map((row) => cellOf(row, columns.date)))
 
   for (const end of [before.filter(({ day }) => !days.has(day)), after]) {
-    const rows = end.filter(({ value, day }) => value !== 0 && day).map(({ at }) => sheet.rows[at]).filter((row) => !left.has(row))
+    const rows = end.filter(({ value, day }) => value !== 0 && day).map(({ at }) => scorer.rows[at]).filter((row) => !leftOut.has(row))
 for (const group of questionGroups(rows)) {
       const doubt = { ...rowDoubt('row', group[0], columns, ['payment', 'balance']), count: group.length, optional: true }
-      const answer = tally.doubt(doubt, 'payment')
+      const answer = tally.addDoubt(doubt, 'payment')
       if (answer !== 'balance') continue
 
-      for (const row of group) left.set(row, 'no_transaction')
+      for (const row of group) leftOut.set(row, 'no_transaction')
     }
   }
 }
 
 /** Applies the reading to `leftOut`, and returns the rows that the holder keeps although the reading has left them out.
- * @param {Left} left @param {Table} table @param {Sheet} sheet @param {Reading} best @param {Tally} tally */
-async function leaveOut(left, table, sheet, best, tally) {
-  for (const [row, id] of sheet.named) { if (best.way[id] === 'payment') left.delete(row) }
+ * @param {LeftOutRows} leftOut @param {Table} table @param {TableScorer} scorer @param {Reading} best @param {Tally} tally */
+async function applyReading(leftOut, table, scorer, best, tally) {
+  for (const [row, id] of scorer.labelledRows) { if (best.scenario[id] === 'payment') leftOut.delete(row) }
 
   const dropped = new Map(best.dropped)
-  const places = [...sheet.rows.keys()].filter((at) => !dropped.has(at) && !left.has(sheet.rows[at]))
-  const counted = await sheet.payments(places, best)
-const payments = counted.map(({ at, value, balance }) => ({ row: sheet.rows[at], value, balance }))
-  const { columns, bridged } = best
-  const ledger = { table, columns, mark: sheet.mark, payments, stated: sheet.stated, confirmed: isConfirmed(best), bridged }
+  const indexes = [...scorer.rows.keys()].filter((at) => !dropped.has(at) && !leftOut.has(scorer.rows[at]))
+  const counted = await scorer.payments(indexes, best)
+const payments = counted.map(({ at, value, balance }) => ({ row: scorer.rows[at], value, balance }))
+  const { columns, matchesTotals } = best
+  const ledger = { table, columns, mark: scorer.mark, payments, stated: scorer.stated, confirmed: isConfirmed(best), matchesTotals }
 
-  const kept = new Set(keptTotals(left, ledger, tally))
-  for (const row of kept) left.delete(row)
-  for (const [at, reason] of dropped) left.set(sheet.rows[at], reason)
+  const kept = new Set(askAboutTotals(leftOut, ledger, tally))
+  for (const row of kept) leftOut.delete(row)
+  for (const [at, reason] of dropped) leftOut.set(scorer.rows[at], reason)
 
   for (const row of balanceSuspects(ledger)) {
-    const answer = tally.doubt({ ...rowDoubt('row', row, columns, ['payment', 'balance']), optional: true }, 'payment')
-    if (answer === 'balance') left.set(row, 'no_transaction')
+    const answer = tally.addDoubt({ ...rowDoubt('row', row, columns, ['payment', 'balance']), optional: true }, 'payment')
+    if (answer === 'balance') leftOut.set(row, 'no_transaction')
   }
 
   return kept

@@ -1,6 +1,6 @@
 // Reads single rows of a bank's CSV.
 import { readCurrency, readDirection, splitAmount } from './amounts.js'
-import { columnNames, directionOf, isUnbooked, namesBalance, namesTurnover, pending, readStatus } from './bank-words.js'
+import { columnNames, directionOf, isTurnoverLabel, isUnbooked, mentionsBalance, pendingWords, readStatus } from './bank-words.js'
 import { overflows, plainName } from './csv.js'
 import { isDate } from './dates.js'
 
@@ -19,7 +19,7 @@ import { isDate } from './dates.js'
  * @property {boolean} [isPending] its title says so
  */
 
-const total = /^((grand |sub)?totals?|summe|gesamt\w*)\W*$|^((new |previous )?balance|saldo|solde|kontostand)/i
+const totalLabel = /^((grand |sub)?totals?|summe|gesamt\w*)\W*$|^((new |previous )?balance|saldo|solde|kontostand)/i
 /** @type {Map<string, 'debit' | 'credit'>} */
 const directions = new Map([['spent', 'debit'], ['received', 'credit']])
 const moneyRoles = /** @type {const} */ (['amount', 'debit', 'credit'])
@@ -29,8 +29,8 @@ const accountName = /^(iban )?(auftrags)?konto(nummer)?$|^(account|card)( number
 export const cellOf = ({ cells }, column = -1) => (column < 0 ? '' : cells[column] ?? '')
 
 /** Whether a row is labelled as a total. @param {Row} row */
-export const namesTotal = ({ cells }) =>
-  cells.some((cell) => namesTurnover(cell) || /^((grand |sub)?total[est]?|summ[ae]|gesamt\w*|turnover)\W*$/i.test(cell))
+export const hasTotalLabel = ({ cells }) =>
+  cells.some((cell) => isTurnoverLabel(cell) || /^((grand |sub)?total[est]?|summ[ae]|gesamt\w*|turnover)\W*$/i.test(cell))
 
 /** @param {string} cell */
 export const isBlank = (cell) => /^[-–—]*$/.test(cell)
@@ -53,18 +53,18 @@ export function headerCurrency(header, { amount, debit, credit }) {
  * Some services, such as Wise, list the source and the target of a transfer in each row. This returns the rows with the holder's side in the source columns. A currency exchange (NEUTRAL) becomes two rows, one out and one in.
  * @param {Table} table
  */
-export function herSides({ header, rows, bank }) {
+export function holderSideRows({ header, rows, bank }) {
   if (!bank?.sides) return rows
   const { sides, columns } = bank
   const names = header.map(plainName)
   const direction = columns?.direction ? names.indexOf(columns.direction) : -1
-  const from = names.map((name, i) => (Object.hasOwn(sides, name) ? names.indexOf(sides[name]) : i))
+  const targetColumns = names.map((name, i) => (Object.hasOwn(sides, name) ? names.indexOf(sides[name]) : i))
   return rows.flatMap((row) => {
     const { line, cells } = row
-    const mark = cells[direction]
-    if (mark !== 'IN' && mark !== 'NEUTRAL') return row
-    const arriving = { line, cells: cells.map((_, i) => (i === direction ? 'IN' : cellOf(row, from[i] ?? i))) }
-    return mark === 'IN' ? arriving : [{ line, cells: cells.with(direction, 'OUT') }, arriving]
+    const directionWord = cells[direction]
+    if (directionWord !== 'IN' && directionWord !== 'NEUTRAL') return row
+    const arriving = { line, cells: cells.map((_, i) => (i === direction ? 'IN' : cellOf(row, targetColumns[i] ?? i))) }
+    return directionWord === 'IN' ? arriving : [{ line, cells: cells.with(direction, 'OUT') }, arriving]
   })
 }
 
@@ -121,18 +121,18 @@ export function amountOf(row, columns, settled) {
   const role = notZero[0] ?? filled[0]
   const written = role ? cell(role) : ''
   const amount = splitAmount(written)
-  const mark = cell('direction')
+  const directionWord = cell('direction')
   if (notZero.length > 1) return { written, amount, unclear: notZero.map(cell).join(', ') }
   if (amount && role !== 'amount') { amount.direction = role }
-  else if (amount && mark) {
-    amount.direction = directionOf(mark) ?? directions.get(settled[wordId('direction', mark)])
-    if (!amount.direction) return { written, amount, unclear: mark }
+  else if (amount && directionWord) {
+    amount.direction = directionOf(directionWord) ?? directions.get(settled[wordId('direction', directionWord)])
+    if (!amount.direction) return { written, amount, unclear: directionWord }
   }
   return { written, amount }
 }
 
 /** Returns a test for rows that a known bank marks as not counting. @param {Table} table */
-export function markedTest({ header, bank }) {
+export function bankExclusionTest({ header, bank }) {
   const rule = bank?.exclude
   const column = rule ? header.map(plainName).indexOf(rule.column) : -1
 
@@ -140,28 +140,28 @@ export function markedTest({ header, bank }) {
 }
 
 /**
- * Returns a function that gives the reason to leave a row out, judged by its text alone. The reason is 'named' if the row has a date and an amount, but is labelled as a balance: the sums may still show it to be a payment.
+ * Returns a function that gives the reason to leave a row out, judged by its text alone. The reason is 'balance_label' if the row has a date and an amount, but is labelled as a balance: the sums may still show it to be a payment.
  * @param {Table} table @param {Columns} columns
- * @returns {(row: Row) => LeftOutReason | 'named' | undefined}
+ * @returns {(row: Row) => LeftOutReason | 'balance_label' | undefined}
  */
 export function leftOutTest(table, columns) {
-  const whyMarked = markedTest(table)
+  const whyExcluded = bankExclusionTest(table)
   return (row) => {
     const { cells } = row
     const date = cellOf(row, columns.date)
     const status = readStatus(cellOf(row, columns.status))
-    if (status === 'pending' || pending.test(date)) return 'pending'
+    if (status === 'pending' || pendingWords.test(date)) return 'pending'
     if (status === 'cancelled') return 'cancelled'
-    if (whyMarked(row)) return whyMarked(row)
-    if (cells.some(namesTurnover)) return 'no_transaction'
-    const dated = isDate(date)
-    const named = cells.some(namesBalance)
-    if (dated && table.isPending) return 'pending'
-    if (dated && !named) return
+    if (whyExcluded(row)) return whyExcluded(row)
+    if (cells.some(isTurnoverLabel)) return 'no_transaction'
+    const isDated = isDate(date)
+    const hasBalanceLabel = cells.some(mentionsBalance)
+    if (isDated && table.isPending) return 'pending'
+    if (isDated && !hasBalanceLabel) return
     const hasAmount = amountOf(row, columns, {}).amount !== undefined
-    if (named) return dated && hasAmount ? 'named' : 'no_transaction'
+    if (hasBalanceLabel) return isDated && hasAmount ? 'balance_label' : 'no_transaction'
     const label = /^\d/.test(date) ? '' : cells.find(Boolean) ?? ''
     // A footer or a repeated header has no amount. A row with an amount is reported, unless it calls itself a total.
-    if (total.test(label) || (!hasAmount && label && !cells.some(isDate))) return 'no_transaction'
+    if (totalLabel.test(label) || (!hasAmount && label && !cells.some(isDate))) return 'no_transaction'
   }
 }

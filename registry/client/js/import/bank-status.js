@@ -1,6 +1,6 @@
 // Finds the columns of a bank's table that may say whether a row is booked, and lists the words to ask about.
 import { readCurrency } from './amounts.js'
-import { isUnwanted, namesWords } from './bank-columns.js'
+import { isPartyOrTextHeading, isUnwanted } from './bank-columns.js'
 import { cellOf, isBlank, wordId } from './bank-rows.js'
 import { columnNames, directionOf, isUnbooked, paymentType, readStatus } from './bank-words.js'
 import { plainName } from './csv.js'
@@ -17,7 +17,7 @@ const maxWords = 12
 const maxUnknownWords = 5
 
 /** Groups the rows by their text in a column. The result is empty if the column has too many different texts for a status. @param {Row[]} rows @param {number} column */
-function groupsOf(rows, column) {
+function groupByWord(rows, column) {
   /** @type {Groups} */
   const groups = new Map()
   for (const row of rows) {
@@ -43,7 +43,7 @@ const canBeStatus = (word) =>
 /** Whether a column has the form of a status in any language: a few short texts that repeat.
  * @param {Row[]} rows @param {number} column */
 export function looksLikeStatus(rows, column) {
-  const groups = groupsOf(rows, column)
+  const groups = groupByWord(rows, column)
   const words = [...groups.keys()].filter(isFilled)
   if (words.length > maxUnknownWords || words.every(directionOf)) return false
   if (words.some(readStatus)) return true
@@ -58,7 +58,7 @@ const filled = words.reduce((sum, word) => sum + (groups.get(word)?.length ?? 0)
 }
 
 /** Builds the question whether the rows with this word are booked. The first choice is the default. @param {string} word @param {Row[]} rows @param {string[]} choices @returns {{doubt: Doubt, rows: Row[]}} */
-const question = (word, rows, choices = ['booked', 'unbooked']) =>
+const statusQuestion = (word, rows, choices = ['booked', 'unbooked']) =>
   ({ doubt: { id: wordId('status', word), kind: 'status', row: rows[0].line, text: word, choices }, rows })
 
 /** The unknown words in the column of the status. @param {Table} table @param {Row[]} rows @param {Columns} columns */
@@ -66,13 +66,13 @@ export function unknownStatuses({ header }, rows, { status }) {
   if (status === undefined) return []
 
   // "Info" and "State" may also hold free text or a part of an address.
-  const groups = [...groupsOf(rows, status)]
+  const groups = [...groupByWord(rows, status)]
   const hasStatusHeading = columnNames.status.test(plainName(header[status] ?? ''))
   const hasKnownWord = groups.some(([word]) => word && readStatus(word))
   const hasLongWord = groups.some(([word]) => word.length > 3)
   const isStatus = hasStatusHeading || hasKnownWord || (hasLongWord && looksLikeStatus(rows, status))
   if (!isStatus) return []
-  return groups.filter(([word]) => !readStatus(word)).map(([word, own]) => question(word, own))
+  return groups.filter(([word]) => !readStatus(word)).map(([word, wordRows]) => statusQuestion(word, wordRows))
 }
 
 /** The words in unused columns that may be a status. @param {Table} table @param {Row[]} rows @param {Columns} columns */
@@ -86,16 +86,16 @@ export function suspectedStatuses({ header, bank, words }, rows, columns) {
     if (used.includes(column)) return []
 
     const name = plainName(title)
-    const isNamed = columnNames.statusPart.test(name)
-    const isOther = !isNamed && (isUnwanted(name) || namesWords(name) || columnNames.category.test(name))
-    const groups = [...groupsOf(rows, column)].filter(([word]) => isFilled(word))
-    const fits = looksLikeStatus(rows, column) || (isNamed && !groups.some(([word]) => isDate(word)))
-    if (isOther || hasStatus || !fits)
-      { return groups.filter(([word]) => isUnbooked(word)).map(([word, own]) => question(word, own)) }
+    const hasStatusHeading = columnNames.statusPart.test(name)
+    const hasOtherRole = !hasStatusHeading && (isUnwanted(name) || isPartyOrTextHeading(name) || columnNames.category.test(name))
+    const groups = [...groupByWord(rows, column)].filter(([word]) => isFilled(word))
+    const mayBeStatus = looksLikeStatus(rows, column) || (hasStatusHeading && !groups.some(([word]) => isDate(word)))
+    if (hasOtherRole || hasStatus || !mayBeStatus)
+      { return groups.filter(([word]) => isUnbooked(word)).map(([word, wordRows]) => statusQuestion(word, wordRows)) }
 
     // One known word among unknown ones may be a category, such as "Reservations".
     const hasKnownWords = most(groups, ([word]) => readStatus(word))
     return groups.filter(([word]) => readStatus(word) !== 'booked')
-      .map(([word, own]) => question(word, own, isUnbooked(word) && hasKnownWords ? ['unbooked', 'booked'] : undefined))
+      .map(([word, wordRows]) => statusQuestion(word, wordRows, isUnbooked(word) && hasKnownWords ? ['unbooked', 'booked'] : undefined))
   })
 }

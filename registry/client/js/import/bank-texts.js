@@ -1,6 +1,6 @@
 // Chooses the columns for the names and the text of a record. Stored ids depend on the columns of guessColumns, so those
 // stay as they are, and the choice here changes only a record's words.
-import { filledCells, isUnwanted, namesRole, sampleSize } from './bank-columns.js'
+import { filledCells, isHeadingOf, isUnwanted, sampleSize } from './bank-columns.js'
 import { amountOf, cellOf, hasWords } from './bank-rows.js'
 import { looksLikeStatus } from './bank-status.js'
 import { columnNames, kindWord } from './bank-words.js'
@@ -13,8 +13,8 @@ import { withoutNumbers } from './words.js'
 /** @import { Columns, WordColumns } from './index.js' */
 /** @import { Tally } from './tally.js' */
 
-/** @param {string} name plain */
-const namesText = (name = '') => !isUnwanted(name) && (namesRole('text', name) || columnNames.text.test(name))
+/** @param {string} name a heading, as plainName gives it */
+const isTextHeading = (name = '') => !isUnwanted(name) && (isHeadingOf('text', name) || columnNames.text.test(name))
 
 /**
  * Returns the columns that give better names and texts than the guessed ones. A role that is absent keeps its guess.
@@ -31,61 +31,61 @@ export function wordColumns(table, columns, tally) {
 
   const rows = table.rows.filter((row) => /\d/.test(cellOf(row, columns.date)))
   const samples = names.map((_, i) => filledCells(rows, i))
-  const variety = samples.map((cells) => new Set(cells).size)
-  const free = [...names.keys()].filter((i) => {
+  const distinctCounts = samples.map((cells) => new Set(cells).size)
+  const unused = [...names.keys()].filter((i) => {
     const isUsed = Object.values(columns).includes(i)
     const isPrivate = isUnwanted(names[i]) || columnNames.holder.test(names[i]) || columnNames.contact.test(names[i])
     if (isUsed || isPrivate) return false
     return samples[i].filter(hasWords).length * 2 >= samples[i].length
   })
 
-  const parties = partyColumns({ names, rows, variety, free }, columns, table, tally)
+  const parties = partyColumns({ names, rows, distinctCounts, unused }, columns, table, tally)
   const taken = Object.values(parties).flat()
   const nameColumns = parties.name ?? [columns.name ?? columns.payer ?? -1]
-  const hasParty = nameColumns.some((i) => variety[i] > 0)
-  const rest = free.filter((i) => variety[i] > 0 && !taken.includes(i))
-  return { ...parties, text: textColumns({ names, rows, variety, free: rest }, columns, hasParty) }
+  const hasParty = nameColumns.some((i) => distinctCounts[i] > 0)
+  const rest = unused.filter((i) => distinctCounts[i] > 0 && !taken.includes(i))
+  return { ...parties, text: textColumns({ names, rows, distinctCounts, unused: rest }, columns, hasParty) }
 }
 
 /**
- * @typedef {object} Survey
- * @property {string[]} names plain
+ * @typedef {object} ColumnStats
+ * @property {string[]} names the headings, as plainName gives them
  * @property {Row[]} rows
- * @property {number[]} variety the number of different texts in each column
- * @property {number[]} free the unused columns that may be copied
+ * @property {number[]} distinctCounts the number of different texts in each column
+ * @property {number[]} unused the unused columns that may be copied
  */
 
-/** Chooses the columns that name the other party of a payment. @param {Survey} survey @param {Columns} columns @param {Table} table @param {Tally} tally @returns {WordColumns} */
-function partyColumns({ names, rows, variety, free }, columns, table, tally) {
-  const parties = free.filter((i) => !namesText(names[i]) && !columnNames.partyDetail.test(names[i]))
+/** Chooses the columns that name the other party of a payment. @param {ColumnStats} survey @param {Columns} columns @param {Table} table @param {Tally} tally @returns {WordColumns} */
+function partyColumns({ names, rows, distinctCounts, unused }, columns, table, tally) {
+  const parties = unused.filter((i) => !isTextHeading(names[i]) && !columnNames.partyDetail.test(names[i]))
   /** @param {number} i */
   const isPayer = (i) => columnNames.payer.test(names[i]) && !columnNames.payee.test(names[i])
   /** @param {number} i */
   const isPayee = (i) => columnNames.payee.test(names[i]) && !columnNames.payer.test(names[i])
 
   // Where each side has a column, one of the two names the holder.
-  const sides = [columns.name ?? [], columns.text ?? [], parties].flat().filter((i) => !namesText(names[i]))
+  const sides = [columns.name ?? [], columns.text ?? [], parties].flat().filter((i) => !isTextHeading(names[i]))
   const payer = columns.payer ?? sides.find(isPayer)
   const payee = sides.find(isPayee)
   const guessed = columns.name ?? columns.payer
-  const hasOwnColumn = guessed !== payer && guessed !== payee && variety[guessed ?? -1] > 1
-const hasBothSides = payer !== undefined && payee !== undefined && variety[payer] + variety[payee] > 0
+  const hasOwnColumn = guessed !== payer && guessed !== payee && distinctCounts[guessed ?? -1] > 1
+const hasBothSides = payer !== undefined && payee !== undefined && distinctCounts[payer] + distinctCounts[payee] > 0
 if (hasBothSides && !hasOwnColumn) {
     // With several names in each direction, the payee's column has the other party of all rows.
-    const hasBoth = variety[payer] === 0 && namesByDirection(rows, columns, payee).every(({ size }) => size > 1)
+    const hasBoth = distinctCounts[payer] === 0 && namesByDirection(rows, columns, payee).every(({ size }) => size > 1)
     return { name: [payee], payer: [hasBoth ? payee : payer] }
   }
 
-  if (guessed === undefined || variety[guessed] > 1) return {}
-  if (variety[guessed] === 1 && (names[guessed].includes('merchant') || columnNames.party.test(names[guessed]))) { return {} }
+  if (guessed === undefined || distinctCounts[guessed] > 1) return {}
+  if (distinctCounts[guessed] === 1 && (names[guessed].includes('merchant') || columnNames.party.test(names[guessed]))) { return {} }
 
   // The guessed column is empty or constant, so prefer one with more names.
-const better = parties.find((i) => variety[i] > variety[guessed] && (namesRole('name', names[i]) || columnNames.party.test(names[i])))
+const better = parties.find((i) => distinctCounts[i] > distinctCounts[guessed] && (isHeadingOf('name', names[i]) || columnNames.party.test(names[i])))
   if (better !== undefined) return { name: [better], payer: [better] }
 
   // One name on all rows, whatever their text and direction, is the holder's, or that of a merchant who gave a refund.
   const mayBeHolder = rows.every((row) => cellOf(row, guessed)) && namesByDirection(rows, columns, guessed).length > 1 &&
-    variety[columns.text ?? -1] > 2
+    distinctCounts[columns.text ?? -1] > 2
   if (!mayBeHolder) return {}
 
   const name = cellOf(rows[0], guessed)
@@ -93,7 +93,7 @@ const better = parties.find((i) => variety[i] > variety[guessed] && (namesRole('
   const isHolder = holder ? plainName(holder) === plainName(name) : isPayer(guessed)
   if (isHolder) return { name: [], payer: [] }
 
-  if (!holder && !columnNames.payee.test(names[guessed])) tally.note('name', rows[0].line, withoutNumbers(name))
+  if (!holder && !columnNames.payee.test(names[guessed])) tally.addNote('name', rows[0].line, withoutNumbers(name))
   return {}
 }
 
@@ -119,50 +119,50 @@ function namesByDirection(rows, columns, column) {
   return [onCredits, onDebits].filter(({ size }) => size > 0)
 }
 
-/** Returns the text columns in order of preference, or undefined to keep the guess. @param {Survey} survey @param {Columns} columns @param {boolean} hasParty */
-function textColumns({ names, rows, variety, free }, { text }, hasParty) {
-  const named = free.filter((i) => namesText(names[i])).sort((a, b) => variety[b] - variety[a])
-  const unnamed = free.filter((i) => !hasParty && !columnNames.category.test(names[i]) && !looksLikeStatus(rows, i))
-    .sort((a, b) => variety[b] - variety[a])
+/** Returns the text columns in order of preference, or undefined to keep the guess. @param {ColumnStats} survey @param {Columns} columns @param {boolean} hasParty */
+function textColumns({ names, rows, distinctCounts, unused }, { text }, hasParty) {
+  const named = unused.filter((i) => isTextHeading(names[i])).sort((a, b) => distinctCounts[b] - distinctCounts[a])
+  const unnamed = unused.filter((i) => !hasParty && !columnNames.category.test(names[i]) && !looksLikeStatus(rows, i))
+    .sort((a, b) => distinctCounts[b] - distinctCounts[a])
   const candidates = [...named, ...unnamed]
   if (text === undefined) return hasParty ? undefined : candidates.slice(0, 1)
 
   // Without a known name, the guess is the column with the most letters. That can be a status, or one of the parties.
   const isParty = hasParty && (columnNames.payer.test(names[text]) || columnNames.payee.test(names[text]))
-  if (!namesText(names[text]) && isParty) return named
-  if (!namesText(names[text]) && looksLikeStatus(rows, text) && variety[candidates[0]] >= variety[text]) { return [candidates[0]] }
+  if (!isTextHeading(names[text]) && isParty) return named
+  if (!isTextHeading(names[text]) && looksLikeStatus(rows, text) && distinctCounts[candidates[0]] >= distinctCounts[text]) { return [candidates[0]] }
 
   const filled = filledCells(rows, text).length
 const isMostlyFilled = filled * 2 > Math.min(rows.length, sampleSize)
-const isConstant = variety[text] === 1 && filled > 1 && isMostlyFilled
-  const better = isConstant || filled === 0 ? candidates.find((i) => variety[i] > variety[text]) : undefined
+const isConstant = distinctCounts[text] === 1 && filled > 1 && isMostlyFilled
+  const better = isConstant || filled === 0 ? candidates.find((i) => distinctCounts[i] > distinctCounts[text]) : undefined
   if (better !== undefined) return [better, text]
 
   // Where rows run on beyond the header, wordReader joins the columns.
   const mayBeKind = isMostlyFilled && !rows.some((row) => overflows(row, names.length))
-  const telling = mayBeKind ? candidates.find((i) => tellsMore({ names, rows, variety, free }, i, text)) : undefined
-  if (telling !== undefined) return [telling, text]
+  const specific = mayBeKind ? candidates.find((i) => isMoreSpecific({ names, rows, distinctCounts, unused }, i, text)) : undefined
+  if (specific !== undefined) return [specific, text]
 
   return rows.every((row) => cellOf(row, text)) ? undefined : [text, ...named]
 }
 
 /** Whether a column tells payments apart, where the guessed text has only their kind, such as "Card payment".
- * @param {Survey} survey @param {number} column @param {number} text */
-function tellsMore({ names, rows, variety }, column, text) {
+ * @param {ColumnStats} survey @param {number} column @param {number} text */
+function isMoreSpecific({ names, rows, distinctCounts }, column, text) {
   /** @param {number} i */
   const wordsIn = (i) => filledCells(rows, i).flatMap((cell) => plainName(cell).match(/\p{L}{2,}/gu) ?? [])
   /** @param {string[]} words */
   const areKinds = (words) => words.filter((word) => kindWord.test(word)).length * 3 >= words.length * 2
-  const guessed = wordsIn(text)
-  const own = wordsIn(column)
-  if (guessed.length === 0 && !namesText(names[text])) return true
-  if (variety[column] < variety[text] || areKinds(own)) return false
-  if (areKinds(guessed) || columnNames.category.test(names[text])) return true
+  const guessedWords = wordsIn(text)
+  const candidateWords = wordsIn(column)
+  if (guessedWords.length === 0 && !isTextHeading(names[text])) return true
+  if (distinctCounts[column] < distinctCounts[text] || areKinds(candidateWords)) return false
+  if (areKinds(guessedWords) || columnNames.category.test(names[text])) return true
 
   // A few shops repeat too, so the other column must say more. Numbers, as in a reference, say nothing.
   const extendsName = names[text] !== '' && names[column].includes(names[text])
-  const repeats = variety[column] >= (extendsName ? variety[text] + 1 : variety[text] * 2)
-  return repeats && own.length >= guessed.length && new Set(own).size > new Set(guessed).size
+  const isMoreVaried = distinctCounts[column] >= (extendsName ? distinctCounts[text] + 1 : distinctCounts[text] * 2)
+  return isMoreVaried && candidateWords.length >= guessedWords.length && new Set(candidateWords).size > new Set(guessedWords).size
 }
 
 /**
@@ -177,7 +177,7 @@ export function wordReader(table, columns) {
 
   // Cells beyond the header continue its last column.
   const last = header.findLastIndex(Boolean)
-  const continuesText = last === columns.text || (words && last >= 0 && namesText(names[last]))
+  const continuesText = last === columns.text || (words && last >= 0 && isTextHeading(names[last]))
 
   /** @param {Row} row @param {number[]} [list] */
   const firstFilled = (row, list) => {

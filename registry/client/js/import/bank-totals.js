@@ -1,13 +1,13 @@
 // Accounts for the rows of a table that may be balances or totals. Either the file's arithmetic proves what such a row is,
 // or the holder is shown it. Amounts are whole numbers here, in ten-thousandths.
 import { readCurrency, splitAmount } from './amounts.js'
-import { bridges } from './balance.js'
-import { hasValues } from './bank-columns.js'
+import { linksBalances } from './balance.js'
+import { hasDateAndAmount } from './bank-columns.js'
 import { rowDoubt } from './bank-doubts.js'
-import { amountOf, cellOf, hasWords, isBlank, markedTest, namesTotal } from './bank-rows.js'
-import { columnNames, namesCarried, namesTurnover } from './bank-words.js'
+import { amountOf, bankExclusionTest, cellOf, hasTotalLabel, hasWords, isBlank } from './bank-rows.js'
+import { columnNames, isCarriedForwardLabel, isTurnoverLabel } from './bank-words.js'
 import { plainName } from './csv.js'
-import { isDate, orderOf, readDate } from './dates.js'
+import { inferDateOrder, isDate, readDate } from './dates.js'
 import { signedValue, warnOfBalances } from './statement.js'
 
 /** @import { Amount } from './amounts.js' */
@@ -17,7 +17,7 @@ import { signedValue, warnOfBalances } from './statement.js'
 /** @import { Tally } from './tally.js' */
 
 /**
- * @typedef {Map<Row, LeftOutReason | 'named'>} Left the rows that do not count
+ * @typedef {Map<Row, LeftOutReason | 'balance_label'>} LeftOutRows the rows that do not count
  *
  * @typedef {object} Ledger A table as it was read.
  * @property {Table} table
@@ -26,7 +26,7 @@ import { signedValue, warnOfBalances } from './statement.js'
  * @property {{row: Row, value: number, balance: number}[]} payments
  * @property {{row: Row, value: number}[]} stated the amounts in titles and footers
  * @property {boolean} confirmed the balances agree with the payments
- * @property {boolean} bridged the payments lead from an opening to a closing balance
+ * @property {boolean} matchesTotals the payments lead from an opening to a closing balance
  *
  * @typedef {{count: number, received: number, spent: number}} Turnover of the payments above a row
  */
@@ -41,16 +41,16 @@ const valueIn = (row, columns, mark) => writtenValue(amountOf(row, columns, {}).
 const sameSize = (a, b) => Math.abs(a) === Math.abs(b)
 
 /** @param {string} [reason] */
-const isSum = (reason) => reason === 'named' || reason === 'no_transaction'
+const isSummaryReason = (reason) => reason === 'balance_label' || reason === 'no_transaction'
 
 /** @param {Row} row */
 const wordsOf = ({ cells }) => plainName(cells.filter(hasWords).join(' '))
 
 /** @type {Turnover} */
-const none = { count: 0, received: 0, spent: 0 }
+const zeroTurnover = { count: 0, received: 0, spent: 0 }
 
 /** @param {Turnover} turnover @param {number} value @returns {Turnover} */
-const plus = ({ count, received, spent }, value) =>
+const addPayment = ({ count, received, spent }, value) =>
   ({ count: count + 1, received: received + Math.max(value, 0), spent: spent + Math.min(value, 0) })
 
 /** Returns the net, received and spent sums of the payments between two rows. @param {Turnover} a @param {Turnover} b */
@@ -59,10 +59,10 @@ const sumsBetween = (a, b) => [a.received + a.spent - b.received - b.spent, a.re
 /** Limits on the search for amounts in titles and footers. */
 const statedLimits = { rowsAtEachEnd: 20, cellsPerRow: 50, amountsPerRow: 4 }
 
-/** Returns the amounts in titles and footers that may be balances, each with the words that label it. @param {Table} table @param {Map<Row, string>} left @param {'.' | ','} mark */
-export function statedAmounts({ header, titles }, left, mark) {
+/** Returns the amounts in titles and footers that may be balances, each with the words that label it. @param {Table} table @param {Map<Row, string>} leftOut @param {'.' | ','} mark */
+export function statedAmounts({ header, titles }, leftOut, mark) {
   const { rowsAtEachEnd, cellsPerRow, amountsPerRow } = statedLimits
-  const summaryRows = [...left.keys()].filter((row) => isSum(left.get(row)))
+  const summaryRows = [...leftOut.keys()].filter((row) => isSummaryReason(leftOut.get(row)))
   let rows = [...titles, ...summaryRows]
   if (rows.length > 2 * rowsAtEachEnd) rows = [...rows.slice(0, rowsAtEachEnd), ...rows.slice(-rowsAtEachEnd)]
   return rows.flatMap((row) => {
@@ -81,20 +81,20 @@ export function statedAmounts({ header, titles }, left, mark) {
 }
 
 /** Corrects `leftOut`, which so far rests on each row's text alone. It adds carried-forward balances and the footer, and removes rows that change the running balance.
- * @param {Table} table @param {Columns} columns @param {'.' | ','} mark @param {Left} left */
-export function placeTotals(table, columns, mark, left) {
-  const rows = table.rows.filter((row) => !left.has(row))
+ * @param {Table} table @param {Columns} columns @param {'.' | ','} mark @param {LeftOutRows} leftOut */
+export function classifyTotals(table, columns, mark, leftOut) {
+  const rows = table.rows.filter((row) => !leftOut.has(row))
   /** @param {Row} row */
   const isPayment = (row) => isDate(cellOf(row, columns.date)) && !Number.isNaN(valueIn(row, columns, mark))
   const last = rows.findLastIndex(isPayment)
   if (last < 0) return
 
   // A balance may stand in another column of money than the guessed one.
-  const valued = [rows.find(hasValues), rows.findLast(hasValues)].filter((row) => row && isDate(cellOf(row, columns.date)))
-  for (const row of [rows.find(isPayment), rows[last], ...valued])
-    { if (row?.cells.some(namesCarried)) left.set(row, 'named') }
-  for (const row of footerRows(rows, last, columns, mark)) left.set(row, 'no_transaction')
-  for (const row of movingRows(table, columns, mark, left)) left.delete(row)
+  const outerRows = [rows.find(hasDateAndAmount), rows.findLast(hasDateAndAmount)].filter((row) => row && isDate(cellOf(row, columns.date)))
+  for (const row of [rows.find(isPayment), rows[last], ...outerRows])
+    { if (row?.cells.some(isCarriedForwardLabel)) leftOut.set(row, 'balance_label') }
+  for (const row of footerRows(rows, last, columns, mark)) leftOut.set(row, 'no_transaction')
+  for (const row of mislabelledPayments(table, columns, mark, leftOut)) leftOut.delete(row)
 }
 
 /** Whether a row below the last payment is neither a damaged nor an undated one.
@@ -102,7 +102,7 @@ export function placeTotals(table, columns, mark, left) {
 function isFooterLine(row, columns, isTotal) {
   const date = cellOf(row, columns.date)
   if (/^\d/.test(date)) return row.cells.filter(Boolean).length === 1
-  if (!amountOf(row, columns, {}).amount) return !hasValues(row)
+  if (!amountOf(row, columns, {}).amount) return !hasDateAndAmount(row)
 
   const labels = row.cells.filter((cell) => /^\p{L}/u.test(cell) && !readCurrency(cell))
   return isTotal || (hasWords(date) && labels.length === 1)
@@ -111,19 +111,19 @@ function isFooterLine(row, columns, isTotal) {
 /** The rows of the footer. last is the place of the last row with a date and an amount.
  * @param {Row[]} rows @param {number} last @param {Columns} columns @param {'.' | ','} mark */
 function footerRows(rows, last, columns, mark) {
-  if (last === rows.length - 1 && !namesTotal(rows[last])) return []
+  if (last === rows.length - 1 && !hasTotalLabel(rows[last])) return []
 
   const footer = []
   const sizes = new Set()
-  let above = none
+  let above = zeroTurnover
   for (const [at, row] of rows.entries()) {
     const value = valueIn(row, columns, mark)
-    const isTotal = !sizes.has(Math.abs(value)) && sumsBetween(above, none).some((sum) => sameSize(sum, value))
-    const isFooter = at > last ? isFooterLine(row, columns, isTotal) : at === last && isTotal && namesTotal(row)
+    const isTotal = !sizes.has(Math.abs(value)) && sumsBetween(above, zeroTurnover).some((sum) => sameSize(sum, value))
+    const isFooter = at > last ? isFooterLine(row, columns, isTotal) : at === last && isTotal && hasTotalLabel(row)
     if (isFooter) {
       footer.push(row)
     } else if (value) {
-      above = plus(above, value)
+      above = addPayment(above, value)
       sizes.add(Math.abs(value))
     }
   }
@@ -131,17 +131,17 @@ function footerRows(rows, last, columns, mark) {
 }
 
 /** The rows that are called a balance, and yet change the running balance by their amount.
- * @param {Table} table @param {Columns} columns @param {'.' | ','} mark @param {Left} left */
-function movingRows(table, columns, mark, left) {
+ * @param {Table} table @param {Columns} columns @param {'.' | ','} mark @param {LeftOutRows} leftOut */
+function mislabelledPayments(table, columns, mark, leftOut) {
   const column = table.header.findIndex((name) => columnNames.balance.test(plainName(name)))
-  const rows = left.size > 0 ? table.rows.filter((row) => cellOf(row, column)) : []
+  const rows = leftOut.size > 0 ? table.rows.filter((row) => cellOf(row, column)) : []
   /** @param {Row | undefined} row */
   const balanceOf = (row) => writtenValue(row && splitAmount(cellOf(row, column)), mark)
-  const isMarked = markedTest(table)
+  const isExcluded = bankExclusionTest(table)
 
   return rows.filter((row, at) => {
     const date = cellOf(row, columns.date)
-    if (!isSum(left.get(row)) || isMarked(row) || !(isBlank(date) || isDate(date))) return false
+    if (!isSummaryReason(leftOut.get(row)) || isExcluded(row) || !(isBlank(date) || isDate(date))) return false
 
     const value = valueIn(row, columns, mark)
     const balance = balanceOf(row)
@@ -152,18 +152,18 @@ function movingRows(table, columns, mark, left) {
 }
 
 /** The rows that no arithmetic shows to be balances or totals. @param {Row[]} rows in order @param {Ledger} ledger */
-function unproved(rows, { columns, mark, payments, stated, confirmed }) {
-  const all = payments.reduce((sum, { value }) => plus(sum, value), none)
-  let passed = none
+function unprovedTotals(rows, { columns, mark, payments, stated, confirmed }) {
+  const wholeTable = payments.reduce((sum, { value }) => addPayment(sum, value), zeroTurnover)
+  let soFar = zeroTurnover
   const sums = rows.map((row) => {
-    while (payments[passed.count]?.row.line < row.line) passed = plus(passed, payments[passed.count].value)
-    return { row, value: valueIn(row, columns, mark), above: passed }
+    while (payments[soFar.count]?.row.line < row.line) soFar = addPayment(soFar, payments[soFar.count].value)
+    return { row, value: valueIn(row, columns, mark), above: soFar }
   })
 
   const unexplained = sums.filter(({ row, value, above }, at) => {
     const others = stated.filter((other) => other.row !== row).map((other) => other.value)
-    const isInside = above.count > 0 && above.count < all.count
-    if (value === 0 || (confirmed && (isInside || bridges(others, all.received + all.spent)))) return false
+    const isInside = above.count > 0 && above.count < wholeTable.count
+    if (value === 0 || (confirmed && (isInside || linksBalances(others, wholeTable.received + wholeTable.spent)))) return false
 
     // It may repeat the running balance before or after an adjacent payment.
     const neighbours = payments.slice(Math.max(above.count - 1, 0), above.count + 1)
@@ -172,16 +172,16 @@ function unproved(rows, { columns, mark, payments, stated, confirmed }) {
 
     // The payments may lead from it to a nearby balance, or to one in the title or footer.
     const near = sums.slice(Math.max(at - 3, 0), at + 4)
-    const atEnds = others.flatMap((other) => [{ value: other, above: none }, { value: other, above: all }])
-    const balances = near.filter((other) => !other.row.cells.some(namesTurnover))
+    const atEnds = others.flatMap((other) => [{ value: other, above: zeroTurnover }, { value: other, above: wholeTable }])
+    const balances = near.filter((other) => !other.row.cells.some(isTurnoverLabel))
     for (const other of [...balances, ...atEnds]) {
       const [net] = sumsBetween(above, other.above)
       if (other.value !== value && sameSize(other.value - value, net)) return false
     }
 
     // It may be a total. A dated row needs a label for that: a payment that empties an account is such a sum too.
-    const mayBeTotal = !isDate(cellOf(row, columns.date)) || namesTotal(row)
-    const totals = [none, all, ...near.map((other) => other.above)].flatMap((other) => sumsBetween(above, other))
+    const mayBeTotal = !isDate(cellOf(row, columns.date)) || hasTotalLabel(row)
+    const totals = [zeroTurnover, wholeTable, ...near.map((other) => other.above)].flatMap((other) => sumsBetween(above, other))
     const isTotal = mayBeTotal && totals.some((total) => sameSize(total, value))
     return !isTotal
   })
@@ -189,23 +189,23 @@ function unproved(rows, { columns, mark, payments, stated, confirmed }) {
 }
 
 /** Warns of the rows that are left out only because of their label, and returns those that the holder keeps.
- * @param {Left} left @param {Ledger} ledger @param {Tally} tally */
-export function keptTotals(left, ledger, tally) {
+ * @param {LeftOutRows} leftOut @param {Ledger} ledger @param {Tally} tally */
+export function askAboutTotals(leftOut, ledger, tally) {
   const { table, columns } = ledger
-  const isMarked = markedTest(table)
-  const rows = table.rows.filter((row) => isSum(left.get(row)) && !isMarked(row) && amountOf(row, columns, {}).amount)
+  const isExcluded = bankExclusionTest(table)
+  const rows = table.rows.filter((row) => isSummaryReason(leftOut.get(row)) && !isExcluded(row) && amountOf(row, columns, {}).amount)
   if (rows.length === 0) return []
 
-  return warnOfBalances(unproved(rows, ledger), wordsOf, (row) => rowDoubt('row', row, columns, ['balance', 'payment']), tally)
+  return warnOfBalances(unprovedTotals(rows, ledger), wordsOf, (row) => rowDoubt('row', row, columns, ['balance', 'payment']), tally)
 }
 
 /** The payments at the two ends that look like a balance carried forward, whatever their language. @param {Ledger} ledger */
-export function balanceSuspects({ table, columns, payments, stated, bridged }) {
-  if (table.bank || bridged || payments.length < 2) return []
+export function balanceSuspects({ table, columns, payments, stated, matchesTotals }) {
+  if (table.bank || matchesTotals || payments.length < 2) return []
 
   const ends = [payments[0], payments[payments.length - 1]]
   const dates = ends.map(({ row }) => cellOf(row, columns.date))
-  const [top = '', bottom = ''] = dates.map((date) => readDate(date, orderOf(dates)?.order ?? 'dmy'))
+  const [top = '', bottom = ''] = dates.map((date) => readDate(date, inferDateOrder(dates)?.order ?? 'dmy'))
   const olderEnd = top > bottom ? ends[1] : ends[0]
   const oldest = top === bottom ? ends : [olderEnd]
 

@@ -12,7 +12,7 @@ import { isDate } from './dates.js'
 /** @import { Columns, Doubt } from './index.js' */
 
 /** Returns a fallback date for each undated row: another date in that row, or else the date above it. @param {Row[]} rows @param {Columns} columns */
-export function borrowedDates(rows, { date }) {
+export function fallbackDates(rows, { date }) {
   /** @type {Map<Row, string>} */
   const dates = new Map()
   let above = filledCells(rows, date ?? -1).find(isDate)
@@ -34,10 +34,10 @@ function bookingColumn(header, rows, { date }) {
 /**
  * Groups the undated rows, and returns for each group the question whether it is booked. The groups are the rows that change the balance, and the others above, between and below the dated rows. `isPlain` means that the default needs no warning.
  * @param {Table} table @param {Row[]} rows those that may be payments @param {Columns} columns
- * @param {Set<Row>} moving the rows that change the running balance
+ * @param {Set<Row>} rowsWithOwnBalance the rows that change the running balance
  * @returns {{doubt: Doubt, rows: Row[], isPlain: boolean}[]}
  */
-export function undatedDoubts({ header }, rows, columns, moving) {
+export function undatedDoubts({ header }, rows, columns, rowsWithOwnBalance) {
   const booking = bookingColumn(header, rows, columns)
   /** @param {Row} row */
   const isDated = (row) => !isBlank(cellOf(row, booking))
@@ -45,9 +45,9 @@ export function undatedDoubts({ header }, rows, columns, moving) {
   if (dated.length === 0 || dated.length === rows.length) return []
 
   /** @param {Row} row */
-  const saysBooked = (row) => !isBlank(cellOf(row, columns.status)) && readStatus(cellOf(row, columns.status)) === 'booked'
+  const hasBookedStatus = (row) => !isBlank(cellOf(row, columns.status)) && readStatus(cellOf(row, columns.status)) === 'booked'
   const undated = rows.filter((row) => !isDated(row) && amountOf(row, columns, {}).amount)
-  const bare = undated.filter((row) => !moving.has(row))
+  const withoutBalance = undated.filter((row) => !rowsWithOwnBalance.has(row))
   /** @param {Row} row */
   const isAbove = (row) => row.line < dated[0].line
   /** @param {Row} row */
@@ -59,19 +59,19 @@ const noDateRepeats = booking === columns.date && dated.every((row, i) => i === 
   const days = new Set(dated.map((row) => cellOf(row, booking)))
   /** @param {Row} row */
   const hasOtherDay = (row) => row.cells.some((cell) => isDate(cell) && !days.has(cell))
-  const onceADay = noDateRepeats && between.filter(hasOtherDay).length * 2 < between.length
+  const isDatedOnceADay = noDateRepeats && between.filter(hasOtherDay).length * 2 < between.length
 
   const groups = [
-    { all: undated.filter((row) => moving.has(row)), isBooked: true, isPlain: true },
-    { all: bare.filter(isAbove), isBooked: false, isPlain: true },
-    { all: between.filter((row) => !moving.has(row)), isBooked: onceADay, isPlain: false },
-    { all: bare.filter(isBelow), isBooked: onceADay, isPlain: !noDateRepeats && between.length === 0 },
+    { members: undated.filter((row) => rowsWithOwnBalance.has(row)), isBooked: true, isPlain: true },
+    { members: withoutBalance.filter(isAbove), isBooked: false, isPlain: true },
+    { members: between.filter((row) => !rowsWithOwnBalance.has(row)), isBooked: isDatedOnceADay, isPlain: false },
+    { members: withoutBalance.filter(isBelow), isBooked: isDatedOnceADay, isPlain: !noDateRepeats && between.length === 0 },
   ]
-  return groups.flatMap(({ all, isBooked, isPlain }) => {
-    const own = all.filter((row) => !saysBooked(row))
-    if (own.length === 0) return []
+  return groups.flatMap(({ members, isBooked, isPlain }) => {
+    const doubtful = members.filter((row) => !hasBookedStatus(row))
+    if (doubtful.length === 0) return []
 
-    const doubt = rowDoubt('undated', own[0], columns, isBooked ? ['booked', 'unbooked'] : ['unbooked', 'booked'])
-    return { doubt: { ...doubt, count: own.length, optional: true }, rows: own, isPlain }
+    const doubt = rowDoubt('undated', doubtful[0], columns, isBooked ? ['booked', 'unbooked'] : ['unbooked', 'booked'])
+    return { doubt: { ...doubt, count: doubtful.length, optional: true }, rows: doubtful, isPlain }
   })
 }

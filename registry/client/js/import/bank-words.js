@@ -21,13 +21,13 @@ const statuses = /** @type {const} */ ([
     'odrzucon[oa]|cofniet[oa]|anulowan[oa]|avvist|afvist|nekad|zamitnuto|elutasitva|reddedildi',
     '(отклонен|отменен)[ао]?|відхилено|скасовано')],
 ])
-export const pending = /\bpending|vorgemerkt|en attente|pendiente|in attesa|^(authori[sz]ed|reserv\w*|offen)$/i
+export const pendingWords = /\bpending|vorgemerkt|en attente|pendiente|in attesa|^(authori[sz]ed|reserv\w*|offen)$/i
 export const pendingTitle = oneOf('(pending|vorgemerkte)( \\w+)?', '\\w+ (en attente|pendientes|in attesa)')
 
 /** What a cell of the status column says, if that is known. @param {string} text */
 export function readStatus(text) {
   if (/^[-–—]*$/.test(text)) return 'booked'
-  if (pending.test(text)) return 'pending'
+  if (pendingWords.test(text)) return 'pending'
   const word = plainName(text)
   return statuses.find(([, words]) => words.test(word))?.[0]
 }
@@ -35,16 +35,16 @@ export function readStatus(text) {
 /** @param {string} word */
 export const isUnbooked = (word) => readStatus(word) === 'pending' || readStatus(word) === 'cancelled'
 
-const debit = oneOf('belastung|ausgang|ausgabe|lastschrift|addebito|uscita|debito|cargo|obciazenie|outflow|expense|outgoing')
-const credit = oneOf('k|gutschrift|eingang|einnahme|accredito|entrata|credito|abono|uznanie|inflow|income|incoming')
+const debitWords = oneOf('belastung|ausgang|ausgabe|lastschrift|addebito|uscita|debito|cargo|obciazenie|outflow|expense|outgoing')
+const creditWords = oneOf('k|gutschrift|eingang|einnahme|accredito|entrata|credito|abono|uznanie|inflow|income|incoming')
 
 /** Reads a cell of the debit/credit column. It knows more words than readDirection. @param {string} text */
 export function directionOf(text) {
   const direction = readDirection(text)
   if (direction) return direction
   const word = plainName(text)
-  if (debit.test(word)) return 'debit'
-  if (credit.test(word)) return 'credit'
+  if (debitWords.test(word)) return 'debit'
+  if (creditWords.test(word)) return 'credit'
   return undefined
 }
 
@@ -88,33 +88,33 @@ export const kindWord = oneOf('card|debit|credit|pos|atm|visa|mastercard|maestro
   'withdrawal|deposit|online|karte(nzahlung)?|uberweisung|\\w*lastschrift|gutschrift|dauerauftrag|carte|paiement|virement|prelevement',
   'compra|tarjeta|pago|recibo|transferencia|carta|pagamento|bonifico|addebito|betaling|overboeking|incasso|przelew|kortkop|varekjøp')
 
-export const opening = new RegExp('(opening|beginning|starting|previous) balance|balance brought forward|(anfangs|begin)saldo|' +
+export const openingBalanceWords = new RegExp('(opening|beginning|starting|previous) balance|balance brought forward|(anfangs|begin)saldo|' +
   'alter kontostand|saldo (anterior|inicial|iniziale|poczatkowe)|solde (initial|precedent)|ancien solde')
-export const closing = new RegExp('(closing|ending) balance|balance carried forward|(end|eind|schluss)saldo|neuer kontostand|' +
+export const closingBalanceWords = new RegExp('(closing|ending) balance|balance carried forward|(end|eind|schluss)saldo|neuer kontostand|' +
   'saldo (finale?|koncowe)|solde final|nouveau solde')
-const english = /^((opening|closing|beginning|ending) balance|balance \w+ forward|(anfangs|end)saldo|(alter|neuer) kontostand)\b/i
-const whole = oneOf(opening.source, closing.source, 's ?a ?l ?d ?o|turnover',
+const balancePrefix = /^((opening|closing|beginning|ending) balance|balance \w+ forward|(anfangs|end)saldo|(alter|neuer) kontostand)\b/i
+const balanceLabel = oneOf(openingBalanceWords.source, closingBalanceWords.source, 's ?a ?l ?d ?o|turnover',
   'saldo (total |final )?(disponivel )?(do |del )?dia|(daily|end of day) balance|tages(end)?saldo')
 
 /** Whether a text is the name of a balance, and nothing else. @param {string} text as written */
-export const isBalanceLabel = (text) => namesBalance(text) && whole.test(plainName(text))
+export const isBalanceLabel = (text) => mentionsBalance(text) && balanceLabel.test(plainName(text))
 
 /** Whether a cell calls its row a balance or a turnover. @param {string} text as written */
-export function namesBalance(text) {
-  if (english.test(text)) return true
+export function mentionsBalance(text) {
+  if (balancePrefix.test(text)) return true
   // This cheap test spares most cells the call of plainName.
   const mayMatch = /s ?[ao] ?l ?d|balance|turnover/i.test(text)
-  return mayMatch && whole.test(plainName(text))
+  return mayMatch && balanceLabel.test(plainName(text))
 }
 
-const turnover = oneOf('totals? (of )?(debits?|credits?|withdrawals|deposits|(money |paid )?(in|out))', '(debits?|credits?) total',
+const turnoverLabel = oneOf('totals? (of )?(debits?|credits?|withdrawals|deposits|(money |paid )?(in|out))', '(debits?|credits?) total',
   'summe (der )?(soll|haben|belastungen|gutschriften|ausgange|eingange)', 'total (des? )?(debito?s|credito?s|cargos|abonos)',
   'totaal (af|bij|debet|credit)', 'totale (addebiti|accrediti|uscite|entrate)')
 
 /** Whether a text is the name of the sum of all debits, or of all credits. @param {string} text as written */
-export const namesTurnover = (text) => /tota|summe/i.test(text) && turnover.test(plainName(text))
+export const isTurnoverLabel = (text) => /tota|summe/i.test(text) && turnoverLabel.test(plainName(text))
 
-const carried = {
+const carriedForwardWords = {
   sum: /balance|saldo|solde|kontostand|skyldig|skuld|owed|outstanding|zustatek|остаток/,
   earlier: new RegExp('previous|prior|\\blast\\b|forward|carried|\\bb f\\b|vortrag|ubertrag|vormonat|vorig|vorherig|letzte|forrige|' +
     'foregaende|in[dn]?gaende|preced|anterior|report|riport|poprzedni|pocatecni|входящий'),
@@ -122,13 +122,13 @@ const carried = {
 }
 
 /** Whether a text names a balance carried forward from an earlier statement. @param {string} text as written */
-export function namesCarried(text) {
+export function isCarriedForwardLabel(text) {
   const words = plainName(text)
-  return carried.sum.test(words) && carried.earlier.test(words) && !carried.payment.test(words)
+  return carriedForwardWords.sum.test(words) && carriedForwardWords.earlier.test(words) && !carriedForwardWords.payment.test(words)
 }
 
 /** What only a card's statement has, in its titles and header, or in a payment's text. */
-export const card = {
+export const cardWords = {
   header: /\bcard\b|kreditkarte|kartennummer|creditcard|\bcarte\b|tarjeta|\bcarta\b|\bkarty\b/,
   text: /payment\W+(received\W+)?thank you/i,
 }

@@ -1,6 +1,6 @@
 // Turns the entries of a bank's file (CSV, OFX or CAMT) into transaction records.
 import { isNonZero, moneyText, readCurrency, valueOf } from './amounts.js'
-import { isDate, orderOf, readDate } from './dates.js'
+import { inferDateOrder, isDate, readDate } from './dates.js'
 import { most } from './lists.js'
 import { digest } from './tally.js'
 import { withoutNumbers } from './words.js'
@@ -41,7 +41,7 @@ export function bankSource(account = '') {
  * @param {Answers['sign']} sign
  * @returns {(amount: Amount) => boolean | undefined}
  */
-export function leavingTest(amounts, sign) {
+export function outgoingTest(amounts, sign) {
   const hasUnsigned = amounts.some((amount) => amount?.sign === '' && !amount.direction)
   const outgoingBySign = { '': sign === 'spent', '-': sign !== 'spent', '+': sign === 'spent' && !hasUnsigned }
   // Some banks write every debit with a minus, and some cards every credit. One that differs may be a refund or a slip.
@@ -73,14 +73,14 @@ export function leavingTest(amounts, sign) {
  * @property {Answers['dateOrder']} dateOrder
  * @property {Answers['decimal']} decimal
  * @property {string} [currency] for entries that name none
- * @property {ReturnType<typeof leavingTest>} leaves
+ * @property {ReturnType<typeof outgoingTest>} isOutgoing
  * @property {string} source
  */
 
 /** Asks what the entries leave open, and adds their records once all is answered. @param {Entry[]} entries @param {Tally} tally @param {FileFacts} facts */
 export async function addTransactions(entries, tally, facts) {
   const dateOrder = chooseDateOrder(entries, facts, tally)
-  const decimal = facts.decimal ?? tally.askMark(entries.map(({ amount }) => amount))
+  const decimal = facts.decimal ?? tally.askDecimalMark(entries.map(({ amount }) => amount))
   const lacksCurrency = entries.some((entry) => entry.amount && !entry.amount.currency && !entry.currency)
   const currency = lacksCurrency ? tally.ask('currency', facts.currency) : undefined
   const amounts = entries.filter(({ out }) => out === undefined).map(({ amount }) => amount)
@@ -92,17 +92,17 @@ export async function addTransactions(entries, tally, facts) {
     const value = amount ? valueOf(amount, decimal) : undefined
     if (day && value) tally.omitted.add(`${day} ${Number(value)}`)
   })
-  const settings = { dateOrder, decimal, currency, leaves: leavingTest(amounts, sign), source: bankSource(tally.given.account) }
+  const settings = { dateOrder, decimal, currency, isOutgoing: outgoingTest(amounts, sign), source: bankSource(tally.allAnswers.account) }
   await tally.run.each(entries, (entry) => addTransaction(entry, settings, tally))
 }
 
 /** If the dates leave their order open, a known bank's order applies, provided that all dates are valid in it. @param {Entry[]} entries @param {FileFacts} facts @param {Tally} tally */
 function chooseDateOrder(entries, { bank }, tally) {
-  const inferred = orderOf(entries.flatMap(({ date, valueDate = '' }) => [date, valueDate]))
+  const inferred = inferDateOrder(entries.flatMap(({ date, valueDate = '' }) => [date, valueDate]))
   if (!inferred) return undefined
   const fitsBank = entries.every(({ date }) => !isDate(date) || readDate(date, bank?.dateOrder))
   if (fitsBank) inferred.order ??= bank?.dateOrder
-  return tally.askOrder(inferred)
+  return tally.askDateOrder(inferred)
 }
 
 /** Decides or asks whether an amount without a sign was received or spent. @param {Entry[]} entries @param {(Amount | undefined)[]} amounts of the entries whose direction is not set @param {FileFacts} facts @param {Tally} tally */
@@ -113,29 +113,29 @@ function chooseSign(entries, amounts, { bank, isCard }, tally) {
   // Most rows of an account are payments. If those have no minus, this may be a card's statement, where it marks a refund.
   const guess = counts['-'] > counts[''] ? 'received' : undefined
   const sign = tally.ask('sign', bank?.sign ?? guess)
-  if (sign && !bank && !tally.given.sign) tally.note(isCard ? 'card' : 'sign', entries[0].row)
+  if (sign && !bank && !tally.allAnswers.sign) tally.addNote(isCard ? 'card' : 'sign', entries[0].row)
   const example = entries.find(({ amount }) => amount?.sign === '' && !amount.direction) ?? entries[0]
   tally.questions.amount ??= example.written
   return sign
 }
 
 /** Adds the record of one entry, or reports why it is unreadable. @param {Entry} entry @param {Settings} settings @param {Tally} tally */
-function addTransaction(entry, { dateOrder, decimal, currency, leaves, source }, tally) {
+function addTransaction(entry, { dateOrder, decimal, currency, isOutgoing, source }, tally) {
   const { row, amount, written, words } = entry
   const bookingDate = readDate(entry.date, dateOrder)
-  if (!bookingDate) return tally.fail(row, 'date', entry.date, written)
+  if (!bookingDate) return tally.addUnread(row, 'date', entry.date, written)
   const value = amount ? valueOf(amount, decimal) : undefined
-  if (!amount || !value) return tally.fail(row, 'amount', written)
-  const out = entry.out ?? leaves(amount)
-  if (out === undefined) return tally.fail(row, 'direction', written, written)
+  if (!amount || !value) return tally.addUnread(row, 'amount', written)
+  const out = entry.out ?? isOutgoing(amount)
+  if (out === undefined) return tally.addUnread(row, 'direction', written, written)
   const code = entry.currency ? readCurrency(entry.currency) : amount.currency ?? currency
-  if (!code) return tally.fail(row, 'currency', entry.currency, written)
+  if (!code) return tally.addUnread(row, 'currency', entry.currency, written)
 
-  if (amount.direction === 'credit' && amount.sign === '-' && !entry.confirmed) tally.note('minus', row)
-  if (tally.answered.currency && tally.answered.currency !== code) tally.note('currency', row, code)
+  if (amount.direction === 'credit' && amount.sign === '-' && !entry.confirmed) tally.addNote('minus', row)
+  if (tally.currentAnswers.currency && tally.currentAnswers.currency !== code) tally.addNote('currency', row, code)
   if (entry.shopCurrency && entry.shopCurrency !== code) { tally.omitted.add(`${bookingDate} ${Number(value)} ${entry.shopCurrency}`) }
   if (!entry.confirmed) tally.unconfirmed.add(code)
-  tally.cover(bookingDate)
+  tally.extendSpan(bookingDate)
   const signed = out && value !== '0' ? `-${value}` : value
   const name = withoutNumbers(out ? entry.payee : entry.payer)
   const text = withoutNumbers(entry.text)
@@ -159,8 +159,8 @@ function addTransaction(entry, { dateOrder, decimal, currency, leaves, source },
  * @param {Entry} entry @param {string} words
  */
 function identity({ account = '', reference }, words) {
-  const own = reference && account.length > 6 ? reference.replaceAll(account.slice(-8), '') : reference
+  const safeReference = reference && account.length > 6 ? reference.replaceAll(account.slice(-8), '') : reference
   const lastFour = account.replace(/[^a-z\d]/gi, '').slice(-4)
-  const bits = account ? digest(lastFour)[1] : ''
-  return `${bits}|${own || words.toLowerCase().replace(/[^a-z0-9]/g, '')}`
+  const accountBits = account ? digest(lastFour)[1] : ''
+  return `${accountBits}|${safeReference || words.toLowerCase().replace(/[^a-z0-9]/g, '')}`
 }

@@ -113,11 +113,11 @@ export const banks = [
   { name: 'PKO BP', headings: 'data operacji|data waluty|typ transakcji|kwota|waluta', ...dmy },
 ]
 
-const needs = banks.map(({ headings }) => headings.split('|'))
+const requiredHeadings = banks.map(({ headings }) => headings.split('|'))
 
 /** @param {string[]} header @returns {Bank | undefined} */
 export function bankOf(header) {
   const names = new Set(header.map(plainName))
-  const found = banks.find((_, i) => needs[i].every((name) => names.has(name)))
-  return found ? { sign: 'received', ...found } : undefined
+  const bank = banks.find((_, i) => requiredHeadings[i].every((name) => names.has(name)))
+  return bank ? { sign: 'received', ...bank } : undefined
 }

@@ -36,7 +36,7 @@ export function camt(head) {
 }
 
 /** The value, unless the payments of a batch differ in it. @param {string[]} [values] */
-const one = (values = []) => (new Set(values).size === 1 ? values[0] : '')
+const singleValue = (values = []) => (new Set(values).size === 1 ? values[0] : '')
 
 /** @param {AsyncIterable<string>} texts @param {Tally} tally */
 async function read(texts, tally) {
@@ -54,8 +54,8 @@ async function read(texts, tally) {
       balances.push(values)
     } else if (name === 'Ntry') {
       row++
-      if (!isBooked(values, row, tally)) { tally.leave('pending') }
-      else if (!readDirection(one(values.direction))) { tally.fail(row, 'direction', one(values.direction)) }
+      if (!isBooked(values, row, tally)) { tally.leaveOut('pending') }
+      else if (!readDirection(singleValue(values.direction))) { tally.addUnread(row, 'direction', singleValue(values.direction)) }
       else { entries.push(entryOf(values, row)) }
     } else {
       // A statement or report has ended.
@@ -76,36 +76,36 @@ async function read(texts, tally) {
 
 /** Asks about a status that is not known. @param {Values} values @param {number} row @param {Tally} tally */
 function isBooked({ status, ownStatus }, row, tally) {
-  const text = one(status ?? ownStatus)
+  const text = singleValue(status ?? ownStatus)
   if (/^(BOOK|PDNG|INFO|FUTR)$/.test(text)) return text === 'BOOK'
   if (readStatus(text)) return readStatus(text) === 'booked'
 
   // Of the standard's codes, only BOOK is booked.
   const assumed = status ? 'unbooked' : 'booked'
-  const answer = tally.doubt({ id: wordId('status', text), kind: 'status', row, text, choices: ['booked', 'unbooked'] }, assumed)
+  const answer = tally.addDoubt({ id: wordId('status', text), kind: 'status', row, text, choices: ['booked', 'unbooked'] }, assumed)
   return (answer ?? assumed) === 'booked'
 }
 
 /** @param {Values} values @param {number} row @returns {Entry} */
 function entryOf(values, row) {
-  const amount = splitAmount(one(values.amount))
+  const amount = splitAmount(singleValue(values.amount))
 
   // A reversal names the parties of the payment that it takes back.
-  const isReversal = /^(true|1)$/.test(one(values.reversal))
-  const payee = one(isReversal ? values.debtor : values.creditor)
-  const payer = one(isReversal ? values.creditor : values.debtor)
+  const isReversal = /^(true|1)$/.test(singleValue(values.reversal))
+  const payee = singleValue(isReversal ? values.debtor : values.creditor)
+  const payer = singleValue(isReversal ? values.creditor : values.debtor)
 
   // Banks differ in that, so the name of the account's owner decides.
-  const owner = plainName(one(values.owner))
+  const owner = plainName(singleValue(values.owner))
   const others = [payee, payer].filter((name) => plainName(name) !== owner)
-  const namesOther = owner !== '' && others.length === 1 && (others[0] !== '' || isReversal)
+  const hasOneOtherParty = owner !== '' && others.length === 1 && (others[0] !== '' || isReversal)
 
   return {
-    row, date: one(values.date ?? values.valueDate).slice(0, 10), valueDate: one(values.valueDate).slice(0, 10),
-    written: one(values.amount),
-    amount: amount ? { ...amount, direction: readDirection(one(values.direction)) } : undefined, currency: one(values.currency),
-    payee, payer, words: namesOther ? { payee: others[0], payer: others[0] } : undefined,
-    text: values.text?.join(' ') ?? one(values.note), account: one(values.account), reference: one(values.reference),
+    row, date: singleValue(values.date ?? values.valueDate).slice(0, 10), valueDate: singleValue(values.valueDate).slice(0, 10),
+    written: singleValue(values.amount),
+    amount: amount ? { ...amount, direction: readDirection(singleValue(values.direction)) } : undefined, currency: singleValue(values.currency),
+    payee, payer, words: hasOneOtherParty ? { payee: others[0], payer: others[0] } : undefined,
+    text: values.text?.join(' ') ?? singleValue(values.note), account: singleValue(values.account), reference: singleValue(values.reference),
   }
 }
 
@@ -119,13 +119,13 @@ function statementOf(entries, balances) {
     ({ entry, value: entry.currency === currency ? signedValue(entry.amount, entry.amount?.direction === 'debit') : NaN }))
 
   /** @param {string} type */
-  const stated = (type) => balances
-    .filter((balance) => one(balance.type) === type && one(balance.currency) === currency)
-    .map(({ amount, direction }) => signedValue(splitAmount(one(amount)), one(direction) === 'DBIT'))
+  const balancesOfType = (type) => balances
+    .filter((balance) => singleValue(balance.type) === type && singleValue(balance.currency) === currency)
+    .map(({ amount, direction }) => signedValue(splitAmount(singleValue(amount)), singleValue(direction) === 'DBIT'))
 
-  const interim = stated('ITBD')
-  const closing = stated('CLBD').at(-1) ?? interim.pop() ?? NaN
-  const opening = stated('OPBD').at(0) ?? stated('PRCD').at(0) ?? interim.at(0) ?? NaN
+  const interim = balancesOfType('ITBD')
+  const closing = balancesOfType('CLBD').at(-1) ?? interim.pop() ?? NaN
+  const opening = balancesOfType('OPBD').at(0) ?? balancesOfType('PRCD').at(0) ?? interim.at(0) ?? NaN
   return { lines, opening, closing }
 }
 
@@ -150,14 +150,14 @@ async function eachRoot(texts, visit) {
       }
 
       const name = token.open ?? token.close
-      const local = name.slice(name.indexOf(':') + 1, 100)
+      const localName = name.slice(name.indexOf(':') + 1, 100)
       const content = text.trim()
       text = ''
 
       if (token.open !== undefined) {
-        const { path: above, values } = stack.at(-1) ?? {}
-        const path = above ? `${above}/${local}` : local
-        if (roots.has(local)) { stack.push({ name, path: '', values: { account: [account], owner: [owner] } }) }
+        const { path: parentPath, values } = stack.at(-1) ?? {}
+        const path = parentPath ? `${parentPath}/${localName}` : localName
+        if (roots.has(localName)) { stack.push({ name, path: '', values: { account: [account], owner: [owner] } }) }
         else { stack.push({ name, path, values }) }
         if (stack.length > limits.depth) throw refusal('too_deep')
 
@@ -177,7 +177,7 @@ values[member].push(content)
 }
       if (path === 'Acct/Id/IBAN' || path === 'Acct/Id/Othr/Id') account = content
       if (path === 'Acct/Ownr/Nm') owner = content
-      if (values && roots.has(local)) visit(local, values)
+      if (values && roots.has(localName)) visit(localName, values)
     }
   }
 

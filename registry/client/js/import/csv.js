@@ -28,30 +28,30 @@ export class CsvReader {
     const rows = []
     let from = 0
     for (let i = 0; i < text.length; i++) {
-      const c = text[i]
-      const secondHalf = c === '\n' && this.#afterCR
-      const lineEnd = c === '\n' || c === '\r'
-      this.#afterCR = c === '\r'
-      if (lineEnd && !secondHalf) this.#line++
+      const char = text[i]
+      const endsCRLF = char === '\n' && this.#afterCR
+      const isLineEnd = char === '\n' || char === '\r'
+      this.#afterCR = char === '\r'
+      if (isLineEnd && !endsCRLF) this.#line++
       this.#length++
       if (this.#length > limits.length) throw refusal('too_long')
 
       if (this.#state === 'quoted') {
-        if (c !== '"') continue
+        if (char !== '"') continue
         this.#cell += text.slice(from, i)
         this.#state = 'closed'
-      } else if (c === '"' && (this.#state === 'closed' || this.#blank)) {
+      } else if (char === '"' && (this.#state === 'closed' || this.#blank)) {
 // This is the second half of an escaped quote (""), or an opening quote.
 this.#cell = this.#state === 'closed' ? this.#cell + '"' : ''
         this.#state = 'quoted'
         this.#blank = false
-      } else if (c === this.#delimiter || lineEnd) {
+      } else if (char === this.#delimiter || isLineEnd) {
         this.#cell += text.slice(from, i)
-        if (!secondHalf) this.#endCell()
-        if (lineEnd && !secondHalf) rows.push(this.#endRow())
+        if (!endsCRLF) this.#endCell()
+        if (isLineEnd && !endsCRLF) rows.push(this.#endRow())
       } else {
         this.#state = 'plain'
-        if (c !== ' ') this.#blank = false
+        if (char !== ' ') this.#blank = false
         continue
       }
       from = i + 1

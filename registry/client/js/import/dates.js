@@ -12,17 +12,17 @@ const threeParts =
   /^(\d{1,4}|\p{L}{3,10})(?:st|nd|rd|th)?[-/. ]{1,2}(\d{1,2}|\p{L}{3,10})(?:st|nd|rd|th)?[-/., ']{1,3}(\d{1,4})\.?/u
 const compact = /^(\d{4})(\d\d)(\d\d)/
 /** A time after a date. It captures hour, minute, second, AM or PM, a zone's name, and the offset's hours and minutes. */
-const clock =
+const timePattern =
   /^(?:T|,? +)(\d\d?)[:.](\d\d)(?:[:.](\d\d)(?:[.,]\d+)?)?\s?([AP]M)?\s?(?:Z|UTC|GMT|([A-Z]{3,4}))?(?:([+-]\d\d):?(\d\d)?)?$/i
 
 /** Parses a date, and matches the time after it. @param {string} text @param {Order} [order] @returns {{date: string, time?: RegExpExecArray} | undefined} */
-function split(text, order) {
+function parseDateTime(text, order) {
   if (text.length < 5 || text.length > 60) return
   text = text.replace(weekday, '')
   const match = threeParts.exec(text) ?? compact.exec(text)
   if (!match) return
   const [dateText, first, second, third] = match
-  const time = clock.exec(text.slice(dateText.length)) ?? undefined
+  const time = timePattern.exec(text.slice(dateText.length)) ?? undefined
   if (!time && dateText !== text) return
   // A month's name or a leading year of four digits overrides the given order.
   if (Number.isNaN(Number(first))) { order = 'mdy' }
@@ -53,7 +53,7 @@ function isoDate(yearText, monthText, dayText) {
 }
 
 /** Caches the last result of readDate, since consecutive rows often have the same date. @type {{text?: string, order?: Order, date?: string}} */
-let last = {}
+let cache = {}
 
 /**
  * The date as 2026-03-14, without regard to a time behind it. Without an order, it reads only dates that state their own.
@@ -61,8 +61,8 @@ let last = {}
  */
 export function readDate(text, order) {
   if (text === '') return
-  if (text !== last.text || order !== last.order) last = { text, order, date: split(text, order)?.date }
-  return last.date
+  if (text !== cache.text || order !== cache.order) cache = { text, order, date: parseDateTime(text, order)?.date }
+  return cache.date
 }
 
 
@@ -75,7 +75,7 @@ export const isDate = (text) => Boolean(readDate(text, 'dmy') ?? readDate(text, 
  * @param {Order} [order]
  */
 export function readTime(text, order) {
-  const { date, time } = split(text, order) ?? {}
+  const { date, time } = parseDateTime(text, order) ?? {}
   if (!time) return
   const [, hourText, minute, second = 0, amOrPm, zoneName, offsetHours = '+00', offsetMinutes = 0] = time
   let hour = Number(hourText)
@@ -109,22 +109,22 @@ export function inUTC(text, order) {
  * @param {Iterable<string>} texts
  * @returns {{example: string, order?: Order} | undefined}
  */
-export function orderOf(texts) {
+export function inferDateOrder(texts) {
   const distinct = new Set()
   for (const text of texts) distinct.add(text.replace(/[T ]\d\d?:\d\d.{0,20}$/, ''))
-  const open = [...distinct].filter((text) => !readDate(text) && isDate(text))
-  if (open.length === 0) return
+  const ambiguous = [...distinct].filter((text) => !readDate(text) && isDate(text))
+  if (ambiguous.length === 0) return
   const [dmy, mdy, ymd] = /** @type {Order[]} */ (['dmy', 'mdy', 'ymd']).map((order) => {
-    const dates = open.map((text) => readDate(text, order))
+    const dates = ambiguous.map((text) => readDate(text, order))
     const sorted = dates.filter(Boolean).sort()
     const span = Date.parse(`${sorted.at(-1)}`) - Date.parse(`${sorted[0]}`)
-    return { order, dates, allValid: sorted.length === open.length, span }
+    return { order, dates, allValid: sorted.length === ambiguous.length, span }
   })
-  const differing = open.find((_, i) => dmy.dates[i] !== mdy.dates[i])
+  const differing = ambiguous.find((_, i) => dmy.dates[i] !== mdy.dates[i])
   const fitting = differing ? [dmy, mdy].filter(({ allValid }) => allValid) : [dmy]
   // Few banks begin with a year of two digits. That order is in question only if it brings the dates closer together,
   // or if a file has one day and no dots in it.
-  const oneDay = ymd.span === 0 && !open[0].includes('.')
+  const oneDay = ymd.span === 0 && !ambiguous[0].includes('.')
   if (ymd.allValid && fitting.length > 0 && (oneDay || ymd.span < fitting[0].span)) fitting.push(ymd)
-  return { example: differing ?? open[0], order: fitting.length === 1 ? fitting[0].order : undefined }
+  return { example: differing ?? ambiguous[0], order: fitting.length === 1 ? fitting[0].order : undefined }
 }

@@ -3,7 +3,7 @@ import { Refusal } from '../form.js'
 import { monthOf } from '../shapes.js'
 import { readCurrency } from './amounts.js'
 import { bankSource } from './bank.js'
-import { inputsOf, services } from './inputs.js'
+import { inputsOf, serviceShapes } from './inputs.js'
 import { addToGroup } from './lists.js'
 import { limits, refusal } from './refusals.js'
 import { sumsOf } from './sums.js'
@@ -170,12 +170,12 @@ export async function readExport(files, { answers = {}, remembered = {}, signal,
   const groups = new Map()
   for (const input of inputs) {
     const { kind, key } = input
-    const given = valid({ ...remembered[key], ...answers[key] })
-    const group = groups.get(key) ?? { kind, tally: new Tally(run, key, given, valid(answers[key])) }
+    const allAnswers = validAnswers({ ...remembered[key], ...answers[key] })
+    const group = groups.get(key) ?? { kind, tally: new Tally(run, key, allAnswers, validAnswers(answers[key])) }
     groups.set(key, group)
     const { tally } = group
     tally.begin(input)
-    await naming(input.name, () => input.read(textsOf(input, tally, onRead), tally))
+    await withFileName(input.name, () => input.read(textsOf(input, tally, onRead), tally))
   }
   const parts = []
   for (const { kind, tally } of groups.values()) parts.push(await partOf(kind, tally))
@@ -189,7 +189,7 @@ async function findInputs(files, run) {
   /** @type {string[]} */
   const ignored = []
   for (const file of files) {
-    await naming(file.name ?? '', async () => {
+    await withFileName(file.name ?? '', async () => {
       for (const input of await inputsOf(file, ignored, run)) {
         const isTable = ['bank-csv', 'amazon', 'netflix'].includes(input.kind)
         if (isTable && input.size > limits.table) throw refusal('too_large')
@@ -211,17 +211,17 @@ async function* textsOf(input, tally, onRead) {
   }
   /** @param {string | undefined} word */
   const warn = (word) => {
-    if (word) tally.note('encoding', 1, word)
+    if (word) tally.addNote('encoding', 1, word)
   }
   for await (const text of decode(countedChunks(), warn)) {
     warn(damagedWord(text))
-    await tally.run.rest()
+    await tally.run.yieldIfDue()
     yield text
   }
 }
 
 /** Adds the file's name to a refusal. @param {string} file @param {() => Promise<void>} work */
-async function naming(file, work) {
+async function withFileName(file, work) {
   try {
     await work()
   } catch (err) {
@@ -230,17 +230,17 @@ async function naming(file, work) {
 }
 
 /** Drops invalid answers, so that their questions are open again. @param {Answers} [answers] @returns {Answers} */
-function valid({ dateOrder, decimal, sign, currency, ...rest } = {}) {
+function validAnswers({ dateOrder, decimal, sign, currency, ...rest } = {}) {
   /** @template T @param {T} answer @param {string[]} allowed */
-  const among = (answer, ...allowed) => (allowed.includes(String(answer)) ? answer : undefined)
-  return { ...rest, dateOrder: among(dateOrder, 'dmy', 'mdy', 'ymd'), decimal: among(decimal, '.', ','),
-    sign: among(sign, 'received', 'spent'), currency: readCurrency(currency?.trim() ?? '') }
+  const ifAllowed = (answer, ...allowed) => (allowed.includes(String(answer)) ? answer : undefined)
+  return { ...rest, dateOrder: ifAllowed(dateOrder, 'dmy', 'mdy', 'ymd'), decimal: ifAllowed(decimal, '.', ','),
+    sign: ifAllowed(sign, 'received', 'spent'), currency: readCurrency(currency?.trim() ?? '') }
 }
 
 /** @param {Kind} kind @param {Tally} tally @returns {Promise<Part>} */
 async function partOf(kind, tally) {
-  const { run, records, leftOut, unread, files, questions, given, waiting, notes, spans, omitted } = tally
-  const shape = services[kind] ?? 'transaction'
+  const { run, records, leftOut, unread, files, questions, allAnswers, waiting, notes, spans, omitted } = tally
+  const shape = serviceShapes[kind] ?? 'transaction'
   /** @type {Map<string, DataRecord[]>} */
   const months = new Map()
   let count = 0
@@ -250,14 +250,14 @@ async function partOf(kind, tally) {
     addToGroup(months, month, record)
     count++
   })
-  const asks = waiting || Object.keys(questions.answers).length > 0 || (kind !== 'amazon' && kind !== 'spotify')
+  const hasQuestions = waiting || Object.keys(questions.answers).length > 0 || (kind !== 'amazon' && kind !== 'spotify')
   return {
-    kind, shape, source: services[kind] ? kind : bankSource(given.account), files, count, notes,
-    sums: services[kind] ? [] : await sumsOf(months, tally), spans: spans.filter(Boolean), omitted,
+    kind, shape, source: serviceShapes[kind] ? kind : bankSource(allAnswers.account), files, count, notes,
+    sums: serviceShapes[kind] ? [] : await sumsOf(months, tally), spans: spans.filter(Boolean), omitted,
     months: new Map([...months].sort(([a], [b]) => (a < b ? -1 : 1))),
     leftOut: Array.from(leftOut, ([reason, count]) => ({ reason, count })),
     unread: unread.sort(byFileAndRow),
-    ...(asks ? { questions } : {}),
+    ...(hasQuestions ? { questions } : {}),
   }
 }
 

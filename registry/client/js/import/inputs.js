@@ -18,11 +18,11 @@ import { isWorkbook, readWorkbook } from './xlsx.js'
 /** @import { Run } from './tally.js' */
 
 /** The shapes of the services. All other kinds are a bank's. @type {Partial<Record<Kind, string>>} */
-export const services = { amazon: 'purchase', spotify: 'listening', netflix: 'viewing' }
+export const serviceShapes = { amazon: 'purchase', spotify: 'listening', netflix: 'viewing' }
 
 /** The recognisers of tables, the most reliable first. A file inside a ZIP must have a known header. */
-const named = [amazon, netflix, bankCSV]
-const layoutsByRank = [named, [unnamedBankCSV], [sparseBankCSV]]
+const layoutsWithHeader = [amazon, netflix, bankCSV]
+const layoutsByRank = [layoutsWithHeader, [unnamedBankCSV], [sparseBankCSV]]
 
 /**
  * The file itself, or the exports in it.
@@ -69,7 +69,7 @@ function unsupportedFormat({ bytes, text }) {
   if (/[<:]BkToCstmrDbtCdtNtfctn/.test(start)) return 'CAMT.054'
 }
 
-/** Picks a reader by the start of a file. @param {string} head @param {typeof named} layouts @returns {Reader | undefined} */
+/** Picks a reader by the start of a file. @param {string} head @param {typeof layoutsWithHeader} layouts @returns {Reader | undefined} */
 function recognise(head, layouts) {
   const isBinary = head.slice(0, 1024).split('\0').length > 2 || head.startsWith('%PDF')
   if (isBinary) return
@@ -91,27 +91,27 @@ async function zipInputs(entries, ignored, run) {
   if (entries.some(({ name }) => name === '[Content_Types].xml' || name === 'mimetype')) throw refusal('spreadsheet')
 
   const inputs = []
-  let nested = false
+  let hasNestedZip = false
   let format
   for (const entry of entries) {
-    await run.rest()
+    await run.yieldIfDue()
     const head = await headOf(entry.stream())
-    nested ||= isZip(head.bytes)
+    hasNestedZip ||= isZip(head.bytes)
     format ??= unsupportedFormat(head)
 
-    const reader = recognise(head.text, named)
+    const reader = recognise(head.text, layoutsWithHeader)
     if (reader) { inputs.push({ ...entry, ...reader }) }
     else { ignored.push(entry.name) }
   }
 
   // The services also send tables of refunds and bills, which would pass for a bank's.
-  if (inputs.some(({ kind }) => services[kind])) {
-    ignored.push(...inputs.filter(({ kind }) => !services[kind]).map(({ name }) => name))
-    return inputs.filter(({ kind }) => services[kind])
+  if (inputs.some(({ kind }) => serviceShapes[kind])) {
+    ignored.push(...inputs.filter(({ kind }) => !serviceShapes[kind]).map(({ name }) => name))
+    return inputs.filter(({ kind }) => serviceShapes[kind])
   }
 
   if (inputs.length > 0) return inputs
-  if (nested) throw refusal('zip_nested')
+  if (hasNestedZip) throw refusal('zip_nested')
   throw format ? formatRefusal(format) : refusal('unknown_kind')
 }
 
@@ -125,7 +125,7 @@ async function sheetInputs(file, entries, ignored, run) {
   const found = []
   let mayHaveRows = false
   for (const { name: title, csv, numerals } of sheets) {
-    await run.rest()
+    await run.yieldIfDue()
     const name = sheets.length > 1 ? `${file} [${oneLine(title, 40)}]` : file
     const isPending = sheets.length > 1 && pendingTitle.test(plainName(title))
 
@@ -138,7 +138,7 @@ async function sheetInputs(file, entries, ignored, run) {
   // Sheets of totals and balances have dates and amounts too, so a header that names its columns wins.
   const bestRank = Math.min(...found.filter(({ reader }) => reader).map(({ rank }) => rank))
   const inputs = []
-  const payments = new Map()
+  const paymentCounts = new Map()
   for (const { name, csv, numerals, rank, reader } of found) {
     if (!csv || !reader || rank > bestRank) {
       ignored.push(name)
@@ -146,7 +146,7 @@ async function sheetInputs(file, entries, ignored, run) {
     }
 
     // An order or a viewing on two sheets is the same one.
-    const counts = services[reader.kind] ? undefined : payments
+    const counts = serviceShapes[reader.kind] ? undefined : paymentCounts
     inputs.push({ name, size: csv.size, stream: () => csv.stream(), numerals, counts, ...reader })
   }
 

@@ -2,7 +2,7 @@
 import { limits, refusal } from './refusals.js'
 
 /**
- * @typedef {object} Taken
+ * @typedef {object} Parsed
  * @property {unknown[]} elements those that are complete
  * @property {string} rest the unparsed text, which begins between two elements
  * @property {boolean} inArray whether that text is inside the array
@@ -19,9 +19,9 @@ function parse(text) {
 
 /**
  * The fast path: parses everything up to the last "}," in one call. If that cut is inside an element or a string, parsing fails, and the result is undefined.
- * @param {string} rest @param {string} text @returns {Taken | undefined}
+ * @param {string} rest @param {string} text @returns {Parsed | undefined}
  */
-function takeAtOnce(rest, text) {
+function parseAtOnce(rest, text) {
   const cut = text.lastIndexOf('},')
   if (cut < 0) return undefined
   const elements = parse(`[${rest}${text.slice(0, cut + 1)}]`)
@@ -32,27 +32,27 @@ function takeAtOnce(rest, text) {
  * Finds the ends of the elements, in one array or in several in a row.
  * @param {string} text
  * @param {boolean} inArray
- * @returns {Taken}
+ * @returns {Parsed}
  */
-function takeOneByOne(text, inArray) {
+function parseOneByOne(text, inArray) {
   const elements = []
   let depth = inArray ? 1 : 0
   let inString = false
   let from = 0
   for (let i = 0; i < text.length; i++) {
-    const c = text[i]
+    const char = text[i]
     if (inString) {
-      if (c === '"') { inString = false }
-      else if (c === '\\') { i++ }
+      if (char === '"') { inString = false }
+      else if (char === '\\') { i++ }
     } else if (depth === 0) {
-      if (c === '[') { depth = 1 }
-      else if (c > ' ') { throw refusal('damaged') }
+      if (char === '[') { depth = 1 }
+      else if (char > ' ') { throw refusal('damaged') }
       from = i + 1
-    } else if (c === '"') { inString = true }
-    else if (c === '[' || c === '{') { depth++ }
-    else if (c === ']' || c === '}' || c === ',') {
+    } else if (char === '"') { inString = true }
+    else if (char === '[' || char === '{') { depth++ }
+    else if (char === ']' || char === '}' || char === ',') {
       const endsElement = depth === 1
-      if (c !== ',') depth--
+      if (char !== ',') depth--
       if (!endsElement) continue
       const element = text.slice(from, i)
       if (/\S/.test(element)) elements.push(parse(element))
@@ -67,15 +67,15 @@ function takeOneByOne(text, inArray) {
  * @param {AsyncIterable<string>} texts
  */
 export async function* elementsOf(texts) {
-  /** @type {Taken} */
-  let taken = { elements: [], rest: '', inArray: false }
+  /** @type {Parsed} */
+  let parsed = { elements: [], rest: '', inArray: false }
   for await (const text of texts) {
-    const fast = taken.inArray ? takeAtOnce(taken.rest, text) : undefined
-    taken = fast ?? takeOneByOne(taken.rest + text, taken.inArray)
-    if (taken.rest.length > limits.length) throw refusal('too_long')
-    yield taken.elements
+    const fast = parsed.inArray ? parseAtOnce(parsed.rest, text) : undefined
+    parsed = fast ?? parseOneByOne(parsed.rest + text, parsed.inArray)
+    if (parsed.rest.length > limits.length) throw refusal('too_long')
+    yield parsed.elements
   }
-  taken = takeOneByOne(taken.rest, taken.inArray)
-  if (taken.inArray) throw refusal('damaged')
-  yield taken.elements
+  parsed = parseOneByOne(parsed.rest, parsed.inArray)
+  if (parsed.inArray) throw refusal('damaged')
+  yield parsed.elements
 }

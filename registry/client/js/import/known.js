@@ -3,7 +3,7 @@ import { addToGroup } from './lists.js'
 
 /** @import { DataRecord, Part } from './index.js' */
 
-/** @typedef {{ shape: string, month: string, source: string }} Where the parts of a file's name */
+/** @typedef {{ shape: string, month: string, source: string }} FileKey the parts of a file's name */
 /** @typedef {Record<string, any>} AnyRecord */
 
 /**
@@ -32,7 +32,7 @@ function misreadKey(record) {
 }
 
 /** @param {string} date @param {number} days */
-const shifted = (date, days) => new Date(Date.parse(date) + days * 86_400_000).toISOString().slice(0, 10)
+const addDays = (date, days) => new Date(Date.parse(date) + days * 86_400_000).toISOString().slice(0, 10)
 
 /** Whether the export leaves this amount out, with its row or its column. @param {Part} part @param {AnyRecord} record */
 const omits = ({ omitted }, record) => omitted?.has(dayAndSize(record))
@@ -50,13 +50,13 @@ const covers = (part, record) =>
   part.spans?.some(([from, to]) => from <= record.bookingDate && record.bookingDate <= to) || omits(part, record)
 
 /** Returns a test for records whose absence says nothing: the export has another currency, or they may be among its unread rows.
- * @param {Part} part @param {AnyRecord[]} all its records */
-function unseenTest({ unread = [] }, all) {
+ * @param {Part} part @param {AnyRecord[]} transactions its records */
+function explainedAbsenceTest({ unread = [] }, transactions) {
   const digits = (amount = '') => amount.replace(/\D/g, '').replace(/^0+|0+$/g, '')
-  const currencies = new Set(all.map(({ transactionAmount }) => transactionAmount.currency))
-  const missed = new Set(unread.map(({ amount }) => digits(amount)))
+  const currencies = new Set(transactions.map(({ transactionAmount }) => transactionAmount.currency))
+  const unreadAmounts = new Set(unread.map(({ amount }) => digits(amount)))
   return (/** @type {AnyRecord} */ { transactionAmount: { amount, currency } }) =>
-    !currencies.has(currency) || missed.has('') || missed.has(digits(amount))
+    !currencies.has(currency) || unreadAmounts.has('') || unreadAmounts.has(digits(amount))
 }
 
 /** @param {AnyRecord} record */
@@ -71,7 +71,7 @@ const amountOn = ({ transactionAmount: { amount, currency } }, day) => `${day} $
 
 /** Returns a function that gives a record's amount on each of the nearby days. @param {number[]} offsets in days @returns {(record: AnyRecord) => string[]} */
 function amountOnNearbyDays(offsets) {
-  return (record) => offsets.map((days) => amountOn(record, shifted(record.bookingDate, days)))
+  return (record) => offsets.map((days) => amountOn(record, addDays(record.bookingDate, days)))
 }
 
 /** Pairs new transactions with stored ones, each at most once. Its two members hold those that are still unpaired. */
@@ -114,9 +114,9 @@ function monthsNear(part) {
   for (const dayAndSize of part.omitted ?? []) months.add(monthOf(dayAndSize))
   for (const [from, to] of part.spans ?? []) {
     // Steps of 28 days skip no month.
-    for (let day = shifted(from, -1); day <= to; day = shifted(day, 28)) months.add(monthOf(day))
+    for (let day = addDays(from, -1); day <= to; day = addDays(day, 28)) months.add(monthOf(day))
     months.add(monthOf(to))
-    months.add(monthOf(shifted(to, 1)))
+    months.add(monthOf(addDays(to, 1)))
   }
   for (const { bookingDate } of transactionsOf(part)) {
     const year = bookingDate.slice(0, 4)
@@ -129,7 +129,7 @@ function monthsNear(part) {
 /** Returns a test for the stored files that a comparison with these parts needs. @param {Part[]} parts */
 export function neededFor(parts) {
   const near = parts.map(monthsNear)
-  return (/** @type {Where} */ file) => parts.some(({ shape, source }, i) =>
+  return (/** @type {FileKey} */ file) => parts.some(({ shape, source }, i) =>
     shape === file.shape && near[i].has(file.month) && (source === file.source || shape === 'transaction'))
 }
 
@@ -139,7 +139,7 @@ export class Known {
    * @type {Map<string, Map<string, Map<string, AnyRecord | undefined>>>} */
   #months = new Map()
 
-  /** @param {Where} file @param {AnyRecord[]} records */
+  /** @param {FileKey} file @param {AnyRecord[]} records */
   add({ shape, month, source }, records) {
     const sources = this.#months.get(`${shape}/${month}`) ?? new Map()
     const ids = sources.get(source) ?? new Map()
@@ -221,7 +221,7 @@ export class Known {
     const halfMatch = (alike > 0 || sameWords.size > 1) && matched.size * 2 >= expected.length
     const isSameAccount = sharedIds.size > 0 || part.source !== 'bank' || halfMatch
     if (!isSameAccount || expected.length === 0) return { alike, near, lacking: inWrongCurrency }
-    const isAbsenceExplained = unseenTest(part, transactions)
+    const isAbsenceExplained = explainedAbsenceTest(part, transactions)
     const lacking = expected.filter((record) => matched.has(record) || omits(part, record) || hasShopCurrency(part, record) || !isAbsenceExplained(record))
     return { alike, near, lacking }
   }

@@ -10,10 +10,10 @@ import { limits, refusal } from './refusals.js'
 const predefined = new Map(Object.entries({ amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" }))
 
 /** Resolves the five escapes of XML and numbers of characters. Any other entity stays as it is written. @param {string} text */
-const unescape = (text) => text.replace(/&(?:([a-z]{2,4})|#(\d{1,7}|x[\da-fA-F]{1,6}));/g, (all, name, number) => {
-  if (name) return predefined.get(name) ?? all
+const unescape = (text) => text.replace(/&(?:([a-z]{2,4})|#(\d{1,7}|x[\da-fA-F]{1,6}));/g, (entity, name, number) => {
+  if (name) return predefined.get(name) ?? entity
   const code = Number(`0${number}`) // "x41" becomes the hexadecimal 0x41
-  return code <= 0x10ffff ? String.fromCodePoint(code) : all
+  return code <= 0x10ffff ? String.fromCodePoint(code) : entity
 })
 
 /** What begins and ends the parts that are not tags. */
@@ -26,52 +26,52 @@ const attribute = /\s([^\s=]+)\s*=\s*(?:"([^"]*)"|'([^']*)')/g
 export class Tokenizer {
   #rest = ''
 
-  /** Returns the tokens that text completes. @param {string} text @param {boolean} [last] */
-  push(text, last = false) {
-    const all = this.#rest + text
+  /** Returns the tokens that text completes. @param {string} text @param {boolean} [isLast] */
+  push(text, isLast = false) {
+    const source = this.#rest + text
     /** @type {Token[]} */
     const tokens = []
     let at = 0
-    while (at < all.length) {
-      const next = step(all, at, last, tokens)
+    while (at < source.length) {
+      const next = readToken(source, at, isLast, tokens)
       if (next <= at) break
       at = next
     }
-    this.#rest = all.slice(at)
+    this.#rest = source.slice(at)
     if (this.#rest.length > limits.length) throw refusal('too_long')
-    if (last && this.#rest) throw refusal('damaged')
+    if (isLast && this.#rest) throw refusal('damaged')
     return tokens
   }
 }
 
 /**
  * Reads one tag, section or text into `tokens`. Returns the index after it, or the same index if it is incomplete.
- * @param {string} all @param {number} at @param {boolean} last @param {Token[]} tokens
+ * @param {string} source @param {number} at @param {boolean} isLast @param {Token[]} tokens
  */
-function step(all, at, last, tokens) {
-  if (all[at + 1] === '!' || all[at + 1] === '?') {
-    const section = sections.find(({ start }) => all.startsWith(start, at))
+function readToken(source, at, isLast, tokens) {
+  if (source[at + 1] === '!' || source[at + 1] === '?') {
+    const section = sections.find(({ start }) => source.startsWith(start, at))
     if (section) {
       const from = at + section.start.length
-      const end = all.indexOf(section.end, from)
+      const end = source.indexOf(section.end, from)
       if (end < 0) return at
-      if (section.isText) tokens.push({ text: all.slice(from, end) })
+      if (section.isText) tokens.push({ text: source.slice(from, end) })
       return end + section.end.length
     }
-    if (/^<!(DOCTYPE|ENTITY)/i.test(all.slice(at, at + 9))) throw refusal('doctype')
+    if (/^<!(DOCTYPE|ENTITY)/i.test(source.slice(at, at + 9))) throw refusal('doctype')
   }
   tag.lastIndex = at
-  const found = tag.exec(all)
-  if (found) {
-    const [whole, closing, name, list, empty] = found
-    if (!closing) tokens.push({ open: name, attributes: list ? parseAttributes(list) : {} })
-    if (closing || empty) tokens.push({ close: name })
+  const match = tag.exec(source)
+  if (match) {
+    const [whole, closing, name, attributeText, selfClosing] = match
+    if (!closing) tokens.push({ open: name, attributes: attributeText ? parseAttributes(attributeText) : {} })
+    if (closing || selfClosing) tokens.push({ close: name })
     return at + whole.length
   }
   // A "<" that begins no tag is text: banks do not always escape it.
-  let end = all.indexOf('<', at + 1)
-  if (end < 0) end = last ? all.length : at
-  if (end > at) tokens.push({ text: unescape(all.slice(at, end)) })
+  let end = source.indexOf('<', at + 1)
+  if (end < 0) end = isLast ? source.length : at
+  if (end > at) tokens.push({ text: unescape(source.slice(at, end)) })
   return end
 }
 

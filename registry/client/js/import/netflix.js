@@ -1,6 +1,6 @@
 // Netflix's ViewingActivity.csv, which has the whole household, and the short list of one profile.
 import { findHeader, overflows, readTable } from './csv.js'
-import { orderOf, readDate, readTime, timeText } from './dates.js'
+import { inferDateOrder, readDate, readTime, timeText } from './dates.js'
 import { refusal } from './refusals.js'
 import { oneLine } from './words.js'
 
@@ -12,20 +12,20 @@ const maxProfiles = 100 // an account has five at a time
 
 /** Returns a reader if the first rows of a file have one of Netflix's headers. @param {Row[]} head @param {string} delimiter @returns {Reader | undefined} */
 export function netflix(head, delimiter) {
-  const long = findHeader(head, ['profile name', 'start time', 'duration', 'title'])
-  const header = long ?? findHeader(head, ['title', 'date'])
+  const activityHeader = findHeader(head, ['profile name', 'start time', 'duration', 'title'])
+  const header = activityHeader ?? findHeader(head, ['title', 'date'])
   if (!header) return
   // Many tables have a title and a date, but Netflix's short list has nothing else.
   const headings = head.find(({ line }) => line === header.line)?.cells.filter(Boolean)
-  if (!long && headings?.length !== 2) return
+  if (!activityHeader && headings?.length !== 2) return
   return {
     kind: 'netflix',
     key: 'netflix',
     async read(texts, tally) {
       const table = await readTable(texts, delimiter)
       const rows = table.filter(({ line }) => line > header.line)
-      if (long) { await addActivity(rows, header, tally) }
-      else { await addList(rows, header, tally) }
+      if (activityHeader) { await addActivity(rows, header, tally) }
+      else { await addShortList(rows, header, tally) }
     },
   }
 }
@@ -39,15 +39,15 @@ export function netflix(head, delimiter) {
 const idOf = (tally, date, name) => tally.id(`${date}|${name}`)
 
 /** @param {Row[]} rows @param {Header} header @param {Tally} tally */
-async function addList(rows, { cell, width }, tally) {
-  const order = tally.askOrder(orderOf(rows.map((row) => cell(row, 'date'))))
+async function addShortList(rows, { cell, width }, tally) {
+  const order = tally.askDateOrder(inferDateOrder(rows.map((row) => cell(row, 'date'))))
   if (tally.waiting) return
   await tally.run.each(rows, (row) => {
     const endTime = readDate(cell(row, 'date'), order)
     const name = oneLine(cell(row, 'title'))
-    if (overflows(row, width)) { tally.fail(row.line, 'columns') }
-    else if (!endTime) { tally.fail(row.line, 'date', cell(row, 'date')) }
-    else if (!name) { tally.fail(row.line, 'name') }
+    if (overflows(row, width)) { tally.addUnread(row.line, 'columns') }
+    else if (!endTime) { tally.addUnread(row.line, 'date', cell(row, 'date')) }
+    else if (!name) { tally.addUnread(row.line, 'name') }
     else { tally.add({ id: idOf(tally, endTime, name), endTime, name }) }
   })
 }
@@ -58,7 +58,7 @@ function chooseProfile(names, tally) {
   tally.questions.profiles = profiles
   if (profiles.length > maxProfiles) throw refusal('damaged')
   // A remembered profile that this file lacks is asked for again, even if the file has only one: it is someone else's.
-  const answer = tally.given.profile
+  const answer = tally.allAnswers.profile
   let profile = profiles.find((name) => name === answer)
   if (answer === undefined && profiles.length === 1) profile = profiles[0]
   if (profiles.length > 0) tally.ask('profile', profile, null)
@@ -72,22 +72,22 @@ async function addActivity(rows, { cell, width }, tally) {
   /** @param {Row} row */
   const hasStartTime = (row) => /^\d/.test(cell(row, 'start time'))
 
-  const hers = chooseProfile(rows.filter(hasStartTime).map(profileOf), tally)
-  const order = tally.askOrder(orderOf(rows.map((row) => cell(row, 'start time'))))
+  const holderProfile = chooseProfile(rows.filter(hasStartTime).map(profileOf), tally)
+  const order = tally.askDateOrder(inferDateOrder(rows.map((row) => cell(row, 'start time'))))
   if (tally.waiting) return
 
   /** @type {{start: number, seconds: number, name: string}[]} */
   const viewings = []
   await tally.run.each(rows, (row) => {
-    if (profileOf(row) !== hers && hasStartTime(row)) return tally.leave('other_profile')
-    if (overflows(row, width)) return tally.fail(row.line, 'columns')
-    if (cell(row, 'supplemental video type')) return tally.leave('trailer')
+    if (profileOf(row) !== holderProfile && hasStartTime(row)) return tally.leaveOut('other_profile')
+    if (overflows(row, width)) return tally.addUnread(row.line, 'columns')
+    if (cell(row, 'supplemental video type')) return tally.leaveOut('trailer')
     const start = readTime(cell(row, 'start time'), order)
     const name = oneLine(cell(row, 'title'))
     const duration = /^(\d\d?):([0-5]\d):([0-5]\d)$/.exec(cell(row, 'duration'))
-    if (start === undefined || profileOf(row) !== hers) { tally.fail(row.line, 'date', cell(row, 'start time')) }
-    else if (!duration) { tally.fail(row.line, 'duration', cell(row, 'duration')) }
-    else if (!name) { tally.fail(row.line, 'name') }
+    if (start === undefined || profileOf(row) !== holderProfile) { tally.addUnread(row.line, 'date', cell(row, 'start time')) }
+    else if (!duration) { tally.addUnread(row.line, 'duration', cell(row, 'duration')) }
+    else if (!name) { tally.addUnread(row.line, 'name') }
     else { viewings.push({ start, seconds: duration.slice(1).reduce((sum, part) => sum * 60 + Number(part), 0), name }) }
   })
   // Netflix lists the newest first. Numbered from the oldest, a viewing keeps its id when a later one of that day is added.

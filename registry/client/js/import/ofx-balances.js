@@ -1,5 +1,5 @@
 // Finds the balances that some banks list among the transactions of an OFX statement.
-import { isBalanceLabel, namesBalance } from './bank-words.js'
+import { isBalanceLabel, mentionsBalance } from './bank-words.js'
 import { entryDoubt, maxSuspects, reconcile, warnOfBalances } from './statement.js'
 
 /** @import { Entry } from './bank.js' */
@@ -18,11 +18,11 @@ export const isLabelled = (entry) => wordsOf(entry).length > 0 && wordsOf(entry)
  * @param {Tally} tally
  */
 export function balanceLines(statement, tally) {
-  const named = new Set(statement.lines.filter(({ entry }) => wordsOf(entry).some(namesBalance)))
+  const labelled = new Set(statement.lines.filter(({ entry }) => wordsOf(entry).some(mentionsBalance)))
 
   for (const candidates of [runningBalances(statement.lines), withoutReference(statement.lines)]) {
-    const unnamed = candidates.find((line) => !named.has(line))
-    if (!unnamed) continue
+    const unlabelled = candidates.find((line) => !labelled.has(line))
+    if (!unlabelled) continue
 
     const balances = new Set(candidates)
     const { agree, differing } = reconcile(statement, balances)
@@ -31,11 +31,11 @@ export function balanceLines(statement, tally) {
     // Chance can explain one step, and two equal amounts in a row prove nothing.
     const repeats = statement.lines.filter((line, at, lines) => balances.has(line) && balances.has(lines[at - 1]))
     const assumed = agree - repeats.length > 1 ? 'balance' : 'payment'
-    const answer = ask(unnamed, assumed, tally)
+    const answer = ask(unlabelled, assumed, tally)
     if (answer === 'balance') return balances
   }
 
-  return withoutPayments(named, statement, tally)
+  return withoutPayments(labelled, statement, tally)
 }
 
 /** Returns the lines with the oldest first. Within one day, only the balances show the order. @param {Line[]} lines not empty */
@@ -64,14 +64,14 @@ function runningBalances(lines) {
 
 /** The lines without the bank's id, if others have one. @param {Line[]} lines */
 function withoutReference(lines) {
-  const bare = lines.filter(({ entry }) => !entry.reference)
-  return bare.length < lines.length ? bare : []
+  const unreferenced = lines.filter(({ entry }) => !entry.reference)
+  return unreferenced.length < lines.length ? unreferenced : []
 }
 
-/** Returns the lines that are labelled as balances, except real payments such as "Closing balance of loan". @param {Set<Line>} named @param {Statement} statement
+/** Returns the lines that are labelled as balances, except real payments such as "Closing balance of loan". @param {Set<Line>} labelled @param {Statement} statement
  * @param {Tally} tally */
-function withoutPayments(named, statement, tally) {
-  const balances = new Set(named)
+function withoutPayments(labelled, statement, tally) {
+  const balances = new Set(labelled)
   let best = reconcile(statement, balances)
   const unexplained = () => [...balances].filter((line) => !best.explained.has(line))
 
@@ -84,15 +84,15 @@ for (const line of unexplained().slice(0, maxSuspects)) {
   }
 
   const suspects = unexplained()
-  const isLikely = (/** @type {Line} */ { entry }) => isLabelled(entry) && (!entry.reference || suspects.length > maxSuspects)
+  const isLikelyBalance = (/** @type {Line} */ { entry }) => isLabelled(entry) && (!entry.reference || suspects.length > maxSuspects)
   for (const line of suspects) {
-    if (isLikely(line)) continue
+    if (isLikelyBalance(line)) continue
     const assumed = isLabelled(line.entry) ? 'balance' : 'payment'
     const answer = ask(line, assumed, tally)
     if (answer === 'payment') balances.delete(line)
   }
 
-  const likely = suspects.filter((line) => isLikely(line) && line.value !== 0)
+  const likely = suspects.filter((line) => isLikelyBalance(line) && line.value !== 0)
   const payments = warnOfBalances(likely, ({ entry }) => wordsOf(entry).join(), doubtOf, tally)
   for (const line of payments) balances.delete(line)
   return balances
@@ -102,4 +102,4 @@ for (const line of unexplained().slice(0, maxSuspects)) {
 const doubtOf = ({ entry }) => entryDoubt('row', entry, ['balance', 'payment'])
 
 /** @param {Line} line @param {string} assumed @param {Tally} tally */
-const ask = (line, assumed, tally) => tally.doubt(doubtOf(line), assumed) ?? assumed
+const ask = (line, assumed, tally) => tally.addDoubt(doubtOf(line), assumed) ?? assumed

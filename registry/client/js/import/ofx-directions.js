@@ -1,6 +1,6 @@
 // Decides whether money leaves or arrives in OFX. The standard wants signed amounts, but some banks give only the type.
 import { isNonZero } from './amounts.js'
-import { leavingTest } from './bank.js'
+import { outgoingTest } from './bank.js'
 import { isLabelled } from './ofx-balances.js'
 import { entryDoubt } from './statement.js'
 import { digest } from './tally.js'
@@ -39,20 +39,20 @@ export function setDirections(entries, tally) {
   const sign = debitsLackMinus ? askSign(debits, anyMinus, tally) : standardSign(payments, tally)
 
 const amounts = entries.map(({ amount }) => amount)
-const leaves = leavingTest(amounts, sign)
+const isOutgoing = outgoingTest(amounts, sign)
   for (const entry of entries) {
     if (debitsLackMinus && isCredit(entry) && !hasMinus(entry)) { entry.out = false }
     else if (isLabelled(entry) && !anyMinus) { entry.out = hasMinus(entry) || (sign === 'spent' && isDebit(entry)) }
-    else { entry.out = entry.amount ? leaves(entry.amount) : undefined }
+    else { entry.out = entry.amount ? isOutgoing(entry.amount) : undefined }
   }
 
-  const plain = payments.filter(({ amount }) => amount?.sign === '' && !amount.direction)
-  const open = plain.filter((entry) => !isDebit(entry) && !isCredit(entry))
-  if (sign === 'spent' && (!anyMinus || plain.some(isCredit))) {
-    askDirections(open, (entry) => likelyDirection(entry) ?? tally.answered.sign, tally)
+  const unsigned = payments.filter(({ amount }) => amount?.sign === '' && !amount.direction)
+  const undecided = unsigned.filter((entry) => !isDebit(entry) && !isCredit(entry))
+  if (sign === 'spent' && (!anyMinus || unsigned.some(isCredit))) {
+    askDirections(undecided, (entry) => likelyDirection(entry) ?? tally.currentAnswers.sign, tally)
   } else if (!anyMinus && debits.length === 0) {
     // Nothing shows whether this bank writes signs.
-const maybeSpent = open.filter((entry) => likelyDirection(entry) !== 'received')
+const maybeSpent = undecided.filter((entry) => likelyDirection(entry) !== 'received')
 askDirections(maybeSpent, () => 'received', tally)
   }
 
@@ -66,7 +66,7 @@ function askSign(debits, anyMinus, tally) {
   tally.questions.amount ??= example.written
 
   const sign = tally.ask('sign', anyMinus || example.amount?.sign === '+' ? undefined : 'spent')
-  if (sign && !tally.given.sign) tally.note('types', example.row)
+  if (sign && !tally.allAnswers.sign) tally.addNote('types', example.row)
 
   return sign
 }
@@ -76,7 +76,7 @@ function standardSign(payments, tally) {
   const mayBeReversed = payments.length > 0 && payments.every((entry) => isCredit(entry) && hasMinus(entry))
   if (!mayBeReversed) return 'received'
 
-  if (!tally.given.sign) tally.note('card', payments[0].row)
+  if (!tally.allAnswers.sign) tally.addNote('card', payments[0].row)
   return tally.ask('sign', 'received')
 }
 
@@ -101,7 +101,7 @@ function askDirections(entries, assume, tally) {
     }
 
     const assumed = assume(entry)
-    const answer = tally.doubt({ ...doubt, firm: !assumed }, assumed)
+    const answer = tally.addDoubt({ ...doubt, firm: !assumed }, assumed)
     entry.out = (answer ?? assumed) === 'spent'
   }
 }

@@ -1,5 +1,5 @@
 // OFX 1 (SGML, where values have no end tags) and OFX 2 (XML), for accounts and cards.
-import { markOf, splitAmount } from './amounts.js'
+import { inferDecimalMark, splitAmount } from './amounts.js'
 import { addTransactions } from './bank.js'
 import { addToGroup } from './lists.js'
 import { tokensOf } from './markup.js'
@@ -32,33 +32,33 @@ export function ofx(head) {
 async function read(texts, tally) {
   const { transactions, pending } = await transactionsOf(texts)
   if (transactions.length + pending === 0) throw refusal('no_transactions')
-  for (let i = 0; i < pending; i++) tally.leave('pending')
+  for (let i = 0; i < pending; i++) tally.leaveOut('pending')
 
   /** @type {Map<Account, TypedEntry[]>} */
   const accounts = new Map()
   await tally.run.each(transactions.entries(), ([at, { values, account }]) => {
     const entry = entryOf(values, at + 1, account.isCard)
-    if (entry.type === 'HOLD') return tally.leave('pending')
+    if (entry.type === 'HOLD') return tally.leaveOut('pending')
 
     addToGroup(accounts, account, entry)
   })
 
   const entries = [...accounts.values()].flat()
   const isSigned = setDirections(entries, tally)
-  const mark = tally.given.decimal ?? markOf(entries.map(({ amount }) => amount))?.mark
+  const mark = tally.allAnswers.decimal ?? inferDecimalMark(entries.map(({ amount }) => amount))?.mark
 
   /** @type {Set<Entry>} */
   const omitted = new Set()
   /** @type {ReturnType<typeof reconcile>[]} */
   const results = []
-  await tally.run.each(tally.waiting ? [] : accounts, ([{ values }, own]) => {
-    const statement = statementOf(values, own, isSigned, mark)
+  await tally.run.each(tally.waiting ? [] : accounts, ([{ values }, accountEntries]) => {
+    const statement = statementOf(values, accountEntries, isSigned, mark)
     const balances = balanceLines(statement, tally)
     results.push(reconcile(statement, balances))
 
     for (const { entry } of balances) {
       omitted.add(entry)
-      tally.leave('no_transaction')
+      tally.leaveOut('no_transaction')
     }
   })
   reportBalances(results, tally)
@@ -108,8 +108,8 @@ async function transactionsOf(texts) {
   const transactions = []
   /** @type {Account} */
   let account = { values: {}, isCard: false }
-  let into = account.values
-  let members = statementMembers
+  let target = account.values
+  let wanted = statementMembers
   let name = '' // of the element whose text is being collected
   let pending = 0
   let ended = false
@@ -117,7 +117,7 @@ async function transactionsOf(texts) {
   for await (const tokens of tokensOf(texts)) {
     for (const token of tokens) {
       if (token.text !== undefined) {
-        if (name) into[name] = (into[name] + token.text).slice(0, maxValue)
+        if (name) target[name] = (target[name] + token.text).slice(0, maxValue)
         continue
       }
 
@@ -128,17 +128,17 @@ async function transactionsOf(texts) {
       if (open.endsWith('STMTRS')) account = { values: {}, isCard: open === 'CCSTMTRS' }
 
       if (open === 'STMTTRN') {
-        into = { ...account.values }
-        members = transactionMembers
-        transactions.push({ values: into, account })
+        target = { ...account.values }
+        wanted = transactionMembers
+        transactions.push({ values: target, account })
       } else if (/STMTRS$|^(LEDGER|AVAIL)BAL$/.test(open) || /^(STMTTRN|BANKTRANLIST|LEDGERBAL)$/.test(close)) {
-        into = account.values
-        members = open === 'LEDGERBAL' ? ledgerMembers : statementMembers
+        target = account.values
+        wanted = open === 'LEDGERBAL' ? ledgerMembers : statementMembers
       }
       if (transactions.length + pending > limits.rows) throw refusal('too_many_rows')
 
-      name = members.has(open) ? open : ''
-      if (name) into[name] = ''
+      name = wanted.has(open) ? open : ''
+      if (name) target[name] = ''
     }
   }
 

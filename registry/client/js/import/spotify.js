@@ -23,21 +23,21 @@ addPlay(play, row, tally)
 
 /** @param {any} play @param {number} row @param {Tally} tally */
 function addPlay(play, row, tally) {
-  if (typeof play !== 'object' || !play) return tally.fail(row, 'syntax')
+  if (typeof play !== 'object' || !play) return tally.addUnread(row, 'syntax')
   const name = oneLine(play.master_metadata_track_name ?? play.trackName)
   const byArtist = oneLine(play.master_metadata_album_artist_name ?? play.artistName)
-  const written = play.ts ?? play.endTime
-  const endTime = typeof written === 'string' ? inUTC(written) : undefined
+  const timeText = play.ts ?? play.endTime
+  const endTime = typeof timeText === 'string' ? inUTC(timeText) : undefined
   const ms = play.ms_played ?? play.msPlayed
-  const known = Number.isInteger(ms) && ms >= 0 && ms < 1e9
+  const hasDuration = Number.isInteger(ms) && ms >= 0 && ms < 1e9
   // The short layout has no seconds, so the id uses the minute, and is the same in both layouts.
-  const id = endTime && known ? tally.id(`${endTime.slice(0, 16)}|${ms}|${byArtist}|${name}`) : undefined
-  if (play.incognito_mode) return tally.leave('private_session', id)
+  const id = endTime && hasDuration ? tally.id(`${endTime.slice(0, 16)}|${ms}|${byArtist}|${name}`) : undefined
+  if (play.incognito_mode) return tally.leaveOut('private_session', id)
   if (!name && (play.episode_name || play.episodeName || play.podcastName || play.audiobook_title || play.audiobookName))
-    { return tally.leave('podcast') }
-  if (!endTime) return tally.fail(row, 'date', written)
-  if (!id) return tally.fail(row, 'duration', ms)
-  if (!name) return tally.fail(row, 'name')
+    { return tally.leaveOut('podcast') }
+  if (!endTime) return tally.addUnread(row, 'date', timeText)
+  if (!id) return tally.addUnread(row, 'duration', ms)
+  if (!name) return tally.addUnread(row, 'name')
   const inAlbum = oneLine(play.master_metadata_album_album_name)
   tally.add({ id, endTime, name, byArtist, inAlbum, duration: `PT${Math.round(ms / 1000)}S` })
 }

@@ -73,8 +73,8 @@ export function reportBalances(results, tally) {
   }
 
   const agree = results.reduce((sum, result) => sum + result.agree, 0)
-  if (agree > differing.length) { tally.note('gap', differing[0].entry.row) }
-  else { tally.doubt(entryDoubt('balance', differing[0].entry, ['ignore'])) }
+  if (agree > differing.length) { tally.addNote('gap', differing[0].entry.row) }
+  else { tally.addDoubt(entryDoubt('balance', differing[0].entry, ['ignore'])) }
 }
 
 /**
@@ -107,12 +107,12 @@ export function warnOfBalances(rows, wordsOf, doubtOf, tally) {
     addToGroup(byWords, words, row)
   }
 
-  const kept = []
-  for (const alike of byWords.values()) {
-    for (const group of questionGroups(alike)) {
-      const answer = tally.doubt({ ...doubtOf(group[0]), count: group.length, optional: true }, 'balance')
-      if (answer === 'payment') kept.push(group)
+  const payments = []
+  for (const sameWords of byWords.values()) {
+    for (const group of questionGroups(sameWords)) {
+      const answer = tally.addDoubt({ ...doubtOf(group[0]), count: group.length, optional: true }, 'balance')
+      if (answer === 'payment') payments.push(group)
     }
   }
-  return kept.flat()
+  return payments.flat()
 }

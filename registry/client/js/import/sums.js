@@ -32,13 +32,13 @@ function withPayment(largest, payment) {
 /** Returns the sums of each currency, in alphabetical order. @param {Map<string, DataRecord[]>} months @param {import('./tally.js').Tally} tally @returns {Promise<Sums[]>} */
 export async function sumsOf(months, { run, unconfirmed, unread }) {
   /** @type {Map<string, {count: number, from: string, to: string, received: bigint, spent: bigint, largest: DataRecord[]}>} */
-  const all = new Map()
+  const byCurrency = new Map()
 
   await run.each([...months.values()].flat(), (record) => {
     const day = record.bookingDate
     const { amount, currency } = record.transactionAmount
-    const sums = all.get(currency) ?? { count: 0, from: day, to: day, received: 0n, spent: 0n, largest: [] }
-    all.set(currency, sums)
+    const sums = byCurrency.get(currency) ?? { count: 0, from: day, to: day, received: 0n, spent: 0n, largest: [] }
+    byCurrency.set(currency, sums)
     sums.count++
     if (day < sums.from) sums.from = day
     if (day > sums.to) sums.to = day
@@ -47,7 +47,7 @@ export async function sumsOf(months, { run, unconfirmed, unread }) {
       sums.largest = withPayment(sums.largest, record)
     } else { sums.received += sizeOf(amount) }
   })
-  const sorted = [...all].sort(([a], [b]) => (a < b ? -1 : 1))
+  const sorted = [...byCurrency].sort(([a], [b]) => (a < b ? -1 : 1))
   return sorted.map(([currency, { received, spent, ...sums }]) => ({
     currency, ...sums, received: textOf(received, currency), spent: textOf(spent, currency),
     confirmed: unread.length === 0 && !unconfirmed.has(currency),

@@ -1,12 +1,12 @@
 // Collects what becomes of each row, and gives records their ids.
-import { markOf } from './amounts.js'
+import { inferDecimalMark } from './amounts.js'
 import { limits, refusal } from './refusals.js'
 import { oneLine, shortened, withoutNumbers } from './words.js'
 
 /** @import { Answers, DataRecord, Doubt, Input, LeftOutReason, Note, Questions, Unread, UnreadReason } from './index.js' */
 
 /** Returns the character code of the base64url digit for six bits. @param {number} bits @param {number} shift */
-const letter = (bits, shift) =>
+const base64Digit = (bits, shift) =>
   'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_'.charCodeAt((bits >>> shift) & 63)
 
 /**
@@ -23,17 +23,17 @@ export function digest(text) {
     b = Math.imul(b + a, 0xc2b2ae35)
     b ^= b >>> 16
   }
-  return String.fromCharCode(letter(a, 30), letter(a, 24), letter(a, 18), letter(a, 12), letter(a, 6), letter(a, 0),
-    letter(b, 30), letter(b, 24), letter(b, 18), letter(b, 12), letter(b, 6), letter(b, 0))
+  return String.fromCharCode(base64Digit(a, 30), base64Digit(a, 24), base64Digit(a, 18), base64Digit(a, 12), base64Digit(a, 6), base64Digit(a, 0),
+    base64Digit(b, 30), base64Digit(b, 24), base64Digit(b, 18), base64Digit(b, 12), base64Digit(b, 6), base64Digit(b, 0))
 }
 
 /** Drops empty members. To save time, the record is copied only if it has one. @param {DataRecord} record */
 function withoutEmpty(record) {
   for (const member in record) {
     if (record[member]) continue
-    const kept = /** @type {DataRecord} */ ({})
-    for (const other in record) { if (record[other]) kept[other] = record[other] }
-    return kept
+    const copy = /** @type {DataRecord} */ ({})
+    for (const other in record) { if (record[other]) copy[other] = record[other] }
+    return copy
   }
   return record
 }
@@ -43,14 +43,14 @@ export class Run {
   #signal
   #rows = 0
   #bytes = 0
-  #rested = performance.now()
+  #lastYield = performance.now()
 
   /** @param {AbortSignal} [signal] */
   constructor(signal) {
     this.#signal = signal
   }
 
-  count() {
+  countRow() {
 this.#rows++
 if (this.#rows > limits.rows) throw refusal('too_many_rows')
   }
@@ -62,26 +62,26 @@ if (this.#rows > limits.rows) throw refusal('too_many_rows')
   }
 
   /** Lets other tasks run, if they have waited 20 ms. A timer would take a second in a tab that is hidden. */
-  async rest() {
-    if (performance.now() - this.#rested > 20) {
+  async yieldIfDue() {
+    if (performance.now() - this.#lastYield > 20) {
       const { port1, port2 } = new MessageChannel()
       await new Promise((resolve) => {
         port1.onmessage = resolve
         port2.postMessage(0)
       })
       port1.close()
-      this.#rested = performance.now()
+      this.#lastYield = performance.now()
     }
     this.#signal?.throwIfAborted()
   }
 
   /** Calls visit for each item, and yields to the event loop now and then. @template T @param {Iterable<T>} items @param {(item: T) => unknown} visit */
   async each(items, visit) {
-    let n = 0
+    let visited = 0
     for (const item of items) {
       visit(item)
-n++
-if (n % 256 === 0) await this.rest()
+visited++
+if (visited % 256 === 0) await this.yieldIfDue()
     }
   }
 }
@@ -113,13 +113,13 @@ export class Tally {
   /** @type {Set<string>} */
   #doubtIds = new Set()
 
-  /** @param {Run} run @param {string} key @param {Answers} given the holder's answers, including those remembered from earlier imports
-   * @param {Answers} answered only the answers for this import */
-  constructor(run, key, given, answered) {
+  /** @param {Run} run @param {string} key @param {Answers} allAnswers the holder's answers, including those remembered from earlier imports
+   * @param {Answers} currentAnswers only the answers for this import */
+  constructor(run, key, allAnswers, currentAnswers) {
     this.run = run
-    this.given = given
-    this.answered = answered
-    this.questions = { key, open: [], answers: given.account ? { account: given.account } : {} }
+    this.allAnswers = allAnswers
+    this.currentAnswers = currentAnswers
+    this.questions = { key, open: [], answers: allAnswers.account ? { account: allAnswers.account } : {} }
   }
 
   /** @param {Input} input */
@@ -136,13 +136,13 @@ export class Tally {
    */
   id(key, row = 1) {
     const id = digest(key)
-    const n = (this.#seen.get(id) ?? 0) + 1
-    this.#seen.set(id, n)
+    const inThisSheet = (this.#seen.get(id) ?? 0) + 1
+    this.#seen.set(id, inThisSheet)
 
     const counts = this.#input?.counts
-    const number = counts ? (counts.get(id) ?? 0) + 1 : n
+    const number = counts ? (counts.get(id) ?? 0) + 1 : inThisSheet
     counts?.set(id, number)
-    if (number > n) this.note('sheets', row)
+    if (number > inThisSheet) this.addNote('sheets', row)
 
     return number === 1 ? id : `${id}-${number}`
   }
@@ -151,16 +151,16 @@ export class Tally {
   add(record) {
     record = withoutEmpty(record)
     if (this.records.has(record.id)) {
-      this.leave('duplicate')
+      this.leaveOut('duplicate')
       const earlier = this.records.get(record.id)
       if (!earlier || Object.keys(earlier).length >= Object.keys(record).length) return
-    } else { this.run.count() }
+    } else { this.run.countRow() }
     this.records.set(record.id, record)
   }
 
   /** Counts a row that is left out on purpose. @param {LeftOutReason} reason @param {string} [id] to keep the record out even if another file has it */
-  leave(reason, id) {
-    this.run.count()
+  leaveOut(reason, id) {
+    this.run.countRow()
     this.leftOut.set(reason, (this.leftOut.get(reason) ?? 0) + 1)
     if (id === undefined) return
     if (this.records.get(id)) this.leftOut.set('duplicate', (this.leftOut.get('duplicate') ?? 0) + 1)
@@ -168,15 +168,15 @@ export class Tally {
   }
 
   /** Reports a row that cannot be read. @param {number} row @param {UnreadReason} reason @param {unknown} [value] @param {string} [amount] as written */
-  fail(row, reason, value = '', amount = '') {
-    this.run.count()
+  addUnread(row, reason, value = '', amount = '') {
+    this.run.countRow()
     const shown = withoutNumbers(typeof value === 'number' ? String(value) : value).slice(0, 60)
     this.unread.push({ file: this.#currentFile, row, reason, value: shown,
       ...(amount ? { amount: oneLine(amount, 30) } : {}) })
   }
 
   /** Adds a day to the span of this file. @param {string} day */
-  cover(day) {
+  extendSpan(day) {
     const fileIndex = this.files.length - 1
     this.spans[fileIndex] ??= [day, day]
     const span = this.spans[fileIndex]
@@ -185,18 +185,18 @@ export class Tally {
   }
 
   /** Keeps the first note of each kind. @param {Note['kind']} kind @param {number} row @param {string} [text] */
-  note(kind, row, text) {
+  addNote(kind, row, text) {
     if (this.notes.some((note) => note.kind === kind)) return
 
     this.notes.push({ kind, file: this.#currentFile, row, ...(text ? { text: oneLine(text, 30) } : {}) })
   }
 
   /** Lists a doubt, and returns the holder's answer if she has given one. @param {Doubt} doubt @param {string} [assumed] */
-  doubt(doubt, assumed) {
+  addDoubt(doubt, assumed) {
     const { id, choices, firm, text } = doubt
     const { questions } = this
 questions.doubts ??= []
-    const answer = choices.find((choice) => choice === this.given.settled?.[id])
+    const answer = choices.find((choice) => choice === this.allAnswers.settled?.[id])
     if (!this.#doubtIds.has(id))
       { questions.doubts.push({ ...doubt, text: shortened(withoutNumbers(text), 72), file: this.#currentFile, assumed, answer }) }
     this.#doubtIds.add(id)
@@ -208,31 +208,31 @@ questions.doubts ??= []
    * Returns the holder's answer, or else what the file suggests. With neither, the question becomes open. It also does if the file contradicts a remembered answer, since two banks can have the same layout.
    * @template {keyof Answers} Q
    * @param {Q} question @param {Answers[Q]} [suggested]
-   * @param {Answers[Q] | null} [given] null if the caller has weighed the holder's answer
+   * @param {Answers[Q] | null} [holderAnswer] null if the caller has weighed the holder's answer
    */
-  ask(question, suggested, given = this.given[question]) {
+  ask(question, suggested, holderAnswer = this.allAnswers[question]) {
     const { open, answers } = this.questions
-    const answer = given ?? suggested
-    const outdated = suggested !== undefined && answer !== suggested && this.answered[question] === undefined
+    const answer = holderAnswer ?? suggested
+    const outdated = suggested !== undefined && answer !== suggested && this.currentAnswers[question] === undefined
     if ((answer === undefined || outdated) && !open.includes(question)) open.push(question)
     if (open.includes(question)) { delete answers[question] }
     else { answers[question] = answer }
     return answer
   }
 
-  /** @param {ReturnType<typeof import('./dates.js').orderOf>} found */
-  askOrder(found) {
-    if (!found) return
-    if (!this.questions.open.includes('dateOrder')) this.questions.date = found.example
-    return this.ask('dateOrder', found.order)
+  /** @param {ReturnType<typeof import('./dates.js').inferDateOrder>} inferred */
+  askDateOrder(inferred) {
+    if (!inferred) return
+    if (!this.questions.open.includes('dateOrder')) this.questions.date = inferred.example
+    return this.ask('dateOrder', inferred.order)
   }
 
   /** @param {(import('./amounts.js').Amount | undefined)[]} amounts all of this file */
-  askMark(amounts) {
-    const found = markOf(amounts.filter((amount) => amount && !this.#input?.numerals?.has(amount.digits)))
-    if (!found) return
-    if (!this.questions.open.includes('decimal')) this.questions.amount = found.example
-    return this.ask('decimal', found.mark)
+  askDecimalMark(amounts) {
+    const inferred = inferDecimalMark(amounts.filter((amount) => amount && !this.#input?.numerals?.has(amount.digits)))
+    if (!inferred) return
+    if (!this.questions.open.includes('decimal')) this.questions.amount = inferred.example
+    return this.ask('decimal', inferred.mark)
   }
 
   get #currentFile() {

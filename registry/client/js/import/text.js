@@ -14,18 +14,18 @@ const alphabets = { 'windows-1252': western, 'windows-1250': central, macintosh:
 // Without stream, some releases of Node.js decode Windows-1252 as Latin-1, and lose the euro sign.
 const stream = { stream: true }
 
-/** The encoding that the first bytes of a file state, by a byte order mark or by the zeros of UTF-16. @param {Uint8Array} b */
-function stated(b) {
-  if (b[0] === 0xef && b[1] === 0xbb) return 'utf-8'
-  if ((b[0] === 0xff && b[1] === 0xfe) || (b[0] && b[1] === 0 && b[3] === 0)) return 'utf-16le'
-  if ((b[0] === 0xfe && b[1] === 0xff) || (b[1] && b[0] === 0 && b[2] === 0)) return 'utf-16be'
+/** The encoding that the first bytes of a file state, by a byte order mark or by the zeros of UTF-16. @param {Uint8Array} bytes */
+function statedEncoding(bytes) {
+  if (bytes[0] === 0xef && bytes[1] === 0xbb) return 'utf-8'
+  if ((bytes[0] === 0xff && bytes[1] === 0xfe) || (bytes[0] && bytes[1] === 0 && bytes[3] === 0)) return 'utf-16le'
+  if ((bytes[0] === 0xfe && bytes[1] === 0xff) || (bytes[1] && bytes[0] === 0 && bytes[2] === 0)) return 'utf-16be'
 }
 
 /**
  * The likeliest encoding of a sample that is not ASCII. Declarations in XML and OFX are too often wrong.
  * @param {Uint8Array} sample
  */
-function likeliest(sample) {
+function guessEncoding(sample) {
   /** @param {string} encoding */
   const beyondASCII = (encoding) => new TextDecoder(encoding).decode(sample, stream).replace(/[\0-\x7f]+/g, '').toLowerCase()
   const utf8 = beyondASCII('utf-8')
@@ -65,11 +65,11 @@ if (/\p{Ll}(?![A-Z])\p{Lu}|\p{L}[„”™£¥¢§³]\p{L}/u.test(word)) return 
   if (encoding === 'windows-1251') return cyrillic.test(letters)
 
   const languages = encoding === 'windows-1250' ? central : western
-  return languages.some((known) => special.every((letter) => known.includes(letter)))
+  return languages.some((alphabet) => special.every((letter) => alphabet.includes(letter)))
 }
 
 /** Returns an example if more than a fifth of the non-ASCII words of a sample look wrong in an encoding of one byte. @param {string} sample @param {string} encoding */
-function misfit(sample, encoding) {
+function implausibleWord(sample, encoding) {
   const words = [...new Set(sample.match(/[a-zA-Z\x80-\uffff]+/g))].filter((word) => /[^a-zA-Z]/.test(word))
   const wrong = words.filter((word) => !isPlausible(word, encoding))
   return wrong.length * 5 > words.length ? wrong[0] : undefined
@@ -94,29 +94,29 @@ export async function* decode(chunks, onMisfit) {
   const ascii = new TextDecoder()
   /** @type {TextDecoder | undefined} */
   let decoder
-  let held = new Uint8Array(0)
-  let first = true
+  let buffer = new Uint8Array(0)
+  let isFileStart = true
 
   /** Fixes the encoding, and decodes the buffer. @param {string} encoding */
   const startDecoding = (encoding) => {
     decoder = new TextDecoder(encoding)
-    return decoder.decode(held, stream)
+    return decoder.decode(buffer, stream)
   }
-  /** Decodes the buffer's leading ASCII, and also the rest if that is enough to choose the encoding. @param {boolean} last */
-  const decide = (last) => {
-    const encoding = first ? stated(held) : undefined
-    first = false
-    const end = encoding ? 0 : held.findIndex((byte) => byte > 0x7f)
-    const text = ascii.decode(end < 0 ? held : held.subarray(0, end))
-    held = held.subarray(text.length)
+  /** Decodes the buffer's leading ASCII, and also the rest if that is enough to choose the encoding. @param {boolean} isLast */
+  const decodeBuffer = (isLast) => {
+    const encoding = isFileStart ? statedEncoding(buffer) : undefined
+    isFileStart = false
+    const end = encoding ? 0 : buffer.findIndex((byte) => byte > 0x7f)
+    const text = ascii.decode(end < 0 ? buffer : buffer.subarray(0, end))
+    buffer = buffer.subarray(text.length)
 
-    const hasSample = held.length >= (last ? 1 : sampleSize)
+    const hasSample = buffer.length >= (isLast ? 1 : sampleSize)
     if (!hasSample) return encoding ? text + startDecoding(encoding) : text
 
-    const chosen = encoding ?? likeliest(held)
+    const chosen = encoding ?? guessEncoding(buffer)
     const sample = text + startDecoding(chosen)
     if (onMisfit && !chosen.startsWith('utf')) {
-      const word = misfit(sample, chosen)
+      const word = implausibleWord(sample, chosen)
       if (word) onMisfit(word)
     }
     return sample
@@ -126,12 +126,12 @@ export async function* decode(chunks, onMisfit) {
       const piece = chunk.subarray(at, at + sampleSize)
       if (decoder) { yield decoder.decode(piece, stream) }
       else {
-        held = concat(held, piece)
-        if (held.length >= sampleSize) yield decide(false)
+        buffer = concat(buffer, piece)
+        if (buffer.length >= sampleSize) yield decodeBuffer(false)
       }
     }
   }
-  yield decoder ? decoder.decode() : decide(true)
+  yield decoder ? decoder.decode() : decodeBuffer(true)
 }
 
 /** The chunks of a stream, which not every browser can iterate. @param {ReadableStream<Uint8Array>} source */

@@ -20,9 +20,9 @@ export const shortened = (text, length) => (text.length > length ? `${oneLine(te
 
 const iban = /[A-Z]{2}\d\d(?:[A-Z\d]{10,29}\d|[ -][A-Z\d]{4}(?:[ -](?=[A-Z]{0,3}\d)[A-Z\d]{1,4}){2,7})/gi
 /** A masked card number, such as 4111 **** 1234. */
-const starred = /(?:\d[\d -]{0,8})?(?:[*•#X][ -]?){2,16}\d{2,}/gi
+const maskedNumber = /(?:\d[\d -]{0,8})?(?:[*•#X][ -]?){2,16}\d{2,}/gi
 /** A number after a label such as "account no.". It captures the label. */
-const named =
+const labelledNumber =
   /(\b(?:acc(?:oun)?t|a\/c|card|ending(?: in)?|chk|sav|konto|kto|karte|carte)(?:[ .:#*x-]|n[or]|number|nummer){0,8})\d{3,}/gi
 /** Digits with separators between them. It captures a date, so that dates can be kept. */
 const digitGroups = /(?<!\d)(?:(\d\d[./-]\d\d[./-](?:19|20)\d\d|(?:19|20)\d\d-[01]\d-[0-3]\d)(?![\d-])|\d+(?:[ ./-]\d+)*)/g
@@ -35,16 +35,16 @@ const digitGroups = /(?<!\d)(?:(\d\d[./-]\d\d[./-](?:19|20)\d\d|(?:19|20)\d\d-[0
 export function withoutNumbers(text) {
   const line = oneLine(text, 2 * maxLength)
   if (!/\d/.test(line)) return oneLine(line)
-  /** @param {string} found */
-  const digits = (found) => found.replace(/\D/g, '').length
+  /** @param {string} match */
+  const countDigits = (match) => match.replace(/\D/g, '').length
   const redacted = line
-    .replace(iban, (found) => (digits(found) >= 8 ? '…' : found))
-    .replace(starred, '…')
-    .replace(digitGroups, (found, date) => {
-      if (date) return found
-      const isLong = digits(found) >= 8 || /\d{6}/.test(found)
-      return isLong ? '…' : found
+    .replace(iban, (match) => (countDigits(match) >= 8 ? '…' : match))
+    .replace(maskedNumber, '…')
+    .replace(digitGroups, (match, date) => {
+      if (date) return match
+      const isLong = countDigits(match) >= 8 || /\d{6}/.test(match)
+      return isLong ? '…' : match
     })
-    .replace(named, '$1…')
+    .replace(labelledNumber, '$1…')
   return oneLine(redacted)
 }

@@ -22,16 +22,16 @@ const lastDay = 2_957_000 // in the year 9999
 /** The parts of a format code that are no placeholders: quoted text, brackets and escaped characters. */
 const literals = /"[^"]*"|\[[^\]]*\]|[\\_*]./g
 
-/** Describes what a number format shows. @param {number} id @param {string} [ownCode] if the workbook defines the format @returns {NumberFormat} */
-export function numberFormat(id, ownCode) {
+/** Describes what a number format shows. @param {number} id @param {string} [customCode] if the workbook defines the format @returns {NumberFormat} */
+export function numberFormat(id, customCode) {
   const range = builtIn.find(({ first, last }) => first <= id && id <= last)
-  const code = ownCode?.slice(0, maxCodeLength) ?? range?.code ?? ''
-  const bare = code.replace(literals, '').replace(/general|standard|(?<=s)\.0+/gi, '')
-  if (!/[0#]/.test(bare)) return { hasDate: /[dy]/i.test(bare), hasTime: /[hs]/i.test(bare) }
+  const code = customCode?.slice(0, maxCodeLength) ?? range?.code ?? ''
+  const placeholders = code.replace(literals, '').replace(/general|standard|(?<=s)\.0+/gi, '')
+  if (!/[0#]/.test(placeholders)) return { hasDate: /[dy]/i.test(placeholders), hasTime: /[hs]/i.test(placeholders) }
 
   // "_€" only leaves a gap as wide as that sign.
   const words = code.replace(/_.|\\|\[\$/g, '').match(/[\p{L}\p{Sc}]+/gu) ?? []
-  return { hasDecimals: bare.includes('.0'), currency: words.map(readCurrency).find(Boolean), sign: fixedSign(code) }
+  return { hasDecimals: placeholders.includes('.0'), currency: words.map(readCurrency).find(Boolean), sign: fixedSign(code) }
 }
 
 /** The minus, Dr or Cr that a format writes beside every number. @param {string} code */
@@ -57,8 +57,8 @@ export function cellText({ value, hasFormula }, attributes, { strings, formats, 
   const number = Number(value)
   if (type === 'n' && Number.isFinite(number)) {
     const format = formats[Number(style)] ?? {}
-    const isMoment = (format.hasDate || format.hasTime) && number >= 0 && number <= lastDay
-    return isMoment ? momentText(number, format, date1904) : numberText(number, format, numerals)
+    const isDateOrTime = (format.hasDate || format.hasTime) && number >= 0 && number <= lastDay
+    return isDateOrTime ? dateTimeText(number, format, date1904) : numberText(number, format, numerals)
   }
 
   const text = type === 's' ? strings[number] : value
@@ -69,7 +69,7 @@ export function cellText({ value, hasFormula }, attributes, { strings, formats, 
 }
 
 /** @param {number} days @param {NumberFormat} format @param {boolean} date1904 */
-function momentText(days, { hasDate, hasTime }, date1904) {
+function dateTimeText(days, { hasDate, hasTime }, date1904) {
   const epoch = date1904 ? Date.UTC(1904, 0, 1) : Date.UTC(1899, 11, 30)
   const [date, time] = new Date(epoch + Math.round(days * 86_400_000)).toISOString().split(/[T.]/)
   if (!hasDate) return time

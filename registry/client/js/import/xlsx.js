@@ -209,7 +209,7 @@ if (name === 'v' || isText(element)) cell.value += text
           current.text += token.text
         }
       }
-      await this.#run.rest()
+      await this.#run.yieldIfDue()
     }
     if (stack.length > 0) throw refusal('damaged')
   }
