@@ -9,28 +9,58 @@
  */
 
 /** Old statements have withdrawn codes, which not every platform lists. */
-const withdrawnCodes = 'ANG ATS AZM BEF BGL BGN BYR CSD CSK CUC CYP DEM EEK ESP FIM FRF GHC GRD HRK IEP ITL LTL LUF LVL MGF MRO MTL MXP ' +
+const withdrawnCodes =
+  'ANG ATS AZM BEF BGL BGN BYR CSD CSK CUC CYP DEM EEK ESP FIM FRF GHC GRD HRK IEP ITL LTL LUF LVL MGF MRO MTL MXP ' +
   'MZM NLG PLZ PTE ROL SDD SIT SKK SLL SRG STD TMM TRL VEB VEF XEU YUM ZMK ZWD ZWL'
+
 const codes = new Set([...Intl.supportedValuesOf('currency'), ...withdrawnCodes.split(' ')])
+
 /** What banks write in place of a currency's present code. */
-const symbols = new Map(Object.entries({ '€': 'EUR', EURO: 'EUR', '£': 'GBP', US$: 'USD', R$: 'BRL', ZŁ: 'PLN', KČ: 'CZK',
-  '₹': 'INR', RUR: 'RUB', РУБ: 'RUB', 'РУБ.': 'RUB', NIS: 'ILS', RMB: 'CNY', YTL: 'TRY' }))
+const symbols = new Map(
+  Object.entries({
+    '€': 'EUR',
+    EURO: 'EUR',
+    '£': 'GBP',
+    US$: 'USD',
+    R$: 'BRL',
+    ZŁ: 'PLN',
+    KČ: 'CZK',
+    '₹': 'INR',
+    RUR: 'RUB',
+    РУБ: 'RUB',
+    'РУБ.': 'RUB',
+    NIS: 'ILS',
+    RMB: 'CNY',
+    YTL: 'TRY',
+  }),
+)
+
 /** Symbols that several currencies use. */
 const sharedSymbol = /^([A-Z]{0,2}\$|¥|KR\.?|FR\.?|FT|\p{Sc})$/u
 
-/** The ISO 4217 code of a code or of a symbol that only one currency has. @param {string} text */
+/**
+ * The ISO 4217 code of a code or of a symbol that only one currency has.
+ * @param {string} text
+ */
 export function readCurrency(text) {
   const upper = text.toUpperCase()
   return symbols.get(upper) ?? (codes.has(upper) ? upper : undefined)
 }
 
-/** Reads a marker such as DR, CR, S or H. @param {string} text @returns {Amount['direction']} */
+/**
+ * Reads a marker such as DR, CR, S or H.
+ * @param {string} text
+ * @returns {Amount['direction']}
+ */
 export function readDirection(text) {
   if (/^(-|d|dr|db|dbit|d[eé]bit|debet|s|soll|af|out|withdrawal)\.?$/i.test(text)) return 'debit'
   if (/^(\+|c|cr|crdt|cr[eé]dit|kredit|h|haben|bij|in|deposit)\.?$/i.test(text)) return 'credit'
 }
 
-/** Whether a text has a digit other than 0. @param {string} text */
+/**
+ * Whether a text has a digit other than 0.
+ * @param {string} text
+ */
 export const isNonZero = (text) => /[1-9]/.test(text)
 
 /** The form of most amounts, such as -12.50, which takes a fast path. */
@@ -42,33 +72,53 @@ const commonAmount = /^-?(?:0|[1-9]\d{0,11})[.,]\d\d$/
  * @returns {Amount | undefined}
  */
 export function splitAmount(text) {
-  if (commonAmount.test(text)) return text[0] === '-' ? { digits: text.slice(1), sign: '-' } : { digits: text, sign: '' }
+  if (commonAmount.test(text)) {
+    return text[0] === '-' ? { digits: text.slice(1), sign: '-' } : { digits: text, sign: '' }
+  }
+
   if (text.length > 60) return
+
   const match = /^([^\d.,]*)([.,]?\d(?:[\d.,'’\s]*\d)?)(?:[.,](?!\S))?(\D*)$/.exec(text.replace(/[−–]/g, '-'))
   if (!match) return
+
   const [, before, digits, after] = match
   /** @type {Amount} */
   const amount = { digits, sign: '' }
+
   // Parentheses mean a minus.
-const affixes = `${before} ${after}`.replace(/\(([^()]*)\)/, '-$1')
+  const affixes = `${before} ${after}`.replace(/\(([^()]*)\)/, '-$1')
   for (const word of affixes.match(/[+-]|[^\s'+-]+/g) ?? []) {
     if (word === '-' || word === '+') {
       if (amount.sign) return
       amount.sign = word
-    } else if (readDirection(word)) { amount.direction = readDirection(word) }
-    else if (readCurrency(word)) { amount.currency = readCurrency(word) }
-    else if (!sharedSymbol.test(word.toUpperCase())) { return }
+    } else if (readDirection(word)) {
+      amount.direction = readDirection(word)
+    } else if (readCurrency(word)) {
+      amount.currency = readCurrency(word)
+    } else if (!sharedSymbol.test(word.toUpperCase())) {
+      return
+    }
   }
+
   const number = readNumber(digits, '.') ?? readNumber(digits, ',')
   return number ? amount : undefined
 }
 
-/** Builds a pattern that captures the whole part and the fraction of a number with this thousands separator and decimal mark. @param {string} separator @param {string} mark */
+/**
+ * Builds a pattern that captures the whole part and the fraction of a number with this thousands separator and decimal
+ * mark.
+ * @param {string} separator
+ * @param {string} mark
+ */
 const numberPattern = (separator, mark) =>
   new RegExp(`^(\\d*|[1-9]\\d{0,2}(?:[${separator}'’\\s]\\d{2,3})*[${separator}'’\\s]\\d{3})(?:[${mark}](\\d+))?$`)
 const numberPatterns = { '.': numberPattern(',', '.'), ',': numberPattern('.', ',') }
 
-/** The number as 1183.23, with no needless zero. @param {string} digits @param {'.' | ','} mark */
+/**
+ * The number as 1183.23, with no needless zero.
+ * @param {string} digits
+ * @param {'.' | ','} mark
+ */
 function readNumber(digits, mark) {
   const match = numberPatterns[mark].exec(digits)
   if (!match) return
@@ -77,9 +127,14 @@ function readNumber(digits, mark) {
   if (whole.length <= 12 && fraction.length <= 4) return fraction ? `${whole}.${fraction}` : whole
 }
 
-/** The value without its sign. Only a number such as 1,234 needs the mark. @param {Amount} amount @param {'.' | ','} [mark] */
+/**
+ * The value without its sign. Only a number such as 1,234 needs the mark.
+ * @param {Amount} amount
+ * @param {'.' | ','} [mark]
+ */
 export function valueOf({ digits }, mark) {
   if (commonAmount.test(digits)) return String(Number(digits.replace(',', '.')))
+
   const withPoint = readNumber(digits, '.')
   const withComma = readNumber(digits, ',')
   const isAmbiguous = withPoint && withComma && withPoint !== withComma
@@ -88,15 +143,18 @@ export function valueOf({ digits }, mark) {
 }
 
 /**
- * Infers a file's decimal mark. Returns undefined if no amount is ambiguous, as 1,234 is. Otherwise it returns an ambiguous example, with the mark if the other amounts reveal it.
+ * Infers a file's decimal mark. Returns undefined if no amount is ambiguous, as 1,234 is. Otherwise it returns an
+ * ambiguous example, with the mark if the other amounts reveal it.
  * @param {(Amount | undefined)[]} amounts
  * @returns {{example: string, mark?: '.' | ','} | undefined}
  */
 export function inferDecimalMark(amounts) {
   const example = amounts.find((amount) => amount && /^[1-9]\d{0,2}[.,]\d{3}$/.test(amount.digits))?.digits
   if (!example) return
+
   const marks = /** @type {const} */ (['.', ',']).filter((mark) =>
-    amounts.every((amount) => !amount || numberPatterns[mark].test(amount.digits)))
+    amounts.every((amount) => !amount || numberPatterns[mark].test(amount.digits)),
+  )
   return { example, mark: marks.length === 1 ? marks[0] : undefined }
 }
 

@@ -33,16 +33,35 @@
 export function followBalance(payments) {
   let best = follow(payments, 1)
   if (best.agree === payments.length - 1) return best
+
   const reversed = payments.toReversed()
-  for (const check of [follow(payments, -1), follow(reversed, 1), follow(reversed, -1)])
-    { if (check.agree - check.differ > best.agree - best.differ) best = check }
+  for (const check of [follow(payments, -1), follow(reversed, 1), follow(reversed, -1)]) {
+    if (check.agree - check.differ > best.agree - best.differ) best = check
+  }
   return best
 }
 
-/** Checks the running balance for one order and sign. @param {Payment[]} payments the oldest first @param {number} sign 1, or -1 if the balance counts debt @returns {BalanceCheck} */
+/**
+ * Checks the running balance for one order and sign.
+ * @param {Payment[]} payments the oldest first
+ * @param {number} sign 1, or -1 if the balance counts debt
+ * @returns {BalanceCheck}
+ */
 function follow(payments, sign) {
-  const result = { agree: 0, differ: 0, reversed: 0, firstDiffering: Infinity, between: 0, currencies: new Set(), shopCurrencies: new Set() }
-  /** Each account's last balance, with the payments since then and their sum. @type {Map<string, {balance: number, sum: number, since: Payment[]}>} */
+  const result = {
+    agree: 0,
+    differ: 0,
+    reversed: 0,
+    firstDiffering: Infinity,
+    between: 0,
+    currencies: new Set(),
+    shopCurrencies: new Set(),
+  }
+
+  /**
+   * Each account's last balance, with the payments since then and their sum.
+   * @type {Map<string, {balance: number, sum: number, since: Payment[]}>}
+   */
   const accounts = new Map()
   /** @type {Payment[]} */
   const before = []
@@ -55,14 +74,17 @@ function follow(payments, sign) {
       account = { balance: NaN, sum: 0, since: [] }
       accounts.set(key, account)
     }
+
     account.sum += sign * value
     if (Number.isNaN(balance)) {
       account.since.push(payment)
       return
     }
+
     // Some banks repeat the end-of-day balance on each row. The step then ends at the day's last row.
     const next = payments[i + 1]
     if (next?.balance === balance && next.day === day && next.value !== 0) return
+
     const step = balance - account.balance
     if (step === account.sum) {
       if (step !== 0) result.agree++
@@ -75,6 +97,7 @@ function follow(payments, sign) {
     } else {
       for (const older of account.since) before.push(older)
     }
+
     result.between += account.since.length
     account.balance = balance
     account.sum = 0
@@ -89,7 +112,12 @@ function follow(payments, sign) {
 /** @param {Payment[]} payments */
 export const sumOf = (payments) => payments.reduce((sum, { value }) => sum + value, 0)
 
-/** Whether the sum leads from one stated amount to another, as from an opening to a closing balance. Signs are ignored, because a file may print them in another cell. @param {number[]} stated @param {number} sum */
+/**
+ * Whether the sum leads from one stated amount to another, as from an opening to a closing balance. Signs are ignored,
+ * because a file may print them in another cell.
+ * @param {number[]} stated
+ * @param {number} sum
+ */
 export function linksBalances(stated, sum) {
   const size = Math.abs(sum)
   for (const [i, a] of stated.entries()) {
@@ -100,7 +128,11 @@ export function linksBalances(stated, sum) {
   return false
 }
 
-/** Whether the stated amounts have the sum of the debits and that of the credits. @param {number[]} stated @param {Payment[]} payments */
+/**
+ * Whether the stated amounts have the sum of the debits and that of the credits.
+ * @param {number[]} stated
+ * @param {Payment[]} payments
+ */
 export function matchesTurnovers(stated, payments) {
   if (stated.length < 2) return false
 
@@ -109,7 +141,10 @@ export function matchesTurnovers(stated, payments) {
   return sizes.includes(-debits) && sizes.includes(sumOf(payments) - debits)
 }
 
-/** Whether a row has a running balance that is not its amount. @param {Payment} payment */
+/**
+ * Whether a row has a running balance that is not its amount.
+ * @param {Payment} payment
+ */
 const hasOwnBalance = ({ balance, value }) => Math.abs(Math.abs(balance) - Math.abs(value)) > 0
 
 /**
@@ -126,7 +161,10 @@ const summaryLayouts = [
   { hasBalances: true, footerRows: 1 }, // the closing balance alone
 ]
 
-/** Finds summary rows by arithmetic alone. @param {Payment[]} payments */
+/**
+ * Finds summary rows by arithmetic alone.
+ * @param {Payment[]} payments
+ */
 export function findSummaryRows(payments) {
   const orders = [payments, payments.toReversed()]
   for (const layout of summaryLayouts) {
@@ -137,22 +175,29 @@ export function findSummaryRows(payments) {
   }
 }
 
-/** @param {Payment[]} payments the oldest first @param {{hasBalances: boolean, footerRows: number}} layout @returns {SummaryRows | undefined} */
+/**
+ * @param {Payment[]} payments the oldest first
+ * @param {{hasBalances: boolean, footerRows: number}} layout
+ * @returns {SummaryRows | undefined}
+ */
 function matchSummary(payments, { hasBalances, footerRows }) {
   const body = payments.slice(hasBalances ? 1 : 0, -footerRows)
   const footer = payments.slice(-footerRows)
   const sum = sumOf(body)
   if (sum === 0) return
+
   const opening = payments[0]
   const closing = hasBalances ? footer.find(({ value }) => value === opening.value + sum) : undefined
   if (hasBalances && (!closing || hasOwnBalance(closing))) return
   if (!hasBalances && body.length < 2) return
+
   // Each other row of the footer must be a different turnover.
   const debits = body.reduce((total, { value }) => total - Math.min(value, 0), 0)
   const turnovers = [debits, sum + debits]
   const others = footer.filter((row) => row !== closing).map(({ value }) => Math.abs(value))
   if (new Set(others).size < others.length) return
   if (!others.every((value) => turnovers.includes(value))) return
+
   // A sum without cents matches by chance more easily, so it needs more distinct amounts.
   const distinct = new Set(body.slice(0, 50).map(({ value }) => Math.abs(value))).size
   const required = sum % 10_000 === 0 ? 6 : 3

@@ -1,9 +1,20 @@
-// Reads a bank's CSV, for which there is no standard: it finds the tables, chooses their columns, and turns rows into entries.
+// Reads a bank's CSV, for which there is no standard: it finds the tables, chooses their columns, and turns rows into
+// entries.
 import { isNonZero, readCurrency, splitAmount } from './amounts.js'
 import { guessColumns, hasRequiredColumns, isHeader, maxDirectionWords, sampleSize } from './bank-columns.js'
 import { findTableByHeader, findTableByValues } from './bank-header.js'
 import { chooseReading } from './bank-reading.js'
-import { accountColumn, amountOf, cellOf, headerCurrency, holderSideRows, isBlank, leftOutTest, shiftedTest, wordId } from './bank-rows.js'
+import {
+  accountColumn,
+  amountOf,
+  cellOf,
+  headerCurrency,
+  holderSideRows,
+  isBlank,
+  leftOutTest,
+  shiftedTest,
+  wordId,
+} from './bank-rows.js'
 import { wordColumns, wordReader } from './bank-texts.js'
 import { fallbackDates } from './bank-undated.js'
 import { cardWords, pendingTitle } from './bank-words.js'
@@ -25,25 +36,45 @@ import { oneLine } from './words.js'
 
 const wordRoles = /** @type {const} */ (['name', 'payer', 'text'])
 
-/** Amazon's other tables, such as Digital Items.csv, also have a date and an amount. @param {string[]} header */
+/**
+ * Amazon's other tables, such as Digital Items.csv, also have a date and an amount.
+ * @param {string[]} header
+ */
 const isAmazons = (header) => header.includes('ASIN')
 
-/** Returns a reader for a file whose header names a date and an amount. @param {Row[]} rows @param {string} delimiter */
+/**
+ * Returns a reader for a file whose header names a date and an amount.
+ * @param {Row[]} rows
+ * @param {string} delimiter
+ */
 export function bankCSV(rows, delimiter) {
   const start = findTableByHeader(rows)
   return start && !isAmazons(start.header) ? reader(delimiter, start) : undefined
 }
 
-/** Returns a reader for a file most of whose rows have a date and an amount. @param {Row[]} rows @param {string} delimiter */
-export const unnamedBankCSV = (rows, delimiter) => (findTableByValues(rows)?.isDense ? sparseBankCSV(rows, delimiter) : undefined)
+/**
+ * Returns a reader for a file most of whose rows have a date and an amount.
+ * @param {Row[]} rows
+ * @param {string} delimiter
+ */
+export const unnamedBankCSV = (rows, delimiter) =>
+  findTableByValues(rows)?.isDense ? sparseBankCSV(rows, delimiter) : undefined
 
-/** Returns a reader for a file with any row that has a date and an amount. @param {Row[]} rows @param {string} delimiter */
+/**
+ * Returns a reader for a file with any row that has a date and an amount.
+ * @param {Row[]} rows
+ * @param {string} delimiter
+ */
 export function sparseBankCSV(rows, delimiter) {
   const start = findTableByValues(rows)
   return start && !isAmazons(rows[0].cells) ? reader(delimiter, start) : undefined
 }
 
-/** @param {string} delimiter @param {TableStart} start @returns {Reader} */
+/**
+ * @param {string} delimiter
+ * @param {TableStart} start
+ * @returns {Reader}
+ */
 function reader(delimiter, { header, key, top, firstLine }) {
   return {
     kind: 'bank-csv',
@@ -59,7 +90,10 @@ function reader(delimiter, { header, key, top, firstLine }) {
   }
 }
 
-/** @param {Table} file all rows of the file, under its first header @param {Tally} tally */
+/**
+ * @param {Table} file all rows of the file, under its first header
+ * @param {Tally} tally
+ */
 async function importTables(file, tally) {
   const { questions } = tally
   const [first, ...later] = await tablesOf(file, tally)
@@ -67,7 +101,9 @@ async function importTables(file, tally) {
   questions.header ??= file.header.map((name) => oneLine(name))
   questions.rows ??= previewRows(first, columns, file.rows)
   if (!usable) return
+
   const result = await entriesOf(first, columns, origin, tally)
+
   // The wallet takes these columns as the holder's answer, so they must not settle an open question.
   // The trip through JSON drops undefined roles.
   const isCurrencyOpen = tally.waiting && questions.doubts?.some(({ kind, answer }) => kind === 'currency' && !answer)
@@ -79,20 +115,29 @@ async function importTables(file, tally) {
     const more = await laterEntries(table, first, columns, currency, tally)
     entries = entries.concat(more)
   }
+
   const isCard = isCardStatement(file, entries)
   await addTransactions(entries, tally, { currency, bank, isCard, omitted: result.omitted })
 }
 
-/** Takes the holder's columns, or else the guessed ones, and records them in the questions. @param {Table} table @param {Tally} tally @returns {{columns: Columns, origin: Origin, usable: boolean}} */
+/**
+ * Takes the holder's columns, or else the guessed ones, and records them in the questions.
+ * @param {Table} table
+ * @param {Tally} tally
+ * @returns {{columns: Columns, origin: Origin, usable: boolean}}
+ */
 function chooseColumns(table, tally) {
   const { questions } = tally
   const guess = guessColumns(table)
   const columns = tally.currentAnswers.columns ?? rememberedColumns(tally.allAnswers.columns, guess.columns, table)
+
   // The holder may have chosen other columns to keep some words out.
   const usesGuessedWords = wordRoles.every((role) => columns[role] === guess.columns[role])
   if (usesGuessedWords) table.words = wordColumns(table, guess.columns, tally)
   questions.words ??= table.words
-  const usable = hasRequiredColumns(columns) && Object.values(columns).every((i) => i === undefined || i in table.header)
+
+  const usable =
+    hasRequiredColumns(columns) && Object.values(columns).every((i) => i === undefined || i in table.header)
   tally.ask('columns', usable ? columns : undefined, null)
   if (!guess.sure && !tally.allAnswers.columns) questions.unsure = true
   if (table.bank) questions.bank = table.bank.name
@@ -102,7 +147,12 @@ function chooseColumns(table, tally) {
   return { columns, origin: tally.currentAnswers.columns ? 'chosen' : 'remembered', usable }
 }
 
-/** Returns the first rows that count, for the holder to check the columns. @param {Table} table @param {Columns} columns @param {Row[]} fallback shown if no row counts */
+/**
+ * Returns the first rows that count, for the holder to check the columns.
+ * @param {Table} table
+ * @param {Columns} columns
+ * @param {Row[]} fallback shown if no row counts
+ */
 function previewRows(table, columns, fallback) {
   const whyLeftOut = leftOutTest(table, columns)
   const booked = table.rows.slice(0, sampleSize).filter((row) => !whyLeftOut(row))
@@ -110,17 +160,26 @@ function previewRows(table, columns, fallback) {
   return rows.slice(0, 5).map(({ cells }) => table.header.map((_, i) => oneLine(cells[i])))
 }
 
-/** @param {Table} table @param {Entry[]} entries */
+/**
+ * @param {Table} table
+ * @param {Entry[]} entries
+ */
 function isCardStatement({ header, titles }, entries) {
   const headings = [...header, ...titles.flatMap(({ cells }) => cells)]
   if (cardWords.header.test(plainName(headings.join(' ')))) return true
   return entries.some(({ amount, text = '', payee }) => amount?.sign === '-' && cardWords.text.test(text + payee))
 }
 
-/** Returns the columns of an earlier import, or else the guess. The holder may have confirmed a wrong guess then, so a known bank's money columns take precedence.
- * @param {Columns | undefined} earlier @param {Columns} guess @param {Table} table */
+/**
+ * Returns the columns of an earlier import, or else the guess. The holder may have confirmed a wrong guess then, so a
+ * known bank's money columns take precedence.
+ * @param {Columns | undefined} earlier
+ * @param {Columns} guess
+ * @param {Table} table
+ */
 function rememberedColumns(earlier, guess, { bank }) {
   if (!earlier) return guess
+
   const columns = { ...earlier }
   for (const role of /** @type {const} */ (['amount', 'currency', 'direction'])) {
     if (bank?.columns?.[role]) columns[role] = guess[role]
@@ -128,8 +187,11 @@ function rememberedColumns(earlier, guess, { bank }) {
   return columns
 }
 
-/** Splits a file into tables at each further header. A header that is only repeated on a new page starts no table.
- * @param {Table} whole @param {Tally} tally */
+/**
+ * Splits a file into tables at each further header. A header that is only repeated on a new page starts no table.
+ * @param {Table} whole
+ * @param {Tally} tally
+ */
 async function tablesOf({ header, key, titles, rows }, tally) {
   /** @type {Table[]} */
   const tables = [{ header, key, titles, rows: [], bank: bankOf(header) }]
@@ -146,8 +208,10 @@ async function tablesOf({ header, key, titles, rows }, tally) {
         return tally.leaveOut('no_transaction')
       }
     }
+
     table.rows.push(row)
   })
+
   for (const table of tables) {
     table.rows = holderSideRows(table)
     table.isPending = tables.length > 1 && pendingTitle.test(plainName(table.titles.at(-1)?.cells.join(' ') ?? ''))
@@ -156,35 +220,61 @@ async function tablesOf({ header, key, titles, rows }, tally) {
 }
 
 /**
- * A further table keeps the columns of the first, on which stored ids depend, unless its header has the date or the amount
- * elsewhere. Its own columns for the currency, the direction and the status always count.
- * @param {Table} table @param {Table} first @param {Columns} columns @param {string | undefined} currency @param {Tally} tally
+ * A further table keeps the columns of the first, on which stored ids depend, unless its header has the date or the
+ * amount elsewhere. Its own columns for the currency, the direction and the status always count.
+ * @param {Table} table
+ * @param {Table} first
+ * @param {Columns} columns
+ * @param {string | undefined} currency
+ * @param {Tally} tally
  */
 async function laterEntries(table, first, columns, currency, tally) {
   const hasSameHeader = String(table.header) === String(first.header)
   const guess = hasSameHeader ? columns : guessColumns(table).columns
   const chosen = laterColumns(columns, guess)
   if (first.words) table.words = hasSameHeader ? first.words : wordColumns(table, chosen, tally)
+
   const result = await entriesOf(table, chosen, 'guessed', tally)
   const { entries } = result
   const tableCurrency = headerCurrency(table.header, result.columns) ?? result.homeCurrency
-  if (tableCurrency !== currency) { for (const entry of entries) { entry.currency ||= entry.amount?.currency ?? tableCurrency } }
+  if (tableCurrency !== currency) {
+    for (const entry of entries) {
+      entry.currency ||= entry.amount?.currency ?? tableCurrency
+    }
+  }
+
   const isSameBank = table.bank !== undefined && table.bank.name === first.bank?.name
   if (!hasSameHeader && !isSameBank) askTableSign(table, entries, tally)
   return entries
 }
 
-/** @param {Columns} first of the first table @param {Columns} guess for a further table @returns {Columns} */
+/**
+ * @param {Columns} first of the first table
+ * @param {Columns} guess for a further table
+ * @returns {Columns}
+ */
 function laterColumns(first, guess) {
   const essentialRoles = /** @type {const} */ (['date', 'amount', 'debit', 'credit'])
   if (essentialRoles.some((role) => guess[role] !== first[role])) return hasRequiredColumns(guess) ? guess : first
-  return { ...first, currency: guess.currency ?? first.currency, direction: guess.direction ?? first.direction, status: guess.status ?? first.status }
+
+  return {
+    ...first,
+    currency: guess.currency ?? first.currency,
+    direction: guess.direction ?? first.direction,
+    status: guess.status ?? first.status,
+  }
 }
 
-/** Asks for the sign of a further table, which may be a card's, whose payments have no minus. @param {Table} table @param {Entry[]} entries @param {Tally} tally */
+/**
+ * Asks for the sign of a further table, which may be a card's, whose payments have no minus.
+ * @param {Table} table
+ * @param {Entry[]} entries
+ * @param {Tally} tally
+ */
 function askTableSign(table, entries, tally) {
   const undirected = entries.filter(({ amount, out }) => amount && !amount.direction && out === undefined)
   if (undirected.length === 0 || most(undirected, hasMinus)) return
+
   const id = `table:${digest(String(table.header)).slice(-3)}`
   const choices = ['received', 'spent']
   const { row, written: text } = undirected.find((entry) => !hasMinus(entry)) ?? undirected[0]
@@ -196,7 +286,13 @@ function askTableSign(table, entries, tally) {
 /** @param {Entry} entry */
 const hasMinus = ({ amount }) => amount?.sign === '-'
 
-/** Turns the rows of a table into entries, and reports those that are left out or unreadable. @param {Table} table @param {Columns} guess @param {Origin} origin @param {Tally} tally */
+/**
+ * Turns the rows of a table into entries, and reports those that are left out or unreadable.
+ * @param {Table} table
+ * @param {Columns} guess
+ * @param {Origin} origin
+ * @param {Tally} tally
+ */
 async function entriesOf(table, guess, origin, tally) {
   const { header, key = header, rows } = table
   const { columns, leftOut, kept, confirms, unused, shopPairing } = await chooseReading(table, guess, origin, tally)
@@ -211,7 +307,11 @@ async function entriesOf(table, guess, origin, tally) {
   const settled = tally.allAnswers.settled ?? {}
   const wordsOf = wordReader(table, columns)
   const isShifted = shiftedTest(header, columns)
-  /** The first row of each word for a direction that the holder must explain, or has explained. @type {Map<string, Row>} */
+
+  /**
+   * The first row of each word for a direction that the holder must explain, or has explained.
+   * @type {Map<string, Row>}
+   */
   const directionWords = new Map()
   await tally.run.each(rows, (row) => {
     /** @param {keyof Columns} role */
@@ -221,44 +321,84 @@ async function entriesOf(table, guess, origin, tally) {
     const directionWord = cell('direction')
     if (reason && amount) omitted.push({ row: row.line, date: cell('date'), written, amount })
     if (reason) return tally.leaveOut(reason === 'balance_label' ? 'no_transaction' : reason)
+
     for (const column of unused) {
       const other = cellOf(row, column)
-      if (isNonZero(other)) { omitted.push({ row: row.line, date: cell('date'), written: other, amount: splitAmount(other) }) }
+      if (isNonZero(other)) {
+        omitted.push({ row: row.line, date: cell('date'), written: other, amount: splitAmount(other) })
+      }
     }
+
     if (isShifted(row)) return tally.addUnread(row.line, 'columns')
+
     if (directionWord && !directionWords.has(directionWord)) {
       const answer = tally.allAnswers.settled?.[wordId('direction', directionWord)]
       if (unclear === directionWord || answer) directionWords.set(directionWord, row)
     }
     if (unclear) return tally.addUnread(row.line, 'direction', unclear, written)
 
-    const date = isBlank(cell('date')) || kept.has(row) ? borrowed.get(row) ?? cell('date') : cell('date')
+    const date = isBlank(cell('date')) || kept.has(row) ? (borrowed.get(row) ?? cell('date')) : cell('date')
     const shopCurrency = readCurrency(cellOf(row, shopPairing?.shop))
     const entry = {
-      row: row.line, date, valueDate: cell('valueDate'), written, amount, currency: cell('currency'), shopCurrency,
-      payee: cell(columns.name === undefined ? 'payer' : 'name'), payer: cell(columns.payer === undefined ? 'name' : 'payer'),
-      text: cell('text'), account: cellOf(row, account), confirmed: confirms(row), words: wordsOf(row),
+      row: row.line,
+      date,
+      valueDate: cell('valueDate'),
+      written,
+      amount,
+      currency: cell('currency'),
+      shopCurrency,
+      payee: cell(columns.name === undefined ? 'payer' : 'name'),
+      payer: cell(columns.payer === undefined ? 'name' : 'payer'),
+      text: cell('text'),
+      account: cellOf(row, account),
+      confirmed: confirms(row),
+      words: wordsOf(row),
     }
+
     // Stored ids have the currency as the guessed column writes it.
     if (shopCurrency && shopCurrency === shopPairing?.homeCurrency) entry.currency ||= cellOf(row, guess.currency)
     entries.push(entry)
 
     if (isNonZero(cell('fee'))) fees.push(feeOf(entry, cell('fee'), table, columns))
   })
-  if (directionWords.size <= maxDirectionWords) { for (const [text, { line }] of directionWords)
-    { tally.addDoubt({ id: wordId('direction', text), kind: 'direction', row: line, text, choices: ['spent', 'received'], firm: true }) } }
+
+  if (directionWords.size <= maxDirectionWords) {
+    for (const [text, { line }] of directionWords) {
+      tally.addDoubt({
+        id: wordId('direction', text),
+        kind: 'direction',
+        row: line,
+        text,
+        choices: ['spent', 'received'],
+        firm: true,
+      })
+    }
+  }
+
   // A fee whose sign differs from most others is refunded.
   const feesHaveMinus = most(fees, hasMinus)
   for (const fee of fees) fee.out = hasMinus(fee) === feesHaveMinus
   return { entries: entries.concat(fees), columns, omitted, homeCurrency: shopPairing?.homeCurrency }
 }
 
-/** A fee is a record of its own, so its payment has the same id with and without it.
- * @param {Entry} payment @param {string} written @param {Table} table @param {Columns} columns @returns {Entry} */
+/**
+ * A fee is a record of its own, so its payment has the same id with and without it.
+ * @param {Entry} payment
+ * @param {string} written
+ * @param {Table} table
+ * @param {Columns} columns
+ * @returns {Entry}
+ */
 function feeOf(payment, written, { header, key = header }, { fee = 0 }) {
   const about = payment.text || payment.payee
   return {
-    ...payment, written, amount: splitAmount(written), currency: payment.currency || payment.amount?.currency, payee: '', payer: '',
-    text: `${key[fee] ?? ''}: ${about}`, words: { text: `${header[fee]}: ${about}` },
+    ...payment,
+    written,
+    amount: splitAmount(written),
+    currency: payment.currency || payment.amount?.currency,
+    payee: '',
+    payer: '',
+    text: `${key[fee] ?? ''}: ${about}`,
+    words: { text: `${header[fee]}: ${about}` },
   }
 }

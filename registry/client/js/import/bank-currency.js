@@ -1,5 +1,5 @@
-// Pairs a table's amount with its currency. A purchase abroad has two amounts, the shop's and the account's, and a column of
-// currencies belongs to only one of them.
+// Pairs a table's amount with its currency. A purchase abroad has two amounts, the shop's and the account's, and a
+// column of currencies belongs to only one of them.
 import { isNonZero, readCurrency, splitAmount, valueOf } from './amounts.js'
 import { filledCells, isAmount, isHeadingOf, isRateHeading } from './bank-columns.js'
 import { rowText, takenColumns } from './bank-doubts.js'
@@ -32,28 +32,47 @@ const maxCodeColumns = 6
 /** @param {Amount} [amount] */
 const sizeOf = (amount) => Number(amount && valueOf(amount, '.')) || 0
 
-/** The rate in a cell such as "1 USD = 390 HUF", or 0. @param {string} cell */
+/**
+ * The rate in a cell such as "1 USD = 390 HUF", or 0.
+ * @param {string} cell
+ */
 function readRate(cell) {
   const numbers = (cell.match(/\d+([.,]\d+)?/g) ?? []).map((digits) => Number(digits.replace(',', '.')))
   return numbers.find((number) => number !== 1) ?? numbers[0] ?? 0
 }
 
-/** Whether all rows have about the same rate. @param {number[]} rates */
+/**
+ * Whether all rows have about the same rate.
+ * @param {number[]} rates
+ */
 const areSteady = (rates) => Math.max(...rates) < Math.min(...rates) * 1.25
 
-/** What a heading says beside "amount" or "currency". @param {string} [name] a heading, as plainName gives it */
+/**
+ * What a heading says beside "amount" or "currency".
+ * @param {string} [name] a heading, as plainName gives it
+ */
 const qualifier = (name = '') =>
-  name.split(' ').filter((word) => word.length > 2 && !isHeadingOf('amount', word) && !isHeadingOf('currency', word)).join(' ')
+  name
+    .split(' ')
+    .filter((word) => word.length > 2 && !isHeadingOf('amount', word) && !isHeadingOf('currency', word))
+    .join(' ')
 
 /** Finds the currency columns of a table, and decides which amount each belongs to. */
 export class Currencies {
   #header
   #names
   #allAnswers
-  /** The first rows of each currency, for each column of them. @type {Map<number, Map<string, Row[]>>} */
+  /**
+   * The first rows of each currency, for each column of them.
+   * @type {Map<number, Map<string, Row[]>>}
+   */
   #samples = new Map()
 
-  /** @param {string[]} header @param {Row[]} rows @param {Answers} allAnswers */
+  /**
+   * @param {string[]} header
+   * @param {Row[]} rows
+   * @param {Answers} allAnswers
+   */
   constructor(header, rows, allAnswers) {
     this.#header = header
     this.#names = header.map(plainName)
@@ -69,8 +88,8 @@ export class Currencies {
   /**
    * Returns nothing if the table leaves no room for another currency than that of columns.
    * @param {Columns} columns
-   * @param {{balance?: number, isAccount: boolean, isChosen: boolean}} known the column of the running balance, whether the amount
-   *   is known to be the account's, and whether the holder has chosen it against the guess
+   * @param {{balance?: number, isAccount: boolean, isChosen: boolean}} known the column of the running balance, whether
+   *   the amount is known to be the account's, and whether the holder has chosen it against the guess
    * @returns {Pairing | undefined}
    */
   pair(columns, { balance, isAccount, isChosen }) {
@@ -86,8 +105,12 @@ export class Currencies {
     const amountColumn = columns.amount ?? columns.debit ?? columns.credit ?? 0
     /** @type {Doubt} */
     const doubt = {
-      id: `currency:${shop + 1}-${amountColumn + 1}`, kind: 'currency', row: example.line,
-      text: rowText(example, columns), currency: readCurrency(cellOf(example, shop)), choices: ['yes', 'no'],
+      id: `currency:${shop + 1}-${amountColumn + 1}`,
+      kind: 'currency',
+      row: example.line,
+      text: rowText(example, columns),
+      currency: readCurrency(cellOf(example, shop)),
+      choices: ['yes', 'no'],
       firm: isAssigned || !this.#allAnswers.columns,
     }
     const pairing = { ...evidence, shop, other, doubt, varies: this.#currencyCount(shop) > 1 }
@@ -100,7 +123,10 @@ export class Currencies {
     return { ...pairing, isInShopCurrency: isDeclined ? false : this.#byHeadings(pairing, columns, isAccount) }
   }
 
-  /** The column with the account's amount, if the paired amount is plainly the shop's. @param {Pairing} [pairing] */
+  /**
+   * The column with the account's amount, if the paired amount is plainly the shop's.
+   * @param {Pairing} [pairing]
+   */
   accountAmount(pairing) {
     if (!pairing?.isInShopCurrency || pairing.secondAmount === undefined || !pairing.isSteady) return undefined
 
@@ -111,13 +137,21 @@ export class Currencies {
     if (columnNames.billed.test(name)) return secondAmount
 
     if (!varies || !isHeadingOf('amount', name) || !this.#names.some(isRateHeading)) return undefined
-    const hasOneCurrency = other === undefined ? Boolean(headerCurrency(this.#header, { amount: secondAmount })) : this.#currencyCount(other) === 1
+
+    const hasOneCurrency =
+      other === undefined
+        ? Boolean(headerCurrency(this.#header, { amount: secondAmount }))
+        : this.#currencyCount(other) === 1
     return hasOneCurrency ? secondAmount : undefined
   }
 
-  /** Whether a column has amounts in the rows of each currency. @param {number} column @param {number} shop */
+  /**
+   * Whether a column has amounts in the rows of each currency.
+   * @param {number} column
+   * @param {number} shop
+   */
   #isFilled(column, shop) {
-    const groups = [...this.#samples.get(shop)?.values() ?? []]
+    const groups = [...(this.#samples.get(shop)?.values() ?? [])]
     return groups.every((rows) => rows.some((row) => isNonZero(cellOf(row, column))))
   }
 
@@ -126,21 +160,34 @@ export class Currencies {
     return this.#samples.get(column)?.size ?? 0
   }
 
-  /** The columns of currencies, the likeliest for the shop's first. @param {Columns} columns */
+  /**
+   * The columns of currencies, the likeliest for the shop's first.
+   * @param {Columns} columns
+   */
   #currencyColumns({ currency }) {
     /** @param {number} i */
     const isForeign = (i) => Number(columnNames.foreign.test(this.#names[i]))
 
     return [...this.#samples.keys()]
       .filter((i) => i === currency || !columnNames.fee.test(qualifier(this.#names[i])))
-      .sort((a, b) => isForeign(b) - isForeign(a) || this.#currencyCount(b) - this.#currencyCount(a) || Number(a === currency) - Number(b === currency))
+      .sort(
+        (a, b) =>
+          isForeign(b) - isForeign(a) ||
+          this.#currencyCount(b) - this.#currencyCount(a) ||
+          Number(a === currency) - Number(b === currency),
+      )
   }
 
-  /** Finds a currency whose rows have a second, different amount, or a rate.
-   * @param {number} shop @param {number | undefined} other @param {Columns} columns @param {number} [balance]
-   * @returns {Pick<Pairing, 'example' | 'secondAmount' | 'homeCurrency' | 'isSteady' | 'hasPlainRows'> | undefined} */
+  /**
+   * Finds a currency whose rows have a second, different amount, or a rate.
+   * @param {number} shop
+   * @param {number | undefined} other
+   * @param {Columns} columns
+   * @param {number} [balance]
+   * @returns {Pick<Pairing, 'example' | 'secondAmount' | 'homeCurrency' | 'isSteady' | 'hasPlainRows'> | undefined}
+   */
   #findConversion(shop, other, columns, balance) {
-    const groups = [...this.#samples.get(shop) ?? []]
+    const groups = [...(this.#samples.get(shop) ?? [])]
     /** @param {Row} row */
     const isUnusual = (row) => readCurrency(cellOf(row, shop)) !== readCurrency(cellOf(row, other))
 
@@ -157,21 +204,33 @@ export class Currencies {
       }
       const isNamed = isRate || columnNames.foreign.test(name) || columnNames.billed.test(name)
 
-      const converted = groups.filter(([code, rows]) => code && isConverted(rows.map(rateOf), groups.length > 1, isNamed))
+      const converted = groups.filter(
+        ([code, rows]) => code && isConverted(rows.map(rateOf), groups.length > 1, isNamed),
+      )
       const unconverted = groups.filter((group) => !converted.includes(group))
       const rows = converted.flatMap(([, groupRows]) => groupRows)
       const example = rows.find((row) => isUnusual(row) && rateOf(row) > 0 && rateOf(row) !== 1)
 
       // Whole numbers in every row may be references.
-      const isMoney = isNamed || isHeadingOf('amount', name) || unconverted.length > 0 || rows.some((row) => /[.,]/.test(cellOf(row, secondAmount)))
+      const isMoney =
+        isNamed ||
+        isHeadingOf('amount', name) ||
+        unconverted.length > 0 ||
+        rows.some((row) => /[.,]/.test(cellOf(row, secondAmount)))
       const homeCurrency = unconverted.length === 1 ? readCurrency(unconverted[0][0]) : undefined
       const isSteady = converted.every(([, groupRows]) => areSteady(groupRows.map(rateOf)))
-      if (example && isMoney) return { example, secondAmount, homeCurrency, isSteady, hasPlainRows: unconverted.length > 0 }
+      if (example && isMoney) {
+        return { example, secondAmount, homeCurrency, isSteady, hasPlainRows: unconverted.length > 0 }
+      }
     }
   }
 
-  /** The columns that may have a second amount or a rate, the likeliest first.
-   * @param {Row[]} rows @param {Columns} columns @param {number} [balance] */
+  /**
+   * The columns that may have a second amount or a rate, the likeliest first.
+   * @param {Row[]} rows
+   * @param {Columns} columns
+   * @param {number} [balance]
+   */
   #secondAmountColumns(rows, columns, balance) {
     const taken = [...takenColumns(columns), balance]
     const ranks = this.#names.map((name) => {
@@ -179,21 +238,34 @@ export class Currencies {
       return isHeadingOf('amount', name) || columnNames.foreign.test(name) || columnNames.billed.test(name) ? 0 : 1
     })
 
-    return [...this.#names.keys()].filter((i) => {
-      const name = this.#names[i]
-      if (taken.includes(i) || columnNames.balance.test(name) || columnNames.fee.test(name) || columnNames.part.test(name)) { return false }
+    return [...this.#names.keys()]
+      .filter((i) => {
+        const name = this.#names[i]
+        if (
+          taken.includes(i) ||
+          columnNames.balance.test(name) ||
+          columnNames.fee.test(name) ||
+          columnNames.part.test(name)
+        ) {
+          return false
+        }
 
-      const cells = filledCells(rows, i).filter((cell) => cell !== '-')
-      return isRateHeading(name) || most(cells, isAmount)
-    }).sort((a, b) => ranks[a] - ranks[b])
+        const cells = filledCells(rows, i).filter((cell) => cell !== '-')
+        return isRateHeading(name) || most(cells, isAmount)
+      })
+      .sort((a, b) => ranks[a] - ranks[b])
   }
 
-  /** Without a conversion, a row whose currency is not the expected one. @param {number} shop @param {Columns} columns
-   * @returns {Pick<Pairing, 'example'> | undefined} */
+  /**
+   * Without a conversion, a row whose currency is not the expected one.
+   * @param {number} shop
+   * @param {Columns} columns
+   * @returns {Pick<Pairing, 'example'> | undefined}
+   */
   #unexpectedCurrency(shop, columns) {
     if ((columns.currency ?? shop) !== shop) return undefined
 
-    const groups = [...this.#samples.get(shop) ?? []].sort(([, a], [, b]) => b.length - a.length)
+    const groups = [...(this.#samples.get(shop) ?? [])].sort(([, a], [, b]) => b.length - a.length)
     const answeredCurrency = columns.currency === undefined ? this.#allAnswers.currency : undefined
     const expected = headerCurrency(this.#header, columns) ?? answeredCurrency ?? groups[0][0]
     for (const [code, rows] of groups) {
@@ -201,10 +273,14 @@ export class Currencies {
     }
   }
 
-  /** Whether the amount is in the shop's currency, if the headings say so.
-   * @param {Pairing} pairing @param {Columns} columns @param {boolean} isAccount */
+  /**
+   * Whether the amount is in the shop's currency, if the headings say so.
+   * @param {Pairing} pairing
+   * @param {Columns} columns
+   * @param {boolean} isAccount
+   */
   #byHeadings(pairing, columns, isAccount) {
-const { shop, other, example, secondAmount, varies, isSteady, hasPlainRows, doubt } = pairing
+    const { shop, other, example, secondAmount, varies, isSteady, hasPlainRows, doubt } = pairing
     const { amount = -1 } = columns
     /** @param {number} i */
     const name = (i = -1) => this.#names[i] ?? ''
@@ -219,15 +295,20 @@ const { shop, other, example, secondAmount, varies, isSteady, hasPlainRows, doub
     if (secondAmount === undefined) return undefined
 
     const amountCurrency = amountOf(example, columns, {}).amount?.currency
-    const secondCurrency = headerCurrency(this.#header, { amount: secondAmount }) ?? splitAmount(cellOf(example, secondAmount))?.currency
+    const secondCurrency =
+      headerCurrency(this.#header, { amount: secondAmount }) ?? splitAmount(cellOf(example, secondAmount))?.currency
     if (amountCurrency && amountCurrency !== secondCurrency) return amountCurrency === doubt.currency
-    if (secondCurrency && !amountCurrency && !isRateHeading(name(secondAmount))) return secondCurrency !== doubt.currency
+
+    if (secondCurrency && !amountCurrency && !isRateHeading(name(secondAmount))) {
+      return secondCurrency !== doubt.currency
+    }
 
     // One currency in all rows may be the account's. So may several, if the second column has several too.
     const answeredCurrency = this.#allAnswers.currency
     if (!varies && other === undefined && answeredCurrency === doubt.currency) return true
 
-    const looksLikeShopCurrency = other === undefined ? varies || answeredCurrency !== undefined : varies && this.#currencyCount(other) === 1
+    const looksLikeShopCurrency =
+      other === undefined ? varies || answeredCurrency !== undefined : varies && this.#currencyCount(other) === 1
     if (looksLikeShopCurrency && !isBilled(shop)) {
       if (isForeign(amount) || isBilled(secondAmount)) return true
       const isAccountAmount = (isAccount && hasPlainRows) || isBilled(amount) || isForeign(secondAmount)
@@ -236,32 +317,47 @@ const { shop, other, example, secondAmount, varies, isSteady, hasPlainRows, doub
     return this.#byMatchingHeadings(pairing, amount, secondAmount)
   }
 
-  /** Whether the shop's currency column belongs to the amount rather than to the second amount, by its position or wording.
-   * @param {Pairing} pairing @param {number} amount @param {number} secondAmount */
+  /**
+   * Whether the shop's currency column belongs to the amount rather than to the second amount, by its position or
+   * wording.
+   * @param {Pairing} pairing
+   * @param {number} amount
+   * @param {number} secondAmount
+   */
   #byMatchingHeadings({ shop, other }, amount, secondAmount) {
     /** @param {number} i */
     const name = (i) => this.#names[i] ?? ''
+
     // Two currency columns with the same heading each stand on the same side of their amount.
     if (other !== undefined && name(shop) === name(other)) {
       if (shop - amount === other - secondAmount) return true
       return other - amount === shop - secondAmount ? false : undefined
     }
 
-    // "Billing currency" goes with "Billing amount". A bare "Currency" goes with "Amount" only if there is a second one.
-    /** @param {number | undefined} currencyColumn @param {number} moneyColumn */
+    // "Billing currency" goes with "Billing amount". A bare "Currency" goes with "Amount" only if there is a second
+    // one.
+    /**
+     * @param {number | undefined} currencyColumn
+     * @param {number} moneyColumn
+     */
     const matches = (currencyColumn, moneyColumn) => {
       if (currencyColumn === undefined) return false
       const words = qualifier(name(currencyColumn))
       if (words === '' && other === undefined) return false
       return words === qualifier(name(moneyColumn))
     }
+
     const suggestsShop = matches(shop, amount) || matches(other, secondAmount)
     const suggestsAccount = matches(shop, secondAmount) || matches(other, amount)
     return suggestsShop === suggestsAccount ? undefined : suggestsShop
   }
 }
 
-/** Returns the first rows of each currency in a column. The key '' has those without one. @param {Row[]} rows @param {number} column */
+/**
+ * Returns the first rows of each currency in a column. The key '' has those without one.
+ * @param {Row[]} rows
+ * @param {number} column
+ */
 function groupByCurrency(rows, column) {
   /** @type {Map<string, Row[]>} */
   const groups = new Map()
@@ -288,8 +384,12 @@ function isConverted(rates, amongOthers, isNamed) {
   return validRates.length === rates.length && (isNamed || isSteady)
 }
 
-/** The columns with each currency that the pairing allows, the guessed one first.
- * @param {Columns} columns @param {Pairing} [pairing] @returns {Columns[]} */
+/**
+ * The columns with each currency that the pairing allows, the guessed one first.
+ * @param {Columns} columns
+ * @param {Pairing} [pairing]
+ * @returns {Columns[]}
+ */
 export function pairedColumns(columns, pairing) {
   if (!pairing) return [columns]
 

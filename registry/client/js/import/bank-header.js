@@ -1,5 +1,13 @@
 // Finds where a bank's table begins: below its title, and below one or two rows of headings.
-import { columnsByHeading, hasDateAndAmount, isAmount, isHeader, isHeadingOf, isPartyOrTextHeading, isUnwanted } from './bank-columns.js'
+import {
+  columnsByHeading,
+  hasDateAndAmount,
+  isAmount,
+  isHeader,
+  isHeadingOf,
+  isPartyOrTextHeading,
+  isUnwanted,
+} from './bank-columns.js'
 import { amountOf, cellOf, hasWords } from './bank-rows.js'
 import { columnNames, pendingTitle } from './bank-words.js'
 import { bankOf } from './banks.js'
@@ -21,16 +29,25 @@ const maxSentences = 10
 
 /** A title has at most this many rows with a date and an amount. */
 const maxTitleValues = 10
+
 /** A header is always looked for in this many rows. */
 const minSearchedRows = 50
 
 /** @param {Row} row */
 const filledCount = ({ cells }) => cells.filter(Boolean).length
 
-/** Whether a row could be headings: several cells, and no date or amount. @param {Row} [row] */
-const hasHeadings = (row) => row !== undefined && filledCount(row) > 1 && !row.cells.some((cell) => isDate(cell) || isAmount(cell))
+/**
+ * Whether a row could be headings: several cells, and no date or amount.
+ * @param {Row} [row]
+ */
+const hasHeadings = (row) =>
+  row !== undefined && filledCount(row) > 1 && !row.cells.some((cell) => isDate(cell) || isAmount(cell))
 
-/** Merges the two cells of a two-row header into one heading. @param {string} [upper] @param {string} [lower] */
+/**
+ * Merges the two cells of a two-row header into one heading.
+ * @param {string} [upper]
+ * @param {string} [lower]
+ */
 function mergeHeading(upper = '', lower = '') {
   if (!upper || !lower || upper === lower) return upper || lower
 
@@ -42,15 +59,24 @@ function mergeHeading(upper = '', lower = '') {
   return [both, lower, upper].find((name) => Object.keys(columnsByHeading([name])).length > 0) ?? both
 }
 
-/** @param {Row} upper @param {Row} lower @param {string[]} key @returns {TableStart} */
+/**
+ * @param {Row} upper
+ * @param {Row} lower
+ * @param {string[]} key
+ * @returns {TableStart}
+ */
 function twoRowStart(upper, lower, key) {
   const length = Math.max(upper.cells.length, lower.cells.length)
   const header = Array.from({ length }, (_, i) => mergeHeading(upper.cells[i], lower.cells[i]))
   return { header, key, top: upper.line, firstLine: lower.line + 1 }
 }
 
-/** Whether the two-row header is better than the single row. Stored ids depend on the date and the words, so a second row may change those columns only if the money was wrong without it.
- * @param {string[]} single @param {string[]} double */
+/**
+ * Whether the two-row header is better than the single row. Stored ids depend on the date and the words, so a second
+ * row may change those columns only if the money was wrong without it.
+ * @param {string[]} single
+ * @param {string[]} double
+ */
 function improves(single, double) {
   const before = columnsByHeading(single)
   const after = columnsByHeading(double)
@@ -59,8 +85,12 @@ function improves(single, double) {
   return isHeader({ cells: double }) && (same('date', 'name', 'payer', 'text') || !same('amount', 'debit', 'credit'))
 }
 
-/** The start of a table whose header has this row, and names a date and an amount.
- * @param {Row[]} rows @param {number} at @returns {TableStart | undefined} */
+/**
+ * The start of a table whose header has this row, and names a date and an amount.
+ * @param {Row[]} rows
+ * @param {number} at
+ * @returns {TableStart | undefined}
+ */
 function startAt(rows, at) {
   const row = rows[at]
   const { cells, line } = row
@@ -73,20 +103,26 @@ function startAt(rows, at) {
   }
 
   // The row is a header by itself, but the row below or above may complete it.
-const twoRowStarts = []
+  const twoRowStarts = []
   if (continuesBelow) twoRowStarts.push(twoRowStart(row, rows[at + 1], cells))
 
   /** @param {number} i */
   const isEmptyOrRepeated = (i) => !cells[i] || cells.indexOf(cells[i]) !== cells.lastIndexOf(cells[i])
   const above = rows[at - 1]
-  if (hasHeadings(above) && above.cells.some((cell, i) => cell && isEmptyOrRepeated(i))) twoRowStarts.push(twoRowStart(above, row, cells))
+  if (hasHeadings(above) && above.cells.some((cell, i) => cell && isEmptyOrRepeated(i))) {
+    twoRowStarts.push(twoRowStart(above, row, cells))
+  }
 
   const double = bankOf(cells) ? undefined : twoRowStarts.find(({ header }) => improves(cells, header))
   return double ?? { header: cells, key: cells, top: line, firstLine: line + 1 }
 }
 
-/** Whether these are the headings of a box in a title or a footer, such as "Due date" and "Amount due", beside a wider table.
- * @param {TableStart} start @param {Row[]} rows */
+/**
+ * Whether these are the headings of a box in a title or a footer, such as "Due date" and "Amount due", beside a wider
+ * table.
+ * @param {TableStart} start
+ * @param {Row[]} rows
+ */
 function isSummary({ header, firstLine }, rows) {
   if (bankOf(header) || header.map(plainName).some(isPartyOrTextHeading)) return false
 
@@ -98,7 +134,11 @@ function isSummary({ header, firstLine }, rows) {
   return rows.filter((row) => hasDateAndAmount(row) && row.cells.some(hasWords)).length > 1
 }
 
-/** Whether a row that names a date and an amount is a sentence of the title, cut at its commas. @param {Row[]} rows @param {number} at */
+/**
+ * Whether a row that names a date and an amount is a sentence of the title, cut at its commas.
+ * @param {Row[]} rows
+ * @param {number} at
+ */
 function isSentence(rows, at) {
   const { cells } = rows[at]
   /** @param {string} cell */
@@ -121,7 +161,7 @@ function isSentence(rows, at) {
   if (between.some((row) => pendingTitle.test(plainName(row.cells.join(' '))))) return false
 
   // A wider row of headings, or wider data, shows that the real table begins further down.
-const width = cells.findLastIndex(Boolean) + 1
+  const width = cells.findLastIndex(Boolean) + 1
   /** @param {Row} row */
   const isWider = (row) => row.cells.slice(width).some(Boolean)
   const headings = between.filter(hasHeadings)
@@ -133,7 +173,10 @@ const width = cells.findLastIndex(Boolean) + 1
   return headings.some((row) => filledCount(row) >= width) || most(dataRows, isWider)
 }
 
-/** The rows with each sentence of the title in one cell. @param {Row[]} rows */
+/**
+ * The rows with each sentence of the title in one cell.
+ * @param {Row[]} rows
+ */
 function joinSentences(rows) {
   const joined = [...rows]
   let sentences = 0
@@ -147,7 +190,10 @@ function joinSentences(rows) {
   return joined
 }
 
-/** The first table whose headings name a date and an amount. @param {Row[]} head the first rows of the file */
+/**
+ * The first table whose headings name a date and an amount.
+ * @param {Row[]} head the first rows of the file
+ */
 export function findTableByHeader(head) {
   const rows = joinSentences(head)
   let valuesAbove = 0
@@ -161,7 +207,10 @@ export function findTableByHeader(head) {
   }
 }
 
-/** The place of the table's first row, or -1. A title may have dates and amounts too. @param {Row[]} rows */
+/**
+ * The place of the table's first row, or -1. A title may have dates and amounts too.
+ * @param {Row[]} rows
+ */
 function firstRow(rows) {
   const valueRows = [...rows.keys()].filter((at) => hasDateAndAmount(rows[at]))
   /** @param {number} at */
@@ -176,15 +225,21 @@ function firstRow(rows) {
       const hasOtherLayout = dateColumn(other) !== dateColumn(at) || filledCount(rows[other]) < filledCount(rows[at])
       return hasOtherLayout && headingsAbove(at) > headingsAbove(valueRows[0])
     }
+
     const isInUpperHalf = countAbove <= valueRows.length - countAbove
     const canBeFirstRow = isInUpperHalf && headingsAbove(at) > 0 && rows[at].cells.some(hasWords)
     return canBeFirstRow && valueRows.slice(0, countAbove).every(isTitle)
   })
+
   return belowTitle ?? valueRows[0] ?? -1
 }
 
-/** Finds a table without known headings by its values. `isDense` says that most rows from there on have a date and an amount.
- * @param {Row[]} head the first rows of the file @returns {(TableStart & {isDense: boolean}) | undefined} */
+/**
+ * Finds a table without known headings by its values. `isDense` says that most rows from there on have a date and an
+ * amount.
+ * @param {Row[]} head the first rows of the file
+ * @returns {(TableStart & {isDense: boolean}) | undefined}
+ */
 export function findTableByValues(head) {
   const rows = joinSentences(head)
   const at = firstRow(rows)
@@ -202,7 +257,8 @@ export function findTableByValues(head) {
   const isNamed = hasHeadings(lower) && filledCount(lower) >= filledCount(first)
   const key = isNamed ? lower.cells : first.cells.map(() => '')
 
-  const fillsGap = hasHeadings(lower) && hasHeadings(upper) && first.cells.some((cell, i) => cell && upper.cells[i] && !lower.cells[i])
+  const fillsGap =
+    hasHeadings(lower) && hasHeadings(upper) && first.cells.some((cell, i) => cell && upper.cells[i] && !lower.cells[i])
   if (fillsGap) return { ...twoRowStart(upper, lower, key), isDense }
   if (isNamed) return { header: key, key, top: lower.line, firstLine: lower.line + 1, isDense }
 

@@ -18,6 +18,7 @@ import { questionGroups } from './statement.js'
 
 /** The limit on scenarios times rows. Further doubts are not tried, and the holder is asked instead. */
 const maxWork = 2_000_000
+
 /** A small table counts as this many rows, which bounds the number of scenarios. */
 const minWorkPerScenario = 2000
 
@@ -55,14 +56,18 @@ export async function chooseReading(table, columns, origin, tally) {
   const scorer = new TableScorer(table, { columns, origin, mark }, leftOut, tally)
   const best = await bestReading(scorer, tally)
   askCurrency(best, tally)
+
   const kept = await applyReading(leftOut, table, scorer, best, tally)
   warnOfUncheckedRows(leftOut, scorer, best, tally)
 
   const differing = scorer.rows[best.firstDiffering] ?? scorer.closing
+
   // Amounts that lack their direction are wrong under each answer about the sign, so nothing can be assumed.
-  if (best.unsigned || (best.differ > 0 && !best.fits))
-    { tally.addDoubt({ ...rowDoubt('balance', differing, best.columns, ['ignore']), firm: best.unsigned }) }
-  else if (best.differ > 0) { tally.addNote('gap', differing.line) }
+  if (best.unsigned || (best.differ > 0 && !best.fits)) {
+    tally.addDoubt({ ...rowDoubt('balance', differing, best.columns, ['ignore']), firm: best.unsigned })
+  } else if (best.differ > 0) {
+    tally.addNote('gap', differing.line)
+  }
 
   const unchecked = new Set(best.unchecked.filter(({ value }) => value !== 0).map(({ at }) => scorer.rows[at]))
   /** @param {Row} row */
@@ -77,7 +82,12 @@ export async function chooseReading(table, columns, origin, tally) {
 /** @param {Reading} reading */
 const isConfirmed = ({ fits, differ }) => fits && differ === 0
 
-/** All combinations of choices that are worth the work. @param {Doubt[]} doubts @param {Scenario} settled @param {number} rows */
+/**
+ * All combinations of choices that are worth the work.
+ * @param {Doubt[]} doubts
+ * @param {Scenario} settled
+ * @param {number} rows
+ */
 function scenariosOf(doubts, settled, rows) {
   /** @type {Scenario[]} */
   let scenarios = [{}]
@@ -91,24 +101,38 @@ function scenariosOf(doubts, settled, rows) {
       untried.add(id)
       candidates = choices.slice(0, 1)
     }
+
     scenarios = scenarios.flatMap((scenario) => {
       const possible = candidates.filter((choice) => candidates.length === 1 || !isRoleTaken(scenario, choice))
       return possible.map((choice) => ({ ...scenario, [id]: choice }))
     })
   }
+
   return { ways: scenarios, untried }
 }
 
-/** Only one column can be the fee, and only one the amount. @param {Scenario} scenario @param {string} choice */
-const isRoleTaken = (scenario, choice) => (choice === 'fee' || choice === 'amount') && Object.values(scenario).includes(choice)
+/**
+ * Only one column can be the fee, and only one the amount.
+ * @param {Scenario} scenario
+ * @param {string} choice
+ */
+const isRoleTaken = (scenario, choice) =>
+  (choice === 'fee' || choice === 'amount') && Object.values(scenario).includes(choice)
 
-/** @param {Reading} reading @param {Reading} other */
+/**
+ * @param {Reading} reading
+ * @param {Reading} other
+ */
 function isBetter(reading, other) {
   if (reading.rank !== other.rank) return reading.rank > other.rank
   return reading.fits && reading.agree > other.agree
 }
 
-/** Returns the best reading, and reports the doubts that the balances leave open. @param {TableScorer} scorer @param {Tally} tally */
+/**
+ * Returns the best reading, and reports the doubts that the balances leave open.
+ * @param {TableScorer} scorer
+ * @param {Tally} tally
+ */
 async function bestReading(scorer, tally) {
   const doubts = scorer.doubts()
   const settled = tally.allAnswers.settled ?? {}
@@ -121,27 +145,40 @@ async function bestReading(scorer, tally) {
   }
 
   const best = readings.reduce((leader, reading) => (isBetter(reading, leader) ? reading : leader))
+
   // A doubt stays open if an equally good reading chooses otherwise, and gives another result.
-  const ties = readings.filter(({ rank, outcome, isGuess }) =>
-    rank === best.rank && outcome !== best.outcome && (isGuess || !best.isGuess))
+  const ties = readings.filter(
+    ({ rank, outcome, isGuess }) => rank === best.rank && outcome !== best.outcome && (isGuess || !best.isGuess),
+  )
   /** @param {string} id */
   const isOpen = (id) => untried.has(id) || ties.some(({ scenario }) => scenario[id] !== best.scenario[id])
 
   // The sums may need one of several rows that are called a balance to be a payment, and not say which.
   const labelledIds = [...scorer.labelledRows.values()]
-  const ambiguous = labelledIds.some((id) => best.scenario[id] === 'payment' && isOpen(id)) ? labelledIds.filter(isOpen) : []
+  const ambiguous = labelledIds.some((id) => best.scenario[id] === 'payment' && isOpen(id))
+    ? labelledIds.filter(isOpen)
+    : []
+
   for (const doubt of doubts) {
     const { id } = doubt
     const dropsOnSuspicion = scorer.suspectedStatus.has(id) && best.scenario[id] === 'unbooked'
-const needsAnswer = isOpen(id) && !scorer.silentDoubts.has(id)
-if (settled[id] || dropsOnSuspicion || needsAnswer) { tally.addDoubt(doubt, best.scenario[id]) }
-    else if (ambiguous.includes(id)) { tally.addDoubt({ ...doubt, optional: true }, best.scenario[id]) }
+    const needsAnswer = isOpen(id) && !scorer.silentDoubts.has(id)
+    if (settled[id] || dropsOnSuspicion || needsAnswer) {
+      tally.addDoubt(doubt, best.scenario[id])
+    } else if (ambiguous.includes(id)) {
+      tally.addDoubt({ ...doubt, optional: true }, best.scenario[id])
+    }
   }
+
   if (best.endRowsDoubt) tally.addDoubt(best.endRowsDoubt, settled[best.endRowsDoubt.id] ?? 'payment')
   return best
 }
 
-/** Asks whether the amount is in the shop's currency, unless headings or balances say so. @param {Reading} best @param {Tally} tally */
+/**
+ * Asks whether the amount is in the shop's currency, unless headings or balances say so.
+ * @param {Reading} best
+ * @param {Tally} tally
+ */
 function askCurrency(best, tally) {
   const { pairing, columns } = best
   if (!pairing) return
@@ -156,8 +193,14 @@ function askCurrency(best, tally) {
   if (isOpen || tally.allAnswers.settled?.[doubt.id]) tally.addDoubt(doubt, doubt.firm ? undefined : assumed)
 }
 
-/** Shows the dated rows that count although the running balance does not reach them. Those that the holder rejects are added to `leftOut`.
- * @param {LeftOutRows} leftOut @param {TableScorer} scorer @param {Reading} best @param {Tally} tally */
+/**
+ * Shows the dated rows that count although the running balance does not reach them. Those that the holder rejects are
+ * added to `leftOut`.
+ * @param {LeftOutRows} leftOut
+ * @param {TableScorer} scorer
+ * @param {Reading} best
+ * @param {Tally} tally
+ */
 function warnOfUncheckedRows(leftOut, scorer, { matchesTotals, before, after, between, balance, columns }, tally) {
   if (matchesTotals || before.length + after.length === 0) return
 
@@ -166,9 +209,17 @@ function warnOfUncheckedRows(leftOut, scorer, { matchesTotals, before, after, be
   const days = new Set(daily.map((row) => cellOf(row, columns.date)))
 
   for (const end of [before.filter(({ day }) => !days.has(day)), after]) {
-    const rows = end.filter(({ value, day }) => value !== 0 && day).map(({ at }) => scorer.rows[at]).filter((row) => !leftOut.has(row))
-for (const group of questionGroups(rows)) {
-      const doubt = { ...rowDoubt('row', group[0], columns, ['payment', 'balance']), count: group.length, optional: true }
+    const rows = end
+      .filter(({ value, day }) => value !== 0 && day)
+      .map(({ at }) => scorer.rows[at])
+      .filter((row) => !leftOut.has(row))
+
+    for (const group of questionGroups(rows)) {
+      const doubt = {
+        ...rowDoubt('row', group[0], columns, ['payment', 'balance']),
+        count: group.length,
+        optional: true,
+      }
       const answer = tally.addDoubt(doubt, 'payment')
       if (answer !== 'balance') continue
 
@@ -177,24 +228,43 @@ for (const group of questionGroups(rows)) {
   }
 }
 
-/** Applies the reading to `leftOut`, and returns the rows that the holder keeps although the reading has left them out.
- * @param {LeftOutRows} leftOut @param {Table} table @param {TableScorer} scorer @param {Reading} best @param {Tally} tally */
+/**
+ * Applies the reading to `leftOut`, and returns the rows that the holder keeps although the reading has left them out.
+ * @param {LeftOutRows} leftOut
+ * @param {Table} table
+ * @param {TableScorer} scorer
+ * @param {Reading} best
+ * @param {Tally} tally
+ */
 async function applyReading(leftOut, table, scorer, best, tally) {
-  for (const [row, id] of scorer.labelledRows) { if (best.scenario[id] === 'payment') leftOut.delete(row) }
+  for (const [row, id] of scorer.labelledRows) {
+    if (best.scenario[id] === 'payment') leftOut.delete(row)
+  }
 
   const dropped = new Map(best.dropped)
   const indexes = [...scorer.rows.keys()].filter((at) => !dropped.has(at) && !leftOut.has(scorer.rows[at]))
   const counted = await scorer.payments(indexes, best)
-const payments = counted.map(({ at, value, balance }) => ({ row: scorer.rows[at], value, balance }))
+  const payments = counted.map(({ at, value, balance }) => ({ row: scorer.rows[at], value, balance }))
   const { columns, matchesTotals } = best
-  const ledger = { table, columns, mark: scorer.mark, payments, stated: scorer.stated, confirmed: isConfirmed(best), matchesTotals }
+  const ledger = {
+    table,
+    columns,
+    mark: scorer.mark,
+    payments,
+    stated: scorer.stated,
+    confirmed: isConfirmed(best),
+    matchesTotals,
+  }
 
   const kept = new Set(askAboutTotals(leftOut, ledger, tally))
   for (const row of kept) leftOut.delete(row)
   for (const [at, reason] of dropped) leftOut.set(scorer.rows[at], reason)
 
   for (const row of balanceSuspects(ledger)) {
-    const answer = tally.addDoubt({ ...rowDoubt('row', row, columns, ['payment', 'balance']), optional: true }, 'payment')
+    const answer = tally.addDoubt(
+      { ...rowDoubt('row', row, columns, ['payment', 'balance']), optional: true },
+      'payment',
+    )
     if (answer === 'balance') leftOut.set(row, 'no_transaction')
   }
 

@@ -1,6 +1,14 @@
 // Reads single rows of a bank's CSV.
 import { readCurrency, readDirection, splitAmount } from './amounts.js'
-import { columnNames, directionOf, isTurnoverLabel, isUnbooked, mentionsBalance, pendingWords, readStatus } from './bank-words.js'
+import {
+  columnNames,
+  directionOf,
+  isTurnoverLabel,
+  isUnbooked,
+  mentionsBalance,
+  pendingWords,
+  readStatus,
+} from './bank-words.js'
 import { overflows, plainName } from './csv.js'
 import { isDate } from './dates.js'
 
@@ -20,29 +28,57 @@ import { isDate } from './dates.js'
  */
 
 const totalLabel = /^((grand |sub)?totals?|summe|gesamt\w*)\W*$|^((new |previous )?balance|saldo|solde|kontostand)/i
+
 /** @type {Map<string, 'debit' | 'credit'>} */
-const directions = new Map([['spent', 'debit'], ['received', 'credit']])
+const directions = new Map([
+  ['spent', 'debit'],
+  ['received', 'credit'],
+])
+
 const moneyRoles = /** @type {const} */ (['amount', 'debit', 'credit'])
 const accountName = /^(iban )?(auftrags)?konto(nummer)?$|^(account|card)( number| no)?$|^rekening$|^iban bban$/
 
-/** @param {Row} row @param {number} [column] */
-export const cellOf = ({ cells }, column = -1) => (column < 0 ? '' : cells[column] ?? '')
+/**
+ * @param {Row} row
+ * @param {number} [column]
+ */
+export const cellOf = ({ cells }, column = -1) => (column < 0 ? '' : (cells[column] ?? ''))
 
-/** Whether a row is labelled as a total. @param {Row} row */
+/**
+ * Whether a row is labelled as a total.
+ * @param {Row} row
+ */
 export const hasTotalLabel = ({ cells }) =>
-  cells.some((cell) => isTurnoverLabel(cell) || /^((grand |sub)?total[est]?|summ[ae]|gesamt\w*|turnover)\W*$/i.test(cell))
+  cells.some(
+    (cell) => isTurnoverLabel(cell) || /^((grand |sub)?total[est]?|summ[ae]|gesamt\w*|turnover)\W*$/i.test(cell),
+  )
 
 /** @param {string} cell */
 export const isBlank = (cell) => /^[-–—]*$/.test(cell)
 
-/** Whether a cell is free text, and not a date, currency, direction, reference or amount. @param {string} cell */
-export const hasWords = (cell) => /\p{L}{2}/u.test(cell) && !isDate(cell) && !readCurrency(cell) && !directionOf(cell) &&
-  !/^\S*\d{4}\S*$/.test(cell.slice(0, 60)) && !splitAmount(cell)
+/**
+ * Whether a cell is free text, and not a date, currency, direction, reference or amount.
+ * @param {string} cell
+ */
+export const hasWords = (cell) =>
+  /\p{L}{2}/u.test(cell) &&
+  !isDate(cell) &&
+  !readCurrency(cell) &&
+  !directionOf(cell) &&
+  !/^\S*\d{4}\S*$/.test(cell.slice(0, 60)) &&
+  !splitAmount(cell)
 
-/** The column with the holder's account's number, or -1. @param {string[]} header */
+/**
+ * The column with the holder's account's number, or -1.
+ * @param {string[]} header
+ */
 export const accountColumn = (header) => header.findIndex((name) => accountName.test(plainName(name)))
 
-/** The currency in the name of the amount's column. @param {string[]} header @param {Columns} columns */
+/**
+ * The currency in the name of the amount's column.
+ * @param {string[]} header
+ * @param {Columns} columns
+ */
 export function headerCurrency(header, { amount, debit, credit }) {
   const heading = header[amount ?? debit ?? credit ?? 0]
   const candidates = heading.match(/\b[A-Z]{3}\b|[€£]/g) ?? []
@@ -50,15 +86,18 @@ export function headerCurrency(header, { amount, debit, credit }) {
 }
 
 /**
- * Some services, such as Wise, list the source and the target of a transfer in each row. This returns the rows with the holder's side in the source columns. A currency exchange (NEUTRAL) becomes two rows, one out and one in.
+ * Some services, such as Wise, list the source and the target of a transfer in each row. This returns the rows with the
+ * holder's side in the source columns. A currency exchange (NEUTRAL) becomes two rows, one out and one in.
  * @param {Table} table
  */
 export function holderSideRows({ header, rows, bank }) {
   if (!bank?.sides) return rows
+
   const { sides, columns } = bank
   const names = header.map(plainName)
   const direction = columns?.direction ? names.indexOf(columns.direction) : -1
   const targetColumns = names.map((name, i) => (Object.hasOwn(sides, name) ? names.indexOf(sides[name]) : i))
+
   return rows.flatMap((row) => {
     const { line, cells } = row
     const directionWord = cells[direction]
@@ -71,7 +110,8 @@ export function holderSideRows({ header, rows, bank }) {
 /**
  * Returns a test for rows whose values may stand in the wrong columns, as after a delimiter that lacks its quotes.
  * Such a row is longer than the header, and has a value where only text should follow.
- * @param {string[]} header @param {Columns} columns
+ * @param {string[]} header
+ * @param {Columns} columns
  * @returns {(row: Row) => boolean}
  */
 export function shiftedTest(header, columns) {
@@ -106,12 +146,19 @@ export function shiftedTest(header, columns) {
   }
 }
 
-/** Names a word of the file in a doubt's id. @param {'status' | 'direction'} kind @param {string} text */
-export const wordId = (kind, text) => `${kind}:${plainName(text).slice(0, 40).replaceAll(' ', '-') || text.codePointAt(0)}`
+/**
+ * Names a word of the file in a doubt's id.
+ * @param {'status' | 'direction'} kind
+ * @param {string} text
+ */
+export const wordId = (kind, text) =>
+  `${kind}:${plainName(text).slice(0, 40).replaceAll(' ', '-') || text.codePointAt(0)}`
 
 /**
  * The amount of a row, with its direction. `unclear` has the cells that leave the direction open.
- * @param {Row} row @param {Columns} columns @param {Record<string, string>} settled the holder's answers, by the id of the doubt
+ * @param {Row} row
+ * @param {Columns} columns
+ * @param {Record<string, string>} settled the holder's answers, by the id of the doubt
  */
 export function amountOf(row, columns, settled) {
   /** @param {keyof Columns} role */
@@ -123,15 +170,20 @@ export function amountOf(row, columns, settled) {
   const amount = splitAmount(written)
   const directionWord = cell('direction')
   if (notZero.length > 1) return { written, amount, unclear: notZero.map(cell).join(', ') }
-  if (amount && role !== 'amount') { amount.direction = role }
-  else if (amount && directionWord) {
+
+  if (amount && role !== 'amount') {
+    amount.direction = role
+  } else if (amount && directionWord) {
     amount.direction = directionOf(directionWord) ?? directions.get(settled[wordId('direction', directionWord)])
     if (!amount.direction) return { written, amount, unclear: directionWord }
   }
   return { written, amount }
 }
 
-/** Returns a test for rows that a known bank marks as not counting. @param {Table} table */
+/**
+ * Returns a test for rows that a known bank marks as not counting.
+ * @param {Table} table
+ */
 export function bankExclusionTest({ header, bank }) {
   const rule = bank?.exclude
   const column = rule ? header.map(plainName).indexOf(rule.column) : -1
@@ -140,8 +192,10 @@ export function bankExclusionTest({ header, bank }) {
 }
 
 /**
- * Returns a function that gives the reason to leave a row out, judged by its text alone. The reason is 'balance_label' if the row has a date and an amount, but is labelled as a balance: the sums may still show it to be a payment.
- * @param {Table} table @param {Columns} columns
+ * Returns a function that gives the reason to leave a row out, judged by its text alone. The reason is 'balance_label'
+ * if the row has a date and an amount, but is labelled as a balance: the sums may still show it to be a payment.
+ * @param {Table} table
+ * @param {Columns} columns
  * @returns {(row: Row) => LeftOutReason | 'balance_label' | undefined}
  */
 export function leftOutTest(table, columns) {
@@ -154,13 +208,17 @@ export function leftOutTest(table, columns) {
     if (status === 'cancelled') return 'cancelled'
     if (whyExcluded(row)) return whyExcluded(row)
     if (cells.some(isTurnoverLabel)) return 'no_transaction'
+
     const isDated = isDate(date)
     const hasBalanceLabel = cells.some(mentionsBalance)
     if (isDated && table.isPending) return 'pending'
     if (isDated && !hasBalanceLabel) return
+
     const hasAmount = amountOf(row, columns, {}).amount !== undefined
     if (hasBalanceLabel) return isDated && hasAmount ? 'balance_label' : 'no_transaction'
-    const label = /^\d/.test(date) ? '' : cells.find(Boolean) ?? ''
+
+    const label = /^\d/.test(date) ? '' : (cells.find(Boolean) ?? '')
+
     // A footer or a repeated header has no amount. A row with an amount is reported, unless it calls itself a total.
     if (totalLabel.test(label) || (!hasAmount && label && !cells.some(isDate))) return 'no_transaction'
   }

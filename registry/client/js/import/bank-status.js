@@ -16,7 +16,12 @@ import { most } from './lists.js'
 const maxWords = 12
 const maxUnknownWords = 5
 
-/** Groups the rows by their text in a column. The result is empty if the column has too many different texts for a status. @param {Row[]} rows @param {number} column */
+/**
+ * Groups the rows by their text in a column. The result is empty if the column has too many different texts for a
+ * status.
+ * @param {Row[]} rows
+ * @param {number} column
+ */
 function groupByWord(rows, column) {
   /** @type {Groups} */
   const groups = new Map()
@@ -30,6 +35,7 @@ function groupByWord(rows, column) {
       break
     }
   }
+
   return groups
 }
 
@@ -40,8 +46,11 @@ const isFilled = (word) => !isBlank(word)
 const canBeStatus = (word) =>
   word.length <= 40 && !/\d/.test(word) && !readCurrency(word) && !paymentType.test(plainName(word))
 
-/** Whether a column has the form of a status in any language: a few short texts that repeat.
- * @param {Row[]} rows @param {number} column */
+/**
+ * Whether a column has the form of a status in any language: a few short texts that repeat.
+ * @param {Row[]} rows
+ * @param {number} column
+ */
 export function looksLikeStatus(rows, column) {
   const groups = groupByWord(rows, column)
   const words = [...groups.keys()].filter(isFilled)
@@ -53,15 +62,28 @@ export function looksLikeStatus(rows, column) {
   if (words.length <= 2 && words.length < groups.size) return rows.length > groups.size
 
   // At least a quarter of the filled cells must repeat an earlier word.
-const filled = words.reduce((sum, word) => sum + (groups.get(word)?.length ?? 0), 0)
+  const filled = words.reduce((sum, word) => sum + (groups.get(word)?.length ?? 0), 0)
   return words.length * 4 <= filled * 3
 }
 
-/** Builds the question whether the rows with this word are booked. The first choice is the default. @param {string} word @param {Row[]} rows @param {string[]} choices @returns {{doubt: Doubt, rows: Row[]}} */
-const statusQuestion = (word, rows, choices = ['booked', 'unbooked']) =>
-  ({ doubt: { id: wordId('status', word), kind: 'status', row: rows[0].line, text: word, choices }, rows })
+/**
+ * Builds the question whether the rows with this word are booked. The first choice is the default.
+ * @param {string} word
+ * @param {Row[]} rows
+ * @param {string[]} choices
+ * @returns {{doubt: Doubt, rows: Row[]}}
+ */
+const statusQuestion = (word, rows, choices = ['booked', 'unbooked']) => ({
+  doubt: { id: wordId('status', word), kind: 'status', row: rows[0].line, text: word, choices },
+  rows,
+})
 
-/** The unknown words in the column of the status. @param {Table} table @param {Row[]} rows @param {Columns} columns */
+/**
+ * The unknown words in the column of the status.
+ * @param {Table} table
+ * @param {Row[]} rows
+ * @param {Columns} columns
+ */
 export function unknownStatuses({ header }, rows, { status }) {
   if (status === undefined) return []
 
@@ -75,7 +97,12 @@ export function unknownStatuses({ header }, rows, { status }) {
   return groups.filter(([word]) => !readStatus(word)).map(([word, wordRows]) => statusQuestion(word, wordRows))
 }
 
-/** The words in unused columns that may be a status. @param {Table} table @param {Row[]} rows @param {Columns} columns */
+/**
+ * The words in unused columns that may be a status.
+ * @param {Table} table
+ * @param {Row[]} rows
+ * @param {Columns} columns
+ */
 export function suspectedStatuses({ header, bank, words }, rows, columns) {
   if (bank) return []
 
@@ -87,15 +114,20 @@ export function suspectedStatuses({ header, bank, words }, rows, columns) {
 
     const name = plainName(title)
     const hasStatusHeading = columnNames.statusPart.test(name)
-    const hasOtherRole = !hasStatusHeading && (isUnwanted(name) || isPartyOrTextHeading(name) || columnNames.category.test(name))
+    const hasOtherRole =
+      !hasStatusHeading && (isUnwanted(name) || isPartyOrTextHeading(name) || columnNames.category.test(name))
     const groups = [...groupByWord(rows, column)].filter(([word]) => isFilled(word))
     const mayBeStatus = looksLikeStatus(rows, column) || (hasStatusHeading && !groups.some(([word]) => isDate(word)))
-    if (hasOtherRole || hasStatus || !mayBeStatus)
-      { return groups.filter(([word]) => isUnbooked(word)).map(([word, wordRows]) => statusQuestion(word, wordRows)) }
+    if (hasOtherRole || hasStatus || !mayBeStatus) {
+      return groups.filter(([word]) => isUnbooked(word)).map(([word, wordRows]) => statusQuestion(word, wordRows))
+    }
 
     // One known word among unknown ones may be a category, such as "Reservations".
     const hasKnownWords = most(groups, ([word]) => readStatus(word))
-    return groups.filter(([word]) => readStatus(word) !== 'booked')
-      .map(([word, wordRows]) => statusQuestion(word, wordRows, isUnbooked(word) && hasKnownWords ? ['unbooked', 'booked'] : undefined))
+    return groups
+      .filter(([word]) => readStatus(word) !== 'booked')
+      .map(([word, wordRows]) =>
+        statusQuestion(word, wordRows, isUnbooked(word) && hasKnownWords ? ['unbooked', 'booked'] : undefined),
+      )
   })
 }

@@ -1,5 +1,5 @@
-// Chooses the columns for the names and the text of a record. Stored ids depend on the columns of guessColumns, so those
-// stay as they are, and the choice here changes only a record's words.
+// Chooses the columns for the names and the text of a record. Stored ids depend on the columns of guessColumns, so
+// those stay as they are, and the choice here changes only a record's words.
 import { filledCells, isHeadingOf, isUnwanted, sampleSize } from './bank-columns.js'
 import { amountOf, cellOf, hasWords } from './bank-rows.js'
 import { looksLikeStatus } from './bank-status.js'
@@ -18,14 +18,21 @@ const isTextHeading = (name = '') => !isUnwanted(name) && (isHeadingOf('text', n
 
 /**
  * Returns the columns that give better names and texts than the guessed ones. A role that is absent keeps its guess.
- * @param {Table} table @param {Columns} columns @param {Tally} tally @returns {WordColumns}
+ * @param {Table} table
+ * @param {Columns} columns
+ * @param {Tally} tally
+ * @returns {WordColumns}
  */
 export function wordColumns(table, columns, tally) {
   const names = table.header.map(plainName)
   if (table.bank) {
     const { name, payer = name, text } = table.bank.words ?? {}
     /** @param {string | undefined} list */
-    const find = (list) => list?.split('|').map((one) => names.indexOf(one)).filter((i) => i >= 0)
+    const find = (list) =>
+      list
+        ?.split('|')
+        .map((one) => names.indexOf(one))
+        .filter((i) => i >= 0)
     return { name: find(name), payer: find(payer), text: find(text) }
   }
 
@@ -55,7 +62,14 @@ export function wordColumns(table, columns, tally) {
  * @property {number[]} unused the unused columns that may be copied
  */
 
-/** Chooses the columns that name the other party of a payment. @param {ColumnStats} survey @param {Columns} columns @param {Table} table @param {Tally} tally @returns {WordColumns} */
+/**
+ * Chooses the columns that name the other party of a payment.
+ * @param {ColumnStats} survey
+ * @param {Columns} columns
+ * @param {Table} table
+ * @param {Tally} tally
+ * @returns {WordColumns}
+ */
 function partyColumns({ names, rows, distinctCounts, unused }, columns, table, tally) {
   const parties = unused.filter((i) => !isTextHeading(names[i]) && !columnNames.partyDetail.test(names[i]))
   /** @param {number} i */
@@ -69,22 +83,35 @@ function partyColumns({ names, rows, distinctCounts, unused }, columns, table, t
   const payee = sides.find(isPayee)
   const guessed = columns.name ?? columns.payer
   const hasOwnColumn = guessed !== payer && guessed !== payee && distinctCounts[guessed ?? -1] > 1
-const hasBothSides = payer !== undefined && payee !== undefined && distinctCounts[payer] + distinctCounts[payee] > 0
-if (hasBothSides && !hasOwnColumn) {
+  const hasBothSides = payer !== undefined && payee !== undefined && distinctCounts[payer] + distinctCounts[payee] > 0
+
+  if (hasBothSides && !hasOwnColumn) {
     // With several names in each direction, the payee's column has the other party of all rows.
     const hasBoth = distinctCounts[payer] === 0 && namesByDirection(rows, columns, payee).every(({ size }) => size > 1)
     return { name: [payee], payer: [hasBoth ? payee : payer] }
   }
 
   if (guessed === undefined || distinctCounts[guessed] > 1) return {}
-  if (distinctCounts[guessed] === 1 && (names[guessed].includes('merchant') || columnNames.party.test(names[guessed]))) { return {} }
+
+  if (
+    distinctCounts[guessed] === 1 &&
+    (names[guessed].includes('merchant') || columnNames.party.test(names[guessed]))
+  ) {
+    return {}
+  }
 
   // The guessed column is empty or constant, so prefer one with more names.
-const better = parties.find((i) => distinctCounts[i] > distinctCounts[guessed] && (isHeadingOf('name', names[i]) || columnNames.party.test(names[i])))
+  const better = parties.find(
+    (i) =>
+      distinctCounts[i] > distinctCounts[guessed] &&
+      (isHeadingOf('name', names[i]) || columnNames.party.test(names[i])),
+  )
   if (better !== undefined) return { name: [better], payer: [better] }
 
   // One name on all rows, whatever their text and direction, is the holder's, or that of a merchant who gave a refund.
-  const mayBeHolder = rows.every((row) => cellOf(row, guessed)) && namesByDirection(rows, columns, guessed).length > 1 &&
+  const mayBeHolder =
+    rows.every((row) => cellOf(row, guessed)) &&
+    namesByDirection(rows, columns, guessed).length > 1 &&
     distinctCounts[columns.text ?? -1] > 2
   if (!mayBeHolder) return {}
 
@@ -97,7 +124,10 @@ const better = parties.find((i) => distinctCounts[i] > distinctCounts[guessed] &
   return {}
 }
 
-/** Returns a function that gives the holder's name, if a title or a column states it. @param {Table} table */
+/**
+ * Returns a function that gives the holder's name, if a title or a column states it.
+ * @param {Table} table
+ */
 function holderReader({ header, titles }) {
   const column = header.findIndex((name) => columnNames.holder.test(plainName(name)))
   const title = titles.find(({ cells }) => columnNames.holder.test(plainName(cells[0])))?.cells[1]
@@ -105,8 +135,12 @@ function holderReader({ header, titles }) {
   return (/** @type {Row} */ row) => title || cellOf(row, column)
 }
 
-/** The different names in a column, for each direction that occurs. @param {Row[]} rows @param {Columns} columns
- * @param {number} column */
+/**
+ * The different names in a column, for each direction that occurs.
+ * @param {Row[]} rows
+ * @param {Columns} columns
+ * @param {number} column
+ */
 function namesByDirection(rows, columns, column) {
   const onCredits = new Set()
   const onDebits = new Set()
@@ -119,10 +153,16 @@ function namesByDirection(rows, columns, column) {
   return [onCredits, onDebits].filter(({ size }) => size > 0)
 }
 
-/** Returns the text columns in order of preference, or undefined to keep the guess. @param {ColumnStats} survey @param {Columns} columns @param {boolean} hasParty */
+/**
+ * Returns the text columns in order of preference, or undefined to keep the guess.
+ * @param {ColumnStats} survey
+ * @param {Columns} columns
+ * @param {boolean} hasParty
+ */
 function textColumns({ names, rows, distinctCounts, unused }, { text }, hasParty) {
   const named = unused.filter((i) => isTextHeading(names[i])).sort((a, b) => distinctCounts[b] - distinctCounts[a])
-  const unnamed = unused.filter((i) => !hasParty && !columnNames.category.test(names[i]) && !looksLikeStatus(rows, i))
+  const unnamed = unused
+    .filter((i) => !hasParty && !columnNames.category.test(names[i]) && !looksLikeStatus(rows, i))
     .sort((a, b) => distinctCounts[b] - distinctCounts[a])
   const candidates = [...named, ...unnamed]
   if (text === undefined) return hasParty ? undefined : candidates.slice(0, 1)
@@ -130,24 +170,38 @@ function textColumns({ names, rows, distinctCounts, unused }, { text }, hasParty
   // Without a known name, the guess is the column with the most letters. That can be a status, or one of the parties.
   const isParty = hasParty && (columnNames.payer.test(names[text]) || columnNames.payee.test(names[text]))
   if (!isTextHeading(names[text]) && isParty) return named
-  if (!isTextHeading(names[text]) && looksLikeStatus(rows, text) && distinctCounts[candidates[0]] >= distinctCounts[text]) { return [candidates[0]] }
+
+  if (
+    !isTextHeading(names[text]) &&
+    looksLikeStatus(rows, text) &&
+    distinctCounts[candidates[0]] >= distinctCounts[text]
+  ) {
+    return [candidates[0]]
+  }
 
   const filled = filledCells(rows, text).length
-const isMostlyFilled = filled * 2 > Math.min(rows.length, sampleSize)
-const isConstant = distinctCounts[text] === 1 && filled > 1 && isMostlyFilled
-  const better = isConstant || filled === 0 ? candidates.find((i) => distinctCounts[i] > distinctCounts[text]) : undefined
+  const isMostlyFilled = filled * 2 > Math.min(rows.length, sampleSize)
+  const isConstant = distinctCounts[text] === 1 && filled > 1 && isMostlyFilled
+  const better =
+    isConstant || filled === 0 ? candidates.find((i) => distinctCounts[i] > distinctCounts[text]) : undefined
   if (better !== undefined) return [better, text]
 
   // Where rows run on beyond the header, wordReader joins the columns.
   const mayBeKind = isMostlyFilled && !rows.some((row) => overflows(row, names.length))
-  const specific = mayBeKind ? candidates.find((i) => isMoreSpecific({ names, rows, distinctCounts, unused }, i, text)) : undefined
+  const specific = mayBeKind
+    ? candidates.find((i) => isMoreSpecific({ names, rows, distinctCounts, unused }, i, text))
+    : undefined
   if (specific !== undefined) return [specific, text]
 
   return rows.every((row) => cellOf(row, text)) ? undefined : [text, ...named]
 }
 
-/** Whether a column tells payments apart, where the guessed text has only their kind, such as "Card payment".
- * @param {ColumnStats} survey @param {number} column @param {number} text */
+/**
+ * Whether a column tells payments apart, where the guessed text has only their kind, such as "Card payment".
+ * @param {ColumnStats} survey
+ * @param {number} column
+ * @param {number} text
+ */
 function isMoreSpecific({ names, rows, distinctCounts }, column, text) {
   /** @param {number} i */
   const wordsIn = (i) => filledCells(rows, i).flatMap((cell) => plainName(cell).match(/\p{L}{2,}/gu) ?? [])
@@ -162,12 +216,17 @@ function isMoreSpecific({ names, rows, distinctCounts }, column, text) {
   // A few shops repeat too, so the other column must say more. Numbers, as in a reference, say nothing.
   const extendsName = names[text] !== '' && names[column].includes(names[text])
   const isMoreVaried = distinctCounts[column] >= (extendsName ? distinctCounts[text] + 1 : distinctCounts[text] * 2)
-  return isMoreVaried && candidateWords.length >= guessedWords.length && new Set(candidateWords).size > new Set(guessedWords).size
+  return (
+    isMoreVaried &&
+    candidateWords.length >= guessedWords.length &&
+    new Set(candidateWords).size > new Set(guessedWords).size
+  )
 }
 
 /**
  * Returns a function that gives the words of a row's record.
- * @param {Table} table @param {Columns} columns
+ * @param {Table} table
+ * @param {Columns} columns
  * @returns {(row: Row) => Entry['words']}
  */
 export function wordReader(table, columns) {
@@ -179,7 +238,10 @@ export function wordReader(table, columns) {
   const last = header.findLastIndex(Boolean)
   const continuesText = last === columns.text || (words && last >= 0 && isTextHeading(names[last]))
 
-  /** @param {Row} row @param {number[]} [list] */
+  /**
+   * @param {Row} row
+   * @param {number[]} [list]
+   */
   const firstFilled = (row, list) => {
     if (!list) return undefined
     return list.map((i) => cellOf(row, i)).find(Boolean) ?? ''

@@ -11,29 +11,46 @@ import { isDate } from './dates.js'
 /** @import { Row } from './csv.js' */
 /** @import { Columns, Doubt } from './index.js' */
 
-/** Returns a fallback date for each undated row: another date in that row, or else the date above it. @param {Row[]} rows @param {Columns} columns */
+/**
+ * Returns a fallback date for each undated row: another date in that row, or else the date above it.
+ * @param {Row[]} rows
+ * @param {Columns} columns
+ */
 export function fallbackDates(rows, { date }) {
   /** @type {Map<Row, string>} */
   const dates = new Map()
   let above = filledCells(rows, date ?? -1).find(isDate)
   for (const row of rows) {
     const cell = cellOf(row, date)
-    if (/\d/.test(cell) && isDate(cell)) { above = cell }
-    else if (above) { dates.set(row, row.cells.find(isDate) ?? above) }
+    if (/\d/.test(cell) && isDate(cell)) {
+      above = cell
+    } else if (above) {
+      dates.set(row, row.cells.find(isDate) ?? above)
+    }
   }
   return dates
 }
 
-/** Finds the column of the booking date. It may differ from `columns.date`, which can be the day of the purchase.
- * @param {string[]} header @param {Row[]} rows @param {Columns} columns */
+/**
+ * Finds the column of the booking date. It may differ from `columns.date`, which can be the day of the purchase.
+ * @param {string[]} header
+ * @param {Row[]} rows
+ * @param {Columns} columns
+ */
 function bookingColumn(header, rows, { date }) {
-  const named = [...header.keys()].filter((i) => columnNames.booking.test(plainName(header[i])) && filledCells(rows, i).some(isDate))
-  return named.includes(date ?? -1) ? date : named[0] ?? date
+  const named = [...header.keys()].filter(
+    (i) => columnNames.booking.test(plainName(header[i])) && filledCells(rows, i).some(isDate),
+  )
+  return named.includes(date ?? -1) ? date : (named[0] ?? date)
 }
 
 /**
- * Groups the undated rows, and returns for each group the question whether it is booked. The groups are the rows that change the balance, and the others above, between and below the dated rows. `isPlain` means that the default needs no warning.
- * @param {Table} table @param {Row[]} rows those that may be payments @param {Columns} columns
+ * Groups the undated rows, and returns for each group the question whether it is booked. The groups are the rows that
+ * change the balance, and the others above, between and below the dated rows. `isPlain` means that the default needs no
+ * warning.
+ * @param {Table} table
+ * @param {Row[]} rows those that may be payments
+ * @param {Columns} columns
  * @param {Set<Row>} rowsWithOwnBalance the rows that change the running balance
  * @returns {{doubt: Doubt, rows: Row[], isPlain: boolean}[]}
  */
@@ -45,7 +62,8 @@ export function undatedDoubts({ header }, rows, columns, rowsWithOwnBalance) {
   if (dated.length === 0 || dated.length === rows.length) return []
 
   /** @param {Row} row */
-  const hasBookedStatus = (row) => !isBlank(cellOf(row, columns.status)) && readStatus(cellOf(row, columns.status)) === 'booked'
+  const hasBookedStatus = (row) =>
+    !isBlank(cellOf(row, columns.status)) && readStatus(cellOf(row, columns.status)) === 'booked'
   const undated = rows.filter((row) => !isDated(row) && amountOf(row, columns, {}).amount)
   const withoutBalance = undated.filter((row) => !rowsWithOwnBalance.has(row))
   /** @param {Row} row */
@@ -55,7 +73,9 @@ export function undatedDoubts({ header }, rows, columns, rowsWithOwnBalance) {
   const between = undated.filter((row) => !isAbove(row) && !isBelow(row))
 
   // Some banks print the date only on the first row of each day.
-const noDateRepeats = booking === columns.date && dated.every((row, i) => i === 0 || cellOf(row, booking) !== cellOf(dated[i - 1], booking))
+  const noDateRepeats =
+    booking === columns.date &&
+    dated.every((row, i) => i === 0 || cellOf(row, booking) !== cellOf(dated[i - 1], booking))
   const days = new Set(dated.map((row) => cellOf(row, booking)))
   /** @param {Row} row */
   const hasOtherDay = (row) => row.cells.some((cell) => isDate(cell) && !days.has(cell))
@@ -65,8 +85,13 @@ const noDateRepeats = booking === columns.date && dated.every((row, i) => i === 
     { members: undated.filter((row) => rowsWithOwnBalance.has(row)), isBooked: true, isPlain: true },
     { members: withoutBalance.filter(isAbove), isBooked: false, isPlain: true },
     { members: between.filter((row) => !rowsWithOwnBalance.has(row)), isBooked: isDatedOnceADay, isPlain: false },
-    { members: withoutBalance.filter(isBelow), isBooked: isDatedOnceADay, isPlain: !noDateRepeats && between.length === 0 },
+    {
+      members: withoutBalance.filter(isBelow),
+      isBooked: isDatedOnceADay,
+      isPlain: !noDateRepeats && between.length === 0,
+    },
   ]
+
   return groups.flatMap(({ members, isBooked, isPlain }) => {
     const doubtful = members.filter((row) => !hasBookedStatus(row))
     if (doubtful.length === 0) return []

@@ -26,17 +26,27 @@ import { withoutNumbers } from './words.js'
  * @property {string} [reference] the bank's own id of the transaction
  * @property {boolean} [out] whether money leaves, where the file's sign does not apply
  * @property {boolean} [confirmed] by a balance
- * @property {{payee?: string, payer?: string, text?: string}} [words] replace those above in the record, but not in its id
+ * @property {{payee?: string, payer?: string, text?: string}} [words] replace those above in the record, but not in its
+ *   id
  */
 
-/** The source of a bank's records. @param {string} [account] the holder's name for the account */
+/**
+ * The source of a bank's records.
+ * @param {string} [account] the holder's name for the account
+ */
 export function bankSource(account = '') {
-  const words = account.normalize('NFD').replace(/\p{M}/gu, '').toLowerCase().match(/[a-z0-9]+/g) ?? []
+  const words =
+    account
+      .normalize('NFD')
+      .replace(/\p{M}/gu, '')
+      .toLowerCase()
+      .match(/[a-z0-9]+/g) ?? []
   return ['bank', ...words].join('-').slice(0, 32)
 }
 
 /**
- * Returns a test for whether an amount is money that leaves. It gives undefined if sign and direction contradict each other.
+ * Returns a test for whether an amount is money that leaves. It gives undefined if sign and direction contradict each
+ * other.
  * @param {(Amount | undefined)[]} amounts all of the file
  * @param {Answers['sign']} sign
  * @returns {(amount: Amount) => boolean | undefined}
@@ -44,12 +54,14 @@ export function bankSource(account = '') {
 export function outgoingTest(amounts, sign) {
   const hasUnsigned = amounts.some((amount) => amount?.sign === '' && !amount.direction)
   const outgoingBySign = { '': sign === 'spent', '-': sign !== 'spent', '+': sign === 'spent' && !hasUnsigned }
+
   // Some banks write every debit with a minus, and some cards every credit. One that differs may be a refund or a slip.
   /** @param {string} direction */
   const mostHaveMinus = (direction) => {
     const directed = amounts.filter((amount) => amount?.direction === direction)
     return most(directed, (amount) => amount?.sign === '-')
   }
+
   const debitsHaveMinus = mostHaveMinus('debit')
   const expectsMinus = { debit: debitsHaveMinus, credit: !debitsHaveMinus && mostHaveMinus('credit') }
   return (amount) => {
@@ -77,7 +89,12 @@ export function outgoingTest(amounts, sign) {
  * @property {string} source
  */
 
-/** Asks what the entries leave open, and adds their records once all is answered. @param {Entry[]} entries @param {Tally} tally @param {FileFacts} facts */
+/**
+ * Asks what the entries leave open, and adds their records once all is answered.
+ * @param {Entry[]} entries
+ * @param {Tally} tally
+ * @param {FileFacts} facts
+ */
 export async function addTransactions(entries, tally, facts) {
   const dateOrder = chooseDateOrder(entries, facts, tally)
   const decimal = facts.decimal ?? tally.askDecimalMark(entries.map(({ amount }) => amount))
@@ -92,11 +109,23 @@ export async function addTransactions(entries, tally, facts) {
     const value = amount ? valueOf(amount, decimal) : undefined
     if (day && value) tally.omitted.add(`${day} ${Number(value)}`)
   })
-  const settings = { dateOrder, decimal, currency, isOutgoing: outgoingTest(amounts, sign), source: bankSource(tally.allAnswers.account) }
+
+  const settings = {
+    dateOrder,
+    decimal,
+    currency,
+    isOutgoing: outgoingTest(amounts, sign),
+    source: bankSource(tally.allAnswers.account),
+  }
   await tally.run.each(entries, (entry) => addTransaction(entry, settings, tally))
 }
 
-/** If the dates leave their order open, a known bank's order applies, provided that all dates are valid in it. @param {Entry[]} entries @param {FileFacts} facts @param {Tally} tally */
+/**
+ * If the dates leave their order open, a known bank's order applies, provided that all dates are valid in it.
+ * @param {Entry[]} entries
+ * @param {FileFacts} facts
+ * @param {Tally} tally
+ */
 function chooseDateOrder(entries, { bank }, tally) {
   const inferred = inferDateOrder(entries.flatMap(({ date, valueDate = '' }) => [date, valueDate]))
   if (!inferred) return undefined
@@ -105,35 +134,58 @@ function chooseDateOrder(entries, { bank }, tally) {
   return tally.askDateOrder(inferred)
 }
 
-/** Decides or asks whether an amount without a sign was received or spent. @param {Entry[]} entries @param {(Amount | undefined)[]} amounts of the entries whose direction is not set @param {FileFacts} facts @param {Tally} tally */
+/**
+ * Decides or asks whether an amount without a sign was received or spent.
+ * @param {Entry[]} entries
+ * @param {(Amount | undefined)[]} amounts of the entries whose direction is not set
+ * @param {FileFacts} facts
+ * @param {Tally} tally
+ */
 function chooseSign(entries, amounts, { bank, isCard }, tally) {
   const counts = { '': 0, '-': 0, '+': 0 }
-  for (const amount of amounts) { if (amount && !amount.direction) counts[amount.sign]++ }
+  for (const amount of amounts) {
+    if (amount && !amount.direction) counts[amount.sign]++
+  }
+
   if (counts[''] + counts['-'] + counts['+'] === 0) return undefined
-  // Most rows of an account are payments. If those have no minus, this may be a card's statement, where it marks a refund.
+
+  // Most rows of an account are payments. If those have no minus, this may be a card's statement, where it marks a
+  // refund.
   const guess = counts['-'] > counts[''] ? 'received' : undefined
   const sign = tally.ask('sign', bank?.sign ?? guess)
   if (sign && !bank && !tally.allAnswers.sign) tally.addNote(isCard ? 'card' : 'sign', entries[0].row)
+
   const example = entries.find(({ amount }) => amount?.sign === '' && !amount.direction) ?? entries[0]
   tally.questions.amount ??= example.written
   return sign
 }
 
-/** Adds the record of one entry, or reports why it is unreadable. @param {Entry} entry @param {Settings} settings @param {Tally} tally */
+/**
+ * Adds the record of one entry, or reports why it is unreadable.
+ * @param {Entry} entry
+ * @param {Settings} settings
+ * @param {Tally} tally
+ */
 function addTransaction(entry, { dateOrder, decimal, currency, isOutgoing, source }, tally) {
   const { row, amount, written, words } = entry
   const bookingDate = readDate(entry.date, dateOrder)
   if (!bookingDate) return tally.addUnread(row, 'date', entry.date, written)
+
   const value = amount ? valueOf(amount, decimal) : undefined
   if (!amount || !value) return tally.addUnread(row, 'amount', written)
+
   const out = entry.out ?? isOutgoing(amount)
   if (out === undefined) return tally.addUnread(row, 'direction', written, written)
-  const code = entry.currency ? readCurrency(entry.currency) : amount.currency ?? currency
+
+  const code = entry.currency ? readCurrency(entry.currency) : (amount.currency ?? currency)
   if (!code) return tally.addUnread(row, 'currency', entry.currency, written)
 
   if (amount.direction === 'credit' && amount.sign === '-' && !entry.confirmed) tally.addNote('minus', row)
   if (tally.currentAnswers.currency && tally.currentAnswers.currency !== code) tally.addNote('currency', row, code)
-  if (entry.shopCurrency && entry.shopCurrency !== code) { tally.omitted.add(`${bookingDate} ${Number(value)} ${entry.shopCurrency}`) }
+  if (entry.shopCurrency && entry.shopCurrency !== code) {
+    tally.omitted.add(`${bookingDate} ${Number(value)} ${entry.shopCurrency}`)
+  }
+
   if (!entry.confirmed) tally.unconfirmed.add(code)
   tally.extendSpan(bookingDate)
   const signed = out && value !== '0' ? `-${value}` : value
@@ -153,10 +205,11 @@ function addTransaction(entry, { dateOrder, decimal, currency, isOutgoing, sourc
 }
 
 /**
- * What tells an entry from others of its day and amount. Only ASCII letters and digits count, so the encoding changes no id.
- * An id could be reversed by brute force, so it depends on only six bits of the holder's account. Those come from its last four characters,
- * which a bank does not mask.
- * @param {Entry} entry @param {string} words
+ * What tells an entry from others of its day and amount. Only ASCII letters and digits count, so the encoding changes
+ * no id. An id could be reversed by brute force, so it depends on only six bits of the holder's account. Those come
+ * from its last four characters, which a bank does not mask.
+ * @param {Entry} entry
+ * @param {string} words
  */
 function identity({ account = '', reference }, words) {
   const safeReference = reference && account.length > 6 ? reference.replaceAll(account.slice(-8), '') : reference

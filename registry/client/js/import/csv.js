@@ -3,7 +3,10 @@ import { limits, refusal } from './refusals.js'
 
 /** @typedef {{line: number, cells: string[]}} Row line is where the row begins, from 1 */
 
-/** A streaming CSV parser. A quote within a cell is text, and so is what follows a closing quote. So a stray quote never swallows the next rows. */
+/**
+ * A streaming CSV parser. A quote within a cell is text, and so is what follows a closing quote. So a stray quote never
+ * swallows the next rows.
+ */
 export class CsvReader {
   #delimiter
   /** @type {'plain' | 'quoted' | 'closed'} closed is right after a quote that may end the cell */
@@ -22,7 +25,10 @@ export class CsvReader {
     this.#delimiter = delimiter
   }
 
-  /** Returns the rows that text completes. @param {string} text */
+  /**
+   * Returns the rows that text completes.
+   * @param {string} text
+   */
   push(text) {
     /** @type {Row[]} */
     const rows = []
@@ -41,8 +47,8 @@ export class CsvReader {
         this.#cell += text.slice(from, i)
         this.#state = 'closed'
       } else if (char === '"' && (this.#state === 'closed' || this.#blank)) {
-// This is the second half of an escaped quote (""), or an opening quote.
-this.#cell = this.#state === 'closed' ? this.#cell + '"' : ''
+        // This is the second half of an escaped quote (""), or an opening quote.
+        this.#cell = this.#state === 'closed' ? this.#cell + '"' : ''
         this.#state = 'quoted'
         this.#blank = false
       } else if (char === this.#delimiter || isLineEnd) {
@@ -54,8 +60,10 @@ this.#cell = this.#state === 'closed' ? this.#cell + '"' : ''
         if (char !== ' ') this.#blank = false
         continue
       }
+
       from = i + 1
     }
+
     this.#cell += text.slice(from)
     return rows
   }
@@ -85,14 +93,22 @@ this.#cell = this.#state === 'closed' ? this.#cell + '"' : ''
   }
 }
 
-/** Trims the cells, unwraps ="0012" of spreadsheets, and drops empty rows. @param {Row[]} rows */
+/**
+ * Trims the cells, unwraps ="0012" of spreadsheets, and drops empty rows.
+ * @param {Row[]} rows
+ */
 function tidy(rows) {
-  for (const row of rows)
-    { row.cells = row.cells.map((cell) => (cell.includes('=') ? cell.trim().replace(/^="([^"]*)"$/, '$1') : cell.trim())) }
+  for (const row of rows) {
+    row.cells = row.cells.map((cell) => (cell.includes('=') ? cell.trim().replace(/^="([^"]*)"$/, '$1') : cell.trim()))
+  }
   return rows.filter(({ cells }) => cells.some(Boolean))
 }
 
-/** All rows of a file that are not empty. @param {AsyncIterable<string>} texts @param {string} delimiter */
+/**
+ * All rows of a file that are not empty.
+ * @param {AsyncIterable<string>} texts
+ * @param {string} delimiter
+ */
 export async function readTable(texts, delimiter) {
   const reader = new CsvReader(delimiter)
   /** @type {Row[]} */
@@ -104,7 +120,10 @@ export async function readTable(texts, delimiter) {
   return rows.concat(tidy(reader.end()))
 }
 
-/** The first rows of a file as each delimiter splits them, the likeliest first. @param {string} head */
+/**
+ * The first rows of a file as each delimiter splits them, the likeliest first.
+ * @param {string} head
+ */
 export function previews(head) {
   const lines = `${head}\n`.split(/(?<=[\r\n])/, 1000)
   const delimiters = ['\t', ';', '|', ','].filter((delimiter) => head.includes(delimiter))
@@ -117,18 +136,27 @@ export function previews(head) {
     } catch {
       // If the delimiter is right, reading the whole file names the limit.
     }
+
     // Each row scores a point for a delimiter, and at most two.
     const fit = rows.reduce((sum, { cells }) => sum + Math.min(cells.length - 1, 2), 0)
     return { delimiter, rows, fit }
   })
+
   return candidates.filter(({ fit }) => fit > 0).sort((a, b) => b.fit - a.fit)
 }
 
-/** A column's name in lower case, without accents and punctuation. @param {string} name */
+/**
+ * A column's name in lower case, without accents and punctuation.
+ * @param {string} name
+ */
 export function plainName(name) {
   if (/^[a-z]{0,200}$/i.test(name)) return name.toLowerCase() // fast path
+
   const unaccented = name.slice(0, 200).normalize('NFD').replace(/\p{M}/gu, '')
-  return unaccented.toLowerCase().replace(/[^\p{L}\p{N}]+/gu, ' ').trim()
+  return unaccented
+    .toLowerCase()
+    .replace(/[^\p{L}\p{N}]+/gu, ' ')
+    .trim()
 }
 
 /**
@@ -155,8 +183,10 @@ export function findHeader(rows, needed) {
       }
       return -1
     }
-    if (needed.every((names) => find(names) >= 0))
-      { return { line, width: cells.length, cell: (row, name) => row.cells[find(name)] ?? '' } }
+
+    if (needed.every((names) => find(names) >= 0)) {
+      return { line, width: cells.length, cell: (row, name) => row.cells[find(name)] ?? '' }
+    }
   }
 }
 

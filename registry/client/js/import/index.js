@@ -30,8 +30,8 @@ export { limits }
  * @property {number} [status] says which rows are pending
  * @property {number} [fee] money that leaves beside the amount
  *
- * @typedef {Partial<Record<'name' | 'payer' | 'text', number[]>>} WordColumns Columns that replace those of Columns in a
- *   record, but not in its id. The first one that is filled counts.
+ * @typedef {Partial<Record<'name' | 'payer' | 'text', number[]>>} WordColumns Columns that replace those of Columns in
+ *   a record, but not in its id. The first one that is filled counts.
  *
  * @typedef {object} Answers All members can be stored as JSON.
  * @property {Columns} [columns] replaces the guess as a whole
@@ -92,8 +92,8 @@ export { limits }
  * @typedef {object} Questions What one screen shows and asks. After each change, call readExport again.
  * @property {string} key names the layout of the file: the answers go under it, and may be remembered under it
  * @property {(keyof Answers)[]} open what the holder must answer; until then the part has no records
- * @property {Answers} answers all that applies and is not open: as the holder has answered, or else as the file suggests.
- *   columns is there also while it is open, which it is if it lacks the date or the amount
+ * @property {Answers} answers all that applies and is not open: as the holder has answered, or else as the file
+ *   suggests. columns is there also while it is open, which it is if it lacks the date or the amount
  * @property {boolean} [unsure] a bank's CSV: the columns are guessed from values alone, so the holder must confirm them
  * @property {string} [bank] a bank's CSV: the name of the bank, if its header is known
  * @property {Doubt[]} [doubts]
@@ -105,10 +105,11 @@ export { limits }
  * @property {string[]} [profiles]
  *
  * @typedef {'pending' | 'cancelled' | 'no_transaction' | 'private_session' | 'podcast' | 'trailer' | 'other_profile'
- *   | 'duplicate' | 'free'} LeftOutReason no_transaction is a title, a balance or a total; duplicate is in another of the files
- *   too; free is an item with neither a quantity nor a price
- * @typedef {'date' | 'amount' | 'currency' | 'direction' | 'quantity' | 'duration' | 'name' | 'columns' | 'syntax'} UnreadReason
- *   The value that is missing or cannot be read. columns is a row with too many or too few; syntax is no JSON object.
+ *   | 'duplicate' | 'free'} LeftOutReason no_transaction is a title, a balance or a total; duplicate is in another of
+ *   the files too; free is an item with neither a quantity nor a price
+ * @typedef {'date' | 'amount' | 'currency' | 'direction' | 'quantity' | 'duration' | 'name' | 'columns' | 'syntax'}
+ *   UnreadReason The value that is missing or cannot be read. columns is a row with too many or too few; syntax is no
+ *   JSON object.
  * @typedef {{file: string, row: number, reason: UnreadReason, value: string, amount?: string}} Unread
  *   row is the line in CSV, else the entry, from 1; amount is as written
  *
@@ -126,15 +127,18 @@ export { limits }
  * @property {Set<string>} omitted the day and the size of each amount that is left out, such as "2026-03-31 1649.25".
  *   With a currency behind it, the amount counts, but not in that currency
  * @property {Note[]} notes
- * @property {Questions} [questions] for bank files and Netflix, and for Amazon if a spreadsheet has left a form ambiguous
+ * @property {Questions} [questions] for bank files and Netflix, and for Amazon if a spreadsheet has left a form
+ *   ambiguous
  *
  * @typedef {object} Options
  * @property {Record<string, Answers>} [answers] by Questions.key
- * @property {Record<string, Answers>} [remembered] the holder's answers for earlier files; one that a file speaks against is open again
+ * @property {Record<string, Answers>} [remembered] the holder's answers for earlier files; one that a file speaks
+ *   against is open again
  * @property {AbortSignal} [signal]
  * @property {(done: number, total: number) => void} [onProgress] in unpacked bytes
  *
- * @typedef {{kind: Kind, key: string, read: (texts: AsyncIterable<string>, tally: Tally) => Promise<void>}} Reader of one file
+ * @typedef {{kind: Kind, key: string, read: (texts: AsyncIterable<string>, tally: Tally) => Promise<void>}} Reader of
+ *   one file
  *
  * @typedef {object} Input A file, or a sheet of a workbook.
  * @property {string} name
@@ -145,12 +149,12 @@ export { limits }
  */
 
 /**
- * Reads exports, loose or in ZIPs, and knows each by its content. ignored names the other files in the ZIPs, and the other
- * sheets of workbooks.
+ * Reads exports, loose or in ZIPs, and knows each by its content. ignored names the other files in the ZIPs, and the
+ * other sheets of workbooks.
  *
- * It throws a Refusal with the name of the file in its member file. The reason is one of unknown_kind, empty, spreadsheet,
- * no_transactions, no_table, damaged, too_large, too_many_rows, too_long, too_deep, doctype, zip_nested, or of those of readZip.
- * Its member format names a bank's format that has no reader: XLS, MT940, QIF, PDF or CAMT.054.
+ * It throws a Refusal with the name of the file in its member file. The reason is one of unknown_kind, empty,
+ * spreadsheet, no_transactions, no_table, damaged, too_large, too_many_rows, too_long, too_deep, doctype, zip_nested,
+ * or of those of readZip. Its member format names a bank's format that has no reader: XLS, MT940, QIF, PDF or CAMT.054.
  * @param {Iterable<Blob & {name?: string}>} files
  * @param {Options} [options]
  * @returns {Promise<{parts: Part[], ignored: string[]}>}
@@ -166,23 +170,33 @@ export async function readExport(files, { answers = {}, remembered = {}, signal,
     bytesRead += bytes
     onProgress?.(bytesRead, totalBytes)
   }
-  /** Files with the same layout share a tally, and become one part. @type {Map<string, {kind: Kind, tally: Tally}>} */
+
+  /**
+   * Files with the same layout share a tally, and become one part.
+   * @type {Map<string, {kind: Kind, tally: Tally}>}
+   */
   const groups = new Map()
   for (const input of inputs) {
     const { kind, key } = input
     const allAnswers = validAnswers({ ...remembered[key], ...answers[key] })
     const group = groups.get(key) ?? { kind, tally: new Tally(run, key, allAnswers, validAnswers(answers[key])) }
     groups.set(key, group)
+
     const { tally } = group
     tally.begin(input)
     await withFileName(input.name, () => input.read(textsOf(input, tally, onRead), tally))
   }
+
   const parts = []
   for (const { kind, tally } of groups.values()) parts.push(await partOf(kind, tally))
   return { parts, ignored }
 }
 
-/** Finds the exports in the files, and checks their sizes. @param {Iterable<Blob & {name?: string}>} files @param {Run} run */
+/**
+ * Finds the exports in the files, and checks their sizes.
+ * @param {Iterable<Blob & {name?: string}>} files
+ * @param {Run} run
+ */
 async function findInputs(files, run) {
   /** @type {(Input & Reader)[]} */
   const inputs = []
@@ -198,10 +212,16 @@ async function findInputs(files, run) {
       }
     })
   }
+
   return { inputs, ignored }
 }
 
-/** Yields the text of an input in pieces, and notes words that look wrongly decoded. @param {Input} input @param {Tally} tally @param {(bytes: number) => void} onRead */
+/**
+ * Yields the text of an input in pieces, and notes words that look wrongly decoded.
+ * @param {Input} input
+ * @param {Tally} tally
+ * @param {(bytes: number) => void} onRead
+ */
 async function* textsOf(input, tally, onRead) {
   async function* countedChunks() {
     for await (const chunk of chunksOf(input.stream())) {
@@ -209,10 +229,12 @@ async function* textsOf(input, tally, onRead) {
       onRead(chunk.length)
     }
   }
+
   /** @param {string | undefined} word */
   const warn = (word) => {
     if (word) tally.addNote('encoding', 1, word)
   }
+
   for await (const text of decode(countedChunks(), warn)) {
     warn(damagedWord(text))
     await tally.run.yieldIfDue()
@@ -220,7 +242,11 @@ async function* textsOf(input, tally, onRead) {
   }
 }
 
-/** Adds the file's name to a refusal. @param {string} file @param {() => Promise<void>} work */
+/**
+ * Adds the file's name to a refusal.
+ * @param {string} file
+ * @param {() => Promise<void>} work
+ */
 async function withFileName(file, work) {
   try {
     await work()
@@ -229,15 +255,32 @@ async function withFileName(file, work) {
   }
 }
 
-/** Drops invalid answers, so that their questions are open again. @param {Answers} [answers] @returns {Answers} */
+/**
+ * Drops invalid answers, so that their questions are open again.
+ * @param {Answers} [answers]
+ * @returns {Answers}
+ */
 function validAnswers({ dateOrder, decimal, sign, currency, ...rest } = {}) {
-  /** @template T @param {T} answer @param {string[]} allowed */
+  /**
+   * @template T
+   * @param {T} answer
+   * @param {string[]} allowed
+   */
   const ifAllowed = (answer, ...allowed) => (allowed.includes(String(answer)) ? answer : undefined)
-  return { ...rest, dateOrder: ifAllowed(dateOrder, 'dmy', 'mdy', 'ymd'), decimal: ifAllowed(decimal, '.', ','),
-    sign: ifAllowed(sign, 'received', 'spent'), currency: readCurrency(currency?.trim() ?? '') }
+  return {
+    ...rest,
+    dateOrder: ifAllowed(dateOrder, 'dmy', 'mdy', 'ymd'),
+    decimal: ifAllowed(decimal, '.', ','),
+    sign: ifAllowed(sign, 'received', 'spent'),
+    currency: readCurrency(currency?.trim() ?? ''),
+  }
 }
 
-/** @param {Kind} kind @param {Tally} tally @returns {Promise<Part>} */
+/**
+ * @param {Kind} kind
+ * @param {Tally} tally
+ * @returns {Promise<Part>}
+ */
 async function partOf(kind, tally) {
   const { run, records, leftOut, unread, files, questions, allAnswers, waiting, notes, spans, omitted } = tally
   const shape = serviceShapes[kind] ?? 'transaction'
@@ -250,10 +293,18 @@ async function partOf(kind, tally) {
     addToGroup(months, month, record)
     count++
   })
+
   const hasQuestions = waiting || Object.keys(questions.answers).length > 0 || (kind !== 'amazon' && kind !== 'spotify')
   return {
-    kind, shape, source: serviceShapes[kind] ? kind : bankSource(allAnswers.account), files, count, notes,
-    sums: serviceShapes[kind] ? [] : await sumsOf(months, tally), spans: spans.filter(Boolean), omitted,
+    kind,
+    shape,
+    source: serviceShapes[kind] ? kind : bankSource(allAnswers.account),
+    files,
+    count,
+    notes,
+    sums: serviceShapes[kind] ? [] : await sumsOf(months, tally),
+    spans: spans.filter(Boolean),
+    omitted,
     months: new Map([...months].sort(([a], [b]) => (a < b ? -1 : 1))),
     leftOut: Array.from(leftOut, ([reason, count]) => ({ reason, count })),
     unread: unread.sort(byFileAndRow),
@@ -261,7 +312,10 @@ async function partOf(kind, tally) {
   }
 }
 
-/** @param {Unread} a @param {Unread} b */
+/**
+ * @param {Unread} a
+ * @param {Unread} b
+ */
 function byFileAndRow(a, b) {
   if (a.file === b.file) return a.row - b.row
   return a.file < b.file ? -1 : 1

@@ -17,7 +17,10 @@ import { isWorkbook, readWorkbook } from './xlsx.js'
 /** @import { Input, Kind, Reader } from './index.js' */
 /** @import { Run } from './tally.js' */
 
-/** The shapes of the services. All other kinds are a bank's. @type {Partial<Record<Kind, string>>} */
+/**
+ * The shapes of the services. All other kinds are a bank's.
+ * @type {Partial<Record<Kind, string>>}
+ */
 export const serviceShapes = { amazon: 'purchase', spotify: 'listening', netflix: 'viewing' }
 
 /** The recognisers of tables, the most reliable first. A file inside a ZIP must have a known header. */
@@ -49,14 +52,21 @@ export async function inputsOf(file, ignored, run) {
 
   // Many banks give a web page the name of an Excel file.
   if (/\.xls$/i.test(name) && /^\s*</.test(head.text)) throw formatRefusal('XLS')
+
   const isEmpty = /^(\[\s*\])?$/.test(head.text.trim()) // nothing, or an empty JSON array
   throw refusal(isEmpty ? 'empty' : 'unknown_kind')
 }
 
-/** The container of XLS, and of XLSX with a password. @param {Uint8Array} bytes */
+/**
+ * The container of XLS, and of XLSX with a password.
+ * @param {Uint8Array} bytes
+ */
 const isCompoundFile = (bytes) => bytes[0] === 0xd0 && bytes[1] === 0xcf && bytes[2] === 0x11
 
-/** The name of a format that banks offer, and that has no reader. @param {{bytes: Uint8Array, text: string}} head */
+/**
+ * The name of a format that banks offer, and that has no reader.
+ * @param {{bytes: Uint8Array, text: string}} head
+ */
 function unsupportedFormat({ bytes, text }) {
   const start = text.trimStart()
   if (isCompoundFile(bytes)) return 'XLS'
@@ -69,14 +79,22 @@ function unsupportedFormat({ bytes, text }) {
   if (/[<:]BkToCstmrDbtCdtNtfctn/.test(start)) return 'CAMT.054'
 }
 
-/** Picks a reader by the start of a file. @param {string} head @param {typeof layoutsWithHeader} layouts @returns {Reader | undefined} */
+/**
+ * Picks a reader by the start of a file.
+ * @param {string} head
+ * @param {typeof layoutsWithHeader} layouts
+ * @returns {Reader | undefined}
+ */
 function recognise(head, layouts) {
   const isBinary = head.slice(0, 1024).split('\0').length > 2 || head.startsWith('%PDF')
   if (isBinary) return
+
   const reader = ofx(head) ?? camt(head) ?? spotify(head)
   if (reader) return reader
+
   const isMarkupOrJSON = /^\s*[<{]|^\s*\[\s*[[{]/.test(head)
   if (isMarkupOrJSON) return
+
   const tables = previews(head)
   for (const layout of layouts) {
     for (const { rows, delimiter } of tables) {
@@ -86,7 +104,12 @@ function recognise(head, layouts) {
   }
 }
 
-/** Returns one input for each export in a ZIP. @param {Entry[]} entries @param {string[]} ignored @param {Run} run */
+/**
+ * Returns one input for each export in a ZIP.
+ * @param {Entry[]} entries
+ * @param {string[]} ignored
+ * @param {Run} run
+ */
 async function zipInputs(entries, ignored, run) {
   if (entries.some(({ name }) => name === '[Content_Types].xml' || name === 'mimetype')) throw refusal('spreadsheet')
 
@@ -100,8 +123,11 @@ async function zipInputs(entries, ignored, run) {
     format ??= unsupportedFormat(head)
 
     const reader = recognise(head.text, layoutsWithHeader)
-    if (reader) { inputs.push({ ...entry, ...reader }) }
-    else { ignored.push(entry.name) }
+    if (reader) {
+      inputs.push({ ...entry, ...reader })
+    } else {
+      ignored.push(entry.name)
+    }
   }
 
   // The services also send tables of refunds and bills, which would pass for a bank's.
@@ -117,7 +143,13 @@ async function zipInputs(entries, ignored, run) {
 
 const twoNumbersInARow = /^[^\d\n]*\d[^\t\n]*\t[^\d\n]*\d/m
 
-/** One input for each sheet. @param {string} file @param {Entry[]} entries @param {string[]} ignored @param {Run} run */
+/**
+ * One input for each sheet.
+ * @param {string} file
+ * @param {Entry[]} entries
+ * @param {string[]} ignored
+ * @param {Run} run
+ */
 async function sheetInputs(file, entries, ignored, run) {
   const sheets = await readWorkbook(entries, run)
   if (sheets.length === 0) throw refusal('empty')

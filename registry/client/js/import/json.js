@@ -8,7 +8,10 @@ import { limits, refusal } from './refusals.js'
  * @property {boolean} inArray whether that text is inside the array
  */
 
-/** @param {string} text @returns {any} undefined if it is no JSON */
+/**
+ * @param {string} text
+ * @returns {any} undefined if it is no JSON
+ */
 function parse(text) {
   try {
     return JSON.parse(text)
@@ -18,8 +21,11 @@ function parse(text) {
 }
 
 /**
- * The fast path: parses everything up to the last "}," in one call. If that cut is inside an element or a string, parsing fails, and the result is undefined.
- * @param {string} rest @param {string} text @returns {Parsed | undefined}
+ * The fast path: parses everything up to the last "}," in one call. If that cut is inside an element or a string,
+ * parsing fails, and the result is undefined.
+ * @param {string} rest
+ * @param {string} text
+ * @returns {Parsed | undefined}
  */
 function parseAtOnce(rest, text) {
   const cut = text.lastIndexOf('},')
@@ -39,26 +45,37 @@ function parseOneByOne(text, inArray) {
   let depth = inArray ? 1 : 0
   let inString = false
   let from = 0
+
   for (let i = 0; i < text.length; i++) {
     const char = text[i]
     if (inString) {
-      if (char === '"') { inString = false }
-      else if (char === '\\') { i++ }
+      if (char === '"') {
+        inString = false
+      } else if (char === '\\') {
+        i++
+      }
     } else if (depth === 0) {
-      if (char === '[') { depth = 1 }
-      else if (char > ' ') { throw refusal('damaged') }
+      if (char === '[') {
+        depth = 1
+      } else if (char > ' ') {
+        throw refusal('damaged')
+      }
       from = i + 1
-    } else if (char === '"') { inString = true }
-    else if (char === '[' || char === '{') { depth++ }
-    else if (char === ']' || char === '}' || char === ',') {
+    } else if (char === '"') {
+      inString = true
+    } else if (char === '[' || char === '{') {
+      depth++
+    } else if (char === ']' || char === '}' || char === ',') {
       const endsElement = depth === 1
       if (char !== ',') depth--
       if (!endsElement) continue
+
       const element = text.slice(from, i)
       if (/\S/.test(element)) elements.push(parse(element))
       from = i + 1
     }
   }
+
   return { elements, rest: text.slice(from), inArray: depth > 0 }
 }
 
@@ -75,6 +92,7 @@ export async function* elementsOf(texts) {
     if (parsed.rest.length > limits.length) throw refusal('too_long')
     yield parsed.elements
   }
+
   parsed = parseOneByOne(parsed.rest, parsed.inArray)
   if (parsed.inArray) throw refusal('damaged')
   yield parsed.elements

@@ -17,13 +17,20 @@ import { addToGroup } from './lists.js'
  * @property {number} fresh how many records are new
  * @property {number} alike how many new transactions may be stored under another id
  * @property {number} near how many new transactions have the amount of a stored one on a nearby day
- * @property {AnyRecord[]} lacking the stored transactions of this source that the export lacks, although it covers their day
+ * @property {AnyRecord[]} lacking the stored transactions of this source that the export lacks, although it covers
+ *   their day
  */
 
-/** A key that survives an import from another format, with other columns or under another account name. @param {AnyRecord} record */
+/**
+ * A key that survives an import from another format, with other columns or under another account name.
+ * @param {AnyRecord} record
+ */
 const dayAndAmount = (record) => amountOn(record, record.bookingDate)
 
-/** A key that survives a reversed sign, and swapped day and month. @param {AnyRecord} record */
+/**
+ * A key that survives a reversed sign, and swapped day and month.
+ * @param {AnyRecord} record
+ */
 function misreadKey(record) {
   const [year, ...monthAndDay] = record.bookingDate.split('-')
   const { amount, currency } = record.transactionAmount
@@ -31,26 +38,44 @@ function misreadKey(record) {
   return `${year} ${monthAndDay.sort()} ${Math.abs(amount)} ${currency} ${words}`
 }
 
-/** @param {string} date @param {number} days */
+/**
+ * @param {string} date
+ * @param {number} days
+ */
 const addDays = (date, days) => new Date(Date.parse(date) + days * 86_400_000).toISOString().slice(0, 10)
 
-/** Whether the export leaves this amount out, with its row or its column. @param {Part} part @param {AnyRecord} record */
+/**
+ * Whether the export leaves this amount out, with its row or its column.
+ * @param {Part} part
+ * @param {AnyRecord} record
+ */
 const omits = ({ omitted }, record) => omitted?.has(dayAndSize(record))
 
 /** @param {AnyRecord} record */
 const dayAndSize = ({ bookingDate, transactionAmount }) => `${bookingDate} ${Math.abs(transactionAmount.amount)}`
 
-/** Whether a record has the account's amount of one of the export's rows, with the shop's currency.
- * @param {Part} part @param {AnyRecord} record */
-const hasShopCurrency = ({ omitted }, record) => omitted?.has(`${dayAndSize(record)} ${record.transactionAmount.currency}`)
+/**
+ * Whether a record has the account's amount of one of the export's rows, with the shop's currency.
+ * @param {Part} part
+ * @param {AnyRecord} record
+ */
+const hasShopCurrency = ({ omitted }, record) =>
+  omitted?.has(`${dayAndSize(record)} ${record.transactionAmount.currency}`)
 
-/** Whether the export would have this record. A row that it leaves out may lie beyond its transactions.
- * @param {Part} part @param {AnyRecord} record */
+/**
+ * Whether the export would have this record. A row that it leaves out may lie beyond its transactions.
+ * @param {Part} part
+ * @param {AnyRecord} record
+ */
 const covers = (part, record) =>
   part.spans?.some(([from, to]) => from <= record.bookingDate && record.bookingDate <= to) || omits(part, record)
 
-/** Returns a test for records whose absence says nothing: the export has another currency, or they may be among its unread rows.
- * @param {Part} part @param {AnyRecord[]} transactions its records */
+/**
+ * Returns a test for records whose absence says nothing: the export has another currency, or they may be among its
+ * unread rows.
+ * @param {Part} part
+ * @param {AnyRecord[]} transactions its records
+ */
 function explainedAbsenceTest({ unread = [] }, transactions) {
   const digits = (amount = '') => amount.replace(/\D/g, '').replace(/^0+|0+$/g, '')
   const currencies = new Set(transactions.map(({ transactionAmount }) => transactionAmount.currency))
@@ -66,26 +91,44 @@ const dayAndWords = ({ bookingDate, creditorName, debtorName, remittanceInformat
 /** @param {AnyRecord} record */
 const hasWords = (record) => record.creditorName ?? record.debtorName ?? record.remittanceInformationUnstructured
 
-/** @param {AnyRecord} record @param {string} day */
+/**
+ * @param {AnyRecord} record
+ * @param {string} day
+ */
 const amountOn = ({ transactionAmount: { amount, currency } }, day) => `${day} ${Number(amount)} ${currency}`
 
-/** Returns a function that gives a record's amount on each of the nearby days. @param {number[]} offsets in days @returns {(record: AnyRecord) => string[]} */
+/**
+ * Returns a function that gives a record's amount on each of the nearby days.
+ * @param {number[]} offsets in days
+ * @returns {(record: AnyRecord) => string[]}
+ */
 function amountOnNearbyDays(offsets) {
   return (record) => offsets.map((days) => amountOn(record, addDays(record.bookingDate, days)))
 }
 
 /** Pairs new transactions with stored ones, each at most once. Its two members hold those that are still unpaired. */
 class Matcher {
-  /** @param {DataRecord[]} fresh @param {Set<AnyRecord>} stored */
+  /**
+   * @param {DataRecord[]} fresh
+   * @param {Set<AnyRecord>} stored
+   */
   constructor(fresh, stored) {
     this.fresh = fresh
     this.stored = stored
   }
 
-  /** Pairs transactions with equal keys, and returns the number of pairs. @param {Iterable<AnyRecord>} candidates stored transactions @param {(record: AnyRecord) => string} keyOf @param {(record: AnyRecord) => string[]} [keysToTry] for a new transaction */
+  /**
+   * Pairs transactions with equal keys, and returns the number of pairs.
+   * @param {Iterable<AnyRecord>} candidates stored transactions
+   * @param {(record: AnyRecord) => string} keyOf
+   * @param {(record: AnyRecord) => string[]} [keysToTry] for a new transaction
+   */
   match(candidates, keyOf, keysToTry = (record) => [keyOf(record)]) {
     const byKey = new Map()
-    for (const record of candidates) { if (this.stored.has(record)) addToGroup(byKey, keyOf(record), record) }
+    for (const record of candidates) {
+      if (this.stored.has(record)) addToGroup(byKey, keyOf(record), record)
+    }
+
     const unpaired = []
     for (const record of this.fresh) {
       const key = keysToTry(record).find((candidate) => byKey.get(candidate)?.length > 0)
@@ -93,9 +136,11 @@ class Matcher {
         unpaired.push(record)
         continue
       }
+
       const partner = byKey.get(key).pop()
       this.stored.delete(partner)
     }
+
     const pairs = this.fresh.length - unpaired.length
     this.fresh = unpaired
     return pairs
@@ -108,7 +153,10 @@ const monthOf = (date) => date.slice(0, 7)
 /** @param {Part} part */
 const transactionsOf = ({ shape, months }) => (shape === 'transaction' ? [...months.values()].flat() : [])
 
-/** The months in and around a part, and those that its transactions would have with day and month swapped. @param {Part} part */
+/**
+ * The months in and around a part, and those that its transactions would have with day and month swapped.
+ * @param {Part} part
+ */
 function monthsNear(part) {
   const months = new Set(part.months.keys())
   for (const dayAndSize of part.omitted ?? []) months.add(monthOf(dayAndSize))
@@ -118,6 +166,7 @@ function monthsNear(part) {
     months.add(monthOf(to))
     months.add(monthOf(addDays(to, 1)))
   }
+
   for (const { bookingDate } of transactionsOf(part)) {
     const year = bookingDate.slice(0, 4)
     const day = bookingDate.slice(8)
@@ -126,20 +175,31 @@ function monthsNear(part) {
   return months
 }
 
-/** Returns a test for the stored files that a comparison with these parts needs. @param {Part[]} parts */
+/**
+ * Returns a test for the stored files that a comparison with these parts needs.
+ * @param {Part[]} parts
+ */
 export function neededFor(parts) {
   const near = parts.map(monthsNear)
-  return (/** @type {FileKey} */ file) => parts.some(({ shape, source }, i) =>
-    shape === file.shape && near[i].has(file.month) && (source === file.source || shape === 'transaction'))
+  return (/** @type {FileKey} */ file) =>
+    parts.some(
+      ({ shape, source }, i) =>
+        shape === file.shape && near[i].has(file.month) && (source === file.source || shape === 'transaction'),
+    )
 }
 
 /** The stored records in the months of an export. It keeps only what a comparison needs. */
 export class Known {
-  /** Maps "shape/month", then source, then id to a record. Of other shapes than transactions, only the id is kept.
-   * @type {Map<string, Map<string, Map<string, AnyRecord | undefined>>>} */
+  /**
+   * Maps "shape/month", then source, then id to a record. Of other shapes than transactions, only the id is kept.
+   * @type {Map<string, Map<string, Map<string, AnyRecord | undefined>>>}
+   */
   #months = new Map()
 
-  /** @param {FileKey} file @param {AnyRecord[]} records */
+  /**
+   * @param {FileKey} file
+   * @param {AnyRecord[]} records
+   */
   add({ shape, month, source }, records) {
     const sources = this.#months.get(`${shape}/${month}`) ?? new Map()
     const ids = sources.get(source) ?? new Map()
@@ -148,7 +208,10 @@ export class Known {
     this.#months.set(`${shape}/${month}`, sources)
   }
 
-  /** Returns the new records of an export, by shape and source, and the counts for each part. @param {Part[]} parts */
+  /**
+   * Returns the new records of an export, by shape and source, and the counts for each part.
+   * @param {Part[]} parts
+   */
   compare(parts) {
     /** @type {Map<string, Batch>} */
     const batches = new Map()
@@ -159,6 +222,7 @@ export class Known {
       const count = { fresh: 0, ...this.#overlap(part) }
       const batch = batches.get(`${shape}.${source}`) ?? { shape, source, months: new Map(), had: new Map() }
       batches.set(`${shape}.${source}`, batch)
+
       for (const [month, records] of part.months) {
         const ids = this.#months.get(`${shape}/${month}`)?.get(source)
         const added = records.filter(({ id }) => !ids?.has(id))
@@ -168,18 +232,25 @@ export class Known {
         count.fresh += added.length
         this.add({ shape, month, source }, added)
       }
+
       counts.set(part, count)
     }
+
     return { counts, batches: [...batches.values()].filter(({ months }) => months.size > 0) }
   }
 
-  /** Sorts the stored transactions around a part. `sharedIds` has those that the part has too, and `others` the rest. `expected` has those of the rest that the part should have, by their source and day.
-   * @param {Part} part @param {DataRecord[]} transactions of the part */
+  /**
+   * Sorts the stored transactions around a part. `sharedIds` has those that the part has too, and `others` the rest.
+   * `expected` has those of the rest that the part should have, by their source and day.
+   * @param {Part} part
+   * @param {DataRecord[]} transactions of the part
+   */
   #storedNear(part, transactions) {
     const ids = new Set(transactions.map(({ id }) => id))
     const sharedIds = new Set()
     const others = new Set()
     const expected = []
+
     for (const month of monthsNear(part)) {
       for (const [source, records] of this.#months.get(`transaction/${month}`) ?? []) {
         for (const [id, record = {}] of records) {
@@ -187,42 +258,59 @@ export class Known {
             sharedIds.add(id)
             continue
           }
+
           others.add(record)
           if (source === part.source && covers(part, record)) expected.push(record)
         }
       }
     }
+
     return { sharedIds, others, expected }
   }
 
-  /** Finds a part's likely duplicates, and the stored transactions that it lacks. @param {Part} part @returns {Omit<Counts, 'fresh'>} */
+  /**
+   * Finds a part's likely duplicates, and the stored transactions that it lacks.
+   * @param {Part} part
+   * @returns {Omit<Counts, 'fresh'>}
+   */
   #overlap(part) {
     const transactions = transactionsOf(part)
     if (transactions.length === 0) return { alike: 0, near: 0, lacking: [] }
+
     const { sharedIds, others, expected } = this.#storedNear(part, transactions)
     if (others.size === 0) return { alike: 0, near: 0, lacking: [] }
+
     const fresh = transactions.filter(({ id }) => !sharedIds.has(id))
     const matcher = new Matcher(fresh, others)
     const inWrongCurrency = expected.filter((record) => hasShopCurrency(part, record))
     let alike = matcher.match(others, dayAndAmount)
     alike += matcher.match(others, misreadKey)
     alike += matcher.match(inWrongCurrency, dayAndSize)
+
     // A record with the same day and words but another amount was pending, or was read from another column.
     // Two accounts may also have such a pair, so it takes a shared record or an omitted amount as evidence.
     const mayHaveChanged = sharedIds.size > 0 ? expected : expected.filter((record) => omits(part, record))
     alike += matcher.match(mayHaveChanged, dayAndWords)
     const freshWords = new Set(matcher.fresh.filter(hasWords).map(dayAndWords))
-    const sameWords = new Set(expected.filter((record) => matcher.stored.has(record) && freshWords.has(dayAndWords(record))))
+    const sameWords = new Set(
+      expected.filter((record) => matcher.stored.has(record) && freshWords.has(dayAndWords(record))),
+    )
 
     let near = matcher.match(others, dayAndAmount, amountOnNearbyDays([-1, 1]))
     near += matcher.match(expected, dayAndAmount, amountOnNearbyDays([-2, 2, -3, 3, -4, 4]))
-    // Several accounts can share the source "bank", and a transfer between two of them looks like a duplicate. So it takes a shared record, or a match for half of the expected ones, to know that this is the same account.
+
+    // Several accounts can share the source "bank", and a transfer between two of them looks like a duplicate. So it
+    // takes a shared record, or a match for half of the expected ones, to know that this is the same account.
     const matched = new Set(expected.filter((record) => !matcher.stored.has(record) || sameWords.has(record)))
     const halfMatch = (alike > 0 || sameWords.size > 1) && matched.size * 2 >= expected.length
     const isSameAccount = sharedIds.size > 0 || part.source !== 'bank' || halfMatch
     if (!isSameAccount || expected.length === 0) return { alike, near, lacking: inWrongCurrency }
+
     const isAbsenceExplained = explainedAbsenceTest(part, transactions)
-    const lacking = expected.filter((record) => matched.has(record) || omits(part, record) || hasShopCurrency(part, record) || !isAbsenceExplained(record))
+    const lacking = expected.filter(
+      (record) =>
+        matched.has(record) || omits(part, record) || hasShopCurrency(part, record) || !isAbsenceExplained(record),
+    )
     return { alike, near, lacking }
   }
 }

@@ -1,4 +1,5 @@
-// Splits XML, and the SGML of OFX 1, into tags and texts, piece by piece. It does not match end tags, since OFX omits them.
+// Splits XML, and the SGML of OFX 1, into tags and texts, piece by piece. It does not match end tags, since OFX omits
+// them.
 import { limits, refusal } from './refusals.js'
 
 /**
@@ -9,15 +10,23 @@ import { limits, refusal } from './refusals.js'
 
 const predefined = new Map(Object.entries({ amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" }))
 
-/** Resolves the five escapes of XML and numbers of characters. Any other entity stays as it is written. @param {string} text */
-const unescape = (text) => text.replace(/&(?:([a-z]{2,4})|#(\d{1,7}|x[\da-fA-F]{1,6}));/g, (entity, name, number) => {
-  if (name) return predefined.get(name) ?? entity
-  const code = Number(`0${number}`) // "x41" becomes the hexadecimal 0x41
-  return code <= 0x10ffff ? String.fromCodePoint(code) : entity
-})
+/**
+ * Resolves the five escapes of XML and numbers of characters. Any other entity stays as it is written.
+ * @param {string} text
+ */
+const unescape = (text) =>
+  text.replace(/&(?:([a-z]{2,4})|#(\d{1,7}|x[\da-fA-F]{1,6}));/g, (entity, name, number) => {
+    if (name) return predefined.get(name) ?? entity
+    const code = Number(`0${number}`) // "x41" becomes the hexadecimal 0x41
+    return code <= 0x10ffff ? String.fromCodePoint(code) : entity
+  })
 
 /** What begins and ends the parts that are not tags. */
-const sections = [{ start: '<!--', end: '-->', isText: false }, { start: '<![CDATA[', end: ']]>', isText: true }, { start: '<?', end: '?>', isText: false }]
+const sections = [
+  { start: '<!--', end: '-->', isText: false },
+  { start: '<![CDATA[', end: ']]>', isText: true },
+  { start: '<?', end: '?>', isText: false },
+]
 
 // Neither pattern passes a "<", so no character is scanned for two tags.
 const tag = /<(\/?)([\p{L}_][\p{L}\p{N}_.:-]*)((?:\s+[^\s<>="'/]+\s*=\s*(?:"[^"<]*"|'[^'<]*'))*)\s*(\/?)>/uy
@@ -26,17 +35,23 @@ const attribute = /\s([^\s=]+)\s*=\s*(?:"([^"]*)"|'([^']*)')/g
 export class Tokenizer {
   #rest = ''
 
-  /** Returns the tokens that text completes. @param {string} text @param {boolean} [isLast] */
+  /**
+   * Returns the tokens that text completes.
+   * @param {string} text
+   * @param {boolean} [isLast]
+   */
   push(text, isLast = false) {
     const source = this.#rest + text
     /** @type {Token[]} */
     const tokens = []
     let at = 0
+
     while (at < source.length) {
       const next = readToken(source, at, isLast, tokens)
       if (next <= at) break
       at = next
     }
+
     this.#rest = source.slice(at)
     if (this.#rest.length > limits.length) throw refusal('too_long')
     if (isLast && this.#rest) throw refusal('damaged')
@@ -46,7 +61,10 @@ export class Tokenizer {
 
 /**
  * Reads one tag, section or text into `tokens`. Returns the index after it, or the same index if it is incomplete.
- * @param {string} source @param {number} at @param {boolean} isLast @param {Token[]} tokens
+ * @param {string} source
+ * @param {number} at
+ * @param {boolean} isLast
+ * @param {Token[]} tokens
  */
 function readToken(source, at, isLast, tokens) {
   if (source[at + 1] === '!' || source[at + 1] === '?') {
@@ -60,6 +78,7 @@ function readToken(source, at, isLast, tokens) {
     }
     if (/^<!(DOCTYPE|ENTITY)/i.test(source.slice(at, at + 9))) throw refusal('doctype')
   }
+
   tag.lastIndex = at
   const match = tag.exec(source)
   if (match) {
@@ -68,6 +87,7 @@ function readToken(source, at, isLast, tokens) {
     if (closing || selfClosing) tokens.push({ close: name })
     return at + whole.length
   }
+
   // A "<" that begins no tag is text: banks do not always escape it.
   let end = source.indexOf('<', at + 1)
   if (end < 0) end = isLast ? source.length : at
@@ -75,14 +95,22 @@ function readToken(source, at, isLast, tokens) {
   return end
 }
 
-/** @param {string} text such as ` a="1" b='2'` @returns {Record<string, string>} */
+/**
+ * @param {string} text such as ` a="1" b='2'`
+ * @returns {Record<string, string>}
+ */
 function parseAttributes(text) {
   const pairs = []
-  for (const [, name, doubleQuoted, singleQuoted] of text.matchAll(attribute)) { pairs.push([name, unescape(doubleQuoted ?? singleQuoted)]) }
+  for (const [, name, doubleQuoted, singleQuoted] of text.matchAll(attribute)) {
+    pairs.push([name, unescape(doubleQuoted ?? singleQuoted)])
+  }
   return Object.fromEntries(pairs)
 }
 
-/** Yields the tokens of a file, some at a time. @param {AsyncIterable<string>} texts */
+/**
+ * Yields the tokens of a file, some at a time.
+ * @param {AsyncIterable<string>} texts
+ */
 export async function* tokensOf(texts) {
   const tokenizer = new Tokenizer()
   for await (const text of texts) yield tokenizer.push(text)

@@ -10,22 +10,32 @@ import { oneLine } from './words.js'
 
 const maxProfiles = 100 // an account has five at a time
 
-/** Returns a reader if the first rows of a file have one of Netflix's headers. @param {Row[]} head @param {string} delimiter @returns {Reader | undefined} */
+/**
+ * Returns a reader if the first rows of a file have one of Netflix's headers.
+ * @param {Row[]} head
+ * @param {string} delimiter
+ * @returns {Reader | undefined}
+ */
 export function netflix(head, delimiter) {
   const activityHeader = findHeader(head, ['profile name', 'start time', 'duration', 'title'])
   const header = activityHeader ?? findHeader(head, ['title', 'date'])
   if (!header) return
+
   // Many tables have a title and a date, but Netflix's short list has nothing else.
   const headings = head.find(({ line }) => line === header.line)?.cells.filter(Boolean)
   if (!activityHeader && headings?.length !== 2) return
+
   return {
     kind: 'netflix',
     key: 'netflix',
     async read(texts, tally) {
       const table = await readTable(texts, delimiter)
       const rows = table.filter(({ line }) => line > header.line)
-      if (activityHeader) { await addActivity(rows, header, tally) }
-      else { await addShortList(rows, header, tally) }
+      if (activityHeader) {
+        await addActivity(rows, header, tally)
+      } else {
+        await addShortList(rows, header, tally)
+      }
     },
   }
 }
@@ -38,25 +48,40 @@ export function netflix(head, delimiter) {
  */
 const idOf = (tally, date, name) => tally.id(`${date}|${name}`)
 
-/** @param {Row[]} rows @param {Header} header @param {Tally} tally */
+/**
+ * @param {Row[]} rows
+ * @param {Header} header
+ * @param {Tally} tally
+ */
 async function addShortList(rows, { cell, width }, tally) {
   const order = tally.askDateOrder(inferDateOrder(rows.map((row) => cell(row, 'date'))))
   if (tally.waiting) return
+
   await tally.run.each(rows, (row) => {
     const endTime = readDate(cell(row, 'date'), order)
     const name = oneLine(cell(row, 'title'))
-    if (overflows(row, width)) { tally.addUnread(row.line, 'columns') }
-    else if (!endTime) { tally.addUnread(row.line, 'date', cell(row, 'date')) }
-    else if (!name) { tally.addUnread(row.line, 'name') }
-    else { tally.add({ id: idOf(tally, endTime, name), endTime, name }) }
+    if (overflows(row, width)) {
+      tally.addUnread(row.line, 'columns')
+    } else if (!endTime) {
+      tally.addUnread(row.line, 'date', cell(row, 'date'))
+    } else if (!name) {
+      tally.addUnread(row.line, 'name')
+    } else {
+      tally.add({ id: idOf(tally, endTime, name), endTime, name })
+    }
   })
 }
 
-/** Returns the holder's profile, or asks for it and returns undefined. @param {string[]} names the profile of each row @param {Tally} tally */
+/**
+ * Returns the holder's profile, or asks for it and returns undefined.
+ * @param {string[]} names the profile of each row
+ * @param {Tally} tally
+ */
 function chooseProfile(names, tally) {
-  const profiles = [...new Set([...tally.questions.profiles ?? [], ...names])]
+  const profiles = [...new Set([...(tally.questions.profiles ?? []), ...names])]
   tally.questions.profiles = profiles
   if (profiles.length > maxProfiles) throw refusal('damaged')
+
   // A remembered profile that this file lacks is asked for again, even if the file has only one: it is someone else's.
   const answer = tally.allAnswers.profile
   let profile = profiles.find((name) => name === answer)
@@ -65,7 +90,11 @@ function chooseProfile(names, tally) {
   return profile
 }
 
-/** @param {Row[]} rows @param {Header} header @param {Tally} tally */
+/**
+ * @param {Row[]} rows
+ * @param {Header} header
+ * @param {Tally} tally
+ */
 async function addActivity(rows, { cell, width }, tally) {
   /** @param {Row} row */
   const profileOf = (row) => oneLine(cell(row, 'profile name'))
@@ -82,18 +111,30 @@ async function addActivity(rows, { cell, width }, tally) {
     if (profileOf(row) !== holderProfile && hasStartTime(row)) return tally.leaveOut('other_profile')
     if (overflows(row, width)) return tally.addUnread(row.line, 'columns')
     if (cell(row, 'supplemental video type')) return tally.leaveOut('trailer')
+
     const start = readTime(cell(row, 'start time'), order)
     const name = oneLine(cell(row, 'title'))
     const duration = /^(\d\d?):([0-5]\d):([0-5]\d)$/.exec(cell(row, 'duration'))
-    if (start === undefined || profileOf(row) !== holderProfile) { tally.addUnread(row.line, 'date', cell(row, 'start time')) }
-    else if (!duration) { tally.addUnread(row.line, 'duration', cell(row, 'duration')) }
-    else if (!name) { tally.addUnread(row.line, 'name') }
-    else { viewings.push({ start, seconds: duration.slice(1).reduce((sum, part) => sum * 60 + Number(part), 0), name }) }
+    if (start === undefined || profileOf(row) !== holderProfile) {
+      tally.addUnread(row.line, 'date', cell(row, 'start time'))
+    } else if (!duration) {
+      tally.addUnread(row.line, 'duration', cell(row, 'duration'))
+    } else if (!name) {
+      tally.addUnread(row.line, 'name')
+    } else {
+      viewings.push({ start, seconds: duration.slice(1).reduce((sum, part) => sum * 60 + Number(part), 0), name })
+    }
   })
-  // Netflix lists the newest first. Numbered from the oldest, a viewing keeps its id when a later one of that day is added.
-viewings.sort((a, b) => a.start - b.start)
-await tally.run.each(viewings, ({ start, seconds, name }) => tally.add({
-    id: idOf(tally, timeText(start).slice(0, 10), name), endTime: timeText(start + seconds * 1000), name,
-    duration: `PT${seconds}S`,
-  }))
+
+  // Netflix lists the newest first. Numbered from the oldest, a viewing keeps its id when a later one of that day is
+  // added.
+  viewings.sort((a, b) => a.start - b.start)
+  await tally.run.each(viewings, ({ start, seconds, name }) =>
+    tally.add({
+      id: idOf(tally, timeText(start).slice(0, 10), name),
+      endTime: timeText(start + seconds * 1000),
+      name,
+      duration: `PT${seconds}S`,
+    }),
+  )
 }

@@ -9,7 +9,10 @@ import { entryDoubt, maxSuspects, reconcile, warnOfBalances } from './statement.
 /** @param {Entry} entry */
 const wordsOf = ({ payee = '', text = '' }) => [payee.trim(), text.trim()].filter(Boolean)
 
-/** Whether an entry has no other words than those for a balance. @param {Entry} entry */
+/**
+ * Whether an entry has no other words than those for a balance.
+ * @param {Entry} entry
+ */
 export const isLabelled = (entry) => wordsOf(entry).length > 0 && wordsOf(entry).every(isBalanceLabel)
 
 /**
@@ -38,7 +41,10 @@ export function balanceLines(statement, tally) {
   return withoutPayments(labelled, statement, tally)
 }
 
-/** Returns the lines with the oldest first. Within one day, only the balances show the order. @param {Line[]} lines not empty */
+/**
+ * Returns the lines with the oldest first. Within one day, only the balances show the order.
+ * @param {Line[]} lines not empty
+ */
 export function oldestFirst(lines) {
   const reversed = lines.toReversed()
   const first = lines[0].entry.date
@@ -48,13 +54,20 @@ export function oldestFirst(lines) {
   return isNewestFirst ? reversed : lines
 }
 
-/** Assumes that the first line is a balance, and returns the lines that equal the running sum from there. Returns none unless the last line is among them. @param {Line[]} lines */
+/**
+ * Assumes that the first line is a balance, and returns the lines that equal the running sum from there. Returns none
+ * unless the last line is among them.
+ * @param {Line[]} lines
+ */
 function runningBalances(lines) {
   const balances = lines.slice(0, 1)
   let expected = lines[0]?.value
   for (const line of lines.slice(1)) {
-    if (line.value === expected) { balances.push(line) }
-    else { expected += line.value }
+    if (line.value === expected) {
+      balances.push(line)
+    } else {
+      expected += line.value
+    }
   }
 
   // Equal payments, such as those of a savings plan, look like a balance that does not change.
@@ -62,29 +75,40 @@ function runningBalances(lines) {
   return changes && balances.at(-1) === lines.at(-1) ? balances : []
 }
 
-/** The lines without the bank's id, if others have one. @param {Line[]} lines */
+/**
+ * The lines without the bank's id, if others have one.
+ * @param {Line[]} lines
+ */
 function withoutReference(lines) {
   const unreferenced = lines.filter(({ entry }) => !entry.reference)
   return unreferenced.length < lines.length ? unreferenced : []
 }
 
-/** Returns the lines that are labelled as balances, except real payments such as "Closing balance of loan". @param {Set<Line>} labelled @param {Statement} statement
- * @param {Tally} tally */
+/**
+ * Returns the lines that are labelled as balances, except real payments such as "Closing balance of loan".
+ * @param {Set<Line>} labelled
+ * @param {Statement} statement
+ * @param {Tally} tally
+ */
 function withoutPayments(labelled, statement, tally) {
   const balances = new Set(labelled)
   let best = reconcile(statement, balances)
   const unexplained = () => [...balances].filter((line) => !best.explained.has(line))
 
-// A line is a payment if counting it as one makes more balances agree.
-for (const line of unexplained().slice(0, maxSuspects)) {
+  // A line is a payment if counting it as one makes more balances agree.
+  for (const line of unexplained().slice(0, maxSuspects)) {
     balances.delete(line)
     const trial = reconcile(statement, balances)
-    if (trial.agree > best.agree) { best = trial }
-    else { balances.add(line) }
+    if (trial.agree > best.agree) {
+      best = trial
+    } else {
+      balances.add(line)
+    }
   }
 
   const suspects = unexplained()
-  const isLikelyBalance = (/** @type {Line} */ { entry }) => isLabelled(entry) && (!entry.reference || suspects.length > maxSuspects)
+  const isLikelyBalance = (/** @type {Line} */ { entry }) =>
+    isLabelled(entry) && (!entry.reference || suspects.length > maxSuspects)
   for (const line of suspects) {
     if (isLikelyBalance(line)) continue
     const assumed = isLabelled(line.entry) ? 'balance' : 'payment'
@@ -101,5 +125,9 @@ for (const line of unexplained().slice(0, maxSuspects)) {
 /** @param {Line} line */
 const doubtOf = ({ entry }) => entryDoubt('row', entry, ['balance', 'payment'])
 
-/** @param {Line} line @param {string} assumed @param {Tally} tally */
+/**
+ * @param {Line} line
+ * @param {string} assumed
+ * @param {Tally} tally
+ */
 const ask = (line, assumed, tally) => tally.addDoubt(doubtOf(line), assumed) ?? assumed

@@ -17,7 +17,10 @@ const creditTypes = new Set(['CREDIT', 'DEP', 'DIRECTDEP', 'DIV'])
 /** With more open entries than this, those with the same type and words share a question. */
 const maxSingleQuestions = 20
 
-/** A card's PAYMENT may also pay off its debt. @param {TypedEntry} entry */
+/**
+ * A card's PAYMENT may also pay off its debt.
+ * @param {TypedEntry} entry
+ */
 const isDebit = ({ type, isCard }) => debitTypes.has(type) || (type === 'PAYMENT' && !isCard)
 
 /** @param {TypedEntry} entry */
@@ -38,12 +41,16 @@ export function setDirections(entries, tally) {
   const debitsLackMinus = debits.filter(hasMinus).length * 2 < debits.length
   const sign = debitsLackMinus ? askSign(debits, anyMinus, tally) : standardSign(payments, tally)
 
-const amounts = entries.map(({ amount }) => amount)
-const isOutgoing = outgoingTest(amounts, sign)
+  const amounts = entries.map(({ amount }) => amount)
+  const isOutgoing = outgoingTest(amounts, sign)
   for (const entry of entries) {
-    if (debitsLackMinus && isCredit(entry) && !hasMinus(entry)) { entry.out = false }
-    else if (isLabelled(entry) && !anyMinus) { entry.out = hasMinus(entry) || (sign === 'spent' && isDebit(entry)) }
-    else { entry.out = entry.amount ? isOutgoing(entry.amount) : undefined }
+    if (debitsLackMinus && isCredit(entry) && !hasMinus(entry)) {
+      entry.out = false
+    } else if (isLabelled(entry) && !anyMinus) {
+      entry.out = hasMinus(entry) || (sign === 'spent' && isDebit(entry))
+    } else {
+      entry.out = entry.amount ? isOutgoing(entry.amount) : undefined
+    }
   }
 
   const unsigned = payments.filter(({ amount }) => amount?.sign === '' && !amount.direction)
@@ -52,15 +59,20 @@ const isOutgoing = outgoingTest(amounts, sign)
     askDirections(undecided, (entry) => likelyDirection(entry) ?? tally.currentAnswers.sign, tally)
   } else if (!anyMinus && debits.length === 0) {
     // Nothing shows whether this bank writes signs.
-const maybeSpent = undecided.filter((entry) => likelyDirection(entry) !== 'received')
-askDirections(maybeSpent, () => 'received', tally)
+    const maybeSpent = undecided.filter((entry) => likelyDirection(entry) !== 'received')
+    askDirections(maybeSpent, () => 'received', tally)
   }
 
   return sign === 'received'
 }
 
-/** Decides what an unsigned amount means when most debits lack a minus. If the file has no signs, the types decide. Otherwise the signs may be reversed, and the holder is asked.
- * @param {Entry[]} debits @param {boolean} anyMinus @param {Tally} tally */
+/**
+ * Decides what an unsigned amount means when most debits lack a minus. If the file has no signs, the types decide.
+ * Otherwise the signs may be reversed, and the holder is asked.
+ * @param {Entry[]} debits
+ * @param {boolean} anyMinus
+ * @param {Tally} tally
+ */
 function askSign(debits, anyMinus, tally) {
   const example = debits.find((entry) => !hasMinus(entry)) ?? debits[0]
   tally.questions.amount ??= example.written
@@ -71,7 +83,12 @@ function askSign(debits, anyMinus, tally) {
   return sign
 }
 
-/** In the standard, an unsigned amount is received. If all entries are credits with a minus, the holder can overrule that. @param {TypedEntry[]} payments @param {Tally} tally */
+/**
+ * In the standard, an unsigned amount is received. If all entries are credits with a minus, the holder can overrule
+ * that.
+ * @param {TypedEntry[]} payments
+ * @param {Tally} tally
+ */
 function standardSign(payments, tally) {
   const mayBeReversed = payments.length > 0 && payments.every((entry) => isCredit(entry) && hasMinus(entry))
   if (!mayBeReversed) return 'received'

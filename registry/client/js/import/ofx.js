@@ -18,17 +18,36 @@ import { reconcile, reportBalances, signedValue } from './statement.js'
 /** @typedef {{values: Values, isCard: boolean}} Account what a statement says beside its transactions */
 
 const maxValue = 2000 // characters; the standard allows 390
-const transactionMembers = new Set(['TRNTYPE', 'DTPOSTED', 'DTAVAIL', 'TRNAMT', 'FITID', 'NAME', 'MEMO', 'CURSYM', 'ORIGCURRENCY'])
+
+const transactionMembers = new Set([
+  'TRNTYPE',
+  'DTPOSTED',
+  'DTAVAIL',
+  'TRNAMT',
+  'FITID',
+  'NAME',
+  'MEMO',
+  'CURSYM',
+  'ORIGCURRENCY',
+])
+
 const statementMembers = new Set(['CURDEF', 'ACCTID', 'DTEND'])
 const ledgerMembers = new Set(['BALAMT', 'DTASOF'])
 
-/** Returns a reader if the start of a file is OFX. @param {string} head @returns {Reader | undefined} */
+/**
+ * Returns a reader if the start of a file is OFX.
+ * @param {string} head
+ * @returns {Reader | undefined}
+ */
 export function ofx(head) {
   const isOFX = /^\s*(<|OFXHEADER)/i.test(head) && /<OFX[\s>]/i.test(head)
   return isOFX ? { kind: 'ofx', key: 'ofx', read } : undefined
 }
 
-/** @param {AsyncIterable<string>} texts @param {Tally} tally */
+/**
+ * @param {AsyncIterable<string>} texts
+ * @param {Tally} tally
+ */
 async function read(texts, tally) {
   const { transactions, pending } = await transactionsOf(texts)
   if (transactions.length + pending === 0) throw refusal('no_transactions')
@@ -61,48 +80,79 @@ async function read(texts, tally) {
       tally.leaveOut('no_transaction')
     }
   })
+
   reportBalances(results, tally)
 
-const payments = entries.filter((entry) => !omitted.has(entry))
-await addTransactions(payments, tally, { sign: 'received', omitted: [...omitted] })
+  const payments = entries.filter((entry) => !omitted.has(entry))
+  await addTransactions(payments, tally, { sign: 'received', omitted: [...omitted] })
 }
 
 /** @param {string} [time] such as 20260314233000.000[-5:EST] */
 const dayOf = (time = '') => time.trim().slice(0, 8)
 
-/** @param {Values} values @param {number} row @param {boolean} isCard @returns {TypedEntry} */
+/**
+ * @param {Values} values
+ * @param {number} row
+ * @param {boolean} isCard
+ * @returns {TypedEntry}
+ */
 function entryOf(values, row, isCard) {
   /** @param {string} name */
   const value = (name) => values[name]?.trim() ?? ''
+
   // Under ORIGCURRENCY the amount has been converted to the statement's currency. Under CURRENCY it has not.
   const ownCurrency = values.ORIGCURRENCY === undefined ? value('CURSYM') : ''
 
   return {
-    row, isCard, type: value('TRNTYPE').toUpperCase(), date: dayOf(values.DTPOSTED), valueDate: dayOf(values.DTAVAIL),
-    written: value('TRNAMT'), amount: splitAmount(value('TRNAMT')), payee: values.NAME, payer: values.NAME, text: values.MEMO,
-    account: value('ACCTID'), reference: value('FITID'),
+    row,
+    isCard,
+    type: value('TRNTYPE').toUpperCase(),
+    date: dayOf(values.DTPOSTED),
+    valueDate: dayOf(values.DTAVAIL),
+    written: value('TRNAMT'),
+    amount: splitAmount(value('TRNAMT')),
+    payee: values.NAME,
+    payer: values.NAME,
+    text: values.MEMO,
+    account: value('ACCTID'),
+    reference: value('FITID'),
     currency: ownCurrency || value('CURDEF'),
   }
 }
 
 /**
  * OFX has no element for the opening balance. Its closing balance is often that of the day of the download.
- * @param {Values} values @param {Entry[]} entries @param {boolean} isSigned @param {'.' | ','} [mark]
+ * @param {Values} values
+ * @param {Entry[]} entries
+ * @param {boolean} isSigned
+ * @param {'.' | ','} [mark]
  * @returns {Statement}
  */
 function statementOf({ CURDEF = '', BALAMT = '', DTASOF, DTEND }, entries, isSigned, mark) {
-  const lines = oldestFirst(entries.map((entry) =>
-    ({ entry, value: entry.currency === CURDEF.trim() ? signedValue(entry.amount, Boolean(entry.out), mark) : NaN })))
+  const lines = oldestFirst(
+    entries.map((entry) => ({
+      entry,
+      value: entry.currency === CURDEF.trim() ? signedValue(entry.amount, Boolean(entry.out), mark) : NaN,
+    })),
+  )
 
   const ledger = splitAmount(BALAMT.trim())
   const lastDay = lines[lines.length - 1].entry.date
   const day = dayOf(DTASOF) || lastDay
   const endsPeriod = day === lastDay || (day > lastDay && day <= dayOf(DTEND))
 
-  return { lines, opening: NaN, closing: signedValue(ledger, ledger?.sign === '-', mark), mayDiffer: !endsPeriod || !isSigned }
+  return {
+    lines,
+    opening: NaN,
+    closing: signedValue(ledger, ledger?.sign === '-', mark),
+    mayDiffer: !endsPeriod || !isSigned,
+  }
 }
 
-/** The values of each transaction, with CURDEF and ACCTID of its statement. @param {AsyncIterable<string>} texts */
+/**
+ * The values of each transaction, with CURDEF and ACCTID of its statement.
+ * @param {AsyncIterable<string>} texts
+ */
 async function transactionsOf(texts) {
   /** @type {{values: Values, account: Account}[]} */
   const transactions = []

@@ -25,10 +25,12 @@ const messages = {
   empty: 'the file is empty: download it again',
   spreadsheet: 'this is an office document other than XLSX: save it as XLSX or CSV',
   no_transactions: 'the file has no transactions: download it again, or for another period',
-  no_table: 'no visible sheet of booked payments has a date and an amount in its first rows: ' +
+  no_table:
+    'no visible sheet of booked payments has a date and an amount in its first rows: ' +
     'unhide the sheet, delete the rows above the table, or format the dates as dates',
   damaged: 'the file is incomplete or damaged: download it again',
-  too_large: `an import takes ${limits.size / MiB} MiB, ${limits.workbook / MiB} MiB in an unpacked XLSX file, ` +
+  too_large:
+    `an import takes ${limits.size / MiB} MiB, ${limits.workbook / MiB} MiB in an unpacked XLSX file, ` +
     `and ${limits.table / MiB} MiB in a table: import less at a time`,
   too_many_rows: `an import takes ${limits.rows} rows: import less at a time`,
   too_long: `a row or element has more than ${limits.length} characters or ${limits.columns} columns: look for an open quote`,
@@ -40,12 +42,17 @@ const messages = {
 /** @param {keyof typeof messages} reason */
 export const refusal = (reason) => new Refusal(reason, messages[reason])
 
-/** Refuses a bank's format that has no reader. @param {string} format @param {keyof typeof messages} [reason] */
+/**
+ * Refuses a bank's format that has no reader.
+ * @param {string} format
+ * @param {keyof typeof messages} [reason]
+ */
 export function formatRefusal(format, reason = 'unknown_kind') {
   const download = 'download the transactions from your bank as CSV, XLSX, OFX or CAMT.053'
-  const message = format === 'XLS'
-    ? `this is Excel's old format XLS, or a workbook with a password: save it as XLSX without a password, or ${download}`
-    : `the format ${format} cannot be imported: ${download}`
+  const message =
+    format === 'XLS'
+      ? `this is Excel's old format XLS, or a workbook with a password: save it as XLSX without a password, or ${download}`
+      : `the format ${format} cannot be imported: ${download}`
 
   return Object.assign(new Refusal(reason, message), { format })
 }

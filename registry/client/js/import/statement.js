@@ -1,4 +1,5 @@
-// Checks the entries of OFX and CAMT statements against their balances. Amounts are whole numbers here, in ten-thousandths.
+// Checks the entries of OFX and CAMT statements against their balances. Amounts are whole numbers here, in
+// ten-thousandths.
 import { valueOf } from './amounts.js'
 import { readDate } from './dates.js'
 import { addToGroup } from './lists.js'
@@ -10,16 +11,23 @@ import { digest } from './tally.js'
 /** @import { Tally } from './tally.js' */
 
 /**
- * @typedef {{entry: Entry, value: number}} Line value is NaN if it is unreadable, or not in the currency of the balances
+ * @typedef {{entry: Entry, value: number}} Line value is NaN if it is unreadable, or not in the currency of the
+ *   balances
  *
  * @typedef {object} Statement One period of one account.
  * @property {Line[]} lines the oldest first, if some of them are balances
  * @property {number} opening or NaN
  * @property {number} closing or NaN
- * @property {boolean} [mayDiffer] the closing balance can only confirm, since it may be of another day or have another sign
+ * @property {boolean} [mayDiffer] the closing balance can only confirm, since it may be of another day or have another
+ *   sign
  */
 
-/** Returns an amount in ten-thousandths, or NaN if it is unreadable. @param {Amount | undefined} amount @param {boolean} negative @param {'.' | ','} [mark] */
+/**
+ * Returns an amount in ten-thousandths, or NaN if it is unreadable.
+ * @param {Amount | undefined} amount
+ * @param {boolean} negative
+ * @param {'.' | ','} [mark]
+ */
 export function signedValue(amount, negative, mark = '.') {
   if (!amount) return NaN
   const size = Math.round(Number(valueOf(amount, mark)) * 10_000)
@@ -38,7 +46,10 @@ export function reconcile({ lines, opening, closing, mayDiffer }, balances = new
   let expected = opening
   let start = 0
 
-  /** @param {number} stated @param {number} end the last line of the step */
+  /**
+   * @param {number} stated
+   * @param {number} end the last line of the step
+   */
   const endStep = (stated, end) => {
     if (stated === expected) {
       result.agree++
@@ -52,8 +63,11 @@ export function reconcile({ lines, opening, closing, mayDiffer }, balances = new
   }
 
   for (const [at, line] of lines.entries()) {
-    if (balances.has(line)) { endStep(line.value, at) }
-    else { expected += line.value }
+    if (balances.has(line)) {
+      endStep(line.value, at)
+    } else {
+      expected += line.value
+    }
   }
   if (lines.length > 0 && (!mayDiffer || closing === expected)) endStep(closing, lines.length - 1)
 
@@ -73,13 +87,19 @@ export function reportBalances(results, tally) {
   }
 
   const agree = results.reduce((sum, result) => sum + result.agree, 0)
-  if (agree > differing.length) { tally.addNote('gap', differing[0].entry.row) }
-  else { tally.addDoubt(entryDoubt('balance', differing[0].entry, ['ignore'])) }
+  if (agree > differing.length) {
+    tally.addNote('gap', differing[0].entry.row)
+  } else {
+    tally.addDoubt(entryDoubt('balance', differing[0].entry, ['ignore']))
+  }
 }
 
 /**
  * Builds a doubt about one entry. Its id includes the entry's digest, so that the answer applies to no other entry.
- * @param {Doubt['kind']} kind @param {Entry} entry @param {string[]} choices @returns {Doubt}
+ * @param {Doubt['kind']} kind
+ * @param {Entry} entry
+ * @param {string[]} choices
+ * @returns {Doubt}
  */
 export function entryDoubt(kind, { row, date, payee, text, written }, choices) {
   const label = payee?.trim() || text?.trim()
@@ -87,17 +107,27 @@ export function entryDoubt(kind, { row, date, payee, text, written }, choices) {
   return { id: `${kind}:${row}-${digest(summary).slice(-3)}`, kind, row, text: summary, choices }
 }
 
-/** The most rows that are asked about one by one. More rows with a balance label are probably the balances of days or pages. */
+/**
+ * The most rows that are asked about one by one. More rows with a balance label are probably the balances of days or
+ * pages.
+ */
 export const maxSuspects = 6
 
-/** Groups rows for questions: a few rows get one each, and many rows share one. @template T @param {T[]} rows */
+/**
+ * Groups rows for questions: a few rows get one each, and many rows share one.
+ * @template T
+ * @param {T[]} rows
+ */
 export const questionGroups = (rows) => (rows.length > maxSuspects ? [rows] : rows.map((row) => [row]))
 
 /**
- * Warns of rows that are left out as balances without proof, and returns those that the holder keeps. Many rows with the same words
- * share one doubt.
+ * Warns of rows that are left out as balances without proof, and returns those that the holder keeps. Many rows with
+ * the same words share one doubt.
  * @template T
- * @param {T[]} rows @param {(row: T) => string} wordsOf @param {(row: T) => Doubt} doubtOf @param {Tally} tally
+ * @param {T[]} rows
+ * @param {(row: T) => string} wordsOf
+ * @param {(row: T) => Doubt} doubtOf
+ * @param {Tally} tally
  */
 export function warnOfBalances(rows, wordsOf, doubtOf, tally) {
   /** @type {Map<string, T[]>} */

@@ -5,13 +5,17 @@ import { oneLine, shortened, withoutNumbers } from './words.js'
 
 /** @import { Answers, DataRecord, Doubt, Input, LeftOutReason, Note, Questions, Unread, UnreadReason } from './index.js' */
 
-/** Returns the character code of the base64url digit for six bits. @param {number} bits @param {number} shift */
+/**
+ * Returns the character code of the base64url digit for six bits.
+ * @param {number} bits
+ * @param {number} shift
+ */
 const base64Digit = (bits, shift) =>
   'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_'.charCodeAt((bits >>> shift) & 63)
 
 /**
- * A non-cryptographic 64-bit hash of a text, as 12 characters of base64url. Stored ids depend on this function and on the importers' keys.
- * After a change, the next import would add every record again.
+ * A non-cryptographic 64-bit hash of a text, as 12 characters of base64url. Stored ids depend on this function and on
+ * the importers' keys. After a change, the next import would add every record again.
  * @param {string} text
  */
 export function digest(text) {
@@ -23,16 +27,35 @@ export function digest(text) {
     b = Math.imul(b + a, 0xc2b2ae35)
     b ^= b >>> 16
   }
-  return String.fromCharCode(base64Digit(a, 30), base64Digit(a, 24), base64Digit(a, 18), base64Digit(a, 12), base64Digit(a, 6), base64Digit(a, 0),
-    base64Digit(b, 30), base64Digit(b, 24), base64Digit(b, 18), base64Digit(b, 12), base64Digit(b, 6), base64Digit(b, 0))
+
+  return String.fromCharCode(
+    base64Digit(a, 30),
+    base64Digit(a, 24),
+    base64Digit(a, 18),
+    base64Digit(a, 12),
+    base64Digit(a, 6),
+    base64Digit(a, 0),
+    base64Digit(b, 30),
+    base64Digit(b, 24),
+    base64Digit(b, 18),
+    base64Digit(b, 12),
+    base64Digit(b, 6),
+    base64Digit(b, 0),
+  )
 }
 
-/** Drops empty members. To save time, the record is copied only if it has one. @param {DataRecord} record */
+/**
+ * Drops empty members. To save time, the record is copied only if it has one.
+ * @param {DataRecord} record
+ */
 function withoutEmpty(record) {
   for (const member in record) {
     if (record[member]) continue
+
     const copy = /** @type {DataRecord} */ ({})
-    for (const other in record) { if (record[other]) copy[other] = record[other] }
+    for (const other in record) {
+      if (record[other]) copy[other] = record[other]
+    }
     return copy
   }
   return record
@@ -51,8 +74,8 @@ export class Run {
   }
 
   countRow() {
-this.#rows++
-if (this.#rows > limits.rows) throw refusal('too_many_rows')
+    this.#rows++
+    if (this.#rows > limits.rows) throw refusal('too_many_rows')
   }
 
   /** @param {number} size unpacked */
@@ -69,19 +92,26 @@ if (this.#rows > limits.rows) throw refusal('too_many_rows')
         port1.onmessage = resolve
         port2.postMessage(0)
       })
+
       port1.close()
       this.#lastYield = performance.now()
     }
+
     this.#signal?.throwIfAborted()
   }
 
-  /** Calls visit for each item, and yields to the event loop now and then. @template T @param {Iterable<T>} items @param {(item: T) => unknown} visit */
+  /**
+   * Calls visit for each item, and yields to the event loop now and then.
+   * @template T
+   * @param {Iterable<T>} items
+   * @param {(item: T) => unknown} visit
+   */
   async each(items, visit) {
     let visited = 0
     for (const item of items) {
       visit(item)
-visited++
-if (visited % 256 === 0) await this.yieldIfDue()
+      visited++
+      if (visited % 256 === 0) await this.yieldIfDue()
     }
   }
 }
@@ -98,11 +128,20 @@ export class Tally {
   files = []
   /** @type {Note[]} */
   notes = []
-  /** The first and the last day of the transactions of each file. @type {[string, string][]} */
+  /**
+   * The first and the last day of the transactions of each file.
+   * @type {[string, string][]}
+   */
   spans = []
-  /** The day and the size of each amount that is left out. @type {Set<string>} */
+  /**
+   * The day and the size of each amount that is left out.
+   * @type {Set<string>}
+   */
   omitted = new Set()
-  /** The currencies with a transaction that no balance has confirmed. @type {Set<string>} */
+  /**
+   * The currencies with a transaction that no balance has confirmed.
+   * @type {Set<string>}
+   */
   unconfirmed = new Set()
   /** @type {Questions} */
   questions
@@ -113,8 +152,12 @@ export class Tally {
   /** @type {Set<string>} */
   #doubtIds = new Set()
 
-  /** @param {Run} run @param {string} key @param {Answers} allAnswers the holder's answers, including those remembered from earlier imports
-   * @param {Answers} currentAnswers only the answers for this import */
+  /**
+   * @param {Run} run
+   * @param {string} key
+   * @param {Answers} allAnswers the holder's answers, including those remembered from earlier imports
+   * @param {Answers} currentAnswers only the answers for this import
+   */
   constructor(run, key, allAnswers, currentAnswers) {
     this.run = run
     this.allAnswers = allAnswers
@@ -130,9 +173,11 @@ export class Tally {
   }
 
   /**
-   * Returns the id for a record's key. Rows of one file that have the same key are numbered, so two equal payments stay two, in every export.
-   * The numbers run on through the sheets of a workbook. One sheet may only repeat another, so that gets a note.
-   * @param {string} key @param {number} [row]
+   * Returns the id for a record's key. Rows of one file that have the same key are numbered, so two equal payments stay
+   * two, in every export. The numbers run on through the sheets of a workbook. One sheet may only repeat another, so
+   * that gets a note.
+   * @param {string} key
+   * @param {number} [row]
    */
   id(key, row = 1) {
     const id = digest(key)
@@ -147,18 +192,27 @@ export class Tally {
     return number === 1 ? id : `${id}-${number}`
   }
 
-  /** Adds a record. Of two records with one id, the one with more members stays. @param {DataRecord} record Empty members are dropped. */
+  /**
+   * Adds a record. Of two records with one id, the one with more members stays.
+   * @param {DataRecord} record Empty members are dropped.
+   */
   add(record) {
     record = withoutEmpty(record)
     if (this.records.has(record.id)) {
       this.leaveOut('duplicate')
       const earlier = this.records.get(record.id)
       if (!earlier || Object.keys(earlier).length >= Object.keys(record).length) return
-    } else { this.run.countRow() }
+    } else {
+      this.run.countRow()
+    }
     this.records.set(record.id, record)
   }
 
-  /** Counts a row that is left out on purpose. @param {LeftOutReason} reason @param {string} [id] to keep the record out even if another file has it */
+  /**
+   * Counts a row that is left out on purpose.
+   * @param {LeftOutReason} reason
+   * @param {string} [id] to keep the record out even if another file has it
+   */
   leaveOut(reason, id) {
     this.run.countRow()
     this.leftOut.set(reason, (this.leftOut.get(reason) ?? 0) + 1)
@@ -167,15 +221,29 @@ export class Tally {
     this.records.set(id, undefined)
   }
 
-  /** Reports a row that cannot be read. @param {number} row @param {UnreadReason} reason @param {unknown} [value] @param {string} [amount] as written */
+  /**
+   * Reports a row that cannot be read.
+   * @param {number} row
+   * @param {UnreadReason} reason
+   * @param {unknown} [value]
+   * @param {string} [amount] as written
+   */
   addUnread(row, reason, value = '', amount = '') {
     this.run.countRow()
     const shown = withoutNumbers(typeof value === 'number' ? String(value) : value).slice(0, 60)
-    this.unread.push({ file: this.#currentFile, row, reason, value: shown,
-      ...(amount ? { amount: oneLine(amount, 30) } : {}) })
+    this.unread.push({
+      file: this.#currentFile,
+      row,
+      reason,
+      value: shown,
+      ...(amount ? { amount: oneLine(amount, 30) } : {}),
+    })
   }
 
-  /** Adds a day to the span of this file. @param {string} day */
+  /**
+   * Adds a day to the span of this file.
+   * @param {string} day
+   */
   extendSpan(day) {
     const fileIndex = this.files.length - 1
     this.spans[fileIndex] ??= [day, day]
@@ -184,30 +252,50 @@ export class Tally {
     if (day > span[1]) span[1] = day
   }
 
-  /** Keeps the first note of each kind. @param {Note['kind']} kind @param {number} row @param {string} [text] */
+  /**
+   * Keeps the first note of each kind.
+   * @param {Note['kind']} kind
+   * @param {number} row
+   * @param {string} [text]
+   */
   addNote(kind, row, text) {
     if (this.notes.some((note) => note.kind === kind)) return
 
     this.notes.push({ kind, file: this.#currentFile, row, ...(text ? { text: oneLine(text, 30) } : {}) })
   }
 
-  /** Lists a doubt, and returns the holder's answer if she has given one. @param {Doubt} doubt @param {string} [assumed] */
+  /**
+   * Lists a doubt, and returns the holder's answer if she has given one.
+   * @param {Doubt} doubt
+   * @param {string} [assumed]
+   */
   addDoubt(doubt, assumed) {
     const { id, choices, firm, text } = doubt
     const { questions } = this
-questions.doubts ??= []
+    questions.doubts ??= []
+
     const answer = choices.find((choice) => choice === this.allAnswers.settled?.[id])
-    if (!this.#doubtIds.has(id))
-      { questions.doubts.push({ ...doubt, text: shortened(withoutNumbers(text), 72), file: this.#currentFile, assumed, answer }) }
+    if (!this.#doubtIds.has(id)) {
+      questions.doubts.push({
+        ...doubt,
+        text: shortened(withoutNumbers(text), 72),
+        file: this.#currentFile,
+        assumed,
+        answer,
+      })
+    }
+
     this.#doubtIds.add(id)
     if (firm && !answer && !questions.open.includes('settled')) questions.open.push('settled')
     return answer
   }
 
   /**
-   * Returns the holder's answer, or else what the file suggests. With neither, the question becomes open. It also does if the file contradicts a remembered answer, since two banks can have the same layout.
+   * Returns the holder's answer, or else what the file suggests. With neither, the question becomes open. It also does
+   * if the file contradicts a remembered answer, since two banks can have the same layout.
    * @template {keyof Answers} Q
-   * @param {Q} question @param {Answers[Q]} [suggested]
+   * @param {Q} question
+   * @param {Answers[Q]} [suggested]
    * @param {Answers[Q] | null} [holderAnswer] null if the caller has weighed the holder's answer
    */
   ask(question, suggested, holderAnswer = this.allAnswers[question]) {
@@ -215,8 +303,12 @@ questions.doubts ??= []
     const answer = holderAnswer ?? suggested
     const outdated = suggested !== undefined && answer !== suggested && this.currentAnswers[question] === undefined
     if ((answer === undefined || outdated) && !open.includes(question)) open.push(question)
-    if (open.includes(question)) { delete answers[question] }
-    else { answers[question] = answer }
+
+    if (open.includes(question)) {
+      delete answers[question]
+    } else {
+      answers[question] = answer
+    }
     return answer
   }
 

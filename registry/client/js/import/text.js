@@ -8,13 +8,17 @@ const sampleSize = 1 << 16
 /** The non-ASCII letters of Western and Central European languages, one string for each language. */
 const western = ['äöüß', 'àâçéèêëîïôùûüœ', 'áéíóúñü¿¡ºª', 'áàâãçéêíóôõúºª', 'àèéìòù', 'åäöæøé', 'áðéíóúýþæö']
 const central = ['áčďéěíňóřšťúůýž', 'áäčďéíĺľňóôŕšťúýž', 'ąćęłńóśźż', 'áéíóöőúüű', 'ăâîşţ', 'čćđšž']
+
 /** Encodings of one byte, with the letters of their languages. On a tie the first wins. */
 const alphabets = { 'windows-1252': western, 'windows-1250': central, macintosh: western }
 
 // Without stream, some releases of Node.js decode Windows-1252 as Latin-1, and lose the euro sign.
 const stream = { stream: true }
 
-/** The encoding that the first bytes of a file state, by a byte order mark or by the zeros of UTF-16. @param {Uint8Array} bytes */
+/**
+ * The encoding that the first bytes of a file state, by a byte order mark or by the zeros of UTF-16.
+ * @param {Uint8Array} bytes
+ */
 function statedEncoding(bytes) {
   if (bytes[0] === 0xef && bytes[1] === 0xbb) return 'utf-8'
   if ((bytes[0] === 0xff && bytes[1] === 0xfe) || (bytes[0] && bytes[1] === 0 && bytes[3] === 0)) return 'utf-16le'
@@ -27,13 +31,19 @@ function statedEncoding(bytes) {
  */
 function guessEncoding(sample) {
   /** @param {string} encoding */
-  const beyondASCII = (encoding) => new TextDecoder(encoding).decode(sample, stream).replace(/[\0-\x7f]+/g, '').toLowerCase()
+  const beyondASCII = (encoding) =>
+    new TextDecoder(encoding)
+      .decode(sample, stream)
+      .replace(/[\0-\x7f]+/g, '')
+      .toLowerCase()
   const utf8 = beyondASCII('utf-8')
   if (utf8.replaceAll('\ufffd', '').length * 2 > utf8.length) return 'utf-8' // some banks cut a field within a letter
-// Only Cyrillic text has whole words of high bytes.
-const high = sample.filter((byte) => byte >= 0xc0).length
+
+  // Only Cyrillic text has whole words of high bytes.
+  const high = sample.filter((byte) => byte >= 0xc0).length
   const inWords = sample.filter((byte, i) => byte >= 0xc0 && sample[i - 1] >= 0xc0 && sample[i + 1] >= 0xc0).length
   if (inWords * 3 > high) return 'windows-1251'
+
   let best = { encoding: '', fit: -1 }
   for (const [encoding, languages] of Object.entries(alphabets)) {
     const letters = [...beyondASCII(encoding)]
@@ -47,16 +57,24 @@ const high = sample.filter((byte) => byte >= 0xc0).length
 
 const symbols = /[€£¥¢§©®™°²³½×·•«»–—‘’´“”„…№\xa0\xad]/g
 const cyrillic = /^[а-яёіїєґўјљњћђџ]+$/
-/** What other scripts give when they are read in these encodings. @type {Record<string, RegExp>} */
+
+/**
+ * What other scripts give when they are read in these encodings.
+ * @type {Record<string, RegExp>}
+ */
 const misspelt = {
   'windows-1251': /^[ьъы]|щ[^аеёиіоуьнярт]|[бвгджзклмнпрстфхцчшщ]й|[аеиоуыэюя][ьъы]|[бвгджзклмнпрстфхцчшщ]{5}/,
   'windows-1252': /^ð|.þ|..ý$/,
 }
 
-/** Whether some language that is written in this encoding could have the word. @param {string} word @param {string} encoding */
+/**
+ * Whether some language that is written in this encoding could have the word.
+ * @param {string} word
+ * @param {string} encoding
+ */
 function isPlausible(word, encoding) {
-// A capital with an accent, or a symbol, in the middle of a word.
-if (/\p{Ll}(?![A-Z])\p{Lu}|\p{L}[„”™£¥¢§³]\p{L}/u.test(word)) return false
+  // A capital with an accent, or a symbol, in the middle of a word.
+  if (/\p{Ll}(?![A-Z])\p{Lu}|\p{L}[„”™£¥¢§³]\p{L}/u.test(word)) return false
 
   const letters = word.replace(symbols, '').toLowerCase()
   const special = [...letters.replace(/[a-z]/g, '')]
@@ -68,14 +86,21 @@ if (/\p{Ll}(?![A-Z])\p{Lu}|\p{L}[„”™£¥¢§³]\p{L}/u.test(word)) return 
   return languages.some((alphabet) => special.every((letter) => alphabet.includes(letter)))
 }
 
-/** Returns an example if more than a fifth of the non-ASCII words of a sample look wrong in an encoding of one byte. @param {string} sample @param {string} encoding */
+/**
+ * Returns an example if more than a fifth of the non-ASCII words of a sample look wrong in an encoding of one byte.
+ * @param {string} sample
+ * @param {string} encoding
+ */
 function implausibleWord(sample, encoding) {
   const words = [...new Set(sample.match(/[a-zA-Z\x80-\uffff]+/g))].filter((word) => /[^a-zA-Z]/.test(word))
   const wrong = words.filter((word) => !isPlausible(word, encoding))
   return wrong.length * 5 > words.length ? wrong[0] : undefined
 }
 
-/** The first word with a byte that could not be decoded, or with UTF-8 that was encoded twice. @param {string} text */
+/**
+ * The first word with a byte that could not be decoded, or with UTF-8 that was encoded twice.
+ * @param {string} text
+ */
 export function damagedWord(text) {
   const at = text.search(/\ufffd|Ã[\x80-\x9f\xa1-\xbfŸœ]|â€/)
   if (at < 0) return undefined
@@ -86,7 +111,8 @@ export function damagedWord(text) {
 }
 
 /**
- * Yields the text of a file in pieces of about 64 KiB. Unless the file states its encoding, that is guessed from a sample that begins at the first non-ASCII byte.
+ * Yields the text of a file in pieces of about 64 KiB. Unless the file states its encoding, that is guessed from a
+ * sample that begins at the first non-ASCII byte.
  * @param {Chunks} chunks
  * @param {(word: string) => void} [onMisfit] gets an example if even the likeliest encoding fits badly
  */
@@ -97,12 +123,19 @@ export async function* decode(chunks, onMisfit) {
   let buffer = new Uint8Array(0)
   let isFileStart = true
 
-  /** Fixes the encoding, and decodes the buffer. @param {string} encoding */
+  /**
+   * Fixes the encoding, and decodes the buffer.
+   * @param {string} encoding
+   */
   const startDecoding = (encoding) => {
     decoder = new TextDecoder(encoding)
     return decoder.decode(buffer, stream)
   }
-  /** Decodes the buffer's leading ASCII, and also the rest if that is enough to choose the encoding. @param {boolean} isLast */
+
+  /**
+   * Decodes the buffer's leading ASCII, and also the rest if that is enough to choose the encoding.
+   * @param {boolean} isLast
+   */
   const decodeBuffer = (isLast) => {
     const encoding = isFileStart ? statedEncoding(buffer) : undefined
     isFileStart = false
@@ -121,20 +154,26 @@ export async function* decode(chunks, onMisfit) {
     }
     return sample
   }
+
   for await (const chunk of chunks) {
     for (let at = 0; at < chunk.length; at += sampleSize) {
       const piece = chunk.subarray(at, at + sampleSize)
-      if (decoder) { yield decoder.decode(piece, stream) }
-      else {
+      if (decoder) {
+        yield decoder.decode(piece, stream)
+      } else {
         buffer = concat(buffer, piece)
         if (buffer.length >= sampleSize) yield decodeBuffer(false)
       }
     }
   }
+
   yield decoder ? decoder.decode() : decodeBuffer(true)
 }
 
-/** The chunks of a stream, which not every browser can iterate. @param {ReadableStream<Uint8Array>} source */
+/**
+ * The chunks of a stream, which not every browser can iterate.
+ * @param {ReadableStream<Uint8Array>} source
+ */
 export async function* chunksOf(source) {
   const reader = source.getReader()
   try {
@@ -148,7 +187,10 @@ export async function* chunksOf(source) {
   }
 }
 
-/** The first 64 KiB of a file. @param {ReadableStream<Uint8Array>} source */
+/**
+ * The first 64 KiB of a file.
+ * @param {ReadableStream<Uint8Array>} source
+ */
 export async function headOf(source) {
   let bytes = new Uint8Array(0)
   let text = ''
@@ -156,6 +198,7 @@ export async function headOf(source) {
     bytes = concat(bytes, chunk.subarray(0, sampleSize - bytes.length))
     if (bytes.length === sampleSize) break
   }
+
   for await (const piece of decode([bytes])) text += piece
   return { bytes, text }
 }

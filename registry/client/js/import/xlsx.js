@@ -1,4 +1,5 @@
-// Reads the sheets of an XLSX workbook (ECMA-376, part 1, section 18) as CSV, so that all rules for tables apply to them.
+// Reads the sheets of an XLSX workbook (ECMA-376, part 1, section 18) as CSV, so that all rules for tables apply to
+// them.
 import { tokensOf } from './markup.js'
 import { limits, refusal } from './refusals.js'
 import { chunksOf, decode } from './text.js'
@@ -14,14 +15,18 @@ import { cellText, numberFormat } from './xlsx-cells.js'
 const workbookPath = 'xl/workbook.xml'
 const maxRowNumber = 2 ** 20
 
-/** Some writers use backslashes, and the case of a part's name does not count. @param {string} name */
+/**
+ * Some writers use backslashes, and the case of a part's name does not count.
+ * @param {string} name
+ */
 const canonical = (name) => name.replaceAll('\\', '/').replace(/^\//, '').toLowerCase()
 
 /** @param {Entry[]} entries of a ZIP */
 export const isWorkbook = (entries) => entries.some(({ name }) => canonical(name) === workbookPath)
 
 /**
- * Returns the sheets that are not empty. Line numbers in `csv` equal the sheet's row numbers. A hidden sheet has no `csv`.
+ * Returns the sheets that are not empty. Line numbers in `csv` equal the sheet's row numbers. A hidden sheet has no
+ * `csv`.
  * @param {Entry[]} entries
  * @param {Run} run
  * @returns {Promise<{name: string, csv?: Blob, numerals?: Set<string>}[]>} numerals as in Input
@@ -41,7 +46,10 @@ class Workbook {
   #lookups = { strings: [], formats: [], date1904: false }
   #characters = 0
 
-  /** @param {Entry[]} entries @param {Run} run */
+  /**
+   * @param {Entry[]} entries
+   * @param {Run} run
+   */
   constructor(entries, run) {
     this.#parts = new Map(entries.map((entry) => [canonical(entry.name), entry]))
     this.#run = run
@@ -73,6 +81,7 @@ class Workbook {
       const rows = await this.#readRows(byId.get(attributes[id]), numerals)
       if (rows.length > 0) sheets.push({ name, csv: await this.#toCSV(rows), numerals })
     }
+
     return sheets
   }
 
@@ -89,6 +98,7 @@ class Workbook {
       byId.set(Id, path)
       byType.set(Type.split('/').at(-1), path)
     })
+
     return { byId, byType }
   }
 
@@ -117,7 +127,11 @@ class Workbook {
     })
   }
 
-  /** Reads the non-empty rows of one sheet. @param {string} path @param {Set<string>} numerals */
+  /**
+   * Reads the non-empty rows of one sheet.
+   * @param {string} path
+   * @param {Set<string>} numerals
+   */
   async #readRows(path, numerals) {
     /** @type {Row[]} */
     const rows = []
@@ -130,8 +144,9 @@ class Workbook {
 
     await this.#eachElement(path, (element) => {
       const { name, attributes, text, parent } = element
-// A cell (c) holds a value (v) or inline text, and perhaps a formula (f). Its reference, such as B7, is in r.
-if (name === 'v' || isText(element)) cell.value += text
+
+      // A cell (c) holds a value (v) or inline text, and perhaps a formula (f). Its reference, such as B7, is in r.
+      if (name === 'v' || isText(element)) cell.value += text
       if (name === 'f') cell.hasFormula = true
 
       if (name === 'c') {
@@ -149,10 +164,15 @@ if (name === 'v' || isText(element)) cell.value += text
         column = -1
       }
     })
+
     return rows
   }
 
-  /** @param {string[]} cells @param {number} column @param {string} text */
+  /**
+   * @param {string[]} cells
+   * @param {number} column
+   * @param {string} text
+   */
   #put(cells, column, text) {
     if (text === '') return
     if (column >= limits.columns || text.length > limits.length) throw refusal('too_long')
@@ -161,7 +181,10 @@ if (name === 'v' || isText(element)) cell.value += text
     cells[column] = text
   }
 
-  /** Enforces the size limit. Shared strings and skipped cells let a small file stand for a huge table. @param {number} characters */
+  /**
+   * Enforces the size limit. Shared strings and skipped cells let a small file stand for a huge table.
+   * @param {number} characters
+   */
   #count(characters) {
     this.#characters += characters
     if (this.#characters > limits.table) throw refusal('too_large')
@@ -209,8 +232,10 @@ if (name === 'v' || isText(element)) cell.value += text
           current.text += token.text
         }
       }
+
       await this.#run.yieldIfDue()
     }
+
     if (stack.length > 0) throw refusal('damaged')
   }
 }
@@ -218,10 +243,16 @@ if (name === 'v' || isText(element)) cell.value += text
 /** @param {string} name */
 const localName = (name) => name.slice(name.indexOf(':') + 1)
 
-/** Whether an element is a piece of a string. rPh holds only its pronunciation. @param {Element} element */
+/**
+ * Whether an element is a piece of a string. rPh holds only its pronunciation.
+ * @param {Element} element
+ */
 const isText = ({ name, parent }) => name === 't' && parent?.name !== 'rPh'
 
-/** The column of a reference such as AB12, from 0. @param {string} [reference] */
+/**
+ * The column of a reference such as AB12, from 0.
+ * @param {string} [reference]
+ */
 function columnOf(reference = '') {
   const letters = /^[A-Z]{1,4}/.exec(reference.toUpperCase())?.[0]
   if (!letters) return undefined
